@@ -26,7 +26,8 @@ type Options struct {
 	// MemTableSize is in bytes; 0 means the default. A batch can have 15 % of it, so all
 	// replicas must use the same size.
 	MemTableSize int64
-	// Serving suits the replicas of a cluster: each flushes at other log entries than the others.
+	// Serving suits the replicas of a cluster: each flushes at other log entries than the others,
+	// and compactions pause while they are not urgent.
 	Serving bool
 	// Still disables compaction, for an engine that is only read. Compaction would need
 	// hundreds of megabytes of memory.

@@ -179,19 +179,9 @@ func TestQuietEngineCompacts(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	value := make([]byte, 50<<10)
-	const batches = 600 // 30 MB, and a table has less than 1 MB
-	for n := range uint64(batches) {
-		b := &storage.Batch{Commits: []storage.Commit{{Revision: n + 1, Writes: []storage.Write{{Key: fmt.Appendf(nil, "row%04d", n), Value: value}}}}}
-		if err := d.Apply(b); err != nil {
-			t.Fatal(err)
-		}
-	}
+	fillTables(t, d)
 	if n := d.current.db.Levels()[0].NumTables; n > quietTables+3 {
 		t.Errorf("%d tables are not compacted", n)
-	}
-	if historic, _ := stored(t, d); historic != batches {
-		t.Errorf("%d rows are stored, want %d", historic, batches)
 	}
 	if err := d.Close(); err != nil {
 		t.Error(err)

@@ -19,6 +19,9 @@ import (
 // frames.
 const formatVersion = 1
 
+// tableSize is the size of the smallest tables that compactions write.
+const tableSize = 8 << 20
+
 // generation is one Badger directory. Flush closes and reopens it while snapshots and cursors
 // exist: each read holds mu shared and uses the current handle. This is correct because a
 // revision never changes.
@@ -29,6 +32,7 @@ type generation struct {
 
 	mu    sync.RWMutex // held shared by reads, exclusively while the handle changes
 	db    *badger.DB   // nil once closed
+	pacer *pacer       // of db
 	epoch uint64       // counts handles
 
 	cursorMu sync.Mutex
@@ -141,7 +145,7 @@ func (g *generation) settings() badger.Options {
 		WithCompactL0OnClose(false).
 		WithMemTableSize(g.opts.memTableSize()).
 		WithNumMemtables(3).
-		WithBaseTableSize(8 << 20).
+		WithBaseTableSize(tableSize).
 		WithNumCompactors(g.opts.compactors()).
 		WithValueThreshold(min(512<<10, g.opts.MemTableSize/10)).
 		WithValueLogFileSize(16 << 20).
@@ -156,11 +160,15 @@ func (g *generation) settings() badger.Options {
 func (g *generation) openHandle() error { return g.openWith(g.settings()) }
 
 func (g *generation) openWith(settings badger.Options) error {
-	db, err := badger.OpenManaged(settings)
+	p := newPacer(settings.Logger)
+	db, err := badger.OpenManaged(settings.WithLogger(p))
 	if err != nil {
 		return fmt.Errorf("badgerdb: open %s: %w", filepath.Base(g.dir), err)
 	}
-	g.db = db
+	if g.opts.Serving {
+		p.start(db)
+	}
+	g.db, g.pacer = db, p
 	g.epoch++
 	return nil
 }
@@ -182,6 +190,7 @@ func (g *generation) closeHandle() error {
 	}
 	clear(g.cursors)
 	g.cursorMu.Unlock()
+	g.pacer.stop()
 	err := g.db.Close()
 	g.db = nil
 	if err != nil {
