@@ -141,8 +141,8 @@ type Tuning struct {
 	SnapshotInterval  time.Duration
 	// LogStore is the kind of the log. The existing kind, and bbolt in a new directory.
 	LogStore raftlog.Kind
-	// LogBytes is the size of the log at which the engine is flushed so that the
-	// log can be cut. 256 MiB.
+	// LogBytes is the size of the log at which it is cut, if necessary after a flush of
+	// the engine. 256 MiB.
 	LogBytes int64
 	// MinFreeBytes and MinFreeShare are the free disk space below which growth is rejected. 2
 	// GiB, but at most a quarter of the disk, and 0.1; a negative value disables one.

@@ -98,25 +98,31 @@ func TestCallsUnderWayEndWithTheNode(t *testing.T) {
 	}
 }
 
+// Requests wait for a flush, so a log is cut without one if the engine has written enough by itself.
 func TestLongLogIsCut(t *testing.T) {
 	t.Parallel()
-	w := newTestCluster(t)
-	tuning := quick
-	tuning.LogBytes = 512 << 10
-	tuning.SnapshotThreshold = 1 << 20 // never by itself
-	tuning.TrailingLogs = 10_240       // of 4 KiB each that is far beyond the bound
-	r := w.startIn("a", t.TempDir(), newTestEngine(), 1, tuning)
-	r.awaitReady()
-	value := strings.Repeat("v", 4<<10)
-	for i := range 200 {
-		r.write(t, "x", fmt.Sprint(i, value))
-	}
-	eventually(t, "the log is cut", func() bool { return r.raftLog.Bytes() <= tuning.LogBytes })
-	eventually(t, "as many entries trail as before", func() bool {
-		return r.group.Raft.ReloadableConfig().TrailingLogs == tuning.TrailingLogs
-	})
-	if r.engine.Durable() == 0 {
-		t.Error("the log was cut and the engine was not flushed")
+	for _, written := range []bool{false, true} {
+		w := newTestCluster(t)
+		tuning := quick
+		tuning.LogBytes = 512 << 10
+		tuning.SnapshotThreshold = 1 << 20 // never by itself
+		tuning.TrailingLogs = 10_240       // of 4 KiB each that is far beyond the bound
+		engine := newTestEngine()
+		engine.overstates = written
+		r := w.startIn("a", t.TempDir(), engine, 1, tuning)
+		r.awaitReady()
+		before := engine.durable.Load()
+		value := strings.Repeat("v", 4<<10)
+		for i := range 150 {
+			r.write(t, "x", fmt.Sprint(i, value))
+		}
+		eventually(t, "the log is cut", func() bool { return r.raftLog.Bytes() <= tuning.LogBytes })
+		eventually(t, "as many entries trail as before", func() bool {
+			return r.group.Raft.ReloadableConfig().TrailingLogs == tuning.TrailingLogs
+		})
+		if flushed := engine.durable.Load() > before; flushed == written {
+			t.Errorf("the engine has written everything: %v; it was flushed: %v", written, flushed)
+		}
 	}
 }
 

@@ -106,9 +106,9 @@ func (m *maintenance) checkDisk() {
 	}
 }
 
-// limitLog flushes the engine when the log is too long, and has Raft cut the log. A machine
-// that changes little never fills a memory table, so that nothing could ever be cut; and
-// where entries are large, the usual number of trailing entries can be gigabytes.
+// limitLog has Raft cut a log that is too long: where entries are large, the usual number of
+// trailing entries can be gigabytes. Requests wait for a flush, so it flushes the engine only
+// if that was not enough. A machine that changes little never fills a memory table.
 func (m *maintenance) limitLog(ctx context.Context) {
 	size := m.raftLog.Bytes()
 	if size <= m.tuning.LogBytes {
@@ -122,7 +122,7 @@ func (m *maintenance) limitLog(ctx context.Context) {
 		m.fatal(err)
 		return
 	}
-	if trailing == 0 || !m.flush() {
+	if trailing == 0 {
 		return
 	}
 	standard := m.group.Raft.ReloadableConfig()
@@ -132,7 +132,11 @@ func (m *maintenance) limitLog(ctx context.Context) {
 		m.log.Warn("failed to shorten the log", "error", err)
 	}
 	defer func() { _ = m.group.Raft.ReloadConfig(standard) }() // it was valid before
-	if err := m.cut(ctx); err != nil {
+	err = m.cut(ctx)
+	if m.raftLog.Bytes() > m.tuning.LogBytes && m.flush() {
+		err = m.cut(ctx)
+	}
+	if err != nil {
 		m.log.Warn("failed to cut the log", "error", err)
 	}
 }

@@ -404,7 +404,7 @@ var all = []*Setting{
 	},
 	{
 		Name: "log-bytes", Value: "SIZE", Default: "256MiB", set: size(func(s *Server) *int64 { return &s.LogBytes }),
-		Doc: "The size of the Raft log at which the node writes the state to its tables and truncates the log.",
+		Doc: "The size of the Raft log at which the node truncates it.",
 	},
 	{
 		Name: "log-entries", Value: "N", Default: "10240", set: count(func(s *Server) *int64 { return &s.LogEntries }),
