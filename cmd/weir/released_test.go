@@ -266,8 +266,24 @@ func (p *recording) same(was answered) {
 	if problem, ok := before.(map[string]any); ok && was.Status > 299 {
 		before = map[string]any{"code": problem["code"]}
 	}
+	if strings.HasSuffix(was.Path, "/quotas") {
+		p.expireInvitation(before)
+	}
 	if now.Status != was.Status || before != nil && !contains(after, before) {
 		p.t.Errorf("%s %s %s as %s\nwas %d %v\nis  %d %v", was.Method, was.Path, was.Input, was.As, was.Status, before, now.Status, after)
+	}
+}
+
+// expireInvitation removes the invitation from recorded quotas, if it has expired since the recording.
+func (p *recording) expireInvitation(quotas any) {
+	end, err := time.Parse(time.RFC3339, p.Names["soon"])
+	if err != nil {
+		p.t.Fatal(err)
+	}
+	for _, item := range quotas.(map[string]any)["quotas"].([]any) {
+		if quota := item.(map[string]any); quota["metric"] == "invitations" && time.Now().After(end) {
+			quota["used"] = 0.0
+		}
 	}
 }
 
