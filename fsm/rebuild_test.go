@@ -54,6 +54,7 @@ func TestRepeatsReturnTheFirstOutput(t *testing.T) {
 		{s.For(host, "bob"), "object.create", `{"type":"note","data":{}}`},
 		{alice, "object.update", `{"id":"` + note + `","data":{"n":2}}`},
 		{alice, "object.update", `{"id":"` + note + `","data":{"n":3},"version":2}`},
+		{alice, "object.patch", `{"id":"` + note + `","patch":{"m":4}}`},
 	}
 	tested := map[string]bool{}
 	first := make([]*op.Reply, len(calls))
