@@ -21,14 +21,14 @@ type MembersInput struct {
 
 // Members returns the members of a scope, ordered by when they first joined.
 var Members = op.NewQuery(Ops, op.Spec[MembersInput, op.Page[Membership]]{
-	Name:     "members",
-	Schema:   2,
-	Summary:  "List the members of a scope.",
-	Route:    "GET /v1/scopes/{id}/members",
-	Access:   op.May("list", op.Read, func(in MembersInput) op.Target { return op.Scope(in.ID) }),
-	Faults:   []fault.Code{fault.PermissionDenied, fault.InvalidCursor, fault.InvalidRole},
-	Example:  MembersInput{ID: exampleID, Role: Viewer},
-	Result:   op.NewPage([]Membership{exampleMember}, ""),
+	Name:    "members",
+	Schema:  2,
+	Summary: "List the members of a scope.",
+	Route:   "GET /v1/scopes/{id}/members",
+	Access:  op.May("list", op.Read, func(in MembersInput) op.Target { return op.Scope(in.ID) }),
+	Faults:  []fault.Code{fault.PermissionDenied, fault.InvalidCursor, fault.InvalidRole},
+	Example: MembersInput{ID: exampleID, Role: Viewer},
+	Result:  op.NewPage([]Membership{exampleMember}, ""),
 	Validate: func(in *MembersInput) *fault.Fault {
 		p := in.Paging
 		if in.Expand {
@@ -55,18 +55,18 @@ var Members = op.NewQuery(Ops, op.Spec[MembersInput, op.Page[Membership]]{
 	return op.FillPage(MembersAfter(v, in.ID, urn.ID(in.Cursor)), in.Paging, show, (*Membership).cursor), nil
 })
 
-// expand returns a page with the members of each group after the group, ordered by ID. A cursor
-// within a group contains its membership and the last member.
+// expand returns a page with the members of each group after the group. A cursor
+// within a group contains its membership and the position among its members.
 func (in *MembersInput) expand(v *op.View, show func(m *Membership) (Membership, bool)) op.Page[Membership] {
 	fill := filler[Membership]{size: in.Size()}
-	within := func(m *Membership, after string) bool {
+	within := func(m *Membership, after relation.Position) bool {
 		x, matches := show(m)
 		if !m.Extends || x.Status != StatusActive || !matches {
 			return true
 		}
-		for member := range relation.Members(v, m.PrincipalID, urn.ID(after)) {
+		for position, member := range relation.Members(v, m.PrincipalID, after) {
 			x.PrincipalID, x.GroupID = member, m.PrincipalID
-			if !fill.add(x, true, op.Cursor(string(m.ID)+" "+string(member))) {
+			if !fill.add(x, member != "", m.cursor()+" "+position.Cursor()) {
 				return false
 			}
 		}
@@ -74,7 +74,7 @@ func (in *MembersInput) expand(v *op.View, show func(m *Membership) (Membership,
 	}
 	last, after, inside := strings.Cut(in.Cursor, " ")
 	if inside {
-		if m, ok := FindMembership(v, urn.ID(last)); ok && m.ScopeID == in.ID && !within(m, after) {
+		if m, ok := FindMembership(v, urn.ID(last)); ok && m.ScopeID == in.ID && !within(m, relation.ParsePosition(after)) {
 			return fill.page()
 		}
 	}
@@ -84,7 +84,7 @@ func (in *MembersInput) expand(v *op.View, show func(m *Membership) (Membership,
 		if m.Extends {
 			cursor += " "
 		}
-		return fill.add(x, matches, cursor) && within(m, "")
+		return fill.add(x, matches, cursor) && within(m, nil)
 	})
 	return fill.page()
 }

@@ -56,6 +56,9 @@ func revert(tx *op.Tx, id urn.ID, past state.View) error {
 			return f
 		}
 		if now.Lifecycle != identity.Active {
+			if f := checkDirectGroups(tx, AddInput{ParentID: next.ParentID, ChildID: next.ChildID, Label: next.Label}); f != nil {
+				return f
+			}
 			next.activate(tx)
 		}
 	}

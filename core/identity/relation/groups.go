@@ -44,19 +44,46 @@ type Group struct {
 }
 
 // IsGroup reports whether an ID is that of a group.
-func IsGroup(v state.View, id urn.ID) bool {
-	p, ok := identity.Find(v, id)
-	return ok && isGroup(p)
-}
-
-func isGroup(p *identity.Principal) bool { return p.Kind == KindGroup || p.Kind == KindTeam }
+func IsGroup(v state.View, id urn.ID) bool { return graph{view: v, ended: true}.isGroup(id) }
 
 // Groups returns the active groups that an active principal belongs to, nearest first.
-func Groups(v state.View, principal urn.ID) []Group {
-	if !identity.IsActive(v, principal) {
+func Groups(v state.View, principal urn.ID) []Group { return graph{view: v}.groups(principal) }
+
+// PastGroups returns the groups that a principal may have belonged to at any time: it also follows
+// removed relationships and inactive groups.
+func PastGroups(v state.View, principal urn.ID) []Group {
+	return graph{view: v, ended: true}.groups(principal)
+}
+
+// OfMember returns the relationships member_of of a principal, including removed ones, ordered by parent.
+func OfMember(v state.View, principal urn.ID) *state.Rows[Relationship] {
+	return byChild.Scan(v, state.Range{Prefix: state.Key(key.RelationshipChild, string(principal), MemberOf)})
+}
+
+// graph is the groups of a view and the relationships to them.
+type graph struct {
+	view state.View
+	// ended includes principals and relationships that are not active.
+	ended bool
+}
+
+func (g graph) isGroup(id urn.ID) bool {
+	p, ok := identity.Find(g.view, id)
+	return ok && (p.Kind == KindGroup || p.Kind == KindTeam) && (g.ended || p.Lifecycle == identity.Active)
+}
+
+// eachGroup calls fn with the relationships of a principal to groups, until fn returns false.
+func (g graph) eachGroup(principal urn.ID, fn func(r *Relationship) bool) {
+	OfMember(g.view, principal).Each(func(r *Relationship) bool {
+		return !g.ended && r.Lifecycle != identity.Active || !g.isGroup(r.ParentID) || fn(r)
+	})
+}
+
+func (g graph) groups(principal urn.ID) []Group {
+	if !g.ended && !identity.IsActive(g.view, principal) {
 		return nil
 	}
-	w := groupSearch{view: v, start: principal}
+	w := groupSearch{graph: g, start: principal}
 	level := []Group{{ID: principal}}
 	for range maxGroupDepth {
 		var next []Group
@@ -74,7 +101,7 @@ func Groups(v state.View, principal urn.ID) []Group {
 // groupSearch collects groups level by level. A group that is reached again by an uninterrupted
 // way that is older is visited again, for the sake of Group.Since.
 type groupSearch struct {
-	view  state.View
+	graph
 	start urn.ID
 	found []Group
 	// position contains the positions in found. It is nil if there are none.
@@ -83,14 +110,14 @@ type groupSearch struct {
 
 // step appends the groups directly above a principal or group to next.
 func (w *groupSearch) step(from *Group, next []Group) []Group {
-	eachGroup(w.view, from.ID, func(r *Relationship) bool {
+	w.eachGroup(from.ID, func(r *Relationship) bool {
 		g := Group{ID: r.ParentID, RelationshipID: from.RelationshipID, Since: max(from.Since, r.activeSince())}
 		if g.RelationshipID == "" {
 			g.RelationshipID = r.ID
 		}
 		at, known := w.position[g.ID]
 		switch {
-		case g.ID == w.start || known && g.Since >= w.found[at].Since || !known && len(w.found) == maxGroups:
+		case g.ID == w.start || known && g.Since >= w.found[at].Since || !known && !w.ended && len(w.found) == maxGroups:
 			return true
 		case known:
 			w.found[at].Since = g.Since
@@ -107,18 +134,6 @@ func (w *groupSearch) step(from *Group, next []Group) []Group {
 	return next
 }
 
-// eachGroup calls fn with the active relationships of a principal to active groups, ordered by
-// group, until fn returns false.
-func eachGroup(v state.View, principal urn.ID, fn func(r *Relationship) bool) {
-	byChild.Scan(v, state.Range{Prefix: state.Key(key.RelationshipChild, string(principal), MemberOf)}).Each(func(r *Relationship) bool {
-		if r.Lifecycle != identity.Active {
-			return true
-		}
-		p, ok := identity.Find(v, r.ParentID)
-		return !ok || p.Lifecycle != identity.Active || !isGroup(p) || fn(r)
-	})
-}
-
 // activeSince returns when the relationship was last added.
 func (r *Relationship) activeSince() state.Time { return max(r.CreatedAt, r.AddedAt) }
 
@@ -128,7 +143,7 @@ func checkDirectGroups(tx *op.Tx, in AddInput) *fault.Fault {
 		return nil
 	}
 	n := 0
-	eachGroup(tx, in.ChildID, func(*Relationship) bool { n++; return n < maxDirectGroups })
+	graph{view: tx}.eachGroup(in.ChildID, func(*Relationship) bool { n++; return n < maxDirectGroups })
 	if n < maxDirectGroups {
 		return nil
 	}

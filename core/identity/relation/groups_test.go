@@ -102,17 +102,31 @@ func (m *groupsModel) compare(r *rapid.T) {
 		}
 		for group := range m.kinds {
 			slices.Sort(below[group])
-			for i := range len(below[group]) + 1 {
-				after, want := urn.ID(""), below[group][i:]
-				if i > 0 {
-					after = below[group][i-1]
-				}
-				if got := slices.Collect(relation.Members(v, group, after)); !slices.Equal(got, want) {
-					r.Fatalf("the members of %s after %q are %v, found %v", group, after, want, got)
+			for _, rows := range []int{1, 1000} {
+				if got := membersOf(v, group, rows); !slices.Equal(got, below[group]) {
+					r.Fatalf("the members of %s are %v, found %v in steps of %d rows", group, below[group], got, rows)
 				}
 			}
 		}
 	})
+}
+
+// membersOf returns the members of a group, sorted. It starts a new search after a number of rows.
+func membersOf(v state.View, group urn.ID, rows int) (found []urn.ID) {
+	var after relation.Position
+	for read := rows; read == rows; {
+		read = 0
+		for position, member := range relation.Members(v, group, after) {
+			if after = position; member != "" {
+				found = append(found, member)
+			}
+			if read++; read == rows {
+				break
+			}
+		}
+	}
+	slices.Sort(found)
+	return found
 }
 
 // TestGroupsAgreeWithModel compares the groups of all principals and the members of all groups with

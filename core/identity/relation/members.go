@@ -2,105 +2,93 @@ package relation
 
 import (
 	"iter"
+	"slices"
+	"strings"
 
 	"github.com/weir-store/weir/core/identity"
+	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
 )
 
-// Members returns the active principals that belong to an active group, directly or by a nested
-// group, ordered by ID, after a given one. Finding the first costs one seek for each nested group.
-func Members(v state.View, group, after urn.ID) iter.Seq[urn.ID] {
-	return func(yield func(urn.ID) bool) {
-		if p, ok := identity.Find(v, group); !ok || p.Lifecycle != identity.Active || !isGroup(p) {
-			return
-		}
-		var lists []*state.Rows[Relationship]
-		defer func() {
-			for _, rows := range lists {
-				rows.Close()
-			}
-		}()
-		for _, g := range nested(v, group) {
-			r := state.Range{Prefix: membersOf(g)}
-			if after != "" {
-				r.After = at(g, MemberOf, after)
-			}
-			if rows := relationships.Scan(v, r); nextMember(v, rows) {
-				lists = append(lists, rows)
-			} else {
-				rows.Close()
-			}
-		}
-		for len(lists) > 0 {
-			first := lists[0].Row().ChildID
-			for _, rows := range lists[1:] {
-				first = min(first, rows.Row().ChildID)
-			}
-			if first != group && !yield(first) {
-				return
-			}
-			left := lists[:0]
-			for _, rows := range lists {
-				if rows.Row().ChildID != first || nextMember(v, rows) {
-					left = append(left, rows)
-				} else {
-					rows.Close()
-				}
-			}
-			lists = left
-		}
+// Position is a position among the members of a group: the nested groups that lead to a principal, then
+// the principal. An empty one is the start.
+type Position []urn.ID
+
+// Cursor returns the IDs separated by spaces.
+func (p Position) Cursor() op.Cursor {
+	words := make([]string, len(p))
+	for i, id := range p {
+		words[i] = string(id)
+	}
+	return op.Cursor(strings.Join(words, " "))
+}
+
+// ParsePosition is the inverse of Position.Cursor.
+func ParsePosition(cursor string) (p Position) {
+	for word := range strings.FieldsSeq(cursor) {
+		p = append(p, urn.ID(word))
+	}
+	return p
+}
+
+// Members returns the principals whose Groups contain a group, after a position. They are ordered by
+// ID, and a nested group is followed by its members. For a row that leads to no further member it
+// returns an empty ID, so that callers can limit their work.
+func Members(v state.View, group urn.ID, after Position) iter.Seq2[Position, urn.ID] {
+	return graph{view: v}.members(group, after)
+}
+
+// PastMembers is Members for PastGroups.
+func PastMembers(v state.View, group urn.ID, after Position) iter.Seq2[Position, urn.ID] {
+	return graph{view: v, ended: true}.members(group, after)
+}
+
+func (g graph) members(group urn.ID, after Position) iter.Seq2[Position, urn.ID] {
+	return func(yield func(Position, urn.ID) bool) {
+		s := memberSearch{g, group, yield}
+		s.below(group, nil, after)
 	}
 }
 
-func membersOf(group urn.ID) key.Key { return state.Key(key.Relationship, string(group), MemberOf) }
-
-// nextMember advances to the next active member.
-func nextMember(v state.View, rows *state.Rows[Relationship]) bool {
-	for rows.Next() {
-		if r := rows.Row(); r.Lifecycle == identity.Active && identity.IsActive(v, r.ChildID) {
-			return true
-		}
-	}
-	return false
+// memberSearch follows only the shortest way from each member to the group. These ways form a tree, so
+// it finds each member once, without a list of those that it has found.
+type memberSearch struct {
+	graph
+	group urn.ID
+	yield func(Position, urn.ID) bool
 }
 
-// nested returns a group and the groups below it whose members belong to it, nearest first.
-func nested(v state.View, group urn.ID) []urn.ID {
-	found, known := []urn.ID{group}, map[urn.ID]bool{group: true}
-	for from, depth := 0, 1; depth < maxGroupDepth && from < len(found); depth++ {
-		level := found[from:]
-		from = len(found)
-		for _, g := range level {
-			for _, child := range groupsIn(v, g) {
-				if !known[child] && len(found) <= maxGroups {
-					known[child] = true
-					found = append(found, child)
-				}
-			}
+// below searches the members of the principal at a position, and reports whether to continue.
+func (s *memberSearch) below(parent urn.ID, position, after Position) bool {
+	if len(position) == maxGroupDepth || !s.isGroup(parent) {
+		return true
+	}
+	position = slices.Clip(position)
+	rest := state.Range{Prefix: state.Key(key.Relationship, string(parent), MemberOf)}
+	if len(after) > 0 {
+		rest.After = at(parent, MemberOf, after[0])
+		if r, ok := relationships.Get(s.view, rest.After); ok && s.follows(r) && !s.below(r.ChildID, append(position, r.ChildID), after[1:]) {
+			return false
 		}
 	}
-	return found
+	more := true
+	relationships.Scan(s.view, rest).Each(func(r *Relationship) bool {
+		if next := slices.Concat(position, Position{r.ChildID}); s.follows(r) {
+			more = s.yield(next, r.ChildID) && s.below(r.ChildID, next, nil)
+		} else {
+			more = s.yield(next, "")
+		}
+		return more
+	})
+	return more
 }
 
-// groupsIn returns the active groups that are direct members of a group. It skips users, whose IDs
-// have a common prefix.
-func groupsIn(v state.View, group urn.ID) []urn.ID {
-	var found []urn.ID
-	r := state.Range{Prefix: membersOf(group)}
-	for more := true; more; {
-		more = false
-		relationships.Scan(v, r).Each(func(row *Relationship) bool {
-			if urn.IsValid(row.ChildID, urn.PrefixUser) {
-				r.After, more = at(group, MemberOf, urn.PrefixUser+"`"), true // the character after the underscore
-				return false
-			}
-			if p, ok := identity.Find(v, row.ChildID); ok && row.Lifecycle == identity.Active && p.Lifecycle == identity.Active && isGroup(p) {
-				found = append(found, row.ChildID)
-			}
-			return true
-		})
+// follows reports whether the shortest way from the child of a relationship to the group begins with it.
+func (s *memberSearch) follows(r *Relationship) bool {
+	if r.ParentID == s.group {
+		return s.ended || r.Lifecycle == identity.Active && identity.IsActive(s.view, r.ChildID)
 	}
-	return found
+	return slices.ContainsFunc(s.groups(r.ChildID), func(g Group) bool { return g.ID == s.group && g.RelationshipID == r.ID })
 }
