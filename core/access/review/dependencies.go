@@ -3,9 +3,11 @@ package review
 import (
 	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/identity"
+	"github.com/weir-store/weir/core/identity/relation"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/rules"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/tuple"
 	"github.com/weir-store/weir/core/urn"
@@ -20,12 +22,16 @@ type dependencies struct {
 	known map[urn.ID]bool
 	// subject is the principal that the question is about.
 	subject urn.ID
+	// groups has the results of principal.
+	groups map[urn.ID][]urn.ID
 }
 
 func dependenciesOf(v state.View, q *access.Question) *dependencies {
-	d := &dependencies{view: v, known: map[urn.ID]bool{}, subject: q.PrincipalID}
-	d.add(d.subject)
-	d.rules(rules.TargetPrincipal, string(d.subject))
+	d := &dependencies{view: v, known: map[urn.ID]bool{}, subject: q.PrincipalID, groups: map[urn.ID][]urn.ID{}}
+	d.add(system.Entity) // the feature level
+	for _, id := range d.principal(d.subject) {
+		d.rules(rules.TargetPrincipal, string(id))
+	}
 	if q.ObjectID != "" {
 		d.object(q.ObjectID)
 	} else {
@@ -43,6 +49,31 @@ func (d *dependencies) add(ids ...urn.ID) {
 	}
 }
 
+// principal adds a principal, its groups and the relationships between them. It returns the principal and
+// the groups.
+func (d *dependencies) principal(id urn.ID) []urn.ID {
+	if d.groups[id] == nil {
+		d.groups[id] = withGroups(d.view, id)
+		for _, member := range d.groups[id] {
+			d.add(member)
+			relation.OfMember(d.view, member).Each(func(r *relation.Relationship) bool {
+				d.add(r.ID)
+				return true
+			})
+		}
+	}
+	return d.groups[id]
+}
+
+// withGroups returns a principal and the groups that it may ever have belonged to.
+func withGroups(v state.View, principal urn.ID) []urn.ID {
+	ids := []urn.ID{principal}
+	for _, g := range relation.PastGroups(v, principal) {
+		ids = append(ids, g.ID)
+	}
+	return ids
+}
+
 // rules adds the rules that were ever bound to a target.
 func (d *dependencies) rules(targetType, targetID string) {
 	rules.BindingsOf(d.view, targetType, targetID).Each(func(b *rules.Binding) bool {
@@ -51,14 +82,13 @@ func (d *dependencies) rules(targetType, targetID string) {
 	})
 }
 
-// object adds an object, its owner, and everything by which the subject reaches it.
+// object adds an object and everything by which the subject reaches it.
 func (d *dependencies) object(id urn.ID) {
 	d.add(id)
 	h, ok := objects.Find(d.view, id)
 	if !ok {
 		return
 	}
-	d.add(h.OwnerID)
 	if h.OrgID != "" {
 		d.add(h.OrgID)
 		d.member(h.OrgID, d.subject)
@@ -85,16 +115,19 @@ func (d *dependencies) object(id urn.ID) {
 	})
 }
 
-// reachedBy returns all memberships of a principal for each scope that they reach, now or earlier.
+// reachedBy returns all memberships of a principal and its groups for each scope that they reach, now or
+// earlier.
 func reachedBy(v state.View, principal urn.ID) map[urn.ID][]*tenancy.Membership {
 	reached := map[urn.ID][]*tenancy.Membership{}
-	tenancy.Of(v, principal).Each(func(m *tenancy.Membership) bool {
-		reached[m.ScopeID] = append(reached[m.ScopeID], m)
-		for _, above := range m.Above {
-			reached[above] = append(reached[above], m)
-		}
-		return true
-	})
+	for _, member := range withGroups(v, principal) {
+		tenancy.Of(v, member).Each(func(m *tenancy.Membership) bool {
+			reached[m.ScopeID] = append(reached[m.ScopeID], m)
+			for _, above := range m.Above {
+				reached[above] = append(reached[above], m)
+			}
+			return true
+		})
+	}
 	return reached
 }
 
@@ -109,12 +142,14 @@ func (d *dependencies) membership(m *tenancy.Membership) {
 	}
 }
 
-// member adds all memberships of a principal in a scope.
+// member adds all memberships of a principal and its groups in a scope.
 func (d *dependencies) member(scope, principal urn.ID) {
-	tenancy.History(d.view, scope, principal, "").Each(func(m *tenancy.Membership) bool {
-		d.add(m.ID, m.ScopeID)
-		return true
-	})
+	for _, member := range d.principal(principal) {
+		tenancy.History(d.view, scope, member, "").Each(func(m *tenancy.Membership) bool {
+			d.add(m.ID, m.ScopeID)
+			return true
+		})
+	}
 }
 
 // scope adds a scope, those above it and the memberships of the subject in them. If the subject was
@@ -126,6 +161,12 @@ func (d *dependencies) scope(id urn.ID) {
 		d.add(root)
 		d.member(root, d.subject)
 		d.rules(rules.TargetScope, string(root))
+	}
+	if root == "" {
+		return
+	}
+	for _, member := range d.principal(d.subject) {
+		d.member(root, member)
 	}
 	owner := false
 	tenancy.History(d.view, root, d.subject, "").Each(func(m *tenancy.Membership) bool {
@@ -167,6 +208,9 @@ func (d *dependencies) update(past state.View, id urn.ID) (expires []expiry) {
 	case urn.IsValid(id, urn.PrefixObject):
 		if h, ok := objects.Find(past, id); ok {
 			d.add(h.OwnerID)
+			if h.OrgID != "" { // its owners can recover the object when the owner leaves
+				d.member(h.OrgID, h.OwnerID)
+			}
 		}
 	}
 	return expires

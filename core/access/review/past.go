@@ -34,7 +34,7 @@ func (s *pastSources) findOwners() {
 		}
 	}
 	s.v.AtRevision(s.period.start.revision, add)
-	changes := audit.Filter{TargetID: s.object, Action: "create,ownership_transfer,rollback"}
+	changes := audit.Filter{Entity: op.EntityObject, Since: s.period.start.at, Action: "create,ownership_transfer,rollback"}
 	s.entries(changes, func(e *chain.Entry) bool {
 		s.v.AtRevision(e.Revision, add)
 		return true
@@ -43,9 +43,10 @@ func (s *pastSources) findOwners() {
 	s.owners = slices.Compact(s.owners)
 }
 
-// entries calls visit for the audit entries of successful changes in the period that match a filter.
+// entries calls visit for the audit entries of successful changes of the object and its shares that
+// match a filter, until the end of the period.
 func (s *pastSources) entries(filter audit.Filter, visit func(e *chain.Entry) bool) (more bool) {
-	filter.Outcome, filter.Since, filter.Until = chain.OK, s.period.start.at, s.period.until
+	filter.Outcome, filter.TargetID, filter.Until = chain.OK, s.object, s.period.until
 	more = true
 	for after, left := uint64(0), true; left && more; {
 		after, left = audit.Walk(s.v, filter, after, false, func(e *chain.Entry) bool {
@@ -56,17 +57,24 @@ func (s *pastSources) entries(filter audit.Filter, visit func(e *chain.Entry) bo
 	return more
 }
 
-// tuples calls visit for the relationships to the object that existed in the period, in order of
-// creation, after a given one.
+// tuples calls visit for the relationships to the object in order of creation, after a given one. It
+// includes those that ended before the period, which a rollback may have restored.
 func (s *pastSources) tuples(last urn.ID, visit func(r *tuple.Row) bool) bool {
 	more := true
-	s.v.AtRevision(s.period.start.revision, func(past state.View) {
+	oldest, _ := audit.Start(s.v.Now)
+	s.v.AtRevision(oldest, func(past state.View) {
 		tuple.Granting(past, s.object, last).Each(func(r *tuple.Row) bool {
 			last, more = r.ID, visit(r)
 			return more
 		})
 	})
-	return more && s.entries(audit.Filter{Entity: tuple.Entity, Action: "tuple_create"}, func(e *chain.Entry) bool {
+	created := audit.Filter{Entity: tuple.Entity, Action: "tuple_create"}
+	if last != "" {
+		if r, ok := tuple.Find(s.v.Now, last); ok {
+			created.Since = r.CreatedAt
+		}
+	}
+	return more && s.entries(created, func(e *chain.Entry) bool {
 		r, ok := tuple.Find(s.v.Now, e.TargetID)
 		return !ok || r.ObjectID != s.object || r.ID <= last || visit(r)
 	})
@@ -110,10 +118,11 @@ func (s *pastSources) first(principal urn.ID) way {
 }
 
 // unfinished is a principal whose access continues on the next page: the moment up to which it is
-// listed, and when its current access began.
+// listed, when its current access began, and the highest level since.
 type unfinished struct {
 	moment
 	from      state.Time
+	level     op.Level
 	principal urn.ID
 }
 
@@ -124,7 +133,7 @@ func parsePosition(cursor string) (p path, rest *unfinished, f *fault.Fault) {
 		return p, nil, f
 	}
 	rest = &unfinished{}
-	if _, err := fmt.Sscanf(more, "%d %d %d %d %s", &rest.revision, &rest.at, &rest.sequence, &rest.from, &rest.principal); err != nil || rest.revision == 0 {
+	if _, err := fmt.Sscanf(more, "%d %d %d %d %d %s", &rest.revision, &rest.at, &rest.sequence, &rest.from, &rest.level, &rest.principal); err != nil || rest.revision == 0 {
 		return nil, nil, fault.New(fault.InvalidCursor, "the cursor does not belong to this list; start again without a cursor")
 	}
 	return p, rest, nil
@@ -179,7 +188,10 @@ func (l *pastReaders) list(at path, changes *audit.Changes, u *unfinished) bool 
 		until: l.period.until, changes: changes, decisions: &l.decisions,
 	}
 	t.begin(u.moment)
-	current := Reader{PrincipalID: u.principal, From: u.from, Why: t.answer.Why}
+	current := Reader{PrincipalID: u.principal, From: u.from, Level: u.level}
+	if u.from != 0 {
+		l.v.AtRevision(audit.RevisionAt(l.v.Now, u.from), func(past state.View) { current.Why = t.question.Answer(l.v, past, u.from).Why })
+	}
 	for found, ended := true, false; found; {
 		switch {
 		case t.answer.Allowed && current.From == 0:
@@ -201,6 +213,6 @@ func (l *pastReaders) list(at path, changes *audit.Changes, u *unfinished) bool 
 			return true
 		}
 	}
-	l.next = op.Cursor(fmt.Sprintf("%s|%d %d %d %d %s", at.cursor(), t.revision, t.at, t.sequence, current.From, u.principal))
+	l.next = op.Cursor(fmt.Sprintf("%s|%d %d %d %d %d %s", at.cursor(), t.revision, t.at, t.sequence, current.From, current.Level, u.principal))
 	return false
 }

@@ -41,7 +41,7 @@ func newPeriod(v *op.View, since, until state.Time) (period, *fault.Fault) {
 	switch {
 	case since >= start:
 		revision, start = audit.RevisionAt(v.Now, since), since
-	case since != 0 && audit.Pruned(v.Now) > 0:
+	case (since != 0 || until < start) && audit.Pruned(v.Now) > 0:
 		return period{}, fault.New(fault.StateCompacted, "the audit trail of that time was pruned; ask for a later time")
 	}
 	return period{moment{revision, start, audit.SizeAt(v.Now, revision)}, until}, nil

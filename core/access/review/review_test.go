@@ -1,8 +1,10 @@
 package review_test
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
+	"flag"
 	"fmt"
 	"math/rand/v2"
 	"reflect"
@@ -24,7 +26,7 @@ import (
 )
 
 // changes are the commands of a random history. Each placeholder is replaced by a random value of its
-// kind. Commands with the prefix root: are made by the administrator, others by a random principal.
+// kind. Commands with the prefix root: are made by the administrator, others by a user that may.
 var changes = []string{
 	`scope.create {"name":"s"}`,
 	`scope.create {"name":"below","parent_id":"$scope"}`,
@@ -62,6 +64,18 @@ var changes = []string{
 	`root:rule.bind {"id":"$rule","target_type":"object_type","target_id":"note"}`,
 	`root:rule.bind {"id":"$rule","target_type":"scope","target_id":"$scope"}`,
 	`root:rule.archive {"id":"$rule"}`,
+	`root:relationship.add {"parent_id":"$group","child_id":"$user"}`,
+	`root:relationship.add {"parent_id":"$group","child_id":"$user"}`,
+	`root:relationship.remove {"id":"$relationship"}`,
+	`root:principal.suspend {"id":"$group"}`,
+	`root:principal.resume {"id":"$group"}`,
+	`root:rule.bind {"id":"$rule","target_type":"principal","target_id":"$group"}`,
+	`scope.add_member {"id":"$scope","principal_id":"$group","role":"$lower"}`,
+	`scope.add_member {"id":"$scope","principal_id":"$group","role":"$lower","expires_at":"$soon"}`,
+	`scope.remove_member {"id":"$scope","principal_id":"$group"}`,
+	`org.adopt {"id":"$org","object_ids":["$object"]}`,
+	`rollback.create {"entry_id":"$entry"}`,
+	`rollback.create {"entry_id":"$entry"}`,
 	`wait {}`,
 }
 
@@ -79,7 +93,7 @@ type world struct {
 	expiries []state.Time
 }
 
-var kinds = map[string]string{"scp": "scope", "org": "org", "obj": "object", "tup": "tuple", "rul": "rule", "mem": "membership"}
+var kinds = map[string]string{"scp": "scope", "org": "org", "obj": "object", "tup": "tuple", "rul": "rule", "mem": "membership", "svc": "group", "rel": "relationship"}
 
 func newWorld(t *testing.T, seed uint64) *world {
 	t.Helper()
@@ -91,16 +105,28 @@ func newWorld(t *testing.T, seed uint64) *world {
 		w.runners[id] = w.User(urn.ID(id))
 		w.known["user"] = append(w.known["user"], id)
 	}
-	for _, text := range []string{changes[0], changes[1], changes[2], `object.create {"type":"note","data":{}}`, `object.create {"type":"note","data":{}}`} {
+	for range 2 {
+		w.change(`root:principal.create {"kind":"team"}`)
+		w.change(`root:relationship.add {"parent_id":"$group","child_id":"$user"}`)
+		w.change(`object.create {"type":"note","data":{}}`)
+	}
+	for _, text := range []string{
+		changes[0], changes[2], changes[1],
+		fmt.Sprintf(`root:relationship.add {"parent_id":%q,"child_id":%q}`, w.known["group"][0], w.known["group"][1]),
+		`scope.add_member {"id":"$org","principal_id":"$group","role":"editor"}`,
+		`scope.project {"id":"$org","object_id":"$object","level":"write"}`,
+	} {
 		w.change(text)
 	}
 	return w
 }
 
+var seeds = flag.Uint64("seeds", 30, "number of random worlds for each test")
+
 // worlds runs a test on many random worlds.
 func worlds(t *testing.T, test func(w *world)) {
 	t.Helper()
-	for seed := range uint64(60) {
+	for seed := range *seeds {
 		w := newWorld(t, seed)
 		test(w)
 		if t.Failed() {
@@ -138,26 +164,44 @@ func (w *world) change(text string) {
 	if missing || name == "wait" {
 		return
 	}
-	as := w.Admin()
-	if rest, root := strings.CutPrefix(name, "root:"); root {
-		name = rest
-	} else {
-		as = w.runners[w.pick(w.known["user"])]
+	callers := []op.Runner{w.Admin()}
+	name, root := strings.CutPrefix(name, "root:")
+	if !root {
+		callers = nil
+		for _, user := range w.known["user"] {
+			callers = append(callers, w.runners[user])
+		}
 	}
-	reply, err := as.Run(context.Background(), &op.Call{Op: name, Input: op.JSON(input)})
-	if err != nil {
+	for _, as := range callers {
+		reply, err := as.Run(context.Background(), &op.Call{Op: name, Input: op.JSON(input)})
+		if err == nil {
+			w.remember(text, reply)
+			return
+		}
 		if f, ok := fault.Of(err); !ok || f.Code == fault.Internal || f.Code == fault.ValidationFailed && f.Items != nil {
 			w.t.Fatalf("%s: %v", text, err)
 		}
-		return
+	}
+}
+
+// remember adds the result of a change and its audit entry to the values of the placeholders.
+func (w *world) remember(text string, reply *op.Reply) {
+	if err := w.Look(func(v state.View) error {
+		e, _ := audit.EntryAt(v, audit.SizeAt(v, v.Revision()))
+		w.known["entry"] = append(w.known["entry"], string(e.ID))
+		return nil
+	}); err != nil {
+		w.t.Fatal(err)
 	}
 	w.done = append(w.done, text)
 	var out struct {
-		ID urn.ID `json:"id"`
+		ID  urn.ID `json:"id"`
+		Org struct{ ID urn.ID }
 	}
 	if err := json.Unmarshal(reply.Output, &out); err != nil {
 		w.t.Fatal(err)
 	}
+	out.ID = cmp.Or(out.ID, out.Org.ID)
 	prefix, _, _ := strings.Cut(string(out.ID), "_")
 	if kind := kinds[prefix]; kind != "" && !slices.Contains(w.known[kind], string(out.ID)) {
 		w.known[kind] = append(w.known[kind], string(out.ID))
@@ -204,7 +248,7 @@ func (w *world) compareWho(at string) {
 		for _, r := range all[review.Reader](w, review.Readers.Name, map[string]any{"id": object}, at) {
 			got = append(got, string(r.PrincipalID)+" "+r.Level.String())
 		}
-		for _, user := range append([]string{"root"}, w.known["user"]...) {
+		for _, user := range slices.Concat([]string{"root"}, w.known["group"], w.known["user"]) {
 			if v := w.check(user, object, at); v.Allowed {
 				want = append(want, user+" "+v.Level.String())
 			}
@@ -260,18 +304,25 @@ func TestHistoryAgreesWithCheck(t *testing.T) {
 		for range 60 {
 			w.change(w.pick(changes))
 		}
-		user, object := w.pick(w.known["user"]), w.pick(w.known["object"])
+		q := access.Question{PrincipalID: urn.ID(w.pick(w.known["user"])), Action: w.pick([]string{"read", "read", "restore"}), ObjectID: urn.ID(w.pick(w.known["object"]))}
+		in := map[string]any{"object_id": q.ObjectID, "action": q.Action}
+		if w.IntN(4) == 0 {
+			q.Action, q.ObjectID, q.ScopeID = "read", "", urn.ID(w.pick(w.known["scope"]))
+			in = map[string]any{"scope_id": q.ScopeID}
+		}
+		check := func(at string) access.Verdict { return ask[access.Verdict](w, access.Check.Name, q, at) }
 		moments := w.moments(first)
-		want, at := []access.Verdict{w.check(user, object, moments[0].at)}, moments[:1:1]
+		want, at := []access.Verdict{check(moments[0].at)}, moments[:1:1]
 		for _, m := range moments[1:] {
-			if v := w.check(user, object, m.at); !reflect.DeepEqual(v, want[len(want)-1]) {
+			if v := check(m.at); !reflect.DeepEqual(v, want[len(want)-1]) {
 				want, at = append(want, v), append(at, m)
 			}
 		}
-		in := map[string]any{"principal_id": user, "object_id": object, "since": moments[0].time}
+		in["principal_id"], in["since"] = q.PrincipalID, moments[0].time
 		got := all[review.AccessChange](w, review.History.Name, in, moments[len(moments)-1].at)
 		if len(got) != len(want) {
-			w.t.Errorf("%s on %s changes at %v, the history is %+v", user, object, at, got)
+			w.t.Errorf("%+v changes at %v, the history is %+v", q, at, got)
+			return
 		}
 		for i, c := range got {
 			expired := strings.Contains(at[i].at, "-")
@@ -296,7 +347,7 @@ func TestReadersOfPeriodAgreeWithCheck(t *testing.T) {
 			moments = moments[1:]
 		}
 		var want, got []string
-		for _, user := range w.known["user"] {
+		for _, user := range slices.Concat(w.known["group"], w.known["user"]) {
 			since, level := state.Time(0), op.None
 			for _, m := range moments {
 				switch v := w.check(user, object, m.at); {

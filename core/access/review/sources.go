@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/identity/relation"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -20,9 +21,8 @@ type way struct {
 	stage stage
 	// scope is the scope that the object is shared into.
 	scope urn.ID
-	// id is the tuple, or the scope of the membership with this role.
-	id   urn.ID
-	role string
+	// id is the tuple or the membership.
+	id urn.ID
 }
 
 // stage is the kind of a way. The stages are searched in this order.
@@ -42,14 +42,13 @@ func wayOf(r *op.Reason) way {
 	case op.ViaTuple:
 		return way{stage: stageTuple, id: r.TupleID}
 	}
-	return way{stage: stageMember, scope: cmp.Or(r.FromScopeID, r.ScopeID), id: r.ScopeID, role: r.Role}
+	return way{stage: stageMember, scope: cmp.Or(r.FromScopeID, r.ScopeID), id: r.MembershipID}
 }
 
 // compare orders ways roughly as they are searched.
 func (w way) compare(other way) int {
 	return cmp.Or(slices.Index(stages, w.stage)-slices.Index(stages, other.stage),
-		strings.Compare(string(w.scope), string(other.scope)), strings.Compare(string(w.id), string(other.id)),
-		strings.Compare(w.role, other.role))
+		strings.Compare(string(w.scope), string(other.scope)), strings.Compare(string(w.id), string(other.id)))
 }
 
 var stages = []stage{stageOwner, stageTuple, stageMember}
@@ -62,29 +61,17 @@ type candidate struct {
 
 // path is a position in the search: the stage, then the ids that lead to the candidate. For a
 // member these are the scope that the object is shared into, the scopes below it down to that of
-// the membership, the membership and, for a member of a group, the principal.
+// the membership, the membership and, for a member of a group, its position in the group.
 type path []urn.ID
 
 func (p path) then(id urn.ID) path { return append(slices.Clip(p), id) }
 
-func (p path) cursor() op.Cursor {
-	words := make([]string, len(p))
-	for i, id := range p {
-		words[i] = string(id)
-	}
-	return op.Cursor(strings.Join(words, " "))
-}
+func (p path) cursor() op.Cursor { return relation.Position(p).Cursor() }
 
 // parsePath parses a cursor. Its ids are used as keys, so they must have the right form.
 func parsePath(cursor string) (path, *fault.Fault) {
-	if cursor == "" {
-		return nil, nil
-	}
-	var p path
-	for w := range strings.SplitSeq(cursor, " ") {
-		p = append(p, urn.ID(w))
-	}
-	if !p.valid() {
+	p := path(relation.ParsePosition(cursor))
+	if len(p) > 0 && !p.valid() {
 		return nil, fault.New(fault.InvalidCursor, "the cursor does not belong to this list; start again without a cursor")
 	}
 	return p, nil
@@ -101,7 +88,7 @@ func (p path) valid() bool {
 			switch {
 			case urn.IsValid(id, urn.PrefixScope, urn.PrefixOrg):
 			case i > 0 && urn.IsValid(id, urn.PrefixMembership):
-				return len(p) <= i+3 // a member of a group may follow
+				return true // a position in a group may follow
 			default:
 				return false
 			}
@@ -229,21 +216,44 @@ func (s *sources) members(at path, into, scope urn.ID, p path) bool {
 	last := urn.ID("")
 	if len(p) > 0 {
 		last = p[0]
+		if m, ok := tenancy.FindMembership(s.view, last); ok && !s.group(at.then(last), into, m, p[1:]) {
+			return false
+		}
 	}
 	rows := tenancy.MembersAfter(s.view, scope, last)
 	defer rows.Close()
 	for rows.Next() {
 		m := rows.Row()
 		c := candidate{}
-		switch {
-		case s.past != nil:
-			if s.past.lived(m) {
-				c = candidate{m.PrincipalID, way{stage: stageMember, scope: into, id: m.ID}}
-			}
-		case m.Live(s.at):
-			c = candidate{m.PrincipalID, way{stageMember, into, scope, string(m.Role)}}
+		if s.counts(m) {
+			c = candidate{m.PrincipalID, way{stageMember, into, m.ID}}
 		}
-		if !s.visit(at.then(m.ID), c) {
+		if !s.visit(at.then(m.ID), c) || !s.group(at.then(m.ID), into, m, nil) {
+			return false
+		}
+	}
+	return true
+}
+
+// counts reports whether a membership may give access at the time or in the period of the search.
+func (s *sources) counts(m *tenancy.Membership) bool {
+	if s.past != nil {
+		return s.past.lived(m)
+	}
+	return m.Live(s.at)
+}
+
+// group searches the principals that share a membership, after a position.
+func (s *sources) group(at path, into urn.ID, m *tenancy.Membership, p path) bool {
+	members, extends := relation.Members, m.Extends
+	if s.past != nil {
+		members, extends = relation.PastMembers, true // a rollback may have reset Extends
+	}
+	if !extends || !s.counts(m) {
+		return true
+	}
+	for position, member := range members(s.view, m.PrincipalID, relation.Position(p)) {
+		if !s.visit(slices.Concat(at, path(position)), candidate{member, way{stageMember, into, m.ID}}) {
 			return false
 		}
 	}

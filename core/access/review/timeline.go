@@ -51,9 +51,11 @@ func (t *timeline) begin(m moment) {
 func (t *timeline) decide(changed []urn.ID) {
 	*t.decisions--
 	t.v.AtRevision(t.revision, func(past state.View) {
-		for _, id := range changed {
+		for i := 0; i < len(changed); i++ {
+			id, known := changed[i], len(t.depends.ids)
 			t.expires = slices.DeleteFunc(t.expires, func(e expiry) bool { return e.id == id })
 			t.expires = append(t.expires, t.depends.update(past, id)...)
+			changed = append(changed, t.depends.ids[known:]...)
 		}
 		t.answer = t.question.Answer(t.v, past, t.at)
 	})

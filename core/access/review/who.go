@@ -1,7 +1,6 @@
 package review
 
 import (
-	"iter"
 	"strconv"
 
 	"github.com/weir-store/weir/core/fault"
@@ -41,7 +40,7 @@ type Reader struct {
 var Readers = op.NewQuery(Ops, op.Spec[WhoInput, op.Page[Reader]]{
 	Name:    "who",
 	Summary: "List the principals that can see an object, with their levels and the reasons.",
-	Doc: "Each principal is listed once, for which access.check allows read. With since or until, the list contains all principals that had access " +
+	Doc: "Lists each principal for which access.check allows read once, including groups and their members. With since or until, the list contains all principals that had access " +
 		"at some time in the period, with the times; a principal whose access was interrupted is listed once for each part. " +
 		"This requires the admin level on the object, cluster administrator rights or the permission audit.read, and is recorded in the audit trail.",
 	Route:    "GET /v1/objects/{id}/access",
@@ -90,8 +89,7 @@ func (in *WhoInput) readers(v *op.View, start path) op.Page[Reader] {
 	var items []Reader
 	var next op.Cursor
 	seen := 0
-	r := request(in.ID, v.At)
-	r.Environment, r.OrgID = v.Trace.EnvironmentID, v.OrgID()
+	r := op.Request{Action: "read", Target: op.Object(in.ID), Need: op.Read, Time: v.At, Environment: v.Trace.EnvironmentID, OrgID: v.OrgID()}
 	search := sources{view: v.View, at: v.At, object: in.ID}
 	search.visit = func(p path, c candidate) bool {
 		seen++
@@ -105,23 +103,6 @@ func (in *WhoInput) readers(v *op.View, start path) op.Page[Reader] {
 	}
 	search.after(start)
 	return op.NewPage(items, next)
-}
-
-// ReadersOf returns each principal that can read an object, with its level. The order depends on the
-// reasons for the access.
-func ReadersOf(a op.Authorizer, v state.View, object urn.ID, at state.Time) iter.Seq2[urn.ID, op.Level] {
-	return func(yield func(urn.ID, op.Level) bool) {
-		search := sources{view: v, at: at, object: object}
-		search.visit = func(_ path, c candidate) bool {
-			d, ok := c.decide(a, v, request(object, at))
-			return !ok || yield(c.principal, d.Level)
-		}
-		search.after(nil)
-	}
-}
-
-func request(object urn.ID, at state.Time) op.Request {
-	return op.Request{Action: "read", Target: op.Object(object), Need: op.Read, Time: at}
 }
 
 // decide decides the request for the candidate. It returns true if the request is allowed and the way
