@@ -117,10 +117,10 @@ func tooLong(field string) *fault.Fault {
 	return fault.New(fault.ValidationFailed, "%s %s", field, detail).At(fault.Item{Pointer: "/" + field, Code: string(fault.ValidationFailed), Detail: detail})
 }
 
-// inviter returns the caller's membership that permits the invitation. It is empty for a host
-// that acts as itself.
+// inviter returns the caller's membership that permits the invitation, or that of one of its groups.
+// It is empty for a host that acts as itself.
 func inviter(tx *op.Tx, org *tenancy.Header, role tenancy.Role) (member urn.ID, f *fault.Fault) {
-	m, ok := tenancy.Current(tx, org, tx.Caller.ID, tx.Time())
+	m, ok := senderMembership(tx, org, tx.Caller.ID, role, tx.Time())
 	switch {
 	case ok && m.Status == tenancy.StatusActive && canInvite(m.Role, role):
 		return m.ID, nil

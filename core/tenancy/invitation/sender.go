@@ -17,6 +17,21 @@ const (
 	maxScanned = 1000
 )
 
+// senderMembership returns the membership by which a principal invites to a role: its own, unless only that
+// of one of its groups permits the invitation.
+func senderMembership(v state.View, org *tenancy.Header, principal urn.ID, role tenancy.Role, at state.Time) (*tenancy.Membership, bool) {
+	own, ok := tenancy.Current(v, org, principal, at)
+	if ok && own.Status == tenancy.StatusActive && canInvite(own.Role, role) {
+		return own, true
+	}
+	for _, group := range tenancy.GroupsIn(v, org.ID, principal, at) {
+		if m, in := tenancy.Current(v, org, group, at); in && m.Role == tenancy.Admin {
+			return m, true
+		}
+	}
+	return own, ok
+}
+
 // When a member leaves, is removed or gets a lower role, the invitations that they could no
 // longer send are revoked.
 var _ = tenancy.OnMembershipEnd(func(tx *op.Tx, org, principal urn.ID) error {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
+	"github.com/weir-store/weir/core/identity/relation"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/invitation"
@@ -217,4 +218,29 @@ func TestGrantsEndWithTheStay(t *testing.T) {
 		t.Errorf("the first invitation is %s", i.Status)
 	}
 	y.Verify()
+}
+
+// An administrator by a group can invite. The invitation can be accepted only while they still could.
+func TestSenderByGroup(t *testing.T) {
+	y := newFixture(t)
+	group := must(y, "root", identity.Create, identity.CreateInput{Kind: relation.KindGroup}).ID
+	m := must(y, ann, org.AddMember, org.AddMemberInput{ID: y.org, UsrID: group, Role: tenancy.Admin})
+	join := relation.AddInput{ParentID: group, ChildID: cyd}
+	joined := must(y, "root", relation.Add, join)
+	if _, err := do(y, cyd, invitation.Create, y.filled(invitation.CreateInput{Role: tenancy.Owner})); code(t, err) != fault.RoleHierarchy {
+		t.Errorf("inviting an owner: %v", err)
+	}
+	first, second := y.invite(cyd, invitation.CreateInput{}), y.invite(cyd, invitation.CreateInput{Identifier: "eve@example.com"})
+	must(y, "root", relation.Remove, relation.RemoveInput{ID: joined.ID})
+	if _, err := y.accept(forUser(dan), first.ID, "dan@example.com", ""); code(t, err) != fault.PermissionDenied {
+		t.Errorf("the sender left the group: %v", err)
+	}
+	must(y, "root", relation.Add, join)
+	if _, err := y.accept(forUser(dan), first.ID, "dan@example.com", ""); err != nil {
+		t.Errorf("the sender is in the group: %v", err)
+	}
+	must(y, ann, org.ChangeRole, org.ChangeRoleInput{ID: m.ID, NewRole: tenancy.Member})
+	if got := y.get(second.ID).Status; got != invitation.StatusRevoked {
+		t.Errorf("the group lost its role, and the invitation is %s", got)
+	}
 }

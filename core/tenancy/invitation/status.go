@@ -73,7 +73,7 @@ func (r *Row) senderLost(v state.View, org *tenancy.Header, at state.Time) (e en
 		return end{}, false
 	}
 	last := sent
-	tenancy.History(v, r.OrgID, r.InvitedBy, sent.ID).Each(func(m *tenancy.Membership) bool {
+	tenancy.History(v, r.OrgID, sent.PrincipalID, sent.ID).Each(func(m *tenancy.Membership) bool {
 		if m.Root != sent.Root {
 			return false
 		}
@@ -116,7 +116,7 @@ func (r *Row) checkSender(v *op.View, org *tenancy.Header) *fault.Fault {
 	d := v.Authorizer.Decide(v.Now, op.Request{
 		Principal: r.InvitedBy, Action: actionCreate, Target: op.Scope(r.OrgID), Need: op.Admin, Time: v.Time, Environment: v.Trace.EnvironmentID,
 	})
-	m, ok := tenancy.Current(v.Now, org, r.InvitedBy, v.Time)
+	m, ok := senderMembership(v.Now, org, r.InvitedBy, r.Role, v.Time)
 	if d.Allowed && ok && m.Status == tenancy.StatusActive && canInvite(m.Role, r.Role) {
 		return nil
 	}
