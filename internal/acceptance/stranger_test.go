@@ -196,7 +196,9 @@ func (s stranger) walk(t *testing.T, r route, things, nothings map[string]string
 		return s.ask(t, r.method, path, body, append(header{"Content-Type", r.media}, s.header...)...)
 	}
 	a, b := ask(things), ask(nothings)
-	if a.blind() != b.blind() {
+	// The trail contains the stranger's own rejected calls, which nodes write later. learnsNothing compares them.
+	ownTrail := r.path == "/v1/audit/entries" && a.status == 200 && b.status == 200
+	if !ownTrail && a.blind() != b.blind() {
 		t.Errorf("%v\n%v\nabout nothing is\n%v\n%v", a, a.header, b, b.header)
 	}
 	switch {
