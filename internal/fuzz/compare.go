@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
-	"sort"
 	"strings"
 
 	"github.com/weir-store/weir/core/access"
@@ -16,23 +15,45 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
-// compare compares the access decisions of store and model: for all principals now, and for
-// one at a random earlier time.
+// compare compares store and model, now and at a random earlier time: the readers of one object, and
+// all decisions and lists of one principal. If the model allows another principal something else than
+// before the last step, it compares that one too.
 func (w *comparedStore) compare(r *rand.Rand) error {
 	for p := range w.principals {
-		if err := w.compareAt(r, p, w.past[len(w.past)-1], w.now); err != nil {
+		if !affected(w, p) {
+			continue
+		}
+		if err := w.compareAt(r, p, w.now, checkPrincipal); err != nil {
 			return err
 		}
 	}
-	first, last := w.past[0].at, w.now
-	at := first + state.Time(r.Uint64N(uint64(last-first)+1))
-	// The newest version that is not after the time.
-	i := sort.Search(len(w.past), func(i int) bool { return w.past[i].at > at }) - 1
-	return w.compareAt(r, r.IntN(len(w.principals)), w.past[i], at)
+	first := w.past[0].at
+	earlier := first + state.Time(r.Uint64N(uint64(w.now-first)+1))
+	if r.IntN(2) == 0 { // most of the time passes in few steps
+		earlier = w.past[r.IntN(len(w.past))].at
+	}
+	for _, at := range []state.Time{w.now, earlier} {
+		if err := w.compareAt(r, r.IntN(len(w.principals)), at, checkPrincipal, checkReaders); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
-// compareAt compares what a principal can access as of a version of the model.
-func (w *comparedStore) compareAt(r *rand.Rand, p int, m modelVersion, at state.Time) error {
+// affected reports whether the last step changed a level of a principal in the model.
+func affected(w *comparedStore, p int) bool {
+	before := &w.past[max(len(w.past)-2, 0)]
+	for o := range w.objects {
+		if before.model.allowed(question{"read", p, o, before.at}) != w.allowed(question{"read", p, o, w.now}) {
+			return true
+		}
+	}
+	return false
+}
+
+// compareAt runs checks for a principal as of a time.
+func (w *comparedStore) compareAt(r *rand.Rand, p int, at state.Time, checks ...func(*comparison) error) error {
+	m := w.past.at(at)
 	now, err := w.look(w.revision())
 	if err != nil {
 		return err
@@ -44,6 +65,16 @@ func (w *comparedStore) compareAt(r *rand.Rand, p int, m modelVersion, at state.
 		}
 	}
 	c := comparison{comparedStore: w, r: r, moment: m, at: at, then: then, now: now, p: p}
+	for _, check := range checks {
+		if err := check(&c); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkPrincipal checks all decisions and lists of the principal.
+func checkPrincipal(c *comparison) error {
 	for _, compare := range []func() error{c.checkDecisions, c.checkVisible, c.checkLists} {
 		if err := compare(); err != nil {
 			return err
@@ -56,7 +87,7 @@ func (w *comparedStore) compareAt(r *rand.Rand, p int, m modelVersion, at state.
 type comparison struct {
 	*comparedStore
 	r         *rand.Rand
-	moment    modelVersion
+	moment    *modelVersion
 	at        state.Time
 	then, now state.View
 	p         int
@@ -94,8 +125,9 @@ func (c *comparison) decide(action string, o int) (op.Level, error) {
 		Principal: c.principals[c.p].id, Action: action, Target: op.Object(id), Need: need, Time: c.at, Explain: c.r.IntN(4) == 0,
 	})
 	c.checks++
-	hidden := c.moment.model.level(c.p, o, c.at) == op.None
-	if d.Level != level || d.Allowed != (level >= need) || d.Visible && hidden || action == "read" && level >= op.Read && !d.Visible {
+	hidden := c.moment.model.level(question{action, c.p, o, c.at}) == op.None
+	frozen := action != "read" && need > op.Read && readOnly(&c.moment.model, o)
+	if d.Level != level || d.Allowed != (level >= need && !frozen) || d.Visible && hidden || action == "read" && level >= op.Read && !d.Visible {
 		return level, c.differencef("for %s has %s on %s (hidden: %t); asked for %s it was decided %+v", action, level, id, hidden, need, d)
 	}
 	return level, nil
@@ -170,9 +202,9 @@ func (c *comparison) listing(in objects.ListInput) []urn.ID {
 	past := c.moment.model
 	var found []object
 	for o, x := range past.objects {
-		visible := c.allowed(question{"read", c.p, o, c.comparedStore.now}) >= op.Read
-		owned := !in.OwnedOnly || c.objects[o].owner == c.p
-		if visible && owned && (in.Include != "" || !x.deleted) && (in.Type == "" || x.typ == in.Type) {
+		level := c.allowed(question{"read", c.p, o, c.comparedStore.now})
+		owned := !in.OwnedOnly || level == op.Own
+		if level >= op.Read && owned && (in.Include != "" || !x.deleted) && (in.Type == "" || x.typ == in.Type) {
 			found = append(found, x)
 		}
 	}
@@ -209,7 +241,7 @@ func pages[In, Item any](c *comparison, who op.Caller, q op.Query[In, op.Page[It
 			return nil, fmt.Errorf("%s: %w", q.Name, err)
 		}
 		items = append(items, page.Items...)
-		if len(items) > len(c.objects) {
+		if len(items) > len(c.past)*len(c.principals) {
 			return nil, c.differencef("%s returns too many items: %v", q.Name, items)
 		}
 		if !page.HasMore {

@@ -1,5 +1,5 @@
-// Package fuzz compares the store with a model. It creates random principals, scopes,
-// memberships, shares and rules, changes them with the real commands, and after each change
+// Package fuzz compares the store with a model. It creates random principals, groups, organizations,
+// scopes, memberships, shares and rules, changes them with the real commands, and after each change
 // compares the store's access decisions with those of the model, now and at earlier times.
 package fuzz
 
@@ -35,6 +35,8 @@ type Config struct {
 	Sight op.Authorizer
 	// Progress is called after each graph with the number of completed graphs. Optional.
 	Progress func(done int)
+	// unreduced reports violations with all their steps, which is much faster.
+	unreduced bool
 }
 
 // Result is the result of a run.
@@ -161,7 +163,11 @@ type script struct {
 	mutations   []step
 }
 
-const growthSteps = 40
+const (
+	growthSteps = 50
+	// periods is the number of periods whose readers are compared at the end of a graph.
+	periods = 2
+)
 
 func (f *fuzzer) script(n int) script {
 	r := rand.New(rand.NewPCG(f.Seed, uint64(n)))
@@ -183,7 +189,9 @@ func (f *fuzzer) graph(n int) (*comparedStore, error) {
 	if !errors.As(err, &what) {
 		return w, err
 	}
-	w, what = f.shorten(s, w, what)
+	if !f.unreduced {
+		w, what = f.shorten(s, w, what)
+	}
 	return w, &Violation{Seed: f.Seed, Graph: n, What: string(what), Script: w.did}
 }
 
@@ -212,6 +220,15 @@ func (f *fuzzer) steps(w *comparedStore, r *rand.Rand, s script) error {
 			return err
 		}
 		if err := w.compare(r); err != nil {
+			return err
+		}
+	}
+	for p := 0; p < len(w.principals) && len(w.past) > 0; p++ {
+		checks := []func(*comparison) error{checkPrincipal}
+		if p < periods {
+			checks = append(checks, checkPeriod)
+		}
+		if err := w.compareAt(r, p, w.now, checks...); err != nil {
 			return err
 		}
 	}

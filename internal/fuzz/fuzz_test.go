@@ -2,8 +2,11 @@ package fuzz
 
 import (
 	"context"
+	"flag"
 	"testing"
 )
+
+var graphs = flag.Int("graphs", 40, "number of graphs in TestB7")
 
 func run(t *testing.T, c Config) Result {
 	t.Helper()
@@ -14,15 +17,10 @@ func run(t *testing.T, c Config) Result {
 	return r
 }
 
-// TestB7 compares decisions, levels, lists and visible sets with brute force on random graphs.
+// TestB7 compares decisions, levels, lists, visible sets and readers with brute force on random graphs.
 func TestB7(t *testing.T) {
-	graphs := 60
-	if testing.Short() {
-		graphs = 10
+	r := run(t, Config{Seed: 1, Graphs: *graphs, Mutations: 100})
+	if t.Log(r); len(r.Violations) > 0 {
+		t.Fail()
 	}
-	r := run(t, Config{Seed: 1, Graphs: graphs, Mutations: 100})
-	for _, v := range r.Violations {
-		t.Error(v)
-	}
-	t.Logf("%+v", r)
 }

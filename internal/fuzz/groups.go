@@ -1,9 +1,11 @@
 package fuzz
 
 import (
+	"math"
 	"slices"
 
 	"github.com/weir-store/weir/core/identity/relation"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -15,42 +17,49 @@ var groupKinds = []string{"group", "team", "group"}
 type inGroup struct {
 	id            urn.ID
 	member, group int
+	added         state.Time
 	removed       bool
 }
 
 // maxNesting is the number of relationships by which a principal can belong to a group.
 const maxNesting = 5
 
-// groupsOf returns the groups that a principal belongs to.
-func (m *model) groupsOf(p int) []int {
+// anyTime is later than all changes.
+const anyTime = state.Time(math.MaxInt64)
+
+// groupsOf returns the groups that a principal belongs to by relationships that were added up to a time.
+func (m *model) groupsOf(p int, since state.Time) []int {
 	if !m.principals[p].active {
 		return nil
 	}
 	reached := []int{p}
 	for range maxNesting {
-		next := slices.Clone(reached)
+		next := reached
 		for _, r := range m.inGroups {
-			if !r.removed && slices.Contains(reached, r.member) && m.principals[r.group].active && !slices.Contains(next, r.group) {
+			if !r.removed && r.added <= since && slices.Contains(reached, r.member) && m.principals[r.group].active && !slices.Contains(next, r.group) {
 				next = append(next, r.group)
 			}
 		}
+		if len(next) == len(reached) {
+			break
+		}
 		reached = next
 	}
-	return slices.DeleteFunc(reached, func(r int) bool { return r == p })
+	return reached[1:]
 }
 
 // hasAccess reports whether a principal has the access of a membership: its own, or that of a group it
 // belongs to. Groups are owners only of scopes that they created, which their members do not share.
 func hasAccess(m *model, p int, x member) bool {
-	return x.principal == p || x.role != tenancy.Owner && slices.Contains(m.groupsOf(p), x.principal)
+	return x.principal == p || x.role != tenancy.Owner && slices.Contains(m.groupsOf(p, anyTime), x.principal)
 }
 
 func addToGroup(w *comparedStore, s step) error {
 	group := len(w.principals) - 1 - int(s.a)%len(groupKinds)
 	in := inGroup{member: int(s.b) % len(w.principals), group: group}
 	row, ok, err := administer(w, relation.Add, relation.AddInput{ParentID: w.principals[group].id, ChildID: w.principals[in.member].id})
-	if ok {
-		in.id = row.ID
+	if ok && !slices.ContainsFunc(w.inGroups, func(x inGroup) bool { return x.id == row.ID && !x.removed }) {
+		in.id, in.added = row.ID, w.now
 		w.inGroups = append(slices.DeleteFunc(w.inGroups, func(x inGroup) bool { return x.id == row.ID }), in)
 	}
 	return err

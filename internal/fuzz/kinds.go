@@ -20,9 +20,11 @@ var growth = []kind{
 	{"create object", 4, createObject},
 	{"create scope", 3, createScope},
 	{"add member", 5, addMember},
-	{"project", 5, project},
+	{"project", 7, project},
 	{"write tuple", 2, writeTuple},
 	{"add to group", 3, addToGroup},
+	{"create organization", 1, createOrg},
+	{"add to organization", 4, onOrg(addMember)},
 }
 
 // mutations are all later changes.
@@ -52,6 +54,11 @@ var mutations = []kind{
 	{"bind rule", 5, bindRule},
 	{"unbind rule", 4, unbindRule},
 	{"archive rule", 1, archiveRule},
+	{"create organization", 1, createOrg},
+	{"add to organization", 5, onOrg(addMember)},
+	{"remove from organization", 3, onOrg(removeMember)},
+	{"suspend organization", 3, onOrg(suspendOrg)},
+	{"adopt", 3, onOrg(adopt)},
 }
 
 var (
@@ -74,7 +81,7 @@ func createObject(w *comparedStore, s step) error {
 	typ := types[s.b%2]
 	o, ok, err := try(w, who, true, objects.Create, objects.CreateInput{Type: typ, Data: op.JSON(`{}`)})
 	if ok {
-		w.objects = append(w.objects, object{id: o.ID, typ: typ, owner: who})
+		w.objects = append(w.objects, object{id: o.ID, typ: typ, owner: who, org: orgOfNew(&w.model, who, w.now)})
 	}
 	return err
 }
@@ -85,8 +92,19 @@ func updateObject(w *comparedStore, s step) error {
 		return nil
 	}
 	who := w.actor(s.a)
-	_, _, err := try(w, who, w.level(who, o, w.next()) >= op.Write, objects.Update, objects.UpdateInput{ID: w.objects[o].id, Data: op.JSON(`{"n":1}`)})
+	_, _, err := try(w, who, mayChange(w, who, o, "update", op.Write), objects.Update, objects.UpdateInput{ID: w.objects[o].id, Data: op.JSON(`{"n":1}`)})
 	return err
+}
+
+// admins returns the owner of an object and the principals with the admin level for an action.
+func admins(w *comparedStore, o int, action string) []int {
+	var found []int
+	for p := range w.principals {
+		if p == w.objects[o].owner || mayChange(w, p, o, action, op.Admin) {
+			found = append(found, p)
+		}
+	}
+	return found
 }
 
 func deleteObject(w *comparedStore, s step) error {
@@ -94,10 +112,10 @@ func deleteObject(w *comparedStore, s step) error {
 	if !ok {
 		return nil
 	}
-	who := w.actor(s.a, w.objects[o].owner)
-	_, ok, err := try(w, who, w.level(who, o, w.next()) >= op.Admin, objects.Delete, objects.DeleteInput{ID: w.objects[o].id})
-	if ok {
-		w.objects[o].deleted = true
+	who := w.actor(s.a, admins(w, o, "delete")...)
+	_, ok, err := try(w, who, mayChange(w, who, o, "delete", op.Admin), objects.Delete, objects.DeleteInput{ID: w.objects[o].id})
+	if ok && !w.objects[o].deleted {
+		w.objects[o].deleted, w.objects[o].deleter = true, who
 	}
 	return err
 }
@@ -107,8 +125,8 @@ func restoreObject(w *comparedStore, s step) error {
 	if !ok {
 		return nil
 	}
-	who := w.actor(s.a, w.objects[o].owner)
-	_, ok, err := try(w, who, w.level(who, o, w.next()) >= op.Admin, objects.Restore, objects.RestoreInput{ID: w.objects[o].id})
+	who := w.actor(s.a, admins(w, o, "restore")...)
+	_, ok, err := try(w, who, mayChange(w, who, o, "restore", op.Admin), objects.Restore, objects.RestoreInput{ID: w.objects[o].id})
 	if ok {
 		w.objects[o].deleted = false
 	}
@@ -120,8 +138,8 @@ func transferObject(w *comparedStore, s step) error {
 	if !ok {
 		return nil
 	}
-	who, to := w.actor(s.a, w.objects[o].owner), int(s.c)%len(w.principals)
-	_, ok, err := try(w, who, w.level(who, o, w.next()) >= op.Own, objects.Transfer, objects.TransferInput{ID: w.objects[o].id, OwnerID: w.principals[to].id})
+	who, to := w.actor(s.a, admins(w, o, "ownership_transfer")...), int(s.c)%len(w.principals)
+	_, ok, err := try(w, who, mayChange(w, who, o, "ownership_transfer", op.Own), objects.Transfer, objects.TransferInput{ID: w.objects[o].id, OwnerID: w.principals[to].id})
 	if ok {
 		w.objects[o].owner = to
 	}
@@ -150,17 +168,17 @@ func createScope(w *comparedStore, s step) error {
 	if len(w.scopes) == maxScopes {
 		return nil
 	}
-	parent, who, may := none, w.actor(s.a), true
+	parent, org, who, may := none, none, w.actor(s.a), true
 	in := tenancy.CreateInput{Name: "s"}
 	if p, ok := of(s.b, len(w.scopes)); ok && s.c%4 > 0 {
-		parent, in.ParentID = p, w.scopes[p].id
+		parent, org, in.ParentID = p, w.scopes[p].org, w.scopes[p].id
 		who = w.actor(s.a, w.owners(p, w.next())...)
 		may = w.scopeLevel(who, p, w.next()) >= op.Admin
 	}
 	made, ok, err := try(w, who, may, tenancy.Create, in)
 	if ok {
-		w.scopes = append(w.scopes, scope{id: made.ID, parent: parent})
-		w.grant(len(w.scopes)-1, who, tenancy.Owner, 0)
+		w.scopes = append(w.scopes, scope{id: made.ID, parent: parent, org: org})
+		w.grant(member{scope: len(w.scopes) - 1, principal: who, role: tenancy.Owner, granted: w.now})
 	}
 	return err
 }
@@ -172,7 +190,7 @@ func addMember(w *comparedStore, s step) error {
 	}
 	who, whom, role := w.actor(s.a, w.owners(in, w.next())...), int(s.c)%len(w.principals), roles[s.d%uint32(len(roles))]
 	need := op.Admin
-	if role == tenancy.Owner || role == tenancy.Admin {
+	if role == tenancy.Owner || role == tenancy.Admin && w.scopes[in].org != in {
 		need = op.Own
 	}
 	var expires state.Time
@@ -183,7 +201,7 @@ func addMember(w *comparedStore, s step) error {
 		ID: w.scopes[in].id, PrincipalID: w.principals[whom].id, Role: role, ExpiresAt: expires,
 	})
 	if ok {
-		w.grant(in, whom, role, expires)
+		w.grant(member{scope: in, principal: whom, role: role, granted: w.now, expires: expires})
 	}
 	return err
 }
@@ -198,12 +216,15 @@ func removeMember(w *comparedStore, s step) error {
 	if n, ok := of(s.d, len(w.members)); ok && s.c%2 == 0 {
 		in, whom = w.members[n].scope, w.members[n].principal
 	}
-	may := w.scopeLevel(who, in, at) >= op.Admin || who == whom && w.scopeLevel(who, in, at) >= op.Read
+	may := w.scopeLevel(who, in, at) >= op.Admin
 	input := tenancy.RemoveInput{ID: w.scopes[in].id, PrincipalID: w.principals[whom].id}
 	if s.d%3 == 0 {
 		input.Role = roles[s.d/3%uint32(len(roles))]
 	}
-	if s.d%2 == 0 {
+	if who == whom {
+		may = mayLeave(w, who, in, input.Role)
+	}
+	if s.d%2 == 0 && w.scopes[in].org != in {
 		input.WhileFrozen = true
 		// Only owners can remove members of a frozen scope.
 		may = may && (!w.scopes[in].frozen || w.scopeLevel(who, in, at) >= op.Own || w.held(in, whom, input.Role, at) == 0)
@@ -221,7 +242,7 @@ func leave(w *comparedStore, s step) error {
 		return nil
 	}
 	m, at := w.members[n], w.next()
-	_, ok, err := try(w, m.principal, w.scopeLevel(m.principal, m.scope, at) >= op.Read, tenancy.Leave, tenancy.ScopeInput{ID: w.scopes[m.scope].id})
+	_, ok, err := try(w, m.principal, mayLeave(w, m.principal, m.scope, ""), tenancy.Leave, tenancy.ScopeInput{ID: w.scopes[m.scope].id})
 	if ok {
 		w.revoke(m.scope, m.principal, "", at)
 	}
@@ -229,13 +250,12 @@ func leave(w *comparedStore, s step) error {
 }
 
 func project(w *comparedStore, s step) error {
-	o, ok := of(s.c, len(w.objects))
-	if !ok || len(w.scopes) == 0 {
+	if len(w.objects) == 0 || len(w.scopes) == 0 {
 		return nil
 	}
-	in := w.scopeFor(s.b, w.objects[o].owner)
+	o, in := w.shareFor(s)
 	who, level := w.actor(s.a, w.objects[o].owner), levels[s.d%3]
-	may := w.objects[o].owner == who && w.scopeLevel(who, in, w.next()) >= op.Write
+	may := mayChange(w, who, o, "projection", op.Own) && w.scopeLevel(who, in, w.next()) >= op.Write
 	_, ok, err := try(w, who, may, tenancy.Project, tenancy.ProjectInput{ID: w.scopes[in].id, ObjectID: w.objects[o].id, Level: level.String()})
 	if ok {
 		w.project(in, o, level)
@@ -243,18 +263,21 @@ func project(w *comparedStore, s step) error {
 	return err
 }
 
-// scopeFor returns any scope, but mostly one into which a principal may share.
-func (w *comparedStore) scopeFor(n uint32, p int) int {
-	var open []int
-	for s := range w.scopes {
-		if w.scopeLevel(p, s, w.next()) >= op.Write {
-			open = append(open, s)
+// shareFor returns any object and scope, but mostly a scope into which the owner may share the object.
+func (w *comparedStore) shareFor(s step) (object, scope int) {
+	var possible []share
+	for o, x := range w.objects {
+		for in := range w.scopes {
+			fresh := w.shared(in, o) == op.None || s.b%4 == 1
+			if fresh && (x.org == none || x.org == w.scopes[in].org) && w.scopeLevel(x.owner, in, w.next()) >= op.Write {
+				possible = append(possible, share{object: o, scope: in})
+			}
 		}
 	}
-	if len(open) == 0 || n%4 == 0 {
-		return int(n/4) % len(w.scopes)
+	if n, ok := of(s.c, len(possible)); ok && s.b%4 > 0 {
+		return possible[n].object, possible[n].scope
 	}
-	return open[int(n/4)%len(open)]
+	return int(s.c) % len(w.objects), int(s.b/4) % len(w.scopes)
 }
 
 func unproject(w *comparedStore, s step) error {
@@ -265,9 +288,9 @@ func unproject(w *comparedStore, s step) error {
 	in, o, at := w.shares[n].scope, w.shares[n].object, w.next()
 	who := w.actor(s.a, append(w.owners(in, at), w.objects[o].owner)...)
 	frozen := s.d%2 == 0
-	owns := w.objects[o].owner == who
+	owns := w.level(question{"revoke", who, o, at}) == op.Own
 	may := owns || w.scopeLevel(who, in, at) >= op.Admin
-	if frozen && !owns && w.scopes[in].frozen && !w.shares[n].revoked {
+	if frozen && !owns && w.scopes[in].org != in && w.scopes[in].frozen && !w.shares[n].revoked {
 		may = may && w.scopeLevel(who, in, at) >= op.Own
 	}
 	_, ok, err := try(w, who, may, tenancy.Unproject, tenancy.UnprojectInput{ID: w.scopes[in].id, ObjectID: w.objects[o].id, WhileFrozen: frozen})
@@ -332,6 +355,9 @@ func (w *comparedStore) held(s, p int, role tenancy.Role, at state.Time) int {
 
 // revoke removes memberships from the model.
 func (w *comparedStore) revoke(s, p int, role tenancy.Role, at state.Time) {
+	if w.scopes[s].archived { // its members keep reading it
+		return
+	}
 	for i := range w.members {
 		if x := &w.members[i]; x.scope == s && x.principal == p && (role == "" || x.role == role) && w.counts(*x, at) {
 			x.revoked = true

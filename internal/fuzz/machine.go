@@ -13,7 +13,10 @@ import (
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/fsm"
 	"github.com/weir-store/weir/fsm/entry"
+	"github.com/weir-store/weir/storage"
+	"github.com/weir-store/weir/storage/key"
 	"github.com/weir-store/weir/storage/memdb"
+	"github.com/weir-store/weir/storage/rowcache"
 )
 
 // start is the initial time: 2026-01-01T00:00:00Z.
@@ -21,10 +24,10 @@ const start = state.Time(1767225600000000)
 
 const hour = state.Time(3600 * 1e6)
 
-// machine is the real state machine over an engine in memory, with one command per log entry
-// and its own clock and entropy.
+// machine is the real state machine over an engine in memory and the cache of rows and decisions, with
+// one command per log entry and its own clock and entropy.
 type machine struct {
-	engine  *memdb.DB
+	engine  storage.Engine
 	fsm     *fsm.Machine
 	catalog *op.Catalog
 	sight   op.Authorizer
@@ -36,7 +39,7 @@ type machine struct {
 const rootKey urn.ID = "pat_01890a5d0c1e7000a000000000000002"
 
 func newMachine(catalog *op.Catalog, sight op.Authorizer) (*machine, error) {
-	m := &machine{engine: memdb.New(), catalog: catalog, sight: sight, now: start, keys: map[urn.ID]urn.ID{apikey.Root: rootKey}}
+	m := &machine{engine: rowcache.New(memdb.New(), 8<<20, key.Hot), catalog: catalog, sight: sight, now: start, keys: map[urn.ID]urn.ID{apikey.Root: rootKey}}
 	var err error
 	if m.fsm, err = fsm.New(m.engine, catalog, sight); err != nil {
 		return nil, err

@@ -35,20 +35,28 @@ type object struct {
 	typ     string
 	owner   int
 	deleted bool
+	// deleter is the principal that deleted it last, and org its organization, or none.
+	deleter, org int
 }
 
-// none is the parent of a root scope.
+// none is the parent of a root scope, and the organization of what belongs to none.
 const none = -1
 
 type scope struct {
-	id               urn.ID
-	parent           int
-	frozen, archived bool
+	id     urn.ID
+	parent int
+	// org is the organization that the scope is or is below.
+	org                                      int
+	frozen, archived, suspended, ownsObjects bool
 }
+
+// grants reports whether the scope gives access to objects.
+func (s scope) grants() bool { return !s.archived && !s.suspended }
 
 type member struct {
 	scope, principal int
 	role             tenancy.Role
+	granted          state.Time
 	// expires is 0 if the membership does not expire.
 	expires state.Time
 	revoked bool
@@ -119,10 +127,10 @@ func (m *model) shared(scope, object int) op.Level {
 }
 
 // level returns the access level of a principal to an object, without rules.
-func (m *model) level(p, o int, at state.Time) op.Level {
+func (m *model) level(q question) op.Level {
 	bare := *m
 	bare.rules, bare.bindings = nil, nil
-	return bare.allowed(question{"read", p, o, at})
+	return bare.allowed(q)
 }
 
 // through returns the levels that an active membership grants on an object.
@@ -143,24 +151,28 @@ func (m *model) through(x member, o int) []grant {
 }
 
 // scopeLevel returns the access level of a principal to a scope: by a role in it, or read
-// access by a role in a parent scope.
+// access by a role in a parent scope. The owners of an organization own its scopes without an owner.
 func (m *model) scopeLevel(p, s int, at state.Time) op.Level {
 	if !m.principals[p].active {
 		return op.None
 	}
 	best := op.None
 	for _, x := range m.members {
-		if !hasAccess(m, p, x) || !m.counts(x, at) {
+		if !hasAccess(m, p, x) || !effective(m, x, at) || m.scopes[x.scope].suspended && onScope(x.role) < op.Admin {
 			continue
 		}
 		if x.scope == s {
 			best = max(best, onScope(x.role))
 			continue
 		}
-		for above := m.scopes[s].parent; above != none && !m.scopes[above].archived; above = m.scopes[above].parent {
-			if above == x.scope {
-				best = max(best, min(op.Read, mostOf(x.role)))
+		for above := m.scopes[s].parent; above != none && m.scopes[above].grants(); above = m.scopes[above].parent {
+			if above != x.scope {
+				continue
 			}
+			if above == m.scopes[s].org && x.role == tenancy.Owner && !m.scopes[s].archived && len(m.owners(s, at)) == 0 {
+				return op.Own
+			}
+			best = max(best, min(op.Read, mostOf(x.role)))
 		}
 	}
 	return best
@@ -170,7 +182,7 @@ func (m *model) scopeLevel(p, s int, at state.Time) op.Level {
 func (m *model) owners(s int, at state.Time) []int {
 	var found []int
 	for _, x := range m.members {
-		if x.scope == s && x.role == tenancy.Owner && m.counts(x, at) && m.principals[x.principal].active {
+		if x.scope == s && x.role == tenancy.Owner && effective(m, x, at) && m.principals[x.principal].active {
 			found = append(found, x.principal)
 		}
 	}
@@ -178,14 +190,17 @@ func (m *model) owners(s int, at state.Time) []int {
 }
 
 // grant adds or replaces a membership; there is one for each principal and role.
-func (m *model) grant(s, p int, role tenancy.Role, expires state.Time) {
-	for i := range m.members {
-		if x := &m.members[i]; x.scope == s && x.principal == p && x.role == role {
-			x.expires, x.revoked = expires, false
+func (m *model) grant(next member) {
+	for i, x := range m.members {
+		if x.scope == next.scope && x.principal == next.principal && x.role == next.role {
+			if effective(m, x, next.granted) {
+				next.granted = x.granted
+			}
+			m.members[i] = next
 			return
 		}
 	}
-	m.members = append(m.members, member{scope: s, principal: p, role: role, expires: expires})
+	m.members = append(m.members, next)
 }
 
 // project adds or replaces a share; there is one for each scope and object.

@@ -2,7 +2,6 @@ package fuzz
 
 import (
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/weir-store/weir/core"
@@ -16,7 +15,7 @@ import (
 
 // mutant is an access decision with a defect.
 type mutant struct {
-	op.Authorizer
+	access.Authorizer
 	decide  func(d *op.Decision, r op.Request)
 	time    func(t state.Time) state.Time
 	visible func(w op.ObjectIterator) op.ObjectIterator
@@ -91,24 +90,42 @@ func TestMutants(t *testing.T) {
 				d.Level, d.Allowed = op.Write, r.Need <= op.Write
 			}
 		}}},
+		{"groups give nothing", mutant{decide: func(d *op.Decision, _ op.Request) {
+			if len(d.Reasons) == 1 && d.Reasons[0].GroupID != "" {
+				*d = op.Decision{}
+			}
+		}}},
+		{"an owner that left the organization keeps the object", mutant{decide: func(d *op.Decision, _ op.Request) {
+			if slices.ContainsFunc(d.Reasons, func(w op.Reason) bool { return w.Via == op.ViaOwnership && w.Cut == "not in the organization" }) {
+				d.Level = op.Own
+			}
+		}}},
+		{"readers by groups are not listed", mutant{decide: func(d *op.Decision, _ op.Request) {
+			d.Reasons = slices.DeleteFunc(slices.Clone(d.Reasons), func(w op.Reason) bool { return w.GroupID != "" })
+		}}},
 		{"lists end after two", mutant{visible: func(w op.ObjectIterator) op.ObjectIterator { return &early{ObjectIterator: w} }}},
 	} {
 		t.Run(m.name, func(t *testing.T) {
-			m.Authorizer = access.Authorizer{}
-			r := run(t, Config{Seed: 1, Graphs: 200, Mutations: 60, Sight: m.mutant, Workers: 1, Enough: 1})
+			r := run(t, Config{Seed: 1, Graphs: 200, Mutations: 60, Sight: m.mutant, Workers: 1, Enough: 1, unreduced: true})
 			if len(r.Violations) == 0 {
 				t.Fatal("not found")
 			}
-			v := r.Violations[0]
-			t.Logf("after %d graphs: %s", r.Graphs, v)
-			if len(v.Script) > 15 {
-				t.Errorf("the script has %d lines", len(v.Script))
-			}
-			if again := run(t, Config{Seed: 1, First: v.Graph, Graphs: 1, Mutations: 60, Sight: m.mutant}); len(again.Violations) != 1 ||
-				strings.Join(again.Violations[0].Script, "") != strings.Join(v.Script, "") {
-				t.Error("the same seed does not find it again")
-			}
+			t.Logf("after %d graphs: %s", r.Graphs, r.Violations[0].What)
 		})
+	}
+}
+
+// A violation is reduced to few steps, and its seed and graph find it again.
+func TestViolationIsReduced(t *testing.T) {
+	defect := mutant{visible: func(w op.ObjectIterator) op.ObjectIterator { return &early{ObjectIterator: w} }}
+	c := Config{Seed: 1, Graphs: 20, Mutations: 60, Sight: defect, Workers: 1, Enough: 1}
+	found := run(t, c).Violations
+	if len(found) != 1 || len(found[0].Script) > 15 {
+		t.Fatalf("found %v", found)
+	}
+	c.First, c.Graphs = found[0].Graph, 1
+	if again := run(t, c).Violations; len(again) != 1 || !slices.Equal(again[0].Script, found[0].Script) {
+		t.Errorf("the same seed finds %v", again)
 	}
 }
 
@@ -152,11 +169,11 @@ func TestRollbackMutants(t *testing.T) {
 			actual := e.Revert
 			e.Revert = x.revert(actual)
 			defer func() { e.Revert = actual }()
-			r := run(t, Config{Seed: 1, Graphs: 60, Mutations: 40, Workers: 1, Enough: 1})
+			r := run(t, Config{Seed: 1, Graphs: 60, Mutations: 40, Workers: 1, Enough: 1, unreduced: true})
 			if len(r.Violations) == 0 {
 				t.Fatal("not found")
 			}
-			t.Log(r.Violations[0])
+			t.Log(r.Violations[0].What)
 		})
 	}
 }

@@ -48,6 +48,12 @@ type entityRef struct {
 	id     urn.ID
 }
 
+// isTarget reports whether an entry is about the entity. The rows of a member of an organization are one entity.
+func (t entityRef) isTarget(v state.View, e *chain.Entry) bool {
+	first := t.entity.RollbackID
+	return t.entity.Name == e.Entity && (t.id == e.TargetID || first != nil && first(v, t.id) == first(v, e.TargetID))
+}
+
 // things returns all entities in the audit trail.
 func (w *comparedStore) things(now state.View, size uint64) []entityRef {
 	var found []entityRef
@@ -136,7 +142,7 @@ func (w *comparedStore) checkContents(things []entityRef, e *chain.Entry, before
 		if err != nil {
 			return err
 		}
-		if t.entity.Name == e.Entity && t.id == e.TargetID {
+		if t.isTarget(now, e) {
 			var absent bool
 			if want, absent, err = t.content(past); err != nil {
 				return err

@@ -56,15 +56,19 @@ func (m *model) allowed(q question) op.Level {
 		return op.None
 	}
 	o := m.objects[q.object]
+	inside := o.org == none || belongs(m, q.principal, o.org, q.at, q.at)
+	undoes := o.deleter == q.principal && (q.action == "delete" || q.action == "restore")
 	switch {
-	case o.owner == q.principal:
+	case o.org != none && !m.scopes[o.org].grants():
+		return op.None
+	case o.owner == q.principal && inside, recovers(m, q):
 		return op.Own
-	case o.deleted:
+	case o.deleted && !undoes:
 		return op.None
 	}
 	best := m.tupleLevel(q.principal, q.object)
 	for _, x := range m.members {
-		if !hasAccess(m, q.principal, x) || !m.counts(x, q.at) || m.scopes[x.scope].archived {
+		if !inside || !m.scopes[x.scope].grants() || !hasAccess(m, q.principal, x) || !effective(m, x, q.at) {
 			continue
 		}
 		for _, g := range m.through(x, q.object) {
@@ -100,7 +104,7 @@ func (m *model) meets(b binding, q question, considered int) bool {
 		return considered != none && b.target == string(m.scopes[considered].id)
 	case rules.TargetPrincipal:
 		return b.target == string(m.principals[q.principal].id) ||
-			slices.ContainsFunc(m.groupsOf(q.principal), func(g int) bool { return b.target == string(m.principals[g].id) })
+			slices.ContainsFunc(m.groupsOf(q.principal, anyTime), func(g int) bool { return b.target == string(m.principals[g].id) })
 	case rules.TargetObjectType:
 		return q.object != none && b.target == m.objects[q.object].typ
 	case rules.TargetObject:
@@ -123,7 +127,7 @@ func (m *model) holds(r rule, q question, considered int) bool {
 		return false
 	}
 	return r.role == "" || considered != none && slices.ContainsFunc(m.members, func(x member) bool {
-		return x.scope == considered && hasAccess(m, q.principal, x) && string(x.role) == r.role && m.counts(x, q.at)
+		return x.scope == considered && hasAccess(m, q.principal, x) && string(x.role) == r.role && effective(m, x, q.at)
 	})
 }
 

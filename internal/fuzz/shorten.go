@@ -11,6 +11,8 @@ const maxPlays = 600
 // shorten removes steps while the rest still fails: first large parts, then smaller ones, down
 // to single steps.
 func (f *fuzzer) shorten(s script, w *comparedStore, what difference) (*comparedStore, difference) {
+	// The steps after the difference did not run.
+	s.mutations = s.mutations[:min(len(s.mutations), max(0, len(w.past)+1-len(s.growth)))]
 	plays := 0
 	fails := func(candidate script) bool {
 		if plays++; plays > maxPlays {

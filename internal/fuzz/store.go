@@ -3,6 +3,8 @@ package fuzz
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
+	"sort"
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
@@ -17,7 +19,7 @@ type comparedStore struct {
 	*machine
 	model
 	// past contains the model after each step.
-	past []modelVersion
+	past modelVersions
 	// did describes the steps.
 	did               []string
 	checks, rollbacks uint64
@@ -28,6 +30,27 @@ type modelVersion struct {
 	revision uint64
 	at       state.Time
 	model    model
+}
+
+// modelVersions are the versions of a model, oldest first.
+type modelVersions []modelVersion
+
+// at returns the newest version that is not after a time.
+func (h modelVersions) at(t state.Time) *modelVersion {
+	return &h[sort.Search(len(h), func(i int) bool { return h[i].at > t })-1]
+}
+
+// times returns all times at which access can change, in order.
+func (h modelVersions) times() []state.Time {
+	var times []state.Time
+	for _, v := range h {
+		times = append(times, v.at)
+		for _, x := range v.model.members {
+			times = append(times, x.expires)
+		}
+	}
+	slices.Sort(times)
+	return slices.Compact(times)
 }
 
 // difference is an error of the store: its result differs from the model.

@@ -25,9 +25,8 @@ func (m *model) tupleLevel(p, o int) op.Level {
 // canWriteTuples reports whether a principal may write and delete relationships of an object:
 // its owner, and owners and admins by a relationship. Admin access by a share is not
 // sufficient.
-func (m *model) canWriteTuples(p, o int) bool {
-	x := m.objects[o]
-	return x.owner == p || !x.deleted && m.tupleLevel(p, o) == op.Admin
+func canWriteTuples(w *comparedStore, p, o int) bool {
+	return w.level(question{"read", p, o, w.next()}) == op.Own || !w.objects[o].deleted && w.tupleLevel(p, o) == op.Admin
 }
 
 func writeTuple(w *comparedStore, s step) error {
@@ -41,7 +40,7 @@ func writeTuple(w *comparedStore, s step) error {
 		// Principals with an id chosen by the caller cannot be a subject.
 		return nil
 	}
-	made, ok, err := try(w, who, w.canWriteTuples(who, o), tuple.Create, tuple.CreateInput{KeyInput: tuple.KeyInput{
+	made, ok, err := try(w, who, canWriteTuples(w, who, o), tuple.Create, tuple.CreateInput{KeyInput: tuple.KeyInput{
 		SubjectType: typ, SubjectID: w.principals[subject].id, Relation: relation, ObjectType: urn.PrefixObject, ObjectID: w.objects[o].id,
 	}})
 	if ok {
@@ -57,7 +56,7 @@ func deleteTuple(w *comparedStore, s step) error {
 	}
 	o := w.tuples[n].object
 	who := w.actor(s.a, w.objects[o].owner)
-	_, ok, err := try(w, who, w.canWriteTuples(who, o), tuple.Delete, tuple.DeleteInput{ID: w.tuples[n].id})
+	_, ok, err := try(w, who, canWriteTuples(w, who, o), tuple.Delete, tuple.DeleteInput{ID: w.tuples[n].id})
 	if ok {
 		w.tuples[n].ended = true
 	}

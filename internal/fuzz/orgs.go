@@ -1,0 +1,127 @@
+package fuzz
+
+import (
+	"slices"
+
+	"github.com/weir-store/weir/core/identity"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/tenancy/org"
+	"github.com/weir-store/weir/core/urn"
+)
+
+const maxOrgs = 2
+
+// orgs returns the scopes that are organizations.
+func orgs(m *model) []int {
+	var found []int
+	for s, x := range m.scopes {
+		if x.org == s {
+			found = append(found, s)
+		}
+	}
+	return found
+}
+
+// belongs reports whether a principal is an active member of an organization, directly or by a group,
+// and has been in the same way since a time.
+func belongs(m *model, p, in int, since, at state.Time) bool {
+	return m.principals[p].active && slices.ContainsFunc(m.members, func(x member) bool {
+		return x.scope == in && m.counts(x, at) && x.granted <= since && (x.principal == p || slices.Contains(m.groupsOf(p, since), x.principal))
+	})
+}
+
+// effective reports whether a membership is active and, below an organization, whether its member has
+// belonged to the organization since the grant.
+func effective(m *model, x member, at state.Time) bool {
+	in := m.scopes[x.scope].org
+	return m.counts(x, at) && (in == none || in == x.scope || m.scopes[in].grants() && belongs(m, x.principal, in, x.granted, at))
+}
+
+// orgOfNew returns the organization of a new object: the only one of its creator, if that owns objects.
+func orgOfNew(m *model, p int, at state.Time) int {
+	own := slices.DeleteFunc(orgs(m), func(in int) bool { return m.scopes[in].archived || !belongs(m, p, in, at, at) })
+	if len(own) == 1 && m.scopes[own[0]].ownsObjects {
+		return own[0]
+	}
+	return none
+}
+
+// recovers reports whether an owner of an organization restores or transfers an object whose owner
+// has left.
+func recovers(m *model, q question) bool {
+	o := m.objects[q.object]
+	return (q.action == "restore" || q.action == "ownership_transfer") && o.org != none &&
+		!belongs(m, o.owner, o.org, q.at, q.at) && slices.Contains(m.owners(o.org, q.at), q.principal)
+}
+
+// readOnly reports whether an object belongs to a frozen organization.
+func readOnly(m *model, o int) bool {
+	return o < len(m.objects) && m.objects[o].org != none && m.scopes[m.objects[o].org].frozen
+}
+
+// mayChange reports whether a principal may change an object with the next command.
+func mayChange(w *comparedStore, p, o int, action string, need op.Level) bool {
+	return w.level(question{action, p, o, w.next()}) >= need && !readOnly(&w.model, o)
+}
+
+// mayLeave reports whether a principal may end its own membership. Only users leave organizations by
+// themselves.
+func mayLeave(w *comparedStore, p, s int, role tenancy.Role) bool {
+	return w.scopeLevel(p, s, w.next()) >= op.Read &&
+		(w.scopes[s].org != s || w.scopes[s].archived || w.principals[p].kind == identity.KindUser || w.held(s, p, role, w.next()) == 0)
+}
+
+func createOrg(w *comparedStore, s step) error {
+	if len(w.scopes) == maxScopes || len(orgs(&w.model)) == maxOrgs {
+		return nil
+	}
+	who, in := w.actor(s.a, 0, 1), org.CreateInput{OwnsObjects: s.b%4 > 0}
+	made, ok, err := try(w, who, urn.IsValid(w.principals[who].id, urn.PrefixUser), org.Create, in)
+	if ok {
+		w.scopes = append(w.scopes, scope{id: made.Org.ID, parent: none, org: len(w.scopes), ownsObjects: in.OwnsObjects})
+		w.grant(member{scope: len(w.scopes) - 1, principal: who, role: tenancy.Owner, granted: w.now})
+	}
+	return err
+}
+
+// onOrg returns a change of a scope that selects an organization, which it passes in step.b.
+func onOrg(run func(w *comparedStore, s step) error) func(w *comparedStore, s step) error {
+	return func(w *comparedStore, s step) error {
+		all := orgs(&w.model)
+		n, ok := of(s.b, len(all))
+		if !ok {
+			return nil
+		}
+		s.b = uint32(all[n])
+		return run(w, s)
+	}
+}
+
+// suspendOrg ends the suspension of an organization, or sometimes begins one.
+func suspendOrg(w *comparedStore, s step) error {
+	x, c := &w.scopes[s.b], org.Reinstate
+	if !x.suspended && s.a%3 == 0 {
+		c = org.Suspend
+	}
+	_, ok, err := administer(w, c, org.Input{ID: x.id})
+	if ok {
+		x.suspended = !x.suspended
+	}
+	return err
+}
+
+func adopt(w *comparedStore, s step) error {
+	o, ok := of(s.c, len(w.objects))
+	if !ok || w.objects[o].org != none {
+		return nil
+	}
+	who, in := w.actor(s.a, w.objects[o].owner), int(s.b)
+	may := who == w.objects[o].owner && w.scopeLevel(who, in, w.next()) >= op.Read && !w.scopes[in].archived
+	_, ok, err := try(w, who, may, org.Adopt, org.AdoptInput{ID: w.scopes[in].id, ObjectIDs: []urn.ID{w.objects[o].id}})
+	if ok {
+		w.objects[o].org = in
+	}
+	return err
+}
