@@ -48,10 +48,12 @@ type entityRef struct {
 	id     urn.ID
 }
 
-// isTarget reports whether an entry is about the entity. The rows of a member of an organization are one entity.
-func (t entityRef) isTarget(v state.View, e *chain.Entry) bool {
-	first := t.entity.RollbackID
-	return t.entity.Name == e.Entity && (t.id == e.TargetID || first != nil && first(v, t.id) == first(v, e.TargetID))
+// first returns the ID that represents a row in rollbacks: the rows of a member of an organization are one entity.
+func (t entityRef) first(v state.View, id urn.ID) urn.ID {
+	if t.entity.RollbackID == nil {
+		return id
+	}
+	return t.entity.RollbackID(v, id)
 }
 
 // things returns all entities in the audit trail.
@@ -142,9 +144,9 @@ func (w *comparedStore) checkContents(things []entityRef, e *chain.Entry, before
 		if err != nil {
 			return err
 		}
-		if t.isTarget(now, e) {
+		if t.entity.Name == e.Entity && t.first(now, t.id) == t.first(now, e.TargetID) {
 			var absent bool
-			if want, absent, err = t.content(past); err != nil {
+			if want, absent, err = (entityRef{t.entity, t.first(now, t.id)}).content(past); err != nil {
 				return err
 			}
 			if want == "" && absent && ended {

@@ -3,6 +3,7 @@ package fuzz
 import (
 	"slices"
 
+	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules"
@@ -261,7 +262,7 @@ func administer[In, Out any](w *comparedStore, c op.Command[In, Out], in In) (ou
 		return out, false, err
 	}
 	w.tell(apikey.Root, c.Operation, in, f)
-	if lacksRight(f) {
+	if lacksRight(f) && (f.Code != fault.PermissionDenied || !w.inForce()) {
 		return out, false, difference("permission denied for an administrator: " + c.Name + ": " + f.Error())
 	}
 	return out, f == nil, nil

@@ -31,7 +31,7 @@ func canWriteTuples(w *comparedStore, p, o int) bool {
 
 func writeTuple(w *comparedStore, s step) error {
 	o, ok := of(s.b, len(w.objects))
-	if !ok {
+	if !ok || !isOpen(&w.model, o) {
 		return nil
 	}
 	who, subject, relation := w.actor(s.a, w.objects[o].owner), int(s.c)%len(w.principals), relations[s.d%uint32(len(relations))]
@@ -51,7 +51,7 @@ func writeTuple(w *comparedStore, s step) error {
 
 func deleteTuple(w *comparedStore, s step) error {
 	n, ok := of(s.b, len(w.tuples))
-	if !ok || w.tuples[n].ended {
+	if !ok || w.tuples[n].ended || !isOpen(&w.model, w.tuples[n].object) {
 		return nil
 	}
 	o := w.tuples[n].object
