@@ -182,6 +182,9 @@ func TestDev(t *testing.T) {
 	t.Run("trail", func(t *testing.T) { exported(t, admin) })
 	t.Run("batch", func(t *testing.T) { batched(t, admin) })
 	t.Run("edit", func(t *testing.T) { edited(t, admin) })
+	t.Run("names", func(t *testing.T) { named(t, admin, d) })
+	t.Run("confirmation", func(t *testing.T) { confirmed(t, admin) })
+	t.Run("watch", func(t *testing.T) { watched(t, admin) })
 	t.Run("contexts", func(t *testing.T) { contexts(t, d) })
 	t.Run("cluster", func(t *testing.T) {
 		if out := admin.ok("cluster", "status"); !strings.Contains(out, "leader") || !strings.Contains(out, "REVISION") {

@@ -25,6 +25,7 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/buildinfo"
 )
 
@@ -63,7 +64,9 @@ func newRoot() *cobra.Command {
 		target.Register(noun)
 		noun.Args, noun.RunE = noArguments, showHelp
 		if noun.Name() == objects.Ops.Noun {
-			noun.AddCommand(editor.Command(target))
+			edit := editor.Command(target)
+			edit.ValidArgsFunction = target.CompleteID(urn.PrefixObject)
+			noun.AddCommand(edit)
 		}
 		root.AddCommand(noun)
 	}

@@ -42,6 +42,8 @@ type CallError struct {
 	RequestID string
 	// IdempotencyKey makes it safe to retry a command; empty for a query.
 	IdempotencyKey string
+	// RetryFlags are further flags that a retry needs to send the same input.
+	RetryFlags []string
 	// Flags maps fields of the input to flags.
 	Flags map[string]string
 	// Line returns the file and line of a value, if the input comes from a file. It may be nil.
@@ -123,7 +125,7 @@ func describe(b *strings.Builder, f *fault.Fault, err error) {
 	}
 	fmt.Fprintf(b, "next: %s\n", cmp.Or(connectionAdvice(err), info.Next))
 	if call.IdempotencyKey != "" && info.Exit == fault.ExitUnavailable {
-		fmt.Fprintf(b, "retry with: --idempotency-key %s\n", call.IdempotencyKey)
+		fmt.Fprintf(b, "retry with: --idempotency-key %s\n", strings.Join(append([]string{call.IdempotencyKey}, call.RetryFlags...), " "))
 	}
 	if call.RequestID != "" {
 		fmt.Fprintf(b, "request: %s\n", call.RequestID)

@@ -1,11 +1,14 @@
 package login
 
 import (
+	"context"
+
 	"github.com/spf13/cobra"
 
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/cmd/weir/remote"
+	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity/session"
 )
 
@@ -54,17 +57,27 @@ func Logout(target *remote.Target) *cobra.Command {
 			return &failure.UsageError{Problem: "there is no current context", Fix: "use --context; weir context list shows all"}
 		}
 		if e.Session != nil {
-			runner, _, err := target.Connect(false)
-			if err != nil {
+			if err := endSession(c.Context(), target, e); err != nil && failure.Status(err) != fault.ExitDenied { // it has ended already
 				return err
-			}
-			ctx, cancel := target.Context(c.Context())
-			defer cancel()
-			if _, err := session.Logout.Call(ctx, runner, session.LogoutInput{}); err != nil {
-				return &failure.CallError{Err: err}
 			}
 		}
 		return target.Contexts.Remove(name)
 	}
 	return c
+}
+
+// endSession ends the session of a context, whichever server and token the environment names.
+func endSession(ctx context.Context, target *remote.Target, e remote.Endpoint) error {
+	e, err := target.Renew(e)
+	if err != nil {
+		return err
+	}
+	runner, err := target.Dial(e)
+	if err != nil {
+		return err
+	}
+	if _, err := session.Logout.Call(ctx, target.Patient(runner), session.LogoutInput{}); err != nil {
+		return &failure.CallError{Err: err}
+	}
+	return nil
 }

@@ -2,22 +2,19 @@
 package login
 
 import (
-	"bufio"
 	"context"
-	"errors"
 	"fmt"
-	"io"
-	"os"
 	"strings"
 
 	"github.com/spf13/cobra"
-	"golang.org/x/term"
 
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/cmd/weir/remote"
+	"github.com/weir-store/weir/cmd/weir/terminal"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/textfile"
 )
 
@@ -25,7 +22,6 @@ import (
 type login struct {
 	target *remote.Target
 	*cobra.Command
-	in *bufio.Reader
 
 	name, email, passwordFile, provider string
 }
@@ -57,7 +53,6 @@ func Command(target *remote.Target) *cobra.Command {
 }
 
 func (l *login) run(c *cobra.Command, _ []string) error {
-	l.in = bufio.NewReader(c.InOrStdin())
 	if l.email != "" && l.provider != "" {
 		return &failure.UsageError{Key: "--email", Problem: "cannot be combined with --provider", Fix: "use one of them"}
 	}
@@ -68,6 +63,7 @@ func (l *login) run(c *cobra.Command, _ []string) error {
 	if err != nil {
 		return err
 	}
+	e.ActAs, e.Org = "", "" // they are not part of a context
 	if err := l.credentials(c.Context(), &e); err != nil {
 		return err
 	}
@@ -90,10 +86,16 @@ func (l *login) run(c *cobra.Command, _ []string) error {
 
 // credentials adds the credentials to an endpoint.
 func (l *login) credentials(ctx context.Context, e *remote.Endpoint) error {
-	if l.email == "" && l.provider == "" && e.Token == "" && output.IsTerminal(l.InOrStdin()) {
+	if e.Session != nil { // it may have expired, and two contexts cannot share its refresh token
+		e.Token, e.Session = "", nil
+	}
+	if l.email == "" && l.provider == "" && e.Token == "" && terminal.Is(l.InOrStdin()) {
 		var err error
 		if l.email, err = l.ask("e-mail address (empty to use a token): "); err != nil {
 			return err
+		}
+		if urn.ContainsToken([]byte(l.email)) {
+			e.Token, l.email = l.email, ""
 		}
 	}
 	switch {
@@ -114,9 +116,8 @@ func (l *login) credentials(ctx context.Context, e *remote.Endpoint) error {
 
 // ask returns a line of the standard input.
 func (l *login) ask(question string) (string, error) {
-	l.PrintErr(question)
-	line, err := l.in.ReadBytes('\n')
-	if err != nil && !errors.Is(err, io.EOF) {
+	line, err := terminal.Ask(l.Command, question)
+	if err != nil {
 		return "", err
 	}
 	text, err := decode("standard input", line)
@@ -125,16 +126,8 @@ func (l *login) ask(question string) (string, error) {
 
 // askSecret is like ask, but a terminal does not show what the user types, and spaces remain.
 func (l *login) askSecret(question string) (string, error) {
-	l.PrintErr(question)
-	var line []byte
-	var err error
-	if output.IsTerminal(l.InOrStdin()) {
-		line, err = term.ReadPassword(int(os.Stdin.Fd()))
-		l.PrintErrln()
-	} else {
-		line, err = l.in.ReadBytes('\n')
-	}
-	if err != nil && !errors.Is(err, io.EOF) {
+	line, err := terminal.AskSecret(l.Command, question)
+	if err != nil {
 		return "", err
 	}
 	return decode("standard input", line)

@@ -73,9 +73,10 @@ func (c *Changes) show(items []*value) error {
 	var events []event
 	now, order := make(map[string]*value, len(items)), make([]string, 0, len(items))
 	for _, item := range items {
-		key := item.raw
-		if item.kind == '{' && item.id() != "" {
-			key = item.id()
+		key := item.id()
+		// Without an id of their own, several items can refer to the same entity, as in a history.
+		if key == "" || item.members["id"] == nil && (now[key] != nil || item.members["timestamp"] != nil) {
+			key = item.raw
 		}
 		if now[key] != nil {
 			continue // it moved to the next page while the list was read
@@ -144,7 +145,7 @@ func (c *Changes) table(b *bytes.Buffer, events []event) {
 	}
 	rows := [][]string{c.header}
 	for _, e := range events {
-		rows = append(rows, append([]string{e.kind}, e.item.row(c.columns)...))
+		rows = append(rows, append([]string{e.kind}, e.item.row(c.columns, c.format == Wide)...))
 	}
 	if c.format != Wide {
 		rows = fit(rows, widthOf(c.w), declared)

@@ -37,3 +37,13 @@ func TestChanges(t *testing.T) {
 		}
 	}
 }
+
+// A wide watch prints all items that refer to one entity, in full length.
+func TestChangesWithoutIDs(t *testing.T) {
+	var b strings.Builder
+	long := strings.Repeat("x", 2*maxCellWidth)
+	err := NewChanges(&b, Wide, nil).ShowObject([]byte(`[{"actor_id":"a","n":"first"},{"actor_id":"a","n":"` + long + `"}]`))
+	if err != nil || !strings.Contains(b.String(), "first") || !strings.Contains(b.String(), long) {
+		t.Errorf("%v\n%s", err, b.String())
+	}
+}

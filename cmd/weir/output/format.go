@@ -27,7 +27,7 @@ const pathPrefix = "jsonpath="
 
 // Formats returns the names of all formats.
 func Formats() []string {
-	return []string{string(Table), string(Wide), string(Name), string(JSON), string(YAML), pathPrefix + "..."}
+	return []string{string(Table), string(Wide), string(Name), string(JSON), string(YAML), pathPrefix}
 }
 
 // String implements pflag.Value.
@@ -41,7 +41,7 @@ func (f *Format) Set(text string) error {
 			return fmt.Errorf("%w; write jsonpath=EXPRESSION, such as jsonpath='{.items[*].id}'", err)
 		}
 	} else if !slices.Contains(Formats(), text) {
-		return errors.New("use " + strings.Join(Formats(), ", "))
+		return errors.New("use " + strings.Join(Formats(), ", ") + "TEMPLATE")
 	}
 	*f = Format(text)
 	return nil

@@ -6,6 +6,9 @@ import (
 	"strings"
 )
 
+// ErrNoID is returned for a response that the format Name cannot print.
+var ErrNoID = errors.New("the response has no id; use --output json")
+
 // ids prints the id of each item of a list, or that of an object, one per line.
 func (v *value) ids(b *bytes.Buffer) error {
 	if rows := v.items(); rows != nil {
@@ -21,7 +24,7 @@ func (v *value) ids(b *bytes.Buffer) error {
 		id = v.id()
 	}
 	if id == "" {
-		return errors.New("the response has no id; use --output json")
+		return ErrNoID
 	}
 	b.WriteString(Clean(id) + "\n")
 	return nil

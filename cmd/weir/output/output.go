@@ -3,9 +3,11 @@ package output
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -40,7 +42,7 @@ func Show(w io.Writer, f Format, raw []byte, columns ...string) error {
 	case Name:
 		err = v.ids(&b.Buffer)
 	case Wide:
-		b.width, b.columns = 0, nil
+		b = textTable{wide: true}
 		v.show(&b)
 	default:
 		v.show(&b)
@@ -57,6 +59,8 @@ type textTable struct {
 	bytes.Buffer
 	width   int
 	columns []string
+	// wide reports that long cells are not cut.
+	wide bool
 }
 
 func (v *value) show(b *textTable) {
@@ -116,7 +120,7 @@ func (v *value) list(b *textTable) {
 	}
 	rows := [][]string{titles(names)}
 	for _, e := range v.elems {
-		rows = append(rows, e.row(names))
+		rows = append(rows, e.row(names, b.wide))
 	}
 	rows = fit(rows, b.width, len(b.columns) > 0)
 	b.WriteString(Columns(rows))
@@ -135,11 +139,13 @@ func titles(names []string) []string {
 }
 
 // row returns the cells of an object in a table.
-func (v *value) row(names []string) []string {
+func (v *value) row(names []string, wide bool) []string {
 	row := make([]string, len(names))
 	for i, n := range names {
 		if m := v.members[n]; m != nil {
-			row[i] = cut(Clean(m.String()))
+			if row[i] = Clean(m.String()); !wide {
+				row[i] = cut(Clean(m.summary()), maxCellWidth)
+			}
 		}
 	}
 	return row
@@ -170,6 +176,17 @@ func (v *value) String() string {
 	return v.text
 }
 
+// summary returns the value for a cell. Reasons for access are reduced to their kinds.
+func (v *value) summary() string {
+	var kinds []string
+	for _, e := range v.elems {
+		if via := e.members["via"]; via != nil && !slices.Contains(kinds, via.text) {
+			kinds = append(kinds, via.text)
+		}
+	}
+	return cmp.Or(strings.Join(kinds, ","), v.String())
+}
+
 // Columns aligns rows.
 func Columns(rows [][]string) string {
 	var widths []int
@@ -192,11 +209,11 @@ func Columns(rows [][]string) string {
 	return b.String()
 }
 
-func cut(cell string) string {
-	if utf8.RuneCountInString(cell) <= maxCellWidth {
+func cut(cell string, width int) string {
+	if utf8.RuneCountInString(cell) <= width {
 		return cell
 	}
-	return string([]rune(cell)[:maxCellWidth-1]) + "…"
+	return string([]rune(cell)[:width-1]) + "…"
 }
 
 // Clean replaces control characters, so that stored text cannot control the terminal.

@@ -5,33 +5,20 @@ import (
 	"os"
 	"regexp"
 	"slices"
+	"strings"
 	"unicode/utf8"
 
-	"golang.org/x/sys/unix"
+	"golang.org/x/term"
 )
 
 // widthOf returns the width of a terminal, and 0 for any other writer.
 func widthOf(w io.Writer) int {
-	size, ok := sizeOf(w)
+	file, ok := w.(*os.File)
 	if !ok {
 		return 0
 	}
-	return int(size.Col)
-}
-
-// IsTerminal reports whether an input or output is a terminal.
-func IsTerminal(stream any) bool {
-	_, ok := sizeOf(stream)
-	return ok
-}
-
-func sizeOf(stream any) (*unix.Winsize, bool) {
-	file, ok := stream.(*os.File)
-	if !ok {
-		return nil, false
-	}
-	size, err := unix.IoctlGetWinsize(int(file.Fd()), unix.TIOCGWINSZ)
-	return size, err == nil
+	width, _, _ := term.GetSize(int(file.Fd())) // 0 after an error
+	return width
 }
 
 // gap is the space between two columns.
@@ -39,7 +26,7 @@ const gap = len("  ")
 
 // fit returns the rows for a terminal of the given width. The first row contains the names of the
 // columns. Lines that are too long get shorter times and references, and then lose columns, except
-// for the first one, STATUS, and those of a table that declares its columns.
+// for the first one, ID, STATUS, and those of a table that declares its columns.
 func fit(rows [][]string, width int, declared bool) [][]string {
 	if width == 0 || lineWidth(rows) <= width {
 		return rows
@@ -50,11 +37,11 @@ func fit(rows [][]string, width int, declared bool) [][]string {
 	left := width + gap
 	keep := make([]bool, len(rows[0]))
 	for i, name := range rows[0] {
-		if keep[i] = i == 0 || name == "STATUS" || name == "LIFECYCLE"; keep[i] {
+		if keep[i] = i == 0 || name == "ID" || name == "STATUS" || name == "LIFECYCLE"; keep[i] {
 			left -= columnWidth(rows, i) + gap
 		}
 	}
-	for i := range keep {
+	for _, i := range byImportance(rows) {
 		if need := columnWidth(rows, i) + gap; !keep[i] && need <= left {
 			keep[i] = true
 			left -= need
@@ -70,6 +57,32 @@ func fit(rows [][]string, width int, declared bool) [][]string {
 		})
 	}
 	return rows
+}
+
+// identifying contains the columns by which people recognize an item, the most important first.
+var identifying = []string{"NAME", "DISPLAY_NAME", "SLUG", "PRINCIPAL_ID", "USR_ID", "OBJECT_ID", "ROLE", "LEVEL", "TYPE", "FROM", "UNTIL"}
+
+// byImportance returns the indexes of the columns that have values: the identifying ones, then the
+// others. An identifying column loses its rank if it repeats one id, that in the query.
+func byImportance(rows [][]string) []int {
+	var first, others []int
+	for i, name := range rows[0] {
+		hasOther := func(cells ...string) bool {
+			return slices.ContainsFunc(rows[1:], func(row []string) bool { return !slices.Contains(cells, row[i]) })
+		}
+		repeated := strings.HasSuffix(name, "_ID") && len(rows) > 2 && !hasOther(rows[1][i])
+		switch {
+		case !hasOther("", "-", "{}", "[]"):
+		case slices.Contains(identifying, name) && !repeated:
+			first = append(first, i)
+		default:
+			others = append(others, i)
+		}
+	}
+	slices.SortFunc(first, func(a, b int) int {
+		return slices.Index(identifying, rows[0][a]) - slices.Index(identifying, rows[0][b])
+	})
+	return append(first, others...)
 }
 
 func lineWidth(rows [][]string) int {
@@ -93,15 +106,21 @@ var (
 	longTime = regexp.MustCompile(`^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)\.\d+Z$`)
 )
 
-// shorten returns the rows with times in seconds, and ids without their middle. The ids of the items
-// themselves remain, since people copy them.
+// maxNameWidth leaves room for an id and a status in 80 columns.
+const maxNameWidth = 28
+
+// shorten returns the rows with times in seconds, long names cut, and ids without their middle. A first
+// column ID remains, since people copy from it.
 func shorten(rows [][]string) [][]string {
 	short := slices.Clone(rows[:1])
 	for _, row := range rows[1:] {
 		row = slices.Clone(row)
 		for i, cell := range row {
-			if cell = longTime.ReplaceAllString(cell, "${1}Z"); rows[0][i] != "ID" {
+			if cell = longTime.ReplaceAllString(cell, "${1}Z"); i > 0 || rows[0][i] != "ID" {
 				cell = longID.ReplaceAllString(cell, "$1…$2")
+			}
+			if strings.HasSuffix(rows[0][i], "NAME") {
+				cell = cut(cell, maxNameWidth)
 			}
 			row[i] = cell
 		}

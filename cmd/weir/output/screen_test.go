@@ -30,6 +30,11 @@ func TestTablesFitTheScreen(t *testing.T) {
 			"ID                                    USER_ID            STATUS\n" +
 				"mem_01890a5d0c1e7000a000000000000009  usr_0189…0000000a  active\n\ncolumns omitted: 2; use --output wide to see them\n",
 		},
+		{
+			"the member matters more than the scope", `[{"id":"a","scope_id":"s","x":null,"principal_id":"ann"}]`, 20, nil,
+			"ID  PRINCIPAL_ID\na   ann\n\ncolumns omitted: 2; use --output wide to see them\n",
+		},
+		{"reasons", `[{"why":[{"via":"ownership"},{"via":"tuple"},{"via":"tuple"}]}]`, 80, nil, "WHY\nownership,tuple\n"},
 		{"declared columns", full, 45, []string{"at", "user_id", "status"}, "AT                    USER_ID            STATUS\n2026-01-01T00:00:00Z  usr_0189…0000000a  active\n"},
 	} {
 		t.Run(row.name, func(t *testing.T) {

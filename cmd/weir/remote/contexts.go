@@ -62,6 +62,9 @@ func (c Contexts) read() (contextFile, error) {
 	}
 	for name, e := range f.Contexts {
 		e.Token = strings.TrimSpace(e.Token)
+		if e.Session != nil {
+			e.Session.context = name
+		}
 		f.Contexts[name] = e
 	}
 	return f, nil

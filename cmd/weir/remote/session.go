@@ -19,6 +19,8 @@ type Session struct {
 	Expires time.Time `json:"expires_at"`
 	// Device is sent with the next login.
 	Device string `json:"device_token,omitempty"`
+	// context is the name under which the session is saved.
+	context string
 }
 
 // renewal is the remaining lifetime at which an access token is replaced. It exceeds the time limit
@@ -42,18 +44,18 @@ func (c Contexts) Device(name string, servers []string) string {
 	return ""
 }
 
-// renew returns an endpoint with a valid access token. If the one in the context expires soon, it
+// Renew returns an endpoint with a valid access token. If the one in the context expires soon, it
 // gets new tokens, once for all processes: a refresh token that is used twice ends the session.
-func (t *Target) renew(e Endpoint) (Endpoint, error) {
+func (t *Target) Renew(e Endpoint) (Endpoint, error) {
 	if !e.Session.expires() {
 		return e, nil
 	}
-	name, _, err := t.Contexts.Selected(t.context)
-	if err != nil {
-		return e, err
-	}
-	err = t.Contexts.update(func(f *contextFile) error {
+	err := t.Contexts.update(func(f *contextFile) error {
+		name := e.Session.context
 		saved := f.Contexts[name]
+		if saved.Session == nil || !saved.serves(e.Servers) {
+			return &failure.UsageError{Key: name, Problem: "the context was removed or replaced", Fix: "run the command again"}
+		}
 		if saved.Session.expires() {
 			tokens, err := t.refresh(saved)
 			if err != nil {
@@ -63,6 +65,7 @@ func (t *Target) renew(e Endpoint) (Endpoint, error) {
 			f.Contexts[name] = saved
 		}
 		e.Token, e.Session = saved.Token, saved.Session
+		e.Session.context = name
 		return nil
 	})
 	return e, err

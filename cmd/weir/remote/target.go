@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/weir-store/weir/cmd/weir/failure"
+	"github.com/weir-store/weir/cmd/weir/names"
 	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
@@ -37,6 +38,11 @@ type Endpoint struct {
 	ActAs         urn.ID `json:"-"`
 	Impersonation urn.ID `json:"-"`
 	Org           urn.ID `json:"-"`
+}
+
+// serves reports whether all of the servers belong to the endpoint.
+func (e *Endpoint) serves(servers []string) bool {
+	return !slices.ContainsFunc(servers, func(server string) bool { return !slices.Contains(e.Servers, server) })
 }
 
 // Target is the store selected by flags and environment.
@@ -65,14 +71,16 @@ func (t *Target) Register(c *cobra.Command) {
 	f.StringVar(&t.tokenFile, "token-file", "", "file with the bearer token (or set WEIR_TOKEN)")
 	f.StringVar(&t.actAs, "act-as", "", "user to act for; requires the token of a host (WEIR_ACT_AS)")
 	f.StringVar(&t.impersonation, "impersonation", "", "id of the impersonation to call under (WEIR_IMPERSONATION); see weir impersonation start")
-	f.StringVar(&t.org, "org", "", "id of the organization that the command is about, or none for objects without one (WEIR_ORG)")
+	f.StringVar(&t.org, "org", "", "organization that the command is about, or none for objects without one (WEIR_ORG)")
 	f.StringVar(&t.caFile, "ca-file", "", "CA certificates in PEM to trust instead of those of the system")
 	f.StringVar(&t.context, "context", "", "context to use (default: the current one); see weir login")
 	f.VarP(&t.Output, "output", "o", output.Usage)
 	f.DurationVar(&t.Timeout, "timeout", 30*time.Second, "time limit of a call, including retries")
 	f.StringSliceVar(&t.servers, "addr", nil, "alias of --server")
 	f.StringVar(&t.context, "profile", "", "alias of --context")
-	_ = c.RegisterFlagCompletionFunc("context", t.CompleteContext) // the flag exists
+	for flag, complete := range map[string]cobra.CompletionFunc{"context": t.CompleteContext, "act-as": t.CompleteID(names.Principal), "org": t.CompleteID(urn.PrefixOrg)} {
+		_ = c.RegisterFlagCompletionFunc(flag, complete) // the flag exists
+	}
 	for _, other := range []string{"addr", "profile"} {
 		f.Lookup(other).Hidden = true // aliases
 	}
@@ -134,8 +142,7 @@ func (t *Target) token() (string, error) {
 // command can address a single node.
 func (t *Target) recall(e Endpoint) Endpoint {
 	saved, err := t.Contexts.Load(t.context)
-	foreign := func(server string) bool { return !slices.Contains(saved.Servers, server) }
-	if err != nil || slices.ContainsFunc(e.Servers, foreign) {
+	if err != nil || !saved.serves(e.Servers) {
 		return e
 	}
 	if e.Token == "" {
@@ -151,11 +158,14 @@ func (t *Target) Connect(open bool) (op.Runner, Endpoint, error) {
 	if err != nil {
 		return nil, e, err
 	}
-	if e, err = t.renew(t.recall(e)); err != nil {
+	if e, err = t.Renew(t.recall(e)); err != nil {
 		return nil, e, err
 	}
 	if e.Token == "" && !open {
 		return nil, e, &failure.UsageError{Problem: "no token was given", Fix: "set WEIR_TOKEN, use --token-file, or run weir login"}
+	}
+	if e, err = t.resolve(e); err != nil {
+		return nil, e, err
 	}
 	runner, err := t.Dial(e)
 	return runner, e, err
@@ -188,12 +198,12 @@ func (p patient) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
 func (t *Target) ContextName() string { return t.context }
 
 // CompleteContext completes the names of contexts.
-func (t *Target) CompleteContext(_ *cobra.Command, args []string, _ string) ([]cobra.Completion, cobra.ShellCompDirective) {
-	var names []cobra.Completion
-	if list, err := t.Contexts.List(); err == nil && len(args) == 0 {
+func (t *Target) CompleteContext(*cobra.Command, []string, string) ([]cobra.Completion, cobra.ShellCompDirective) {
+	var found []cobra.Completion
+	if list, err := t.Contexts.List(); err == nil {
 		for _, c := range list {
-			names = append(names, cobra.CompletionWithDesc(c.Name, strings.Join(c.Servers, ", ")))
+			found = append(found, cobra.CompletionWithDesc(c.Name, strings.Join(c.Servers, ", ")))
 		}
 	}
-	return names, cobra.ShellCompDirectiveNoFileComp
+	return found, cobra.ShellCompDirectiveNoFileComp
 }

@@ -1,56 +1,40 @@
 package verbs
 
 import (
-	"bufio"
-	"errors"
 	"regexp"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/weir-store/weir/cmd/weir/output"
+	"github.com/weir-store/weir/cmd/weir/terminal"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/transport/sample"
 )
 
-// ending matches the verbs of commands that end or remove something.
-var ending = regexp.MustCompile(`(^|_)(archive|revoke|remove|prune|compact|disable|release|raise|rotate)(_|$)`)
+// lasting matches the verbs of commands that end, remove or give away something. Other commands that
+// a rollback cannot undo, such as a login, are harmless.
+var lasting = regexp.MustCompile(`(^|_)(adopt|archive|compact|decline|disable|prune|raise|recovery|release|remove|retention|revoke|rotate)(_|$)`)
 
-// needsConfirmation reports whether a command asks for confirmation on a terminal: those that remove
-// something permanently, and those that archive an entity.
+// needsConfirmation reports whether a command asks for confirmation on a terminal: those with a
+// permanent effect, and those that archive an entity.
 func needsConfirmation(o *op.Operation) bool {
-	return o.Kind == op.KindCommand && ending.MatchString(o.Verb) && (!o.Undo.Reversible() || strings.Contains(o.Verb, "archive"))
+	return o.Kind == op.KindCommand && lasting.MatchString(o.Verb) && (!o.Undo.Reversible() || strings.Contains(o.Verb, "archive"))
 }
 
-// errCancelled is returned if the user does not confirm a command.
-var errCancelled = errors.New("cancelled; nothing was changed")
-
-// confirm asks on a terminal whether to run a command. Scripts are not asked.
+// confirm asks whether to run a command that a user typed. Scripts are not asked.
 func (v *verb) confirm(c *cobra.Command, args []string) error {
-	if v.yes || !needsConfirmation(v.op) || !output.IsTerminal(c.InOrStdin()) {
+	dry := c.Flags().Lookup("dry-run")
+	if v.yes || !needsConfirmation(v.op) || dry != nil && dry.Value.String() == "true" || !terminal.Typed(c) {
 		return nil
 	}
-	what, answers := sample.Word(v.op.Noun)+" "+c.Name(), []string{"yes", "y"}
-	expected := "yes"
-	if len(args) > 0 {
-		what += " " + strings.Join(args, " ")
-		answers = append(answers, strings.ToLower(args[0]))
-		expected = "yes or " + args[0]
+	effect := "This cannot be undone: " + v.op.Undo.Why()
+	if v.op.Undo.Reversible() {
+		effect = "To undo it: " + v.op.Undo.By()
 	}
-	why := "This cannot be undone"
-	if text := v.op.Undo.Why(); text != "" {
-		why += ": " + text
-	} else if v.op.Undo.Reversible() {
-		why = "To undo it: " + v.op.Undo.By()
+	what := output.Clean(strings.Join(append([]string{c.CommandPath()}, args...), " "))
+	answer, err := terminal.Ask(c, effect+".\nRun "+what+"? [y/N] ")
+	if text := strings.ToLower(strings.TrimSpace(string(answer))); err == nil && text != "y" && text != "yes" {
+		return terminal.ErrCancelled
 	}
-	c.PrintErrf("%s\n%s.\nType %s to continue: ", output.Clean(what), why, output.Clean(expected))
-	answer, err := bufio.NewReader(c.InOrStdin()).ReadString('\n')
-	if err != nil {
-		c.PrintErrln()
-	}
-	if !slices.Contains(answers, strings.ToLower(strings.TrimSpace(answer))) {
-		return errCancelled
-	}
-	return nil
+	return err
 }

@@ -87,9 +87,12 @@ func parseJSON(text string) ([]*document, error) {
 			return found, nil
 		}
 		var syntax *json.SyntaxError
+		var located *lineError
 		switch {
+		case errors.As(err, &located):
+			return nil, err
 		case errors.As(err, &syntax):
-			return nil, &lineError{1 + strings.Count(text[:min(int(syntax.Offset), len(text))], "\n"), "invalid JSON: " + syntax.Error()}
+			return nil, &lineError{1 + strings.Count(text[:r.InputOffset()], "\n"), "invalid JSON: " + syntax.Error()}
 		case err != nil:
 			return nil, &lineError{1 + strings.Count(strings.TrimSpace(text), "\n"), "invalid JSON: the file ends too early"}
 		}
@@ -114,6 +117,9 @@ func (r *jsonReader) locate(at string, lines map[string]int) error {
 	open, _ := t.(json.Delim)
 	if open != '{' && open != '[' {
 		return nil
+	}
+	if strings.Count(at, "/") > canon.MaxDepth {
+		return &lineError{r.line, "is too deeply nested"}
 	}
 	for i := 0; r.More(); i++ {
 		name := strconv.Itoa(i)

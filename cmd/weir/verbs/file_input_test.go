@@ -7,7 +7,7 @@ import (
 	"github.com/weir-store/weir/cmd/weir/failure"
 )
 
-const orgID, scopeID, userID = "org_01890a5d0c1e7000a000000000000006", "scp_01890a5d0c1e7000a000000000000004", "usr_01890a5d0c1e7000a00000000000000a"
+const orgID = "org_01890a5d0c1e7000a000000000000006"
 
 // TestFile reads the input of a command from a file, as editors on several systems save it.
 func TestFile(t *testing.T) {
@@ -29,6 +29,9 @@ func TestFile(t *testing.T) {
 		{"a duplicate name in JSON", "object create", "{\"type\":\"a\",\n\"type\":\"b\"}", "", "standard input: line 2: invalid JSON: duplicate name"},
 		{"a number that YAML reads as octal", "object create", "type: a\ndata:\n  zip: 01234\n", "", "line 3: 01234 is not a decimal number"},
 		{"a truncated file", "object create", "{\"type\":\"a\",\n\"data\":", "", "line 2: invalid JSON"},
+		{"a missing comma", "object create", "{\"type\":\"a\",\n\"data\":{\n\"a\":1\n\"b\":2}}", "", "line 4: invalid JSON"},
+		{"a misspelled value", "object create", "{\"type\":\"a\",\n\"data\":{\n\"a\":tru}}", "", "line 3: invalid JSON"},
+		{"deep nesting", "object create", strings.Repeat("[", 100_000), "", "too deeply nested"},
 		{"a missing field", "object create", "type: note\n", "", "--data: must be set"},
 		{"an empty file", "object create", " \n", "", "standard input: is empty"},
 		{"a text", "object create", "hello", "", "standard input:1: is not an object"},
@@ -68,49 +71,5 @@ func TestSeveralObjects(t *testing.T) {
 		if len(s.calls) != 1 || len(items) != 2 || items[1].Op != "object.create" || string(items[1].Input) != `{"type":"b","data":{}}` {
 			t.Errorf("%s became %d calls, the first with %s", file, len(s.calls), items)
 		}
-	}
-}
-
-// TestNames compares the calls for names with those for ids.
-func TestNames(t *testing.T) {
-	page := func(items ...string) string {
-		return `{"items":[` + strings.Join(items, ",") + `],"next_cursor":null,"has_more":false}`
-	}
-	const scope, org, user = `{"id":"` + scopeID + `","name":"Team"}`, `{"id":"` + orgID + `","name":"Acme"}`, `{"id":"` + userID + `","display_name":"Ann Lee"}`
-	for _, row := range []struct {
-		name, args string
-		replies    []string
-		calls      string
-		input      string
-		fail       string
-	}{
-		{"an id needs no request", "scope get " + scopeID, nil, "scope.get", `{"id":"` + scopeID + `"}`, ""},
-		{"digits of an id", "scope get " + scopeID[4:], nil, "scope.get", `{"id":"` + scopeID[4:] + `"}`, ""},
-		{"a slug", "org get ACME", []string{page(org)}, "scope.list org.get", `{"id":"` + orgID + `"}`, ""},
-		{"the name of a scope", "scope get team", []string{page(), page(org, scope)}, "scope.list scope.list scope.get", `{"id":"` + scopeID + `"}`, ""},
-		{"a name in other letters, too", "scope get Team", []string{page(), page(strings.Replace(strings.Replace(scope, "Team", "TEAM", 1), "4\"", "5\"", 1), scope)}, "scope.list scope.list scope.get", `{"id":"` + scopeID + `"}`, ""},
-		{"several scopes", "scope get Team", []string{page(), page(strings.Replace(scope, "4\"", "5\"", 1), scope)}, "scope.list scope.list", "", "is the name of 2:\n  scp_"},
-		{"no scope", "scope get Team", []string{page(), page()}, "scope.list scope.list", "", `no scope with the id or name "Team"`},
-		{"a display name", "principal update Ann/Lee --display-name Ann", []string{page(strings.Replace(user, " ", "/", 1))}, "principal.list principal.update", `{"display_name":"Ann","id":"` + userID + `"}`, ""},
-		{"a principal id that looks like a name", "principal get ann", []string{`{"id":"ann"}`}, "principal.get", `{"id":"ann"}`, ""},
-		{"the id of a new principal", "principal create --kind user --id ann", []string{`{"id":"ann"}`}, "principal.create", `{"id":"ann","kind":"user"}`, ""},
-	} {
-		t.Run(row.name, func(t *testing.T) {
-			s := &shell{replies: row.replies}
-			_, err := s.run(t, "", strings.Split(row.args, " ")...)
-			if row.fail != "" && (err == nil || !strings.Contains(err.Error(), row.fail)) || row.fail == "" && err != nil {
-				t.Fatalf("got %v, want %q", err, row.fail)
-			}
-			var calls []string
-			for _, c := range s.calls {
-				calls = append(calls, c.Op)
-			}
-			if got := strings.Join(calls, " "); got != row.calls {
-				t.Errorf("calls %s, want %s", got, row.calls)
-			}
-			if got := string(s.calls[len(s.calls)-1].Input); row.input != "" && got != row.input {
-				t.Errorf("input %s, want %s", got, row.input)
-			}
-		})
 	}
 }

@@ -3,13 +3,15 @@ package verbs
 import (
 	"cmp"
 	"context"
-	"errors"
+	"crypto/sha256"
 	"fmt"
+	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/weir-store/weir/cmd/weir/failure"
-	"github.com/weir-store/weir/cmd/weir/remote"
+	"github.com/weir-store/weir/cmd/weir/names"
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
@@ -18,209 +20,157 @@ import (
 
 // resolver replaces what users write in place of times and ids: durations and names.
 type resolver struct {
-	ctx    context.Context //nolint:containedctx // it lives as long as the call
-	runner op.Runner
-	op     *op.Operation
-	// place returns the flag or the line of a file for a JSON pointer.
-	place func(pointer string) string
-	// guess resolves texts that can be ids or names as names. Otherwise, uncertain reports whether
-	// there are such texts.
-	guess, uncertain bool
-	changed          bool
+	verb    *verb
+	records []*record
+	finder  *names.Finder
+	now     time.Time
+	// record is the source of the current input, if any, and changed reports a replacement in it.
+	record  *record
+	changed bool
+	// postponed reports that a text which can be an id or a name was left as an id. With all, such
+	// texts are looked up too.
+	postponed, all bool
+	// times contains flags with the times that replaced their durations.
+	times []string
 }
 
-var (
-	userField = &op.Field{Prefixes: []string{anyPrincipal}}
-	orgField  = &op.Field{Prefixes: []string{urn.PrefixOrg}}
-)
-
-// connect returns a runner for the store. The flags for its user and organization can be names.
-func (v *verb) connect(ctx context.Context) (op.Runner, remote.Endpoint, error) {
-	runner, e, err := v.target.Connect(v.op.Open())
-	if err != nil {
-		return nil, e, err
-	}
-	ctx, cancel := v.target.Context(ctx)
+// call makes the replacements in a call, and reports whether there were any.
+func (r *resolver) call(ctx context.Context, call *op.Call) (changed bool, err error) {
+	ctx, cancel := r.verb.target.Context(ctx)
 	defer cancel()
-	user, org := e.ActAs, e.Org
-	e.ActAs, e.Org = "", ""
-	for _, named := range []struct {
-		flag string
-		f    *op.Field
-		id   urn.ID
-		to   *urn.ID
-	}{{"--act-as", userField, user, &e.ActAs}, {"--org", orgField, org, &e.Org}} {
-		*named.to = named.id
-		if id, _ := isID(named.f, string(named.id)); id || named.id == "" || named.id == op.Personal {
-			continue
-		}
-		*named.to = ""
-		if runner, err = v.target.Dial(e); err != nil {
-			return nil, e, err
-		}
-		r := resolver{ctx: ctx, runner: runner}
-		found, err := r.id(named.f, string(named.id))
-		if err != nil {
-			return nil, e, &failure.UsageError{Key: named.flag, Problem: err.Error()}
-		}
-		*named.to = urn.ID(found)
+	if call.Items == nil {
+		call.Input, err = r.input(ctx, call.Input, first(r.records))
+		return r.changed, err
 	}
-	if e.ActAs != user || e.Org != org {
-		runner, err = v.target.Dial(e)
+	call.Items = slices.Clone(call.Items)
+	for i, item := range call.Items {
+		if call.Items[i].Input, err = r.input(ctx, item.Input, r.records[i]); err != nil {
+			return false, err
+		}
+		changed = changed || r.changed
 	}
-	return runner, e, err
+	return changed, nil
 }
 
-// resolve replaces names and durations in the input of a call. The returned runner also finds names
-// that look like ids.
-func (v *verb) resolve(ctx context.Context, runner op.Runner, call *op.Call, records []*record) (op.Runner, error) {
-	ctx, cancel := v.target.Context(ctx)
-	defer cancel()
-	flags := v.flagNames()
-	placeIn := func(from *record) func(string) string {
-		return func(pointer string) string { return cmp.Or(v.line(from, pointer), flags[topName(pointer)]) }
-	}
-	r := &resolver{ctx: ctx, runner: runner, op: v.op, place: placeIn(first(records))}
-	for i := range call.Items {
-		r.place = placeIn(records[i])
-		input, err := r.input(call.Items[i].Input)
-		if err != nil {
-			return nil, err
-		}
-		call.Items[i].Input = input
-	}
-	if call.Items != nil {
-		return runner, nil
-	}
-	input, err := r.input(call.Input)
-	if err != nil || !r.uncertain {
-		call.Input = input
-		return runner, err
-	}
-	call.Input = input
-	return guessing{runner, r}, nil
-}
-
-// input returns an input with all replacements.
-func (r *resolver) input(raw op.JSON) (op.JSON, error) {
+func (r *resolver) input(ctx context.Context, raw op.JSON, from *record) (op.JSON, error) {
+	r.record, r.changed = from, false
 	v, f := canon.Parse(raw)
 	if f != nil {
-		return raw, nil //nolint:nilerr // the store rejects it with the position
+		return raw, nil // the store rejects it with the position
 	}
-	r.changed = false
-	v, err := r.value(&op.Field{Shape: r.op.Input}, r.op.Input, v, "")
-	if err != nil || !r.changed {
+	if err := r.value(ctx, nil, r.verb.op.Input, canon.Value{}, &v, ""); err != nil || !r.changed {
 		return raw, err
 	}
 	return v.Append(nil), nil
 }
 
-func (r *resolver) value(f *op.Field, s *op.Shape, v canon.Value, at string) (canon.Value, error) {
+// value makes the replacements in the value of a field of the object parent.
+func (r *resolver) value(ctx context.Context, f *op.Field, s *op.Shape, parent canon.Value, v *canon.Value, at string) error {
 	switch {
 	case v.Kind == canon.Object && s.Form == op.FormObject:
-		return r.object(s, v, at)
-	case v.Kind == canon.Array && s.Form == op.FormArray:
-		elems := make([]canon.Value, len(v.Elems))
-		for i, e := range v.Elems {
-			var err error
-			if elems[i], err = r.value(f, s.Elem, e, at+"/"+strconv.Itoa(i)); err != nil {
-				return v, err
+		for i, m := range v.Members {
+			if f, ok := s.Field(m.Name); ok {
+				if err := r.value(ctx, f, f.Shape, *v, &v.Members[i].Value, at+"/"+canon.Pointer(m.Name)); err != nil {
+					return err
+				}
 			}
 		}
-		v.Elems = elems
-		return v, nil
-	case v.Kind != canon.String || v.Text == "":
-		return v, nil
+	case v.Kind == canon.Array && s.Form == op.FormArray:
+		for i := range v.Elems {
+			if err := r.value(ctx, f, s.Elem, parent, &v.Elems[i], at+"/"+strconv.Itoa(i)); err != nil {
+				return err
+			}
+		}
+	case v.Kind == canon.String && v.Text != "":
+		text, err := r.text(ctx, f, s, parent, v.Text, at)
+		r.changed, v.Text = r.changed || text != v.Text, text
+		return err
 	}
-	text, err := v.Text, error(nil)
-	switch {
-	case s.Format == "time":
-		text, err = parseTime(v.Text, countsBack(r.op, f), time.Now())
-	case s.Format == "id" && len(f.Prefixes) > 0:
-		text, err = r.id(f, v.Text)
-	}
-	if err != nil {
-		return v, &failure.UsageError{Key: r.place(at), Problem: err.Error()}
-	}
-	r.changed = r.changed || text != v.Text
-	v.Text = text
-	return v, nil
+	return nil
 }
 
-func (r *resolver) object(s *op.Shape, v canon.Value, at string) (canon.Value, error) {
-	members := make([]canon.Member, len(v.Members))
-	for i, m := range v.Members {
-		members[i] = m
-		f, ok := s.Field(m.Name)
-		if !ok || at == "" && f.Name == "id" && !f.Path && r.op.Kind == op.KindCommand { // the id of a new principal
-			continue
+func (r *resolver) text(ctx context.Context, f *op.Field, s *op.Shape, parent canon.Value, text, at string) (string, error) {
+	o, flag := r.verb.op, r.verb.flagNames()[topName(at)]
+	place := flag
+	if _, written := r.record.member(f); written || !f.Path {
+		if line := r.verb.line(r.record, at); line != "" {
+			place = line + ": " + f.Name
 		}
-		value, err := r.value(f, f.Shape, m.Value, at+"/"+canon.Pointer(m.Name))
+	}
+	if s.Format == "time" || isPoint(f) && duration.MatchString(text) {
+		t, err := parseTime(text, countsBack(o, f), r.now)
 		if err != nil {
-			return v, err
+			return "", &failure.UsageError{Key: place, Problem: err.Error()}
 		}
-		members[i].Value = value
+		if t != text && place == flag && at == "/"+f.Name && !slices.Contains(r.times, flag+" "+t) {
+			r.times = append(r.times, flag+" "+t)
+		}
+		return t, nil
 	}
-	v.Members = members
-	return v, nil
-}
-
-// id returns the id for a text that can be an id or a name.
-func (r *resolver) id(f *op.Field, text string) (string, error) {
-	id, certain := isID(f, text)
-	if id && (certain || !r.guess) {
-		r.uncertain = r.uncertain || !certain
-		return text, nil
-	}
-	if _, named := directories[f.Prefixes[0]]; !named {
-		return text, nil // the store explains which ids it accepts
-	}
-	found, err := find(r.ctx, r.runner, f, text)
+	ref := names.Reference{Place: place, Text: text, Prefixes: prefixes(f, parent), Free: len(f.Prefixes) == 0}
+	inBody := o.Kind == op.KindCommand && !f.Path && !f.Query
 	switch {
-	case err != nil:
-		return "", err
-	case found != "":
-		return string(found), nil
-	case id:
+	case len(ref.Prefixes) == 0, inBody && at == "/id": // the id of a new principal
+		return text, nil
+	case inBody && !r.all && !ref.Free && !slices.Contains(filters, f.Name) && ref.Uncertain():
+		r.postponed = true
 		return text, nil
 	}
-	return "", fmt.Errorf("no %s with the id or name %q is visible to you", nouns[f.Prefixes[0]], text)
+	id, err := r.finder.ID(ctx, ref)
+	return string(id), err
 }
 
-// guessing repeats a call that found nothing with the ids of entities whose names are in the input.
-// So calls with ids need no further requests.
-type guessing struct {
+// filters contains the fields of commands in which an unknown principal selects nothing, without an error.
+var filters = []string{"actor_id", "previous_owner_id"}
+
+var (
+	principalPrefixes = []string{names.Principal}
+	scopePrefixes     = []string{urn.PrefixScope, urn.PrefixOrg}
+	// implied contains the id prefixes for fields that declare none, by the name of the field or of
+	// the type that another field names.
+	implied = map[string][]string{
+		"actor_id": principalPrefixes, "impersonator_id": principalPrefixes, "principal": principalPrefixes,
+		"scope_id": scopePrefixes, "scope": scopePrefixes, "rule": {urn.PrefixRule},
+		urn.PrefixUser: {urn.PrefixUser}, urn.PrefixService: {urn.PrefixService}, urn.PrefixOrg: {urn.PrefixOrg}, urn.PrefixScope: {urn.PrefixScope},
+	}
+)
+
+// prefixes returns the prefixes of the ids in a field of an object; none if they are unknown.
+func prefixes(f *op.Field, object canon.Value) []string {
+	stem, reference := strings.CutSuffix(f.Name, "_id")
+	switch {
+	case len(f.Prefixes) > 0:
+		return f.Prefixes
+	case reference && implied[f.Name] != nil:
+		return implied[f.Name]
+	}
+	kind, ok := object.Get(stem + "_type")
+	if !ok && (stem == "id" || stem == "target") {
+		kind, _ = object.Get("entity")
+	}
+	return implied[kind.Text]
+}
+
+// idsFirst sends a command with the texts that can be ids or names as ids, and looks them up only if
+// the store does not know one. Commands can give access to a principal that the caller cannot see, and
+// another principal must not get it by using that id as its name.
+type idsFirst struct {
 	op.Runner
 	resolver *resolver
 }
 
 // Run implements op.Runner.
-func (g guessing) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
-	reply, err := g.Runner.Run(ctx, call)
-	if !foundNothing(reply, err) {
-		return reply, err
+func (g idsFirst) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
+	reply, refusal := g.Runner.Run(ctx, call)
+	if !fault.Is(refusal, fault.NotFound) {
+		return reply, refusal
 	}
-	r := *g.resolver
-	r.ctx, r.guess = ctx, true
-	input, resolving := r.input(call.Input)
-	if resolving != nil || !r.changed {
-		return reply, errors.Join(err, resolving)
+	named := *call
+	g.resolver.all = true
+	if changed, err := g.resolver.call(ctx, &named); err != nil || !changed {
+		return nil, cmp.Or(err, refusal)
 	}
-	call.Input = input
-	if call.IdempotencyKey != "" {
-		call.IdempotencyKey = Random() // the key belongs to the first input
-	}
-	return g.Runner.Run(ctx, call)
-}
-
-// foundNothing reports whether a call failed because an entity does not exist, or returned an empty
-// list.
-func foundNothing(reply *op.Reply, err error) bool {
-	if err != nil {
-		return fault.Is(err, fault.NotFound) || fault.Is(err, fault.PrincipalInactive)
-	}
-	var page struct {
-		Items *[]op.JSON `json:"items"`
-	}
-	return op.Unmarshal(reply.Output, &page) == nil && page.Items != nil && len(*page.Items) == 0
+	// A key belongs to one input. A retry of the command derives the same one.
+	named.IdempotencyKey = fmt.Sprintf("%x", sha256.Sum256([]byte(call.IdempotencyKey)))
+	return g.Runner.Run(ctx, &named)
 }

@@ -5,9 +5,11 @@ import (
 	"crypto/rand"
 	"encoding/hex"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -25,6 +27,9 @@ func Random() string {
 }
 
 func (v *verb) run(c *cobra.Command, args []string) error {
+	if err := v.defaultFlags(); err != nil {
+		return err
+	}
 	records, err := v.records(c)
 	if err != nil {
 		return err
@@ -33,20 +38,27 @@ func (v *verb) run(c *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	runner, endpoint, err := v.connect(c.Context())
+	runner, endpoint, err := v.target.Connect(v.op.Open())
 	if err != nil {
 		return err
 	}
 	runner = withSettings(runner, v.op)
 	call.Token = endpoint.Token
-	if runner, err = v.resolve(c.Context(), runner, call, records); err != nil {
+	r := &resolver{verb: v, records: records, now: time.Now()}
+	if r.finder, err = v.target.Finder(endpoint, call.Stale); err != nil {
 		return err
+	}
+	if _, err := r.call(c.Context(), call); err != nil {
+		return err
+	}
+	if r.postponed {
+		runner = idsFirst{runner, r}
 	}
 	if err := v.confirm(c, args); err != nil {
 		return err
 	}
 	if v.watch {
-		err = v.poll(c, runner, call)
+		err = v.poll(c, runner, endpoint, call)
 	} else {
 		ctx, cancel := v.target.Context(c.Context())
 		defer cancel()
@@ -60,7 +72,7 @@ func (v *verb) run(c *cobra.Command, args []string) error {
 		}
 	}
 	if err != nil {
-		return &failure.CallError{RequestID: call.RequestID, IdempotencyKey: call.IdempotencyKey, Flags: v.flagNames(), Line: v.lines(records), Err: err}
+		return &failure.CallError{RequestID: call.RequestID, IdempotencyKey: call.IdempotencyKey, RetryFlags: r.times, Flags: v.flagNames(), Line: v.lines(records), Err: err}
 	}
 	return nil
 }
@@ -71,7 +83,8 @@ func (v *verb) once(ctx context.Context, c *cobra.Command, runner op.Runner, cal
 		return err
 	}
 	Warn(c, reply)
-	if err := Show(c.OutOrStdout(), v.target.Output, reply, v.columns()...); err != nil {
+	err = Show(c.OutOrStdout(), v.target.Output, reply, v.columns()...)
+	if err != nil && (v.op.Kind != op.KindCommand || !errors.Is(err, output.ErrNoID)) { // the command has succeeded
 		return err
 	}
 	if v.op.Kind != op.KindCommand || !v.target.Output.ForPeople() {

@@ -10,7 +10,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/weir-store/weir/cmd/weir/failure"
+	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/cmd/weir/remote"
+	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/transport/sample"
 )
@@ -124,7 +126,7 @@ func (v *verb) commonFlags() {
 		f.BoolVarP(&v.watch, "watch", "w", false, "print the result and then its changes, until the command is interrupted")
 	}
 	if o.Name == orgMembers {
-		f.BoolVar(&v.ended, "ended", false, "also list suspended and ended memberships")
+		f.BoolVar(&v.ended, "ended", false, "also list suspended and ended memberships, as the formats json and yaml always do")
 	}
 	if o.Versioned {
 		f.StringVar(&v.ifMatch, "if-match", "", "change only if this is the current version, such as v3; v0 if there is none yet")
@@ -138,17 +140,39 @@ func (v *verb) commonFlags() {
 // others.
 const orgMembers = "org.members"
 
+// defaultFlags sets the flags whose defaults differ from those of the API.
+func (v *verb) defaultFlags() error {
+	f, format := v.command.Flags(), v.target.Output
+	// Existing scripts expect all memberships in JSON and YAML.
+	if v.op.Name == orgMembers && !v.ended && !f.Changed("status") && format != output.JSON && format != output.YAML {
+		if err := f.Set("status", "active"); err != nil {
+			return err
+		}
+	}
+	if v.watch && v.op.Paged() && !f.Changed("limit") {
+		v.all = true
+		return f.Set("limit", strconv.Itoa(op.MaxLimit))
+	}
+	return nil
+}
+
 // completeFlag adds shell completion for the flag of a field with fixed values or an id.
 func (v *verb) completeFlag(f *op.Field) {
-	name := sample.Word(f.Name)
+	name, ids := sample.Word(f.Name), prefixes(f, canon.Value{})
 	switch {
 	case f.Enum != nil:
 		completeFlag(v.command, name, f.Enum...)
-	case len(f.Prefixes) > 0:
-		_ = v.command.RegisterFlagCompletionFunc(name, func(c *cobra.Command, _ []string, text string) ([]cobra.Completion, cobra.ShellCompDirective) {
-			return v.completeID(c, f, text), cobra.ShellCompDirectiveNoFileComp
-		}) // the flag exists and has no completion yet
+	case len(ids) > 0:
+		_ = v.command.RegisterFlagCompletionFunc(name, v.target.CompleteID(ids...)) // the flag exists and has no completion yet
 	}
+}
+
+// completeArgs completes the ids in the arguments of a command.
+func (v *verb) completeArgs(c *cobra.Command, args []string, text string) ([]cobra.Completion, cobra.ShellCompDirective) {
+	if len(args) >= len(v.path) {
+		return nil, cobra.ShellCompDirectiveNoFileComp
+	}
+	return v.target.CompleteID(v.path[len(args)].Prefixes...)(c, args, text)
 }
 
 // completeFlag adds shell completion for a flag.

@@ -18,6 +18,7 @@ import (
 	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/cmd/weir/verbs"
 	"github.com/weir-store/weir/core"
+	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/transport/sample"
@@ -106,7 +107,7 @@ func TestInput(t *testing.T) {
 			if _, err := s.run(t, row.stdin, strings.Fields(row.args)...); err != nil {
 				t.Fatal(err)
 			}
-			c := s.calls[0]
+			c := s.calls[len(s.calls)-1] // earlier ones look up names
 			if c.Op != row.op || c.Operation == nil || c.Token != "token" || c.RequestID == "" {
 				t.Errorf("call of %q with token %q and request %q", c.Op, c.Token, c.RequestID)
 			}
@@ -236,13 +237,15 @@ func TestRefusalsSayWhatToDo(t *testing.T) {
 
 func TestUnknownOutcomeSaysHowToRepeat(t *testing.T) {
 	s := &shell{err: fault.New(fault.OutcomeUnknown, "broke off")}
-	_, err := s.run(t, "", "object", "delete", id)
+	_, err := s.run(t, "", "scope", "add-member", "scp_1", "--principal-id", "bob", "--expires-at", "30d")
 	if got := failure.Status(err); got != fault.ExitUnavailable {
 		t.Errorf("exit status %d", got)
 	}
 	var b strings.Builder
 	failure.Print(&b, err)
-	if want := "retry with: --idempotency-key " + s.calls[0].IdempotencyKey; !strings.Contains(b.String(), want) {
+	sent, _ := canon.Parse(s.calls[0].Input)
+	expiry, _ := sent.Get("expires_at") // 30d would be another time in a retry
+	if want := "retry with: --idempotency-key " + s.calls[0].IdempotencyKey + " --expires-at " + expiry.Text; !strings.Contains(b.String(), want) {
 		t.Errorf("%s\ndoes not say %q", b.String(), want)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/weir-store/weir/cmd/weir/output"
+	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/transport/wire"
@@ -23,12 +24,16 @@ const (
 )
 
 // poll prints the result of a query and then its changes, until the context ends.
-func (v *verb) poll(c *cobra.Command, runner op.Runner, call *op.Call) error {
+func (v *verb) poll(c *cobra.Command, runner op.Runner, e remote.Endpoint, call *op.Call) error {
 	changes := output.NewChanges(c.OutOrStdout(), v.target.Output, v.columns())
 	pause := pollInterval
 	for {
 		started := time.Now()
-		err := v.pollOnce(c.Context(), runner, call, changes)
+		var err error
+		if e, err = v.target.Renew(e); err == nil { // a watch can outlast an access token
+			call.Token = e.Token
+			err = v.pollOnce(c.Context(), runner, call, changes)
+		}
 		if c.Context().Err() != nil {
 			return nil //nolint:nilerr // interrupted by the user
 		}
@@ -62,7 +67,7 @@ func (v *verb) pollOnce(ctx context.Context, runner op.Runner, call *op.Call, ch
 	defer cancel()
 	next := *call
 	next.RequestID = Random()
-	if v.op.Paged() {
+	if v.all {
 		items, err := allPages(ctx, runner, &next)
 		if err != nil {
 			return err

@@ -1,6 +1,7 @@
 package verbs
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"regexp"
@@ -16,6 +17,8 @@ var (
 	duration = regexp.MustCompile(`^(?:\d{1,9}[smhdwSHDW])+$`)
 	step     = regexp.MustCompile(`\d+[a-zA-Z]`)
 	date     = regexp.MustCompile(`^\d{4}-\d\d-\d\d$`)
+	// clock matches times as date, git and databases print them.
+	clock = regexp.MustCompile(`^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d)(:[\d.]+)? ?(Z|UTC|([+-]\d\d):?(\d\d)?)?$`)
 )
 
 var units = map[string]time.Duration{"s": time.Second, "m": time.Minute, "h": time.Hour, "d": 24 * time.Hour, "w": 7 * 24 * time.Hour}
@@ -26,6 +29,19 @@ func parseTime(text string, past bool, now time.Time) (string, error) {
 	text = strings.TrimSpace(text)
 	if _, f := state.ParseTime(text); f == nil {
 		return text, nil
+	}
+	if m := clock.FindStringSubmatch(text); m != nil {
+		local := m[1] + "T" + m[2] + cmp.Or(m[3], ":00")
+		if m[4] == "" {
+			return "", fmt.Errorf("has no time zone; write %sZ for UTC, or add an offset such as +01:00", local)
+		}
+		zone := "Z"
+		if m[5] != "" {
+			zone = m[5] + ":" + cmp.Or(m[6], "00")
+		}
+		if _, f := state.ParseTime(local + zone); f == nil {
+			return local + zone, nil
+		}
 	}
 	ago := map[bool]string{true: "1h for one hour ago", false: "1h for one hour from now"}[past]
 	switch {
@@ -56,10 +72,13 @@ func parseTime(text string, past bool, now time.Time) (string, error) {
 	return at.Format(time.RFC3339Nano), nil
 }
 
+// isPoint reports whether a field contains points in the history: revisions or times.
+func isPoint(f *op.Field) bool { return f.Name == "at" || f.Name == "times" }
+
 // countsBack reports whether a duration in a field means a time in the past. That is the case in
 // queries, and in commands for the start and the end of a period.
 func countsBack(o *op.Operation, f *op.Field) bool {
-	if o.Kind != op.KindCommand || f.Name == "since" {
+	if o.Kind != op.KindCommand || f.Name == "since" || isPoint(f) {
 		return true
 	}
 	_, period := o.Input.Field("since")

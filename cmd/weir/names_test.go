@@ -1,0 +1,59 @@
+package main
+
+import (
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// named runs commands with names in place of ids, in order.
+func named(t *testing.T, admin *program, d *dev) {
+	nora, asNora := user(admin, d, "Nora")
+	omar, _ := user(admin, d, "Omar")
+	mimic, _ := user(admin, d, "hidden")
+	host := newProgram(t, "WEIR_SERVER="+d.URL)
+	host.ok("login", "--token-file", filepath.Join(d.dir, "host.key"))
+	org := strings.TrimSpace(asNora.ok("org", "create", "--name", "Initech Ltd", "--slug", "initech", "-o", "name"))
+	note := asNora.field("id", "object", "create", "--type", "note", "--data", "{}")
+	const once = "scope add-member plans --principal-id Omar --idempotency-key add-omar-to-the-plans"
+	for _, row := range []struct {
+		name         string
+		as           *program
+		args         string
+		status       int
+		want, absent string
+	}{
+		{"a slug", asNora, "org get INITECH", 0, org, ""},
+		{"a slug for a host", host, "org get initech", 0, org, ""},
+		{"a user that only the host sees", host, "org add-member initech --usr-id omar --role member --act-as Nora", 0, omar, ""},
+		{"setup", admin, "org add-member initech --usr-id hidden --role member", 0, mimic, ""},
+		{"setup", admin, "principal create --kind user --id hidden", 0, "", ""},
+		{"setup", asNora, "scope create --name Plans", 0, "", ""},
+		{"an id wins against a name", admin, "principal get hidden", 0, "", mimic},
+		{"so does an invisible id", asNora, "scope add-member Plans --principal-id hidden", 0, "hidden", mimic},
+		{"a custom id in an organization", admin, "org add-member initech --usr-id hidden --role member", 2, "custom ID", ""},
+		{"a name that can be an id", asNora, once, 0, omar, ""},
+		{"its retry", asNora, once, 0, omar, ""},
+		{"a query that knows no 404", admin, "access check --principal-id Nora --action read -o jsonpath=.allowed --object-id " + note, 0, "true", ""},
+		{"a filter", admin, "audit entries --actor-id Nora", 0, note, ""},
+		{"a type in another field", admin, "temporal history principal Nora", 0, nora, ""},
+		{"setup", asNora, "scope create --name initech", 0, "", ""},
+		{"a slug does not hide a scope", asNora, "scope get initech", 2, "is the name of 2 scopes", ""},
+		{"an unknown name may be a secret", asNora, "scope get hunter2", 2, "no scope", "hunter2"},
+		{"a token", admin, "key revoke " + d.token(t), 2, "is a secret token", d.token(t)},
+		{"completion of ids", asNora, "__complete object edit obj_", 0, note, ""},
+		{"completion of names", asNora, "__complete scope get Pl", 0, "Plans\tscp_", ""},
+		{"completion of contexts", host, "__complete org get initech --context d", 0, "default", ""},
+		{"a membership", asNora, "membership admin-remove initech/Omar --org initech", 0, omar, ""},
+		{"active members", asNora, "org members initech", 0, nora, omar},
+		{"ended ones", asNora, "org members initech --ended", 0, omar, ""},
+		{"all members for scripts", asNora, "org members initech -o json", 0, omar, ""},
+		{"a filter of a command", admin, "object transfer-all --previous-owner-id Nora --owner-id " + mimic, 0, note, ""},
+		{"a duration as a point in the history", admin, "temporal history-at principal Nora --times 0s", 0, "", ""},
+	} {
+		r := row.as.run("", strings.Fields(row.args)...)
+		if text := r.out + r.err; r.status != row.status || !strings.Contains(text, row.want) || row.absent != "" && strings.Contains(text, row.absent) {
+			t.Errorf("%s: status %d, want %d with %q and without %q\n%s", row.name, r.status, row.status, row.want, row.absent, text)
+		}
+	}
+}

@@ -1,0 +1,103 @@
+package remote
+
+import (
+	"context"
+	"regexp"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/weir-store/weir/cmd/weir/names"
+	"github.com/weir-store/weir/cmd/weir/output"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// Finder returns a finder for the names that the calls to an endpoint can see, and after them for
+// those that its token can see without a user and an organization. Stale lookups need no quorum.
+func (t *Target) Finder(e Endpoint, stale bool) (*names.Finder, error) {
+	views := []Endpoint{e}
+	if e.ActAs != "" || e.Org != "" {
+		e.ActAs, e.Org = "", ""
+		views = append(views, e)
+	}
+	var runners []op.Runner
+	for _, view := range views {
+		r, err := t.Dial(view)
+		if err != nil {
+			return nil, err
+		}
+		runners = append(runners, lookups{r, stale})
+	}
+	return names.New(runners...), nil
+}
+
+type lookups struct {
+	op.Runner
+	stale bool
+}
+
+// Run implements op.Runner.
+func (l lookups) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
+	call.Stale = l.stale
+	return l.Runner.Run(ctx, call)
+}
+
+// resolve returns the endpoint with ids in place of the names of its user and organization.
+func (t *Target) resolve(e Endpoint) (_ Endpoint, err error) {
+	ctx, cancel := t.Context(context.Background())
+	defer cancel()
+	user, org := e.ActAs, e.Org
+	e.ActAs, e.Org = "", ""
+	find := func(flag string, text urn.ID, prefix string) (urn.ID, error) {
+		if text == "" || text == op.Personal {
+			return text, nil
+		}
+		finder, err := t.Finder(e, false)
+		if err != nil {
+			return "", err
+		}
+		return finder.ID(ctx, names.Reference{Place: flag, Text: string(text), Prefixes: []string{prefix}})
+	}
+	if e.ActAs, err = find("--act-as", user, names.Principal); err == nil {
+		e.Org, err = find("--org", org, urn.PrefixOrg)
+	}
+	return e, err
+}
+
+const (
+	// completionTimeout limits the time that a shell waits for completions.
+	completionTimeout = 800 * time.Millisecond
+	// maxCompletions is the number of ids that a shell is offered.
+	maxCompletions = 100
+)
+
+// CompleteID completes the ids with one of the prefixes, and the names of these entities. It ignores
+// errors, since a shell would print them into the command line.
+func (t *Target) CompleteID(prefixes ...string) cobra.CompletionFunc {
+	return func(c *cobra.Command, _ []string, text string) (found []cobra.Completion, _ cobra.ShellCompDirective) {
+		t.Timeout = completionTimeout
+		runner, _, err := t.Connect(false)
+		if err != nil || len(prefixes) == 0 {
+			return nil, cobra.ShellCompDirectiveNoFileComp
+		}
+		ctx, cancel := t.Context(c.Context())
+		defer cancel()
+		for e := range names.All(ctx, runner, prefixes) {
+			switch id, name := string(e.ID), output.Clean(e.Name); {
+			case strings.HasPrefix(id, text):
+				found = append(found, cobra.CompletionWithDesc(id, name))
+			case strings.HasPrefix(name, text) && word.MatchString(name):
+				found = append(found, cobra.CompletionWithDesc(name, id))
+			}
+			if len(found) == maxCompletions {
+				break
+			}
+		}
+		return found, cobra.ShellCompDirectiveNoFileComp
+	}
+}
+
+// word matches names without characters that a shell interprets. Other users choose them.
+var word = regexp.MustCompile(`^[\pL\pN][\pL\pN._-]*$`)
