@@ -99,9 +99,10 @@ type ResultCache interface {
 	TrackReads() ReadTracker
 }
 
-// ReadTracker records the rows that a result is computed from.
+// ReadTracker records the rows that a result is computed from. They include the rows of other
+// results that are loaded or computed through it.
 type ReadTracker interface {
-	RowCache
+	ResultCache
 	// MarkUncacheable prevents caching, because the result also depends on other data.
 	MarkUncacheable()
 	// StoreResult caches a result, unless it is uncacheable or one of its rows is not cached.

@@ -61,10 +61,10 @@ func newSnapshot(r storage.Reader) snapshot {
 // Memoize returns answer(v), or its cached result for the same question if the engine caches
 // results and no row that was read has changed. The result must depend only on the question and the
 // rows. It is shared and must not be modified. Results that depend on rows whose meaning changes
-// with time (see Spec.Cacheable) are not cached.
+// with time (see Spec.Cacheable) are not cached. Calls can be nested.
 func Memoize[Q comparable, A any](v View, question Q, answer func(v View) A) A {
 	s, ok := v.(snapshot)
-	if !ok || s.tracker != nil {
+	if !ok {
 		return answer(v)
 	}
 	r, ok := s.r.(storage.ResultCache)

@@ -171,6 +171,11 @@ type tracker struct {
 	snapshot *snapshot
 }
 
+// TrackReads implements storage.ResultCache.
+func (t *tracker) TrackReads() storage.ReadTracker {
+	return &tracker{t.ReadTracker.TrackReads(), t.snapshot}
+}
+
 // Get implements storage.Reader.
 func (t *tracker) Get(key []byte) ([]byte, error) {
 	value, _, err := t.GetWithMemo(key)

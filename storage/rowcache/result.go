@@ -2,6 +2,7 @@ package rowcache
 
 import (
 	"hash/maphash"
+	"slices"
 
 	"github.com/weir-store/weir/storage"
 )
@@ -17,7 +18,7 @@ type cachedResult struct {
 
 const (
 	// maxRows limits the number of rows and scans that a cached result may depend on.
-	maxRows = 64
+	maxRows = 512
 	// resultSize is the approximate size in bytes of a result and its key. Results with more data
 	// have a method CacheSize, which returns its size.
 	resultSize = 400
@@ -50,6 +51,15 @@ func (e *Engine) resultShard(question any) *shard {
 
 // LoadResult implements storage.ResultCache.
 func (s *snapshot) LoadResult(question any) (any, bool) {
+	a, ok := s.result(question)
+	if !ok {
+		return nil, false
+	}
+	return a.made, true
+}
+
+// result returns a cached result if it is valid for this snapshot.
+func (s *snapshot) result(question any) (*cachedResult, bool) {
 	d := s.engine.resultShard(question)
 	d.mu.Lock()
 	a, ok := d.results.Get(question)
@@ -60,7 +70,7 @@ func (s *snapshot) LoadResult(question any) (any, bool) {
 		return nil, false
 	}
 	if a.validAt(s.revision) {
-		return a.made, true
+		return a, true
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -81,6 +91,34 @@ type readTracker struct {
 	*snapshot
 	of          []*validity
 	uncacheable bool
+	// loaded are the cached results whose rows are in of.
+	loaded []*cachedResult
+	// outer tracks the result that this one is a part of, if any.
+	outer *readTracker
+}
+
+// LoadResult implements storage.ResultCache.
+func (a *readTracker) LoadResult(question any) (any, bool) {
+	part, ok := a.result(question)
+	if !ok {
+		return nil, false
+	}
+	if !slices.Contains(a.loaded, part) {
+		a.loaded = append(a.loaded, part)
+		a.dependOn(part.of...)
+	}
+	return part.made, true
+}
+
+// TrackReads implements storage.ResultCache.
+func (a *readTracker) TrackReads() storage.ReadTracker {
+	return &readTracker{snapshot: a.snapshot, outer: a}
+}
+
+func (a *readTracker) dependOn(rows ...*validity) {
+	if a.uncacheable = a.uncacheable || len(a.of)+len(rows) > maxRows; !a.uncacheable {
+		a.of = append(a.of, rows...)
+	}
 }
 
 // MarkUncacheable implements storage.ReadTracker.
@@ -96,7 +134,7 @@ func (a *readTracker) Get(k []byte) ([]byte, error) {
 func (a *readTracker) GetWithMemo(k []byte) ([]byte, *storage.Memo, error) {
 	if a.engine.cacheable(k) {
 		if c, ok := find[*cachedRow](a.snapshot, string(k)); ok {
-			a.of = append(a.of, c.validity)
+			a.dependOn(c.validity)
 			return c.get()
 		}
 	}
@@ -107,9 +145,17 @@ func (a *readTracker) GetWithMemo(k []byte) ([]byte, *storage.Memo, error) {
 // Scan implements storage.Reader.
 func (a *readTracker) Scan(start, end []byte, reverse bool) storage.Iterator {
 	it := a.snapshot.Scan(start, end, reverse)
-	if k, ok := it.(*scanIterator); ok {
-		a.of = append(a.of, k.run.validity)
-	} else {
+	switch it := it.(type) {
+	case *scanIterator:
+		a.dependOn(it.run.validity)
+	case *scanRecorder:
+		if it.watched != nil {
+			a.dependOn(it.watched.validity)
+			break
+		}
+		a.add(it.name, &cachedScan{validity: &validity{from: a.revision}, watchOnly: true})
+		a.uncacheable = true
+	default:
 		a.uncacheable = true
 	}
 	return it
@@ -117,8 +163,12 @@ func (a *readTracker) Scan(start, end []byte, reverse bool) storage.Iterator {
 
 // StoreResult implements storage.ReadTracker.
 func (a *readTracker) StoreResult(question, made any) {
+	if a.outer != nil {
+		a.outer.uncacheable = a.outer.uncacheable || a.uncacheable
+		a.outer.dependOn(a.of...)
+	}
 	weight := weightOf(made) + 8*len(a.of)
-	if a.uncacheable || len(a.of) > maxRows || weight > maxResultSize {
+	if a.uncacheable || weight > maxResultSize {
 		return
 	}
 	d := a.engine.resultShard(question)

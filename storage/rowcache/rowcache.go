@@ -177,7 +177,7 @@ func (l *prefixLengths) of(space uint16) []int {
 
 // maxLengths limits the prefixes that a write has to look up. Scans of prefixes with
 // further lengths are not cached.
-const maxLengths = 16
+const maxLengths = 32
 
 // add records the length of a prefix and reports whether its scan may be cached.
 func (l *prefixLengths) add(prefix []byte) bool {

@@ -122,6 +122,51 @@ func TestResultsAreBounded(t *testing.T) {
 	}
 }
 
+// A result that contains another one, which read the start of a long scan, is cached until a key with
+// that prefix is written.
+func TestNestedResultOfLongScan(t *testing.T) {
+	e := rowcache.New(memdb.New(), 1<<20, all)
+	put := func(k ...byte) {
+		t.Helper()
+		if err := e.Apply(&storage.Batch{Commits: []storage.Commit{{Revision: e.Published() + 1, Writes: []storage.Write{{Key: k, Value: k}}}}}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	cached := func(question string) bool {
+		t.Helper()
+		s, err := e.Snapshot(e.Published())
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer s.Close()
+		if _, ok := s.(storage.ResultCache).LoadResult(question); ok {
+			return true
+		}
+		outer := s.(storage.ResultCache).TrackReads()
+		if _, ok := outer.LoadResult("part"); !ok {
+			inner := outer.TrackReads()
+			it := inner.Scan([]byte{1, 1}, []byte{1, 2}, false)
+			it.Next()
+			it.Close()
+			inner.StoreResult("part", 0)
+		}
+		outer.StoreResult(question, 0)
+		return false
+	}
+	for i := range byte(100) {
+		put(1, 1, i)
+	}
+	if cached("computes") || cached("computes") || cached("loads") {
+		t.Error("a result was cached before its prefix was watched")
+	}
+	if put(1, 2, 0); !cached("computes") || !cached("loads") {
+		t.Error("a result is not cached after a write to another prefix")
+	}
+	if put(1, 1, 200); cached("computes") || cached("loads") {
+		t.Error("a result is cached after a write to its prefix")
+	}
+}
+
 // randomPrefix returns a prefix in a space whose ID has one byte, or two.
 func randomPrefix(r *rand.Rand) []byte {
 	space := []byte{1}

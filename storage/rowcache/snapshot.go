@@ -42,6 +42,9 @@ type cachedRow struct {
 type cachedScan struct {
 	*validity
 	rows []scannedRow
+	// watchOnly marks an entry without the rows. A write to the prefix drops it like any other, so
+	// a result can depend on a scan that is too long to cache or that was not read to its end.
+	watchOnly bool
 }
 
 // scannedRow is a row of a cached scan.
@@ -153,14 +156,18 @@ func (s *snapshot) Scan(start, end []byte, reverse bool) storage.Iterator {
 		return s.Snapshot.Scan(start, end, reverse)
 	}
 	name := prefixName(start)
-	if r, ok := find[*cachedScan](s, name); ok {
+	r, ok := find[*cachedScan](s, name)
+	if ok && !r.watchOnly {
 		return &scanIterator{run: r, reverse: reverse}
 	}
 	inner := s.Snapshot.Scan(start, end, reverse)
 	if reverse || !s.engine.lengths.add(start) {
 		return inner
 	}
-	return &scanRecorder{Iterator: inner, snapshot: s, name: name, run: &cachedScan{validity: &validity{from: s.revision}}}
+	if !ok {
+		r = nil
+	}
+	return &scanRecorder{Iterator: inner, snapshot: s, name: name, watched: r, run: &cachedScan{validity: &validity{from: s.revision}}}
 }
 
 // scanIterator iterates over a cached scan.
@@ -194,6 +201,7 @@ type scanRecorder struct {
 	storage.Iterator
 	snapshot *snapshot
 	name     string
+	watched  *cachedScan // the entry of the prefix, if it has one without rows
 	run      *cachedScan // nil if the scan is too long to cache
 	bytes    int
 }
