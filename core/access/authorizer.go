@@ -47,7 +47,8 @@ func decide(v state.View, r op.Request) op.Decision {
 	if !inOrg(v, r.Target, r.OrgID) {
 		return op.Decision{}
 	}
-	d := newEvaluator(v, p, r.Time, r.Environment).decide(&r, accessReasons(v, p, r))
+	j := newEvaluator(v, p, r.Time, r.Environment)
+	d := j.decide(&r, j.reasons(r))
 	if d.Allowed && isFrozen(v, &r) {
 		d.Allowed, d.Frozen = false, true
 	}
@@ -81,7 +82,7 @@ func (Authorizer) DeniedByRule(v state.View, r op.Request) (rule urn.ID, denied 
 func accessReasons(v state.View, p *identity.Principal, r op.Request) []op.Reason {
 	switch r.Target.Entity {
 	case op.EntityObject:
-		return objectReasons(v, r)
+		return objectReasons(v, r, nil)
 	case op.EntityScope:
 		return append(append(scopeReasons(v, r), hostReasons(v, p, r)...), adminReasons(v, p, r)...)
 	case tenancy.EntityMembership:

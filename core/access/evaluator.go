@@ -26,6 +26,19 @@ func newEvaluator(v state.View, p *identity.Principal, at state.Time, environmen
 	return &evaluator{view: v, at: at, principal: p, environment: environment, denials: rules.LoadDenials(v)}
 }
 
+// reasons returns the reasons for access that the request asks for.
+func (j *evaluator) reasons(r op.Request) []op.Reason {
+	if !r.Brief || r.Explain || r.Target.Entity != op.EntityObject {
+		return accessReasons(j.view, j.principal, r)
+	}
+	// The hierarchy grants at most read access, so it adds nothing for a principal that has it.
+	return objectReasons(j.view, r, func(why []op.Reason) bool {
+		d := j.decide(&r, slices.Clone(why))
+		return d.Level >= op.Read && d.Visible && d.DeniedBy == "" &&
+			slices.ContainsFunc(why, func(way op.Reason) bool { return way.Via != op.ViaPermission })
+	})
+}
+
 // decide combines the reasons for access and applies the rules, which can only reduce it.
 func (j *evaluator) decide(r *op.Request, why []op.Reason) op.Decision {
 	granted := highest(why)

@@ -92,9 +92,11 @@ func TestAccessByGroup(t *testing.T) {
 			func() { must(s.shared, "root", relation.Remove.Call, relation.RemoveInput{ID: s.inNorth}) },
 			func() { s.relate(north, kim) },
 		},
-		"the group between is suspended":  {func() { s.SetLifecycle(north, identity.Suspended) }, func() { s.SetLifecycle(north, identity.Active) }},
+		"the group between is suspended": {func() { s.SetLifecycle(north, identity.Suspended) }, func() { s.SetLifecycle(north, identity.Active) }},
 		"the group of the role is removed": {
-			func() { must(s.shared, boss, tenancy.Remove.Call, tenancy.RemoveInput{ID: s.scope, PrincipalID: sales}) },
+			func() {
+				must(s.shared, boss, tenancy.Remove.Call, tenancy.RemoveInput{ID: s.scope, PrincipalID: sales})
+			},
 			func() { s.addAs(s.scope, sales, tenancy.Editor) },
 		},
 	} {

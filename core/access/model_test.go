@@ -127,7 +127,7 @@ type modelTest struct {
 	principals, objects, scopes []urn.ID
 	// groups are the principals that are groups.
 	groups []urn.ID
-	types                       map[urn.ID]string // of objects
+	types  map[urn.ID]string // of objects
 	// past contains the model at earlier revisions.
 	past []memory
 }

@@ -8,12 +8,12 @@ import (
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/tuple"
-	"github.com/weir-store/weir/core/urn"
 )
 
 // objectReasons returns the reasons for access to an object: ownership, a tuple, or membership in a
-// scope that the object is shared into, or in a scope below it.
-func objectReasons(v state.View, r op.Request) []op.Reason {
+// scope that the object is shared into, or in a scope below it. If enough is not nil, the
+// search in the scopes below ends as soon as it accepts the reasons.
+func objectReasons(v state.View, r op.Request, enough func(why []op.Reason) bool) []op.Reason {
 	h, ok := objects.Find(v, r.Target.ID)
 	if !ok {
 		return nil
@@ -35,13 +35,32 @@ func objectReasons(v state.View, r op.Request) []op.Reason {
 	for _, t := range tuple.To(v, r.Principal, h.ID, r.Explain) {
 		why = addTupleReason(why, t, v, r.Time, r.Explain, undo)
 	}
-	s := reachableScopes(v, r.Time, r.Explain, reachingObject(v, h.ID, memberships(v, r.Principal, r.Time, r.Explain)))
-	for i := range s.reached {
-		if p, ok := tenancy.Projected(v, s.reached[i].scope, h.ID); ok {
-			why = s.reached[i].addReasons(why, h, p, r.Explain)
+	withShares := func(held []tenancy.Holding) []op.Reason {
+		all := slices.Clone(why)
+		s := reachableScopes(v, r.Time, r.Explain, held)
+		for i := range s.reached {
+			if p, ok := tenancy.Projected(v, s.reached[i].scope, h.ID); ok {
+				all = s.reached[i].addReasons(all, h, p, r.Explain)
+			}
+		}
+		return applyCut(all, cut, r.Explain)
+	}
+	var accepted []op.Reason
+	var accept func(held []tenancy.Holding) bool
+	if enough != nil {
+		accept = func(held []tenancy.Holding) bool {
+			if some := withShares(held); enough(some) {
+				accepted = some
+			}
+			return accepted != nil
 		}
 	}
-	return applyCut(why, cut, r.Explain)
+	subject := tenancy.SubjectOf(v, r.Principal)
+	held, _ := subject.Reaching(v, tenancy.SharedInto(v, h.ID), accept)
+	if accepted != nil {
+		return accepted
+	}
+	return withShares(held)
 }
 
 // addTupleReason appends the access that a tuple grants, or would grant if its object were not
@@ -58,30 +77,6 @@ func addTupleReason(why []op.Reason, t *tuple.Row, v state.View, at state.Time, 
 		why = append(why, way)
 	}
 	return why
-}
-
-// With at least manyMemberships memberships and at most fewProjections projections, it is faster to
-// read the projections of the object first.
-const (
-	manyMemberships = 4
-	fewProjections  = 64
-)
-
-// reachingObject returns the memberships that reach a scope which the object is shared into. If
-// there are few memberships, it returns all, because filtering would cost as much as checking them.
-func reachingObject(v state.View, object urn.ID, held []tenancy.Holding) []tenancy.Holding {
-	if len(held) < manyMemberships {
-		return held
-	}
-	var into []urn.ID
-	tenancy.Shares(v, object).Each(func(p *tenancy.Projection) bool {
-		into = append(into, p.ScopeID)
-		return len(into) <= fewProjections
-	})
-	if len(into) > fewProjections {
-		return held
-	}
-	return slices.DeleteFunc(held, func(m tenancy.Holding) bool { return !slices.ContainsFunc(into, m.Reaches) })
 }
 
 // addReasons appends the access that a projection into this scope grants, for each membership that

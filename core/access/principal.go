@@ -51,15 +51,17 @@ func relatedReasons(v state.View, from, to urn.ID) []op.Reason {
 // commonScopeReasons returns the access by common scopes. Guests cannot see the other members of an
 // organization.
 func commonScopeReasons(v state.View, r op.Request) []op.Reason {
+	caller, other := tenancy.SubjectOf(v, r.Principal), tenancy.SubjectOf(v, r.Target.ID)
+	scopes := tenancy.FewerScopes(v, &caller, &other)
 	theirs := map[urn.ID]bool{}
-	for _, m := range effectiveMemberships(v, r.Target.ID, r.Time) {
+	for _, m := range effective(v, other.Held(v, scopes...), r.Time) {
 		theirs[m.ScopeID] = true
 	}
 	if len(theirs) == 0 {
 		return nil
 	}
 	var why []op.Reason
-	for _, m := range effectiveMemberships(v, r.Principal, r.Time) {
+	for _, m := range effective(v, caller.Held(v, scopes...), r.Time) {
 		way := reasonBy(&m)
 		way.Level = op.Read
 		guest := m.Role == tenancy.Guest && urn.IsValid(m.ScopeID, urn.PrefixOrg)

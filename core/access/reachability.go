@@ -31,6 +31,8 @@ type reachability struct {
 	reached  []reachedScope
 	position map[urn.ID]int
 	scopes   map[urn.ID]*tenancy.Header
+	// stay is the active membership in an organization that was read last.
+	stay *tenancy.Membership
 }
 
 // reachedScope is a scope that the principal's memberships reach.
@@ -61,39 +63,37 @@ func reachableScopes(v state.View, at state.Time, closed bool, held []tenancy.Ho
 	return s
 }
 
-// memberships returns the memberships of a principal and its groups that are live, or all of them if
-// closed is set.
-func memberships(v state.View, principal urn.ID, at state.Time, closed bool) []tenancy.Holding {
-	var found []tenancy.Holding
-	s := tenancy.SubjectOf(v, principal)
-	s.EachHeld(v, func(m tenancy.Holding) bool {
-		if closed || m.Live(at) {
-			found = append(found, m)
-		}
-		return true
-	})
-	return found
-}
-
-// addMembership adds the scopes that one membership reaches.
-func (s *reachability) addMembership(m tenancy.Holding) {
+// directPath returns the path of a membership to its own scope, and the chain of that scope. The
+// chain is empty if the membership does not count.
+func (s *reachability) directPath(m tenancy.Holding) (d membershipPath, chain []*tenancy.Header) {
 	reason := endedReason(m.Membership, s.at)
-	chain := s.chain(m.ScopeID)
-	if len(chain) == 0 {
-		return
+	if reason != "" && !s.closed {
+		return d, nil
+	}
+	if chain = s.chain(m.ScopeID); len(chain) == 0 {
+		return d, nil
 	}
 	if reason == "" {
 		reason = s.ineffectiveReason(m.Membership, chain)
 	}
-	d := membershipPath{Holding: m, maxLevel: m.Role.Cap(), limitReason: cutRole, deniedReason: reason}
+	d = membershipPath{Holding: m, maxLevel: m.Role.Cap(), limitReason: cutRole, deniedReason: reason}
 	if d.maxLevel < op.Read && d.deniedReason == "" {
 		d.deniedReason = cutRole
 	}
 	if d.deniedReason != "" && !s.closed {
-		return
+		return d, nil
 	}
 	if chain[0].Frozen && d.maxLevel > op.Read {
 		d.maxLevel, d.limitReason = op.Read, cutFrozen
+	}
+	return d, chain
+}
+
+// addMembership adds the scopes that one membership reaches.
+func (s *reachability) addMembership(m tenancy.Holding) {
+	d, chain := s.directPath(m)
+	if len(chain) == 0 {
+		return
 	}
 	s.addPath(m.ScopeID, d)
 	d.maxLevel, d.limitReason, d.inherited = min(d.maxLevel, op.Read), cutInherited, true
@@ -110,7 +110,7 @@ func (s *reachability) addMembership(m tenancy.Holding) {
 
 // chain returns a scope and all scopes above it, nearest first.
 func (s *reachability) chain(id urn.ID) []*tenancy.Header {
-	var chain []*tenancy.Header
+	chain := make([]*tenancy.Header, 0, 2)
 	for id != "" {
 		h, known := s.scopes[id]
 		if !known {
@@ -158,10 +158,22 @@ func (s *reachability) endedInOrg(m *tenancy.Membership, home, root *tenancy.Hea
 		}
 		return ""
 	}
-	if root.Kind == tenancy.KindOrg && !tenancy.InStay(s.view, m, root, s.at) {
+	if root.Kind == tenancy.KindOrg && !s.inStay(m, root) {
 		return cutOutside
 	}
 	return ""
+}
+
+// inStay is tenancy.InStay. It reads the stay once for consecutive memberships of one member.
+func (s *reachability) inStay(m *tenancy.Membership, org *tenancy.Header) bool {
+	if s.stay == nil || s.stay.ScopeID != org.ID || s.stay.PrincipalID != m.PrincipalID {
+		stay, ok := tenancy.Stay(s.view, org, m.PrincipalID, s.at)
+		if !ok {
+			return tenancy.InStay(s.view, m, org, s.at)
+		}
+		s.stay = stay
+	}
+	return !m.Precedes(s.stay) || tenancy.InStay(s.view, m, org, s.at)
 }
 
 func (s *reachability) addPath(scope urn.ID, d membershipPath) {

@@ -64,12 +64,12 @@ func lacksOwner(v state.View, scope *tenancy.Header, at state.Time) bool {
 	return !scope.Archived && !tenancy.HasOtherOwner(v, scope, "", at)
 }
 
-// effectiveMemberships returns the memberships of a principal and its groups that are in effect.
-func effectiveMemberships(v state.View, principal urn.ID, at state.Time) []tenancy.Holding {
+// effective returns the memberships that are in effect.
+func effective(v state.View, held []tenancy.Holding, at state.Time) []tenancy.Holding {
 	s := reachability{view: v, at: at, scopes: map[urn.ID]*tenancy.Header{}}
-	return slices.DeleteFunc(memberships(v, principal, at, false), func(m tenancy.Holding) bool {
+	return slices.DeleteFunc(held, func(m tenancy.Holding) bool {
 		chain := s.chain(m.ScopeID)
-		return len(chain) == 0 || s.ineffectiveReason(m.Membership, chain) != ""
+		return !m.Live(at) || len(chain) == 0 || s.ineffectiveReason(m.Membership, chain) != ""
 	})
 }
 

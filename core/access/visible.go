@@ -1,6 +1,7 @@
 package access
 
 import (
+	"cmp"
 	"container/heap"
 	"slices"
 
@@ -18,7 +19,8 @@ const pageScan = 1000
 
 // Visible implements op.Authorizer. It merges the objects that the principal owns, those shared
 // into each scope that it reaches, and those of its tuples. All sources have the requested order,
-// so the cost depends on the size of the page and not of the store.
+// so the cost depends on the size of the page and not of the store. For a principal in many scopes, a
+// shareScan replaces the sources of the scopes as long as it is cheaper.
 func (Authorizer) Visible(v state.View, g op.ObjectQuery) op.ObjectIterator {
 	if _, ok := g.After.Bytes(); !ok {
 		g.After = ""
@@ -30,15 +32,25 @@ func (Authorizer) Visible(v state.View, g op.ObjectQuery) op.ObjectIterator {
 		return w
 	}
 	w.judge = newEvaluator(v, p, g.Time, g.Environment)
-	held := memberships(v, g.Principal, g.Time, false)
-	var reached *reachability
-	if !g.Owned {
-		reached = reachableScopes(v, g.Time, false, held)
+	w.subject, w.types = tenancy.SubjectOf(v, g.Principal), storedTypes(v, g.Type)
+	var orgs []urn.ID
+	if w.subject.InMoreThan(v, mergedScopes) && (g.Owned || !g.ByType) {
+		orgs = w.orgsOfSubject()
+		if !g.Owned && len(w.types) > 0 {
+			w.scan = newShareScan(v, &w.subject, g, w.types)
+		}
+	} else {
+		held := w.subject.AllHeld(v)
+		for _, m := range held {
+			if m.Root != "" && m.Live(g.Time) {
+				orgs = append(orgs, m.ScopeID)
+			}
+		}
+		if !g.Owned {
+			w.addScopes(held)
+		}
 	}
-	orgs := w.ownerOrgs(held)
-	for _, w.query.Type = range storedTypes(v, g.Type) {
-		w.addSources(orgs, reached)
-	}
+	w.addOwnedAndTuples(orgs)
 	heap.Init(&w.sources)
 	return w
 }
@@ -51,17 +63,18 @@ func storedTypes(v state.View, name string) []string {
 	return objects.Types(v, name)
 }
 
-// ownerOrgs returns the organizations in which the objects of the principal count for the query;
-// Personal stands for those without an organization.
-func (w *objectIterator) ownerOrgs(held []tenancy.Holding) []urn.ID {
-	var orgs []urn.ID
-	if w.query.OrgID == "" || w.query.OrgID == op.Personal {
-		orgs = append(orgs, op.Personal)
-	}
-	for _, m := range held {
-		if m.Root != "" && !slices.Contains(orgs, m.ScopeID) && (w.query.OrgID == "" || w.query.OrgID == m.ScopeID) && w.orgCut(m.ScopeID) == "" {
-			orgs = append(orgs, m.ScopeID)
-		}
+// orgsOfSubject returns the organizations in which the query can find objects of the principal,
+// without reading its memberships in other scopes.
+func (w *objectIterator) orgsOfSubject() (orgs []urn.ID) {
+	switch w.query.OrgID {
+	case op.Personal:
+	case "":
+		w.subject.EachOrg(w.view, w.query.Time, func(org *tenancy.Header, _ tenancy.Role) bool {
+			orgs = append(orgs, org.ID)
+			return true
+		})
+	default:
+		orgs = append(orgs, w.query.OrgID)
 	}
 	return orgs
 }
@@ -76,25 +89,59 @@ func (w *objectIterator) orgCut(org urn.ID) string {
 	return cut
 }
 
-// addSources adds the sources that the query needs.
-func (w *objectIterator) addSources(orgs []urn.ID, reached *reachability) {
-	for _, org := range orgs {
-		in := w.query
-		in.OrgID = org
-		for _, rows := range objects.Owned(w.view, in) {
-			w.add(&source{rows: rows})
+// addOwnedAndTuples adds the sources for the objects that the principal owns, in the organizations
+// and without one, and for those of its tuples.
+func (w *objectIterator) addOwnedAndTuples(orgs []urn.ID) {
+	orgs = append(orgs, "")
+	slices.Sort(orgs)
+	orgs = slices.DeleteFunc(slices.Compact(orgs), func(org urn.ID) bool { return !w.selects(org) || w.orgCut(org) != "" })
+	g := w.query
+	for _, g.Type = range w.types {
+		for _, g.OrgID = range orgs {
+			for _, rows := range objects.Owned(w.view, g) {
+				w.add(&source{rows: rows})
+			}
+		}
+		if g.Owned {
+			continue
+		}
+		if rows := tuple.Listed(w.view, g); rows != nil {
+			w.add(&source{rows: rows, tuples: rows})
 		}
 	}
-	if w.query.Owned {
-		return
+}
+
+// addScopes adds a source for each scope that the memberships reach, after the current object.
+func (w *objectIterator) addScopes(held []tenancy.Holding) {
+	g := w.query
+	g.After = cmp.Or(w.id, g.After)
+	reached := reachableScopes(w.view, g.Time, false, held).reached
+	for _, g.Type = range w.types {
+		for i := range reached {
+			rows := tenancy.Listed(w.view, reached[i].scope, g)
+			w.add(&source{rows: rows, reached: &reached[i], shared: rows})
+		}
 	}
-	for i := range reached.reached {
-		rows := tenancy.Listed(w.view, reached.reached[i].scope, w.query)
-		w.add(&source{rows: rows, reached: &reached.reached[i], shared: rows})
+}
+
+// scanShares returns the shares of the next object if the scan finds them. It replaces a scan that
+// has become too expensive by the sources of the scopes.
+func (w *objectIterator) scanShares() []reachedShare {
+	if w.scan == nil {
+		return nil
 	}
-	if rows := tuple.Listed(w.view, w.query); rows != nil {
-		w.add(&source{rows: rows, tuples: rows})
+	var until urn.ID
+	if w.sources.Len() > 0 {
+		until = w.sources.list[0].id
 	}
+	shares, ok := w.scan.next(until)
+	if !ok {
+		w.scan.rows.Close()
+		w.scan = nil
+		w.addScopes(w.subject.AllHeld(w.view))
+		heap.Init(&w.sources)
+	}
+	return shares
 }
 
 // objectIterator implements op.ObjectIterator.
@@ -102,7 +149,12 @@ type objectIterator struct {
 	view    state.View
 	judge   *evaluator
 	query   op.ObjectQuery
+	subject tenancy.Subject
+	// types are the stored spellings of the type of the query.
+	types   []string
 	sources sources
+	// scan is nil if sources contains the scopes.
+	scan *shareScan
 	// cuts contains the results of orgCut by organization.
 	cuts   map[urn.ID]string
 	seen   int
@@ -120,13 +172,17 @@ func (w *objectIterator) add(s *source) {
 
 // Next implements op.ObjectIterator.
 func (w *objectIterator) Next() bool {
-	for w.sources.Len() > 0 {
+	for !w.more {
+		shares := w.scanShares()
+		if len(shares) == 0 && w.sources.Len() == 0 {
+			return false
+		}
 		if w.seen == pageScan {
 			w.more = true
 			return false
 		}
 		w.seen++
-		if d := w.nextObject(); d.Allowed {
+		if d := w.nextObject(shares); d.Allowed {
 			w.level = d.Level
 			return true
 		}
@@ -135,15 +191,18 @@ func (w *objectIterator) Next() bool {
 }
 
 // nextObject removes the next object from all sources that contain it, and decides the access to it
-// from the rows that the sources have already read.
-func (w *objectIterator) nextObject() op.Decision {
-	first := w.sources.list[0]
-	w.id, w.header = first.id, nil
+// from the rows that the sources and the scan have already read.
+func (w *objectIterator) nextObject(shares []reachedShare) op.Decision {
+	if w.header = nil; len(shares) > 0 {
+		w.id = shares[0].shared.ObjectID
+	} else {
+		w.id = w.sources.list[0].id
+	}
 	r := op.Request{
 		Principal: w.query.Principal, Action: "read", Target: op.Object(w.id), Need: op.Read,
-		Time: w.query.Time, Environment: w.query.Environment,
+		Time: w.query.Time, Environment: w.query.Environment, Brief: true,
 	}
-	owned := first.owned()
+	owned := w.sources.Len() > 0 && w.sources.list[0].id == w.id && w.sources.list[0].owned()
 	var why []op.Reason
 	if owned {
 		why = []op.Reason{{Via: op.ViaOwnership, Level: op.Own}}
@@ -159,7 +218,10 @@ func (w *objectIterator) nextObject() op.Decision {
 			heap.Pop(&w.sources)
 		}
 	}
-	if !owned && w.header != nil {
+	if !owned && w.Header() != nil {
+		for _, s := range shares {
+			why = s.reached.addReasons(why, w.header, s.shared, false)
+		}
 		if why = applyCut(why, w.orgCut(w.header.OrgID), false); !w.selects(w.header.OrgID) {
 			why = nil
 		}
@@ -167,7 +229,12 @@ func (w *objectIterator) nextObject() op.Decision {
 	if w.judge.denials != nil && w.Header() != nil {
 		r.Target.Type = w.header.Type
 	}
-	return w.judge.decide(&r, why)
+	d := w.judge.decide(&r, why)
+	if !d.Allowed && len(shares) > 0 && len(why) > 0 {
+		// A rule denies the memberships that the scan found, but there can be others.
+		return w.judge.decide(&r, w.judge.reasons(r))
+	}
+	return d
 }
 
 // selects reports whether the query includes objects of an organization; "" stands for none.
@@ -200,5 +267,8 @@ func (w *objectIterator) Close() {
 	for _, s := range w.sources.list {
 		s.rows.Close()
 	}
-	w.sources.list = nil
+	if w.scan != nil {
+		w.scan.rows.Close()
+	}
+	w.sources.list, w.scan = nil, nil
 }

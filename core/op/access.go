@@ -86,6 +86,9 @@ type Request struct {
 	OrgID urn.ID
 	// Explain also returns the paths that do not grant access, with the reasons.
 	Explain bool
+	// Brief lets the decision omit reasons ViaHierarchy that change nothing else in it. An object
+	// has one of them for each membership below the scope that it is shared into.
+	Brief bool
 }
 
 // Values of Reason.Via: the sources of access.
@@ -119,7 +122,7 @@ type Reason struct {
 	// relationship on the way to the group.
 	GroupID        urn.ID `json:"group_id,omitempty" doc:"the group that has the membership; absent if the principal has it itself"`
 	RelationshipID urn.ID `json:"relationship_id,omitempty" doc:"the relationship by which the principal belongs to the group, directly or through other groups"`
-	Level       Level  `json:"level" doc:"the level that this path grants"`
+	Level          Level  `json:"level" doc:"the level that this path grants"`
 	// Cut is the reason why this path grants a lower level, or no access; empty if it does not.
 	Cut string `json:"cut,omitempty" doc:"why this path grants a lower level: role, frozen, inherited or rule; in explanations, why it grants none"`
 	// DeniedBy is the rule that restricts this path.
@@ -159,6 +162,9 @@ type Decision struct {
 	// empty.
 	AuditAction string
 }
+
+// CacheSize returns the approximate size for the row cache.
+func (d Decision) CacheSize() int { return 200 * len(d.Reasons) }
 
 // Fault returns the fault for a denied request, or nil if it is allowed.
 func (d *Decision) Fault(need Level) *fault.Fault {

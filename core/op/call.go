@@ -90,6 +90,8 @@ type View struct {
 	AuditIndex AuditIndex
 	// Sealer decrypts sealed texts; nil without a keyring, as when the log is applied.
 	Sealer Sealer
+	// AllReasons makes decisions about the caller contain every reason; see Request.Brief.
+	AllReasons bool
 	// reads are the audit entries to commit before the reply.
 	reads *[]Record
 }

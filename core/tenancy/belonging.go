@@ -2,6 +2,7 @@ package tenancy
 
 import (
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -11,8 +12,13 @@ import (
 // Belongs reports whether a principal is an active member of an organization, directly or by a
 // group. It does not check the state of the organization.
 func Belongs(v state.View, org *Header, principal urn.ID, at state.Time) bool {
-	_, _, active := OrgRank(v, org, principal, at)
-	return active
+	s := SubjectOf(v, principal)
+	for m := range s.held(v, org.ID) {
+		if m.EffectiveIn(v, org, at).Status == StatusActive {
+			return identity.IsActive(v, principal)
+		}
+	}
+	return false
 }
 
 // CheckOwnership returns an error unless a principal can become the owner of the objects of an

@@ -250,12 +250,20 @@ func Of(v state.View, principal urn.ID) *state.Rows[Membership] {
 // only the newest one, because all others have ended.
 func Held(v state.View, scope, principal urn.ID) []*Membership {
 	var held []*Membership
-	memberships.Scan(v, state.Range{Prefix: inScope(scope, principal), Reverse: true}).Each(func(m *Membership) bool {
+	r := state.Range{Prefix: inScope(scope, principal)}
+	// The row cache keeps only forward scans that reach their end.
+	memberships.Scan(v, r).Each(func(m *Membership) bool {
 		held = append(held, m)
-		return m.Root == ""
+		r.Reverse = m.Root != "" && len(held) == maxEnded
+		return !r.Reverse
 	})
-	slices.Reverse(held)
-	return held
+	if len(held) == 0 || held[0].Root == "" {
+		return held
+	}
+	if r.Reverse {
+		held[len(held)-1], _ = first(memberships.Scan(v, r))
+	}
+	return held[len(held)-1:]
 }
 
 // History returns all memberships of a principal in one scope, including ended ones, oldest

@@ -2,6 +2,7 @@ package tenancy
 
 import (
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/identity/relation"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -23,7 +24,7 @@ func OrgOf(v state.View, scope urn.ID) (org urn.ID, ok bool) {
 // OnlyOrg returns the organization of a principal that is an active member of exactly one, directly or
 // by groups.
 func OnlyOrg(v state.View, principal urn.ID, at state.Time) (only *Header, ok bool) {
-	s := SubjectOf(v, principal)
+	s := Subject{ID: principal, Groups: relation.Groups(v, principal)} // EachOrg needs no more
 	s.EachOrg(v, at, func(org *Header, _ Role) bool {
 		ok = only == nil || only.ID == org.ID
 		only = org

@@ -1,6 +1,8 @@
 package tenancy
 
 import (
+	"iter"
+
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
@@ -108,6 +110,33 @@ func SharesAfter(v state.View, object, after urn.ID) *state.Rows[Projection] {
 // Shares returns the projections of an object, ordered by scope.
 func Shares(v state.View, object urn.ID) *state.Rows[Projection] {
 	return byObject.Scan(v, state.Range{Prefix: state.Key(key.ProjectionObject, object)})
+}
+
+// SharedInto returns the scopes of Shares as input for Subject.Reaching, without reading the rows.
+func SharedInto(v state.View, object urn.ID) iter.Seq[urn.ID] {
+	return func(yield func(urn.ID) bool) {
+		rows := Shares(v, object)
+		defer rows.Close()
+		for rows.Next() {
+			if !yield(state.TailID(urn.PrefixScope, rows.Key())) {
+				return
+			}
+		}
+	}
+}
+
+// AllShares returns the projections into all scopes, ordered by object ID, after a given object.
+func AllShares(v state.View, after urn.ID, reverse bool) *state.Rows[Projection] {
+	r := state.After(after, key.ProjectionObject)
+	if r.Reverse = reverse; after != "" && !reverse {
+		_, r.After = key.Prefix(r.After)
+	}
+	return byObject.Scan(v, r)
+}
+
+// ShareAt returns the object at a key of AllShares, and the scope as input for Subject.Reaching.
+func ShareAt(k key.Key) (object, scope urn.ID) {
+	return state.TailID(urn.PrefixObject, k[:len(k)-16]), state.TailID(urn.PrefixScope, k)
 }
 
 // put stores the next version of a projection.

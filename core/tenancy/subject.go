@@ -1,6 +1,7 @@
 package tenancy
 
 import (
+	"iter"
 	"slices"
 
 	"github.com/weir-store/weir/core/fault"
@@ -21,11 +22,31 @@ const sinceGroups = 7
 type Subject struct {
 	ID     urn.ID
 	Groups []relation.Group
+	// scopes contains for each group the scopes in which it has memberships, so that most groups need
+	// no lookup. A list with more than FewScopes is incomplete.
+	scopes [][]scopeKey
 }
 
-// SubjectOf returns a principal with its groups.
+// SubjectKey is the key of a cached Subject.
+type SubjectKey urn.ID
+
+// SubjectOf returns a principal with its groups. Calls share the result and must not change it.
 func SubjectOf(v state.View, principal urn.ID) Subject {
-	return Subject{principal, relation.Groups(v, principal)}
+	return state.Memoize(v, SubjectKey(principal), func(v state.View) Subject {
+		s := Subject{ID: principal, Groups: relation.Groups(v, principal)}
+		for _, g := range s.Groups {
+			s.scopes = append(s.scopes, scopesOf(v, g.ID, FewScopes))
+		}
+		return s
+	})
+}
+
+// CacheSize returns the approximate size for the row cache.
+func (s Subject) CacheSize() (size int) {
+	for _, scopes := range s.scopes {
+		size += 64 + 16*len(scopes)
+	}
+	return size
 }
 
 // Holding is a membership that gives a principal access.
@@ -35,20 +56,37 @@ type Holding struct {
 	Group relation.Group
 }
 
-// Held returns the memberships of the subject in one scope, like the function Held.
-func (s *Subject) Held(v state.View, scope urn.ID) []Holding {
-	var held []Holding
-	for _, m := range Held(v, scope, s.ID) {
-		held = append(held, Holding{Membership: m})
-	}
-	for _, g := range s.Groups {
-		for _, m := range Held(v, scope, g.ID) {
-			if m.Extends {
-				held = append(held, Holding{m, g})
+// Held returns the memberships of the subject in the scopes, like the function Held. They are
+// ordered by member, then like the scopes.
+func (s *Subject) Held(v state.View, scopes ...urn.ID) []Holding {
+	return slices.Collect(s.held(v, scopes...))
+}
+
+// held is Held for callers that can stop early.
+func (s *Subject) held(v state.View, scopes ...urn.ID) iter.Seq[Holding] {
+	return func(yield func(Holding) bool) {
+		keys := make([]scopeKey, 0, 1)
+		for _, scope := range scopes {
+			keys = append(keys, keyOf(scope))
+			for _, m := range Held(v, scope, s.ID) {
+				if !yield(Holding{Membership: m}) {
+					return
+				}
+			}
+		}
+		for i, g := range s.Groups {
+			for j, scope := range scopes {
+				if len(s.scopes[i]) <= FewScopes && !slices.Contains(s.scopes[i], keys[j]) {
+					continue
+				}
+				for _, m := range Held(v, scope, g.ID) {
+					if m.Extends && !yield(Holding{m, g}) {
+						return
+					}
+				}
 			}
 		}
 	}
-	return held
 }
 
 // EachHeld calls fn with the memberships of the subject, like the function EachHeld.

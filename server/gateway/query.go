@@ -160,7 +160,9 @@ func (r *queryRunner) answer(ctx context.Context, s *openState, q *query, in any
 	if f := system.CheckMaintenance(v.Now, o, &v.Caller, v.Time); f != nil {
 		return result, f
 	}
-	decision := o.Authorize(v, in)
+	authorizing := v
+	authorizing.AllReasons = reads.HasScopePolicies(v.Now)
+	decision := o.Authorize(authorizing, in)
 	if f := decision.Fault(o.Need()); f != nil {
 		r.traces.denied(q.caller, q.call, o, o.Target(in), decision)
 		return result, f

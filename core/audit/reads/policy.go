@@ -2,6 +2,7 @@ package reads
 
 import (
 	"crypto/sha256"
+	"slices"
 
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/fault"
@@ -107,17 +108,32 @@ func modeOf(v state.View, id urn.ID) string {
 
 // belongs reports whether a principal is, or ever was, a member of a strict scope or of a
 // scope below one, directly or by its current groups.
-func belongs(v state.View, principal urn.ID) (found bool) {
+func belongs(v state.View, principal urn.ID) bool {
 	strict := func(scope urn.ID) bool { return modeOf(v, policyOf("scope", string(scope))) == Strict }
+	strictScopes := func(yield func(urn.ID) bool) {
+		scopePolicies(v).Each(func(p *Policy) bool { return p.Mode != Strict || yield(p.ScopeID) })
+	}
+	anyStrict := func(held []tenancy.Holding) bool {
+		return slices.ContainsFunc(held, func(m tenancy.Holding) bool { return strict(m.ScopeID) || slices.ContainsFunc(m.Above, strict) })
+	}
 	s := tenancy.SubjectOf(v, principal)
-	s.EachHeld(v, func(m tenancy.Holding) bool {
-		found = strict(m.ScopeID)
-		for _, above := range m.Above {
-			found = found || strict(above)
-		}
-		return !found
-	})
-	return found
+	held, _ := s.Reaching(v, strictScopes, anyStrict)
+	return anyStrict(held)
+}
+
+// HasScopePolicies reports whether a policy was set for any scope. Mode then needs a decision with
+// all reasons.
+func HasScopePolicies(v state.View) bool {
+	if !policies.Has(v, policyKey(ofCluster)) {
+		return false
+	}
+	rows := scopePolicies(v)
+	defer rows.Close()
+	return rows.Next()
+}
+
+func scopePolicies(v state.View) *state.Rows[Policy] {
+	return policies.Scan(v, state.Range{Prefix: append(state.Key(key.AuditReadPolicy), "scope"...)})
 }
 
 // stricter returns the stricter of two modes.
