@@ -61,10 +61,10 @@ func TestLifecycle(t *testing.T) {
 		}},
 		{"patches", []step{
 			{call: patch(`{"a":{"b":1.10,"c":null},"n":null}`, ""), version: 2, data: `{"a":{"b":1.10}}`},
-			{call: patch(`{"a":{"b":1.10},"n":null}`, ""), version: 2, data: `{"a":{"b":1.10}}`},
+			{call: patch(`{"a":{"b":1.10},"n":null}`, ""), version: 3, data: `{"a":{"b":1.10}}`},
 			{call: patch(`{"n":1152921504606846977}`, `,"version":1`), code: fault.VersionConflict, status: 409},
 			{call: matching(patch(`{"n":1152921504606846977}`, ""), 1), code: fault.VersionConflict, status: 412},
-			{call: matching(patch(`{"n":1152921504606846977}`, ""), 2), version: 3, data: `{"a":{"b":1.10},"n":1152921504606846977}`},
+			{call: matching(patch(`{"n":1152921504606846977}`, ""), 3), version: 4, data: `{"a":{"b":1.10},"n":1152921504606846977}`},
 			{call: remove},
 			{call: patch(`{"n":1}`, ""), code: fault.IsolationViolation, status: 409},
 		}},

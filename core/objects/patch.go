@@ -23,7 +23,7 @@ var Patch = op.NewCommand(Ops, op.Spec[PatchInput, Object]{
 	Name:    "patch",
 	Since:   7,
 	Summary: "Change a part of an object's content.",
-	Doc: "The patch is applied to the newest version, so concurrent changes of other members are kept. A patch that changes nothing creates no version. " +
+	Doc: "The patch is applied to the newest version, so concurrent changes of other members are kept. Like an update, every patch creates a version. " +
 		"It cannot set a member to null; use object.update for that.",
 	Route:     "PATCH /v1/objects/{id}",
 	Access:    op.May("update", op.Write, func(in PatchInput) op.Target { return op.Object(in.ID) }).Impersonable(),

@@ -1,8 +1,6 @@
 package objects
 
 import (
-	"bytes"
-
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
@@ -33,7 +31,7 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Object]{
 })
 
 // change writes a new version of an object. If patch is set, it returns the new content from the
-// current one, and there is no new version if they are equal.
+// current one.
 func change(tx *op.Tx, in UpdateInput, patch func(content op.JSON) (op.JSON, error)) (Object, error) {
 	h, ok := Find(tx, in.ID)
 	if !ok {
@@ -54,9 +52,7 @@ func change(tx *op.Tx, in UpdateInput, patch func(content op.JSON) (op.JSON, err
 		if err != nil {
 			return Object{}, err
 		}
-		if in.Data = data; bytes.Equal(data, now.Body.Bytes) {
-			return newObject(tx.View(), h, now), nil
-		}
+		in.Data = data
 	}
 	before := newAuditState(h, now)
 	x := h.append(tx, in.Data, in.Reason, OriginWrite)

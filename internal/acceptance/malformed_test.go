@@ -12,6 +12,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/getkin/kin-openapi/openapi3"
+
+	"github.com/weir-store/weir/core/canon"
 )
 
 // texts are values for parameters. Each parameter accepts only a few of them.
@@ -222,6 +224,9 @@ func (p prober) bodies(t *testing.T) {
 	}
 	path := p.fill(nil) + p.query()
 	for _, body := range append(p.torn(t), garbled...) {
+		if v, f := canon.Parse([]byte(body)); f == nil && v.Kind == canon.Object && p.Extensions["x-operation"] == "object.patch" {
+			continue // every object is a merge patch
+		}
 		refuses(t, p.ask(t, p.chief, path, body), "")
 	}
 	spoil(p.schema, p.body, "", func(at string, body any) { p.refuse(t, p.ask(t, p.chief, path, body), at) })

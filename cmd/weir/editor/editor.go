@@ -19,6 +19,7 @@ import (
 	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
@@ -51,7 +52,7 @@ func Command(target *remote.Target) *cobra.Command {
 		}
 		changed, err := editContent(c, runner, file, &now, reason)
 		if err != nil {
-			c.PrintErrf("nothing was changed; your text is kept in %s\n", file)
+			c.PrintErrf("your text is kept in %s\n", file)
 			return err
 		}
 		if err := os.Remove(file); err != nil {
@@ -129,7 +130,7 @@ func parseContent(raw []byte) (canon.Value, error) {
 }
 
 // sendChanges sends the difference to the version that was read. A merge patch cannot set a member to
-// null; the complete content is sent then.
+// null, and needs feature level 7; the complete content is sent otherwise.
 func sendChanges(ctx context.Context, runner op.Runner, now *objects.Object, edited canon.Value, reason string) (objects.Object, error) {
 	before, f := canon.Parse(now.Data)
 	if f != nil {
@@ -139,7 +140,10 @@ func sendChanges(ctx context.Context, runner op.Runner, now *objects.Object, edi
 		return *now, nil
 	}
 	if patch, ok := canon.MergePatch(before, edited); ok {
-		return objects.Patch.Call(ctx, runner, objects.PatchInput{ID: now.ID, Patch: patch.Append(nil), Reason: reason, Version: now.Version})
+		out, err := objects.Patch.Call(ctx, runner, objects.PatchInput{ID: now.ID, Patch: patch.Append(nil), Reason: reason, Version: now.Version})
+		if !fault.Is(err, fault.FeatureLevel) {
+			return out, err
+		}
 	}
 	return objects.Update.Call(ctx, runner, objects.UpdateInput{ID: now.ID, Data: edited.Append(nil), Reason: reason, Version: now.Version})
 }
