@@ -92,17 +92,15 @@ func Children(v state.View, sequence uint64) iter.Seq[uint64] {
 	}
 }
 
-// FirstOfCommand returns the sequence of the first entry of the command that wrote an existing
-// entry. The view must be of the newest state.
+// FirstOfCommand returns the sequence of the first entry of the call that wrote an existing entry. It is
+// the parent of the others; reads of different calls can have the same revision too. The view must be of
+// the newest state.
 func FirstOfCommand(v state.View, sequence uint64) uint64 {
 	r := load(v, sequence)
-	for {
-		before, ok := entries.Get(v, state.Key(key.Audit, sequence-1))
-		if !ok || before.Revision != r.Revision {
-			return sequence
-		}
-		sequence--
+	if parent, ok := SequenceOf(v, urn.ID(chain.Text(r.Entry, fieldParent))); ok && load(v, parent).Revision == r.Revision {
+		return parent
 	}
+	return sequence
 }
 
 // Visible returns a function that reports whether the caller may see an entry. It caches decisions,

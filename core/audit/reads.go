@@ -1,6 +1,7 @@
 package audit
 
 import (
+	"bytes"
 	"slices"
 	"strconv"
 	"strings"
@@ -163,6 +164,9 @@ func (t *trail) lines(r *row, target urn.ID, each func(line int, r *Read) bool) 
 			each(0, readOf(e))
 		}
 		return 1
+	}
+	if chain.IsWord(string(target)) && !bytes.Contains(b.Body, []byte(target)) {
+		return 1 // saves decoding the batches that are not indexed yet
 	}
 	at, line := chain.Text(r.Entry, "timestamp"), 0
 	content := b.Content()

@@ -1,6 +1,7 @@
 package audit
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/weir-store/weir/core/audit/chain"
@@ -14,27 +15,32 @@ import (
 // maxSharedScopes is the maximum number of scopes whose memberships are part of an object's history.
 const maxSharedScopes = 1000
 
+// sinceSharing is the feature level from which the owner of an object sees the entries about its shares.
+// Commands depend on it: they accept only visible entries as their cause, or in a rollback.
+const sinceSharing = 7
+
 // match prepares a filter for queries. Entries about an object include those about its shares, and about
 // the memberships of the scopes that it was shared into at that time: both change who can see it. Legal
 // holds use newMatch, because the result of a compaction must not depend on the release.
 func (t *trail) match(f *Filter) *match {
 	m := newMatch(f)
-	if f.TargetID == "" {
+	if !urn.IsValid(f.TargetID, urn.PrefixObject) || f.Entity == op.EntityObject {
 		return m
 	}
 	m.conditions[0] = append(m.conditions[0], op.Term{Field: fieldObject, Text: string(f.TargetID)})
-	if f.Entity != "" && f.Entity != tenancy.EntityMembership || !urn.IsValid(f.TargetID, urn.PrefixObject) {
-		return m
-	}
 	// A caller that may not see that the object is shared into a scope must not learn it from
 	// their own actions there.
 	all := t.all() || cached(t.owned, f.TargetID, t.ownsObject)
+	var shares, members condition
 	tenancy.Shares(t.v.Now, f.TargetID).Each(func(p *tenancy.Projection) bool {
 		if all || cached(t.administered, p.ScopeID, t.administers) {
-			m.conditions[0] = append(m.conditions[0], op.Term{Field: fieldMembers, Text: string(p.ScopeID)})
+			// Rollbacks of earlier releases name only the projection.
+			shares = append(shares, op.Term{Field: fieldTarget, Text: string(p.ID)})
+			members = append(members, op.Term{Field: fieldMembers, Text: string(p.ScopeID)})
 		}
-		return len(m.conditions[0]) < maxSharedScopes
+		return len(members) < maxSharedScopes
 	})
+	m.conditions[0] = slices.Concat(m.conditions[0], shares, members)
 	m.shared = func(scope urn.ID, revision uint64) (live bool) {
 		t.v.AtRevision(revision, func(past state.View) {
 			p, ok := tenancy.Projected(past, scope, f.TargetID)
@@ -47,5 +53,5 @@ func (t *trail) match(f *Filter) *match {
 
 // sharedObject returns the object of an entry about a share, if it is one.
 func sharedObject(e *chain.Entry) urn.ID {
-	return urn.ID(strings.Trim(string(canon.Peek(e.Metadata, factObject)), `"`)) // an id contains no escaped characters
+	return urn.ID(strings.Trim(string(canon.Peek(e.Metadata, FactObject)), `"`)) // an id contains no escaped characters
 }

@@ -81,7 +81,7 @@ func TestHistoryOfAnObjectContainsItsSharing(t *testing.T) {
 			}
 		}
 		var changed []string
-		for _, c := range do(t, temporal.History.Call, alice, temporal.HistoryInput{Entity: op.EntityObject, ID: string(note)}).Items {
+		for _, c := range do(t, temporal.History.Call, alice, temporal.HistoryInput{Entity: op.EntityObject, ID: string(note), Sharing: true}).Items {
 			changed = append(changed, c.Entity)
 		}
 		if want := []string{"object", "projection", "membership", "membership", "membership", "projection", "tuple"}; !slices.Equal(changed, want) {

@@ -23,7 +23,7 @@ const (
 	fieldAction  = "action"
 	fieldRequest = "request_id"
 	// fieldObject is the object of an entry about a share: a projection, relationship or link.
-	fieldObject = "metadata." + factObject
+	fieldObject = "metadata." + FactObject
 	// fieldMembers is the scope of an entry about a membership.
 	fieldMembers = "members_of"
 	// fieldRead is a target whose content was read. An entry can record reads of many.
@@ -33,8 +33,8 @@ const (
 // actionRead is the action of entries that record reads.
 const actionRead = "read"
 
-// factObject is the name of the metadata member with the object that was shared.
-const factObject = "object_id"
+// FactObject is the name of the metadata member with the object that was shared.
+const FactObject = "object_id"
 
 var indexed = []string{fieldActor, fieldTarget, fieldType, fieldEntity, fieldScope, fieldParent, fieldAction, fieldRequest, fieldObject, fieldMembers}
 

@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -72,7 +73,7 @@ func (t *trail) visible(e *chain.Entry) bool {
 		return true
 	}
 	object := sharedObject(e)
-	return object != "" && cached(t.owned, object, t.ownsObject)
+	return object != "" && system.LevelOf(t.v.Now) >= sinceSharing && cached(t.owned, object, t.ownsObject)
 }
 
 // onBehalfOf returns the user who was impersonated for an action, if any.

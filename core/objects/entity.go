@@ -14,7 +14,7 @@ import (
 
 // Past declares objects as an entity with a history that can be read and rolled back.
 var Past = op.NewEntity(Ops, op.Entity{
-	Name: op.EntityObject, Prefixes: []string{urn.PrefixObject}, HoldsContent: true,
+	Name: op.EntityObject, Prefixes: []string{urn.PrefixObject},
 	Load: func(v state.View, id urn.ID) (op.EntityState, bool) {
 		h, ok := Find(v, id)
 		if !ok {

@@ -104,11 +104,9 @@ type Entity struct {
 	// returns NothingToRevert if the content is already equal, and a fault (rollback-conflict or
 	// precondition-failed) if the current state does not allow the change.
 	Revert func(tx *Tx, id urn.ID, past state.View) error
-	// RevertContent is like Revert but keeps the current owner. Nil if Revert restores no owner.
+	// RevertContent is like Revert but keeps the current owner. It is nil for access rights and
+	// settings, which a rollback of content leaves unchanged.
 	RevertContent func(tx *Tx, id urn.ID, past state.View) error
-	// HoldsContent marks entities with content of users, such as objects. A rollback that restores only
-	// content leaves all others unchanged: access rights and settings.
-	HoldsContent bool
 }
 
 // ParseID parses the id of an entity of this kind.

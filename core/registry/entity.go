@@ -19,7 +19,7 @@ const (
 // Entries and the status of the registry can be rolled back. Kinds cannot: they never change after
 // their definition.
 var (
-	_ = op.NewEntity(Ops, op.Entity{Name: EntityEntry, Prefixes: []string{urn.PrefixRegistry}, Load: knownEntry, Rights: entryRights, Revert: revertEntry, HoldsContent: true})
+	_ = op.NewEntity(Ops, op.Entity{Name: EntityEntry, Prefixes: []string{urn.PrefixRegistry}, Load: knownEntry, Rights: entryRights, Revert: revertEntry})
 	_ = op.NewEntity(Ops, op.Entity{Name: EntityRegistry, Load: knownStatus, Rights: statusRights, Revert: revertStatus})
 )
 

@@ -20,45 +20,46 @@ const (
 // CreateInput selects what to roll back: the change of one audit entry, all changes of an entity
 // since a time, or all changes of a request or an actor.
 type CreateInput struct {
-	EntryID urn.ID `json:"entry_id,omitempty" op:"id=aud" doc:"the audit entry whose change is rolled back; specify either this, or target and at"`
+	EntryID urn.ID `json:"entry_id,omitempty" op:"id=aud" doc:"the audit entry whose change is rolled back; specify one of entry_id, target, request_id and actor_id"`
 	Target  string `json:"target,omitempty" op:"max=512" doc:"the entity to restore to an earlier state"`
 	Entity  string `json:"entity,omitempty" op:"max=64" doc:"the type of the target, such as object or scope; derived from its ID when absent"`
 	At      string `json:"at,omitempty" op:"max=64" doc:"the revision or time to restore"`
 	Reason  string `json:"reason,omitempty" op:"max=1024" doc:"the reason, for the history"`
 	DryRun  bool   `json:"dry_run,omitempty" doc:"report the effects without changing anything"`
 	Mode    string `json:"mode,omitempty" op:"enum=strict|overwrite" doc:"strict (default) rejects the rollback if the entity was changed later; overwrite also undoes later changes"`
-	Cascade bool   `json:"cascade,omitempty" doc:"also roll back the changes that the entry caused, newest first"`
+	Cascade bool   `json:"cascade,omitempty" doc:"also roll back the rest of the same call or batch, and the changes that it caused, newest first"`
 	Partial bool   `json:"partial,omitempty" doc:"roll back what you are allowed to and report the rest, instead of failing as a whole"`
 
 	RequestID   string     `json:"request_id,omitempty" op:"min=1,max=128,schema=2,since=7" doc:"roll back all changes of this request"`
 	ActorID     urn.ID     `json:"actor_id,omitempty" op:"id=principal,schema=2,since=7" doc:"roll back all changes that this principal made since a time"`
 	Since       state.Time `json:"since,omitzero" op:"schema=2,since=7" doc:"only changes from this time on; required with actor_id"`
 	Until       state.Time `json:"until,omitzero" op:"schema=2,since=7" doc:"only changes up to this time"`
-	ScopeID     urn.ID     `json:"scope_id,omitempty" op:"id=scp|org,schema=2,since=7" doc:"only changes of this scope and of the objects shared into it"`
+	ScopeID     urn.ID     `json:"scope_id,omitempty" op:"id=scp|org,schema=2,since=7" doc:"only changes of this scope and of the objects shared into it; for an organization, also of its scopes and objects"`
 	Cursor      string     `json:"cursor,omitempty" op:"max=64,schema=2,since=7" doc:"continue with the next changes: next_cursor of the previous response"`
-	ContentOnly bool       `json:"content_only,omitempty" op:"schema=2,since=7" doc:"restore only content: objects keep their owner, and access rights stay as they are, unless the entry or target that you name is an access right itself"`
-	Ranges      []Range    `json:"ranges,omitempty" op:"max=500,schema=2,since=7" doc:"the ranges of a dry run; the request fails if it would roll back anything else, or if a target has changed since"`
+	ContentOnly bool       `json:"content_only,omitempty" op:"schema=2,since=7" doc:"restore only the content of objects: owners, access rights and settings stay, unless the entry or target is one of them; the command line sets it by default"`
+	Ranges      []Range    `json:"ranges,omitzero" op:"max=500,schema=2,since=7" doc:"the ranges of a dry run; the request fails if it would roll back anything else, or if a target has changed since"`
 	Selected    *Selection `json:"selected,omitempty" op:"prepared,schema=2,since=7" doc:"the audit entries of the request or actor"`
 }
 
 // Outcome lists audit entries by what happened to them. A dry run fills the lists with the prefix
 // would.
 type Outcome struct {
-	Success          bool     `json:"success" doc:"whether the rollback succeeded, or would succeed"`
-	DryRun           bool     `json:"dry_run" doc:"whether this was a dry run, which changes nothing"`
-	RolledBack       []urn.ID `json:"rolled_back,omitzero" doc:"the entries that were rolled back, newest first"`
-	RollbackTraceIDs []urn.ID `json:"rollback_trace_ids,omitzero" doc:"the audit entries of the rollbacks, one per entity"`
-	Skipped          []urn.ID `json:"skipped,omitzero" doc:"entries that needed no rollback, because they had no effect or were already rolled back"`
-	Denied           []urn.ID `json:"denied,omitzero" doc:"entries that could not be rolled back"`
-	WouldRollback    []urn.ID `json:"would_rollback,omitzero" doc:"the entries that would be rolled back, newest first"`
-	WouldSkip        []urn.ID `json:"would_skip,omitzero" doc:"entries that would need no rollback"`
-	WouldDeny        []urn.ID `json:"would_deny,omitzero" doc:"entries that could not be rolled back"`
-	EntryCount       uint64   `json:"entry_count" doc:"the number of entries in the lists"`
-	Ranges           []Range  `json:"ranges" doc:"the ranges of the audit trail whose changes to an entity are no longer in effect"`
-	Reasons          []Reason `json:"reasons,omitempty" doc:"why entries were skipped or denied"`
-	HasMore          bool     `json:"has_more,omitempty" doc:"whether changes of the request or actor are left; repeat the request with next_cursor"`
-	NextCursor       string   `json:"next_cursor,omitempty" doc:"cursor for the next changes"`
-	Remaining        uint64   `json:"remaining,omitempty" doc:"the number of changes that are left; at most 10,000 are counted"`
+	Success          bool          `json:"success" doc:"whether the rollback succeeded, or would succeed"`
+	DryRun           bool          `json:"dry_run" doc:"whether this was a dry run, which changes nothing"`
+	RolledBack       []urn.ID      `json:"rolled_back,omitzero" doc:"the entries that were rolled back, newest first"`
+	RollbackTraceIDs []urn.ID      `json:"rollback_trace_ids,omitzero" doc:"the audit entries of the rollbacks, one per entity"`
+	Skipped          []urn.ID      `json:"skipped,omitzero" doc:"entries that needed no rollback, because they had no effect or were already rolled back"`
+	Denied           []urn.ID      `json:"denied,omitzero" doc:"entries that could not be rolled back"`
+	WouldRollback    []urn.ID      `json:"would_rollback,omitzero" doc:"the entries that would be rolled back, newest first"`
+	WouldSkip        []urn.ID      `json:"would_skip,omitzero" doc:"entries that would need no rollback"`
+	WouldDeny        []urn.ID      `json:"would_deny,omitzero" doc:"entries that could not be rolled back"`
+	EntryCount       uint64        `json:"entry_count" doc:"the number of entries in the lists"`
+	Ranges           []Range       `json:"ranges" doc:"the ranges of the audit trail whose changes to an entity are no longer in effect"`
+	Reasons          []Reason      `json:"reasons,omitempty" doc:"why entries were skipped or denied"`
+	Rights           []RightChange `json:"rights,omitzero" doc:"in a dry run, every owner, access right and setting that would change"`
+	HasMore          bool          `json:"has_more,omitempty" doc:"whether changes of the request or actor are left; repeat the request with next_cursor"`
+	NextCursor       string        `json:"next_cursor,omitempty" doc:"cursor for the next changes"`
+	Remaining        uint64        `json:"remaining,omitempty" doc:"the number of changes that are left; at most 10,000 are counted"`
 }
 
 // Range is a range of audit entries whose changes to one entity were rolled back.
@@ -129,7 +130,7 @@ func (in *CreateInput) validate() *fault.Fault {
 		detail = "specify either entry_id, or target and at, or request_id, or actor_id and since"
 	case (in.Target == "") != (in.At == ""):
 		detail = "target and at must be specified together"
-	case in.EntryID != "" && in.Entity != "":
+	case in.Target == "" && in.Entity != "":
 		detail = "entity requires target"
 	case in.Target != "" && (in.Cascade || in.Mode != ""):
 		detail = "cascade and mode require entry_id"

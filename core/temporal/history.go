@@ -14,9 +14,10 @@ import (
 
 // HistoryInput identifies an entity.
 type HistoryInput struct {
-	Entity string `json:"entity" op:"path,max=64" doc:"the type of the entity"`
-	ID     string `json:"id" op:"path,max=512" doc:"the ID of the entity"`
-	Order  string `json:"order,omitempty" op:"query,enum=sequence|-sequence" doc:"the order; default sequence, oldest first"`
+	Entity  string `json:"entity" op:"path,max=64" doc:"the type of the entity"`
+	ID      string `json:"id" op:"path,max=512" doc:"the ID of the entity"`
+	Order   string `json:"order,omitempty" op:"query,enum=sequence|-sequence" doc:"the order; default sequence, oldest first"`
+	Sharing bool   `json:"sharing,omitempty" op:"query" doc:"for an object, also list the changes of its shares and of the members of their scopes"`
 	op.Paging
 }
 
@@ -36,8 +37,9 @@ func (Change) Columns() []string { return []string{"timestamp", "actor_id", "act
 // History lists the changes of an entity with the resulting states.
 var History = op.NewQuery(Ops, op.Spec[HistoryInput, op.Page[Change]]{
 	Name:    "history",
+	Schema:  2,
 	Summary: "List the changes of an entity, each with the resulting state.",
-	Doc: "If one command changed the entity in several steps, all of them show the state after the command. The history of an object contains " +
+	Doc: "If one command changed the entity in several steps, all of them show the state after the command. With sharing, the history of an object contains " +
 		"the changes that you may see of its shares, and of the members of the scopes that it was shared into at that time.",
 	Route:   "GET /v1/temporal/{entity}/{id}/history",
 	Access:  op.Anyone[HistoryInput]("read"),
@@ -56,7 +58,7 @@ var History = op.NewQuery(Ops, op.Spec[HistoryInput, op.Page[Change]]{
 	after, _ := strconv.ParseUint(in.Cursor, 10, 64)
 	var items []Change
 	f := t.entries()
-	if t.entity.Name == op.EntityObject {
+	if in.Sharing && t.entity.Name == op.EntityObject {
 		f.Entity = "" // its shares as well
 	}
 	done, more := audit.Walk(v, f, after, in.Order == "-sequence", func(e *chain.Entry) bool {
@@ -109,7 +111,7 @@ func (t target) change(v *op.View, e *chain.Entry) Change {
 	// The number of rollbacks that lookback reads is limited. If it is exceeded, ReversedBy stays
 	// empty.
 	back := lookback{target: t.rollbackTarget(v.Now)}
-	if by, _ := back.undoneBy(v, e.Sequence); by != nil {
+	if by, _ := back.undoneBy(v, e.Sequence, e.Action); by != nil {
 		c.ReversedBy = by.TraceID
 	}
 	v.AtRevision(e.Revision, func(past state.View) { c.Reconstructed = t.stateIn(v, past) })

@@ -61,7 +61,7 @@ var List = op.NewQuery(Rollbacks, op.Spec[ListInput, op.Page[Rollback]]{
 	var items []Rollback
 	for rows.Next() {
 		r := rows.Row()
-		by, f := back.undoneBy(v, r.Sequence)
+		by, f := back.undoneBy(v, r.Sequence, "rollback")
 		if f != nil {
 			return op.Page[Rollback]{}, f
 		}

@@ -18,7 +18,7 @@ func (r *rollback) record() {
 	for _, s := range r.done {
 		row := &reversal{
 			Entity: s.entity.Name, ID: s.id, Sequence: last + uint64(len(r.tx.Records())) + 1, Revision: r.tx.Revision(),
-			From: audit.SizeAt(r.tx, s.base), Base: s.base, By: r.tx.Caller.ID, At: r.tx.Time(), Reason: r.in.Reason,
+			From: audit.SizeAt(r.tx, s.base), Base: s.base, By: r.tx.Caller.ID, At: r.tx.Time(), Reason: r.in.Reason, KeptOwner: s.keptOwner,
 		}
 		facts := []fault.Member{{Name: "from_sequence", Value: row.From}, {Name: "to_sequence", Value: row.Sequence - 1}}
 		if n := len(s.entries); n > 0 {
@@ -26,6 +26,9 @@ func (r *rollback) record() {
 			row.Of = oldest.ID
 			facts = append(facts, fault.Member{Name: "rolled_back_trace_id", Value: string(oldest.ID)},
 				fault.Member{Name: "rolled_back_action", Value: oldest.Action})
+		}
+		if s.after.ObjectID != "" && r.level >= sinceSelections {
+			facts = append(facts, fault.Member{Name: audit.FactObject, Value: string(s.after.ObjectID)})
 		}
 		if r.in.RequestID != "" {
 			facts = append(facts, fault.Member{Name: factRequest, Value: r.in.RequestID})
@@ -69,6 +72,7 @@ func (r *rollback) outcome() Outcome {
 	}
 	if r.in.DryRun {
 		o.WouldRollback, o.WouldSkip, o.WouldDeny = list(r.rolledBack), list(r.skipped), list(r.denied)
+		o.Rights = r.rights
 		return o
 	}
 	o.RolledBack, o.RollbackTraceIDs, o.Skipped, o.Denied = list(r.rolledBack), list(r.traces), list(r.skipped), list(r.denied)

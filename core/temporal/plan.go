@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/audit"
+	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -29,7 +30,7 @@ func (r *rollback) planRestore() error {
 	if f != nil {
 		return f
 	}
-	r.contentOnly = r.contentOnly && t.entity.HoldsContent
+	r.contentOnly = r.contentOnly && t.holdsContent()
 	// The revision that this command writes cannot be read yet.
 	t = t.rollbackTarget(r.tx)
 	if base = min(base, r.tx.Revision()-1); !t.unchanged(r.tx.Past(base), r.tx) {
@@ -63,7 +64,7 @@ func (r *rollback) planEntries() error {
 	for i := 0; r.in.Cascade && i < len(all); i++ {
 		for child := range audit.Children(r.tx, all[i]) {
 			if all = append(all, child); len(all) > maxLooked {
-				return tooManyEntries(maxLooked)
+				return r.tooManyEntries(maxLooked)
 			}
 		}
 	}
@@ -77,6 +78,9 @@ func (r *rollback) planEntries() error {
 	return nil
 }
 
+// actionTransfer is the action of audit entries that change nothing but the owner.
+const actionTransfer = "ownership_transfer"
+
 // changedContent reports whether an entry is about an entity with content, and did not change its
 // owner.
 func (r *rollback) changedContent(sequence uint64) bool {
@@ -85,18 +89,21 @@ func (r *rollback) changedContent(sequence uint64) bool {
 		return false
 	}
 	t, f := find(r.tx.Catalog, e.Entity, string(e.TargetID))
-	if f != nil || !t.entity.HoldsContent {
+	if f != nil || !t.holdsContent() {
 		return false
 	}
-	before, existed := t.entity.Load(r.tx.Past(e.Revision-1), t.id)
+	if e.Action != "rollback" {
+		return e.Action != actionTransfer
+	}
+	before, _ := t.entity.Load(r.tx.Past(e.Revision-1), t.id)
 	after, _ := t.entity.Load(r.tx.Past(e.Revision), t.id)
-	return !existed || before.OwnerID == after.OwnerID
+	return before.OwnerID == after.OwnerID
 }
 
 // planSelection plans to roll back the entries that the receiving node selected.
 func (r *rollback) planSelection() error {
 	s := r.in.Selected
-	if len(s.Sequences) == 0 && s.NextCursor == "" && r.in.Cursor == "" {
+	if s == nil || len(s.Sequences) == 0 && s.NextCursor == "" && r.in.Cursor == "" {
 		return fault.New(fault.NotFound, "there is no change that you can see of this request, or of this principal in this period; check the ID and the times")
 	}
 	for _, n := range s.Sequences {
@@ -107,7 +114,10 @@ func (r *rollback) planSelection() error {
 	return nil
 }
 
-func tooManyEntries(bound int64) *fault.Fault {
+func (r *rollback) tooManyEntries(bound int64) *fault.Fault {
+	if r.level >= sinceSelections {
+		return fault.New(fault.LimitExceeded, "the entry caused more changes than one rollback can undo; roll them back in steps by their request_id").With("max_entries", bound)
+	}
 	return fault.New(fault.LimitExceeded, "the entry caused more changes than one rollback can undo; roll back parts of it").With("max_entries", bound)
 }
 
@@ -145,16 +155,20 @@ func (r *rollback) planEntry(sequence uint64) error {
 		}
 		return r.deny(why, e)
 	}
-	if r.contentOnly && !t.entity.HoldsContent {
+	if r.contentOnly && (!t.holdsContent() || e.Action == actionTransfer) {
 		r.skip("it changed access rights or settings, which content_only keeps", e)
 		return nil
 	}
 	if err := r.checkRights(t); err != nil {
 		return r.deny(err, e)
 	}
-	t = t.rollbackTarget(r.tx)
+	return r.addToStep(t.rollbackTarget(r.tx), e)
+}
+
+// addToStep adds an entry to the step of its entity, unless it was rolled back already.
+func (r *rollback) addToStep(t target, e *chain.Entry) error {
 	back := r.lookback(t)
-	by, f := back.undoneBy(r.tx, sequence)
+	by, f := back.undoneBy(r.tx, e.Sequence, e.Action)
 	if f != nil {
 		return r.deny(f, e)
 	}
@@ -163,12 +177,12 @@ func (r *rollback) planEntry(sequence uint64) error {
 		return nil
 	}
 	if r.level >= sinceSelections {
-		back.undo(sequence)
+		back.undo(e.Sequence)
 	}
 	s := r.byID[t]
 	if s == nil {
 		if len(r.steps) == maxEntries {
-			return tooManyEntries(maxEntries)
+			return r.tooManyEntries(maxEntries)
 		}
 		s = &step{target: t}
 		r.byID[t], r.steps = s, append(r.steps, s)

@@ -7,10 +7,26 @@ import (
 	"github.com/weir-store/weir/core/fault"
 )
 
+// previewSteps calls applySteps and lists the rights that change.
+func (r *rollback) previewSteps() error {
+	before := make(map[*step]grant, len(r.steps))
+	for _, s := range r.steps {
+		before[s] = s.grantIn(r.tx)
+	}
+	if err := r.applySteps(); err != nil {
+		return err
+	}
+	r.rights = []RightChange{}
+	for _, s := range r.done {
+		r.rights = append(r.rights, s.rightChanges(before[s], s.grantIn(r.tx))...)
+	}
+	return nil
+}
+
 // checkPreview returns a fault if the rollback differs from the dry run whose ranges the caller sent:
 // it has other targets, restores another state, or discards changes that the dry run did not.
 func (r *rollback) checkPreview() error {
-	if r.in.Ranges == nil {
+	if r.in.Ranges == nil || len(r.in.Ranges)+len(r.ranges) == 0 {
 		return nil
 	}
 	changed := fault.New(fault.VersionConflict, "the rollback would have other effects than the dry run, because something has changed since; repeat the dry run")

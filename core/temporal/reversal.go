@@ -26,6 +26,9 @@ type reversal struct {
 	By      urn.ID     `cbor:"9,keyasint"`
 	At      state.Time `cbor:"10,keyasint"`
 	Reason  string     `cbor:"11,keyasint,omitempty"`
+	// KeptOwner reports that the owner at Base was not restored, so transfers in the range remain in
+	// effect.
+	KeptOwner bool `cbor:"12,keyasint,omitempty"`
 }
 
 var reversals = state.NewTable(state.Spec[reversal]{
@@ -91,7 +94,7 @@ type lookback struct {
 }
 
 // undoneBy returns the rollback that undid an entry, or nil if the entry is in effect.
-func (l *lookback) undoneBy(v state.View, sequence uint64) (*reversal, *fault.Fault) {
+func (l *lookback) undoneBy(v state.View, sequence uint64, action string) (*reversal, *fault.Fault) {
 	for ; !l.started || l.at != nil && sequence <= l.upto; l.steps++ {
 		if !l.started {
 			l.started, l.upto = true, newestEntry
@@ -103,7 +106,7 @@ func (l *lookback) undoneBy(v state.View, sequence uint64) (*reversal, *fault.Fa
 			l.upto = l.at.From
 		}
 	}
-	if l.at == nil || l.at.Sequence <= sequence {
+	if l.at == nil || l.at.Sequence <= sequence || l.at.KeptOwner && action == actionTransfer {
 		return nil, nil
 	}
 	return l.at, nil
@@ -117,19 +120,23 @@ func (l *lookback) undo(sequence uint64) {
 }
 
 // unchangedSince reports whether no change that is in effect was made to the entity after one
-// revision and up to another one, whose state is in view.
-func (t target) unchangedSince(tx *op.Tx, after, upto uint64, view state.View) (alike bool, f *fault.Fault) {
+// revision and up to another one, whose state is in view. With contentOnly, transfers do not count.
+func (t target) unchangedSince(tx *op.Tx, after, upto uint64, view state.View, contentOnly bool) (alike bool, f *fault.Fault) {
+	unchanged := t.unchanged
+	if contentOnly {
+		unchanged = t.unchangedContent
+	}
 	alike = true
 	f = t.eachInEffect(tx, upto, func(r *reversal) bool {
 		if r.Revision <= after {
 			return false
 		}
 		// Within one call, changes before and after the rollback cannot be distinguished.
-		alike = r.Revision < tx.Revision() && t.unchanged(tx.Past(r.Revision), view)
+		alike = r.Revision < tx.Revision() && (contentOnly || !r.KeptOwner) && unchanged(tx.Past(r.Revision), view)
 		if alike {
 			view = tx.Past(r.Base)
 		}
 		return alike
 	})
-	return alike && f == nil && t.unchanged(tx.Past(after), view), f
+	return alike && f == nil && unchanged(tx.Past(after), view), f
 }

@@ -30,6 +30,7 @@ type rollback struct {
 	looks       map[target]*lookback
 	// Lists for the outcome.
 	rolledBack, skipped, denied, traces []urn.ID
+	rights                              []RightChange
 	ranges                              []Range
 	reasons                             []Reason
 	// first is the error of the first denied entry. refusals are the denials to record in the audit
@@ -44,6 +45,7 @@ type step struct {
 	entries       []*chain.Entry
 	base          uint64
 	before, after op.EntityState
+	keptOwner     bool
 }
 
 // errDryRun undoes the changes of a dry run.
@@ -72,10 +74,14 @@ func (r *rollback) run() error {
 	if err := plan(); err != nil {
 		return err
 	}
-	if err := r.applySteps(); err != nil {
+	apply := r.applySteps
+	if r.in.DryRun && r.level >= sinceSelections {
+		apply = r.previewSteps
+	}
+	if err := apply(); err != nil {
 		return err
 	}
-	if len(r.rolledBack)+len(r.skipped) == 0 && len(r.denied) > 0 && !r.in.DryRun {
+	if len(r.rolledBack)+len(r.skipped) == 0 && len(r.denied) > 0 && !r.in.DryRun && !r.in.isStep() {
 		return r.first
 	}
 	r.record()
@@ -135,7 +141,7 @@ func (r *rollback) apply(s *step) error {
 		return nil
 	}
 	revert := s.entity.Revert
-	if r.contentOnly && s.entity.RevertContent != nil {
+	if r.contentOnly {
 		revert = s.entity.RevertContent
 	}
 	err := r.tx.Attempt(func() error {
@@ -156,6 +162,7 @@ func (r *rollback) apply(s *step) error {
 		return asRollbackDenied(err)
 	}
 	s.after, _ = s.entity.Load(r.tx, s.id)
+	s.keptOwner = r.contentOnly && existed && was.OwnerID != s.after.OwnerID
 	for _, e := range s.entries {
 		r.rolledBack = append(r.rolledBack, e.ID)
 	}
@@ -174,7 +181,7 @@ func (r *rollback) checkConflict(s *step) *fault.Fault {
 		if i > 0 && e.Revision == s.entries[i-1].Revision && r.level >= sinceSelections {
 			continue // one command changed it twice
 		}
-		alike, f := s.unchangedSince(r.tx, e.Revision, upto, view)
+		alike, f := s.unchangedSince(r.tx, e.Revision, upto, view, r.contentOnly)
 		if f != nil {
 			return f
 		}

@@ -37,6 +37,11 @@ const (
 // selects reports whether the input selects the changes of a request or an actor.
 func (in *CreateInput) selects() bool { return in.RequestID != "" || in.ActorID != "" }
 
+// isStep reports whether the call is one of several that roll back a selection.
+func (in *CreateInput) isStep() bool {
+	return in.Cursor != "" || in.Selected != nil && in.Selected.NextCursor != ""
+}
+
 // prepare finds the audit entries that the call selects.
 func (in *CreateInput) prepare(env op.Env) error {
 	if !in.selects() {
@@ -48,7 +53,10 @@ func (in *CreateInput) prepare(env op.Env) error {
 			return f
 		}
 		s := &selector{view: v, in: in, visible: audit.Visible(v), readable: map[target]bool{}, newest: map[target]*changes{}}
-		s.read(at.before)
+		// The result must not reveal what is shared into a scope that the caller cannot see.
+		if scope, f := find(v.Catalog, op.EntityScope, string(in.ScopeID)); in.ScopeID == "" || f == nil && s.mayRead(scope) {
+			s.read(at.before)
+		}
 		in.Selected = s.next(at)
 		return nil
 	})
@@ -97,7 +105,7 @@ type changes struct {
 
 // read reads the selected entries before a sequence; 0 starts at the newest one.
 func (s *selector) read(before uint64) {
-	f := audit.Filter{ActorID: s.in.ActorID, Outcome: chain.OK, Since: s.in.Since, Until: s.in.Until}
+	f := audit.Filter{RequestID: s.in.RequestID, ActorID: s.in.ActorID, Outcome: chain.OK, Since: s.in.Since, Until: s.in.Until}
 	s.rest = before
 	for more, pages := true, 0; more && s.count < maxSelected && pages < maxPages; pages++ {
 		s.rest, more = audit.Walk(s.view, f, s.rest, true, func(e *chain.Entry) bool {
@@ -166,17 +174,23 @@ func fact(e *chain.Entry, name string) string {
 }
 
 // inScope reports whether an entry is about the selected scope, or about an object that was shared
-// into it.
+// into it. An organization includes its scopes and objects.
 func (s *selector) inScope(e *chain.Entry) bool {
 	scope := s.in.ScopeID
 	if scope == "" || e.ScopeID == scope {
 		return true
 	}
 	if e.Entity != op.EntityObject || !urn.IsValid(e.TargetID, urn.PrefixObject) {
-		return false
+		return e.ScopeID != "" && s.inOrg(op.Scope(e.ScopeID))
 	}
 	p, ok := tenancy.Projected(s.view.Now, scope, e.TargetID)
-	return ok && (p.Live() || p.RevokedAt.String() >= e.Timestamp)
+	return ok && (p.Live() || p.RevokedAt.String() >= e.Timestamp) || s.inOrg(op.Object(e.TargetID))
+}
+
+// inOrg reports whether the selected scope is the organization of a target.
+func (s *selector) inOrg(t op.Target) bool {
+	orgs, ok := s.view.Authorizer.(op.Organizations)
+	return ok && orgs.InOrg(s.view.Now, t, s.in.ScopeID)
 }
 
 // next returns the changes to roll back in this call.
@@ -212,14 +226,18 @@ func (s *selector) next(at position) *Selection {
 	return out
 }
 
-// size returns the size of the content that a rollback of the changes would restore.
+// size returns the size of the content that a rollback of the changes would restore, or of the
+// current one if that is larger: the command compares both.
 func (s *selector) size(c *changes) (n int) {
 	if c.entity == nil || c.base == 0 {
 		return 0
 	}
+	if now, ok := c.entity.Load(s.view.Now, c.id); ok {
+		n = len(contentOf(&now))
+	}
 	s.view.AtRevision(c.base, func(past state.View) {
 		if was, existed := c.entity.Load(past, c.id); existed {
-			n = len(contentOf(&was))
+			n = max(n, len(contentOf(&was)))
 		}
 	})
 	return n

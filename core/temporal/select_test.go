@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
 
 	"github.com/weir-store/weir/core/fault"
@@ -159,8 +160,6 @@ func TestRollBackActor(t *testing.T) {
 // back by one of them, and a dry run has the same steps.
 func TestRollBackInSteps(t *testing.T) {
 	p := setUp(t)
-	created := p.Engine.Published()
-	_ = created
 	byAlice := within{p.alice, "request-1"}
 	var ids []urn.ID
 	for range 3 {
@@ -228,7 +227,7 @@ func TestContentOnly(t *testing.T) {
 	must(p, op.Runner(request), tenancy.Add, tenancy.AddInput{ID: scope, PrincipalID: "zoe", Role: tenancy.Viewer})
 	zoeSees := func() bool { return refused(p, p.zoe, objects.Get, objects.GetInput{ID: note}) == "" }
 	out := must(p, p.bob, temporal.Create, temporal.CreateInput{RequestID: "request-1", ContentOnly: true})
-	if got := p.get(note); string(got.Data) != `{"n":0}` || got.OwnerID != "bob" || !zoeSees() || len(out.Skipped) != 1 {
+	if got := p.get(note); string(got.Data) != `{"n":0}` || got.OwnerID != "bob" || !zoeSees() || len(out.Skipped) != 2 || !slices.Contains(out.Skipped, transfer) {
 		t.Errorf("%+v, %+v", got, out)
 	}
 	p.write(p.bob, note, 3)
@@ -243,7 +242,6 @@ func TestContentOnly(t *testing.T) {
 	if got := p.get(note); got.OwnerID != "bob" {
 		t.Errorf("the rollback of a transfer leaves the owner %s", got.OwnerID)
 	}
-	_ = transfer
 }
 
 // A selection skips changes that cannot be rolled back.
@@ -371,5 +369,20 @@ func TestRandomChangesOfActor(t *testing.T) {
 			}
 		}
 		p.Verify()
+	}
+}
+
+// A partial rollback continues after a step in which everything is denied.
+func TestPartialStepWithoutSuccess(t *testing.T) {
+	p := setUp(t)
+	var byAlice op.Runner = within{p.alice, "request-1"}
+	large := objects.CreateInput{Type: "note", Data: op.JSON(`{"a":"` + strings.Repeat("x", 250_000) + `"}`)}
+	oldest := must(p, byAlice, objects.Create, large)
+	for range 8 {
+		p.update(must(p, byAlice, objects.Create, large).ID, string(large.Data))
+	}
+	steps := p.takeBack(p.alice, temporal.CreateInput{RequestID: "request-1", Partial: true})
+	if len(steps) != 2 || len(steps[0].Denied) != 8 || p.get(oldest.ID).Lifecycle != objects.Tombstoned {
+		t.Errorf("%+v", steps)
 	}
 }

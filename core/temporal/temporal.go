@@ -61,6 +61,16 @@ func (t target) unchanged(a, b state.View) bool {
 	return before == after && (!before || x.Version == y.Version && equalContent(&x, &y))
 }
 
+// unchangedContent is like unchanged but ignores the owner. Each change of content is a new version.
+func (t target) unchangedContent(a, b state.View) bool {
+	x, before := t.entity.Load(a, t.id)
+	y, after := t.entity.Load(b, t.id)
+	return before == after && x.Version == y.Version && x.Ended == y.Ended
+}
+
+// holdsContent reports whether the entity has content of users, and is not an access right or a setting.
+func (t target) holdsContent() bool { return t.entity.RevertContent != nil }
+
 // equalContent compares the content that a rollback restores. Whether the entity has ended is
 // ignored, because this can be a consequence of other changes, such as archiving its scope.
 func equalContent(x, y *op.EntityState) bool { return bytes.Equal(contentOf(x), contentOf(y)) }

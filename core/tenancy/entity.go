@@ -12,7 +12,7 @@ import (
 // can roll back changes in it, even if it is archived; editors can see its history. Principals
 // who can only see the scope can see the scope's own history.
 var (
-	_ = op.NewEntity(Ops, op.Entity{Name: op.EntityScope, Prefixes: []string{urn.PrefixScope, urn.PrefixOrg}, Load: knownScope, Rights: scopeRights, Revert: revertScope, HoldsContent: true})
+	_ = op.NewEntity(Ops, op.Entity{Name: op.EntityScope, Prefixes: []string{urn.PrefixScope, urn.PrefixOrg}, Load: knownScope, Rights: scopeRights, Revert: revertScope})
 	_ = op.NewEntity(Ops, op.Entity{Name: EntityMembership, Prefixes: []string{urn.PrefixMembership}, Load: knownMembership, RollbackID: firstMembership, Rights: membershipRights, Revert: revertMembership})
 	_ = op.NewEntity(Ops, op.Entity{Name: EntityProjection, Prefixes: []string{urn.PrefixProjection}, Load: knownProjection, Rights: projectionRights, Revert: revertProjection})
 )
