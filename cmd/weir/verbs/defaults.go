@@ -3,6 +3,7 @@ package verbs
 import (
 	"context"
 	"encoding/json"
+	"slices"
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
@@ -10,7 +11,7 @@ import (
 
 // settings are members that commands set unless their flag is given. The API leaves them off,
 // because programs that are older than the member depend on that.
-var settings = map[string]string{"org.create": "owns_objects"}
+var settings = map[string]string{"org.create": "owns_objects", "rollback.create": "content_only"}
 
 // withSettings returns a runner that adds the setting of the operation to a call. Clusters that do
 // not support it yet get the call without it.
@@ -40,8 +41,15 @@ func (s setting) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
 	set := *call
 	set.Input = raw
 	reply, err := s.Runner.Run(ctx, &set)
-	if fault.Is(err, fault.FeatureLevel) {
+	if s.unsupported(err) {
 		return s.Runner.Run(ctx, call)
 	}
 	return reply, err
+}
+
+// unsupported reports whether the feature level is too low for the setting, or the node runs a release
+// without it.
+func (s setting) unsupported(err error) bool {
+	f, ok := fault.Of(err)
+	return ok && (f.Code == fault.FeatureLevel || slices.ContainsFunc(f.Items, func(i fault.Item) bool { return i.Pointer == "/"+s.name }))
 }

@@ -66,7 +66,7 @@ func (v *verb) run(c *cobra.Command, args []string) error {
 		case v.all:
 			err = v.pages(ctx, c, runner, call)
 		case v.stepwise():
-			err = v.steps(ctx, c, runner, call)
+			err = v.steps(c, runner, call)
 		default:
 			err = v.once(ctx, c, runner, call)
 		}

@@ -4,53 +4,109 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"strconv"
+	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/core/op"
 )
 
 // stepwise reports whether the operation is a command that changes many things in steps. Its input has
-// a cursor, and its output is a page of results.
+// a cursor, and its output has next_cursor and has_more.
 func (v *verb) stepwise() bool {
 	_, ok := v.op.Input.Field("cursor")
 	return ok && v.op.Kind == op.KindCommand
 }
 
-// steps repeats a command that changes many things in steps until it is complete, and prints the
-// results of all steps. Each step has an idempotency key of its own, derived from the first, so that
-// a retry with --idempotency-key repeats no step.
-func (v *verb) steps(ctx context.Context, c *cobra.Command, runner op.Runner, call *op.Call) error {
+// steps runs all steps of a command and prints their results as one. The timeout applies to each step.
+func (v *verb) steps(c *cobra.Command, runner op.Runner, call *op.Call) error {
+	return v.once(c.Context(), c, stepper{v.target.Patient(runner), v.op.Output, c}, call)
+}
+
+// stepper repeats a command with the cursor of its last output until it is complete.
+type stepper struct {
+	op.Runner
+	output  *op.Shape
+	command *cobra.Command
+}
+
+// Run implements op.Runner. Each step has an idempotency key of its own, derived from the first, so
+// that a retry with --idempotency-key repeats no step.
+func (s stepper) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
+	reply, err := s.Runner.Run(ctx, call)
+	if err != nil || !hasMore(reply) {
+		return reply, err
+	}
 	input := map[string]json.RawMessage{}
 	if err := json.Unmarshal(call.Input, &input); err != nil {
-		return fmt.Errorf("input: %w", err)
+		return nil, fmt.Errorf("input: %w", err)
 	}
-	results, key := []json.RawMessage{}, call.IdempotencyKey
-	for step := 2; ; step++ {
-		reply, err := runner.Run(ctx, call)
-		if err != nil {
-			return err
+	var results []map[string]json.RawMessage
+	for next := *call; ; {
+		var result map[string]json.RawMessage
+		if err := json.Unmarshal(reply.Output, &result); err != nil {
+			return nil, fmt.Errorf("the response is not an object: %w", err)
 		}
-		var page struct {
-			Items      []json.RawMessage `json:"items"`
-			NextCursor json.RawMessage   `json:"next_cursor"`
-			HasMore    bool              `json:"has_more"`
+		if results = append(results, result); !hasMore(reply) {
+			reply.Output = s.combine(results)
+			return reply, nil
 		}
-		if err := json.Unmarshal(reply.Output, &page); err != nil {
-			return fmt.Errorf("the response is not a page: %w", err)
+		input["cursor"] = result["next_cursor"]
+		if next.Input, err = op.Marshal(input); err != nil {
+			return nil, err
 		}
-		results = append(results, page.Items...)
-		if !page.HasMore {
-			reply.Output, err = op.Marshal(map[string]any{"items": results, "next_cursor": nil, "has_more": false})
-			if err != nil {
-				return err
-			}
-			return Show(c.OutOrStdout(), v.target.Output, reply)
+		next.IdempotencyKey = fmt.Sprintf("%s-%d", call.IdempotencyKey, len(results)+1)
+		if reply, err = s.Runner.Run(ctx, &next); err != nil {
+			s.command.PrintErrf("steps completed: %d; to continue, repeat the command with%s\n", len(results), resumeFlags(input))
+			return nil, err
 		}
-		input["cursor"] = page.NextCursor
-		if call.Input, err = op.Marshal(input); err != nil {
-			return err
-		}
-		call.IdempotencyKey = fmt.Sprintf("%s-%d", key, step)
 	}
+}
+
+// resumeFlags returns the flags that continue a command. They include the period, because relative
+// times would select other changes later.
+func resumeFlags(input map[string]json.RawMessage) string {
+	var flags strings.Builder
+	for _, name := range []string{"since", "until", "cursor"} {
+		if value := input[name]; value != nil {
+			fmt.Fprintf(&flags, " --%s %s", name, value)
+		}
+	}
+	return output.Clean(flags.String())
+}
+
+// combine returns the results of all steps as one output.
+func (s stepper) combine(results []map[string]json.RawMessage) op.JSON {
+	var members []string
+	for _, f := range s.output.Fields {
+		if value := combineMember(f, results); value != "" {
+			members = append(members, strconv.Quote(f.Name)+":"+value)
+		}
+	}
+	return op.JSON("{" + strings.Join(members, ",") + "}")
+}
+
+// combineMember joins lists, adds counts, and returns true only if all steps did. Other members are
+// those of the last step. It returns "" if the member is absent.
+func combineMember(f *op.Field, results []map[string]json.RawMessage) string {
+	var items []string
+	value, sum := "", 0
+	for _, result := range results {
+		switch value = string(result[f.Name]); {
+		case value == "false":
+			return value
+		case f.Form == op.FormArray && strings.HasPrefix(value, "[") && value != "[]":
+			items = append(items, value[1:len(value)-1])
+		case strings.HasSuffix(f.Name, "_count"):
+			n, _ := strconv.Atoi(value) // 0 if it is absent
+			sum += n
+			value = strconv.Itoa(sum)
+		}
+	}
+	if len(items) > 0 {
+		return "[" + strings.Join(items, ",") + "]"
+	}
+	return value
 }
