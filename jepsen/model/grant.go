@@ -50,9 +50,8 @@ type GrantOutput struct {
 type granted struct{ member, suspended, written, inGroup bool }
 
 // Grants is the model of a member of an organization, directly or by a group, with a relationship to
-// a document. After an
-// acknowledged revocation, no check on any node is allowed by it and no list contains the user;
-// before, all are.
+// a document. After an acknowledged revocation, no check on any node is allowed by it and no list
+// contains the user; before, all are.
 func Grants() porcupine.Model {
 	return porcupine.Model{
 		Partition: partition(func(in GrantInput) string { return in.Org }),

@@ -25,7 +25,7 @@ type Grants struct {
 }
 
 // grant is a user with an organization, a group that is a member of it, and a document. belongs is the
-// relationship between the user and the group.
+// relationship between the user and the group; it is empty below the feature level of groups.
 type grant struct{ user, org, group, belongs, document urn.ID }
 
 // Name implements Workload.
@@ -59,7 +59,8 @@ func (w *Grants) begin(ctx context.Context, r *rand.Rand, place int) (grant, err
 		return g, err
 	}
 	g.group = group.ID
-	if _, err = tenancy.Add.Call(ctx, w.app.asHost(r), tenancy.AddInput{ID: g.org, PrincipalID: g.group, Role: tenancy.Member}); err != nil {
+	m, err := tenancy.Add.Call(ctx, w.app.asHost(r), tenancy.AddInput{ID: g.org, PrincipalID: g.group, Role: tenancy.Member})
+	if err != nil || !m.Extends {
 		return g, err
 	}
 	row, err := relation.Add.Call(ctx, w.asAdmin(r), relation.AddInput{ParentID: g.group, ChildID: g.user})
@@ -83,6 +84,9 @@ func (w *Grants) turn(ctx context.Context, r *rand.Rand, client int, g grant) hi
 			model.AddUser, model.AddUser, model.RemoveUser, model.RemoveUser, model.SuspendOrg, model.ReinstateOrg, model.ReinstateOrg,
 			model.WriteTuple, model.DeleteTuple, model.JoinGroup, model.LeaveGroup, model.LeaveGroup,
 		}[r.IntN(12)]
+	}
+	if g.belongs == "" && (in.Step == model.JoinGroup || in.Step == model.LeaveGroup) {
+		in.Step = model.CheckMember
 	}
 	return w.history.Do(ctx, client, in, func(ctx context.Context) (model.GrantOutput, error) {
 		ctx, cancel := w.app.cluster.within(ctx)
