@@ -114,17 +114,25 @@ func referenceLevel(v *op.View, principal urn.ID, o *objects.Header, at state.Ti
 		return op.None
 	}
 	q := referenceQuery{v, p, tenancy.SubjectOf(v, principal), o, at}
+	member := true
+	if o.OrgID != "" {
+		org, ok := tenancy.Find(v, o.OrgID)
+		if !ok || !org.Shares() {
+			return op.None
+		}
+		member = tenancy.Belongs(v, org, principal, at)
+	}
 	switch {
 	case q.denied(""):
 		return op.None
-	case o.OwnerID == principal:
+	case o.OwnerID == principal && member:
 		return op.Own
 	case o.Lifecycle == objects.Tombstoned:
 		return op.None
 	}
 	best := q.tupleLevel()
 	tenancy.Shares(v, o.ID).Each(func(p *tenancy.Projection) bool {
-		if p.Live() {
+		if p.Live() && member {
 			best = max(best, q.projectionLevel(p))
 		}
 		return true

@@ -30,8 +30,9 @@ func checkMembershipTuple(c *checkRun, row any) {
 		return
 	}
 	counts := scope.Shares() && identity.IsActive(c.v, m.PrincipalID) && m.EffectiveIn(c.v, scope, c.v.At).Status == tenancy.StatusActive
-	found, holds := tuple.Holds(c.v, tuple.Key{Subject: m.PrincipalID, Relation: string(m.Role), Object: m.ScopeID}, c.v.At)
-	if counts && found != m.TupleID || !counts && holds {
+	// The member can have the same role by a group or by a later membership, with another tuple.
+	found, _ := tuple.Holds(c.v, tuple.Key{Subject: m.PrincipalID, Relation: string(m.Role), Object: m.ScopeID}, c.v.At)
+	if counts != (found == m.TupleID) {
 		c.violation(m.ID, "whether it is in effect is %t, but its tuple is %q", counts, found)
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/weir-store/weir/core"
 	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/audit"
+	"github.com/weir-store/weir/core/compliance"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 )
@@ -232,7 +233,7 @@ func (f *fuzzer) steps(w *comparedStore, r *rand.Rand, s script) error {
 			return err
 		}
 	}
-	return errors.Join(w.checkRollbacks(), w.verify(), w.checkRows())
+	return errors.Join(w.checkRollbacks(), w.verify(), w.checkRows(), checkCompliance(w))
 }
 
 // verify verifies the audit trail and the states that it describes.
@@ -249,6 +250,21 @@ func (w *comparedStore) verify() error {
 		return difference(fmt.Sprintf("the audit trail is not valid: %+v", report))
 	}
 	return nil
+}
+
+// checkCompliance runs the checks of the stored data, which must find no violation.
+func checkCompliance(w *comparedStore) error {
+	now, err := w.look(w.revision())
+	if err != nil {
+		return err
+	}
+	page, f, err := ask(w.machine, root, compliance.Run, compliance.RunInput{}, now, now, w.now)
+	for _, r := range page.Items {
+		if r.Found > 0 {
+			return difference(fmt.Sprintf("the check %s reports %q", r.Check, r.Violations))
+		}
+	}
+	return either(f, err)
 }
 
 // checkRows checks all rows and indexes for consistency.
