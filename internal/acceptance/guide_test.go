@@ -90,7 +90,7 @@ func expect(t *testing.T, out string, texts ...string) {
 }
 
 func TestFirstCluster(t *testing.T) {
-	for _, program := range []string{"openssl", "curl", "jq"} {
+	for _, program := range []string{"openssl", "curl"} {
 		language(t, program)
 	}
 	expect(t, runCommands(t, "first-cluster.md"), "node3", `{"title":"draft"}`, "status 3\n", `{"title":"final"}`, "valid    true", "raft_term", "monitoring/overview.json")
@@ -98,4 +98,24 @@ func TestFirstCluster(t *testing.T) {
 
 func TestGoClient(t *testing.T) {
 	expect(t, runProgram(t, "go.md"), "changed by others: true", `before: {"title":"draft"}`, "has version 2")
+}
+
+func TestSmallApplication(t *testing.T) {
+	const page = "application.md"
+	t.Run("command line", func(t *testing.T) {
+		script := strings.Join(commands.FindAllString(guide(t, page), -1), "")
+		if n := strings.Count(script, "weir "); n > 25 || strings.Contains(script, "jq") {
+			t.Errorf("the page has %d commands, want at most 25 and no jq", n)
+		}
+		expect(t, runCommands(t, page), `Eve reads {"price":100}`, "admin_remove", "status 3\n", "UNTIL", "ALLOWED", "true", "false", `{"price":10}`, `: {"price":100}`)
+	})
+	t.Run("Go", func(t *testing.T) {
+		if n := strings.Count(programs.FindStringSubmatch(guide(t, page))[1], "\n"); n > 60 {
+			t.Errorf("the program has %d lines, want at most 60", n)
+		}
+		out := runProgram(t, page)
+		for _, reader := range []string{"Ann owner ended: false", "Bob write ended: false", "Carl owner ended: true", "Eve read ended: false"} {
+			expect(t, out, reader, `restored: {"price":100}`)
+		}
+	})
 }
