@@ -32,6 +32,8 @@ func named(t *testing.T, admin *program, d *dev) {
 		{"an id wins against a name", admin, "principal get hidden", 0, "", mimic},
 		{"so does an invisible id", asNora, "scope add-member Plans --principal-id hidden", 0, "hidden", mimic},
 		{"a custom id in an organization", admin, "org add-member initech --usr-id hidden --role member", 2, "custom ID", ""},
+		{"the same as a scope", asNora, "scope add-member initech --principal-id hidden", 2, "custom ID", ""},
+		{"the same as an owner", admin, "org create --act-as hidden", 4, "custom ID", ""},
 		{"a name that can be an id", asNora, once, 0, omar, ""},
 		{"its retry", asNora, once, 0, omar, ""},
 		{"a query that knows no 404", admin, "access check --principal-id Nora --action read -o jsonpath=.allowed --object-id " + note, 0, "true", ""},

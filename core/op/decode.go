@@ -196,7 +196,11 @@ func (d *decoder) str(s *Shape, f *Field, v canon.Value, into reflect.Value, at 
 	if s.Format == "id" && f != nil {
 		id, bad := parseID(text, f.Prefixes)
 		if bad != nil {
-			d.report(at, string(bad.Code), bad.Detail)
+			detail := bad.Detail
+			if d.source == fromCaller && bad.Code == fault.InvalidID && f.Prefixes[0] == urn.PrefixUser {
+				detail += "; principals with a custom ID, such as alice, cannot be used here"
+			}
+			d.report(at, string(bad.Code), detail)
 			return
 		}
 		d.length(f, len(id), "characters", at)

@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -148,6 +149,15 @@ func HasOtherOwner(v state.View, scope *Header, but urn.ID, at state.Time) (yes 
 	return yes
 }
 
+// CustomIDHint returns the end of an error message for a principal that organizations reject because
+// of its ID, and "" for all others.
+func CustomIDHint(v state.View, principal urn.ID) string {
+	if urn.IsValid(principal) || system.LevelOf(v) < op.SinceOrgs {
+		return ""
+	}
+	return "; principals with a custom ID cannot be in organizations, so create one without an ID"
+}
+
 // Join adds a principal to an organization and starts a stay. by is the principal who added the
 // member, empty for the creator. The caller must call CheckOpen first.
 func Join(tx *op.Tx, org *Header, principal urn.ID, role Role, by urn.ID, expires state.Time) (*Membership, *fault.Fault) {
@@ -155,7 +165,7 @@ func Join(tx *op.Tx, org *Header, principal urn.ID, role Role, by urn.ID, expire
 		return nil, f
 	}
 	if !urn.IsValid(principal, urn.PrefixUser, urn.PrefixService) {
-		detail := "only users and service accounts can be members of organizations"
+		detail := "only users and service accounts can be members of organizations" + CustomIDHint(tx, principal)
 		return nil, fault.New(fault.InvalidIDType, "%s", detail).At(fault.Item{Pointer: "/principal_id", Code: string(fault.InvalidIDType), Detail: detail})
 	}
 	if f := checkGroupRole(tx, role, principal); f != nil {

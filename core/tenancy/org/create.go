@@ -36,7 +36,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Created]{
 	Validate: func(in *CreateInput) *fault.Fault { return checkSlug(in.Slug) },
 }, func(tx *op.Tx, in CreateInput) (Created, error) {
 	if _, f := urn.Normalize(urn.PrefixUser, string(tx.Caller.ID)); f != nil || tx.Caller.Kind != identity.KindUser {
-		return Created{}, fault.New(fault.PermissionDenied, "only a user can create an organization and become its owner; hosts must set X-Act-As")
+		return Created{}, fault.New(fault.PermissionDenied, "only a user can create an organization and become its owner; hosts must set X-Act-As%s", tenancy.CustomIDHint(tx, tx.Caller.ID))
 	}
 	h := &tenancy.Header{Name: value(in.Name), Slug: value(in.Slug), OwnsObjects: in.OwnsObjects}
 	m, f := h.CreateOrg(tx)
