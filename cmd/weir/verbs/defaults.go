@@ -27,19 +27,24 @@ type setting struct {
 	name string
 }
 
-// Run implements op.Runner.
-func (s setting) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
+// add returns an input with the setting, unless it has a value for it.
+func (s setting) add(input op.JSON) op.JSON {
 	in := map[string]json.RawMessage{}
-	if err := json.Unmarshal(call.Input, &in); err != nil || in[s.name] != nil {
-		return s.Runner.Run(ctx, call)
+	if err := json.Unmarshal(input, &in); err != nil || in[s.name] != nil {
+		return input
 	}
 	in[s.name] = json.RawMessage("true")
-	raw, err := op.Marshal(in)
-	if err != nil {
-		return nil, err
-	}
+	raw, _ := op.Marshal(in) // it was JSON before
+	return raw
+}
+
+// Run implements op.Runner.
+func (s setting) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
 	set := *call
-	set.Input = raw
+	set.Input, set.Items = s.add(call.Input), nil
+	for _, item := range call.Items {
+		set.Items = append(set.Items, op.Item{Op: item.Op, Input: s.add(item.Input)})
+	}
 	reply, err := s.Runner.Run(ctx, &set)
 	if s.unsupported(err) {
 		return s.Runner.Run(ctx, call)

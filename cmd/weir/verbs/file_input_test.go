@@ -73,3 +73,13 @@ func TestSeveralObjects(t *testing.T) {
 		}
 	}
 }
+
+func TestSettingsApplyToEachObject(t *testing.T) {
+	s := &shell{}
+	if _, err := s.run(t, `[{},{"owns_objects":false}]`, "org", "create", "-f", "-"); err != nil {
+		t.Fatal(err)
+	}
+	if items := s.calls[0].Items; string(items[0].Input)+string(items[1].Input) != `{"owns_objects":true}{"owns_objects":false}` {
+		t.Errorf("sent %s", items)
+	}
+}
