@@ -135,6 +135,7 @@ func (t *Trail) contradicts(sent history.Sent) string {
 var mayChangeNothing = map[string]bool{
 	"scope.add_member": true, "scope.remove_member": true, "scope.project": true, "scope.unproject": true,
 	"membership.change_role": true, "share.revoke": true, "org.update": true, "key.revoke": true, "rule.bind": true, "rule.unbind": true,
+	"relationship.add": true, "relationship.remove": true,
 }
 
 // traced records the outcome of commands in the context of an operation.
