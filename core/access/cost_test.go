@@ -212,7 +212,7 @@ func TestRowsReadAmongForeignShares(t *testing.T) {
 	}
 }
 
-// The read policy of a scope applies to what its members inherit, although the decision does not
+// The read policy of a scope applies to inherited objects, although the decision does not
 // need that reason.
 func TestStrictScopeBelowShare(t *testing.T) {
 	s := newManyScopes(t, memdb.New(), layout{inOrg: true, sparse: true}, 40)

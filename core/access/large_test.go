@@ -139,3 +139,18 @@ func (s *grouped) compareList(v state.View, all []urn.ID, g op.ObjectQuery) {
 		s.t.Errorf("%+v lists %v, want %v", g, got, want)
 	}
 }
+
+// Rules deny access through all but the last of many scopes below a share.
+func TestListThroughLastScope(t *testing.T) {
+	s := groupsAt(t, system.Level)
+	rule := must(s.shared, "root", rules.Create.Call, rules.CreateInput{Name: "r", Type: "access", Effect: rules.Deny})
+	for left := 40; left > 0; left-- {
+		below := must(s.shared, boss, tenancy.Create.Call, tenancy.CreateInput{Name: "s", ParentID: s.scope}).ID
+		if s.addAs(below, kim, tenancy.Viewer); left > 1 {
+			must(s.shared, "root", rules.Bind.Call, rules.BindInput{ID: rule.ID, TargetType: rules.TargetScope, TargetID: string(below)})
+		}
+		if got := must(s.shared, kim, objects.List.Call, objects.ListInput{}).Items; (len(got) == 1) != (left == 1) {
+			t.Errorf("with %d scopes left, the list has %d objects", left, len(got))
+		}
+	}
+}
