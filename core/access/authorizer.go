@@ -93,7 +93,7 @@ func accessReasons(v state.View, p *identity.Principal, r op.Request) []op.Reaso
 		return relationshipReasons(v, p, r)
 	case op.EntityCredential:
 		c, known := apikey.Find(v, r.Target.ID)
-		if !known {
+		if !known || r.OrgKey && c.OrgID != r.OrgID {
 			return nil
 		}
 		if c.PrincipalID == p.ID {

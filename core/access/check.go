@@ -54,7 +54,7 @@ var Explain = op.NewQuery(Ops, op.Spec[Question, Account]{
 }, func(v *op.View, in Question) (Account, error) {
 	verdict, err := answer(v, in, true)
 	out := Account{verdict, []rules.Judged{}}
-	if err != nil || verdict.DeniedBy == nil && in.about(v) == v.Caller.ID && !maySeeDenied(v, in) {
+	if err != nil || !v.InOrg(in.target()) || verdict.DeniedBy == nil && in.about(v) == v.Caller.ID && !maySeeDenied(v, in) {
 		return out, err
 	}
 	if p, ok := identity.Find(v, in.about(v)); ok {
@@ -89,9 +89,13 @@ func (q *Question) about(v *op.View) urn.ID {
 
 // request returns the access request for the question, at the time of the view.
 func (q *Question) request(v *op.View) op.Request {
-	return op.Request{
-		Principal: q.about(v), Action: q.action(), Target: q.target(), Need: q.need(), Time: v.At, Environment: v.Trace.EnvironmentID, OrgID: v.OrgID(),
+	r := op.Request{
+		Principal: q.about(v), Action: q.action(), Target: q.target(), Need: q.need(), Time: v.At, Environment: v.Trace.EnvironmentID,
 	}
+	if !v.InOrg(r.Target) { // an object that was adopted keeps its past
+		r.OrgID = v.OrgID()
+	}
+	return r
 }
 
 // mayAskAboutOthers reports whether the caller may ask about all principals.

@@ -159,7 +159,7 @@ func (in *RequestInput) asTarget() op.Target {
 func (in *RequestInput) known(v *op.View) bool {
 	about := func(t op.Target, exists bool) bool {
 		if v.Caller.Holds(op.Administer) {
-			return exists
+			return exists && v.InOrg(t)
 		}
 		d := v.Decide("read", op.Read, t)
 		return d.Visible || d.DeniedBy != ""

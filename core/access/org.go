@@ -2,6 +2,7 @@ package access
 
 import (
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -18,9 +19,15 @@ func (Authorizer) Belongs(v state.View, principal, org urn.ID, at state.Time) bo
 
 // InOrg implements op.Organizations.
 func (Authorizer) InOrg(v state.View, target op.Target, org urn.ID) bool {
+	if target.Entity == op.EntityCredential {
+		c, ok := apikey.Find(v, target.ID)
+		return ok && c.OrgID == org
+	}
 	return inOrg(v, target, org)
 }
 
+// inOrg reports whether an object, a scope or a membership exists in an organization. It returns true
+// for other targets, and if org is empty.
 func inOrg(v state.View, target op.Target, org urn.ID) bool {
 	if org == "" || target.ID == "" {
 		return true
@@ -40,12 +47,6 @@ func inOrg(v state.View, target op.Target, org urn.ID) bool {
 			return false
 		}
 		scope = m.ScopeID
-	case tenancy.EntityProjection:
-		p, ok := tenancy.FindProjection(v, target.ID)
-		if !ok {
-			return false
-		}
-		scope = p.ScopeID
 	default:
 		return true
 	}

@@ -17,7 +17,7 @@ func principalReasons(v state.View, p *identity.Principal, r op.Request) []op.Re
 		return append([]op.Reason{{Via: op.ViaSelf, Level: op.Own}}, adminReasons(v, p, r)...)
 	}
 	other, known := identity.Find(v, to)
-	if !known {
+	if !known || r.OrgKey && !(Authorizer{}).Belongs(v, to, r.OrgID, r.Time) {
 		return nil
 	}
 	always := append(adminReasons(v, p, r), userManagerReasons(v, p, other, r)...)

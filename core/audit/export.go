@@ -59,7 +59,7 @@ var Export = op.NewQuery(Ops, op.Spec[ExportInput, op.Raw]{
 	part, to := t.part(&in, from)
 	table := in.Format == "csv"
 	facts := append([]fault.Member{{Name: factFrom, Value: from}, {Name: factTo, Value: to}}, in.facts()...)
-	if table || in.Filter != (Filter{}) {
+	if table || t.selects(&in) {
 		facts = append(facts, fault.Member{Name: factPartial, Value: true})
 	}
 	v.AuditRead(op.Record{
@@ -89,6 +89,9 @@ const (
 	factPartial = "partial"
 )
 
+// selects reports whether an export can omit entries.
+func (t *trail) selects(in *ExportInput) bool { return in.Filter != (Filter{}) || t.v.OrgID() != "" }
+
 // part returns the entries that match the filter, from a sequence up to the limits of one
 // response; last is the last entry that was read.
 func (t *trail) part(in *ExportInput, from uint64) (part []*row, last uint64) {
@@ -105,7 +108,7 @@ func (t *trail) part(in *ExportInput, from uint64) (part []*row, last uint64) {
 	for last < to && size < maxExportBytes && rows.Next() {
 		r := rows.Row()
 		last = r.Sequence
-		if passes, _ := m.matches(r, false); passes {
+		if passes, _ := m.matches(r, false); passes && (t.v.OrgID() == "" || t.inOrg(parse(r))) {
 			part = append(part, r)
 			size += len(r.Entry)
 		}
@@ -117,7 +120,7 @@ func (t *trail) part(in *ExportInput, from uint64) (part []*row, last uint64) {
 func (t *trail) segment(in *ExportInput, part []*row, from, to uint64) ([]byte, error) {
 	v := t.v.Now
 	start := anchor(v, from-1)
-	picked := in.Filter != (Filter{})
+	picked := t.selects(in)
 	g := chain.Segment{Format: chain.ExportFormat, From: from, To: to, Previous: chain.Hex(start.Hash)}
 	g.SetPeaks(start.Peaks)
 	if settings, ok := system.Load(v); ok {

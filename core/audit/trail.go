@@ -40,17 +40,21 @@ func (t *trail) all() bool { return t.v.Caller.Holds(op.ReadAudit) }
 
 // inOrg reports whether an entry is about the organization of the call, its objects or its scopes.
 func (t *trail) inOrg(e *chain.Entry) bool {
-	target := op.Scope(e.ScopeID)
-	if e.Entity == op.EntityObject {
-		target = op.Object(e.TargetID)
-	}
-	switch org := t.v.OrgID(); {
-	case org == "":
+	org := t.v.OrgID()
+	if org == "" {
 		return true
-	case target.ID == "":
+	}
+	target := op.Scope(e.ScopeID)
+	switch {
+	case e.Entity == op.EntityObject:
+		target = op.Object(e.TargetID)
+	case e.ScopeID == "" && urn.IsValid(sharedObject(e), urn.PrefixObject):
+		target = op.Object(sharedObject(e))
+	}
+	if target.ID == "" {
 		return org == op.Personal
 	}
-	if e.Outcome == chain.Denied && !t.all() {
+	if (e.Outcome == chain.Denied || e.Action == "access_check") && !t.all() {
 		// Otherwise callers could find out which of the ids that they tried exist.
 		return cached(t.readable, target.ID, func(urn.ID) bool { return t.v.Decide("read", op.Read, target).Allowed })
 	}

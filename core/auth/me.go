@@ -47,7 +47,13 @@ var Me = op.NewQuery(Ops, op.Spec[MeInput, Profile]{
 	Route:   "GET /v1/auth/me",
 	Access:  op.Anyone[MeInput]("read"),
 	Result:  exampleProfile(),
-}, func(v *op.View, _ MeInput) (Profile, error) { return profile(v, v.Now, v.Caller.ID, v.At) })
+}, func(v *op.View, _ MeInput) (Profile, error) {
+	out, err := profile(v, v.Now, v.Caller.ID, v.At)
+	if org := v.Caller.OrgID; org != "" {
+		out.Tenants = slices.DeleteFunc(out.Tenants, func(t Tenant) bool { return t.ID != org })
+	}
+	return out, err
+})
 
 func profile(v, now state.View, id urn.ID, at state.Time) (Profile, error) {
 	p, ok := identity.Find(v, id)

@@ -68,8 +68,8 @@ var Reporting = op.NewQuery(Ops, op.Spec[ReportInput, Report]{
 		return nil
 	},
 }, func(v *op.View, in ReportInput) (Report, error) {
-	if f := requireAuditor(v); f != nil {
-		return Report{}, f
+	if err := requireAuditor(v); err != nil {
+		return Report{}, err
 	}
 	v.AuditRead(op.Record{
 		Action: "export", Operation: Ops.Noun + ".report", Entity: Ops.Noun, TargetType: Ops.Noun, TargetID: "report",

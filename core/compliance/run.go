@@ -36,8 +36,8 @@ var Run = op.NewQuery(Ops, op.Spec[RunInput, op.Page[Result]]{
 		return f
 	},
 }, func(v *op.View, in RunInput) (op.Page[Result], error) {
-	if f := requireAuditor(v); f != nil {
-		return op.Page[Result]{}, f
+	if err := requireAuditor(v); err != nil {
+		return op.Page[Result]{}, err
 	}
 	selected, f := selectChecks(in.Checks)
 	if f != nil {
@@ -56,9 +56,9 @@ var Run = op.NewQuery(Ops, op.Spec[RunInput, op.Page[Result]]{
 })
 
 // requireAuditor returns a fault unless the caller may check the whole store.
-func requireAuditor(v *op.View) *fault.Fault {
+func requireAuditor(v *op.View) error {
 	if v.Caller.Holds(op.Administer) || v.Caller.Holds(op.ReadAudit) {
-		return nil
+		return v.RequireClusterWide("access_check")
 	}
 	return fault.New(fault.PermissionDenied, "only cluster administrators and holders of audit.read can run compliance checks")
 }

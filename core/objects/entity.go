@@ -22,7 +22,7 @@ var Past = op.NewEntity(Ops, op.Entity{
 		}
 		x := current(v, h)
 		return op.EntityState{
-			Type: h.Type, OwnerID: h.OwnerID, Version: h.Version, Ended: h.Lifecycle == Tombstoned, State: fullObject(h, x), Audited: storedAuditState(h, x),
+			Type: h.Type, OwnerID: h.OwnerID, OrgID: h.OrgID, Version: h.Version, Ended: h.Lifecycle == Tombstoned, State: fullObject(h, x), Audited: storedAuditState(h, x),
 			Content: content{h.Type, h.OwnerID, h.Lifecycle, x.Body.Bytes},
 		}, true
 	},

@@ -12,7 +12,7 @@ import (
 )
 
 // Ops are the operations on objects.
-var Ops = &op.Set{Noun: "object", Doc: "Objects store your data. An object is private until it is shared. Every version is kept, and a " +
+var Ops = &op.Set{Noun: "object", InOrgs: true, Doc: "Objects store your data. An object is private until it is shared. Every version is kept, and a " +
 	"deleted object can be restored."}
 
 // The lifecycles of an object.
@@ -42,7 +42,7 @@ type Header struct {
 	UpdatedAt state.Time `cbor:"8,keyasint"`
 	// OnBehalfOf is the user whom CreatedBy impersonated, if any.
 	OnBehalfOf urn.ID `cbor:"9,keyasint,omitempty"`
-	// OrgID is the organization that the object belongs to; empty for a personal object. It never changes.
+	// OrgID is the organization that the object belongs to; empty for a personal object. Once set, it never changes.
 	OrgID urn.ID `cbor:"10,keyasint,omitempty"`
 }
 

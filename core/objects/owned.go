@@ -10,7 +10,7 @@ import (
 )
 
 // Each object is in one of two indexes: byOwner, or byOrg if it belongs to an organization. Their
-// keys end with owner, type and id, so the objects of one type are found directly; a list in order
+// keys begin with the owner and end with type and id, so the objects of one type are found directly; a list in order
 // of id merges one walk for each type. A principal that leaves an organization loses the objects
 // there without a change of their rows.
 var (
@@ -26,7 +26,7 @@ var (
 		Space: key.ObjectOrg,
 		Keys: func(h *Header, add func(key.Key)) {
 			if h.OrgID != "" {
-				add(state.Key(key.ObjectOrg, h.OrgID, string(h.OwnerID), h.Type, h.ID))
+				add(state.Key(key.ObjectOrg, string(h.OwnerID), h.OrgID, h.Type, h.ID))
 			}
 		},
 	}
@@ -44,12 +44,12 @@ func newHolding(g op.ObjectQuery) holding {
 	return holding{g.Principal, g.OrgID}
 }
 
-// key returns the key with the parts after the owner.
+// key returns the key with the parts after owner and organization.
 func (o holding) key(parts ...any) key.Key {
 	if o.org == "" {
 		return state.Key(key.ObjectOwner, append([]any{string(o.owner)}, parts...)...)
 	}
-	return state.Key(key.ObjectOrg, append([]any{o.org, string(o.owner)}, parts...)...)
+	return state.Key(key.ObjectOrg, append([]any{string(o.owner), o.org}, parts...)...)
 }
 
 func (o holding) scan(v state.View, r state.Range) *state.Rows[Header] {
@@ -57,11 +57,6 @@ func (o holding) scan(v state.View, r state.Range) *state.Rows[Header] {
 		return byOwner.Scan(v, r)
 	}
 	return byOrg.Scan(v, r)
-}
-
-// InOrg returns the objects of an organization, ordered by owner.
-func InOrg(v state.View, org urn.ID) *state.Rows[Header] {
-	return byOrg.Scan(v, state.Range{Prefix: state.Key(key.ObjectOrg, org)})
 }
 
 // Owned returns walks that together cover the objects that a principal owns in the organization of
@@ -91,15 +86,36 @@ func Owned(v state.View, g op.ObjectQuery) []*state.Rows[Header] {
 	return walks
 }
 
-// OwnedAfter returns the objects that a principal owns in an organization, or without one, ordered by
-// type and id. It includes deleted ones. typ and id are those of the last object before, or empty.
-func OwnedAfter(v state.View, owner, org urn.ID, typ string, id urn.ID) *state.Rows[Header] {
-	o := holding{owner, org}
-	r := state.Range{Prefix: o.key()}
-	if id != "" {
-		r.After = o.key(typ, id)
+// Position is the place of an object among those of its owner. The zero value is the beginning.
+type Position struct {
+	OrgID urn.ID
+	Type  string
+	ID    urn.ID
+}
+
+// OwnedAfter calls fn with the objects of a principal after a position, including deleted ones, until
+// fn returns false. org selects them like op.ObjectQuery.OrgID. Personal objects come first.
+func OwnedAfter(v state.View, owner, org urn.ID, after Position, fn func(h *Header) bool) {
+	more := true
+	scan := func(index *state.Index[Header], prefix key.Key) {
+		r := state.Range{Prefix: prefix}
+		if after.ID != "" {
+			if k := (holding{owner, after.OrgID}).key(after.Type, after.ID); bytes.HasPrefix(k, prefix) {
+				r.After = k
+			}
+		}
+		index.Scan(v, r).Each(func(h *Header) bool { more = fn(h); return more })
 	}
-	return o.scan(v, r)
+	if org != "" && org != op.Personal {
+		scan(byOrg, holding{owner, org}.key())
+		return
+	}
+	if after.OrgID == "" {
+		scan(byOwner, holding{owner: owner}.key())
+	}
+	if more && org == "" {
+		scan(byOrg, state.Key(key.ObjectOrg, string(owner)))
+	}
 }
 
 // TypeOfLast returns the type of the object after which a query continues.
@@ -138,9 +154,9 @@ var lastID = [16]byte(bytes.Repeat([]byte{0xFF}, 16))
 // OwnedType returns the type in a key of a walk of Owned.
 func OwnedType(k key.Key) string {
 	space, d := key.Decode(k)
+	_ = d.String()
 	if space == key.ObjectOrg.ID {
 		d.Fixed16()
 	}
-	_ = d.String()
 	return d.String()
 }

@@ -84,6 +84,8 @@ type Request struct {
 	// OrgID restricts the request to things of one organization: no others exist for it. See
 	// View.OrgID.
 	OrgID urn.ID
+	// OrgKey is set if the credential restricts the request. Only members of OrgID are then visible.
+	OrgKey bool
 	// Explain also returns the paths that do not grant access, with the reasons.
 	Explain bool
 	// Brief lets the decision omit reasons ViaHierarchy that change nothing else in it. An object
@@ -155,6 +157,8 @@ type Decision struct {
 	// OrgConflict reports that the credential, the path and the header name different
 	// organizations.
 	OrgConflict bool
+	// ClusterWide reports that the action is not available to keys of an organization.
+	ClusterWide bool
 	// Frozen reports that the action would be allowed if the organization of the object were not
 	// frozen.
 	Frozen bool
@@ -177,8 +181,11 @@ func (d *Decision) Fault(need Level) *fault.Fault {
 	if d.DeniedByImpersonation {
 		return fault.New(fault.PermissionDenied, "this is not allowed during an impersonation; end the impersonation or omit it from the request")
 	}
+	if d.ClusterWide {
+		return fault.New(fault.InsufficientScope, "the key that you use is restricted to an organization, and this concerns more than that; use another key, or log in")
+	}
 	if d.OrgConflict {
-		const detail = "the API key, the path and the header Weir-Org name different organizations; omit the header"
+		const detail = "the API key, the path and the header Weir-Org name different organizations; omit the header, or use another key"
 		return fault.New(fault.MalformedRequest, "%s", detail).At(fault.Item{Header: "Weir-Org", Code: string(fault.MalformedRequest), Detail: detail})
 	}
 	if !d.Visible {

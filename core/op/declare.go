@@ -43,6 +43,8 @@ type Set struct {
 	Doc string
 	// Credentials marks operations on credentials, which are not available during an impersonation.
 	Credentials bool
+	// InOrgs marks commands that keys of an organization can call. They must respect View.InOrg.
+	InOrgs bool
 	// IgnoresImpersonation marks operations that always concern the caller itself, even during an
 	// impersonation.
 	IgnoresImpersonation bool
@@ -183,6 +185,7 @@ type Operation struct {
 	// variantOf is the operation that this one aliases; see AdminQuery.
 	variantOf   *Operation
 	credentials bool
+	inOrgs      bool
 
 	rule rule
 	new  func() any
@@ -274,10 +277,7 @@ func (r *rule) permitted() string {
 // Authorize decides whether the caller may run the operation with this input, based on the current
 // state and rules.
 func (o *Operation) Authorize(v View, in any) *Decision {
-	d := v.outsideOrg(o, in)
-	if d == nil {
-		d = authorize(o, v, in)
-	}
+	d := authorizeInOrg(o, v, in)
 	if !d.Allowed && d.AuditAction == "" {
 		d.AuditAction = o.rule.auditAction
 	}
@@ -403,7 +403,7 @@ func declare[In, Out any](set *Set, kind Kind, s Spec[In, Out]) *Operation {
 		Faults: s.Faults, Undo: s.Undo, Versioned: s.Versioned,
 		Input: inputOf(reflect.TypeFor[In](), s.Name), Output: shapeOf(reflect.TypeFor[Out]()),
 		Example: s.Example, Result: s.Result, Relief: s.Relief, Alone: s.Alone, Entry: s.Entry, Form: s.Form, Cacheable: s.Cacheable, Cost: cmp.Or(s.Cost, 1), Deprecated: s.Deprecated, rule: s.Access.rule,
-		IgnoresImpersonation: set.IgnoresImpersonation, credentials: set.Credentials,
+		IgnoresImpersonation: set.IgnoresImpersonation, credentials: set.Credentials, inOrgs: set.InOrgs,
 		new: func() any { return new(In) },
 		validate: func(in any) *fault.Fault {
 			if s.Validate == nil {

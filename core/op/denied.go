@@ -108,7 +108,7 @@ func (v *View) CheckRules(action string, target Target) error {
 func (v *View) request(action string, need Level, target Target) Request {
 	return Request{
 		Principal: v.Caller.ID, Action: action, Target: target, Need: need,
-		Time: v.Time, Environment: v.Trace.EnvironmentID, OrgID: v.OrgID(), Brief: !v.AllReasons,
+		Time: v.Time, Environment: v.Trace.EnvironmentID, OrgID: v.OrgID(), OrgKey: v.Caller.OrgID != "", Brief: !v.AllReasons,
 	}
 }
 

@@ -47,6 +47,8 @@ type EntityState struct {
 	ObjectID urn.ID
 	// OwnerID is the owner that a rollback restores, if any.
 	OwnerID urn.ID
+	// OrgID is the organization that the entity itself stores, if any.
+	OrgID urn.ID
 	// Version is the number of changes to the entity; 0 if they are not counted.
 	Version uint64
 	// Ended reports that the entity was deleted, archived or revoked.

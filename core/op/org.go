@@ -21,9 +21,8 @@ const SinceOrgs = 7
 type Organizations interface {
 	// Belongs reports whether a principal is a member of an organization.
 	Belongs(v state.View, principal, org urn.ID, at state.Time) bool
-	// InOrg reports whether a target exists and belongs to an organization, or to none if org is
-	// Personal. Scopes, memberships and shares belong to the organization above them. Targets that
-	// cannot belong to one, such as principals, are in each.
+	// InOrg reports whether an object, a scope or an API key exists and belongs to an organization, or
+	// to none if org is Personal. Scopes belong to the organization above them.
 	InOrg(v state.View, target Target, org urn.ID) bool
 	// OrgOfNew returns the organization of a record that a principal creates; empty if it belongs to
 	// none. named is the organization that the call names.
@@ -35,11 +34,52 @@ type Organizations interface {
 // without a restriction.
 func (v *View) OrgID() urn.ID { return cmp.Or(v.Caller.OrgID, v.Trace.OrgID) }
 
-// InOrg reports whether a target belongs to the organization to which the call is restricted. Access
-// decisions check it too; use it if a cluster permission allows the action.
+// InOrg reports whether a target is within the organization to which the call is restricted. Access
+// decisions check it too; use it if something else allows the action, such as a cluster permission.
+//
+// Objects and scopes have an organization, and other entities that of their object or scope. All the
+// rest is cluster-wide: the header does not hide it, but a key of an organization does not reach it.
 func (v *View) InOrg(target Target) bool {
 	known, ok := v.Authorizer.(Organizations)
-	return !ok || v.OrgID() == "" || known.InOrg(v.Now, target, v.OrgID())
+	switch {
+	case !ok || v.OrgID() == "":
+		return true
+	case target.ID == "":
+		return v.Caller.OrgID == ""
+	case target.Entity == EntityObject || target.Entity == EntityScope:
+		return known.InOrg(v.Now, target, v.OrgID())
+	case target.Entity == EntityCredential:
+		return v.Caller.OrgID == "" || known.InOrg(v.Now, target, v.Caller.OrgID)
+	}
+	return v.InOrg(v.parentOf(target))
+}
+
+// parentOf returns the scope of an entity, or else the entity that grants the rights to it. It returns
+// the zero Target if there is neither.
+func (v *View) parentOf(target Target) Target {
+	e, ok := v.Catalog.Entity(target.Entity)
+	if !ok {
+		return Target{}
+	}
+	id, f := e.ParseID(string(target.ID))
+	if f != nil {
+		return Target{}
+	}
+	if k, _ := e.Load(v.Now, id); k.ScopeID != "" {
+		return Scope(k.ScopeID)
+	}
+	see, _ := e.Rights(v.Now, id)
+	for _, right := range see {
+		if t := right.Target; t.ID != "" && t.Entity != EntityPrincipal && t.Entity != target.Entity {
+			return t
+		}
+	}
+	return Target{}
+}
+
+// RequireClusterWide returns an *AccessDenied if the caller uses a key of an organization.
+func (v *View) RequireClusterWide(action string) error {
+	return v.request(action, None, Target{}).demand(Decision{Allowed: v.Caller.OrgID == "", Visible: true, ClusterWide: true})
 }
 
 // OrgOfNew returns the organization of a record that the command creates for its caller: the one
@@ -62,22 +102,34 @@ func (tx *Tx) Belongs(principal, org urn.ID) bool {
 	return ok && known.Belongs(tx, principal, org, tx.Time())
 }
 
-// outsideOrg returns the decision about a call that names an organization and is not allowed in it;
-// nil if it is allowed. An operation below /v1/orgs/{id} decides itself who may call it.
-func (v *View) outsideOrg(o *Operation, in any) *Decision {
+// authorizeInOrg is authorize for calls that can be restricted to an organization. An operation below
+// /v1/orgs/{id} decides itself who may call it.
+func authorizeInOrg(o *Operation, v View, in any) *Decision {
 	named := v.OrgID()
-	if named == "" || v.Caller.ID == "" || v.Caller.ID == System {
-		return nil
-	}
-	path := orgInPath(o, in)
-	if path != "" && path != named || v.Trace.OrgID != "" && v.Trace.OrgID != named {
-		return &Decision{Visible: true, OrgConflict: true}
-	}
 	known, ok := v.Authorizer.(Organizations)
-	if ok && path == "" && named != Personal && !known.Belongs(v.Now, v.Caller.ID, named, v.Time) || !v.InOrg(o.Target(in)) {
+	if named == "" || !ok || v.Caller.ID == "" || v.Caller.ID == System {
+		return authorize(o, v, in)
+	}
+	switch path := orgInPath(o, in); {
+	case path != "" && path != named, v.Trace.OrgID != "" && v.Trace.OrgID != named:
+		return &Decision{Visible: true, OrgConflict: true}
+	case path == "" && named != Personal && !known.Belongs(v.Now, v.Caller.ID, named, v.Time):
+		return &Decision{}
+	case v.Caller.OrgID != "" && clusterWide(o):
+		return &Decision{Visible: true, ClusterWide: true}
+	}
+	// The target is checked last, so that other reasons for a denial do not reveal whether it exists.
+	d := authorize(o, v, in)
+	if d.ByPermission && !v.InOrg(o.Target(in)) {
 		return &Decision{}
 	}
-	return nil
+	return d
+}
+
+// clusterWide reports whether keys of an organization cannot call the operation. They could otherwise
+// change the cluster or the account of their principal, or obtain an unrestricted credential.
+func clusterWide(o *Operation) bool {
+	return o.rule.kind == ruleHolds || !o.inOrgs && (o.Kind == KindCommand || o.credentials)
 }
 
 // orgInPath returns the organization that the path /v1/orgs/{id}/... of a call names; empty if the

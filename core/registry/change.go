@@ -20,7 +20,7 @@ type EntryInput struct {
 func findManaged(tx *op.Tx, action string, id urn.ID) (*Entry, error) {
 	target := op.Target{Entity: EntityEntry, ID: id}
 	e, ok := Find(tx, id)
-	if !ok {
+	if !ok || !tx.View().InOrg(target) {
 		return nil, system.MissingTarget(tx.View(), action, target)
 	}
 	if err := checkPredefined(tx, e.Kind); err != nil {

@@ -9,6 +9,9 @@ import (
 // mayRead reports whether the caller may see an entry: principals that can see the named record,
 // the registrant, administrators and auditors. Entries without a record are visible to everyone.
 func mayRead(v *op.View, e *Entry) bool {
+	if !v.InOrg(op.Target{Entity: e.TargetEntity, ID: e.TargetID}) {
+		return false
+	}
 	c := &v.Caller
 	if e.TargetEntity == "" || e.RegisteredBy == c.ID || c.Holds(op.Administer) || c.Holds(op.ReadAudit) {
 		return true

@@ -62,7 +62,7 @@ func (r *row) ownedByCaller(tx *op.Tx) bool {
 // findManaged returns a rule if the caller may change it.
 func findManaged(tx *op.Tx, id urn.ID, action string) (*row, error) {
 	r, ok := find(tx, id)
-	if !ok {
+	if !ok || !r.inOrg(tx.View()) {
 		return nil, system.MissingTarget(tx.View(), action, op.Target{Entity: Entity, ID: id})
 	}
 	err := r.checkAuthority(tx, action)
@@ -72,10 +72,16 @@ func findManaged(tx *op.Tx, id urn.ID, action string) (*row, error) {
 // readable reports whether the caller may read the rule: its administrators and auditors.
 func (r *row) readable(v *op.View) bool {
 	if maySeeAll(v) {
-		return true
+		return r.inOrg(v)
 	}
 	right, ok := r.homeRight()
 	return ok && v.Decide("read", right.Level, right.Target).Allowed
+}
+
+// inOrg reports whether the rule is within the organization of the call.
+func (r *row) inOrg(v *op.View) bool {
+	right, _ := r.homeRight()
+	return v.InOrg(right.Target)
 }
 
 func maySeeAll(v *op.View) bool {
@@ -92,7 +98,7 @@ func findReadable(v *op.View, id urn.ID) (*row, error) {
 }
 
 // checkTarget returns a fault if the rule can't be bound to the target.
-func (r *row) checkTarget(v state.View, t target) *fault.Fault {
+func (r *row) checkTarget(v *op.View, t target) *fault.Fault {
 	// The home is checked first, so that the answer reveals nothing about entities outside of it.
 	switch {
 	case r.ScopeID != "" && (t.kind != TargetScope || !within(v, urn.ID(t.id), r.ScopeID)):
@@ -107,17 +113,17 @@ func (r *row) checkTarget(v state.View, t target) *fault.Fault {
 
 // exists reports whether the target exists. Object types, environments and connectors may be
 // created after the rules about them.
-func (t target) exists(v state.View) bool {
+func (t target) exists(v *op.View) bool {
 	switch t.kind {
 	case TargetScope:
 		_, ok := tenancy.Find(v, urn.ID(t.id))
-		return ok
+		return ok && t.inOrg(v)
 	case TargetPrincipal:
 		_, ok := identity.Find(v, urn.ID(t.id))
 		return ok
 	case TargetObject:
 		_, ok := objects.Find(v, urn.ID(t.id))
-		return ok
+		return ok && t.inOrg(v)
 	}
 	return true
 }
@@ -158,3 +164,7 @@ func within(v state.View, id, top urn.ID) bool {
 }
 
 func controlsAccess(kind string) bool { return slices.Contains(policies, kind) }
+
+// inOrg reports whether the target is within the organization of the call. Scopes and objects have the
+// same names as targets and as entities.
+func (t target) inOrg(v *op.View) bool { return v.InOrg(op.Target{Entity: t.kind, ID: urn.ID(t.id)}) }

@@ -33,7 +33,7 @@ var Bind = op.NewCommand(Ops, op.Spec[BindInput, Binding]{
 		return Binding{}, err
 	}
 	to := target{in.TargetType, in.TargetID}
-	if f := r.checkTarget(tx, to); f != nil {
+	if f := r.checkTarget(tx.View(), to); f != nil {
 		return Binding{}, f
 	}
 	if r.Lifecycle != Active {

@@ -34,7 +34,7 @@ var Bindings = op.NewQuery(Ops, op.Spec[BindingsInput, op.Page[Binding]]{
 	if last, ok := findBinding(v, urn.ID(in.Cursor)); ok {
 		within.After = state.Key(key.RuleBindingRule, r.ID, last.TargetType, last.TargetID, last.ID)
 	}
-	return page(byRule.Scan(v, within), in.Paging, func(b *Binding) (Binding, bool) { return b.effective(r, in.ActiveOnly) }), nil
+	return page(byRule.Scan(v, within), in.Paging, func(b *Binding) (Binding, bool) { return b.effective(v, r, in.ActiveOnly) }), nil
 })
 
 // TargetInput identifies a target.
@@ -71,18 +71,18 @@ var TargetBindings = op.NewQuery(Ops, op.Spec[TargetInput, op.Page[Binding]]{
 		if !ok || !r.readable(v) {
 			return Binding{}, false
 		}
-		return b.effective(r, in.ActiveOnly)
+		return b.effective(v, r, in.ActiveOnly)
 	}), nil
 })
 
 // effective returns the binding with its effective lifecycle, and whether to list it. A binding
 // ends with its rule.
-func (b *Binding) effective(r *row, activeOnly *bool) (Binding, bool) {
+func (b *Binding) effective(v *op.View, r *row, activeOnly *bool) (Binding, bool) {
 	shown := *b
 	if r.Lifecycle != Active {
 		shown.Lifecycle = Archived
 	}
-	return shown, shown.Lifecycle == Active || (activeOnly != nil && !*activeOnly)
+	return shown, (shown.Lifecycle == Active || activeOnly != nil && !*activeOnly) && target{b.TargetType, b.TargetID}.inOrg(v)
 }
 
 func page(found *state.Rows[Binding], p op.Paging, show func(b *Binding) (Binding, bool)) op.Page[Binding] {

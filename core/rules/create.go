@@ -75,7 +75,7 @@ func (r *row) checkHome(tx *op.Tx) error {
 	if r.ObjectID != "" {
 		home = target{TargetObject, string(r.ObjectID)}
 	}
-	if ok && !home.exists(tx) {
+	if ok && !home.exists(tx.View()) {
 		return op.NotFound()
 	}
 	if tx.Caller.Holds(op.Administer) {

@@ -32,8 +32,9 @@ var Unbind = op.NewCommand(Ops, op.Spec[UnbindInput, op.Nothing]{
 	if err != nil {
 		return none, err
 	}
-	b, ok := bound(tx, r.ID, target{in.TargetType, in.TargetID})
-	if !ok || b.Lifecycle != Active {
+	from := target{in.TargetType, in.TargetID}
+	b, ok := bound(tx, r.ID, from)
+	if !ok || b.Lifecycle != Active || !from.inOrg(tx.View()) {
 		return none, nil
 	}
 	before := *b

@@ -36,6 +36,9 @@ func (r *rollback) record() {
 		if r.in.ActorID != "" {
 			facts = append(facts, fault.Member{Name: factActor, Value: string(r.in.ActorID)})
 		}
+		if s.after.OrgID != "" {
+			facts = append(facts, fault.Member{Name: "org_id", Value: string(s.after.OrgID)})
+		}
 		if r.in.Reason != "" {
 			facts = append(facts, fault.Member{Name: "reason", Value: r.in.Reason})
 		}

@@ -50,7 +50,7 @@ const (
 func (r *rollback) planEntries() error {
 	sequence, found := audit.SequenceOf(r.tx, r.in.EntryID)
 	if !found {
-		if system.LevelOf(r.tx) < system.SinceUniformNotFound || r.tx.Caller.HoldsAny(op.Administer, op.ReadAudit) {
+		if system.LevelOf(r.tx) < system.SinceUniformNotFound || r.tx.Caller.HoldsAny(op.Administer, op.ReadAudit) && r.view.OrgID() == "" {
 			return fault.New(fault.RollbackFailed, "this entry does not exist in the audit trail")
 		}
 		return system.MissingTarget(r.view, "rollback", op.Target{Entity: audit.EntityAudit, ID: r.in.EntryID})

@@ -147,7 +147,11 @@ func (s *selector) add(e *chain.Entry) {
 func (s *selector) mayRead(t target) bool {
 	may, known := s.readable[t]
 	if !known {
-		may = t.mayRead(s.view).Allowed
+		v := *s.view
+		if s.in.RequestID == "" && v.OrgID() != op.Personal {
+			v.Caller.OrgID = v.OrgID() // like its key, the header of an organization selects nothing cluster-wide
+		}
+		may = t.mayRead(&v).Allowed
 		s.readable[t] = may
 	}
 	return may

@@ -10,7 +10,7 @@ import (
 // CreateInput is the input of Create.
 type CreateInput struct {
 	Name        string  `json:"name" op:"required,min=1,max=128" doc:"display name; need not be unique"`
-	ParentID    urn.ID  `json:"parent_id,omitempty" op:"id=scp|org" doc:"ID of the parent scope, of which you must be an administrator; absent for a root scope"`
+	ParentID    urn.ID  `json:"parent_id,omitempty" op:"id=scp|org" doc:"ID of the parent scope, of which you must be an administrator; if absent, the organization of the API key or the header Weir-Org, else none"`
 	Description string  `json:"description,omitempty" op:"max=4096" doc:"purpose of the scope"`
 	Metadata    op.JSON `json:"metadata,omitempty" op:"max=16KiB" doc:"your own data, a JSON object"`
 }
@@ -28,6 +28,9 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Scope]{
 	Result:  example,
 	Undo:    op.Reversible("scope.archive"),
 }, func(tx *op.Tx, in CreateInput) (Scope, error) {
+	if org := tx.View().OrgID(); in.ParentID == "" && org != op.Personal {
+		in.ParentID = org
+	}
 	h := &Header{
 		ID: tx.NewID(urn.PrefixScope), Kind: KindPlain, ParentID: in.ParentID, OwnerID: tx.Caller.ID, Name: in.Name,
 		Description: in.Description, Metadata: in.Metadata, CreatedAt: tx.Time(), Version: 1,

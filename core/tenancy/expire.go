@@ -9,7 +9,7 @@ import (
 )
 
 // Memberships are the operations on memberships.
-var Memberships = &op.Set{Noun: "membership", Doc: "Memberships define which principals belong to a scope, with which role and until when."}
+var Memberships = &op.Set{Noun: "membership", InOrgs: true, Doc: "Memberships define which principals belong to a scope, with which role and until when."}
 
 // MaxExpire limits the memberships that one command marks as expired.
 const MaxExpire = 100

@@ -2,15 +2,27 @@ package testkit_test
 
 import (
 	"context"
+	"slices"
+	"strconv"
+	"strings"
 	"testing"
+	"time"
 
+	"github.com/weir-store/weir/core/access"
+	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/apikey"
+	"github.com/weir-store/weir/core/identity/relation"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/core/temporal"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/org"
+	"github.com/weir-store/weir/core/tenancy/share"
+	"github.com/weir-store/weir/core/tenancy/tuple"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit"
 )
@@ -254,7 +266,7 @@ func TestKeyOfAnOrganization(t *testing.T) {
 	refused(t, fault.InsufficientScope, key, apikey.Create.Call, apikey.CreateInput{PrincipalID: ann, Name: "next", OrgID: x.second})
 	refused(t, fault.NotFound, x.ben, apikey.Create.Call, apikey.CreateInput{PrincipalID: ben, Name: "next", OrgID: x.second})
 	free := must(t, x.ann, apikey.Create.Call, apikey.CreateInput{PrincipalID: ann, Name: "free"})
-	refused(t, fault.InsufficientScope, key, apikey.Rotate.Call, apikey.RotateInput{ID: free.Key.ID})
+	refused(t, fault.NotFound, key, apikey.Rotate.Call, apikey.RotateInput{ID: free.Key.ID})
 }
 
 // Below the feature level, commands cannot name an organization.
@@ -267,5 +279,126 @@ func TestOrganizationsNeedTheirLevel(t *testing.T) {
 	refused(t, fault.FeatureLevel, owner, apikey.Create.Call, apikey.CreateInput{PrincipalID: ann, Name: "k", OrgID: o.ID})
 	if made := must(t, owner, objects.Create.Call, newNote); made.OrgID != "" {
 		t.Errorf("created in %s, want none", made.OrgID)
+	}
+}
+
+// A key of an organization stays restricted if its principal is an administrator or acts for a user.
+func TestPrivilegedKeyOfAnOrganization(t *testing.T) {
+	x := newTenants(t)
+	for _, p := range []op.Permission{op.Administer, op.ActAsHost} {
+		must(t, x.Admin(), identity.Permit.Call, identity.PermitInput{ID: ben, Permission: p})
+	}
+	token := must(t, x.ben, apikey.Create.Call, apikey.CreateInput{PrincipalID: ben, Name: "first", OrgID: x.first}).Token
+	key, forAnn := x.As(token), x.For(token, ann)
+	other := must(t, inOrg{x.ann, x.second}, objects.Create.Call, newNote)
+	refused(t, fault.NotFound, forAnn, objects.Get.Call, objects.GetInput{ID: other.ID})
+	refused(t, fault.NotFound, x.For(token, cat), objects.List.Call, objects.ListInput{})
+	refused(t, fault.NotFound, key, identity.Get.Call, identity.GetInput{ID: cat})
+	refused(t, fault.InsufficientScope, key, identity.Permit.Call, identity.PermitInput{ID: cat, Permission: op.Administer})
+	refused(t, fault.InsufficientScope, key, identity.Update.Call, identity.UpdateInput{ID: ben, DisplayName: new("Ben")})
+	refused(t, fault.InsufficientScope, key, org.Create.Call, org.CreateInput{})
+	refused(t, fault.PermissionDenied, key, apikey.Create.Call, apikey.CreateInput{PrincipalID: ann, Name: "next"})
+	must(t, key, apikey.Create.Call, apikey.CreateInput{PrincipalID: ben, Name: "next"})
+	scope := must(t, forAnn, tenancy.Create.Call, tenancy.CreateInput{Name: "below"})
+	must(t, forAnn, tenancy.Get.Call, tenancy.ScopeInput{ID: scope.ID})
+}
+
+// Links and relationships of outsiders follow the state of the object's organization, and are part of
+// its audit trail.
+func TestGrantsToOutsiders(t *testing.T) {
+	x := newTenants(t)
+	o := must(t, x.ben, objects.Create.Call, newNote)
+	grant := func(to urn.ID) tuple.CreateInput {
+		return tuple.CreateInput{KeyInput: tuple.KeyInput{SubjectType: "usr", SubjectID: to, Relation: "admin", ObjectType: "obj", ObjectID: o.ID}}
+	}
+	link := share.CreateInput{ObjectType: "obj", ObjectID: o.ID, Relation: "viewer", ExpiresIn: 3600}
+	granted := must(t, x.ben, tuple.Create.Call, grant(cat))
+	ofOwner := share.VerifyInput{Token: must(t, x.ben, share.Create.Call, link).Token}
+	ofOutsider := share.VerifyInput{Token: must(t, x.cat, share.Create.Call, link).Token}
+	trail := must(t, inOrg{x.ben, x.first}, audit.Entries.Call, audit.EntriesInput{Filter: audit.Filter{TargetID: o.ID}}).Items
+	if !slices.ContainsFunc(trail, func(e audit.Entry) bool { return e.TargetID == granted.ID }) {
+		t.Errorf("the trail of the organization lacks the relationship: %+v", trail)
+	}
+
+	must(t, x.Admin(), org.Suspend.Call, org.Input{ID: x.first})
+	refused(t, fault.ShareRevoked, x.cat, share.Verify.Call, ofOutsider)
+	refused(t, fault.NotFound, x.cat, tuple.Create.Call, grant(ann))
+	refused(t, fault.OrgNotActive, x.Admin(), tuple.Create.Call, grant(ann))
+	must(t, x.Admin(), org.Reinstate.Call, org.Input{ID: x.first})
+
+	must(t, x.ann, org.Freeze.Call, org.Input{ID: x.first})
+	must(t, x.cat, share.Verify.Call, ofOwner)
+	refused(t, fault.ScopeFrozen, x.cat, tuple.Create.Call, grant(ann))
+	refused(t, fault.ScopeFrozen, x.cat, share.Create.Call, link)
+	must(t, x.ben, tuple.Delete.Call, tuple.DeleteInput{ID: granted.ID})
+}
+
+// Archiving hands over the objects of a member by a group, and omits those of revoked organizations.
+func TestArchiveOfAMemberByAGroup(t *testing.T) {
+	x := newTenants(t)
+	const group = "svc_01890a5d0c1e7000a000000000000008"
+	must(t, x.Admin(), identity.Create.Call, identity.CreateInput{ID: group, Kind: "group"})
+	must(t, x.Admin(), relation.Add.Call, relation.AddInput{ParentID: group, ChildID: cat})
+	must(t, x.ann, org.AddMember.Call, org.AddMemberInput{ID: x.first, UsrID: group, Role: tenancy.Editor})
+	o := must(t, inOrg{x.cat, x.first}, objects.Create.Call, newNote)
+	must(t, inOrg{x.cat, x.second}, objects.Create.Call, newNote)
+	must(t, x.ann, org.Revoke.Call, org.Input{ID: x.second})
+	must(t, x.Admin(), identity.Archive.Call, identity.ArchiveInput{ID: cat, ObjectsTo: ben})
+	must(t, x.ben, objects.Get.Call, objects.GetInput{ID: o.ID})
+}
+
+// Steps of one object reach personal objects and those of each organization.
+func TestTransferAcrossOrganizations(t *testing.T) {
+	x := newTenants(t)
+	var want, got []org.ObjectOutcome
+	for _, in := range []urn.ID{op.Personal, op.Personal, x.first, x.second, x.second} {
+		want = append(want, org.ObjectOutcome{ObjectID: must(t, inOrg{x.ann, in}, objects.Create.Call, newNote).ID, Changed: in != x.second})
+	}
+	in := org.TransferObjectsInput{PreviousOwnerID: ann, OwnerID: ben, Steps: org.Steps{Limit: 1}}
+	for range len(want) + 1 {
+		page := must(t, x.ann, org.TransferObjects.Call, in)
+		got, in.Cursor = append(got, page.Items...), string(page.NextCursor)
+	}
+	if !slices.EqualFunc(got, want, func(a, b org.ObjectOutcome) bool { return a.ObjectID == b.ObjectID && a.Changed == b.Changed }) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+	refused(t, fault.NotFound, x.ben, org.TransferObjects.Call, org.TransferObjectsInput{PreviousOwnerID: ben, OwnerID: cat, OrgID: x.second})
+}
+
+// An adopted object keeps its past in the organization, and a rollback does not take it out again.
+func TestPastOfAnAdoptedObject(t *testing.T) {
+	x := newTenants(t)
+	o := must(t, x.ann, objects.Create.Call, newNote)
+	inside, entries := inOrg{x.ann, x.first}, audit.EntriesInput{Filter: audit.Filter{TargetID: o.ID}}
+	before := strconv.FormatUint(must(t, x.ann, audit.Entries.Call, entries).Items[0].Revision, 10)
+	for _, want := range []bool{true, false} {
+		if got := must(t, inside, org.Adopt.Call, org.AdoptInput{ID: x.first, ObjectIDs: []urn.ID{o.ID}}).Items[0]; got.Changed != want {
+			t.Errorf("got %+v, want changed: %t", got, want)
+		}
+	}
+	reply, err := inside.Run(t.Context(), &op.Call{Op: access.Check.Name, At: before, Input: op.JSON(`{"action":"read","object_id":"` + o.ID + `"}`)})
+	if err != nil || !strings.Contains(string(reply.Output), `"allowed":true`) {
+		t.Errorf("access before the adoption: %+v, %v", reply, err)
+	}
+	must(t, inside, objects.Update.Call, objects.UpdateInput{ID: o.ID, Data: op.JSON(`{"a":1}`)})
+	must(t, inside, temporal.Create.Call, temporal.CreateInput{Target: string(o.ID), At: before})
+	entries.Action = "rollback"
+	if e := must(t, inside, audit.Entries.Call, entries).Items; len(e) != 1 || member(t, e[0].Metadata, "org_id") != string(x.first) {
+		t.Errorf("entries of the rollback: %+v", e)
+	}
+}
+
+// A rollback of an actor's changes in one organization leaves all other changes in effect.
+func TestRollbackInOneOrganization(t *testing.T) {
+	x := newTenants(t)
+	x.Clock.Advance(time.Minute)
+	since := state.Time(x.Clock.Now().UnixMicro())
+	inside := inOrg{x.ann, x.first}
+	must(t, inside, objects.Create.Call, newNote)
+	kept := must(t, inOrg{x.ann, x.second}, objects.Create.Call, newNote)
+	key := x.As(must(t, x.ann, apikey.Create.Call, apikey.CreateInput{PrincipalID: ann, Name: "kept"}).Token)
+	must(t, inside, temporal.Create.Call, temporal.CreateInput{ActorID: ann, Since: since})
+	if left := must(t, key, objects.List.Call, objects.ListInput{}).Items; len(left) != 1 || left[0].ID != kept.ID {
+		t.Errorf("got %+v, want only %s", left, kept.ID)
 	}
 }

@@ -53,9 +53,6 @@ var Accept = op.NewCommand(Ops, op.Spec[AcceptInput, Issued]{
 	if err := checkScopes(tx, "update", op.Credential(c.ID), c.Scopes); err != nil {
 		return Issued{}, err
 	}
-	if err := checkOrg(tx, "update", op.Credential(c.ID), c.OrgID); err != nil {
-		return Issued{}, err
-	}
 	if err := checkExpiry(tx, c); err != nil {
 		return Issued{}, err
 	}

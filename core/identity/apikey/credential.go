@@ -17,7 +17,7 @@ import (
 )
 
 // Ops are the operations on keys.
-var Ops = &op.Set{Noun: "key", Doc: "An API key authenticates a principal. Its token is shown only once, and a revoked key is rejected " +
+var Ops = &op.Set{Noun: "key", InOrgs: true, Doc: "An API key authenticates a principal. Its token is shown only once, and a revoked key is rejected " +
 	"immediately on every node.", Credentials: true}
 
 // Credential is an API key of a principal.
@@ -211,11 +211,11 @@ func Authenticate(v state.View, claim Claim, t state.Time) (op.Caller, *fault.Fa
 	if !ok || p.Lifecycle != identity.Active {
 		return op.Caller{}, unauthenticated()
 	}
-	caller := op.Caller{ID: p.ID, Kind: p.Kind, Credential: claim.Credential, Rotation: claim.Rotation, Scopes: scopes, OrgID: org, Permissions: p.PermissionsAt(v, t), Temporary: p.TemporaryPermissions(v, t)}
-	if claim.Host == "" {
-		return caller, nil
+	caller := op.Caller{ID: p.ID, Kind: p.Kind, Credential: claim.Credential, Rotation: claim.Rotation, Scopes: scopes, Permissions: p.PermissionsAt(v, t), Temporary: p.TemporaryPermissions(v, t)}
+	if claim.Host != "" {
+		caller, f = actFor(v, caller, claim.Principal, t)
 	}
-	return actFor(v, caller, claim.Principal, t)
+	return restrict(caller, org), f
 }
 
 // checkCredential checks that the key or session of the claim is still valid, and returns

@@ -157,7 +157,9 @@ var Mine = op.NewQuery(Ops, op.Spec[MineInput, op.Page[Issued]]{
 	Result:   op.NewPage([]Issued{exampleIssued}, ""),
 	Validate: func(in *MineInput) *fault.Fault { return in.CheckCursor(urn.PrefixKey) },
 }, func(v *op.View, in MineInput) (op.Page[Issued], error) {
-	show := func(c *Credential) (Issued, bool) { return c.issued(v, v.At), c.ArchivedAt == 0 || in.Include != "" }
+	show := func(c *Credential) (Issued, bool) {
+		return c.issued(v, v.At), (c.ArchivedAt == 0 || in.Include != "") && v.InOrg(op.Credential(c.ID))
+	}
 	return op.FillPage(keysOf(v, v.Caller.ID, urn.ID(in.Cursor)), in.Paging, show, func(c *Credential) op.Cursor { return op.Cursor(c.ID) }), nil
 })
 

@@ -27,6 +27,9 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Key]]{
 	defer rows.Close()
 	var items []Key
 	for rows.Next() {
+		if !v.InOrg(op.Credential(rows.Row().ID)) {
+			continue
+		}
 		items = append(items, rows.Row().withStatus(v, v.At))
 		if len(items) == in.Size() {
 			return op.NewPage(items, op.Cursor(rows.Row().ID)), nil

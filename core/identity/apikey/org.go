@@ -1,7 +1,6 @@
 package apikey
 
 import (
-	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -12,23 +11,27 @@ func orgOf(tx *op.Tx, owner, requested urn.ID) (urn.ID, error) {
 	if requested == "" {
 		requested = tx.Caller.OrgID
 	}
-	if err := checkOrg(tx, "create", op.Principal(owner), requested); err != nil {
-		return "", err
+	if requested != tx.Caller.OrgID {
+		if err := tx.View().RequireClusterWide("create"); err != nil {
+			return "", err
+		}
 	}
-	if requested != "" && !tx.Belongs(owner, requested) {
+	if requested != "" && (!tx.Belongs(owner, requested) || !tx.View().InOrg(op.Scope(requested))) {
 		return "", op.NotFound()
 	}
 	return requested, nil
 }
 
-// checkOrg returns an error if the secret of a key is requested with a key that is restricted to
-// another organization.
-func checkOrg(tx *op.Tx, action string, target op.Target, org urn.ID) error {
-	if tx.Caller.OrgID == "" || tx.Caller.OrgID == org {
-		return nil
+// restrict returns the caller for a key of an organization. Of the cluster permissions only audit.read
+// remains, which then covers the organization.
+func restrict(c op.Caller, org urn.ID) op.Caller {
+	if org == "" {
+		return c
 	}
-	return &op.AccessDenied{
-		Fault:  fault.New(fault.InsufficientScope, "the key that you use is restricted to an organization, and so must be this one; use another key, or log in"),
-		Action: action, Target: target, Decision: op.Decision{Visible: true},
+	auditor := c.Holds(op.ReadAudit)
+	c.OrgID, c.Permissions = org, nil
+	if auditor {
+		c.Permissions = []op.Permission{op.ReadAudit}
 	}
+	return c
 }

@@ -66,9 +66,6 @@ var Rotate = op.NewCommand(Ops, op.Spec[RotateInput, CreateOutput]{
 	if err := checkScopes(tx, "update", op.Credential(c.ID), c.Scopes); err != nil {
 		return CreateOutput{}, err
 	}
-	if err := checkOrg(tx, "update", op.Credential(c.ID), c.OrgID); err != nil {
-		return CreateOutput{}, err
-	}
 	if err := checkExpiry(tx, c); err != nil {
 		return CreateOutput{}, err
 	}

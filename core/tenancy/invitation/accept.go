@@ -123,7 +123,7 @@ func CanGrant(v *op.View, principal, id urn.ID) bool {
 // sender can no longer invite, or if the caller cannot accept it. It changes nothing.
 func checkAccept(v *op.View, in *AcceptInput) (*Row, *tenancy.Header, urn.ID, error) {
 	r, o, ok := find(v, in.ID)
-	if !ok {
+	if !ok || !v.InOrg(op.Scope(o.ID)) {
 		return nil, nil, "", op.NotFound()
 	}
 	if f := r.ended(v, o, v.Time).checkPending(); f != nil {

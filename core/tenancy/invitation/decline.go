@@ -50,7 +50,7 @@ var Decline = op.NewCommand(Ops, op.Spec[DeclineInput, Invitation]{
 
 func checkDecline(v *op.View, in *DeclineInput) (*Row, *tenancy.Header, error) {
 	r, o, ok := find(v, in.ID)
-	if !ok {
+	if !ok || !v.InOrg(op.Scope(o.ID)) {
 		return nil, nil, system.MissingTarget(v, actionDecline, op.Target{Entity: Entity, ID: in.ID})
 	}
 	if !r.matchesToken(in.Digest) && !isHost(&v.Caller) && (!isUser(&v.Caller) || !r.isTo(v.Now, v.Caller.ID)) {

@@ -18,7 +18,7 @@ var Get = op.NewQuery(Ops, op.Spec[Input, Invitation]{
 	Result:  exampleIn(StatusPending),
 }, func(v *op.View, in Input) (Invitation, error) {
 	r, o, ok := find(v, in.ID)
-	if !ok {
+	if !ok || !v.InOrg(op.Scope(o.ID)) {
 		return Invitation{}, system.MissingTarget(v, "read", op.Target{Entity: Entity, ID: in.ID})
 	}
 	if !r.isVisible(v) {

@@ -13,7 +13,7 @@ import (
 )
 
 // Ops are the operations on invitations.
-var Ops = &op.Set{Noun: "invitation", Doc: "Invitations let users join an organization, with a role and further relationships."}
+var Ops = &op.Set{Noun: "invitation", InOrgs: true, Doc: "Invitations let users join an organization, with a role and further relationships."}
 
 // Entity is the entity name of invitations in the audit trail.
 const Entity = "invitation"

@@ -26,7 +26,7 @@ var Revoke = op.NewCommand(Ops, op.Spec[Input, Invitation]{
 	Relief:  true,
 }, func(tx *op.Tx, in Input) (Invitation, error) {
 	r, o, ok := find(tx, in.ID)
-	if !ok {
+	if !ok || !tx.View().InOrg(op.Scope(o.ID)) {
 		return Invitation{}, system.MissingTarget(tx.View(), actionRevoke, op.Target{Entity: Entity, ID: in.ID})
 	}
 	if tx.Caller.ID == r.InvitedBy {

@@ -52,10 +52,11 @@ var Adopt = op.NewCommand(Ops, op.Spec[AdoptInput, op.Page[ObjectOutcome]]{
 	}
 	out := make([]ObjectOutcome, len(in.ObjectIDs))
 	for i, id := range in.ObjectIDs {
-		if err := a.own(id); err != nil {
+		changed, err := a.own(id)
+		if err != nil {
 			return none, op.AtItem(err, "object_ids", i)
 		}
-		out[i] = ObjectOutcome{ObjectID: id, Changed: true}
+		out[i] = ObjectOutcome{ObjectID: id, Changed: changed}
 	}
 	return op.NewPage(out, ""), nil
 })
@@ -78,16 +79,20 @@ type adoption struct {
 	read int
 }
 
-// own gives an object of the caller to the organization.
-func (a *adoption) own(id urn.ID) error {
-	if err := a.tx.RequireLevel(actionTransfer, op.Own, op.Object(id)); err != nil {
-		return err
+// own gives an object of the caller to the organization, and reports whether it belonged to none.
+func (a *adoption) own(id urn.ID) (changed bool, err error) {
+	v := a.tx.View()
+	object, ok := objects.Find(v, id)
+	if changed = ok && object.OrgID == ""; changed {
+		v.Trace.OrgID = "" // the header would hide every object that can be adopted
 	}
-	object, ok := objects.Find(a.tx, id)
+	if err := v.RequireLevel(actionTransfer, op.Own, op.Object(id)); err != nil {
+		return false, err
+	}
 	if !ok {
-		return op.NotFound()
+		return false, op.NotFound()
 	}
-	return a.adopt(object)
+	return changed, a.adopt(object)
 }
 
 // shared gives the objects that are shared into a scope to the organization.

@@ -35,6 +35,9 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Created]{
 	Undo:     op.Reversible("org.revoke"),
 	Validate: func(in *CreateInput) *fault.Fault { return checkSlug(in.Slug) },
 }, func(tx *op.Tx, in CreateInput) (Created, error) {
+	if err := tx.View().RequireClusterWide("scope_create"); err != nil {
+		return Created{}, err
+	}
 	if _, f := urn.Normalize(urn.PrefixUser, string(tx.Caller.ID)); f != nil || tx.Caller.Kind != identity.KindUser {
 		return Created{}, fault.New(fault.PermissionDenied, "only a user can create an organization and become its owner; hosts must set X-Act-As%s", tenancy.CustomIDHint(tx, tx.Caller.ID))
 	}

@@ -2,7 +2,6 @@ package org
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
@@ -39,11 +38,14 @@ func handOver(tx *op.Tx, from, to, org urn.ID) error {
 	if f := checkRecipient(tx, to, org); f != nil {
 		return f
 	}
-	found, next := owned(tx, from, org, position{}, maxRead)
-	if len(found) > maxChanged || next != (position{}) {
-		return tooMany(from, to, org, len(found), next == position{})
+	found, next := owned(tx, from, org, objects.Position{}, maxRead)
+	if len(found) > maxChanged {
+		return tooMany(from, to, org, len(found), next == "")
 	}
 	for _, h := range found {
+		if o, ok := find(tx, h.OrgID); ok && o.Archived {
+			continue // it has no members any more
+		}
 		if f := tenancy.CheckOwnership(tx, h.OrgID, to, tx.Time()); f != nil {
 			return f.With("object_id", string(h.ID))
 		}
@@ -58,7 +60,7 @@ func handOver(tx *op.Tx, from, to, org urn.ID) error {
 // checkRecipient returns an error if a principal cannot become an owner of objects. For those of an
 // organization, it does not reveal whether a principal outside it exists.
 func checkRecipient(v *op.Tx, to, org urn.ID) *fault.Fault {
-	if org != "" {
+	if org != "" && org != op.Personal {
 		return tenancy.CheckOwnership(v, org, to, v.Time())
 	}
 	if _, ok := identity.Find(v, to); !ok {
@@ -70,48 +72,15 @@ func checkRecipient(v *op.Tx, to, org urn.ID) *fault.Fault {
 	return nil
 }
 
-// owned returns up to limit objects of a principal that belong to an organization, after a position.
-// If org is empty, it returns all objects. next is the position to continue from if there may be more.
-func owned(v state.View, owner, org urn.ID, after position, limit int) (found []*objects.Header, next position) {
-	orgs := []urn.ID{org}
-	if org == "" {
-		orgs = append(orgs, orgsOf(v, owner)...)
-	}
-	if i := slices.Index(orgs, after.org); i > 0 {
-		orgs = orgs[i:]
-	}
-	for i, org := range orgs {
-		if i >= maxRead {
-			return found, position{org: org}
+// owned returns up to limit objects of objects.OwnedAfter, and a cursor if there may be more.
+func owned(v state.View, owner, org urn.ID, after objects.Position, limit int) (found []*objects.Header, next op.Cursor) {
+	objects.OwnedAfter(v, owner, org, after, func(h *objects.Header) bool {
+		if found = append(found, h); len(found) == limit {
+			next = cursorAfter(h)
 		}
-		if org != after.org {
-			after = position{}
-		}
-		rows := objects.OwnedAfter(v, owner, org, after.typ, after.id)
-		for rows.Next() {
-			h := rows.Row()
-			if found = append(found, h); len(found) == limit {
-				rows.Close()
-				return found, position{h.OrgID, h.Type, h.ID}
-			}
-		}
-		rows.Close()
-	}
-	return found, position{}
-}
-
-// orgsOf returns the organizations that a principal is or was a member of.
-func orgsOf(v state.View, principal urn.ID) []urn.ID {
-	var orgs []urn.ID
-	seen := map[urn.ID]bool{}
-	tenancy.InOrgs(v, principal, "").Each(func(m *tenancy.Membership) bool {
-		if !seen[m.ScopeID] {
-			seen[m.ScopeID] = true
-			orgs = append(orgs, m.ScopeID)
-		}
-		return true
+		return next == ""
 	})
-	return orgs
+	return found, next
 }
 
 // tooMany returns the error for objects that one log entry cannot give to another owner.

@@ -223,7 +223,7 @@ func TestManyObjects(t *testing.T) {
 		t.Errorf("objects of a member: %q", got)
 	}
 	ok(x, ann, org.Remove, org.MembershipInput{ID: x.mems[cyd]})
-	for as, want := range map[urn.ID]fault.Code{bea: fault.PermissionDenied, sam: fault.NotFound, cyd: ""} {
+	for as, want := range map[urn.ID]fault.Code{bea: fault.PermissionDenied, sam: fault.NotFound, cyd: fault.NotFound} {
 		if out, got := try(x, as, org.TransferObjects, in); got != want || len(out.Items) != 0 {
 			t.Errorf("%s: %q, want %q; %d objects", as, got, want, len(out.Items))
 		}

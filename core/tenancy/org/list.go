@@ -34,7 +34,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Org]]{
 	query := fold(in.Query)
 	showIf := func(h *tenancy.Header) (Org, bool) {
 		o := show(h)
-		return o, h.Kind == tenancy.KindOrg && (in.Status == "" || o.Status == in.Status) &&
+		return o, h.Kind == tenancy.KindOrg && v.InOrg(op.Scope(h.ID)) && (in.Status == "" || o.Status == in.Status) &&
 			(holds(h.Name, query) || holds(h.Slug, query) || query == "")
 	}
 	return op.FillPage(tenancy.All(v, urn.ID(in.Cursor)), in.Paging, showIf, func(h *tenancy.Header) op.Cursor { return op.Cursor(h.ID) }), nil

@@ -59,6 +59,12 @@ var TransferObjects = op.NewCommand(objects.Ops, op.Spec[TransferObjectsInput, o
 	Undo:     op.Reversible("object.transfer_all"),
 	Validate: func(in *TransferObjectsInput) *fault.Fault { _, f := parsePosition(in.Cursor); return f },
 }, func(tx *op.Tx, in TransferObjectsInput) (op.Page[ObjectOutcome], error) {
+	if named := tx.View().OrgID(); named != "" {
+		if in.OrgID != "" && in.OrgID != named {
+			return op.Page[ObjectOutcome]{}, op.NotFound()
+		}
+		in.OrgID = named
+	}
 	covered, err := mayTransfer(tx, in)
 	if err != nil {
 		return op.Page[ObjectOutcome]{}, err
@@ -78,22 +84,23 @@ var TransferObjects = op.NewCommand(objects.Ops, op.Spec[TransferObjectsInput, o
 	for _, h := range found {
 		out = addOutcome(out, h.ID, transferOne(tx, h, in.OwnerID, covered))
 	}
-	return op.NewPage(out, next.cursor()), nil
+	return op.NewPage(out, next), nil
 })
 
 // mayTransfer returns an error unless the caller is the previous owner, a cluster administrator, or an
 // owner of the organization that the previous owner has left. It reports whether the right covers all
 // selected objects. A previous owner has to have the right to each of them.
 func mayTransfer(tx *op.Tx, in TransferObjectsInput) (covered bool, err error) {
+	inOrg := in.OrgID != "" && in.OrgID != op.Personal
 	switch {
-	case in.PreviousOwnerID == tx.Caller.ID:
+	case in.PreviousOwnerID == tx.Caller.ID && (!inOrg || tx.Belongs(tx.Caller.ID, in.OrgID)):
 		return false, nil
 	case tx.Caller.Holds(op.Administer):
 		if err := session.StepUp(tx); err != nil {
 			return false, err
 		}
 		return true, tx.RequireGrantable(actionTransfer, op.Principal(in.PreviousOwnerID), op.Administer)
-	case in.OrgID == "":
+	case !inOrg:
 		return false, tx.RequireLevel(actionTransfer, op.Own, op.Principal(in.PreviousOwnerID))
 	}
 	if err := tx.RequireLevel(actionTransfer, op.Own, op.Scope(in.OrgID)); err != nil {
@@ -109,9 +116,6 @@ func mayTransfer(tx *op.Tx, in TransferObjectsInput) (covered bool, err error) {
 // it checks the right to this one.
 func transferOne(tx *op.Tx, h *objects.Header, owner urn.ID, covered bool) error {
 	var err error
-	if !tx.View().InOrg(op.Object(h.ID)) {
-		return op.NotFound() // the call is restricted to another organization
-	}
 	if covered {
 		err = tx.CheckRules(actionTransfer, op.Object(h.ID))
 	} else {
@@ -140,35 +144,21 @@ func addOutcome(out []ObjectOutcome, object urn.ID, err error) []ObjectOutcome {
 	return append(out, ObjectOutcome{ObjectID: object, Reason: f.Detail})
 }
 
-// position is the place of an object among those of its owner: by organization, type and id. It is
-// complete, so that continuing does not read the object. The zero value is the beginning.
-type position struct {
-	org urn.ID
-	typ string
-	id  urn.ID
+// cursorAfter returns the position of an object as ORG:TYPE:ID.
+func cursorAfter(h *objects.Header) op.Cursor {
+	return op.Cursor(string(h.OrgID) + ":" + h.Type + ":" + string(h.ID))
 }
 
-// cursor returns the position as ORG:TYPE:ID, with the parts that are not empty.
-func (p position) cursor() op.Cursor {
-	switch {
-	case p.id != "":
-		return op.Cursor(string(p.org) + ":" + p.typ + ":" + string(p.id))
-	case p.org != "":
-		return op.Cursor(p.org + ":")
-	}
-	return ""
-}
-
-func parsePosition(cursor string) (p position, f *fault.Fault) {
+func parsePosition(cursor string) (p objects.Position, f *fault.Fault) {
 	if cursor == "" {
 		return p, nil
 	}
-	org, rest, ok := strings.Cut(cursor, ":")
-	p.org = urn.ID(org)
+	org, rest, _ := strings.Cut(cursor, ":")
+	p.OrgID = urn.ID(org)
 	if i := strings.LastIndexByte(rest, ':'); i >= 0 {
-		p.typ, p.id = rest[:i], urn.ID(rest[i+1:])
+		p.Type, p.ID = rest[:i], urn.ID(rest[i+1:])
 	}
-	if !ok || org != "" && !urn.IsValid(p.org, urn.PrefixOrg) || rest != "" && !urn.IsValid(p.id, urn.PrefixObject) {
+	if org != "" && !urn.IsValid(p.OrgID, urn.PrefixOrg) || !urn.IsValid(p.ID, urn.PrefixObject) {
 		return p, fault.New(fault.InvalidCursor, "the cursor does not belong to this command; start again without a cursor")
 	}
 	return p, nil

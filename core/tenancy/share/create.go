@@ -99,6 +99,11 @@ func (in *CreateInput) validate() *fault.Fault {
 func checkOpen(tx *op.Tx, object urn.ID) *fault.Fault {
 	carries := inEffect(tx, object)
 	t, _ := target(object)
+	if t.Entity == op.EntityObject {
+		if f := tenancy.CheckObjectOpen(tx, object); f != nil {
+			return f
+		}
+	}
 	switch {
 	case t.Entity == op.EntityObject && !carries:
 		return fault.New(fault.IsolationViolation, "the object is deleted; restore it first")

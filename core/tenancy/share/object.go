@@ -48,7 +48,7 @@ func inEffect(v state.View, object urn.ID) bool {
 		return true
 	case t.Entity == op.EntityObject:
 		h, ok := objects.Find(v, object)
-		return ok && h.Lifecycle == objects.Active
+		return ok && h.Lifecycle == objects.Active && (h.OrgID == "" || inEffect(v, h.OrgID))
 	}
 	h, ok := tenancy.Find(v, object)
 	for ok && h.Shares() && h.ParentID != "" {
@@ -89,7 +89,7 @@ func checkCreate(v *op.View, principal, object urn.ID, relation string) error {
 // findManaged returns a share link that the caller can see and revoke.
 func findManaged(v *op.View, action string, id urn.ID) (*row, error) {
 	r, ok := find(v, id)
-	if !ok {
+	if !ok || !tuple.InOrg(v, r.Object) {
 		return nil, system.MissingTarget(v, action, op.Target{Entity: EntityShare, ID: id})
 	}
 	err := r.checkManage(v, action)

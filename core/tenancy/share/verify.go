@@ -5,6 +5,7 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/tenancy/tuple"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -62,7 +63,7 @@ var Verify = op.NewCommand(Ops, op.Spec[VerifyInput, Handle]{
 // findUsable returns the share link of a token, or an error if it cannot be used.
 func findUsable(v *op.View, digest op.Digest) (*row, *fault.Fault) {
 	r := findByDigest(v, digest)
-	if r == nil {
+	if r == nil || !tuple.InOrg(v, r.Object) {
 		return nil, fault.New(fault.ShareInvalid, "unknown token")
 	}
 	switch r.status(v) {

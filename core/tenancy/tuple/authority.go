@@ -48,6 +48,11 @@ func (p *party) checkCreate(k Key) error {
 	if f := checkExists(p.v, k); f != nil {
 		return f
 	}
+	if kind(k.Object) == urn.PrefixObject {
+		if f := tenancy.CheckObjectOpen(p.v.Now, k.Object); f != nil {
+			return f
+		}
+	}
 	return nil
 }
 
@@ -69,6 +74,7 @@ func (p *party) checkWrite(action string, object urn.ID) error {
 func (p *party) checkManage(action string, object urn.ID, permissions []op.Permission) error {
 	t := ruleTarget(object)
 	r := op.Request{Principal: p.id, Action: action, Target: t, Need: op.Admin, Time: p.v.Time, Environment: p.v.Trace.EnvironmentID}
+	r.OrgID, r.OrgKey = p.v.OrgID(), p.v.Caller.OrgID != ""
 	d := op.Decision{Visible: true}
 	var f *fault.Fault
 	if slices.ContainsFunc(permissions, p.holds) || p.isManager(object) {
@@ -82,7 +88,7 @@ func (p *party) checkManage(action string, object urn.ID, permissions []op.Permi
 		if _, ok := target(object); ok {
 			d = p.v.Authorizer.Decide(p.v.Now, r)
 		}
-		if d.Allowed {
+		if d.Allowed || d.Frozen { // grants remain and can be revoked; creating one checks the organization
 			return nil
 		}
 		if f = d.Fault(op.None); d.Visible && d.DeniedBy == "" {
@@ -102,7 +108,7 @@ func denied() *fault.Fault {
 // relationships do. An evaluation that exceeds a limit returns false, and so do principals
 // whose ID was chosen by a caller.
 func (p *party) isManager(object urn.ID) bool {
-	if !isPrincipal(p.id) {
+	if !isPrincipal(p.id) || !InOrg(p.v, object) {
 		return false
 	}
 	e, ours := evaluate(p.v.Now, p.v.Time, p.id), urn.IsKnownPrefix(kind(object))
@@ -135,7 +141,7 @@ func checkQuery(v *op.View, action string, subject, object urn.ID) error {
 	case object != "":
 		return p.checkManage(action, object, nil)
 	}
-	d := v.Authorizer.Decide(v.Now, op.Request{Principal: p.id, Action: "read", Target: ruleTarget(subject), Need: op.Read, Time: v.Time})
+	d := v.Authorizer.Decide(v.Now, op.Request{Principal: p.id, Action: "read", Target: ruleTarget(subject), Need: op.Read, Time: v.Time, OrgID: v.OrgID(), OrgKey: v.Caller.OrgID != ""})
 	if _, ok := target(subject); ok && !d.Visible {
 		return &op.AccessDenied{Fault: op.NotFound(), Action: action, Target: ruleTarget(subject), Decision: d}
 	}
@@ -144,4 +150,23 @@ func checkQuery(v *op.View, action string, subject, object urn.ID) error {
 		Fault:  fault.New(fault.PermissionDenied, "the relationships of a subject are visible only to the subject and to principals with a permission in the cluster"),
 		Action: action, Target: ruleTarget(subject), Decision: d,
 	}
+}
+
+// InOrg reports whether the object of a relationship is within the organization of the call. Objects of
+// the application are cluster-wide.
+func InOrg(v *op.View, object urn.ID) bool {
+	if v.OrgID() == "" {
+		return true
+	}
+	var t op.Target
+	if e, ok := v.Catalog.EntityOf(string(object)); ok {
+		t = op.Target{Entity: e.Name, ID: object}
+	}
+	return v.InOrg(t)
+}
+
+// inOrg reports whether a relationship is within the organization of the call. Its subject can be any
+// principal.
+func (k Key) inOrg(v *op.View) bool {
+	return InOrg(v, k.Object) && (k.Subject == "" || isPrincipal(k.Subject) || InOrg(v, k.Subject))
 }

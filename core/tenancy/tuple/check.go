@@ -44,6 +44,9 @@ var Check = op.NewQuery(Ops, op.Spec[CheckInput, Answer]{
 	if err := checkQuery(v, "access_check", in.SubjectID, in.ObjectID); err != nil {
 		return Answer{}, err
 	}
+	if !(Key{Subject: in.SubjectID, Object: in.ObjectID}).inOrg(v) {
+		return Answer{}, nil
+	}
 	e := evaluate(v.View, v.At, in.SubjectID)
 	var out Answer
 	var limit *fault.Fault

@@ -29,14 +29,14 @@ var Delete = op.NewCommand(Ops, op.Spec[DeleteInput, op.Nothing]{
 	Relief:  true,
 }, func(tx *op.Tx, in DeleteInput) (op.Nothing, error) {
 	none := op.Nothing{}
-	if m, ok := tenancy.FindGrant(tx, in.ID); ok {
+	if m, ok := tenancy.FindGrant(tx, in.ID); ok && InOrg(tx.View(), m.ScopeID) {
 		if err := checkVisible(tx, in.ID, impliedKey(m)); err != nil {
 			return none, err
 		}
 		return none, errManaged()
 	}
 	r, ok := Find(tx, in.ID)
-	if !ok || r.EndedAt != 0 || r.stayEnded(tx, tx.Time()) {
+	if !ok || r.EndedAt != 0 || r.stayEnded(tx, tx.Time()) || !InOrg(tx.View(), r.ObjectID) {
 		return none, system.MissingTarget(tx.View(), "tuple_delete", op.Target{Entity: Entity, ID: in.ID})
 	}
 	if err := callerOf(tx.View()).checkWrite("tuple_delete", r.ObjectID); err != nil {

@@ -45,8 +45,12 @@ func inactiveReason(v state.View, subject, object urn.ID) string {
 	case isScope(object):
 		return scopeInactiveReason(v, object)
 	case kind(object) == urn.PrefixObject:
-		if h, ok := objects.Find(v, object); !ok || h.Lifecycle == objects.Tombstoned {
+		h, ok := objects.Find(v, object)
+		if !ok || h.Lifecycle == objects.Tombstoned {
 			return ReasonDeleted
+		}
+		if h.OrgID != "" {
+			return scopeInactiveReason(v, h.OrgID)
 		}
 	}
 	return ""

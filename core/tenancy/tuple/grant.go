@@ -38,7 +38,7 @@ func Grant(tx *op.Tx, k Key, by, stay urn.ID) (r *Row, existed bool, err error) 
 
 // checkExists returns an error if the subject or the object does not exist.
 func checkExists(v *op.View, k Key) *fault.Fault {
-	if k.Subject != "" && !exists(v.Now, v.Catalog, k.Subject) || !exists(v.Now, v.Catalog, k.Object) {
+	if k.Subject != "" && !exists(v.Now, v.Catalog, k.Subject) || !exists(v.Now, v.Catalog, k.Object) || !k.inOrg(v) {
 		return op.NotFound()
 	}
 	return nil

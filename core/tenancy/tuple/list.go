@@ -35,7 +35,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Tuple]]{
 	if err := checkQuery(v, "list", in.SubjectID, in.ObjectID); err != nil {
 		return op.Page[Tuple]{}, err
 	}
-	return in.fill(v.View, v.At), nil
+	return in.fill(v), nil
 })
 
 func (in *ListInput) validate() *fault.Fault {
@@ -64,8 +64,8 @@ func (in *ListInput) validate() *fault.Fault {
 
 // fill merges stored relationships with those that follow from memberships. It reads at most
 // op.PageScan of both, and looks beyond a full page, so that the last page has no cursor.
-func (in *ListInput) fill(v state.View, at state.Time) op.Page[Tuple] {
-	walks := in.walks(v, at)
+func (in *ListInput) fill(v *op.View) op.Page[Tuple] {
+	walks := in.walks(v)
 	defer func() {
 		for _, w := range walks {
 			w.close()
@@ -139,10 +139,13 @@ func newWalk[R any](rows *state.Rows[R], show func(*R) (Tuple, bool)) *walk {
 	return w
 }
 
-func (in *ListInput) walks(v state.View, at state.Time) []*walk {
+func (in *ListInput) walks(call *op.View) []*walk {
+	v, at := call.View, call.At
 	after := urn.ID(in.Cursor)
-	written := func(r *Row) (Tuple, bool) { return r.Shown(), r.InForce(v, at) }
-	follows := func(m *tenancy.Membership) (Tuple, bool) { return implied(m), inEffect(v, m, at) }
+	written := func(r *Row) (Tuple, bool) { return r.Shown(), r.InForce(v, at) && r.Key().inOrg(call) }
+	follows := func(m *tenancy.Membership) (Tuple, bool) {
+		return implied(m), inEffect(v, m, at) && InOrg(call, m.ScopeID)
+	}
 	var r state.Range
 	if in.SubjectID != "" {
 		r.Prefix = ofSubject(in.SubjectID, walkAll)
