@@ -10,6 +10,7 @@ import (
 
 	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/audit"
+	"github.com/weir-store/weir/core/compliance"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/apikey"
@@ -86,6 +87,16 @@ func refused[In, Out any](t *testing.T, want fault.Code, as op.Runner, call func
 	t.Helper()
 	if _, err := call(t.Context(), as, in); !fault.Is(err, want) {
 		t.Errorf("%T: got %v, want %s", in, err, want)
+	}
+}
+
+// complies fails the test if a compliance check finds a violation.
+func (x *tenants) complies() {
+	x.t.Helper()
+	for _, r := range must(x.t, x.Admin(), compliance.Run.Call, compliance.RunInput{}).Items {
+		if r.Found > 0 {
+			x.t.Errorf("%s: %v", r.Check, r.Violations)
+		}
 	}
 }
 
@@ -188,14 +199,16 @@ func TestListsOfOneOrganization(t *testing.T) {
 	}
 }
 
-// A member that leaves loses the objects with the same command, and gets them back with a new
-// membership.
+// A member that leaves loses the objects with the same command.
 func TestMembersThatLeaveLoseTheirObjects(t *testing.T) {
 	x := newTenants(t)
 	o := must(t, x.ben, objects.Create.Call, newNote)
 	must(t, x.ben, tenancy.Project.Call, tenancy.ProjectInput{ID: x.firstScope, ObjectID: o.ID, Level: "write"})
 	must(t, x.ben, objects.Get.Call, objects.GetInput{ID: o.ID})
+	must(t, x.ann, org.SuspendMember.Call, org.MembershipInput{ID: x.benIn})
+	x.complies()
 	must(t, x.ann, org.Remove.Call, org.MembershipInput{ID: x.benIn})
+	x.complies()
 	refused(t, fault.NotFound, x.ben, objects.Get.Call, objects.GetInput{ID: o.ID})
 	refused(t, fault.NotFound, x.ben, objects.Update.Call, objects.UpdateInput{ID: o.ID, Data: op.JSON(`{}`)})
 	refused(t, fault.NotFound, x.ben, objects.Delete.Call, objects.DeleteInput{ID: o.ID})
@@ -211,6 +224,7 @@ func TestObjectsFollowTheStateOfTheirOrganization(t *testing.T) {
 	get, update := objects.GetInput{ID: o.ID}, objects.UpdateInput{ID: o.ID, Data: op.JSON(`{"a":1}`)}
 
 	must(t, x.ann, org.Freeze.Call, org.Input{ID: x.first})
+	x.complies()
 	must(t, x.ben, objects.Get.Call, get)
 	refused(t, fault.ScopeFrozen, x.ben, objects.Update.Call, update)
 	refused(t, fault.ScopeFrozen, x.ben, objects.Delete.Call, objects.DeleteInput{ID: o.ID})
@@ -220,6 +234,7 @@ func TestObjectsFollowTheStateOfTheirOrganization(t *testing.T) {
 	must(t, x.ben, objects.Update.Call, update)
 
 	must(t, x.Admin(), org.Suspend.Call, org.Input{ID: x.first})
+	x.complies()
 	refused(t, fault.NotFound, x.ben, objects.Get.Call, get)
 	refused(t, fault.NotFound, x.ben, objects.Update.Call, update)
 	refused(t, fault.OrgNotActive, x.ben, objects.Create.Call, newNote)
@@ -230,6 +245,7 @@ func TestObjectsFollowTheStateOfTheirOrganization(t *testing.T) {
 	must(t, x.ben, objects.Get.Call, get)
 
 	must(t, x.ann, org.Revoke.Call, org.Input{ID: x.first})
+	x.complies()
 	refused(t, fault.NotFound, x.ben, objects.Get.Call, get)
 }
 
@@ -321,12 +337,14 @@ func TestGrantsToOutsiders(t *testing.T) {
 	}
 
 	must(t, x.Admin(), org.Suspend.Call, org.Input{ID: x.first})
+	x.complies()
 	refused(t, fault.ShareRevoked, x.cat, share.Verify.Call, ofOutsider)
 	refused(t, fault.NotFound, x.cat, tuple.Create.Call, grant(ann))
 	refused(t, fault.OrgNotActive, x.Admin(), tuple.Create.Call, grant(ann))
 	must(t, x.Admin(), org.Reinstate.Call, org.Input{ID: x.first})
 
 	must(t, x.ann, org.Freeze.Call, org.Input{ID: x.first})
+	x.complies()
 	must(t, x.cat, share.Verify.Call, ofOwner)
 	refused(t, fault.ScopeFrozen, x.cat, tuple.Create.Call, grant(ann))
 	refused(t, fault.ScopeFrozen, x.cat, share.Create.Call, link)
