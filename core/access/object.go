@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/tuple"
+	"github.com/weir-store/weir/core/urn"
 )
 
 // objectReasons returns the reasons for access to an object: ownership, a tuple, or membership in a
@@ -16,6 +17,9 @@ import (
 func objectReasons(v state.View, r op.Request, enough func(why []op.Reason) bool) []op.Reason {
 	h, ok := objects.Find(v, r.Target.ID)
 	if !ok {
+		if urn.IsValid(r.Target.ID, urn.PrefixObject) {
+			tuple.To(v, r.Principal, r.Target.ID, false) // takes as long as for an object of another organization
+		}
 		return nil
 	}
 	cut := orgCut(v, h.OrgID, r.Principal, r.Time)
@@ -34,6 +38,9 @@ func objectReasons(v state.View, r op.Request, enough func(why []op.Reason) bool
 	}
 	for _, t := range tuple.To(v, r.Principal, h.ID, r.Explain) {
 		why = addTupleReason(why, t, v, r.Time, r.Explain, undo)
+	}
+	if cut != "" && !r.Explain {
+		return applyCut(why, cut, false)
 	}
 	withShares := func(held []tenancy.Holding) []op.Reason {
 		all := slices.Clone(why)
