@@ -39,7 +39,7 @@ type object struct {
 	deleter, org int
 }
 
-// none is the parent of a root scope, and the organization of what belongs to none.
+// none is the parent of a root scope, and the organization of personal objects and scopes.
 const none = -1
 
 type scope struct {

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/access/review"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/relation"
@@ -16,8 +15,6 @@ import (
 	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/storage"
 	"github.com/weir-store/weir/storage/badgerdb"
-	"github.com/weir-store/weir/storage/key"
-	"github.com/weir-store/weir/storage/rowcache"
 )
 
 // sharing is a store in which the administrator shares objects.
@@ -106,27 +103,5 @@ func BenchmarkHistory(b *testing.B) {
 		if items != 1001 {
 			b.Fatalf("%d items", items)
 		}
-	}
-}
-
-// BenchmarkCheckInGroups measures access.check for a member of a scope that also belongs to groups, each
-// of which is a member of another scope.
-func BenchmarkCheckInGroups(b *testing.B) {
-	for _, groups := range []int{0, 20} {
-		b.Run(fmt.Sprint(groups), func(b *testing.B) {
-			s := sharing{testkit.Bare(b, rowcache.New(onDisk(b), 64<<20, key.Hot)), b}
-			object, scope := s.share()
-			bob := s.User("bob")
-			must(s, tenancy.Add.Call, tenancy.AddInput{ID: scope, PrincipalID: "bob"})
-			for range groups {
-				_, other := s.share()
-				must(s, relation.Add.Call, relation.AddInput{ParentID: s.groupIn(other), ChildID: "bob"})
-			}
-			for b.Loop() {
-				if v, err := access.Check.Call(b.Context(), bob, access.Question{Action: "read", ObjectID: object}); err != nil || !v.Allowed {
-					b.Fatal(v, err)
-				}
-			}
-		})
 	}
 }

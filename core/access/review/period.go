@@ -1,4 +1,4 @@
-// Package review answers who has access to an object, now or in the past, and when access changed.
+// Package review lists the readers of an object, now or in the past, and the changes of access.
 package review
 
 import (
