@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/worker"
 	"github.com/weir-store/weir/worker/mail"
 	"github.com/weir-store/weir/worker/outbound"
+	"github.com/weir-store/weir/worker/runner"
 	"github.com/weir-store/weir/worker/witness"
 )
 
@@ -45,12 +46,18 @@ func (l *leaderTasks) run(ctx context.Context) {
 	expiry := &worker.Sweeper{Store: store, Every: expireEvery, Now: clock, Log: c.Log}
 	sender := &mail.Sender{Store: store, Transport: c.People.Mail, Template: c.People.Template, Every: deliverEvery, Clock: clock, Log: c.Log}
 	var running sync.WaitGroup
+	tasks := runner.New(store.gateway, c.Log, l.tasks()...)
 	for _, task := range []func(context.Context){
-		l.signer.Run, l.witnesses.Run, expiry.Run, sender.Run, newDeadNodeRemover(l.backend, c.Log).run,
+		tasks.Run, l.signer.Run, l.witnesses.Run, expiry.Run, sender.Run, newDeadNodeRemover(l.backend, c.Log).run,
 	} {
 		running.Go(func() { task(ctx) })
 	}
 	running.Wait()
+}
+
+// tasks lists the tasks.
+func (l *leaderTasks) tasks() []runner.Task {
+	return []runner.Task{}
 }
 
 func (l *leaderTasks) found(ctx context.Context) {

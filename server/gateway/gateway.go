@@ -280,25 +280,6 @@ func (g *Gateway) authenticateSender(ctx context.Context, call *op.Call) (op.Cal
 	return caller, err
 }
 
-// System returns a runner of internal commands, which act as the cluster itself. Only
-// background tasks of this node may have it.
-func (g *Gateway) System() op.Runner { return g.internal }
-
-// Look calls fn with the newest state that this node has published, confirmed or
-// not. It is for background tasks, whose commands check the state again.
-func (g *Gateway) Look(fn func(v state.View) error) (err error) {
-	s, err := g.states.open(context.Background())
-	if fault.Is(err, fault.NoLeader) {
-		return nil // nothing has been written yet
-	}
-	if err != nil {
-		return err
-	}
-	defer s.close()
-	defer state.Guard(&err)
-	return fn(s.view)
-}
-
 // Founded returns the reason why the store can't accept calls yet; nil once the
 // cluster is founded as far as this node has heard. Entries of the Raft configuration
 // come before that.

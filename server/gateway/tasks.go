@@ -1,0 +1,59 @@
+package gateway
+
+import (
+	"context"
+	"time"
+
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+)
+
+// The methods in this file implement runner.Store, for background tasks.
+
+// System returns a runner of internal commands, which act as the cluster itself. Only
+// background tasks of this node may have it.
+func (g *Gateway) System() op.Runner { return g.internal }
+
+// Look calls fn with the newest state that this node has published, confirmed or
+// not. It is for background tasks, whose commands check the state again.
+func (g *Gateway) Look(fn func(v state.View) error) (err error) {
+	s, err := g.states.open(context.Background())
+	if fault.Is(err, fault.NoLeader) {
+		return nil // nothing has been written yet
+	}
+	if err != nil {
+		return err
+	}
+	defer s.close()
+	defer state.Guard(&err)
+	return fn(s.view)
+}
+
+// Confirmed calls fn with the newest confirmed state, without a caller.
+func (g *Gateway) Confirmed(ctx context.Context, fn func(v *op.View) error) (err error) {
+	failed := g.queries.environment.confirmed(ctx, &op.Call{}, &op.Caller{}, func(v *op.View) {
+		v.Sealer = g.queries.environment
+		err = fn(v)
+	})
+	if failed != nil {
+		return failed
+	}
+	return err
+}
+
+// Published returns the newest revision that this node has published.
+func (g *Gateway) Published() uint64 { return g.config.Engine.Published() }
+
+// WaitChange returns when a later revision is published, or with the error of the context.
+func (g *Gateway) WaitChange(ctx context.Context, after uint64) error {
+	for ctx.Err() == nil {
+		if g.config.Log.WaitRevision(ctx, after+1) == nil { // the log limits the time of one wait
+			return nil
+		}
+	}
+	return ctx.Err()
+}
+
+// Now returns the time of the cluster.
+func (g *Gateway) Now() time.Time { return g.config.Clock() }

@@ -1,0 +1,73 @@
+// Package runner starts and stops the background tasks of the leader.
+package runner
+
+import (
+	"context"
+	"time"
+
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+)
+
+// Task is a loop that runs on the leader only.
+type Task struct {
+	Name string
+	// Run works until the context ends. After an error or a panic, it is called again.
+	Run func(ctx context.Context) error
+	// Outward tasks have effects outside the cluster. They do not run while the cluster is paused.
+	Outward bool
+}
+
+// Store is the interface of the node for background tasks.
+type Store interface {
+	// System returns a runner for internal commands.
+	System() op.Runner
+	// Look calls fn with the newest published state, if there is one. It may be old on a deposed leader.
+	Look(fn func(v state.View) error) error
+	// Confirmed calls fn with a state that includes everything that was acknowledged before the call. The view has no caller.
+	Confirmed(ctx context.Context, fn func(v *op.View) error) error
+	// Published returns the newest published revision.
+	Published() uint64
+	// WaitChange returns when a revision after the given one is published, or with the error of the context.
+	WaitChange(ctx context.Context, after uint64) error
+	// Now returns the time of the cluster.
+	Now() time.Time
+}
+
+// Step does the work that is due. It returns the time at which more is due if the state does not change; zero if never.
+type Step func(ctx context.Context) (due time.Time, err error)
+
+// OnChange returns a Run function that calls step at once, after each change of the state, and when work is due. There is at
+// least the given pause between two calls, which bounds the cost on a busy cluster.
+func OnChange(s Store, pause time.Duration, step Step) func(context.Context) error {
+	return func(ctx context.Context) error {
+		for ctx.Err() == nil {
+			seen := s.Published()
+			due, err := step(ctx)
+			if err != nil {
+				return err
+			}
+			Sleep(ctx, pause)
+			Wait(ctx, s, seen, due)
+		}
+		return nil
+	}
+}
+
+// Wait returns when a revision after seen is published, at the time due unless that is zero, or when the context ends.
+func Wait(ctx context.Context, s Store, seen uint64, due time.Time) {
+	if !due.IsZero() {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, due.Sub(s.Now()))
+		defer cancel()
+	}
+	_ = s.WaitChange(ctx, seen) // it fails only with the context
+}
+
+// Sleep returns after d, or when the context ends.
+func Sleep(ctx context.Context, d time.Duration) {
+	select {
+	case <-time.After(d):
+	case <-ctx.Done():
+	}
+}
