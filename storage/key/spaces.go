@@ -124,6 +124,14 @@ var (
 	RateCount         = Declare(Space{ID: 0x5D, Layer: "rules", Name: "rate_count", Volatile: true})
 	Quota             = Declare(Space{ID: 0x5E, Layer: "rules", Name: "quota", Hot: true})
 
+	Webhook         = Declare(Space{ID: 0xE050, Layer: "events", Name: "webhook", Hot: true})
+	WebhookOwner    = Declare(Space{ID: 0xE051, Layer: "events", Name: "webhook_owner"})
+	WebhookScope    = Declare(Space{ID: 0xE052, Layer: "events", Name: "webhook_scope"})
+	WebhookProgress = Declare(Space{ID: 0xE053, Layer: "events", Name: "webhook_progress", Volatile: true, Hot: true})
+	WebhookAttempts = Declare(Space{ID: 0xE054, Layer: "events", Name: "webhook_attempts", Volatile: true})
+	WebhookDelivery = Declare(Space{ID: 0xE055, Layer: "events", Name: "webhook_delivery", Volatile: true})
+	WebhookOpen     = Declare(Space{ID: 0xE056, Layer: "events", Name: "webhook_open", Volatile: true})
+
 	Audit            = Declare(Space{ID: 0x60, Layer: "audit", Name: "audit", Forgets: true})
 	AuditTile        = Declare(Space{ID: 0x61, Layer: "audit", Name: "audit_tile"})
 	AuditCheckpoint  = Declare(Space{ID: 0x62, Layer: "audit", Name: "audit_checkpoint"})
