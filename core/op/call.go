@@ -403,6 +403,8 @@ type Reply struct {
 	// Stream replaces Output for results of unlimited length. It must be closed, and is complete
 	// only if reading ends with io.EOF.
 	Stream io.ReadCloser
+	// Feed replaces Output for a stream of items. It must be closed.
+	Feed FeedReader
 	// Revision is the revision of the state that the reply is based on.
 	Revision uint64
 	// Version is the version of the object in Output, for the ETag header; 0 if it has none.

@@ -157,6 +157,8 @@ type Operation struct {
 	Versioned        bool
 	// Input and Output describe the types.
 	Input, Output *Shape
+	// Item describes the items of a feed; nil for other operations.
+	Item *Shape
 	// Example and Result are example values of the input and output types.
 	Example, Result any
 	Relief, Alone   bool
@@ -198,6 +200,7 @@ type Operation struct {
 	refuse    func(out JSON) error
 	command   func(tx *Tx, in any) (any, error)
 	query     func(v *View, in any) (any, error)
+	feed      func(v *View, in any, after Cursor) (Part, error)
 }
 
 // Action returns the audit action of the operation.
@@ -494,7 +497,7 @@ func NewLocal[In, Out any](set *Set, s Spec[In, Out]) Query[In, Out] {
 	return Query[In, Out]{declare(set, KindLocal, s)}
 }
 
-// NewStream declares an operation that returns a stream (Reply.Stream).
+// NewStream declares an operation that returns a stream of bytes (Reply.Stream).
 func NewStream[In any](set *Set, s Spec[In, Raw]) Query[In, Raw] {
 	return Query[In, Raw]{declare(set, KindStream, s)}
 }

@@ -45,14 +45,14 @@ func (c *Caller) OnBehalfOf() urn.ID {
 }
 
 // Impersonable reports whether an operation is available during an impersonation. Commands must be
-// declared so with Access.Impersonable. Queries are available if ordinary users can call them and
-// they do not concern credentials. Administrative operations, local operations and streams are not
+// declared so with Access.Impersonable. Queries and feeds are available if ordinary users can call them and
+// they do not concern credentials. Administrative operations, local operations and byte streams are not
 // available.
 func Impersonable(o *Operation) bool {
-	switch o.Kind {
-	case KindCommand:
+	switch {
+	case o.Kind == KindCommand:
 		return o.rule.impersonable
-	case KindQuery:
+	case o.Kind == KindQuery || o.IsFeed():
 		return (o.rule.kind == ruleAnyone || o.rule.kind == ruleMay) && !o.credentials && !strings.HasPrefix(o.Path, "/v1/admin/")
 	}
 	return false

@@ -11,9 +11,9 @@ import (
 func (c *Caller) Covers(scopes []keyscope.Scope) bool { return keyscope.Cover(c.Scopes, scopes) }
 
 // keyPermits reports whether the permission scopes of the caller's key include an operation. The
-// scope for reading does not include streams, which return more than such a key is meant for, nor
+// scope for reading does not include byte streams, which return more than such a key is meant for, nor
 // POST operations on a node, which trigger work. They must be named explicitly.
 func (c *Caller) keyPermits(o *Operation) bool {
-	reads := o.Kind == KindQuery || o.Kind == KindLocal && o.Method != "POST" //nolint:usestdlibvars // core knows no net/http
+	reads := o.Kind == KindQuery || o.IsFeed() || o.Kind == KindLocal && o.Method != "POST" //nolint:usestdlibvars // core knows no net/http
 	return len(c.Scopes) == 0 || slices.ContainsFunc(c.Scopes, func(s keyscope.Scope) bool { return s.Admits(o.Noun, o.Verb, reads) })
 }
