@@ -124,6 +124,8 @@ type Spec[In, Out any] struct {
 	Rebuild func(v *View, id urn.ID) Out
 	// Form also accepts the input as an HTML form.
 	Form bool
+	// Signed marks a command whose sender signs the HTTP request. Its input embeds SignedRequest.
+	Signed bool
 	// Alone excludes a command from batches, where one call could test many secrets.
 	Alone bool
 	// Entry marks login commands, which are accepted during maintenance: administrators must be
@@ -163,7 +165,7 @@ type Operation struct {
 	Example, Result any
 	Relief, Alone   bool
 	Entry           bool
-	Form            bool
+	Form, Signed    bool
 	Cacheable       bool
 	// Prepares reports whether the operation has a Prepare function.
 	Prepares bool
@@ -226,7 +228,7 @@ const (
 // Class returns the rate limit class of the operation.
 func (o *Operation) Class() string {
 	switch {
-	case o.Open():
+	case o.Open() && !o.Signed:
 		return ClassAuth
 	case o.rule.kind == ruleHolds:
 		return ClassAdmin
@@ -406,7 +408,7 @@ func declare[In, Out any](set *Set, kind Kind, s Spec[In, Out]) *Operation {
 		Faults: s.Faults, Undo: s.Undo, Versioned: s.Versioned,
 		Input: inputOf(reflect.TypeFor[In](), s.Name), Output: shapeOf(reflect.TypeFor[Out]()),
 		Example: s.Example, Result: s.Result, Relief: s.Relief, Alone: s.Alone, Entry: s.Entry, Form: s.Form, Cacheable: s.Cacheable, Cost: cmp.Or(s.Cost, 1), Deprecated: s.Deprecated, rule: s.Access.rule,
-		IgnoresImpersonation: set.IgnoresImpersonation, credentials: set.Credentials, inOrgs: set.InOrgs,
+		IgnoresImpersonation: set.IgnoresImpersonation, credentials: set.Credentials, inOrgs: set.InOrgs, Signed: s.Signed,
 		new: func() any { return new(In) },
 		validate: func(in any) *fault.Fault {
 			if s.Validate == nil {

@@ -148,6 +148,11 @@ var (
 
 	Reversal = Declare(Space{ID: 0x70, Layer: "temporal", Name: "reversal"})
 
+	EventData    = Declare(Space{ID: 0xE040, Layer: "events", Name: "event_data", Volatile: true})
+	InboxSource  = Declare(Space{ID: 0xE041, Layer: "events", Name: "inbox_source", Hot: true})
+	InboxScope   = Declare(Space{ID: 0xE042, Layer: "events", Name: "inbox_scope"})
+	InboxMessage = Declare(Space{ID: 0xE043, Layer: "events", Name: "inbox_message", Volatile: true})
+
 	// A node keeps these in its own index of the audit trail, not in the replicated state.
 	IndexMark    = Declare(Space{ID: 0xF0, Layer: "audit", Name: "index_mark", Volatile: true})
 	IndexPosting = Declare(Space{ID: 0xF1, Layer: "audit", Name: "index_posting"})
