@@ -5,6 +5,7 @@ import (
 	identity "github.com/weir-store/weir/core/auth/oidc"
 	"github.com/weir-store/weir/core/identity/mfa"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/outbox"
 	"github.com/weir-store/weir/server/password"
 	"github.com/weir-store/weir/server/webauthn"
 	"github.com/weir-store/weir/worker/mail"
@@ -22,12 +23,13 @@ type People struct {
 }
 
 // services returns the services that operations on accounts and logins need.
-func (p People) services(providers identity.IdentityProviders) op.Services {
+func (p People) services(providers identity.IdentityProviders, destinations outbox.Destinations) op.Services {
 	passwords, all := password.New(password.DefaultCost, p.Policy), op.Services{}
 	op.Provide(all, p.Registration)
 	op.Provide[auth.Passwords](all, passwords)
 	op.Provide[mfa.CodeVerifier](all, passwords)
 	op.Provide[mfa.CredentialVerifier](all, p.Authenticators)
 	op.Provide(all, providers)
+	op.Provide(all, destinations)
 	return all
 }

@@ -205,7 +205,7 @@ func (n *Node) openGateway() error {
 		},
 		Streams:         map[string]gateway.Stream{system.Backup.Name: n.backups.prepare},
 		ExternalActions: members.actions(),
-		Services:        c.People.services(oidc.New(n.outbound.clients, c.Log)),
+		Services:        c.People.services(oidc.New(n.outbound.clients, c.Log), n.outbound.clients),
 		Meter:           n.limits.meter,
 		// The clock of the cluster is right even if that of this machine is not.
 		Clock: b.cluster.Now, Random: rand.Reader, Logger: c.Log,

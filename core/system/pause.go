@@ -35,8 +35,24 @@ func BeginIncarnation(tx *op.Tx, incarnation uint64) (before, after *Settings, f
 	return &was, s, nil
 }
 
-// PauseInput is empty: there is one cluster.
-type PauseInput struct{}
+// sinceSkip is the feature level from which Resume stores its time and can skip pending messages.
+const sinceSkip = 7
+
+// SkippedAt returns the last revision at which Resume skipped the pending messages; 0 if it never did.
+func SkippedAt(v state.View) uint64 {
+	if s, founded := Load(v); founded {
+		return s.SkippedAt
+	}
+	return 0
+}
+
+// Skips reports to a guard of Resume whether this call skips the pending messages.
+func Skips(tx *op.Tx) bool { return SkippedAt(tx) == tx.Revision() }
+
+// PauseInput is the input of Pause and Resume.
+type PauseInput struct {
+	Pending string `json:"pending,omitempty" op:"enum=send|skip,only=resume,schema=2,since=7" doc:"send (default) delivers the e-mails and webhook events from before this call; skip does not. No effect unless the cluster is paused"`
+}
 
 // Outside reports whether external side effects are disabled.
 type Outside struct {
@@ -55,11 +71,12 @@ var Pause = op.NewCommand(Ops, op.Spec[PauseInput, Outside]{
 	Result:  Outside{Paused: true},
 	Undo:    op.Reversible("cluster.resume"),
 	Relief:  true,
-}, func(tx *op.Tx, _ PauseInput) (Outside, error) { return setPaused(tx, true) })
+}, func(tx *op.Tx, _ PauseInput) (Outside, error) { return setPaused(tx, true, PauseInput{}) })
 
 // Resume enables external side effects after Pause or a restore.
 var Resume = op.NewCommand(Ops, op.Spec[PauseInput, Outside]{
 	Name:    "resume",
+	Schema:  2,
 	Since:   2,
 	Summary: "Resume workers, connectors and outgoing messages.",
 	Doc:     "A cluster is paused after a restore from a backup. Check the pending messages first: the original cluster may have sent them already.",
@@ -68,15 +85,21 @@ var Resume = op.NewCommand(Ops, op.Spec[PauseInput, Outside]{
 	Faults:  []fault.Code{fault.NotFound},
 	Result:  Outside{},
 	Undo:    op.Reversible("cluster.pause"),
-}, func(tx *op.Tx, _ PauseInput) (Outside, error) { return setPaused(tx, false) })
+}, func(tx *op.Tx, in PauseInput) (Outside, error) { return setPaused(tx, false, in) })
 
-func setPaused(tx *op.Tx, paused bool) (Outside, error) {
+func setPaused(tx *op.Tx, paused bool, in PauseInput) (Outside, error) {
 	s, founded := Load(tx)
 	if !founded {
 		return Outside{}, op.NotFound()
 	}
 	if before := *s; s.Paused != paused {
 		s.Paused = paused
+		if !paused && s.Level >= sinceSkip {
+			s.ResumedAt = tx.Time()
+		}
+		if in.Pending == "skip" {
+			s.SkippedAt = tx.Revision()
+		}
 		s.put(tx)
 		tx.Record(op.Record{Action: "update", Entity: Entity, TargetID: Entity, Before: &before, After: s})
 	}

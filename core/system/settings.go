@@ -32,6 +32,9 @@ type Settings struct {
 	Maintenance *Maintenance `cbor:"9,keyasint,omitempty" json:"maintenance,omitempty"`
 	// Circuits are the manually set circuit breakers, ordered by destination.
 	Circuits []Forced `cbor:"10,keyasint,omitempty" json:"circuits,omitempty"`
+	// ResumedAt is the end of the last pause. SkippedAt is the last revision at which pending messages were skipped.
+	ResumedAt state.Time `cbor:"11,keyasint,omitempty" json:"resumed_at,omitempty"`
+	SkippedAt uint64     `cbor:"12,keyasint,omitempty" json:"skipped_at,omitempty"`
 }
 
 var settings = state.NewTable(state.Spec[Settings]{

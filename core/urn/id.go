@@ -40,6 +40,7 @@ const (
 	PrefixJoinToken   = "jtk"
 	PrefixSession     = "ses"
 	PrefixFactor      = "mfa"
+	PrefixOutbox      = "out"
 	// PrefixImpersonation is the prefix of impersonations.
 	PrefixImpersonation = "imp"
 	// PrefixNotification is the prefix of outgoing messages.
@@ -94,12 +95,13 @@ func Decode(id ID) (prefix, uuid string, f *fault.Fault) {
 	return prefix, hyphenated(payload), nil
 }
 
-// parse splits a typed ID into its prefix and its 32 digits.
-func parse(id ID) (prefix, payload string, f *fault.Fault) {
+// parse splits a typed ID into its prefix and its 32 digits. A prefix that was reserved later is
+// accepted only where it is expected, since it may begin the ID of an older principal.
+func parse(id ID, expected ...string) (prefix, payload string, f *fault.Fault) {
 	if prefix, payload, f = split(id); f != nil {
 		return "", "", f
 	}
-	if !registered(prefix) {
+	if !registered(prefix) && (!slices.Contains(reserved, prefix) || !slices.Contains(expected, prefix)) {
 		return "", "", fault.New(fault.InvalidIDType, "unknown ID prefix")
 	}
 	if f := checkDigits(payload); f != nil {
@@ -174,7 +176,7 @@ func lowerHex(s string) bool {
 // IsValid reports whether the ID can be decoded and has one of the expected prefixes, if any are
 // given.
 func IsValid(id ID, expected ...string) bool {
-	prefix, _, f := parse(id)
+	prefix, _, f := parse(id, expected...)
 	if f != nil {
 		return false
 	}
@@ -198,7 +200,7 @@ func Normalize(prefix, text string) (ID, *fault.Fault) {
 	if lowerHex(text) {
 		text = prefix + "_" + text
 	}
-	have, _, f := Decode(ID(text))
+	have, _, f := parse(ID(text), prefix)
 	if f != nil {
 		return "", f
 	}

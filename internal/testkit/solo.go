@@ -9,6 +9,7 @@ import (
 	"encoding/binary"
 	"encoding/hex"
 	"log/slog"
+	"net/netip"
 	"reflect"
 	"strings"
 	"sync"
@@ -26,6 +27,7 @@ import (
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/identity/mfa"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/outbox"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
@@ -40,6 +42,7 @@ import (
 	"github.com/weir-store/weir/storage/key"
 	"github.com/weir-store/weir/storage/memdb"
 	"github.com/weir-store/weir/storage/rowcache"
+	"github.com/weir-store/weir/worker/outbound"
 )
 
 // Start is the initial time of a Solo's clock.
@@ -163,6 +166,7 @@ func services(tb testing.TB) op.Services {
 	op.Provide[mfa.CodeVerifier](all, passwords)
 	op.Provide[mfa.CredentialVerifier](all, authenticators(tb))
 	op.Provide[oidc.IdentityProviders](all, testProviders{})
+	op.Provide[outbox.Destinations](all, outbound.Config{Allow: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}})
 	return all
 }
 

@@ -36,6 +36,12 @@ var (
 	Member          = Declare(Space{ID: 0x06, Layer: "system", Name: "member"})
 	IdempotencyDay  = Declare(Space{ID: 0xE010, Layer: "system", Name: "idempotency_day", Volatile: true})
 
+	Outbox            = Declare(Space{ID: 0xE038, Layer: "system", Name: "outbox", Volatile: true})
+	OutboxDestination = Declare(Space{ID: 0xE039, Layer: "system", Name: "outbox_destination", Volatile: true})
+	OutboxDue         = Declare(Space{ID: 0xE03A, Layer: "system", Name: "outbox_due", Volatile: true})
+	OutboxQueue       = Declare(Space{ID: 0xE03B, Layer: "system", Name: "outbox_queue", Volatile: true})
+	OutboxTotals      = Declare(Space{ID: 0xE03C, Layer: "system", Name: "outbox_totals", Volatile: true, Hot: true})
+
 	Registry          = Declare(Space{ID: 0x10, Layer: "registry", Name: "registry"})
 	RegistryURN       = Declare(Space{ID: 0x11, Layer: "registry", Name: "registry_urn"})
 	RegistryKind      = Declare(Space{ID: 0x12, Layer: "registry", Name: "registry_kind"})

@@ -94,7 +94,7 @@ func (g *guard) address(at netip.AddrPort, plain bool) error {
 	case !allowed && !public:
 		return refuse(AddressNotAllowed, "the address is in an internal network; an operator can allow the network with --outbound-allow")
 	case !allowed && plain:
-		return refuse(URLNotAllowed, "http:// is allowed only in networks listed in --outbound-allow; use https://")
+		return refusePlain()
 	case allowed && g.ports != nil && slices.Contains(g.ports(), at.Port()):
 		return refuse(AddressNotAllowed, "the port is used by the cluster itself and cannot be allowed")
 	}
@@ -111,6 +111,10 @@ func embedded(ip netip.Addr) netip.Addr {
 		return netip.AddrFrom4([4]byte(b[12:]))
 	}
 	return ip
+}
+
+func refusePlain() *fault.Fault {
+	return refuse(URLNotAllowed, "http:// is allowed only in networks listed in --outbound-allow; use https://")
 }
 
 func refuse(code, detail string) *fault.Fault {

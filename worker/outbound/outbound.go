@@ -58,6 +58,8 @@ type Destination struct {
 	Internal bool
 	// MaxAnswer is the maximum size of a response in bytes; 0 is 64 KiB. The rest is not read.
 	MaxAnswer int64
+	// IdlePerHost is the number of idle connections that stay open for each host; 0 is 2.
+	IdlePerHost int
 	// TLS replaces the default TLS configuration.
 	TLS *tls.Config
 }
@@ -77,7 +79,8 @@ func New(c Config, d Destination) *http.Client {
 	}
 	base := &http.Transport{
 		DialContext: dialer.DialContext, TLSClientConfig: d.TLS, TLSHandshakeTimeout: min(timeout, tlsTimeout),
-		ForceAttemptHTTP2: true, MaxIdleConns: 100, MaxIdleConnsPerHost: 2, IdleConnTimeout: time.Minute,
+		ForceAttemptHTTP2: true, MaxIdleConns: 100, MaxIdleConnsPerHost: d.IdlePerHost, IdleConnTimeout: time.Minute,
+		MaxResponseHeaderBytes: maxAnswer,
 	}
 	t.next = &measured{config: c, user: d.User, next: base}
 	if !d.User {

@@ -5,6 +5,7 @@ package mail
 
 import (
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/identity/identifier"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -22,6 +23,8 @@ const (
 	AccountExists = "known"
 	// Reset contains a link to choose a new password.
 	Reset = "reset"
+	// WebhookDisabled informs the owner of a webhook that it receives no more events.
+	WebhookDisabled = "webhook_disabled"
 )
 
 // Message is a message that was not sent yet.
@@ -33,6 +36,8 @@ type Message struct {
 	Token op.Sealed `cbor:"4,keyasint,omitempty"`
 	// Until is the time at which the message expires.
 	Until state.Time `cbor:"5,keyasint"`
+	// About is the record that a notice concerns.
+	About urn.ID `cbor:"-"`
 }
 
 var messages = state.NewTable(state.Spec[Message]{
@@ -44,6 +49,23 @@ var messages = state.NewTable(state.Spec[Message]{
 func Enqueue(tx *op.Tx, m Message) {
 	m.ID = tx.NewID(urn.PrefixNotification)
 	messages.Insert(tx.Tx, &m)
+}
+
+// noticeLifetime is three days.
+const noticeLifetime = state.Time(3 * 24 * 3600 * 1e6)
+
+// Notify adds a message about a record for a principal, if the principal has a verified identifier.
+func Notify(tx *op.Tx, principal urn.ID, kind string, about urn.ID) {
+	var to op.Sealed
+	identifier.Each(tx, principal, func(id op.Identifier) bool {
+		if identifier.IsVerified(tx, id) {
+			to = id.Sealed
+		}
+		return to == ""
+	})
+	if to != "" {
+		Enqueue(tx, Message{Kind: kind, To: to, About: about, Until: tx.Time() + noticeLifetime})
+	}
 }
 
 // Pending returns up to limit messages, oldest first, except those for which skip returns

@@ -1,0 +1,101 @@
+package outbox
+
+import (
+	"cmp"
+	"strings"
+	"time"
+
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// The results of an attempt.
+const (
+	Sent = "sent"
+	// Failed is a temporary failure.
+	Failed = "failed"
+	// Down is a failure of the whole destination. It does not count as an attempt of the row.
+	Down = "down"
+)
+
+// The reasons why a row is dead. All but Exhausted are also results.
+const (
+	Exhausted = "exhausted"
+	// Refused is a permanent failure.
+	Refused       = "refused"
+	Expired       = "expired"
+	AccessRevoked = "access-revoked"
+	// Restored rows were skipped by cluster.resume.
+	Restored = "restored"
+)
+
+const (
+	maxDetail     = 500  // bytes
+	maxRetryAfter = 3600 // seconds
+)
+
+// Outcome is the result of one attempt.
+type Outcome struct {
+	ID         urn.ID     `json:"id" op:"required,id=out" doc:"the row"`
+	Attempt    int        `json:"attempt,omitempty" doc:"the field attempt of the row when the attempt began"`
+	Revision   uint64     `json:"revision,omitempty" doc:"the revision at which the row was added or retried by hand"`
+	Result     string     `json:"result" op:"required,enum=sent|failed|down|refused|expired|access-revoked|restored" doc:"what happened"`
+	Code       string     `json:"code,omitempty" doc:"the kind of failure"`
+	Detail     string     `json:"detail,omitempty" doc:"a description of the failure, without credentials and addresses"`
+	RetryAfter int        `json:"retry_after,omitempty" doc:"for failed: the pause in seconds that the receiver asked for"`
+	DueAt      state.Time `json:"due_at,omitempty" doc:"for down: the time of the next attempt"`
+}
+
+// Of returns the outcome as that of the next attempt of a row.
+func (o Outcome) Of(r *Row) Outcome {
+	o.ID, o.Attempt, o.Revision = r.ID, r.Attempt, r.Revision
+	o.Detail = strings.ToValidUTF8(o.Detail[:min(len(o.Detail), maxDetail)], "")
+	return o
+}
+
+// Settle applies an outcome and returns the changed or deleted row. It does nothing and returns false if the outcome is
+// not that of the current attempt, so reports can be repeated. It adds no audit entry.
+func Settle(tx *op.Tx, o Outcome) (*Row, bool) {
+	r, ok := Load(tx, o.ID)
+	switch {
+	case !ok || r.Attempt != o.Attempt || r.Revision != o.Revision:
+		return nil, false
+	case o.Result == Sent: // also if the row expired or was skipped during the attempt
+		Delete(tx, r.ID)
+	case r.Status == Dead, o.Result == Down && o.DueAt <= r.DueAt:
+		return nil, false
+	default:
+		update(tx, r, func() { fail(r, o, tx.Time()) })
+	}
+	return r, true
+}
+
+// fail changes a waiting row after an outcome other than Sent.
+func fail(r *Row, o Outcome, now state.Time) {
+	if o.Code == "" && o.Detail == "" && r.Error != nil {
+		o.Detail = r.Error.Detail // it explains why a row expired
+	}
+	if o.Result == Failed || o.Result == Refused {
+		r.Attempt++
+	}
+	switch p := PolicyOf(r.Kind); {
+	case o.Result == Down:
+		r.DueAt = o.DueAt
+	case o.Result != Failed:
+		r.Status, r.Reason, r.DueAt = Dead, o.Result, 0
+	case p.Attempts > 0 && r.Attempt >= p.Attempts:
+		r.Status, r.Reason, r.DueAt = Dead, Exhausted, 0
+	case o.RetryAfter > 0:
+		r.DueAt = later(now, time.Duration(min(o.RetryAfter, maxRetryAfter))*time.Second)
+	default:
+		r.DueAt = later(now, p.Pause(r.ID, r.Attempt))
+	}
+	r.Error = &Failure{Code: cmp.Or(o.Code, r.Reason, o.Result), Detail: o.Detail, At: now}
+	if r.final() {
+		r.Body = nil
+	}
+}
+
+// final reports whether a row must never be sent.
+func (r Row) final() bool { return r.Reason == Expired || r.Reason == AccessRevoked }

@@ -1,0 +1,98 @@
+package outbox
+
+import (
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/storage/key"
+)
+
+// Totals counts the rows of a kind.
+type Totals struct {
+	Kind    string `cbor:"1,keyasint"`
+	Waiting int    `cbor:"2,keyasint,omitempty"`
+	Dead    int    `cbor:"3,keyasint,omitempty"`
+	// Revision is that of the last change of a row. Senders read nothing else while it stays the same.
+	Revision uint64 `cbor:"4,keyasint"`
+}
+
+// Queue describes the waiting rows of a destination. It is stored only while there are any.
+type Queue struct {
+	Kind        string `cbor:"1,keyasint"`
+	Destination string `cbor:"2,keyasint"`
+	Waiting     int    `cbor:"3,keyasint"`
+	// DueFrom is not later than the DueAt of any row. Scans start there, because the engine would otherwise step over
+	// the keys of all rows that were delivered since its last compaction.
+	DueFrom state.Time `cbor:"4,keyasint"`
+}
+
+var (
+	totals = state.NewTable(state.Spec[Totals]{
+		Space: key.OutboxTotals,
+		Key:   func(t *Totals) key.Key { return state.Key(key.OutboxTotals, t.Kind) },
+	})
+	queues = state.NewTable(state.Spec[Queue]{Space: key.OutboxQueue, Key: (*Queue).key})
+)
+
+func (q *Queue) key() key.Key { return state.Key(key.OutboxQueue, q.Kind, q.Destination) }
+
+// TotalsOf returns the totals of a kind.
+func TotalsOf(v state.View, kind string) *Totals {
+	if t, ok := totals.Get(v, state.Key(key.OutboxTotals, kind)); ok {
+		return t
+	}
+	return &Totals{Kind: kind}
+}
+
+// QueueOf returns the queue of a destination.
+func QueueOf(v state.View, kind, destination string) *Queue {
+	empty := &Queue{Kind: kind, Destination: destination, DueFrom: state.MaxTime}
+	if q, ok := queues.Get(v, empty.key()); ok {
+		return q
+	}
+	return empty
+}
+
+// Queues returns the queues of a kind that have rows.
+func Queues(v state.View, kind string) *state.Rows[Queue] {
+	return queues.Scan(v, state.After("", key.OutboxQueue, kind))
+}
+
+// Rows returns the rows of the queue in the order of DueAt. Their keys end in their IDs.
+func (q *Queue) Rows(v state.View) *state.Rows[Row] {
+	return byDue.Scan(v, state.Range{
+		Prefix: state.Key(key.OutboxDue, q.Kind, q.Destination),
+		After:  state.Key(key.OutboxDue, q.Kind, q.Destination, q.DueFrom),
+	})
+}
+
+// advance moves DueFrom to the first row.
+func (q *Queue) advance(tx *op.Tx) {
+	if q.Waiting == 0 {
+		return
+	}
+	q.Rows(tx).Each(func(first *Row) bool {
+		q.DueFrom = first.DueAt
+		return false
+	})
+	queues.Put(tx.Tx, q)
+}
+
+// count adds a row to its totals and its queue (n is 1), or removes it (-1).
+func count(tx *op.Tx, r *Row, n int) {
+	t := TotalsOf(tx, r.Kind)
+	t.Revision = tx.Revision()
+	if r.Status == Dead {
+		t.Dead += n
+		totals.Put(tx.Tx, t)
+		return
+	}
+	t.Waiting += n
+	totals.Put(tx.Tx, t)
+	q := QueueOf(tx, r.Kind, r.Destination)
+	q.Waiting, q.DueFrom = q.Waiting+n, min(q.DueFrom, r.DueAt)
+	if q.Waiting == 0 {
+		queues.Delete(tx.Tx, q.key())
+	} else {
+		queues.Put(tx.Tx, q)
+	}
+}

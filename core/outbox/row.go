@@ -1,0 +1,124 @@
+// Package outbox stores the effects that must leave the cluster, such as e-mails. A row is added in the transaction of
+// its cause. A task on the leader makes the attempts and reports their outcomes.
+package outbox
+
+import (
+	"cmp"
+
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/storage/key"
+)
+
+// Ops are the operations on the outbox.
+var Ops = &op.Set{Noun: "outbox", Doc: "The outbox contains the e-mails and webhook retries that wait to be sent, and those that failed."}
+
+// Since is the feature level from which the outbox exists.
+const Since = 7
+
+// Entity is the entity of the audit entries.
+const Entity = "outbox"
+
+// The statuses of a row. A delivered row is deleted.
+const (
+	Waiting = "waiting"
+	Dead    = "dead"
+)
+
+// Row is one effect. Its JSON form is what operators see.
+type Row struct {
+	ID          urn.ID     `cbor:"1,keyasint" json:"id" doc:"the ID, which is the same for all attempts"`
+	Kind        string     `cbor:"2,keyasint" json:"kind" doc:"mail or webhook"`
+	Destination string     `cbor:"3,keyasint" json:"destination" doc:"the ID of a webhook, or mail for all e-mail"`
+	OwnerID     urn.ID     `cbor:"4,keyasint,omitempty" json:"owner_id,omitempty" doc:"the principal whose access is checked before each attempt"`
+	OrgID       urn.ID     `cbor:"5,keyasint,omitempty" json:"org_id,omitempty" doc:"the organization of the destination"`
+	Reference   string     `cbor:"6,keyasint,omitempty" json:"reference" doc:"the source of the message: an event ID, or the kind of e-mail"`
+	Status      string     `cbor:"7,keyasint" json:"status" doc:"waiting, or dead if it is not retried automatically"`
+	Reason      string     `cbor:"8,keyasint,omitempty" json:"reason,omitempty" doc:"why it is dead: exhausted, refused, expired, access-revoked or restored"`
+	Attempt     int        `cbor:"9,keyasint,omitempty" json:"attempt" doc:"the number of attempts since it was added or retried by hand"`
+	CreatedAt   state.Time `cbor:"10,keyasint" json:"created_at" doc:"when it was added"`
+	DueAt       state.Time `cbor:"11,keyasint,omitempty" json:"due_at,omitempty" doc:"the time of the next attempt; absent if it is dead"`
+	ExpiresAt   state.Time `cbor:"12,keyasint,omitempty" json:"expires_at,omitempty" doc:"the time from which it is not sent any more"`
+	Error       *Failure   `cbor:"13,keyasint,omitempty" json:"error,omitempty" doc:"the last failure"`
+	// Body contains the texts that cannot be read from the state again.
+	Body []op.Sealed `cbor:"14,keyasint,omitempty" json:"-"`
+	// Revision is the revision at which the row was added or retried by hand.
+	Revision uint64 `cbor:"15,keyasint" json:"-"`
+}
+
+// Failure describes a failed attempt, or why none was made.
+type Failure struct {
+	Code   string     `cbor:"1,keyasint" json:"code" doc:"the kind of failure"`
+	Detail string     `cbor:"2,keyasint,omitempty" json:"detail" doc:"a description, without credentials and addresses"`
+	At     state.Time `cbor:"3,keyasint" json:"at" doc:"when it was recorded"`
+}
+
+// Columns implements op.Tabular.
+func (Row) Columns() []string {
+	return []string{"id", "kind", "destination", "status", "reason", "attempt", "due_at"}
+}
+
+var (
+	byDestination = &state.Index[Row]{Space: key.OutboxDestination, Keys: func(r *Row, add func(key.Key)) {
+		add(state.Key(key.OutboxDestination, r.Kind, r.Destination, r.Status, r.ID))
+	}}
+	byDue = &state.Index[Row]{Space: key.OutboxDue, Keys: func(r *Row, add func(key.Key)) {
+		if r.Status == Waiting {
+			add(state.Key(key.OutboxDue, r.Kind, r.Destination, r.DueAt, r.ID))
+		}
+	}}
+	rows = state.NewTable(state.Spec[Row]{
+		Space:   key.Outbox,
+		Key:     func(r *Row) key.Key { return state.Key(key.Outbox, r.ID) },
+		Indexes: []*state.Index[Row]{byDestination, byDue},
+	})
+)
+
+// Add stores a waiting row and returns it with its ID. It is due at once unless DueAt is set.
+func Add(tx *op.Tx, r Row) *Row {
+	r.ID, r.Status, r.Revision = tx.NewID(urn.PrefixOutbox), Waiting, tx.Revision()
+	r.CreatedAt, r.DueAt = tx.Time(), cmp.Or(r.DueAt, tx.Time())
+	rows.Insert(tx.Tx, &r)
+	count(tx, &r, 1)
+	return &r
+}
+
+// Load returns a row.
+func Load(v state.View, id urn.ID) (*Row, bool) { return rows.Get(v, state.Key(key.Outbox, id)) }
+
+// Delete removes a row, if it exists.
+func Delete(tx *op.Tx, id urn.ID) {
+	if r, ok := Load(tx, id); ok {
+		rows.Delete(tx.Tx, state.Key(key.Outbox, id))
+		count(tx, r, -1)
+	}
+}
+
+// update changes a stored row.
+func update(tx *op.Tx, r *Row, change func()) {
+	count(tx, r, -1)
+	change()
+	rows.Put(tx.Tx, r)
+	count(tx, r, 1)
+}
+
+// Each calls fn with the rows of a destination that have a status, oldest first, until it returns false. It omits
+// waiting rows that cluster.resume skipped.
+func Each(v state.View, kind, destination, status string, fn func(r *Row) bool) {
+	if status == Waiting && QueueOf(v, kind, destination).Waiting == 0 {
+		return
+	}
+	byDestination.Scan(v, state.After("", key.OutboxDestination, kind, destination, status)).Each(func(r *Row) bool {
+		return r.Skipped(v) || fn(r)
+	})
+}
+
+// Skipped reports whether a row still waits although cluster.resume skipped it. It must not be sent.
+func (r Row) Skipped(v state.View) bool {
+	return r.Status == Waiting && r.Revision < system.SkippedAt(v)
+}
+
+// Expired reports whether it is too late to send the row.
+func (r Row) Expired(now state.Time) bool { return r.ExpiresAt != 0 && r.ExpiresAt <= now }
