@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/auth"
 	"github.com/weir-store/weir/core/auth/oidc"
 	"github.com/weir-store/weir/core/compliance"
+	"github.com/weir-store/weir/core/deadline"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/account"
 	"github.com/weir-store/weir/core/identity/apikey"
@@ -39,6 +40,7 @@ import (
 func Sets() []*op.Set {
 	return []*op.Set{
 		system.Ops,
+		deadline.Ops,
 		registry.Ops,
 		naming.Ops,
 		role.Ops,

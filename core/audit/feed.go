@@ -41,8 +41,7 @@ func End(v state.View) Position {
 func After(v state.View, p Position, limit int) Span {
 	end := End(v)
 	if p.Incarnation != end.Incarnation {
-		restoredAt, _ := system.Paused(v)
-		return Span{Gap: GapRestored, Next: Position{end.Incarnation, min(p.Sequence, SizeAt(v, max(restoredAt, 1)-1))}}
+		return Span{Gap: GapRestored, Next: Position{end.Incarnation, min(p.Sequence, restoredSize(v, p.Incarnation))}}
 	}
 	if pruned := Pruned(v); p.Sequence < pruned {
 		return Span{Gap: GapPruned, Next: Position{end.Incarnation, pruned}}

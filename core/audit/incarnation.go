@@ -4,7 +4,9 @@ import (
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/storage/key"
 )
 
 // BeginInput describes the backup that a state was restored from.
@@ -41,6 +43,9 @@ var Begin = op.NewCommand(Ops, op.Spec[BeginInput, Began]{
 	if f != nil {
 		return Began{}, f
 	}
+	if after.Level >= sinceFeed {
+		restores.Insert(tx.Tx, &restore{Incarnation: before.Incarnation, Size: tx.Head().Sequence})
+	}
 	out := Began{Origin: origin(after), OldOrigin: origin(before)}
 	r := op.Record{
 		Action: "restore", Entity: system.Entity, TargetID: system.Entity, Before: before, After: after,
@@ -61,5 +66,29 @@ var Begin = op.NewCommand(Ops, op.Spec[BeginInput, Began]{
 	tx.Record(r)
 	return out, nil
 })
+
+// sinceFeed is the feature level from which readers keep positions in the trail.
+const sinceFeed = 7
+
+// restore is the number of entries in the backup with which an incarnation ended.
+type restore struct {
+	Incarnation uint64 `cbor:"1,keyasint"`
+	Size        uint64 `cbor:"2,keyasint"`
+}
+
+var restores = state.NewTable(state.Spec[restore]{
+	Space: key.AuditRestore,
+	Key:   func(r *restore) key.Key { return state.Key(key.AuditRestore, r.Incarnation) },
+	Trail: true,
+})
+
+// restoredSize returns the number of entries that the trail has in common with an earlier incarnation.
+func restoredSize(v state.View, incarnation uint64) uint64 {
+	if r, ok := restores.Get(v, state.Key(key.AuditRestore, incarnation)); ok {
+		return r.Size
+	}
+	restoredAt, _ := system.Paused(v) // the backup was below sinceFeed
+	return SizeAt(v, max(restoredAt, 1)-1)
+}
 
 const exampleCluster = "01890a5d0c1e4000a000000000000000"

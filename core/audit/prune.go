@@ -73,11 +73,14 @@ type PruneResult struct {
 	Base    uint64 `json:"base" doc:"the last removed entry; the trail starts after it"`
 	More    bool   `json:"more" doc:"whether to repeat the same request to remove more"`
 	// Stopped is the reason why the remaining entries were kept.
-	Stopped string `json:"stopped,omitempty" doc:"reason why the remaining entries were kept: age, checkpoint, tile, export, hold or parent"`
+	Stopped string `json:"stopped,omitempty" doc:"reason why the remaining entries were kept: age, checkpoint, tile, export, consumer, hold or parent"`
 }
 
 // maxPrune is the maximum number of entries that one call removes. Each one is a key.
 const maxPrune = 2048
+
+// consumerDays is the age up to which entries are kept for consumers that have not processed them.
+const consumerDays = 7
 
 // Prune removes the oldest entries after a copy of them was exported and verified. The
 // remaining trail still verifies: the hash of the last removed entry and all tiles of the
@@ -138,6 +141,7 @@ const (
 	stopCheckpoint = "checkpoint"
 	stopTile       = "tile"
 	stopExport     = "export"
+	stopConsumer   = "consumer"
 	stopHold       = "hold"
 	stopParent     = "parent"
 )
@@ -157,6 +161,8 @@ func refusePrune(stopped string) *fault.Fault {
 		why = "the tree tile of these entries is not complete yet; try again later"
 	case stopExport:
 		why = "the entries were not exported; export them as ndjson from the beginning of the trail, and verify the copy"
+	case stopConsumer:
+		why = "a webhook has not processed these entries yet; let it catch up or archive it, or wait until they are 7 days old"
 	case stopParent:
 		why = "a newer entry names one of these entries as its parent"
 	}
@@ -187,6 +193,11 @@ func prunable(tx *op.Tx, from, to uint64) (cut uint64, stopped string) {
 	limit(signed, stopCheckpoint)
 	limit(wholeTiles(tx.Head().Sequence), stopTile)
 	limit(exportedTo(tx, from, to), stopExport)
+	for _, consumer := range tx.Catalog.Consumers() {
+		if processed, reading := consumer(tx); reading {
+			limit(max(processed, olderThan(tx, tx.Time(), consumerDays)), stopConsumer)
+		}
+	}
 	end := min(to, from+maxPrune)
 	if all := activeHolds(tx); len(all) > 0 {
 		rows := entries.Scan(tx, state.Range{Prefix: state.Key(key.Audit), After: state.Key(key.Audit, from)})

@@ -6,6 +6,7 @@ import (
 	"encoding/base64"
 
 	"github.com/weir-store/weir/core/auth/lockout"
+	"github.com/weir-store/weir/core/deadline"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -104,14 +105,25 @@ func recordAttempt(tx *op.Tx, action, operation string) {
 func (x *loginState) save(tx *op.Tx) {
 	if x.expired(tx.Time()) {
 		loginStates.Delete(tx.Tx, loginStateKey(x.Under))
+		deadline.Set(tx, visitorDeadline, x.id(), 0)
 		return
 	}
 	loginStates.Put(tx.Tx, x)
+	deadline.Set(tx, visitorDeadline, x.id(), x.expiresAt())
 }
 
 // expired reports whether the record is no longer needed.
-func (x *loginState) expired(t state.Time) bool {
-	return x.pending(t) == nil && (x.Reset == nil || t >= x.Reset.Until) && x.Misses.Expired(t) && x.Verifications.expired(t) && x.Resets.expired(t) && t >= x.ChallengeUntil
+func (x *loginState) expired(t state.Time) bool { return t >= x.expiresAt() }
+
+func (x *loginState) expiresAt() state.Time {
+	at := max(x.Misses.ExpiresAt(), x.Verifications.Since+mailPeriod, x.Resets.Since+mailPeriod, x.ChallengeUntil)
+	if x.Pending != nil {
+		at = max(at, x.Pending.Token.Until)
+	}
+	if x.Reset != nil {
+		at = max(at, x.Reset.Until)
+	}
+	return at
 }
 
 // pending returns the registration that waits for verification, or nil.

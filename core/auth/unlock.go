@@ -6,10 +6,8 @@ import (
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/identifier"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/storage/key"
 )
 
 // UnlockInput is the input of Unlock.
@@ -67,52 +65,3 @@ func (x *loginState) clearFailures(tx *op.Tx) {
 		x.save(tx)
 	}
 }
-
-// Limits of one call of FindExpired.
-const (
-	maxExpired = 100
-	maxScanned = 1000
-)
-
-// FindExpired returns the digests of records that are no longer needed, starting after a given
-// one. It also returns the digest to continue after, nil at the end.
-func FindExpired(v state.View, at state.Time, after *op.Digest) (found []op.Digest, next *op.Digest) {
-	r := state.Range{Prefix: state.Key(key.Visitor)}
-	if after != nil {
-		r.After = loginStateKey(*after)
-	}
-	seen := 0
-	loginStates.Scan(v, r).Each(func(x *loginState) bool {
-		if x.expired(at) {
-			found = append(found, x.Under)
-		}
-		seen++
-		if seen == maxScanned || len(found) == maxExpired {
-			next = &x.Under
-		}
-		return next == nil
-	})
-	return found, next
-}
-
-// ForgetInput is the input of Forget.
-type ForgetInput struct {
-	Under []op.Digest `json:"under" op:"required,max=100" doc:"digests of the records"`
-}
-
-// Forget deletes records that are no longer needed at the time of the command.
-var Forget = op.NewCommand(Ops, op.Spec[ForgetInput, op.Nothing]{
-	Name:    "forget",
-	Since:   3,
-	Summary: "Delete expired registrations and failed login attempts.",
-	Access:  op.Internal[ForgetInput]("expire"),
-	Example: ForgetInput{Under: []op.Digest{{}}},
-	Undo:    op.Final("nothing of it mattered"),
-}, func(tx *op.Tx, in ForgetInput) (op.Nothing, error) {
-	for _, under := range in.Under {
-		if x := loginStateOf(tx, under); x.expired(tx.Time()) {
-			x.save(tx)
-		}
-	}
-	return op.Nothing{}, nil
-})

@@ -14,10 +14,12 @@ import (
 
 // Catalog contains the operations of a program, indexed by name.
 type Catalog struct {
-	list     []*Operation
-	byName   map[string]*Operation
-	entities []*Entity
-	guards   []*Guard
+	list      []*Operation
+	byName    map[string]*Operation
+	entities  []*Entity
+	guards    []*Guard
+	deadlines []Deadline
+	consumers []Consumer
 }
 
 // NewCatalog returns a catalog of all operations in sets. It panics if a name is declared twice.
@@ -26,6 +28,8 @@ func NewCatalog(sets ...*Set) *Catalog {
 	for _, s := range sets {
 		c.addEntities(s)
 		c.guards = append(c.guards, s.guards...)
+		c.addDeadlines(s)
+		c.consumers = append(c.consumers, s.consumers...)
 		for _, o := range s.operations {
 			if c.byName[o.Name] != nil {
 				panic(fmt.Sprintf("op: %s is declared at %s:%d and again", o.Name, o.File, o.Line))

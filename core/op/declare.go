@@ -51,6 +51,8 @@ type Set struct {
 	operations           []*Operation
 	entities             []*Entity
 	guards               []*Guard
+	deadlines            []Deadline
+	consumers            []Consumer
 }
 
 // Operations returns the operations in order of declaration.

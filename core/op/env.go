@@ -17,6 +17,8 @@ type Env interface {
 	// Look calls fn with the newest confirmed state. The state may have changed when the
 	// command is applied, so the command checks again what must hold.
 	Look(fn func(v *View)) error
+	// Glance is like Look, but calls fn with the newest published state, without a read round. That state may be old.
+	Glance(fn func(v *View)) error
 	// Origin returns the network address of the caller and its user agent, each empty if
 	// unknown.
 	Origin() (address, agent string)

@@ -1,6 +1,7 @@
 package tenancy
 
 import (
+	"github.com/weir-store/weir/core/deadline"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -27,6 +28,13 @@ func Expired(v state.View, at state.Time) []urn.ID {
 		return len(found) < MaxExpire
 	})
 	return found
+}
+
+var _ = op.NewDeadline(Memberships, deadline.ForCommand(Expire, func(ids []urn.ID) ExpireInput { return ExpireInput{ids} }, expiries))
+
+// expiries yields the times at which memberships expire, earliest first.
+func expiries(v state.View, yield func(state.Time, string) bool) {
+	byExpiry.Scan(v, state.Range{Prefix: state.Key(key.MembershipExpiry)}).Each(func(r *Membership) bool { return yield(r.ExpiresAt, string(r.ID)) })
 }
 
 // ExpireInput is the input of Expire.

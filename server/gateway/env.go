@@ -36,11 +36,16 @@ func (n *environment) prepare(ctx context.Context, call *op.Call, caller *op.Cal
 }
 
 // confirmed calls fn with the newest confirmed state, as a caller sees it.
-func (n *environment) confirmed(ctx context.Context, call *op.Call, caller *op.Caller, fn func(v *op.View)) (err error) {
-	defer state.Guard(&err)
+func (n *environment) confirmed(ctx context.Context, call *op.Call, caller *op.Caller, fn func(v *op.View)) error {
 	if err := n.log.Confirm(ctx); err != nil {
 		return err
 	}
+	return n.published(ctx, call, caller, fn)
+}
+
+// published calls fn with the newest published state, as a caller sees it.
+func (n *environment) published(ctx context.Context, call *op.Call, caller *op.Caller, fn func(v *op.View)) (err error) {
+	defer state.Guard(&err)
 	s, err := n.states.open(ctx)
 	if err != nil {
 		return err
@@ -60,6 +65,9 @@ func (e *env) Service(s op.Service) any { return e.services.For(e.operation, s) 
 
 // Look implements op.Env.
 func (e *env) Look(fn func(v *op.View)) error { return e.confirmed(e.ctx, e.call, e.caller, fn) }
+
+// Glance implements op.Env.
+func (e *env) Glance(fn func(v *op.View)) error { return e.published(e.ctx, e.call, e.caller, fn) }
 
 // Origin implements op.Env.
 func (e *env) Origin() (address, agent string) {

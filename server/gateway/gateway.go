@@ -115,6 +115,8 @@ type Config struct {
 	// Services are the services of the node that operations use. The gateway adds
 	// auth.GuessLimit.
 	Services op.Services
+	// LeadingTerm returns the term in which this node leads, or 0. It is nil for a store without other nodes.
+	LeadingTerm func() uint64
 	// Clock is the cluster's clock; Random is the source of secrets.
 	Clock  func() time.Time
 	Random io.Reader
@@ -136,6 +138,7 @@ type Gateway struct {
 	validator     *validator
 	authorizer    *authorizer
 	proposer      *proposer
+	lease         *lease
 	replies       *replyBuilder
 	queries       *queryRunner
 	traces        *traceWriter
@@ -157,6 +160,7 @@ func New(c Config) *Gateway {
 	g := &Gateway{config: c, sealer: newSealer(c.Random, c.Keys)}
 	g.states = newStateReader(c.Engine, c.Clock, c.Catalog, c.Authorizer)
 	available := newAvailability(c.Log, g.states)
+	g.lease = newLease(c.Log, c.LeadingTerm)
 	g.proposer = newProposer(c.Log)
 	g.internal = newInternalRunner(c.Catalog, available, g.proposer)
 	g.traces = newTraceWriter(c.Catalog, g.internal, c.Logger)

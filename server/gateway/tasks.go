@@ -1,12 +1,14 @@
 package gateway
 
 import (
+	"cmp"
 	"context"
 	"time"
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
 )
 
 // The methods in this file implement runner.Store, for background tasks.
@@ -31,15 +33,42 @@ func (g *Gateway) Look(fn func(v state.View) error) (err error) {
 }
 
 // Confirmed calls fn with the newest confirmed state, without a caller.
-func (g *Gateway) Confirmed(ctx context.Context, fn func(v *op.View) error) (err error) {
-	failed := g.queries.environment.confirmed(ctx, &op.Call{}, &op.Caller{}, func(v *op.View) {
+func (g *Gateway) Confirmed(ctx context.Context, fn func(v *op.View) error) error {
+	if err := g.config.Log.Confirm(ctx); err != nil {
+		return err
+	}
+	return g.published(ctx, fn)
+}
+
+// Leading calls fn with the newest published state under a recent confirmation that this node leads. It waits while the
+// cluster is paused.
+func (g *Gateway) Leading(ctx context.Context, fn func(v *op.View) error) error {
+	for {
+		if err := g.lease.confirm(ctx); err != nil {
+			return err
+		}
+		seen, paused := g.Published(), false
+		err := g.published(ctx, func(v *op.View) error {
+			if _, paused = system.Paused(v); paused {
+				return nil
+			}
+			return fn(v)
+		})
+		if err != nil || !paused {
+			return err
+		}
+		if err := g.WaitChange(ctx, seen); err != nil {
+			return err
+		}
+	}
+}
+
+func (g *Gateway) published(ctx context.Context, fn func(v *op.View) error) (err error) {
+	failed := g.queries.environment.published(ctx, &op.Call{}, &op.Caller{}, func(v *op.View) {
 		v.Sealer = g.queries.environment
 		err = fn(v)
 	})
-	if failed != nil {
-		return failed
-	}
-	return err
+	return cmp.Or(failed, err)
 }
 
 // Published returns the newest revision that this node has published.

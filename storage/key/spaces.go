@@ -32,6 +32,8 @@ var (
 	Setting         = Declare(Space{ID: 0x02, Layer: "system", Name: "setting", Hot: true})
 	Idempotency     = Declare(Space{ID: 0x03, Layer: "system", Name: "idempotency", Volatile: true})
 	IdempotencyTime = Declare(Space{ID: 0x04, Layer: "system", Name: "idempotency_time", Volatile: true})
+	Deadline        = Declare(Space{ID: 0xE030, Layer: "system", Name: "deadline", Volatile: true})
+	DeadlineTime    = Declare(Space{ID: 0xE031, Layer: "system", Name: "deadline_time", Volatile: true})
 	JoinToken       = Declare(Space{ID: 0x05, Layer: "system", Name: "join_token"})
 	Member          = Declare(Space{ID: 0x06, Layer: "system", Name: "member"})
 	IdempotencyDay  = Declare(Space{ID: 0xE010, Layer: "system", Name: "idempotency_day", Volatile: true})
@@ -149,6 +151,7 @@ var (
 	AuditLink        = Declare(Space{ID: 0x6A, Layer: "audit", Name: "audit_link"})
 	AuditBase        = Declare(Space{ID: 0x6B, Layer: "audit", Name: "audit_base"})
 	AuditHold        = Declare(Space{ID: 0x6C, Layer: "audit", Name: "audit_hold"})
+	AuditRestore     = Declare(Space{ID: 0xE032, Layer: "audit", Name: "audit_restore"})
 	AuditExport      = Declare(Space{ID: 0x6D, Layer: "audit", Name: "audit_export"})
 	AuditRetention   = Declare(Space{ID: 0x6E, Layer: "audit", Name: "audit_retention"})
 

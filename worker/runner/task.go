@@ -12,10 +12,14 @@ import (
 // Task is a loop that runs on the leader only.
 type Task struct {
 	Name string
-	// Run works until the context ends. After an error or a panic, it is called again.
+	// Run works until the context ends or no work can come any more. After an error or a panic, it is called again.
 	Run func(ctx context.Context) error
 	// Outward tasks have effects outside the cluster. They do not run while the cluster is paused.
 	Outward bool
+	// Blocking tasks must be done before the tasks that are listed after them start.
+	Blocking bool
+	// Position returns the last processed entry, for a task that follows the audit trail. It is called concurrently with Run.
+	Position func(v state.View) uint64
 }
 
 // Store is the interface of the node for background tasks.
@@ -26,6 +30,9 @@ type Store interface {
 	Look(fn func(v state.View) error) error
 	// Confirmed calls fn with a state that includes everything that was acknowledged before the call. The view has no caller.
 	Confirmed(ctx context.Context, fn func(v *op.View) error) error
+	// Leading must precede each effect outside the cluster. It is like Confirmed, but shares one read round among the calls
+	// of 100 ms, fails if this node is not the leader, and waits while the cluster is paused.
+	Leading(ctx context.Context, fn func(v *op.View) error) error
 	// Published returns the newest published revision.
 	Published() uint64
 	// WaitChange returns when a revision after the given one is published, or with the error of the context.
@@ -47,6 +54,7 @@ func OnChange(s Store, pause time.Duration, step Step) func(context.Context) err
 			if err != nil {
 				return err
 			}
+			Report(ctx, nil)
 			Sleep(ctx, pause)
 			Wait(ctx, s, seen, due)
 		}

@@ -33,11 +33,14 @@ func (f *Failures) Until() state.Time {
 }
 
 // Expired reports whether the failures no longer count.
-func (f *Failures) Expired(t state.Time) bool {
+func (f *Failures) Expired(t state.Time) bool { return t >= f.ExpiresAt() }
+
+// ExpiresAt returns the time from which the failures no longer count.
+func (f *Failures) ExpiresAt() state.Time {
 	if f.Count < free {
-		return t >= f.First+window
+		return f.First + window
 	}
-	return t >= f.Until()+window
+	return f.Until() + window
 }
 
 // Add counts n failures.

@@ -1,6 +1,10 @@
 package impersonation
 
 import (
+	"cmp"
+	"slices"
+
+	"github.com/weir-store/weir/core/deadline"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
@@ -152,4 +156,35 @@ func Expired(v state.View, at state.Time) (ids []urn.ID) {
 		}
 	}
 	return ids
+}
+
+var _ = op.NewDeadline(Ops, deadline.ForCommand(Expire, func(ids []urn.ID) ExpireInput { return ExpireInput{ids} }, expiries))
+
+// expiries yields the times at which the open impersonations end, earliest first.
+func expiries(v state.View, yield func(state.Time, string) bool) {
+	all := listOpen(v)
+	ends := make([]deadline.Key, len(all))
+	for i, r := range all {
+		ends[i] = deadline.Key{At: r.endsAt(v), ID: string(r.ID)}
+	}
+	slices.SortStableFunc(ends, func(a, b deadline.Key) int { return cmp.Compare(a.At, b.At) })
+	for _, end := range ends {
+		if !yield(end.At, end.ID) {
+			return
+		}
+	}
+}
+
+// endsAt returns the first time at which an impersonation is not in force. That is before its expiry if the credential of the
+// actor ends first; a binary search finds it then.
+func (r *Record) endsAt(v state.View) state.Time {
+	inForce, ended := state.Time(0), r.ExpiresAt
+	for t := ended - 1; t > inForce; t = (inForce + ended) / 2 {
+		if r.endReason(v, t) == "" {
+			inForce = t
+		} else {
+			ended = t
+		}
+	}
+	return ended
 }

@@ -1,6 +1,7 @@
 package invitation
 
 import (
+	"github.com/weir-store/weir/core/deadline"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
@@ -24,6 +25,13 @@ func Expired(v state.View, at state.Time) []urn.ID {
 		return len(found) < MaxExpire
 	})
 	return found
+}
+
+var _ = op.NewDeadline(Ops, deadline.ForCommand(Expire, func(ids []urn.ID) ExpireInput { return ExpireInput{ids} }, expiries))
+
+// expiries yields the times at which invitations expire, earliest first.
+func expiries(v state.View, yield func(state.Time, string) bool) {
+	byExpiry.Scan(v, state.Range{Prefix: state.Key(key.InvitationExpiry)}).Each(func(r *Row) bool { return yield(r.ExpiresAt, string(r.ID)) })
 }
 
 // ExpireInput is the input of Expire.

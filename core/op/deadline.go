@@ -1,0 +1,50 @@
+package op
+
+import (
+	"context"
+	"slices"
+
+	"github.com/weir-store/weir/core/state"
+)
+
+// Deadline declares what happens to the records of one kind when their time has come. See package deadline.
+type Deadline struct {
+	// Kind is a unique name. It is stored, so it must not change.
+	Kind string
+	// Index yields the pending deadlines, earliest first, for a layer that has its own index by time. Other layers call
+	// deadline.Set.
+	Index func(v state.View, yield func(at state.Time, id string) bool)
+	// Handle runs when the log is applied. It must read the record again, and do nothing if it is not due any more.
+	Handle func(tx *Tx, id string) error
+	// Propose runs on the leader and proposes a command of the layer for at most 100 records. That command must move or remove
+	// their deadlines. Propose is used if Handle is nil, and below the feature level of deadline.run.
+	Propose func(ctx context.Context, system Runner, ids []string) error
+}
+
+// NewDeadline declares a kind of deadline and adds it to set.
+func NewDeadline(set *Set, d Deadline) Deadline {
+	set.deadlines = append(set.deadlines, d)
+	return d
+}
+
+func (c *Catalog) addDeadlines(s *Set) {
+	for _, d := range s.deadlines {
+		if _, declared := c.Deadline(d.Kind); declared {
+			panic("op: the deadline " + d.Kind + " is declared twice")
+		}
+		c.deadlines = append(c.deadlines, d)
+	}
+}
+
+// Deadlines returns all kinds of deadlines.
+func (c *Catalog) Deadlines() []Deadline { return slices.Clone(c.deadlines) }
+
+// Deadline returns the declaration of a kind.
+func (c *Catalog) Deadline(kind string) (Deadline, bool) {
+	for _, d := range c.deadlines {
+		if d.Kind == kind {
+			return d, true
+		}
+	}
+	return Deadline{}, false
+}
