@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/auth/oidc"
 	"github.com/weir-store/weir/core/compliance"
 	"github.com/weir-store/weir/core/deadline"
+	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/account"
 	"github.com/weir-store/weir/core/identity/apikey"
@@ -75,6 +76,7 @@ func Sets() []*op.Set {
 		audit.Holds,
 		temporal.Ops,
 		temporal.Rollbacks,
+		events.Ops,
 		compliance.Ops,
 	}
 }

@@ -218,8 +218,8 @@ func (w *writer) facts() ([]chain.Fact, error) {
 	return facts, nil
 }
 
-// digestPrefix marks a text that was replaced by its digest.
-const digestPrefix = "hmac-sha256:"
+// DigestPrefix marks a text that was replaced by its digest.
+const DigestPrefix = "hmac-sha256:"
 
 // textOrDigest returns ids and names that a program chose unchanged. Other text can be
 // content that must be erased later, which is not possible in a hash chain, so the entry
@@ -230,7 +230,7 @@ func (w *writer) textOrDigest(name, text string) string {
 	if chain.IsWord(text) && !containsToken(text) {
 		return text
 	}
-	return digestPrefix + w.digest(name, []byte(text))
+	return DigestPrefix + w.digest(name, []byte(text))
 }
 
 // containsToken is urn.ContainsToken for a text. It allocates no memory for ids and names.

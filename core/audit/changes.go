@@ -53,7 +53,7 @@ const (
 func FindChanges(v *op.View, after uint64, until state.Time, keep func(c *Change) bool) *Changes {
 	t := open(v)
 	f := &Changes{v: v, trail: t, keep: keep, from: max(after, t.base) + 1, lists: map[urn.ID]*changeList{}}
-	f.end = max(f.from-1, min(t.size, before(v.Now, until+1)))
+	f.end = max(f.from-1, min(t.size, Before(v.Now, until+1)))
 	if v.AuditIndex != nil {
 		f.index = v.AuditIndex.Reader()
 		f.index.Find(op.Term{}) // the first search adds the entries that the index left for later

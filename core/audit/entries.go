@@ -35,7 +35,7 @@ var Entries = op.NewQuery(Ops, op.Spec[EntriesInput, op.Page[Entry]]{
 	t := open(v)
 	t.recordRead("audit.entries", in.facts()...)
 	descending := in.Order != "" && in.Order[0] == '-'
-	after, f := parseCursor(in.Cursor)
+	after, f := ParseCursor(in.Cursor)
 	if f != nil {
 		return op.Page[Entry]{}, f
 	}
@@ -66,8 +66,8 @@ var Entries = op.NewQuery(Ops, op.Spec[EntriesInput, op.Page[Entry]]{
 // AdminEntries lists all entries, for administrators.
 var AdminEntries = op.AdminQuery(Ops, Entries, "GET /v1/admin/audit/entries", op.ReadAudit)
 
-// parseCursor returns the last sequence of the previous page, or 0 without a cursor.
-func parseCursor(cursor string) (uint64, *fault.Fault) {
+// ParseCursor returns the last sequence of the previous page, or 0 without a cursor.
+func ParseCursor(cursor string) (uint64, *fault.Fault) {
 	if cursor == "" {
 		return 0, nil
 	}
@@ -111,15 +111,15 @@ func (t *trail) walk(m *match, f *Filter, after uint64, descending bool) *iterat
 	case after != 0:
 		low = max(low, after+1)
 	case descending && f.Until != 0:
-		high = min(high, before(t.v.Now, f.Until+1))
+		high = min(high, Before(t.v.Now, f.Until+1))
 	case !descending && f.Since != 0:
-		low = max(low, before(t.v.Now, f.Since)+1)
+		low = max(low, Before(t.v.Now, f.Since)+1)
 	}
 	return begin(t.v, m, low, high, descending)
 }
 
-// before returns the number of entries before a time.
-func before(v state.View, t state.Time) uint64 {
+// Before returns the number of entries before a time. The view must be of the newest state.
+func Before(v state.View, t state.Time) uint64 {
 	at := t.String()
 	return last(v, func(r *row) bool { return chain.Text(r.Entry, "timestamp") < at })
 }
@@ -203,7 +203,7 @@ var ChildrenOf = op.NewQuery(Ops, op.Spec[ChildrenInput, op.Page[Entry]]{
 	Result:  op.NewPage([]Entry{example}, ""),
 }, func(v *op.View, in ChildrenInput) (op.Page[Entry], error) {
 	t := open(v)
-	after, f := parseCursor(in.Cursor)
+	after, f := ParseCursor(in.Cursor)
 	if f != nil {
 		return op.Page[Entry]{}, f
 	}

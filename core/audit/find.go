@@ -126,6 +126,21 @@ func CheckParentTrace(v *op.View, parent urn.ID) *fault.Fault {
 // If more is true, the walk can continue after done.
 func Walk(v *op.View, f Filter, after uint64, descending bool, fn func(e *chain.Entry) (on bool)) (done uint64, more bool) {
 	w, m := open(v).iterate(&f, after, descending)
+	return w.each(m, fn)
+}
+
+// Search is like Walk for entries that also have one term of each list. The field of a term is a member of the entry. A
+// target in the filter selects only the entries about the target itself.
+func Search(v *op.View, f Filter, terms [][]op.Term, after uint64, descending bool, fn func(e *chain.Entry) (on bool)) (done uint64, more bool) {
+	m := newMatch(&f)
+	for _, c := range terms {
+		m.conditions = append(m.conditions, c)
+	}
+	return open(v).walk(m, &f, after, descending).each(m, fn)
+}
+
+// each calls fn for the matching entries of one page, and closes the iterator.
+func (w *iterator) each(m *match, fn func(e *chain.Entry) (on bool)) (done uint64, more bool) {
 	defer w.close()
 	for range maxScan {
 		r, more := w.next()
@@ -135,7 +150,7 @@ func Walk(v *op.View, f Filter, after uint64, descending bool, fn func(e *chain.
 		if r == nil {
 			break
 		}
-		passes, outside := m.matches(r, descending)
+		passes, outside := m.matches(r, w.descending)
 		if outside {
 			return 0, false
 		}

@@ -36,7 +36,7 @@ func olderThan(v state.View, now state.Time, days uint64) uint64 {
 	if state.Time(days) > now/day {
 		return base(v).Size
 	}
-	return before(v, now-state.Time(days)*day+1)
+	return Before(v, now-state.Time(days)*day+1)
 }
 
 // GetRetentionInput is empty: there is one policy.

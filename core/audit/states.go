@@ -54,7 +54,7 @@ func (s *stateVerifier) add(r *row) {
 		s.erased++
 	}
 	t.id = urn.ID(chain.Text(r.Entry, "target_id"))
-	if e, ok := s.check.Catalog.Entity(chain.Text(r.Entry, "entity")); ok && t.id != "" && !strings.HasPrefix(string(t.id), digestPrefix) {
+	if e, ok := s.check.Catalog.Entity(chain.Text(r.Entry, "entity")); ok && t.id != "" && !strings.HasPrefix(string(t.id), DigestPrefix) {
 		t.entity, t.opening = e, bytes.Clone(t.opening) // the row is reused
 		s.claims = append(s.claims, t)
 	}

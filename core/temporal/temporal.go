@@ -136,6 +136,9 @@ func (t target) mayRead(v *op.View) op.Decision {
 	return d
 }
 
+// MayRead reports whether the caller may see the history of an entity.
+func MayRead(v *op.View, e *op.Entity, id urn.ID) bool { return target{e, id}.mayRead(v).Allowed }
+
 // hidden returns the error for an entity that the caller may not see.
 func (t target) hidden(action string, d op.Decision) error {
 	return op.DeniedAsNotFound(action, t.opTarget(), d)

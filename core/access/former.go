@@ -1,0 +1,66 @@
+package access
+
+import (
+	"slices"
+
+	"github.com/weir-store/weir/core/identity"
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/tenancy/tuple"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// ReadBefore reports whether the caller could read an object at a revision and its time, and has lost the access only
+// because the object was deleted or is not shared any more. The caller must still have the membership or the tuple that
+// gave the access, and the current rules apply.
+func ReadBefore(v *op.View, object urn.ID, revision uint64, at state.Time) bool {
+	h, ok := objects.Find(v.Now, object)
+	if !ok || !mayBeWithdrawn(v.Now, h) || !inOrg(v.Now, op.Object(object), v.OrgID()) {
+		return false
+	}
+	p, ok := identity.Find(v.Now, v.Caller.ID)
+	if !ok || p.Lifecycle != identity.Active {
+		return false
+	}
+	// With Explain, the decision for a former owner has the other reasons too.
+	r := op.Request{Principal: p.ID, Action: "read", Target: op.Object(object), Need: op.Read, Time: at, Environment: v.Trace.EnvironmentID, Explain: true}
+	var then op.Decision
+	v.AtRevision(revision, func(past state.View) { then = decide(past, r) })
+	if !then.Allowed {
+		return false
+	}
+	why := slices.DeleteFunc(then.Reasons, func(way op.Reason) bool { return way.Level == op.None || !stillHeld(v, &way) })
+	why = applyCut(why, orgCut(v.Now, h.OrgID, p.ID, v.Time), false)
+	return newEvaluator(v.Now, p, v.Time, r.Environment).decide(&r, why).Allowed
+}
+
+// maxQuickShares is the number of shares that mayBeWithdrawn reads.
+const maxQuickShares = 32
+
+// mayBeWithdrawn returns false if an object is certainly not deleted and has all shares that it ever had. Most events
+// that a caller cannot see then cost no decision about the past.
+func mayBeWithdrawn(v state.View, h *objects.Header) bool {
+	maybe, n := h.Lifecycle == objects.Tombstoned, 0
+	tenancy.Shares(v, h.ID).Each(func(p *tenancy.Projection) bool {
+		n++
+		maybe = maybe || !p.Live() || n > maxQuickShares
+		return !maybe
+	})
+	return maybe
+}
+
+// stillHeld reports whether the caller still has the tuple of a reason, or a role that can read in its scope.
+func stillHeld(v *op.View, way *op.Reason) bool {
+	switch way.Via {
+	case op.ViaTuple:
+		t, ok := tuple.Find(v.Now, way.TupleID)
+		return ok && t.InactiveReason(v.Now, v.Time) == tuple.ReasonDeleted
+	case op.ViaMembership, op.ViaHierarchy:
+		subject := tenancy.SubjectOf(v.Now, v.Caller.ID)
+		held := effective(v.Now, subject.Held(v.Now, way.ScopeID), v.Time)
+		return slices.ContainsFunc(held, func(m tenancy.Holding) bool { return m.Role.Cap() >= op.Read })
+	}
+	return false
+}

@@ -1,0 +1,43 @@
+package events
+
+import (
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/storage/key"
+)
+
+// Entity is the entity in the audit entries of custom and inbound events.
+const Entity = "event"
+
+const (
+	actionEmit = "emit"
+	// ActionReceive is the action in the audit entries of inbound events.
+	ActionReceive = "receive"
+)
+
+// retention is how long the data of an event is stored: 90 days.
+const retention state.Time = 90 * 24 * 3600 * 1e6
+
+// dataRow is the data of a custom or inbound event. It is not in the audit entry, where it could not be deleted.
+type dataRow struct {
+	ID   urn.ID  `cbor:"1,keyasint"`
+	Data op.JSON `cbor:"2,keyasint"`
+}
+
+func dataKey(id urn.ID) key.Key { return state.Key(key.EventData, id) }
+
+var stored = state.NewTable(state.Spec[dataRow]{
+	Space: key.EventData,
+	Key:   func(r *dataRow) key.Key { return dataKey(r.ID) },
+})
+
+// Add records an event with data of its own and returns its ID. r has the action, the scope and the target; name is the
+// second part of the type.
+func Add(tx *op.Tx, r op.Record, name string, data op.JSON) urn.ID {
+	r.Entity, r.Metadata = Entity, []fault.Member{{Name: factName, Value: name}}
+	id := IDOf(tx.RecordWithID(r))
+	stored.Insert(tx.Tx, &dataRow{ID: id, Data: data})
+	return id
+}

@@ -1,0 +1,121 @@
+// Package events derives events from the audit trail, and decides which principals see them. Only custom and inbound
+// events store data of their own.
+package events
+
+import (
+	"strings"
+
+	"github.com/weir-store/weir/core/audit"
+	"github.com/weir-store/weir/core/audit/chain"
+	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// Ops contains the operations on events.
+var Ops = &op.Set{Noun: "event", InOrgs: true, Doc: "An event reports a change to the principals that have access to its target."}
+
+const (
+	// Since is the feature level of the commands of this layer.
+	Since = 7
+	// Prefix is the prefix of event IDs.
+	Prefix = "evt"
+)
+
+// Event is a change, as the principals with access to its target see it.
+type Event struct {
+	ID          urn.ID     `json:"id" doc:"ID of the event; it has the digits of its audit entry"`
+	Type        string     `json:"type" doc:"what happened, such as object.updated; see event.types"`
+	Time        state.Time `json:"time" doc:"time of the change"`
+	Sequence    uint64     `json:"sequence" doc:"position in the audit trail; later events have higher ones"`
+	Revision    uint64     `json:"revision" doc:"revision of the state after the change"`
+	ActorID     urn.ID     `json:"actor_id" doc:"the principal that made the change; system for the cluster itself"`
+	TargetType  string     `json:"target_type" doc:"for objects the type that the application chose, otherwise the entity"`
+	TargetID    urn.ID     `json:"target_id" doc:"the record that changed"`
+	ScopeID     urn.ID     `json:"scope_id,omitempty" doc:"the scope that the target belongs to"`
+	OrgID       urn.ID     `json:"org_id,omitempty" doc:"the organization that the target belongs to"`
+	Version     uint64     `json:"version,omitempty" doc:"the version of an object after the change"`
+	Data        *op.JSON   `json:"data" doc:"IDs and details of the change, or the data of a custom or inbound event; null if that has expired or you may not read it"`
+	DataExpired bool       `json:"data_expired,omitempty" doc:"whether the data was deleted, which happens after 90 days"`
+
+	// Entry is the audit entry of the event. It is not part of replies.
+	Entry *chain.Entry `json:"-"`
+}
+
+// Columns implements op.Tabular.
+func (Event) Columns() []string {
+	return []string{"time", "type", "actor_id", "target_type", "target_id", "id"}
+}
+
+// Of returns the event of an audit entry, if it has one. Show completes it for a caller.
+func Of(entry *chain.Entry) (*Event, bool) {
+	name := typeOf(entry)
+	if name == "" {
+		return nil, false
+	}
+	at, f := state.ParseLoggedTime(entry.Timestamp)
+	return &Event{
+		ID: IDOf(entry.ID), Type: name, Time: at, Sequence: entry.Sequence, Revision: entry.Revision, ActorID: entry.ActorID,
+		TargetType: entry.TargetType, TargetID: entry.TargetID, ScopeID: entry.ScopeID, OrgID: urn.ID(fact(entry, factOrg)), Entry: entry,
+	}, f == nil
+}
+
+// IDOf returns the ID of the event of an audit entry.
+func IDOf(entry urn.ID) urn.ID { return Prefix + entry[len(urn.PrefixAudit):] }
+
+// Find returns the event with an ID, without checking access.
+func Find(v *op.View, id urn.ID) (*Event, bool) {
+	if !urn.IsValid(id, Prefix) {
+		return nil, false
+	}
+	sequence, ok := audit.SequenceOf(v.Now, urn.PrefixAudit+id[len(Prefix):])
+	if !ok {
+		return nil, false
+	}
+	entry, _ := audit.EntryAt(v.Now, sequence)
+	return Of(entry)
+}
+
+// Members of the metadata of audit entries.
+const (
+	factOrg       = "org_id"
+	factVersion   = "after_version"
+	factLifecycle = "lifecycle"
+	factName      = "name"
+)
+
+// fact returns a member of an entry's metadata, or "". IDs and words contain no escaped characters.
+func fact(entry *chain.Entry, name string) string {
+	return strings.Trim(string(canon.Peek(entry.Metadata, name)), `"`)
+}
+
+// target returns the record that the event is about.
+func (e *Event) target() op.Target {
+	switch {
+	case e.Entry.Entity != Entity:
+		return op.Target{Entity: e.Entry.Entity, ID: e.TargetID}
+	case e.Entry.Action == ActionReceive:
+		return op.Scope(e.ScopeID) // only administrators can read the source
+	}
+	return targetOf(e.TargetID)
+}
+
+// targetOf returns the object, scope or principal with an ID.
+func targetOf(id urn.ID) op.Target {
+	switch {
+	case urn.IsValid(id, urn.PrefixObject):
+		return op.Object(id)
+	case urn.IsValid(id, urn.PrefixScope, urn.PrefixOrg):
+		return op.Scope(id)
+	}
+	return op.Principal(id)
+}
+
+var exampleData = op.JSON(`{"before_version":1}`)
+
+// Example is an event for the documentation.
+var Example = Event{
+	ID: "evt_01890a5d0c1e7000a000000000000006", Type: "object.updated", Time: 1767225600000000, Sequence: 42, Revision: 80,
+	ActorID: "alice", TargetType: "note", TargetID: "obj_01890a5d0c1e7000a000000000000003", Version: 2, Data: &exampleData,
+}

@@ -1,0 +1,130 @@
+package events
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/weir-store/weir/core/audit"
+	"github.com/weir-store/weir/core/audit/chain"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// maxTypes is the maximum number of types in a filter.
+const maxTypes = 20
+
+// Filter selects events. Empty fields are ignored.
+type Filter struct {
+	Type       string     `json:"type,omitempty" op:"query,max=2048" doc:"only these types: up to 20, separated by commas; object.* matches all events of objects"`
+	TargetID   urn.ID     `json:"target_id,omitempty" op:"query,max=512" doc:"only events about this record"`
+	TargetType string     `json:"target_type,omitempty" op:"query,compared=object_type,max=128" doc:"only targets of this type"`
+	ScopeID    urn.ID     `json:"scope_id,omitempty" op:"query,id=scp|org" doc:"only events about this scope, its records, and the objects that were shared into it at the time; without the scopes below it"`
+	ActorID    urn.ID     `json:"actor_id,omitempty" op:"query,max=128" doc:"only changes by this principal"`
+	Since      state.Time `json:"since,omitzero" op:"query" doc:"only from this time on"`
+	Until      state.Time `json:"until,omitzero" op:"query" doc:"only up to this time"`
+}
+
+func (f *Filter) patterns() []string {
+	return strings.FieldsFunc(f.Type, func(r rune) bool { return r == ',' || r == ' ' })
+}
+
+// Validate returns a fault for a filter that no event can match.
+func (f *Filter) Validate() *fault.Fault {
+	patterns := f.patterns()
+	switch {
+	case len(patterns) > maxTypes:
+		return Invalid("type", "must list at most 20 types; use a wildcard, such as object.*")
+	case f.Type != "" && len(patterns) == 0, slices.ContainsFunc(patterns, func(p string) bool { return !CheckType(p) }):
+		return Invalid("type", "contains an unknown event type; use those of event.types, in lower case, or a wildcard such as object.*")
+	case f.Until != 0 && f.Until < f.Since:
+		return Invalid("until", "must not be before since")
+	}
+	return nil
+}
+
+// Invalid returns the fault for a member of an input.
+func Invalid(member, detail string) *fault.Fault {
+	return fault.New(fault.ValidationFailed, "%s %s", member, detail).At(fault.Item{Pointer: "/" + member, Code: string(fault.ValidationFailed), Detail: detail})
+}
+
+// Matches reports whether an event matches the filter, apart from its scope; see InScope.
+func (f *Filter) Matches(e *Event) bool {
+	return (f.TargetID == "" || f.TargetID == e.TargetID) && (f.TargetType == "" || f.TargetType == e.TargetType) &&
+		(f.ActorID == "" || f.ActorID == e.ActorID) && f.Since <= e.Time && (f.Until == 0 || e.Time <= f.Until) &&
+		MatchType(f.patterns(), e.Type)
+}
+
+// Select returns the event of an audit entry, if it matches the filter and the caller may see it.
+func (f *Filter) Select(v *op.View, entry *chain.Entry) (Event, bool) {
+	e, ok := Of(entry)
+	if !ok || !f.Matches(e) || !InScope(v, e, f.ScopeID) || !Visible(v, e) {
+		return Event{}, false
+	}
+	return Show(v, e), true
+}
+
+// InScope reports whether the target of an event is a scope, belongs to it, or was shared into it at the revision of the
+// event. If the view has a caller, only the shares count that the caller may see. An empty scope matches all events.
+func InScope(v *op.View, e *Event, scope urn.ID) (shared bool) {
+	switch {
+	case scope == "" || e.ScopeID == scope:
+		return true
+	case e.Entry.Entity != op.EntityObject:
+		return false
+	case e.OrgID == scope:
+		return true
+	}
+	p, ok := tenancy.Projected(v.Now, scope, e.TargetID)
+	if !ok || v.Caller.ID != "" && !v.Caller.Holds(op.ReadAudit) && !seesProjection(v, p) {
+		return false
+	}
+	if p.Version == 1 && p.ProjectedAt != e.Time {
+		return p.ProjectedAt < e.Time
+	}
+	v.AtRevision(e.Revision, func(past state.View) {
+		p, ok = tenancy.Projected(past, scope, e.TargetID)
+		shared = ok && p.Live()
+	})
+	return shared
+}
+
+// search returns conditions that the entries of all matching events meet, for the index of the audit trail.
+func (f *Filter) search() (audit.Filter, [][]op.Term) {
+	terms := typeTerms(f.patterns())
+	if f.ScopeID != "" { // the entries of objects name no scope
+		terms = append(terms, []op.Term{{Field: "scope_id", Text: string(f.ScopeID)}, {Field: "entity", Text: op.EntityObject}})
+	}
+	return audit.Filter{TargetID: f.TargetID, TargetType: f.TargetType, ActorID: f.ActorID, Since: f.Since, Until: f.Until}, terms
+}
+
+// typeTerms returns the entities of the types that match the patterns and, if they are known, their actions.
+func typeTerms(patterns []string) [][]op.Term {
+	if len(patterns) == 0 || slices.Contains(patterns, wildcard) {
+		return nil
+	}
+	var entities, actions []string
+	anyAction := false
+	for _, pattern := range patterns {
+		entity, word, _ := strings.Cut(pattern, ".")
+		some := actionsOf(entity, word)
+		actions, anyAction = append(actions, some...), anyAction || some == nil
+		entities = append(entities, cmp.Or(sourceOf(entity).entity, Entity))
+	}
+	if anyAction {
+		return [][]op.Term{termsOf("entity", entities)}
+	}
+	return [][]op.Term{termsOf("entity", entities), termsOf("action", actions)}
+}
+
+func termsOf(field string, texts []string) []op.Term {
+	slices.Sort(texts)
+	terms := make([]op.Term, 0, len(texts))
+	for _, text := range slices.Compact(texts) {
+		terms = append(terms, op.Term{Field: field, Text: text})
+	}
+	return terms
+}

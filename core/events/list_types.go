@@ -1,0 +1,48 @@
+package events
+
+import (
+	"cmp"
+	"strings"
+
+	"github.com/weir-store/weir/core/op"
+)
+
+// EventType describes a type of events.
+type EventType struct {
+	Name        string `json:"name" doc:"the type, as in events and filters"`
+	Entity      string `json:"entity" doc:"the kind of record that the events are about"`
+	Description string `json:"description" doc:"when the events occur"`
+}
+
+// EventTypes is the result of Types.
+type EventTypes struct {
+	Items []EventType `json:"items" doc:"all types"`
+}
+
+// phrases end the descriptions of types whose word does not follow "was".
+var phrases = map[string]string{
+	lifecycleChanged: "changed its status; data.lifecycle is the new one",
+	"restored":       "was restored to an earlier state",
+	"test":           "was sent a test message",
+	"expired":        "has expired",
+}
+
+// Types lists the event types.
+var Types = op.NewQuery(Ops, op.Spec[op.Nothing, EventTypes]{
+	Name:    "types",
+	Summary: "List the types of events.",
+	Route:   "GET /v1/events/types",
+	Access:  op.Anyone[op.Nothing]("list"),
+	Result:  EventTypes{[]EventType{{"object.updated", op.EntityObject, "An object was updated."}}},
+}, func(*op.View, op.Nothing) (EventTypes, error) {
+	all := []EventType{
+		{custom + ".*", custom, "An application sent an event with event.emit."},
+		{inbound + ".*", inbound, "Another system sent a webhook to the source with this name."},
+	}
+	for _, s := range sources {
+		for word := range strings.FieldsSeq(s.words) {
+			all = append(all, EventType{s.entity + "." + word, s.entity, s.noun + " " + cmp.Or(phrases[word], "was "+word) + "."})
+		}
+	}
+	return EventTypes{all}, nil
+})

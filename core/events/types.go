@@ -1,0 +1,166 @@
+package events
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/weir-store/weir/core/audit/chain"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/tenancy"
+)
+
+// source is an entity whose audit entries are events of the types <entity>.<word>.
+type source struct {
+	entity string
+	// noun begins the descriptions of the types.
+	noun string
+	// get is the operation that shows the entity, if there is one.
+	get   string
+	words string
+}
+
+// sources lists all event types. A new layer adds its entities here, and its actions to verbs or to Silent.
+var sources = []source{
+	{"cluster", "The cluster", "", "created updated restored"},
+	{"credential", "An API key", "key.get", "created updated revoked archived restored"},
+	{"hold", "A legal hold", "", "created updated"},
+	{"identifier", "An identifier of a user", "", "created updated revoked restored"},
+	{"impersonation", "An impersonation", "impersonation.get", "started stopped restored"},
+	{"inbox_source", "A source of inbound webhooks", "inbox.get", "created updated archived restored"},
+	{"invitation", "An invitation", "invitation.get", "created accepted declined revoked expired restored"},
+	{"join_token", "A join token", "", "created updated revoked restored"},
+	{"limit", "A rate limit", "", "updated restored"},
+	{"membership", "A membership", "membership.get", "created updated revoked transferred restored"},
+	{"mfa_policy", "A policy for multi-factor authentication", "", "updated"},
+	{"node", "A member of the cluster", "", "created updated revoked"},
+	{"object", "An object", "object.get", "created updated deleted transferred restored"},
+	{"object_type", "An object type", "object_type.get", "updated restored"},
+	{"oidc_provider", "An identity provider", "", "created updated restored"},
+	{"principal", "A principal", "principal.get", "created updated lifecycle_changed unlocked restored"},
+	{"principal_relationship", "A relationship between principals", "relationship.get", "created updated revoked restored"},
+	{"projection", "A share of an object into a scope", "", "created revoked restored"},
+	{"quota", "The quota of an organization", "quota.get", "updated restored"},
+	{"read_policy", "A read audit policy", "", "updated restored"},
+	{"registry", "The registry", "", "lifecycle_changed restored"},
+	{"registry_entry", "A registry entry", "registry.get", "created updated lifecycle_changed unregistered restored"},
+	{"registry_kind", "A kind of registry entries", "", "created"},
+	{"role", "A role", "role.get", "created updated lifecycle_changed restored"},
+	{"rule", "A rule", "rule.get", "created updated lifecycle_changed restored"},
+	{"rule_binding", "A binding of a rule", "", "created updated restored"},
+	{"scope", "A scope or an organization", "scope.get", "created updated lifecycle_changed archived restored"},
+	{"session", "A session", "", "created updated revoked restored"},
+	{"share", "A share link", "share.get", "created used revoked restored"},
+	{"tuple", "A relationship tuple", "", "created deleted restored"},
+	{"tuple_rules", "The set of relation rules of a type", "tuple_rule.get", "updated restored"},
+	{"webhook", "A webhook endpoint", "webhook.get", "created updated paused resumed disabled archived restored test"},
+	{"witness", "A witness of the audit trail", "", "created updated restored"},
+}
+
+// lifecycleChanged is the word of the events that have data.lifecycle.
+const lifecycleChanged = "lifecycle_changed"
+
+// verbs lists the actions of audit entries that give each word.
+var verbs = map[string][]string{
+	"accepted":       {"invitation_accept"},
+	"archived":       {"archive", "scope_dissolve"},
+	"created":        {"create", "register", "projection", "scope_create", "invitation_create", "share_create", "tuple_create"},
+	"declined":       {"invitation_decline"},
+	"deleted":        {"delete", "tuple_delete"},
+	"disabled":       {"disable"},
+	"expired":        {"invitation_expire"},
+	lifecycleChanged: {"lifecycle_change"},
+	"paused":         {"pause"},
+	"restored":       {"rollback", "restore"},
+	"resumed":        {"resume"},
+	"revoked":        {"revoke", "invitation_revoke", "share_revoke"},
+	"started":        {"admin.impersonation.started"},
+	"stopped":        {"admin.impersonation.stopped"},
+	"test":           {"test"},
+	"transferred":    {"ownership_transfer"},
+	"unlocked":       {"unlock"},
+	"unregistered":   {"unregister"},
+	"updated":        {"update", "scope_modify", "rotate_secret"},
+	"used":           {"share_use"},
+}
+
+// changes lists the actions that create, update or end a record.
+var changes = []string{"membership_change", "rule_change", "audit_hold"}
+
+// Silent reports whether an audit entry deliberately has no event.
+func Silent(entry *chain.Entry) bool {
+	switch entry.Entity {
+	case "audit", "trace_batch", "mail", "outbox", "deadline", "webhook_report": // bookkeeping of the cluster
+		return true
+	case "operation": // an attempt that has no target
+		return true
+	}
+	switch entry.Action {
+	case "read", "list", "access_check", "export", "backup": // nothing changed
+		return true
+	case "login", "refresh", "notify", "replay", "redeliver": // a record was only used
+		return true
+	}
+	return entry.Outcome != chain.OK
+}
+
+// sourceOf returns the source of an entity, or the zero source.
+func sourceOf(entity string) source {
+	if i := slices.IndexFunc(sources, func(s source) bool { return s.entity == entity }); i >= 0 {
+		return sources[i]
+	}
+	return source{}
+}
+
+// typeOf returns the event type of an entry, or "" if it has none.
+func typeOf(entry *chain.Entry) string {
+	switch {
+	case Silent(entry):
+		return ""
+	case entry.Entity == Entity && entry.Action == actionEmit:
+		return custom + "." + fact(entry, factName)
+	case entry.Entity == Entity && entry.Action == ActionReceive:
+		return inbound + "." + fact(entry, factName)
+	}
+	action := plainAction(entry)
+	for word := range strings.FieldsSeq(sourceOf(entry.Entity).words) {
+		if slices.Contains(verbs[word], action) {
+			return entry.Entity + "." + word
+		}
+	}
+	return ""
+}
+
+// plainAction returns the action of an entry, or what it means for the target if the action alone is ambiguous.
+func plainAction(entry *chain.Entry) string {
+	switch {
+	case changesLogin(entry):
+		return "update"
+	case !slices.Contains(changes, entry.Action):
+		return entry.Action
+	case entry.BeforeDigest == "":
+		return "create"
+	}
+	if reason := fact(entry, "end_reason"); reason != "" && reason != tenancy.EndRoleChange {
+		return "revoke"
+	}
+	return "update"
+}
+
+// changesLogin reports whether an entry is about the password, factors, sessions or linked accounts of a principal.
+// Such entries name the principal, but do not change its row.
+func changesLogin(entry *chain.Entry) bool {
+	return entry.Entity == op.EntityPrincipal && entry.AfterDigest == "" && entry.Action != "unlock"
+}
+
+// actionsOf returns all actions whose entries can have the type <entity>.<word>; nil if any can.
+func actionsOf(entity, word string) []string {
+	switch {
+	case entity == custom:
+		return []string{actionEmit}
+	case entity == inbound:
+		return []string{ActionReceive}
+	case word == wildcard || entity == op.EntityPrincipal:
+		return nil
+	}
+	return slices.Concat(verbs[word], changes)
+}
