@@ -27,8 +27,8 @@ type request struct {
 	header         http.Header
 	body           []byte
 	// command reports that the call may change the state, stream that the response has no size
-	// limit.
-	command, stream bool
+	// limit, feed that it is a stream of items.
+	command, stream, feed bool
 }
 
 // request encodes a call once for all attempts, which share the idempotency key and request id.
@@ -54,7 +54,7 @@ func (c *Client) request(call *op.Call) (*request, error) {
 		}
 		q.method, q.target, q.body = route.Method, target, body
 		q.command = call.Operation.Kind == op.KindCommand
-		q.stream = call.Operation.Kind == op.KindStream
+		q.stream, q.feed = call.Operation.Kind == op.KindStream, call.Operation.IsFeed()
 	}
 	if f := c.headers(q, call); f != nil {
 		return nil, f

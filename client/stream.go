@@ -3,6 +3,7 @@ package client
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -13,8 +14,11 @@ import (
 	"github.com/weir-store/weir/transport/wire"
 )
 
-// streamIdleTimeout is the maximum pause within a stream.
-const streamIdleTimeout = 2 * time.Minute
+// The maximum pauses within a stream of bytes, and within a feed, which has a heartbeat every 15 s.
+const (
+	streamIdleTimeout = 2 * time.Minute
+	feedIdleTimeout   = 40 * time.Second
+)
 
 // sendStream makes one attempt to open a stream. The timeout of an attempt applies until the stream
 // starts; afterwards only pauses are limited.
@@ -33,7 +37,7 @@ func (c *Client) sendStream(ctx context.Context, server string, q *request) (*op
 		cancel()
 		return nil, connectionError(err, false)
 	}
-	s := &stream{body: answer.Body, silence: silence, cancel: cancel}
+	s := &stream{body: answer.Body, silence: silence, idle: streamIdleTimeout, cancel: cancel}
 	if answer.StatusCode < 200 || answer.StatusCode > 299 {
 		defer func() { _ = s.Close() }()
 		problem, err := io.ReadAll(io.LimitReader(s, maxResponse))
@@ -44,6 +48,10 @@ func (c *Client) sendStream(ctx context.Context, server string, q *request) (*op
 	}
 	silence.Reset(streamIdleTimeout)
 	reply := &op.Reply{Stream: s}
+	if q.feed {
+		s.idle = feedIdleTimeout
+		reply = &op.Reply{Feed: &feed{stream: s, decoder: wire.NewFeedDecoder(s), failed: func() { c.avoid(server) }}}
+	}
 	reply.Revision, _ = strconv.ParseUint(answer.Header.Get(wire.HeaderRevision), 10, 64) // the stream contains it, too
 	return reply, nil
 }
@@ -52,12 +60,13 @@ func (c *Client) sendStream(ctx context.Context, server string, q *request) (*op
 type stream struct {
 	body    io.ReadCloser
 	silence *time.Timer
+	idle    time.Duration
 	cancel  context.CancelFunc
 }
 
 // Read implements io.Reader.
 func (s *stream) Read(b []byte) (int, error) {
-	s.silence.Reset(streamIdleTimeout)
+	s.silence.Reset(s.idle)
 	n, err := s.body.Read(b)
 	if err != nil && err != io.EOF {
 		return n, connectionError(err, true)
@@ -70,4 +79,31 @@ func (s *stream) Close() error {
 	s.silence.Stop()
 	s.cancel()
 	return s.body.Close()
+}
+
+// feed implements op.FeedReader over a response body.
+type feed struct {
+	*stream
+	decoder *wire.FeedDecoder
+	failed  func()
+}
+
+// Next implements op.FeedReader.
+func (f *feed) Next(ctx context.Context) ([]op.Message, error) {
+	defer context.AfterFunc(ctx, f.cancel)()
+	messages, err := f.decoder.Next()
+	if ctx.Err() != nil {
+		return nil, ctx.Err()
+	}
+	if err != nil && !errors.Is(err, io.EOF) {
+		f.failed()
+	}
+	return messages, err
+}
+
+// avoid makes the next call start with another server.
+func (c *Client) avoid(server string) {
+	if at := c.current.Load(); c.servers[at%uint64(len(c.servers))] == server {
+		c.current.CompareAndSwap(at, at+1)
+	}
 }

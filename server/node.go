@@ -203,7 +203,7 @@ func (n *Node) openGateway() error {
 			system.RaiseLevel.Name: b.checkRaiseLevel,
 			ratelimit.Set.Name:     ratelimit.CheckOperation(n.catalog),
 		},
-		Streams:         map[string]gateway.Stream{system.Backup.Name: n.backups.prepare},
+		Streams:         map[*op.Operation]gateway.Stream{system.Backup.Operation: n.backups.prepare},
 		ExternalActions: members.actions(),
 		Services:        c.People.services(oidc.New(n.outbound.clients, c.Log), n.outbound.clients),
 		Meter:           n.limits.meter,
@@ -291,7 +291,8 @@ func (n *Node) Close(ctx context.Context) error {
 	n.health.draining.Store(true)
 	n.transferLeadership(ctx)
 	n.stop()
-	n.backups.close() // a running backup would hold up the HTTP server
+	n.backend.gateway.EndStreams() // they would hold up the HTTP server
+	n.backups.close()
 	err := n.http.shutdown(ctx, n.calls)
 	n.background.Wait()
 	n.backend.gateway.Close()

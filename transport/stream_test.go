@@ -57,7 +57,7 @@ func streaming(t *testing.T, timeout time.Duration, f *flow) (*testkit.Solo, *cl
 	t.Helper()
 	solo := testkit.New(t)
 	f.closed = make(chan struct{})
-	streams := map[string]gateway.Stream{system.Backup.Name: func(ctx context.Context, _ any) (*gateway.StreamedAnswer, error) {
+	streams := map[*op.Operation]gateway.Stream{system.Backup.Operation: func(ctx context.Context, _ any) (*gateway.StreamedAnswer, error) {
 		if f.wait == nil {
 			f.wait = func() { <-ctx.Done() } // the time of the request has passed
 		}
@@ -152,8 +152,8 @@ func TestStreamsAreTracedFirst(t *testing.T) {
 	if n := told(); n != 0 {
 		t.Errorf("%d backups are told of that were refused", n)
 	}
-	open := s.Config.Streams[system.Backup.Name]
-	s.Config.Streams[system.Backup.Name] = func(ctx context.Context, in any) (*gateway.StreamedAnswer, error) {
+	open := s.Config.Streams[system.Backup.Operation]
+	s.Config.Streams[system.Backup.Operation] = func(ctx context.Context, in any) (*gateway.StreamedAnswer, error) {
 		opening, err := open(ctx, in)
 		begin := opening.Open
 		opening.Open = func() (io.ReadCloser, error) {

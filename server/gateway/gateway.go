@@ -10,7 +10,7 @@
 //
 // Commands pass all of them (Gateway.runCommand). Queries are answered from one
 // confirmed state (query.go), and operations of the node itself by handlers
-// (local.go, stream.go).
+// (local.go). Streams stay open as long as their caller has access (stream.go).
 //
 // Everything that needs a clock, randomness, the network or a secret happens here,
 // because the state machine must be deterministic.
@@ -106,8 +106,8 @@ type Config struct {
 	// operations that change something on the node; both by name.
 	Local        map[string]Local
 	LocalActions map[string]LocalAction
-	// Streams has the handlers of streams by name.
-	Streams map[string]Stream
+	// Streams has the handlers of the streams of bytes.
+	Streams map[*op.Operation]Stream
 	// Before has functions that run before some queries and commands, by name.
 	Before map[string]Before
 	// ExternalActions has the effects of some commands outside of the state, by name.
@@ -141,6 +141,7 @@ type Gateway struct {
 	lease         *lease
 	replies       *replyBuilder
 	queries       *queryRunner
+	streams       *streamMonitor
 	traces        *traceWriter
 	reads         *readLog
 	wrongSecrets  *wrongSecrets
@@ -179,11 +180,13 @@ func New(c Config) *Gateway {
 	g.queries = newQueryRunner(queryConfig{
 		catalog: c.Catalog, engine: c.Engine, index: c.AuditIndex, keys: c.Keys, environment: environment, traces: g.traces, reads: g.reads,
 	})
+	g.streams = newStreamMonitor(c.Log, g.states, g.WaitChange)
 	return g
 }
 
 // Close commits the audit records that are waiting, as far as the log accepts them.
 func (g *Gateway) Close() {
+	g.streams.close()
 	g.wrongSecrets.close()
 	g.reads.close()
 	g.traces.close()

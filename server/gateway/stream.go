@@ -2,20 +2,23 @@ package gateway
 
 import (
 	"context"
+	"io"
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
 )
 
-// runStream opens a reply of unlimited length. The caller is authorized once, in a
-// confirmed state, and the audit record is committed before the first byte.
+// runStream opens a reply of unlimited length. The caller is authorized in a confirmed
+// state, and the audit record is committed before the first byte. From then on the
+// streamMonitor ends the stream when the caller loses access.
 func (g *Gateway) runStream(ctx context.Context, call *op.Call, o *op.Operation) (*op.Reply, error) {
 	if call.At != "" || call.Stale {
 		return nil, fault.New(fault.MalformedRequest, "a stream is always of the newest confirmed state; omit at and consistency")
 	}
-	handler, ok := g.config.Streams[o.Name]
-	if !ok {
+	if g.config.Streams[o] == nil && !o.IsFeed() {
 		return nil, fault.New(fault.NotFound, "this node does not support the operation")
 	}
 	s, caller, err := g.authenticator.authenticate(ctx, call, true)
@@ -30,23 +33,98 @@ func (g *Gateway) runStream(ctx context.Context, call *op.Call, o *op.Operation)
 	if f != nil {
 		return nil, f
 	}
-	decision, err := decide(s, caller, o, in, call.Trace)
-	if err != nil {
-		return nil, err
-	}
+	v := s.viewFor(caller, call.Trace)
+	decision := o.Authorize(v, in)
 	if f := decision.Fault(o.Need()); f != nil {
 		g.traces.denied(caller, call, o, o.Target(in), decision)
 		return nil, f
 	}
-	if err := session.StepUpPermitted(&op.View{View: s.view, Now: s.view, Caller: caller, Time: s.time}, decision); err != nil {
+	if err := session.StepUpPermitted(&v, decision); err != nil {
 		return nil, err
 	}
-	answer, err := handler(ctx, in)
+	st := newStream(query{call: call, operation: o, caller: caller, in: in}, g.authenticator)
+	if err := g.streams.add(st); err != nil {
+		return nil, err
+	}
+	reply := &op.Reply{}
+	defer func() {
+		if reply.Feed == nil && reply.Stream == nil { // also if a read has panicked
+			g.streams.remove(st)
+		}
+	}()
+	if o.IsFeed() {
+		reply.Feed, err = g.openFeed(ctx, s, st)
+	} else {
+		reply.Stream, err = g.openBytes(ctx, st)
+	}
+	reply.Revision = g.config.Engine.Published()
+	return reply, err
+}
+
+// EndStreams ends all streams and rejects new ones, so that the HTTP server can stop.
+func (g *Gateway) EndStreams() { g.streams.close() }
+
+// stream is the call of an open stream, of bytes or of items.
+type stream struct {
+	query
+	authenticator *authenticator
+	// ended is canceled by end, with the reason as its cause.
+	ended context.Context
+	end   context.CancelCauseFunc
+	// The monitor found that access lasts until validUntil in the state of checkedRevision.
+	checkedRevision uint64
+	validUntil      state.Time
+}
+
+func newStream(q query, a *authenticator) *stream {
+	call := *q.call // the stream outlives the call
+	q.call = &call
+	st := &stream{query: q, authenticator: a}
+	st.ended, st.end = context.WithCancelCause(context.Background())
+	return st
+}
+
+// authorize authenticates and authorizes the call again, and returns the state as the caller
+// sees it.
+func (st *stream) authorize(s *openState) (v op.View, err error) {
+	defer state.Guard(&err)
+	call := *st.call // callerIn writes to it
+	caller, f := st.authenticator.callerIn(s, &call)
+	if f != nil {
+		return v, f
+	}
+	v = s.viewFor(caller, call.Trace)
+	if f := st.operation.Authorize(v, st.in).Fault(st.operation.Need()); f != nil {
+		return v, f
+	}
+	if f := system.CheckMaintenance(s.view, st.operation, &caller, s.time); f != nil {
+		return v, f
+	}
+	return v, nil
+}
+
+// factStream is start or end in the audit records of a stream.
+const factStream = "stream"
+
+// endRecord returns the audit record for the end of the stream, given that of its start.
+// It is a denial if the caller lost access.
+func (st *stream) endRecord(r op.Record) op.Record {
+	r.Operation, r.Metadata = st.operation.Name, []fault.Member{{Name: factStream, Value: "end"}}
+	if f, ok := fault.Of(context.Cause(st.ended)); ok {
+		r.Denied = f.Status() < 500
+		r.Metadata = append(r.Metadata, fault.Member{Name: "code", Value: string(f.Code)})
+	}
+	return r
+}
+
+// openBytes runs the handler of a stream of bytes.
+func (g *Gateway) openBytes(ctx context.Context, st *stream) (io.ReadCloser, error) {
+	answer, err := g.config.Streams[st.operation](ctx, st.in)
 	if err != nil {
 		return nil, err
 	}
-	answer.Trace.Action = o.Action()
-	if err := g.traces.commit(ctx, caller, call, o, []op.Record{answer.Trace}); err != nil {
+	answer.Trace.Action = st.operation.Action()
+	if err := g.traces.commit(ctx, st.caller, st.call, st.operation, []op.Record{answer.Trace}); err != nil {
 		if answer.Cancel != nil {
 			answer.Cancel()
 		}
@@ -56,5 +134,38 @@ func (g *Gateway) runStream(ctx context.Context, call *op.Call, o *op.Operation)
 	if err != nil {
 		return nil, err
 	}
-	return &op.Reply{Stream: body, Revision: g.config.Engine.Published()}, nil
+	b := &byteStream{stream: st, body: body, closed: make(chan struct{})}
+	context.AfterFunc(st.ended, func() { // does not wait for a client that has stalled
+		defer close(b.closed)
+		g.streams.remove(st)
+		if r := st.endRecord(answer.Trace); r.Denied {
+			g.traces.add(st.caller, st.call, r)
+		}
+		b.closeErr = body.Close()
+	})
+	return b, nil
+}
+
+// byteStream is a body whose reads fail once the stream has ended.
+type byteStream struct {
+	stream   *stream
+	body     io.Reader
+	closed   chan struct{}
+	closeErr error
+}
+
+// Read implements io.Reader.
+func (b *byteStream) Read(p []byte) (int, error) {
+	n, err := b.body.Read(p)
+	if cause := context.Cause(b.stream.ended); cause != nil {
+		return 0, cause
+	}
+	return n, err
+}
+
+// Close implements io.Closer.
+func (b *byteStream) Close() error {
+	b.stream.end(nil)
+	<-b.closed
+	return b.closeErr
 }

@@ -3,6 +3,7 @@ package gateway
 import (
 	"context"
 	"log/slog"
+	"slices"
 	"sync"
 	"time"
 
@@ -20,13 +21,15 @@ const (
 	traceDelay = 250 * time.Millisecond
 	// maxTraces is how many different denials are kept while the log accepts none.
 	maxTraces = 512
+	// maxStreamEnds is how many ends of streams are kept before they share entries, too.
+	maxStreamEnds = 2 * maxFeeds
 	// tracePause is the pause before denials are sent again, and how long a gateway that
 	// closes waits for the log.
 	tracePause = 2 * time.Second
 )
 
 // traceWriter writes audit records of calls that are not commands: strict reads before
-// they are answered, denials in batches soon after.
+// they are answered, denials and the ends of streams in batches soon after.
 type traceWriter struct {
 	catalog *op.Catalog
 	system  op.Runner
@@ -120,11 +123,15 @@ func (t *traceWriter) keep(trace audit.Trace) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	k := denial{trace.ActorID, trace.ImpersonatorID, trace.TargetID, trace.OnBehalfOf(), trace.Action, trace.Operation}
+	if len(trace.Facts) > 0 && trace.Facts[0].Name == factStream && len(t.waiting) < maxStreamEnds {
+		t.waiting = append(t.waiting, trace) // each has its own number of items
+		return
+	}
 	if i, ok := t.at[k]; ok {
 		t.waiting[i].Count += trace.Count
 		return
 	}
-	if len(t.waiting) == maxTraces {
+	if len(t.at) == maxTraces {
 		t.lost += trace.Count
 		return
 	}
@@ -165,7 +172,10 @@ func (t *traceWriter) run() {
 // flush commits the waiting denials. Those that the log did not accept wait on. Those
 // that it may have accepted are not sent again, because they would be counted twice.
 func (t *traceWriter) flush(ctx context.Context) {
-	later := t.send(ctx, t.take())
+	var later []audit.Trace
+	for batch := range slices.Chunk(t.take(), maxTraces) {
+		later = append(later, t.send(ctx, batch)...)
+	}
 	if len(later) == 0 {
 		return
 	}

@@ -69,7 +69,7 @@ func TestUnrecordedStreamIsCanceled(t *testing.T) {
 	ctx := t.Context()
 	s := testkit.New(t)
 	held, reject := false, false
-	handlers := map[string]gateway.Stream{system.Backup.Name: func(context.Context, any) (*gateway.StreamedAnswer, error) {
+	handlers := map[*op.Operation]gateway.Stream{system.Backup.Operation: func(context.Context, any) (*gateway.StreamedAnswer, error) {
 		if reject {
 			return nil, fault.New(fault.RateLimited, "one at a time")
 		}

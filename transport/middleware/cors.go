@@ -60,7 +60,7 @@ var (
 	corsMethods = []string{strings.Join(wire.Methods(), ", ")}
 	corsHeaders = []string{strings.Join([]string{
 		"Authorization", wire.HeaderAPIKey, "Content-Type", "If-Match", "If-None-Match", wire.HeaderRequestID, wire.HeaderTraceparent, wire.HeaderActAs, wire.HeaderImpersonation, wire.HeaderIdempotencyKey,
-		wire.HeaderMinRevision, wire.HeaderIncarnation, wire.HeaderParentTrace, wire.HeaderTraceScope, wire.HeaderEnvironment, wire.HeaderOrg,
+		wire.HeaderMinRevision, wire.HeaderIncarnation, wire.HeaderParentTrace, wire.HeaderTraceScope, wire.HeaderEnvironment, wire.HeaderOrg, wire.HeaderLastEventID,
 	}, ", ")}
 	corsExposed = []string{strings.Join([]string{
 		"ETag", "Location", "Link", wire.HeaderLimit, wire.HeaderLimitPolicy, "X-Ratelimit-Limit", "X-Ratelimit-Remaining", "X-Ratelimit-Reset", "Retry-After", wire.HeaderRequestID, wire.HeaderRevision, wire.HeaderIncarnation, wire.HeaderReplayed,

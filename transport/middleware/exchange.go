@@ -24,6 +24,8 @@ type Exchange struct {
 	// Client is canceled when the client disconnects. Unlike the context of the request, it
 	// has no deadline.
 	Client context.Context //nolint:containedctx // has the lifetime of the request
+	// StreamOpened is when a response of unlimited length began. Its latency ends there.
+	StreamOpened time.Time
 
 	// values are those of the first set response headers.
 	values [6]string

@@ -45,6 +45,9 @@ func (o *Observer) Route(template, class string, next http.Handler) http.Handler
 				o.recoverPanic(a, r, m, method, p)
 			}
 			took := time.Since(start)
+			if opened := ExchangeOf(r.Context()).StreamOpened; !opened.IsZero() {
+				took = opened.Sub(start)
+			}
 			m.answered(method, a.code(), a.bytes, took)
 			if a.Header().Get("Deprecation") != "" {
 				m.deprecated.WithLabelValues(template).Inc()

@@ -56,6 +56,9 @@ func (b *builder) parameters(route *wire.Route) []object {
 			})
 		}
 	}
+	if o.IsFeed() {
+		list = append(list, header(wire.HeaderLastEventID, "the id of the last message received; it takes precedence over cursor", object{"type": "string"}))
+	}
 	if o.Versioned {
 		list = append(list,
 			header("If-Match", `the version that must be current, for example "v3", or a list of versions`, object{"type": "string", "pattern": wire.TagsPattern}),

@@ -51,6 +51,9 @@ func codes(o *op.Operation) []fault.Code {
 	if (o.Kind == op.KindCommand || o.Kind == op.KindStream) && len(o.Permissions()) > 0 {
 		all = append(all, fault.StepUpRequired)
 	}
+	if o.IsFeed() {
+		all = append(all, fault.InvalidCursor, fault.Maintenance)
+	}
 	if o.Versioned {
 		all = append(all, fault.VersionConflict)
 	}

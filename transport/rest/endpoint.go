@@ -61,11 +61,14 @@ func (e *endpoint) answer(w http.ResponseWriter, r *http.Request) error {
 	if f := e.readParameters(query, call); f != nil {
 		return f
 	}
+	if e.operation.IsFeed() {
+		query = withLastEventID(r, query)
+	}
 	inCookies, f := e.wantsCookies(r, query)
 	if f != nil {
 		return f
 	}
-	call.Free = r.Method == http.MethodHead && !call.Count
+	call.Free = r.Method == http.MethodHead && !call.Count && !e.operation.IsFeed()
 	var body []byte
 	if r.Method != http.MethodGet && r.Method != http.MethodHead {
 		read := middleware.ReadBody
@@ -105,6 +108,10 @@ func (e *endpoint) answer(w http.ResponseWriter, r *http.Request) error {
 	}
 	if err := e.updateImpersonation(w, r, call, reply); err != nil {
 		return err
+	}
+	if reply.Feed != nil {
+		e.feed(w, r, reply.Feed)
+		return nil
 	}
 	if reply.Stream != nil {
 		return e.stream(w, r, reply)

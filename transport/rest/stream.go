@@ -30,6 +30,7 @@ func (e *endpoint) stream(w http.ResponseWriter, r *http.Request, reply *op.Repl
 	if result, ok := e.operation.Result.(op.Raw); ok {
 		w.Header().Set("Content-Type", result.ContentType)
 	}
+	middleware.ExchangeOf(r.Context()).StreamOpened = time.Now()
 	control := http.NewResponseController(w)
 	part := make([]byte, streamPart)
 	for {
