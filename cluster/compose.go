@@ -31,7 +31,7 @@ func (n *Node) compose() (err error) {
 			return s.Index, err
 		},
 		Admit: n.config.Admit, Level: n.config.InForce, Review: n.mux.Review, Fatal: n.fail, Log: n.log,
-		Election: n.tuning.Election, Settled: n.tuning.Settled,
+		Election: n.tuning.Election, Settled: n.tuning.Settled, SuspendTasks: func() func() { return n.leadership.suspendTasks() },
 	})
 	n.grants = membership.NewGrants(membership.GrantOptions{
 		Identity: n.config.Identity, Group: n.group, Removal: n.removal, Peers: n.peers, Mux: n.mux, Gossip: n.gossip, ClusterID: n.ClusterID,

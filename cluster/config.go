@@ -72,7 +72,8 @@ type Config struct {
 	Door
 
 	// Lead is called when this node leads and has applied all entries of earlier terms. Its
-	// context ends with the leadership. Nil if there is nothing to do.
+	// context ends with the leadership, and before a transfer; if that fails, Lead is called
+	// again. Nil if there is nothing to do.
 	Lead func(context.Context)
 	// Fatal is called at most once, when this process must end. If it is nil, the node panics.
 	Fatal func(error)

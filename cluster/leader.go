@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"sync/atomic"
 
 	"github.com/hashicorp/raft"
 
@@ -80,6 +81,8 @@ type leadership struct {
 	members     *membership.Leader
 	// lead is Config.Lead; nil if there is nothing to do.
 	lead func(context.Context)
+	// tasks runs lead in the last term in which this node led; nil before the first.
+	tasks atomic.Pointer[termTasks]
 	// start runs a function that the node waits for when it closes.
 	start func(func())
 	log   *slog.Logger
@@ -96,7 +99,9 @@ func (l *leadership) follow(ctx context.Context, notify <-chan bool) {
 			if leads {
 				var leading context.Context
 				leading, end = context.WithCancel(ctx)
-				l.start(func() { l.runDuties(leading) })
+				tasks := newTermTasks()
+				l.tasks.Store(tasks)
+				l.start(func() { l.runDuties(leading, tasks) })
 			}
 		case <-ctx.Done():
 			end()
@@ -108,7 +113,7 @@ func (l *leadership) follow(ctx context.Context, notify <-chan bool) {
 // runDuties makes a new leader ready and works until ctx ends. Until the barrier has passed,
 // entries of earlier leaders may be committed and not applied yet: this node answers nothing
 // from its state.
-func (l *leadership) runDuties(ctx context.Context) {
+func (l *leadership) runDuties(ctx context.Context, tasks *termTasks) {
 	if l.clock.Unsure() {
 		l.monitor.askAll(ctx)
 	}
@@ -118,10 +123,26 @@ func (l *leadership) runDuties(ctx context.Context) {
 	}
 	l.log.Info("this node leads", "term", term)
 	if l.lead != nil {
-		l.start(func() { l.lead(ctx) })
+		l.start(func() { tasks.run(ctx, l.lead) })
 	}
 	l.start(func() { l.consistency.Lead(ctx) })
 	l.members.Maintain(ctx)
+}
+
+// suspendTasks stops Config.Lead until resume is called or the next term begins.
+func (l *leadership) suspendTasks() (resume func()) {
+	if tasks := l.tasks.Load(); tasks != nil {
+		return tasks.suspend()
+	}
+	return func() {}
+}
+
+// LeadingTerm returns the term in which this node leads and answers from its state, or 0.
+func (n *Node) LeadingTerm() uint64 {
+	if term := Term(n); term != 0 && n.group.LeadsIn(term) {
+		return term
+	}
+	return 0
 }
 
 // admitter decides, on the leader, which commands may be proposed.

@@ -5,24 +5,24 @@ import (
 
 	"github.com/weir-store/weir/cluster"
 	"github.com/weir-store/weir/core/fault"
-	"github.com/weir-store/weir/core/identity/mail"
-	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/server/gateway"
+	"github.com/weir-store/weir/worker/runner"
 )
 
-// backend has the two parts of a node that exist only once the cluster is open. The
+// backend has the parts of a node that exist only once the cluster is open. The
 // cluster calls other components before that; they wait, or do without the state.
 type backend struct {
 	opened  chan struct{} // closed by open, after the fields below are set
 	cluster *cluster.Node
 	gateway *gateway.Gateway
+	tasks   *runner.Runner
 }
 
 func newBackend() *backend { return &backend{opened: make(chan struct{})} }
 
-func (b *backend) open(g *gateway.Gateway) {
-	b.gateway = g
+func (b *backend) open(g *gateway.Gateway, tasks *runner.Runner) {
+	b.gateway, b.tasks = g, tasks
 	close(b.opened)
 }
 
@@ -63,14 +63,3 @@ func (b *backend) look(fn func(v state.View)) error {
 		return nil
 	})
 }
-
-// Look, System and Read implement the stores of background tasks, which are created before
-// the gateway.
-
-func (b *backend) Look(fn func(v state.View) error) error { return b.gateway.Look(fn) }
-
-// System returns a runner of internal commands.
-func (b *backend) System() op.Runner { return b.gateway.System() }
-
-// Read returns the address and the token of a queued message.
-func (b *backend) Read(l *mail.Message) (to, token string, ok bool) { return b.gateway.Read(l) }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/weir-store/weir/cluster"
 	"github.com/weir-store/weir/cluster/trust"
+	"github.com/weir-store/weir/worker/runner"
 )
 
 // credentials are the keys and certificates that the node reads again when their files
@@ -83,7 +84,7 @@ func (k *credentials) watch(ctx context.Context, n *cluster.Node) {
 		files = append(files, &credentialFile{setting: "cluster-key-file", path: c.KeyFile, reload: k.reloadKeys(n)})
 	}
 	for {
-		pause(ctx, reloadEvery)
+		runner.Sleep(ctx, reloadEvery)
 		if ctx.Err() != nil {
 			return
 		}

@@ -8,10 +8,11 @@ import (
 	"github.com/weir-store/weir/cluster"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/worker/runner"
 )
 
 const (
-	// removeEvery is how often the leader searches for dead members.
+	// removeEvery is the shortest time between two searches for dead members.
 	removeEvery = 5 * time.Second
 	// silentAfter is the silence after which a member does not count as alive. It is much
 	// shorter than the one after which a member may count as dead.
@@ -21,51 +22,43 @@ const (
 	minVoters = 3
 )
 
-// deadNodeRemover removes dead members from the cluster, one at a time, if the limits of
-// the cluster allow it.
-type deadNodeRemover struct {
-	backend *backend
-	log     *slog.Logger
-}
-
-func newDeadNodeRemover(b *backend, log *slog.Logger) *deadNodeRemover {
-	return &deadNodeRemover{backend: b, log: log}
-}
-
-func (r *deadNodeRemover) run(ctx context.Context) {
-	for {
-		pause(ctx, removeEvery)
-		if ctx.Err() != nil {
-			return
+// removeDeadNodes returns the task that removes dead members, one at a time, if the limits of the cluster allow it.
+func removeDeadNodes(s runner.Store, node *cluster.Node, log *slog.Logger) runner.Task {
+	step := func(ctx context.Context) (time.Time, error) {
+		var after, silent time.Duration
+		err := s.Look(func(v state.View) error {
+			after = time.Duration(system.LimitsOf(v).RemoveDeadAfter) * time.Second
+			return nil
+		})
+		if after == 0 {
+			return time.Time{}, err
 		}
-		if err := r.removeOne(ctx); err != nil && ctx.Err() == nil {
-			r.log.Warn("failed to remove a dead node", "error", err)
+		members := node.Status().Members
+		if dead, ok := removable(members, after); ok {
+			err = removeDead(ctx, s, node, dead, log)
 		}
+		for _, m := range members {
+			silent = max(silent, m.Silent)
+		}
+		return s.Now().Add(after - silent), err // no member can be dead earlier
 	}
+	return runner.Task{Name: "dead_nodes", Run: func(ctx context.Context) error {
+		runner.Sleep(ctx, removeEvery) // a new leader has not heard from the members yet
+		return runner.OnChange(s, removeEvery, step)(ctx)
+	}}
 }
 
-func (r *deadNodeRemover) removeOne(ctx context.Context) error {
-	var after time.Duration
-	err := r.backend.look(func(v state.View) {
-		after = time.Duration(system.LimitsOf(v).RemoveDeadAfter) * time.Second
-	})
-	if err != nil || after == 0 {
-		return err
-	}
-	dead, ok := removable(r.backend.cluster.Status().Members, after)
-	if !ok {
-		return nil
-	}
-	server, err := r.backend.cluster.MayRemove(ctx, dead.Node)
+func removeDead(ctx context.Context, s runner.Store, node *cluster.Node, dead cluster.Member, log *slog.Logger) error {
+	server, err := node.MayRemove(ctx, dead.Node)
 	if err != nil {
 		return err
 	}
-	r.log.Warn("removing a dead node", "peer", dead.Node, "silent", dead.Silent.String())
+	log.Warn("removing a dead node", "peer", dead.Node, "silent", dead.Silent.String())
 	in := system.ReplaceInput{ID: dead.Node, Silent: int64(dead.Silent / time.Second)}
-	if _, err := system.Replace.Call(ctx, r.backend.gateway.System(), in); err != nil {
+	if _, err := system.Replace.Call(ctx, s.System(), in); err != nil {
 		return err
 	}
-	return r.backend.cluster.Remove(ctx, server)
+	return node.Remove(ctx, server)
 }
 
 // removable returns the member that has been dead for longest, if its removal is safe.

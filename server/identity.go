@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/cluster/membership"
 	"github.com/weir-store/weir/cluster/trust"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/worker/runner"
 )
 
 // openIdentity returns the certificate that the node shows to others: the operator's own,
@@ -72,7 +73,7 @@ func enroll(c *Config, identity *trust.Identity, token membership.Token) error {
 			return err
 		}
 		c.Log.Warn("failed to join the cluster; trying again", "error", err)
-		pause(ctx, enrollPause)
+		runner.Sleep(ctx, enrollPause)
 	}
 }
 

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"crypto/x509"
 	"time"
@@ -13,6 +14,7 @@ import (
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/identity/impersonation"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/storage/badgerdb"
 	"github.com/weir-store/weir/storage/rowcache"
 )
@@ -93,12 +95,14 @@ type reading struct {
 	// may be open.
 	opened, closed, free uint64
 	head                 state.Head
+	tasks                []system.Task
 	checkpointValid      bool
 	impersonations       struct{ active, most, reads, writes uint64 }
 }
 
 func (c *collector) read() (*reading, error) {
 	r := &reading{collector: c, Status: c.backend.cluster.Status(), size: c.store.disk.Size()}
+	r.tasks = c.backend.tasks.Status()
 	r.rows, r.answers = c.store.engine.Counts()
 	var err error
 	if r.scrub, err = c.backend.cluster.Scrub(context.Background(), "", false); err != nil {
@@ -173,6 +177,15 @@ func certificateMetric(name, help string, when func(c *x509.Certificate) time.Ti
 	return metric{name, help, "use", prometheus.GaugeValue, func(r *reading, add func(float64, ...string)) {
 		for use, c := range r.credentials.certificates() {
 			add(float64(when(c).Unix()), use)
+		}
+	}}
+}
+
+// taskMetric is a metric of the leader's tasks.
+func taskMetric(name, help string, kind prometheus.ValueType, value func(t *system.Task) float64) metric {
+	return metric{name, help, "task", kind, func(r *reading, add func(float64, ...string)) {
+		for i := range r.tasks {
+			add(value(&r.tasks[i]), r.tasks[i].Name)
 		}
 	}}
 }
@@ -308,6 +321,9 @@ var metricList = []metric{
 			add(float64(c.State), c.Target)
 		}
 	}},
+	taskMetric("weir_task_failures_total", "Failures of a background task of the leader.", prometheus.CounterValue, func(t *system.Task) float64 { return float64(t.Failures) }),
+	taskMetric("weir_task_last_run_timestamp_seconds", "When a task last checked for work; an idle task does not check.", prometheus.GaugeValue, func(t *system.Task) float64 { return float64(t.LastRun) / 1e6 }),
+	taskMetric("weir_task_lag_entries", "Audit entries that a task has not processed yet.", prometheus.GaugeValue, func(t *system.Task) float64 { return float64(*cmp.Or(t.Lag, new(uint64))) }),
 	counter("weir_witness_cosignatures_total", "Cosignatures of checkpoints that this node collected as the leader.", func(r *reading) uint64 { return r.leader.witnesses.Collected.Load() }),
 	counter("weir_witness_failures_total", "Requests to witnesses that returned no cosignature.", func(r *reading) uint64 { return r.leader.witnesses.Failed.Load() }),
 }

@@ -28,6 +28,7 @@ import (
 	"github.com/weir-store/weir/server/keyring"
 	"github.com/weir-store/weir/server/oidc"
 	"github.com/weir-store/weir/transport"
+	"github.com/weir-store/weir/worker/runner"
 )
 
 // Node is a running node. Its fields are its parts in the order in which Open creates them.
@@ -168,7 +169,7 @@ func (n *Node) openCluster() (*cluster.Node, error) {
 		Door:     n.admission.callbacks(),
 		Lead: func(ctx context.Context) {
 			if n.backend.wait(ctx) == nil {
-				n.leader.run(ctx)
+				n.backend.tasks.Run(ctx)
 			}
 		},
 		Fatal:  n.fail,
@@ -176,6 +177,9 @@ func (n *Node) openCluster() (*cluster.Node, error) {
 		Tuning: c.Tuning,
 	})
 }
+
+// ErrIncomplete is returned by Open if an operation needs a service that the node lacks.
+var ErrIncomplete = errors.New("the node is incomplete")
 
 // openGateway opens the gateway with the handlers of all operations of this node.
 func (n *Node) openGateway() error {
@@ -190,6 +194,7 @@ func (n *Node) openGateway() error {
 			system.ShowChecks.Name:   n.health.check,
 			system.ShowCircuits.Name: n.reports.showCircuits,
 			system.ShowLogLevel.Name: level.get,
+			system.ShowTasks.Name:    n.reports.showTasks,
 			system.ShowSLO.Name:      n.reports.showObjectives,
 			system.Diagnose.Name:     newDiagnostics(b, n.health, n.reports).collect,
 		},
@@ -208,12 +213,12 @@ func (n *Node) openGateway() error {
 		Services:        c.People.services(oidc.New(n.outbound.clients, c.Log), n.outbound.clients),
 		Meter:           n.limits.meter,
 		// The clock of the cluster is right even if that of this machine is not.
-		Clock: b.cluster.Now, Random: rand.Reader, Logger: c.Log,
+		Clock: b.cluster.Now, LeadingTerm: b.cluster.LeadingTerm, Random: rand.Reader, Logger: c.Log,
 	})
 	if err := g.MissingService(); err != nil {
-		return err
+		return fmt.Errorf("%w: %w", ErrIncomplete, err)
 	}
-	b.open(g)
+	b.open(g, runner.New(g, c.Log, n.leader.tasks(g, n.catalog)...))
 	return nil
 }
 
@@ -242,6 +247,7 @@ func (n *Node) startBackground() {
 	var ctx context.Context
 	ctx, n.stop = context.WithCancel(context.Background())
 	n.background.Go(func() { n.credentials.watch(ctx, n.backend.cluster) })
+	n.background.Go(func() { n.index.Run(ctx, n.backend.gateway.WaitChange) })
 	if n.config.GossipListen != "" {
 		n.background.Go(func() { n.limits.run(ctx) })
 	}

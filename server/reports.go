@@ -20,7 +20,7 @@ import (
 )
 
 // nodeReports exchanges between nodes what only each of them knows: its circuit breakers,
-// and how many requests it answered.
+// its leader tasks, and how many requests it answered.
 type nodeReports struct {
 	nodeID  string
 	backend *backend
@@ -36,6 +36,7 @@ type nodeReports struct {
 type nodeReport struct {
 	Started  time.Time         `json:"started"`
 	Circuits []circuit.Circuit `json:"circuits,omitempty"`
+	Tasks    []system.Task     `json:"tasks,omitempty"`
 	// HTTP counts requests by class.
 	HTTP map[string]middleware.Tally `json:"http,omitempty"`
 }
@@ -49,7 +50,11 @@ func (r *nodeReports) own() nodeReport {
 	if err != nil {
 		r.log.Warn("failed to count HTTP requests", "error", err)
 	}
-	return nodeReport{Started: r.started, Circuits: r.outbound.circuits.Circuits(), HTTP: answered}
+	report := nodeReport{Started: r.started, Circuits: r.outbound.circuits.Circuits(), HTTP: answered}
+	if r.backend.isOpen() {
+		report.Tasks = r.backend.tasks.Status()
+	}
+	return report
 }
 
 // encoded returns the report of this node.
@@ -108,6 +113,21 @@ func (r *nodeReports) showCircuits(ctx context.Context, _ any) (any, error) {
 	}
 	slices.SortFunc(out.Circuits, func(a, b system.Circuit) int {
 		return cmp.Or(cmp.Compare(a.Target, b.Target), cmp.Compare(a.NodeID, b.NodeID))
+	})
+	return out, nil
+}
+
+// showTasks lists the tasks of the leader.
+func (r *nodeReports) showTasks(ctx context.Context, _ any) (any, error) {
+	out := system.Tasks{Tasks: []system.Task{}}
+	for node, report := range r.all(ctx) {
+		for _, t := range report.Tasks {
+			t.NodeID = node
+			out.Tasks = append(out.Tasks, t)
+		}
+	}
+	slices.SortFunc(out.Tasks, func(a, b system.Task) int {
+		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.NodeID, b.NodeID))
 	})
 	return out, nil
 }

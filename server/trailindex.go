@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"sync"
 
 	"github.com/weir-store/weir/cluster/scrub"
 	"github.com/weir-store/weir/server/auditindex"
@@ -22,15 +21,13 @@ const indexDir = "audit-index"
 // after a crash.
 const indexMemTable = 16 << 20
 
-// trailIndex is the node's index of the audit trail, with the task that builds it.
+// trailIndex is the node's index of the audit trail, with its engine.
 type trailIndex struct {
 	*auditindex.Index
 	engine storage.Engine
-	stop   context.CancelFunc
-	built  sync.WaitGroup
 }
 
-// openTrailIndex opens the index of the audit trail in an engine and starts to build it. A
+// openTrailIndex opens the index of the audit trail in an engine. A
 // damaged index is deleted first.
 func openTrailIndex(c *Config, trail storage.Engine) (*trailIndex, error) {
 	dir := filepath.Join(c.Data, indexDir)
@@ -45,19 +42,11 @@ func openTrailIndex(c *Config, trail storage.Engine) (*trailIndex, error) {
 			return nil, fmt.Errorf("open the index of the audit trail: %w", err)
 		}
 	}
-	x := &trailIndex{Index: auditindex.New(trail, engine, c.Log), engine: engine}
-	var ctx context.Context
-	ctx, x.stop = context.WithCancel(context.Background())
-	x.built.Go(func() { x.Run(ctx) })
-	return x, nil
+	return &trailIndex{Index: auditindex.New(trail, engine, c.Log), engine: engine}, nil
 }
 
-// Close stops the task and closes the engine.
-func (x *trailIndex) Close() error {
-	x.stop()
-	x.built.Wait()
-	return x.engine.Close()
-}
+// Close closes the engine.
+func (x *trailIndex) Close() error { return x.engine.Close() }
 
 var errIndexDamaged = errors.New("the index of the audit trail is damaged")
 

@@ -2,39 +2,29 @@ package worker
 
 import (
 	"context"
-	"log/slog"
 	"time"
 
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/worker/runner"
 )
 
 // Signer signs checkpoints of the audit trail on the leader.
 type Signer struct {
-	Store Store
+	Store runner.Store
 	// Seed returns the seed of a log's signing key from the keyring of the cluster.
 	Seed func(origin string) ([32]byte, error)
-	// Every is the polling interval.
-	Every time.Duration
-	Log   *slog.Logger
 }
 
-// Run signs checkpoints until the context ends.
-func (s *Signer) Run(ctx context.Context) {
-	tick := time.NewTicker(s.Every)
-	defer tick.Stop()
-	for {
-		if err := s.Sign(ctx); err != nil && ctx.Err() == nil {
-			s.Log.Warn("failed to sign a checkpoint", "error", err)
-		}
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			return
-		}
-	}
+// signEvery is the shortest time between two checkpoints.
+const signEvery = 10 * time.Second
+
+// Task returns the task that signs a checkpoint after the trail has grown.
+func (s *Signer) Task() runner.Task {
+	step := func(ctx context.Context) (time.Time, error) { return time.Time{}, s.Sign(ctx) }
+	return runner.Task{Name: "signer", Run: runner.OnChange(s.Store, signEvery, step), Position: audit.LastSigned}
 }
 
 // Sign signs a checkpoint if one is due. It registers the public key first if necessary.

@@ -20,6 +20,7 @@ import (
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/atomicfile"
+	"github.com/weir-store/weir/worker/runner"
 )
 
 // Store is the interface of the node for background tasks.
@@ -32,7 +33,7 @@ type Store interface {
 
 // Founder bootstraps a new cluster.
 type Founder struct {
-	Store Store
+	Store runner.Store
 	// ClusterID returns 32 hex digits.
 	ClusterID func() string
 	// Level returns the newest feature level that every member supports.
@@ -45,6 +46,11 @@ type Founder struct {
 type FirstKey struct {
 	// Given is its token. If it is empty, a token is generated and written to File.
 	Given, File string
+}
+
+// Task returns the task that bootstraps the cluster before other tasks start.
+func (f *Founder) Task() runner.Task {
+	return runner.Task{Name: "founder", Run: f.Found, Blocking: true}
 }
 
 // Found bootstraps the cluster unless another node has done so. It writes generated tokens to disk

@@ -42,6 +42,8 @@ type LeaderOptions struct {
 	// Admit and Level are Config.Admit and Config.InForce of the node; either may be nil.
 	Admit func(ctx context.Context, server, node, token string) error
 	Level func() uint64
+	// SuspendTasks stops the background tasks of this term until resume is called.
+	SuspendTasks func() (resume func())
 	// Review checks the open connections again.
 	Review func()
 	// Fatal stops the node.

@@ -155,6 +155,10 @@ func (l *Leader) transfer(ctx context.Context, o Order) (leader string, err erro
 		return "", err
 	}
 	l.Log.Info("transferring the leadership", "to", next.ID)
+	// The successor does not wait for an election timeout, so tasks cannot rely on a recent read round. If this node still
+	// leads afterwards, they resume when Raft has given up too.
+	resume := l.SuspendTasks()
+	defer time.AfterFunc(2*l.Election, resume)
 	err = raftgroup.Await(ctx, l.Group.Raft.LeadershipTransferToServer(next.ID, next.Address))
 	l.NoteTransfer(errors.Is(err, raft.ErrLeadershipTransferInProgress))
 	if err != nil {

@@ -34,6 +34,8 @@ type testLog struct {
 	index  uint64
 	// later is added to the time of commands.
 	later state.Time
+	// layer has the declarations of a higher layer.
+	layer op.Set
 }
 
 func newLog(tb testing.TB) *testLog {
@@ -99,6 +101,7 @@ func (l *testLog) applyAs(actor urn.ID, trace op.Trace, fn func(tx *op.Tx) []op.
 	tx := b.Begin(testStart+l.later+state.Time(l.index)*1_000_000, entropy[:])
 	caller := op.Caller{ID: actor}
 	otx := op.NewTx(tx, caller, access.Authorizer{}, trace, 0)
+	otx.Catalog = op.NewCatalog(&l.layer)
 	otx.SetOperation("test.do")
 	_, f := Append(tx, caller, "req-1", trace, fn(otx))
 	if f != nil {

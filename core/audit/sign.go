@@ -16,13 +16,18 @@ import (
 func DueCheckpoint(v state.View) (c *chain.Checkpoint, due bool) {
 	size := head(v).Sequence
 	settings, founded := system.Load(v)
-	if !founded || size == 0 {
-		return nil, false
-	}
-	if before, ok := newest(v, size); ok && size <= max(before.Size, before.Sequence) {
+	if !founded || size <= LastSigned(v) {
 		return nil, false
 	}
 	return &chain.Checkpoint{Origin: origin(settings), Size: size, Root: Root(v, size)}, true
+}
+
+// LastSigned returns the last entry that needs no new checkpoint.
+func LastSigned(v state.View) uint64 {
+	if c, ok := newest(v, head(v).Sequence); ok {
+		return max(c.Size, c.Sequence)
+	}
+	return 0
 }
 
 func origin(s *system.Settings) string { return chain.Origin(s.ClusterID, s.Incarnation) }

@@ -273,7 +273,7 @@ func TestNotedEndsAreTraced(t *testing.T) {
 	}
 	s.Clock.Advance(2 * time.Hour)
 	must(t, s.Gateway.System(), tenancy.Expire, tenancy.ExpireInput{IDs: ids})
-	if left := tenancy.Expired(s.view(), s.view().Time); len(left) != 0 {
+	if left := s.Due(); len(left) != 0 {
 		t.Errorf("not noted: %v", left)
 	}
 	page, err := compliance.Run.Call(context.Background(), s.Admin(), compliance.RunInput{})

@@ -43,7 +43,7 @@ func Set(tx *op.Tx, kind, id string, at state.Time) {
 	case at == 0:
 		table.Delete(tx.Tx, primary(kind, id))
 	default:
-		table.Put(tx.Tx, &Key{At: at, Kind: kind, ID: id})
+		table.Put(tx.Tx, &Key{At: max(at, tx.Time()), Kind: kind, ID: id})
 	}
 }
 
@@ -51,8 +51,9 @@ func Set(tx *op.Tx, kind, id string, at state.Time) {
 func IsSet(v state.View, kind, id string) bool { return table.Has(v, primary(kind, id)) }
 
 // Due returns up to MaxRun deadlines that are due at a time, earliest first. If there are none, next is the time of the
-// earliest deadline, or 0.
-func Due(v state.View, c *op.Catalog, now state.Time) (due []Key, next state.Time) {
+// earliest deadline, or 0. The shared table is read from the time from on, which saves passing its deleted keys: no
+// deadline is stored with a time before that of its transaction.
+func Due(v state.View, c *op.Catalog, from, now state.Time) (due []Key, next state.Time) {
 	full := MaxRun // the length of due at which the current index is left
 	add := func(k *Key) bool {
 		if k.At > now {
@@ -62,7 +63,7 @@ func Due(v state.View, c *op.Catalog, now state.Time) (due []Key, next state.Tim
 		due = append(due, *k)
 		return len(due) < full
 	}
-	byTime.Scan(v, state.Range{Prefix: state.Key(key.DeadlineTime)}).Each(add)
+	byTime.Scan(v, state.Range{Prefix: state.Key(key.DeadlineTime), After: state.Key(key.DeadlineTime, from)}).Each(add)
 	for _, d := range c.Deadlines() {
 		if d.Index == nil {
 			continue

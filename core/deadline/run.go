@@ -39,7 +39,6 @@ var Run = op.NewCommand(Ops, op.Spec[RunInput, RunResult]{
 	Access:  op.Internal[RunInput]("expire"),
 	Example: RunInput{Keys: []Key{{At: 1767225600000000, Kind: "membership", ID: "mem_01890a5d0c1e7000a000000000000007"}}},
 	Undo:    op.Final("the time has passed"),
-	Relief:  true,
 }, func(tx *op.Tx, in RunInput) (out RunResult, _ error) {
 	for _, k := range in.Keys {
 		if err := run(tx, k); err != nil {

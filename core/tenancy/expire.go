@@ -12,24 +12,6 @@ import (
 // Memberships are the operations on memberships.
 var Memberships = &op.Set{Noun: "membership", InOrgs: true, Doc: "Memberships define which principals belong to a scope, with which role and until when."}
 
-// MaxExpire limits the memberships that one command marks as expired.
-const MaxExpire = 100
-
-// Expired returns at most MaxExpire memberships that have expired but are not marked yet,
-// earliest first. Marking only completes the audit trail: a membership is ineffective from its
-// expiry on.
-func Expired(v state.View, at state.Time) []urn.ID {
-	var found []urn.ID
-	byExpiry.Scan(v, state.Range{Prefix: state.Key(key.MembershipExpiry)}).Each(func(m *Membership) bool {
-		if !m.expired(at) {
-			return false
-		}
-		found = append(found, m.ID)
-		return len(found) < MaxExpire
-	})
-	return found
-}
-
 var _ = op.NewDeadline(Memberships, deadline.ForCommand(Expire, func(ids []urn.ID) ExpireInput { return ExpireInput{ids} }, expiries))
 
 // expiries yields the times at which memberships expire, earliest first.

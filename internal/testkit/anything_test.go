@@ -12,9 +12,6 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/tenancy"
-	"github.com/weir-store/weir/core/tenancy/invitation"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit"
 )
@@ -216,25 +213,6 @@ const (
 	zoe  = "usr_01890a5d0c1e7000a0000000000000fb"
 )
 
-// sweep records expirations, like the leader.
-func sweep(t *testing.T, s *testkit.Solo) {
-	t.Helper()
-	var members, invitations []urn.ID
-	if err := s.Look(func(v state.View) error {
-		now := state.Time(s.Clock.Now().UnixMicro())
-		members, invitations = tenancy.Expired(v, now), invitation.Expired(v, now)
-		return nil
-	}); err != nil {
-		t.Fatal(err)
-	}
-	if len(members) > 0 {
-		s.System(tenancy.Expire.Operation, tenancy.ExpireInput{IDs: members})
-	}
-	if len(invitations) > 0 {
-		s.System(invitation.Expire.Operation, invitation.ExpireInput{IDs: invitations})
-	}
-}
-
 // anything makes random calls as several callers, and counts the successful ones by operation;
 // batches count as "".
 func anything(t *testing.T, seed uint64, calls int) (s *testkit.Solo, done map[string]int) {
@@ -268,7 +246,7 @@ func anything(t *testing.T, seed uint64, calls int) (s *testkit.Solo, done map[s
 	for i := range calls {
 		if i%100 == 99 {
 			s.Clock.Advance(10 * time.Minute)
-			sweep(t, s)
+			s.RunDeadlines("")
 		}
 		call := &op.Call{RequestID: []string{h.text(), lookalike}[h.IntN(2)]}
 		// Half of the calls are about organizations, by users who can be members.

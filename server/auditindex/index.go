@@ -29,7 +29,7 @@ const Segment = 1024
 
 // The index is built while the node is idle, or when a query needs it.
 const (
-	// checkEvery is how often the index checks whether a segment is complete and the node is idle.
+	// checkEvery is the time after a change at which the index checks whether a segment is complete and the node is idle.
 	checkEvery = time.Second
 	// busyRevisions is the number of revisions between two checks above which the node is not idle.
 	busyRevisions = 320
@@ -71,20 +71,22 @@ func seal(entry []byte) [32]byte {
 	return sha256.Sum256(append(h[:], audit.TermsVersion))
 }
 
-// Run builds the index until ctx is done. Queries work without it.
-func (x *Index) Run(ctx context.Context) {
-	ticker := time.NewTicker(checkEvery)
-	defer ticker.Stop()
+// Run builds the index until ctx is done. Queries work without it. waitChange returns when a revision after the given one is
+// published, or with the error of the context.
+func (x *Index) Run(ctx context.Context, waitChange func(ctx context.Context, after uint64) error) {
 	for last := uint64(0); ; {
 		published := x.trail.Published()
 		if published-last > busyRevisions {
 			x.Advance(ctx, true)
 		} else {
 			_ = x.CatchUp(ctx) // step has logged the error
+			if waitChange(ctx, published) != nil {
+				return
+			}
 		}
 		last = published
 		select {
-		case <-ticker.C:
+		case <-time.After(checkEvery):
 		case <-ctx.Done():
 			return
 		}

@@ -77,7 +77,7 @@ func (r *Runner) supervise(ctx context.Context, t *tracked) {
 		switch {
 		case ctx.Err() != nil, errors.Is(err, errPaused):
 			continue
-		case err == nil:
+		case err == nil, errors.Is(err, ErrDone):
 			t.enter(done)
 			return
 		case time.Since(began) >= longestPause:

@@ -3,6 +3,7 @@ package runner
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/weir-store/weir/core/op"
@@ -44,6 +45,9 @@ type Store interface {
 // Step does the work that is due. It returns the time at which more is due if the state does not change; zero if never.
 type Step func(ctx context.Context) (due time.Time, err error)
 
+// ErrDone is returned by a Step if no work can come any more.
+var ErrDone = errors.New("the task is done")
+
 // OnChange returns a Run function that calls step at once, after each change of the state, and when work is due. There is at
 // least the given pause between two calls, which bounds the cost on a busy cluster.
 func OnChange(s Store, pause time.Duration, step Step) func(context.Context) error {
@@ -62,14 +66,20 @@ func OnChange(s Store, pause time.Duration, step Step) func(context.Context) err
 	}
 }
 
+// longestTimer bounds how late work is after the clock of the cluster has stepped forward.
+const longestTimer = time.Minute
+
 // Wait returns when a revision after seen is published, at the time due unless that is zero, or when the context ends.
 func Wait(ctx context.Context, s Store, seen uint64, due time.Time) {
-	if !due.IsZero() {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, due.Sub(s.Now()))
-		defer cancel()
+	if due.IsZero() {
+		_ = s.WaitChange(ctx, seen) // it fails only with the context
+		return
 	}
-	_ = s.WaitChange(ctx, seen) // it fails only with the context
+	for changed := false; !changed && ctx.Err() == nil && s.Now().Before(due); {
+		timer, cancel := context.WithTimeout(ctx, min(due.Sub(s.Now()), longestTimer))
+		changed = s.WaitChange(timer, seen) == nil
+		cancel()
+	}
 }
 
 // Sleep returns after d, or when the context ends.

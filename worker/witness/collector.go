@@ -3,6 +3,7 @@ package witness
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"sync/atomic"
 	"time"
@@ -11,11 +12,11 @@ import (
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/audit/witness"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/worker"
 	"github.com/weir-store/weir/worker/outbound"
+	"github.com/weir-store/weir/worker/runner"
 )
 
 // The pause after a failure doubles from the first to the longest.
@@ -26,10 +27,7 @@ const (
 
 // Collector collects cosignatures. It runs on the leader.
 type Collector struct {
-	Store worker.Store
-	// Every is the polling interval for new checkpoints.
-	Every time.Duration
-	Clock func() time.Time
+	Store runner.Store
 	// Outbound configures the HTTP clients.
 	Outbound outbound.Config
 	Log      *slog.Logger
@@ -50,59 +48,50 @@ type witnessState struct {
 	until time.Time
 }
 
-// Run collects cosignatures until the context ends.
-func (c *Collector) Run(ctx context.Context) {
-	tick := time.NewTicker(c.Every)
-	defer tick.Stop()
-	for {
-		if err := c.Collect(ctx); err != nil && ctx.Err() == nil {
-			c.Log.Warn("failed to collect cosignatures", "error", err)
-		}
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			return
-		}
-	}
+// Task returns the task that collects cosignatures of each new checkpoint.
+func (c *Collector) Task() runner.Task {
+	return runner.Task{Name: "witnesses", Run: runner.OnChange(c.Store, firstPause, c.Collect), Outward: true}
 }
 
 // Collect calls each witness that has not cosigned the newest checkpoint, unless it failed
-// recently. Errors are those of the store.
-func (c *Collector) Collect(ctx context.Context) error {
+// recently, and returns the time of the next retry. Errors are those of the store.
+func (c *Collector) Collect(ctx context.Context) (due time.Time, err error) {
 	var size uint64
 	var note []byte
 	var missing []*witness.Witness
-	if err := c.Store.Look(func(v state.View) error {
-		if _, paused := system.Paused(v); !paused {
-			size, note, missing = audit.Uncosigned(v)
-		}
+	err = c.Store.Look(func(v state.View) error {
+		size, note, missing = audit.Uncosigned(v)
 		return nil
-	}); err != nil {
-		return err
-	}
+	})
 	for _, w := range missing {
 		s := c.witnessState(w)
-		if c.Clock().Before(s.until) {
+		if !c.Store.Now().Before(s.until) && c.attempt(ctx, w, s, size, note) {
 			continue
 		}
-		err := c.cosign(ctx, w, s, size, note)
-		if ctx.Err() != nil {
-			return nil
+		if due.IsZero() || s.until.Before(due) {
+			due = s.until
 		}
-		if fault.Is(err, fault.CircuitOpen) {
-			continue // no witness was called
-		}
-		if err != nil {
-			s.pause = min(max(2*s.pause, firstPause), longestPause)
-			s.until = c.Clock().Add(s.pause)
-			c.Failed.Add(1)
-			c.Log.Warn("witness did not cosign", "witness", w.Name, "size", size, "again_in", s.pause, "error", err)
-			continue
-		}
+	}
+	return due, err
+}
+
+// attempt reports whether a witness has cosigned. Otherwise it sets the time of the next attempt.
+func (c *Collector) attempt(ctx context.Context, w *witness.Witness, s *witnessState, size uint64, note []byte) bool {
+	err := c.cosign(ctx, w, s, size, note)
+	switch {
+	case err == nil:
 		s.pause, s.seen = 0, size
 		c.Collected.Add(1)
+	case ctx.Err() != nil, fault.Is(err, fault.CircuitOpen): // the witness has not failed
+		s.until = c.Store.Now()
+	default:
+		s.pause = min(max(2*s.pause, firstPause), longestPause)
+		s.until = c.Store.Now().Add(s.pause)
+		c.Failed.Add(1)
+		c.Log.Warn("witness did not cosign", "witness", w.Name, "size", size, "again_in", s.pause, "error", err)
+		runner.Report(ctx, fmt.Errorf("witness %s did not cosign; see the log of the node", w.Name))
 	}
-	return nil
+	return err == nil
 }
 
 func (c *Collector) witnessState(w *witness.Witness) *witnessState {
@@ -157,7 +146,7 @@ func (a *aheadError) Error() string {
 
 func (c *Collector) addCheckpoint(ctx context.Context, w *witness.Witness, old, size uint64, note []byte) (string, error) {
 	r := &request{url: w.URL, internal: w.Internal, old: old, note: note}
-	if err := c.Store.Look(func(v state.View) error {
+	if err := c.Store.Leading(ctx, func(v *op.View) error {
 		r.proof = audit.ConsistencyHashes(v, old, size)
 		return nil
 	}); err != nil {

@@ -109,7 +109,7 @@ type scene struct {
 func newScene(t *testing.T) *scene {
 	t.Helper()
 	s := &scene{Solo: testkit.New(t), t: t}
-	s.signer = &worker.Signer{Store: s.Gateway, Log: slog.New(slog.DiscardHandler), Seed: func(string) ([32]byte, error) { return [32]byte{1}, nil }}
+	s.signer = &worker.Signer{Store: s.Gateway, Seed: func(string) ([32]byte, error) { return [32]byte{1}, nil }}
 	s.sign()
 	list, err := audit.Keys.Call(t.Context(), s.Admin(), audit.KeysInput{})
 	if err != nil {
@@ -129,7 +129,7 @@ func newScene(t *testing.T) *scene {
 
 // lead lets another node do the work, which knows nothing of the witness.
 func (s *scene) lead() {
-	s.collector = &witness.Collector{Store: s.Gateway, Clock: s.Clock.Now, Outbound: outbound.Config{Circuits: &circuit.Board{}}, Log: slog.New(slog.DiscardHandler)}
+	s.collector = &witness.Collector{Store: s.Gateway, Outbound: outbound.Config{Circuits: &circuit.Board{}}, Log: slog.New(slog.DiscardHandler)}
 }
 
 func (s *scene) add(internal bool) {
@@ -152,7 +152,7 @@ func (s *scene) sign() {
 func (s *scene) collect() (calls []int, cosigned bool) {
 	s.t.Helper()
 	s.outsider.calls = nil
-	if err := s.collector.Collect(s.t.Context()); err != nil {
+	if _, err := s.collector.Collect(s.t.Context()); err != nil {
 		s.t.Fatal(err)
 	}
 	shown, err := audit.Checkpoint.Call(s.t.Context(), s.Admin(), audit.CheckpointInput{})
@@ -276,7 +276,7 @@ func TestWitnessesThatCannotBeBelieved(t *testing.T) {
 		s.add(true)
 		s.sign()
 		s.outsider.Witness = testkit.NewWitness("witness.example/other")
-		if err := s.collector.Collect(context.Background()); err != nil {
+		if _, err := s.collector.Collect(context.Background()); err != nil {
 			t.Fatal(err)
 		}
 		if s.collector.Collected.Load() != 0 || s.collector.Failed.Load() != 1 {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/gctuner"
 	"github.com/weir-store/weir/cmd/weir/setting"
 	"github.com/weir-store/weir/internal/buildinfo"
@@ -53,6 +54,9 @@ func run(ctx context.Context, fail context.CancelCauseFunc, config server.Config
 	useHugePages(config.Log, s.HugePages)
 	gctuner.Start()
 	n, err := server.Open(config)
+	if errors.Is(err, server.ErrIncomplete) {
+		return &failure.UsageError{Problem: err.Error()}
+	}
 	if err != nil {
 		return err
 	}

@@ -144,20 +144,6 @@ var Expire = op.NewCommand(Ops, op.Spec[ExpireInput, op.Nothing]{
 	return op.Nothing{}, nil
 })
 
-// maxExpired is the maximum number of impersonations in one call of Expire.
-const maxExpired = 100
-
-// Expired returns the impersonations that are no longer in force at a time and whose end is
-// not recorded yet.
-func Expired(v state.View, at state.Time) (ids []urn.ID) {
-	for _, r := range listOpen(v) {
-		if len(ids) < maxExpired && r.endReason(v, at) != "" {
-			ids = append(ids, r.ID)
-		}
-	}
-	return ids
-}
-
 var _ = op.NewDeadline(Ops, deadline.ForCommand(Expire, func(ids []urn.ID) ExpireInput { return ExpireInput{ids} }, expiries))
 
 // expiries yields the times at which the open impersonations end, earliest first.

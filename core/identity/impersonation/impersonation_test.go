@@ -17,7 +17,6 @@ import (
 	"github.com/weir-store/weir/core/keyscope"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/fsm/entry"
 	"github.com/weir-store/weir/internal/testkit"
@@ -168,21 +167,10 @@ func (d *desk) noted(u under, reason string) {
 	if shown.Active || shown.EndReason != reason {
 		d.t.Errorf("shown: %+v", shown)
 	}
-	now := func(v state.View) (ids []urn.ID) {
-		return impersonation.Expired(v, state.Time(d.Clock.Now().UnixMicro()))
-	}
 	for _, want := range []bool{shown.EndedBy == "" || shown.EndedBy == op.System, false} {
-		err := d.Look(func(v state.View) error {
-			ids := now(v)
-			if (len(ids) > 0) != want {
-				d.t.Errorf("due: %v, want %v", ids, want)
-			}
-			return nil
-		})
-		if err != nil {
-			d.t.Fatal(err)
+		if n := d.RunDeadlines("impersonation"); (n > 0) != want {
+			d.t.Errorf("%d are due, want any: %v", n, want)
 		}
-		d.System(impersonation.Expire.Operation, impersonation.ExpireInput{IDs: []urn.ID{u.id}})
 	}
 	stopped := must(d, audit.Entries.Call, d.Admin(), audit.EntriesInput{Filter: audit.Filter{Action: "admin.impersonation.stopped"}}).Items
 	if len(stopped) != 1 || !strings.Contains(string(stopped[0].Metadata), reason) {

@@ -14,7 +14,6 @@ import (
 	"github.com/weir-store/weir/core/identity/identifier"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/invitation"
 	"github.com/weir-store/weir/core/tenancy/org"
@@ -217,22 +216,16 @@ func TestExpiry(t *testing.T) {
 		}
 	}
 	check("before the sweep")
-	var due []urn.ID
-	look := func() {
-		if err := y.Look(func(v state.View) error {
-			due = invitation.Expired(v, state.Time(y.Clock.Now().UnixMicro()))
-			return nil
-		}); err != nil {
-			t.Fatal(err)
-		}
+	if n := y.RunDeadlines("invitation"); n != 1 {
+		t.Errorf("%d are due", n)
 	}
-	if look(); len(due) != 1 || due[0] != i.ID {
-		t.Errorf("due are %v", due)
+	if due := y.Due(); len(due) != 0 {
+		t.Errorf("still due are %v", due)
 	}
 	y.System(invitation.Expire.Operation, invitation.ExpireInput{IDs: []urn.ID{i.ID, stays.ID}})
 	check("after it")
-	if look(); len(due) != 0 || y.get(stays.ID).Status != "pending" {
-		t.Errorf("still due are %v, the other is %s", due, y.get(stays.ID).Status)
+	if y.get(stays.ID).Status != "pending" {
+		t.Errorf("the other is %s", y.get(stays.ID).Status)
 	}
 	// At an earlier revision, it was pending.
 	y.Verify()

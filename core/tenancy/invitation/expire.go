@@ -9,24 +9,6 @@ import (
 	"github.com/weir-store/weir/storage/key"
 )
 
-// MaxExpire limits the invitations that one command marks as expired.
-const MaxExpire = 100
-
-// Expired returns at most MaxExpire invitations that have expired but are not marked yet,
-// earliest first. Marking only completes the audit trail: an expired invitation cannot be
-// accepted.
-func Expired(v state.View, at state.Time) []urn.ID {
-	var found []urn.ID
-	byExpiry.Scan(v, state.Range{Prefix: state.Key(key.InvitationExpiry)}).Each(func(r *Row) bool {
-		if at < r.ExpiresAt {
-			return false
-		}
-		found = append(found, r.ID)
-		return len(found) < MaxExpire
-	})
-	return found
-}
-
 var _ = op.NewDeadline(Ops, deadline.ForCommand(Expire, func(ids []urn.ID) ExpireInput { return ExpireInput{ids} }, expiries))
 
 // expiries yields the times at which invitations expire, earliest first.

@@ -3,6 +3,7 @@ package org_test
 import (
 	"testing"
 
+	"github.com/weir-store/weir/core/deadline"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
@@ -289,11 +290,12 @@ func TestExpiry(t *testing.T) {
 			t.Errorf("the member sees the organization at its time: %q", code)
 		}
 		h.Change(func(tx *op.Tx) {
-			due := tenancy.Expired(tx, tx.Time())
+			tx.Catalog = op.NewCatalog(tenancy.Memberships)
+			due, _ := deadline.Due(tx, tx.Catalog, 0, tx.Time())
 			if len(due) != 2 && !noted {
 				t.Errorf("due are %v", due)
 			}
-			if _, err := tenancy.Expire.Execute(tx, tenancy.ExpireInput{IDs: due}); err != nil && len(due) > 0 {
+			if _, err := deadline.Run.Execute(tx, deadline.RunInput{Keys: due}); err != nil && len(due) > 0 {
 				t.Error(err)
 			}
 		})

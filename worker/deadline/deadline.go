@@ -1,0 +1,143 @@
+// Package deadline is the leader task that processes deadlines when they are due.
+package deadline
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"time"
+
+	"github.com/weir-store/weir/core/deadline"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/worker/runner"
+)
+
+const (
+	// searchEvery is the shortest time between two searches that find nothing.
+	searchEvery = 250 * time.Millisecond
+	// A search passes the deleted keys before the first deadline, so it slows down as a store ages. Changes then cause the
+	// next one only after restFactor times its duration, and at the latest after longestRest.
+	restFactor  = 200
+	longestRest = 5 * time.Second
+	// repeatAfter is the pause after deadlines were not due yet at the time of the log.
+	repeatAfter = time.Second
+	// maxPropose is the maximum number of records in a call of op.Deadline.Propose.
+	maxPropose = 100
+)
+
+// Task returns the task that processes the deadlines of a catalog.
+func Task(s runner.Store, c *op.Catalog, log *slog.Logger) runner.Task {
+	return runner.Task{Name: "deadlines", Run: (&processor{store: s, catalog: c, log: log}).run}
+}
+
+type processor struct {
+	store   runner.Store
+	catalog *op.Catalog
+	log     *slog.Logger
+}
+
+// search is the result of a search for deadlines.
+type search struct {
+	level uint64
+	due   []deadline.Key
+	// next is the earliest deadline in the future; zero if there is none.
+	next time.Time
+	// from is a time before which the shared table has no deadline, now or later.
+	from state.Time
+	took time.Duration
+}
+
+func (p *processor) run(ctx context.Context) error {
+	for last := (search{}); ctx.Err() == nil; {
+		seen := p.store.Published()
+		s, err := p.search(last.from)
+		if err != nil {
+			return err
+		}
+		runner.Report(ctx, nil)
+		if len(s.due) == 0 {
+			// The faster of two searches counts, since the scheduler may have delayed one.
+			p.wait(ctx, seen, s.next, min(s.took, last.took))
+		} else if err := p.process(ctx, s, slices.Contains(last.due, s.due[0])); err != nil {
+			return err
+		}
+		last = s
+	}
+	return nil
+}
+
+func (p *processor) search(from state.Time) (s search, err error) {
+	began := time.Now()
+	err = p.store.Look(func(v state.View) error {
+		var next state.Time
+		if s.due, next = deadline.Due(v, p.catalog, from, state.Time(p.store.Now().UnixMicro())); next != 0 {
+			s.next = time.UnixMicro(int64(next))
+		}
+		head, err := state.LoadHead(v)
+		s.level, s.from = system.LevelOf(v), min(head.Time, cmp.Or(next, head.Time))
+		if len(s.due) > 0 {
+			s.from = min(s.from, s.due[0].At)
+		}
+		return err
+	})
+	s.took = time.Since(began)
+	return s, err
+}
+
+// wait returns at the next deadline, or after a change that may have added an earlier one.
+func (p *processor) wait(ctx context.Context, seen uint64, next time.Time, cost time.Duration) {
+	rest := min(max(restFactor*cost, searchEvery), longestRest)
+	if !next.IsZero() {
+		rest = min(rest, next.Sub(p.store.Now()))
+	}
+	runner.Sleep(ctx, rest)
+	runner.Wait(ctx, p.store, seen, next)
+}
+
+// process proposes the deadlines that are due. Unless more are waiting, it then lets the next ones accumulate.
+func (p *processor) process(ctx context.Context, s search, repeated bool) error {
+	if repeated {
+		runner.Sleep(ctx, repeatAfter)
+	}
+	var handled []deadline.Key
+	proposed := map[string][]string{}
+	for _, k := range s.due {
+		if d, _ := p.catalog.Deadline(k.Kind); d.Handle != nil && s.level >= deadline.Since {
+			handled = append(handled, k)
+		} else if d.Propose != nil {
+			proposed[k.Kind] = append(proposed[k.Kind], k.ID)
+		}
+	}
+	err := p.handle(ctx, handled)
+	for _, d := range p.catalog.Deadlines() {
+		for ids := range slices.Chunk(proposed[d.Kind], maxPropose) {
+			err = errors.Join(err, d.Propose(ctx, p.store.System(), ids))
+		}
+	}
+	if len(s.due) < deadline.MaxRun {
+		runner.Sleep(ctx, searchEvery)
+	}
+	return err
+}
+
+// handle proposes deadline.run. If the handlers together write more than one command may, or one panics, it proposes each half.
+func (p *processor) handle(ctx context.Context, keys []deadline.Key) error {
+	if len(keys) == 0 {
+		return nil
+	}
+	out, err := deadline.Run.Call(ctx, p.store.System(), deadline.RunInput{Keys: keys})
+	if half := len(keys) / 2; half > 0 && (fault.Is(err, fault.LimitExceeded) || fault.Is(err, fault.Internal)) {
+		return cmp.Or(p.handle(ctx, keys[:half]), p.handle(ctx, keys[half:]))
+	}
+	for _, f := range out.Failed {
+		p.log.Warn("failed to process a deadline; trying again in one hour", "kind", f.Kind, "id", f.ID, "error", f.Error)
+		runner.Report(ctx, fmt.Errorf("%s %s: %s", f.Kind, f.ID, f.Error))
+	}
+	return err
+}
