@@ -23,6 +23,7 @@ import (
 	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/outbox"
 	"github.com/weir-store/weir/core/registry"
 	"github.com/weir-store/weir/core/registry/naming"
 	"github.com/weir-store/weir/core/rules"
@@ -42,6 +43,7 @@ func Sets() []*op.Set {
 	return []*op.Set{
 		system.Ops,
 		deadline.Ops,
+		outbox.Ops,
 		registry.Ops,
 		naming.Ops,
 		role.Ops,

@@ -23,6 +23,7 @@ var (
 	relievers = map[string]string{
 		"session.logout":     "it ends the session",
 		"oidc.logout":        "it ends sessions",
+		"outbox.discard":     "it stops a message",
 		"rule.bind":          "a bound rule can only deny",
 		"audit.compact":      "it frees space",
 		"cluster.maintain":   "it must be possible to end maintenance",

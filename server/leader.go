@@ -3,7 +3,6 @@ package server
 import (
 	"context"
 	"path/filepath"
-	"time"
 
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/op"
@@ -44,10 +43,7 @@ func (l *leaderTasks) tasks(store *gateway.Gateway, catalog *op.Catalog) []runne
 		deadline.Task(store, catalog, c.Log),
 		worker.ForgetVisitors(store),
 		removeDeadNodes(store, l.backend.cluster, c.Log),
-		{Name: "mail", Run: func(ctx context.Context) error {
-			(&mail.Sender{Store: store, Transport: c.People.Mail, Template: c.People.Template, Every: time.Second, Clock: store.Now, Log: c.Log}).Run(ctx)
-			return nil
-		}},
+		mail.Task(store, c.People.Mail, c.People.Template, c.Log),
 	}
 }
 

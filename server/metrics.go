@@ -13,6 +13,7 @@ import (
 	"github.com/weir-store/weir/cluster/health"
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/identity/impersonation"
+	"github.com/weir-store/weir/core/outbox"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/storage/badgerdb"
@@ -96,6 +97,7 @@ type reading struct {
 	opened, closed, free uint64
 	head                 state.Head
 	tasks                []system.Task
+	outbox               []*outbox.Totals
 	checkpointValid      bool
 	impersonations       struct{ active, most, reads, writes uint64 }
 }
@@ -111,6 +113,9 @@ func (c *collector) read() (*reading, error) {
 	return r, c.backend.gateway.Look(func(v state.View) error {
 		r.opened, r.closed, r.free = c.backend.gateway.OpenStates() // including this one
 		r.checkpointValid = audit.CheckpointValid(v)
+		for _, p := range outbox.Policies() {
+			r.outbox = append(r.outbox, outbox.TotalsOf(v, p.Kind))
+		}
 		i := &r.impersonations
 		i.active, i.most = impersonation.Usage(v, state.Time(c.backend.cluster.Now().UnixMicro()))
 		i.reads, i.writes = impersonation.Totals(v)
@@ -316,6 +321,16 @@ var metricList = []metric{
 	}),
 	certificateMetric("weir_certificate_not_after_seconds", "When the certificate for clients (http) or other nodes (cluster) expires, in seconds since 1970.", func(c *x509.Certificate) time.Time { return c.NotAfter }),
 	certificateMetric("weir_certificate_not_before_seconds", "When that certificate becomes valid, in seconds since 1970.", func(c *x509.Certificate) time.Time { return c.NotBefore }),
+	{"weir_outbox_waiting", "Messages in the outbox that wait to be sent.", "kind", prometheus.GaugeValue, func(r *reading, add func(float64, ...string)) {
+		for _, t := range r.outbox {
+			add(float64(t.Waiting), t.Kind)
+		}
+	}},
+	{"weir_outbox_dead", "Messages in the outbox that are not retried automatically.", "kind", prometheus.GaugeValue, func(r *reading, add func(float64, ...string)) {
+		for _, t := range r.outbox {
+			add(float64(t.Dead), t.Kind)
+		}
+	}},
 	{"circuit_breaker_state", "The circuit breaker of an outbound destination: 0 closed, 1 half open, 2 open.", "target", prometheus.GaugeValue, func(r *reading, add func(float64, ...string)) {
 		for _, c := range r.outbound.circuits.Circuits() {
 			add(float64(c.State), c.Target)

@@ -7,6 +7,8 @@ import (
 	"sync"
 
 	"github.com/weir-store/weir/cluster"
+	"github.com/weir-store/weir/core/identity/mail"
+	"github.com/weir-store/weir/core/outbox"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 )
@@ -18,7 +20,10 @@ func (b *backend) status(ctx context.Context, _ any) (any, error) {
 	out := system.Status{ClusterID: id, Incarnation: incarnation, NodeID: s.Node, LeaderID: s.Leader, Term: s.Term, Revision: s.Revision}
 	err := b.look(func(v state.View) {
 		out.Level = system.LevelOf(v)
-		_, out.Paused = system.Paused(v)
+		if _, out.Paused = system.Paused(v); out.Paused {
+			waiting := outbox.CountWaiting(v) + mail.CountPending(v)
+			out.Waiting = &waiting
+		}
 	})
 	if err != nil {
 		return nil, err

@@ -16,6 +16,7 @@ import (
 	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/keyscope"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/outbox"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/temporal"
@@ -273,11 +274,15 @@ func TestLoginDuringMaintenance(t *testing.T) {
 // lastMessage returns the newest queued message.
 func lastMessage(t *testing.T, s *testkit.Solo) (kind, to, token string) {
 	t.Helper()
-	if err := s.Look(func(v state.View) error {
-		all := mail.Pending(v, 100, func(*mail.Message) bool { return false })
-		l := all[len(all)-1]
-		kind = l.Kind
-		to, token, _ = s.Read(l)
+	if err := s.Confirmed(t.Context(), func(v *op.View) error {
+		var last outbox.Row
+		for _, m := range mail.Pending(v, 100, func(*mail.Message) bool { return false }) {
+			last = m.Row()
+		}
+		outbox.Each(v, outbox.Mail, outbox.Mail, outbox.Waiting, func(r *outbox.Row) bool { last = *r; return true })
+		kind = last.Reference
+		token, _ = v.Sealer.Unseal(last.Body[0])
+		to, _ = v.Sealer.Unseal(last.Body[1])
 		return nil
 	}); err != nil {
 		t.Fatal(err)

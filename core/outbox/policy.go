@@ -30,7 +30,8 @@ const (
 )
 
 var policies = []Policy{
-	{Kind: Mail, First: 5 * time.Second, Factor: 2, Longest: 10 * time.Minute, Concurrency: 4, PerDestination: 4},
+	// E-mails leave in order, because only the newest link that an address received is valid.
+	{Kind: Mail, First: 5 * time.Second, Factor: 2, Longest: 10 * time.Minute, Concurrency: 1, PerDestination: 1},
 	{Kind: Webhook, First: 10 * time.Second, Factor: 4, Longest: 6 * time.Hour, Attempts: 8, Concurrency: 64, PerDestination: 4},
 }
 

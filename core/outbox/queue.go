@@ -3,6 +3,7 @@ package outbox
 import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
 )
 
@@ -43,6 +44,14 @@ func TotalsOf(v state.View, kind string) *Totals {
 	return &Totals{Kind: kind}
 }
 
+// CountWaiting returns the number of waiting rows of all kinds.
+func CountWaiting(v state.View) (n int) {
+	for _, p := range policies {
+		n += TotalsOf(v, p.Kind).Waiting
+	}
+	return n
+}
+
 // QueueOf returns the queue of a destination.
 func QueueOf(v state.View, kind, destination string) *Queue {
 	empty := &Queue{Kind: kind, Destination: destination, DueFrom: state.MaxTime}
@@ -57,12 +66,16 @@ func Queues(v state.View, kind string) *state.Rows[Queue] {
 	return queues.Scan(v, state.After("", key.OutboxQueue, kind))
 }
 
-// Rows returns the rows of the queue in the order of DueAt. Their keys end in their IDs.
-func (q *Queue) Rows(v state.View) *state.Rows[Row] {
-	return byDue.Scan(v, state.Range{
-		Prefix: state.Key(key.OutboxDue, q.Kind, q.Destination),
-		After:  state.Key(key.OutboxDue, q.Kind, q.Destination, q.DueFrom),
-	})
+// Each calls fn with the rows of the queue in the order of their DueAt, until it returns false. It reads only the index.
+func (q *Queue) Each(v state.View, fn func(id urn.ID, due state.Time) bool) {
+	prefix := state.Key(key.OutboxDue, q.Kind, q.Destination)
+	keys := byDue.Scan(v, state.Range{Prefix: prefix, After: state.Key(key.OutboxDue, q.Kind, q.Destination, q.DueFrom)})
+	defer keys.Close()
+	for keys.Next() {
+		if k := keys.Key(); !fn(state.TailID(urn.PrefixOutbox, k), state.Time(key.DecodeParts(k[len(prefix):]).Uint64())) {
+			return
+		}
+	}
 }
 
 // advance moves DueFrom to the first row.
@@ -70,8 +83,8 @@ func (q *Queue) advance(tx *op.Tx) {
 	if q.Waiting == 0 {
 		return
 	}
-	q.Rows(tx).Each(func(first *Row) bool {
-		q.DueFrom = first.DueAt
+	q.Each(tx, func(_ urn.ID, due state.Time) bool {
+		q.DueFrom = due
 		return false
 	})
 	queues.Put(tx.Tx, q)

@@ -5,6 +5,7 @@ package outbox
 import (
 	"cmp"
 
+	"github.com/weir-store/weir/core/deadline"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
@@ -27,7 +28,7 @@ const (
 	Dead    = "dead"
 )
 
-// Row is one effect. Its JSON form is what operators see.
+// Row is one effect. Operators see its JSON form.
 type Row struct {
 	ID          urn.ID     `cbor:"1,keyasint" json:"id" doc:"the ID, which is the same for all attempts"`
 	Kind        string     `cbor:"2,keyasint" json:"kind" doc:"mail or webhook"`
@@ -82,6 +83,7 @@ func Add(tx *op.Tx, r Row) *Row {
 	r.CreatedAt, r.DueAt = tx.Time(), cmp.Or(r.DueAt, tx.Time())
 	rows.Insert(tx.Tx, &r)
 	count(tx, &r, 1)
+	deadline.Set(tx, endDeadline, string(r.ID), r.end())
 	return &r
 }
 
@@ -93,6 +95,7 @@ func Delete(tx *op.Tx, id urn.ID) {
 	if r, ok := Load(tx, id); ok {
 		rows.Delete(tx.Tx, state.Key(key.Outbox, id))
 		count(tx, r, -1)
+		deadline.Set(tx, endDeadline, string(id), 0)
 	}
 }
 
@@ -102,6 +105,7 @@ func update(tx *op.Tx, r *Row, change func()) {
 	change()
 	rows.Put(tx.Tx, r)
 	count(tx, r, 1)
+	deadline.Set(tx, endDeadline, string(r.ID), r.end())
 }
 
 // Each calls fn with the rows of a destination that have a status, oldest first, until it returns false. It omits

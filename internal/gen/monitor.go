@@ -45,6 +45,8 @@ var boards = []board{
 		one("Bytes answered", "Bps", "{{instance}}", `sum by (instance) (rate(http_server_response_size_bytes_sum[5m]))`),
 	}},
 	{"clients", "Weir: outbound calls", []panel{
+		one("Waiting messages", "none", "{{kind}}", `max by (kind) (weir_outbox_waiting)`),
+		one("Dead messages", "none", "{{kind}}", `max by (kind) (weir_outbox_dead)`),
 		one("Calls", "reqps", "{{host}} {{code}}", `sum by (host, code) (rate(http_client_requests_total[5m]))`),
 		one("p99", "s", "{{host}}", `histogram_quantile(0.99, sum by (host, le) (rate(http_client_request_duration_seconds_bucket[5m])))`),
 		one("Circuits: 0 closed, 1 half open, 2 open", "none", "{{instance}} {{target}}", `circuit_breaker_state`),

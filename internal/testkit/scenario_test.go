@@ -281,6 +281,11 @@ func (p *scenarioStore) sign() {
 func member(t *testing.T, raw op.JSON, path string) string {
 	t.Helper()
 	for name := range strings.SplitSeq(path, ".") {
+		var items []op.JSON
+		if name == "0" && json.Unmarshal(raw, &items) == nil && len(items) > 0 {
+			raw = items[0]
+			continue
+		}
 		var m map[string]op.JSON
 		if err := json.Unmarshal(raw, &m); err != nil {
 			t.Fatalf("%s of %s: %v", path, raw, err)

@@ -430,40 +430,6 @@ func (b bearer) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
 	return b.runner.Run(ctx, &c)
 }
 
-// Clock is a clock that tests control.
-type Clock struct {
-	mu  sync.Mutex // guards the fields below
-	now time.Time
-	// read is the time of the process at the last call of Now; zero until Follow is called.
-	read time.Time
-}
-
-// Now returns the time of the clock and advances it by a microsecond.
-func (c *Clock) Now() time.Time {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if last := c.read; !last.IsZero() {
-		c.read = time.Now()
-		c.now = c.now.Add(c.read.Sub(last))
-	}
-	c.now = c.now.Add(time.Microsecond)
-	return c.now
-}
-
-// Follow makes the clock also advance with the time of the process, which is virtual in synctest.Test.
-func (c *Clock) Follow() {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.read = time.Now()
-}
-
-// Advance advances the clock.
-func (c *Clock) Advance(d time.Duration) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.now = c.now.Add(d)
-}
-
 // Random is a seeded source of random bytes.
 type Random struct {
 	mu    sync.Mutex // guards state

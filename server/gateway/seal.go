@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	"github.com/weir-store/weir/core/canon"
-	"github.com/weir-store/weir/core/identity/mail"
 	"github.com/weir-store/weir/core/op"
 )
 
@@ -74,16 +73,6 @@ func (s sealer) Unseal(sealed op.Sealed) (text string, ok bool) {
 		text, ok = s.unseal(sealed)
 	}
 	return text, ok
-}
-
-// Read returns the address of a queued message, and its token if it has one. It returns
-// false if the node's keyring can't decrypt them.
-func (g *Gateway) Read(l *mail.Message) (to, token string, ok bool) {
-	if to, ok = g.sealer.Unseal(l.To); !ok || l.Token == "" {
-		return to, "", ok
-	}
-	token, ok = g.sealer.Unseal(l.Token)
-	return to, token, ok
 }
 
 // keyed returns a digest of a text under a key of the cluster.

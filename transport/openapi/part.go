@@ -15,7 +15,7 @@ var parts = map[string][]string{
 	"rules":   {"rule", "access"},
 	"audit":   {"audit", "read", "witness", "hold", "compliance"},
 	"usage":   {"limit", "quota"},
-	"ops":     {"cluster", "service"},
+	"ops":     {"cluster", "service", "outbox"},
 }
 
 // defaultPart contains all operations with other tags.

@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/weir-store/weir/core/auth"
 	"github.com/weir-store/weir/core/urn"
@@ -89,14 +88,11 @@ func TestMessagesInAnyScript(t *testing.T) {
 	server := p.open(t)
 	server.User, server.Password, server.From = sender, "secret", from
 	ctx, cancel := context.WithCancel(t.Context())
-	worker := &mail.Sender{
-		Store: s.Gateway, Template: mail.Template{From: from, PublicURL: "https://bücher.example:8443/größe"},
-		Every: time.Millisecond, Log: slog.New(slog.DiscardHandler), Transport: transport(func(to string, message []byte) error {
-			defer cancel()
-			return server.Send(t.Context(), "ntf_1", to, message)
-		}), Clock: s.Clock.Now,
-	}
-	worker.Run(ctx)
+	task := mail.Task(s.Gateway, transport(func(to string, message []byte) error {
+		defer cancel()
+		return server.Send(t.Context(), "ntf_1", to, message)
+	}), mail.Template{From: from, PublicURL: "https://bücher.example:8443/größe"}, slog.New(slog.DiscardHandler))
+	_ = task.Run(ctx) // the error is that of the context
 	if len(p.messages) != 1 {
 		t.Fatalf("%d messages arrived", len(p.messages))
 	}

@@ -6,21 +6,17 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"net"
 	"time"
 
 	"github.com/weir-store/weir/core/identity/mail"
+	"github.com/weir-store/weir/core/outbox"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/worker"
+	"github.com/weir-store/weir/worker/outbound"
+	sender "github.com/weir-store/weir/worker/outbox"
+	"github.com/weir-store/weir/worker/runner"
 )
-
-// Store is the part of a node that Sender needs.
-type Store interface {
-	worker.Store
-	// Read decrypts the address and the token of a message; ok is false if the node cannot.
-	Read(l *mail.Message) (to, token string, ok bool)
-}
 
 // Transport delivers messages.
 type Transport interface {
@@ -37,114 +33,78 @@ func (u Undeliverable) Error() string { return u.Err.Error() }
 // Unwrap returns the reason.
 func (u Undeliverable) Unwrap() error { return u.Err }
 
-var errNoAddress = errors.New("mail: the recipient is not an e-mail address")
-
-const (
-	// batch is how many messages are read at a time.
-	batch = 100
-	// The pause after a failure doubles from the first to the longest.
-	firstPause   = 5 * time.Second
-	longestPause = 10 * time.Minute
+var (
+	errNoAddress = errors.New("mail: the recipient is not an e-mail address")
+	errNoServer  = errors.New("messages wait because no mail server is configured; set --mail-server")
 )
 
 // Sender sends waiting messages.
 type Sender struct {
-	Store Store
-	// Transport is nil if none is configured: messages then wait until they expire.
-	Transport Transport
-	Template
-	// Every is the interval at which the state is searched for messages.
-	Every time.Duration
-	Clock func() time.Time
-	Log   *slog.Logger
-
-	failed map[urn.ID]failure
-	// warned is set once the log has a warning about the missing transport.
-	warned bool
+	store     runner.Store
+	transport Transport
+	template  Template
+	log       *slog.Logger
 }
 
-// failure is when to retry a message, and the pause before that.
-type failure struct {
-	pause time.Duration
-	until time.Time
-}
-
-// Run sends messages until the context ends.
-func (s *Sender) Run(ctx context.Context) {
-	tick := time.NewTicker(s.Every)
-	defer tick.Stop()
-	s.failed = map[urn.ID]failure{}
-	for {
-		if err := s.deliver(ctx); err != nil && ctx.Err() == nil {
-			s.Log.Warn("failed to read or update waiting messages", "error", err)
-		}
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			return
-		}
+// Task returns the task that sends e-mail. If the transport is nil, messages wait until they expire.
+func Task(store runner.Store, transport Transport, template Template, log *slog.Logger) runner.Task {
+	s := &Sender{store: store, transport: transport, template: template, log: log}
+	run := sender.New(store, outbox.Mail, s.send).Run
+	if transport == nil {
+		run = s.warn
 	}
+	return runner.Task{Name: "mail", Outward: true, Run: runner.Together(run, s.runLegacy)}
 }
 
-// deliver sends each waiting message. The error is that of the store.
-func (s *Sender) deliver(ctx context.Context) error {
-	now := s.Clock()
-	// A message that failed recently does not count, so that it does not block others.
-	held := func(l *mail.Message) bool { return now.Before(s.failed[l.ID].until) }
-	var waiting []*mail.Message
-	if err := s.Store.Look(func(v state.View) error {
-		if _, paused := system.Paused(v); !paused {
-			waiting = mail.Pending(v, batch, held)
-		}
-		return nil
-	}); err != nil {
+// warn waits for the first message, and reports that it cannot be sent.
+func (s *Sender) warn(ctx context.Context) error {
+	err := runner.OnChange(s.store, time.Second, func(context.Context) (time.Time, error) {
+		return time.Time{}, s.store.Look(func(v state.View) error {
+			if outbox.TotalsOf(v, outbox.Mail).Waiting+mail.CountPending(v) > 0 {
+				return errNoServer
+			}
+			return nil
+		})
+	})(ctx)
+	if !errors.Is(err, errNoServer) {
 		return err
 	}
-	for _, l := range waiting {
-		outcome := s.send(ctx, l)
-		if outcome == "" {
-			continue
-		}
-		if _, err := mail.Done.Call(ctx, s.Store.System(), mail.DoneInput{ID: l.ID, Outcome: outcome}); err != nil {
-			return err
-		}
-		delete(s.failed, l.ID)
-	}
+	s.log.Warn("messages wait because no mail server is configured; set --mail-server")
+	runner.Report(ctx, err)
+	<-ctx.Done()
 	return nil
 }
 
-// send sends one message and returns its outcome, or "" if it has to wait.
-func (s *Sender) send(ctx context.Context, l *mail.Message) (outcome string) {
-	now := s.Clock()
-	switch {
-	case now.UnixMicro() >= int64(l.Until):
-		return mail.Expired
-	case s.Transport == nil:
-		if !s.warned {
-			s.warned = true
-			s.Log.Warn("messages wait because no mail server is configured; set --mail-server", "message", l.ID, "kind", l.Kind)
-		}
-		return ""
-	}
-	to, token, ok := s.Store.Read(l)
-	if !ok {
-		s.Log.Error("failed to decrypt a message with this keyring", "message", l.ID)
-		return mail.Refused
-	}
-	message, err := s.message(l, to, token, now)
+// send makes one attempt.
+func (s *Sender) send(ctx context.Context, r *outbox.Row, body []string) outbox.Outcome {
+	c := mail.ContentOf(r, body)
+	to := firstAddress(c.To)
+	message, err := s.template.message(r.ID, c, to, s.store.Now())
 	if err == nil {
-		err = s.Transport.Send(ctx, l.ID, to, message)
+		err = s.transport.Send(ctx, r.ID, to, message)
 	}
 	var permanent Undeliverable
 	switch {
 	case err == nil:
-		return mail.Sent
+		return outbox.Outcome{Result: outbox.Sent}
 	case errors.As(err, &permanent):
-		s.Log.Warn("message is undeliverable", "message", l.ID, "kind", l.Kind, "error", err)
-		return mail.Refused
+		s.log.Warn("message is undeliverable", "message", r.ID, "kind", c.Kind, "error", err)
+		return outbox.Outcome{Result: outbox.Refused, Detail: err.Error()}
 	}
-	pause := min(max(firstPause, 2*s.failed[l.ID].pause), longestPause)
-	s.failed[l.ID] = failure{pause, now.Add(pause)}
-	s.Log.Warn("failed to send message", "message", l.ID, "kind", l.Kind, "retry_in", pause, "error", err)
+	s.log.Warn("failed to send message", "message", r.ID, "kind", c.Kind, "error", err)
+	o := outbox.Outcome{Result: outbox.Failed, Detail: err.Error()}
+	if socket := (*net.OpError)(nil); errors.As(err, &socket) { // its text contains network addresses
+		o.Code, o.Detail = outbound.Explain(err)
+	}
+	return o
+}
+
+// firstAddress returns the first identifier that is an e-mail address; empty if there is none.
+func firstAddress(identifiers []string) string {
+	for _, text := range identifiers {
+		if _, err := parseAddress(text); err == nil {
+			return text
+		}
+	}
 	return ""
 }

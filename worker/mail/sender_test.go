@@ -3,9 +3,7 @@ package mail_test
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
-	"log/slog"
 	"net"
 	netmail "net/mail"
 	"os"
@@ -18,9 +16,7 @@ import (
 	"github.com/emersion/go-smtp"
 
 	"github.com/weir-store/weir/core/auth"
-	waiting "github.com/weir-store/weir/core/identity/mail"
-	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/core/outbox"
 	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/worker/mail"
 )
@@ -86,43 +82,30 @@ func (s session) Data(r io.Reader) error {
 	return err
 }
 
-// Letters reach a real server once it takes them, with a link that works; those
-// that it refuses for good, or that came too late, wait no more.
+// A message reaches a real server with a link that works. Failures are listed without the address.
 func TestSender(t *testing.T) {
 	s, post := testkit.New(t), &server{busy: 1}
-	register := func(email string) {
-		t.Helper()
-		if _, err := auth.Register.Call(t.Context(), s.As(""), auth.RegisterInput{Email: email, Password: "Correct-Horse-7"}); err != nil {
-			t.Fatal(err)
+	for _, name := range []string{"deferred", "ann", "nobody"} {
+		register(t, s, name+"@example.com")
+	}
+	lead(t, s, &mail.Server{Address: post.open(t), Security: mail.Plain, From: template.From})
+	await(t, func() bool { return waiting(t, s) == 1 })
+	for status, code := range map[string]string{outbox.Waiting: "451", outbox.Dead: "550"} {
+		page, err := outbox.List.Call(t.Context(), s.Admin(), outbox.ListInput{Kind: outbox.Mail, Status: status})
+		if err != nil || len(page.Items) != 1 {
+			t.Fatalf("%s: %+v, %v", status, page, err)
+		}
+		if detail := page.Items[0].Error.Detail; !strings.Contains(detail, code) || strings.Contains(detail, "@") {
+			t.Errorf("%s: %s", status, detail)
 		}
 	}
-	left := func() (n int) {
-		t.Helper()
-		if err := s.Look(func(v state.View) error { n = len(waiting.Pending(v, 1000, none)); return nil }); err != nil {
-			t.Fatal(err)
-		}
-		return n
-	}
-	p := &mail.Sender{
-		Store: s.Gateway, Template: mail.Template{From: "Weir <weir@example.com>", PublicURL: "https://app.example.com/"},
-		Transport: &mail.Server{Address: post.open(t), Security: mail.Plain, From: "Weir <weir@example.com>"},
-		Every:     time.Millisecond, Clock: s.Clock.Now, Log: slog.New(slog.DiscardHandler),
-	}
-	register("ann@example.com")
-	register("nobody@example.com")
-	ctx, stop := context.WithCancel(t.Context())
-	var ended sync.WaitGroup
-	ended.Go(func() { p.Run(ctx) })
-	await(t, func() bool { return left() == 1 }) // one is refused for good, the other for now
-	s.Clock.Advance(time.Minute)
-	await(t, func() bool { return left() == 0 })
-	stop()
-	ended.Wait()
+	post.mu.Lock()
+	defer post.mu.Unlock()
 	if len(post.messages) != 1 {
 		t.Fatalf("%d messages came", len(post.messages))
 	}
 	m := post.messages[0]
-	if m.Header.Get("To") != "ann@example.com" || !strings.HasPrefix(m.Header.Get("Message-ID"), "<ntf_") || !strings.HasSuffix(m.Header.Get("Message-ID"), "@example.com>") {
+	if m.Header.Get("To") != "ann@example.com" || !strings.HasPrefix(m.Header.Get("Message-ID"), "<out_") || !strings.HasSuffix(m.Header.Get("Message-ID"), "@example.com>") {
 		t.Errorf("the header is %v", m.Header)
 	}
 	_, token, ok := strings.Cut(post.texts[0], "https://app.example.com/verify#token=")
@@ -130,80 +113,7 @@ func TestSender(t *testing.T) {
 	if out, err := auth.Verify.Call(t.Context(), s.As(""), auth.VerifyInput{Token: token}); !ok || err != nil || !out.Verified {
 		t.Errorf("%q verifies nothing: %v", post.texts[0], err)
 	}
-
-	// Without a transport letters wait for a day.
-	register("bob@example.com")
-	p.Transport = nil
-	s.Clock.Advance(25 * time.Hour)
-	ctx, stop = context.WithCancel(t.Context())
-	ended.Go(func() { p.Run(ctx) })
-	await(t, func() bool { return left() == 0 })
-	stop()
-	ended.Wait()
 	s.Verify()
-}
-
-// lines are what a log says.
-type lines []string
-
-func (l *lines) Write(line []byte) (int, error) {
-	*l = append(*l, string(line))
-	return len(line), nil
-}
-
-// Who forgot to set a mail server finds out why nobody can register, and once.
-func TestLettersWithoutAServer(t *testing.T) {
-	s := testkit.New(t)
-	if _, err := auth.Register.Call(t.Context(), s.As(""), auth.RegisterInput{Email: "ann@example.com", Password: "Correct-Horse-7"}); err != nil {
-		t.Fatal(err)
-	}
-	ctx, cancel := context.WithCancel(t.Context())
-	looks, said := 0, lines{}
-	p := &mail.Sender{Store: s.Gateway, Every: time.Millisecond, Log: slog.New(slog.NewTextHandler(&said, nil)), Clock: func() time.Time {
-		if looks++; looks == 10 {
-			cancel()
-		}
-		return s.Clock.Now()
-	}}
-	p.Run(ctx)
-	if len(said) != 1 || !strings.Contains(said[0], "--mail-server") {
-		t.Errorf("the log says %q", said)
-	}
-}
-
-func none(*waiting.Message) bool { return false }
-
-// Letters that no server takes for now keep no others back.
-func TestLettersPassOthers(t *testing.T) {
-	s := testkit.New(t)
-	for i := range 101 {
-		in := auth.RegisterInput{Email: fmt.Sprintf("later%d@example.com", i), Password: "Correct-Horse-7"}
-		if i == 100 {
-			in.Email = "ann@example.com"
-		}
-		if _, err := auth.Register.Call(t.Context(), s.As(""), in); err != nil {
-			t.Fatal(err)
-		}
-	}
-	post := make(taker, 1)
-	p := &mail.Sender{Store: s.Gateway, Transport: post, Template: mail.Template{From: "weir@example.com"}, Every: time.Millisecond, Clock: s.Clock.Now, Log: slog.New(slog.DiscardHandler)}
-	ctx, stop := context.WithCancel(t.Context())
-	var ended sync.WaitGroup
-	ended.Go(func() { p.Run(ctx) })
-	await(t, func() bool { return len(post) == 1 })
-	stop()
-	ended.Wait()
-}
-
-// taker takes letters for ann only, and says of all others that they may come later.
-type taker chan string
-
-func (c taker) Send(_ context.Context, _ urn.ID, to string, _ []byte) error {
-	if to != "ann@example.com" {
-		return errors.New("later")
-	}
-	c <- to
-	return nil
 }
 
 func await(t *testing.T, holds func() bool) {

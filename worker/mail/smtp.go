@@ -101,6 +101,7 @@ func (s *Server) connect(ctx context.Context) (*smtp.Client, error) {
 	if err != nil {
 		return nil, fmt.Errorf("mail: %w", err)
 	}
+	context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Now()) }) // fails only if it is closed
 	name := s.ehlo(conn.LocalAddr())
 	if deadline, ok := ctx.Deadline(); ok {
 		if err := conn.SetDeadline(deadline); err != nil {

@@ -10,6 +10,7 @@ import (
 	gomail "github.com/wneessen/go-mail"
 
 	"github.com/weir-store/weir/core/identity/mail"
+	"github.com/weir-store/weir/core/urn"
 )
 
 // Template contains what all messages have in common.
@@ -30,12 +31,14 @@ var texts = map[string]text{
 	mail.Verify:        {"Verify your address", "An account was registered with this address. To verify the address, use this within a day:", "verify"},
 	mail.AccountExists: {"You have an account", "This address was used to register, but it already has an account. Log in, or reset your password if you forgot it.", ""},
 	mail.Reset:         {"Choose a new password", "A new password was requested for your account. To choose one, use this within a day:", "reset"},
+	mail.WebhookDisabled: {"Your webhook was disabled", "The webhook {id} was disabled, because its receiver answered 410 Gone or failed for five days.\r\n\r\n" +
+		"To see the failed attempts: weir webhook deliveries {id}\r\nTo continue where it stopped: weir webhook resume {id}", ""},
 }
 
 const footer = "If you did not request this, ignore this message."
 
 // message writes a message. A message that is sent twice has the same Message-ID.
-func (t *Template) message(l *mail.Message, to, token string, now time.Time) ([]byte, error) {
+func (t *Template) message(id urn.ID, c mail.Content, to string, now time.Time) ([]byte, error) {
 	from, err := parseAddress(t.From)
 	if err != nil {
 		return nil, fmt.Errorf("mail: parse the sender: %w", err)
@@ -44,12 +47,15 @@ func (t *Template) message(l *mail.Message, to, token string, now time.Time) ([]
 	if err != nil {
 		return nil, Undeliverable{errNoAddress} // err quotes the address
 	}
-	kind := texts[l.Kind]
-	paragraphs := []string{kind.body, token, footer}
-	if token == "" {
+	kind := texts[c.Kind]
+	paragraphs := []string{kind.body, c.Token, footer}
+	switch {
+	case c.About != "":
+		paragraphs = []string{strings.ReplaceAll(kind.body, "{id}", c.About)}
+	case c.Token == "":
 		paragraphs = []string{kind.body, footer}
-	} else if t.PublicURL != "" {
-		if paragraphs[1], err = t.link(kind.page, token); err != nil {
+	case t.PublicURL != "":
+		if paragraphs[1], err = t.link(kind.page, c.Token); err != nil {
 			return nil, fmt.Errorf("mail: write the link: %w", err)
 		}
 	}
@@ -60,7 +66,7 @@ func (t *Template) message(l *mail.Message, to, token string, now time.Time) ([]
 	m.SetGenHeaderPreformatted("To", strings.Trim(receiver.String(), "<>"))
 	m.Subject(kind.subject)
 	m.SetDateWithValue(now.UTC())
-	m.SetMessageIDWithValue(string(l.ID) + from.Address[strings.LastIndexByte(from.Address, '@'):])
+	m.SetMessageIDWithValue(string(id) + from.Address[strings.LastIndexByte(from.Address, '@'):])
 	m.SetGenHeader("Auto-Submitted", "auto-generated")
 	m.SetBodyString(gomail.TypeTextPlain, strings.Join(paragraphs, "\r\n\r\n")+"\r\n")
 	var b bytes.Buffer

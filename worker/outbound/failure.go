@@ -34,5 +34,5 @@ func Explain(err error) (code, detail string) {
 	case errors.As(err, &socket) && socket.Op == "dial":
 		return "connect", "the server refused the connection or is unreachable"
 	}
-	return "connect", "the connection ended without a valid HTTP answer"
+	return "connect", "the connection ended without a valid answer"
 }

@@ -4,12 +4,14 @@
 package mail
 
 import (
-	"github.com/weir-store/weir/core/fault"
+	"strings"
+
 	"github.com/weir-store/weir/core/identity/identifier"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/outbox"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/storage/key"
 )
 
 // Ops are the operations on mail.
@@ -36,81 +38,60 @@ type Message struct {
 	Token op.Sealed `cbor:"4,keyasint,omitempty"`
 	// Until is the time at which the message expires.
 	Until state.Time `cbor:"5,keyasint"`
-	// About is the record that a notice concerns.
-	About urn.ID `cbor:"-"`
 }
 
-var messages = state.NewTable(state.Spec[Message]{
-	Space: key.Mail,
-	Key:   func(m *Message) key.Key { return state.Key(key.Mail, m.ID) },
-})
+// Row returns the message as a row of the outbox.
+func (m *Message) Row() outbox.Row {
+	return outbox.Row{
+		ID: m.ID, Kind: outbox.Mail, Destination: outbox.Mail, Reference: m.Kind, ExpiresAt: m.Until, Body: []op.Sealed{m.Token, m.To},
+	}
+}
+
+// Content is a decrypted message.
+type Content struct {
+	Kind, Token string
+	// About is the record that a notice concerns.
+	About string
+	// To contains identifiers of the recipient. The first one that is an e-mail address gets the message.
+	To []string
+}
+
+// ContentOf returns the content of a row, given its decrypted body.
+func ContentOf(r *outbox.Row, body []string) Content {
+	kind, about, _ := strings.Cut(r.Reference, " ")
+	return Content{Kind: kind, About: about, Token: body[0], To: body[1:]}
+}
 
 // Enqueue adds a message to the queue.
 func Enqueue(tx *op.Tx, m Message) {
+	if system.LevelOf(tx) >= outbox.Since {
+		outbox.Add(tx, m.Row())
+		return
+	}
 	m.ID = tx.NewID(urn.PrefixNotification)
 	messages.Insert(tx.Tx, &m)
 }
 
-// noticeLifetime is three days.
-const noticeLifetime = state.Time(3 * 24 * 3600 * 1e6)
-
-// Notify adds a message about a record for a principal, if the principal has a verified identifier.
-func Notify(tx *op.Tx, principal urn.ID, kind string, about urn.ID) {
-	var to op.Sealed
-	identifier.Each(tx, principal, func(id op.Identifier) bool {
-		if identifier.IsVerified(tx, id) {
-			to = id.Sealed
-		}
-		return to == ""
-	})
-	if to != "" {
-		Enqueue(tx, Message{Kind: kind, To: to, About: about, Until: tx.Time() + noticeLifetime})
-	}
-}
-
-// Pending returns up to limit messages, oldest first, except those for which skip returns
-// true.
-func Pending(v state.View, limit int, skip func(m *Message) bool) (found []*Message) {
-	messages.Scan(v, state.Range{Prefix: state.Key(key.Mail)}).Each(func(m *Message) bool {
-		if !skip(m) {
-			found = append(found, m)
-		}
-		return len(found) < limit
-	})
-	return found
-}
-
-// The outcomes of a message.
 const (
-	Sent    = "sent"
-	Refused = "refused"
-	Expired = "expired"
+	// noticeLifetime is three days.
+	noticeLifetime = state.Time(3 * 24 * 3600 * 1_000_000)
+	maxIdentifiers = 16
 )
 
-// DoneInput contains the outcome of a message.
-type DoneInput struct {
-	ID      urn.ID `json:"id" op:"required,id=ntf" doc:"the message"`
-	Outcome string `json:"outcome" op:"required,enum=sent|refused|expired" doc:"sent: a mail server accepted it; refused: it was rejected permanently; expired: it was not sent in time"`
-}
-
-// Done records the outcome of a message and deletes it.
-var Done = op.NewCommand(Ops, op.Spec[DoneInput, op.Nothing]{
-	Name:    "done",
-	Since:   3,
-	Summary: "Record the outcome of a message.",
-	Access:  op.Internal[DoneInput]("notify"),
-	Example: DoneInput{ID: "ntf_01890a5d0c1e7000a000000000000061", Outcome: Sent},
-	Undo:    op.Final("what was sent was sent"),
-}, func(tx *op.Tx, in DoneInput) (op.Nothing, error) {
-	k := state.Key(key.Mail, in.ID)
-	m, ok := messages.Get(tx, k)
-	if !ok {
-		return op.Nothing{}, nil // already recorded
-	}
-	messages.Delete(tx.Tx, k)
-	tx.Record(op.Record{
-		Action: "notify", Entity: "mail", TargetID: m.ID,
-		Metadata: []fault.Member{{Name: "kind", Value: m.Kind}, {Name: "outcome", Value: in.Outcome}},
+// Notify adds a notice about a record for a principal, if the principal has a verified identifier. It requires the
+// feature level of the outbox.
+func Notify(tx *op.Tx, principal urn.ID, kind string, about urn.ID) {
+	var to []op.Sealed
+	identifier.Each(tx, principal, func(id op.Identifier) bool {
+		if identifier.IsVerified(tx, id) {
+			to = append(to, id.Sealed)
+		}
+		return len(to) < maxIdentifiers
 	})
-	return op.Nothing{}, nil
-})
+	if len(to) > 0 {
+		outbox.Add(tx, outbox.Row{
+			Kind: outbox.Mail, Destination: outbox.Mail, OwnerID: principal, Reference: kind + " " + string(about),
+			ExpiresAt: tx.Time() + noticeLifetime, Body: append([]op.Sealed{""}, to...),
+		})
+	}
+}

@@ -1,0 +1,73 @@
+package outbox
+
+import (
+	"cmp"
+
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/storage/key"
+)
+
+var example = Row{
+	ID: "out_01890a5d0c1e7000a000000000000062", Kind: Mail, Destination: Mail, Reference: "verify", Status: Waiting, Attempt: 1,
+	CreatedAt: 1767225600000000, DueAt: 1767225605000000, ExpiresAt: 1767312000000000,
+	Error: &Failure{Code: Failed, Detail: "mail: the server replied to RCPT with 451 4.3.0", At: 1767225600000000},
+}
+
+// ListInput selects rows.
+type ListInput struct {
+	Kind    string `json:"kind,omitempty" op:"query,enum=mail|webhook" doc:"only messages of this kind"`
+	Status  string `json:"status,omitempty" op:"query,enum=waiting|dead" doc:"only messages with this status"`
+	OwnerID urn.ID `json:"owner_id,omitempty" op:"query,id=principal" doc:"only messages of this principal"`
+	op.Paging
+}
+
+func (in *ListInput) matches(r *Row) bool {
+	return cmp.Or(in.Kind, r.Kind) == r.Kind && cmp.Or(in.Status, r.Status) == r.Status && cmp.Or(in.OwnerID, r.OwnerID) == r.OwnerID
+}
+
+// List returns rows without their bodies.
+var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Row]]{
+	Name:     "list",
+	Summary:  "List the messages that wait to be sent or have failed, oldest first.",
+	Doc:      "Delivered messages are not listed, and dead ones for 30 days. Recipients and contents are never shown. The outbox has no history: the result is always the current one.",
+	Route:    "GET /v1/admin/outbox",
+	Access:   op.Holding[ListInput]("list", op.ReadOps, op.Administer),
+	Faults:   []fault.Code{fault.InvalidCursor},
+	Example:  ListInput{Status: Waiting},
+	Result:   op.NewPage([]Row{example}, ""),
+	Validate: func(in *ListInput) *fault.Fault { return in.CheckCursor(urn.PrefixOutbox) },
+}, func(v *op.View, in ListInput) (op.Page[Row], error) {
+	return op.FillPage(rows.Scan(v.Now, state.After(urn.ID(in.Cursor), key.Outbox)), in.Paging,
+		func(r *Row) (Row, bool) { return *r, in.matches(r) && inOrg(v, r) },
+		func(r *Row) op.Cursor { return op.Cursor(r.ID) }), nil
+})
+
+// IDInput names a row.
+type IDInput struct {
+	ID urn.ID `json:"id" op:"required,path,id=out" doc:"the message"`
+}
+
+// Get returns a row without its body.
+var Get = op.NewQuery(Ops, op.Spec[IDInput, Row]{
+	Name:    "get",
+	Summary: "Show a message of the outbox with its last error.",
+	Route:   "GET /v1/admin/outbox/{id}",
+	Access:  op.Holding[IDInput]("read", op.ReadOps, op.Administer),
+	Faults:  []fault.Code{fault.NotFound},
+	Example: IDInput{ID: example.ID},
+	Result:  example,
+}, find)
+
+func find(v *op.View, in IDInput) (Row, error) {
+	if r, ok := Load(v.Now, in.ID); ok && inOrg(v, r) {
+		return *r, nil
+	}
+	return Row{}, op.NotFound()
+}
+
+func inOrg(v *op.View, r *Row) bool {
+	return v.OrgID() == "" || v.OrgID() == cmp.Or(r.OrgID, op.Personal)
+}

@@ -1,0 +1,135 @@
+package mail_test
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"log/slog"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/weir-store/weir/core/auth"
+	queue "github.com/weir-store/weir/core/identity/mail"
+	"github.com/weir-store/weir/core/outbox"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/internal/testkit"
+	"github.com/weir-store/weir/worker/mail"
+	"github.com/weir-store/weir/worker/runner"
+)
+
+var template = mail.Template{From: "Weir <weir@example.com>", PublicURL: "https://app.example.com/"}
+
+func register(t *testing.T, s *testkit.Solo, email string) {
+	t.Helper()
+	if _, err := auth.Register.Call(t.Context(), s.As(""), auth.RegisterInput{Email: email, Password: "Correct-Horse-7"}); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func waiting(t *testing.T, s *testkit.Solo) (n int) {
+	t.Helper()
+	if err := s.Look(func(v state.View) error { n = queue.CountPending(v) + outbox.CountWaiting(v); return nil }); err != nil {
+		t.Fatal(err)
+	}
+	return n
+}
+
+// lead runs the task until the test ends, and returns its log.
+func lead(t *testing.T, s *testkit.Solo, by mail.Transport) *bytes.Buffer {
+	t.Helper()
+	var text bytes.Buffer
+	var running sync.WaitGroup
+	log := slog.New(slog.NewTextHandler(&text, nil))
+	running.Go(func() { runner.New(s.Gateway, log, mail.Task(s.Gateway, by, template, log)).Run(t.Context()) })
+	t.Cleanup(running.Wait)
+	return &text
+}
+
+// pass lets virtual time pass.
+func pass(d time.Duration) {
+	<-time.After(d)
+	synctest.Wait()
+}
+
+func raiseLevel(t *testing.T, s *testkit.Solo) {
+	t.Helper()
+	if _, err := system.RaiseLevel.Call(t.Context(), s.Admin(), system.RaiseLevelInput{Level: outbox.Since}); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestWarningWithoutServer(t *testing.T) {
+	for _, level := range []uint64{outbox.Since - 1, outbox.Since} {
+		synctest.Test(t, func(t *testing.T) {
+			s := testkit.At(t, level)
+			s.Clock.Follow()
+			log := lead(t, s, nil)
+			for i := range 2 {
+				register(t, s, fmt.Sprintf("u%d@example.com", i))
+				pass(time.Hour)
+			}
+			if strings.Count(log.String(), "--mail-server") != 1 || waiting(t, s) != 2 {
+				t.Errorf("level %d: %d messages wait, and the log is %q", level, waiting(t, s), log)
+			}
+		})
+	}
+}
+
+// The level is raised while the server defers 100 messages. They do not block others, and each arrives once.
+func TestUpgradeWithUnsentMessages(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := testkit.At(t, outbox.Since-1)
+		s.Clock.Follow()
+		accepted, until := make(chan string, 1000), time.Now().Add(time.Hour)
+		for i := range 100 {
+			register(t, s, fmt.Sprintf("later%d@example.com", i))
+		}
+		register(t, s, "old@example.com")
+		lead(t, s, transport(func(to string, _ []byte) error {
+			if strings.HasPrefix(to, "never") || strings.HasPrefix(to, "later") && time.Now().Before(until) {
+				return errors.New("deferred")
+			}
+			accepted <- to
+			return nil
+		}))
+		register(t, s, "never.old@example.com")
+		pass(time.Second)
+		raiseLevel(t, s)
+		for _, name := range []string{"later", "never", "new"} {
+			register(t, s, name+"@example.com")
+		}
+		if pass(2 * time.Second); len(accepted) != 2 {
+			t.Errorf("%d messages passed the deferred ones", len(accepted))
+		}
+		pass(25 * time.Hour)
+		messages, addresses := len(accepted), map[string]bool{}
+		for range messages {
+			addresses[<-accepted] = true
+		}
+		if messages != 103 || len(addresses) != 103 || waiting(t, s) != 0 {
+			t.Errorf("%d messages to %d addresses; %d wait", messages, len(addresses), waiting(t, s))
+		}
+		s.Verify()
+	})
+}
+
+func TestSkipDropsOldMessages(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := testkit.At(t, outbox.Since-1)
+		register(t, s, "ann@example.com")
+		s.System(system.Pause.Operation, system.PauseInput{})
+		lead(t, s, transport(func(string, []byte) error {
+			t.Error("a skipped message was sent")
+			return nil
+		}))
+		raiseLevel(t, s)
+		s.System(system.Resume.Operation, system.PauseInput{Pending: "skip"})
+		if pass(time.Minute); waiting(t, s) != 0 {
+			t.Error("the message still waits")
+		}
+	})
+}
