@@ -107,6 +107,7 @@ type testNode struct {
 	engine  *testEngine
 	machine *applytest.Registers
 	applied atomic.Int64 // entries that the machine applied in this life
+	tasks   atomic.Int64 // calls of Config.Lead plus their returns: odd while it runs
 	fatal   chan error
 	tuning  Tuning
 }
@@ -184,8 +185,13 @@ func (w *testCluster) tryStart(name, dir string, engine *testEngine, expect int,
 		},
 		Door: Door{Redeem: w.redeem, Granted: w.granted, Admit: w.admit, Bars: w.bars, Holds: w.holds}, InForce: w.inForce, Level: w.level,
 		Keyring: func() ([]byte, error) { return []byte("keyring of " + name), nil },
-		Fatal:   func(err error) { r.fatal <- err },
-		Log:     slog.New(slog.DiscardHandler), Tuning: tuning,
+		Lead: func(ctx context.Context) {
+			r.tasks.Add(1)
+			<-ctx.Done()
+			r.tasks.Add(1)
+		},
+		Fatal: func(err error) { r.fatal <- err },
+		Log:   slog.New(slog.DiscardHandler), Tuning: tuning,
 	})
 	if err != nil {
 		return nil, errors.Join(err, listener.Close())

@@ -45,6 +45,15 @@ func serve(ctx context.Context, config server.Config, s *setting.Server, ready f
 	}
 }
 
+// open starts a node. A missing service is an error of its configuration.
+func open(config server.Config) (*server.Node, error) {
+	n, err := server.Open(config)
+	if errors.Is(err, server.ErrIncomplete) {
+		err = &failure.UsageError{Problem: err.Error()}
+	}
+	return n, err
+}
+
 // run starts a node and closes it when the context ends or the node fails. It calls fail
 // with the error of the node.
 func run(ctx context.Context, fail context.CancelCauseFunc, config server.Config, s *setting.Server, ready func(*server.Node) error) error {
@@ -53,10 +62,7 @@ func run(ctx context.Context, fail context.CancelCauseFunc, config server.Config
 	}
 	useHugePages(config.Log, s.HugePages)
 	gctuner.Start()
-	n, err := server.Open(config)
-	if errors.Is(err, server.ErrIncomplete) {
-		return &failure.UsageError{Problem: err.Error()}
-	}
+	n, err := open(config)
 	if err != nil {
 		return err
 	}
