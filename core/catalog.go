@@ -11,6 +11,7 @@ import (
 	"github.com/weir-store/weir/core/compliance"
 	"github.com/weir-store/weir/core/deadline"
 	"github.com/weir-store/weir/core/events"
+	"github.com/weir-store/weir/core/events/webhook"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/account"
 	"github.com/weir-store/weir/core/identity/apikey"
@@ -79,6 +80,7 @@ func Sets() []*op.Set {
 		temporal.Ops,
 		temporal.Rollbacks,
 		events.Ops,
+		webhook.Ops,
 		compliance.Ops,
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/weir-store/weir/worker/mail"
 	"github.com/weir-store/weir/worker/outbound"
 	"github.com/weir-store/weir/worker/runner"
+	"github.com/weir-store/weir/worker/webhook"
 	"github.com/weir-store/weir/worker/witness"
 )
 
@@ -41,6 +42,7 @@ func (l *leaderTasks) tasks(store *gateway.Gateway, catalog *op.Catalog) []runne
 		l.signer.Task(),
 		l.witnesses.Task(),
 		deadline.Task(store, catalog, c.Log),
+		webhook.Task(webhook.Config{Store: store, Outbound: l.outbound, Log: c.Log}),
 		worker.ForgetVisitors(store),
 		removeDeadNodes(store, l.backend.cluster, c.Log),
 		mail.Task(store, c.People.Mail, c.People.Template, c.Log),

@@ -1,0 +1,115 @@
+package webhook
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/weir-store/weir/core/events"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/identity/apikey"
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// manageable reports whether the caller owns the endpoint or administers its scope.
+func (e *Endpoint) manageable(v *op.View) bool {
+	if org := v.OrgID(); org != "" && org != cmp.Or(e.OrgID, op.Personal) {
+		return false
+	}
+	return e.OwnerID == v.Caller.ID || e.ScopeID != "" && v.Decide("read", op.Admin, op.Scope(e.ScopeID)).Allowed
+}
+
+// findManaged returns the current state of an endpoint that the caller can manage.
+func findManaged(v *op.View, action string, id urn.ID) (*Endpoint, error) {
+	e, ok := Find(v.Now, id)
+	if !ok || !e.manageable(v) {
+		return nil, system.MissingTarget(v, action, op.Target{Entity: Entity, ID: id})
+	}
+	return e, nil
+}
+
+// findOwned returns an endpoint that the caller owns and that is not archived.
+func findOwned(tx *op.Tx, action string, id urn.ID) (*Endpoint, error) {
+	e, err := findManaged(tx.View(), action, id)
+	if err != nil {
+		return nil, err
+	}
+	if e.OwnerID != tx.Caller.ID {
+		return nil, e.denied(action, fault.New(fault.PermissionDenied, "only the owner of the webhook can do this; you can pause or archive it"))
+	}
+	return e, e.checkOpen(tx)
+}
+
+// ownerFaults are the codes that findOwned returns.
+func ownerFaults(more ...fault.Code) []fault.Code {
+	return append([]fault.Code{fault.NotFound, fault.PermissionDenied, fault.PreconditionFailed}, more...)
+}
+
+func (e *Endpoint) checkOpen(v state.View) error {
+	if e.StatusIn(v) == Archived {
+		return fault.New(fault.PreconditionFailed, "the webhook or its scope is archived; create a new webhook")
+	}
+	return nil
+}
+
+func (e *Endpoint) denied(action string, f *fault.Fault) error {
+	return &op.AccessDenied{Fault: f, Action: action, Target: op.Target{Entity: Entity, ID: e.ID}, Decision: op.Decision{Visible: true}}
+}
+
+// setURL sets the URL. The caller will receive the events there, so the restrictions of its credential apply to them.
+func (e *Endpoint) setURL(tx *op.Tx, action, url string) error {
+	if f := mayListEvents(tx.View()).Fault(op.None); f != nil {
+		return e.denied(action, f)
+	}
+	e.URL, e.Restrictions, e.OnlyOrg = url, apikey.RestrictionsOf(tx), cmp.Or(tx.View().OrgID(), e.OnlyOrg)
+	return nil
+}
+
+func mayListEvents(v *op.View) *op.Decision { return events.List.Authorize(*v, events.List.Example) }
+
+// OwnerView returns v with the owner as its caller, under the restrictions of the endpoint. It returns false if such a
+// caller could not list events.
+func (e *Endpoint) OwnerView(v *op.View) (*op.View, bool) {
+	caller, ok := e.Restrictions.Caller(v.Now, e.OwnerID, v.Time)
+	owner := *v
+	owner.Caller, owner.Trace = caller, op.Trace{OrgID: e.OnlyOrg}
+	return &owner, ok && mayListEvents(&owner).Allowed
+}
+
+// Matches reports whether an event passes the filters. Tests and the creation of the endpoint itself never do.
+func (e *Endpoint) Matches(v *op.View, event *events.Event) bool {
+	switch {
+	case event.Type == "webhook.test", event.Type == "webhook.created" && event.TargetID == e.ID:
+		return false
+	case len(e.EventTypes) > 0 && !events.MatchType(e.EventTypes, event.Type):
+		return false
+	case len(e.TargetTypes) > 0 && !slices.Contains(e.TargetTypes, event.TargetType):
+		return false
+	}
+	return e.ScopeID == "" || events.InScope(v, event, e.ScopeID)
+}
+
+// Concerns reports whether a matching event is about the owner, an object of the owner, or a scope that the owner is or
+// was a member of. Only such events are stored as suppressed; otherwise each endpoint would store those of all tenants.
+func (e *Endpoint) Concerns(v state.View, event *events.Event) bool {
+	joined := func(scope urn.ID) bool { return len(tenancy.Held(v, scope, e.OwnerID)) > 0 }
+	if e.ScopeID != "" || event.TargetID == e.OwnerID || event.ScopeID != "" && joined(event.ScopeID) {
+		return true
+	}
+	if !urn.IsValid(event.TargetID, urn.PrefixObject) {
+		return false
+	}
+	if h, ok := objects.Find(v, event.TargetID); ok && h.OwnerID == e.OwnerID {
+		return true
+	}
+	for scope := range tenancy.SharedInto(v, event.TargetID) {
+		if joined(scope) {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,98 @@
+package webhook
+
+import (
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/outbox"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/storage/key"
+)
+
+// What is kept for one endpoint.
+const (
+	keptBatches     = 100
+	keptFor         = 7 * 24 * 3600 * second
+	keptUndelivered = 5000
+)
+
+// Attempt is one request.
+type Attempt struct {
+	Attempt    int        `cbor:"1,keyasint" json:"attempt" doc:"the value of the header webhook-attempt"`
+	StartedAt  state.Time `cbor:"2,keyasint" json:"started_at" doc:"when it started"`
+	DurationMS int64      `cbor:"3,keyasint" json:"duration_ms" doc:"its duration in milliseconds"`
+	Status     int        `cbor:"4,keyasint,omitempty" json:"status,omitempty" doc:"the HTTP status of the answer"`
+	Error      string     `cbor:"5,keyasint,omitempty" json:"error,omitempty" doc:"why it failed: address-not-allowed, dns, connect, tls, timeout, status or answer-too-long"`
+	// Answer is sealed in reports and rows, because receivers may repeat the content and the headers of the request.
+	Answer string `cbor:"6,keyasint,omitempty" json:"answer,omitempty" doc:"the first 4 KiB of the answer to a failed attempt or a test; only for the owner"`
+}
+
+// batch contains the attempts of one report. The slots of an endpoint form a ring.
+type batch struct {
+	Endpoint urn.ID    `cbor:"1,keyasint"`
+	Slot     uint64    `cbor:"2,keyasint"`
+	Events   []urn.ID  `cbor:"3,keyasint"`
+	Attempts []Attempt `cbor:"4,keyasint"`
+}
+
+// undeliveredEvent is a delivery that waits, is dead or was suppressed. Each outbox row of an endpoint has one.
+type undeliveredEvent struct {
+	Endpoint   urn.ID   `cbor:"1,keyasint"`
+	Event      urn.ID   `cbor:"2,keyasint"`
+	Row        urn.ID   `cbor:"3,keyasint,omitempty"`
+	Suppressed bool     `cbor:"4,keyasint,omitempty"`
+	Last       *Attempt `cbor:"5,keyasint,omitempty"`
+}
+
+var (
+	batches = state.NewTable(state.Spec[batch]{
+		Space: key.WebhookAttempts,
+		Key:   func(b *batch) key.Key { return state.Key(key.WebhookAttempts, b.Endpoint, b.Slot) },
+	})
+	undelivered = state.NewTable(state.Spec[undeliveredEvent]{Space: key.WebhookDelivery, Key: (*undeliveredEvent).key})
+)
+
+func (u *undeliveredEvent) key() key.Key { return state.Key(key.WebhookDelivery, u.Endpoint, u.Event) }
+
+func undeliveredOf(v state.View, endpoint urn.ID) *state.Rows[undeliveredEvent] {
+	return undelivered.Scan(v, state.After("", key.WebhookDelivery, endpoint))
+}
+
+// waiting returns the outbox row, if there is one that waits.
+func (u *undeliveredEvent) waiting(v state.View) (*outbox.Row, bool) {
+	if u.Row == "" {
+		return nil, false
+	}
+	r, ok := outbox.Load(v, u.Row)
+	return r, ok && r.Status == outbox.Waiting && !r.Skipped(v)
+}
+
+func (u *undeliveredEvent) deleteRow(tx *op.Tx) {
+	if u.Row != "" {
+		outbox.Delete(tx, u.Row)
+	}
+}
+
+// remove deletes a stored delivery with its outbox row.
+func (p *Progress) remove(tx *op.Tx, u *undeliveredEvent) {
+	u.deleteRow(tx)
+	undelivered.Delete(tx.Tx, u.key())
+	p.Undelivered--
+}
+
+// trim deletes the oldest dead and suppressed deliveries if there are too many. It makes room for a tenth, so that few
+// reports scan.
+func (p *Progress) trim(tx *op.Tx) {
+	if p.Undelivered <= keptUndelivered {
+		return
+	}
+	var old []*undeliveredEvent
+	undeliveredOf(tx, p.ID).Each(func(u *undeliveredEvent) bool {
+		if _, waits := u.waiting(tx); !waits {
+			old = append(old, u)
+		}
+		return p.Undelivered-len(old) > keptUndelivered*9/10
+	})
+	for _, u := range old {
+		p.remove(tx, u)
+	}
+}

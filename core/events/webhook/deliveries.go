@@ -1,0 +1,162 @@
+package webhook
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/weir-store/weir/core/events"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/storage/key"
+)
+
+// The statuses of a delivery.
+const (
+	Delivered  = "delivered"
+	Waiting    = "waiting"
+	Dead       = "dead"
+	Suppressed = "suppressed"
+)
+
+// Delivery is one event for one endpoint.
+type Delivery struct {
+	EventID       urn.ID     `json:"event_id" doc:"the event, which is also the header webhook-id"`
+	EventType     string     `json:"event_type" doc:"its type"`
+	Status        string     `json:"status" doc:"delivered, waiting, dead, or suppressed if the owner had no access"`
+	NextAttemptAt state.Time `json:"next_attempt_at,omitempty" doc:"the earliest time of the next retry"`
+	Attempts      []Attempt  `json:"attempts" doc:"the recent attempts, oldest first"`
+}
+
+// Columns implements op.Tabular.
+func (Delivery) Columns() []string {
+	return []string{"event_id", "event_type", "status", "next_attempt_at"}
+}
+
+// DeliveriesInput is the input of Deliveries.
+type DeliveriesInput struct {
+	ID      urn.ID `json:"id" op:"path,id=whk" doc:"ID of the webhook"`
+	Status  string `json:"status,omitempty" op:"query,enum=delivered|waiting|dead|suppressed" doc:"only deliveries with this status"`
+	EventID urn.ID `json:"event_id,omitempty" op:"query,id=evt" doc:"only the delivery of this event"`
+	op.Paging
+}
+
+// Deliveries lists the deliveries of an endpoint.
+var Deliveries = op.NewQuery(Ops, op.Spec[DeliveriesInput, op.Page[Delivery]]{
+	Name:    "deliveries",
+	Summary: "List the recent deliveries of a webhook with their attempts, newest event first.",
+	Doc: "For its owner and the administrators of its scope. Up to 5,000 undelivered events are kept, each with its last attempt. " +
+		"Other attempts are listed for up to 7 days; under load, only the newest ones. Events that you could never see are omitted.",
+	Route:    "GET /v1/webhooks/{id}/deliveries",
+	Cost:     5,
+	Access:   op.Anyone[DeliveriesInput]("list"),
+	Faults:   []fault.Code{fault.NotFound, fault.InvalidCursor},
+	Example:  DeliveriesInput{ID: exampleID},
+	Result:   op.NewPage([]Delivery{{exampleEvent, "object.updated", Delivered, 0, []Attempt{{Attempt: 1, StartedAt: exampleTime, DurationMS: 12, Status: 204}}}}, ""),
+	Validate: func(in *DeliveriesInput) *fault.Fault { return in.CheckCursor(events.Prefix) },
+}, func(v *op.View, in DeliveriesInput) (op.Page[Delivery], error) {
+	e, err := findManaged(v, "list", in.ID)
+	if err != nil {
+		return op.Page[Delivery]{}, err
+	}
+	var items []Delivery
+	all := in.gather(v)
+	for _, id := range slices.Backward(slices.Sorted(maps.Keys(all))) {
+		d := all[id]
+		if in.Status != "" && d.Status != in.Status || !d.show(v, e) {
+			continue
+		}
+		if len(items) == in.Size() {
+			return op.NewPage(items, op.Cursor(items[len(items)-1].EventID)), nil
+		}
+		items = append(items, *d)
+	}
+	return op.NewPage(items, ""), nil
+})
+
+// gather returns the deliveries that the cursor and the event filter select.
+func (in *DeliveriesInput) gather(v *op.View) map[urn.ID]*Delivery {
+	all := map[urn.ID]*Delivery{}
+	change := func(event urn.ID, fn func(d *Delivery)) {
+		if in.EventID != "" && event != in.EventID || in.Cursor != "" && string(event) >= in.Cursor {
+			return
+		}
+		if all[event] == nil {
+			all[event] = &Delivery{EventID: event, Status: Dead, Attempts: []Attempt{}}
+		}
+		fn(all[event])
+	}
+	for _, b := range collect(batches.Scan(v.Now, state.After("", key.WebhookAttempts, in.ID))) {
+		for i, a := range b.Attempts {
+			if a.StartedAt+keptFor > v.Time {
+				change(b.Events[i], func(d *Delivery) { d.addAttempt(a) })
+			}
+		}
+	}
+	undeliveredOf(v.Now, in.ID).Each(func(u *undeliveredEvent) bool {
+		change(u.Event, func(d *Delivery) { d.addUndelivered(v.Now, u) })
+		return true
+	})
+	if p, ok := ProgressOf(v.Now, in.ID); ok {
+		for _, event := range p.Requests {
+			change(event, func(d *Delivery) { d.Status = Waiting })
+		}
+	}
+	return all
+}
+
+func (d *Delivery) addAttempt(a Attempt) {
+	if d.Attempts = append(d.Attempts, a); a.Error == "" {
+		d.Status = Delivered
+	}
+}
+
+func (d *Delivery) addUndelivered(v state.View, u *undeliveredEvent) {
+	if len(d.Attempts) == 0 && u.Last != nil {
+		d.addAttempt(*u.Last)
+	}
+	switch row, waits := u.waiting(v); {
+	case waits:
+		d.Status, d.NextAttemptAt = Waiting, row.DueAt
+	case u.Suppressed:
+		d.Status = Suppressed
+	default:
+		d.Status = Dead
+	}
+}
+
+// show completes a delivery for the caller. It returns false if the caller must not learn of the event.
+func (d *Delivery) show(v *op.View, e *Endpoint) bool {
+	event, ok := events.Find(v, d.EventID)
+	if !ok {
+		return false
+	}
+	// The owner has received the requests, unless it now uses a more restricted key.
+	receiver := e.OwnerID == v.Caller.ID && v.Caller.Covers(e.Restrictions.Scopes) && (v.Caller.OrgID == "" || v.Caller.OrgID == e.Restrictions.OrgID)
+	visible := receiver && len(d.Attempts) > 0 || Sees(v, e.ID, event)
+	if !visible && receiver {
+		visible = sawThen(v, event)
+	}
+	d.EventType = event.Type
+	slices.SortStableFunc(d.Attempts, func(a, b Attempt) int { return cmp.Compare(a.StartedAt, b.StartedAt) })
+	for i, a := range d.Attempts {
+		if d.Attempts[i].Answer = ""; receiver && a.Answer != "" && v.Sealer != nil {
+			d.Attempts[i].Answer, _ = v.Sealer.Unseal(op.Sealed(a.Answer))
+		}
+	}
+	return visible
+}
+
+// sawThen reports whether the caller could read the target of an event when it occurred.
+func sawThen(v *op.View, event *events.Event) (saw bool) {
+	if urn.IsValid(event.TargetID, urn.PrefixObject) {
+		v.AtRevision(event.Revision, func(past state.View) {
+			then := *v
+			then.Now, then.Time = past, event.Time
+			saw = then.Decide("read", op.Read, op.Object(event.TargetID)).Allowed
+		})
+	}
+	return saw
+}

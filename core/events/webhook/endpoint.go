@@ -1,0 +1,157 @@
+// Package webhook stores webhook endpoints, their positions in the audit trail and their deliveries. worker/webhook
+// sends the requests.
+package webhook
+
+import (
+	"reflect"
+
+	"github.com/weir-store/weir/core/audit"
+	"github.com/weir-store/weir/core/events"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/identity/apikey"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/storage/key"
+)
+
+// Ops are the operations on webhooks.
+var Ops = &op.Set{Noun: "webhook", Doc: "A webhook sends the events that its owner can see to a URL, as signed requests.", InOrgs: true, Credentials: true}
+
+// Entity is the entity of the audit entries.
+const Entity = "webhook"
+
+const (
+	prefix = "whk"
+	since  = events.Since
+	second = state.Time(1e6)
+)
+
+// The statuses of an endpoint. Unreachable is stored as Active.
+const (
+	Active      = "active"
+	Unreachable = "unreachable"
+	Paused      = "paused"
+	Disabled    = "disabled"
+	Archived    = "archived"
+)
+
+// The reasons why an endpoint is disabled.
+const (
+	Failing = "failing"
+	Gone    = "gone"
+)
+
+// The payload and the ordering that are not the default.
+const (
+	Full      = "full"
+	PerTarget = "per_target"
+)
+
+// Settings are the part of an endpoint that a rollback restores.
+type Settings struct {
+	Name        string   `cbor:"10,keyasint,omitempty" json:"name" doc:"display name"`
+	URL         string   `cbor:"11,keyasint" json:"url" doc:"the URL that receives the requests"`
+	EventTypes  []string `cbor:"12,keyasint,omitempty" json:"event_types,omitempty" doc:"the event types to send; all if absent"`
+	TargetTypes []string `cbor:"13,keyasint,omitempty" json:"target_types,omitempty" doc:"the target types to send events about; all if absent"`
+	ScopeID     urn.ID   `cbor:"14,keyasint,omitempty" json:"scope_id,omitempty" doc:"the scope to send events about; all if absent"`
+	Payload     string   `cbor:"15,keyasint" json:"payload" doc:"thin, or full to include the target"`
+	Ordering    string   `cbor:"16,keyasint" json:"ordering" doc:"none, or per_target to send the events of a target one after another"`
+	Headers     []Header `cbor:"17,keyasint,omitempty" json:"headers,omitempty" doc:"the additional headers, without their values"`
+	Status      string   `cbor:"18,keyasint" json:"status" doc:"active, unreachable, paused, disabled or archived"`
+	Reason      string   `cbor:"19,keyasint,omitempty" json:"reason,omitempty" doc:"why it is disabled: failing or gone"`
+	OnlyOrg     urn.ID   `cbor:"20,keyasint,omitempty" json:"only_org,omitempty" doc:"the organization to send events about, from the key or the header Weir-Org; none for personal records"`
+
+	Restrictions apikey.Restrictions `cbor:"21,keyasint" json:"restrictions" doc:"the restrictions of the credential that set the URL; they apply to all deliveries"`
+}
+
+// Endpoint is the stored form of a webhook. Its JSON form contains nothing sealed.
+type Endpoint struct {
+	ID      urn.ID `cbor:"1,keyasint" json:"id" doc:"ID of the webhook"`
+	OwnerID urn.ID `cbor:"2,keyasint" json:"owner_id" doc:"the principal whose events are sent"`
+	OrgID   urn.ID `cbor:"3,keyasint,omitempty" json:"org_id,omitempty" doc:"the organization that it belongs to"`
+	Settings
+	Secrets   []Secret   `cbor:"4,keyasint" json:"secrets" doc:"the signing secrets, newest first, without their values"`
+	Version   uint64     `cbor:"5,keyasint" json:"version" doc:"increases with each change"`
+	CreatedAt state.Time `cbor:"6,keyasint" json:"created_at" doc:"time of the creation"`
+	UpdatedAt state.Time `cbor:"7,keyasint" json:"updated_at" doc:"time of the last change"`
+}
+
+var (
+	byOwner = &state.Index[Endpoint]{Space: key.WebhookOwner, Keys: func(e *Endpoint, add func(key.Key)) {
+		add(state.Key(key.WebhookOwner, string(e.OwnerID), e.ID))
+	}}
+	byScope = &state.Index[Endpoint]{Space: key.WebhookScope, Keys: func(e *Endpoint, add func(key.Key)) {
+		if e.ScopeID != "" {
+			add(state.Key(key.WebhookScope, e.ScopeID, e.ID))
+		}
+	}}
+	endpoints = state.NewTable(state.Spec[Endpoint]{
+		Space:   key.Webhook,
+		Key:     func(e *Endpoint) key.Key { return state.Key(key.Webhook, e.ID) },
+		Indexes: []*state.Index[Endpoint]{byOwner, byScope},
+		References: func(e *Endpoint, to func(key.Key)) {
+			to(state.Key(key.Principal, string(e.OwnerID)))
+		},
+	})
+)
+
+// Find returns an endpoint.
+func Find(v state.View, id urn.ID) (*Endpoint, bool) {
+	if !urn.IsValid(id, prefix) {
+		return nil, false
+	}
+	return endpoints.Get(v, state.Key(key.Webhook, id))
+}
+
+// StatusIn returns the stored status, or Archived while the scope of the endpoint is archived.
+func (e *Endpoint) StatusIn(v state.View) string {
+	if e.ScopeID != "" {
+		if scope, ok := tenancy.Find(v, e.ScopeID); !ok || scope.Archived {
+			return Archived
+		}
+	}
+	return e.Status
+}
+
+// store writes the next version of the endpoint, and updates its progress.
+func (e *Endpoint) store(tx *op.Tx, before *Endpoint) {
+	e.Version, e.UpdatedAt = e.Version+1, tx.Time()
+	endpoints.Put(tx.Tx, e)
+	switch p, open := ProgressOf(tx, e.ID); {
+	case e.Status == Archived:
+		forget(tx, e.ID)
+	case !open:
+		progress.Insert(tx.Tx, &Progress{ID: e.ID, OwnerID: e.OwnerID, Position: audit.End(tx), Reported: tx.Revision(), Reset: tx.Revision()})
+	case e.URL != before.URL, e.Status == Active && before.Status != Active:
+		p.reset(tx)
+	}
+}
+
+// save stores and records the endpoint, unless it equals before.
+func (e *Endpoint) save(tx *op.Tx, action string, before *Endpoint) {
+	if reflect.DeepEqual(e, before) {
+		return
+	}
+	e.store(tx, before)
+	r := e.record(action)
+	if r.After = e; before != nil {
+		r.Before = before
+	}
+	if e.Reason != "" {
+		r.Metadata = append(r.Metadata, fault.Member{Name: "reason", Value: e.Reason})
+	}
+	tx.Record(r)
+}
+
+func (e *Endpoint) record(action string, facts ...fault.Member) op.Record {
+	if e.OrgID != "" {
+		facts = append(facts, fault.Member{Name: "org_id", Value: string(e.OrgID)})
+	}
+	return op.Record{Action: action, Entity: Entity, TargetID: e.ID, ScopeID: e.ScopeID, Metadata: facts}
+}
+
+func invalid(pointer, code, detail string) *fault.Fault {
+	return fault.New(fault.ValidationFailed, "%s %s", pointer[1:], detail).At(fault.Item{Pointer: pointer, Code: code, Detail: detail})
+}

@@ -1,0 +1,110 @@
+package webhook
+
+import (
+	"slices"
+
+	"github.com/weir-store/weir/core/events/signature"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// Webhook is an endpoint as callers see it.
+type Webhook struct {
+	Endpoint
+	FailingSince  state.Time `json:"failing_since,omitempty" doc:"the first failure since the last success"`
+	NextAttemptAt state.Time `json:"next_attempt_at,omitempty" doc:"the next attempt, while it is unreachable"`
+	LastSuccessAt state.Time `json:"last_success_at,omitempty" doc:"the last successful attempt"`
+	Replay        *Range     `json:"replay,omitempty" doc:"the replay that is running"`
+}
+
+// Columns implements op.Tabular.
+func (Webhook) Columns() []string { return []string{"id", "name", "url", "status", "last_success_at"} }
+
+// ETagVersion returns the version for the ETag header.
+func (w Webhook) ETagVersion() uint64 { return w.Version }
+
+func (e *Endpoint) shown(v *op.View) Webhook {
+	w := Webhook{Endpoint: *e}
+	w.Status = e.StatusIn(v)
+	w.Secrets = slices.DeleteFunc(slices.Clone(e.Secrets), func(s Secret) bool { return s.Expired(v.At) })
+	p, ok := ProgressOf(v.Now, e.ID)
+	if !ok || v.Past() {
+		return w
+	}
+	w.FailingSince, w.LastSuccessAt, w.Replay = p.Health.FailingSince, p.Health.LastSuccessAt, p.Replay
+	if w.Status == Active && p.Health.UnreachableSince != 0 {
+		w.Status, w.NextAttemptAt = Unreachable, p.Health.NextProbe(v.Time)
+	}
+	return w
+}
+
+// GetInput names a webhook.
+type GetInput struct {
+	ID urn.ID `json:"id" op:"path,id=whk" doc:"ID of the webhook"`
+}
+
+// Get returns an endpoint.
+var Get = op.NewQuery(Ops, op.Spec[GetInput, Webhook]{
+	Name:    "get",
+	Summary: "Show a webhook and its status.",
+	Doc:     "For its owner and the administrators of its scope. Secrets and header values are never shown.",
+	Route:   "GET /v1/webhooks/{id}",
+	Access:  op.Anyone[GetInput]("read"),
+	Faults:  []fault.Code{fault.NotFound},
+	Example: GetInput{ID: exampleID},
+	Result:  example,
+}, func(v *op.View, in GetInput) (Webhook, error) {
+	if _, err := findManaged(v, "read", in.ID); err != nil {
+		return Webhook{}, err
+	}
+	e, ok := Find(v, in.ID)
+	if !ok {
+		return Webhook{}, op.NotFound()
+	}
+	return e.shown(v), nil
+})
+
+// ListInput is the input of List.
+type ListInput struct {
+	ScopeID urn.ID `json:"scope_id,omitempty" op:"query,id=scp|org" doc:"only the webhooks of this scope; its administrators also see those of other principals"`
+	Status  string `json:"status,omitempty" op:"query,enum=active|unreachable|paused|disabled|archived" doc:"only those with this status; default: all but archived"`
+	op.Paging
+}
+
+// List returns the endpoints of the caller or of a scope.
+var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Webhook]]{
+	Name:     "list",
+	Summary:  "List your webhooks, or those of a scope that you administer.",
+	Route:    "GET /v1/webhooks",
+	Access:   op.Anyone[ListInput]("list"),
+	Faults:   []fault.Code{fault.InvalidCursor},
+	Result:   op.NewPage([]Webhook{example}, ""),
+	Validate: func(in *ListInput) *fault.Fault { return in.CheckCursor(prefix) },
+}, func(v *op.View, in ListInput) (op.Page[Webhook], error) {
+	index, of := byOwner, any(string(v.Caller.ID))
+	if in.ScopeID != "" && v.Decide("read", op.Admin, op.Scope(in.ScopeID)).Allowed {
+		index, of = byScope, in.ScopeID
+	}
+	return op.FillPage(index.Scan(v, state.After(urn.ID(in.Cursor), index.Space, of)), in.Paging, func(e *Endpoint) (Webhook, bool) {
+		w := e.shown(v)
+		inScope := in.ScopeID == "" || e.ScopeID != "" && tenancy.SameScope(e.ScopeID, in.ScopeID)
+		return w, inScope && e.manageable(v) && (w.Status == in.Status || in.Status == "" && w.Status != Archived)
+	}, func(e *Endpoint) op.Cursor { return op.Cursor(e.ID) }), nil
+})
+
+const (
+	exampleID    = "whk_01890a5d0c1e7000a000000000000050"
+	exampleEvent = "evt_01890a5d0c1e7000a000000000000051"
+	exampleTime  = state.Time(1767225600000000)
+)
+
+var (
+	example = Webhook{Endpoint: Endpoint{
+		ID: exampleID, OwnerID: "alice", Version: 1, CreatedAt: exampleTime, UpdatedAt: exampleTime, Secrets: []Secret{{CreatedAt: exampleTime}},
+		Settings: Settings{URL: "https://app.example/hooks", EventTypes: []string{"object.updated"}, Payload: "thin", Ordering: "none", Status: Active},
+	}}
+	exampleWithSecret = WithSecret{example, signature.Secret(make([]byte, secretSize))}
+)

@@ -1,0 +1,157 @@
+package webhook
+
+import (
+	"cmp"
+
+	"github.com/weir-store/weir/core/audit"
+	"github.com/weir-store/weir/core/events"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/outbox"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/storage/key"
+)
+
+// Progress is the volatile state of an endpoint. Archived endpoints have none.
+type Progress struct {
+	ID      urn.ID `cbor:"1,keyasint"`
+	OwnerID urn.ID `cbor:"2,keyasint"`
+	// Position is the entry up to which all events are delivered, skipped or in the outbox.
+	Position audit.Position `cbor:"3,keyasint"`
+	Health   Health         `cbor:"4,keyasint"`
+	// Reported is the revision of the last report. A report that names another one is ignored.
+	Reported uint64 `cbor:"5,keyasint"`
+	// Reset is the revision at which a command last cleared Health. Failures of earlier attempts do not count.
+	Reset  uint64 `cbor:"6,keyasint"`
+	Replay *Range `cbor:"7,keyasint,omitempty"`
+	// Requests are the events to send once, for tests and redeliveries.
+	Requests []urn.ID `cbor:"8,keyasint,omitempty"`
+	// Batches counts the batches of attempts that were ever stored, and Undelivered the current rows of that table.
+	Batches     uint64 `cbor:"9,keyasint,omitempty"`
+	Undelivered int    `cbor:"10,keyasint,omitempty"`
+}
+
+// Health describes the recent attempts of an endpoint.
+type Health struct {
+	Failures         int        `cbor:"1,keyasint,omitempty" json:"failures,omitempty" doc:"the number of failures since the last success"`
+	FailingSince     state.Time `cbor:"2,keyasint,omitempty" json:"failing_since,omitempty" doc:"the first of them"`
+	UnreachableSince state.Time `cbor:"3,keyasint,omitempty" json:"unreachable_since,omitempty" doc:"the fifth of them"`
+	LastSuccessAt    state.Time `cbor:"4,keyasint,omitempty" json:"last_success_at,omitempty" doc:"the last success"`
+}
+
+// The pause between the probes of an unreachable endpoint doubles from the first to the longest.
+const (
+	firstProbe   = 10 * second
+	longestProbe = 300 * second
+)
+
+// NextProbe returns the first time after now at which an unreachable endpoint is tried. It is computed, so that failed
+// probes need no log entry.
+func (h Health) NextProbe(now state.Time) state.Time {
+	at := h.UnreachableSince
+	for pause := firstProbe; pause < longestProbe; pause *= 2 {
+		if at += pause; at > now {
+			return at
+		}
+	}
+	return now + longestProbe - (now-at)%longestProbe
+}
+
+var (
+	openByOwner = &state.Index[Progress]{Space: key.WebhookOpen, Keys: func(p *Progress, add func(key.Key)) {
+		add(state.Key(key.WebhookOpen, string(p.OwnerID), p.ID))
+	}}
+	progress = state.NewTable(state.Spec[Progress]{
+		Space:   key.WebhookProgress,
+		Key:     func(p *Progress) key.Key { return state.Key(key.WebhookProgress, p.ID) },
+		Indexes: []*state.Index[Progress]{openByOwner},
+	})
+)
+
+// ProgressOf returns the progress of an endpoint. The view must be of the newest state.
+func ProgressOf(v state.View, id urn.ID) (*Progress, bool) {
+	return progress.Get(v, state.Key(key.WebhookProgress, id))
+}
+
+// All returns the progress of all endpoints.
+func All(v state.View) []*Progress {
+	return collect(progress.Scan(v, state.After("", key.WebhookProgress)))
+}
+
+func collect[R any](rows *state.Rows[R]) (all []*R) {
+	rows.Each(func(r *R) bool {
+		all = append(all, r)
+		return true
+	})
+	return all
+}
+
+// reset clears the failures and stores the progress.
+func (p *Progress) reset(tx *op.Tx) {
+	p.Health, p.Reset = Health{LastSuccessAt: p.Health.LastSuccessAt}, tx.Revision()
+	progress.Put(tx.Tx, p)
+}
+
+// later returns the later of two positions.
+func later(a, b audit.Position) audit.Position {
+	if cmp.Or(cmp.Compare(a.Incarnation, b.Incarnation), cmp.Compare(a.Sequence, b.Sequence)) < 0 {
+		return b
+	}
+	return a
+}
+
+var _ = op.NewConsumer(Ops, func(v state.View) (oldest uint64, reading bool) {
+	oldest = audit.Size(v)
+	for _, p := range All(v) {
+		oldest, reading = min(oldest, p.oldestNeeded(v)), true
+	}
+	return oldest, reading
+})
+
+// oldestNeeded returns the position before the oldest event that may still be sent.
+func (p *Progress) oldestNeeded(v state.View) uint64 {
+	oldest := p.Position.Sequence
+	if p.Replay != nil {
+		oldest = min(oldest, p.Replay.Position)
+	}
+	if outbox.QueueOf(v, outbox.Webhook, string(p.ID)).Waiting == 0 {
+		return oldest
+	}
+	undeliveredOf(v, p.ID).Each(func(u *undeliveredEvent) bool {
+		if _, waits := u.waiting(v); !waits {
+			return true
+		}
+		sequence, found := audit.SequenceOf(v, urn.PrefixAudit+u.Event[len(events.Prefix):])
+		if found {
+			oldest = min(oldest, sequence-1)
+		}
+		return !found
+	})
+	return oldest
+}
+
+var _ = op.NewGuard(Ops, system.Resume, func(tx *op.Tx, _ system.PauseInput) error {
+	if system.Skips(tx) {
+		for _, p := range All(tx) {
+			p.Position, p.Replay, p.Requests, p.Reported = audit.End(tx), nil, nil, tx.Revision()
+			p.reset(tx)
+		}
+	}
+	return nil
+})
+
+// forget deletes all volatile rows of an endpoint.
+func forget(tx *op.Tx, id urn.ID) {
+	p, ok := ProgressOf(tx, id)
+	if !ok {
+		return
+	}
+	for _, u := range collect(undeliveredOf(tx, id)) {
+		p.remove(tx, u)
+	}
+	for slot := range min(p.Batches, keptBatches) {
+		batches.Delete(tx.Tx, state.Key(key.WebhookAttempts, id, slot))
+	}
+	progress.Delete(tx.Tx, state.Key(key.WebhookProgress, id))
+}

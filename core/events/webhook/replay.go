@@ -1,0 +1,69 @@
+package webhook
+
+import (
+	"cmp"
+
+	"github.com/weir-store/weir/core/audit"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/storage/key"
+)
+
+// Range is a running replay.
+type Range struct {
+	From state.Time `cbor:"1,keyasint" json:"from" doc:"the start of the time range"`
+	To   state.Time `cbor:"2,keyasint" json:"to" doc:"its end"`
+	Only string     `cbor:"3,keyasint" json:"only" doc:"failed or all"`
+	// The entries after Position and up to End remain.
+	Position uint64 `cbor:"4,keyasint" json:"-"`
+	End      uint64 `cbor:"5,keyasint" json:"-"`
+}
+
+// Includes reports whether the replay sends an event of its range to an endpoint.
+func (r *Range) Includes(v state.View, endpoint, event urn.ID) bool {
+	return r.Only == "all" || undelivered.Has(v, state.Key(key.WebhookDelivery, endpoint, event))
+}
+
+// ReplayInput is the input of Replay.
+type ReplayInput struct {
+	ID   urn.ID     `json:"id" op:"path,id=whk" doc:"ID of the webhook"`
+	From state.Time `json:"from" op:"required" doc:"the time of the first event"`
+	To   state.Time `json:"to,omitempty" doc:"the time of the last event; default: now"`
+	Only string     `json:"only,omitempty" op:"enum=failed|all" doc:"all (default), or failed for dead and suppressed deliveries"`
+}
+
+// Replay starts a replay.
+var Replay = op.NewCommand(Ops, op.Spec[ReplayInput, Webhook]{
+	Name:    "replay",
+	Since:   since,
+	Summary: "Send the events of a time range again, with their original IDs.",
+	Doc:     "The current filters and access rights apply. A webhook runs one replay at a time, while it is active; new events are sent first.",
+	Route:   "POST /v1/webhooks/{id}/replay",
+	Status:  202,
+	Cost:    10,
+	Access:  op.Anyone[ReplayInput]("replay"),
+	Faults:  ownerFaults(fault.ValidationFailed),
+	Example: ReplayInput{ID: exampleID, From: exampleTime, Only: "failed"},
+	Result:  example,
+	Undo:    sent,
+}, func(tx *op.Tx, in ReplayInput) (Webhook, error) {
+	e, err := findOwned(tx, "replay", in.ID)
+	if err != nil {
+		return Webhook{}, err
+	}
+	p, _ := ProgressOf(tx, e.ID)
+	r := &Range{From: in.From, To: cmp.Or(in.To, tx.Time()), Only: cmp.Or(in.Only, "all")}
+	switch {
+	case r.From > r.To:
+		return Webhook{}, invalid("/from", "range", "must not be later than to, which is now by default")
+	case p.Replay != nil:
+		return Webhook{}, fault.New(fault.PreconditionFailed, "a replay of this webhook is running; wait until it has ended")
+	}
+	r.Position, r.End = audit.Before(tx, r.From), audit.Before(tx, min(r.To, tx.Time())+1)
+	p.Replay = r
+	progress.Put(tx.Tx, p)
+	tx.Record(e.record("replay", fault.Member{Name: "from", Value: r.From.String()}, fault.Member{Name: "to", Value: r.To.String()}))
+	return e.shown(tx.View()), nil
+})

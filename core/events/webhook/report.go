@@ -1,0 +1,143 @@
+package webhook
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+
+	"github.com/weir-store/weir/core/audit"
+	"github.com/weir-store/weir/core/identity/mail"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/outbox"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/storage/key"
+)
+
+// The results of an Outcome, besides Delivered and Suppressed.
+const (
+	// Failed counts as an attempt of the event, which is retried from the outbox.
+	Failed = "failed"
+	// Deferred events wait in the outbox, without an attempt that counts.
+	Deferred = "deferred"
+	// Skipped events do not match the filters any more.
+	Skipped = "skipped"
+)
+
+// Outcome is what happened to one event.
+type Outcome struct {
+	EventID    urn.ID   `json:"event_id" op:"required,id=evt" doc:"the event"`
+	Result     string   `json:"result" op:"required,enum=delivered|failed|deferred|suppressed|skipped" doc:"what happened"`
+	Requested  bool     `json:"requested,omitempty" doc:"whether it was a test or a redelivery"`
+	RetryAfter int      `json:"retry_after,omitempty" doc:"the pause in seconds that the receiver asked for"`
+	Attempt    *Attempt `json:"attempt,omitempty" doc:"the request, if there was one"`
+}
+
+// Part is the part of a report about one endpoint.
+type Part struct {
+	ID       urn.ID         `json:"id" op:"required,id=whk" doc:"the endpoint"`
+	Reported uint64         `json:"reported" doc:"the revision of its previous report"`
+	Reset    uint64         `json:"reset" doc:"the revision from which health was counted"`
+	Position audit.Position `json:"position" doc:"its new position"`
+	Replayed *uint64        `json:"replayed,omitempty" doc:"the new position of its replay"`
+	Health   Health         `json:"health" doc:"its recent attempts"`
+	Disable  string         `json:"disable,omitempty" op:"enum=failing|gone" doc:"the reason to disable it"`
+	Outcomes []Outcome      `json:"outcomes,omitempty" doc:"what happened since the previous report"`
+}
+
+// ReportInput is the input of Report.
+type ReportInput struct {
+	Parts []Part `json:"parts" op:"required" doc:"one part for each endpoint with news"`
+}
+
+// ReportOutput is the output of Report.
+type ReportOutput struct {
+	Revision uint64 `json:"revision" doc:"the revision of the report"`
+}
+
+// Report stores what the sender did. It leaves an audit entry only if it disables an endpoint.
+var Report = op.NewCommand(Ops, op.Spec[ReportInput, ReportOutput]{
+	Name:    "report",
+	Since:   since,
+	Summary: "Store the positions and attempts of webhooks.",
+	Access:  op.Internal[ReportInput]("report"),
+	Example: ReportInput{Parts: []Part{{ID: exampleID}}},
+	Undo:    sent,
+}, func(tx *op.Tx, in ReportInput) (ReportOutput, error) {
+	for _, part := range in.Parts {
+		if p, ok := ProgressOf(tx, part.ID); ok && p.Reported == part.Reported {
+			p.apply(tx, part)
+		}
+	}
+	return ReportOutput{tx.Revision()}, nil
+})
+
+func (p *Progress) apply(tx *op.Tx, part Part) {
+	e, _ := Find(tx, p.ID)
+	b := &batch{Endpoint: p.ID, Slot: p.Batches % keptBatches}
+	for _, o := range part.Outcomes {
+		if o.Attempt != nil {
+			b.Events, b.Attempts = append(b.Events, o.EventID), append(b.Attempts, *o.Attempt)
+		}
+		if i := slices.Index(p.Requests, o.EventID); o.Requested && i >= 0 {
+			p.Requests = slices.Concat(p.Requests[:i], p.Requests[i+1:])
+		}
+		p.settle(tx, e, o)
+	}
+	if len(b.Events) > 0 {
+		batches.PutWithoutHistory(tx.Tx, state.Key(key.WebhookAttempts, p.ID, b.Slot), b)
+		p.Batches++
+	}
+	if p.Replay != nil && part.Replayed != nil {
+		r := *p.Replay
+		if r.Position, p.Replay = *part.Replayed, &r; r.Position >= r.End {
+			p.Replay = nil
+		}
+	}
+	if part.Reset == p.Reset {
+		p.Health = part.Health
+	}
+	p.Position, p.Reported = later(p.Position, part.Position), tx.Revision()
+	p.trim(tx)
+	progress.Put(tx.Tx, p)
+	if part.Reset == p.Reset && part.Disable != "" && e.Status == Active {
+		e.setStatus(tx, "disable", Disabled, part.Disable)
+		mail.Notify(tx, e.OwnerID, mail.WebhookDisabled, e.ID)
+	}
+}
+
+// settle updates the stored delivery of an event and its outbox row.
+func (p *Progress) settle(tx *op.Tx, e *Endpoint, o Outcome) {
+	var u *undeliveredEvent
+	if p.Undelivered > 0 {
+		u, _ = undelivered.Get(tx, state.Key(key.WebhookDelivery, p.ID, o.EventID))
+	}
+	if o.Result == Delivered || o.Result == Skipped {
+		if u != nil {
+			p.remove(tx, u)
+		}
+		return
+	}
+	if u == nil {
+		u = &undeliveredEvent{Endpoint: p.ID, Event: o.EventID}
+		p.Undelivered++
+	}
+	u.Suppressed, u.Last = o.Result == Suppressed, cmp.Or(o.Attempt, u.Last)
+	row, waits := u.waiting(tx)
+	if !waits && !u.Suppressed && !o.Requested {
+		u.deleteRow(tx)
+		row = outbox.Add(tx, outbox.Row{Kind: outbox.Webhook, Destination: string(e.ID), OwnerID: e.OwnerID, OrgID: e.OrgID, Reference: string(o.EventID)})
+		u.Row = row.ID
+	}
+	switch {
+	case u.Suppressed && waits:
+		outbox.Settle(tx, outbox.Outcome{Result: outbox.AccessRevoked}.Of(row))
+	case o.Result == Failed && !o.Requested && o.Attempt != nil:
+		failure := outbox.Outcome{Result: outbox.Failed, Code: o.Attempt.Error, RetryAfter: o.RetryAfter}
+		if o.Attempt.Status != 0 {
+			failure.Detail = "the receiver answered with status " + strconv.Itoa(o.Attempt.Status)
+		}
+		outbox.Settle(tx, failure.Of(row))
+	}
+	undelivered.Put(tx.Tx, u)
+}

@@ -1,0 +1,96 @@
+package webhook
+
+import (
+	"slices"
+
+	"github.com/weir-store/weir/core/events"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// maxRequests limits the tests and redeliveries that wait for one endpoint.
+const maxRequests = 100
+
+var sent = op.Final("a request that was sent cannot be recalled")
+
+// Queued names an event that will be sent once.
+type Queued struct {
+	EventID urn.ID `json:"event_id" doc:"the event; the list of deliveries shows the result"`
+}
+
+// Test sends the event webhook.test.
+var Test = op.NewCommand(Ops, op.Spec[GetInput, Queued]{
+	Name:    "test",
+	Since:   since,
+	Summary: "Send the event webhook.test to a webhook, regardless of its filters.",
+	Doc:     "It is sent once, also while the webhook is paused or disabled. A failure does not change its status.",
+	Route:   "POST /v1/webhooks/{id}/test",
+	Status:  202,
+	Access:  op.Anyone[GetInput]("test"),
+	Faults:  ownerFaults(fault.LimitExceeded),
+	Example: GetInput{ID: exampleID},
+	Result:  Queued{exampleEvent},
+	Undo:    sent,
+}, func(tx *op.Tx, in GetInput) (Queued, error) {
+	e, err := findOwned(tx, "test", in.ID)
+	if err != nil {
+		return Queued{}, err
+	}
+	return request(tx, e.ID, events.IDOf(tx.RecordWithID(e.record("test"))))
+})
+
+// RedeliverInput is the input of Redeliver.
+type RedeliverInput struct {
+	ID      urn.ID `json:"id" op:"path,id=whk" doc:"ID of the webhook"`
+	EventID urn.ID `json:"event_id" op:"path,id=evt" doc:"ID of the event"`
+}
+
+// Redeliver sends one event again.
+var Redeliver = op.NewCommand(Ops, op.Spec[RedeliverInput, Queued]{
+	Name:    "redeliver",
+	Since:   since,
+	Summary: "Send one event to a webhook again.",
+	Doc:     "It is sent once, also while the webhook is paused or disabled. A failure does not change its status.",
+	Route:   "POST /v1/webhooks/{id}/deliveries/{event_id}/redeliver",
+	Status:  202,
+	Access:  op.Anyone[RedeliverInput]("redeliver"),
+	Faults:  ownerFaults(fault.LimitExceeded),
+	Example: RedeliverInput{ID: exampleID, EventID: exampleEvent},
+	Result:  Queued{exampleEvent},
+	Undo:    sent,
+	// Events depend on the release, so apply does not look at them. The sender checks access again.
+	Prepare: func(env op.Env, in *RedeliverInput) (string, error) {
+		return "", op.Inspect(env, func(v *op.View) error {
+			if e, ok := Find(v, in.ID); !ok || !e.manageable(v) || e.checkOpen(v) != nil {
+				return nil // the handler rejects it
+			}
+			if event, ok := events.Find(v, in.EventID); !ok || !Sees(v, in.ID, event) {
+				return op.NotFound()
+			}
+			return nil
+		})
+	},
+}, func(tx *op.Tx, in RedeliverInput) (Queued, error) {
+	e, err := findOwned(tx, "redeliver", in.ID)
+	if err != nil {
+		return Queued{}, err
+	}
+	tx.Record(e.record("redeliver"))
+	return request(tx, e.ID, in.EventID)
+})
+
+// Sees reports whether a caller that manages an endpoint can see an event. That includes the tests of the endpoint.
+func Sees(v *op.View, endpoint urn.ID, event *events.Event) bool {
+	return event.Type == "webhook.test" && event.TargetID == endpoint || events.Visible(v, event)
+}
+
+func request(tx *op.Tx, endpoint, event urn.ID) (Queued, error) {
+	p, _ := ProgressOf(tx, endpoint)
+	if len(p.Requests) >= maxRequests {
+		return Queued{}, fault.New(fault.LimitExceeded, "%d tests and redeliveries are waiting for this webhook; try again later, or use a replay", maxRequests)
+	}
+	p.Requests = append(slices.Clip(p.Requests), event)
+	progress.Put(tx.Tx, p)
+	return Queued{event}, nil
+}

@@ -1,0 +1,234 @@
+package webhook
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/weir-store/weir/core/audit"
+	"github.com/weir-store/weir/core/events"
+	"github.com/weir-store/weir/core/events/webhook"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/outbox"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
+)
+
+const (
+	second = state.Time(1e6)
+	day    = 24 * 3600 * second
+	// reportSkipped is the number of skipped entries that are worth a report.
+	reportSkipped = 10_000
+)
+
+// phase is the progress of a delivery in memory.
+type phase uint8
+
+const (
+	ready phase = iota
+	running
+	finished
+	reported // its report is not applied yet
+)
+
+// delivery is one event for one endpoint, until its outcome is stored.
+type delivery struct {
+	event *events.Event
+	// row is nil unless it comes from the outbox.
+	row       *outbox.Row
+	requested bool
+	phase     phase
+	outcome   webhook.Outcome
+}
+
+// queue is the state of one endpoint on the leader.
+type queue struct {
+	id       urn.ID
+	endpoint *endpoint
+	active   bool
+	stored   *webhook.Progress
+	// stale queues start nothing until they are loaded again. problem is why that failed.
+	stale   bool
+	problem error
+
+	// The sources of deliveries, by precedence. retries is ordered by event.
+	requests, retries []*delivery
+	live, replay      cursor
+	// started is the newest live event that was started.
+	started uint64
+	running int
+	// due is the time from which next may find something.
+	due    state.Time
+	health health
+
+	// news reports that the queue needs a report, and reporting that it is part of one.
+	news, reporting bool
+	loadedAt        state.Time
+}
+
+func (q *queue) sources() [4]*[]*delivery {
+	return [...]*[]*delivery{&q.requests, &q.retries, &q.live.deliveries, &q.replay.deliveries}
+}
+
+// sending reports whether more than tests and redeliveries are sent.
+func (q *queue) sending() bool { return q.active && q.health.disable == "" }
+
+func (q *queue) lag(end uint64) uint64 {
+	if !q.sending() || q.health.unreachable() {
+		return 0
+	}
+	return end - q.live.read
+}
+
+// refresh loads a stale queue, unless the view may lack its last report. It returns false if the endpoint has ended.
+func (q *queue) refresh(v *op.View) bool {
+	if !q.stale || q.reporting || q.stored != nil && v.Revision() < q.stored.Reported {
+		return true
+	}
+	e, ok := webhook.Find(v, q.id)
+	if !ok || e.Status == webhook.Archived {
+		return false
+	}
+	p, _ := webhook.ProgressOf(v, q.id)
+	if q.stored != nil && p.Reported != q.stored.Reported { // a deposed leader or a command changed it
+		if q.running > 0 {
+			return true
+		}
+		*q = queue{id: q.id, stale: true}
+	}
+	if q.endpoint == nil || q.endpoint.Version != e.Version {
+		if q.endpoint, q.problem = unseal(v, e); q.problem != nil {
+			return true
+		}
+		q.live.rewind(q.started)
+		q.news = q.stored != nil // the next leader must not apply new filters to skipped entries
+	}
+	q.active, q.stale, q.due, q.loadedAt = e.StatusIn(v) == webhook.Active, false, 0, v.Time
+	q.loadProgress(v, p)
+	q.loadRetries(v)
+	return true
+}
+
+func (q *queue) loadProgress(v *op.View, p *webhook.Progress) {
+	if p.Position.Incarnation != audit.End(v).Incarnation {
+		p.Position = audit.After(v, p.Position, 0).Next
+	}
+	q.live.read = max(q.live.read, p.Position.Sequence)
+	q.live.deliveries = slices.DeleteFunc(q.live.deliveries, func(d *delivery) bool {
+		return d.phase == ready && d.event.Sequence <= p.Position.Sequence
+	})
+	if q.stored == nil || q.stored.Reset != p.Reset {
+		q.health = health{Health: p.Health}
+	}
+	if p.Replay != nil && (q.stored == nil || q.stored.Replay == nil) {
+		q.replay = cursor{read: p.Replay.Position}
+	}
+	for _, id := range p.Requests[len(q.requests):] {
+		q.requests = append(q.requests, q.find(v, id, true))
+	}
+	q.stored = p
+}
+
+// loadRetries loads the waiting rows. Deliveries that have started stay, even if their row has ended.
+func (q *queue) loadRetries(v *op.View) {
+	known := map[urn.ID]*delivery{}
+	q.retries = slices.DeleteFunc(q.retries, func(d *delivery) bool {
+		known[d.event.ID] = d
+		return d.phase == ready
+	})
+	outbox.Each(v, outbox.Webhook, string(q.id), outbox.Waiting, func(r *outbox.Row) bool {
+		d := known[urn.ID(r.Reference)]
+		if d == nil {
+			d = q.find(v, urn.ID(r.Reference), false)
+		} else if d.phase != ready {
+			return true
+		}
+		d.row, q.retries = r, append(q.retries, d)
+		return true
+	})
+	slices.SortFunc(q.retries, func(a, b *delivery) int { return compareEvent(a, b.event) })
+}
+
+func compareEvent(d *delivery, e *events.Event) int { return cmp.Compare(d.event.Sequence, e.Sequence) }
+
+// find returns a delivery of an event. It is suppressed if the event was pruned.
+func (q *queue) find(v *op.View, id urn.ID, requested bool) *delivery {
+	event, ok := events.Find(v, id)
+	d := &delivery{event: event, requested: requested}
+	if !ok {
+		d.event = &events.Event{ID: id}
+		q.conclude(d, webhook.Outcome{Result: webhook.Suppressed})
+	}
+	return d
+}
+
+// conclude sets the outcome of a delivery.
+func (q *queue) conclude(d *delivery, o webhook.Outcome) {
+	o.EventID, o.Requested = d.event.ID, d.requested
+	d.phase, d.outcome, q.news = finished, o, true
+}
+
+// fill reads events from the trail. It reports whether it could read more.
+func (q *queue) fill(v *op.View, t *trail) (more bool) {
+	if !q.sending() {
+		return false
+	}
+	if end := t.end.Sequence; q.live.behind(end) {
+		q.live.fill(v, t, end, q.admit(v, nil))
+		skipped := q.live.position() - min(q.live.position(), q.stored.Position.Sequence)
+		q.news = q.news || skipped >= reportSkipped || skipped > 0 && v.Time-q.loadedAt >= day
+		more = q.live.behind(end)
+	}
+	if r := q.stored.Replay; r != nil {
+		q.replay.fill(v, t, r.End, q.admit(v, r))
+		q.news = q.news || !q.reporting && q.replay.position() >= min(r.End, r.Position+reportSkipped)
+		more = more || q.replay.behind(r.End)
+	}
+	return more
+}
+
+// admit returns the function that selects the events to deliver. replay is nil for live events.
+func (q *queue) admit(v *op.View, replay *webhook.Range) func(*events.Event) *delivery {
+	var owner *op.View
+	var allowed bool
+	return func(event *events.Event) *delivery {
+		_, waits := slices.BinarySearchFunc(q.retries, event, compareEvent)
+		if waits || !q.endpoint.Matches(v, event) || replay != nil && !replay.Includes(v, q.id, event.ID) {
+			return nil
+		}
+		if owner == nil {
+			owner, allowed = q.endpoint.OwnerView(v)
+		}
+		d := &delivery{event: event}
+		switch {
+		case allowed && events.Visible(owner, event):
+			q.due = 0
+		case replay == nil && q.endpoint.Concerns(v, event):
+			q.conclude(d, webhook.Outcome{Result: webhook.Suppressed})
+		default:
+			return nil
+		}
+		return d
+	}
+}
+
+// finish takes the result of an attempt.
+func (q *queue) finish(a *attempt, now state.Time) {
+	q.running--
+	q.due, a.delivery.phase = 0, ready
+	if a.err != nil {
+		q.stale = true
+		return
+	}
+	o := a.outcome
+	if o.Attempt != nil && a.reset == q.stored.Reset {
+		q.health.record(a, now)
+	}
+	if o.Result == webhook.Failed && !a.delivery.requested {
+		if q.health.disable != "" {
+			o.Result = webhook.Deferred
+		} else if a.probe {
+			return // it is not reported, so an outage adds nothing to the log
+		}
+	}
+	q.conclude(a.delivery, o)
+}

@@ -1,0 +1,154 @@
+package webhook
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/weir-store/weir/core/audit"
+	"github.com/weir-store/weir/core/events/webhook"
+	"github.com/weir-store/weir/worker/runner"
+)
+
+const (
+	// A report has at most maxReport bytes, if each part and each outcome without its answer has itemSize. That also
+	// keeps it below canon.MaxKeys.
+	maxReport = 512 << 10
+	itemSize  = 768
+	// maxSuccesses is the number of successful first attempts that the endpoints of a report share. For the others,
+	// only the position is stored.
+	maxSuccesses = 256
+	// flushTimeout limits the last reports of a task that ends.
+	flushTimeout = 250 * time.Millisecond
+)
+
+// reporter commits the outcomes of all queues, one report at a time.
+type reporter struct {
+	store runner.Store
+	every time.Duration
+	last  time.Time
+	// cancel is nil unless a report is running.
+	cancel context.CancelFunc
+	done   chan *report
+}
+
+type report struct {
+	queues []*queue
+	in     webhook.ReportInput
+	out    webhook.ReportOutput
+	err    error
+}
+
+func newReporter(s runner.Store, every time.Duration) *reporter {
+	return &reporter{store: s, every: every, done: make(chan *report, 1)}
+}
+
+// start starts a report if one is due. It returns the time until it must be called again.
+func (r *reporter) start(queues []*queue) time.Duration {
+	if r.cancel != nil || !slices.ContainsFunc(queues, (*queue).reportable) {
+		return never
+	}
+	if wait := r.every - time.Since(r.last); wait > 0 {
+		return wait
+	}
+	next := newReport(queues)
+	ctx, cancel := context.WithCancel(context.Background()) // flush ends it
+	r.cancel, r.last = cancel, time.Now()
+	go func() {
+		// Apply ignores a repetition, and giving up would send the events again.
+		for tries := 0; tries == 0 || tries < 3 && next.err != nil && ctx.Err() == nil; tries++ {
+			runner.Sleep(ctx, time.Duration(tries)*r.every)
+			next.out, next.err = webhook.Report.Call(ctx, r.store.System(), next.in)
+		}
+		r.done <- next
+	}()
+	return never
+}
+
+// settle removes the deliveries of a committed report from their queues.
+func (r *reporter) settle(done *report) error {
+	r.cancel()
+	r.cancel = nil
+	if done.err != nil {
+		return fmt.Errorf("report the deliveries: %w", done.err)
+	}
+	for i, q := range done.queues {
+		for _, source := range q.sources() {
+			*source = slices.DeleteFunc(*source, func(d *delivery) bool { return d.phase == reported })
+		}
+		part := done.in.Parts[i]
+		if part.Replayed != nil && *part.Replayed >= q.stored.Replay.End {
+			q.stored.Replay = nil
+		}
+		q.stored.Reported, q.reporting, q.stale = done.out.Revision, false, true
+	}
+	return nil
+}
+
+// flush tries to report the last outcomes, so that a pause or a planned change of the leader repeats few requests.
+func (r *reporter) flush(queues []*queue) {
+	for range 2 { // the running report, and the last one
+		r.last = time.Time{}
+		if r.start(queues); r.cancel == nil {
+			return
+		}
+		timeout := time.AfterFunc(flushTimeout, r.cancel)
+		err := r.settle(<-r.done)
+		if timeout.Stop(); err != nil {
+			return
+		}
+	}
+}
+
+// newReport returns a report about the queues with news. If not all fit, those with the oldest reports come first.
+func newReport(queues []*queue) *report {
+	queues = slices.DeleteFunc(slices.Clone(queues), func(q *queue) bool { return !q.reportable() })
+	slices.SortFunc(queues, func(a, b *queue) int { return cmp.Compare(a.stored.Reported, b.stored.Reported) })
+	r := &report{}
+	for room := maxReport; room > 0 && len(r.queues) < len(queues); {
+		q := queues[len(r.queues)]
+		part, size := q.part(room/(len(queues)-len(r.queues)), max(maxSuccesses/len(queues), 1))
+		r.queues, r.in.Parts, room = append(r.queues, q), append(r.in.Parts, part), room-size
+	}
+	return r
+}
+
+// reportable is false after a failed report: the position would pass outcomes that were never stored.
+func (q *queue) reportable() bool { return q.news && !q.reporting }
+
+// part returns the news of a queue as far as there is room, with a limited number of successful first attempts.
+func (q *queue) part(room, successes int) (p webhook.Part, size int) {
+	p = webhook.Part{ID: q.id, Reported: q.stored.Reported, Reset: q.stored.Reset, Health: q.health.Health, Disable: q.health.disable}
+	q.news, q.reporting = false, true
+	for _, d := range slices.Backward(q.live.deliveries) {
+		if d.outcome.Result == webhook.Delivered {
+			if successes--; successes < 0 {
+				d.phase = reported
+			}
+		}
+	}
+	for _, source := range q.sources() {
+		for _, d := range *source {
+			if d.phase == finished && size <= room {
+				d.phase, p.Outcomes = reported, append(p.Outcomes, d.outcome)
+				size += sizeOf(d.outcome)
+			}
+			q.news = q.news || d.phase == finished
+		}
+	}
+	p.Position = audit.Position{Incarnation: q.stored.Position.Incarnation, Sequence: q.live.position()}
+	if q.stored.Replay != nil {
+		replayed := q.replay.position()
+		p.Replayed = &replayed
+	}
+	return p, size + itemSize
+}
+
+func sizeOf(o webhook.Outcome) int {
+	if o.Attempt == nil {
+		return itemSize
+	}
+	return itemSize + len(o.Attempt.Answer)
+}

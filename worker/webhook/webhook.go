@@ -1,0 +1,63 @@
+// Package webhook delivers events to the endpoints of core/events/webhook.
+package webhook
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"log/slog"
+	"sync/atomic"
+	"time"
+
+	"github.com/weir-store/weir/core/audit"
+	"github.com/weir-store/weir/core/events/webhook"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/worker/outbound"
+	"github.com/weir-store/weir/worker/runner"
+)
+
+const (
+	// maxRequests limits all running requests. The slow receivers of one owner cannot occupy all of them.
+	maxRequests    = 64
+	maxPerOwner    = 48
+	maxPerEndpoint = 4
+
+	reportEvery = 250 * time.Millisecond
+)
+
+// Config is the configuration of the task.
+type Config struct {
+	Store    runner.Store
+	Outbound outbound.Config
+	// TLS replaces the default TLS configuration.
+	TLS *tls.Config
+	// ReportEvery is the shortest time between two reports; 0 is 250 ms. The other intervals are multiples of it.
+	ReportEvery time.Duration
+	Log         *slog.Logger
+}
+
+// Task returns the leader task that delivers events.
+func Task(c Config) runner.Task {
+	c.ReportEvery = cmp.Or(c.ReportEvery, reportEvery)
+	client := outbound.New(c.Outbound, outbound.Destination{User: true, TLS: c.TLS, IdlePerHost: maxRequests})
+	sender := &sender{store: c.Store, client: client}
+	var lag atomic.Uint64
+	return runner.Task{
+		Name: "webhooks", Outward: true,
+		Position: func(v state.View) uint64 { return audit.Size(v) - min(lag.Load(), audit.Size(v)) },
+		// Without endpoints, the trail is not read.
+		Run: runner.OnChange(c.Store, c.ReportEvery/5, func(ctx context.Context) (time.Time, error) {
+			var exist bool
+			err := c.Store.Look(func(v state.View) error {
+				exist = len(webhook.All(v)) > 0
+				return nil
+			})
+			if exist {
+				err = newScheduler(c, sender, &lag).run(ctx)
+			}
+			return time.Time{}, err
+		}),
+	}
+}
+
+func timeOf(t time.Time) state.Time { return state.Time(t.UnixMicro()) }
