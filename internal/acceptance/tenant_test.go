@@ -36,7 +36,7 @@ func TestA6_01ObjectsBelongToTheTenant(t *testing.T) {
 	}
 	a.key.ask(t, "POST", "/v1/objects", note, "Weir-Org", b.id).is(t, 400, "malformed-request")
 	for node := range 3 {
-		for _, path := range []string{"/v1/objects", "/v1/access/visible", "/v1/audit/entries"} {
+		for _, path := range []string{"/v1/objects", "/v1/access/visible", "/v1/audit/entries?actor_id=" + owner.id} {
 			if both := string(owner.at(t, node, "GET", path, nil).body); !strings.Contains(both, inA) || !strings.Contains(both, inB) {
 				t.Errorf("%s without an organization: %s", path, both)
 			}
