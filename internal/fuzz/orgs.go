@@ -61,12 +61,6 @@ func readOnly(m *model, o int) bool {
 	return o < len(m.objects) && m.objects[o].org != none && m.scopes[m.objects[o].org].frozen
 }
 
-// isOpen reports whether an object belongs to no organization, or to one that accepts changes.
-func isOpen(m *model, o int) bool {
-	in := m.objects[o].org
-	return in == none || m.scopes[in].grants() && !m.scopes[in].frozen
-}
-
 // mayChange reports whether a principal may change an object with the next command.
 func mayChange(w *comparedStore, p, o int, action string, need op.Level) bool {
 	return w.level(question{action, p, o, w.next()}) >= need && !readOnly(&w.model, o)

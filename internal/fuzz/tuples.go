@@ -26,12 +26,13 @@ func (m *model) tupleLevel(p, o int) op.Level {
 // its owner, and owners and admins by a relationship. Admin access by a share is not
 // sufficient.
 func canWriteTuples(w *comparedStore, p, o int) bool {
-	return w.level(question{"read", p, o, w.next()}) == op.Own || !w.objects[o].deleted && w.tupleLevel(p, o) == op.Admin
+	level := w.level(question{"read", p, o, w.next()})
+	return level == op.Own || level == op.Admin && w.tupleLevel(p, o) == op.Admin
 }
 
 func writeTuple(w *comparedStore, s step) error {
 	o, ok := of(s.b, len(w.objects))
-	if !ok || !isOpen(&w.model, o) {
+	if !ok {
 		return nil
 	}
 	who, subject, relation := w.actor(s.a, w.objects[o].owner), int(s.c)%len(w.principals), relations[s.d%uint32(len(relations))]
@@ -40,7 +41,7 @@ func writeTuple(w *comparedStore, s step) error {
 		// Principals with an id chosen by the caller cannot be a subject.
 		return nil
 	}
-	made, ok, err := try(w, who, canWriteTuples(w, who, o), tuple.Create, tuple.CreateInput{KeyInput: tuple.KeyInput{
+	made, ok, err := try(w, who, canWriteTuples(w, who, o) && !readOnly(&w.model, o), tuple.Create, tuple.CreateInput{KeyInput: tuple.KeyInput{
 		SubjectType: typ, SubjectID: w.principals[subject].id, Relation: relation, ObjectType: urn.PrefixObject, ObjectID: w.objects[o].id,
 	}})
 	if ok {
@@ -51,7 +52,7 @@ func writeTuple(w *comparedStore, s step) error {
 
 func deleteTuple(w *comparedStore, s step) error {
 	n, ok := of(s.b, len(w.tuples))
-	if !ok || w.tuples[n].ended || !isOpen(&w.model, w.tuples[n].object) {
+	if !ok || w.tuples[n].ended {
 		return nil
 	}
 	o := w.tuples[n].object
