@@ -3,6 +3,7 @@ package canon
 import (
 	"slices"
 	"strconv"
+	"strings"
 	"unicode/utf16"
 	"unicode/utf8"
 
@@ -70,6 +71,11 @@ type step struct {
 
 // document parses the whole text.
 func (p *parser) document() (Value, bool) {
+	for _, mark := range [...]string{"\uFEFF", "\xFF\xFE", "\xFE\xFF"} { // UTF-8 and UTF-16
+		if strings.HasPrefix(p.src, mark) {
+			return p.malformed("the text begins with a byte-order mark; save it as UTF-8 without one")
+		}
+	}
 	if !utf8.ValidString(p.src) {
 		for r, n := utf8.DecodeRuneInString(p.src); r != utf8.RuneError || n != 1; r, n = utf8.DecodeRuneInString(p.src[p.pos:]) {
 			p.pos += n

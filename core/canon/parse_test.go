@@ -72,6 +72,14 @@ func TestParseRefuses(t *testing.T) {
 	}
 }
 
+func TestParseNamesByteOrderMark(t *testing.T) {
+	for _, in := range []string{"\uFEFF{}", "\xFF\xFE{\x00}\x00", "\xFE\xFF\x00{\x00}"} {
+		if _, f := Parse([]byte(in)); f == nil || !strings.Contains(f.Detail, "byte-order mark") {
+			t.Errorf("%q: %v", in, f)
+		}
+	}
+}
+
 func refused(t *testing.T, in string, code fault.Code, pointer string) {
 	t.Helper()
 	v, f := Parse([]byte(in))
