@@ -99,14 +99,17 @@ func (g graph) groups(principal urn.ID) []Group {
 }
 
 // groupSearch collects groups level by level. A group that is reached again by an uninterrupted
-// way that is older is visited again, for the sake of Group.Since.
+// way that is older is visited again, at most once a level, for the sake of Group.Since.
 type groupSearch struct {
 	graph
 	start urn.ID
 	found []Group
-	// position contains the positions in found. It is nil if there are none.
-	position map[urn.ID]int
+	// position contains the groups of found. It is nil if there are none.
+	position map[urn.ID]groupIndex
 }
+
+// groupIndex is the index of a group in groupSearch.found, and in the last level that contains it.
+type groupIndex struct{ found, level int }
 
 // step appends the groups directly above a principal or group to next.
 func (w *groupSearch) step(from *Group, next []Group) []Group {
@@ -117,17 +120,22 @@ func (w *groupSearch) step(from *Group, next []Group) []Group {
 		}
 		at, known := w.position[g.ID]
 		switch {
-		case g.ID == w.start || known && g.Since >= w.found[at].Since || !known && !w.ended && len(w.found) == maxGroups:
+		case g.ID == w.start || known && g.Since >= w.found[at.found].Since || !known && !w.ended && len(w.found) == maxGroups:
 			return true
 		case known:
-			w.found[at].Since = g.Since
+			w.found[at.found].Since = g.Since
+			if at.level < len(next) && next[at.level].ID == g.ID {
+				next[at.level].Since = g.Since
+				return true
+			}
 		default:
 			if w.position == nil {
-				w.position = map[urn.ID]int{}
+				w.position = map[urn.ID]groupIndex{}
 			}
-			w.position[g.ID] = len(w.found)
+			at.found = len(w.found)
 			w.found = append(w.found, g)
 		}
+		w.position[g.ID] = groupIndex{at.found, len(next)}
 		next = append(next, g)
 		return true
 	})

@@ -213,3 +213,32 @@ func TestGroupLimits(t *testing.T) {
 		}
 	})
 }
+
+// The cost of the search does not depend on the order in which a principal joined its groups.
+func TestGroupsAreVisitedOncePerLevel(t *testing.T) {
+	const width = 12
+	id := func(level, i int) urn.ID { return urn.ID(fmt.Sprintf("g%d-%02d", level, i)) }
+	cost := func(order func(i int) int) (allocations float64) {
+		kinds := map[urn.ID]string{"ann": "user"}
+		for i := range 3 * width {
+			kinds[id(i/width, i%width)] = "group"
+		}
+		m := newGroupsModel(t, kinds)
+		add := func(parent, child urn.ID) {
+			stage.Must(m.Stage, "root", relation.Add.Call, relation.AddInput{ParentID: parent, ChildID: child})
+		}
+		for i := range width * width {
+			add(id(1, i/width), id(0, i%width))
+			add(id(2, i/width), id(1, i%width))
+		}
+		for i := range width {
+			add(id(0, order(i)), "ann")
+		}
+		m.Look(func(v state.View) { allocations = testing.AllocsPerRun(1, func() { relation.Groups(v, "ann") }) })
+		return allocations
+	}
+	ascending, descending := cost(func(i int) int { return i }), cost(func(i int) int { return width - 1 - i })
+	if descending > 2*ascending {
+		t.Errorf("%v allocations, but %v in the opposite order", descending, ascending)
+	}
+}
