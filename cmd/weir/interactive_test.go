@@ -60,6 +60,7 @@ func confirmed(t *testing.T, admin *program) {
 	if err != nil || runtime.GOOS != "linux" {
 		t.Skip("needs script from util-linux")
 	}
+	tess := admin.field("id", "principal", "create", "--kind", "user", "--display-name", "Tess")
 	for _, row := range []struct {
 		name, line, answer string
 		asks               bool
@@ -68,9 +69,11 @@ func confirmed(t *testing.T, admin *program) {
 		{"yes", "exec $revoke", "y\n", true, "revoked"},
 		{"no", "exec $revoke", "\n", true, "active"},
 		{"--yes", "exec $revoke --yes", "\n", false, "revoked"},
+		{"a typed name", "exec $revoke --yes --act-as Tess", "\n", false, "revoked"},
+		{"a name in a script", "$revoke --act-as Tess; true", "\n", false, "active"},
 		{"in a script", "$revoke; true", "\n", false, "revoked"},
 	} {
-		id := strings.TrimSpace(admin.ok("key", "create", "root", "--name", row.name, "-o", "name"))
+		id := strings.TrimSpace(admin.ok("key", "create", tess, "--name", row.name, "-o", "name"))
 		c := admin.command(row.answer)
 		c.Env = append(c.Env, "revoke="+c.Path+" key revoke "+id)
 		c.Path, c.Args = script, []string{script, "-qc", row.line, os.DevNull}

@@ -6,6 +6,10 @@ import (
 	"testing"
 )
 
+func withNames(p *program) *program {
+	return &program{p.t, p.home, append([]string{"WEIR_NAMES=true"}, p.env...)}
+}
+
 // named runs commands with names in place of ids, in order.
 func named(t *testing.T, admin *program, d *dev) {
 	nora, asNora := user(admin, d, "Nora")
@@ -15,6 +19,9 @@ func named(t *testing.T, admin *program, d *dev) {
 	host.ok("login", "--token-file", filepath.Join(d.dir, "host.key"))
 	org := strings.TrimSpace(asNora.ok("org", "create", "--name", "Initech Ltd", "--slug", "initech", "-o", "name"))
 	note := asNora.field("id", "object", "create", "--type", "note", "--data", "{}")
+	user(admin, d, "deploy")
+	script, norasScript := admin, asNora
+	admin, asNora, host = withNames(admin), withNames(asNora), withNames(host)
 	const once = "scope add-member plans --principal-id Omar --idempotency-key add-omar-to-the-plans"
 	for _, row := range []struct {
 		name         string
@@ -31,6 +38,13 @@ func named(t *testing.T, admin *program, d *dev) {
 		{"setup", asNora, "scope create --name Plans", 0, "", ""},
 		{"an id wins against a name", admin, "principal get hidden", 0, "", mimic},
 		{"so does an invisible id", asNora, "scope add-member Plans --principal-id hidden", 0, "hidden", mimic},
+		{"setup", asNora, "scope add-member Plans --principal-id " + mimic, 0, "", ""},
+		{"a script removes an id", norasScript, "scope remove-member Plans hidden", 0, "", ""},
+		{"and again when it is invisible", norasScript, "scope remove-member Plans hidden", 0, "", ""},
+		{"the member with that name remains", asNora, "scope members Plans -o json", 0, mimic, ""},
+		{"a script asks for an unused id", script, "principal get deploy", 3, "WEIR_NAMES", ""},
+		{"a script acts for it", script, "principal me --act-as deploy", 3, "WEIR_NAMES", "usr_"},
+		{"a script gives it an object", script, "object transfer " + note + " --owner-id deploy", 3, "WEIR_NAMES", ""},
 		{"a custom id in an organization", admin, "org add-member initech --usr-id hidden --role member", 2, "custom ID", ""},
 		{"the same as a scope", asNora, "scope add-member initech --principal-id hidden", 2, "custom ID", ""},
 		{"the same as an owner", admin, "org create --act-as hidden", 4, "custom ID", ""},

@@ -48,7 +48,9 @@ type CallError struct {
 	Flags map[string]string
 	// Line returns the file and line of a value, if the input comes from a file. It may be nil.
 	Line func(pointer string) string
-	Err   error
+	// Hint is further advice, if any.
+	Hint string
+	Err  error
 }
 
 func (c *CallError) Error() string { return c.Err.Error() }
@@ -124,6 +126,9 @@ func describe(b *strings.Builder, f *fault.Fault, err error) {
 		fmt.Fprintf(b, "  %s: %s\n", output.Clean(m.Name), output.Clean(fmt.Sprint(m.Value)))
 	}
 	fmt.Fprintf(b, "next: %s\n", cmp.Or(connectionAdvice(err), info.Next))
+	if call.Hint != "" {
+		fmt.Fprintf(b, "hint: %s\n", call.Hint)
+	}
 	if call.IdempotencyKey != "" && info.Exit == fault.ExitUnavailable {
 		fmt.Fprintf(b, "retry with: --idempotency-key %s\n", strings.Join(append([]string{call.IdempotencyKey}, call.RetryFlags...), " "))
 	}

@@ -24,10 +24,24 @@ import (
 type Finder struct {
 	runners []op.Runner
 	known   map[string]urn.ID
+	// literal makes every text that can be the custom id of a principal an id, and skipped reports
+	// that there was one.
+	literal, skipped bool
 }
 
-// New returns a finder that asks the runners in order until one knows a name.
-func New(runners ...op.Runner) *Finder { return &Finder{runners, map[string]urn.ID{}} }
+// New returns a finder that asks the runners in order until one knows a name. A literal one never
+// looks up a text that can be a custom id: any user can choose an unused or invisible id as a name.
+func New(literal bool, runners ...op.Runner) *Finder {
+	return &Finder{runners: runners, known: map[string]urn.ID{}, literal: literal}
+}
+
+// Hint returns advice for a call that may have failed because a name was not looked up; otherwise "".
+func (f *Finder) Hint(err error, actAs urn.ID) string {
+	if fault.Is(err, fault.NotFound) && (f.skipped || f.literal && actAs != "" && !urn.IsValid(actAs)) {
+		return "In a script, a word such as Ann is the ID of a principal. To look it up as a name, set WEIR_NAMES=true."
+	}
+	return ""
+}
 
 // Reference is a text in place of an id.
 type Reference struct {
@@ -66,6 +80,9 @@ func (f *Finder) ID(ctx context.Context, r Reference) (urn.ID, error) {
 	case urn.ContainsToken([]byte(r.Text)):
 		return "", r.invalid("is a secret token", "use the ID or the name")
 	case r.Text == "" || r.isID():
+		return urn.ID(r.Text), nil
+	case f.literal && d.noun == Principal && r.Uncertain():
+		f.skipped = true
 		return urn.ID(r.Text), nil
 	case r.Prefixes[0] == urn.PrefixMembership:
 		return f.membership(ctx, r)

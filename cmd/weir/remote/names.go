@@ -2,7 +2,9 @@ package remote
 
 import (
 	"context"
+	"os"
 	"regexp"
+	"strconv"
 	"strings"
 	"time"
 
@@ -10,6 +12,7 @@ import (
 
 	"github.com/weir-store/weir/cmd/weir/names"
 	"github.com/weir-store/weir/cmd/weir/output"
+	"github.com/weir-store/weir/cmd/weir/terminal"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -30,7 +33,15 @@ func (t *Target) Finder(e Endpoint, stale bool) (*names.Finder, error) {
 		}
 		runners = append(runners, lookups{r, stale})
 	}
-	return names.New(runners...), nil
+	return names.New(t.literal(), runners...), nil
+}
+
+// literal reports whether a text that can be a custom id is never a name. This is the default in scripts.
+func (t *Target) literal() bool {
+	if byName, err := strconv.ParseBool(os.Getenv("WEIR_NAMES")); err == nil {
+		return !byName
+	}
+	return t.command == nil || !terminal.Typed(t.command)
 }
 
 type lookups struct {

@@ -54,6 +54,7 @@ type Target struct {
 	// Timeout is the time limit of a call, including retries.
 	Timeout time.Duration
 
+	command                    *cobra.Command
 	servers                    []string
 	tokenFile, caFile, context string
 	actAs, impersonation, org  string
@@ -66,6 +67,7 @@ func New(dial func(Endpoint) (op.Runner, error)) *Target {
 
 // Register adds the flags for the store to a command and its subcommands.
 func (t *Target) Register(c *cobra.Command) {
+	t.command = c
 	f := c.PersistentFlags()
 	f.StringSliceVar(&t.servers, "server", nil, "URLs of nodes, separated by commas (WEIR_SERVER; default "+DefaultServer+")")
 	f.StringVar(&t.tokenFile, "token-file", "", "file with the bearer token (or set WEIR_TOKEN)")

@@ -72,7 +72,10 @@ func (v *verb) run(c *cobra.Command, args []string) error {
 		}
 	}
 	if err != nil {
-		return &failure.CallError{RequestID: call.RequestID, IdempotencyKey: call.IdempotencyKey, RetryFlags: r.times, Flags: v.flagNames(), Line: v.lines(records), Err: err}
+		return &failure.CallError{
+			RequestID: call.RequestID, IdempotencyKey: call.IdempotencyKey, RetryFlags: r.times, Flags: v.flagNames(), Line: v.lines(records),
+			Hint: r.finder.Hint(err, endpoint.ActAs), Err: err,
+		}
 	}
 	return nil
 }
