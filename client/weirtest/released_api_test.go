@@ -53,6 +53,10 @@ func TestNoNameDisappears(t *testing.T) {
 		t.Error(broken)
 	}
 	if *update && !t.Failed() {
+		for line := range strings.Lines(string(text)) { // former names of types must stay usable
+			s.lines[strings.TrimSpace(line)] = true
+		}
+		now = slices.Sorted(maps.Keys(s.lines))
 		if err := os.WriteFile(api, []byte(strings.Join(now, "\n")+"\n"), 0o644); err != nil {
 			t.Fatal(err)
 		}
