@@ -15,21 +15,12 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity/apikey"
-	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/atomicfile"
 	"github.com/weir-store/weir/worker/runner"
 )
-
-// Store is the interface of the node for background tasks.
-type Store interface {
-	// System returns a runner for internal commands.
-	System() op.Runner
-	// Look calls fn with the newest published state. It returns an error if there is none yet.
-	Look(fn func(v state.View) error) error
-}
 
 // Founder bootstraps a new cluster.
 type Founder struct {

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"log/slog"
 	"strings"
-	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -18,7 +17,6 @@ import (
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/worker/mail"
-	"github.com/weir-store/weir/worker/runner"
 )
 
 var template = mail.Template{From: "Weir <weir@example.com>", PublicURL: "https://app.example.com/"}
@@ -39,13 +37,9 @@ func waiting(t *testing.T, s *testkit.Solo) (n int) {
 }
 
 // lead runs the task until the test ends, and returns its log.
-func lead(t *testing.T, s *testkit.Solo, by mail.Transport) *bytes.Buffer {
-	t.Helper()
+func lead(s *testkit.Solo, by mail.Transport) *bytes.Buffer {
 	var text bytes.Buffer
-	var running sync.WaitGroup
-	log := slog.New(slog.NewTextHandler(&text, nil))
-	running.Go(func() { runner.New(s.Gateway, log, mail.Task(s.Gateway, by, template, log)).Run(t.Context()) })
-	t.Cleanup(running.Wait)
+	s.Lead(mail.Task(s.Gateway, by, template, slog.New(slog.NewTextHandler(&text, nil))))
 	return &text
 }
 
@@ -66,8 +60,7 @@ func TestWarningWithoutServer(t *testing.T) {
 	for _, level := range []uint64{outbox.Since - 1, outbox.Since} {
 		synctest.Test(t, func(t *testing.T) {
 			s := testkit.At(t, level)
-			s.Clock.Follow()
-			log := lead(t, s, nil)
+			log := lead(s, nil)
 			for i := range 2 {
 				register(t, s, fmt.Sprintf("u%d@example.com", i))
 				pass(time.Hour)
@@ -83,13 +76,12 @@ func TestWarningWithoutServer(t *testing.T) {
 func TestUpgradeWithUnsentMessages(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := testkit.At(t, outbox.Since-1)
-		s.Clock.Follow()
 		accepted, until := make(chan string, 1000), time.Now().Add(time.Hour)
 		for i := range 100 {
 			register(t, s, fmt.Sprintf("later%d@example.com", i))
 		}
 		register(t, s, "old@example.com")
-		lead(t, s, transport(func(to string, _ []byte) error {
+		lead(s, transport(func(to string, _ []byte) error {
 			if strings.HasPrefix(to, "never") || strings.HasPrefix(to, "later") && time.Now().Before(until) {
 				return errors.New("deferred")
 			}
@@ -122,7 +114,7 @@ func TestSkipDropsOldMessages(t *testing.T) {
 		s := testkit.At(t, outbox.Since-1)
 		register(t, s, "ann@example.com")
 		s.System(system.Pause.Operation, system.PauseInput{})
-		lead(t, s, transport(func(string, []byte) error {
+		lead(s, transport(func(string, []byte) error {
 			t.Error("a skipped message was sent")
 			return nil
 		}))

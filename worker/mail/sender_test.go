@@ -21,10 +21,9 @@ import (
 	"github.com/weir-store/weir/worker/mail"
 )
 
-// server is a mail server that refuses some addresses, or all for a while.
+// server is a mail server that refuses or defers some addresses.
 type server struct {
 	mu       sync.Mutex // guards what follows
-	busy     int
 	messages []*netmail.Message
 	texts    []string
 }
@@ -57,8 +56,7 @@ func (session) Mail(from string, _ *smtp.MailOptions) error {
 func (s session) Rcpt(to string, _ *smtp.RcptOptions) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.busy > 0 {
-		s.busy--
+	if strings.HasPrefix(to, "deferred@") {
 		return &smtp.SMTPError{Code: 451, Message: "later"}
 	}
 	if strings.HasPrefix(to, "abroad@") {
@@ -84,11 +82,11 @@ func (s session) Data(r io.Reader) error {
 
 // A message reaches a real server with a link that works. Failures are listed without the address.
 func TestSender(t *testing.T) {
-	s, post := testkit.New(t), &server{busy: 1}
+	s, post := testkit.New(t), &server{}
 	for _, name := range []string{"deferred", "ann", "nobody"} {
 		register(t, s, name+"@example.com")
 	}
-	lead(t, s, &mail.Server{Address: post.open(t), Security: mail.Plain, From: template.From})
+	lead(s, &mail.Server{Address: post.open(t), Security: mail.Plain, From: template.From})
 	await(t, func() bool { return waiting(t, s) == 1 })
 	for status, code := range map[string]string{outbox.Waiting: "451", outbox.Dead: "550"} {
 		page, err := outbox.List.Call(t.Context(), s.Admin(), outbox.ListInput{Kind: outbox.Mail, Status: status})

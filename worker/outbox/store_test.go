@@ -9,7 +9,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/weir-store/weir/core/deadline"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/outbox"
 	"github.com/weir-store/weir/core/state"
@@ -149,11 +148,7 @@ func (s *store) expect(waiting, dead int, reason string) (all []*outbox.Row) {
 func (s *store) in(d time.Duration) state.Time { return state.Time(s.Now().Add(d).UnixMicro()) }
 
 func (s *store) runDeadlines() {
-	for {
-		var due []deadline.Key
-		if s.look(func(v state.View) { due, _ = deadline.Due(v, s.Catalog, s.in(0)) }); len(due) == 0 {
-			return
-		}
-		s.System(deadline.Run.Operation, deadline.RunInput{Keys: due})
+	for len(s.Due()) > 0 {
+		s.RunDeadlines("")
 	}
 }
