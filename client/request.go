@@ -52,6 +52,11 @@ func (c *Client) request(call *op.Call) (*request, error) {
 		if f != nil {
 			return nil, f
 		}
+		if call.Operation.Signed {
+			if err := wire.SetSigned(q.header, call.Input); err != nil {
+				return nil, err
+			}
+		}
 		q.method, q.target, q.body = route.Method, target, body
 		q.command = call.Operation.Kind == op.KindCommand
 		q.stream, q.feed = call.Operation.Kind == op.KindStream, call.Operation.IsFeed()

@@ -11,6 +11,7 @@ import (
 	"github.com/weir-store/weir/core/compliance"
 	"github.com/weir-store/weir/core/deadline"
 	"github.com/weir-store/weir/core/events"
+	"github.com/weir-store/weir/core/events/inbox"
 	"github.com/weir-store/weir/core/events/webhook"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/account"
@@ -81,6 +82,7 @@ func Sets() []*op.Set {
 		temporal.Rollbacks,
 		events.Ops,
 		webhook.Ops,
+		inbox.Ops,
 		compliance.Ops,
 	}
 }

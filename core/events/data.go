@@ -1,6 +1,7 @@
 package events
 
 import (
+	"github.com/weir-store/weir/core/deadline"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -33,11 +34,17 @@ var stored = state.NewTable(state.Spec[dataRow]{
 	Key:   func(r *dataRow) key.Key { return dataKey(r.ID) },
 })
 
+var dataExpiry = op.NewDeadline(Ops, op.Deadline{Kind: "event_data", Handle: func(tx *op.Tx, id string) error {
+	stored.Delete(tx.Tx, dataKey(urn.ID(id)))
+	return nil
+}})
+
 // Add records an event with data of its own and returns its ID. r has the action, the scope and the target; name is the
 // second part of the type.
 func Add(tx *op.Tx, r op.Record, name string, data op.JSON) urn.ID {
 	r.Entity, r.Metadata = Entity, []fault.Member{{Name: factName, Value: name}}
 	id := IDOf(tx.RecordWithID(r))
 	stored.Insert(tx.Tx, &dataRow{ID: id, Data: data})
+	deadline.Set(tx, dataExpiry.Kind, string(id), tx.Time()+retention)
 	return id
 }

@@ -37,13 +37,19 @@ func (f *Filter) Validate() *fault.Fault {
 	patterns := f.patterns()
 	switch {
 	case len(patterns) > maxTypes:
-		return Invalid("type", "must list at most 20 types; use a wildcard, such as object.*")
+		return invalidParameter("type", "must list at most 20 types; use a wildcard, such as object.*")
 	case f.Type != "" && len(patterns) == 0, slices.ContainsFunc(patterns, func(p string) bool { return !CheckType(p) }):
-		return Invalid("type", "contains an unknown event type; use those of event.types, in lower case, or a wildcard such as object.*")
+		return invalidParameter("type", "contains an unknown event type; use those of event.types, in lower case, or a wildcard such as object.*")
 	case f.Until != 0 && f.Until < f.Since:
-		return Invalid("until", "must not be before since")
+		return invalidParameter("until", "must not be before since")
 	}
 	return nil
+}
+
+func invalidParameter(name, detail string) *fault.Fault {
+	f := Invalid(name, detail)
+	f.Items[0].Pointer, f.Items[0].Parameter = "", name
+	return f
 }
 
 // Invalid returns the fault for a member of an input.

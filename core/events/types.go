@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/weir-store/weir/core/audit/chain"
+	"github.com/weir-store/weir/core/identity/relation"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/tenancy"
 )
@@ -35,7 +36,7 @@ var sources = []source{
 	{"node", "A member of the cluster", "", "created updated revoked"},
 	{"object", "An object", "object.get", "created updated deleted transferred restored"},
 	{"object_type", "An object type", "object_type.get", "updated restored"},
-	{"oidc_provider", "An identity provider", "", "created updated restored"},
+	{"oidc_provider", "An identity provider", "", "created updated revoked restored"},
 	{"principal", "A principal", "principal.get", "created updated lifecycle_changed unlocked restored"},
 	{"principal_relationship", "A relationship between principals", "relationship.get", "created updated revoked restored"},
 	{"projection", "A share of an object into a scope", "", "created revoked restored"},
@@ -53,7 +54,7 @@ var sources = []source{
 	{"tuple", "A relationship tuple", "", "created deleted restored"},
 	{"tuple_rules", "The set of relation rules of a type", "tuple_rule.get", "updated restored"},
 	{"webhook", "A webhook endpoint", "webhook.get", "created updated paused resumed disabled archived restored test"},
-	{"witness", "A witness of the audit trail", "", "created updated restored"},
+	{"witness", "A witness of the audit trail", "", "created updated revoked restored"},
 }
 
 // lifecycleChanged is the word of the events that have data.lifecycle.
@@ -137,7 +138,7 @@ func plainAction(entry *chain.Entry) string {
 		return "update"
 	case !slices.Contains(changes, entry.Action):
 		return entry.Action
-	case entry.BeforeDigest == "":
+	case entry.BeforeDigest == "" || entry.Entity == relation.EntityRelationship: // only additions to a group have this action
 		return "create"
 	}
 	if reason := fact(entry, "end_reason"); reason != "" && reason != tenancy.EndRoleChange {

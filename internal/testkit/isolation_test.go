@@ -34,18 +34,18 @@ una invitation.create {"id":"$org","identifier":"new@example.com","role":"member
 una rule.create {"name":"r","rule_type":"access","effect":"deny","conditions":{"principal_kind":"service"},"object_id":"$obj"} rul=id
 una rule.bind {"id":"$rul","target_type":"object","target_id":"$obj"} bnd=id
 una registry.get_by_target {"target_entity":"scope","target_id":"$scp"} reg=id
+una event.emit {"type":"custom.a","scope_id":"$scp","target_id":"$obj"} evt=id
+una inbox.create {"name":"a","scope_id":"$scp"} inb=id
 una object.list {}
 una object.get {"id":"$obj"}`
 
 // tenant runs tenantScript. It returns the IDs by their prefix.
 func (p *scenarioStore) tenant() map[string]string {
 	delete(p.tokens, "token")
-	for line := range strings.Lines(tenantScript) {
-		p.must(parse(strings.TrimSpace(line)))
-	}
+	p.script(tenantScript)
 	created := audit.EntriesInput{Filter: audit.Filter{TargetID: urn.ID(p.names["obj"]), Action: "update"}}
 	ids := map[string]string{"aud": string(must(p.t, p.Admin(), audit.Entries.Call, created).Items[0].ID)}
-	for name := range strings.FieldsSeq("org mem pat obj scp prj tup shr inv rul bnd reg") {
+	for name := range strings.FieldsSeq("evt inb org mem pat obj scp prj tup shr inv rul bnd reg") {
 		ids[p.names[name][:3]] = p.names[name]
 	}
 	return ids
@@ -98,6 +98,8 @@ type isolation struct {
 func (w *isolation) exempt(o *op.Operation) bool {
 	switch {
 	case o.By == "": // internal
+		return true
+	case o.Signed: // the ID is part of a public URL
 		return true
 	case o.Name == "invitation.accept": // it is open to callers that know the ID
 		return w.foreign["org"] == ""

@@ -141,7 +141,7 @@ func (p *scenarioStore) run(x step, key string) (*op.Reply, error) {
 			p.names[name] = member(p.t, reply.Output, path)
 		}
 	}
-	if o, ok := p.Catalog.Lookup(x.op); err == nil && ok && o.Secret() && canon.Peek(reply.Output, "challenge_id") == nil && canon.Peek(reply.Output, "options") == nil {
+	if o, ok := p.Catalog.Lookup(x.op); err == nil && ok && o.Secret() && !strings.Contains(x.input, inboxSecret) && canon.Peek(reply.Output, "challenge_id") == nil && canon.Peek(reply.Output, "options") == nil {
 		token := secretIn(p.t, reply.Output)
 		p.secrets = append(p.secrets, token)
 		// The digest that a node sends to redeem the secret.

@@ -255,7 +255,7 @@ func (g *Gateway) runCommand(ctx context.Context, call *op.Call) (*op.Reply, err
 	}
 	c, err := g.validator.command(ctx, call, caller)
 	if err != nil {
-		return nil, err
+		return nil, g.wrongSecrets.charge(err, call.Address)
 	}
 	action, err := g.authorizer.authorize(ctx, call, caller, c)
 	if err != nil {

@@ -160,7 +160,7 @@ func (b *builder) operation(route *wire.Route, id string) object {
 // security returns the authentication methods of an operation.
 func security(o *op.Operation) []object {
 	switch {
-	case o.Open() && o.Kind == op.KindCommand:
+	case o.Open() && authenticated(o):
 		return append([]object{{}}, credentials()...) // authentication is optional
 	case o.Open():
 		return []object{}
@@ -205,6 +205,10 @@ func (b *builder) body(route *wire.Route) object {
 	if len(route.Body) == 0 {
 		return nil
 	}
+	if route.Operation.Signed {
+		schema := object{"type": "object", "description": "the signed message", "x-member": "message"}
+		return object{"required": true, "content": object{wire.JSONType: object{"schema": schema, "example": object{"action": "opened"}}}}
+	}
 	if f := route.Whole; f != nil {
 		schema := b.schema(f.Shape, f, route.Operation.Noun, true)
 		schema["description"], schema["x-member"] = f.Doc, f.Name
@@ -243,6 +247,11 @@ func (b *builder) responses(o *op.Operation) object {
 		all[status] = object{"description": o.Summary, "headers": answerHeaders(o, status == "201"), "content": object{
 			wire.JSONType: object{"schema": b.schema(o.Output, nil, o.Noun, false), "example": o.Result},
 		}}
+	}
+	if o.Signed {
+		repeated := maps.Clone(all[strconv.Itoa(o.Status)].(object))
+		repeated["description"] = "The message was received before."
+		all["200"] = repeated
 	}
 	if op.Creates(o) {
 		made := maps.Clone(all["200"].(object))

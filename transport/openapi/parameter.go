@@ -74,7 +74,7 @@ func (b *builder) parameters(route *wire.Route) []object {
 }
 
 // authenticated reports whether the operation uses the caller's identity.
-func authenticated(o *op.Operation) bool { return !o.Open() || o.Kind == op.KindCommand }
+func authenticated(o *op.Operation) bool { return !o.Open() || o.Kind == op.KindCommand && !o.Signed }
 
 func actParameter() object {
 	return header(wire.HeaderActAs, "the user for whom a host application makes the call", object{"type": "string"})

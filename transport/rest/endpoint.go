@@ -51,6 +51,14 @@ func (e *endpoint) answer(w http.ResponseWriter, r *http.Request) error {
 		return fault.New(fault.NotAcceptable, "the response is %s; accept this media type", wire.JSONType)
 	}
 	call := &op.Call{Op: e.operation.Name, Operation: e.operation, Address: e.server.client(r), Agent: r.UserAgent()}
+	if e.operation.Signed {
+		return e.answerSigned(w, r, call)
+	}
+	return e.answerCall(w, r, call)
+}
+
+// answerCall completes a call from its request, and runs it.
+func (e *endpoint) answerCall(w http.ResponseWriter, r *http.Request, call *op.Call) error {
 	if f := e.headers(r, call); f != nil {
 		return f
 	}

@@ -225,14 +225,21 @@ func (r *Route) Encode(input op.JSON) (target string, body []byte, f *fault.Faul
 	if len(query) > 0 {
 		target += "?" + query.Encode()
 	}
+	return target, r.encodeBody(rest), nil
+}
+
+// encodeBody returns the body for the members that are not in the path or the query.
+func (r *Route) encodeBody(rest canon.Value) []byte {
 	switch {
 	case len(rest.Members) == 0:
+		return nil
+	case r.Operation.Signed:
+		body, _ := rest.Get(SignedBody)
+		return []byte(body.Text)
 	case r.Whole != nil:
-		body = rest.Members[0].Value.Append(nil)
-	default:
-		body = rest.Append(nil)
+		return rest.Members[0].Value.Append(nil)
 	}
-	return target, body, nil
+	return rest.Append(nil)
 }
 
 func unplaced(name string) *fault.Fault {

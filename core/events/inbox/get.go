@@ -1,0 +1,30 @@
+package inbox
+
+import (
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// Input names a source.
+type Input struct {
+	ID urn.ID `json:"id" op:"path,id=inb" doc:"ID of the source"`
+}
+
+// Get returns a source.
+var Get = op.NewQuery(Ops, op.Spec[Input, Source]{
+	Name:    "get",
+	Summary: "Show a source, without its secret.",
+	Doc:     "For administrators of its scope.",
+	Route:   "GET /v1/inbox-sources/{id}",
+	Access:  op.Anyone[Input]("read"),
+	Faults:  []fault.Code{fault.NotFound},
+	Example: Input{ID: example.ID},
+	Result:  example,
+}, func(v *op.View, in Input) (Source, error) {
+	s, err := findManaged(v, "read", in.ID)
+	if err != nil {
+		return Source{}, err
+	}
+	return *s, nil
+})

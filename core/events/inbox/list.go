@@ -1,0 +1,37 @@
+package inbox
+
+import (
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/storage/key"
+)
+
+// ListInput selects sources.
+type ListInput struct {
+	ScopeID urn.ID `json:"scope_id,omitempty" op:"query,id=scp|org" doc:"only the sources of this scope"`
+	op.Paging
+}
+
+// List returns active sources in the order of their creation.
+var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Source]]{
+	Name:     "list",
+	Summary:  "List the active sources of the scopes that you administer.",
+	Route:    "GET /v1/inbox-sources",
+	Access:   op.Anyone[ListInput]("list"),
+	Faults:   []fault.Code{fault.InvalidCursor, fault.NotFound, fault.PermissionDenied},
+	Example:  ListInput{ScopeID: example.ScopeID},
+	Result:   op.NewPage([]Source{example}, ""),
+	Validate: func(in *ListInput) *fault.Fault { return in.CheckCursor(prefix) },
+}, func(v *op.View, in ListInput) (op.Page[Source], error) {
+	show := func(s *Source) (Source, bool) { return *s, s.Status == Active && manages(v, s) }
+	cursor := func(s *Source) op.Cursor { return op.Cursor(s.ID) }
+	if in.ScopeID == "" {
+		return op.FillPage(sources.Scan(v, state.After(urn.ID(in.Cursor), key.InboxSource)), in.Paging, show, cursor), nil
+	}
+	if err := v.RequireLevel("list", op.Admin, op.Scope(in.ScopeID)); err != nil {
+		return op.Page[Source]{}, err
+	}
+	return op.FillPage(byScope.Scan(v, state.After(urn.ID(in.Cursor), key.InboxScope, in.ScopeID)), in.Paging, show, cursor), nil
+})

@@ -1,0 +1,46 @@
+package inbox
+
+import (
+	"encoding/hex"
+
+	"github.com/weir-store/weir/core/deadline"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/storage/key"
+)
+
+// remembered is how long repeated messages are recognized: 24 hours.
+const remembered state.Time = 24 * 3600 * 1e6
+
+// message is a message that a source has received.
+type message struct {
+	// ID consists of the source and the digest of the sender's ID.
+	ID        string     `cbor:"1,keyasint"`
+	EventID   urn.ID     `cbor:"2,keyasint"`
+	ExpiresAt state.Time `cbor:"3,keyasint"`
+}
+
+func messageKey(id string) key.Key { return state.Key(key.InboxMessage, id) }
+
+var messages = state.NewTable(state.Spec[message]{
+	Space: key.InboxMessage,
+	Key:   func(m *message) key.Key { return messageKey(m.ID) },
+})
+
+var messageExpiry = op.NewDeadline(Ops, op.Deadline{Kind: "inbox_message", Handle: func(tx *op.Tx, id string) error {
+	messages.Delete(tx.Tx, messageKey(id))
+	return nil
+}})
+
+// once returns the event of a message. It calls add only if the source has not received the message recently.
+func once(tx *op.Tx, source urn.ID, digest op.Digest, add func() urn.ID) Receipt {
+	id := string(source) + "/" + hex.EncodeToString(digest[:16])
+	if m, ok := messages.Get(tx, messageKey(id)); ok && tx.Time() < m.ExpiresAt {
+		return Receipt{EventID: m.EventID, Duplicate: true}
+	}
+	m := &message{ID: id, EventID: add(), ExpiresAt: tx.Time() + remembered}
+	messages.Put(tx.Tx, m)
+	deadline.Set(tx, messageExpiry.Kind, id, m.ExpiresAt)
+	return Receipt{EventID: m.EventID}
+}

@@ -1,0 +1,67 @@
+package inbox
+
+import (
+	"cmp"
+
+	"github.com/weir-store/weir/core/events"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// UpdateInput contains the settings to change.
+type UpdateInput struct {
+	ID              urn.ID           `json:"id" op:"path,id=inb" doc:"ID of the source"`
+	Name            string           `json:"name,omitempty" op:"min=1,max=32" doc:"the name in the type of later events"`
+	SignatureHeader string           `json:"signature_header,omitempty" op:"min=1,max=64" doc:"the header with the signature"`
+	IDHeader        op.Patch[string] `json:"id_header,omitzero" op:"max=64" doc:"the header with the ID of a message; null removes it"`
+	Secret          string           `json:"secret,omitempty" op:"secret,min=8,max=256" doc:"a new secret; the old one ends immediately, and a rollback does not restore it"`
+	Sealed          op.Sealed        `json:"sealed,omitempty" op:"prepared" doc:"the new secret, encrypted"`
+}
+
+// Update changes a source.
+var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Source]{
+	Name:      "update",
+	Since:     events.Since,
+	Summary:   "Change the name, the headers or the secret of a source.",
+	Doc:       "For administrators of its scope.",
+	Route:     "PATCH /v1/inbox-sources/{id}",
+	Access:    op.Anyone[UpdateInput]("update"),
+	Faults:    []fault.Code{fault.NotFound, fault.VersionConflict, fault.PreconditionFailed},
+	Example:   UpdateInput{ID: example.ID, Name: "github"},
+	Result:    example,
+	Undo:      op.Reversible("inbox.update"),
+	Versioned: true,
+	Prepare: func(env op.Env, in *UpdateInput) (string, error) {
+		if in.Secret == "" {
+			return "", nil
+		}
+		return "", op.Inspect(env, func(v *op.View) (err error) {
+			scheme := "" // the handler rejects callers that cannot see the source
+			if s, ok := find(v, in.ID); ok && manages(v, s) {
+				scheme = s.Scheme
+			}
+			in.Sealed, err = seal(env, scheme, in.Secret)
+			in.Secret = ""
+			return err
+		})
+	},
+}, func(tx *op.Tx, in UpdateInput) (Source, error) {
+	s, err := findManaged(tx.View(), "update", in.ID)
+	if err != nil {
+		return Source{}, err
+	}
+	if s.Status == Archived {
+		return Source{}, fault.New(fault.PreconditionFailed, "the source is archived; create a new one")
+	}
+	before := *s
+	s.Name, s.SignatureHeader = cmp.Or(in.Name, s.Name), cmp.Or(in.SignatureHeader, s.SignatureHeader)
+	s.IDHeader, s.Sealed = in.IDHeader.Or(s.IDHeader), cmp.Or(in.Sealed, s.Sealed)
+	if f := cmp.Or(tx.CheckVersion(s.Version, 0), check(s)); f != nil {
+		return Source{}, f
+	}
+	if *s != before {
+		save(tx, "update", before, s)
+	}
+	return *s, nil
+})
