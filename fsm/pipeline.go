@@ -36,7 +36,7 @@ func (m *Machine) run(b *state.Batch, c *entry.Command) (out entry.Outcome, err 
 		return m.reject(b, c, caller, r)
 	}
 	otx := op.NewTx(tx, caller, m.sight, c.Trace, c.IfMatch)
-	otx.Catalog = m.catalog
+	otx.Catalog = m.catalog.At(tx.Head().Format)
 	if out, done, err := m.replayed(b, otx, c); done || err != nil {
 		tx.Drop()
 		return out, err

@@ -84,6 +84,9 @@ type Right struct {
 type Entity struct {
 	// Name is the entity name in audit entries.
 	Name string
+	// Since is the feature level from which commands know the entity. Below it, they must reject its name and its ids
+	// exactly as earlier releases do.
+	Since uint64
 	// Prefixes are the id prefixes of the entity; principal accepts every form of principal id.
 	// Without prefixes any text may be an id.
 	Prefixes []string
@@ -138,13 +141,13 @@ func (c *Catalog) Entity(name string) (*Entity, bool) {
 }
 
 // EntityOf returns the entity that an id belongs to, based on its prefix. An id without a known
-// prefix may belong to a principal.
+// prefix may belong to a principal. So may one whose prefix was reserved later, or to an application.
 func (c *Catalog) EntityOf(id string) (*Entity, bool) {
 	var principal *Entity
 	for _, e := range c.entities {
 		if slices.Contains(e.Prefixes, "principal") {
 			principal = e
-		} else if len(e.Prefixes) > 0 && urn.IsValid(urn.ID(id), e.Prefixes...) {
+		} else if len(e.Prefixes) > 0 && urn.IsValid(urn.ID(id), e.Prefixes...) && !urn.HasReservedPrefix(urn.ID(id)) {
 			return e, true
 		}
 	}
@@ -158,6 +161,16 @@ func (c *Catalog) EntityOf(id string) (*Entity, bool) {
 
 // Entities returns all entities, ordered by layer.
 func (c *Catalog) Entities() []*Entity { return append([]*Entity(nil), c.entities...) }
+
+// At returns the catalog without the entities that are newer than a feature level.
+func (c *Catalog) At(level uint64) *Catalog {
+	if level >= state.Format {
+		return c
+	}
+	older := *c
+	older.entities = slices.DeleteFunc(c.Entities(), func(e *Entity) bool { return e.Since > level })
+	return &older
+}
 
 func (c *Catalog) addEntities(s *Set) {
 	for _, e := range s.entities {

@@ -54,7 +54,7 @@ func (p *scenarioStore) tenant() map[string]string {
 var (
 	prefixedID = regexp.MustCompile(`[a-z]{3}_[0-9a-f]{32}`)
 	// varying matches IDs, hashes, times and counters, which differ between equal responses.
-	varying = regexp.MustCompile(`[\w+/-]{43,}|[0-9a-f]*[0-9][0-9a-f]*`)
+	varying = regexp.MustCompile(`[\w+/-]{43,}|[0-9a-f-]{36}|[0-9a-f]*[0-9][0-9a-f]*`)
 )
 
 // TestIsolation calls every operation with each ID of another organization in each field. The response
@@ -198,7 +198,7 @@ func (w *isolation) with(o *op.Operation, base map[string]any, f *op.Field, id s
 		typ, ok := o.Input.Field(name)
 		e, known := w.Catalog.EntityOf(id)
 		switch {
-		case ok && (o.Noun == "tuple" || o.Noun == "share"):
+		case ok && (o.Noun == "tuple" || o.Noun == "share") && urn.IsKnownPrefix(id[:3]): // other types belong to applications
 			in[name] = id[:3]
 		case ok && known && (typ.Required || o.Noun == "registry"):
 			in[name] = e.Name

@@ -1,13 +1,14 @@
 package inbox
 
 import (
+	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
 
-var _ = op.NewEntity(Ops, op.Entity{Name: Entity, Prefixes: []string{prefix}, Load: load, Rights: rights, Revert: revert})
+var _ = op.NewEntity(Ops, op.Entity{Name: Entity, Since: events.Since, Prefixes: []string{prefix}, Load: load, Rights: rights, Revert: revert})
 
 // contentOf returns what a rollback restores. It omits the secret, which may have been replaced because it leaked.
 func contentOf(s *Source) [4]string {

@@ -81,6 +81,9 @@ var sources = state.NewTable(state.Spec[Source]{
 })
 
 func find(v state.View, id urn.ID) (*Source, bool) {
+	if !urn.IsValid(id, prefix) {
+		return nil, false
+	}
 	return sources.Get(v, state.Key(key.InboxSource, id))
 }
 
