@@ -3,13 +3,14 @@ package webhook
 import (
 	"reflect"
 
+	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
 
-var _ = op.NewEntity(Ops, op.Entity{Name: Entity, Prefixes: []string{prefix}, Load: load, Rights: rights, Revert: revert})
+var _ = op.NewEntity(Ops, op.Entity{Name: Entity, Since: events.Since, Prefixes: []string{prefix}, Load: load, Rights: rights, Revert: revert})
 
 func load(v state.View, id urn.ID) (op.EntityState, bool) {
 	e, ok := Find(v, id)
