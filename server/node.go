@@ -212,8 +212,9 @@ func (n *Node) openGateway() error {
 		ExternalActions: members.actions(),
 		Services:        c.People.services(oidc.New(n.outbound.clients, c.Log), n.outbound.clients),
 		Meter:           n.limits.meter,
+		LeadingTerm:     func() uint64 { return cluster.LeadingTerm(b.cluster) },
 		// The clock of the cluster is right even if that of this machine is not.
-		Clock: b.cluster.Now, LeadingTerm: b.cluster.LeadingTerm, Random: rand.Reader, Logger: c.Log,
+		Clock: b.cluster.Now, Random: rand.Reader, Logger: c.Log,
 	})
 	if err := g.MissingService(); err != nil {
 		return fmt.Errorf("%w: %w", ErrIncomplete, err)

@@ -26,31 +26,11 @@ type loginState struct {
 	Misses  lockout.Failures     `cbor:"4,keyasint,omitzero"`
 	// Verifications and Resets limit the messages of each kind. They are separate, so that
 	// repeated registrations of an address do not keep its owner from resetting the password.
-	Verifications mailCount `cbor:"5,keyasint,omitzero"`
-	Resets        mailCount `cbor:"6,keyasint,omitzero"`
+	Verifications lockout.Messages `cbor:"5,keyasint,omitzero"`
+	Resets        lockout.Messages `cbor:"6,keyasint,omitzero"`
 	// ChallengeUntil is the time until which a passkey can answer the challenge.
 	ChallengeUntil state.Time `cbor:"7,keyasint,omitempty"`
 }
-
-// mailCount counts the messages sent to an address, which anonymous callers can cause.
-type mailCount struct {
-	Count uint64     `cbor:"1,keyasint,omitempty"`
-	Since state.Time `cbor:"2,keyasint,omitempty"`
-}
-
-// allow counts a message. It returns false if the limit is reached.
-func (l *mailCount) allow(t state.Time) bool {
-	if l.expired(t) {
-		*l = mailCount{Since: t}
-	}
-	if l.Count == maxMails {
-		return false
-	}
-	l.Count++
-	return true
-}
-
-func (l *mailCount) expired(t state.Time) bool { return t >= l.Since+mailPeriod }
 
 // pendingRegistration is a registration whose address is not verified yet.
 type pendingRegistration struct {
@@ -91,9 +71,6 @@ const (
 	day    = 24 * 3600 * second
 	// tokenLifetime is how long a token in an e-mail is valid.
 	tokenLifetime = day
-	// An address receives at most maxMails messages of a kind per mailPeriod.
-	maxMails   = 10
-	mailPeriod = 3600 * second
 )
 
 // recordAttempt adds an audit record, without the identifier, for an anonymous request.
@@ -116,7 +93,7 @@ func (x *loginState) save(tx *op.Tx) {
 func (x *loginState) expired(t state.Time) bool { return t >= x.expiresAt() }
 
 func (x *loginState) expiresAt() state.Time {
-	at := max(x.Misses.ExpiresAt(), x.Verifications.Since+mailPeriod, x.Resets.Since+mailPeriod, x.ChallengeUntil)
+	at := max(x.Misses.ExpiresAt(), x.Verifications.ExpiresAt(), x.Resets.ExpiresAt(), x.ChallengeUntil)
 	if x.Pending != nil {
 		at = max(at, x.Pending.Token.Until)
 	}

@@ -125,7 +125,7 @@ var Forgot = op.NewCommand(Ops, op.Spec[ForgotInput, ResetPending]{
 	Assemble: func(out *ResetPending, secret string) { out.Token = secret },
 }, func(tx *op.Tx, in ForgotInput) (ResetPending, error) {
 	x := loginStateOf(tx, in.Named.Login)
-	if holder, text, ok := identifier.Verified(tx, in.Named); ok && identity.IsActive(tx, holder) && x.Resets.allow(tx.Time()) {
+	if holder, text, ok := identifier.Verified(tx, in.Named); ok && identity.IsActive(tx, holder) && x.Resets.Allow(tx.Time()) {
 		x.Reset = &mailedToken{in.Token.Digest, tx.Time() + tokenLifetime}
 		x.save(tx)
 		mail.Enqueue(tx, mail.Message{Kind: mail.Reset, To: text, Token: in.Token.Sealed, Until: x.Reset.Until})

@@ -113,7 +113,7 @@ func checkInvitation(v *op.View, in *RegisterInput) error {
 // could void each link before it is opened. A registration for an address with an account is
 // stored too, so that login attempts do not reveal the account.
 func (x *loginState) register(tx *op.Tx, p pendingRegistration, token IssuedToken) {
-	if !x.Verifications.allow(tx.Time()) {
+	if !x.Verifications.Allow(tx.Time()) {
 		return
 	}
 	if before := x.pending(tx.Time()); before != nil && system.LevelOf(tx) >= sinceDeviceTokens {

@@ -84,7 +84,7 @@ func New(tb testing.TB) *Solo {
 func Over(tb testing.TB, engine storage.Engine) *Solo {
 	tb.Helper()
 	s := empty(tb, engine)
-	s.bootstrap(system.Level)
+	bootstrap(s, system.Level)
 	return s
 }
 
@@ -93,7 +93,7 @@ func Over(tb testing.TB, engine storage.Engine) *Solo {
 func At(tb testing.TB, level uint64) *Solo {
 	tb.Helper()
 	s := empty(tb, memdb.New())
-	s.bootstrap(level)
+	bootstrap(s, level)
 	return s
 }
 
@@ -102,7 +102,7 @@ func At(tb testing.TB, level uint64) *Solo {
 func Bare(tb testing.TB, engine storage.Engine) *Solo {
 	tb.Helper()
 	s := raise(tb, engine)
-	s.bootstrap(system.Level)
+	bootstrap(s, system.Level)
 	return s
 }
 
@@ -264,7 +264,7 @@ func checkUnchanged(tb testing.TB, key, value []byte, made any) {
 
 var rootToken = urn.Token{KeyID: "pat_01890a5d0c1e7000a000000000000002", Secret: strings.Repeat("r", 43)}
 
-func (s *Solo) bootstrap(level uint64) {
+func bootstrap(s *Solo, level uint64) {
 	s.tb.Helper()
 	digest := rootToken.Digest()
 	s.Root = rootToken.Reveal()

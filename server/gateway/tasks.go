@@ -37,7 +37,7 @@ func (g *Gateway) Confirmed(ctx context.Context, fn func(v *op.View) error) erro
 	if err := g.config.Log.Confirm(ctx); err != nil {
 		return err
 	}
-	return g.published(ctx, fn)
+	return g.queries.environment.forTask(ctx, fn)
 }
 
 // Leading calls fn with the newest published state under a recent confirmation that this node leads. It waits while the
@@ -48,7 +48,7 @@ func (g *Gateway) Leading(ctx context.Context, fn func(v *op.View) error) error 
 			return err
 		}
 		seen, paused := g.Published(), false
-		err := g.published(ctx, func(v *op.View) error {
+		err := g.queries.environment.forTask(ctx, func(v *op.View) error {
 			if _, paused = system.Paused(v); paused {
 				return nil
 			}
@@ -63,9 +63,10 @@ func (g *Gateway) Leading(ctx context.Context, fn func(v *op.View) error) error 
 	}
 }
 
-func (g *Gateway) published(ctx context.Context, fn func(v *op.View) error) (err error) {
-	failed := g.queries.environment.published(ctx, &op.Call{}, &op.Caller{}, func(v *op.View) {
-		v.Sealer = g.queries.environment
+// forTask calls fn with the newest published state, without a caller and with the keys of the cluster.
+func (n *environment) forTask(ctx context.Context, fn func(v *op.View) error) (err error) {
+	failed := n.published(ctx, &op.Call{}, &op.Caller{}, func(v *op.View) {
+		v.Sealer = n
 		err = fn(v)
 	})
 	return cmp.Or(failed, err)

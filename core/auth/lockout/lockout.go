@@ -1,4 +1,4 @@
-// Package lockout determines how long a login is locked after failed attempts.
+// Package lockout determines how long a login is locked after failed attempts, and limits the e-mails to an address.
 package lockout
 
 import "github.com/weir-store/weir/core/state"
