@@ -119,5 +119,5 @@ func resumable(err error, opened bool) bool {
 	if f, ok := fault.Of(err); ok {
 		return isRetryable(f) || opened && f.Status() == http.StatusUnauthorized
 	}
-	return opened
+	return opened || errors.Is(err, context.DeadlineExceeded)
 }

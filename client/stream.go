@@ -23,7 +23,12 @@ const (
 // sendStream makes one attempt to open a stream. The timeout of an attempt applies until the stream
 // starts; afterwards only pauses are limited.
 func (c *Client) sendStream(ctx context.Context, server string, q *request) (*op.Reply, error) {
+	opening := ctx
+	if q.feed {
+		ctx = context.WithoutCancel(ctx) // each read of a feed has its own context
+	}
 	ctx, cancel := context.WithCancel(ctx)
+	defer context.AfterFunc(opening, cancel)()
 	r, err := http.NewRequestWithContext(ctx, q.method, server+q.target, bytes.NewReader(q.body))
 	if err != nil {
 		cancel()

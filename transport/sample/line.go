@@ -10,10 +10,18 @@ import (
 // Word returns a wire name in the spelling of the command line.
 func Word(name string) string { return strings.ReplaceAll(name, "_", "-") }
 
+// Verb returns the verb of an operation's command.
+func Verb(o *op.Operation) string {
+	if o.IsFeed() {
+		return "tail"
+	}
+	return Word(o.Verb)
+}
+
 // Line returns the command line that runs an operation's example, for help texts and the
 // reference.
 func Line(o *op.Operation) string {
-	words := []string{"weir", Word(o.Noun), Word(o.Verb)}
+	words := []string{"weir", Word(o.Noun), Verb(o)}
 	raw, err := op.Marshal(o.Example)
 	if err != nil {
 		return strings.Join(words, " ") // the example cannot be encoded

@@ -63,7 +63,16 @@ func (c *Changes) Show(items []json.RawMessage) error {
 	return c.show(values)
 }
 
-// event is a change of an item.
+// Append prints an item of a feed, without the kind of a change.
+func (c *Changes) Append(raw []byte) error {
+	item, err := parse(raw)
+	if err != nil {
+		return err
+	}
+	return c.print([]event{{item: item}})
+}
+
+// event is a change of an item. Items of a feed have no kind.
 type event struct {
 	kind string
 	item *value
@@ -99,6 +108,10 @@ func (c *Changes) show(items []*value) error {
 	if len(events) == 0 {
 		return nil
 	}
+	return c.print(events)
+}
+
+func (c *Changes) print(events []event) error {
 	var b bytes.Buffer
 	if c.format.ForPeople() {
 		c.table(&b, events)
@@ -113,7 +126,7 @@ func (c *Changes) show(items []*value) error {
 func (c *Changes) records(b *bytes.Buffer, events []event) error {
 	for _, e := range events {
 		raw := []byte(e.item.raw)
-		if !c.format.Selects() {
+		if !c.format.Selects() && e.kind != "" {
 			raw = fmt.Appendf(nil, `{"type":"%s","object":%s}`, e.kind, e.item.raw)
 		} else if e.kind == deleted {
 			continue
@@ -140,12 +153,18 @@ func (c *Changes) table(b *bytes.Buffer, events []event) {
 		c.columns = list.columns()
 	}
 	if first {
-		c.header = titles(append([]string{"event"}, c.columns...))
-		c.header[0] = fmt.Sprintf("%-*s", len(modified), c.header[0])
+		c.header = titles(c.columns)
+		if events[0].kind != "" {
+			c.header = slices.Insert(c.header, 0, fmt.Sprintf("%-*s", len(modified), "EVENT"))
+		}
 	}
 	rows := [][]string{c.header}
 	for _, e := range events {
-		rows = append(rows, append([]string{e.kind}, e.item.row(c.columns, c.format == Wide)...))
+		row := e.item.row(c.columns, c.format == Wide)
+		if e.kind != "" {
+			row = slices.Insert(row, 0, e.kind)
+		}
+		rows = append(rows, row)
 	}
 	if c.format != Wide {
 		rows = fit(rows, widthOf(c.w), declared)

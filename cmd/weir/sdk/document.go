@@ -26,6 +26,8 @@ type operation struct {
 	ID          string `json:"operationId"`
 	Name        string `json:"x-operation"`
 	Idempotency string `json:"x-idempotency"`
+	// Item is set for feeds.
+	Item        *schema `json:"x-item"`
 	Summary     string
 	Description string
 	Parameters  []parameter
@@ -92,12 +94,13 @@ func (d *document) Nouns() []noun {
 	return slices.DeleteFunc(slices.Clone(d.Tags), func(n noun) bool { return len(n.Operations) == 0 })
 }
 
-// operations returns the operations of a noun, sorted by name and without aliases.
+// operations returns the operations of a noun, sorted by name and without aliases. It omits
+// feeds, because the clients read each response to its end.
 func (d *document) operations(noun string) []*operation {
 	var all []*operation
 	for path, item := range d.Paths {
 		for method, o := range item {
-			if o.Name == o.ID && strings.HasPrefix(o.Name, noun+".") {
+			if o.Name == o.ID && o.Item == nil && strings.HasPrefix(o.Name, noun+".") {
 				o.Method, o.Path = strings.ToUpper(method), path
 				all = append(all, o)
 			}

@@ -42,6 +42,7 @@ func (v *verb) run(c *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
+	feeds := &feedOpener{runner, v.target, endpoint, call.RequestID}
 	runner = withSettings(runner, v.op)
 	call.Token = endpoint.Token
 	r := &resolver{verb: v, records: records, now: time.Now()}
@@ -57,9 +58,12 @@ func (v *verb) run(c *cobra.Command, args []string) error {
 	if err := v.confirm(c, args); err != nil {
 		return err
 	}
-	if v.watch {
-		err = v.poll(c, runner, endpoint, call)
-	} else {
+	switch {
+	case v.op.IsFeed():
+		err = v.tail(c, feeds, call)
+	case v.watch:
+		err = v.poll(c, runner, feeds, endpoint, call)
+	default:
 		ctx, cancel := v.target.Context(c.Context())
 		defer cancel()
 		switch {

@@ -293,7 +293,7 @@ func TestCatalog(t *testing.T) {
 		}
 	}
 	for _, o := range op.NewCatalog(core.Sets()...).Operations() {
-		if line := sample.Line(o); verbs.Shown(o) && !strings.HasPrefix(line, "weir "+sample.Word(o.Noun)+" "+sample.Word(o.Verb)) {
+		if line := sample.Line(o); verbs.Shown(o) && !strings.HasPrefix(line, "weir "+sample.Word(o.Noun)+" "+sample.Verb(o)) {
 			t.Errorf("%s: example %q", o.Name, line)
 		}
 	}

@@ -7,8 +7,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/weir-store/weir/client"
 	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/cmd/weir/remote"
+	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/transport/wire"
@@ -19,13 +21,21 @@ const (
 	// the requests, so that a watch of a long list does not keep the store busy.
 	pollInterval = 2 * time.Second
 	maxPause     = time.Minute
+	// minPause is the shortest pause, which an event can cause.
+	minPause = 500 * time.Millisecond
 	// idleShare is the least ratio of pauses to requests.
 	idleShare = 10
 )
 
 // poll prints the result of a query and then its changes, until the context ends.
-func (v *verb) poll(c *cobra.Command, runner op.Runner, e remote.Endpoint, call *op.Call) error {
+func (v *verb) poll(c *cobra.Command, runner, feeds op.Runner, e remote.Endpoint, call *op.Call) error {
 	changes := output.NewChanges(c.OutOrStdout(), v.target.Output, v.columns())
+	ctx, cancel := context.WithCancel(c.Context())
+	defer cancel()
+	changed := make(chan struct{}, 1)
+	if v.op.Kind == op.KindQuery && call.At == "" {
+		go signalEvents(ctx, feeds, changed)
+	}
 	pause := pollInterval
 	for {
 		started := time.Now()
@@ -51,12 +61,36 @@ func (v *verb) poll(c *cobra.Command, runner op.Runner, e remote.Endpoint, call 
 			}
 			c.PrintErrf("%v; next attempt in %v\n", err, pause.Round(time.Second))
 		}
-		timer := time.NewTimer(pause)
-		select {
-		case <-c.Context().Done():
-			timer.Stop()
+		least := pause
+		if err == nil {
+			least = min(max(minPause, idleShare*time.Since(started)), pause)
+		}
+		if !wait(ctx, least, nil) || !wait(ctx, pause-least, changed) {
 			return nil
-		case <-timer.C:
+		}
+	}
+}
+
+// wait returns true after some time or a signal, and false when the context ends.
+func wait(ctx context.Context, d time.Duration, signal <-chan struct{}) bool {
+	select {
+	case <-ctx.Done():
+	case <-signal:
+	case <-time.After(d):
+	}
+	return ctx.Err() == nil
+}
+
+// signalEvents signals each event. It gives up if the server or the key does not allow the stream:
+// the watch polls in any case, because some changes have no event.
+func signalEvents(ctx context.Context, runner op.Runner, changed chan<- struct{}) {
+	for _, err := range client.Follow(ctx, runner, events.Stream, events.StreamInput{}) {
+		if err != nil {
+			return
+		}
+		select {
+		case changed <- struct{}{}:
+		default:
 		}
 	}
 }

@@ -1,0 +1,52 @@
+package verbs
+
+import (
+	"context"
+
+	"github.com/spf13/cobra"
+
+	"github.com/weir-store/weir/client"
+	"github.com/weir-store/weir/cmd/weir/output"
+	"github.com/weir-store/weir/cmd/weir/remote"
+	"github.com/weir-store/weir/core/op"
+)
+
+// tail prints the items of a feed until it is complete or the command is interrupted.
+func (v *verb) tail(c *cobra.Command, runner op.Runner, call *op.Call) error {
+	lines := output.NewChanges(c.OutOrStdout(), v.target.Output, v.op.Item.Columns)
+	for m, err := range client.Follow(c.Context(), runner, op.Feed[op.JSON, op.JSON]{Operation: v.op}, call.Input) {
+		switch {
+		case c.Context().Err() != nil:
+			return nil // interrupted by the user
+		case err != nil:
+			return err
+		case m.Gap != nil:
+			c.PrintErrf("some events are no longer available (%s); continuing at sequence %d\n", m.Gap.Reason, m.Gap.From)
+		default:
+			if err := lines.Append(m.Item); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// feedOpener opens feeds within the timeout of a call. It renews the access token, which a
+// feed can outlast.
+type feedOpener struct {
+	runner    op.Runner
+	target    *remote.Target
+	endpoint  remote.Endpoint
+	requestID string
+}
+
+// Run implements op.Runner.
+func (o *feedOpener) Run(ctx context.Context, call *op.Call) (_ *op.Reply, err error) {
+	if o.endpoint, err = o.target.Renew(o.endpoint); err != nil {
+		return nil, err
+	}
+	ctx, cancel := o.target.Context(ctx)
+	defer cancel()
+	call.Token, call.RequestID = o.endpoint.Token, o.requestID
+	return o.runner.Run(ctx, call)
+}
