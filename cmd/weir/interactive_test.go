@@ -84,11 +84,13 @@ func confirmed(t *testing.T, admin *program) {
 	}
 }
 
-// watched waits for the events of a list.
-func watched(t *testing.T, admin *program) {
-	create := func() string { return admin.field("id", "object", "create", "--type", "watched", "--data", "{}") }
+// watched runs a command that prints the ids of new objects; its last argument is their type.
+func watched(t *testing.T, admin *program, args ...string) {
+	create := func() string {
+		return admin.field("id", "object", "create", "--type", args[len(args)-1], "--data", "{}")
+	}
 	first := create()
-	c := admin.command("", "object", "list", "--type", "watched", "--watch", "-o", "name")
+	c := admin.command("", args...)
 	out, err := c.StdoutPipe()
 	if err != nil || c.Start() != nil {
 		t.Fatal("failed to start the watch", err)

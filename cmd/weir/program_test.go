@@ -184,7 +184,10 @@ func TestDev(t *testing.T) {
 	t.Run("edit", func(t *testing.T) { edited(t, admin) })
 	t.Run("names", func(t *testing.T) { named(t, admin, d) })
 	t.Run("confirmation", func(t *testing.T) { confirmed(t, admin) })
-	t.Run("watch", func(t *testing.T) { watched(t, admin) })
+	t.Run("watch", func(t *testing.T) { watched(t, admin, "object", "list", "--watch", "-o", "name", "--type", "watched") })
+	t.Run("tail", func(t *testing.T) {
+		watched(t, admin, "event", "tail", "--since", "1h", "-o", "jsonpath={.target_id}", "--target-type", "tailed")
+	})
 	t.Run("contexts", func(t *testing.T) { contexts(t, d) })
 	t.Run("cluster", func(t *testing.T) {
 		if out := admin.ok("cluster", "status"); !strings.Contains(out, "leader") || !strings.Contains(out, "REVISION") {

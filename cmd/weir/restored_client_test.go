@@ -4,11 +4,14 @@ import (
 	"net/http"
 	"net/url"
 	"testing"
+	"time"
 
 	"github.com/weir-store/weir/client"
+	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -30,6 +33,8 @@ type staleClient struct {
 	server *currentServer
 	note   objects.Object
 	read   uint64
+	// cursor is that of the last event of the note.
+	cursor op.Cursor
 }
 
 // newStaleClient reads a note in a state that the restore will lose.
@@ -44,7 +49,21 @@ func newStaleClient(t *testing.T, url, token, note string) *staleClient {
 		t.Fatal(err)
 	}
 	b.read = b.Revision()
+	messages := b.events(t)
+	b.cursor = messages[len(messages)-1].Cursor
 	return b
+}
+
+// events returns the events of the note from the cursor until now.
+func (b *staleClient) events(t *testing.T) (all []client.Message[events.Event]) {
+	t.Helper()
+	filter := events.Filter{TargetID: b.note.ID, Since: b.note.CreatedAt, Until: state.Time(time.Now().UnixMicro())}
+	for m, err := range client.Follow(t.Context(), b, events.Stream, events.StreamInput{Filter: filter, Cursor: b.cursor}) {
+		if all = append(all, m); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return all
 }
 
 // checkRestored uses the restored store, in which the version that was read is of other content.
@@ -64,5 +83,9 @@ func (b *staleClient) checkRestored(t *testing.T, url string) {
 	}
 	if _, err = objects.Update.Call(t.Context(), b, change); err != nil {
 		t.Errorf("after reading again: %v", err)
+	}
+	got := b.events(t)
+	if len(got) != 3 || got[0].Gap == nil || got[0].Gap.Reason != "restored" || got[1].Item.Version != now.Version || got[2].Item.Version != now.Version+1 {
+		t.Errorf("got %+v, want a gap and the two updates after the restore", got)
 	}
 }
