@@ -59,7 +59,7 @@ func (c *Client) request(call *op.Call) (*request, error) {
 		}
 		q.method, q.target, q.body = route.Method, target, body
 		q.command = call.Operation.Kind == op.KindCommand
-		q.stream, q.feed = call.Operation.Kind == op.KindStream, call.Operation.IsFeed()
+		q.stream, q.feed = call.Operation.Kind == op.KindStream, call.Operation.Feed != nil
 	}
 	if f := c.headers(q, call); f != nil {
 		return nil, f

@@ -18,23 +18,6 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
-// Kind defines how an operation runs.
-type Kind uint8
-
-const (
-	// KindCommand changes state through an entry of the Raft log.
-	KindCommand Kind = iota
-	// KindQuery reads the state at one revision.
-	KindQuery
-	// KindLocal returns information about the node that receives the call, or about the cluster.
-	KindLocal
-	// KindStream returns a stream of unlimited length. Its audit entry is committed before the
-	// first byte.
-	KindStream
-)
-
-func (k Kind) String() string { return [...]string{"command", "query", "local", "stream"}[k] }
-
 // Set contains the operations on one noun. Each package declares its sets as variables.
 type Set struct {
 	// Noun is singular and in lower case, for example object, scope or audit.
@@ -161,8 +144,8 @@ type Operation struct {
 	Versioned        bool
 	// Input and Output describe the types.
 	Input, Output *Shape
-	// Item describes the items of a feed; nil for other operations.
-	Item *Shape
+	// Feed is set for a stream of items.
+	Feed *FeedHandler
 	// Example and Result are example values of the input and output types.
 	Example, Result any
 	Relief, Alone   bool
@@ -204,7 +187,6 @@ type Operation struct {
 	refuse    func(out JSON) error
 	command   func(tx *Tx, in any) (any, error)
 	query     func(v *View, in any) (any, error)
-	feed      func(v *View, in any, after Cursor) (Part, error)
 }
 
 // Action returns the audit action of the operation.
@@ -474,34 +456,4 @@ func declare[In, Out any](set *Set, kind Kind, s Spec[In, Out]) *Operation {
 	_, o.File, o.Line, _ = runtime.Caller(2)
 	set.operations = append(set.operations, o)
 	return o
-}
-
-// Command is an operation that changes state.
-type Command[In, Out any] struct{ *Operation }
-
-// Query is an operation that reads state.
-type Query[In, Out any] struct{ *Operation }
-
-// NewCommand declares a command and adds it to set.
-func NewCommand[In, Out any](set *Set, s Spec[In, Out], handle func(tx *Tx, in In) (Out, error)) Command[In, Out] {
-	o := declare(set, KindCommand, s)
-	o.command = func(tx *Tx, in any) (any, error) { return handle(tx, in.(In)) }
-	return Command[In, Out]{o}
-}
-
-// NewQuery declares a query and adds it to set.
-func NewQuery[In, Out any](set *Set, s Spec[In, Out], handle func(v *View, in In) (Out, error)) Query[In, Out] {
-	o := declare(set, KindQuery, s)
-	o.query = func(v *View, in any) (any, error) { return handle(v, in.(In)) }
-	return Query[In, Out]{o}
-}
-
-// NewLocal declares an operation on the node that receives the call. The node supplies the handler.
-func NewLocal[In, Out any](set *Set, s Spec[In, Out]) Query[In, Out] {
-	return Query[In, Out]{declare(set, KindLocal, s)}
-}
-
-// NewStream declares an operation that returns a stream of bytes (Reply.Stream).
-func NewStream[In any](set *Set, s Spec[In, Raw]) Query[In, Raw] {
-	return Query[In, Raw]{declare(set, KindStream, s)}
 }

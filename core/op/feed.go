@@ -17,20 +17,20 @@ type Feed[In, Out any] struct{ *Operation }
 func NewFeed[In, Out any](set *Set, s Spec[In, Raw], read func(v *View, in In, after Cursor) (Part, error)) Feed[In, Out] {
 	s.Result = Raw{ContentType: FeedType}
 	o := declare(set, KindStream, s)
-	o.Item = shapeOf(reflect.TypeFor[Out]())
-	o.feed = func(v *View, in any, after Cursor) (Part, error) { return read(v, in.(In), after) }
+	o.Feed = &FeedHandler{
+		Item: shapeOf(reflect.TypeFor[Out]()),
+		Read: func(v *View, in any, after Cursor) (Part, error) { return read(v, in.(In), after) },
+	}
 	return Feed[In, Out]{o}
 }
 
-// IsFeed reports whether the operation is a stream of items, not of bytes.
-func (o *Operation) IsFeed() bool { return o.feed != nil }
-
-// ReadPart runs the handler of a feed.
-func (o *Operation) ReadPart(v *View, in any, after Cursor) (Part, error) {
-	return o.feed(v, in, after)
+// FeedHandler is the handler of a feed without its type parameters.
+type FeedHandler struct {
+	Item *Shape
+	Read func(v *View, in any, after Cursor) (Part, error)
 }
 
-// Part is what the handler of a feed reads at once.
+// Part is the result of one read of a feed.
 type Part struct {
 	// Messages have at most MaxPartBytes of data.
 	Messages []Message

@@ -14,6 +14,6 @@ func (c *Caller) Covers(scopes []keyscope.Scope) bool { return keyscope.Cover(c.
 // scope for reading does not include byte streams, which return more than such a key is meant for, nor
 // POST operations on a node, which trigger work. They must be named explicitly.
 func (c *Caller) keyPermits(o *Operation) bool {
-	reads := o.Kind == KindQuery || o.IsFeed() || o.Kind == KindLocal && o.Method != "POST" //nolint:usestdlibvars // core knows no net/http
+	reads := o.Kind == KindQuery || o.Feed != nil || o.Kind == KindLocal && o.Method != "POST" //nolint:usestdlibvars // core knows no net/http
 	return len(c.Scopes) == 0 || slices.ContainsFunc(c.Scopes, func(s keyscope.Scope) bool { return s.Admits(o.Noun, o.Verb, reads) })
 }

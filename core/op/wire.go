@@ -50,7 +50,7 @@ func ParseInput(input JSON) (canon.Value, *fault.Fault) {
 // Paged reports whether the operation returns a list with a cursor.
 func (o *Operation) Paged() bool {
 	f, ok := o.Input.Field("cursor")
-	return ok && f.Query && !o.IsFeed()
+	return ok && f.Query && o.Feed == nil
 }
 
 // ETagged reports whether the output has a version for the ETag header.

@@ -38,15 +38,15 @@ type feed struct {
 
 // openFeed reads the first part of a feed. The first message is the position, so that a
 // client can resume even if it has received no item.
-func (g *Gateway) openFeed(ctx context.Context, s *openState, st *stream) (op.FeedReader, error) {
-	f := &feed{stream: st, monitor: g.streams, states: g.states, queries: g.queries, heartbeat: g.streams.heartbeats.next()}
+func openFeed(ctx context.Context, monitor *streamMonitor, queries *queryRunner, s *openState, st *stream) (op.FeedReader, error) {
+	f := &feed{stream: st, monitor: monitor, states: s.reader, queries: queries, heartbeat: monitor.heartbeats.next()}
 	v := s.viewFor(st.caller, st.call.Trace)
 	if bad := audit.CheckParentTrace(&v, v.Trace.ParentID); bad != nil {
 		return nil, bad
 	}
 	input, _ := st.call.ParseInput() // it has been decoded
 	if cursor, _ := input.Get("cursor"); cursor.Text != "" {
-		position, bad := g.queries.cursors.open(s.view, &st.query, cursor.Text)
+		position, bad := queries.cursors.open(s.view, &st.query, cursor.Text)
 		if bad != nil {
 			return nil, bad
 		}
@@ -55,7 +55,7 @@ func (g *Gateway) openFeed(ctx context.Context, s *openState, st *stream) (op.Fe
 	if err := f.read(s); err != nil {
 		return nil, err
 	}
-	if err := g.traces.commit(ctx, st.caller, st.call, st.operation, []op.Record{f.startRecord()}); err != nil {
+	if err := queries.traces.commit(ctx, st.caller, st.call, st.operation, []op.Record{f.startRecord()}); err != nil {
 		return nil, err
 	}
 	return f, nil
@@ -136,7 +136,7 @@ func (f *feed) read(s *openState) (err error) {
 		return err
 	}
 	v.AuditIndex, v.Sealer = f.queries.index, f.queries.environment
-	part, err := f.operation.ReadPart(&v, f.in, f.part.Next)
+	part, err := f.operation.Feed.Read(&v, f.in, f.part.Next)
 	if err != nil {
 		return err
 	}

@@ -18,7 +18,7 @@ func (g *Gateway) runStream(ctx context.Context, call *op.Call, o *op.Operation)
 	if call.At != "" || call.Stale {
 		return nil, fault.New(fault.MalformedRequest, "a stream is always of the newest confirmed state; omit at and consistency")
 	}
-	if g.config.Streams[o] == nil && !o.IsFeed() {
+	if g.config.Streams[o] == nil && o.Feed == nil {
 		return nil, fault.New(fault.NotFound, "this node does not support the operation")
 	}
 	s, caller, err := g.authenticator.authenticate(ctx, call, true)
@@ -52,10 +52,10 @@ func (g *Gateway) runStream(ctx context.Context, call *op.Call, o *op.Operation)
 			g.streams.remove(st)
 		}
 	}()
-	if o.IsFeed() {
-		reply.Feed, err = g.openFeed(ctx, s, st)
+	if o.Feed != nil {
+		reply.Feed, err = openFeed(ctx, g.streams, g.queries, s, st)
 	} else {
-		reply.Stream, err = g.openBytes(ctx, st)
+		reply.Stream, err = openBytes(ctx, g.streams, g.traces, g.config.Streams[o], st)
 	}
 	reply.Revision = g.config.Engine.Published()
 	return reply, err
@@ -118,13 +118,13 @@ func (st *stream) endRecord(r op.Record) op.Record {
 }
 
 // openBytes runs the handler of a stream of bytes.
-func (g *Gateway) openBytes(ctx context.Context, st *stream) (io.ReadCloser, error) {
-	answer, err := g.config.Streams[st.operation](ctx, st.in)
+func openBytes(ctx context.Context, monitor *streamMonitor, traces *traceWriter, handler Stream, st *stream) (io.ReadCloser, error) {
+	answer, err := handler(ctx, st.in)
 	if err != nil {
 		return nil, err
 	}
 	answer.Trace.Action = st.operation.Action()
-	if err := g.traces.commit(ctx, st.caller, st.call, st.operation, []op.Record{answer.Trace}); err != nil {
+	if err := traces.commit(ctx, st.caller, st.call, st.operation, []op.Record{answer.Trace}); err != nil {
 		if answer.Cancel != nil {
 			answer.Cancel()
 		}
@@ -137,9 +137,9 @@ func (g *Gateway) openBytes(ctx context.Context, st *stream) (io.ReadCloser, err
 	b := &byteStream{stream: st, body: body, closed: make(chan struct{})}
 	context.AfterFunc(st.ended, func() { // does not wait for a client that has stalled
 		defer close(b.closed)
-		g.streams.remove(st)
+		monitor.remove(st)
 		if r := st.endRecord(answer.Trace); r.Denied {
-			g.traces.add(st.caller, st.call, r)
+			traces.add(st.caller, st.call, r)
 		}
 		b.closeErr = body.Close()
 	})

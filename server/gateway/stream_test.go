@@ -34,6 +34,7 @@ type streamStore struct {
 }
 
 func withStreams(t *testing.T, test func(t *testing.T, s *streamStore)) {
+	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		s := &streamStore{Solo: testkit.New(t), t: t}
 		s.Clock.Follow()
@@ -146,7 +147,7 @@ func TestBackupEndsWithThePermission(t *testing.T) {
 		s.ok(identity.Permit.Call(t.Context(), s.Admin(), identity.PermitInput{ID: "alice", Permission: op.Administer}))
 		body, err := system.OpenBackup(t.Context(), alice, system.BackupInput{})
 		s.ok(body, err)
-		time.Sleep(5 * time.Second)
+		<-time.After(5 * time.Second) // virtual time
 		s.ok(identity.Forbid.Call(t.Context(), s.Admin(), identity.ForbidInput{ID: "alice", Permission: op.Administer}))
 		began := time.Now()
 		if _, err := io.ReadAll(body); !fault.Is(err, fault.PermissionDenied) || time.Since(began) > time.Second {

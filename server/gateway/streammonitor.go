@@ -10,7 +10,6 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/worker/runner"
 )
 
 const (
@@ -79,7 +78,7 @@ func (m *streamMonitor) add(st *stream) error {
 	switch actor := st.caller.Actor(); {
 	case m.closed:
 		return draining()
-	case !st.operation.IsFeed():
+	case st.operation.Feed == nil:
 	case m.feedsOf[actor] == maxFeedsPerPrincipal:
 		return fault.New(fault.RateLimited, "a principal can have %d open streams on a node; close one", maxFeedsPerPrincipal).With("retry_after", int64(1))
 	case m.feeds == maxFeeds:
@@ -102,7 +101,7 @@ func (m *streamMonitor) remove(st *stream) bool {
 		return false
 	}
 	delete(m.streams, st)
-	if actor := st.caller.Actor(); st.operation.IsFeed() {
+	if actor := st.caller.Actor(); st.operation.Feed != nil {
 		m.feeds--
 		if m.feedsOf[actor]--; m.feedsOf[actor] == 0 {
 			delete(m.feedsOf, actor)
@@ -173,7 +172,7 @@ func (m *streamMonitor) run(ctx context.Context) {
 			if m.confirm(ctx) {
 				close(round)
 			}
-			runner.Sleep(ctx, roundPause+time.Duration(m.count())*roundPausePerStream)
+			sleep(ctx, roundPause+time.Duration(m.count())*roundPausePerStream)
 		case <-ticker.C:
 			m.check(ctx)
 			if time.Since(m.lastRound) >= idleRoundInterval {
@@ -193,13 +192,13 @@ func (m *streamMonitor) confirm(ctx context.Context) bool {
 	trying, cancel := context.WithTimeout(ctx, max(quorumTimeout-time.Since(m.lastRound), checkInterval))
 	defer cancel()
 	defer func() { m.lastRound = time.Now() }()
-	for ; trying.Err() == nil; runner.Sleep(trying, confirmPause) {
+	for ; trying.Err() == nil; sleep(trying, confirmPause) {
 		if m.log.Confirm(trying) == nil {
 			return true
 		}
 	}
 	for _, st := range m.all() {
-		if st.operation.IsFeed() {
+		if st.operation.Feed != nil {
 			st.end(fault.New(fault.NoQuorum, "this node has had no contact with a quorum for %v; continue on another node", quorumTimeout))
 		}
 	}
@@ -224,6 +223,14 @@ func (m *streamMonitor) check(ctx context.Context) {
 		} else if _, err := st.authorize(&later); err == nil {
 			st.checkedRevision, st.validUntil = s.head.Revision, later.time
 		}
+	}
+}
+
+// sleep returns after some time, or when the context ends.
+func sleep(ctx context.Context, d time.Duration) {
+	select {
+	case <-time.After(d):
+	case <-ctx.Done():
 	}
 }
 

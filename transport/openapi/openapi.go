@@ -145,8 +145,8 @@ func (b *builder) operation(route *wire.Route, id string) object {
 		"x-operation": o.Name, "x-kind": o.Kind.String(), "x-rate-class": o.Class(), "x-rate-cost": o.Cost, "x-access": o.By, "x-permissions": permissions(o),
 		"x-idempotency": idempotency(o.Kind), "x-consistency": consistency(o.Kind), "x-codeSamples": sample.Of(route),
 	}
-	if o.IsFeed() {
-		d["x-item"] = b.schema(o.Item, nil, o.Noun, false)
+	if o.Feed != nil {
+		d["x-item"] = b.schema(o.Feed.Item, nil, o.Noun, false)
 	}
 	if body := b.body(route); body != nil {
 		d["requestBody"] = body

@@ -56,7 +56,7 @@ func (b *builder) parameters(route *wire.Route) []object {
 			})
 		}
 	}
-	if o.IsFeed() {
+	if o.Feed != nil {
 		list = append(list, header(wire.HeaderLastEventID, "the id of the last message received; it takes precedence over cursor", object{"type": "string"}))
 	}
 	if o.Versioned {

@@ -51,7 +51,7 @@ func codes(o *op.Operation) []fault.Code {
 	if (o.Kind == op.KindCommand || o.Kind == op.KindStream) && len(o.Permissions()) > 0 {
 		all = append(all, fault.StepUpRequired)
 	}
-	if o.IsFeed() {
+	if o.Feed != nil {
 		all = append(all, fault.InvalidCursor, fault.Maintenance)
 	}
 	if o.Versioned {

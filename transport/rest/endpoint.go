@@ -69,14 +69,14 @@ func (e *endpoint) answerCall(w http.ResponseWriter, r *http.Request, call *op.C
 	if f := e.readParameters(query, call); f != nil {
 		return f
 	}
-	if e.operation.IsFeed() {
+	if e.operation.Feed != nil {
 		query = withLastEventID(r, query)
 	}
 	inCookies, f := e.wantsCookies(r, query)
 	if f != nil {
 		return f
 	}
-	call.Free = r.Method == http.MethodHead && !call.Count && !e.operation.IsFeed()
+	call.Free = r.Method == http.MethodHead && !call.Count && e.operation.Feed == nil
 	var body []byte
 	if r.Method != http.MethodGet && r.Method != http.MethodHead {
 		read := middleware.ReadBody

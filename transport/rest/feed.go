@@ -68,7 +68,7 @@ func (e *endpoint) lastMessage(r *http.Request, err error) op.Message {
 	if err == io.EOF { //nolint:errorlint // a failure may wrap io.EOF
 		return op.Message{Kind: wire.MessageComplete, Data: op.JSON("{}")}
 	}
-	problem, _ := wire.Problem(e.server.faultOf(r, err), middleware.ExchangeOf(r.Context()).RequestID) // the message ends the feed without it, too
+	problem, _ := wire.Problem(faultOf(e.server.Logger, r, err), middleware.ExchangeOf(r.Context()).RequestID) // the message ends the feed without it, too
 	return op.Message{Kind: wire.MessageEnd, Data: problem}
 }
 

@@ -176,17 +176,17 @@ func (s *server) writeFault(w http.ResponseWriter, r *http.Request, err error) {
 		w.WriteHeader(statusClientClosed)
 		return
 	}
-	if err := wire.WriteProblem(w, s.faultOf(r, err), middleware.ExchangeOf(r.Context()).RequestID); err != nil {
+	if err := wire.WriteProblem(w, faultOf(s.Logger, r, err), middleware.ExchangeOf(r.Context()).RequestID); err != nil {
 		s.logUnwritten(r, err)
 	}
 }
 
 // faultOf returns the fault to show for an error, and logs internal ones.
-func (s *server) faultOf(r *http.Request, err error) *fault.Fault {
+func faultOf(log *slog.Logger, r *http.Request, err error) *fault.Fault {
 	f := fault.InternalOf(err)
 	id := middleware.ExchangeOf(r.Context()).RequestID
 	if f.Status() == http.StatusInternalServerError {
-		s.Logger.LogAttrs(r.Context(), slog.LevelError, "internal fault",
+		log.LogAttrs(r.Context(), slog.LevelError, "internal fault",
 			slog.String("request_id", id), slog.String("route", r.Pattern), slog.String("code", string(f.Code)), slog.Any("cause", f.Unwrap()))
 	}
 	return f

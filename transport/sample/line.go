@@ -12,7 +12,7 @@ func Word(name string) string { return strings.ReplaceAll(name, "_", "-") }
 
 // Verb returns the verb of an operation's command.
 func Verb(o *op.Operation) string {
-	if o.IsFeed() {
+	if o.Feed != nil {
 		return "tail"
 	}
 	return Word(o.Verb)

@@ -33,7 +33,7 @@ func Of(route *wire.Route) []Sample {
 		{"Shell", "curl", Curl(route.Method, target, string(body), o.Signed || o.Open() && o.Kind != op.KindCommand)},
 		{"Go", "Go", call(o, string(input))},
 	}
-	if o.Kind != op.KindStream || o.IsFeed() {
+	if o.Kind != op.KindStream || o.Feed != nil {
 		all = append(all, Sample{"Shell", "weir", Line(o)})
 	}
 	return all

@@ -38,7 +38,7 @@ func EncodeFeed(messages ...op.Message) (b []byte) {
 	return b
 }
 
-// FeedDecoder reads what EncodeFeed writes.
+// FeedDecoder reads the output of EncodeFeed.
 type FeedDecoder struct{ lines *bufio.Scanner }
 
 // NewFeedDecoder returns a decoder of a response body.

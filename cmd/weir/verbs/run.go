@@ -59,7 +59,7 @@ func (v *verb) run(c *cobra.Command, args []string) error {
 		return err
 	}
 	switch {
-	case v.op.IsFeed():
+	case v.op.Feed != nil:
 		err = v.tail(c, feeds, call)
 	case v.watch:
 		err = v.poll(c, runner, feeds, endpoint, call)

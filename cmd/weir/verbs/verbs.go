@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/output"
@@ -50,7 +49,7 @@ func Command(o *op.Operation, target *remote.Target) *cobra.Command {
 
 // Shown reports whether an operation has a command.
 func Shown(o *op.Operation) bool {
-	return !o.Internal() && o.Path != "" && (o.Kind != op.KindStream || o.IsFeed())
+	return !o.Internal() && o.Path != "" && (o.Kind != op.KindStream || o.Feed != nil)
 }
 
 func sentence(s *op.Set) string {
@@ -114,12 +113,9 @@ func (v *verb) commonFlags() {
 		f.StringVar(&v.key, "idempotency-key", "", "key under which a retried call takes effect once (default: a random key)")
 	case op.KindStream:
 		v.command.Aliases = []string{sample.Word(o.Verb)}
-		f.SetNormalizeFunc(func(_ *pflag.FlagSet, name string) pflag.NormalizedName {
-			if name == "scope" {
-				name = "scope-id"
-			}
-			return pflag.NormalizedName(name)
-		})
+		if scope := f.Lookup("scope-id"); scope != nil {
+			f.Var(scope.Value, "scope", "same as --scope-id")
+		}
 	case op.KindQuery:
 		f.StringVar(&v.at, "at", "", "read an earlier state: a revision, a time such as 2026-03-01T00:00:00Z, or 1h for one hour ago")
 		f.StringVar(&v.consistency, "consistency", "", "linearizable (default), or stale for a possibly outdated result without a quorum")
@@ -131,7 +127,7 @@ func (v *verb) commonFlags() {
 	if needsConfirmation(o) {
 		f.BoolVarP(&v.yes, "yes", "y", false, "do not ask for confirmation")
 	}
-	if o.Kind != op.KindCommand && !o.IsFeed() && o.Output.Form == op.FormObject {
+	if o.Kind != op.KindCommand && o.Feed == nil && o.Output.Form == op.FormObject {
 		f.BoolVarP(&v.watch, "watch", "w", false, "print the result and then its changes, until the command is interrupted")
 	}
 	if o.Name == orgMembers {
