@@ -11,10 +11,13 @@ import (
 	"time"
 
 	"github.com/weir-store/weir/core/auth"
+	"github.com/weir-store/weir/core/identity/identifier"
 	queue "github.com/weir-store/weir/core/identity/mail"
+	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/outbox"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/worker/mail"
 )
@@ -122,6 +125,49 @@ func TestSkipDropsOldMessages(t *testing.T) {
 		s.System(system.Resume.Operation, system.PauseInput{Pending: "skip"})
 		if pass(time.Minute); waiting(t, s) != 0 {
 			t.Error("the message still waits")
+		}
+	})
+}
+
+type noticeInput struct {
+	Identifiers []op.Identifier `json:"identifiers"`
+}
+
+const webhookID urn.ID = "whk_01890a5d0c1e7000a000000000000001"
+
+// notice gives ann identifiers and notifies her.
+var notice = op.NewCommand(queue.Ops, op.Spec[noticeInput, op.Nothing]{Name: "notice", Access: op.Internal[noticeInput]("notify")},
+	func(tx *op.Tx, in noticeInput) (op.Nothing, error) {
+		for _, id := range in.Identifiers {
+			if f := identifier.Bind(tx, "ann", id); f != nil {
+				return op.Nothing{}, f
+			}
+		}
+		queue.Notify(tx, "ann", queue.WebhookDisabled, webhookID)
+		return op.Nothing{}, nil
+	})
+
+func TestNoticeFindsTheAddress(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, in := testkit.New(t), noticeInput{}
+		s.User("ann")
+		for _, text := range []string{"ann", "+15550100", "ann@example.com", "a"} {
+			if err := s.Confirmed(t.Context(), func(v *op.View) error {
+				id, err := v.Sealer.Identifier(text)
+				in.Identifiers = append(in.Identifiers, id)
+				return err
+			}); err != nil {
+				t.Fatal(err)
+			}
+		}
+		s.System(notice.Operation, in)
+		var got []string
+		lead(s, transport(func(to string, message []byte) error {
+			got = append(got, to, string(message))
+			return nil
+		}))
+		if pass(time.Minute); len(got) != 2 || got[0] != "ann@example.com" || !strings.Contains(got[1], "resume "+string(webhookID)) {
+			t.Errorf("sent %q", got)
 		}
 	})
 }
