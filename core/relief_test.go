@@ -24,6 +24,7 @@ var (
 		"session.logout":     "it ends the session",
 		"oidc.logout":        "it ends sessions",
 		"outbox.discard":     "it stops a message",
+		"webhook.pause":      "it stops deliveries",
 		"rule.bind":          "a bound rule can only deny",
 		"audit.compact":      "it frees space",
 		"cluster.maintain":   "it must be possible to end maintenance",

@@ -40,7 +40,7 @@ var checks = []*check{
 	{"secret_ref_validity", "references to secrets are valid", "secrets", nil},
 	{"plugin_integrity", "plugins have only the permissions that were granted to them", "integrations", nil},
 	{"connector_integrity", "every connector has the consent of both sides", "connector", nil},
-	{"event_subscription_validity", "every event subscription has a subscriber and a destination", "events", nil},
+	{"event_subscription_validity", "every event subscription has a subscriber and a destination", "events", forRows(checkWebhook, key.Webhook)},
 	{"notification_rule_consistency", "every notification rule has a recipient", "notifications", nil},
 	{"schedule_consistency", "every schedule has an action", "scheduling", nil},
 	{"trace_coverage", "every change recorded in a row has an audit entry, and audit entries refer to existing records", "audit", forRows(checkTrace, key.Principal, key.Credential, key.ObjectVersion, key.Tombstone, key.Scope, key.Membership, key.Projection, key.Audit, key.Tuple)},

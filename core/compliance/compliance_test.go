@@ -12,6 +12,7 @@ import (
 
 	"github.com/weir-store/weir/core/auth"
 	"github.com/weir-store/weir/core/compliance"
+	"github.com/weir-store/weir/core/events/webhook"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/objects"
@@ -63,6 +64,7 @@ func newStore(t *testing.T) *store {
 	s.rule(rules.Allow)
 	must(t, s.Admin(), tuple.Put, tuple.PutInput{ObjectType: "doc", Rules: map[string][]tuple.Node{"viewer": {{Type: "this"}}}})
 	s.organization()
+	must(t, alice, webhook.Create, webhook.CreateInput{URL: "https://app.example/hooks"})
 	asked := must(t, s.As(""), auth.Register, auth.RegisterInput{Email: "ann@example.com", Password: "Correct-Horse-7"})
 	must(t, s.As(""), auth.Verify, auth.VerifyInput{Token: asked.Token})
 	return s

@@ -43,7 +43,7 @@ var layers = []layer{
 	{11, "secrets", "secrets", nil},
 	{12, "integrations", "integrations", nil},
 	{13, "connector", "connectors", nil},
-	{14, "events", "events", nil},
+	{14, "events", "events", []uint64{3, 4, 5, 7, 8, 9, 10}},
 	{15, "notifications", "notifications", nil},
 	{16, "scheduling", "scheduling", nil},
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/weir-store/weir/core/compliance"
+	"github.com/weir-store/weir/core/events/webhook"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
@@ -223,6 +224,10 @@ var damages = []struct {
 	}},
 	{"a grant of a stay that never was", "derived_grants", "which is not one of", func(s *orgStore) {
 		s.written(s.grant, func(r *tuple.Row) { r.Stay = ghost })
+	}},
+	{"a webhook without a destination", "event_subscription_validity", "it has no URL or no secret", func(s *orgStore) {
+		e := &webhook.Endpoint{ID: "whk_01890a5d0c1e7000a000000000000050", OwnerID: "root"}
+		s.put(state.Key(key.Webhook, e.ID), e)
 	}},
 	{"a pending invitation that ended", "invitation_integrity", "it is pending, but its end is recorded as", func(s *orgStore) {
 		s.invitation(s.pending, func(i *invitation.Row) { i.TerminalAt = 1 })

@@ -90,15 +90,8 @@ func (r *queryRunner) run(ctx context.Context, s *openState, q *query) (*op.Repl
 	if err != nil {
 		return nil, err
 	}
-	if len(result.strict) > 0 {
-		if err := r.traces.commit(ctx, q.caller, q.call, q.operation, result.strict); err != nil {
-			return nil, err
-		}
-	}
-	for i := range result.ordinary {
-		if err := r.reads.add(ctx, &q.caller, q.operation, result.ordinary[i]); err != nil {
-			return nil, err
-		}
+	if err := r.record(ctx, q, &result); err != nil {
+		return nil, err
 	}
 	reply := &op.Reply{Revision: result.revision, Stale: q.call.Stale}
 	if cached, ok := result.out.(*CachedAnswer); ok {
@@ -128,6 +121,21 @@ func (r *queryRunner) run(ctx context.Context, s *openState, q *query) (*op.Repl
 	}
 	reply.Output, err = q.operation.Unseal(raw, r.environment.unseal)
 	return reply, err
+}
+
+// record commits the strict reads of a query, and adds the others to the open batch.
+func (r *queryRunner) record(ctx context.Context, q *query, result *queryResult) error {
+	if len(result.strict) > 0 {
+		if err := r.traces.commit(ctx, q.caller, q.call, q.operation, result.strict); err != nil {
+			return err
+		}
+	}
+	for i := range result.ordinary {
+		if err := r.reads.add(ctx, &q.caller, q.operation, result.ordinary[i]); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // queryResult is the output of a query, with its audit records: strict ones are

@@ -72,6 +72,20 @@ func (n *environment) forTask(ctx context.Context, fn func(v *op.View) error) (e
 	return cmp.Or(failed, err)
 }
 
+// ReadRecorder returns the function that records reads of objects, which a task made for the caller of v, like those of a
+// query. The task must call it before the content leaves the node; v need not be open then.
+func (g *Gateway) ReadRecorder(v *op.View, o *op.Operation, records []op.Record) func(context.Context) error {
+	var result queryResult
+	all := *v
+	all.AllReasons = true // each scope may have a policy
+	for i, r := range records {
+		decision := all.Decide("read", op.Read, op.Target{Entity: r.Entity, ID: r.TargetID})
+		result.addRecords(v, records[i:i+1], &decision)
+	}
+	q := &query{call: &op.Call{Trace: v.Trace}, operation: o, caller: v.Caller}
+	return func(ctx context.Context) error { return g.queries.record(ctx, q, &result) }
+}
+
 // Published returns the newest revision that this node has published.
 func (g *Gateway) Published() uint64 { return g.config.Engine.Published() }
 

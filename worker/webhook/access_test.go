@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/weir-store/weir/core/audit"
+	"github.com/weir-store/weir/core/audit/reads"
 	"github.com/weir-store/weir/core/events/webhook"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
@@ -143,4 +145,15 @@ func TestAdministratorOfScope(t *testing.T) {
 	must(w, w.alice, tenancy.Archive.Call, tenancy.ScopeInput{ID: scope})
 	h.owner = bob
 	w.equal(h.get().Status, webhook.Archived)
+}
+
+func TestFullPayloadIsRecordedRead(t *testing.T) {
+	w := newWorld(t)
+	must(w, w.Admin(), reads.SetPolicy.Call, reads.SetPolicyInput{Mode: reads.Strict})
+	thin, full := w.hook(w.alice, webhook.CreateInput{}), w.hook(w.alice, webhook.CreateInput{Payload: webhook.Full})
+	note := w.create(w.alice)
+	thin.next()
+	full.next()
+	recorded := must(w, w.Admin(), audit.ReadsQuery.Call, audit.ReadsInput{TargetID: note, ActorID: alice})
+	w.equal(len(recorded.Items), 1)
 }

@@ -6,15 +6,23 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"testing"
 	"time"
 
+	"github.com/weir-store/weir/core/audit"
+	"github.com/weir-store/weir/core/auth"
+	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/events/webhook"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/identity/mail"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/outbox"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/temporal"
 	"github.com/weir-store/weir/core/urn"
@@ -116,6 +124,54 @@ func TestGone(t *testing.T) {
 	must(w, w.alice, webhook.Update.Call, webhook.UpdateInput{ID: h.ID, URL: h.URL + "/new"})
 	w.equal([]any{h.next().answer(204).Version, h.next().answer(204).Version}, "[1 2]")
 	w.Verify()
+}
+
+func TestOwnerOfDisabledWebhookIsNotified(t *testing.T) {
+	w := newWorld(t)
+	const address, password = "ann@example.com", "Correct-Horse-7"
+	registered := must(w, w.alice, auth.Register.Call, auth.RegisterInput{Email: address, Password: password})
+	must(w, w.alice, auth.Verify.Call, auth.VerifyInput{Token: registered.Token})
+	ann := w.As(must(w, w.alice, auth.Login.Call, auth.LoginInput{Identifier: address, Password: password}).AccessToken)
+	h := w.hook(ann, webhook.CreateInput{})
+	w.create(ann)
+	w.create(ann)
+	for _, m := range []*message{h.next(), h.next()} {
+		h.await(m.answer(410), webhook.Waiting, 1)
+	}
+	mails := slices.DeleteFunc(must(w, w.Admin(), outbox.List.Call, outbox.ListInput{}).Items, func(r outbox.Row) bool {
+		return !strings.HasPrefix(r.Reference, mail.WebhookDisabled)
+	})
+	notices := must(w, ann, events.List.Call, events.ListInput{Filter: events.Filter{Type: "webhook.disabled"}}).Items
+	w.equal([]int{len(mails), len(notices)}, "[1 1]")
+}
+
+func TestRestore(t *testing.T) {
+	w := newWorld(t)
+	h := w.hook(w.alice, webhook.CreateInput{})
+	w.stop()
+	note := w.create(w.alice)
+	w.System(audit.Begin.Operation, audit.BeginInput{Incarnation: 2, Backup: "daily", Digest: strings.Repeat("0", 64), Revision: w.Published()})
+	w.start()
+	must(w, w.Admin(), system.Resume.Call, system.PauseInput{})
+	w.equal(h.next().answer(204).TargetID, note)
+	h.drained()
+	w.start()
+	h.drained()
+}
+
+func TestOperatorRetriesSkippedRow(t *testing.T) {
+	w := newWorld(t)
+	h := w.hook(w.alice, webhook.CreateInput{})
+	w.create(w.alice)
+	h.await(h.next().answer(500), webhook.Waiting, 1)
+	var row *outbox.Row
+	w.equal(w.Look(func(v state.View) error {
+		outbox.Each(v, outbox.Webhook, string(h.ID), outbox.Waiting, func(r *outbox.Row) bool { row = r; return false })
+		return nil
+	}), nil)
+	w.System(outbox.Report.Operation, outbox.ReportInput{Outcomes: []outbox.Outcome{outbox.Outcome{Result: outbox.Restored}.Of(row)}})
+	must(w, w.Admin(), outbox.Retry.Call, outbox.IDInput{ID: row.ID})
+	h.await(h.next().answer(204), webhook.Delivered, 2)
 }
 
 // unreachable makes an endpoint unreachable with five events, and returns the oldest.
@@ -275,7 +331,7 @@ func BenchmarkDelivery(b *testing.B) {
 	w := worldOver(b, testkit.Bare(b, rowcache.New(memdb.New(), 64<<20, key.Hot)))
 	var arrived sync.WaitGroup
 	receiver := httptest.NewTLSServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { arrived.Done() }))
-	defer receiver.Close()
+	b.Cleanup(receiver.Close)
 	for range endpoints {
 		must(w, w.alice, webhook.Create.Call, webhook.CreateInput{URL: receiver.URL, EventTypes: []string{"object.*"}})
 	}
@@ -287,4 +343,20 @@ func BenchmarkDelivery(b *testing.B) {
 	b.ResetTimer()
 	w.start()
 	arrived.Wait()
+}
+
+// BenchmarkInvisibleEvent measures one event for one of 200 endpoints whose owners cannot see it.
+func BenchmarkInvisibleEvent(b *testing.B) {
+	const endpoints = 200
+	w := worldOver(b, testkit.Bare(b, rowcache.New(memdb.New(), 64<<20, key.Hot)))
+	var h *hook
+	for n := range endpoints {
+		h = w.hook(w.User(urn.ID("user"+strconv.Itoa(n))), webhook.CreateInput{})
+	}
+	for range b.N/endpoints + 1 {
+		w.create(w.alice)
+	}
+	b.ResetTimer()
+	w.start()
+	h.drained()
 }

@@ -27,7 +27,6 @@ import (
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/worker/outbound"
-	"github.com/weir-store/weir/worker/runner"
 )
 
 const alice = "usr_01890a5d0c1e7000a0000000000000aa"
@@ -69,7 +68,7 @@ func worldOver(tb testing.TB, s *testkit.Solo) *world {
 
 // mortal is a store that commits nothing after its context has ended, like a leader that was killed.
 type mortal struct {
-	runner.Store
+	Store
 	life context.Context
 }
 

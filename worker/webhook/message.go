@@ -45,8 +45,8 @@ func unseal(v *op.View, stored *webhook.Endpoint) (*endpoint, error) {
 	return e, nil
 }
 
-// body returns the body of a request, as the owner sees the event.
-func (e *endpoint) body(owner *op.View, event *events.Event) (_ []byte, err error) {
+// body returns the body of a request, as the owner sees the event, and collects its reads of content.
+func (e *endpoint) body(owner *op.View, event *events.Event, reads *[]op.Record) (_ []byte, err error) {
 	var m struct {
 		Type      string     `json:"type"`
 		Timestamp state.Time `json:"timestamp"`
@@ -58,7 +58,7 @@ func (e *endpoint) body(owner *op.View, event *events.Event) (_ []byte, err erro
 	}
 	m.Type, m.Timestamp, m.Data.Event = event.Type, event.Time, events.Show(owner, event)
 	if e.Payload == webhook.Full {
-		if m.Data.Target, err = events.Target(owner, event); err != nil {
+		if m.Data.Target, err = events.Target(op.NewView(*owner, reads), event); err != nil {
 			return nil, err
 		}
 	}
@@ -66,7 +66,7 @@ func (e *endpoint) body(owner *op.View, event *events.Event) (_ []byte, err erro
 	if len(body) <= maxFull || m.Data.Target == nil {
 		return body, err
 	}
-	m.Data.Target, m.Data.Truncated = nil, true
+	m.Data.Target, m.Data.Truncated, *reads = nil, true, nil
 	return op.Marshal(&m)
 }
 

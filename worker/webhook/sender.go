@@ -16,7 +16,6 @@ import (
 	"github.com/weir-store/weir/core/events/webhook"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/worker/outbound"
-	"github.com/weir-store/weir/worker/runner"
 )
 
 const (
@@ -51,11 +50,13 @@ type decision struct {
 	revision uint64
 	at       time.Time
 	sealer   op.Sealer
+	// recordReads is nil unless the body has the content of an object.
+	recordReads func(context.Context) error
 }
 
 // sender makes attempts. It is safe for concurrent use.
 type sender struct {
-	store  runner.Store
+	store  Store
 	client *http.Client
 }
 
@@ -69,7 +70,7 @@ func (s *sender) send(ctx context.Context, a *attempt) error {
 	ctx, abort := context.WithCancelCause(ctx)
 	defer abort(nil)
 	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: func(c httptrace.GotConnInfo) {
-		if err := s.confirm(ctx, a, d); err != nil {
+		if err := s.release(ctx, a, d); err != nil {
 			abort(err)
 			// HTTP/2 checks the context before it writes, and shares the connection. HTTP/1 does neither.
 			if secure, ok := c.Conn.(*tls.Conn); !ok || secure.ConnectionState().NegotiatedProtocol != "h2" {
@@ -104,14 +105,28 @@ func (s *sender) decide(ctx context.Context, a *attempt) (*decision, error) {
 			d.result = webhook.Skipped
 		default:
 			if owner, ok := e.OwnerView(v); ok && webhook.Sees(owner, e.ID, event) {
-				d.body, err = e.body(owner, event)
+				var reads []op.Record
+				if d.body, err = e.body(owner, event, &reads); len(reads) > 0 {
+					d.recordReads = s.store.ReadRecorder(owner, webhook.Deliveries.Operation, reads)
+				}
 			}
 		}
 		return err
 	})
 }
 
-// confirm returns an error unless a decision still holds. It runs when the connection is ready, since a dial can take seconds.
+// release returns nil if the first byte may be written. It runs when the connection is ready, since a dial can take seconds.
+func (s *sender) release(ctx context.Context, a *attempt, d *decision) error {
+	if err := s.confirm(ctx, a, d); err != nil || d.recordReads == nil {
+		return err
+	}
+	if err := d.recordReads(ctx); err != nil {
+		return err
+	}
+	return s.confirm(ctx, a, d)
+}
+
+// confirm returns an error unless a decision still holds.
 func (s *sender) confirm(ctx context.Context, a *attempt, d *decision) error {
 	if s.store.Published() == d.revision && time.Since(d.at) < decisionLifetime {
 		return nil

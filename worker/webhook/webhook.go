@@ -11,6 +11,7 @@ import (
 
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/events/webhook"
+	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/worker/outbound"
 	"github.com/weir-store/weir/worker/runner"
@@ -25,9 +26,16 @@ const (
 	reportEvery = 250 * time.Millisecond
 )
 
+// Store is the interface of the node for the task.
+type Store interface {
+	runner.Store
+	// ReadRecorder returns the function that records reads by the caller of v, as the read policy requires.
+	ReadRecorder(v *op.View, o *op.Operation, records []op.Record) func(context.Context) error
+}
+
 // Config is the configuration of the task.
 type Config struct {
-	Store    runner.Store
+	Store    Store
 	Outbound outbound.Config
 	// TLS replaces the default TLS configuration.
 	TLS *tls.Config

@@ -97,7 +97,7 @@ func (e *Endpoint) Matches(v *op.View, event *events.Event) bool {
 // was a member of. Only such events are stored as suppressed; otherwise each endpoint would store those of all tenants.
 func (e *Endpoint) Concerns(v state.View, event *events.Event) bool {
 	joined := func(scope urn.ID) bool { return len(tenancy.Held(v, scope, e.OwnerID)) > 0 }
-	if e.ScopeID != "" || event.TargetID == e.OwnerID || event.ScopeID != "" && joined(event.ScopeID) {
+	if e.ScopeID != "" || event.TargetID == e.OwnerID || urn.IsValid(event.ScopeID, urn.PrefixScope, urn.PrefixOrg) && joined(event.ScopeID) {
 		return true
 	}
 	if !urn.IsValid(event.TargetID, urn.PrefixObject) {

@@ -13,7 +13,7 @@ import (
 type Restrictions struct {
 	Scopes    []keyscope.Scope `cbor:"1,keyasint,omitempty" json:"scopes,omitempty" doc:"the permission scopes of the credential"`
 	OrgID     urn.ID           `cbor:"2,keyasint,omitempty" json:"org_id,omitempty" doc:"the organization of the credential"`
-	HostID    urn.ID           `cbor:"3,keyasint,omitempty" json:"host_id,omitempty" doc:"the host that acted for the owner; access ends with its permission"`
+	HostID    urn.ID           `cbor:"3,keyasint,omitempty" json:"-"` // the host that acted for the owner; access ends with its permission
 	ExpiresAt state.Time       `cbor:"4,keyasint,omitempty" json:"expires_at,omitempty" doc:"the expiry of the credential; access ends then"`
 }
 
