@@ -22,7 +22,7 @@ type source struct {
 
 // sources lists all event types. A new layer adds its entities here, and its actions to verbs or to Silent.
 var sources = []source{
-	{"cluster", "The cluster", "", "created updated restored"},
+	{"cluster", "The cluster", "", "updated restored"},
 	{"credential", "An API key", "key.get", "created updated revoked archived restored"},
 	{"hold", "A legal hold", "", "created updated"},
 	{"identifier", "An identifier of a user", "", "created updated revoked restored"},
@@ -131,7 +131,7 @@ func typeOf(entry *chain.Entry) string {
 	return ""
 }
 
-// plainAction returns the action of an entry, or what it means for the target if the action alone is ambiguous.
+// plainAction returns the action of an entry, or its effect on the target if the action alone is ambiguous.
 func plainAction(entry *chain.Entry) string {
 	switch {
 	case changesLogin(entry):

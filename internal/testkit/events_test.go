@@ -1,6 +1,7 @@
 package testkit_test
 
 import (
+	"bytes"
 	"fmt"
 	"slices"
 	"strings"
@@ -229,6 +230,22 @@ func TestEventRefusals(t *testing.T) {
 			t.Errorf("%.80s: %v, want %s", line, err, want)
 		}
 	}
+}
+
+// A custom event names its target in the audit trail, but is not a change of it.
+func TestEventIsNoChangeOfItsTarget(t *testing.T) {
+	p := seeded(t, `alice object.update {"id":"$note","data":{"n":2}}`)
+	p.names["entry"] = string(p.entries(p.size() - 1)[0].ID)
+	p.script(`alice event.emit {"type":"custom.a","scope_id":"$team","target_id":"$note"}
+		alice rollback.create {"entry_id":"$entry"}`)
+	all := p.listEvents(p.runner("alice"), `{"target_id":"$note"}`)
+	if got := typesOf(all); got != "object.created object.updated custom.a object.restored" || all[3].Version != 3 {
+		t.Errorf("got %+v", all)
+	}
+	if history := p.must(parse(`alice temporal.history {"entity":"object","id":"$note"}`)); bytes.Contains(history, []byte("emit")) {
+		t.Errorf("the history is %s", history)
+	}
+	p.Verify()
 }
 
 func TestEventDataExpires(t *testing.T) {

@@ -28,7 +28,7 @@ func verify(s *Source, secret string, r op.SignedRequest, now state.Time) (op.Di
 			return op.Digest{}, err
 		}
 		id := header(signature.HeaderID)
-		err = signature.Check([][]byte{k}, id, header(signature.HeaderTimestamp), header(signature.HeaderSignature), body, time.UnixMicro(int64(now)))
+		err = signature.Check([][]byte{k}, id, header(signature.HeaderTimestamp), header(signature.HeaderSignature), body, time.UnixMicro(int64(now)).UTC())
 		return sha256.Sum256([]byte(id)), err
 	}
 	got, err := hex.DecodeString(strings.TrimPrefix(strings.ToLower(header(s.SignatureHeader)), "sha256="))
