@@ -1,11 +1,9 @@
 package events
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
-	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
@@ -96,41 +94,4 @@ func InScope(v *op.View, e *Event, scope urn.ID) (shared bool) {
 		shared = ok && p.Live()
 	})
 	return shared
-}
-
-// search returns conditions that the entries of all matching events meet, for the index of the audit trail.
-func (f *Filter) search() (audit.Filter, [][]op.Term) {
-	terms := typeTerms(f.patterns())
-	if f.ScopeID != "" { // the entries of objects name no scope
-		terms = append(terms, []op.Term{{Field: "scope_id", Text: string(f.ScopeID)}, {Field: "entity", Text: op.EntityObject}})
-	}
-	return audit.Filter{TargetID: f.TargetID, TargetType: f.TargetType, ActorID: f.ActorID, Since: f.Since, Until: f.Until}, terms
-}
-
-// typeTerms returns the entities of the types that match the patterns and, if they are known, their actions.
-func typeTerms(patterns []string) [][]op.Term {
-	if len(patterns) == 0 || slices.Contains(patterns, wildcard) {
-		return nil
-	}
-	var entities, actions []string
-	anyAction := false
-	for _, pattern := range patterns {
-		entity, word, _ := strings.Cut(pattern, ".")
-		some := actionsOf(entity, word)
-		actions, anyAction = append(actions, some...), anyAction || some == nil
-		entities = append(entities, cmp.Or(sourceOf(entity).entity, Entity))
-	}
-	if anyAction {
-		return [][]op.Term{termsOf("entity", entities)}
-	}
-	return [][]op.Term{termsOf("entity", entities), termsOf("action", actions)}
-}
-
-func termsOf(field string, texts []string) []op.Term {
-	slices.Sort(texts)
-	terms := make([]op.Term, 0, len(texts))
-	for _, text := range slices.Compact(texts) {
-		terms = append(terms, op.Term{Field: field, Text: text})
-	}
-	return terms
 }

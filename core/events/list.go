@@ -40,7 +40,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Event]]{
 	}
 	var items []Event
 	size, full := 0, false
-	filter, terms := in.search()
+	filter, terms := in.search(v)
 	done, more := audit.Search(v, filter, terms, after, strings.HasPrefix(in.Order, "-"), func(entry *chain.Entry) bool {
 		e, ok := in.Select(v, entry)
 		// A full page reads on to the next event, so that the last page has no cursor.

@@ -206,6 +206,14 @@ func TestImpersonationHidesEventsOfCredentials(t *testing.T) {
 	}
 }
 
+func TestEventsOfOneOrganization(t *testing.T) {
+	p := seeded(t, leaveOrg+"\n"+`root principal.permit {"id":"$una","permission":"audit.read"}`)
+	all := p.listEvents(inOrg{p.runner("una"), urn.ID(p.names["org"])}, `{}`)
+	if got := typesOf(all); got != "scope.created membership.created membership.created object.created membership.revoked" {
+		t.Errorf("an auditor sees %s", got)
+	}
+}
+
 func TestEventRefusals(t *testing.T) {
 	p := seeded(t, `zoe object.create {"type":"note","data":{}} hidden=id
 		alice scope.create {"name":"cold"} cold=id

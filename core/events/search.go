@@ -1,0 +1,65 @@
+package events
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/weir-store/weir/core/audit"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/tenancy"
+)
+
+// maxObjectTerms is the number of shared objects up to which a scope filter looks each up in the index.
+const maxObjectTerms = 64
+
+// search returns conditions that the entries of all matching events meet, for the index of the audit trail.
+func (f *Filter) search(v *op.View) (audit.Filter, [][]op.Term) {
+	filter := audit.Filter{TargetID: f.TargetID, TargetType: f.TargetType, ActorID: f.ActorID, Since: f.Since, Until: f.Until}
+	terms := typeTerms(f.patterns())
+	if f.ScopeID == "" {
+		return filter, terms
+	}
+	ofObjects := termsOf("entity", []string{op.EntityObject}) // their entries name no scope
+	// For other callers, the number of pages would reveal that the scope exists.
+	if scope, ok := tenancy.Find(v.Now, f.ScopeID); ok && reads(v, op.Scope(scope.ID)) {
+		filter.Since = max(f.Since, scope.CreatedAt)
+		var shared []string
+		tenancy.Shown(v.Now, scope.ID, "").Each(func(p *tenancy.Projection) bool {
+			shared = append(shared, string(p.ObjectID))
+			return len(shared) <= maxObjectTerms
+		})
+		if len(shared) <= maxObjectTerms && scope.Kind != tenancy.KindOrg {
+			ofObjects = termsOf("target_id", shared)
+		}
+	}
+	return filter, append(terms, append(ofObjects, op.Term{Field: "scope_id", Text: string(f.ScopeID)}))
+}
+
+// typeTerms returns the entities of the types that match the patterns and, if they are known, their actions.
+func typeTerms(patterns []string) [][]op.Term {
+	if len(patterns) == 0 || slices.Contains(patterns, wildcard) {
+		return nil
+	}
+	var entities, actions []string
+	anyAction := false
+	for _, pattern := range patterns {
+		entity, word, _ := strings.Cut(pattern, ".")
+		some := actionsOf(entity, word)
+		actions, anyAction = append(actions, some...), anyAction || some == nil
+		entities = append(entities, cmp.Or(sourceOf(entity).entity, Entity))
+	}
+	if anyAction {
+		return [][]op.Term{termsOf("entity", entities)}
+	}
+	return [][]op.Term{termsOf("entity", entities), termsOf("action", actions)}
+}
+
+func termsOf(field string, texts []string) []op.Term {
+	slices.Sort(texts)
+	terms := make([]op.Term, 0, len(texts))
+	for _, text := range slices.Compact(texts) {
+		terms = append(terms, op.Term{Field: field, Text: text})
+	}
+	return terms
+}
