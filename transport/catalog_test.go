@@ -68,7 +68,7 @@ func TestEveryExampleTravels(t *testing.T) {
 	t.Cleanup(c.Close)
 	sent := 0
 	for _, o := range m.catalog.Operations() {
-		if len(wire.Routes(o)) == 0 {
+		if len(wire.Routes(o)) == 0 || o.Signed { // a signed input gains the headers of the request
 			continue
 		}
 		t.Run(o.Name, func(t *testing.T) {

@@ -160,7 +160,9 @@ func (b *builder) operation(route *wire.Route, id string) object {
 // security returns the authentication methods of an operation.
 func security(o *op.Operation) []object {
 	switch {
-	case o.Open() && authenticated(o):
+	case o.Signed:
+		return []object{{}}
+	case o.Open() && o.Kind == op.KindCommand:
 		return append([]object{{}}, credentials()...) // authentication is optional
 	case o.Open():
 		return []object{}
