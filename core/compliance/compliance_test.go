@@ -320,7 +320,7 @@ func TestReport(t *testing.T) {
 		t.Fatalf("%+v, %v", r, err)
 	}
 	for _, l := range r.Layers {
-		if want := l.Number <= 7 && l.Name != "contracts" && l.Name != "templates"; l.Present != want || (l.Operations > 0) != want {
+		if want := l.Number <= 7 && l.Name != "contracts" && l.Name != "templates" || l.Name == "events"; l.Present != want || (l.Operations > 0) != want {
 			t.Errorf("%+v", l)
 		}
 	}
