@@ -8,7 +8,7 @@ import (
 	"github.com/weir-store/weir/storage/key"
 )
 
-// What is kept for one endpoint.
+// Limits of the stored deliveries of one endpoint.
 const (
 	keptBatches     = 100
 	keptFor         = 7 * 24 * 3600 * second

@@ -24,7 +24,7 @@ const (
 	Skipped = "skipped"
 )
 
-// Outcome is what happened to one event.
+// Outcome is the result for one event.
 type Outcome struct {
 	EventID    urn.ID   `json:"event_id" op:"required,id=evt" doc:"the event"`
 	Result     string   `json:"result" op:"required,enum=delivered|failed|deferred|suppressed|skipped" doc:"what happened"`

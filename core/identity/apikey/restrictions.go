@@ -8,7 +8,7 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
-// Restrictions are what a new key inherits from the credential that creates it. A record that acts for its owner later,
+// Restrictions are the limits that a new key inherits from the calling credential. A record that acts for its owner later,
 // such as a webhook, stores them too.
 type Restrictions struct {
 	Scopes    []keyscope.Scope `cbor:"1,keyasint,omitempty" json:"scopes,omitempty" doc:"the permission scopes of the credential"`
