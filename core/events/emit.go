@@ -19,7 +19,7 @@ const maxData = 20_000
 type EmitInput struct {
 	Type     string  `json:"type" op:"required" doc:"custom. and a name of up to 64 characters from a-z, 0-9, _ and ."`
 	ScopeID  urn.ID  `json:"scope_id" op:"required,id=scp|org" doc:"the scope whose readers see the event"`
-	TargetID urn.ID  `json:"target_id,omitempty" op:"max=128" doc:"an object, scope or principal that the event is about; only its readers see the event; by default the scope"`
+	TargetID urn.ID  `json:"target_id,omitempty" op:"compared,max=128" doc:"an object, scope or principal that the event is about; only its readers see the event; by default the scope"`
 	Data     op.JSON `json:"data,omitempty" doc:"a JSON object of up to 20,000 bytes; it is deleted after 90 days"`
 }
 

@@ -17,8 +17,8 @@ type CreateInput struct {
 	Name            string    `json:"name" op:"required,max=32" doc:"up to 32 characters from a-z, 0-9 and _; the events have the type inbound.<name>"`
 	ScopeID         urn.ID    `json:"scope_id" op:"required,id=scp|org" doc:"the scope whose readers see the events"`
 	Scheme          string    `json:"scheme,omitempty" op:"enum=standard|hmac_sha256_hex" doc:"standard, the default, is Standard Webhooks; hmac_sha256_hex is a digest of the body, as GitHub sends it"`
-	SignatureHeader string    `json:"signature_header,omitempty" op:"max=64" doc:"for hmac_sha256_hex: the header with the signature"`
-	IDHeader        string    `json:"id_header,omitempty" op:"max=64" doc:"for hmac_sha256_hex: the header with the ID of a message; without it, equal bodies are one message"`
+	SignatureHeader string    `json:"signature_header,omitempty" op:"compared,max=64" doc:"for hmac_sha256_hex: the header with the signature"`
+	IDHeader        string    `json:"id_header,omitempty" op:"compared,max=64" doc:"for hmac_sha256_hex: the header with the ID of a message; without it, equal bodies are one message"`
 	Secret          string    `json:"secret,omitempty" op:"secret,min=8,max=256" doc:"the secret with which the other system signs; if absent, one is generated and returned once"`
 	Sealed          op.Sealed `json:"sealed,omitempty" op:"prepared" doc:"the secret, encrypted"`
 }

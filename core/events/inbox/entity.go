@@ -10,7 +10,7 @@ import (
 
 var _ = op.NewEntity(Ops, op.Entity{Name: Entity, Since: events.Since, Prefixes: []string{prefix}, Load: load, Rights: rights, Revert: revert})
 
-// contentOf returns what a rollback restores. It omits the secret, which may have been replaced because it leaked.
+// contentOf returns the settings that a rollback restores. It omits the secret, which may have been replaced because it leaked.
 func contentOf(s *Source) [4]string {
 	return [...]string{s.Name, s.SignatureHeader, s.IDHeader, s.Status}
 }

@@ -13,8 +13,8 @@ import (
 type UpdateInput struct {
 	ID              urn.ID           `json:"id" op:"path,id=inb" doc:"ID of the source"`
 	Name            string           `json:"name,omitempty" op:"min=1,max=32" doc:"the name in the type of later events"`
-	SignatureHeader string           `json:"signature_header,omitempty" op:"min=1,max=64" doc:"the header with the signature"`
-	IDHeader        op.Patch[string] `json:"id_header,omitzero" op:"max=64" doc:"the header with the ID of a message; null removes it"`
+	SignatureHeader string           `json:"signature_header,omitempty" op:"compared,min=1,max=64" doc:"the header with the signature"`
+	IDHeader        op.Patch[string] `json:"id_header,omitzero" op:"compared,max=64" doc:"the header with the ID of a message; null removes it"`
 	Secret          string           `json:"secret,omitempty" op:"secret,min=8,max=256" doc:"a new secret; the old one ends immediately, and a rollback does not restore it"`
 	Sealed          op.Sealed        `json:"sealed,omitempty" op:"prepared" doc:"the new secret, encrypted"`
 }
