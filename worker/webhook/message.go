@@ -5,6 +5,7 @@ import (
 	"maps"
 	"net/http"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/weir-store/weir/core/events"
@@ -43,6 +44,20 @@ func unseal(v *op.View, stored *webhook.Endpoint) (*endpoint, error) {
 		return nil, fmt.Errorf("the keyring of this node cannot decrypt the secrets of %s", e.ID)
 	}
 	return e, nil
+}
+
+// mask removes the values of the additional headers from an answer, since error pages may repeat them. Short words, such
+// as Bearer, stay.
+func (e *endpoint) mask(answer string) string {
+	const shortestSecret = 8
+	for _, h := range e.Headers {
+		for word := range strings.FieldsSeq(e.header.Get(h.Name)) {
+			if len(word) >= shortestSecret {
+				answer = strings.ReplaceAll(answer, word, "[hidden]")
+			}
+		}
+	}
+	return answer
 }
 
 // body returns the body of a request, as the owner sees the event, and collects its reads of content.

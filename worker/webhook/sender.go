@@ -86,7 +86,7 @@ func (s *sender) send(ctx context.Context, a *attempt) error {
 	if len(answer) == 0 {
 		return nil
 	}
-	sealed, err := d.sealer.Seal(strings.ToValidUTF8(string(answer), "?"))
+	sealed, err := d.sealer.Seal(strings.ToValidUTF8(a.endpoint.mask(string(answer)), "?"))
 	record.Answer = string(sealed)
 	return err
 }
