@@ -29,7 +29,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Event]]{
 		"scope. A page reads at most 2,000 audit entries, so it can be empty although there are more events.",
 	Route:    "GET /v1/events",
 	Access:   op.Anyone[ListInput]("list"),
-	Faults:   []fault.Code{fault.InvalidCursor},
+	Faults:   []fault.Code{fault.InvalidCursor, fault.ValidationFailed},
 	Example:  ListInput{Filter: Filter{Type: "object.*"}},
 	Result:   op.NewPage([]Event{Example}, ""),
 	Validate: func(in *ListInput) *fault.Fault { return in.Validate() },

@@ -30,6 +30,7 @@ var Stream = op.NewFeed[StreamInput, Event](Ops, op.Spec[StreamInput, op.Raw]{
 		"repeated event. The stream ends when your credential expires or is revoked, or after the last event up to until.",
 	Route:    "GET /v1/events/stream",
 	Access:   op.Anyone[StreamInput]("read"),
+	Faults:   []fault.Code{fault.ValidationFailed},
 	Example:  StreamInput{Filter: Filter{Type: "object.*"}},
 	Validate: func(in *StreamInput) *fault.Fault { return in.Validate() },
 }, func(v *op.View, in StreamInput, after op.Cursor) (op.Part, error) {

@@ -46,7 +46,9 @@ func (b *builder) parameters(route *wire.Route) []object {
 	}
 	switch o.Kind {
 	case op.KindCommand:
-		list = append(list, keyParameter(o.Secret()))
+		if !o.Signed { // the id of the message has that purpose
+			list = append(list, keyParameter(o.Secret()))
+		}
 	case op.KindQuery:
 		list = append(list, readParameters()...)
 		if o.Paged() {
