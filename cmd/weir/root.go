@@ -15,6 +15,7 @@ import (
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/handbook"
 	"github.com/weir-store/weir/cmd/weir/launch"
+	"github.com/weir-store/weir/cmd/weir/listen"
 	"github.com/weir-store/weir/cmd/weir/login"
 	"github.com/weir-store/weir/cmd/weir/obs"
 	"github.com/weir-store/weir/cmd/weir/output"
@@ -22,6 +23,7 @@ import (
 	"github.com/weir-store/weir/cmd/weir/sdk"
 	"github.com/weir-store/weir/cmd/weir/verbs"
 	"github.com/weir-store/weir/core"
+	"github.com/weir-store/weir/core/events/webhook"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/system"
@@ -67,6 +69,9 @@ func newRoot() *cobra.Command {
 			edit := editor.Command(target)
 			edit.ValidArgsFunction = target.CompleteID(urn.PrefixObject)
 			noun.AddCommand(edit)
+		}
+		if noun.Name() == webhook.Ops.Noun {
+			noun.AddCommand(listen.Command(&target.Output))
 		}
 		root.AddCommand(noun)
 	}

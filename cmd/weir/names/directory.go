@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/weir-store/weir/client"
+	"github.com/weir-store/weir/core/events/webhook"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/identity/identifier"
@@ -96,6 +97,9 @@ var (
 	keys = listOf(apikey.Mine,
 		func(string) (apikey.MineInput, bool) { return apikey.MineInput{Paging: full}, true },
 		func(k apikey.Issued, _ string) Entry { return Entry{ID: k.ID, Name: k.Name, ended: ended(k.Status)} })
+	webhooks = listOf(webhook.List,
+		func(string) (webhook.ListInput, bool) { return webhook.ListInput{Paging: full}, true },
+		func(w webhook.Webhook, _ string) Entry { return Entry{ID: w.ID, Name: w.Name} })
 	objectList = listOf(objects.List,
 		func(string) (objects.ListInput, bool) { return objects.ListInput{Order: "-created_at"}, true },
 		func(o objects.Object, _ string) Entry { return Entry{ID: o.ID} })
@@ -126,6 +130,7 @@ var directories = map[string]directory{
 	urn.PrefixService: {"principal", []lister{principals}, nil},
 	urn.PrefixRule:    {"rule", []lister{ruleList}, nil},
 	urn.PrefixKey:     {"API key", []lister{keys}, nil},
+	"whk":             {"webhook", []lister{webhooks}, nil},
 	urn.PrefixObject:  {"", []lister{objectList}, nil},
 }
 

@@ -83,7 +83,7 @@ func (in *input) Set(text string) error {
 		return err
 	}
 	one := []string{text}
-	if in.field.Elem.Form == op.FormString && (in.field.Elem.Name != "string" || len(in.field.Enum) > 0) { // ids, permissions and similar values contain no comma
+	if splitsAtCommas(in.field) {
 		one = strings.Split(text, ",")
 	}
 	for _, text := range one {
@@ -101,6 +101,12 @@ func (in *input) Set(text string) error {
 	in.text = text
 	in.json = slices.Concat([]byte{'['}, bytes.Join(in.elems, []byte{','}), []byte{']'})
 	return nil
+}
+
+// splitsAtCommas reports whether a list contains ids, permissions, types or similar words, and not
+// free texts.
+func splitsAtCommas(f *op.Field) bool {
+	return f.Elem.Form == op.FormString && (f.Elem.Name != "string" || len(f.Enum) > 0 || f.Name == "event_types" || f.Name == "target_types")
 }
 
 // items returns the content of a JSON array without its brackets, and any other value unchanged.

@@ -97,6 +97,7 @@ func TestInput(t *testing.T) {
 		{"names with commas", "role create --name a --permissions user.read,user.unlock --permissions org.read", "", "role.create", `{"name":"a","permissions":["user.read","user.unlock","org.read"]}`},
 		{"words with commas", "quota set org_1 --keys 2 --objects 3 --soft keys,objects", "", "quota.set", `{"id":"org_1","keys":2,"objects":3,"soft":["keys","objects"]}`},
 		{"scopes with commas", "key create ann --name a --scopes object.*,*.read", "", "key.create", `{"id":"ann","name":"a","scopes":["object.*","*.read"]}`},
+		{"types with commas", "webhook update whk_1 --event-types object.*,scope.* --target-types a,b", "", "webhook.update", `{"id":"whk_1","event_types":["object.*","scope.*"],"target_types":["a","b"]}`},
 		{"texts keep commas", "registry register --kind k --namespace n --name a --tags a,b", "", "registry.register", `{"kind":"k","namespace":"n","name":"a","tags":["a,b"]}`},
 		{"a change to a text", "org update org_1 --name null", "", "org.update", `{"id":"org_1","name":"null"}`},
 		{"a change to nothing", "org update org_1 --clear-name --clear-slug", "", "org.update", `{"id":"org_1","name":null,"slug":null}`},

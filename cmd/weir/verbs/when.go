@@ -78,7 +78,7 @@ func isPoint(f *op.Field) bool { return f.Name == "at" || f.Name == "times" }
 // countsBack reports whether a duration in a field means a time in the past. That is the case in
 // queries, and in commands for the start and the end of a period.
 func countsBack(o *op.Operation, f *op.Field) bool {
-	if o.Kind != op.KindCommand || f.Name == "since" || isPoint(f) {
+	if o.Kind != op.KindCommand || f.Name == "since" || f.Name == "from" || f.Name == "to" || isPoint(f) {
 		return true
 	}
 	_, period := o.Input.Field("since")
