@@ -61,9 +61,10 @@ func run(m *testing.M) (code int, err error) {
 	if out, err := exec.Command("go", append(build, "github.com/weir-store/weir/cmd/weir")...).CombinedOutput(); err != nil {
 		return 1, fmt.Errorf("build: %w\n%s", err, out)
 	}
-	if err := errors.Join(steal(filepath.Join(dir, "stolen")), openSite()); err != nil {
+	if err := errors.Join(steal(filepath.Join(dir, "stolen")), openSite(), openSink(filepath.Join(dir, "certificates"))); err != nil {
 		return 1, err
 	}
+	defer sink.Close()
 	server, err := post.open()
 	if err != nil {
 		return 1, err

@@ -13,7 +13,7 @@ import (
 var (
 	commands = regexp.MustCompile("(?s)```sh\n(.*?\n)```")
 	programs = regexp.MustCompile("(?s)```go\n(package main\n.*?\n)```")
-	ports    = regexp.MustCompile(`\b84[234][012]\b`)
+	ports    = regexp.MustCompile(`\b(84[234][012]|9000)\b`)
 )
 
 // guide returns the text of a page.
@@ -63,11 +63,7 @@ func runProgram(t *testing.T, page string) string {
 	if source == nil {
 		t.Fatal("the page has no program")
 	}
-	file := filepath.Join(t.TempDir(), "main.go")
-	if err := os.WriteFile(file, []byte(source[1]), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	c := exec.CommandContext(t.Context(), "go", "run", file)
+	c := exec.CommandContext(t.Context(), "go", "run", save(t, "main.go", source[1]))
 	c.Env = append(os.Environ(), "WEIR_SERVER="+cluster.Nodes()[0], "WEIR_TOKEN="+cluster.Root)
 	out, err := c.CombinedOutput()
 	if err != nil {

@@ -126,8 +126,8 @@ func TestMalformedInput(t *testing.T) {
 		t.Run(r.method+" "+r.path, func(t *testing.T) {
 			p := prober{r, chief, eve, map[string]bool{}}
 			p.parameters(t)
-			// Documents, probes and the callbacks of identity providers ignore unknown
-			// parameters.
+			// Documents, probes, inbound webhooks and the callbacks of identity providers ignore
+			// unknown parameters.
 			if p.strict() {
 				p.strays(t)
 				p.bodies(t)
@@ -151,7 +151,10 @@ type prober struct {
 	spoilt map[string]bool
 }
 
-func (p prober) strict() bool { return p.Extensions["x-operation"] != nil || p.path == "/v1/batch" }
+func (p prober) strict() bool {
+	name := p.Extensions["x-operation"]
+	return name != nil && name != "inbox.receive" || p.path == "/v1/batch"
+}
 
 func (p prober) ask(t *testing.T, who person, path string, body any, more ...string) answer {
 	t.Helper()
@@ -161,6 +164,9 @@ func (p prober) ask(t *testing.T, who person, path string, body any, more ...str
 func (p prober) refuse(t *testing.T, a answer, at string) {
 	t.Helper()
 	p.spoilt[at] = true
+	if at == ":Last-Event-ID" {
+		at = "?cursor" // which the header sets
+	}
 	refuses(t, a, at)
 }
 

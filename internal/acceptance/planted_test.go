@@ -2,6 +2,7 @@ package acceptance_test
 
 import (
 	"bytes"
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"io"
@@ -47,6 +48,11 @@ var (
 func (s *secrets) add(kind, secret string) {
 	if m := identified.FindStringSubmatch(secret); m != nil {
 		secret = m[1]
+	}
+	if encoded, ok := strings.CutPrefix(secret, "whsec_"); ok {
+		key, _ := base64.StdEncoding.DecodeString(encoded) // a malformed one has no key
+		s.add(kind, string(key))
+		secret = encoded
 	}
 	if len(secret) < beginning {
 		return

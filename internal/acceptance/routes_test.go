@@ -38,6 +38,10 @@ func routes(t *testing.T) []route {
 				t.Errorf("%s %s has no example of its body", method, path)
 			}
 		}
+		if strings.HasPrefix(path, "/v1/webhooks") && r.body["url"] != nil { // the nodes would call the example
+			r.body = maps.Clone(r.body)
+			r.body["url"] = sink.URL
+		}
 		all = append(all, r)
 	})
 	slices.SortFunc(all, func(a, b route) int { return strings.Compare(a.path+" "+a.method, b.path+" "+b.method) })
@@ -81,6 +85,9 @@ func (r route) fill(values map[string]string) string {
 // name and value.
 func (r route) query(more ...string) string {
 	all := url.Values{}
+	if r.path == "/v1/events/stream" { // it would not end
+		all.Set("until", "2020-01-01T00:00:00Z")
+	}
 	for _, p := range r.Parameters {
 		if value := example(p.Value); p.Value.In == "query" && value != "" && r.body[p.Value.Name] == nil {
 			all.Set(p.Value.Name, value)

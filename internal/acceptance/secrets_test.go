@@ -3,11 +3,15 @@ package acceptance_test
 import (
 	"context"
 	"fmt"
+	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+	"time"
+
+	"github.com/weir-store/weir/client/webhook"
 )
 
 // TestSecretsStaySecret sends tokens in wrong places while the nodes log at the most verbose
@@ -38,8 +42,51 @@ func TestSecretsStaySecret(t *testing.T) {
 			}
 		}
 	}
+	useWebhookSecrets(t, alice)
 	root().must(t, "GET", "/v1/audit/verify", nil)
 	traced.settled(t) // what it received is in a file too
+}
+
+// useWebhookSecrets uses the secrets and headers of a webhook and the secret of a source, and
+// checks that no query returns them.
+func useWebhookSecrets(t *testing.T, p person) {
+	t.Helper()
+	value := random()
+	planted.add("header of a webhook", value)
+	r := p.subscribe(t, object{"payload": "full", "event_types": []string{}, "headers": object{"X-Api-Key": value}}, func(_ context.Context, w http.ResponseWriter, m message) {
+		if found := planted.in(m.body); len(found) > 0 || m.header.Get("X-Api-Key") != value {
+			t.Errorf("%s lacks the header, or contains %v", m.Type, found)
+		}
+		if m.Type == "webhook.test" { // as error pages do
+			http.Error(w, "unknown key "+value, http.StatusForbidden)
+		}
+	})
+	for _, headers := range []object{{"Webhook-Id": value}, {"X-Api-Key": value + "\nx"}, {"X-Api-Key": strings.Repeat(value, 40)}} {
+		p.ask(t, "PATCH", r.route, object{"headers": headers}).is(t, 422, "validation-failed")
+	}
+	p.ask(t, "PATCH", r.route, object{"url": strings.Replace(sink.URL, "//", "//user:"+value+"@", 1)}).is(t, 422, "validation-failed")
+	p.must(t, "PATCH", r.route, object{"headers": object{"X-Api-Key": value, "Authorization": "Bearer " + value}})
+	p.must(t, "POST", r.route+"/secrets/rotate", object{}, "Idempotency-Key", "idempotency-"+random())
+
+	source := p.must(t, "POST", "/v1/inbox-sources", object{"name": "shop", "scope_id": p.scope(t, ""), "scheme": "standard", "secret": r.secret})["id"].(string)
+	signed, err := webhook.Sign([]string{r.secret}, "1", []byte("{}"), time.Now())
+	if err != nil {
+		t.Fatal(err)
+	}
+	planted.add("inbound signature", signed.Get("Webhook-Signature"))
+	var headers header
+	for name := range signed {
+		headers = append(headers, name, signed.Get(name))
+	}
+	person{}.ask(t, "POST", "/v1/inbox/"+source, `{"a":1}`, headers...).is(t, 401, "unauthenticated")
+	p.listedAs(t, r.route, person{}.must(t, "POST", "/v1/inbox/"+source, "{}", headers...)["event_id"].(string), "delivered")
+	p.listedAs(t, r.route, p.must(t, "POST", r.route+"/test", nil)["event_id"].(string), "dead")
+
+	for _, path := range []string{"/v1/webhooks", r.route, r.route + "/deliveries", "/v1/inbox-sources/" + source, "/v1/events?actor_id=" + p.id, "/v1/audit/entries?actor_id=" + p.id} {
+		if a := p.ask(t, "GET", path, nil); a.status != 200 || len(planted.in(a.body)) > 0 {
+			t.Errorf("%v contains %v", a, planted.in(a.body))
+		}
+	}
 }
 
 // TestSecretsAreFound checks that the search finds secrets.

@@ -51,6 +51,10 @@ func estate(t *testing.T) (owner person, things map[string]string) {
 	things["tup"] = id(root().must(t, "POST", "/v1/tuples", object{"subject_type": "usr", "subject_id": owner.id, "relation": "reader", "object_type": "doc", "object_id": uuid()}))
 	things["shr"], _ = application(t).shared(t, nil)
 	things["jtk"] = id(root().must(t, "POST", "/v1/cluster/join-tokens", object{"node_id": "n" + random()[:8], "ttl_seconds": 60}))
+	hook, _ := owner.webhook(t, sink.URL, nil)
+	things["whk"] = strings.TrimPrefix(hook, "/v1/webhooks/")
+	things["evt"] = first("/v1/events?target_id=" + things["obj"])
+	things["inb"] = id(owner.must(t, "POST", "/v1/inbox-sources", object{"name": "shop", "scope_id": things["scp"], "scheme": "standard"}))
 	support, _ := supporter(t)
 	things["imp"] = support.impersonate(t, owner.id, "read")
 	return owner, things
@@ -65,7 +69,7 @@ var (
 	// ofAnswer matches the parts that differ between equal responses: ids, times and counters.
 	ofAnswer = regexp.MustCompile(`[0-9a-f]{8}-[0-9a-f-]{27}|[0-9]+`)
 	// sealed matches a cursor, whose encryption differs for each page.
-	sealed = regexp.MustCompile(`(cursor(?:=|":"))[\w-]+`)
+	sealed = regexp.MustCompile(`(cursor(?:=|":")|\nid: )[\w-]+`)
 )
 
 // about returns the example of a route with other ids.
@@ -118,6 +122,7 @@ var everybodys = []string{
 	"PATCH /v1/auth/me", "POST /v1/auth/password/change", "POST /v1/auth/logout", "POST /v1/auth/account/disable", "DELETE /v1/auth/sessions",
 	"GET /v1/auth/api-keys", "POST /v1/auth/api-keys", "POST /v1/auth/api-keys/introspect", "GET /v1/auth/mfa", "POST /v1/auth/mfa/totp", "POST /v1/auth/mfa/recovery",
 	"GET /v1/auth/oidc/links", "POST /v1/auth/oidc/{provider}/link", "DELETE /v1/auth/oidc/{provider}/link",
+	"POST /v1/webhooks", "GET /v1/events/types", "GET /v1/events/stream",
 	"POST /v1/ids/encode", "POST /v1/ids/decode", "POST /v1/ids/validate",
 	"POST /v1/access/check", "POST /v1/access/explain", "POST /v1/authz/check", "POST /v1/authz/explain", "POST /v1/rules/evaluate", "POST /v1/rules/explain", "GET /v1/registry/kinds",
 	"GET /v1/audit/checkpoint", "GET /v1/audit/checkpoints", "GET /v1/audit/checkpoints/{size}", "GET /v1/audit/tile/{path}", "GET /v1/audit/keys", "GET /v1/audit/proof/inclusion", "GET /v1/audit/proof/consistency",
