@@ -278,7 +278,7 @@ func TestNotedEndsAreTraced(t *testing.T) {
 	}
 	s.Clock.Advance(2 * time.Hour)
 	must(t, s.Gateway.System(), tenancy.Expire, tenancy.ExpireInput{IDs: ids})
-	if left := s.Due(); len(left) != 0 {
+	if left := s.RunDeadlines("membership"); left != 0 {
 		t.Errorf("not noted: %v", left)
 	}
 	page, err := compliance.Run.Call(context.Background(), s.Admin(), compliance.RunInput{})
