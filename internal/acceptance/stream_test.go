@@ -27,10 +27,10 @@ type follower struct {
 	writer *client.Client
 }
 
-func newFollower(t *testing.T, nodes []string, token string) *follower {
+func newFollower(t *testing.T, nodes []string, token string, options ...client.Option) *follower {
 	t.Helper()
-	reader, err := client.New(nodes, token)
-	writer, other := client.New(nodes[1:], token, client.Attempts(100))
+	reader, err := client.New(nodes, token, options...)
+	writer, other := client.New(nodes[1:], token, append(options, client.Attempts(100))...)
 	if err := errors.Join(err, other); err != nil {
 		t.Fatal(err)
 	}
@@ -102,7 +102,7 @@ func TestStreamLeavesANodeThatIsCutOff(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = nodes.Close() })
-	f := newFollower(t, nodes.Nodes(), nodes.Root)
+	f := newFollower(t, nodes.Nodes(), nodes.Root, client.RoundTripper(nodes.Means().Transport))
 	for _, path := range [][2]int{{0, 1}, {1, 0}, {0, 2}, {2, 0}} {
 		if err := nodes.Means().Cut(path[0], path[1], lan.Path{Cut: true}); err != nil {
 			t.Fatal(err)
