@@ -71,9 +71,8 @@ type stream struct {
 	// ended is canceled by end, with the reason as its cause.
 	ended context.Context
 	end   context.CancelCauseFunc
-	// The monitor found that access lasts until validUntil in the state of checkedRevision.
-	checkedRevision uint64
-	validUntil      state.Time
+	// checked belongs to the monitor.
+	checked validity
 }
 
 func newStream(q query, a *authenticator) *stream {

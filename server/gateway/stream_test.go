@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/weir-store/weir/cluster"
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/fault"
@@ -133,6 +134,31 @@ func TestFeedEnds(t *testing.T) {
 			})
 		})
 	}
+}
+
+// electingLog rejects the next proposal if electing is set.
+type electingLog struct {
+	gateway.Log
+	electing atomic.Bool
+}
+
+func (l *electingLog) Propose(ctx context.Context, command []byte) (cluster.Reply, error) {
+	if l.electing.Swap(false) {
+		return nil, fault.New(fault.NoLeader, "the leader changes")
+	}
+	return l.Log.Propose(ctx, command)
+}
+
+func TestEndsAreRecordedWhenTheLeaderStops(t *testing.T) {
+	withStreams(t, func(t *testing.T, s *streamStore) {
+		log := &electingLog{Log: s}
+		s.Configure(func(c *gateway.Config) { c.Log = log })
+		s.ok(nil, s.open(s.Admin()).Close())
+		log.electing.Store(true)
+		if ends := s.ends(); len(ends) != 1 {
+			t.Errorf("the audit trail has %q", ends)
+		}
+	})
 }
 
 func TestBackupEndsWithThePermission(t *testing.T) {

@@ -41,6 +41,7 @@ type streamMonitor struct {
 	// rounds wakes feeds after a read round that began while they waited.
 	rounds, heartbeats *broadcast
 	requested, added   chan struct{}
+	checked            validity
 	lastRound          time.Time
 	stop               context.CancelFunc
 	running            sync.WaitGroup
@@ -212,19 +213,32 @@ func (m *streamMonitor) check(ctx context.Context) {
 		return // the next check follows soon, and feeds check each part themselves
 	}
 	defer s.close()
+	if m.checked.covers(s) { // a new stream changes the revision by its audit record
+		return
+	}
 	later := *s
 	later.time += state.Time(checkAhead.Microseconds())
+	m.checked = validity{s.head.Revision, later.time}
 	for _, st := range m.all() {
-		if st.checkedRevision == s.head.Revision && s.time < st.validUntil {
-			continue
+		if !st.checked.covers(s) {
+			st.checked = validity{}
+			if _, err := st.authorize(s); err != nil {
+				st.end(err)
+			} else if _, err := st.authorize(&later); err == nil {
+				st.checked = validity{s.head.Revision, later.time}
+			}
 		}
-		if _, err := st.authorize(s); err != nil {
-			st.end(err)
-		} else if _, err := st.authorize(&later); err == nil {
-			st.checkedRevision, st.validUntil = s.head.Revision, later.time
-		}
+		m.checked.until = min(m.checked.until, st.checked.until)
 	}
 }
+
+// validity is the result of a check: in the state of a revision, access lasts until a time.
+type validity struct {
+	revision uint64
+	until    state.Time
+}
+
+func (v validity) covers(s *openState) bool { return v.revision == s.head.Revision && s.time < v.until }
 
 // sleep returns after some time, or when the context ends.
 func sleep(ctx context.Context, d time.Duration) {

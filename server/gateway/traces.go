@@ -65,7 +65,9 @@ func (t *traceWriter) close() {
 	t.ended.Wait()
 	ctx, cancel := context.WithTimeout(context.Background(), tracePause)
 	defer cancel()
-	t.flush(ctx)
+	for !t.flush(ctx) && ctx.Err() == nil {
+		sleep(ctx, traceDelay) // a leader that stops has just caused an election
+	}
 }
 
 // commit returns when the records of a strict read are committed.
@@ -171,19 +173,20 @@ func (t *traceWriter) run() {
 
 // flush commits the waiting denials. Those that the log did not accept wait on. Those
 // that it may have accepted are not sent again, because they would be counted twice.
-func (t *traceWriter) flush(ctx context.Context) {
+func (t *traceWriter) flush(ctx context.Context) (done bool) {
 	var later []audit.Trace
 	for batch := range slices.Chunk(t.take(), maxTraces) {
 		later = append(later, t.send(ctx, batch)...)
 	}
 	if len(later) == 0 {
-		return
+		return true
 	}
 	for _, trace := range later {
 		t.keep(trace)
 	}
 	timer := time.AfterFunc(tracePause, func() { signal(t.wake) })
 	context.AfterFunc(ctx, func() { timer.Stop() })
+	return false
 }
 
 // send commits a batch and returns the denials to send again. A batch that is rejected
