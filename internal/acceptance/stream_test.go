@@ -30,7 +30,7 @@ type follower struct {
 func newFollower(t *testing.T, nodes []string, token string, options ...client.Option) *follower {
 	t.Helper()
 	reader, err := client.New(nodes, token, options...)
-	writer, other := client.New(nodes[1:], token, append(options, client.Attempts(100))...)
+	writer, other := client.New(nodes[1:], token, append(options, client.Attempts(100), client.AttemptTimeout(3*time.Second))...)
 	if err := errors.Join(err, other); err != nil {
 		t.Fatal(err)
 	}
@@ -109,6 +109,8 @@ func TestStreamLeavesANodeThatIsCutOff(t *testing.T) {
 		}
 	}
 	cut := time.Now()
-	f.expect(t, f.create(t), f.create(t))
+	first, second := f.create(t), f.create(t)
+	t.Log("created after", time.Since(cut))
+	f.expect(t, first, second)
 	t.Log("resumed after", time.Since(cut))
 }
