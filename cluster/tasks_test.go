@@ -35,7 +35,9 @@ func TestTasksRestartAfterAFailedTransfer(t *testing.T) {
 	w := newTestCluster(t)
 	w.form("a", "b", "c")
 	leader, next := w.leader(), w.follower()
-	eventually(t, "the tasks run", func() bool { return leader.tasks.Load()%2 == 1 && LeadingTerm(leader.Node) != 0 && LeadingTerm(next.Node) == 0 })
+	eventually(t, "the tasks run", func() bool {
+		return leader.tasks.Load()%2 == 1 && LeadingTerm(leader.Node) != 0 && LeadingTerm(next.Node) == 0
+	})
 	before, suspend := leader.tasks.Load(), leader.members.SuspendTasks
 	leader.members.SuspendTasks = func() func() {
 		w.stop(next) // after it was chosen

@@ -171,7 +171,8 @@ func (f *Changes) change(r *row) (c Change, ok bool) {
 		Action: chain.Text(r.Entry, fieldAction), Entity: chain.Text(r.Entry, fieldEntity),
 		TargetID: urn.ID(chain.Text(r.Entry, fieldTarget)), ActorID: urn.ID(chain.Text(r.Entry, fieldActor)),
 	}
-	return c, f.keep(&c)
+	wanted := f.keep(&c)
+	return c, wanted
 }
 
 // Visible reports whether the caller may see an entry.

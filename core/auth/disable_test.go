@@ -21,8 +21,8 @@ func TestDisableSoleOwner(t *testing.T) {
 	const bob urn.ID = "usr_01890a5d0c1e7000a0000000000000b1"
 	type made struct {
 		*testkit.Solo
-		ann, org, scope urn.ID
-		as              op.Runner
+		ann, org urn.ID
+		as       op.Runner
 	}
 	for _, row := range []struct {
 		name  string

@@ -124,7 +124,8 @@ func (in *CreateInput) validate() *fault.Fault {
 			named++
 		}
 	}
-	member, detail := "entry_id", ""
+	member := "entry_id"
+	var detail string
 	switch {
 	case named != 1:
 		detail = "specify either entry_id, or target and at, or request_id, or actor_id and since"

@@ -48,7 +48,7 @@ var RemoveMember = op.NewCommand(Ops, op.Spec[RemoveInput, Removed]{
 })
 
 // Remove is RemoveMember without its result.
-var Remove = op.Command[RemoveInput, op.Nothing]{Operation: RemoveMember.Operation}
+var Remove = op.Command[RemoveInput, op.Nothing](RemoveMember)
 
 // Leave ends all memberships of the caller in a scope.
 var Leave = op.NewCommand(Ops, op.Spec[ScopeInput, op.Nothing]{

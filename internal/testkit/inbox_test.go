@@ -69,7 +69,7 @@ func (s sender) post(want int, body string, headers ...string) op.JSON {
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	defer answer.Body.Close()
+	defer func() { _ = answer.Body.Close() }() // it is only read
 	out, err := io.ReadAll(answer.Body)
 	if err != nil || answer.StatusCode != want || want >= 400 && s.Length() != length {
 		s.t.Errorf("status %d, want %d; %d log entries; %s %v", answer.StatusCode, want, s.Length()-length, out, err)

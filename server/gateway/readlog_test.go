@@ -140,7 +140,7 @@ func TestReadsInListsAreReads(t *testing.T) {
 				do(t, objects.List.Call, l.bob, objects.ListInput{}) // the objects are recorded already
 				l.flush()
 			}
-			times := int(l.Length() - before)
+			times := l.Length() - before
 			lines := func(line string) []string { return slices.Repeat([]string{line}, times) }
 			once := []string{"bob object.list note 1"}
 			if mode == reads.Strict {

@@ -156,7 +156,7 @@ func TestNestedResultOfLongScan(t *testing.T) {
 	for i := range byte(100) {
 		put(1, 1, i)
 	}
-	if cached("computes") || cached("computes") || cached("loads") {
+	if first := cached("computes"); first || cached("computes") || cached("loads") {
 		t.Error("a result was cached before its prefix was watched")
 	}
 	if put(1, 2, 0); !cached("computes") || !cached("loads") {

@@ -171,11 +171,11 @@ func choose(found []Entry, noun string, r Reference) (urn.ID, error) {
 	case len(found) == 0:
 		return "", r.invalid("no "+noun+" that you can see has this ID or name", "check the spelling, or use the ID")
 	case len(found) > 1:
-		fix := "use one of the IDs:"
+		fix := []string{"use one of the IDs:"}
 		for _, e := range found[:min(len(found), maxListed)] {
-			fix += fmt.Sprintf("\n  %s  %s", e.ID, output.Clean(e.Name))
+			fix = append(fix, fmt.Sprintf("  %s  %s", e.ID, output.Clean(e.Name)))
 		}
-		return "", r.invalid(fmt.Sprintf("is the name of %d %ss", len(found), noun), fix)
+		return "", r.invalid(fmt.Sprintf("is the name of %d %ss", len(found), noun), strings.Join(fix, "\n"))
 	case !accepts(r.Prefixes, found[0].ID):
 		return "", r.invalid("is a principal with a custom ID, which does not work here or in organizations", "create the principal without --id")
 	}

@@ -91,5 +91,6 @@ func (t *Target) refresh(e Endpoint) (session.Tokens, error) {
 	if err != nil {
 		return tokens, err
 	}
-	return tokens, op.Unmarshal(reply.Output, &tokens)
+	err = op.Unmarshal(reply.Output, &tokens)
+	return tokens, err
 }

@@ -251,7 +251,7 @@ func (r *yamlReader) scalar(n *yaml.Node) error {
 		r.json.WriteString(strings.ToLower(n.Value))
 	case "!!int", "!!float":
 		if !number.MatchString(n.Value) {
-			return &lineError{n.Line, fmt.Sprintf("%s is not a decimal number; for a text, write it in quotes", n.Value)}
+			return &lineError{n.Line, n.Value + " is not a decimal number; for a text, write it in quotes"}
 		}
 		r.json.WriteString(n.Value)
 	case "!!str", "!!timestamp":

@@ -69,7 +69,7 @@ func TestSeveralObjects(t *testing.T) {
 		}
 		items := s.calls[0].Items
 		if len(s.calls) != 1 || len(items) != 2 || items[1].Op != "object.create" || string(items[1].Input) != `{"type":"b","data":{}}` {
-			t.Errorf("%s became %d calls, the first with %s", file, len(s.calls), items)
+			t.Errorf("%s became %d calls, the first with %v", file, len(s.calls), items)
 		}
 	}
 }
@@ -80,6 +80,6 @@ func TestSettingsApplyToEachObject(t *testing.T) {
 		t.Fatal(err)
 	}
 	if items := s.calls[0].Items; string(items[0].Input)+string(items[1].Input) != `{"owns_objects":true}{"owns_objects":false}` {
-		t.Errorf("sent %s", items)
+		t.Errorf("sent %v", items)
 	}
 }

@@ -192,7 +192,8 @@ func (l *pastReaders) list(at path, changes *audit.Changes, u *unfinished) bool 
 	if u.from != 0 {
 		l.v.AtRevision(audit.RevisionAt(l.v.Now, u.from), func(past state.View) { current.Why = t.question.Answer(l.v, past, u.from).Why })
 	}
-	for found, ended := true, false; found; {
+	var ended bool
+	for found := true; found; {
 		switch {
 		case t.answer.Allowed && current.From == 0:
 			current.From, current.Level, current.Why = t.at, t.answer.Level, t.answer.Why

@@ -14,11 +14,13 @@ var vectors = []struct {
 	secret, id, timestamp, signature, body string
 }{
 	{
-		Source{Scheme: HexHMAC, SignatureHeader: "Webhook-Signature"}, "It's a Secret to Everybody", "", "",
+		Source{Scheme: HexHMAC, SignatureHeader: "Webhook-Signature"},
+		"It's a Secret to Everybody", "", "",
 		"757107ea0eb2509fc211221cce984b8a37570b6d7586c22c46f4379c8b043e17", "Hello, World!",
 	},
 	{
-		Source{Scheme: Standard}, "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw", "msg_p5jXN8AQM9LWM0D4loKWxJek", "1614265330",
+		Source{Scheme: Standard},
+		"whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw", "msg_p5jXN8AQM9LWM0D4loKWxJek", "1614265330",
 		"v1,g0hM9SsE+OTPJTGt/tmIKtSyZlE3uFJELVlNIOLJ1OE=", `{"test": 2432232314}`,
 	},
 }

@@ -41,7 +41,8 @@ func findOwned(tx *op.Tx, action string, id urn.ID) (*Endpoint, error) {
 	if e.OwnerID != tx.Caller.ID {
 		return nil, e.denied(action, fault.New(fault.PermissionDenied, "only the owner of the webhook can do this; you can pause or archive it"))
 	}
-	return e, e.checkOpen(tx)
+	err = e.checkOpen(tx)
+	return e, err
 }
 
 // ownerFaults are the codes that findOwned returns.
