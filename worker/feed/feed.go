@@ -1,103 +1,67 @@
-// Package feed reads the audit trail in order, and waits for new entries.
+// Package feed reads the audit trail for background tasks that follow it from many positions.
 package feed
 
 import (
 	"context"
-	"sync"
 	"time"
 
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/audit/chain"
+	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/worker/runner"
 )
 
-// coalesce is the time within which published revisions wake a reader once.
-const coalesce = 10 * time.Millisecond
+const (
+	// cacheSize covers the entries that a new leader reads again for all positions.
+	cacheSize = 1 << 14
+	readAhead = 256
+)
 
-// cacheSize is the number of recent entries that readers share.
-const cacheSize = 4096
-
-// Feed reads the published trail of a node. Recent entries are read and parsed once for all readers, and a feed without
-// readers does no work. It is safe for concurrent use.
+// Feed caches entries and their events, so that each is parsed once for all positions. It belongs to one goroutine.
 type Feed struct {
-	store runner.Store
-
-	mu sync.Mutex // held while recent entries are read, so that other readers wait for them
-	// end is the end of the trail, read at the revision or later.
-	end      audit.Position
-	revision uint64
-	// recent contains entries of the incarnation of end, at their sequence modulo cacheSize.
-	recent [cacheSize]*chain.Entry
+	// The entries after Pruned and up to End can be read. Advance sets both.
+	Pruned uint64
+	End    audit.Position
+	items  []Item
 }
 
-// New returns the feed of a node.
-func New(s runner.Store) *Feed { return &Feed{store: s} }
+// Item is an entry of the trail. It is shared and must not be changed.
+type Item struct {
+	Entry *chain.Entry
+	Event *events.Event // nil if the entry has none
+}
 
-// Read returns up to limit entries after a position, or a gap. It waits until there is one of them. The entries must not be
-// changed.
-func (f *Feed) Read(ctx context.Context, after audit.Position, limit int) (audit.Span, error) {
-	for {
-		seen := f.store.Published()
-		s, recent, err := f.readRecent(seen, after, limit)
-		if err == nil && !recent {
-			s, err = f.readStored(after, limit)
-		}
-		if err != nil || s.Next != after {
-			return s, err
-		}
-		if err := f.store.WaitChange(ctx, seen); err != nil {
-			return s, err
-		}
-		runner.Sleep(ctx, coalesce)
+// New returns a feed without entries.
+func New() *Feed { return &Feed{items: make([]Item, cacheSize)} }
+
+// Advance extends the feed to the end of the trail in a view of the newest state.
+func (f *Feed) Advance(v state.View) {
+	if end := audit.End(v); end != f.End {
+		f.End, f.Pruned = end, audit.Pruned(v)
 	}
 }
 
-// readRecent reads through the cache. It returns false for a reader that is further behind, which must not delay the others.
-func (f *Feed) readRecent(revision uint64, after audit.Position, limit int) (s audit.Span, recent bool, err error) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	s.Next = after
-	if err := f.findEnd(revision); err != nil || after.Incarnation != f.end.Incarnation || after.Sequence+cacheSize < f.end.Sequence {
-		return s, false, err
-	}
-	for len(s.Entries) < limit && s.Next.Sequence < f.end.Sequence {
-		next := s.Next.Sequence + 1
-		if e := f.recent[next%cacheSize]; e != nil && e.Sequence == next {
-			s.Entries, s.Next.Sequence = append(s.Entries, e), next
-			continue
-		}
-		stored, err := f.readStored(s.Next, min(limit-len(s.Entries), cacheSize))
-		if err != nil || len(stored.Entries) == 0 { // a gap
-			return audit.Span{Next: after}, false, err
-		}
-		for _, e := range stored.Entries {
-			f.recent[e.Sequence%cacheSize] = e
+// At returns the entry with a sequence. The view must be that of the last Advance.
+func (f *Feed) At(v state.View, sequence uint64) Item {
+	item := &f.items[sequence%cacheSize]
+	if item.Entry == nil || item.Entry.Sequence != sequence {
+		for _, entry := range audit.After(v, audit.Position{Incarnation: f.End.Incarnation, Sequence: sequence - 1}, readAhead).Entries {
+			event, _ := events.Of(entry)
+			f.items[entry.Sequence%cacheSize] = Item{entry, event}
 		}
 	}
-	return s, true, nil
+	return *item
 }
 
-// findEnd updates the end of the trail, once for each revision.
-func (f *Feed) findEnd(revision uint64) error {
-	if revision <= f.revision {
-		return nil
-	}
-	return f.store.Look(func(v state.View) error {
-		end := audit.End(v)
-		if end.Incarnation != f.end.Incarnation {
-			clear(f.recent[:])
+// Watch signals revisions after seen on a buffered channel, at most once for each pause, until the context ends.
+func Watch(ctx context.Context, s runner.Store, seen uint64, pause time.Duration, changed chan<- struct{}) {
+	for s.WaitChange(ctx, seen) == nil {
+		seen = s.Published()
+		select {
+		case changed <- struct{}{}:
+		default:
 		}
-		f.end, f.revision = end, revision
-		return nil
-	})
-}
-
-func (f *Feed) readStored(after audit.Position, limit int) (audit.Span, error) {
-	s := audit.Span{Next: after}
-	err := f.store.Look(func(v state.View) error {
-		s = audit.After(v, after, limit)
-		return nil
-	})
-	return s, err
+		runner.Sleep(ctx, pause)
+	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/weir-store/weir/core/outbox"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/worker/feed"
 )
 
 const (
@@ -168,11 +169,11 @@ func (q *queue) conclude(d *delivery, o webhook.Outcome) {
 }
 
 // fill reads events from the trail. It reports whether it could read more.
-func (q *queue) fill(v *op.View, t *trail) (more bool) {
+func (q *queue) fill(v *op.View, t *feed.Feed) (more bool) {
 	if !q.sending() {
 		return false
 	}
-	if end := t.end.Sequence; q.live.behind(end) {
+	if end := t.End.Sequence; q.live.behind(end) {
 		q.live.fill(v, t, end, q.admit(v, nil))
 		skipped := q.live.position() - min(q.live.position(), q.stored.Position.Sequence)
 		q.news = q.news || skipped >= reportSkipped || skipped > 0 && v.Time-q.loadedAt >= day

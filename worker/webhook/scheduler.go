@@ -10,12 +10,12 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/events/webhook"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/worker/feed"
 	"github.com/weir-store/weir/worker/runner"
 )
 
@@ -24,7 +24,7 @@ type scheduler struct {
 	Config
 	sender   *sender
 	reporter *reporter
-	trail    trail
+	trail    *feed.Feed
 	// queues is ordered by the start of their last request, so that they take turns.
 	queues []*queue
 	byID   map[urn.ID]*queue
@@ -39,7 +39,7 @@ type scheduler struct {
 
 func newScheduler(c Config, s *sender, lag *atomic.Uint64) *scheduler {
 	return &scheduler{
-		Config: c, sender: s, reporter: newReporter(c.Store, c.ReportEvery), lag: lag,
+		Config: c, sender: s, reporter: newReporter(c.Store, c.ReportEvery), trail: feed.New(), lag: lag,
 		byID: map[urn.ID]*queue{}, perOwner: map[urn.ID]int{}, ended: make(chan *attempt, maxRequests),
 	}
 }
@@ -53,7 +53,8 @@ func (s *scheduler) run(ctx context.Context) error {
 		_ = s.collect() // the next run repeats cancelled attempts
 		s.reporter.flush(s.queues)
 	}()
-	changed := s.watch(ctx)
+	changed, seen := make(chan struct{}, 1), s.Store.Published()
+	s.goroutines.Go(func() { feed.Watch(ctx, s.Store, seen, s.ReportEvery/25, changed) })
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	for {
@@ -82,32 +83,17 @@ func (s *scheduler) run(ctx context.Context) error {
 	}
 }
 
-// watch returns a channel that receives a value after new revisions.
-func (s *scheduler) watch(ctx context.Context) <-chan struct{} {
-	changed, seen := make(chan struct{}, 1), s.Store.Published()
-	s.goroutines.Go(func() {
-		for s.Store.WaitChange(ctx, seen) == nil {
-			seen = s.Store.Published()
-			select {
-			case changed <- struct{}{}:
-			default:
-			}
-			runner.Sleep(ctx, s.ReportEvery/25)
-		}
-	})
-	return changed
-}
-
 // follow reads the new entries, and marks the queues whose stored state they may have changed.
 func (s *scheduler) follow(v *op.View) {
-	from, end := s.trail.end, audit.End(v)
+	from := s.trail.End
+	s.trail.Advance(v)
+	end := s.trail.End
 	if from == end {
 		return
 	}
-	s.trail.end, s.trail.pruned = end, audit.Pruned(v)
-	all := from.Sequence <= s.trail.pruned
+	all := from.Sequence <= s.trail.Pruned
 	for sequence := from.Sequence + 1; sequence <= end.Sequence && !all; sequence++ {
-		switch entry := s.trail.at(v, sequence).entry; entry.Entity {
+		switch entry := s.trail.At(v, sequence).Entry; entry.Entity {
 		case webhook.Entity:
 			s.invalidate(entry.TargetID)
 		case op.EntityScope:
@@ -153,7 +139,7 @@ func (s *scheduler) advance(ctx context.Context, v *op.View) time.Duration {
 			return false
 		}
 		before := s.running
-		due, lag = min(due, s.serve(ctx, v, q)), max(lag, q.lag(s.trail.end.Sequence))
+		due, lag = min(due, s.serve(ctx, v, q)), max(lag, q.lag(s.trail.End.Sequence))
 		if s.running > before {
 			served = append(served, q)
 		}
@@ -170,10 +156,10 @@ func (s *scheduler) advance(ctx context.Context, v *op.View) time.Duration {
 
 // serve reads events for a queue and starts its requests. It returns the time at which it needs another turn.
 func (s *scheduler) serve(ctx context.Context, v *op.View, q *queue) state.Time {
-	if q.sending() && q.live.read < s.trail.pruned {
-		s.Log.Warn("audit entries were pruned before a webhook read them", "webhook", q.id, "entries", s.trail.pruned-q.live.read)
+	if q.sending() && q.live.read < s.trail.Pruned {
+		s.Log.Warn("audit entries were pruned before a webhook read them", "webhook", q.id, "entries", s.trail.Pruned-q.live.read)
 	}
-	more, owner := q.fill(v, &s.trail), q.endpoint.OwnerID
+	more, owner := q.fill(v, s.trail), q.endpoint.OwnerID
 	for q.due <= v.Time && q.running < maxPerEndpoint && s.running < maxRequests && s.perOwner[owner] < maxPerOwner {
 		if a := q.next(v.Time); a != nil {
 			s.running++

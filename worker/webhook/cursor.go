@@ -3,42 +3,13 @@ package webhook
 import (
 	"slices"
 
-	"github.com/weir-store/weir/core/audit"
-	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/worker/feed"
 )
 
-const (
-	// cachedEntries covers the entries that a new leader reads again for all endpoints.
-	cachedEntries = 1 << 14
-	// readAtOnce limits the entries that one endpoint reads before the others have their turn.
-	readAtOnce = 256
-)
-
-// trail caches entries and their events, so that each is parsed once for all endpoints.
-type trail struct {
-	// The entries after pruned and up to end can be read.
-	pruned uint64
-	end    audit.Position
-	slots  [cachedEntries]slot
-}
-
-type slot struct {
-	entry *chain.Entry
-	event *events.Event // nil if the entry has none
-}
-
-func (t *trail) at(v state.View, sequence uint64) slot {
-	s := &t.slots[sequence%cachedEntries]
-	if s.entry == nil || s.entry.Sequence != sequence {
-		for _, entry := range audit.After(v, audit.Position{Incarnation: t.end.Incarnation, Sequence: sequence - 1}, readAtOnce).Entries {
-			event, _ := events.Of(entry)
-			t.slots[entry.Sequence%cachedEntries] = slot{entry, event}
-		}
-	}
-	return *s
-}
+// readAtOnce limits the entries that one endpoint reads before the others have their turn.
+const readAtOnce = 256
 
 // window limits the events of a cursor that are in memory.
 const window = 1024
@@ -53,11 +24,11 @@ type cursor struct {
 func (c *cursor) behind(end uint64) bool { return c.read < end && len(c.deliveries) < window }
 
 // fill reads some entries up to end, and adds the deliveries that admit returns.
-func (c *cursor) fill(v state.View, t *trail, end uint64, admit func(*events.Event) *delivery) {
-	c.read = max(c.read, t.pruned)
+func (c *cursor) fill(v state.View, t *feed.Feed, end uint64, admit func(*events.Event) *delivery) {
+	c.read = max(c.read, t.Pruned)
 	for end = min(end, c.read+readAtOnce); c.behind(end); {
 		c.read++
-		if event := t.at(v, c.read).event; event != nil {
+		if event := t.At(v, c.read).Event; event != nil {
 			if d := admit(event); d != nil {
 				c.deliveries = append(c.deliveries, d)
 			}
