@@ -16,7 +16,7 @@ type EventType struct {
 
 // EventTypes is the result of Types.
 type EventTypes struct {
-	Items []EventType `json:"items" doc:"all types"`
+	Items []EventType `json:"items" op:"max=1000" doc:"all types"`
 }
 
 // phrases end the descriptions of types whose word does not follow "was".

@@ -39,6 +39,7 @@ type parameter struct {
 }
 
 type schema struct {
+	MaxItems     *int   `json:"maxItems"`
 	Ref          string `json:"$ref"`
 	Type         types
 	Items        *schema

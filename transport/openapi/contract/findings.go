@@ -46,14 +46,14 @@ func (d *Document) Findings() []string {
 }
 
 // unboundedList reports whether a response is a list that grows with the stored data. Lists
-// with a truncation flag and paths to a root are bounded.
+// with a maximum length or a truncation flag, and paths to a root, are bounded.
 func (d *Document) unboundedList(o *operation) bool {
 	s := o.Responses["200"].Content["application/json"].Schema
 	if s != nil && s.Ref != "" {
 		s = d.schemas[s.name()]
 	}
 	up := slices.Contains([]string{"path", "ancestors", "chain"}, o.path[strings.LastIndex(o.path, "/")+1:])
-	return s != nil && s.Properties["items"] != nil && s.Properties["truncated"] == nil && !up
+	return s != nil && s.Properties["items"] != nil && s.Properties["items"].MaxItems == nil && s.Properties["truncated"] == nil && !up
 }
 
 // ambiguous reports whether one request can match both paths. A fixed segment may stand beside
