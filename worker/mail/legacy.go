@@ -20,8 +20,6 @@ const (
 	legacyEvery = time.Second
 )
 
-var errDrained = errors.New("mail: the legacy table is not used any more")
-
 // legacy sends the messages from before the feature level of the outbox. It counts their attempts in memory.
 type legacy struct {
 	*Sender
@@ -36,7 +34,7 @@ type retry struct {
 // runLegacy returns when the table is empty and can get no more messages.
 func (s *Sender) runLegacy(ctx context.Context) error {
 	l := &legacy{Sender: s, retries: map[urn.ID]retry{}}
-	if err := runner.OnChange(s.store, legacyEvery, l.step)(ctx); !errors.Is(err, errDrained) {
+	if err := runner.OnChange(s.store, legacyEvery, l.step)(ctx); !errors.Is(err, runner.ErrDone) {
 		return err
 	}
 	return nil
@@ -54,7 +52,7 @@ func (l *legacy) step(ctx context.Context) (next time.Time, err error) {
 			return at.After(now)
 		})
 		if len(due) == 0 && next.IsZero() && system.LevelOf(v) >= outbox.Since {
-			return errDrained
+			return runner.ErrDone
 		}
 		return nil
 	})

@@ -97,19 +97,14 @@ func (s *Server) connect(ctx context.Context) (*smtp.Client, error) {
 		return nil, fmt.Errorf("mail: %w", err)
 	}
 	secure := &tls.Config{ServerName: host, MinVersion: tls.VersionTLS12, RootCAs: s.Roots}
-	conn, err := new(net.Dialer).DialContext(ctx, "tcp", s.Address)
+	socket, err := new(net.Dialer).DialContext(ctx, "tcp", s.Address)
 	if err != nil {
 		return nil, fmt.Errorf("mail: %w", err)
 	}
-	context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Now()) }) // fails only if it is closed
-	name := s.ehlo(conn.LocalAddr())
-	if deadline, ok := ctx.Deadline(); ok {
-		if err := conn.SetDeadline(deadline); err != nil {
-			return nil, errors.Join(fmt.Errorf("mail: %w", err), conn.Close())
-		}
-	}
+	context.AfterFunc(ctx, func() { _ = socket.SetDeadline(time.Now()) }) // fails only if it is closed
+	conn, name := socket, s.ehlo(socket.LocalAddr())
 	if s.Security == TLS {
-		conn = tls.Client(conn, secure)
+		conn = tls.Client(socket, secure)
 	}
 	c, err := smtp.NewClient(conn, host)
 	if err != nil {
