@@ -4,9 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"log/slog"
-	"runtime/debug"
 	"sync"
 	"time"
 
@@ -92,18 +90,16 @@ func (r *Runner) supervise(ctx context.Context, t *tracked) {
 }
 
 // run runs a task once, and converts a panic to an error.
-func (r *Runner) run(ctx context.Context, t *tracked) (err error) {
+func (r *Runner) run(ctx context.Context, t *tracked) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	defer func() {
-		if p := recover(); p != nil {
-			err = fmt.Errorf("panic: %v", p)
-			r.log.Error("background task panicked", "task", t.Name, "stack", string(debug.Stack()))
-		}
-	}()
 	t.enter(running)
 	Report(ctx, nil)
-	return t.Run(ctx)
+	err := Recover(func() error { return t.Run(ctx) })
+	if p := (*panicError)(nil); errors.As(err, &p) {
+		r.log.Error("background task panicked", "task", t.Name, "stack", string(p.stack))
+	}
+	return err
 }
 
 // runUnlessPaused waits until the cluster is not paused, and runs a task until it is.
