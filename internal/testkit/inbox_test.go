@@ -111,7 +111,12 @@ func TestInboundRefusals(t *testing.T) {
 	s := newSender(t, githubSource)
 	sized := func(n int) string { return `{"a":"` + strings.Repeat("x", n-len(`{"a":""}`)) + `"}` }
 	nested := func(n int) string { return strings.Repeat(`{"a":`, n) + "1" + strings.Repeat("}", n) }
+	members := func(n int) string {
+		fifty := strings.ReplaceAll(nested(50), "a", "") + ","
+		return `{"a":[` + strings.Repeat(fifty, (n-1)/50) + nested((n-1)%50) + "]}"
+	}
 	for body, status := range map[string]int{
+		members(canon.MaxKeys - 3): 202, members(canon.MaxKeys - 2): 422,
 		sized(64 << 10): 202, sized(64<<10 + 1): 413, nested(63): 202, nested(64): 422, "\uFEFF{}": 202, `{"$result":[0,"id"]}`: 202,
 		"": 415, "a=1": 415, "{\"a\":\"\xff\"}": 415, "[]": 422, `{"a":"` + s.Root + `"}`: 422,
 	} {

@@ -56,8 +56,8 @@ func parseBody(body string) (op.JSON, error) {
 	if urn.ContainsToken(data) {
 		return nil, fault.New(fault.ValidationFailed, "the body must not contain bearer tokens or API keys of this cluster")
 	}
-	if _, f := canon.Canonical(slices.Concat([]byte("["), data, []byte("]"))); f != nil {
-		return nil, f // in the log, the body is nested one level deeper
+	if _, f := canon.Canonical(slices.Concat([]byte(`{"id":0,"message":0,"data":`), data, []byte("}"))); f != nil {
+		return nil, f // in the log, the members and the depth of the input count too
 	}
 	return data, nil
 }
