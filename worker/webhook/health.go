@@ -39,7 +39,7 @@ func (h *health) record(a *attempt, now state.Time) {
 		h.disable = webhook.Gone
 	case !h.unreachable():
 		h.count(a, now)
-	case now-h.FailingSince >= disableAfter:
+	case now-h.UnreachableSince >= disableAfter:
 		h.disable = webhook.Failing
 	case a.probe && status != 0:
 		h.rejectedProbes++

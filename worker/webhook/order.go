@@ -29,7 +29,10 @@ func (q *queue) next(now state.Time) *attempt {
 		return nil
 	}
 	q.running++
-	d.phase, q.due, q.started = running, 0, max(q.started, d.event.Sequence)
+	d.phase, q.due = running, 0
+	if !d.requested {
+		q.started = max(q.started, d.event.Sequence)
+	}
 	a := &attempt{queue: q, delivery: d, endpoint: q.endpoint, number: 1, reset: q.stored.Reset, probe: q.health.unreachable()}
 	if d.row != nil {
 		a.number += d.row.Attempt

@@ -160,7 +160,7 @@ func (s *scheduler) serve(ctx context.Context, v *op.View, q *queue) state.Time 
 		s.Log.Warn("audit entries were pruned before a webhook read them", "webhook", q.id, "entries", s.trail.Pruned-q.live.read)
 	}
 	more, owner := q.fill(v, s.trail), q.endpoint.OwnerID
-	for q.due <= v.Time && q.running < maxPerEndpoint && s.running < maxRequests && s.perOwner[owner] < maxPerOwner {
+	for q.due <= v.Time && q.running < maxPerEndpoint && s.perOwner[owner] < ownerShare*(maxRequests-s.running) {
 		if a := q.next(v.Time); a != nil {
 			s.running++
 			s.perOwner[owner]++

@@ -97,18 +97,20 @@ func (s *sender) decide(ctx context.Context, a *attempt) (*decision, error) {
 	return d, s.store.Leading(ctx, func(v *op.View) (err error) {
 		e, event := a.endpoint, a.delivery.event
 		d.revision, d.sealer = v.Revision(), v.Sealer
+		owner, allowed := e.OwnerView(v)
 		switch current, _ := webhook.Find(v, e.ID); {
 		case current.Version != e.Version:
 			return errChanged
 		case e.StatusIn(v) == webhook.Archived:
 		case !a.delivery.requested && !e.Matches(v, event):
 			d.result = webhook.Skipped
+		case !allowed || !webhook.Sees(owner, e.ID, event):
+		case !a.delivery.requested && !e.Matches(owner, event): // the scope filter must not reveal a share
+			d.result = webhook.Skipped
 		default:
-			if owner, ok := e.OwnerView(v); ok && webhook.Sees(owner, e.ID, event) {
-				var reads []op.Record
-				if d.body, err = e.body(owner, event, &reads); len(reads) > 0 {
-					d.recordReads = s.store.ReadRecorder(owner, webhook.Deliveries.Operation, reads)
-				}
+			var reads []op.Record
+			if d.body, err = e.body(owner, event, &reads); len(reads) > 0 {
+				d.recordReads = s.store.ReadRecorder(owner, webhook.Deliveries.Operation, reads)
 			}
 		}
 		return err

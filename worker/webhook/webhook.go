@@ -18,10 +18,11 @@ import (
 )
 
 const (
-	// maxRequests limits all running requests. The slow receivers of one owner cannot occupy all of them.
+	// maxRequests limits all running requests.
 	maxRequests    = 64
-	maxPerOwner    = 48
 	maxPerEndpoint = 4
+	// ownerShare limits the requests of an owner to a multiple of the free ones, so that slow receivers leave room for others.
+	ownerShare = 3
 
 	reportEvery = 250 * time.Millisecond
 )
