@@ -135,13 +135,19 @@ func (a *authenticator) inNewest(ctx context.Context, call *op.Call) (opened *op
 	return s, caller, nil
 }
 
-func (a *authenticator) callerIn(s *openState, call *op.Call) (caller op.Caller, f *fault.Fault) {
+// verify checks the token of a call.
+func (a *authenticator) verify(s *openState, call *op.Call) (impersonation.Claim, *fault.Fault) {
 	token, _ := urn.ParseToken(call.Token) // a malformed token is rejected like an unknown one
 	claim, f := apikey.VerifyToken(s.view, token, s.time)
+	return claimOf(a.catalog, call, claim), f
+}
+
+func (a *authenticator) callerIn(s *openState, call *op.Call) (caller op.Caller, f *fault.Fault) {
+	claim, f := a.verify(s, call)
 	if f != nil {
 		return op.Caller{}, f
 	}
-	if caller, f = impersonation.Authenticate(s.view, claimOf(a.catalog, call, claim), s.time); f == nil {
+	if caller, f = impersonation.Authenticate(s.view, claim, s.time); f == nil {
 		call.Principal = caller.Actor()
 		if caller.OnBehalfOf() != "" {
 			call.Under = caller.Impersonation

@@ -5,6 +5,7 @@ import (
 	"io"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/identity/impersonation"
 	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -42,7 +43,12 @@ func (g *Gateway) runStream(ctx context.Context, call *op.Call, o *op.Operation)
 	if err := session.StepUpPermitted(&v, decision); err != nil {
 		return nil, err
 	}
-	st := newStream(query{call: call, operation: o, caller: caller, in: in}, g.authenticator)
+	claim, f := g.authenticator.verify(s, call)
+	if f != nil {
+		return nil, f
+	}
+	claim.Ongoing = o.Feed == nil // a download cannot be resumed with a new token
+	st := newStream(query{call: call, operation: o, caller: caller, in: in}, claim)
 	if err := g.streams.add(st); err != nil {
 		return nil, err
 	}
@@ -67,7 +73,7 @@ func (g *Gateway) EndStreams() { g.streams.close() }
 // stream is the call of an open stream, of bytes or of items.
 type stream struct {
 	query
-	authenticator *authenticator
+	claim impersonation.Claim
 	// ended is canceled by end, with the reason as its cause.
 	ended context.Context
 	end   context.CancelCauseFunc
@@ -75,10 +81,10 @@ type stream struct {
 	checked validity
 }
 
-func newStream(q query, a *authenticator) *stream {
+func newStream(q query, claim impersonation.Claim) *stream {
 	call := *q.call // the stream outlives the call
 	q.call = &call
-	st := &stream{query: q, authenticator: a}
+	st := &stream{query: q, claim: claim}
 	st.ended, st.end = context.WithCancelCause(context.Background())
 	return st
 }
@@ -87,12 +93,11 @@ func newStream(q query, a *authenticator) *stream {
 // sees it.
 func (st *stream) authorize(s *openState) (v op.View, err error) {
 	defer state.Guard(&err)
-	call := *st.call // callerIn writes to it
-	caller, f := st.authenticator.callerIn(s, &call)
+	caller, f := impersonation.Authenticate(s.view, st.claim, s.time)
 	if f != nil {
 		return v, f
 	}
-	v = s.viewFor(caller, call.Trace)
+	v = s.viewFor(caller, st.call.Trace)
 	if f := st.operation.Authorize(v, st.in).Fault(st.operation.Need()); f != nil {
 		return v, f
 	}

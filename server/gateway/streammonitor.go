@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/worker/runner"
 )
 
 const (
@@ -173,7 +174,7 @@ func (m *streamMonitor) run(ctx context.Context) {
 			if m.confirm(ctx) {
 				close(round)
 			}
-			sleep(ctx, roundPause+time.Duration(m.count())*roundPausePerStream)
+			runner.Sleep(ctx, roundPause+time.Duration(m.count())*roundPausePerStream)
 		case <-ticker.C:
 			m.check(ctx)
 			if time.Since(m.lastRound) >= idleRoundInterval {
@@ -193,7 +194,7 @@ func (m *streamMonitor) confirm(ctx context.Context) bool {
 	trying, cancel := context.WithTimeout(ctx, max(quorumTimeout-time.Since(m.lastRound), checkInterval))
 	defer cancel()
 	defer func() { m.lastRound = time.Now() }()
-	for ; trying.Err() == nil; sleep(trying, confirmPause) {
+	for ; trying.Err() == nil; runner.Sleep(trying, confirmPause) {
 		if m.log.Confirm(trying) == nil {
 			return true
 		}
@@ -222,14 +223,22 @@ func (m *streamMonitor) check(ctx context.Context) {
 	for _, st := range m.all() {
 		if !st.checked.covers(s) {
 			st.checked = validity{}
-			if _, err := st.authorize(s); err != nil {
+			if err := checkAccess(st, s); err != nil {
 				st.end(err)
-			} else if _, err := st.authorize(&later); err == nil {
+			} else if checkAccess(st, &later) == nil {
 				st.checked = validity{s.head.Revision, later.time}
 			}
 		}
 		m.checked.until = min(m.checked.until, st.checked.until)
 	}
+}
+
+// checkAccess authorizes a stream. No request handler recovers from a panic here, and it must not stop the node.
+func checkAccess(st *stream, s *openState) error {
+	return runner.Recover(func() error {
+		_, err := st.authorize(s)
+		return err
+	})
 }
 
 // validity is the result of a check: in the state of a revision, access lasts until a time.
@@ -239,14 +248,6 @@ type validity struct {
 }
 
 func (v validity) covers(s *openState) bool { return v.revision == s.head.Revision && s.time < v.until }
-
-// sleep returns after some time, or when the context ends.
-func sleep(ctx context.Context, d time.Duration) {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
-	}
-}
 
 // broadcast wakes many goroutines by closing one channel.
 type broadcast struct {

@@ -13,6 +13,7 @@ import (
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/worker/runner"
 )
 
 const (
@@ -66,7 +67,7 @@ func (t *traceWriter) close() {
 	ctx, cancel := context.WithTimeout(context.Background(), tracePause)
 	defer cancel()
 	for !t.flush(ctx) && ctx.Err() == nil {
-		sleep(ctx, traceDelay) // a leader that stops has just caused an election
+		runner.Sleep(ctx, traceDelay) // a leader that stops has just caused an election
 	}
 }
 

@@ -159,6 +159,8 @@ type Claim struct {
 	Rotation              uint64
 	// Host is the owner of the key if it acts for another principal.
 	Host urn.ID
+	// Ongoing is set for a download that has begun. It lasts as long as the session.
+	Ongoing bool
 }
 
 // VerifyToken compares the token of a key or a session with the stored digests, and returns
@@ -222,7 +224,11 @@ func Authenticate(v state.View, claim Claim, t state.Time) (op.Caller, *fault.Fa
 // its scopes and its organization.
 func (claim *Claim) checkCredential(v state.View, owner urn.ID, t state.Time) (scopes []keyscope.Scope, org urn.ID, f *fault.Fault) {
 	if urn.IsValid(claim.Credential, urn.PrefixSession) {
-		scopes, f = session.Authenticate(v, claim.Credential, owner, claim.Rotation, t)
+		if claim.Ongoing {
+			scopes, f = session.Continue(v, claim.Credential, t)
+		} else {
+			scopes, f = session.Authenticate(v, claim.Credential, owner, claim.Rotation, t)
+		}
 		return scopes, "", f
 	}
 	c, ok := Find(v, claim.Credential)

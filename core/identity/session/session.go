@@ -179,6 +179,16 @@ func Authenticate(v state.View, id, principal urn.ID, rotation uint64, t state.T
 	return s.scopes(), s.checkOpen(v, t, s.LastSeenAt+accessFor)
 }
 
+// Continue is Authenticate for a request that has begun: it requires a valid session, whose
+// access token may have expired or been replaced since.
+func Continue(v state.View, id urn.ID, t state.Time) ([]keyscope.Scope, *fault.Fault) {
+	s, ok := find(v, id)
+	if !ok {
+		return nil, invalidToken()
+	}
+	return s.scopes(), s.checkOpen(v, t, s.until())
+}
+
 // invalidToken returns the fault for an access token that is invalid or was replaced by a
 // refresh.
 func invalidToken() *fault.Fault {
