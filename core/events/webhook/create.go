@@ -116,17 +116,16 @@ func (e *Endpoint) setScope(tx *op.Tx, id urn.ID) error {
 	return e.checkOpen(tx)
 }
 
-// checkRoom returns an error if a principal cannot have another endpoint.
+// checkRoom returns an error if a principal cannot have another endpoint. Those of archived scopes count: they keep
+// their progress, since a rollback can restore the scope.
 func checkRoom(v state.View, owner urn.ID) error {
 	n := 0
-	openByOwner.Scan(v, state.After("", key.WebhookOpen, string(owner))).Each(func(p *Progress) bool {
-		if e, ok := Find(v, p.ID); ok && e.StatusIn(v) != Archived {
-			n++
-		}
+	openByOwner.Scan(v, state.After("", key.WebhookOpen, string(owner))).Each(func(*Progress) bool {
+		n++
 		return n < maxPerOwner
 	})
 	if n == maxPerOwner {
-		return fault.New(fault.LimitExceeded, "a principal can have at most %d webhooks; archive one first", maxPerOwner)
+		return fault.New(fault.LimitExceeded, "a principal can have at most %d webhooks, including those of archived scopes; archive one first", maxPerOwner)
 	}
 	return nil
 }

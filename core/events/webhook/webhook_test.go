@@ -12,6 +12,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/outbox"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/server/gateway"
@@ -45,10 +46,21 @@ func TestRejectedInput(t *testing.T) {
 
 func TestLimitPerOwner(t *testing.T) {
 	s := testkit.New(t)
-	for n := 1; n <= 101; n++ {
+	scope, err := tenancy.Create.Call(t.Context(), s.Admin(), tenancy.CreateInput{Name: "old"})
+	first, created := webhook.Create.Call(t.Context(), s.Admin(), webhook.CreateInput{URL: url, ScopeID: scope.ID})
+	_, archived := s.Admin().Run(t.Context(), &op.Call{Op: "scope.archive", Input: fmt.Appendf(nil, `{"id":%q}`, scope.ID)})
+	if err := cmp.Or(err, created, archived); err != nil {
+		t.Fatal(err)
+	}
+	for n := 2; n <= 101; n++ {
 		if _, err := webhook.Create.Call(t.Context(), s.Admin(), webhook.CreateInput{URL: url}); fault.Is(err, fault.LimitExceeded) != (n > 100) {
 			t.Fatalf("webhook %d: %v", n, err)
 		}
+	}
+	_, archived = webhook.Archive.Call(t.Context(), s.Admin(), webhook.GetInput{ID: first.ID})
+	_, created = webhook.Create.Call(t.Context(), s.Admin(), webhook.CreateInput{URL: url})
+	if err := cmp.Or(archived, created); err != nil {
+		t.Errorf("in place of the webhook of an archived scope: %v", err)
 	}
 }
 
