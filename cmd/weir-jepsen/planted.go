@@ -44,7 +44,7 @@ var mutants = []mutant{
 	{
 		name: "older-access", says: "access is decided at an earlier revision than the data",
 		file:  "server/gateway/query.go",
-		edits: []edit{{"decision := o.Authorize(v, in)", "decision := earlier(s, v, o, in)"}},
+		edits: []edit{{"decision := o.Authorize(authorizing, in)", "decision := earlier(s, authorizing, o, in)"}},
 		more: `
 func earlier(s *openState, v op.View, o *op.Operation, in any) (d *op.Decision) {
 	newest := v.Now.Revision()
@@ -64,7 +64,7 @@ func earlier(s *openState, v op.View, o *op.Operation, in any) (d *op.Decision) 
 		name: "cache", says: "access decisions are cached without regard to the revision",
 		file: "server/gateway/query.go",
 		edits: []edit{
-			{"decision := o.Authorize(v, in)", "decision := cached(v, o, in)"},
+			{"decision := o.Authorize(authorizing, in)", "decision := cached(authorizing, o, in)"},
 			{"\t\"strconv\"\n", "\t\"strconv\"\n\t\"sync\"\n"},
 		},
 		more: `
