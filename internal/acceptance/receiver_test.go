@@ -3,14 +3,9 @@ package acceptance_test
 import (
 	"context"
 	"encoding/json"
-	"encoding/pem"
-	"errors"
 	"io"
 	"maps"
 	"net/http"
-	"net/http/httptest"
-	"os"
-	"path/filepath"
 	"slices"
 	"sync"
 	"testing"
@@ -18,21 +13,6 @@ import (
 
 	reference "github.com/standard-webhooks/standard-webhooks/libraries/go"
 )
-
-// sink accepts the requests of webhooks that tests create in passing.
-var sink *httptest.Server
-
-// openSink starts sink, and lets nodes call it and the other receivers, which have the same
-// certificate.
-func openSink(certificates string) error {
-	sink = httptest.NewTLSServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
-	return errors.Join(
-		os.Mkdir(certificates, 0o700),
-		os.WriteFile(filepath.Join(certificates, "receiver.pem"), pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: sink.Certificate().Raw}), 0o600),
-		os.Setenv("SSL_CERT_DIR", certificates+":"+os.Getenv("SSL_CERT_DIR")),
-		os.Setenv("WEIR_OUTBOUND_ALLOW", "127.0.0.1/32"),
-	)
-}
 
 // message is a request to a receiver.
 type message struct {
@@ -72,7 +52,7 @@ type responder func(context.Context, http.ResponseWriter, message)
 func (p person) subscribe(t *testing.T, settings object, respond responder) *receiver {
 	t.Helper()
 	r := new(receiver)
-	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
+	server, err := serveReceiver(sink.TLS, func(w http.ResponseWriter, req *http.Request) {
 		ctx, cancel := context.WithCancel(req.Context())
 		defer cancel()
 		defer context.AfterFunc(t.Context(), cancel)()
@@ -94,7 +74,10 @@ func (p person) subscribe(t *testing.T, settings object, respond responder) *rec
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		r.messages = append(r.messages, m)
-	}))
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
 	t.Cleanup(server.Close)
 	r.route, r.secret = p.webhook(t, server.URL, settings)
 	return r

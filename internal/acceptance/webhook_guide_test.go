@@ -4,6 +4,8 @@ import (
 	"context"
 	"net"
 	"net/http"
+	"net/http/httputil"
+	"net/url"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -74,7 +76,13 @@ func tryReceiver(t *testing.T, command func(port, secret string) *exec.Cmd) *pro
 	alice, address := newcomer(t, "alice"), free(t, 1)[0]
 	_, port, _ := net.SplitHostPort(address)
 	program := process.New("receiver", "http://"+address, filepath.Join(t.TempDir(), "output"))
-	route, secret := alice.webhook(t, program.URL, nil)
+	// The programs listen on 127.0.0.1, which the nodes of these tests may not call.
+	proxy, err := serveReceiver(sink.TLS, httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: address}).ServeHTTP)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(proxy.Close)
+	route, secret := alice.webhook(t, proxy.URL, nil)
 	c := command(port, secret)
 	c.Env = append(os.Environ(), "WEBHOOK_SECRET="+secret)
 	if err := program.Start(c); err != nil {
