@@ -59,6 +59,7 @@ func useWebhookSecrets(t *testing.T, p person) {
 		}
 		if m.Type == "webhook.test" { // as error pages do
 			http.Error(w, "unknown key "+value, http.StatusForbidden)
+			return
 		}
 	})
 	for _, headers := range []object{{"Webhook-Id": value}, {"X-Api-Key": value + "\nx"}, {"X-Api-Key": strings.Repeat(value, 40)}} {

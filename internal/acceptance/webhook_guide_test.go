@@ -63,7 +63,7 @@ func save(t *testing.T, name, content string) string {
 func saveReceiver(t *testing.T, language, port string) string {
 	t.Helper()
 	source := regexp.MustCompile("(?s)```" + language + "\n(.*?)```").FindStringSubmatch(guide(t, eventsPage))
-	if source == nil || strings.Count(source[1], "\n") >= 30 {
+	if len(source) < 2 || strings.Count(source[1], "\n") >= 30 {
 		t.Fatal("the page has no receiver of less than 30 lines in ", language)
 	}
 	return save(t, "main."+language, strings.ReplaceAll(source[1], "9000", port))

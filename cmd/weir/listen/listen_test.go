@@ -20,7 +20,7 @@ func TestSecretFile(t *testing.T) {
 	for content, want := range map[string]string{
 		secret: secret,
 		"\uFEFF" + secret + "\r\n\r\n" + otherSecret: secret + " " + otherSecret,
-		" \n":                "is empty",
+		"\t \n":              "is empty",
 		"\xFF\xFEw\x00":      "is UTF-16 text; save it as UTF-8",
 		"\nsecret " + secret: "line 2 is not a secret",
 	} {
