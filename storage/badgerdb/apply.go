@@ -54,6 +54,7 @@ func (g *generation) write(b *storage.Batch, last uint64) error {
 	if maxCount, maxSize := g.opts.limits(); int64(count) >= maxCount || int64(size) >= maxSize {
 		return fmt.Errorf("%w: %d writes, %d bytes", ErrTooLarge, count, size)
 	}
+	g.pacer.noteWrite()
 	l := loader{
 		batch: g.db.NewManagedWriteBatch(), arena: make([]byte, 0, size),
 		entries: make([]badger.Entry, 0, count), limit: g.db.Opts().ValueThreshold,

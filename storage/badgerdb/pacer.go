@@ -27,6 +27,7 @@ type pacer struct {
 	db      atomic.Pointer[badger.DB] // nil until it is open
 	turn    sync.Mutex                // held during a pause, so that concurrent compactions share the rate
 	paused  atomic.Int64              // number of pauses
+	written atomic.Bool               // whether a batch was written since the last pause began
 	stopped chan struct{}
 }
 
@@ -40,7 +41,11 @@ func (p *pacer) start(db *badger.DB) { p.db.Store(db) }
 // stop ends all pauses. Closing a handle waits for its compactions.
 func (p *pacer) stop() { close(p.stopped) }
 
-// Debugf pauses a compaction that has finished a table.
+// noteWrite records that a batch is written.
+func (p *pacer) noteWrite() { p.written.Store(true) }
+
+// Debugf pauses a compaction that has finished a table, if the engine is busy. Otherwise it should finish soon: Badger frees
+// the buffers of its tables only while no compaction runs.
 func (p *pacer) Debugf(format string, _ ...any) {
 	db := p.db.Load()
 	if db == nil || !strings.Contains(format, tableMerged) {
@@ -48,6 +53,9 @@ func (p *pacer) Debugf(format string, _ ...any) {
 	}
 	p.turn.Lock()
 	defer p.turn.Unlock()
+	if !p.written.Swap(false) {
+		return
+	}
 	p.paused.Add(1)
 	select {
 	case <-time.After(pauseAt(db.Levels()[0].NumTables)):

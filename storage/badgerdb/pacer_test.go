@@ -31,6 +31,18 @@ func TestOnlyServingEnginesPaceCompactions(t *testing.T) {
 	}
 }
 
+func TestNoPauseWithoutWrites(t *testing.T) {
+	d := openDB(t, t.TempDir(), Options{MemTableSize: 1 << 20, Serving: true})
+	defer closeDB(t, d)
+	compacted(t, d, 1, 1)
+	for range 3 {
+		d.current.pacer.Debugf(tableMerged)
+	}
+	if n := d.current.pacer.paused.Load(); n != 1 {
+		t.Errorf("%d pauses after one write", n)
+	}
+}
+
 // fillTables writes 30 MB, and checks that all rows are stored.
 func fillTables(t *testing.T, d *DB) {
 	t.Helper()
