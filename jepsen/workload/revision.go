@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"fmt"
 	"math/rand/v2"
+	"regexp"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -229,6 +230,9 @@ func (w *Past) note(r *rand.Rand, q question) {
 	}
 }
 
+// newMembers matches the members of reasons that nodes up to 84b146e do not return during an upgrade.
+var newMembers = regexp.MustCompile(`"(membership|projection)_id":"\w+",`)
+
 // ask makes one call on one node; how selects the change of the share.
 func (w *Past) ask(ctx context.Context, node, client int, e *sharedObject, in model.RevisionInput, how int) history.Outcome {
 	runner := &recordingRunner{Runner: w.cluster.at(node, w.owner), change: func(c *op.Call) {
@@ -248,7 +252,7 @@ func (w *Past) ask(ctx context.Context, node, client int, e *sharedObject, in mo
 		switch {
 		case err != nil:
 		case in.At > 0:
-			out.Digest = digest(runner.reply.Output)
+			out.Digest = digest(newMembers.ReplaceAll(runner.reply.Output, nil))
 		default:
 			e.mu.Lock()
 			defer e.mu.Unlock()
