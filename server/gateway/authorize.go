@@ -210,7 +210,7 @@ func (a *authorizer) externalAction(ctx context.Context, call *op.Call, c *comma
 // Only the code shows that, because a caller may not learn more.
 func (a *authorizer) countDenied(caller op.Caller, f *fault.Fault) {
 	if f.Code == fault.PermissionDenied || f.Code == fault.InsufficientScope || f.Code == fault.NotFound {
-		a.denied.Spend(ratelimit.Of(string(caller.Actor())), loggedDenials, 1, a.clock())
+		a.spendDenials(caller.Actor(), 1)
 	}
 }
 
@@ -220,7 +220,12 @@ func (a *authorizer) countDenied(caller op.Caller, f *fault.Fault) {
 var loggedDenials = ratelimit.Rate{Units: 10, Window: time.Second}
 
 // exceeded reports whether the next denial of a principal must stay out of the log.
-func (a *authorizer) exceeded(actor urn.ID) bool {
-	left, _, _ := a.denied.Spend(ratelimit.Of(string(actor)), loggedDenials, 0, a.clock())
-	return left == 0
+func (a *authorizer) exceeded(actor urn.ID) bool { return a.spendDenials(actor, 0) == 0 }
+
+// spendDenials counts denials of a principal, and returns how many more can enter the log. Each ten seconds have their own
+// budget: a single one would stay exhausted for as long as the clock was set back.
+func (a *authorizer) spendDenials(actor urn.ID, n int64) (left int64) {
+	now := a.clock()
+	left, _, _ = a.denied.Spend(ratelimit.Of(string(actor))+ratelimit.Key(now.Unix()/10), loggedDenials, n, now)
+	return left
 }

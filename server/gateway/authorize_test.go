@@ -46,4 +46,10 @@ func TestDenialsDoNotFillTheLog(t *testing.T) {
 	if s.Length() == before {
 		t.Error("a denial in the next second has no log entry")
 	}
+	s.Clock.Advance(-time.Hour)
+	before = s.Length()
+	attack()
+	if s.Length() == before {
+		t.Error("a denial after the clock was set back has no log entry")
+	}
 }
