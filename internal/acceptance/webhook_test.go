@@ -50,7 +50,7 @@ func TestA5_01SignedDelivery(t *testing.T) {
 	if err := errors.Join(err, json.Unmarshal(event.Target, &target)); err != nil || target.Data.Title != "<Größe>" || !m.signedWith(full.secret) {
 		t.Errorf("full payload %s: %v", m.body, err)
 	}
-	alice.must(t, "PUT", "/v1/objects/"+id, object{"data": object{"title": strings.Repeat("x", 64<<10)}})
+	alice.must(t, "PUT", "/v1/objects/"+id, object{"data": object{"title": strings.Repeat("a title ", 8<<10)}})
 	m = full.await(t, id, 3)
 	if event, err := webhook.Verify([]string{full.secret}, m.header, m.body, m.arrived); err != nil || !event.Truncated || event.Target != nil {
 		t.Errorf("large payload %.500s: %v", m.body, err)
