@@ -118,5 +118,5 @@ issues:
   max-same-issues: 0
 
 run:
-  timeout: 10m
+  timeout: 20m # CI runs it at a low priority beside the tests
   concurrency: 2

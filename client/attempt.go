@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
@@ -61,7 +62,8 @@ func (c *Client) attempt(ctx context.Context, q *request) (*op.Reply, error) {
 // isRetryable reports whether a retry, possibly on another server, can have a different result.
 func isRetryable(f *fault.Fault) bool {
 	info, _ := fault.Lookup(f.Code)
-	return info.Retryable
+	// A node that lists endpoints has tried each of them for a connector, and has stored nothing.
+	return info.Retryable && !slices.ContainsFunc(f.Members, func(m fault.Member) bool { return m.Name == "endpoints" })
 }
 
 // mayHaveTakenEffect reports whether the attempt may have taken effect: the connection was lost after the

@@ -141,6 +141,7 @@ func TestAttempts(t *testing.T) {
 		{"told to wait", three, []step{waiting, created}, create, "ab", "", 7 * time.Second, 7*time.Second + 25*time.Millisecond},
 		{"a server that says nothing", three, []step{silent, created}, create, "ab", "", 35 * time.Second, 35 * time.Second},
 		{"refused for good", three, []step{conflict}, create, "a", fault.VersionConflict, 0, 0},
+		{"a partner is unreachable", three, []step{problem(fault.New(fault.DependencyUnavailable, "closed").With("endpoints", []string{"b:1"}))}, create, "a", fault.DependencyUnavailable, 0, 0},
 		{"refused after an attempt that broke", three, []step{broken, conflict}, create, "ab", fault.VersionConflict, 0, 0},
 		{"a command is never done", three[:1], []step{refused}, create, "aaaaaaaaaa", fault.DependencyUnavailable, time.Second, 10 * time.Second},
 		{"a command breaks and is never done", three[:1], []step{broken, noLeader}, create, "aaaaaaaaaa", fault.OutcomeUnknown, time.Second, 10 * time.Second},

@@ -23,6 +23,7 @@ const (
 	methodReport  = "pulse"
 	methodScrub   = "scrub"
 	methodManage  = "manage"
+	methodAsk     = "ask"
 )
 
 // Propose has a command applied and returns its reply, from any node. An error is a fault of
@@ -78,6 +79,11 @@ func behind(err error) error {
 	return nil
 }
 
+// Ask returns the result of Config.Answer on another member. A member without it returns the fault feature-level.
+func Ask(ctx context.Context, n *Node, m Member, question []byte) ([]byte, error) {
+	return n.client.Call(ctx, m.Server, methodAsk, question)
+}
+
 // handlers returns the handlers of calls from other nodes.
 func (n *Node) handlers() map[string]forward.Handler {
 	handlers := map[string]forward.Handler{
@@ -115,6 +121,9 @@ func (n *Node) handlers() map[string]forward.Handler {
 			}
 			return json.Marshal(n.scrubHere(r.Start))
 		}),
+	}
+	if answer := n.config.Answer; answer != nil {
+		handlers[methodAsk] = forMembers(n.group, func(ctx context.Context, _ string, question []byte) ([]byte, error) { return answer(ctx, question) })
 	}
 	for method, handler := range n.consistency.Handlers() {
 		handlers[method] = forMembers(n.group, handler)

@@ -52,8 +52,7 @@ type Config struct {
 	Machine func(storage.Engine) (Machine, error)
 	// Weigh returns the space that a command needs; nil if all of them add data.
 	Weigh func(command []byte) disk.Weight
-	// Tell returns what the layers above report to other nodes, as JSON; nil for nothing.
-	Tell func() json.RawMessage
+	Exchange
 	Measures
 	// Store opens the log and the votes; nil for the kind in Tuning.
 	Store func(dir string) (raftlog.Store, error)
@@ -219,4 +218,12 @@ func (t Tuning) raftConfig(id raft.ServerID, notify chan<- bool, log hclog.Logge
 	c.NoSnapshotRestoreOnStart = true // the state is on disk already
 	c.NoLegacyTelemetry = true
 	return c
+}
+
+// Exchange is how the layers above talk to those on other nodes.
+type Exchange struct {
+	// Tell returns what the layers above report to other nodes, as JSON; nil for nothing.
+	Tell func() json.RawMessage
+	// Answer answers a question that the layers above on another member pass to Ask; nil for none.
+	Answer func(ctx context.Context, question []byte) ([]byte, error)
 }

@@ -75,6 +75,11 @@ func TestClaimsOfRemoval(t *testing.T) {
 			return row.by.removal.Without(row.of.Node.dir.Server) > 0 == row.claimed
 		})
 	}
+	// A member with a configuration from before a node has joined does not contain it either.
+	b := w.nodes["b"]
+	if b.removal.Learn(1); b.removal.Removed() {
+		t.Error("an old configuration has removed a member")
+	}
 	// Gossip and configuration may lead to another node, whose answers do not count.
 	for _, id := range []raft.ServerID{w.nodes["b"].Node.dir.Server, "a.01234567"} {
 		conn, err := a.mux.Dial(t.Context(), forwardProtocol, "d", string(id), a.peers.Expect(id, "d", membership.Any))

@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/auth"
 	"github.com/weir-store/weir/core/auth/oidc"
 	"github.com/weir-store/weir/core/compliance"
+	"github.com/weir-store/weir/core/connector/exchange"
 	"github.com/weir-store/weir/core/deadline"
 	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/events/inbox"
@@ -23,6 +24,9 @@ import (
 	"github.com/weir-store/weir/core/identity/relation"
 	"github.com/weir-store/weir/core/identity/role"
 	"github.com/weir-store/weir/core/identity/session"
+	"github.com/weir-store/weir/core/notifications/email"
+	"github.com/weir-store/weir/core/notifications/rule"
+	"github.com/weir-store/weir/core/notifications/template"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/outbox"
@@ -31,6 +35,8 @@ import (
 	"github.com/weir-store/weir/core/rules"
 	"github.com/weir-store/weir/core/rules/quota"
 	"github.com/weir-store/weir/core/rules/ratelimit"
+	"github.com/weir-store/weir/core/scheduling"
+	"github.com/weir-store/weir/core/scheduling/job"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/temporal"
 	"github.com/weir-store/weir/core/tenancy"
@@ -76,13 +82,21 @@ func Sets() []*op.Set {
 		review.Ops,
 		reads.Ops,
 		witness.Ops,
+		witness.Logs,
 		audit.Ops,
 		audit.Holds,
 		temporal.Ops,
 		temporal.Rollbacks,
+		job.Ops,
+		job.Queues,
+		scheduling.Ops,
+		exchange.Ops,
 		events.Ops,
 		webhook.Ops,
 		inbox.Ops,
+		rule.Ops,
+		email.Ops,
+		template.Ops,
 		compliance.Ops,
 	}
 }

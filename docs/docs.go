@@ -6,5 +6,5 @@ import "embed"
 
 // Files has the folders guide and reference.
 //
-//go:embed guide/*.md reference/*.md
+//go:embed guide/*.md guide/*.png reference/*.md
 var Files embed.FS

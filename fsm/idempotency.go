@@ -81,6 +81,10 @@ func (m *Machine) storeResult(tx *state.Tx, c *entry.Command, out *entry.Outcome
 	if c.Idempotency == nil {
 		return
 	}
+	o, known := m.catalog.Lookup(c.Operation())
+	if known && o.Waiting != nil && string(out.Outputs[0]) == op.NoItems {
+		return
+	}
 	m.seen.add(c.Idempotency.Key, tx.Time())
 	first := &storedResult{
 		Key: c.Idempotency.Key, Digest: c.Idempotency.Digest, At: tx.Time(),
@@ -89,7 +93,7 @@ func (m *Machine) storeResult(tx *state.Tx, c *entry.Command, out *entry.Outcome
 	put := results.Put
 	if tx.Head().Format >= sinceDaily {
 		put = dailyResults.Insert
-		if o, ok := m.catalog.Lookup(c.Operation()); ok && o.Rebuild != nil {
+		if known && o.Rebuild != nil {
 			first.Entity = op.OutputID(out.Outputs[0])
 			m.fresh[out.Revision] = out.Outputs
 			put(tx, first)

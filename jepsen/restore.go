@@ -1,15 +1,11 @@
 package jepsen
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"net/http"
-	"os"
-	"os/exec"
 	"path/filepath"
-	"syscall"
 	"time"
 
 	"github.com/weir-store/weir/client"
@@ -46,9 +42,10 @@ func Restore(ctx context.Context, c *Config, times int) (report *Restoration, er
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, nodes.Close()) }()
+	processes, _ := nodes.(*nemesis.Processes) // nodes on the loopback interface are processes
 	report = &Restoration{Times: times, Chain: Chain{Valid: true}}
 	for report.Restored < times {
-		r := &restore{Config: c, nodes: nodes, root: root, place: filepath.Join(c.Dir, fmt.Sprintf("backup-%d", report.Restored+1))}
+		r := &restore{nodes: processes, root: root, place: filepath.Join(c.Dir, fmt.Sprintf("backup-%d", report.Restored+1))}
 		wrong, err := r.run(ctx)
 		if err != nil {
 			return report, err
@@ -66,8 +63,7 @@ func Restore(ctx context.Context, c *Config, times int) (report *Restoration, er
 
 // restore is one round.
 type restore struct {
-	*Config
-	nodes       nemesis.Cluster
+	nodes       *nemesis.Processes
 	root, place string
 }
 
@@ -81,7 +77,7 @@ func (r *restore) run(ctx context.Context) (wrong []string, err error) {
 	if err != nil {
 		return nil, fmt.Errorf("jepsen: make an object: %w", err)
 	}
-	if err := r.runWeir(ctx, "backup", "create", r.place); err != nil {
+	if err := r.nodes.Backup(ctx, r.place); err != nil {
 		return nil, err
 	}
 	for range 20 { // more than the restored cluster writes
@@ -90,7 +86,7 @@ func (r *restore) run(ctx context.Context) (wrong []string, err error) {
 		}
 	}
 	lost := before.Revision()
-	if err := r.replace(ctx); err != nil {
+	if err := r.nodes.Restore(ctx, r.place); err != nil {
 		return nil, err
 	}
 	waiting, cancel := context.WithTimeout(ctx, 20*time.Second)
@@ -114,44 +110,4 @@ func (r *restore) run(ctx context.Context) (wrong []string, err error) {
 		wrong = append(wrong, fmt.Sprintf("version %d of lost content overwrites another: %v", o.Version, err))
 	}
 	return wrong, nil
-}
-
-// replace kills all nodes, deletes their data, and restores the backup.
-func (r *restore) replace(ctx context.Context) error {
-	data := r.nodes.Means().Data
-	keyring := filepath.Join(r.place, "keyring")
-	content, err := os.ReadFile(filepath.Join(data(0), "keyring"))
-	if err == nil {
-		err = os.WriteFile(keyring, content, 0o600)
-	}
-	if err != nil {
-		return fmt.Errorf("jepsen: keep the keyring: %w", err)
-	}
-	for i := range r.nodes.Nodes() {
-		if err := errors.Join(r.nodes.Signal(i, syscall.SIGKILL), os.RemoveAll(data(i))); err != nil {
-			return err
-		}
-	}
-	if err := r.runWeir(ctx, "backup", "restore", r.place, "--data", data(0), "--node-id", r.nodes.Name(0), "--keyring", keyring); err != nil {
-		return err
-	}
-	for i := range r.nodes.Nodes() {
-		if err := r.nodes.Start(i); err != nil {
-			return err
-		}
-		if err := r.nodes.Ready(ctx, i); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// runWeir runs a command like an operator.
-func (r *restore) runWeir(ctx context.Context, args ...string) error {
-	c := exec.CommandContext(ctx, r.Binary, args...)
-	c.Env = append(os.Environ(), "WEIR_SERVER="+r.nodes.Nodes()[0], "WEIR_TOKEN="+r.root)
-	if out, err := c.CombinedOutput(); err != nil {
-		return fmt.Errorf("jepsen: weir %s %s: %w: %s", args[0], args[1], err, bytes.TrimSpace(out))
-	}
-	return nil
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/jepsen/nemesis"
+	"github.com/weir-store/weir/jepsen/queue"
 	"github.com/weir-store/weir/jepsen/workload"
 )
 
@@ -47,6 +48,18 @@ type Config struct {
 	// Pause is the maximum pause of a client between two calls.
 	Pause time.Duration
 	Log   io.Writer
+
+	// LinkFaults are the faults between the clusters of Federate.
+	LinkFaults []LinkFault
+	// Operations ends Federate after this number of calls, unless it is 0.
+	Operations int
+	// Settle is the time limit after the faults until all copies equal their originals.
+	Settle time.Duration
+}
+
+// Failpoints reports whether the faults require a program with failpoints.
+func (c *Config) Failpoints() bool {
+	return slices.ContainsFunc(c.Faults, nemesis.Fault.Failpoints) || slices.ContainsFunc(c.LinkFaults, func(f LinkFault) bool { return f.Failpoints })
 }
 
 // Report is the result of a run.
@@ -81,7 +94,11 @@ func (r *Report) Passed(c *Config) bool {
 
 // Missing returns the planned faults that were never injected.
 func (r *Report) Missing(c *Config) (missing []nemesis.Fault) {
-	for _, f := range c.Faults {
+	planned := slices.Clone(c.Faults)
+	for _, f := range c.LinkFaults {
+		planned = append(planned, f.Name)
+	}
+	for _, f := range planned {
 		if !slices.ContainsFunc(r.Faults, func(e nemesis.Event) bool { return e.Fault == f }) {
 			missing = append(missing, f)
 		}
@@ -158,7 +175,7 @@ func Workloads() []workload.Workload {
 	return []workload.Workload{
 		&workload.Register{}, &workload.Access{}, workload.Owners(), workload.Pairs(), &workload.Grants{},
 		&workload.Shares{}, &workload.Slugs{}, &workload.Invitations{}, &workload.Lists{}, &workload.Past{}, &workload.Sessions{},
-		&workload.Retries{}, &workload.Traces{},
+		&workload.Retries{}, &workload.Traces{}, &queue.Workload{},
 	}
 }
 

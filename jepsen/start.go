@@ -50,7 +50,7 @@ func open(ctx context.Context, c *Config, root string, say func(format string, a
 func launch(ctx context.Context, c *Config, root string, say func(format string, args ...any)) (nemesis.Cluster, error) {
 	o := nemesis.Options{
 		Binary: c.Binary, Previous: c.Previous, Image: c.Image, Root: root, Dir: c.Dir, Nodes: c.Nodes, Seed: c.Seed, LogStore: c.LogStore,
-		Failpoints: slices.ContainsFunc(c.Faults, nemesis.Fault.Failpoints),
+		Failpoints: c.Failpoints(),
 		Network:    c.On == OnProcesses,
 		Hosts:      slices.ContainsFunc(c.Faults, nemesis.Fault.Hosts) && os.Getuid() == 0 && runtime.GOOS == "linux",
 	}
@@ -70,17 +70,26 @@ func launch(ctx context.Context, c *Config, root string, say func(format string,
 	if err := equip(nodes, root); err != nil {
 		return nodes, err
 	}
-	can, cannot := nemesis.Possible(nodes, c.Faults)
-	for _, f := range cannot {
-		if slices.Contains(c.Named, f) {
-			return nodes, fmt.Errorf("jepsen: %s is not possible here: it requires %s", f, f.Needs())
-		}
-		say("skipped: %s, which requires %s", f, f.Needs())
+	if err := c.keepPossible(nodes, say); err != nil {
+		return nodes, err
 	}
-	if c.Faults = can; len(can) == 0 {
+	if len(c.Faults) == 0 {
 		return nodes, ErrImpossible
 	}
 	return nodes, nil
+}
+
+// keepPossible removes the faults that a cluster does not support, unless they were selected by name.
+func (c *Config) keepPossible(nodes nemesis.Cluster, say func(format string, args ...any)) error {
+	can, cannot := nemesis.Possible(nodes, c.Faults)
+	for _, f := range cannot {
+		if slices.Contains(c.Named, f) {
+			return fmt.Errorf("jepsen: %s is not possible here: it requires %s", f, f.Needs())
+		}
+		say("skipped: %s, which requires %s", f, f.Needs())
+	}
+	c.Faults = can
+	return nil
 }
 
 // equip adds the means that are operations of the cluster.

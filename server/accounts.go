@@ -1,13 +1,20 @@
 package server
 
 import (
+	"github.com/weir-store/weir/core/audit/witness"
 	"github.com/weir-store/weir/core/auth"
 	identity "github.com/weir-store/weir/core/auth/oidc"
+	"github.com/weir-store/weir/core/calendar"
+	"github.com/weir-store/weir/core/connector"
+	messages "github.com/weir-store/weir/core/identity/mail"
 	"github.com/weir-store/weir/core/identity/mfa"
+	"github.com/weir-store/weir/core/notifications"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/outbox"
 	"github.com/weir-store/weir/server/password"
+	"github.com/weir-store/weir/server/template"
 	"github.com/weir-store/weir/server/webauthn"
+	"github.com/weir-store/weir/worker/job/cron"
 	"github.com/weir-store/weir/worker/mail"
 )
 
@@ -23,13 +30,18 @@ type People struct {
 }
 
 // services returns the services that operations on accounts and logins need.
-func (p People) services(providers identity.IdentityProviders, destinations outbox.Destinations) op.Services {
+func (p People) services(providers identity.IdentityProviders, destinations outbox.Destinations, seeds witness.Seeds, network connector.Network) op.Services {
 	passwords, all := password.New(password.DefaultCost, p.Policy), op.Services{}
 	op.Provide(all, p.Registration)
 	op.Provide[auth.Passwords](all, passwords)
 	op.Provide[mfa.CodeVerifier](all, passwords)
 	op.Provide[mfa.CredentialVerifier](all, p.Authenticators)
+	op.Provide[messages.Renderer](all, template.Renderer{})
+	op.Provide(all, notifications.Application{URL: p.Template.PublicURL})
 	op.Provide(all, providers)
 	op.Provide(all, destinations)
+	op.Provide(all, seeds)
+	op.Provide(all, network)
+	op.Provide[calendar.Calendar](all, cron.New())
 	return all
 }

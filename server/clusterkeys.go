@@ -31,13 +31,13 @@ func (k *clusterKeys) Derive(label string) ([]byte, error) {
 	return ring.Derive(label)
 }
 
-// logSeed returns the seed of the key that signs the checkpoints of a log.
-func (k *clusterKeys) logSeed(origin string) ([32]byte, error) {
+// Seed implements witness.Seeds.
+func (k *clusterKeys) Seed(label string) ([32]byte, error) {
 	ring, err := k.keyring()
 	if err != nil {
 		return [32]byte{}, err
 	}
-	return ring.LogSeed(origin)
+	return ring.LogSeed(label)
 }
 
 // check returns an error if the node has no valid keyring.

@@ -68,6 +68,7 @@ type Web struct {
 	Origins         middleware.Origins
 	Proxies         middleware.Proxies
 	StrictTransport middleware.StrictTransport
+	Console         bool
 	// RequestTimeout and BodyTimeout bound requests of clients, ClientTimeout requests
 	// that the node sends to destinations outside of its cluster.
 	RequestTimeout, BodyTimeout, ClientTimeout time.Duration
@@ -75,4 +76,7 @@ type Web struct {
 	OutboundAllow []netip.Prefix
 	// IdleTimeout is how long a connection stays open without a request.
 	IdleTimeout time.Duration
+	// FederationListen is the address for partners; empty for none. FederationAdvertise is the
+	// one that they are given; empty to derive it from Advertise and the listener.
+	FederationListen, FederationAdvertise string
 }

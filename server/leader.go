@@ -9,7 +9,10 @@ import (
 	"github.com/weir-store/weir/server/gateway"
 	"github.com/weir-store/weir/worker"
 	"github.com/weir-store/weir/worker/deadline"
+	"github.com/weir-store/weir/worker/job"
+	"github.com/weir-store/weir/worker/job/cron"
 	"github.com/weir-store/weir/worker/mail"
+	"github.com/weir-store/weir/worker/notify"
 	"github.com/weir-store/weir/worker/outbound"
 	"github.com/weir-store/weir/worker/runner"
 	"github.com/weir-store/weir/worker/webhook"
@@ -23,12 +26,13 @@ type leaderTasks struct {
 	outbound  outbound.Config
 	signer    *worker.Signer
 	witnesses *witness.Collector
+	notified  notify.Totals
 }
 
 func newLeaderTasks(c *Config, b *backend, keys *clusterKeys, o outbound.Config) *leaderTasks {
 	return &leaderTasks{
 		config: c, backend: b, outbound: o,
-		signer:    &worker.Signer{Seed: keys.logSeed},
+		signer:    &worker.Signer{Seed: keys.Seed},
 		witnesses: &witness.Collector{Outbound: o, Log: c.Log},
 	}
 }
@@ -42,7 +46,9 @@ func (l *leaderTasks) tasks(store *gateway.Gateway, catalog *op.Catalog) []runne
 		l.signer.Task(),
 		l.witnesses.Task(),
 		deadline.Task(store, catalog, c.Log),
+		job.Schedules(store, cron.New(), c.Log),
 		webhook.Task(webhook.Config{Store: store, Outbound: l.outbound, Log: c.Log}),
+		notify.Task(store, &l.notified, c.Log),
 		worker.ForgetVisitors(store),
 		removeDeadNodes(store, l.backend.cluster, c.Log),
 		mail.Task(store, c.People.Mail, c.People.Template, c.Log),

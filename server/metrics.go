@@ -326,6 +326,17 @@ var metricList = []metric{
 			add(float64(t.Waiting), t.Kind)
 		}
 	}},
+	{"weir_mail_messages_total", "E-mails of the whole cluster by outcome: sent, dropped, refused, expired, or failed for each attempt that is retried.", "outcome", prometheus.CounterValue, func(r *reading, add func(float64, ...string)) {
+		for _, t := range r.outbox {
+			if t.Kind == outbox.Mail {
+				add(float64(t.Sent), outbox.Sent)
+				add(float64(t.Dropped), outbox.Dropped)
+				add(float64(t.Refused), outbox.Refused)
+				add(float64(t.Expired), outbox.Expired)
+				add(float64(t.Failed), outbox.Failed)
+			}
+		}
+	}},
 	{"weir_outbox_dead", "Messages in the outbox that are not retried automatically.", "kind", prometheus.GaugeValue, func(r *reading, add func(float64, ...string)) {
 		for _, t := range r.outbox {
 			add(float64(t.Dead), t.Kind)
@@ -339,6 +350,8 @@ var metricList = []metric{
 	taskMetric("weir_task_failures_total", "Failures of a background task of the leader.", prometheus.CounterValue, func(t *system.Task) float64 { return float64(t.Failures) }),
 	taskMetric("weir_task_last_run_timestamp_seconds", "When a task last checked for work; an idle task does not check.", prometheus.GaugeValue, func(t *system.Task) float64 { return float64(t.LastRun) / 1e6 }),
 	taskMetric("weir_task_lag_entries", "Audit entries that a task has not processed yet.", prometheus.GaugeValue, func(t *system.Task) float64 { return float64(*cmp.Or(t.Lag, new(uint64))) }),
+	counter("weir_notifications_created_total", "Notifications that this node created as the leader.", func(r *reading) uint64 { return r.leader.notified.Created.Load() }),
+	counter("weir_notifications_folded_total", "Events that this node folded into existing notifications as the leader.", func(r *reading) uint64 { return r.leader.notified.Folded.Load() }),
 	counter("weir_witness_cosignatures_total", "Cosignatures of checkpoints that this node collected as the leader.", func(r *reading) uint64 { return r.leader.witnesses.Collected.Load() }),
 	counter("weir_witness_failures_total", "Requests to witnesses that returned no cosignature.", func(r *reading) uint64 { return r.leader.witnesses.Failed.Load() }),
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/weir-store/weir/core"
 	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/audit"
+	"github.com/weir-store/weir/core/connector"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules/ratelimit"
 	"github.com/weir-store/weir/core/system"
@@ -41,6 +42,8 @@ type Node struct {
 	backend     *backend
 	outbound    *outboundCalls
 	reports     *nodeReports
+	series      *clusterSeries
+	federation  *federation
 	admission   *admission
 	limits      *limitGossip
 	credentials *credentials
@@ -74,6 +77,7 @@ func Open(config Config) (_ *Node, err error) {
 	}
 	opened.add(listener.Close)
 	n.url = publicURL(c, listener)
+	c.People.Template.NodeURL, c.People.Template.Console = n.url, c.Console
 
 	// Parts that the cluster calls while it opens.
 	n.catalog, n.metrics, n.backend = op.NewCatalog(core.Sets()...), newMetrics(), newBackend()
@@ -82,6 +86,13 @@ func Open(config Config) (_ *Node, err error) {
 	}
 	n.outbound = newOutboundCalls(c, n.backend, n.tracing.tracer, n.metrics.registry)
 	n.reports = newNodeReports(c, n.backend, n.metrics.requests, n.outbound)
+	n.series = newClusterSeries(n.backend)
+	if n.federation, err = newFederation(c, n.backend); err != nil {
+		return nil, err
+	}
+	if l := n.federation.listener; l != nil {
+		opened.add(l.Close)
+	}
 	n.admission = newAdmission(n.backend)
 	n.limits = newLimitGossip(n.backend)
 	n.store = newStore(n.catalog, n.metrics.observeApply, c.Log)
@@ -115,10 +126,15 @@ func Open(config Config) (_ *Node, err error) {
 	if err := n.openGateway(); err != nil {
 		return nil, err
 	}
-	n.calls = newCallCounter(n.backend.gateway)
+	n.calls = newCallCounter(newCallTimer(n.backend.gateway, n.catalog, n.series.recorder))
 	n.metrics.collect(&collector{
 		backend: n.backend, store: n.store, calls: n.calls, backups: n.backups, outbound: n.outbound, leader: n.leader, credentials: n.credentials,
 	})
+	jobs, err := newJobMetrics(n.backend.gateway)
+	if err != nil {
+		return nil, err
+	}
+	n.metrics.registry.MustRegister(n.federation.metrics, jobs)
 	if err := n.serve(listener); err != nil {
 		return nil, err
 	}
@@ -163,7 +179,7 @@ func (n *Node) openCluster() (*cluster.Node, error) {
 		Gossip: gossip, Expect: expect, HTTP: n.url, Level: system.Level, InForce: n.admission.featureLevel,
 		Engine: n.store.openEngine, Machine: n.store.openMachine, Weigh: gateway.DiskUse(n.catalog),
 		Measures: cluster.Measures{Took: n.metrics.observeStep, Tracer: n.tracing.tracer},
-		Tell:     n.reports.encoded,
+		Exchange: cluster.Exchange{Tell: n.reports.encoded, Answer: n.series.answerPeer(n.federation.answerPeer)},
 		Keyring:  generateKeyring,
 		Scrub:    []scrub.Part{scrubIndex(n.backend, func() *trailIndex { return n.index })},
 		Door:     n.admission.callbacks(),
@@ -196,6 +212,7 @@ func (n *Node) openGateway() error {
 			system.ShowLogLevel.Name: level.get,
 			system.ShowTasks.Name:    n.reports.showTasks,
 			system.ShowSLO.Name:      n.reports.showObjectives,
+			system.ShowSeries.Name:   n.series.show,
 			system.Diagnose.Name:     newDiagnostics(b, n.health, n.reports).collect,
 		},
 		LocalActions: map[string]gateway.LocalAction{
@@ -210,7 +227,7 @@ func (n *Node) openGateway() error {
 		},
 		Streams:         map[*op.Operation]gateway.Stream{system.Backup.Operation: n.backups.prepare},
 		ExternalActions: members.actions(),
-		Services:        c.People.services(oidc.New(n.outbound.clients, c.Log), n.outbound.clients),
+		Services:        c.People.services(oidc.New(n.outbound.clients, c.Log), n.outbound.clients, n.keys, n.federation),
 		Meter:           n.limits.meter,
 		LeadingTerm:     func() uint64 { return cluster.LeadingTerm(b.cluster) },
 		// The clock of the cluster is right even if that of this machine is not.
@@ -219,7 +236,8 @@ func (n *Node) openGateway() error {
 	if err := g.MissingService(); err != nil {
 		return fmt.Errorf("%w: %w", ErrIncomplete, err)
 	}
-	b.open(g, runner.New(g, c.Log, n.leader.tasks(g, n.catalog)...))
+	sender := n.federation.open(g, connector.NewKeys(n.keys), n.outbound.clients)
+	b.open(g, runner.New(g, c.Log, append(n.leader.tasks(g, n.catalog), sender)...))
 	return nil
 }
 
@@ -230,7 +248,7 @@ func (n *Node) serve(listener net.Listener) error {
 	clients, err := transport.NewServer(transport.Config{
 		Sets: core.Sets(), Runner: n.calls, Version: buildinfo.Version(), Logger: c.Log, Metrics: n.metrics.page(),
 		Live: h.live, Ready: h.ready, Started: h.starting, Degraded: h.degraded, Checks: system.ShowChecks.Operation,
-		Origins: c.Origins, Proxies: c.Proxies, StrictTransport: c.StrictTransport,
+		Origins: c.Origins, Proxies: c.Proxies, StrictTransport: c.StrictTransport, Console: c.Console,
 		Timeout: c.RequestTimeout, BodyTimeout: c.BodyTimeout, IdleTimeout: c.IdleTimeout, Ops: ops, Tracer: n.tracing.tracer,
 		Term: func() uint64 { return cluster.Term(raft) }, Incarnation: func() uint64 { return incarnation(raft.ClusterID()) },
 	})
@@ -249,6 +267,8 @@ func (n *Node) startBackground() {
 	ctx, n.stop = context.WithCancel(context.Background())
 	n.background.Go(func() { n.credentials.watch(ctx, n.backend.cluster) })
 	n.background.Go(func() { n.index.Run(ctx, n.backend.gateway.WaitChange) })
+	n.background.Go(func() { n.federation.run(ctx, n.fail) })
+	n.background.Go(func() { n.series.recorder.Run(ctx) })
 	if n.config.GossipListen != "" {
 		n.background.Go(func() { n.limits.run(ctx) })
 	}
@@ -279,6 +299,7 @@ func (n *Node) RootFile() string { return filepath.Join(n.config.Data, rootKeyFi
 // elsewhere. The node answers during that time. Drain returns early if the node fails.
 func (n *Node) Drain(delay time.Duration) error {
 	n.health.draining.Store(true)
+	n.backend.gateway.LongPolls.Close()
 	t := time.NewTimer(delay)
 	defer t.Stop()
 	select {
@@ -296,6 +317,7 @@ const transferTimeout = 5 * time.Second
 // long as ctx lasts.
 func (n *Node) Close(ctx context.Context) error {
 	n.health.draining.Store(true)
+	n.backend.gateway.LongPolls.Close()
 	n.transferLeadership(ctx)
 	n.stop()
 	n.backend.gateway.EndStreams() // they would hold up the HTTP server

@@ -68,11 +68,17 @@ func (b *backend) adminStatus(ctx context.Context, in any) (any, error) {
 		return nil, err
 	}
 	s := out.(system.Status)
-	s.Elections = []system.Election{}
-	for _, e := range b.cluster.Status().Elections {
-		s.Elections = append(s.Elections, system.Election{Timestamp: state.Time(e.Time.UnixMicro()), LeaderID: e.Leader, Term: e.Term})
-	}
+	s.Elections = b.elections()
 	return s, nil
+}
+
+// elections returns the last leader changes that this node observed, oldest first.
+func (b *backend) elections() []system.Election {
+	list := []system.Election{}
+	for _, e := range b.cluster.Status().Elections {
+		list = append(list, system.Election{Timestamp: state.Time(e.Time.UnixMicro()), LeaderID: e.Leader, Term: e.Term})
+	}
+	return list
 }
 
 func role(s cluster.Status, m cluster.Member) string {

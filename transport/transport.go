@@ -12,6 +12,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/transport/console"
 	"github.com/weir-store/weir/transport/middleware"
 	"github.com/weir-store/weir/transport/openapi"
 	"github.com/weir-store/weir/transport/rest"
@@ -71,6 +72,8 @@ type Config struct {
 	Proxies middleware.Proxies
 	// StrictTransport configures the Strict-Transport-Security header.
 	StrictTransport middleware.StrictTransport
+	// Console serves the web console.
+	Console bool
 }
 
 // NewServer returns a server without a listener. The caller sets TLS, serves and shuts it
@@ -83,10 +86,17 @@ func NewServer(c Config) (*http.Server, error) {
 	if c.Metrics == nil {
 		c.Metrics = prometheus.NewRegistry()
 	}
+	catalog := op.NewCatalog(c.Sets...)
+	var pages *console.Console
+	if c.Console {
+		if pages, err = console.New(catalog); err != nil {
+			return nil, err
+		}
+	}
 	handler, err := rest.New(rest.Config{
-		Catalog: op.NewCatalog(c.Sets...), Runner: c.Runner, Logger: c.Logger, Metrics: c.Metrics, Document: document, Version: c.Version,
+		Catalog: catalog, Runner: c.Runner, Logger: c.Logger, Metrics: c.Metrics, Document: document, Version: c.Version,
 		Live: c.Live, Ready: c.Ready, Started: c.Started, Degraded: c.Degraded, Checks: c.Checks, Timeout: c.Timeout, BodyTimeout: c.BodyTimeout, Tracer: c.Tracer, Term: c.Term, Ops: c.Ops, Incarnation: c.Incarnation,
-		Origins: c.Origins, Proxies: c.Proxies, StrictTransport: c.StrictTransport,
+		Origins: c.Origins, Proxies: c.Proxies, StrictTransport: c.StrictTransport, Console: pages,
 	})
 	if err != nil {
 		return nil, err

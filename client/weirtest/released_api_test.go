@@ -33,7 +33,7 @@ func TestNoNameDisappears(t *testing.T) {
 	s := surface{lines: map[string]bool{}, seen: map[types.Type]bool{}}
 	for _, p := range load(t) {
 		path := strings.TrimPrefix(p.Path(), module)
-		whole := slices.Contains([]string{"client", "client/weirtest", "core/fault", "core/urn"}, path)
+		whole := slices.Contains([]string{"client", "client/jobs", "client/weirtest", "core/fault", "core/urn"}, path)
 		for _, name := range p.Scope().Names() {
 			o := p.Scope().Lookup(name)
 			if o.Exported() && (whole || isOperation(o)) {
@@ -67,7 +67,7 @@ func TestNoNameDisappears(t *testing.T) {
 // has written them.
 func load(t *testing.T) (all []*types.Package) {
 	t.Helper()
-	out, err := exec.CommandContext(t.Context(), "go", "list", "-export", "-deps", "-f", "{{.ImportPath}}={{.Export}}", module+"client/weirtest", module+"core/...").Output()
+	out, err := exec.CommandContext(t.Context(), "go", "list", "-export", "-deps", "-f", "{{.ImportPath}}={{.Export}}", module+"client/weirtest", module+"client/jobs", module+"core/...").Output()
 	if err != nil {
 		t.Fatal(err)
 	}

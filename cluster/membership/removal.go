@@ -55,8 +55,12 @@ func (r *Removal) Without(id raft.ServerID) uint64 {
 // Learn records what a member returned from Without about this node. Members are those of
 // the configuration that this node knows, so no other node can claim that it was removed.
 func (r *Removal) Learn(index uint64) {
-	known := r.group.Raft.GetConfiguration()
-	if removedSince(known.Configuration().Servers, known.Index(), r.group.Self, index) {
+	// Raft does not report the index of its configuration, but it is not after the last entry. The applied configuration decides if
+	// the log ends with entries that were never committed.
+	servers, p := r.group.Servers(), r.machine.Position()
+	applied, err := apply.DecodeConfiguration(p.Configuration)
+	if removedSince(servers, r.group.Raft.LastIndex(), r.group.Self, index) ||
+		err == nil && removedSince(applied.Servers, p.ConfigurationIndex, r.group.Self, index) {
 		r.removed.Store(true)
 	}
 }

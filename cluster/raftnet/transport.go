@@ -1,12 +1,14 @@
 // Package raftnet carries Raft's messages between nodes. It wraps the library's transport in
-// four ways: heartbeats are handled like every other message; a message commits only entries
+// five ways: heartbeats are handled like every other message; a message commits only entries
 // that it verifies; each acknowledgement is recorded with the time at which its request was
-// sent, which confirmed reads need; and messages that only repeat the previous one are delayed.
+// sent, which confirmed reads need; messages that only repeat the previous one are delayed; and
+// responses that Raft does not read do not block a pipeline.
 package raftnet
 
 import (
 	"errors"
 	"io"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -182,24 +184,37 @@ func (p *pipeline) AppendEntries(req *raft.AppendEntriesRequest, resp *raft.Appe
 	return p.AppendPipeline.AppendEntries(req, resp)
 }
 
+// forward passes responses to Raft in order, and queues those that Raft does not read. Raft stops reading after a rejection,
+// but may send more requests before it notices. Without the queue they would wait forever for room in the inner pipeline:
+// the server would receive only heartbeats, and Raft could not shut down.
 func (p *pipeline) forward() {
+	var queue []raft.AppendFuture
 	for {
+		var done chan<- raft.AppendFuture // nil while the queue is empty
+		var next raft.AppendFuture
+		if len(queue) > 0 {
+			done, next = p.done, queue[0]
+		}
 		select {
 		case f := <-p.AppendPipeline.Consumer():
-			if f.Error() == nil {
-				p.acks.record(p.id, f.Start(), f.Request(), f.Response())
-				if f.Response().Success && len(f.Request().Entries) == 0 {
-					p.last.Store(messageOf(f.Request(), f.Start()))
-				}
-			}
-			select {
-			case p.done <- f:
-			case <-p.closed:
-				return
-			}
+			p.record(f)
+			queue = append(queue, f)
+		case done <- next:
+			queue = slices.Delete(queue, 0, 1)
 		case <-p.closed:
 			return
 		}
+	}
+}
+
+// record records the response of a completed request.
+func (p *pipeline) record(f raft.AppendFuture) {
+	if f.Error() != nil {
+		return
+	}
+	p.acks.record(p.id, f.Start(), f.Request(), f.Response())
+	if f.Response().Success && len(f.Request().Entries) == 0 {
+		p.last.Store(messageOf(f.Request(), f.Start()))
 	}
 }
 

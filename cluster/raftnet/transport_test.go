@@ -433,3 +433,45 @@ func TestSuccessorThatDoesNotAnswer(t *testing.T) {
 		time.Sleep(2 * messageTimeout) // until the request ends
 	})
 }
+
+// Raft stops reading responses after a rejection, but may send more requests before it notices. A request that blocks then
+// would stop the replication to the server, and Raft's shutdown would wait for it forever.
+func TestUnreadResponsesDoNotBlockPipeline(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const requests = 10
+		n := memnet.New()
+		a, b := open(t, n, "a", &Acks{}), open(t, n, "b", &Acks{})
+		answer(t, b, func(*raft.AppendEntriesRequest) raft.AppendEntriesResponse {
+			return raft.AppendEntriesResponse{Term: 3}
+		})
+		p, err := a.AppendEntriesPipeline("b", "b")
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer func() {
+			if err := p.Close(); err != nil {
+				t.Error(err)
+			}
+		}()
+		var sent atomic.Int64
+		go func() {
+			for i := range uint64(requests) {
+				req := heartbeat(2)
+				req.PrevLogEntry = i
+				if _, err := p.AppendEntries(req, new(raft.AppendEntriesResponse)); err != nil {
+					return
+				}
+				sent.Add(1)
+			}
+		}()
+		time.Sleep(2 * messageTimeout)
+		if sent.Load() != requests {
+			t.Fatalf("sent %d of %d requests", sent.Load(), requests)
+		}
+		for i := range uint64(requests) {
+			if got := (<-p.Consumer()).Request().PrevLogEntry; got != i {
+				t.Errorf("response %d belongs to request %d", i, got)
+			}
+		}
+	})
+}

@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"github.com/weir-store/weir/jepsen"
-	"github.com/weir-store/weir/jepsen/nemesis"
 )
 
 const program = "github.com/weir-store/weir/cmd/weir"
@@ -121,7 +120,7 @@ func sources(ctx context.Context) (string, error) {
 }
 
 func tags(c *jepsen.Config) []string {
-	if slices.ContainsFunc(c.Faults, nemesis.Fault.Failpoints) {
+	if c.Failpoints() {
 		return []string{"-tags", "failpoints"}
 	}
 	return nil

@@ -75,8 +75,8 @@ was never injected.`,
 	f.StringSliceVar(&faults, "faults", []string{"smoke"}, "faults and groups to inject, as listed above")
 	previousFlag(cmd, &o)
 	f.StringSliceVar(&c.Workloads, "workloads", kinds, "workloads of the clients: "+strings.Join(kinds, ", "))
-	f.StringVar(&o.mutant, "mutant", "", "build the program with this planted defect, and fail unless it is detected: "+plantable())
-	cmd.AddCommand(blackoutCommand(), rollingCommand(), restoreCommand())
+	f.StringVar(&o.mutant, "mutant", "", "build the program with this planted defect, and fail unless it is detected: "+plantable(false))
+	cmd.AddCommand(blackoutCommand(), rollingCommand(), restoreCommand(), federationCommand())
 	return cmd
 }
 
@@ -138,6 +138,9 @@ func show(r *jepsen.Report, output string) error {
 	fmt.Printf("%-10s %10s %8s %8s %8s %8s  %s\n", "workload", "operations", "ok", "refused", "nothing", "unknown", "verdict")
 	for _, w := range r.Results {
 		fmt.Printf("%-10s %10d %8d %8d %8d %8d  %s\n", w.Name, w.Operations, w.OK, w.Refused, w.Nothing, w.Unknown, w.Verdict)
+		if w.Leases > 0 {
+			fmt.Println("  leases:", w.Leases)
+		}
 		for _, wrong := range w.Wrong {
 			fmt.Println("  violation:", wrong)
 		}

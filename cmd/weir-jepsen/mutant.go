@@ -20,11 +20,11 @@ import (
 	"github.com/weir-store/weir/jepsen/nemesis"
 )
 
-// plantable lists the defects that a run can detect.
-func plantable() string {
+// plantable lists the defects that a run with two clusters, or with one, can detect.
+func plantable(federated bool) string {
 	var names []string
 	for _, m := range mutants {
-		if m.test == "" {
+		if m.test == "" && federated == (m.linkFault != "") {
 			names = append(names, m.name)
 		}
 	}
@@ -165,6 +165,10 @@ func (m *mutant) command(c *jepsen.Config) string {
 	if m.test != "" {
 		return "go test " + m.test
 	}
+	if m.linkFault != "" {
+		return fmt.Sprintf("weir-jepsen federation --mutant %s --faults= --link-faults %s --duration %s --every %s --pause %s --seed %d",
+			m.name, m.linkFault, c.Duration, c.Every, c.Pause, c.Seed)
+	}
 	return fmt.Sprintf("weir-jepsen --mutant %s --faults %s --workloads %s --duration %s --every %s --pause %s --seed %d",
 		m.name, m.faults, m.workloads, c.Duration, c.Every, c.Pause, c.Seed)
 }
@@ -180,11 +184,20 @@ func (m *mutant) try(ctx context.Context, c *jepsen.Config) (noticed bool, err e
 		return m.fails(ctx, dir)
 	}
 	own := *c
-	own.Dir, own.Log, own.Faults, own.Workloads = dir, nothing{}, []nemesis.Fault{nemesis.Fault(m.faults)}, strings.Split(m.workloads, ",")
+	own.Dir, own.Log = dir, nothing{}
+	run := jepsen.Run
+	if m.linkFault == "" {
+		own.Faults, own.Workloads = []nemesis.Fault{nemesis.Fault(m.faults)}, strings.Split(m.workloads, ",")
+	} else {
+		run, own.Settle = jepsen.Federate, settleTimeout/3
+		if own.LinkFaults, err = jepsen.ChooseLinkFaults([]string{m.linkFault}); err != nil {
+			return false, err
+		}
+	}
 	if own.Binary, err = build(ctx, &own, m.name); err != nil {
 		return false, err
 	}
-	report, err := jepsen.Run(ctx, &own)
+	report, err := run(ctx, &own)
 	if errors.Is(err, nemesis.ErrDisagree) {
 		return true, nil // the store itself detected the defect
 	}

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/weir-store/weir/jepsen"
 	"github.com/weir-store/weir/jepsen/nemesis"
 )
 
@@ -29,7 +30,11 @@ func TestMutantsFitTheSource(t *testing.T) {
 		if m.test != "" {
 			continue
 		}
-		if _, _, err := nemesis.Choose([]string{m.faults}); err != nil {
+		_, _, err := nemesis.Choose([]string{m.faults})
+		if m.linkFault != "" {
+			_, err = jepsen.ChooseLinkFaults([]string{m.linkFault})
+		}
+		if err != nil {
 			t.Errorf("%s: %v", m.name, err)
 		}
 	}

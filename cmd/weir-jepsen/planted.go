@@ -16,6 +16,8 @@ type mutant struct {
 	// with faults must detect the defect.
 	test              string
 	faults, workloads string
+	// linkFault replaces faults and workloads for a defect that a run with two clusters must detect.
+	linkFault string
 }
 
 // mutants contains all defects.
@@ -282,5 +284,43 @@ func forked(n uint64, newest [32]byte) [32]byte {
 		file:   "server/gateway/authenticate.go",
 		edits:  []edit{{"if !call.Stale || call.MinRevision <= s.head.Revision {", "if true {"}},
 		faults: "kill-follower", workloads: "sessions",
+	},
+	{
+		// A correct sender leaves no gaps, so this one also loses batches. With a correct receiver, the next epoch repairs that.
+		name: "accepted-gap", says: "a connector accepts a batch although the one before is missing",
+		file:  "core/connector/exchange/receive.go",
+		edits: []edit{{"case a.First() > last.Number+1:", "case false:"}},
+		more: `
+var _ = op.NewGuard(Ops, connector.Renew, func(tx *op.Tx, in connector.RenewInput) error {
+	if r := in.Renewals[0]; r.AskedAt == 0 {
+		f := connector.FlowOf(tx, r.ID)
+		f.Out.InFlight = nil
+		f.Save(tx)
+	}
+	return nil
+})
+`,
+		linkFault: "outage",
+	},
+	{
+		name: "ignored-epoch", says: "a connector keeps the higher version of an earlier epoch",
+		file:      "core/connector/exchange/receiver.go",
+		edits:     []edit{{"i.Epoch == epoch && i.Version > next.OriginVersion", "i.Version > next.OriginVersion"}},
+		linkFault: "restore",
+	},
+	{
+		name: "wall-clock-lease", says: "each node judges the lease of imports by its own wall clock",
+		file: "core/access/connector.go",
+		edits: []edit{
+			{"scope.Hidden || scope.Leased && !r.Past && r.Time >=", "scope.Leased && !r.Past && state.Time(clock.Wall().UnixMicro()) >="},
+			{"import (\n", "import (\n\t\"github.com/weir-store/weir/cluster/clock\"\n"},
+		},
+		linkFault: "slow-clock",
+	},
+	{
+		name: "late-ack", says: "a job is acknowledged with the token of an earlier lease",
+		file:   "core/scheduling/job/finish.go",
+		edits:  []edit{{"holds := knows && in.LeaseToken == j.leaseToken() &&", "holds := knows &&"}},
+		faults: "kill-leader", workloads: "queue",
 	},
 }

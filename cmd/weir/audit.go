@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/weir-store/weir/cmd/weir/connectors"
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/cmd/weir/trail"
@@ -44,15 +45,19 @@ var errBroken = fault.New(fault.TraceIntegrity, "the audit trail failed verifica
 
 func newVerify(target *remote.Target) *cobra.Command {
 	var in audit.VerifyInput
-	var file, key, data string
+	var file, key, data, statement string
 	var each bool
 	c := &cobra.Command{
 		Use: audit.Verify.Verb, Short: "Verify the audit trail of a store, or an exported copy of it", Args: noArguments,
 		Long: audit.Verify.Summary + "\n\nWith --file or --data the command verifies an export, or the data directory of a stopped node, without\n" +
 			"calling a store. It recomputes the hash chain, the Merkle tree and the signed checkpoints, and changes\n" +
 			"nothing. Exports may be compressed with gzip. The exit status is 1 if the trail is broken or the export is\n" +
-			"incomplete; the report names the entry, or the missing part.",
-		Example: "  weir audit verify\n  weir audit export --file trail.ndjson\n  weir audit verify --file trail.ndjson --key 'weir/…+…+…'\n  weir audit verify --data /var/lib/weir --bodies",
+			"incomplete; the report names the entry, or the missing part.\n\n" +
+			"With --statement and --key it verifies what a partner has signed, also without a store: the output of weir\n" +
+			"connector receipt or evidence, or that of weir connector statements or identity in JSON. It also verifies\n" +
+			"an entry that was downloaded from the console.",
+		Example: "  weir audit verify\n  weir audit export --file trail.ndjson\n  weir audit verify --file trail.ndjson --key 'weir/…+…+…'\n  weir audit verify --data /var/lib/weir --bodies\n" +
+			"  weir audit verify --statement receipt.json --key partner.key",
 	}
 	f := c.Flags()
 	f.Uint64Var(&in.From, "from", 0, "first entry (default 1)")
@@ -61,11 +66,18 @@ func newVerify(target *remote.Target) *cobra.Command {
 	f.BoolVar(&each, "each", false, "verify the copy of every node and compare the results")
 	f.StringVar(&data, "data", "", "verify the data directory of a stopped node")
 	f.BoolVar(&in.Bodies, "bodies", false, "also verify request bodies and the recorded states of objects against the hashes in the entries; exports do not contain them")
-	f.StringVar(&key, "key", "", "trusted verifier key of the log, obtained from another source (default: the key in the export)")
-	requireValues(c, "file", "data", "key")
+	f.StringVar(&key, "key", "", "trusted verifier key of the log, obtained from another source (default: the key in the export). With --statement also a file with the key")
+	f.StringVar(&statement, "statement", "", "verify the statement of a connector or from the console in this file; - reads the standard input")
+	requireValues(c, "file", "data", "key", "statement")
 	c.RunE = func(c *cobra.Command, _ []string) error {
+		if statement != "" {
+			if file != "" || data != "" || each || in != (audit.VerifyInput{}) {
+				return &failure.UsageError{Key: "--statement", Problem: "can be combined only with --key", Fix: "omit the other flags"}
+			}
+			return connectors.VerifyStatement(c, target.Output, statement, key)
+		}
 		if key != "" && file == "" {
-			return &failure.UsageError{Key: "--key", Problem: "requires --file", Fix: "add --file, or omit --key"}
+			return &failure.UsageError{Key: "--key", Problem: "requires --file or --statement", Fix: "add one of them, or omit --key"}
 		}
 		if each {
 			if file != "" || data != "" {

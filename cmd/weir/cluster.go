@@ -23,18 +23,19 @@ import (
 	"github.com/weir-store/weir/server"
 )
 
-// extendCluster replaces the derived command scrub by one that waits for the result, and adds heal.
+// extendCluster replaces the derived command scrub by one that waits for the result and series by one
+// that prints a summary, and adds heal.
 func extendCluster(root *cobra.Command, target *remote.Target) {
 	noun, _, err := root.Find([]string{system.Ops.Noun})
 	if err != nil || noun == root {
 		return
 	}
 	for _, c := range noun.Commands() {
-		if c.Name() == system.StartScrub.Verb {
+		if c.Name() == system.StartScrub.Verb || c.Name() == system.ShowSeries.Verb {
 			noun.RemoveCommand(c)
 		}
 	}
-	noun.AddCommand(newScrub(target), newHeal(target))
+	noun.AddCommand(newScrub(target), newSeries(target), newHeal(target))
 }
 
 // scrubPollInterval is the polling interval of a running scrub.

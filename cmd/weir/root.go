@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/weir-store/weir/cmd/weir/connectors"
 	"github.com/weir-store/weir/cmd/weir/database"
 	"github.com/weir-store/weir/cmd/weir/dx"
 	"github.com/weir-store/weir/cmd/weir/editor"
@@ -22,10 +23,13 @@ import (
 	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/cmd/weir/sdk"
 	"github.com/weir-store/weir/cmd/weir/verbs"
+	"github.com/weir-store/weir/cmd/weir/work"
 	"github.com/weir-store/weir/core"
+	"github.com/weir-store/weir/core/connector"
 	"github.com/weir-store/weir/core/events/webhook"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/scheduling/job"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/buildinfo"
@@ -72,6 +76,12 @@ func newRoot() *cobra.Command {
 		}
 		if noun.Name() == webhook.Ops.Noun {
 			noun.AddCommand(listen.Command(&target.Output))
+		}
+		if noun.Name() == job.Ops.Noun {
+			noun.AddCommand(work.Command(target))
+		}
+		if noun.Name() == connector.Ops.Noun {
+			connectors.Extend(noun, target)
 		}
 		root.AddCommand(noun)
 	}

@@ -11,19 +11,23 @@ import (
 
 // newTour returns the command weir tour.
 func newTour() *cobra.Command {
-	return &cobra.Command{
+	var cfg tour.Config
+	c := &cobra.Command{
 		Use: "tour", Short: "Demonstrate the main features on three local nodes", Args: noArguments,
 		Long: "The tour starts three nodes on loopback ports with a temporary data directory. It shares and revokes an object,\n" +
 			"kills the leader, and verifies the audit trail. It takes less than a minute and removes all its files. The exit\n" +
-			"status is 0 if all checks pass.",
-		RunE: func(c *cobra.Command, _ []string) error {
-			binary, err := os.Executable()
-			if err != nil {
+			"status is 0 if all checks pass.\n\n" +
+			"With --federation it starts two clusters, connects an organization of each, and sends an invoice.",
+		Example: "  weir tour\n  weir tour --federation --keep",
+		RunE: func(c *cobra.Command, _ []string) (err error) {
+			if cfg.Binary, err = os.Executable(); err != nil {
 				return err
 			}
-			return tour.Run(c.Context(), tour.Config{
-				Binary: binary, Out: c.OutOrStdout(), Color: isTerminal(os.Stdout) && os.Getenv("NO_COLOR") == "", Dial: new(remote.Pool).Dial,
-			})
+			cfg.Out, cfg.Color, cfg.Dial = c.OutOrStdout(), isTerminal(os.Stdout) && os.Getenv("NO_COLOR") == "", new(remote.Pool).Dial
+			return tour.Run(c.Context(), cfg)
 		},
 	}
+	c.Flags().BoolVar(&cfg.Federation, "federation", false, "show two organizations on separate clusters that exchange objects")
+	c.Flags().BoolVar(&cfg.Keep, "keep", false, "keep the nodes running afterwards, until Ctrl-C")
+	return c
 }

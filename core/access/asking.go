@@ -24,7 +24,7 @@ func (q *Question) Authorize(v *op.View) error {
 // Answer returns the answer of Check in a state at a time.
 func (q *Question) Answer(v *op.View, past state.View, at state.Time) Verdict {
 	r := q.request(v)
-	r.Time = at
+	r.Time, r.Past = at, true
 	return verdict(v.Authorizer.Decide(past, r))
 }
 

@@ -51,6 +51,8 @@ func decide(v state.View, r op.Request) op.Decision {
 	d := j.decide(&r, j.reasons(r))
 	if d.Allowed && isFrozen(v, &r) {
 		d.Allowed, d.Frozen = false, true
+	} else if !d.Allowed && d.Visible {
+		d.Imported = importOf(v, &r)
 	}
 	return d
 }
@@ -80,6 +82,9 @@ func (Authorizer) DeniedByRule(v state.View, r op.Request) (rule urn.ID, denied 
 
 // accessReasons returns all reasons for access to the target.
 func accessReasons(v state.View, p *identity.Principal, r op.Request) []op.Reason {
+	if p.IsConnector() {
+		return connectorReasons(v, r)
+	}
 	switch r.Target.Entity {
 	case op.EntityObject:
 		return objectReasons(v, r, nil)
@@ -92,7 +97,7 @@ func accessReasons(v state.View, p *identity.Principal, r op.Request) []op.Reaso
 	case relation.EntityRelationship:
 		return relationshipReasons(v, p, r)
 	case op.EntityCredential:
-		c, known := apikey.Find(v, r.Target.ID)
+		c, known := apikey.FindAny(v, r.Target.ID)
 		if !known || r.OrgKey && c.OrgID != r.OrgID {
 			return nil
 		}

@@ -90,7 +90,7 @@ func (q *Question) about(v *op.View) urn.ID {
 // request returns the access request for the question, at the time of the view.
 func (q *Question) request(v *op.View) op.Request {
 	r := op.Request{
-		Principal: q.about(v), Action: q.action(), Target: q.target(), Need: q.need(), Time: v.At, Environment: v.Trace.EnvironmentID,
+		Principal: q.about(v), Action: q.action(), Target: q.target(), Need: q.need(), Time: v.At, Past: v.Past(), Environment: v.Trace.EnvironmentID,
 	}
 	if !v.InOrg(r.Target) { // an object that was adopted keeps its past
 		r.OrgID = v.OrgID()

@@ -1,6 +1,7 @@
 package access
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/weir-store/weir/core/fault"
@@ -144,7 +145,7 @@ func (in *RequestInput) judge(v *op.View) ([]rules.Judged, error) {
 		return nil, fault.New(fault.ValidationFailed, "action %s", why).At(fault.Item{Pointer: "/action", Code: "unknown-action", Detail: why})
 	}
 	action, _ := rules.AuditActions(in.Action)
-	return evaluateRules(v, p, op.Request{Principal: p.ID, Action: action, Target: in.asTarget(), Time: v.At, Environment: in.EnvironmentID}, in.ConnectorID, in.ScopeIDs), nil
+	return evaluateRules(v, p, op.Request{Principal: p.ID, Action: action, Target: in.asTarget(), Time: v.At, Past: v.Past(), Environment: in.EnvironmentID}, in.ConnectorID, in.ScopeIDs), nil
 }
 
 func (in *RequestInput) asTarget() op.Target {
@@ -180,7 +181,7 @@ func (in *RequestInput) known(v *op.View) bool {
 func evaluateRules(v *op.View, p *identity.Principal, r op.Request, connector urn.ID, scopes []urn.ID) []rules.Judged {
 	j := &evaluator{view: v, at: r.Time, principal: p, environment: r.Environment}
 	q := j.ruleRequest(&r)
-	q.Connector = connector
+	q.Connector = cmp.Or(connector, q.Connector)
 	if len(scopes) == 0 {
 		scopes = scopesIn(accessReasons(v, p, r), r.Target)
 	}

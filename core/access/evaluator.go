@@ -28,7 +28,7 @@ func newEvaluator(v state.View, p *identity.Principal, at state.Time, environmen
 
 // reasons returns the reasons for access that the request asks for.
 func (j *evaluator) reasons(r op.Request) []op.Reason {
-	if !r.Brief || r.Explain || r.Target.Entity != op.EntityObject {
+	if !r.Brief || r.Explain || r.Target.Entity != op.EntityObject || j.principal.IsConnector() {
 		return accessReasons(j.view, j.principal, r)
 	}
 	// The hierarchy grants at most read access, so it adds nothing for a principal that has it.
@@ -80,7 +80,7 @@ func (j *evaluator) canRead(q rules.Request, target op.Target, ways []op.Reason)
 
 // ruleRequest converts a request to the form that rules evaluate.
 func (j *evaluator) ruleRequest(r *op.Request) rules.Request {
-	q := rules.Request{Action: r.Action, Principal: j.principal.ID, PrincipalKind: j.principal.Kind, Environment: j.environment}
+	q := rules.Request{Action: r.Action, Principal: j.principal.ID, PrincipalKind: j.principal.Kind, Environment: j.environment, Connector: j.principal.ConnectorID}
 	if r.Target.Entity == op.EntityObject {
 		q.Object, q.ObjectType = r.Target.ID, r.Target.Type
 		if q.ObjectType == "" {

@@ -25,13 +25,20 @@ func ReadBefore(v *op.View, object urn.ID, revision uint64, at state.Time) bool 
 		return false
 	}
 	// With Explain, the decision for a former owner has the other reasons too.
-	r := op.Request{Principal: p.ID, Action: "read", Target: op.Object(object), Need: op.Read, Time: at, Environment: v.Trace.EnvironmentID, Explain: true}
+	r := op.Request{Principal: p.ID, Action: "read", Target: op.Object(object), Need: op.Read, Time: at, Past: true, Environment: v.Trace.EnvironmentID, Explain: true}
 	var then op.Decision
 	v.AtRevision(revision, func(past state.View) { then = decide(past, r) })
 	if !then.Allowed {
 		return false
 	}
-	why := slices.DeleteFunc(then.Reasons, func(way op.Reason) bool { return way.Level == op.None || !stillHeld(v, &way) })
+	var why []op.Reason
+	if h.IsImport() {
+		active := *h
+		active.Lifecycle = objects.Active
+		why = importReasons(v.Now, op.Request{Principal: p.ID, Time: v.Time}, &active)
+	} else {
+		why = slices.DeleteFunc(then.Reasons, func(way op.Reason) bool { return way.Level == op.None || !stillHeld(v, &way) })
+	}
 	why = applyCut(why, orgCut(v.Now, h.OrgID, p.ID, v.Time), false)
 	return newEvaluator(v.Now, p, v.Time, r.Environment).decide(&r, why).Allowed
 }

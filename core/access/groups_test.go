@@ -202,7 +202,7 @@ func TestRuleOfGroup(t *testing.T) {
 
 // Memberships from before the feature level give access to the group alone until it is added again.
 func TestGroupsOfEarlierLevels(t *testing.T) {
-	s := groupsAt(t, system.Level-1)
+	s := groupsAt(t, 6)
 	company := must(s.shared, boss, org.Create.Call, org.CreateInput{}).Org.ID
 	for _, scope := range []urn.ID{s.scope, company} {
 		if m, code := s.addAs(scope, sales, tenancy.Viewer); code != "" || m.Extends {
@@ -217,7 +217,7 @@ func TestGroupsOfEarlierLevels(t *testing.T) {
 		}
 	}
 	expect("before the upgrade", op.None)
-	must(s.shared, "root", system.RaiseLevel.Call, system.RaiseLevelInput{Level: system.Level})
+	must(s.shared, "root", system.RaiseLevel.Call, system.RaiseLevelInput{Level: 7})
 	expect("after the upgrade", op.None)
 	for _, scope := range []urn.ID{s.scope, company} {
 		if m, code := s.addAs(scope, sales, tenancy.Viewer); code != "" || !m.Extends {

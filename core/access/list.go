@@ -51,7 +51,7 @@ var Visible = op.NewQuery(Ops, op.Spec[VisibleInput, op.Page[Seen]]{
 		})
 	}
 	walk := v.Authorizer.Visible(v.View, objects.Ordered(op.ObjectQuery{
-		Principal: about, Time: v.At, Environment: v.Trace.EnvironmentID, OrgID: v.OrgID(), Type: in.Type, After: urn.ID(in.Cursor),
+		Principal: about, Time: v.At, Past: v.Past(), Environment: v.Trace.EnvironmentID, OrgID: v.OrgID(), Type: in.Type, After: urn.ID(in.Cursor),
 	}, in.Order))
 	defer walk.Close()
 	var items []Seen

@@ -22,6 +22,9 @@ func objectReasons(v state.View, r op.Request, enough func(why []op.Reason) bool
 		}
 		return nil
 	}
+	if h.IsImport() {
+		return importReasons(v, r, h)
+	}
 	cut := orgCut(v, h.OrgID, r.Principal, r.Time)
 	why := recoveryReasons(v, r, h)
 	if h.OwnerID == r.Principal {

@@ -20,7 +20,7 @@ func (Authorizer) Belongs(v state.View, principal, org urn.ID, at state.Time) bo
 // InOrg implements op.Organizations.
 func (Authorizer) InOrg(v state.View, target op.Target, org urn.ID) bool {
 	if target.Entity == op.EntityCredential {
-		c, ok := apikey.Find(v, target.ID)
+		c, ok := apikey.FindAny(v, target.ID)
 		return ok && c.OrgID == org
 	}
 	return inOrg(v, target, org)
@@ -117,14 +117,22 @@ func applyCut(why []op.Reason, cut string, explain bool) []op.Reason {
 	return kept
 }
 
-// isFrozen reports whether a request would change an object of a frozen organization. Ending a share
-// is always possible.
-func isFrozen(v state.View, r *op.Request) bool {
+// changesObject reports whether a request would change an object or grant access to it. Ending a
+// share does not count.
+func changesObject(r *op.Request) bool {
 	if r.Target.Entity != op.EntityObject || r.Need <= op.Read {
 		return false
 	}
 	switch r.Action {
 	case "read", "list", "access_check", "revoke":
+		return false
+	}
+	return true
+}
+
+// isFrozen reports whether a request would change an object of a frozen organization.
+func isFrozen(v state.View, r *op.Request) bool {
+	if !changesObject(r) {
 		return false
 	}
 	h, ok := objects.Find(v, r.Target.ID)

@@ -19,6 +19,7 @@ const (
 	cutSuspended  = "suspended"
 	cutOutside    = "not in the organization"
 	cutTombstoned = "tombstoned"
+	cutLease      = "lease ended"
 )
 
 // reachability contains all scopes that the memberships of a principal reach at a time, directly or

@@ -35,7 +35,7 @@ func scopeReasons(v state.View, r op.Request) []op.Reason {
 			if reason == "" {
 				reason = s.endedInOrg(m.Membership, h, chain[len(chain)-1])
 			}
-			if reason == "" && h.Suspended && m.Role.OnScope() < op.Admin {
+			if reason == "" && h.Suspended && h.Kind == tenancy.KindOrg && m.Role.OnScope() < op.Admin {
 				reason = cutSuspended
 			}
 			if reason != "" {

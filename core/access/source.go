@@ -14,15 +14,16 @@ import (
 )
 
 // source iterates over object IDs in order: objects that the principal owns, objects shared into
-// one scope, or objects of the principal's tuples.
+// one scope, imports of one connector, or objects of the principal's tuples.
 type source struct {
 	rows interface {
 		Next() bool
 		Key() key.Key
 		Close()
 	}
-	// reached and shared are set for shared objects, tuples for those of tuples. For owned objects
-	// all are nil.
+	// reached and shared are set for shared objects, shared alone for those that a connector sends,
+	// tuples for those of tuples, and imports to the reasons for imports. For owned objects all are nil.
+	imports []op.Reason
 	reached *reachedScope
 	shared  *state.Rows[tenancy.Projection]
 	tuples  *state.Rows[tuple.Row]
@@ -52,19 +53,26 @@ func (s *source) next(g op.ObjectQuery) bool {
 	return true
 }
 
-func (s *source) owned() bool { return s.reached == nil && s.tuples == nil }
+func (s *source) owned() bool { return s.shared == nil && s.tuples == nil && s.imports == nil }
 
 // addReasons appends the access that the current row grants to its object.
 func (s *source) addReasons(why []op.Reason, h *objects.Header, v state.View, at state.Time) []op.Reason {
-	if s.tuples != nil {
+	switch {
+	case s.tuples != nil:
 		return addTupleReason(why, s.tuples.Row(), v, at, false, false)
+	case s.imports != nil && h.Lifecycle == objects.Tombstoned:
+		return why
+	case s.imports != nil:
+		return append(why, s.imports...)
+	case s.reached == nil:
+		return addOutgoingReason(why, "", h, s.shared.Row(), false)
 	}
 	return s.reached.addReasons(why, h, s.shared.Row(), false)
 }
 
 // typeIn returns the object type from an index key.
 func (s *source) typeIn(k key.Key) string {
-	if s.reached == nil {
+	if s.shared == nil {
 		return objects.OwnedType(k)
 	}
 	_, d := key.Decode(k)

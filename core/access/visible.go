@@ -18,7 +18,7 @@ import (
 const pageScan = 1000
 
 // Visible implements op.Authorizer. It merges the objects that the principal owns, those shared
-// into each scope that it reaches, and those of its tuples. All sources have the requested order,
+// into each scope that it reaches, imports, and those of its tuples. All sources have the requested order,
 // so the cost depends on the size of the page and not of the store. For a principal in many scopes, a
 // shareScan replaces the sources of the scopes as long as it is cheaper.
 func (Authorizer) Visible(v state.View, g op.ObjectQuery) op.ObjectIterator {
@@ -33,11 +33,24 @@ func (Authorizer) Visible(v state.View, g op.ObjectQuery) op.ObjectIterator {
 	}
 	w.judge = newEvaluator(v, p, g.Time, g.Environment)
 	w.subject, w.types = tenancy.SubjectOf(v, g.Principal), storedTypes(v, g.Type)
+	if p.IsConnector() {
+		w.addOutgoing()
+	} else {
+		w.addSources()
+	}
+	heap.Init(&w.sources)
+	return w
+}
+
+// addSources adds the sources of a principal that does not represent a connector.
+func (w *objectIterator) addSources() {
+	v, g := w.view, w.query
 	var orgs []urn.ID
 	if w.subject.InMoreThan(v, mergedScopes) && (g.Owned || !g.ByType) {
 		orgs = w.orgsOfSubject()
 		if !g.Owned && len(w.types) > 0 {
 			w.scan = newShareScan(v, &w.subject, g, w.types)
+			w.addImportsOfOrgs(orgs)
 		}
 	} else {
 		held := w.subject.AllHeld(v)
@@ -47,12 +60,10 @@ func (Authorizer) Visible(v state.View, g op.ObjectQuery) op.ObjectIterator {
 			}
 		}
 		if !g.Owned {
-			w.addScopes(held)
+			w.addImportsOfHeld(w.addScopes(held), held)
 		}
 	}
 	w.addOwnedAndTuples(orgs)
-	heap.Init(&w.sources)
-	return w
 }
 
 // storedTypes returns the stored spellings of an object type, or "" for all types.
@@ -112,16 +123,18 @@ func (w *objectIterator) addOwnedAndTuples(orgs []urn.ID) {
 }
 
 // addScopes adds a source for each scope that the memberships reach, after the current object.
-func (w *objectIterator) addScopes(held []tenancy.Holding) {
+func (w *objectIterator) addScopes(held []tenancy.Holding) *reachability {
 	g := w.query
 	g.After = cmp.Or(w.id, g.After)
-	reached := reachableScopes(w.view, g.Time, false, held).reached
+	s := reachableScopes(w.view, g.Time, false, held)
+	reached := s.reached
 	for _, g.Type = range w.types {
 		for i := range reached {
 			rows := tenancy.Listed(w.view, reached[i].scope, g)
 			w.add(&source{rows: rows, reached: &reached[i], shared: rows})
 		}
 	}
+	return s
 }
 
 // scanShares returns the shares of the next object if the scan finds them. It replaces a scan that
@@ -200,7 +213,7 @@ func (w *objectIterator) nextObject(shares []reachedShare) op.Decision {
 	}
 	r := op.Request{
 		Principal: w.query.Principal, Action: "read", Target: op.Object(w.id), Need: op.Read,
-		Time: w.query.Time, Environment: w.query.Environment, Brief: true,
+		Time: w.query.Time, Past: w.query.Past, Environment: w.query.Environment, Brief: true,
 	}
 	owned := w.sources.Len() > 0 && w.sources.list[0].id == w.id && w.sources.list[0].owned()
 	var why []op.Reason

@@ -94,7 +94,7 @@ func (w *writer) write() (urn.ID, error) {
 	if e.BeforeDigest, err = w.state("before", w.record.Before); err != nil {
 		return "", err
 	}
-	if e.AfterDigest, err = w.state("after", w.record.After); err != nil {
+	if e.AfterDigest, err = w.after(e.Sequence); err != nil {
 		return "", err
 	}
 	facts, err := w.facts()
@@ -177,10 +177,25 @@ func (w *writer) state(name string, value any) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if urn.ContainsToken(canonical) {
+	return w.commit(name, canonical)
+}
+
+// after returns the digest of the state after the action, and stores the body if there is one.
+func (w *writer) after(sequence uint64) (string, error) {
+	b := w.record.Body
+	if b == nil {
+		return w.state("after", w.record.After)
+	}
+	bodies.Insert(w.tx, &body{Sequence: sequence, Text: b.Text, Attachment: b.Attachment, Changes: b.Changes, Lasting: b.Lasting})
+	return w.commit("after", b.Text)
+}
+
+// commit returns the digest of an encoded state.
+func (w *writer) commit(name string, encoded []byte) (string, error) {
+	if urn.ContainsToken(encoded) {
 		return "", errSecret
 	}
-	return w.digest(name, canonical), nil
+	return w.digest(name, encoded), nil
 }
 
 func (w *writer) digest(name string, content []byte) string {

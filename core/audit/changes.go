@@ -133,9 +133,11 @@ func (f *Changes) extend(l *changeList, id urn.ID) {
 	}
 	f.reads++
 	l.searched = n
-	if c, ok := f.change(load(f.v.Now, n)); ok && c.TargetID == id {
-		l.found = append(l.found, c)
-	}
+	f.changes(load(f.v.Now, n), func(c Change) {
+		if c.TargetID == id {
+			l.found = append(l.found, c)
+		}
+	})
 }
 
 // loadTail returns the changes that are not indexed, by target.
@@ -151,28 +153,32 @@ func (f *Changes) loadTail() map[urn.ID][]Change {
 		if r.read(rows.Raw()); r.Sequence > f.to {
 			break
 		}
-		if c, ok := f.change(&r); ok {
-			f.tail[c.TargetID] = append(f.tail[c.TargetID], c)
-		}
+		f.changes(&r, func(c Change) { f.tail[c.TargetID] = append(f.tail[c.TargetID], c) })
 	}
 	return f.tail
 }
 
-// change returns the change that an entry records. It returns false for reads and denied requests.
-func (f *Changes) change(r *row) (c Change, ok bool) {
+// changes calls add with the wanted changes that an entry records or lists. Reads and denied requests have none.
+func (f *Changes) changes(r *row, add func(c Change)) {
 	if chain.Text(r.Entry, "outcome") != chain.OK {
-		return c, false
+		return
 	}
 	if o, known := f.v.Catalog.Lookup(chain.Text(r.Entry, "operation")); known && o.Kind != op.KindCommand {
-		return c, false
+		return
 	}
-	c = Change{
+	c := Change{
 		Sequence: r.Sequence, Revision: r.Revision, Time: storedTime(chain.Text(r.Entry, "timestamp")),
 		Action: chain.Text(r.Entry, fieldAction), Entity: chain.Text(r.Entry, fieldEntity),
 		TargetID: urn.ID(chain.Text(r.Entry, fieldTarget)), ActorID: urn.ID(chain.Text(r.Entry, fieldActor)),
 	}
-	wanted := f.keep(&c)
-	return c, wanted
+	if f.keep(&c) {
+		add(c)
+	}
+	for _, listed := range listedIn(f.v.Now, r.Sequence, r.Entry) {
+		if c.Action, c.Entity, c.TargetID = listed.Action, op.EntityObject, listed.ID; f.keep(&c) {
+			add(c)
+		}
+	}
 }
 
 // Visible reports whether the caller may see an entry.

@@ -25,7 +25,7 @@ type Compacted struct {
 const maxCompact = 1000
 
 // Compact deletes the data that is stored beside entries: the keys of their digests
-// (openings), and the bodies of read batches. Entries, hashes and digests are kept, so the
+// (openings), and the bodies that are not lasting. Entries, hashes and digests are kept, so the
 // trail still verifies, but a state can no longer be compared with its digest.
 var Compact = op.NewCommand(Ops, op.Spec[CompactInput, Compacted]{
 	Name:    "compact",
@@ -63,6 +63,7 @@ var Compact = op.NewCommand(Ops, op.Spec[CompactInput, Compacted]{
 		r.Opening, r.Compacted = nil, tx.Head().Sequence+1
 		entries.PutWithoutHistory(tx.Tx, state.Key(key.Audit, r.Sequence), r)
 		reads.Drop(tx.Tx, r.Sequence)
+		discardBody(tx, r.Sequence)
 	}
 	if out.Compacted = uint64(len(found)); out.Compacted > 0 {
 		tx.Record(op.Record{
@@ -78,7 +79,11 @@ var Compact = op.NewCommand(Ops, op.Spec[CompactInput, Compacted]{
 	return out, nil
 })
 
-// compactable reports whether there is data beside an entry.
+// compactable reports whether there is data beside an entry that compaction deletes.
 func compactable(v state.View, r *row) bool {
-	return len(r.Opening) > 0 || reads.Has(v, r.Sequence)
+	if len(r.Opening) == 0 {
+		return reads.Has(v, r.Sequence)
+	}
+	b, ok := bodies.Get(v, bodyKey(r.Sequence))
+	return !ok || !b.Lasting
 }

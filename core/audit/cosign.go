@@ -1,6 +1,9 @@
 package audit
 
 import (
+	"slices"
+	"strings"
+
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/audit/witness"
 	"github.com/weir-store/weir/core/fault"
@@ -42,20 +45,49 @@ var Cosign = op.NewCommand(Ops, op.Spec[CosignInput, Cosigned]{
 	if existing, ok := witness.By(tx, in.Witness, in.Size); ok {
 		return Cosigned{Time: existing.Time}, nil
 	}
-	verifier, err := chain.ParseWitness(w.VerifierKey)
+	return c.cosign(tx, witness.Cosignature{Witness: in.Witness, VerifierKey: w.VerifierKey}, in.Lines)
+})
+
+// cosign verifies the cosignature among the lines with the key in s, completes s and stores it.
+func (c *checkpoint) cosign(tx *op.Tx, s witness.Cosignature, lines string) (Cosigned, error) {
+	verifier, err := chain.ParseWitness(s.VerifierKey)
 	if err != nil {
 		return Cosigned{}, fault.New(fault.TraceIntegrity, "the verifier key of the witness is invalid; add the witness again").Wrap(err)
 	}
-	s, err := verifier.Cosigned(c.Note, in.Lines)
+	verified, err := verifier.Cosigned(c.Note, lines)
 	if err != nil {
 		return Cosigned{}, fault.New(fault.TraceIntegrity, "the signature is not a valid cosignature of this checkpoint").Wrap(err)
 	}
-	stored := witness.Cosignature{
-		Size: in.Size, Witness: in.Witness, VerifierKey: w.VerifierKey, Line: s.Line, Time: s.Time, StoredAt: tx.Time(),
-	}
-	stored.Keep(tx)
+	s.Size, s.Line, s.Time, s.StoredAt = c.Size, verified.Line, verified.Time, tx.Time()
+	s.Keep(tx)
 	return Cosigned{Time: s.Time}, nil
-})
+}
+
+// maxCosignatures is the number of cosignatures of a checkpoint from which those of partners are
+// dropped. It leaves room for the registered witnesses: package note rejects more than 100.
+const maxCosignatures = 80
+
+// StoreCosignature verifies the cosignature of a partner, which is not a registered witness, and
+// stores it under a stored checkpoint. It has no effect if HasCosignature reports true.
+func StoreCosignature(tx *op.Tx, size uint64, verifierKey, line string) error {
+	c, ok := checkpoints.Get(tx, state.Key(key.AuditCheckpoint, size))
+	if !ok {
+		return op.NotFound()
+	}
+	if HasCosignature(tx, size, verifierKey) {
+		return nil
+	}
+	name, _, _ := strings.Cut(verifierKey, "+")
+	_, err := c.cosign(tx, witness.Cosignature{Witness: urn.ID(name), VerifierKey: verifierKey, Partner: true}, line)
+	return err
+}
+
+// HasCosignature reports whether a checkpoint needs no cosignature by a key: it has one, or it has
+// no room for more.
+func HasCosignature(v state.View, size uint64, verifierKey string) bool {
+	stored := witness.Under(v, size)
+	return len(stored) >= maxCosignatures || slices.ContainsFunc(stored, func(c *witness.Cosignature) bool { return c.VerifierKey == verifierKey })
+}
 
 // Uncosigned returns the newest checkpoint and the witnesses that have not cosigned it.
 func Uncosigned(v state.View) (size uint64, note []byte, missing []*witness.Witness) {
@@ -69,17 +101,4 @@ func Uncosigned(v state.View) (size uint64, note []byte, missing []*witness.Witn
 		}
 	}
 	return c.Size, c.Note, missing
-}
-
-// ConsistencyHashes returns the proof that the tree of one size begins with the tree of a
-// smaller size.
-func ConsistencyHashes(v state.View, from, to uint64) [][32]byte {
-	if from == 0 || from == to {
-		return nil
-	}
-	var hashes [][32]byte
-	for _, h := range proveTree(v, from, to) {
-		hashes = append(hashes, h)
-	}
-	return hashes
 }

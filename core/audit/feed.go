@@ -14,6 +14,11 @@ type Position struct {
 	Sequence    uint64 `cbor:"2,keyasint" json:"sequence" doc:"the last processed entry of the audit trail"`
 }
 
+// Before reports whether p is earlier than another position.
+func (p Position) Before(other Position) bool {
+	return p.Incarnation < other.Incarnation || p.Incarnation == other.Incarnation && p.Sequence < other.Sequence
+}
+
 // The reasons why a reader misses entries.
 const (
 	GapPruned   = "pruned"
@@ -41,7 +46,7 @@ func End(v state.View) Position {
 func After(v state.View, p Position, limit int) Span {
 	end := End(v)
 	if p.Incarnation != end.Incarnation {
-		return Span{Gap: GapRestored, Next: Position{end.Incarnation, min(p.Sequence, restoredSize(v, p.Incarnation))}}
+		return Span{Gap: GapRestored, Next: Position{end.Incarnation, min(p.Sequence, RestoredSize(v, p.Incarnation))}}
 	}
 	if pruned := Pruned(v); p.Sequence < pruned {
 		return Span{Gap: GapPruned, Next: Position{end.Incarnation, pruned}}

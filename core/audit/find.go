@@ -123,24 +123,35 @@ func CheckParentTrace(v *op.View, parent urn.ID) *fault.Fault {
 // Walk calls fn for the entries that match a filter up to the view's revision, without
 // checking access. It starts after a sequence (0: at the beginning or, descending, at the
 // end) and stops if fn returns false or after the maximum number of entries for one page.
-// If more is true, the walk can continue after done.
+// If more is true, the walk can continue after done. If the target is an object, a statement that
+// lists a change of it is replaced by the entry that the change would have on its own.
 func Walk(v *op.View, f Filter, after uint64, descending bool, fn func(e *chain.Entry) (on bool)) (done uint64, more bool) {
 	w, m := open(v).iterate(&f, after, descending)
-	return w.each(m, fn)
+	return w.each(func(r *row) (on, outside bool) {
+		r = m.forObject(r)
+		passes, outside := m.matches(r, descending)
+		return !passes || fn(parse(r)), outside
+	})
 }
 
 // Search is like Walk for entries that also have one term of each list. The field of a term is a member of the entry. A
-// target in the filter selects only the entries about the target itself.
+// target in the filter selects only the entries about the target itself. Statements are returned as they are,
+// and can be returned although neither they nor their listed changes match.
 func Search(v *op.View, f Filter, terms [][]op.Term, after uint64, descending bool, fn func(e *chain.Entry) (on bool)) (done uint64, more bool) {
-	m := newMatch(&f)
+	m := newMatch(v.Now, &f)
 	for _, c := range terms {
 		m.conditions = append(m.conditions, c)
 	}
-	return open(v).walk(m, &f, after, descending).each(m, fn)
+	return open(v).walk(m, &f, after, descending).each(func(r *row) (on, outside bool) {
+		passes, outside := m.matches(r, descending)
+		passes = passes || !outside && listsChanges(r.Entry)
+		return !passes || fn(parse(r)), outside
+	})
 }
 
-// each calls fn for the matching entries of one page, and closes the iterator.
-func (w *iterator) each(m *match, fn func(e *chain.Entry) (on bool)) (done uint64, more bool) {
+// each calls visit for the entries of one page, and closes the iterator. visit reports whether to
+// continue the page, and whether the entry is beyond the end of the walk.
+func (w *iterator) each(visit func(r *row) (on, outside bool)) (done uint64, more bool) {
 	defer w.close()
 	for range maxScan {
 		r, more := w.next()
@@ -150,11 +161,11 @@ func (w *iterator) each(m *match, fn func(e *chain.Entry) (on bool)) (done uint6
 		if r == nil {
 			break
 		}
-		passes, outside := m.matches(r, w.descending)
+		on, outside := visit(r)
 		if outside {
 			return 0, false
 		}
-		if passes && !fn(parse(r)) {
+		if !on {
 			break
 		}
 	}

@@ -47,7 +47,7 @@ func activeHolds(v state.View) holds {
 	var all holds
 	holdRows.Scan(v, state.Range{Prefix: state.Key(key.AuditHold)}).Each(func(h *Hold) bool {
 		if h.ReleasedAt == 0 {
-			all = append(all, newMatch(&Filter{TargetID: h.TargetID, ActorID: h.ActorID, ScopeID: h.ScopeID, Since: h.Since, Until: h.Until}))
+			all = append(all, newMatch(v, &Filter{TargetID: h.TargetID, ActorID: h.ActorID, ScopeID: h.ScopeID, Since: h.Since, Until: h.Until}))
 		}
 		return true
 	})

@@ -82,8 +82,8 @@ var restores = state.NewTable(state.Spec[restore]{
 	Trail: true,
 })
 
-// restoredSize returns the number of entries that the trail has in common with an earlier incarnation.
-func restoredSize(v state.View, incarnation uint64) uint64 {
+// RestoredSize returns the number of entries that the trail has in common with an earlier incarnation.
+func RestoredSize(v state.View, incarnation uint64) uint64 {
 	if r, ok := restores.Get(v, state.Key(key.AuditRestore, incarnation)); ok {
 		return r.Size
 	}

@@ -87,6 +87,11 @@ func (f *Filter) conditions() []condition {
 type match struct {
 	conditions   []condition
 	since, until string
+	// object is the target if it is an object. Statements in v can list changes of it.
+	object urn.ID
+	v      state.View
+	// job is the target if it is a job. Entries about several jobs list it. Legal holds do not set it.
+	job urn.ID
 	// read selects entries that record reads of this target, if it is set. The index finds
 	// them; matches does not check it.
 	read urn.ID
@@ -95,8 +100,11 @@ type match struct {
 	shared func(scope urn.ID, revision uint64) bool
 }
 
-func newMatch(f *Filter) *match {
-	m := &match{conditions: f.conditions(), until: state.MaxTime.String()}
+func newMatch(v state.View, f *Filter) *match {
+	m := &match{conditions: f.conditions(), until: state.MaxTime.String(), v: v}
+	if urn.IsValid(f.TargetID, urn.PrefixObject) {
+		m.object = f.TargetID
+	}
 	if f.Since != 0 {
 		m.since = f.Since.String()
 	}
@@ -116,9 +124,9 @@ func (m *match) matches(r *row, descending bool) (passes, outside bool) {
 	case at < m.since:
 		return false, descending
 	}
-	for _, c := range m.conditions {
+	for i, c := range m.conditions {
 		t, met := c.find(r.Entry)
-		if !met || t.Field == fieldMembers && !m.shared(urn.ID(t.Text), r.Revision) {
+		if !met && (i > 0 || !m.lists(r)) || t.Field == fieldMembers && !m.shared(urn.ID(t.Text), r.Revision) {
 			return false, false
 		}
 	}
@@ -139,6 +147,9 @@ func (m *match) postings(look op.IndexReader) intersection {
 		var alternatives union
 		for _, t := range c {
 			alternatives = append(alternatives, look.Find(indexTerm(t)))
+			if t.Field == fieldTarget && urn.IsValid(urn.ID(t.Text), urn.PrefixJob) {
+				alternatives = append(alternatives, look.Find(op.Term{Field: fieldJobs, Text: t.Text[:jobTermSize]}))
+			}
 		}
 		lists = append(lists, alternatives)
 	}

@@ -40,10 +40,7 @@ var Inclusion = op.NewQuery(Ops, op.Spec[InclusionInput, InclusionProof]{
 	if in.Sequence > size {
 		return InclusionProof{}, outOfRange("sequence", "must not be larger than size")
 	}
-	path, err := tlog.ProveRecord(int64(size), int64(in.Sequence)-1, &reader{v: v.Now})
-	if err != nil {
-		panic(&state.EngineError{Err: err})
-	}
+	path := proveRecord(v.Now, in.Sequence, size)
 	leaf := tlog.Hash((&reader{v: v.Now}).hashes(0, in.Sequence-1, 1))
 	return InclusionProof{Sequence: in.Sequence, Size: size, LeafHash: leaf.String(), Hashes: shownHashes(path)}, nil
 })
@@ -80,6 +77,31 @@ var Consistency = op.NewQuery(Ops, op.Spec[ConsistencyInput, ConsistencyProof]{
 	}
 	return ConsistencyProof{From: in.From, To: to, Hashes: shownHashes(proveTree(v.Now, in.From, to))}, nil
 })
+
+func proveRecord(v state.View, sequence, size uint64) tlog.RecordProof {
+	proof, err := tlog.ProveRecord(int64(size), int64(sequence)-1, &reader{v: v})
+	if err != nil {
+		panic(&state.EngineError{Err: err})
+	}
+	return proof
+}
+
+// ConsistencyHashes returns the proof that the tree of one size begins with the tree of a
+// smaller size.
+func ConsistencyHashes(v state.View, from, to uint64) [][32]byte {
+	if from == 0 || from == to {
+		return nil
+	}
+	return plainHashes(proveTree(v, from, to))
+}
+
+func plainHashes(hashes []tlog.Hash) [][32]byte {
+	plain := make([][32]byte, len(hashes))
+	for i, h := range hashes {
+		plain[i] = h
+	}
+	return plain
+}
 
 func proveTree(v state.View, from, to uint64) tlog.TreeProof {
 	proof, err := tlog.ProveTree(int64(to), int64(from), &reader{v: v})

@@ -79,6 +79,22 @@ type PruneResult struct {
 // maxPrune is the maximum number of entries that one call removes. Each one is a key.
 const maxPrune = 2048
 
+// maxPruneBodies is the maximum number of bodies that one call removes. Each one is up to three keys.
+const maxPruneBodies = 400
+
+// pruneWindow returns the last entry that fits into the write limits of one call.
+func pruneWindow(v state.View, from uint64) uint64 {
+	end := from + maxPrune
+	rows := bodiesAfter(v, from)
+	defer rows.Close()
+	for n := 1; rows.Next(); n++ {
+		if n == maxPruneBodies {
+			return min(end, rows.Row().Sequence)
+		}
+	}
+	return end
+}
+
 // consumerDays is the age up to which entries are kept for consumers that have not processed them.
 const consumerDays = 7
 
@@ -118,6 +134,7 @@ var Prune = op.NewCommand(Ops, op.Spec[PruneInput, PruneResult]{
 	}
 	last := load(tx, cut)
 	for n := before.Size + 1; n <= cut; n++ {
+		discardBody(tx, n)
 		entries.PutWithoutHistory(tx.Tx, state.Key(key.Audit, n), nil)
 		reads.Drop(tx.Tx, n)
 	}
@@ -198,7 +215,8 @@ func prunable(tx *op.Tx, from, to uint64) (cut uint64, stopped string) {
 			limit(max(processed, olderThan(tx, tx.Time(), consumerDays)), stopConsumer)
 		}
 	}
-	end := min(to, from+maxPrune)
+	window := pruneWindow(tx, from)
+	end := min(to, window)
 	if all := activeHolds(tx); len(all) > 0 {
 		rows := entries.Scan(tx, state.Range{Prefix: state.Key(key.Audit), After: state.Key(key.Audit, from)})
 		defer rows.Close()
@@ -220,7 +238,7 @@ func prunable(tx *op.Tx, from, to uint64) (cut uint64, stopped string) {
 			break
 		}
 		end = free
-		if end == from || to <= from+maxPrune {
+		if end == from || to <= window {
 			limit(end, stopParent)
 		}
 	}

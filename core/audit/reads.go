@@ -116,7 +116,7 @@ var ReadsQuery = op.NewQuery(Ops, op.Spec[ReadsInput, op.Page[Read]]{
 		return op.Page[Read]{}, f
 	}
 	filter := &Filter{Action: actionRead, Outcome: chain.OK, Since: in.Since, Until: in.Until}
-	m := newMatch(filter)
+	m := newMatch(v.Now, filter)
 	m.read = in.TargetID
 	w := t.walk(m, filter, max(sequence, 1)-1, false)
 	defer w.close()

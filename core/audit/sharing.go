@@ -2,10 +2,8 @@ package audit
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/weir-store/weir/core/audit/chain"
-	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
@@ -23,8 +21,11 @@ const sinceSharing = 7
 // the memberships of the scopes that it was shared into at that time: both change who can see it. Legal
 // holds use newMatch, because the result of a compaction must not depend on the release.
 func (t *trail) match(f *Filter) *match {
-	m := newMatch(f)
-	if !urn.IsValid(f.TargetID, urn.PrefixObject) || f.Entity == op.EntityObject {
+	m := newMatch(t.v.Now, f)
+	if urn.IsValid(f.TargetID, urn.PrefixJob) {
+		m.job = f.TargetID
+	}
+	if m.object == "" || f.Entity == op.EntityObject {
 		return m
 	}
 	m.conditions[0] = append(m.conditions[0], op.Term{Field: fieldObject, Text: string(f.TargetID)})
@@ -52,6 +53,4 @@ func (t *trail) match(f *Filter) *match {
 }
 
 // sharedObject returns the object of an entry about a share, if it is one.
-func sharedObject(e *chain.Entry) urn.ID {
-	return urn.ID(strings.Trim(string(canon.Peek(e.Metadata, FactObject)), `"`)) // an id contains no escaped characters
-}
+func sharedObject(e *chain.Entry) urn.ID { return factOf(e, FactObject) }

@@ -14,12 +14,31 @@ import (
 // the newest state. None is due before the cluster is initialized, or if the only new entry
 // is that of the last checkpoint.
 func DueCheckpoint(v state.View) (c *chain.Checkpoint, due bool) {
-	size := head(v).Sequence
-	settings, founded := system.Load(v)
-	if !founded || size <= LastSigned(v) {
+	if c = Current(v); c == nil || c.Size <= LastSigned(v) {
 		return nil, false
 	}
-	return &chain.Checkpoint{Origin: origin(settings), Size: size, Root: Root(v, size)}, true
+	return c, true
+}
+
+// Current returns the unsigned checkpoint of all entries in a view of the newest state, or nil
+// before the cluster is initialized.
+func Current(v state.View) *chain.Checkpoint {
+	settings, founded := system.Load(v)
+	if !founded {
+		return nil
+	}
+	h := head(v)
+	return &chain.Checkpoint{Origin: origin(settings), Size: h.Sequence, Root: chain.Root(h.Peaks)}
+}
+
+// NewestCheckpoint returns the newest stored checkpoint without its cosignatures. After a restore
+// it can be one of an earlier incarnation.
+func NewestCheckpoint(v state.View) (size uint64, note []byte, ok bool) {
+	c, ok := newest(v, head(v).Sequence)
+	if !ok {
+		return 0, nil, false
+	}
+	return c.Size, c.Note, true
 }
 
 // LastSigned returns the last entry that needs no new checkpoint.
@@ -50,7 +69,12 @@ func currentKey(v state.View) (*Key, bool) {
 	if !founded {
 		return nil, false
 	}
-	return keys.Get(v, state.Key(key.AuditKey, origin(settings)))
+	return KeyOf(v, origin(settings))
+}
+
+// KeyOf returns the registered key of a log.
+func KeyOf(v state.View, origin string) (*Key, bool) {
+	return keys.Get(v, state.Key(key.AuditKey, origin))
 }
 
 // KeyRegistered reports whether the key of the current log is registered.
@@ -122,7 +146,15 @@ var CheckpointStore = op.NewCommand(Ops, op.Spec[CheckpointStoreInput, Checkpoin
 	Example: CheckpointStoreInput{Note: exampleNote},
 	Result:  CheckpointStored{Size: 41, Sequence: 42},
 	Undo:    op.Final("what was signed is out"),
-}, func(tx *op.Tx, in CheckpointStoreInput) (CheckpointStored, error) {
+}, storeCheckpoint)
+
+// StoreCheckpoint stores a signed checkpoint as CheckpointStore does, as a part of another command.
+func StoreCheckpoint(tx *op.Tx, note string) error {
+	_, err := storeCheckpoint(tx, CheckpointStoreInput{Note: note})
+	return err
+}
+
+func storeCheckpoint(tx *op.Tx, in CheckpointStoreInput) (CheckpointStored, error) {
 	h := tx.Head()
 	k, ok := currentKey(tx)
 	if !ok {
@@ -138,7 +170,8 @@ var CheckpointStore = op.NewCommand(Ops, op.Spec[CheckpointStoreInput, Checkpoin
 	if before, ok := newest(tx, h.Sequence); ok && c.Size <= max(before.Size, before.Sequence) {
 		return CheckpointStored{}, fault.New(fault.PreconditionFailed, "there are no entries since the last checkpoint")
 	}
-	stored := &checkpoint{Size: c.Size, Note: []byte(in.Note), Sequence: h.Sequence + 1, Revision: tx.Revision(), StoredAt: tx.Time()}
+	sequence := h.Sequence + uint64(len(tx.Records())) + 1
+	stored := &checkpoint{Size: c.Size, Note: []byte(in.Note), Sequence: sequence, Revision: tx.Revision(), StoredAt: tx.Time()}
 	checkpoints.Insert(tx.Tx, stored)
 	tx.Record(op.Record{
 		Action: "audit_checkpoint", Entity: EntityAudit, TargetID: urn.ID(c.Origin), After: stored,
@@ -149,4 +182,4 @@ var CheckpointStore = op.NewCommand(Ops, op.Spec[CheckpointStoreInput, Checkpoin
 		},
 	})
 	return CheckpointStored{Size: c.Size, Sequence: stored.Sequence}, nil
-})
+}

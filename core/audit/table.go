@@ -111,7 +111,7 @@ func base(v state.View) prunedBase {
 	return prunedBase{}
 }
 
-// tile contains 256 hashes of one tree level. It is stored when it is complete.
+// tile contains 256 hashes of one tree level. It is stored in tiles when it is complete.
 type tile struct {
 	Level  uint64 `cbor:"1,keyasint"`
 	Number uint64 `cbor:"2,keyasint"`
@@ -123,6 +123,15 @@ var tiles = state.NewTable(state.Spec[tile]{
 	Key:   func(t *tile) key.Key { return state.Key(key.AuditTile, t.Level, t.Number) },
 	Trail: true,
 })
+
+// edges contains the incomplete tile of each level, so that proofs need not compute it. A row can
+// lack the newest hashes, or be an older tile.
+var edges = state.NewTable(state.Spec[tile]{
+	Space: key.AuditEdge,
+	Key:   func(t *tile) key.Key { return edgeKey(t.Level) },
+})
+
+func edgeKey(level uint64) key.Key { return state.Key(key.AuditEdge, level) }
 
 // checkpoint is a signed checkpoint of the first Size entries.
 type checkpoint struct {

@@ -51,7 +51,7 @@ func Terms(v state.View, sequence uint64, entry []byte) []op.Term {
 		}
 	}
 	if !recordsRead(entry) {
-		return terms
+		return append(append(terms, listedTerms(v, sequence, entry)...), jobTerms(v, sequence, entry)...)
 	}
 	add := func(id urn.ID) {
 		if id != "" { // a list has no target

@@ -48,6 +48,8 @@ func (t *trail) inOrg(e *chain.Entry) bool {
 	switch {
 	case e.Entity == op.EntityObject:
 		target = op.Object(e.TargetID)
+	case e.ScopeID == "" && e.Entity == EntityJob:
+		target = op.Scope(factOf(e, factOrg))
 	case e.ScopeID == "" && urn.IsValid(sharedObject(e), urn.PrefixObject):
 		target = op.Object(sharedObject(e))
 	}
@@ -69,7 +71,7 @@ func (t *trail) visible(e *chain.Entry) bool {
 	switch {
 	case !t.inOrg(e):
 		return false
-	case t.all(), e.ActorID == c.ID, onBehalfOf(e) == c.ID:
+	case t.all(), e.ActorID == c.ID, onBehalfOf(e) == c.ID, e.Entity == EntityJob && factOf(e, FactOwner) == c.ID:
 		return true
 	case e.Entity == op.EntityObject && cached(t.owned, e.TargetID, t.ownsObject):
 		return true
@@ -81,8 +83,11 @@ func (t *trail) visible(e *chain.Entry) bool {
 }
 
 // onBehalfOf returns the user who was impersonated for an action, if any.
-func onBehalfOf(e *chain.Entry) urn.ID {
-	return urn.ID(strings.Trim(string(canon.Peek(e.Metadata, op.FactOnBehalfOf)), `"`)) // an id contains no escaped characters
+func onBehalfOf(e *chain.Entry) urn.ID { return factOf(e, op.FactOnBehalfOf) }
+
+// factOf returns an ID in the metadata of an entry, if any.
+func factOf(e *chain.Entry, name string) urn.ID {
+	return urn.ID(strings.Trim(string(canon.Peek(e.Metadata, name)), `"`)) // an id contains no escaped characters
 }
 
 func (t *trail) ownsObject(id urn.ID) bool {

@@ -2,6 +2,7 @@ package audit
 
 import (
 	"math/bits"
+	"slices"
 
 	"golang.org/x/mod/sumdb/tlog"
 
@@ -18,7 +19,13 @@ const (
 	hashSize   = tlog.HashSize
 )
 
-// grow adds an entry to the head and stores the tiles that it completes.
+// sinceEdge is the feature level from which the edge of the tree is stored.
+const sinceEdge = 8
+
+// edgeEvery is the number of entries between two writes of the edge. It divides tileWidth.
+const edgeEvery = 64
+
+// grow adds an entry to the head, and stores the tiles that it completes and the edge.
 func grow(tx *state.Tx, entry []byte) {
 	h := tx.Head()
 	leaf := chain.Leaf(entry)
@@ -26,19 +33,23 @@ func grow(tx *state.Tx, entry []byte) {
 	h.Peaks = chain.Grow(h.Peaks, h.Sequence, leaf)
 	h.Sequence++
 	h.Chain = chain.Hash(entry)
-	if h.Sequence%tileWidth != 0 {
+	if h.Sequence%edgeEvery != 0 {
 		return
 	}
 	r := &reader{v: tx}
-	hashes := h.Leaves
-	if len(hashes) != tileWidth*hashSize {
-		hashes = r.hashes(0, h.Sequence-tileWidth, tileWidth)
+	if uint64(len(h.Leaves)) == ((h.Sequence-1)%tileWidth+1)*hashSize {
+		r.last[0] = &tile{Number: (h.Sequence - 1) / tileWidth, Hashes: h.Leaves}
 	}
-	n := h.Sequence / tileWidth
-	tiles.Insert(tx, &tile{Number: n - 1, Hashes: hashes})
-	for level := uint64(1); n%tileWidth == 0; level++ {
-		tiles.Insert(tx, &tile{Level: level, Number: n/tileWidth - 1, Hashes: r.hashes(level, n-tileWidth, tileWidth)})
-		n /= tileWidth
+	grew := true // whether the entry added a hash to the level
+	for level, n := uint64(0), h.Sequence; n > 0; level, n = level+1, n/tileWidth {
+		number, width := (n-1)/tileWidth, (n-1)%tileWidth+1
+		switch {
+		case width == tileWidth && grew:
+			tiles.Insert(tx, &tile{Level: level, Number: number, Hashes: r.hashes(level, n-width, width)})
+		case width < tileWidth && h.Format >= sinceEdge && (grew || !edges.Has(tx, edgeKey(level))):
+			edges.PutWithoutHistory(tx, edgeKey(level), &tile{Level: level, Number: number, Hashes: r.hashes(level, n-width, width)})
+		}
+		grew = grew && width == tileWidth
 	}
 }
 
@@ -53,33 +64,47 @@ func addLeaf(h *state.Head, leaf [32]byte) {
 	}
 }
 
-// reader reads hashes of the tree: from complete tiles, otherwise from entries and lower
-// tiles.
+// maxLevels is the number of tile levels of the largest tree.
+const maxLevels = maxTreeBits/tileHeight + 1
+
+// reader reads hashes of the tree: from complete tiles and the edge, otherwise from entries and
+// lower tiles.
 type reader struct {
 	v state.View
-	// last is the tile that was read last. Most reads are sequential.
-	last *tile
+	// last is the tile of each level that was read last, as far as it is known. Most reads are
+	// sequential.
+	last [maxLevels]*tile
 }
 
-// tile returns a tile if it is complete.
-func (r *reader) tile(level, n uint64) (*tile, bool) {
-	if r.last != nil && r.last.Level == level && r.last.Number == n {
-		return r.last, true
+// tile returns the hashes of a tile that are known: all of them if the tile is complete.
+func (r *reader) tile(level, n uint64) *tile {
+	if t := r.last[level]; t != nil && t.Number == n {
+		return t
 	}
 	t, ok := tiles.Get(r.v, state.Key(key.AuditTile, level, n))
-	if ok {
-		r.last = t
+	if !ok {
+		t, ok = edges.Get(r.v, edgeKey(level))
 	}
-	return t, ok
+	if !ok || t.Number != n {
+		t = &tile{Level: level, Number: n}
+	}
+	r.last[level] = t
+	return t
 }
 
 // hashes returns count hashes of a level, starting at index first. They must be in one
 // tile.
 func (r *reader) hashes(level, first, count uint64) []byte {
-	if t, ok := r.tile(level, first/tileWidth); ok {
-		at := first % tileWidth * hashSize
-		return t.Hashes[at : at+count*hashSize]
+	t := r.tile(level, first/tileWidth)
+	from, to := first%tileWidth, first%tileWidth+count
+	if known := uint64(len(t.Hashes)) / hashSize; known < to {
+		t.Hashes = slices.Concat(t.Hashes, r.compute(level, first-from+known, to-known)) // cached rows are shared
 	}
+	return t.Hashes[from*hashSize : to*hashSize]
+}
+
+// compute returns hashes that are not stored, from entries or from the level below.
+func (r *reader) compute(level, first, count uint64) []byte {
 	found := make([]byte, 0, count*hashSize)
 	if level == 0 && count > fewEntries {
 		// One scan is cheaper than many single reads.

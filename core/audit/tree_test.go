@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"encoding/binary"
 	"fmt"
+	"math/rand/v2"
+	"slices"
 	"testing"
 
 	"golang.org/x/mod/sumdb/tlog"
@@ -140,6 +142,11 @@ func TestTilesOfAllLevels(t *testing.T) {
 	if root != tlog.Hash(chain.Root(l.head.Peaks)) {
 		t.Error("tiles and peaks do not have one root")
 	}
+	m := model(t, l)
+	for _, to := range []uint64{65535, 65536, 65537, uint64(size)} {
+		agree(t, v, m, 1, to)
+		agree(t, v, m, to-300, to)
+	}
 	top := must(l, Tile, TileInput{Path: "2/000.p/1"}).Body
 	if got := fold(must(l, Tile, TileInput{Path: "1/000"}).Body); !bytes.Equal(top, got[:]) {
 		t.Error("level 2 is not the root of level 1")
@@ -250,5 +257,56 @@ func TestTilesAfterRestartAndDroppedCommands(t *testing.T) {
 		if got, ok := tiles.Get(v, state.Key(key.AuditTile, uint64(0), n)); !ok || !bytes.Equal(got.Hashes, want) {
 			t.Errorf("tile %d is wrong", n)
 		}
+	}
+}
+
+// Roots and proofs are those of package tlog while the trail grows, across restarts and the change
+// of the feature level, and they need only the entries after the stored edge.
+func TestEdgeAgreesWithTlog(t *testing.T) {
+	for seed := range uint64(3) {
+		l, random := newLog(t), rand.New(rand.NewPCG(seed, 0))
+		l.head.Format = sinceEdge - 1
+		var views []state.View
+		for step := range 16 {
+			if step == 5*int(seed) {
+				l.head.Format = sinceEdge
+			}
+			if random.IntN(3) == 0 {
+				l.head.Leaves = nil
+			}
+			l.fill([]int{1, 63, 64, 150}[random.IntN(4)]+step/15*edgeEvery, 1+random.IntN(100))
+			if views = append(views, l.view()); l.head.Format < sinceEdge && edges.Has(l.view(), edgeKey(0)) {
+				t.Fatal("the edge is stored below its feature level")
+			}
+		}
+		m := model(t, l)
+		size := l.head.Sequence
+		for n := range size - size%edgeEvery {
+			l.rewrite(state.Key(key.Audit, n+1), nil)
+		}
+		for n := range size/tileWidth - 1 {
+			l.rewrite(state.Key(key.AuditTile, uint64(0), n), nil)
+		}
+		agree(t, l.view(), m, size, size)
+		for _, v := range views {
+			for range 10 {
+				to := head(v).Sequence - random.Uint64N(head(v).Sequence)>>random.IntN(10)
+				agree(t, v, m, to-random.Uint64N(to)>>random.IntN(10), to)
+			}
+		}
+	}
+}
+
+// agree compares the root of a size and the proofs for an entry with those of a model.
+func agree(t *testing.T, v state.View, m tlog.HashReader, from, to uint64) {
+	t.Helper()
+	if want, err := tlog.TreeHash(int64(to), m); err != nil || Root(v, to) != want {
+		t.Fatalf("the root of %d entries differs: %v", to, err)
+	}
+	if want, err := tlog.ProveRecord(int64(to), int64(from)-1, m); err != nil || !slices.Equal(proveRecord(v, from, to), want) {
+		t.Fatalf("the inclusion proof of %d in %d differs: %v", from, to, err)
+	}
+	if want, err := tlog.ProveTree(int64(to), int64(from), m); err != nil || !slices.Equal(proveTree(v, from, to), want) {
+		t.Fatalf("the consistency proof from %d to %d differs: %v", from, to, err)
 	}
 }

@@ -18,7 +18,7 @@ type VerifyInput struct {
 	From uint64 `json:"from,omitempty" op:"query,min=1" doc:"the first entry; 1 if absent"`
 	To   uint64 `json:"to,omitempty" op:"query,min=1" doc:"the last entry; the newest if absent or larger"`
 	// Bodies are stored beside the chain, so they can be erased without breaking it.
-	Bodies bool `json:"bodies,omitempty" op:"query" doc:"also recompute the bodies of read batches and the states before and after changes, and compare them with the digests in the entries; compacted entries are skipped"`
+	Bodies bool `json:"bodies,omitempty" op:"query" doc:"also recompute the bodies of read batches and statements, and the states before and after changes, and compare them with the digests in the entries; compacted entries are skipped"`
 }
 
 // Verify recomputes the hash chain and the tree from the stored entries, and compares them
@@ -98,7 +98,7 @@ func (c Check) verify(v state.View) chain.Report {
 	defer p.signed.Close()
 	p.nextCheckpoint()
 	if c.Bodies {
-		p.bodies = reads.Scan(v, from)
+		p.checksBodies, p.bodies = true, reads.Scan(v, from)
 		defer p.bodies.Close()
 		if c.Catalog != nil {
 			p.states = &stateVerifier{check: c, v: v, seen: map[target]bool{}}
@@ -112,7 +112,8 @@ func (c Check) verify(v state.View) chain.Report {
 			break
 		}
 		p.checkTree()
-		p.checkBody(&r)
+		p.checkBatch(&r)
+		p.checkStatement(&r)
 		p.checkState(&r)
 		if c.Progress != nil && n%progressEvery == 0 {
 			c.Progress(n)
@@ -157,22 +158,23 @@ type trailVerifier struct {
 	next   *checkpoint
 	claim  *chain.Checkpoint
 	proven uint64
-	// batch is the next read batch, and matched the number of batches that match their
-	// entries.
-	bodies  *state.Rows[reads.Batch]
-	batch   *reads.Batch
-	matched uint64
+	// batch is the next read batch, and matched the number of batches and bodies that match
+	// their entries.
+	checksBodies bool
+	bodies       *state.Rows[reads.Batch]
+	batch        *reads.Batch
+	matched      uint64
 	// states is nil if states are not verified.
 	states *stateVerifier
 }
 
 // leaf returns the leaf of an entry in the stored tree.
 func (p *trailVerifier) leaf(sequence uint64) (leaf [32]byte, known bool) {
-	t, ok := p.reader.tile(0, (sequence-1)/tileWidth)
-	if !ok {
+	t := p.reader.tile(0, (sequence-1)/tileWidth)
+	at := (sequence - 1) % tileWidth * hashSize
+	if at >= uint64(len(t.Hashes)) {
 		return leaf, false
 	}
-	at := (sequence - 1) % tileWidth * hashSize
 	return [32]byte(t.Hashes[at : at+hashSize]), true
 }
 
@@ -219,8 +221,8 @@ func (p *trailVerifier) checkCosignatures() bool {
 	return true
 }
 
-// checkBody compares the body of a read batch with the digest in its entry.
-func (p *trailVerifier) checkBody(r *row) {
+// checkBatch compares the body of a read batch with the digest in its entry.
+func (p *trailVerifier) checkBatch(r *row) {
 	if p.bodies == nil || p.verifier.At().Size != r.Sequence {
 		return
 	}
@@ -231,10 +233,23 @@ func (p *trailVerifier) checkBody(r *row) {
 		}
 		p.batch = p.bodies.Row()
 	}
-	if p.batch.Sequence != r.Sequence || len(r.Opening) == 0 { // compacted
+	if p.batch.Sequence == r.Sequence && len(r.Opening) > 0 { // otherwise it was compacted
+		p.compareBody(r, p.batch.Body)
+	}
+}
+
+// checkStatement compares the body of a statement with the digest in its entry.
+func (p *trailVerifier) checkStatement(r *row) {
+	if !p.checksBodies || p.verifier.At().Size != r.Sequence || chain.Text(r.Entry, fieldEntity) != EntityStatement {
 		return
 	}
-	if chain.Text(r.Entry, "after_digest") != chain.Digest(r.Opening, "after", p.batch.Body) {
+	if b, ok := bodies.Get(p.v, bodyKey(r.Sequence)); ok {
+		p.compareBody(r, b.Text)
+	}
+}
+
+func (p *trailVerifier) compareBody(r *row, text []byte) {
+	if chain.Text(r.Entry, "after_digest") != chain.Digest(r.Opening, "after", text) {
 		p.verifier.Reject(chain.Body)
 		return
 	}
@@ -289,7 +304,7 @@ func CheckpointValid(v state.View) bool {
 // or nil.
 func openStored(v state.View, c *checkpoint) *chain.Checkpoint {
 	name, _, _ := bytes.Cut(c.Note, []byte{'\n'})
-	k, ok := keys.Get(v, state.Key(key.AuditKey, string(name)))
+	k, ok := KeyOf(v, string(name))
 	if !ok {
 		return nil
 	}

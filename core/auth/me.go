@@ -20,11 +20,12 @@ type Self identity.Principal
 // Profile describes the caller.
 type Profile struct {
 	Self
-	Email    *op.Sealed `json:"email" doc:"your e-mail address; null if you have none"`
-	Verified bool       `json:"verified" doc:"whether the address is verified"`
-	Roles    []string   `json:"roles" doc:"your roles: user, which all users have, the roles that were assigned to you, and admin if you administer the cluster"`
-	Tenants  []Tenant   `json:"tenants" doc:"organizations that you are a member of, at most 100"`
-	MFA      bool       `json:"mfa" doc:"whether login requires a second factor"`
+	Email     *op.Sealed      `json:"email" doc:"your e-mail address; null if you have none"`
+	Verified  bool            `json:"verified" doc:"whether the address is verified"`
+	Roles     []string        `json:"roles" doc:"your roles: user, which all users have, the roles that were assigned to you, and admin if you administer the cluster"`
+	Tenants   []Tenant        `json:"tenants" doc:"organizations that you are a member of, at most 100"`
+	MFA       bool            `json:"mfa" doc:"whether login requires a second factor"`
+	Effective []op.Permission `json:"effective_permissions,omitempty" doc:"the cluster permissions that you have with this credential, including those of your roles; only in auth.me"`
 }
 
 // Tenant is an organization that the caller is a member of.
@@ -49,6 +50,7 @@ var Me = op.NewQuery(Ops, op.Spec[MeInput, Profile]{
 	Result:  exampleProfile(),
 }, func(v *op.View, _ MeInput) (Profile, error) {
 	out, err := profile(v, v.Now, v.Caller.ID, v.At)
+	out.Effective = v.Caller.Permissions // not in profile: nodes of all releases must compute the same result of UpdateMe
 	if org := v.Caller.OrgID; org != "" {
 		out.Tenants = slices.DeleteFunc(out.Tenants, func(t Tenant) bool { return t.ID != org })
 	}

@@ -128,7 +128,7 @@ var Forgot = op.NewCommand(Ops, op.Spec[ForgotInput, ResetPending]{
 	if holder, text, ok := identifier.Verified(tx, in.Named); ok && identity.IsActive(tx, holder) && x.Resets.Allow(tx.Time()) {
 		x.Reset = &mailedToken{in.Token.Digest, tx.Time() + tokenLifetime}
 		x.save(tx)
-		mail.Enqueue(tx, mail.Message{Kind: mail.Reset, To: text, Token: in.Token.Sealed, Until: x.Reset.Until})
+		mail.Enqueue(tx, mail.Message{Kind: mail.Reset, To: text, Token: in.Token.Sealed, Until: x.Reset.Until, RecipientID: holder})
 	}
 	recordAttempt(tx, "update", "auth.forgot_password")
 	return resetPending, nil

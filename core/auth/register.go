@@ -123,8 +123,8 @@ func (x *loginState) register(tx *op.Tx, p pendingRegistration, token IssuedToke
 	x.Pending = &p
 	x.save(tx)
 	l := mail.Message{Kind: mail.Verify, To: p.Identifier.Sealed, Token: token.Sealed, Until: p.Token.Until}
-	if _, text, taken := identifier.Verified(tx, p.Identifier); taken && identifier.IsVerified(tx, p.Identifier) {
-		l.Kind, l.To, l.Token = mail.AccountExists, text, ""
+	if holder, text, taken := identifier.Verified(tx, p.Identifier); taken && identifier.IsVerified(tx, p.Identifier) {
+		l.Kind, l.To, l.Token, l.RecipientID = mail.AccountExists, text, "", holder
 	}
 	mail.Enqueue(tx, l)
 }

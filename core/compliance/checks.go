@@ -39,10 +39,10 @@ var checks = []*check{
 	{"deployment_gate_consistency", "deployments passed their gates", "deployments", nil},
 	{"secret_ref_validity", "references to secrets are valid", "secrets", nil},
 	{"plugin_integrity", "plugins have only the permissions that were granted to them", "integrations", nil},
-	{"connector_integrity", "every connector has the consent of both sides", "connector", nil},
+	{"connector_integrity", "both sides have approved the agreement of a connector, its scopes and its principal match its state, and every import has a receipt", "connector", forRows(checkConnector, key.Connector, key.ConnectorImport)},
 	{"event_subscription_validity", "every event subscription has a subscriber and a destination", "events", forRows(checkWebhook, key.Webhook)},
-	{"notification_rule_consistency", "every notification rule has a recipient", "notifications", nil},
-	{"schedule_consistency", "every schedule has an action", "scheduling", nil},
+	{"notification_rule_consistency", "every notification rule has a recipient", "notifications", forRows(checkNotificationRule, key.NotificationRule)},
+	{"schedule_consistency", "every schedule has an action", "scheduling", forRows(checkSchedule, key.Schedule)},
 	{"trace_coverage", "every change recorded in a row has an audit entry, and audit entries refer to existing records", "audit", forRows(checkTrace, key.Principal, key.Credential, key.ObjectVersion, key.Tombstone, key.Scope, key.Membership, key.Projection, key.Audit, key.Tuple)},
 	{"contract_integrity", "every contract has its versions", "registry/contract", nil},
 	{"template_integrity", "every template has its versions", "registry/template", nil},
@@ -58,6 +58,7 @@ var checks = []*check{
 	{"identifier_spelling", "no two users have the same e-mail address in different spellings; this causes a warning, and each user logs in with their own spelling", "identity", forRows(checkIdentifier, key.Identifier)},
 	{"rule_words", "the conditions of rules contain only known terms; a condition with an unknown term never matches and causes a warning", "rules", checkRuleTerms},
 	{"tuple_rules", "tuple rules for organizations, scopes and objects do not imply roles; such a rule has no effect and causes a warning", "tenancy/tuple", forRows(checkTupleRule, key.TupleRule)},
+	{"job_consistency", "every job is in the indexes of its status, and the counts of queues, groups and concurrency keys match the leases", "scheduling/job", checkJobs},
 	{"decision_agreement", "access decisions and lists of visible objects match an independent computation, for a sample", "access", forRows(checkDecision, key.Principal, key.Object, key.Membership, key.Tuple)},
 }
 

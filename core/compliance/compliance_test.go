@@ -15,9 +15,12 @@ import (
 	"github.com/weir-store/weir/core/events/webhook"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity/apikey"
+	"github.com/weir-store/weir/core/notifications/rule"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules"
+	"github.com/weir-store/weir/core/scheduling"
+	"github.com/weir-store/weir/core/scheduling/job"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/tuple"
@@ -64,7 +67,12 @@ func newStore(t *testing.T) *store {
 	s.rule(rules.Allow)
 	must(t, s.Admin(), tuple.Put, tuple.PutInput{ObjectType: "doc", Rules: map[string][]tuple.Node{"viewer": {{Type: "this"}}}})
 	s.organization()
+	s.connect()
 	must(t, alice, webhook.Create, webhook.CreateInput{URL: "https://app.example/hooks"})
+	must(t, s.Admin(), rule.Create, rule.CreateInput{EventTypes: []string{"*"}, Recipients: rule.Recipients{Principals: []urn.ID{"root"}}})
+	report := job.Template{Definition: job.Definition{Queue: "reports", Name: "render"}}
+	must(t, alice, job.Enqueue, job.EnqueueInput{Template: report})
+	must(t, alice, scheduling.Create, scheduling.CreateInput{Settings: scheduling.Settings{Name: "daily", Timing: scheduling.Timing{Cron: "@daily"}}, Job: report})
 	asked := must(t, s.As(""), auth.Register, auth.RegisterInput{Email: "ann@example.com", Password: "Correct-Horse-7"})
 	must(t, s.As(""), auth.Verify, auth.VerifyInput{Token: asked.Token})
 	return s
@@ -320,7 +328,7 @@ func TestReport(t *testing.T) {
 		t.Fatalf("%+v, %v", r, err)
 	}
 	for _, l := range r.Layers {
-		if want := l.Number <= 7 && l.Name != "contracts" && l.Name != "templates" || l.Name == "events"; l.Present != want || (l.Operations > 0) != want {
+		if want := l.Number <= 7 && l.Name != "contracts" && l.Name != "templates" || l.Number >= 13; l.Present != want || (l.Operations > 0) != want {
 			t.Errorf("%+v", l)
 		}
 	}

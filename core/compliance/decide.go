@@ -63,11 +63,11 @@ func randomRow[R any](c *checkRun, space key.Space, seed string) (found *R, ok b
 const comparisonCost = 20
 
 // compareDecision compares the access decision and the list of visible objects with the independent
-// computation.
+// computation. A run reads one revision on all its pages, so it ignores leases, which have no history.
 func (c *checkRun) compareDecision(principal urn.ID, o *objects.Header) {
 	c.Budget = max(c.Budget-comparisonCost, 0)
 	want := referenceLevel(c.v, principal, o, c.v.At)
-	d := c.v.Authorizer.Decide(c.v.View, op.Request{Principal: principal, Action: "read", Target: op.Object(o.ID), Need: op.Read, Time: c.v.At})
+	d := c.v.Authorizer.Decide(c.v.View, op.Request{Principal: principal, Action: "read", Target: op.Object(o.ID), Need: op.Read, Time: c.v.At, Past: true})
 	if d.Level != want {
 		c.violation(o.ID, "%s should have the level %s on it, but the decision is %s", principal, want, d.Level)
 	}
@@ -78,7 +78,7 @@ func (c *checkRun) compareDecision(principal urn.ID, o *objects.Header) {
 
 // listed reports whether the object is in the principal's list of visible objects.
 func (c *checkRun) listed(principal, id urn.ID) bool {
-	walk := c.v.Authorizer.Visible(c.v.View, op.ObjectQuery{Principal: principal, Time: c.v.At, After: before(id)})
+	walk := c.v.Authorizer.Visible(c.v.View, op.ObjectQuery{Principal: principal, Time: c.v.At, Past: true, After: before(id)})
 	defer walk.Close()
 	return walk.Next() && walk.ID() == id
 }
@@ -125,6 +125,11 @@ func referenceLevel(v *op.View, principal urn.ID, o *objects.Header, at state.Ti
 	switch {
 	case q.denied(""):
 		return op.None
+	case p.IsConnector() || o.IsImport():
+		if o.Lifecycle == objects.Active && (q.sends() || member && q.receives()) {
+			return op.Read
+		}
+		return op.None
 	case o.OwnerID == principal && member:
 		return op.Own
 	case o.Lifecycle == objects.Tombstoned:
@@ -138,6 +143,23 @@ func referenceLevel(v *op.View, principal urn.ID, o *objects.Header, at state.Ti
 		return true
 	})
 	return best
+}
+
+// sends reports whether the principal is that of a connector, and the object is in its outgoing scope.
+func (q *referenceQuery) sends() bool {
+	scope, ok := tenancy.OutgoingOf(q, q.principal.ID)
+	if !ok || !q.principal.IsConnector() || !scope.Shares() || q.denied(scope.ID) {
+		return false
+	}
+	org, ok := tenancy.Find(q, scope.ParentID)
+	p, shared := tenancy.Projected(q, scope.ID, q.object.ID)
+	return ok && org.Shares() && shared && p.Live()
+}
+
+// receives reports whether the object is an import, and the principal has a role in its incoming scope.
+func (q *referenceQuery) receives() bool {
+	scope, ok := tenancy.IncomingOf(q, q.object.OwnerID)
+	return ok && q.object.IsImport() && scope.Shares() && !scope.Hidden && len(q.roles(scope.ID)) > 0 && !q.denied(scope.ID)
 }
 
 // tupleLevel returns the level that the tuples between the principal and the object grant.
@@ -236,6 +258,9 @@ func (q *referenceQuery) denied(scope urn.ID) bool {
 		for _, g := range q.subject.Groups {
 			targets = append(targets, struct{ kind, id string }{rules.TargetPrincipal, string(g.ID)})
 		}
+	}
+	if q.principal.IsConnector() {
+		targets = append(targets, struct{ kind, id string }{rules.TargetConnector, string(q.principal.ConnectorID)})
 	}
 	if scope != "" {
 		targets = append(targets, struct{ kind, id string }{rules.TargetScope, string(scope)})

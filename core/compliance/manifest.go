@@ -42,10 +42,11 @@ var layers = []layer{
 	{10, "deployments", "deployments", nil},
 	{11, "secrets", "secrets", nil},
 	{12, "integrations", "integrations", nil},
-	{13, "connector", "connectors", nil},
+	{13, "connector", "connectors", []uint64{3, 4, 5, 7, 8, 9, 10}},
 	{14, "events", "events", []uint64{3, 4, 5, 7, 8, 9, 10}},
-	{15, "notifications", "notifications", nil},
-	{16, "scheduling", "scheduling", nil},
+	{15, "notifications", "notifications", []uint64{3, 4, 5, 7, 8, 9}},
+	{16, "scheduling", "scheduling", []uint64{3, 4, 5, 7, 8, 9, 10}},
+	{16, "scheduling/job", "jobs", []uint64{3, 4, 7, 10}},
 }
 
 // find returns the name of a layer, and whether the catalog contains operations of it.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/weir-store/weir/core/compliance"
 	"github.com/weir-store/weir/core/events/webhook"
+	"github.com/weir-store/weir/core/notifications/rule"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
@@ -228,6 +229,10 @@ var damages = []struct {
 	{"a webhook without a destination", "event_subscription_validity", "it has no URL or no secret", func(s *orgStore) {
 		e := &webhook.Endpoint{ID: "whk_01890a5d0c1e7000a000000000000050", OwnerID: "root"}
 		s.put(state.Key(key.Webhook, e.ID), e)
+	}},
+	{"a notification rule without a recipient", "notification_rule_consistency", "it has no recipient", func(s *orgStore) {
+		r := &rule.Rule{ID: "nrl_01890a5d0c1e7000a000000000000090", OwnerID: "root"}
+		s.put(state.Key(key.NotificationRule, r.ID), r)
 	}},
 	{"a pending invitation that ended", "invitation_integrity", "it is pending, but its end is recorded as", func(s *orgStore) {
 		s.invitation(s.pending, func(i *invitation.Row) { i.TerminalAt = 1 })

@@ -96,7 +96,7 @@ func checkScopeBoundary(c *checkRun, row any) {
 	}
 	first(tenancy.Shown(c.v, h.ID, ""), func(p *tenancy.Projection) {
 		c.members(h.ID, func(m *tenancy.Membership) {
-			d := c.v.Authorizer.Decide(c.v.View, op.Request{Principal: m.PrincipalID, Action: "read", Target: op.Object(p.ObjectID), Need: op.Read, Time: c.v.At})
+			d := c.v.Authorizer.Decide(c.v.View, op.Request{Principal: m.PrincipalID, Action: "read", Target: op.Object(p.ObjectID), Need: op.Read, Time: c.v.At, Past: true})
 			for _, w := range d.Reasons {
 				if w.Level > op.None && (w.ScopeID == h.ID || w.FromScopeID == h.ID) {
 					c.violation(h.ID, "it is archived, but %s still has the level %s on %s through it", m.PrincipalID, w.Level, p.ObjectID)
@@ -170,10 +170,19 @@ func checkVersions(c *checkRun, row any) {
 				c.violation(x.ObjectID, "it has version %d, but not %d", x.Number, x.Number-1)
 			}
 		}
-		if x.Body.Alg == "plain" && canon.Commit(x.Body.Salt, x.Body.Bytes) != x.Commitment {
+		if !matchesCommitment(c.v, x) {
 			c.violation(x.ObjectID, "the data of version %d do not match their commitment", x.Number)
 		}
 	}
+}
+
+// matchesCommitment verifies the content of a version. Sealed content passes if its key is not available.
+func matchesCommitment(v *op.View, x *objects.Version) bool {
+	if data, salt, ok := x.Content(v); ok {
+		return canon.Commit(salt, data) == x.Commitment
+	}
+	_, hasKey := objects.OpenContentKey(v, x.Body.KeyRef)
+	return !hasKey
 }
 
 // checkOwners verifies that the cluster has an active administrator, and that every scope has an
@@ -185,10 +194,11 @@ func checkOwners(c *checkRun) bool {
 	return forRows(checkScopeOwner, key.Scope)(c)
 }
 
-// checkScopeOwner verifies that an active scope has an owner.
+// checkScopeOwner verifies that an active scope has an owner. The scopes of a connector have none if a
+// host created it; the owners of the organization then manage them.
 func checkScopeOwner(c *checkRun, row any) {
 	h := row.(*tenancy.Header)
-	if h.Archived {
+	if h.Archived || h.ConnectorID() != "" {
 		return
 	}
 	owners, acting := 0, 0

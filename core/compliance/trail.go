@@ -3,6 +3,7 @@ package compliance
 import (
 	"encoding/binary"
 	"fmt"
+	"strings"
 
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/audit/chain"
@@ -129,7 +130,12 @@ func (c *checkRun) hasAuditEntry(x change) bool {
 		r.prepaid--
 		c.Budget++
 	}
-	return r.pruned || r.targets[target{x.entity, x.id}]
+	return r.pruned || r.targets[target{x.entity, x.id}] || r.unlisted && isImport(c.v, x)
+}
+
+func isImport(v state.View, x change) bool {
+	h, ok := objects.Find(v, x.id)
+	return ok && x.entity == op.EntityObject && h.IsImport()
 }
 
 // auditedTargets contains the audit entries of one time.
@@ -137,6 +143,8 @@ type auditedTargets struct {
 	targets map[target]bool
 	// pruned reports whether entries of this time may have been pruned.
 	pruned bool
+	// unlisted reports whether compaction has deleted a list of imports of this time.
+	unlisted bool
 	// prepaid is the number of changes of this time that do not count towards the budget, because
 	// reading the entries already did. Otherwise a page would end after each row if all entries
 	// have the same time, for example after a clock was set back.
@@ -160,13 +168,29 @@ func (c *checkRun) loadAuditEntries(at state.Time) *auditedTargets {
 	if r.pruned || first > last {
 		return r
 	}
-	audit.Each(c.v.Now, first, last, func(_ uint64, entry []byte) {
+	audit.Each(c.v.Now, first, last, func(sequence uint64, entry []byte) {
 		// checkTrace reports entries that cannot be decoded.
 		if e, err := chain.Parse(entry); err == nil && e.Outcome == chain.OK {
 			r.targets[target{e.Entity, e.TargetID}] = true
+			r.addImports(c.v.Now, sequence, e.Action)
 		}
 	})
 	r.prepaid = int(last - first + 1)
 	c.Budget = max(c.Budget-r.prepaid, 0)
 	return r
+}
+
+// addImports adds the imports that an entry of a connector lists, because they have no entries of their own.
+func (r *auditedTargets) addImports(v state.View, sequence uint64, action string) {
+	if !strings.HasPrefix(action, "connector_") {
+		return
+	}
+	b, ok := audit.BodyOf(v, sequence)
+	if !ok {
+		r.unlisted = r.unlisted || action == "connector_receipt"
+		return
+	}
+	for _, x := range b.Changes {
+		r.targets[target{op.EntityObject, x.ID}] = true
+	}
 }

@@ -3,6 +3,7 @@
 package events
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/weir-store/weir/core/audit"
@@ -20,15 +21,15 @@ const (
 	// Since is the feature level of the commands of this layer.
 	Since = 7
 	// Prefix is the prefix of event IDs.
-	Prefix = "evt"
+	Prefix = urn.PrefixEvent
 )
 
 // Event is a change, as the principals with access to its target see it.
 type Event struct {
-	ID          urn.ID     `json:"id" doc:"ID of the event; it has the digits of its audit entry"`
+	ID          urn.ID     `json:"id" doc:"ID of the event; it has the digits of its audit entry, and a dot and a number if that entry has several events"`
 	Type        string     `json:"type" doc:"what happened, such as object.updated; see event.types"`
 	Time        state.Time `json:"time" doc:"time of the change"`
-	Sequence    uint64     `json:"sequence" doc:"position in the audit trail; later events have higher ones"`
+	Sequence    uint64     `json:"sequence" doc:"position in the audit trail; it never decreases from one event to the next"`
 	Revision    uint64     `json:"revision" doc:"revision of the state after the change"`
 	ActorID     urn.ID     `json:"actor_id" doc:"the principal that made the change; system for the cluster itself"`
 	TargetType  string     `json:"target_type" doc:"for objects the type that the application chose, otherwise the entity"`
@@ -41,6 +42,8 @@ type Event struct {
 
 	// Entry is the audit entry of the event. It is not part of replies.
 	Entry *chain.Entry `json:"-"`
+	// Number is the number at the end of the ID, or 0.
+	Number uint64 `json:"-"`
 }
 
 // Columns implements op.Tabular.
@@ -54,6 +57,10 @@ func Of(entry *chain.Entry) (*Event, bool) {
 	if name == "" {
 		return nil, false
 	}
+	return newEvent(entry, name)
+}
+
+func newEvent(entry *chain.Entry, name string) (*Event, bool) {
 	at, f := state.ParseLoggedTime(entry.Timestamp)
 	return &Event{
 		ID: IDOf(entry.ID), Type: name, Time: at, Sequence: entry.Sequence, Revision: entry.Revision, ActorID: entry.ActorID,
@@ -61,20 +68,73 @@ func Of(entry *chain.Entry) (*Event, bool) {
 	}, f == nil
 }
 
+// All returns the events of an audit entry in order: its own, or one for each change that it lists. The view must be of
+// the newest state.
+func All(v state.View, entry *chain.Entry) (all []*Event) {
+	if e, ok := Of(entry); ok {
+		return []*Event{e}
+	}
+	for _, c := range audit.Listed(v, entry) {
+		if e, ok := Of(c.Entry); ok {
+			e.ID, e.Number = e.ID.WithNumber(c.Number), c.Number
+			all = append(all, e)
+		}
+	}
+	return all
+}
+
+// Untyped returns the events that an audit entry can have, by their IDs and without their types. Commands can use it, since
+// only the types depend on the release.
+func Untyped(v state.View, sequence uint64) map[urn.ID]*Event {
+	entry, ok := audit.EntryAt(v, sequence)
+	if !ok {
+		return nil
+	}
+	all := map[urn.ID]*Event{}
+	add := func(entry *chain.Entry, number uint64) {
+		if e, ok := newEvent(entry, ""); ok {
+			e.ID, e.Number = e.ID.WithNumber(number), number
+			all[e.ID] = e
+		}
+	}
+	add(entry, 0)
+	for _, c := range audit.Listed(v, entry) {
+		add(c.Entry, c.Number)
+	}
+	return all
+}
+
 // IDOf returns the ID of the event of an audit entry.
 func IDOf(entry urn.ID) urn.ID { return Prefix + entry[len(urn.PrefixAudit):] }
 
+// CompareIDs compares events by their order in the trail.
+func CompareIDs(a, b urn.ID) int {
+	a, m := a.CutNumber()
+	b, n := b.CutNumber()
+	return cmp.Or(cmp.Compare(a, b), cmp.Compare(m, n))
+}
+
+// SequenceOf returns the audit entry of an event. The view must be of the newest state.
+func SequenceOf(v state.View, id urn.ID) (sequence uint64, found bool) {
+	if id, _ = id.CutNumber(); !urn.IsValid(id, Prefix) {
+		return 0, false
+	}
+	return audit.SequenceOf(v, id.WithPrefix(urn.PrefixAudit))
+}
+
 // Find returns the event with an ID, without checking access.
 func Find(v *op.View, id urn.ID) (*Event, bool) {
-	if !urn.IsValid(id, Prefix) {
-		return nil, false
-	}
-	sequence, ok := audit.SequenceOf(v.Now, urn.PrefixAudit+id[len(Prefix):])
+	sequence, ok := SequenceOf(v.Now, id)
 	if !ok {
 		return nil, false
 	}
 	entry, _ := audit.EntryAt(v.Now, sequence)
-	return Of(entry)
+	for _, e := range All(v.Now, entry) {
+		if e.ID == id {
+			return e, true
+		}
+	}
+	return nil, false
 }
 
 // Members of the metadata of audit entries.

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
@@ -62,13 +62,9 @@ func (f *Filter) Matches(e *Event) bool {
 		MatchType(f.patterns(), e.Type)
 }
 
-// Select returns the event of an audit entry, if it matches the filter and the caller may see it.
-func (f *Filter) Select(v *op.View, entry *chain.Entry) (Event, bool) {
-	e, ok := Of(entry)
-	if !ok || !f.Matches(e) || !InScope(v, e, f.ScopeID) || !Visible(v, e) {
-		return Event{}, false
-	}
-	return Show(v, e), true
+// Selects reports whether an event matches the filter and the caller may see it.
+func (f *Filter) Selects(v *op.View, e *Event) bool {
+	return f.Matches(e) && InScope(v, e, f.ScopeID) && Visible(v, e)
 }
 
 // InScope reports whether the target of an event is a scope, belongs to it, or was shared into it at the revision of the
@@ -81,6 +77,8 @@ func InScope(v *op.View, e *Event, scope urn.ID) (shared bool) {
 		return false
 	case e.OrgID == scope:
 		return true
+	case e.Number > 0:
+		return importedInto(v, e, scope)
 	}
 	p, ok := tenancy.Projected(v.Now, scope, e.TargetID)
 	if !ok || v.Caller.ID != "" && !v.Caller.Holds(op.ReadAudit) && !seesProjection(v, p) {
@@ -94,4 +92,14 @@ func InScope(v *op.View, e *Event, scope urn.ID) (shared bool) {
 		shared = ok && p.Live()
 	})
 	return shared
+}
+
+// importedInto reports whether the target of an event is an import, and a scope is the incoming scope of its connector.
+func importedInto(v *op.View, e *Event, scope urn.ID) bool {
+	s, isScope := tenancy.Find(v.Now, scope)
+	if !isScope || s.SourceID == "" {
+		return false
+	}
+	h, ok := objects.Find(v.Now, e.TargetID)
+	return ok && h.OwnerID == s.SourceID
 }

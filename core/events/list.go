@@ -1,6 +1,7 @@
 package events
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 
@@ -8,10 +9,14 @@ import (
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/urn"
 )
 
-// maxPageData is the size of event data at which a page ends, in bytes.
-const maxPageData = 1 << 20
+// A page ends after this size of event data in bytes, or after this number of examined events.
+const (
+	maxPageData   = 1 << 20
+	maxPageEvents = 2000
+)
 
 // ListInput selects and sorts events.
 type ListInput struct {
@@ -34,32 +39,83 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Event]]{
 	Result:   op.NewPage([]Event{Example}, ""),
 	Validate: func(in *ListInput) *fault.Fault { return in.Validate() },
 }, func(v *op.View, in ListInput) (op.Page[Event], error) {
-	after, f := audit.ParseCursor(in.Cursor)
+	at, f := parsePosition(in.Cursor)
 	if f != nil {
 		return op.Page[Event]{}, f
 	}
-	var items []Event
-	size, full := 0, false
+	p := &page{v: v, in: &in, at: at, descending: strings.HasPrefix(in.Order, "-")}
 	filter, terms := in.search(v)
-	done, more := audit.Search(v, filter, terms, after, strings.HasPrefix(in.Order, "-"), func(entry *chain.Entry) bool {
-		e, ok := in.Select(v, entry)
+	done, more := audit.Search(v, filter, terms, p.searchAfter(), p.descending, p.add)
+	if !more {
+		return op.NewPage(p.items, ""), nil
+	}
+	if !p.full {
+		p.at = position{sequence: done}
+	}
+	return op.NewPage(p.items, p.at.cursor()), nil
+})
+
+// position is the last entry that a list has read. If number is not 0, it has read only the events up to that one.
+type position struct{ sequence, number uint64 }
+
+func (p position) cursor() op.Cursor {
+	return op.Cursor(urn.ID(strconv.FormatUint(p.sequence, 10)).WithNumber(p.number))
+}
+
+func parsePosition(cursor string) (position, *fault.Fault) {
+	digits, number := urn.ID(cursor).CutNumber()
+	sequence, f := audit.ParseCursor(string(digits))
+	if sequence == 0 && number > 0 {
+		_, f = audit.ParseCursor(cursor) // refuses it
+	}
+	return position{sequence, number}, f
+}
+
+// page collects the events of one page.
+type page struct {
+	v          *op.View
+	in         *ListInput
+	descending bool
+	at         position
+	items      []Event
+	// size is that of the data of the items, and examined the number of events that were compared with the filter.
+	size, examined int
+	full           bool
+}
+
+// searchAfter returns the last entry that has no events left.
+func (p *page) searchAfter() uint64 {
+	switch {
+	case p.at.number == 0:
+		return p.at.sequence
+	case p.descending:
+		return p.at.sequence + 1
+	}
+	return p.at.sequence - 1
+}
+
+// add adds the events of an entry, and reports whether the page continues.
+func (p *page) add(entry *chain.Entry) bool {
+	all := All(p.v.Now, entry)
+	if p.descending {
+		slices.Reverse(all)
+	}
+	if entry.Sequence == p.at.sequence {
+		all = all[1+slices.IndexFunc(all, func(e *Event) bool { return e.Number == p.at.number }):]
+	}
+	for _, e := range all {
+		selected := p.in.Selects(p.v, e)
 		// A full page reads on to the next event, so that the last page has no cursor.
-		if full = ok && (len(items) == in.Size() || size >= maxPageData); full {
+		if p.full = selected && (len(p.items) == p.in.Size() || p.size >= maxPageData); p.full {
 			return false
 		}
-		if after = entry.Sequence; ok {
-			items = append(items, e)
+		if p.at = (position{e.Sequence, e.Number}); selected {
+			shown := Show(p.v, e)
+			if p.items = append(p.items, shown); shown.Data != nil {
+				p.size += len(*shown.Data)
+			}
 		}
-		if e.Data != nil {
-			size += len(*e.Data)
-		}
-		return true
-	})
-	if !more {
-		return op.NewPage(items, ""), nil
 	}
-	if full {
-		done = after
-	}
-	return op.NewPage(items, op.Cursor(strconv.FormatUint(done, 10))), nil
-})
+	p.examined += len(all)
+	return p.examined < maxPageEvents
+}

@@ -24,6 +24,7 @@ var phrases = map[string]string{
 	lifecycleChanged: "changed its status; data.lifecycle is the new one",
 	"restored":       "was restored to an earlier state",
 	"test":           "was sent a test message",
+	"repinned":       "accepted a new log key of its partner",
 	"expired":        "has expired",
 }
 

@@ -29,7 +29,7 @@ func (f *Filter) search(v *op.View) (audit.Filter, [][]op.Term) {
 			shared = append(shared, string(p.ObjectID))
 			return len(shared) <= maxObjectTerms
 		})
-		if len(shared) <= maxObjectTerms && scope.Kind != tenancy.KindOrg {
+		if len(shared) <= maxObjectTerms && scope.Kind != tenancy.KindOrg && scope.SourceID == "" {
 			ofObjects = termsOf("target_id", shared)
 		}
 	}

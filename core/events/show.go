@@ -19,7 +19,7 @@ func Show(v *op.View, e *Event) Event {
 	if e.Entry.Entity == op.EntityObject {
 		shown.Version = versionOf(v, e)
 	} else {
-		shown.OrgID = orgOf(v, e)
+		shown.OrgID = OrgOf(v, e)
 	}
 	if e.Entry.Entity != Entity {
 		data := details(v, e)
@@ -60,7 +60,11 @@ func versionOf(v *op.View, e *Event) uint64 {
 
 // lifecycleOf returns the status of the target after an event.
 func lifecycleOf(v *op.View, e *Event) string {
+	if e.Entry.Action == actionLeaseLost {
+		return "hidden"
+	}
 	var s struct {
+		State     string `json:"state"`
 		Lifecycle string `json:"lifecycle"`
 		Status    string `json:"status"`
 		Frozen    bool   `json:"frozen"`
@@ -71,7 +75,7 @@ func lifecycleOf(v *op.View, e *Event) string {
 	if s.Frozen {
 		return cmp.Or(s.Status, tenancy.StatusFrozen)
 	}
-	return cmp.Or(s.Status, s.Lifecycle, tenancy.StatusActive)
+	return cmp.Or(s.State, s.Status, s.Lifecycle, tenancy.StatusActive)
 }
 
 func stateAfter(v *op.View, e *Event) (known op.EntityState) {

@@ -2,15 +2,18 @@ package events
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/weir-store/weir/core/audit"
+	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
 )
 
 const (
-	// partEntries is the maximum number of audit entries that a stream reads at once.
+	// partEntries is the number of audit entries or events that a stream reads at once.
 	partEntries = 500
 	// commitTime is how long after its timestamp an entry is still expected, in microseconds.
 	commitTime = 10_000_000
@@ -38,44 +41,61 @@ var Stream = op.NewFeed[StreamInput, Event](Ops, op.Spec[StreamInput, op.Raw]{
 	if err != nil {
 		return op.Part{}, err
 	}
-	part, span := op.Part{Start: cursorAt(at)}, audit.After(v.Now, at, partEntries)
+	part, span := op.Part{Start: at.cursor()}, audit.After(v.Now, at.Position, partEntries)
 	if span.Gap != "" {
 		data, err := op.Marshal(op.Gap{Reason: span.Gap, From: span.Next.Sequence + 1})
-		part.Next, part.More = cursorAt(span.Next), true
+		part.Next, part.More = streamPosition{Position: span.Next}.cursor(), true
 		part.Messages = []op.Message{{Kind: op.MessageGap, Cursor: part.Next, Data: data}}
 		return part, err
 	}
-	size := 0
-	for _, entry := range span.Entries {
-		next := audit.Position{Incarnation: at.Incarnation, Sequence: entry.Sequence}
-		if part.Last = in.endsBefore(entry.Timestamp); part.Last {
-			break
-		}
-		if e, ok := in.Select(v, entry); ok {
-			data, err := op.Marshal(e)
-			if err != nil {
-				return part, err
-			}
-			if size += len(data); size > op.MaxPartBytes && len(part.Messages) > 0 {
-				break
-			}
-			part.Messages = append(part.Messages, op.Message{Cursor: cursorAt(next), Data: data})
-		}
-		at = next
-		part.Scanned++
+	if at, err = in.fill(v, &part, at, span.Entries); err != nil {
+		return part, err
 	}
-	part.Next, part.More = cursorAt(at), at.Sequence < audit.Size(v.Now)
+	part.Next, part.More = at.cursor(), at.Sequence < audit.Size(v.Now)
 	part.Last = part.Last || !part.More && in.Until != 0 && in.Until < v.Time-commitTime
 	return part, nil
 })
 
+// fill adds the events of the entries after a position to a part, as far as they fit. It returns the next position.
+func (in *StreamInput) fill(v *op.View, part *op.Part, at streamPosition, entries []*chain.Entry) (streamPosition, error) {
+	size := 0
+	for _, entry := range entries {
+		if part.Last = in.endsBefore(entry.Timestamp); part.Last || part.Scanned >= partEntries {
+			break
+		}
+		all := All(v.Now, entry)
+		for _, e := range all {
+			if at.covers(e) || !in.Selects(v, e) {
+				continue
+			}
+			data, err := op.Marshal(Show(v, e))
+			if err != nil {
+				return at, err
+			}
+			if size += len(data); size > op.MaxPartBytes && len(part.Messages) > 0 {
+				return at, nil
+			}
+			if at.number = e.Number; e.Number == 0 {
+				at.Sequence = entry.Sequence
+			}
+			part.Messages = append(part.Messages, op.Message{Cursor: at.cursor(), Data: data})
+		}
+		at.Sequence, at.number = entry.Sequence, 0
+		part.Scanned += max(len(all), 1)
+	}
+	return at, nil
+}
+
 // start returns the position after which the next part begins.
-func (in *StreamInput) start(v *op.View, after op.Cursor) (p audit.Position, err error) {
+func (in *StreamInput) start(v *op.View, after op.Cursor) (p streamPosition, err error) {
 	if after != "" {
-		_, err = fmt.Sscanf(string(after), cursorFormat, &p.Incarnation, &p.Sequence)
+		if strings.Count(string(after), ".") == 1 {
+			after += ".0"
+		}
+		_, err = fmt.Sscanf(string(after), cursorFormat+".%d", &p.Incarnation, &p.Sequence, &p.number)
 		return p, err
 	}
-	if p = audit.End(v.Now); in.Since != 0 {
+	if p.Position = audit.End(v.Now); in.Since != 0 {
 		if p.Sequence = audit.Before(v.Now, in.Since); p.Sequence <= audit.Pruned(v.Now) {
 			p.Sequence = 0 // pruned entries may be of that time, too
 		}
@@ -94,6 +114,16 @@ func (in *StreamInput) endsBefore(timestamp string) bool {
 
 const cursorFormat = "%d.%d"
 
-func cursorAt(p audit.Position) op.Cursor {
-	return op.Cursor(fmt.Sprintf(cursorFormat, p.Incarnation, p.Sequence))
+// streamPosition is the last entry that a stream has read completely. If number is not 0, it has also read the events of
+// the next entry up to that one.
+type streamPosition struct {
+	audit.Position
+	number uint64
+}
+
+// covers reports whether an event of the next entry was read already.
+func (p streamPosition) covers(e *Event) bool { return p.number > 0 && e.Number <= p.number }
+
+func (p streamPosition) cursor() op.Cursor {
+	return op.Cursor(urn.ID(fmt.Sprintf(cursorFormat, p.Incarnation, p.Sequence)).WithNumber(p.number))
 }

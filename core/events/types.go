@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/identity/relation"
 	"github.com/weir-store/weir/core/op"
@@ -23,23 +24,30 @@ type source struct {
 // sources lists all event types. A new layer adds its entities here, and its actions to verbs or to Silent.
 var sources = []source{
 	{"cluster", "The cluster", "", "updated restored"},
+	{"connector", "A connector", "connector.get", "created updated lifecycle_changed approved rejected suspended resumed revoked expired repinned retried restored"},
+	{"connector_policy", "The connector policy of an organization", "connector.policy", "updated restored"},
 	{"credential", "An API key", "key.get", "created updated revoked archived restored"},
 	{"hold", "A legal hold", "", "created updated"},
 	{"identifier", "An identifier of a user", "", "created updated revoked restored"},
 	{"impersonation", "An impersonation", "impersonation.get", "started stopped restored"},
 	{"inbox_source", "A source of inbound webhooks", "inbox.get", "created updated archived restored"},
 	{"invitation", "An invitation", "invitation.get", "created accepted declined revoked expired restored"},
+	{"job", "A job", "job.get", "created completed dead cancelled"},
 	{"join_token", "A join token", "", "created updated revoked restored"},
 	{"limit", "A rate limit", "", "updated restored"},
+	{"mail_template", "An e-mail template", "", "created updated deleted restored"},
 	{"membership", "A membership", "membership.get", "created updated revoked transferred restored"},
 	{"mfa_policy", "A policy for multi-factor authentication", "", "updated"},
 	{"node", "A member of the cluster", "", "created updated revoked"},
+	{"notification_preferences", "The set of notification preferences of a principal", "", "updated restored"},
+	{"notification_rule", "A notification rule", "notification_rule.get", "created updated archived restored"},
 	{"object", "An object", "object.get", "created updated deleted transferred restored"},
 	{"object_type", "An object type", "object_type.get", "updated restored"},
 	{"oidc_provider", "An identity provider", "", "created updated revoked restored"},
 	{"principal", "A principal", "principal.get", "created updated lifecycle_changed unlocked restored"},
 	{"principal_relationship", "A relationship between principals", "relationship.get", "created updated revoked restored"},
 	{"projection", "A share of an object into a scope", "", "created revoked restored"},
+	{"queue", "A queue of jobs", "queue.get", "updated paused resumed restored"},
 	{"quota", "The quota of an organization", "quota.get", "updated restored"},
 	{"read_policy", "A read audit policy", "", "updated restored"},
 	{"registry", "The registry", "", "lifecycle_changed restored"},
@@ -48,6 +56,7 @@ var sources = []source{
 	{"role", "A role", "role.get", "created updated lifecycle_changed restored"},
 	{"rule", "A rule", "rule.get", "created updated lifecycle_changed restored"},
 	{"rule_binding", "A binding of a rule", "", "created updated restored"},
+	{"schedule", "A schedule", "schedule.get", "created updated paused resumed skipped finished archived restored"},
 	{"scope", "A scope or an organization", "scope.get", "created updated lifecycle_changed archived restored"},
 	{"session", "A session", "", "created updated revoked restored"},
 	{"share", "A share link", "share.get", "created used revoked restored"},
@@ -55,32 +64,46 @@ var sources = []source{
 	{"tuple_rules", "The set of relation rules of a type", "tuple_rule.get", "updated restored"},
 	{"webhook", "A webhook endpoint", "webhook.get", "created updated paused resumed disabled archived restored test"},
 	{"witness", "A witness of the audit trail", "", "created updated revoked restored"},
+	{"witnessed_log", "A witnessed log", "", "created updated revoked restored"},
 }
 
 // lifecycleChanged is the word of the events that have data.lifecycle.
 const lifecycleChanged = "lifecycle_changed"
 
+// actionLeaseLost hides the imports in the incoming scope of a connector.
+const actionLeaseLost = "connector_lease_lost"
+
 // verbs lists the actions of audit entries that give each word.
 var verbs = map[string][]string{
 	"accepted":       {"invitation_accept"},
+	"approved":       {"approve"},
 	"archived":       {"archive", "scope_dissolve"},
-	"created":        {"create", "register", "projection", "scope_create", "invitation_create", "share_create", "tuple_create"},
+	"cancelled":      {"job_cancel"},
+	"completed":      {"job_complete"},
+	"created":        {"create", "register", "projection", "scope_create", "invitation_create", "share_create", "tuple_create", "connector_invite", "connector_accept"},
+	"dead":           {"job_die"},
 	"declined":       {"invitation_decline"},
 	"deleted":        {"delete", "tuple_delete"},
 	"disabled":       {"disable"},
-	"expired":        {"invitation_expire"},
-	lifecycleChanged: {"lifecycle_change"},
+	"expired":        {"invitation_expire", "expire"},
+	"finished":       {"finish"},
+	lifecycleChanged: {"lifecycle_change", "connector_notice", actionLeaseLost, "connector_lease_regained"},
 	"paused":         {"pause"},
+	"rejected":       {"reject"},
+	"repinned":       {"repin"},
 	"restored":       {"rollback", "restore"},
 	"resumed":        {"resume"},
+	"retried":        {"retry"},
 	"revoked":        {"revoke", "invitation_revoke", "share_revoke"},
+	"skipped":        {"skip"},
 	"started":        {"admin.impersonation.started"},
 	"stopped":        {"admin.impersonation.stopped"},
+	"suspended":      {"suspend"},
 	"test":           {"test"},
 	"transferred":    {"ownership_transfer"},
 	"unlocked":       {"unlock"},
 	"unregistered":   {"unregister"},
-	"updated":        {"update", "scope_modify", "rotate_secret"},
+	"updated":        {"update", "scope_modify", "rotate_secret", "connector_pair"},
 	"used":           {"share_use"},
 }
 
@@ -92,6 +115,12 @@ func Silent(entry *chain.Entry) bool {
 	switch entry.Entity {
 	case "audit", "trace_batch", "mail", "outbox", "deadline", "webhook_report": // bookkeeping of the cluster
 		return true
+	case audit.EntityStatement, "connector_identity": // messages to partners; All returns the changes that they list
+		return true
+	case "notification": // rules would otherwise match their own results
+		return true
+	case audit.EntityJob: // All returns the changes that the body lists
+		return entry.AfterDigest != "" || entry.Outcome != chain.OK
 	case "operation": // an attempt that has no target
 		return true
 	}

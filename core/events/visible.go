@@ -2,8 +2,10 @@ package events
 
 import (
 	"github.com/weir-store/weir/core/access"
+	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/scheduling/job"
 	"github.com/weir-store/weir/core/temporal"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/invitation"
@@ -32,6 +34,10 @@ func hasAccess(v *op.View, e *Event) bool {
 	case tenancy.EntityProjection:
 		p, ok := tenancy.FindProjection(v.Now, e.TargetID)
 		return ok && seesProjection(v, p)
+	case job.Entity:
+		return job.Visible(v, urn.ID(fact(e.Entry, audit.FactOwner)), e.ScopeID, e.OrgID)
+	case job.EntityQueue:
+		return succeeds(v, job.GetQueue, job.QueueInput{Queue: string(e.TargetID), ScopeID: e.ScopeID})
 	case invitation.Entity:
 		return succeeds(v, invitation.Get, invitation.Input{ID: e.TargetID})
 	case share.EntityShare:
@@ -44,10 +50,13 @@ func hasAccess(v *op.View, e *Event) bool {
 func reads(v *op.View, target op.Target) bool { return v.Decide("read", op.Read, target).Allowed }
 
 // readsTarget reports whether the caller may read the target of an event. For an object that was deleted or is not
-// shared any more, the access before the event counts.
+// shared any more, the access before the event counts. An import is readable as soon as it is created.
 func readsTarget(v *op.View, e *Event) bool {
-	target := e.target()
-	return reads(v, target) || target.Entity == op.EntityObject && access.ReadBefore(v, target.ID, e.Revision-1, e.Time)
+	target, revision := e.target(), e.Revision-1
+	if e.Number > 0 && e.Entry.Action == "create" {
+		revision++
+	}
+	return reads(v, target) || target.Entity == op.EntityObject && access.ReadBefore(v, target.ID, revision, e.Time)
 }
 
 // seesProjection reports whether the caller may learn that an object is or was shared into a scope.
@@ -85,14 +94,14 @@ func inOrg(v *op.View, e *Event) bool {
 	case "":
 		return true
 	case op.Personal:
-		return orgOf(v, e) == ""
+		return OrgOf(v, e) == ""
 	default:
-		return orgOf(v, e) == named && access.Authorizer{}.Belongs(v.Now, v.Caller.ID, named, v.Time)
+		return OrgOf(v, e) == named && access.Authorizer{}.Belongs(v.Now, v.Caller.ID, named, v.Time)
 	}
 }
 
-// orgOf returns the organization that the target of an event belongs to now; empty if there is none.
-func orgOf(v *op.View, e *Event) urn.ID {
+// OrgOf returns the organization that the target of an event belongs to now; empty if there is none.
+func OrgOf(v *op.View, e *Event) urn.ID {
 	if e.ScopeID != "" {
 		id, _ := tenancy.OrgOf(v.Now, e.ScopeID)
 		return id

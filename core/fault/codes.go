@@ -105,6 +105,29 @@ const (
 	ShareLifetime             Code = "share-lifetime"
 )
 
+// Codes for connectors. Those from GrowthMismatch on occur only between clusters.
+const (
+	ImportedObject       Code = "imported-object"
+	SecondPersonRequired Code = "second-person-required"
+	AgreementChanged     Code = "agreement-changed"
+	ConnectorInactive    Code = "connector-inactive"
+	InvitationUsed       Code = "invitation-used"
+	InvitationDamaged    Code = "invitation-damaged"
+	TermsRefused         Code = "terms-refused"
+	ProofInvalid         Code = "proof-invalid"
+	Unreachable          Code = "unreachable"
+	UnsupportedProtocol  Code = "unsupported-protocol"
+	StatementInvalid     Code = "statement-invalid"
+	UnknownLink          Code = "unknown-link"
+	GrowthMismatch       Code = "growth-mismatch"
+	Gap                  Code = "gap"
+	StaleEpoch           Code = "stale-epoch"
+	NotActive            Code = "not-active"
+	Revoked              Code = "revoked"
+	Superseded           Code = "superseded"
+	Paused               Code = "paused"
+)
+
 // Codes for limits, cluster health and internal errors.
 const (
 	RateLimited           Code = "rate-limited"

@@ -107,6 +107,8 @@ var GiveRole = op.NewCommand(Ops, op.Spec[GiveRoleInput, Entitlement]{
 	switch {
 	case err != nil:
 		return Entitlement{}, err
+	case p.IsConnector():
+		return Entitlement{}, p.CheckOrdinary()
 	case p.Lifecycle != Active:
 		return Entitlement{}, fault.New(fault.PrincipalInactive, "the principal is not active; resume it before you assign a role")
 	case r.Lifecycle != role.Active || r.Name == role.User:

@@ -48,7 +48,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Principal]{
 })
 
 func unreserved(tx *op.Tx, in CreateInput) *fault.Fault {
-	kind := in.Kind == "connector" || in.Kind == "plugin"
+	kind := in.Kind == KindConnector || in.Kind == "plugin"
 	if !kind && !urn.HasReservedPrefix(in.ID) || system.LevelOf(tx) < system.SinceReserved {
 		return nil
 	}

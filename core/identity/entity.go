@@ -49,6 +49,9 @@ func revert(tx *op.Tx, id urn.ID, past state.View) error {
 	if !ok {
 		return op.NotFound()
 	}
+	if f := now.CheckOrdinary(); f != nil {
+		return f
+	}
 	next := *now
 	if was, there := Find(past, id); there {
 		next.DisplayName, next.Permissions, next.Metadata, next.Assigned = was.DisplayName, was.Permissions, was.Metadata, was.Assigned

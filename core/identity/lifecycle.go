@@ -53,7 +53,7 @@ var Resume = op.NewCommand(Ops, op.Spec[LifecycleInput, Principal]{
 	Route:     "POST /v1/principals/{id}/resume",
 	Aliases:   []string{"POST /v1/admin/users/{id}/restore"},
 	Access:    op.Holding[LifecycleInput]("lifecycle_change", op.WriteUsers, op.Administer),
-	Faults:    []fault.Code{fault.InvalidTransition, fault.VersionConflict},
+	Faults:    []fault.Code{fault.InvalidTransition, fault.PreconditionFailed, fault.VersionConflict},
 	Example:   LifecycleInput{ID: "alice"},
 	Result:    exampleIn(Active),
 	Undo:      op.Reversible("principal.suspend"),
@@ -130,6 +130,9 @@ func move(tx *op.Tx, in LifecycleInput, to string, from ...string) (Principal, e
 	p, ok := Find(tx, in.ID)
 	if !ok {
 		return Principal{}, op.NotFound()
+	}
+	if f := p.CheckOrdinary(); f != nil {
+		return Principal{}, f
 	}
 	if err := p.CheckCovered(tx, "lifecycle_change"); err != nil {
 		return Principal{}, err

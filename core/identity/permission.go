@@ -32,6 +32,9 @@ var Permit = op.NewCommand(Ops, op.Spec[PermitInput, Principal]{
 	if !ok {
 		return Principal{}, op.NotFound()
 	}
+	if f := p.CheckOrdinary(); f != nil {
+		return Principal{}, f
+	}
 	if p.Lifecycle != Active {
 		return Principal{}, fault.New(fault.PrincipalInactive, "the principal is not active; resume it before you give it permissions")
 	}

@@ -45,6 +45,8 @@ type Principal struct {
 	Archivals []state.Time `cbor:"11,keyasint,omitempty" json:"-"`
 	// Assigned is sorted by role, without duplicates.
 	Assigned []Assignment `cbor:"12,keyasint,omitempty" json:"assigned_roles,omitempty" doc:"the assigned roles"`
+	// ConnectorID is empty for principals of the kind connector from before the kind was reserved.
+	ConnectorID urn.ID `cbor:"13,keyasint,omitempty" json:"connector_id,omitempty" doc:"the connector that this principal represents; absent for all others"`
 }
 
 // Example is the principal in the API documentation.
@@ -55,8 +57,8 @@ func (p Principal) ETagVersion() uint64 { return p.Version }
 
 var principals = state.NewTable(state.Spec[Principal]{
 	Space: key.Principal,
-	Cacheable: func(p *Principal) bool {
-		return !slices.ContainsFunc(p.Assigned, func(a Assignment) bool { return a.ExpiresAt != 0 })
+	Cacheable: func(p *Principal) bool { // a connector asks about each object once, which would flush the cache
+		return !p.IsConnector() && !slices.ContainsFunc(p.Assigned, func(a Assignment) bool { return a.ExpiresAt != 0 })
 	},
 	Key:        func(p *Principal) key.Key { return state.Key(key.Principal, string(p.ID)) },
 	References: func(p *Principal, to func(key.Key)) { to(state.Key(key.Registry, p.EntryID)) },

@@ -20,7 +20,7 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Principal]{
 	Summary:   "Change the display name or metadata of a principal.",
 	Route:     "PATCH /v1/principals/{id}",
 	Access:    op.May("update", op.Own, func(in UpdateInput) op.Target { return op.Principal(in.ID) }).OrHolding(op.Administer),
-	Faults:    []fault.Code{fault.PrincipalInactive, fault.VersionConflict, fault.PayloadTooLarge},
+	Faults:    []fault.Code{fault.PrincipalInactive, fault.VersionConflict, fault.PayloadTooLarge, fault.PreconditionFailed},
 	Example:   UpdateInput{ID: "alice", Metadata: op.JSON(`{"floor":3}`)},
 	Result:    Example,
 	Undo:      op.Reversible("principal.update with the values before"),
@@ -32,6 +32,9 @@ func Amend(tx *op.Tx, in UpdateInput) (Principal, error) {
 	p, ok := Find(tx, in.ID)
 	if !ok {
 		return Principal{}, op.NotFound()
+	}
+	if f := p.CheckOrdinary(); f != nil {
+		return Principal{}, f
 	}
 	if f := tx.CheckVersion(p.Version, in.Version); f != nil {
 		return Principal{}, f

@@ -18,6 +18,13 @@ func (h *Header) EncodeRow() []byte {
 	w.Time(8, h.UpdatedAt)
 	optional(&w, 9, h.OnBehalfOf)
 	optional(&w, 10, h.OrgID)
+	if h.Origin != nil {
+		w.Field(11)
+		origin := state.NewMemberWriter(w.Encoded)
+		origin.Text(1, string(h.Origin.ObjectID))
+		origin.Uint(2, h.Origin.Version)
+		return origin.Encoded
+	}
 	return w.Encoded
 }
 
@@ -43,6 +50,9 @@ func (x *Version) EncodeRow() []byte {
 	body.Bytes(5, x.Body.Bytes)
 	w.Encoded = body.Encoded
 	optional(&w, 10, x.OnBehalfOf)
+	if x.OriginVersion != 0 {
+		w.Uint(11, x.OriginVersion)
+	}
 	return w.Encoded
 }
 

@@ -50,7 +50,7 @@ func create(tx *op.Tx, in CreateInput, n *typeLimit) (Object, error) {
 		const detail = "is not the organization of the call; send it in the header Weir-Org"
 		return Object{}, fault.New(fault.ValidationFailed, "org_id %s", detail).At(fault.Item{Pointer: "/org_id", Code: string(fault.OrgMismatch), Detail: detail})
 	}
-	n.org = org
+	n.holding = holding{tx.Caller.ID, org}
 	if f := unreserved(tx, in.Type, "/type"); f != nil {
 		return Object{}, f
 	}

@@ -50,11 +50,15 @@ var Diff = op.NewQuery(Ops, op.Spec[DiffInput, DiffOutput]{
 		return DiffOutput{}, op.NotFound()
 	}
 	v.AuditContentRead(readRecord(h))
-	a, f := canon.Parse(v.Redact(h.ID, from.Body.Bytes))
+	before, after := from.visibleContent(v), to.visibleContent(v)
+	if before == nil || after == nil {
+		return DiffOutput{}, op.NotFound()
+	}
+	a, f := canon.Parse(before)
 	if f != nil {
 		return DiffOutput{}, f
 	}
-	b, f := canon.Parse(v.Redact(h.ID, to.Body.Bytes))
+	b, f := canon.Parse(after)
 	if f != nil {
 		return DiffOutput{}, f
 	}

@@ -21,14 +21,22 @@ var Past = op.NewEntity(Ops, op.Entity{
 			return op.EntityState{}, false
 		}
 		x := current(v, h)
+		o := describe(h, x)
+		if !x.Sealed() { // Redact opens sealed content
+			o.Data = x.Body.Bytes
+		}
 		return op.EntityState{
-			Type: h.Type, OwnerID: h.OwnerID, OrgID: h.OrgID, Version: h.Version, Ended: h.Lifecycle == Tombstoned, State: fullObject(h, x), Audited: storedAuditState(h, x),
-			Content: content{h.Type, h.OwnerID, h.Lifecycle, x.Body.Bytes},
+			Type: h.Type, OwnerID: h.OwnerID, OrgID: h.OrgID, Version: h.Version, Ended: h.Lifecycle == Tombstoned, State: o, Audited: storedAuditState(h, x),
+			Content: content{h.Type, h.OwnerID, h.Lifecycle, o.Data},
 		}, true
 	},
 	Redact: func(v *op.View, id urn.ID, known any) any {
 		o, _ := known.(Object)
-		o.Data = v.Redact(id, o.Data)
+		if o.Origin == nil {
+			o.Data = v.Redact(id, o.Data)
+		} else if x, ok := FindVersion(v.Now, id, o.Version); ok && v.Decide("read", op.Read, op.Object(id)).Allowed {
+			o.Data = x.visibleContent(v) // not for the permission audit.read, which would outlast a withdrawal
+		}
 		return o
 	},
 	Rights: func(_ state.View, id urn.ID) (see, revert []op.Right) {
@@ -44,11 +52,13 @@ var Past = op.NewEntity(Ops, op.Entity{
 })
 
 // storedAuditState returns the audit state of an object with a commitment that is computed
-// from the stored body.
+// from the stored body, unless that is sealed.
 func storedAuditState(h *Header, x *Version) *auditState {
 	s := newAuditState(h, x)
-	sum := canon.Commit(x.Body.Salt, x.Body.Bytes)
-	s.Commitment = hex.EncodeToString(sum[:])
+	if !x.Sealed() {
+		sum := canon.Commit(x.Body.Salt, x.Body.Bytes)
+		s.Commitment = hex.EncodeToString(sum[:])
+	}
 	return s
 }
 

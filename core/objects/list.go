@@ -94,7 +94,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Object]]{
 		}
 		x := current(v, h)
 		items = append(items, newObject(v, h, x))
-		if size += len(x.Body.Bytes); len(items) == in.Size() || size > pageBytes {
+		if size += int(x.Size); len(items) == in.Size() || size > pageBytes {
 			return op.NewPage(items, op.Cursor(h.ID)), nil
 		}
 	}

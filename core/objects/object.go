@@ -44,6 +44,8 @@ type Header struct {
 	OnBehalfOf urn.ID `cbor:"9,keyasint,omitempty"`
 	// OrgID is the organization that the object belongs to; empty for a personal object. Once set, it never changes.
 	OrgID urn.ID `cbor:"10,keyasint,omitempty"`
+	// Origin is set for an import.
+	Origin *Origin `cbor:"11,keyasint,omitempty"`
 }
 
 // URN returns the object's name in the registry, which has no separate entry for it.
@@ -64,11 +66,14 @@ type Version struct {
 	Body       Body       `cbor:"9,keyasint"`
 	// OnBehalfOf is the user whom CreatedBy impersonated, if any.
 	OnBehalfOf urn.ID `cbor:"10,keyasint,omitempty"`
+	// OriginVersion is the number that this version of an import has at the partner.
+	OriginVersion uint64 `cbor:"11,keyasint,omitempty"`
 }
 
 // Body is the content of a version, separate from its properties so that it can be
 // encrypted and erased. The version contains a commitment to it; the salt is stored here,
-// so the commitment alone does not allow guesses about erased content to be tested.
+// so the commitment alone does not allow guesses about erased content to be tested. Read it with
+// Version.Content.
 type Body struct {
 	// Alg is "plain"; for encrypted content it names the cipher.
 	Alg    string   `cbor:"1,keyasint"`
@@ -117,7 +122,7 @@ func HasVersion(v state.View, id urn.ID, n uint64) bool {
 	return versions.Has(v, state.Key(key.ObjectVersion, id, n))
 }
 
-// NewestIn returns the number of the newest version in an encoded Header, or 0 if it is invalid.
+// NewestIn returns the number of the newest version in an encoded Header, or 0 if it has none.
 func NewestIn(header []byte) (n uint64) {
 	r := state.NewMemberReader(header)
 	r.Fields(func(number uint64) {
@@ -142,7 +147,7 @@ func (h *Header) append(tx *op.Tx, data op.JSON, reason, origin string) *Version
 	x := &Version{
 		ObjectID: h.ID, Number: h.Version + 1, CreatedAt: tx.Time(), CreatedBy: tx.Caller.Actor(), OnBehalfOf: tx.Caller.OnBehalfOf(),
 		Reason: reason, Origin: origin, Size: uint64(len(data)),
-		Body: Body{Alg: "plain", Salt: tx.Random(), Bytes: data},
+		Body: Body{Alg: algPlain, Salt: tx.Random(), Bytes: data},
 	}
 	x.Commitment = canon.Commit(x.Body.Salt, data)
 	h.Version, h.UpdatedAt = x.Number, x.CreatedAt

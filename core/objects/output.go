@@ -27,16 +27,17 @@ type Object struct {
 	Warning   string     `json:"warning,omitempty" doc:"a warning about the request, for example that the type is deprecated"`
 	// CreatedBy and OnBehalfOf are set only if the object was created under an
 	// impersonation.
-	CreatedBy  urn.ID `json:"created_by,omitempty" doc:"the principal that created the object on behalf of another; absent if the first owner created it"`
-	OnBehalfOf urn.ID `json:"on_behalf_of,omitempty" doc:"the impersonated user on whose behalf it was created"`
-	OrgID      urn.ID `json:"org_id,omitempty" doc:"the organization that the object belongs to; absent for a personal object"`
+	CreatedBy  urn.ID      `json:"created_by,omitempty" doc:"the principal that created the object on behalf of another; absent if the first owner created it"`
+	OnBehalfOf urn.ID      `json:"on_behalf_of,omitempty" doc:"the impersonated user on whose behalf it was created"`
+	OrgID      urn.ID      `json:"org_id,omitempty" doc:"the organization that the object belongs to; absent for a personal object"`
+	Origin     *OriginInfo `json:"origin,omitempty" doc:"the original of an import, which is a read-only copy that a connector received; absent for other objects"`
 }
 
 // newObject returns the representation of an object, with the content that the caller may
 // see.
 func newObject(v *op.View, h *Header, x *Version) Object {
-	o := fullObject(h, x)
-	o.Data = v.Redact(h.ID, o.Data)
+	o := describe(h, x)
+	o.Data = x.visibleContent(v)
 	return o
 }
 
@@ -49,12 +50,14 @@ func rebuild(v *op.View, id urn.ID) Object {
 	return newObject(v, h, current(v, h))
 }
 
-// fullObject returns the representation of an object with all of a version's content.
-func fullObject(h *Header, x *Version) Object {
+// describe returns the representation of an object without content.
+func describe(h *Header, x *Version) Object {
 	o := Object{
 		ID: h.ID, Type: h.Type, OwnerID: h.OwnerID, Version: x.Number, Lifecycle: h.Lifecycle,
-		CreatedAt: h.CreatedAt, UpdatedAt: x.CreatedAt, Checksum: hex.EncodeToString(x.Commitment[:]), Data: x.Body.Bytes,
-		OrgID: h.OrgID,
+		CreatedAt: h.CreatedAt, UpdatedAt: x.CreatedAt, Checksum: hex.EncodeToString(x.Commitment[:]), OrgID: h.OrgID,
+	}
+	if h.IsImport() {
+		o.Origin = &OriginInfo{ObjectID: string(h.Origin.ObjectID), Version: x.OriginVersion, ConnectorID: h.ConnectorID()}
 	}
 	if h.OnBehalfOf != "" {
 		o.CreatedBy, o.OnBehalfOf = h.CreatedBy, h.OnBehalfOf
@@ -87,6 +90,12 @@ func (o Object) AppendJSON(b []byte) []byte {
 	}
 	if o.OrgID != "" {
 		text(`,"org_id":`, string(o.OrgID))
+	}
+	if o.Origin != nil {
+		text(`,"origin":{"object_id":`, o.Origin.ObjectID)
+		b = strconv.AppendUint(append(b, `,"version":`...), o.Origin.Version, 10)
+		text(`,"connector_id":`, string(o.Origin.ConnectorID))
+		b = append(b, '}')
 	}
 	return append(b, '}')
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/urn"
 )
 
 // An object encodes itself exactly like encoding/json. Results are stored, and nodes with
@@ -20,6 +21,9 @@ func TestObjectAppendJSON(t *testing.T) {
 	for i, text := range texts {
 		for _, data := range contents {
 			o := objects.Object{Version: uint64(i) << 60, CreatedAt: 1, UpdatedAt: 1767225600000001, Data: data}
+			if i%2 == 1 {
+				o.Origin = &objects.OriginInfo{ObjectID: text, Version: uint64(i), ConnectorID: urn.ID(text)}
+			}
 			v := reflect.ValueOf(&o).Elem()
 			for field := range v.NumField() {
 				if v.Field(field).Kind() == reflect.String {
@@ -42,7 +46,7 @@ func TestObjectAppendJSON(t *testing.T) {
 
 // A new field must also be encoded.
 func TestObjectAppendJSONWritesAllFields(t *testing.T) {
-	if n := reflect.TypeFor[objects.Object]().NumField(); n != 13 {
-		t.Errorf("an object has %d members, and AppendJSON writes 13", n)
+	if n := reflect.TypeFor[objects.Object]().NumField(); n != 14 {
+		t.Errorf("an object has %d members, and AppendJSON writes 14", n)
 	}
 }

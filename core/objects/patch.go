@@ -27,7 +27,7 @@ var Patch = op.NewCommand(Ops, op.Spec[PatchInput, Object]{
 		"It cannot set a member to null; use object.update for that.",
 	Route:     "PATCH /v1/objects/{id}",
 	Access:    op.May("update", op.Write, func(in PatchInput) op.Target { return op.Object(in.ID) }).Impersonable(),
-	Faults:    []fault.Code{fault.NotFound, fault.PermissionDenied, fault.IsolationViolation, fault.VersionConflict, fault.PreconditionRequired, fault.PayloadTooLarge, fault.LimitExceeded},
+	Faults:    []fault.Code{fault.NotFound, fault.PermissionDenied, fault.IsolationViolation, fault.VersionConflict, fault.PreconditionRequired, fault.PayloadTooLarge, fault.LimitExceeded, fault.ImportedObject},
 	Example:   PatchInput{ID: exampleID, Version: 1, Patch: op.JSON(`{"title":"final"}`)},
 	Result:    example,
 	Undo:      op.Reversible("update the object with the data of the previous version"),

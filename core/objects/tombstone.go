@@ -69,30 +69,52 @@ func DeletedBy(v state.View, object, principal urn.ID) bool {
 
 // tombstone deletes an active object.
 func (h *Header) tombstone(tx *op.Tx, reason string) {
-	h.Lifecycle = Tombstoned
-	headers.Put(tx.Tx, h)
-	t := &Tombstone{
-		ID: tx.NewID(urn.PrefixTombstone), ObjectID: h.ID, TombstonedAt: tx.Time(), TombstonedBy: tx.Caller.Actor(),
-		Reason: reason, LastVersion: h.Version,
-	}
+	t := &Tombstone{TombstonedBy: tx.Caller.Actor(), Reason: reason}
 	if system.LevelOf(tx) >= sinceRestorable {
 		t.OnBehalfOf = tx.Caller.OnBehalfOf()
 	}
+	h.addTombstone(tx, t)
+	for _, f := range deleteListeners {
+		f(tx, h.ID)
+	}
+}
+
+// addTombstone completes and stores a tombstone, and marks the object as deleted.
+func (h *Header) addTombstone(tx *op.Tx, t *Tombstone) {
+	h.Lifecycle = Tombstoned
+	headers.Put(tx.Tx, h)
+	t.ID, t.ObjectID, t.TombstonedAt, t.LastVersion = tx.NewID(urn.PrefixTombstone), h.ID, tx.Time(), h.Version
 	tombstones.Insert(tx.Tx, t)
+}
+
+// DeleteListener is called when a command or a rollback deletes an object. It is not called for imports.
+type DeleteListener func(tx *op.Tx, object urn.ID)
+
+var deleteListeners []DeleteListener
+
+// OnDelete registers a listener. Call it only to initialize package variables.
+func OnDelete(f DeleteListener) DeleteListener {
+	deleteListeners = append(deleteListeners, f)
+	return f
 }
 
 // restore restores a deleted object, with data as its next version.
 func (h *Header) restore(tx *op.Tx, data op.JSON, reason string) *Version {
+	h.Lifecycle = Active
+	x := h.append(tx, data, reason, OriginRestore)
+	headers.Put(tx.Tx, h)
+	h.reverseTombstone(tx, tx.Caller.Actor())
+	return x
+}
+
+// reverseTombstone records in its tombstone that an object was restored.
+func (h *Header) reverseTombstone(tx *op.Tx, by urn.ID) {
 	mark, ok := openTombstone(tx, h.ID)
 	if !ok {
 		panic(&state.EngineError{Err: fmt.Errorf("objects: %s is deleted and has no open tombstone", h.ID)})
 	}
-	h.Lifecycle = Active
-	x := h.append(tx, data, reason, OriginRestore)
-	headers.Put(tx.Tx, h)
-	mark.ReversedAt, mark.ReversedBy = tx.Time(), tx.Caller.Actor()
+	mark.ReversedAt, mark.ReversedBy = tx.Time(), by
 	tombstones.Put(tx.Tx, mark)
-	return x
 }
 
 // DeleteInput selects the object to delete.
@@ -110,7 +132,7 @@ var Delete = op.NewCommand(Ops, op.Spec[DeleteInput, op.Nothing]{
 	Summary:   "Delete an object. Its history is kept and it can be restored.",
 	Route:     "DELETE /v1/objects/{id}",
 	Access:    op.May("delete", op.Admin, func(in DeleteInput) op.Target { return op.Object(in.ID) }).Impersonable(),
-	Faults:    []fault.Code{fault.NotFound, fault.VersionConflict, fault.PreconditionRequired},
+	Faults:    []fault.Code{fault.NotFound, fault.VersionConflict, fault.PreconditionRequired, fault.ImportedObject},
 	Example:   DeleteInput{ID: exampleID, Reason: "obsolete"},
 	Undo:      op.Reversible("object.restore"),
 	Relief:    true,
@@ -154,7 +176,7 @@ var Restore = op.NewCommand(Ops, op.Spec[RestoreInput, Object]{
 		"without its content.",
 	Route:     "POST /v1/objects/{id}/restore",
 	Access:    op.May("restore", op.Admin, func(in RestoreInput) op.Target { return op.Object(in.ID) }).Impersonable(),
-	Faults:    []fault.Code{fault.NotFound, fault.IsolationViolation, fault.VersionConflict, fault.PreconditionRequired},
+	Faults:    []fault.Code{fault.NotFound, fault.IsolationViolation, fault.VersionConflict, fault.PreconditionRequired, fault.ImportedObject},
 	Example:   RestoreInput{ID: exampleID},
 	Result:    example,
 	Undo:      op.Reversible("object.delete"),

@@ -32,6 +32,7 @@ var Transfer = op.NewCommand(Ops, op.Spec[TransferInput, Ownership]{
 		OrHolding(op.Administer),
 	Faults: []fault.Code{
 		fault.NotFound, fault.IsolationViolation, fault.PrincipalInactive, fault.OrgMismatch, fault.OrgNotActive, fault.ScopeFrozen,
+		fault.PreconditionFailed, fault.ImportedObject,
 	},
 	Example: TransferInput{ID: exampleID, OwnerID: "bob"},
 	Result:  Ownership{ObjectID: exampleID, OwnerID: "bob", PreviousOwnerID: "alice"},
@@ -40,6 +41,9 @@ var Transfer = op.NewCommand(Ops, op.Spec[TransferInput, Ownership]{
 	h, ok := Find(tx, in.ID)
 	if !ok {
 		return Ownership{}, op.NotFound()
+	}
+	if h.IsImport() { // the cluster permission does not apply, and no principal has the level
+		return Ownership{}, tx.RequireLevel("ownership_transfer", op.Own, op.Object(h.ID))
 	}
 	if h.Lifecycle == Tombstoned {
 		return Ownership{}, fault.New(fault.IsolationViolation, "the object is deleted; restore it first")
@@ -50,6 +54,9 @@ var Transfer = op.NewCommand(Ops, op.Spec[TransferInput, Ownership]{
 	}
 	if _, known := identity.Find(tx, in.OwnerID); !known {
 		return Ownership{}, fault.New(fault.NotFound, "owner_id is not an existing principal")
+	}
+	if f := identity.CheckOrdinary(tx, in.OwnerID); f != nil {
+		return Ownership{}, f
 	}
 	if !identity.IsActive(tx, in.OwnerID) {
 		return Ownership{}, fault.New(fault.PrincipalInactive, "the new owner is not active; choose an active principal")

@@ -61,10 +61,10 @@ func findOrCreateType(tx *op.Tx, name string) (*Type, *fault.Fault) {
 // cannot add another type. Listing the objects costs one seek for each type.
 const maxTypes = 1000
 
-// typeLimit counts the new types that one command adds to those of the caller.
+// typeLimit counts the new types that one command adds to those of an owner.
 type typeLimit struct {
-	// org is the organization of the new objects; empty without one.
-	org     urn.ID
+	// holding is the owner and the organization of the new objects.
+	holding holding
 	counted bool
 	types   int
 }
@@ -84,11 +84,11 @@ func (n *typeLimit) check(tx *op.Tx, name string) (warning string, f *fault.Faul
 	return registry.CheckReference(tx, t.EntryID)
 }
 
-// add counts one more type. The types of the caller are counted only once, since that costs
+// add counts one more type. The types of the owner are counted only once, since that costs
 // a seek for each.
 func (n *typeLimit) add(tx *op.Tx) *fault.Fault {
 	if !n.counted {
-		n.counted, n.types = true, len(holding{tx.Caller.ID, n.org}.types(tx))
+		n.counted, n.types = true, len(n.holding.types(tx))
 	}
 	if n.types >= maxTypes {
 		return fault.New(fault.LimitExceeded, "you have objects of %d types, which is the maximum; use an existing type", maxTypes).

@@ -25,11 +25,12 @@ type VersionInfo struct {
 	CreatedAt state.Time `json:"created_at" doc:"time at which the version was written"`
 	CreatedBy urn.ID     `json:"created_by" doc:"the principal that wrote it"`
 	// OnBehalfOf is set only for versions written under an impersonation.
-	OnBehalfOf urn.ID  `json:"on_behalf_of,omitempty" doc:"the impersonated user on whose behalf it was written, if any"`
-	Reason     string  `json:"change_reason" doc:"reason that the writer stated"`
-	Origin     string  `json:"origin" doc:"how the version was created: write, restore, rollback or import"`
-	Checksum   string  `json:"checksum" doc:"commitment to the data"`
-	Data       op.JSON `json:"data,omitempty" doc:"the content"`
+	OnBehalfOf    urn.ID  `json:"on_behalf_of,omitempty" doc:"the impersonated user on whose behalf it was written, if any"`
+	Reason        string  `json:"change_reason" doc:"reason that the writer stated"`
+	Origin        string  `json:"origin" doc:"how the version was created: write, restore, rollback or import"`
+	Checksum      string  `json:"checksum" doc:"commitment to the data"`
+	Data          op.JSON `json:"data,omitempty" doc:"the content"`
+	OriginVersion uint64  `json:"origin_version,omitempty" doc:"for an import, the number of this version at the partner"`
 }
 
 // ETagVersion returns the version in the ETag header of the response.
@@ -67,7 +68,7 @@ var Versions = op.NewQuery(Ops, op.Spec[VersionsInput, op.Page[VersionInfo]]{
 	for rows.Next() {
 		x := rows.Row()
 		items = append(items, info(v, x))
-		if size += len(x.Body.Bytes); len(items) == in.Size() || size > pageBytes {
+		if size += int(x.Size); len(items) == in.Size() || size > pageBytes {
 			return op.NewPage(items, op.Cursor(strconv.FormatUint(x.Number, 10))), nil
 		}
 	}
@@ -82,7 +83,8 @@ const pageBytes = 1 << 20
 func info(v *op.View, x *Version) VersionInfo {
 	return VersionInfo{
 		ObjectID: x.ObjectID, Version: x.Number, CreatedAt: x.CreatedAt, CreatedBy: x.CreatedBy, OnBehalfOf: x.OnBehalfOf,
-		Reason: x.Reason, Origin: x.Origin, Checksum: hex.EncodeToString(x.Commitment[:]), Data: v.Redact(x.ObjectID, x.Body.Bytes),
+		Reason: x.Reason, Origin: x.Origin, Checksum: hex.EncodeToString(x.Commitment[:]), Data: x.visibleContent(v),
+		OriginVersion: x.OriginVersion,
 	}
 }
 

@@ -79,6 +79,9 @@ type Request struct {
 	Need      Level
 	// Time decides which memberships, shares and other grants have expired.
 	Time state.Time
+	// Past must be set for a decision in an earlier revision. Leases have no history, so it uses
+	// their recorded ends.
+	Past bool
 	// Environment is the environment that the caller declares; empty if none.
 	Environment urn.ID
 	// OrgID restricts the request to things of one organization: no others exist for it. See
@@ -104,13 +107,15 @@ const (
 	ViaRelationship = "relationship"
 	// ViaTuple is a relationship tuple whose relation is a role.
 	ViaTuple = "tuple"
+	// ViaConnector is the access of a connector's principal to the objects in its outgoing scope.
+	ViaConnector = "connector"
 )
 
 // Reason is one path by which a principal has access to a target, or would have it without the
 // restriction in Cut.
 type Reason struct {
 	// Via is one of the constants above.
-	Via string `json:"via" doc:"ownership, membership, hierarchy, permission, self, relationship or tuple"`
+	Via string `json:"via" doc:"ownership, membership, hierarchy, permission, self, relationship, tuple or connector"`
 	// ScopeID is the scope of the membership. FromScopeID is the scope that the object is shared
 	// into, if that is an ancestor of ScopeID.
 	ScopeID     urn.ID `json:"scope_id,omitempty" doc:"the scope of the membership that grants"`
@@ -162,9 +167,17 @@ type Decision struct {
 	// Frozen reports that the action would be allowed if the organization of the object were not
 	// frozen.
 	Frozen bool
+	// Imported is set if the action would change an import that the principal can see.
+	Imported *Imported
 	// AuditAction is the action under which the audit trail records the denial; access_check if
 	// empty.
 	AuditAction string
+}
+
+// Imported describes where an import comes from.
+type Imported struct {
+	Partner               string
+	ConnectorID, OriginID urn.ID
 }
 
 // CacheSize returns the approximate size for the row cache.
@@ -190,6 +203,10 @@ func (d *Decision) Fault(need Level) *fault.Fault {
 	}
 	if !d.Visible {
 		return NotFound()
+	}
+	if i := d.Imported; i != nil {
+		return fault.New(fault.ImportedObject, "the object is a read-only copy from a partner, so it cannot be changed or shared; ask the partner to change the original").
+			With("partner", i.Partner).With("connector_id", string(i.ConnectorID)).With("origin_id", string(i.OriginID))
 	}
 	if d.Frozen {
 		return fault.New(fault.ScopeFrozen, "the organization of the object is frozen, so the object cannot be changed").With("status", "frozen")
@@ -240,6 +257,8 @@ type ObjectQuery struct {
 	Principal urn.ID
 	// Time decides which grants have expired.
 	Time state.Time
+	// Past is Request.Past.
+	Past bool
 	// Environment is the environment that the caller declares; empty if none.
 	Environment urn.ID
 	// OrgID selects the objects of one organization; see View.OrgID.

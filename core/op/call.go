@@ -6,6 +6,7 @@ import (
 	"io"
 	"math"
 	"slices"
+	"time"
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
@@ -90,6 +91,8 @@ type View struct {
 	AuditIndex AuditIndex
 	// Sealer decrypts sealed texts; nil without a keyring, as when the log is applied.
 	Sealer Sealer
+	// Services are those of the node; nil when the log is applied.
+	Services Services
 	// AllReasons makes decisions about the caller contain every reason; see Request.Brief.
 	AllReasons bool
 	// reads are the audit entries to commit before the reply.
@@ -196,6 +199,8 @@ type Record struct {
 	Items uint64
 	// IDs are the objects whose content a list returned.
 	IDs []urn.ID
+	// Body replaces After for entries that are shown to third parties.
+	Body *Body
 	// By is the actor, if the cluster records an action of another principal. Such a record is not
 	// linked to the other records of the command.
 	By *Actor
@@ -354,6 +359,8 @@ type Call struct {
 	// Principal is the authenticated principal; empty if authentication failed. The Runner sets it,
 	// also if it rejects the call.
 	Principal urn.ID
+	// Waited is how long a long poll waited for items. The Runner sets it.
+	Waited time.Duration
 }
 
 // Precondition returns the version that the idempotency key is bound to.

@@ -19,6 +19,9 @@ type Deadline struct {
 	// Propose runs on the leader and proposes a command of the layer for at most 100 records. That command must move or remove
 	// their deadlines. Propose is used if Handle is nil, and below the feature level of deadline.run.
 	Propose func(ctx context.Context, system Runner, ids []string) error
+	// Plan replaces Propose for a command whose input depends on the state or on services of the node. It gets a confirmed
+	// state, and returns the function that proposes the command.
+	Plan func(v *View, ids []string) (propose func(ctx context.Context, system Runner) error, err error)
 }
 
 // NewDeadline declares a kind of deadline and adds it to set.

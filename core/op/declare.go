@@ -71,6 +71,8 @@ type Spec[In, Out any] struct {
 	// Versioned commands support If-Match. Relief commands are accepted even if the disk is full,
 	// during maintenance and beyond rate limits.
 	Versioned, Relief bool
+	// Growth marks an internal command that is rejected if the disk is full, because it stores data of others.
+	Growth bool
 	// Cost is the number of rate limit units per call; 0 means 1, and Free means none.
 	Cost int64
 	// Cacheable queries are answered from a cache as long as the rows that they read do not change.
@@ -90,7 +92,7 @@ type Spec[In, Out any] struct {
 	// clears those tagged secret, and may return a one-time secret for the reply, which is never
 	// logged in plain text. For a query it computes the digests to look up in the state.
 	Prepare func(env Env, in *In) (secret string, err error)
-	// Needs lists the services of the node that Prepare uses.
+	// Needs lists the services of the node that Prepare or the handler of a query uses.
 	Needs []Service
 	// Screen checks a command on the receiving node against a confirmed state, with the input in
 	// the form in which it would be logged. Calls without a credential that it rejects never enter
@@ -100,6 +102,9 @@ type Spec[In, Out any] struct {
 	Screen func(v *View, in In) error
 	// Assemble adds the one-time secret to the reply.
 	Assemble func(out *Out, secret string)
+	// ShortKeys accepts short idempotency keys despite a one-time secret, which few replies contain.
+	// The stored secret is then protected by a key of the cluster.
+	ShortKeys bool
 	// Refuse returns the fault of a command that is rejected but still changed state, or nil.
 	Refuse func(out Out) *fault.Fault
 	// Rebuild returns the output of an earlier call again, from the state after that call and the
@@ -107,6 +112,8 @@ type Spec[In, Out any] struct {
 	// operations must keep it, since a result may outlast an upgrade. Adding it to one requires a
 	// new feature level, since it changes the stored bytes.
 	Rebuild func(v *View, id urn.ID) Out
+	// Waiting makes a command a long poll.
+	Waiting Waiting[In]
 	// Form also accepts the input as an HTML form.
 	Form bool
 	// Signed marks a command whose sender signs the HTTP request. Its input embeds SignedRequest.
@@ -146,15 +153,19 @@ type Operation struct {
 	Input, Output *Shape
 	// Feed is set for a stream of items.
 	Feed *FeedHandler
+	// Waiting is set for a long poll.
+	Waiting *Waiting[any]
 	// Example and Result are example values of the input and output types.
 	Example, Result any
-	Relief, Alone   bool
+	Relief, Growth  bool
+	Alone           bool
+	ShortKeys       bool
 	Entry           bool
 	Form, Signed    bool
 	Cacheable       bool
 	// Prepares reports whether the operation has a Prepare function.
 	Prepares bool
-	// Needs lists the services of the node that Prepare uses.
+	// Needs lists the services of the node that Prepare or the handler of a query uses.
 	Needs []Service
 	// IgnoresImpersonation operations always concern the caller itself, even during an
 	// impersonation.
@@ -391,8 +402,8 @@ func declare[In, Out any](set *Set, kind Kind, s Spec[In, Out]) *Operation {
 		Summary: s.Summary, Doc: s.Doc, Schema: max(s.Schema, 1), Since: max(s.Since, 1), Aliases: s.Aliases, Status: s.Status,
 		Faults: s.Faults, Undo: s.Undo, Versioned: s.Versioned,
 		Input: inputOf(reflect.TypeFor[In](), s.Name), Output: shapeOf(reflect.TypeFor[Out]()),
-		Example: s.Example, Result: s.Result, Relief: s.Relief, Alone: s.Alone, Entry: s.Entry, Form: s.Form, Cacheable: s.Cacheable, Cost: cmp.Or(s.Cost, 1), Deprecated: s.Deprecated, rule: s.Access.rule,
-		IgnoresImpersonation: set.IgnoresImpersonation, credentials: set.Credentials, inOrgs: set.InOrgs, Signed: s.Signed,
+		Example: s.Example, Result: s.Result, Relief: s.Relief, Growth: s.Growth, Alone: s.Alone, Entry: s.Entry, Form: s.Form, Cacheable: s.Cacheable, Cost: cmp.Or(s.Cost, 1), Deprecated: s.Deprecated, rule: s.Access.rule,
+		IgnoresImpersonation: set.IgnoresImpersonation, credentials: set.Credentials, inOrgs: set.InOrgs, Signed: s.Signed, ShortKeys: s.ShortKeys, Needs: s.Needs,
 		new: func() any { return new(In) },
 		validate: func(in any) *fault.Fault {
 			if s.Validate == nil {
@@ -401,7 +412,7 @@ func declare[In, Out any](set *Set, kind Kind, s Spec[In, Out]) *Operation {
 			return s.Validate(in.(*In))
 		},
 	}
-	o.By = accessKinds[o.rule.kind]
+	o.By, o.Waiting = accessKinds[o.rule.kind], s.Waiting.untyped()
 	if s.Relief || s.Cost == Free {
 		o.Cost = 0 // revocations must always be possible
 	}
@@ -413,7 +424,7 @@ func declare[In, Out any](set *Set, kind Kind, s Spec[In, Out]) *Operation {
 		o.normalize = func(in any) *fault.Fault { return s.Normalize(in.(*In)) }
 	}
 	if s.Prepare != nil {
-		o.Prepares, o.Needs = true, s.Needs
+		o.Prepares = true
 		o.prepare = func(env Env, in any) (string, error) { return s.Prepare(env, in.(*In)) }
 	}
 	if s.Screen != nil {

@@ -123,8 +123,14 @@ func (d *decoder) value(s *Shape, f *Field, v canon.Value, into reflect.Value, a
 	case FormMap:
 		d.dict(s, v, into, at)
 	case FormJSON:
-		d.json(f, v, into, at)
+		if d.is(v, canon.Object, "a JSON object", at) {
+			d.json(f, v, into, at)
+		}
 	default:
+		if s.typ == valueType {
+			d.json(f, v, into, at)
+			return
+		}
 		d.report(at, string(fault.ValidationFailed), "is not accepted")
 	}
 }
@@ -177,7 +183,7 @@ func (d *decoder) object(s *Shape, v canon.Value, into reflect.Value, at string)
 // nullMeansAbsent reports whether null means the same as omitting the member: it is optional, and
 // null has no other meaning.
 func (f *Field) nullMeansAbsent() bool {
-	return f.Omit && !f.Required && !f.Patch && !f.Nullable && f.Form != FormJSON
+	return f.Omit && !f.Required && !f.Patch && !f.Nullable && f.Form != FormJSON && f.Form != FormAny
 }
 
 func (d *decoder) str(s *Shape, f *Field, v canon.Value, into reflect.Value, at string) {
@@ -224,6 +230,9 @@ func parseID(text string, prefixes []string) (urn.ID, *fault.Fault) {
 	}
 	if len(prefixes) == 0 {
 		return urn.ID(text), nil
+	}
+	if prefixes[0] == urn.PrefixEvent && !urn.IsValid(urn.ID(text), prefixes...) {
+		return urn.ParseEvent(text)
 	}
 	id, f := urn.Normalize(prefixes[0], text)
 	if len(prefixes) == 1 || f == nil || f.Code != fault.InvalidIDType {
@@ -334,11 +343,8 @@ func (d *decoder) dict(s *Shape, v canon.Value, into reflect.Value, at string) {
 	into.Set(m)
 }
 
-// json stores a JSON object in canonical form.
+// json stores JSON in canonical form.
 func (d *decoder) json(f *Field, v canon.Value, into reflect.Value, at string) {
-	if !d.is(v, canon.Object, "a JSON object", at) {
-		return
-	}
 	if f != nil && f.Compared && d.source == fromCaller {
 		v = d.compared(f, v)
 	}

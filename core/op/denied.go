@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -89,6 +90,13 @@ func missingPermission(action string, target Target, missing []Permission) error
 // Decide evaluates the caller's access, based on the current rights.
 func (v *View) Decide(action string, need Level, target Target) Decision {
 	return v.Authorizer.Decide(v.Now, v.request(action, need, target))
+}
+
+// DecideAt evaluates the caller's access, based on the rights of an earlier revision and a time.
+func (v *View) DecideAt(past state.View, at state.Time, action string, need Level, target Target) Decision {
+	r := v.request(action, need, target)
+	r.Time, r.Past = at, true
+	return v.Authorizer.Decide(past, r)
 }
 
 // RequireLevel returns an *AccessDenied unless the caller currently has the given level on the

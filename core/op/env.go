@@ -46,6 +46,8 @@ type Sealer interface {
 	// Seal encrypts a text that no answer shows. Unseal decrypts such texts and identifiers.
 	Seal(text string) (Sealed, error)
 	Unseal(sealed Sealed) (text string, ok bool)
+	// SealShown encrypts a text that answers show, such as a SealedValue.
+	SealShown(text string) (Sealed, error)
 }
 
 // WrongSecret is the error of a Screen function that received a wrong secret, such as a

@@ -9,12 +9,13 @@ import (
 // Permission is a right on the cluster as a whole, not on a single entity.
 type Permission string
 
-// Cluster permissions. Administer includes every permission below it in this list.
+// Cluster permissions. Administer includes every permission of the second group.
 const (
 	Administer  Permission = "cluster.admin"
 	ReadAudit   Permission = "audit.read"
 	ActAsHost   Permission = "org.host"
 	WriteTuples Permission = "tuples.write"
+	WorkJobs    Permission = "job.work"
 
 	Impersonate      Permission = "admin.impersonate"
 	ImpersonateWrite Permission = "admin.impersonate.write"
@@ -51,7 +52,8 @@ var permissions = []PermissionInfo{
 	{ImpersonateWrite, "Also make changes while impersonating a user.", "identity", 4, "", "Change things in their name, too."},
 	{ManageKeys, "List and revoke all API keys, and create keys for principals with no more permissions than your own. The owner must accept such a key before it works.", "identity", 4, "", "See and revoke everybody's keys, and make keys for those who may do no more than you: they work once their owner accepts them."},
 	{ReadAudit, "Read, export and verify the whole audit trail.", "audit", 1, "", "Read the whole audit trail, export and verify it."},
-	{Administer, "Administer the cluster: includes all permissions except audit.read, org.host and tuples.write, and can grant any.", "cluster", 1, "", "Run the cluster: whatever another permission opens but audit.read, org.host and tuples.write, and give any."},
+	{Administer, "Administer the cluster: includes all permissions except audit.read, job.work, org.host and tuples.write, and can grant any.", "cluster", 1, "", "Run the cluster: whatever another permission opens but audit.read, org.host and tuples.write, and give any."},
+	{WorkJobs, "Reserve and finish jobs of every principal.", "scheduling", 9, "", ""},
 	{Operate, "Manage maintenance mode, circuit breakers, limits, log levels and leadership. Gives no access to stored data.", "cluster", 4, "", "Maintenance, circuits, limits, log levels and leadership; nothing that people have stored."},
 	{ReadOps, "View the status of the cluster and its nodes.", "cluster", 4, "", "See how the cluster and its nodes are."},
 	{ReadStale, "Read from a node without confirmation by a quorum.", "cluster", 4, "", "Read what a node has while there is no quorum to confirm it."},

@@ -58,7 +58,7 @@ var sealedType = reflect.TypeFor[Sealed]()
 
 // hasSealed reports whether values of the shape can contain sealed texts.
 func (s *Shape) hasSealed() bool {
-	if s.typ == reflect.PointerTo(sealedType) || s.Elem != nil && s.Elem.hasSealed() {
+	if s.typ == reflect.PointerTo(sealedType) || s.typ == sealedValueType || s.Elem != nil && s.Elem.hasSealed() {
 		return true
 	}
 	for _, f := range s.Fields {
@@ -70,6 +70,10 @@ func (s *Shape) hasSealed() bool {
 }
 
 func unseal(s *Shape, v reflect.Value, open func(Sealed) (string, bool)) {
+	if s.typ == sealedValueType {
+		v.SetBytes(SealedValue(v.Bytes()).unseal(open))
+		return
+	}
 	if s.Nullable {
 		if v.IsNil() {
 			return

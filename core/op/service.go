@@ -37,6 +37,9 @@ func (s Services) Missing(c *Catalog) error {
 // Use returns a service of the node. The operation must list it in its Needs.
 func Use[T any](env Env) T { return env.Service(ServiceOf[T]()).(T) }
 
+// UseIn returns a service of the node to a query or a background task.
+func UseIn[T any](v *View) T { return v.Services[ServiceOf[T]()].(T) }
+
 // For returns the service for a call of o. It panics if o does not declare the service.
 func (s Services) For(o *Operation, need Service) any {
 	if !slices.Contains(o.Needs, need) {

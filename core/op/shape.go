@@ -128,7 +128,7 @@ func shapeOf(t reflect.Type) *Shape {
 		s.Form, s.Format = FormString, "time"
 	case t == jsonType:
 		s.Form = FormJSON
-	case t == rawType:
+	case t == rawType, t == valueType, t == sealedValueType:
 		s.Form = FormAny
 	case reflect.PointerTo(t).Implements(textType):
 		s.Form = FormString
@@ -265,7 +265,7 @@ func (s *Shape) Row() *Shape {
 // query.
 func (s *Shape) filters(bodyless bool) {
 	for _, f := range s.Fields {
-		f.Filter = f.Filter || f.Form == FormString && !f.Required && !f.Blank && (f.Query || bodyless)
+		f.Filter = f.Filter || f.Form == FormString && !f.Required && !f.Blank && !f.Prepared && (f.Query || bodyless)
 	}
 }
 

@@ -64,6 +64,19 @@ func OutputID(output JSON) urn.ID {
 	return urn.ID(strings.Trim(string(canon.Peek(output, "id")), `"`))
 }
 
+// MayExist reports whether an operation with the status 201 can return an existing record instead.
+func MayExist(o *Operation) bool {
+	_, ok := o.Output.Field(existing)
+	return ok
+}
+
+// Existed reports whether an output is an existing record, for which the status is 200.
+func Existed(o *Operation, output JSON) bool {
+	return MayExist(o) && string(canon.Peek(output, existing)) == "true"
+}
+
+const existing = "existing"
+
 // put is the method of a PUT; core imports no HTTP.
 const put = "PUT"
 

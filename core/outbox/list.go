@@ -41,7 +41,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Row]]{
 	Validate: func(in *ListInput) *fault.Fault { return in.CheckCursor(urn.PrefixOutbox) },
 }, func(v *op.View, in ListInput) (op.Page[Row], error) {
 	return op.FillPage(rows.Scan(v.Now, state.After(urn.ID(in.Cursor), key.Outbox)), in.Paging,
-		func(r *Row) (Row, bool) { return *r, in.matches(r) && inOrg(v, r) },
+		func(r *Row) (Row, bool) { return *r, in.matches(r) && r.InOrg(v) },
 		func(r *Row) op.Cursor { return op.Cursor(r.ID) }), nil
 })
 
@@ -62,12 +62,13 @@ var Get = op.NewQuery(Ops, op.Spec[IDInput, Row]{
 }, find)
 
 func find(v *op.View, in IDInput) (Row, error) {
-	if r, ok := Load(v.Now, in.ID); ok && inOrg(v, r) {
+	if r, ok := Load(v.Now, in.ID); ok && r.InOrg(v) {
 		return *r, nil
 	}
 	return Row{}, op.NotFound()
 }
 
-func inOrg(v *op.View, r *Row) bool {
+// InOrg reports whether the row is within the organization to which a call is restricted.
+func (r Row) InOrg(v *op.View) bool {
 	return v.OrgID() == "" || v.OrgID() == cmp.Or(r.OrgID, op.Personal)
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -17,6 +18,8 @@ const (
 	Failed = "failed"
 	// Down is a failure of the whole destination. It does not count as an attempt of the row.
 	Down = "down"
+	// Dropped deletes an e-mail that must not be sent any more.
+	Dropped = "dropped"
 )
 
 // The reasons why a row is dead. All but Exhausted are also results.
@@ -45,6 +48,16 @@ type Outcome struct {
 	Detail     string     `json:"detail,omitempty" doc:"a description of the failure, without credentials and addresses"`
 	RetryAfter int        `json:"retry_after,omitempty" doc:"for failed: the pause in seconds that the receiver asked for"`
 	DueAt      state.Time `json:"due_at,omitempty" doc:"for down: the time of the next attempt"`
+	// Reply is not part of Report; only the report of e-mails contains it.
+	Reply Reply `json:"-"`
+}
+
+// Reply contains the codes with which a mail server rejected a message.
+type Reply struct {
+	Code   int
+	Status string
+	// Unknown is the address of the recipient if its mailbox does not exist.
+	Unknown *op.Identifier
 }
 
 // Of returns the outcome as that of the next attempt of a row.
@@ -61,12 +74,15 @@ func Settle(tx *op.Tx, o Outcome) (*Row, bool) {
 	switch {
 	case !ok || r.Attempt != o.Attempt || r.Revision != o.Revision:
 		return nil, false
-	case o.Result == Sent: // also if the row expired or was skipped during the attempt
+	case o.Result == Sent, o.Result == Dropped: // also if the row expired or was skipped during the attempt
 		Delete(tx, r.ID)
 	case r.Status == Dead, o.Result == Down && o.DueAt <= r.DueAt:
 		return nil, false
 	default:
 		update(tx, r, func() { fail(r, o, tx.Time()) })
+	}
+	if r.Kind == Mail && system.LevelOf(tx) >= SinceOutcomes {
+		countOutcome(tx, o.Result)
 	}
 	return r, true
 }
@@ -74,7 +90,8 @@ func Settle(tx *op.Tx, o Outcome) (*Row, bool) {
 // fail changes a waiting row after an outcome other than Sent.
 func fail(r *Row, o Outcome, now state.Time) {
 	if o.Code == "" && o.Detail == "" && r.Error != nil {
-		o.Detail = r.Error.Detail // it explains why a row expired
+		// The last failure explains why a row expired.
+		o.Detail, o.Reply.Code, o.Reply.Status = r.Error.Detail, r.Error.SMTPCode, r.Error.EnhancedStatus
 	}
 	if o.Result == Failed || o.Result == Refused {
 		r.Attempt++
@@ -91,7 +108,7 @@ func fail(r *Row, o Outcome, now state.Time) {
 	default:
 		r.DueAt = later(now, p.Pause(r.ID, r.Attempt))
 	}
-	r.Error = &Failure{Code: cmp.Or(o.Code, r.Reason, o.Result), Detail: o.Detail, At: now}
+	r.Error = &Failure{Code: cmp.Or(o.Code, r.Reason, o.Result), Detail: o.Detail, At: now, SMTPCode: o.Reply.Code, EnhancedStatus: o.Reply.Status}
 	if r.final() {
 		r.Body = nil
 	}

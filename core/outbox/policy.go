@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/weir-store/weir/core/state"
@@ -30,8 +31,8 @@ const (
 )
 
 var policies = []Policy{
-	// E-mails leave in order, because only the newest link that an address received is valid.
-	{Kind: Mail, First: 5 * time.Second, Factor: 2, Longest: 10 * time.Minute, Concurrency: 1, PerDestination: 1},
+	// Security mail leaves in order, because only the newest link that an address received is valid.
+	{Kind: Mail, First: 5 * time.Second, Factor: 2, Longest: 10 * time.Minute, Concurrency: 4, PerDestination: 1},
 	{Kind: Webhook, First: 10 * time.Second, Factor: 4, Longest: 6 * time.Hour, Attempts: 8, Concurrency: 64, PerDestination: 4},
 }
 
@@ -41,6 +42,17 @@ func Policies() []Policy { return slices.Clone(policies) }
 // PolicyOf returns the policy of a kind. It panics if there is no such kind.
 func PolicyOf(kind string) Policy {
 	return policies[slices.IndexFunc(policies, func(p Policy) bool { return p.Kind == kind })]
+}
+
+// IsBulk reports whether the Destination of a Queue is that of notifications and digests.
+func IsBulk(destination string) bool { return strings.HasSuffix(destination, bulkSuffix) }
+
+// Limit returns the number of attempts that can run at the same time for the Destination of a Queue.
+func (p Policy) Limit(destination string) int {
+	if IsBulk(destination) {
+		return p.Concurrency
+	}
+	return p.PerDestination
 }
 
 // Pause returns the pause after a failed attempt; the first attempt is 1. It varies by up to 10 % in both directions, so

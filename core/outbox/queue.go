@@ -14,6 +14,13 @@ type Totals struct {
 	Dead    int    `cbor:"3,keyasint,omitempty"`
 	// Revision is that of the last change of a row. Senders read nothing else while it stays the same.
 	Revision uint64 `cbor:"4,keyasint"`
+	// The outcomes of all e-mails so far. Dropped includes those whose owner lost access.
+	Sent    uint64 `cbor:"5,keyasint,omitempty"`
+	Dropped uint64 `cbor:"6,keyasint,omitempty"`
+	Refused uint64 `cbor:"7,keyasint,omitempty"`
+	Expired uint64 `cbor:"8,keyasint,omitempty"`
+	// Failed counts the attempts that failed temporarily.
+	Failed uint64 `cbor:"9,keyasint,omitempty"`
 }
 
 // Queue describes the waiting rows of a destination. It is stored only while there are any.
@@ -78,8 +85,8 @@ func (q *Queue) Each(v state.View, fn func(id urn.ID, due state.Time) bool) {
 	}
 }
 
-// advance moves DueFrom to the first row.
-func (q *Queue) advance(tx *op.Tx) {
+// Advance moves DueFrom to the first row.
+func (q *Queue) Advance(tx *op.Tx) {
 	if q.Waiting == 0 {
 		return
 	}
@@ -101,11 +108,29 @@ func count(tx *op.Tx, r *Row, n int) {
 	}
 	t.Waiting += n
 	totals.Put(tx.Tx, t)
-	q := QueueOf(tx, r.Kind, r.Destination)
+	q := QueueOf(tx, r.Kind, r.queue())
 	q.Waiting, q.DueFrom = q.Waiting+n, min(q.DueFrom, r.DueAt)
 	if q.Waiting == 0 {
 		queues.Delete(tx.Tx, q.key())
 	} else {
 		queues.Put(tx.Tx, q)
 	}
+}
+
+// countOutcome adds the result of an e-mail to the totals.
+func countOutcome(tx *op.Tx, result string) {
+	t := TotalsOf(tx, Mail)
+	switch result {
+	case Sent:
+		t.Sent++
+	case Dropped, AccessRevoked, Restored:
+		t.Dropped++
+	case Refused:
+		t.Refused++
+	case Expired:
+		t.Expired++
+	case Failed:
+		t.Failed++
+	}
+	totals.Put(tx.Tx, t)
 }

@@ -26,31 +26,39 @@ var Report = op.NewCommand(Ops, op.Spec[ReportInput, op.Nothing]{
 	Example: ReportInput{Outcomes: []Outcome{{ID: example.ID, Revision: 42, Result: Sent}}},
 	Undo:    op.Final("what was sent was sent"),
 }, func(tx *op.Tx, in ReportInput) (op.Nothing, error) {
-	for _, q := range settleAll(tx, in.Outcomes...) {
-		QueueOf(tx, q.Kind, q.Destination).advance(tx)
-	}
+	Apply(tx, in.Outcomes)
 	return op.Nothing{}, nil
 })
 
-// settleAll applies outcomes, and adds one audit entry that lists the rows by result. It returns the kind and the
-// destination of each changed queue.
-func settleAll(tx *op.Tx, outcomes ...Outcome) (changed []Queue) {
+// Apply applies the outcomes of a report, and returns those that had an effect.
+func Apply(tx *op.Tx, outcomes []Outcome) []Outcome {
+	settled, changed := settleAll(tx, outcomes...)
+	for _, q := range changed {
+		QueueOf(tx, q.Kind, q.Destination).Advance(tx)
+	}
+	return settled
+}
+
+// settleAll applies outcomes, and adds one audit entry that lists the rows by result. It returns the outcomes that
+// had an effect, and the kind and the destination of each changed queue.
+func settleAll(tx *op.Tx, outcomes ...Outcome) (settled []Outcome, changed []Queue) {
 	ids := map[string][]string{}
 	for _, o := range outcomes {
 		r, ok := Settle(tx, o)
 		if !ok {
 			continue
 		}
+		settled = append(settled, o)
 		if o.Result == Failed {
 			o.Result = cmp.Or(r.Reason, Failed)
 		}
 		ids[o.Result] = append(ids[o.Result], string(r.ID))
-		if q := (Queue{Kind: r.Kind, Destination: r.Destination}); !slices.Contains(changed, q) {
+		if q := (Queue{Kind: r.Kind, Destination: r.queue()}); !slices.Contains(changed, q) {
 			changed = append(changed, q)
 		}
 	}
 	var results []fault.Member
-	for _, result := range []string{Sent, Failed, Down, Exhausted, Refused, Expired, AccessRevoked, Restored} {
+	for _, result := range []string{Sent, Failed, Down, Exhausted, Refused, Expired, AccessRevoked, Restored, Dropped} {
 		if len(ids[result]) > 0 {
 			results = append(results, fault.Member{Name: result, Value: strings.Join(ids[result], " ")})
 		}
@@ -58,5 +66,5 @@ func settleAll(tx *op.Tx, outcomes ...Outcome) (changed []Queue) {
 	if len(results) > 0 {
 		tx.Record(op.Record{Action: "notify", Entity: Entity, TargetID: Entity, Metadata: results})
 	}
-	return changed
+	return settled, changed
 }

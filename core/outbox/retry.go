@@ -3,6 +3,8 @@ package outbox
 import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/core/urn"
 )
 
 // Retry makes a dead row wait again.
@@ -17,7 +19,12 @@ var Retry = op.NewCommand(Ops, op.Spec[IDInput, Row]{
 	Result:  example,
 	Undo:    op.Final("what was sent was sent"),
 }, func(tx *op.Tx, in IDInput) (Row, error) {
-	r, err := find(tx.View(), in)
+	return Requeue(tx, in.ID)
+})
+
+// Requeue makes a dead row wait again and returns it.
+func Requeue(tx *op.Tx, id urn.ID) (Row, error) {
+	r, err := find(tx.View(), IDInput{ID: id})
 	switch {
 	case err != nil:
 		return Row{}, err
@@ -27,9 +34,12 @@ var Retry = op.NewCommand(Ops, op.Spec[IDInput, Row]{
 		return Row{}, fault.New(fault.PreconditionFailed, "the message has expired or its owner lost access; it can only be discarded")
 	}
 	record(tx, "update", &r)
-	update(tx, &r, func() { r.Status, r.Reason, r.Attempt, r.DueAt, r.Revision = Waiting, "", 0, tx.Time(), tx.Revision() })
+	update(tx, &r, func() {
+		r.Status, r.Reason, r.Attempt, r.DueAt, r.Revision = Waiting, "", 0, tx.Time(), tx.Revision()
+		r.Retried = system.LevelOf(tx) >= SinceOutcomes
+	})
 	return r, nil
-})
+}
 
 // Discard deletes a row.
 var Discard = op.NewCommand(Ops, op.Spec[IDInput, op.Nothing]{

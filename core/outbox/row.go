@@ -19,6 +19,9 @@ var Ops = &op.Set{Noun: "outbox", Doc: "The outbox contains the e-mails and webh
 // Since is the feature level from which the outbox exists.
 const Since = 7
 
+// SinceOutcomes is the feature level from which the outcomes of e-mails are counted, and rows have the fields from Retried on.
+const SinceOutcomes = 9
+
 // Entity is the entity of the audit entries.
 const Entity = "outbox"
 
@@ -47,13 +50,31 @@ type Row struct {
 	Body []op.Sealed `cbor:"14,keyasint,omitempty" json:"-"`
 	// Revision is the revision at which the row was added or retried by hand.
 	Revision uint64 `cbor:"15,keyasint" json:"-"`
+	// Retried is set once the row was retried by hand.
+	Retried bool `cbor:"16,keyasint,omitempty" json:"-"`
+	// RecipientID is the recipient of an e-mail without an owner, if the address has a user.
+	RecipientID urn.ID `cbor:"17,keyasint,omitempty" json:"-"`
+	// Bulk is set for notifications and digests. They have a queue of their own, so that they never delay security mail.
+	Bulk bool `cbor:"18,keyasint,omitempty" json:"-"`
+}
+
+const bulkSuffix = " bulk"
+
+// queue returns the Destination of the row's Queue.
+func (r Row) queue() string {
+	if r.Bulk {
+		return r.Destination + bulkSuffix
+	}
+	return r.Destination
 }
 
 // Failure describes a failed attempt, or why none was made.
 type Failure struct {
-	Code   string     `cbor:"1,keyasint" json:"code" doc:"the kind of failure"`
-	Detail string     `cbor:"2,keyasint,omitempty" json:"detail" doc:"a description, without credentials and addresses"`
-	At     state.Time `cbor:"3,keyasint" json:"at" doc:"when it was recorded"`
+	Code           string     `cbor:"1,keyasint" json:"code" doc:"the kind of failure"`
+	Detail         string     `cbor:"2,keyasint,omitempty" json:"detail" doc:"a description, without credentials and addresses"`
+	At             state.Time `cbor:"3,keyasint" json:"at" doc:"when it was recorded"`
+	SMTPCode       int        `cbor:"4,keyasint,omitempty" json:"smtp_code,omitempty" doc:"the reply code of the mail server, such as 550"`
+	EnhancedStatus string     `cbor:"5,keyasint,omitempty" json:"enhanced_status,omitempty" doc:"the enhanced status code of the mail server, such as 5.1.1"`
 }
 
 // Columns implements op.Tabular.
@@ -67,7 +88,7 @@ var (
 	}}
 	byDue = &state.Index[Row]{Space: key.OutboxDue, Keys: func(r *Row, add func(key.Key)) {
 		if r.Status == Waiting {
-			add(state.Key(key.OutboxDue, r.Kind, r.Destination, r.DueAt, r.ID))
+			add(state.Key(key.OutboxDue, r.Kind, r.queue(), r.DueAt, r.ID))
 		}
 	}}
 	rows = state.NewTable(state.Spec[Row]{
@@ -111,12 +132,20 @@ func update(tx *op.Tx, r *Row, change func()) {
 // Each calls fn with the rows of a destination that have a status, oldest first, until it returns false. It omits
 // waiting rows that cluster.resume skipped.
 func Each(v state.View, kind, destination, status string, fn func(r *Row) bool) {
-	if status == Waiting && QueueOf(v, kind, destination).Waiting == 0 {
+	if status == Waiting && QueueOf(v, kind, destination).Waiting == 0 && kind != Mail { // e-mails have two queues
 		return
 	}
 	byDestination.Scan(v, state.After("", key.OutboxDestination, kind, destination, status)).Each(func(r *Row) bool {
 		return r.Skipped(v) || fn(r)
 	})
+}
+
+// Scan returns the rows after an ID, oldest first. With a status it returns those of one destination, and otherwise all.
+func Scan(v state.View, kind, destination, status string, after urn.ID) *state.Rows[Row] {
+	if status == "" {
+		return rows.Scan(v, state.After(after, key.Outbox))
+	}
+	return byDestination.Scan(v, state.After(after, key.OutboxDestination, kind, destination, status))
 }
 
 // Skipped reports whether a row still waits although cluster.resume skipped it. It must not be sent.

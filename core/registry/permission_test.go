@@ -2,6 +2,7 @@ package registry_test
 
 import (
 	"cmp"
+	"slices"
 	"testing"
 
 	"github.com/weir-store/weir/core/fault"
@@ -13,7 +14,8 @@ import (
 
 // Every permission has a registry entry that everyone can read and no one can change.
 func TestPermissionsHaveEntries(t *testing.T) {
-	s := testkit.At(t, 4)
+	level := uint64(4)
+	s := testkit.At(t, level)
 	ann := s.User("ann")
 	get := func(name string) (registry.Entry, error) {
 		return registry.GetByURN.Call(t.Context(), ann, registry.URNInput{URN: name})
@@ -23,11 +25,16 @@ func TestPermissionsHaveEntries(t *testing.T) {
 			t.Errorf("before its level %s is %+v, %v", p.URN, e, err)
 		}
 	}
-	if _, err := system.RaiseLevel.Call(t.Context(), s.Admin(), system.RaiseLevelInput{Level: 5}); err != nil {
-		t.Fatal(err)
-	}
 	var one registry.Entry
-	for _, p := range op.PermissionInfos() {
+	for _, p := range slices.SortedFunc(slices.Values(op.PermissionInfos()), func(a, b op.PermissionInfo) int { return cmp.Compare(a.Since, b.Since) }) {
+		for ; level < max(p.Since, 5); level++ {
+			if e, err := get(p.URN); !fault.Is(err, fault.NotFound) {
+				t.Errorf("at level %d %s is %+v, %v", level, p.URN, e, err)
+			}
+			if _, err := system.RaiseLevel.Call(t.Context(), s.Admin(), system.RaiseLevelInput{Level: level + 1}); err != nil {
+				t.Fatal(err)
+			}
+		}
 		e, err := get(p.URN)
 		var about struct{ Description string }
 		if err != nil || op.Unmarshal(e.Metadata, &about) != nil || about.Description != cmp.Or(p.Registered, p.Description) || e.Name != string(p.Name) || e.Namespace != p.Layer {

@@ -15,7 +15,8 @@ import (
 
 // A rule without a home belongs to the cluster: only cluster administrators can change and bind it.
 // A rule whose home is a scope or an object can also be changed by the administrators of the scope
-// or the owner of the object, and can only be bound there.
+// or the owner of the object, and can only be bound there. A rule of an organization can also be
+// bound to its connectors.
 
 // homeRight returns the access right that, besides cluster.admin, allows changes to the rule. It
 // returns false if the rule has no home.
@@ -101,6 +102,7 @@ func findReadable(v *op.View, id urn.ID) (*row, error) {
 func (r *row) checkTarget(v *op.View, t target) *fault.Fault {
 	// The home is checked first, so that the answer reveals nothing about entities outside of it.
 	switch {
+	case r.ScopeID != "" && t.kind == TargetConnector && hasConnector(v, r.ScopeID, urn.ID(t.id)):
 	case r.ScopeID != "" && (t.kind != TargetScope || !within(v, urn.ID(t.id), r.ScopeID)):
 		return fault.New(fault.ValidationFailed, "the rule belongs to a scope and can only be bound to that scope or one below it").With("scope_id", string(r.ScopeID))
 	case r.ObjectID != "" && t != target{TargetObject, string(r.ObjectID)}:
@@ -161,6 +163,12 @@ func within(v state.View, id, top urn.ID) bool {
 		id = h.ParentID
 	}
 	return true
+}
+
+// hasConnector reports whether a connector belongs to an organization.
+func hasConnector(v state.View, org, connector urn.ID) bool {
+	h, ok := tenancy.OutgoingOf(v, connector)
+	return ok && h.ParentID == org
 }
 
 func controlsAccess(kind string) bool { return slices.Contains(policies, kind) }

@@ -76,6 +76,17 @@ func findBinding(v state.View, id urn.ID) (*Binding, bool) {
 	return bindings.Get(v, state.Key(key.RuleBinding, id))
 }
 
+// BindingsAbout returns a binding, or all that a rule ever had.
+func BindingsAbout(v state.View, id urn.ID) (all []*Binding) {
+	if b, ok := findBinding(v, id); ok {
+		return []*Binding{b}
+	}
+	if urn.IsValid(id, urn.PrefixRule) {
+		byRule.Scan(v, state.Range{Prefix: state.Key(key.RuleBindingRule, id)}).Each(func(b *Binding) bool { all = append(all, b); return true })
+	}
+	return all
+}
+
 // bound returns the binding of a rule to a target.
 func bound(v state.View, rule urn.ID, t target) (*Binding, bool) {
 	found := byRule.Scan(v, state.Range{Prefix: state.Key(key.RuleBindingRule, rule, t.kind, t.id)})

@@ -258,6 +258,15 @@ func (t *Table[R]) Scan(v View, r Range) *Rows[R] {
 	return rows(v, r, func(k, b []byte, memo *storage.Memo) *R { return t.trackCacheable(v, t.row(k, b, memo)) })
 }
 
+// Get returns the row with an index key.
+func (x *Index[R]) Get(v View, k key.Key) (*R, bool) {
+	primary, _, ok := v.get(k)
+	if !ok {
+		return nil, false
+	}
+	return x.table.Get(v, primary)
+}
+
 // Scan returns the rows in the range r of the index, ordered by index key.
 func (x *Index[R]) Scan(v View, r Range) *Rows[R] {
 	return rows(v, r, func(k, primary []byte, _ *storage.Memo) *R {

@@ -90,7 +90,7 @@ var Create = op.NewCommand(Rollbacks, op.Spec[CreateInput, Outcome]{
 	Access: op.Anyone[CreateInput]("rollback"),
 	Faults: []fault.Code{
 		fault.NotFound, fault.RollbackDenied, fault.RollbackFailed, fault.RollbackConflict, fault.PreconditionFailed,
-		fault.LimitExceeded, fault.ScopeFrozen, fault.AlreadyExists, fault.IsolationViolation, fault.PrincipalInactive,
+		fault.LimitExceeded, fault.ScopeFrozen, fault.AlreadyExists, fault.IsolationViolation, fault.PrincipalInactive, fault.ImportedObject,
 		fault.SoleOwner, fault.OrgNotActive, fault.StepUpRequired, fault.VersionConflict, fault.InvalidCursor,
 	},
 	Example: CreateInput{EntryID: exampleEntry, Reason: "a mistake"},

@@ -53,7 +53,7 @@ func (r *rollback) checkRights(t target) error {
 	if d.Allowed {
 		return session.StepUpPermitted(r.tx.View(), &d)
 	}
-	if d.Frozen {
+	if d.Frozen || d.Imported != nil {
 		return &op.AccessDenied{Fault: d.Fault(op.None), Action: "rollback", Target: t.opTarget(), Decision: d}
 	}
 	f := fault.New(fault.RollbackDenied, "you may see this but not take its changes back")

@@ -95,6 +95,9 @@ func checkPrincipal(v state.View, id urn.ID) *fault.Fault {
 	if !ok {
 		return fault.New(fault.NotFound, "unknown principal")
 	}
+	if f := p.CheckOrdinary(); f != nil {
+		return f
+	}
 	if p.Lifecycle != identity.Active {
 		return fault.New(fault.PrincipalInactive, "only an active principal can become a member")
 	}

@@ -52,6 +52,9 @@ func revertScope(tx *op.Tx, id urn.ID, past state.View) error {
 		return op.NotFound()
 	}
 	was, had := Find(past, id)
+	if f := checkOrdinary(h); f != nil && (!had || h.Archived != was.Archived || h.Suspended != was.Suspended) {
+		return f
+	}
 	if !had {
 		if h.Archived {
 			return op.NothingToRevert("the scope is archived")

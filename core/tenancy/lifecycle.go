@@ -41,7 +41,7 @@ var Archive = op.NewCommand(Ops, op.Spec[ScopeInput, Scope]{
 	Summary:   "Archive a scope; its members immediately lose access to everything shared into it.",
 	Route:     "POST /v1/scopes/{id}/archive",
 	Access:    op.May("scope_dissolve", op.Own, target),
-	Faults:    []fault.Code{fault.NotFound, fault.ScopeFrozen, fault.AlreadyTerminal, fault.VersionConflict},
+	Faults:    []fault.Code{fault.PreconditionFailed, fault.NotFound, fault.ScopeFrozen, fault.AlreadyTerminal, fault.VersionConflict},
 	Example:   ScopeInput{ID: exampleID},
 	Result:    archived(),
 	Undo:      op.Reversible("a rollback of the audit entry; not possible for an organization"),

@@ -22,7 +22,7 @@ var Project = op.NewCommand(Ops, op.Spec[ProjectInput, Projection]{
 	Route:   "POST /v1/scopes/{id}/projections",
 	Status:  201,
 	Access:  op.May("projection", op.Write, func(in ProjectInput) op.Target { return op.Scope(in.ID) }),
-	Faults:  []fault.Code{fault.NotFound, fault.PermissionDenied, fault.ScopeFrozen, fault.OrgNotActive, fault.IsolationViolation, fault.OrgMismatch, fault.ValidationFailed},
+	Faults:  []fault.Code{fault.NotFound, fault.PermissionDenied, fault.ScopeFrozen, fault.OrgNotActive, fault.IsolationViolation, fault.OrgMismatch, fault.ValidationFailed, fault.PreconditionFailed, fault.ImportedObject},
 	Example: ProjectInput{ID: exampleID, ObjectID: exampleObject, Level: "read"},
 	Result:  exampleProjection,
 	Undo:    op.Reversible("scope.unproject"),
@@ -30,8 +30,12 @@ var Project = op.NewCommand(Ops, op.Spec[ProjectInput, Projection]{
 	if err := tx.RequireLevel("projection", op.Own, op.Object(in.ObjectID)); err != nil {
 		return Projection{}, err
 	}
-	if _, f := findOpen(tx, in.ID); f != nil {
+	scope, f := findOpen(tx, in.ID)
+	if f != nil {
 		return Projection{}, f
+	}
+	if scope.IsIncoming() {
+		return Projection{}, connectorError(scope, "objects cannot be shared into the incoming scope of a connector; use its outgoing scope to send them")
 	}
 	object, ok := objects.Find(tx, in.ObjectID)
 	if !ok || object.Lifecycle != objects.Active {
@@ -46,17 +50,17 @@ var Project = op.NewCommand(Ops, op.Spec[ProjectInput, Projection]{
 			return Projection{}, err
 		}
 	}
-	return *share(tx, in.ID, object, level), nil
+	return *share(tx, scope, object, level), nil
 })
 
 // share creates or updates the projection of an object into a scope.
-func share(tx *op.Tx, scope urn.ID, object *objects.Header, level op.Level) *Projection {
-	p, known := Projected(tx, scope, object.ID)
+func share(tx *op.Tx, scope *Header, object *objects.Header, level op.Level) *Projection {
+	p, known := Projected(tx, scope.ID, object.ID)
 	if known && p.Live() && p.Level == level {
 		return p
 	}
 	if !known {
-		p = &Projection{ID: tx.NewID(urn.PrefixProjection), ScopeID: scope, ObjectID: object.ID, ObjectType: object.Type}
+		p = &Projection{ID: tx.NewID(urn.PrefixProjection), ScopeID: scope.ID, ObjectID: object.ID, ObjectType: object.Type, Outgoing: scope.IsOutgoing()}
 	}
 	var before *Projection
 	if known {

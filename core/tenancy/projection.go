@@ -25,6 +25,8 @@ type Projection struct {
 	RevokedBy   urn.ID     `cbor:"9,keyasint,omitempty" json:"revoked_by,omitempty" doc:"who revoked the share"`
 	Version     uint64     `cbor:"10,keyasint" json:"version" doc:"incremented with each change"`
 	ObjectType  string     `cbor:"11,keyasint" json:"object_type" doc:"type of the object"`
+	// Outgoing is set if the scope is the outgoing scope of a connector.
+	Outgoing bool `cbor:"12,keyasint,omitempty" json:"-"`
 }
 
 // Live reports whether the row is active. It does not check the scope and the object.
@@ -55,7 +57,7 @@ var projections = state.NewTable(state.Spec[Projection]{
 		to(state.Key(key.Scope, p.ScopeID))
 		to(state.Key(key.Object, p.ObjectID))
 	},
-	Indexes: []*state.Index[Projection]{byObject, byProjection, byType},
+	Indexes: []*state.Index[Projection]{byObject, byProjection, byType, byOutgoing},
 })
 
 // byProjection finds a projection by ID.
@@ -143,6 +145,9 @@ func ShareAt(k key.Key) (object, scope urn.ID) {
 func (p *Projection) put(tx *op.Tx) {
 	p.Version++
 	projections.Put(tx.Tx, p)
+	if p.Outgoing && !p.Live() {
+		notifyWithdrawal(tx, p.ScopeID)
+	}
 }
 
 // save stores a projection and adds an audit record.

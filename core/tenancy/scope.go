@@ -4,6 +4,7 @@
 package tenancy
 
 import (
+	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -62,6 +63,14 @@ type Header struct {
 	// OwnsObjects makes objects belong to the organization that its members create without naming
 	// one.
 	OwnsObjects bool `cbor:"19,keyasint,omitempty" json:"owns_objects,omitempty"`
+	// SourceID marks the incoming scope of a connector: its members read the objects that this
+	// principal owns.
+	SourceID urn.ID `cbor:"20,keyasint,omitempty" json:"source_id,omitempty"`
+	// Leased limits that access to the time before LeaseOf. Hidden records that the lease is over.
+	Leased bool `cbor:"21,keyasint,omitempty" json:"leased,omitempty"`
+	Hidden bool `cbor:"22,keyasint,omitempty" json:"hidden,omitempty"`
+	// IncomingID marks the outgoing scope of a connector, and is its incoming scope.
+	IncomingID urn.ID `cbor:"23,keyasint,omitempty" json:"incoming_id,omitempty"`
 }
 
 // Status returns the status that results from the flags.
@@ -102,7 +111,7 @@ var headers = state.NewTable(state.Spec[Header]{
 			to(state.Key(key.Scope, h.ParentID))
 		}
 	},
-	Indexes: []*state.Index[Header]{byParent, bySlug},
+	Indexes: []*state.Index[Header]{byParent, bySlug, byIncoming},
 })
 
 // bySlug finds an organization by slug. Revoked organizations release theirs.
@@ -141,7 +150,7 @@ type Scope struct {
 	Description string     `json:"description" doc:"purpose of the scope"`
 	ParentID    *urn.ID    `json:"parent_id" doc:"ID of the parent scope; null for a root scope"`
 	OwnerID     urn.ID     `json:"owner_id" doc:"who created it; the current owners are the members with the role owner"`
-	Status      string     `json:"status" doc:"active, frozen or archived; for organizations, also suspended, and revoked instead of archived"`
+	Status      string     `json:"status" doc:"active, frozen or archived; for organizations, also suspended, and revoked instead of archived; for the scopes of a connector, also suspended"`
 	Metadata    op.JSON    `json:"metadata" doc:"your own data"`
 	CreatedAt   state.Time `json:"created_at" doc:"when it was created"`
 	Version     uint64     `json:"version" doc:"incremented with each change"`
@@ -170,13 +179,14 @@ func (h *Header) shown() Scope {
 func (h *Header) put(tx *op.Tx) {
 	h.Version++
 	h.UpdatedAt = tx.Time()
+	notifyOrgChange(tx, h)
 	headers.Put(tx.Tx, h)
 }
 
 // change stores the next version of a scope and adds an audit record.
-func (h *Header) change(tx *op.Tx, action string, before Header) {
+func (h *Header) change(tx *op.Tx, action string, before Header, more ...fault.Member) {
 	h.put(tx)
-	tx.Record(op.Record{Action: action, Entity: op.EntityScope, TargetID: h.ID, ScopeID: h.ID, Before: &before, After: h})
+	tx.Record(op.Record{Action: action, Entity: op.EntityScope, TargetID: h.ID, ScopeID: h.ID, Before: &before, After: h, Metadata: more})
 }
 
 const (

@@ -41,6 +41,7 @@ const (
 	PrefixSession     = "ses"
 	PrefixFactor      = "mfa"
 	PrefixOutbox      = "out"
+	PrefixJob         = "job"
 	// PrefixImpersonation is the prefix of impersonations.
 	PrefixImpersonation = "imp"
 	// PrefixNotification is the prefix of outgoing messages.
@@ -257,4 +258,10 @@ func (id ID) Bytes() (b [16]byte, ok bool) {
 	}
 	_, err := hex.Decode(b[:], []byte(payload))
 	return b, err == nil
+}
+
+// WithPrefix returns the ID that has the same UUID and another prefix.
+func (id ID) WithPrefix(prefix string) ID {
+	_, payload, _ := strings.Cut(string(id), "_")
+	return ID(prefix + "_" + payload)
 }

@@ -4,6 +4,24 @@ rule_files: [weir.rules.yml]
 evaluation_interval: 1m
 
 tests:
+  - name: notifications fall behind, and a short backlog of another cluster does not alert
+    interval: 1m
+    input_series:
+      - {series: 'up{job="weir",instance="a1"}', values: '1x30'}
+      - {series: 'up{job="weir",instance="b1"}', values: '1x30'}
+      - {series: 'weir_cluster_info{job="weir",instance="a1",cluster_id="one"}', values: '1x30'}
+      - {series: 'weir_cluster_info{job="weir",instance="b1",cluster_id="two"}', values: '1x30'}
+      - {series: 'weir_task_lag_entries{job="weir",instance="a1",task="notify"}', values: '0x4 20000x25'}
+      - {series: 'weir_task_lag_entries{job="weir",instance="b1",task="notify"}', values: '0x14 50000x3 0x10'}
+      - {series: 'weir_task_lag_entries{job="weir",instance="b1",task="webhooks"}', values: '90000x30'}
+    alert_rule_test:
+      - {alertname: WeirNotificationsLate, eval_time: 12m}
+      - alertname: WeirNotificationsLate
+        eval_time: 17m
+        exp_alerts:
+          - exp_labels: {severity: ticket, cluster_id: one}
+            exp_annotations: {summary: 'Notifications are 20000 audit entries behind; run weir cluster tasks.'}
+
   - name: two clusters, of which one loses its leader, gets one by a restart, and loses all nodes
     interval: 1m
     input_series:
@@ -130,3 +148,95 @@ tests:
         exp_alerts:
           - exp_labels: {severity: ticket, job: weir, instance: a1, target: mail}
             exp_annotations: {summary: 'Calls to mail fail, so its circuit breaker is open.'}
+
+  - name: the mail server of one cluster is away until messages expire, and another defers only some
+    interval: 1m
+    input_series:
+      - {series: 'up{job="weir",instance="a1"}', values: '1x80'}
+      - {series: 'up{job="weir",instance="b1"}', values: '1x80'}
+      - {series: 'weir_cluster_info{job="weir",instance="a1",cluster_id="one"}', values: '1x80'}
+      - {series: 'weir_cluster_info{job="weir",instance="b1",cluster_id="two"}', values: '1x80'}
+      - {series: 'weir_mail_messages_total{job="weir",instance="a1",outcome="sent"}', values: '7x80'}
+      - {series: 'weir_mail_messages_total{job="weir",instance="a1",outcome="failed"}', values: '0+1x80'}
+      - {series: 'weir_mail_messages_total{job="weir",instance="a1",outcome="expired"}', values: '0x59 1x20'}
+      - {series: 'weir_mail_messages_total{job="weir",instance="b1",outcome="sent"}', values: '0+1x80'}
+      - {series: 'weir_mail_messages_total{job="weir",instance="b1",outcome="failed"}', values: '0+1x80'}
+      - {series: 'weir_mail_messages_total{job="weir",instance="b1",outcome="expired"}', values: '3x80'}
+    alert_rule_test:
+      - {alertname: WeirMailNotSent, eval_time: 25m}
+      - alertname: WeirMailNotSent
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: {severity: ticket, cluster_id: one}
+            exp_annotations: {summary: 'The mail server accepts no e-mails; run weir mail list --status waiting.'}
+      - {alertname: WeirMailExpired, eval_time: 55m}
+      - alertname: WeirMailExpired
+        eval_time: 65m
+        exp_alerts:
+          - exp_labels: {severity: ticket, cluster_id: one}
+            exp_annotations: {summary: 'E-mails have expired before a mail server accepted them; run weir mail list --status dead.'}
+
+  - name: connectors fail while the leader changes, and a partner floods a node
+    interval: 1m
+    input_series:
+      - {series: 'up{job="weir",instance="a1"}', values: '1x30'}
+      - {series: 'up{job="weir",instance="a2"}', values: '1x30'}
+      - {series: 'weir_cluster_info{job="weir",instance="a1",cluster_id="one"}', values: '1x30'}
+      - {series: 'weir_cluster_info{job="weir",instance="a2",cluster_id="one"}', values: '1x30'}
+      - {series: 'weir_connector_status{job="weir",instance="a1",connector="con_1",status="silent"}', values: '1x2 stale'}
+      - {series: 'weir_connector_status{job="weir",instance="a2",connector="con_1",status="hidden"}', values: '_x3 1x20'}
+      - {series: 'weir_connector_status{job="weir",instance="a2",connector="con_2",status="suspended"}', values: '1x30'}
+      - {series: 'weir_connector_lag_seconds{job="weir",instance="a2",connector="con_1"}', values: '0+60x30'}
+      - {series: 'weir_connector_lag_seconds{job="weir",instance="a2",connector="con_2"}', values: '4x30'}
+      - {series: 'weir_connector_stopped{job="weir",instance="a2",connector="con_1"}', values: '0x9 1x20'}
+      - {series: 'weir_federation_requests_total{job="weir",instance="a1",name="data",code="rate-limited"}', values: '0+600x30'}
+      - {series: 'weir_federation_requests_total{job="weir",instance="a2",name="data",code="rate-limited"}', values: '0+60x30'}
+      - {series: 'weir_federation_requests_total{job="weir",instance="a2",name="data",code="ok"}', values: '0+9000x30'}
+    alert_rule_test:
+      - {alertname: WeirConnectorSilent, eval_time: 4m}
+      - alertname: WeirConnectorSilent
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: {severity: ticket, cluster_id: one, connector: con_1}
+            exp_annotations: {summary: 'The partner of con_1 does not answer; run weir connector doctor.'}
+      - {alertname: WeirConnectorBehind, eval_time: 14m}
+      - alertname: WeirConnectorBehind
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: ticket, cluster_id: one, connector: con_1}
+            exp_annotations: {summary: 'Changes wait for the partner of con_1; run weir connector status.'}
+      - {alertname: WeirConnectorStopped, eval_time: 9m}
+      - alertname: WeirConnectorStopped
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: ticket, cluster_id: one, connector: con_1}
+            exp_annotations: {summary: 'con_1 stopped after an error; run weir connector status.'}
+      - alertname: WeirFederationFlood
+        eval_time: 25m
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: weir, instance: a1}
+            exp_annotations: {summary: 'A partner keeps exceeding its limits at a1.'}
+
+  - name: a queue has no workers, and jobs die in another
+    interval: 1m
+    input_series:
+      - {series: 'up{job="weir",instance="a1"}', values: '1x90'}
+      - {series: 'weir_cluster_info{job="weir",instance="a1",cluster_id="one"}', values: '1x90'}
+      - {series: 'jobs_oldest_age_seconds{job="weir",instance="a1",queue="reports"}', values: '0+60x90'}
+      - {series: 'jobs_oldest_age_seconds{job="weir",instance="a1",queue="mail"}', values: '3x90'}
+      - {series: 'jobs_depth{job="weir",instance="a1",queue="reports",status="dead"}', values: '0x90'}
+      - {series: 'jobs_depth{job="weir",instance="a1",queue="mail",status="dead"}', values: '0x9 2x80'}
+    alert_rule_test:
+      - {alertname: WeirJobsWaiting, eval_time: 19m}
+      - alertname: WeirJobsWaiting
+        eval_time: 22m
+        exp_alerts:
+          - exp_labels: {severity: ticket, cluster_id: one, queue: reports}
+            exp_annotations: {summary: 'A job in reports has waited for more than 15 minutes; check the workers of the queue.'}
+      - {alertname: WeirJobsDead, eval_time: 9m}
+      - alertname: WeirJobsDead
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: {severity: ticket, cluster_id: one, queue: mail}
+            exp_annotations: {summary: 'Jobs in mail died within the last hour; run weir queue dead.'}
+      - {alertname: WeirJobsDead, eval_time: 75m}

@@ -123,3 +123,66 @@ groups:
           severity: ticket
         annotations:
           summary: 'Calls to {{ $labels.target }} fail, so its circuit breaker is open.'
+      - alert: WeirNotificationsLate
+        expr: 'max by (cluster_id) (weir_task_lag_entries{task="notify"} * on (job, instance) group_left (cluster_id) weir:node) > 10000'
+        for: 10m
+        labels:
+          severity: ticket
+        annotations:
+          summary: 'Notifications are {{ $value }} audit entries behind; run weir cluster tasks.'
+      - alert: WeirMailNotSent
+        expr: 'max by (cluster_id) (increase(weir_mail_messages_total{outcome="failed"}[30m]) * on (job, instance) group_left (cluster_id) weir:node) > 0 and max by (cluster_id) (increase(weir_mail_messages_total{outcome="sent"}[30m]) * on (job, instance) group_left (cluster_id) weir:node) == 0'
+        for: 30m
+        labels:
+          severity: ticket
+        annotations:
+          summary: 'The mail server accepts no e-mails; run weir mail list --status waiting.'
+      - alert: WeirMailExpired
+        expr: 'max by (cluster_id) (increase(weir_mail_messages_total{outcome="expired"}[30m]) * on (job, instance) group_left (cluster_id) weir:node) > 0'
+        for: 1m
+        labels:
+          severity: ticket
+        annotations:
+          summary: 'E-mails have expired before a mail server accepted them; run weir mail list --status dead.'
+      - alert: WeirConnectorSilent
+        expr: 'max by (cluster_id, connector) (weir_connector_status{status=~"silent|hidden"} * on (job, instance) group_left (cluster_id) weir:node)'
+        for: 5m
+        labels:
+          severity: ticket
+        annotations:
+          summary: 'The partner of {{ $labels.connector }} does not answer; run weir connector doctor.'
+      - alert: WeirConnectorBehind
+        expr: 'max by (cluster_id, connector) (weir_connector_lag_seconds * on (job, instance) group_left (cluster_id) weir:node) > 300'
+        for: 10m
+        labels:
+          severity: ticket
+        annotations:
+          summary: 'Changes wait for the partner of {{ $labels.connector }}; run weir connector status.'
+      - alert: WeirConnectorStopped
+        expr: 'max by (cluster_id, connector) (weir_connector_stopped * on (job, instance) group_left (cluster_id) weir:node) == 1'
+        for: 5m
+        labels:
+          severity: ticket
+        annotations:
+          summary: '{{ $labels.connector }} stopped after an error; run weir connector status.'
+      - alert: WeirJobsWaiting
+        expr: 'max by (cluster_id, queue) (jobs_oldest_age_seconds * on (job, instance) group_left (cluster_id) weir:node) > 900'
+        for: 5m
+        labels:
+          severity: ticket
+        annotations:
+          summary: 'A job in {{ $labels.queue }} has waited for more than 15 minutes; check the workers of the queue.'
+      - alert: WeirJobsDead
+        expr: 'max by (cluster_id, queue) ((jobs_depth{status="dead"} > (jobs_depth{status="dead"} offset 1h or 0 * jobs_depth{status="dead"})) * on (job, instance) group_left (cluster_id) weir:node)'
+        for: 0m
+        labels:
+          severity: ticket
+        annotations:
+          summary: 'Jobs in {{ $labels.queue }} died within the last hour; run weir queue dead.'
+      - alert: WeirFederationFlood
+        expr: 'sum by (job, instance) (rate(weir_federation_requests_total{code="rate-limited"}[5m])) > 5'
+        for: 15m
+        labels:
+          severity: ticket
+        annotations:
+          summary: 'A partner keeps exceeding its limits at {{ $labels.instance }}.'

@@ -47,9 +47,36 @@ var boards = []board{
 	{"clients", "Weir: outbound calls", []panel{
 		one("Waiting messages", "none", "{{kind}}", `max by (kind) (weir_outbox_waiting)`),
 		one("Dead messages", "none", "{{kind}}", `max by (kind) (weir_outbox_dead)`),
+		one("E-mails", "ops", "{{outcome}}", `max by (outcome) (rate(weir_mail_messages_total[5m]))`),
 		one("Calls", "reqps", "{{host}} {{code}}", `sum by (host, code) (rate(http_client_requests_total[5m]))`),
 		one("p99", "s", "{{host}}", `histogram_quantile(0.99, sum by (host, le) (rate(http_client_request_duration_seconds_bucket[5m])))`),
 		one("Circuits: 0 closed, 1 half open, 2 open", "none", "{{instance}} {{target}}", `circuit_breaker_state`),
+	}},
+	{"notifications", "Weir: notifications", []panel{
+		one("Created notifications", "ops", "{{job}}", `sum by (job) (rate(weir_notifications_created_total[5m]))`),
+		one("Folded events", "ops", "{{job}}", `sum by (job) (rate(weir_notifications_folded_total[5m]))`),
+		one("Unprocessed audit entries", "none", "{{instance}}", `weir_task_lag_entries{task="notify"}`),
+		one("Waiting messages", "none", "{{kind}}", `max by (kind) (weir_outbox_waiting)`),
+	}},
+	{"federation", "Weir: connectors", []panel{
+		one("Status", "none", "{{connector}} {{status}}", `weir_connector_status`),
+		one("Lease left", "s", "{{connector}}", `weir_connector_lease_left_seconds`),
+		one("Age of the oldest waiting change", "s", "{{connector}}", `weir_connector_lag_seconds`),
+		one("Backlog", "none", "{{connector}}", `weir_connector_backlog`),
+		one("Time since the last answer", "s", "{{connector}}", `weir_connector_answer_age_seconds`),
+		one("Items", "ops", "{{connector}} {{direction}} {{outcome}}", `sum by (connector, direction, outcome) (rate(weir_connector_items_total[5m]))`),
+		one("Requests of partners", "reqps", "{{name}} {{code}}", `sum by (name, code) (rate(weir_federation_requests_total[5m]))`),
+		one("Refused connections", "ops", "{{reason}}", `sum by (reason) (rate(weir_federation_refused_connections_total[5m]))`),
+	}},
+	{"jobs", "Weir: jobs", []panel{
+		one("Queued jobs", "none", "{{queue}}", `max by (queue) (jobs_depth{status="queued"})`),
+		one("Wait of the oldest job", "s", "{{queue}}", `max by (queue) (jobs_oldest_age_seconds)`),
+		one("Running jobs", "none", "{{queue}}", `max by (queue) (jobs_depth{status="running"})`),
+		one("Dead jobs", "none", "{{queue}}", `max by (queue) (jobs_depth{status="dead"})`),
+		one("Enqueued", "ops", "", `max(rate(jobs_enqueued_total[5m]))`),
+		one("Outcomes", "ops", "{{name}} {{status}}", `max by (name, status) (rate(jobs_processed_total[5m]))`),
+		one("Failures", "ops", "{{name}} {{error}}", `max by (name, error) (rate(jobs_failures_total[5m]))`),
+		one("Duration, p99", "s", "{{name}}", `histogram_quantile(0.99, max by (name, le) (rate(jobs_duration_seconds_bucket[5m])))`),
 	}},
 	{"store", "Weir: store and Raft", []panel{
 		one("Log entries to apply", "none", "{{instance}}", `raft_commit_index - raft_applied_index`),
@@ -126,6 +153,16 @@ func ofCluster(expr string) string {
 	return expr + ` * on (job, instance) group_left (cluster_id) weir:node`
 }
 
+// ofConnector returns a metric of the leader by cluster and connector, so that an alert survives a change of the leader.
+func ofConnector(expr string) string {
+	return `max by (cluster_id, connector) (` + ofCluster(expr) + `)`
+}
+
+// mailOutcomes returns the number of outcomes in the last 30 minutes. All nodes report the same counter.
+func mailOutcomes(outcome string) string {
+	return `max by (cluster_id) (` + ofCluster(`increase(weir_mail_messages_total{outcome="`+outcome+`"}[30m])`) + `)`
+}
+
 // records are expressions that several rules use. Both keep their last value: nodes that are
 // down have no metrics, and new nodes do not know the backups made by others.
 var records = []struct{ name, expr string }{
@@ -144,6 +181,15 @@ var alerts = []struct{ name, expr, lasting, severity, says string }{
 	{"WeirTrailBroken", `audit_verify_ok == 0`, "0m", "page", "The audit trail of {{ $labels.instance }} does not match its signed checkpoint."},
 	{"WeirImpersonations", `max by (cluster_id) (` + ofCluster(`impersonations_actor_hour_max`) + `) > 10`, "0m", "ticket", "One principal started {{ $value }} impersonations within an hour; see GET /v1/admin/impersonations."},
 	{"WeirCircuitOpen", `circuit_breaker_state == 2`, "15m", "ticket", "Calls to {{ $labels.target }} fail, so its circuit breaker is open."},
+	{"WeirNotificationsLate", `max by (cluster_id) (` + ofCluster(`weir_task_lag_entries{task="notify"}`) + `) > 10000`, "10m", "ticket", "Notifications are {{ $value }} audit entries behind; run weir cluster tasks."},
+	{"WeirMailNotSent", mailOutcomes("failed") + ` > 0 and ` + mailOutcomes("sent") + ` == 0`, "30m", "ticket", "The mail server accepts no e-mails; run weir mail list --status waiting."},
+	{"WeirMailExpired", mailOutcomes("expired") + ` > 0`, "1m", "ticket", "E-mails have expired before a mail server accepted them; run weir mail list --status dead."},
+	{"WeirConnectorSilent", ofConnector(`weir_connector_status{status=~"silent|hidden"}`), "5m", "ticket", "The partner of {{ $labels.connector }} does not answer; run weir connector doctor."},
+	{"WeirConnectorBehind", ofConnector(`weir_connector_lag_seconds`) + ` > 300`, "10m", "ticket", "Changes wait for the partner of {{ $labels.connector }}; run weir connector status."},
+	{"WeirConnectorStopped", ofConnector(`weir_connector_stopped`) + ` == 1`, "5m", "ticket", "{{ $labels.connector }} stopped after an error; run weir connector status."},
+	{"WeirJobsWaiting", `max by (cluster_id, queue) (` + ofCluster(`jobs_oldest_age_seconds`) + `) > 900`, "5m", "ticket", "A job in {{ $labels.queue }} has waited for more than 15 minutes; check the workers of the queue."},
+	{"WeirJobsDead", `max by (cluster_id, queue) (` + ofCluster(`(jobs_depth{status="dead"} > (jobs_depth{status="dead"} offset 1h or 0 * jobs_depth{status="dead"}))`) + `)`, "0m", "ticket", "Jobs in {{ $labels.queue }} died within the last hour; run weir queue dead."},
+	{"WeirFederationFlood", `sum by (job, instance) (rate(weir_federation_requests_total{code="rate-limited"}[5m])) > 5`, "15m", "ticket", "A partner keeps exceeding its limits at {{ $labels.instance }}."},
 }
 
 // rules returns the recording rules and alerts for Prometheus.

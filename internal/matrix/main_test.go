@@ -52,9 +52,12 @@ func TestPage(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	all := requirements
+	t.Cleanup(func() { requirements = all })
+	requirements = append([]requirement{{"A0-01", "a requirement without its feature", "files"}}, all...)
 	got := page(ended)
 	for _, want := range []string{
-		"| `TestA9_01Document` | **failed** |\n", "| `TestA10_03Clients` | passed |\n", "| | missing |\n", "| | missing: waits for jobs |\n",
+		"| `TestA9_01Document` | **failed** |\n", "| `TestA10_03Clients` | passed |\n", "| | missing |\n", "| | missing: waits for files |\n",
 	} {
 		if !strings.Contains(got, want) {
 			t.Errorf("the page lacks %q:\n%s", want, got)

@@ -22,6 +22,9 @@ func TestPlants(t *testing.T) {
 			for i := range uint64(*plants) {
 				if r := Run(t, Generate(*first+i), o); len(r.Violations) > 0 {
 					t.Logf("found by schedule %d of %d: %s", i+1, *plants, r.Violations[0])
+					if r.Stacks != "" {
+						t.Log(r.Text())
+					}
 					return
 				}
 			}

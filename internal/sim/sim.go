@@ -5,7 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"regexp"
 	"runtime"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -25,6 +27,8 @@ type Report struct {
 	Violations []string
 	// Events are the faults and the reactions of nodes.
 	Events []string
+	// Stacks are the stacks of the goroutines of a run that did not end; empty otherwise.
+	Stacks string
 	// Calls counts the clients' calls by outcome.
 	Calls map[history.Outcome]int
 	// Installs is the number of snapshots that nodes received from others.
@@ -67,6 +71,9 @@ const (
 	quiet    = 30 * time.Second
 )
 
+// stuck is the virtual time after which a run is considered to wait forever. Timers of the nodes keep the bubble from detecting it.
+const stuck = 10 * time.Minute
+
 // Options are the options of a run.
 type Options struct {
 	// Defect is injected into the cluster.
@@ -105,10 +112,22 @@ func (r *Report) run(s *Schedule, o Options, dir string) {
 		return
 	}
 	c := &clientGroup{simulation: w, unknown: map[string]int{}, calls: map[history.Outcome]int{}}
-	if err := w.play(c); err != nil {
-		w.addViolation("%v", err)
+	ended := make(chan struct{})
+	go func() {
+		defer close(ended)
+		if err := w.play(c); err != nil {
+			w.addViolation("%v", err)
+		}
+		w.close()
+	}()
+	select {
+	case <-ended:
+	case <-time.After(stuck):
+		// Virtual time stops when this function returns, so the remaining goroutines stay blocked.
+		synctest.Wait()
+		r.Stacks = stacks()
+		w.addViolation("the run has not ended after %v", stuck)
 	}
-	w.close()
 	r.Violations, r.Events = w.violations, w.events
 	r.Calls, r.registers, r.accesses = c.calls, c.registers, c.accesses
 	r.Installs = int(w.installs.Load())
@@ -182,10 +201,15 @@ func (w *simulation) checkRecovery(c *clientGroup) error {
 	return nil
 }
 
-// stacks returns the stacks of all goroutines, also of schedules that run beside this one.
+// bubbleLabel matches the name of a synctest bubble in the first line of a stack.
+var bubbleLabel = regexp.MustCompile(`synctest bubble \d+\b`)
+
+// stacks returns the stacks of the goroutines in the caller's bubble.
 func stacks() string {
-	b := make([]byte, 16<<20)
-	return string(b[:runtime.Stack(b, true)])
+	b := make([]byte, 64<<20)
+	every := strings.Split(string(b[:runtime.Stack(b, true)]), "\n\n")
+	own := bubbleLabel.FindString(every[0]) // the caller's stack is the first
+	return strings.Join(slices.DeleteFunc(every, func(s string) bool { return bubbleLabel.FindString(s) != own }), "\n\n")
 }
 
 // compareTrails compares the audit trails of all nodes.
@@ -238,5 +262,9 @@ func (r *Report) checkHistories() {
 
 // Text returns the report as text.
 func (r *Report) Text() string {
-	return strings.Join(append(append([]string{}, r.Events...), r.Violations...), "\n")
+	lines := slices.Concat(r.Events, r.Violations)
+	if r.Stacks != "" {
+		lines = slices.Insert(lines, 0, r.Stacks) // first, since the end of a long output is more likely to be kept
+	}
+	return strings.Join(lines, "\n")
 }

@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -119,5 +120,16 @@ func TestSchedules(t *testing.T) {
 		all.runs, time.Since(begin).Round(time.Millisecond), all.calls, all.install, all.virtual.Round(time.Second), all.recovery.Round(time.Millisecond), all.void, all.failed)
 	if all.void*10 > all.runs {
 		t.Errorf("%d of %d schedules are void: fewer than six of ten calls were answered", all.void, all.runs)
+	}
+}
+
+// A run that does not end is a violation, and its report contains the stacks of its own goroutines only.
+func TestRunThatDoesNotEnd(t *testing.T) {
+	r := Run(t, &Schedule{Seed: 1, Nodes: 3, Faults: []Fault{{Kind: Crash, Hosts: []string{all}, For: 2 * stuck}}}, options())
+	if len(r.Violations) != 1 || !strings.Contains(r.Violations[0], "has not ended") {
+		t.Errorf("violations: %q", r.Violations)
+	}
+	if text := r.Text(); !strings.Contains(text, "powerOff") || strings.Contains(text, "testing.(*M).Run") {
+		t.Errorf("the report must contain the stacks of the bubble and no others:\n%s", text)
 	}
 }

@@ -52,7 +52,8 @@ func TestAHostIsTheUser(t *testing.T) {
 				} else {
 					output = string(reply.Output)
 				}
-				return output, p.lines(as, hosted, err == nil && o.Kind == op.KindCommand)
+				unrecorded := o.Name == "job.extend" || as == "zoe" && (o.Name == "job.finish_many" || o.Name == "queue.reserve")
+				return output, p.lines(as, hosted, !unrecorded && err == nil && o.Kind == op.KindCommand)
 			}
 			own, ownTrail := ask(false)
 			hosted, hostedTrail := ask(true)

@@ -22,7 +22,8 @@ import (
 )
 
 // tenantScript creates an organization of Una with one entity of each kind, named by its ID prefix.
-const tenantScript = `una org.create {"owns_objects":true} org=org.id mem=owner_membership.id
+const tenantScript = `partner start
+una org.create {"owns_objects":true} org=org.id mem=owner_membership.id
 una key.create {"id":"$una","name":"k","org_id":"$org"} pat=key.id token=token
 token object.create {"type":"note","data":{}} obj=id
 una object.update {"id":"$obj","data":{"n":2}}
@@ -34,8 +35,14 @@ una invitation.create {"id":"$org","identifier":"new@example.com","role":"member
 una rule.create {"name":"r","rule_type":"access","effect":"deny","conditions":{"principal_kind":"service"},"object_id":"$obj"} rul=id
 una rule.bind {"id":"$rul","target_type":"object","target_id":"$obj"} bnd=id
 una registry.get_by_target {"target_entity":"scope","target_id":"$scp"} reg=id
+una notification_rule.create {"event_types":["custom.*"],"scope_id":"$scp","recipients":{"principals":["$una"]}} nrl=id
 una event.emit {"type":"custom.a","scope_id":"$scp","target_id":"$obj"} evt=id
+notify una {}
+system notification.create_many {$request}
+una notification.list {} ntf=items.0.id
 una inbox.create {"name":"a","scope_id":"$scp"} inb=id
+una connector.invite {"org_id":"$org","send":["note"]} con=id
+una job.enqueue {"queue":"reports","name":"render","scope_id":"$scp"} job=id
 una object.list {}
 una object.get {"id":"$obj"}`
 
@@ -45,7 +52,7 @@ func (p *scenarioStore) tenant() map[string]string {
 	p.script(tenantScript)
 	created := audit.EntriesInput{Filter: audit.Filter{TargetID: urn.ID(p.names["obj"]), Action: "update"}}
 	ids := map[string]string{"aud": string(must(p.t, p.Admin(), audit.Entries.Call, created).Items[0].ID)}
-	for name := range strings.FieldsSeq("evt inb org mem pat obj scp prj tup shr inv rul bnd reg") {
+	for name := range strings.FieldsSeq("job con evt nrl ntf inb org mem pat obj scp prj tup shr inv rul bnd reg") {
 		ids[p.names[name][:3]] = p.names[name]
 	}
 	return ids
@@ -66,7 +73,7 @@ func TestIsolation(t *testing.T) {
 			p := play(t, testkit.Bare(t, memdb.New()), seed, scenario{})
 			w := &isolation{scenarioStore: p, foreign: p.tenant(), own: p.tenant(), as: p.runner("token")}
 			w.own["usr"] = p.names["una"]
-			if strings.HasPrefix(caller, "privileged") {
+			if w.privileged = strings.HasPrefix(caller, "privileged"); w.privileged {
 				for _, permission := range []op.Permission{op.Administer, op.ReadAudit, op.ActAsHost, op.WriteTuples} {
 					p.must(parse(`root principal.permit {"id":"$una","permission":"` + string(permission) + `"}`))
 				}
@@ -91,6 +98,7 @@ type isolation struct {
 	*scenarioStore
 	as           op.Runner
 	header       bool
+	privileged   bool
 	own, foreign map[string]string
 }
 
@@ -103,6 +111,8 @@ func (w *isolation) exempt(o *op.Operation) bool {
 		return true
 	case o.Name == "invitation.accept": // it is open to callers that know the ID
 		return w.foreign["org"] == ""
+	case o.Name == "principal.list": // cluster administrators see all principals, including those of connectors
+		return w.header && w.privileged
 	case o.By == op.ByPermission: // the header does not affect the administration of the cluster
 		return w.header && !slices.Contains([]string{"org", "quota", "audit"}, o.Noun)
 	}

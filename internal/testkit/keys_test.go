@@ -14,6 +14,7 @@ import (
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/storage"
+	"github.com/weir-store/weir/storage/key"
 )
 
 // The number of written keys determines the cost of a call. The head of the state is not
@@ -43,7 +44,7 @@ func TestKeysOfACreate(t *testing.T) {
 	}
 }
 
-// written counts the keys that a call writes or deletes, except for the head.
+// written counts the keys that a call writes or deletes, except for the head and the edge of the tree.
 func written(t *testing.T, s *testkit.Solo, call func() error) (keys int) {
 	t.Helper()
 	before := s.Engine.Published()
@@ -51,7 +52,7 @@ func written(t *testing.T, s *testkit.Solo, call func() error) (keys int) {
 		t.Fatal(err)
 	}
 	err := s.Engine.Dump(context.Background(), s.Engine.Published(), nil, func(v storage.Version) error {
-		if v.Revision > before {
+		if v.Revision > before && key.SpaceID(v.Key) != key.AuditEdge.ID {
 			keys++
 		}
 		return nil

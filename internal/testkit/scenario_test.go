@@ -110,6 +110,9 @@ type scenarioStore struct {
 	// passkey belongs to Ann. shown contains its responses by challenge.
 	passkey *authenticator.Authenticator
 	shown   map[string]string
+	// side is the store with its partner, and request the input that a step of the partner has prepared.
+	side    *testkit.Side
+	request op.JSON
 }
 
 // play creates a store and runs the steps before a scenario's call.
@@ -134,6 +137,15 @@ func (p *scenarioStore) must(x step) op.JSON {
 // run makes one call, with an idempotency key unless it is empty.
 func (p *scenarioStore) run(x step, key string) (*op.Reply, error) {
 	p.t.Helper()
+	if x.as == "notify" {
+		return &op.Reply{}, p.prepareNotification(x.op)
+	}
+	if x.as == "smtp" {
+		return &op.Reply{}, p.deliver(x.op)
+	}
+	if x.as == "partner" {
+		return &op.Reply{}, p.federate(x.op)
+	}
 	reply, err := p.runner(x.as).Run(context.Background(), &op.Call{Op: x.op, Input: op.JSON(p.expand(x.input)), IdempotencyKey: key})
 	if err == nil && x.name != "" {
 		for pair := range strings.SplitSeq(x.name+"="+x.member, " ") {
@@ -141,7 +153,9 @@ func (p *scenarioStore) run(x step, key string) (*op.Reply, error) {
 			p.names[name] = member(p.t, reply.Output, path)
 		}
 	}
-	if o, ok := p.Catalog.Lookup(x.op); err == nil && ok && o.Secret() && !strings.Contains(x.input, inboxSecret) && canon.Peek(reply.Output, "challenge_id") == nil && canon.Peek(reply.Output, "options") == nil {
+	if o, ok := p.Catalog.Lookup(x.op); err == nil && ok && op.IsText(o) {
+		p.secrets = append(p.secrets, string(reply.Raw.Body))
+	} else if err == nil && ok && o.Secret() && !strings.Contains(x.input, inboxSecret) && string(reply.Output) != op.NoItems && canon.Peek(reply.Output, "challenge_id") == nil && canon.Peek(reply.Output, "options") == nil {
 		token := secretIn(p.t, reply.Output)
 		p.secrets = append(p.secrets, token)
 		// The digest that a node sends to redeem the secret.
@@ -172,6 +186,12 @@ func secretIn(t *testing.T, raw op.JSON) string {
 			t.Fatal(err)
 		}
 		return all[0]
+	}
+	if canon.Peek(raw, "jobs") != nil {
+		return member(t, raw, "jobs.0.token")
+	}
+	if file := canon.Peek(raw, "invitation"); file != nil {
+		raw = file
 	}
 	for _, name := range []string{"token", "access_token", "verification_token", "reset_token", "secret", "key"} {
 		if canon.Peek(raw, name) != nil {
@@ -218,6 +238,7 @@ func (p *scenarioStore) expand(input string) string {
 		now := uint64(p.Clock.Now().Unix()) / 30
 		p.names["code"], p.names["later"] = shownBy(p.t, seed, now), shownBy(p.t, seed, now+1)
 	}
+	input = strings.ReplaceAll(input, "{$request}", string(p.request))
 	input = strings.ReplaceAll(input, `"$size"`, strconv.FormatUint(p.covered, 10))
 	input = strings.ReplaceAll(input, "$witness", witness.VerifierKey())
 	input = p.show(input, `"$made"`, func() []byte { return p.passkey.Make(p.names["challenge"], p.names["user"]) })

@@ -20,12 +20,17 @@ import (
 	"github.com/weir-store/weir/core"
 	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/audit"
+	"github.com/weir-store/weir/core/audit/witness"
 	"github.com/weir-store/weir/core/auth"
 	"github.com/weir-store/weir/core/auth/oidc"
+	"github.com/weir-store/weir/core/calendar"
+	"github.com/weir-store/weir/core/connector"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/apikey"
+	"github.com/weir-store/weir/core/identity/mail"
 	"github.com/weir-store/weir/core/identity/mfa"
+	"github.com/weir-store/weir/core/notifications"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/outbox"
 	"github.com/weir-store/weir/core/state"
@@ -38,10 +43,12 @@ import (
 	"github.com/weir-store/weir/server/gateway"
 	"github.com/weir-store/weir/server/password"
 	"github.com/weir-store/weir/server/replica"
+	"github.com/weir-store/weir/server/template"
 	"github.com/weir-store/weir/storage"
 	"github.com/weir-store/weir/storage/key"
 	"github.com/weir-store/weir/storage/memdb"
 	"github.com/weir-store/weir/storage/rowcache"
+	"github.com/weir-store/weir/worker/job/cron"
 	"github.com/weir-store/weir/worker/outbound"
 )
 
@@ -112,7 +119,7 @@ func Unfounded(tb testing.TB) *Solo {
 	return empty(tb, memdb.New())
 }
 
-func empty(tb testing.TB, engine storage.Engine) *Solo {
+func empty(tb testing.TB, engine storage.Engine, more ...*op.Set) *Solo {
 	tb.Helper()
 	if _, counted := engine.(*Walks); !counted {
 		cached := rowcache.New(engine, 1<<20, key.Hot)
@@ -123,12 +130,12 @@ func empty(tb testing.TB, engine storage.Engine) *Solo {
 		})
 		engine = w
 	}
-	return raise(tb, engine)
+	return raise(tb, engine, more...)
 }
 
-func raise(tb testing.TB, engine storage.Engine) *Solo {
+func raise(tb testing.TB, engine storage.Engine, more ...*op.Set) *Solo {
 	tb.Helper()
-	s := &Solo{Engine: engine, Clock: &Clock{now: Start}, Catalog: op.NewCatalog(core.Sets()...), tb: tb, random: NewRandom(1)}
+	s := &Solo{Engine: engine, Clock: &Clock{now: Start}, Catalog: op.NewCatalog(append(core.Sets(), more...)...), tb: tb, random: NewRandom(1)}
 	machine, err := fsm.New(engine, s.Catalog, access.Authorizer{})
 	if err != nil {
 		tb.Fatalf("open the machine: %v", err)
@@ -167,6 +174,11 @@ func services(tb testing.TB) op.Services {
 	op.Provide[mfa.CredentialVerifier](all, authenticators(tb))
 	op.Provide[oidc.IdentityProviders](all, testProviders{})
 	op.Provide[outbox.Destinations](all, outbound.Config{Allow: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}})
+	op.Provide[mail.Renderer](all, template.Renderer{})
+	op.Provide(all, notifications.Application{URL: "https://app.example"})
+	op.Provide[witness.Seeds](all, Seeds{})
+	op.Provide[calendar.Calendar](all, cron.New())
+	op.Provide[connector.Network](all, connector.Offline{})
 	return all
 }
 
@@ -237,7 +249,7 @@ func (w *checkedEngine) checkCachedResults() {
 // compute returns the result for the key of a cached one: an answer, a subject or an access decision.
 func (w *checkedEngine) compute(question any, v state.View, at state.Time) any {
 	if q, ok := question.(gateway.CachedQuery); ok {
-		return q.Answer(v, at, access.Authorizer{})
+		return q.Answer(v, at, access.Authorizer{}, nil) // answers with sealed content are never cached
 	}
 	if q, ok := question.(tenancy.SubjectKey); ok {
 		return tenancy.SubjectOf(v, urn.ID(q))
@@ -266,10 +278,15 @@ var rootToken = urn.Token{KeyID: "pat_01890a5d0c1e7000a000000000000002", Secret:
 
 func bootstrap(s *Solo, level uint64) {
 	s.tb.Helper()
+	s.found("01890a5d0c1e4000a000000000000000", level)
+}
+
+func (s *Solo) found(clusterID string, level uint64) {
+	s.tb.Helper()
 	digest := rootToken.Digest()
 	s.Root = rootToken.Reveal()
 	s.System(apikey.Found.Operation, apikey.FoundInput{
-		ClusterID: "01890a5d0c1e4000a000000000000000", Level: level, KeyID: rootToken.KeyID, Digest: hex.EncodeToString(digest[:]),
+		ClusterID: clusterID, Level: level, KeyID: rootToken.KeyID, Digest: hex.EncodeToString(digest[:]),
 	})
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/audit/reads"
 	"github.com/weir-store/weir/core/auth"
+	"github.com/weir-store/weir/core/connector"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
@@ -23,10 +24,12 @@ import (
 
 // timeless are entities whose states are in audit entries, but whose past no table contains.
 var timeless = map[string]string{
-	audit.EntityAudit:   "keys of the log and its retention are settings of the trail itself",
-	audit.EntityHold:    "a hold has no revert: it is lifted",
-	registry.EntityKind: "a kind is defined once and never changed",
-	reads.EntityBatch:   "its body lies beside the entry, and is held against it there",
+	audit.EntityAudit:         "keys of the log and its retention are settings of the trail itself",
+	audit.EntityHold:          "a hold has no revert: it is lifted",
+	audit.EntityJob:           "its body lists the jobs, and is verified there",
+	registry.EntityKind:       "a kind is defined once and never changed",
+	connector.EntityStatement: "its body is stored beside the entry, and is verified there",
+	reads.EntityBatch:         "its body lies beside the entry, and is held against it there",
 }
 
 // The states before and after a change in the audit trail match the tables at that revision.

@@ -24,7 +24,19 @@ func newNamespace(address string) (s *namespace, port *os.File, err error) {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		runtime.LockOSThread() // never unlocked: the thread is in the new namespace, and exits with this goroutine
+		runtime.LockOSThread()
+		var home int
+		if home, err = unix.Open(ofThread, unix.O_RDONLY|unix.O_CLOEXEC, 0); err != nil {
+			runtime.UnlockOSThread()
+			return
+		}
+		defer func() {
+			// A thread that exits would kill the nodes that it has started before.
+			if unix.Setns(home, unix.CLONE_NEWNET) == nil {
+				runtime.UnlockOSThread()
+			}
+			_ = unix.Close(home)
+		}()
 		if err = unix.Unshare(unix.CLONE_NEWNET); err != nil {
 			err = fmt.Errorf("make a network namespace: %w", err)
 			return

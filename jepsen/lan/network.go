@@ -10,29 +10,21 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net"
+	"net/netip"
 	"os"
 	"os/exec"
+	"slices"
 	"sync"
 	"time"
 )
-
-// Path describes how packets from one host to another are treated. The zero value forwards them
-// immediately.
-type Path struct {
-	// Cut drops all packets.
-	Cut bool
-	// Loss is the fraction of dropped packets, from 0 to 1.
-	Loss float64
-	// Delay delays all packets, by up to Jitter more. Packets can be reordered.
-	Delay, Jitter time.Duration
-}
 
 // Network connects hosts. It is safe for concurrent use.
 type Network struct {
 	hosts []*Host
 
-	mu     sync.Mutex // guards paths and random
+	mu     sync.Mutex // guards paths, links and random
 	paths  map[[2]int]Path
+	links  map[[2]int]Link // by client and server
 	random *rand.Rand
 }
 
@@ -47,7 +39,7 @@ type Host struct {
 
 // New creates a network of n hosts. The seed determines which packets are dropped.
 func New(n int, seed uint64) (*Network, error) {
-	w := &Network{paths: map[[2]int]Path{}, random: rand.New(rand.NewPCG(seed, 0x1A))}
+	w := &Network{paths: map[[2]int]Path{}, links: map[[2]int]Link{}, random: rand.New(rand.NewPCG(seed, 0x1A))}
 	for i := range n {
 		h := &Host{Address: address(i)}
 		var err error
@@ -71,37 +63,43 @@ func Possible() error {
 	return w.Close()
 }
 
+// Addresses returns the range of the addresses of hosts. Each network has its own, which only its
+// hosts can reach.
+func Addresses() netip.Prefix { return netip.MustParsePrefix("10.83.0.0/24") }
+
 func address(i int) string { return fmt.Sprintf("10.83.0.%d", i+1) }
 
 // Host returns the host with index i.
 func (w *Network) Host(i int) *Host { return w.hosts[i] }
 
-// Set changes the path from one host to another.
+// Set changes the path from one host to another. Delayed packets still arrive late.
 func (w *Network) Set(from, to int, p Path) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.paths[[2]int{from, to}] = p
 }
 
-// Heal resets all paths. Delayed packets still arrive late.
-func (w *Network) Heal() {
+// SetLink changes the TCP connections that one host opens to another. For them it replaces the paths
+// of Set.
+func (w *Network) SetLink(client, server int, l Link) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	clear(w.paths)
+	w.links[[2]int{client, server}] = l
 }
 
-// decide decides about one packet.
-func (w *Network) decide(from, to int) (hold time.Duration, lost bool) {
+// decide draws the fate of a packet.
+func (w *Network) decide(from, to int, packet []byte) fate {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	p := w.paths[[2]int{from, to}]
-	if p.Cut || p.Loss > 0 && w.random.Float64() < p.Loss {
-		return 0, true
+	if tcp := segment(packet); tcp != nil {
+		if l, ok := w.links[[2]int{from, to}]; ok && fromClient(tcp) {
+			return l.Requests.decide(w.random)
+		}
+		if l, ok := w.links[[2]int{to, from}]; ok && !fromClient(tcp) {
+			return l.Answers.decide(w.random)
+		}
 	}
-	if p.Jitter > 0 {
-		return p.Delay + time.Duration(w.random.Int64N(int64(p.Jitter))), false
-	}
-	return p.Delay, false
+	return w.paths[[2]int{from, to}].decide(w.random)
 }
 
 // maxPacket is the maximum size of a packet.
@@ -115,32 +113,28 @@ func (w *Network) forward(from int) {
 		if err != nil {
 			return
 		}
-		to, ok := destination(buffer[:n])
+		packet := buffer[:n]
+		to, ok := destination(packet)
 		if !ok || to >= len(w.hosts) {
 			continue
 		}
-		hold, lost := w.decide(from, to)
-		switch {
-		case lost:
-		case hold == 0:
-			w.deliver(to, buffer[:n])
-		default:
-			packet := append([]byte(nil), buffer[:n]...)
-			time.AfterFunc(hold, func() { w.deliver(to, packet) })
+		f := w.decide(from, to, packet)
+		if f.truncated {
+			packet = truncate(packet)
+		}
+		for _, delay := range f.delays {
+			if delay == 0 {
+				w.deliver(to, packet)
+				continue
+			}
+			held := slices.Clone(packet)
+			time.AfterFunc(delay, func() { w.deliver(to, held) })
 		}
 	}
 }
 
 // deliver sends a packet to a host. It drops the packet if the host cannot receive it.
 func (w *Network) deliver(to int, packet []byte) { _, _ = w.hosts[to].port.Write(packet) }
-
-// destination returns the destination host of an IPv4 packet.
-func destination(packet []byte) (host int, ok bool) {
-	if len(packet) < 20 || packet[0]>>4 != 4 || packet[16] != 10 || packet[17] != 83 || packet[18] != 0 || packet[19] == 0 {
-		return 0, false
-	}
-	return int(packet[19]) - 1, true
-}
 
 // Close removes the hosts and disconnects their processes.
 func (w *Network) Close() error {
@@ -154,12 +148,25 @@ func (w *Network) Close() error {
 // Start starts a command on the host.
 func (h *Host) Start(cmd *exec.Cmd) error { return h.space.runInside(cmd.Start) }
 
-// Dial connects from within the host, for example to its loopback interface. Paths do not affect
-// such connections.
+// Dial connects from within the host, for example to its loopback interface, which paths do not
+// affect.
 func (h *Host) Dial(ctx context.Context, network, address string) (conn net.Conn, err error) {
+	// The dialer resolves names on other threads, which are outside of the namespace.
+	if _, err := netip.ParseAddrPort(address); err != nil {
+		return nil, fmt.Errorf("lan: hosts have no names: %w", err)
+	}
 	err = h.space.runInside(func() error {
 		conn, err = (&net.Dialer{}).DialContext(ctx, network, address)
 		return err
 	})
 	return conn, err
+}
+
+// Listen opens a TCP port of the host for this process.
+func (h *Host) Listen(address string) (l net.Listener, err error) {
+	err = h.space.runInside(func() error {
+		l, err = net.Listen("tcp", address)
+		return err
+	})
+	return l, err
 }

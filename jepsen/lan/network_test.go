@@ -26,14 +26,16 @@ func twoHosts(t *testing.T) *Network {
 // listen opens a port in a host.
 func listen(t *testing.T, h *Host) net.Listener {
 	t.Helper()
-	var l net.Listener
-	err := h.space.runInside(func() (err error) {
-		l, err = net.Listen("tcp", h.Address+":7000")
-		return err
-	})
+	l, err := h.Listen(h.Address + ":7000")
 	if err != nil {
 		t.Fatal(err)
 	}
+	return serveEcho(t, l)
+}
+
+// serveEcho returns all data to its sender.
+func serveEcho(t *testing.T, l net.Listener) net.Listener {
+	t.Helper()
 	t.Cleanup(func() { _ = l.Close() })
 	go func() {
 		for {
@@ -41,7 +43,10 @@ func listen(t *testing.T, h *Host) net.Listener {
 			if err != nil {
 				return
 			}
-			go func() { _, _ = io.Copy(c, c) }()
+			go func() {
+				_, _ = io.Copy(c, c)
+				_ = c.Close()
+			}()
 		}
 	}()
 	return l
@@ -90,7 +95,7 @@ func TestPaths(t *testing.T) {
 		if err := echo(c, patience); (err == nil) != row.arrives {
 			t.Errorf("%s: %v", row.name, err)
 		}
-		w.Heal()
+		w.Set(row.from, row.to, Path{})
 		if row.arrives {
 			continue
 		}

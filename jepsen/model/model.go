@@ -36,6 +36,8 @@ type result[Out any] struct {
 	Outcome history.Outcome
 	// Code is the code of a rejected call.
 	Code fault.Code
+	// Call and Return are the times of the call, for models with deadlines.
+	Call, Return int64
 }
 
 // Register is the model of a versioned object. A conditional write succeeds only for the current
@@ -160,7 +162,7 @@ func Check[In, Out any](m porcupine.Model, ops []history.Operation[In, Out], lim
 		}
 		list = append(list, porcupine.Operation{
 			ClientId: o.Client, Input: o.Input, Call: o.Call, Return: o.Return,
-			Output: result[Out]{o.Output, o.Outcome, o.Code},
+			Output: result[Out]{o.Output, o.Outcome, o.Code, o.Call, o.Return},
 		})
 	}
 	// Partial linearizations take longer to compute, so request them only for a failed history.

@@ -79,6 +79,8 @@ type Options struct {
 	Failpoints bool
 	// LogStore is the value of --log-store.
 	LogStore string
+	// Env contains additional environment variables of all nodes, as NAME=value.
+	Env []string
 	// Network runs each node in its own network namespace, with controllable paths between them.
 	// Otherwise the nodes share the loopback interface.
 	Network bool

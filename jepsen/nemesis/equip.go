@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"slices"
 
 	"github.com/weir-store/weir/jepsen/lan"
 )
@@ -16,12 +17,16 @@ func (p *Processes) equip() error {
 	m.Readdress = p.readdress
 	if p.network != nil {
 		set := func(from, to int, path lan.Path) error {
-			p.network.Set(from, to, path)
+			p.network.Set(p.firstHost+from, p.firstHost+to, path)
 			return nil
 		}
 		m.Cut, m.Slow = set, set
 		m.Heal = func() error {
-			p.network.Heal()
+			for from := range p.nodes {
+				for to := range p.nodes {
+					p.network.Set(p.firstHost+from, p.firstHost+to, whole)
+				}
+			}
 			return nil
 		}
 		m.Transport = p.transport()
@@ -49,17 +54,13 @@ func (p *Processes) equip() error {
 
 // transport connects to nodes through the loopback interface of their host.
 func (p *Processes) transport() http.RoundTripper {
-	hosts := map[string]*lan.Host{}
-	for i := range p.nodes {
-		hosts[p.network.Host(i).Address] = p.network.Host(i)
-	}
 	return &http.Transport{
 		DialContext: func(ctx context.Context, network, address string) (net.Conn, error) {
-			host, port, err := net.SplitHostPort(address)
-			if err != nil || hosts[host] == nil {
+			i := slices.Index(p.urls, "http://"+address)
+			if i < 0 {
 				return nil, fmt.Errorf("nemesis: no node is at %s", address)
 			}
-			return hosts[host].Dial(ctx, network, net.JoinHostPort("127.0.0.1", port))
+			return p.host(i).Dial(ctx, network, p.nodes[i].at.http)
 		},
 		MaxIdleConnsPerHost: 256,
 	}

@@ -7,6 +7,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -23,6 +24,10 @@ type Processes struct {
 	site
 	nodes   []*node
 	network *lan.Network // nil if the nodes share the loopback interface
+	// federated reports that the cluster is part of a Federation, which owns the network. Its nodes
+	// are the hosts from firstHost on.
+	federated bool
+	firstHost int
 }
 
 // node is a node with the configuration for its next start.
@@ -31,9 +36,13 @@ type node struct {
 	at   nodeAddresses
 	args []string // without addresses
 	env  []string
+	// api forwards from the loopback interface of this machine to the API in a namespace. It may be nil.
+	api *lan.Relay
 
-	mu       sync.Mutex // guards previous
+	mu       sync.Mutex // guards the rest
 	previous bool
+	flags    []string
+	endpoint endpoint
 }
 
 // StartProcesses calls Launch for n nodes on the loopback interface.
@@ -49,21 +58,45 @@ func Launch(ctx context.Context, o Options) (p *Processes, err error) {
 			err = errors.Join(err, p.Close())
 		}
 	}()
+	if o.Network {
+		if p.network, err = lan.New(o.Nodes+o.Spare, o.Seed); err != nil {
+			return p, fmt.Errorf("nemesis: %w", err)
+		}
+	}
+	if err := p.configure(); err != nil {
+		return p, err
+	}
+	err = p.startAll(ctx)
+	return p, err
+}
+
+// configure prepares the addresses, files and settings of all nodes.
+func (p *Processes) configure() error {
+	o := p.options
 	keyFile := filepath.Join(o.Dir, "cluster.key")
 	if err := os.WriteFile(keyFile, []byte(p.clusterKey+"\n"), 0o600); err != nil {
-		return nil, fmt.Errorf("nemesis: %w", err)
+		return fmt.Errorf("nemesis: %w", err)
 	}
 	places, err := p.assignAddresses()
 	if err != nil {
-		return p, err
+		return err
 	}
 	for i, at := range places {
 		n := &node{Node: process.New(nodeName(i), at.url, p.log(i)), at: at}
+		if p.federated && p.network != nil {
+			n.api, err = lan.NewRelay(0, func(ctx context.Context) (net.Conn, error) { return p.host(i).Dial(ctx, "tcp", n.at.http) })
+			if err != nil {
+				return err
+			}
+			// The node reports its address to clients, so that must be the same outside of the namespace.
+			n.URL, n.at.http = "http://"+n.api.Address(), n.api.Address()
+		}
+		p.nodes, p.urls = append(p.nodes, n), append(p.urls, n.URL)
 		data := p.disk(i)
 		if o.Disk > 0 {
 			data = filepath.Join(data, "node")
 		}
-		n.args = []string{"serve", "--node-id", n.Name, "--data", data, "--listen", at.http, "--cluster-key-file", keyFile}
+		n.args = []string{"serve", "--node-id", n.Name, "--data", data, "--listen", n.at.http, "--cluster-key-file", keyFile}
 		if i < o.Nodes {
 			n.args = append(n.args, "--bootstrap-expect", strconv.Itoa(o.Nodes))
 		}
@@ -71,29 +104,33 @@ func Launch(ctx context.Context, o Options) (p *Processes, err error) {
 		if o.Failpoints {
 			n.env = append(n.env, "WEIR_FAILPOINTS_FILE="+p.rules(i))
 			if err := os.MkdirAll(filepath.Dir(p.rules(i)), 0o700); err != nil {
-				return p, fmt.Errorf("nemesis: %w", err)
+				return fmt.Errorf("nemesis: %w", err)
 			}
 		}
-		p.nodes, p.urls = append(p.nodes, n), append(p.urls, at.url)
 	}
 	if err := p.equip(); err != nil {
-		return p, err
+		return err
 	}
-	if err := p.mountDisks(); err != nil {
-		return p, err
-	}
-	for i := range o.Nodes {
-		if err := p.Start(i); err != nil {
-			return p, err
-		}
-	}
-	for i := range o.Nodes {
-		if err := p.Ready(ctx, i); err != nil {
-			return p, err
-		}
-	}
-	return p, nil
+	return p.mountDisks()
 }
+
+// startAll starts the nodes other than the spare ones, and waits until they are ready.
+func (p *Processes) startAll(ctx context.Context) error {
+	for i := range p.options.Nodes {
+		if err := p.Start(i); err != nil {
+			return err
+		}
+	}
+	for i := range p.options.Nodes {
+		if err := p.Ready(ctx, i); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// host returns the namespace of a node.
+func (p *Processes) host(i int) *lan.Host { return p.network.Host(p.firstHost + i) }
 
 // nodeAddresses contains the addresses of a node.
 type nodeAddresses struct{ url, http, cluster, gossip string }
@@ -101,12 +138,9 @@ type nodeAddresses struct{ url, http, cluster, gossip string }
 // assignAddresses assigns addresses to all nodes.
 func (p *Processes) assignAddresses() (places []nodeAddresses, err error) {
 	n := p.options.Nodes + p.options.Spare
-	if p.options.Network {
-		if p.network, err = lan.New(n, p.options.Seed); err != nil {
-			return nil, fmt.Errorf("nemesis: %w", err)
-		}
+	if p.network != nil {
 		for i := range n {
-			host := p.network.Host(i).Address
+			host := p.host(i).Address
 			// Clients connect through the loopback interface of the host, which faults do not
 			// affect.
 			places = append(places, nodeAddresses{"http://" + host + ":8420", "127.0.0.1:8420", host + ":8421", host + ":8422"})
@@ -147,12 +181,15 @@ func (p *Processes) Start(i int) error {
 	if n.previous {
 		binary = p.options.Previous
 	}
-	cmd := p.command(binary, slices.Concat(n.args, p.addresses(n)))
+	cmd := p.command(binary, slices.Concat(n.args, p.addresses(n), n.flags))
 	cmd.Env = append(os.Environ(), n.env...)
+	if p.federated {
+		cmd.Env = append(cmd.Env, "WEIR_FEDERATION_LISTEN="+n.endpoint.listen, "WEIR_FEDERATION_ADVERTISE="+n.endpoint.advertise)
+	}
 	killWithParent(cmd)
 	start := cmd.Start
 	if p.network != nil {
-		start = func() error { return p.network.Host(i).Start(cmd) }
+		start = func() error { return p.host(i).Start(cmd) }
 	}
 	return n.StartWith(cmd, start)
 }
@@ -184,8 +221,11 @@ func (p *Processes) Close() error {
 	var all error
 	for _, n := range p.nodes {
 		all = errors.Join(all, n.Kill())
+		if n.api != nil {
+			all = errors.Join(all, n.api.Close())
+		}
 	}
-	if p.network != nil {
+	if p.network != nil && !p.federated {
 		all = errors.Join(all, p.network.Close())
 	}
 	return errors.Join(all, p.unmountDisks())

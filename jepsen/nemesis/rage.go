@@ -43,6 +43,8 @@ type Plan struct {
 	// After is called after each fault, once the cluster accepts writes again. An error ends the
 	// run. It may be nil.
 	After func(ctx context.Context, e Event) error
+	// Lock is held from the start of each fault until the cluster has recovered. It may be nil.
+	Lock sync.Locker
 }
 
 // recoveryTimeout is the time limit for the recovery after a fault.
@@ -70,6 +72,9 @@ type injector struct {
 // errNoLeader is returned if there is no leader to affect.
 var errNoLeader = errors.New("nemesis: the cluster has no leader")
 
+// errNotInjected is returned if the run ended while a fault waited for Plan.Lock.
+var errNotInjected = errors.New("nemesis: the run has ended")
+
 // Rage injects faults until the context ends. Afterwards all nodes run and all paths are reset. The
 // seed determines the order, duration and targets of the faults.
 func Rage(ctx context.Context, c Cluster, seed uint64, plan Plan) ([]Event, error) {
@@ -88,8 +93,8 @@ func Rage(ctx context.Context, c Cluster, seed uint64, plan Plan) ([]Event, erro
 		}
 		fault := plan.Faults[order[n%len(order)]]
 		e, err := s.injectFault(ctx, fault)
-		if errors.Is(err, errNoLeader) {
-			continue // the next round has a leader
+		if errors.Is(err, errNoLeader) || errors.Is(err, errNotInjected) {
+			continue // the next round has a leader, or ends the run
 		}
 		if e != nil {
 			events = append(events, *e)
@@ -105,6 +110,13 @@ func Rage(ctx context.Context, c Cluster, seed uint64, plan Plan) ([]Event, erro
 // injectFault injects one fault and waits until the cluster has recovered. The event is nil if the fault
 // could not be injected.
 func (s *injector) injectFault(ctx context.Context, fault Fault) (*Event, error) {
+	if s.plan.Lock != nil {
+		s.plan.Lock.Lock()
+		defer s.plan.Lock.Unlock()
+		if ctx.Err() != nil {
+			return nil, errNotInjected
+		}
+	}
 	h := fault.faultSpec()
 	s.length = h.least + time.Duration(s.random.Int64N(int64(h.most-h.least)))
 	s.event = nil

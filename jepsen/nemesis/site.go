@@ -95,6 +95,7 @@ func (s *site) mountDisks() error {
 
 // settings returns the environment variables for all nodes.
 func (s *site) settings() (env []string) {
+	env = slices.Clone(s.options.Env)
 	if s.options.LogStore != "" {
 		env = append(env, "WEIR_LOG_STORE="+s.options.LogStore)
 	}

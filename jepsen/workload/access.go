@@ -49,7 +49,7 @@ func (*Access) Name() string { return "access" }
 func (w *Access) Prepare(ctx context.Context, c *Cluster) (err error) {
 	w.cluster = c
 	w.history = history.NewRecorder[model.AccessInput, model.AccessOutput](w.Name())
-	w.owner, err = c.user(ctx, "access-owner")
+	w.owner, err = c.User(ctx, "access-owner")
 	return err
 }
 
@@ -180,5 +180,5 @@ func change(ctx context.Context, admin, owner op.Runner, a accessCase, step mode
 
 // Judge implements Workload.
 func (w *Access) Judge(_ context.Context, end *End) (Result, error) {
-	return judge(w.Name(), end, model.Access(), w.history.Operations())
+	return Judge(w.Name(), end, model.Access(), w.history.Operations())
 }

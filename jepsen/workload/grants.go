@@ -160,5 +160,5 @@ func (w *Grants) forget(ctx context.Context, r *rand.Rand, g grant) (bool, error
 
 // Judge implements Workload.
 func (w *Grants) Judge(_ context.Context, end *End) (Result, error) {
-	return judge(w.Name(), end, model.Grants(), w.history.Operations())
+	return Judge(w.Name(), end, model.Grants(), w.history.Operations())
 }

@@ -110,7 +110,7 @@ func play[T any](ctx context.Context, c *Cluster, g schedule, seed uint64, begin
 							outcome := turn(ctx, own, place*clientsToPart+k, thing)
 							left.spend(outcome)
 							if outcome == history.Nothing {
-								pauseFor(ctx, backoff) // a node that is down fails faster than others respond
+								Sleep(ctx, backoff) // a node that is down fails faster than others respond
 							}
 							if g.slowly {
 								c.pause(ctx, own)

@@ -96,5 +96,5 @@ func (w *Invitations) turn(ctx context.Context, r *rand.Rand, client int, l *let
 
 // Judge implements Workload.
 func (w *Invitations) Judge(_ context.Context, end *End) (Result, error) {
-	return judge(w.Name(), end, model.Invitation(), w.history.Operations())
+	return Judge(w.Name(), end, model.Invitation(), w.history.Operations())
 }

@@ -45,7 +45,7 @@ func (*Lists) Name() string { return "lists" }
 func (w *Lists) Prepare(ctx context.Context, c *Cluster) (err error) {
 	w.cluster = c
 	w.history = history.NewRecorder[model.ListInput, model.ListOutput](w.Name())
-	w.owner, err = c.user(ctx, "lists-owner")
+	w.owner, err = c.User(ctx, "lists-owner")
 	return err
 }
 

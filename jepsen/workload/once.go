@@ -87,7 +87,7 @@ func (w *Shares) turn(ctx context.Context, r *rand.Rand, client int, s share.Cre
 
 // Judge implements Workload.
 func (w *Shares) Judge(_ context.Context, end *End) (Result, error) {
-	return judge(w.Name(), end, model.Share(), w.history.Operations())
+	return Judge(w.Name(), end, model.Share(), w.history.Operations())
 }
 
 // Slugs lets organizations compete for the same slugs.
@@ -194,5 +194,5 @@ func (n *name) pop() (urn.ID, bool) {
 
 // Judge implements Workload.
 func (w *Slugs) Judge(_ context.Context, end *End) (Result, error) {
-	return judge(w.Name(), end, model.Slug(), w.history.Operations())
+	return Judge(w.Name(), end, model.Slug(), w.history.Operations())
 }

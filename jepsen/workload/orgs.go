@@ -252,5 +252,5 @@ func (o *sharedOrg) blocked(user int, f *fault.Fault) {
 // Judge implements Workload.
 func (w *Orgs) Judge(_ context.Context, end *End) (Result, error) {
 	initial := [model.Users]model.Seat{model.Founder}
-	return judge(w.Name(), end, model.Org(initial), w.history.Operations())
+	return Judge(w.Name(), end, model.Org(initial), w.history.Operations())
 }

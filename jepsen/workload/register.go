@@ -44,7 +44,7 @@ var firstVersion = model.RegisterOutput{Version: 1, Value: "first"}
 func (w *Register) Prepare(ctx context.Context, c *Cluster) (err error) {
 	w.cluster = c
 	w.history = history.NewRecorder[model.RegisterInput, model.RegisterOutput](w.Name())
-	w.token, err = c.user(ctx, "register-writer")
+	w.token, err = c.User(ctx, "register-writer")
 	return err
 }
 
@@ -112,7 +112,7 @@ func (x *register) learn(f *fault.Fault) {
 
 // Judge implements Workload.
 func (w *Register) Judge(_ context.Context, end *End) (Result, error) {
-	return judge(w.Name(), end, model.Register(firstVersion), w.history.Operations(), model.OneValue)
+	return Judge(w.Name(), end, model.Register(firstVersion), w.history.Operations(), model.OneValue)
 }
 
 func encode(value string) op.JSON { return op.JSON(`{"value":"` + value + `"}`) }

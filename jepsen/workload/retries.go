@@ -35,7 +35,7 @@ func (*Retries) Name() string { return "retries" }
 func (w *Retries) Prepare(ctx context.Context, c *Cluster) (err error) {
 	w.cluster = c
 	w.history = history.NewRecorder[model.RevisionInput, model.RevisionOutput](w.Name())
-	w.token, err = c.user(ctx, "retries-writer")
+	w.token, err = c.User(ctx, "retries-writer")
 	return err
 }
 
@@ -115,7 +115,7 @@ func (q *request) send(ctx context.Context) (version uint64, err error) {
 		case outcome == history.Refused:
 			return 0, err
 		default:
-			pauseFor(ctx, 50*time.Millisecond) // the cluster currently has no leader
+			Sleep(ctx, 50*time.Millisecond) // the cluster currently has no leader
 		}
 	}
 	if open {

@@ -163,10 +163,10 @@ func (*Past) Name() string { return "past" }
 func (w *Past) Prepare(ctx context.Context, c *Cluster) (err error) {
 	w.cluster = c
 	w.history = history.NewRecorder[model.RevisionInput, model.RevisionOutput](w.Name())
-	if w.owner, err = c.user(ctx, "past-owner"); err != nil {
+	if w.owner, err = c.User(ctx, "past-owner"); err != nil {
 		return err
 	}
-	w.reader, err = c.user(ctx, pastReader)
+	w.reader, err = c.User(ctx, pastReader)
 	return err
 }
 

@@ -38,10 +38,10 @@ func (w *Traces) Prepare(ctx context.Context, c *Cluster) (err error) {
 	w.cluster = c
 	w.history = history.NewRecorder[model.TraceInput, model.TraceOutput](w.Name())
 	w.newest.Store(1)
-	if w.owner, err = c.user(ctx, "traces-owner"); err != nil {
+	if w.owner, err = c.User(ctx, "traces-owner"); err != nil {
 		return err
 	}
-	w.stranger, err = c.user(ctx, "traces-stranger")
+	w.stranger, err = c.User(ctx, "traces-stranger")
 	return err
 }
 

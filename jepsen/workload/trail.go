@@ -30,7 +30,7 @@ func ReadTrail(ctx context.Context, c *Cluster) (*Trail, error) {
 			if tries++; tries > 20*len(c.Nodes) {
 				return nil, fmt.Errorf("workload: export the trail from entry %d: %w", next, err)
 			}
-			pauseFor(ctx, 250*time.Millisecond)
+			Sleep(ctx, 250*time.Millisecond)
 			continue
 		}
 		if next, err = t.add(part); err != nil {
@@ -135,8 +135,11 @@ func (t *Trail) contradicts(sent history.Sent) string {
 var mayChangeNothing = map[string]bool{
 	"scope.add_member": true, "scope.remove_member": true, "scope.project": true, "scope.unproject": true,
 	"membership.change_role": true, "share.revoke": true, "org.update": true, "key.revoke": true, "rule.bind": true, "rule.unbind": true,
-	"relationship.add": true, "relationship.remove": true,
+	"relationship.add": true, "relationship.remove": true, "queue.reserve": true, "job.extend": true, "job.ack": true,
 }
+
+// Traced returns a runner that gives commands the request IDs of their operations.
+func Traced(r op.Runner) op.Runner { return traced{r} }
 
 // traced records the outcome of commands in the context of an operation.
 type traced struct{ op.Runner }

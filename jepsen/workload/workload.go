@@ -53,6 +53,8 @@ type Result struct {
 	Unknown    int    `json:"unknown"`
 	// Settled is the number of unknown outcomes that the audit trail resolved.
 	Settled int `json:"settled"`
+	// Leases is the number of leases that the workers of a queue received.
+	Leases int `json:"leases,omitempty"`
 	// Wrong contains contradictions to the audit trail and violations of exact rules.
 	Wrong []string `json:"wrong,omitempty"`
 	// Timeline counts the operations in each second of the run.
@@ -70,13 +72,21 @@ type Second struct {
 	Unknown  int `json:"unknown"`
 }
 
+// Skipped is the verdict of a workload whose operations the cluster does not have.
+const Skipped = "Skipped"
+
 // Passed reports whether the history is valid and contains enough successful operations.
 func (r Result) Passed() bool {
-	return r.Check == porcupine.Ok && r.OK+r.Refused >= r.Operations*6/10 && r.OK > 0
+	return r.Verdict == Skipped || r.Check == porcupine.Ok && r.OK+r.Refused >= r.Operations*6/10 && r.OK > 0
 }
 
 // Violated reports whether the history is invalid.
 func (r Result) Violated() bool { return r.Verdict == string(porcupine.Illegal) }
+
+// Violate adds a violation.
+func (r *Result) Violate(wrong string) {
+	r.Wrong, r.Check, r.Verdict = append(r.Wrong, wrong), porcupine.Illegal, string(porcupine.Illegal)
+}
 
 // Workload is a kind of load. It prepares a cluster before faults begin, runs until the context
 // ends, and checks the recorded history.
@@ -91,14 +101,19 @@ type Workload interface {
 type End struct {
 	// Keep is the folder for failing histories; empty for none.
 	Keep string
-	// Trail is the final audit trail.
+	// Trail is the final audit trail. If it is nil, unknown outcomes remain unknown.
 	Trail *Trail
 }
 
-// judge checks a history with a model. It saves a failing history with a visualization.
-func judge[In, Out any](name string, end *End, m porcupine.Model, ops []history.Operation[In, Out], rules ...func([]history.Operation[In, Out]) []string) (Result, error) {
+// Judge checks a history with a model. It saves a failing history with a visualization.
+func Judge[In, Out any](name string, end *End, m porcupine.Model, ops []history.Operation[In, Out], rules ...func([]history.Operation[In, Out]) []string) (Result, error) {
+	return JudgeBy(name, end, func(limit time.Duration) model.Verdict { return model.Check(m, ops, limit) }, ops, rules...)
+}
+
+// JudgeBy is like Judge, but calls check once the unknown outcomes of ops are resolved.
+func JudgeBy[In, Out any](name string, end *End, check func(limit time.Duration) model.Verdict, ops []history.Operation[In, Out], rules ...func([]history.Operation[In, Out]) []string) (Result, error) {
 	r := settle(name, end, ops, rules...)
-	v := model.Check(m, ops, checkLimit)
+	v := check(checkLimit)
 	if r.Check == porcupine.Ok {
 		r.Check = v.Result
 	}
@@ -121,8 +136,10 @@ func checkExact[In, Out any](name string, end *End, ops []history.Operation[In, 
 // settle resolves unknown outcomes with the audit trail, and applies rules.
 func settle[In, Out any](name string, end *End, ops []history.Operation[In, Out], rules ...func([]history.Operation[In, Out]) []string) Result {
 	r := count(name, ops)
-	r.Wrong = account(end.Trail, ops)
-	r.Settled = history.Settle(ops, end.Trail.Effect)
+	if end.Trail != nil {
+		r.Wrong = account(end.Trail, ops)
+		r.Settled = history.Settle(ops, end.Trail.Effect)
+	}
 	for _, rule := range rules {
 		found := rule(ops)
 		r.Wrong = append(r.Wrong, found[:min(len(found), maxWrong)]...)
@@ -181,10 +198,11 @@ func count[In, Out any](name string, ops []history.Operation[In, Out]) Result {
 
 // pause distributes the operations of a partition over the run, so that faults affect them.
 func (c *Cluster) pause(ctx context.Context, r *rand.Rand) {
-	pauseFor(ctx, time.Duration(r.Int64N(int64(c.Pause)+1)))
+	Sleep(ctx, time.Duration(r.Int64N(int64(c.Pause)+1)))
 }
 
-func pauseFor(ctx context.Context, d time.Duration) {
+// Sleep returns after d, or when the context ends.
+func Sleep(ctx context.Context, d time.Duration) {
 	t := time.NewTimer(d)
 	defer t.Stop()
 	select {
@@ -216,8 +234,8 @@ func (b *budget) spend(o history.Outcome) {
 	}
 }
 
-// user creates a principal with an API key, and returns the token.
-func (c *Cluster) user(ctx context.Context, id urn.ID) (string, error) {
+// User creates a principal with an API key, and returns the token.
+func (c *Cluster) User(ctx context.Context, id urn.ID) (string, error) {
 	admin := c.Connect(c.Nodes[0], c.Root)
 	if _, err := identity.Create.Call(ctx, admin, identity.CreateInput{ID: id, Kind: identity.KindUser}); err != nil {
 		return "", fmt.Errorf("workload: create %s: %w", id, err)

@@ -217,3 +217,14 @@ func network(address string) string {
 	}
 	return half.String()
 }
+
+// chargeSender returns the caller of a command after charging the call.
+func (r *rateLimiter) chargeSender(ctx context.Context, a *authenticator, call *op.Call) (op.Caller, error) {
+	s, caller, err := a.sender(ctx, call)
+	if err != nil {
+		return op.Caller{}, err
+	}
+	defer s.close()
+	err = r.charge(s, &caller, call)
+	return caller, err
+}

@@ -8,8 +8,8 @@ import (
 
 // DiskUse returns the function by which a leader with a full disk classifies commands.
 // A command is disk.Growth if one of its operations needs space. Internal commands are
-// disk.Relief: without them no read could be recorded in the audit trail, and so none
-// could be answered.
+// disk.Relief unless marked Growth: without them no read could be recorded in the audit
+// trail, and so none could be answered.
 func DiskUse(catalog *op.Catalog) func(command []byte) disk.Weight {
 	return func(command []byte) disk.Weight {
 		c, err := entry.DecodeCommand(command)
@@ -17,7 +17,7 @@ func DiskUse(catalog *op.Catalog) func(command []byte) disk.Weight {
 			return disk.Growth
 		}
 		for _, item := range c.Items {
-			if o, ok := catalog.Lookup(item.Op); !ok || !o.Relief && !o.Internal() {
+			if o, ok := catalog.Lookup(item.Op); !ok || o.Growth || !o.Relief && !o.Internal() {
 				return disk.Growth
 			}
 		}

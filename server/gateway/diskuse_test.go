@@ -20,6 +20,8 @@ func TestDiskUse(t *testing.T) {
 		{[]string{"scope.remove_member", "object.delete"}, disk.Relief},
 		{[]string{"audit.trace"}, disk.Relief},
 		{[]string{"object.create"}, disk.Growth},
+		{[]string{"connector.receive"}, disk.Growth},
+		{[]string{"connector.notice"}, disk.Relief},
 		{[]string{"key.revoke", "object.create"}, disk.Growth},
 		{[]string{"no.such"}, disk.Growth},
 	} {

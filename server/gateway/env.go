@@ -52,7 +52,7 @@ func (n *environment) published(ctx context.Context, call *op.Call, caller *op.C
 	}
 	defer s.close()
 	v := s.viewFor(*caller, call.Trace)
-	v.AuditIndex = n.index
+	v.AuditIndex, v.Sealer, v.Services = n.index, n, n.services
 	fn(op.NewView(v, nil))
 	return nil
 }

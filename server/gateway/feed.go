@@ -135,7 +135,7 @@ func (f *feed) read(s *openState) (err error) {
 	if err != nil {
 		return err
 	}
-	v.AuditIndex, v.Sealer = f.queries.index, f.queries.environment
+	v.AuditIndex, v.Sealer, v.Services = f.queries.index, f.queries.environment, f.queries.environment.services
 	part, err := f.operation.Feed.Read(&v, f.in, f.part.Next)
 	if err != nil {
 		return err

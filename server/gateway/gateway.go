@@ -11,6 +11,7 @@
 // Commands pass all of them (Gateway.runCommand). Queries are answered from one
 // confirmed state (query.go), and operations of the node itself by handlers
 // (local.go). Streams stay open as long as their caller has access (stream.go).
+// A long poll waits after validate until it has items to take (longpoll.go).
 //
 // Everything that needs a clock, randomness, the network or a secret happens here,
 // because the state machine must be deterministic.
@@ -130,6 +131,9 @@ type Config struct {
 
 // Gateway implements op.Runner over a log and an engine.
 type Gateway struct {
+	// LongPolls can be closed before the gateway, when the node begins to drain.
+	LongPolls *LongPolls
+
 	config        Config
 	sealer        sealer
 	states        *stateReader
@@ -181,12 +185,14 @@ func New(c Config) *Gateway {
 		catalog: c.Catalog, engine: c.Engine, index: c.AuditIndex, keys: c.Keys, environment: environment, traces: g.traces, reads: g.reads,
 	})
 	g.streams = newStreamMonitor(c.Log, g.states, g.WaitChange)
+	g.LongPolls = newLongPolls(c.Log, g.states, g.authenticator, newWaitList(c.Log, g.states, g.WaitChange), g.commit)
 	return g
 }
 
 // Close commits the audit records that are waiting, as far as the log accepts them.
 func (g *Gateway) Close() {
 	g.streams.close()
+	g.LongPolls.Close()
 	g.wrongSecrets.close()
 	g.reads.close()
 	g.traces.close()
@@ -249,7 +255,7 @@ func (g *Gateway) runCommand(ctx context.Context, call *op.Call) (*op.Reply, err
 	if call.At != "" || call.Stale {
 		return nil, fault.New(fault.MalformedRequest, "at and consistency are for reads; omit them in a command")
 	}
-	caller, err := g.authenticateSender(ctx, call)
+	caller, err := g.limiter.chargeSender(ctx, g.authenticator, call)
 	if err != nil {
 		return nil, err
 	}
@@ -257,6 +263,14 @@ func (g *Gateway) runCommand(ctx context.Context, call *op.Call) (*op.Reply, err
 	if err != nil {
 		return nil, g.wrongSecrets.charge(err, call.Address)
 	}
+	if c.ops[0].Waiting != nil && !c.entry.Batch {
+		return g.LongPolls.run(ctx, call, caller, c)
+	}
+	return g.commit(ctx, call, caller, c)
+}
+
+// commit takes a validated command through the remaining stages.
+func (g *Gateway) commit(ctx context.Context, call *op.Call, caller op.Caller, c *command) (*op.Reply, error) {
 	action, err := g.authorizer.authorize(ctx, call, caller, c)
 	if err != nil {
 		return nil, err
@@ -274,17 +288,6 @@ func (g *Gateway) runCommand(ctx context.Context, call *op.Call) (*op.Reply, err
 		reply.Output, err = action.Do(ctx, reply.Output)
 	}
 	return reply, err
-}
-
-// authenticateSender returns the caller of a command after charging the call.
-func (g *Gateway) authenticateSender(ctx context.Context, call *op.Call) (op.Caller, error) {
-	s, caller, err := g.authenticator.sender(ctx, call)
-	if err != nil {
-		return op.Caller{}, err
-	}
-	defer s.close()
-	err = g.limiter.charge(s, &caller, call)
-	return caller, err
 }
 
 // Founded returns the reason why the store can't accept calls yet; nil once the

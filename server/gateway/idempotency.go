@@ -35,7 +35,7 @@ func (v *validator) setIdempotency(c *command, call *op.Call, caller op.Caller) 
 		return nil
 	}
 	secret := strings.Join(c.oneTime, "") != ""
-	if secret && len(call.IdempotencyKey) < minSecretKey {
+	if secret && len(call.IdempotencyKey) < minSecretKey && (c.entry.Batch || !c.ops[0].ShortKeys) {
 		return fault.New(fault.IdempotencyInvalid, "the reply has a one-time secret, so the Idempotency-Key must have at least %d characters; use a UUID", minSecretKey).
 			At(fault.Item{Header: "Idempotency-Key", Code: "too-short", Detail: "too short to seal a secret"})
 	}
@@ -119,7 +119,7 @@ func hasSecretInput(o *op.Operation) bool {
 // idempotency key: salt ‖ AES-256-GCM under HKDF-SHA256(key, salt).
 func (s sealer) sealSecrets(key string, secrets []string) ([]byte, error) {
 	salt := s.Random(saltSize)
-	aead, err := aeadFor(key, salt)
+	aead, err := s.secretsCipher(key, salt)
 	if err != nil {
 		return nil, err
 	}
@@ -131,14 +131,14 @@ func (s sealer) sealSecrets(key string, secrets []string) ([]byte, error) {
 }
 
 // openSecrets returns the one-time secrets of a stored reply.
-func openSecrets(key string, sealed []byte, n int) ([]string, error) {
+func (s sealer) openSecrets(key string, sealed []byte, n int) ([]string, error) {
 	if len(sealed) == 0 {
 		return make([]string, n), nil
 	}
 	if len(sealed) < saltSize {
 		return nil, fault.New(fault.Internal, "the stored reply can't be decrypted")
 	}
-	aead, err := aeadFor(key, sealed[:saltSize])
+	aead, err := s.secretsCipher(key, sealed[:saltSize])
 	if err != nil {
 		return nil, err
 	}
@@ -151,6 +151,19 @@ func openSecrets(key string, sealed []byte, n int) ([]string, error) {
 		return nil, fault.New(fault.Internal, "the stored reply can't be decoded").Wrap(err)
 	}
 	return secrets, nil
+}
+
+// secretsCipher returns the cipher for one-time secrets. A reader of the log could guess a short
+// idempotency key, so it is combined with a key of the cluster.
+func (s sealer) secretsCipher(key string, salt []byte) (cipher.AEAD, error) {
+	if len(key) >= minSecretKey {
+		return aeadFor(key, salt)
+	}
+	stronger, err := keyed(s.keys, sealLabel, key)
+	if err != nil {
+		return nil, err
+	}
+	return aeadFor(string(stronger[:]), salt)
 }
 
 // aeadFor returns the cipher for one salt. Each salt is random and used once, so a

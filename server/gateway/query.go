@@ -152,7 +152,7 @@ func (r *queryRunner) answer(ctx context.Context, s *openState, q *query, in any
 	defer state.Guard(&err)
 	o := q.operation
 	v := s.viewFor(q.caller, q.call.Trace)
-	v.AuditIndex, v.Sealer = r.index, r.environment
+	v.AuditIndex, v.Sealer, v.Services = r.index, r.environment, r.environment.services
 	if q.call.At != "" {
 		past, at, err := r.openPast(s, q.call.At)
 		if err != nil {

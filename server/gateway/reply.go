@@ -30,11 +30,14 @@ func (b *replyBuilder) reply(ctx context.Context, call *op.Call, c *command, out
 		return nil, err
 	}
 	reply := &op.Reply{Revision: out.Revision, Replayed: out.Replayed, Exceeded: out.Exceeded}
-	if c.entry.Batch {
+	switch {
+	case c.entry.Batch:
 		reply.Output, err = op.Marshal(struct {
 			Results []op.JSON `json:"results"`
 		}{results})
-	} else {
+	case op.IsText(c.ops[0]):
+		err = op.Unmarshal(results[0], &reply.Raw)
+	default:
 		reply.Output = results[0]
 		if version := canon.Peek(results[0], "version"); c.ops[0].ETagged() && version != nil {
 			if reply.Version, err = strconv.ParseUint(string(version), 10, 64); err != nil {
@@ -53,7 +56,7 @@ func (b *replyBuilder) reply(ctx context.Context, call *op.Call, c *command, out
 func (b *replyBuilder) results(call *op.Call, c *command, out *entry.Outcome) (results []op.JSON, err error) {
 	oneTime := c.oneTime
 	if out.Replayed {
-		if oneTime, err = openSecrets(call.IdempotencyKey, out.Sealed, len(c.ops)); err != nil {
+		if oneTime, err = b.sealer.openSecrets(call.IdempotencyKey, out.Sealed, len(c.ops)); err != nil {
 			return nil, err
 		}
 	}

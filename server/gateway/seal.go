@@ -22,7 +22,7 @@ const (
 	// The digests of identifiers have keys that rotate with the sealing key.
 	exactFor = "weir/identifier-exact/" + sealKey
 	loginFor = "weir/identifier-login/" + sealKey
-	// identifierText and secretText are the purposes: identifiers, which some replies
+	// identifierText and secretText are the purposes: identifiers and payloads, which some replies
 	// show, and texts that no reply shows.
 	identifierText = "identifier/text"
 	secretText     = "secret/text"
@@ -66,6 +66,9 @@ func (s sealer) Login(form string) (op.Digest, error) { return keyed(s.keys, log
 
 // Seal implements op.Sealer.
 func (s sealer) Seal(text string) (op.Sealed, error) { return s.seal(secretText, text) }
+
+// SealShown implements op.Sealer.
+func (s sealer) SealShown(text string) (op.Sealed, error) { return s.seal(identifierText, text) }
 
 // Unseal implements op.Sealer.
 func (s sealer) Unseal(sealed op.Sealed) (text string, ok bool) {

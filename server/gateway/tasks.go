@@ -65,10 +65,7 @@ func (g *Gateway) Leading(ctx context.Context, fn func(v *op.View) error) error 
 
 // forTask calls fn with the newest published state, without a caller and with the keys of the cluster.
 func (n *environment) forTask(ctx context.Context, fn func(v *op.View) error) (err error) {
-	failed := n.published(ctx, &op.Call{}, &op.Caller{}, func(v *op.View) {
-		v.Sealer = n
-		err = fn(v)
-	})
+	failed := n.published(ctx, &op.Call{}, &op.Caller{}, func(v *op.View) { err = fn(v) })
 	return cmp.Or(failed, err)
 }
 

@@ -6,6 +6,7 @@ import (
 	"encoding/base64"
 	"fmt"
 	"html/template"
+	"io/fs"
 	"path"
 	"slices"
 	"strconv"
@@ -22,18 +23,18 @@ import (
 // Path is the URL path of the list of pages; each page is at Path/name.
 const Path = "/docs"
 
-// Policy is the Content-Security-Policy of all pages: it allows only the embedded style sheet.
+// Policy is the Content-Security-Policy of all pages: it allows only the embedded style sheet and pictures.
 var Policy = func() string {
 	sum := sha256.Sum256([]byte(style))
-	return "default-src 'none'; style-src 'sha256-" + base64.StdEncoding.EncodeToString(sum[:]) + "'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'"
+	return "default-src 'none'; style-src 'sha256-" + base64.StdEncoding.EncodeToString(sum[:]) + "'; img-src data:; form-action 'self'; base-uri 'none'; frame-ancestors 'none'"
 }()
 
 var layout = template.Must(template.New("page").Parse(`<!doctype html>
 <html lang="en">
 <head><meta charset="utf-8"><meta name="viewport" content="width=device-width, initial-scale=1"><title>{{.Title}} · Weir</title><style>{{.Style}}</style></head>
 <body>
-<header><a href="` + Path + `">Weir</a><form action="` + Path + `"><input type="search" name="q" value="{{.Query}}" aria-label="search" placeholder="search"></form></header>
-<main>
+{{if not .Plain}}<header><a href="` + Path + `">Weir</a><form action="` + Path + `"><input type="search" name="q" value="{{.Query}}" aria-label="search" placeholder="search"></form></header>
+{{end}}<main>
 {{.Body}}</main>
 </body>
 </html>
@@ -51,12 +52,20 @@ var index = template.Must(template.New("index").Parse(`{{if .Query}}<h1>{{.Query
 
 // Layout returns a complete HTML page for a body.
 func Layout(title, query string, body template.HTML) ([]byte, error) {
+	return render(title, query, body, false)
+}
+
+// Plain returns a page without the links to the documentation, for the users of an application.
+func Plain(title string, body template.HTML) ([]byte, error) { return render(title, "", body, true) }
+
+func render(title, query string, body template.HTML, plain bool) ([]byte, error) {
 	var b bytes.Buffer
 	err := layout.Execute(&b, struct {
 		Title, Query string
 		Style        template.CSS
 		Body         template.HTML
-	}{title, query, template.CSS(style), body}) //nolint:gosec // our own style
+		Plain        bool
+	}{title, query, template.CSS(style), body, plain}) //nolint:gosec // our own style
 	return b.Bytes(), err
 }
 
@@ -122,10 +131,15 @@ func (m *Manual) Excerpt(name, title string, headings []string) ([]byte, error) 
 }
 
 // relink converts links between files to links between pages. It removes links to files
-// outside the manual.
+// outside the manual, and embeds pictures.
 func (m *Manual) relink(p *Page, tree ast.Node) error {
 	var lost []*ast.Link
 	err := ast.Walk(tree, func(n ast.Node, entering bool) (ast.WalkStatus, error) {
+		if image, ok := n.(*ast.Image); ok && entering {
+			png, err := fs.ReadFile(m.files, path.Join(p.folder(), string(image.Destination)))
+			image.Destination = base64.StdEncoding.AppendEncode([]byte("data:image/png;base64,"), png)
+			return ast.WalkSkipChildren, err
+		}
 		link, ok := n.(*ast.Link)
 		if !ok || !entering {
 			return ast.WalkContinue, nil

@@ -26,14 +26,17 @@ type Page struct {
 func (p *Page) Markdown() []byte { return p.source }
 
 // Manual is a set of pages.
-type Manual struct{ pages []*Page }
+type Manual struct {
+	pages []*Page
+	files fs.FS
+}
 
 // folders are the folders of the pages, in their order.
 var folders = []string{"guide", "reference"}
 
 // Open reads the pages from the folders guide and reference of a file system.
 func Open(files fs.FS) (*Manual, error) {
-	m := &Manual{}
+	m := &Manual{files: files}
 	for _, folder := range folders {
 		names, err := fs.Glob(files, folder+"/*.md")
 		if err != nil {

@@ -56,6 +56,14 @@ func TestLinksLead(t *testing.T) {
 	}
 }
 
+func TestPicturesAreEmbedded(t *testing.T) {
+	p, _ := open(t).Find("console")
+	html, err := p.HTML()
+	if n := strings.Count(string(html), `<img src="data:image/png;base64,iVBOR`); err != nil || n != 3 {
+		t.Errorf("%d pictures: %v", n, err)
+	}
+}
+
 // TestFilesOfLinksExist checks the links in the Markdown files, some of which point outside
 // the manual.
 func TestFilesOfLinksExist(t *testing.T) {

@@ -16,5 +16,6 @@ pre { background: #8882; border-radius: 6px; padding: .8rem 1rem; overflow-x: au
 pre code { background: none; padding: 0; overflow-wrap: normal; }
 table { border-collapse: collapse; display: block; overflow-x: auto; }
 th, td { border-bottom: 1px solid #8884; padding: .4rem .8rem .4rem 0; text-align: left; vertical-align: top; }
+img { max-width: 100%; border: 1px solid #8884; border-radius: 6px; }
 input { font: inherit; padding: .25rem .5rem; }
 `

@@ -33,15 +33,21 @@ const (
 // types, bodies that are too large or too slow, and bodies that are incomplete at the time
 // limit.
 func ReadBody(w http.ResponseWriter, r *http.Request, limit time.Duration) ([]byte, *fault.Fault) {
-	return readJSON(w, r, limit, wire.JSONType)
+	return readJSON(w, r, limit, MaxBody, wire.JSONType)
+}
+
+// ReadTemplates is ReadBody for inputs with templates. It reads twice as much, so that a template of the size MaxBody is
+// rejected with its field and position.
+func ReadTemplates(w http.ResponseWriter, r *http.Request, limit time.Duration) ([]byte, *fault.Fault) {
+	return readJSON(w, r, limit, 2*MaxBody, wire.JSONType)
 }
 
 // ReadPatch is ReadBody for a merge patch, which may also be sent as ordinary JSON.
 func ReadPatch(w http.ResponseWriter, r *http.Request, limit time.Duration) ([]byte, *fault.Fault) {
-	return readJSON(w, r, limit, wire.PatchType, wire.JSONType)
+	return readJSON(w, r, limit, MaxBody, wire.PatchType, wire.JSONType)
 }
 
-func readJSON(w http.ResponseWriter, r *http.Request, limit time.Duration, types ...string) ([]byte, *fault.Fault) {
+func readJSON(w http.ResponseWriter, r *http.Request, limit time.Duration, size int64, types ...string) ([]byte, *fault.Fault) {
 	if r.ContentLength == 0 || r.Body == nil || r.Body == http.NoBody {
 		return nil, nil
 	}
@@ -51,7 +57,16 @@ func readJSON(w http.ResponseWriter, r *http.Request, limit time.Duration, types
 	if coding := r.Header.Get("Content-Encoding"); coding != "" && coding != "identity" {
 		return nil, fault.New(fault.UnsupportedMediaType, "the body must be sent without a Content-Encoding")
 	}
-	return read(w, r, limit)
+	return read(w, r, limit, size)
+}
+
+// ReadText reads a body of text in UTF-8, whatever its media type.
+func ReadText(w http.ResponseWriter, r *http.Request, limit time.Duration) ([]byte, *fault.Fault) {
+	b, f := read(w, r, limit, MaxBody)
+	if f == nil && !utf8.Valid(b) {
+		return nil, fault.New(fault.MalformedRequest, "the body must be text in UTF-8")
+	}
+	return b, f
 }
 
 // IsForm reports whether the body of a request is an HTML form.
@@ -63,7 +78,7 @@ func IsForm(r *http.Request) bool {
 // ReadForm converts an HTML form to a JSON object with its fields as strings. It rejects
 // repeated fields.
 func ReadForm(w http.ResponseWriter, r *http.Request, limit time.Duration) ([]byte, *fault.Fault) {
-	b, f := read(w, r, limit)
+	b, f := read(w, r, limit, MaxBody)
 	if f != nil {
 		return nil, f
 	}
@@ -86,16 +101,16 @@ func ReadForm(w http.ResponseWriter, r *http.Request, limit time.Duration) ([]by
 }
 
 // read reads a body after its media type was checked.
-func read(w http.ResponseWriter, r *http.Request, limit time.Duration) ([]byte, *fault.Fault) {
-	if r.ContentLength > MaxBody { // before a client that waits for 100 Continue sends it
+func read(w http.ResponseWriter, r *http.Request, limit time.Duration, size int64) ([]byte, *fault.Fault) {
+	if r.ContentLength > size { // before a client that waits for 100 Continue sends it
 		return nil, bodyFault(w, &http.MaxBytesError{Limit: MaxBody})
 	}
 	p := &pacedBody{
-		source: http.MaxBytesReader(w, r.Body, MaxBody), start: time.Now(), limit: limit,
+		source: http.MaxBytesReader(w, r.Body, size), start: time.Now(), limit: limit,
 		deadline: http.NewResponseController(w).SetReadDeadline,
 	}
 	var b bytes.Buffer
-	if n := r.ContentLength; n > 0 && n <= MaxBody {
+	if n := r.ContentLength; n > 0 && n <= size {
 		b.Grow(int(n) + bytes.MinRead)
 	}
 	if _, err := b.ReadFrom(p); err != nil {

@@ -26,6 +26,8 @@ type Exchange struct {
 	Client context.Context //nolint:containedctx // has the lifetime of the request
 	// StreamOpened is when a response of unlimited length began. Its latency ends there.
 	StreamOpened time.Time
+	// Waited is how long a long poll waited. It does not count as latency.
+	Waited time.Duration
 
 	// values are those of the first set response headers.
 	values [6]string

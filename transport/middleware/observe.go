@@ -44,7 +44,7 @@ func (o *Observer) Route(template, class string, next http.Handler) http.Handler
 			if p := recover(); p != nil {
 				o.recoverPanic(a, r, m, method, p)
 			}
-			took := time.Since(start)
+			took := time.Since(start) - ExchangeOf(r.Context()).Waited
 			if opened := ExchangeOf(r.Context()).StreamOpened; !opened.IsZero() {
 				took = opened.Sub(start)
 			}

@@ -207,6 +207,10 @@ func (b *builder) body(route *wire.Route) object {
 	if len(route.Body) == 0 {
 		return nil
 	}
+	if op.IsText(route.Operation) {
+		schema := object{"type": "string", "description": "the signed message", "x-member": wire.SignedBody}
+		return object{"required": true, "content": object{"text/plain": object{"schema": schema, "example": values(route.Operation.Example)[wire.SignedBody]}}}
+	}
 	if route.Operation.Signed {
 		schema := object{"type": "object", "description": "the signed message", "x-member": "message"}
 		return object{"required": true, "content": object{wire.JSONType: object{"schema": schema, "example": object{"action": "opened"}}}}
@@ -250,10 +254,15 @@ func (b *builder) responses(o *op.Operation) object {
 			wire.JSONType: object{"schema": b.schema(o.Output, nil, o.Noun, false), "example": o.Result},
 		}}
 	}
-	if o.Signed {
+	if o.Signed && !op.IsText(o) {
 		repeated := maps.Clone(all[strconv.Itoa(o.Status)].(object))
 		repeated["description"] = "The message was received before."
 		all["200"] = repeated
+	}
+	if op.MayExist(o) {
+		found := maps.Clone(all["201"].(object))
+		found["description"] = "The record existed before, and nothing was created."
+		all["200"] = found
 	}
 	if op.Creates(o) {
 		made := maps.Clone(all["200"].(object))

@@ -47,7 +47,7 @@ func (b *builder) parameters(route *wire.Route) []object {
 	switch o.Kind {
 	case op.KindCommand:
 		if !o.Signed { // the id of the message has that purpose
-			list = append(list, keyParameter(o.Secret()))
+			list = append(list, keyParameter(o.Secret() && !o.ShortKeys))
 		}
 	case op.KindQuery:
 		list = append(list, readParameters()...)

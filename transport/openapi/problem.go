@@ -123,6 +123,9 @@ func (b *builder) problem(status int, infos []fault.Info) object {
 	answer := object{"description": strings.Join(words, "\n\n"), "content": object{wire.ProblemType: object{
 		"schema": object{"$ref": "#/components/schemas/Problem"}, "examples": examples,
 	}}}
+	if _, ok := examples[string(fault.GrowthMismatch)]; ok {
+		answer["content"].(object)[wire.LogSizeType] = object{"schema": object{"type": "string"}, "example": "41\n"}
+	}
 	if name, ok := problemHeaders[status]; ok {
 		answer["headers"] = object{name: reference(name)}
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/urn"
 )
 
 // schema returns the JSON Schema of a shape. Named objects become components. Inputs reject
@@ -67,9 +68,17 @@ func text(s *op.Shape, f *op.Field) object {
 		d["minLength"] = max(f.Min, 1)
 	}
 	if s.Format == "id" && f != nil && len(f.Prefixes) > 0 && !slices.Contains(f.Prefixes, "principal") {
-		d["pattern"] = "^((" + strings.Join(f.Prefixes, "|") + ")_)?[0-9a-f]{32}$"
+		d["pattern"] = "^((" + strings.Join(f.Prefixes, "|") + ")_)?[0-9a-f]{32}" + idNumber(f) + "$"
 	}
 	return d
+}
+
+// idNumber returns the pattern of the number at the end of an ID.
+func idNumber(f *op.Field) string {
+	if f.Prefixes[0] == urn.PrefixEvent {
+		return `(\.[1-9][0-9]*)?`
+	}
+	return ""
 }
 
 func integer(s *op.Shape, f *op.Field) object {

@@ -32,6 +32,9 @@ func (b *builder) service() {
 	part := object{
 		"name": "part", "in": "path", "required": true, "description": "the name of a part, followed by .json", "schema": object{"type": "string"}, "example": "objects.json",
 	}
+	screen := object{
+		"name": "path", "in": "path", "required": true, "description": "the path of a screen or a file", "schema": object{"type": "string"}, "example": "access",
+	}
 	search := object{
 		"name": "q", "in": "query", "required": false, "description": "words to search for", "schema": object{"type": "string"}, "example": "revoke",
 	}
@@ -47,6 +50,8 @@ func (b *builder) service() {
 		{"/", "landing", "Return the version and links to the documentation.", html, nil, nil},
 		{"/docs", "docs", "List the pages of the documentation, or search them.", html, []object{search}, nil},
 		{"/docs/{page}", "docs.page", "Return a page of the documentation.", html, []object{page}, []fault.Code{fault.NotFound}},
+		{"/console", "console", "Return the web console, unless it is switched off.", html, nil, []fault.Code{fault.NotFound}},
+		{"/console/{path}", "console.screen", "Return a screen or a file of the web console.", html, []object{screen}, []fault.Code{fault.NotFound}},
 	}...) {
 		b.add(http.MethodGet, r.path, b.serviceOperation(r))
 	}
@@ -74,7 +79,7 @@ func probes() (routes []serviceRoute) {
 func (b *builder) serviceOperation(r serviceRoute) object {
 	responses := b.problems(r.faults)
 	responses[strconv.Itoa(http.StatusOK)] = object{"description": r.summary, "content": r.answer}
-	target := strings.NewReplacer("{code}", string(fault.NotFound), "{page}", "concepts", "{part}", "objects.json").Replace(r.path)
+	target := strings.NewReplacer("{code}", string(fault.NotFound), "{page}", "concepts", "{path}", "access", "{part}", "objects.json").Replace(r.path)
 	d := object{
 		"operationId": r.id, "tags": []string{"service"}, "summary": r.summary, "security": []object{}, "responses": responses,
 		"x-rate-cost": 0, "x-access": op.ByOpenAccess, "x-permissions": []string{}, "x-idempotency": idempotency(op.KindLocal), "x-consistency": consistency(op.KindLocal),

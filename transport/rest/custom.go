@@ -10,6 +10,7 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/transport/console"
 	"github.com/weir-store/weir/transport/manual"
 	"github.com/weir-store/weir/transport/middleware"
 	"github.com/weir-store/weir/transport/openapi"
@@ -28,6 +29,7 @@ func (s *server) otherRoutes() {
 		s.probes(s.operatorChecks, operators)
 	}
 	s.browserRoutes()
+	addUnsubscribePage(s)
 	gathered := promhttp.HandlerFor(s.Metrics, promhttp.HandlerOpts{})
 	operators("GET /metrics", middleware.ClassOps, handler(func(w http.ResponseWriter, r *http.Request) error {
 		gathered.ServeHTTP(w, r)
@@ -43,6 +45,10 @@ func (s *server) otherRoutes() {
 	s.handle("GET "+wire.ProblemPath+"{code}", middleware.ClassPublic, handler(s.problemPage))
 	s.handle("GET "+manual.Path, middleware.ClassPublic, handler(s.pages))
 	s.handle("GET "+manual.Path+"/{page}", middleware.ClassPublic, s.page(parts))
+	if s.Console != nil {
+		s.handle("GET "+console.Path, middleware.ClassPublic, handler(s.Console.Serve))
+		s.handle("GET "+console.Path+"/{path...}", middleware.ClassPublic, handler(s.Console.Serve))
+	}
 }
 
 // batch runs several operations atomically.

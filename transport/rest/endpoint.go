@@ -46,13 +46,17 @@ func newEndpoint(s *server, route *wire.Route) *endpoint {
 
 func (e *endpoint) answer(w http.ResponseWriter, r *http.Request) error {
 	setDeprecationHeaders(w.Header(), e.operation.Deprecated)
+	oneClick := e.operation.Name == wire.UnsubscribeOperation && isOneClick(r)
 	// The media type of a raw response may depend on the input, so Accept is not checked.
-	if !e.operation.IsRaw() && !wire.Accepts(r.Header["Accept"], wire.JSONType) {
+	if !e.operation.IsRaw() && !oneClick && !wire.Accepts(r.Header["Accept"], wire.JSONType) {
 		return fault.New(fault.NotAcceptable, "the response is %s; accept this media type", wire.JSONType)
 	}
 	call := &op.Call{Op: e.operation.Name, Operation: e.operation, Address: e.server.client(r), Agent: r.UserAgent()}
 	if e.operation.Signed {
 		return e.answerSigned(w, r, call)
+	}
+	if oneClick {
+		return e.answerOneClick(w, r, call)
 	}
 	return e.answerCall(w, r, call)
 }
@@ -85,6 +89,8 @@ func (e *endpoint) answerCall(w http.ResponseWriter, r *http.Request, call *op.C
 			read = middleware.ReadForm
 		case e.route.Whole != nil:
 			read = middleware.ReadPatch
+		case e.operation.Noun == "mail_template", e.operation.Noun == "notification_rule":
+			read = middleware.ReadTemplates
 		}
 		if body, f = read(w, r, e.server.BodyTimeout); f != nil {
 			return f
@@ -160,7 +166,7 @@ func (e *endpoint) headers(r *http.Request, call *op.Call) (f *fault.Fault) {
 		}
 	}
 	if e.operation.Kind == op.KindCommand {
-		call.IdempotencyKey, f = wire.IdempotencyKey(r.Header[wire.HeaderIdempotencyKey], e.operation.Secret())
+		call.IdempotencyKey, f = wire.IdempotencyKey(r.Header[wire.HeaderIdempotencyKey], e.operation.Secret() && !e.operation.ShortKeys)
 	}
 	return f
 }

@@ -44,7 +44,7 @@ func (e *endpoint) updateImpersonation(w http.ResponseWriter, r *http.Request, c
 		setImpersonationCookie(w, string(begun.ID), time.UnixMicro(int64(begun.ExpiresAt)).UTC())
 		return nil
 	}
-	ended := e.operation.IgnoresImpersonation && e.operation.Kind == op.KindCommand && call.Impersonation != ""
+	ended := e.operation.Noun == "impersonation" && e.operation.Kind == op.KindCommand && call.Impersonation != ""
 	if id := r.PathValue("id"); ended && (id == "" || id == string(call.Impersonation)) {
 		setImpersonationCookie(w, "", time.Time{})
 	}

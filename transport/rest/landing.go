@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/transport/console"
 	"github.com/weir-store/weir/transport/manual"
 	"github.com/weir-store/weir/transport/middleware"
 	"github.com/weir-store/weir/transport/wire"
@@ -20,6 +21,7 @@ type landing struct {
 	Status  string `json:"status"`
 	Docs    string `json:"docs"`
 	OpenAPI string `json:"openapi"`
+	Console string `json:"console,omitempty"`
 	// Parts are the paths of the OpenAPI parts, Names their names.
 	Parts []string `json:"parts"`
 	Names []string `json:"-"`
@@ -28,6 +30,9 @@ type landing struct {
 // move adds a prefix to all paths.
 func (l *landing) move(prefix string) {
 	l.Docs, l.OpenAPI = prefix+l.Docs, prefix+l.OpenAPI
+	if l.Console != "" {
+		l.Console = prefix + l.Console
+	}
 	for i := range l.Parts {
 		l.Parts[i] = prefix + l.Parts[i]
 	}
@@ -36,7 +41,8 @@ func (l *landing) move(prefix string) {
 var landingPage = template.Must(template.New("landing").Parse(`<h1>{{.Name}}</h1>
 <p>Version {{.Version}}. This node is <a href="/readyz">{{.Status}}</a>.</p>
 <ul>
-<li><a href="{{.Docs}}">Documentation</a></li>
+{{with .Console}}<li><a href="{{.}}">Console</a></li>
+{{end}}<li><a href="{{.Docs}}">Documentation</a></li>
 <li><a href="{{.OpenAPI}}">OpenAPI</a></li>
 <li>Operations by area:
 <ul>
@@ -54,6 +60,9 @@ func (s *server) landingHandler(split func() (map[string][]byte, error)) handler
 			return err
 		}
 		l := landing{Name: "Weir", Version: s.Version, Status: "ready", Docs: manual.Path, OpenAPI: "/v1/openapi.json"}
+		if s.Console != nil {
+			l.Console = console.Path
+		}
 		if s.Ready != nil && s.Ready() != nil {
 			l.Status = "not ready"
 		}

@@ -26,7 +26,7 @@ func (e *endpoint) reply(w http.ResponseWriter, r *http.Request, reply *op.Reply
 		return nil
 	}
 	status := e.status
-	if status == http.StatusNoContent {
+	if status == http.StatusNoContent || op.Existed(e.operation, reply.Output) {
 		status = http.StatusOK
 	}
 	if reply.Created {
@@ -68,7 +68,7 @@ func (s *server) run(w http.ResponseWriter, r *http.Request, call *op.Call) (*op
 	}
 	reply, err := runMatching(r.Context(), s.Runner, call)
 	x := middleware.ExchangeOf(r.Context())
-	x.Principal = call.Principal
+	x.Principal, x.Waited = call.Principal, call.Waited
 	setLimitHeaders(w.Header(), call.Budgets)
 	setImpersonation(w, call, err)
 	if reply != nil {

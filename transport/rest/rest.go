@@ -18,6 +18,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/docs"
+	"github.com/weir-store/weir/transport/console"
 	"github.com/weir-store/weir/transport/manual"
 	"github.com/weir-store/weir/transport/middleware"
 	"github.com/weir-store/weir/transport/wire"
@@ -66,6 +67,8 @@ type Config struct {
 	Proxies middleware.Proxies
 	// StrictTransport configures the Strict-Transport-Security header.
 	StrictTransport middleware.StrictTransport
+	// Console is the web console. Optional.
+	Console *console.Console
 }
 
 // Ops is a separate listener for operators, with probes and metrics. It requires no

@@ -1,7 +1,9 @@
 package rest
 
 import (
+	"fmt"
 	"net/http"
+	"slices"
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
@@ -13,7 +15,11 @@ import (
 // answerSigned answers a request that another system has signed. That system chooses its headers and its query string, so
 // those of this API, such as Authorization and Idempotency-Key, have no meaning.
 func (e *endpoint) answerSigned(w http.ResponseWriter, r *http.Request, call *op.Call) error {
-	body, f := middleware.ReadBody(w, r, e.server.BodyTimeout)
+	read := middleware.ReadBody
+	if op.IsText(e.operation) {
+		read = middleware.ReadText
+	}
+	body, f := read(w, r, e.server.BodyTimeout)
 	if f != nil {
 		return f
 	}
@@ -25,9 +31,16 @@ func (e *endpoint) answerSigned(w http.ResponseWriter, r *http.Request, call *op
 	reply, err := e.server.run(w, r, call)
 	if err != nil {
 		if f, ok := fault.Of(err); ok {
+			if size, mismatch := logSize(f); mismatch {
+				e.server.write(w, r, f.Status(), wire.LogSizeType, size)
+				return nil
+			}
 			input.Relocate(f)
 		}
 		return timeoutFault(r.Context(), err, true)
+	}
+	if reply.Raw != nil {
+		return e.reply(w, r, reply)
 	}
 	status := e.status
 	if canon.Peek(reply.Output, "duplicate") != nil {
@@ -35,4 +48,14 @@ func (e *endpoint) answerSigned(w http.ResponseWriter, r *http.Request, call *op
 	}
 	e.server.write(w, r, status, wire.JSONType, reply.Output)
 	return nil
+}
+
+// logSize returns the body that C2SP tlog-witness requires instead of a problem document, if a fault reports the size from
+// which the sender must prove the growth of its log.
+func logSize(f *fault.Fault) (body []byte, ok bool) {
+	i := slices.IndexFunc(f.Members, func(m fault.Member) bool { return m.Name == "seen" })
+	if f.Code != fault.GrowthMismatch || i < 0 {
+		return nil, false
+	}
+	return fmt.Appendln(nil, f.Members[i].Value), true
 }

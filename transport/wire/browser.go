@@ -30,10 +30,13 @@ const (
 	LogoutOperation = "session.logout"
 )
 
+// UnsubscribeOperation also accepts the form of RFC 8058, and has a page for browsers.
+const UnsubscribeOperation = "notification.unsubscribe"
+
 // BeforeLogin reports whether an operation is for callers without a session: to log in,
-// register or recover an account. It ignores the session cookie.
+// register, recover an account or unsubscribe. It ignores the session cookie.
 func BeforeLogin(o *op.Operation) bool {
-	return o.Entry || o.Open() && strings.HasPrefix(o.Name, "auth.")
+	return o.Entry || o.Name == UnsubscribeOperation || o.Open() && strings.HasPrefix(o.Name, "auth.")
 }
 
 // IssuesSession reports whether the response of an operation may contain session tokens.

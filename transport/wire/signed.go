@@ -37,3 +37,7 @@ func SetSigned(h http.Header, input op.JSON) error {
 	}
 	return err
 }
+
+// LogSizeType is the media type in which C2SP tlog-witness reports the size that a witness has
+// cosigned last.
+const LogSizeType = "text/x.tlog.size"

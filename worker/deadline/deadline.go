@@ -110,20 +110,34 @@ func (p *processor) process(ctx context.Context, s search, repeated bool) error 
 	for _, k := range s.due {
 		if d, _ := p.catalog.Deadline(k.Kind); d.Handle != nil && s.level >= deadline.Since {
 			handled = append(handled, k)
-		} else if d.Propose != nil {
+		} else if d.Propose != nil || d.Plan != nil {
 			proposed[k.Kind] = append(proposed[k.Kind], k.ID)
 		}
 	}
 	err := p.handle(ctx, handled)
 	for _, d := range p.catalog.Deadlines() {
 		for ids := range slices.Chunk(proposed[d.Kind], maxPropose) {
-			err = errors.Join(err, d.Propose(ctx, p.store.System(), ids))
+			err = errors.Join(err, p.propose(ctx, d, ids))
 		}
 	}
 	if len(s.due) < deadline.MaxRun {
 		runner.Sleep(ctx, searchEvery)
 	}
 	return err
+}
+
+func (p *processor) propose(ctx context.Context, d op.Deadline, ids []string) error {
+	if d.Plan == nil {
+		return d.Propose(ctx, p.store.System(), ids)
+	}
+	var planned func(context.Context, op.Runner) error
+	if err := p.store.Confirmed(ctx, func(v *op.View) (err error) {
+		planned, err = d.Plan(v, ids)
+		return err
+	}); err != nil {
+		return err
+	}
+	return planned(ctx, p.store.System())
 }
 
 // handle proposes deadline.run. If the handlers together write more than one command may, or one panics, it proposes each half.

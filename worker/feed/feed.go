@@ -29,7 +29,15 @@ type Feed struct {
 // Item is an entry of the trail. It is shared and must not be changed.
 type Item struct {
 	Entry *chain.Entry
-	Event *events.Event // nil if the entry has none
+	Event *events.Event // nil if the entry has none of its own
+}
+
+// Events returns all events of the entry. Those of the changes that a statement lists are too many to cache.
+func (i Item) Events(v state.View) []*events.Event {
+	if i.Event != nil {
+		return []*events.Event{i.Event}
+	}
+	return events.All(v, i.Entry)
 }
 
 // New returns a feed without entries.

@@ -13,23 +13,19 @@ import (
 type Credentials struct {
 	// User is empty if the server needs no authentication.
 	User, Password string
-	// Token, if not nil, returns the OAuth 2.0 access token for a session, which replaces
+	// Token, if not nil, returns the current OAuth 2.0 access token, which replaces
 	// the password.
 	Token func() (string, error)
 }
 
 // authenticate sends the credentials by the mechanism that fits them and the server.
-func (a *Credentials) authenticate(c *smtp.Client) error {
+func (a *Credentials) authenticate(c *smtp.Client, token string) error {
 	_, list := c.Extension("AUTH")
 	offered := strings.Fields(strings.ToUpper(list))
 	// The mechanisms would reject a session without TLS; guarded does so for all of them.
 	auth := mechanism.PlainAuth("", a.User, a.Password, "", true)
 	switch {
 	case a.Token != nil:
-		token, err := a.Token()
-		if err != nil {
-			return err
-		}
 		auth = mechanism.XOAuth2Auth(a.User, token)
 	case slices.Contains(offered, "LOGIN") && !slices.Contains(offered, "PLAIN"):
 		auth = mechanism.LoginAuth(a.User, a.Password, "", true)

@@ -112,6 +112,27 @@ func TestUpgradeWithUnsentMessages(t *testing.T) {
 	})
 }
 
+// A password reset that waits during the upgrade arrives once, from the old table and from the outbox.
+func TestResetAcrossTheUpgrade(t *testing.T) {
+	for _, level := range []uint64{outbox.Since - 1, queue.Since - 1} {
+		synctest.Test(t, func(t *testing.T) {
+			w := &world{Solo: testkit.At(t, level), t: t}
+			w.lead(transport(w.receive))
+			register(t, w.Solo, "ann@example.com")
+			w.call(w.As(""), "auth.verify", `{"token":%q}`, w.received(time.Minute, 1)[0].token())
+			w.replyWith(452, "4.3.1")
+			w.call(w.As(""), "auth.forgot_password", `{"email":"ann@example.com"}`)
+			w.received(time.Minute, 0)
+			for next := level + 1; next <= queue.Since; next++ {
+				w.call(w.Admin(), system.RaiseLevel.Name, `{"level":%d}`, next)
+			}
+			w.replyWith(0, "")
+			w.call(w.As(""), "auth.reset_password", `{"token":%q,"password":"Another-Horse-8"}`, w.received(time.Hour, 1)[0].token())
+			w.Verify()
+		})
+	}
+}
+
 func TestSkipDropsOldMessages(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := testkit.At(t, outbox.Since-1)

@@ -9,10 +9,16 @@ import (
 	"net"
 	"time"
 
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/identity/identifier"
 	"github.com/weir-store/weir/core/identity/mail"
+	"github.com/weir-store/weir/core/notifications/template"
+	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/outbox"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
+	mustache "github.com/weir-store/weir/server/template"
+	"github.com/weir-store/weir/worker/notify"
 	"github.com/weir-store/weir/worker/outbound"
 	sender "github.com/weir-store/weir/worker/outbox"
 	"github.com/weir-store/weir/worker/runner"
@@ -43,15 +49,32 @@ type Sender struct {
 	store     runner.Store
 	transport Transport
 	template  Template
+	renderer  mail.Renderer
 	log       *slog.Logger
 }
 
 // Task returns the task that sends e-mail. If the transport is nil, messages wait until they expire.
-func Task(store runner.Store, transport Transport, template Template, log *slog.Logger) runner.Task {
-	s := &Sender{store: store, transport: transport, template: template, log: log}
-	run := sender.New(store, outbox.Mail, s.send).Run
-	if transport == nil {
+func Task(store runner.Store, transport Transport, t Template, log *slog.Logger) runner.Task {
+	s := &Sender{store: store, transport: transport, template: t, renderer: mustache.Renderer{}, log: log}
+	rows := sender.New(store, outbox.Mail, s.send)
+	report := rows.Commit
+	rows.Commit = func(ctx context.Context, outcomes []outbox.Outcome) error {
+		_, err := mail.Report.Call(ctx, store.System(), mail.ReportOf(outcomes))
+		if fault.Is(err, fault.FeatureLevel) {
+			return report(ctx, outcomes)
+		}
+		return err
+	}
+	run := rows.Run
+	switch server := transport.(type) {
+	case nil:
 		run = s.warn
+	case *Server:
+		sessions := newPool(server)
+		s.transport, run = sessions, func(ctx context.Context) error {
+			defer sessions.close()
+			return rows.Run(ctx)
+		}
 	}
 	return runner.Task{Name: "mail", Outward: true, Run: runner.Together(run, s.runLegacy)}
 }
@@ -77,34 +100,68 @@ func (s *Sender) warn(ctx context.Context) error {
 
 // send makes one attempt.
 func (s *Sender) send(ctx context.Context, r *outbox.Row, body []string) outbox.Outcome {
-	c := mail.ContentOf(r, body)
-	to := firstAddress(c.To)
-	message, err := s.template.message(r.ID, c, to, s.store.Now())
-	if err == nil {
-		err = s.transport.Send(ctx, r.ID, to, message)
+	var d *draft
+	var message []byte
+	var quietUntil state.Time
+	err := s.store.Leading(ctx, func(v *op.View) (err error) {
+		if d, err = s.template.draft(v, r, body); err == nil && d.waitsInQuietHours {
+			quietUntil = notify.QuietUntil(v, r.OwnerID, s.log)
+		}
+		return err
+	})
+	if quietUntil != 0 {
+		return outbox.Outcome{Result: outbox.Down, Code: "quiet-hours", Detail: "the quiet hours of the recipient have begun", DueAt: quietUntil}
 	}
-	var permanent Undeliverable
+	if err == nil {
+		message, err = s.write(r.ID, d)
+	}
+	if err == nil {
+		err = s.transport.Send(ctx, r.ID, d.to, message)
+	}
 	switch {
 	case err == nil:
 		return outbox.Outcome{Result: outbox.Sent}
-	case errors.As(err, &permanent):
-		s.log.Warn("message is undeliverable", "message", r.ID, "kind", c.Kind, "error", err)
-		return outbox.Outcome{Result: outbox.Refused, Detail: err.Error()}
+	case errors.Is(err, errDropped):
+		return outbox.Outcome{Result: outbox.Dropped}
 	}
-	s.log.Warn("failed to send message", "message", r.ID, "kind", c.Kind, "error", err)
+	return s.failure(ctx, r, d, err)
+}
+
+// write renders and encodes a message.
+func (s *Sender) write(id urn.ID, d *draft) ([]byte, error) {
+	parts, err := d.template.Render(s.renderer, d.values)
+	if err != nil {
+		s.log.Error("failed to render mail template; using the built-in one", "message", id, "template", d.template.Name, "org", d.template.OrgID, "error", err)
+		if parts, err = template.Default(d.template.Name).Render(s.renderer, d.values); err != nil {
+			return nil, err
+		}
+	}
+	return s.template.encode(id, d, parts, s.store.Now())
+}
+
+// failure logs the error of an attempt and returns its outcome.
+func (s *Sender) failure(ctx context.Context, r *outbox.Row, d *draft, err error) outbox.Outcome {
+	kind, _ := mail.KindOf(r)
 	o := outbox.Outcome{Result: outbox.Failed, Detail: err.Error()}
+	if reply := (*ReplyError)(nil); errors.As(err, &reply) {
+		o.Reply = outbox.Reply{Code: reply.Code, Status: reply.Status}
+	}
 	if socket := (*net.OpError)(nil); errors.As(err, &socket) { // its text contains network addresses
 		o.Code, o.Detail = outbound.Explain(err)
 	}
-	return o
-}
-
-// firstAddress returns the first identifier that is an e-mail address; empty if there is none.
-func firstAddress(identifiers []string) string {
-	for _, text := range identifiers {
-		if _, err := parseAddress(text); err == nil {
-			return text
-		}
+	permanent := errors.As(err, new(Undeliverable))
+	if permanent && unknownMailbox(err) {
+		permanent = s.store.Confirmed(ctx, func(v *op.View) error {
+			address, err := identifier.Resolve(v, v.Sealer, d.to)
+			o.Reply.Unknown = &address
+			return err
+		}) == nil // otherwise the next attempt suppresses the address
 	}
-	return ""
+	if !permanent {
+		s.log.Warn("failed to send message", "message", r.ID, "kind", kind, "error", err)
+		return o
+	}
+	s.log.Warn("message is undeliverable", "message", r.ID, "kind", kind, "error", err)
+	o.Result = outbox.Refused
+	return o
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
-	"errors"
 	"fmt"
 	"net"
 	"net/netip"
@@ -41,87 +40,67 @@ type Server struct {
 // sendTime limits the delivery of one message.
 const sendTime = 30 * time.Second
 
-// Send implements Transport. Its errors contain neither the text of the server nor the
+// Send implements Transport, with one session for the message. Its errors contain neither the text of the server nor the
 // address of the recipient, because they are logged.
-func (s *Server) Send(ctx context.Context, _ urn.ID, to string, message []byte) error {
+func (s *Server) Send(ctx context.Context, id urn.ID, to string, message []byte) error {
+	p := newPool(s)
+	defer p.close()
+	return p.Send(ctx, id, to, message)
+}
+
+func (s *Server) envelope(to string) (e envelope, err error) {
 	receiver, err := parseAddress(to)
 	if err != nil {
-		return Undeliverable{errNoAddress}
+		return e, Undeliverable{errNoAddress}
 	}
 	sender, err := parseAddress(s.From)
 	if err != nil {
-		return fmt.Errorf("mail: parse the sender: %w", err)
+		return e, fmt.Errorf("mail: parse the sender: %w", err)
 	}
-	ctx, cancel := context.WithTimeout(ctx, sendTime)
-	defer cancel()
-	c, err := s.connect(ctx)
-	if err != nil {
-		return err
+	if e.from, e.to = sender.Address, receiver.Address; s.Token != nil {
+		e.token, err = s.Token()
 	}
-	defer func() { _ = c.Close() }() // closed already after Quit
-	return transfer(c, sender.Address, receiver.Address, message)
+	return e, err
 }
 
-// transfer sends a message. Once the server accepted it, an error could only cause a
-// second delivery, so that of Quit is ignored.
-func transfer(c *smtp.Client, from, to string, message []byte) error {
-	if ok, _ := c.Extension("SMTPUTF8"); !ok && !isASCII(to) {
-		return Undeliverable{errors.New("mail: the server does not support addresses with characters beyond ASCII")}
-	}
-	if err := withoutText("MAIL", c.Mail(from)); err != nil {
-		return err
-	}
-	if err := withoutText("RCPT", c.Rcpt(to)); unknownMailbox(err) {
-		return Undeliverable{err}
-	} else if err != nil {
-		return err
-	}
-	w, err := c.Data()
-	if err != nil {
-		return withoutText("DATA", err)
-	}
-	if _, err := w.Write(message); err != nil {
-		return withoutText("DATA", err)
-	}
-	if err := w.Close(); err != nil {
-		return withoutText("DATA", err)
-	}
-	_ = c.Quit()
-	return nil
-}
-
-// connect opens a session: it connects, starts TLS and authenticates.
-func (s *Server) connect(ctx context.Context) (*smtp.Client, error) {
-	host, _, err := net.SplitHostPort(s.Address)
-	if err != nil {
-		return nil, fmt.Errorf("mail: %w", err)
-	}
-	secure := &tls.Config{ServerName: host, MinVersion: tls.VersionTLS12, RootCAs: s.Roots}
+// open connects to the server, and begins the transaction of the first message.
+func (s *Server) open(ctx context.Context, e envelope) (*session, error) {
 	socket, err := new(net.Dialer).DialContext(ctx, "tcp", s.Address)
 	if err != nil {
 		return nil, fmt.Errorf("mail: %w", err)
 	}
-	context.AfterFunc(ctx, func() { _ = socket.SetDeadline(time.Now()) }) // fails only if it is closed
-	conn, name := socket, s.ehlo(socket.LocalAddr())
-	if s.Security == TLS {
-		conn = tls.Client(socket, secure)
-	}
-	c, err := smtp.NewClient(conn, host)
-	if err != nil {
-		return nil, errors.Join(withoutText("the connection", err), conn.Close())
-	}
-	err = withoutText("EHLO", c.Hello(name))
-	if err == nil && s.Security == StartTLS {
-		err = withoutText("STARTTLS", c.StartTLS(secure))
-	}
-	if err == nil && s.User != "" {
-		err = s.authenticate(c)
+	opened := &session{socket: socket, token: e.token}
+	if err = opened.within(ctx, func() error { return s.greet(opened) }); err == nil {
+		err = opened.begin(ctx, e)
 	}
 	if err != nil {
-		_ = c.Close() // closed already after a failed authentication
+		opened.close()
 		return nil, err
 	}
-	return c, nil
+	return opened, nil
+}
+
+// greet starts TLS and authenticates.
+func (s *Server) greet(opened *session) error {
+	host, _, err := net.SplitHostPort(s.Address)
+	if err != nil {
+		return fmt.Errorf("mail: %w", err)
+	}
+	conn, secure := opened.socket, &tls.Config{ServerName: host, MinVersion: tls.VersionTLS12, RootCAs: s.Roots}
+	if s.Security == TLS {
+		conn = tls.Client(conn, secure)
+	}
+	if opened.client, err = smtp.NewClient(conn, host); err != nil {
+		return withoutText("the connection", err)
+	}
+	err = withoutText("EHLO", opened.client.Hello(s.ehlo(conn.LocalAddr())))
+	if err == nil && s.Security == StartTLS {
+		err = withoutText("STARTTLS", opened.client.StartTLS(secure))
+	}
+	if err == nil && s.User != "" {
+		err = s.authenticate(opened.client, opened.token)
+	}
+	return err
 }
 
 // qualified matches a fully qualified domain name.

@@ -2,14 +2,16 @@ package mail
 
 import (
 	"bytes"
+	"cmp"
+	"encoding/base64"
 	"fmt"
-	"net/url"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	gomail "github.com/wneessen/go-mail"
 
-	"github.com/weir-store/weir/core/identity/mail"
+	"github.com/weir-store/weir/core/notifications/template"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -17,58 +19,40 @@ import (
 type Template struct {
 	// From is the address of the sender, with or without a name.
 	From string
-	// PublicURL is the application that links lead to. Without it messages contain the
-	// token alone.
+	// PublicURL is the application that links lead to. Without it security mail contains the token alone.
 	PublicURL string
+	// APIURL is the address of the cluster in links to unsubscribe. The default is PublicURL, and then NodeURL.
+	APIURL, NodeURL string
+	// Console reports whether the nodes serve the console, to which notifications link if there is no PublicURL.
+	Console bool
 }
 
-// text is the text of one kind of message, and the page that its link leads to.
-type text struct {
-	subject, body, page string
-}
+func (t *Template) api() string { return cmp.Or(t.APIURL, t.PublicURL, t.NodeURL) }
 
-var texts = map[string]text{
-	mail.Verify:        {"Verify your address", "An account was registered with this address. To verify the address, use this within a day:", "verify"},
-	mail.AccountExists: {"You have an account", "This address was used to register, but it already has an account. Log in, or reset your password if you forgot it.", ""},
-	mail.Reset:         {"Choose a new password", "A new password was requested for your account. To choose one, use this within a day:", "reset"},
-	mail.WebhookDisabled: {"Your webhook was disabled", "The webhook {id} was disabled, because its receiver answered 410 Gone or failed for five days.\r\n\r\n" +
-		"To see the failed attempts: weir webhook deliveries {id}\r\nTo continue where it stopped: weir webhook resume {id}", ""},
-}
-
-const footer = "If you did not request this, ignore this message."
-
-// message writes a message. A message that is sent twice has the same Message-ID.
-func (t *Template) message(id urn.ID, c mail.Content, to string, now time.Time) ([]byte, error) {
+// encode returns a message in MIME. A message that is sent twice has the same Message-ID.
+func (t *Template) encode(id urn.ID, d *draft, parts template.Parts, now time.Time) ([]byte, error) {
 	from, err := parseAddress(t.From)
 	if err != nil {
 		return nil, fmt.Errorf("mail: parse the sender: %w", err)
 	}
-	receiver, err := parseAddress(to)
+	receiver, err := parseAddress(d.to)
 	if err != nil {
 		return nil, Undeliverable{errNoAddress} // err quotes the address
 	}
-	kind := texts[c.Kind]
-	paragraphs := []string{kind.body, c.Token, footer}
-	switch {
-	case c.About != "":
-		paragraphs = []string{strings.ReplaceAll(kind.body, "{id}", c.About)}
-	case c.Token == "":
-		paragraphs = []string{kind.body, footer}
-	case t.PublicURL != "":
-		if paragraphs[1], err = t.link(kind.page, c.Token); err != nil {
-			return nil, fmt.Errorf("mail: write the link: %w", err)
-		}
-	}
-	// The text is ASCII in short lines. Programs read it from the files of Folder, where an
-	// encoding would split the token.
-	m := gomail.NewMsg(gomail.WithEncoding(gomail.NoEncoding), gomail.WithNoDefaultUserAgent())
+	m := gomail.NewMsg(gomail.WithNoDefaultUserAgent())
 	m.FromMailAddress(from)
 	m.SetGenHeaderPreformatted("To", strings.Trim(receiver.String(), "<>"))
-	m.Subject(kind.subject)
+	m.SetGenHeaderPreformatted(gomail.HeaderSubject, encodeSubject(parts.Subject))
 	m.SetDateWithValue(now.UTC())
 	m.SetMessageIDWithValue(string(id) + from.Address[strings.LastIndexByte(from.Address, '@'):])
 	m.SetGenHeader("Auto-Submitted", "auto-generated")
-	m.SetBodyString(gomail.TypeTextPlain, strings.Join(paragraphs, "\r\n\r\n")+"\r\n")
+	if link := d.values.UnsubscribeLink; link != "" {
+		m.SetGenHeaderPreformatted(gomail.HeaderListUnsubscribe, "<"+link+">")
+		m.SetGenHeader(gomail.HeaderListUnsubscribePost, "List-Unsubscribe=One-Click")
+	}
+	text, html := lineEnds.Replace(parts.Text), lineEnds.Replace(parts.HTML)
+	m.SetBodyString(gomail.TypeTextPlain, text, encodingOf(text))
+	m.AddAlternativeString(gomail.TypeTextHTML, html, encodingOf(html))
 	var b bytes.Buffer
 	if _, err := m.WriteTo(&b); err != nil {
 		return nil, fmt.Errorf("mail: write a message: %w", err)
@@ -76,19 +60,39 @@ func (t *Template) message(id urn.ID, c mail.Content, to string, now time.Time) 
 	return b.Bytes(), nil
 }
 
-// link returns the URL of a page with a token, in ASCII, which every mail program
-// recognizes as a link. Browsers do not send the fragment, so no server logs the token.
-func (t *Template) link(page, token string) (string, error) {
-	u, err := url.Parse(t.PublicURL)
-	if err != nil {
-		return "", err
+var lineEnds = strings.NewReplacer("\r\n", "\r\n", "\r", "\r\n", "\n", "\r\n")
+
+// maxLine is the maximum length of a line of a message (RFC 5322).
+const maxLine = 998
+
+// encodingOf leaves a part unencoded if possible. Programs read tokens from the files of Folder, where an encoding would
+// split them.
+func encodingOf(part string) gomail.PartOption {
+	for line := range strings.SplitSeq(part, "\r\n") {
+		if len(line) > maxLine || strings.ContainsFunc(line, func(r rune) bool { return r < ' ' || r > '~' }) {
+			return gomail.WithPartEncoding(gomail.EncodingQP)
+		}
 	}
-	host, err := asciiDomain(u.Hostname())
-	if err != nil {
-		return "", err
+	return gomail.WithPartEncoding(gomail.NoEncoding)
+}
+
+// encodeSubject returns the folded value of the header. The encoder of the library would leave ASCII that looks like an
+// encoded word unchanged, and mail programs would decode it.
+func encodeSubject(subject string) string {
+	if isASCII(subject) && !strings.Contains(subject, "=?") {
+		return subject
 	}
-	u.Host = strings.Replace(u.Host, u.Hostname(), host, 1)
-	u = u.JoinPath(page)
-	u.Fragment = "token=" + token
-	return u.String(), nil
+	// A line with an encoded word has at most 76 characters (RFC 2047).
+	const maxWord = 39
+	var words []string
+	var word []byte
+	flush := func() { words, word = append(words, "=?UTF-8?b?"+base64.StdEncoding.EncodeToString(word)+"?="), nil }
+	for _, r := range subject {
+		if len(word)+utf8.RuneLen(r) > maxWord {
+			flush()
+		}
+		word = utf8.AppendRune(word, r)
+	}
+	flush()
+	return strings.Join(words, "\r\n ")
 }

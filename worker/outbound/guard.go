@@ -91,6 +91,10 @@ func (g *guard) address(at netip.AddrPort, plain bool) error {
 	switch {
 	case ip.IsLinkLocalUnicast() || ip.IsLinkLocalMulticast() || ip.IsInterfaceLocalMulticast():
 		return refuse(AddressNotAllowed, "link-local addresses are never called")
+	case g.PublicOnly && !public && allowed:
+		return refuse(AddressNotAllowed, "the address is in an internal network; set allow_internal to call it")
+	case g.PublicOnly && !public:
+		return refuse(AddressNotAllowed, "the address is in an internal network; it needs both allow_internal and --outbound-allow on the nodes")
 	case !allowed && !public:
 		return refuse(AddressNotAllowed, "the address is in an internal network; an operator can allow the network with --outbound-allow")
 	case !allowed && plain:

@@ -56,12 +56,16 @@ type Destination struct {
 	User bool
 	// Internal allows internal addresses for a destination of an administrator.
 	Internal bool
+	// PublicOnly refuses internal addresses for a destination of a user, even those in Config.Allow.
+	PublicOnly bool
 	// MaxAnswer is the maximum size of a response in bytes; 0 is 64 KiB. The rest is not read.
 	MaxAnswer int64
 	// IdlePerHost is the number of idle connections that stay open for each host; 0 is 2.
 	IdlePerHost int
 	// TLS replaces the default TLS configuration.
 	TLS *tls.Config
+	// HTTP1 turns off HTTP/2, so that concurrent calls do not share a connection.
+	HTTP1 bool
 }
 
 // New returns a client with its own connections for a kind of destination. It follows no redirects
@@ -69,19 +73,12 @@ type Destination struct {
 func New(c Config, d Destination) *http.Client {
 	timeout := cmp.Or(c.Timeout, callTimeout)
 	t := &transport{guard: newGuard(c, d), limit: cmp.Or(d.MaxAnswer, maxAnswer)}
-	dialer := c.Dialer
-	dialer.Timeout = min(timeout, dialTimeout)
-	dialer.ControlContext = func(ctx context.Context, network, address string, raw syscall.RawConn) error {
-		if err := t.guard.dial(ctx, address); err != nil || c.Dialer.Control == nil {
-			return err
-		}
-		return c.Dialer.Control(network, address, raw)
-	}
 	base := &http.Transport{
-		DialContext: dialer.DialContext, TLSClientConfig: d.TLS, TLSHandshakeTimeout: min(timeout, tlsTimeout),
-		ForceAttemptHTTP2: true, MaxIdleConns: 100, MaxIdleConnsPerHost: d.IdlePerHost, IdleConnTimeout: time.Minute,
+		DialContext: t.guard.dialer(c).DialContext, TLSClientConfig: d.TLS, TLSHandshakeTimeout: min(timeout, tlsTimeout),
+		ForceAttemptHTTP2: !d.HTTP1, MaxIdleConns: 100, MaxIdleConnsPerHost: d.IdlePerHost, IdleConnTimeout: time.Minute,
 		MaxResponseHeaderBytes: maxAnswer,
 	}
+	t.closeIdle = base.CloseIdleConnections
 	t.next = &measured{config: c, user: d.User, next: base}
 	if !d.User {
 		if t.proxy = c.Proxy; t.proxy == nil {
@@ -96,14 +93,36 @@ func New(c Config, d Destination) *http.Client {
 	}
 }
 
+// Dial opens a TCP connection to a host and port that the guard accepts. It uses no proxy.
+func Dial(ctx context.Context, c Config, d Destination, address string) (net.Conn, error) {
+	return newGuard(c, d).dialer(c).DialContext(ctx, "tcp", address)
+}
+
+// dialer returns a dialer that checks each address after name resolution.
+func (g *guard) dialer(c Config) *net.Dialer {
+	dialer := c.Dialer
+	dialer.Timeout = min(cmp.Or(c.Timeout, callTimeout), dialTimeout)
+	dialer.ControlContext = func(ctx context.Context, network, address string, raw syscall.RawConn) error {
+		if err := g.dial(ctx, address); err != nil || c.Dialer.Control == nil {
+			return err
+		}
+		return c.Dialer.Control(network, address, raw)
+	}
+	return &dialer
+}
+
 // transport applies the guard and the maximum response size to each call.
 type transport struct {
 	guard *guard
 	limit int64
 	// proxy is nil where proxies are ignored.
-	proxy func(*http.Request) (*url.URL, error)
-	next  http.RoundTripper
+	proxy     func(*http.Request) (*url.URL, error)
+	next      http.RoundTripper
+	closeIdle func()
 }
+
+// CloseIdleConnections is called by the method of http.Client with this name.
+func (t *transport) CloseIdleConnections() { t.closeIdle() }
 
 // RoundTrip implements http.RoundTripper.
 func (t *transport) RoundTrip(r *http.Request) (*http.Response, error) {

@@ -54,7 +54,8 @@ func (d *dispatcher) run(ctx context.Context, changed <-chan struct{}) (err erro
 	sending, abort := WithGrace(ctx)
 	defer abort()
 	for err == nil && ctx.Err() == nil {
-		d.start(ctx, sending)
+		d.start(ctx, sending, false)
+		d.start(ctx, sending, true)
 		select {
 		case <-ctx.Done():
 		case <-changed:
@@ -105,7 +106,7 @@ func (d *dispatcher) load() error {
 				if !d.taken[id] {
 					d.ready[q.Destination] = append(d.ready[q.Destination], id)
 				}
-				return len(d.ready[q.Destination]) < max(maxReady/len(due), d.policy.PerDestination)
+				return len(d.ready[q.Destination]) < max(maxReady/len(due), d.policy.Limit(q.Destination))
 			})
 		}
 		return nil
@@ -116,13 +117,17 @@ func (d *dispatcher) load() error {
 	return err
 }
 
-// start begins as many attempts as the policy allows. The random order of the map gives each destination its turn.
-func (d *dispatcher) start(ctx, sending context.Context) {
+// start begins as many attempts as the policy allows, from the bulk queues or the others. The random order of the map gives
+// each destination its turn.
+func (d *dispatcher) start(ctx, sending context.Context, bulk bool) {
 	for destination, ids := range d.ready {
 		if d.total == d.policy.Concurrency {
 			return
 		}
-		for ; len(ids) > 0 && d.running[destination] < d.policy.PerDestination && d.total < d.policy.Concurrency; ids = ids[1:] {
+		if outbox.IsBulk(destination) != bulk {
+			continue
+		}
+		for ; len(ids) > 0 && d.running[destination] < d.policy.Limit(destination) && d.total < d.policy.Concurrency; ids = ids[1:] {
 			r := result{id: ids[0], destination: destination}
 			d.taken[r.id] = true
 			d.running[destination]++
@@ -161,7 +166,7 @@ func (d *dispatcher) report(ctx context.Context) {
 	d.nextReport = nil
 	for len(d.outcomes) > 0 && ctx.Err() == nil {
 		batch := d.outcomes[:min(len(d.outcomes), outbox.MaxOutcomes)]
-		if _, err := outbox.Report.Call(ctx, d.store.System(), outbox.ReportInput{Outcomes: batch}); err != nil {
+		if err := d.Commit(ctx, batch); err != nil {
 			runner.Report(ctx, err)
 			runner.Sleep(ctx, reportAfter)
 			continue

@@ -31,11 +31,16 @@ type Sender struct {
 	store  runner.Store
 	policy outbox.Policy
 	send   SendFunc
+	// Commit records outcomes. A kind with a report of its own replaces it before Run.
+	Commit func(ctx context.Context, outcomes []outbox.Outcome) error
 }
 
 // New returns a sender. It calls send concurrently, within the limits of the kind's policy.
 func New(s runner.Store, kind string, send SendFunc) *Sender {
-	return &Sender{store: s, policy: outbox.PolicyOf(kind), send: send}
+	return &Sender{store: s, policy: outbox.PolicyOf(kind), send: send, Commit: func(ctx context.Context, outcomes []outbox.Outcome) error {
+		_, err := outbox.Report.Call(ctx, s.System(), outbox.ReportInput{Outcomes: outcomes})
+		return err
+	}}
 }
 
 // Run is the function of an outward runner.Task.

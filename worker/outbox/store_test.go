@@ -1,6 +1,7 @@
 package outbox_test
 
 import (
+	"cmp"
 	"context"
 	"flag"
 	"log/slog"
@@ -22,6 +23,7 @@ var many = flag.Int("rows", 600, "the number of rows in the larger tests and in 
 
 type addInput struct {
 	Count       int        `json:"count"`
+	Kind        string     `json:"kind,omitempty"`
 	Destination string     `json:"destination"`
 	Owner       string     `json:"owner"`
 	Body        string     `json:"body"`
@@ -33,7 +35,7 @@ var add = op.NewCommand(outbox.Ops, op.Spec[addInput, op.Nothing]{Name: "add", A
 	func(tx *op.Tx, in addInput) (op.Nothing, error) {
 		for range max(in.Count, 1) {
 			outbox.Add(tx, outbox.Row{
-				Kind: outbox.Webhook, Destination: in.Destination, OwnerID: urn.ID(in.Owner), ExpiresAt: in.ExpiresAt,
+				Kind: cmp.Or(in.Kind, outbox.Webhook), Destination: in.Destination, OwnerID: urn.ID(in.Owner), ExpiresAt: in.ExpiresAt,
 				Body: []op.Sealed{op.Sealed(in.Body)},
 			})
 		}

@@ -8,7 +8,7 @@ import (
 	"github.com/weir-store/weir/worker/feed"
 )
 
-// readAtOnce limits the entries that one endpoint reads before the others have their turn.
+// readAtOnce limits the entries or events that one endpoint reads before the others have their turn.
 const readAtOnce = 256
 
 // window limits the events of a cursor that are in memory.
@@ -26,23 +26,28 @@ func (c *cursor) behind(end uint64) bool { return c.read < end && len(c.deliveri
 // fill reads some entries up to end, and adds the deliveries that admit returns.
 func (c *cursor) fill(v state.View, t *feed.Feed, end uint64, admit func(*events.Event) *delivery) {
 	c.read = max(c.read, t.Pruned)
-	for end = min(end, c.read+readAtOnce); c.behind(end); {
+	for left := readAtOnce; left > 0 && c.behind(end); {
 		c.read++
-		if event := t.At(v, c.read).Event; event != nil {
+		all := t.At(v, c.read).Events(v)
+		for _, event := range all {
 			if d := admit(event); d != nil {
 				c.deliveries = append(c.deliveries, d)
 			}
 		}
+		left -= max(len(all), 1)
 	}
 }
 
-// rewind returns to the first of the last events that are not started, so that new filters apply from there.
+// rewind returns to the first of the last entries whose events are not started, so that new filters apply from there.
 func (c *cursor) rewind(started uint64) {
-	for _, d := range slices.Backward(c.deliveries) {
+	all := c.deliveries
+	for i, d := range slices.Backward(all) {
 		if d.phase != ready || d.event.Sequence <= started {
 			return
 		}
-		c.read, c.deliveries = d.event.Sequence-1, c.deliveries[:len(c.deliveries)-1]
+		if i == 0 || all[i-1].event.Sequence != d.event.Sequence {
+			c.read, c.deliveries = d.event.Sequence-1, all[:i]
+		}
 	}
 }
 

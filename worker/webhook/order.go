@@ -41,7 +41,7 @@ func (q *queue) next(now state.Time) *attempt {
 }
 
 func (q *queue) nextDue(now state.Time) *delivery {
-	for d := range q.eligible {
+	for d := range q.startable {
 		if d.row == nil || d.row.DueAt <= now {
 			return d
 		}
@@ -60,7 +60,13 @@ func (q *queue) nextProbe(now state.Time) *delivery {
 	if q.running > 0 {
 		return nil
 	}
-	all := slices.Collect(q.eligible)
+	all := slices.DeleteFunc(slices.Collect(q.startable), func(d *delivery) bool {
+		quiet := d.message && d.row.Attempt == 0 && d.row.DueAt > now
+		if quiet {
+			q.due = min(q.due, d.row.DueAt)
+		}
+		return quiet
+	})
 	switch n := q.health.rejectedProbes; {
 	case len(all) == 0:
 		return nil
@@ -68,6 +74,20 @@ func (q *queue) nextProbe(now state.Time) *delivery {
 		return all[len(all)-1-(n-3)/2%len(all)]
 	}
 	return all[0]
+}
+
+// startable yields the eligible events, and then the notifications, which have no order.
+func (q *queue) startable(yield func(*delivery) bool) {
+	for d := range q.eligible {
+		if !yield(d) {
+			return
+		}
+	}
+	for _, d := range q.messages {
+		if d.phase == ready && !yield(d) {
+			return
+		}
+	}
 }
 
 // eligible yields the deliveries that the ordering and the limit of rows allow to start. On its way, it defers those that

@@ -37,8 +37,10 @@ type delivery struct {
 	// row is nil unless it comes from the outbox.
 	row       *outbox.Row
 	requested bool
-	phase     phase
-	outcome   webhook.Outcome
+	// message is set for a notification. Its event has only an ID.
+	message bool
+	phase   phase
+	outcome webhook.Outcome
 }
 
 // queue is the state of one endpoint on the leader.
@@ -54,6 +56,7 @@ type queue struct {
 	// The sources of deliveries, by precedence. retries is ordered by event.
 	requests, retries []*delivery
 	live, replay      cursor
+	messages          []*delivery
 	// started is the newest live event that was started.
 	started uint64
 	running int
@@ -66,8 +69,8 @@ type queue struct {
 	loadedAt        state.Time
 }
 
-func (q *queue) sources() [4]*[]*delivery {
-	return [...]*[]*delivery{&q.requests, &q.retries, &q.live.deliveries, &q.replay.deliveries}
+func (q *queue) sources() [5]*[]*delivery {
+	return [...]*[]*delivery{&q.requests, &q.retries, &q.live.deliveries, &q.replay.deliveries, &q.messages}
 }
 
 // sending reports whether more than tests and redeliveries are sent.
@@ -106,6 +109,7 @@ func (q *queue) refresh(v *op.View) bool {
 	q.active, q.stale, q.due, q.loadedAt = e.StatusIn(v) == webhook.Active, false, 0, v.Time
 	q.loadProgress(v, p)
 	q.loadRetries(v)
+	q.loadMessages(v)
 	return true
 }
 
@@ -149,7 +153,9 @@ func (q *queue) loadRetries(v *op.View) {
 	slices.SortFunc(q.retries, func(a, b *delivery) int { return compareEvent(a, b.event) })
 }
 
-func compareEvent(d *delivery, e *events.Event) int { return cmp.Compare(d.event.Sequence, e.Sequence) }
+func compareEvent(d *delivery, e *events.Event) int {
+	return cmp.Or(cmp.Compare(d.event.Sequence, e.Sequence), cmp.Compare(d.event.Number, e.Number))
+}
 
 // find returns a delivery of an event. It is suppressed if the event was pruned.
 func (q *queue) find(v *op.View, id urn.ID, requested bool) *delivery {

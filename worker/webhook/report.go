@@ -109,7 +109,7 @@ func newReport(queues []*queue) *report {
 	r := &report{}
 	for room := maxReport; room > 0 && len(r.queues) < len(queues); {
 		q := queues[len(r.queues)]
-		part, size := q.part(room/(len(queues)-len(r.queues)), max(maxSuccesses/len(queues), 1))
+		part, size := q.part(r, room/(len(queues)-len(r.queues)), max(maxSuccesses/len(queues), 1))
 		r.queues, r.in.Parts, room = append(r.queues, q), append(r.in.Parts, part), room-size
 	}
 	return r
@@ -119,7 +119,7 @@ func newReport(queues []*queue) *report {
 func (q *queue) reportable() bool { return q.news && !q.reporting }
 
 // part returns the news of a queue as far as there is room, with a limited number of successful first attempts.
-func (q *queue) part(room, successes int) (p webhook.Part, size int) {
+func (q *queue) part(r *report, room, successes int) (p webhook.Part, size int) {
 	p = webhook.Part{ID: q.id, Reported: q.stored.Reported, Reset: q.stored.Reset, Health: q.health.Health, Disable: q.health.disable}
 	q.news, q.reporting = false, true
 	for _, d := range slices.Backward(q.live.deliveries) {
@@ -132,8 +132,8 @@ func (q *queue) part(room, successes int) (p webhook.Part, size int) {
 	for _, source := range q.sources() {
 		for _, d := range *source {
 			if d.phase == finished && size <= room {
-				d.phase, p.Outcomes = reported, append(p.Outcomes, d.outcome)
-				size += sizeOf(d.outcome)
+				d.phase = reported
+				size += r.addOutcome(&p, d)
 			}
 			q.news = q.news || d.phase == finished
 		}
@@ -146,9 +146,17 @@ func (q *queue) part(room, successes int) (p webhook.Part, size int) {
 	return p, size + itemSize
 }
 
-func sizeOf(o webhook.Outcome) int {
-	if o.Attempt == nil {
-		return itemSize
+// addOutcome adds the outcome of a delivery to a part, or to the messages of the report. It returns its size.
+func (r *report) addOutcome(p *webhook.Part, d *delivery) int {
+	o, size := d.outcome, itemSize
+	if d.message {
+		m := webhook.MessageOutcome{WebhookID: p.ID, Row: d.row.ID, Result: o.Result, RetryAfter: o.RetryAfter, Attempt: o.Attempt}
+		r.in.Messages, size = append(r.in.Messages, m), 2*itemSize // the limit on the writes of a command comes first
+	} else {
+		p.Outcomes = append(p.Outcomes, o)
 	}
-	return itemSize + len(o.Attempt.Answer)
+	if o.Attempt != nil {
+		size += len(o.Attempt.Answer)
+	}
+	return size
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/weir-store/weir/core/events/webhook"
+	"github.com/weir-store/weir/core/notifications"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
@@ -91,17 +92,24 @@ func (s *scheduler) follow(v *op.View) {
 	if from == end {
 		return
 	}
-	all := from.Sequence <= s.trail.Pruned
+	all, notified := from.Sequence <= s.trail.Pruned, false
 	for sequence := from.Sequence + 1; sequence <= end.Sequence && !all; sequence++ {
 		switch entry := s.trail.At(v, sequence).Entry; entry.Entity {
 		case webhook.Entity:
 			s.invalidate(entry.TargetID)
+		case notifications.Entity:
+			notified = notified || entry.Operation == notifications.CreateMany.Name
 		case op.EntityScope:
 			for _, q := range s.queues {
 				q.stale = q.stale || q.endpoint != nil && q.endpoint.ScopeID == entry.TargetID
 			}
 		default:
 			all = entry.Operation == "outbox.retry" || entry.Operation == "outbox.discard" || entry.Operation == system.Resume.Name
+		}
+	}
+	if notified {
+		for _, id := range webhook.WithMessages(v) {
+			s.invalidate(id)
 		}
 	}
 	if all {

@@ -102,6 +102,10 @@ func (s *sender) decide(ctx context.Context, a *attempt) (*decision, error) {
 		case current.Version != e.Version:
 			return errChanged
 		case e.StatusIn(v) == webhook.Archived:
+		case a.delivery.message:
+			if allowed {
+				d.body, err = messageBody(owner, a.delivery.row.ID)
+			}
 		case !a.delivery.requested && !e.Matches(v, event):
 			d.result = webhook.Skipped
 		case !allowed || !webhook.Sees(owner, e.ID, event):

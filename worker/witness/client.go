@@ -4,9 +4,7 @@
 package witness
 
 import (
-	"bytes"
 	"context"
-	"encoding/base64"
 	"errors"
 	"fmt"
 	"io"
@@ -14,6 +12,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/worker/outbound"
 )
 
@@ -21,22 +20,7 @@ import (
 type request struct {
 	url      string
 	internal bool
-	// old is the size of the last checkpoint that the witness is assumed to have seen; proof shows
-	// that it is a prefix of note.
-	old   uint64
-	proof [][32]byte
-	note  []byte
-}
-
-func (r *request) body() []byte {
-	b := append([]byte("old "), strconv.AppendUint(nil, r.old, 10)...)
-	b = append(b, '\n')
-	for _, h := range r.proof {
-		b = append(b, base64.StdEncoding.EncodeToString(h[:])...)
-		b = append(b, '\n')
-	}
-	b = append(b, '\n')
-	return append(b, r.note...)
+	chain.Submission
 }
 
 // sizeError is the response of a witness that has last seen a different size.
@@ -56,7 +40,7 @@ func newCaller(c outbound.Config) *caller {
 
 // addCheckpoint sends a checkpoint and returns the signature lines in the response.
 func (c *caller) addCheckpoint(ctx context.Context, r *request) (lines string, err error) {
-	q, err := http.NewRequestWithContext(ctx, http.MethodPost, r.url+"/add-checkpoint", bytes.NewReader(r.body()))
+	q, err := http.NewRequestWithContext(ctx, http.MethodPost, r.url+"/add-checkpoint", strings.NewReader(r.Format()))
 	if err != nil {
 		return "", fmt.Errorf("witness: %w", err)
 	}

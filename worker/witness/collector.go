@@ -145,9 +145,9 @@ func (a *aheadError) Error() string {
 }
 
 func (c *Collector) addCheckpoint(ctx context.Context, w *witness.Witness, old, size uint64, note []byte) (string, error) {
-	r := &request{url: w.URL, internal: w.Internal, old: old, note: note}
+	r := &request{url: w.URL, internal: w.Internal, Submission: chain.Submission{Old: old, Note: note}}
 	if err := c.Store.Leading(ctx, func(v *op.View) error {
-		r.proof = audit.ConsistencyHashes(v, old, size)
+		r.Hashes = audit.ConsistencyHashes(v, old, size)
 		return nil
 	}); err != nil {
 		return "", err

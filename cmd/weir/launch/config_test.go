@@ -21,7 +21,7 @@ import (
 // wrong has a text that no setting may have, by what stands for its value in the
 // documents. A path leads to something of the wrong kind.
 var wrong = map[string]string{
-	"": "perhaps", "NAME": "a\tb", "HOST": "a:1", "HOST:PORT": "a", "HOST:PORT,...": "a:1,b", "N": "-1", "SIZE": "much", "SHARE": "2",
+	"": "perhaps", "NAME": "a\tb", "HOST": "a:1", "HOST:PORT": "a", "HOST[:PORT]": "8423", "HOST:PORT,...": "a:1,b", "N": "-1", "SIZE": "much", "SHARE": "2",
 	"DURATION": "soon", "URL": "ftp://a", "ADDRESS": "nobody", "ORIGIN,...": "a", "NETWORK,...": "a", "CIDR,...": "10.0.0.0/40", "LEVEL": "loud",
 	"FILE": "missing", "PATH": "missing", "DIR": "file", "KEY": "short", "TOKEN": "none", "PASSWORD": "of nobody", "DOMAIN": "a:1",
 }

@@ -66,6 +66,7 @@ func configure(s *setting.Server, logs io.Writer) (server.Config, error) {
 		Web: server.Web{
 			Origins: middleware.Origins{Allowed: s.Origins, Credentials: s.Credentials}, Proxies: s.Proxies, StrictTransport: middleware.StrictTransport{HostOnly: !s.HSTSSubdomains},
 			RequestTimeout: s.RequestTimeout, BodyTimeout: s.BodyTimeout, ClientTimeout: s.ClientTimeout, IdleTimeout: s.IdleTimeout, OutboundAllow: s.OutboundAllow,
+			FederationListen: s.FederationListen, FederationAdvertise: s.FederationAdvertise, Console: s.Console,
 		},
 		Tuning: cluster.Tuning{
 			LogStore: s.LogStore, LogBytes: s.LogBytes, TrailingLogs: uint64(s.LogEntries),

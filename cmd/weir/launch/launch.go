@@ -14,6 +14,7 @@ import (
 	"github.com/weir-store/weir/cmd/weir/setting"
 	"github.com/weir-store/weir/internal/buildinfo"
 	"github.com/weir-store/weir/server"
+	"github.com/weir-store/weir/transport/console"
 )
 
 // Serve returns the command weir serve.
@@ -78,6 +79,7 @@ func Dev() *cobra.Command {
 		if err != nil {
 			return err
 		}
+		s.Advertise = "" // a setting of a cluster
 		if err := s.CheckHTTP(); err != nil {
 			return err
 		}
@@ -100,22 +102,26 @@ func Dev() *cobra.Command {
 			return err
 		}
 		warn(config.Log, s)
-		return serve(c.Context(), config, s, func(n *server.Node) error { return printInstructions(c.OutOrStdout(), n, s.RootKey != "") })
+		return serve(c.Context(), config, s, func(n *server.Node) error { return printInstructions(c.OutOrStdout(), n, s) })
 	}
 	return c
 }
 
 // printInstructions prints how to call a development node.
-func printInstructions(w io.Writer, n *server.Node, given bool) error {
-	token := "$(cat " + n.RootFile() + ")"
-	if given {
-		token = "$WEIR_ROOT_KEY"
+func printInstructions(w io.Writer, n *server.Node, s *setting.Server) error {
+	token, place := "$(cat "+n.RootFile()+")", n.RootFile()
+	if s.RootKey != "" {
+		token, place = "$WEIR_ROOT_KEY", "WEIR_ROOT_KEY"
 	}
-	_, err := fmt.Fprintf(w, "Weir %s is ready at %s\n\n"+
+	browser := ""
+	if s.Console {
+		browser = fmt.Sprintf("In a browser:\n  open %s%s and sign in with the API key in %s\n\n", n.URL(), console.Path, place)
+	}
+	_, err := fmt.Fprintf(w, "Weir %s is ready at %s\n\n%s"+
 		"In another terminal:\n"+
 		"  export WEIR_SERVER=%s WEIR_TOKEN=%s\n"+
 		"  weir object create --type note --data '{\"title\":\"draft\"}'\n\n"+
-		"Press Ctrl-C to stop.\n", buildinfo.Version(), n.URL(), n.URL(), token)
+		"Press Ctrl-C to stop.\n", buildinfo.Version(), n.URL(), browser, n.URL(), token)
 	return err
 }
 

@@ -19,7 +19,7 @@ func people(s *setting.Server, log *slog.Logger) (server.People, error) {
 	p := server.People{
 		Registration: auth.Registration{Mode: s.Registration, Shown: s.DevExposeTokens},
 		Policy:       password.Policy{Profile: s.PasswordProfile},
-		Template:     mail.Template{From: s.MailFrom, PublicURL: s.PublicURL},
+		Template:     mail.Template{From: s.MailFrom, PublicURL: s.PublicURL, APIURL: s.APIURL},
 	}
 	if s.BreachFile != "" {
 		p.Policy.Breaches = &password.Breaches{Path: s.BreachFile, Closed: s.BreachFail == "closed", Log: log}

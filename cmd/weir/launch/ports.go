@@ -43,6 +43,7 @@ func checkAddresses(c *server.Config) error {
 	if try("--gossip-listen", c.GossipListen, stream); len(errs) == before {
 		try("--gossip-listen", c.GossipListen, packets)
 	}
+	try("--federation-listen", c.FederationListen, stream)
 	try("--ops-listen", c.OpsListen, stream)
 	if c.ProfileListen != c.OpsListen {
 		try("--profile-listen", c.ProfileListen, stream)

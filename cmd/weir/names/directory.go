@@ -7,13 +7,16 @@ import (
 	"strings"
 
 	"github.com/weir-store/weir/client"
+	"github.com/weir-store/weir/core/connector"
 	"github.com/weir-store/weir/core/events/webhook"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/identity/identifier"
+	"github.com/weir-store/weir/core/notifications/rule"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules"
+	"github.com/weir-store/weir/core/scheduling"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/org"
 	"github.com/weir-store/weir/core/urn"
@@ -100,6 +103,17 @@ var (
 	webhooks = listOf(webhook.List,
 		func(string) (webhook.ListInput, bool) { return webhook.ListInput{Paging: full}, true },
 		func(w webhook.Webhook, _ string) Entry { return Entry{ID: w.ID, Name: w.Name} })
+	schedules = listOf(scheduling.List,
+		func(string) (scheduling.ListInput, bool) { return scheduling.ListInput{Paging: full}, true },
+		func(s scheduling.Schedule, _ string) Entry { return Entry{ID: s.ID, Name: s.Name} })
+	notificationRules = listOf(rule.List,
+		func(string) (rule.ListInput, bool) { return rule.ListInput{Paging: full}, true },
+		func(r rule.Rule, _ string) Entry { return Entry{ID: r.ID, Name: r.Name} })
+	connectors = listOf(connector.List,
+		func(string) (connector.ListInput, bool) { return connector.ListInput{Paging: full}, true },
+		func(c connector.Connector, _ string) Entry {
+			return Entry{ID: c.ID, Name: c.Name, ended: c.State == connector.Rejected || c.State == connector.Revoked}
+		})
 	objectList = listOf(objects.List,
 		func(string) (objects.ListInput, bool) { return objects.ListInput{Order: "-created_at"}, true },
 		func(o objects.Object, _ string) Entry { return Entry{ID: o.ID} })
@@ -123,15 +137,18 @@ type directory struct {
 
 // directories contains the directories by the first id prefix of a field.
 var directories = map[string]directory{
-	urn.PrefixOrg:     {"organization", []lister{slugs, scopes}, hostedOrgs},
-	urn.PrefixScope:   {"scope", []lister{slugs, scopes}, hostedOrgs},
-	Principal:         {"principal", []lister{principals}, addresses},
-	urn.PrefixUser:    {"principal", []lister{principals}, addresses},
-	urn.PrefixService: {"principal", []lister{principals}, nil},
-	urn.PrefixRule:    {"rule", []lister{ruleList}, nil},
-	urn.PrefixKey:     {"API key", []lister{keys}, nil},
-	"whk":             {"webhook", []lister{webhooks}, nil},
-	urn.PrefixObject:  {"", []lister{objectList}, nil},
+	urn.PrefixOrg:       {"organization", []lister{slugs, scopes}, hostedOrgs},
+	urn.PrefixScope:     {"scope", []lister{slugs, scopes}, hostedOrgs},
+	Principal:           {"principal", []lister{principals}, addresses},
+	urn.PrefixUser:      {"principal", []lister{principals}, addresses},
+	urn.PrefixService:   {"principal", []lister{principals}, nil},
+	urn.PrefixRule:      {"rule", []lister{ruleList}, nil},
+	urn.PrefixKey:       {"API key", []lister{keys}, nil},
+	"whk":               {"webhook", []lister{webhooks}, nil},
+	"sch":               {"schedule", []lister{schedules}, nil},
+	"nrl":               {"notification rule", []lister{notificationRules}, nil},
+	urn.PrefixConnector: {"connector", []lister{connectors}, nil},
+	urn.PrefixObject:    {"", []lister{objectList}, nil},
 }
 
 // All returns the entities with one of the id prefixes that the caller can see, until a request fails.

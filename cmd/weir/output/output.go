@@ -71,6 +71,9 @@ func (v *value) show(b *textTable) {
 		}
 		return
 	}
+	if jobs, ok := v.members["jobs"]; ok && len(v.names) == 1 {
+		v = jobs // the result of queue.reserve
+	}
 	switch v.kind {
 	case '{':
 		b.columns = nil // they are those of a list of such objects
@@ -138,11 +141,20 @@ func titles(names []string) []string {
 	return row
 }
 
+// cell returns a member, or a member of a member for a name such as notification.title; nil if there is none.
+func (v *value) cell(name string) *value {
+	outer, inner, nested := strings.Cut(name, ".")
+	if m := v.members[name]; m != nil || !nested || v.members[outer] == nil {
+		return m
+	}
+	return v.members[outer].members[inner]
+}
+
 // row returns the cells of an object in a table.
 func (v *value) row(names []string, wide bool) []string {
 	row := make([]string, len(names))
 	for i, n := range names {
-		if m := v.members[n]; m != nil {
+		if m := v.cell(n); m != nil {
 			if row[i] = Clean(m.String()); !wide {
 				row[i] = cut(Clean(m.summary()), maxCellWidth)
 			}

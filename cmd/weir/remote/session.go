@@ -4,10 +4,13 @@ import (
 	"context"
 	"crypto/sha256"
 	"fmt"
+	"net/http"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/weir-store/weir/cmd/weir/failure"
+	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/op"
 )
@@ -93,4 +96,43 @@ func (t *Target) refresh(e Endpoint) (session.Tokens, error) {
 	}
 	err = op.Unmarshal(reply.Output, &tokens)
 	return tokens, err
+}
+
+// Renewing returns a runner that renews the session of an endpoint, for commands that outlast its access token.
+func (t *Target) Renewing(r op.Runner, e Endpoint) op.Runner {
+	return &renewing{runner: r, target: t, endpoint: e}
+}
+
+type renewing struct {
+	runner op.Runner
+	target *Target
+
+	mu       sync.Mutex // guards endpoint
+	endpoint Endpoint
+}
+
+// Run implements op.Runner.
+func (r *renewing) Run(ctx context.Context, call *op.Call) (reply *op.Reply, err error) {
+	for range 2 { // a concurrent call may replace the token while this one waits
+		token, failed := r.token()
+		if failed != nil {
+			return nil, failed
+		}
+		if err != nil && token == call.Token {
+			break
+		}
+		call.Token = token
+		reply, err = r.runner.Run(ctx, call)
+		if f, ok := fault.Of(err); !ok || f.Status() != http.StatusUnauthorized {
+			break
+		}
+	}
+	return reply, err
+}
+
+func (r *renewing) token() (_ string, err error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.endpoint, err = r.target.Renew(r.endpoint)
+	return r.endpoint.Token, err
 }

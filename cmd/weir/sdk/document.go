@@ -95,12 +95,13 @@ func (d *document) Nouns() []noun {
 }
 
 // operations returns the operations of a noun, sorted by name and without aliases. It omits
-// feeds, because the clients read each response to its end.
+// feeds, because the clients read each response to its end, and calls whose body is not JSON.
 func (d *document) operations(noun string) []*operation {
 	var all []*operation
 	for path, item := range d.Paths {
 		for method, o := range item {
-			if o.Name == o.ID && o.Item == nil && strings.HasPrefix(o.Name, noun+".") {
+			inJSON := o.Body == nil || o.Body.Content["application/json"].Schema != nil
+			if o.Name == o.ID && o.Item == nil && inJSON && strings.HasPrefix(o.Name, noun+".") {
 				o.Method, o.Path = strings.ToUpper(method), path
 				all = append(all, o)
 			}

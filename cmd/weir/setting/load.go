@@ -164,6 +164,7 @@ func (s *Server) sharedPorts() (errs []error) {
 		{"--listen", s.Listen},
 		{"--cluster-listen", s.ClusterListen},
 		{"--gossip-listen", s.GossipListen},
+		{"--federation-listen", s.FederationListen},
 		{"--ops-listen", s.OpsListen},
 		{"--profile-listen", s.ProfileListen},
 	} {
@@ -212,7 +213,7 @@ func (s *Server) outside() (errs []error) {
 	wrong(s.TLSCert != "" && s.TLSKey == "", "--tls-key", "is required with --tls-cert", "name the private key of the certificate")
 	wrong(s.TLSCert == "" && s.TLSKey == "" && !s.AllowPlainHTTP && !loopback(s.Listen),
 		"--listen", "is not a loopback address, and TLS is not configured", "set --tls-cert and --tls-key, or use --allow-plain-http if the network is protected by other means")
-	return errs
+	return append(errs, s.checkEndpoint(s.Advertise)...)
 }
 
 func loopback(listen string) bool {

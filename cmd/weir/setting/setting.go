@@ -48,6 +48,9 @@ func (s *Server) Warn(key, problem, fix string) {
 // Tokens are the initial tokens of the first administrator and the first host.
 type Tokens struct{ RootKey, HostKey string }
 
+// Federation contains the address for partners of connectors, and the one under which they reach it.
+type Federation struct{ FederationListen, FederationAdvertise string }
+
 // Report configures logs, metrics, profiles and traces.
 type Report struct {
 	LogFormat, LogLevel string
@@ -63,6 +66,7 @@ type Stop struct{ Delay, Grace time.Duration }
 
 // Web configures HTTP and outbound requests.
 type Web struct {
+	Federation
 	AllowPlainHTTP bool
 	// Origins are the sites allowed by CORS, and Credentials allows cookies and client certificates
 	// from them.
@@ -72,6 +76,8 @@ type Web struct {
 	Proxies []netip.Prefix
 	// HSTSSubdomains includes subdomains in Strict-Transport-Security.
 	HSTSSubdomains bool
+	// Console serves the web console.
+	Console bool
 	// The time limits of a request, of receiving its body, and of outbound requests.
 	RequestTimeout, BodyTimeout, ClientTimeout time.Duration
 	// OutboundAllow are internal networks that the node may call on behalf of users.
@@ -107,6 +113,8 @@ type Checks struct {
 type People struct {
 	// Registration is open, invite or closed; PublicURL is the base of links in e-mails.
 	Registration, PublicURL string
+	// APIURL is the base of the links to unsubscribe.
+	APIURL string
 	// KeyDomain and KeyOrigins are the WebAuthn relying party ID and its allowed origins.
 	KeyDomain              string
 	KeyOrigins             []string
@@ -247,6 +255,10 @@ var all = []*Setting{
 		Doc: "Addresses or networks of trusted proxies, such as 10.0.0.0/8. The node uses X-Forwarded-For (client address) and X-Forwarded-Prefix (path of the API) only from these.",
 	},
 	{
+		Name: "console", Default: "true", set: toggle(func(s *Server) *bool { return &s.Console }),
+		Doc: "Whether the node serves the web console at /console.",
+	},
+	{
 		Name: "hsts-subdomains", Default: "true", set: toggle(func(s *Server) *bool { return &s.HSTSSubdomains }),
 		Doc: "Whether browsers that reached the node over TLS must use HTTPS for all subdomains of its host, too. Set it to false if a subdomain serves plain HTTP.",
 	},
@@ -269,6 +281,14 @@ var all = []*Setting{
 	{
 		Name: "outbound-allow", Value: "CIDR,...", set: networks(func(s *Server) *[]netip.Prefix { return &s.OutboundAllow }),
 		Doc: "Internal networks that the node may call on behalf of users, such as 10.20.0.0/16 for the identity providers of organizations. Other destinations of users need a public address and https://. Link-local addresses and the ports of the cluster are never allowed.",
+	},
+	{
+		Name: "federation-listen", Value: "HOST[:PORT]", set: federationAddress(func(s *Server) *string { return &s.FederationListen }),
+		Doc: "The address for the partners of connectors, protected by mutual TLS with pinned keys. The default port is 8423. Without it, the node accepts no connections from partners.",
+	},
+	{
+		Name: "federation-advertise", Value: "HOST[:PORT]", set: federationAddress(func(s *Server) *string { return &s.FederationAdvertise }),
+		Doc: "The address at which partners and the nodes of this cluster reach federation-listen, such as a layer 4 load balancer. The default port is 8423. Without it, the node uses the host of advertise or of federation-listen, and the port of federation-listen.",
 	},
 	{
 		Name: "shutdown-delay", Value: "DURATION", Default: "5s", set: delay(func(s *Server) *time.Duration { return &s.Delay }),
@@ -328,7 +348,11 @@ var all = []*Setting{
 	},
 	{
 		Name: "public-url", Value: "URL", set: site(func(s *Server) *string { return &s.PublicURL }),
-		Doc: "The URL of your application. Links in e-mails point to URL/verify and URL/reset with #token= at the end. Without it, e-mails contain only the token.",
+		Doc: "The URL of your application. Links in e-mails point to URL/verify and URL/reset with #token= at the end, and to URL/notifications/ID. Without it, e-mails contain only the token, and notifications link to the console.",
+	},
+	{
+		Name: "api-url", Value: "URL", set: site(func(s *Server) *string { return &s.APIURL }),
+		Doc: "The URL at which the recipients of e-mails reach the cluster, for links to unsubscribe. The default is public-url, which must then forward /v1/notifications/unsubscribe to the nodes, or else the address of the leader.",
 	},
 	{
 		Name: "webauthn-origins", Value: "ORIGIN,...", set: origins(func(s *Server) *[]string { return &s.KeyOrigins }, isAppOrigin),

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io"
 	"os"
+	"strings"
 
 	"github.com/spf13/cobra"
 	"golang.org/x/sys/unix"
@@ -43,6 +44,15 @@ func Ask(c *cobra.Command, question string) ([]byte, error) {
 		}
 		return line, nil
 	})
+}
+
+// Confirm asks a question, and returns ErrCancelled unless the answer is yes.
+func Confirm(c *cobra.Command, question string) error {
+	answer, err := Ask(c, question+" [y/N] ")
+	if text := strings.ToLower(strings.TrimSpace(string(answer))); err == nil && text != "y" && text != "yes" {
+		return ErrCancelled
+	}
+	return err
 }
 
 // AskSecret is like Ask, but a terminal does not show what the user types.

@@ -1,8 +1,8 @@
 package tour
 
 import (
+	"crypto/rand"
 	"encoding/hex"
-	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -22,33 +22,36 @@ type node struct {
 // nodes is the smallest size of a cluster that survives the loss of a node.
 const nodes = 3
 
-// newNodes returns three nodes with data and logs in dir, on free loopback ports. They are not
-// started.
-func newNodes(binary, dir, rootToken string, clusterKey []byte) ([]*node, error) {
-	keyFile := filepath.Join(dir, "cluster.key")
-	if err := os.WriteFile(keyFile, []byte(hex.EncodeToString(clusterKey)+"\n"), 0o600); err != nil {
-		return nil, err
-	}
-	addresses, err := process.FreeAddresses(3 * nodes)
-	if err != nil {
+// ports is the number of addresses that a node can have: for clients, the cluster, gossip and partners.
+const ports = 4
+
+// newNodes returns the nodes of a cluster with data and logs in dir, at the first of the addresses. They
+// are not started.
+func (t *tour) newNodes(dir, cluster string, addresses []string) ([]*node, error) {
+	key, keyFile := make([]byte, 32), filepath.Join(dir, cluster+"-cluster.key")
+	_, _ = rand.Read(key) // never fails
+	if err := os.WriteFile(keyFile, []byte(hex.EncodeToString(key)+"\n"), 0o600); err != nil {
 		return nil, err
 	}
 	var gossip []string
 	for i := range nodes {
-		gossip = append(gossip, addresses[3*i+2])
+		gossip = append(gossip, addresses[ports*i+2])
 	}
 	list := make([]*node, nodes)
 	for i := range list {
-		name := fmt.Sprintf("node%d", i+1)
+		name := cluster + strconv.Itoa(i+1)
 		list[i] = &node{
-			Node: process.New(name, "http://"+addresses[3*i], filepath.Join(dir, name+".log")),
-			env:  append(cleanEnv(), "WEIR_ROOT_KEY="+rootToken, "WEIR_SHUTDOWN_DELAY=0"),
+			Node: process.New(name, "http://"+addresses[ports*i], filepath.Join(dir, name+".log")),
+			env:  append(cleanEnv(), "WEIR_ROOT_KEY="+t.root, "WEIR_SHUTDOWN_DELAY=0"),
 			args: []string{
-				binary, "serve", "--node-id", name, "--data", filepath.Join(dir, name),
-				"--listen", addresses[3*i], "--cluster-listen", addresses[3*i+1], "--gossip-listen", addresses[3*i+2],
+				t.Binary, "serve", "--node-id", name, "--data", filepath.Join(dir, name),
+				"--listen", addresses[ports*i], "--cluster-listen", addresses[ports*i+1], "--gossip-listen", addresses[ports*i+2],
 				"--join", strings.Join(gossip, ","), "--bootstrap-expect", strconv.Itoa(nodes),
 				"--cluster-key-file", keyFile, "--log-format", "text",
 			},
+		}
+		if t.Federation {
+			list[i].args = append(list[i].args, "--federation-listen", addresses[ports*i+3], "--outbound-allow", "127.0.0.1/32")
 		}
 	}
 	return list, nil

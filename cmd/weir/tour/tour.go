@@ -1,4 +1,4 @@
-// Package tour demonstrates the main features on a cluster of three local processes, and fails if
+// Package tour demonstrates the main features on clusters of three local processes, and fails if
 // one of them does not work.
 package tour
 
@@ -11,11 +11,14 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/internal/process"
 )
 
 // Config configures the tour.
@@ -25,6 +28,10 @@ type Config struct {
 	Out    io.Writer
 	// Color enables colors in the output.
 	Color bool
+	// Federation selects the tour of two connected clusters.
+	Federation bool
+	// Keep leaves the nodes running after the last step, until the context ends.
+	Keep bool
 	// Dial returns a runner for an endpoint.
 	Dial func(remote.Endpoint) (op.Runner, error)
 }
@@ -44,6 +51,9 @@ type tour struct {
 	nodes []*node
 	root  string
 	state
+	// partner is the second cluster of the federation tour.
+	partner *tour
+	link
 }
 
 // Run runs the tour. It always stops the nodes and removes their data.
@@ -54,19 +64,29 @@ func Run(ctx context.Context, cfg Config) (err error) {
 	}
 	t := &tour{Config: cfg, root: newToken()}
 	defer func() {
-		for _, n := range t.nodes {
+		for _, n := range t.all() {
 			_ = n.Stop() // the steps have reported failures
 		}
 		err = errors.Join(err, os.RemoveAll(dir))
 	}()
-	key := make([]byte, 32)
-	_, _ = rand.Read(key) // never fails
-	if t.nodes, err = newNodes(cfg.Binary, dir, t.root, key); err != nil {
+	title, steps, clusters := "three nodes", story, map[string]*tour{"node": t}
+	if cfg.Federation {
+		t.partner = &tour{Config: cfg, root: newToken()}
+		title, steps, clusters = "two clusters", federationStory, map[string]*tour{"acme": t, "beta": t.partner}
+	}
+	addresses, err := process.FreeAddresses(len(clusters) * nodes * ports)
+	if err != nil {
 		return err
 	}
+	for name, c := range clusters {
+		if c.nodes, err = c.newNodes(dir, name, addresses); err != nil {
+			return err
+		}
+		addresses = addresses[nodes*ports:]
+	}
 	began := time.Now()
-	t.print("Weir: a tour with three nodes on this machine\n")
-	for i, s := range story {
+	t.print("Weir: a tour with %s on this machine\n", title)
+	for i, s := range steps {
 		t.print("\n%s\n%s\n", t.bold(fmt.Sprintf("%2d  %s", i+1, s.title)), t.dim(indent(s.text)))
 		if err := t.runStep(ctx, s); err != nil {
 			if ctx.Err() != nil {
@@ -77,6 +97,36 @@ func Run(ctx context.Context, cfg Config) (err error) {
 		}
 	}
 	t.print("\n%s in %s\n", t.bold("All checks passed"), seconds(time.Since(began)))
+	if cfg.Keep {
+		return t.keep(ctx, dir)
+	}
+	return nil
+}
+
+// all returns the nodes of both clusters.
+func (t *tour) all() []*node {
+	if t.partner == nil {
+		return t.nodes
+	}
+	return slices.Concat(t.nodes, t.partner.nodes)
+}
+
+// keep prints how to call the clusters, and waits for the end of the context.
+func (t *tour) keep(ctx context.Context, dir string) error {
+	t.print("\nThe nodes run until you press Ctrl-C. To call them as administrator in another terminal:\n")
+	for _, c := range []*tour{t, t.partner} {
+		if c == nil {
+			continue
+		}
+		name := strings.TrimSuffix(c.nodes[0].Name, "1")
+		file := filepath.Join(dir, name+"-root.key")
+		if err := os.WriteFile(file, []byte(c.root+"\n"), 0o600); err != nil {
+			return err
+		}
+		t.print("    weir login --name tour-%s --server %s --token-file %s\n", name, c.nodes[0].URL, file)
+		t.print("    or open %s/console and sign in with the API key in that file\n", c.nodes[0].URL)
+	}
+	<-ctx.Done()
 	return nil
 }
 
@@ -93,7 +143,7 @@ func (e *StepError) Error() string { return fmt.Sprintf("step %d, %s: %v", e.Num
 
 // printLogs prints the end of the logs of all nodes.
 func (t *tour) printLogs() {
-	for _, n := range t.nodes {
+	for _, n := range t.all() {
 		if words := strings.TrimSpace(n.Tail()); words != "" {
 			t.print("\n%s\n%s\n", t.bold(n.Name+", end of its log"), t.dim(indent(words)))
 		}

@@ -13,7 +13,7 @@ import (
 
 // lasting matches the verbs of commands that end, remove or give away something. Other commands that
 // a rollback cannot undo, such as a login, are harmless.
-var lasting = regexp.MustCompile(`(^|_)(adopt|archive|compact|decline|disable|prune|raise|recovery|release|remove|retention|revoke|rotate)(_|$)`)
+var lasting = regexp.MustCompile(`(^|_)(adopt|archive|compact|decline|disable|prune|raise|recovery|reject|release|remove|retention|revoke|rotate)(_|$)`)
 
 // needsConfirmation reports whether a command asks for confirmation on a terminal: those with a
 // permanent effect, and those that archive an entity.
@@ -32,9 +32,5 @@ func (v *verb) confirm(c *cobra.Command, args []string) error {
 		effect = "To undo it: " + v.op.Undo.By()
 	}
 	what := output.Clean(strings.Join(append([]string{c.CommandPath()}, args...), " "))
-	answer, err := terminal.Ask(c, effect+".\nRun "+what+"? [y/N] ")
-	if text := strings.ToLower(strings.TrimSpace(string(answer))); err == nil && text != "y" && text != "yes" {
-		return terminal.ErrCancelled
-	}
-	return err
+	return terminal.Confirm(c, effect+".\nRun "+what+"?")
 }

@@ -30,6 +30,22 @@ type input struct {
 // clearFlag is the flag that removes the value of a field. A value such as null would be ambiguous.
 type clearFlag struct{ of *input }
 
+// cleared returns the value that the clearFlag of a field sends, and its help; "" if it has no such flag.
+func cleared(f *op.Field) (value, help string) {
+	switch {
+	case f.Patch:
+		return "null", "remove the value"
+	case listsTerms(f):
+		return "[]", "no types at all"
+	}
+	return "", ""
+}
+
+// listsTerms reports whether a field lists the object types of a connector, for which an empty list differs from none.
+func listsTerms(f *op.Field) bool {
+	return f.Form == op.FormArray && (f.Name == "send" || f.Name == "receive")
+}
+
 // String implements pflag.Value.
 func (clearFlag) String() string { return "" }
 
@@ -106,7 +122,7 @@ func (in *input) Set(text string) error {
 // splitsAtCommas reports whether a list contains ids, permissions, types or similar words, and not
 // free texts.
 func splitsAtCommas(f *op.Field) bool {
-	return f.Elem.Form == op.FormString && (f.Elem.Name != "string" || len(f.Enum) > 0 || f.Name == "event_types" || f.Name == "target_types")
+	return f.Elem.Form == op.FormString && (f.Elem.Name != "string" || len(f.Enum) > 0 || slices.Contains([]string{"event_types", "target_types", "channels", "names"}, f.Name) || listsTerms(f))
 }
 
 // items returns the content of a JSON array without its brackets, and any other value unchanged.
@@ -219,7 +235,8 @@ func (v *verb) input(args []string, r *record) ([]byte, error) {
 		case in.cleared && in.json != nil:
 			return nil, &failure.UsageError{Key: "--clear-" + sample.Word(in.field.Name), Problem: "cannot be combined with a value", Fix: "use one of them"}
 		case in.cleared:
-			add(in.field.Name, []byte("null"))
+			none, _ := cleared(in.field)
+			add(in.field.Name, []byte(none))
 		case in.json != nil:
 			add(in.field.Name, in.json)
 		case written:

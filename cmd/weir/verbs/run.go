@@ -42,7 +42,7 @@ func (v *verb) run(c *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	feeds := &feedOpener{runner, v.target, endpoint, call.RequestID}
+	feeds := &feedOpener{v.target.Renewing(v.target.Patient(runner), endpoint), call.RequestID}
 	runner = withSettings(runner, v.op)
 	call.Token = endpoint.Token
 	r := &resolver{verb: v, records: records, now: time.Now()}
@@ -90,6 +90,9 @@ func (v *verb) once(ctx context.Context, c *cobra.Command, runner op.Runner, cal
 		return err
 	}
 	Warn(c, reply)
+	if v.printer != nil && call.Items == nil {
+		return v.printer(c, reply.Output)
+	}
 	err = Show(c.OutOrStdout(), v.target.Output, reply, v.columns()...)
 	if err != nil && (v.op.Kind != op.KindCommand || !errors.Is(err, output.ErrNoID)) { // the command has succeeded
 		return err
@@ -131,7 +134,12 @@ func Warn(c *cobra.Command, reply *op.Reply) {
 }
 
 // columns returns the columns that tables of the output show by default.
-func (v *verb) columns() []string { return v.op.Output.Row().Columns }
+func (v *verb) columns() []string {
+	if jobs, ok := v.op.Output.Field("jobs"); ok && jobs.Form == op.FormArray {
+		return jobs.Elem.Columns
+	}
+	return v.op.Output.Row().Columns
+}
 
 // Show prints a response in a format; see output.Show.
 func Show(w io.Writer, f output.Format, reply *op.Reply, columns ...string) error {

@@ -7,7 +7,6 @@ import (
 
 	"github.com/weir-store/weir/client"
 	"github.com/weir-store/weir/cmd/weir/output"
-	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/core/op"
 )
 
@@ -31,22 +30,14 @@ func (v *verb) tail(c *cobra.Command, runner op.Runner, call *op.Call) error {
 	return nil
 }
 
-// feedOpener opens feeds within the timeout of a call. It renews the access token, which a
-// feed can outlast.
+// feedOpener gives all attempts to open a feed the same request ID.
 type feedOpener struct {
 	runner    op.Runner
-	target    *remote.Target
-	endpoint  remote.Endpoint
 	requestID string
 }
 
 // Run implements op.Runner.
-func (o *feedOpener) Run(ctx context.Context, call *op.Call) (_ *op.Reply, err error) {
-	if o.endpoint, err = o.target.Renew(o.endpoint); err != nil {
-		return nil, err
-	}
-	ctx, cancel := o.target.Context(ctx)
-	defer cancel()
-	call.Token, call.RequestID = o.endpoint.Token, o.requestID
+func (o *feedOpener) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
+	call.RequestID = o.requestID
 	return o.runner.Run(ctx, call)
 }

@@ -47,6 +47,16 @@ func Command(o *op.Operation, target *remote.Target) *cobra.Command {
 	return newVerb(o, target).command
 }
 
+// Printer prints the output of a successful call. Its error is that of the command.
+type Printer func(c *cobra.Command, output op.JSON) error
+
+// Printing returns the command of one operation with its own printer.
+func Printing(o *op.Operation, target *remote.Target, printer Printer) *cobra.Command {
+	v := newVerb(o, target)
+	v.printer = printer
+	return v.command
+}
+
 // Shown reports whether an operation has a command.
 func Shown(o *op.Operation) bool {
 	return !o.Internal() && o.Path != "" && (o.Kind != op.KindStream || o.Feed != nil)
@@ -66,6 +76,7 @@ type verb struct {
 	command *cobra.Command
 	path    []*op.Field
 	inputs  []*input
+	printer Printer
 
 	at, consistency, key, ifMatch, file string
 	all, watch, yes, ended              bool
@@ -97,8 +108,8 @@ func newVerb(o *op.Operation, target *remote.Target) *verb {
 			flag.NoOptDefVal = "true"
 		}
 		v.completeFlag(field)
-		if field.Patch {
-			v.command.Flags().VarPF(clearFlag{in}, "clear-"+sample.Word(field.Name), "", "remove the value").NoOptDefVal = "true"
+		if _, help := cleared(field); help != "" {
+			v.command.Flags().VarPF(clearFlag{in}, "clear-"+sample.Word(field.Name), "", help).NoOptDefVal = "true"
 		}
 	}
 	v.commonFlags()

@@ -105,7 +105,13 @@ func (d *dependencies) object(id urn.ID) {
 		}
 	}
 	reached := reachedBy(d.view, d.subject)
-	tenancy.Shares(d.view, id).Each(func(p *tenancy.Projection) bool {
+	eachShare(d.view, id, "", func(p *tenancy.Projection) bool {
+		if sends(d.subject, p) {
+			org, _ := tenancy.OrgOf(d.view, p.ScopeID)
+			d.add(p.ID, p.ScopeID, org)
+			d.rules(rules.TargetScope, string(p.ScopeID))
+			d.rules(rules.TargetConnector, string(d.subject.WithPrefix(urn.PrefixConnector)))
+		}
 		for _, m := range reached[p.ScopeID] {
 			d.add(p.ID, m.ID)
 			d.rules(rules.TargetScope, string(p.ScopeID))

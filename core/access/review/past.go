@@ -106,7 +106,10 @@ func (s *pastSources) first(principal urn.ID) way {
 		return first
 	}
 	reached := reachedBy(s.v.Now, principal)
-	tenancy.Shares(s.v.Now, s.object).Each(func(p *tenancy.Projection) bool {
+	eachShare(s.v.Now, s.object, "", func(p *tenancy.Projection) bool {
+		if sends(principal, p) {
+			consider(way{stage: stageMember, scope: p.ScopeID})
+		}
 		for _, m := range reached[p.ScopeID] {
 			if s.lived(m) {
 				consider(way{stage: stageMember, scope: p.ScopeID, id: m.ID})

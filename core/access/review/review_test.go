@@ -18,6 +18,7 @@ import (
 	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/access/review"
 	"github.com/weir-store/weir/core/audit"
+	"github.com/weir-store/weir/core/compliance"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -77,6 +78,13 @@ var changes = []string{
 	`rollback.create {"entry_id":"$entry"}`,
 	`rollback.create {"entry_id":"$entry"}`,
 	`wait {}`,
+	`connector:hide`,
+	`connector:show`,
+	`connector:suspend`,
+	`connector:resume`,
+	`connector:receive`,
+	`connector:withdraw`,
+	`root:rule.bind {"id":"$rule","target_type":"connector","target_id":"$connector"}`,
 }
 
 // world is a store in which a few principals share objects at random.
@@ -91,13 +99,17 @@ type world struct {
 	known map[string][]string
 	// expiries are the times at which memberships may expire.
 	expiries []state.Time
+	// connector is nil in worlds without one. imported is the only object that it receives.
+	connector *testkit.Importer
+	imported  urn.ID
 }
 
 var kinds = map[string]string{"scp": "scope", "org": "org", "obj": "object", "tup": "tuple", "rul": "rule", "mem": "membership", "svc": "group", "rel": "relationship"}
 
 func newWorld(t *testing.T, seed uint64) *world {
 	t.Helper()
-	w := &world{Solo: testkit.New(t), Rand: rand.New(rand.NewPCG(seed, 1)), t: t, runners: map[string]op.Runner{}, known: map[string][]string{
+	solo, script := testkit.NewScripted(t)
+	w := &world{Solo: solo, Rand: rand.New(rand.NewPCG(seed, 1)), t: t, runners: map[string]op.Runner{}, known: map[string][]string{
 		"role": {"owner", "admin", "editor", "viewer", "guest"}, "lower": {"admin", "viewer"}, "slug": {"one", "two"},
 	}}
 	for i := range 4 {
@@ -118,7 +130,43 @@ func newWorld(t *testing.T, seed uint64) *world {
 	} {
 		w.change(text)
 	}
+	if seed%2 == 1 {
+		w.connect(script)
+	}
 	return w
+}
+
+// connect adds a connector whose lease does not end.
+func (w *world) connect(script *testkit.Script) {
+	for _, user := range w.known["user"] {
+		w.change(fmt.Sprintf(`org.add_member {"id":"$org","usr_id":%q,"role":"viewer"}`, user))
+	}
+	c := script.NewImporter(urn.ID(w.known["org"][0]), urn.ID(w.known["user"][0]))
+	c.Lease(1000 * time.Hour)
+	w.change(fmt.Sprintf(`scope.project {"id":%q,"object_id":"$object"}`, c.Outgoing))
+	w.change(fmt.Sprintf(`scope.add_member {"id":%q,"principal_id":"$group","role":"guest"}`, c.Incoming))
+	w.connector, w.imported = c, c.Receive("", "note", 1, `{}`)
+	w.known["connector"], w.known["service"] = []string{string(c.ID)}, []string{string(c.PrincipalID)}
+	w.known["scope"] = append(w.known["scope"], string(c.Outgoing), string(c.Incoming))
+	w.known["object"] = append(w.known["object"], string(w.imported))
+}
+
+// changeConnector makes a change that the partner or the connector would cause.
+func (w *world) changeConnector(name string) {
+	c := w.connector
+	if c == nil {
+		return
+	}
+	switch w.done = append(w.done, name); name {
+	case "hide", "show":
+		c.Hide(name == "hide")
+	case "suspend", "resume":
+		c.Set(name == "suspend", false)
+	case "receive":
+		c.Receive(w.imported, "note", 1, `{}`)
+	case "withdraw":
+		c.Withdraw(w.imported)
+	}
 }
 
 var seeds = flag.Uint64("seeds", 30, "number of random worlds for each test")
@@ -141,6 +189,10 @@ var placeholder = regexp.MustCompile(`\$[a-z]+`)
 
 // change makes a change, which may be refused.
 func (w *world) change(text string) {
+	if name, ok := strings.CutPrefix(text, "connector:"); ok {
+		w.changeConnector(name)
+		return
+	}
 	missing := false
 	text = placeholder.ReplaceAllStringFunc(text, func(name string) string {
 		if name == "$soon" {
@@ -248,11 +300,12 @@ func (w *world) compareWho(at string) {
 		for _, r := range all[review.Reader](w, review.Readers.Name, map[string]any{"id": object}, at) {
 			got = append(got, string(r.PrincipalID)+" "+r.Level.String())
 		}
-		for _, user := range slices.Concat([]string{"root"}, w.known["group"], w.known["user"]) {
+		for _, user := range slices.Concat([]string{"root"}, w.known["service"], w.known["group"], w.known["user"]) {
 			if v := w.check(user, object, at); v.Allowed {
 				want = append(want, user+" "+v.Level.String())
 			}
 		}
+		slices.Sort(want)
 		if slices.Sort(got); !slices.Equal(got, want) {
 			w.t.Errorf("%s at %q can be read by %q, who gave %q", object, at, want, got)
 		}
@@ -268,6 +321,20 @@ func TestWhoAgreesWithCheck(t *testing.T) {
 		last := w.Engine.Published()
 		w.compareWho("")
 		w.compareWho(strconv.FormatUint(last-w.Uint64N(last/2), 10))
+	})
+}
+
+// Decisions and lists agree with the independent computation of the compliance check.
+func TestDecisionsAgreeWithCompliance(t *testing.T) {
+	worlds(t, func(w *world) {
+		for range 60 {
+			w.change(w.pick(changes))
+		}
+		for _, r := range ask[op.Page[compliance.Result]](w, compliance.Run.Name, compliance.RunInput{Checks: "decision_agreement"}, "").Items {
+			if r.Outcome != compliance.Passed {
+				w.t.Errorf("%+v", r)
+			}
+		}
 	})
 }
 
@@ -347,7 +414,7 @@ func TestReadersOfPeriodAgreeWithCheck(t *testing.T) {
 			moments = moments[1:]
 		}
 		var want, got []string
-		for _, user := range slices.Concat(w.known["group"], w.known["user"]) {
+		for _, user := range slices.Concat(w.known["service"], w.known["group"], w.known["user"]) {
 			since, level := state.Time(0), op.None
 			for _, m := range moments {
 				switch v := w.check(user, object, m.at); {

@@ -15,13 +15,14 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
-// way identifies one path by which a principal has access to an object: ownership, a tuple, or a
-// membership that reaches a scope which the object is shared into.
+// way identifies one path by which a principal has access to an object: ownership, a tuple, a membership
+// that reaches a scope which the object is shared into, or a connector that sends it. An import counts
+// as shared into its incoming scope.
 type way struct {
 	stage stage
 	// scope is the scope that the object is shared into.
 	scope urn.ID
-	// id is the tuple or the membership.
+	// id is the tuple or the membership; empty for a connector.
 	id urn.ID
 }
 
@@ -172,18 +173,33 @@ func (s *sources) shares(p path) {
 			return
 		}
 	}
-	rows := tenancy.SharesAfter(s.view, s.object, last)
-	defer rows.Close()
-	for rows.Next() {
-		into := rows.Row()
-		at := start.then(into.ScopeID)
-		if !s.visit(at, candidate{}) {
-			return
+	eachShare(s.view, s.object, last, func(into *tenancy.Projection) bool {
+		at, c := start.then(into.ScopeID), candidate{}
+		if into.Outgoing {
+			c = candidate{into.ScopeID.WithPrefix(urn.PrefixService), way{stage: stageMember, scope: into.ScopeID}}
 		}
-		if h, ok := tenancy.Find(s.view, into.ScopeID); ok && (into.Live() || s.past != nil) && !s.scope(at, into.ScopeID, h, nil) {
-			return
+		if !s.visit(at, c) {
+			return false
 		}
+		h, ok := tenancy.Find(s.view, into.ScopeID)
+		return !ok || !into.Live() && s.past == nil || s.scope(at, into.ScopeID, h, nil)
+	})
+}
+
+// eachShare calls fn with the projections of an object after a scope, until it returns false. For an
+// import, it calls fn with a projection into the incoming scope that has no ID.
+func eachShare(v state.View, object, after urn.ID, fn func(p *tenancy.Projection) bool) {
+	h, ok := objects.Find(v, object)
+	if !ok || !h.IsImport() {
+		tenancy.SharesAfter(v, object, after).Each(fn)
+	} else if scope, ok := tenancy.IncomingOf(v, h.OwnerID); ok && after == "" {
+		fn(&tenancy.Projection{ScopeID: scope.ID, ObjectID: object, Status: tenancy.StatusActive})
 	}
+}
+
+// sends reports whether a projection is into the outgoing scope of a connector's principal.
+func sends(principal urn.ID, p *tenancy.Projection) bool {
+	return p.Outgoing && p.ScopeID.WithPrefix(urn.PrefixService) == principal
 }
 
 // scope searches the members of a scope and of those below it, after a position in it. The object is

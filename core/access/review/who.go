@@ -89,7 +89,7 @@ func (in *WhoInput) readers(v *op.View, start path) op.Page[Reader] {
 	var items []Reader
 	var next op.Cursor
 	seen := 0
-	r := op.Request{Action: "read", Target: op.Object(in.ID), Need: op.Read, Time: v.At, Environment: v.Trace.EnvironmentID}
+	r := op.Request{Action: "read", Target: op.Object(in.ID), Need: op.Read, Time: v.At, Past: v.Past(), Environment: v.Trace.EnvironmentID}
 	search := sources{view: v.View, at: v.At, object: in.ID}
 	search.visit = func(p path, c candidate) bool {
 		seen++

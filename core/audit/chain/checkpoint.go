@@ -36,37 +36,45 @@ var errCheckpoint = errors.New("chain: the signed text is not a checkpoint of th
 // Open verifies a signed checkpoint with the verifier key of its log. The name of the key
 // must be the origin.
 func Open(signed []byte, verifierKey string) (*Checkpoint, error) {
+	n, err := openNote(signed, verifierKey)
+	if err != nil {
+		return nil, err
+	}
+	c, err := parseCheckpoint(n.Text)
+	if err != nil || c.Origin != n.Sigs[0].Name {
+		return nil, errCheckpoint
+	}
+	return c, nil
+}
+
+// openNote verifies a signed note. Its only verified signature is that of the key.
+func openNote(signed []byte, verifierKey string) (*note.Note, error) {
 	verifier, err := note.NewVerifier(verifierKey)
 	if err != nil {
 		return nil, fmt.Errorf("chain: verifier key: %w", err)
 	}
 	n, err := note.Open(signed, note.VerifierList(verifier))
 	if err != nil {
-		return nil, fmt.Errorf("chain: checkpoint: %w", err)
+		return nil, fmt.Errorf("chain: signed note: %w", err)
 	}
-	c, err := parseCheckpoint(n.Text)
-	if err != nil || c.Origin != verifier.Name() {
-		return nil, errCheckpoint
-	}
-	return c, nil
+	return n, nil
 }
 
-// parseCheckpoint parses the signed text of a checkpoint.
+// signatureLine returns a line of a signed note for the name of a key and a signature in base64.
+func signatureLine(name, signature string) string { return "— " + name + " " + signature + "\n" }
+
+// parseCheckpoint parses the signed text of a checkpoint without extension lines.
 func parseCheckpoint(text string) (*Checkpoint, error) {
 	lines := strings.SplitN(text, "\n", 4)
 	if len(lines) != 4 || lines[3] != "" {
 		return nil, errCheckpoint
 	}
-	c := &Checkpoint{Origin: lines[0]}
-	root, err := base64.StdEncoding.DecodeString(lines[2])
-	if err != nil || len(root) != len(c.Root) {
+	size, isSize := parseSize(lines[1])
+	root, isHash := parseHash(lines[2])
+	if !isSize || !isHash {
 		return nil, errCheckpoint
 	}
-	c.Root = [32]byte(root)
-	if c.Size, err = strconv.ParseUint(lines[1], 10, 53); err != nil || c.Text() != text {
-		return nil, errCheckpoint
-	}
-	return c, nil
+	return &Checkpoint{Origin: lines[0], Size: size, Root: root}, nil
 }
 
 // Key is the private key of a log. It is stored in the cluster's keyring, never in the
@@ -98,8 +106,10 @@ func (k *Key) VerifierKey() string {
 }
 
 // Sign returns the checkpoint as a signed note.
-func (k *Key) Sign(c *Checkpoint) ([]byte, error) {
-	signed, err := note.Sign(&note.Note{Text: c.Text()}, signer{k})
+func (k *Key) Sign(c *Checkpoint) ([]byte, error) { return k.sign(c.Text()) }
+
+func (k *Key) sign(text string) ([]byte, error) {
+	signed, err := note.Sign(&note.Note{Text: text}, signer{k})
 	if err != nil {
 		return nil, fmt.Errorf("chain: sign: %w", err)
 	}
@@ -107,7 +117,7 @@ func (k *Key) Sign(c *Checkpoint) ([]byte, error) {
 }
 
 // signer implements note.Signer. It is separate from Key so that Key can only sign
-// checkpoints.
+// checkpoints and successions.
 type signer struct{ key *Key }
 
 func (s signer) Name() string                     { return s.key.name }

@@ -41,8 +41,7 @@ func ParseWitness(verifierKey string) (*Witness, error) {
 	if err != nil || len(raw) == 0 || name == "" || strings.ContainsAny(name, " \n") {
 		return nil, errWitness
 	}
-	sum := sha256.Sum256(append([]byte(name+"\n"), raw...))
-	w := &Witness{name: name, hash: binary.BigEndian.Uint32(sum[:])}
+	w := &Witness{name: name, hash: keyHash(name, raw)}
 	if given, err := strconv.ParseUint(hash, 16, 32); err != nil || len(hash) != 8 || given != uint64(w.hash) {
 		return nil, errWitness
 	}
@@ -57,6 +56,12 @@ func ParseWitness(verifierKey string) (*Witness, error) {
 		return nil, errWitness
 	}
 	return w, nil
+}
+
+// keyHash returns the ID of a key in signature lines. The key has its type as prefix.
+func keyHash(name string, key []byte) uint32 {
+	sum := sha256.Sum256(append([]byte(name+"\n"), key...))
+	return binary.BigEndian.Uint32(sum[:])
 }
 
 // PostQuantum reports whether the key is an ML-DSA-44 key.
@@ -132,5 +137,5 @@ func (w *Witness) Cosigned(signed []byte, lines string) (Cosignature, error) {
 	if at == 0 && w.PostQuantum() {
 		return Cosignature{}, errors.New("chain: the cosignature has no time, so it does not state that the checkpoint was the newest")
 	}
-	return Cosignature{Line: "— " + s.Name + " " + s.Base64 + "\n", Time: at}, nil
+	return Cosignature{Line: signatureLine(s.Name, s.Base64), Time: at}, nil
 }

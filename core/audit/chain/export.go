@@ -118,6 +118,10 @@ type Export struct {
 	To uint64
 	// Progress, if set, is called regularly with the sequence of the last entry.
 	Progress func(sequence uint64)
+	// OnSegment and OnEntry, if set, receive the parts and their entries in order. They are
+	// verified only once the report is valid. OnEntry must not keep its argument.
+	OnSegment func(*Segment)
+	OnEntry   func(entry []byte)
 }
 
 const progressEvery = 1 << 14
@@ -206,6 +210,9 @@ func (s *exportScan) entry(line []byte) {
 	if !s.verifier.Add(line) {
 		return
 	}
+	if s.export.OnEntry != nil {
+		s.export.OnEntry(line)
+	}
 	at := s.verifier.At().Size
 	if s.checkpoint != nil && at == s.checkpoint.Size && s.verifier.Match(s.checkpoint.Root, Signed) {
 		s.signed = at
@@ -229,6 +236,9 @@ func (s *exportScan) open(line []byte) {
 	if !ok || g.Format != ExportFormat || g.From == 0 || g.To < g.From-1 || len(g.Peaks) != bits.OnesCount64(g.From-1) {
 		s.verifier.fail(next, Malformed)
 		return
+	}
+	if s.export.OnSegment != nil {
+		s.export.OnSegment(g)
 	}
 	if g.Picked != nil && !s.begun {
 		s.segment, s.checkpoint = g, nil

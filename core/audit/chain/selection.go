@@ -55,6 +55,9 @@ func (s *exportScan) addSelected(kind lineKind, line []byte) {
 		s.verifier.fail(sequence, Changed)
 		return
 	}
+	if s.export.OnEntry != nil {
+		s.export.OnEntry(entry)
+	}
 	if s.selected.count == 0 {
 		s.selected.first = sequence
 	}

@@ -1,5 +1,5 @@
 // Package witness stores the witnesses that cosign the checkpoints of the audit trail, and
-// their cosignatures.
+// their cosignatures. It also makes the cluster a witness of other logs.
 package witness
 
 import (
@@ -51,11 +51,21 @@ type Cosignature struct {
 	Line        string     `cbor:"4,keyasint"`
 	Time        uint64     `cbor:"5,keyasint"`
 	StoredAt    state.Time `cbor:"6,keyasint"`
+	// Partner is set if the witness is the partner of a connector. Witness is then the name of its key.
+	Partner bool `cbor:"7,keyasint,omitempty"`
+}
+
+// key returns the key of the row. Partners choose their names, so a name does not identify them.
+func (c *Cosignature) key() key.Key {
+	if c.Partner {
+		return state.Key(key.AuditCosignature, c.Size, string(c.Witness), c.VerifierKey)
+	}
+	return state.Key(key.AuditCosignature, c.Size, string(c.Witness))
 }
 
 var cosignatures = state.NewTable(state.Spec[Cosignature]{
 	Space:      key.AuditCosignature,
-	Key:        func(c *Cosignature) key.Key { return state.Key(key.AuditCosignature, c.Size, string(c.Witness)) },
+	Key:        (*Cosignature).key,
 	References: func(c *Cosignature, to func(key.Key)) { to(state.Key(key.AuditCheckpoint, c.Size)) },
 	Trail:      true,
 })

@@ -15,8 +15,8 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
-// manageable reports whether the caller owns the endpoint or administers its scope.
-func (e *Endpoint) manageable(v *op.View) bool {
+// Manageable reports whether the caller owns the endpoint or administers its scope.
+func (e *Endpoint) Manageable(v *op.View) bool {
 	if org := v.OrgID(); org != "" && org != cmp.Or(e.OrgID, op.Personal) {
 		return false
 	}
@@ -26,7 +26,7 @@ func (e *Endpoint) manageable(v *op.View) bool {
 // findManaged returns the current state of an endpoint that the caller can manage.
 func findManaged(v *op.View, action string, id urn.ID) (*Endpoint, error) {
 	e, ok := Find(v.Now, id)
-	if !ok || !e.manageable(v) {
+	if !ok || !e.Manageable(v) {
 		return nil, system.MissingTarget(v, action, op.Target{Entity: Entity, ID: id})
 	}
 	return e, nil
@@ -65,6 +65,9 @@ func (e *Endpoint) denied(action string, f *fault.Fault) error {
 func (e *Endpoint) setURL(tx *op.Tx, action, url string) error {
 	if f := mayListEvents(tx.View()).Fault(op.None); f != nil {
 		return e.denied(action, f)
+	}
+	if err := apikey.RefuseLeased(tx, action, op.Target{Entity: Entity, ID: e.ID}); err != nil {
+		return err
 	}
 	e.URL, e.Restrictions, e.OnlyOrg = url, apikey.RestrictionsOf(tx), cmp.Or(tx.View().OrgID(), e.OnlyOrg)
 	return nil

@@ -51,7 +51,15 @@ var (
 	undelivered = state.NewTable(state.Spec[undeliveredEvent]{Space: key.WebhookDelivery, Key: (*undeliveredEvent).key})
 )
 
-func (u *undeliveredEvent) key() key.Key { return state.Key(key.WebhookDelivery, u.Endpoint, u.Event) }
+func (u *undeliveredEvent) key() key.Key { return undeliveredKey(u.Endpoint, u.Event) }
+
+func undeliveredKey(endpoint, event urn.ID) key.Key {
+	event, number := event.CutNumber()
+	if number == 0 {
+		return state.Key(key.WebhookDelivery, endpoint, event)
+	}
+	return state.Key(key.WebhookDelivery, endpoint, event, number)
+}
 
 func undeliveredOf(v state.View, endpoint urn.ID) *state.Rows[undeliveredEvent] {
 	return undelivered.Scan(v, state.After("", key.WebhookDelivery, endpoint))

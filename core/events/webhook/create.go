@@ -83,6 +83,11 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, WithSecret]{
 // check them.
 func normalize(url *string, eventTypes, targetTypes []string) *fault.Fault {
 	*url = cmp.Or(strings.TrimSpace(*url), *url)
+	return NormalizeFilters(eventTypes, targetTypes)
+}
+
+// NormalizeFilters checks the members event_types and target_types of an input, and converts them in place.
+func NormalizeFilters(eventTypes, targetTypes []string) *fault.Fault {
 	for i, t := range eventTypes {
 		if eventTypes[i] = strings.TrimSpace(t); !events.CheckType(eventTypes[i]) {
 			return invalid("/event_types/"+strconv.Itoa(i), "unknown-event-type", "is not an event type; GET /v1/events/types lists them")

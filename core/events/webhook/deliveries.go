@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/outbox"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
@@ -23,7 +24,7 @@ const (
 
 // Delivery is one event for one endpoint.
 type Delivery struct {
-	EventID       urn.ID     `json:"event_id" doc:"the event, which is also the header webhook-id"`
+	EventID       urn.ID     `json:"event_id" doc:"the event or the notification, which is also the header webhook-id"`
 	EventType     string     `json:"event_type" doc:"its type"`
 	Status        string     `json:"status" doc:"delivered, waiting, dead, or suppressed if the owner had no access"`
 	NextAttemptAt state.Time `json:"next_attempt_at,omitempty" doc:"the earliest time of the next retry"`
@@ -39,23 +40,27 @@ func (Delivery) Columns() []string {
 type DeliveriesInput struct {
 	ID      urn.ID `json:"id" op:"path,id=whk" doc:"ID of the webhook"`
 	Status  string `json:"status,omitempty" op:"query,enum=delivered|waiting|dead|suppressed" doc:"only deliveries with this status"`
-	EventID urn.ID `json:"event_id,omitempty" op:"query,id=evt" doc:"only the delivery of this event"`
+	EventID urn.ID `json:"event_id,omitempty" op:"query,id=evt|ntf" doc:"only the delivery of this event or notification"`
 	op.Paging
 }
 
 // Deliveries lists the deliveries of an endpoint.
 var Deliveries = op.NewQuery(Ops, op.Spec[DeliveriesInput, op.Page[Delivery]]{
 	Name:    "deliveries",
+	Schema:  2,
 	Summary: "List the recent deliveries of a webhook with their attempts, newest event first.",
 	Doc: "For its owner and the administrators of its scope. Up to 5,000 undelivered events are kept, each with its last attempt. " +
 		"Other attempts are listed for up to 7 days; under load, only the newest ones. Events that you could never see are omitted.",
-	Route:    "GET /v1/webhooks/{id}/deliveries",
-	Cost:     5,
-	Access:   op.Anyone[DeliveriesInput]("list"),
-	Faults:   []fault.Code{fault.NotFound, fault.InvalidCursor},
-	Example:  DeliveriesInput{ID: exampleID},
-	Result:   op.NewPage([]Delivery{{exampleEvent, "object.updated", Delivered, 0, []Attempt{{Attempt: 1, StartedAt: exampleTime, DurationMS: 12, Status: 204}}}}, ""),
-	Validate: func(in *DeliveriesInput) *fault.Fault { return in.CheckCursor(events.Prefix) },
+	Route:   "GET /v1/webhooks/{id}/deliveries",
+	Cost:    5,
+	Access:  op.Anyone[DeliveriesInput]("list"),
+	Faults:  []fault.Code{fault.NotFound, fault.InvalidCursor},
+	Example: DeliveriesInput{ID: exampleID},
+	Result:  op.NewPage([]Delivery{{exampleEvent, "object.updated", Delivered, 0, []Attempt{{Attempt: 1, StartedAt: exampleTime, DurationMS: 12, Status: 204}}}}, ""),
+	Validate: func(in *DeliveriesInput) *fault.Fault {
+		event, _ := urn.ID(in.Cursor).CutNumber()
+		return op.Paging{Cursor: string(event)}.CheckCursor(events.Prefix, urn.PrefixNotification)
+	},
 }, func(v *op.View, in DeliveriesInput) (op.Page[Delivery], error) {
 	e, err := findManaged(v, "list", in.ID)
 	if err != nil {
@@ -63,7 +68,7 @@ var Deliveries = op.NewQuery(Ops, op.Spec[DeliveriesInput, op.Page[Delivery]]{
 	}
 	var items []Delivery
 	all := in.gather(v)
-	for _, id := range slices.Backward(slices.Sorted(maps.Keys(all))) {
+	for _, id := range slices.Backward(slices.SortedFunc(maps.Keys(all), compareIDs)) {
 		d := all[id]
 		if in.Status != "" && d.Status != in.Status || !d.show(v, e) {
 			continue
@@ -76,11 +81,19 @@ var Deliveries = op.NewQuery(Ops, op.Spec[DeliveriesInput, op.Page[Delivery]]{
 	return op.NewPage(items, ""), nil
 })
 
+// compareIDs orders events and notifications by time.
+func compareIDs(a, b urn.ID) int {
+	return events.CompareIDs(a[len(events.Prefix):], b[len(events.Prefix):])
+}
+
+// maxListedMessages limits the waiting and the dead messages that are listed.
+const maxListedMessages = 1000
+
 // gather returns the deliveries that the cursor and the event filter select.
 func (in *DeliveriesInput) gather(v *op.View) map[urn.ID]*Delivery {
 	all := map[urn.ID]*Delivery{}
 	change := func(event urn.ID, fn func(d *Delivery)) {
-		if in.EventID != "" && event != in.EventID || in.Cursor != "" && string(event) >= in.Cursor {
+		if in.EventID != "" && event != in.EventID || in.Cursor != "" && compareIDs(event, urn.ID(in.Cursor)) >= 0 {
 			return
 		}
 		if all[event] == nil {
@@ -99,6 +112,18 @@ func (in *DeliveriesInput) gather(v *op.View) map[urn.ID]*Delivery {
 		change(u.Event, func(d *Delivery) { d.addUndelivered(v.Now, u) })
 		return true
 	})
+	for _, status := range []string{outbox.Waiting, outbox.Dead} {
+		n := 0
+		outbox.Each(v.Now, outbox.Webhook, string(in.ID)+messageSuffix, status, func(r *outbox.Row) bool {
+			change(urn.ID(r.Reference), func(d *Delivery) {
+				if d.Status, d.NextAttemptAt = r.Status, r.DueAt; r.Reason == outbox.AccessRevoked {
+					d.Status = Suppressed
+				}
+			})
+			n++
+			return n < maxListedMessages
+		})
+	}
 	if p, ok := ProgressOf(v.Now, in.ID); ok {
 		for _, event := range p.Requests {
 			change(event, func(d *Delivery) { d.Status = Waiting })
@@ -129,17 +154,14 @@ func (d *Delivery) addUndelivered(v state.View, u *undeliveredEvent) {
 
 // show completes a delivery for the caller. It returns false if the caller must not learn of the event.
 func (d *Delivery) show(v *op.View, e *Endpoint) bool {
-	event, ok := events.Find(v, d.EventID)
-	if !ok {
-		return false
-	}
 	// The owner has received the requests, unless it now uses a more restricted key.
 	receiver := e.OwnerID == v.Caller.ID && v.Caller.Covers(e.Restrictions.Scopes) && (v.Caller.OrgID == "" || v.Caller.OrgID == e.Restrictions.OrgID)
-	visible := receiver && len(d.Attempts) > 0 || Sees(v, e.ID, event)
-	if !visible && receiver {
-		visible = sawThen(v, event)
+	visible := receiver && urn.IsValid(d.EventID, urn.PrefixNotification)
+	d.EventType = MessageType
+	if event, ok := events.Find(v, d.EventID); ok {
+		d.EventType = event.Type
+		visible = receiver && len(d.Attempts) > 0 || Sees(v, e.ID, event) || receiver && sawThen(v, event)
 	}
-	d.EventType = event.Type
 	slices.SortStableFunc(d.Attempts, func(a, b Attempt) int { return cmp.Compare(a.StartedAt, b.StartedAt) })
 	for i, a := range d.Attempts {
 		if d.Attempts[i].Answer = ""; receiver && a.Answer != "" && v.Sealer != nil {
@@ -153,9 +175,7 @@ func (d *Delivery) show(v *op.View, e *Endpoint) bool {
 func sawThen(v *op.View, event *events.Event) (saw bool) {
 	if urn.IsValid(event.TargetID, urn.PrefixObject) {
 		v.AtRevision(event.Revision, func(past state.View) {
-			then := *v
-			then.Now, then.Time = past, event.Time
-			saw = then.Decide("read", op.Read, op.Object(event.TargetID)).Allowed
+			saw = v.DecideAt(past, event.Time, "read", op.Read, op.Object(event.TargetID)).Allowed
 		})
 	}
 	return saw

@@ -123,7 +123,8 @@ func (e *Endpoint) store(tx *op.Tx, before *Endpoint) {
 	case e.Status == Archived:
 		forget(tx, e.ID)
 	case !open:
-		progress.Insert(tx.Tx, &Progress{ID: e.ID, OwnerID: e.OwnerID, Position: audit.End(tx), Reported: tx.Revision(), Reset: tx.Revision()})
+		left := len(collect(undeliveredOf(tx, e.ID))) // if a rollback comes before dropUndelivered has finished
+		progress.Insert(tx.Tx, &Progress{ID: e.ID, OwnerID: e.OwnerID, Position: audit.End(tx), Reported: tx.Revision(), Reset: tx.Revision(), Undelivered: left})
 	case e.URL != before.URL, e.Status == Active && before.Status != Active:
 		p.reset(tx)
 	}

@@ -91,7 +91,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Webhook]]{
 	return op.FillPage(index.Scan(v, state.After(urn.ID(in.Cursor), index.Space, of)), in.Paging, func(e *Endpoint) (Webhook, bool) {
 		w := e.shown(v)
 		inScope := in.ScopeID == "" || e.ScopeID != "" && tenancy.SameScope(e.ScopeID, in.ScopeID)
-		return w, inScope && e.manageable(v) && (w.Status == in.Status || in.Status == "" && w.Status != Archived)
+		return w, inScope && e.Manageable(v) && (w.Status == in.Status || in.Status == "" && w.Status != Archived)
 	}, func(e *Endpoint) op.Cursor { return op.Cursor(e.ID) }), nil
 })
 

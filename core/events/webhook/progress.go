@@ -1,9 +1,8 @@
 package webhook
 
 import (
-	"cmp"
-
 	"github.com/weir-store/weir/core/audit"
+	"github.com/weir-store/weir/core/deadline"
 	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/outbox"
@@ -95,7 +94,7 @@ func (p *Progress) reset(tx *op.Tx) {
 
 // later returns the later of two positions.
 func later(a, b audit.Position) audit.Position {
-	if cmp.Or(cmp.Compare(a.Incarnation, b.Incarnation), cmp.Compare(a.Sequence, b.Sequence)) < 0 {
+	if a.Before(b) {
 		return b
 	}
 	return a
@@ -122,7 +121,7 @@ func (p *Progress) oldestNeeded(v state.View) uint64 {
 		if _, waits := u.waiting(v); !waits {
 			return true
 		}
-		sequence, found := audit.SequenceOf(v, urn.PrefixAudit+u.Event[len(events.Prefix):])
+		sequence, found := events.SequenceOf(v, u.Event)
 		if found {
 			oldest = min(oldest, sequence-1)
 		}
@@ -147,11 +146,41 @@ func forget(tx *op.Tx, id urn.ID) {
 	if !ok {
 		return
 	}
-	for _, u := range collect(undeliveredOf(tx, id)) {
-		p.remove(tx, u)
-	}
+	dropUndelivered(tx, id)
+	dropMessages(tx, id, tx.Revision())
 	for slot := range min(p.Batches, keptBatches) {
 		batches.Delete(tx.Tx, state.Key(key.WebhookAttempts, id, slot))
 	}
 	progress.Delete(tx.Tx, state.Key(key.WebhookProgress, id))
 }
+
+const (
+	// undeliveredDeadline continues dropUndelivered from the feature level sinceBatches on. Its ID is the endpoint.
+	undeliveredDeadline = "webhook_undelivered"
+	sinceBatches        = 9
+)
+
+// dropUndelivered deletes the undelivered events of an archived endpoint, which can be too many for one command.
+func dropUndelivered(tx *op.Tx, id urn.ID) {
+	var some []*undeliveredEvent
+	full := false
+	undeliveredOf(tx, id).Each(func(u *undeliveredEvent) bool {
+		some = append(some, u)
+		full = len(some) == dropBatch && tx.Head().Format >= sinceBatches
+		return !full
+	})
+	for _, u := range some {
+		u.deleteRow(tx)
+		undelivered.Delete(tx.Tx, u.key())
+	}
+	if full {
+		deadline.Set(tx, undeliveredDeadline, string(id), tx.Time())
+	}
+}
+
+var _ = op.NewDeadline(Ops, op.Deadline{Kind: undeliveredDeadline, Handle: func(tx *op.Tx, id string) error {
+	if _, restored := ProgressOf(tx, urn.ID(id)); !restored {
+		dropUndelivered(tx, urn.ID(id))
+	}
+	return nil
+}})

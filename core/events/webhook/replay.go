@@ -8,7 +8,6 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/storage/key"
 )
 
 // Range is a running replay.
@@ -23,7 +22,7 @@ type Range struct {
 
 // Includes reports whether the replay sends an event of its range to an endpoint.
 func (r *Range) Includes(v state.View, endpoint, event urn.ID) bool {
-	return r.Only == "all" || undelivered.Has(v, state.Key(key.WebhookDelivery, endpoint, event))
+	return r.Only == "all" || undelivered.Has(v, undeliveredKey(endpoint, event))
 }
 
 // ReplayInput is the input of Replay.

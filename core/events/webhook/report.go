@@ -47,7 +47,8 @@ type Part struct {
 
 // ReportInput is the input of Report.
 type ReportInput struct {
-	Parts []Part `json:"parts" op:"required" doc:"one part for each endpoint with news"`
+	Parts    []Part           `json:"parts" op:"required" doc:"one part for each endpoint with news"`
+	Messages []MessageOutcome `json:"messages,omitempty" op:"schema=2,since=9" doc:"the outcomes of the notifications of these endpoints"`
 }
 
 // ReportOutput is the output of Report.
@@ -58,6 +59,7 @@ type ReportOutput struct {
 // Report stores what the sender did. It leaves an audit entry only if it disables an endpoint.
 var Report = op.NewCommand(Ops, op.Spec[ReportInput, ReportOutput]{
 	Name:    "report",
+	Schema:  2,
 	Since:   since,
 	Summary: "Store the positions and attempts of webhooks.",
 	Access:  op.Internal[ReportInput]("report"),
@@ -66,13 +68,13 @@ var Report = op.NewCommand(Ops, op.Spec[ReportInput, ReportOutput]{
 }, func(tx *op.Tx, in ReportInput) (ReportOutput, error) {
 	for _, part := range in.Parts {
 		if p, ok := ProgressOf(tx, part.ID); ok && p.Reported == part.Reported {
-			p.apply(tx, part)
+			p.apply(tx, part, in.Messages)
 		}
 	}
 	return ReportOutput{tx.Revision()}, nil
 })
 
-func (p *Progress) apply(tx *op.Tx, part Part) {
+func (p *Progress) apply(tx *op.Tx, part Part, messages []MessageOutcome) {
 	e, _ := Find(tx, p.ID)
 	b := &batch{Endpoint: p.ID, Slot: p.Batches % keptBatches}
 	for _, o := range part.Outcomes {
@@ -84,6 +86,7 @@ func (p *Progress) apply(tx *op.Tx, part Part) {
 		}
 		p.settle(tx, e, o)
 	}
+	settleMessages(tx, b, messages)
 	if len(b.Events) > 0 {
 		batches.PutWithoutHistory(tx.Tx, state.Key(key.WebhookAttempts, p.ID, b.Slot), b)
 		p.Batches++
@@ -110,7 +113,7 @@ func (p *Progress) apply(tx *op.Tx, part Part) {
 func (p *Progress) settle(tx *op.Tx, e *Endpoint, o Outcome) {
 	var u *undeliveredEvent
 	if p.Undelivered > 0 {
-		u, _ = undelivered.Get(tx, state.Key(key.WebhookDelivery, p.ID, o.EventID))
+		u, _ = undelivered.Get(tx, undeliveredKey(p.ID, o.EventID))
 	}
 	if o.Result == Delivered || o.Result == Skipped {
 		if u != nil {
@@ -133,11 +136,16 @@ func (p *Progress) settle(tx *op.Tx, e *Endpoint, o Outcome) {
 	case u.Suppressed && waits:
 		outbox.Settle(tx, outbox.Outcome{Result: outbox.AccessRevoked}.Of(row))
 	case o.Result == Failed && !o.Requested && o.Attempt != nil:
-		failure := outbox.Outcome{Result: outbox.Failed, Code: o.Attempt.Error, RetryAfter: o.RetryAfter}
-		if o.Attempt.Status != 0 {
-			failure.Detail = "the receiver answered with status " + strconv.Itoa(o.Attempt.Status)
-		}
-		outbox.Settle(tx, failure.Of(row))
+		outbox.Settle(tx, o.Attempt.failure(o.RetryAfter).Of(row))
 	}
 	undelivered.Put(tx.Tx, u)
+}
+
+// failure returns the outcome of a failed attempt.
+func (a *Attempt) failure(retryAfter int) outbox.Outcome {
+	failure := outbox.Outcome{Result: outbox.Failed, Code: a.Error, RetryAfter: retryAfter}
+	if a.Status != 0 {
+		failure.Detail = "the receiver answered with status " + strconv.Itoa(a.Status)
+	}
+	return failure
 }

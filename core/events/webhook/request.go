@@ -6,6 +6,8 @@ import (
 	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -62,7 +64,10 @@ var Redeliver = op.NewCommand(Ops, op.Spec[RedeliverInput, Queued]{
 	// Events depend on the release, so apply does not look at them. The sender checks access again.
 	Prepare: func(env op.Env, in *RedeliverInput) (string, error) {
 		return "", op.Inspect(env, func(v *op.View) error {
-			if e, ok := Find(v, in.ID); !ok || !e.manageable(v) || e.checkOpen(v) != nil {
+			if in.unknownAtLevel(v) {
+				return op.NotFound()
+			}
+			if e, ok := Find(v, in.ID); !ok || !e.Manageable(v) || e.checkOpen(v) != nil {
 				return nil // the handler rejects it
 			}
 			if event, ok := events.Find(v, in.EventID); !ok || !Sees(v, in.ID, event) {
@@ -72,6 +77,9 @@ var Redeliver = op.NewCommand(Ops, op.Spec[RedeliverInput, Queued]{
 		})
 	},
 }, func(tx *op.Tx, in RedeliverInput) (Queued, error) {
+	if in.unknownAtLevel(tx) {
+		return Queued{}, op.NotFound()
+	}
 	e, err := findOwned(tx, "redeliver", in.ID)
 	if err != nil {
 		return Queued{}, err
@@ -79,6 +87,15 @@ var Redeliver = op.NewCommand(Ops, op.Spec[RedeliverInput, Queued]{
 	tx.Record(e.record("redeliver"))
 	return request(tx, e.ID, in.EventID)
 })
+
+// sinceNumbers is the feature level from which all nodes can decode event IDs with a number.
+const sinceNumbers = 8
+
+// unknownAtLevel reports whether the event cannot exist at the feature level of the cluster.
+func (in *RedeliverInput) unknownAtLevel(v state.View) bool {
+	_, number := in.EventID.CutNumber()
+	return number > 0 && system.LevelOf(v) < sinceNumbers
+}
 
 // Sees reports whether a caller that manages an endpoint can see an event. That includes the tests of the endpoint.
 func Sees(v *op.View, endpoint urn.ID, event *events.Event) bool {

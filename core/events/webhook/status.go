@@ -81,6 +81,7 @@ var Resume = op.NewCommand(Ops, op.Spec[ResumeInput, Webhook]{
 	p, _ := ProgressOf(tx, e.ID)
 	if in.From == "now" {
 		p.Position = audit.End(tx)
+		dropMessages(tx, e.ID, tx.Revision())
 		for _, u := range collect(undeliveredOf(tx, e.ID)) {
 			u.deleteRow(tx)
 		}

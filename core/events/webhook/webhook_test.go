@@ -117,6 +117,43 @@ func TestReports(t *testing.T) {
 	}
 }
 
+func TestArchiveWithManyRetries(t *testing.T) {
+	s := testkit.New(t)
+	h, err := webhook.Create.Call(t.Context(), s.Admin(), webhook.CreateInput{URL: url})
+	if err != nil {
+		t.Fatal(err)
+	}
+	count := func() (reported uint64, waiting int) {
+		_ = s.Look(func(v state.View) error {
+			if p, ok := webhook.ProgressOf(v, h.ID); ok {
+				reported = p.Reported
+			}
+			waiting = outbox.QueueOf(v, outbox.Webhook, string(h.ID)).Waiting
+			return nil
+		})
+		return reported, waiting
+	}
+	for i := range 6 {
+		part := webhook.Part{ID: h.ID}
+		part.Reported, _ = count()
+		for n := range 250 {
+			event := urn.ID(fmt.Sprintf("evt_01890a5d0c1e7000a%015x", 250*i+n))
+			part.Outcomes = append(part.Outcomes, webhook.Outcome{EventID: event, Result: webhook.Failed, Attempt: &webhook.Attempt{StartedAt: 1}})
+		}
+		s.System(webhook.Report.Operation, webhook.ReportInput{Parts: []webhook.Part{part}})
+	}
+	_, before := count()
+	if _, err := webhook.Archive.Call(t.Context(), s.Admin(), webhook.GetInput{ID: h.ID}); err != nil {
+		t.Fatal(err)
+	}
+	for range 8 {
+		s.RunDeadlines("")
+	}
+	if _, after := count(); before != 1500 || after != 0 {
+		t.Errorf("%d retries before and %d after, want 1500 and 0", before, after)
+	}
+}
+
 func TestNextProbe(t *testing.T) {
 	h, now := webhook.Health{UnreachableSince: 7}, state.Time(7)
 	for _, seconds := range []state.Time{10, 20, 40, 80, 160, 300, 300} {

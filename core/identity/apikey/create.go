@@ -48,7 +48,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, CreateOutput]{
 	Route:   "POST /v1/principals/{id}/keys",
 	Status:  201,
 	Access:  op.May("create", op.Own, func(in CreateInput) op.Target { return op.Principal(in.PrincipalID) }).OrHolding(op.Administer),
-	Faults:  []fault.Code{fault.NotFound, fault.PrincipalInactive, fault.ValidationFailed, fault.InsufficientScope, fault.StepUpRequired, fault.LimitExceeded},
+	Faults:  []fault.Code{fault.NotFound, fault.PrincipalInactive, fault.ValidationFailed, fault.InsufficientScope, fault.StepUpRequired, fault.LimitExceeded, fault.PreconditionFailed},
 	Example: CreateInput{PrincipalID: "alice", Name: "laptop"},
 	Result:  CreateOutput{Key: Key{example, StatusActive}, Token: exampleToken},
 	Undo:    op.Reversible("key.revoke"),
@@ -61,6 +61,9 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, CreateOutput]{
 	p, ok := identity.Find(tx, in.PrincipalID)
 	if !ok {
 		return CreateOutput{}, op.NotFound()
+	}
+	if f := p.CheckOrdinary(); f != nil {
+		return CreateOutput{}, f
 	}
 	if p.Lifecycle != identity.Active {
 		return CreateOutput{}, fault.New(fault.PrincipalInactive, "the principal is not active; resume it before you create a key")
@@ -112,7 +115,7 @@ const sinceExpiryLimit = 5
 // key. It is limited to that of the other key; otherwise a temporary key could be extended
 // without end.
 func limitExpiry(tx *op.Tx, owner urn.ID, requested state.Time) state.Time {
-	used, ok := Find(tx, tx.Caller.Credential)
+	used, ok := FindAny(tx, tx.Caller.Credential)
 	if !ok || used.PrincipalID != owner || used.ExpiresAt == 0 || system.LevelOf(tx) < sinceExpiryLimit || requested != 0 && requested < used.ExpiresAt {
 		return requested
 	}
@@ -131,10 +134,10 @@ func checkExpiry(tx *op.Tx, c *Credential) error {
 	}
 }
 
-// checkScopes returns an error if the scopes exceed those of the caller's own key.
+// checkScopes returns an error if the scopes exceed those of the caller's own key, or if that key cannot pass them on.
 func checkScopes(tx *op.Tx, action string, target op.Target, scopes []keyscope.Scope) error {
 	if tx.Caller.Covers(scopes) {
-		return nil
+		return RefuseLeased(tx, action, target)
 	}
 	return &op.AccessDenied{
 		Fault:  fault.New(fault.InsufficientScope, "the key that you use does not have all of these permission scopes; request fewer, or use another key"),

@@ -125,7 +125,7 @@ func hostOf(tx *op.Tx) urn.ID {
 	if system.LevelOf(tx) < 4 {
 		return ""
 	}
-	if c, ok := Find(tx, tx.Caller.Credential); ok && tx.Caller.Host == "" {
+	if c, ok := FindAny(tx, tx.Caller.Credential); ok && tx.Caller.Host == "" {
 		return c.Host
 	}
 	return tx.Caller.Host
@@ -141,7 +141,7 @@ func IsLive(v state.View, id urn.ID, t state.Time) bool {
 	if urn.IsValid(id, urn.PrefixSession) {
 		return session.IsLive(v, id, t)
 	}
-	c, ok := Find(v, id)
+	c, ok := FindAny(v, id)
 	return ok && c.accepts(c.Rotation, t)
 }
 
@@ -173,7 +173,7 @@ func VerifyToken(v state.View, token urn.Token, t state.Time) (Claim, *fault.Fau
 		}
 		return Claim{Principal: s.PrincipalID, Credential: s.ID, Rotation: s.Rotation}, nil
 	}
-	c, ok := Find(v, token.KeyID)
+	c, ok := FindAny(v, token.KeyID)
 	if !ok {
 		return Claim{}, unauthenticated()
 	}
@@ -231,7 +231,7 @@ func (claim *Claim) checkCredential(v state.View, owner urn.ID, t state.Time) (s
 		}
 		return scopes, "", f
 	}
-	c, ok := Find(v, claim.Credential)
+	c, ok := FindAny(v, claim.Credential)
 	if !ok || !c.accepts(claim.Rotation, t) || c.PrincipalID != owner || !c.hostAllowed(v, t) {
 		return nil, "", unauthenticated()
 	}

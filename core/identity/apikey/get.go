@@ -21,6 +21,9 @@ var Get = op.NewQuery(Ops, op.Spec[GetInput, Key]{
 	Result:  Key{example, StatusActive},
 }, func(v *op.View, in GetInput) (Key, error) {
 	c, ok := Find(v, in.ID)
+	if !ok && !v.Past() {
+		c, ok = FindAny(v, in.ID)
+	}
 	if !ok {
 		return Key{}, op.NotFound()
 	}

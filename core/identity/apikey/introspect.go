@@ -33,7 +33,7 @@ var Introspect = op.NewQuery(Ops, op.Spec[IntrospectInput, Introspected]{
 	if f != nil {
 		return Introspected{}, nil
 	}
-	c, ok := Find(v, token.KeyID)
+	c, ok := FindAny(v, token.KeyID)
 	digest := token.Digest()
 	if !ok || c.PrincipalID != v.Caller.ID && !v.Caller.Holds(op.Administer) ||
 		subtle.ConstantTimeCompare(digest[:], c.Digest[:])|subtle.ConstantTimeCompare(digest[:], c.Former) != 1 {

@@ -78,7 +78,7 @@ var Issue = op.NewCommand(Ops, op.Spec[IssueInput, Issued]{
 	Route:   "POST /v1/auth/api-keys",
 	Status:  201,
 	Access:  op.Anyone[IssueInput]("create"),
-	Faults:  []fault.Code{fault.NotFound, fault.PermissionDenied, fault.PrincipalInactive, fault.InsufficientScope, fault.StepUpRequired, fault.LimitExceeded},
+	Faults:  []fault.Code{fault.NotFound, fault.PermissionDenied, fault.PrincipalInactive, fault.InsufficientScope, fault.StepUpRequired, fault.LimitExceeded, fault.PreconditionFailed},
 	Example: IssueInput{Name: "backup", Scopes: []keyscope.Scope{"object.read"}, Hours: 24},
 	Result:  exampleIssued,
 	Undo:    op.Reversible("key.revoke"),
@@ -105,6 +105,8 @@ var Issue = op.NewCommand(Ops, op.Spec[IssueInput, Issued]{
 	switch {
 	case !ok:
 		return Issued{}, op.NotFound()
+	case p.IsConnector():
+		return Issued{}, p.CheckOrdinary()
 	case p.Lifecycle != identity.Active:
 		return Issued{}, fault.New(fault.PrincipalInactive, "the principal is not active; resume it before you create a key")
 	}

@@ -15,6 +15,7 @@ type Restrictions struct {
 	OrgID     urn.ID           `cbor:"2,keyasint,omitempty" json:"org_id,omitempty" doc:"the organization of the credential"`
 	HostID    urn.ID           `cbor:"3,keyasint,omitempty" json:"-"` // the host that acted for the owner; access ends with its permission
 	ExpiresAt state.Time       `cbor:"4,keyasint,omitempty" json:"expires_at,omitempty" doc:"the expiry of the credential; access ends then"`
+	GrantedAt state.Time       `cbor:"5,keyasint,omitempty" json:"-"` // only for the grant of a job: when it was chosen
 }
 
 // RestrictionsOf returns the restrictions of the caller's credential.

@@ -26,7 +26,7 @@ var Revoke = op.NewCommand(Ops, op.Spec[RevokeInput, op.Nothing]{
 	Undo:    op.Final("a revoked key stays dead; make a new one"),
 	Relief:  true,
 }, func(tx *op.Tx, in RevokeInput) (op.Nothing, error) {
-	c, ok := Find(tx, in.ID)
+	c, ok := FindAny(tx, in.ID)
 	if !ok {
 		return op.Nothing{}, op.NotFound()
 	}
@@ -42,15 +42,21 @@ var AdminRevoke = op.AdminCommand(Ops, Revoke, 4, "DELETE /v1/admin/api-keys/{id
 
 // revoke revokes the key and records it.
 func (c *Credential) revoke(tx *op.Tx) {
-	before := *c
-	c.end(tx)
-	tx.Record(op.Record{
-		Action: "revoke", Entity: op.EntityCredential, TargetID: c.ID, Before: &before, After: c,
+	r := op.Record{
+		Action: "revoke", Entity: op.EntityCredential, TargetID: c.ID,
 		Metadata: []fault.Member{{Name: "principal_id", Value: string(c.PrincipalID)}},
-	})
+	}
+	if isLeased(tx, c.ID) { // it has no history, so the entry has no states
+		c.RevokedAt, c.RevokedBy = tx.Time(), tx.Caller.ID
+		PutLeased(tx, c)
+	} else {
+		r.Before, r.After = new(*c), c
+		c.end(tx)
+	}
+	tx.Record(r)
 }
 
-// RevokeAll revokes the active keys of a principal except one, and returns their number.
+// RevokeAll revokes the active keys of a principal except one, and the grants of its jobs. It returns the number of keys.
 func RevokeAll(tx *op.Tx, principal, except urn.ID) (n int64) {
 	var live []*Credential
 	EachLive(tx, principal, tx.Time(), func(c *Credential) bool {
@@ -62,5 +68,6 @@ func RevokeAll(tx *op.Tx, principal, except urn.ID) (n int64) {
 	for _, c := range live {
 		c.revoke(tx)
 	}
+	revokeGrants(tx, principal)
 	return int64(len(live))
 }

@@ -123,7 +123,11 @@ func each(v state.View, login op.Digest, fn func(b *binding)) {
 // Bind assigns a verified identifier to a user. It returns the fault identifier-in-use if
 // another user has it; an archived user loses it permanently.
 func Bind(tx *op.Tx, principal urn.ID, id op.Identifier) *fault.Fault {
-	return bind(tx, principal, id, false)
+	f := bind(tx, principal, id, false)
+	if f == nil {
+		notifyProof(tx, id)
+	}
+	return f
 }
 
 // BindUnverified assigns an identifier that the user has not proved yet.
@@ -137,6 +141,24 @@ func MarkVerified(tx *op.Tx, id op.Identifier) {
 	if b, ok := bindings.Get(tx, (&binding{Login: id.Login, PrincipalID: holder}).key()); ok && b.Unverified {
 		b.Unverified = false
 		put(tx, "update", b)
+	}
+	notifyProof(tx, id)
+}
+
+// ProofListener is called whenever an identifier is proved, also if it was verified before.
+type ProofListener func(tx *op.Tx, login op.Digest)
+
+var proofListeners []ProofListener
+
+// OnProof registers a listener. Call it only while packages are initialized.
+func OnProof(f ProofListener) ProofListener {
+	proofListeners = append(proofListeners, f)
+	return f
+}
+
+func notifyProof(tx *op.Tx, id op.Identifier) {
+	for _, f := range proofListeners {
+		f(tx, id.Login)
 	}
 }
 

@@ -15,7 +15,10 @@ import (
 )
 
 // Ops are the operations on mail.
-var Ops = &op.Set{Noun: "mail", Doc: "Account e-mails, for example to verify an address or to reset a password."}
+var Ops = &op.Set{Noun: "mail", Doc: "The e-mails that wait to be sent or have failed, and the addresses that a mail server refused."}
+
+// Since is the feature level that adds notifications, templates and suppressions.
+const Since = outbox.SinceOutcomes
 
 // The kinds of messages.
 const (
@@ -27,6 +30,9 @@ const (
 	Reset = "reset"
 	// WebhookDisabled informs the owner of a webhook that it receives no more events.
 	WebhookDisabled = "webhook_disabled"
+	// Notification contains one notification, and Digest those of a day. All other kinds are security mail.
+	Notification = "notification"
+	Digest       = "digest"
 )
 
 // Message is a message that was not sent yet.
@@ -38,6 +44,8 @@ type Message struct {
 	Token op.Sealed `cbor:"4,keyasint,omitempty"`
 	// Until is the time at which the message expires.
 	Until state.Time `cbor:"5,keyasint"`
+	// RecipientID is the user with the address, if there is one.
+	RecipientID urn.ID `cbor:"-"`
 }
 
 // Row returns the message as a row of the outbox.
@@ -58,14 +66,27 @@ type Content struct {
 
 // ContentOf returns the content of a row, given its decrypted body.
 func ContentOf(r *outbox.Row, body []string) Content {
-	kind, about, _ := strings.Cut(r.Reference, " ")
+	kind, about := KindOf(r)
 	return Content{Kind: kind, About: about, Token: body[0], To: body[1:]}
+}
+
+// KindOf returns the kind of a message, and the rest of its reference.
+func KindOf(r *outbox.Row) (kind, about string) {
+	if strings.HasPrefix(r.Reference, urn.PrefixNotification+"_") {
+		return Notification, r.Reference
+	}
+	kind, about, _ = strings.Cut(r.Reference, " ")
+	return kind, about
 }
 
 // Enqueue adds a message to the queue.
 func Enqueue(tx *op.Tx, m Message) {
 	if system.LevelOf(tx) >= outbox.Since {
-		outbox.Add(tx, m.Row())
+		r := m.Row()
+		if system.LevelOf(tx) >= Since {
+			r.RecipientID = m.RecipientID
+		}
+		outbox.Add(tx, r)
 		return
 	}
 	m.ID = tx.NewID(urn.PrefixNotification)

@@ -29,7 +29,7 @@ var Add = op.NewCommand(Ops, op.Spec[AddInput, Relationship]{
 	Route:   "POST /v1/relationships",
 	Status:  201,
 	Access:  op.May("create", op.Admin, func(in AddInput) op.Target { return op.Principal(in.ParentID) }).OrHolding(op.Administer),
-	Faults:  []fault.Code{fault.PrincipalInactive, fault.LimitExceeded},
+	Faults:  []fault.Code{fault.PrincipalInactive, fault.LimitExceeded, fault.PreconditionFailed},
 	Example: AddInput{ParentID: "team", ChildID: "alice", Label: MemberOf},
 	Result:  example,
 	Undo:    op.Reversible("relationship.remove"),

@@ -138,12 +138,15 @@ func (r *Relationship) write(tx *op.Tx) {
 	relationships.Put(tx.Tx, r)
 }
 
-// checkEnds returns a fault if one of the principals does not exist or is not active.
+// checkEnds returns a fault if one of the principals does not exist, is not active or represents a connector.
 func checkEnds(v state.View, ends ...urn.ID) *fault.Fault {
 	for _, end := range ends {
 		p, ok := identity.Find(v, end)
 		if !ok {
 			return op.NotFound()
+		}
+		if f := p.CheckOrdinary(); f != nil {
+			return f
 		}
 		if p.Lifecycle != identity.Active {
 			return fault.New(fault.PrincipalInactive, "only active principals can be related").With("principal_id", string(end))

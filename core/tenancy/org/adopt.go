@@ -31,7 +31,7 @@ var Adopt = op.NewCommand(Ops, op.Spec[AdoptInput, op.Page[ObjectOutcome]]{
 	Route:  "POST /v1/orgs/{id}/adopt",
 	Access: op.May(actionTransfer, op.Read, func(in AdoptInput) op.Target { return op.Scope(in.ID) }),
 	Faults: []fault.Code{
-		fault.NotFound, fault.PermissionDenied, fault.OrgMismatch, fault.OrgNotActive, fault.ScopeFrozen, fault.InvalidCursor, fault.ValidationFailed,
+		fault.NotFound, fault.PermissionDenied, fault.OrgMismatch, fault.OrgNotActive, fault.ScopeFrozen, fault.InvalidCursor, fault.ValidationFailed, fault.ImportedObject,
 	},
 	Example:  AdoptInput{ID: exampleID, ObjectIDs: []urn.ID{exampleObject}},
 	Result:   op.NewPage([]ObjectOutcome{{ObjectID: exampleObject, Changed: true}}, ""),

@@ -66,6 +66,9 @@ func checkRecipient(v *op.Tx, to, org urn.ID) *fault.Fault {
 	if _, ok := identity.Find(v, to); !ok {
 		return fault.New(fault.NotFound, "the new owner is not an existing principal")
 	}
+	if f := identity.CheckOrdinary(v, to); f != nil {
+		return f
+	}
 	if !identity.IsActive(v, to) {
 		return fault.New(fault.PrincipalInactive, "the new owner is not active; choose an active principal")
 	}

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
@@ -52,7 +53,7 @@ var TransferObjects = op.NewCommand(objects.Ops, op.Spec[TransferObjectsInput, o
 	Access: op.Anyone[TransferObjectsInput](actionTransfer),
 	Faults: []fault.Code{
 		fault.NotFound, fault.PermissionDenied, fault.PrincipalInactive, fault.OrgMismatch, fault.OrgNotActive, fault.ScopeFrozen, fault.InvalidCursor,
-		fault.StepUpRequired,
+		fault.StepUpRequired, fault.PreconditionFailed,
 	},
 	Example:  TransferObjectsInput{PreviousOwnerID: exampleNext.UsrID, OwnerID: exampleUser, OrgID: exampleID},
 	Result:   op.NewPage([]ObjectOutcome{{ObjectID: exampleObject, Changed: true}}, ""),
@@ -68,6 +69,9 @@ var TransferObjects = op.NewCommand(objects.Ops, op.Spec[TransferObjectsInput, o
 	covered, err := mayTransfer(tx, in)
 	if err != nil {
 		return op.Page[ObjectOutcome]{}, err
+	}
+	if f := identity.CheckOrdinary(tx, in.PreviousOwnerID); f != nil {
+		return op.Page[ObjectOutcome]{}, f // the cursor would name its imports
 	}
 	if f := checkRecipient(tx, in.OwnerID, in.OrgID); f != nil {
 		return op.Page[ObjectOutcome]{}, f
@@ -116,7 +120,7 @@ func mayTransfer(tx *op.Tx, in TransferObjectsInput) (covered bool, err error) {
 // it checks the right to this one.
 func transferOne(tx *op.Tx, h *objects.Header, owner urn.ID, covered bool) error {
 	var err error
-	if covered {
+	if covered && !h.IsImport() {
 		err = tx.CheckRules(actionTransfer, op.Object(h.ID))
 	} else {
 		err = tx.RequireLevel(actionTransfer, op.Own, op.Object(h.ID))

@@ -46,7 +46,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, CreateOutput]{
 	Route:    "POST /v1/shares",
 	Status:   201,
 	Access:   op.Anyone[CreateInput](ActionCreate),
-	Faults:   []fault.Code{fault.NotFound, fault.PermissionDenied, fault.RoleHierarchy, fault.ShareLifetime, fault.InvalidFormat, fault.InvalidID, fault.OrgNotActive, fault.ScopeFrozen, fault.IsolationViolation},
+	Faults:   []fault.Code{fault.NotFound, fault.PermissionDenied, fault.RoleHierarchy, fault.ShareLifetime, fault.InvalidFormat, fault.InvalidID, fault.OrgNotActive, fault.ScopeFrozen, fault.IsolationViolation, fault.ImportedObject},
 	Example:  CreateInput{ObjectType: example.ObjectType, ObjectID: example.ObjectID, Relation: example.Relation, ExpiresIn: 3600, SingleUse: true},
 	Result:   CreateOutput{Share: example, Token: exampleToken},
 	Undo:     op.Reversible("share.revoke"),

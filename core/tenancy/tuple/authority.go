@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -48,6 +49,9 @@ func (p *party) checkCreate(k Key) error {
 	if f := checkExists(p.v, k); f != nil {
 		return f
 	}
+	if f := identity.CheckOrdinary(p.v.Now, k.Subject); f != nil {
+		return f
+	}
 	if kind(k.Object) == urn.PrefixObject {
 		if f := tenancy.CheckObjectOpen(p.v.Now, k.Object); f != nil {
 			return f
@@ -77,7 +81,7 @@ func (p *party) checkManage(action string, object urn.ID, permissions []op.Permi
 	r.OrgID, r.OrgKey = p.v.OrgID(), p.v.Caller.OrgID != ""
 	d := op.Decision{Visible: true}
 	var f *fault.Fault
-	if slices.ContainsFunc(permissions, p.holds) || p.isManager(object) {
+	if (slices.ContainsFunc(permissions, p.holds) || p.isManager(object)) && !isImport(p.v.Now, object) {
 		rule, denies := p.v.Authorizer.DeniedByRule(p.v.Now, r)
 		if !denies {
 			return nil
@@ -91,11 +95,20 @@ func (p *party) checkManage(action string, object urn.ID, permissions []op.Permi
 		if d.Allowed || d.Frozen { // grants remain and can be revoked; creating one checks the organization
 			return nil
 		}
-		if f = d.Fault(op.None); d.Visible && d.DeniedBy == "" {
+		if f = d.Fault(op.None); d.Visible && d.DeniedBy == "" && d.Imported == nil {
 			f = denied()
 		}
 	}
 	return &op.AccessDenied{Fault: f, Action: action, Target: t, Decision: d}
+}
+
+// isImport reports whether an ID is that of an import, which no permission can manage.
+func isImport(v state.View, id urn.ID) bool {
+	if kind(id) != urn.PrefixObject {
+		return false
+	}
+	h, ok := objects.Find(v, id)
+	return ok && h.IsImport()
 }
 
 // denied returns the error for a party without the required rights.

@@ -19,7 +19,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Tuple]{
 	Route:    "POST /v1/tuples",
 	Status:   201,
 	Access:   op.Anyone[CreateInput]("tuple_create"),
-	Faults:   []fault.Code{fault.ScopeFrozen, fault.OrgNotActive, fault.NotFound, fault.PermissionDenied, fault.ManagedTuple, fault.DuplicateTuple, fault.InvalidFormat, fault.InvalidID},
+	Faults:   []fault.Code{fault.ScopeFrozen, fault.OrgNotActive, fault.NotFound, fault.PermissionDenied, fault.ManagedTuple, fault.DuplicateTuple, fault.InvalidFormat, fault.InvalidID, fault.PreconditionFailed, fault.ImportedObject},
 	Example:  CreateInput{exampleKey},
 	Result:   example,
 	Undo:     op.Reversible("tuple.delete"),

@@ -105,6 +105,9 @@ func TestChart(t *testing.T) {
 		{"memory in megabytes", limit("1500M"), map[string]string{"GOMEMLIMIT": "1000000000"}},
 		{"memory with a fraction", limit("1.5Gi"), map[string]string{"GOMEMLIMIT": "1073741824"}},
 		{"no limit of memory", limit(nil), map[string]string{"GOMEMLIMIT": ""}},
+		{"federation", map[string]any{"federation": map[string]any{
+			"advertise": "weir.example.org", "service": map[string]any{"annotations": map[string]any{"a": "b"}},
+		}}, map[string]string{"WEIR_FEDERATION_LISTEN": "0.0.0.0:8423", "WEIR_FEDERATION_ADVERTISE": "weir.example.org"}},
 		{"all that can be chosen", map[string]any{
 			"replicas": 5, "tls": "weir-tls", "settings": map[string]any{"log-level": "warn", "log-entries": 5000},
 			"storage": map[string]any{"class": "local"}, "podAnnotations": map[string]any{"a": "b"},

@@ -38,6 +38,15 @@ service:
   type: ClusterIP
   port: 8420
 
+# Connectors with other organizations need a port that their clusters can reach. Setting `advertise` to the public host and port
+# of the service <release>-federation creates that service. The load balancer must pass TCP through, and the pods must reach it too.
+federation:
+  advertise: "" # such as weir.example.org:8423
+  service:
+    type: LoadBalancer
+    port: 8423
+    annotations: {}
+
 podAnnotations: {}
 nodeSelector: {}
 tolerations: []

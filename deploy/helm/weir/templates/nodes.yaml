@@ -84,6 +84,12 @@ spec:
             - name: WEIR_ALLOW_PLAIN_HTTP
               value: "true"
             {{- end }}
+            {{- with .Values.federation.advertise }}
+            - name: WEIR_FEDERATION_LISTEN
+              value: 0.0.0.0:8423
+            - name: WEIR_FEDERATION_ADVERTISE
+              value: {{ . | quote }}
+            {{- end }}
             {{- if dig "limits" "memory" "" .Values.resources }}
             - name: GOMEMLIMIT
               value: {{ include "weir.heap" . | quote }}
@@ -102,6 +108,10 @@ spec:
             - name: gossip-udp
               containerPort: 8422
               protocol: UDP
+            {{- if .Values.federation.advertise }}
+            - name: federation
+              containerPort: 8423
+            {{- end }}
           # Copying the state from another node can take long; /startupz returns 200 once it is complete.
           startupProbe:
             httpGet:

@@ -32,3 +32,25 @@ spec:
     - name: gossip-udp
       port: 8422
       protocol: UDP
+{{- if .Values.federation.advertise }}
+---
+# For the partners of connectors.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ .Release.Name }}-federation
+  labels: {{- include "weir.labels" . | nindent 4 }}
+  {{- with .Values.federation.service.annotations }}
+  annotations: {{- toYaml . | nindent 4 }}
+  {{- end }}
+spec:
+  type: {{ .Values.federation.service.type }}
+  {{- if ne .Values.federation.service.type "ClusterIP" }}
+  externalTrafficPolicy: Local # keeps the source address, by which a node limits handshakes
+  {{- end }}
+  selector: {{- include "weir.labels" . | nindent 4 }}
+  ports:
+    - name: federation
+      port: {{ .Values.federation.service.port }}
+      targetPort: federation
+{{- end }}

@@ -1,0 +1,92 @@
+// Package jobs runs the jobs of a queue:
+//
+//	err := jobs.Work(ctx, c, "reports", func(ctx context.Context, j *job.Lease) (result any, err error) {
+//		return render(ctx, j.Payload)
+//	}, jobs.Concurrency(4))
+//
+// A job can run more than once, for example if its worker stops before it reports the result. Handlers must be idempotent.
+package jobs
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"time"
+
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/scheduling/job"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// Handler runs one attempt of a job. The result is stored as JSON. An error retries the job after its backoff; see Error.
+//
+// The context ends when the worker stops, or with the cause ErrCancelled or ErrLeaseLost. An error then returns the job to its
+// queue without counting the attempt, unless it is permanent.
+type Handler func(ctx context.Context, j *job.Lease) (result any, err error)
+
+// The causes with which the context of a handler ends.
+var (
+	ErrCancelled = errors.New("the job was cancelled")
+	ErrLeaseLost = errors.New("the lease was lost; another worker may run the job")
+)
+
+// Error is a failure with options. The text of Err is stored with the job, so it must not contain secrets.
+type Error struct {
+	Err error
+	// Code names the kind of failure for programs and metrics, in up to 64 characters.
+	Code string
+	// Permanent makes the job dead although it has attempts left.
+	Permanent bool
+	// RetryAfter replaces the backoff unless it is 0.
+	RetryAfter time.Duration
+}
+
+func (e *Error) Error() string {
+	if e.Err == nil {
+		return e.Code
+	}
+	return e.Err.Error()
+}
+
+// Unwrap returns the cause.
+func (e *Error) Unwrap() error { return e.Err }
+
+// Permanent returns an error that makes the job dead.
+func Permanent(err error) error { return &Error{Err: err, Permanent: true} }
+
+// Option changes how Work runs.
+type Option func(*worker)
+
+// Names selects the jobs with one of the names. The others stay for other workers.
+func Names(names ...string) Option { return func(w *worker) { w.reserve.Names = names } }
+
+// Scope selects the jobs of a scope.
+func Scope(id urn.ID) Option { return func(w *worker) { w.reserve.ScopeID = id } }
+
+// Concurrency sets how many jobs run at a time; the default is 1.
+func Concurrency(n int) Option { return func(w *worker) { w.concurrency = n } }
+
+// Max makes Work return after n jobs, whatever their outcome; 0 means never.
+func Max(n int) Option { return func(w *worker) { w.max = n } }
+
+// Logger sets the logger for failed calls; the default is slog.Default.
+func Logger(log *slog.Logger) Option { return func(w *worker) { w.log = log } }
+
+// OnFinish sets a function that receives each job after its outcome was stored. It is called concurrently.
+func OnFinish(fn func(j job.Job)) Option { return func(w *worker) { w.onFinish = fn } }
+
+// Work reserves the jobs of a queue and runs the handler for each. It extends their leases every third of the visibility
+// timeout, and continues after outages of the cluster.
+//
+// When the context ends, Work waits for the running handlers, reports their outcomes and returns nil. It returns an error if
+// the store rejects the worker, for example because its key was revoked.
+func Work(ctx context.Context, r op.Runner, queue string, handler Handler, options ...Option) error {
+	w := &worker{runner: r, handler: handler, reserve: job.ReserveInput{Queue: queue}, concurrency: 1, log: slog.Default(), onFinish: func(job.Job) {}}
+	for _, o := range options {
+		o(w)
+	}
+	if w.concurrency < 1 || w.max < 0 {
+		return errors.New("jobs: Concurrency must be at least 1, and Max must not be negative")
+	}
+	return w.run(ctx)
+}

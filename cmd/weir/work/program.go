@@ -1,0 +1,121 @@
+package work
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/weir-store/weir/client/jobs"
+	"github.com/weir-store/weir/core/scheduling/job"
+)
+
+const (
+	// exitPermanent is the exit status that makes a job dead.
+	exitPermanent = 100
+	// killDelay is the time between SIGTERM and SIGKILL.
+	killDelay = 10 * time.Second
+	// maxOutput is the part of standard output that is read. Indented JSON is longer than the result that is stored.
+	maxOutput    = 1 << 20
+	maxErrorText = 4 << 10
+)
+
+// commandLine returns the arguments for the value of --exec. A program runs without a shell, which a container may not have.
+// A missing one is an error, because it would spend the attempts of all jobs.
+func commandLine(text string) ([]string, error) {
+	text = strings.TrimSpace(text)
+	_, err := exec.LookPath(text)
+	switch {
+	case text == "":
+		return nil, errors.New("is required")
+	case err == nil:
+		return []string{text}, nil
+	case !strings.ContainsAny(text, " \t\n;|&<>()$`'\"\\*?~"):
+		return nil, fmt.Errorf("can't be run: %w", errors.Unwrap(err))
+	}
+	return []string{"/bin/sh", "-c", text}, nil
+}
+
+// program runs a process for each job.
+type program struct {
+	arguments, environment []string
+	// notes receives the output of the processes that is not a result.
+	notes io.Writer
+}
+
+func newProgram(arguments, servers []string, notes io.Writer) *program {
+	environment := slices.DeleteFunc(os.Environ(), func(variable string) bool {
+		name, _, _ := strings.Cut(variable, "=")
+		return slices.Contains([]string{"WEIR_TOKEN", "WEIR_ACT_AS", "WEIR_IMPERSONATION", "WEIR_ORG"}, name) // the worker's identity
+	})
+	return &program{arguments: arguments, environment: append(environment, "WEIR_SERVER="+strings.Join(servers, ",")), notes: notes}
+}
+
+// run implements jobs.Handler.
+func (p *program) run(ctx context.Context, j *job.Lease) (any, error) {
+	c := exec.CommandContext(ctx, p.arguments[0], p.arguments[1:]...) //nolint:gosec // the user chose the program
+	c.Env = slices.Concat(p.environment, []string{
+		"WEIR_JOB_ID=" + string(j.ID), "WEIR_JOB_NAME=" + j.Name, "WEIR_JOB_ATTEMPT=" + strconv.Itoa(j.Attempts), "WEIR_LEASE_TOKEN=" + j.LeaseToken,
+	})
+	if j.Token != "" {
+		c.Env = append(c.Env, "WEIR_TOKEN="+j.Token)
+	}
+	stdout, stderr := &tail{limit: maxOutput}, &tail{limit: maxErrorText}
+	c.Stdin, c.Stdout, c.Stderr = bytes.NewReader(j.Payload), stdout, io.MultiWriter(stderr, p.notes)
+	c.SysProcAttr, c.WaitDelay = ownGroup(), killDelay
+	c.Cancel = func() error { return syscall.Kill(-c.Process.Pid, syscall.SIGTERM) }
+	err := c.Run()
+	if c.ProcessState == nil {
+		return nil, &jobs.Error{Code: "start-failed", Err: err}
+	}
+	if ctx.Err() != nil {
+		_ = syscall.Kill(-c.Process.Pid, syscall.SIGKILL) // usually no process of the group is left
+	}
+	result := bytes.TrimSpace(bytes.TrimPrefix(stdout.bytes(), []byte("\uFEFF")))
+	if c.ProcessState.Success() && !stdout.truncated && json.Valid(result) {
+		return json.RawMessage(result), nil
+	}
+	if len(result) > 0 {
+		_, _ = fmt.Fprintf(p.notes, "%s\n", result) // the outcome of the job does not depend on it
+	}
+	if c.ProcessState.Success() {
+		return nil, nil
+	}
+	return nil, failureOf(c.ProcessState, stderr.bytes())
+}
+
+func failureOf(ended *os.ProcessState, stderr []byte) error {
+	e := &jobs.Error{Code: "exit-" + strconv.Itoa(ended.ExitCode()), Permanent: ended.ExitCode() == exitPermanent}
+	if status, ok := ended.Sys().(syscall.WaitStatus); ok && status.Signaled() {
+		e.Code = "signal-" + strconv.Itoa(int(status.Signal()))
+	}
+	e.Err = errors.New(cmp.Or(strings.TrimSpace(strings.ToValidUTF8(string(stderr), "")), ended.String()))
+	return e
+}
+
+// tail keeps the last bytes that are written to it.
+type tail struct {
+	limit     int
+	kept      []byte
+	truncated bool
+}
+
+func (t *tail) Write(p []byte) (int, error) {
+	t.kept = append(t.kept, p...)
+	if t.truncated = t.truncated || len(t.kept) > t.limit; len(t.kept) > 2*t.limit {
+		t.kept = append(t.kept[:0], t.bytes()...)
+	}
+	return len(p), nil
+}
+
+func (t *tail) bytes() []byte { return t.kept[max(len(t.kept)-t.limit, 0):] }

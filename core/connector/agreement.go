@@ -1,0 +1,160 @@
+package connector
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/weir-store/weir/core/connector/wire"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/storage/key"
+)
+
+// Agreement is a stored version of the agreement. Both sides can propose a version at once, so its key is the digest.
+type Agreement struct {
+	ConnectorID urn.ID     `cbor:"1,keyasint"`
+	Digest      string     `cbor:"2,keyasint"`
+	Version     uint64     `cbor:"3,keyasint"`
+	Text        string     `cbor:"4,keyasint"`
+	Terms       wire.Terms `cbor:"5,keyasint"`
+	// AuthorID is the principal that invited, accepted or changed the terms; empty for a proposal of the partner.
+	AuthorID urn.ID `cbor:"6,keyasint,omitempty"`
+	// Local is the audit entry of the own approval. Remote is the approval of the partner, and RemoteEntry the entry that recorded it.
+	Local       uint64          `cbor:"7,keyasint,omitempty"`
+	Remote      *wire.Statement `cbor:"8,keyasint,omitempty"`
+	RemoteEntry uint64          `cbor:"11,keyasint,omitempty"`
+	// LocalRestriction and RemoteRestriction are the newest restriction of each side. Each version in force passes them to the next.
+	LocalRestriction  *Restriction `cbor:"9,keyasint,omitempty"`
+	RemoteRestriction *Restriction `cbor:"10,keyasint,omitempty"`
+}
+
+// Restriction narrows all versions that its side has approved before. Any of them may already be in force on the other side.
+type Restriction struct {
+	Terms wire.Terms `cbor:"1,keyasint"`
+	// Entry is the audit entry that stated or recorded it.
+	Entry uint64 `cbor:"2,keyasint"`
+}
+
+// narrows reports whether the restriction applies to a version that its side has approved with an entry.
+func (r *Restriction) narrows(approval uint64) bool {
+	return r != nil && approval != 0 && approval < r.Entry
+}
+
+var agreements = state.NewTable(state.Spec[Agreement]{
+	Space:      key.ConnectorAgreement,
+	Key:        func(a *Agreement) key.Key { return state.Key(key.ConnectorAgreement, a.ConnectorID, a.Digest) },
+	References: func(a *Agreement, to func(key.Key)) { to(state.Key(key.Connector, a.ConnectorID)) },
+})
+
+// Agreement returns the version with a digest.
+func (c *Row) Agreement(v state.View, digest string) (*Agreement, bool) {
+	if len(digest) != 64 {
+		return nil, false
+	}
+	return agreements.Get(v, state.Key(key.ConnectorAgreement, c.ID, digest))
+}
+
+// agreementOf returns the stored version with a text, or a new one.
+func (c *Row) agreementOf(v state.View, text string, parsed *wire.Agreement, author urn.ID) *Agreement {
+	digest := wire.Digest(text)
+	if a, ok := c.Agreement(v, digest); ok {
+		return a
+	}
+	return &Agreement{ConnectorID: c.ID, Digest: digest, Version: parsed.Version, Text: text, Terms: parsed.Terms, AuthorID: author}
+}
+
+// keep stores a version. With both approvals it comes into force, unless a higher one is, or one of the same number with a smaller
+// digest. The caller saves the connector.
+func (c *Row) keep(tx *op.Tx, a *Agreement) {
+	current, agreed := c.Agreement(tx, c.InForce)
+	next := !agreed || a.Version > current.Version
+	was, sent := c.InForce, c.Terms(tx).Send
+	switch {
+	case a.Local == 0 && next:
+		c.Offered = a.Digest
+	case a.Local == 0:
+	case a.Remote == nil && next:
+		if c.Proposed = a.Digest; c.Offered == a.Digest {
+			c.Offered = ""
+		}
+	case a.Remote == nil:
+	case next || a.Version == current.Version && a.Digest < current.Digest:
+		if c.InForce = a.Digest; next {
+			c.Offered, c.Proposed = "", ""
+		}
+		if agreed {
+			a.LocalRestriction, a.RemoteRestriction = current.LocalRestriction, current.RemoteRestriction
+		}
+	}
+	agreements.Put(tx.Tx, a)
+	if c.InForce != was {
+		compareTerms(tx, c, sent)
+	}
+}
+
+// compareTerms starts the comparison after a change of the terms, or the first epoch. sent has the earlier terms.
+func compareTerms(tx *op.Tx, c *Row, sent wire.Direction) {
+	now := c.Terms(tx).Send
+	updateFlow(tx, c.ID, func(f *Flow) {
+		if slices.ContainsFunc(sent.Types, func(t wire.Type) bool { _, kept := now.Find(t.Type); return !kept }) {
+			f.Out.Withdraw(tx, tx.Time(), true)
+		}
+		if f.Out.Compare(); f.Out.Last.Epoch == 0 && c.InForce != "" {
+			f.Out.StartEpoch(tx, 0)
+		}
+	})
+}
+
+// restrict replaces the restriction of one side. The next entry states or records it.
+func restrict(tx *op.Tx, c *Row, side string, terms *wire.Terms) {
+	a, _ := c.Agreement(tx, cmp.Or(c.InForce, c.awaited()))
+	sent := c.Terms(tx).Send
+	if r := (&Restriction{Terms: *terms, Entry: nextEntry(tx)}); side == Local {
+		a.LocalRestriction = r
+	} else {
+		a.RemoteRestriction = r
+	}
+	agreements.Put(tx.Tx, a)
+	compareTerms(tx, c, sent)
+}
+
+// own returns the terms without the restriction of the partner.
+func (a *Agreement) own() wire.Terms {
+	if !a.LocalRestriction.narrows(a.Local) {
+		return a.Terms
+	}
+	return a.Terms.Intersect(&a.LocalRestriction.Terms)
+}
+
+// Terms are terms as one side sees them.
+type Terms struct {
+	Send, Receive wire.Direction
+	LeaseSeconds  uint64
+}
+
+// directions returns the parts of terms that a role sends and receives.
+func directions(role string, t *wire.Terms) (send, receive *wire.Direction) {
+	if role == Inviter {
+		return &t.InviterSends, &t.AcceptorSends
+	}
+	return &t.AcceptorSends, &t.InviterSends
+}
+
+func (c *Row) oriented(t wire.Terms) Terms {
+	send, receive := directions(c.Role, &t)
+	return Terms{Send: *send, Receive: *receive, LeaseSeconds: t.LeaseSeconds}
+}
+
+// Terms returns what the agreement in force and both restrictions allow; nothing without an agreement.
+func (c *Row) Terms(v state.View) Terms {
+	a, ok := c.Agreement(v, c.InForce)
+	if !ok {
+		return Terms{}
+	}
+	t := a.own()
+	if a.RemoteRestriction.narrows(a.RemoteEntry) {
+		t = t.Intersect(&a.RemoteRestriction.Terms)
+	}
+	return c.oriented(t)
+}

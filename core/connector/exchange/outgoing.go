@@ -1,0 +1,144 @@
+package exchange
+
+import (
+	"bytes"
+	"encoding/hex"
+	"slices"
+
+	"github.com/weir-store/weir/core/connector"
+	"github.com/weir-store/weir/core/connector/wire"
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/rules"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// The reasons why an object in the outgoing scope is not sent. Those of the receiver are the codes in package wire.
+const (
+	reasonReserved = "reserved-type"
+	// reasonGone is not counted: the object is deleted, or is not in the scope.
+	reasonGone = "gone"
+)
+
+// Selection decides which objects leave through a connector, in one view.
+type Selection struct {
+	view      *op.View
+	connector *connector.Row
+	terms     wire.Direction
+}
+
+// Select returns the selection of a connector.
+func Select(v *op.View, c *connector.Row) *Selection {
+	return &Selection{view: v, connector: c, terms: c.Terms(v).Send}
+}
+
+// judge returns the header of an object, and the reason why it may not leave, or "".
+func (s *Selection) judge(id urn.ID) (*objects.Header, string) {
+	h, ok := objects.Find(s.view, id)
+	if !ok {
+		return nil, reasonGone
+	}
+	p, ok := tenancy.Projected(s.view, s.connector.OutgoingScopeID(), id)
+	if !ok {
+		return nil, reasonGone
+	}
+	if !p.Live() || h.Lifecycle != objects.Active {
+		return h, reasonGone
+	}
+	if reason := s.judgeType(h.Type); reason != "" {
+		return h, reason
+	}
+	r := op.Request{Principal: s.connector.PrincipalID(), Action: "read", Need: op.Read, Target: op.Object(id), Time: s.view.Time, Brief: true}
+	if !s.view.Authorizer.Decide(s.view.Now, r).Allowed {
+		return h, wire.CodeDeniedByRule
+	}
+	return h, ""
+}
+
+func (s *Selection) judgeType(name string) string {
+	if wire.IsReserved(name) {
+		return reasonReserved
+	}
+	if _, ok := s.terms.Find(name); !ok {
+		return wire.CodeTypeNotAllowed
+	}
+	return ""
+}
+
+// Concerns reports whether a rule with a binding can decide what a connector sends or accepts.
+func Concerns(v state.View, c *connector.Row, b *rules.Binding) bool {
+	target := urn.ID(b.TargetID)
+	switch b.TargetType {
+	case rules.TargetObjectType:
+		terms := c.Terms(v)
+		_, sent := terms.Send.Find(b.TargetID)
+		return sent || slices.ContainsFunc(terms.Receive.Types, func(t wire.Type) bool { return t.As == b.TargetID })
+	case rules.TargetObject:
+		h, ok := objects.Find(v, target)
+		if !ok {
+			return false
+		}
+		_, shared := tenancy.Projected(v, c.OutgoingScopeID(), h.ID)
+		return shared || h.OwnerID == c.PrincipalID()
+	}
+	return target == c.ID || target == c.PrincipalID() || target == c.OutgoingScopeID()
+}
+
+// Contents returns the contents of a batch. Those of objects that may no longer leave are absent.
+func (s *Selection) Contents(b *wire.Batch) []wire.Content {
+	contents := make([]wire.Content, 0, len(b.Items))
+	for i := range b.Items {
+		item := &b.Items[i]
+		if item.Kind != wire.KindObject {
+			continue
+		}
+		content := wire.Content{Number: item.Number, Absent: true}
+		if _, reason := s.judge(urn.ID(item.ObjectID)); reason == "" {
+			if x, ok := objects.FindVersion(s.view, urn.ID(item.ObjectID), item.Version); ok {
+				content = wire.Content{Number: item.Number, Salt: hex.EncodeToString(x.Body.Salt[:]), Data: string(x.Body.Bytes)}
+			}
+		}
+		contents = append(contents, content)
+	}
+	return contents
+}
+
+// escapedSize returns the length of canonical JSON as a JSON string.
+func escapedSize(data []byte) int {
+	count := func(s string) int { return bytes.Count(data, []byte(s)) }
+	return len(data) + count(`"`) + count(`\`) + 3*(count("\u2028")+count("\u2029"))
+}
+
+// Part is a part of the objects that may leave, in descending order of their IDs.
+type Part struct {
+	Objects []wire.Held
+	// Dropped counts the other objects of the scope, by reason.
+	Dropped connector.Counts
+	// Last is the last ID that was read, if there are more.
+	Last string
+}
+
+// Scan reads up to limit shares with IDs below and above the given ones; an empty bound does not limit.
+func (s *Selection) Scan(below, above string, limit int) Part {
+	part := Part{Dropped: connector.Counts{}}
+	rows := tenancy.Listed(s.view, s.connector.OutgoingScopeID(), op.ObjectQuery{After: urn.ID(below), Reverse: true})
+	defer rows.Close()
+	for read := 1; rows.Next() && string(rows.Row().ObjectID) > above; read++ {
+		id := rows.Row().ObjectID
+		switch h, reason := s.judge(id); reason {
+		case "":
+			x, _ := objects.FindVersion(s.view, id, h.Version)
+			part.Objects = append(part.Objects, wire.Held{ObjectID: string(id), Version: x.Number, Commitment: hex.EncodeToString(x.Commitment[:])})
+		case reasonGone:
+		default:
+			part.Dropped[reason]++
+		}
+		if read == limit {
+			part.Last = string(id)
+			break
+		}
+	}
+	return part
+}

@@ -1,0 +1,149 @@
+package exchange
+
+import (
+	"encoding/base64"
+	"slices"
+
+	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/connector"
+	"github.com/weir-store/weir/core/connector/wire"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// Arrival is a verified batch of the partner.
+type Arrival struct {
+	wire.Batch
+	Statement *wire.Verified
+	// Receipt is the entry of the stored receipt, if the batch has a number that was received before.
+	Receipt uint64
+}
+
+// CheckBatch verifies a batch statement and its numbers.
+func CheckBatch(v state.View, c *connector.Row, f *connector.Flow, g wire.Growth, s *wire.Statement) (*Arrival, *fault.Fault) {
+	a, bad := &Arrival{}, c.CheckActive()
+	if bad != nil {
+		return nil, bad
+	}
+	if a.Statement, bad = s.Open(c.Partner.LogKey, wire.ActionBatch, c.Link, &a.Batch); bad != nil {
+		return nil, bad
+	}
+	if bad := f.Log.CheckGrowth(g, a.Statement.Head); bad != nil {
+		return nil, bad
+	}
+	last := f.In.Last
+	if a.Epoch > last.Epoch {
+		last = wire.Mark{Epoch: a.Epoch}
+	}
+	switch {
+	case a.Epoch < last.Epoch:
+		return nil, staleEpoch(last.Epoch)
+	case a.First() > last.Number+1:
+		return nil, fault.New(fault.Gap, "items before this batch are missing").With("epoch", last.Epoch).With("expected", last.Number+1)
+	case a.First() <= last.Number:
+		b, stored := findBatch(v, c.ID, Received, wire.Mark{Epoch: a.Epoch, Number: a.First()})
+		if !stored {
+			return nil, staleEpoch(last.Epoch)
+		}
+		a.Receipt = b.Sequence
+	}
+	return a, nil
+}
+
+// Sealed is the content of an item as it enters the log.
+type Sealed struct {
+	Size uint64 `json:"size,omitempty" op:"max=524288" doc:"the length of the content"`
+	Data string `json:"data,omitempty" doc:"the encrypted content in base64; absent if there is none to store"`
+	Code string `json:"code,omitempty" op:"enum=absent|contract-violation" doc:"why there is none"`
+}
+
+// Seal verifies the contents of the batch and encrypts them. The result has one member for each item.
+func (a *Arrival) Seal(contents []wire.Content, key *objects.ContentKey, nonce func() [12]byte) ([]Sealed, *fault.Fault) {
+	sealed, total := make([]Sealed, len(a.Items)), 0
+	for i := range a.Items {
+		item := &a.Items[i]
+		if item.Kind != wire.KindObject {
+			continue
+		}
+		at := slices.IndexFunc(contents, func(c wire.Content) bool { return c.Number == item.Number })
+		if at < 0 {
+			return nil, wire.Invalid(wire.StepContents, "an item has no content")
+		}
+		if contents[at].Absent {
+			sealed[i].Code = wire.CodeAbsent
+			continue
+		}
+		salt, f := contents[at].Open(item)
+		if f != nil {
+			return nil, f
+		}
+		data := []byte(contents[at].Data)
+		if total += len(data); total > wire.MaxContent {
+			return nil, fault.New(fault.PayloadTooLarge, "a batch has at most %d bytes of content", wire.MaxContent)
+		}
+		sealed[i].Size = uint64(len(data))
+		if canonical, f := canon.Canonical(data); f != nil || canonical[0] != '{' || len(data) > wire.MaxObject {
+			sealed[i].Code = wire.CodeContractViolation
+			continue
+		}
+		sealed[i].Data = base64.StdEncoding.EncodeToString(key.Seal(nonce(), salt, data))
+	}
+	return sealed, nil
+}
+
+// ReceiveInput is a batch of the partner with its sealed contents.
+type ReceiveInput struct {
+	ID        urn.ID         `json:"id" op:"required,id=con" doc:"the connector"`
+	Growth    wire.Growth    `json:"growth" op:"required" doc:"the proof that the partner's log grew"`
+	Statement wire.Statement `json:"statement" op:"required" doc:"the batch"`
+	KeyRef    string         `json:"key_ref" op:"required" doc:"the key of the contents"`
+	Contents  []Sealed       `json:"contents" op:"required,max=256" doc:"one member for each item"`
+}
+
+// Reception locates the receipt.
+type Reception struct {
+	Receipt  uint64 `json:"receipt,omitempty" doc:"its entry; absent if the batch has suspended the connector"`
+	Revision uint64 `json:"revision" doc:"a revision that contains it"`
+}
+
+// Receive applies a batch of the partner, and writes its receipt.
+var Receive = op.NewCommand(Ops, op.Spec[ReceiveInput, Reception]{
+	Name:    "receive",
+	Since:   connector.Since,
+	Summary: "Apply a batch of the partner, and write the receipt.",
+	Access:  op.Internal[ReceiveInput](wire.ActionReceipt),
+	Faults: []fault.Code{
+		fault.NotFound, fault.NotActive, fault.StatementInvalid, fault.GrowthMismatch, fault.Gap, fault.StaleEpoch, fault.RateLimited,
+	},
+	Example: ReceiveInput{ID: connector.ExampleID, Statement: connector.ExampleStatement, KeyRef: string(connector.ExampleID), Contents: []Sealed{{Code: wire.CodeAbsent}}},
+	Result:  Reception{Receipt: 42, Revision: 97},
+	Undo:    connector.Stated,
+	Growth:  true,
+}, func(tx *op.Tx, in ReceiveInput) (Reception, error) {
+	c, err := connector.FindInternal(tx, in.ID)
+	if err != nil {
+		return Reception{}, err
+	}
+	f := connector.FlowOf(tx, c.ID)
+	a, bad := CheckBatch(tx, c, f, in.Growth, &in.Statement)
+	switch {
+	case bad != nil:
+		return Reception{}, bad
+	case a.Receipt != 0:
+		return Reception{Receipt: a.Receipt, Revision: tx.Revision() - 1}, nil
+	case len(in.Contents) != len(a.Items) || in.KeyRef != c.KeyRef:
+		return Reception{}, fault.New(fault.NotActive, "the key of the connector has changed").With("state", c.State)
+	}
+	r := &receiver{tx: tx, connector: c, terms: c.Terms(tx).Receive, flow: f, epoch: a.Epoch}
+	if bad := Charge(&f.In, &r.terms, tx.Time(), in.Contents); bad != nil {
+		return Reception{}, bad
+	}
+	if e, found := r.contradiction(a); found {
+		c.KeepEvidence(tx, e)
+		return Reception{Revision: tx.Revision()}, nil
+	}
+	return Reception{Receipt: r.receive(a, in.Contents), Revision: tx.Revision()}, nil
+})

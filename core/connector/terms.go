@@ -1,0 +1,154 @@
+package connector
+
+import (
+	"cmp"
+
+	"github.com/weir-store/weir/core/connector/wire"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// TermsInput contains terms as the caller's side sees them.
+type TermsInput struct {
+	Send         []string `json:"send,omitzero" op:"compared,max=16" doc:"the object types that you send, as invoice, or as invoice:supplier_invoice with the name at the receiver"`
+	Receive      []string `json:"receive,omitzero" op:"compared,max=16" doc:"the object types that you receive, in the same form"`
+	Limits       Limits   `json:"limits,omitzero" doc:"the rates of each direction"`
+	LeaseSeconds uint64   `json:"lease_seconds,omitempty" op:"min=10,max=3600" doc:"how long copies stay readable while the partner is silent; 60 for a new connector"`
+}
+
+// Limits are the rates of a direction.
+type Limits struct {
+	ObjectsPerMinute uint64 `json:"objects_per_minute,omitempty" op:"min=1,max=1000000000" doc:"objects and withdrawals in a minute; 60,000 for a new connector"`
+	BytesPerMinute   uint64 `json:"bytes_per_minute,omitempty" op:"min=1,max=1000000000000" doc:"content in a minute; 64 MiB for a new connector"`
+}
+
+func invalid(field, detail string) *fault.Fault {
+	return fault.New(fault.ValidationFailed, "%s %s", field, detail).At(fault.Item{Pointer: "/" + field, Code: "invalid", Detail: detail})
+}
+
+func (in *TermsInput) check() *fault.Fault {
+	t := in.applyTo(Inviter, wire.Terms{})
+	if problem := t.InviterSends.Problem(); problem != "" {
+		return invalid("send", problem)
+	}
+	if problem := t.AcceptorSends.Problem(); problem != "" {
+		return invalid("receive", problem)
+	}
+	return nil
+}
+
+// applyTo returns terms with the given members replaced.
+func (in *TermsInput) applyTo(role string, t wire.Terms) wire.Terms {
+	replace := func(d *wire.Direction, names []string) {
+		d.ObjectsPerMinute, d.BytesPerMinute = cmp.Or(in.Limits.ObjectsPerMinute, d.ObjectsPerMinute), cmp.Or(in.Limits.BytesPerMinute, d.BytesPerMinute)
+		if names != nil {
+			d.Types = make([]wire.Type, len(names))
+			for i, name := range names {
+				d.Types[i] = wire.ParseType(name)
+			}
+		}
+	}
+	send, receive := directions(role, &t)
+	replace(send, in.Send)
+	replace(receive, in.Receive)
+	t.LeaseSeconds = cmp.Or(in.LeaseSeconds, t.LeaseSeconds)
+	return t
+}
+
+func typeNames(d *wire.Direction) []string {
+	names := make([]string, len(d.Types))
+	for i, t := range d.Types {
+		names[i] = t.String()
+	}
+	return names
+}
+
+// SetTermsInput contains the terms to change.
+type SetTermsInput struct {
+	ID urn.ID `json:"id" op:"path,id=con" doc:"ID of the connector"`
+	TermsInput
+}
+
+// SetTerms restricts the agreement, or proposes its next version.
+var SetTerms = op.NewCommand(Ops, op.Spec[SetTermsInput, Connector]{
+	Name:    "set_terms",
+	Since:   Since,
+	Summary: "Change what a connector exchanges.",
+	Doc: "Terms within the agreement apply at once, and copies of other types are withdrawn. Terms beyond it are a proposal, which changes nothing " +
+		"until the partner approves it; a later call replaces it. Absent members stay as they are.",
+	Route:    "PATCH /v1/connectors/{id}/terms",
+	Access:   op.Anyone[SetTermsInput]("update"),
+	Faults:   manageFaults(fault.ConnectorInactive),
+	Example:  SetTermsInput{ID: ExampleID, TermsInput: TermsInput{Receive: []string{"order", "quote"}}},
+	Result:   example,
+	Undo:     Stated,
+	Validate: func(in *SetTermsInput) *fault.Fault { return in.check() },
+}, func(tx *op.Tx, in SetTermsInput) (Connector, error) {
+	c, err := FindManaged(tx.View(), "update", in.ID)
+	if err != nil {
+		return Connector{}, err
+	}
+	current, agreed := c.Agreement(tx, c.InForce)
+	if !agreed || c.Ended() {
+		return Connector{}, c.inactive("both sides must approve it first")
+	}
+	own := current.own()
+	switch wanted := in.applyTo(c.Role, own); {
+	case wanted.Equal(&own) && c.Proposed == "":
+	case wanted.Within(&current.Terms):
+		c.Proposed = "" // the restriction takes its effect away, even if the partner still approves it
+		c.save(tx, "update")
+		stateRestriction(tx, c, wanted)
+	default:
+		if f := propose(tx, c, current, wanted); f != nil {
+			return Connector{}, f
+		}
+	}
+	return reply(tx, c), nil
+})
+
+func stateRestriction(tx *op.Tx, c *Row, terms wire.Terms) {
+	restrict(tx, c, Local, &terms)
+	c.inform(tx, wire.ActionRestrict, &wire.Restriction{Terms: terms})
+}
+
+// AskToCompare makes both sides compare their objects, by stating the own restriction again. That would also narrow an open proposal,
+// so the partner then compares when it approves.
+func (c *Row) AskToCompare(tx *op.Tx) {
+	switch a, agreed := c.Agreement(tx, c.InForce); {
+	case !agreed || c.Ended():
+	case c.Proposed != "":
+		updateFlow(tx, c.ID, func(f *Flow) { f.Out.Compare() })
+	default:
+		stateRestriction(tx, c, a.own())
+	}
+}
+
+// propose offers the next version. If the organization requires a second person, the partner learns of it with that approval.
+func propose(tx *op.Tx, c *Row, current *Agreement, terms wire.Terms) *fault.Fault {
+	next, f := wire.ParseAgreement(current.Text)
+	if f != nil {
+		return f
+	}
+	next.Version, next.Terms = current.Version+1, terms
+	a := c.agreementOf(tx, wire.Encode(next), next, tx.Caller.ID)
+	for a.Local != 0 && a.Digest != c.Proposed { // it was proposed and replaced
+		next.Version++
+		a = c.agreementOf(tx, wire.Encode(next), next, tx.Caller.ID)
+	}
+	if c.Proposed != "" && c.Proposed != a.Digest {
+		// An approval cannot be taken back, so the replaced proposal is narrowed to the current terms.
+		c.Proposed = ""
+		c.save(tx, "update")
+		stateRestriction(tx, c, current.own())
+	}
+	switch {
+	case a.Local == 0 && !policyOf(tx, c.OrgID).SecondPerson:
+		approve(tx, c, "update", a)
+	case a.Digest != c.awaited():
+		c.keep(tx, a)
+		c.save(tx, "update", fault.Member{Name: "agreement", Value: a.Digest})
+	}
+	return nil
+}

@@ -1,0 +1,147 @@
+package mail
+
+import (
+	"github.com/weir-store/weir/core/deadline"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/identity/identifier"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/outbox"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/storage/key"
+)
+
+// Suppression is an address that a mail server refused permanently.
+type Suppression struct {
+	ID             urn.ID     `cbor:"2,keyasint" json:"id" doc:"the ID of the first message that was refused"`
+	Address        *op.Sealed `cbor:"3,keyasint" json:"address" doc:"the address; null if it can no longer be decrypted"`
+	RecipientID    urn.ID     `cbor:"-" json:"recipient_id,omitempty" doc:"the user with the address, if there is one"`
+	SMTPCode       int        `cbor:"4,keyasint" json:"smtp_code" doc:"the reply code of the mail server"`
+	EnhancedStatus string     `cbor:"5,keyasint,omitempty" json:"enhanced_status,omitempty" doc:"the enhanced status code of the mail server"`
+	CreatedAt      state.Time `cbor:"6,keyasint" json:"created_at" doc:"when the address was refused"`
+	// Login is the digest of the address as an identifier.
+	Login op.Digest `cbor:"1,keyasint" json:"-"`
+}
+
+var (
+	suppressionsByID = &state.Index[Suppression]{Space: key.MailSuppressionID, Keys: func(s *Suppression, add func(key.Key)) {
+		add(state.Key(key.MailSuppressionID, s.ID))
+	}}
+	suppressions = state.NewTable(state.Spec[Suppression]{
+		Space:   key.MailSuppression,
+		Key:     func(s *Suppression) key.Key { return suppressionKey(s.Login) },
+		Indexes: []*state.Index[Suppression]{suppressionsByID},
+	})
+)
+
+func suppressionKey(login op.Digest) key.Key { return state.Key(key.MailSuppression, string(login[:])) }
+
+func isSuppressed(v state.View, login op.Digest) bool {
+	_, ok := suppressions.Get(v, suppressionKey(login))
+	return ok
+}
+
+func findSuppression(v state.View, id urn.ID) (found *Suppression, ok bool) {
+	suppressionsByID.Scan(v, state.Range{Prefix: state.Key(key.MailSuppressionID, id)}).Each(func(s *Suppression) bool {
+		found = s
+		return false
+	})
+	return found, found != nil
+}
+
+const (
+	unownedDeadline = "mail_suppression"
+	// keepUnowned is how long an address without a user stays suppressed: 30 days. Registrations need no credential, so
+	// the table would otherwise grow without limit.
+	keepUnowned = state.Time(30 * 24 * 3600 * 1_000_000)
+)
+
+// suppress stores the address of a refused message. A retried message can have gone to another address than before.
+func suppress(tx *op.Tx, id urn.ID, reply outbox.Reply) {
+	address := reply.Unknown
+	if isSuppressed(tx, address.Login) {
+		return
+	}
+	if _, taken := findSuppression(tx, id); taken {
+		id = tx.NewID(urn.PrefixOutbox)
+	}
+	suppressions.Insert(tx.Tx, &Suppression{
+		ID: id, Login: address.Login, Address: &address.Sealed, SMTPCode: reply.Code, EnhancedStatus: reply.Status, CreatedAt: tx.Time(),
+	})
+	deadline.Set(tx, unownedDeadline, string(id), tx.Time()+keepUnowned)
+}
+
+func (s *Suppression) delete(tx *op.Tx) {
+	suppressions.Delete(tx.Tx, suppressionKey(s.Login))
+	deadline.Set(tx, unownedDeadline, string(s.ID), 0)
+}
+
+var (
+	_ = identifier.OnProof(func(tx *op.Tx, login op.Digest) {
+		if s, ok := suppressions.Get(tx, suppressionKey(login)); ok {
+			s.delete(tx)
+		}
+	})
+	_ = op.NewDeadline(Ops, op.Deadline{Kind: unownedDeadline, Handle: func(tx *op.Tx, id string) error {
+		if s, ok := findSuppression(tx, urn.ID(id)); ok {
+			if _, owned := identifier.Holder(tx, op.Identifier{Login: s.Login}); !owned {
+				s.delete(tx)
+			}
+		}
+		return nil
+	}})
+)
+
+// SuppressionsInput selects a page.
+type SuppressionsInput struct{ op.Paging }
+
+var exampleAddress op.Sealed = "alice@example.com"
+
+// Suppressions lists the suppressed addresses.
+var Suppressions = op.NewQuery(Ops, op.Spec[SuppressionsInput, op.Page[Suppression]]{
+	Name:    "suppressions",
+	Summary: "List the addresses that a mail server refused permanently.",
+	Doc:     "These addresses receive only security mail, such as password resets. Verifying an address again removes it from the list.",
+	Route:   "GET /v1/admin/mail/suppressions",
+	Access:  op.Holding[SuppressionsInput]("list", op.ReadUsers, op.Administer),
+	Faults:  []fault.Code{fault.InvalidCursor},
+	Result: op.NewPage([]Suppression{{
+		ID: example.ID, Address: &exampleAddress, RecipientID: example.RecipientID, SMTPCode: 550, EnhancedStatus: "5.1.1", CreatedAt: example.CreatedAt,
+	}}, ""),
+	Validate: func(in *SuppressionsInput) *fault.Fault { return in.CheckCursor(urn.PrefixOutbox) },
+}, func(v *op.View, in SuppressionsInput) (op.Page[Suppression], error) {
+	show := func(stored *Suppression) (Suppression, bool) {
+		s := *stored
+		s.RecipientID, _ = identifier.Holder(v.Now, op.Identifier{Login: s.Login})
+		return s, true
+	}
+	rows := suppressionsByID.Scan(v.Now, state.After(urn.ID(in.Cursor), key.MailSuppressionID))
+	page := op.FillPage(rows, in.Paging, show, func(s *Suppression) op.Cursor { return op.Cursor(s.ID) })
+	v.AuditContentRead(op.Record{Action: "read", Entity: "operation", TargetID: "mail.suppressions", Items: uint64(len(page.Items))})
+	return page, nil
+})
+
+// UnsuppressInput names a suppression.
+type UnsuppressInput struct {
+	ID urn.ID `json:"id" op:"required,path,id=out" doc:"the suppression"`
+}
+
+// Unsuppress removes a suppression.
+var Unsuppress = op.NewCommand(Ops, op.Spec[UnsuppressInput, op.Nothing]{
+	Name:    "unsuppress",
+	Since:   Since,
+	Summary: "Send notifications to a suppressed address again.",
+	Route:   "DELETE /v1/admin/mail/suppressions/{id}",
+	Access:  op.Holding[UnsuppressInput]("delete", op.WriteUsers, op.Administer),
+	Faults:  []fault.Code{fault.NotFound},
+	Example: UnsuppressInput{ID: example.ID},
+	Undo:    op.Final("the address is suppressed again when a mail server refuses it"),
+}, func(tx *op.Tx, in UnsuppressInput) (op.Nothing, error) {
+	s, ok := findSuppression(tx, in.ID)
+	if !ok {
+		return op.Nothing{}, op.NotFound()
+	}
+	s.delete(tx)
+	tx.Record(op.Record{Action: "delete", Entity: "mail", TargetID: s.ID})
+	return op.Nothing{}, nil
+})

@@ -1,0 +1,48 @@
+package notifications
+
+import (
+	"github.com/weir-store/weir/core/deadline"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/storage/key"
+)
+
+const (
+	// expireDeadline is set for each recipient that has rows. It comes a day after the oldest one has expired, so that one
+	// run deletes the rows of a day.
+	expireDeadline = "notification"
+	retention      = 90 * day
+)
+
+func scheduleExpiry(tx *op.Tx, recipient urn.ID) {
+	if !deadline.IsSet(tx, expireDeadline, string(recipient)) {
+		deadline.Set(tx, expireDeadline, string(recipient), tx.Time()+retention+day)
+	}
+}
+
+var _ = op.NewDeadline(Ops, op.Deadline{Kind: expireDeadline, Handle: func(tx *op.Tx, id string) error {
+	b := inboxOf(tx, urn.ID(id))
+	var expired []*Row
+	var next state.Time
+	rows.Scan(tx, after(key.Notification, b.RecipientID, 0)).Each(func(r *Row) bool {
+		switch {
+		case r.CreatedAt+retention > tx.Time():
+			next = r.CreatedAt + retention + day
+		case len(expired) == batch:
+			next = tx.Time()
+		default:
+			expired = append(expired, r)
+		}
+		return next == 0
+	})
+	for _, r := range expired {
+		b.uncount(tx, r)
+		rows.Delete(tx.Tx, r.key())
+		if w := recentOf(tx, r.RecipientID, r.source()); w.Newest == r.Number {
+			recents.Delete(tx.Tx, w.key())
+		}
+	}
+	deadline.Set(tx, expireDeadline, id, next)
+	return nil
+}})

@@ -1,0 +1,191 @@
+package rule
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/weir-store/weir/core/events"
+	"github.com/weir-store/weir/core/events/webhook"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/identity/apikey"
+	"github.com/weir-store/weir/core/identity/mail"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/storage/key"
+)
+
+const (
+	// Security is the topic that is reserved for the cluster.
+	Security     = "security"
+	defaultTopic = "general"
+	maxTopic     = 64
+	// maxActive limits the rules of an owner, and those of a scope.
+	maxActive = 100
+)
+
+// IsTopic reports whether a text has the form of a topic.
+func IsTopic(text string) bool {
+	return text != "" && len(text) <= maxTopic && strings.Trim(text, "abcdefghijklmnopqrstuvwxyz0123456789_") == ""
+}
+
+// TopicForm describes the texts that IsTopic accepts.
+const TopicForm = "must have 1 to 64 characters from a-z, 0-9 and _"
+
+// checkWords checks the topic and the channels of an input.
+func checkWords(topic string, channels []string) *fault.Fault {
+	switch {
+	case topic == Security:
+		return events.Invalid("topic", "security is reserved for the cluster; choose another topic")
+	case topic != "" && !IsTopic(topic):
+		return events.Invalid("topic", TopicForm)
+	}
+	for i, c := range channels {
+		switch member := "channels/" + strconv.Itoa(i); c {
+		case InApp, Email, Webhook:
+		case "sms", "push":
+			return events.Invalid(member, "is not built in; use the channel webhook, and forward its messages to your provider")
+		default:
+			return events.Invalid(member, "must be in_app, email or webhook")
+		}
+	}
+	return nil
+}
+
+var needs = []op.Service{op.ServiceOf[mail.Renderer]()}
+
+func checkTemplates(env op.Env, title, body string) error {
+	r, names := op.Use[mail.Renderer](env), mail.EventNames()
+	if f := cmp.Or(r.Check("title", title, names), r.Check("body", body, names)); f != nil {
+		return f
+	}
+	return nil
+}
+
+// set returns the values sorted and without duplicates; nil if there are none.
+func set[T cmp.Ordered](values []T) []T { return slices.Compact(slices.Sorted(slices.Values(values))) }
+
+// complete fills in the defaults of a new or changed rule, and checks it. before is the zero Rule for a new one.
+func (r *Rule) complete(tx *op.Tx, action string, before *Rule) error {
+	r.EventTypes, r.TargetTypes = set(r.EventTypes), set(r.TargetTypes)
+	r.Channels = slices.DeleteFunc([]string{InApp, Email, Webhook}, func(c string) bool { return !slices.Contains(r.Channels, c) })
+	r.Recipients = Recipients{set(r.Recipients.Principals), set(r.Recipients.Roles)}
+	r.Topic, r.Title, r.Body = cmp.Or(r.Topic, defaultTopic), cmp.Or(r.Title, DefaultTitle), cmp.Or(r.Body, DefaultBody)
+	if len(r.Channels) == 0 {
+		r.Channels = []string{InApp}
+	}
+	switch {
+	case len(r.Recipients.Principals)+len(r.Recipients.Roles) == 0:
+		return events.Invalid("recipients", "must name at least one principal or role")
+	case len(r.Recipients.Roles) > 0 && r.ScopeID == "":
+		return events.Invalid("recipients/roles", "requires scope_id")
+	}
+	if err := r.checkScope(tx, before); err != nil {
+		return err
+	}
+	if err := r.checkAuthority(tx, action); err != nil {
+		return err
+	}
+	if f := cmp.Or(r.checkRecipients(tx, before), r.checkWebhook(tx, before), r.checkRoom(tx, before)); f != nil {
+		return f
+	}
+	return nil
+}
+
+// checkScope checks a new scope, and sets the organization.
+func (r *Rule) checkScope(tx *op.Tx, before *Rule) error {
+	if r.ScopeID == "" || r.ScopeID == before.ScopeID {
+		return nil
+	}
+	if err := tx.RequireLevel("read", op.Read, op.Scope(r.ScopeID)); err != nil {
+		return err
+	}
+	org, _ := tenancy.OrgOf(tx, r.ScopeID)
+	if r.OrgID != "" && org != r.OrgID {
+		return fault.New(fault.OrgMismatch, "the scope is not in the organization of the rule; create another rule for it")
+	}
+	scope, _ := tenancy.Find(tx, r.ScopeID)
+	if r.ScopeID, r.OrgID = scope.ID, org; scope.Archived {
+		return fault.New(fault.PreconditionFailed, "the scope is archived; choose another scope")
+	}
+	return nil
+}
+
+// checkAuthority returns an error if the rule notifies others than the caller, and the caller does not administer its scope.
+func (r *Rule) checkAuthority(tx *op.Tx, action string) error {
+	own := r.OwnerID == tx.Caller.ID && len(r.Recipients.Roles) == 0 && slices.Equal(r.Recipients.Principals, []urn.ID{r.OwnerID})
+	if own || r.administeredBy(tx.View()) {
+		return nil
+	}
+	target := op.Scope(r.ScopeID)
+	if r.ScopeID == "" {
+		target = op.Principal(tx.Caller.ID)
+	}
+	return &op.AccessDenied{
+		Fault:  fault.New(fault.PermissionDenied, "a rule for other principals requires scope_id, and the admin level on that scope"),
+		Action: action, Target: target, Decision: op.Decision{Visible: true},
+	}
+}
+
+func (r *Rule) administeredBy(v *op.View) bool {
+	return r.ScopeID != "" && v.Decide("read", op.Admin, op.Scope(r.ScopeID)).Allowed
+}
+
+// checkRecipients returns a fault that names a new recipient without access to the scope. It is the same for a principal
+// that does not exist.
+func (r *Rule) checkRecipients(tx *op.Tx, before *Rule) *fault.Fault {
+	for _, id := range r.Recipients.Principals {
+		if r.ScopeID == "" || r.ScopeID == before.ScopeID && slices.Contains(before.Recipients.Principals, id) {
+			continue
+		}
+		if recipient, ok := ViewOf(tx.View(), id); !ok || !recipient.Decide("read", op.Read, op.Scope(r.ScopeID)).Allowed {
+			return events.Invalid("recipients/principals", "contains "+string(id)+", which cannot read the scope; add it to the scope first")
+		}
+	}
+	return nil
+}
+
+// ViewOf returns v with a principal as its unrestricted caller. It returns false unless the principal is active.
+func ViewOf(v *op.View, principal urn.ID) (*op.View, bool) {
+	caller, ok := apikey.Restrictions{}.Caller(v.Now, principal, v.Time)
+	view := *v
+	view.Caller, view.Trace = caller, op.Trace{}
+	return &view, ok
+}
+
+func (r *Rule) checkWebhook(tx *op.Tx, before *Rule) *fault.Fault {
+	switch {
+	case r.WebhookID == "" && slices.Contains(r.Channels, Webhook):
+		return events.Invalid("webhook_id", "is required for the channel webhook")
+	case r.WebhookID == "" || r.WebhookID == before.WebhookID:
+		return nil
+	}
+	e, ok := webhook.Find(tx, r.WebhookID)
+	if !ok || e.OwnerID != r.OwnerID || !e.Manageable(tx.View()) || e.StatusIn(tx) == webhook.Archived {
+		return events.Invalid("webhook_id", "must be a webhook of the rule's owner that is not archived")
+	}
+	return nil
+}
+
+// checkRoom returns a fault if the owner or the scope cannot have another active rule.
+func (r *Rule) checkRoom(v state.View, before *Rule) *fault.Fault {
+	switch added := before.Status != Active; {
+	case added && full(v, activeOf(r.OwnerID)):
+		return fault.New(fault.LimitExceeded, "a principal can have at most %d notification rules; archive one first", maxActive)
+	case r.ScopeID != "" && (added || r.ScopeID != before.ScopeID) && full(v, activeIn(r.ScopeID)):
+		return fault.New(fault.LimitExceeded, "a scope can have at most %d notification rules; archive one first", maxActive)
+	}
+	return nil
+}
+
+func full(v state.View, prefix key.Key) bool {
+	rows, n := active.Scan(v, state.Range{Prefix: prefix}), 0
+	defer rows.Close()
+	for n < maxActive && rows.Next() {
+		n++
+	}
+	return n == maxActive
+}

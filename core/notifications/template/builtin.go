@@ -1,0 +1,129 @@
+package template
+
+import (
+	"strconv"
+	"unicode/utf8"
+
+	"github.com/weir-store/weir/core/identity/mail"
+)
+
+// Default returns the built-in template for a kind of message.
+func Default(name string) Template {
+	return Template{Name: name, Source: BuiltIn, Parts: builtIn[name]}
+}
+
+const (
+	ignore      = "If you did not request this, ignore this message."
+	unsubscribe = `<a href="{{unsubscribe_link}}" style="color:#59636e">Unsubscribe</a>`
+	moreEvents  = "Further events of this kind: {{more}}"
+	moreUnread  = "Further unread notifications: {{more}}"
+	disabled    = "The webhook {{target_id}} was disabled, because its receiver answered 410 Gone or failed for five days.\n\n" +
+		"To see the failed attempts: weir webhook deliveries {{target_id}}\nTo continue where it stopped: weir webhook resume {{target_id}}"
+)
+
+// explanations are the values of body in security mail.
+var explanations = map[string]string{
+	mail.Verify:          "An account was registered with this address. To verify the address, use this within a day:",
+	mail.Reset:           "A new password was requested for your account. To choose one, use this within a day:",
+	mail.AccountExists:   "This address was used to register, but it already has an account. Log in, or reset your password if you forgot it.",
+	mail.WebhookDisabled: "A webhook was disabled, because its receiver answered 410 Gone or failed for five days.",
+}
+
+var builtIn = map[string]Parts{
+	mail.Verify: withToken("Verify your address", explanations[mail.Verify]),
+	mail.Reset:  withToken("Choose a new password", explanations[mail.Reset]),
+	mail.AccountExists: {
+		"You have an account", explanations[mail.AccountExists] + "\n\n" + ignore + "\n",
+		page(heading+paragraph(explanations[mail.AccountExists]), ignore),
+	},
+	mail.WebhookDisabled: {"Your webhook was disabled", disabled + "\n", page(heading+paragraph(disabled), "")},
+	mail.Notification: {
+		"{{title}}",
+		"{{body}}\n\n{{#more}}\n" + moreEvents + "\n\n{{/more}}\n{{#link}}\n{{link}}\n\n{{/link}}\n" +
+			section("unsubscribe_link", "Unsubscribe from this topic: {{unsubscribe_link}}\n"),
+		page(heading+paragraph("{{body}}")+section("more", paragraph(moreEvents))+section("link", button("Open")),
+			section("unsubscribe_link", unsubscribe+" from this topic.\n")),
+	},
+	mail.Digest: {
+		"{{title}}",
+		"{{#items}}\n{{title}}\n{{body}}\n{{#more}}\n" + moreEvents + "\n{{/more}}\n{{#link}}\n{{link}}\n{{/link}}\n\n{{/items}}\n" +
+			"{{#more}}\n" + moreUnread + "\n\n{{/more}}\nUnsubscribe from this digest: {{unsubscribe_link}}\n",
+		page(heading+section("items", digestItem)+section("more", paragraph(moreUnread)), unsubscribe+" from this digest."),
+	},
+}
+
+func withToken(subject, explanation string) Parts {
+	const code = `<p style="margin:0 0 16px;padding:12px;background:#f6f8fa;font-family:monospace;word-break:break-all">{{token}}</p>`
+	return Parts{
+		subject, explanation + "\n\n{{link}}{{^link}}{{token}}{{/link}}\n\n" + ignore + "\n",
+		page(heading+paragraph(explanation)+section("link", button(subject))+"{{^link}}\n"+code+"\n{{/link}}\n", ignore),
+	}
+}
+
+// Mail programs ignore style sheets and most layout other than tables.
+const (
+	heading    = `<h1 dir="auto" style="margin:0 0 16px;font-size:20px;line-height:1.3">{{title}}</h1>` + "\n"
+	digestItem = `<div dir="auto" style="padding:12px 0;border-top:1px solid #d1d9e0">
+<b>{{#link}}<a href="{{link}}" style="color:#0b5cad;text-decoration:none">{{title}}</a>{{/link}}{{^link}}{{title}}{{/link}}</b>
+<div style="white-space:pre-wrap">{{body}}</div>
+{{#more}}
+<div style="color:#59636e">` + moreEvents + `</div>
+{{/more}}
+</div>
+`
+)
+
+func page(content, footer string) string {
+	return `<!doctype html>
+<html>
+<head><meta charset="utf-8"><meta name="viewport" content="width=device-width, initial-scale=1"><title>{{title}}</title></head>
+<body style="margin:0;padding:24px 12px;background:#f6f8fa;color:#1f2328;font:16px/1.5 -apple-system,'Segoe UI',Helvetica,Arial,sans-serif">
+<table role="presentation" align="center" width="100%" cellpadding="0" cellspacing="0" style="max-width:600px;table-layout:fixed">
+<tr><td style="padding:24px 24px 8px;background:#ffffff;border:1px solid #d1d9e0;border-radius:8px;overflow-wrap:break-word">
+` + content + `</td></tr>
+<tr><td style="padding:16px 24px;color:#59636e;font-size:13px">` + footer + `</td></tr>
+</table>
+</body>
+</html>
+`
+}
+
+func paragraph(text string) string {
+	return `<p dir="auto" style="margin:0 0 16px;white-space:pre-wrap">` + text + "</p>\n"
+}
+
+func button(label string) string {
+	return `<p style="margin:0 0 16px"><a href="{{link}}" style="display:inline-block;padding:10px 20px;background:#0b5cad;color:#ffffff;` +
+		`border-radius:6px;font-weight:600;text-decoration:none">` + label + "</a></p>\n"
+}
+
+func section(name, content string) string {
+	return "{{#" + name + "}}\n" + content + "{{/" + name + "}}\n"
+}
+
+// SecurityValues returns the values of security mail, except time and link.
+func SecurityValues(c mail.Content) mail.Values {
+	v := mail.Values{Title: builtIn[c.Kind].Subject, Body: explanations[c.Kind], Token: c.Token, TargetID: c.About}
+	if c.Kind == mail.WebhookDisabled {
+		v.EventType, v.TargetType = "webhook.disabled", "webhook"
+	}
+	return v
+}
+
+// maxExcerpt is the length of a body in a digest, in characters. It lets the longest digest fit into a message.
+const maxExcerpt = 300
+
+// DigestValues returns the values of a digest with the listed notifications and a number of further ones, except time and
+// links. It shortens the bodies of the items.
+func DigestValues(items []mail.Values, more int) mail.Values {
+	for i := range items {
+		if body := &items[i].Body; utf8.RuneCountInString(*body) > maxExcerpt {
+			*body = string([]rune(*body)[:maxExcerpt-1]) + "…"
+		}
+	}
+	title := "1 unread notification"
+	if n := len(items) + more; n != 1 {
+		title = strconv.Itoa(n) + " unread notifications"
+	}
+	return mail.Values{Title: "Daily digest: " + title, Items: items, More: more}
+}

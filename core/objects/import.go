@@ -1,0 +1,122 @@
+package objects
+
+import (
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/registry"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// An import is the read-only copy of an object of a partner. The principal of a connector owns it,
+// and only the functions in this file change it. They add no audit records, because the entry of the
+// connector's receipt covers a whole batch.
+
+// Origin names the original of an import. The partner chose ObjectID, so it may not be a valid ID.
+type Origin struct {
+	ObjectID urn.ID `cbor:"1,keyasint"`
+	Version  uint64 `cbor:"2,keyasint"`
+}
+
+// OriginInfo is the representation of an Origin in responses.
+type OriginInfo struct {
+	ObjectID    string `json:"object_id" doc:"ID of the object at the partner"`
+	Version     uint64 `json:"version" doc:"number of the returned version at the partner"`
+	ConnectorID urn.ID `json:"connector_id" doc:"the connector that received the object"`
+}
+
+// IsImport reports whether the object is an import.
+func (h *Header) IsImport() bool { return h.Origin != nil }
+
+// ConnectorID returns the connector that received an import.
+func (h *Header) ConnectorID() urn.ID { return h.OwnerID.WithPrefix(urn.PrefixConnector) }
+
+// Import is one version of an object that a connector received.
+type Import struct {
+	// ID is the import that gets the version; empty to create one.
+	ID             urn.ID
+	Type           string
+	OwnerID, OrgID urn.ID
+	OriginID       urn.ID
+	OriginVersion  uint64
+	// Commitment and Size describe the content before it was sealed.
+	Commitment [32]byte
+	Size       uint64
+	// Sealed is the result of ContentKey.Seal with the key KeyRef.
+	KeyRef string
+	Sealed []byte
+}
+
+// PutImport creates an import or adds its next version, which restores a withdrawn one. If the type
+// cannot be used, it returns a fault and writes nothing.
+func PutImport(tx *op.Tx, in Import) (*Header, *fault.Fault) {
+	h, f := in.header(tx)
+	if f != nil {
+		return nil, f
+	}
+	if h.Lifecycle == Tombstoned {
+		h.Lifecycle = Active
+		h.reverseTombstone(tx, h.OwnerID)
+	}
+	h.Version, h.UpdatedAt, h.Origin = h.Version+1, tx.Time(), &Origin{ObjectID: in.OriginID, Version: in.OriginVersion}
+	versions.Insert(tx.Tx, &Version{
+		ObjectID: h.ID, Number: h.Version, CreatedAt: tx.Time(), CreatedBy: h.OwnerID, Origin: OriginImport, OriginVersion: in.OriginVersion,
+		Size: in.Size, Commitment: in.Commitment, Body: Body{Alg: algSealed, KeyRef: in.KeyRef, Bytes: in.Sealed},
+	})
+	if in.ID == "" {
+		headers.Insert(tx.Tx, h)
+	} else {
+		headers.Put(tx.Tx, h)
+	}
+	return h, nil
+}
+
+// header returns the stored header of the import, or a new one.
+func (in *Import) header(tx *op.Tx) (*Header, *fault.Fault) {
+	if in.ID == "" {
+		if f := in.checkType(tx); f != nil {
+			return nil, f
+		}
+		return &Header{
+			ID: tx.NewID(urn.PrefixObject), Type: in.Type, OwnerID: in.OwnerID, Lifecycle: Active, CreatedAt: tx.Time(), CreatedBy: in.OwnerID, OrgID: in.OrgID,
+		}, nil
+	}
+	h, ok := Find(tx, in.ID)
+	switch {
+	case !ok || !h.IsImport() || h.OwnerID != in.OwnerID:
+		return nil, op.NotFound()
+	case h.Type != in.Type:
+		return nil, fault.New(fault.PreconditionFailed, "the import has another type, which cannot change").With("type", h.Type)
+	}
+	return h, nil
+}
+
+// checkType returns a fault if no new objects can have the type. It creates a type that does not exist.
+func (in *Import) checkType(tx *op.Tx) *fault.Fault {
+	if f := unreserved(tx, in.Type, "/type"); f != nil {
+		return f
+	}
+	if t, known := FindType(tx, in.Type); known {
+		_, f := registry.CheckReference(tx, t.EntryID)
+		return f
+	}
+	f, _ := fault.Of(tx.Attempt(func() error {
+		n := typeLimit{holding: holding{in.OwnerID, in.OrgID}}
+		if _, f := n.check(tx, in.Type); f != nil {
+			return f
+		}
+		return nil
+	}))
+	return f
+}
+
+// WithdrawImport deletes an import unless it is deleted already. It returns nil if the import does not exist.
+func WithdrawImport(tx *op.Tx, id urn.ID) *Header {
+	h, ok := Find(tx, id)
+	if !ok || !h.IsImport() {
+		return nil
+	}
+	if h.Lifecycle == Active {
+		h.addTombstone(tx, &Tombstone{TombstonedBy: h.OwnerID, Reason: "withdrawn"})
+	}
+	return h
+}

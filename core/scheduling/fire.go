@@ -1,0 +1,174 @@
+package scheduling
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/scheduling/job"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// The reasons why an occurrence creates no job.
+const (
+	SkipAccessRevoked = job.CodeAccessRevoked
+	SkipScopeFrozen   = "scope-frozen"
+	SkipTooLate       = "too-late"
+	SkipOverlap       = "overlap"
+	SkipDuplicate     = "duplicate"
+	SkipRestored      = job.CodeRestored
+)
+
+const (
+	// MaxFirings is the maximum number of schedules in one call of Fire.
+	MaxFirings = 500
+	// A call leaves the remaining schedules to the next one after this number of audit entries or of bytes in finished schedules.
+	maxRecords   = 200
+	maxRewritten = 1 << 20
+
+	// misfireGrace is how late an occurrence can be with MisfireSkip.
+	misfireGrace = 60 * second
+	// postponement is the pause after the leader has failed to compute the times of a schedule.
+	postponement = 60 * second
+)
+
+// Firing contains the occurrences of one schedule, without jitter, as the leader has computed them.
+type Firing struct {
+	ID       urn.ID       `json:"id" op:"required,id=sch" doc:"the schedule"`
+	Revision uint64       `json:"revision" doc:"the revision of the progress that the times are based on"`
+	Due      []state.Time `json:"due,omitempty" op:"max=100" doc:"the newest occurrences that are due, as many as misfire allows, oldest first"`
+	Next     state.Time   `json:"next,omitzero" doc:"the occurrence after these, if there is one"`
+	Then     state.Time   `json:"then,omitzero" doc:"the occurrence after that one"`
+	Failed   bool         `json:"failed,omitempty" doc:"the times could not be computed; the schedule is due again in a minute"`
+}
+
+// FireInput contains schedules that are due by the clock of the leader.
+type FireInput struct {
+	Items []Firing `json:"items" op:"required,max=500" doc:"the schedules, at most 500"`
+}
+
+// FireResult is the result of Fire.
+type FireResult struct {
+	Advanced int `json:"advanced" doc:"the number of schedules that were moved; the others had changed, were not due at the time of the log, or did not fit"`
+}
+
+// Fire creates the jobs of schedules and moves them. A firing takes effect at most once, whichever node proposes it.
+var Fire = op.NewCommand(Ops, op.Spec[FireInput, FireResult]{
+	Name:    "fire",
+	Since:   job.Since,
+	Summary: "Create the jobs of schedules that are due.",
+	Access:  op.Internal[FireInput]("create"),
+	Example: FireInput{Items: []Firing{{ID: exampleID, Revision: 42, Due: []state.Time{exampleTime}, Next: exampleTime + 60*second, Then: exampleTime + 120*second}}},
+	Undo:    op.Final("the time has passed"),
+	Growth:  true,
+}, func(tx *op.Tx, in FireInput) (out FireResult, _ error) {
+	if _, paused := system.Paused(tx); paused {
+		return out, nil
+	}
+	r := &firingRun{tx: tx, view: tx.View(), jobs: job.NewBatch(tx), droppedUntil: droppedUntil(tx), obstacles: map[[3]urn.ID]string{}}
+	for i := 0; i < len(in.Items) && !r.full(); i++ {
+		if r.fire(&in.Items[i]) {
+			out.Advanced++
+		}
+	}
+	r.jobs.Commit()
+	return out, nil
+})
+
+// firingRun is one call of Fire.
+type firingRun struct {
+	tx           *op.Tx
+	view         *op.View
+	jobs         *job.Batch
+	droppedUntil state.Time
+	// rewritten is the size of the payloads of the schedules that have finished.
+	rewritten int
+	// obstacles caches Row.obstacle by owner, scope and organization.
+	obstacles map[[3]urn.ID]string
+}
+
+func (r *firingRun) full() bool {
+	return r.jobs.Full() || r.rewritten >= maxRewritten || len(r.tx.Records()) >= maxRecords
+}
+
+// fire applies a firing, and reports whether it took effect.
+func (r *firingRun) fire(f *Firing) bool {
+	now, p := r.tx.Time(), ProgressOf(r.tx, f.ID)
+	if p.Revision != f.Revision || p.DueAt == 0 || p.DueAt > now {
+		return false
+	}
+	if f.Failed {
+		p.Revision, p.DueAt = r.tx.Revision(), now+postponement
+		progress.Put(r.tx.Tx, p)
+		return true
+	}
+	s, _ := Find(r.tx, f.ID)
+	if n := len(f.Due); n > 0 && (f.Due[0] <= p.After || s.RunAt(f.Due[n-1], f.Next) > now) {
+		return false // the clock of the leader is ahead of the log
+	}
+	times, done := slices.Concat(f.Due, []state.Time{f.Next, f.Then}), 0
+	for ; done < len(f.Due) && !r.jobs.Full(); done++ {
+		r.occur(s, p, s.RunAt(times[done], times[done+1]))
+		p.After = times[done]
+	}
+	if p.Next, p.Then = times[done], times[done+1]; p.Next == 0 || s.endsBefore(p.Next) {
+		before := *s
+		s.Status = Finished
+		s.put(r.tx)
+		r.rewritten += len(s.Job.Sealed)
+		s.recordChange(r.tx, "finish", &before)
+	}
+	p.put(r.tx, s)
+	return true
+}
+
+// occur creates the job for an occurrence, or skips it. Only the first of consecutive skips with one reason is recorded.
+func (r *firingRun) occur(s *Row, p *Progress, at state.Time) {
+	reason := r.reasonToSkip(s, at)
+	if reason == "" {
+		switch id, created, f := r.jobs.Add(&s.Job, s.origin(at), at); {
+		case created:
+			p.LastRunAt, p.LastJobID = at, id
+			return
+		case f != nil:
+			reason = string(f.Code)
+		default:
+			reason = SkipDuplicate
+		}
+	}
+	if reason != p.LastSkipReason || p.LastRunAt > p.LastSkippedAt {
+		r.tx.Record(s.record("skip", fault.Member{Name: "reason", Value: reason}))
+	}
+	p.LastSkippedAt, p.LastSkipReason = at, reason
+}
+
+func (r *firingRun) reasonToSkip(s *Row, at state.Time) string {
+	switch late := r.tx.Time() - at; {
+	case at <= r.droppedUntil:
+		return SkipRestored
+	case s.Misfire == MisfireSkip && late > misfireGrace, s.MaxLatenessSeconds != 0 && late > state.Time(s.MaxLatenessSeconds)*second:
+		return SkipTooLate
+	case s.Restrictions.GrantRevoked(r.tx, s.OwnerID):
+		return SkipAccessRevoked
+	}
+	access := [3]urn.ID{s.OwnerID, s.ScopeID, s.OrgID}
+	obstacle, known := r.obstacles[access]
+	if !known {
+		obstacle = s.obstacle(r.view)
+		r.obstacles[access] = obstacle
+	}
+	return cmp.Or(obstacle, r.overlap(s))
+}
+
+func (r *firingRun) overlap(s *Row) string {
+	if s.Overlap == OverlapAllow {
+		return ""
+	}
+	if queued, running := r.jobs.OfSchedule(s.ID); queued > 0 || running > 1 || running > 0 && s.Overlap == OverlapForbid {
+		return SkipOverlap
+	}
+	return ""
+}

@@ -1,0 +1,140 @@
+package scheduling
+
+import (
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/scheduling/job"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// Schedule is a schedule in outputs.
+type Schedule struct {
+	ID      urn.ID `json:"id" doc:"ID of the schedule"`
+	OwnerID urn.ID `json:"owner_id" doc:"the principal that the jobs run for"`
+	OrgID   urn.ID `json:"org_id,omitempty" doc:"the organization that the schedule belongs to"`
+	Settings
+	Job       job.ShownTemplate `json:"job" doc:"the jobs to create; lists omit the payload"`
+	Status    string            `json:"status" doc:"active, paused, finished or archived"`
+	NextRunAt state.Time        `json:"next_run_at,omitzero" doc:"the next occurrence, while the schedule is active"`
+	LastRun
+	Version   uint64     `json:"version" doc:"increases with each change"`
+	CreatedAt state.Time `json:"created_at" doc:"time of the creation"`
+	UpdatedAt state.Time `json:"updated_at" doc:"time of the last change"`
+}
+
+// Columns implements op.Tabular.
+func (Schedule) Columns() []string {
+	return []string{"id", "name", "cron", "timezone", "interval_seconds", "status", "next_run_at"}
+}
+
+// ETagVersion returns the version for the ETag header.
+func (s Schedule) ETagVersion() uint64 { return s.Version }
+
+// summary returns the schedule without its payload and its progress, as in its history.
+func (s *Row) summary() Schedule {
+	return Schedule{
+		ID: s.ID, OwnerID: s.OwnerID, OrgID: s.OrgID, Settings: s.Settings, Job: s.Job.Shown(false), Status: s.Status,
+		Version: s.Version, CreatedAt: s.CreatedAt, UpdatedAt: s.UpdatedAt,
+	}
+}
+
+// listed returns the schedule without its payload. The progress has no history, so a past state has it only if it has not changed since.
+func (s *Row) listed(v *op.View) Schedule {
+	shown := s.summary()
+	if p := ProgressOf(v.Now, s.ID); p.Revision <= v.Revision() {
+		shown.NextRunAt, shown.LastRun = p.nextRun(s), p.LastRun
+	}
+	return shown
+}
+
+func (s *Row) show(v *op.View) Schedule {
+	shown := s.listed(v)
+	shown.Job = s.Job.Shown(s.OwnerID == v.Caller.ID)
+	return shown
+}
+
+// Input names a schedule.
+type Input struct {
+	ID urn.ID `json:"id" op:"path,id=sch" doc:"ID of the schedule"`
+}
+
+// Get returns a schedule.
+var Get = op.NewQuery(Ops, op.Spec[Input, Schedule]{
+	Name:    "get",
+	Summary: "Show a schedule with its next and last run.",
+	Doc:     "For its owner and the administrators of its scope. Only the owner sees the payload.",
+	Route:   "GET /v1/schedules/{id}",
+	Access:  op.Anyone[Input]("read"),
+	Faults:  []fault.Code{fault.NotFound},
+	Example: Input{ID: exampleID},
+	Result:  example,
+}, func(v *op.View, in Input) (Schedule, error) {
+	if _, err := findManaged(v, "read", in.ID); err != nil {
+		return Schedule{}, err
+	}
+	s, ok := Find(v, in.ID)
+	if !ok {
+		return Schedule{}, op.NotFound()
+	}
+	return s.show(v), nil
+})
+
+// ListInput selects a page of schedules.
+type ListInput struct {
+	ScopeID urn.ID `json:"scope_id,omitempty" op:"query,id=scp|org" doc:"only the schedules of this scope"`
+	Status  string `json:"status,omitempty" op:"query,enum=active|paused|finished|archived" doc:"only those with this status; default: all but archived"`
+	op.Paging
+}
+
+// List returns the schedules that the caller can manage.
+var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Schedule]]{
+	Name:     "list",
+	Summary:  "List your schedules and those of the scopes that you administer.",
+	Route:    "GET /v1/schedules",
+	Access:   op.Anyone[ListInput]("list"),
+	Faults:   []fault.Code{fault.InvalidCursor},
+	Result:   op.NewPage([]Schedule{exampleRow.summary()}, ""),
+	Validate: func(in *ListInput) *fault.Fault { return in.CheckCursor(prefix) },
+}, func(v *op.View, in ListInput) (op.Page[Schedule], error) {
+	rows := newMerge(v, &in)
+	defer rows.close()
+	var items []Schedule
+	var last urn.ID
+	for read := 0; ; read++ {
+		s := rows.next()
+		if s == nil {
+			return op.NewPage(items, ""), nil
+		}
+		inScope := in.ScopeID == "" || s.ScopeID != "" && tenancy.SameScope(s.ScopeID, in.ScopeID)
+		matches := inScope && (s.Status == in.Status || in.Status == "" && s.Status != Archived) && s.manageable(v)
+		if matches && len(items) == in.Size() || read == op.PageScan {
+			return op.NewPage(items, op.Cursor(last)), nil
+		}
+		if last = s.ID; matches {
+			items = append(items, s.listed(v))
+		}
+	}
+})
+
+const (
+	exampleID   urn.ID = "sch_01890a5d0c1e7000a000000000000080"
+	exampleTime        = state.Time(1767225600000000)
+)
+
+var (
+	exampleJob = job.Template{Definition: job.Definition{Queue: "reports", Name: "report.render"}}
+	exampleRow = Row{ID: exampleID, OwnerID: "alice", Version: 1, CreatedAt: exampleTime, UpdatedAt: exampleTime, Content: Content{
+		Settings: Settings{Name: "daily report", Timing: Timing{Cron: "0 9 * * MON-FRI", Timezone: "Europe/Berlin"}}.withDefaults(), Job: exampleJob, Status: Active,
+	}}
+	example = exampleWith(Active)
+)
+
+func exampleWith(status string) Schedule {
+	s := exampleRow.summary()
+	if s.Status = status; status == Active {
+		s.NextRunAt = exampleTime + 8*3600*second
+	}
+	return s
+}

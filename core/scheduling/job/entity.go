@@ -1,0 +1,38 @@
+package job
+
+import (
+	"slices"
+
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// Only the settings of queues have a history; jobs have none.
+var _ = op.NewEntity(Queues, op.Entity{
+	Name:  EntityQueue,
+	Since: Since,
+	Load: func(v state.View, id urn.ID) (op.EntityState, bool) {
+		s, ok := queueSettings.Get(v, queueKey(string(id)))
+		if !ok {
+			return op.EntityState{}, false
+		}
+		return op.EntityState{Type: EntityQueue, Ended: s.equal(&Settings{}), State: s, Content: s}, true
+	},
+	Rights: func(state.View, urn.ID) (see, revert []op.Right) {
+		revert = []op.Right{{Permission: op.Operate}, {Permission: op.Administer}}
+		return append([]op.Right{{Permission: op.ReadOps}, {Permission: op.ReadAudit}}, revert...), revert
+	},
+	Revert: func(tx *op.Tx, id urn.ID, past state.View) error {
+		was := settingsOf(past, string(id))
+		if was.equal(settingsOf(tx, string(id))) {
+			return op.NothingToRevert("the queue is unchanged")
+		}
+		queueSettings.Put(tx.Tx, was)
+		return nil
+	},
+})
+
+func (s *Settings) equal(other *Settings) bool {
+	return s.Limits == other.Limits && s.Paused == other.Paused && slices.Equal(s.PausedScopes, other.PausedScopes)
+}

@@ -1,0 +1,140 @@
+package job
+
+import (
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/scheduling/job/index"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// Input names a job.
+type Input struct {
+	ID urn.ID `json:"id" op:"path,id=job" doc:"the job"`
+}
+
+// Get returns a job.
+var Get = op.NewQuery(Ops, op.Spec[Input, Job]{
+	Name:    "get",
+	Summary: "Show a job.",
+	Doc: "You see your own jobs, those of the scopes that you administer, and with the permission job.work all. " +
+		"The payload is deleted when a job is completed or cancelled. Jobs have no history: a read of the past shows their current state.",
+	Route:   "GET /v1/jobs/{id}",
+	Access:  op.Anyone[Input]("read"),
+	Faults:  []fault.Code{fault.NotFound},
+	Example: Input{ID: exampleID},
+	Result:  example(Running),
+}, func(v *op.View, in Input) (Job, error) {
+	j, err := findVisible(v, newStore(v.Now), "read", in.ID)
+	if err != nil {
+		return Job{}, err
+	}
+	return j.show(v), nil
+})
+
+// Filter selects jobs.
+type Filter struct {
+	Name    string `json:"name,omitempty" op:"query,compared,max=128" doc:"only jobs with this name"`
+	ScopeID urn.ID `json:"scope_id,omitempty" op:"query,id=scp|org" doc:"only jobs of this scope"`
+	OwnerID urn.ID `json:"owner_id,omitempty" op:"query,id=principal" doc:"only jobs of this principal"`
+	op.Paging
+}
+
+// ListInput selects a page of jobs.
+type ListInput struct {
+	Queue  string `json:"queue,omitempty" op:"query,compared,max=64" doc:"only jobs of this queue"`
+	Status string `json:"status,omitempty" op:"query,enum=queued|running|completed|dead|cancelled" doc:"only jobs with this status"`
+	Filter
+}
+
+// List returns the jobs that the caller may see.
+var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Job]]{
+	Name:     "list",
+	Summary:  "List the jobs that you may see, oldest first.",
+	Route:    "GET /v1/jobs",
+	Access:   op.Anyone[ListInput]("list"),
+	Faults:   []fault.Code{fault.InvalidCursor},
+	Example:  ListInput{Queue: exampleTemplate.Queue, Status: Queued},
+	Result:   op.NewPage([]Job{example(Queued)}, ""),
+	Validate: func(in *ListInput) *fault.Fault { return in.CheckCursor(urn.PrefixJob) },
+}, list)
+
+// DeadInput selects a page of dead jobs.
+type DeadInput struct {
+	Queue string `json:"queue" op:"path,compared,max=64" doc:"the queue"`
+	Filter
+}
+
+// ListDead returns the dead jobs of a queue.
+var ListDead = op.NewQuery(Queues, op.Spec[DeadInput, op.Page[Job]]{
+	Name:     "dead",
+	Summary:  "List the dead jobs of a queue that you may see, with their last errors.",
+	Route:    "GET /v1/queues/{queue}/dlq",
+	Access:   op.Anyone[DeadInput]("list"),
+	Faults:   []fault.Code{fault.InvalidCursor},
+	Example:  DeadInput{Queue: exampleTemplate.Queue},
+	Result:   op.NewPage([]Job{example(Dead)}, ""),
+	Validate: func(in *DeadInput) *fault.Fault { return in.CheckCursor(urn.PrefixJob) },
+}, func(v *op.View, in DeadInput) (op.Page[Job], error) {
+	return list(v, ListInput{Queue: in.Queue, Status: Dead, Filter: in.Filter})
+})
+
+const (
+	// maxPageBytes is the size of payloads and results after which a page ends.
+	maxPageBytes = 1 << 20
+	// maxPageSteps limits the keys that a page passes in its indexes.
+	maxPageSteps = 10 * op.PageScan
+)
+
+func list(v *op.View, in ListInput) (op.Page[Job], error) {
+	s := newStore(v.Now)
+	sources := in.sources(v, s.index)
+	var items []Job
+	last, size, read := urn.ID(in.Cursor), 0, 0
+	for range maxPageSteps {
+		id, inAll := index.Next(last, sources...)
+		if id == "" {
+			return op.NewPage(items, ""), nil
+		}
+		if inAll {
+			if j := s.job(id); (in.Name == "" || j.Name == in.Name) && j.visible(v) {
+				if len(items) == in.Size() || size >= maxPageBytes {
+					break
+				}
+				shown := j.show(v)
+				items, size = append(items, shown), size+len(shown.Payload)+len(shown.Result)
+			}
+			read++
+		}
+		if last = id; read == op.PageScan {
+			break
+		}
+	}
+	return op.NewPage(items, op.Cursor(last)), nil
+}
+
+// sources returns the lists that apply the filters, except for the name.
+func (in *ListInput) sources(v *op.View, x *index.Index) (all []index.List) {
+	if in.Queue != "" {
+		all = append(all, x.InQueue(in.Queue, in.Status))
+	}
+	if in.OwnerID != "" {
+		all = append(all, x.OwnedBy(in.OwnerID, in.Status))
+	}
+	if in.ScopeID != "" {
+		all = append(all, x.InScope(in.ScopeID, in.Status))
+	}
+	if v.Caller.HoldsAny(op.WorkJobs, op.ActAsHost) {
+		return append(all, x.All(in.Status))
+	}
+	scopes := []urn.ID{in.ScopeID}
+	if in.ScopeID == "" {
+		scopes = JoinedScopes(v)
+	}
+	visible := x.OwnedBy(v.Caller.ID, in.Status)
+	for _, scope := range scopes {
+		if l := x.InScope(scope, in.Status); len(l) > 0 && administers(v, scope) {
+			visible = append(visible, l...)
+		}
+	}
+	return append(all, visible) // last, so that cursors name no foreign jobs
+}

@@ -1,0 +1,32 @@
+package scheduling
+
+import (
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/scheduling/job"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/storage/key"
+)
+
+// skipRow is the time at which the cluster was last resumed without its pending work. One row serves all schedules, so that
+// the cost of that command does not depend on their number.
+type skipRow struct {
+	At state.Time `cbor:"1,keyasint"`
+}
+
+var skips = state.NewTable(state.Spec[skipRow]{Space: key.ScheduleSkip, Key: func(*skipRow) key.Key { return state.Key(key.ScheduleSkip) }})
+
+var _ = op.NewGuard(Ops, system.Resume, func(tx *op.Tx, _ system.PauseInput) error {
+	if system.Skips(tx) && system.LevelOf(tx) >= job.Since {
+		skips.Put(tx.Tx, &skipRow{tx.Time()})
+	}
+	return nil
+})
+
+// droppedUntil returns the time up to which occurrences create no jobs; 0 if there is none.
+func droppedUntil(v state.View) state.Time {
+	if r, ok := skips.Get(v, state.Key(key.ScheduleSkip)); ok {
+		return r.At
+	}
+	return 0
+}

@@ -1,0 +1,131 @@
+package scheduling
+
+import (
+	"github.com/weir-store/weir/core/deadline"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/identity"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/scheduling/job"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/storage/key"
+)
+
+// Archive ends a schedule.
+var Archive = op.NewCommand(Ops, op.Spec[Input, Schedule]{
+	Name:    "archive",
+	Since:   job.Since,
+	Summary: "Archive a schedule; its existing jobs stay.",
+	Doc:     "For its owner and the administrators of its scope.",
+	Route:   "DELETE /v1/schedules/{id}",
+	Access:  op.Anyone[Input]("archive"),
+	Faults:  []fault.Code{fault.NotFound},
+	Example: Input{ID: exampleID},
+	Result:  exampleWith(Archived),
+	Undo:    op.Reversible("a rollback"),
+	Relief:  true,
+}, func(tx *op.Tx, in Input) (Schedule, error) {
+	s, err := findManaged(tx.View(), "archive", in.ID)
+	if err != nil {
+		return Schedule{}, err
+	}
+	s.setStatus(tx, "archive", Archived, nil)
+	return s.show(tx.View()), nil
+})
+
+// Pause stops a schedule until Resume.
+var Pause = op.NewCommand(Ops, op.Spec[Input, Schedule]{
+	Name:    "pause",
+	Since:   job.Since,
+	Summary: "Pause a schedule; its occurrences are dropped until it is resumed.",
+	Doc:     "For its owner and the administrators of its scope.",
+	Route:   "POST /v1/schedules/{id}/pause",
+	Access:  op.Anyone[Input]("pause"),
+	Faults:  []fault.Code{fault.NotFound, fault.InvalidTransition},
+	Example: Input{ID: exampleID},
+	Result:  exampleWith(Paused),
+	Undo:    op.Reversible("schedule.resume"),
+	Relief:  true,
+}, func(tx *op.Tx, in Input) (Schedule, error) { return move(tx, "pause", in.ID, Paused, nil) })
+
+// ResumeInput is the input of Resume.
+type ResumeInput struct {
+	Input
+	Forecast *Forecast `json:"forecast,omitempty" op:"prepared" doc:"the next occurrences of cron"`
+}
+
+// Resume makes a paused schedule active.
+var Resume = op.NewCommand(Ops, op.Spec[ResumeInput, Schedule]{
+	Name:    "resume",
+	Since:   job.Since,
+	Summary: "Resume a paused schedule with its next occurrence from now.",
+	Doc:     "For its owner and the administrators of its scope.",
+	Route:   "POST /v1/schedules/{id}/resume",
+	Access:  op.Anyone[ResumeInput]("resume"),
+	Faults:  []fault.Code{fault.NotFound, fault.InvalidTransition},
+	Example: ResumeInput{Input: Input{ID: exampleID}},
+	Result:  example,
+	Undo:    op.Reversible("schedule.pause"),
+	Needs:   needs,
+	Prepare: func(env op.Env, in *ResumeInput) (string, error) {
+		timing, now, err := currentTiming(env, in.ID)
+		in.Forecast, _ = newForecast(env, timing, now) // without it, the leader computes the next time
+		return "", err
+	},
+}, func(tx *op.Tx, in ResumeInput) (Schedule, error) {
+	return move(tx, "resume", in.ID, Active, in.Forecast)
+})
+
+// move pauses or resumes a schedule.
+func move(tx *op.Tx, action string, id urn.ID, status string, forecast *Forecast) (Schedule, error) {
+	s, err := findOpen(tx, action, id)
+	if err != nil {
+		return Schedule{}, err
+	}
+	if s.Status == Finished {
+		return Schedule{}, fault.New(fault.InvalidTransition, "the schedule is finished; set a later end_at to continue it")
+	}
+	s.setStatus(tx, action, status, forecast)
+	return s.show(tx.View()), nil
+}
+
+const ownerDeadline = "schedule_owner"
+
+var (
+	_ = op.NewGuard(Ops, identity.Archive, func(tx *op.Tx, in identity.ArchiveInput) error { return archiveOwned(tx, string(in.ID)) })
+	_ = op.NewDeadline(Ops, op.Deadline{Kind: ownerDeadline, Handle: archiveOwned})
+)
+
+// The most schedules, and bytes of their payloads, that one log entry archives for a principal.
+const (
+	maxArchived      = 100
+	maxArchivedBytes = 512 << 10
+)
+
+// archiveOwned archives the schedules of an archived principal. A deadline continues with those that do not fit; they create no
+// jobs meanwhile.
+func archiveOwned(tx *op.Tx, owner string) error {
+	if !isArchived(tx, urn.ID(owner)) {
+		return nil
+	}
+	var owned []*Row
+	size, more := 0, false
+	openByOwner.Scan(tx, state.After("", key.ScheduleOpen, owner)).Each(func(s *Row) bool {
+		if more = len(owned) == maxArchived || size >= maxArchivedBytes; !more {
+			owned, size = append(owned, s), size+len(s.Job.Sealed)
+		}
+		return !more
+	})
+	for _, s := range owned {
+		s.setStatus(tx, "archive", Archived, nil)
+	}
+	if more {
+		deadline.Set(tx, ownerDeadline, owner, tx.Time()+1)
+	}
+	return nil
+}
+
+func isArchived(v state.View, principal urn.ID) bool {
+	p, ok := identity.Find(v, principal)
+	return ok && p.Lifecycle == identity.Archived
+}

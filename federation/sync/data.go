@@ -1,0 +1,256 @@
+package sync
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/weir-store/weir/core/audit"
+	"github.com/weir-store/weir/core/connector"
+	"github.com/weir-store/weir/core/connector/exchange"
+	"github.com/weir-store/weir/core/connector/wire"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/federation/protocol"
+	"github.com/weir-store/weir/worker/runner"
+)
+
+const (
+	// batchEvery is the shortest time between two batches that are not full. Each costs three log entries and several signatures.
+	batchEvery = 25 * time.Millisecond
+	// comparePause precedes each request for intervals, so that a partner with endless ones cannot keep the leader busy.
+	comparePause = 10 * time.Millisecond
+	// witnessEvery is the shortest time between two stored cosignatures of one partner.
+	witnessEvery = 10 * time.Second
+)
+
+// dataLane sends the objects of one connector, one batch at a time.
+type dataLane struct {
+	*link
+	scanning   chan struct{}
+	comparison *comparison
+	// compareNext gives the comparison every second turn while changes wait.
+	compareNext bool
+	// rules is the last change of a rule for which a comparison was started.
+	rules                            uint64
+	committed, diverged, witnessedAt time.Time
+	// due is the time at which the committed items have drained at rate, the objects for each minute.
+	due  time.Time
+	rate uint64
+}
+
+func newDataLane(l *link, scanning chan struct{}) *dataLane {
+	return &dataLane{link: l, scanning: scanning}
+}
+
+// step sends the batch in flight, or commits the next one.
+func (d *dataLane) step(ctx context.Context) (*call, bool, error) {
+	var request *wire.DataRequest
+	var head wire.Head
+	ready, seen := false, d.seen.Load() // before the view, which must not be older
+	c, err := d.open(ctx, func(v *op.View, c *call) error {
+		// The partner judges a batch by the terms that it knows, so control statements go first.
+		ready = c.State == connector.Active && c.flow.Problem == nil && len(connector.Undelivered(v, c.flow)) == 0
+		if d.rate = c.Terms(v).Send.ObjectsPerMinute; !ready || c.flow.Out.InFlight == nil {
+			return nil
+		}
+		p, err := d.config.Keys.Prover(v)
+		if err != nil {
+			return err
+		}
+		batch, stored := exchange.BatchAt(v, c.flow.Out.InFlight.Sequence)
+		if s, proven := p.Statement(c.flow.Out.InFlight.Sequence); stored && proven {
+			head = p.Head
+			request = &wire.DataRequest{Growth: p.Growth(seen), Seen: c.flow.Log.Size, Statement: *s, Contents: exchange.Select(v, c.Row).Contents(batch)}
+		}
+		return nil
+	})
+	q := d.queue.Load()
+	if err != nil || q == nil {
+		return c, false, err
+	}
+	// A rule can withdraw objects, which must shorten the lease of the partner even if no batch can be sent.
+	if changed := q.ruleChange(); changed.sequence > max(d.rules, c.flow.Out.Position) && c.State == connector.Active {
+		in := exchange.RestartInput{Step: exchange.StepOf(c.flow), Reason: exchange.RulesChanged, Since: changed.at}
+		if _, err = exchange.Restart.Call(ctx, d.config.Store.System(), in); err == nil {
+			d.rules = changed.sequence
+		}
+		return c, true, err
+	}
+	switch {
+	case !ready:
+		return c, false, nil
+	case c.flow.Out.InFlight == nil:
+		more, err := d.commit(ctx, c, q)
+		return c, more, err
+	case request == nil: // the batch was compacted while it waited
+		return c, true, d.restart(ctx, c, exchange.Diverged, 0)
+	}
+	return c, true, d.send(ctx, c, request, head)
+}
+
+func (d *dataLane) restart(ctx context.Context, c *call, reason string, epoch uint64) error {
+	_, err := exchange.Restart.Call(ctx, d.config.Store.System(), exchange.RestartInput{Step: exchange.StepOf(c.flow), Reason: reason, Epoch: epoch})
+	return err
+}
+
+// commit commits the next batch, or a position.
+func (d *dataLane) commit(ctx context.Context, c *call, q *queue) (more bool, err error) {
+	out := &c.flow.Out
+	next := q.peek(out.Position)
+	if wait := batchEvery - time.Since(d.committed); wait > 0 && len(next.changes) > 0 && len(next.changes) < wire.MaxItems && !out.Comparing {
+		runner.Sleep(ctx, wait)
+		next = q.peek(out.Position)
+	}
+	switch {
+	case next.skipped > out.Position:
+		return true, d.restart(ctx, c, exchange.Overflow, 0)
+	case next.rules > max(d.rules, out.Position):
+		return true, nil // the position must not pass it before the next step has handled it
+	case d.overRate(ctx):
+		return true, nil
+	}
+	in := exchange.CommitInput{Step: exchange.StepOf(c.flow), Changes: next.changes, Position: next.through}
+	if in.Comparison, err = d.compare(ctx, c, len(next.changes) > 0); err != nil {
+		return false, err
+	}
+	if in.Comparison != nil && d.compareNext {
+		in.Changes, in.Position = nil, out.Position // changes can fill every batch
+	}
+	settles := out.Withdrawal != nil && !out.Withdrawal.Skipped && next.through > out.Position
+	if len(in.Changes) == 0 && in.Comparison == nil && !settles && next.through < out.Position+reportEvery {
+		return out.Comparing, nil
+	}
+	done, err := exchange.Commit.Call(ctx, d.config.Store.System(), in)
+	if err != nil {
+		return false, err
+	}
+	d.committed = time.Now()
+	if d.due.Before(d.committed) {
+		d.due = d.committed
+	}
+	d.due = d.due.Add(time.Duration(done.Changes+done.Differences) * time.Minute / time.Duration(max(d.rate, 1)))
+	q.drop(in.Changes[:done.Changes])
+	if in.Comparison != nil && done.Changes == len(in.Changes) {
+		d.comparison.committed(in.Comparison, done.Differences)
+	}
+	return true, nil
+}
+
+// overRate waits a moment if more than a minute of the agreed rate is used. The partner enforces the rate too, but a hostile one could ask
+// for withdrawals without end.
+func (d *dataLane) overRate(ctx context.Context) bool {
+	wait := time.Until(d.due.Add(-time.Minute))
+	if wait > 0 {
+		runner.Sleep(ctx, min(wait, firstPause))
+	}
+	return wait > 0
+}
+
+// compare advances the comparison, if one runs, and returns what it has to commit.
+func (d *dataLane) compare(ctx context.Context, c *call, changesWait bool) (*exchange.Comparison, error) {
+	out := &c.flow.Out
+	if !out.Comparing {
+		d.comparison = nil
+		return nil, nil
+	}
+	if d.comparison == nil || d.comparison.round != out.Round {
+		d.comparison = newComparison(out.Round, out.Upto)
+	}
+	d.compareNext = !d.compareNext
+	if d.comparison.due() == nil && (d.compareNext || !changesWait) {
+		ask := func(in wire.CompareRequest) (answer wire.CompareAnswer, err error) {
+			if !in.Items {
+				runner.Sleep(ctx, comparePause)
+			}
+			err = c.client.Call(ctx, wire.CallCompare, in, &answer)
+			return answer, err
+		}
+		if err := d.comparison.advance(ask, func(below, above string) (exchange.Part, error) { return d.scan(ctx, below, above) }); err != nil {
+			return nil, err
+		}
+	}
+	return d.comparison.due(), nil
+}
+
+// scan reads the next own objects for the comparison.
+func (d *dataLane) scan(ctx context.Context, below, above string) (part exchange.Part, err error) {
+	select {
+	case d.scanning <- struct{}{}:
+		defer func() { <-d.scanning }()
+	case <-ctx.Done():
+		return part, ctx.Err()
+	}
+	_, err = d.open(ctx, func(v *op.View, c *call) error {
+		if c.State != connector.Active {
+			return fault.New(fault.VersionConflict, "the connector is not active any more")
+		}
+		part = exchange.Select(v, c.Row).Scan(below, above, wire.IntervalSize+1)
+		return nil
+	})
+	return part, err
+}
+
+// send delivers the batch in flight, and stores its receipt.
+func (d *dataLane) send(ctx context.Context, c *call, request *wire.DataRequest, head wire.Head) error {
+	var answer wire.DataAnswer
+	err := c.client.Call(ctx, wire.CallData, request, &answer)
+	if p, ok := errors.AsType[*protocol.Problem](err); ok && (p.Code == fault.Gap || p.Code == fault.StaleEpoch) {
+		// All earlier batches have their receipt, so the partner has lost history, or this side has.
+		return d.diverge(ctx, c, p.Epoch)
+	}
+	if err != nil {
+		return err
+	}
+	d.seen.Store(head.Size)
+	in := exchange.AcknowledgeInput{ID: d.id, Growth: answer.Growth, Statement: answer.Statement}
+	now := c.side
+	err = d.config.Store.Look(func(v state.View) error {
+		now.flow = connector.FlowOf(v, d.id)
+		if _, f := exchange.CheckReceipt(v, now.Row, now.flow, &in); f != nil {
+			return f
+		}
+		return nil
+	})
+	if fault.Is(err, fault.StaleEpoch) {
+		return d.diverge(ctx, c, 0)
+	}
+	if err := keepFork(ctx, d.config.Store, now, err); err != nil {
+		return err
+	}
+	if _, err := exchange.Acknowledge.Call(ctx, d.config.Store.System(), in); err != nil {
+		return err
+	}
+	return d.witness(ctx, c, head, answer.Cosignature)
+}
+
+// diverge starts an epoch. The pause keeps a partner that refuses every epoch from filling the log.
+func (d *dataLane) diverge(ctx context.Context, c *call, epoch uint64) error {
+	if time.Since(d.diverged) < longestPause {
+		runner.Sleep(ctx, firstPause)
+	}
+	d.diverged = time.Now()
+	return d.restart(ctx, c, exchange.Diverged, epoch)
+}
+
+// witness stores the checkpoint of a request with the partner's cosignature, unless a newer one is stored.
+func (d *dataLane) witness(ctx context.Context, c *call, head wire.Head, line string) error {
+	if time.Since(d.witnessedAt) < witnessEvery {
+		return nil
+	}
+	line, valid := cosignature(c.side, head.Note, line)
+	err := d.config.Store.Look(func(v state.View) error {
+		valid = valid && audit.LastSigned(v) < head.Size
+		return nil
+	})
+	if err != nil || !valid {
+		return err
+	}
+	d.witnessedAt = time.Now()
+	_, err = connector.Witness.Call(ctx, d.config.Store.System(), connector.WitnessInput{ID: d.id, Checkpoint: head.Note, Size: head.Size, Line: line})
+	if fault.Is(err, fault.PreconditionFailed) {
+		return nil
+	}
+	return err
+}

@@ -1,0 +1,163 @@
+package sync
+
+import (
+	"sync"
+
+	"github.com/weir-store/weir/core/connector"
+	"github.com/weir-store/weir/core/connector/exchange"
+	"github.com/weir-store/weir/core/connector/wire"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// maxBacklog is the number of changed objects beyond which a comparison replaces the queue.
+const maxBacklog = 10_000
+
+// queue holds the objects that have changed since the stored position of a connector, each once, in the order of their first change.
+type queue struct {
+	mu sync.Mutex // guards the rest
+	// read is the last entry of the trail that was looked at.
+	read    uint64
+	changes []*change
+	// waiting has the changes that are not being committed. A later change of such an object needs no second place.
+	waiting map[urn.ID]*change
+	// skipped is the last entry that may have changes which are not in the queue.
+	skipped uint64
+	rules   ruleChange
+	// forgotten counts the objects that were dropped since the stored position, at skippedSince or later.
+	forgotten    uint64
+	skippedSince state.Time
+}
+
+type change struct {
+	object      urn.ID
+	first, last uint64
+	at          state.Time
+}
+
+func newQueue(position uint64) *queue { return &queue{read: position, waiting: map[urn.ID]*change{}} }
+
+// add records the change of an object by an entry.
+func (q *queue) add(object urn.ID, sequence uint64, at state.Time) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if sequence <= q.read {
+		return
+	}
+	if c, ok := q.waiting[object]; ok {
+		c.last = sequence
+		return
+	}
+	c := &change{object: object, first: sequence, last: sequence, at: at}
+	q.changes, q.waiting[object] = append(q.changes, c), c
+	if len(q.changes) > maxBacklog {
+		if q.forgotten == 0 {
+			q.skippedSince = q.changes[0].at
+		}
+		q.forgotten += uint64(len(q.changes))
+		q.changes, q.waiting, q.skipped = nil, map[urn.ID]*change{}, sequence
+	}
+}
+
+// skip leaves the entries up to a sequence to a comparison.
+func (q *queue) skip(sequence uint64) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.read, q.skipped = sequence, sequence
+}
+
+// ruleChange is the last entry that changed a rule which can apply to the connector.
+type ruleChange struct {
+	sequence uint64
+	at       state.Time
+}
+
+func (q *queue) addRule(c ruleChange) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if c.sequence > q.read {
+		q.rules = c
+	}
+}
+
+func (q *queue) ruleChange() ruleChange {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return q.rules
+}
+
+// advance records that the entries up to a sequence were looked at.
+func (q *queue) advance(sequence uint64) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.read = max(q.read, sequence)
+}
+
+func (q *queue) position() uint64 {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return q.read
+}
+
+// front is the beginning of a queue.
+type front struct {
+	changes []exchange.Change
+	// through is the entry up to which there are no other changes, unless skipped is after the stored position.
+	through, skipped, rules uint64
+}
+
+// peek returns the changes for the next batch, after it has dropped those that the stored position covers.
+func (q *queue) peek(stored uint64) front {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	for len(q.changes) > 0 && q.changes[0].last <= stored {
+		q.pop()
+	}
+	if q.skipped <= stored {
+		q.forgotten = 0
+	}
+	f := front{through: q.read, skipped: q.skipped, rules: q.rules.sequence}
+	for i, c := range q.changes {
+		if i == wire.MaxItems {
+			f.through = min(f.through, c.first-1)
+			break
+		}
+		q.release(c)
+		f.changes = append(f.changes, exchange.Change{ObjectID: c.object, Sequence: c.first})
+	}
+	return f
+}
+
+// drop removes changes from peek that are in a batch.
+func (q *queue) drop(committed []exchange.Change) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	for _, c := range committed {
+		if len(q.changes) > 0 && q.changes[0].first == c.Sequence {
+			q.pop()
+		}
+	}
+}
+
+func (q *queue) pop() {
+	q.release(q.changes[0])
+	q.changes[0], q.changes = nil, q.changes[1:]
+}
+
+func (q *queue) release(c *change) {
+	if q.waiting[c.object] == c {
+		delete(q.waiting, c.object)
+	}
+}
+
+func (q *queue) progress() connector.Progress {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	p := connector.Progress{Waiting: q.forgotten + uint64(len(q.changes))}
+	if q.forgotten > 0 {
+		p.Since = q.skippedSince
+	} else if len(q.changes) > 0 {
+		p.Since = q.changes[0].at
+	}
+	return p
+}

@@ -1,0 +1,172 @@
+package sync
+
+import (
+	"slices"
+
+	"github.com/weir-store/weir/core/audit"
+	"github.com/weir-store/weir/core/audit/chain"
+	"github.com/weir-store/weir/core/connector"
+	"github.com/weir-store/weir/core/connector/exchange"
+	"github.com/weir-store/weir/core/connector/wire"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/rules"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/urn"
+)
+
+const (
+	// reportEvery is the number of entries after which a position is stored even if they contain no change.
+	reportEvery = 10_000
+	// maxLag is the number of entries that a new leader reads for a connector. Beyond it, a comparison is cheaper for the other connectors.
+	maxLag = 5 * reportEvery
+	// readAtOnce is the number of entries that are read in one view.
+	readAtOnce = 4096
+)
+
+// subscribe returns the queue of a connector with a stored position.
+func subscribe(v state.View, position uint64) *queue {
+	q := newQueue(position)
+	if end := audit.Size(v); end-min(position, end) > maxLag {
+		q.skip(end)
+	}
+	return q
+}
+
+// trail reads the audit trail once for all connectors. It looks only at the few members that it needs, without parsing the entries.
+type trail struct {
+	links func() map[urn.ID]*link
+	// supervise brings the links in line with a view.
+	supervise func(v state.View)
+	// noticed is the last entry that was checked for changes of connectors; 0 before the first view.
+	noticed uint64
+}
+
+func newTrail(links func() map[urn.ID]*link, supervise func(state.View)) *trail {
+	return &trail{links: links, supervise: supervise}
+}
+
+// read hands the next entries to the queues, wakes the links that they concern, and reports whether there are more.
+func (t *trail) read(v state.View) (more bool) {
+	end, pruned := audit.Size(v), audit.Pruned(v)
+	if t.noticed == 0 || t.noticed < pruned {
+		t.supervise(v)
+		t.noticed = end
+		t.kick(nil, true)
+	}
+	from, queues := t.noticed, map[*link]*queue{}
+	for _, l := range t.links() {
+		if q := l.queue.Load(); q != nil {
+			if q.position() < pruned {
+				q.skip(end)
+				l.work.send()
+			}
+			from, queues[l] = min(from, q.position()), q
+		}
+	}
+	to := min(end, from+readAtOnce)
+	p := pass{view: v, links: t.links(), noticed: t.noticed, changed: map[*link]bool{}, kicked: map[urn.ID]bool{}}
+	if from < to {
+		audit.Each(v, from+1, to, p.look)
+	}
+	for l, q := range queues {
+		q.advance(to)
+		if p.changed[l] || from/reportEvery != to/reportEvery {
+			l.work.send()
+		}
+	}
+	if t.noticed = max(t.noticed, to); len(p.kicked) == 0 && !p.announced {
+		return to < end
+	}
+	t.supervise(v)
+	t.kick(p.kicked, p.announced)
+	return true // a new queue starts at an earlier entry
+}
+
+func (t *trail) kick(some map[urn.ID]bool, all bool) {
+	for id, l := range t.links() {
+		if all || some[id] {
+			l.kick()
+		}
+	}
+}
+
+// pass collects the effects of consecutive entries.
+type pass struct {
+	view    state.View
+	links   map[urn.ID]*link
+	noticed uint64
+	// changed are the links with new changes in their queue, and kicked the connectors that have changed themselves.
+	changed   map[*link]bool
+	kicked    map[urn.ID]bool
+	announced bool
+}
+
+func (p *pass) look(sequence uint64, entry []byte) {
+	entity, action := chain.Text(entry, "entity"), chain.Text(entry, "action")
+	if entity == op.EntityObject && (action == "create" || action == "read") || chain.Text(entry, "outcome") != chain.OK {
+		return // a new object is not shared yet
+	}
+	target := urn.ID(chain.Text(entry, "target_id"))
+	switch entity {
+	case op.EntityObject:
+		if urn.IsValid(target, urn.PrefixObject) && (chain.Text(entry, "after_digest") != "" || chain.Text(entry, "before_digest") != "") {
+			for scope := range tenancy.SharedInto(p.view, target) {
+				p.add(scope, target, sequence, entry)
+			}
+		}
+	case tenancy.EntityProjection:
+		scope := urn.ID(chain.Text(entry, "scope_id"))
+		if urn.IsValid(target, urn.PrefixProjection) && (scope == "" || p.links[connector.OfOutgoing(scope)] != nil) {
+			if shared, ok := tenancy.FindProjection(p.view, target); ok {
+				p.add(shared.ScopeID, shared.ObjectID, sequence, entry)
+			}
+		}
+	case rules.Entity, rules.EntityBinding:
+		if action != "read" {
+			p.addRule(rules.BindingsAbout(p.view, target), sequence, entry)
+		}
+	case connector.Entity, connector.EntityStatement:
+		if sequence > p.noticed {
+			p.notice(action, target)
+		}
+	}
+}
+
+// addRule tells the connectors that a rule with these bindings can apply to.
+func (p *pass) addRule(bindings []*rules.Binding, sequence uint64, entry []byte) {
+	for id, l := range p.links {
+		c, _ := connector.Find(p.view, id)
+		if q := l.queue.Load(); q != nil && slices.ContainsFunc(bindings, func(b *rules.Binding) bool { return exchange.Concerns(p.view, c, b) }) {
+			at, _ := state.ParseTime(chain.Text(entry, "timestamp"))
+			q.addRule(ruleChange{sequence, at})
+			l.kicks[laneData].send()
+		}
+	}
+}
+
+func (p *pass) notice(action string, target urn.ID) {
+	switch action {
+	case wire.ActionIdentity:
+		p.announced = true
+	case wire.ActionReceipt:
+		if l := p.links[target]; l != nil {
+			l.reached()
+		}
+	case wire.ActionBatch, exchange.ActionAcknowledge:
+	default:
+		p.kicked[target] = true
+	}
+}
+
+func (p *pass) add(scope, object urn.ID, sequence uint64, entry []byte) {
+	l := p.links[connector.OfOutgoing(scope)]
+	if l == nil {
+		return
+	}
+	if q := l.queue.Load(); q != nil {
+		at, _ := state.ParseTime(chain.Text(entry, "timestamp"))
+		q.add(object, sequence, at)
+		p.changed[l] = true
+	}
+}

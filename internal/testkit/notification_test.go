@@ -1,0 +1,72 @@
+package testkit_test
+
+import (
+	"context"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/weir-store/weir/core/audit"
+	"github.com/weir-store/weir/core/events"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/notifications"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/testkit"
+	"github.com/weir-store/weir/storage/memdb"
+	"github.com/weir-store/weir/worker/notify"
+)
+
+// prepareNotification sets the request to the input with which the leader notifies a caller of the event $evt, by the rule $nrl.
+func (p *scenarioStore) prepareNotification(recipient string) error {
+	to := []notifications.Recipient{{ID: urn.ID(p.principal(recipient)), HasAddress: true}}
+	return p.Confirmed(p.t.Context(), func(v *op.View) (err error) {
+		e, _ := events.Find(v, urn.ID(p.names["evt"]))
+		from, _ := notifications.PositionOf(v)
+		p.request, err = op.Marshal(notifications.CreateManyInput{
+			From: from, To: notifications.Position{Position: audit.End(v)},
+			Matches: []notifications.Match{{EventID: e.ID, Sequence: e.Sequence, RuleID: urn.ID(p.names["nrl"]), Recipients: to}},
+		})
+		return err
+	})
+}
+
+// After each command, a rule for all events has notified its owner of the later events that it can list.
+func TestNotificationsFollowEvents(t *testing.T) {
+	each(t, func(t *testing.T, o *op.Operation, seed []step, sc scenario) {
+		if o.Kind != op.KindCommand || o.Noun == "notification" || o.Noun == "notification_rule" || o.Noun == "cluster" {
+			return
+		}
+		synctest.Test(t, func(t *testing.T) {
+			p := play(t, testkit.Bare(t, memdb.New()), seed, scenario{})
+			for _, as := range []string{"alice", "bob", "una"} {
+				p.must(step{as: as, op: "notification_rule.create", input: `{"event_types":["*"],"recipients":{"principals":["` + p.principal(as) + `"]}}`})
+			}
+			start := p.size()
+			for _, x := range append(sc.before, sc.call) {
+				p.must(x)
+			}
+			p.Lead(notify.Task(p.Gateway, &notify.Totals{}, p.Config.Logger))
+			<-time.After(time.Second)
+			for _, as := range []string{"alice", "bob", "una"} {
+				compareNotifications(t, p.runner(as), start)
+			}
+		})
+	})
+}
+
+func compareNotifications(t *testing.T, as op.Runner, start uint64) {
+	t.Helper()
+	all := op.Paging{Limit: op.MaxLimit}
+	inbox, err := notifications.List.Call(context.Background(), as, notifications.ListInput{Paging: all})
+	if f, _ := fault.Of(err); f != nil && f.Status() < 500 {
+		return // the scenario has ended the caller's access
+	}
+	for _, e := range must(t, as, events.List.Call, events.ListInput{Paging: all}).Items {
+		notified := slices.ContainsFunc(inbox.Items, func(n notifications.Notification) bool { return n.EventID == e.ID && n.Title == e.Type })
+		if e.Sequence > start && !notified {
+			t.Errorf("no notification of %s in %+v", e.Type, inbox.Items)
+		}
+	}
+}

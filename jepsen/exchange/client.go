@@ -1,0 +1,173 @@
+package exchange
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/jepsen/history"
+	"github.com/weir-store/weir/jepsen/model"
+)
+
+const (
+	// perWriter is the number of objects that a writer changes at a time.
+	perWriter = 6
+	// newest is the number of copies that a reader lists.
+	newest = 20
+)
+
+// direction contains the clients that write at one side and read the copies at the other.
+type direction struct {
+	sender, receiver *side
+	history          *history.Recorder[model.ExchangeInput, model.ExchangeOutput]
+	values           atomic.Uint64
+
+	mu      sync.Mutex // guards the rest
+	imports []urn.ID   // all that a list has returned
+	known   map[urn.ID]bool
+}
+
+// content is the data of an object.
+type content struct {
+	Value string `json:"value"`
+}
+
+// writer changes its own objects, one call at a time. It abandons an object after a few calls, so
+// that no later change repairs a lost one.
+type writer struct {
+	*direction
+	client int
+	random *rand.Rand
+	own    []urn.ID
+}
+
+// turn makes the next change.
+func (w *writer) turn(ctx context.Context) history.Outcome {
+	if len(w.own) < perWriter {
+		id, outcome := w.change(ctx, model.WriteOriginal, "")
+		if outcome != history.OK {
+			return outcome
+		}
+		w.own = append(w.own, id)
+		return w.changeOwn(ctx, model.ProjectOriginal, len(w.own)-1)
+	}
+	steps := []model.ExchangeStep{
+		model.WriteOriginal, model.WriteOriginal, model.WriteOriginal, model.WriteOriginal, model.WriteOriginal, model.WriteOriginal,
+		model.ProjectOriginal, model.ProjectOriginal, model.ProjectOriginal, model.UnprojectOriginal, model.UnprojectOriginal, model.DeleteOriginal,
+	}
+	return w.changeOwn(ctx, steps[w.random.IntN(len(steps))], w.random.IntN(len(w.own)))
+}
+
+func (w *writer) changeOwn(ctx context.Context, step model.ExchangeStep, i int) history.Outcome {
+	_, outcome := w.change(ctx, step, w.own[i])
+	if outcome == history.Unknown || outcome == history.Refused || step == model.DeleteOriginal || w.random.IntN(12) == 0 {
+		w.own = slices.Delete(w.own, i, i+1)
+	}
+	return outcome
+}
+
+// change records a call at the sender. A write without an id creates an object and returns its id.
+func (w *writer) change(ctx context.Context, step model.ExchangeStep, id urn.ID) (urn.ID, history.Outcome) {
+	in := model.ExchangeInput{Step: step, Object: string(id)}
+	if step == model.WriteOriginal {
+		in.Value = fmt.Sprintf("%s%d", w.sender.name, w.values.Add(1))
+	}
+	s, data := w.sender, op.JSON(`{"value":"`+in.Value+`"}`)
+	runner := s.onNode(w.random.Int(), s.admin)
+	var o objects.Object
+	outcome := w.history.Do(ctx, w.client, in, func(ctx context.Context) (_ model.ExchangeOutput, err error) {
+		switch {
+		case id == "":
+			o, err = objects.Create.Call(ctx, runner, objects.CreateInput{Type: s.sends, Data: data})
+		case step == model.WriteOriginal:
+			o, err = objects.Update.Call(ctx, runner, objects.UpdateInput{ID: id, Data: data})
+		case step == model.ProjectOriginal:
+			_, err = tenancy.Project.Call(ctx, runner, tenancy.ProjectInput{ID: s.outgoing, ObjectID: id})
+		case step == model.UnprojectOriginal:
+			_, err = tenancy.Unproject.Call(ctx, runner, tenancy.UnprojectInput{ID: s.outgoing, ObjectID: id})
+		default:
+			_, err = objects.Delete.Call(ctx, runner, objects.DeleteInput{ID: id})
+		}
+		return model.ExchangeOutput{Object: string(o.ID), Version: o.Version}, err
+	})
+	return o.ID, outcome
+}
+
+// read lists the newest copies at the receiver, or gets one that was listed before.
+func (d *direction) read(ctx context.Context, client int, r *rand.Rand) history.Outcome {
+	runner, id := d.receiver.onNode(r.Int(), d.receiver.member), d.pick(r)
+	return d.history.Do(ctx, client, model.ExchangeInput{Step: model.ReadCopies}, func(ctx context.Context) (model.ExchangeOutput, error) {
+		if id == "" {
+			page, err := objects.List.Call(ctx, runner, objects.ListInput{Type: d.sender.sends, Order: "-created_at", Paging: op.Paging{Limit: newest}})
+			d.remember(page.Items)
+			return model.ExchangeOutput{Copies: copies(page.Items...)}, err
+		}
+		o, err := objects.Get.Call(ctx, runner, objects.GetInput{ID: id})
+		if err != nil {
+			return model.ExchangeOutput{}, err
+		}
+		return model.ExchangeOutput{Copies: copies(o)}, nil
+	})
+}
+
+// await waits for at most one lease until the receiver shows a version of a recent object.
+func (d *direction) await(ctx context.Context, id urn.ID, version uint64) {
+	ctx, cancel := context.WithTimeout(ctx, Lease)
+	defer cancel()
+	in := objects.ListInput{Type: d.sender.sends, Order: "-created_at", Paging: op.Paging{Limit: op.MaxLimit}}
+	for n := 0; sleep(ctx, backoff); n++ {
+		page, err := objects.List.Call(ctx, d.receiver.onNode(n, d.receiver.member), in)
+		if err == nil && slices.ContainsFunc(copies(page.Items...), func(c model.Copy) bool { return c.Object == string(id) && c.Version == version }) {
+			return
+		}
+	}
+}
+
+// pick returns an import to get, most often a recent one; empty for a list.
+func (d *direction) pick(r *rand.Rand) urn.ID {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	n := len(d.imports)
+	switch choice := r.IntN(4); {
+	case n == 0 || choice == 0:
+		return ""
+	case choice == 1:
+		return d.imports[r.IntN(n)]
+	}
+	return d.imports[n-1-r.IntN(min(n, 2*newest))]
+}
+
+func (d *direction) remember(imports []objects.Object) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for _, o := range imports {
+		if !d.known[o.ID] {
+			d.known[o.ID], d.imports = true, append(d.imports, o.ID)
+		}
+	}
+}
+
+// copies converts imports to the form of the model. An original is its own origin.
+func copies(all ...objects.Object) (converted []model.Copy) {
+	for _, o := range all {
+		c := model.Copy{Object: string(o.ID), Version: o.Version}
+		if o.Origin != nil {
+			c.Object, c.Version = o.Origin.ObjectID, o.Origin.Version
+		}
+		var data content
+		if err := json.Unmarshal(o.Data, &data); err != nil {
+			data.Value = "unreadable: " + err.Error()
+		}
+		c.Value = data.Value
+		converted = append(converted, c)
+	}
+	return converted
+}

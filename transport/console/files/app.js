@@ -1,0 +1,113 @@
+// Starts the console, and shows the screen that the URL names.
+import { isAbort, Problem } from "./api.js";
+import { Screen } from "./screen.js";
+import { me, open, otherTabs } from "./session.js";
+import { bands, watchConnection } from "./ui/bands.js";
+import { openDialog } from "./ui/dialog.js";
+import { h } from "./ui/dom.js";
+import { listenForKeys } from "./ui/keys.js";
+import { shell } from "./ui/shell.js";
+import { failure, region } from "./ui/states.js";
+import { keepTimesCurrent } from "./ui/text.js";
+import { base, currentPath, go, param } from "./url.js";
+
+/** @typedef {() => Promise<{default: (screen: Screen) => Child | Promise<Child>}>} Module */
+
+/** @type {Record<string, Module>} The screens by path; * stands for an ID. */
+const screens = {
+  "/": () => import("./screens/home.js"),
+  "/access": () => import("./screens/access.js"),
+  "/audit": () => import("./screens/audit.js"),
+  "/audit/*": () => import("./screens/entry.js"),
+  "/cluster": () => import("./screens/cluster.js"),
+  "/connectors": () => import("./screens/connectors.js"),
+  "/connectors/*": () => import("./screens/connector.js"),
+  "/objects": () => import("./screens/objects.js"),
+  "/objects/*": () => import("./screens/object.js"),
+  "/principals": () => import("./screens/principals.js"),
+  "/principals/*": () => import("./screens/principal.js"),
+  "/rules": () => import("./screens/rules.js"),
+  "/rules/*": () => import("./screens/rule.js"),
+  "/scopes": () => import("./screens/scopes.js"),
+  "/scopes/*": () => import("./screens/scope.js"),
+};
+
+const main = h("main", { id: "main" });
+/** @type {Screen | undefined} */
+let current;
+/** @type {import("./start.js").Load} */
+let load;
+
+/** @param {import("./start.js").Load} loader */
+export async function start(loader) {
+  load = loader;
+  document.documentElement.dataset.theme = localStorage.getItem("weir.theme") ?? "";
+  document.body.append(bands);
+  watchConnection();
+  moduleOfPath()?.().catch(() => {}); // while the principal is loaded; route reports a failure
+  try {
+    await open(signIn);
+  } catch (error) {
+    document.body.replaceChildren(h("main", { class: "alone" }, failure(error, () => location.reload(), true)));
+    return;
+  }
+  if (currentPath() === "/login") history.replaceState(null, "", base + (param("next").startsWith("/") ? param("next") : "/"));
+  document.body.replaceChildren(shell(main));
+  listenForKeys();
+  keepTimesCurrent();
+  document.addEventListener("click", followLink);
+  addEventListener("popstate", route);
+  addEventListener("unhandledrejection", (event) => isAbort(event.reason) && event.preventDefault());
+  route();
+}
+
+/** Asks the user to sign in: on a page at the start, and later in a dialog over the screen. */
+async function signIn() {
+  const { signInForm } = await load(() => import("./screens/login.js"));
+  if (!me) {
+    const next = currentPath() + location.search;
+    if (currentPath() !== "/login") history.replaceState(null, "", `${base}/login${next === "/" ? "" : "?" + new URLSearchParams({ next })}`);
+    document.title = "Sign in · Weir";
+    await new Promise((done) => document.body.replaceChildren(bands, h("main", { class: "alone" },
+      h("img", { src: new URL("icon.svg", import.meta.url).href, alt: "", width: 40, height: 40 }), h("h1", {}, "Sign in to Weir"), signInForm(done))));
+    return;
+  }
+  /** @type {HTMLDialogElement | undefined} */
+  let dialog;
+  const id = await new Promise((done) => {
+    dialog = openDialog("Sign in again", h("p", { class: "secondary" }, "Your session has ended. This screen continues after you sign in."), signInForm(done));
+    dialog.addEventListener("close", () => done(""));
+    otherTabs.addEventListener("signed-in", () => done(me.id), { once: true });
+  });
+  dialog?.close();
+  if (id === me.id) return;
+  location.reload();
+  await new Promise(() => {}); // no call of this screen may continue as another principal
+}
+
+/** @param {MouseEvent} event */
+function followLink(event) {
+  const link = /** @type {Element} */ (event.target).closest("a");
+  if (!link || event.defaultPrevented || event.ctrlKey || event.metaKey || event.shiftKey || event.altKey) return;
+  if (link.origin !== location.origin || !link.pathname.startsWith(base + "/") || link.hash) return;
+  event.preventDefault();
+  go(link.href, { replace: link.href === location.href });
+}
+
+/** @returns {Module | undefined} */
+const moduleOfPath = () => screens[currentPath().replace(/^(\/[^/]+)\/[^/]+$/, "$1/*")];
+
+function route() {
+  const [module, id] = [moduleOfPath(), currentPath().split("/")[2] ?? ""];
+  current?.end();
+  const screen = (current = new Screen(id));
+  const content = region(screen.signal, async () => {
+    if (!module) throw new Problem(404, {});
+    screen.id = decodeURIComponent(id);
+    return [await (await load(module)).default(screen), screen.requests.element];
+  }, { page: true });
+  main.replaceChildren(content);
+  scrollTo(0, 0);
+  dispatchEvent(new Event("weir-query"));
+  content.loaded.then(() => document.querySelector("dialog[open]") || content.querySelector("h1")?.focus({ preventScroll: true }));
+}

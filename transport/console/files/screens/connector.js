@@ -1,0 +1,77 @@
+import { scopes } from "../names.js";
+import { facts, h, note, section } from "../ui/dom.js";
+import { region } from "../ui/states.js";
+import { List } from "../ui/table.js";
+import { ago, count, duration, idText, number, sentence, status } from "../ui/text.js";
+import { href, param } from "../url.js";
+
+/** @typedef {import("../screen.js").Screen} Screen */
+
+/** @type {Record<string, string>} */
+const meanings = {
+  invited: "The partner has not accepted the invitation yet.",
+  pending: "Both sides must approve the agreement.",
+  flowing: "Objects were exchanged within the last minute.",
+  idle: "Both sides are up to date.",
+  behind: "Changes wait for their receipts.",
+  silent: "The partner does not answer. Its objects are hidden when the lease ends.",
+  hidden: "The lease has ended, so the objects of the partner are hidden.",
+  suspended: "Nothing is exchanged until the connector is resumed.",
+};
+
+const side = (/** @type {{local: boolean, remote: boolean}} */ s) => (s.local && s.remote ? "both sides" : s.local ? "this side" : s.remote ? "the partner" : "neither side");
+
+/** @param {Screen} screen */
+export default async function connector(screen) {
+  const { id, signal } = screen;
+  const c = await screen.call("connector.get", { id });
+  const progress = region(signal, (s) => progressOf(screen, s));
+  const terms = c.terms ?? c.agreement;
+  const lists = c.agreement ? [receipts(screen, "sent"), receipts(screen, "received")] : [];
+  if (!param("at")) screen.poll(5, () => Promise.all([progress.reload(), ...lists.map((list) => list.refresh())]));
+  return [
+    screen.header(c.name || "Invitation", { above: h("a", { href: href("connectors") }, "Connectors") }),
+    progress,
+    h("div", { class: "halves" },
+      section("Partner", facts(["Name", h("bdi", {}, c.partner?.name ?? "not known yet")], ["Its six words", c.partner?.words], ["Our six words", c.words],
+        ["Endpoints", c.partner?.endpoints?.join(", ")], ["Our organization", scopes.link(c.org_id)], ["ID", idText(id, { full: true })])),
+      terms && section("Agreement", facts(["Approved by", c.agreement && `${side(c.agreement.approved)}, version ${c.agreement.version}`],
+        ["Proposal", c.proposal && `version ${c.proposal.version}, approved by ${side(c.proposal.approved)}`],
+        ["We send", terms.send.join(", ") || "nothing"], ["We receive", terms.receive.join(", ") || "nothing"], ["Lease", `${number(terms.lease_seconds)} s`],
+        ["Outgoing scope", c.outgoing_scope_id && scopes.link(c.outgoing_scope_id)], ["Incoming scope", c.incoming_scope_id && scopes.link(c.incoming_scope_id)]))),
+    lists.length > 0 && h("div", { class: "halves" }, section("Receipts of the partner", lists[0]), section("Our receipts", lists[1])),
+  ];
+}
+
+/**
+ * @param {Screen} screen
+ * @param {AbortSignal} signal
+ */
+async function progressOf(screen, signal) {
+  const s = await screen.call("connector.status", { id: screen.id }, { signal });
+  const items = (/** @type {typeof s.sent} */ d) => d && (Object.entries(d.outcomes ?? {}).map(([outcome, n]) => `${number(n)} ${outcome}`).join(", ") || "nothing yet");
+  const problem = s.problem?.detail ?? s.last_error;
+  return [h("p", { class: "sentence" }, status(s.status), meanings[s.status]),
+    facts(["Lease left", s.lease_seconds_left && duration(s.lease_seconds_left)], ["Last answer", ago(s.answered_at)],
+      ["Backlog", s.state === "active" && s.sent && [count(s.backlog ?? 0, "change"), s.backlog_age_seconds && `, the oldest for ${duration(s.backlog_age_seconds)}`]],
+      ["Sent", items(s.sent)], ["Received", items(s.received)],
+      ["Suspended by", s.suspended_by && `${side(s.suspended_by)}: ${s.suspended_by.reason}`],
+      ["Ended", s.ended && [ago(s.ended.at), ` by ${s.ended.side === "local" ? "this side" : "the partner"}: ${s.ended.reason}`]], ["Purge at the partner", s.purge]),
+    problem && note(status("problem", "warning"), " ", h("bdi", {}, sentence(problem)), " ", h("code", {}, `weir connector doctor ${screen.id}`), " names the remedy.")];
+}
+
+/**
+ * @param {Screen} screen
+ * @param {"sent" | "received"} direction
+ */
+const receipts = (screen, direction) => new List(screen.signal, {
+  load: screen.pages("connector.receipts", { id: screen.id, direction }),
+  empty: () => (direction === "sent" ? "Nothing was sent yet. Share an object into the outgoing scope." : "Nothing was received yet."),
+}, {
+  label: `Receipts for ${direction} items`,
+  columns: [
+    { title: "Items", cell: (r) => (r.first === r.last ? number(r.first) : `${number(r.first)} to ${number(r.last)}`) },
+    { title: "Result", cell: (r) => (r.exceptions.length ? r.exceptions.map((e) => `item ${e.number}: ${e.outcome}`).join(", ") : status("applied")) },
+    { title: "Time", cell: (r) => ago(r.at), width: 112 },
+  ],
+});

@@ -1,0 +1,104 @@
+import { call } from "../api.js";
+import { principals, Titles } from "../names.js";
+import { holds, me } from "../session.js";
+import { button, h, section } from "../ui/dom.js";
+import { targetText } from "../ui/entries.js";
+import { statusSentence } from "../ui/health.js";
+import { empty, region } from "../ui/states.js";
+import { table } from "../ui/table.js";
+import { ago, nowMark } from "../ui/text.js";
+import { go, href, param } from "../url.js";
+import { firstSteps } from "./first.js";
+
+/** The rows of each part, and the pages that are searched for shared objects. */
+const [rows, maxPages] = [6, 5];
+
+const skipped = "weir.first-steps-skipped";
+
+/** @param {import("../screen.js").Screen} screen */
+export default async function home(screen) {
+  const isNew = holds("cluster.admin") && !param("at") && !localStorage.getItem(skipped) && (await call("scope.list", { limit: 1 }, { signal: screen.signal })).items.length === 0;
+  const health = region(screen.signal, async (signal) =>
+    h("p", { class: "sentence" }, statusSentence(await screen.call("cluster.status", {}, { signal })), nowMark(), h("a", { href: href("cluster") }, "Cluster")));
+  screen.poll(5, health.reload);
+  const skip = () => {
+    localStorage.setItem(skipped, "yes");
+    go(href(""), { replace: true });
+  };
+  if (isNew) return [screen.header("Share your first object"), health, firstSteps(screen), h("p", {}, button("Skip these steps", skip, { class: "link" }))];
+
+  const [shared, changed] = [region(screen.signal, (signal) => sharedWithMe(screen, signal)), region(screen.signal, (signal) => recentlyChanged(screen, signal))];
+  return [screen.header("Home", { beside: screen.refreshButton(() => [shared.reload(), changed.reload()]) }), health,
+    section(["Shared with me", h("a", { href: href("access") }, "All that I can see")], shared),
+    section(["Recently changed", h("a", { href: href("objects") }, "All objects")], changed),
+    section(["Newest refusals", h("a", { href: href("audit", "", { outcome: "denied" }) }, "All refusals")], region(screen.signal, (signal) => refusals(screen, signal)))];
+}
+
+/**
+ * @param {import("../screen.js").Screen} screen
+ * @param {AbortSignal} signal
+ */
+async function sharedWithMe(screen, signal) {
+  const load = screen.pages("access.visible", { order: "-created_at", limit: 200 });
+  const found = [];
+  /** @type {string | null} */
+  let cursor = "";
+  for (let n = 0; n < maxPages && cursor !== null && found.length < rows; n++) {
+    /** @type {Page<Item<"access.visible">>} */
+    const page = await load(cursor, signal);
+    found.push(...page.items.filter((seen) => seen.level !== "owner"));
+    cursor = page.next_cursor;
+  }
+  if (found.length === 0) {
+    return empty(cursor ? "Your newest objects are all your own. Access lists the older ones." : "Nothing is shared with you. An owner can share an object into a scope that you are a member of.");
+  }
+  return table(await new Titles().add(found.slice(0, rows), { at: param("at"), signal, readable: !param("at") }), {
+    label: "Shared with me",
+    link: (o) => o.opens && href("objects", o.object_id),
+    columns: [
+      { title: "Object", cell: (o) => h("bdi", {}, o.title) },
+      { title: "Type", cell: (o) => o.type, width: 160, minor: true },
+      { title: "Owner", cell: (o) => o.owner && principals.text(o.owner), width: 180, minor: true },
+      { title: "Level", cell: (o) => o.level, width: 112 },
+    ],
+  });
+}
+
+/**
+ * @param {import("../screen.js").Screen} screen
+ * @param {AbortSignal} signal
+ */
+async function recentlyChanged(screen, signal) {
+  const { items } = await screen.call("event.list", { type: "object.*", order: "-sequence" }, { signal });
+  const newest = items.filter((event, i) => items.findIndex((other) => other.target_id === event.target_id) === i).slice(0, rows);
+  if (newest.length === 0) return empty("No object that you can see has changed recently. ", h("code", {}, "weir object create"), " creates one.");
+  return table(await new Titles().add(newest.map((event) => ({ event, object_id: event.target_id })), { at: param("at"), signal }), {
+    label: "Recently changed",
+    link: (o) => o.opens && href("objects", o.object_id),
+    columns: [
+      { title: "Object", cell: (o) => h("bdi", {}, !o.type && `${o.event.target_type} `, o.title) },
+      { title: "Change", cell: (o) => o.event.type.slice("object.".length), width: 160, minor: true },
+      { title: "By", cell: (o) => principals.text(o.event.actor_id), width: 180, minor: true },
+      { title: "Time", cell: (o) => ago(o.event.time), width: 112 },
+    ],
+  });
+}
+
+/**
+ * @param {import("../screen.js").Screen} screen
+ * @param {AbortSignal} signal
+ */
+async function refusals(screen, signal) {
+  const { items } = await screen.call("audit.entries", { outcome: "denied", order: "-sequence", limit: rows }, { signal });
+  if (items.length === 0) return empty(holds("audit.read") ? "No request was refused recently." : "No request by you or about your objects was refused recently.");
+  return table(items, {
+    label: "Newest refusals",
+    link: (e) => href("audit", e.sequence),
+    columns: [
+      { title: "Operation", cell: (e) => e.operation ?? e.action },
+      { title: "Target", cell: targetText, minor: true },
+      { title: "Actor", cell: (e) => (e.actor_id === me.id ? "You" : principals.text(e.actor_id)), width: 180, minor: true },
+      { title: "Time", cell: (e) => ago(e.timestamp), width: 112 },
+    ],
+  });
+}

@@ -1,0 +1,149 @@
+import { call, Problem } from "../api.js";
+import { principals, scopes, titleOf } from "../names.js";
+import { holds, me, reviewsAccess } from "../session.js";
+import { difference } from "../ui/difference.js";
+import { facts, h, note, section } from "../ui/dom.js";
+import { targetText } from "../ui/entries.js";
+import { field, select } from "../ui/form.js";
+import { readerLayout } from "../ui/readers.js";
+import { empty, region } from "../ui/states.js";
+import { List } from "../ui/table.js";
+import { ago, idText, json, nowMark, number, status } from "../ui/text.js";
+import { here, href, param, update } from "../url.js";
+
+/** @typedef {import("../screen.js").Screen} Screen */
+
+/**
+ * Returns the object. Auditors without a level on it read it from its history; others without one learn nothing.
+ * @param {Screen} screen
+ * @param {boolean} audited
+ * @returns {Promise<StoredObject | undefined>} undefined if it was deleted, or did not exist at the moment
+ */
+async function read(screen, audited) {
+  const { id } = screen;
+  if (audited) return (await screen.call("temporal.reconstruct", { entity: "object", id })).state;
+  return screen.call("object.get", { id, include: "tombstoned" });
+}
+
+/** @param {Screen} screen */
+export default async function object(screen) {
+  const { id } = screen;
+  if (!/^obj_[0-9a-f]{32}$/.test(id)) throw new Problem(404, {});
+  const { level } = await call("access.check", { action: "read", object_id: id }, { signal: screen.signal });
+  const audited = level === "none" && holds("audit.read");
+  const o = await read(screen, audited);
+  const owns = level === "owner";
+
+  /** @type {Record<string, false | undefined | (() => Child)>} */
+  const tabs = {
+    Data: () => (o?.data ? json("Data", o.data) : empty(o?.origin ? "Only members of the incoming scope see the data of an import."
+      : "The object is deleted, or did not exist at this moment. Its history shows the earlier data.")),
+    Versions: o?.lifecycle === "active" && !audited && (() => versions(screen, o)),
+    Access: () => access(screen, level === "admin" || owns || reviewsAccess(), owns),
+    History: (o?.lifecycle !== "tombstoned" || holds("audit.read") || o.owner_id === me.id) && (() => history(screen, owns || holds("audit.read"))),
+  };
+  const names = Object.keys(tabs).filter((name) => tabs[name]);
+  const open = names.find((name) => name.toLowerCase() === param("tab")) ?? names[0];
+  return [
+    screen.header(o ? titleOf(o) : "Object", { above: h("a", { href: href("objects") }, "Objects"), beside: o && o.lifecycle !== "active" && status(o.lifecycle) }),
+    facts(
+      ["ID", idText(id, { full: true })], ["Type", o?.type], ["Owner", o && principals.link(o.owner_id)], ["Organization", o?.org_id && scopes.link(o.org_id)],
+      ["Version", o && number(o.version)], ["Created", ago(o?.created_at)], ["Changed", ago(o?.updated_at)],
+      ["Your level", [audited ? "none; shown with audit.read" : level, nowMark()]],
+      ["Origin", o?.origin && ["version ", o.origin.version, " of ", idText(o.origin.object_id), " at the partner of ", idText(o.origin.connector_id)]]),
+    h("nav", { class: "tabs", "aria-label": "Parts of the object" },
+      names.map((name) => h("a", { href: here({ tab: name.toLowerCase(), from: "", to: "" }), "aria-current": name === open && "page" }, name))),
+    /** @type {() => Child} */ (tabs[open])(),
+  ];
+}
+
+/**
+ * @param {Screen} screen
+ * @param {StoredObject} o
+ */
+function versions(screen, o) {
+  const chosen = (/** @type {string} */ name, /** @type {number} */ otherwise) => Math.min(o.version, Math.max(1, Math.trunc(Number(param(name))) || otherwise));
+  const pair = () => ({ from: chosen("from", o.version - 1), to: chosen("to", o.version) });
+  const changes = region(screen.signal, async (signal) => {
+    const { from, to } = pair();
+    if (o.version === 1) return empty("There is only one version so far.");
+    const { added, removed, changed } = await screen.call("object.diff", { id: o.id, from, to }, { signal });
+    const side = (/** @type {"old" | "new"} */ which) => Object.fromEntries(Object.entries(changed).map(([name, change]) => [name, change[which]]));
+    return difference({ ...removed, ...side("old") }, { ...added, ...side("new") }, [`Version ${from}`, `Version ${to}`]);
+  });
+  const compare = (/** @type {import("../url.js").Query} */ query) => {
+    update(query);
+    [from.value, to.value] = [String(pair().from), String(pair().to)];
+    list.mark(to.value);
+    changes.reload();
+  };
+  const chooser = (/** @type {"from" | "to"} */ name) => (o.version <= 100
+    ? select(Object.fromEntries(Array.from({ length: o.version }, (_, i) => [i + 1, `Version ${i + 1}`])), String(pair()[name]), (value) => compare({ [name]: value }))
+    : h("input", { type: "number", min: 1, max: o.version, value: pair()[name], onchange: (event) => compare({ [name]: event.target.value }) }));
+  const [from, to] = [chooser("from"), chooser("to")];
+  const step = (/** @type {{version: number}} */ v) => ({ from: Math.max(1, v.version - 1), to: Math.max(2, v.version) });
+  const list = new List(screen.signal, { load: screen.pages("object.versions", { id: o.id, order: "-version" }), empty: () => "No version exists at this moment." }, {
+    label: "Versions",
+    link: (v) => here(step(v)),
+    select: (v) => compare(step(v)),
+    key: (v) => String(v.version),
+    columns: [
+      { title: "Version", cell: (v) => `Version ${number(v.version)}`, width: 120 },
+      { title: "Reason", cell: (v) => h("bdi", {}, v.change_reason), minor: true },
+      { title: "By", cell: (v) => principals.text(v.created_by) },
+      { title: "Time", cell: (v) => ago(v.created_at), width: 112 },
+    ],
+  });
+  list.mark(to.value);
+  return [list, section("Differences", o.version > 1 && h("div", { class: "filters" }, field("From", from), field("To", to)), changes)];
+}
+
+/**
+ * @param {Screen} screen
+ * @param {boolean} administers
+ * @param {boolean} owns
+ */
+function access(screen, administers, owns) {
+  const { id, signal } = screen;
+  if (!administers) {
+    return empty("Only its owner and administrators see all principals with access. ", h("a", { href: href("access", "", { object: id }) }, "See why you have access"), ".");
+  }
+  return [
+    section("Who can see it", new List(signal, { load: screen.pages("access.who", { id }), empty: () => "No principal can see the object at this moment." }, readerLayout(id))),
+    owns && section("Shares", new List(signal, {
+      load: screen.pages("scope.of_object", { object_id: id, active_only: false }),
+      empty: () => ["The object was never shared. ", h("code", {}, "weir scope project"), " shares it into a scope."],
+    }, {
+      label: "Shares",
+      columns: [
+        { title: "Scope", cell: (p) => scopes.link(p.scope_id) },
+        { title: "Level", cell: (p) => p.level, width: 88 },
+        { title: "Shared by", cell: (p) => principals.text(p.projected_by), minor: true },
+        { title: "Since", cell: (p) => ago(p.revoked_at ?? p.projected_at), width: 112, minor: true },
+        { title: "Status", cell: (p) => status(p.status), width: 112 },
+      ],
+    })),
+  ];
+}
+
+/**
+ * @param {Screen} screen
+ * @param {boolean} seesEntries
+ */
+const history = (screen, seesEntries) => [
+  new List(screen.signal, {
+    load: screen.pages("temporal.history", { entity: "object", id: screen.id, order: "-sequence", sharing: true }),
+    empty: () => "The object has no changes until this moment.",
+  }, {
+    label: "History",
+    link: (c) => (holds("audit.read") || (seesEntries && c.entity === "object") || c.actor_id === me.id) && href("audit", c.sequence),
+    columns: [
+      { title: "Entry", cell: (c) => number(c.sequence), width: 84, numeric: true },
+      { title: "Operation", cell: (c) => [c.operation, c.reversed_by && " (rolled back)"] },
+      { title: "Target", cell: (c) => (c.entity === "object" ? `version ${c.version ?? ""}` : c.scope_id ? [c.entity, " in ", scopes.text(c.scope_id)] : targetText(c)), minor: true },
+      { title: "By", cell: (c) => principals.text(c.actor_id), width: 160, minor: true },
+      { title: "Time", cell: (c) => ago(c.timestamp), width: 112 },
+    ],
+  }),
+  seesEntries && note(h("a", { href: href("audit", "", { target_id: screen.id }) }, "All entries about the object, with refusals")),
+];

@@ -1,0 +1,34 @@
+import { nameOf } from "../names.js";
+import { holds } from "../session.js";
+import { h } from "../ui/dom.js";
+import { filterBar, Filters } from "../ui/form.js";
+import { List } from "../ui/table.js";
+import { ago, idText, status } from "../ui/text.js";
+import { href, param } from "../url.js";
+
+/** @param {import("../screen.js").Screen} screen */
+export default function principals(screen) {
+  const filters = new Filters(() => list.reload());
+  const list = new List(screen.signal, {
+    tall: true,
+    load: screen.pages("principal.list", () => ({ q: param("q"), kind: param("kind"), lifecycle: param("lifecycle") })),
+    empty: () => "No principal matches these filters. Change or clear them.",
+  }, {
+    label: "Principals",
+    link: (p) => href("principals", p.id),
+    columns: [
+      { title: "Name", cell: (p) => h("bdi", {}, nameOf(p)) },
+      { title: "Kind", cell: (p) => p.kind, width: 140, minor: true },
+      { title: "Status", cell: (p) => status(p.lifecycle), width: 128 },
+      { title: "Created", cell: (p) => ago(p.created_at), width: 112, minor: true },
+      { title: "ID", cell: (p) => idText(p.id), width: 160, minor: true },
+    ],
+  });
+  screen.live(/^principal\./, () => list.refresh());
+  return [
+    screen.header("Principals", { below: !holds("user.read", "cluster.admin") && "You see yourself and the principals with which you share a scope." }),
+    filterBar(filters.text("Name or ID", "q", "Any part of it"), filters.text("Kind", "kind", "Any kind"),
+      filters.choice("Status", "lifecycle", { "": "Any status", active: "active", suspended: "suspended", archived: "archived" })),
+    list,
+  ];
+}

@@ -1,0 +1,40 @@
+import { principals, recordLink, scopes } from "../names.js";
+import { facts, h, section } from "../ui/dom.js";
+import { List } from "../ui/table.js";
+import { ago, idText, json, number, status } from "../ui/text.js";
+import { href } from "../url.js";
+
+/** @param {import("../screen.js").Screen} screen */
+export default async function rule(screen) {
+  const { id, signal } = screen;
+  const r = await screen.call("rule.get", { id });
+  return [
+    screen.header(r.name, { above: h("a", { href: href("rules") }, "Rules"), beside: status(r.lifecycle), below: r.description && h("bdi", {}, r.description) }),
+    facts(["ID", idText(id, { full: true })], ["Effect", status(r.effect)], ["Type", r.rule_type], ["Priority", number(r.priority)], ["Scope", r.scope_id && scopes.link(r.scope_id)],
+      ["Object", r.object_id && recordLink(r.object_id, "object")], ["Created", [ago(r.created_at), " by ", principals.link(r.created_by)]]),
+    section("Conditions", json("Conditions", r.conditions)),
+    section("Bindings", new List(signal, {
+      load: screen.pages("rule.bindings", { id, active_only: false }),
+      empty: () => ["The rule has no effect, because it is bound to nothing. ", h("code", {}, "weir rule bind"), " binds it."],
+    }, {
+      label: "Bindings",
+      columns: [
+        { title: "Target", cell: (b) => [h("span", { class: "secondary" }, b.target_type.replace("_", " ")), " ", recordLink(b.target_id, b.target_type)] },
+        { title: "Bound by", cell: (b) => principals.text(b.bound_by), width: 180, minor: true },
+        { title: "Since", cell: (b) => ago(b.unbound_at ?? b.bound_at), width: 112, minor: true },
+        { title: "Status", cell: (b) => status(b.lifecycle), width: 112 },
+      ],
+    })),
+    section("Versions", new List(signal, { load: screen.pages("rule.versions", { id }), empty: () => "No version exists at this moment." }, {
+      label: "Versions",
+      columns: [
+        { title: "Version", cell: (v) => number(v.version), width: 80, numeric: true },
+        { title: "Effect", cell: (v) => status(v.effect), width: 96 },
+        { title: "Conditions", cell: (v) => h("code", {}, JSON.stringify(v.conditions)) },
+        { title: "Reason", cell: (v) => h("bdi", {}, v.change_reason), minor: true },
+        { title: "By", cell: (v) => principals.text(v.created_by), width: 180, minor: true },
+        { title: "Time", cell: (v) => ago(v.created_at), width: 112, minor: true },
+      ],
+    })),
+  ];
+}

@@ -1,0 +1,30 @@
+import { h } from "../ui/dom.js";
+import { filterBar, Filters } from "../ui/form.js";
+import { List } from "../ui/table.js";
+import { ago, number, status } from "../ui/text.js";
+import { href, param } from "../url.js";
+
+/** @param {import("../screen.js").Screen} screen */
+export default function rules(screen) {
+  /** @type {Filters} */
+  const filters = new Filters(() => list.reload());
+  const bar = filterBar(filters.choice("Effect", "effect", { "": "Any effect", allow: "allow", deny: "deny" }), filters.choice("Archived rules", "archived", { "": "Hide", show: "Show" }));
+  const list = new List(screen.signal, {
+    tall: true,
+    load: screen.pages("rule.list", () => ({ effect: param("effect"), active_only: param("archived") ? false : undefined })),
+    empty: () => (filters.any ? "No rule matches these filters. Change or clear them." : ["You administer no rules. ", h("code", {}, "weir rule create"), " creates one."]),
+  }, {
+    label: "Rules",
+    link: (r) => href("rules", r.id),
+    columns: [
+      { title: "Rule", cell: (r) => h("bdi", {}, r.name) },
+      { title: "Effect", cell: (r) => status(r.effect), width: 96 },
+      { title: "Type", cell: (r) => r.rule_type, width: 120, minor: true },
+      { title: "Priority", cell: (r) => number(r.priority), width: 80, numeric: true, minor: true },
+      { title: "Changed", cell: (r) => ago(r.updated_at), width: 112, minor: true },
+      { title: "Status", cell: (r) => status(r.lifecycle), width: 112, minor: true },
+    ],
+  });
+  screen.live(/^rule/, () => list.refresh());
+  return [screen.header("Rules", { below: "A rule applies to the targets that it is bound to." }), bar, list];
+}

@@ -1,0 +1,80 @@
+// Creates elements. Strings always become text nodes, so text from the store is never markup.
+
+/** @typedef {Record<string, string | number | boolean | undefined | ((event: any) => unknown)>} Attributes on… adds a listener */
+
+/**
+ * Flattens children and omits the falsy ones, so that a condition can precede a child.
+ * @param {Child} child
+ * @returns {(Node | string)[]}
+ */
+export function nodes(child) {
+  if (Array.isArray(child)) return child.flatMap(nodes);
+  if (!child) return [];
+  return [typeof child === "number" ? String(child) : child];
+}
+
+/**
+ * @template {Element} E
+ * @param {E} element
+ * @param {Attributes} attributes
+ * @param {Child[]} children
+ */
+function build(element, attributes, children) {
+  for (const [name, value] of Object.entries(attributes)) {
+    if (typeof value === "function") element.addEventListener(name.slice(2), value);
+    else if (value !== undefined && value !== false) element.setAttribute(name, value === true ? "" : String(value));
+  }
+  element.append(...nodes(children));
+  return element;
+}
+
+/**
+ * @template {keyof HTMLElementTagNameMap} Tag
+ * @param {Tag} tag
+ * @param {Attributes} [attributes]
+ * @param {...Child} children
+ */
+export const h = (tag, attributes = {}, ...children) => build(document.createElement(tag), attributes, children);
+
+/**
+ * @template {keyof SVGElementTagNameMap} Tag
+ * @param {Tag} tag
+ * @param {Attributes} [attributes]
+ * @param {...Child} children
+ */
+export const svg = (tag, attributes = {}, ...children) => build(document.createElementNS("http://www.w3.org/2000/svg", tag), attributes, children);
+
+/**
+ * @param {Element} element
+ * @param {...Child} children
+ */
+export const fill = (element, ...children) => element.replaceChildren(...nodes(children));
+
+/**
+ * @param {Child} label
+ * @param {(event: MouseEvent) => unknown} onclick
+ * @param {Attributes} [attributes]
+ */
+export const button = (label, onclick, attributes = {}) => h("button", { type: "button", onclick, ...attributes }, label);
+
+/**
+ * @param {Child} title
+ * @param {...Child} children
+ */
+export const section = (title, ...children) => h("section", {}, h("h2", {}, title), children);
+
+/** @param {...Child} children */
+export const note = (...children) => h("p", { class: "note" }, children);
+
+/**
+ * Returns a list of names and values. It omits empty values.
+ * @param {...([string, Child] | false | undefined)} pairs
+ */
+export const facts = (...pairs) =>
+  h("dl", { class: "facts" }, pairs.map((pair) => pair && nodes(pair[1]).length > 0 && h("div", {}, h("dt", {}, pair[0]), h("dd", {}, pair[1]))));
+
+/** Screen readers read what is put into this element. */
+export const liveRegion = h("div", { class: "unseen", role: "status" });
+
+/** @param {string} text */
+export const announce = (text) => liveRegion.replaceChildren(text);

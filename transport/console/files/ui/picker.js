@@ -1,0 +1,130 @@
+// A text field with suggestions, in the combobox pattern of WAI-ARIA.
+import { call } from "../api.js";
+import { nameOf, principals } from "../names.js";
+import { fill, h } from "./dom.js";
+import { Loader } from "./states.js";
+import { shortID } from "./text.js";
+
+/** @typedef {{label: string, hint?: string, value: string}} Option */
+
+let pickers = 0;
+
+/**
+ * @param {object} config
+ * @param {string} config.label
+ * @param {string} config.placeholder
+ * @param {(text: string, signal: AbortSignal) => Promise<Option[]>} config.suggest
+ * @param {(value: string) => void} config.choose gets "" if the text is removed
+ * @param {AbortSignal} config.signal
+ */
+export function picker({ label, placeholder, suggest, choose, signal }) {
+  const id = `picker-${++pickers}`;
+  const list = h("ul", { id, role: "listbox", "aria-label": label, hidden: true, onmousedown: (event) => event.preventDefault() });
+  const input = h("input", { role: "combobox", "aria-label": label, "aria-controls": id, "aria-expanded": "false", "aria-autocomplete": "list",
+    placeholder, autocomplete: "off", spellcheck: "false" });
+  const element = h("div", { class: "picker" }, input, list);
+  const loader = new Loader(list, signal);
+  /** @type {Option[]} */
+  let options = [];
+  let [active, chosen, timer] = [0, "", 0];
+  /** @type {Promise<void> | undefined} The search for the newest text; undefined until it starts. */
+  let search;
+
+  /** @param {boolean} shown */
+  const expand = (shown) => {
+    list.hidden = !shown;
+    input.ariaExpanded = String(shown);
+    if (!shown) input.removeAttribute("aria-activedescendant");
+  };
+  /** @param {number} index */
+  const activate = (index) => {
+    if (options.length === 0) return input.removeAttribute("aria-activedescendant");
+    active = (index + options.length) % options.length;
+    [...list.children].forEach((item, i) => (item.ariaSelected = String(i === active)));
+    input.setAttribute("aria-activedescendant", `${id}-${active}`);
+    list.children[active].scrollIntoView({ block: "nearest" });
+  };
+  /** @param {Option} option */
+  const pick = (option) => {
+    clearTimeout(timer);
+    input.value = chosen = option.label;
+    expand(false);
+    choose(option.value);
+  };
+  /** @param {Option[]} found @param {string} [otherwise] */
+  const show = (found, otherwise = "Nothing matches") => {
+    options = found;
+    fill(list, found.map((option, i) => h("li", { id: `${id}-${i}`, role: "option", onclick: (event) => (event.preventDefault(), pick(option)) },
+      h("bdi", {}, option.label), h("span", { class: "note" }, option.hint))),
+    found.length === 0 && h("li", { role: "option", "aria-disabled": "true", class: "note" }, otherwise));
+    expand(document.activeElement === input);
+    activate(0);
+  };
+  const start = () => {
+    clearTimeout(timer);
+    const text = input.value === chosen ? "" : input.value.trim();
+    return (search = loader.run((s) => suggest(text, s), show, (error) => show([], error instanceof Error ? error.message : "The search failed")));
+  };
+
+  input.addEventListener("focus", () => (input.select(), start()));
+  input.addEventListener("click", () => list.hidden && !loader.busy && start());
+  input.addEventListener("input", () => {
+    clearTimeout(timer);
+    search = undefined;
+    timer = setTimeout(start, 150);
+  });
+  input.addEventListener("blur", () => {
+    expand(false);
+    if (input.value === "" && chosen) pick({ label: "", value: "" });
+    else if (document.hasFocus()) input.value = chosen;
+  });
+  input.addEventListener("keydown", async (event) => {
+    if (event.key === "ArrowDown" || event.key === "ArrowUp") {
+      event.preventDefault();
+      if (list.hidden) start();
+      else activate(active + (event.key === "ArrowDown" ? 1 : -1));
+    } else if (event.key === "Enter") {
+      event.preventDefault();
+      if (input.value === "" && chosen) return pick({ label: "", value: "" });
+      await (search ?? start());
+      if (!list.hidden && options[active]) pick(options[active]);
+    } else if (event.key === "Escape" && !element.closest("dialog")) {
+      input.value = chosen;
+      expand(false);
+    }
+  });
+  /** @param {string} text the label of the current value */
+  const setLabel = (text) => (input.value = chosen = text);
+  return Object.assign(element, { setLabel });
+}
+
+/**
+ * Returns the principals whose name or ID contains a text.
+ * @param {string} text
+ * @param {AbortSignal} signal
+ * @returns {Promise<Option[]>}
+ */
+export async function findPrincipals(text, signal) {
+  const { items } = await call("principal.list", { q: text, limit: 20 }, { signal });
+  return items.map((p) => ({ label: nameOf(p), hint: `${p.kind} ${shortID(p.id)}`, value: p.id }));
+}
+
+/**
+ * Returns a field that selects a principal.
+ * @param {string} label
+ * @param {string} id the selected one
+ * @param {string} placeholder
+ * @param {(id: string) => void} choose
+ * @param {AbortSignal} signal
+ */
+export function principalField(label, id, placeholder, choose, signal) {
+  /** @type {typeof findPrincipals} */
+  const suggest = async (text, s) => {
+    const found = await findPrincipals(text, s);
+    return found.length === 0 && /^[\w.:@-]+$/.test(text) ? [{ label: text, hint: "use as ID", value: text }] : found;
+  };
+  const control = picker({ label, placeholder, suggest, choose, signal });
+  control.setLabel(shortID(id));
+  if (id) principals.lookup(id).then((found) => found && control.setLabel(found.name));
+  return h("label", { class: "field" }, h("span", {}, label), control);
+}

@@ -1,0 +1,62 @@
+// The command lines and HTTP requests of what a screen shows.
+import { describe } from "../api.js";
+import { root } from "../url.js";
+import { fill, h } from "./dom.js";
+import { copyButton } from "./text.js";
+
+/**
+ * Quotes a text as one word of a POSIX shell.
+ * @param {string} text
+ */
+const quote = (text) => (/^[\w\-.:/@,+=]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`);
+
+/**
+ * @param {string} name
+ * @param {ReturnType<typeof describe>} request
+ */
+function commandLine(name, { inPath, members, at, org }) {
+  const flags = Object.entries({ ...members, at, org }).flatMap(([member, value]) => {
+    const flag = "--" + member.replaceAll("_", "-");
+    if (typeof value === "boolean") return [value ? flag : flag + "=false"];
+    return value ? [value].flat().flatMap((one) => [flag, typeof one === "object" ? JSON.stringify(one) : String(one)]) : [];
+  });
+  const words = inPath.some((id) => id.startsWith("-")) ? [...flags, "--", ...inPath] : [...inPath, ...flags];
+  return ["weir", ...name.replaceAll("_", "-").split("."), ...words].map(quote).join(" ");
+}
+
+/** @param {ReturnType<typeof describe>} request */
+function curl({ target, body, org }) {
+  const options = [...(org ? ["-H", "Weir-Org: " + org] : []), ...(body ? ["-H", "Content-Type: application/json", "-d", body] : [])];
+  return ["curl", quote(location.origin + root + target), '-H "Authorization: Bearer $WEIR_TOKEN"', ...options.map(quote)].join(" ");
+}
+
+/**
+ * @param {string} what
+ * @param {string} text
+ */
+const line = (what, text) => h("div", { class: "line" }, h("code", {}, text), copyButton(what, () => text));
+
+/** Shows the last call of each operation that a screen has used. */
+export class Requests {
+  /** @type {Map<string, HTMLElement>} */
+  #rows = new Map();
+  #list = h("div");
+  #first = h("div");
+  element = h("footer", { class: "requests", hidden: true }, this.#first, h("details", {}, h("summary", {}, "All commands and HTTP requests of this screen"), this.#list));
+
+  /**
+   * @param {string} name
+   * @param {Input} input
+   * @param {import("../api.js").Options} options
+   */
+  show(name, input, options) {
+    const request = describe(name, input, options);
+    const [command, http] = [commandLine(name, request), curl(request)];
+    const row = this.#rows.get(name) ?? this.#list.appendChild(h("div"));
+    this.#rows.set(name, row);
+    this.element.hidden = false;
+    if (row.textContent === command + http) return;
+    fill(row, line("command", command), line("request", http));
+    if (row === this.#list.firstChild) fill(this.#first, line("command", command));
+  }
+}

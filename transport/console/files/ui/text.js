@@ -1,0 +1,127 @@
+// Numbers, times, IDs and status marks as the console writes them. All times are in UTC.
+import { param } from "../url.js";
+import { announce, button, h, svg } from "./dom.js";
+
+/** @param {number} n */
+export const number = (n) => n.toLocaleString("en-US", { maximumFractionDigits: 2 }).replaceAll(",", "\u2009");
+
+/**
+ * @param {number} n
+ * @param {string} noun
+ * @param {string} [plural]
+ */
+export const count = (n, noun, plural = noun + "s") => `${number(n)} ${n === 1 ? noun : plural}`;
+
+/**
+ * Returns a text of the API as a sentence.
+ * @param {string} text
+ */
+export const sentence = (text) => text.charAt(0).toUpperCase() + text.slice(1) + (/[.?]$/.test(text) ? "" : ".");
+
+/** @param {number} seconds */
+export function duration(seconds) {
+  if (seconds < 60) return `${Math.floor(seconds)} s`;
+  if (seconds < 3600) return `${Math.floor(seconds / 60)} min`;
+  return seconds < 86400 ? `${Math.floor(seconds / 3600)} h` : count(Math.floor(seconds / 86400), "day");
+}
+
+/** @param {string | number} time */
+export function day(time) {
+  const [, date, month, year] = new Date(time).toUTCString().split(" ");
+  return `${Number(date)} ${month} ${year}`;
+}
+
+/** @param {string | number} time */
+export const clock = (time) => new Date(time).toISOString().slice(11, 19);
+
+/** @param {string | number} time */
+export const exact = (time) => `${day(time)}, ${clock(time)} UTC`;
+
+/** @param {string} time */
+function relative(time) {
+  const seconds = (Date.now() - Date.parse(time)) / 1000;
+  if (Math.abs(seconds) > 7 * 86400) return day(time);
+  if (Math.abs(seconds) < 10) return "just now";
+  return seconds > 0 ? `${duration(seconds)} ago` : `in ${duration(-seconds)}`;
+}
+
+/** @param {string | null | undefined} time */
+export const ago = (time) => time && h("time", { datetime: time, title: time }, relative(time));
+
+/** Updates relative times, and puts the exact ones into copied text. */
+export function keepTimesCurrent() {
+  /** @param {(time: string) => string} format */
+  const write = (format) => {
+    for (const element of document.querySelectorAll("time")) {
+      const [node, text] = [/** @type {Text} */ (element.firstChild), format(element.dateTime)];
+      if (node.data !== text) node.data = text;
+    }
+  };
+  setInterval(write, 10_000, relative);
+  document.addEventListener("copy", () => {
+    write((time) => time);
+    setTimeout(write, 0, relative);
+  });
+}
+
+/** @param {string} id */
+export const shortID = (id) => id.replace(/^([a-z]+_)[0-9a-f]{26}([0-9a-f]{6})$/, "$1…$2");
+
+/**
+ * @param {string} what the name of the text, for the label
+ * @param {() => string} text
+ */
+export function copyButton(what, text) {
+  const path = svg("path");
+  const draw = (/** @type {boolean} */ done) => path.setAttribute("d", done ? "M3 8.500l3.500 3.500 6.500-8" : "M5.500 5.500h8v8h-8zM3 10.500h-.500v-8h8v.500");
+  draw(false);
+  return navigator.clipboard && button(svg("svg", { viewBox: "0 0 16 16", "aria-hidden": "true" }, path), async () => {
+    await navigator.clipboard.writeText(text());
+    announce("Copied");
+    draw(true);
+    setTimeout(draw, 1500, false);
+  }, { class: "icon", "aria-label": `Copy ${what}`, title: `Copy ${what}` });
+}
+
+/**
+ * @param {string | null | undefined} id
+ * @param {{full?: boolean}} how
+ */
+export const idText = (id, { full = false } = {}) =>
+  id && h("span", { class: "id" }, h("code", { title: id }, full ? id : shortID(id)), copyButton("ID", () => id));
+
+/** @typedef {"ok" | "idle" | "warning" | "error" | "ended"} Tone */
+
+const shapes = { ok: "●", idle: "○", warning: "▲", error: "■", ended: "✕" };
+
+/** @type {[Tone, RegExp][]} The tones of the words of the API. All others are idle. */
+const tones = [
+  ["ok", /^(active|alive|ok|flowing|allow|allowed|applied)$/],
+  ["warning", /^(suspended|frozen|degraded|behind|warn|warning|deprecated|unsupported)$/],
+  ["error", /^(silent|hidden|fail|failed|failing|denied|deny|refused)$/],
+  ["ended", /^(archived|revoked|rejected|expired|tombstoned|removed|withdrawn|left)$/],
+];
+
+/**
+ * Returns a status mark: a shape, a word and a colour.
+ * @param {string} word
+ * @param {Tone} [tone]
+ */
+export const status = (word, tone = tones.find(([, words]) => words.test(word))?.[0] ?? "idle") =>
+  h("span", { class: `status ${tone}` }, h("span", { "aria-hidden": "true" }, shapes[tone]), word);
+
+/**
+ * Returns JSON data as indented text.
+ * @param {string} label
+ * @param {unknown} value
+ */
+export function json(label, value) {
+  const text = JSON.stringify(value, null, 2) ?? "";
+  // A direction mark in a value would reorder the text around it.
+  const lines = text.replace(/[\u202a-\u202e\u2066-\u2069]/g, (c) => "\\u" + c.charCodeAt(0).toString(16));
+  const parts = lines.length > 20_000 ? lines : lines.split(/^( *"(?:[^"\\\n]|\\.)*":)/m).map((part, i) => (i % 2 ? h("span", { class: "secondary" }, part) : part));
+  return h("div", { class: "code" }, h("pre", { tabindex: 0, role: "group", "aria-label": label }, parts), copyButton(label.toLowerCase(), () => text));
+}
+
+/** Marks data that has no past while a moment is set. */
+export const nowMark = () => param("at") && h("span", { class: "tag", title: "This data has no past" }, "now");

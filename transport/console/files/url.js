@@ -1,0 +1,65 @@
+// The addresses of screens. The URL contains the whole view: screen, filters, selection, moment and organization.
+
+/** The path of the console, with the prefix of a proxy. */
+export const base = new URL("../..", import.meta.url).pathname.slice(0, -1);
+
+/** The prefix of the API and the documentation. */
+export const root = base.slice(0, -"/console".length);
+
+/** @typedef {Record<string, string | number | null | undefined>} Query */
+
+/** @param {string} name */
+export const param = (name) => new URLSearchParams(location.search).get(name) ?? "";
+
+/** Returns the path of the current screen below the console. */
+export const currentPath = () => location.pathname.slice(base.length).replace(/\/+$/, "") || "/";
+
+/**
+ * @param {URLSearchParams} params
+ * @param {Query} changes empty values remove a parameter
+ */
+function search(params, changes) {
+  for (const [name, value] of Object.entries(changes)) {
+    if (value) params.set(name, String(value));
+    else params.delete(name);
+  }
+  const text = params.toString().replaceAll("%3A", ":");
+  return text && "?" + text;
+}
+
+/**
+ * Returns the address of a screen, with the current moment and organization.
+ * @param {string} screen such as "objects"
+ * @param {string | number} [id]
+ * @param {Query} [query]
+ */
+export function href(screen, id = "", query = {}) {
+  const path = id === "" ? screen : `${screen}/${encodeURIComponent(id)}`;
+  return `${base}/${path}${search(new URLSearchParams(), { at: param("at"), org: param("org"), ...query })}`;
+}
+
+/**
+ * Returns the address of the current screen with other parameters.
+ * @param {Query} changes
+ */
+export const here = (changes) => location.pathname + search(new URLSearchParams(location.search), changes);
+
+/**
+ * Opens a screen.
+ * @param {string} address
+ * @param {{replace?: boolean}} how
+ */
+export function go(address, { replace = false } = {}) {
+  if (replace) history.replaceState(null, "", address);
+  else history.pushState(null, "", address);
+  dispatchEvent(new PopStateEvent("popstate"));
+}
+
+/**
+ * Changes parameters that the current screen has applied itself.
+ * @param {Query} changes
+ */
+export function update(changes) {
+  history.replaceState(null, "", here(changes));
+  dispatchEvent(new Event("weir-query"));
+}

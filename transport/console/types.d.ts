@@ -1,0 +1,29 @@
+// Types for the JSDoc comments in files/. Those of the API come from the generated client: .ci/run types writes it to bin/sdk.
+import type { Client, schema } from "../../bin/sdk/weir";
+
+declare global {
+  /** The result of an operation. */
+  type Output<Name> = Name extends `${infer Noun extends keyof Client}.${infer Verb}`
+    ? Verb extends keyof Client[Noun]
+      ? Client[Noun][Verb] extends (...input: any) => Promise<infer Result> ? Result : never
+      : never
+    : never;
+  type Item<Name> = Output<Name> extends { items: Array<infer T> } ? T : never;
+  type Input = Record<string, unknown>;
+  type Page<T> = { items: T[]; has_more: boolean; next_cursor: string | null };
+  type Child = Node | string | number | false | null | undefined | Child[];
+
+  type Entry = schema.AuditEntry;
+  type Reason = schema.AccessReason;
+  type StoredObject = Output<"object.get">;
+  type Scope = schema.Scope;
+
+  // Browser features that TypeScript 4.8 does not know.
+  interface Navigator { locks: LockManager }
+  interface HTMLElement { hidePopover(): void }
+  interface JSON {
+    parse(text: string, reviver: (key: string, value: unknown, context?: { source?: string }) => unknown): any;
+    rawJSON?(text: string): unknown;
+    isRawJSON?(value: unknown): boolean;
+  }
+}
