@@ -1,6 +1,7 @@
 package acceptance_test
 
 import (
+	"bufio"
 	"bytes"
 	"context"
 	"encoding/json"
@@ -63,7 +64,9 @@ func (d *reader) open(ctx context.Context, node string) error {
 		if path == "/" {
 			path = "/{$}" // and nothing below it
 		}
-		d.paths.Handle(path, http.NotFoundHandler())
+		for method := range item.Operations() {
+			d.paths.Handle(method+" "+path, http.NotFoundHandler())
+		}
 		d.items[path] = item
 	}
 	d.document = document
@@ -77,7 +80,11 @@ func (d *reader) RoundTrip(r *http.Request) (*http.Response, error) {
 	if err != nil || d.document == nil {
 		return answer, err
 	}
-	body, err := io.ReadAll(answer.Body)
+	read := io.ReadAll
+	if r.Method+" "+r.URL.Path == "GET /v1/notifications/stream" && answer.StatusCode == http.StatusOK {
+		read = firstMessage // the stream would not end
+	}
+	body, err := read(answer.Body)
 	_ = answer.Body.Close()
 	if err != nil {
 		return nil, err
@@ -93,9 +100,19 @@ func (d *reader) RoundTrip(r *http.Request) (*http.Response, error) {
 	return answer, nil
 }
 
+// firstMessage returns server-sent events up to the first line with data.
+func firstMessage(r io.Reader) (raw []byte, err error) {
+	lines := bufio.NewReader(r)
+	for line := []byte(nil); err == nil && !bytes.HasPrefix(line, []byte("data:")); raw = append(raw, line...) {
+		line, err = lines.ReadBytes('\n')
+	}
+	return raw, err
+}
+
 // compare compares a response with the description of its operation.
 func (d *reader) compare(r *http.Request, answer *http.Response, body []byte) {
 	_, pattern := d.paths.Handler(r)
+	_, pattern, _ = strings.Cut(pattern, " ")
 	operation := d.operation(pattern, r.Method)
 	if operation == nil || r.Method == http.MethodHead {
 		return // a path or method that is not there is refused, which wellFormed checks

@@ -13,7 +13,7 @@ import (
 var (
 	commands = regexp.MustCompile("(?s)```sh\n(.*?\n)```")
 	programs = regexp.MustCompile("(?s)```go\n(package main\n.*?\n)```")
-	ports    = regexp.MustCompile(`\b(84[234][012]|9000)\b`)
+	ports    = regexp.MustCompile(`\b(84[234][0-3]|9000)\b`)
 )
 
 // guide returns the text of a page.
@@ -114,4 +114,11 @@ func TestSmallApplication(t *testing.T) {
 			expect(t, out, reader, `restored: {"price":100}`)
 		}
 	})
+}
+
+func TestFederationGuide(t *testing.T) {
+	expect(t, runCommands(t, "federation.md"),
+		"your words", "weir connector accept FILE", "partner's words", "you receive", "the partner must approve too",
+		`{"total":1.10}`, "imported-object", "status 4\n", "flowing", "verdict  healthy", "received items 1 of epoch 1",
+		"the trails agree", "1 item in 1 batch", "proposal", "It replaces", "suspended by", "revoked", "status 3\n")
 }

@@ -153,7 +153,7 @@ type prober struct {
 
 func (p prober) strict() bool {
 	name := p.Extensions["x-operation"]
-	return name != nil && name != "inbox.receive" || p.path == "/v1/batch"
+	return name != nil && name != "inbox.receive" && name != "witness.add_checkpoint" || p.path == "/v1/batch"
 }
 
 func (p prober) ask(t *testing.T, who person, path string, body any, more ...string) answer {
@@ -245,8 +245,10 @@ func (p prober) complete(t *testing.T) {
 		all[map[bool]string{true: ":", false: "?"}[o.Value.In == "header"]+o.Value.Name] = true
 	}
 	if p.schema != nil {
-		for name := range p.schema.Properties {
-			all["/"+name] = true
+		for name, member := range p.schema.Properties {
+			if member.Value.Type != nil { // otherwise any JSON value is valid
+				all["/"+name] = true
+			}
 		}
 	}
 	for place := range all {

@@ -16,7 +16,7 @@ type route struct {
 	method, path string
 	*openapi3.Operation
 	// media is the media type of the body, body the example, and schema its schema; all are
-	// empty if there is no body.
+	// empty if there is no body. Text has no object as its example.
 	media  string
 	body   object
 	schema *openapi3.Schema
@@ -34,7 +34,8 @@ func routes(t *testing.T) []route {
 				break // JSON, where there is a choice
 			}
 			r.schema = content[r.media].Schema.Value
-			if r.body, _ = content[r.media].Example.(object); r.body == nil {
+			text, _ := content[r.media].Example.(string)
+			if r.body, _ = content[r.media].Example.(object); r.body == nil && text == "" {
 				t.Errorf("%s %s has no example of its body", method, path)
 			}
 		}

@@ -12,7 +12,10 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
+
+	"github.com/weir-store/weir/internal/process"
 )
 
 // receiverIP is the only internal address that users' destinations may have. Other tests expect
@@ -46,11 +49,27 @@ func openSink(certificates string) error {
 }
 
 func serveReceiver(config *tls.Config, handler http.HandlerFunc) (*httptest.Server, error) {
-	l, err := net.Listen("tcp", receiverIP+":0")
+	l, err := listenForReceiver()
 	if err != nil {
 		return nil, err
 	}
 	s := &httptest.Server{Listener: l, TLS: config, Config: &http.Server{Handler: handler}}
 	s.StartTLS()
 	return s, nil
+}
+
+// listenForReceiver listens on a port that no node has. Nodes use another IP address, so the system could select the same
+// number, and they refuse to call their own ports at any address.
+func listenForReceiver() (l net.Listener, err error) {
+	for range 10 {
+		var addresses []string
+		if addresses, err = process.FreeAddresses(1); err != nil {
+			return nil, err
+		}
+		_, port, _ := strings.Cut(addresses[0], ":")
+		if l, err = net.Listen("tcp", receiverIP+":"+port); err == nil { // another receiver may have the port
+			break
+		}
+	}
+	return l, err
 }

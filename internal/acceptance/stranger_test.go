@@ -55,6 +55,10 @@ func estate(t *testing.T) (owner person, things map[string]string) {
 	things["whk"] = strings.TrimPrefix(hook, "/v1/webhooks/")
 	things["evt"] = first("/v1/events?target_id=" + things["obj"])
 	things["inb"] = id(owner.must(t, "POST", "/v1/inbox-sources", object{"name": "shop", "scope_id": things["scp"], "scheme": "standard"}))
+	work := object{"queue": "reports", "name": "render"}
+	things["job"] = id(owner.must(t, "POST", "/v1/jobs", work))
+	things["sch"] = id(owner.must(t, "POST", "/v1/schedules", object{"name": "yearly", "interval_seconds": 365 * 86400, "job": work}))
+	things["nrl"] = id(owner.must(t, "POST", "/v1/notification-rules", object{"name": "never", "event_types": []string{"custom.never"}, "recipients": object{"principals": []string{owner.id}}}))
 	support, _ := supporter(t)
 	things["imp"] = support.impersonate(t, owner.id, "read")
 	return owner, things
@@ -122,7 +126,9 @@ var everybodys = []string{
 	"PATCH /v1/auth/me", "POST /v1/auth/password/change", "POST /v1/auth/logout", "POST /v1/auth/account/disable", "DELETE /v1/auth/sessions",
 	"GET /v1/auth/api-keys", "POST /v1/auth/api-keys", "POST /v1/auth/api-keys/introspect", "GET /v1/auth/mfa", "POST /v1/auth/mfa/totp", "POST /v1/auth/mfa/recovery",
 	"GET /v1/auth/oidc/links", "POST /v1/auth/oidc/{provider}/link", "DELETE /v1/auth/oidc/{provider}/link",
-	"POST /v1/webhooks", "GET /v1/events/types", "GET /v1/events/stream",
+	"POST /v1/webhooks", "GET /v1/events/types", "GET /v1/events/stream", "GET /v1/connectors/identity",
+	"POST /v1/jobs", "POST /v1/jobs/bulk", "POST /v1/jobs/finish", "GET /v1/notifications/preferences", "PUT /v1/notifications/preferences",
+	"POST /v1/notifications/read-all", "GET /v1/notifications/stream", "POST /v1/queues/{queue}/reserve", "POST /v1/schedules",
 	"POST /v1/ids/encode", "POST /v1/ids/decode", "POST /v1/ids/validate",
 	"POST /v1/access/check", "POST /v1/access/explain", "POST /v1/authz/check", "POST /v1/authz/explain", "POST /v1/rules/evaluate", "POST /v1/rules/explain", "GET /v1/registry/kinds",
 	"GET /v1/audit/checkpoint", "GET /v1/audit/checkpoints", "GET /v1/audit/checkpoints/{size}", "GET /v1/audit/tile/{path}", "GET /v1/audit/keys", "GET /v1/audit/proof/inclusion", "GET /v1/audit/proof/consistency",
@@ -184,7 +190,8 @@ func (s stranger) tries(r route) bool {
 	switch {
 	case !r.private(), r.Extensions["x-operation"] == "registry.kinds":
 		return false
-	case r.everybodys() && s.only == "" && r.method != "GET" && !strings.HasPrefix(r.path, "/v1/access/") && !strings.HasPrefix(r.path, "/v1/authz/"):
+	case r.everybodys() && s.only == "" && r.method != "GET" && r.path != "/v1/jobs/finish" && !strings.HasPrefix(r.path, "/v1/queues/") &&
+		!strings.HasPrefix(r.path, "/v1/access/") && !strings.HasPrefix(r.path, "/v1/authz/"):
 		return false // it would happen
 	case s.header != nil && (strings.Contains(r.path, "/impersonat") || strings.HasPrefix(r.path, "/v1/audit/")):
 		return false // what he does as himself, and the trail of whom he acts for

@@ -26,4 +26,33 @@ func TestTasksFollowTheLeader(t *testing.T) {
 		})
 	}
 	alice.ask(t, "GET", "/v1/admin/tasks", nil).is(t, 403, "permission-denied")
+	alice.ask(t, "GET", "/v1/admin/nodes/series", nil).lacks(t, "ops.read")
+	checkSeries(t)
+}
+
+// checkSeries checks that the series has points of all nodes, writes, and the leader changes.
+func checkSeries(t *testing.T) {
+	t.Helper()
+	var series object
+	until(t, "all nodes have points, and one has writes", func(context.Context) bool {
+		series = root().must(t, "GET", "/v1/admin/nodes/series", nil)
+		sampled, written := 0, false
+		for _, node := range series["nodes"].([]any) {
+			points := node.(object)["points"].([]any)
+			if node.(object)["answered"] == true && len(points) > 0 {
+				sampled++
+			}
+			written = written || slices.ContainsFunc(points, func(p any) bool { return p.(object)["write_p99_ms"] != nil })
+		}
+		return sampled == 3 && written
+	})
+	if elections := series["elections"].([]any); len(elections) < 2 {
+		t.Errorf("the elections after a transfer are %v", elections)
+	}
+	since := text(series["until"])
+	for _, node := range root().must(t, "GET", "/v1/admin/nodes/series?since="+since, nil)["nodes"].([]any) {
+		if points := node.(object)["points"].([]any); len(points) > 0 && text(points[0].(object)["timestamp"]) <= since {
+			t.Errorf("the points after %s start with %v", since, points[0])
+		}
+	}
 }

@@ -1,0 +1,154 @@
+package acceptance_test
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"io"
+	"net/http"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+)
+
+var emails = flag.Int("emails", 0, "measure the time for this number of notification e-mails, in steps of 250")
+
+const unsubscribePath = "/v1/notifications/unsubscribe?token="
+
+var unsubscribeToken = regexp.MustCompile(regexp.QuoteMeta(unsubscribePath) + `([\w.-]+)`)
+
+// mailRule makes the custom events of a name send e-mails of a topic to the viewers of a scope.
+func mailRule(scope, name, topic string) object {
+	return object{
+		"event_types": []string{"custom." + name}, "scope_id": scope, "recipients": object{"roles": []string{"viewer"}},
+		"channels": []string{"in_app", "email"}, "topic": topic,
+	}
+}
+
+// mailViewer returns a new viewer of a scope, and its address, which has received one message.
+func (p person) mailViewer(t *testing.T, scope string) (person, string) {
+	t.Helper()
+	email := someone(t)
+	viewer, _ := login(t, email, goodPassword)
+	p.add(t, scope, viewer, "viewer")
+	return viewer, email
+}
+
+// browse makes a request without a credential. It does not compare the response with the OpenAPI document, which has no pages.
+func browse(t *testing.T, method, address, media, body string) (status int, text string) {
+	t.Helper()
+	r, err := http.NewRequestWithContext(t.Context(), method, address, strings.NewReader(body))
+	if err != nil {
+		t.Fatal(err)
+	}
+	r.Header.Set("Content-Type", media)
+	reply, err := http.DefaultClient.Do(r)
+	if err != nil {
+		t.Fatal(err)
+	}
+	raw, err := io.ReadAll(reply.Body)
+	if err := errors.Join(err, reply.Body.Close()); err != nil {
+		t.Fatal(err)
+	}
+	return reply.StatusCode, string(raw)
+}
+
+func TestUnsubscribe(t *testing.T) {
+	alice := newcomer(t, "alice")
+	scope := alice.scope(t, "")
+	ann, email := alice.mailViewer(t, scope)
+	const form = "application/x-www-form-urlencoded"
+	for i, c := range []struct{ topic, media, body, reply string }{
+		{"encoded", form, "List-Unsubscribe=One-Click", `{"topics":["encoded"]}`},
+		{"multipart", "multipart/form-data; boundary=b", "--b\r\nContent-Disposition: form-data; name=\"List-Unsubscribe\"\r\n\r\nOne-Click\r\n--b--\r\n", `["multipart"]`},
+		{"empty", "", "", `["empty"]`},
+		{"page", form, "List-Unsubscribe=One-Click&page=1", "<b>page</b>"},
+	} {
+		alice.must(t, "POST", "/v1/notification-rules", mailRule(scope, c.topic, c.topic))
+		alice.must(t, "POST", "/v1/events", object{"type": "custom." + c.topic, "scope_id": scope})
+		m, _ := post.await(t, email, i+2)
+		token := unsubscribeToken.FindStringSubmatch(m.text)[1]
+		planted.add("token to unsubscribe", token)
+		request := func(method, token, body string, status int, reply string) {
+			t.Helper()
+			if got, text := browse(t, method, cluster.Nodes()[i%3]+unsubscribePath+token, c.media, body); got != status || !strings.Contains(text, reply) {
+				t.Fatalf("%s: got %d %s, want %d with %s", c.topic, got, text, status, reply)
+			}
+		}
+		request("GET", token, "", 200, `<form method="post">`)
+		request("POST", token+"x", c.body, 400, "is not valid")
+		for _, want := range []int{i, i + 1} {
+			if got := ann.must(t, "GET", "/v1/notifications/preferences", nil)["topics"].(object); len(got) != want {
+				t.Fatalf("%s: the topics are %v", c.topic, got)
+			}
+			request("POST", token, c.body, 200, c.reply)
+		}
+	}
+}
+
+// The request is larger than others may be.
+func TestTemplateOfOneMebibyte(t *testing.T) {
+	root().ask(t, "PUT", "/v1/admin/mail-templates/digest", object{"subject": "x", "text": strings.Repeat("x", 1<<20)}).is(t, 422, "validation-failed")
+}
+
+// The leader dies while messages are sent and not yet reported. Repeated messages have the same Message-ID.
+func TestMailWhileTheLeaderDies(t *testing.T) {
+	const events = 30
+	alice := newcomer(t, "alice")
+	scope := alice.scope(t, "")
+	ann, email := alice.mailViewer(t, scope)
+	alice.must(t, "POST", "/v1/notification-rules", mailRule(scope, "paid", "billing"))
+	victim := -1
+	until(t, "a leader", func(ctx context.Context) (ok bool) { victim, ok = leader(ctx); return ok })
+	for range events {
+		alice.must(t, "POST", "/v1/events", object{"type": "custom.paid", "scope_id": scope})
+	}
+	post.await(t, email, 2)
+	if err := errors.Join(cluster.Kill(victim), cluster.Start(victim), cluster.Ready(t.Context(), victim)); err != nil {
+		t.Fatal(err)
+	}
+	post.await(t, email, events+1)
+	until(t, "no waiting e-mail", func(context.Context) bool {
+		return len(root().ask(t, "GET", "/v1/admin/mail?recipient_id="+ann.id, nil).items(t)) == 0
+	})
+	if got := len(post.to(email)); got != events+1 {
+		t.Errorf("%d messages for %d events", got-1, events)
+	}
+}
+
+func TestMailThroughput(t *testing.T) {
+	const viewers, events = 5, 50
+	if *emails == 0 {
+		t.Skip("set -emails")
+	}
+	alice, rules := newcomer(t, "alice"), *emails/(viewers*events)
+	scope := alice.scope(t, "")
+	var addresses []string
+	for range viewers {
+		_, email := alice.mailViewer(t, scope)
+		addresses = append(addresses, email)
+	}
+	for i := range rules {
+		alice.must(t, "POST", "/v1/notification-rules", mailRule(scope, "paid", fmt.Sprint("topic", i)))
+	}
+	began, before := time.Now(), post.count()
+	for range events {
+		alice.must(t, "POST", "/v1/events", object{"type": "custom.paid", "scope_id": scope})
+	}
+	for n := 1; n <= rules; n++ {
+		until(t, "more e-mails", func(context.Context) bool { return post.count()-before >= n*viewers*events })
+	}
+	t.Logf("%d e-mails in %v", post.count()-before, time.Since(began))
+	for _, email := range addresses {
+		post.await(t, email, rules*events+1)
+	}
+}
+
+// count returns the number of all deliveries.
+func (m *mailbox) count() int {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return len(m.letters)
+}

@@ -1,0 +1,200 @@
+package acceptance_test
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"iter"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/weir-store/weir/client"
+	"github.com/weir-store/weir/core/audit"
+	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/events"
+	"github.com/weir-store/weir/core/notifications"
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/urn"
+)
+
+var (
+	recipients          = flag.Int("recipients", 1500, "recipients of one event in the tests of notifications")
+	notificationFigures = flag.Bool("notification-figures", false, "measure the delay and the rate of notifications")
+)
+
+// audience is a scope with a rule for its viewers. The test follows the streams of the first and the last one.
+type audience struct {
+	owner       person
+	writer      *client.Client
+	scope       string
+	first, last func() notifications.Update
+}
+
+func patientClient(t *testing.T, token string) *client.Client {
+	t.Helper()
+	c, err := client.New(cluster.Nodes(), token, client.Attempts(100), client.AttemptTimeout(5*time.Second))
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(c.Close)
+	return c
+}
+
+func newAudience(t *testing.T, viewers int) *audience {
+	t.Helper()
+	a := &audience{owner: newcomer(t, "alice")}
+	a.writer, a.scope = patientClient(t, a.owner.token), a.owner.must(t, "POST", "/v1/scopes", object{"name": "news"})["id"].(string)
+	a.first = a.follow(t)
+	for left := viewers - 2; left > 0; left -= 100 {
+		var create, members []object
+		for i := range min(left, 100) {
+			id := fmt.Sprint(a.owner.id, "-", left-i)
+			create, members = append(create, object{"op": "principal.create", "input": object{"id": id, "kind": "user"}}), append(members, object{"principal_id": id})
+		}
+		root().must(t, "POST", "/v1/batch", object{"operations": create})
+		a.owner.must(t, "POST", "/v1/batch", object{"operations": []object{{"op": "scope.add_members", "input": object{"id": a.scope, "members": members}}}})
+	}
+	a.last = a.follow(t)
+	rule := a.owner.must(t, "POST", "/v1/notification-rules", object{"event_types": []string{"custom.*"}, "scope_id": a.scope, "recipients": object{"roles": []string{"viewer"}}})
+	t.Cleanup(func() {
+		if _, err := send(context.Background(), 0, a.owner.token, "DELETE", fmt.Sprint("/v1/notification-rules/", rule["id"]), nil, nil); err != nil {
+			t.Error(err)
+		}
+	})
+	return a
+}
+
+// follow adds a viewer, and returns a function that waits for the next message of its stream.
+func (a *audience) follow(t *testing.T) func() notifications.Update {
+	t.Helper()
+	viewer := newcomer(t, "viewer")
+	a.owner.must(t, "POST", "/v1/scopes/"+a.scope+"/members", object{"principal_id": viewer.id})
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute+time.Duration(*recipients)*5*time.Millisecond)
+	pull, stop := iter.Pull2(client.Follow(ctx, patientClient(t, viewer.token), notifications.Stream, notifications.StreamInput{}))
+	t.Cleanup(func() { cancel(); stop() })
+	next := func() notifications.Update {
+		t.Helper()
+		m, err, open := pull()
+		if err != nil || !open {
+			t.Fatalf("the stream ended: %v", err)
+		}
+		return m.Item
+	}
+	if u := next(); u.Unread != 0 || u.Notification != nil {
+		t.Fatalf("the stream begins with %+v", u)
+	}
+	return next
+}
+
+func (a *audience) emit(t *testing.T) events.Event {
+	t.Helper()
+	e, err := events.Emit.Call(t.Context(), a.writer, events.EmitInput{Type: "custom.news", ScopeID: urn.ID(a.scope)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return e
+}
+
+func expectNotification(t *testing.T, next func() notifications.Update, e events.Event, unread int) {
+	t.Helper()
+	if u := next(); u.Notification == nil || u.Notification.EventID != e.ID || u.Notification.More != 0 || u.Unread != unread {
+		t.Fatalf("got %d unread and %+v, want %d and the notification of %s", u.Unread, u.Notification, unread, e.ID)
+	}
+}
+
+// The leader dies when the first recipient has its notification.
+func TestNotificationsWhileTheLeaderDies(t *testing.T) {
+	a, victim := newAudience(t, *recipients), -1
+	until(t, "a leader", func(ctx context.Context) (ok bool) { victim, ok = leader(ctx); return ok })
+	e := a.emit(t)
+	expectNotification(t, a.first, e, 1)
+	if err := errors.Join(cluster.Kill(victim), cluster.Start(victim), cluster.Ready(t.Context(), victim)); err != nil {
+		t.Fatal(err)
+	}
+	expectNotification(t, a.last, e, 1)
+	next := a.emit(t)
+	expectNotification(t, a.first, next, 2)
+	expectNotification(t, a.last, next, 2)
+
+	created, in := 0, audit.EntriesInput{Filter: audit.Filter{TargetID: notifications.Entity, Since: e.Time}}
+	for admin, more := patientClient(t, cluster.Root), true; more; {
+		page, err := audit.Entries.Call(t.Context(), admin, in)
+		for _, entry := range page.Items {
+			var n int
+			err = errors.Join(err, op.Unmarshal(canon.Peek(entry.Metadata, "created"), &n))
+			created += n
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		in.Cursor, more = string(page.NextCursor), page.HasMore
+	}
+	if created != 2**recipients {
+		t.Errorf("%d notifications of two events for %d recipients", created, *recipients)
+	}
+	sameHeads(t)
+}
+
+// createRate returns the creates a second of 16 clients while a function runs, and its duration.
+func (a *audience) createRate(t *testing.T, during func(count *atomic.Int64)) (float64, time.Duration) {
+	t.Helper()
+	var done atomic.Bool
+	var count atomic.Int64
+	var clients sync.WaitGroup
+	defer func() { done.Store(true); clients.Wait() }()
+	for range 16 {
+		clients.Go(func() {
+			for ; !done.Load(); count.Add(1) {
+				if _, err := objects.Create.Call(t.Context(), a.writer, objects.CreateInput{Type: "note", Data: op.JSON("{}")}); err != nil {
+					t.Error(err)
+					return
+				}
+			}
+		})
+	}
+	start := time.Now()
+	during(&count)
+	return float64(count.Load()) / time.Since(start).Seconds(), time.Since(start).Round(time.Millisecond)
+}
+
+func TestNotificationFigures(t *testing.T) {
+	if !*notificationFigures {
+		t.Skip("runs with -notification-figures")
+	}
+	var delays []time.Duration
+	for range 5 {
+		t.Run("delay", func(t *testing.T) {
+			a := newAudience(t, 2)
+			for i := range 60 {
+				start := time.Now()
+				expectNotification(t, a.last, a.emit(t), i+1)
+				delays = append(delays, time.Since(start))
+			}
+		})
+	}
+	slices.Sort(delays)
+	t.Logf("from the call to the stream: median %v, p99 %v", delays[len(delays)/2], delays[len(delays)*99/100])
+
+	idle := func(count *atomic.Int64) {
+		until(t, "the creates", func(context.Context) bool { return count.Load() >= 8000 })
+	}
+	without, _ := (&audience{writer: patientClient(t, newcomer(t, "alice").token)}).createRate(t, idle)
+	a := newAudience(t, *recipients)
+	start := time.Now()
+	expectNotification(t, a.last, a.emit(t), 1)
+	t.Logf("%d recipients without other load: %v", *recipients, time.Since(start))
+	before, _ := a.createRate(t, idle)
+	during, took := a.createRate(t, func(*atomic.Int64) { expectNotification(t, a.last, a.emit(t), 2) })
+	after, _ := a.createRate(t, idle)
+	t.Logf("beside creates: %v, at %.2f of their rate", took, 2*during/(before+after))
+	t.Logf("creates a second: %.0f without rules; %.0f before, %.0f during and %.0f after the event", without, before, during, after)
+}
+
+func TestNotificationsGuide(t *testing.T) {
+	expect(t, runCommands(t, "notifications.md"), "Invoice paid in Shop", "Europe/Berlin")
+}

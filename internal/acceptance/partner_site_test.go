@@ -1,0 +1,289 @@
+package acceptance_test
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net"
+	"path/filepath"
+	"slices"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/weir-store/weir/internal/partner"
+	"github.com/weir-store/weir/jepsen/nemesis"
+)
+
+// partnerSite is a cluster on the loopback interface whose partners are those of internal/partner.
+type partnerSite struct {
+	*side
+	listen func() (net.Listener, error)
+}
+
+func launchPartnerSite(t *testing.T) *partnerSite {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	f, err := nemesis.LaunchFederation(ctx, 1, nemesis.Options{Binary: filepath.Join(dir, "weir"), Dir: filepath.Join(dir, "partner-"+random()[:8]), Nodes: 3})
+	succeeds(t, err)
+	s := &partnerSite{&side{Processes: f.Clusters[0]}, f.Listen}
+	t.Cleanup(func() {
+		for i := range 3 {
+			select {
+			case <-s.Gone(i):
+				t.Errorf("node %d has stopped", i)
+			default:
+			}
+		}
+		succeeds(t, f.Close())
+	})
+	(&federation{Federation: f}).awaitEndpoints(t, s.side)
+	return s
+}
+
+// TestPartner runs a cluster against an independent implementation of docs/reference/federation.md.
+func TestPartner(t *testing.T) {
+	s := launchPartnerSite(t)
+	t.Run("floods", s.floods) // alone, because it counts the entries of the cluster
+
+	// Most of these wait for heartbeats, so they run at once, whatever -parallel is.
+	var wg sync.WaitGroup
+	for name, test := range map[string]func(*testing.T){
+		"refused pairings": s.refusedPairings, "confidentiality": s.confidentiality, "statements": s.invalidStatements, "numbers": s.numbers,
+		"outcomes": s.outcomes, "rates": s.rates, "comparison": s.comparison, "terms": s.terms, "sender": s.senderErrors, "keys": s.keys,
+		"lease": s.lease, "cosignatures": s.cosignatures, "succession": s.succession, "contradictions": s.contradictions,
+		"weir invites": s.lifecycle(weirInvites), "weir accepts": s.lifecycle(weirAccepts), "revocation by heartbeat": s.revocationByHeartbeat,
+		"withdrawal": s.withdrawal, "restored cluster": restoredCluster,
+	} {
+		wg.Go(func() { t.Run(name, test) })
+	}
+	wg.Wait()
+	s.weir(t, "audit", "verify")
+}
+
+func succeeds(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// refusedWith returns the error of the protocol, which must have the status and code.
+func refusedWith(t *testing.T, err error, status int, code string) *partner.Error {
+	t.Helper()
+	e, ok := errors.AsType[*partner.Error](err)
+	if !ok || e.Status != status || e.Code != code {
+		t.Fatalf("got %v, want %d %s", err, status, code)
+	}
+	return e
+}
+
+func encoded(t *testing.T, v any) []byte {
+	t.Helper()
+	text, err := json.Marshal(v)
+	succeeds(t, err)
+	return text
+}
+
+// partnerLink is a connector between a new organization and a new partner. Weir sends invoices, and the partner orders, which Weir
+// calls customer_order.
+type partnerLink struct {
+	*partner.Partner
+	weir *party
+}
+
+// The roles in a pairing.
+const (
+	weirInvites = true
+	weirAccepts = false
+)
+
+// longLease cannot end during a test. Weir then sends a heartbeat when the connector changes, as by connector.retry.
+const longLease = 3000
+
+func (s *partnerSite) newPartner(t *testing.T) *partner.Partner {
+	t.Helper()
+	listener, err := s.listen()
+	succeeds(t, err)
+	p := partner.Listen("Beta AG", listener)
+	t.Cleanup(func() { succeeds(t, p.Close()) })
+	return p
+}
+
+func (s *partnerSite) unpaired(t *testing.T) *partnerLink {
+	t.Helper()
+	return &partnerLink{s.newPartner(t), s.party(t, "Acme")}
+}
+
+// invite returns an invitation of Weir.
+func (l *partnerLink) invite(t *testing.T) []byte {
+	t.Helper()
+	return encoded(t, l.weir.invite(t, object{
+		"name": "connector-" + l.weir.org, "send": []string{"invoice:supplier_invoice"}, "receive": []string{"order:customer_order"},
+		"lease_seconds": longLease,
+	}))
+}
+
+// pair returns Weir's decision about a pairing. It repeats the request in two cases: a node refuses the TLS handshakes of unknown
+// keys until it has applied the invitation, and these keys share one rate limit, which other tests exhaust on purpose.
+func pair(t *testing.T, p *partner.Partner, invitation []byte, edit func(*partner.Agreement)) (err error) {
+	t.Helper()
+	settle(t, func() string {
+		err = p.Accept(t.Context(), invitation, edit)
+		if e, answered := errors.AsType[*partner.Error](err); err != nil && (!answered || e.Code == "rate-limited") {
+			return err.Error()
+		}
+		return ""
+	})
+	return err
+}
+
+func (s *partnerSite) pending(t *testing.T, invites bool) *partnerLink {
+	t.Helper()
+	l := s.unpaired(t)
+	if invites {
+		succeeds(t, pair(t, l.Partner, l.invite(t), nil))
+		return l
+	}
+	terms := partner.Terms{InviterSends: partner.Sends("order"), AcceptorSends: partner.Sends("invoice"), LeaseSeconds: longLease}
+	terms.InviterSends.Types[0].As = "customer_order"
+	var invitation object
+	succeeds(t, json.Unmarshal(l.Invite(terms), &invitation))
+	l.weir.accept(t, invitation, nil).good(t)
+	return l
+}
+
+// approveAtWeir approves an agreement by the digest that the partner has computed.
+func (l *partnerLink) approveAtWeir(t *testing.T, a partner.Agreement) {
+	t.Helper()
+	l.weir.must(t, "POST", l.weir.path+"/approve", object{"agreement_digest": partner.Digest(partner.Canonical(a))})
+}
+
+// activate approves on both sides, and waits until Weir has a lease.
+func (l *partnerLink) activate(t *testing.T) *partnerLink {
+	t.Helper()
+	succeeds(t, l.Approve(t.Context()))
+	l.approveAtWeir(t, l.Status().Agreement)
+	l.awaitPartner(t, "both approvals", func(s partner.Status) bool { return s.State == "active" })
+	l.weir.activated(t)
+	l.weir.reaches(t, object{"lease_seconds_left": present})
+	return l
+}
+
+func (s *partnerSite) active(t *testing.T, invites bool) *partnerLink {
+	t.Helper()
+	return s.pending(t, invites).activate(t)
+}
+
+// await waits for a condition, and otherwise fails with the status at Weir and the last requests.
+func (l *partnerLink) await(t *testing.T, what string, holds func() bool) {
+	t.Helper()
+	held := false
+	defer func() {
+		if traffic := l.Traffic(); !held {
+			t.Logf("%s", l.weir.ask(t, "GET", l.weir.path+"/status", nil).body)
+			for _, x := range traffic[max(0, len(traffic)-8):] {
+				t.Logf("incoming=%v %s %d %.200s", x.Incoming, x.Name, x.Status, x.Answer)
+			}
+		}
+	}()
+	settle(t, func() string {
+		if held = holds(); held {
+			return ""
+		}
+		return "timed out waiting for " + what
+	})
+}
+
+func (l *partnerLink) awaitPartner(t *testing.T, what string, holds func(partner.Status) bool) {
+	t.Helper()
+	l.await(t, what, func() bool { return holds(l.Status()) })
+}
+
+// awaitCopy waits until the partner holds a version of an object, or for version 0 until it does not hold the object.
+func (l *partnerLink) awaitCopy(t *testing.T, id string, version int64) partner.Copy {
+	t.Helper()
+	l.awaitPartner(t, fmt.Sprintf("version %d of %s", version, id), func(s partner.Status) bool { return s.Copies[id].Version == version })
+	return l.Status().Copies[id]
+}
+
+// imported returns the content of the copy of an object, as Weir serves it.
+func (l *partnerLink) imported(t *testing.T, origin string) string {
+	t.Helper()
+	var o struct{ Data json.RawMessage }
+	a := l.weir.reader.ask(t, "GET", l.weir.receives(t, origin), nil)
+	if err := json.Unmarshal(a.body, &o); err != nil || o.Data == nil {
+		t.Fatalf("no copy of %s: %v", origin, a)
+	}
+	return string(o.Data)
+}
+
+func partnerOrder(id string, version int64) partner.Item {
+	return partner.Object(id, "order", version, fmt.Sprintf(`{"version":%d}`, version))
+}
+
+// apply sends items that must all be applied.
+func (l *partnerLink) apply(t *testing.T, items ...partner.Item) partner.Receipt {
+	t.Helper()
+	receipt, err := l.Send(t.Context(), items...)
+	if err != nil || len(receipt.Exceptions) > 0 {
+		t.Fatalf("receipt %+v, error %v", receipt, err)
+	}
+	return receipt
+}
+
+func refusing(name string, e *partner.Error) partner.Faults {
+	return partner.Faults{Refuse: map[string]*partner.Error{name: e}}
+}
+
+func pausing(name string) partner.Faults {
+	return refusing(name, &partner.Error{Status: 503, Code: "paused", RetryAfter: "1"})
+}
+
+// post sends a request as it is, with the TLS key of the partner.
+func (l *partnerLink) post(t *testing.T, name string, request any) error {
+	t.Helper()
+	client := l.Misbehave().Client()
+	defer client.Close()
+	_, err := client.Post(t.Context(), name, encoded(t, request))
+	return err
+}
+
+// received returns the requests of Weir with a name.
+func (l *partnerLink) received(name string) []partner.Exchange {
+	return slices.DeleteFunc(l.Traffic(), func(x partner.Exchange) bool { return !x.Incoming || x.Name != name })
+}
+
+// conforms checks that the partner found nothing wrong in the requests of Weir.
+func (l *partnerLink) conforms(t *testing.T) {
+	t.Helper()
+	for _, x := range l.Traffic() {
+		if x.Incoming && !slices.Contains([]int{200, 409, 410, 429, 503}, x.Status) {
+			t.Errorf("the partner refused %s %s: %s", x.Name, x.Request, x.Answer)
+		}
+	}
+	if evidence := l.Status().Evidence; len(evidence) > 0 {
+		t.Errorf("Weir contradicted itself: %v", evidence)
+	}
+}
+
+func handledStatement(s partner.Status, action string) (v partner.Verified, ok bool) {
+	for _, v := range slices.Backward(s.Handled) {
+		if v.Action == action {
+			return v, true
+		}
+	}
+	return v, false
+}
+
+// awaitStatement returns the body of the last control statement of Weir with an action.
+func (l *partnerLink) awaitStatement(t *testing.T, action string) (body partner.Control) {
+	t.Helper()
+	l.awaitPartner(t, action, func(s partner.Status) bool {
+		v, ok := handledStatement(s, action)
+		return ok && v.Decode(action, s.Link, &body) == nil
+	})
+	return body
+}
