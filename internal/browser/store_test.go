@@ -1,0 +1,150 @@
+package browser_test
+
+import (
+	"bytes"
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"github.com/weir-store/weir/jepsen/nemesis"
+)
+
+// object is a JSON object.
+type object = map[string]any
+
+// store is a cluster of processes.
+type store struct {
+	*nemesis.Processes
+	// root is the first administrator. It has no password.
+	root user
+}
+
+// user is a principal with its credentials.
+type user struct {
+	id, name, key   string
+	email, password string
+	// node is the URL that the user's calls are sent to.
+	node string
+}
+
+// startStore starts an empty cluster. env contains settings of the nodes as NAME=value.
+func startStore(t *testing.T, nodes int, env ...string) *store {
+	t.Helper()
+	needBrowser(t)
+	folder, err := os.MkdirTemp(dir, "store-") //nolint:usetesting // it is kept after a failure
+	if err != nil {
+		t.Fatal(err)
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	defer cancel()
+	cluster, err := nemesis.Launch(ctx, nemesis.Options{Binary: binary, Dir: folder, Nodes: nodes, Env: append([]string{
+		"WEIR_DEV_EXPOSE_TOKENS=true", "WEIR_TRUSTED_PROXIES=127.0.0.1/32", "WEIR_HUGE_PAGES=off",
+		"WEIR_RESERVE_BYTES=1MiB", "WEIR_MIN_FREE_BYTES=0", "WEIR_MIN_FREE_SHARE=0",
+	}, env...)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return &store{cluster, user{id: "root", name: "root", key: cluster.Root, node: cluster.Nodes()[0]}}
+}
+
+// newStore starts an empty cluster that ends with the test.
+func newStore(t *testing.T, nodes int, env ...string) *store {
+	t.Helper()
+	s := startStore(t, nodes, env...)
+	t.Cleanup(func() {
+		if err := s.Close(); err != nil {
+			t.Error(err)
+		}
+	})
+	return s
+}
+
+// newUser registers a user with a verified e-mail address, a password and an API key, and gives it roles.
+func (s *store) newUser(t *testing.T, name string, roles ...string) user {
+	t.Helper()
+	u := user{name: name, password: "Tide-pool 47 lanterns!", node: s.root.node}
+	u.email = strings.ToLower(strings.Fields(name)[0] + "." + rand.Text()[:4] + "@acme.example")
+	registered := u.must(t, "POST", "/v1/auth/register", object{"email": u.email, "password": u.password, "display_name": name})
+	u.must(t, "POST", "/v1/auth/verify", object{"token": registered["verification_token"]})
+	session := u.withSession(t)
+	u.id = session.must(t, "GET", "/v1/auth/me", nil)["id"].(string)
+	for _, role := range roles {
+		s.root.must(t, "PUT", "/v1/admin/users/"+u.id+"/roles/"+role, object{})
+	}
+	u.key = session.must(t, "POST", "/v1/principals/"+u.id+"/keys", object{"name": "laptop"})["token"].(string)
+	return u
+}
+
+// withSession logs in by password, and returns the user with the access token as its key.
+func (u user) withSession(t *testing.T) user {
+	t.Helper()
+	u.key = ""
+	u.key = u.must(t, "POST", "/v1/auth/login", object{"identifier": u.email, "password": u.password})["access_token"].(string)
+	return u
+}
+
+// clients counts the results of clientAddress.
+var clients atomic.Uint32
+
+// clientAddress returns a new value for X-Forwarded-For, so that tests do not share the rate limits of an address.
+func clientAddress() string {
+	n := clients.Add(1)
+	return fmt.Sprintf("198.18.%d.%d", n>>8&255, n&255)
+}
+
+// ask calls the API, and returns the status and the decoded body. It repeats the call while the cluster is unavailable.
+func (u user) ask(t *testing.T, method, path string, body any) (status int, result object) {
+	t.Helper()
+	var content []byte
+	if body != nil {
+		var err error
+		if content, err = json.Marshal(body); err != nil {
+			t.Fatal(err)
+		}
+	}
+	header := http.Header{"Content-Type": {"application/json"}, "X-Forwarded-For": {clientAddress()}}
+	if u.key != "" {
+		header.Set("Authorization", "Bearer "+u.key)
+	}
+	until(t, "a response to "+method+" "+path, func() bool {
+		request, err := http.NewRequestWithContext(t.Context(), method, u.node+path, bytes.NewReader(content))
+		if err != nil {
+			t.Fatal(err)
+		}
+		request.Header = header
+		response, err := http.DefaultClient.Do(request)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer func() { _ = response.Body.Close() }() // it was read
+		status, result = response.StatusCode, nil
+		if err := json.NewDecoder(response.Body).Decode(&result); err != nil && err != io.EOF {
+			t.Fatalf("%s %s: %v", method, path, err)
+		}
+		return status != http.StatusServiceUnavailable || (method != http.MethodGet && result["code"] != "no-leader")
+	})
+	return status, result
+}
+
+// must is ask for calls that must succeed.
+func (u user) must(t *testing.T, method, path string, body any) object {
+	t.Helper()
+	status, result := u.ask(t, method, path, body)
+	if status/100 != 2 {
+		t.Fatalf("%s %s: %d %v", method, path, status, result)
+	}
+	return result
+}
+
+// create sends a POST request, and returns the ID of the new record.
+func (u user) create(t *testing.T, path string, body object) string {
+	t.Helper()
+	return u.must(t, "POST", path, body)["id"].(string)
+}
