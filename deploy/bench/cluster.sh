@@ -61,9 +61,10 @@ commas() {
 	echo "$*"
 }
 
-# start_weir BINARY starts Weir and sets weir_urls and weir_pids. WEIR_SERVE_FLAGS contains further flags.
+# start_weir BINARY [NAME] starts Weir and sets weir_urls and weir_pids. WEIR_SERVE_FLAGS contains further flags. A cluster with a name
+# also serves partners.
 start_weir() {
-	local n at join
+	local n at join name=${2-weir}
 	weir_urls=() weir_pids=()
 	export WEIR_ROOT_KEY WEIR_CLUSTER_KEY
 	WEIR_ROOT_KEY=weir_$(uuid)_$(hex 32)
@@ -71,14 +72,14 @@ start_weir() {
 	join=127.0.0.1:$((PORT + 2)),127.0.0.1:$((PORT + 12)),127.0.0.1:$((PORT + 22))
 	for n in 1 2 3; do
 		at=$((PORT + 10 * (n - 1)))
-		mkdir "$DATA/weir$n"
+		mkdir "$DATA/$name$n"
 		# shellcheck disable=SC2086 # several words
-		"$1" serve --node-id "node$n" --data "$DATA/weir$n/data" --listen "127.0.0.1:$at" --cluster-listen "127.0.0.1:$((at + 1))" \
+		"$1" serve --node-id "node$n" --data "$DATA/$name$n/data" --listen "127.0.0.1:$at" --cluster-listen "127.0.0.1:$((at + 1))" \
 			--gossip-listen "127.0.0.1:$((at + 2))" --join "$join" --bootstrap-expect 3 --log-level warn ${WEIR_SERVE_FLAGS-} \
-			>"$DATA/weir$n/log" 2>&1 &
+			${2:+--federation-listen "127.0.0.1:$((at + 3))"} >"$DATA/$name$n/log" 2>&1 &
 		pids+=($!) weir_pids+=($!) weir_urls+=("http://127.0.0.1:$at")
 	done
-	for n in 1 2 3; do await "weir$n" "${weir_pids[n - 1]}" get "${weir_urls[n - 1]}/readyz"; done
+	for n in 1 2 3; do await "$name$n" "${weir_pids[n - 1]}" get "${weir_urls[n - 1]}/readyz"; done
 }
 
 # start_etcd BINARY starts etcd and sets etcd_urls and etcd_pids.
