@@ -111,6 +111,7 @@ type rejection struct {
 	action    string
 	target    op.Target
 	denied    *op.Decision
+	metadata  []fault.Member
 }
 
 // runItems runs the items in order in one transaction. An item may refer to the outputs of
@@ -178,7 +179,7 @@ func (m *Machine) runItem(tx *op.Tx, item *entry.Item, earlier [][]byte) ([]byte
 		}
 		var denied *op.AccessDenied
 		if errors.As(err, &denied) {
-			return nil, &rejection{fault: f, policy: true, action: denied.Action, target: denied.Target, denied: &denied.Decision}, nil
+			return nil, &rejection{fault: f, policy: true, action: denied.Action, target: denied.Target, denied: &denied.Decision, metadata: denied.Metadata}, nil
 		}
 		return nil, &rejection{fault: f, policy: f.Code == fault.PermissionDenied, action: o.Action(), target: o.Target(in), denied: decision}, nil
 	}
@@ -206,7 +207,9 @@ func (m *Machine) reject(b *state.Batch, c *entry.Command, caller op.Caller, r *
 		return entry.Reject(b.Head().Revision, r.fault)
 	}
 	tx := b.Begin(c.Time, c.Entropy)
-	if _, f := audit.Append(tx, caller, c.RequestID, c.Trace, []op.Record{audit.DeniedRecord(r.action, r.operation, r.target, r.denied)}); f != nil {
+	record := audit.DeniedRecord(r.action, r.operation, r.target, r.denied)
+	record.Metadata = append(record.Metadata, r.metadata...)
+	if _, f := audit.Append(tx, caller, c.RequestID, c.Trace, []op.Record{record}); f != nil {
 		tx.Drop()
 		return entry.Reject(b.Head().Revision, f)
 	}

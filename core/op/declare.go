@@ -92,7 +92,7 @@ type Spec[In, Out any] struct {
 	// clears those tagged secret, and may return a one-time secret for the reply, which is never
 	// logged in plain text. For a query it computes the digests to look up in the state.
 	Prepare func(env Env, in *In) (secret string, err error)
-	// Needs lists the services of the node that Prepare or the handler of a query uses.
+	// Needs lists the services of the node that Prepare, Disclosure or the handler of a query uses.
 	Needs []Service
 	// Screen checks a command on the receiving node against a confirmed state, with the input in
 	// the form in which it would be logged. Calls without a credential that it rejects never enter
@@ -102,6 +102,8 @@ type Spec[In, Out any] struct {
 	Screen func(v *View, in In) error
 	// Assemble adds the one-time secret to the reply.
 	Assemble func(out *Out, secret string)
+	// Disclosure makes a command return a secret that is opened after the commit.
+	Disclosure Disclosure[Out]
 	// ShortKeys accepts short idempotency keys despite a one-time secret, which few replies contain.
 	// The stored secret is then protected by a key of the cluster.
 	ShortKeys bool
@@ -195,6 +197,7 @@ type Operation struct {
 	prepare   func(env Env, in any) (string, error)
 	screen    func(v *View, in any) error
 	assemble  func(out JSON, secret string) (JSON, error)
+	disclose  func(env Env, out JSON) (JSON, error)
 	refuse    func(out JSON) error
 	command   func(tx *Tx, in any) (any, error)
 	query     func(v *View, in any) (any, error)
@@ -413,6 +416,7 @@ func declare[In, Out any](set *Set, kind Kind, s Spec[In, Out]) *Operation {
 		},
 	}
 	o.By, o.Waiting = accessKinds[o.rule.kind], s.Waiting.untyped()
+	s.Disclosure.declare(o)
 	if s.Relief || s.Cost == Free {
 		o.Cost = 0 // revocations must always be possible
 	}

@@ -16,6 +16,8 @@ type AccessDenied struct { //nolint:errname // it is read with its package, like
 	Action   string
 	Target   Target
 	Decision Decision
+	// Metadata is added to the audit entry of a command, for example a reason that the caller may not learn.
+	Metadata []fault.Member
 }
 
 func (r *AccessDenied) Error() string { return r.Fault.Error() }

@@ -51,7 +51,8 @@ type Sealer interface {
 }
 
 // WrongSecret is the error of a Screen function that received a wrong secret, such as a
-// password. The node counts the failure under each digest and answers with the fault.
+// password. The node counts the failure under each digest and answers with the fault. Without
+// digests, it counts only against the caller's network, and nothing enters the log.
 type WrongSecret struct { //nolint:errname // it is read with its package, like fault.Fault
 	Fault *fault.Fault
 	Under []Digest

@@ -90,24 +90,28 @@ func (a *authorizer) checkPermissions(ctx context.Context, call *op.Call, c *com
 // command that the state machine would reject. Other denials of an
 // authenticated caller go on to the log, which records them in the audit trail.
 func (a *authorizer) screen(ctx context.Context, call *op.Call, caller op.Caller, c *command) error {
-	err := a.screenConfirmed(ctx, call, caller, c)
+	discloses := c.ops[0].Discloses()
+	if discloses && a.screenPublished(ctx, call, caller, c) == nil {
+		return nil // without a read round, since the handler repeats the checks
+	}
+	err := a.log.Confirm(ctx)
+	if err == nil {
+		err = a.screenPublished(ctx, call, caller, c)
+	}
 	var wrong *op.WrongSecret
 	if errors.As(err, &wrong) {
 		return a.wrongSecrets.count(ctx, wrong, call.Address)
 	}
-	if caller.ID == "" || isUnauthorized(err) {
+	if caller.ID == "" || discloses || isUnauthorized(err) {
 		return err
 	}
 	return nil
 }
 
-// screenConfirmed runs the operation's Screen in a confirmed state. A command that was
+// screenPublished runs the operation's Screen in the published state. A command that was
 // applied before under the same idempotency key passes: the log returns its result.
-func (a *authorizer) screenConfirmed(ctx context.Context, call *op.Call, caller op.Caller, c *command) (err error) {
+func (a *authorizer) screenPublished(ctx context.Context, call *op.Call, caller op.Caller, c *command) (err error) {
 	defer state.Guard(&err)
-	if err := a.log.Confirm(ctx); err != nil {
-		return err
-	}
 	s, err := a.states.open(ctx)
 	if err != nil {
 		return err

@@ -28,11 +28,13 @@ type env struct {
 	call      *op.Call
 	caller    *op.Caller
 	operation *op.Operation
+	// revision is that of the committed command; 0 before it is proposed.
+	revision uint64
 }
 
 // prepare runs the Prepare function of an operation.
 func (n *environment) prepare(ctx context.Context, call *op.Call, caller *op.Caller, o *op.Operation, in any) (prepared any, oneTime string, err error) {
-	return o.Prepare(&env{n, ctx, call, caller, o}, in)
+	return o.Prepare(&env{n, ctx, call, caller, o, 0}, in)
 }
 
 // confirmed calls fn with the newest confirmed state, as a caller sees it.
@@ -67,7 +69,14 @@ func (e *env) Service(s op.Service) any { return e.services.For(e.operation, s) 
 func (e *env) Look(fn func(v *op.View)) error { return e.confirmed(e.ctx, e.call, e.caller, fn) }
 
 // Glance implements op.Env.
-func (e *env) Glance(fn func(v *op.View)) error { return e.published(e.ctx, e.call, e.caller, fn) }
+func (e *env) Glance(fn func(v *op.View)) error {
+	if e.revision > 0 {
+		if err := e.log.WaitRevision(e.ctx, e.revision); err != nil {
+			return err
+		}
+	}
+	return e.published(e.ctx, e.call, e.caller, fn)
+}
 
 // Origin implements op.Env.
 func (e *env) Origin() (address, agent string) {

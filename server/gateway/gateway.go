@@ -144,6 +144,7 @@ type Gateway struct {
 	proposer      *proposer
 	lease         *lease
 	replies       *replyBuilder
+	discloser     *discloser
 	queries       *queryRunner
 	streams       *streamMonitor
 	traces        *traceWriter
@@ -181,6 +182,7 @@ func New(c Config) *Gateway {
 		before: c.Before, externalActions: c.ExternalActions, clock: c.Clock,
 	})
 	g.replies = newReplyBuilder(c.Log, g.states, g.sealer)
+	g.discloser = newDiscloser(environment, g.traces, c.Logger)
 	g.queries = newQueryRunner(queryConfig{
 		catalog: c.Catalog, engine: c.Engine, index: c.AuditIndex, keys: c.Keys, environment: environment, traces: g.traces, reads: g.reads,
 	})
@@ -284,6 +286,9 @@ func (g *Gateway) commit(ctx context.Context, call *op.Call, caller op.Caller, c
 		return nil, rejected
 	}
 	reply, err := g.replies.reply(ctx, call, c, outcome)
+	if err == nil && c.ops[0].Discloses() {
+		err = g.discloser.open(ctx, call, caller, c.ops[0], reply)
+	}
 	if err == nil && action != nil {
 		reply.Output, err = action.Do(ctx, reply.Output)
 	}

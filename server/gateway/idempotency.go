@@ -26,12 +26,15 @@ const (
 	saltSize    = 16
 	// minSecretKey is the minimum length of an idempotency key that seals a one-time secret.
 	minSecretKey = 32
+	// sinceKeyed is the feature level of the first commands whose secret inputs have a digest under a key
+	// of the cluster even with a long idempotency key. Older commands must match their stored digests.
+	sinceKeyed = 10
 )
 
 // setIdempotency makes a command happen once if the caller sent an idempotency key. The
-// key itself stays on this node.
+// key itself stays on this node. A read of a secret happens each time.
 func (v *validator) setIdempotency(c *command, call *op.Call, caller op.Caller) error {
-	if call.IdempotencyKey == "" {
+	if call.IdempotencyKey == "" || c.ops[0].Discloses() {
 		return nil
 	}
 	secret := strings.Join(c.oneTime, "") != ""
@@ -69,8 +72,9 @@ func (v *validator) inputDigest(c *command, call *op.Call, org urn.ID) (digest [
 	}
 	key := deriveKey(call.IdempotencyKey, digestLabel)
 	digest = canon.HMAC(key[:], message)
-	if len(call.IdempotencyKey) < minSecretKey && slices.ContainsFunc(c.ops, hasSecretInput) {
-		// A reader of the log could guess a short key, and then a password by its digest.
+	short := len(call.IdempotencyKey) < minSecretKey
+	if slices.ContainsFunc(c.ops, func(o *op.Operation) bool { return (short || o.Since >= sinceKeyed) && hasSecretInput(o) }) {
+		// A reader of the log could guess the key, and then a password by its digest.
 		return keyed(v.environment.keys, digestLabel, string(digest[:]))
 	}
 	return digest, nil

@@ -48,6 +48,9 @@ func (w *wrongSecrets) close() { w.sending.Wait() }
 // wrong secret, or the reason why it could not be counted.
 func (w *wrongSecrets) count(ctx context.Context, wrong *op.WrongSecret, address string) error {
 	w.limiter.chargeWrongPasswords(address, 1)
+	if len(wrong.Under) == 0 {
+		return wrong.Fault
+	}
 	batch := w.add(wrong.Under)
 	select {
 	case <-batch.done:
