@@ -44,6 +44,12 @@ var (
 	OutboxQueue       = Declare(Space{ID: 0xE03B, Layer: "system", Name: "outbox_queue", Volatile: true})
 	OutboxTotals      = Declare(Space{ID: 0xE03C, Layer: "system", Name: "outbox_totals", Volatile: true, Hot: true})
 
+	KeyEpochs    = Declare(Space{ID: 0xE0C0, Layer: "system", Name: "key_epochs", Volatile: true, Hot: true})
+	KeyringCopy  = Declare(Space{ID: 0xE0C1, Layer: "system", Name: "keyring_copy", Volatile: true, Hot: true})
+	DataKey      = Declare(Space{ID: 0xE0C2, Layer: "system", Name: "data_key", Volatile: true})
+	DataKeySlot  = Declare(Space{ID: 0xE0C3, Layer: "system", Name: "data_key_slot", Volatile: true})
+	DataKeyEpoch = Declare(Space{ID: 0xE0C4, Layer: "system", Name: "data_key_epoch", Volatile: true})
+
 	Registry          = Declare(Space{ID: 0x10, Layer: "registry", Name: "registry"})
 	RegistryURN       = Declare(Space{ID: 0x11, Layer: "registry", Name: "registry_urn"})
 	RegistryKind      = Declare(Space{ID: 0x12, Layer: "registry", Name: "registry_kind"})

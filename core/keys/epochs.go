@@ -1,0 +1,53 @@
+package keys
+
+import (
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/storage/key"
+)
+
+// Epoch identifies an epoch key. The zero Epoch is none.
+type Epoch struct {
+	Number uint64 `cbor:"1,keyasint,omitempty" json:"number" op:"required,min=1" doc:"the number of the epoch"`
+	// Check tells this key from another one that a keyring has under the same number, such as one of
+	// a cluster that was restored from the same backup.
+	Check string `cbor:"2,keyasint,omitempty" json:"check" op:"required,max=64" doc:"a value derived from the key, which identifies it"`
+}
+
+// Epochs is the state of the keyring of the cluster.
+type Epochs struct {
+	// Current wraps new data keys. It is zero until the first epoch is activated.
+	Current Epoch `cbor:"1,keyasint"`
+	// Next was announced, and is on its way to the members.
+	Next Epoch `cbor:"2,keyasint"`
+	// Previous still wraps some data keys.
+	Previous Epoch `cbor:"3,keyasint"`
+	// Last is the highest number that was announced. Numbers are never used again.
+	Last uint64 `cbor:"4,keyasint,omitempty"`
+	// Requested is set from the request of a rotation until the activation of its epoch.
+	Requested   bool       `cbor:"5,keyasint,omitempty"`
+	ActivatedAt state.Time `cbor:"6,keyasint,omitempty"`
+	// DataKeys counts the data keys of Current and Previous, and Remaining those of Previous.
+	DataKeys  uint64 `cbor:"7,keyasint,omitempty"`
+	Remaining uint64 `cbor:"8,keyasint,omitempty"`
+}
+
+var epochs = state.NewTable(state.Spec[Epochs]{
+	Space: key.KeyEpochs,
+	Key:   func(*Epochs) key.Key { return state.Key(key.KeyEpochs) },
+})
+
+// Load returns the epochs. All are zero below the feature level Since.
+func Load(v state.View) *Epochs {
+	if e, ok := epochs.Get(v, state.Key(key.KeyEpochs)); ok {
+		return e
+	}
+	return &Epochs{}
+}
+
+func (e *Epochs) put(tx *op.Tx) { epochs.Put(tx.Tx, e) }
+
+// InUse reports whether the data keys of an epoch can be opened.
+func (e *Epochs) InUse(number uint64) bool {
+	return number != 0 && (number == e.Current.Number || number == e.Previous.Number)
+}

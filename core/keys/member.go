@@ -1,0 +1,57 @@
+package keys
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/storage/key"
+)
+
+// Copy is the keyring of one member, as the member last reported it.
+type Copy struct {
+	ServerID    string    `cbor:"1,keyasint" json:"server_id" op:"required,max=128" doc:"the member"`
+	Epochs      []Epoch   `cbor:"2,keyasint,omitempty" json:"epochs,omitempty" op:"max=64" doc:"the epoch keys that it has stored"`
+	Fingerprint string    `cbor:"3,keyasint,omitempty" json:"fingerprint,omitempty" op:"max=128" doc:"the fingerprint of its keyring"`
+	Wrappers    []Wrapper `cbor:"4,keyasint,omitempty" json:"wrappers,omitempty" op:"max=64" doc:"the wrappers of its keyring file"`
+}
+
+// Wrapper is a key management system or a key file that encrypts a keyring file.
+type Wrapper struct {
+	Name     string `cbor:"1,keyasint" json:"name" op:"required,max=4096" doc:"the wrapper, as in --keyring-wrap"`
+	KMS      bool   `cbor:"2,keyasint,omitempty" json:"kms" doc:"whether it is a key management system"`
+	Outdated bool   `cbor:"3,keyasint,omitempty" json:"outdated" doc:"whether its copy of the file key is older than the file, so that it cannot open the file"`
+}
+
+// nodeOf returns the node ID of a server. A server that replaces another one also replaces its row.
+func nodeOf(server string) string {
+	if i := strings.LastIndexByte(server, '.'); i >= 0 {
+		return server[:i]
+	}
+	return server
+}
+
+var copies = state.NewTable(state.Spec[Copy]{
+	Space: key.KeyringCopy,
+	Key:   func(c *Copy) key.Key { return state.Key(key.KeyringCopy, nodeOf(c.ServerID)) },
+})
+
+// CopyOf returns the last report of a server. Without one it returns an empty copy and false.
+func CopyOf(v state.View, server string) (*Copy, bool) {
+	if c, ok := copies.Get(v, state.Key(key.KeyringCopy, nodeOf(server))); ok && c.ServerID == server {
+		return c, true
+	}
+	return &Copy{ServerID: server}, false
+}
+
+// WithoutKMS returns the IDs of the nodes among members that have not reported a working wrapper of a
+// key management system. Members come from Service.Members, so only Prepare and queries can call it.
+func WithoutKMS(v state.View, members []string) (nodes []string) {
+	for _, server := range members {
+		c, _ := CopyOf(v, server)
+		if !slices.ContainsFunc(c.Wrappers, func(w Wrapper) bool { return w.KMS && !w.Outdated }) {
+			nodes = append(nodes, nodeOf(server))
+		}
+	}
+	return nodes
+}
