@@ -128,6 +128,13 @@ const (
 	Paused               Code = "paused"
 )
 
+// Codes for secrets.
+const (
+	SecretAccessDenied Code = "secret-access-denied"
+	SecretRefExpired   Code = "secret-ref-expired"
+	SecretLeakDetected Code = "secret-leak-detected"
+)
+
 // Codes for limits, cluster health and internal errors.
 const (
 	RateLimited           Code = "rate-limited"

@@ -69,6 +69,8 @@ var table = []Info{
 	{RollbackDenied, 403, 0, ExitDenied, "Rollback denied", false, "Ask a principal with the admin level on the entity."},
 	{ImportedObject, 403, 0, ExitDenied, "Imported object", false, "Ask the partner to change the original, or create your own object with its content."},
 	{SecondPersonRequired, 403, 0, ExitDenied, "Second person required", false, "Ask another administrator of the organization to approve."},
+	{SecretAccessDenied, 403, 0, ExitDenied, "Secret access denied", false, "Ask a manager of the secret for a reference, and send the scope_id of the reference if it has one."},
+	{SecretRefExpired, 403, 0, ExitDenied, "Secret reference expired", false, "Ask a manager of the secret for a new reference, or to extend the secret."},
 
 	{NotFound, 404, 0, ExitNotFound, "Not found", false, "Check the id and your credential: objects that you may not see are reported as not found."},
 	{UnknownLink, 404, 0, ExitNotFound, "Unknown link", false, "Ask the partner whether its cluster still has the connector, or pair again."},
@@ -130,6 +132,7 @@ var table = []Info{
 	{UnsupportedMediaType, 415, 0, ExitUsage, "Unsupported media type", false, "Send application/json."},
 
 	{ValidationFailed, 422, 0, ExitUsage, "Validation failed", false, "Correct the places listed in errors."},
+	{SecretLeakDetected, 422, 0, ExitUsage, "Secret in the request", false, "Remove the secret or token from the place listed in errors, and store the name of the secret instead."},
 	{LimitExceeded, 422, 0, ExitUsage, "Limit exceeded", false, "Send less in one request; the detail names the limit."},
 	{InvalidFormat, 422, 400, ExitUsage, "Invalid format", false, "Correct the places listed in errors."},
 	{InvalidRole, 422, 400, ExitUsage, "Invalid role", false, "Use owner, admin, editor, member, viewer or guest."},
