@@ -7,7 +7,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 
 	"github.com/chromedp/cdproto/accessibility"
@@ -58,7 +57,8 @@ func (g *gallery) views() []view {
 		{"rules", "/rules", "a", "Contracts are not deleted|" + markup, "Rules"},
 		{"rule", "/rules/" + g.rule, "au", "Contracts are not deleted|Sales|deny", refused},
 		{"connectors", "/connectors", "ao", "Beta", "Connectors"},
-		{"connector", "/connectors/" + g.connector, "ao", "Beta|both sides|applied|order", ""},
+		{"connector", "/connectors/" + g.connector, "o", "Beta|both sides|Our receipts|applied|order", ""},
+		{"connector-overseen", "/connectors/" + g.connector, "a", "Beta|both sides|Only administrators of the organization", ""},
 		{"connector-summary", "/connectors/" + g.connector, "m", "Beta|Lease left", ""},
 		{"connector-hidden", "/connectors/" + g.connector, "us", refused, ""},
 		{"cluster", "/cluster", "a", "All 3 nodes are healthy|Replication lag|checks pass", "All 3 nodes are healthy"},
@@ -77,7 +77,6 @@ func (g *gallery) views() []view {
 
 // testScreens shows each screen to each kind of user, and checks content, layout, accessibility and command lines.
 func (g *gallery) testScreens(t *testing.T) {
-	var commands sync.Map
 	for _, role := range []struct {
 		name, letter string
 		user         user
@@ -87,6 +86,7 @@ func (g *gallery) testScreens(t *testing.T) {
 			p := newPage(t, g.store)
 			p.signInWithKey(role.user, "/")
 			p.countCalls()
+			commands := map[string]bool{}
 			for _, v := range g.views() {
 				texts := v.texts
 				if !strings.Contains(v.roles, role.letter) {
@@ -104,7 +104,7 @@ func (g *gallery) testScreens(t *testing.T) {
 					p.waitText("main", text)
 				}
 				p.inspect(role.name + "-" + v.name)
-				p.runCommands(role.user, &commands)
+				p.runCommands(role.user, commands)
 			}
 		})
 	}
@@ -234,7 +234,7 @@ func (p *page) keepPicture(name string) {
 var variable = regexp.MustCompile(`[0-9a-f]{32}|\d[\d:.TZ-]*`)
 
 // runCommands runs the command lines and requests that the screen shows, unless one of the same form is in done.
-func (p *page) runCommands(u user, done *sync.Map) {
+func (p *page) runCommands(u user, done map[string]bool) {
 	p.t.Helper()
 	lines := eval[[]string](p, `[...document.querySelectorAll(".requests details code")].map((e) => e.textContent)`)
 	if len(lines) == 0 && !p.has(".screen > .failure") {
@@ -244,9 +244,11 @@ func (p *page) runCommands(u user, done *sync.Map) {
 		if strings.Contains(line, u.key) {
 			p.t.Errorf("%s contains the key", line)
 		}
-		if _, ran := done.LoadOrStore(variable.ReplaceAllString(line, ""), true); ran {
+		form := variable.ReplaceAllString(line, "")
+		if done[form] {
 			continue
 		}
+		done[form] = true
 		if out, err := u.shell(p.t, `curl() { command curl --silent --fail-with-body "$@"; }; `+line); err != nil {
 			p.t.Errorf("%s: %v\n%.500s", line, err, out)
 		}

@@ -1,6 +1,7 @@
+import { call } from "../api.js";
 import { scopes } from "../names.js";
 import { facts, h, note, section } from "../ui/dom.js";
-import { region } from "../ui/states.js";
+import { empty, region } from "../ui/states.js";
 import { List } from "../ui/table.js";
 import { ago, count, duration, idText, number, sentence, status } from "../ui/text.js";
 import { href, param } from "../url.js";
@@ -27,7 +28,9 @@ export default async function connector(screen) {
   const c = await screen.call("connector.get", { id });
   const progress = region(signal, (s) => progressOf(screen, s));
   const terms = c.terms ?? c.agreement;
-  const lists = c.agreement ? [receipts(screen, "sent"), receipts(screen, "received")] : [];
+  // Cluster administrators see the agreement, but not the receipts.
+  const manages = c.agreement && ["admin", "owner"].includes((await call("access.check", { action: "list", scope_id: c.org_id }, { signal })).level);
+  const lists = manages ? [receipts(screen, "sent"), receipts(screen, "received")] : [];
   if (!param("at")) screen.poll(5, () => Promise.all([progress.reload(), ...lists.map((list) => list.refresh())]));
   return [
     screen.header(c.name || "Invitation", { above: h("a", { href: href("connectors") }, "Connectors") }),
@@ -39,7 +42,8 @@ export default async function connector(screen) {
         ["Proposal", c.proposal && `version ${c.proposal.version}, approved by ${side(c.proposal.approved)}`],
         ["We send", terms.send.join(", ") || "nothing"], ["We receive", terms.receive.join(", ") || "nothing"], ["Lease", `${number(terms.lease_seconds)} s`],
         ["Outgoing scope", c.outgoing_scope_id && scopes.link(c.outgoing_scope_id)], ["Incoming scope", c.incoming_scope_id && scopes.link(c.incoming_scope_id)]))),
-    lists.length > 0 && h("div", { class: "halves" }, section("Receipts of the partner", lists[0]), section("Our receipts", lists[1])),
+    manages ? h("div", { class: "halves" }, section("Receipts of the partner", lists[0]), section("Our receipts", lists[1]))
+      : c.agreement && empty("Only administrators of the organization see the receipts."),
   ];
 }
 
