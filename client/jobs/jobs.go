@@ -63,6 +63,11 @@ func Names(names ...string) Option { return func(w *worker) { w.reserve.Names = 
 // Scope selects the jobs of a scope.
 func Scope(id urn.ID) Option { return func(w *worker) { w.reserve.ScopeID = id } }
 
+// Visibility sets how long a lease lasts unless it is extended, in seconds; 0 means as each job defines.
+func Visibility(seconds int) Option {
+	return func(w *worker) { w.reserve.VisibilitySeconds = seconds }
+}
+
 // Concurrency sets how many jobs run at a time; the default is 1.
 func Concurrency(n int) Option { return func(w *worker) { w.concurrency = n } }
 

@@ -22,9 +22,9 @@ import (
 const maxConcurrency = 1000
 
 type flags struct {
-	queue, exec      string
-	names            []string
-	max, concurrency int
+	queue, exec                  string
+	names                        []string
+	max, concurrency, visibility int
 }
 
 // Command returns the command.
@@ -48,6 +48,7 @@ func Command(target *remote.Target) *cobra.Command {
 	c.Flags().StringSliceVar(&f.names, "name", nil, "only jobs with one of these names, separated by commas")
 	c.Flags().IntVar(&f.max, "max", 0, "exit after this many jobs; by default the worker runs until it is stopped")
 	c.Flags().IntVar(&f.concurrency, "concurrency", 1, "number of jobs that run at a time")
+	c.Flags().IntVar(&f.visibility, "visibility-seconds", 0, "how soon the jobs run again if this worker dies; by default as the jobs define")
 	c.RunE = func(c *cobra.Command, _ []string) error { return run(c, target, &f) }
 	return c
 }
@@ -79,14 +80,14 @@ func run(c *cobra.Command, target *remote.Target, f *flags) error {
 	out, notes := &lockedWriter{w: c.OutOrStdout()}, &lockedWriter{w: c.ErrOrStderr()}
 	log := slog.New(slog.NewTextHandler(notes, nil))
 	err = jobs.Work(c.Context(), target.Renewing(runner, endpoint), f.queue, newProgram(arguments, endpoint.Servers, notes).run,
-		jobs.Names(f.names...), jobs.Max(f.max), jobs.Concurrency(f.concurrency), jobs.Logger(log),
+		jobs.Names(f.names...), jobs.Max(f.max), jobs.Concurrency(f.concurrency), jobs.Visibility(f.visibility), jobs.Logger(log),
 		jobs.OnFinish(func(j job.Job) {
 			if err := show(out, target.Output, &j); err != nil {
 				log.Warn("failed to print the outcome of a job", "job", j.ID, "error", err)
 			}
 		}))
 	if err != nil {
-		return &failure.CallError{Err: err, Flags: map[string]string{"queue": "--queue", "names": "--name"}}
+		return &failure.CallError{Err: err, Flags: map[string]string{"queue": "--queue", "names": "--name", "visibility_seconds": "--visibility-seconds"}}
 	}
 	return nil
 }

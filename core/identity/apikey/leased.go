@@ -16,7 +16,8 @@ var leased = state.NewTable(state.Spec[Credential]{
 	References: func(c *Credential, to func(key.Key)) { to(state.Key(key.Principal, string(c.PrincipalID))) },
 })
 
-func isLeased(v state.View, id urn.ID) bool {
+// IsLeased reports whether an ID is that of the key of a job.
+func IsLeased(v state.View, id urn.ID) bool {
 	return urn.IsValid(id, urn.PrefixKey) && leased.Has(v, state.Key(key.JobCredential, id))
 }
 
@@ -71,7 +72,7 @@ func (r *Restrictions) GrantRevoked(v state.View, principal urn.ID) bool {
 
 // RefuseLeased returns an error if the caller uses the key of a job. Access that is derived from it would not end with the job.
 func RefuseLeased(tx *op.Tx, action string, target op.Target) error {
-	if !isLeased(tx, tx.Caller.Credential) {
+	if !IsLeased(tx, tx.Caller.Credential) {
 		return nil
 	}
 	return &op.AccessDenied{

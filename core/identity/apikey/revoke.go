@@ -46,7 +46,7 @@ func (c *Credential) revoke(tx *op.Tx) {
 		Action: "revoke", Entity: op.EntityCredential, TargetID: c.ID,
 		Metadata: []fault.Member{{Name: "principal_id", Value: string(c.PrincipalID)}},
 	}
-	if isLeased(tx, c.ID) { // it has no history, so the entry has no states
+	if IsLeased(tx, c.ID) { // it has no history, so the entry has no states
 		c.RevokedAt, c.RevokedBy = tx.Time(), tx.Caller.ID
 		PutLeased(tx, c)
 	} else {

@@ -50,7 +50,9 @@ type Batch struct {
 	action string
 	// listed are the changes in the entry of the command. Each of dead has an entry of its own.
 	listed, dead []audit.JobChange
-	bytes        int
+	// ended are the built-in jobs whose layers Commit informs.
+	ended []*row
+	bytes int
 }
 
 // NewBatch returns a batch that enqueues jobs.
@@ -100,7 +102,7 @@ func (b *Batch) OfSchedule(schedule urn.ID) (queued, running int) {
 func (b *Batch) Full() bool { return b.rows() >= fullRows || b.bytes >= fullBytes }
 
 // rows estimates the number of rows that the batch writes.
-func (b *Batch) rows() int { return b.store.size() + 3*len(b.dead) }
+func (b *Batch) rows() int { return b.store.size() + 3*len(b.dead) + endRows*len(b.ended) }
 
 // Commit writes the jobs and records their audit entries.
 func (b *Batch) Commit() {
@@ -113,7 +115,10 @@ func (b *Batch) Commit() {
 	for i := range b.dead {
 		b.tx.Record(audit.JobRecord(actionDie, b.dead[i:i+1]))
 	}
-	b.listed, b.dead = nil, nil
+	for _, j := range b.ended {
+		builtIns[j.Name].Ended(b.tx, j.summary())
+	}
+	b.listed, b.dead, b.ended = nil, nil, nil
 }
 
 // list adds a change to the audit entries.
@@ -167,6 +172,9 @@ func (b *Batch) apply(j *row, t transition) {
 	})
 	if j.Status == Completed || j.Status == Cancelled {
 		b.dropPayload(j)
+	}
+	if j.ended() && builtIns[j.Name] != nil {
+		b.ended = append(b.ended, j)
 	}
 	b.list(j, change)
 }

@@ -30,12 +30,19 @@ var Cancel = op.NewCommand(Ops, op.Spec[Input, Job]{
 		return Job{}, &op.AccessDenied{Fault: f, Action: "update", Target: op.Target{Entity: Entity, ID: j.ID}, Decision: op.Decision{Visible: true}}
 	case j.ended():
 		return Job{}, fault.New(fault.InvalidTransition, "the job is %s, so it cannot be cancelled", j.Status).With("status", j.Status)
+	}
+	b.cancel(j)
+	b.Commit()
+	return j.show(v), nil
+})
+
+// cancel ends a job that waits, and marks one that runs.
+func (b *Batch) cancel(j *row) {
+	switch {
 	case j.Status == Queued:
 		b.apply(j, transition{outcome: Cancelled})
 	case !j.CancelRequested:
 		b.store.update(j, func() { j.CancelRequested = true })
 		b.list(j, audit.JobChange{Outcome: CancelRequested})
 	}
-	b.Commit()
-	return j.show(v), nil
-})
+}

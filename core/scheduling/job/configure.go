@@ -29,7 +29,7 @@ var Configure = op.NewCommand(Queues, op.Spec[ConfigureInput, Queue]{
 	Example:  ConfigureInput{Queue: exampleQueue.Name, Limits: Limits{Concurrency: 20}},
 	Result:   exampleQueue,
 	Undo:     op.Reversible("set the previous limits"),
-	Validate: func(in *ConfigureInput) *fault.Fault { return checkQueue("/queue", in.Queue) },
+	Validate: func(in *ConfigureInput) *fault.Fault { return CheckQueue("/queue", in.Queue) },
 }, func(tx *op.Tx, in ConfigureInput) (Queue, error) {
 	if s := settingsOf(tx, in.Queue); s.Limits != in.Limits {
 		s.Limits = in.Limits
@@ -53,7 +53,7 @@ type PauseInput struct {
 	ScopeID urn.ID `json:"scope_id,omitempty" op:"id=scp|org" doc:"only the jobs of this scope"`
 }
 
-func (in *PauseInput) validate() *fault.Fault { return checkQueue("/queue", in.Queue) }
+func (in *PauseInput) validate() *fault.Fault { return CheckQueue("/queue", in.Queue) }
 
 const pausersDoc = "Requires the permission ops.manage. With scope_id, the admin level on that scope is sufficient."
 

@@ -129,7 +129,7 @@ var GetQueue = op.NewQuery(Queues, op.Spec[QueueInput, Queue]{
 	Faults:   []fault.Code{fault.NotFound, fault.PermissionDenied},
 	Example:  QueueInput{Queue: exampleQueue.Name},
 	Result:   exampleQueue,
-	Validate: func(in *QueueInput) *fault.Fault { return checkQueue("/queue", in.Queue) },
+	Validate: func(in *QueueInput) *fault.Fault { return CheckQueue("/queue", in.Queue) },
 }, func(v *op.View, in QueueInput) (Queue, error) {
 	if err := checkAccess(v, "read", in.ScopeID, queueReaders...); err != nil {
 		return Queue{}, err

@@ -26,6 +26,9 @@ var Redrive = op.NewCommand(Ops, op.Spec[Input, Job]{
 	if j.Status != Dead {
 		return Job{}, fault.New(fault.InvalidTransition, "the job is %s; only a dead job can be redriven", j.Status).With("status", j.Status)
 	}
+	if builtIns[j.Name] != nil {
+		return Job{}, fault.New(fault.InvalidTransition, "the job %s cannot be redriven; %s", j.Name, builtIns[j.Name].Restart).With("status", j.Status)
+	}
 	if other := b.store.duplicate(j); other != nil {
 		return Job{}, fault.New(fault.AlreadyExists, "the job %s has the same unique key; cancel it, or wait until it has ended", other.ID)
 	}

@@ -33,7 +33,7 @@ func (in *ReserveInput) validate() *fault.Fault {
 			return f
 		}
 	}
-	return checkQueue("/queue", in.Queue)
+	return CheckQueue("/queue", in.Queue)
 }
 
 func (in *ReserveInput) most() int { return cmp.Or(in.Max, 1) }

@@ -82,15 +82,15 @@ func (t *Template) Shown(withPayload bool) ShownTemplate {
 }
 
 func showPayload(s op.Sealed) op.SealedValue {
-	if s == "" {
-		return op.SealedValue("{}")
+	if s == "" || s[0] == '{' { // the payloads of AddBuiltIn are not encrypted
+		return op.SealedValue(cmp.Or(s, "{}"))
 	}
 	return op.ShowSealed(s)
 }
 
 // Validate checks the template of a caller. at is its JSON Pointer in the input.
 func (t *Template) Validate(at string) *fault.Fault {
-	if f := cmp.Or(checkQueue(at+"/queue", t.Queue), checkName(at+"/name", t.Name, maxJobName)); f != nil {
+	if f := cmp.Or(CheckQueue(at+"/queue", t.Queue), checkName(at+"/name", t.Name, maxJobName)); f != nil {
 		return f
 	}
 	if strings.HasPrefix(t.Name, reservedPrefix) {
@@ -108,7 +108,8 @@ func (t *Template) Seal(s op.Sealer) (err error) {
 	return err
 }
 
-func checkQueue(at, name string) *fault.Fault {
+// CheckQueue checks the name of a queue. at is its JSON Pointer in the input.
+func CheckQueue(at, name string) *fault.Fault {
 	if name == "." || name == ".." {
 		return invalid(at, "must not be . or .., which cannot be part of a URL path")
 	}

@@ -1,0 +1,57 @@
+package job
+
+import (
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/identity/apikey"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// endRows is the number of rows that BuiltIn.Ended may write.
+const endRows = 10
+
+// BuiltIn declares the jobs that a higher layer enqueues when the log is applied.
+type BuiltIn struct {
+	// Name follows the reserved prefix in the name of the jobs.
+	Name string
+	// Restart is the advice for a caller that tries to redrive such a job.
+	Restart string
+	// Ended runs in the command in which a job is completed, dies or is cancelled.
+	Ended func(tx *op.Tx, j Job)
+}
+
+var builtIns = map[string]*BuiltIn{}
+
+// NewBuiltIn declares a kind of jobs. Call it only to initialize package variables.
+func NewBuiltIn(b BuiltIn) *BuiltIn {
+	builtIns[reservedPrefix+b.Name] = &b
+	return &b
+}
+
+// Enqueue adds a job. The payload is a JSON object; it is stored in plain text, because apply has no keyring. Enqueue does
+// not check access; see MayRun. A fault changes nothing.
+func (k *BuiltIn) Enqueue(tx *op.Tx, d Definition, o Origin, payload op.JSON) (urn.ID, *fault.Fault) {
+	d.Name = reservedPrefix + k.Name
+	b := NewBatch(tx)
+	id, _, f := b.Add(&Template{Definition: d, Sealed: op.Sealed(payload)}, o, 0)
+	b.Commit()
+	return id, f
+}
+
+// Stop has the effect of Cancel, without its checks: the job is not handed out again. It ignores a job that has ended.
+func Stop(tx *op.Tx, id urn.ID) {
+	b := newBatch(tx, actionCancel)
+	if j := b.store.job(id); j != nil && !j.ended() {
+		b.cancel(j)
+		b.Commit()
+	}
+}
+
+// OfCaller returns the job whose token the caller uses; empty for any other credential.
+func OfCaller(tx *op.Tx) urn.ID {
+	if !apikey.IsLeased(tx, tx.Caller.Credential) {
+		return ""
+	}
+	c, _ := apikey.FindAny(tx, tx.Caller.Credential)
+	return urn.ID(c.Name)
+}
