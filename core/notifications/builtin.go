@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -17,10 +18,14 @@ type BuiltIn struct {
 	// Since is the feature level from which the notifications are created; at least that of this layer.
 	Since            uint64
 	EventType, Topic string
+	// Entity and Action identify the audit entries of these events. Without rules, the leader reads the trail only after one.
+	Entity, Action string
 	// Title and Body are templates; empty for the defaults.
 	Title, Body string
 	// Recipients lists the principals to notify, on a confirmed state. Those without access to the event are omitted.
 	Recipients func(v *op.View, e *events.Event) []urn.ID
+	// Roles adds the members of the event's scope that have one of them.
+	Roles []tenancy.Role
 }
 
 var builtIns []*BuiltIn

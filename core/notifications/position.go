@@ -1,6 +1,8 @@
 package notifications
 
 import (
+	"slices"
+
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/notifications/rule"
 	"github.com/weir-store/weir/core/op"
@@ -22,23 +24,54 @@ var position = state.NewTable(state.Spec[Position]{
 	Key:   func(*Position) key.Key { return state.Key(key.NotificationPosition) },
 })
 
-// PositionOf returns the position, and whether anything reads the trail. The position is zero if only built-in notifications
-// read it and none is stored yet. The view must be of the newest state.
+// lastBuiltIn is the end of the trail after the last command that caused a built-in notification.
+var lastBuiltIn = state.NewTable(state.Spec[audit.Position]{
+	Space: key.NotificationBuiltIn,
+	Key:   func(*audit.Position) key.Key { return state.Key(key.NotificationBuiltIn) },
+})
+
+// PositionOf returns the position, and whether the trail must be read: for a rule, or up to the event of a built-in
+// notification. The view must be of the newest state.
 func PositionOf(v state.View) (p Position, reading bool) {
-	totals, builtIn := rule.TotalsOf(v), len(BuiltIns(v)) > 0
+	totals := rule.TotalsOf(v)
+	last, builtIn := lastBuiltIn.Get(v, state.Key(key.NotificationBuiltIn))
 	if totals.Active == 0 && !builtIn {
 		return p, false
 	}
-	stored, ok := position.Get(v, state.Key(key.NotificationPosition))
-	if !ok || !builtIn && stored.Before(totals.From) {
+	switch stored, ok := position.Get(v, state.Key(key.NotificationPosition)); {
+	case builtIn && stored.Before(*last):
+		return *stored, true
+	case totals.Active == 0:
+		return p, false
+	case !ok || stored.Before(totals.From):
 		return Position{Position: totals.From}, true
+	default:
+		return *stored, true
 	}
-	return *stored, true
+}
+
+// Guard makes the leader read the audit entries of a command, if one of them causes a built-in notification. The entries
+// must have been appended.
+func Guard(tx *op.Tx) error {
+	causes := func(r op.Record) bool {
+		return slices.ContainsFunc(builtIns, func(b *BuiltIn) bool { return r.Entity == b.Entity && r.Action == b.Action && !r.Denied })
+	}
+	if !slices.ContainsFunc(tx.Records(), causes) {
+		return nil
+	}
+	end := audit.End(tx)
+	p, reading := PositionOf(tx)
+	if !reading {
+		p.Position = audit.Position{Incarnation: end.Incarnation, Sequence: end.Sequence - uint64(len(tx.Records()))}
+	}
+	position.Put(tx.Tx, &p)
+	lastBuiltIn.Put(tx.Tx, &end)
+	return nil
 }
 
 var _ = op.NewConsumer(Ops, func(v state.View) (uint64, bool) {
 	p, reading := PositionOf(v)
-	return p.Sequence, reading && p != Position{}
+	return p.Sequence, reading
 })
 
 var _ = op.NewGuard(Ops, system.Resume, func(tx *op.Tx, _ system.PauseInput) error {

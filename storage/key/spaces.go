@@ -242,6 +242,7 @@ var (
 	NotificationReadAll     = Declare(Space{ID: 0xE0AA, Layer: "notifications", Name: "notification_read_all", Volatile: true})
 	NotificationRecent      = Declare(Space{ID: 0xE0AB, Layer: "notifications", Name: "notification_recent", Volatile: true})
 	NotificationPosition    = Declare(Space{ID: 0xE0AC, Layer: "notifications", Name: "notification_position", Volatile: true, Hot: true})
+	NotificationBuiltIn     = Declare(Space{ID: 0xE0F8, Layer: "notifications", Name: "notification_built_in", Volatile: true, Hot: true})
 
 	// A node keeps these in its own index of the audit trail, not in the replicated state.
 	IndexMark    = Declare(Space{ID: 0xF0, Layer: "audit", Name: "index_mark", Volatile: true})

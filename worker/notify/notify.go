@@ -123,9 +123,6 @@ func (r *reader) resume(v *op.View) bool {
 	if stored != r.stored {
 		r.stored, r.read, r.storeAt = stored, stored, time.Time{}
 	}
-	if reading && r.read == (notifications.Position{}) {
-		r.read.Position, r.storeAt = audit.End(v), r.store.Now()
-	}
 	return reading
 }
 

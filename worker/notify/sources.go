@@ -114,7 +114,11 @@ func builtInSource(v *op.View, b *notifications.BuiltIn, e *events.Event) source
 	return source{
 		name: b.Name, match: notifications.Match{BuiltIn: b.Name, Topic: b.Topic}, channels: notifications.BuiltInChannels(),
 		candidates: func(after string) iter.Seq2[string, urn.ID] {
-			return candidates(v, "", rule.Recipients{Principals: slices.Sorted(slices.Values(b.Recipients(v, e)))}, after)
+			to := rule.Recipients{Principals: slices.Sorted(slices.Values(b.Recipients(v, e)))}
+			if e.ScopeID != "" {
+				to.Roles = b.Roles
+			}
+			return candidates(v, e.ScopeID, to, after)
 		},
 	}
 }
