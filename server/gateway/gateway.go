@@ -28,9 +28,11 @@ import (
 	"github.com/weir-store/weir/core/auth"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/secrets/fingerprint"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/server/ratelimit"
+	"github.com/weir-store/weir/server/secretscan"
 	"github.com/weir-store/weir/storage"
 )
 
@@ -114,7 +116,7 @@ type Config struct {
 	// ExternalActions has the effects of some commands outside of the state, by name.
 	ExternalActions map[string]ExternalAction
 	// Services are the services of the node that operations use. The gateway adds
-	// auth.GuessLimit.
+	// auth.GuessLimit and fingerprint.Hasher.
 	Services op.Services
 	// LeadingTerm returns the term in which this node leads, or 0. It is nil for a store without other nodes.
 	LeadingTerm func() uint64
@@ -174,6 +176,7 @@ func New(c Config) *Gateway {
 	g.authenticator = newAuthenticator(c.Catalog, c.Log, g.states, g.traces)
 	g.limiter = newRateLimiter(c.Catalog, c.Meter, c.Clock, g.states)
 	op.Provide[auth.GuessLimit](services, g.limiter)
+	op.Provide[fingerprint.Hasher](services, secretscan.New(c.Keys))
 	environment := newEnvironment(g.sealer, c.Log, g.states, c.AuditIndex, services)
 	g.wrongSecrets = newWrongSecrets(g.limiter, g.internal)
 	g.validator = newValidator(c.Catalog, available, environment)

@@ -224,6 +224,13 @@ var (
 	ConnectorIdentity  = Declare(Space{ID: 0xE07B, Layer: "connectors", Name: "connector_identity", Hot: true})
 	ConnectorPolicy    = Declare(Space{ID: 0xE07C, Layer: "connectors", Name: "connector_policy"})
 
+	SecretFingerprint       = Declare(Space{ID: 0xE0F0, Layer: "secrets", Name: "secret_fingerprint", Volatile: true})
+	SecretFingerprintNumber = Declare(Space{ID: 0xE0F1, Layer: "secrets", Name: "secret_fingerprint_number", Volatile: true})
+	SecretFingerprintTotals = Declare(Space{ID: 0xE0F2, Layer: "secrets", Name: "secret_fingerprint_totals", Volatile: true, Hot: true})
+	SecretScanRequest       = Declare(Space{ID: 0xE0F3, Layer: "secrets", Name: "secret_scan_request", Volatile: true})
+	SecretScanPosition      = Declare(Space{ID: 0xE0F4, Layer: "secrets", Name: "secret_scan_position", Volatile: true, Hot: true})
+	SecretFinding           = Declare(Space{ID: 0xE0F5, Layer: "secrets", Name: "secret_finding"})
+
 	EventData    = Declare(Space{ID: 0xE040, Layer: "events", Name: "event_data", Volatile: true})
 	InboxSource  = Declare(Space{ID: 0xE041, Layer: "events", Name: "inbox_source", Hot: true})
 	InboxScope   = Declare(Space{ID: 0xE042, Layer: "events", Name: "inbox_scope"})
