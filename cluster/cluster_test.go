@@ -184,7 +184,7 @@ func (w *testCluster) tryStart(name, dir string, engine *testEngine, expect int,
 			return r.machine, nil
 		},
 		Door: Door{Redeem: w.redeem, Granted: w.granted, Admit: w.admit, Bars: w.bars, Holds: w.holds}, InForce: w.inForce, Level: w.level,
-		Keyring: func() ([]byte, error) { return []byte("keyring of " + name), nil },
+		Keyring: keyringFile{dir: dir, node: name},
 		Lead: func(ctx context.Context) {
 			r.tasks.Add(1)
 			<-ctx.Done()

@@ -71,13 +71,13 @@ func (n *Node) composeCopies() (err error) {
 		Client: n.client, Copier: n.copier, Members: func() []string { return n.bootstrap.Members() }, Vouch: n.admission.Vouch,
 		ClusterID: n.dir.ClusterID, Level: n.config.Level, Room: n.disk.MeasureAndCheck, Election: n.tuning.Election, Log: n.log,
 	})
-	n.bootstrap, err = bootstrap.New(bootstrap.Options{
+	n.bootstrap = bootstrap.New(bootstrap.Options{
 		Dir: n.dir, Group: n.group, Machine: n.machine, RaftLog: n.raftLog, Peers: n.peers, Client: n.client, Puller: n.puller, Gossip: n.gossip,
-		StartRaft: n.startRaft, Stand: func() { n.running.Go(n.stand) }, NewKeyring: n.config.Keyring,
+		StartRaft: n.startRaft, Stand: func() { n.running.Go(n.stand) }, Keyring: n.config.Keyring,
 		Token:  func() string { return n.config.Identity.Granted().Token() },
 		Expect: n.config.Expect, Level: n.config.Level, Fatal: n.fail, Log: n.log,
 	})
-	return err
+	return nil
 }
 
 // composeChecks makes what watches this node and the others.

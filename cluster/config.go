@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 	"go.opentelemetry.io/otel/trace"
 
+	"github.com/weir-store/weir/cluster/bootstrap"
 	"github.com/weir-store/weir/cluster/disk"
 	"github.com/weir-store/weir/cluster/membership"
 	"github.com/weir-store/weir/cluster/mux"
@@ -60,9 +61,9 @@ type Config struct {
 	// Wall returns the time with which this node stamps commands; nil for the clock of the machine.
 	Wall func() time.Time
 
-	// Keyring makes the cluster's keyring on the node that forms the cluster; all others fetch
-	// it from a member. Nil if keys come from elsewhere.
-	Keyring func() ([]byte, error)
+	// Keyring is created by the node that forms the cluster; all others fetch it from a member.
+	// Nil if keys come from elsewhere.
+	Keyring bootstrap.Keyring
 
 	// Scrub are parts besides the state and the log that are scrubbed as well. Their damage is
 	// an error but not a Corruption, because they can be derived again.

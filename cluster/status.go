@@ -146,7 +146,7 @@ func (n *Node) Ready() error {
 		return fault.New(fault.NoLeader, "the node copies the state: %s", describeCopy(copying))
 	case n.ClusterID() == "":
 		return fault.New(fault.NoLeader, "the node belongs to no cluster yet")
-	case n.config.Keyring != nil && n.Keyring() == nil:
+	case n.config.Keyring != nil && n.config.Keyring.Missing():
 		return fault.New(fault.NoLeader, "the node has not received the keyring yet")
 	case n.removal.Removed():
 		return n.removal.Fault()
@@ -174,9 +174,6 @@ func (n *Node) Health() *health.Board { return &n.health }
 
 // ClusterID returns the id of the cluster; empty while the node belongs to none.
 func (n *Node) ClusterID() string { return n.bootstrap.ClusterID() }
-
-// Keyring returns the cluster's keyring; nil while this node has not received it.
-func (n *Node) Keyring() []byte { return n.bootstrap.Keyring() }
 
 // Now returns the time at which this node judges rights.
 func (n *Node) Now() time.Time { return n.clock.Now() }

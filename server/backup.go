@@ -24,6 +24,7 @@ import (
 	"github.com/weir-store/weir/internal/atomicfile"
 	"github.com/weir-store/weir/internal/buildinfo"
 	"github.com/weir-store/weir/server/gateway"
+	"github.com/weir-store/weir/server/keyring"
 	"github.com/weir-store/weir/storage"
 	"github.com/weir-store/weir/storage/backup"
 )
@@ -47,7 +48,7 @@ type backupConfig struct {
 	// file keeps when the last backup ended.
 	file   string
 	engine storage.Engine
-	keys   *clusterKeys
+	keys   *keyring.Store
 	// sign signs a checkpoint of the audit trail.
 	sign  func(ctx context.Context) error
 	clock func() time.Time
@@ -128,21 +129,6 @@ func (r *backupReader) Close() error {
 	return r.PipeReader.Close()
 }
 
-// fingerprintLabel is the label of the key that identifies a keyring.
-const fingerprintLabel = "weir/keyring-fingerprint"
-
-// Fingerprint returns a name for a keyring that reveals nothing about its keys.
-func Fingerprint(k interface {
-	Derive(label string) ([]byte, error)
-},
-) (string, error) {
-	b, err := k.Derive(fingerprintLabel)
-	if err != nil {
-		return "", err
-	}
-	return hex.EncodeToString(b[:16]), nil
-}
-
 // prepare prepares a backup and blocks others. It implements gateway.Stream.
 func (b *backups) prepare(ctx context.Context, in any) (*gateway.StreamedAnswer, error) {
 	since := in.(system.BackupInput).Since
@@ -213,7 +199,7 @@ func (b *backups) header(r storage.Snapshot, since uint64) (h *backup.Header, er
 	if !founded {
 		return nil, fault.New(fault.NoLeader, "the cluster has not been founded yet; try again shortly").With("retry_after", int64(1))
 	}
-	ring, err := Fingerprint(b.keys)
+	ring, err := b.keys.Keyring()
 	if err != nil {
 		return nil, err
 	}
@@ -230,6 +216,6 @@ func (b *backups) header(r storage.Snapshot, since uint64) (h *backup.Header, er
 		ClusterID: settings.ClusterID, Incarnation: settings.Incarnation, Node: b.nodeID, Program: buildinfo.Version(),
 		Revision: head.Revision, Since: since, SinceHead: sinceHead, Index: head.Index, Term: head.Term, Time: head.Time.String(),
 		Sequence: head.Sequence, Head: chain.Hex(head.Chain), Root: hex.EncodeToString(root[:]),
-		Level: settings.Level, Format: head.Format, Keyring: ring,
+		Level: settings.Level, Format: head.Format, Keyring: ring.ID(),
 	}, nil
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/weir-store/weir/cluster"
 	"github.com/weir-store/weir/cluster/trust"
+	"github.com/weir-store/weir/server/keyring"
 	"github.com/weir-store/weir/transport/middleware"
 )
 
@@ -38,7 +39,7 @@ type Config struct {
 	// Keys if empty.
 	Certificates trust.Files
 	// Keyring is the keyring of the cluster; nil if it is kept in Data.
-	Keyring []byte
+	Keyring *keyring.File
 	// TLSCert and TLSKey are files. The node serves plain HTTP without them.
 	TLSCert, TLSKey string
 	// RootKey and HostKey are the tokens of the first administrator and of the first

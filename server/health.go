@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/cluster/health"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/server/keyring"
 )
 
 const (
@@ -24,14 +25,14 @@ const (
 type healthChecks struct {
 	nodeID  string
 	backend *backend
-	keys    *clusterKeys
+	keys    *keyring.Store
 	// draining is true once the node is stopping and wants no more clients.
 	draining atomic.Bool
 	// started is true once the node has been ready.
 	started atomic.Bool
 }
 
-func newHealthChecks(nodeID string, b *backend, keys *clusterKeys) *healthChecks {
+func newHealthChecks(nodeID string, b *backend, keys *keyring.Store) *healthChecks {
 	return &healthChecks{nodeID: nodeID, backend: b, keys: keys}
 }
 
@@ -63,7 +64,7 @@ func (h *healthChecks) check(ctx context.Context, _ any) (any, error) {
 	})
 	run("caught-up", true, h.backend.cluster.Ready)
 	run("state", true, h.backend.gateway.Founded)
-	run("keyring", true, h.keys.check)
+	run("keyring", true, h.keys.Check)
 	raised := h.backend.cluster.Health().Reasons()
 	for _, code := range health.Codes() {
 		run(string(code), false, func() error {

@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/server/gateway"
+	"github.com/weir-store/weir/server/keyring"
 	"github.com/weir-store/weir/worker"
 	"github.com/weir-store/weir/worker/deadline"
 	"github.com/weir-store/weir/worker/job"
@@ -29,7 +30,7 @@ type leaderTasks struct {
 	notified  notify.Totals
 }
 
-func newLeaderTasks(c *Config, b *backend, keys *clusterKeys, o outbound.Config) *leaderTasks {
+func newLeaderTasks(c *Config, b *backend, keys *keyring.Store, o outbound.Config) *leaderTasks {
 	return &leaderTasks{
 		config: c, backend: b, outbound: o,
 		signer:    &worker.Signer{Seed: keys.Seed},

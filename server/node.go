@@ -48,7 +48,7 @@ type Node struct {
 	limits      *limitGossip
 	credentials *credentials
 	store       *store
-	keys        *clusterKeys
+	keys        *keyring.Store
 	index       *trailIndex
 	leader      *leaderTasks
 	backups     *backups
@@ -99,6 +99,9 @@ func Open(config Config) (_ *Node, err error) {
 	if n.credentials, err = openCredentials(c); err != nil {
 		return nil, err
 	}
+	if n.keys, err = openKeyring(c); err != nil {
+		return nil, err
+	}
 	raft, err := n.openCluster()
 	if err != nil {
 		return nil, err
@@ -107,12 +110,6 @@ func Open(config Config) (_ *Node, err error) {
 
 	// Parts that need the state of the cluster.
 	n.backend.cluster = raft
-	n.keys = newClusterKeys(c.Keyring, raft.Keyring)
-	if raft.Keyring() != nil {
-		if err := n.keys.check(); err != nil {
-			return nil, fmt.Errorf("%w; remove the file keyring from the data directory, and another node sends it", err)
-		}
-	}
 	if n.index, err = openTrailIndex(c, n.store.engine); err != nil {
 		return nil, err
 	}
@@ -169,10 +166,6 @@ func (n *Node) openCluster() (*cluster.Node, error) {
 	if c.GossipListen == "" {
 		expect = max(expect, 1) // a store of one node founds its cluster alone
 	}
-	generateKeyring := keyring.Draw
-	if c.Keyring != nil {
-		generateKeyring = nil
-	}
 	return cluster.Open(cluster.Config{
 		Dir: c.Data, Node: c.NodeID, Identity: n.credentials.identity,
 		Listener: listener, Advertise: advertised(c.Advertise, listener.Addr().String()),
@@ -180,7 +173,7 @@ func (n *Node) openCluster() (*cluster.Node, error) {
 		Engine: n.store.openEngine, Machine: n.store.openMachine, Weigh: gateway.DiskUse(n.catalog),
 		Measures: cluster.Measures{Took: n.metrics.observeStep, Tracer: n.tracing.tracer},
 		Exchange: cluster.Exchange{Tell: n.reports.encoded, Answer: n.series.answerPeer(n.federation.answerPeer)},
-		Keyring:  generateKeyring,
+		Keyring:  n.keys,
 		Scrub:    []scrub.Part{scrubIndex(n.backend, func() *trailIndex { return n.index })},
 		Door:     n.admission.callbacks(),
 		Lead: func(ctx context.Context) {

@@ -81,11 +81,7 @@ var pointBegun = failpoint.New("restore.begun")
 func (r *Restoration) Run(ctx context.Context) (*Restored, error) {
 	ring := r.Keyring
 	if ring == nil {
-		drawn, err := keyring.Draw()
-		if err != nil {
-			return nil, err
-		}
-		ring = drawn
+		ring = keyring.Generate().Encode()
 	} else if err := r.checkKeyring(ring); err != nil {
 		return nil, err
 	}
@@ -121,15 +117,11 @@ func incarnation(name string) uint64 {
 
 // checkKeyring compares a keyring with the fingerprint in the manifest.
 func (r *Restoration) checkKeyring(encoded []byte) error {
-	ring, err := keyring.Parse(encoded)
+	file, err := keyring.ParseFile(encoded)
 	if err != nil {
 		return err
 	}
-	given, err := Fingerprint(ring)
-	if err != nil {
-		return err
-	}
-	if want := r.Chain.Last().Keyring; given != want {
+	if given, want := file.Plain().ID(), r.Chain.Last().Keyring; given != want {
 		return fmt.Errorf("%w: its fingerprint is %s, but the cluster has %s", ErrKeyring, given, want)
 	}
 	return nil

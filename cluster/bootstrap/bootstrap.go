@@ -59,8 +59,8 @@ type Options struct {
 	StartRaft func() error
 	// Stand has this node stand for election at once.
 	Stand func()
-	// NewKeyring makes the keyring of a new cluster; nil if there is none.
-	NewKeyring func() ([]byte, error)
+	// Keyring is nil if keys come from elsewhere.
+	Keyring Keyring
 	// Token returns the join token of a node that does not have the cluster key.
 	Token func() string
 	// Expect is the number of empty nodes that form a cluster, 0 to wait for one.
@@ -78,14 +78,10 @@ type Bootstrapper struct {
 
 	mu      sync.Mutex
 	cluster string // the id of the cluster, once known
-	keyring []byte
 }
 
-// New returns a bootstrapper. It reads the keyring from the data directory.
-func New(o Options) (*Bootstrapper, error) {
-	keyring, err := o.Dir.Keyring()
-	return &Bootstrapper{Options: o, cluster: o.Dir.ClusterID(), keyring: keyring}, err
-}
+// New returns a bootstrapper.
+func New(o Options) *Bootstrapper { return &Bootstrapper{Options: o, cluster: o.Dir.ClusterID()} }
 
 // ClusterID returns the id of the cluster; empty while the node belongs to none.
 func (b *Bootstrapper) ClusterID() string {

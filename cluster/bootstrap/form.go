@@ -70,17 +70,13 @@ func digestOf(peers []gossip.Meta) string {
 // bootstrap writes the first configuration. After a crash before that, the node is still
 // empty and marked as forming; after a crash behind it, only the mark has to go.
 func (b *Bootstrapper) bootstrap(ctx context.Context, members []gossip.Meta) error {
-	if b.NewKeyring != nil {
-		ring, err := b.NewKeyring()
-		if err != nil {
-			return fmt.Errorf("cluster: make the keyring: %w", err)
-		}
-		if err := b.storeKeyring(ring); err != nil {
-			return err
-		}
-	}
 	if err := b.Dir.BeginForming(); err != nil {
 		return err
+	}
+	if b.Keyring != nil {
+		if err := b.Keyring.Create(ctx); err != nil {
+			return err
+		}
 	}
 	if err := pointForming.Hit(); err != nil {
 		return err

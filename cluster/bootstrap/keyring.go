@@ -7,25 +7,19 @@ import (
 	"github.com/weir-store/weir/core/fault"
 )
 
-// Keyring returns the cluster's keyring; nil while this node has not received it.
-func (b *Bootstrapper) Keyring() []byte {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return b.keyring
-}
-
-func (b *Bootstrapper) storeKeyring(ring []byte) error {
-	if err := b.Dir.SaveKeyring(ring); err != nil {
-		return err
-	}
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.keyring = ring
-	return nil
+// Keyring stores the secrets that all members share.
+type Keyring interface {
+	// Missing reports whether the node has to fetch the keyring from a member.
+	Missing() bool
+	// Create stores the keyring of a new cluster. The data directory has the id of the cluster by then.
+	Create(ctx context.Context) error
+	// Encode returns the keyring for another member, which passes it to Accept.
+	Encode() ([]byte, error)
+	Accept(ctx context.Context, encoded []byte) error
 }
 
 // needsKeyring reports whether the keyring still has to be fetched.
-func (b *Bootstrapper) needsKeyring() bool { return b.NewKeyring != nil && b.Keyring() == nil }
+func (b *Bootstrapper) needsKeyring() bool { return b.Keyring != nil && b.Keyring.Missing() }
 
 // fetchKeyring asks the members in turn until one of them answers.
 func (b *Bootstrapper) fetchKeyring(ctx context.Context) error {
@@ -36,7 +30,7 @@ func (b *Bootstrapper) fetchKeyring(ctx context.Context) error {
 		}
 		var ring []byte
 		if ring, err = b.Client.Call(ctx, string(s.ID), MethodKeyring, nil); err == nil {
-			return b.storeKeyring(ring)
+			return b.Keyring.Accept(ctx, ring)
 		}
 	}
 	return err
@@ -44,9 +38,8 @@ func (b *Bootstrapper) fetchKeyring(ctx context.Context) error {
 
 // HandleKeyring returns the keyring to another member.
 func (b *Bootstrapper) HandleKeyring(context.Context, string, []byte) ([]byte, error) {
-	ring := b.Keyring()
-	if ring == nil {
-		return nil, fault.New(fault.NotFound, "this node has no keyring yet")
+	if b.Keyring == nil {
+		return nil, fault.New(fault.NotFound, "this node has no keyring")
 	}
-	return ring, nil
+	return b.Keyring.Encode()
 }

@@ -219,9 +219,9 @@ func (d *Dir) save() error {
 	return errors.Join(pointServer.Hit(), Replace(d.File(ServerFile), b), pointServerWritten.Hit())
 }
 
-// Keyring returns the stored keyring; nil if there is none.
-func (d *Dir) Keyring() ([]byte, error) {
-	b, err := os.ReadFile(d.File(keyringFile))
+// ReadKeyring returns the keyring file of a data directory; nil if there is none.
+func ReadKeyring(path string) ([]byte, error) {
+	b, err := os.ReadFile(filepath.Join(path, keyringFile))
 	if errors.Is(err, os.ErrNotExist) {
 		return nil, nil
 	}
@@ -231,9 +231,24 @@ func (d *Dir) Keyring() ([]byte, error) {
 	return b, nil
 }
 
-// SaveKeyring stores the keyring, readable by the owner alone.
-func (d *Dir) SaveKeyring(b []byte) error {
-	return errors.Join(pointKeyring.Hit(), Replace(d.File(keyringFile), b), pointKeyringWritten.Hit())
+// SaveKeyring replaces the keyring file of a data directory. It first removes the temporary
+// files that a crash left, because they may contain keys that the new file drops.
+func SaveKeyring(path string, b []byte) error {
+	file := filepath.Join(path, keyringFile)
+	if err := atomicfile.RemoveLeftovers(file); err != nil {
+		return fmt.Errorf("cluster: write %s: %w", keyringFile, err)
+	}
+	if err := pointKeyring.Hit(); err != nil {
+		return err
+	}
+	return errors.Join(Replace(file, b), pointKeyringWritten.Hit())
+}
+
+// ClusterIn returns the cluster that a data directory belongs to or is forming; empty if there is none.
+func ClusterIn(path string) (string, error) {
+	d := &Dir{path: path}
+	err := d.read()
+	return d.Cluster, err
 }
 
 // Replace replaces a file of a data directory. Only the owner can read it.

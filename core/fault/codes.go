@@ -151,6 +151,7 @@ const (
 	Maintenance           Code = "maintenance"
 	CircuitOpen           Code = "circuit-open"
 	DependencyUnavailable Code = "dependency-unavailable"
+	KeyringUnavailable    Code = "keyring-unavailable"
 	OutcomeUnknown        Code = "outcome-unknown"
 	UpstreamTimeout       Code = "upstream-timeout"
 	HandlerTimeout        Code = "handler-timeout"

@@ -167,6 +167,7 @@ var table = []Info{
 	{CircuitOpen, 503, 0, ExitUnavailable, "Circuit breaker open", true, "Retry later; an external service that this request needs fails too often."},
 	{DependencyUnavailable, 503, 0, ExitUnavailable, "Dependency unavailable", true, "Retry later; an external service that this request needs is unavailable."},
 	{Paused, 503, 0, ExitUnavailable, "Cluster paused", true, "Retry after an administrator has run weir cluster resume."},
+	{KeyringUnavailable, 503, 0, ExitUnavailable, "Keyring unavailable", true, "Retry on another node; this one waits for its keyring or for a key management system."},
 	{OutcomeUnknown, 504, 0, ExitUnavailable, "Outcome unknown", true, "Repeat the request with the same Idempotency-Key; it takes effect only once."},
 	{UpstreamTimeout, 504, 0, ExitUnavailable, "Upstream timeout", true, "Retry later; an external service that this request needs is slow."},
 	{HandlerTimeout, 504, 0, ExitUnavailable, "Handler timeout", true, "Retry, or request less at once."},

@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 	"syscall"
 
 	"github.com/weir-store/weir/internal/failpoint"
@@ -87,6 +88,19 @@ func write(path string, admit func(next *os.File) error, content func(io.Writer)
 		return errors.Join(err, os.Remove(next.Name()))
 	}
 	return SyncDir(dir)
+}
+
+// RemoveLeftovers removes the temporary files that crashes during writes of a file left. No
+// write of that file may be running.
+func RemoveLeftovers(path string) error {
+	dir := filepath.Dir(path)
+	entries, err := os.ReadDir(dir)
+	for _, e := range entries {
+		if strings.HasPrefix(e.Name(), "."+filepath.Base(path)+".") && strings.HasSuffix(e.Name(), ".tmp") {
+			err = errors.Join(err, os.Remove(filepath.Join(dir, e.Name())))
+		}
+	}
+	return err
 }
 
 // SyncDir makes created, renamed and removed entries of a directory durable.

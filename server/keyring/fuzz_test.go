@@ -11,10 +11,7 @@ import (
 // Errors reveal nothing of a keyring. A keyring with a changed byte is rejected, or derives
 // the same keys.
 func FuzzParse(f *testing.F) {
-	drawn, err := keyring.Draw()
-	if err != nil {
-		f.Fatal(err)
-	}
+	drawn := keyring.Generate().Encode()
 	ring, err := keyring.Parse(drawn)
 	if err != nil {
 		f.Fatal(err)

@@ -10,10 +10,7 @@ import (
 )
 
 func TestEveryNodeDerivesTheSame(t *testing.T) {
-	encoded, err := keyring.Draw()
-	if err != nil {
-		t.Fatal(err)
-	}
+	encoded := keyring.Generate().Encode()
 	derive := func(label string) []byte {
 		k, err := keyring.Parse(encoded)
 		if err != nil {
@@ -31,10 +28,7 @@ func TestEveryNodeDerivesTheSame(t *testing.T) {
 }
 
 func TestLogKeysBelongToAnOrigin(t *testing.T) {
-	encoded, err := keyring.Draw()
-	if err != nil {
-		t.Fatal(err)
-	}
+	encoded := keyring.Generate().Encode()
 	k, err := keyring.Parse(encoded)
 	if err != nil {
 		t.Fatal(err)
@@ -67,10 +61,7 @@ func TestParseRejects(t *testing.T) {
 }
 
 func TestSecretsAreNotPrinted(t *testing.T) {
-	encoded, err := keyring.Draw()
-	if err != nil {
-		t.Fatal(err)
-	}
+	encoded := keyring.Generate().Encode()
 	var f struct {
 		Secret string `json:"secret"`
 	}

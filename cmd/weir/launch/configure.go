@@ -88,9 +88,9 @@ func configure(s *setting.Server, logs io.Writer) (server.Config, error) {
 	}
 	errs = append(errs, err)
 	if s.KeyringFile != "" {
-		c.Keyring, err = os.ReadFile(s.KeyringFile)
+		encoded, err := os.ReadFile(s.KeyringFile)
 		if err == nil {
-			_, err = keyring.Parse(c.Keyring)
+			c.Keyring, err = keyring.ParseFile(encoded)
 		}
 		if err != nil {
 			errs = append(errs, &failure.UsageError{Key: "--keyring-file", Problem: "can't be used: " + err.Error(), Fix: "name the file of the keyring"})
