@@ -186,3 +186,22 @@ func TestTour(t *testing.T) {
 		t.Errorf("the tour left %v %v", left, err)
 	}
 }
+
+// A node that crashes writes no core dump, even if its environment asks for one.
+func TestNoCoreDump(t *testing.T) {
+	if testing.Short() {
+		t.Skip("starts processes")
+	}
+	p, address := newProgram(t, "GOTRACEBACK=crash"), freeAddresses(t, 1)[0]
+	c := p.command("", "dev", "--listen", address)
+	c.Path, c.Args = "/bin/sh", append([]string{"sh", "-c", `ulimit -c "$(ulimit -Hc)" && exec "$@"`, "sh"}, c.Args...)
+	n := process.New("dev", "http://"+address, filepath.Join(p.home, "dev.log"))
+	startNode(t, n, c)
+	if err := n.Signal(syscall.SIGABRT); err != nil {
+		t.Fatal(err)
+	}
+	<-n.Exited()
+	if status := c.ProcessState.Sys().(syscall.WaitStatus); !status.Signaled() || status.CoreDump() {
+		t.Errorf("the node ended with %v", c.ProcessState)
+	}
+}

@@ -60,6 +60,9 @@ func run(ctx context.Context, fail context.CancelCauseFunc, config server.Config
 	if err := checkAddresses(&config); err != nil {
 		return err
 	}
+	if err := disableCoreDumps(); err != nil {
+		config.Log.Warn("failed to disable core dumps, which would contain keys and secrets", "error", err)
+	}
 	useHugePages(config.Log, s.HugePages)
 	gctuner.Start()
 	n, err := open(config)
