@@ -82,6 +82,8 @@ func (c *Client) finalError(ctx context.Context, q *request, err, told error, un
 	unknown = unknown && q.command
 	f, answered := fault.Of(err)
 	switch {
+	case q.disclosure && fault.Is(told, fault.DependencyUnavailable) && (!answered || isRetryable(f)):
+		return told // the caller needs the cause, and can repeat a read whether or not it was recorded
 	case answered && unknown && !isRetryable(f):
 		// An earlier attempt may still take effect after this error.
 		return f.With("earlier_attempt", "unknown")

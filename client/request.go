@@ -29,6 +29,8 @@ type request struct {
 	// command reports that the call may change the state, stream that the response has no size
 	// limit, feed that it is a stream of items.
 	command, stream, feed bool
+	// disclosure reports that the command reads a secret.
+	disclosure bool
 }
 
 // request encodes a call once for all attempts, which share the idempotency key and request id.
@@ -58,7 +60,7 @@ func (c *Client) request(call *op.Call) (*request, error) {
 			}
 		}
 		q.method, q.target, q.body = route.Method, target, body
-		q.command = call.Operation.Kind == op.KindCommand
+		q.command, q.disclosure = call.Operation.Kind == op.KindCommand, call.Operation.Discloses()
 		q.stream, q.feed = call.Operation.Kind == op.KindStream, call.Operation.Feed != nil
 	}
 	if f := c.headers(q, call); f != nil {

@@ -46,7 +46,10 @@ func (b *builder) parameters(route *wire.Route) []object {
 	}
 	switch o.Kind {
 	case op.KindCommand:
-		if !o.Signed { // the id of the message has that purpose
+		if o.Discloses() {
+			list = append(list, header(wire.HeaderIdempotencyKey, "has no effect: each call is checked and recorded, and counts as a use",
+				object{"type": "string", "minLength": wire.MinKey, "maxLength": wire.MaxKey}))
+		} else if !o.Signed { // the id of the message has that purpose
 			list = append(list, keyParameter(o.Secret() && !o.ShortKeys))
 		}
 	case op.KindQuery:
