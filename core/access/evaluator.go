@@ -81,8 +81,9 @@ func (j *evaluator) canRead(q rules.Request, target op.Target, ways []op.Reason)
 // ruleRequest converts a request to the form that rules evaluate.
 func (j *evaluator) ruleRequest(r *op.Request) rules.Request {
 	q := rules.Request{Action: r.Action, Principal: j.principal.ID, PrincipalKind: j.principal.Kind, Environment: j.environment, Connector: j.principal.ConnectorID}
+	q.ObjectType = r.Target.Type
 	if r.Target.Entity == op.EntityObject {
-		q.Object, q.ObjectType = r.Target.ID, r.Target.Type
+		q.Object = r.Target.ID
 		if q.ObjectType == "" {
 			if h, ok := objects.Find(j.view, q.Object); ok {
 				q.ObjectType = h.Type

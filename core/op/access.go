@@ -52,7 +52,7 @@ const (
 type Target struct {
 	Entity string
 	ID     urn.ID
-	// Type is the object type; set only for an object that does not exist yet.
+	// Type is the object type; set only for an object that does not exist yet, or for a secret that is used in a scope.
 	Type string
 }
 

@@ -18,6 +18,7 @@ type ConfigureInput struct {
 	// RemoveDeadAfter set to 0 disables automatic removal.
 	RemoveDeadAfter *int64 `json:"remove_dead_after_seconds,omitempty" op:"min=0,max=604800" doc:"remove a node automatically after this many seconds without contact, if that is safe: at least 600, or 0 to disable; unchanged when absent"`
 	RequireOrg      *bool  `json:"require_org,omitempty" op:"schema=3,since=7" doc:"reject new objects that belong to no organization; requires cluster.admin; unchanged when absent"`
+	SecretReveal    string `json:"secret_reveal,omitempty" op:"schema=4,since=10,enum=on|off" doc:"off disables secret.reveal; requires cluster.admin; unchanged when absent"`
 }
 
 // minRemoveDead is the minimum of RemoveDeadAfter, in seconds. Nodes under load can be unresponsive
@@ -27,7 +28,7 @@ const minRemoveDead = 600
 // Configure sets limits for the whole cluster. All nodes apply them from the same log position on.
 var Configure = op.NewCommand(Ops, op.Spec[ConfigureInput, Limits]{
 	Name:    "configure",
-	Schema:  3,
+	Schema:  4,
 	Summary: "Set limits for the whole cluster.",
 	Route:   "PATCH /v1/cluster/limits",
 	Aliases: []string{"PATCH /v1/admin/config"},
@@ -47,7 +48,7 @@ var Configure = op.NewCommand(Ops, op.Spec[ConfigureInput, Limits]{
 	if !founded {
 		return Limits{}, op.NotFound()
 	}
-	if in.RequireOrg != nil {
+	if in.RequireOrg != nil || in.SecretReveal != "" {
 		if err := tx.RequirePermission("update", op.Target{Entity: Entity, ID: Entity}, op.Administer); err != nil {
 			return Limits{}, err
 		}
@@ -64,6 +65,11 @@ var Configure = op.NewCommand(Ops, op.Spec[ConfigureInput, Limits]{
 	}
 	if in.RequireOrg != nil {
 		s.Limits.RequireOrg = *in.RequireOrg
+	}
+	if in.SecretReveal == Off {
+		s.Limits.SecretReveal = Off
+	} else if in.SecretReveal != "" {
+		s.Limits.SecretReveal = ""
 	}
 	if s.Limits != before.Limits {
 		s.put(tx)

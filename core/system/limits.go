@@ -16,7 +16,12 @@ type Limits struct {
 	RemoveDeadAfter int64 `cbor:"3,keyasint,omitempty" json:"remove_dead_after_seconds,omitempty" doc:"remove a node automatically after this many seconds without contact, if that is safe; never when absent"`
 	// RequireOrg rejects new records that belong to no organization.
 	RequireOrg bool `cbor:"4,keyasint,omitempty" json:"require_org,omitempty" doc:"whether new objects must belong to an organization"`
+	// SecretReveal is Off, or empty for on.
+	SecretReveal string `cbor:"5,keyasint,omitempty" json:"secret_reveal,omitempty" doc:"off if the owners of secrets can't reveal their values"`
 }
+
+// Off disables a feature.
+const Off = "off"
 
 // LimitsOf returns the limits of a view, including defaults.
 func LimitsOf(v state.View) Limits {
@@ -24,7 +29,7 @@ func LimitsOf(v state.View) Limits {
 	if s, founded := Load(v); founded {
 		l = s.Limits
 	}
-	return Limits{cmp.Or(l.TupleDepth, 8), cmp.Or(l.TupleFanOut, 1024), l.RemoveDeadAfter, l.RequireOrg}
+	return Limits{cmp.Or(l.TupleDepth, 8), cmp.Or(l.TupleFanOut, 1024), l.RemoveDeadAfter, l.RequireOrg, l.SecretReveal}
 }
 
 // LimitsInput is empty: there is one cluster.

@@ -146,6 +146,13 @@ func (s *Subject) inScope(v state.View, scope *Header, at state.Time) []Holding 
 	return held
 }
 
+// IsMemberOf reports whether a principal has a membership in effect in a scope, directly or by a group.
+func IsMemberOf(v state.View, scope, principal urn.ID, at state.Time) bool {
+	h, ok := Find(v, scope)
+	subject := SubjectOf(v, principal)
+	return ok && h.Shares() && len(subject.inScope(v, h, at)) > 0
+}
+
 // checkGroupRole returns an error if the role is owner and the principal is a group.
 func checkGroupRole(v state.View, role Role, principal urn.ID) *fault.Fault {
 	if role != Owner || system.LevelOf(v) < sinceGroups || !relation.IsGroup(v, principal) {

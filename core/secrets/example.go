@@ -1,0 +1,40 @@
+package secrets
+
+import (
+	"strings"
+
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// ExampleID is the ID of the secret in examples.
+const ExampleID urn.ID = "sec_01890a5d0c1e7000a0000000000000b0"
+
+const (
+	exampleRefID urn.ID = "sref_01890a5d0c1e7000a0000000000000b1"
+	exampleTime         = state.Time(1767225600000000)
+	exampleValue        = "example"
+)
+
+var (
+	exampleInput = Input{ID: ExampleID}
+	example      = exampleAt(1, false)
+	exampleRef   = ReferenceStatus{
+		Reference: Reference{ID: exampleRefID, SecretID: ExampleID, HolderID: "bob", GrantedBy: "alice", CreatedAt: exampleTime}, Status: statusActive,
+	}
+	exampleToken   = string(exampleRefID) + "_" + strings.Repeat("x", tokenLength)
+	exampleReaders = Readers{Readers: []urn.ID{"bob"}}
+	exampleRead    = Value{SecretID: ExampleID, Name: example.Name, Version: 1, Value: exampleValue}
+)
+
+func exampleAt(version uint64, archived bool) Secret {
+	s := Row{
+		ID: ExampleID, Name: "db", OwnerID: "alice", Content: Content{Classification: Standard, Archived: archived},
+		ActiveVersion: version, NewestVersion: version, LastRotatedAt: exampleTime, CreatedAt: exampleTime, UpdatedAt: exampleTime,
+	}
+	return Secret{Metadata: s.metadata()}
+}
+
+func exampleVersion(state string) Version {
+	return Version{SecretID: ExampleID, Version: 1, State: state, CreatedBy: "alice", CreatedAt: exampleTime}
+}

@@ -1,0 +1,49 @@
+package secrets
+
+import (
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/storage/key"
+)
+
+// reader records that a principal has read a version. The audit trail has this too, but apply can't
+// search it.
+type reader struct {
+	SecretID    urn.ID `cbor:"1,keyasint"`
+	Version     uint64 `cbor:"2,keyasint"`
+	PrincipalID urn.ID `cbor:"3,keyasint"`
+}
+
+func (r *reader) key() key.Key {
+	return state.Key(key.SecretReader, r.SecretID, r.Version, string(r.PrincipalID))
+}
+
+var readers = state.NewTable(state.Spec[reader]{Space: key.SecretReader, Key: (*reader).key})
+
+// maxReaders is the number of principals that a reply lists at most.
+const maxReaders = 1000
+
+// Readers lists the principals that know a value.
+type Readers struct {
+	Readers          []urn.ID `json:"readers" doc:"the principals that have read the version, at most 1,000"`
+	ReadersTruncated bool     `json:"readers_truncated,omitempty" doc:"whether there are more; secret.access lists all reads"`
+}
+
+// AddReader records that the caller has read a version.
+func (s *Row) AddReader(tx *op.Tx, number uint64) {
+	if r := (&reader{s.ID, number, tx.Caller.ID}); !readers.Has(tx, r.key()) {
+		readers.Insert(tx.Tx, r)
+	}
+}
+
+func (s *Row) readersOf(v state.View, number uint64) Readers {
+	out := Readers{Readers: []urn.ID{}}
+	readers.Scan(v, state.Range{Prefix: state.Key(key.SecretReader, s.ID, number)}).Each(func(r *reader) bool {
+		if out.ReadersTruncated = len(out.Readers) == maxReaders; !out.ReadersTruncated {
+			out.Readers = append(out.Readers, r.PrincipalID)
+		}
+		return !out.ReadersTruncated
+	})
+	return out
+}

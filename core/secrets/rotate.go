@@ -1,0 +1,102 @@
+package secrets
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+)
+
+// RotateInput contains the new value of a secret.
+type RotateInput struct {
+	Input
+	Value          string  `json:"value,omitempty" op:"required,secret" doc:"the new value: 1 byte to 64 KiB of UTF-8, stored exactly as sent"`
+	Reason         string  `json:"reason,omitempty" op:"max=1024" doc:"why the value changes"`
+	OverlapSeconds int64   `json:"overlap_seconds,omitempty" op:"min=0,max=2592000" doc:"how long references can still read the previous version by its number; default 0"`
+	Slot           string  `json:"slot,omitempty" op:"max=63" doc:"the account among rotation.slots that the value belongs to; default: that of the active version"`
+	Sealed         *Sealed `json:"sealed,omitempty" op:"prepared" doc:"the value, encrypted"`
+}
+
+// Rotate stores a new value, which is active at once.
+var Rotate = op.NewCommand(Ops, op.Spec[RotateInput, Secret]{
+	Name:      "rotate",
+	Since:     Since,
+	Summary:   "Store a new value of a secret, which references return at once.",
+	Doc:       "For its managers. The previous version stays stored, and can be restored until it is destroyed.",
+	Route:     "POST /v1/secrets/{id}/rotate",
+	Access:    op.Anyone[RotateInput](ActionRotate),
+	Faults:    ManagerFaults(fault.PayloadTooLarge, fault.PreconditionFailed, fault.DependencyUnavailable),
+	Example:   RotateInput{Input: exampleInput, Value: exampleValue, OverlapSeconds: 60},
+	Result:    exampleAt(2, false),
+	Undo:      op.Final("the external system may accept only the new value; use secret.restore"),
+	Normalize: func(in *RotateInput) *fault.Fault { return CheckValue(in.Value) },
+	Needs:     Needs,
+	Prepare: func(env op.Env, in *RotateInput) (_ string, err error) {
+		in.Sealed, err = Seal(env, in.ID, in.Value)
+		in.Value = ""
+		return "", err
+	},
+}, func(tx *op.Tx, in RotateInput) (Secret, error) {
+	s, err := FindOpen(tx.View(), ActionRotate, in.ID)
+	if err != nil {
+		return Secret{}, err
+	}
+	if in.Slot != "" && (s.Rotation == nil || !slices.Contains(s.Rotation.Slots, in.Slot)) {
+		return Secret{}, invalid("slot", "must be one of the slots in the rotation settings of the secret")
+	}
+	active, _ := s.FindVersion(tx, s.ActiveVersion)
+	next, err := s.AddCandidate(tx, in.Sealed, cmp.Or(in.Slot, active.Slot), in.Reason)
+	if err != nil {
+		return Secret{}, err
+	}
+	s.Activate(tx, next, state.Time(in.OverlapSeconds)*second)
+	s.Save(tx, ActionRotate, next.Fact())
+	return s.Show(tx.View()), nil
+})
+
+// RestoreInput names the version whose value is to be active again.
+type RestoreInput struct {
+	Input
+	Version uint64 `json:"version" op:"required,min=1" doc:"number of the version"`
+	Reason  string `json:"reason,omitempty" op:"max=1024" doc:"why the value is restored"`
+}
+
+// Restore appends a copy of an earlier version.
+var Restore = op.NewCommand(Ops, op.Spec[RestoreInput, Secret]{
+	Name:    "restore",
+	Since:   Since,
+	Summary: "Make the value of an earlier version active again, as a new version.",
+	Doc:     "For its managers. Candidates, compromised and destroyed versions can't be restored.",
+	Route:   "POST /v1/secrets/{id}/restore",
+	Access:  op.Anyone[RestoreInput](ActionRotate),
+	Faults:  ManagerFaults(),
+	Example: RestoreInput{Input: exampleInput, Version: 1},
+	Result:  exampleAt(3, false),
+	Undo:    op.Final("the external system may accept only this value; restore another version"),
+}, func(tx *op.Tx, in RestoreInput) (Secret, error) {
+	s, err := FindOpen(tx.View(), ActionRotate, in.ID)
+	if err != nil {
+		return Secret{}, err
+	}
+	if d := s.checkPolicy(tx, ActionRotate, "denies restoring; rotate it instead", func(p *Policy) bool { return p.DenyRestore }); d != nil {
+		return Secret{}, d
+	}
+	source, err := s.requireVersion(tx, in.Version)
+	if err != nil {
+		return Secret{}, err
+	}
+	if source.State != Superseded && source.State != Active {
+		return Secret{}, wrongState(source, "restored; rotate the secret instead")
+	}
+	stored, _ := s.Stored(tx, source.Version)
+	next := s.appendVersion(tx, stored, source.Slot, in.Reason)
+	s.Activate(tx, next, 0)
+	s.Save(tx, ActionRotate, next.Fact(), fault.Member{Name: "restored_version", Value: source.Version})
+	return s.Show(tx.View()), nil
+})
+
+func wrongState(v *Version, rest string) *fault.Fault {
+	return fault.New(fault.InvalidTransition, "version %d has the state %s, so it can't be %s", v.Version, v.State, rest).With("state", v.State)
+}

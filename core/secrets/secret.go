@@ -1,0 +1,208 @@
+// Package secrets stores credentials with their versions, and the references by which principals
+// read them. Values are sealed before the log and opened after the commit of each read.
+package secrets
+
+import (
+	"cmp"
+
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/keys"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/storage/key"
+)
+
+// Ops contains the operations on secrets.
+var Ops = &op.Set{
+	Noun: "secret", Credentials: true, InOrgs: true,
+	Doc: "A secret is a named value with versions. Only its owner and the holders of a reference can read it, and each read is recorded.",
+}
+
+// Since is the feature level of secrets.
+const Since = 10
+
+// The names of secrets, references and the policies of classifications in audit entries.
+const (
+	Entity       = "secret"
+	EntityRef    = "secret_ref"
+	EntityPolicy = "secret_policy"
+)
+
+// The prefixes of the IDs of secrets and references.
+const (
+	Prefix    = "sec"
+	PrefixRef = "sref"
+)
+
+// The actions of audit entries.
+const (
+	ActionCreate     = "secret_create"
+	ActionUpdate     = "update"
+	ActionTransfer   = "secret_transfer"
+	ActionRotate     = "secret_rotate"
+	ActionCompromise = "secret_version_compromise"
+	ActionDestroy    = "secret_version_destroy"
+	ActionRevoke     = "secret_revoke"
+	ActionGrant      = "secret_ref_grant"
+	ActionResolve    = "secret_ref_resolve"
+	ActionRead       = "secret_read"
+	ActionPolicy     = "secret_policy_change"
+)
+
+const (
+	second = state.Time(1e6)
+	day    = 24 * 3600 * second
+)
+
+// Content is the part of a secret that a rollback restores.
+type Content struct {
+	Description    string     `cbor:"1,keyasint,omitempty"`
+	Classification string     `cbor:"2,keyasint"`
+	ExpiresAt      state.Time `cbor:"3,keyasint,omitempty"`
+	Rotation       *Rotation  `cbor:"4,keyasint,omitempty"`
+	Policy         Policy     `cbor:"5,keyasint,omitzero"`
+	Archived       bool       `cbor:"6,keyasint,omitempty"`
+}
+
+// Row is a stored secret.
+type Row struct {
+	ID      urn.ID `cbor:"1,keyasint"`
+	Name    string `cbor:"2,keyasint"`
+	OwnerID urn.ID `cbor:"3,keyasint"`
+	ScopeID urn.ID `cbor:"4,keyasint,omitempty"`
+	OrgID   urn.ID `cbor:"5,keyasint,omitempty"`
+	// SealID is the random text that the ciphertexts of all versions are bound to. The ID can't serve
+	// for this, because the first value is sealed before the secret has one.
+	SealID        string `cbor:"6,keyasint"`
+	Content       `cbor:"7,keyasint"`
+	ActiveVersion uint64     `cbor:"8,keyasint"`
+	NewestVersion uint64     `cbor:"9,keyasint"`
+	LastRotatedAt state.Time `cbor:"10,keyasint"`
+	// LastArchived ends all earlier references, also after a rollback of the archiving.
+	LastArchived cutoff     `cbor:"11,keyasint,omitzero"`
+	CreatedAt    state.Time `cbor:"12,keyasint"`
+	UpdatedAt    state.Time `cbor:"13,keyasint"`
+}
+
+var (
+	byName = &state.Index[Row]{Space: key.SecretName, Keys: func(s *Row, add func(key.Key)) {
+		if !s.Archived {
+			add(state.Key(key.SecretName, string(s.OwnerID), s.Name))
+		}
+	}}
+	byOwner = &state.Index[Row]{Space: key.SecretOwner, Keys: func(s *Row, add func(key.Key)) {
+		add(state.Key(key.SecretOwner, string(s.OwnerID), s.ID))
+	}}
+	byScope = &state.Index[Row]{Space: key.SecretScope, Keys: func(s *Row, add func(key.Key)) {
+		if s.ScopeID != "" {
+			add(state.Key(key.SecretScope, s.ScopeID, s.ID))
+		}
+	}}
+	secrets = state.NewTable(state.Spec[Row]{
+		Space:   key.Secret,
+		Key:     func(s *Row) key.Key { return state.Key(key.Secret, s.ID) },
+		Indexes: []*state.Index[Row]{byName, byOwner, byScope},
+		References: func(s *Row, to func(key.Key)) {
+			to(state.Key(key.Principal, string(s.OwnerID)))
+			if to(state.Key(key.SecretVersion, s.ID, s.ActiveVersion)); s.ScopeID != "" {
+				to(state.Key(key.Scope, s.ScopeID))
+			}
+		},
+	})
+)
+
+// Find returns a secret.
+func Find(v state.View, id urn.ID) (*Row, bool) {
+	if !urn.IsValid(id, Prefix) {
+		return nil, false
+	}
+	return secrets.Get(v, state.Key(key.Secret, id))
+}
+
+// findByName returns the active secret of an owner that has a name.
+func findByName(v state.View, owner urn.ID, name string) (*Row, bool) {
+	return byName.Get(v, state.Key(key.SecretName, string(owner), name))
+}
+
+// All returns the secrets that follow an ID, or all of them if it is empty.
+func All(v state.View, after urn.ID) *state.Rows[Row] {
+	return secrets.Scan(v, state.After(after, key.Secret))
+}
+
+// Target returns the access target of a secret.
+func Target(id urn.ID) op.Target { return op.Target{Entity: Entity, ID: id} }
+
+func (s *Row) keyOwner() keys.Owner { return keys.Owner{PrincipalID: s.OwnerID, OrgID: s.OrgID} }
+
+// checkNameFree returns a fault if the owner has another active secret with the name.
+func (s *Row) checkNameFree(v state.View) *fault.Fault {
+	if other, ok := findByName(v, s.OwnerID, s.Name); ok && other.ID != s.ID && !s.Archived {
+		return fault.New(fault.AlreadyExists, "the owner already has an active secret with this name; rotate or archive that one, or choose another name")
+	}
+	return nil
+}
+
+// ChangeListener is called after the handler of a command that stored a secret. before is nil for a new one.
+type ChangeListener func(tx *op.Tx, before, after *Row) error
+
+var changeListeners []ChangeListener
+
+// OnChange registers a listener. Call it only to initialize package variables.
+func OnChange(f ChangeListener) ChangeListener {
+	changeListeners = append(changeListeners, f)
+	return f
+}
+
+// put stores the secret and returns its previous row, or nil.
+func (s *Row) put(tx *op.Tx) (before *Row) {
+	before, _ = Find(tx, s.ID)
+	s.UpdatedAt = tx.Time()
+	secrets.Put(tx.Tx, s)
+	after := *s
+	for _, f := range changeListeners {
+		tx.AfterHandler(func() error { return f(tx, before, &after) })
+	}
+	return before
+}
+
+// Save stores the secret and records the change.
+func (s *Row) Save(tx *op.Tx, action string, facts ...fault.Member) {
+	r := s.Record(action, facts...)
+	if before := s.put(tx); before != nil {
+		r.Before = before.state()
+	}
+	r.After = s.state()
+	tx.Record(r)
+}
+
+// Record returns an audit entry about the secret, without states.
+func (s *Row) Record(action string, facts ...fault.Member) op.Record {
+	if s.OrgID != "" {
+		facts = append(facts, fault.Member{Name: "org_id", Value: string(s.OrgID)})
+	}
+	return op.Record{Action: action, Entity: Entity, TargetType: Entity, TargetID: s.ID, ScopeID: s.ScopeID, Metadata: facts}
+}
+
+// Standard is the default classification.
+const Standard = "standard"
+
+// classification returns the stored form of a classification in an input.
+func classification(name string) string {
+	if name == "general" {
+		return Standard
+	}
+	return cmp.Or(name, Standard)
+}
+
+func invalid(member, detail string) *fault.Fault {
+	return fault.New(fault.ValidationFailed, "%s %s", member, detail).At(fault.Item{Pointer: "/" + member, Code: "invalid", Detail: detail})
+}
+
+// checkFuture returns a fault if the member expires_at is set and has passed.
+func checkFuture(expires, now state.Time) *fault.Fault {
+	if expires != 0 && expires <= now {
+		return invalid("expires_at", "must be in the future")
+	}
+	return nil
+}

@@ -1,0 +1,84 @@
+package secrets
+
+import (
+	"encoding/json"
+	"strconv"
+
+	"github.com/weir-store/weir/core/audit"
+	"github.com/weir-store/weir/core/audit/chain"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// AccessInput selects reads of a secret.
+type AccessInput struct {
+	Input
+	PrincipalID urn.ID     `json:"principal_id,omitempty" op:"query,id=principal" doc:"only the reads of this principal"`
+	Since       state.Time `json:"since,omitzero" op:"query" doc:"only from this time on"`
+	op.Paging
+}
+
+// Attempt is a read of a secret, or a refusal.
+type Attempt struct {
+	ID           urn.ID `json:"id" doc:"ID of the audit entry"`
+	Timestamp    string `json:"timestamp" doc:"time of the call"`
+	Action       string `json:"action" doc:"secret_ref_resolve, or secret_read for a read without a reference"`
+	Outcome      string `json:"outcome" doc:"ok or denied"`
+	PrincipalID  urn.ID `json:"principal_id" doc:"the caller"`
+	CredentialID urn.ID `json:"credential_id,omitempty" doc:"the API key or session that was used"`
+	RequestID    string `json:"request_id,omitempty" doc:"ID of the request"`
+	AttemptFacts
+}
+
+// AttemptFacts are the metadata in the audit entry of an Attempt.
+type AttemptFacts struct {
+	RefID    urn.ID `json:"ref_id,omitempty" doc:"the reference that was used"`
+	Version  uint64 `json:"version,omitempty" doc:"the version that was read"`
+	Reason   string `json:"reason,omitempty" doc:"the real reason of a refusal, such as revoked, expired or not_holder"`
+	DeniedBy string `json:"denied_by,omitempty" doc:"the rule that denied the read, or the secret or classification whose policy did"`
+}
+
+// Columns implements op.Tabular.
+func (Attempt) Columns() []string {
+	return []string{"timestamp", "principal_id", "action", "outcome", "version", "reason"}
+}
+
+// Access lists the reads of a secret from the audit trail.
+var Access = op.NewQuery(Ops, op.Spec[AccessInput, op.Page[Attempt]]{
+	Name:    "access",
+	Summary: "List the reads of a secret and the refusals, newest first.",
+	Doc:     "For its managers and principals with the permission audit.read.",
+	Route:   "GET /v1/secrets/{id}/access",
+	Access:  op.Anyone[AccessInput]("list"),
+	Faults:  []fault.Code{fault.NotFound, fault.PermissionDenied, fault.StepUpRequired, fault.InvalidCursor},
+	Example: AccessInput{Input: exampleInput},
+	Result: op.NewPage([]Attempt{{
+		ID: "trc_01890a5d0c1e7000a0000000000000b2", Timestamp: exampleTime.String(), Action: ActionResolve, Outcome: chain.OK, PrincipalID: "bob",
+		AttemptFacts: AttemptFacts{RefID: exampleRefID, Version: 1},
+	}}, ""),
+}, func(v *op.View, in AccessInput) (none op.Page[Attempt], err error) {
+	after, f := audit.ParseCursor(in.Cursor)
+	if f != nil {
+		return none, f
+	}
+	s, err := FindManaged(v, "list", in.ID, op.ReadAudit)
+	if err != nil {
+		return none, err
+	}
+	var items []Attempt
+	filter := audit.Filter{TargetID: s.ID, ActorID: in.PrincipalID, Action: ActionResolve + "," + ActionRead, Since: max(in.Since, s.CreatedAt)}
+	done, more := audit.Walk(v, filter, after, true, func(e *chain.Entry) bool {
+		a := Attempt{ID: e.ID, Timestamp: e.Timestamp, Action: e.Action, Outcome: e.Outcome, PrincipalID: e.ActorID, CredentialID: e.CredentialID, RequestID: e.RequestID}
+		if len(e.Metadata) > 0 {
+			err = json.Unmarshal(e.Metadata, &a.AttemptFacts)
+		}
+		items = append(items, a)
+		return err == nil && len(items) < in.Size()
+	})
+	if !more {
+		return op.NewPage(items, ""), err
+	}
+	return op.NewPage(items, op.Cursor(strconv.FormatUint(done, 10))), err
+})

@@ -1,0 +1,85 @@
+package secrets
+
+import (
+	"reflect"
+
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+)
+
+// UpdateInput contains the metadata to change.
+type UpdateInput struct {
+	Input
+	Description    op.Patch[string]     `json:"description,omitzero" op:"max=1024" doc:"what the secret is for; null removes it"`
+	Classification string               `json:"classification,omitempty" op:"enum=standard|sensitive|critical|general" doc:"standard, sensitive or critical; general means standard"`
+	ExpiresAt      op.Patch[state.Time] `json:"expires_at,omitzero" doc:"the value is not served from this time on; null removes the expiry"`
+	Rotation       op.Patch[Rotation]   `json:"rotation,omitzero" doc:"replaces the settings for the rotation; null removes them"`
+}
+
+// Update changes the metadata of a secret.
+var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Secret]{
+	Name:      "update",
+	Since:     Since,
+	Summary:   "Change the description, classification, expiry or rotation settings of a secret.",
+	Doc:       "For its managers. Absent members stay unchanged. Use secret.rotate to change the value.",
+	Route:     "PATCH /v1/secrets/{id}",
+	Access:    op.Anyone[UpdateInput](ActionUpdate),
+	Faults:    ManagerFaults(),
+	Example:   UpdateInput{Input: exampleInput, Classification: Standard},
+	Result:    example,
+	Undo:      op.Reversible("secret.update"),
+	Normalize: func(in *UpdateInput) *fault.Fault { return in.Rotation.Value.check() },
+}, func(tx *op.Tx, in UpdateInput) (Secret, error) {
+	s, err := FindOpen(tx.View(), ActionUpdate, in.ID)
+	if err != nil {
+		return Secret{}, err
+	}
+	if f := checkFuture(in.ExpiresAt.Or(0), tx.Time()); f != nil {
+		return Secret{}, f
+	}
+	before := s.Content
+	s.Description, s.ExpiresAt = in.Description.Or(s.Description), in.ExpiresAt.Or(s.ExpiresAt)
+	if in.Classification != "" {
+		s.Classification = classification(in.Classification)
+	}
+	if in.Rotation.Given {
+		s.Rotation = in.Rotation.Value
+	}
+	if !reflect.DeepEqual(s.Content, before) {
+		s.Save(tx, ActionUpdate)
+	}
+	return s.Show(tx.View()), nil
+})
+
+// ArchiveOutput is an archived secret with the readers of its active version.
+type ArchiveOutput struct {
+	Secret
+	Readers
+}
+
+// Archive ends a secret and all of its references.
+var Archive = op.NewCommand(Ops, op.Spec[Input, ArchiveOutput]{
+	Name:    "archive",
+	Since:   Since,
+	Summary: "Archive a secret, which revokes all of its references.",
+	Doc: "For its managers. The reply lists the principals that have read the active version. The name can be used again. " +
+		"A rollback restores the secret, but not its references. The values stay stored until secret.destroy.",
+	Route:   "POST /v1/secrets/{id}/archive",
+	Access:  op.Anyone[Input](ActionRevoke),
+	Faults:  []fault.Code{fault.NotFound, fault.PermissionDenied},
+	Example: exampleInput,
+	Result:  ArchiveOutput{exampleAt(1, true), exampleReaders},
+	Undo:    op.Reversible("rollback.create"),
+	Relief:  true,
+}, func(tx *op.Tx, in Input) (ArchiveOutput, error) {
+	s, err := FindManaged(tx.View(), ActionRevoke, in.ID)
+	if err != nil {
+		return ArchiveOutput{}, err
+	}
+	if !s.Archived {
+		s.Archived, s.LastArchived = true, newCutoff(tx)
+		s.Save(tx, ActionRevoke)
+	}
+	return ArchiveOutput{s.Show(tx.View()), s.readersOf(tx, s.ActiveVersion)}, nil
+})
