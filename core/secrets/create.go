@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/registry"
+	"github.com/weir-store/weir/core/secrets/fingerprint"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
@@ -24,6 +25,7 @@ type CreateInput struct {
 	Classification string     `json:"classification,omitempty" op:"enum=standard|sensitive|critical|general" doc:"selects a policy: standard (default), sensitive or critical; general means standard"`
 	ExpiresAt      state.Time `json:"expires_at,omitzero" doc:"the value is not served from this time on"`
 	Rotation       *Rotation  `json:"rotation,omitempty" doc:"settings for the rotation with an external system"`
+	Scan           bool       `json:"scan,omitempty" doc:"also search all objects that the owner can read for the value; see secret.findings"`
 	Sealed         *Sealed    `json:"sealed,omitempty" op:"prepared" doc:"the value, encrypted"`
 }
 
@@ -79,6 +81,9 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Secret]{
 	}
 	if _, f := registry.Register(tx, urn.URN{Kind: Entity, Namespace: "secrets", Name: string(s.ID), Version: 1}, Entity, s.ID); f != nil {
 		return Secret{}, f
+	}
+	if in.Scan {
+		fingerprint.RequestScan(tx, s.ID)
 	}
 	s.Activate(tx, first, 0)
 	s.Save(tx, ActionCreate, first.Fact())

@@ -6,6 +6,7 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/secrets/fingerprint"
 	"github.com/weir-store/weir/core/state"
 )
 
@@ -92,6 +93,7 @@ var Restore = op.NewCommand(Ops, op.Spec[RestoreInput, Secret]{
 	}
 	stored, _ := s.Stored(tx, source.Version)
 	next := s.appendVersion(tx, stored, source.Slot, in.Reason)
+	fingerprint.Copy(tx, s.ID, source.Version, next.Version)
 	s.Activate(tx, next, 0)
 	s.Save(tx, ActionRotate, next.Fact(), fault.Member{Name: "restored_version", Value: source.Version})
 	return s.Show(tx.View()), nil

@@ -55,7 +55,7 @@ var Access = op.NewQuery(Ops, op.Spec[AccessInput, op.Page[Attempt]]{
 	Faults:  []fault.Code{fault.NotFound, fault.PermissionDenied, fault.StepUpRequired, fault.InvalidCursor},
 	Example: AccessInput{Input: exampleInput},
 	Result: op.NewPage([]Attempt{{
-		ID: "trc_01890a5d0c1e7000a0000000000000b2", Timestamp: exampleTime.String(), Action: ActionResolve, Outcome: chain.OK, PrincipalID: "bob",
+		ID: "aud_01890a5d0c1e7000a0000000000000b2", Timestamp: exampleTime.String(), Action: ActionResolve, Outcome: chain.OK, PrincipalID: "bob",
 		AttemptFacts: AttemptFacts{RefID: exampleRefID, Version: 1},
 	}}, ""),
 }, func(v *op.View, in AccessInput) (none op.Page[Attempt], err error) {

@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/secrets/fingerprint"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
@@ -26,7 +27,7 @@ const (
 )
 
 // Needs lists the services for sealing and opening values.
-var Needs = []op.Service{op.ServiceOf[keys.Service]()}
+var Needs = []op.Service{op.ServiceOf[keys.Service](), fingerprint.Service}
 
 // CheckValue returns a fault if the member value has the wrong size.
 func CheckValue(value string) *fault.Fault {
@@ -42,9 +43,10 @@ func CheckValue(value string) *fault.Fault {
 
 // Sealed is a new value in a prepared member of a command.
 type Sealed struct {
-	SealID     string        `json:"seal_id" op:"required,max=64" doc:"the text that the ciphertext is bound to"`
-	Ciphertext string        `json:"ciphertext" op:"required,max=128KiB" doc:"the value, encrypted under the version key"`
-	Key        keys.Envelope `json:"key" op:"required" doc:"the version key, encrypted under a data key of the owner"`
+	SealID      string        `json:"seal_id" op:"required,max=64" doc:"the text that the ciphertext is bound to"`
+	Ciphertext  string        `json:"ciphertext" op:"required,max=128KiB" doc:"the value, encrypted under the version key"`
+	Key         keys.Envelope `json:"key" op:"required" doc:"the version key, encrypted under a data key of the owner"`
+	Fingerprint op.Sealed     `json:"fingerprint,omitempty" doc:"the fingerprint of the value, encrypted"`
 	// WithoutKMS depends on the members of the cluster, which apply does not know.
 	WithoutKMS bool `json:"without_kms,omitempty" doc:"whether a member runs without a key management system"`
 }
@@ -68,6 +70,9 @@ func (s *Row) seal(env op.Env, value string) (*Sealed, error) {
 	ciphertext := aead.Seal(nil, make([]byte, aead.NonceSize()), []byte(value), []byte(valueBinding+s.SealID))
 	sealed := &Sealed{SealID: s.SealID, Ciphertext: base64.RawStdEncoding.EncodeToString(ciphertext)}
 	if sealed.Key, err = service.Wrap(env, s.keyOwner(), keyBinding+s.SealID, versionKey); err != nil {
+		return nil, err
+	}
+	if sealed.Fingerprint, err = fingerprint.Seal(env, value); err != nil {
 		return nil, err
 	}
 	return sealed, env.Glance(func(v *op.View) { sealed.WithoutKMS = len(keys.WithoutKMS(v, service.Members())) > 0 })
@@ -150,6 +155,7 @@ func (s *Row) putValue(tx *op.Tx, number uint64, stored Stored) {
 }
 
 func (s *Row) deleteValue(tx *op.Tx, number uint64) {
+	fingerprint.Delete(tx, s.ID, number)
 	values.PutWithoutHistory(tx.Tx, state.Key(key.SecretValue, s.ID, number), nil)
 	versionKeys.PutWithoutHistory(tx.Tx, state.Key(key.SecretKey, s.ID, number), nil)
 }

@@ -4,6 +4,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/secrets/fingerprint"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
@@ -77,7 +78,9 @@ func (s *Row) AddCandidate(tx *op.Tx, sealed *Sealed, slot, reason string) (*Ver
 	if err != nil {
 		return nil, err
 	}
-	return s.appendVersion(tx, Stored{Ciphertext: sealed.Ciphertext, Key: wrapped}, slot, reason), nil
+	v := s.appendVersion(tx, Stored{Ciphertext: sealed.Ciphertext, Key: wrapped}, slot, reason)
+	fingerprint.Put(tx, s.ID, v.Version, sealed.Fingerprint)
+	return v, nil
 }
 
 func (s *Row) appendVersion(tx *op.Tx, stored Stored, slot, reason string) *Version {

@@ -20,9 +20,6 @@ type Limits struct {
 	SecretReveal string `cbor:"5,keyasint,omitempty" json:"secret_reveal,omitempty" doc:"off if the owners of secrets can't reveal their values"`
 }
 
-// Off disables a feature.
-const Off = "off"
-
 // LimitsOf returns the limits of a view, including defaults.
 func LimitsOf(v state.View) Limits {
 	var l Limits
