@@ -21,6 +21,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/secrets"
 	"github.com/weir-store/weir/transport/wire"
 )
 
@@ -93,6 +94,7 @@ var (
 	noLeader = problem(fault.New(fault.NoLeader, "none"))
 	unknown  = problem(fault.New(fault.OutcomeUnknown, "who knows"))
 	waiting  = problem(fault.New(fault.RateLimited, "slow").With("retry_after", int64(7)))
+	unopened = problem(fault.New(fault.DependencyUnavailable, "no key"))
 	conflict = problem(fault.New(fault.VersionConflict, "changed").With("current", uint64(5)))
 )
 
@@ -116,6 +118,11 @@ func create(ctx context.Context, r op.Runner) error {
 
 func get(ctx context.Context, r op.Runner) error {
 	_, err := objects.Get.Call(ctx, r, objects.GetInput{ID: "obj_01890a5d0c1e7000a000000000000003"})
+	return err
+}
+
+func resolve(ctx context.Context, r op.Runner) error {
+	_, err := secrets.Resolve.Call(ctx, r, secrets.ResolveInput{Name: "db"})
 	return err
 }
 
@@ -150,6 +157,8 @@ func TestAttempts(t *testing.T) {
 		{"a command that no node takes", three[:1], []step{noLeader}, create, "aaaaaaaaaa", fault.NoLeader, time.Second, 10 * time.Second},
 		{"a read breaks and is never done", three[:1], []step{broken}, get, "aaaaaaaaaa", fault.DependencyUnavailable, time.Second, 10 * time.Second},
 		{"no leader, and a node that is down", three[:2], []step{noLeader, refused, noLeader, refused, noLeader, refused, noLeader, refused, noLeader, refused}, get, "ababababab", fault.NoLeader, 0, 10 * time.Second},
+		{"another node can open a secret", three, []step{unopened, answer(200, nil, `{"value":"v"}`)}, resolve, "ab", "", 0, 0},
+		{"no node can open a secret", three[:2], []step{broken, unopened}, resolve, "ababababab", fault.DependencyUnavailable, 0, 10 * time.Second},
 		{"a proxy fails for a moment", three, []step{answer(502, nil, "<html>"), created}, create, "ab", "", 0, 0},
 		{"an input that cannot be sent", three, []step{created}, func(ctx context.Context, r op.Runner) error {
 			_, err := objects.Get.Call(ctx, r, objects.GetInput{})
