@@ -15,6 +15,7 @@ import (
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/cmd/weir/trail"
+	"github.com/weir-store/weir/cmd/weir/verbs"
 	"github.com/weir-store/weir/core"
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/audit/chain"
@@ -32,12 +33,7 @@ func extendAudit(root *cobra.Command, target *remote.Target) {
 	if err != nil || noun == root {
 		return
 	}
-	for _, c := range noun.Commands() {
-		if c.Name() == audit.Verify.Verb || c.Name() == audit.Export.Verb {
-			noun.RemoveCommand(c)
-		}
-	}
-	noun.AddCommand(newVerify(target), newExport(target))
+	verbs.Replace(noun, newVerify(target), newExport(target))
 }
 
 // errBroken is returned after the report of a broken trail has been printed.

@@ -17,6 +17,7 @@ import (
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/cmd/weir/remote"
+	"github.com/weir-store/weir/cmd/weir/verbs"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/system"
@@ -30,12 +31,7 @@ func extendCluster(root *cobra.Command, target *remote.Target) {
 	if err != nil || noun == root {
 		return
 	}
-	for _, c := range noun.Commands() {
-		if c.Name() == system.StartScrub.Verb || c.Name() == system.ShowSeries.Verb {
-			noun.RemoveCommand(c)
-		}
-	}
-	noun.AddCommand(newScrub(target), newSeries(target), newHeal(target))
+	verbs.Replace(noun, newScrub(target), newSeries(target), newHeal(target))
 }
 
 // scrubPollInterval is the polling interval of a running scrub.

@@ -13,6 +13,7 @@ import (
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/cmd/weir/remote"
+	"github.com/weir-store/weir/cmd/weir/verbs"
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/compliance"
 	"github.com/weir-store/weir/core/fault"
@@ -29,12 +30,7 @@ func extendCompliance(root *cobra.Command, target *remote.Target) {
 	if err != nil || noun == root {
 		return
 	}
-	for _, c := range noun.Commands() {
-		if c.Name() == compliance.Run.Verb {
-			noun.RemoveCommand(c)
-		}
-	}
-	noun.AddCommand(newCheck(target), newFuzz(target))
+	verbs.Replace(noun, newCheck(target), newFuzz(target))
 }
 
 // errViolated is returned after a report with violations has been printed.

@@ -21,7 +21,7 @@ import (
 // Extend completes the command weir connector.
 func Extend(noun *cobra.Command, target *remote.Target) {
 	whole := func(o *op.Operation) *cobra.Command { return verbs.Printing(o, target, printer(target, describe)) }
-	for _, c := range []*cobra.Command{
+	verbs.Replace(noun,
 		newInvite(target), newAccept(target), newApprove(target), newRepin(target), newDoctor(target), newVerify(target),
 		whole(connector.Get.Operation), whole(connector.SetTerms.Operation), whole(connector.Reject.Operation),
 		whole(connector.Suspend.Operation), whole(connector.Resume.Operation), whole(connector.Revoke.Operation), whole(connector.Retry.Operation),
@@ -29,14 +29,7 @@ func Extend(noun *cobra.Command, target *remote.Target) {
 		verbs.Printing(connector.ShowIdentity.Operation, target, printer(target, describeIdentity)),
 		verbs.Printing(connector.RotateKey.Operation, target, printer(target, describeIdentity)),
 		asFile(exchange.GetReceipt.Operation, target), asFile(connector.ListEvidence.Operation, target),
-	} {
-		for _, derived := range noun.Commands() {
-			if derived.Name() == c.Name() {
-				noun.RemoveCommand(derived)
-			}
-		}
-		noun.AddCommand(c)
-	}
+	)
 }
 
 // printer returns a printer with a text for the default format.

@@ -25,6 +25,8 @@ type input struct {
 	elems [][]byte
 	// cleared reports whether the field is to be removed.
 	cleared bool
+	// wholeFiles keeps the last line end of a secret with several lines, which OpenSSH requires of a key.
+	wholeFiles bool
 }
 
 // clearFlag is the flag that removes the value of a field. A value such as null would be ambiguous.
@@ -172,7 +174,11 @@ func (in *input) secret(text string) (string, error) {
 		return "", err
 	}
 	// Line ends within the secret, such as in a certificate, are part of it.
-	return strings.TrimRight(strings.TrimPrefix(string(raw), "\uFEFF"), "\r\n"), nil
+	whole := strings.TrimPrefix(string(raw), "\uFEFF")
+	if trimmed := strings.TrimRight(whole, "\r\n"); !in.wholeFiles || !strings.Contains(trimmed, "\n") {
+		return trimmed, nil
+	}
+	return whole, nil
 }
 
 // document returns JSON from the text, a file or the standard input. It does not reformat the JSON,

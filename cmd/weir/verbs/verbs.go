@@ -3,6 +3,7 @@
 package verbs
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -14,6 +15,7 @@ import (
 	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/secrets"
 	"github.com/weir-store/weir/transport/sample"
 )
 
@@ -55,6 +57,16 @@ func Printing(o *op.Operation, target *remote.Target, printer Printer) *cobra.Co
 	v := newVerb(o, target)
 	v.printer = printer
 	return v.command
+}
+
+// Replace adds commands to a noun, in place of the derived ones with the same names.
+func Replace(noun *cobra.Command, commands ...*cobra.Command) {
+	for _, c := range commands {
+		if at := slices.IndexFunc(noun.Commands(), func(derived *cobra.Command) bool { return derived.Name() == c.Name() }); at >= 0 {
+			noun.RemoveCommand(noun.Commands()[at])
+		}
+		noun.AddCommand(c)
+	}
 }
 
 // Shown reports whether an operation has a command.
@@ -101,7 +113,7 @@ func newVerb(o *op.Operation, target *remote.Target) *verb {
 		if field.Path || field.Prepared {
 			continue
 		}
-		in := &input{field: field, stdin: v.command.InOrStdin}
+		in := &input{field: field, stdin: v.command.InOrStdin, wholeFiles: o.Noun == secrets.Ops.Noun}
 		v.inputs = append(v.inputs, in)
 		flag := v.command.Flags().VarPF(in, sample.Word(field.Name), "", usage(field))
 		if field.Form == op.FormBoolean {
