@@ -22,6 +22,7 @@ import (
 	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/cmd/weir/sdk"
+	"github.com/weir-store/weir/cmd/weir/secretenv"
 	"github.com/weir-store/weir/cmd/weir/verbs"
 	"github.com/weir-store/weir/cmd/weir/work"
 	"github.com/weir-store/weir/core"
@@ -30,6 +31,7 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/scheduling/job"
+	"github.com/weir-store/weir/core/secrets"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/buildinfo"
@@ -79,6 +81,9 @@ func newRoot() *cobra.Command {
 		}
 		if noun.Name() == job.Ops.Noun {
 			noun.AddCommand(work.Command(target))
+		}
+		if noun.Name() == secrets.Ops.Noun {
+			secretenv.Extend(noun, target)
 		}
 		if noun.Name() == connector.Ops.Noun {
 			connectors.Extend(noun, target)

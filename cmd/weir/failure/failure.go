@@ -58,12 +58,32 @@ func (c *CallError) Error() string { return c.Err.Error() }
 // Unwrap returns the cause.
 func (c *CallError) Unwrap() error { return c.Err }
 
+// ExitError determines the exit status.
+type ExitError struct {
+	Status int
+	// Err is nil if there is nothing to print, as for the status of a child process.
+	Err error
+}
+
+func (e *ExitError) Error() string {
+	if e.Err == nil {
+		return fmt.Sprintf("exit status %d", e.Status)
+	}
+	return e.Err.Error()
+}
+
+// Unwrap returns the cause.
+func (e *ExitError) Unwrap() error { return e.Err }
+
 // Status returns the exit status for an error; 0 for nil.
 func Status(err error) int {
 	var usage *UsageError
+	var exit *ExitError
 	switch {
 	case err == nil:
 		return 0
+	case errors.As(err, &exit):
+		return exit.Status
 	case errors.As(err, &usage):
 		return fault.ExitUsage
 	}
@@ -92,6 +112,9 @@ func faultOf(err error) (*fault.Fault, bool) {
 
 // Print writes the problem, its location, and advice.
 func Print(w io.Writer, err error) {
+	if exit, ok := errors.AsType[*ExitError](err); ok && exit.Err == nil {
+		return
+	}
 	var text strings.Builder
 	var list, cause interface{ Unwrap() []error }
 	one, _ := fault.Of(err)

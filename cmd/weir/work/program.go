@@ -14,17 +14,15 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
-	"time"
 
 	"github.com/weir-store/weir/client/jobs"
+	"github.com/weir-store/weir/cmd/weir/child"
 	"github.com/weir-store/weir/core/scheduling/job"
 )
 
 const (
 	// exitPermanent is the exit status that makes a job dead.
 	exitPermanent = 100
-	// killDelay is the time between SIGTERM and SIGKILL.
-	killDelay = 10 * time.Second
 	// maxOutput is the part of standard output that is read. Indented JSON is longer than the result that is stored.
 	maxOutput    = 1 << 20
 	maxErrorText = 4 << 10
@@ -72,7 +70,7 @@ func (p *program) run(ctx context.Context, j *job.Lease) (any, error) {
 	}
 	stdout, stderr := &tail{limit: maxOutput}, &tail{limit: maxErrorText}
 	c.Stdin, c.Stdout, c.Stderr = bytes.NewReader(j.Payload), stdout, io.MultiWriter(stderr, p.notes)
-	c.SysProcAttr, c.WaitDelay = ownGroup(), killDelay
+	c.SysProcAttr, c.WaitDelay = child.Attributes(true), child.KillDelay // if the worker dies, another one runs the job
 	c.Cancel = func() error { return syscall.Kill(-c.Process.Pid, syscall.SIGTERM) }
 	err := c.Run()
 	if c.ProcessState == nil {
