@@ -27,7 +27,7 @@ func guide(t *testing.T, page string) string {
 }
 
 // runCommands runs the commands of a page in one shell, with free ports, and returns what they print.
-func runCommands(t *testing.T, page string) string {
+func runCommands(t *testing.T, page string, environment ...string) string {
 	t.Helper()
 	used := map[string]bool{}
 	script := "set -eo pipefail -m\n"
@@ -48,7 +48,7 @@ func runCommands(t *testing.T, page string) string {
 	home := t.TempDir()
 	c := exec.CommandContext(t.Context(), "bash", "-c", "trap 'kill -9 $(jobs -p) 2> /dev/null || true' EXIT\n"+script)
 	c.Dir = home
-	c.Env = []string{"HOME=" + home, "XDG_CONFIG_HOME=" + home, "TMPDIR=" + home, "PATH=" + dir + string(filepath.ListSeparator) + os.Getenv("PATH")}
+	c.Env = append([]string{"HOME=" + home, "XDG_CONFIG_HOME=" + home, "TMPDIR=" + home, "PATH=" + dir + string(filepath.ListSeparator) + os.Getenv("PATH")}, environment...)
 	out, err := c.CombinedOutput()
 	if err != nil {
 		t.Fatalf("%v\n%s", err, out)
