@@ -32,6 +32,8 @@ var (
 		"cluster.maintain":   "it must be possible to end maintenance",
 		"cluster.pause":      "it stops external side effects",
 		"cluster.transfer":   "another node may have free space",
+		"secret.confirm":     "the previous value may no longer work",
+		"secret.fail":        "it ends a rotation",
 		"job.ack":            "it ends a lease",
 		"job.fail":           "it ends a lease",
 		"job.release":        "it ends a lease",

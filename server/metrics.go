@@ -14,6 +14,7 @@ import (
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/identity/impersonation"
 	"github.com/weir-store/weir/core/outbox"
+	"github.com/weir-store/weir/core/secrets/rotation"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/storage/badgerdb"
@@ -99,6 +100,7 @@ type reading struct {
 	tasks                []system.Task
 	outbox               []*outbox.Totals
 	checkpointValid      bool
+	rotations            rotation.Totals
 	impersonations       struct{ active, most, reads, writes uint64 }
 }
 
@@ -112,7 +114,7 @@ func (c *collector) read() (*reading, error) {
 	}
 	return r, c.backend.gateway.Look(func(v state.View) error {
 		r.opened, r.closed, r.free = c.backend.gateway.OpenStates() // including this one
-		r.checkpointValid = audit.CheckpointValid(v)
+		r.checkpointValid, r.rotations = audit.CheckpointValid(v), rotation.TotalsOf(v)
 		for _, p := range outbox.Policies() {
 			r.outbox = append(r.outbox, outbox.TotalsOf(v, p.Kind))
 		}
@@ -252,6 +254,12 @@ var metricList = []metric{
 	counter("snapshot_copied_total", "Snapshots that the node copied from others before Raft started.", func(r *reading) uint64 { return r.Copied }),
 	counter("snapshot_installed_total", "Snapshots that the node received through Raft.", func(r *reading) uint64 { return r.Installed }),
 	counter("snapshot_exported_total", "Snapshots that the node wrote for others.", func(r *reading) uint64 { return r.Exported }),
+
+	{"secret_rotations", "Secrets by the state of their rotation; idle counts only those with a queue.", "state", prometheus.GaugeValue, func(r *reading, add func(float64, ...string)) {
+		add(float64(r.rotations.Idle), rotation.Idle)
+		add(float64(r.rotations.Running), rotation.Running)
+		add(float64(r.rotations.Unknown), rotation.Unknown)
+	}},
 
 	gauge("backup_ended_seconds", "When the last complete backup from this node ended, in seconds since 1970; 0 if there was none.", func(r *reading) float64 {
 		return float64(r.backups.ended.Load())

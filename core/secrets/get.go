@@ -38,6 +38,8 @@ type Metadata struct {
 // Secret is a secret in outputs. It never contains a value.
 type Secret struct {
 	Metadata
+	RotationDue    bool            `json:"rotation_due" doc:"whether the active version is older than every_days or max_age_days allow"`
+	RotationStatus *RotationStatus `json:"rotation_status,omitempty" doc:"the current or last rotation with an external system; only in secret.get and secret.list"`
 }
 
 // Columns implements op.Tabular.
@@ -58,8 +60,8 @@ func (s *Row) metadata() Metadata {
 }
 
 // Show returns the secret for outputs.
-func (s *Row) Show(_ *op.View) Secret {
-	return Secret{Metadata: s.metadata()}
+func (s *Row) Show(v *op.View) Secret {
+	return Secret{Metadata: s.metadata(), RotationDue: s.IsDue(v, v.At)}
 }
 
 // Input names a secret.
@@ -94,7 +96,7 @@ var Get = op.NewQuery(Ops, op.Spec[Input, Secret]{
 	if err != nil {
 		return Secret{}, err
 	}
-	return s.Show(v), nil
+	return s.showWithRotation(v), nil
 })
 
 // PageInput selects a page of a list about one secret.

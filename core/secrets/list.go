@@ -50,7 +50,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Secret]]{
 			return op.NewPage(items, op.Cursor(ids[i-1])), nil
 		}
 		if matches {
-			items = append(items, s.Show(v))
+			items = append(items, s.showWithRotation(v))
 		}
 	}
 	return op.NewPage(items, ""), nil

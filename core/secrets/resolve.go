@@ -41,7 +41,7 @@ var Resolve = op.NewCommand(Ops, op.Spec[ResolveInput, Value]{
 	Undo:       op.Final("the value is known to the caller; revoke the reference and rotate the secret"),
 	Normalize:  (*ResolveInput).check,
 	Needs:      Needs,
-	Disclosure: disclosure(ActionResolve),
+	Disclosure: Disclosure(ActionResolve),
 	Prepare: func(_ op.Env, in *ResolveInput) (string, error) {
 		// Other texts leave no digest, because they may be values.
 		if token, ok := ParseToken(strings.TrimSpace(strings.TrimPrefix(in.Token, "\uFEFF"))); ok {
@@ -74,7 +74,7 @@ var Resolve = op.NewCommand(Ops, op.Spec[ResolveInput, Value]{
 	u := r.use(tx)
 	u.Uses, u.LastUsedAt = u.Uses+1, tx.Time()
 	uses.Put(tx.Tx, u)
-	return s.read(tx, ActionResolve, version, r.fact()), nil
+	return s.Read(tx, ActionResolve, version, r.fact()), nil
 })
 
 func (r *Ref) fact() fault.Member { return fault.Member{Name: "ref_id", Value: string(r.ID)} }

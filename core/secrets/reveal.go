@@ -20,15 +20,16 @@ type Value struct {
 	Stored   Stored `json:"stored,omitzero" op:"prepared" doc:"the value, encrypted"`
 }
 
-// read records that the caller reads a version, and returns it sealed.
-func (s *Row) read(tx *op.Tx, action string, v *Version, facts ...fault.Member) Value {
+// Read records that the caller reads a version, and returns it sealed.
+func (s *Row) Read(tx *op.Tx, action string, v *Version, facts ...fault.Member) Value {
 	s.AddReader(tx, v.Version)
 	tx.Record(s.Record(action, append(facts, v.Fact())...))
 	stored, _ := s.Stored(tx, v.Version) // without one, Open fails
 	return Value{SecretID: s.ID, Name: s.Name, Version: v.Version, Slot: s.SlotOf(v), Stored: stored}
 }
 
-func disclosure(action string) op.Disclosure[Value] {
+// Disclosure opens the result of Row.Read.
+func Disclosure(action string) op.Disclosure[Value] {
 	return op.Disclosure[Value]{
 		Open: func(env op.Env, out *Value) (err error) {
 			out.Value, err = out.Stored.Open(env)
@@ -60,7 +61,7 @@ var Reveal = op.NewCommand(Ops, op.Spec[RevealInput, Value]{
 	Result:     exampleRead,
 	Undo:       op.Final("the value is known to the caller; rotate the secret"),
 	Needs:      Needs,
-	Disclosure: disclosure(ActionRead),
+	Disclosure: Disclosure(ActionRead),
 }, func(tx *op.Tx, in RevealInput) (Value, error) {
 	v := tx.View()
 	s, ok := Find(tx, in.ID)
@@ -80,7 +81,7 @@ var Reveal = op.NewCommand(Ops, op.Spec[RevealInput, Value]{
 	if version.State == Compromised || version.State == Destroyed {
 		return Value{}, refuseReveal(refuseVersion(version))
 	}
-	return s.read(tx, ActionRead, version), nil
+	return s.Read(tx, ActionRead, version), nil
 })
 
 func (s *Row) checkReveal(v *op.View) *op.AccessDenied {

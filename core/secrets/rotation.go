@@ -4,7 +4,10 @@ import (
 	"strings"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/scheduling/job"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
 )
 
 // Rotation contains the settings for rotating a secret together with an external system.
@@ -42,4 +45,52 @@ func (s *Row) SlotOf(v *Version) string {
 		return s.Rotation.Slots[0]
 	}
 	return v.Slot
+}
+
+// DueAt returns the time from which the secret must be rotated; 0 if there is none.
+func (s *Row) DueAt(v state.View) state.Time {
+	days := s.MaxAgeDays(v)
+	if s.Rotation != nil {
+		days = stricter(days, s.Rotation.EveryDays)
+	}
+	if days == 0 || s.Archived {
+		return 0
+	}
+	return s.LastRotatedAt + state.Time(days)*day
+}
+
+// IsDue reports whether the secret must be rotated at a time.
+func (s *Row) IsDue(v state.View, at state.Time) bool {
+	due := s.DueAt(v)
+	return due != 0 && due <= at
+}
+
+// RotationStatus is the current or last rotation of a secret with an external system.
+type RotationStatus struct {
+	SecretID urn.ID `json:"secret_id" doc:"ID of the secret"`
+	State    string `json:"state" doc:"idle, running, or unknown if the external system may or may not have the candidate"`
+	JobID    urn.ID `json:"job_id,omitempty" doc:"the job of the rotation"`
+	Version  uint64 `json:"version,omitempty" doc:"number of the candidate"`
+	Slot     string `json:"slot,omitempty" doc:"the account of the external system that the rotation changes"`
+	Probe    bool   `json:"probe" doc:"whether the job first tries the candidate, because the previous outcome is unknown"`
+}
+
+// RotationDescriber returns the rotation of a secret in the newest state, or nil.
+type RotationDescriber func(v state.View, s *Row) *RotationStatus
+
+var describeRotation RotationDescriber
+
+// DescribeRotation sets the source of rotation_status. Call it only to initialize a package variable.
+func DescribeRotation(f RotationDescriber) RotationDescriber {
+	describeRotation = f
+	return f
+}
+
+// showWithRotation is Show for queries. Commands omit the rotation, which follows their change only after the handler.
+func (s *Row) showWithRotation(v *op.View) Secret {
+	shown := s.Show(v)
+	if describeRotation != nil && !v.Past() {
+		shown.RotationStatus = describeRotation(v.Now, s)
+	}
+	return shown
 }

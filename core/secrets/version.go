@@ -64,6 +64,9 @@ func (v *Version) setState(tx *op.Tx, to string) {
 	versions.Put(tx.Tx, v)
 }
 
+// Supersede keeps a candidate that will not be confirmed.
+func (v *Version) Supersede(tx *op.Tx) { v.setState(tx, Superseded) }
+
 // AddCandidate stores a value from Seal as the next version. The caller must Save the secret. It
 // returns the errors of keys.Envelope.Accept, which the handler must return unchanged.
 func (s *Row) AddCandidate(tx *op.Tx, sealed *Sealed, slot, reason string) (*Version, error) {

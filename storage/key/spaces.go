@@ -251,6 +251,9 @@ var (
 	NotificationPosition    = Declare(Space{ID: 0xE0AC, Layer: "notifications", Name: "notification_position", Volatile: true, Hot: true})
 	NotificationBuiltIn     = Declare(Space{ID: 0xE0F8, Layer: "notifications", Name: "notification_built_in", Volatile: true, Hot: true})
 
+	SecretRotation       = Declare(Space{ID: 0xE0F9, Layer: "secrets", Name: "secret_rotation", Volatile: true})
+	SecretRotationTotals = Declare(Space{ID: 0xE0FA, Layer: "secrets", Name: "secret_rotation_totals", Volatile: true, Hot: true})
+
 	// A node keeps these in its own index of the audit trail, not in the replicated state.
 	IndexMark    = Declare(Space{ID: 0xF0, Layer: "audit", Name: "index_mark", Volatile: true})
 	IndexPosting = Declare(Space{ID: 0xF1, Layer: "audit", Name: "index_posting"})

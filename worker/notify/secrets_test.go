@@ -1,0 +1,58 @@
+package notify
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/weir-store/weir/core/notifications"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/secrets"
+	"github.com/weir-store/weir/core/secrets/rotation"
+	"github.com/weir-store/weir/core/tenancy"
+)
+
+func TestManagersOfASecretAreNotified(t *testing.T) {
+	w := newWorld(t)
+	admin := w.person("admin")
+	w.join(admin.id, tenancy.Admin)
+	reading := func() (is bool) {
+		w.view(func(v *op.View) { _, is = notifications.PositionOf(v) })
+		return is
+	}
+	create := func(name string, r *secrets.Rotation) secrets.Input {
+		return secrets.Input{ID: must(w, w.alice, secrets.Create.Call, secrets.CreateInput{Name: name, Value: "v", ScopeID: w.scope, Rotation: r}).ID}
+	}
+	create("manual", &secrets.Rotation{EveryDays: 1})
+	db := create("db", &secrets.Rotation{Queue: "q"})
+	must(w, w.alice, secrets.Grant.Call, secrets.GrantInput{Input: db, HolderID: w.bob.id})
+	must(w, w.alice, rotation.Start.Call, db)
+
+	for i, c := range []struct {
+		title string
+		cause func()
+	}{
+		{"The rotation of a secret failed", func() {
+			must(w, w.alice, rotation.Fail.Call, rotation.FailInput{StepInput: rotation.StepInput{Input: db, Version: 2}, Outcome: rotation.Unknown})
+		}},
+		{"A secret must be rotated", func() {
+			w.Clock.Advance(25 * time.Hour)
+			w.RunDeadlines("")
+		}},
+		{"A secret is compromised", func() {
+			must(w, w.alice, secrets.Compromise.Call, secrets.CompromiseInput{Input: db, Version: 1, Reason: "logged"})
+		}},
+	} {
+		w.equal(reading(), false)
+		c.cause()
+		w.note(false)
+		w.equal(reading(), true)
+		w.process()
+		for _, manager := range []person{w.alice, admin} {
+			all := w.inbox(manager)
+			w.equal(len(all), i+1)
+			w.equal([]any{all[0].Title, all[0].Topic, strings.Contains(all[0].Body, string(all[0].TargetID))}, []any{c.title, "secrets", true})
+		}
+	}
+	w.equal([]any{reading(), len(w.inbox(w.bob))}, []any{false, 0})
+}
