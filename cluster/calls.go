@@ -84,6 +84,19 @@ func Ask(ctx context.Context, n *Node, m Member, question []byte) ([]byte, error
 	return n.client.Call(ctx, m.Server, methodAsk, question)
 }
 
+// Servers returns the server IDs of this node and of all members.
+func Servers(n *Node) (self string, members []string) {
+	for _, s := range n.group.Servers() {
+		members = append(members, string(s.ID))
+	}
+	return string(n.group.Self), members
+}
+
+// FetchKeyring returns the encoded keyring of another member.
+func FetchKeyring(ctx context.Context, n *Node, server string) ([]byte, error) {
+	return n.client.Call(ctx, server, bootstrap.MethodKeyring, nil)
+}
+
 // handlers returns the handlers of calls from other nodes.
 func (n *Node) handlers() map[string]forward.Handler {
 	handlers := map[string]forward.Handler{

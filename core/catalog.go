@@ -24,6 +24,7 @@ import (
 	"github.com/weir-store/weir/core/identity/relation"
 	"github.com/weir-store/weir/core/identity/role"
 	"github.com/weir-store/weir/core/identity/session"
+	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/notifications/email"
 	"github.com/weir-store/weir/core/notifications/rule"
 	"github.com/weir-store/weir/core/notifications/template"
@@ -50,6 +51,8 @@ import (
 func Sets() []*op.Set {
 	return []*op.Set{
 		system.Ops,
+		keys.Ops,
+		keys.Steps,
 		deadline.Ops,
 		outbox.Ops,
 		registry.Ops,

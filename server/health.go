@@ -9,7 +9,6 @@ import (
 	"github.com/weir-store/weir/cluster/health"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/system"
-	"github.com/weir-store/weir/server/keyring"
 )
 
 const (
@@ -25,14 +24,14 @@ const (
 type healthChecks struct {
 	nodeID  string
 	backend *backend
-	keys    *keyring.Store
+	keys    *epochKeys
 	// draining is true once the node is stopping and wants no more clients.
 	draining atomic.Bool
 	// started is true once the node has been ready.
 	started atomic.Bool
 }
 
-func newHealthChecks(nodeID string, b *backend, keys *keyring.Store) *healthChecks {
+func newHealthChecks(nodeID string, b *backend, keys *epochKeys) *healthChecks {
 	return &healthChecks{nodeID: nodeID, backend: b, keys: keys}
 }
 
@@ -64,7 +63,7 @@ func (h *healthChecks) check(ctx context.Context, _ any) (any, error) {
 	})
 	run("caught-up", true, h.backend.cluster.Ready)
 	run("state", true, h.backend.gateway.Founded)
-	run("keyring", true, h.keys.Check)
+	run("keyring", true, h.keys.check)
 	raised := h.backend.cluster.Health().Reasons()
 	for _, code := range health.Codes() {
 		run(string(code), false, func() error {
@@ -97,8 +96,13 @@ func (h *healthChecks) accepting() error {
 
 // ready returns the reason why the node can't answer now; nil if it can.
 func (h *healthChecks) ready() error {
-	for _, check := range []func() error{h.accepting, h.live, h.backend.cluster.Ready, h.backend.gateway.Founded} {
+	for _, check := range []func() error{h.accepting, h.live, h.backend.cluster.Ready, h.backend.gateway.Founded, h.keys.check} {
 		if err := check(); err != nil {
+			return err
+		}
+	}
+	if !h.started.Load() { // a node that serves stays ready while the feature level is raised
+		if err := h.keys.checkFirst(); err != nil {
 			return err
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/weir-store/weir/cluster/health"
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/identity/impersonation"
+	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/outbox"
 	"github.com/weir-store/weir/core/secrets/rotation"
 	"github.com/weir-store/weir/core/state"
@@ -101,6 +102,7 @@ type reading struct {
 	outbox               []*outbox.Totals
 	checkpointValid      bool
 	rotations            rotation.Totals
+	epoch                uint64
 	impersonations       struct{ active, most, reads, writes uint64 }
 }
 
@@ -115,6 +117,7 @@ func (c *collector) read() (*reading, error) {
 	return r, c.backend.gateway.Look(func(v state.View) error {
 		r.opened, r.closed, r.free = c.backend.gateway.OpenStates() // including this one
 		r.checkpointValid, r.rotations = audit.CheckpointValid(v), rotation.TotalsOf(v)
+		r.epoch = keys.Load(v).Current.Number
 		for _, p := range outbox.Policies() {
 			r.outbox = append(r.outbox, outbox.TotalsOf(v, p.Kind))
 		}
@@ -217,6 +220,8 @@ var metricList = []metric{
 	poolMetric("db_pool_available", "States of the store that more requests may open.", prometheus.GaugeValue, func(r *reading) uint64 { return r.free }),
 	poolMetric("db_pool_checkedout_total", "States of the store that requests opened.", prometheus.CounterValue, func(r *reading) uint64 { return r.opened }),
 	poolMetric("db_pool_checkedin_total", "States of the store that requests closed.", prometheus.CounterValue, func(r *reading) uint64 { return r.closed }),
+
+	gauge("keyring_epoch", "The current epoch of the keyring; 0 before the first.", func(r *reading) float64 { return float64(r.epoch) }),
 
 	gauge("badger_tables", "Tables of the storage engine on disk.", func(r *reading) float64 { return float64(r.size.Tables) }),
 	gauge("badger_size_bytes", "Size of the tables on disk, in bytes.", func(r *reading) float64 { return float64(r.size.Bytes) }),

@@ -49,6 +49,7 @@ type Node struct {
 	credentials *credentials
 	store       *store
 	keys        *keyring.Store
+	epochs      *epochKeys
 	index       *trailIndex
 	leader      *leaderTasks
 	backups     *backups
@@ -102,6 +103,7 @@ func Open(config Config) (_ *Node, err error) {
 	if n.keys, err = openKeyring(c); err != nil {
 		return nil, err
 	}
+	n.epochs = newEpochKeys(n.backend, n.keys)
 	raft, err := n.openCluster()
 	if err != nil {
 		return nil, err
@@ -119,7 +121,7 @@ func Open(config Config) (_ *Node, err error) {
 		nodeID: c.NodeID, file: filepath.Join(c.Data, backupFile), engine: n.store.engine, keys: n.keys,
 		sign: n.leader.signer.Sign, clock: raft.Now, log: c.Log,
 	})
-	n.health = newHealthChecks(c.NodeID, n.backend, n.keys)
+	n.health = newHealthChecks(c.NodeID, n.backend, n.epochs)
 	if err := n.openGateway(); err != nil {
 		return nil, err
 	}
@@ -178,6 +180,7 @@ func (n *Node) openCluster() (*cluster.Node, error) {
 		Door:     n.admission.callbacks(),
 		Lead: func(ctx context.Context) {
 			if n.backend.wait(ctx) == nil {
+				n.epochs.await(ctx)
 				n.backend.tasks.Run(ctx)
 			}
 		},
@@ -222,6 +225,7 @@ func (n *Node) openGateway() error {
 		ExternalActions: members.actions(),
 		Services:        c.People.services(oidc.New(n.outbound.clients, c.Log), n.outbound.clients, n.keys, n.federation),
 		Meter:           n.limits.meter,
+		Members:         n.epochs.members,
 		LeadingTerm:     func() uint64 { return cluster.LeadingTerm(b.cluster) },
 		// The clock of the cluster is right even if that of this machine is not.
 		Clock: b.cluster.Now, Random: rand.Reader, Logger: c.Log,
@@ -230,7 +234,7 @@ func (n *Node) openGateway() error {
 		return fmt.Errorf("%w: %w", ErrIncomplete, err)
 	}
 	sender := n.federation.open(g, connector.NewKeys(n.keys), n.outbound.clients)
-	b.open(g, runner.New(g, c.Log, append(n.leader.tasks(g, n.catalog), sender)...))
+	b.open(g, runner.New(g, c.Log, append(n.leader.tasks(g, n.catalog), n.epochs.open(g, c.Log), sender)...))
 	return nil
 }
 
@@ -260,6 +264,7 @@ func (n *Node) startBackground() {
 	ctx, n.stop = context.WithCancel(context.Background())
 	n.background.Go(func() { n.credentials.watch(ctx, n.backend.cluster) })
 	n.background.Go(func() { n.index.Run(ctx, n.backend.gateway.WaitChange) })
+	n.background.Go(func() { n.epochs.member.Run(ctx) })
 	n.background.Go(func() { n.federation.run(ctx, n.fail) })
 	n.background.Go(func() { n.series.recorder.Run(ctx) })
 	if n.config.GossipListen != "" {

@@ -32,6 +32,8 @@ type Restoration struct {
 	Data, NodeID string
 	// Keyring is the encoded keyring of the cluster; a new one is generated if it is nil.
 	Keyring []byte
+	// WithoutEpochKeys accepts a keyring that lacks epoch keys of the backup. Its sealed content is lost then.
+	WithoutEpochKeys bool
 	// RevokeAll revokes all API keys and passwords in the backup. The token of a new
 	// administrator key is written to a file; see Restored.RootKey.
 	RevokeAll bool
@@ -85,6 +87,10 @@ func (r *Restoration) Run(ctx context.Context) (*Restored, error) {
 	} else if err := r.checkKeyring(ring); err != nil {
 		return nil, err
 	}
+	file, err := keyring.ParseFile(ring)
+	if err != nil {
+		return nil, err
+	}
 	heir, err := datadir.BeginRestore(r.Data, r.NodeID)
 	if err != nil {
 		return nil, err
@@ -93,7 +99,7 @@ func (r *Restoration) Run(ctx context.Context) (*Restored, error) {
 	if err != nil {
 		return nil, err
 	}
-	out, term, err := r.begin(u, heir)
+	out, term, err := r.begin(u, heir, file.Plain())
 	if err := errors.Join(err, u.Close()); err != nil {
 		return nil, err
 	}
@@ -130,7 +136,7 @@ func (r *Restoration) checkKeyring(encoded []byte) error {
 // begin applies the first entries of the new incarnation as a Raft log would: its
 // configuration, and the origin of its state. They have a new term, so that no entry of the
 // old log can be taken for one of the new log.
-func (r *Restoration) begin(u *Unpacked, heir *datadir.Restore) (*Restored, uint64, error) {
+func (r *Restoration) begin(u *Unpacked, heir *datadir.Restore, ring *keyring.Keyring) (*Restored, uint64, error) {
 	m := u.Manifest
 	catalog := op.NewCatalog(core.Sets()...)
 	machine, err := fsm.New(u.engine, catalog, access.Authorizer{})
@@ -150,6 +156,9 @@ func (r *Restoration) begin(u *Unpacked, heir *datadir.Restore) (*Restored, uint
 	out := &Restored{
 		Backup: m.ID, BackupRevision: m.Revision, Data: r.Data, NodeID: r.NodeID, ClusterID: m.ClusterID, Incarnation: m.Incarnation + 1,
 		Origin: began.Origin, OldOrigin: began.OldOrigin, LastCheckpoint: began.LastCheckpoint,
+	}
+	if err := restoreEpochs(u.engine, log, ring, r.Keyring == nil || r.WithoutEpochKeys); err != nil {
+		return nil, 0, err
 	}
 	if r.RevokeAll {
 		if err := out.revokeAll(log); err != nil {

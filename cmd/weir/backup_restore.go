@@ -46,6 +46,7 @@ func newBackupRestore(target *remote.Target) *cobra.Command {
 	f.Uint64Var(&revision, "revision", 0, "restore the newest backup up to this revision")
 	f.StringVar(&keyring, "keyring", "", "copy of the cluster's keyring (DATA/keyring of any node of the old cluster)")
 	f.BoolVar(&without, "new-keyring", false, "create a new keyring because the old one is lost; sealed identifiers and invitations no longer match then")
+	f.BoolVar(&r.WithoutEpochKeys, "without-epoch-keys", false, "accept a keyring that lacks the epoch keys of the backup; secrets and other sealed content are lost then")
 	f.BoolVar(&r.RevokeAll, "revoke-all", false, "revoke all API keys and passwords in the backup, and write a new administrator key to DATA/root.key")
 	place.register(c)
 	c.RunE = func(c *cobra.Command, args []string) error {
@@ -75,6 +76,9 @@ func newBackupRestore(target *remote.Target) *cobra.Command {
 		switch {
 		case errors.Is(err, server.ErrKeyring):
 			return &failure.UsageError{Key: "--keyring", Problem: err.Error(), Fix: "use the right copy, or --new-keyring if it is lost"}
+		case errors.Is(err, server.ErrEpochKeys):
+			return fmt.Errorf("%w; empty the directory, and restore with the copy of the keyring from the time of the backup, "+
+				"or with --without-epoch-keys to give up that content", err)
 		case errors.Is(err, datadir.ErrOccupied):
 			return &failure.UsageError{Key: "--data", Problem: err.Error(), Fix: "name another directory"}
 		case err != nil:

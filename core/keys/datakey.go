@@ -90,6 +90,9 @@ func Find(v state.View, id string) (*DataKey, bool) {
 // InSlot returns the data key for new writes to a slot. It skips keys whose epoch was lost.
 func InSlot(v state.View, s Slot) (found *DataKey, ok bool) {
 	epochs := Load(v)
+	if epochs.Current.Number == 0 {
+		return nil, false
+	}
 	bySlot.Scan(v, state.Range{Prefix: s.key()}).Each(func(k *DataKey) bool {
 		if epochs.InUse(k.Epoch) {
 			found = k

@@ -1,6 +1,8 @@
 package keys
 
 import (
+	"slices"
+
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/storage/key"
@@ -50,4 +52,26 @@ func (e *Epochs) put(tx *op.Tx) { epochs.Put(tx.Tx, e) }
 // InUse reports whether the data keys of an epoch can be opened.
 func (e *Epochs) InUse(number uint64) bool {
 	return number != 0 && (number == e.Current.Number || number == e.Previous.Number)
+}
+
+// Used returns the epochs whose keys wrap data keys, the older one first.
+func (e *Epochs) Used() []Epoch {
+	return slices.DeleteFunc([]Epoch{e.Previous, e.Current}, func(x Epoch) bool { return x.Number == 0 })
+}
+
+// NeedsEpoch reports whether the leader has to announce and activate an epoch, from the feature level Since on.
+func (e *Epochs) NeedsEpoch() bool { return e.Requested || e.Current.Number == 0 }
+
+// Retired reports whether members must delete the key of an epoch. That never changes back, so a node
+// that is behind deletes no key that it needs later.
+func (e *Epochs) Retired(number uint64) bool {
+	return number <= e.Last && number != e.Next.Number && !e.InUse(number)
+}
+
+// Needed returns the epochs whose keys every member must store.
+func (e *Epochs) Needed() []Epoch {
+	if e.Next.Number == 0 {
+		return e.Used()
+	}
+	return append(e.Used(), e.Next)
 }

@@ -36,22 +36,34 @@ var copies = state.NewTable(state.Spec[Copy]{
 	Key:   func(c *Copy) key.Key { return state.Key(key.KeyringCopy, nodeOf(c.ServerID)) },
 })
 
-// CopyOf returns the last report of a server. Without one it returns an empty copy and false.
-func CopyOf(v state.View, server string) (*Copy, bool) {
+// CopyOf returns the last report of a server, or an empty one.
+func CopyOf(v state.View, server string) *Copy {
 	if c, ok := copies.Get(v, state.Key(key.KeyringCopy, nodeOf(server))); ok && c.ServerID == server {
-		return c, true
+		return c
 	}
-	return &Copy{ServerID: server}, false
+	return &Copy{ServerID: server}
 }
 
 // WithoutKMS returns the IDs of the nodes among members that have not reported a working wrapper of a
 // key management system. Members come from Service.Members, so only Prepare and queries can call it.
 func WithoutKMS(v state.View, members []string) (nodes []string) {
 	for _, server := range members {
-		c, _ := CopyOf(v, server)
-		if !slices.ContainsFunc(c.Wrappers, func(w Wrapper) bool { return w.KMS && !w.Outdated }) {
+		if !slices.ContainsFunc(CopyOf(v, server).Wrappers, func(w Wrapper) bool { return w.KMS && !w.Outdated }) {
 			nodes = append(nodes, nodeOf(server))
 		}
 	}
 	return nodes
+}
+
+// Holds reports whether the member has stored the key of an epoch.
+func (c *Copy) Holds(e Epoch) bool { return slices.Contains(c.Epochs, e) }
+
+// Equal reports whether two reports are the same.
+func (c *Copy) Equal(other *Copy) bool {
+	return c.ServerID == other.ServerID && c.Fingerprint == other.Fingerprint && slices.Equal(c.Epochs, other.Epochs) && slices.Equal(c.Wrappers, other.Wrappers)
+}
+
+// Holders returns the members that have reported the key of an epoch.
+func Holders(v state.View, members []string, e Epoch) []string {
+	return slices.DeleteFunc(slices.Clone(members), func(server string) bool { return !CopyOf(v, server).Holds(e) })
 }

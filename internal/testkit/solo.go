@@ -30,6 +30,7 @@ import (
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/identity/mail"
 	"github.com/weir-store/weir/core/identity/mfa"
+	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/notifications"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/outbox"
@@ -144,9 +145,9 @@ func raise(tb testing.TB, engine storage.Engine, more ...*op.Set) *Solo {
 	s.Replica = replica.New(machine, engine)
 	s.Index = auditindex.New(engine, memdb.New(), slog.New(slog.DiscardHandler))
 	s.Config = gateway.Config{
-		Catalog: s.Catalog, Authorizer: access.Authorizer{}, Engine: engine, Log: s, Keys: keys{}, AuditIndex: s.Index,
+		Catalog: s.Catalog, Authorizer: access.Authorizer{}, Engine: engine, Log: s, Keys: Keyring{}, AuditIndex: s.Index,
 		Clock: s.Clock.Now, Random: NewRandom(2), ReadDelay: neverFlush, Logger: slog.New(slog.DiscardHandler),
-		Services: services(tb),
+		Services: services(tb), Members: func() []string { return []string{Server} },
 	}
 	s.Gateway = gateway.New(s.Config)
 	if err := s.MissingService(); err != nil {
@@ -288,6 +289,9 @@ func (s *Solo) found(clusterID string, level uint64) {
 	s.System(apikey.Found.Operation, apikey.FoundInput{
 		ClusterID: clusterID, Level: level, KeyID: rootToken.KeyID, Digest: hex.EncodeToString(digest[:]),
 	})
+	if level >= keys.Since {
+		FirstEpoch(s)
+	}
 }
 
 // System runs a command as the cluster itself.
@@ -467,14 +471,6 @@ func (r *Random) Read(b []byte) (int, error) {
 		copy(b[n:], r.state[:])
 	}
 	return len(b), nil
-}
-
-type keys struct{}
-
-// Derive returns a key for a label.
-func (keys) Derive(label string) ([]byte, error) {
-	sum := sha256.Sum256([]byte(label))
-	return sum[:], nil
 }
 
 // Length returns the number of log entries.

@@ -27,11 +27,13 @@ import (
 	"github.com/weir-store/weir/cluster"
 	"github.com/weir-store/weir/core/auth"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/secrets/fingerprint"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/server/ratelimit"
+	"github.com/weir-store/weir/server/seal"
 	"github.com/weir-store/weir/server/secretscan"
 	"github.com/weir-store/weir/storage"
 )
@@ -49,9 +51,11 @@ type Log interface {
 	WaitRevision(ctx context.Context, revision uint64) error
 }
 
-// Keys derives keys from the cluster's keyring, one for each label.
+// Keys is the keyring of the cluster.
 type Keys interface {
+	// Derive returns the key for a label, from the permanent secret.
 	Derive(label string) ([]byte, error)
+	seal.Keyring
 }
 
 // Local answers an operation about this node or its cluster.
@@ -116,10 +120,12 @@ type Config struct {
 	// ExternalActions has the effects of some commands outside of the state, by name.
 	ExternalActions map[string]ExternalAction
 	// Services are the services of the node that operations use. The gateway adds
-	// auth.GuessLimit and fingerprint.Hasher.
+	// keys.Service and auth.GuessLimit and fingerprint.Hasher.
 	Services op.Services
 	// LeadingTerm returns the term in which this node leads, or 0. It is nil for a store without other nodes.
 	LeadingTerm func() uint64
+	// Members returns the server IDs of the members. It is nil for a store without other nodes.
+	Members func() []string
 	// Clock is the cluster's clock; Random is the source of secrets.
 	Clock  func() time.Time
 	Random io.Reader
@@ -165,7 +171,10 @@ func New(c Config) *Gateway {
 		services = op.Services{}
 	}
 	c.Services = services
-	g := &Gateway{config: c, sealer: newSealer(c.Random, c.Keys)}
+	g := &Gateway{config: c}
+	dataKeys := seal.New(seal.Config{Keyring: c.Keys, Look: g.Look, Confirm: c.Log.Confirm, WaitChange: g.WaitChange, Members: c.Members, Random: c.Random})
+	op.Provide[keys.Service](services, dataKeys)
+	g.sealer = newSealer(c.Random, c.Keys, dataKeys)
 	g.states = newStateReader(c.Engine, c.Clock, c.Catalog, c.Authorizer)
 	available := newAvailability(c.Log, g.states)
 	g.lease = newLease(c.Log, c.LeadingTerm)
@@ -264,15 +273,26 @@ func (g *Gateway) runCommand(ctx context.Context, call *op.Call) (*op.Reply, err
 	if err != nil {
 		return nil, err
 	}
-	c, err := g.validator.command(ctx, call, caller)
-	if err != nil {
-		return nil, g.wrongSecrets.charge(err, call.Address)
+	for attempt := 1; ; attempt++ {
+		c, err := g.validator.command(ctx, call, caller)
+		if err != nil {
+			return nil, g.wrongSecrets.charge(err, call.Address)
+		}
+		if c.ops[0].Waiting != nil && !c.entry.Batch {
+			return g.LongPolls.run(ctx, call, caller, c)
+		}
+		reply, err := g.commit(ctx, call, caller, c)
+		if !keys.IsOutdated(err) || attempt == maxAttempts {
+			return reply, err
+		}
+		if err := g.config.Log.Confirm(ctx); err != nil {
+			return nil, err
+		}
 	}
-	if c.ops[0].Waiting != nil && !c.entry.Batch {
-		return g.LongPolls.run(ctx, call, caller, c)
-	}
-	return g.commit(ctx, call, caller, c)
 }
+
+// maxAttempts bounds how often a command is prepared, if another node stored a data key first.
+const maxAttempts = 8
 
 // commit takes a validated command through the remaining stages.
 func (g *Gateway) commit(ctx context.Context, call *op.Call, caller op.Caller, c *command) (*op.Reply, error) {

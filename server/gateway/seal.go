@@ -1,6 +1,8 @@
 package gateway
 
 import (
+	"cmp"
+	"context"
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/base64"
@@ -13,15 +15,15 @@ import (
 	"github.com/weir-store/weir/core/op"
 )
 
-// A sealed text is the number of the key, a dot, and base64url of
-// salt ‖ AES-256-GCM. Each text has a key of its own, derived from the salt. The
+// A sealed text is the name of a key, a dot, and base64url of salt ‖ AES-256-GCM. The name is
+// the ID of a data key, or permanentKey for texts from before the first epoch. Each text has a key of its own, derived from the salt. The
 // ciphertext is bound to its purpose, so it can't be moved to another field.
 const (
-	sealKey = "1"
-	sealFor = "weir/seal/" + sealKey
-	// The digests of identifiers have keys that rotate with the sealing key.
-	exactFor = "weir/identifier-exact/" + sealKey
-	loginFor = "weir/identifier-login/" + sealKey
+	permanentKey = "1"
+	sealFor      = "weir/seal/1"
+	// The keys of digests are derived from the permanent secret, so a rotation does not change them.
+	exactFor = "weir/identifier-exact/1"
+	loginFor = "weir/identifier-login/1"
 	// identifierText and secretText are the purposes: identifiers and payloads, which some replies
 	// show, and texts that no reply shows.
 	identifierText = "identifier/text"
@@ -33,9 +35,27 @@ const (
 type sealer struct {
 	random io.Reader
 	keys   Keys
+	data   textKeys
 }
 
-func newSealer(random io.Reader, keys Keys) sealer { return sealer{random: random, keys: keys} }
+// textKeys are the data keys of sealed texts; see seal.DataKeys.
+type textKeys interface {
+	SharedID() (string, error)
+	TextKey(ctx context.Context, id string) ([]byte, error)
+}
+
+func newSealer(random io.Reader, keys Keys, data textKeys) sealer {
+	return sealer{random: random, keys: keys, data: data}
+}
+
+// key returns the key with a name. It waits for the log only if this node has not applied the entry
+// of a data key yet, and the log limits that time.
+func (s sealer) key(name string) ([]byte, error) {
+	if name == permanentKey {
+		return s.keys.Derive(sealFor)
+	}
+	return s.data.TextKey(context.Background(), name)
+}
 
 // Random implements op.Env. It panics without a source of randomness, because the node
 // must not go on then.
@@ -90,9 +110,14 @@ func keyed(keys Keys, label, text string) (op.Digest, error) {
 }
 
 func (s sealer) seal(purpose, text string) (op.Sealed, error) {
-	k, err := s.keys.Derive(sealFor)
+	name, err := s.data.SharedID()
 	if err != nil {
-		return "", fmt.Errorf("gateway: derive the sealing key: %w", err)
+		return "", err
+	}
+	name = cmp.Or(name, permanentKey)
+	k, err := s.key(name)
+	if err != nil {
+		return "", fmt.Errorf("gateway: get the sealing key: %w", err)
 	}
 	salt := s.Random(saltSize)
 	aead, err := aeadFor(string(k), salt)
@@ -100,7 +125,7 @@ func (s sealer) seal(purpose, text string) (op.Sealed, error) {
 		return "", err
 	}
 	sealed := aead.Seal(salt, make([]byte, aead.NonceSize()), []byte(text), binding(purpose, salt))
-	return op.Sealed(sealKey + "." + base64.RawURLEncoding.EncodeToString(sealed)), nil
+	return op.Sealed(name + "." + base64.RawURLEncoding.EncodeToString(sealed)), nil
 }
 
 func binding(purpose string, salt []byte) []byte {
@@ -114,12 +139,12 @@ func (s sealer) unseal(sealed op.Sealed) (text string, ok bool) {
 }
 
 func (s sealer) open(purpose string, sealed op.Sealed) (text string, ok bool) {
-	number, encoded, _ := strings.Cut(string(sealed), ".")
+	name, encoded, _ := strings.Cut(string(sealed), ".")
 	b, err := base64.RawURLEncoding.DecodeString(encoded)
-	if err != nil || number != sealKey || len(b) < saltSize {
+	if err != nil || len(b) < saltSize {
 		return "", false
 	}
-	k, err := s.keys.Derive(sealFor)
+	k, err := s.key(name)
 	if err != nil {
 		return "", false
 	}

@@ -2,6 +2,7 @@ package gateway
 
 import (
 	"bytes"
+	"context"
 	"crypto/sha256"
 	"encoding/base64"
 	"errors"
@@ -23,8 +24,19 @@ func (r ring) Derive(label string) ([]byte, error) {
 	return sum[:], nil
 }
 
+func (ring) EpochKey(uint64) ([]byte, bool) { return nil, false }
+
+// noDataKeys is a cluster before its first epoch.
+type noDataKeys struct{}
+
+func (noDataKeys) SharedID() (string, error) { return "", nil }
+
+func (noDataKeys) TextKey(context.Context, string) ([]byte, error) {
+	return nil, errors.New("no data key")
+}
+
 func seals(keys ring) sealer {
-	return sealer{strings.NewReader(strings.Repeat("0123456789abcdefg", 1000)), keys}
+	return newSealer(strings.NewReader(strings.Repeat("0123456789abcdefg", 1000)), keys, noDataKeys{})
 }
 
 // Two spellings of an identifier may find the same account.

@@ -145,6 +145,15 @@ func (s *Store) Derive(label string) ([]byte, error) {
 	return ring.Derive(label)
 }
 
+// EpochKey is Keyring.EpochKey of the current keyring.
+func (s *Store) EpochKey(epoch uint64) ([]byte, bool) {
+	ring, err := s.Keyring()
+	if err != nil {
+		return nil, false
+	}
+	return ring.EpochKey(epoch)
+}
+
 // Seed is Keyring.LogSeed of the current keyring.
 func (s *Store) Seed(label string) ([32]byte, error) {
 	ring, err := s.Keyring()

@@ -2,6 +2,7 @@ package database
 
 import (
 	"context"
+	"fmt"
 	"strconv"
 	"strings"
 
@@ -12,6 +13,7 @@ import (
 	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/cmd/weir/verbs"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/system"
 )
@@ -195,9 +197,32 @@ func newMigrate(target *remote.Target) *cobra.Command {
 			}
 			done.Level = raised.Level
 		}
-		return show(c, target, done)
+		if err := show(c, target, done); err != nil || done.Before >= keys.Since || done.Level < keys.Since {
+			return err
+		}
+		return reportKeyring(c, target, runner)
 	}
 	return c
+}
+
+// reportKeyring waits until every node has the first epoch key, and tells the operator to copy the keyring again.
+func reportKeyring(c *cobra.Command, target *remote.Target, runner op.Runner) error {
+	ctx, cancel := target.Context(c.Context())
+	defer cancel()
+	err := await(ctx, func(ctx context.Context) error {
+		s, err := keys.Status.Call(ctx, runner, op.Nothing{})
+		if err == nil && (s.Epoch == 0 || len(s.WaitingFor) > 0) {
+			return fault.New(fault.KeyringUnavailable, "not every node has the first epoch key yet")
+		}
+		return err
+	})
+	when := "now"
+	if err != nil { // the level is raised all the same
+		when = "when weir keyring status shows the state idle"
+	}
+	_, err = fmt.Fprintf(c.ErrOrStderr(), "The keyring gets its first epoch key with this level. Replace your copies of DATA/keyring %s:\n"+
+		"older copies cannot open secrets and other sealed content in new backups.\n", when)
+	return err
 }
 
 func newRollback(target *remote.Target) *cobra.Command {

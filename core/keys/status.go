@@ -1,0 +1,136 @@
+package keys
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
+)
+
+// The states of the keyring of a cluster.
+const (
+	Unconverted  = "unconverted"
+	Idle         = "idle"
+	Distributing = "distributing"
+	Rewrapping   = "rewrapping"
+	Retiring     = "retiring"
+)
+
+// KeyringStatus describes the keyring of the cluster.
+type KeyringStatus struct {
+	State       string           `json:"state" op:"enum=unconverted|idle|distributing|rewrapping|retiring" doc:"unconverted below feature level 10; a rotation passes distributing, rewrapping and retiring, and ends with idle"`
+	Epoch       uint64           `json:"epoch" doc:"the current epoch; 0 before the first"`
+	ActivatedAt state.Time       `json:"activated_at,omitzero" doc:"when the current epoch was activated"`
+	Fingerprint string           `json:"fingerprint,omitempty" doc:"the fingerprint that a copy of the keyring must have; it changes during a rotation"`
+	Progress    RotationProgress `json:"progress" doc:"the data keys that the current epoch key wraps"`
+	WaitingFor  []string         `json:"waiting_for" doc:"nodes that have yet to store a new key or delete an old one"`
+	Epochs      []EpochStatus    `json:"epochs" doc:"the epochs that are in use, or whose key a member still has"`
+	Members     []MemberKeyring  `json:"members" doc:"the keyring of each member, as it last reported it"`
+	Wrappers    []MemberWrapper  `json:"wrappers" doc:"the wrappers of each member"`
+}
+
+// RotationProgress counts data keys.
+type RotationProgress struct {
+	DataKeys  uint64 `json:"data_keys" doc:"all data keys"`
+	Rewrapped uint64 `json:"rewrapped" doc:"those under the current epoch key"`
+}
+
+// EpochStatus describes one epoch.
+type EpochStatus struct {
+	Epoch   uint64   `json:"epoch" doc:"the number"`
+	State   string   `json:"state" op:"enum=next|current|previous|retired" doc:"previous still wraps data keys; retired is to be deleted"`
+	Members []string `json:"members" doc:"the nodes that have its key"`
+}
+
+// MemberKeyring describes the keyring of one member.
+type MemberKeyring struct {
+	NodeID      string `json:"node_id" doc:"the node"`
+	Fingerprint string `json:"fingerprint,omitempty" doc:"the fingerprint of its keyring; absent until it has reported"`
+	Outdated    bool   `json:"outdated" doc:"whether it lacks a key, or has a retired one"`
+}
+
+// MemberWrapper is a wrapper of one member.
+type MemberWrapper struct {
+	NodeID string `json:"node_id" doc:"the node"`
+	Wrapper
+}
+
+// Status shows the epochs and the keyrings of the members.
+var Status = op.NewQuery(Ops, op.Spec[op.Nothing, KeyringStatus]{
+	Name:    "status",
+	Summary: "Show the epochs of the keyring, the members that have their keys, and the progress of a rotation.",
+	Route:   "GET /v1/cluster/keys",
+	Access:  op.Holding[op.Nothing]("read", op.ReadOps, op.Administer),
+	Needs:   []op.Service{op.ServiceOf[Service]()},
+	Result: KeyringStatus{
+		State: Idle, Epoch: 2, Fingerprint: "9f86d081884c7d659a2feaa0c55ad015", Progress: RotationProgress{DataKeys: 12, Rewrapped: 12}, WaitingFor: []string{},
+		Epochs:   []EpochStatus{{Epoch: 2, State: "current", Members: []string{"n1"}}},
+		Members:  []MemberKeyring{{NodeID: "n1", Fingerprint: "9f86d081884c7d659a2feaa0c55ad015"}},
+		Wrappers: []MemberWrapper{{NodeID: "n1", Wrapper: Wrapper{Name: "transit:https://bao.example:8200/v1/transit/weir", KMS: true}}},
+	},
+}, func(v *op.View, _ op.Nothing) (KeyringStatus, error) {
+	return Describe(v.Now, op.UseIn[Service](v).Members()), nil
+})
+
+// Describe returns the status of the keyring of a cluster with these members.
+func Describe(v state.View, members []string) KeyringStatus {
+	e := Load(v)
+	out := KeyringStatus{
+		Epoch: e.Current.Number, ActivatedAt: e.ActivatedAt, Progress: RotationProgress{DataKeys: e.DataKeys, Rewrapped: e.DataKeys - e.Remaining},
+		WaitingFor: []string{}, Epochs: []EpochStatus{}, Members: []MemberKeyring{}, Wrappers: []MemberWrapper{},
+	}
+	needed, holders, retiring := e.Needed(), map[uint64][]string{}, false
+	for _, x := range needed {
+		holders[x.Number] = []string{}
+	}
+	for _, server := range slices.Sorted(slices.Values(members)) {
+		c := CopyOf(v, server)
+		m := MemberKeyring{NodeID: nodeOf(server), Fingerprint: c.Fingerprint, Outdated: slices.ContainsFunc(needed, func(x Epoch) bool { return !c.Holds(x) })}
+		for _, x := range c.Epochs {
+			retired := e.Retired(x.Number)
+			if retired || slices.Contains(needed, x) {
+				holders[x.Number] = append(holders[x.Number], m.NodeID)
+			}
+			m.Outdated, retiring = m.Outdated || retired, retiring || retired
+		}
+		if m.Outdated {
+			out.WaitingFor = append(out.WaitingFor, m.NodeID)
+		} else if out.Fingerprint == "" {
+			out.Fingerprint = c.Fingerprint
+		}
+		for _, w := range c.Wrappers {
+			out.Wrappers = append(out.Wrappers, MemberWrapper{m.NodeID, w})
+		}
+		out.Members = append(out.Members, m)
+	}
+	for _, number := range slices.Sorted(maps.Keys(holders)) {
+		out.Epochs = append(out.Epochs, EpochStatus{Epoch: number, State: e.stateOf(number), Members: holders[number]})
+	}
+	switch {
+	case system.LevelOf(v) < Since:
+		out.State = Unconverted
+	case e.NeedsEpoch():
+		out.State = Distributing
+	case e.Previous.Number != 0:
+		out.State = Rewrapping
+	case retiring:
+		out.State = Retiring
+	default:
+		out.State = Idle
+	}
+	return out
+}
+
+func (e *Epochs) stateOf(number uint64) string {
+	switch number {
+	case e.Next.Number:
+		return "next"
+	case e.Current.Number:
+		return "current"
+	case e.Previous.Number:
+		return "previous"
+	}
+	return "retired"
+}

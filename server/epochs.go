@@ -1,0 +1,98 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"time"
+
+	"github.com/weir-store/weir/cluster"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/keys"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/server/keyring"
+	"github.com/weir-store/weir/server/seal"
+	"github.com/weir-store/weir/storage"
+	keytasks "github.com/weir-store/weir/worker/keys"
+	"github.com/weir-store/weir/worker/runner"
+)
+
+// epochKeys connects the keyring of this node with the epochs in the state. It implements keytasks.Cluster.
+type epochKeys struct {
+	backend *backend
+	ring    *keyring.Store
+	member  *keytasks.Member // set by open
+}
+
+func newEpochKeys(b *backend, ring *keyring.Store) *epochKeys {
+	return &epochKeys{backend: b, ring: ring}
+}
+
+// open returns the task of the leader. It is called once, when the gateway exists.
+func (e *epochKeys) open(store runner.Store, log *slog.Logger) runner.Task {
+	e.member = keytasks.NewMember(keytasks.Config{Store: store, Keyring: e.ring, Cluster: e, Log: log})
+	return keytasks.NewRotator(e.member).Task()
+}
+
+// Servers implements keytasks.Cluster.
+func (e *epochKeys) Servers() (self string, members []string) {
+	return cluster.Servers(e.backend.cluster)
+}
+
+// Fetch implements keytasks.Cluster.
+func (e *epochKeys) Fetch(ctx context.Context, server string) ([]byte, error) {
+	return cluster.FetchKeyring(ctx, e.backend.cluster, server)
+}
+
+func (e *epochKeys) members() []string {
+	_, members := e.Servers()
+	return members
+}
+
+// check returns the fault keyring-unavailable unless the keyring fits the state.
+func (e *epochKeys) check() error { return e.member.Check() }
+
+// checkFirst returns a fault while the cluster waits for its first epoch. Until then it cannot store
+// secrets, and a copy of the keyring would not open later backups.
+func (e *epochKeys) checkFirst() error {
+	return e.backend.gateway.Look(func(v state.View) error {
+		if system.LevelOf(v) >= keys.Since && keys.Load(v).Current.Number == 0 {
+			return fault.New(fault.KeyringUnavailable, "the leader has not activated the first epoch of the keyring yet")
+		}
+		return nil
+	})
+}
+
+// await returns when the keyring fits the state, or the context ends. Without the keys, the tasks of
+// a leader would take sealed texts for lost.
+func (e *epochKeys) await(ctx context.Context) {
+	for ctx.Err() == nil && e.check() != nil {
+		runner.Sleep(ctx, 20*time.Millisecond)
+	}
+}
+
+// ErrEpochKeys is the error for a keyring that lacks an epoch key of a backup.
+var ErrEpochKeys = errors.New("the keyring cannot open the secrets and other sealed content in the backup")
+
+// restoreEpochs checks that a keyring opens the data keys of a restored state. If it does not and
+// abandon is set, the state gives them up.
+func restoreEpochs(engine storage.Engine, log op.Runner, ring *keyring.Keyring, abandon bool) (err error) {
+	defer state.Guard(&err)
+	snapshot, err := engine.Snapshot(engine.Published())
+	if err != nil {
+		return fmt.Errorf("open the restored state: %w", err)
+	}
+	defer snapshot.Close()
+	missing := seal.Missing(ring, keys.Load(state.NewView(snapshot)).Used())
+	switch {
+	case len(missing) == 0:
+		return nil
+	case !abandon:
+		return fmt.Errorf("%w: it lacks the key of epoch %d", ErrEpochKeys, missing[0].Number)
+	}
+	_, err = keys.Abandon.Call(context.Background(), log, op.Nothing{})
+	return err
+}

@@ -1,0 +1,245 @@
+package seal
+
+import (
+	"context"
+	"errors"
+	"io"
+	"sync/atomic"
+	"time"
+
+	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/keys"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+)
+
+// Config has the dependencies of DataKeys.
+type Config struct {
+	Keyring Keyring
+	// Look calls fn with the newest published state, if there is one.
+	Look func(fn func(v state.View) error) error
+	// Confirm returns when the published state includes every acknowledged command.
+	Confirm func(ctx context.Context) error
+	// WaitChange returns when a later revision is published, or with the error of the context.
+	WaitChange func(ctx context.Context, after uint64) error
+	// Members returns the server IDs of the members; nil for a store without a cluster.
+	Members func() []string
+	Random  io.Reader
+}
+
+// DataKeys opens the data keys in the state of a node. It implements keys.Service.
+type DataKeys struct {
+	config Config
+	// opened has the secrets of stored data keys by ID. A rotation does not change them.
+	opened *cache[string, []byte]
+	// drawn has the keys that this node proposes for empty slots, so that the items of a batch and
+	// concurrent calls carry the same one.
+	drawn *cache[newSlot, *keys.DataKey]
+	// shared is the ID of the key for texts without an owner, once it exists.
+	shared atomic.Pointer[string]
+}
+
+type newSlot struct {
+	slot  keys.Slot
+	epoch keys.Epoch
+}
+
+// The sizes of the caches. An opened key takes about 150 bytes.
+const (
+	maxOpened = 1 << 17
+	maxDrawn  = 1 << 12
+)
+
+// New returns the data keys of a node.
+func New(c Config) *DataKeys {
+	return &DataKeys{config: c, opened: newCache[string, []byte](maxOpened), drawn: newCache[newSlot, *keys.DataKey](maxDrawn)}
+}
+
+// errBehind means that a newer state of this node may have a data key, or have it under an epoch
+// key that the keyring has.
+var errBehind = errors.New("seal: the state may be behind")
+
+func noKeyring() *fault.Fault {
+	return fault.New(fault.DependencyUnavailable, "this node does not have the current key of the keyring yet; try again shortly").With("retry_after", int64(1))
+}
+
+func unreadable() *fault.Fault {
+	return fault.New(fault.DependencyUnavailable, "the keyring cannot open the value; it was sealed under a key that is lost")
+}
+
+// look calls fn with the published state, and again with a confirmed one if it returns errBehind.
+func (d *DataKeys) look(ctx context.Context, fn func(v state.View) error) error {
+	err := errBehind
+	attempt := func(v state.View) error {
+		err = fn(v)
+		return nil
+	}
+	if failed := d.config.Look(attempt); failed != nil {
+		return failed
+	}
+	if !errors.Is(err, errBehind) {
+		return err
+	}
+	if failed := d.config.Confirm(ctx); failed != nil {
+		return failed
+	}
+	if failed := d.config.Look(attempt); failed != nil {
+		return failed
+	}
+	if errors.Is(err, errBehind) {
+		return noKeyring()
+	}
+	return err
+}
+
+// open returns the secret of a stored data key.
+func (d *DataKeys) open(v state.View, k *keys.DataKey) ([]byte, error) {
+	if secret, ok := d.opened.get(k.ID); ok {
+		return secret, nil
+	}
+	for _, epoch := range keys.Load(v).Used() {
+		if epoch.Number != k.Epoch {
+			continue
+		}
+		wrapping, held := FindEpochKey(d.config.Keyring, epoch)
+		if !held {
+			return nil, errBehind
+		}
+		if secret, ok := wrapping.unwrap(k); ok {
+			return d.opened.add(k.ID, secret), nil
+		}
+	}
+	return nil, unreadable()
+}
+
+// secret returns the secret of the data key with an ID.
+func (d *DataKeys) secret(ctx context.Context, id string) (secret []byte, err error) {
+	if secret, ok := d.opened.get(id); ok {
+		return secret, nil
+	}
+	if len(id) != 2*idSize {
+		return nil, unreadable()
+	}
+	err = d.look(ctx, func(v state.View) (err error) {
+		k, ok := keys.Find(v, id)
+		if !ok {
+			return errBehind
+		}
+		secret, err = d.open(v, k)
+		return err
+	})
+	return secret, err
+}
+
+// Wrap implements keys.Service.
+func (d *DataKeys) Wrap(env op.Env, owner keys.Owner, binding string, plain []byte) (out keys.Envelope, err error) {
+	var slot keys.Slot
+	var converted bool
+	if err := env.Glance(func(v *op.View) { slot, converted = keys.SlotAt(owner, v.Time), keys.Load(v).Current.Number != 0 }); err != nil {
+		return out, err
+	}
+	if !converted {
+		d.awaitFirstEpoch(env.Context())
+	}
+	var id string
+	var secret []byte
+	err = d.look(env.Context(), func(v state.View) (err error) {
+		current := keys.Load(v).Current
+		if k, ok := keys.InSlot(v, slot); ok {
+			d.drawn.remove(newSlot{slot, current})
+			id = k.ID
+			secret, err = d.open(v, k)
+			return err
+		}
+		wrapping, held := FindEpochKey(d.config.Keyring, current)
+		if !held {
+			return errBehind
+		}
+		out.New = d.drawn.add(newSlot{slot, current}, wrapping.NewDataKey(d.config.Random, slot))
+		id = out.New.ID
+		secret, _ = wrapping.unwrap(out.New) // the same epoch key wrapped it
+		return nil
+	})
+	if err != nil {
+		return keys.Envelope{}, err
+	}
+	out.Wrapped = keys.Wrapped(id + "." + encrypt(d.config.Random, derive(secret, wrapLabel), binding, plain))
+	return out, nil
+}
+
+// firstEpochWait is how long a write waits for the first epoch, just after the feature level was raised.
+const firstEpochWait = 3 * time.Second
+
+// awaitFirstEpoch leaves errors to the next read of the state.
+func (d *DataKeys) awaitFirstEpoch(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, firstEpochWait)
+	defer cancel()
+	for {
+		var seen, current uint64
+		err := d.config.Look(func(v state.View) error {
+			seen, current = v.Revision(), keys.Load(v).Current.Number
+			return nil
+		})
+		if err != nil || current != 0 || d.config.WaitChange(ctx, seen) != nil {
+			return
+		}
+	}
+}
+
+// Unwrap implements keys.Service.
+func (d *DataKeys) Unwrap(ctx context.Context, wrapped keys.Wrapped, binding string) ([]byte, error) {
+	id, ciphertext := wrapped.Split()
+	secret, err := d.secret(ctx, id)
+	if err != nil {
+		return nil, err
+	}
+	plain, ok := decrypt(derive(secret, wrapLabel), binding, ciphertext)
+	if !ok {
+		return nil, unreadable()
+	}
+	return plain, nil
+}
+
+// Members implements keys.Service.
+func (d *DataKeys) Members() []string {
+	if d.config.Members == nil {
+		return nil
+	}
+	return d.config.Members()
+}
+
+// SharedID returns the ID of the data key for texts without an owner; empty while the published state has none.
+func (d *DataKeys) SharedID() (id string, err error) {
+	if known := d.shared.Load(); known != nil {
+		return *known, nil
+	}
+	err = d.config.Look(func(v state.View) error {
+		if k, ok := keys.InSlot(v, keys.SharedSlot()); ok {
+			id = k.ID
+			d.shared.Store(&k.ID)
+		}
+		return nil
+	})
+	return id, err
+}
+
+// TextKey returns the key for sealed texts under a data key.
+func (d *DataKeys) TextKey(ctx context.Context, id string) ([]byte, error) {
+	secret, err := d.secret(ctx, id)
+	if err != nil {
+		return nil, err
+	}
+	return derive(secret, textLabel), nil
+}
+
+// A data key is not used directly; each use derives its own key.
+const (
+	wrapLabel = "weir/wrap"
+	textLabel = "weir/text"
+)
+
+func derive(secret []byte, label string) []byte {
+	key := canon.HMAC(secret, []byte(label))
+	return key[:]
+}

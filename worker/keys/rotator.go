@@ -1,0 +1,150 @@
+package keys
+
+import (
+	"context"
+	"crypto/rand"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/keys"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/server/keyring"
+	"github.com/weir-store/weir/server/seal"
+	"github.com/weir-store/weir/worker/runner"
+)
+
+// Rotator creates the first epoch and carries out requested rotations. Each step follows from the
+// state, so the next leader continues at any point.
+type Rotator struct {
+	member *Member
+	// awaited is the announced epoch that the rotator has been waiting for since the time.
+	awaited keys.Epoch
+	since   time.Time
+}
+
+// NewRotator returns the rotator of the node of a member.
+func NewRotator(m *Member) *Rotator { return &Rotator{member: m} }
+
+// Task returns the task of the leader.
+func (r *Rotator) Task() runner.Task {
+	return runner.Task{Name: "keys", Run: runner.OnChange(r.member.Store, pause, r.Step)}
+}
+
+const (
+	// firstEpochWait is how long the first epoch waits for all members, before a majority is enough.
+	// It destroys no key, and a new cluster is not ready without it.
+	firstEpochWait = 2 * time.Second
+	// membersEvery is the time between two checks whether an awaited member was removed.
+	membersEvery = time.Second
+)
+
+// Step does what is due. It implements runner.Step.
+func (r *Rotator) Step(ctx context.Context) (due time.Time, err error) {
+	epochs, level := &keys.Epochs{}, uint64(0)
+	err = r.member.Store.Look(func(v state.View) error {
+		epochs, level = keys.Load(v), system.LevelOf(v)
+		return nil
+	})
+	switch {
+	case err != nil, level < keys.Since:
+	case epochs.NeedsEpoch():
+		due, err = r.distribute(ctx, epochs)
+	case epochs.Previous.Number != 0:
+		err = r.rewrap(ctx, epochs)
+	}
+	if fault.Is(err, fault.PreconditionFailed) {
+		return r.member.Store.Now(), nil // a command of the previous leader came first
+	}
+	return due, err
+}
+
+// distribute announces an epoch if the leader does not have the key of the next one, and activates
+// it when the members have stored the key.
+func (r *Rotator) distribute(ctx context.Context, epochs *keys.Epochs) (due time.Time, err error) {
+	m := r.member
+	ring, err := m.Keyring.Keyring()
+	if err != nil {
+		return due, err
+	}
+	next, held := seal.FindEpochKey(ring, epochs.Next)
+	if !held {
+		if next, err = r.announce(ctx, ring, epochs.Last); err != nil {
+			return due, err
+		}
+	}
+	_, members := m.Cluster.Servers()
+	now, holders := m.Store.Now(), 0
+	if r.awaited != next.Epoch {
+		r.awaited, r.since = next.Epoch, now
+	}
+	err = m.Store.Look(func(v state.View) error {
+		holders = len(keys.Holders(v, members, next.Epoch))
+		return nil
+	})
+	first, needed := epochs.Current.Number == 0, max(len(members), 1)
+	if first && now.Sub(r.since) >= firstEpochWait {
+		needed = len(members)/2 + 1
+	}
+	if err != nil || holders < needed {
+		return now.Add(membersEvery), err
+	}
+	in := keys.ActivateInput{Epoch: next.Epoch}
+	if first {
+		in.Shared = next.NewDataKey(rand.Reader, keys.SharedSlot())
+	}
+	if _, err = keys.Activate.Call(ctx, m.Store.System(), in); err == nil {
+		m.Log.Info("activated an epoch of the keyring", "epoch", next.Number)
+	}
+	return due, err
+}
+
+// announce draws a key, and stores it once its number is reserved. After a restore, the keyring may
+// have higher numbers than the state.
+func (r *Rotator) announce(ctx context.Context, ring *keyring.Keyring, last uint64) (*seal.EpochKey, error) {
+	m, secret := r.member, keyring.NewKey()
+	next := seal.NewEpochKey(slices.Max(append(ring.Epochs(), last))+1, secret)
+	if _, err := keys.Announce.Call(ctx, m.Store.System(), keys.AnnounceInput{Epoch: next.Epoch, Last: last}); err != nil {
+		return nil, err
+	}
+	if err := m.store(next.Number, secret); err != nil {
+		return nil, err
+	}
+	return next, m.Sync(ctx)
+}
+
+// rewrap wraps all data keys of the previous epoch with the current key.
+func (r *Rotator) rewrap(ctx context.Context, epochs *keys.Epochs) error {
+	m := r.member
+	ring, err := m.Keyring.Keyring()
+	if err != nil {
+		return err
+	}
+	from, hasOld := seal.FindEpochKey(ring, epochs.Previous)
+	to, hasNew := seal.FindEpochKey(ring, epochs.Current)
+	if !hasOld || !hasNew {
+		return fmt.Errorf("keys: the keyring lacks the key of epoch %d or %d", epochs.Previous.Number, epochs.Current.Number)
+	}
+	for after := ""; ; { // without a position, each scan would pass the deleted index keys again
+		var batch []*keys.DataKey
+		err := m.Store.Look(func(v state.View) error {
+			batch = keys.OfEpoch(v, from.Number, after)
+			return nil
+		})
+		if err != nil || len(batch) == 0 {
+			return err
+		}
+		in := keys.RewrapInput{Epoch: to.Number, Keys: make([]keys.Rewrapped, len(batch))}
+		for i, k := range batch {
+			if in.Keys[i], err = to.Rewrap(rand.Reader, from, k); err != nil {
+				return err
+			}
+		}
+		if _, err := keys.Rewrap.Call(ctx, m.Store.System(), in); err != nil {
+			return err
+		}
+		after = batch[len(batch)-1].ID
+	}
+}
