@@ -38,6 +38,7 @@ import (
 	"github.com/weir-store/weir/core/rules/ratelimit"
 	"github.com/weir-store/weir/core/scheduling"
 	"github.com/weir-store/weir/core/scheduling/job"
+	"github.com/weir-store/weir/core/secrets"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/temporal"
 	"github.com/weir-store/weir/core/tenancy"
@@ -93,6 +94,7 @@ func Sets() []*op.Set {
 		job.Ops,
 		job.Queues,
 		scheduling.Ops,
+		secrets.Ops,
 		exchange.Ops,
 		events.Ops,
 		webhook.Ops,

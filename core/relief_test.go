@@ -25,6 +25,7 @@ var (
 		"oidc.logout":        "it ends sessions",
 		"outbox.discard":     "it stops a message",
 		"schedule.pause":     "it stops new jobs",
+		"secret.compromise":  "it stops reads of a version",
 		"webhook.pause":      "it stops deliveries",
 		"connector.reject":   "it ends a pairing",
 		"rule.bind":          "a bound rule can only deny",

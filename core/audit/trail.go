@@ -48,7 +48,7 @@ func (t *trail) inOrg(e *chain.Entry) bool {
 	switch {
 	case e.Entity == op.EntityObject:
 		target = op.Object(e.TargetID)
-	case e.ScopeID == "" && e.Entity == EntityJob:
+	case e.ScopeID == "" && (e.Entity == EntityJob || aboutSecret(e)):
 		target = op.Scope(factOf(e, factOrg))
 	case e.ScopeID == "" && urn.IsValid(sharedObject(e), urn.PrefixObject):
 		target = op.Object(sharedObject(e))
@@ -71,6 +71,10 @@ func (t *trail) visible(e *chain.Entry) bool {
 	switch {
 	case !t.inOrg(e):
 		return false
+	case aboutSecret(e) && t.seesHistory(e):
+		return true
+	case hiddenFromActor(e):
+		return t.all()
 	case t.all(), e.ActorID == c.ID, onBehalfOf(e) == c.ID, e.Entity == EntityJob && factOf(e, FactOwner) == c.ID:
 		return true
 	case e.Entity == op.EntityObject && cached(t.owned, e.TargetID, t.ownsObject):

@@ -27,7 +27,7 @@ type checkRun struct {
 
 // checks lists all checks in the order in which they run.
 var checks = []*check{
-	{"registry_completeness", "every principal, role, scope and other registered entity has a registry entry, and every entry refers to an existing record", "registry", forRows(checkRegistryEntry, key.Registry, key.Principal, key.Role, key.Scope)},
+	{"registry_completeness", "every principal, role, scope and other registered entity has a registry entry, and every entry refers to an existing record", "registry", forRows(checkRegistryEntry, key.Registry, key.Principal, key.Role, key.Scope, key.Secret)},
 	{"trace_integrity", "the hash chain, the Merkle tree and the signed checkpoints of the audit trail are valid", "audit", checkTrail},
 	{"isolation_integrity", "every object has an owner, memberships list the scopes above theirs, and shares have a valid level", "tenancy", forRows(checkIsolation, key.Object, key.Membership, key.Projection)},
 	{"rule_consistency", "no two rules of the same type and priority contradict each other for the same target; a contradiction causes a warning, because deny takes precedence", "rules", forRows(checkRuleConflict, key.RuleBinding)},
@@ -37,7 +37,7 @@ var checks = []*check{
 	{"environment_integrity", "environments and their objects are consistent", "environments", nil},
 	{"pipeline_integrity", "pipelines and their stages are consistent", "flow", nil},
 	{"deployment_gate_consistency", "deployments passed their gates", "deployments", nil},
-	{"secret_ref_validity", "references to secrets are valid", "secrets", nil},
+	{"secret_ref_validity", "every secret has one active version and no gaps, only destroyed versions lack their value, and no reference exceeds its uses", "secrets", forRows(checkSecret, key.Secret, key.SecretVersion, key.SecretRef)},
 	{"plugin_integrity", "plugins have only the permissions that were granted to them", "integrations", nil},
 	{"connector_integrity", "both sides have approved the agreement of a connector, its scopes and its principal match its state, and every import has a receipt", "connector", forRows(checkConnector, key.Connector, key.ConnectorImport)},
 	{"event_subscription_validity", "every event subscription has a subscriber and a destination", "events", forRows(checkWebhook, key.Webhook)},

@@ -40,7 +40,7 @@ var layers = []layer{
 	{8, "environments", "environments", nil},
 	{9, "flow", "flow", nil},
 	{10, "deployments", "deployments", nil},
-	{11, "secrets", "secrets", nil},
+	{11, "secrets", "secrets", []uint64{1, 3, 4, 5, 7, 8, 9, 10}},
 	{12, "integrations", "integrations", nil},
 	{13, "connector", "connectors", []uint64{3, 4, 5, 7, 8, 9, 10}},
 	{14, "events", "events", []uint64{3, 4, 5, 7, 8, 9, 10}},

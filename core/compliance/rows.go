@@ -13,6 +13,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/registry"
 	"github.com/weir-store/weir/core/rules"
+	"github.com/weir-store/weir/core/secrets"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
@@ -39,6 +40,10 @@ func checkRegistryEntry(c *checkRun, row any) {
 		entry(op.EntityScope, x.ID, x.EntryID)
 	case *role.Role:
 		entry(role.Entity, urn.ID(x.Name), x.EntryID)
+	case *secrets.Row:
+		if _, ok := registry.ByTarget(c.v, secrets.Entity, x.ID); !ok {
+			c.violation(x.ID, "the secret has no registry entry")
+		}
 	case *registry.Entry:
 		if e, ok := c.v.Catalog.Entity(x.TargetEntity); ok {
 			if _, known := e.Load(c.v, x.TargetID); !known {

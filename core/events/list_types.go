@@ -21,11 +21,15 @@ type EventTypes struct {
 
 // phrases end the descriptions of types whose word does not follow "was".
 var phrases = map[string]string{
-	lifecycleChanged: "changed its status; data.lifecycle is the new one",
-	"restored":       "was restored to an earlier state",
-	"test":           "was sent a test message",
-	"repinned":       "accepted a new log key of its partner",
-	"expired":        "has expired",
+	lifecycleChanged:  "changed its status; data.lifecycle is the new one",
+	"restored":        "was restored to an earlier state",
+	"test":            "was sent a test message",
+	"repinned":        "accepted a new log key of its partner",
+	"rotation_due":    "is due for a rotation",
+	"rotation_failed": "could not be rotated",
+	"compromised":     "has a version that was marked as compromised",
+	"leak_detected":   "was found in other data",
+	"expired":         "has expired",
 }
 
 // Types lists the event types.

@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/identity/relation"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/secrets"
 	"github.com/weir-store/weir/core/tenancy"
 )
 
@@ -58,6 +59,9 @@ var sources = []source{
 	{"rule_binding", "A binding of a rule", "", "created updated restored"},
 	{"schedule", "A schedule", "schedule.get", "created updated paused resumed skipped finished archived restored"},
 	{"scope", "A scope or an organization", "scope.get", "created updated lifecycle_changed archived restored"},
+	{"secret", "A secret", "secret.get", "created updated archived rotation_due rotation_failed compromised leak_detected restored"},
+	{"secret_policy", "The policy of a classification of secrets", "secret.class_policy", "updated restored"},
+	{"secret_ref", "A reference to a secret", "", "created revoked restored"},
 	{"session", "A session", "", "created updated revoked restored"},
 	{"share", "A share link", "share.get", "created used revoked restored"},
 	{"tuple", "A relationship tuple", "", "created deleted restored"},
@@ -73,38 +77,45 @@ const lifecycleChanged = "lifecycle_changed"
 // actionLeaseLost hides the imports in the incoming scope of a connector.
 const actionLeaseLost = "connector_lease_lost"
 
+// actionLeak records that the value of a secret was found in other data.
+const actionLeak = "secret_leak_detected"
+
 // verbs lists the actions of audit entries that give each word.
 var verbs = map[string][]string{
-	"accepted":       {"invitation_accept"},
-	"approved":       {"approve"},
-	"archived":       {"archive", "scope_dissolve"},
-	"cancelled":      {"job_cancel"},
-	"completed":      {"job_complete"},
-	"created":        {"create", "register", "projection", "scope_create", "invitation_create", "share_create", "tuple_create", "connector_invite", "connector_accept"},
-	"dead":           {"job_die"},
-	"declined":       {"invitation_decline"},
-	"deleted":        {"delete", "tuple_delete"},
-	"disabled":       {"disable"},
-	"expired":        {"invitation_expire", "expire"},
-	"finished":       {"finish"},
-	lifecycleChanged: {"lifecycle_change", "connector_notice", actionLeaseLost, "connector_lease_regained"},
-	"paused":         {"pause"},
-	"rejected":       {"reject"},
-	"repinned":       {"repin"},
-	"restored":       {"rollback", "restore"},
-	"resumed":        {"resume"},
-	"retried":        {"retry"},
-	"revoked":        {"revoke", "invitation_revoke", "share_revoke"},
-	"skipped":        {"skip"},
-	"started":        {"admin.impersonation.started"},
-	"stopped":        {"admin.impersonation.stopped"},
-	"suspended":      {"suspend"},
-	"test":           {"test"},
-	"transferred":    {"ownership_transfer"},
-	"unlocked":       {"unlock"},
-	"unregistered":   {"unregister"},
-	"updated":        {"update", "scope_modify", "rotate_secret", "connector_pair"},
-	"used":           {"share_use"},
+	"accepted":        {"invitation_accept"},
+	"approved":        {"approve"},
+	"archived":        {"archive", "scope_dissolve", secrets.ActionRevoke},
+	"cancelled":       {"job_cancel"},
+	"completed":       {"job_complete"},
+	"compromised":     {secrets.ActionCompromise},
+	"created":         {"create", "register", "projection", "scope_create", "invitation_create", "share_create", "tuple_create", "connector_invite", "connector_accept", secrets.ActionCreate, secrets.ActionGrant},
+	"dead":            {"job_die"},
+	"declined":        {"invitation_decline"},
+	"deleted":         {"delete", "tuple_delete"},
+	"disabled":        {"disable"},
+	"expired":         {"invitation_expire", "expire"},
+	"finished":        {"finish"},
+	"leak_detected":   {actionLeak},
+	lifecycleChanged:  {"lifecycle_change", "connector_notice", actionLeaseLost, "connector_lease_regained"},
+	"paused":          {"pause"},
+	"rejected":        {"reject"},
+	"repinned":        {"repin"},
+	"restored":        {"rollback", "restore"},
+	"resumed":         {"resume"},
+	"retried":         {"retry"},
+	"revoked":         {"revoke", "invitation_revoke", "share_revoke", secrets.ActionRevoke},
+	"rotation_due":    {"secret_rotation_due"},
+	"rotation_failed": {"secret_rotation_fail"},
+	"skipped":         {"skip"},
+	"started":         {"admin.impersonation.started"},
+	"stopped":         {"admin.impersonation.stopped"},
+	"suspended":       {"suspend"},
+	"test":            {"test"},
+	"transferred":     {"ownership_transfer"},
+	"unlocked":        {"unlock"},
+	"unregistered":    {"unregister"},
+	"updated":         {"update", "scope_modify", "rotate_secret", "connector_pair", secrets.ActionRotate, secrets.ActionTransfer, secrets.ActionDestroy, secrets.ActionPolicy, "secret_rotation_start"},
+	"used":            {"share_use"},
 }
 
 // changes lists the actions that create, update or end a record.
@@ -127,7 +138,7 @@ func Silent(entry *chain.Entry) bool {
 	switch entry.Action {
 	case "read", "list", "access_check", "export", "backup": // nothing changed
 		return true
-	case "login", "refresh", "notify", "replay", "redeliver": // a record was only used
+	case "login", "refresh", "notify", "replay", "redeliver", secrets.ActionResolve, secrets.ActionRead: // a record was only used
 		return true
 	}
 	return entry.Outcome != chain.OK

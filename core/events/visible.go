@@ -6,6 +6,7 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/scheduling/job"
+	"github.com/weir-store/weir/core/secrets"
 	"github.com/weir-store/weir/core/temporal"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/invitation"
@@ -42,6 +43,10 @@ func hasAccess(v *op.View, e *Event) bool {
 		return succeeds(v, invitation.Get, invitation.Input{ID: e.TargetID})
 	case share.EntityShare:
 		return succeeds(v, share.Get, share.GetInput{ID: e.TargetID})
+	case secrets.Entity: // only managers learn where a value was found
+		if e.Entry.Action != actionLeak {
+			return succeeds(v, secrets.Get, secrets.Input{ID: e.TargetID})
+		}
 	}
 	entity, declared := v.Catalog.Entity(e.Entry.Entity)
 	return declared && temporal.MayRead(v, entity, e.TargetID)

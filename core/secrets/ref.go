@@ -119,6 +119,9 @@ func (r *Ref) use(v state.View) *use {
 	return &use{RefID: r.ID}
 }
 
+// Uses returns how often the reference was resolved. It needs the newest state.
+func (r *Ref) Uses(v state.View) uint64 { return r.use(v).Uses }
+
 // cutoff revokes the references that were granted up to a revision, without a write for each.
 type cutoff struct {
 	Revision uint64     `cbor:"1,keyasint,omitempty"`
@@ -171,7 +174,7 @@ func (r *Ref) status(v *op.View, s *Row) string {
 		return statusRevoked
 	case r.ExpiresAt != 0 && v.At >= r.ExpiresAt:
 		return statusExpired
-	case r.MaxUses != 0 && r.use(v.Now).Uses >= r.MaxUses:
+	case r.MaxUses != 0 && r.Uses(v.Now) >= r.MaxUses:
 		return statusExhausted
 	case v.At < r.NotBefore:
 		return statusPending

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"strings"
 
+	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/tenancy"
@@ -110,15 +111,12 @@ func (in *ResolveInput) find(h *holder) (r *Ref, f *fault.Fault) {
 	return r, f
 }
 
-// ReasonNotHolder is the reason in the audit entry of a caller that presented the token of another.
-const ReasonNotHolder = "not_holder"
-
 // judge makes the checks in their documented order, and returns the version to serve.
 func (in *ResolveInput) judge(h *holder, r *Ref, s *Row) (*Version, *op.AccessDenied) {
 	v := h.view
 	switch status := r.status(v, s); {
 	case r.HolderID != v.Caller.ID || !s.inOrg(v):
-		return nil, refusal(s.ID, accessDenied(), ReasonNotHolder)
+		return nil, refusal(s.ID, accessDenied(), audit.ReasonNotHolder)
 	case s.Archived:
 		return nil, refusal(s.ID, accessDenied(), "secret_archived")
 	case status == statusRevoked:

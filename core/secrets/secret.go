@@ -5,6 +5,7 @@ package secrets
 import (
 	"cmp"
 
+	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/op"
@@ -24,8 +25,8 @@ const Since = 10
 
 // The names of secrets, references and the policies of classifications in audit entries.
 const (
-	Entity       = "secret"
-	EntityRef    = "secret_ref"
+	Entity       = audit.EntitySecret
+	EntityRef    = audit.EntitySecretRef
 	EntityPolicy = "secret_policy"
 )
 

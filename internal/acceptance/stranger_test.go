@@ -58,6 +58,8 @@ func estate(t *testing.T) (owner person, things map[string]string) {
 	work := object{"queue": "reports", "name": "render"}
 	things["job"] = id(owner.must(t, "POST", "/v1/jobs", work))
 	things["sch"] = id(owner.must(t, "POST", "/v1/schedules", object{"name": "yearly", "interval_seconds": 365 * 86400, "job": work}))
+	things["sec"] = id(owner.must(t, "POST", "/v1/secrets", object{"name": "db", "value": "short"}))
+	things["sref"] = id(owner.must(t, "POST", "/v1/secrets/"+things["sec"]+"/refs", object{"holder_id": owner.id}))
 	things["nrl"] = id(owner.must(t, "POST", "/v1/notification-rules", object{"name": "never", "event_types": []string{"custom.never"}, "recipients": object{"principals": []string{owner.id}}}))
 	support, _ := supporter(t)
 	things["imp"] = support.impersonate(t, owner.id, "read")
@@ -129,6 +131,7 @@ var everybodys = []string{
 	"POST /v1/webhooks", "GET /v1/events/types", "GET /v1/events/stream", "GET /v1/connectors/identity",
 	"POST /v1/jobs", "POST /v1/jobs/bulk", "POST /v1/jobs/finish", "GET /v1/notifications/preferences", "PUT /v1/notifications/preferences",
 	"POST /v1/notifications/read-all", "GET /v1/notifications/stream", "POST /v1/queues/{queue}/reserve", "POST /v1/schedules",
+	"POST /v1/secrets", "GET /v1/secret-policies/{classification}",
 	"POST /v1/ids/encode", "POST /v1/ids/decode", "POST /v1/ids/validate",
 	"POST /v1/access/check", "POST /v1/access/explain", "POST /v1/authz/check", "POST /v1/authz/explain", "POST /v1/rules/evaluate", "POST /v1/rules/explain", "GET /v1/registry/kinds",
 	"GET /v1/audit/checkpoint", "GET /v1/audit/checkpoints", "GET /v1/audit/checkpoints/{size}", "GET /v1/audit/tile/{path}", "GET /v1/audit/keys", "GET /v1/audit/proof/inclusion", "GET /v1/audit/proof/consistency",

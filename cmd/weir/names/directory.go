@@ -17,6 +17,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules"
 	"github.com/weir-store/weir/core/scheduling"
+	"github.com/weir-store/weir/core/secrets"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/org"
 	"github.com/weir-store/weir/core/urn"
@@ -106,6 +107,9 @@ var (
 	schedules = listOf(scheduling.List,
 		func(string) (scheduling.ListInput, bool) { return scheduling.ListInput{Paging: full}, true },
 		func(s scheduling.Schedule, _ string) Entry { return Entry{ID: s.ID, Name: s.Name} })
+	secretList = listOf(secrets.List,
+		func(name string) (secrets.ListInput, bool) { return secrets.ListInput{Name: name, Paging: full}, true },
+		func(s secrets.Secret, _ string) Entry { return Entry{ID: s.ID, Name: s.Name} })
 	notificationRules = listOf(rule.List,
 		func(string) (rule.ListInput, bool) { return rule.ListInput{Paging: full}, true },
 		func(r rule.Rule, _ string) Entry { return Entry{ID: r.ID, Name: r.Name} })
@@ -146,6 +150,7 @@ var directories = map[string]directory{
 	urn.PrefixKey:       {"API key", []lister{keys}, nil},
 	"whk":               {"webhook", []lister{webhooks}, nil},
 	"sch":               {"schedule", []lister{schedules}, nil},
+	secrets.Prefix:      {"secret", []lister{secretList}, nil},
 	"nrl":               {"notification rule", []lister{notificationRules}, nil},
 	urn.PrefixConnector: {"connector", []lister{connectors}, nil},
 	urn.PrefixObject:    {"", []lister{objectList}, nil},

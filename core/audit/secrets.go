@@ -1,0 +1,34 @@
+package audit
+
+import (
+	"slices"
+
+	"github.com/weir-store/weir/core/audit/chain"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// The entities of package secrets.
+const (
+	EntitySecret    = "secret"
+	EntitySecretRef = "secret_ref"
+)
+
+// ReasonNotHolder is the reason in the entry of a caller that presented the token of another principal's reference.
+const ReasonNotHolder = "not_holder"
+
+func aboutSecret(e *chain.Entry) bool { return e.Entity == EntitySecret || e.Entity == EntitySecretRef }
+
+// hiddenFromActor reports whether an entry would tell its actor that a token is valid, and for which secret.
+func hiddenFromActor(e *chain.Entry) bool {
+	return e.Entity == EntitySecret && factOf(e, "reason") == ReasonNotHolder
+}
+
+// seesHistory reports whether the caller may see the history of the secret or reference that an entry is about.
+func (t *trail) seesHistory(e *chain.Entry) bool {
+	entity, ok := t.v.Catalog.Entity(e.Entity)
+	return ok && t.v.Caller.OnBehalfOf() == "" && cached(t.owned, e.TargetID, func(id urn.ID) bool {
+		see, _ := entity.Rights(t.v.Now, id)
+		return slices.ContainsFunc(see, func(r op.Right) bool { return t.v.Decide("read", r.Level, r.Target).Allowed })
+	})
+}
