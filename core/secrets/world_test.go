@@ -1,0 +1,138 @@
+package secrets_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/testkit"
+)
+
+// world is a store in which alice owns the secret $db with the value "one", and the scope $team, of which bob is a member.
+type world struct {
+	*testkit.Solo
+	t *testing.T
+	// names contains the tokens of the callers, and the values that scripts have named.
+	names map[string]string
+}
+
+func newWorld(t *testing.T) *world {
+	t.Helper()
+	w := &world{Solo: testkit.New(t), t: t}
+	w.names = map[string]string{"root": w.Root, "hour": testkit.Start.Add(time.Hour).Format(time.RFC3339), "year": testkit.Start.AddDate(1, 0, 0).Format(time.RFC3339)}
+	for _, id := range []urn.ID{"alice", "bob", "eve"} {
+		w.names[string(id)] = w.Token(id)
+	}
+	w.play(`
+		alice scope.create {"name":"team"} team=id
+		alice scope.add_member {"id":"$team","principal_id":"bob","role":"viewer"}
+		alice secret.create {"name":"db","value":"one"} db=id`)
+	return w
+}
+
+// play runs one call for each line: caller, operation, input, and then words. The word !code expects a
+// fault, path:text a member of the reply, and name=path names one. "wait 1h" advances the clock, and
+// "mark name" names the current revision.
+func (w *world) play(script string) {
+	w.t.Helper()
+	for line := range strings.Lines(script) {
+		caller, rest, _ := strings.Cut(strings.TrimSpace(os.Expand(line, func(name string) string { return w.names[name] })), " ")
+		switch caller {
+		case "":
+		case "wait":
+			d, err := time.ParseDuration(rest)
+			if err != nil {
+				w.t.Fatal(err)
+			}
+			w.Clock.Advance(d)
+		case "mark":
+			reply, err := w.Admin().Run(w.t.Context(), &op.Call{Op: "secret.held"})
+			if err != nil {
+				w.t.Fatal(err)
+			}
+			w.names[rest] = strconv.FormatUint(reply.Revision, 10)
+		default:
+			w.step(caller, rest)
+		}
+	}
+}
+
+func (w *world) step(caller, line string) {
+	w.t.Helper()
+	name, rest, _ := strings.Cut(line, " ")
+	end := strings.LastIndexByte(rest, '}') + 1
+	name, at, _ := strings.Cut(name, "@")
+	reply, err := w.As(w.names[caller]).Run(w.t.Context(), &op.Call{Op: name, Input: op.JSON(rest[:end]), At: at})
+	var code string
+	var raw []byte
+	if f, refused := fault.Of(err); refused {
+		code = string(f.Code)
+		raw, err = json.Marshal(map[string]any{"detail": f.Detail, "denied_by": testkit.Member(err, "denied_by")})
+	} else if err == nil {
+		raw = reply.Output
+	}
+	var out any
+	if err != nil || json.Unmarshal(raw, &out) != nil {
+		w.t.Fatalf("%s %.200s: %s, %v", caller, line, raw, err)
+	}
+	want := ""
+	for word := range strings.FieldsSeq(rest[end:]) {
+		if path, text, ok := strings.Cut(word, ":"); ok && member(out, path) != text {
+			w.t.Fatalf("%s %.200s: %s is %q in %s", caller, line, path, member(out, path), raw)
+		} else if name, path, ok := strings.Cut(word, "="); ok {
+			w.names[name] = member(out, path)
+		} else if word[0] == '!' {
+			want = word[1:]
+		}
+	}
+	if code != want {
+		w.t.Fatalf("%s %.200s: %q %s", caller, line, code, raw)
+	}
+}
+
+// member returns the text at a path such as items.0.id. In a list, * joins the members of all items.
+func member(v any, path string) string {
+	if path == "" {
+		if v == nil {
+			return ""
+		}
+		return fmt.Sprint(v)
+	}
+	first, rest, _ := strings.Cut(path, ".")
+	if object, ok := v.(map[string]any); ok {
+		return member(object[first], rest)
+	}
+	list, _ := v.([]any)
+	var texts []string
+	for i, item := range list {
+		if first == "*" || first == strconv.Itoa(i) {
+			texts = append(texts, member(item, rest))
+		}
+	}
+	return strings.Join(texts, ",")
+}
+
+// playEach plays each script in a new world, and then checks its stored data.
+func playEach(t *testing.T, scripts map[string]string) {
+	t.Helper()
+	for name, script := range scripts {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t)
+			w.play(script)
+			w.check()
+		})
+	}
+}
+
+func (w *world) check() {
+	w.t.Helper()
+	w.Verify()
+	w.play(`root compliance.run {"checks":"secret_ref_validity,registry_completeness,row_integrity,trace_coverage"} passed:true`)
+}
