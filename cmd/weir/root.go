@@ -88,9 +88,6 @@ func newRoot() *cobra.Command {
 		if noun.Name() == connector.Ops.Noun {
 			connectors.Extend(noun, target)
 		}
-		if noun.Name() == secrets.Ops.Noun {
-			printBareValues(noun, target)
-		}
 		root.AddCommand(noun)
 	}
 	extendAudit(root, target)

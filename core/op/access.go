@@ -298,6 +298,8 @@ type rule struct {
 	target func(in any) Target
 	// exempt is the permission whose holders cannot be denied the operation by a rule.
 	exempt Permission
+	// rulesInHandler operations check the rules themselves.
+	rulesInHandler bool
 	// auditAction is the action under which the audit trail records a denial.
 	auditAction string
 	// impersonable commands are allowed during an impersonation.
@@ -378,6 +380,13 @@ func (a Access[In]) Impersonable() Access[In] {
 // they can always remove rules.
 func (a Access[In]) BeyondRules(p Permission) Access[In] {
 	a.exempt = p
+	return a
+}
+
+// RulesInHandler leaves the rules that deny the operation to its handler, which calls View.CheckRules
+// after the checks that take precedence.
+func (a Access[In]) RulesInHandler() Access[In] {
+	a.rulesInHandler = true
 	return a
 }
 

@@ -311,7 +311,7 @@ func authorize(o *Operation, v View, in any) *Decision {
 	}
 	d := granted()
 	d.ByPermission = r.kind == ruleHolds || r.kind == ruleMay
-	if r.exempt != "" && v.Caller.Holds(r.exempt) {
+	if r.rulesInHandler || r.exempt != "" && v.Caller.Holds(r.exempt) {
 		return d
 	}
 	if rule, denied := v.Authorizer.DeniedByRule(v.Now, v.request(r.action, r.need, o.Target(in))); denied {
