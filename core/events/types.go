@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/identity/relation"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/secrets"
+	"github.com/weir-store/weir/core/secrets/rotation"
 	"github.com/weir-store/weir/core/tenancy"
 )
 
@@ -104,8 +105,8 @@ var verbs = map[string][]string{
 	"resumed":         {"resume"},
 	"retried":         {"retry"},
 	"revoked":         {"revoke", "invitation_revoke", "share_revoke", secrets.ActionRevoke},
-	"rotation_due":    {"secret_rotation_due"},
-	"rotation_failed": {"secret_rotation_fail"},
+	"rotation_due":    {rotation.ActionDue},
+	"rotation_failed": {rotation.ActionFail},
 	"skipped":         {"skip"},
 	"started":         {"admin.impersonation.started"},
 	"stopped":         {"admin.impersonation.stopped"},
@@ -114,7 +115,7 @@ var verbs = map[string][]string{
 	"transferred":     {"ownership_transfer"},
 	"unlocked":        {"unlock"},
 	"unregistered":    {"unregister"},
-	"updated":         {"update", "scope_modify", "rotate_secret", "connector_pair", secrets.ActionRotate, secrets.ActionTransfer, secrets.ActionDestroy, secrets.ActionPolicy, "secret_rotation_start"},
+	"updated":         {"update", "scope_modify", "rotate_secret", "connector_pair", secrets.ActionRotate, secrets.ActionTransfer, secrets.ActionDestroy, secrets.ActionPolicy, rotation.ActionStart},
 	"used":            {"share_use"},
 }
 
@@ -136,7 +137,7 @@ func Silent(entry *chain.Entry) bool {
 		return true
 	}
 	switch entry.Action {
-	case "read", "list", "access_check", "export", "backup": // nothing changed
+	case "read", "list", "access_check", "export", "backup", "secret_finding_dismiss": // nothing changed
 		return true
 	case "login", "refresh", "notify", "replay", "redeliver", secrets.ActionResolve, secrets.ActionRead: // a record was only used
 		return true

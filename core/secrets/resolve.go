@@ -23,7 +23,7 @@ type ResolveInput struct {
 	OwnerID  urn.ID    `json:"owner_id,omitempty" op:"id=principal" doc:"with name: the owner, if you have references to several secrets with the name"`
 	ScopeID  urn.ID    `json:"scope_id,omitempty" op:"id=scp|org" doc:"the scope that you act in; required if the reference or a policy is limited to scopes"`
 	Version  uint64    `json:"version,omitempty" op:"min=1" doc:"the previous version, during the overlap of a rotation; default: the active one"`
-	RefID    urn.ID    `json:"ref_id,omitempty" op:"prepared,id=sref" doc:"the reference that the token names"`
+	RefID    urn.ID    `json:"ref_id,omitempty" op:"prepared" doc:"the reference that the token names"`
 	Digest   op.Digest `json:"digest,omitzero" op:"prepared" doc:"digest of the token"`
 }
 

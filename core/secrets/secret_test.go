@@ -24,7 +24,7 @@ func TestVersions(t *testing.T) {
 			bob secret.resolve {"name":"db"}
 			alice secret.reveal {"id":"$db"}
 			bob secret.compromise {"id":"$db","version":1,"reason":"leaked"} !permission-denied
-			root secret.compromise {"id":"$db","version":1,"reason":"leaked"} readers.*:bob,alice
+			root secret.compromise {"id":"$db","version":1,"reason":"leaked"} readers.*:alice,bob
 			bob secret.resolve {"name":"db"} !precondition-failed
 			alice secret.reveal {"id":"$db"} !precondition-failed
 			alice secret.rotate {"id":"$db","value":"two","overlap_seconds":60}
@@ -101,7 +101,7 @@ func TestRights(t *testing.T) {
 		"old sessions": `
 			bob auth.register {"email":"ann@example.com","password":"Correct-Horse-7"} verification=verification_token
 			bob auth.verify {"token":"$verification"}
-			bob auth.login {"email":"ann@example.com","password":"Correct-Horse-7"} ann=access_token refresh=refresh_token
+			bob auth.login {"identifier":"ann@example.com","password":"Correct-Horse-7"} ann=access_token refresh=refresh_token
 			ann secret.create {"name":"db","value":"one"} db=id
 			ann secret.reveal {"id":"$db"} value:one
 			wait 31m
@@ -132,10 +132,10 @@ func TestRights(t *testing.T) {
 			root key.create {"id":"$member","name":"k"} otto=token
 			una org.create {"name":"Acme","slug":"acme"} org=org.id
 			una scope.add_member {"id":"$org","principal_id":"$member","role":"member"}
-			otto secret.create {"name":"api","value":"key"} api=id org_id:$org
+			otto key.create {"id":"$member","name":"k2","org_id":"$org"} inside=token
+			inside secret.create {"name":"api","value":"key"} api=id org_id:$org
 			otto secret.grant {"id":"$api","holder_id":"$member"}
 			alice secret.grant {"id":"$db","holder_id":"$member"} token=token
-			otto key.create {"id":"$member","name":"k2","org_id":"$org"} inside=token
 			inside secret.list {} items.*.id:$api
 			inside secret.held {} items.*.name:api
 			inside secret.resolve {"name":"api"} value:key

@@ -134,5 +134,5 @@ func playEach(t *testing.T, scripts map[string]string) {
 func (w *world) check() {
 	w.t.Helper()
 	w.Verify()
-	w.play(`root compliance.run {"checks":"secret_ref_validity,registry_completeness,row_integrity,trace_coverage"} passed:true`)
+	w.play(`root compliance.run {"checks":"secret_ref_validity,registry_completeness,row_integrity,trace_coverage"} items.*.outcome:passed,passed,passed,passed`)
 }
