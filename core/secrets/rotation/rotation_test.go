@@ -60,7 +60,7 @@ func TestTokenWorksOnlyForItsRotation(t *testing.T) {
 	other := w.create("other", &pair)
 	must(w, w.alice, rotation.Start.Call, other)
 	refused(w, fault.PermissionDenied, a, rotation.Candidate.Call, rotation.CandidateInput{Input: other})
-	refused(w, fault.PermissionDenied, a, secrets.Reveal.Call, secrets.RevealInput{Input: w.secret})
+	refused(w, fault.InsufficientScope, a, secrets.Reveal.Call, secrets.RevealInput{Input: w.secret})
 	refused(w, fault.NotFound, w.worker, rotation.Candidate.Call, a.candidate())
 
 	must(w, w.alice, job.Enqueue.Call, job.EnqueueInput{Template: job.Template{Definition: job.Definition{Queue: "q", Name: "n", Grant: []keyscope.Scope{"secret.*"}}}})
@@ -77,7 +77,7 @@ func TestNextAttemptGetsTheSameCandidate(t *testing.T) {
 	late, candidate := w.begin()
 	w.pass(lease)
 	a := w.reserve()
-	refused(w, fault.Unauthenticated, late, rotation.Confirm.Call, late.step())
+	refused(w, fault.APIKeyInvalid, late, rotation.Confirm.Call, late.step())
 	w.equal(must(w, a, rotation.Candidate.Call, a.candidate()), candidate)
 	must(w, a, rotation.Confirm.Call, a.step())
 	w.pass(lease)
