@@ -7,7 +7,7 @@ import (
 	"net"
 	"os"
 	"os/exec"
-	"os/user"
+	osuser "os/user"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -60,7 +60,7 @@ func startPostgres(t *testing.T) *postgres {
 
 func credentialOf(t *testing.T, name string) *syscall.Credential {
 	t.Helper()
-	u, err := user.Lookup(name)
+	u, err := osuser.Lookup(name)
 	succeeds(t, err)
 	uid, err := strconv.ParseUint(u.Uid, 10, 32)
 	succeeds(t, err)
