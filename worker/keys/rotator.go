@@ -65,6 +65,7 @@ func (r *Rotator) Step(ctx context.Context) (due time.Time, err error) {
 // it when the members have stored the key.
 func (r *Rotator) distribute(ctx context.Context, epochs *keys.Epochs) (due time.Time, err error) {
 	m := r.member
+	_ = m.Sync(ctx) // a new leader may still get the announced key; Member.Run reports failures
 	ring, err := m.Keyring.Keyring()
 	if err != nil {
 		return due, err
