@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules/quota"
+	"github.com/weir-store/weir/core/secrets"
 )
 
 // callCounter runs the calls of clients and counts their outcomes.
@@ -20,6 +21,8 @@ type callCounter struct {
 	// exceeded counts commands that a quota rejected, and warned those beyond a soft quota,
 	// in the order of quotas.
 	exceeded, warned [len(quotas)]atomic.Uint64
+	// resolves counts calls of secret.resolve, in the order of resolveOutcomes.
+	resolves [len(resolveOutcomes)]atomic.Uint64
 }
 
 func newCallCounter(runner op.Runner) *callCounter { return &callCounter{runner: runner} }
@@ -39,12 +42,32 @@ const (
 // quotas are the metrics of the quotas that are counted.
 var quotas = [...]string{quota.Members, quota.Invitations, quota.Keys, quota.Objects}
 
+// resolveOutcomes are the values of the label outcome of secret_resolves_total.
+var resolveOutcomes = [...]string{"ok", "denied", "expired", "unavailable", "failed"}
+
+func resolveOutcomeOf(err error) string {
+	switch {
+	case err == nil:
+		return "ok"
+	case fault.Is(err, fault.SecretAccessDenied), outcomeOf(err) == denied:
+		return "denied"
+	case fault.Is(err, fault.SecretRefExpired):
+		return "expired"
+	case fault.Is(err, fault.DependencyUnavailable):
+		return "unavailable"
+	}
+	return "failed"
+}
+
 // Run implements op.Runner.
 func (c *callCounter) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
 	c.running.Add(1)
 	defer c.running.Add(-1)
 	reply, err := c.runner.Run(ctx, call)
 	c.outcomes[outcomeOf(err)].Add(1)
+	if call.Op == secrets.Resolve.Name {
+		c.resolves[slices.Index(resolveOutcomes[:], resolveOutcomeOf(err))].Add(1)
+	}
 	if f, ok := fault.Of(err); ok && f.Code == fault.QuotaExceeded {
 		for i, metric := range quotas {
 			if slices.Contains(f.Members, fault.Member{Name: "metric", Value: metric}) {

@@ -300,6 +300,11 @@ var metricList = []metric{
 			add(float64(r.calls.warned[i].Load()), metric)
 		}
 	}},
+	{"secret_resolves_total", "Calls of secret.resolve: ok, denied, expired, unavailable if this node could not decrypt the value, or failed.", "outcome", prometheus.CounterValue, func(r *reading, add func(float64, ...string)) {
+		for i, outcome := range resolveOutcomes {
+			add(float64(r.calls.resolves[i].Load()), outcome)
+		}
+	}},
 	counter("idempotency_replays_total", "Commands that returned the stored result of their idempotency key.", func(r *reading) uint64 { return r.calls.replayed.Load() }),
 	counter("idempotency_conflicts_total", "Commands whose idempotency key was used for another command.", func(r *reading) uint64 { return r.calls.outcomes[idempotencyConflict].Load() }),
 
