@@ -17,6 +17,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/jepsen/nemesis"
 	"github.com/weir-store/weir/jepsen/queue"
+	"github.com/weir-store/weir/jepsen/vault"
 	"github.com/weir-store/weir/jepsen/workload"
 )
 
@@ -175,7 +176,7 @@ func Workloads() []workload.Workload {
 	return []workload.Workload{
 		&workload.Register{}, &workload.Access{}, workload.Owners(), workload.Pairs(), &workload.Grants{},
 		&workload.Shares{}, &workload.Slugs{}, &workload.Invitations{}, &workload.Lists{}, &workload.Past{}, &workload.Sessions{},
-		&workload.Retries{}, &workload.Traces{}, &queue.Workload{},
+		&workload.Retries{}, &workload.Traces{}, &queue.Workload{}, vault.New(12),
 	}
 }
 

@@ -66,6 +66,13 @@ func (n *Node) StartWith(cmd *exec.Cmd, start func() error) error {
 	return nil
 }
 
+// PID returns the ID of the process of the last start.
+func (n *Node) PID() int {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.cmd.Process.Pid
+}
+
 // Exited returns a channel that is closed when the process of the last start has exited. It is nil
 // before the first start.
 func (n *Node) Exited() <-chan struct{} {

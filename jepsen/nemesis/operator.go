@@ -33,6 +33,14 @@ func (p *Processes) Leader(ctx context.Context) (int, error) {
 	}
 }
 
+// PIDs returns the process IDs of the nodes other than the spare ones.
+func (p *Processes) PIDs() (pids []int) {
+	for _, n := range p.nodes[:p.options.Nodes] {
+		pids = append(pids, n.PID())
+	}
+	return pids
+}
+
 // SetFlags replaces the additional flags of a node from its next start on. They take precedence
 // over Options.Env and the settings of a Federation.
 func (p *Processes) SetFlags(i int, flags ...string) {

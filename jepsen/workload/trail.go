@@ -105,10 +105,10 @@ func (t *Trail) contradicts(sent history.Sent) string {
 	var done, denied int
 	revisions := map[uint64]bool{}
 	for _, e := range t.byRequest[sent.Request] {
-		revisions[e.Revision] = true
 		if e.Outcome == chain.Denied {
 			denied++
 		} else {
+			revisions[e.Revision] = true
 			done++
 		}
 	}
