@@ -29,6 +29,7 @@ var (
 )
 
 func TestPostgresGuide(t *testing.T) {
+	t.Parallel()
 	db := startPostgres(t)
 	language(t, "jq")
 	expect(t, runCommands(t, rotationPage, db.environment("postgres", db.password)...), "running", "weir.rotate_secret  completed")
@@ -36,6 +37,7 @@ func TestPostgresGuide(t *testing.T) {
 
 // TestPostgresRotation runs the script of the guide while an application logs in all the time.
 func TestPostgresRotation(t *testing.T) {
+	t.Parallel()
 	r := newRotationRig(t)
 	stop := r.startApplication(t)
 	for range *rotations {
