@@ -38,7 +38,7 @@ import (
 	"github.com/weir-store/weir/core/rules/ratelimit"
 	"github.com/weir-store/weir/core/scheduling"
 	"github.com/weir-store/weir/core/scheduling/job"
-	"github.com/weir-store/weir/core/secrets"
+	"github.com/weir-store/weir/core/secrets/history"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/temporal"
 	"github.com/weir-store/weir/core/tenancy"
@@ -94,7 +94,7 @@ func Sets() []*op.Set {
 		job.Ops,
 		job.Queues,
 		scheduling.Ops,
-		secrets.Ops,
+		history.Ops,
 		exchange.Ops,
 		events.Ops,
 		webhook.Ops,

@@ -15,6 +15,8 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
+const sealIDSize = 16
+
 // CreateInput describes a new secret.
 type CreateInput struct {
 	Name           string     `json:"name" op:"required,compared,min=1,max=128" doc:"the name, unique among the active secrets of the owner"`
@@ -58,7 +60,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Secret]{
 		if err := env.Look(func(v *op.View) { s.OwnerID, s.OrgID = in.expectedOwner(v) }); err != nil {
 			return "", err
 		}
-		in.Sealed, err = s.seal(env, value)
+		in.Sealed, err = s.values().Seal(env, value)
 		return "", err
 	},
 }, func(tx *op.Tx, in CreateInput) (Secret, error) {

@@ -6,6 +6,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/secrets/values"
 )
 
 // CompromiseInput names a version whose value has become known to others.
@@ -18,7 +19,7 @@ type CompromiseInput struct {
 // CompromiseOutput is a compromised version with its readers.
 type CompromiseOutput struct {
 	Version
-	Readers
+	values.Readers
 }
 
 // Compromise stops a version from being served.
@@ -52,7 +53,7 @@ var Compromise = op.NewCommand(Ops, op.Spec[CompromiseInput, CompromiseOutput]{
 		v.setState(tx, Compromised)
 		s.Save(tx, ActionCompromise, v.Fact())
 	}
-	return CompromiseOutput{*v, s.readersOf(tx, v.Version)}, nil
+	return CompromiseOutput{*v, s.values().Readers(tx, v.Version)}, nil
 })
 
 // DestroyInput names the versions to destroy.

@@ -3,6 +3,7 @@ package secrets
 import (
 	"strings"
 
+	"github.com/weir-store/weir/core/secrets/values"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -23,7 +24,7 @@ var (
 		Reference: Reference{ID: exampleRefID, SecretID: ExampleID, HolderID: "bob", GrantedBy: "alice", CreatedAt: exampleTime}, Status: statusActive,
 	}
 	exampleToken   = string(exampleRefID) + "_" + strings.Repeat("x", tokenLength)
-	exampleReaders = Readers{Readers: []urn.ID{"bob"}}
+	exampleReaders = values.Readers{Readers: []urn.ID{"bob"}}
 	exampleRead    = Value{SecretID: ExampleID, Name: example.Name, Version: 1, Value: exampleValue}
 )
 

@@ -17,7 +17,7 @@ const (
 	lifecycleArchived = "archived"
 )
 
-// Metadata is what the row of a secret shows. Audit entries commit to its encoding.
+// Metadata contains the members of a secret that its row stores. Audit entries commit to its encoding.
 type Metadata struct {
 	ID             urn.ID     `json:"id" doc:"ID of the secret"`
 	Name           string     `json:"name" doc:"the name, unique among the active secrets of the owner"`

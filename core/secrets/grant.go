@@ -48,7 +48,7 @@ var Grant = op.NewCommand(Ops, op.Spec[GrantInput, GrantOutput]{
 		return nil
 	},
 	Prepare: func(env op.Env, in *GrantInput) (secret string, err error) {
-		secret = base64.RawURLEncoding.EncodeToString(env.Random(keySize))
+		secret = base64.RawURLEncoding.EncodeToString(env.Random(tokenSize))
 		in.Digest = urn.Token{Secret: secret}.Digest()
 		return secret, nil
 	},
@@ -99,7 +99,7 @@ func (r *Ref) checkGrant(tx *op.Tx, s *Row) error {
 
 func (r *Ref) record(tx *op.Tx, s *Row, action string, before any) {
 	record := s.Record(action, fault.Member{Name: "secret_id", Value: string(s.ID)}, fault.Member{Name: "holder_id", Value: string(r.HolderID)})
-	record.Entity, record.TargetType, record.TargetID, record.Before, record.After = EntityRef, EntityRef, r.ID, before, r.state()
+	record.Entity, record.TargetType, record.TargetID, record.Before, record.After = EntityRef, EntityRef, r.ID, before, r.State()
 	tx.Record(record)
 }
 
@@ -140,13 +140,13 @@ var RevokeRef = op.NewCommand(Ops, op.Spec[RefInput, RevokeOutput]{
 	if !manages && !r.involves(v.Caller.ID) {
 		return RevokeOutput{}, denied(ActionRevoke, s.ID, "only the managers of the secret, the grantor and the holder can revoke a reference")
 	}
-	if before := r.state(); r.revoke(tx) {
+	if before := r.State(); r.Revoke(tx) {
 		r.record(tx, s, ActionRevoke, before)
 	}
 	if !manages {
 		return RevokeOutput{}, nil
 	}
-	return RevokeOutput(s.readersOf(tx, s.ActiveVersion)), nil
+	return RevokeOutput(s.values().Readers(tx, s.ActiveVersion)), nil
 })
 
 func (r *Ref) involves(principal urn.ID) bool {
@@ -160,7 +160,8 @@ func (r *Ref) Visible(v *op.View) bool {
 	return s.inOrg(v) && (r.involves(v.Caller.ID) || v.Caller.Holds(op.ReadAudit) || s.Manageable(v))
 }
 
-func (r *Ref) revoke(tx *op.Tx) (changed bool) {
+// Revoke ends the reference without an audit entry.
+func (r *Ref) Revoke(tx *op.Tx) (changed bool) {
 	if r.RevokedAt != 0 {
 		return false
 	}

@@ -154,7 +154,8 @@ type ClassPolicy struct {
 	Policy
 }
 
-func showClassPolicy(v state.View, classification string) ClassPolicy {
+// ClassPolicyOf returns the policy of a classification.
+func ClassPolicyOf(v state.View, classification string) ClassPolicy {
 	return ClassPolicy{ClassInput{classification}, policyOf(v, classification)}
 }
 
@@ -172,11 +173,11 @@ var SetClassPolicy = op.NewCommand(Ops, op.Spec[ClassPolicy, ClassPolicy]{
 	Undo:    op.Reversible("secret.set_class_policy"),
 }, func(tx *op.Tx, in ClassPolicy) (ClassPolicy, error) {
 	class := classification(in.Classification)
-	before := showClassPolicy(tx, class)
-	if putClassPolicy(tx, class, in.normalized()) {
-		tx.Record(op.Record{Action: ActionPolicy, Entity: EntityPolicy, TargetID: urn.ID(class), Before: before, After: showClassPolicy(tx, class)})
+	before := ClassPolicyOf(tx, class)
+	if PutClassPolicy(tx, class, in.normalized()) {
+		tx.Record(op.Record{Action: ActionPolicy, Entity: EntityPolicy, TargetID: urn.ID(class), Before: before, After: ClassPolicyOf(tx, class)})
 	}
-	return showClassPolicy(tx, class), nil
+	return ClassPolicyOf(tx, class), nil
 })
 
 // GetClassPolicy returns the policy of a classification.
@@ -188,7 +189,7 @@ var GetClassPolicy = op.NewQuery(Ops, op.Spec[ClassInput, ClassPolicy]{
 	Example: exampleClassPolicy.ClassInput,
 	Result:  exampleClassPolicy,
 }, func(v *op.View, in ClassInput) (ClassPolicy, error) {
-	return showClassPolicy(v, classification(in.Classification)), nil
+	return ClassPolicyOf(v, classification(in.Classification)), nil
 })
 
 // ClassPolicyListener is called when the policy of a classification has changed.
@@ -202,7 +203,8 @@ func OnClassPolicy(f ClassPolicyListener) ClassPolicyListener {
 	return f
 }
 
-func putClassPolicy(tx *op.Tx, classification string, p Policy) (changed bool) {
+// PutClassPolicy stores the policy of a classification without an audit entry.
+func PutClassPolicy(tx *op.Tx, classification string, p Policy) (changed bool) {
 	if reflect.DeepEqual(p, policyOf(tx, classification)) {
 		return false
 	}

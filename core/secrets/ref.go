@@ -79,8 +79,11 @@ func (r *Ref) secret(v state.View) *Row {
 	return s
 }
 
-// tokenLength is the length of the random part of a token: 32 bytes in base64url.
-const tokenLength = 43
+// The random part of a token has tokenSize bytes, which are tokenLength characters in base64url.
+const (
+	tokenSize   = 32
+	tokenLength = 43
+)
 
 // ParseToken splits the token of a reference. It reports false if the text has another form.
 func ParseToken(text string) (urn.Token, bool) {
@@ -193,7 +196,8 @@ type Reference struct {
 	RevokedAt state.Time `json:"revoked_at,omitzero" doc:"time of the revocation"`
 }
 
-func (r *Ref) state() Reference {
+// State returns the reference for its history.
+func (r *Ref) State() Reference {
 	return Reference{ID: r.ID, SecretID: r.SecretID, HolderID: r.HolderID, GrantedBy: r.GrantedBy, Limits: r.Limits, CreatedAt: r.CreatedAt, RevokedAt: r.RevokedAt}
 }
 
@@ -212,7 +216,7 @@ func (ReferenceStatus) Columns() []string {
 
 func (r *Ref) show(v *op.View, s *Row) ReferenceStatus {
 	u := r.use(v.Now)
-	shown := ReferenceStatus{Reference: r.state(), Status: r.status(v, s), Uses: u.Uses, LastUsedAt: u.LastUsedAt}
+	shown := ReferenceStatus{Reference: r.State(), Status: r.status(v, s), Uses: u.Uses, LastUsedAt: u.LastUsedAt}
 	shown.RevokedAt = r.revokedAt(v, s)
 	return shown
 }

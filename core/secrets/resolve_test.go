@@ -136,6 +136,11 @@ func TestReferences(t *testing.T) {
 			alice secret.grant {"id":"$db","holder_id":"bob","scope_id":"$team"}
 			alice scope.archive {"id":"$team"}
 			bob secret.resolve {"name":"db","scope_id":"$team"} !secret-access-denied`,
+	})
+}
+
+func TestPoliciesAndRules(t *testing.T) {
+	playEach(t, map[string]string{
 		"both policies apply": `
 			alice secret.grant {"id":"$db","holder_id":"bob"}
 			alice secret.set_policy {"id":"$db","max_ref_days":30}

@@ -6,7 +6,6 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/secrets/fingerprint"
 	"github.com/weir-store/weir/core/state"
 )
 
@@ -16,7 +15,7 @@ type RotateInput struct {
 	Value          string  `json:"value,omitempty" op:"required,secret" doc:"the new value: 1 byte to 64 KiB of UTF-8; the command line drops line breaks at its end"`
 	Reason         string  `json:"reason,omitempty" op:"max=1024" doc:"why the value changes"`
 	OverlapSeconds int64   `json:"overlap_seconds,omitempty" op:"min=0,max=2592000" doc:"how long references can still read the previous version by its number; default 0"`
-	Slot           string  `json:"slot,omitempty" op:"max=63" doc:"the account among rotation.slots that the value belongs to; default: that of the active version"`
+	Slot           string  `json:"slot,omitempty" op:"compared,max=63" doc:"the account among rotation.slots that the value belongs to; default: that of the active version"`
 	Sealed         *Sealed `json:"sealed,omitempty" op:"prepared" doc:"the value, encrypted"`
 }
 
@@ -91,9 +90,8 @@ var Restore = op.NewCommand(Ops, op.Spec[RestoreInput, Secret]{
 	if source.State != Superseded && source.State != Active {
 		return Secret{}, wrongState(source, "restored; rotate the secret instead")
 	}
-	stored, _ := s.Stored(tx, source.Version)
-	next := s.appendVersion(tx, stored, source.Slot, in.Reason)
-	fingerprint.Copy(tx, s.ID, source.Version, next.Version)
+	next := s.appendVersion(tx, source.Slot, in.Reason)
+	s.values().Copy(tx, source.Version, next.Version)
 	s.Activate(tx, next, 0)
 	s.Save(tx, ActionRotate, next.Fact(), fault.Member{Name: "restored_version", Value: source.Version})
 	return s.Show(tx.View()), nil

@@ -7,7 +7,6 @@ import (
 
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/fault"
-	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -134,8 +133,6 @@ func All(v state.View, after urn.ID) *state.Rows[Row] {
 // Target returns the access target of a secret.
 func Target(id urn.ID) op.Target { return op.Target{Entity: Entity, ID: id} }
 
-func (s *Row) keyOwner() keys.Owner { return keys.Owner{PrincipalID: s.OwnerID, OrgID: s.OrgID} }
-
 // checkNameFree returns a fault if the owner has another active secret with the name.
 func (s *Row) checkNameFree(v state.View) *fault.Fault {
 	if other, ok := findByName(v, s.OwnerID, s.Name); ok && other.ID != s.ID && !s.Archived {
@@ -171,9 +168,9 @@ func (s *Row) put(tx *op.Tx) (before *Row) {
 func (s *Row) Save(tx *op.Tx, action string, facts ...fault.Member) {
 	r := s.Record(action, facts...)
 	if before := s.put(tx); before != nil {
-		r.Before = before.state()
+		r.Before = before.State()
 	}
-	r.After = s.state()
+	r.After = s.State()
 	tx.Record(r)
 }
 
@@ -205,5 +202,26 @@ func checkFuture(expires, now state.Time) *fault.Fault {
 	if expires != 0 && expires <= now {
 		return invalid("expires_at", "must be in the future")
 	}
+	return nil
+}
+
+// State is a secret in its history and in the digests of audit entries.
+type State struct {
+	Metadata
+	Policy Policy `json:"policy,omitzero"`
+}
+
+// State returns the secret for its history.
+func (s *Row) State() State { return State{s.metadata(), s.Policy} }
+
+// SetContent replaces the content of the secret without an audit entry, for a rollback.
+func (s *Row) SetContent(tx *op.Tx, c Content) error {
+	if c.Archived && !s.Archived {
+		s.LastArchived = newCutoff(tx)
+	}
+	if s.Content = c; s.checkNameFree(tx) != nil {
+		return fault.New(fault.PreconditionFailed, "the owner has another active secret with this name; archive that one first")
+	}
+	s.put(tx)
 	return nil
 }

@@ -98,6 +98,11 @@ func TestRights(t *testing.T) {
 			root cluster.configure {"secret_reveal":"on"}
 			alice secret.reveal {"id":"$db"} value:one
 			alice secret.access {"id":"$db"} items.*.action:secret_read,secret_read items.*.reason:,reveal_disabled`,
+	})
+}
+
+func TestRestrictedCredentials(t *testing.T) {
+	playEach(t, map[string]string{
 		"old sessions": `
 			bob auth.register {"email":"ann@example.com","password":"Correct-Horse-7"} verification=verification_token
 			bob auth.verify {"token":"$verification"}
@@ -146,7 +151,12 @@ func TestRights(t *testing.T) {
 			otto secret.reveal {"id":"$api"} !permission-denied
 			root secret.transfer {"id":"$api","owner_id":"$id"}
 			una secret.reveal {"id":"$api"} value:key`,
-		"events": `
+	})
+}
+
+func TestEvents(t *testing.T) {
+	playEach(t, map[string]string{
+		"holders and managers": `
 			alice secret.grant {"id":"$db","holder_id":"bob"} ref=id
 			bob secret.resolve {"name":"db"}
 			alice secret.rotate {"id":"$db","value":"two"}

@@ -3,29 +3,17 @@ package secrets
 import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity/apikey"
-	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/secrets/values"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/storage/key"
 )
-
-// maxRewrapped is the number of version keys that a transfer wraps for the new owner. Older ones stay
-// readable under the data key of the previous owner.
-const maxRewrapped = 500
 
 // TransferInput names the new owner of a secret.
 type TransferInput struct {
 	Input
 	OwnerID urn.ID `json:"owner_id" op:"required,id=principal" doc:"the new owner, an active principal"`
 	// Keys has the version numbers, so that the handler notices a version that was added after Prepare.
-	Keys []RewrappedKey `json:"keys,omitempty" op:"prepared,max=500" doc:"the version keys, newest first"`
-}
-
-// RewrappedKey is a version key under a data key of the new owner.
-type RewrappedKey struct {
-	Version uint64        `json:"version" op:"required" doc:"number of the version"`
-	Key     keys.Envelope `json:"key" op:"required" doc:"its key, encrypted"`
+	Keys []values.RewrappedKey `json:"keys,omitempty" op:"prepared,max=500" doc:"the version keys, newest first"`
 }
 
 // Transfer gives a secret to another principal.
@@ -58,7 +46,7 @@ var Transfer = op.NewCommand(Ops, op.Spec[TransferInput, Secret]{
 	if f := s.checkOwner(tx); f != nil {
 		return Secret{}, f
 	}
-	if err := s.replaceKeys(tx, in.Keys); err != nil {
+	if err := s.values().ReplaceKeys(tx, in.Keys); err != nil {
 		return Secret{}, err
 	}
 	s.Save(tx, ActionTransfer, fault.Member{Name: "from", Value: string(previous)}, fault.Member{Name: "to", Value: string(s.OwnerID)})
@@ -66,52 +54,18 @@ var Transfer = op.NewCommand(Ops, op.Spec[TransferInput, Secret]{
 })
 
 // rewrap sets Keys, unless the handler is going to refuse the caller.
-func (in *TransferInput) rewrap(env op.Env) error {
-	var s *Row
-	var stored []*versionKey
+func (in *TransferInput) rewrap(env op.Env) (err error) {
+	var set values.Set
+	var stored []*values.Key
 	if err := env.Look(func(v *op.View) {
-		if found, err := FindOpen(v, ActionTransfer, in.ID, op.Administer); err == nil {
-			s, stored = found, found.newestKeys(v)
+		if s, err := FindOpen(v, ActionTransfer, in.ID, op.Administer); err == nil {
+			s.OwnerID = in.OwnerID
+			set = s.values()
+			stored = set.NewestKeys(v)
 		}
 	}); err != nil {
 		return err
 	}
-	service := op.Use[keys.Service](env)
-	for _, k := range stored {
-		plain, err := service.Unwrap(env.Context(), k.Wrapped, keyBinding+s.SealID)
-		if err != nil {
-			return err
-		}
-		wrapped, err := service.Wrap(env, keys.Owner{PrincipalID: in.OwnerID, OrgID: s.OrgID}, keyBinding+s.SealID, plain)
-		if err != nil {
-			return err
-		}
-		in.Keys = append(in.Keys, RewrappedKey{k.Version, wrapped})
-	}
-	return nil
-}
-
-func (s *Row) newestKeys(v state.View) (found []*versionKey) {
-	versionKeys.Scan(v, state.Range{Prefix: state.Key(key.SecretKey, s.ID), Reverse: true}).Each(func(k *versionKey) bool {
-		found = append(found, k)
-		return len(found) < maxRewrapped
-	})
-	return found
-}
-
-func (s *Row) replaceKeys(tx *op.Tx, rewrapped []RewrappedKey) (err error) {
-	stored := s.newestKeys(tx)
-	if len(stored) != len(rewrapped) {
-		return keys.Outdated()
-	}
-	for i, k := range stored {
-		if k.Version != rewrapped[i].Version {
-			return keys.Outdated()
-		}
-		if k.Wrapped, err = rewrapped[i].Key.Accept(tx, s.keyOwner()); err != nil {
-			return err
-		}
-		versionKeys.PutWithoutHistory(tx.Tx, state.Key(key.SecretKey, s.ID, k.Version), k)
-	}
-	return nil
+	in.Keys, err = set.Rewrap(env, stored)
+	return err
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/secrets/values"
 	"github.com/weir-store/weir/core/state"
 )
 
@@ -55,7 +56,7 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Secret]{
 // ArchiveOutput is an archived secret with the readers of its active version.
 type ArchiveOutput struct {
 	Secret
-	Readers
+	values.Readers
 }
 
 // Archive ends a secret and all of its references.
@@ -70,7 +71,7 @@ var Archive = op.NewCommand(Ops, op.Spec[Input, ArchiveOutput]{
 	Faults:  []fault.Code{fault.NotFound, fault.PermissionDenied},
 	Example: exampleInput,
 	Result:  ArchiveOutput{exampleAt(1, true), exampleReaders},
-	Undo:    op.Reversible("rollback.create"),
+	Undo:    op.Reversible("a rollback, which does not restore its references"),
 	Relief:  true,
 }, func(tx *op.Tx, in Input) (ArchiveOutput, error) {
 	s, err := FindManaged(tx.View(), ActionRevoke, in.ID)
@@ -81,5 +82,5 @@ var Archive = op.NewCommand(Ops, op.Spec[Input, ArchiveOutput]{
 		s.Archived, s.LastArchived = true, newCutoff(tx)
 		s.Save(tx, ActionRevoke)
 	}
-	return ArchiveOutput{s.Show(tx.View()), s.readersOf(tx, s.ActiveVersion)}, nil
+	return ArchiveOutput{s.Show(tx.View()), s.values().Readers(tx, s.ActiveVersion)}, nil
 })

@@ -2,9 +2,7 @@ package secrets
 
 import (
 	"github.com/weir-store/weir/core/fault"
-	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/secrets/fingerprint"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
@@ -68,29 +66,20 @@ func (v *Version) setState(tx *op.Tx, to string) {
 func (v *Version) Supersede(tx *op.Tx) { v.setState(tx, Superseded) }
 
 // AddCandidate stores a value from Seal as the next version. The caller must Save the secret. It
-// returns the errors of keys.Envelope.Accept, which the handler must return unchanged.
+// returns the errors of values.Set.Add, which the handler must return unchanged.
 func (s *Row) AddCandidate(tx *op.Tx, sealed *Sealed, slot, reason string) (*Version, error) {
-	if sealed == nil || sealed.SealID != s.SealID {
-		return nil, keys.Outdated()
-	}
-	if sealed.WithoutKMS && s.denier(tx, func(p *Policy) bool { return p.RequireKMS }) != "" {
+	if sealed != nil && sealed.WithoutKMS && s.denier(tx, func(p *Policy) bool { return p.RequireKMS }) != "" {
 		return nil, fault.New(fault.PreconditionFailed,
 			"a policy of the secret requires a key management system, but a member runs without one; set --keyring-wrap to transit or awskms on all nodes, and check weir keyring status")
 	}
-	wrapped, err := sealed.Key.Accept(tx, s.keyOwner())
-	if err != nil {
-		return nil, err
-	}
-	v := s.appendVersion(tx, Stored{Ciphertext: sealed.Ciphertext, Key: wrapped}, slot, reason)
-	fingerprint.Put(tx, s.ID, v.Version, sealed.Fingerprint)
-	return v, nil
+	v := s.appendVersion(tx, slot, reason)
+	return v, s.values().Add(tx, v.Version, sealed)
 }
 
-func (s *Row) appendVersion(tx *op.Tx, stored Stored, slot, reason string) *Version {
+func (s *Row) appendVersion(tx *op.Tx, slot, reason string) *Version {
 	s.NewestVersion++
 	v := &Version{SecretID: s.ID, Version: s.NewestVersion, State: Candidate, Slot: slot, Reason: reason, CreatedBy: tx.Caller.ID, CreatedAt: tx.Time()}
 	versions.Insert(tx.Tx, v)
-	s.putValue(tx, v.Version, stored)
 	return v
 }
 
@@ -110,5 +99,5 @@ func (s *Row) Activate(tx *op.Tx, candidate *Version, overlap state.Time) {
 // DestroyVersion deletes the key and the value of a version. The caller must Save the secret.
 func (s *Row) DestroyVersion(tx *op.Tx, v *Version) {
 	v.setState(tx, Destroyed)
-	s.deleteValue(tx, v.Version)
+	s.values().Delete(tx, v.Version)
 }

@@ -251,6 +251,12 @@ func TestCommandsHappenOnce(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		if o.Discloses() { // each read is checked and recorded
+			if second.Replayed || second.Revision == first.Revision {
+				t.Errorf("first %+v, then %+v", first, second)
+			}
+			return
+		}
 		if first.Replayed || !second.Replayed || first.Revision != second.Revision || !bytes.Equal(first.Output, second.Output) {
 			t.Errorf("first %+v, then %+v", first, second)
 		}

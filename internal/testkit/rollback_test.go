@@ -13,6 +13,7 @@ import (
 	"github.com/weir-store/weir/core/identity/identifier"
 	"github.com/weir-store/weir/core/identity/impersonation"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/secrets"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/temporal"
@@ -68,10 +69,10 @@ func TestRollbackTakesEachCommandBack(t *testing.T) {
 }
 
 // final reports whether a rollback cannot be rolled back. Revoked keys, share links, join
-// tokens and invitations stay revoked, an abandoned identifier may have a new owner, and
+// tokens, invitations and references to secrets stay revoked, an abandoned identifier may have a new owner, and
 // impersonations do not restart.
 func final(e *chain.Entry) bool {
-	return slices.Contains([]string{op.EntityCredential, share.EntityShare, invitation.Entity, identifier.Entity, system.EntityJoinToken, impersonation.Entity}, e.Entity)
+	return slices.Contains([]string{op.EntityCredential, share.EntityShare, invitation.Entity, identifier.Entity, system.EntityJoinToken, impersonation.Entity, secrets.EntityRef}, e.Entity)
 }
 
 // compare compares the current content of all entities with that at a revision.

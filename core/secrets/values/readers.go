@@ -1,4 +1,4 @@
-package secrets
+package values
 
 import (
 	"github.com/weir-store/weir/core/op"
@@ -31,15 +31,16 @@ type Readers struct {
 }
 
 // AddReader records that the caller has read a version.
-func (s *Row) AddReader(tx *op.Tx, number uint64) {
-	if r := (&reader{s.ID, number, tx.Caller.ID}); !readers.Has(tx, r.key()) {
+func (s Set) AddReader(tx *op.Tx, number uint64) {
+	if r := (&reader{s.secret, number, tx.Caller.ID}); !readers.Has(tx, r.key()) {
 		readers.Insert(tx.Tx, r)
 	}
 }
 
-func (s *Row) readersOf(v state.View, number uint64) Readers {
+// Readers returns the principals that have read a version.
+func (s Set) Readers(v state.View, number uint64) Readers {
 	out := Readers{Readers: []urn.ID{}}
-	readers.Scan(v, state.Range{Prefix: state.Key(key.SecretReader, s.ID, number)}).Each(func(r *reader) bool {
+	readers.Scan(v, state.Range{Prefix: state.Key(key.SecretReader, s.secret, number)}).Each(func(r *reader) bool {
 		if out.ReadersTruncated = len(out.Readers) == maxReaders; !out.ReadersTruncated {
 			out.Readers = append(out.Readers, r.PrincipalID)
 		}

@@ -1,4 +1,4 @@
-package secrets
+package history
 
 import (
 	"encoding/json"
@@ -8,13 +8,14 @@ import (
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/secrets"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
 
 // AccessInput selects reads of a secret.
 type AccessInput struct {
-	Input
+	secrets.Input
 	PrincipalID urn.ID     `json:"principal_id,omitempty" op:"query,id=principal" doc:"only the reads of this principal"`
 	Since       state.Time `json:"since,omitzero" op:"query" doc:"only from this time on"`
 	op.Paging
@@ -53,22 +54,22 @@ var Access = op.NewQuery(Ops, op.Spec[AccessInput, op.Page[Attempt]]{
 	Route:   "GET /v1/secrets/{id}/access",
 	Access:  op.Anyone[AccessInput]("list"),
 	Faults:  []fault.Code{fault.NotFound, fault.PermissionDenied, fault.StepUpRequired, fault.InvalidCursor},
-	Example: AccessInput{Input: exampleInput},
+	Example: AccessInput{Input: secrets.Input{ID: secrets.ExampleID}},
 	Result: op.NewPage([]Attempt{{
-		ID: "aud_01890a5d0c1e7000a0000000000000b2", Timestamp: exampleTime.String(), Action: ActionResolve, Outcome: chain.OK, PrincipalID: "bob",
-		AttemptFacts: AttemptFacts{RefID: exampleRefID, Version: 1},
+		ID: "aud_01890a5d0c1e7000a0000000000000b2", Timestamp: "2026-01-01T00:00:00.000000Z", Action: secrets.ActionResolve, Outcome: chain.OK, PrincipalID: "bob",
+		AttemptFacts: AttemptFacts{RefID: "sref_01890a5d0c1e7000a0000000000000b1", Version: 1},
 	}}, ""),
 }, func(v *op.View, in AccessInput) (none op.Page[Attempt], err error) {
 	after, f := audit.ParseCursor(in.Cursor)
 	if f != nil {
 		return none, f
 	}
-	s, err := FindManaged(v, "list", in.ID, op.ReadAudit)
+	s, err := secrets.FindManaged(v, "list", in.ID, op.ReadAudit)
 	if err != nil {
 		return none, err
 	}
 	var items []Attempt
-	filter := audit.Filter{TargetID: s.ID, ActorID: in.PrincipalID, Action: ActionResolve + "," + ActionRead, Since: max(in.Since, s.CreatedAt)}
+	filter := audit.Filter{TargetID: s.ID, ActorID: in.PrincipalID, Action: secrets.ActionResolve + "," + secrets.ActionRead, Since: max(in.Since, s.CreatedAt)}
 	done, more := audit.Walk(v, filter, after, true, func(e *chain.Entry) bool {
 		a := Attempt{ID: e.ID, Timestamp: e.Timestamp, Action: e.Action, Outcome: e.Outcome, PrincipalID: e.ActorID, CredentialID: e.CredentialID, RequestID: e.RequestID}
 		if len(e.Metadata) > 0 {
