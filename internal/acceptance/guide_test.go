@@ -122,3 +122,7 @@ func TestFederationGuide(t *testing.T) {
 		`{"total":1.10}`, "imported-object", "status 4\n", "flowing", "verdict  healthy", "received items 1 of epoch 1",
 		"the trails agree", "1 item in 1 batch", "proposal", "It replaces", "suspended by", "revoked", "status 3\n")
 }
+
+func TestSecretsGuide(t *testing.T) {
+	expect(t, runCommands(t, "secrets.md"), "DB_PASSWORD", "correct-horse-battery-staple\n", "another-long-password-2", "secret-access-denied", "status 4\n", "denied")
+}
