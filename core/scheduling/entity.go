@@ -25,11 +25,7 @@ func rights(v state.View, id urn.ID) (see, revert []op.Right) {
 	if !ok {
 		return nil, nil
 	}
-	revert = []op.Right{{Target: op.Principal(s.OwnerID), Level: op.Own}, {Permission: op.Administer}}
-	if s.ScopeID == "" {
-		return revert, revert
-	}
-	return append([]op.Right{{Target: op.Scope(s.ScopeID), Level: op.Admin}}, revert...), revert
+	return op.ManagerRights(s.OwnerID, s.ScopeID), op.ManagerRights(s.OwnerID, "")
 }
 
 // revert restores the settings, the job and the status. The jobs that were created stay, and no occurrence is repeated.

@@ -13,9 +13,8 @@ import (
 // NextInput selects occurrences of a schedule.
 type NextInput struct {
 	Input
-	N        int               `json:"n,omitempty" op:"query,min=1,max=100" doc:"the number of times, up to 100; default 10"`
-	After    state.Time        `json:"after,omitzero" op:"query" doc:"show the times after this one instead of those from now"`
-	Calendar calendar.Calendar `json:"-"`
+	N     int        `json:"n,omitempty" op:"query,min=1,max=100" doc:"the number of times, up to 100; default 10"`
+	After state.Time `json:"after,omitzero" op:"query" doc:"show the times after this one instead of those from now"`
 }
 
 // Upcoming lists occurrences of a schedule.
@@ -35,21 +34,17 @@ var Next = op.NewQuery(Ops, op.Spec[NextInput, Upcoming]{
 	Example: NextInput{Input: Input{ID: exampleID}, N: 2},
 	Result:  Upcoming{Timezone: example.Timezone, Items: []string{"2026-01-01T09:00:00+01:00", "2026-01-02T09:00:00+01:00"}},
 	Needs:   needs,
-	Prepare: func(env op.Env, in *NextInput) (string, error) {
-		in.Calendar = op.Use[calendar.Calendar](env)
-		return "", nil
-	},
 }, func(v *op.View, in NextInput) (Upcoming, error) {
 	s, err := findManaged(v, "read", in.ID)
 	if err != nil {
 		return Upcoming{}, err
 	}
-	p := ProgressOf(v.Now, s.ID)
-	series, err := s.Series(in.Calendar, p)
+	p, times := ProgressOf(v.Now, s.ID), op.UseIn[calendar.Calendar](v)
+	series, err := s.Series(times, p)
 	if err != nil {
 		return Upcoming{}, err
 	}
-	zone, err := in.Calendar.Zone(s.Timezone)
+	zone, err := times.Zone(s.Timezone)
 	if err != nil {
 		return Upcoming{}, err
 	}

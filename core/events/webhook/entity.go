@@ -25,11 +25,7 @@ func rights(v state.View, id urn.ID) (see, revert []op.Right) {
 	if !ok {
 		return nil, nil
 	}
-	revert = []op.Right{{Target: op.Principal(e.OwnerID), Level: op.Own}, {Permission: op.Administer}}
-	if e.ScopeID == "" {
-		return revert, revert
-	}
-	return append([]op.Right{{Target: op.Scope(e.ScopeID), Level: op.Admin}}, revert...), revert
+	return op.ManagerRights(e.OwnerID, e.ScopeID), op.ManagerRights(e.OwnerID, "")
 }
 
 // revert restores the settings. A URL returns with the restrictions that it had. Secrets stay as they are.

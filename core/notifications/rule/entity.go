@@ -24,10 +24,7 @@ func rights(v state.View, id urn.ID) (see, revert []op.Right) {
 	if !ok {
 		return nil, nil
 	}
-	all := []op.Right{{Target: op.Principal(r.OwnerID), Level: op.Own}, {Permission: op.Administer}}
-	if r.ScopeID != "" {
-		all = append([]op.Right{{Target: op.Scope(r.ScopeID), Level: op.Admin}}, all...)
-	}
+	all := op.ManagerRights(r.OwnerID, r.ScopeID)
 	return all, all
 }
 
