@@ -56,6 +56,9 @@ func TestSecretImport(t *testing.T) {
 	v.write(t, "expands.env", "A=1\nB=${A}"+plantedValue)
 	v.write(t, "large.env", "A="+strings.Repeat("x", 64<<10+1))
 	v.write(t, "long.env", "FIRST=1\n"+strings.Repeat("N", 129)+"=2\n")
+	v.write(t, "half.env", "FIRST=1\nGUARDED=2\n")
+	guarded := v.owner.run("1", "secret", "create", "--name", "GUARDED", "--value", "-", "-o", "name")
+	v.owner.ok("secret", "set-policy", strings.TrimSpace(guarded.out), "--require-kms")
 	v.write(t, "again.env", "NEW=1\nDB=other\n")
 	v.write(t, "empty-name.env", "A=secret:\n")
 	v.write(t, "slot.env", "A=secret-slot:DB\n")
@@ -73,7 +76,8 @@ func TestSecretImport(t *testing.T) {
 		{v.owner, "import app.env --holder unknown", 2, "--holder"},
 		{v.owner, "import app.env --holder api --plain PORT", 0, "KEY"},
 		{v.owner, "import app.env --holder api --plain PORT", 0, "no values to import"},
-		{v.owner, "import long.env", 2, "refers to the 1 secrets before it"},
+		{v.owner, "import long.env", 2, "the name on line 2: must have at most 128"},
+		{v.owner, "import half.env --overwrite", 5, "failed to import GUARDED"},
 		{v.api, "run --env-file app.env printenv DB PORT EMPTY KEY", 0, plantedValue + "\n80\n\na\nb\n"},
 		{v.owner, "run --env-file app.env echo started", 4, "failed to resolve DB on line 2"},
 		{v.api, "run --env-file slot.env echo started", 4, "the secret has no slot"},
@@ -93,7 +97,7 @@ func TestSecretImport(t *testing.T) {
 		}
 	}
 	v.expectFile(t, "app.env", "# database\r\nexport DB=secret:ann/DB # rotate in May\r\nPORT=80\r\nEMPTY=\r\nKEY=secret:ann/KEY\r\n")
-	v.expectFile(t, "long.env", "FIRST=secret:ann/FIRST\n"+strings.Repeat("N", 129)+"=2\n")
+	v.expectFile(t, "half.env", "FIRST=secret:ann/FIRST\nGUARDED=2\n")
 	if held := v.api.ok("secret", "held", "-o", "name"); strings.Count(held, "\n") != 3 {
 		t.Errorf("want one reference for each secret, got\n%s", held)
 	}

@@ -40,7 +40,7 @@ func (m *importer) plan(ctx context.Context, variables []envfile.Variable) ([]im
 		found, err := secrets.List.Call(ctx, m.runner, secrets.ListInput{Name: items[i].Name, OwnerID: m.owner})
 		switch {
 		case err != nil:
-			return nil, &failure.CallError{Err: err}
+			return nil, &failure.CallError{Err: err, Flags: map[string]string{"name": fmt.Sprintf("the name on line %d", v.Line)}}
 		case len(found.Items) == 0:
 		case m.overwrite:
 			items[i].ID = found.Items[0].ID
@@ -61,7 +61,7 @@ func (m *importer) store(ctx context.Context, items []imported) (references map[
 		item := &items[i]
 		if err := m.storeOne(ctx, item); err != nil {
 			return references, errors.Join(
-				fmt.Errorf("failed to import %s; the file refers to the %d secrets before it, so import it again to continue", item.Variable, i),
+				fmt.Errorf("failed to import %s; the variables before it are imported, and the next import continues with it", item.Variable),
 				&failure.CallError{Err: err, Flags: map[string]string{"holder_id": "--holder"}})
 		}
 		references[item.Variable] = valuePrefix + secretName{m.owner, item.Name}.String()
