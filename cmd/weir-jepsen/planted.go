@@ -112,6 +112,12 @@ func early(v state.View) state.View {
 		faults: "kill-leader", workloads: "owners",
 	},
 	{
+		name: "revoked-reference", says: "a revoked reference to a secret works for another 50 ms",
+		file:   "core/secrets/ref.go",
+		edits:  []edit{{"case r.revokedAt(v, s) != 0:", "case r.revokedAt(v, s) != 0 && v.Time > r.revokedAt(v, s)+50_000:"}},
+		faults: "kill-follower", workloads: "secrets",
+	},
+	{
 		name: "applied-twice", says: "an entry applied before a restart is applied again",
 		file:  "fsm/machine.go",
 		edits: []edit{{"if index <= m.head.Index {\n\t\treturn make(", "if index < m.head.Index {\n\t\treturn make("}},
