@@ -120,7 +120,7 @@ type Config struct {
 	// ExternalActions has the effects of some commands outside of the state, by name.
 	ExternalActions map[string]ExternalAction
 	// Services are the services of the node that operations use. The gateway adds
-	// keys.Service and auth.GuessLimit and fingerprint.Hasher.
+	// keys.Service, auth.GuessLimit and fingerprint.Scanner.
 	Services op.Services
 	// LeadingTerm returns the term in which this node leads, or 0. It is nil for a store without other nodes.
 	LeadingTerm func() uint64
@@ -185,7 +185,7 @@ func New(c Config) *Gateway {
 	g.authenticator = newAuthenticator(c.Catalog, c.Log, g.states, g.traces)
 	g.limiter = newRateLimiter(c.Catalog, c.Meter, c.Clock, g.states)
 	op.Provide[auth.GuessLimit](services, g.limiter)
-	op.Provide[fingerprint.Hasher](services, secretscan.New(c.Keys))
+	op.Provide[fingerprint.Scanner](services, secretscan.New(c.Keys))
 	environment := newEnvironment(g.sealer, c.Log, g.states, c.AuditIndex, services)
 	g.wrongSecrets = newWrongSecrets(g.limiter, g.internal)
 	g.validator = newValidator(c.Catalog, available, environment)
