@@ -17,11 +17,14 @@ const (
 // ReasonNotHolder is the reason in the entry of a caller that presented the token of another principal's reference.
 const ReasonNotHolder = "not_holder"
 
+// ActionLeak is the action of the entry of a command that contained a secret, and of findings.
+const ActionLeak = "secret_leak_detected"
+
 func aboutSecret(e *chain.Entry) bool { return e.Entity == EntitySecret || e.Entity == EntitySecretRef }
 
-// hiddenFromActor reports whether an entry would tell its actor that a token is valid, and for which secret.
+// hiddenFromActor reports whether an entry would tell its actor that a token is valid, or which secret a token or a text belongs to.
 func hiddenFromActor(e *chain.Entry) bool {
-	return e.Entity == EntitySecret && factOf(e, "reason") == ReasonNotHolder
+	return e.Entity == EntitySecret && (e.Action == ActionLeak || factOf(e, "reason") == ReasonNotHolder)
 }
 
 // seesHistory reports whether the caller may see the history of the secret or reference that an entry is about.

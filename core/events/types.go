@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/identity/relation"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/secrets"
+	"github.com/weir-store/weir/core/secrets/leak"
 	"github.com/weir-store/weir/core/secrets/rotation"
 	"github.com/weir-store/weir/core/tenancy"
 )
@@ -78,9 +79,6 @@ const lifecycleChanged = "lifecycle_changed"
 // actionLeaseLost hides the imports in the incoming scope of a connector.
 const actionLeaseLost = "connector_lease_lost"
 
-// actionLeak records that the value of a secret was found in other data.
-const actionLeak = "secret_leak_detected"
-
 // verbs lists the actions of audit entries that give each word.
 var verbs = map[string][]string{
 	"accepted":        {"invitation_accept"},
@@ -96,7 +94,7 @@ var verbs = map[string][]string{
 	"disabled":        {"disable"},
 	"expired":         {"invitation_expire", "expire"},
 	"finished":        {"finish"},
-	"leak_detected":   {actionLeak},
+	"leak_detected":   {leak.Action},
 	lifecycleChanged:  {"lifecycle_change", "connector_notice", actionLeaseLost, "connector_lease_regained"},
 	"paused":          {"pause"},
 	"rejected":        {"reject"},
@@ -137,7 +135,7 @@ func Silent(entry *chain.Entry) bool {
 		return true
 	}
 	switch entry.Action {
-	case "read", "list", "access_check", "export", "backup", "secret_finding_dismiss": // nothing changed
+	case "read", "list", "access_check", "export", "backup", leak.ActionDismiss: // nothing changed
 		return true
 	case "login", "refresh", "notify", "replay", "redeliver", secrets.ActionResolve, secrets.ActionRead: // a record was only used
 		return true

@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/scheduling/job"
 	"github.com/weir-store/weir/core/secrets"
+	"github.com/weir-store/weir/core/secrets/leak"
 	"github.com/weir-store/weir/core/temporal"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/invitation"
@@ -44,7 +45,7 @@ func hasAccess(v *op.View, e *Event) bool {
 	case share.EntityShare:
 		return succeeds(v, share.Get, share.GetInput{ID: e.TargetID})
 	case secrets.Entity: // only managers learn where a value was found
-		if e.Entry.Action != actionLeak {
+		if e.Entry.Action != leak.Action {
 			return succeeds(v, secrets.Get, secrets.Input{ID: e.TargetID})
 		}
 	}

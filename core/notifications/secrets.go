@@ -4,6 +4,7 @@ import (
 	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/secrets"
+	"github.com/weir-store/weir/core/secrets/leak"
 	"github.com/weir-store/weir/core/secrets/rotation"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
@@ -16,7 +17,7 @@ var (
 		"The secret {{target_id}} keeps its previous value.\n\nTo see the outcome: weir secret get {{target_id}}\nTo try again: weir secret start-rotation {{target_id}}")
 	_ = notifyManagers("secret.compromised", secrets.ActionCompromise, "A secret is compromised",
 		"A version of the secret {{target_id}} was marked as compromised. Revoke its value in the system that accepts it.\n\nTo see which: weir secret versions {{target_id}}")
-	_ = notifyManagers("secret.leak_detected", "secret_leak_detected", "A secret was found in other data",
+	_ = notifyManagers("secret.leak_detected", leak.Action, "A secret was found in other data",
 		"The value of the secret {{target_id}} was found outside the secret.\n\nTo see where: weir secret findings {{target_id}}")
 )
 

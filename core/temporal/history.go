@@ -100,10 +100,10 @@ func (t target) entries() audit.Filter {
 	return audit.Filter{Entity: t.entity.Name, TargetID: t.id, Outcome: chain.OK}
 }
 
-// isChange reports whether an entry records a change, not a read.
+// isChange reports whether an entry records a change, not a read or a leak.
 func isChange(c *op.Catalog, e *chain.Entry) bool {
 	o, known := c.Lookup(e.Operation)
-	return e.Outcome == chain.OK && (!known || o.Kind == op.KindCommand)
+	return e.Outcome == chain.OK && e.Action != audit.ActionLeak && (!known || o.Kind == op.KindCommand)
 }
 
 func (t target) change(v *op.View, e *chain.Entry) Change {

@@ -3,7 +3,7 @@
 //
 //	authenticate  find the caller by the credentials of the call
 //	charge        take the cost of the call from the rate limits of the caller
-//	validate      check the input; for a command, build the log entry
+//	validate      check the input; for a command, refuse secrets (leaks.go) and build the log entry
 //	authorize     reject what the caller may not do
 //	propose       have the Raft log apply the command
 //	reply         turn the outcome into what the caller sees
@@ -185,14 +185,15 @@ func New(c Config) *Gateway {
 	g.authenticator = newAuthenticator(c.Catalog, c.Log, g.states, g.traces)
 	g.limiter = newRateLimiter(c.Catalog, c.Meter, c.Clock, g.states)
 	op.Provide[auth.GuessLimit](services, g.limiter)
-	op.Provide[fingerprint.Scanner](services, secretscan.New(c.Keys))
+	scanner := secretscan.New(c.Keys)
+	op.Provide[fingerprint.Scanner](services, scanner)
 	environment := newEnvironment(g.sealer, c.Log, g.states, c.AuditIndex, services)
 	g.wrongSecrets = newWrongSecrets(g.limiter, g.internal)
-	g.validator = newValidator(c.Catalog, available, environment)
 	g.authorizer = newAuthorizer(authorizerConfig{
 		log: c.Log, states: g.states, authenticator: g.authenticator, traces: g.traces, wrongSecrets: g.wrongSecrets,
 		before: c.Before, externalActions: c.ExternalActions, clock: c.Clock,
 	})
+	g.validator = newValidator(c.Catalog, available, environment, newLeakScanner(scanner, environment, g.traces, g.authorizer))
 	g.replies = newReplyBuilder(c.Log, g.states, g.sealer)
 	g.discloser = newDiscloser(environment, g.traces, c.Logger)
 	g.queries = newQueryRunner(queryConfig{

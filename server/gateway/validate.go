@@ -33,10 +33,11 @@ type validator struct {
 	catalog     *op.Catalog
 	available   *availability
 	environment *environment
+	leaks       *leakScanner
 }
 
-func newValidator(catalog *op.Catalog, available *availability, n *environment) *validator {
-	return &validator{catalog: catalog, available: available, environment: n}
+func newValidator(catalog *op.Catalog, available *availability, n *environment, leaks *leakScanner) *validator {
+	return &validator{catalog: catalog, available: available, environment: n, leaks: leaks}
 }
 
 // command validates the operations of a call and returns them as one command.
@@ -49,8 +50,8 @@ func (v *validator) command(ctx context.Context, call *op.Call, caller op.Caller
 	batch, n := len(call.Items) > 0, max(len(call.Items), 1)
 	c := &command{
 		entry: entry.Command{
-			Actor: caller.Actor(), Impersonator: caller.Host, Credential: caller.Credential, Rotation: caller.Rotation, RequestID: call.RequestID,
-			IfMatch: call.IfMatch, Trace: call.Trace, Batch: batch, Items: make([]entry.Item, n),
+			Actor: caller.Actor(), Impersonator: caller.Host, Credential: caller.Credential, Rotation: caller.Rotation,
+			IfMatch: call.IfMatch, Batch: batch, Items: make([]entry.Item, n),
 		},
 		ops: make([]*op.Operation, n), inputs: make([]canon.Value, n), logged: make([]canon.Value, n), oneTime: make([]string, n),
 	}
@@ -81,6 +82,7 @@ func (v *validator) command(ctx context.Context, call *op.Call, caller op.Caller
 	if size > maxCommand {
 		return nil, fault.New(fault.PayloadTooLarge, "the operations of one call may have %d bytes in total; split it", maxCommand)
 	}
+	c.entry.RequestID, c.entry.Trace = call.RequestID, call.Trace // the leak scan may have cleared them
 	return c, v.setIdempotency(c, call, caller)
 }
 
@@ -112,6 +114,10 @@ func (v *validator) operation(ctx context.Context, call *op.Call, caller *op.Cal
 	if f != nil {
 		return f
 	}
+	input, err := v.leaks.checkInput(ctx, call, caller, o, input, i == 0)
+	if err != nil {
+		return err
+	}
 	checked := input
 	if c.entry.Batch {
 		if checked, f = o.CheckReferences(input, i); f != nil {
@@ -124,6 +130,9 @@ func (v *validator) operation(ctx context.Context, call *op.Call, caller *op.Cal
 	}
 	prepared, oneTime, err := v.environment.prepare(ctx, call, caller, o, in)
 	if err != nil {
+		return err
+	}
+	if err := v.leaks.checkMessage(ctx, call, prepared); err != nil {
 		return err
 	}
 	logged, err := o.Logged(input, prepared)

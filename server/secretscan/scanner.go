@@ -4,6 +4,7 @@ package secretscan
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -35,6 +36,8 @@ type Scanner struct {
 	// unopened are the numbers of fingerprints whose key this node did not have at the time tried.
 	unopened []uint64
 	tried    state.Time
+	// missing are the keys that the current Load could not get. Each attempt can take a read round.
+	missing []string
 
 	mu    sync.RWMutex // guards index, which only Load changes
 	index *index
@@ -75,7 +78,7 @@ func (s *Scanner) Load(v *op.View) error {
 	totals := fingerprint.TotalsOf(v)
 	s.loading.Lock()
 	defer s.loading.Unlock()
-	if totals.Last > s.last {
+	if s.missing = nil; totals.Last > s.last {
 		if err := s.loadNew(v, totals); err != nil {
 			return err
 		}
@@ -121,11 +124,17 @@ func (s *Scanner) loadNew(v *op.View, totals fingerprint.Totals) error {
 
 // add adds a fingerprint to an index, and reports whether it could be opened.
 func (s *Scanner) add(v *op.View, x *index, r *fingerprint.Row) bool {
-	opened, ok := v.Sealer.Unseal(r.Sealed)
-	if ok {
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		x.add(r.Number, []byte(opened))
+	key, _, _ := strings.Cut(string(r.Sealed), ".")
+	if slices.Contains(s.missing, key) {
+		return false
 	}
-	return ok
+	opened, ok := v.Sealer.Unseal(r.Sealed)
+	if !ok {
+		s.missing = append(s.missing, key)
+		return false
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	x.add(r.Number, []byte(opened))
+	return true
 }

@@ -33,6 +33,9 @@ func codes(o *op.Operation) []fault.Code {
 	if o.Since > 1 || slices.ContainsFunc(o.Input.Fields, func(f *op.Field) bool { return f.Since > 1 }) {
 		all = append(all, fault.FeatureLevel)
 	}
+	if o.Kind == op.KindCommand {
+		all = append(all, fault.SecretLeakDetected)
+	}
 	if o.Cost > 0 {
 		all = append(all, fault.RateLimited)
 	}

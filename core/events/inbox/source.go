@@ -87,6 +87,14 @@ func find(v state.View, id urn.ID) (*Source, bool) {
 	return sources.Get(v, state.Key(key.InboxSource, id))
 }
 
+// OwnerOf returns the principal on whose behalf a source receives messages; empty if the source does not exist.
+func OwnerOf(v state.View, id urn.ID) urn.ID {
+	if s, ok := find(v, id); ok {
+		return s.OwnerID
+	}
+	return ""
+}
+
 // findManaged returns a source to the administrators of its scope. For all others it does not exist.
 func findManaged(v *op.View, action string, id urn.ID) (*Source, error) {
 	s, ok := find(v, id)

@@ -1,0 +1,158 @@
+package leak
+
+import (
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/secrets"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/storage/key"
+)
+
+// Found is a place where the value of a secret is stored.
+type Found struct {
+	SecretID      urn.ID `cbor:"1,keyasint" json:"secret_id" op:"required,id=sec" doc:"ID of the secret"`
+	Version       uint64 `cbor:"2,keyasint" json:"version" doc:"the version of the secret"`
+	ObjectID      urn.ID `cbor:"3,keyasint" json:"object_id,omitempty" op:"id=obj" doc:"the object that contains the value; absent if you may not read it"`
+	ObjectVersion uint64 `cbor:"4,keyasint" json:"object_version,omitempty" doc:"the version of the object in which it was found"`
+	Pointer       string `cbor:"5,keyasint,omitempty" json:"pointer,omitempty" doc:"JSON Pointer of the text that contains it, starting with /data"`
+}
+
+// Finding reports that an object contains the value of a secret. There is at most one for each pair.
+type Finding struct {
+	Found       `cbor:"1,keyasint"`
+	FoundAt     state.Time `cbor:"2,keyasint" json:"found_at" doc:"time at which it was found"`
+	DismissedAt state.Time `cbor:"3,keyasint,omitempty" json:"dismissed_at,omitzero" doc:"time at which the finding was dismissed"`
+	DismissedBy urn.ID     `cbor:"4,keyasint,omitempty" json:"dismissed_by,omitempty" doc:"the principal that dismissed it"`
+}
+
+// Columns implements op.Tabular.
+func (Finding) Columns() []string {
+	return []string{"object_id", "object_version", "pointer", "version", "found_at"}
+}
+
+var findings = state.NewTable(state.Spec[Finding]{
+	Space: key.SecretFinding,
+	Key:   func(f *Finding) key.Key { return state.Key(key.SecretFinding, f.SecretID, f.ObjectID) },
+	References: func(f *Finding, to func(key.Key)) {
+		to(state.Key(key.Secret, f.SecretID))
+		to(state.Key(key.Object, f.ObjectID))
+	},
+})
+
+func find(v state.View, secret, object urn.ID) (*Finding, bool) {
+	if !urn.IsValid(object, urn.PrefixObject) {
+		return nil, false
+	}
+	return findings.Get(v, state.Key(key.SecretFinding, secret, object))
+}
+
+// Reported reports whether a secret and an object have a finding, even a dismissed one.
+func Reported(v state.View, secret, object urn.ID) bool {
+	_, ok := find(v, secret, object)
+	return ok
+}
+
+func reads(v *op.View, object urn.ID) bool {
+	return v.Decide("read", op.Read, op.Object(object)).Allowed
+}
+
+var example = Finding{
+	Found:   Found{SecretID: secrets.ExampleID, Version: 1, ObjectID: "obj_01890a5d0c1e7000a000000000000003", ObjectVersion: 1, Pointer: "/data/dsn"},
+	FoundAt: 1767225600000000,
+}
+
+// FindingsInput selects a page of the findings of a secret.
+type FindingsInput struct {
+	secrets.Input
+	Status string `json:"status,omitempty" op:"query,enum=open|dismissed" doc:"open (default) or dismissed"`
+	op.Paging
+}
+
+// FindingsPage is a page of findings.
+type FindingsPage struct {
+	Scanning bool `json:"scanning" doc:"whether the search that secret.create started with scan is still running"`
+	op.Page[Finding]
+}
+
+// Counted returns the page with the length of the whole list.
+func (p FindingsPage) Counted(total int64) any {
+	p.Total = &total
+	return p
+}
+
+// Signed returns the page with a signed cursor.
+func (p FindingsPage) Signed(sign func(op.Cursor) op.Cursor) any {
+	p.Page, _ = p.Page.Signed(sign).(op.Page[Finding])
+	return p
+}
+
+// Findings lists the objects that contain the value of a secret.
+var Findings = op.NewQuery(secrets.Ops, op.Spec[FindingsInput, FindingsPage]{
+	Name:    "findings",
+	Summary: "List the objects in which the value of a secret was found.",
+	Doc: "Managers of the secret see all findings, but only the objects that they can read. Other principals see the findings in " +
+		"objects that they own. A finding stays until it is dismissed, because earlier versions of the object keep the value.",
+	Route:    "GET /v1/secrets/{id}/findings",
+	Access:   op.Anyone[FindingsInput]("list"),
+	Faults:   []fault.Code{fault.NotFound, fault.InvalidCursor},
+	Example:  FindingsInput{Input: secrets.Input{ID: secrets.ExampleID}},
+	Result:   FindingsPage{Page: op.NewPage([]Finding{example}, "")},
+	Validate: func(in *FindingsInput) *fault.Fault { return in.CheckCursor(urn.PrefixObject) },
+}, func(v *op.View, in FindingsInput) (FindingsPage, error) {
+	s, ok := secrets.Find(v.Now, in.ID)
+	if !ok {
+		return FindingsPage{}, system.MissingTarget(v, "list", secrets.Target(in.ID))
+	}
+	manages, known := s.Manageable(v), in.Cursor != "" || s.Visible(v)
+	page := op.FillPage(findings.Scan(v, state.After(urn.ID(in.Cursor), key.SecretFinding, in.ID)), in.Paging,
+		func(row *Finding) (Finding, bool) {
+			f, sees := *row, manages || owns(v, row.ObjectID)
+			if known = known || sees; sees && !reads(v, f.ObjectID) {
+				f.Found, f.DismissedBy = Found{SecretID: f.SecretID, Version: f.Version}, ""
+			}
+			return f, sees && (f.DismissedAt != 0) == (in.Status == "dismissed")
+		},
+		func(f *Finding) op.Cursor { return op.Cursor(f.ObjectID) })
+	if !known {
+		return FindingsPage{}, system.MissingTarget(v, "list", secrets.Target(in.ID))
+	}
+	return FindingsPage{Scanning: manages && scanning(v.Now, in.ID), Page: page}, nil
+})
+
+// DismissInput names a finding.
+type DismissInput struct {
+	secrets.Input
+	ObjectID urn.ID `json:"object_id" op:"path,id=obj" doc:"the object of the finding"`
+}
+
+// ActionDismiss is the action of the audit entry of Dismiss.
+const ActionDismiss = "secret_finding_dismiss"
+
+// Dismiss accepts that an object contains a value.
+var Dismiss = op.NewCommand(secrets.Ops, op.Spec[DismissInput, Finding]{
+	Name:    "dismiss",
+	Since:   secrets.Since,
+	Summary: "Dismiss a finding: it is not reported again, and the object may keep the value.",
+	Doc:     "For the owner of the object, and for managers of the secret that can read the object.",
+	Route:   "POST /v1/secrets/{id}/findings/{object_id}/dismiss",
+	Access:  op.Anyone[DismissInput](ActionDismiss),
+	Faults:  []fault.Code{fault.NotFound},
+	Example: DismissInput{Input: secrets.Input{ID: secrets.ExampleID}, ObjectID: example.ObjectID},
+	Result:  Finding{Found: example.Found, FoundAt: example.FoundAt, DismissedAt: example.FoundAt, DismissedBy: "alice"},
+	Undo:    op.Final("later versions of the object may contain the value"),
+}, func(tx *op.Tx, in DismissInput) (Finding, error) {
+	v := tx.View()
+	f, ok := find(tx, in.ID, in.ObjectID)
+	s, _ := secrets.Find(tx, in.ID)
+	if !ok || !owns(v, f.ObjectID) && (!s.Manageable(v) || !reads(v, f.ObjectID)) {
+		return Finding{}, system.MissingTarget(v, ActionDismiss, secrets.Target(in.ID))
+	}
+	if f.DismissedAt == 0 {
+		f.DismissedAt, f.DismissedBy = tx.Time(), tx.Caller.ID
+		findings.Put(tx.Tx, f)
+		tx.Record(s.Record(ActionDismiss)) // without the object, which managers may not be able to read
+	}
+	return *f, nil
+})

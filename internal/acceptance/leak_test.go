@@ -1,0 +1,27 @@
+package acceptance_test
+
+import (
+	"context"
+	"encoding/base64"
+	"testing"
+)
+
+func TestLeakedSecretIsFoundOnEachNode(t *testing.T) {
+	alice, value := newcomer(t, "alice"), "leak-"+random()
+	note := alice.note(t, object{"dsn": "postgres://app:" + value + "@db"})
+	secret := "/v1/secrets/" + text(alice.must(t, "POST", "/v1/secrets", object{"name": "db", "value": value})["id"])
+	for node := range 3 {
+		alice.at(t, node, "GET", secret, nil).good(t) // the node has applied the creation
+		a := alice.at(t, node, "POST", "/v1/objects", object{"type": "note", "data": object{"auth": base64.StdEncoding.EncodeToString([]byte("app:" + value))}})
+		if a.is(t, 422, "secret-leak-detected"); a.place(t) != "/data/auth" {
+			t.Errorf("node %d answers %v", node, a)
+		}
+	}
+	until(t, "the earlier write is a finding", func(context.Context) bool { return len(alice.ask(t, "GET", secret+"/findings", nil).items(t)) == 1 })
+	alice.must(t, "POST", secret+"/findings/"+note+"/dismiss", nil)
+	alice.must(t, "PATCH", "/v1/objects/"+note, object{"password": value})
+}
+
+func TestLeakGuide(t *testing.T) {
+	expect(t, runCommands(t, "leaks.md"), "/data/dsn", "secret-leak-detected", "refused", "dismissed_at")
+}

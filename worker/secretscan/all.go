@@ -1,0 +1,63 @@
+package secretscan
+
+import (
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/secrets"
+	"github.com/weir-store/weir/core/secrets/fingerprint"
+	"github.com/weir-store/weir/core/secrets/leak"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/storage/key"
+)
+
+// group is a set of requests with the same owner and the same progress, which share one pass over the objects.
+type group struct {
+	owner, after urn.ID
+	secrets      []urn.ID
+	wanted       map[urn.ID]bool
+}
+
+// firstGroup returns the group of the oldest request; nil if there is none.
+func firstGroup(v state.View) (g *group) {
+	read := 0
+	fingerprint.Requests.Scan(v, state.After("", key.SecretScanRequest)).Each(func(r *fingerprint.Request) bool {
+		s, _ := secrets.Find(v, r.SecretID)
+		if g == nil {
+			g = &group{owner: s.OwnerID, after: r.After, wanted: map[urn.ID]bool{}}
+		}
+		if s.OwnerID == g.owner && r.After == g.after {
+			g.secrets, g.wanted[s.ID] = append(g.secrets, s.ID), true
+		}
+		read++
+		return read < leak.MaxReported
+	})
+	return g
+}
+
+// searchAll continues the oldest search in all objects that the owner of a secret can read.
+func searchAll(b *batch) (more bool) {
+	g := firstGroup(b.view)
+	if g == nil {
+		return false
+	}
+	v := b.as(g.owner)
+	b.progress = &leak.ReportInput{Scanned: g.secrets}
+	visible := v.Authorizer.Visible(v.Now, op.ObjectQuery{Principal: g.owner, Time: v.Time, After: g.after})
+	defer visible.Close()
+	for visible.Next() {
+		h, _ := objects.Find(v, visible.ID())
+		newest, _ := objects.FindVersion(v, h.ID, h.Version)
+		if content, _, ok := newest.Content(v); ok {
+			b.search(h.ID, h.Version, v.Redact(h.ID, content), func(s *secrets.Row, _ *fingerprint.Row) bool { return g.wanted[s.ID] })
+		}
+		if b.full() {
+			b.progress.After = h.ID
+			return true
+		}
+	}
+	if visible.More() {
+		b.progress.After = visible.Last()
+	}
+	return true
+}

@@ -1,0 +1,258 @@
+package secretscan
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/weir-store/weir/core/connector"
+	"github.com/weir-store/weir/core/events"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/secrets"
+	"github.com/weir-store/weir/core/secrets/leak"
+	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/fsm/entry"
+	"github.com/weir-store/weir/internal/testkit"
+	"github.com/weir-store/weir/storage/key"
+	"github.com/weir-store/weir/storage/memdb"
+	"github.com/weir-store/weir/storage/rowcache"
+)
+
+const (
+	value   = "k7Qw-9xZp-2Lm4"
+	leaking = `{"dsn":"postgres://app:` + value + `@db"}`
+)
+
+// world is a store in which the test runs the steps of the task.
+type world struct {
+	*testkit.Solo
+	t          testing.TB
+	alice, bob op.Runner
+	searcher   *searcher
+}
+
+func newWorld(tb testing.TB, s *testkit.Solo) *world {
+	tb.Helper()
+	w := &world{Solo: s, t: tb, alice: s.User("alice"), bob: s.User("bob")}
+	w.elect()
+	return w
+}
+
+// inBubble runs a test in virtual time, in which the task rests for free.
+func inBubble(t *testing.T, test func(w *world)) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) { test(newWorld(t, testkit.New(t))) })
+}
+
+func must[In, Out any](w *world, as op.Runner, call func(context.Context, op.Runner, In) (Out, error), in In) Out {
+	w.t.Helper()
+	out, err := call(w.t.Context(), as, in)
+	w.equal(err, nil)
+	return out
+}
+
+func (w *world) equal(got, want any) {
+	w.t.Helper()
+	if fmt.Sprint(got) != fmt.Sprint(want) {
+		w.t.Fatalf("got %v, want %v", got, want)
+	}
+}
+
+// elect forgets the memory of the task, like a change of the leader.
+func (w *world) elect() { w.searcher = &searcher{store: w.Gateway} }
+
+// after advances the clock and does the work that is due.
+func (w *world) after(d time.Duration) {
+	w.t.Helper()
+	w.Clock.Advance(d)
+	_, err := w.searcher.step(w.t.Context())
+	w.equal(err, nil)
+}
+
+func (w *world) secret(as op.Runner, name, value string, scan bool) urn.ID {
+	w.t.Helper()
+	return must(w, as, secrets.Create.Call, secrets.CreateInput{Name: name, Value: value, Scan: scan}).ID
+}
+
+func (w *world) note(as op.Runner, data string) urn.ID {
+	w.t.Helper()
+	return must(w, as, objects.Create.Call, objects.CreateInput{Type: "note", Data: op.JSON(data)}).ID
+}
+
+// unchecked writes an object like a node that does not know the newest fingerprints yet.
+func (w *world) unchecked(data string) urn.ID {
+	w.t.Helper()
+	id := w.note(w.alice, `{}`)
+	last, err := entry.Decode(w.Entries[w.Length()-1])
+	w.equal(err, nil)
+	c := last.Commands[0]
+	c.Time, c.Entropy = 0, nil
+	c.Items = []entry.Item{{Op: objects.Update.Name, Schema: objects.Update.Schema, Input: fmt.Appendf(nil, `{"data":%s,"id":%q}`, data, id)}}
+	_, refused := w.Judge(&c)
+	w.equal(refused, nil)
+	return id
+}
+
+func (w *world) findings(as op.Runner, secret urn.ID) leak.FindingsPage {
+	w.t.Helper()
+	return must(w, as, leak.Findings.Call, leak.FindingsInput{Input: secrets.Input{ID: secret}})
+}
+
+func (w *world) found(as op.Runner, secret urn.ID) (ids []urn.ID) {
+	w.t.Helper()
+	for _, f := range w.findings(as, secret).Items {
+		ids = append(ids, f.ObjectID)
+	}
+	return ids
+}
+
+func TestRacingWriteBecomesAFinding(t *testing.T) {
+	inBubble(t, func(w *world) {
+		w.Lead(Task(w.Gateway))
+		note := w.note(w.alice, leaking)
+		db := w.secret(w.alice, "db", value, false)
+		<-time.After(5 * time.Second)
+		w.equal(w.findings(w.alice, db).Items[0].Found, leak.Found{SecretID: db, Version: 1, ObjectID: note, ObjectVersion: 1, Pointer: "/data/dsn"})
+		<-time.After(time.Hour)
+		length := w.Length()
+		<-time.After(time.Hour)
+		w.equal(w.Length(), length)
+		w.equal(len(must(w, w.alice, events.List.Call, events.ListInput{Filter: events.Filter{Type: "secret.leak_detected"}}).Items), 1)
+		w.Verify()
+	})
+}
+
+func TestWindowOfTheSearch(t *testing.T) {
+	inBubble(t, func(w *world) {
+		w.note(w.alice, leaking)
+		w.after(2 * time.Second)
+		early := w.note(w.alice, leaking)
+		w.after(299 * time.Second)
+		db := w.secret(w.alice, "db", value, false)
+		w.after(30 * time.Second)
+		w.equal(w.found(w.alice, db), []urn.ID{early})
+		w.elect()
+		w.after(29 * time.Second)
+		late := w.unchecked(leaking)
+		w.Clock.Advance(2 * time.Second)
+		w.unchecked(leaking)
+		w.after(time.Hour)
+		w.equal(w.found(w.alice, db), []urn.ID{early, late})
+
+		rotated := w.note(w.alice, `{"a":"second-Vz81-Kq55"}`)
+		must(w, w.alice, secrets.Rotate.Call, secrets.RotateInput{Input: secrets.Input{ID: db}, Value: "second-Vz81-Kq55"})
+		w.elect()
+		w.after(time.Hour)
+		w.equal(w.found(w.alice, db), []urn.ID{early, late, rotated})
+	})
+}
+
+func TestFindingsAndTheirDismissal(t *testing.T) {
+	inBubble(t, func(w *world) {
+		own, other := w.note(w.alice, leaking), w.note(w.bob, leaking)
+		db, stranger := w.secret(w.alice, "db", value, false), w.User("zoe")
+		w.after(time.Minute)
+		w.equal(w.found(w.alice, db), []urn.ID{own, ""})
+		w.equal(w.findings(w.alice, db).Items[1].Found, leak.Found{SecretID: db, Version: 1})
+		w.equal(w.found(w.bob, db), []urn.ID{other})
+		in := secrets.Input{ID: db}
+		_ = testkit.Fails(w.t, fault.NotFound, stranger, leak.Findings.Call, leak.FindingsInput{Input: in})
+		_ = testkit.Fails(w.t, fault.NotFound, w.alice, leak.Dismiss.Call, leak.DismissInput{Input: in, ObjectID: other})
+		_ = testkit.Fails(w.t, fault.NotFound, w.bob, leak.Dismiss.Call, leak.DismissInput{Input: in, ObjectID: own})
+
+		update := objects.UpdateInput{ID: other, Data: op.JSON(leaking)}
+		f, _ := fault.Of(testkit.Fails(w.t, fault.SecretLeakDetected, w.bob, objects.Update.Call, update))
+		w.equal(f.Members, []fault.Member{{Name: "secret_id", Value: string(db)}})
+		for range 2 {
+			w.equal(must(w, w.bob, leak.Dismiss.Call, leak.DismissInput{Input: in, ObjectID: other}).DismissedBy, "bob")
+		}
+		must(w, w.bob, objects.Update.Call, update)
+		update.Reason = value
+		_ = testkit.Fails(w.t, fault.SecretLeakDetected, w.bob, objects.Update.Call, update)
+		_ = testkit.Fails(w.t, fault.SecretLeakDetected, w.bob, objects.Create.Call, objects.CreateInput{Type: "note", Data: op.JSON(leaking)})
+		w.after(time.Minute)
+		w.equal(w.found(w.alice, db), []urn.ID{own})
+		w.equal(len(must(w, w.alice, leak.Findings.Call, leak.FindingsInput{Input: in, Status: "dismissed"}).Items), 1)
+		w.Verify()
+	})
+}
+
+func TestScanOfAllObjects(t *testing.T) {
+	inBubble(t, func(w *world) {
+		first := w.note(w.alice, leaking)
+		for range batchWork/250 + 1 {
+			w.note(w.alice, `{"a":"`+strings.Repeat("x", 250<<10)+`"}`)
+		}
+		w.note(w.bob, leaking)
+		last := w.note(w.alice, `{"a":"`+value+`","b":"second-Vz81-Kq55"}`)
+		w.after(time.Hour)
+		db, second := w.secret(w.alice, "db", value, true), w.secret(w.alice, "second", "second-Vz81-Kq55", true)
+		unscanned := w.secret(w.alice, "copy", value, false)
+		_, err := w.searcher.run(w.t.Context(), searchAll)
+		w.equal(err, nil)
+		w.equal([]any{w.found(w.alice, db), w.findings(w.alice, db).Scanning}, []any{[]urn.ID{first}, true})
+		w.elect()
+		length := w.Length()
+		w.after(0)
+		w.equal(w.Length()-length, 1)
+		w.equal([]any{w.found(w.alice, db), w.findings(w.alice, db).Scanning}, []any{[]urn.ID{first, last}, false})
+		w.equal(w.found(w.alice, second), []urn.ID{last})
+		w.equal(len(w.found(w.alice, unscanned)), 0)
+	})
+}
+
+func TestManySecretsShareOneSearch(t *testing.T) {
+	inBubble(t, func(w *world) {
+		for i := range 100 {
+			w.secret(w.alice, fmt.Sprint("s", i), fmt.Sprint(value, i), false)
+			length := w.Length()
+			w.after(100 * time.Millisecond)
+			w.equal(w.Length(), length)
+		}
+	})
+}
+
+func TestImportsBecomeFindings(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		here, there := testkit.Sides(t)
+		here.Connect(connector.TermsInput{Receive: []string{"order"}})
+		here.Compare()
+		w := newWorld(t, here.Store)
+		db := w.secret(here.Owner, "db", value, false)
+		for _, d := range []time.Duration{time.Minute, 2 * time.Minute} {
+			there.Store.Clock.Advance(d)
+			w.after(d)
+			w.note(w.alice, `{}`)
+		}
+		w.after(0)
+		w.equal(w.searcher.recent.Until == 0, true)
+		order := there.Share("order", leaking)
+		there.Send(order)
+		w.after(0)
+		w.equal(w.found(here.Owner, db), []urn.ID{here.Imports()[order].ID})
+	})
+}
+
+// BenchmarkCreate creates objects of 300 bytes while the node looks for a number of secrets.
+func BenchmarkCreate(b *testing.B) {
+	for _, n := range []int{0, 10_000} {
+		b.Run(fmt.Sprint("secrets=", n), func(b *testing.B) {
+			w := newWorld(b, testkit.Bare(b, rowcache.New(memdb.New(), 32<<20, key.Hot)))
+			for i := range n {
+				w.secret(w.alice, fmt.Sprint("s", i), fmt.Sprintf("postgres://app:%s%d@db.internal/app", value, i), false)
+			}
+			data := `{"title":"Minutes of the meeting","url":"https://example.com/a%20b","body":"` + strings.Repeat("Lorem ipsum dolor sit amet. ", 8) + `"}`
+			w.note(w.alice, data)
+			b.ReportAllocs()
+			for b.Loop() {
+				w.note(w.alice, data)
+			}
+		})
+	}
+}
