@@ -38,8 +38,7 @@ type Config struct {
 	// Certificates are the operator's certificates for the cluster port; derived from
 	// Keys if empty.
 	Certificates trust.Files
-	// Keyring is the keyring of the cluster; nil if it is kept in Data.
-	Keyring *keyring.File
+	Keyring      keyring.Settings
 	// TLSCert and TLSKey are files. The node serves plain HTTP without them.
 	TLSCert, TLSKey string
 	// RootKey and HostKey are the tokens of the first administrator and of the first

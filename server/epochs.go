@@ -2,20 +2,15 @@ package server
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"log/slog"
 	"time"
 
 	"github.com/weir-store/weir/cluster"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/keys"
-	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/server/keyring"
-	"github.com/weir-store/weir/server/seal"
-	"github.com/weir-store/weir/storage"
 	keytasks "github.com/weir-store/weir/worker/keys"
 	"github.com/weir-store/weir/worker/runner"
 )
@@ -33,7 +28,7 @@ func newEpochKeys(b *backend, ring *keyring.Store) *epochKeys {
 
 // open returns the task of the leader. It is called once, when the gateway exists.
 func (e *epochKeys) open(store runner.Store, log *slog.Logger) runner.Task {
-	e.member = keytasks.NewMember(keytasks.Config{Store: store, Keyring: e.ring, Cluster: e, Log: log})
+	e.member = keytasks.NewMember(keytasks.Config{Store: store, Keyring: e.ring, Cluster: e, FirstEpochKey: e.ring.FirstEpochKey(), Log: log})
 	return keytasks.NewRotator(e.member).Task()
 }
 
@@ -72,27 +67,4 @@ func (e *epochKeys) await(ctx context.Context) {
 	for ctx.Err() == nil && e.check() != nil {
 		runner.Sleep(ctx, 20*time.Millisecond)
 	}
-}
-
-// ErrEpochKeys is the error for a keyring that lacks an epoch key of a backup.
-var ErrEpochKeys = errors.New("the keyring cannot open the secrets and other sealed content in the backup")
-
-// restoreEpochs checks that a keyring opens the data keys of a restored state. If it does not and
-// abandon is set, the state gives them up.
-func restoreEpochs(engine storage.Engine, log op.Runner, ring *keyring.Keyring, abandon bool) (err error) {
-	defer state.Guard(&err)
-	snapshot, err := engine.Snapshot(engine.Published())
-	if err != nil {
-		return fmt.Errorf("open the restored state: %w", err)
-	}
-	defer snapshot.Close()
-	missing := seal.Missing(ring, keys.Load(state.NewView(snapshot)).Used())
-	switch {
-	case len(missing) == 0:
-		return nil
-	case !abandon:
-		return fmt.Errorf("%w: it lacks the key of epoch %d", ErrEpochKeys, missing[0].Number)
-	}
-	_, err = keys.Abandon.Call(context.Background(), log, op.Nothing{})
-	return err
 }

@@ -96,7 +96,7 @@ func (h *healthChecks) accepting() error {
 
 // ready returns the reason why the node can't answer now; nil if it can.
 func (h *healthChecks) ready() error {
-	for _, check := range []func() error{h.accepting, h.live, h.backend.cluster.Ready, h.backend.gateway.Founded, h.keys.check} {
+	for _, check := range []func() error{h.accepting, h.live, h.keys.ring.Locked, h.backend.cluster.Ready, h.backend.gateway.Founded, h.keys.check} {
 		if err := check(); err != nil {
 			return err
 		}

@@ -100,7 +100,7 @@ func Open(config Config) (_ *Node, err error) {
 	if n.credentials, err = openCredentials(c); err != nil {
 		return nil, err
 	}
-	if n.keys, err = openKeyring(c); err != nil {
+	if n.keys, err = openKeyring(c, n.fail); err != nil {
 		return nil, err
 	}
 	n.epochs = newEpochKeys(n.backend, n.keys)
@@ -133,7 +133,7 @@ func Open(config Config) (_ *Node, err error) {
 	if err != nil {
 		return nil, err
 	}
-	n.metrics.registry.MustRegister(n.federation.metrics, jobs)
+	n.metrics.registry.MustRegister(n.federation.metrics, wrapperMetrics{n.keys}, jobs)
 	if err := n.serve(listener); err != nil {
 		return nil, err
 	}
@@ -264,6 +264,7 @@ func (n *Node) startBackground() {
 	ctx, n.stop = context.WithCancel(context.Background())
 	n.background.Go(func() { n.credentials.watch(ctx, n.backend.cluster) })
 	n.background.Go(func() { n.index.Run(ctx, n.backend.gateway.WaitChange) })
+	n.background.Go(func() { runKeyring(ctx, n.keys, n.backend.cluster.Health()) })
 	n.background.Go(func() { n.epochs.member.Run(ctx) })
 	n.background.Go(func() { n.federation.run(ctx, n.fail) })
 	n.background.Go(func() { n.series.recorder.Run(ctx) })

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -30,8 +31,11 @@ import (
 type Restoration struct {
 	Chain        *backup.Chain
 	Data, NodeID string
-	// Keyring is the encoded keyring of the cluster; a new one is generated if it is nil.
-	Keyring []byte
+	// Keyrings are copies of the keyring of the cluster. The node gets the first, with the epoch keys
+	// that it lacks from the others. A new keyring is generated if there is none.
+	Keyrings []*keyring.Unlocked
+	// Wrappers encrypt a keyring that is not wrapped yet.
+	Wrappers []keyring.Wrapper
 	// WithoutEpochKeys accepts a keyring that lacks epoch keys of the backup. Its sealed content is lost then.
 	WithoutEpochKeys bool
 	// RevokeAll revokes all API keys and passwords in the backup. The token of a new
@@ -62,9 +66,6 @@ type Restored struct {
 	RootKey   string `json:"root_key,omitempty"`
 }
 
-// ErrKeyring is the error for a keyring of another cluster than that in the backup.
-var ErrKeyring = errors.New("the keyring does not belong to the cluster in the backup")
-
 // rootKeyFile and hostKeyFile are the files in the data directory with the tokens of the first
 // administrator and the first host.
 const (
@@ -81,13 +82,7 @@ var pointBegun = failpoint.New("restore.begun")
 
 // Run restores the backup. After an error, a node does not start with the directory.
 func (r *Restoration) Run(ctx context.Context) (*Restored, error) {
-	ring := r.Keyring
-	if ring == nil {
-		ring = keyring.Generate().Encode()
-	} else if err := r.checkKeyring(ring); err != nil {
-		return nil, err
-	}
-	file, err := keyring.ParseFile(ring)
+	ring, err := r.chooseKeyring(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -99,14 +94,21 @@ func (r *Restoration) Run(ctx context.Context) (*Restored, error) {
 	if err != nil {
 		return nil, err
 	}
-	out, term, err := r.begin(u, heir, file.Plain())
+	out, term, err := r.begin(u, heir, ring)
+	if errors.Is(err, ErrEpochKeys) { // the next attempt needs an empty directory
+		return nil, cmp.Or(u.Close(), heir.Abort(), err)
+	}
 	if err := errors.Join(err, u.Close()); err != nil {
+		return nil, err
+	}
+	encoded, err := ring.Encode()
+	if err != nil {
 		return nil, err
 	}
 	if err := pointBegun.Hit(); err != nil {
 		return nil, err
 	}
-	if err := heir.Complete(cluster.Name(out.ClusterID, out.Incarnation), term, ring); err != nil {
+	if err := heir.Complete(cluster.Name(out.ClusterID, out.Incarnation), term, encoded); err != nil {
 		return out, err
 	}
 	return out, trust.KeepStrictKeys(r.Data) // the new cluster has used no key yet
@@ -121,22 +123,10 @@ func incarnation(name string) uint64 {
 	return number
 }
 
-// checkKeyring compares a keyring with the fingerprint in the manifest.
-func (r *Restoration) checkKeyring(encoded []byte) error {
-	file, err := keyring.ParseFile(encoded)
-	if err != nil {
-		return err
-	}
-	if given, want := file.Plain().ID(), r.Chain.Last().Keyring; given != want {
-		return fmt.Errorf("%w: its fingerprint is %s, but the cluster has %s", ErrKeyring, given, want)
-	}
-	return nil
-}
-
 // begin applies the first entries of the new incarnation as a Raft log would: its
 // configuration, and the origin of its state. They have a new term, so that no entry of the
 // old log can be taken for one of the new log.
-func (r *Restoration) begin(u *Unpacked, heir *datadir.Restore, ring *keyring.Keyring) (*Restored, uint64, error) {
+func (r *Restoration) begin(u *Unpacked, heir *datadir.Restore, ring *keyring.Unlocked) (*Restored, uint64, error) {
 	m := u.Manifest
 	catalog := op.NewCatalog(core.Sets()...)
 	machine, err := fsm.New(u.engine, catalog, access.Authorizer{})
@@ -157,7 +147,7 @@ func (r *Restoration) begin(u *Unpacked, heir *datadir.Restore, ring *keyring.Ke
 		Backup: m.ID, BackupRevision: m.Revision, Data: r.Data, NodeID: r.NodeID, ClusterID: m.ClusterID, Incarnation: m.Incarnation + 1,
 		Origin: began.Origin, OldOrigin: began.OldOrigin, LastCheckpoint: began.LastCheckpoint,
 	}
-	if err := restoreEpochs(u.engine, log, ring, r.Keyring == nil || r.WithoutEpochKeys); err != nil {
+	if err := r.restoreEpochs(u, log, ring); err != nil {
 		return nil, 0, err
 	}
 	if r.RevokeAll {

@@ -70,6 +70,9 @@ func checkRestored(dir string) error {
 
 func (r *Restore) path(name string) string { return filepath.Join(r.dir, restoreDir, name) }
 
+// Abort leaves the directory empty. It must not follow Complete.
+func (r *Restore) Abort() error { return os.RemoveAll(filepath.Join(r.dir, restoreDir)) }
+
 // EngineDir returns the directory for the engine with the restored state.
 func (r *Restore) EngineDir() string { return r.path(EngineDir) }
 

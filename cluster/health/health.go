@@ -24,10 +24,14 @@ const (
 	ReplicasDisagree Code = "replicas-disagree"
 	// ClockOff: the wall clock differs from that of most other nodes.
 	ClockOff Code = "clock-off"
+	// KeyringUnavailable: the node waits for a wrapper of its keyring.
+	KeyringUnavailable Code = "keyring-unavailable"
 )
 
 // Codes returns all codes.
-func Codes() []Code { return []Code{DiskFull, DiskSlow, ClockOff, ReplicasDisagree} }
+func Codes() []Code {
+	return []Code{DiskFull, DiskSlow, ClockOff, ReplicasDisagree, KeyringUnavailable}
+}
 
 // Reason is a reason why a node is degraded.
 type Reason struct {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/weir-store/weir/cmd/weir/connectors"
 	"github.com/weir-store/weir/cmd/weir/failure"
+	"github.com/weir-store/weir/cmd/weir/keyrings"
 	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/cmd/weir/trail"
 	"github.com/weir-store/weir/cmd/weir/verbs"
@@ -33,7 +34,7 @@ func extendAudit(root *cobra.Command, target *remote.Target) {
 	if err != nil || noun == root {
 		return
 	}
-	verbs.Replace(noun, newVerify(target), newExport(target))
+	verbs.Replace(noun, keyrings.CheckData(newVerify(target)), newExport(target))
 }
 
 // errBroken is returned after the report of a broken trail has been printed.

@@ -3,19 +3,20 @@ package main
 import (
 	"errors"
 	"fmt"
-	"os"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/weir-store/weir/cluster/datadir"
 	"github.com/weir-store/weir/cmd/weir/failure"
+	"github.com/weir-store/weir/cmd/weir/keyrings"
 	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/server"
 )
 
 func newBackupRestore(target *remote.Target) *cobra.Command {
-	var id, keyring string
+	var id string
+	var copies keyrings.Copies
 	var revision uint64
 	var without bool
 	var place placeFlags
@@ -44,23 +45,25 @@ func newBackupRestore(target *remote.Target) *cobra.Command {
 	f.StringVar(&id, "id", "", "id of the backup (default: the newest)")
 	requireValues(c, "id")
 	f.Uint64Var(&revision, "revision", 0, "restore the newest backup up to this revision")
-	f.StringVar(&keyring, "keyring", "", "copy of the cluster's keyring (DATA/keyring of any node of the old cluster)")
+	copies.Register(c, "copy of the cluster's keyring (DATA/keyring of any node); repeat it for a backup from during a rotation",
+		"wrappers that open the copy, or encrypt a plain or new keyring")
 	f.BoolVar(&without, "new-keyring", false, "create a new keyring because the old one is lost; sealed identifiers and invitations no longer match then")
 	f.BoolVar(&r.WithoutEpochKeys, "without-epoch-keys", false, "accept a keyring that lacks the epoch keys of the backup; secrets and other sealed content are lost then")
 	f.BoolVar(&r.RevokeAll, "revoke-all", false, "revoke all API keys and passwords in the backup, and write a new administrator key to DATA/root.key")
 	place.register(c)
 	c.RunE = func(c *cobra.Command, args []string) error {
-		if err := restoreUsage(r.Data, r.NodeID, keyring, without); err != nil {
+		if err := restoreUsage(r.Data, r.NodeID, len(copies.Paths) > 0, without); err != nil {
 			return err
 		}
 		depot, err := place.open(args[0])
 		if err != nil {
 			return err
 		}
-		if !without {
-			if r.Keyring, err = os.ReadFile(keyring); err != nil {
-				return &failure.UsageError{Key: "--keyring", Problem: "can't be read: " + err.Error(), Fix: "name the copy of DATA/keyring"}
-			}
+		if r.Wrappers, err = copies.Wrappers(); err != nil {
+			return err
+		}
+		if r.Keyrings, err = copies.Open(c.Context()); err != nil {
+			return err
 		}
 		if r.Chain, err = selectBackup(c.Context(), depot, id, revision); err != nil {
 			return err
@@ -74,15 +77,10 @@ func newBackupRestore(target *remote.Target) *cobra.Command {
 		restored, err := r.Run(c.Context())
 		bar.clear()
 		switch {
-		case errors.Is(err, server.ErrKeyring):
-			return &failure.UsageError{Key: "--keyring", Problem: err.Error(), Fix: "use the right copy, or --new-keyring if it is lost"}
-		case errors.Is(err, server.ErrEpochKeys):
-			return fmt.Errorf("%w; empty the directory, and restore with the copy of the keyring from the time of the backup, "+
-				"or with --without-epoch-keys to give up that content", err)
 		case errors.Is(err, datadir.ErrOccupied):
 			return &failure.UsageError{Key: "--data", Problem: err.Error(), Fix: "name another directory"}
 		case err != nil:
-			return damaged(err)
+			return keyrings.Explain(damaged(err))
 		}
 		if err := show(c, target, restored); err != nil || !target.Output.ForPeople() {
 			return err
@@ -94,15 +92,15 @@ func newBackupRestore(target *remote.Target) *cobra.Command {
 	return c
 }
 
-func restoreUsage(data, id, keyring string, without bool) error {
+func restoreUsage(data, id string, given, without bool) error {
 	switch {
 	case data == "":
 		return &failure.UsageError{Key: "--data", Problem: "is missing", Fix: "name an empty directory"}
 	case id == "":
 		return &failure.UsageError{Key: "--node-id", Problem: "is missing", Fix: "name the node, such as n1"}
-	case keyring == "" && !without:
+	case !given && !without:
 		return &failure.UsageError{Key: "--keyring", Problem: "is missing", Fix: "name the copy of the cluster's keyring, or use --new-keyring if it is lost"}
-	case keyring != "" && without:
+	case given && without:
 		return &failure.UsageError{Key: "--new-keyring", Problem: "cannot be combined with --keyring", Fix: "omit one of them"}
 	}
 	return nil

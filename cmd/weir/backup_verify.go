@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,12 +13,14 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/weir-store/weir/cmd/weir/failure"
+	"github.com/weir-store/weir/cmd/weir/keyrings"
 	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/server"
+	"github.com/weir-store/weir/server/keyring"
 	"github.com/weir-store/weir/storage/backup"
 )
 
@@ -33,20 +36,24 @@ type backupReport struct {
 	Trail      *chain.Report  `json:"trail,omitempty"`
 	Compliance *checkReport   `json:"compliance,omitempty"`
 	Tables     []backup.Table `json:"tables"`
+	// Opens reports whether --keyring opens the sealed content. Otherwise unopened is the cause.
+	Opens    *bool `json:"keyring_opens,omitempty"`
+	unopened error
 }
 
 func newBackupVerify(target *remote.Target) *cobra.Command {
 	var id, scratch string
 	var revision uint64
 	var place placeFlags
+	var copies keyrings.Copies
 	c := &cobra.Command{
 		Use: "verify PLACE", Short: "Restore a backup into a temporary folder and check it", Args: exactArguments("PLACE"),
 		Long: "Verify reads every file of the backup and of the backups that it builds on, restores the state into a temporary\n" +
 			"folder, and compares it with the manifest. Then it recomputes the hash chain and the Merkle tree of the audit\n" +
 			"trail up to the signed checkpoint, and checks all invariants like weir compliance run. It calls no store and\n" +
 			"removes the temporary folder, which needs as much space as the store.\n\n" +
-			"The exit status is 0 if the backup is intact, 1 if it is damaged (the report names each file and the problem),\n" +
-			"and 2 for a usage error.\n\n" + placesHelp,
+			"The exit status is 0 if the backup is intact, 1 if it is damaged (the report names each file and the problem)\n" +
+			"or --keyring lacks one of its epoch keys, and 2 for a usage error.\n\n" + placesHelp,
 		Example: "  weir backup verify /backups/weir\n  weir backup verify /backups/weir --id 20260101T000000Z-r97-5e8848 --scratch /big/disk",
 	}
 	registerOutput(c, target)
@@ -55,6 +62,7 @@ func newBackupVerify(target *remote.Target) *cobra.Command {
 	requireValues(c, "id")
 	f.Uint64Var(&revision, "revision", 0, "verify the newest backup up to this revision")
 	f.StringVar(&scratch, "scratch", "", "parent of the temporary folder (default: the system's temporary folder)")
+	copies.Register(c, "also check that this copy of the keyring opens the sealed content; may be repeated", "wrappers that open the copy")
 	place.register(c)
 	c.RunE = func(c *cobra.Command, args []string) error {
 		depot, err := place.open(args[0])
@@ -65,9 +73,13 @@ func newBackupVerify(target *remote.Target) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		report, err := verifyBackup(c.Context(), chain, scratch)
+		rings, err := copies.Open(c.Context())
 		if err != nil {
 			return err
+		}
+		report, err := verifyBackup(c.Context(), chain, scratch, rings)
+		if err != nil {
+			return keyrings.Explain(err)
 		}
 		if !target.Output.ForPeople() {
 			err = show(c, target, report)
@@ -77,15 +89,18 @@ func newBackupVerify(target *remote.Target) *cobra.Command {
 		if err == nil && !report.Valid {
 			err = fault.New(fault.BackupDamaged, "the backup is damaged; the report names the problem")
 		}
-		return err
+		return cmp.Or(err, keyrings.Explain(report.unopened))
 	}
 	return c
 }
 
 // verifyBackup checks the files of a backup, restores it into a temporary folder, and checks the
 // state. Damage is part of the report; the error is about the depot or the temporary folder.
-func verifyBackup(ctx context.Context, c *backup.Chain, scratchIn string) (report *backupReport, err error) {
+func verifyBackup(ctx context.Context, c *backup.Chain, scratchIn string, rings []*keyring.Unlocked) (report *backupReport, err error) {
 	m := c.Last()
+	if err := server.MatchKeyrings(m, rings); err != nil {
+		return nil, err
+	}
 	report = &backupReport{
 		Backup: summaryOf(m), Damage: []string{}, Digest: m.State.Digest, Tables: m.State.Tables, Keyring: m.Keyring,
 		BuildsOn: []string{},
@@ -127,6 +142,10 @@ func verifyBackup(ctx context.Context, c *backup.Chain, scratchIn string) (repor
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, unpacked.Close()) }()
+	if len(rings) > 0 {
+		_, report.unopened = unpacked.CompleteKeyring(rings)
+		report.Opens = new(report.unopened == nil)
+	}
 	err = report.look(ctx, unpacked)
 	return report, err
 }
@@ -189,6 +208,8 @@ func (r *backupReport) write(w io.Writer) error {
 	verdict := "the backup can be restored"
 	if !r.Valid {
 		verdict = "the backup is DAMAGED"
+	} else if r.unopened != nil {
+		verdict = "the backup is intact, but this keyring does NOT open its sealed content"
 	}
 	fmt.Fprintf(&b, "\n%s\n", verdict)
 	_, err := io.WriteString(w, b.String())

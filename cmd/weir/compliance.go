@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/weir-store/weir/cmd/weir/failure"
+	"github.com/weir-store/weir/cmd/weir/keyrings"
 	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/cmd/weir/verbs"
@@ -30,7 +31,7 @@ func extendCompliance(root *cobra.Command, target *remote.Target) {
 	if err != nil || noun == root {
 		return
 	}
-	verbs.Replace(noun, newCheck(target), newFuzz(target))
+	verbs.Replace(noun, keyrings.CheckData(newCheck(target)), newFuzz(target))
 }
 
 // errViolated is returned after a report with violations has been printed.

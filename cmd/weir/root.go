@@ -15,6 +15,7 @@ import (
 	"github.com/weir-store/weir/cmd/weir/editor"
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/handbook"
+	"github.com/weir-store/weir/cmd/weir/keyrings"
 	"github.com/weir-store/weir/cmd/weir/launch"
 	"github.com/weir-store/weir/cmd/weir/listen"
 	"github.com/weir-store/weir/cmd/weir/login"
@@ -28,6 +29,7 @@ import (
 	"github.com/weir-store/weir/core"
 	"github.com/weir-store/weir/core/connector"
 	"github.com/weir-store/weir/core/events/webhook"
+	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/scheduling/job"
@@ -84,6 +86,9 @@ func newRoot() *cobra.Command {
 		}
 		if noun.Name() == secrets.Ops.Noun {
 			secretenv.Extend(noun, target)
+		}
+		if noun.Name() == keys.Ops.Noun {
+			noun.AddCommand(keyrings.Recover(&target.Output))
 		}
 		if noun.Name() == connector.Ops.Noun {
 			connectors.Extend(noun, target)

@@ -61,7 +61,7 @@ func ParseFile(encoded []byte) (*File, error) {
 // Wrapped reports whether a wrapper or the recovery identity is needed to open the file.
 func (f *File) Wrapped() bool { return f.plain == nil }
 
-// Plain returns the keyring of a file that is not wrapped.
+// Plain returns the keyring of a file that is not wrapped; otherwise nil.
 func (f *File) Plain() *Keyring { return f.plain }
 
 // WrapperNames returns the names of the wrappers that have a copy of the file key.

@@ -38,3 +38,35 @@ func FuzzParse(f *testing.F) {
 		}
 	})
 }
+
+// No file stops the program. A file with a changed byte is rejected, or contains the same keyring.
+func FuzzFile(f *testing.F) {
+	wrappers := []keyring.Wrapper{keyring.NewKeyFile(keyFile(f, keyring.NewKey()))}
+	files := [][]byte{protected(f, keyring.Protection{}), protected(f, keyring.Protection{Wrappers: wrappers})}
+	for i, file := range files {
+		f.Add(file, 30+200*i, byte(1))
+	}
+	f.Add([]byte(`{"format":2,"wrappers":[{"name":"file:"}],"payload":"AA=="}`), -9, byte(32))
+	f.Add([]byte(`{"format":2,"key":"AA==","payload":"AA=="}`), 10, byte(3))
+	f.Fuzz(func(t *testing.T, encoded []byte, at int, flip byte) {
+		open := func(encoded []byte) (fingerprint string) {
+			file, err := keyring.ParseFile(encoded)
+			if err != nil {
+				return ""
+			}
+			u, err := file.Unlock(t.Context(), wrappers)
+			if err != nil {
+				return ""
+			}
+			return u.Keyring.Fingerprint()
+		}
+		open(encoded)
+		for _, file := range files {
+			changed := bytes.Clone(file)
+			changed[uint(at)%uint(len(changed))] ^= flip
+			if got, want := open(changed), open(file); want == "" || got != "" && got != want {
+				t.Errorf("%q has the fingerprint %q, want %q", changed, got, want)
+			}
+		}
+	})
+}

@@ -138,6 +138,12 @@ func (k *Keyring) WithoutEpoch(epoch uint64) *Keyring {
 	return &Keyring{secret: k.secret, seed: k.seed, epochs: epochs}
 }
 
+// DerivedEpochKey returns the epoch key that follows from the permanent part; see Settings.FirstEpochKey.
+func (k *Keyring) DerivedEpochKey() []byte {
+	key, _ := k.Derive("weir/first-epoch") // HKDF fails only for other lengths
+	return key
+}
+
 // ID identifies the permanent part, and reveals nothing about it. The manifests of backups contain it.
 func (k *Keyring) ID() string { return hex.EncodeToString(k.identity()[:16]) }
 

@@ -2,59 +2,125 @@ package keyring
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"log/slog"
+	"slices"
 	"sync"
 	"sync/atomic"
+
+	"golang.org/x/sync/semaphore"
 
 	"github.com/weir-store/weir/core/fault"
 )
 
+// Settings are the choices of the operator.
+type Settings struct {
+	Protection
+	// External is a keyring that was read from ExternalPath, outside of the data directory; nil for none. It is
+	// never written. Its changes are stored in the data directory, and without wrappers it encrypts them.
+	External     *File
+	ExternalPath string
+}
+
+// FirstEpochKey returns the key for the first epoch, or nil for a random one. It is derived from an external
+// keyring without wrappers, which cannot be updated but has to open all backups until the first rotation.
+func (s Settings) FirstEpochKey() []byte {
+	if s.External == nil || s.External.Wrapped() || len(s.Wrappers) > 0 {
+		return nil
+	}
+	return s.External.plain.DerivedEpochKey()
+}
+
 // Options configure a Store.
 type Options struct {
+	Settings
 	// Stored is the content of the file in the data directory; nil if there is none.
 	Stored []byte
 	// Save replaces that file atomically and durably.
 	Save func(encoded []byte) error
 	// ClusterID returns the id of the cluster without its incarnation; empty while the node has none.
 	ClusterID func() (string, error)
-	// External is a keyring from outside the data directory; nil for none. It is never written.
-	External *File
+	// Fatal stops a node that cannot get a keyring, such as after a RefusedError of all wrappers.
+	Fatal func(error)
+	Log   *slog.Logger
 }
 
-// WrapperStatus is the state of one wrapper on one node.
-type WrapperStatus struct {
-	// Name is the value of the setting; Kind is file, transit or awskms.
-	Name, Kind string
-	// Up reports whether the last call succeeded. Otherwise Error is the cause.
-	Up    bool
-	Error string
-	// Stale reports that the file has no copy of its current key for this wrapper.
-	Stale bool
-}
+// ErrExternal reports that the data directory was written with another external keyring.
+var ErrExternal = errors.New("is not the keyring with which the data directory was written")
 
-// Store holds the current keyring of a node, and stores each change before it takes effect.
+// Store holds the current keyring of a node, and stores each change before it takes effect. It keeps
+// the file key in memory, so only the start needs a wrapper.
 type Store struct {
 	options Options
+	// local is the wrapper of an external keyring that is not wrapped itself.
+	local   []Wrapper
 	ring    atomic.Pointer[Keyring]
-	mu      sync.Mutex // held while the file is written
+	missing atomic.Bool
+	status  *wrapperBoard
+
+	calling *semaphore.Weighted // held while wrappers are called; guards file and retry
+	file    *File               // the file to unlock; nil if there is none
+	retry   backoff
+
+	writing  sync.Mutex // held while the file is written; guards envelope
+	envelope envelope
 }
 
-// NewStore returns the store of a node. It writes nothing.
+// NewStore returns the store of a node. It writes nothing. With wrappers, Run unlocks the keyring.
 func NewStore(o Options) (*Store, error) {
-	s := &Store{options: o}
-	if o.External != nil {
-		s.ring.Store(o.External.plain)
+	s := &Store{options: o, calling: semaphore.NewWeighted(1), status: newWrapperBoard(o.Wrappers, o.Log)}
+	if o.External != nil && !o.External.Wrapped() {
+		s.local = []Wrapper{o.External.plain.asKeyFile(o.ExternalPath)}
 	}
-	if o.Stored != nil {
-		f, err := ParseFile(o.Stored)
-		if err != nil {
-			return nil, fmt.Errorf("%w; remove the file keyring from the data directory, and another node sends it", err)
-		}
-		if o.External == nil || f.plain.ID() == o.External.plain.ID() {
-			s.ring.Store(f.plain)
-		}
+	var err error
+	if s.file, err = chooseFile(o.Stored, o.External); err != nil {
+		return nil, err
 	}
+	s.missing.Store(s.file == nil)
+	if s.file == nil || len(o.Wrappers) > 0 {
+		return s, nil
+	}
+	u, err := s.unlock(context.Background())
+	if err != nil {
+		return nil, err
+	}
+	s.ring.Store(u.Keyring)
 	return s, nil
+}
+
+// chooseFile prefers the file in the data directory, unless it has format 1 and so nothing to add.
+func chooseFile(stored []byte, external *File) (*File, error) {
+	if stored == nil {
+		return external, nil
+	}
+	f, err := ParseFile(stored)
+	if err != nil {
+		return nil, damaged(err)
+	}
+	if external != nil && f.Format == format1 {
+		return external, nil
+	}
+	return f, nil
+}
+
+func damaged(err error) error {
+	return fmt.Errorf("%w; remove the file keyring from the data directory, and another node sends it", err)
+}
+
+// unlock opens the file with which the node started.
+func (s *Store) unlock(ctx context.Context) (*Unlocked, error) {
+	u, outcomes, err := s.file.unlock(ctx, slices.Concat(s.options.Wrappers, s.local))
+	s.status.record(outcomes)
+	switch {
+	case errors.Is(err, errPayload) && s.file != s.options.External:
+		return nil, damaged(err)
+	case err == nil && s.local != nil && u.Keyring.ID() != s.options.External.plain.ID():
+		return nil, ErrExternal
+	case err != nil && s.local != nil && len(s.options.Wrappers) == 0 && slices.Contains(s.file.WrapperNames(), s.local[0].Name()):
+		return nil, ErrExternal
+	}
+	return u, err
 }
 
 // Keyring returns the current keyring, or the fault keyring-unavailable.
@@ -62,14 +128,31 @@ func (s *Store) Keyring() (*Keyring, error) {
 	if ring := s.ring.Load(); ring != nil {
 		return ring, nil
 	}
+	if err := s.Locked(); err != nil {
+		return nil, err
+	}
 	return nil, fault.New(fault.KeyringUnavailable, "the node has not received the keyring yet")
 }
 
-// Update replaces the keyring by the result of change, which must not call Update. It calls no wrapper.
+// Locked returns the fault keyring-unavailable while the node has no keyring because it waits for a wrapper.
+func (s *Store) Locked() error {
+	if s.ring.Load() != nil {
+		return nil
+	}
+	if cause := s.status.cause(); cause != "" {
+		return fault.New(fault.KeyringUnavailable, "%v (%s); the node keeps trying", errUnavailable, cause)
+	}
+	if !s.Missing() {
+		return fault.New(fault.KeyringUnavailable, "the node has not unlocked the keyring yet")
+	}
+	return nil
+}
+
+// Update replaces the keyring by the result of change, which must not call Update. It needs no wrapper.
 // If it returns nil, the result is on disk and the former file is gone. An equal result writes nothing.
 func (s *Store) Update(change func(*Keyring) (*Keyring, error)) error {
-	s.mu.Lock()
-	defer s.mu.Unlock()
+	s.writing.Lock()
+	defer s.writing.Unlock()
 	ring, err := s.Keyring()
 	if err != nil {
 		return err
@@ -78,29 +161,62 @@ func (s *Store) Update(change func(*Keyring) (*Keyring, error)) error {
 	if err != nil || next.Fingerprint() == ring.Fingerprint() {
 		return err
 	}
-	return s.save(next)
+	e := s.envelope
+	if len(s.options.Wrappers) == 0 {
+		if e, err = s.newEnvelope(context.Background()); err != nil {
+			return err
+		}
+	}
+	return s.save(next, e)
 }
 
-func (s *Store) save(ring *Keyring) error {
+// newEnvelope returns a new file key. The keyring of a node with wrappers is never stored without one of them.
+func (s *Store) newEnvelope(ctx context.Context) (envelope, error) { return s.renew(ctx, envelope{}) }
+
+func (s *Store) renew(ctx context.Context, e envelope) (envelope, error) {
 	cluster, err := s.options.ClusterID()
 	if err != nil {
-		return err
+		return envelope{}, err
 	}
-	encoded, err := envelope{cluster: cluster, key: NewKey()}.seal(ring)
+	p := s.options.Protection
+	if len(p.Wrappers) == 0 {
+		p.Wrappers = s.local
+	}
+	e, outcomes, err := e.renew(ctx, cluster, p)
+	if ctx.Err() == nil || err == nil {
+		s.status.record(outcomes)
+	}
+	return e, err
+}
+
+// save writes the file. The caller holds writing.
+func (s *Store) save(ring *Keyring, e envelope) error {
+	encoded, err := e.seal(ring)
 	if err == nil {
 		err = s.options.Save(encoded)
 	}
 	if err == nil {
-		s.ring.Store(ring)
+		s.use(ring, e)
 	}
 	return err
 }
 
+// use makes a keyring and the envelope of its file current. The caller holds writing.
+func (s *Store) use(ring *Keyring, e envelope) {
+	s.envelope = e
+	s.status.stored(e)
+	s.ring.Store(ring)
+	s.missing.Store(false)
+}
+
+// FirstEpochKey is that of the settings.
+func (s *Store) FirstEpochKey() []byte { return s.options.FirstEpochKey() }
+
 // Wrappers returns the state of the configured wrappers, in their order.
-func (s *Store) Wrappers() []WrapperStatus { return nil }
+func (s *Store) Wrappers() []WrapperStatus { return s.status.list() }
 
 // Missing reports whether the node has to fetch the keyring from a member.
-func (s *Store) Missing() bool { return s.ring.Load() == nil }
+func (s *Store) Missing() bool { return s.missing.Load() }
 
 // Create stores the keyring of a new cluster.
 func (s *Store) Create(ctx context.Context) error {
@@ -110,18 +226,31 @@ func (s *Store) Create(ctx context.Context) error {
 	return s.Accept(ctx, Generate().Encode())
 }
 
-// Accept stores the keyring that a member sent to this joining node.
-func (s *Store) Accept(_ context.Context, encoded []byte) error {
+// Accept stores the keyring that a member sent to this joining node. If no wrapper answers, it returns
+// when the next attempt is due.
+func (s *Store) Accept(ctx context.Context, encoded []byte) error {
 	ring, err := Parse(encoded)
 	if err != nil {
 		return err
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.save(ring)
+	if err := s.calling.Acquire(ctx, 1); err != nil {
+		return err
+	}
+	defer s.calling.Release(1)
+	e, err := s.newEnvelope(ctx)
+	if err != nil {
+		if IsRefused(err) {
+			s.options.Fatal(err)
+		}
+		sleep(ctx, s.retry.next())
+		return err
+	}
+	s.writing.Lock()
+	defer s.writing.Unlock()
+	return s.save(ring, e)
 }
 
-// Encode returns the keyring for a joining node.
+// Encode returns the keyring for another member.
 func (s *Store) Encode() ([]byte, error) {
 	ring, err := s.Keyring()
 	if err != nil {

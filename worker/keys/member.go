@@ -40,7 +40,9 @@ type Config struct {
 	Store   runner.Store
 	Keyring KeyringStore
 	Cluster Cluster
-	Log     *slog.Logger
+	// FirstEpochKey is the key of the first epoch; nil for a random one.
+	FirstEpochKey []byte
+	Log           *slog.Logger
 }
 
 // Member fetches the epoch keys that the state names, deletes retired ones, and reports both.

@@ -72,7 +72,7 @@ func (r *Rotator) distribute(ctx context.Context, epochs *keys.Epochs) (due time
 	}
 	next, held := seal.FindEpochKey(ring, epochs.Next)
 	if !held {
-		if next, err = r.announce(ctx, ring, epochs.Last); err != nil {
+		if next, err = r.announce(ctx, ring, epochs); err != nil {
 			return due, err
 		}
 	}
@@ -104,8 +104,11 @@ func (r *Rotator) distribute(ctx context.Context, epochs *keys.Epochs) (due time
 
 // announce draws a key, and stores it once its number is reserved. After a restore, the keyring may
 // have higher numbers than the state.
-func (r *Rotator) announce(ctx context.Context, ring *keyring.Keyring, last uint64) (*seal.EpochKey, error) {
-	m, secret := r.member, keyring.NewKey()
+func (r *Rotator) announce(ctx context.Context, ring *keyring.Keyring, epochs *keys.Epochs) (*seal.EpochKey, error) {
+	m, secret, last := r.member, keyring.NewKey(), epochs.Last
+	if epochs.Current.Number == 0 && m.FirstEpochKey != nil {
+		secret = m.FirstEpochKey
+	}
 	next := seal.NewEpochKey(slices.Max(append(ring.Epochs(), last))+1, secret)
 	if _, err := keys.Announce.Call(ctx, m.Store.System(), keys.AnnounceInput{Epoch: next.Epoch, Last: last}); err != nil {
 		return nil, err

@@ -36,7 +36,7 @@ type Config struct {
 	MemberPorts func() []uint16
 	// Timeout limits a whole call; 0 is ten seconds.
 	Timeout time.Duration
-	// Circuits are the circuit breakers of administrators' destinations.
+	// Circuits are the circuit breakers of administrators' destinations; nil for none.
 	Circuits *circuit.Board
 	// Called is called after each call; the code is 0 without a response. It may be nil.
 	Called func(host, method string, code int, took time.Duration)
@@ -85,7 +85,9 @@ func New(c Config, d Destination) *http.Client {
 			t.proxy = http.ProxyFromEnvironment
 		}
 		base.Proxy = t.proxy
-		t.next = c.Circuits.Transport(t.next)
+		if c.Circuits != nil {
+			t.next = c.Circuits.Transport(t.next)
+		}
 	}
 	return &http.Client{
 		Timeout: timeout, Transport: t,

@@ -16,6 +16,7 @@ import (
 	"github.com/weir-store/weir/cluster/trust"
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/hugepages"
+	"github.com/weir-store/weir/cmd/weir/keyrings"
 	"github.com/weir-store/weir/cmd/weir/setting"
 	"github.com/weir-store/weir/server"
 	"github.com/weir-store/weir/server/keyring"
@@ -87,14 +88,13 @@ func configure(s *setting.Server, logs io.Writer) (server.Config, error) {
 		c.Keys, c.FormerKeys, err = clusterKeys(s)
 	}
 	errs = append(errs, err)
+	c.Keyring = keyring.Settings{Protection: s.Protection, ExternalPath: s.KeyringFile}
 	if s.KeyringFile != "" {
-		encoded, err := os.ReadFile(s.KeyringFile)
-		if err == nil {
-			c.Keyring, err = keyring.ParseFile(encoded)
-		}
-		if err != nil {
-			errs = append(errs, &failure.UsageError{Key: "--keyring-file", Problem: "can't be used: " + err.Error(), Fix: "name the file of the keyring"})
-		}
+		c.Keyring.External, err = keyrings.Read("--keyring-file", s.KeyringFile)
+		errs = append(errs, err)
+	}
+	if s.Protection.Recipient != "" && len(s.Protection.Wrappers) == 0 && s.KeyringFile == "" {
+		s.Warn("--keyring-recovery", "protects nothing without --keyring-wrap, because the keyring is not encrypted", "add a wrapper")
 	}
 	return c, errors.Join(errs...)
 }

@@ -95,7 +95,7 @@ func Dev() *cobra.Command {
 		// Settings of a cluster are ignored, even if they are set in the environment.
 		alone := setting.Server{
 			NodeID: "dev", Data: s.Data, Listen: s.Listen, TLSCert: s.TLSCert, TLSKey: s.TLSKey, Tokens: s.Tokens,
-			Report: s.Report, Web: s.Web, Limits: s.Limits, Checks: s.Checks, People: s.People,
+			Report: s.Report, Web: s.Web, Limits: s.Limits, Checks: s.Checks, People: s.People, Protection: s.Protection,
 		}
 		config, err := configure(&alone, c.ErrOrStderr())
 		if err != nil {
@@ -128,11 +128,20 @@ func printInstructions(w io.Writer, n *server.Node, s *setting.Server) error {
 // flagValue is the value of a flag for a setting.
 type flagValue struct {
 	text, kind string
+	// repeatable values keep what was given before.
+	repeatable bool
 }
 
-func (w *flagValue) String() string        { return w.text }
-func (w *flagValue) Set(text string) error { w.text = text; return nil }
-func (w *flagValue) Type() string          { return w.kind }
+func (w *flagValue) String() string { return w.text }
+func (w *flagValue) Type() string   { return w.kind }
+
+func (w *flagValue) Set(text string) error {
+	if w.repeatable && w.text != "" {
+		text = w.text + "," + text
+	}
+	w.text = text
+	return nil
+}
 
 // configFlags declares the flags of all settings, and of the file.
 func configFlags(c *cobra.Command, file *string) {
@@ -151,7 +160,7 @@ func settingFlags(c *cobra.Command, want func(*setting.Setting) bool, defaults m
 		if d, ok := defaults[s.Name]; ok {
 			text = d
 		}
-		f := c.Flags().VarPF(&flagValue{text, s.Value}, s.Name, "", s.Doc)
+		f := c.Flags().VarPF(&flagValue{text, s.Value, s.Repeatable}, s.Name, "", s.Doc)
 		if s.Switch() {
 			f.NoOptDefVal = "true"
 		}

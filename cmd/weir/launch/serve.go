@@ -8,6 +8,7 @@ import (
 
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/gctuner"
+	"github.com/weir-store/weir/cmd/weir/keyrings"
 	"github.com/weir-store/weir/cmd/weir/setting"
 	"github.com/weir-store/weir/internal/buildinfo"
 	"github.com/weir-store/weir/server"
@@ -51,7 +52,7 @@ func open(config server.Config) (*server.Node, error) {
 	if errors.Is(err, server.ErrIncomplete) {
 		err = &failure.UsageError{Problem: err.Error()}
 	}
-	return n, err
+	return n, keyrings.Explain(err)
 }
 
 // run starts a node and closes it when the context ends or the node fails. It calls fail
@@ -75,6 +76,7 @@ func run(ctx context.Context, fail context.CancelCauseFunc, config server.Config
 		select {
 		case <-ctx.Done():
 		case err = <-n.Failed():
+			err = keyrings.Explain(err)
 		case <-tick.C:
 			if n.Ready() == nil {
 				tick.Stop()

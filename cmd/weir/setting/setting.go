@@ -9,6 +9,7 @@ import (
 
 	"github.com/weir-store/weir/cluster/raftlog"
 	"github.com/weir-store/weir/cmd/weir/failure"
+	"github.com/weir-store/weir/server/keyring"
 )
 
 // Server contains the settings of a node.
@@ -28,6 +29,7 @@ type Server struct {
 	ClusterTLSKey   string
 	ClusterTLSCA    string
 	KeyringFile     string
+	Protection      keyring.Protection
 	TLSCert, TLSKey string
 	Tokens
 	Report
@@ -145,6 +147,8 @@ type Setting struct {
 	Secret bool
 	// Node settings do not apply to weir dev.
 	Node bool
+	// Repeatable flags add to their list each time they are given.
+	Repeatable bool
 	// verbatim reports whether a text in the file is a value including its quotes and #; nil if no
 	// value contains them.
 	verbatim func(text string) bool
@@ -228,7 +232,15 @@ var all = []*Setting{
 	},
 	{
 		Name: "keyring-file", Value: "FILE", Node: true, set: text(func(s *Server) *string { return &s.KeyringFile }),
-		Doc: "The keyring of the cluster, if it is not in the data directory.",
+		Doc: "The keyring of the cluster, if it is not in the data directory. The node never writes this file; it keeps the epoch keys in the data directory, encrypted.",
+	},
+	{
+		Name: "keyring-wrap", Value: "WRAPPER,...", Repeatable: true, set: keyringWrap,
+		Doc: "The keys that encrypt the keyring on disk: file:PATH, transit:URL/KEY (OpenBao, Vault) or awskms:ARN. A node needs one of them to start.",
+	},
+	{
+		Name: "keyring-recovery", Value: "RECIPIENT", set: keyringRecovery,
+		Doc: "A public key of age (age1…) whose private key opens the keyring if all wrappers are lost; see weir keyring recover.",
 	},
 	{
 		Name: "tls-cert", Value: "FILE", set: text(func(s *Server) *string { return &s.TLSCert }),

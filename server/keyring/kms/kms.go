@@ -1,0 +1,100 @@
+// Package kms has the wrappers for key management systems: the Transit engine of OpenBao and Vault,
+// and AWS KMS. Credentials come from the environment, never from the name of a wrapper.
+package kms
+
+import (
+	"bytes"
+	"context"
+	"crypto/tls"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/weir-store/weir/server/keyring"
+	"github.com/weir-store/weir/worker/outbound"
+)
+
+// Syntax describes the input of Parse.
+const Syntax = "write file:PATH, transit:https://HOST:PORT/MOUNT/KEY or awskms:ARN, separated by commas"
+
+// Parse returns the wrappers of a list that is separated by commas. It calls none of them. Errors do not
+// repeat the text, which may contain credentials by mistake.
+func Parse(list string, env func(name string) string) ([]keyring.Wrapper, error) {
+	var wrappers []keyring.Wrapper
+	for name := range strings.SplitSeq(list, ",") {
+		w, err := parse(strings.TrimSpace(name), env)
+		if err != nil {
+			return nil, err
+		}
+		if slices.ContainsFunc(wrappers, func(other keyring.Wrapper) bool { return other.Name() == w.Name() }) {
+			return nil, errors.New("names a wrapper twice")
+		}
+		wrappers = append(wrappers, w)
+	}
+	return wrappers, nil
+}
+
+func parse(name string, env func(string) string) (keyring.Wrapper, error) {
+	kind, key, _ := strings.Cut(name, ":")
+	switch kind = strings.ToLower(kind); {
+	case kind == "file" && (key == "" || strings.ContainsAny(key[:1], "~$")):
+		return nil, errors.New("needs a path after file:, in which ~ and variables are not expanded")
+	case kind == "file":
+		return keyring.NewKeyFile(key), nil
+	case kind == "transit":
+		return newTransit(key, env)
+	case kind == "awskms":
+		return newAWS(key, env)
+	}
+	return nil, errors.New("contains a wrapper of an unknown kind")
+}
+
+// newClient returns a client for an address that the operator has configured.
+func newClient(config *tls.Config) *http.Client {
+	return outbound.New(outbound.Config{}, outbound.Destination{Internal: true, TLS: config})
+}
+
+func newRequest(ctx context.Context, url string, input any) (*http.Request, error) {
+	body, err := json.Marshal(input)
+	if err != nil {
+		return nil, err
+	}
+	r, err := http.NewRequestWithContext(ctx, http.MethodPost, url, nil)
+	if err != nil {
+		return nil, err
+	}
+	r.Body, r.ContentLength = seekableBody{bytes.NewReader(body)}, int64(len(body))
+	r.Close = true // a connection would be idle until the next check
+	return r, nil
+}
+
+// seekableBody lets a signer hash the body before it is sent.
+type seekableBody struct{ *bytes.Reader }
+
+func (seekableBody) Close() error { return nil }
+
+// send returns the status of the response, and decodes its body into output if it is JSON.
+func send(client *http.Client, r *http.Request, output any) (int, error) {
+	var body []byte
+	response, err := client.Do(r)
+	if err == nil {
+		body, err = io.ReadAll(response.Body)
+		err = errors.Join(err, response.Body.Close())
+	}
+	if err != nil {
+		_, detail := outbound.Explain(err)
+		return 0, errors.New(detail)
+	}
+	if json.Unmarshal(body, output) != nil && response.StatusCode == http.StatusOK {
+		return 0, errResponse
+	}
+	return response.StatusCode, nil
+}
+
+var errResponse = errors.New("the response has an unknown format")
+
+func statusError(status int) error { return fmt.Errorf("the server answered with status %d", status) }

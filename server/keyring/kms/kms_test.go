@@ -1,0 +1,134 @@
+package kms_test
+
+import (
+	"bytes"
+	"maps"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/weir-store/weir/internal/kmstest"
+	"github.com/weir-store/weir/server/keyring"
+	"github.com/weir-store/weir/server/keyring/kms"
+)
+
+type vars = map[string]string
+
+// wrapper returns a wrapper with the environment of the server, and further variables.
+func wrapper(t *testing.T, s *kmstest.Server, name string, more vars) keyring.Wrapper {
+	t.Helper()
+	env := s.Env()
+	maps.Copy(env, more)
+	wrappers, err := kms.Parse(name, func(name string) string { return env[name] })
+	if err != nil {
+		t.Fatal(err)
+	}
+	return wrappers[0]
+}
+
+func TestWrappers(t *testing.T) {
+	s := kmstest.Start(t, "other", "weir")
+	wrong := vars{"BAO_TOKEN": "wrong", "AWS_SECRET_ACCESS_KEY": "wrong"}
+	for _, name := range []func(string) string{s.Transit, s.AWS} {
+		t.Run(keyring.Kind(name("weir")), func(t *testing.T) {
+			w, key := wrapper(t, s, name("weir"), nil), keyring.NewKey()
+			wrapped, err := w.Wrap(t.Context(), "c1", key)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if got, err := w.Unwrap(t.Context(), "c1", wrapped); err != nil || !bytes.Equal(got, key) {
+				t.Errorf("the key does not return: %v", err)
+			}
+			refused := func(what string) func([]byte, error) {
+				return func(_ []byte, err error) {
+					if !keyring.IsRefused(err) {
+						t.Errorf("%s: %v", what, err)
+					}
+				}
+			}
+			refused("another cluster")(w.Unwrap(t.Context(), "c2", wrapped))
+			refused("another key")(wrapper(t, s, name("other"), nil).Unwrap(t.Context(), "c1", wrapped))
+			refused("wrong credentials")(wrapper(t, s, name("weir"), wrong).Unwrap(t.Context(), "c1", wrapped))
+			refused("an unknown key")(wrapper(t, s, name("unknown"), nil).Wrap(t.Context(), "c1", key))
+			if !slices.Equal(s.Keys(), []string{"other", "weir"}) {
+				t.Errorf("a key was created: %v", s.Keys())
+			}
+			s.SetAway(true)
+			defer s.SetAway(false)
+			if _, err := w.Unwrap(t.Context(), "c1", wrapped); err == nil || keyring.IsRefused(err) || strings.Contains(err.Error(), "127.0.0.1") {
+				t.Errorf("the server is away: %v", err)
+			}
+		})
+	}
+}
+
+// Responses that may end by themselves must not stop a node, and their text must not be passed on.
+func TestPassingFailures(t *testing.T) {
+	s := kmstest.Start(t)
+	for body, status := range map[string]int{
+		`{"errors":["Vault is sealed, echo"]}`: 503, `{"__type":"ThrottlingException","message":"echo"}`: 429,
+		"<html>echo": 200, "{}": 200, "echo": 502,
+	} {
+		failing := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { http.Error(w, body, status) }))
+		t.Cleanup(failing.Close)
+		for _, name := range []string{"transit:" + failing.URL + "/weir", s.AWS("weir")} {
+			_, err := wrapper(t, s, name, vars{"AWS_ENDPOINT_URL_KMS": failing.URL}).Wrap(t.Context(), "c1", keyring.NewKey())
+			if err == nil || keyring.IsRefused(err) || strings.Contains(err.Error(), "echo") {
+				t.Errorf("%s after %d %s: %v", name, status, body, err)
+			}
+		}
+	}
+}
+
+func TestTransitPaths(t *testing.T) {
+	s := kmstest.Start(t, "weir")
+	for _, path := range []string{"/weir", "/weir/", "/v1/weir", "/transit/weir", "/v1/transit/weir", "/v1/transit/keys/weir"} {
+		if _, err := wrapper(t, s, " Transit:"+s.URL+path, nil).Wrap(t.Context(), "c1", keyring.NewKey()); err != nil {
+			t.Errorf("%s: %v", path, err)
+		}
+	}
+	if _, err := wrapper(t, s, "transit:"+s.URL+"/other/weir", nil).Wrap(t.Context(), "c1", keyring.NewKey()); !keyring.IsRefused(err) {
+		t.Errorf("another mount: %v", err)
+	}
+}
+
+func TestTransitReadsTheTokenFileAtEachCall(t *testing.T) {
+	s, file := kmstest.Start(t, "weir"), filepath.Join(t.TempDir(), "token")
+	w := wrapper(t, s, s.Transit("weir"), vars{"BAO_TOKEN": "", "VAULT_TOKEN_FILE": file})
+	if _, err := w.Wrap(t.Context(), "c1", keyring.NewKey()); err == nil || keyring.IsRefused(err) {
+		t.Errorf("before an agent has written the file: %v", err)
+	}
+	if err := os.WriteFile(file, []byte("\uFEFF"+kmstest.Token+"\r\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := w.Wrap(t.Context(), "c1", keyring.NewKey()); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestParseRejects(t *testing.T) {
+	env := kmstest.Start(t).Env()
+	for text, want := range map[string]string{
+		"":                                      "unknown kind",
+		"file:/a,":                              "unknown kind",
+		"gcp:hunter2":                           "unknown kind",
+		"file:":                                 "needs a path",
+		"file:~/key":                            "not expanded",
+		"file:/a, file:/a":                      "twice",
+		"transit:bao.test/weir":                 "URL",
+		"transit:https://bao.test":              "name of the key",
+		"transit:https://u:hunter2@bao.test/k":  "credentials",
+		"transit:https://bao.test/k?t=hunter2":  "credentials",
+		"awskms:1234abcd":                       "ARN",
+		"awskms:arn:aws:s3:eu-west-1:1:key/abc": "ARN",
+	} {
+		_, err := kms.Parse(text, func(name string) string { return env[name] })
+		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "hunter2") {
+			t.Errorf("%q: %v, want %q", text, err, want)
+		}
+	}
+}
