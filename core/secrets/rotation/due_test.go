@@ -90,14 +90,14 @@ func TestNoRotationWhilePaused(t *testing.T) {
 	w := newWorld(t, &pair)
 	must(w, w.Admin(), system.Pause.Call, system.PauseInput{})
 	w.pass(31 * day)
-	refused(w, fault.Maintenance, w.alice, rotation.Start.Call, w.secret)
+	refused(w, fault.PreconditionFailed, w.alice, rotation.Start.Call, w.secret)
 	w.equal([]any{w.get().RotationDue, w.entries(rotation.ActionStart)}, "[true 0]")
 	must(w, w.Admin(), system.Resume.Call, system.PauseInput{})
 	w.pass(0)
 	a := w.reserve()
 
 	must(w, w.Admin(), system.Pause.Call, system.PauseInput{})
-	refused(w, fault.Maintenance, a, rotation.Candidate.Call, a.candidate())
+	refused(w, fault.PreconditionFailed, a, rotation.Candidate.Call, a.candidate())
 	must(w, w.Admin(), system.Resume.Call, system.PauseInput{Pending: "skip"})
 	w.expect("unknown", "active")
 }

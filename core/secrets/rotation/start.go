@@ -110,7 +110,7 @@ func (r *row) wrongState(fix string) *fault.Fault {
 }
 
 func pausedFault() *fault.Fault {
-	return fault.New(fault.Maintenance, "the cluster is paused, so secrets are not rotated; wait until an administrator resumes it").With("mode", "paused")
+	return fault.New(fault.PreconditionFailed, "the cluster is paused, so secrets are not rotated; an administrator must call cluster.resume first")
 }
 
 var exampleInput = secrets.Input{ID: secrets.ExampleID}
