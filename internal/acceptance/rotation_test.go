@@ -10,11 +10,9 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"testing"
 
 	"github.com/weir-store/weir/internal/process"
@@ -79,11 +77,13 @@ type rotationRig struct {
 }
 
 // wrapper replaces a program of the script. It stops at the step for which a file exists, until the file held is removed.
+// It fails there if that file is renamed to abort-PID.
 const wrapper = `#!/bin/bash
 pause() {
   if [[ -e $HOME/$1 ]]; then
     echo $$ > "$HOME/$1" && mv "$HOME/$1" "$HOME/held"
     while [[ -e $HOME/held ]]; do sleep 0.02; done
+    [[ ! -e $HOME/abort-$$ ]] || exit 1
   fi
 }
 echo "$@" >> "$HOME/arguments"
@@ -166,16 +166,24 @@ func (r *rotationRig) startApplication(t *testing.T) (stop func() (logins int, f
 	return stop
 }
 
-// begin starts a rotation, and returns it.
-func (r *rotationRig) begin(t *testing.T) object {
+// begin starts a rotation, and returns it. It also works if the answer is lost in an election.
+func (r *rotationRig) begin(t *testing.T) (started object) {
 	t.Helper()
-	return r.until(t, 200, 0, "POST", r.route("/rotation"), `{}`)
+	previous := r.status(t)["job_id"]
+	settle(t, func() string {
+		code, out := r.ask(0, "POST", r.route("/rotation"), `{}`)
+		if started = r.status(t); started["job_id"] == previous {
+			return fmt.Sprint("no rotation starts: ", code, out)
+		}
+		return ""
+	})
+	return started
 }
 
-// state returns the state of the rotation.
-func (r *rotationRig) state(t *testing.T) any {
+// status returns the current or last rotation.
+func (r *rotationRig) status(t *testing.T) object {
 	t.Helper()
-	return r.until(t, 200, 0, "GET", r.route(""), "")["rotation_status"].(object)["state"]
+	return r.until(t, 200, 0, "GET", r.route(""), "")["rotation_status"].(object)
 }
 
 // finish waits until the application uses the version of a rotation, and its job has ended. If the outcome is unknown, it starts
@@ -184,7 +192,7 @@ func (r *rotationRig) finish(t *testing.T, rotation object) {
 	t.Helper()
 	version := rotation["version"].(float64)
 	settle(t, func() string {
-		if r.state(t) == "unknown" {
+		if r.status(t)["state"] == "unknown" {
 			rotation = r.begin(t)
 			matches(t, rotation, object{"version": int(version), "probe": true})
 		}
@@ -204,17 +212,14 @@ func (r *rotationRig) job(t *testing.T, rotation object) object {
 func (r *rotationRig) disturb(t *testing.T, victim, step string) {
 	t.Helper()
 	succeeds(t, os.WriteFile(filepath.Join(r.home, step), nil, 0o600))
-	rotation, held, pid := r.begin(t), filepath.Join(r.home, "held"), 0
+	rotation, held, pid := r.begin(t), filepath.Join(r.home, "held"), ""
 	r.await(t, func() bool {
 		text, _ := os.ReadFile(held) // missing before the step
-		pid, _ = strconv.Atoi(strings.TrimSpace(string(text)))
-		return pid > 0
+		pid = strings.TrimSpace(string(text))
+		return pid != ""
 	}, func() string { return "the script did not reach the step " + step })
 	release := func() { succeeds(t, os.Remove(held)) }
-	abort := func() {
-		_ = syscall.Kill(pid, syscall.SIGKILL) // a worker that has lost its lease ends the process itself
-		release()
-	}
+	abort := func() { succeeds(t, os.Rename(held, filepath.Join(r.home, "abort-"+pid))) }
 	awaitJob := func(member string) {
 		r.await(t, func() bool {
 			j := r.job(t, rotation)
@@ -246,18 +251,16 @@ func (r *rotationRig) disturb(t *testing.T, victim, step string) {
 	r.finish(t, rotation)
 }
 
-// checkUnknown verifies that a job that ended at a step has left both versions.
+// checkUnknown verifies that a job that ended at a step has left both versions, unless an attempt has confirmed the candidate.
 func (r *rotationRig) checkUnknown(t *testing.T, step string, candidate float64) {
 	t.Helper()
-	if step == "after-confirm" {
-		return
-	}
-	states := map[any]any{}
+	state, states := r.status(t)["state"], map[any]any{}
 	for _, v := range r.until(t, 200, 0, "GET", r.route("/versions?limit=200"), "")["items"].([]any) {
 		states[v.(object)["version"]] = v.(object)["state"]
 	}
-	if r.state(t) != "unknown" || states[candidate-1] != "active" || step != "before-candidate" && states[candidate] != "candidate" {
-		t.Errorf("the rotation is %v, and the versions are %v", r.state(t), states)
+	kept := states[candidate-1] == "active" && (states[candidate] == "candidate" || step == "before-candidate")
+	if t.Log("the rotation is", state); (state != "unknown" || !kept) && (state != "idle" || states[candidate] != "active") {
+		t.Errorf("the versions are %v", states)
 	}
 }
 
