@@ -28,7 +28,7 @@ func newEpochKeys(b *backend, ring *keyring.Store) *epochKeys {
 
 // open returns the task of the leader. It is called once, when the gateway exists.
 func (e *epochKeys) open(store runner.Store, log *slog.Logger) runner.Task {
-	e.member = keytasks.NewMember(keytasks.Config{Store: store, Keyring: e.ring, Cluster: e, FirstEpochKey: e.ring.FirstEpochKey(), Log: log})
+	e.member = keytasks.NewMember(keytasks.Config{Store: store, Keyring: e.ring, Cluster: e, FirstEpochKey: e.ring.FirstEpochKey, Log: log})
 	return keytasks.NewRotator(e.member).Task()
 }
 

@@ -2,11 +2,15 @@ package server
 
 import (
 	"context"
+	"slices"
 
 	"github.com/weir-store/weir/cluster"
 	"github.com/weir-store/weir/cluster/datadir"
 	"github.com/weir-store/weir/cluster/health"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/keys"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/secrets"
 	"github.com/weir-store/weir/server/keyring"
 )
 
@@ -36,4 +40,27 @@ func runKeyring(ctx context.Context, store *keyring.Store, board *health.Board) 
 			board.Clear(health.KeyringUnavailable)
 		}
 	})
+}
+
+// keyringGate refuses calls while the keyring is locked, because their answers would show sealed texts as null.
+type keyringGate struct {
+	runner  op.Runner
+	catalog *op.Catalog
+	keys    *keyring.Store
+}
+
+func newKeyringGate(runner op.Runner, catalog *op.Catalog, store *keyring.Store) *keyringGate {
+	return &keyringGate{runner: runner, catalog: catalog, keys: store}
+}
+
+// Run implements op.Runner. Operators can still inspect the node. Reads of secrets pass too: they
+// fail by themselves, and leave an audit entry.
+func (g *keyringGate) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
+	if err := g.keys.Locked(); err != nil {
+		o, known := g.catalog.Lookup(call.Op)
+		if !known || o.Kind != op.KindLocal && !slices.Contains([]string{keys.Status.Name, secrets.Resolve.Name, secrets.Reveal.Name}, call.Op) {
+			return nil, err
+		}
+	}
+	return g.runner.Run(ctx, call)
 }

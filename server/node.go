@@ -125,7 +125,7 @@ func Open(config Config) (_ *Node, err error) {
 	if err := n.openGateway(); err != nil {
 		return nil, err
 	}
-	n.calls = newCallCounter(newCallTimer(n.backend.gateway, n.catalog, n.series.recorder))
+	n.calls = newCallCounter(newCallTimer(newKeyringGate(n.backend.gateway, n.catalog, n.keys), n.catalog, n.series.recorder))
 	n.metrics.collect(&collector{
 		backend: n.backend, store: n.store, calls: n.calls, backups: n.backups, outbound: n.outbound, leader: n.leader, credentials: n.credentials,
 	})

@@ -36,7 +36,7 @@ func MatchKeyrings(m *backup.Manifest, copies []*keyring.Unlocked) error {
 func CompleteKeyring(v state.View, copies []*keyring.Unlocked) (ring *keyring.Keyring, err error) {
 	ring = copies[0].Keyring
 	for _, epoch := range keys.Load(v).Used() {
-		candidates := [][]byte{ring.DerivedEpochKey()}
+		candidates := [][]byte{ring.DerivedEpochKey(epoch.Number)}
 		for _, c := range copies {
 			if key, ok := c.Keyring.EpochKey(epoch.Number); ok {
 				candidates = append(candidates, key)

@@ -58,6 +58,7 @@ func TestKMSAway(t *testing.T) {
 	noError(t, r.Start(restarted))
 	r.degraded(t, restarted, "transit: the connection ended", true)
 	r.wrapperUp(t, restarted, transit, 0)
+	r.until(t, http.StatusServiceUnavailable, restarted, "GET", "/v1/secrets", "")
 	for end := time.Now().Add(*kmsAway); ; <-time.After(time.Second) {
 		resolves((restarted + 1) % 3)
 		resolves((restarted + 2) % 3)

@@ -138,9 +138,9 @@ func (k *Keyring) WithoutEpoch(epoch uint64) *Keyring {
 	return &Keyring{secret: k.secret, seed: k.seed, epochs: epochs}
 }
 
-// DerivedEpochKey returns the epoch key that follows from the permanent part; see Settings.FirstEpochKey.
-func (k *Keyring) DerivedEpochKey() []byte {
-	key, _ := k.Derive("weir/first-epoch") // HKDF fails only for other lengths
+// DerivedEpochKey returns a key for an epoch that follows from the permanent part; see Store.FirstEpochKey.
+func (k *Keyring) DerivedEpochKey(epoch uint64) []byte {
+	key, _ := k.Derive(fmt.Sprintf("weir/epoch/%d", epoch)) // HKDF fails only for other lengths
 	return key
 }
 

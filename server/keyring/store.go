@@ -23,15 +23,6 @@ type Settings struct {
 	ExternalPath string
 }
 
-// FirstEpochKey returns the key for the first epoch, or nil for a random one. It is derived from an external
-// keyring without wrappers, which cannot be updated but has to open all backups until the first rotation.
-func (s Settings) FirstEpochKey() []byte {
-	if s.External == nil || s.External.Wrapped() || len(s.Wrappers) > 0 {
-		return nil
-	}
-	return s.External.plain.DerivedEpochKey()
-}
-
 // Options configure a Store.
 type Options struct {
 	Settings
@@ -209,8 +200,14 @@ func (s *Store) use(ring *Keyring, e envelope) {
 	s.missing.Store(false)
 }
 
-// FirstEpochKey is that of the settings.
-func (s *Store) FirstEpochKey() []byte { return s.options.FirstEpochKey() }
+// FirstEpochKey returns a key for the first epoch of a cluster. It is random, unless the keyring is external and
+// has no wrappers: that file cannot be updated, but has to open all backups until the first rotation.
+func (s *Store) FirstEpochKey(epoch uint64) []byte {
+	if s.local == nil || len(s.options.Wrappers) > 0 {
+		return NewKey()
+	}
+	return s.options.External.plain.DerivedEpochKey(epoch)
+}
 
 // Wrappers returns the state of the configured wrappers, in their order.
 func (s *Store) Wrappers() []WrapperStatus { return s.status.list() }

@@ -21,6 +21,9 @@ func codes(o *op.Operation) []fault.Code {
 		all = append(all, fault.MalformedRequest, fault.HeaderTooLarge, fault.NotAcceptable, fault.Internal, fault.NoLeader, fault.Draining,
 			fault.IndexNotReached, fault.HandlerTimeout)
 	}
+	if o.Kind != op.KindLocal {
+		all = append(all, fault.KeyringUnavailable)
+	}
 	if o.Kind == op.KindQuery {
 		all = append(all, fault.StateCompacted) // all queries can read the past
 	}

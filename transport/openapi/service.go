@@ -63,7 +63,7 @@ func probes() (routes []serviceRoute) {
 		"name": wire.ParamVerbose, "in": "query", "required": false, "description": "list all checks; for cluster administrators",
 		"allowEmptyValue": true, "schema": object{"type": "string"}, "example": "",
 	}
-	faults := []fault.Code{fault.NoLeader, fault.NoQuorum, fault.ApplyStalled, fault.IndexNotReached, fault.Draining, fault.Replaying, fault.DependencyUnavailable}
+	faults := []fault.Code{fault.NoLeader, fault.NoQuorum, fault.ApplyStalled, fault.IndexNotReached, fault.Draining, fault.Replaying, fault.DependencyUnavailable, fault.KeyringUnavailable}
 	for _, p := range wire.Probes() {
 		for i, path := range p.Paths {
 			id := p.Name

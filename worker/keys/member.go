@@ -40,8 +40,8 @@ type Config struct {
 	Store   runner.Store
 	Keyring KeyringStore
 	Cluster Cluster
-	// FirstEpochKey is the key of the first epoch; nil for a random one.
-	FirstEpochKey []byte
+	// FirstEpochKey returns the key for the first epoch; nil for a random one.
+	FirstEpochKey func(number uint64) []byte
 	Log           *slog.Logger
 }
 

@@ -106,10 +106,11 @@ func (r *Rotator) distribute(ctx context.Context, epochs *keys.Epochs) (due time
 // have higher numbers than the state.
 func (r *Rotator) announce(ctx context.Context, ring *keyring.Keyring, epochs *keys.Epochs) (*seal.EpochKey, error) {
 	m, secret, last := r.member, keyring.NewKey(), epochs.Last
+	number := slices.Max(append(ring.Epochs(), last)) + 1
 	if epochs.Current.Number == 0 && m.FirstEpochKey != nil {
-		secret = m.FirstEpochKey
+		secret = m.FirstEpochKey(number)
 	}
-	next := seal.NewEpochKey(slices.Max(append(ring.Epochs(), last))+1, secret)
+	next := seal.NewEpochKey(number, secret)
 	if _, err := keys.Announce.Call(ctx, m.Store.System(), keys.AnnounceInput{Epoch: next.Epoch, Last: last}); err != nil {
 		return nil, err
 	}

@@ -16,9 +16,13 @@ keys: weir-keys
 # proxy in front of them must terminate TLS.
 tls: ""
 
+# The secret with the environment variables for the wrappers of the setting keyring-wrap, such as VAULT_TOKEN.
+kms: ""
+
 # Settings of `weir serve` by name; see deploy/weir.conf.sample.
 settings: {}
 #  log-level: warn
+#  keyring-wrap: transit:https://bao.example.org:8200/transit/weir
 #  scrub-rate: 64MiB
 #  ops-listen: 0.0.0.0:8424 # serves /metrics on a separate port of the pods that no service exposes
 

@@ -98,6 +98,11 @@ spec:
             - name: WEIR_{{ $name | upper | replace "-" "_" }}
               value: {{ $value | quote }}
             {{- end }}
+          {{- with .Values.kms }}
+          envFrom:
+            - secretRef:
+                name: {{ . }}
+          {{- end }}
           ports:
             - name: http
               containerPort: 8420
