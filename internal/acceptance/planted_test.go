@@ -19,7 +19,7 @@ import (
 
 // planted contains the secrets of the whole test run: everything in secret members of requests
 // and responses.
-var planted = secrets{by: map[string][]string{}, kinds: map[string]string{}}
+var planted = newSecrets()
 
 // secrets searches large data for many texts efficiently.
 type secrets struct {
@@ -31,6 +31,8 @@ type secrets struct {
 	by    map[string][]string
 	first [1 << 16]bool
 }
+
+func newSecrets() *secrets { return &secrets{by: map[string][]string{}, kinds: map[string]string{}} }
 
 // beginning is the number of bytes by which secrets are grouped.
 const beginning = 8

@@ -92,7 +92,7 @@ func useWebhookSecrets(t *testing.T, p person) {
 
 // TestSecretsAreFound checks that the search finds secrets.
 func TestSecretsAreFound(t *testing.T) {
-	s := secrets{by: map[string][]string{}, kinds: map[string]string{}}
+	s := newSecrets()
 	s.add("token", "weir_0123456789abcdef0123456789abcdef_the-secret-part")
 	s.add("password", "the-secret-pass")
 	s.add("short", "abc")
