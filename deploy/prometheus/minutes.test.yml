@@ -240,3 +240,62 @@ tests:
           - exp_labels: {severity: ticket, cluster_id: one, queue: mail}
             exp_annotations: {summary: 'Jobs in mail died within the last hour; run weir queue dead.'}
       - {alertname: WeirJobsDead, eval_time: 75m}
+
+  - name: a node loses its wrapper, a rotation is lost, and a revoked reference is still used
+    interval: 1m
+    input_series:
+      - {series: 'up{job="weir",instance="a1"}', values: '1x60'}
+      - {series: 'up{job="weir",instance="a2"}', values: '1x60'}
+      - {series: 'weir_cluster_info{job="weir",instance="a1",cluster_id="one"}', values: '1x60'}
+      - {series: 'weir_cluster_info{job="weir",instance="a2",cluster_id="one"}', values: '1x60'}
+      - {series: 'keyring_wrapper_up{job="weir",instance="a1",wrapper="transit"}', values: '1x4 0x3 1x51'}
+      - {series: 'keyring_wrapper_up{job="weir",instance="a2",wrapper="transit"}', values: '1x9 0x29 1x20'}
+      - {series: 'secret_resolves_total{job="weir",instance="a1",outcome="ok"}', values: '0+6000x60'}
+      - {series: 'secret_resolves_total{job="weir",instance="a1",outcome="unavailable"}', values: '0x2 1x57'}
+      - {series: 'secret_resolves_total{job="weir",instance="a2",outcome="unavailable"}', values: '0x9 1+1x29 30x20'}
+      - {series: 'secret_resolves_total{job="weir",instance="a1",outcome="expired"}', values: '0+1x60'}
+      - {series: 'secret_resolves_total{job="weir",instance="a2",outcome="denied"}', values: '0x19 60+60x40'}
+      - {series: 'secret_rotations{job="weir",instance="a1",state="running"}', values: '3x60'}
+      - {series: 'secret_rotations{job="weir",instance="a1",state="unknown"}', values: '0x19 1x19 0x20'}
+    alert_rule_test:
+      - {alertname: WeirKeyringWrapperDown, eval_time: 19m}
+      - alertname: WeirKeyringWrapperDown
+        eval_time: 21m
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: weir, instance: a2, wrapper: transit}
+            exp_annotations: {summary: 'The wrapper transit does not answer a2, which may not start again without it; run weir keyring status.'}
+      - {alertname: WeirSecretsUnavailable, eval_time: 9m}
+      - alertname: WeirSecretsUnavailable
+        eval_time: 16m
+        exp_alerts:
+          - exp_labels: {severity: page, job: weir, instance: a2, outcome: unavailable}
+            exp_annotations: {summary: 'a2 cannot decrypt secrets; run weir keyring status.'}
+      - {alertname: WeirSecretsUnavailable, eval_time: 46m}
+      - {alertname: WeirSecretsRefused, eval_time: 34m}
+      - alertname: WeirSecretsRefused
+        eval_time: 37m
+        exp_alerts:
+          - exp_labels: {severity: ticket, cluster_id: one}
+            exp_annotations: {summary: 'Callers keep using references that are unknown, revoked or expired; run weir audit entries --action secret_ref_resolve.'}
+      - {alertname: WeirSecretRotationUnknown, eval_time: 24m}
+      - alertname: WeirSecretRotationUnknown
+        eval_time: 26m
+        exp_alerts:
+          - exp_labels: {severity: ticket, cluster_id: one}
+            exp_annotations: {summary: 'The outcome of a rotation is unknown; find the secret with weir secret list, and run weir secret start-rotation.'}
+      - {alertname: WeirSecretRotationUnknown, eval_time: 41m}
+
+  - name: the keyring is rotated
+    interval: 1m
+    input_series:
+      - {series: 'up{job="weir",instance="a1"}', values: '1x140'}
+      - {series: 'weir_cluster_info{job="weir",instance="a1",cluster_id="one"}', values: '1x140'}
+      - {series: 'keyring_epoch{job="weir",instance="a1"}', values: '1x69 2x70'}
+    alert_rule_test:
+      - {alertname: WeirKeyringChanged, eval_time: 69m}
+      - alertname: WeirKeyringChanged
+        eval_time: 72m
+        exp_alerts:
+          - exp_labels: {severity: ticket, cluster_id: one}
+            exp_annotations: {summary: 'The keyring has the new epoch 2; store a new copy of it, since old copies do not open new backups.'}
+      - {alertname: WeirKeyringChanged, eval_time: 135m}

@@ -179,6 +179,41 @@ groups:
           severity: ticket
         annotations:
           summary: 'Jobs in {{ $labels.queue }} died within the last hour; run weir queue dead.'
+      - alert: WeirSecretsUnavailable
+        expr: 'increase(secret_resolves_total{outcome="unavailable"}[5m]) > 0'
+        for: 5m
+        labels:
+          severity: page
+        annotations:
+          summary: '{{ $labels.instance }} cannot decrypt secrets; run weir keyring status.'
+      - alert: WeirSecretsRefused
+        expr: 'sum by (cluster_id) (rate(secret_resolves_total{outcome=~"denied|expired"}[5m]) * on (job, instance) group_left (cluster_id) weir:node) > 0.1'
+        for: 15m
+        labels:
+          severity: ticket
+        annotations:
+          summary: 'Callers keep using references that are unknown, revoked or expired; run weir audit entries --action secret_ref_resolve.'
+      - alert: WeirSecretRotationUnknown
+        expr: 'max by (cluster_id) (secret_rotations{state="unknown"} * on (job, instance) group_left (cluster_id) weir:node) > 0'
+        for: 5m
+        labels:
+          severity: ticket
+        annotations:
+          summary: 'The outcome of a rotation is unknown; find the secret with weir secret list, and run weir secret start-rotation.'
+      - alert: WeirKeyringWrapperDown
+        expr: 'keyring_wrapper_up == 0'
+        for: 10m
+        labels:
+          severity: ticket
+        annotations:
+          summary: 'The wrapper {{ $labels.wrapper }} does not answer {{ $labels.instance }}, which may not start again without it; run weir keyring status.'
+      - alert: WeirKeyringChanged
+        expr: 'max by (cluster_id) ((keyring_epoch > keyring_epoch offset 1h) * on (job, instance) group_left (cluster_id) weir:node)'
+        for: 0m
+        labels:
+          severity: ticket
+        annotations:
+          summary: 'The keyring has the new epoch {{ $value }}; store a new copy of it, since old copies do not open new backups.'
       - alert: WeirFederationFlood
         expr: 'sum by (job, instance) (rate(weir_federation_requests_total{code="rate-limited"}[5m])) > 5'
         for: 15m

@@ -78,6 +78,13 @@ var boards = []board{
 		one("Failures", "ops", "{{name}} {{error}}", `max by (name, error) (rate(jobs_failures_total[5m]))`),
 		one("Duration, p99", "s", "{{name}}", `histogram_quantile(0.99, max by (name, le) (rate(jobs_duration_seconds_bucket[5m])))`),
 	}},
+	{"secrets", "Weir: secrets", []panel{
+		one("Resolves", "reqps", "{{outcome}}", `sum by (outcome) (rate(secret_resolves_total[5m]))`),
+		one("Resolve, p99", "s", "{{instance}}", `histogram_quantile(0.99, sum by (instance, le) (rate(http_server_request_duration_seconds_bucket{route="/v1/secrets/resolve"}[5m])))`),
+		one("Rotations", "none", "{{state}}", `max by (state) (secret_rotations)`),
+		one("Epoch of the keyring", "none", "{{instance}}", `keyring_epoch`),
+		one("Wrappers that answer", "none", "{{instance}} {{wrapper}}", `keyring_wrapper_up`),
+	}},
 	{"store", "Weir: store and Raft", []panel{
 		one("Log entries to apply", "none", "{{instance}}", `raft_commit_index - raft_applied_index`),
 		one("Leader changes in 1 h", "none", "{{instance}}", `increase(raft_leader_changes_total[1h])`),
@@ -189,6 +196,11 @@ var alerts = []struct{ name, expr, lasting, severity, says string }{
 	{"WeirConnectorStopped", ofConnector(`weir_connector_stopped`) + ` == 1`, "5m", "ticket", "{{ $labels.connector }} stopped after an error; run weir connector status."},
 	{"WeirJobsWaiting", `max by (cluster_id, queue) (` + ofCluster(`jobs_oldest_age_seconds`) + `) > 900`, "5m", "ticket", "A job in {{ $labels.queue }} has waited for more than 15 minutes; check the workers of the queue."},
 	{"WeirJobsDead", `max by (cluster_id, queue) (` + ofCluster(`(jobs_depth{status="dead"} > (jobs_depth{status="dead"} offset 1h or 0 * jobs_depth{status="dead"}))`) + `)`, "0m", "ticket", "Jobs in {{ $labels.queue }} died within the last hour; run weir queue dead."},
+	{"WeirSecretsUnavailable", `increase(secret_resolves_total{outcome="unavailable"}[5m]) > 0`, "5m", "page", "{{ $labels.instance }} cannot decrypt secrets; run weir keyring status."},
+	{"WeirSecretsRefused", `sum by (cluster_id) (` + ofCluster(`rate(secret_resolves_total{outcome=~"denied|expired"}[5m])`) + `) > 0.1`, "15m", "ticket", "Callers keep using references that are unknown, revoked or expired; run weir audit entries --action secret_ref_resolve."},
+	{"WeirSecretRotationUnknown", `max by (cluster_id) (` + ofCluster(`secret_rotations{state="unknown"}`) + `) > 0`, "5m", "ticket", "The outcome of a rotation is unknown; find the secret with weir secret list, and run weir secret start-rotation."},
+	{"WeirKeyringWrapperDown", `keyring_wrapper_up == 0`, "10m", "ticket", "The wrapper {{ $labels.wrapper }} does not answer {{ $labels.instance }}, which may not start again without it; run weir keyring status."},
+	{"WeirKeyringChanged", `max by (cluster_id) (` + ofCluster(`(keyring_epoch > keyring_epoch offset 1h)`) + `)`, "0m", "ticket", "The keyring has the new epoch {{ $value }}; store a new copy of it, since old copies do not open new backups."},
 	{"WeirFederationFlood", `sum by (job, instance) (rate(weir_federation_requests_total{code="rate-limited"}[5m])) > 5`, "15m", "ticket", "A partner keeps exceeding its limits at {{ $labels.instance }}."},
 }
 
