@@ -3,6 +3,11 @@ package secrets_test
 import (
 	"strings"
 	"testing"
+
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/secrets"
+	"github.com/weir-store/weir/core/urn"
 )
 
 func TestVersions(t *testing.T) {
@@ -154,6 +159,25 @@ func TestRestrictedCredentials(t *testing.T) {
 	})
 }
 
+func TestActingForAnother(t *testing.T) {
+	w := newWorld(t)
+	const user = "usr_01890a5d0c1e7000a0000000000000b1"
+	w.Token(user)
+	host := w.For(w.Host("svc_01890a5d0c1e7000a0000000000000b4"), user)
+	w.play(`
+		alice secret.grant {"id":"$db","holder_id":"` + user + `"}
+		root impersonation.start {"user_id":"` + user + `","reason":"a ticket","mode":"write"} impersonation=id`)
+	if out, err := secrets.Resolve.Call(t.Context(), host, secrets.ResolveInput{Name: "db"}); err != nil || out.Value != "one" {
+		t.Errorf("a host for the holder: %+v, %v", out, err)
+	}
+	for name, input := range map[string]string{"secret.resolve": `{"name":"db"}`, "secret.list": `{}`, "secret.create": `{"name":"a","value":"b"}`} {
+		_, err := w.Admin().Run(t.Context(), &op.Call{Op: name, Input: op.JSON(input), Impersonation: urn.ID(w.names["impersonation"])})
+		if !fault.Is(err, fault.PermissionDenied) {
+			t.Errorf("%s during an impersonation: %v", name, err)
+		}
+	}
+}
+
 func TestEvents(t *testing.T) {
 	playEach(t, map[string]string{
 		"holders and managers": `
@@ -217,6 +241,7 @@ func TestRejectedInput(t *testing.T) {
 		alice secret.create {"name":"a","value":"v","owner_id":"eve"} !validation-failed
 		alice secret.create {"name":"a","value":"v","expires_at":"2025-01-01T00:00:00Z"} !validation-failed
 		alice secret.create {"name":"a","value":"v","rotation":{"slots":["a","a"]}} !validation-failed
+		alice secret.rotate {"id":"sec_01890a5d0c1e7000a0000000000000ff","value":"v"} !not-found
 		alice secret.rotate {"id":"$db","value":""} !validation-failed
 		alice secret.rotate {"id":"$db","value":"${largest}x"} !payload-too-large
 		alice secret.rotate {"id":"$db","value":"v","overlap_seconds":2592001} !validation-failed

@@ -25,7 +25,15 @@ type world struct {
 
 func newWorld(t *testing.T) *world {
 	t.Helper()
-	w := &world{Solo: testkit.New(t), t: t}
+	w, _ := newScriptedWorld(t)
+	return w
+}
+
+// newScriptedWorld also returns direct access to the rows.
+func newScriptedWorld(t *testing.T) (*world, *testkit.Script) {
+	t.Helper()
+	solo, script := testkit.NewScripted(t)
+	w := &world{Solo: solo, t: t}
 	w.names = map[string]string{"root": w.Root, "hour": testkit.Start.Add(time.Hour).Format(time.RFC3339), "year": testkit.Start.AddDate(1, 0, 0).Format(time.RFC3339)}
 	for _, id := range []urn.ID{"alice", "bob", "eve"} {
 		w.names[string(id)] = w.Token(id)
@@ -34,7 +42,7 @@ func newWorld(t *testing.T) *world {
 		alice scope.create {"name":"team"} team=id
 		alice scope.add_member {"id":"$team","principal_id":"bob","role":"viewer"}
 		alice secret.create {"name":"db","value":"one"} db=id`)
-	return w
+	return w, script
 }
 
 // play runs one call for each line: caller, operation, input, and then words. The word !code expects a
