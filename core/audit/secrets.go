@@ -20,6 +20,12 @@ const ReasonNotHolder = "not_holder"
 // ActionLeak is the action of the entry of a command that contained a secret, and of findings.
 const ActionLeak = "secret_leak_detected"
 
+// The actions of reads of a secret: by a reference, and without one.
+const (
+	ActionSecretResolve = "secret_ref_resolve"
+	ActionSecretRead    = "secret_read"
+)
+
 func aboutSecret(e *chain.Entry) bool { return e.Entity == EntitySecret || e.Entity == EntitySecretRef }
 
 // hiddenFromActor reports whether an entry would tell its actor that a token is valid, or which secret a token or a text belongs to.

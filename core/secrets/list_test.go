@@ -11,8 +11,8 @@ import (
 func (w *world) pages(call string) string {
 	w.t.Helper()
 	var ids []string
-	for w.names["cursor"] = ""; len(ids) == 0 || w.names["cursor"] != ""; {
-		w.play(call + `"limit":2,"cursor":"$cursor"} page=items.*.id cursor=next_cursor`)
+	for from := ""; len(ids) == 0 || w.names["cursor"] != ""; from = `,"cursor":"$cursor"` {
+		w.play(call + `"limit":2` + from + `} page=items.*.id cursor=next_cursor`)
 		ids = append(ids, w.names["page"])
 	}
 	return strings.Join(ids, ",")

@@ -45,8 +45,8 @@ const (
 	ActionDestroy    = "secret_version_destroy"
 	ActionRevoke     = "secret_revoke"
 	ActionGrant      = "secret_ref_grant"
-	ActionResolve    = "secret_ref_resolve"
-	ActionRead       = "secret_read"
+	ActionResolve    = audit.ActionSecretResolve
+	ActionRead       = audit.ActionSecretRead
 	ActionPolicy     = "secret_policy_change"
 )
 

@@ -166,7 +166,7 @@ func TestActingForAnother(t *testing.T) {
 	host := w.For(w.Host("svc_01890a5d0c1e7000a0000000000000b4"), user)
 	w.play(`
 		alice secret.grant {"id":"$db","holder_id":"` + user + `"}
-		root impersonation.start {"user_id":"` + user + `","reason":"a ticket","mode":"write"} impersonation=id`)
+		root impersonation.start {"user_id":"` + user + `","reason":"a support ticket","mode":"write"} impersonation=id`)
 	if out, err := secrets.Resolve.Call(t.Context(), host, secrets.ResolveInput{Name: "db"}); err != nil || out.Value != "one" {
 		t.Errorf("a host for the holder: %+v, %v", out, err)
 	}
@@ -204,6 +204,14 @@ func TestRollback(t *testing.T) {
 			alice secret.transfer {"id":"$db","owner_id":"bob"}
 			bob rollback.create {"target":"$db","at":"$before","reason":"a mistake"}
 			bob secret.get {"id":"$db"} description: active_version:2 owner_id:bob`,
+		"reads are not changes": `
+			alice secret.grant {"id":"$db","holder_id":"bob"}
+			alice secret.update {"id":"$db","description":"changed"}
+			bob secret.resolve {"name":"db"}
+			alice secret.reveal {"id":"$db"}
+			alice temporal.history {"entity":"secret","id":"$db"} items.*.action:secret_create,update entry=items.1.trace_id
+			alice rollback.create {"entry_id":"$entry","reason":"a mistake"}
+			bob secret.get {"id":"$db"} description:`,
 		"references stay ended": `
 			alice secret.grant {"id":"$db","holder_id":"bob"} ref=id
 			alice secret.grant {"id":"$db","holder_id":"eve"}

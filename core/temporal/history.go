@@ -102,8 +102,12 @@ func (t target) entries() audit.Filter {
 
 // isChange reports whether an entry records a change, not a read or a leak.
 func isChange(c *op.Catalog, e *chain.Entry) bool {
+	switch e.Action {
+	case audit.ActionSecretResolve, audit.ActionSecretRead, audit.ActionLeak:
+		return false
+	}
 	o, known := c.Lookup(e.Operation)
-	return e.Outcome == chain.OK && e.Action != audit.ActionLeak && (!known || o.Kind == op.KindCommand)
+	return e.Outcome == chain.OK && (!known || o.Kind == op.KindCommand)
 }
 
 func (t target) change(v *op.View, e *chain.Entry) Change {

@@ -110,6 +110,11 @@ var (
 	secretList = listOf(secrets.List,
 		func(name string) (secrets.ListInput, bool) { return secrets.ListInput{Name: name, Paging: full}, true },
 		func(s secrets.Secret, _ string) Entry { return Entry{ID: s.ID, Name: s.Name} })
+	archivedSecrets = listOf(secrets.List,
+		func(name string) (secrets.ListInput, bool) {
+			return secrets.ListInput{Name: name, Lifecycle: "archived", Paging: full}, name != ""
+		},
+		func(s secrets.Secret, _ string) Entry { return Entry{ID: s.ID, Name: s.Name, ended: true} })
 	notificationRules = listOf(rule.List,
 		func(string) (rule.ListInput, bool) { return rule.ListInput{Paging: full}, true },
 		func(r rule.Rule, _ string) Entry { return Entry{ID: r.ID, Name: r.Name} })
@@ -150,7 +155,7 @@ var directories = map[string]directory{
 	urn.PrefixKey:       {"API key", []lister{keys}, nil},
 	"whk":               {"webhook", []lister{webhooks}, nil},
 	"sch":               {"schedule", []lister{schedules}, nil},
-	secrets.Prefix:      {"secret", []lister{secretList}, nil},
+	secrets.Prefix:      {"secret", []lister{secretList, archivedSecrets}, nil},
 	"nrl":               {"notification rule", []lister{notificationRules}, nil},
 	urn.PrefixConnector: {"connector", []lister{connectors}, nil},
 	urn.PrefixObject:    {"", []lister{objectList}, nil},
