@@ -226,7 +226,7 @@ func TestEventRefusals(t *testing.T) {
 		"bob" + emit + sized(10):                                        fault.PermissionDenied,
 		"zoe" + emit + sized(10):                                        fault.NotFound,
 		"alice" + emit + `"target_id":"$hidden"}`:                       fault.NotFound,
-		"alice" + emit + `"data":{"a":"` + p.Root + `"}}`:               fault.ValidationFailed,
+		"alice" + emit + `"data":{"a":"` + p.Root + `"}}`:               fault.SecretLeakDetected,
 		`alice event.emit {"type":"object.updated","scope_id":"$team"}`: fault.ValidationFailed,
 		`alice event.emit {"type":"custom.a B","scope_id":"$team"}`:     fault.ValidationFailed,
 		`alice event.emit {"type":"custom.a","scope_id":"$cold"}`:       fault.ScopeFrozen,
