@@ -35,7 +35,7 @@ func (s *side) raceRevocations(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		defer c.Close()
+		t.Cleanup(c.Close)
 		clients[node] = c
 	}
 	c := &workload.Cluster{

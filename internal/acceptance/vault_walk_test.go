@@ -282,7 +282,7 @@ func (w *walk) collectSpans(t *testing.T) {
 	t.Helper()
 	for node := range 3 {
 		id, parent := traced.begin()
-		r, err := http.NewRequestWithContext(t.Context(), "GET", w.Nodes()[node]+"/v1/me", nil)
+		r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, w.Nodes()[node]+"/v1/me", nil)
 		if err != nil {
 			t.Fatal(err)
 		}

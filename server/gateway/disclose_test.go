@@ -97,3 +97,25 @@ func TestDisclosureWithoutKey(t *testing.T) {
 type lockedKeys struct{ gateway.Keys }
 
 func (lockedKeys) EpochKey(uint64) ([]byte, bool) { return nil, false }
+
+// otherKeys is a keyring with another permanent secret.
+type otherKeys struct{ gateway.Keys }
+
+func (k otherKeys) Derive(label string) ([]byte, error) { return k.Keys.Derive(label + "/other") }
+
+// The stored digest of a call with a value depends on the keyring, since even a long idempotency key can be guessed.
+func TestDigestOfAValueIsKeyed(t *testing.T) {
+	s := testkit.New(t)
+	create := func() (*op.Reply, error) {
+		return s.Admin().Run(t.Context(), &op.Call{Op: secrets.Create.Name, Input: op.JSON(`{"name":"db","value":"1234"}`), IdempotencyKey: "create-the-secret-db-in-production"})
+	}
+	for _, replayed := range []bool{false, true} {
+		if reply, err := create(); err != nil || reply.Replayed != replayed {
+			t.Fatalf("%+v: %v", reply, err)
+		}
+	}
+	s.Configure(func(c *gateway.Config) { c.Keys = otherKeys{c.Keys} })
+	if _, err := create(); !fault.Is(err, fault.IdempotencyKeyReused) {
+		t.Errorf("with another keyring: %v", err)
+	}
+}

@@ -36,7 +36,7 @@ const (
 
 // cluster is three nodes with a user.
 type cluster struct {
-	*nemesis.Processes
+	nodes  *nemesis.Processes
 	client *client.Client
 	token  string
 }
@@ -46,17 +46,17 @@ func launch(ctx context.Context, binary, parent string) (_ *cluster, err error) 
 	if o.Dir, err = os.MkdirTemp(parent, "cluster"); err != nil {
 		return nil, err
 	}
-	if c.Processes, err = nemesis.Launch(ctx, o); err != nil {
+	if c.nodes, err = nemesis.Launch(ctx, o); err != nil {
 		return nil, err
 	}
 	if err := c.addUser(ctx); err != nil {
-		return nil, errors.Join(err, c.Close())
+		return nil, errors.Join(err, c.nodes.Close())
 	}
 	return c, nil
 }
 
 func (c *cluster) addUser(ctx context.Context) (err error) {
-	if c.client, err = client.New(c.Nodes(), c.Root); err != nil {
+	if c.client, err = client.New(c.nodes.Nodes(), c.nodes.Root); err != nil {
 		return err
 	}
 	if _, err := identity.Create.Call(ctx, c.client, identity.CreateInput{ID: user, Kind: identity.KindUser}); err != nil {
@@ -137,9 +137,9 @@ func (c *caller) Call(ctx context.Context) error {
 func (c *cluster) post(ctx context.Context, clients int, d time.Duration, path string, bodies []string) (*load.Result, int64, error) {
 	var answered atomic.Int64
 	fields := []load.Field{{Name: "Authorization", Value: "Bearer " + c.token}, {Name: "Content-Type", Value: "application/json"}}
-	config := load.Config{Clients: clients, Warmup: d / 5, Duration: d, Processes: c.PIDs()}
+	config := load.Config{Clients: clients, Warmup: d / 5, Duration: d, Processes: c.nodes.PIDs()}
 	run, err := load.Run(ctx, config, func(n int) (load.Caller, error) {
-		server, err := load.ParseServer(c.Nodes()[n%3], nil)
+		server, err := load.ParseServer(c.nodes.Nodes()[n%3], nil)
 		if err != nil {
 			return nil, err
 		}
@@ -186,12 +186,12 @@ func (c *cluster) resolveEntries(ctx context.Context) (entries int64, _ error) {
 
 // disturb calls fn for a follower, and returns the milliseconds until that node has accepted a write.
 func (c *cluster) disturb(ctx context.Context, fn func(follower int) error) (float64, error) {
-	leader, err := c.Leader(ctx)
+	leader, err := c.nodes.Leader(ctx)
 	if err != nil {
 		return 0, err
 	}
 	follower := (leader + 1) % 3
-	node, err := client.New(c.Nodes()[follower:follower+1], c.Root)
+	node, err := client.New(c.nodes.Nodes()[follower:follower+1], c.nodes.Root)
 	if err != nil {
 		return 0, err
 	}
@@ -208,12 +208,12 @@ func (c *cluster) disturb(ctx context.Context, fn func(follower int) error) (flo
 }
 
 func (c *cluster) restart(ctx context.Context) (float64, error) {
-	return c.disturb(ctx, func(follower int) error { return c.Restart(ctx, follower) })
+	return c.disturb(ctx, func(follower int) error { return c.nodes.Restart(ctx, follower) })
 }
 
 func (c *cluster) transfer(ctx context.Context) (float64, error) {
 	return c.disturb(ctx, func(follower int) error {
-		_, err := system.Transfer.Call(ctx, c.client, system.TransferInput{NodeID: c.Name(follower)})
+		_, err := system.Transfer.Call(ctx, c.client, system.TransferInput{NodeID: c.nodes.Name(follower)})
 		return err
 	})
 }

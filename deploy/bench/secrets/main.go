@@ -45,11 +45,11 @@ func (b *bench) run(ctx context.Context, binary, dir string) (err error) {
 	if b.plain, err = launch(ctx, binary, dir); err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, b.plain.Close()) }()
+	defer func() { err = errors.Join(err, b.plain.nodes.Close()) }()
 	if b.vault, err = launch(ctx, binary, dir); err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, b.vault.Close()) }()
+	defer func() { err = errors.Join(err, b.vault.nodes.Close()) }()
 	ids, err := b.vault.addSecrets(ctx, b.secrets)
 	if err != nil {
 		return err
