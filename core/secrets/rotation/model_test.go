@@ -94,7 +94,7 @@ func (m *model) crash() {
 	}
 }
 
-// giveUp reports a failure with what the attempt knows: its own change, and the result of a probe.
+// giveUp reports a failure based on the change that the attempt has made, and on the result of a probe.
 func (m *model) giveUp() {
 	a := m.attempt
 	if a == nil {

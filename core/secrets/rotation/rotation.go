@@ -49,7 +49,7 @@ type row struct {
 	Counted string `cbor:"10,keyasint,omitempty"`
 }
 
-// overdue is what has happened since a secret became due.
+// overdue contains the reminder and the failures since a secret became due.
 type overdue struct {
 	Reminded bool       `cbor:"1,keyasint,omitempty"`
 	Failures int        `cbor:"2,keyasint,omitempty"`
