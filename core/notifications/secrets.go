@@ -18,7 +18,7 @@ var (
 	_ = notifyManagers("secret.compromised", secrets.ActionCompromise, "A secret is compromised",
 		"A version of the secret {{target_id}} was marked as compromised. Revoke its value in the system that accepts it.\n\nTo see which: weir secret versions {{target_id}}")
 	_ = notifyManagers("secret.leak_detected", leak.Action, "A secret was found in other data",
-		"The value of the secret {{target_id}} was found outside the secret.\n\nTo see where: weir secret findings {{target_id}}")
+		"The value of the secret {{target_id}} was found in an object, or in a command that was refused.\n\nTo see the objects: weir secret findings {{target_id}}")
 )
 
 // notifyManagers declares a notification for the owner of a secret and the administrators of its scope.

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/notifications"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/secrets"
@@ -21,7 +22,7 @@ func TestManagersOfASecretAreNotified(t *testing.T) {
 		return is
 	}
 	create := func(name string, r *secrets.Rotation) secrets.Input {
-		return secrets.Input{ID: must(w, w.alice, secrets.Create.Call, secrets.CreateInput{Name: name, Value: "v", ScopeID: w.scope, Rotation: r}).ID}
+		return secrets.Input{ID: must(w, w.alice, secrets.Create.Call, secrets.CreateInput{Name: name, Value: name + "-Zq7xK2pW9mT4vB8n", ScopeID: w.scope, Rotation: r}).ID}
 	}
 	create("manual", &secrets.Rotation{EveryDays: 1})
 	db := create("db", &secrets.Rotation{Queue: "q"})
@@ -38,6 +39,9 @@ func TestManagersOfASecretAreNotified(t *testing.T) {
 		{"A secret must be rotated", func() {
 			w.Clock.Advance(25 * time.Hour)
 			w.RunDeadlines("")
+		}},
+		{"A secret was found in other data", func() {
+			refused(w, fault.SecretLeakDetected, w.bob, tenancy.Create.Call, tenancy.CreateInput{Name: "db-Zq7xK2pW9mT4vB8n"})
 		}},
 		{"A secret is compromised", func() {
 			must(w, w.alice, secrets.Compromise.Call, secrets.CompromiseInput{Input: db, Version: 1, Reason: "logged"})
