@@ -83,7 +83,9 @@ func TestKMSAway(t *testing.T) {
 		if strings.Contains(fmt.Sprint(string(log), diagnostics, status), kmstest.Token) {
 			t.Errorf("%s shows the token of the KMS", r.Name(i))
 		}
-		if r.storedKeyring(t, i) != nil {
+		stored, err := os.ReadFile(filepath.Join(r.dir, r.Name(i), "keyring"))
+		noError(t, err)
+		if text := string(stored); !strings.Contains(text, transit) || strings.Contains(text, `"key"`) || strings.Contains(text, `"secret"`) {
 			t.Errorf("%s has a plain keyring", r.Name(i))
 		}
 	}

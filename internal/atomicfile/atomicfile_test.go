@@ -94,3 +94,21 @@ func TestWritersDoNotMix(t *testing.T) {
 	}
 	writers.Wait()
 }
+
+func TestRemoveLeftovers(t *testing.T) {
+	dir := t.TempDir()
+	stays := map[string]bool{"keyring": true, ".other.1.tmp": true, ".keyring.1.tmp": false}
+	for name := range stays {
+		if err := os.WriteFile(filepath.Join(dir, name), nil, 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := RemoveLeftovers(filepath.Join(dir, "keyring")); err != nil {
+		t.Fatal(err)
+	}
+	for name, want := range stays {
+		if _, err := os.Stat(filepath.Join(dir, name)); (err == nil) != want {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}

@@ -8,6 +8,12 @@ import (
 	"github.com/weir-store/weir/server/keyring/kms"
 )
 
+// Keyring configures the place and the encryption of the keyring.
+type Keyring struct {
+	KeyringFile string
+	Protection  keyring.Protection
+}
+
 func keyringWrap(s *Server, text string) *failure.UsageError {
 	var err error
 	if s.Protection.Wrappers, err = kms.Parse(text, os.Getenv); err != nil {

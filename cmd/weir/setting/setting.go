@@ -9,7 +9,6 @@ import (
 
 	"github.com/weir-store/weir/cluster/raftlog"
 	"github.com/weir-store/weir/cmd/weir/failure"
-	"github.com/weir-store/weir/server/keyring"
 )
 
 // Server contains the settings of a node.
@@ -28,9 +27,8 @@ type Server struct {
 	ClusterTLSCert  string
 	ClusterTLSKey   string
 	ClusterTLSCA    string
-	KeyringFile     string
-	Protection      keyring.Protection
 	TLSCert, TLSKey string
+	Keyring
 	Tokens
 	Report
 	Stop
