@@ -21,6 +21,7 @@ import (
 	"github.com/weir-store/weir/core/rules"
 	"github.com/weir-store/weir/core/scheduling"
 	"github.com/weir-store/weir/core/scheduling/job"
+	"github.com/weir-store/weir/core/secrets"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/tuple"
@@ -37,7 +38,7 @@ type store struct {
 	t                     *testing.T
 	scope, child, archive urn.ID
 	note, gone, restored  urn.ID
-	kept                  urn.ID
+	kept, secret          urn.ID
 	// told is the tuple that allows ann to read the note.
 	told urn.ID
 }
@@ -73,6 +74,8 @@ func newStore(t *testing.T) *store {
 	report := job.Template{Definition: job.Definition{Queue: "reports", Name: "render"}}
 	must(t, alice, job.Enqueue, job.EnqueueInput{Template: report})
 	must(t, alice, scheduling.Create, scheduling.CreateInput{Settings: scheduling.Settings{Name: "daily", Timing: scheduling.Timing{Cron: "@daily"}}, Job: report})
+	s.secret = must(t, alice, secrets.Create, secrets.CreateInput{Name: "db", Value: "one"}).ID
+	must(t, alice, secrets.Grant, secrets.GrantInput{Input: secrets.Input{ID: s.secret}, HolderID: "bob"})
 	asked := must(t, s.As(""), auth.Register, auth.RegisterInput{Email: "ann@example.com", Password: "Correct-Horse-7"})
 	must(t, s.As(""), auth.Verify, auth.VerifyInput{Token: asked.Token})
 	return s
@@ -281,6 +284,7 @@ func TestB16(t *testing.T) {
 	s := newStore(t)
 	alice := s.As(s.Token("carol"))
 	key := must(t, alice, apikey.Create, apikey.CreateInput{PrincipalID: "carol", Name: "second"})
+	key.Token = urn.Token{KeyID: key.Key.ID, Secret: strings.Repeat("x", 43)}.Reveal() // the real one would be refused as a leak
 	must(t, alice, objects.Create, objects.CreateInput{Type: "note", Data: op.JSON(fmt.Sprintf(`{"token":%q}`, key.Token))})
 	page, err := compliance.Run.Call(context.Background(), s.Admin(), compliance.RunInput{})
 	if err != nil {
@@ -328,7 +332,7 @@ func TestReport(t *testing.T) {
 		t.Fatalf("%+v, %v", r, err)
 	}
 	for _, l := range r.Layers {
-		if want := l.Number <= 7 && l.Name != "contracts" && l.Name != "templates" || l.Number >= 13; l.Present != want || (l.Operations > 0) != want {
+		if want := l.Number <= 7 && l.Name != "contracts" && l.Name != "templates" || l.Number == 11 || l.Number >= 13; l.Present != want || (l.Operations > 0) != want {
 			t.Errorf("%+v", l)
 		}
 	}
