@@ -68,7 +68,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Secret]{
 		ID: tx.NewID(Prefix), Name: in.Name, OwnerID: cmp.Or(in.OwnerID, tx.Caller.ID), ScopeID: in.ScopeID, CreatedAt: tx.Time(),
 		Content: Content{Description: in.Description, Classification: classification(in.Classification), ExpiresAt: in.ExpiresAt, Rotation: in.Rotation},
 	}
-	if err := s.place(tx); err != nil {
+	if err := place(tx, s); err != nil {
 		return Secret{}, err
 	}
 	if f := cmp.Or(checkFuture(s.ExpiresAt, tx.Time()), s.checkOwner(tx)); f != nil {
@@ -103,7 +103,7 @@ func (in *CreateInput) expectedOwner(v *op.View) (owner, org urn.ID) {
 }
 
 // place checks the scope of a new secret and sets its organization.
-func (s *Row) place(tx *op.Tx) (err error) {
+func place(tx *op.Tx, s *Row) (err error) {
 	if s.ScopeID == "" {
 		s.OrgID, err = tx.OrgOfNew()
 		return err

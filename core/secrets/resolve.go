@@ -124,7 +124,7 @@ func (in *ResolveInput) judge(h *holder, r *Ref, s *Row) (*Version, *op.AccessDe
 	case status != statusActive:
 		return nil, refusal(s.ID, fault.New(fault.SecretRefExpired, "%s", statusDetails[status]), status)
 	case s.expired(v):
-		return nil, s.refuseExpired()
+		return nil, refuseExpired(s)
 	case !h.fits(r):
 		return nil, refusal(s.ID, accessDenied(), "scope_mismatch")
 	case r.ScopeID != "" && !h.memberOf(r.ScopeID):
@@ -195,7 +195,7 @@ func reason(why string) []fault.Member { return []fault.Member{{Name: "reason", 
 
 func (s *Row) expired(v *op.View) bool { return s.ExpiresAt != 0 && v.Time >= s.ExpiresAt }
 
-func (s *Row) refuseExpired() *op.AccessDenied {
+func refuseExpired(s *Row) *op.AccessDenied {
 	return refusal(s.ID, fault.New(fault.SecretRefExpired, "the secret has expired; a manager can change its expires_at"), "secret_expired")
 }
 
