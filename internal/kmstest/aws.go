@@ -3,6 +3,7 @@ package kmstest
 import (
 	"crypto/hmac"
 	"crypto/sha256"
+	"encoding/hex"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -61,5 +62,5 @@ func signed(r *http.Request, body []byte) bool {
 		mac.Write([]byte(step))
 		key = mac.Sum(nil)
 	}
-	return fmt.Sprintf("%x", key) == signature
+	return hex.EncodeToString(key) == signature
 }

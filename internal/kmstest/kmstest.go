@@ -35,14 +35,14 @@ type Server struct {
 }
 
 // Start returns a server with keys of these names. It stops at the end of the test.
-func Start(t testing.TB, keys ...string) *Server {
-	t.Helper()
+func Start(tb testing.TB, keys ...string) *Server {
+	tb.Helper()
 	s := &Server{keys: map[string]cipher.AEAD{}}
 	for _, name := range keys {
 		s.keys[name] = newKey()
 	}
 	server := httptest.NewServer(http.HandlerFunc(s.serve))
-	t.Cleanup(server.Close)
+	tb.Cleanup(server.Close)
 	s.URL = server.URL
 	return s
 }

@@ -12,47 +12,47 @@ import (
 	"github.com/weir-store/weir/server/keyring"
 )
 
-func keyFile(t testing.TB, content []byte) string {
-	t.Helper()
-	path := filepath.Join(t.TempDir(), "wrap.key")
+func keyFile(tb testing.TB, content []byte) string {
+	tb.Helper()
+	path := filepath.Join(tb.TempDir(), "wrap.key")
 	if err := os.WriteFile(path, content, 0o600); err != nil {
-		t.Fatal(err)
+		tb.Fatal(err)
 	}
 	return path
 }
 
-func parseFile(t testing.TB, encoded []byte) *keyring.File {
-	t.Helper()
+func parseFile(tb testing.TB, encoded []byte) *keyring.File {
+	tb.Helper()
 	f, err := keyring.ParseFile(encoded)
 	if err != nil {
-		t.Fatal(err)
+		tb.Fatal(err)
 	}
 	return f
 }
 
-func encode(t testing.TB, f *keyring.File) []byte {
-	t.Helper()
+func encode(tb testing.TB, f *keyring.File) []byte {
+	tb.Helper()
 	encoded, err := json.Marshal(f)
 	if err != nil {
-		t.Fatal(err)
+		tb.Fatal(err)
 	}
 	return encoded
 }
 
 // protected returns the file of a new keyring with an epoch.
-func protected(t testing.TB, p keyring.Protection) []byte {
-	t.Helper()
+func protected(tb testing.TB, p keyring.Protection) []byte {
+	tb.Helper()
 	ring, err := withEpoch(1)(keyring.Generate())
 	if err != nil {
-		t.Fatal(err)
+		tb.Fatal(err)
 	}
 	u := &keyring.Unlocked{Keyring: ring}
-	if err := u.Protect(t.Context(), cluster, p); err != nil {
-		t.Fatal(err)
+	if err := u.Protect(tb.Context(), cluster, p); err != nil {
+		tb.Fatal(err)
 	}
 	encoded, err := u.Encode()
 	if err != nil {
-		t.Fatal(err)
+		tb.Fatal(err)
 	}
 	return encoded
 }

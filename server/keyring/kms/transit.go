@@ -33,7 +33,7 @@ func newTransit(text string, env func(string) string) (*transit, error) {
 	u, err := url.Parse(text)
 	switch {
 	case err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Host == "":
-		return nil, errors.New("needs an HTTP or HTTPS URL after transit:")
+		return nil, errors.New("needs an HTTP or HTTPS URL for transit")
 	case u.User != nil || strings.ContainsAny(text, "?#"):
 		return nil, errors.New("must not contain credentials or a query; the token belongs in VAULT_TOKEN or VAULT_TOKEN_FILE")
 	}
