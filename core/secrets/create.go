@@ -71,7 +71,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Secret]{
 	if err := place(tx, s); err != nil {
 		return Secret{}, err
 	}
-	if f := cmp.Or(checkFuture(s.ExpiresAt, tx.Time()), s.checkOwner(tx)); f != nil {
+	if f := cmp.Or(checkFuture(s.ExpiresAt, tx.Time()), checkOwner(tx, s)); f != nil {
 		return Secret{}, f
 	}
 	if in.Sealed != nil {
@@ -121,6 +121,6 @@ func place(tx *op.Tx, s *Row) (err error) {
 }
 
 // checkOwner returns a fault unless the new owner of the secret can own it.
-func (s *Row) checkOwner(tx *op.Tx) *fault.Fault {
+func checkOwner(tx *op.Tx, s *Row) *fault.Fault {
 	return cmp.Or(checkPrincipal(tx, "owner_id", s.OwnerID), tenancy.CheckOwnership(tx, s.OrgID, s.OwnerID, tx.Time()), s.checkNameFree(tx))
 }

@@ -130,7 +130,7 @@ func (in *ResolveInput) judge(h *holder, r *Ref, s *Row) (*Version, *op.AccessDe
 	case r.ScopeID != "" && !h.memberOf(r.ScopeID):
 		return nil, refusal(s.ID, accessDenied(), "not_member")
 	}
-	if d := cmp.Or(in.checkPolicies(h, r, s), s.checkRules(v, ruleResolve, in.ScopeID)); d != nil {
+	if d := cmp.Or(in.checkPolicies(h, r, s), checkRules(v, s, ruleResolve, in.ScopeID)); d != nil {
 		return nil, d
 	}
 	version, ok := s.FindVersion(v, cmp.Or(in.Version, s.ActiveVersion))
@@ -166,7 +166,7 @@ func (in *ResolveInput) checkPolicies(h *holder, r *Ref, s *Row) *op.AccessDenie
 
 // checkRules returns a denial if a rule denies the action: for the object type secret, or through the
 // scope of the secret or that of the call.
-func (s *Row) checkRules(v *op.View, action string, scope urn.ID) *op.AccessDenied {
+func checkRules(v *op.View, s *Row, action string, scope urn.ID) *op.AccessDenied {
 	for _, id := range [...]urn.ID{s.ScopeID, scope} {
 		var d *op.AccessDenied
 		if errors.As(v.CheckRules(action, op.Target{Entity: op.EntityScope, ID: id, Type: Entity}), &d) {

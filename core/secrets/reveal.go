@@ -95,7 +95,7 @@ func checkReveal(v *op.View, s *Row) *op.AccessDenied {
 	case s.expired(v):
 		return refuseExpired(s)
 	}
-	return s.checkRules(v, ActionRead, "")
+	return checkRules(v, s, ActionRead, "")
 }
 
 // refuseReveal returns a refusal with the actions of Reveal.

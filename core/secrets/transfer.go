@@ -43,7 +43,7 @@ var Transfer = op.NewCommand(Ops, op.Spec[TransferInput, Secret]{
 	}
 	previous := s.OwnerID
 	s.OwnerID = in.OwnerID
-	if f := s.checkOwner(tx); f != nil {
+	if f := checkOwner(tx, s); f != nil {
 		return Secret{}, f
 	}
 	if err := s.values().ReplaceKeys(tx, in.Keys); err != nil {
