@@ -208,7 +208,7 @@ func TestInvalidInputs(t *testing.T) {
 	refused(w, fault.LeaseLost, w.worker, job.Ack.Call, job.AckInput{LeaseInput: job.LeaseInput{ID: a.ID, LeaseToken: b.LeaseToken}})
 	refused(w, fault.LeaseLost, w.alice, job.Ack.Call, job.AckInput{LeaseInput: a})
 	refused(w, fault.NotFound, w.bob, job.Ack.Call, job.AckInput{LeaseInput: job.LeaseInput{ID: a.ID, LeaseToken: "1"}})
-	refused(w, fault.ValidationFailed, w.worker, job.Ack.Call, job.AckInput{LeaseInput: a, Result: op.Value(`"` + w.Root + `"`)})
+	refused(w, fault.SecretLeakDetected, w.worker, job.Ack.Call, job.AckInput{LeaseInput: a, Result: op.Value(`"` + w.Root + `"`)})
 }
 
 func TestFinishManyHasOneEntry(t *testing.T) {
