@@ -60,7 +60,7 @@ func (c *Client) request(call *op.Call) (*request, error) {
 			}
 		}
 		q.method, q.target, q.body = route.Method, target, body
-		q.command, q.disclosure = call.Operation.Kind == op.KindCommand, call.Operation.Discloses()
+		q.command, q.disclosure = call.Operation.Kind == op.KindCommand, op.Discloses(call.Operation)
 		q.stream, q.feed = call.Operation.Kind == op.KindStream, call.Operation.Feed != nil
 	}
 	if f := c.headers(q, call); f != nil {

@@ -33,11 +33,11 @@ func (e *UnopenedError) Error() string { return "op: open a secret: " + e.Err.Er
 // Unwrap returns the error of Disclosure.Open.
 func (e *UnopenedError) Unwrap() error { return e.Err }
 
-// Discloses reports whether the command has a Disclosure.
-func (o *Operation) Discloses() bool { return o.disclose != nil }
+// Discloses reports whether a command has a Disclosure.
+func Discloses(o *Operation) bool { return o.disclose != nil }
 
 // Disclose returns the output of a committed command with its secret opened, or an *UnopenedError.
-func (o *Operation) Disclose(env Env, out JSON) (JSON, error) { return o.disclose(env, out) }
+func Disclose(o *Operation, env Env, out JSON) (JSON, error) { return o.disclose(env, out) }
 
 func (d Disclosure[Out]) declare(o *Operation) {
 	if d.Open == nil {

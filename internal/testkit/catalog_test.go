@@ -251,7 +251,7 @@ func TestCommandsHappenOnce(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if o.Discloses() { // each read is checked and recorded
+		if op.Discloses(o) { // each read is checked and recorded
 			if second.Replayed || second.Revision == first.Revision {
 				t.Errorf("first %+v, then %+v", first, second)
 			}

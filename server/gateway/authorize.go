@@ -90,7 +90,7 @@ func (a *authorizer) checkPermissions(ctx context.Context, call *op.Call, c *com
 // command that the state machine would reject. Other denials of an
 // authenticated caller go on to the log, which records them in the audit trail.
 func (a *authorizer) screen(ctx context.Context, call *op.Call, caller op.Caller, c *command) error {
-	discloses := c.ops[0].Discloses()
+	discloses := op.Discloses(c.ops[0])
 	if discloses && a.screenPublished(ctx, call, caller, c) == nil {
 		return nil // without a read round, since the handler repeats the checks
 	}

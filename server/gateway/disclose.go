@@ -23,7 +23,7 @@ func newDiscloser(n *environment, traces *traceWriter, logger *slog.Logger) *dis
 // open replaces the output of a committed command by the opened one. The audit trail already has
 // the read, so a failure adds an entry that no value was returned.
 func (d *discloser) open(ctx context.Context, call *op.Call, caller op.Caller, o *op.Operation, reply *op.Reply) (err error) {
-	reply.Output, err = o.Disclose(&env{d.environment, ctx, call, &caller, o, reply.Revision}, reply.Output)
+	reply.Output, err = op.Disclose(o, &env{d.environment, ctx, call, &caller, o, reply.Revision}, reply.Output)
 	var unopened *op.UnopenedError
 	if !errors.As(err, &unopened) {
 		return err

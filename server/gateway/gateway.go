@@ -310,7 +310,7 @@ func (g *Gateway) commit(ctx context.Context, call *op.Call, caller op.Caller, c
 		return nil, rejected
 	}
 	reply, err := g.replies.reply(ctx, call, c, outcome)
-	if err == nil && c.ops[0].Discloses() {
+	if err == nil && op.Discloses(c.ops[0]) {
 		err = g.discloser.open(ctx, call, caller, c.ops[0], reply)
 	}
 	if err == nil && action != nil {

@@ -34,7 +34,7 @@ const (
 // setIdempotency makes a command happen once if the caller sent an idempotency key. The
 // key itself stays on this node. A read of a secret happens each time.
 func (v *validator) setIdempotency(c *command, call *op.Call, caller op.Caller) error {
-	if call.IdempotencyKey == "" || c.ops[0].Discloses() {
+	if call.IdempotencyKey == "" || op.Discloses(c.ops[0]) {
 		return nil
 	}
 	secret := strings.Join(c.oneTime, "") != ""

@@ -46,7 +46,7 @@ func (b *builder) parameters(route *wire.Route) []object {
 	}
 	switch o.Kind {
 	case op.KindCommand:
-		if o.Discloses() {
+		if op.Discloses(o) {
 			list = append(list, header(wire.HeaderIdempotencyKey, "has no effect: each call is checked and recorded, and counts as a use",
 				object{"type": "string", "minLength": wire.MinKey, "maxLength": wire.MaxKey}))
 		} else if !o.Signed { // the id of the message has that purpose

@@ -106,7 +106,7 @@ func (v *verb) once(ctx context.Context, c *cobra.Command, runner op.Runner, cal
 	// In tables, also print the revision and the idempotency key for a retry. The key is omitted if
 	// a retry would reveal a secret again.
 	text := fmt.Sprintf("revision %d", reply.Revision)
-	if !v.op.Secret() && !v.op.Discloses() {
+	if !v.op.Secret() && !op.Discloses(v.op) {
 		text += ", idempotency key " + call.IdempotencyKey
 	}
 	_, err = fmt.Fprintln(c.ErrOrStderr(), text)
