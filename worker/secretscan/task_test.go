@@ -18,8 +18,8 @@ import (
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/fsm/entry"
 	"github.com/weir-store/weir/internal/testkit"
+	"github.com/weir-store/weir/storage/badgerdb"
 	"github.com/weir-store/weir/storage/key"
-	"github.com/weir-store/weir/storage/memdb"
 	"github.com/weir-store/weir/storage/rowcache"
 )
 
@@ -243,7 +243,16 @@ func TestImportsBecomeFindings(t *testing.T) {
 func BenchmarkCreate(b *testing.B) {
 	for _, n := range []int{0, 10_000} {
 		b.Run(fmt.Sprint("secrets=", n), func(b *testing.B) {
-			w := newWorld(b, testkit.Bare(b, rowcache.New(memdb.New(), 32<<20, key.Hot)))
+			engine, err := badgerdb.Open(b.TempDir(), badgerdb.Options{})
+			if err != nil {
+				b.Fatal(err)
+			}
+			b.Cleanup(func() {
+				if err := engine.Close(); err != nil {
+					b.Error(err)
+				}
+			})
+			w := newWorld(b, testkit.Bare(b, rowcache.New(engine, 32<<20, key.Hot)))
 			for i := range n {
 				w.secret(w.alice, fmt.Sprint("s", i), fmt.Sprintf("postgres://app:%s%d@db.internal/app", value, i), false)
 			}
