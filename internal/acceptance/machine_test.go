@@ -38,6 +38,9 @@ func newRig(t *testing.T, o nemesis.Options) *rig {
 		if o.Disk > 0 && os.Geteuid() != 0 {
 			t.Skip("small disks cannot be mounted here: ", err)
 		}
+		for i := range 3 { // the folder is removed with the test
+			t.Logf("%s ends:\n%s", p.Name(i), (&rig{p, o.Dir}).tail(i))
+		}
 		t.Fatal(err)
 	}
 	r := &rig{p, o.Dir}
