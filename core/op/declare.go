@@ -197,7 +197,7 @@ type Operation struct {
 	prepare   func(env Env, in any) (string, error)
 	screen    func(v *View, in any) error
 	assemble  func(out JSON, secret string) (JSON, error)
-	disclose  func(env Env, out JSON) (JSON, error)
+	opener    opener
 	refuse    func(out JSON) error
 	command   func(tx *Tx, in any) (any, error)
 	query     func(v *View, in any) (any, error)

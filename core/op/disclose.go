@@ -34,10 +34,21 @@ func (e *UnopenedError) Error() string { return "op: open a secret: " + e.Err.Er
 func (e *UnopenedError) Unwrap() error { return e.Err }
 
 // Discloses reports whether a command has a Disclosure.
-func Discloses(o *Operation) bool { return o.disclose != nil }
+func Discloses(o *Operation) bool { return o.opener != nil }
 
 // Disclose returns the output of a committed command with its secret opened, or an *UnopenedError.
-func Disclose(o *Operation, env Env, out JSON) (JSON, error) { return o.disclose(env, out) }
+func Disclose(o *Operation, env Env, out JSON) (JSON, error) { return o.opener.open(env, out) }
+
+// opener is a Disclosure without its type parameter.
+type opener interface {
+	open(env Env, out JSON) (JSON, error)
+}
+
+type typedOpener[Out any] struct {
+	Disclosure[Out]
+	// sealed are the prepared members of the output.
+	sealed []*Field
+}
 
 func (d Disclosure[Out]) declare(o *Operation) {
 	if d.Open == nil {
@@ -46,22 +57,21 @@ func (d Disclosure[Out]) declare(o *Operation) {
 	if o.Kind != KindCommand || d.Withheld == nil || o.Waiting != nil {
 		panic("op: " + o.Name + ": a disclosure needs Withheld, and a command that is not a long poll")
 	}
-	fields := o.Output.Fields
-	o.Output.Fields = slices.DeleteFunc(slices.Clone(fields), func(f *Field) bool { return f.Prepared })
-	o.Alone = true
-	o.disclose = func(env Env, raw JSON) (JSON, error) {
-		var out Out
-		if err := Unmarshal(raw, &out); err != nil {
-			return nil, err
-		}
-		if err := d.Open(env, &out); err != nil {
-			return nil, &UnopenedError{Record: d.Withheld(out), Err: err}
-		}
-		for _, f := range fields {
-			if f.Prepared {
-				reflect.ValueOf(&out).Elem().FieldByIndex(f.index).SetZero()
-			}
-		}
-		return Marshal(out)
+	sealed := slices.DeleteFunc(slices.Clone(o.Output.Fields), func(f *Field) bool { return !f.Prepared })
+	o.Output.Fields = slices.DeleteFunc(o.Output.Fields, func(f *Field) bool { return f.Prepared })
+	o.Alone, o.opener = true, typedOpener[Out]{d, sealed}
+}
+
+func (t typedOpener[Out]) open(env Env, raw JSON) (JSON, error) {
+	var out Out
+	if err := Unmarshal(raw, &out); err != nil {
+		return nil, err
 	}
+	if err := t.Open(env, &out); err != nil {
+		return nil, &UnopenedError{Record: t.Withheld(out), Err: err}
+	}
+	for _, f := range t.sealed {
+		reflect.ValueOf(&out).Elem().FieldByIndex(f.index).SetZero()
+	}
+	return Marshal(out)
 }
