@@ -55,7 +55,7 @@ type matcher struct {
 	// sums has the hash of each prefix of the text, from the first hit on; verified has the hashes whose HMAC was computed.
 	sums     []uint64
 	verified map[uint64]bool
-	// free is what is left of freeSteps at the current position.
+	// free is the rest of freeSteps at the current position.
 	free, spare int
 	// steps is the work so far.
 	steps int

@@ -23,7 +23,7 @@ var forwarded = map[string]syscall.Signal{
 // fromTerminal are the signals that a terminal sends to the whole process group.
 var fromTerminal = []os.Signal{syscall.SIGINT, syscall.SIGQUIT, syscall.SIGWINCH}
 
-// reaction is what happens when a secret is rotated.
+// reaction describes how the supervisor handles a rotation.
 type reaction struct {
 	interval time.Duration
 	restart  bool
