@@ -64,7 +64,24 @@ func FreeAddresses(n int) (addresses []string, err error) {
 			return nil, fmt.Errorf("find a free port: %w", err)
 		}
 		held = append(held, udp)
+		if err := reserve(tcp); err != nil {
+			return nil, fmt.Errorf("reserve a port: %w", err)
+		}
 		addresses = append(addresses, tcp.Addr().String())
 	}
 	return addresses, nil
+}
+
+// reserve leaves a connection of a listener in TIME_WAIT. For a minute, Linux then gives the port only to a program that names it.
+// Otherwise another process could get it before the node has started.
+func reserve(l net.Listener) error {
+	client, err := net.Dial("tcp", l.Addr().String())
+	if err != nil {
+		return err
+	}
+	server, err := l.Accept()
+	if err == nil {
+		err = server.Close() // the side that closes first waits
+	}
+	return errors.Join(err, client.Close())
 }
