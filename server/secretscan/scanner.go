@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/weir-store/weir/core/op"
@@ -29,18 +30,19 @@ const (
 type Scanner struct {
 	keys Keys
 
-	// loading is held by Load. It guards the fields up to mu.
+	// loading is held while new fingerprints are added; last is the highest number that was read.
 	loading sync.Mutex
-	// last is the highest number that was read.
-	last uint64
+	last    atomic.Uint64
+	// upkeep is held by the one Load that does the work for which others need not wait. It guards tried.
+	upkeep sync.Mutex
+	tried  state.Time
+
+	mu    sync.RWMutex // guards the fields below
+	index *index
+	// retired is the previous index, which is searched too until its successor is complete.
+	retired *index
 	// unopened are the numbers of fingerprints whose key this node did not have at the time tried.
 	unopened []uint64
-	tried    state.Time
-	// missing are the keys that the current Load could not get. Each attempt can take a read round.
-	missing []string
-
-	mu    sync.RWMutex // guards index, which only Load changes
-	index *index
 }
 
 // New returns a Scanner. The keyring need not be available yet.
@@ -64,77 +66,140 @@ func (s *Scanner) Fingerprint(value string) ([]byte, error) {
 }
 
 // Search implements fingerprint.Scanner.
-func (s *Scanner) Search(text string) []uint64 {
+func (s *Scanner) Search(text string) (numbers []uint64) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
-	if s.index == nil {
-		return nil
+	if s.index != nil {
+		numbers = s.index.search(text)
 	}
-	return s.index.search(text)
+	if s.retired != nil {
+		numbers = append(numbers, s.retired.search(text)...)
+	}
+	return numbers
 }
 
-// Load implements fingerprint.Scanner. It reads only new rows. Deleted ones stay in memory until they are the majority.
+// Load implements fingerprint.Scanner. Calls wait for each other only while new rows are read. If a read fails, the next call
+// repeats the work.
 func (s *Scanner) Load(v *op.View) error {
 	totals := fingerprint.TotalsOf(v)
-	s.loading.Lock()
-	defer s.loading.Unlock()
-	if s.missing = nil; totals.Last > s.last {
-		if err := s.loadNew(v, totals); err != nil {
+	l := &loader{Scanner: s, view: v}
+	if totals.Last > s.last.Load() {
+		if err := l.addNew(totals); err != nil {
 			return err
 		}
 	}
-	if len(s.unopened) > 0 && totals.Last == s.last && (v.Time < s.tried || v.Time >= s.tried+retryAfter) {
-		s.tried = v.Time
-		s.unopened = slices.DeleteFunc(slices.Clone(s.unopened), func(number uint64) bool {
-			r, ok := fingerprint.Numbered(v, number)
-			return !ok || s.add(v, s.index, r)
-		})
+	if totals.Last > 0 && s.upkeep.TryLock() {
+		defer s.upkeep.Unlock()
+		if l.retire(totals) {
+			l.rebuild()
+		}
+		l.retry(totals)
 	}
 	return nil
 }
 
-// loadNew adds the rows after the last one, or replaces the index. If a read fails, the next call continues or starts again.
-func (s *Scanner) loadNew(v *op.View, totals fingerprint.Totals) error {
-	if s.index != nil && s.index.size <= 2*totals.Watched+spareFingerprints {
-		fingerprint.After(v, s.last).Each(func(r *fingerprint.Row) bool {
-			if s.last = r.Number; !s.add(v, s.index, r) {
-				s.unopened = append(s.unopened, r.Number)
-			}
-			return true
-		})
-		s.last = totals.Last
-		return nil
-	}
-	h, err := s.hasher()
-	if err != nil {
-		return err
-	}
-	fresh, unopened := newIndex(h), []uint64(nil)
-	fingerprint.After(v, 0).Each(func(r *fingerprint.Row) bool {
-		if !s.add(v, fresh, r) {
-			unopened = append(unopened, r.Number)
+// loader is one call of Load.
+type loader struct {
+	*Scanner
+	view *op.View
+	// missing are the keys that it could not get. Each attempt can take a read round.
+	missing []string
+}
+
+// addNew adds the rows after the last one.
+func (l *loader) addNew(totals fingerprint.Totals) error {
+	l.loading.Lock()
+	defer l.loading.Unlock()
+	if l.last.Load() == 0 {
+		h, err := l.hasher()
+		if err != nil {
+			return err
 		}
+		l.mu.Lock()
+		l.index = newIndex(h)
+		l.mu.Unlock()
+	}
+	fingerprint.After(l.view, l.last.Load()).Each(func(r *fingerprint.Row) bool {
+		l.add(r)
+		l.last.Store(r.Number)
 		return true
 	})
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.index, s.last, s.unopened = fresh, totals.Last, unopened
+	l.last.Store(max(l.last.Load(), totals.Last))
 	return nil
 }
 
-// add adds a fingerprint to an index, and reports whether it could be opened.
-func (s *Scanner) add(v *op.View, x *index, r *fingerprint.Row) bool {
-	key, _, _ := strings.Cut(string(r.Sealed), ".")
-	if slices.Contains(s.missing, key) {
+// retire begins a new index if most fingerprints in memory are deleted ones. It reports whether this call must fill it.
+func (l *loader) retire(totals fingerprint.Totals) bool {
+	l.mu.RLock()
+	due := l.retired != nil || l.index.size > 2*totals.Watched+spareFingerprints
+	l.mu.RUnlock()
+	if !due || !l.loading.TryLock() {
 		return false
 	}
-	opened, ok := v.Sealer.Unseal(r.Sealed)
-	if !ok {
-		s.missing = append(s.missing, key)
-		return false
+	defer l.loading.Unlock()
+	if totals.Last != l.last.Load() {
+		return false // the view lacks rows that the index has
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	x.add(r.Number, []byte(opened))
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.retired == nil {
+		l.retired, l.index, l.unopened = l.index, newIndex(l.index.hasher), nil
+	}
 	return true
+}
+
+// rebuild adds all rows of the view to the index, and drops the retired one.
+func (l *loader) rebuild() {
+	fingerprint.After(l.view, 0).Each(func(r *fingerprint.Row) bool {
+		l.add(r)
+		return true
+	})
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.retired = nil
+}
+
+// retry opens the fingerprints that did not open before, if that is due.
+func (l *loader) retry(totals fingerprint.Totals) {
+	l.mu.RLock()
+	unopened := l.unopened // others only append to it
+	l.mu.RUnlock()
+	if now := l.view.Time; len(unopened) == 0 || totals.Last != l.last.Load() || now >= l.tried && now < l.tried+retryAfter {
+		return
+	}
+	l.tried = l.view.Time
+	for _, number := range unopened {
+		if r, ok := fingerprint.Numbered(l.view, number); ok {
+			l.add(r)
+		} else if number > totals.Last {
+			l.postpone(number) // another call is adding newer rows
+		}
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.unopened = l.unopened[len(unopened):]
+}
+
+// add adds a fingerprint to the index, or to the unopened ones.
+func (l *loader) add(r *fingerprint.Row) {
+	key, _, _ := strings.Cut(string(r.Sealed), ".")
+	if slices.Contains(l.missing, key) {
+		l.postpone(r.Number)
+		return
+	}
+	opened, ok := l.view.Sealer.Unseal(r.Sealed)
+	if !ok {
+		l.missing = append(l.missing, key)
+		l.postpone(r.Number)
+		return
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.index.add(r.Number, []byte(opened))
+}
+
+func (l *loader) postpone(number uint64) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.unopened = append(l.unopened, number)
 }

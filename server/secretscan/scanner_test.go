@@ -58,3 +58,61 @@ func TestEachFingerprintIsOpenedOnce(t *testing.T) {
 		}
 	}
 }
+
+// hookedSealer calls a function before it opens a text.
+type hookedSealer struct {
+	op.Sealer
+	before func()
+}
+
+func (s hookedSealer) Unseal(sealed op.Sealed) (string, bool) {
+	s.before()
+	return s.Sealer.Unseal(sealed)
+}
+
+// While one call drops the deleted fingerprints from memory, others neither wait nor miss a value.
+func TestRebuildBlocksNoOtherCall(t *testing.T) {
+	t.Parallel()
+	store := testkit.New(t)
+	scanner := secretscan.New(store.Config.Keys)
+	load := func(before func()) {
+		err := store.Confirmed(t.Context(), func(v *op.View) error {
+			v.Sealer = hookedSealer{v.Sealer, before}
+			return scanner.Load(v)
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	create := func(name string) secrets.Input {
+		s, err := secrets.Create.Call(t.Context(), store.Admin(), secrets.CreateInput{Name: name, Value: name + "-k7Qw-9xZp"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return secrets.Input{ID: s.ID}
+	}
+	expect := func(value string, want bool) {
+		t.Helper()
+		if found := len(scanner.Search(value+"-k7Qw-9xZp")) > 0; found != want {
+			t.Fatalf("%s: found is %t", value, found)
+		}
+	}
+	rotated := create("rotated")
+	create("kept")
+	load(func() {})
+	for i, opened := 0, 0; opened < 2; i++ {
+		_ = testkit.Fails(t, "", store.Admin(), secrets.Rotate.Call, secrets.RotateInput{Input: rotated, Value: fmt.Sprint("version-", i, "-Vz81-Kq55")})
+		opened = 0
+		load(func() {
+			if opened++; opened == 2 { // the first one is the new version
+				create("meanwhile")
+				load(func() {})
+				expect("meanwhile", true)
+				expect("kept", true)
+			}
+		})
+	}
+	expect("rotated", false)
+	expect("kept", true)
+	expect("meanwhile", true)
+}
