@@ -213,6 +213,26 @@ root secret.create {"name":"operator","value":"operator-Vz81-Kq55"}`)
 	p.refusesLeak("eve", "object.create", noteWith("Dear Sir or Madam"), "/data/a")
 }
 
+// A holder that has read the value still knows it when its reference has ended.
+func TestSecretAppliesToFormerHolders(t *testing.T) {
+	p := newLeakStore(t, `otto org.create {"name":"Two","slug":"two"}`)
+	p.stores("otto", leakedValue)
+	p.script(`alice secret.grant {"id":"$db","holder_id":"$otto","max_uses":1}`)
+	p.refusesLeak("otto", "object.create", noteWith(leakedValue), "/data/a")
+	p.script(`otto secret.resolve {"name":"billing-db"}`)
+	if shown := p.refusesLeak("otto", "object.create", noteWith(leakedValue), "/data/a"); strings.Contains(shown, "billing-db") {
+		t.Errorf("a former holder gets %s", shown)
+	}
+}
+
+func TestSecretAppliesToItsScope(t *testing.T) {
+	p := newLeakStore(t, `otto org.create {"name":"Two","slug":"two"}
+alice secret.create {"name":"shared","value":"shared-Vz81-Kq55","scope_id":"$team"}`)
+	p.stores("otto", "shared-Vz81-Kq55")
+	p.script(`alice scope.add_member {"id":"$team","principal_id":"$otto","role":"member"}`)
+	p.refusesLeak("otto", "object.create", noteWith("shared-Vz81-Kq55"), "/data/a")
+}
+
 func TestLeaksCannotFillTheLog(t *testing.T) {
 	p := newLeakStore(t, "")
 	length := p.Length()

@@ -11,6 +11,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/secrets"
 	"github.com/weir-store/weir/core/secrets/fingerprint"
+	"github.com/weir-store/weir/core/secrets/values"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
@@ -61,7 +62,7 @@ func Watched(v state.View, number uint64) (*secrets.Row, *fingerprint.Row, bool)
 // the object whose content the text becomes, if any.
 func MatchValue(v *op.View, number uint64, object urn.ID) *Match {
 	s, r, ok := Watched(v, number)
-	if !ok || !Concerns(v, s, "") {
+	if !ok || !Concerns(v, s, r.Version, "") {
 		return nil
 	}
 	m := &Match{Record: s.Record(Action, kindFact("value"), fault.Member{Name: "version", Value: r.Version}), kind: "the value of a secret"}
@@ -83,14 +84,17 @@ func owns(v *op.View, object urn.ID) bool {
 	return ok && h.OwnerID == v.Caller.ID && v.Decide("read", op.Read, op.Object(object)).Allowed
 }
 
-// Concerns reports whether the texts of the caller are compared with a secret. Without this limit, a tenant could block the
+// Concerns reports whether the texts of the caller are compared with a version of a secret. Without this limit, a tenant could block the
 // texts of all others, or test guesses about them, by storing them as secrets. The caller also counts as a member of org, if that is set.
-func Concerns(v *op.View, s *secrets.Row, org urn.ID) bool {
+func Concerns(v *op.View, s *secrets.Row, version uint64, org urn.ID) bool {
 	owner, ok := identity.Find(v, s.OwnerID)
 	if !ok || v.Caller.ID == "" {
 		return false
 	}
-	if s.OwnerID == v.Caller.ID || owner.Holds(v, v.Time, op.Administer) || s.Visible(v) {
+	if s.OwnerID == v.Caller.ID || owner.Holds(v, v.Time, op.Administer) || s.Visible(v) || values.HasRead(v, v.Caller.ID, s.ID, version) {
+		return true
+	}
+	if s.ScopeID != "" && tenancy.IsMemberOf(v, s.ScopeID, v.Caller.ID, v.Time) {
 		return true
 	}
 	ours, theirs := orgsOf(v, v.Caller.ID), []urn.ID{s.OrgID}

@@ -37,6 +37,11 @@ func (s Set) AddReader(tx *op.Tx, number uint64) {
 	}
 }
 
+// HasRead reports whether a principal has read a version of a secret.
+func HasRead(v state.View, principal, secret urn.ID, number uint64) bool {
+	return readers.Has(v, (&reader{secret, number, principal}).key())
+}
+
 // Readers returns the principals that have read a version.
 func (s Set) Readers(v state.View, number uint64) Readers {
 	out := Readers{Readers: []urn.ID{}}
