@@ -94,7 +94,7 @@ func (n *Node) composeChecks() {
 		group: n.group, client: n.client, clock: n.clock, disk: n.disk, syncs: &n.syncs, health: &n.health, watermark: &n.watermark,
 		members: n.members, removal: n.removal, slowSync: n.tuning.SlowSync, log: n.log,
 	}
-	n.admitter = &admitter{group: n.group, consistency: n.consistency, disk: n.disk, monitor: n.monitor, weigh: n.config.Weigh}
+	n.admitter = &admitter{group: n.group, consistency: n.consistency, disk: n.disk, monitor: n.monitor, Proposals: n.config.Proposals}
 	n.leadership = &leadership{
 		group: n.group, clock: n.clock, monitor: n.monitor, consistency: n.consistency, members: n.members,
 		lead: n.config.Lead, start: n.running.Go, log: n.log,

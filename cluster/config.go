@@ -51,8 +51,7 @@ type Config struct {
 	// the engine.
 	Engine  func(dir string) (storage.Engine, error)
 	Machine func(storage.Engine) (Machine, error)
-	// Weigh returns the space that a command needs; nil if all of them add data.
-	Weigh func(command []byte) disk.Weight
+	Proposals
 	Exchange
 	Measures
 	// Store opens the log and the votes; nil for the kind in Tuning.
@@ -219,6 +218,14 @@ func (t Tuning) raftConfig(id raft.ServerID, notify chan<- bool, log hclog.Logge
 	c.NoSnapshotRestoreOnStart = true // the state is on disk already
 	c.NoLegacyTelemetry = true
 	return c
+}
+
+// Proposals are the functions by which the leader decides whether it proposes a command.
+type Proposals struct {
+	// Weigh returns the space that a command needs; nil if all of them add data.
+	Weigh func(command []byte) disk.Weight
+	// Check returns the fault that rejects a command; nil accepts all. The published state includes every acknowledged command.
+	Check func(command []byte) error
 }
 
 // Exchange is how the layers above talk to those on other nodes.

@@ -151,12 +151,11 @@ type admitter struct {
 	consistency *consistency.Checker
 	disk        *disk.Guard
 	monitor     *monitor
-	// weigh is Config.Weigh; if it is nil, all commands need space.
-	weigh func(command []byte) disk.Weight
+	Proposals
 }
 
 // admit rejects a command if this node does not lead, if the nodes disagree on their state,
-// or if the disks have no room: that of this node, or those of so many voters that the others
+// if Check fails, or if the disks have no room: that of this node, or those of so many voters that the others
 // are no majority.
 func (a *admitter) admit(command []byte) error {
 	if !a.group.Leads() {
@@ -168,13 +167,18 @@ func (a *admitter) admit(command []byte) error {
 	if err := a.disk.Check(); err != nil {
 		return err
 	}
+	if a.Check != nil {
+		if err := a.Check(command); err != nil {
+			return err
+		}
+	}
 	voters, fuller := a.monitor.fullDisks(disk.Roomy)
 	if a.disk.Space().Level == disk.Roomy && fuller == 0 {
 		return nil
 	}
 	weight := disk.Growth
-	if a.weigh != nil {
-		weight = a.weigh(command)
+	if a.Weigh != nil {
+		weight = a.Weigh(command)
 	}
 	if err := a.disk.CheckWeight(weight); err != nil {
 		return err

@@ -76,6 +76,12 @@ func Happened(v state.View, c *entry.Command, now state.Time) bool {
 	return ok
 }
 
+// Repeats reports whether a command with the same idempotency key and the same input was applied.
+func Repeats(v state.View, id *entry.Idempotency, now state.Time) bool {
+	d, ok := findResult(v, id, now)
+	return ok && d.Digest == id.Digest
+}
+
 // storeResult stores the result of a successful command.
 func (m *Machine) storeResult(tx *state.Tx, c *entry.Command, out *entry.Outcome) {
 	if c.Idempotency == nil {

@@ -53,6 +53,14 @@ func (b *backend) check() error {
 	return nil
 }
 
+// checkScanned implements cluster.Proposals.Check. It accepts commands while the node is starting, which may need some.
+func (b *backend) checkScanned(command []byte) error {
+	if !b.isOpen() {
+		return nil
+	}
+	return gateway.CheckScanned(b.gateway, command)
+}
+
 // look calls fn with the newest state that this node has published.
 func (b *backend) look(fn func(v state.View)) error {
 	if err := b.check(); err != nil {

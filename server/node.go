@@ -172,12 +172,13 @@ func (n *Node) openCluster() (*cluster.Node, error) {
 		Dir: c.Data, Node: c.NodeID, Identity: n.credentials.identity,
 		Listener: listener, Advertise: advertised(c.Advertise, listener.Addr().String()),
 		Gossip: gossip, Expect: expect, HTTP: n.url, Level: system.Level, InForce: n.admission.featureLevel,
-		Engine: n.store.openEngine, Machine: n.store.openMachine, Weigh: gateway.DiskUse(n.catalog),
-		Measures: cluster.Measures{Took: n.metrics.observeStep, Tracer: n.tracing.tracer},
-		Exchange: cluster.Exchange{Tell: n.reports.encoded, Answer: n.series.answerPeer(n.federation.answerPeer)},
-		Keyring:  n.keys,
-		Scrub:    []scrub.Part{scrubIndex(n.backend, func() *trailIndex { return n.index })},
-		Door:     n.admission.callbacks(),
+		Engine: n.store.openEngine, Machine: n.store.openMachine,
+		Proposals: cluster.Proposals{Weigh: gateway.DiskUse(n.catalog), Check: n.backend.checkScanned},
+		Measures:  cluster.Measures{Took: n.metrics.observeStep, Tracer: n.tracing.tracer},
+		Exchange:  cluster.Exchange{Tell: n.reports.encoded, Answer: n.series.answerPeer(n.federation.answerPeer)},
+		Keyring:   n.keys,
+		Scrub:     []scrub.Part{scrubIndex(n.backend, func() *trailIndex { return n.index })},
+		Door:      n.admission.callbacks(),
 		Lead: func(ctx context.Context) {
 			if n.backend.wait(ctx) == nil {
 				n.epochs.await(ctx)

@@ -148,7 +148,7 @@ func add(tx *op.Tx, k *DataKey) error {
 	return nil
 }
 
-const outdatedDetail = "the data key changed while the request was processed; nothing was changed, try again"
+const outdatedDetail = "a key or a secret changed while the request was processed; nothing was changed, try again"
 
 // Outdated returns the fault of a command that was prepared for another data key or owner than it needs now.
 func Outdated() *fault.Fault { return fault.New(fault.DependencyUnavailable, outdatedDetail) }

@@ -63,6 +63,9 @@ func (c *Command) append(b []byte) []byte {
 		w.Uint(13, c.Rotation)
 	}
 	id(14, c.Impersonation)
+	if c.Unscanned != 0 {
+		w.Uint(15, c.Unscanned)
+	}
 	return w.Encoded
 }
 
@@ -138,14 +141,24 @@ func (c *Command) read(r *state.MemberReader) {
 			c.readTrace(r)
 		case 12:
 			c.Batch = r.True()
-		case 13:
-			c.Rotation = r.Uint()
-		case 14:
-			c.Impersonation = urn.ID(r.Text())
 		default:
-			r.Fail()
+			c.readLater(number, r)
 		}
 	})
+}
+
+// readLater reads a member with a number above 12.
+func (c *Command) readLater(number uint64, r *state.MemberReader) {
+	switch number {
+	case 13:
+		c.Rotation = r.Uint()
+	case 14:
+		c.Impersonation = urn.ID(r.Text())
+	case 15:
+		c.Unscanned = r.Uint()
+	default:
+		r.Fail()
+	}
 }
 
 func (c *Command) readTrace(r *state.MemberReader) {

@@ -51,6 +51,9 @@ type Command struct {
 	// Impersonation is the id of the impersonation under which the actor sends the command.
 	// The state contains its user.
 	Impersonation urn.ID `cbor:"14,keyasint,omitempty"`
+	// Unscanned is the number of the first fingerprint of a secret that the receiving node did not look for. The leader does
+	// not propose the command if that fingerprint exists. It is 0 if no check is needed, and does not affect the state.
+	Unscanned uint64 `cbor:"15,keyasint,omitempty"`
 }
 
 // Operation returns the name of the operation.

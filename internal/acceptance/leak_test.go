@@ -11,7 +11,6 @@ func TestLeakedSecretIsFoundOnEachNode(t *testing.T) {
 	note := alice.note(t, object{"dsn": "postgres://app:" + value + "@db"})
 	secret := "/v1/secrets/" + text(alice.must(t, "POST", "/v1/secrets", object{"name": "db", "value": value})["id"])
 	for node := range 3 {
-		alice.at(t, node, "GET", secret, nil).good(t) // the node has applied the creation
 		a := alice.at(t, node, "POST", "/v1/objects", object{"type": "note", "data": object{"auth": base64.StdEncoding.EncodeToString([]byte("app:" + value))}})
 		if a.is(t, 422, "secret-leak-detected"); a.place(t) != "/data/auth" {
 			t.Errorf("node %d answers %v", node, a)

@@ -138,7 +138,9 @@ func TestInboundMessageIsScannedAfterItsSignature(t *testing.T) {
 	if f, ok := fault.Of(err); !ok || f.Code != fault.SecretLeakDetected || f.Items[0].Pointer != "/x" || strings.Contains(fmt.Sprint(f.Members), "billing-db") {
 		t.Errorf("got %+v", f)
 	}
-	s.neverLogged("k7Qw")
+	s.post(202, `{"x":1}`, "Authorization", "Bearer "+s.Root)
+	s.post(422, `{"x":"`+s.Root+`"}`)
+	s.neverLogged("k7Qw", s.Root)
 }
 
 func TestLeakedTokensAreRefused(t *testing.T) {

@@ -282,6 +282,9 @@ func (g *Gateway) runCommand(ctx context.Context, call *op.Call) (*op.Reply, err
 		if c.ops[0].Waiting != nil && !c.entry.Batch {
 			return g.LongPolls.run(ctx, call, caller, c)
 		}
+		if attempt == 1 { // later ones follow a read round
+			c.entry.Unscanned = c.unscanned
+		}
 		reply, err := g.commit(ctx, call, caller, c)
 		if !keys.IsOutdated(err) || attempt == maxAttempts {
 			return reply, err
@@ -292,7 +295,7 @@ func (g *Gateway) runCommand(ctx context.Context, call *op.Call) (*op.Reply, err
 	}
 }
 
-// maxAttempts bounds how often a command is prepared, if another node stored a data key first.
+// maxAttempts bounds how often a command is prepared, if another node stored a data key or a secret first.
 const maxAttempts = 8
 
 // commit takes a validated command through the remaining stages.
@@ -302,6 +305,11 @@ func (g *Gateway) commit(ctx context.Context, call *op.Call, caller op.Caller, c
 		return nil, err
 	}
 	outcome, rejected, err := g.proposer.propose(ctx, &c.entry)
+	if keys.IsOutdated(err) {
+		if err = g.validator.leaks.catchUp(ctx, c); err == nil {
+			outcome, rejected, err = g.proposer.propose(ctx, &c.entry)
+		}
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/fsm"
 	"github.com/weir-store/weir/fsm/entry"
 )
 
@@ -54,6 +55,27 @@ func (v *validator) setIdempotency(c *command, call *op.Call, caller op.Caller) 
 	}
 	c.entry.Idempotency = &id
 	return nil
+}
+
+// repeats reports whether the state has the result of a call with the same idempotency key and input. It returns false for
+// an invalid call.
+func (v *validator) repeats(view *op.View, call *op.Call) bool {
+	if call.IdempotencyKey == "" {
+		return false
+	}
+	c, items := &command{entry: entry.Command{Batch: len(call.Items) > 0}}, call.Items
+	if !c.entry.Batch {
+		items = []op.Item{{Op: call.Op, Input: call.Input, Parsed: call.Parsed}}
+	}
+	for i := range items {
+		o, known := v.catalog.Lookup(items[i].Op)
+		input, f := items[i].ParseInput()
+		if !known || f != nil {
+			return false
+		}
+		c.ops, c.inputs = append(c.ops, o), append(c.inputs, input)
+	}
+	return v.setIdempotency(c, call, view.Caller) == nil && c.entry.Idempotency != nil && fsm.Repeats(view, c.entry.Idempotency, view.Time)
 }
 
 // inputDigest returns a digest of the operations, their inputs, the precondition and the

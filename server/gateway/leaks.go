@@ -2,18 +2,22 @@ package gateway
 
 import (
 	"context"
+	"slices"
 	"sync/atomic"
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/events/inbox"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/secrets"
 	"github.com/weir-store/weir/core/secrets/fingerprint"
 	"github.com/weir-store/weir/core/secrets/leak"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/fsm/entry"
 )
 
 // maxCandidates bounds the fingerprints and tokens that one operation looks up in the state, so that the secrets of other tenants
@@ -26,76 +30,166 @@ type leakScanner struct {
 	environment *environment
 	traces      *traceWriter
 	denials     *authorizer
-	// loaded is a revision whose fingerprints the scanner has; enabled reports whether its feature level has secrets.
-	loaded  atomic.Uint64
-	enabled atomic.Bool
+	loaded      atomic.Pointer[scanState]
+}
+
+// scanState describes a revision whose fingerprints the scanner has.
+type scanState struct {
+	revision uint64
+	// next is the number of the next fingerprint; 0 below the feature level of secrets.
+	next uint64
 }
 
 func newLeakScanner(s fingerprint.Scanner, n *environment, traces *traceWriter, denials *authorizer) *leakScanner {
-	return &leakScanner{scanner: s, environment: n, traces: traces, denials: denials}
+	l := &leakScanner{scanner: s, environment: n, traces: traces, denials: denials}
+	l.loaded.Store(&scanState{})
+	return l
 }
 
-// load brings the scanner up to the published state. It opens that state once for all calls of a revision. The first load can
-// take longer than its call may.
-func (l *leakScanner) load(ctx context.Context) error {
-	if l.loaded.Load() == l.environment.states.engine.Published() {
-		return nil
+// load brings the scanner up to the published state, and returns the number of the next fingerprint. It opens that state once
+// for all calls of a revision. The first load can take longer than its call may.
+func (l *leakScanner) load(ctx context.Context) (next uint64, err error) {
+	known := l.loaded.Load()
+	if known.revision == l.environment.states.engine.Published() {
+		return known.next, nil
 	}
-	return l.environment.forTask(context.WithoutCancel(ctx), func(v *op.View) error {
-		if !l.enabled.Load() && system.LevelOf(v) >= secrets.Since {
-			l.enabled.Store(true)
+	next = known.next
+	err = l.environment.forTask(context.WithoutCancel(ctx), func(v *op.View) error {
+		if next != 0 || system.LevelOf(v) >= secrets.Since {
+			next = fingerprint.TotalsOf(v).Last + 1
 		}
-		if l.enabled.Load() {
+		if next > 1 {
 			if err := l.scanner.Load(v); err != nil {
 				return err
 			}
 		}
-		l.loaded.Store(v.Revision())
+		l.loaded.Store(&scanState{v.Revision(), next})
 		return nil
 	})
+	return next, err
+}
+
+// CheckScanned rejects a command, on the leader, if the node that scanned it did not know all secrets. So the scan covers every
+// acknowledged secret without a read round for each write.
+func CheckScanned(g *Gateway, command []byte) error {
+	c, err := entry.DecodeCommand(command)
+	if err != nil {
+		return fault.InternalOf(err)
+	}
+	if c.Unscanned == 0 {
+		return nil
+	}
+	known := *g.validator.leaks.loaded.Load()
+	if known.revision != g.Published() {
+		err = g.Look(func(v state.View) error {
+			known.next = fingerprint.TotalsOf(v).Last + 1
+			return nil
+		})
+	}
+	if err == nil && c.Unscanned < known.next {
+		return keys.Outdated()
+	}
+	return err
+}
+
+// catchUp searches a command that CheckScanned has rejected, in a confirmed state. It returns keys.Outdated if the command may contain a
+// secret. Otherwise the command can be proposed as it is: preparing it again could, for example, use a one-time code twice.
+func (l *leakScanner) catchUp(ctx context.Context, c *command) error {
+	if err := l.environment.log.Confirm(ctx); err != nil {
+		return err
+	}
+	_, err := l.load(ctx)
+	hits := func(text string) bool { return len(l.scanner.Search(text)) > 0 }
+	if err != nil || hits(c.entry.RequestID) || slices.ContainsFunc(slices.Concat(c.inputs, c.logged), func(input canon.Value) bool {
+		_, found := leak.Locate(input, hits)
+		return found
+	}) {
+		return keys.Outdated()
+	}
+	c.entry.Unscanned = 0
+	return nil
+}
+
+// begin returns the search for the operations of a call. repeats reports whether a state has the result of the call.
+func (l *leakScanner) begin(ctx context.Context, call *op.Call, caller *op.Caller, repeats func(*op.View, *op.Call) bool) *leakSearch {
+	s := &leakSearch{leakScanner: l, ctx: ctx, call: call, caller: caller, repeats: repeats}
+	s.unscanned, s.unloaded = l.load(ctx)
+	return s
+}
+
+// leakSearch checks the texts of one call.
+type leakSearch struct {
+	*leakScanner
+	ctx     context.Context //nolint:containedctx // both live as long as the call
+	call    *op.Call
+	caller  *op.Caller
+	repeats func(*op.View, *op.Call) bool
+	// unscanned and unloaded are the results of load.
+	unscanned uint64
+	unloaded  error
+	// confirmed reports whether the call had its read round, and repeated whether the log had its result then.
+	confirmed, repeated bool
+	operationSearch
+}
+
+// operationSearch is the part of a search that begins anew with each operation.
+type operationSearch struct {
+	operation *op.Operation
+	// object is the object whose content the operation replaces, if any.
+	object urn.ID
+	// harmless are the fingerprints that the caller may write anywhere; candidates counts all lookups.
+	harmless   map[uint64]bool
+	candidates int
+	// match is the last match, and err the reason why the state could not be read.
+	match *leak.Match
+	err   error
 }
 
 // checkInput returns the input of an operation as it may be used, or the refusal of the call. The first operation of a call also
 // checks the request ID, which audit entries store.
-func (l *leakScanner) checkInput(ctx context.Context, call *op.Call, caller *op.Caller, o *op.Operation, input canon.Value, first bool) (canon.Value, error) {
-	if err := l.load(ctx); err != nil && !o.Relief {
-		return input, err
+func (s *leakSearch) checkInput(o *op.Operation, input canon.Value, first bool) (canon.Value, error) {
+	if s.unloaded != nil && !o.Relief {
+		return input, s.unloaded
 	}
-	if !l.enabled.Load() {
+	if s.unscanned == 0 {
 		return input, nil
 	}
-	s := &leakSearch{leakScanner: l, ctx: ctx, call: call, caller: caller, operation: o}
-	if first && (s.leaks(call.RequestID, false) || s.leaks(call.Trace.Client, false)) {
-		if call.RequestID, call.Trace.Client = "", ""; !o.Relief {
+	s.operationSearch = operationSearch{operation: o}
+	if first && (s.leaks(s.call.RequestID, false) || s.leaks(s.call.Trace.Client, false)) {
+		if s.call.RequestID, s.call.Trace.Client = "", ""; !o.Relief {
 			return input, s.refuse(fault.Item{Header: "X-Request-Id"})
 		}
+	}
+	if o.Signed {
+		return input, nil // its headers can contain credentials, and are not logged; see checkMessage
 	}
 	if o == objects.Update.Operation || o == objects.Patch.Operation {
 		id, _ := input.Get("id")
 		s.object, _ = urn.Normalize(urn.PrefixObject, id.Text) // the decoder refuses an invalid ID
 	}
 	clean, pointer, found := leak.Check(o, input, s.leaks)
-	if found {
+	switch {
+	case s.repeated:
+		return input, nil // the log has this input already, and returns the first result
+	case found:
 		return input, s.refuse(fault.Item{Pointer: pointer})
-	}
-	if s.match != nil {
+	case s.match != nil:
 		s.record()
 	}
 	return clean, nil
 }
 
 // checkMessage returns the refusal of an inbound webhook. It is checked after its signature, like a text of the source's owner.
-func (l *leakScanner) checkMessage(ctx context.Context, call *op.Call, prepared any) error {
+func (s *leakSearch) checkMessage(prepared any) error {
 	in, ok := prepared.(inbox.ReceiveInput)
-	if !ok || !l.enabled.Load() {
+	if !ok || s.unscanned == 0 {
 		return nil
 	}
 	data, f := canon.Parse(in.Data)
 	if f != nil {
 		return f
 	}
-	s := &leakSearch{leakScanner: l, ctx: ctx, call: call, caller: &op.Caller{}, operation: inbox.Receive.Operation}
-	err := l.environment.published(ctx, call, s.caller, func(v *op.View) { s.caller = &op.Caller{ID: inbox.OwnerOf(v, in.ID)} })
+	err := s.environment.published(s.ctx, s.call, s.caller, func(v *op.View) { s.caller = &op.Caller{ID: inbox.OwnerOf(v, in.ID)} })
 	if err != nil {
 		return err
 	}
@@ -106,23 +200,6 @@ func (l *leakScanner) checkMessage(ctx context.Context, call *op.Call, prepared 
 		return s.refuse(fault.Item{Pointer: pointer})
 	}
 	return nil
-}
-
-// leakSearch checks the texts of one operation.
-type leakSearch struct {
-	*leakScanner
-	ctx       context.Context //nolint:containedctx // both live as long as the call
-	call      *op.Call
-	caller    *op.Caller
-	operation *op.Operation
-	// object is the object whose content the operation replaces, if any.
-	object urn.ID
-	// harmless are the fingerprints that the caller may write anywhere; candidates counts all lookups.
-	harmless   map[uint64]bool
-	candidates int
-	// match is the last match, and err the reason why the state could not be read.
-	match *leak.Match
-	err   error
 }
 
 // leaks reports whether a text contains a secret, or could not be checked. Only callers with a credential are compared with
@@ -141,7 +218,16 @@ func (s *leakSearch) leaks(text string, content bool) bool {
 		object = s.object
 	}
 	var match *leak.Match
-	err := s.environment.published(s.ctx, s.call, s.caller, func(v *op.View) { match = s.firstMatch(v, numbers, tokens, object) })
+	find := func(v *op.View) { match = s.firstMatch(v, numbers, tokens, object) }
+	err := s.environment.published(s.ctx, s.call, s.caller, find)
+	if err == nil && !s.confirmed && (match != nil || len(tokens) > 0) {
+		// This node may not have applied a dismissal yet, or the creation of a token.
+		s.confirmed = true
+		err = s.environment.confirmed(s.ctx, s.call, s.caller, func(v *op.View) {
+			find(v)
+			s.repeated = s.repeats(v, s.call)
+		})
+	}
 	if err != nil {
 		s.err = err
 	} else if match != nil {

@@ -26,6 +26,8 @@ type command struct {
 	// oneTime are the one-time secrets for the reply, one for each operation; "" if it
 	// has none.
 	oneTime []string
+	// unscanned is the first fingerprint that the leak scan did not know; 0 if there was no scan.
+	unscanned uint64
 }
 
 // validator checks the inputs of commands, and builds log entries of them.
@@ -58,9 +60,11 @@ func (v *validator) command(ctx context.Context, call *op.Call, caller op.Caller
 	if caller.Impersonation != nil {
 		c.entry.Impersonation = caller.Impersonation.ID
 	}
+	search := v.leaks.begin(ctx, call, &caller, v.repeats)
+	c.unscanned = search.unscanned
 	size := 0
 	for i := range n {
-		err := v.operation(ctx, call, &caller, c, i)
+		err := v.operation(ctx, call, &caller, search, c, i)
 		if err == nil {
 			err = v.available.checkMaintenance(ctx, c.ops[i], &caller)
 		}
@@ -90,7 +94,7 @@ func (v *validator) command(ctx context.Context, call *op.Call, caller op.Caller
 const inputSize = 512
 
 // operation validates one operation and stores it in the command at index i.
-func (v *validator) operation(ctx context.Context, call *op.Call, caller *op.Caller, c *command, i int) error {
+func (v *validator) operation(ctx context.Context, call *op.Call, caller *op.Caller, search *leakSearch, c *command, i int) error {
 	name := call.Op
 	if c.entry.Batch {
 		name = call.Items[i].Op
@@ -114,7 +118,7 @@ func (v *validator) operation(ctx context.Context, call *op.Call, caller *op.Cal
 	if f != nil {
 		return f
 	}
-	input, err := v.leaks.checkInput(ctx, call, caller, o, input, i == 0)
+	input, err := search.checkInput(o, input, i == 0)
 	if err != nil {
 		return err
 	}
@@ -132,7 +136,7 @@ func (v *validator) operation(ctx context.Context, call *op.Call, caller *op.Cal
 	if err != nil {
 		return err
 	}
-	if err := v.leaks.checkMessage(ctx, call, prepared); err != nil {
+	if err := search.checkMessage(prepared); err != nil {
 		return err
 	}
 	logged, err := o.Logged(input, prepared)
