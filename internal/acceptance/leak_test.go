@@ -21,6 +21,16 @@ func TestLeakedSecretIsFoundOnEachNode(t *testing.T) {
 	alice.must(t, "PATCH", "/v1/objects/"+note, object{"password": value})
 }
 
+// A follower applies an entry later than the leader acknowledges it.
+func TestNewSecretIsRefusedAtOnce(t *testing.T) {
+	alice := newcomer(t, "alice")
+	for i := range 9 {
+		value := "leak-" + random()
+		alice.at(t, i/3, "POST", "/v1/secrets", object{"name": random(), "value": value}).good(t)
+		alice.at(t, i%3, "POST", "/v1/objects", object{"type": "note", "data": object{"password": value}}).is(t, 422, "secret-leak-detected")
+	}
+}
+
 func TestLeakGuide(t *testing.T) {
 	expect(t, runCommands(t, "leaks.md"), "/data/dsn", "secret-leak-detected", "refused", "dismissed_at")
 }
