@@ -28,7 +28,7 @@ var Compromise = op.NewCommand(Ops, op.Spec[CompromiseInput, CompromiseOutput]{
 	Since:   Since,
 	Summary: "Mark a version as compromised, so that it is never returned or restored.",
 	Doc: "For the managers of the secret and cluster administrators. The reply lists the principals that have read the version. " +
-		"If it is the active one, reads fail until the secret is rotated. Copies that secret.restore has made are versions of their own.",
+		"If it is the active one, reads fail until the secret is rotated. It also applies to the versions that share the value through secret.restore.",
 	Route:   "POST /v1/secrets/{id}/compromise",
 	Access:  op.Anyone[CompromiseInput](ActionCompromise),
 	Faults:  ManagerFaults(fault.StepUpRequired),
@@ -49,11 +49,15 @@ var Compromise = op.NewCommand(Ops, op.Spec[CompromiseInput, CompromiseOutput]{
 		return CompromiseOutput{}, wrongState(v, "marked as compromised")
 	}
 	if v.State != Compromised {
-		v.Reason = in.Reason
-		v.setState(tx, Compromised)
+		first, _ := s.FindVersion(tx, v.first())
+		if first.Leaked, first.Reason = true, in.Reason; first.State != Destroyed {
+			first.State = Compromised
+		}
+		first.setState(tx, first.State)
 		s.Save(tx, ActionCompromise, v.Fact())
+		v, _ = s.FindVersion(tx, v.Version)
 	}
-	return CompromiseOutput{*v, s.values().Readers(tx, v.Version)}, nil
+	return CompromiseOutput{*v, s.readers(tx, v.Version)}, nil
 })
 
 // DestroyInput names the versions to destroy.

@@ -8,7 +8,6 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/storage/key"
 )
 
 // The lifecycles of a secret.
@@ -124,12 +123,12 @@ var Versions = op.NewQuery(Ops, op.Spec[PageInput, op.Page[Version]]{
 		return none, err
 	}
 	var items []Version
-	r := state.Range{Prefix: state.Key(key.SecretVersion, s.ID), After: state.Key(key.SecretVersion, s.ID, after)}
-	versions.Scan(v, r).Each(func(version *Version) bool {
-		version.Slot, after = s.SlotOf(version), version.Version
+	for after < s.NewestVersion && len(items) < in.Size() {
+		after++
+		version, _ := s.FindVersion(v, after)
+		version.Slot = s.SlotOf(version)
 		items = append(items, *version)
-		return len(items) < in.Size()
-	})
+	}
 	if after >= s.NewestVersion {
 		return op.NewPage(items, ""), nil
 	}

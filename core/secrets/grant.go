@@ -146,7 +146,7 @@ var RevokeRef = op.NewCommand(Ops, op.Spec[RefInput, RevokeOutput]{
 	if !manages {
 		return RevokeOutput{}, nil
 	}
-	return RevokeOutput(s.values().Readers(tx, s.ActiveVersion)), nil
+	return RevokeOutput(s.readers(tx, s.ActiveVersion)), nil
 })
 
 func (r *Ref) involves(principal urn.ID) bool {

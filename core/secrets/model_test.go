@@ -97,7 +97,11 @@ func (m *model) restore() {
 
 func (m *model) compromise() {
 	if n, v := m.pick(); m.change(fmt.Sprintf(`compromise {"id":"$db","version":%d,"reason":"r"}`, n), v, "active", "superseded", "compromised") {
-		v.state = "compromised"
+		for _, other := range m.versions {
+			if other.value == v.value && other.state != "destroyed" {
+				other.state = "compromised"
+			}
+		}
 	}
 }
 

@@ -12,7 +12,7 @@ import (
 // RotateInput contains the new value of a secret.
 type RotateInput struct {
 	Input
-	Value          string  `json:"value,omitempty" op:"required,secret" doc:"the new value: 1 byte to 64 KiB of UTF-8; the command line drops line breaks at its end"`
+	Value          string  `json:"value,omitempty" op:"required,secret" doc:"the new value: 1 byte to 64 KiB of UTF-8; the command line drops the line end of a single line"`
 	Reason         string  `json:"reason,omitempty" op:"max=1024" doc:"why the value changes"`
 	OverlapSeconds int64   `json:"overlap_seconds,omitempty" op:"min=0,max=2592000" doc:"how long references can still read the previous version by its number; default 0"`
 	Slot           string  `json:"slot,omitempty" op:"compared,max=63" doc:"the account among rotation.slots that the value belongs to; default: that of the active version"`
@@ -91,6 +91,7 @@ var Restore = op.NewCommand(Ops, op.Spec[RestoreInput, Secret]{
 		return Secret{}, wrongState(source, "restored; rotate the secret instead")
 	}
 	next := s.appendVersion(tx, source.Slot, in.Reason)
+	next.CopyOf = source.first()
 	s.values().Copy(tx, source.Version, next.Version)
 	s.Activate(tx, next, 0)
 	s.Save(tx, ActionRotate, next.Fact(), fault.Member{Name: "restored_version", Value: source.Version})

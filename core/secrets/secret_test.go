@@ -37,6 +37,22 @@ func TestVersions(t *testing.T) {
 			alice secret.reveal {"id":"$db","version":1} !precondition-failed
 			alice secret.restore {"id":"$db","version":1} !invalid-transition
 			bob secret.resolve {"name":"db"} value:two`,
+		"a compromise covers all copies of the value": granted + `
+			bob secret.resolve {"name":"db"}
+			alice secret.restore {"id":"$db","version":1}
+			alice secret.rotate {"id":"$db","value":"three"}
+			alice secret.restore {"id":"$db","version":2}
+			alice secret.reveal {"id":"$db"} value:one
+			alice secret.destroy {"id":"$db","versions":[1]}
+			mark before
+			alice secret.compromise {"id":"$db","version":2,"reason":"leaked"} version:2 state:compromised reason:leaked readers.*:alice,bob
+			bob secret.resolve {"name":"db"} !precondition-failed
+			alice secret.reveal {"id":"$db"} !precondition-failed
+			alice secret.restore {"id":"$db","version":4} !invalid-transition
+			alice secret.restore {"id":"$db","version":3}
+			bob secret.resolve {"name":"db"} value:three
+			bob secret.versions {"id":"$db"} items.*.state:destroyed,compromised,superseded,compromised,active items.*.copy_of:,1,,1,3
+			bob secret.versions@$before {"id":"$db"} items.*.state:destroyed,superseded,superseded,active`,
 		"destroy": `
 			alice secret.rotate {"id":"$db","value":"two"}
 			alice secret.restore {"id":"$db","version":1} active_version:3

@@ -82,5 +82,5 @@ var Archive = op.NewCommand(Ops, op.Spec[Input, ArchiveOutput]{
 		s.Archived, s.LastArchived = true, newCutoff(tx)
 		s.Save(tx, ActionRevoke)
 	}
-	return ArchiveOutput{s.Show(tx.View()), s.values().Readers(tx, s.ActiveVersion)}, nil
+	return ArchiveOutput{s.Show(tx.View()), s.readers(tx, s.ActiveVersion)}, nil
 })

@@ -1,8 +1,11 @@
 package secrets
 
 import (
+	"cmp"
+
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/secrets/values"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
@@ -27,6 +30,9 @@ type Version struct {
 	UsableUntil state.Time `cbor:"6,keyasint,omitempty" json:"usable_until,omitzero" doc:"until when references can still read a superseded version"`
 	CreatedBy   urn.ID     `cbor:"7,keyasint" json:"created_by" doc:"the principal that stored the value"`
 	CreatedAt   state.Time `cbor:"8,keyasint" json:"created_at" doc:"time of the creation"`
+	CopyOf      uint64     `cbor:"9,keyasint,omitempty" json:"copy_of,omitempty" doc:"the first version with this value, if secret.restore has copied it"`
+	// Leaked is set on the first version with a compromised value. It applies to all copies, without a write for each.
+	Leaked bool `cbor:"10,keyasint,omitempty" json:"-"`
 }
 
 // Columns implements op.Tabular.
@@ -40,9 +46,24 @@ var versions = state.NewTable(state.Spec[Version]{
 	References: func(v *Version, to func(key.Key)) { to(state.Key(key.Secret, v.SecretID)) },
 })
 
-// FindVersion returns a version of the secret.
+// FindVersion returns a version of the secret. A copy of a compromised value is compromised too.
 func (s *Row) FindVersion(v state.View, number uint64) (*Version, bool) {
-	return versions.Get(v, state.Key(key.SecretVersion, s.ID, number))
+	version, ok := versions.Get(v, state.Key(key.SecretVersion, s.ID, number))
+	if ok && version.CopyOf != 0 && version.State != Destroyed {
+		if first, _ := s.FindVersion(v, version.CopyOf); first.Leaked {
+			version.State, version.UsableUntil, version.Reason = Compromised, 0, first.Reason
+		}
+	}
+	return version, ok
+}
+
+// first returns the number of the first version with the same value, under which its readers are stored.
+func (v *Version) first() uint64 { return cmp.Or(v.CopyOf, v.Version) }
+
+// readers returns the principals that have read the value of a version.
+func (s *Row) readers(v state.View, number uint64) values.Readers {
+	version, _ := s.FindVersion(v, number)
+	return s.values().Readers(v, version.first())
 }
 
 // requireVersion returns the version that an input names.
@@ -86,11 +107,13 @@ func (s *Row) appendVersion(tx *op.Tx, slot, reason string) *Version {
 // Activate makes a candidate the active version. References can name the previous one for the length
 // of the overlap, unless it is compromised. The caller must Save the secret.
 func (s *Row) Activate(tx *op.Tx, candidate *Version, overlap state.Time) {
-	if previous, ok := s.FindVersion(tx, s.ActiveVersion); ok && previous.State == Active {
-		if previous.State = Superseded; overlap > 0 {
-			previous.UsableUntil = tx.Time() + overlap
+	if previous, ok := s.FindVersion(tx, s.ActiveVersion); ok {
+		if previous.State == Active {
+			if previous.State = Superseded; overlap > 0 {
+				previous.UsableUntil = tx.Time() + overlap
+			}
 		}
-		versions.Put(tx.Tx, previous)
+		versions.Put(tx.Tx, previous) // a copy that is compromised is still stored as active
 	}
 	candidate.setState(tx, Active)
 	s.ActiveVersion, s.LastRotatedAt = candidate.Version, tx.Time()
