@@ -91,7 +91,7 @@ func (in *input) Type() string {
 }
 
 // Set implements pflag.Value. Flags for lists can be repeated, and accept several items at once as
-// JSON or, for names and ids, separated by commas.
+// JSON or, for numbers, names and ids, separated by commas.
 func (in *input) Set(text string) error {
 	if in.field.Form != op.FormArray {
 		value, err := in.encode(in.field, in.field.Shape, text)
@@ -121,10 +121,11 @@ func (in *input) Set(text string) error {
 	return nil
 }
 
-// splitsAtCommas reports whether a list contains ids, permissions, types or similar words, and not
-// free texts.
+// splitsAtCommas reports whether a list contains numbers, ids, permissions, types or similar words, and
+// not free texts.
 func splitsAtCommas(f *op.Field) bool {
-	return f.Elem.Form == op.FormString && (f.Elem.Name != "string" || len(f.Enum) > 0 || slices.Contains([]string{"event_types", "target_types", "channels", "names"}, f.Name) || listsTerms(f))
+	return f.Elem.Form == op.FormInteger ||
+		f.Elem.Form == op.FormString && (f.Elem.Name != "string" || len(f.Enum) > 0 || slices.Contains([]string{"event_types", "target_types", "channels", "names"}, f.Name) || listsTerms(f))
 }
 
 // items returns the content of a JSON array without its brackets, and any other value unchanged.

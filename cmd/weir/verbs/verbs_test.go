@@ -72,6 +72,7 @@ func (s *shell) run(t *testing.T, stdin string, args ...string) (string, error) 
 const id = "obj_01890a5d0c1e7000a000000000000003"
 
 func TestInput(t *testing.T) {
+	const secret = "sec_01890a5d0c1e7000a000000000000003"
 	file := filepath.Join(t.TempDir(), "data.json")
 	if err := os.WriteFile(file, []byte("{\"n\":1152921504606846977}\n"), 0o600); err != nil {
 		t.Fatal(err)
@@ -98,6 +99,7 @@ func TestInput(t *testing.T) {
 		{"words with commas", "quota set org_1 --keys 2 --objects 3 --soft keys,objects", "", "quota.set", `{"id":"org_1","keys":2,"objects":3,"soft":["keys","objects"]}`},
 		{"scopes with commas", "key create ann --name a --scopes object.*,*.read", "", "key.create", `{"id":"ann","name":"a","scopes":["object.*","*.read"]}`},
 		{"types with commas", "webhook update whk_1 --event-types object.*,scope.* --target-types a,b", "", "webhook.update", `{"id":"whk_1","event_types":["object.*","scope.*"],"target_types":["a","b"]}`},
+		{"numbers with commas", "secret destroy " + secret + " --versions 1,2 --versions 4 --yes", "", "secret.destroy", `{"id":"` + secret + `","versions":[1,2,4]}`},
 		{"texts keep commas", "registry register --kind k --namespace n --name a --tags a,b", "", "registry.register", `{"kind":"k","namespace":"n","name":"a","tags":["a,b"]}`},
 		{"a change to a text", "org update org_1 --name null", "", "org.update", `{"id":"org_1","name":"null"}`},
 		{"a change to nothing", "org update org_1 --clear-name --clear-slug", "", "org.update", `{"id":"org_1","name":null,"slug":null}`},
