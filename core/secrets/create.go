@@ -27,7 +27,7 @@ type CreateInput struct {
 	Classification string     `json:"classification,omitempty" op:"enum=standard|sensitive|critical|general" doc:"selects a policy: standard (default), sensitive or critical; general means standard"`
 	ExpiresAt      state.Time `json:"expires_at,omitzero" doc:"the value is not served from this time on"`
 	Rotation       *Rotation  `json:"rotation,omitempty" doc:"settings for the rotation with an external system"`
-	Scan           bool       `json:"scan,omitempty" doc:"also search all objects that the owner can read for the value; see secret.findings"`
+	Scan           bool       `json:"scan,omitempty" doc:"also search all objects that you can read for the value, or those of the owner if you are a cluster administrator; see secret.findings"`
 	Sealed         *Sealed    `json:"sealed,omitempty" op:"prepared" doc:"the value, encrypted"`
 }
 
@@ -85,7 +85,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Secret]{
 		return Secret{}, f
 	}
 	if in.Scan {
-		fingerprint.RequestScan(tx, s.ID)
+		fingerprint.RequestScan(tx, s.ID, s.OwnerID)
 	}
 	s.Activate(tx, first, 0)
 	s.Save(tx, ActionCreate, first.Fact())

@@ -11,23 +11,22 @@ import (
 	"github.com/weir-store/weir/storage/key"
 )
 
-// group is a set of requests with the same owner and the same progress, which share one pass over the objects.
+// group is a set of requests with the same reader and the same progress, which share one pass over the objects.
 type group struct {
-	owner, after urn.ID
-	secrets      []urn.ID
-	wanted       map[urn.ID]bool
+	reader, after urn.ID
+	secrets       []urn.ID
+	wanted        map[urn.ID]bool
 }
 
 // firstGroup returns the group of the oldest request; nil if there is none.
 func firstGroup(v state.View) (g *group) {
 	read := 0
 	fingerprint.Requests.Scan(v, state.After("", key.SecretScanRequest)).Each(func(r *fingerprint.Request) bool {
-		s, _ := secrets.Find(v, r.SecretID)
 		if g == nil {
-			g = &group{owner: s.OwnerID, after: r.After, wanted: map[urn.ID]bool{}}
+			g = &group{reader: r.ReaderID, after: r.After, wanted: map[urn.ID]bool{}}
 		}
-		if s.OwnerID == g.owner && r.After == g.after {
-			g.secrets, g.wanted[s.ID] = append(g.secrets, s.ID), true
+		if r.ReaderID == g.reader && r.After == g.after {
+			g.secrets, g.wanted[r.SecretID] = append(g.secrets, r.SecretID), true
 		}
 		read++
 		return read < leak.MaxReported
@@ -35,15 +34,15 @@ func firstGroup(v state.View) (g *group) {
 	return g
 }
 
-// searchAll continues the oldest search in all objects that the owner of a secret can read.
+// searchAll continues the oldest search in all objects that its reader can read.
 func searchAll(b *batch) (more bool) {
 	g := firstGroup(b.view)
 	if g == nil {
 		return false
 	}
-	v := b.as(g.owner)
+	v := b.as(g.reader)
 	b.progress = &leak.ReportInput{Scanned: g.secrets}
-	visible := v.Authorizer.Visible(v.Now, op.ObjectQuery{Principal: g.owner, Time: v.Time, After: g.after})
+	visible := v.Authorizer.Visible(v.Now, op.ObjectQuery{Principal: g.reader, Time: v.Time, After: g.after})
 	defer visible.Close()
 	for visible.Next() {
 		h, _ := objects.Find(v, visible.ID())

@@ -206,6 +206,19 @@ func TestScanOfAllObjects(t *testing.T) {
 	})
 }
 
+func TestScanDoesNotReachTheObjectsOfAnotherOwner(t *testing.T) {
+	inBubble(t, func(w *world) {
+		note := w.note(w.bob, leaking)
+		w.after(time.Hour)
+		transferred := w.secret(w.alice, "transferred", value, true)
+		must(w, w.alice, secrets.Transfer.Call, secrets.TransferInput{Input: secrets.Input{ID: transferred}, OwnerID: "bob"})
+		given := must(w, w.alice, secrets.Create.Call, secrets.CreateInput{Name: "given", Value: value, OwnerID: "bob", Scan: true}).ID
+		administered := must(w, w.Admin(), secrets.Create.Call, secrets.CreateInput{Name: "db", Value: value, OwnerID: "bob", Scan: true}).ID
+		w.after(time.Minute)
+		w.equal([][]urn.ID{w.found(w.bob, transferred), w.found(w.bob, given), w.found(w.bob, administered)}, [][]urn.ID{nil, nil, {note}})
+	})
+}
+
 func TestManySecretsShareOneSearch(t *testing.T) {
 	inBubble(t, func(w *world) {
 		for i := range 100 {

@@ -75,7 +75,8 @@ var Report = op.NewCommand(secrets.Ops, op.Spec[ReportInput, op.Nothing]{
 		if in.After == "" {
 			fingerprint.Requests.Delete(tx.Tx, requestKey(id))
 		} else if ok && r.After < in.After {
-			fingerprint.Requests.Put(tx.Tx, &fingerprint.Request{SecretID: id, After: in.After})
+			r.After = in.After
+			fingerprint.Requests.Put(tx.Tx, r)
 		}
 	}
 	return op.Nothing{}, nil
