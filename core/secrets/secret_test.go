@@ -89,6 +89,14 @@ func TestVersions(t *testing.T) {
 	})
 }
 
+func TestTransferKeepsVersionsThatItDoesNotRewrap(t *testing.T) {
+	newWorld(t).play(strings.Repeat(`alice secret.rotate {"id":"$db","value":"later"}`+"\n", 500) + `
+		alice secret.transfer {"id":"$db","owner_id":"bob"} active_version:501
+		bob secret.reveal {"id":"$db","version":2} value:later
+		bob secret.restore {"id":"$db","version":1}
+		bob secret.reveal {"id":"$db"} value:one`)
+}
+
 func TestRights(t *testing.T) {
 	playEach(t, map[string]string{
 		"administrators of the scope": `
