@@ -82,7 +82,7 @@ func (t *Template) Shown(withPayload bool) ShownTemplate {
 }
 
 func showPayload(s op.Sealed) op.SealedValue {
-	if s == "" || s[0] == '{' { // the payloads of AddBuiltIn are not encrypted
+	if s == "" || s[0] == '{' { // the payloads of BuiltIn.Enqueue are not encrypted
 		return op.SealedValue(cmp.Or(s, "{}"))
 	}
 	return op.ShowSealed(s)
