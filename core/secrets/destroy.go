@@ -49,7 +49,7 @@ var Compromise = op.NewCommand(Ops, op.Spec[CompromiseInput, CompromiseOutput]{
 		return CompromiseOutput{}, wrongState(v, "marked as compromised")
 	}
 	if v.State != Compromised {
-		first, _ := s.FindVersion(tx, v.first())
+		first, _ := s.FindVersion(tx, v.First())
 		if first.Leaked, first.Reason = true, in.Reason; first.State != Destroyed {
 			first.State = Compromised
 		}

@@ -22,7 +22,7 @@ type Value struct {
 
 // Read records that the caller reads a version, and returns it sealed.
 func (s *Row) Read(tx *op.Tx, action string, v *Version, facts ...fault.Member) Value {
-	s.values().AddReader(tx, v.first())
+	s.values().AddReader(tx, v.First())
 	tx.Record(s.Record(action, append(facts, v.Fact())...))
 	stored, _ := s.Stored(tx, v.Version) // without one, Open fails
 	return Value{SecretID: s.ID, Name: s.Name, Version: v.Version, Slot: s.SlotOf(v), Stored: stored}

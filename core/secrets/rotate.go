@@ -91,7 +91,7 @@ var Restore = op.NewCommand(Ops, op.Spec[RestoreInput, Secret]{
 		return Secret{}, wrongState(source, "restored; rotate the secret instead")
 	}
 	next := s.appendVersion(tx, source.Slot, in.Reason)
-	next.CopyOf = source.first()
+	next.CopyOf = source.First()
 	s.values().Copy(tx, source.Version, next.Version)
 	s.Activate(tx, next, 0)
 	s.Save(tx, ActionRotate, next.Fact(), fault.Member{Name: "restored_version", Value: source.Version})

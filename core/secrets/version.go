@@ -57,13 +57,13 @@ func (s *Row) FindVersion(v state.View, number uint64) (*Version, bool) {
 	return version, ok
 }
 
-// first returns the number of the first version with the same value, under which its readers are stored.
-func (v *Version) first() uint64 { return cmp.Or(v.CopyOf, v.Version) }
+// First returns the number of the first version with the same value, under which its readers are stored.
+func (v *Version) First() uint64 { return cmp.Or(v.CopyOf, v.Version) }
 
 // readers returns the principals that have read the value of a version.
 func (s *Row) readers(v state.View, number uint64) values.Readers {
 	version, _ := s.FindVersion(v, number)
-	return s.values().Readers(v, version.first())
+	return s.values().Readers(v, version.First())
 }
 
 // requireVersion returns the version that an input names.

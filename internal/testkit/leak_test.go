@@ -227,6 +227,23 @@ func TestSecretAppliesToFormerHolders(t *testing.T) {
 	}
 }
 
+func TestRestoredValueAppliesToItsReaders(t *testing.T) {
+	p := newLeakStore(t, `otto org.create {"name":"Two","slug":"two"}
+alice secret.restore {"id":"$db","version":1}
+alice secret.destroy {"id":"$db","versions":[1]}
+alice secret.grant {"id":"$db","holder_id":"$otto","max_uses":1}
+otto secret.resolve {"name":"billing-db"}`)
+	p.refusesLeak("otto", "object.create", noteWith(leakedValue), "/data/a")
+}
+
+func TestAnotherOwnerDoesNotWidenASecret(t *testing.T) {
+	p := newLeakStore(t, `otto org.create {"name":"Two","slug":"two"}
+otto secret.create {"name":"a","value":"Dear Sir or Madam","owner_id":"root"}
+otto secret.create {"name":"b","value":"Yours sincerely, Bob","owner_id":"alice"}`)
+	p.stores("bob", "Dear Sir or Madam")
+	p.stores("bob", "Yours sincerely, Bob")
+}
+
 func TestSecretAppliesToItsScope(t *testing.T) {
 	p := newLeakStore(t, `otto org.create {"name":"Two","slug":"two"}
 alice secret.create {"name":"shared","value":"shared-Vz81-Kq55","scope_id":"$team"}`)

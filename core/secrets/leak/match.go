@@ -86,23 +86,33 @@ func owns(v *op.View, object urn.ID) bool {
 
 // Concerns reports whether the texts of the caller are compared with a version of a secret. Without this limit, a tenant could block the
 // texts of all others, or test guesses about them, by storing them as secrets. The caller also counts as a member of org, if that is set.
-func Concerns(v *op.View, s *secrets.Row, version uint64, org urn.ID) bool {
-	owner, ok := identity.Find(v, s.OwnerID)
+func Concerns(v *op.View, s *secrets.Row, number uint64, org urn.ID) bool {
+	version, ok := s.FindVersion(v, number)
 	if !ok || v.Caller.ID == "" {
 		return false
 	}
-	if s.OwnerID == v.Caller.ID || owner.Holds(v, v.Time, op.Administer) || s.Visible(v) || values.HasRead(v, v.Caller.ID, s.ID, version) {
+	if s.OwnerID == v.Caller.ID || s.Visible(v) || values.HasRead(v, v.Caller.ID, s.ID, version.First()) {
 		return true
 	}
 	if s.ScopeID != "" && tenancy.IsMemberOf(v, s.ScopeID, v.Caller.ID, v.Time) {
 		return true
+	}
+	// The principal that stored the value counts too, because it can make any other one the owner.
+	return reaches(v, s, s.OwnerID, org) && (version.CreatedBy == s.OwnerID || reaches(v, s, version.CreatedBy, org))
+}
+
+// reaches reports whether a secret would apply to the tenant of the caller if a principal owned it.
+func reaches(v *op.View, s *secrets.Row, principal, org urn.ID) bool {
+	owner, ok := identity.Find(v, principal)
+	if !ok || owner.Holds(v, v.Time, op.Administer) {
+		return ok
 	}
 	ours, theirs := orgsOf(v, v.Caller.ID), []urn.ID{s.OrgID}
 	if org != "" {
 		ours = append(ours, org)
 	}
 	if s.OrgID == "" {
-		theirs = orgsOf(v, s.OwnerID)
+		theirs = orgsOf(v, principal)
 	}
 	if len(ours)+len(theirs) == 0 {
 		// Principals that an operator created form one tenant. Those that registered themselves are strangers.
