@@ -109,7 +109,12 @@ func (m *Member) Sync(ctx context.Context) error {
 	err = m.deleteRetired(ring, epochs)
 	m.confirmed.Store(true)
 	for _, e := range seal.Missing(ring, epochs.Needed()) {
-		err = errors.Join(err, m.fetch(ctx, e, epochs.InUse(e.Number)))
+		// The first key of a cluster with an external keyring needs no other member.
+		if derived := ring.DerivedEpochKey(e.Number); seal.NewEpochKey(e.Number, derived).Epoch == e {
+			err = errors.Join(err, m.store(e.Number, derived))
+		} else {
+			err = errors.Join(err, m.fetch(ctx, e, epochs.InUse(e.Number)))
+		}
 	}
 	if epochs.Last == 0 {
 		return err

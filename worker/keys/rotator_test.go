@@ -115,6 +115,22 @@ func TestWrongKeyringIsRepaired(t *testing.T) {
 	}
 }
 
+// An external keyring is enough until the first rotation, even if no member has stored the epoch key.
+func TestDerivedEpochKeyNeedsNoMember(t *testing.T) {
+	c := newCluster(t)
+	leader := c.node(0)
+	external := leader.ring
+	leader.member.FirstEpochKey = external.DerivedEpochKey
+	c.settle(leader)
+	c.create(leader, c.Root)
+	for _, n := range c.nodes {
+		n.ring = external
+		n.start()
+	}
+	c.settle(leader)
+	c.resolveAll(leader)
+}
+
 // After a restore without the epoch keys, old values are lost and new ones work. The keyring may be newer than the state.
 func TestAbandonedEpoch(t *testing.T) {
 	c := newCluster(t)
