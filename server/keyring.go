@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/weir-store/weir/cluster"
 	"github.com/weir-store/weir/cluster/datadir"
@@ -20,8 +21,18 @@ func openKeyring(c *Config, fatal func(error)) (*keyring.Store, error) {
 	if err != nil {
 		return nil, err
 	}
+	// A keyring that is encrypted by its own former content could never be opened again.
+	settings := c.Keyring
+	if datadir.IsKeyring(c.Data, settings.ExternalPath) {
+		settings.ExternalPath = ""
+	}
+	for _, w := range settings.Wrappers {
+		if path, ok := strings.CutPrefix(w.Name(), "file:"); ok && datadir.IsKeyring(c.Data, path) {
+			return nil, keyring.Refuse("%s is the keyring itself, not a key file", path)
+		}
+	}
 	return keyring.NewStore(keyring.Options{
-		Settings: c.Keyring, Stored: stored, Fatal: fatal, Log: c.Log,
+		Settings: settings, Stored: stored, Fatal: fatal, Log: c.Log,
 		Save: func(encoded []byte) error { return datadir.SaveKeyring(c.Data, encoded) },
 		ClusterID: func() (string, error) {
 			name, err := datadir.ClusterIn(c.Data)

@@ -231,6 +231,13 @@ func ReadKeyring(path string) ([]byte, error) {
 	return b, nil
 }
 
+// IsKeyring reports whether SaveKeyring replaces a file, under whatever name.
+func IsKeyring(path, file string) bool {
+	own, ownErr := os.Lstat(filepath.Join(path, keyringFile))
+	other, otherErr := os.Stat(file)
+	return ownErr == nil && otherErr == nil && os.SameFile(own, other)
+}
+
 // SaveKeyring replaces the keyring file of a data directory. It first removes the temporary
 // files that a crash left, because they may contain keys that the new file drops.
 func SaveKeyring(path string, b []byte) error {

@@ -143,18 +143,47 @@ func TestWrappedKeyring(t *testing.T) {
 	u.resolves()
 }
 
+// serveWithFile starts a cluster of one node with --keyring-file, and returns its command line.
+func (u *keyringUser) serveWithFile(file string) []string {
+	u.t.Helper()
+	addresses := freeAddresses(u.t, 3)
+	serve := []string{
+		"serve", "--node-id", "dev", "--data", "data", "--listen", addresses[0], "--cluster-listen", addresses[1], "--gossip-listen", addresses[2],
+		"--bootstrap-expect", "1", "--cluster-key-file", u.save("cluster.key", strings.Repeat("0123456789abcdef", 4)), "--reserve-bytes", "0",
+		"--min-free-bytes", "0", "--min-free-share", "0", "--shutdown-delay", "0s", "--keyring-file", file,
+	}
+	u.use(&dev{Node: u.start("dev", addresses[0], serve...), dir: filepath.Join(u.home, "data")})
+	return serve
+}
+
+func TestKeyringIsNeverEncryptedByItself(t *testing.T) {
+	t.Parallel()
+	u, ring := &keyringUser{program: newProgram(t)}, keyring.Generate()
+	if err := os.Mkdir(filepath.Join(u.home, "data"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	own := u.save("data/keyring", string(ring.Encode()))
+	serve := u.serveWithFile(own)
+	u.stop()
+	content, err := os.ReadFile(own)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if f, err := keyring.ParseFile(content); err != nil || f.Wrapped() || f.Plain().ID() != ring.ID() {
+		t.Fatalf("the keyring is lost: %v", err)
+	}
+	u.fails(2, "--keyring-wrap: data/keyring is the keyring itself", append(serve, "--keyring-wrap", "file:data/keyring")...)
+	u.serve("--keyring-wrap", "file:"+u.save("wrap.key", strings.Repeat("k", 32)))
+	u.resolves()
+}
+
 // A keyring file that the node cannot change opens all backups until the first rotation.
 func TestExternalKeyring(t *testing.T) {
 	t.Parallel()
 	u := &keyringUser{program: newProgram(t)}
 	content := string(keyring.Generate().Encode())
-	external, addresses := u.save("external", content), freeAddresses(t, 3)
-	serve := []string{
-		"serve", "--node-id", "dev", "--data", "data", "--listen", addresses[0], "--cluster-listen", addresses[1], "--gossip-listen", addresses[2],
-		"--bootstrap-expect", "1", "--cluster-key-file", u.save("cluster.key", strings.Repeat("0123456789abcdef", 4)), "--reserve-bytes", "0",
-		"--min-free-bytes", "0", "--min-free-share", "0", "--shutdown-delay", "0s", "--keyring-file", external,
-	}
-	u.use(&dev{Node: u.start("dev", addresses[0], serve...), dir: filepath.Join(u.home, "data")})
+	external := u.save("external", content)
+	serve := u.serveWithFile(external)
 	early, late := filepath.Join(u.home, "early"), filepath.Join(u.home, "late")
 	u.admin.ok("backup", "create", early)
 	u.rotate()

@@ -19,6 +19,7 @@ type Settings struct {
 	Protection
 	// External is a keyring that was read from ExternalPath, outside of the data directory; nil for none. It is
 	// never written. Its changes are stored in the data directory, and without wrappers it encrypts them.
+	// ExternalPath is empty if External is the file in the data directory: then it only replaces a new keyring.
 	External     *File
 	ExternalPath string
 }
@@ -61,7 +62,7 @@ type Store struct {
 // NewStore returns the store of a node. It writes nothing. With wrappers, Run unlocks the keyring.
 func NewStore(o Options) (*Store, error) {
 	s := &Store{options: o, calling: semaphore.NewWeighted(1), status: newWrapperBoard(o.Wrappers, o.Log)}
-	if o.External != nil && !o.External.Wrapped() {
+	if o.ExternalPath != "" && !o.External.Wrapped() {
 		s.local = []Wrapper{o.External.plain.asKeyFile(o.ExternalPath)}
 	}
 	var err error
