@@ -12,7 +12,7 @@ import (
 type index struct {
 	hasher
 	windowPower uint64 // base^window
-	// filter has two bits in one word for the hash of the first 12 bytes of each form; starts are these hashes.
+	// filter has four bits in one word for the hash of the first 12 bytes of each form; starts are these hashes.
 	filter []uint64
 	starts []uint64
 	// prefixes maps the hash of a prefix to the first of its lengths, and wholes the hash of a form to the newest form with it.
@@ -38,7 +38,7 @@ type form struct {
 	next   uint32
 }
 
-// startsPerWord keeps the false positives of the filter below 1%.
+// startsPerWord keeps the false positives of the filter below 0.1%.
 const startsPerWord = 2
 
 func newIndex(h hasher) *index {
@@ -104,5 +104,5 @@ func (x *index) addStart(sum uint64) {
 
 // slot returns the bits of a hash in a filter whose size is a power of two. The low bits of a polynomial hash are weak.
 func slot(sum uint64, words int) (word int, mask uint64) {
-	return int(sum>>24) & (words - 1), 1<<(sum>>58) | 1<<(sum>>52&63) //nolint:gosec // the shift makes it fit
+	return int(sum>>16) & (words - 1), 1<<(sum>>58) | 1<<(sum>>52&63) | 1<<(sum>>46&63) | 1<<(sum>>40&63) //nolint:gosec // the shift makes it fit
 }

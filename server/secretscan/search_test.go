@@ -214,3 +214,22 @@ func BenchmarkSearch(b *testing.B) {
 		x.search(text)
 	}
 }
+
+// Each false positive of the filter costs a lookup that misses the processor's cache.
+func TestFilterHasFewFalsePositives(t *testing.T) {
+	t.Parallel()
+	random := rand.New(rand.NewPCG(1, 2))
+	x := newIndex(hasher{})
+	for range 1 << 15 { // the most for a filter of its size
+		x.addStart(random.Uint64())
+	}
+	hits := 0
+	for range 1_000_000 {
+		if word, mask := slot(random.Uint64(), len(x.filter)); x.filter[word]&mask == mask {
+			hits++
+		}
+	}
+	if hits > 1000 {
+		t.Errorf("%d false positives in a million", hits)
+	}
+}
