@@ -252,7 +252,8 @@ func TestImportsBecomeFindings(t *testing.T) {
 	})
 }
 
-// BenchmarkCreate creates objects of 300 bytes while the node looks for a number of secrets.
+// BenchmarkCreate creates objects of 300 bytes while the node looks for a number of secrets. Both stores have 10,000 secrets, so
+// that their engines flush equally often; values that are too short have no fingerprint.
 func BenchmarkCreate(b *testing.B) {
 	for _, n := range []int{0, 10_000} {
 		b.Run(fmt.Sprint("secrets=", n), func(b *testing.B) {
@@ -266,8 +267,12 @@ func BenchmarkCreate(b *testing.B) {
 				}
 			})
 			w := newWorld(b, testkit.Bare(b, rowcache.New(engine, 32<<20, key.Hot)))
-			for i := range n {
-				w.secret(w.alice, fmt.Sprint("s", i), fmt.Sprintf("postgres://app:%s%d@db.internal/app", value, i), false)
+			for i := range 10_000 {
+				text := "short"
+				if i < n {
+					text = fmt.Sprintf("postgres://app:%s%d@db.internal/app", value, i)
+				}
+				w.secret(w.alice, fmt.Sprint("s", i), text, false)
 			}
 			data := `{"title":"Minutes of the meeting","url":"https://example.com/a%20b","body":"` + strings.Repeat("Lorem ipsum dolor sit amet. ", 8) + `"}`
 			w.note(w.alice, data)
