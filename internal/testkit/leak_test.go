@@ -105,6 +105,7 @@ alice queue.reserve {"queue":"mail"} job=jobs.0.id lease=jobs.0.lease_token`)
 	for _, c := range [][3]string{
 		{"object.create", `{"type":"note","data":{"a/b":[1,{%s:1}]}}`, "/data/a~1b/1"},
 		{"object.create_many", `{"items":[{"type":"note","data":{}},{"type":"note","data":{},"reason":%s}]}`, "/items/1/reason"},
+		{"object.create", `{"type":"note","data":{},%s:1}`, ""},
 		{"object.patch", `{"id":"$note","patch":{"x":%s}}`, "/patch/x"},
 		{"scope.create", `{"name":"a","description":%s}`, "/description"},
 		{"job.enqueue", `{"queue":"mail","payload":%s}`, "/payload"},

@@ -88,10 +88,13 @@ func (c *checker) items(s *op.Shape, v canon.Value) (clean canon.Value, pointer 
 	return v, "", false
 }
 
-// members skips unknown members, which the decoder refuses.
+// members checks only the names of unknown members, which the refusal of the decoder would repeat.
 func (c *checker) members(s *op.Shape, v canon.Value) (clean canon.Value, pointer string, found bool) {
 	for _, m := range v.Members {
 		f, known := s.Field(m.Name)
+		if !known && c.leaks(m.Name, false) {
+			return v, "", true
+		}
 		if !known || c.exempt(f) {
 			continue
 		}
