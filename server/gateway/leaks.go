@@ -160,9 +160,6 @@ func (s *leakSearch) checkInput(o *op.Operation, input canon.Value, first bool) 
 			return input, s.refuse(fault.Item{Header: "X-Request-Id"})
 		}
 	}
-	if o.Signed {
-		return input, nil // its headers can contain credentials, and are not logged; see checkMessage
-	}
 	if o == objects.Update.Operation || o == objects.Patch.Operation {
 		id, _ := input.Get("id")
 		s.object, _ = urn.Normalize(urn.PrefixObject, id.Text) // the decoder refuses an invalid ID
