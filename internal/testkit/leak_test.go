@@ -216,7 +216,7 @@ root secret.create {"name":"operator","value":"operator-Vz81-Kq55"}`)
 	p.refusesLeak("eve", "object.create", noteWith("Dear Sir or Madam"), "/data/a")
 }
 
-// A holder that has read the value still knows it when its reference has ended.
+// The scan still applies to a reader of the value after its reference has ended.
 func TestSecretAppliesToFormerHolders(t *testing.T) {
 	p := newLeakStore(t, `otto org.create {"name":"Two","slug":"two"}`)
 	p.stores("otto", leakedValue)
