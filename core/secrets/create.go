@@ -32,7 +32,7 @@ type CreateInput struct {
 }
 
 // Create stores a new secret.
-var Create = op.NewCommand(Ops, op.Spec[CreateInput, Secret]{
+var Create = op.NewCommand(Ops, op.Spec[CreateInput, StoredSecret]{
 	Name:    "create",
 	Since:   Since,
 	Summary: "Store a secret.",
@@ -63,26 +63,26 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Secret]{
 		in.Sealed, err = s.values().Seal(env, value)
 		return "", err
 	},
-}, func(tx *op.Tx, in CreateInput) (Secret, error) {
+}, func(tx *op.Tx, in CreateInput) (StoredSecret, error) {
 	s := &Row{
 		ID: tx.NewID(Prefix), Name: in.Name, OwnerID: cmp.Or(in.OwnerID, tx.Caller.ID), ScopeID: in.ScopeID, CreatedAt: tx.Time(),
 		Content: Content{Description: in.Description, Classification: classification(in.Classification), ExpiresAt: in.ExpiresAt, Rotation: in.Rotation},
 	}
 	if err := place(tx, s); err != nil {
-		return Secret{}, err
+		return StoredSecret{}, err
 	}
 	if f := cmp.Or(checkFuture(s.ExpiresAt, tx.Time()), checkOwner(tx, s)); f != nil {
-		return Secret{}, f
+		return StoredSecret{}, f
 	}
 	if in.Sealed != nil {
 		s.SealID = in.Sealed.SealID
 	}
 	first, err := s.AddCandidate(tx, in.Sealed, "", "")
 	if err != nil {
-		return Secret{}, err
+		return StoredSecret{}, err
 	}
 	if _, f := registry.Register(tx, urn.URN{Kind: Entity, Namespace: "secrets", Name: string(s.ID), Version: 1}, Entity, s.ID); f != nil {
-		return Secret{}, f
+		return StoredSecret{}, f
 	}
 	if in.Scan {
 		fingerprint.RequestScan(tx, s.ID, s.OwnerID)

@@ -28,12 +28,12 @@ var (
 	exampleRead    = Value{SecretID: ExampleID, Name: example.Name, Version: 1, Value: exampleValue}
 )
 
-func exampleAt(version uint64, archived bool) Secret {
+func exampleAt(version uint64, archived bool) StoredSecret {
 	s := Row{
 		ID: ExampleID, Name: "db", OwnerID: "alice", Content: Content{Classification: Standard, Archived: archived},
 		ActiveVersion: version, NewestVersion: version, LastRotatedAt: exampleTime, CreatedAt: exampleTime, UpdatedAt: exampleTime,
 	}
-	return Secret{Metadata: s.metadata()}
+	return StoredSecret{Metadata: s.metadata()}
 }
 
 func exampleVersion(state string) Version {

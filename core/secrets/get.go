@@ -34,15 +34,15 @@ type Metadata struct {
 	UpdatedAt      state.Time `json:"updated_at" doc:"time of the last change"`
 }
 
-// Secret is a secret in outputs. It never contains a value.
-type Secret struct {
+// StoredSecret is a secret in outputs. It never contains a value.
+type StoredSecret struct {
 	Metadata
 	RotationDue    bool            `json:"rotation_due" doc:"whether the active version is older than every_days or max_age_days allow"`
 	RotationStatus *RotationStatus `json:"rotation_status,omitempty" doc:"the current or last rotation with an external system; only in secret.get and secret.list"`
 }
 
 // Columns implements op.Tabular.
-func (Secret) Columns() []string {
+func (StoredSecret) Columns() []string {
 	return []string{"id", "name", "owner_id", "classification", "active_version", "last_rotated_at", "lifecycle"}
 }
 
@@ -59,8 +59,8 @@ func (s *Row) metadata() Metadata {
 }
 
 // Show returns the secret for outputs.
-func (s *Row) Show(v *op.View) Secret {
-	return Secret{Metadata: s.metadata(), RotationDue: s.IsDue(v, v.At)}
+func (s *Row) Show(v *op.View) StoredSecret {
+	return StoredSecret{Metadata: s.metadata(), RotationDue: s.IsDue(v, v.At)}
 }
 
 // Input names a secret.
@@ -81,7 +81,7 @@ func visibleAt(v *op.View, id urn.ID) (*Row, error) {
 }
 
 // Get returns the metadata of a secret.
-var Get = op.NewQuery(Ops, op.Spec[Input, Secret]{
+var Get = op.NewQuery(Ops, op.Spec[Input, StoredSecret]{
 	Name:    "get",
 	Summary: "Show a secret without its value.",
 	Doc:     "For its managers, the holders of a live reference, and principals with the permission audit.read. Managers are the owner and the administrators of the scope.",
@@ -90,10 +90,10 @@ var Get = op.NewQuery(Ops, op.Spec[Input, Secret]{
 	Faults:  []fault.Code{fault.NotFound},
 	Example: exampleInput,
 	Result:  example,
-}, func(v *op.View, in Input) (Secret, error) {
+}, func(v *op.View, in Input) (StoredSecret, error) {
 	s, err := visibleAt(v, in.ID)
 	if err != nil {
-		return Secret{}, err
+		return StoredSecret{}, err
 	}
 	return s.showWithRotation(v), nil
 })

@@ -30,17 +30,17 @@ func (in *ListInput) matches(s *Row) bool {
 }
 
 // List returns the secrets that the caller may see.
-var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Secret]]{
+var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[StoredSecret]]{
 	Name:     "list",
 	Summary:  "List the secrets that you manage or have a live reference to, without their values.",
 	Doc:      "With the permission audit.read, the list contains all secrets.",
 	Route:    "GET /v1/secrets",
 	Access:   op.Anyone[ListInput]("list"),
 	Faults:   []fault.Code{fault.InvalidCursor},
-	Result:   op.NewPage([]Secret{example}, ""),
+	Result:   op.NewPage([]StoredSecret{example}, ""),
 	Validate: func(in *ListInput) *fault.Fault { return in.CheckCursor(Prefix) },
-}, func(v *op.View, in ListInput) (op.Page[Secret], error) {
-	var items []Secret
+}, func(v *op.View, in ListInput) (op.Page[StoredSecret], error) {
+	var items []StoredSecret
 	ids := candidates(v, &in)
 	for i, id := range ids {
 		s, existed := Find(v, id)

@@ -20,7 +20,7 @@ type RotateInput struct {
 }
 
 // Rotate stores a new value, which is active at once.
-var Rotate = op.NewCommand(Ops, op.Spec[RotateInput, Secret]{
+var Rotate = op.NewCommand(Ops, op.Spec[RotateInput, StoredSecret]{
 	Name:      "rotate",
 	Since:     Since,
 	Summary:   "Store a new value of a secret, which references return at once.",
@@ -38,18 +38,18 @@ var Rotate = op.NewCommand(Ops, op.Spec[RotateInput, Secret]{
 		in.Value = ""
 		return "", err
 	},
-}, func(tx *op.Tx, in RotateInput) (Secret, error) {
+}, func(tx *op.Tx, in RotateInput) (StoredSecret, error) {
 	s, err := FindOpen(tx.View(), ActionRotate, in.ID)
 	if err != nil {
-		return Secret{}, err
+		return StoredSecret{}, err
 	}
 	if in.Slot != "" && (s.Rotation == nil || !slices.Contains(s.Rotation.Slots, in.Slot)) {
-		return Secret{}, invalid("slot", "must be one of the slots in the rotation settings of the secret")
+		return StoredSecret{}, invalid("slot", "must be one of the slots in the rotation settings of the secret")
 	}
 	active, _ := s.FindVersion(tx, s.ActiveVersion)
 	next, err := s.AddCandidate(tx, in.Sealed, cmp.Or(in.Slot, active.Slot), in.Reason)
 	if err != nil {
-		return Secret{}, err
+		return StoredSecret{}, err
 	}
 	s.Activate(tx, next, state.Time(in.OverlapSeconds)*second)
 	s.Save(tx, ActionRotate, next.Fact())
@@ -64,7 +64,7 @@ type RestoreInput struct {
 }
 
 // Restore appends a copy of an earlier version.
-var Restore = op.NewCommand(Ops, op.Spec[RestoreInput, Secret]{
+var Restore = op.NewCommand(Ops, op.Spec[RestoreInput, StoredSecret]{
 	Name:    "restore",
 	Since:   Since,
 	Summary: "Make the value of an earlier version active again, as a new version.",
@@ -75,20 +75,20 @@ var Restore = op.NewCommand(Ops, op.Spec[RestoreInput, Secret]{
 	Example: RestoreInput{Input: exampleInput, Version: 1},
 	Result:  exampleAt(3, false),
 	Undo:    op.Final("the external system may accept only this value; restore another version"),
-}, func(tx *op.Tx, in RestoreInput) (Secret, error) {
+}, func(tx *op.Tx, in RestoreInput) (StoredSecret, error) {
 	s, err := FindOpen(tx.View(), ActionRotate, in.ID)
 	if err != nil {
-		return Secret{}, err
+		return StoredSecret{}, err
 	}
 	if d := s.checkPolicy(tx, ActionRotate, "denies restoring; rotate it instead", func(p *Policy) bool { return p.DenyRestore }); d != nil {
-		return Secret{}, d
+		return StoredSecret{}, d
 	}
 	source, err := s.requireVersion(tx, in.Version)
 	if err != nil {
-		return Secret{}, err
+		return StoredSecret{}, err
 	}
 	if source.State != Superseded && source.State != Active {
-		return Secret{}, wrongState(source, "restored; rotate the secret instead")
+		return StoredSecret{}, wrongState(source, "restored; rotate the secret instead")
 	}
 	next := s.appendVersion(tx, source.Slot, in.Reason)
 	next.CopyOf = source.First()

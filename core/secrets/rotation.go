@@ -87,7 +87,7 @@ func DescribeRotation(f RotationDescriber) RotationDescriber {
 }
 
 // showWithRotation is Show for queries. Commands omit the rotation, which follows their change only after the handler.
-func (s *Row) showWithRotation(v *op.View) Secret {
+func (s *Row) showWithRotation(v *op.View) StoredSecret {
 	shown := s.Show(v)
 	if describeRotation != nil && !v.Past() {
 		shown.RotationStatus = describeRotation(v.Now, s)

@@ -17,7 +17,7 @@ type TransferInput struct {
 }
 
 // Transfer gives a secret to another principal.
-var Transfer = op.NewCommand(Ops, op.Spec[TransferInput, Secret]{
+var Transfer = op.NewCommand(Ops, op.Spec[TransferInput, StoredSecret]{
 	Name:    "transfer",
 	Since:   Since,
 	Summary: "Give a secret to another owner.",
@@ -30,24 +30,24 @@ var Transfer = op.NewCommand(Ops, op.Spec[TransferInput, Secret]{
 	Undo:    op.Final("the new owner may have read the value; transfer the secret back and rotate it"),
 	Needs:   Needs,
 	Prepare: func(env op.Env, in *TransferInput) (string, error) { return "", in.rewrap(env) },
-}, func(tx *op.Tx, in TransferInput) (Secret, error) {
+}, func(tx *op.Tx, in TransferInput) (StoredSecret, error) {
 	s, err := FindOpen(tx.View(), ActionTransfer, in.ID, op.Administer)
 	if err != nil {
-		return Secret{}, err
+		return StoredSecret{}, err
 	}
 	if s.OwnerID == in.OwnerID {
 		return s.Show(tx.View()), nil
 	}
 	if err := apikey.RefuseLeased(tx, ActionTransfer, Target(s.ID)); err != nil {
-		return Secret{}, err
+		return StoredSecret{}, err
 	}
 	previous := s.OwnerID
 	s.OwnerID = in.OwnerID
 	if f := checkOwner(tx, s); f != nil {
-		return Secret{}, f
+		return StoredSecret{}, f
 	}
 	if err := s.values().ReplaceKeys(tx, in.Keys); err != nil {
-		return Secret{}, err
+		return StoredSecret{}, err
 	}
 	s.Save(tx, ActionTransfer, fault.Member{Name: "from", Value: string(previous)}, fault.Member{Name: "to", Value: string(s.OwnerID)})
 	return s.Show(tx.View()), nil

@@ -19,7 +19,7 @@ type UpdateInput struct {
 }
 
 // Update changes the metadata of a secret.
-var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Secret]{
+var Update = op.NewCommand(Ops, op.Spec[UpdateInput, StoredSecret]{
 	Name:      "update",
 	Since:     Since,
 	Summary:   "Change the description, classification, expiry or rotation settings of a secret.",
@@ -31,13 +31,13 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Secret]{
 	Result:    example,
 	Undo:      op.Reversible("secret.update"),
 	Normalize: func(in *UpdateInput) *fault.Fault { return in.Rotation.Value.check() },
-}, func(tx *op.Tx, in UpdateInput) (Secret, error) {
+}, func(tx *op.Tx, in UpdateInput) (StoredSecret, error) {
 	s, err := FindOpen(tx.View(), ActionUpdate, in.ID)
 	if err != nil {
-		return Secret{}, err
+		return StoredSecret{}, err
 	}
 	if f := checkFuture(in.ExpiresAt.Or(0), tx.Time()); f != nil {
-		return Secret{}, f
+		return StoredSecret{}, f
 	}
 	before := s.Content
 	s.Description, s.ExpiresAt = in.Description.Or(s.Description), in.ExpiresAt.Or(s.ExpiresAt)
@@ -55,7 +55,7 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Secret]{
 
 // ArchiveOutput is an archived secret with the readers of its active version.
 type ArchiveOutput struct {
-	Secret
+	StoredSecret
 	values.Readers
 }
 

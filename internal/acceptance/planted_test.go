@@ -26,7 +26,7 @@ type secrets struct {
 	mu sync.RWMutex // guards what follows
 	// kinds maps a secret to its kind.
 	kinds map[string]string
-	// by groups the secrets by their first bytes; first tells whether any secret begins with
+	// by groups the secrets by their first bytes; first reports whether any secret begins with
 	// two bytes.
 	by    map[string][]string
 	first [1 << 16]bool

@@ -44,7 +44,7 @@ func TestSecretsStaySecret(t *testing.T) {
 	}
 	useWebhookSecrets(t, alice)
 	root().must(t, "GET", "/v1/audit/verify", nil)
-	traced.settled(t) // what it received is in a file too
+	traced.settled(t) // its spans are in a file too
 }
 
 // useWebhookSecrets uses the secrets and headers of a webhook and the secret of a source, and

@@ -32,7 +32,7 @@ func ownedKeys(t *testing.T, s *testkit.Solo) (n uint64) {
 	return n
 }
 
-func create(t *testing.T, r op.Runner, name string) secrets.Secret {
+func create(t *testing.T, r op.Runner, name string) secrets.StoredSecret {
 	t.Helper()
 	s, err := secrets.Create.Call(t.Context(), r, secrets.CreateInput{Name: name, Value: "v-" + name})
 	if err != nil {
@@ -104,7 +104,7 @@ func TestOutdatedKeyIsPreparedAgain(t *testing.T) {
 			if err != nil || reply.Replayed || log.proposals != 2 || ownedKeys(t, s) != 1 {
 				t.Fatalf("%d proposals made %d keys: %v", log.proposals, ownedKeys(t, s), err)
 			}
-			var made secrets.Secret
+			var made secrets.StoredSecret
 			if err := op.Unmarshal(reply.Output, &made); err != nil {
 				t.Fatal(err)
 			}

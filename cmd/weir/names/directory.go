@@ -109,12 +109,12 @@ var (
 		func(s scheduling.Schedule, _ string) Entry { return Entry{ID: s.ID, Name: s.Name} })
 	secretList = listOf(secrets.List,
 		func(name string) (secrets.ListInput, bool) { return secrets.ListInput{Name: name, Paging: full}, true },
-		func(s secrets.Secret, _ string) Entry { return Entry{ID: s.ID, Name: s.Name} })
+		func(s secrets.StoredSecret, _ string) Entry { return Entry{ID: s.ID, Name: s.Name} })
 	archivedSecrets = listOf(secrets.List,
 		func(name string) (secrets.ListInput, bool) {
 			return secrets.ListInput{Name: name, Lifecycle: "archived", Paging: full}, name != ""
 		},
-		func(s secrets.Secret, _ string) Entry { return Entry{ID: s.ID, Name: s.Name, ended: true} })
+		func(s secrets.StoredSecret, _ string) Entry { return Entry{ID: s.ID, Name: s.Name, ended: true} })
 	notificationRules = listOf(rule.List,
 		func(string) (rule.ListInput, bool) { return rule.ListInput{Paging: full}, true },
 		func(r rule.Rule, _ string) Entry { return Entry{ID: r.ID, Name: r.Name} })

@@ -21,8 +21,8 @@ type AccessInput struct {
 	op.Paging
 }
 
-// Attempt is a read of a secret, or a refusal.
-type Attempt struct {
+// ReadAttempt is a read of a secret, or a refusal.
+type ReadAttempt struct {
 	ID           urn.ID `json:"id" doc:"ID of the audit entry"`
 	Timestamp    string `json:"timestamp" doc:"time of the call"`
 	Action       string `json:"action" doc:"secret_ref_resolve, or secret_read for a read without a reference"`
@@ -33,7 +33,7 @@ type Attempt struct {
 	AttemptFacts
 }
 
-// AttemptFacts are the metadata in the audit entry of an Attempt.
+// AttemptFacts are the metadata in the audit entry of an ReadAttempt.
 type AttemptFacts struct {
 	RefID    urn.ID `json:"ref_id,omitempty" doc:"the reference that was used"`
 	Version  uint64 `json:"version,omitempty" doc:"the version that was read"`
@@ -42,12 +42,12 @@ type AttemptFacts struct {
 }
 
 // Columns implements op.Tabular.
-func (Attempt) Columns() []string {
+func (ReadAttempt) Columns() []string {
 	return []string{"timestamp", "principal_id", "action", "outcome", "version", "reason"}
 }
 
 // Access lists the reads of a secret from the audit trail.
-var Access = op.NewQuery(Ops, op.Spec[AccessInput, op.Page[Attempt]]{
+var Access = op.NewQuery(Ops, op.Spec[AccessInput, op.Page[ReadAttempt]]{
 	Name:    "access",
 	Summary: "List the reads of a secret and the refusals, newest first.",
 	Doc:     "For its managers and principals with the permission audit.read.",
@@ -55,11 +55,11 @@ var Access = op.NewQuery(Ops, op.Spec[AccessInput, op.Page[Attempt]]{
 	Access:  op.Anyone[AccessInput]("list"),
 	Faults:  []fault.Code{fault.NotFound, fault.PermissionDenied, fault.StepUpRequired, fault.InvalidCursor},
 	Example: AccessInput{Input: secrets.Input{ID: secrets.ExampleID}},
-	Result: op.NewPage([]Attempt{{
+	Result: op.NewPage([]ReadAttempt{{
 		ID: "aud_01890a5d0c1e7000a0000000000000b2", Timestamp: "2026-01-01T00:00:00.000000Z", Action: secrets.ActionResolve, Outcome: chain.OK, PrincipalID: "bob",
 		AttemptFacts: AttemptFacts{RefID: "sref_01890a5d0c1e7000a0000000000000b1", Version: 1},
 	}}, ""),
-}, func(v *op.View, in AccessInput) (none op.Page[Attempt], err error) {
+}, func(v *op.View, in AccessInput) (none op.Page[ReadAttempt], err error) {
 	after, f := audit.ParseCursor(in.Cursor)
 	if f != nil {
 		return none, f
@@ -68,10 +68,10 @@ var Access = op.NewQuery(Ops, op.Spec[AccessInput, op.Page[Attempt]]{
 	if err != nil {
 		return none, err
 	}
-	var items []Attempt
+	var items []ReadAttempt
 	filter := audit.Filter{TargetID: s.ID, ActorID: in.PrincipalID, Action: secrets.ActionResolve + "," + secrets.ActionRead, Since: max(in.Since, s.CreatedAt)}
 	done, more := audit.Walk(v, filter, after, true, func(e *chain.Entry) bool {
-		a := Attempt{ID: e.ID, Timestamp: e.Timestamp, Action: e.Action, Outcome: e.Outcome, PrincipalID: e.ActorID, CredentialID: e.CredentialID, RequestID: e.RequestID}
+		a := ReadAttempt{ID: e.ID, Timestamp: e.Timestamp, Action: e.Action, Outcome: e.Outcome, PrincipalID: e.ActorID, CredentialID: e.CredentialID, RequestID: e.RequestID}
 		if len(e.Metadata) > 0 {
 			err = json.Unmarshal(e.Metadata, &a.AttemptFacts)
 		}

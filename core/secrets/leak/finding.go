@@ -19,8 +19,8 @@ type Found struct {
 	Pointer       string `cbor:"5,keyasint,omitempty" json:"pointer,omitempty" doc:"JSON Pointer of the text that contains it, starting with /data"`
 }
 
-// Finding reports that an object contains the value of a secret. There is at most one for each pair.
-type Finding struct {
+// Occurrence is a finding: an object contains the value of a secret. There is at most one for each pair.
+type Occurrence struct {
 	Found       `cbor:"1,keyasint"`
 	FoundAt     state.Time `cbor:"2,keyasint" json:"found_at" doc:"time at which it was found"`
 	DismissedAt state.Time `cbor:"3,keyasint,omitempty" json:"dismissed_at,omitzero" doc:"time at which the finding was dismissed"`
@@ -28,20 +28,20 @@ type Finding struct {
 }
 
 // Columns implements op.Tabular.
-func (Finding) Columns() []string {
+func (Occurrence) Columns() []string {
 	return []string{"object_id", "object_version", "pointer", "version", "found_at"}
 }
 
-var findings = state.NewTable(state.Spec[Finding]{
+var findings = state.NewTable(state.Spec[Occurrence]{
 	Space: key.SecretFinding,
-	Key:   func(f *Finding) key.Key { return state.Key(key.SecretFinding, f.SecretID, f.ObjectID) },
-	References: func(f *Finding, to func(key.Key)) {
+	Key:   func(f *Occurrence) key.Key { return state.Key(key.SecretFinding, f.SecretID, f.ObjectID) },
+	References: func(f *Occurrence, to func(key.Key)) {
 		to(state.Key(key.Secret, f.SecretID))
 		to(state.Key(key.Object, f.ObjectID))
 	},
 })
 
-func find(v state.View, secret, object urn.ID) (*Finding, bool) {
+func find(v state.View, secret, object urn.ID) (*Occurrence, bool) {
 	if !urn.IsValid(object, urn.PrefixObject) {
 		return nil, false
 	}
@@ -58,7 +58,7 @@ func reads(v *op.View, object urn.ID) bool {
 	return v.Decide("read", op.Read, op.Object(object)).Allowed
 }
 
-var example = Finding{
+var example = Occurrence{
 	Found:   Found{SecretID: secrets.ExampleID, Version: 1, ObjectID: "obj_01890a5d0c1e7000a000000000000003", ObjectVersion: 1, Pointer: "/data/dsn"},
 	FoundAt: 1767225600000000,
 }
@@ -73,7 +73,7 @@ type FindingsInput struct {
 // FindingsPage is a page of findings.
 type FindingsPage struct {
 	Scanning bool `json:"scanning" doc:"whether the search that secret.create started with scan is still running"`
-	op.Page[Finding]
+	op.Page[Occurrence]
 }
 
 // Counted returns the page with the length of the whole list.
@@ -84,7 +84,7 @@ func (p FindingsPage) Counted(total int64) any {
 
 // Signed returns the page with a signed cursor.
 func (p FindingsPage) Signed(sign func(op.Cursor) op.Cursor) any {
-	p.Page, _ = p.Page.Signed(sign).(op.Page[Finding])
+	p.Page, _ = p.Page.Signed(sign).(op.Page[Occurrence])
 	return p
 }
 
@@ -98,7 +98,7 @@ var Findings = op.NewQuery(secrets.Ops, op.Spec[FindingsInput, FindingsPage]{
 	Access:   op.Anyone[FindingsInput]("list"),
 	Faults:   []fault.Code{fault.NotFound, fault.InvalidCursor},
 	Example:  FindingsInput{Input: secrets.Input{ID: secrets.ExampleID}},
-	Result:   FindingsPage{Page: op.NewPage([]Finding{example}, "")},
+	Result:   FindingsPage{Page: op.NewPage([]Occurrence{example}, "")},
 	Validate: func(in *FindingsInput) *fault.Fault { return in.CheckCursor(urn.PrefixObject) },
 }, func(v *op.View, in FindingsInput) (FindingsPage, error) {
 	s, ok := secrets.Find(v.Now, in.ID)
@@ -107,14 +107,14 @@ var Findings = op.NewQuery(secrets.Ops, op.Spec[FindingsInput, FindingsPage]{
 	}
 	manages, known := s.Manageable(v), in.Cursor != "" || s.Visible(v)
 	page := op.FillPage(findings.Scan(v, state.After(urn.ID(in.Cursor), key.SecretFinding, in.ID)), in.Paging,
-		func(row *Finding) (Finding, bool) {
+		func(row *Occurrence) (Occurrence, bool) {
 			f, sees := *row, manages || owns(v, row.ObjectID)
 			if known = known || sees; sees && !reads(v, f.ObjectID) {
 				f.Found, f.DismissedBy = Found{SecretID: f.SecretID, Version: f.Version}, ""
 			}
 			return f, sees && (f.DismissedAt != 0) == (in.Status == "dismissed")
 		},
-		func(f *Finding) op.Cursor { return op.Cursor(f.ObjectID) })
+		func(f *Occurrence) op.Cursor { return op.Cursor(f.ObjectID) })
 	if !known {
 		return FindingsPage{}, system.MissingTarget(v, "list", secrets.Target(in.ID))
 	}
@@ -131,7 +131,7 @@ type DismissInput struct {
 const ActionDismiss = "secret_finding_dismiss"
 
 // Dismiss accepts that an object contains a value.
-var Dismiss = op.NewCommand(secrets.Ops, op.Spec[DismissInput, Finding]{
+var Dismiss = op.NewCommand(secrets.Ops, op.Spec[DismissInput, Occurrence]{
 	Name:    "dismiss",
 	Since:   secrets.Since,
 	Summary: "Dismiss a finding: it is not reported again, and the object may keep the value.",
@@ -140,14 +140,14 @@ var Dismiss = op.NewCommand(secrets.Ops, op.Spec[DismissInput, Finding]{
 	Access:  op.Anyone[DismissInput](ActionDismiss),
 	Faults:  []fault.Code{fault.NotFound},
 	Example: DismissInput{Input: secrets.Input{ID: secrets.ExampleID}, ObjectID: example.ObjectID},
-	Result:  Finding{Found: example.Found, FoundAt: example.FoundAt, DismissedAt: example.FoundAt, DismissedBy: "alice"},
+	Result:  Occurrence{Found: example.Found, FoundAt: example.FoundAt, DismissedAt: example.FoundAt, DismissedBy: "alice"},
 	Undo:    op.Final("later versions of the object may contain the value"),
-}, func(tx *op.Tx, in DismissInput) (Finding, error) {
+}, func(tx *op.Tx, in DismissInput) (Occurrence, error) {
 	v := tx.View()
 	f, ok := find(tx, in.ID, in.ObjectID)
 	s, _ := secrets.Find(tx, in.ID)
 	if !ok || !owns(v, f.ObjectID) && (!s.Manageable(v) || !reads(v, f.ObjectID)) {
-		return Finding{}, system.MissingTarget(v, ActionDismiss, secrets.Target(in.ID))
+		return Occurrence{}, system.MissingTarget(v, ActionDismiss, secrets.Target(in.ID))
 	}
 	if f.DismissedAt == 0 {
 		f.DismissedAt, f.DismissedBy = tx.Time(), tx.Caller.ID

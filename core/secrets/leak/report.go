@@ -89,7 +89,7 @@ func addFindings(tx *op.Tx, all []Found) {
 	for _, f := range all {
 		_, isSecret := secrets.Find(tx, f.SecretID)
 		if _, isObject := objects.Find(tx, f.ObjectID); isSecret && isObject && !Reported(tx, f.SecretID, f.ObjectID) {
-			findings.Insert(tx.Tx, &Finding{Found: f, FoundAt: tx.Time()})
+			findings.Insert(tx.Tx, &Occurrence{Found: f, FoundAt: tx.Time()})
 			added = append(added, f.SecretID)
 		}
 	}

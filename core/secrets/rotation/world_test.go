@@ -118,7 +118,7 @@ func (a *attempt) failure(outcome string) rotation.FailInput {
 	return rotation.FailInput{StepInput: a.step(), Outcome: outcome}
 }
 
-func (w *world) get() secrets.Secret {
+func (w *world) get() secrets.StoredSecret {
 	w.t.Helper()
 	return must(w, w.Admin(), secrets.Get.Call, w.secret)
 }
