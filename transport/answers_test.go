@@ -72,7 +72,7 @@ func TestWholeResponses(t *testing.T) {
 		{"cached get", alice, "GET", note, "", nil},
 		{"get unchanged", alice, "GET", note, "", []string{`If-None-Match: "v1"`}},
 		{"head", alice, "HEAD", note, "", nil},
-		{"past", alice, "GET", note + "?at=13", "", nil},
+		{"past", alice, "GET", note + "?at=17", "", nil},
 		{"page", alice, "GET", "/v1/objects?limit=1&count=exact", "", nil},
 		{"check", alice, "POST", "/v1/access/check", `{"action":"read","object_id":"` + string(o.ID) + `"}`, nil},
 		{"update", alice, "PUT", note, `{"data":{"n":2}}`, []string{`If-Match: "v1"`}},
