@@ -9,6 +9,8 @@ import (
 	"os"
 	"slices"
 	"time"
+
+	"github.com/weir-store/weir/core/secrets"
 )
 
 const (
@@ -20,6 +22,7 @@ const (
 type bench struct {
 	duration, settle            time.Duration
 	rounds, secrets, references int
+	short                       int
 	plain, vault                *cluster
 }
 
@@ -30,6 +33,7 @@ func main() {
 	flag.DurationVar(&b.settle, "settle", 90*time.Second, "time for the leak scan that follows the creation of secrets")
 	flag.IntVar(&b.rounds, "rounds", 3, "number of runs of each kind")
 	flag.IntVar(&b.secrets, "secrets", 10_000, "number of secrets")
+	flag.IntVar(&b.short, "short", 0, "number of secrets in the other cluster, which are too short to be looked for")
 	flag.IntVar(&b.references, "references", 100_000, "number of references in the last part")
 	flag.Parse()
 	if err := b.run(context.Background(), *binary, *dir); err != nil {
@@ -52,6 +56,10 @@ func (b *bench) run(ctx context.Context, binary, dir string) (err error) {
 	defer func() { err = errors.Join(err, b.vault.nodes.Close()) }()
 	ids, err := b.vault.addSecrets(ctx, b.secrets)
 	if err != nil {
+		return err
+	}
+	short := func(i int) string { return fmt.Sprintf(`{"name":"s%d","value":"short"}`, i) }
+	if _, err := b.plain.fill(ctx, secrets.Create.Operation, b.short, short, func(r result) string { return r.ID }); err != nil {
 		return err
 	}
 	time.Sleep(b.settle)
