@@ -50,7 +50,7 @@ func superseded(problem string) *fault.Fault {
 	return fault.New(fault.Superseded, "%s; ask the partner to compare the six words and to run weir connector repin", problem)
 }
 
-// checkSuccession verifies the note by which the pinned log key names the next one. It returns nil if there is no note, or if it names
+// checkSuccession verifies the note by which the pinned log key names the next one. It returns nil if the note is missing or names
 // the pinned key.
 func checkSuccession(c *Row, note string) (*successor, *fault.Fault) {
 	if lines := strings.SplitN(note, "\n", 4); note == "" || len(lines) == 4 && lines[2] == c.Partner.LogKey {

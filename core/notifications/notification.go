@@ -60,7 +60,7 @@ type Row struct {
 	Number uint64 `cbor:"20,keyasint"`
 	// Sequence is the audit entry of the event.
 	Sequence uint64 `cbor:"21,keyasint"`
-	// BuiltIn is the name of the declaration, if there is no rule.
+	// BuiltIn names the declaration of a notification without a rule.
 	BuiltIn string `cbor:"22,keyasint,omitempty"`
 	// Unlisted rows are not in the inbox. They exist for the other channels.
 	Unlisted bool `cbor:"23,keyasint,omitempty"`

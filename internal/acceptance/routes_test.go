@@ -16,7 +16,7 @@ type route struct {
 	method, path string
 	*openapi3.Operation
 	// media is the media type of the body, body the example, and schema its schema; all are
-	// empty if there is no body. Text has no object as its example.
+	// empty without a body. Text has no object as its example.
 	media  string
 	body   object
 	schema *openapi3.Schema

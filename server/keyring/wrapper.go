@@ -145,7 +145,7 @@ func (u *Unlocked) Protect(ctx context.Context, cluster string, p Protection) er
 }
 
 // renew returns the envelope with a verified copy for each wrapper that answers; one is enough. It has
-// a new key if the old one is known to a wrapper or recipient that is no longer configured, or was on disk.
+// a new key if the old one is known to a removed wrapper or recipient, or was stored unencrypted.
 func (e envelope) renew(ctx context.Context, cluster string, p Protection) (envelope, []outcome, error) {
 	removed := slices.ContainsFunc(e.copies, func(c Copy) bool {
 		return !slices.ContainsFunc(p.Wrappers, func(w Wrapper) bool { return w.Name() == c.Name })

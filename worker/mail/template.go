@@ -23,7 +23,7 @@ type Template struct {
 	PublicURL string
 	// APIURL is the address of the cluster in links to unsubscribe. The default is PublicURL, and then NodeURL.
 	APIURL, NodeURL string
-	// Console reports whether the nodes serve the console, to which notifications link if there is no PublicURL.
+	// Console reports whether the nodes serve the console, to which notifications link if PublicURL is empty.
 	Console bool
 }
 

@@ -45,7 +45,7 @@ func newSupervisor(arguments []string, r *resolver, on reaction, log *slog.Logge
 	return &supervisor{arguments: arguments, resolver: r, reaction: on, log: log, interactive: terminal.Is(os.Stdin)}
 }
 
-// run returns the exit status of the process. ctx ends when this program is asked to stop; there is no restart after that.
+// run returns the exit status of the process. It does not restart the process after ctx is cancelled.
 func (s *supervisor) run(ctx context.Context, e *environment) (int, error) {
 	signals := make(chan os.Signal, len(forwarded))
 	for _, one := range forwarded {
