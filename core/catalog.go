@@ -2,6 +2,7 @@
 package core
 
 import (
+	"github.com/weir-store/weir/core/access/offer"
 	"github.com/weir-store/weir/core/access/review"
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/audit/reads"
@@ -84,6 +85,7 @@ func Sets() []*op.Set {
 		ratelimit.Ops,
 		quota.Ops,
 		review.Ops,
+		offer.Ops,
 		reads.Ops,
 		witness.Ops,
 		witness.Logs,

@@ -23,8 +23,9 @@ func (h *Header) EncodeRow() []byte {
 		origin := state.NewMemberWriter(w.Encoded)
 		origin.Text(1, string(h.Origin.ObjectID))
 		origin.Uint(2, h.Origin.Version)
-		return origin.Encoded
+		w.Encoded = origin.Encoded
 	}
+	optional(&w, 12, h.OfferedBy)
 	return w.Encoded
 }
 

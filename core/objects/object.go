@@ -4,6 +4,7 @@
 package objects
 
 import (
+	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -46,6 +47,13 @@ type Header struct {
 	OrgID urn.ID `cbor:"10,keyasint,omitempty"`
 	// Origin is set for an import.
 	Origin *Origin `cbor:"11,keyasint,omitempty"`
+	// OfferedBy is consent.Grant.OfferedBy of the ownership.
+	OfferedBy urn.ID `cbor:"12,keyasint,omitempty"`
+}
+
+// Accepted reports whether the owner has accepted the ownership.
+func (h *Header) Accepted(v state.View, at state.Time) bool {
+	return consent.Accepted(v, consent.Grant{ReceiverID: h.OwnerID, OrgID: h.OrgID, OfferedBy: h.OfferedBy}, at)
 }
 
 // URN returns the object's name in the registry, which has no separate entry for it.

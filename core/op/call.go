@@ -133,6 +133,9 @@ type Tx struct {
 	Catalog *Catalog
 	// Trace is the cause of the call, as declared by the caller.
 	Trace Trace
+	// Offer is the member offer of the input: the grants of the command need the consent of their receivers, even if a
+	// host or a cluster administrator makes them.
+	Offer bool
 	// ifMatch is the version in the caller's If-Match header; 0 if absent.
 	ifMatch   uint64
 	operation string

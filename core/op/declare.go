@@ -381,7 +381,7 @@ func (o *Operation) Assemble(out JSON, secret string) (JSON, error) { return o.a
 // Execute runs the handler of a command, then the functions that it scheduled with AfterHandler,
 // then the guards.
 func (o *Operation) Execute(tx *Tx, in any) (any, error) {
-	tx.path = orgInPath(o, in)
+	tx.path, tx.Offer = orgInPath(o, in), asksOffer(o, in)
 	out, err := o.command(tx, in)
 	if err != nil {
 		return nil, err
@@ -394,6 +394,12 @@ func (o *Operation) Execute(tx *Tx, in any) (any, error) {
 		}
 	}
 	return out, tx.Guarded(o, in)
+}
+
+// asksOffer reports whether an input has the member offer, with the value true.
+func asksOffer(o *Operation, in any) bool {
+	f, ok := o.Input.Field("offer")
+	return ok && reflect.ValueOf(in).FieldByIndex(f.index).Interface() == true
 }
 
 // Answer runs the handler of a query.

@@ -19,6 +19,7 @@ type ConfigureInput struct {
 	RemoveDeadAfter *int64 `json:"remove_dead_after_seconds,omitempty" op:"min=0,max=604800" doc:"remove a node automatically after this many seconds without contact, if that is safe: at least 600, or 0 to disable; unchanged when absent"`
 	RequireOrg      *bool  `json:"require_org,omitempty" op:"schema=3,since=7" doc:"reject new objects that belong to no organization; requires cluster.admin; unchanged when absent"`
 	SecretReveal    string `json:"secret_reveal,omitempty" op:"schema=4,since=10,enum=on|off" doc:"off disables secret.reveal; requires cluster.admin; unchanged when absent"`
+	TrustAllUsers   *bool  `json:"trust_all_users,omitempty" op:"schema=5,since=11" doc:"accept every grant without an offer, for clusters whose users all trust each other; requires cluster.admin; unchanged when absent"`
 }
 
 // minRemoveDead is the minimum of RemoveDeadAfter, in seconds. Nodes under load can be unresponsive
@@ -28,7 +29,7 @@ const minRemoveDead = 600
 // Configure sets limits for the whole cluster. All nodes apply them from the same log position on.
 var Configure = op.NewCommand(Ops, op.Spec[ConfigureInput, Limits]{
 	Name:    "configure",
-	Schema:  4,
+	Schema:  5,
 	Summary: "Set limits for the whole cluster.",
 	Route:   "PATCH /v1/cluster/limits",
 	Aliases: []string{"PATCH /v1/admin/config"},
@@ -48,7 +49,7 @@ var Configure = op.NewCommand(Ops, op.Spec[ConfigureInput, Limits]{
 	if !founded {
 		return Limits{}, op.NotFound()
 	}
-	if in.RequireOrg != nil || in.SecretReveal != "" {
+	if in.RequireOrg != nil || in.SecretReveal != "" || in.TrustAllUsers != nil {
 		if err := tx.RequirePermission("update", op.Target{Entity: Entity, ID: Entity}, op.Administer); err != nil {
 			return Limits{}, err
 		}
@@ -65,6 +66,9 @@ var Configure = op.NewCommand(Ops, op.Spec[ConfigureInput, Limits]{
 	}
 	if in.RequireOrg != nil {
 		s.Limits.RequireOrg = *in.RequireOrg
+	}
+	if in.TrustAllUsers != nil {
+		s.Limits.TrustAllUsers = *in.TrustAllUsers
 	}
 	if in.SecretReveal == Off {
 		s.Limits.SecretReveal = Off

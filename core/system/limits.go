@@ -18,6 +18,8 @@ type Limits struct {
 	RequireOrg bool `cbor:"4,keyasint,omitempty" json:"require_org,omitempty" doc:"whether new objects must belong to an organization"`
 	// SecretReveal is Off, or empty for on.
 	SecretReveal string `cbor:"5,keyasint,omitempty" json:"secret_reveal,omitempty" doc:"off if the owners of secrets can't reveal their values"`
+	// TrustAllUsers accepts every grant, as releases before feature level 11 did.
+	TrustAllUsers bool `cbor:"6,keyasint,omitempty" json:"trust_all_users,omitempty" doc:"whether every grant counts as accepted, without an offer"`
 }
 
 // LimitsOf returns the limits of a view, including defaults.
@@ -26,7 +28,8 @@ func LimitsOf(v state.View) Limits {
 	if s, founded := Load(v); founded {
 		l = s.Limits
 	}
-	return Limits{cmp.Or(l.TupleDepth, 8), cmp.Or(l.TupleFanOut, 1024), l.RemoveDeadAfter, l.RequireOrg, l.SecretReveal}
+	l.TupleDepth, l.TupleFanOut = cmp.Or(l.TupleDepth, 8), cmp.Or(l.TupleFanOut, 1024)
+	return l
 }
 
 // LimitsInput is empty: there is one cluster.

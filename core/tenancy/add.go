@@ -14,6 +14,7 @@ type AddInput struct {
 	PrincipalID urn.ID     `json:"principal_id" op:"required,id=principal" doc:"ID of the new member"`
 	Role        Role       `json:"role,omitempty" doc:"owner, admin, editor, member, viewer or guest; viewer if absent"`
 	ExpiresAt   state.Time `json:"expires_at,omitzero" doc:"when the membership expires; never if absent. Not allowed for owners"`
+	Offer       bool       `json:"offer,omitempty" op:"schema=2,since=11" doc:"for hosts and cluster administrators: make an offer that the receiver has to accept, as other callers do"`
 }
 
 // Add makes a principal a member of a scope. If the principal already has the role, only the
@@ -22,6 +23,7 @@ type AddInput struct {
 // and returns must be added again.
 var Add = op.NewCommand(Ops, op.Spec[AddInput, Membership]{
 	Name:    "add_member",
+	Schema:  2,
 	Summary: "Add a member to a scope.",
 	Doc:     "If the member is a group (a principal of kind group or team), its members have the same access; it can have every role but owner. For an organization, this is org.add_member. In a scope below an organization, only active members of the organization can be added. The membership ends when they leave the organization and is not restored if they return.",
 	Route:   "POST /v1/scopes/{id}/members",
@@ -112,15 +114,16 @@ func add(tx *op.Tx, scope *Header, in AddInput) *Membership {
 		}
 		before := *m
 		extended := !m.Extends && extends(tx, in.Role, in.PrincipalID)
+		offeredBy := m.offeredBy(tx)
 		switch {
 		case m.EffectiveIn(tx, scope, tx.Time()).Status == StatusRevoked:
 			m.TupleID = "" // granted again, even if the stored status is active
 			m.Status, m.GrantedBy, m.GrantedAt = StatusActive, tx.Caller.ID, tx.Time()
 			m.RemovedBy, m.EndReason = "", ""
-		case m.ExpiresAt == in.ExpiresAt && !extended:
+		case m.ExpiresAt == in.ExpiresAt && !extended && (offeredBy == "") == (m.OfferedBy == ""):
 			return m
 		}
-		m.ExpiresAt, m.Extends = in.ExpiresAt, m.Extends || extended
+		m.ExpiresAt, m.Extends, m.OfferedBy = in.ExpiresAt, m.Extends || extended, offeredBy
 		m.save(tx, "membership_change", &before)
 		return m
 	}

@@ -18,6 +18,7 @@ type MemberInput struct {
 type AddMembersInput struct {
 	ID      urn.ID        `json:"id" op:"path,id=scp|org" doc:"ID of the scope"`
 	Members []MemberInput `json:"members" op:"required,max=100" doc:"the new members, at most 100"`
+	Offer   bool          `json:"offer,omitempty" op:"schema=2,since=11" doc:"for hosts and cluster administrators: make an offer that the receiver has to accept, as other callers do"`
 }
 
 // Added is the result of AddMembers.
@@ -28,6 +29,7 @@ type Added struct {
 // AddMembers adds several members to a scope, or none if one of them cannot be added.
 var AddMembers = op.NewCommand(Ops, op.Spec[AddMembersInput, Added]{
 	Name:    "add_members",
+	Schema:  2,
 	Summary: "Add several members to a scope, all or none.",
 	Doc:     "If a member cannot be added, the request fails; index in the error is the member's position, counted from 0.",
 	Route:   "POST /v1/scopes/{id}/members/bulk",

@@ -112,7 +112,7 @@ func (h *Header) addOwner(tx *op.Tx, successor urn.ID) error {
 		m.replaceRole(tx, actionTransfer, Owner, 0)
 		return nil
 	}
-	if _, f := Join(tx, h, successor, Owner, tx.Caller.ID, 0); f != nil {
+	if _, f := offerStay(tx, h, successor, Owner, 0); f != nil {
 		return f
 	}
 	return nil

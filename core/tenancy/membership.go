@@ -147,8 +147,11 @@ type Membership struct {
 	Own Role `cbor:"20,keyasint,omitempty" json:"own_role,omitempty" doc:"the assigned role, if the claims of the organization's identity provider grant a higher one"`
 	// Extends is set for groups that were added at feature level 7 or later.
 	Extends bool `cbor:"21,keyasint,omitempty" json:"extends,omitempty" doc:"whether the member is a group whose members have the same access"`
-	// GroupID is set in replies only.
-	GroupID urn.ID `cbor:"-" json:"group_id,omitempty" doc:"ID of the group by which the principal is a member; absent for a membership of its own"`
+	// OfferedBy is consent.Grant.OfferedBy.
+	OfferedBy urn.ID `cbor:"22,keyasint,omitempty" json:"offered_by,omitempty" doc:"the principal that offered the membership; absent once it is accepted"`
+	// Accepted and GroupID are set in replies only.
+	Accepted *bool  `cbor:"-" json:"accepted,omitempty" doc:"false for an offer, which gives access and nothing else; absent below feature level 11"`
+	GroupID  urn.ID `cbor:"-" json:"group_id,omitempty" doc:"ID of the group by which the principal is a member; absent for a membership of its own"`
 }
 
 // Reaches reports whether the membership is in the given scope or in one below it.
@@ -177,7 +180,7 @@ var memberships = state.NewTable(state.Spec[Membership]{
 			to(state.Key(key.Scope, above))
 		}
 	},
-	Indexes: []*state.Index[Membership]{byScope, byOwner, byMembership, byPrincipal, byExpiry, byTuple, byTupleSubject, byTupleObject},
+	Indexes: []*state.Index[Membership]{byScope, byOwner, byMembership, byPrincipal, byExpiry, byTuple, byTupleSubject, byTupleObject, byOffer},
 })
 
 // byMembership finds a membership by ID.
@@ -344,6 +347,7 @@ func grant(tx *op.Tx, scope, principal urn.ID, role Role, expires state.Time) *M
 		GrantedBy: tx.Caller.ID, GrantedAt: tx.Time(), ExpiresAt: expires, CreatedAt: tx.Time(), Above: above(tx, scope),
 		Extends: extends(tx, role, principal),
 	}
+	m.OfferedBy = m.offeredBy(tx)
 	m.save(tx, "membership_change", nil)
 	return m
 }

@@ -48,7 +48,7 @@ func (org *Header) Admit(tx *op.Tx, principal urn.ID, role Role, expires state.T
 	if expires != 0 && expires <= tx.Time() {
 		return nil, badExpiry("expires_at is in the past; set a later time, or omit it")
 	}
-	m, f := Join(tx, org, principal, role, tx.Caller.ID, expires)
+	m, f := offerStay(tx, org, principal, role, expires)
 	if f != nil {
 		return nil, f
 	}

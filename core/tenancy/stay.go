@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"slices"
 
+	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
@@ -160,7 +161,17 @@ func CustomIDHint(v state.View, principal urn.ID) string {
 
 // Join adds a principal to an organization and starts a stay. by is the principal who added the
 // member, empty for the creator. The caller must call CheckOpen first.
+// The membership is accepted, so the principal must have asked for it.
 func Join(tx *op.Tx, org *Header, principal urn.ID, role Role, by urn.ID, expires state.Time) (*Membership, *fault.Fault) {
+	return join(tx, org, principal, role, by, expires, "")
+}
+
+// offerStay is Join for a principal that the caller adds without asking.
+func offerStay(tx *op.Tx, org *Header, principal urn.ID, role Role, expires state.Time) (*Membership, *fault.Fault) {
+	return join(tx, org, principal, role, tx.Caller.ID, expires, consent.OfferedBy(tx, principal, org.ID))
+}
+
+func join(tx *op.Tx, org *Header, principal urn.ID, role Role, by urn.ID, expires state.Time, offeredBy urn.ID) (*Membership, *fault.Fault) {
 	if f := checkPrincipal(tx, principal); f != nil {
 		return nil, f
 	}
@@ -174,7 +185,7 @@ func Join(tx *op.Tx, org *Header, principal urn.ID, role Role, by urn.ID, expire
 	if f := checkOwnable(role, principal); f != nil {
 		return nil, f
 	}
-	with := Membership{Role: role, ExpiresAt: expires, Extends: extends(tx, role, principal)}
+	with := Membership{Role: role, ExpiresAt: expires, Extends: extends(tx, role, principal), OfferedBy: offeredBy}
 	if m, ok := Current(tx, org, principal, tx.Time()); ok {
 		if m.Status == StatusActive && m.Role == role && with.Extends && !m.Extends {
 			return m.replace(tx, actionMembership, with), nil // the group was added before feature level 7
@@ -185,12 +196,13 @@ func Join(tx *op.Tx, org *Header, principal urn.ID, role Role, by urn.ID, expire
 	return org.startStay(tx, principal, by, with), nil
 }
 
-// startStay stores the first membership of a stay. with contains the role, the expiry and whether it
-// extends.
+// startStay stores the first membership of a stay. with contains the role, the expiry, whether it
+// extends, and OfferedBy.
 func (h *Header) startStay(tx *op.Tx, principal, by urn.ID, with Membership) *Membership {
 	m := &Membership{
 		ID: tx.NewID(urn.PrefixMembership), ScopeID: h.ID, PrincipalID: principal, Role: with.Role, Status: StatusActive,
 		GrantedBy: by, GrantedAt: tx.Time(), ExpiresAt: with.ExpiresAt, CreatedAt: tx.Time(), Since: tx.Time(), Extends: with.Extends,
+		OfferedBy: with.OfferedBy,
 	}
 	m.Root = m.ID
 	m.save(tx, actionMembership, nil)
@@ -229,7 +241,7 @@ func (m *Membership) replace(tx *op.Tx, action string, with Membership) *Members
 	next := &Membership{
 		ID: tx.NewID(urn.PrefixMembership), ScopeID: m.ScopeID, PrincipalID: m.PrincipalID, Role: with.Role, Status: StatusActive,
 		Replaces: m.ID, GrantedBy: m.GrantedBy, GrantedAt: tx.Time(), ExpiresAt: with.ExpiresAt, CreatedAt: max(tx.Time(), m.CreatedAt+1),
-		Root: m.Root, Since: m.Since, Own: with.Own, Extends: with.Extends,
+		Root: m.Root, Since: m.Since, Own: with.Own, Extends: with.Extends, OfferedBy: m.OfferedBy,
 	}
 	m.end(tx, action, EndRoleChange, "")
 	next.save(tx, action, nil)

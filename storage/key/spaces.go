@@ -254,6 +254,14 @@ var (
 	SecretRotation       = Declare(Space{ID: 0xE0F9, Layer: "secrets", Name: "secret_rotation", Volatile: true})
 	SecretRotationTotals = Declare(Space{ID: 0xE0FA, Layer: "secrets", Name: "secret_rotation_totals", Volatile: true, Hot: true})
 
+	MembershipOffer      = Declare(Space{ID: 0xE100, Layer: "tenancy", Name: "membership_offer"})
+	MembershipOrgOffered = Declare(Space{ID: 0xE101, Layer: "tenancy", Name: "membership_org_offered", Hot: true})
+	ObjectOffer          = Declare(Space{ID: 0xE102, Layer: "objects", Name: "object_offer"})
+	TupleOffer           = Declare(Space{ID: 0xE103, Layer: "tenancy", Name: "tuple_offer"})
+	RelationshipOffer    = Declare(Space{ID: 0xE104, Layer: "identity", Name: "relationship_offer"})
+	SecretOffer          = Declare(Space{ID: 0xE105, Layer: "secrets", Name: "secret_offer"})
+	SecretRefOffer       = Declare(Space{ID: 0xE106, Layer: "secrets", Name: "secret_ref_offer"})
+
 	// A node keeps these in its own index of the audit trail, not in the replicated state.
 	IndexMark    = Declare(Space{ID: 0xF0, Layer: "audit", Name: "index_mark", Volatile: true})
 	IndexPosting = Declare(Space{ID: 0xF1, Layer: "audit", Name: "index_posting"})

@@ -41,6 +41,8 @@ type Group struct {
 	RelationshipID urn.ID
 	// Since is the time from which the principal has belonged to the group without interruption.
 	Since state.Time
+	// Offered is set if every way to the group contains a relationship that its child has not accepted.
+	Offered bool
 }
 
 // IsGroup reports whether an ID is that of a group.
@@ -57,7 +59,12 @@ func PastGroups(v state.View, principal urn.ID) []Group {
 
 // OfMember returns the relationships member_of of a principal, including removed ones, ordered by parent.
 func OfMember(v state.View, principal urn.ID) *state.Rows[Relationship] {
-	return byChild.Scan(v, state.Range{Prefix: state.Key(key.RelationshipChild, string(principal), MemberOf)})
+	return OfChild(v, principal, MemberOf)
+}
+
+// OfChild is OfMember for any label.
+func OfChild(v state.View, child urn.ID, label string) *state.Rows[Relationship] {
+	return byChild.Scan(v, state.Range{Prefix: state.Key(key.RelationshipChild, string(child), label)})
 }
 
 // graph is the groups of a view and the relationships to them.

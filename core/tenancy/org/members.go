@@ -14,12 +14,14 @@ type AddMemberInput struct {
 	UsrID     urn.ID       `json:"usr_id" op:"required,id=usr|svc" doc:"ID of the new member"`
 	Role      tenancy.Role `json:"role" op:"required" doc:"owner, admin, editor, member, viewer or guest"`
 	ExpiresAt state.Time   `json:"expires_at,omitzero" doc:"when the membership expires; never if absent. Not allowed for owners"`
+	Offer     bool         `json:"offer,omitempty" op:"schema=2,since=11" doc:"for hosts and cluster administrators: make an offer that the receiver has to accept, as other callers do"`
 }
 
 // AddMember adds a user or service account to an organization without an invitation. A former
 // member starts a new stay.
 var AddMember = op.NewCommand(Ops, op.Spec[AddMemberInput, Membership]{
 	Name:    "add_member",
+	Schema:  2,
 	Summary: "Add a member to an organization.",
 	Doc:     "For owners and administrators, with roles up to their own, and for hosts. A principal has at most one active or suspended membership; use membership.change_role to change the role.",
 	Route:   "POST /v1/orgs/{id}/members",

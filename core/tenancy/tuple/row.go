@@ -4,6 +4,7 @@
 package tuple
 
 import (
+	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
@@ -35,6 +36,13 @@ type Row struct {
 	Version uint64     `cbor:"10,keyasint" json:"version"`
 	// Type is the application's type of an object, if the relationship grants rights on one.
 	Type string `cbor:"11,keyasint,omitempty" json:"type,omitempty"`
+	// OfferedBy is consent.Grant.OfferedBy.
+	OfferedBy urn.ID `cbor:"12,keyasint,omitempty" json:"offered_by,omitempty"`
+}
+
+// AcceptedBy reports whether the relationship is accepted for a principal that has it.
+func (r *Row) AcceptedBy(v state.View, principal urn.ID, at state.Time) bool {
+	return consent.Accepted(v, consent.Grant{ReceiverID: principal, OfferedBy: r.OfferedBy}, at)
 }
 
 // Key returns the subject, relation and object.

@@ -1,0 +1,44 @@
+package access
+
+import (
+	"slices"
+
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/tenancy/tuple"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// Accepted reports whether the caller has a level on an object or a scope by a grant that it has accepted. An offered
+// membership also counts if the credential or a header of the call names its scope or organization. Use it instead of
+// Decide for everything that reaches the caller unasked, such as jobs, custom events and notifications.
+func Accepted(v *op.View, need op.Level, target op.Target) bool {
+	all := *v
+	all.AllReasons = true
+	d := all.Decide("read", need, target)
+	return d.Allowed && slices.ContainsFunc(d.Reasons, func(way op.Reason) bool {
+		return way.Level >= need && acceptedReason(v, &way, target.ID)
+	})
+}
+
+func acceptedReason(v *op.View, way *op.Reason, target urn.ID) bool {
+	switch way.Via {
+	case op.ViaOwnership:
+		h, ok := objects.Find(v.Now, target)
+		return ok && h.Accepted(v.Now, v.Time)
+	case op.ViaTuple:
+		t, ok := tuple.Find(v.Now, way.TupleID)
+		return ok && t.AcceptedBy(v.Now, v.Caller.ID, v.Time)
+	case op.ViaMembership, op.ViaHierarchy:
+		org, _ := tenancy.OrgOf(v.Now, way.ScopeID)
+		if org != "" && org == v.OrgID() || way.ScopeID == v.Trace.ScopeID {
+			return true
+		}
+		subject := tenancy.SubjectOf(v.Now, v.Caller.ID)
+		return slices.ContainsFunc(subject.Held(v.Now, way.ScopeID), func(m tenancy.Holding) bool {
+			return m.ID == way.MembershipID && m.IsAccepted(v.Now, v.Time)
+		})
+	}
+	return true
+}

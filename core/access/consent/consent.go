@@ -1,0 +1,71 @@
+// Package consent decides whether the receiver of a grant has accepted it. Any principal can give another one a
+// membership, a relationship, a reference or an ownership. Until it is accepted, such a grant is an offer: it gives access,
+// and has no effect on the receiver's defaults, duties, names and inputs.
+package consent
+
+import (
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// Since is the feature level from which grants can be offers. Earlier grants are accepted.
+const Since = 11
+
+// Enabled reports whether a view has the feature level Since.
+func Enabled(v state.View) bool { return system.LevelOf(v) >= Since }
+
+// Grant is the part of a grant that decides whether it is accepted.
+type Grant struct {
+	ReceiverID urn.ID
+	// OrgID is the organization that the grant lies within. It is empty if there is none, for the membership in the
+	// organization itself, and for the ownership of a secret.
+	OrgID urn.ID
+	// OfferedBy is the result of the function OfferedBy, which is stored with the grant and cleared when it is accepted.
+	OfferedBy urn.ID
+}
+
+// Accepted reports whether a grant is accepted. It reads no row for a grant that was stored as accepted.
+func Accepted(v state.View, g Grant, at state.Time) bool {
+	return g.OfferedBy == "" || TrustsAll(v) || g.OrgID != "" && joined(v, g.OrgID, g.ReceiverID, at)
+}
+
+// TrustsAll reports whether the cluster accepts every grant.
+func TrustsAll(v state.View) bool { return system.LimitsOf(v).TrustAllUsers }
+
+// OfferedBy returns the value to store with a grant that the caller makes: the caller's ID for an offer, and an empty one
+// for an accepted grant. org is Grant.OrgID.
+func OfferedBy(tx *op.Tx, receiver, org urn.ID) urn.ID {
+	if c := &tx.Caller; !tx.Offer && (c.Host != "" || c.HoldsAny(op.ActAsHost, op.Administer)) {
+		return ""
+	}
+	return Reoffered(tx, receiver, org)
+}
+
+// Reoffered is OfferedBy for a rollback that restores a grant that its receiver ended or never accepted. Hosts and cluster
+// administrators make an offer then too.
+func Reoffered(tx *op.Tx, receiver, org urn.ID) urn.ID {
+	if receiver == tx.Caller.ID || !Enabled(tx) || Accepted(tx, Grant{receiver, org, tx.Caller.ID}, tx.Time()) {
+		return ""
+	}
+	return tx.Caller.ID
+}
+
+// Shown returns the member accepted of a reply. It is nil below the feature level Since, because replies are stored under
+// their idempotency keys.
+func Shown(v state.View, accepted bool) *bool {
+	if !Enabled(v) {
+		return nil
+	}
+	return &accepted
+}
+
+// joined reports whether a principal has an accepted membership in an organization.
+var joined = func(state.View, urn.ID, urn.ID, state.Time) bool { return false }
+
+// RegisterOrgs sets the check for an accepted membership in an organization. Call it only to initialize a package variable.
+func RegisterOrgs(check func(v state.View, org, principal urn.ID, at state.Time) bool) bool {
+	joined = check
+	return true
+}

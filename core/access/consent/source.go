@@ -1,0 +1,81 @@
+package consent
+
+import (
+	"iter"
+	"slices"
+	"strings"
+
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// Values of Offer.Kind.
+const (
+	KindMembership   = "membership"
+	KindRelationship = "relationship"
+	KindReference    = "reference"
+	KindOwnership    = "ownership"
+	KindInvitation   = "invitation"
+)
+
+// Offer is a grant that its receiver has not accepted, or a pending invitation.
+type Offer struct {
+	ID            urn.ID     `json:"id" doc:"ID of the offer, which is that of the membership, relationship, reference or invitation; for an ownership, that of the object or secret"`
+	Kind          string     `json:"kind" doc:"membership, relationship, reference, ownership or invitation"`
+	ReceiverID    urn.ID     `json:"receiver_id" doc:"you, or a group that you administer"`
+	TargetID      urn.ID     `json:"target_id" doc:"the organization, scope, group, object or secret that the offer is about"`
+	TargetName    string     `json:"target_name,omitempty" doc:"its name, or the type of an object; the giver chose this text"`
+	Role          string     `json:"role,omitempty" doc:"the role or relation"`
+	OrgID         urn.ID     `json:"org_id,omitempty" doc:"the organization that the target is or belongs to"`
+	OfferedBy     urn.ID     `json:"offered_by" doc:"the principal that made the offer"`
+	OfferedByName string     `json:"offered_by_name,omitempty" doc:"its display name; names are not unique"`
+	OfferedAt     state.Time `json:"offered_at,omitzero" doc:"when the offer was made"`
+	ExpiresAt     state.Time `json:"expires_at,omitzero" doc:"when it expires; never if absent"`
+}
+
+// Columns implements op.Tabular.
+func (Offer) Columns() []string {
+	return []string{"id", "kind", "role", "target_name", "offered_by_name", "offered_by", "offered_at"}
+}
+
+// Source declares the offers of one kind of grant. The operations of core/access/offer check that the caller may answer for
+// the receiver.
+type Source struct {
+	// Prefix is that of the IDs of the offers.
+	Prefix string
+	// Candidates returns IDs in ascending order, after a given one. They include those of all offers to the receiver.
+	Candidates func(v state.View, receiver, after urn.ID) iter.Seq[urn.ID]
+	// Find returns an offer that is still open: its grant has not ended and is not accepted. It leaves OfferedByName empty.
+	Find func(v *op.View, id urn.ID) (Offer, bool)
+	// Accept and Decline answer an offer that Find has returned, and add the audit records. No rule, freeze or login policy
+	// may make Decline fail.
+	Accept, Decline func(tx *op.Tx, o Offer) error
+}
+
+var sources []Source
+
+// Declare registers a source. Call it only to initialize package variables.
+func Declare(s Source) bool {
+	sources = append(sources, s)
+	slices.SortFunc(sources, func(a, b Source) int { return strings.Compare(a.Prefix, b.Prefix) })
+	return true
+}
+
+// Sources returns all sources, ordered by prefix. The result must not be changed.
+func Sources() []Source { return sources }
+
+// Indexed returns Source.Candidates for an index whose keys consist of the receiver and the ID of the offer.
+func Indexed[R any](index *state.Index[R], prefix string) func(v state.View, receiver, after urn.ID) iter.Seq[urn.ID] {
+	return func(v state.View, receiver, after urn.ID) iter.Seq[urn.ID] {
+		return func(yield func(urn.ID) bool) {
+			rows := index.Scan(v, state.After(after, index.Space, string(receiver)))
+			defer rows.Close()
+			for rows.Next() {
+				if !yield(state.TailID(prefix, rows.Key())) {
+					return
+				}
+			}
+		}
+	}
+}

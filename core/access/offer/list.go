@@ -1,0 +1,77 @@
+package offer
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/weir-store/weir/core/access/consent"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/identity/relation"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// ListInput is the input of List.
+type ListInput struct{ op.Paging }
+
+// List returns the offers that the caller can answer. A cursor consists of a receiver and the ID of an offer.
+var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[consent.Offer]]{
+	Name:    "list",
+	Summary: "List the offers to you and to the groups that you administer, and invitations to your verified addresses.",
+	Doc:     "Offers are ordered by receiver and ID. A page can be short or empty although has_more is true.",
+	Route:   "GET /v1/offers",
+	Access:  op.Anyone[ListInput]("list").RulesInHandler(),
+	Faults:  []fault.Code{fault.InvalidCursor},
+	Result:  op.NewPage([]consent.Offer{example}, ""),
+	Validate: func(in *ListInput) *fault.Fault {
+		p := in.Paging
+		if _, id, ok := strings.Cut(p.Cursor, " "); ok {
+			p.Cursor = id
+		}
+		var prefixes []string
+		for _, s := range consent.Sources() {
+			prefixes = append(prefixes, s.Prefix)
+		}
+		return p.CheckCursor(prefixes...)
+	},
+}, func(v *op.View, in ListInput) (op.Page[consent.Offer], error) {
+	lastReceiver, lastID, _ := strings.Cut(in.Cursor, " ")
+	lastPrefix, _, _ := strings.Cut(lastID, "_")
+	var items []consent.Offer
+	var next op.Cursor
+	read := 0
+	for _, receiver := range receivers(v) {
+		for _, s := range consent.Sources() {
+			var after urn.ID
+			switch {
+			case string(receiver) < lastReceiver, string(receiver) == lastReceiver && s.Prefix < lastPrefix:
+				continue
+			case string(receiver) == lastReceiver && s.Prefix == lastPrefix:
+				after = urn.ID(lastID)
+			}
+			for id := range s.Candidates(v, receiver, after) {
+				o, ok := find(v, &s, id)
+				if read++; read > op.PageScan || ok && len(items) == in.Size() {
+					return op.NewPage(items, next), nil
+				}
+				if next = op.Cursor(receiver + " " + id); ok {
+					items = append(items, o)
+				}
+			}
+		}
+	}
+	return op.NewPage(items, ""), nil
+})
+
+// receivers returns the caller and the groups that it administers, sorted.
+func receivers(v *op.View) []urn.ID {
+	all := []urn.ID{v.Caller.ID}
+	relation.OfChild(v.Now, v.Caller.ID, relation.Administers).Each(func(r *relation.Relationship) bool {
+		if administers(v, r.ParentID) {
+			all = append(all, r.ParentID)
+		}
+		return true
+	})
+	slices.Sort(all)
+	return all
+}

@@ -1,0 +1,106 @@
+// Package offer has the operations by which a principal sees and answers the grants that it has not accepted. The layers
+// that store grants declare them as a consent.Source.
+package offer
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/weir-store/weir/core/access/consent"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/identity"
+	"github.com/weir-store/weir/core/identity/relation"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// Ops are the operations on offers.
+var Ops = &op.Set{Noun: "offer", InOrgs: true, Doc: "An offer is a membership, relationship, reference or ownership that another principal gave you without asking. " +
+	"It gives access and nothing else until you accept it."}
+
+// Input names an offer.
+type Input struct {
+	ID urn.ID `json:"id" op:"path,id=mem|tup|rel|sref|obj|sec|inv" doc:"ID of the offer, from offer.list"`
+}
+
+// Accept makes an offer an accepted grant.
+var Accept = op.NewCommand(Ops, op.Spec[Input, consent.Offer]{
+	Name:    "accept",
+	Since:   consent.Since,
+	Summary: "Accept an offer.",
+	Doc: "A membership in an organization also accepts the grants within it, except the ownership of secrets. Accepting an ownership ends all " +
+		"references, relationships, share links and shares of the object or secret, and clears the scope and the rotation of a secret. In an " +
+		"organization, accept the membership first.",
+	Route:  "POST /v1/offers/{id}/accept",
+	Access: op.Anyone[Input]("accept").RulesInHandler(),
+	Faults: []fault.Code{
+		fault.NotFound, fault.PermissionDenied, fault.PreconditionFailed, fault.AlreadyExists, fault.LimitExceeded, fault.OrgNotActive, fault.ScopeFrozen,
+		fault.DuplicateMembership,
+	},
+	Example: Input{ID: example.ID},
+	Result:  example,
+	Undo:    op.Final("end the grant instead, for example with scope.leave"),
+}, func(tx *op.Tx, in Input) (consent.Offer, error) {
+	s, o, err := findOwn(tx, "accept", in.ID)
+	if err != nil {
+		return o, err
+	}
+	return o, s.Accept(tx, o)
+})
+
+// Decline ends an offered grant.
+var Decline = op.NewCommand(Ops, op.Spec[Input, consent.Offer]{
+	Name:    "decline",
+	Since:   consent.Since,
+	Summary: "Decline an offer, which ends the access that it gives.",
+	Doc: "Declining an ownership deletes the object, archives the secret, or archives the scope if it has no other owner. " +
+		"No rule, freeze or login policy prevents this.",
+	Route:   "POST /v1/offers/{id}/decline",
+	Access:  op.Anyone[Input]("revoke").RulesInHandler(),
+	Faults:  []fault.Code{fault.NotFound},
+	Example: Input{ID: example.ID},
+	Result:  example,
+	Undo:    op.Reversible("the giver makes the offer again"),
+	Relief:  true,
+}, func(tx *op.Tx, in Input) (consent.Offer, error) {
+	s, o, err := findOwn(tx, "revoke", in.ID)
+	if err != nil {
+		return o, err
+	}
+	return o, s.Decline(tx, o)
+})
+
+// findOwn returns an offer that the caller may answer, with its source.
+func findOwn(tx *op.Tx, action string, id urn.ID) (*consent.Source, consent.Offer, error) {
+	all := consent.Sources()
+	if i := slices.IndexFunc(all, func(s consent.Source) bool { return urn.IsValid(id, s.Prefix) }); i >= 0 {
+		o, ok := find(tx.View(), &all[i], id)
+		if ok && (o.ReceiverID == tx.Caller.ID || administers(tx.View(), o.ReceiverID)) {
+			return &all[i], o, nil
+		}
+	}
+	return nil, consent.Offer{}, op.DeniedAsNotFound(action, op.Principal(tx.Caller.ID), op.Decision{})
+}
+
+// find returns an open offer in the organization to which the call is restricted.
+func find(v *op.View, s *consent.Source, id urn.ID) (consent.Offer, bool) {
+	o, ok := s.Find(v, id)
+	if !ok || v.OrgID() != "" && v.OrgID() != cmp.Or(o.OrgID, op.Personal) {
+		return consent.Offer{}, false
+	}
+	if giver, ok := identity.Find(v, o.OfferedBy); ok {
+		o.OfferedByName = giver.DisplayName
+	}
+	return o, true
+}
+
+// administers reports whether the caller answers the offers to a group. A key of an organization changes no group.
+func administers(v *op.View, group urn.ID) bool {
+	return v.Caller.OrgID == "" && relation.IsGroup(v.Now, group) && relation.IsActive(v.Now, group, relation.Administers, v.Caller.ID)
+}
+
+var example = consent.Offer{
+	ID: "mem_01890a5d0c1e7000a000000000000009", Kind: consent.KindMembership, ReceiverID: "usr_01890a5d0c1e7000a00000000000000a",
+	TargetID: "org_01890a5d0c1e7000a000000000000050", TargetName: "Acme", Role: "member", OrgID: "org_01890a5d0c1e7000a000000000000050",
+	OfferedBy: "usr_01890a5d0c1e7000a000000000000001", OfferedByName: "Ann", OfferedAt: 1767225600000000,
+}
