@@ -24,9 +24,7 @@ var Revoke = op.NewCommand(Ops, op.Spec[GetInput, Share]{
 		return Share{}, err
 	}
 	if r.RevokedAt == 0 {
-		before := *r
-		r.end(tx)
-		r.record(tx, ActionRevoke, &before, r)
+		r.revoke(tx)
 	}
 	return r.shown(tx.View()), nil
 })
