@@ -94,7 +94,7 @@ func incomingReasons(v state.View, r op.Request, scope *tenancy.Header, held []t
 	for i := range held {
 		cut := cmp.Or(endedReason(held[i].Membership, r.Time), forAll)
 		if cut == "" {
-			cut = s.ineffectiveReason(held[i].Membership, chain)
+			cut = s.ineffectiveReason(&held[i], chain)
 		}
 		if cut == "" && (scope.Hidden || scope.Leased && !r.Past && r.Time >= tenancy.LeaseOf(v, scope.ID)) {
 			cut = cutLease

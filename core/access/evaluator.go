@@ -137,7 +137,7 @@ func (j *evaluator) roles(scope urn.ID) []string {
 	var roles []string
 	subject := tenancy.SubjectOf(j.view, j.principal.ID)
 	for _, m := range subject.Held(j.view, scope) {
-		if len(chain) > 0 && endedReason(m.Membership, j.at) == "" && s.endedInOrg(m.Membership, chain[0], chain[len(chain)-1]) == "" {
+		if len(chain) > 0 && endedReason(m.Membership, j.at) == "" && s.endedInOrg(&m, chain[0], chain[len(chain)-1]) == "" {
 			roles = append(roles, string(m.Role))
 		}
 	}

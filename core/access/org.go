@@ -54,7 +54,7 @@ func inOrg(v state.View, target op.Target, org urn.ID) bool {
 	return ok && of == org
 }
 
-// OrgOfNew implements op.Organizations. Without a name, it is the organization of the only active
+// OrgOfNew implements op.Organizations. Without a name, it is the organization of the only accepted
 // membership, if it owns the objects of its members.
 func (Authorizer) OrgOfNew(v state.View, principal, named urn.ID, at state.Time) (urn.ID, *fault.Fault) {
 	org, ok := (*tenancy.Header)(nil), false

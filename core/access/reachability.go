@@ -34,6 +34,9 @@ type reachability struct {
 	scopes   map[urn.ID]*tenancy.Header
 	// stay is the active membership in an organization that was read last.
 	stay *tenancy.Membership
+	// barred is the result of tenancy.BarredBy for barredOrg and barredID.
+	barred              string
+	barredOrg, barredID urn.ID
 }
 
 // reachedScope is a scope that the principal's memberships reach.
@@ -75,7 +78,7 @@ func (s *reachability) directPath(m tenancy.Holding) (d membershipPath, chain []
 		return d, nil
 	}
 	if reason == "" {
-		reason = s.ineffectiveReason(m.Membership, chain)
+		reason = s.ineffectiveReason(&m, chain)
 	}
 	d = membershipPath{Holding: m, maxLevel: m.Role.Cap(), limitReason: cutRole, deniedReason: reason}
 	if d.maxLevel < op.Read && d.deniedReason == "" {
@@ -140,7 +143,7 @@ func endedReason(m *tenancy.Membership, at state.Time) string {
 
 // ineffectiveReason returns the reason why a live membership has no effect in its scope: the scope
 // is archived or suspended, or the principal is not a member of the organization above it.
-func (s *reachability) ineffectiveReason(m *tenancy.Membership, chain []*tenancy.Header) string {
+func (s *reachability) ineffectiveReason(m *tenancy.Holding, chain []*tenancy.Header) string {
 	switch home := chain[0]; {
 	case home.Archived:
 		return cutArchived
@@ -151,18 +154,28 @@ func (s *reachability) ineffectiveReason(m *tenancy.Membership, chain []*tenancy
 }
 
 // endedInOrg returns the reason why a live membership has no effect in its organization: it ended
-// together with the member, or the principal has left the organization.
-func (s *reachability) endedInOrg(m *tenancy.Membership, home, root *tenancy.Header) string {
-	if home.Kind == tenancy.KindOrg {
+// together with the member, or the principal has left the organization or is barred from it.
+func (s *reachability) endedInOrg(m *tenancy.Holding, home, root *tenancy.Header) string {
+	own := m.Membership // the membership in the organization
+	switch {
+	case home.Kind == tenancy.KindOrg:
 		if !home.Archived && m.EffectiveIn(s.view, home, s.at).Status == tenancy.StatusRevoked {
 			return cutRevoked
 		}
+	case root.Kind != tenancy.KindOrg:
+		return ""
+	case !s.inStay(m.Membership, root):
+		return cutOutside
+	default:
+		own = s.stay
+	}
+	if own != nil && own.PrincipalID == m.SubjectID && own.ScopeID == root.ID && own.OfferedBy == "" {
 		return ""
 	}
-	if root.Kind == tenancy.KindOrg && !s.inStay(m, root) {
-		return cutOutside
+	if s.barredOrg != root.ID || s.barredID != m.SubjectID {
+		s.barred, s.barredOrg, s.barredID = tenancy.BarredBy(s.view, root, m.SubjectID, s.at), root.ID, m.SubjectID
 	}
-	return ""
+	return s.barred
 }
 
 // inStay is tenancy.InStay. It reads the stay once for consecutive memberships of one member.

@@ -33,7 +33,7 @@ func scopeReasons(v state.View, r op.Request) []op.Reason {
 			}
 			reason := endedReason(m.Membership, r.Time)
 			if reason == "" {
-				reason = s.endedInOrg(m.Membership, h, chain[len(chain)-1])
+				reason = s.endedInOrg(&m, h, chain[len(chain)-1])
 			}
 			if reason == "" && h.Suspended && h.Kind == tenancy.KindOrg && m.Role.OnScope() < op.Admin {
 				reason = cutSuspended
@@ -69,7 +69,7 @@ func effective(v state.View, held []tenancy.Holding, at state.Time) []tenancy.Ho
 	s := reachability{view: v, at: at, scopes: map[urn.ID]*tenancy.Header{}}
 	return slices.DeleteFunc(held, func(m tenancy.Holding) bool {
 		chain := s.chain(m.ScopeID)
-		return !m.Live(at) || len(chain) == 0 || s.ineffectiveReason(m.Membership, chain) != ""
+		return !m.Live(at) || len(chain) == 0 || s.ineffectiveReason(&m, chain) != ""
 	})
 }
 

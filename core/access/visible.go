@@ -5,6 +5,7 @@ import (
 	"container/heap"
 	"slices"
 
+	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
@@ -107,6 +108,9 @@ func (w *objectIterator) addOwnedAndTuples(orgs []urn.ID) {
 	slices.Sort(orgs)
 	orgs = slices.DeleteFunc(slices.Compact(orgs), func(org urn.ID) bool { return !w.selects(org) || w.orgCut(org) != "" })
 	g := w.query
+	if w.selects("") && (!g.Owned || consent.TrustsAll(w.view)) && consent.Enabled(w.view) {
+		orgs = append(orgs, objects.OfferedOrg)
+	}
 	for _, g.Type = range w.types {
 		for _, g.OrgID = range orgs {
 			for _, rows := range objects.Owned(w.view, g) {
@@ -217,7 +221,7 @@ func (w *objectIterator) nextObject(shares []reachedShare) op.Decision {
 	}
 	owned := w.sources.Len() > 0 && w.sources.list[0].id == w.id && w.sources.list[0].owned()
 	var why []op.Reason
-	if owned {
+	if owned && (!w.query.Owned || w.Header().Accepted(w.view, w.query.Time)) {
 		why = []op.Reason{{Via: op.ViaOwnership, Level: op.Own}}
 	}
 	for w.sources.Len() > 0 && w.sources.list[0].id == w.id {

@@ -54,6 +54,12 @@ func find(v state.View, principal urn.ID) *account {
 	return a
 }
 
+// LoginMethods reports whether a user has a password, and a second factor.
+func LoginMethods(v state.View, user urn.ID) (password, factor bool) {
+	a := find(v, user)
+	return a.Password != "", a.Factors.Required()
+}
+
 // put stores the account in a format that all nodes of the cluster can read.
 func (a *account) put(tx *op.Tx) {
 	row := *a

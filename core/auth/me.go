@@ -3,6 +3,7 @@ package auth
 import (
 	"slices"
 
+	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/identifier"
@@ -30,9 +31,10 @@ type Profile struct {
 
 // Tenant is an organization that the caller is a member of.
 type Tenant struct {
-	ID   urn.ID       `json:"id" doc:"ID of the organization"`
-	Name string       `json:"name" doc:"its name"`
-	Role tenancy.Role `json:"role" doc:"your role in it"`
+	ID       urn.ID       `json:"id" doc:"ID of the organization"`
+	Name     string       `json:"name" doc:"its name"`
+	Role     tenancy.Role `json:"role" doc:"your role in it"`
+	Accepted *bool        `json:"accepted,omitempty" doc:"false if your membership is only offered; such organizations come last"`
 }
 
 // maxTenants limits the organizations in a profile.
@@ -73,16 +75,21 @@ func profile(v, now state.View, id urn.ID, at state.Time) (Profile, error) {
 func tenants(v state.View, principal urn.ID, at state.Time) []Tenant {
 	found := []Tenant{}
 	s := tenancy.SubjectOf(v, principal)
-	s.EachOrg(v, at, func(org *tenancy.Header, role tenancy.Role) bool {
+	accepted := true
+	add := func(org *tenancy.Header, role tenancy.Role) bool {
 		switch i := slices.IndexFunc(found, func(t Tenant) bool { return t.ID == org.ID }); {
 		case !org.Shares():
 		case i < 0:
-			found = append(found, Tenant{org.ID, org.Name, role})
+			found = append(found, Tenant{org.ID, org.Name, role, consent.Shown(v, accepted)})
 		default:
 			found[i].Role = tenancy.Highest([]tenancy.Role{found[i].Role, role})
 		}
 		return len(found) < maxTenants
-	})
+	}
+	s.EachJoinedOrg(v, at, add)
+	if accepted = false; len(found) < maxTenants {
+		s.EachOrg(v, at, add)
+	}
 	return found
 }
 

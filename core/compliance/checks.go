@@ -53,6 +53,7 @@ var checks = []*check{
 	{"membership_lockstep", "every active membership corresponds to exactly one tuple, and such tuples are not written directly", "tenancy/tuple", checkMembershipTuples},
 	{"membership_chains", "in an organization, a principal has at most one live membership, and the successive memberships of one stay follow each other in time", "tenancy/org", forRows(checkStay, key.Membership)},
 	{"org_integrity", "every organization that is not revoked has an active owner and its slug; revoked ones record when and by whom they were revoked, and grant no access", "tenancy/org", forRows(checkOrganization, key.Scope)},
+	{"earlier_consent", "organizations with owns_objects have no members that were added without their consent before feature level 11; each one causes a warning", "tenancy/org", forRows(checkEarlierConsent, key.Membership)},
 	{"derived_grants", "grants that were part of an invitation end with the membership", "tenancy/tuple", forRows(checkDerivedGrant, key.Tuple)},
 	{"invitation_integrity", "pending invitations have no end time, all others have one, and there is at most one pending invitation per organization and identifier", "tenancy", forRows(checkInvitation, key.Invitation)},
 	{"identifier_spelling", "no two users have the same e-mail address in different spellings; this causes a warning, and each user logs in with their own spelling", "identity", forRows(checkIdentifier, key.Identifier)},

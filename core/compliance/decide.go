@@ -238,10 +238,10 @@ func (q *referenceQuery) inOrg(home *tenancy.Header, m *tenancy.Membership) bool
 		}
 		root = h
 	}
-	if root.Kind != tenancy.KindOrg || root.ID == home.ID {
+	if root.Kind != tenancy.KindOrg {
 		return true
 	}
-	return tenancy.InStay(q, m, root, q.at)
+	return !tenancy.Barred(q, root, q.principal.ID, q.at) && (root.ID == home.ID || tenancy.InStay(q, m, root, q.at))
 }
 
 // sinceGroupRules is the feature level from which rules that are bound to a group apply to its

@@ -140,7 +140,7 @@ func checkOrganization(c *checkRun, row any) {
 		return owners == 0
 	})
 	if owners == 0 {
-		c.violation(h.ID, "it has no active owner")
+		c.reportOwnerless(h, "it has no active owner")
 	}
 }
 

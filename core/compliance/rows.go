@@ -216,7 +216,7 @@ func checkScopeOwner(c *checkRun, row any) {
 	})
 	switch {
 	case owners == 0:
-		c.violation(h.ID, "the scope has no owner")
+		c.reportOwnerless(h, "the scope has no owner")
 	case acting == 0:
 		c.result.warning(string(h.ID) + ": none of the scope's owners is active")
 	}

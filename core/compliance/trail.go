@@ -161,8 +161,7 @@ type target struct {
 // them and its rows are close together. The entries count towards the budget, which limits the
 // duration of a page.
 func (c *checkRun) loadAuditEntries(at state.Time) *auditedTargets {
-	first := audit.SizeAt(c.v.Now, audit.RevisionAt(c.v.Now, at-1)) + 1
-	last := audit.SizeAt(c.v.Now, audit.RevisionAt(c.v.Now, at))
+	first, last := c.entriesAt(at)
 	pruned := audit.Pruned(c.v.Now)
 	r := &auditedTargets{targets: map[target]bool{}, pruned: pruned > 0 && first == pruned+1}
 	if r.pruned || first > last {
@@ -193,4 +192,9 @@ func (r *auditedTargets) addImports(v state.View, sequence uint64, action string
 	for _, x := range b.Changes {
 		r.targets[target{op.EntityObject, x.ID}] = true
 	}
+}
+
+// entriesAt returns the first and the last sequence number of the audit entries of one time.
+func (c *checkRun) entriesAt(at state.Time) (first, last uint64) {
+	return audit.SizeAt(c.v.Now, audit.RevisionAt(c.v.Now, at-1)) + 1, audit.SizeAt(c.v.Now, audit.RevisionAt(c.v.Now, at))
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/hex"
 
+	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
@@ -103,7 +104,9 @@ func revert(tx *op.Tx, id urn.ID, past state.View, owner bool) error {
 		return err
 	}
 	moves := was.OwnerID != h.OwnerID
-	h.OwnerID = was.OwnerID
+	if moves {
+		h.OwnerID, h.OfferedBy = was.OwnerID, consent.OfferedBy(tx, was.OwnerID, h.OrgID)
+	}
 	h.returnTo(tx, was.Lifecycle, data, changed)
 	if moves {
 		return tx.Guarded(Transfer.Operation, TransferInput{ID: h.ID, OwnerID: h.OwnerID})

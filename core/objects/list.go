@@ -12,7 +12,7 @@ import (
 // ListInput filters and orders the objects that the caller can see.
 type ListInput struct {
 	Type      string `json:"type,omitempty" op:"query,max=128" doc:"list only objects of this type"`
-	OwnedOnly bool   `json:"owned_only,omitempty" op:"query" doc:"list only objects that you own"`
+	OwnedOnly bool   `json:"owned_only,omitempty" op:"query" doc:"list only objects that you own, without offers"`
 	Include   string `json:"include,omitempty" op:"query,enum=tombstoned" doc:"tombstoned: also list your deleted objects"`
 	Order     string `json:"order,omitempty" op:"query,enum=created_at|-created_at|type|-type" doc:"sort order; a minus reverses it; the default is created_at, oldest first; objects of one type are sorted by creation"`
 

@@ -4,7 +4,6 @@
 package objects
 
 import (
-	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -51,11 +50,6 @@ type Header struct {
 	OfferedBy urn.ID `cbor:"12,keyasint,omitempty"`
 }
 
-// Accepted reports whether the owner has accepted the ownership.
-func (h *Header) Accepted(v state.View, at state.Time) bool {
-	return consent.Accepted(v, consent.Grant{ReceiverID: h.OwnerID, OrgID: h.OrgID, OfferedBy: h.OfferedBy}, at)
-}
-
 // URN returns the object's name in the registry, which has no separate entry for it.
 func (h *Header) URN() string {
 	return urn.URN{Kind: "instance", Namespace: "objects", Name: string(h.ID), Version: 1}.String()
@@ -99,7 +93,7 @@ var headers = state.NewTable(state.Spec[Header]{
 		to(state.Key(key.Principal, string(h.OwnerID)))
 		to(state.Key(key.ObjectVersion, h.ID, h.Version))
 	},
-	Indexes: []*state.Index[Header]{byOwner, byOrg},
+	Indexes: []*state.Index[Header]{byOwner, byOrg, byOffer},
 })
 
 var versions = state.NewTable(state.Spec[Version]{

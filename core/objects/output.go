@@ -31,6 +31,8 @@ type Object struct {
 	OnBehalfOf urn.ID      `json:"on_behalf_of,omitempty" doc:"the impersonated user on whose behalf it was created"`
 	OrgID      urn.ID      `json:"org_id,omitempty" doc:"the organization that the object belongs to; absent for a personal object"`
 	Origin     *OriginInfo `json:"origin,omitempty" doc:"the original of an import, which is a read-only copy that a connector received; absent for other objects"`
+	// Accepted is omitted if it is true, which keeps the replies of gets and creates as they are.
+	Accepted *bool `json:"accepted,omitempty" doc:"false while the ownership is an offer; absent otherwise"`
 }
 
 // newObject returns the representation of an object, with the content that the caller may
@@ -38,6 +40,9 @@ type Object struct {
 func newObject(v *op.View, h *Header, x *Version) Object {
 	o := describe(h, x)
 	o.Data = x.visibleContent(v)
+	if h.OfferedBy != "" && !h.Accepted(v, v.At) {
+		o.Accepted = new(false)
+	}
 	return o
 }
 
@@ -97,6 +102,9 @@ func (o Object) AppendJSON(b []byte) []byte {
 		text(`,"connector_id":`, string(o.Origin.ConnectorID))
 		b = append(b, '}')
 	}
+	if o.Accepted != nil {
+		b = strconv.AppendBool(append(b, `,"accepted":`...), *o.Accepted)
+	}
 	return append(b, '}')
 }
 
@@ -109,6 +117,7 @@ func (o Object) ETagVersion() uint64 { return o.Version }
 type auditState struct {
 	Commitment string `json:"commitment"`
 	Lifecycle  string `json:"lifecycle"`
+	OfferedBy  urn.ID `json:"offered_by,omitempty"`
 	OrgID      urn.ID `json:"org_id,omitempty"`
 	OwnerID    urn.ID `json:"owner_id"`
 	Type       string `json:"type"`
@@ -119,6 +128,9 @@ type auditState struct {
 func (s *auditState) AppendJSON(b []byte) []byte {
 	b = canon.AppendText(append(b, `{"commitment":`...), s.Commitment)
 	b = canon.AppendText(append(b, `,"lifecycle":`...), s.Lifecycle)
+	if s.OfferedBy != "" {
+		b = canon.AppendText(append(b, `,"offered_by":`...), string(s.OfferedBy))
+	}
 	if s.OrgID != "" {
 		b = canon.AppendText(append(b, `,"org_id":`...), string(s.OrgID))
 	}
@@ -129,7 +141,7 @@ func (s *auditState) AppendJSON(b []byte) []byte {
 }
 
 func newAuditState(h *Header, x *Version) *auditState {
-	return &auditState{hex.EncodeToString(x.Commitment[:]), h.Lifecycle, h.OrgID, h.OwnerID, h.Type, x.Number}
+	return &auditState{hex.EncodeToString(x.Commitment[:]), h.Lifecycle, h.OfferedBy, h.OrgID, h.OwnerID, h.Type, x.Number}
 }
 
 // Returned reports whether a record describes the restore of a deleted object.

@@ -17,7 +17,7 @@ var (
 	byOwner = &state.Index[Header]{
 		Space: key.ObjectOwner,
 		Keys: func(h *Header, add func(key.Key)) {
-			if h.OrgID == "" {
+			if h.Position().OrgID == "" {
 				add(state.Key(key.ObjectOwner, string(h.OwnerID), h.Type, h.ID))
 			}
 		},
@@ -25,8 +25,8 @@ var (
 	byOrg = &state.Index[Header]{
 		Space: key.ObjectOrg,
 		Keys: func(h *Header, add func(key.Key)) {
-			if h.OrgID != "" {
-				add(state.Key(key.ObjectOrg, string(h.OwnerID), h.OrgID, h.Type, h.ID))
+			if org := h.Position().OrgID; org != "" {
+				add(state.Key(key.ObjectOrg, string(h.OwnerID), org, h.Type, h.ID))
 			}
 		},
 	}
@@ -115,6 +115,8 @@ func OwnedAfter(v state.View, owner, org urn.ID, after Position, fn func(h *Head
 	}
 	if more && org == "" {
 		scan(byOrg, state.Key(key.ObjectOrg, string(owner)))
+	} else if more && (after.OrgID == "" || after.OrgID == OfferedOrg) {
+		scan(byOrg, holding{owner, OfferedOrg}.key())
 	}
 }
 

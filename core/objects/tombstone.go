@@ -151,12 +151,17 @@ var Delete = op.NewCommand(Ops, op.Spec[DeleteInput, op.Nothing]{
 	if f := h.checkStated(tx, in.Version); f != nil {
 		return op.Nothing{}, f
 	}
-	x := current(tx, h)
-	before := newAuditState(h, x)
-	h.tombstone(tx, in.Reason)
-	record(tx, "delete", h, before, newAuditState(h, x))
+	h.Delete(tx, in.Reason)
 	return op.Nothing{}, nil
 })
+
+// Delete deletes an active object and records it. The caller checks the right to it.
+func (h *Header) Delete(tx *op.Tx, reason string) {
+	x := current(tx, h)
+	before := newAuditState(h, x)
+	h.tombstone(tx, reason)
+	record(tx, "delete", h, before, newAuditState(h, x))
+}
 
 // RestoreInput selects the deleted object to restore.
 type RestoreInput struct {

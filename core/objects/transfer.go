@@ -1,6 +1,7 @@
 package objects
 
 import (
+	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
@@ -11,6 +12,7 @@ import (
 type TransferInput struct {
 	ID      urn.ID `json:"id" op:"path,id=obj" doc:"the object"`
 	OwnerID urn.ID `json:"owner_id" op:"required,id=principal" doc:"the new owner, an active principal"`
+	Offer   bool   `json:"offer,omitempty" op:"schema=2,since=11" doc:"for hosts and cluster administrators: make an offer that the receiver has to accept, as other callers do"`
 }
 
 // Ownership is the result of a transfer.
@@ -18,12 +20,14 @@ type Ownership struct {
 	ObjectID        urn.ID `json:"object_id" doc:"the object"`
 	OwnerID         urn.ID `json:"owner_id" doc:"the new owner"`
 	PreviousOwnerID urn.ID `json:"previous_owner_id" doc:"the previous owner"`
+	Accepted        *bool  `json:"accepted,omitempty" doc:"false if the ownership is an offer, which the new owner can accept or decline; absent below feature level 11"`
 }
 
-// Transfer changes the owner of an object. Its shares stay in effect. The response has no
+// Transfer changes the owner of an object. Its shares stay in effect, unless the new owner accepts an offer. The response has no
 // content, since cluster administrators can transfer objects but not read them.
 var Transfer = op.NewCommand(Ops, op.Spec[TransferInput, Ownership]{
 	Name:    "transfer",
+	Schema:  2,
 	Summary: "Transfer an object to another owner.",
 	Doc: "For the owner and cluster administrators. If the object belongs to an organization and its owner is not an active member any more, " +
 		"also for the owners of the organization. The new owner must then be an active member.",
@@ -50,6 +54,7 @@ var Transfer = op.NewCommand(Ops, op.Spec[TransferInput, Ownership]{
 	}
 	out := Ownership{ObjectID: h.ID, OwnerID: in.OwnerID, PreviousOwnerID: h.OwnerID}
 	if in.OwnerID == h.OwnerID {
+		out.Accepted = consent.Shown(tx, h.Accepted(tx, tx.Time()))
 		return out, nil
 	}
 	if _, known := identity.Find(tx, in.OwnerID); !known {
@@ -67,12 +72,13 @@ var Transfer = op.NewCommand(Ops, op.Spec[TransferInput, Ownership]{
 		}
 	}
 	h.SetOwner(tx, in.OwnerID)
+	out.Accepted = consent.Shown(tx, h.Accepted(tx, tx.Time()))
 	return out, nil
 })
 
 // SetOwner gives an object to another principal. The caller checks the rights to both.
 func (h *Header) SetOwner(tx *op.Tx, owner urn.ID) {
-	h.give(tx, func() { h.OwnerID = owner })
+	h.give(tx, func() { h.OwnerID, h.OfferedBy = owner, consent.OfferedBy(tx, owner, h.OrgID) })
 }
 
 // SetOrg gives an object to an organization, to which it then belongs permanently.

@@ -300,6 +300,8 @@ type rule struct {
 	exempt Permission
 	// rulesInHandler operations check the rules themselves.
 	rulesInHandler bool
+	// always selects the calls that need no level, and that no rule can deny.
+	always func(v *View, in any) bool
 	// auditAction is the action under which the audit trail records a denial.
 	auditAction string
 	// impersonable commands are allowed during an impersonation.
@@ -382,6 +384,15 @@ func (a Access[In]) BeyondRules(p Permission) Access[In] {
 	a.exempt = p
 	return a
 }
+
+// Always allows the calls for which own returns true, regardless of levels and rules. It is for principals that leave.
+func (a Access[In]) Always(own func(v *View, in In) bool) Access[In] {
+	a.always = func(v *View, in any) bool { return own(v, in.(In)) }
+	return a
+}
+
+// exempts reports whether Always allows a call. It takes a copy of the view, which other calls then need not allocate.
+func (r *rule) exempts(v View, in any) bool { return r.always(&v, in) }
 
 // RulesInHandler leaves the rules that deny the operation to its handler, which calls View.CheckRules
 // after the checks that take precedence.

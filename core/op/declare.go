@@ -298,6 +298,8 @@ func authorize(o *Operation, v View, in any) *Decision {
 		return &Decision{Visible: true, MissingScope: keyscope.Scope(o.Name)}
 	case r.kind == ruleSystem:
 		return &Decision{Allowed: v.Caller.ID == System}
+	case r.always != nil && r.exempts(v, in):
+		return granted()
 	case r.kind == ruleHolds && !v.Caller.HoldsAny(r.permissions...):
 		return &Decision{Visible: r.gated || r.target == nil || v.Decide("read", Read, r.target(in)).Visible, MissingPermissions: r.permissions[:1]}
 	case r.kind == ruleMay:

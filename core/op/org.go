@@ -113,7 +113,7 @@ func authorizeInOrg(o *Operation, v View, in any) *Decision {
 	switch path := orgInPath(o, in); {
 	case path != "" && path != named, v.Trace.OrgID != "" && v.Trace.OrgID != named:
 		return &Decision{Visible: true, OrgConflict: true}
-	case path == "" && named != Personal && !known.Belongs(v.Now, v.Caller.ID, named, v.Time):
+	case path == "" && named != Personal && !known.Belongs(v.Now, v.Caller.ID, named, v.Time) && (o.rule.always == nil || !o.rule.exempts(v, in)):
 		return &Decision{}
 	case v.Caller.OrgID != "" && clusterWide(o):
 		return &Decision{Visible: true, ClusterWide: true}

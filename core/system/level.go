@@ -14,9 +14,15 @@ func (s *Settings) setLevel(tx *op.Tx, level uint64) error {
 	if level > Level {
 		return fmt.Errorf("%w: the cluster is being raised to feature level %d, and this binary supports at most %d; install a newer release", state.ErrLevel, level, Level)
 	}
+	if s.Level < SinceOffers && level >= SinceOffers {
+		s.OffersSince = tx.Time()
+	}
 	s.Level, tx.Head().Format = level, level
 	return nil
 }
+
+// SinceOffers is the feature level from which grants need the consent of their receivers.
+const SinceOffers = 11
 
 // SinceReserved is the feature level from which applications cannot use the names that Weir
 // reserves for its own objects and principals.

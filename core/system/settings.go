@@ -35,6 +35,8 @@ type Settings struct {
 	// ResumedAt is the end of the last pause. SkippedAt is the last revision at which pending messages were skipped.
 	ResumedAt state.Time `cbor:"11,keyasint,omitempty" json:"resumed_at,omitempty"`
 	SkippedAt uint64     `cbor:"12,keyasint,omitempty" json:"skipped_at,omitempty"`
+	// OffersSince is the time at which the cluster reached the feature level SinceOffers.
+	OffersSince state.Time `cbor:"13,keyasint,omitempty" json:"offers_since,omitempty"`
 }
 
 var settings = state.NewTable(state.Spec[Settings]{

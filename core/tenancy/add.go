@@ -65,7 +65,7 @@ func addMember(tx *op.Tx, in AddInput) (Membership, error) {
 		if err != nil {
 			return Membership{}, err
 		}
-		return *m, nil
+		return m.Shown(tx, tx.Time()), nil
 	}
 	if f := scope.CheckOpen(); f != nil {
 		return Membership{}, f
@@ -88,7 +88,7 @@ func addMember(tx *op.Tx, in AddInput) (Membership, error) {
 	if m.Status == StatusRevoked {
 		return Membership{}, fault.New(fault.PreconditionFailed, "the scope is below an organization that this principal is not a member of; add it to the organization first")
 	}
-	return m, nil
+	return m.Shown(tx, tx.Time()), nil
 }
 
 // checkPrincipal returns an error if a principal cannot become a member.

@@ -10,15 +10,11 @@ import (
 )
 
 // Belongs reports whether a principal is an active member of an organization, directly or by a
-// group. It does not check the state of the organization.
+// group, and is not barred from it. It does not check the state of the organization.
 func Belongs(v state.View, org *Header, principal urn.ID, at state.Time) bool {
 	s := SubjectOf(v, principal)
-	for m := range s.held(v, org.ID) {
-		if m.EffectiveIn(v, org, at).Status == StatusActive {
-			return identity.IsActive(v, principal)
-		}
-	}
-	return false
+	member, _ := s.standing(v, org, at)
+	return member && identity.IsActive(v, principal)
 }
 
 // CheckOwnership returns an error unless a principal can become the owner of the objects of an

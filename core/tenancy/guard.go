@@ -1,6 +1,8 @@
 package tenancy
 
 import (
+	"cmp"
+
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/session"
@@ -42,7 +44,7 @@ func succeed(tx *op.Tx, principal, transferTo urn.ID, named []identity.Successor
 	for _, s := range named {
 		successors[s.OrgID] = s.UsrID
 	}
-	scopes := soleOwnerOf(tx, principal)
+	scopes, offered := soleOwnerOf(tx, principal)
 	for _, scope := range scopes {
 		if successors[scope.ID] == "" {
 			successors[scope.ID] = transferTo
@@ -61,6 +63,17 @@ func succeed(tx *op.Tx, principal, transferTo urn.ID, named []identity.Successor
 		}
 		if err := scope.addOwner(tx, successors[scope.ID]); err != nil {
 			return err
+		}
+	}
+	// Offered scopes need no successor. One that is named gets them as offers, as far as that is possible.
+	tx.Offer = true
+	defer func() { tx.Offer = false }()
+	for _, scope := range offered[:min(len(offered), maxSuccessions-len(scopes))] {
+		if next := cmp.Or(successors[scope.ID], transferTo); next != "" && may(scope) == nil {
+			err := tx.Attempt(func() error { return scope.addOwner(tx, next) })
+			if _, refused := fault.Of(err); err != nil && !refused {
+				return err
+			}
 		}
 	}
 	return nil
@@ -118,16 +131,19 @@ func (h *Header) addOwner(tx *op.Tx, successor urn.ID) error {
 	return nil
 }
 
-// soleOwnerOf returns the scopes whose only active owner is the principal.
-func soleOwnerOf(tx *op.Tx, principal urn.ID) []*Header {
-	var found []*Header
+// soleOwnerOf returns the scopes whose only active owner is the principal, by whether it has accepted them.
+func soleOwnerOf(tx *op.Tx, principal urn.ID) (accepted, offered []*Header) {
 	EachHeld(tx, principal, func(m *Membership) bool {
 		if m.Role == Owner && m.Live(tx.Time()) {
 			if h, ok := Find(tx, m.ScopeID); ok && !h.Archived && !HasOtherOwner(tx, h, principal, tx.Time()) {
-				found = append(found, h)
+				if m.IsAccepted(tx, tx.Time()) {
+					accepted = append(accepted, h)
+				} else {
+					offered = append(offered, h)
+				}
 			}
 		}
 		return true
 	})
-	return found
+	return accepted, offered
 }

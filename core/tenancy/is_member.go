@@ -2,6 +2,7 @@ package tenancy
 
 import (
 	"cmp"
+	"iter"
 	"slices"
 
 	"github.com/weir-store/weir/core/fault"
@@ -52,13 +53,23 @@ var OfPrincipal = op.NewQuery(Ops, op.Spec[OfPrincipalInput, op.Page[Membership]
 		r.Prefix = state.Key(key.Membership, string(cmp.Or(g.ID, in.ID)))
 		memberships.Scan(v, r).Each(func(m *Membership) bool {
 			scope, _ := Find(v, m.ScopeID)
-			x := (&Holding{m, g}).shownTo(v, scope, in.ID, v.At)
+			x := (&Holding{m, g, in.ID}).shown(v, scope, v.At)
 			return fill.add(x, (g.ID == "" || m.Extends) && (x.Status == StatusActive || (in.ActiveOnly != nil && !*in.ActiveOnly)) && v.InOrg(op.Scope(m.ScopeID)), m.cursor())
 		})
 		r.After = nil
 	}
 	return fill.page(), nil
 })
+
+// FillPage returns a page of memberships that are ordered by ID, like op.FillPage.
+func FillPage[T any](rows iter.Seq[*Membership], p op.Paging, show func(m *Membership) (T, bool)) op.Page[T] {
+	fill := filler[T]{size: p.Size()}
+	rows(func(m *Membership) bool {
+		item, matches := show(m)
+		return fill.add(item, matches, m.cursor())
+	})
+	return fill.page()
+}
 
 // filler fills a page from several lists, like op.FillPage from one.
 type filler[T any] struct {
@@ -130,7 +141,7 @@ var IsMember = op.NewQuery(Ops, op.Spec[StandingInput, Standing]{
 	s := none
 	about := SubjectOf(v, in.PrincipalID)
 	for _, h := range about.Held(v, in.ID) {
-		if x := h.shownTo(v, scope, in.PrincipalID, v.At); x.Status == StatusActive {
+		if x := h.shown(v, scope, v.At); x.Status == StatusActive {
 			s.Memberships = append(s.Memberships, x)
 		}
 	}

@@ -15,7 +15,7 @@ type MembersInput struct {
 	ID         urn.ID `json:"id" op:"path,id=scp|org" doc:"ID of the scope"`
 	Role       Role   `json:"role,omitempty" op:"query" doc:"only members with this role"`
 	ActiveOnly *bool  `json:"active_only,omitempty" op:"query" doc:"false includes ended memberships; true if absent"`
-	Expand     bool   `json:"expand,omitempty" op:"query" doc:"after each group, also list the principals that are members by it, with group_id"`
+	Expand     bool   `json:"expand,omitempty" op:"query" doc:"after each group that has accepted its membership, also list the principals that are members by it, with group_id"`
 	op.Paging
 }
 
@@ -46,7 +46,7 @@ var Members = op.NewQuery(Ops, op.Spec[MembersInput, op.Page[Membership]]{
 		return none, f
 	}
 	show := func(m *Membership) (Membership, bool) {
-		s := m.EffectiveIn(v, scope, v.At)
+		s := m.EffectiveIn(v, scope, v.At).Shown(v, v.At)
 		return s, (in.Role == "" || s.Role == in.Role) && (s.Status == StatusActive || (in.ActiveOnly != nil && !*in.ActiveOnly))
 	}
 	if in.Expand {
@@ -61,7 +61,7 @@ func (in *MembersInput) expand(v *op.View, show func(m *Membership) (Membership,
 	fill := filler[Membership]{size: in.Size()}
 	within := func(m *Membership, after relation.Position) bool {
 		x, matches := show(m)
-		if !m.Extends || x.Status != StatusActive || !matches {
+		if !m.Extends || x.Status != StatusActive || !matches || !m.IsAccepted(v, v.At) && !v.Caller.Holds(op.Administer) {
 			return true
 		}
 		for position, member := range relation.Members(v, m.PrincipalID, after) {

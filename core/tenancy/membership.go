@@ -149,6 +149,8 @@ type Membership struct {
 	Extends bool `cbor:"21,keyasint,omitempty" json:"extends,omitempty" doc:"whether the member is a group whose members have the same access"`
 	// OfferedBy is consent.Grant.OfferedBy.
 	OfferedBy urn.ID `cbor:"22,keyasint,omitempty" json:"offered_by,omitempty" doc:"the principal that offered the membership; absent once it is accepted"`
+	// LeftSuspended is set if a suspended member left, and remains a member by groups. The suspension then continues.
+	LeftSuspended bool `cbor:"23,keyasint,omitempty" json:"-"`
 	// Accepted and GroupID are set in replies only.
 	Accepted *bool  `cbor:"-" json:"accepted,omitempty" doc:"false for an offer, which gives access and nothing else; absent below feature level 11"`
 	GroupID  urn.ID `cbor:"-" json:"group_id,omitempty" doc:"ID of the group by which the principal is a member; absent for a membership of its own"`
@@ -180,7 +182,7 @@ var memberships = state.NewTable(state.Spec[Membership]{
 			to(state.Key(key.Scope, above))
 		}
 	},
-	Indexes: []*state.Index[Membership]{byScope, byOwner, byMembership, byPrincipal, byExpiry, byTuple, byTupleSubject, byTupleObject, byOffer},
+	Indexes: []*state.Index[Membership]{byScope, byOwner, byMembership, byPrincipal, byExpiry, byTuple, byTupleSubject, byTupleObject, byOffer, byOrgOffer},
 })
 
 // byMembership finds a membership by ID.
@@ -191,12 +193,12 @@ var byMembership = &state.Index[Membership]{
 	},
 }
 
-// byPrincipal lists all memberships of a principal in organizations, including ended ones, in
+// byPrincipal lists the accepted memberships of a principal in organizations, including ended ones, in
 // order of creation.
 var byPrincipal = &state.Index[Membership]{
 	Space: key.MembershipPrincipal,
 	Keys: func(m *Membership, add func(key.Key)) {
-		if m.Root != "" {
+		if m.Root != "" && m.OfferedBy == "" {
 			add(state.Key(key.MembershipPrincipal, string(m.PrincipalID), m.ID))
 		}
 	},

@@ -1,9 +1,11 @@
 package tenancy
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/weir-store/weir/core/access/consent"
+	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -16,6 +18,17 @@ var byOffer = &state.Index[Membership]{
 	Keys: func(m *Membership, add func(key.Key)) {
 		if m.OfferedBy != "" && m.Status != StatusRevoked {
 			add(state.Key(key.MembershipOffer, string(m.PrincipalID), m.ID))
+		}
+	},
+}
+
+// byOrgOffer is byPrincipal for offers. They are apart, so that a stranger cannot slow down the search for the organization
+// of a new object.
+var byOrgOffer = &state.Index[Membership]{
+	Space: key.MembershipOrgOffered,
+	Keys: func(m *Membership, add func(key.Key)) {
+		if m.Root != "" && m.OfferedBy != "" {
+			add(state.Key(key.MembershipOrgOffered, string(m.PrincipalID), m.ID))
 		}
 	},
 }
@@ -59,3 +72,60 @@ func (m *Membership) offeredBy(tx *op.Tx) urn.ID {
 	}
 	return by
 }
+
+// reoffer returns the value of OfferedBy for a membership that a rollback restores. It is an offer if the principal has
+// left the scope, or has not accepted it.
+func (m *Membership) reoffer(tx *op.Tx) urn.ID {
+	unwanted := func(held *Membership) bool { return held.EndReason == EndLeft || held.OfferedBy != "" }
+	if !slices.ContainsFunc(Held(tx, m.ScopeID, m.PrincipalID), unwanted) {
+		return ""
+	}
+	return consent.Reoffered(tx, m.PrincipalID, m.orgAbove())
+}
+
+// Accept marks a membership as accepted, if it is an offer.
+func (m *Membership) Accept(tx *op.Tx) {
+	if before := *m; m.OfferedBy != "" {
+		m.OfferedBy = ""
+		m.save(tx, actionMembership, &before, fault.Member{Name: "accepted", Value: true})
+	}
+}
+
+// Shown returns a copy for a reply, with Accepted.
+func (m Membership) Shown(v state.View, at state.Time) Membership {
+	accepted := m.IsAccepted(v, at)
+	if m.Accepted = consent.Shown(v, accepted); accepted {
+		m.OfferedBy = ""
+	}
+	return m
+}
+
+var _ = consent.Declare(consent.Source{
+	Prefix:     urn.PrefixMembership,
+	Candidates: consent.Indexed(byOffer, urn.PrefixMembership),
+	Find: func(v *op.View, id urn.ID) (consent.Offer, bool) {
+		m, ok := FindMembership(v, id)
+		if !ok || m.OfferedBy == "" || m.Effective(v, v.At).Status == StatusRevoked {
+			return consent.Offer{}, false
+		}
+		scope, _ := Find(v, m.ScopeID)
+		org, _ := OrgOf(v, m.ScopeID)
+		return consent.Offer{
+			ID: id, Kind: consent.KindMembership, ReceiverID: m.PrincipalID, TargetID: m.ScopeID, TargetName: cmp.Or(scope.Name, scope.Slug),
+			Role: string(m.Role), OrgID: org, OfferedBy: m.OfferedBy, OfferedAt: m.GrantedAt, ExpiresAt: m.ExpiresAt, Accepted: m.IsAccepted(v, v.At),
+		}, true
+	},
+	Accept: func(tx *op.Tx, o consent.Offer) error {
+		for _, m := range Held(tx, o.TargetID, o.ReceiverID) { // all roles in the scope
+			if m.Status != StatusRevoked {
+				m.Accept(tx)
+			}
+		}
+		return nil
+	},
+	Decline: func(tx *op.Tx, o consent.Offer) error {
+		m, _ := FindMembership(tx, o.ID)
+		scope, _ := Find(tx, m.ScopeID)
+		return m.leave(tx, scope)
+	},
+})

@@ -1,6 +1,7 @@
 package tenancy
 
 import (
+	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
@@ -153,14 +154,14 @@ func (m *Membership) Leave(tx *op.Tx, org *Header, successor urn.ID) error {
 		if err := asVisible(tx.RequireLevel(actionMembership, op.Admin, op.Scope(org.ID))); err != nil {
 			return err
 		}
-	case tx.Caller.Kind != identity.KindUser && !tx.Caller.Holds(op.ActAsHost):
+	case tx.Caller.Kind != identity.KindUser && !tx.Caller.Holds(op.ActAsHost) && m.IsAccepted(tx, tx.Time()):
 		return denied(org, actionMembership, fault.PermissionDenied, "only users can leave by themselves; ask an owner or administrator to remove a service account")
-	default:
+	case !consent.Enabled(tx):
 		if err := tx.CheckRules(actionMembership, op.Scope(org.ID)); err != nil {
 			return err
 		}
 	}
-	if m.Status != StatusActive {
+	if m.Status == StatusRevoked || m.Status == StatusSuspended && (successor != "" || !consent.Enabled(tx)) {
 		return m.notActiveError()
 	}
 	if successor != "" {
@@ -171,11 +172,7 @@ func (m *Membership) Leave(tx *op.Tx, org *Header, successor urn.ID) error {
 			return err
 		}
 	}
-	if f := checkLastOwner(tx, org, m, tx.Time()); f != nil {
-		return f
-	}
-	m.End(tx, EndLeft, "")
-	return nil
+	return m.leave(tx, org)
 }
 
 // transferTo makes another member an owner before an owner leaves.

@@ -21,11 +21,10 @@ func OrgOf(v state.View, scope urn.ID) (org urn.ID, ok bool) {
 	return h.ID, true
 }
 
-// OnlyOrg returns the organization of a principal that is an active member of exactly one, directly or
-// by groups.
+// OnlyOrg returns the organization of a principal that has joined exactly one, directly or by groups.
 func OnlyOrg(v state.View, principal urn.ID, at state.Time) (only *Header, ok bool) {
-	s := Subject{ID: principal, Groups: relation.Groups(v, principal)} // EachOrg needs no more
-	s.EachOrg(v, at, func(org *Header, _ Role) bool {
+	s := Subject{ID: principal, Groups: relation.Groups(v, principal)} // EachJoinedOrg needs no more
+	s.EachJoinedOrg(v, at, func(org *Header, _ Role) bool {
 		ok = only == nil || only.ID == org.ID
 		only = org
 		return ok

@@ -1,6 +1,7 @@
 package tenancy
 
 import (
+	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
@@ -28,7 +29,8 @@ var RemoveMember = op.NewCommand(Ops, op.Spec[RemoveInput, Removed]{
 	Doc:     "Ends the principal's own membership. If it is also a member by groups, the response is 200 and lists them in still_by; to end that access, remove the principal from the groups, or the groups from the scope.",
 	Route:   "DELETE /v1/scopes/{id}/members/{principal_id}",
 	Status:  204,
-	Access:  op.May("revoke", op.Read, func(in RemoveInput) op.Target { return op.Scope(in.ID) }),
+	Access: op.May("revoke", op.Read, func(in RemoveInput) op.Target { return op.Scope(in.ID) }).
+		Always(func(v *op.View, in RemoveInput) bool { return in.PrincipalID == v.Caller.ID && mayLeave(v, in.ID) }),
 	Faults:  []fault.Code{fault.NotFound, fault.PermissionDenied, fault.ScopeFrozen, fault.SoleOwner, fault.InvalidRole, fault.RoleHierarchy, fault.MembershipNotActive},
 	Example: RemoveInput{ID: exampleID, PrincipalID: "bob"},
 	Result:  Removed{StillBy: []urn.ID{"svc_01890a5d0c1e7000a000000000000042"}},
@@ -50,20 +52,6 @@ var RemoveMember = op.NewCommand(Ops, op.Spec[RemoveInput, Removed]{
 // Remove is RemoveMember without its result.
 var Remove = op.Command[RemoveInput, op.Nothing](RemoveMember)
 
-// Leave ends all memberships of the caller in a scope.
-var Leave = op.NewCommand(Ops, op.Spec[ScopeInput, op.Nothing]{
-	Name:    "leave",
-	Summary: "Leave a scope.",
-	Route:   "POST /v1/scopes/{id}/leave",
-	Access:  op.May("revoke", op.Read, target),
-	Faults:  []fault.Code{fault.NotFound, fault.ScopeFrozen, fault.SoleOwner, fault.MembershipNotActive},
-	Example: ScopeInput{ID: exampleID},
-	Undo:    op.Reversible("scope.add_member"),
-	Relief:  true,
-}, func(tx *op.Tx, in ScopeInput) (op.Nothing, error) {
-	return op.Nothing{}, end(tx, RemoveInput{ID: in.ID, PrincipalID: tx.Caller.ID}, true)
-})
-
 // end revokes the memberships that match the input. It returns an error if the state of the
 // scope does not permit it, or if the scope would be left without an owner.
 func end(tx *op.Tx, in RemoveInput, left bool) error {
@@ -84,6 +72,9 @@ func end(tx *op.Tx, in RemoveInput, left bool) error {
 		return nil
 	}
 	active, err := checkFrozen(tx, in.ID, func() error {
+		if left && consent.Enabled(tx) {
+			return nil
+		}
 		if !in.WhileFrozen {
 			return frozenError(StatusFrozen)
 		}
@@ -92,20 +83,29 @@ func end(tx *op.Tx, in RemoveInput, left bool) error {
 	if err != nil {
 		return err
 	}
-	for _, m := range ending {
-		if f := checkLastOwner(tx, scope, m, tx.Time()); f != nil {
-			return f
-		}
-	}
-	for _, m := range ending {
-		before := *m
-		m.Status, m.EndReason, m.RemovedBy = StatusRevoked, EndRemoved, tx.Caller.ID
+	for _, m := range ending { // an error undoes the earlier ones
 		if left {
-			m.EndReason, m.RemovedBy = EndLeft, ""
+			err = m.leave(tx, scope)
+		} else if f := checkLastOwner(tx, scope, m, tx.Time()); f != nil {
+			err = f
+		} else {
+			m.revoke(tx, false, !active)
 		}
-		m.save(tx, "revoke", &before, fault.Member{Name: "while_frozen", Value: !active})
+		if err != nil {
+			return err
+		}
 	}
 	return nil
+}
+
+// revoke ends a membership in a plain scope.
+func (m *Membership) revoke(tx *op.Tx, left, frozen bool) {
+	before := *m
+	m.Status, m.EndReason, m.RemovedBy = StatusRevoked, EndRemoved, tx.Caller.ID
+	if left {
+		m.EndReason, m.RemovedBy = EndLeft, ""
+	}
+	m.save(tx, "revoke", &before, fault.Member{Name: "while_frozen", Value: frozen})
 }
 
 // endInOrg ends the membership of a principal in an organization.

@@ -1,6 +1,8 @@
 package tenancy
 
 import (
+	"iter"
+
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
@@ -24,8 +26,21 @@ func MembersAfter(v state.View, scope, after urn.ID) *state.Rows[Membership] {
 
 // InOrgs returns all memberships of a principal in organizations, including ended ones, in
 // order of creation, after a given one.
-func InOrgs(v state.View, principal, after urn.ID) *state.Rows[Membership] {
-	return byPrincipal.Scan(v, state.After(after, key.MembershipPrincipal, string(principal)))
+func InOrgs(v state.View, principal, after urn.ID) iter.Seq[*Membership] {
+	return func(yield func(*Membership) bool) {
+		a := byPrincipal.Scan(v, state.After(after, key.MembershipPrincipal, string(principal)))
+		defer a.Close()
+		b := byOrgOffer.Scan(v, state.After(after, key.MembershipOrgOffered, string(principal)))
+		defer b.Close()
+		for hasA, hasB := a.Next(), b.Next(); hasA || hasB; hasA = a.Next() {
+			if !hasA || hasB && b.Row().ID < a.Row().ID {
+				a, b, hasB = b, a, hasA
+			}
+			if !yield(a.Row()) {
+				return
+			}
+		}
+	}
 }
 
 // Owners returns the memberships of a scope's owners that were not revoked.

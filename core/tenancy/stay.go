@@ -86,7 +86,7 @@ func statusInStay(v state.View, m *Membership, org *Header, at state.Time) strin
 		return status
 	}
 	s := SubjectOf(v, m.PrincipalID)
-	for _, in := range s.inScope(v, org, at) {
+	for _, in := range s.active(v, org, at) {
 		if in.Group.ID != "" && !m.Precedes(in.Membership) && m.GrantedAt >= in.Group.Since {
 			return StatusActive
 		}

@@ -1,9 +1,11 @@
 package tenancy
 
 import (
+	"cmp"
 	"iter"
 	"slices"
 
+	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity/relation"
 	"github.com/weir-store/weir/core/state"
@@ -54,6 +56,8 @@ type Holding struct {
 	*Membership
 	// Group is the group that is the member; its ID is empty for the principal's own membership.
 	Group relation.Group
+	// SubjectID is the principal that has the access.
+	SubjectID urn.ID
 }
 
 // Held returns the memberships of the subject in the scopes, like the function Held. They are
@@ -69,7 +73,7 @@ func (s *Subject) held(v state.View, scopes ...urn.ID) iter.Seq[Holding] {
 		for _, scope := range scopes {
 			keys = append(keys, keyOf(scope))
 			for _, m := range Held(v, scope, s.ID) {
-				if !yield(Holding{Membership: m}) {
+				if !yield(Holding{Membership: m, SubjectID: s.ID}) {
 					return
 				}
 			}
@@ -80,7 +84,7 @@ func (s *Subject) held(v state.View, scopes ...urn.ID) iter.Seq[Holding] {
 					continue
 				}
 				for _, m := range Held(v, scope, g.ID) {
-					if m.Extends && !yield(Holding{m, g}) {
+					if m.Extends && !yield(Holding{m, g, s.ID}) {
 						return
 					}
 				}
@@ -93,12 +97,12 @@ func (s *Subject) held(v state.View, scopes ...urn.ID) iter.Seq[Holding] {
 func (s *Subject) EachHeld(v state.View, fn func(h Holding) bool) {
 	more := true
 	EachHeld(v, s.ID, func(m *Membership) bool {
-		more = fn(Holding{Membership: m})
+		more = fn(Holding{Membership: m, SubjectID: s.ID})
 		return more
 	})
 	for i := 0; i < len(s.Groups) && more; i++ {
 		EachHeld(v, s.Groups[i].ID, func(m *Membership) bool {
-			more = !m.Extends || fn(Holding{m, s.Groups[i]})
+			more = !m.Extends || fn(Holding{m, s.Groups[i], s.ID})
 			return more
 		})
 	}
@@ -108,39 +112,65 @@ func (s *Subject) EachHeld(v state.View, fn func(h Holding) bool) {
 // each membership, until fn returns false. It does not check the state of the organizations. Own
 // memberships come first, in order of creation.
 func (s *Subject) EachOrg(v state.View, at state.Time, fn func(org *Header, role Role) bool) {
-	for i, more := -1, true; i < len(s.Groups) && more; i++ {
-		member := s.ID
+	s.eachOrg(v, at, true, fn)
+}
+
+// EachJoinedOrg is EachOrg for accepted memberships. It does not read offers.
+func (s *Subject) EachJoinedOrg(v state.View, at state.Time, fn func(org *Header, role Role) bool) {
+	s.eachOrg(v, at, consent.TrustsAll(v), fn)
+}
+
+func (s *Subject) eachOrg(v state.View, at state.Time, offers bool, fn func(org *Header, role Role) bool) {
+	more := true
+	for i := -1; i < len(s.Groups) && more; i++ {
+		h := Holding{SubjectID: s.ID}
 		if i >= 0 {
-			member = s.Groups[i].ID
+			h.Group = s.Groups[i]
 		}
-		InOrgs(v, member, "").Each(func(m *Membership) bool {
-			if m.Status != StatusActive || i >= 0 && !m.Extends {
+		visit := func(m *Membership) bool {
+			if h.Membership = m; m.Status != StatusActive || i >= 0 && !m.Extends {
 				return true
 			}
-			if org, ok := Find(v, m.ScopeID); ok && m.EffectiveIn(v, org, at).Status == StatusActive {
+			if org, ok := Find(v, m.ScopeID); ok && m.EffectiveIn(v, org, at).Status == StatusActive && !h.barred(v, at) {
 				more = fn(org, m.Role)
 			}
 			return more
-		})
+		}
+		if member := cmp.Or(h.Group.ID, s.ID); offers {
+			InOrgs(v, member, "")(visit)
+		} else if !h.Group.Offered {
+			byPrincipal.Scan(v, state.After("", key.MembershipPrincipal, string(member))).Each(visit)
+		}
 	}
 }
 
-// shownTo returns the membership as that of a principal, with its effective state.
-func (h *Holding) shownTo(v state.View, scope *Header, principal urn.ID, at state.Time) Membership {
-	m := h.EffectiveIn(v, scope, at)
+// shown returns the membership as that of the subject, with its effective state.
+func (h *Holding) shown(v state.View, scope *Header, at state.Time) Membership {
+	m := h.EffectiveIn(v, scope, at).Shown(v, at)
+	if m.Status == StatusActive && h.barred(v, at) {
+		m.Status = StatusSuspended
+	}
 	if h.Group.ID != "" {
-		m.PrincipalID, m.GroupID = principal, h.Group.ID
+		m.PrincipalID, m.GroupID, m.Accepted = h.SubjectID, h.Group.ID, consent.Shown(v, h.IsAccepted(v, at))
 	}
 	return m
 }
 
-// inScope returns the active memberships of the subject in a scope or organization, in their
-// effective state.
+// inScope returns the memberships of the subject in a scope or organization that are in effect.
 func (s *Subject) inScope(v state.View, scope *Header, at state.Time) []Holding {
+	held := s.active(v, scope, at)
+	if len(held) > 0 && held[0].barred(v, at) {
+		return nil
+	}
+	return held
+}
+
+// active is inScope, also for a subject that is barred.
+func (s *Subject) active(v state.View, scope *Header, at state.Time) []Holding {
 	var held []Holding
 	for _, h := range s.Held(v, scope.ID) {
 		if m := h.EffectiveIn(v, scope, at); m.Status == StatusActive {
-			held = append(held, Holding{&m, h.Group})
+			held = append(held, Holding{&m, h.Group, s.ID})
 		}
 	}
 	return held
@@ -184,7 +214,7 @@ func GroupsIn(v state.View, scope, principal urn.ID, at state.Time) []urn.ID {
 	}
 	var groups []urn.ID
 	s := SubjectOf(v, principal)
-	for _, m := range s.inScope(v, h, at) {
+	for _, m := range s.active(v, h, at) {
 		if m.Group.ID != "" && !slices.Contains(groups, m.Group.ID) {
 			groups = append(groups, m.Group.ID)
 		}

@@ -56,8 +56,31 @@ var Unproject = op.NewCommand(Ops, op.Spec[UnprojectInput, op.Nothing]{
 	if err != nil {
 		return none, err
 	}
-	before := *p
-	p.Status, p.RevokedAt, p.RevokedBy = StatusRevoked, tx.Time(), tx.Caller.ID
-	p.save(tx, "revoke", &before, fault.Member{Name: "while_frozen", Value: !active})
+	p.revoke(tx, fault.Member{Name: "while_frozen", Value: !active})
 	return none, nil
 })
+
+func (p *Projection) revoke(tx *op.Tx, more ...fault.Member) {
+	before := *p
+	p.Status, p.RevokedAt, p.RevokedBy = StatusRevoked, tx.Time(), tx.Caller.ID
+	p.save(tx, "revoke", &before, more...)
+}
+
+// UnprojectAll ends the shares of an object, also those into frozen and archived scopes. It ends none and returns false if
+// there are more than limit. The caller must check the rights.
+func UnprojectAll(tx *op.Tx, object urn.ID, limit int) (done bool) {
+	var live []*Projection
+	Shares(tx, object).Each(func(p *Projection) bool {
+		if p.Live() {
+			live = append(live, p)
+		}
+		return len(live) <= limit
+	})
+	if len(live) > limit {
+		return false
+	}
+	for _, p := range live {
+		p.revoke(tx)
+	}
+	return true
+}

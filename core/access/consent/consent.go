@@ -11,7 +11,7 @@ import (
 )
 
 // Since is the feature level from which grants can be offers. Earlier grants are accepted.
-const Since = 11
+const Since = system.SinceOffers
 
 // Enabled reports whether a view has the feature level Since.
 func Enabled(v state.View) bool { return system.LevelOf(v) >= Since }

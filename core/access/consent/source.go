@@ -32,6 +32,7 @@ type Offer struct {
 	OfferedByName string     `json:"offered_by_name,omitempty" doc:"its display name; names are not unique"`
 	OfferedAt     state.Time `json:"offered_at,omitzero" doc:"when the offer was made"`
 	ExpiresAt     state.Time `json:"expires_at,omitzero" doc:"when it expires; never if absent"`
+	Accepted      bool       `json:"accepted" doc:"true in the reply of offer.accept"`
 }
 
 // Columns implements op.Tabular.
@@ -47,6 +48,8 @@ type Source struct {
 	// Candidates returns IDs in ascending order, after a given one. They include those of all offers to the receiver.
 	Candidates func(v state.View, receiver, after urn.ID) iter.Seq[urn.ID]
 	// Find returns an offer that is still open: its grant has not ended and is not accepted. It leaves OfferedByName empty.
+	// It may also return, with Accepted, a grant that was accepted through its organization. That is not listed, but
+	// accepting it succeeds.
 	Find func(v *op.View, id urn.ID) (Offer, bool)
 	// Accept and Decline answer an offer that Find has returned, and add the audit records. No rule, freeze or login policy
 	// may make Decline fail.

@@ -45,7 +45,9 @@ var Accept = op.NewCommand(Ops, op.Spec[Input, consent.Offer]{
 	if err != nil {
 		return o, err
 	}
-	return o, s.Accept(tx, o)
+	err = s.Accept(tx, o)
+	o.Accepted = true
+	return o, err
 })
 
 // Decline ends an offered grant.
@@ -56,8 +58,8 @@ var Decline = op.NewCommand(Ops, op.Spec[Input, consent.Offer]{
 	Doc: "Declining an ownership deletes the object, archives the secret, or archives the scope if it has no other owner. " +
 		"No rule, freeze or login policy prevents this.",
 	Route:   "POST /v1/offers/{id}/decline",
-	Access:  op.Anyone[Input]("revoke").RulesInHandler(),
-	Faults:  []fault.Code{fault.NotFound},
+	Access:  op.Anyone[Input]("revoke").Always(func(*op.View, Input) bool { return true }),
+	Faults:  []fault.Code{fault.NotFound, fault.PreconditionFailed},
 	Example: Input{ID: example.ID},
 	Result:  example,
 	Undo:    op.Reversible("the giver makes the offer again"),
@@ -66,6 +68,9 @@ var Decline = op.NewCommand(Ops, op.Spec[Input, consent.Offer]{
 	s, o, err := findOwn(tx, "revoke", in.ID)
 	if err != nil {
 		return o, err
+	}
+	if o.Accepted {
+		return o, fault.New(fault.PreconditionFailed, "this is accepted through the membership in its organization; leave the scope or delete the object instead")
 	}
 	return o, s.Decline(tx, o)
 })

@@ -47,7 +47,7 @@ func demandKey(org, principal urn.ID) key.Key {
 }
 
 // RequiredFrom returns the time from which a user cannot log in without a second factor, and
-// false if no policy applies. The strictest policy takes precedence.
+// false if no policy applies. The strictest policy takes precedence. Offered memberships do not count.
 func RequiredFrom(v state.View, user urn.ID, now state.Time) (from state.Time, asked bool) {
 	if _, ok := identifier.First(v, user); !ok && system.LevelOf(v) < mfa.SinceNameless {
 		return 0, false
@@ -61,13 +61,19 @@ func RequiredFrom(v state.View, user urn.ID, now state.Time) (from state.Time, a
 	consider("", "")
 	consider("", user)
 	member := tenancy.SubjectOf(v, user)
-	member.EachOrg(v, now, func(org *tenancy.Header, _ tenancy.Role) bool {
+	member.EachJoinedOrg(v, now, func(org *tenancy.Header, _ tenancy.Role) bool {
 		if org.Shares() {
 			consider(org.ID, "")
 		}
 		return !asked || from > now
 	})
 	return from, asked
+}
+
+// InForce reports whether an organization requires a second factor at a time.
+func InForce(v state.View, org urn.ID, now state.Time) bool {
+	d, ok := demands.Get(v, demandKey(org, ""))
+	return ok && d.Required && d.GraceUntil <= now
 }
 
 // RequireInput is the input of Require.
@@ -127,7 +133,8 @@ var RequireOf = op.NewCommand(mfa.Ops, op.Spec[RequireOfInput, Demand]{
 	Name:    "require_of",
 	Since:   4,
 	Summary: "Set whether the members of your organization must use multi-factor authentication.",
-	Doc:     "For administrators of the organization. Applies from each member's next login.",
+	Doc: "For administrators of the organization. Applies from each member's next login. It does not change the login of a user " +
+		"whose membership is only offered; without a second factor, such a user has no access to the organization.",
 	Route:   "PUT /v1/orgs/{org_id}/mfa/policy",
 	Access:  op.May("scope_modify", op.Admin, func(in RequireOfInput) op.Target { return op.Scope(in.OrgID) }),
 	Faults:  []fault.Code{fault.NotFound, fault.ScopeFrozen, fault.StepUpRequired},

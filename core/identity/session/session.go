@@ -176,7 +176,7 @@ func Authenticate(v state.View, id, principal urn.ID, rotation uint64, t state.T
 	if !ok || s.PrincipalID != principal || s.Rotation != rotation {
 		return nil, invalidToken()
 	}
-	return s.scopes(), s.checkOpen(v, t, s.LastSeenAt+accessFor)
+	return s.scopes(v), s.checkOpen(v, t, s.LastSeenAt+accessFor)
 }
 
 // Continue is Authenticate for a request that has begun: it requires a valid session, whose
@@ -186,7 +186,7 @@ func Continue(v state.View, id urn.ID, t state.Time) ([]keyscope.Scope, *fault.F
 	if !ok {
 		return nil, invalidToken()
 	}
-	return s.scopes(), s.checkOpen(v, t, s.until())
+	return s.scopes(v), s.checkOpen(v, t, s.until())
 }
 
 // invalidToken returns the fault for an access token that is invalid or was replaced by a

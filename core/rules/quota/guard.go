@@ -47,8 +47,12 @@ func Guard(tx *op.Tx) error {
 		switch after := records[i].After.(type) {
 		case *tenancy.Membership:
 			// A change of role replaces a membership and does not add a member.
-			if before, ok := records[i].Before.(*tenancy.Membership); after.Live(tx.Time()) && after.Replaces == "" && (!ok || !before.Live(tx.Time())) {
+			before, ok := records[i].Before.(*tenancy.Membership)
+			joins := after.Live(tx.Time()) && after.Replaces == "" && (!ok || !before.Live(tx.Time()))
+			if joins {
 				add(after.ScopeID, Members)
+			}
+			if (joins || ok && before.OfferedBy != "" && after.Live(tx.Time())) && after.IsAccepted(tx, tx.Time()) { // keys count from the acceptance on
 				if r, ok := find(tx, after.ScopeID); ok && r.Keys != nil {
 					apikey.EachLive(tx, after.PrincipalID, tx.Time(), func(*apikey.Credential) bool { return add(after.ScopeID, Keys) })
 				}
@@ -63,7 +67,7 @@ func Guard(tx *op.Tx) error {
 			}
 		case *apikey.Credential:
 			if records[i].Before == nil {
-				tenancy.EachHeld(tx, after.PrincipalID, func(m *tenancy.Membership) bool { return add(m.ScopeID, Keys) })
+				tenancy.EachHeld(tx, after.PrincipalID, func(m *tenancy.Membership) bool { return !m.IsAccepted(tx, tx.Time()) || add(m.ScopeID, Keys) })
 			}
 		default:
 			if objects.Returned(&records[i]) {

@@ -65,7 +65,7 @@ func (l *Limit) Subject(v state.View, caller *op.Caller, at state.Time) (subject
 	case l.PrincipalID != "":
 		return l.PrincipalID, l.PrincipalID == caller.ID
 	case l.OrgID != "":
-		return l.OrgID, caller.ID != "" && member(v, l.OrgID, caller.ID, at)
+		return l.OrgID, caller.ID != "" && member(v, l.OrgID, caller, at)
 	case caller.Host != "":
 		return caller.ID, true // the host's key belongs to a whole application
 	case caller.Credential != "":
@@ -74,13 +74,10 @@ func (l *Limit) Subject(v state.View, caller *op.Caller, at state.Time) (subject
 	return caller.ID, true
 }
 
-func member(v state.View, org, principal urn.ID, at state.Time) bool {
-	h, ok := tenancy.Find(v, org)
-	if !ok {
-		return false
-	}
-	_, _, active := tenancy.OrgRank(v, h, principal, at)
-	return active
+// member reports whether a caller shares the limit of an organization. An offered membership counts only for a key of the
+// organization.
+func member(v state.View, org urn.ID, caller *op.Caller, at state.Time) bool {
+	return caller.OrgID == org || tenancy.Joined(v, org, caller.ID, at)
 }
 
 // limitsRow is the single row that contains all limits, because every call reads them.

@@ -1,6 +1,7 @@
 package org
 
 import (
+	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
@@ -19,13 +20,13 @@ type AdoptInput struct {
 
 // Adopt gives objects that belong to no organization to one. Each object needs the consent of its
 // owner: their call, or, for the owners of the organization, that they share it into the organization
-// as an active member. Objects of other principals are never taken.
+// for writing, as a member that has accepted. Objects of other principals are never taken.
 var Adopt = op.NewCommand(Ops, op.Spec[AdoptInput, op.Page[ObjectOutcome]]{
 	Name:    "adopt",
 	Since:   7,
 	Summary: "Give existing objects to an organization permanently.",
-	Doc: "Members can give objects that they own. With scope_id, owners of the organization can take over the objects that active members have shared " +
-		"into a scope, in steps: repeat the call with next_cursor until has_more is false; the command line does so itself. An object keeps its " +
+	Doc: "Members can give objects that they own. With scope_id, owners of the organization can take over the objects that accepted members have shared " +
+		"into a scope with the level write or admin, in steps: repeat the call with next_cursor until has_more is false; the command line does so itself. An object keeps its " +
 		"owner, but stays with the organization if the owner leaves. Objects that are also shared outside the organization, or belong to " +
 		"principals outside it, are listed with the reason and not changed.",
 	Route:  "POST /v1/orgs/{id}/adopt",
@@ -115,7 +116,7 @@ func (a *adoption) shared(in AdoptInput) (op.Page[ObjectOutcome], error) {
 		p := rows.Row()
 		a.read++
 		if object, ok := objects.Find(a.tx, p.ObjectID); ok && p.Live() && object.OrgID == "" {
-			err := a.adopt(object)
+			err := a.take(object, p)
 			if a.read > maxRead && last != "" { // the next call checks it again
 				return op.NewPage(out, op.Cursor(last)), nil
 			}
@@ -127,6 +128,20 @@ func (a *adoption) shared(in AdoptInput) (op.Page[ObjectOutcome], error) {
 		last = p.ObjectID
 	}
 	return op.NewPage(out, ""), nil
+}
+
+// take is adopt for an object of another principal, whose consent is the share.
+func (a *adoption) take(object *objects.Header, p *tenancy.Projection) error {
+	at := a.tx.Time()
+	if object.OwnerID != a.tx.Caller.ID && consent.Enabled(a.tx) && tenancy.Belongs(a.tx, a.org, object.OwnerID, at) {
+		if !tenancy.Joined(a.tx, a.org.ID, object.OwnerID, at) {
+			return fault.New(fault.PermissionDenied, "the owner of the object has not accepted the membership in the organization")
+		}
+		if p.Level < op.Write {
+			return fault.New(fault.PermissionDenied, "the object is shared for reading only; its owner can adopt it, or share it with the level write")
+		}
+	}
+	return a.adopt(object)
 }
 
 // adopt gives an object to the organization. If it belongs to the organization already, nothing

@@ -2,6 +2,7 @@ package org
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
@@ -39,6 +40,9 @@ func handOver(tx *op.Tx, from, to, org urn.ID) error {
 		return f
 	}
 	found, next := owned(tx, from, org, objects.Position{}, maxRead)
+	if len(found) > maxChanged && next == "" { // offers then stay behind, so that a stranger cannot prevent this
+		found = slices.DeleteFunc(found, func(h *objects.Header) bool { return !h.Accepted(tx, tx.Time()) })
+	}
 	if len(found) > maxChanged {
 		return tooMany(from, to, org, len(found), next == "")
 	}
@@ -52,7 +56,7 @@ func handOver(tx *op.Tx, from, to, org urn.ID) error {
 		if err := tx.CheckRules(actionTransfer, op.Object(h.ID)); err != nil {
 			return err
 		}
-		h.SetOwner(tx, to)
+		h.PassOn(tx, to)
 	}
 	return nil
 }

@@ -7,7 +7,7 @@ import (
 )
 
 // Callers who are not cluster administrators can only impersonate members of their own
-// organizations, and users without an organization. For all others, the reply is not-found.
+// organizations, and users without an organization. Offers do not count. For all others, the reply is not-found.
 var _ = op.NewGuard(Ops, impersonation.Start, func(tx *op.Tx, in impersonation.StartInput) error {
 	if tx.Caller.Holds(op.Administer) {
 		return nil
@@ -19,7 +19,7 @@ var _ = op.NewGuard(Ops, impersonation.Start, func(tx *op.Tx, in impersonation.S
 		if !ok || h.Kind != tenancy.KindOrg {
 			return true
 		}
-		if _, _, active := tenancy.OrgRank(tx, h, in.UserID, tx.Time()); !active {
+		if _, _, active := tenancy.OrgRank(tx, h, in.UserID, tx.Time()); !active || !tenancy.Joined(tx, h.ID, in.UserID, tx.Time()) {
 			return true
 		}
 		_, role, active := tenancy.OrgRank(tx, h, tx.Caller.ID, tx.Time())

@@ -1,6 +1,7 @@
 package org
 
 import (
+	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/tenancy"
@@ -19,10 +20,11 @@ var Leave = op.NewCommand(tenancy.Memberships, op.Spec[LeaveInput, Membership]{
 	Name:    "self_leave",
 	Schema:  2,
 	Summary: "Leave an organization.",
-	Doc: "Also works in suspended and frozen organizations, but not with transfer_to or objects_to. A host can call it on behalf of a member. " +
+	Doc: "No rule prevents this. It also works for suspended members and in suspended and frozen organizations, but not with transfer_to or objects_to. A host can call it on behalf of a member. " +
 		"The organization keeps your objects in it, which you cannot access any more.",
-	Route:  "POST /v1/memberships/{id}/self-leave",
-	Access: op.May("membership_change", op.Read, func(in LeaveInput) op.Target { return tenancy.TargetMembership(in.ID) }),
+	Route: "POST /v1/memberships/{id}/self-leave",
+	Access: op.May("membership_change", op.Read, func(in LeaveInput) op.Target { return tenancy.TargetMembership(in.ID) }).
+		Always(func(v *op.View, in LeaveInput) bool { return tenancy.MayLeave(v, in.ID) }),
 	Faults: []fault.Code{
 		fault.NotFound, fault.PermissionDenied, fault.MembershipNotActive, fault.SoleOwner, fault.SelfTransfer, fault.FromNotOwner,
 		fault.OrgNotActive, fault.ScopeFrozen, fault.PreconditionFailed, fault.OrgMismatch,
@@ -32,12 +34,19 @@ var Leave = op.NewCommand(tenancy.Memberships, op.Spec[LeaveInput, Membership]{
 	Undo:    op.Reversible("org.add_member, which starts a new membership"),
 	Relief:  true,
 }, func(tx *op.Tx, in LeaveInput) (Membership, error) {
-	return apply(tx, in.ID, func(m *tenancy.Membership, h *tenancy.Header) error {
+	m, err := apply(tx, in.ID, func(m *tenancy.Membership, h *tenancy.Header) error {
+		if in.ObjectsTo != "" && tenancy.Barred(tx, h, m.PrincipalID, tx.Time()) {
+			return fault.New(fault.MembershipNotActive, "the member has no access to the objects of the organization; omit objects_to").With("status", tenancy.StatusSuspended)
+		}
 		if err := m.Leave(tx, h, in.TransferTo); err != nil || in.ObjectsTo == "" {
 			return err
 		}
 		return handOver(tx, m.PrincipalID, in.ObjectsTo, h.ID)
 	})
+	if err == nil && consent.Enabled(tx) {
+		m.StillBy = tenancy.GroupsIn(tx, m.OrgID, m.UsrID, tx.Time())
+	}
+	return m, err
 })
 
 // Remove ends the membership of another member.

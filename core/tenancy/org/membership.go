@@ -24,7 +24,8 @@ type Membership struct {
 	UpdatedAt state.Time   `json:"updated_at" doc:"when it was last changed"`
 	Version   uint64       `json:"version" doc:"incremented with each change"`
 	Extends   bool         `json:"extends,omitempty" doc:"whether the member is a group whose members have the same access"`
-	StillBy   []urn.ID     `json:"still_by,omitempty" doc:"after a removal, IDs of the groups by which the principal is still a member; absent if there are none"`
+	Accepted  *bool        `json:"accepted,omitempty" doc:"false for an offer, which gives access and nothing else; absent below feature level 11"`
+	StillBy   []urn.ID     `json:"still_by,omitempty" doc:"after a removal or leaving, IDs of the groups by which the principal is still a member; absent if there are none"`
 }
 
 // ETagVersion returns the version for the ETag header.
@@ -32,19 +33,19 @@ func (m Membership) ETagVersion() uint64 { return m.Version }
 
 // Shown returns the representation of a membership as in effect at a time.
 func Shown(v state.View, row *tenancy.Membership, at state.Time) Membership {
-	return view(row.Effective(v, at))
+	return view(row.Effective(v, at).Shown(v, at))
 }
 
 // shownIn is Shown for callers that already have the organization.
 func shownIn(v state.View, h *tenancy.Header, row *tenancy.Membership, at state.Time) Membership {
-	return view(row.EffectiveIn(v, h, at))
+	return view(row.EffectiveIn(v, h, at).Shown(v, at))
 }
 
 func view(m tenancy.Membership) Membership {
 	s := Membership{
 		ID: m.ID, UsrID: m.PrincipalID, OrgID: m.ScopeID, Role: m.Role, Status: m.Status, Replaces: orNull(m.Replaces),
 		InvitedBy: orNull(m.GrantedBy), RemovedBy: orNull(m.RemovedBy), EndReason: orNull(m.EndReason),
-		CreatedAt: m.CreatedAt, UpdatedAt: m.UpdatedAt, Version: m.Version, Extends: m.Extends,
+		CreatedAt: m.CreatedAt, UpdatedAt: m.UpdatedAt, Version: m.Version, Extends: m.Extends, Accepted: m.Accepted,
 	}
 	if m.ExpiresAt != 0 {
 		s.ExpiresAt = &m.ExpiresAt

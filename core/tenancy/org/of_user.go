@@ -32,7 +32,7 @@ var OfUser = op.NewQuery(account.Ops, op.Spec[OfUserInput, op.Page[Membership]]{
 	show := func(row *tenancy.Membership) (Membership, bool) {
 		return Shown(v, row, v.At), v.InOrg(op.Scope(row.ScopeID))
 	}
-	return op.FillPage(tenancy.InOrgs(v, in.ID, urn.ID(in.Cursor)), in.Paging, show, cursor), nil
+	return tenancy.FillPage(tenancy.InOrgs(v, in.ID, urn.ID(in.Cursor)), in.Paging, show), nil
 })
 
 func cursor(row *tenancy.Membership) op.Cursor { return op.Cursor(row.ID) }

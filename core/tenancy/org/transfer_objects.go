@@ -30,6 +30,7 @@ type TransferObjectsInput struct {
 	PreviousOwnerID urn.ID `json:"previous_owner_id" op:"required,id=principal" doc:"the current owner of the objects"`
 	OwnerID         urn.ID `json:"owner_id" op:"required,id=principal" doc:"the new owner, an active principal"`
 	OrgID           urn.ID `json:"org_id,omitempty" op:"id=org" doc:"only objects of this organization; all objects if absent"`
+	Offer           bool   `json:"offer,omitempty" op:"schema=2,since=11" doc:"for hosts and cluster administrators: make an offer that the receiver has to accept, as other callers do"`
 	Steps
 }
 
@@ -44,6 +45,7 @@ type ObjectOutcome struct {
 // objects that the caller can transfer one by one.
 var TransferObjects = op.NewCommand(objects.Ops, op.Spec[TransferObjectsInput, op.Page[ObjectOutcome]]{
 	Name:    "transfer_all",
+	Schema:  2,
 	Since:   7,
 	Summary: "Transfer all objects of a principal to another owner, in steps.",
 	Doc: "For the owner and cluster administrators, and for the owners of an organization if the previous owner is not an active member any more. " +
@@ -131,7 +133,7 @@ func transferOne(tx *op.Tx, h *objects.Header, owner urn.ID, covered bool) error
 	if f := tenancy.CheckOwnership(tx, h.OrgID, owner, tx.Time()); f != nil {
 		return f
 	}
-	h.SetOwner(tx, owner)
+	h.PassOn(tx, owner)
 	return nil
 }
 
@@ -150,7 +152,7 @@ func addOutcome(out []ObjectOutcome, object urn.ID, err error) []ObjectOutcome {
 
 // cursorAfter returns the position of an object as ORG:TYPE:ID.
 func cursorAfter(h *objects.Header) op.Cursor {
-	return op.Cursor(string(h.OrgID) + ":" + h.Type + ":" + string(h.ID))
+	return op.Cursor(string(h.Position().OrgID) + ":" + h.Type + ":" + string(h.ID))
 }
 
 func parsePosition(cursor string) (p objects.Position, f *fault.Fault) {

@@ -1,0 +1,49 @@
+package offer
+
+import (
+	"github.com/weir-store/weir/core/access/consent"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/tenancy/share"
+	"github.com/weir-store/weir/core/tenancy/tuple"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// maxEnded is the number of shares, of relationships and of share links that the acceptance of an object ends. It keeps the
+// command within the limits of a log entry.
+const maxEnded = 100
+
+// The ownership of objects is declared here, because accepting it concerns the layers above them.
+var _ = consent.Declare(consent.Source{
+	Prefix:     urn.PrefixObject,
+	Candidates: objects.Offered,
+	Find: func(v *op.View, id urn.ID) (consent.Offer, bool) {
+		h, ok := objects.Find(v, id)
+		if !ok || h.OfferedBy == "" || h.Lifecycle != objects.Active || h.OrgID != "" && !tenancy.IsMemberOf(v, h.OrgID, h.OwnerID, v.At) {
+			return consent.Offer{}, false
+		}
+		return consent.Offer{
+			ID: id, Kind: consent.KindOwnership, ReceiverID: h.OwnerID, TargetID: id, TargetName: h.Type, OrgID: h.OrgID,
+			OfferedBy: h.OfferedBy, Accepted: h.Accepted(v, v.At),
+		}, true
+	},
+	Accept: func(tx *op.Tx, o consent.Offer) error {
+		if o.OrgID != "" && !o.Accepted {
+			return fault.New(fault.PreconditionFailed, "the object belongs to an organization; accept the membership in it first").With("org_id", string(o.OrgID))
+		}
+		h, _ := objects.Find(tx, o.ID)
+		h.Accept(tx)
+		if tenancy.UnprojectAll(tx, o.ID, maxEnded) && tuple.EndAllOf(tx, o.ID, maxEnded) && share.RevokeAllOf(tx, o.ID, maxEnded) {
+			return nil
+		}
+		return fault.New(fault.LimitExceeded, "the object has more than %d shares, relationships or share links; end some of them first, or decline it", maxEnded).
+			With("limit", int64(maxEnded))
+	},
+	Decline: func(tx *op.Tx, o consent.Offer) error {
+		h, _ := objects.Find(tx, o.ID)
+		h.Delete(tx, "declined")
+		return nil
+	},
+})

@@ -1,0 +1,20 @@
+package oidc
+
+import (
+	"github.com/weir-store/weir/core/auth"
+	"github.com/weir-store/weir/core/auth/demand"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// A user fails the login policy of an organization if a password or a linked account is enough to log in. API keys are
+// included, because a session can create them. This package is the lowest that knows all ways to log in.
+var _ = tenancy.RegisterLoginPolicy(func(v state.View, org, user urn.ID, at state.Time) bool {
+	if !demand.InForce(v, org, at) {
+		return false
+	}
+	canLogIn, factor := auth.LoginMethods(v, user)
+	eachLink(v, user, func(*link) { canLogIn = true })
+	return canLogIn && !factor
+})

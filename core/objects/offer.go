@@ -1,0 +1,52 @@
+package objects
+
+import (
+	"github.com/weir-store/weir/core/access/consent"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/storage/key"
+)
+
+// OfferedOrg takes the place of the organization in the index for personal objects whose ownership is an offer. They thus
+// count towards no limit of their owner, and a list of owned objects does not read them.
+const OfferedOrg urn.ID = "org_00000000000070008000000000000000"
+
+// Position returns the place of the object among those of its owner.
+func (h *Header) Position() Position {
+	if h.OrgID == "" && h.OfferedBy != "" {
+		return Position{OfferedOrg, h.Type, h.ID}
+	}
+	return Position{h.OrgID, h.Type, h.ID}
+}
+
+// byOffer lists the active objects whose ownership is an offer.
+var byOffer = &state.Index[Header]{
+	Space: key.ObjectOffer,
+	Keys: func(h *Header, add func(key.Key)) {
+		if h.OfferedBy != "" && h.Lifecycle == Active {
+			add(state.Key(key.ObjectOffer, string(h.OwnerID), h.ID))
+		}
+	},
+}
+
+// Offered is consent.Source.Candidates for objects.
+var Offered = consent.Indexed(byOffer, urn.PrefixObject)
+
+// Accepted reports whether the owner has accepted the ownership.
+func (h *Header) Accepted(v state.View, at state.Time) bool {
+	return consent.Accepted(v, consent.Grant{ReceiverID: h.OwnerID, OrgID: h.OrgID, OfferedBy: h.OfferedBy}, at)
+}
+
+// Accept marks the ownership as accepted.
+func (h *Header) Accept(tx *op.Tx) { h.give(tx, func() { h.OfferedBy = "" }) }
+
+// PassOn is SetOwner for one of many objects. An offer stays one, so that a stranger's object does not become an accepted
+// one of a successor.
+func (h *Header) PassOn(tx *op.Tx, owner urn.ID) {
+	if h.Accepted(tx, tx.Time()) {
+		h.SetOwner(tx, owner)
+	} else {
+		h.give(tx, func() { h.OwnerID, h.OfferedBy = owner, consent.Reoffered(tx, owner, h.OrgID) })
+	}
+}

@@ -1,0 +1,70 @@
+package tenancy
+
+import (
+	"github.com/weir-store/weir/core/access/consent"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// Reasons why none of a principal's memberships and relationships in an organization count.
+const (
+	barredSuspended = "suspended"
+	barredByPolicy  = "second factor required"
+)
+
+// failsLoginPolicy reports whether a user can log in without the second factor that an organization requires.
+var failsLoginPolicy = func(state.View, urn.ID, urn.ID, state.Time) bool { return false }
+
+// RegisterLoginPolicy sets the check of an organization's login policy. Call it only to initialize a package variable.
+func RegisterLoginPolicy(fails func(v state.View, org, user urn.ID, at state.Time) bool) bool {
+	failsLoginPolicy = fails
+	return true
+}
+
+// standing reports whether the subject has an active membership in an organization, and returns the reason if it has no
+// access there all the same. The suspension of its own membership also applies to those of its groups. A login policy
+// does not apply to the login of a user whose memberships are only offered, so it guards the organization here.
+func (s *Subject) standing(v state.View, org *Header, at state.Time) (member bool, barred string) {
+	for h := range s.held(v, org.ID) { // the own membership comes first
+		switch status := h.EffectiveIn(v, org, at).Status; {
+		case h.Group.ID == "" && (status == StatusSuspended || h.LeftSuspended) && consent.Enabled(v):
+			return false, barredSuspended
+		case status == StatusActive && h.IsAccepted(v, at):
+			return true, ""
+		case status == StatusActive:
+			member = true
+		}
+	}
+	if member && failsLoginPolicy(v, org.ID, s.ID, at) {
+		return false, barredByPolicy
+	}
+	return member, ""
+}
+
+// BarredBy returns the reason why a principal has no access in an organization by any way, or "".
+func BarredBy(v state.View, org *Header, principal urn.ID, at state.Time) string {
+	s := SubjectOf(v, principal)
+	_, barred := s.standing(v, org, at)
+	return barred
+}
+
+// Barred reports whether BarredBy returns a reason.
+func Barred(v state.View, org *Header, principal urn.ID, at state.Time) bool {
+	return BarredBy(v, org, principal, at) != ""
+}
+
+// barred reports whether the subject of the holding is barred from the organization that the scope is or is below.
+func (h *Holding) barred(v state.View, at state.Time) bool {
+	id := h.orgAbove()
+	if h.Root != "" {
+		if h.Group.ID == "" && h.OfferedBy == "" {
+			return false // its own status says all
+		}
+		id = h.ScopeID
+	}
+	if id == "" {
+		return false
+	}
+	org, ok := Find(v, id)
+	return ok && Barred(v, org, h.SubjectID, at)
+}
