@@ -40,7 +40,11 @@ func ReadBefore(v *op.View, object urn.ID, revision uint64, at state.Time) bool 
 		why = slices.DeleteFunc(then.Reasons, func(way op.Reason) bool { return way.Level == op.None || !stillHeld(v, &way) })
 	}
 	why = applyCut(why, orgCut(v.Now, h.OrgID, p.ID, v.Time), false)
-	return newEvaluator(v.Now, p, v.Time, r.Environment).decide(&r, why).Allowed
+	d := newEvaluator(v.Now, p, v.Time, r.Environment).decide(&r, why)
+	if only, ok := v.Authorizer.(acceptedOnly); ok {
+		return only.allows(&d, &r)
+	}
+	return d.Allowed
 }
 
 // maxQuickShares is the number of shares that mayBeWithdrawn reads.

@@ -19,7 +19,7 @@ func checkNotificationRule(c *checkRun, row any) {
 	if len(r.EventTypes) == 0 || len(r.Channels) == 0 {
 		c.violation(r.ID, "it has no event type or no channel")
 	}
-	if e, ok := webhook.Find(c.v, r.WebhookID); slices.Contains(r.Channels, rule.Webhook) && (!ok || e.OwnerID != r.OwnerID) {
+	if e, ok := webhook.Find(c.v, r.WebhookID); slices.Contains(r.Channels, rule.Webhook) && (!ok || e.OwnerID != r.OwnerID && e.OrgID+r.OrgID == "") { // in an organization, either can be transferred
 		c.violation(r.ID, "it has the channel webhook, but no endpoint of its owner")
 	}
 }

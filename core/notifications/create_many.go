@@ -106,9 +106,10 @@ func (c *creator) match(m Match, e *events.Event) {
 	v := c.tx.View()
 	row := Row{Header: Header{EventID: e.ID, OrgID: events.OrgOf(v, e), CreatedAt: v.Time, Status: StatusUnread}, Sequence: e.Sequence, BuiltIn: m.BuiltIn}
 	s := rule.Settings{Topic: m.Topic, Channels: BuiltInChannels()}
+	var r *rule.Rule
 	if m.RuleID != "" {
-		r, ok := rule.Find(v, m.RuleID)
-		if ok {
+		var ok bool
+		if r, ok = rule.Find(v, m.RuleID); ok {
 			r, ok = r.Before(v, e.Revision)
 		}
 		if !ok {
@@ -117,11 +118,11 @@ func (c *creator) match(m Match, e *events.Event) {
 		row.RuleID, s = &r.ID, r.Settings
 	}
 	row.Topic, row.ScopeID = s.Topic, cmp.Or(s.ScopeID, e.ScopeID)
-	endpoint := endpointFor(v, &s, e)
+	endpoint := endpointFor(v, r, e)
 	onlyOwner := endpoint != nil && !knowsRecipients(v, endpoint.OwnerID, row.ScopeID, e)
 	for _, to := range m.Recipients {
 		switch recipient, active := rule.ViewOf(v, to.ID); {
-		case !active || !events.Visible(recipient, e):
+		case !active || !Reaches(recipient, r, e):
 		case onlyOwner && to.ID != endpoint.OwnerID:
 			c.create(row, to, s.Channels, nil)
 		default:
@@ -130,10 +131,13 @@ func (c *creator) match(m Match, e *events.Event) {
 	}
 }
 
-// endpointFor returns the endpoint of a rule, if its owner can see an event; otherwise nil.
-func endpointFor(v *op.View, s *rule.Settings, e *events.Event) *webhook.Endpoint {
-	endpoint, ok := webhook.Find(v, s.WebhookID)
-	if !ok || !slices.Contains(s.Channels, rule.Webhook) || endpoint.StatusIn(v) == webhook.Archived {
+// endpointFor returns the endpoint of a rule, if they have the same owner and it can see an event; otherwise nil.
+func endpointFor(v *op.View, r *rule.Rule, e *events.Event) *webhook.Endpoint {
+	if r == nil || !slices.Contains(r.Channels, rule.Webhook) {
+		return nil
+	}
+	endpoint, ok := webhook.Find(v, r.WebhookID)
+	if !ok || endpoint.OwnerID != r.OwnerID || endpoint.StatusIn(v) == webhook.Archived {
 		return nil
 	}
 	if owner, allowed := endpoint.OwnerView(v); !allowed || !events.Visible(owner, e) {

@@ -77,6 +77,8 @@ type Right struct {
 	Target     Target
 	Level      Level
 	Permission Permission
+	// OrgID is set for the right of an owner that counts only for the members of this organization.
+	OrgID urn.ID
 }
 
 // ManagerRights returns the rights of those that manage a record: the administrators of its scope if it has one, its owner, and

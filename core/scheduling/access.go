@@ -1,8 +1,6 @@
 package scheduling
 
 import (
-	"cmp"
-
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/scheduling/job"
@@ -11,22 +9,10 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
-// manageable reports whether the caller owns the schedule or administers its scope.
-func (s *Row) manageable(v *op.View) bool {
-	if org := v.OrgID(); org != "" && org != cmp.Or(s.OrgID, op.Personal) {
-		return false
-	}
-	return s.OwnerID == v.Caller.ID || administers(v, s.ScopeID)
-}
-
-func administers(v *op.View, scope urn.ID) bool {
-	return scope != "" && v.Decide("read", op.Admin, op.Scope(scope)).Allowed
-}
-
 // findManaged returns the current state of a schedule that the caller can manage.
 func findManaged(v *op.View, action string, id urn.ID) (*Row, error) {
 	s, ok := Find(v.Now, id)
-	if !ok || !s.manageable(v) {
+	if !ok || !s.owned().Manageable(v) {
 		return nil, system.MissingTarget(v, action, op.Target{Entity: Entity, ID: id})
 	}
 	return s, nil

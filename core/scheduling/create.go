@@ -3,6 +3,7 @@ package scheduling
 import (
 	"cmp"
 
+	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/scheduling/job"
@@ -53,7 +54,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Schedule]{
 		return Schedule{}, err
 	}
 	s := &Row{
-		ID: tx.NewID(prefix), OwnerID: origin.OwnerID, OrgID: origin.OrgID, CreatedAt: tx.Time(),
+		ID: tx.NewID(prefix), OwnerID: origin.OwnerID, OrgID: origin.OrgID, CreatedAt: tx.Time(), Indexed: consent.Enabled(tx),
 		Content: Content{Settings: in.withDefaults(), Job: in.Job, Restrictions: origin.Restrictions, Status: Active},
 	}
 	s.save(tx, "create", &Row{}, in.Forecast)

@@ -3,6 +3,7 @@ package scheduling
 import (
 	"reflect"
 
+	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/scheduling/job"
@@ -25,7 +26,7 @@ func rights(v state.View, id urn.ID) (see, revert []op.Right) {
 	if !ok {
 		return nil, nil
 	}
-	return op.ManagerRights(s.OwnerID, s.ScopeID), op.ManagerRights(s.OwnerID, "")
+	return s.owned().Rights(v)
 }
 
 // revert restores the settings, the job and the status. The jobs that were created stay, and no occurrence is repeated.
@@ -37,6 +38,9 @@ func revert(tx *op.Tx, id urn.ID, past state.View) error {
 	before := *s
 	s.Status = Archived
 	if was, existed := Find(past, id); existed {
+		if err := owned.CheckRollback(s.OwnerID, was.OwnerID); err != nil {
+			return err
+		}
 		s.Content = was.Content
 	}
 	if !reflect.DeepEqual(s, &before) && s.Status != Archived && isArchived(tx, s.OwnerID) {

@@ -1,11 +1,13 @@
 package scheduling
 
 import (
+	"github.com/weir-store/weir/core/access"
+	"github.com/weir-store/weir/core/access/consent"
+	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/scheduling/job"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -22,6 +24,7 @@ type Schedule struct {
 	Version   uint64     `json:"version" doc:"increases with each change"`
 	CreatedAt state.Time `json:"created_at" doc:"time of the creation"`
 	UpdatedAt state.Time `json:"updated_at" doc:"time of the last change"`
+	Accepted  *bool      `json:"accepted,omitempty" doc:"in lists: false if you see it only by a membership that you have not accepted"`
 }
 
 // Columns implements op.Tabular.
@@ -64,7 +67,7 @@ type Input struct {
 var Get = op.NewQuery(Ops, op.Spec[Input, Schedule]{
 	Name:    "get",
 	Summary: "Show a schedule with its next and last run.",
-	Doc:     "For its owner and the administrators of its scope. Only the owner sees the payload.",
+	Doc:     "For its owner, the administrators of its scope and the owners of its organization. Only the owner sees the payload.",
 	Route:   "GET /v1/schedules/{id}",
 	Access:  op.Anyone[Input]("read"),
 	Faults:  []fault.Code{fault.NotFound},
@@ -85,12 +88,14 @@ var Get = op.NewQuery(Ops, op.Spec[Input, Schedule]{
 type ListInput struct {
 	ScopeID urn.ID `json:"scope_id,omitempty" op:"query,id=scp|org" doc:"only the schedules of this scope"`
 	Status  string `json:"status,omitempty" op:"query,enum=active|paused|finished|archived" doc:"only those with this status; default: all but archived"`
+	All     bool   `json:"all,omitempty" op:"query,schema=2" doc:"also those of other principals in the organizations that you own"`
 	op.Paging
 }
 
 // List returns the schedules that the caller can manage.
 var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Schedule]]{
 	Name:     "list",
+	Schema:   2,
 	Summary:  "List your schedules and those of the scopes that you administer.",
 	Route:    "GET /v1/schedules",
 	Access:   op.Anyone[ListInput]("list"),
@@ -98,24 +103,16 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Schedule]]{
 	Result:   op.NewPage([]Schedule{exampleRow.summary()}, ""),
 	Validate: func(in *ListInput) *fault.Fault { return in.CheckCursor(prefix) },
 }, func(v *op.View, in ListInput) (op.Page[Schedule], error) {
-	rows := newMerge(v, &in)
-	defer rows.close()
-	var items []Schedule
-	var last urn.ID
-	for read := 0; ; read++ {
-		s := rows.next()
-		if s == nil {
-			return op.NewPage(items, ""), nil
-		}
-		inScope := in.ScopeID == "" || s.ScopeID != "" && tenancy.SameScope(s.ScopeID, in.ScopeID)
-		matches := inScope && (s.Status == in.Status || in.Status == "" && s.Status != Archived) && s.manageable(v)
-		if matches && len(items) == in.Size() || read == op.PageScan {
-			return op.NewPage(items, op.Cursor(last)), nil
-		}
-		if last = s.ID; matches {
-			items = append(items, s.listed(v))
-		}
+	from := owned.Selection{All: in.All, ScopeID: in.ScopeID, Paging: in.Paging}
+	if in.ScopeID == "" {
+		from.Scopes = job.JoinedScopes(v)
 	}
+	accepted := access.OnlyAccepted(v)
+	return owned.List(v, kind, from, func(s *Row) (Schedule, bool) {
+		shown := s.listed(v)
+		shown.Accepted = consent.Shown(v.Now, s.owned().Manageable(accepted))
+		return shown, s.Status == in.Status || in.Status == "" && s.Status != Archived
+	}), nil
 })
 
 const (

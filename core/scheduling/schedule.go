@@ -5,6 +5,7 @@ package scheduling
 import (
 	"reflect"
 
+	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/op"
@@ -86,6 +87,8 @@ type Row struct {
 	Version   uint64     `cbor:"5,keyasint"`
 	CreatedAt state.Time `cbor:"6,keyasint"`
 	UpdatedAt state.Time `cbor:"7,keyasint"`
+	// Indexed is owned.Record.Indexed.
+	Indexed bool `cbor:"8,keyasint,omitempty"`
 }
 
 var (
@@ -102,17 +105,23 @@ var (
 			add(state.Key(key.ScheduleOpen, string(s.OwnerID), s.ID))
 		}
 	}}
+	byOrg     = owned.OrgIndex(key.ScheduleOrg, (*Row).owned)
 	schedules = state.NewTable(state.Spec[Row]{
 		Space:   key.Schedule,
 		Key:     func(s *Row) key.Key { return state.Key(key.Schedule, s.ID) },
-		Indexes: []*state.Index[Row]{byOwner, byScope, openByOwner},
+		Indexes: []*state.Index[Row]{byOwner, byScope, openByOwner, byOrg},
 		References: func(s *Row, to func(key.Key)) {
 			if to(state.Key(key.Principal, string(s.OwnerID))); s.ScopeID != "" {
 				to(state.Key(key.Scope, s.ScopeID))
 			}
 		},
 	})
+	kind = &owned.Kind[Row]{Space: key.Schedule, Table: schedules, ByOwner: byOwner, ByScope: byScope, ByOrg: byOrg, Of: (*Row).owned}
 )
+
+func (s *Row) owned() owned.Record {
+	return owned.Record{ID: s.ID, OwnerID: s.OwnerID, ScopeID: s.ScopeID, OrgID: s.OrgID, Indexed: s.Indexed}
+}
 
 // Find returns a schedule.
 func Find(v state.View, id urn.ID) (*Row, bool) {

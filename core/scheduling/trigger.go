@@ -11,7 +11,7 @@ var Trigger = op.NewCommand(Ops, op.Spec[Input, job.NewJob]{
 	Name:    "trigger",
 	Since:   job.Since,
 	Summary: "Create one job of a schedule now, without moving its times.",
-	Doc:     "For its owner and the administrators of its scope. It also works while the schedule is paused or finished, and ignores overlap.",
+	Doc:     "For its owner, the administrators of its scope and the owners of its organization. It also works while the schedule is paused or finished, and ignores overlap.",
 	Route:   "POST /v1/schedules/{id}/trigger",
 	Status:  201,
 	Access:  op.Anyone[Input]("trigger"),

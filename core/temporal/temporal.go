@@ -8,6 +8,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
@@ -99,6 +100,9 @@ func (t target) decide(v *op.View, action string, ways []op.Right) op.Decision {
 	}
 	var d op.Decision
 	for _, w := range ways {
+		if !owned.Counts(v, v.Caller.ID, w.OrgID) {
+			continue
+		}
 		if w.Target != (op.Target{}) {
 			d = v.Decide(action, w.Level, w.Target)
 		} else if d = (op.Decision{Allowed: v.Caller.Holds(w.Permission)}); d.Allowed {

@@ -39,12 +39,12 @@ func newLongPoll(call *op.Call, c *command, a *authenticator) (*longPoll, error)
 
 // pollQuestion is equal for calls of one topic that have the same items ready.
 type pollQuestion struct {
-	token, filter             string
-	actAs, impersonation, org urn.ID
+	token, filter                    string
+	actAs, impersonation, org, scope urn.ID
 }
 
 func (p *longPoll) question() pollQuestion {
-	return pollQuestion{p.call.Token, p.Filter, p.call.ActAs, p.call.Impersonation, p.call.Trace.OrgID}
+	return pollQuestion{p.call.Token, p.Filter, p.call.ActAs, p.call.Impersonation, p.call.Trace.OrgID, p.call.Trace.ScopeID}
 }
 
 // repeated reports whether the log has the result of an earlier attempt of the call.

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/identity/mail"
 	"github.com/weir-store/weir/core/notifications"
 	"github.com/weir-store/weir/core/notifications/email"
@@ -14,6 +15,7 @@ import (
 	"github.com/weir-store/weir/core/notifications/template"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/outbox"
+	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -60,6 +62,9 @@ func (t *Template) draft(v *op.View, r *outbox.Row, body []string) (*draft, erro
 	org := items[0].OrgID
 	if slices.ContainsFunc(items, func(m *notifications.Message) bool { return m.OrgID != org }) {
 		org = "" // the template of an organization never shows the notifications of another
+	}
+	if org != "" && consent.Enabled(v) && !consent.TrustsAll(v) && !tenancy.Joined(v, org, r.OwnerID, v.Time) {
+		org = ""
 	}
 	return &draft{to: to, template: template.For(v, org, kind), values: values, waitsInQuietHours: kind == mail.Notification && !security}, err
 }

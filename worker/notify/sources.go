@@ -17,7 +17,9 @@ import (
 
 // source is a rule or a built-in notification that matches an event.
 type source struct {
-	name     string
+	name string
+	// rule is nil for a built-in notification.
+	rule     *rule.Rule
 	match    notifications.Match
 	channels []string
 	// candidates yields the principals after a cursor, each with its own cursor. An empty ID only moves the cursor.
@@ -30,7 +32,7 @@ type source struct {
 // admits reports whether the caller of a view, which is the candidate at a cursor, may be notified of an event.
 func (s *source) admits(v *op.View, e *events.Event, cursor string) bool {
 	member := cursor != string(v.Caller.ID) && !s.guests
-	return events.Visible(v, e) && (member || events.InScope(v, e, s.scope))
+	return notifications.Reaches(v, s.rule, e) && (member || events.InScope(v, e, s.scope))
 }
 
 // maxCachedScopes limits the scopes in a ruleCache, most of which have no rules.
@@ -104,7 +106,7 @@ func scopesOf(v state.View, e *events.Event) []urn.ID {
 
 func ruleSource(v *op.View, r *rule.Rule, e *events.Event) source {
 	return source{
-		name: string(r.ID), match: notifications.Match{RuleID: r.ID}, channels: r.Channels,
+		name: string(r.ID), rule: r, match: notifications.Match{RuleID: r.ID}, channels: r.Channels,
 		candidates: func(after string) iter.Seq2[string, urn.ID] { return candidates(v, r.ScopeID, r.Recipients, after) },
 		scope:      r.ScopeID, guests: slices.Contains(r.Recipients.Roles, tenancy.Guest),
 	}

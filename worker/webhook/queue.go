@@ -208,6 +208,9 @@ func (q *queue) admit(v *op.View, replay *webhook.Range) func(*events.Event) *de
 		d := &delivery{event: event}
 		switch {
 		case allowed && events.Visible(owner, event):
+			if !events.Wanted(owner, event, q.endpoint.ScopeID) {
+				return nil
+			}
 			q.due = 0
 		case replay == nil && q.endpoint.Concerns(v, event):
 			q.conclude(d, webhook.Outcome{Result: webhook.Suppressed})

@@ -11,7 +11,7 @@ var Archive = op.NewCommand(Ops, op.Spec[Input, op.Nothing]{
 	Name:    "archive",
 	Since:   events.Since,
 	Summary: "Archive a source, so that it accepts no more requests.",
-	Doc:     "For administrators of its scope. Its events remain.",
+	Doc:     "For administrators of its scope and owners of its organization. Its events remain.",
 	Route:   "DELETE /v1/inbox-sources/{id}",
 	Access:  op.Anyone[Input]("revoke"),
 	Faults:  []fault.Code{fault.NotFound},

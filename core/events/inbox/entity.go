@@ -1,6 +1,7 @@
 package inbox
 
 import (
+	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
@@ -25,7 +26,7 @@ func load(v state.View, id urn.ID) (op.EntityState, bool) {
 
 func rights(v state.View, id urn.ID) (see, revert []op.Right) {
 	if s, ok := find(v, id); ok {
-		see = []op.Right{{Target: op.Scope(s.ScopeID), Level: op.Admin}}
+		see = append(owned.OrgRights(v, s.OrgID), op.Right{Target: op.Scope(s.ScopeID), Level: op.Admin})
 	}
 	return see, see
 }
@@ -48,7 +49,7 @@ func revert(tx *op.Tx, id urn.ID, past state.View) error {
 			return fault.New(fault.PreconditionFailed, "%s", f.Detail)
 		}
 	}
-	next.Sealed, next.Version = s.Sealed, s.Version+1
+	next.OwnerID, next.Sealed, next.Version = s.OwnerID, s.Sealed, s.Version+1
 	sources.Put(tx.Tx, &next)
 	return nil
 }

@@ -15,7 +15,7 @@ type Input struct {
 var Get = op.NewQuery(Ops, op.Spec[Input, Source]{
 	Name:    "get",
 	Summary: "Show a source, without its secret.",
-	Doc:     "For administrators of its scope.",
+	Doc:     "For administrators of its scope and owners of its organization.",
 	Route:   "GET /v1/inbox-sources/{id}",
 	Access:  op.Anyone[Input]("read"),
 	Faults:  []fault.Code{fault.NotFound},

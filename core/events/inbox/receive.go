@@ -1,10 +1,10 @@
 package inbox
 
 import (
+	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -56,7 +56,7 @@ var Receive = op.NewCommand(Ops, op.Spec[ReceiveInput, Receipt]{
 		return err
 	},
 }, func(tx *op.Tx, in ReceiveInput) (Receipt, error) {
-	s, err := findOpen(tx, in.ID)
+	s, err := findOpen(tx.View(), in.ID)
 	if err != nil {
 		return Receipt{}, err
 	}
@@ -86,9 +86,9 @@ func (in *ReceiveInput) prepare(v *op.View, sealer op.Sealer) error {
 	return err
 }
 
-// findActive returns a source unless it or its scope is archived.
-func findActive(v state.View, id urn.ID) (*Source, error) {
-	if s, ok := find(v, id); ok && s.Status == Active {
+// findActive returns a source unless it or its scope is archived, or its owner, who knows the secret, has left the organization.
+func findActive(v *op.View, id urn.ID) (*Source, error) {
+	if s, ok := find(v, id); ok && s.Status == Active && owned.Counts(v, s.OwnerID, s.OrgID) {
 		if scope, _ := tenancy.Find(v, s.ScopeID); !scope.Archived {
 			return s, nil
 		}
@@ -97,7 +97,7 @@ func findActive(v state.View, id urn.ID) (*Source, error) {
 }
 
 // findOpen returns a source whose scope accepts new events.
-func findOpen(v state.View, id urn.ID) (*Source, error) {
+func findOpen(v *op.View, id urn.ID) (*Source, error) {
 	s, err := findActive(v, id)
 	if err != nil {
 		return nil, err

@@ -4,6 +4,7 @@ package inbox
 import (
 	"strings"
 
+	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
@@ -44,7 +45,7 @@ type Source struct {
 	Name            string     `cbor:"2,keyasint" json:"name" doc:"the events have the type inbound.<name>"`
 	ScopeID         urn.ID     `cbor:"3,keyasint" json:"scope_id" doc:"the scope whose readers see the events"`
 	OrgID           urn.ID     `cbor:"4,keyasint,omitempty" json:"org_id,omitempty" doc:"the organization of the scope"`
-	OwnerID         urn.ID     `cbor:"5,keyasint" json:"owner_id" doc:"the principal that created the source; it is the actor of the events"`
+	OwnerID         urn.ID     `cbor:"5,keyasint" json:"owner_id" doc:"the principal that created the source or took it over; it is the actor of the events"`
 	Scheme          string     `cbor:"6,keyasint" json:"scheme" doc:"standard or hmac_sha256_hex"`
 	SignatureHeader string     `cbor:"7,keyasint,omitempty" json:"signature_header,omitempty" doc:"the header with the signature"`
 	IDHeader        string     `cbor:"8,keyasint,omitempty" json:"id_header,omitempty" doc:"the header with the ID of a message"`
@@ -95,17 +96,16 @@ func OwnerOf(v state.View, id urn.ID) urn.ID {
 	return ""
 }
 
-// findManaged returns a source to the administrators of its scope. For all others it does not exist.
+// findManaged returns a source to the administrators of its scope and the owners of its organization. For all others it does not exist.
 func findManaged(v *op.View, action string, id urn.ID) (*Source, error) {
 	s, ok := find(v, id)
-	if !ok || !manages(v, s) {
+	if ok && owned.OwnsOrg(v, s.OrgID) {
+		return s, v.RequireLevel(action, op.Own, op.Scope(s.OrgID))
+	}
+	if !ok || !owned.Administers(v, s.ScopeID) {
 		return nil, op.DeniedAsNotFound(action, op.Target{Entity: Entity, ID: id}, op.Decision{})
 	}
 	return s, v.RequireLevel(action, op.Admin, op.Scope(s.ScopeID))
-}
-
-func manages(v *op.View, s *Source) bool {
-	return v.Decide("read", op.Admin, op.Scope(s.ScopeID)).Allowed
 }
 
 // checkRoom returns a fault if a scope cannot have another source.

@@ -3,6 +3,7 @@ package inbox
 import (
 	"cmp"
 
+	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
@@ -24,7 +25,7 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Source]{
 	Name:      "update",
 	Since:     events.Since,
 	Summary:   "Change the name, the headers or the secret of a source.",
-	Doc:       "For administrators of its scope.",
+	Doc:       "For administrators of its scope and owners of its organization.",
 	Route:     "PATCH /v1/inbox-sources/{id}",
 	Access:    op.Anyone[UpdateInput]("update"),
 	Faults:    []fault.Code{fault.NotFound, fault.VersionConflict, fault.PreconditionFailed},
@@ -38,7 +39,7 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Source]{
 		}
 		return "", op.Inspect(env, func(v *op.View) (err error) {
 			scheme := "" // the handler rejects callers that cannot see the source
-			if s, ok := find(v, in.ID); ok && manages(v, s) {
+			if s, ok := find(v, in.ID); ok && (owned.Administers(v, s.ScopeID) || owned.OwnsOrg(v, s.OrgID)) {
 				scheme = s.Scheme
 			}
 			in.Sealed, err = seal(env, scheme, in.Secret)

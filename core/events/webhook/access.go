@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity/apikey"
@@ -15,13 +16,8 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
-// Manageable reports whether the caller owns the endpoint or administers its scope.
-func (e *Endpoint) Manageable(v *op.View) bool {
-	if org := v.OrgID(); org != "" && org != cmp.Or(e.OrgID, op.Personal) {
-		return false
-	}
-	return e.OwnerID == v.Caller.ID || e.ScopeID != "" && v.Decide("read", op.Admin, op.Scope(e.ScopeID)).Allowed
-}
+// Manageable reports whether the caller owns the endpoint or its organization, or administers its scope.
+func (e *Endpoint) Manageable(v *op.View) bool { return e.owned().Manageable(v) }
 
 // findManaged returns the current state of an endpoint that the caller can manage.
 func findManaged(v *op.View, action string, id urn.ID) (*Endpoint, error) {
@@ -76,12 +72,12 @@ func (e *Endpoint) setURL(tx *op.Tx, action, url string) error {
 func mayListEvents(v *op.View) *op.Decision { return events.List.Authorize(*v, events.List.Example) }
 
 // OwnerView returns v with the owner as its caller, under the restrictions of the endpoint. It returns false if such a
-// caller could not list events.
+// caller could not list events, or has left the organization of the endpoint.
 func (e *Endpoint) OwnerView(v *op.View) (*op.View, bool) {
 	caller, ok := e.Restrictions.Caller(v.Now, e.OwnerID, v.Time)
 	owner := *v
 	owner.Caller, owner.Trace = caller, op.Trace{OrgID: e.OnlyOrg}
-	return &owner, ok && mayListEvents(&owner).Allowed
+	return &owner, ok && owned.Counts(v, e.OwnerID, e.OrgID) && mayListEvents(&owner).Allowed
 }
 
 // Matches reports whether an event passes the filters. Tests and the creation of the endpoint itself never do.
@@ -98,16 +94,19 @@ func (e *Endpoint) Matches(v *op.View, event *events.Event) bool {
 }
 
 // Concerns reports whether a matching event is about the owner, an object of the owner, or a scope that the owner is or
-// was a member of. Only such events are stored as suppressed; otherwise each endpoint would store those of all tenants.
+// was an accepted member of. Only such events are stored as suppressed; otherwise each endpoint would store those of all tenants.
 func (e *Endpoint) Concerns(v state.View, event *events.Event) bool {
-	joined := func(scope urn.ID) bool { return len(tenancy.Held(v, scope, e.OwnerID)) > 0 }
-	if e.ScopeID != "" || event.TargetID == e.OwnerID || urn.IsValid(event.ScopeID, urn.PrefixScope, urn.PrefixOrg) && joined(event.ScopeID) {
+	joined := func(scope urn.ID) bool {
+		return slices.ContainsFunc(tenancy.Held(v, scope, e.OwnerID), func(m *tenancy.Membership) bool { return m.IsAccepted(v, event.Time) })
+	}
+	about := event.TargetID == e.OwnerID && event.Entry.Entity != events.Entity // any principal can name another in a custom event
+	if e.ScopeID != "" || about || urn.IsValid(event.ScopeID, urn.PrefixScope, urn.PrefixOrg) && joined(event.ScopeID) {
 		return true
 	}
 	if !urn.IsValid(event.TargetID, urn.PrefixObject) {
 		return false
 	}
-	if h, ok := objects.Find(v, event.TargetID); ok && h.OwnerID == e.OwnerID {
+	if h, ok := objects.Find(v, event.TargetID); ok && h.OwnerID == e.OwnerID && h.Accepted(v, event.Time) {
 		return true
 	}
 	for scope := range tenancy.SharedInto(v, event.TargetID) {

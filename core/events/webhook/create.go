@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/weir-store/weir/core/access/consent"
+	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/fault"
@@ -60,7 +62,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, WithSecret]{
 	Assemble: (*WithSecret).assemble,
 }, func(tx *op.Tx, in CreateInput) (_ WithSecret, err error) {
 	e := &Endpoint{
-		ID: tx.NewID(prefix), OwnerID: tx.Caller.ID, CreatedAt: tx.Time(), Secrets: []Secret{{CreatedAt: tx.Time(), Value: in.SealedSecret}},
+		ID: tx.NewID(prefix), OwnerID: tx.Caller.ID, CreatedAt: tx.Time(), Indexed: consent.Enabled(tx), Secrets: []Secret{{CreatedAt: tx.Time(), Value: in.SealedSecret}},
 		Settings: Settings{
 			Name: in.Name, EventTypes: set(in.EventTypes), TargetTypes: set(in.TargetTypes), Headers: in.or(nil, tx.Time()),
 			Payload: cmp.Or(in.Payload, "thin"), Ordering: cmp.Or(in.Ordering, "none"), Status: Active,
@@ -123,13 +125,11 @@ func (e *Endpoint) setScope(tx *op.Tx, id urn.ID) error {
 
 // checkRoom returns an error if a principal cannot have another endpoint. Those of archived scopes count: they keep
 // their progress, since a rollback can restore the scope.
-func checkRoom(v state.View, owner urn.ID) error {
-	n := 0
-	openByOwner.Scan(v, state.After("", key.WebhookOpen, string(owner))).Each(func(*Progress) bool {
-		n++
-		return n < maxPerOwner
-	})
-	if n == maxPerOwner {
+func checkRoom(tx *op.Tx, owner urn.ID) error {
+	if owned.Full(tx.View(), openByOwner.Scan(tx, state.After("", key.WebhookOpen, string(owner))), maxPerOwner, func(p *Progress) owned.Record {
+		e, _ := Find(tx, p.ID)
+		return e.owned()
+	}) {
 		return fault.New(fault.LimitExceeded, "a principal can have at most %d webhooks, including those of archived scopes; archive one first", maxPerOwner)
 	}
 	return nil

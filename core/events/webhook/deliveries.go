@@ -49,7 +49,7 @@ var Deliveries = op.NewQuery(Ops, op.Spec[DeliveriesInput, op.Page[Delivery]]{
 	Name:    "deliveries",
 	Schema:  2,
 	Summary: "List the recent deliveries of a webhook with their attempts, newest event first.",
-	Doc: "For its owner and the administrators of its scope. Up to 5,000 undelivered events are kept, each with its last attempt. " +
+	Doc: "For its owner, the administrators of its scope and the owners of its organization. Up to 5,000 undelivered events are kept, each with its last attempt. " +
 		"Other attempts are listed for up to 7 days; under load, only the newest ones. Events that you could never see are omitted.",
 	Route:   "GET /v1/webhooks/{id}/deliveries",
 	Cost:    5,
@@ -159,7 +159,7 @@ func (d *Delivery) show(v *op.View, e *Endpoint) bool {
 	visible := receiver && urn.IsValid(d.EventID, urn.PrefixNotification)
 	d.EventType = MessageType
 	if event, ok := events.Find(v, d.EventID); ok {
-		d.EventType = event.Type
+		d.EventType, receiver = event.Type, receiver && (event.Time > e.TransferredAt || Sees(v, e.ID, event))
 		visible = receiver && len(d.Attempts) > 0 || Sees(v, e.ID, event) || receiver && sawThen(v, event)
 	}
 	slices.SortStableFunc(d.Attempts, func(a, b Attempt) int { return cmp.Compare(a.StartedAt, b.StartedAt) })

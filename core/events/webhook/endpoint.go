@@ -5,6 +5,7 @@ package webhook
 import (
 	"reflect"
 
+	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/fault"
@@ -76,6 +77,10 @@ type Endpoint struct {
 	Version   uint64     `cbor:"5,keyasint" json:"version" doc:"increases with each change"`
 	CreatedAt state.Time `cbor:"6,keyasint" json:"created_at" doc:"time of the creation"`
 	UpdatedAt state.Time `cbor:"7,keyasint" json:"updated_at" doc:"time of the last change"`
+	// Indexed is owned.Record.Indexed.
+	Indexed bool `cbor:"8,keyasint,omitempty" json:"-"`
+	// TransferredAt is when it last got another owner.
+	TransferredAt state.Time `cbor:"9,keyasint,omitempty" json:"-"`
 }
 
 var (
@@ -87,15 +92,21 @@ var (
 			add(state.Key(key.WebhookScope, e.ScopeID, e.ID))
 		}
 	}}
+	byOrg     = owned.OrgIndex(key.WebhookOrg, (*Endpoint).owned)
 	endpoints = state.NewTable(state.Spec[Endpoint]{
 		Space:   key.Webhook,
 		Key:     func(e *Endpoint) key.Key { return state.Key(key.Webhook, e.ID) },
-		Indexes: []*state.Index[Endpoint]{byOwner, byScope},
+		Indexes: []*state.Index[Endpoint]{byOwner, byScope, byOrg},
 		References: func(e *Endpoint, to func(key.Key)) {
 			to(state.Key(key.Principal, string(e.OwnerID)))
 		},
 	})
+	kind = &owned.Kind[Endpoint]{Space: key.Webhook, Table: endpoints, ByOwner: byOwner, ByScope: byScope, ByOrg: byOrg, Of: (*Endpoint).owned}
 )
+
+func (e *Endpoint) owned() owned.Record {
+	return owned.Record{ID: e.ID, OwnerID: e.OwnerID, ScopeID: e.ScopeID, OrgID: e.OrgID, Indexed: e.Indexed}
+}
 
 // Find returns an endpoint.
 func Find(v state.View, id urn.ID) (*Endpoint, bool) {

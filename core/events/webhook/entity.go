@@ -3,6 +3,7 @@ package webhook
 import (
 	"reflect"
 
+	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
@@ -25,7 +26,7 @@ func rights(v state.View, id urn.ID) (see, revert []op.Right) {
 	if !ok {
 		return nil, nil
 	}
-	return op.ManagerRights(e.OwnerID, e.ScopeID), op.ManagerRights(e.OwnerID, "")
+	return e.owned().Rights(v)
 }
 
 // revert restores the settings. A URL returns with the restrictions that it had. Secrets stay as they are.
@@ -37,6 +38,9 @@ func revert(tx *op.Tx, id urn.ID, past state.View) error {
 	before := *e
 	e.Status, e.Reason = Archived, ""
 	if was, existed := Find(past, id); existed {
+		if err := owned.CheckRollback(e.OwnerID, was.OwnerID); err != nil {
+			return err
+		}
 		e.Settings = was.Settings
 	}
 	if reflect.DeepEqual(e.Settings, before.Settings) {

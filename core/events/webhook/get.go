@@ -3,11 +3,11 @@ package webhook
 import (
 	"slices"
 
+	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/events/signature"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -50,7 +50,7 @@ type GetInput struct {
 var Get = op.NewQuery(Ops, op.Spec[GetInput, Webhook]{
 	Name:    "get",
 	Summary: "Show a webhook and its status.",
-	Doc:     "For its owner and the administrators of its scope. Secrets and header values are never shown.",
+	Doc:     "For its owner, the administrators of its scope and the owners of its organization. Secrets and header values are never shown.",
 	Route:   "GET /v1/webhooks/{id}",
 	Access:  op.Anyone[GetInput]("read"),
 	Faults:  []fault.Code{fault.NotFound},
@@ -71,12 +71,14 @@ var Get = op.NewQuery(Ops, op.Spec[GetInput, Webhook]{
 type ListInput struct {
 	ScopeID urn.ID `json:"scope_id,omitempty" op:"query,id=scp|org" doc:"only the webhooks of this scope; its administrators also see those of other principals"`
 	Status  string `json:"status,omitempty" op:"query,enum=active|unreachable|paused|disabled|archived" doc:"only those with this status; default: all but archived"`
+	All     bool   `json:"all,omitempty" op:"query,schema=2" doc:"also those of other principals in the organizations that you own"`
 	op.Paging
 }
 
 // List returns the endpoints of the caller or of a scope.
 var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Webhook]]{
 	Name:     "list",
+	Schema:   2,
 	Summary:  "List your webhooks, or those of a scope that you administer.",
 	Route:    "GET /v1/webhooks",
 	Access:   op.Anyone[ListInput]("list"),
@@ -84,15 +86,11 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Webhook]]{
 	Result:   op.NewPage([]Webhook{example}, ""),
 	Validate: func(in *ListInput) *fault.Fault { return in.CheckCursor(prefix) },
 }, func(v *op.View, in ListInput) (op.Page[Webhook], error) {
-	index, of := byOwner, any(string(v.Caller.ID))
-	if in.ScopeID != "" && v.Decide("read", op.Admin, op.Scope(in.ScopeID)).Allowed {
-		index, of = byScope, in.ScopeID
-	}
-	return op.FillPage(index.Scan(v, state.After(urn.ID(in.Cursor), index.Space, of)), in.Paging, func(e *Endpoint) (Webhook, bool) {
+	from := owned.Selection{All: in.All, ScopeID: in.ScopeID, Paging: in.Paging}
+	return owned.List(v, kind, from, func(e *Endpoint) (Webhook, bool) {
 		w := e.shown(v)
-		inScope := in.ScopeID == "" || e.ScopeID != "" && tenancy.SameScope(e.ScopeID, in.ScopeID)
-		return w, inScope && e.Manageable(v) && (w.Status == in.Status || in.Status == "" && w.Status != Archived)
-	}, func(e *Endpoint) op.Cursor { return op.Cursor(e.ID) }), nil
+		return w, w.Status == in.Status || in.Status == "" && w.Status != Archived
+	}), nil
 })
 
 const (

@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/weir-store/weir/core/access/consent"
+	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/events/webhook"
 	"github.com/weir-store/weir/core/fault"
@@ -116,8 +118,7 @@ func (r *Rule) checkScope(tx *op.Tx, before *Rule) error {
 
 // checkAuthority returns an error if the rule notifies others than the caller, and the caller does not administer its scope.
 func (r *Rule) checkAuthority(tx *op.Tx, action string) error {
-	own := r.OwnerID == tx.Caller.ID && len(r.Recipients.Roles) == 0 && slices.Equal(r.Recipients.Principals, []urn.ID{r.OwnerID})
-	if own || r.administeredBy(tx.View()) {
+	if r.OwnerID == tx.Caller.ID && r.onlyForOwner() || owned.Administers(tx.View(), r.ScopeID) {
 		return nil
 	}
 	target := op.Scope(r.ScopeID)
@@ -130,8 +131,8 @@ func (r *Rule) checkAuthority(tx *op.Tx, action string) error {
 	}
 }
 
-func (r *Rule) administeredBy(v *op.View) bool {
-	return r.ScopeID != "" && v.Decide("read", op.Admin, op.Scope(r.ScopeID)).Allowed
+func (r *Rule) onlyForOwner() bool {
+	return len(r.Recipients.Roles) == 0 && slices.Equal(r.Recipients.Principals, []urn.ID{r.OwnerID})
 }
 
 // checkRecipients returns a fault that names a new recipient without access to the scope. It is the same for a principal
@@ -141,11 +142,35 @@ func (r *Rule) checkRecipients(tx *op.Tx, before *Rule) *fault.Fault {
 		if r.ScopeID == "" || r.ScopeID == before.ScopeID && slices.Contains(before.Recipients.Principals, id) {
 			continue
 		}
-		if recipient, ok := ViewOf(tx.View(), id); !ok || !recipient.Decide("read", op.Read, op.Scope(r.ScopeID)).Allowed {
+		if recipient, ok := ViewOf(tx.View(), id); !ok || !readsScope(recipient, r.ScopeID, id == tx.Caller.ID) {
 			return events.Invalid("recipients/principals", "contains "+string(id)+", which cannot read the scope; add it to the scope first")
 		}
 	}
 	return nil
+}
+
+// readsScope reports whether a recipient can read a scope. Unless it asks itself, a membership that was only offered to a group
+// does not count, since the answer would reveal the members of the group.
+func readsScope(v *op.View, scope urn.ID, self bool) bool {
+	d := v.Decide("read", op.Read, op.Scope(scope))
+	return d.Allowed && (self || slices.ContainsFunc(d.Reasons, func(way op.Reason) bool {
+		if way.Level < op.Read || way.GroupID == "" {
+			return way.Level >= op.Read
+		}
+		m, ok := tenancy.FindMembership(v.Now, way.MembershipID)
+		return ok && m.IsAccepted(v.Now, v.Time)
+	}))
+}
+
+// AcceptsTexts reports whether the rules of other principals in a scope may notify the caller: it has accepted a membership in the
+// scope or above. A cluster permission is not enough, since any principal can create a scope.
+func AcceptsTexts(v *op.View, scope urn.ID) bool {
+	for h, ok := tenancy.Find(v.Now, scope); ok; h, ok = tenancy.Find(v.Now, h.ParentID) {
+		if tenancy.Joined(v.Now, h.ID, v.Caller.ID, v.Time) {
+			return true
+		}
+	}
+	return consent.TrustsAll(v.Now)
 }
 
 // ViewOf returns v with a principal as its unrestricted caller. It returns false unless the principal is active.
@@ -171,11 +196,11 @@ func (r *Rule) checkWebhook(tx *op.Tx, before *Rule) *fault.Fault {
 }
 
 // checkRoom returns a fault if the owner or the scope cannot have another active rule.
-func (r *Rule) checkRoom(v state.View, before *Rule) *fault.Fault {
+func (r *Rule) checkRoom(tx *op.Tx, before *Rule) *fault.Fault {
 	switch added := before.Status != Active; {
-	case added && full(v, activeOf(r.OwnerID)):
+	case (added || r.OwnerID != before.OwnerID) && owned.Full(tx.View(), active.Scan(tx, state.Range{Prefix: activeOf(r.OwnerID)}), maxActive, (*Rule).owned):
 		return fault.New(fault.LimitExceeded, "a principal can have at most %d notification rules; archive one first", maxActive)
-	case r.ScopeID != "" && (added || r.ScopeID != before.ScopeID) && full(v, activeIn(r.ScopeID)):
+	case r.ScopeID != "" && (added || r.ScopeID != before.ScopeID) && full(tx, activeIn(r.ScopeID)):
 		return fault.New(fault.LimitExceeded, "a scope can have at most %d notification rules; archive one first", maxActive)
 	}
 	return nil

@@ -3,6 +3,7 @@ package rule
 import (
 	"cmp"
 
+	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/events/webhook"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
@@ -45,7 +46,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Rule]{
 	Needs:   needs,
 	Prepare: func(env op.Env, in *CreateInput) (string, error) { return "", checkTemplates(env, in.Title, in.Body) },
 }, func(tx *op.Tx, in CreateInput) (Rule, error) {
-	r := &Rule{ID: tx.NewID(prefix), OwnerID: tx.Caller.ID, CreatedAt: tx.Time(), Settings: Settings{
+	r := &Rule{ID: tx.NewID(prefix), OwnerID: tx.Caller.ID, CreatedAt: tx.Time(), Indexed: consent.Enabled(tx), Settings: Settings{
 		Name: in.Name, EventTypes: in.EventTypes, TargetTypes: in.TargetTypes, ScopeID: in.ScopeID, Recipients: in.Recipients,
 		Channels: in.Channels, WebhookID: in.WebhookID, Topic: in.Topic, Title: in.Title, Body: in.Body, Status: Active,
 	}}

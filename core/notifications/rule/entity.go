@@ -3,6 +3,7 @@ package rule
 import (
 	"reflect"
 
+	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -24,7 +25,7 @@ func rights(v state.View, id urn.ID) (see, revert []op.Right) {
 	if !ok {
 		return nil, nil
 	}
-	all := op.ManagerRights(r.OwnerID, r.ScopeID)
+	all, _ := r.owned().Rights(v)
 	return all, all
 }
 
@@ -37,6 +38,9 @@ func revert(tx *op.Tx, id urn.ID, past state.View) error {
 	before := *r
 	r.Status = Archived
 	if was, existed := Find(past, id); existed {
+		if err := owned.CheckRollback(r.OwnerID, was.OwnerID); err != nil {
+			return err
+		}
 		r.Settings = was.Settings
 	}
 	switch {

@@ -3,26 +3,18 @@ package rule
 import (
 	"cmp"
 
+	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
 
-// manageable reports whether the caller owns the rule or administers its scope.
-func (r *Rule) manageable(v *op.View) bool {
-	if org := v.OrgID(); org != "" && org != cmp.Or(r.OrgID, op.Personal) {
-		return false
-	}
-	return r.OwnerID == v.Caller.ID || r.administeredBy(v)
-}
-
 // findManaged returns the current state of a rule that the caller can manage.
 func findManaged(v *op.View, action string, id urn.ID) (*Rule, error) {
 	r, ok := Find(v.Now, id)
-	if !ok || !r.manageable(v) {
+	if !ok || !r.owned().Manageable(v) {
 		return nil, system.MissingTarget(v, action, op.Target{Entity: Entity, ID: id})
 	}
 	return r, nil
@@ -37,7 +29,7 @@ type GetInput struct {
 var Get = op.NewQuery(Ops, op.Spec[GetInput, Rule]{
 	Name:    "get",
 	Summary: "Show a notification rule.",
-	Doc:     "For its owner and the administrators of its scope.",
+	Doc:     "For its owner, the administrators of its scope and the owners of its organization.",
 	Route:   "GET /v1/notification-rules/{id}",
 	Access:  op.Anyone[GetInput]("read"),
 	Faults:  []fault.Code{fault.NotFound},
@@ -58,12 +50,14 @@ var Get = op.NewQuery(Ops, op.Spec[GetInput, Rule]{
 type ListInput struct {
 	ScopeID urn.ID `json:"scope_id,omitempty" op:"query,id=scp|org" doc:"only the rules of this scope; its administrators also see those of other principals"`
 	Status  string `json:"status,omitempty" op:"query,enum=active|archived" doc:"only those with this status; default active"`
+	All     bool   `json:"all,omitempty" op:"query,schema=2" doc:"also those of other principals in the organizations that you own"`
 	op.Paging
 }
 
 // List returns the rules of the caller or of a scope.
 var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Rule]]{
 	Name:     "list",
+	Schema:   2,
 	Summary:  "List your notification rules, or those of a scope that you administer.",
 	Route:    "GET /v1/notification-rules",
 	Access:   op.Anyone[ListInput]("list"),
@@ -71,14 +65,8 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Rule]]{
 	Result:   op.NewPage([]Rule{example}, ""),
 	Validate: func(in *ListInput) *fault.Fault { return in.CheckCursor(prefix) },
 }, func(v *op.View, in ListInput) (op.Page[Rule], error) {
-	index, of := byOwner, any(string(v.Caller.ID))
-	if in.ScopeID != "" && v.Decide("read", op.Admin, op.Scope(in.ScopeID)).Allowed {
-		index, of = byScope, in.ScopeID
-	}
-	return op.FillPage(index.Scan(v, state.After(urn.ID(in.Cursor), index.Space, of)), in.Paging, func(r *Rule) (Rule, bool) {
-		inScope := in.ScopeID == "" || r.ScopeID != "" && tenancy.SameScope(r.ScopeID, in.ScopeID)
-		return *r, inScope && r.Status == cmp.Or(in.Status, Active) && r.manageable(v)
-	}, func(r *Rule) op.Cursor { return op.Cursor(r.ID) }), nil
+	from := owned.Selection{All: in.All, ScopeID: in.ScopeID, Paging: in.Paging}
+	return owned.List(v, kind, from, func(r *Rule) (Rule, bool) { return *r, r.Status == cmp.Or(in.Status, Active) }), nil
 })
 
 const exampleID = "nrl_01890a5d0c1e7000a000000000000090"

@@ -5,6 +5,7 @@ import (
 	"reflect"
 	"slices"
 
+	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/fault"
@@ -70,13 +71,15 @@ type Settings struct {
 // Rule is a notification rule.
 type Rule struct {
 	ID      urn.ID `cbor:"1,keyasint" json:"id" doc:"ID of the rule"`
-	OwnerID urn.ID `cbor:"2,keyasint" json:"owner_id" doc:"the principal that created it"`
+	OwnerID urn.ID `cbor:"2,keyasint" json:"owner_id" doc:"the principal that created it or took it over"`
 	Settings
 	Version   uint64     `cbor:"3,keyasint" json:"version" doc:"increases with each change"`
 	CreatedAt state.Time `cbor:"4,keyasint" json:"created_at" doc:"time of the creation"`
 	UpdatedAt state.Time `cbor:"5,keyasint" json:"updated_at" doc:"time of the last change"`
 	// Revision is that of the last change.
 	Revision uint64 `cbor:"6,keyasint" json:"-"`
+	// Indexed is owned.Record.Indexed.
+	Indexed bool `cbor:"7,keyasint,omitempty" json:"-"`
 }
 
 // Columns implements op.Tabular.
@@ -102,13 +105,19 @@ var (
 			add(activeIn(r.ScopeID).Fixed16(id))
 		}
 	}}
+	byOrg = owned.OrgIndex(key.NotificationRuleOrg, (*Rule).owned)
 	rules = state.NewTable(state.Spec[Rule]{
 		Space:      key.NotificationRule,
 		Key:        func(r *Rule) key.Key { return state.Key(key.NotificationRule, r.ID) },
-		Indexes:    []*state.Index[Rule]{byOwner, byScope, active},
+		Indexes:    []*state.Index[Rule]{byOwner, byScope, active, byOrg},
 		References: func(r *Rule, to func(key.Key)) { to(state.Key(key.Principal, string(r.OwnerID))) },
 	})
+	kind = &owned.Kind[Rule]{Space: key.NotificationRule, Table: rules, ByOwner: byOwner, ByScope: byScope, ByOrg: byOrg, Of: (*Rule).owned}
 )
+
+func (r *Rule) owned() owned.Record {
+	return owned.Record{ID: r.ID, OwnerID: r.OwnerID, ScopeID: r.ScopeID, OrgID: r.OrgID, Indexed: r.Indexed}
+}
 
 func activeOf(owner urn.ID) key.Key {
 	return state.Key(key.NotificationRuleActive, "owner", string(owner))

@@ -83,7 +83,7 @@ var Archive = op.NewCommand(Ops, op.Spec[GetInput, Rule]{
 	Name:    "archive",
 	Since:   Since,
 	Summary: "Archive a notification rule; its notifications stay.",
-	Doc:     "For its owner and the administrators of its scope. After a rollback, it matches new events again.",
+	Doc:     "For its owner, the administrators of its scope and the owners of its organization. After a rollback, it matches new events again.",
 	Route:   "DELETE /v1/notification-rules/{id}",
 	Access:  op.Anyone[GetInput]("archive"),
 	Faults:  []fault.Code{fault.NotFound},

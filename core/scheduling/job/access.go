@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/apikey"
@@ -70,9 +71,13 @@ func MayRun(v *op.View, o *Origin) bool {
 	return o.OrgID == "" || ok && orgs.Belongs(v.Now, o.OwnerID, o.OrgID, v.Time)
 }
 
-// Visible reports whether the caller may see a job: as its owner, as an administrator of its scope, or with the permission job.work.
+// Visible reports whether the caller may see a job: as its manager, or with the permission job.work.
 func Visible(v *op.View, owner, scope, org urn.ID) bool {
-	return inOrg(v, org) && (owner == v.Caller.ID || v.Caller.Holds(op.WorkJobs) || administers(v, scope))
+	return inOrg(v, org) && v.Caller.Holds(op.WorkJobs) || owned.Record{OwnerID: owner, ScopeID: scope, OrgID: org}.Manageable(v)
+}
+
+func (j *row) owned() owned.Record {
+	return owned.Record{OwnerID: j.OwnerID, ScopeID: j.ScopeID, OrgID: j.OrgID}
 }
 
 func (j *row) visible(v *op.View) bool { return j != nil && Visible(v, j.OwnerID, j.ScopeID, j.OrgID) }
@@ -80,10 +85,6 @@ func (j *row) visible(v *op.View) bool { return j != nil && Visible(v, j.OwnerID
 // inOrg reports whether the call reaches the jobs of an organization, or those without one.
 func inOrg(v *op.View, org urn.ID) bool {
 	return v.OrgID() == "" || v.OrgID() == cmp.Or(org, op.Personal)
-}
-
-func administers(v *op.View, scope urn.ID) bool {
-	return scope != "" && v.Decide("read", op.Admin, op.Scope(scope)).Allowed
 }
 
 // JoinedScopes returns the scopes in which the caller has or had a membership, in order.

@@ -3,6 +3,7 @@ package job
 import (
 	"cmp"
 
+	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
@@ -65,7 +66,7 @@ func newBatch(tx *op.Tx, action string) *Batch {
 // Add enqueues a job that is available at a time, or at once if that is 0. It checks neither the template nor access; see
 // MayRun. If the unique key is in use, it returns that job and false. A fault changes nothing.
 func (b *Batch) Add(t *Template, o Origin, availableAt state.Time) (id urn.ID, created bool, f *fault.Fault) {
-	j := &row{Definition: t.WithDefaults(), Origin: o, PayloadSize: len(t.Sealed), Revision: b.tx.Revision()}
+	j := &row{Definition: t.WithDefaults(), Origin: o, PayloadSize: len(t.Sealed), Revision: b.tx.Revision(), Indexed: consent.Enabled(b.tx)}
 	if existing := b.store.duplicate(j); existing != nil {
 		return existing.ID, false, nil
 	}

@@ -10,7 +10,7 @@ import (
 var Cancel = op.NewCommand(Ops, op.Spec[Input, Job]{
 	Name:    "cancel",
 	Since:   Since,
-	Summary: "Cancel a job that you own or whose scope you administer.",
+	Summary: "Cancel a job that you own, whose scope you administer, or whose organization you own.",
 	Doc:     "A running job gets cancel_requested. It is completed if its worker acknowledges it, and cancelled if the attempt ends in any other way.",
 	Route:   "POST /v1/jobs/{id}/cancel",
 	Access:  op.Anyone[Input]("update"),
@@ -25,7 +25,7 @@ var Cancel = op.NewCommand(Ops, op.Spec[Input, Job]{
 	switch {
 	case err != nil:
 		return Job{}, err
-	case j.OwnerID != v.Caller.ID && !administers(v, j.ScopeID):
+	case !j.owned().Manageable(v):
 		f := fault.New(fault.PermissionDenied, "only the owner of the job and the administrators of its scope can cancel it")
 		return Job{}, &op.AccessDenied{Fault: f, Action: "update", Target: op.Target{Entity: Entity, ID: j.ID}, Decision: op.Decision{Visible: true}}
 	case j.ended():

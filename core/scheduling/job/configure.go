@@ -3,6 +3,7 @@ package job
 import (
 	"slices"
 
+	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/op"
@@ -92,7 +93,7 @@ func setPaused(tx *op.Tx, action string, in PauseInput, paused bool) (Queue, err
 	if err := checkAccess(v, "update", in.ScopeID, op.Operate, op.Administer); err != nil {
 		return Queue{}, err
 	}
-	if err := session.StepUpPermitted(v, &op.Decision{ByPermission: !administers(v, in.ScopeID)}); err != nil {
+	if err := session.StepUpPermitted(v, &op.Decision{ByPermission: !owned.Administers(v, in.ScopeID)}); err != nil {
 		return Queue{}, err
 	}
 	s := settingsOf(tx, in.Queue)

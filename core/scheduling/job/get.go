@@ -1,6 +1,7 @@
 package job
 
 import (
+	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/scheduling/job/index"
@@ -16,7 +17,7 @@ type Input struct {
 var Get = op.NewQuery(Ops, op.Spec[Input, Job]{
 	Name:    "get",
 	Summary: "Show a job.",
-	Doc: "You see your own jobs, those of the scopes that you administer, and with the permission job.work all. " +
+	Doc: "You see your own jobs, those of the scopes that you administer and the organizations that you own, and with the permission job.work all. " +
 		"The payload is deleted when a job is completed or cancelled. Jobs have no history: a read of the past shows their current state.",
 	Route:   "GET /v1/jobs/{id}",
 	Access:  op.Anyone[Input]("read"),
@@ -43,12 +44,14 @@ type Filter struct {
 type ListInput struct {
 	Queue  string `json:"queue,omitempty" op:"query,compared,max=64" doc:"only jobs of this queue"`
 	Status string `json:"status,omitempty" op:"query,enum=queued|running|completed|dead|cancelled" doc:"only jobs with this status"`
+	All    bool   `json:"all,omitempty" op:"query,schema=2" doc:"also those of other principals in the organizations that you own"`
 	Filter
 }
 
 // List returns the jobs that the caller may see.
 var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Job]]{
 	Name:     "list",
+	Schema:   2,
 	Summary:  "List the jobs that you may see, oldest first.",
 	Route:    "GET /v1/jobs",
 	Access:   op.Anyone[ListInput]("list"),
@@ -87,13 +90,23 @@ const (
 
 func list(v *op.View, in ListInput) (op.Page[Job], error) {
 	s := newStore(v.Now)
-	sources := in.sources(v, s.index)
+	var orgs []urn.ID
+	if in.All {
+		orgs = owned.Orgs(v)
+	}
+	// Jobs that are not in the index of their organization come first, and are searched among those of all principals.
+	unindexed := len(orgs) > 0
+	sources := in.sources(v, s.index, orgs, unindexed)
 	var items []Job
 	last, size, read := urn.ID(in.Cursor), 0, 0
 	for range maxPageSteps {
 		id, inAll := index.Next(last, sources...)
 		if id == "" {
 			return op.NewPage(items, ""), nil
+		}
+		if unindexed && s.job(id).Indexed {
+			sources, unindexed = in.sources(v, s.index, orgs, false), false
+			continue
 		}
 		if inAll {
 			if j := s.job(id); (in.Name == "" || j.Name == in.Name) && j.visible(v) {
@@ -113,7 +126,7 @@ func list(v *op.View, in ListInput) (op.Page[Job], error) {
 }
 
 // sources returns the lists that apply the filters, except for the name.
-func (in *ListInput) sources(v *op.View, x *index.Index) (all []index.List) {
+func (in *ListInput) sources(v *op.View, x *index.Index, orgs []urn.ID, unindexed bool) (all []index.List) {
 	if in.Queue != "" {
 		all = append(all, x.InQueue(in.Queue, in.Status))
 	}
@@ -123,7 +136,7 @@ func (in *ListInput) sources(v *op.View, x *index.Index) (all []index.List) {
 	if in.ScopeID != "" {
 		all = append(all, x.InScope(in.ScopeID, in.Status))
 	}
-	if v.Caller.HoldsAny(op.WorkJobs, op.ActAsHost) {
+	if unindexed || v.Caller.HoldsAny(op.WorkJobs, op.ActAsHost) {
 		return append(all, x.All(in.Status))
 	}
 	scopes := []urn.ID{in.ScopeID}
@@ -132,9 +145,12 @@ func (in *ListInput) sources(v *op.View, x *index.Index) (all []index.List) {
 	}
 	visible := x.OwnedBy(v.Caller.ID, in.Status)
 	for _, scope := range scopes {
-		if l := x.InScope(scope, in.Status); len(l) > 0 && administers(v, scope) {
+		if l := x.InScope(scope, in.Status); len(l) > 0 && owned.Administers(v, scope) {
 			visible = append(visible, l...)
 		}
+	}
+	for _, org := range orgs {
+		visible = append(visible, x.InOrg(org, in.Status)...)
 	}
 	return append(all, visible) // last, so that cursors name no foreign jobs
 }

@@ -5,6 +5,7 @@ package job
 import (
 	"cmp"
 
+	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/op"
@@ -115,6 +116,8 @@ type row struct {
 	// Lease is the token of the last lease, and LeaseSeconds its visibility timeout.
 	Lease        uint64 `cbor:"8,keyasint,omitempty"`
 	LeaseSeconds int    `cbor:"9,keyasint,omitempty"`
+	// Indexed is owned.Record.Indexed.
+	Indexed bool `cbor:"10,keyasint,omitempty"`
 }
 
 // maxInline is the size up to which a payload is rewritten with every change of its job.
@@ -167,6 +170,9 @@ func (j *row) summary() Job {
 // show returns the job as the caller may see it.
 func (j *row) show(v *op.View) Job {
 	shown := j.summary()
+	if j.Result != nil && j.OwnerID != v.Caller.ID && !v.Caller.Holds(op.WorkJobs) && !owned.Administers(v, j.ScopeID) {
+		shown.Result = nil // an owner of the organization; the result can contain objects that were never shared with it
+	}
 	if j.Status == Completed || j.Status == Cancelled || j.OwnerID != v.Caller.ID && !j.leasedBy(v.Caller.ID, v.Time) {
 		return shown
 	}

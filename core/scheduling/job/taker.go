@@ -4,6 +4,9 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/weir-store/weir/core/access"
+	"github.com/weir-store/weir/core/access/consent"
+	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/scheduling/job/index"
@@ -74,10 +77,18 @@ func (t *taker) ownGroup(org urn.ID) string {
 
 // Owner implements index.Taker.
 func (t *taker) Owner(scope urn.ID) urn.ID {
-	if t.v.Caller.Holds(op.WorkJobs) || administers(t.v, scope) {
+	if t.v.Caller.Holds(op.WorkJobs) || t.serves(scope) {
 		return ""
 	}
 	return t.v.Caller.ID
+}
+
+// serves reports whether the caller receives the jobs of others in a scope. An offered role counts only if the call names the scope.
+func (t *taker) serves(scope urn.ID) bool {
+	if t.in.ScopeID != "" || !consent.Enabled(t.v.Now) {
+		return owned.Administers(t.v, scope)
+	}
+	return access.Accepted(t.v, op.Admin, op.Scope(scope))
 }
 
 // Admits implements index.Taker.

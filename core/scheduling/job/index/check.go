@@ -112,7 +112,7 @@ func (c *Checker) leasesOf(name counter) int {
 
 // idOffsets contains the position of the job in the keys of each kind of tree that lists jobs.
 var idOffsets = map[string]int{
-	treeStatus: 0, treeQueue: 0, treeOwner: 0, treeScope: 0, treeLeases: timeSize, treeEnded: timeSize, treeLane: 1 + timeSize, treeKeyed: 1 + timeSize,
+	treeStatus: 0, treeQueue: 0, treeOwner: 0, treeScope: 0, treeOrg: 0, treeLeases: timeSize, treeEnded: timeSize, treeLane: 1 + timeSize, treeKeyed: 1 + timeSize,
 }
 
 // page checks the first and the last key of a leaf. Keys that remain after their job has changed collect at the ends.

@@ -26,6 +26,8 @@ type Item struct {
 	AvailableAt                                state.Time
 	// Until is the end of the lease of a running job, and the time at which an ended job is deleted.
 	Until state.Time
+	// Indexed is set if InOrg lists the job.
+	Indexed bool
 }
 
 // Ended reports whether the job is neither queued nor running.

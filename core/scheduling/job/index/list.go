@@ -26,6 +26,9 @@ func (x *Index) InScope(scope urn.ID, status string) List {
 	return x.list(status, treeScope, string(scope))
 }
 
+// InOrg returns the jobs of an organization that are Indexed.
+func (x *Index) InOrg(org urn.ID, status string) List { return x.list(status, treeOrg, string(org)) }
+
 func (x *Index) list(only string, name ...string) (l List) {
 	for _, status := range statuses {
 		if t := x.trees.Tree(tuple(append(name, status)...)); (only == "" || only == status) && t.Seek(nil) != nil {

@@ -18,6 +18,7 @@ const (
 	treeQueue  = "q" // queue, status: job
 	treeOwner  = "o" // owner, status: job
 	treeScope  = "c" // scope, status: job
+	treeOrg    = "g" // organization, status: job
 	treeLeases = "l" // -: end of the lease, job
 	treeEnded  = "e" // -: time of deletion, job
 	treeLane   = "w" // queue, group, owner, name: readyKey
@@ -48,6 +49,9 @@ func (j *Item) entries() []entry {
 		entry{tuple(treeOwner, string(j.OwnerID), j.Status), id})
 	if j.ScopeID != "" {
 		all = append(all, entry{tuple(treeScope, string(j.ScopeID), j.Status), id})
+	}
+	if j.Indexed && j.OrgID != "" {
+		all = append(all, entry{tuple(treeOrg, string(j.OrgID), j.Status), id})
 	}
 	switch {
 	case j.Status == Running:

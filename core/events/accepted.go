@@ -1,0 +1,40 @@
+package events
+
+import (
+	"github.com/weir-store/weir/core/access"
+	"github.com/weir-store/weir/core/access/consent"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/tenancy/invitation"
+	"github.com/weir-store/weir/core/tenancy/tuple"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// Wanted reports whether a visible event belongs into a list, a stream or a webhook with a scope filter, which may be empty.
+// A custom or inbound event does so only if the caller has accepted its scope, or names it.
+func Wanted(v *op.View, e *Event, scope urn.ID) bool {
+	return e.Entry.Entity != Entity || scope != "" || v.Caller.Holds(op.ReadAudit) || access.Accepted(v, op.Read, op.Scope(e.ScopeID))
+}
+
+// Accepted is Visible without the grants that the caller has not accepted.
+func Accepted(v *op.View, e *Event) bool {
+	if !consent.Enabled(v.Now) || consent.TrustsAll(v.Now) {
+		return Visible(v, e)
+	}
+	return !aboutOffer(v, e) && Visible(access.OnlyAccepted(v), e)
+}
+
+// aboutOffer reports whether the target of an event is or was offered to the caller, who sees it as its receiver.
+func aboutOffer(v *op.View, e *Event) bool {
+	switch e.Entry.Entity {
+	case tenancy.EntityMembership:
+		m, ok := tenancy.FindMembership(v.Now, e.TargetID)
+		return ok && m.PrincipalID == v.Caller.ID && !m.IsAccepted(v.Now, v.Time)
+	case tuple.Entity:
+		t, ok := tuple.Find(v.Now, e.TargetID)
+		return ok && t.SubjectID == v.Caller.ID && !t.AcceptedBy(v.Now, v.Caller.ID, v.Time)
+	case invitation.Entity:
+		return !v.Caller.Holds(op.ReadAudit) && !access.Accepted(v, op.Read, op.Scope(e.ScopeID))
+	}
+	return false
+}

@@ -1,0 +1,53 @@
+package webhook
+
+import (
+	"cmp"
+
+	"github.com/weir-store/weir/core/access/consent"
+	"github.com/weir-store/weir/core/access/owned"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/identity/apikey"
+	"github.com/weir-store/weir/core/op"
+)
+
+// TransferInput is the input of Transfer.
+type TransferInput struct {
+	GetInput
+	owned.TransferInput
+	SealedSecret op.Sealed `json:"sealed_secret,omitempty" op:"prepared" doc:"the new secret, encrypted"`
+}
+
+// Transfer gives an endpoint of an organization another owner. Another principal has chosen the URL, so nothing is sent there
+// until the new owner resumes it.
+var Transfer = op.NewCommand(Ops, op.Spec[TransferInput, WithSecret]{
+	Name:    "transfer",
+	Since:   consent.Since,
+	Summary: "Take over a webhook of an organization that you own; its new signing secret is shown once.",
+	Doc: "The webhook is paused, loses its headers and its waiting deliveries, and is restricted to the events of the organization. " +
+		"The new owner checks the URL and resumes it.",
+	Route:    "POST /v1/webhooks/{id}/transfer",
+	Access:   op.Anyone[TransferInput](owned.ActionTransfer),
+	Faults:   owned.TransferFaults(fault.LimitExceeded),
+	Example:  TransferInput{GetInput: GetInput{ID: exampleID}},
+	Result:   exampleWithSecret,
+	Undo:     owned.TransferUndo,
+	Prepare:  func(env op.Env, in *TransferInput) (string, error) { return newSecret(env, &in.SealedSecret) },
+	Assemble: (*WithSecret).assemble,
+}, func(tx *op.Tx, in TransferInput) (WithSecret, error) {
+	e, err := findManaged(tx.View(), owned.ActionTransfer, in.ID)
+	if err != nil {
+		return WithSecret{}, err
+	}
+	before := *e
+	if e.OwnerID, err = in.NewOwner(tx, e.owned()); err != nil {
+		return WithSecret{}, err
+	}
+	if err := cmp.Or(e.checkOpen(tx), checkRoom(tx, e.OwnerID)); err != nil {
+		return WithSecret{}, err
+	}
+	e.Secrets, e.Headers, e.TransferredAt = []Secret{{CreatedAt: tx.Time(), Value: in.SealedSecret}}, nil, tx.Time()
+	e.Status, e.Reason, e.OnlyOrg, e.Restrictions = Paused, "", e.OrgID, apikey.Restrictions{OrgID: e.OrgID}
+	forget(tx, e.ID)
+	e.save(tx, owned.ActionTransfer, &before)
+	return WithSecret{Webhook: e.shown(tx.View())}, nil
+})

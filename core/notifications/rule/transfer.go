@@ -1,0 +1,49 @@
+package rule
+
+import (
+	"github.com/weir-store/weir/core/access/consent"
+	"github.com/weir-store/weir/core/access/owned"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// TransferInput is the input of Transfer.
+type TransferInput struct {
+	GetInput
+	owned.TransferInput
+}
+
+// Transfer gives a rule of an organization another owner.
+var Transfer = op.NewCommand(Ops, op.Spec[TransferInput, Rule]{
+	Name:    "transfer",
+	Since:   consent.Since,
+	Summary: "Take over a notification rule of an organization that you own.",
+	Doc:     "A rule that notified only its owner notifies the new one. The channel webhook works only while the rule and the webhook have the same owner.",
+	Route:   "POST /v1/notification-rules/{id}/transfer",
+	Access:  op.Anyone[TransferInput](owned.ActionTransfer),
+	Faults:  owned.TransferFaults(fault.LimitExceeded),
+	Example: TransferInput{GetInput: GetInput{ID: exampleID}},
+	Result:  example,
+	Undo:    owned.TransferUndo,
+}, func(tx *op.Tx, in TransferInput) (Rule, error) {
+	r, err := findManaged(tx.View(), owned.ActionTransfer, in.ID)
+	if err != nil {
+		return Rule{}, err
+	}
+	before := *r
+	if r.OwnerID, err = in.NewOwner(tx, r.owned()); err != nil {
+		return Rule{}, err
+	}
+	if r.Status == Archived {
+		return Rule{}, fault.New(fault.PreconditionFailed, "the rule is archived; create a new rule")
+	}
+	if f := r.checkRoom(tx, &before); f != nil {
+		return Rule{}, f
+	}
+	if before.onlyForOwner() {
+		r.Recipients.Principals = []urn.ID{r.OwnerID}
+	}
+	r.save(tx, owned.ActionTransfer, &before)
+	return *r, nil
+})
