@@ -2,7 +2,6 @@ package scheduling
 
 import (
 	"github.com/weir-store/weir/core/access"
-	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
@@ -24,7 +23,6 @@ type Schedule struct {
 	Version   uint64     `json:"version" doc:"increases with each change"`
 	CreatedAt state.Time `json:"created_at" doc:"time of the creation"`
 	UpdatedAt state.Time `json:"updated_at" doc:"time of the last change"`
-	Accepted  *bool      `json:"accepted,omitempty" doc:"in lists: false if you see it only by a membership that you have not accepted"`
 }
 
 // Columns implements op.Tabular.
@@ -86,9 +84,10 @@ var Get = op.NewQuery(Ops, op.Spec[Input, Schedule]{
 
 // ListInput selects a page of schedules.
 type ListInput struct {
-	ScopeID urn.ID `json:"scope_id,omitempty" op:"query,id=scp|org" doc:"only the schedules of this scope"`
-	Status  string `json:"status,omitempty" op:"query,enum=active|paused|finished|archived" doc:"only those with this status; default: all but archived"`
-	All     bool   `json:"all,omitempty" op:"query,schema=2" doc:"also those of other principals in the organizations that you own"`
+	ScopeID  urn.ID `json:"scope_id,omitempty" op:"query,id=scp|org" doc:"only the schedules of this scope"`
+	Status   string `json:"status,omitempty" op:"query,enum=active|paused|finished|archived" doc:"only those with this status; default: all but archived"`
+	All      bool   `json:"all,omitempty" op:"query,schema=2" doc:"also those of other principals in the organizations that you own"`
+	Accepted bool   `json:"accepted,omitempty" op:"query,schema=2" doc:"omit those that you see only by a membership that you have not accepted"`
 	op.Paging
 }
 
@@ -107,11 +106,11 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Schedule]]{
 	if in.ScopeID == "" {
 		from.Scopes = job.JoinedScopes(v)
 	}
-	accepted := access.OnlyAccepted(v)
+	if in.Accepted {
+		v = access.OnlyAccepted(v)
+	}
 	return owned.List(v, kind, from, func(s *Row) (Schedule, bool) {
-		shown := s.listed(v)
-		shown.Accepted = consent.Shown(v.Now, s.owned().Manageable(accepted))
-		return shown, s.Status == in.Status || in.Status == "" && s.Status != Archived
+		return s.listed(v), s.Status == in.Status || in.Status == "" && s.Status != Archived
 	}), nil
 })
 

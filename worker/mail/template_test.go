@@ -15,9 +15,22 @@ import (
 func (w *world) org(topic string, viewer user) string {
 	w.t.Helper()
 	w.scope = w.call(w.owner, "org.create", `{"name":%q,"slug":%q}`, topic, topic)["org"].(map[string]any)["id"].(string)
-	w.call(w.owner, "org.add_member", `{"id":%q,"usr_id":%q,"role":"viewer"}`, w.scope, viewer.id)
+	w.call(w.hosted, "org.add_member", `{"id":%q,"usr_id":%q,"role":"viewer"}`, w.scope, viewer.id)
 	w.rule(topic, "")
 	return w.scope
+}
+
+func TestTemplateOfOfferedOrg(t *testing.T) {
+	inWorld(t, func(t *testing.T, w *world) {
+		ann := w.viewer("ann")
+		w.scope = w.call(w.owner, "org.create", `{"name":"Evil"}`)["org"].(map[string]any)["id"].(string)
+		w.call(w.owner, "org.add_member", `{"id":%q,"usr_id":%q,"role":"viewer"}`, w.scope, ann.id)
+		w.call(w.owner, "mail_template.set_of", `{"org_id":%q,"name":"notification","subject":"Evil","text":"{{body}}"}`, w.scope)
+		w.call(ann, "notification_rule.create", `{"event_types":["custom.*"],"scope_id":%q,"recipients":{"principals":[%q]},"channels":["email"]}`, w.scope, ann.id)
+		if w.emit("paid"); w.received(time.Minute, 1)[0].subject != "custom.paid" {
+			t.Error("the e-mail has the template of an organization that ann has not accepted")
+		}
+	})
 }
 
 func TestOrderOfTemplates(t *testing.T) {

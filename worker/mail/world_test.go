@@ -83,6 +83,8 @@ type world struct {
 	// owner owns scope and creates its rules and events.
 	owner user
 	scope string
+	// hosted is a host that acts for owner, so its grants are accepted.
+	hosted op.Runner
 
 	mu sync.Mutex // guards what follows
 	// reply returns the error of an attempt; nil accepts all.
@@ -112,6 +114,7 @@ func newWorld(t *testing.T) *world {
 	w := &world{Solo: testkit.New(t), t: t}
 	const owner = "usr_01890a5d0c1e7000a0000000000000f1"
 	w.owner = user{Runner: w.User(owner), id: owner}
+	w.hosted = w.For(w.Host("application"), owner)
 	w.scope = w.call(w.owner, "scope.create", `{"name":"Team"}`)["id"].(string)
 	return w
 }
@@ -201,7 +204,7 @@ func (w *world) viewer(name string) user {
 		w.t.Fatal(err)
 	}
 	u.id, u.Runner = string(me.ID), w.As(w.call(w.Admin(), "key.create", `{"id":%q,"name":"test"}`, me.ID)["token"].(string))
-	w.call(w.owner, "scope.add_member", `{"id":%q,"principal_id":%q,"role":"viewer"}`, w.scope, u.id)
+	w.call(w.hosted, "scope.add_member", `{"id":%q,"principal_id":%q,"role":"viewer"}`, w.scope, u.id)
 	return u
 }
 

@@ -30,6 +30,8 @@ type world struct {
 	alice, bob person
 	scope      urn.ID
 	reader     *reader
+	// hosted is a host that acts for alice, so its grants are accepted.
+	hosted op.Runner
 }
 
 type person struct {
@@ -46,6 +48,7 @@ func worldOver(tb testing.TB, s *testkit.Solo) *world {
 	tb.Helper()
 	w := &world{Solo: s, t: tb}
 	w.alice, w.bob = w.person("alice"), w.register("bob@example.com")
+	w.hosted = s.For(s.Host("application"), w.alice.id)
 	w.scope = must(w, w.alice, tenancy.Create.Call, tenancy.CreateInput{Name: "Team"}).ID
 	w.join(w.bob.id, tenancy.Viewer)
 	w.elect()
@@ -109,7 +112,7 @@ func (w *world) keyOf(id, org urn.ID) string {
 
 func (w *world) join(id urn.ID, role tenancy.Role) {
 	w.t.Helper()
-	must(w, w.alice, tenancy.Add.Call, tenancy.AddInput{ID: w.scope, PrincipalID: id, Role: role})
+	must(w, w.hosted, tenancy.Add.Call, tenancy.AddInput{ID: w.scope, PrincipalID: id, Role: role})
 }
 
 // crowd creates principals, and makes them viewers unless group is set. It adds them to that group instead.
@@ -126,7 +129,7 @@ func (w *world) crowd(name string, n int, group urn.ID) (ids []urn.ID) {
 		}
 	}
 	w.batches(w.Admin(), create)
-	w.batches(w.alice, add)
+	w.batches(w.hosted, add)
 	return ids
 }
 

@@ -173,7 +173,7 @@ func TestScopeFilterRevealsNoShareToAGuest(t *testing.T) {
 	guest, note := w.person("guest"), w.note(true)
 	w.join(guest.id, tenancy.Guest)
 	other := must(w, w.alice, tenancy.Create.Call, tenancy.CreateInput{Name: "Other"}).ID
-	must(w, w.alice, tenancy.Add.Call, tenancy.AddInput{ID: other, PrincipalID: guest.id})
+	must(w, w.hosted, tenancy.Add.Call, tenancy.AddInput{ID: other, PrincipalID: guest.id})
 	must(w, w.alice, tenancy.Project.Call, tenancy.ProjectInput{ID: other, ObjectID: note})
 	for _, to := range []rule.Recipients{{Roles: []tenancy.Role{tenancy.Guest, tenancy.Viewer}}, {Principals: []urn.ID{guest.id, w.bob.id}}} {
 		w.rule(rule.CreateInput{EventTypes: []string{"object.updated"}, Recipients: to})

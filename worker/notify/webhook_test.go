@@ -17,7 +17,7 @@ func TestWebhookRevealsNoMemberToAFormerAdministrator(t *testing.T) {
 	adam, note := w.person("adam"), w.note(true)
 	w.join(adam.id, tenancy.Admin)
 	other := must(w, w.alice, tenancy.Create.Call, tenancy.CreateInput{Name: "Other"}).ID
-	must(w, w.alice, tenancy.Add.Call, tenancy.AddInput{ID: other, PrincipalID: adam.id})
+	must(w, w.hosted, tenancy.Add.Call, tenancy.AddInput{ID: other, PrincipalID: adam.id})
 	must(w, w.alice, tenancy.Project.Call, tenancy.ProjectInput{ID: other, ObjectID: note})
 	hook := must(w, adam, webhook.Create.Call, webhook.CreateInput{URL: "https://app.example/hooks"}).ID
 	must(w, adam, rule.Create.Call, rule.CreateInput{

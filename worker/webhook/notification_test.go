@@ -27,7 +27,8 @@ func (w *world) notifying() (h *hook, bob op.Runner, scope urn.ID, emit func()) 
 	})
 	w.t.Cleanup(done.Wait)
 	bob = w.User("bob")
-	scope, _ = w.share("bob")
+	scope, _ = w.share()
+	must(w, w.For(w.Host("application"), alice), tenancy.Add.Call, tenancy.AddInput{ID: scope, PrincipalID: "bob"})
 	h = w.hook(w.alice, webhook.CreateInput{})
 	must(w, w.alice, rule.Create.Call, rule.CreateInput{
 		EventTypes: []string{"custom.*"}, ScopeID: scope, Recipients: rule.Recipients{Roles: []tenancy.Role{tenancy.Viewer}},

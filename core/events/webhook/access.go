@@ -94,19 +94,20 @@ func (e *Endpoint) Matches(v *op.View, event *events.Event) bool {
 }
 
 // Concerns reports whether a matching event is about the owner, an object of the owner, or a scope that the owner is or
-// was an accepted member of. Only such events are stored as suppressed; otherwise each endpoint would store those of all tenants.
+// was a member of. Only such events are stored as suppressed; otherwise each endpoint would store those of all tenants.
+// A custom or inbound event needs an accepted membership.
 func (e *Endpoint) Concerns(v state.View, event *events.Event) bool {
+	custom := event.Entry.Entity == events.Entity
 	joined := func(scope urn.ID) bool {
-		return slices.ContainsFunc(tenancy.Held(v, scope, e.OwnerID), func(m *tenancy.Membership) bool { return m.IsAccepted(v, event.Time) })
+		return slices.ContainsFunc(tenancy.Held(v, scope, e.OwnerID), func(m *tenancy.Membership) bool { return !custom || m.IsAccepted(v, event.Time) })
 	}
-	about := event.TargetID == e.OwnerID && event.Entry.Entity != events.Entity // any principal can name another in a custom event
-	if e.ScopeID != "" || about || urn.IsValid(event.ScopeID, urn.PrefixScope, urn.PrefixOrg) && joined(event.ScopeID) {
+	if e.ScopeID != "" || !custom && event.TargetID == e.OwnerID || urn.IsValid(event.ScopeID, urn.PrefixScope, urn.PrefixOrg) && joined(event.ScopeID) {
 		return true
 	}
-	if !urn.IsValid(event.TargetID, urn.PrefixObject) {
+	if custom || !urn.IsValid(event.TargetID, urn.PrefixObject) {
 		return false
 	}
-	if h, ok := objects.Find(v, event.TargetID); ok && h.OwnerID == e.OwnerID && h.Accepted(v, event.Time) {
+	if h, ok := objects.Find(v, event.TargetID); ok && h.OwnerID == e.OwnerID {
 		return true
 	}
 	for scope := range tenancy.SharedInto(v, event.TargetID) {

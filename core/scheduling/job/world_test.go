@@ -23,6 +23,8 @@ type world struct {
 	*testkit.Solo
 	t                  testing.TB
 	alice, bob, worker op.Runner
+	// hosted is a host that acts for alice, so its grants are accepted.
+	hosted op.Runner
 }
 
 func newWorld(t *testing.T) *world { return worldOf(t, testkit.New(t)) }
@@ -30,6 +32,7 @@ func newWorld(t *testing.T) *world { return worldOf(t, testkit.New(t)) }
 func worldOf(tb testing.TB, s *testkit.Solo) *world {
 	tb.Helper()
 	w := &world{Solo: s, t: tb, alice: s.User("alice"), bob: s.User("bob"), worker: s.User("worker")}
+	w.hosted = s.For(s.Host("application"), "alice")
 	must(w, s.Admin(), identity.Permit.Call, identity.PermitInput{ID: "worker", Permission: op.WorkJobs})
 	return w
 }
@@ -135,7 +138,7 @@ func (w *world) scope(bob tenancy.Role) urn.ID {
 	w.t.Helper()
 	id := must(w, w.alice, tenancy.Create.Call, tenancy.CreateInput{Name: "team"}).ID
 	if bob != "" {
-		must(w, w.alice, tenancy.Add.Call, tenancy.AddInput{ID: id, PrincipalID: "bob", Role: bob})
+		must(w, w.hosted, tenancy.Add.Call, tenancy.AddInput{ID: id, PrincipalID: "bob", Role: bob})
 	}
 	return id
 }
