@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
@@ -31,7 +32,25 @@ func connectorReasons(v state.View, r op.Request) []op.Reason {
 	if !ok {
 		return nil
 	}
-	return addOutgoingReason(nil, outgoingCut(v, scope), h, p, r.Explain)
+	return addOutgoingReason(nil, cmp.Or(outgoingCut(v, scope), ownerCut(v, h, p, r.Time)), h, p, r.Explain)
+}
+
+// OwnerCannotShare reports whether a personal object is in an outgoing scope into which its owner may not share. The connector
+// does not send it then. An owner that has not accepted the object does not count, or a leaver could transfer it to a member.
+func OwnerCannotShare(v state.View, h *objects.Header, p *tenancy.Projection, at state.Time) bool {
+	if h.OrgID != "" || !p.Live() || h.Lifecycle != objects.Active || !consent.Enabled(v) {
+		return false
+	}
+	r := op.Request{Principal: h.OwnerID, Target: op.Scope(p.ScopeID), Time: at}
+	return !identity.IsActive(v, h.OwnerID) || !h.Accepted(v, at) || highest(scopeReasons(v, r)) < op.Write
+}
+
+// ownerCut returns cutOwner for an object whose owner cannot share it, and otherwise "".
+func ownerCut(v state.View, h *objects.Header, p *tenancy.Projection, at state.Time) string {
+	if OwnerCannotShare(v, h, p, at) {
+		return cutOwner
+	}
+	return ""
 }
 
 // outgoingCut returns the reason why an outgoing scope grants nothing, or "".

@@ -37,7 +37,7 @@ func ReadBefore(v *op.View, object urn.ID, revision uint64, at state.Time) bool 
 		active.Lifecycle = objects.Active
 		why = importReasons(v.Now, op.Request{Principal: p.ID, Time: v.Time}, &active)
 	} else {
-		why = slices.DeleteFunc(then.Reasons, func(way op.Reason) bool { return way.Level == op.None || !stillHeld(v, &way) })
+		why = slices.DeleteFunc(then.Reasons, func(way op.Reason) bool { return way.Level == op.None || !stillHeld(v, &way, object) })
 	}
 	why = applyCut(why, orgCut(v.Now, h.OrgID, p.ID, v.Time), false)
 	d := newEvaluator(v.Now, p, v.Time, r.Environment).decide(&r, why)
@@ -63,13 +63,14 @@ func mayBeWithdrawn(v state.View, h *objects.Header) bool {
 }
 
 // stillHeld reports whether the caller still has the tuple of a reason, or a role that can read in its scope.
-func stillHeld(v *op.View, way *op.Reason) bool {
+func stillHeld(v *op.View, way *op.Reason, object urn.ID) bool {
+	subject := tenancy.SubjectOf(v.Now, v.Caller.ID)
 	switch way.Via {
 	case op.ViaTuple:
-		t, ok := tuple.Find(v.Now, way.TupleID)
-		return ok && t.InactiveReason(v.Now, v.Time) == tuple.ReasonDeleted
+		return slices.ContainsFunc(tuple.Held(v.Now, subject.ID, subject.Groups, object, false), func(t tuple.Holding) bool {
+			return t.ID == way.TupleID && t.InactiveReason(v.Now, v.Time) == tuple.ReasonDeleted
+		})
 	case op.ViaMembership, op.ViaHierarchy:
-		subject := tenancy.SubjectOf(v.Now, v.Caller.ID)
 		held := effective(v.Now, subject.Held(v.Now, way.ScopeID), v.Time)
 		return slices.ContainsFunc(held, func(m tenancy.Holding) bool { return m.Role.Cap() >= op.Read })
 	}

@@ -18,7 +18,7 @@ func objectReasons(v state.View, r op.Request, enough func(why []op.Reason) bool
 	h, ok := objects.Find(v, r.Target.ID)
 	if !ok {
 		if urn.IsValid(r.Target.ID, urn.PrefixObject) {
-			tuple.To(v, r.Principal, r.Target.ID, false) // takes as long as for an object of another organization
+			tuple.Held(v, r.Principal, tenancy.SubjectOf(v, r.Principal).Groups, r.Target.ID, false) // takes as long as for an object of another organization
 		}
 		return nil
 	}
@@ -39,7 +39,8 @@ func objectReasons(v state.View, r op.Request, enough func(why []op.Reason) bool
 		active := *h
 		active.Lifecycle, h = objects.Active, &active
 	}
-	for _, t := range tuple.To(v, r.Principal, h.ID, r.Explain) {
+	subject := tenancy.SubjectOf(v, r.Principal)
+	for _, t := range tuple.Held(v, r.Principal, subject.Groups, h.ID, r.Explain) {
 		why = addTupleReason(why, t, v, r.Time, r.Explain, undo)
 	}
 	if cut != "" && !r.Explain {
@@ -65,7 +66,6 @@ func objectReasons(v state.View, r op.Request, enough func(why []op.Reason) bool
 			return accepted != nil
 		}
 	}
-	subject := tenancy.SubjectOf(v, r.Principal)
 	held, _ := subject.Reaching(v, tenancy.SharedInto(v, h.ID), accept)
 	if accepted != nil {
 		return accepted
@@ -75,8 +75,8 @@ func objectReasons(v state.View, r op.Request, enough func(why []op.Reason) bool
 
 // addTupleReason appends the access that a tuple grants, or would grant if its object were not
 // deleted.
-func addTupleReason(why []op.Reason, t *tuple.Row, v state.View, at state.Time, closed, ifRestored bool) []op.Reason {
-	way := op.Reason{Via: op.ViaTuple, TupleID: t.ID, Role: t.Relation, Level: tuple.LevelOf(t.Relation)}
+func addTupleReason(why []op.Reason, t tuple.Holding, v state.View, at state.Time, closed, ifRestored bool) []op.Reason {
+	way := op.Reason{Via: op.ViaTuple, TupleID: t.ID, Role: t.Relation, Level: tuple.LevelOf(t.Relation), GroupID: t.Group.ID, RelationshipID: t.Group.RelationshipID}
 	if way.Level == op.None {
 		way.Cut = cutRole
 	}

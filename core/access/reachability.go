@@ -19,6 +19,7 @@ const (
 	cutSuspended  = "suspended"
 	cutOutside    = "not in the organization"
 	cutTombstoned = "tombstoned"
+	cutOwner      = "owner cannot share"
 	cutLease      = "lease ended"
 )
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"strings"
 
+	"github.com/weir-store/weir/core/identity/relation"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -27,6 +28,8 @@ type source struct {
 	reached *reachedScope
 	shared  *state.Rows[tenancy.Projection]
 	tuples  *state.Rows[tuple.Row]
+	// group is the subject of the tuples, unless that is the principal.
+	group relation.Group
 	// id is the current object. typ is its type, if the order requires it.
 	id  urn.ID
 	typ string
@@ -56,16 +59,18 @@ func (s *source) next(g op.ObjectQuery) bool {
 func (s *source) owned() bool { return s.shared == nil && s.tuples == nil && s.imports == nil }
 
 // addReasons appends the access that the current row grants to its object.
-func (s *source) addReasons(why []op.Reason, h *objects.Header, v state.View, at state.Time) []op.Reason {
+func (s *source) addReasons(why []op.Reason, h *objects.Header, v state.View, g *op.ObjectQuery) []op.Reason {
 	switch {
+	case s.group.ID != "" && !s.tuples.Row().Extends:
+		return why
 	case s.tuples != nil:
-		return addTupleReason(why, s.tuples.Row(), v, at, false, false)
+		return addTupleReason(why, tuple.Holding{Row: s.tuples.Row(), PrincipalID: g.Principal, Group: s.group}, v, g.Time, false, false)
 	case s.imports != nil && h.Lifecycle == objects.Tombstoned:
 		return why
 	case s.imports != nil:
 		return append(why, s.imports...)
 	case s.reached == nil:
-		return addOutgoingReason(why, "", h, s.shared.Row(), false)
+		return addOutgoingReason(why, ownerCut(v, h, s.shared.Row(), g.Time), h, s.shared.Row(), false)
 	}
 	return s.reached.addReasons(why, h, s.shared.Row(), false)
 }

@@ -117,11 +117,21 @@ func (w *objectIterator) addOwnedAndTuples(orgs []urn.ID) {
 				w.add(&source{rows: rows})
 			}
 		}
-		if g.Owned {
-			continue
+		if !g.Owned {
+			w.addTuples(g)
 		}
+	}
+}
+
+// addTuples adds the sources for the tuples of the principal and its groups.
+func (w *objectIterator) addTuples(g op.ObjectQuery) {
+	if rows := tuple.Listed(w.view, g); rows != nil {
+		w.add(&source{rows: rows, tuples: rows})
+	}
+	for _, group := range w.subject.Groups {
+		g.Principal = group.ID
 		if rows := tuple.Listed(w.view, g); rows != nil {
-			w.add(&source{rows: rows, tuples: rows})
+			w.add(&source{rows: rows, tuples: rows, group: group})
 		}
 	}
 }
@@ -227,7 +237,7 @@ func (w *objectIterator) nextObject(shares []reachedShare) op.Decision {
 	for w.sources.Len() > 0 && w.sources.list[0].id == w.id {
 		s := w.sources.list[0]
 		if !owned && w.Header() != nil {
-			why = s.addReasons(why, w.header, w.view, w.query.Time)
+			why = s.addReasons(why, w.header, w.view, &w.query)
 		}
 		if s.next(w.query) {
 			heap.Fix(&w.sources, 0)

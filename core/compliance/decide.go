@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"slices"
 
+	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/objects"
@@ -153,7 +154,7 @@ func (q *referenceQuery) sends() bool {
 	}
 	org, ok := tenancy.Find(q, scope.ParentID)
 	p, shared := tenancy.Projected(q, scope.ID, q.object.ID)
-	return ok && org.Shares() && shared && p.Live()
+	return ok && org.Shares() && shared && p.Live() && !access.OwnerCannotShare(q, q.object, p, q.at)
 }
 
 // receives reports whether the object is an import, and the principal has a role in its incoming scope.
@@ -165,8 +166,8 @@ func (q *referenceQuery) receives() bool {
 // tupleLevel returns the level that the tuples between the principal and the object grant.
 func (q *referenceQuery) tupleLevel() op.Level {
 	best := op.None
-	for _, t := range tuple.To(q, q.principal.ID, q.object.ID, true) {
-		if t.EndedAt == 0 && (t.Stay == "" || q.stayContinues(t.Stay)) {
+	for _, t := range tuple.Held(q, q.principal.ID, q.subject.Groups, q.object.ID, true) {
+		if t.EndedAt == 0 && (t.Stay == "" || q.stayContinues(t.Stay)) && t.InactiveReason(q, q.at) == "" {
 			best = max(best, tenancy.Role(t.Relation).Cap())
 		}
 	}

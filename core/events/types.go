@@ -66,7 +66,7 @@ var sources = []source{
 	{"secret_ref", "A reference to a secret", "", "created revoked restored"},
 	{"session", "A session", "", "created updated revoked restored"},
 	{"share", "A share link", "share.get", "created used revoked restored"},
-	{"tuple", "A relationship tuple", "", "created deleted restored"},
+	{"tuple", "A relationship tuple", "", "created updated deleted restored"},
 	{"tuple_rules", "The set of relation rules of a type", "tuple_rule.get", "updated restored"},
 	{"webhook", "A webhook endpoint", "webhook.get", "created updated transferred paused resumed disabled archived restored test"},
 	{"witness", "A witness of the audit trail", "", "created updated revoked restored"},

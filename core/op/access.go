@@ -127,7 +127,7 @@ type Reason struct {
 	ProjectionID urn.ID `json:"projection_id,omitempty" doc:"the share of the object into the scope"`
 	// GroupID is the member if it is a group of the principal. RelationshipID is the principal's own
 	// relationship on the way to the group.
-	GroupID        urn.ID `json:"group_id,omitempty" doc:"the group that has the membership; absent if the principal has it itself"`
+	GroupID        urn.ID `json:"group_id,omitempty" doc:"the group that has the membership or the tuple; absent if the principal has it itself"`
 	RelationshipID urn.ID `json:"relationship_id,omitempty" doc:"the relationship by which the principal belongs to the group, directly or through other groups"`
 	Level          Level  `json:"level" doc:"the level that this path grants"`
 	// Cut is the reason why this path grants a lower level, or no access; empty if it does not.

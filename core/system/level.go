@@ -15,7 +15,9 @@ func (s *Settings) setLevel(tx *op.Tx, level uint64) error {
 		return fmt.Errorf("%w: the cluster is being raised to feature level %d, and this binary supports at most %d; install a newer release", state.ErrLevel, level, Level)
 	}
 	if s.Level < SinceOffers && level >= SinceOffers {
-		s.OffersSince = tx.Time()
+		if s.OffersSince = tx.Time(); s.Level > 0 {
+			s.OffersOrder = tx.NewMoment().Order
+		}
 	}
 	s.Level, tx.Head().Format = level, level
 	return nil

@@ -37,6 +37,8 @@ type Settings struct {
 	SkippedAt uint64     `cbor:"12,keyasint,omitempty" json:"skipped_at,omitempty"`
 	// OffersSince is the time at which the cluster reached the feature level SinceOffers.
 	OffersSince state.Time `cbor:"13,keyasint,omitempty" json:"offers_since,omitempty"`
+	// OffersOrder is the order of the state.Moment at OffersSince; 0 if the cluster was founded then.
+	OffersOrder uint64 `cbor:"14,keyasint,omitempty" json:"-"`
 }
 
 var settings = state.NewTable(state.Spec[Settings]{

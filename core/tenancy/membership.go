@@ -151,6 +151,8 @@ type Membership struct {
 	OfferedBy urn.ID `cbor:"22,keyasint,omitempty" json:"offered_by,omitempty" doc:"the principal that offered the membership; absent once it is accepted"`
 	// LeftSuspended is set if a suspended member left, and remains a member by groups. The suspension then continues.
 	LeftSuspended bool `cbor:"23,keyasint,omitempty" json:"-"`
+	// EndOrder is the order of the state.Moment at which a stay ended, from feature level 11 on.
+	EndOrder uint64 `cbor:"24,keyasint,omitempty" json:"-"`
 	// Accepted and GroupID are set in replies only.
 	Accepted *bool  `cbor:"-" json:"accepted,omitempty" doc:"false for an offer, which gives access and nothing else; absent below feature level 11"`
 	GroupID  urn.ID `cbor:"-" json:"group_id,omitempty" doc:"ID of the group by which the principal is a member; absent for a membership of its own"`
@@ -323,6 +325,7 @@ func (m *Membership) put(tx *op.Tx) {
 	case m.TupleID == "":
 		m.TupleID, m.TupleAt = tx.NewID(urn.PrefixTuple), m.UpdatedAt
 	}
+	m.markEnd(tx)
 	memberships.Put(tx.Tx, m)
 	if m.Root != "" && m.Status == StatusRevoked {
 		m.notifyEnd(tx)

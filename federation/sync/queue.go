@@ -66,7 +66,7 @@ func (q *queue) skip(sequence uint64) {
 	q.read, q.skipped = sequence, sequence
 }
 
-// ruleChange is the last entry that changed a rule which can apply to the connector.
+// ruleChange is the last entry that changed a rule which can apply to the connector, or the right of an owner to share into its outgoing scope.
 type ruleChange struct {
 	sequence uint64
 	at       state.Time

@@ -8,9 +8,11 @@ import (
 	"github.com/weir-store/weir/core/connector"
 	"github.com/weir-store/weir/core/connector/exchange"
 	"github.com/weir-store/weir/core/connector/wire"
+	"github.com/weir-store/weir/core/identity/relation"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -114,6 +116,15 @@ func (p *pass) look(sequence uint64, entry []byte) {
 			for scope := range tenancy.SharedInto(p.view, target) {
 				p.add(scope, target, sequence, entry)
 			}
+			if action == "ownership_transfer" || action == "rollback" { // only a comparison shortens the partner's lease for these
+				p.compare(sequence, entry, func(c *connector.Row) bool { return exchange.LostOwner(p.view, c, target, timestamp(entry)) })
+			}
+		}
+	case tenancy.EntityMembership, relation.EntityRelationship, op.EntityPrincipal, system.Entity:
+		if entity != op.EntityPrincipal && action != "read" || action == "lifecycle_change" || action == "rollback" {
+			p.compare(sequence, entry, func(c *connector.Row) bool {
+				return exchange.ConcernsOwners(p.view, c, entity, target, timestamp(entry))
+			})
 		}
 	case tenancy.EntityProjection:
 		scope := urn.ID(chain.Text(entry, "scope_id"))
@@ -124,7 +135,10 @@ func (p *pass) look(sequence uint64, entry []byte) {
 		}
 	case rules.Entity, rules.EntityBinding:
 		if action != "read" {
-			p.addRule(rules.BindingsAbout(p.view, target), sequence, entry)
+			bindings := rules.BindingsAbout(p.view, target)
+			p.compare(sequence, entry, func(c *connector.Row) bool {
+				return slices.ContainsFunc(bindings, func(b *rules.Binding) bool { return exchange.Concerns(p.view, c, b) })
+			})
 		}
 	case connector.Entity, connector.EntityStatement:
 		if sequence > p.noticed {
@@ -133,16 +147,20 @@ func (p *pass) look(sequence uint64, entry []byte) {
 	}
 }
 
-// addRule tells the connectors that a rule with these bindings can apply to.
-func (p *pass) addRule(bindings []*rules.Binding, sequence uint64, entry []byte) {
+// compare requests a comparison for the connectors whose selection an entry can change without naming the objects.
+func (p *pass) compare(sequence uint64, entry []byte, concerns func(c *connector.Row) bool) {
 	for id, l := range p.links {
-		c, _ := connector.Find(p.view, id)
-		if q := l.queue.Load(); q != nil && slices.ContainsFunc(bindings, func(b *rules.Binding) bool { return exchange.Concerns(p.view, c, b) }) {
-			at, _ := state.ParseTime(chain.Text(entry, "timestamp"))
-			q.addRule(ruleChange{sequence, at})
+		c, ok := connector.Find(p.view, id)
+		if q := l.queue.Load(); ok && q != nil && concerns(c) {
+			q.addRule(ruleChange{sequence, timestamp(entry)})
 			l.kicks[laneData].send()
 		}
 	}
+}
+
+func timestamp(entry []byte) state.Time {
+	at, _ := state.ParseTime(chain.Text(entry, "timestamp"))
+	return at
 }
 
 func (p *pass) notice(action string, target urn.ID) {
@@ -165,8 +183,7 @@ func (p *pass) add(scope, object urn.ID, sequence uint64, entry []byte) {
 		return
 	}
 	if q := l.queue.Load(); q != nil {
-		at, _ := state.ParseTime(chain.Text(entry, "timestamp"))
-		q.add(object, sequence, at)
+		q.add(object, sequence, timestamp(entry))
 		p.changed[l] = true
 	}
 }

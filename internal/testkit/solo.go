@@ -37,6 +37,7 @@ import (
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/tenancy/tuple"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/fsm"
 	"github.com/weir-store/weir/fsm/entry"
@@ -247,13 +248,16 @@ func (w *checkedEngine) checkCachedResults() {
 	})
 }
 
-// compute returns the result for the key of a cached one: an answer, a subject or an access decision.
+// compute returns the result for the key of a cached one: an answer, a subject, a departure or an access decision.
 func (w *checkedEngine) compute(question any, v state.View, at state.Time) any {
 	if q, ok := question.(gateway.CachedQuery); ok {
 		return q.Answer(v, at, access.Authorizer{}, nil) // answers with sealed content are never cached
 	}
 	if q, ok := question.(tenancy.SubjectKey); ok {
 		return tenancy.SubjectOf(v, urn.ID(q))
+	}
+	if q, ok := question.(tuple.DepartureKey); ok {
+		return q.Last(v, at)
 	}
 	r, ok := reflect.ValueOf(question).Convert(reflect.TypeFor[op.Request]()).Interface().(op.Request)
 	if !ok {

@@ -125,6 +125,7 @@ var (
 	TupleSubject           = Declare(Space{ID: 0x73, Layer: "tenancy", Name: "tuple_subject", Hot: true})
 	TupleObject            = Declare(Space{ID: 0x74, Layer: "tenancy", Name: "tuple_object"})
 	TupleRule              = Declare(Space{ID: 0x75, Layer: "tenancy", Name: "tuple_rule", Hot: true})
+	TupleExtends           = Declare(Space{ID: 0xE140, Layer: "tenancy", Name: "tuple_extends", Hot: true})
 	Invitation             = Declare(Space{ID: 0x76, Layer: "tenancy", Name: "invitation"})
 	InvitationOrg          = Declare(Space{ID: 0x77, Layer: "tenancy", Name: "invitation_org"})
 	InvitationPending      = Declare(Space{ID: 0x78, Layer: "tenancy", Name: "invitation_pending"})

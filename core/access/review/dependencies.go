@@ -24,6 +24,8 @@ type dependencies struct {
 	subject urn.ID
 	// groups has the results of principal.
 	groups map[urn.ID][]urn.ID
+	// outgoing has the outgoing scope and its organization, if the subject is the connector that sends the object.
+	outgoing []urn.ID
 }
 
 func dependenciesOf(v state.View, q *access.Question) *dependencies {
@@ -95,7 +97,7 @@ func (d *dependencies) object(id urn.ID) {
 	}
 	d.rules(rules.TargetObject, string(id))
 	d.rules(rules.TargetObjectType, h.Type)
-	for _, t := range tuple.To(d.view, d.subject, id, true) {
+	for _, t := range pastTuples(d.view, d.subject, id) {
 		d.add(t.ID)
 		if t.Stay == "" {
 			continue
@@ -109,6 +111,7 @@ func (d *dependencies) object(id urn.ID) {
 		if sends(d.subject, p) {
 			org, _ := tenancy.OrgOf(d.view, p.ScopeID)
 			d.add(p.ID, p.ScopeID, org)
+			d.outgoing = []urn.ID{p.ScopeID, org}
 			d.rules(rules.TargetScope, string(p.ScopeID))
 			d.rules(rules.TargetConnector, string(d.subject.WithPrefix(urn.PrefixConnector)))
 		}
@@ -119,6 +122,11 @@ func (d *dependencies) object(id urn.ID) {
 		}
 		return true
 	})
+}
+
+// pastTuples returns the tuples to an object that a principal may ever have had, itself or by a group.
+func pastTuples(v state.View, principal, object urn.ID) []tuple.Holding {
+	return tuple.Held(v, principal, relation.PastGroups(v, principal), object, true)
 }
 
 // reachedBy returns all memberships of a principal and its groups for each scope that they reach, now or
@@ -214,6 +222,9 @@ func (d *dependencies) update(past state.View, id urn.ID) (expires []expiry) {
 	case urn.IsValid(id, urn.PrefixObject):
 		if h, ok := objects.Find(past, id); ok {
 			d.add(h.OwnerID)
+			for _, scope := range d.outgoing {
+				d.member(scope, h.OwnerID)
+			}
 			if h.OrgID != "" { // its owners can recover the object when the owner leaves
 				d.member(h.OrgID, h.OwnerID)
 			}

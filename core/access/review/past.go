@@ -97,8 +97,8 @@ func (s *pastSources) first(principal urn.ID) way {
 			first = w
 		}
 	}
-	for _, t := range tuple.To(s.v.Now, principal, s.object, true) {
-		if t.CreatedAt <= s.period.until && (t.EndedAt == 0 || t.EndedAt > s.period.start.at) {
+	for _, t := range pastTuples(s.v.Now, principal, s.object) {
+		if (t.Group.ID == "" || t.IsAccepted(s.v.Now, s.v.Time)) && t.CreatedAt <= s.period.until && (t.EndedAt == 0 || t.EndedAt > s.period.start.at) {
 			consider(way{stage: stageTuple, id: t.ID})
 		}
 	}

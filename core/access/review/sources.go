@@ -83,7 +83,7 @@ func (p path) valid() bool {
 	case stageOwner:
 		return len(p) == 2
 	case stageTuple:
-		return len(p) == 2 && urn.IsValid(p[1], urn.PrefixTuple)
+		return len(p) >= 2 && urn.IsValid(p[1], urn.PrefixTuple) // a position in a group may follow
 	case stageMember:
 		for i, id := range p[1:] {
 			switch {
@@ -147,10 +147,13 @@ func (s *sources) tuples(p path) bool {
 	last := urn.ID("")
 	if len(p) > 0 {
 		last = p[1]
+		if r, ok := tuple.Find(s.view, last); ok && r.ObjectID == s.object && !s.holders(r, p[2:]) {
+			return false
+		}
 	}
 	visit := func(r *tuple.Row) bool {
 		last = r.ID
-		return s.visit(path{urn.ID(stageTuple), r.ID}, candidate{r.SubjectID, way{stage: stageTuple, id: r.ID}})
+		return s.visit(path{urn.ID(stageTuple), r.ID}, candidate{r.SubjectID, way{stage: stageTuple, id: r.ID}}) && s.holders(r, nil)
 	}
 	if s.past != nil {
 		return s.past.tuples(last, visit)
@@ -161,6 +164,23 @@ func (s *sources) tuples(p path) bool {
 		return more
 	})
 	return more
+}
+
+// holders searches the members of the group that is the subject of a tuple, after a position. An offer does not reveal them.
+func (s *sources) holders(r *tuple.Row, p path) bool {
+	members, at := relation.Members, s.at
+	if s.past != nil {
+		members, at = relation.PastMembers, s.past.v.Time
+	}
+	if !r.Extends || tuple.LevelOf(r.Relation) == op.None || !r.IsAccepted(s.view, at) {
+		return true
+	}
+	for position, member := range members(s.view, r.SubjectID, relation.Position(p)) {
+		if !s.visit(append(path{urn.ID(stageTuple), r.ID}, position...), candidate{member, way{stage: stageTuple, id: r.ID}}) {
+			return false
+		}
+	}
+	return true
 }
 
 // shares searches the scopes that the object is shared into.

@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"slices"
 
+	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/connector"
 	"github.com/weir-store/weir/core/connector/wire"
 	"github.com/weir-store/weir/core/objects"
@@ -18,7 +19,7 @@ import (
 // The reasons why an object in the outgoing scope is not sent. Those of the receiver are the codes in package wire.
 const (
 	reasonReserved = "reserved-type"
-	// reasonGone is not counted: the object is deleted, or is not in the scope.
+	// reasonGone is not counted: the object is deleted, is not in the scope, or its owner may not share into the scope any more.
 	reasonGone = "gone"
 )
 
@@ -44,7 +45,7 @@ func (s *Selection) judge(id urn.ID) (*objects.Header, string) {
 	if !ok {
 		return nil, reasonGone
 	}
-	if !p.Live() || h.Lifecycle != objects.Active {
+	if !p.Live() || h.Lifecycle != objects.Active || access.OwnerCannotShare(s.view, h, p, s.view.Time) {
 		return h, reasonGone
 	}
 	if reason := s.judgeType(h.Type); reason != "" {

@@ -48,6 +48,8 @@ type Relationship struct {
 	// AddedAt is when it was added again after its removal; 0 if it never was, or before feature
 	// level 7.
 	AddedAt state.Time `cbor:"10,keyasint,omitempty" json:"-"`
+	// Past is the result of Periods once the relationship was removed or added again at feature level 11 or later.
+	Past []Period `cbor:"16,keyasint,omitempty" json:"-"`
 }
 
 // The rows are sorted by parent, so the children of a principal are adjacent.
@@ -134,6 +136,7 @@ func (r *Relationship) change(tx *op.Tx, action string, before *Relationship) {
 }
 
 func (r *Relationship) write(tx *op.Tx) {
+	r.trackPeriods(tx)
 	r.Version++
 	relationships.Put(tx.Tx, r)
 }

@@ -170,7 +170,7 @@ func (r *Row) createRelationships(tx *op.Tx, user, stay urn.ID) ([]tuple.Tuple, 
 		if err != nil {
 			return nil, err
 		}
-		tuples = append(tuples, t.Shown())
+		tuples = append(tuples, t.ShownAt(tx, tx.Time()))
 	}
 	return tuples, nil
 }

@@ -20,9 +20,9 @@ type DeleteInput struct {
 var Delete = op.NewCommand(Ops, op.Spec[DeleteInput, op.Nothing]{
 	Name:    "delete",
 	Summary: "Delete a relationship.",
-	Doc:     "Requires the same rights as creating relationships of the object.",
+	Doc:     "Requires the same rights as creating relationships of the object. The subject can always delete a relationship that it has not accepted.",
 	Route:   "DELETE /v1/tuples/{id}",
-	Access:  op.Anyone[DeleteInput]("tuple_delete"),
+	Access:  op.Anyone[DeleteInput]("tuple_delete").Always(isOwnOffer),
 	Faults:  []fault.Code{fault.NotFound, fault.PermissionDenied, fault.ManagedTuple},
 	Example: DeleteInput{ID: exampleID},
 	Undo:    op.Reversible("tuple.create"),
@@ -36,11 +36,13 @@ var Delete = op.NewCommand(Ops, op.Spec[DeleteInput, op.Nothing]{
 		return none, errManaged()
 	}
 	r, ok := Find(tx, in.ID)
-	if !ok || r.EndedAt != 0 || r.stayEnded(tx, tx.Time()) || !InOrg(tx.View(), r.ObjectID) {
+	if !ok || r.EndedAt != 0 || r.Lapsed(tx, tx.Time()) || !InOrg(tx.View(), r.ObjectID) {
 		return none, system.MissingTarget(tx.View(), "tuple_delete", op.Target{Entity: Entity, ID: in.ID})
 	}
-	if err := callerOf(tx.View()).checkWrite("tuple_delete", r.ObjectID); err != nil {
-		return none, deleteError(tx, r, err)
+	if !isOwnOffer(tx.View(), in) {
+		if err := callerOf(tx.View()).checkWrite("tuple_delete", r.ObjectID); err != nil {
+			return none, deleteError(tx, r, err)
+		}
 	}
 	r.end(tx)
 	return none, nil

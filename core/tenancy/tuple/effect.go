@@ -1,6 +1,8 @@
 package tuple
 
 import (
+	"cmp"
+
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/state"
@@ -24,15 +26,40 @@ func (r *Row) InForce(v state.View, at state.Time) bool { return r.InactiveReaso
 
 // InactiveReason returns the reason why the relationship is not in effect at a time, or an
 // empty text if it is. It must not have ended, the stay that it came with must continue, its
-// subject must be active, and its object must be accessible.
+// subject must be active, and its object must be accessible. In the organization of the object, the
+// subject must not have departed or be barred.
 func (r *Row) InactiveReason(v state.View, at state.Time) string {
+	return r.inactiveReasonFor(v, r.SubjectID, at)
+}
+
+// inactiveReasonFor is InactiveReason for the subject or one of its members.
+func (r *Row) inactiveReasonFor(v state.View, principal urn.ID, at state.Time) string {
 	switch {
 	case r.EndedAt != 0:
 		return reasonEnded
 	case !r.stayContinues(v, at):
 		return reasonStay
 	}
-	return inactiveReason(v, r.SubjectID, r.ObjectID)
+	reason := inactiveReason(v, r.SubjectID, r.ObjectID)
+	if reason != "" && reason != ReasonDeleted {
+		return reason
+	}
+	org, ok := r.org(v)
+	switch {
+	case !ok:
+		return reason
+	case r.departed(v, org, at):
+		return reasonStay
+	case principal != r.SubjectID:
+		reason = cmp.Or(tenancy.BarredBy(v, org, principal, at), reason)
+	}
+	return cmp.Or(tenancy.BarredBy(v, org, r.SubjectID, at), reason)
+}
+
+// Lapsed reports whether the relationship has ended permanently with a membership of its subject.
+func (r *Row) Lapsed(v state.View, at state.Time) bool {
+	org, ok := r.org(v)
+	return r.stayEnded(v, at) || ok && r.departed(v, org, at)
 }
 
 // inactiveReason returns the reason why relationships of the subject or the object are not in

@@ -1,6 +1,7 @@
 package tuple
 
 import (
+	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -74,6 +75,12 @@ func revertTuple(tx *op.Tx, id urn.ID, past state.View) error {
 		}
 		if err := Grantable(tx, r.Key()); err != nil {
 			return err
+		}
+		if org, ok := r.org(tx); ok && r.departed(tx, org, tx.Time()) {
+			return op.NothingToRevert("the tuple would have ended with the membership of its subject")
+		}
+		if r.OfferedBy != "" || r.EndedBy == r.SubjectID {
+			r.OfferedBy = consent.Reoffered(tx, r.SubjectID, orgOf(tx, r.ObjectID))
 		}
 		r.EndedAt, r.EndedBy = 0, ""
 	}

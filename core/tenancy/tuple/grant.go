@@ -22,18 +22,25 @@ func GrantableBy(v *op.View, by urn.ID, k Key) error {
 
 // Grant creates a relationship on behalf of a principal. If stay is set, the relationship ends
 // with that stay. If the relationship already exists and is in effect, it is returned with
-// existed set. The caller must check the rights.
+// existed set. The caller must check the rights. The relationship is accepted, so the subject must have asked for it.
 func Grant(tx *op.Tx, k Key, by, stay urn.ID) (r *Row, existed bool, err error) {
+	if r, existed, err = grant(tx, k, by, stay, ""); existed && r.OfferedBy != "" {
+		r.accept(tx)
+	}
+	return r, existed, err
+}
+
+func grant(tx *op.Tx, k Key, by, stay, offeredBy urn.ID) (r *Row, existed bool, err error) {
 	if f := checkExists(tx.View(), k); f != nil {
 		return nil, false, f
 	}
 	if r, ok := stored(tx, k); ok {
-		if r.stayContinues(tx, tx.Time()) {
+		if r.stayContinues(tx, tx.Time()) && !r.Lapsed(tx, tx.Time()) {
 			return r, true, nil
 		}
 		r.end(tx)
 	}
-	return insert(tx, k, by, stay), false, nil
+	return insert(tx, k, by, stay, offeredBy), false, nil
 }
 
 // checkExists returns an error if the subject or the object does not exist.

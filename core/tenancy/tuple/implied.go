@@ -3,6 +3,7 @@ package tuple
 import (
 	"cmp"
 
+	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
@@ -13,9 +14,11 @@ func impliedKey(m *tenancy.Membership) Key { return Key{m.PrincipalID, string(m.
 
 // implied returns the representation of that relationship. For the founder of an organization,
 // the creator is the founder.
-func implied(m *tenancy.Membership) Tuple {
+func implied(v state.View, m *tenancy.Membership, at state.Time) Tuple {
 	r := Row{ID: m.TupleID, SubjectID: m.PrincipalID, Relation: string(m.Role), ObjectID: m.ScopeID, CreatedAt: m.TupleAt, CreatedBy: cmp.Or(m.GrantedBy, m.PrincipalID), Stay: m.ID}
-	return r.Shown()
+	t := r.Shown()
+	t.Accepted = consent.Shown(v, m.IsAccepted(v, at))
+	return t
 }
 
 // findImplied returns the relationship that follows from a membership of the subject or of one of
@@ -37,7 +40,7 @@ func findImplied(v state.View, k Key, at state.Time) (tuple urn.ID, ok bool) {
 // relationship rules.
 func Holds(v state.View, k Key, at state.Time) (tuple urn.ID, ok bool) { return direct(v, k, at) }
 
-// direct returns the relationship for a key if it is in effect.
+// direct returns the relationship for a key if it is in effect, or that of one of the subject's groups.
 func direct(v state.View, k Key, at state.Time) (tuple urn.ID, ok bool) {
 	if k.managed() {
 		return findImplied(v, k, at)
@@ -45,5 +48,5 @@ func direct(v state.View, k Key, at state.Time) (tuple urn.ID, ok bool) {
 	if r, ok := stored(v, k); ok && r.InForce(v, at) {
 		return r.ID, true
 	}
-	return "", false
+	return findExtended(v, k, at)
 }

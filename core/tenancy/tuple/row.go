@@ -6,6 +6,7 @@ package tuple
 import (
 	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/identity/relation"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -19,7 +20,7 @@ var Ops = &op.Set{Noun: "tuple", InOrgs: true, Doc: "A relationship connects a s
 // Entity is the entity name of relationships in the audit trail.
 const Entity = "tuple"
 
-// Row is a stored relationship. Only its end is ever changed; creating the same relationship
+// Row is a stored relationship. Only its end and its acceptance are ever changed; creating the same relationship
 // again adds a new row. Relationships that follow from memberships are not stored here.
 type Row struct {
 	ID        urn.ID     `cbor:"1,keyasint" json:"id"`
@@ -38,11 +39,8 @@ type Row struct {
 	Type string `cbor:"11,keyasint,omitempty" json:"type,omitempty"`
 	// OfferedBy is consent.Grant.OfferedBy.
 	OfferedBy urn.ID `cbor:"12,keyasint,omitempty" json:"offered_by,omitempty"`
-}
-
-// AcceptedBy reports whether the relationship is accepted for a principal that has it.
-func (r *Row) AcceptedBy(v state.View, principal urn.ID, at state.Time) bool {
-	return consent.Accepted(v, consent.Grant{ReceiverID: principal, OfferedBy: r.OfferedBy}, at)
+	// Extends is set for groups from feature level 11 on. Their members have the relationship too.
+	Extends bool `cbor:"13,keyasint,omitempty" json:"extends,omitempty"`
 }
 
 // Key returns the subject, relation and object.
@@ -59,7 +57,7 @@ var rows = state.NewTable(state.Spec[Row]{
 		refers(r.SubjectID, to)
 		refers(r.ObjectID, to)
 	},
-	Indexes: []*state.Index[Row]{byID, bySubject, byObject},
+	Indexes: []*state.Index[Row]{byID, bySubject, byObject, byOffer, byExtends},
 })
 
 // byID finds a row by ID.
@@ -136,10 +134,11 @@ func stored(v state.View, k Key) (r *Row, ok bool) {
 }
 
 // insert stores a new relationship and adds an audit record.
-func insert(tx *op.Tx, k Key, by, stay urn.ID) *Row {
+func insert(tx *op.Tx, k Key, by, stay, offeredBy urn.ID) *Row {
 	r := &Row{
 		ID: tx.NewID(urn.PrefixTuple), SubjectID: k.Subject, Relation: k.Relation, ObjectID: k.Object,
-		CreatedAt: tx.Time(), CreatedBy: by, Stay: stay, Version: 1,
+		CreatedAt: tx.Time(), CreatedBy: by, Stay: stay, Version: 1, OfferedBy: offeredBy,
+		Extends: isPrincipal(k.Subject) && consent.Enabled(tx) && relation.IsGroup(tx, k.Subject),
 	}
 	if kind(k.Object) == urn.PrefixObject {
 		if h, ok := objects.Find(tx, k.Object); ok {
@@ -200,6 +199,15 @@ type Tuple struct {
 	// MembershipID is the membership that a managed relationship follows from, or the first one
 	// of the stay that the relationship ends with.
 	MembershipID urn.ID `json:"membership_id,omitempty" doc:"ID of the membership that the relationship follows from or ends with; absent if it does not depend on one"`
+	Extends      bool   `json:"extends,omitempty" doc:"whether the subject is a group whose members have the relationship too"`
+	Accepted     *bool  `json:"accepted,omitempty" doc:"false for an offer, which gives access and nothing else; absent below feature level 11"`
+}
+
+// ShownAt is Shown with the member accepted.
+func (r *Row) ShownAt(v state.View, at state.Time) Tuple {
+	t := r.Shown()
+	t.Accepted = consent.Shown(v, r.IsAccepted(v, at))
+	return t
 }
 
 // Shown returns the representation of the relationship.
@@ -207,6 +215,7 @@ func (r *Row) Shown() Tuple {
 	return Tuple{
 		ID: r.ID, SubjectType: kind(r.SubjectID), SubjectID: shown(r.SubjectID), Relation: r.Relation,
 		ObjectType: kind(r.ObjectID), ObjectID: shown(r.ObjectID), CreatedAt: r.CreatedAt, CreatedBy: r.CreatedBy, MembershipID: r.Stay,
+		Extends: r.Extends,
 	}
 }
 
