@@ -4,6 +4,8 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/tenancy/org"
 )
 
 // Validate returns a fault unless the question names one target and one of its actions.
@@ -15,11 +17,22 @@ func (q *Question) Authorize(v *op.View) error {
 	if q.about(v) == v.Caller.ID {
 		return nil
 	}
-	if !mayAskAboutOthers(v) {
+	if !mayAskAboutOthers(v) && !ReviewsInOrg(v, q.target()) {
 		return v.RequireLevel("access_check", op.Admin, q.target())
 	}
 	return nil
 }
+
+// ReviewsInOrg reports whether the caller may ask who has access to a target because of its organization: auditors may for
+// objects and scopes, and owners for objects.
+func ReviewsInOrg(v *op.View, target op.Target) bool {
+	id := tenancy.OrgOfTarget(v.Now, target)
+	return id != "" && (org.Audits(v, id) ||
+		target.Entity == op.EntityObject && isOrgOwner(v.Now, id, v.Caller.ID, v.Time) && v.Decide("access_check", op.Own, op.Scope(id)).Allowed)
+}
+
+// Need returns the level that the action requires.
+func (q *Question) Need() op.Level { return q.need() }
 
 // Answer returns the answer of Check in a state at a time.
 func (q *Question) Answer(v *op.View, past state.View, at state.Time) Verdict {

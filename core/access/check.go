@@ -23,7 +23,7 @@ type Verdict struct {
 var Check = op.NewQuery(Ops, op.Spec[Question, Verdict]{
 	Name:     "check",
 	Summary:  "Check whether a principal may perform an action on an object or a scope.",
-	Doc:      "You can always ask about yourself. Asking about others requires cluster administrator rights, the permission audit.read, or the admin level on the target.",
+	Doc:      "You can always ask about yourself. Asking about others requires cluster administrator rights, the permission audit.read, or the admin level on the target; auditors of its organization can ask too, and owners about objects.",
 	Route:    "POST /v1/access/check",
 	Aliases:  []string{"POST /v1/authz/check"},
 	Access:   op.Anyone[Question]("access_check"),

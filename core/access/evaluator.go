@@ -81,6 +81,9 @@ func (j *evaluator) canRead(q rules.Request, target op.Target, ways []op.Reason)
 // ruleRequest converts a request to the form that rules evaluate.
 func (j *evaluator) ruleRequest(r *op.Request) rules.Request {
 	q := rules.Request{Action: r.Action, Principal: j.principal.ID, PrincipalKind: j.principal.Kind, Environment: j.environment, Connector: j.principal.ConnectorID}
+	if q.Action == RollbackContent {
+		q.Action = "rollback"
+	}
 	q.ObjectType = r.Target.Type
 	if r.Target.Entity == op.EntityObject {
 		q.Object = r.Target.ID

@@ -22,6 +22,9 @@ func objectReasons(v state.View, r op.Request, enough func(why []op.Reason) bool
 		}
 		return nil
 	}
+	if r.Action == RollbackContent {
+		return managerReasons(v, r, h)
+	}
 	if h.IsImport() {
 		return importReasons(v, r, h)
 	}
@@ -32,7 +35,11 @@ func objectReasons(v state.View, r op.Request, enough func(why []op.Reason) bool
 	}
 	why = applyCut(why, cut, r.Explain)
 	undo := undoesDeletion(v, r, h)
-	if !r.Explain && (len(why) > 0 || h.Lifecycle == objects.Tombstoned && !undo) {
+	owns := len(why) > 0
+	if !owns || r.Explain {
+		why = append(why, applyCut(managerReasons(v, r, h), cut, r.Explain)...)
+	}
+	if !r.Explain && (owns || h.Lifecycle == objects.Tombstoned && !undo) {
 		return why
 	}
 	if undo {

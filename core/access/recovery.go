@@ -1,16 +1,44 @@
 package access
 
 import (
+	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/urn"
 )
 
-// Objects must stay manageable when their owner leaves. These reasons grant only actions that bring
-// an object back or give it another owner, never its content.
+// Objects must stay manageable by their organization, and when their owner leaves. These reasons grant
+// only actions that delete an object, bring it back or give it another owner, never its content.
+
+// RollbackContent is the action of a rollback with content_only by an owner of the object's organization. No
+// other reason counts for it, and rules see it as rollback. The action rollback would also restore shares.
+const RollbackContent = "rollback_content"
+
+// managerReasons returns the access that the owners of an organization have to all of its objects.
+func managerReasons(v state.View, r op.Request, h *objects.Header) []op.Reason {
+	if r.Action != "delete" && r.Action != "restore" && r.Action != RollbackContent {
+		return nil
+	}
+	if h.OrgID == "" || h.IsImport() || !consent.Enabled(v) || !isOrgOwner(v, h.OrgID, r.Principal, r.Time) {
+		return nil
+	}
+	return []op.Reason{{Via: op.ViaMembership, ScopeID: h.OrgID, Role: string(tenancy.Owner), Level: op.Admin}}
+}
+
+// isOrgOwner reports whether a principal is an active owner of an organization. Nothing in a suspended
+// organization is accessible.
+func isOrgOwner(v state.View, id, principal urn.ID, at state.Time) bool {
+	org, ok := tenancy.Find(v, id)
+	if !ok || !org.Shares() {
+		return false
+	}
+	_, role, active := tenancy.OrgRank(v, org, principal, at)
+	return active && role == tenancy.Owner
+}
 
 // sinceAdminRestore is the feature level from which cluster administrators can restore objects whose
 // owner is archived.
@@ -32,14 +60,10 @@ func recoveryReasons(v state.View, r op.Request, h *objects.Header) []op.Reason 
 }
 
 // ownsOrg reports whether the principal is an owner of the object's organization, of which the
-// object's owner is not an active member. Nothing in a suspended organization is accessible.
+// object's owner is not an active member.
 func ownsOrg(v state.View, r op.Request, h *objects.Header) bool {
 	org, ok := tenancy.Find(v, h.OrgID)
-	if !ok || !org.Shares() || tenancy.Belongs(v, org, h.OwnerID, r.Time) {
-		return false
-	}
-	_, role, active := tenancy.OrgRank(v, org, r.Principal, r.Time)
-	return active && role == tenancy.Owner
+	return ok && isOrgOwner(v, h.OrgID, r.Principal, r.Time) && !tenancy.Belongs(v, org, h.OwnerID, r.Time)
 }
 
 // maySucceedArchived reports whether the principal is a cluster administrator, and the owner of the

@@ -22,7 +22,7 @@ var Entries = op.NewQuery(Ops, op.Spec[EntriesInput, op.Page[Entry]]{
 	Name:    "entries",
 	Schema:  4,
 	Summary: "List the audit entries that you may see.",
-	Doc: "You see entries about your own actions, actions on your behalf, objects that you own, and scopes that you administer. With the " +
+	Doc: "You see entries about your own actions, actions on your behalf, objects that you own, scopes that you administer, and organizations whose auditor you are. With the " +
 		"permission audit.read you see all entries. This request is itself recorded in the trail. Reads that are recorded in batches are listed " +
 		"by audit.reads.",
 	Route:    "GET /v1/audit/entries",
@@ -39,10 +39,11 @@ var Entries = op.NewQuery(Ops, op.Spec[EntriesInput, op.Page[Entry]]{
 	if f != nil {
 		return op.Page[Entry]{}, f
 	}
-	w, m := t.iterate(&in.Filter, after, descending)
+	m := t.match(&in.Filter)
+	w := t.list(m, &in.Filter, after, descending)
 	defer w.close()
 	var items []Entry
-	for scanned := 0; scanned < maxScan && len(items) < in.Size(); scanned++ {
+	for scanned := 0; scanned < w.limit && len(items) < in.Size(); scanned++ {
 		r, more := w.next()
 		if !more {
 			return op.NewPage(items, ""), nil
@@ -160,10 +161,11 @@ var Count = op.NewQuery(Ops, op.Spec[CountInput, Counted]{
 	Validate: func(in *CountInput) *fault.Fault { return in.validate() },
 }, func(v *op.View, in CountInput) (Counted, error) {
 	t := open(v)
-	w, m := t.iterate(&in.Filter, in.After, false)
+	m := t.match(&in.Filter)
+	w := t.list(m, &in.Filter, in.After, false)
 	defer w.close()
 	out := Counted{}
-	for range maxCount {
+	for range max(maxCount, w.limit) {
 		r, more := w.next()
 		outside, passes := !more, false
 		if r == nil && more {

@@ -142,7 +142,7 @@ func Search(v *op.View, f Filter, terms [][]op.Term, after uint64, descending bo
 	for _, c := range terms {
 		m.conditions = append(m.conditions, c)
 	}
-	return open(v).walk(m, &f, after, descending).each(func(r *row) (on, outside bool) {
+	return open(v).list(m, &f, after, descending).each(func(r *row) (on, outside bool) {
 		passes, outside := m.matches(r, descending)
 		passes = passes || !outside && listsChanges(r.Entry)
 		return !passes || fn(parse(r)), outside
@@ -153,7 +153,7 @@ func Search(v *op.View, f Filter, terms [][]op.Term, after uint64, descending bo
 // continue the page, and whether the entry is beyond the end of the walk.
 func (w *iterator) each(visit func(r *row) (on, outside bool)) (done uint64, more bool) {
 	defer w.close()
-	for range maxScan {
+	for range w.limit {
 		r, more := w.next()
 		if !more {
 			return 0, false

@@ -1,8 +1,11 @@
 package audit
 
 import (
+	"math"
+
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
 )
 
@@ -21,6 +24,10 @@ type iterator struct {
 	rows  *state.Rows[row]
 	// end is the last sequence that rows may return.
 	end uint64
+	// window is set if to is the end of the page, and not of the list.
+	window bool
+	// limit is the number of entries that a page reads.
+	limit int
 }
 
 // The limits of one page: the number of entries that are read, and the number of index
@@ -32,13 +39,40 @@ const (
 
 // begin returns an iterator over the entries low..high. It must be closed.
 func begin(v *op.View, m *match, low, high uint64, descending bool) *iterator {
-	w := &iterator{v: v.Now, descending: descending, from: low, to: high, steps: maxSteps}
+	w := &iterator{v: v.Now, descending: descending, from: low, to: high, steps: maxSteps, limit: maxScan}
 	if descending {
 		w.from, w.to = high, low
 	}
 	if v.AuditIndex != nil {
 		w.index = v.AuditIndex.Reader()
 		w.lists = m.postings(w.index)
+	}
+	return w
+}
+
+// hidden reports whether a target is an object that the caller cannot see, or that does not exist.
+func (t *trail) hidden(target urn.ID) bool {
+	return urn.IsValid(target, urn.PrefixObject) && t.v.Caller.ID != "" && !t.all() &&
+		!t.v.Decide("read", op.Read, op.Object(target)).Visible && !t.audits(op.Object(target))
+}
+
+// list is walk for a list that the caller receives. If the target is hidden, each page covers maxCount entries of
+// the trail, so its end does not depend on the number of entries about the target.
+func (t *trail) list(m *match, f *Filter, after uint64, descending bool) *iterator {
+	w := t.walk(m, f, after, descending)
+	if !t.hidden(f.TargetID) {
+		return w
+	}
+	w.steps, w.limit = math.MaxInt, maxCount+1
+	last := w.from + maxCount - 1
+	switch {
+	case descending:
+		last, w.to = max(w.from, maxCount)-maxCount+1, max(w.to, Before(t.v.Now, f.Since)+1)
+	case f.Until != 0:
+		w.to = min(w.to, Before(t.v.Now, f.Until+1))
+	}
+	if w.window = w.isAfter(w.to, last); w.window {
+		w.to = last
 	}
 	return w
 }
@@ -66,7 +100,7 @@ func (w *iterator) isAfter(n, end uint64) bool {
 }
 
 // next returns the next entry. more is false at the end. If more is true and r is nil, the
-// index steps of the page are used up, and the next page starts at from.
+// index steps or the window of the page are used up, and the next page starts at from.
 func (w *iterator) next() (r *row, more bool) {
 	for !w.isAfter(w.from, w.to) {
 		if w.rows == nil && len(w.lists) > 0 && w.from <= w.index.Indexed() {
@@ -82,7 +116,11 @@ func (w *iterator) next() (r *row, more bool) {
 			return r, true
 		}
 	}
-	return nil, false
+	if w.window {
+		w.from = w.to
+		w.advance()
+	}
+	return nil, w.window
 }
 
 // seek takes one step in the index.

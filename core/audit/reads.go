@@ -94,7 +94,7 @@ const maxLines = 20_000
 var ReadsQuery = op.NewQuery(Ops, op.Spec[ReadsInput, op.Page[Read]]{
 	Name:    "reads",
 	Summary: "List the recorded reads that you may see, oldest first.",
-	Doc: "You see your own reads and reads of objects that you own. With the permission audit.read you see all reads. With target_id, the list " +
+	Doc: "You see your own reads and reads of objects that you own, or that belong to an organization whose auditor you are. With the permission audit.read you see all reads. With target_id, the list " +
 		"also contains the lists that returned the target. It omits reads of the audit trail itself; they are entries with the entity audit.",
 	Route:   "GET /v1/audit/reads",
 	Access:  op.Anyone[ReadsInput]("read"),
@@ -117,7 +117,9 @@ var ReadsQuery = op.NewQuery(Ops, op.Spec[ReadsInput, op.Page[Read]]{
 	}
 	filter := &Filter{Action: actionRead, Outcome: chain.OK, Since: in.Since, Until: in.Until}
 	m := newMatch(v.Now, filter)
-	m.read = in.TargetID
+	if !t.hidden(in.TargetID) { // otherwise the end of the page would depend on the reads of others
+		m.read = in.TargetID
+	}
 	w := t.walk(m, filter, max(sequence, 1)-1, false)
 	defer w.close()
 	var items []Read
@@ -137,7 +139,7 @@ var ReadsQuery = op.NewQuery(Ops, op.Spec[ReadsInput, op.Page[Read]]{
 			continue
 		}
 		next := op.Cursor("")
-		searched += t.lines(r, in.TargetID, func(line int, read *Read) bool {
+		searched += t.lines(r, in.TargetID, m.read, func(line int, read *Read) bool {
 			switch {
 			case r.Sequence == sequence && uint64(line) < skip || !in.matches(read):
 			case len(items) == in.Size():
@@ -156,8 +158,9 @@ var ReadsQuery = op.NewQuery(Ops, op.Spec[ReadsInput, op.Page[Read]]{
 
 // lines calls each for the reads of an entry that the caller may see, with their positions, until it
 // returns false. It returns the number of reads that it compared. An object in a list is a read of
-// its own if it is the target, or if the caller owns it but may not see the list.
-func (t *trail) lines(r *row, target urn.ID, each func(line int, r *Read) bool) (compared int) {
+// its own if it is the target, or if the caller owns it but may not see the list. It skips batches
+// that do not contain required.
+func (t *trail) lines(r *row, target, required urn.ID, each func(line int, r *Read) bool) (compared int) {
 	b, ok := reads.Find(t.v.Now, r.Sequence)
 	if !ok {
 		if e := parse(r); e.Entity != reads.EntityBatch && t.visible(e) { // the body of a batch can be compacted
@@ -165,7 +168,7 @@ func (t *trail) lines(r *row, target urn.ID, each func(line int, r *Read) bool) 
 		}
 		return 1
 	}
-	if chain.IsWord(string(target)) && !bytes.Contains(b.Body, []byte(target)) {
+	if chain.IsWord(string(required)) && !bytes.Contains(b.Body, []byte(required)) {
 		return 1 // saves decoding the batches that are not indexed yet
 	}
 	at, line := chain.Text(r.Entry, "timestamp"), 0

@@ -31,7 +31,7 @@ func (t *trail) match(f *Filter) *match {
 	m.conditions[0] = append(m.conditions[0], op.Term{Field: fieldObject, Text: string(f.TargetID)})
 	// A caller that may not see that the object is shared into a scope must not learn it from
 	// their own actions there.
-	all := t.all() || cached(t.owned, f.TargetID, t.ownsObject)
+	all := t.all() || cached(t.owned, f.TargetID, t.ownsObject) || t.audits(op.Object(f.TargetID))
 	var shares, members condition
 	tenancy.Shares(t.v.Now, f.TargetID).Each(func(p *tenancy.Projection) bool {
 		if all || cached(t.administered, p.ScopeID, t.administers) {

@@ -5,11 +5,14 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/tenancy/org"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -23,6 +26,10 @@ type trail struct {
 	owned, administered, readable map[urn.ID]bool
 	// inside caches whether targets belong to the organization of the call.
 	inside map[urn.ID]bool
+	// audited caches whether the caller is an auditor of the organization of a target. It is nil until the first use.
+	audited map[op.Target]bool
+	// auditor is false if the caller is certainly not an auditor of any organization.
+	auditor bool
 }
 
 func open(v *op.View) *trail {
@@ -40,21 +47,13 @@ func (t *trail) all() bool { return t.v.Caller.Holds(op.ReadAudit) }
 
 // inOrg reports whether an entry is about the organization of the call, its objects or its scopes.
 func (t *trail) inOrg(e *chain.Entry) bool {
-	org := t.v.OrgID()
-	if org == "" {
+	named := t.v.OrgID()
+	if named == "" {
 		return true
 	}
-	target := op.Scope(e.ScopeID)
-	switch {
-	case e.Entity == op.EntityObject:
-		target = op.Object(e.TargetID)
-	case e.ScopeID == "" && (e.Entity == EntityJob || aboutSecret(e)):
-		target = op.Scope(factOf(e, factOrg))
-	case e.ScopeID == "" && urn.IsValid(sharedObject(e), urn.PrefixObject):
-		target = op.Object(sharedObject(e))
-	}
+	target := t.orgTarget(e)
 	if target.ID == "" {
-		return org == op.Personal
+		return named == op.Personal
 	}
 	if (e.Outcome == chain.Denied || e.Action == "access_check") && !t.all() {
 		// Otherwise callers could find out which of the ids that they tried exist.
@@ -63,10 +62,44 @@ func (t *trail) inOrg(e *chain.Entry) bool {
 	return cached(t.inside, target.ID, func(urn.ID) bool { return t.v.InOrg(target) })
 }
 
-// visible reports whether the caller may see an entry. Callers see their own actions,
-// actions on their behalf, actions on objects that they own and on their shares, and actions
-// in scopes that they administer. Auditors see all entries.
+// orgTarget returns the object or scope whose organization an entry belongs to.
+func (t *trail) orgTarget(e *chain.Entry) op.Target {
+	switch {
+	case e.Entity == op.EntityObject:
+		return op.Object(e.TargetID)
+	case e.ScopeID != "":
+		return op.Scope(e.ScopeID)
+	case e.Entity == EntityJob || aboutSecret(e) || factOf(e, factOrg) != "" && consent.Enabled(t.v.Now):
+		return op.Scope(factOf(e, factOrg))
+	case urn.IsValid(sharedObject(e), urn.PrefixObject):
+		return op.Object(sharedObject(e))
+	}
+	return op.Scope("")
+}
+
+// isAuditor reports whether the caller may be an auditor of an organization.
+func (t *trail) isAuditor() bool {
+	if t.audited == nil {
+		t.audited, t.auditor = map[op.Target]bool{}, org.EverAudited(t.v.Now, t.v.Caller.ID)
+	}
+	return t.auditor
+}
+
+// audits reports whether the caller is an auditor of the organization of a target.
+func (t *trail) audits(target op.Target) bool {
+	return t.isAuditor() && cached(t.audited, target, func(op.Target) bool { return org.Audits(t.v, tenancy.OrgOfTarget(t.v.Now, target)) })
+}
+
+// visible reports whether the caller may see an entry. Auditors of an organization do not see the entries by
+// which they could test guesses about secrets.
 func (t *trail) visible(e *chain.Entry) bool {
+	return t.concerns(e) || t.isAuditor() && !hiddenFromActor(e) && t.audits(t.orgTarget(e))
+}
+
+// concerns reports whether the caller may see an entry without being an auditor of an organization.
+// Callers see their own actions, actions on their behalf, actions on objects that they own and on their
+// shares, and actions in scopes that they administer. Holders of audit.read see all entries.
+func (t *trail) concerns(e *chain.Entry) bool {
 	c := &t.v.Caller
 	switch {
 	case !t.inOrg(e):
@@ -102,7 +135,7 @@ func (t *trail) administers(id urn.ID) bool {
 	return t.v.Decide("read", op.Admin, op.Scope(id)).Allowed
 }
 
-func cached(known map[urn.ID]bool, id urn.ID, find func(urn.ID) bool) bool {
+func cached[K comparable](known map[K]bool, id K, find func(K) bool) bool {
 	answer, ok := known[id]
 	if !ok {
 		answer = find(id)
@@ -155,6 +188,8 @@ func (t *trail) mayOpen(e *chain.Entry) bool {
 		return true
 	case e.Entity == op.EntityObject && urn.IsValid(e.TargetID, urn.PrefixObject):
 		return cached(t.readable, e.TargetID, func(id urn.ID) bool { return t.v.Decide("read", op.Read, op.Object(id)).Allowed })
+	case t.isAuditor() && !t.concerns(e) && !t.hasVisibleRead(e):
+		return false
 	case e.ScopeID != "":
 		return cached(t.readable, e.ScopeID, func(id urn.ID) bool { return t.v.Decide("read", op.Read, op.Scope(id)).Allowed })
 	}

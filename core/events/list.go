@@ -78,7 +78,7 @@ type page struct {
 	descending bool
 	at         position
 	items      []Event
-	// size is that of the data of the items, and examined the number of events that were compared with the filter.
+	// size is that of the data of the items, and examined the number of events of other targets than the filter's.
 	size, examined int
 	full           bool
 }
@@ -104,6 +104,9 @@ func (p *page) add(entry *chain.Entry) bool {
 		all = all[1+slices.IndexFunc(all, func(e *Event) bool { return e.Number == p.at.number }):]
 	}
 	for _, e := range all {
+		if p.in.TargetID == "" || e.TargetID != p.in.TargetID { // the end of the page must not reveal the events of an invisible target
+			p.examined++
+		}
 		selected := p.in.Selects(p.v, e)
 		// A full page reads on to the next event, so that the last page has no cursor.
 		if p.full = selected && (len(p.items) == p.in.Size() || p.size >= maxPageData); p.full {
@@ -116,6 +119,5 @@ func (p *page) add(entry *chain.Entry) bool {
 			}
 		}
 	}
-	p.examined += len(all)
 	return p.examined < maxPageEvents
 }

@@ -26,6 +26,7 @@ type source struct {
 
 // sources lists all event types. A new layer adds its entities here, and its actions to verbs or to Silent.
 var sources = []source{
+	{"auditor", "An auditor of an organization", "", "created revoked restored"},
 	{"cluster", "The cluster", "", "updated restored"},
 	{"connector", "A connector", "connector.get", "created updated lifecycle_changed approved rejected suspended resumed revoked expired repinned retried restored"},
 	{"connector_policy", "The connector policy of an organization", "connector.policy", "updated restored"},

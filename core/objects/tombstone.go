@@ -124,12 +124,13 @@ type DeleteInput struct {
 	Version uint64 `json:"version,omitempty" op:"query,min=1" doc:"the version that you read; the request fails if there is a newer one"`
 }
 
-// Delete tombstones an object. Only its owner can still see it. The owner and the principal that
-// deleted it can restore it; if they delete it again, nothing changes.
+// Delete tombstones an object. Only its owner can still see it. The owner, the owners of its organization
+// and the principal that deleted it can restore it; if they delete it again, nothing changes.
 var Delete = op.NewCommand(Ops, op.Spec[DeleteInput, op.Nothing]{
 	Name:      "delete",
 	Schema:    2,
 	Summary:   "Delete an object. Its history is kept and it can be restored.",
+	Doc:       "The owners of an organization can delete all of its objects.",
 	Route:     "DELETE /v1/objects/{id}",
 	Access:    op.May("delete", op.Admin, func(in DeleteInput) op.Target { return op.Object(in.ID) }).Impersonable(),
 	Faults:    []fault.Code{fault.NotFound, fault.VersionConflict, fault.PreconditionRequired, fault.ImportedObject},
@@ -176,9 +177,8 @@ var Restore = op.NewCommand(Ops, op.Spec[RestoreInput, Object]{
 	Name:    "restore",
 	Schema:  2,
 	Summary: "Restore a deleted object.",
-	Doc: "For the owner, and for the principal that deleted the object if it still has the admin level. If the owner is not an active member of the " +
-		"object's organization any more, also for the owners of the organization. If the owner is archived, also for cluster administrators, " +
-		"without its content.",
+	Doc: "For the owner, the owners of the object's organization, and the principal that deleted the object if it still has the admin level. " +
+		"If the owner is archived, also for cluster administrators. The response has content only for callers that can read the object.",
 	Route:     "POST /v1/objects/{id}/restore",
 	Access:    op.May("restore", op.Admin, func(in RestoreInput) op.Target { return op.Object(in.ID) }).Impersonable(),
 	Faults:    []fault.Code{fault.NotFound, fault.IsolationViolation, fault.VersionConflict, fault.PreconditionRequired, fault.ImportedObject},

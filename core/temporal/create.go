@@ -84,6 +84,7 @@ var Create = op.NewCommand(Rollbacks, op.Spec[CreateInput, Outcome]{
 	Summary: "Roll back a change, everything it caused, all changes of an entity since a time, or all changes of a request or an actor.",
 	Doc: "A rollback is a new change that restores the previous content; the history remains complete. " +
 		"It requires the admin level on an object, the role owner for changes in a scope, and otherwise the right to change the entity. " +
+		"With content_only, the owners of an organization can roll back all of its objects. " +
 		"Rules that deny the action rollback apply. To undo a rollback, roll back its own audit entry. " +
 		"Changes of a request or an actor are rolled back newest first, at most 500 entities per request; the response contains a cursor for the rest.",
 	Route:  "POST /v1/rollbacks",

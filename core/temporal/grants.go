@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/tenancy/org"
 	"github.com/weir-store/weir/core/tenancy/tuple"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -52,6 +53,8 @@ func (t target) grantIn(v state.View) grant {
 		g = grant{holder: s.SubjectID, resource: s.ObjectID, right: s.Relation}
 	case *relation.Relationship:
 		g = grant{holder: s.ChildID, resource: s.ParentID, right: s.Label}
+	case *org.Auditor:
+		g = grant{holder: s.UsrID, resource: s.OrgID, right: "auditor"}
 	case *identity.Principal:
 		g = grant{holder: s.ID, right: permissionsOf(s)}
 	default:

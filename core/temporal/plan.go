@@ -20,7 +20,7 @@ func (r *rollback) planRestore() error {
 	if _, known := t.entity.Load(r.tx, t.id); !known {
 		return system.MissingTarget(r.view, "rollback", t.opTarget())
 	}
-	if d := t.mayRead(r.view); !d.Allowed {
+	if d := t.mayRead(r.view); !d.Allowed && !t.maySelect(r.view, r.contentOnly) {
 		return t.hidden("rollback", d)
 	}
 	if err := r.checkRights(t); err != nil {
@@ -134,7 +134,7 @@ func (r *rollback) planEntry(sequence uint64) error {
 	if r.in.selects() && !r.in.selected(e) {
 		return nil
 	}
-	if !r.visible(e) && (!declared || !t.mayRead(r.view).Allowed) {
+	if !r.visible(e) && (!declared || !t.maySelect(r.view, r.contentOnly)) {
 		switch {
 		case sequence != r.root:
 			return nil

@@ -41,6 +41,11 @@ func (r *rollback) irreversible(e *chain.Entry, declared bool) (change bool, why
 func (r *rollback) checkRights(t target) error {
 	_, ways := t.entity.Rights(r.tx, t.id)
 	d := t.decide(r.view, "rollback", ways)
+	if !d.Allowed && r.contentOnly {
+		if owner := t.asOrgOwner(r.view); owner.Visible {
+			d = owner
+		}
+	}
 	k, _ := t.entity.Load(r.tx, t.id)
 	for _, around := range [...]op.Target{op.Scope(k.ScopeID), op.Object(k.ObjectID)} {
 		if !d.Allowed || around.ID == "" {

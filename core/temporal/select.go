@@ -151,7 +151,7 @@ func (s *selector) mayRead(t target) bool {
 		if s.in.RequestID == "" && v.OrgID() != op.Personal {
 			v.Caller.OrgID = v.OrgID() // like its key, the header of an organization selects nothing cluster-wide
 		}
-		may = t.mayRead(&v).Allowed
+		may = t.maySelect(&v, s.in.ContentOnly)
 		s.readable[t] = may
 	}
 	return may

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
@@ -138,6 +139,19 @@ func (t target) mayRead(v *op.View) op.Decision {
 		return op.Decision{} // a rule hides the object, and therefore its shares
 	}
 	return d
+}
+
+// asOrgOwner returns whether the caller may roll back the content of an object as an owner of its organization.
+func (t target) asOrgOwner(v *op.View) op.Decision {
+	if t.entity.Name != op.EntityObject {
+		return op.Decision{}
+	}
+	return v.Decide(access.RollbackContent, op.Admin, t.opTarget())
+}
+
+// maySelect reports whether the changes of an entity exist for the caller of a rollback.
+func (t target) maySelect(v *op.View, contentOnly bool) bool {
+	return t.mayRead(v).Allowed || contentOnly && t.asOrgOwner(v).Visible
 }
 
 // MayRead reports whether the caller may see the history of an entity.

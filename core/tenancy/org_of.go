@@ -4,6 +4,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity/relation"
 	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -19,6 +20,16 @@ func OrgOf(v state.View, scope urn.ID) (org urn.ID, ok bool) {
 		return "", ok
 	}
 	return h.ID, true
+}
+
+// OrgOfTarget returns the organization of an object or a scope; empty if it has none or does not exist.
+func OrgOfTarget(v state.View, target op.Target) (org urn.ID) {
+	if target.Entity == op.EntityScope {
+		org, _ = OrgOf(v, target.ID)
+	} else if h, ok := objects.Find(v, target.ID); ok && h.ID == target.ID {
+		org = h.OrgID
+	}
+	return org
 }
 
 // OnlyOrg returns the organization of a principal that has joined exactly one, directly or by groups.

@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"fmt"
 
+	"github.com/weir-store/weir/core/access/review"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/op"
@@ -135,6 +136,9 @@ func ask[In, Out any](m *machine, who op.Caller, q op.Query[In, Out], in In, v, 
 			return out, nil, fmt.Errorf("%s failed because of a bug: %w", q.Name, err)
 		}
 		return out, f, nil
+	}
+	if who, ok := answer.(review.Audience); ok {
+		answer = who.Page
 	}
 	return answer.(Out), nil, nil
 }

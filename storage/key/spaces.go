@@ -135,6 +135,9 @@ var (
 	ShareDigest            = Declare(Space{ID: 0x7C, Layer: "tenancy", Name: "share_digest"})
 	ShareObject            = Declare(Space{ID: 0x7D, Layer: "tenancy", Name: "share_object"})
 
+	Auditor    = Declare(Space{ID: 0xE150, Layer: "tenancy", Name: "auditor"})
+	AuditorOrg = Declare(Space{ID: 0xE151, Layer: "tenancy", Name: "auditor_org"})
+
 	Rule              = Declare(Space{ID: 0x50, Layer: "rules", Name: "rule", Hot: true})
 	RulePriority      = Declare(Space{ID: 0x51, Layer: "rules", Name: "rule_priority"})
 	RuleVersion       = Declare(Space{ID: 0x52, Layer: "rules", Name: "rule_version"})

@@ -72,7 +72,7 @@ var History = op.NewQuery(Ops, op.Spec[HistoryInput, op.Page[AccessChange]]{
 	Name:    "history",
 	Summary: "List the moments at which the answer of access.check changed, oldest first.",
 	Doc: "The first item is the answer at the start. You can always ask about yourself. Asking about others requires cluster administrator rights, " +
-		"the permission audit.read, or the admin level on the target.",
+		"the permission audit.read, or the admin level on the target; auditors of its organization can ask too, and owners about objects.",
 	Route:    "GET /v1/access/history",
 	Access:   op.Anyone[HistoryInput]("access_check"),
 	Faults:   []fault.Code{fault.NotFound, fault.PermissionDenied, fault.ValidationFailed, fault.MalformedRequest, fault.InvalidCursor, fault.StateCompacted},
@@ -93,8 +93,14 @@ var History = op.NewQuery(Ops, op.Spec[HistoryInput, op.Page[AccessChange]]{
 		return op.Page[AccessChange]{}, f
 	}
 	start, _ := parseMoment(in.Cursor)
+	if neverReached(v, &q, p) {
+		q.ObjectID = absentObject
+	}
 	return in.page(v, q, p, start), nil
 })
+
+// absentObject is the ID of an object that does not exist.
+const absentObject urn.ID = "obj_00000000000070008000000000000000"
 
 // page returns the changes after a moment; without one, the first item is the answer at the start.
 func (in *HistoryInput) page(v *op.View, q access.Question, p period, after moment) op.Page[AccessChange] {
@@ -103,7 +109,7 @@ func (in *HistoryInput) page(v *op.View, q access.Question, p period, after mome
 		after = p.start
 	}
 	decisions := maxDecisions
-	t := timeline{v: v, question: q, until: p.until, decisions: &decisions, changes: p.changes(v, after.sequence)}
+	t := timeline{v: v, question: q, own: q.PrincipalID == v.Caller.ID, until: p.until, decisions: &decisions, changes: p.changes(v, after.sequence)}
 	defer t.changes.Close()
 	t.begin(after)
 	var items []AccessChange

@@ -24,6 +24,8 @@ type pastSources struct {
 	object urn.ID
 	period period
 	owners []urn.ID
+	// own is timeline.own.
+	own bool
 }
 
 // findOwners sets the owners in the period, sorted.
@@ -98,7 +100,7 @@ func (s *pastSources) first(principal urn.ID) way {
 		}
 	}
 	for _, t := range pastTuples(s.v.Now, principal, s.object) {
-		if (t.Group.ID == "" || t.IsAccepted(s.v.Now, s.v.Time)) && t.CreatedAt <= s.period.until && (t.EndedAt == 0 || t.EndedAt > s.period.start.at) {
+		if (s.own || t.Group.ID == "" || seesHoldersOf(s.v, t.ID)) && t.CreatedAt <= s.period.until && (t.EndedAt == 0 || t.EndedAt > s.period.start.at) {
 			consider(way{stage: stageTuple, id: t.ID})
 		}
 	}
@@ -111,7 +113,7 @@ func (s *pastSources) first(principal urn.ID) way {
 			consider(way{stage: stageMember, scope: p.ScopeID})
 		}
 		for _, m := range reached[p.ScopeID] {
-			if s.lived(m) {
+			if s.lived(m) && (s.own || m.PrincipalID == principal || seesMembersOf(s.v, m.ID)) {
 				consider(way{stage: stageMember, scope: p.ScopeID, id: m.ID})
 			}
 		}
@@ -168,7 +170,7 @@ func (in *WhoInput) pastReaders(v *op.View, p period, start path, rest *unfinish
 	changes := p.changes(v, p.start.sequence)
 	defer changes.Close()
 	seen := 0
-	search := sources{view: v.Now, object: in.ID, past: l.pastSources}
+	search := sources{v: v, view: v.Now, object: in.ID, past: l.pastSources}
 	search.visit = func(at path, c candidate) bool {
 		seen++
 		if c.principal != "" && l.first(c.principal) == c.way && !l.list(at, changes, &unfinished{moment: p.start, principal: c.principal}) {
@@ -193,7 +195,7 @@ func (l *pastReaders) list(at path, changes *audit.Changes, u *unfinished) bool 
 	t.begin(u.moment)
 	current := Reader{PrincipalID: u.principal, From: u.from, Level: u.level}
 	if u.from != 0 {
-		l.v.AtRevision(audit.RevisionAt(l.v.Now, u.from), func(past state.View) { current.Why = t.question.Answer(l.v, past, u.from).Why })
+		l.v.AtRevision(audit.RevisionAt(l.v.Now, u.from), func(past state.View) { current.Why = t.answerAt(past, u.from).Why })
 	}
 	var ended bool
 	for found := true; found; {

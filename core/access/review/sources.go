@@ -103,6 +103,7 @@ func (p path) valid() bool {
 // it reads, with an empty candidate if the row leads to none, until visit returns false. A
 // principal can occur several times, but only once for each way.
 type sources struct {
+	v      *op.View
 	view   state.View
 	at     state.Time
 	object urn.ID
@@ -168,11 +169,11 @@ func (s *sources) tuples(p path) bool {
 
 // holders searches the members of the group that is the subject of a tuple, after a position. An offer does not reveal them.
 func (s *sources) holders(r *tuple.Row, p path) bool {
-	members, at := relation.Members, s.at
+	members := relation.Members
 	if s.past != nil {
-		members, at = relation.PastMembers, s.past.v.Time
+		members = relation.PastMembers
 	}
-	if !r.Extends || tuple.LevelOf(r.Relation) == op.None || !r.IsAccepted(s.view, at) {
+	if !r.Extends || tuple.LevelOf(r.Relation) == op.None || !seesHoldersOf(s.v, r.ID) {
 		return true
 	}
 	for position, member := range members(s.view, r.SubjectID, relation.Position(p)) {
@@ -285,7 +286,7 @@ func (s *sources) group(at path, into urn.ID, m *tenancy.Membership, p path) boo
 	if s.past != nil {
 		members, extends = relation.PastMembers, true // a rollback may have reset Extends
 	}
-	if !extends || !s.counts(m) {
+	if !extends || !s.counts(m) || !relation.IsGroup(s.view, m.PrincipalID) || !seesMembersOf(s.v, m.ID) {
 		return true
 	}
 	for position, member := range members(s.view, m.PrincipalID, relation.Position(p)) {

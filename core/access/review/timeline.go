@@ -29,6 +29,8 @@ type timeline struct {
 	changes  *audit.Changes
 	until    state.Time
 	depends  *dependencies
+	// own is set if the caller asks for its own history, which includes all of its groups.
+	own bool
 	// expires has the times at which the memberships and roles of the current moment expire.
 	expires []expiry
 	// decisions is the number of decisions that are left; timelines can share it.
@@ -57,7 +59,7 @@ func (t *timeline) decide(changed []urn.ID) {
 			t.expires = append(t.expires, t.depends.update(past, id)...)
 			changed = append(changed, t.depends.ids[known:]...)
 		}
-		t.answer = t.question.Answer(t.v, past, t.at)
+		t.answer = t.answerAt(past, t.at)
 	})
 }
 

@@ -3,11 +3,13 @@ package review
 import (
 	"strconv"
 
+	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/core/tenancy/share"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -36,22 +38,46 @@ type Reader struct {
 	Why         []op.Reason `json:"why" doc:"the reasons for the access, as of its beginning"`
 }
 
-// Readers lists the principals that can read an object.
-var Readers = op.NewQuery(Ops, op.Spec[WhoInput, op.Page[Reader]]{
+// Audience is a page of the readers of an object, with the other ways to its content.
+type Audience struct {
+	op.Page[Reader]
+	ShareLinks     []share.Share `json:"share_links" doc:"the share links that work, without tokens, newest first; with since or until, those that existed in the period and had not ended before it"`
+	MoreShareLinks bool          `json:"more_share_links,omitempty" doc:"whether there may be others: the list has at most 200 of the newest 1,000 links"`
+	AuditRead      bool          `json:"audit_read" doc:"whether holders of the cluster permission audit.read can read the content; false only for imports"`
+}
+
+// Counted returns the page with the length of the whole list.
+func (a Audience) Counted(total int64) any {
+	a.Total = &total
+	return a
+}
+
+// Signed returns the page with a signed cursor.
+func (a Audience) Signed(sign func(op.Cursor) op.Cursor) any {
+	a.Page, _ = a.Page.Signed(sign).(op.Page[Reader])
+	return a
+}
+
+// Readers is Who for callers that need only the principals, for example with client.Pages.
+var Readers = op.Query[WhoInput, op.Page[Reader]]{Operation: Who.Operation}
+
+// Who lists the principals and share links that can read an object.
+var Who = op.NewQuery(Ops, op.Spec[WhoInput, Audience]{
 	Name:    "who",
 	Summary: "List the principals that can see an object, with their levels and the reasons.",
-	Doc: "Lists each principal for which access.check allows read once, including groups and their members. With since or until, the list contains all principals that had access " +
+	Doc: "Lists each principal for which access.check allows read once, including groups and, unless their access is only offered, their members. With since or until, the list contains all principals that had access " +
 		"at some time in the period, with the times; a principal whose access was interrupted is listed once for each part. " +
-		"This requires the admin level on the object, cluster administrator rights or the permission audit.read, and is recorded in the audit trail.",
+		"For principals with the admin level on the object, owners and auditors of its organization, cluster administrators and holders of audit.read. " +
+		"The request is recorded in the audit trail.",
 	Route:    "GET /v1/objects/{id}/access",
 	Access:   op.Anyone[WhoInput]("access_check"),
 	Faults:   []fault.Code{fault.NotFound, fault.PermissionDenied, fault.MalformedRequest, fault.InvalidCursor, fault.StateCompacted},
 	Example:  WhoInput{ID: exampleObject},
-	Result:   op.NewPage([]Reader{exampleReader}, ""),
+	Result:   Audience{Page: op.NewPage([]Reader{exampleReader}, ""), ShareLinks: []share.Share{}, AuditRead: true},
 	Validate: func(in *WhoInput) *fault.Fault { return in.validate() },
-}, func(v *op.View, in WhoInput) (op.Page[Reader], error) {
+}, func(v *op.View, in WhoInput) (Audience, error) {
 	if err := checkAuditor(v, in.ID); err != nil {
-		return op.Page[Reader]{}, err
+		return Audience{}, err
 	}
 	v.AuditRead(op.Record{
 		Action: "access_check", Entity: op.EntityObject, TargetType: op.EntityObject, TargetID: in.ID,
@@ -59,23 +85,30 @@ var Readers = op.NewQuery(Ops, op.Spec[WhoInput, op.Page[Reader]]{
 	})
 	start, rest, f := parsePosition(in.Cursor)
 	if f != nil {
-		return op.Page[Reader]{}, f
+		return Audience{}, f
 	}
 	if in.Since == 0 && in.Until == 0 {
-		return in.readers(v, start), nil
+		return in.audience(v, in.readers(v, start), period{}), nil
 	}
 	p, f := newPeriod(v, in.Since, in.Until)
 	if f != nil {
-		return op.Page[Reader]{}, f
+		return Audience{}, f
 	}
-	return in.pastReaders(v, p, start, rest), nil
+	return in.audience(v, in.pastReaders(v, p, start, rest), p), nil
 })
+
+// audience completes a page. The period is zero for a question about one time.
+func (in *WhoInput) audience(v *op.View, page op.Page[Reader], p period) Audience {
+	links := share.Live(v, in.ID, p.start.at, p.until)
+	h, ok := objects.Find(v.Now, in.ID)
+	return Audience{Page: page, ShareLinks: links.Items, MoreShareLinks: links.HasMore, AuditRead: ok && !h.IsImport()}
+}
 
 // checkAuditor returns an error unless the caller may ask which principals have access to an object.
 // It is the same for an object that the caller cannot see as for one that does not exist.
 func checkAuditor(v *op.View, object urn.ID) error {
 	target := op.Object(object)
-	if !v.Caller.HoldsAny(op.Administer, op.ReadAudit) {
+	if !v.Caller.HoldsAny(op.Administer, op.ReadAudit) && !access.ReviewsInOrg(v, target) {
 		return v.RequireLevel("access_check", op.Admin, target)
 	}
 	if _, ok := objects.Find(v.Now, object); !ok || !v.InOrg(target) {
@@ -90,11 +123,11 @@ func (in *WhoInput) readers(v *op.View, start path) op.Page[Reader] {
 	var next op.Cursor
 	seen := 0
 	r := op.Request{Action: "read", Target: op.Object(in.ID), Need: op.Read, Time: v.At, Past: v.Past(), Environment: v.Trace.EnvironmentID}
-	search := sources{view: v.View, at: v.At, object: in.ID}
+	search := sources{v: v, view: v.View, at: v.At, object: in.ID}
 	search.visit = func(p path, c candidate) bool {
 		seen++
-		if d, ok := c.decide(v.Authorizer, v.View, r); ok {
-			items = append(items, Reader{PrincipalID: c.principal, Level: d.Level, Why: d.Reasons})
+		if d, ok := c.decide(v, r); ok {
+			items = append(items, Reader{PrincipalID: c.principal, Level: d.Level, Why: d.Why})
 		}
 		if len(items) == in.Size() || seen == op.PageScan {
 			next = p.cursor()
@@ -108,18 +141,20 @@ func (in *WhoInput) readers(v *op.View, start path) op.Page[Reader] {
 // decide decides the request for the candidate. It returns true if the request is allowed and the way
 // of the candidate is the first that gives it access. So a search finds each principal once, without
 // a list of those that it has found.
-func (c *candidate) decide(a op.Authorizer, v state.View, r op.Request) (op.Decision, bool) {
+func (c *candidate) decide(v *op.View, r op.Request) (access.Verdict, bool) {
 	if c.principal == "" {
-		return op.Decision{}, false
+		return access.Verdict{}, false
 	}
 	r.Principal = c.principal
-	d := a.Decide(v, r)
+	full := v.Authorizer.Decide(v.View, r)
+	q := access.Question{PrincipalID: c.principal, Action: r.Action, ObjectID: r.Target.ID}
+	d := withoutHidden(v, v.View, &q, access.Verdict{Allowed: full.Allowed, Level: full.Level, Why: full.Reasons})
 	if !d.Allowed {
 		return d, false
 	}
 	first := way{}
-	for i := range d.Reasons {
-		if w := wayOf(&d.Reasons[i]); d.Reasons[i].Level > op.None && (first == way{} || w.compare(first) < 0) {
+	for i := range d.Why {
+		if w := wayOf(&d.Why[i]); d.Why[i].Level > op.None && (first == way{} || w.compare(first) < 0) {
 			first = w
 		}
 	}

@@ -22,9 +22,9 @@ func RevokeAllOf(tx *op.Tx, object urn.ID, limit int) (done bool) {
 	return len(live) <= limit
 }
 
-// hasEnded reports whether the share link can never work again.
+// hasEnded reports whether the share link had ended permanently at a time.
 func (r *row) hasEnded(at state.Time) bool {
-	return r.RevokedAt != 0 || r.ConsumedAt != 0 || at >= r.ExpiresAt
+	return r.RevokedAt != 0 && at >= r.RevokedAt || r.ConsumedAt != 0 && at >= r.ConsumedAt || at >= r.ExpiresAt
 }
 
 // revoke ends the share link and adds the audit record.
@@ -32,4 +32,17 @@ func (r *row) revoke(tx *op.Tx) {
 	before := *r
 	r.end(tx)
 	r.record(tx, ActionRevoke, &before, r)
+}
+
+// Live returns up to op.MaxLimit share links of an object that work at the time of the view, newest first. If until is not 0,
+// it returns those that were not ended at some time from since to until. It does not check access.
+func Live(v *op.View, object urn.ID, since, until state.Time) op.Page[Share] {
+	rows := byObject.Scan(v, state.Range{Prefix: objectKey(object), Reverse: true})
+	return op.FillPage(rows, op.Paging{Limit: op.MaxLimit}, func(r *row) (Share, bool) {
+		if until == 0 && r.hasEnded(v.At) || until != 0 && (r.CreatedAt > until || r.hasEnded(since)) {
+			return Share{}, false
+		}
+		s := r.shown(v)
+		return s, until != 0 || s.Status == StatusActive
+	}, func(r *row) op.Cursor { return op.Cursor(r.ID) })
 }

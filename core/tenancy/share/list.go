@@ -44,14 +44,16 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Share]]{
 		r.After = objectKey(object, urn.ID(in.Cursor))
 	}
 	denied := tuple.CheckManage(v, v.Caller.ID, "list", object)
-	inOrg := tuple.InOrg(v, object)
 	all := denied == nil || v.Caller.Holds(op.Administer)
-	page := op.FillPage(byObject.Scan(v, r), in.Paging, func(r *row) (Share, bool) {
-		if !inOrg || !all && r.CreatedBy != v.Caller.ID {
-			return Share{}, false
-		}
-		return r.shown(v), true
-	}, func(r *row) op.Cursor { return op.Cursor(r.ID) })
+	page := op.NewPage([]Share{}, "")
+	if tuple.InOrg(v, object) {
+		page = op.FillPage(byObject.Scan(v, r), in.Paging, func(r *row) (Share, bool) {
+			if !all && r.CreatedBy != v.Caller.ID {
+				return Share{}, false
+			}
+			return r.shown(v), true
+		}, func(r *row) op.Cursor { return op.Cursor(r.ID) })
+	}
 	if !all && in.Cursor == "" && len(page.Items) == 0 {
 		return op.Page[Share]{}, denied
 	}

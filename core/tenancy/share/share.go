@@ -1,6 +1,6 @@
 // Package share implements share links: tokens that grant their bearer one relation to one
-// object for a limited time. The bearer does not become a principal. An application verifies
-// the token and enforces the relation.
+// object for a limited time. The bearer does not become a principal. It reads the object, or an
+// application verifies the token and enforces the relation.
 package share
 
 import (
@@ -160,8 +160,14 @@ func (r *row) end(tx *op.Tx) {
 
 // record adds an audit record for a share link.
 func (r *row) record(tx *op.Tx, action string, before, after any) {
+	e := r.newRecord(action)
+	e.Before, e.After = before, after
+	tx.Record(e)
+}
+
+func (r *row) newRecord(action string) op.Record {
 	e := op.Record{
-		Action: action, Entity: EntityShare, TargetID: r.ID, Before: before, After: after,
+		Action: action, Entity: EntityShare, TargetType: EntityShare, TargetID: r.ID,
 		Metadata: []fault.Member{
 			{Name: "object_type", Value: typeOf(r.Object)}, {Name: "object_id", Value: string(textOf(r.Object))}, {Name: "relation", Value: r.Relation},
 		},
@@ -169,7 +175,7 @@ func (r *row) record(tx *op.Tx, action string, before, after any) {
 	if t, ok := target(r.Object); ok && t.Entity == op.EntityScope {
 		e.ScopeID = t.ID
 	}
-	tx.Record(e)
+	return e
 }
 
 const exampleID urn.ID = "shr_01890a5d0c1e7000a000000000000040"

@@ -36,10 +36,7 @@ var Verify = op.NewCommand(Ops, op.Spec[VerifyInput, Handle]{
 	Example: VerifyInput{Token: exampleToken},
 	Result:  Handle{ShareID: example.ID, ObjectType: example.ObjectType, ObjectID: example.ObjectID, Relation: example.Relation},
 	Undo:    op.Final("what was learned by it stays known; revoke the share"),
-	Prepare: func(_ op.Env, in *VerifyInput) (string, error) {
-		in.Digest, in.Token = sha256.Sum256([]byte(in.Token)), ""
-		return "", nil
-	},
+	Prepare: hashToken,
 	Screen: func(v *op.View, in VerifyInput) error {
 		if _, f := findUsable(v, in.Digest); f != nil {
 			return f
@@ -53,12 +50,22 @@ var Verify = op.NewCommand(Ops, op.Spec[VerifyInput, Handle]{
 	}
 	before := *r
 	if r.SingleUse {
-		r.ConsumedAt = tx.Time()
-		shares.Put(tx.Tx, r)
+		r.consume(tx)
 	}
 	r.record(tx, ActionUse, &before, r)
 	return Handle{ShareID: r.ID, ObjectType: typeOf(r.Object), ObjectID: textOf(r.Object), Relation: r.Relation}, nil
 })
+
+// hashToken replaces the token by its digest.
+func hashToken(_ op.Env, in *VerifyInput) (string, error) {
+	in.Digest, in.Token = sha256.Sum256([]byte(in.Token)), ""
+	return "", nil
+}
+
+func (r *row) consume(tx *op.Tx) {
+	r.ConsumedAt = tx.Time()
+	shares.Put(tx.Tx, r)
+}
 
 // findUsable returns the share link of a token, or an error if it cannot be used.
 func findUsable(v *op.View, digest op.Digest) (*row, *fault.Fault) {
@@ -66,13 +73,18 @@ func findUsable(v *op.View, digest op.Digest) (*row, *fault.Fault) {
 	if r == nil || !tuple.InOrg(v, r.Object) {
 		return nil, fault.New(fault.ShareInvalid, "unknown token")
 	}
+	return r, r.checkUsable(v)
+}
+
+// checkUsable returns the fault for the status of the share link, unless it is active.
+func (r *row) checkUsable(v *op.View) *fault.Fault {
 	switch r.status(v) {
 	case StatusRevoked:
-		return nil, fault.New(fault.ShareRevoked, "the share link was revoked")
+		return fault.New(fault.ShareRevoked, "the share link was revoked")
 	case StatusConsumed:
-		return nil, fault.New(fault.ShareConsumed, "the share link can be used only once and was already used")
+		return fault.New(fault.ShareConsumed, "the share link can be used only once and was already used")
 	case StatusExpired:
-		return nil, fault.New(fault.ShareExpired, "the share link has expired")
+		return fault.New(fault.ShareExpired, "the share link has expired")
 	}
-	return r, nil
+	return nil
 }

@@ -1,0 +1,85 @@
+package share
+
+import (
+	"github.com/weir-store/weir/core/access/consent"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/tenancy/tuple"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// Read returns the object of a share link to its bearer. The reply waits for the audit entries, and the command that
+// writes them consumes a single-use link (Use).
+var Read = op.NewQuery(Ops, op.Spec[VerifyInput, objects.Object]{
+	Name:    "read",
+	Summary: "Read the object of a share link by its token; this consumes a single-use link.",
+	Doc: "Returns the newest version. The link must be for the type obj, with a role other than guest as its relation. " +
+		"Rules that deny the creator of the link to read the object also apply to the bearer. Invalid tokens give the errors of share.verify.",
+	Route:  "POST /v1/shares/read",
+	Access: op.Open[VerifyInput](ActionUse),
+	Faults: []fault.Code{
+		fault.ShareInvalid, fault.ShareRevoked, fault.ShareConsumed, fault.ShareExpired, fault.PermissionDenied, fault.PreconditionFailed,
+	},
+	Example: VerifyInput{Token: exampleToken},
+	Result:  objects.Get.Result.(objects.Object),
+	Prepare: hashToken,
+}, func(v *op.View, in VerifyInput) (objects.Object, error) {
+	if v.Past() {
+		return objects.Object{}, fault.New(fault.MalformedRequest, "a share link gives no access to earlier states; omit at")
+	}
+	now := *v
+	now.At = v.Time // the parameter at can name an earlier time in the newest revision
+	r, f := findUsable(&now, in.Digest)
+	if f != nil {
+		return objects.Object{}, f
+	}
+	now.Caller = op.Caller{ID: r.CreatedBy}
+	if err := r.checkRead(&now); err != nil {
+		return objects.Object{}, err
+	}
+	var reads []op.Record
+	out, err := objects.Get.Answer(op.NewView(now, &reads), objects.GetInput{ID: r.Object})
+	if err != nil {
+		return objects.Object{}, err
+	}
+	v.AuditRead(r.newRecord(ActionUse))
+	for _, read := range reads {
+		read.Ordinary, read.Metadata = false, append(read.Metadata, fault.Member{Name: "share_id", Value: string(r.ID)})
+		v.AuditRead(read)
+	}
+	return out.(objects.Object), nil
+})
+
+// checkRead returns an error unless a usable link gives its bearer the content. The caller of the view is the creator.
+func (r *row) checkRead(v *op.View) error {
+	object := op.Object(r.Object)
+	switch {
+	case typeOf(r.Object) != urn.PrefixObject || tuple.LevelOf(r.Relation) < op.Read:
+		return fault.New(fault.PermissionDenied, "the share link gives no read access to an object; ask for a link with the type obj and the relation viewer")
+	case v.CheckRules("read", object) != nil || v.Decide("read", op.Read, object).DeniedBy != "":
+		return fault.New(fault.PermissionDenied, "a rule denies reading the object; ask the creator of the share link")
+	case r.SingleUse && !consent.Enabled(v):
+		return fault.New(fault.PreconditionFailed, "reading by a single-use link requires feature level %d; ask an administrator to run weir db migrate", consent.Since)
+	}
+	return nil
+}
+
+// Use consumes a single-use link if the record is the one of Read, and adds the states to it. Its fault withholds the
+// reply, so only one of several concurrent reads succeeds.
+func Use(tx *op.Tx, record *op.Record) *fault.Fault {
+	if record.Operation != Read.Name || record.Entity != EntityShare || !consent.Enabled(tx) {
+		return nil
+	}
+	r, ok := find(tx, record.TargetID)
+	if !ok || !r.SingleUse {
+		return nil
+	}
+	if f := r.checkUsable(tx.View()); f != nil {
+		return f
+	}
+	before := *r
+	r.consume(tx)
+	record.Before, record.After = &before, r
+	return nil
+}
