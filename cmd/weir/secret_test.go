@@ -61,7 +61,9 @@ func TestSecretImport(t *testing.T) {
 	v.owner.ok("secret", "set-policy", strings.TrimSpace(guarded.out), "--require-kms")
 	v.write(t, "again.env", "NEW=1\nDB=other\n")
 	v.write(t, "empty-name.env", "A=secret:\n")
-	v.write(t, "slot.env", "A=secret-slot:DB\n")
+	v.write(t, "slot.env", "A=secret-slot:ann/DB\n")
+	v.write(t, "bare.env", "A=secret:DB\n")
+	planted := v.api.run("planted", "secret", "create", "--name", "DB", "--value", "-", "--owner-id", "ann", "-o", "name")
 	for _, row := range []struct {
 		p      *program
 		line   string
@@ -80,6 +82,7 @@ func TestSecretImport(t *testing.T) {
 		{v.owner, "import half.env --overwrite", 5, "failed to import GUARDED"},
 		{v.api, "run --env-file app.env printenv DB PORT EMPTY KEY", 0, plantedValue + "\n80\n\na\nb\n"},
 		{v.owner, "run --env-file app.env echo started", 4, "failed to resolve DB on line 2"},
+		{v.api, "run --env-file bare.env echo started", 4, "write secret:OWNER/NAME"},
 		{v.api, "run --env-file slot.env echo started", 4, "the secret has no slot"},
 		{v.api, "run --env-file app.env --server http://" + freeAddresses(t, 1)[0] + " --timeout 100ms echo started", 4, "failed to resolve DB"},
 		{v.api, "run --env-file empty-name.env echo started", 2, "line 1: the name of the secret is missing"},
@@ -98,6 +101,9 @@ func TestSecretImport(t *testing.T) {
 	}
 	v.expectFile(t, "app.env", "# database\r\nexport DB=secret:ann/DB # rotate in May\r\nPORT=80\r\nEMPTY=\r\nKEY=secret:ann/KEY\r\n")
 	v.expectFile(t, "half.env", "FIRST=secret:ann/FIRST\nGUARDED=2\n")
+	if got := v.owner.ok("secret", "reveal", strings.TrimSpace(planted.out)) + " " + v.owner.ok("secret", "reveal", "DB"); got != "planted other" {
+		t.Errorf("the offered secret and the own one have the values %q", got)
+	}
 	if held := v.api.ok("secret", "held", "-o", "name"); strings.Count(held, "\n") != 3 {
 		t.Errorf("want one reference for each secret, got\n%s", held)
 	}
@@ -106,7 +112,7 @@ func TestSecretImport(t *testing.T) {
 		name := fmt.Sprint("typed", i)
 		r := v.owner.run(row.file, "secret", "create", "--name", name, "--value", "@-", "-o", "name")
 		v.owner.ok("secret", "grant", strings.TrimSpace(r.out), "--holder-id", "api")
-		if got := v.api.ok("secret", "resolve", "--name", name); got != row.want {
+		if got := v.api.ok("secret", "resolve", "--name", name, "--owner-id", "ann"); got != row.want {
 			t.Errorf("%q was stored as %q", row.file, got)
 		}
 	}

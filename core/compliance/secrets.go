@@ -1,6 +1,9 @@
 package compliance
 
-import "github.com/weir-store/weir/core/secrets"
+import (
+	"github.com/weir-store/weir/core/secrets"
+	"github.com/weir-store/weir/core/secrets/reference"
+)
 
 // checkSecret checks secrets, their versions and their references. checkAllRows verifies that the rows which they name exist.
 func checkSecret(c *checkRun, row any) {
@@ -14,11 +17,11 @@ func checkSecret(c *checkRun, row any) {
 		}
 	case *secrets.Version:
 		checkSecretVersion(c, x)
-	case *secrets.Ref:
+	case *reference.Row:
 		if x.Digest == [32]byte{} {
 			c.violation(x.ID, "it has no digest of a token")
 		}
-		if uses := x.Uses(c.v.Now); x.MaxUses != 0 && uses > x.MaxUses {
+		if uses := x.Use(c.v.Now).Uses; x.MaxUses != 0 && uses > x.MaxUses {
 			c.violation(x.ID, "it was resolved %d times, but allows only %d", uses, x.MaxUses)
 		}
 	}

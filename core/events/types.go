@@ -64,7 +64,7 @@ var sources = []source{
 	{"scope", "A scope or an organization", "scope.get", "created updated lifecycle_changed archived restored"},
 	{"secret", "A secret", "secret.get", "created updated archived rotation_due rotation_failed compromised leak_detected restored"},
 	{"secret_policy", "The policy of a classification of secrets", "secret.class_policy", "updated restored"},
-	{"secret_ref", "A reference to a secret", "", "created revoked restored"},
+	{"secret_ref", "A reference to a secret", "", "created updated revoked restored"},
 	{"session", "A session", "", "created updated revoked restored"},
 	{"share", "A share link", "share.get", "created used revoked restored"},
 	{"tuple", "A relationship tuple", "", "created updated deleted restored"},

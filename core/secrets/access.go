@@ -1,8 +1,7 @@
 package secrets
 
 import (
-	"cmp"
-
+	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/session"
@@ -14,7 +13,7 @@ import (
 
 // inOrg reports whether the secret is in the organization to which the call is restricted.
 func (s *Row) inOrg(v *op.View) bool {
-	return v.OrgID() == "" || v.OrgID() == cmp.Or(s.OrgID, op.Personal)
+	return v.OrgID() == "" || v.OrgID() == orgOf(s)
 }
 
 // owned reports whether the caller owns the secret. As for objects, ownership in an organization counts for its members only.
@@ -45,6 +44,20 @@ func (s *Row) Visible(v *op.View) bool {
 		return true
 	}
 	_, live := newHolder(v).refTo(s)
+	return live
+}
+
+// VisibleByAccepted is like Visible, but counts only the grants that the caller has accepted, and no permission.
+func VisibleByAccepted(v *op.View, s *Row) bool {
+	if !s.inOrg(v) {
+		return false
+	}
+	if s.owned(v) && s.Accepted(v.Now) || s.ScopeID != "" && access.Accepted(v, op.Admin, op.Scope(s.ScopeID)) {
+		return true
+	}
+	h := newHolder(v)
+	h.acceptedOnly = true
+	_, live := h.refTo(s)
 	return live
 }
 

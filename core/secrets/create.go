@@ -19,21 +19,23 @@ const sealIDSize = 16
 
 // CreateInput describes a new secret.
 type CreateInput struct {
-	Name           string     `json:"name" op:"required,compared,min=1,max=128" doc:"the name, unique among the active secrets of the owner"`
+	Name           string     `json:"name" op:"required,compared,min=1,max=128" doc:"the name, unique among the active secrets of the owner in one organization"`
 	Value          string     `json:"value,omitempty" op:"required,secret" doc:"the value: 1 byte to 64 KiB of UTF-8; the command line drops the line end of a single line"`
 	Description    string     `json:"description,omitempty" op:"max=1024" doc:"what the secret is for"`
-	OwnerID        urn.ID     `json:"owner_id,omitempty" op:"id=principal" doc:"the owner; default: you"`
+	OwnerID        urn.ID     `json:"owner_id,omitempty" op:"id=principal" doc:"the owner, which has to accept the secret if it is another principal; default: you"`
 	ScopeID        urn.ID     `json:"scope_id,omitempty" op:"id=scp|org" doc:"the scope whose administrators also manage the secret; requires the admin level on it"`
 	Classification string     `json:"classification,omitempty" op:"enum=standard|sensitive|critical|general" doc:"selects a policy: standard (default), sensitive or critical; general means standard"`
 	ExpiresAt      state.Time `json:"expires_at,omitzero" doc:"the value is not served from this time on"`
 	Rotation       *Rotation  `json:"rotation,omitempty" doc:"settings for the rotation with an external system"`
-	Scan           bool       `json:"scan,omitempty" doc:"also search all objects that you can read for the value, or those of the owner if you are a cluster administrator; see secret.findings"`
+	Scan           bool       `json:"scan,omitempty" doc:"also search all objects that you can read by accepted grants for the value, or those of the owner if you are a cluster administrator; see secret.findings"`
+	Offer          bool       `json:"offer,omitempty" op:"schema=2,since=11" doc:"for hosts and cluster administrators: make an offer that the owner has to accept, as other callers do"`
 	Sealed         *Sealed    `json:"sealed,omitempty" op:"prepared" doc:"the value, encrypted"`
 }
 
 // Create stores a new secret.
 var Create = op.NewCommand(Ops, op.Spec[CreateInput, StoredSecret]{
 	Name:    "create",
+	Schema:  2,
 	Since:   Since,
 	Summary: "Store a secret.",
 	Doc:     "The node that receives the call encrypts the value. Only the owner can reveal it; other principals need a reference from secret.grant.",
@@ -65,13 +67,13 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, StoredSecret]{
 	},
 }, func(tx *op.Tx, in CreateInput) (StoredSecret, error) {
 	s := &Row{
-		ID: tx.NewID(Prefix), Name: in.Name, OwnerID: cmp.Or(in.OwnerID, tx.Caller.ID), ScopeID: in.ScopeID, CreatedAt: tx.Time(),
+		ID: tx.NewID(Prefix), Name: in.Name, ScopeID: in.ScopeID, CreatedAt: tx.Time(),
 		Content: Content{Description: in.Description, Classification: classification(in.Classification), ExpiresAt: in.ExpiresAt, Rotation: in.Rotation},
 	}
 	if err := place(tx, s); err != nil {
 		return StoredSecret{}, err
 	}
-	if f := cmp.Or(checkFuture(s.ExpiresAt, tx.Time()), checkOwner(tx, s)); f != nil {
+	if f := cmp.Or(checkFuture(s.ExpiresAt, tx.Time()), assignOwner(tx, s, cmp.Or(in.OwnerID, tx.Caller.ID))); f != nil {
 		return StoredSecret{}, f
 	}
 	if in.Sealed != nil {
@@ -118,9 +120,4 @@ func place(tx *op.Tx, s *Row) (err error) {
 	s.ScopeID = scope.ID
 	s.OrgID, _ = tenancy.OrgOf(tx, s.ScopeID)
 	return nil
-}
-
-// checkOwner returns a fault unless the new owner of the secret can own it.
-func checkOwner(tx *op.Tx, s *Row) *fault.Fault {
-	return cmp.Or(checkPrincipal(tx, "owner_id", s.OwnerID), tenancy.CheckOwnership(tx, s.OrgID, s.OwnerID, tx.Time()), s.checkNameFree(tx))
 }

@@ -3,6 +3,7 @@ package secrets
 import (
 	"strings"
 
+	"github.com/weir-store/weir/core/secrets/reference"
 	"github.com/weir-store/weir/core/secrets/values"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -21,9 +22,10 @@ var (
 	exampleInput = Input{ID: ExampleID}
 	example      = exampleAt(1, false)
 	exampleRef   = ReferenceStatus{
-		Reference: Reference{ID: exampleRefID, SecretID: ExampleID, HolderID: "bob", GrantedBy: "alice", CreatedAt: exampleTime}, Status: statusActive,
+		Reference: Reference{ID: exampleRefID, SecretID: ExampleID, HolderID: "bob", GrantedBy: "alice", CreatedAt: exampleTime}, Status: reference.Active,
+		Accepted: new(true),
 	}
-	exampleToken   = string(exampleRefID) + "_" + strings.Repeat("x", tokenLength)
+	exampleToken   = string(exampleRefID) + "_" + strings.Repeat("x", reference.TokenLength)
 	exampleReaders = values.Readers{Readers: []urn.ID{"bob"}}
 	exampleRead    = Value{SecretID: ExampleID, Name: example.Name, Version: 1, Value: exampleValue}
 )
@@ -33,7 +35,7 @@ func exampleAt(version uint64, archived bool) StoredSecret {
 		ID: ExampleID, Name: "db", OwnerID: "alice", Content: Content{Classification: Standard, Archived: archived},
 		ActiveVersion: version, NewestVersion: version, LastRotatedAt: exampleTime, CreatedAt: exampleTime, UpdatedAt: exampleTime,
 	}
-	return StoredSecret{Metadata: s.metadata()}
+	return StoredSecret{Metadata: s.metadata(), Accepted: new(true)}
 }
 
 func exampleVersion(state string) Version {

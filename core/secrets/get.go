@@ -3,6 +3,7 @@ package secrets
 import (
 	"strconv"
 
+	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
@@ -19,7 +20,7 @@ const (
 // Metadata contains the members of a secret that its row stores. Audit entries commit to its encoding.
 type Metadata struct {
 	ID             urn.ID     `json:"id" doc:"ID of the secret"`
-	Name           string     `json:"name" doc:"the name, unique among the active secrets of the owner"`
+	Name           string     `json:"name" doc:"the name, unique among the active secrets of the owner in one organization"`
 	Description    string     `json:"description,omitempty" doc:"what the secret is for"`
 	OwnerID        urn.ID     `json:"owner_id" doc:"the owner"`
 	ScopeID        urn.ID     `json:"scope_id,omitempty" doc:"the scope whose administrators also manage the secret"`
@@ -32,25 +33,27 @@ type Metadata struct {
 	Rotation       *Rotation  `json:"rotation,omitempty" doc:"settings for the rotation with an external system"`
 	CreatedAt      state.Time `json:"created_at" doc:"time of the creation"`
 	UpdatedAt      state.Time `json:"updated_at" doc:"time of the last change"`
+	OfferedBy      urn.ID     `json:"offered_by,omitempty" doc:"the principal that offered the secret to its owner; absent after offer.accept"`
 }
 
 // StoredSecret is a secret in outputs. It never contains a value.
 type StoredSecret struct {
 	Metadata
+	Accepted       *bool           `json:"accepted,omitempty" doc:"whether the owner has accepted the secret; until then the giver may be able to read each new value"`
 	RotationDue    bool            `json:"rotation_due" doc:"whether the active version is older than every_days or max_age_days allow"`
 	RotationStatus *RotationStatus `json:"rotation_status,omitempty" doc:"the current or last rotation with an external system; only in secret.get and secret.list"`
 }
 
 // Columns implements op.Tabular.
 func (StoredSecret) Columns() []string {
-	return []string{"id", "name", "owner_id", "classification", "active_version", "last_rotated_at", "lifecycle"}
+	return []string{"id", "name", "owner_id", "accepted", "classification", "active_version", "last_rotated_at", "lifecycle"}
 }
 
 func (s *Row) metadata() Metadata {
 	m := Metadata{
 		ID: s.ID, Name: s.Name, Description: s.Description, OwnerID: s.OwnerID, ScopeID: s.ScopeID, OrgID: s.OrgID, Classification: s.Classification,
 		ActiveVersion: s.ActiveVersion, ExpiresAt: s.ExpiresAt, LastRotatedAt: s.LastRotatedAt, Lifecycle: lifecycleActive, Rotation: s.Rotation,
-		CreatedAt: s.CreatedAt, UpdatedAt: s.UpdatedAt,
+		CreatedAt: s.CreatedAt, UpdatedAt: s.UpdatedAt, OfferedBy: s.OfferedBy,
 	}
 	if s.Archived {
 		m.Lifecycle = lifecycleArchived
@@ -60,7 +63,7 @@ func (s *Row) metadata() Metadata {
 
 // Show returns the secret for outputs.
 func (s *Row) Show(v *op.View) StoredSecret {
-	return StoredSecret{Metadata: s.metadata(), RotationDue: s.IsDue(v, v.At)}
+	return StoredSecret{Metadata: s.metadata(), Accepted: consent.Shown(v.Now, s.Accepted(v)), RotationDue: s.IsDue(v, v.At)}
 }
 
 // Input names a secret.

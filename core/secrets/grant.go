@@ -4,13 +4,14 @@ import (
 	"cmp"
 	"encoding/base64"
 
+	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/secrets/reference"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/storage/key"
 )
 
 // GrantInput describes a new reference.
@@ -18,6 +19,7 @@ type GrantInput struct {
 	Input
 	HolderID urn.ID `json:"holder_id" op:"required,id=principal" doc:"the active principal that can read the secret"`
 	Limits
+	Offer  bool      `json:"offer,omitempty" op:"schema=2,since=11" doc:"for hosts and cluster administrators: make an offer that the holder has to accept, as other callers do"`
 	Digest op.Digest `json:"digest,omitzero" op:"prepared" doc:"digest of the token"`
 }
 
@@ -30,9 +32,11 @@ type GrantOutput struct {
 // Grant lets a principal read a secret.
 var Grant = op.NewCommand(Ops, op.Spec[GrantInput, GrantOutput]{
 	Name:    "grant",
+	Schema:  2,
 	Since:   Since,
 	Summary: "Give a principal a reference, by which it can read the value of a secret.",
 	Doc: "For the managers of the secret. The holder can resolve the secret by its name or ID, or by the token in the reply. " +
+		"Until the holder has accepted the reference, the name finds it only together with the owner. " +
 		"If a policy has max_ref_days, it is the default and the maximum of the lifetime.",
 	Route:   "POST /v1/secrets/{id}/refs",
 	Status:  201,
@@ -48,7 +52,7 @@ var Grant = op.NewCommand(Ops, op.Spec[GrantInput, GrantOutput]{
 		return nil
 	},
 	Prepare: func(env op.Env, in *GrantInput) (secret string, err error) {
-		secret = base64.RawURLEncoding.EncodeToString(env.Random(tokenSize))
+		secret = base64.RawURLEncoding.EncodeToString(env.Random(reference.TokenSize))
 		in.Digest = urn.Token{Secret: secret}.Digest()
 		return secret, nil
 	},
@@ -58,25 +62,25 @@ var Grant = op.NewCommand(Ops, op.Spec[GrantInput, GrantOutput]{
 	if err != nil {
 		return GrantOutput{}, err
 	}
-	r := &Ref{
-		ID: tx.NewID(PrefixRef), SecretID: s.ID, HolderID: in.HolderID, GrantedBy: tx.Caller.ID, Digest: in.Digest, Limits: in.Limits,
+	r := &reference.Row{
+		ID: tx.NewID(PrefixRef), SecretID: s.ID, HolderID: in.HolderID, GrantedBy: tx.Caller.ID, Digest: in.Digest, Limits: reference.Limits(in.Limits),
 		Revision: tx.Revision(), CreatedAt: tx.Time(),
 	}
 	if days := stricter(s.Policy.MaxRefDays, policyOf(tx, s.Classification).MaxRefDays); days > 0 && r.ExpiresAt == 0 {
 		r.ExpiresAt = tx.Time() + state.Time(days)*day
 	}
-	if err := r.checkGrant(tx, s); err != nil {
+	if err := checkGrant(tx, r, s); err != nil {
 		return GrantOutput{}, err
 	}
-	refs.Insert(tx.Tx, r)
-	if !holdings.Has(tx, state.Key(key.SecretHolding, string(r.HolderID), s.Name, s.ID)) {
-		holdings.Insert(tx.Tx, &holding{r.HolderID, s.Name, s.ID})
+	if by := consent.OfferedBy(tx, r.HolderID, s.OrgID); by != "" {
+		r.Offer = reference.Offer{By: by, OrgID: s.OrgID, Name: s.Name}
 	}
-	r.record(tx, s, ActionGrant, nil)
-	return GrantOutput{ReferenceStatus: r.show(tx.View(), s)}, nil
+	r.Put(tx, s.Name)
+	RecordRef(tx, r, s, ActionGrant, nil)
+	return GrantOutput{ReferenceStatus: showRef(tx.View(), r, s)}, nil
 })
 
-func (r *Ref) checkGrant(tx *op.Tx, s *Row) error {
+func checkGrant(tx *op.Tx, r *reference.Row, s *Row) error {
 	if err := apikey.RefuseLeased(tx, ActionGrant, Target(s.ID)); err != nil {
 		return err
 	}
@@ -97,9 +101,10 @@ func (r *Ref) checkGrant(tx *op.Tx, s *Row) error {
 	return nil
 }
 
-func (r *Ref) record(tx *op.Tx, s *Row, action string, before any) {
+// RecordRef records the change of a reference to a secret.
+func RecordRef(tx *op.Tx, r *reference.Row, s *Row, action string, before any) {
 	record := s.Record(action, fault.Member{Name: "secret_id", Value: string(s.ID)}, fault.Member{Name: "holder_id", Value: string(r.HolderID)})
-	record.Entity, record.TargetType, record.TargetID, record.Before, record.After = EntityRef, EntityRef, r.ID, before, r.State()
+	record.Entity, record.TargetType, record.TargetID, record.Before, record.After = EntityRef, EntityRef, r.ID, before, RefState(r)
 	tx.Record(record)
 }
 
@@ -131,41 +136,36 @@ var RevokeRef = op.NewCommand(Ops, op.Spec[RefInput, RevokeOutput]{
 	Relief:  true,
 }, func(tx *op.Tx, in RefInput) (RevokeOutput, error) {
 	v := tx.View()
-	r, ok := FindRef(tx, in.ID)
-	if !ok || !r.Visible(v) {
+	r, ok := reference.Find(tx, in.ID)
+	if !ok || !seesRef(v, r) {
 		return RevokeOutput{}, system.MissingTarget(v, ActionRevoke, op.Target{Entity: EntityRef, ID: in.ID})
 	}
-	s := r.secret(tx)
+	s := Of(tx, r)
 	manages := s.Manageable(v)
-	if !manages && !r.involves(v.Caller.ID) {
+	if !manages && !involves(r, v.Caller.ID) {
 		return RevokeOutput{}, denied(ActionRevoke, s.ID, "only the managers of the secret, the grantor and the holder can revoke a reference")
 	}
-	if before := r.State(); r.Revoke(tx) {
-		r.record(tx, s, ActionRevoke, before)
-	}
+	EndRef(tx, r)
 	if !manages {
 		return RevokeOutput{}, nil
 	}
 	return RevokeOutput(s.readers(tx, s.ActiveVersion)), nil
 })
 
-func (r *Ref) involves(principal urn.ID) bool {
+func involves(r *reference.Row, principal urn.ID) bool {
 	return r.HolderID == principal || r.GrantedBy == principal
 }
 
-// Visible reports whether the caller may see the reference: as its holder or grantor, as a manager of
+// seesRef reports whether the caller may see a reference: as its holder or grantor, as a manager of
 // the secret, or with the permission audit.read.
-func (r *Ref) Visible(v *op.View) bool {
-	s := r.secret(v.Now)
-	return s.inOrg(v) && (r.involves(v.Caller.ID) || v.Caller.Holds(op.ReadAudit) || s.Manageable(v))
+func seesRef(v *op.View, r *reference.Row) bool {
+	s := Of(v.Now, r)
+	return s.inOrg(v) && (involves(r, v.Caller.ID) || v.Caller.Holds(op.ReadAudit) || s.Manageable(v))
 }
 
-// Revoke ends the reference without an audit entry.
-func (r *Ref) Revoke(tx *op.Tx) (changed bool) {
-	if r.RevokedAt != 0 {
-		return false
+// EndRef revokes a reference, unless it is revoked, and records that.
+func EndRef(tx *op.Tx, r *reference.Row) {
+	if before := RefState(r); r.Revoke(tx) {
+		RecordRef(tx, r, Of(tx, r), ActionRevoke, before)
 	}
-	r.RevokedAt = tx.Time()
-	refs.Put(tx.Tx, r)
-	return true
 }

@@ -1,26 +1,14 @@
 package secrets
 
 import (
+	"slices"
+
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/secrets/reference"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/storage/key"
 )
-
-// holding records that a principal was granted a secret, to find it by its name.
-type holding struct {
-	HolderID urn.ID `cbor:"1,keyasint"`
-	Name     string `cbor:"2,keyasint"`
-	SecretID urn.ID `cbor:"3,keyasint"`
-}
-
-var holdings = state.NewTable(state.Spec[holding]{
-	Space:      key.SecretHolding,
-	Key:        func(h *holding) key.Key { return state.Key(key.SecretHolding, string(h.HolderID), h.Name, h.SecretID) },
-	References: func(h *holding, to func(key.Key)) { to(state.Key(key.Secret, h.SecretID)) },
-})
 
 // maxSearch is the number of rows that a search for the caller's reference reads at most.
 const maxSearch = 1000
@@ -29,8 +17,10 @@ const maxSearch = 1000
 type holder struct {
 	view *op.View
 	// fits selects among the references that are in effect; nil accepts all.
-	fits   func(r *Ref) bool
-	budget int
+	fits func(r *reference.Row) bool
+	// acceptedOnly ignores offered references.
+	acceptedOnly bool
+	budget       int
 }
 
 func newHolder(v *op.View) *holder {
@@ -39,9 +29,15 @@ func newHolder(v *op.View) *holder {
 	return &holder{view: &now, budget: maxSearch}
 }
 
-// live reports whether a reference is active, and its holder is a member of its scope.
-func (h *holder) live(r *Ref, s *Row) bool {
-	return r.status(h.view, s) == statusActive && (r.ScopeID == "" || h.memberOf(r.ScopeID))
+// live reports whether a reference is active, and its holder is a member of its scope and is not barred.
+func (h *holder) live(r *reference.Row, s *Row) bool {
+	return r.Status(h.view, s.Cutoff) == reference.Active && (r.ScopeID == "" || h.memberOf(r.ScopeID)) && !h.barred(s)
+}
+
+// barred reports whether the caller has no access in the organization of a secret, for example as a suspended member.
+func (h *holder) barred(s *Row) bool {
+	org, ok := tenancy.Find(h.view, s.OrgID)
+	return ok && tenancy.Barred(h.view, org, h.view.Caller.ID, h.view.Time)
 }
 
 func (h *holder) memberOf(scope urn.ID) bool {
@@ -50,18 +46,19 @@ func (h *holder) memberOf(scope urn.ID) bool {
 
 // refTo returns the newest live reference to a secret, preferring one that fits. Without a live one it
 // returns one that explains the refusal, or nil.
-func (h *holder) refTo(s *Row) (found *Ref, live bool) {
-	for _, part := range [...]string{partOpen, partRevoked} {
-		prefix := state.Key(key.SecretRefHolder, part, string(h.view.Caller.ID), s.ID)
-		byHolder.Scan(h.view, state.Range{Prefix: prefix, Reverse: true}).Each(func(r *Ref) bool {
+func (h *holder) refTo(s *Row) (found *reference.Row, live bool) {
+	for _, revoked := range [...]bool{false, true} {
+		reference.Held(h.view, h.view.Caller.ID, s.ID, revoked).Each(func(r *reference.Row) bool {
+			if h.budget--; h.acceptedOnly && !r.Accepted(h.view, h.view.Time) {
+				return h.budget > 0
+			}
 			isLive := h.live(r, s)
 			fits := isLive && (h.fits == nil || h.fits(r))
 			if found == nil || isLive && !live || fits {
 				found, live = r, isLive
 			}
-			h.budget--
 			// All references before one that a cutoff has revoked are revoked too.
-			return !fits && h.budget > 0 && r.revokedAt(h.view, s) == 0
+			return !fits && h.budget > 0 && r.RevokedSince(h.view, s.Cutoff) == 0
 		})
 		if found != nil {
 			break
@@ -70,30 +67,41 @@ func (h *holder) refTo(s *Row) (found *Ref, live bool) {
 	return found, live
 }
 
-// refByName returns the reference to the secret with a name, like refTo. owner may be empty.
-func (h *holder) refByName(name string, owner urn.ID) (*Ref, *fault.Fault) {
-	if s, ok := findByName(h.view, owner, name); ok && s.inOrg(h.view) {
-		r, _ := h.refTo(s)
-		return r, nil
-	}
-	var found *Ref
-	matches := 0
-	prefix := state.Key(key.SecretHolding, string(h.view.Caller.ID), name)
-	holdings.Scan(h.view, state.Range{Prefix: prefix, Reverse: true}).Each(func(held *holding) bool {
-		h.budget--
-		if s, _ := Find(h.view, held.SecretID); s.inOrg(h.view) && (owner == "" || s.OwnerID == owner) {
+// refByName returns the reference to the secret with a name, like refTo. If owner is empty, only accepted references count.
+func (h *holder) refByName(name string, owner urn.ID) (found *reference.Row, _ *fault.Fault) {
+	v := h.view
+	var matches []urn.ID
+	try := func(s *Row) (more bool) {
+		if s.inOrg(v) && matchesName(v, s, owner) && !slices.Contains(matches, s.ID) {
 			r, live := h.refTo(s)
 			if live {
-				matches++
+				matches = append(matches, s.ID)
 			}
 			if live || found == nil {
 				found = r
 			}
 		}
-		return matches < 2 && h.budget > 0
-	})
-	if owner == "" && (matches > 1 || h.budget <= 0) {
+		return len(matches) < 2 && h.budget > 0
+	}
+	if active := findNamed(v, owner, name, v.OrgID()); len(active) > 0 {
+		for _, s := range active {
+			if !try(s) {
+				break
+			}
+		}
+	} else {
+		h.acceptedOnly = true
+		reference.EachNamed(v, v.Caller.ID, name, v.Time, func(id urn.ID) bool {
+			h.budget--
+			s, _ := Find(v, id)
+			return try(s)
+		})
+	}
+	switch {
+	case owner == "" && (len(matches) > 1 || h.budget <= 0):
 		return nil, invalid("owner_id", "is required, because you have references to several secrets with this name")
+	case len(matches) > 1:
+		return nil, invalid("name", "belongs to secrets of this owner in several organizations; name one in the header Weir-Org, or send secret_id")
 	}
 	return found, nil
 }

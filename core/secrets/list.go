@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/scheduling/job"
+	"github.com/weir-store/weir/core/secrets/reference"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
@@ -15,7 +17,7 @@ import (
 
 // ListInput selects a page of secrets.
 type ListInput struct {
-	Name           string `json:"name,omitempty" op:"query,compared,max=128" doc:"only the secrets with this name"`
+	Name           string `json:"name,omitempty" op:"query,compared,max=128" doc:"only the secrets with this name; offers to you match no name"`
 	OwnerID        urn.ID `json:"owner_id,omitempty" op:"query,id=principal" doc:"only those of this owner"`
 	ScopeID        urn.ID `json:"scope_id,omitempty" op:"query,id=scp|org" doc:"only those of this scope"`
 	Classification string `json:"classification,omitempty" op:"query,enum=standard|sensitive|critical|general" doc:"only those with this classification"`
@@ -27,6 +29,13 @@ func (in *ListInput) matches(s *Row) bool {
 	return s.Archived == (in.Lifecycle == lifecycleArchived) && s.Name == cmp.Or(in.Name, s.Name) && s.OwnerID == cmp.Or(in.OwnerID, s.OwnerID) &&
 		(in.Classification == "" || s.Classification == classification(in.Classification)) &&
 		(in.ScopeID == "" || s.ScopeID != "" && tenancy.SameScope(s.ScopeID, in.ScopeID))
+}
+
+// findsByName reports whether a filter by name can return a visible secret. Callers store values in the result, so an offer must
+// not add to it unless the filter also names the owner or the scope.
+func (in *ListInput) findsByName(v *op.View, s *Row) bool {
+	return (s.Accepted(v.Now) || matchesName(v, s, in.OwnerID)) &&
+		(in.OwnerID != "" || in.ScopeID != "" || VisibleByAccepted(v, s) || v.Caller.Holds(op.ReadAudit) && !s.Manageable(v))
 }
 
 // List returns the secrets that the caller may see.
@@ -45,7 +54,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[StoredSecret]]{
 	for i, id := range ids {
 		s, existed := Find(v, id)
 		now, _ := Find(v.Now, id)
-		matches := existed && in.matches(s) && now.Visible(v)
+		matches := existed && in.matches(s) && now.Visible(v) && (in.Name == "" || in.findsByName(v, now))
 		if matches && len(items) == in.Size() || i == op.PageScan {
 			return op.NewPage(items, op.Cursor(ids[i-1])), nil
 		}
@@ -59,58 +68,52 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[StoredSecret]]{
 // candidates returns in order the first IDs after the cursor of secrets that the caller may be able to
 // see: one more than a page examines.
 func candidates(v *op.View, in *ListInput) []urn.ID {
-	after := urn.ID(in.Cursor)
-	if in.Name != "" && in.OwnerID != "" && in.Lifecycle != lifecycleArchived {
-		if s, ok := findByName(v, in.OwnerID, in.Name); ok && s.ID > after {
-			return []urn.ID{s.ID}
-		}
-		return nil
-	}
 	var ids []urn.ID
+	after, named := urn.ID(in.Cursor), in.Name != "" && in.Lifecycle != lifecycleArchived
 	add := func(rows *state.Rows[Row]) {
 		defer rows.Close()
 		for n := 0; n <= op.PageScan && rows.Next(); n++ {
 			ids = append(ids, state.TailID(Prefix, rows.Key()))
 		}
 	}
-	if v.Caller.Holds(op.ReadAudit) {
+	addNamed := func(owner urn.ID) {
+		for _, s := range findNamed(v, owner, in.Name, v.OrgID()) {
+			ids = append(ids, s.ID)
+		}
+	}
+	switch {
+	case named && in.OwnerID != "":
+		addNamed(in.OwnerID)
+		return following(ids, after)
+	case v.Caller.Holds(op.ReadAudit):
 		add(All(v.Now, after))
 		return ids
+	case named && in.ScopeID == "" && !v.Past(): // these indexes leave out the offers, which could fill the page
+		addNamed(v.Caller.ID)
+		reference.EachNamed(v, v.Caller.ID, in.Name, v.Time, func(id urn.ID) bool {
+			ids = append(ids, id)
+			return len(ids) < 2*maxSearch
+		})
+	default:
+		add(byOwner.Scan(v.Now, state.After(after, key.SecretOwner, string(v.Caller.ID))))
+		ids = append(ids, reference.Secrets(v.Now, v.Caller.ID, after, op.PageScan+1)...)
 	}
-	add(byOwner.Scan(v.Now, state.After(after, key.SecretOwner, string(v.Caller.ID))))
 	scopes := []urn.ID{in.ScopeID}
 	if in.ScopeID == "" {
 		scopes = job.JoinedScopes(v)
 	}
 	for _, scope := range scopes {
-		if administers(v, scope) {
+		if administers(v, scope) && (!named || in.ScopeID != "" || access.Accepted(v, op.Admin, op.Scope(scope))) {
 			add(byScope.Scan(v.Now, state.After(after, key.SecretScope, scope)))
 		}
 	}
-	ids = append(ids, heldSecrets(v, after)...)
+	return following(ids, after)
+}
+
+// following returns in order the first IDs after one: one more than a page examines.
+func following(ids []urn.ID, after urn.ID) []urn.ID {
+	ids = slices.DeleteFunc(ids, func(id urn.ID) bool { return id <= after })
 	slices.Sort(ids)
 	ids = slices.Compact(ids)
 	return ids[:min(len(ids), op.PageScan+1)]
-}
-
-// heldSecrets is candidates for the secrets to which the caller has a reference that is not revoked.
-func heldSecrets(v *op.View, after urn.ID) (ids []urn.ID) {
-	for len(ids) <= op.PageScan {
-		r := state.After(after, key.SecretRefHolder, partOpen, string(v.Caller.ID))
-		if after != "" {
-			r.After = append(r.After, 0xFF) // behind the references to that secret, whose IDs begin with a time
-		}
-		found := len(ids)
-		byHolder.Scan(v.Now, r).Each(func(ref *Ref) bool {
-			if ref.SecretID == after {
-				return false // to seek past the other references to it
-			}
-			after, ids = ref.SecretID, append(ids, ref.SecretID)
-			return len(ids) <= op.PageScan
-		})
-		if len(ids) == found {
-			break
-		}
-	}
-	return ids
 }

@@ -113,13 +113,14 @@ func (m *model) destroy() {
 
 func (m *model) transfer() {
 	to := principals[m.random.IntN(len(principals))]
-	m.manage(`transfer {"id":"$db","owner_id":%q}`, to)
+	m.play(`root secret.transfer {"id":"$db","owner_id":"` + to + `"}`)
 	m.owner = to
 }
 
 func (m *model) grant() {
 	r := &modelRef{holder: principals[m.random.IntN(len(principals))], maxUses: 1 + m.random.IntN(8)}
 	m.manage(`grant {"id":"$db","holder_id":%q,"max_uses":%d} ref%[3]d=id`, r.holder, r.maxUses, len(m.refs))
+	m.play("accept " + r.holder)
 	m.refs = append(m.refs, r)
 }
 

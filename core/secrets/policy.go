@@ -6,6 +6,7 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/secrets/reference"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
@@ -80,7 +81,7 @@ func (p *Policy) excludes(scope urn.ID) bool {
 }
 
 // outlives reports whether a reference is too old at a time.
-func (p *Policy) outlives(r *Ref, at state.Time) bool {
+func (p *Policy) outlives(r *reference.Row, at state.Time) bool {
 	return p.MaxRefDays > 0 && at > r.CreatedAt+state.Time(p.MaxRefDays)*day
 }
 

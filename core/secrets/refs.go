@@ -3,9 +3,9 @@ package secrets
 import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/secrets/reference"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/storage/key"
 )
 
 // Refs lists the references to a secret.
@@ -23,8 +23,8 @@ var Refs = op.NewQuery(Ops, op.Spec[PageInput, op.Page[ReferenceStatus]]{
 	if _, err := FindManaged(v, "list", in.ID, op.ReadAudit); err != nil {
 		return op.Page[ReferenceStatus]{}, err
 	}
-	rows := bySecret.Scan(v, state.After(urn.ID(in.Cursor), key.SecretRefSecret, in.ID))
-	return pageOfRefs(rows, in.Size(), func(r *Ref) (ReferenceStatus, bool) { return r.show(v, r.secret(v)), true }), nil
+	rows := reference.OfSecret(v, in.ID, urn.ID(in.Cursor))
+	return pageOfRefs(rows, in.Size(), func(r *reference.Row) (ReferenceStatus, bool) { return showRef(v, r, Of(v, r)), true }), nil
 })
 
 // HeldReference is a reference of the caller with the name and the active version of its secret.
@@ -37,7 +37,7 @@ type HeldReference struct {
 
 // Columns implements op.Tabular.
 func (HeldReference) Columns() []string {
-	return []string{"id", "name", "owner_id", "active_version", "scope_id", "expires_at"}
+	return []string{"id", "name", "owner_id", "accepted", "active_version", "scope_id", "expires_at"}
 }
 
 // HeldInput selects a page of the caller's references.
@@ -54,24 +54,20 @@ var Held = op.NewQuery(Ops, op.Spec[HeldInput, op.Page[HeldReference]]{
 	Result:   op.NewPage([]HeldReference{{exampleRef, example.Name, example.OwnerID, 1}}, ""),
 	Validate: func(in *HeldInput) *fault.Fault { return in.CheckCursor(PrefixRef) },
 }, func(v *op.View, in HeldInput) (op.Page[HeldReference], error) {
-	r := state.Range{Prefix: state.Key(key.SecretRefHolder, partOpen, string(v.Caller.ID))}
-	if in.Cursor != "" {
-		last, ok := FindRef(v.Now, urn.ID(in.Cursor))
-		if !ok || last.HolderID != v.Caller.ID {
-			return op.Page[HeldReference]{}, fault.New(fault.InvalidCursor, "the cursor does not belong to this list; start again without a cursor")
-		}
-		r.After = last.holderKey(false)
+	last, ok := reference.Find(v.Now, urn.ID(in.Cursor))
+	if in.Cursor != "" && (!ok || last.HolderID != v.Caller.ID) {
+		return op.Page[HeldReference]{}, fault.New(fault.InvalidCursor, "the cursor does not belong to this list; start again without a cursor")
 	}
 	h := newHolder(v)
-	return pageOfRefs(byHolder.Scan(v, r), in.Size(), func(r *Ref) (HeldReference, bool) {
-		s := r.secret(v)
-		now, _ := FindRef(v.Now, r.ID)
-		return HeldReference{r.show(v, s), s.Name, s.OwnerID, s.ActiveVersion}, s.inOrg(v) && h.live(now, r.secret(v.Now))
+	return pageOfRefs(reference.OfHolder(v, v.Caller.ID, last), in.Size(), func(r *reference.Row) (HeldReference, bool) {
+		s := Of(v, r)
+		now, _ := reference.Find(v.Now, r.ID)
+		return HeldReference{showRef(v, r, s), s.Name, s.OwnerID, s.ActiveVersion}, s.inOrg(v) && h.live(now, Of(v.Now, r))
 	}), nil
 })
 
 // pageOfRefs returns a page of the references for which show reports true.
-func pageOfRefs[T any](rows *state.Rows[Ref], size int, show func(r *Ref) (T, bool)) op.Page[T] {
+func pageOfRefs[T any](rows *state.Rows[reference.Row], size int, show func(r *reference.Row) (T, bool)) op.Page[T] {
 	defer rows.Close()
 	var items []T
 	var last urn.ID

@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/secrets/reference"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -20,7 +21,7 @@ type ResolveInput struct {
 	Token    string    `json:"token,omitempty" op:"secret" doc:"the token of your reference"`
 	SecretID urn.ID    `json:"secret_id,omitempty" op:"id=sec" doc:"instead of token: ID of a secret that you have a reference to"`
 	Name     string    `json:"name,omitempty" op:"compared,max=128" doc:"instead of token: name of a secret that you have a reference to"`
-	OwnerID  urn.ID    `json:"owner_id,omitempty" op:"id=principal" doc:"with name: the owner, if you have references to several secrets with the name"`
+	OwnerID  urn.ID    `json:"owner_id,omitempty" op:"id=principal" doc:"with name: the owner, if you have references to several secrets with the name, or have not accepted the reference"`
 	ScopeID  urn.ID    `json:"scope_id,omitempty" op:"id=scp|org" doc:"the scope that you act in; required if the reference or a policy is limited to scopes"`
 	Version  uint64    `json:"version,omitempty" op:"min=1" doc:"the previous version, during the overlap of a rotation; default: the active one"`
 	RefID    urn.ID    `json:"ref_id,omitempty" op:"prepared" doc:"the reference that the token names"`
@@ -45,14 +46,14 @@ var Resolve = op.NewCommand(Ops, op.Spec[ResolveInput, Value]{
 	Disclosure: Disclosure(ActionResolve),
 	Prepare: func(_ op.Env, in *ResolveInput) (string, error) {
 		// Other texts leave no digest, because they may be values.
-		if token, ok := ParseToken(strings.TrimSpace(strings.TrimPrefix(in.Token, "\uFEFF"))); ok {
+		if token, ok := reference.ParseToken(strings.TrimSpace(strings.TrimPrefix(in.Token, "\uFEFF"))); ok {
 			in.RefID, in.Digest = token.KeyID, token.Digest()
 		}
 		in.Token = ""
 		return "", nil
 	},
 	Screen: func(v *op.View, in ResolveInput) error {
-		if _, known := FindByToken(v, in.RefID, in.Digest); !known && in.byToken() {
+		if _, known := reference.FindByToken(v, in.RefID, in.Digest); !known && in.byToken() {
 			return &op.WrongSecret{Fault: accessDenied()}
 		}
 		return nil
@@ -66,19 +67,17 @@ var Resolve = op.NewCommand(Ops, op.Spec[ResolveInput, Value]{
 	if r == nil {
 		return Value{}, refusal(in.SecretID, accessDenied(), "no_reference")
 	}
-	s := r.secret(tx)
+	s := Of(tx, r)
 	version, d := in.judge(h, r, s)
 	if d != nil {
-		d.Decision.AuditAction, d.Metadata = ActionResolve, append(d.Metadata, r.fact())
+		d.Decision.AuditAction, d.Metadata = ActionResolve, append(d.Metadata, refFact(r))
 		return Value{}, d
 	}
-	u := r.use(tx)
-	u.Uses, u.LastUsedAt = u.Uses+1, tx.Time()
-	uses.Put(tx.Tx, u)
-	return s.Read(tx, ActionResolve, version, r.fact()), nil
+	r.AddUse(tx)
+	return s.Read(tx, ActionResolve, version, refFact(r)), nil
 })
 
-func (r *Ref) fact() fault.Member { return fault.Member{Name: "ref_id", Value: string(r.ID)} }
+func refFact(r *reference.Row) fault.Member { return fault.Member{Name: "ref_id", Value: string(r.ID)} }
 
 func (in *ResolveInput) check() *fault.Fault {
 	switch {
@@ -99,10 +98,10 @@ func (in *ResolveInput) names(scope urn.ID) bool {
 }
 
 // find returns the reference that the input selects, or nil.
-func (in *ResolveInput) find(h *holder) (r *Ref, f *fault.Fault) {
-	h.fits = func(r *Ref) bool { return r.ScopeID == "" || in.names(r.ScopeID) }
+func (in *ResolveInput) find(h *holder) (r *reference.Row, f *fault.Fault) {
+	h.fits = func(r *reference.Row) bool { return r.ScopeID == "" || in.names(r.ScopeID) }
 	if in.byToken() {
-		r, _ = FindByToken(h.view, in.RefID, in.Digest)
+		r, _ = reference.FindByToken(h.view, in.RefID, in.Digest)
 	} else if in.Name != "" {
 		r, f = h.refByName(in.Name, in.OwnerID)
 	} else if s, ok := Find(h.view, in.SecretID); ok && s.inOrg(h.view) {
@@ -112,22 +111,22 @@ func (in *ResolveInput) find(h *holder) (r *Ref, f *fault.Fault) {
 }
 
 // judge makes the checks in their documented order, and returns the version to serve.
-func (in *ResolveInput) judge(h *holder, r *Ref, s *Row) (*Version, *op.AccessDenied) {
+func (in *ResolveInput) judge(h *holder, r *reference.Row, s *Row) (*Version, *op.AccessDenied) {
 	v := h.view
-	switch status := r.status(v, s); {
+	switch status := r.Status(v, s.Cutoff); {
 	case r.HolderID != v.Caller.ID || !s.inOrg(v):
 		return nil, refusal(s.ID, accessDenied(), audit.ReasonNotHolder)
 	case s.Archived:
 		return nil, refusal(s.ID, accessDenied(), "secret_archived")
-	case status == statusRevoked:
+	case status == reference.Revoked:
 		return nil, refusal(s.ID, accessDenied(), status)
-	case status != statusActive:
+	case status != reference.Active:
 		return nil, refusal(s.ID, fault.New(fault.SecretRefExpired, "%s", statusDetails[status]), status)
 	case s.expired(v):
 		return nil, refuseExpired(s)
 	case !h.fits(r):
 		return nil, refusal(s.ID, accessDenied(), "scope_mismatch")
-	case r.ScopeID != "" && !h.memberOf(r.ScopeID):
+	case r.ScopeID != "" && !h.memberOf(r.ScopeID), h.barred(s):
 		return nil, refusal(s.ID, accessDenied(), "not_member")
 	}
 	if d := cmp.Or(in.checkPolicies(h, r, s), checkRules(v, s, ruleResolve, in.ScopeID)); d != nil {
@@ -144,12 +143,12 @@ func (in *ResolveInput) judge(h *holder, r *Ref, s *Row) (*Version, *op.AccessDe
 }
 
 var statusDetails = map[string]string{
-	statusPending:   "the reference is not valid yet; wait until its not_before",
-	statusExpired:   "the reference has expired; ask a manager of the secret for a new one",
-	statusExhausted: "all uses of the reference are spent; ask a manager of the secret for a new one",
+	reference.Pending:   "the reference is not valid yet; wait until its not_before",
+	reference.Expired:   "the reference has expired; ask a manager of the secret for a new one",
+	reference.Exhausted: "all uses of the reference are spent; ask a manager of the secret for a new one",
 }
 
-func (in *ResolveInput) checkPolicies(h *holder, r *Ref, s *Row) *op.AccessDenied {
+func (in *ResolveInput) checkPolicies(h *holder, r *reference.Row, s *Row) *op.AccessDenied {
 	d := cmp.Or(
 		s.checkPolicy(h.view, ruleResolve, "allows it only in certain scopes; send the scope_id of one that you are a member of", func(p *Policy) bool {
 			return len(p.AllowedScopes) > 0 && (p.excludes(in.ScopeID) || !h.memberOf(in.ScopeID))

@@ -13,6 +13,7 @@ func TestOnlyTheHolderResolves(t *testing.T) {
 	w := newWorld(t)
 	w.play(`
 		alice secret.grant {"id":"$db","holder_id":"bob"} ref=id token=token
+		accept bob
 		bob secret.resolve {"token":"$token"} value:one version:1 stored:
 		bob secret.resolve {"token":"\ufeff $token\r\n"} value:one
 		bob secret.resolve {"name":" db\n"} value:one
@@ -67,6 +68,7 @@ func TestOrderOfChecks(t *testing.T) {
 	w := newWorld(t)
 	w.play(`
 		alice secret.grant {"id":"$db","holder_id":"bob","scope_id":"$team","expires_at":"$year"} ref=id token=token
+		accept bob
 		bob secret.resolve {"name":"db"} !secret-access-denied
 		bob secret.resolve {"name":"db","scope_id":"$team"} value:one`)
 	for _, c := range checks {
@@ -84,6 +86,7 @@ func TestReferences(t *testing.T) {
 	playEach(t, map[string]string{
 		"max_uses": `
 			alice secret.grant {"id":"$db","holder_id":"bob","max_uses":2}
+			accept bob
 			bob secret.resolve {"name":"db","version":7} !secret-access-denied
 			bob secret.resolve {"name":"db"} value:one
 			bob secret.resolve {"name":"db"} value:one
@@ -92,6 +95,7 @@ func TestReferences(t *testing.T) {
 			alice secret.refs {"id":"$db"} items.0.status:exhausted`,
 		"not_before": `
 			alice secret.grant {"id":"$db","holder_id":"bob","not_before":"$hour"}
+			accept bob
 			bob secret.resolve {"name":"db"} !secret-ref-expired
 			bob secret.held {} items.*.id:
 			wait 1h
@@ -99,9 +103,13 @@ func TestReferences(t *testing.T) {
 			bob secret.held {} items.*.name:db items.0.active_version:1`,
 		"the newest live one that fits": `
 			alice secret.grant {"id":"$db","holder_id":"bob"} old=id
+			accept bob
 			alice secret.grant {"id":"$db","holder_id":"bob","max_uses":1}
+			accept bob
 			alice secret.grant {"id":"$db","holder_id":"bob","scope_id":"$team"}
+			accept bob
 			alice secret.grant {"id":"$db","holder_id":"bob"} newest=id
+			accept bob
 			bob secret.revoke_ref {"id":"$newest"} readers:
 			bob secret.revoke_ref {"id":"$newest"}
 			eve secret.revoke_ref {"id":"$old"} !not-found
@@ -112,7 +120,9 @@ func TestReferences(t *testing.T) {
 		"secrets of two owners": `
 			eve secret.create {"name":"db","value":"eves"} other=id
 			eve secret.grant {"id":"$other","holder_id":"bob"} ref=id
+			accept bob
 			alice secret.grant {"id":"$db","holder_id":"bob"}
+			accept bob
 			bob secret.resolve {"name":"db"} !validation-failed
 			bob secret.resolve {"name":"db","owner_id":"eve"} value:eves
 			bob secret.list {} items.*.id:$db,$other
@@ -120,20 +130,24 @@ func TestReferences(t *testing.T) {
 			bob secret.resolve {"name":"db"} value:one`,
 		"a name is used again": `
 			alice secret.grant {"id":"$db","holder_id":"bob"}
+			accept bob
 			alice secret.create {"name":"db","value":"new"} !already-exists
 			alice secret.archive {"id":"$db"}
 			alice secret.create {"name":"db","value":"new"} new=id
 			bob secret.resolve {"name":"db"} !secret-access-denied
 			alice secret.grant {"id":"$new","holder_id":"bob"}
+			accept bob
 			bob secret.resolve {"name":"db"} value:new`,
 		"suspended principals": `
 			alice secret.grant {"id":"$db","holder_id":"bob"}
+			accept bob
 			root principal.suspend {"id":"alice"}
 			bob secret.resolve {"name":"db"} value:one
 			root principal.suspend {"id":"bob"}
 			bob secret.resolve {"name":"db"} !api-key-invalid`,
 		"archived scope": `
 			alice secret.grant {"id":"$db","holder_id":"bob","scope_id":"$team"}
+			accept bob
 			alice scope.archive {"id":"$team"}
 			bob secret.resolve {"name":"db","scope_id":"$team"} !secret-access-denied`,
 	})
@@ -143,11 +157,13 @@ func TestPoliciesAndRules(t *testing.T) {
 	playEach(t, map[string]string{
 		"both policies apply": `
 			alice secret.grant {"id":"$db","holder_id":"bob"}
+			accept bob
 			alice secret.set_policy {"id":"$db","max_ref_days":30}
 			alice secret.set_class_policy {"classification":"general"} !permission-denied
 			root secret.set_class_policy {"classification":"general","max_ref_days":1,"deny_restore":true} classification:standard
 			alice secret.grant {"id":"$db","holder_id":"eve","expires_at":"$year"} !permission-denied
 			alice secret.grant {"id":"$db","holder_id":"eve"}
+			accept eve
 			alice secret.restore {"id":"$db","version":1} !permission-denied denied_by:standard
 			wait 25h
 			bob secret.resolve {"name":"db"} !permission-denied denied_by:standard
@@ -159,12 +175,15 @@ func TestPoliciesAndRules(t *testing.T) {
 			alice scope.create {"name":"other"} other=id
 			alice secret.grant {"id":"$db","holder_id":"bob","scope_id":"$other"} !permission-denied
 			alice secret.grant {"id":"$db","holder_id":"bob"}
+			accept bob
 			alice secret.grant {"id":"$db","holder_id":"eve"}
+			accept eve
 			bob secret.resolve {"name":"db"} !permission-denied
 			bob secret.resolve {"name":"db","scope_id":"$team"} value:one
 			eve secret.resolve {"name":"db","scope_id":"$team"} !permission-denied`,
 		"a rule on the object type": `
 			alice secret.grant {"id":"$db","holder_id":"bob"}
+			accept bob
 			root rule.create {"name":"no","rule_type":"access","effect":"deny","conditions":{"action":"secret_resolve","object_type":"secret"}} rule=id
 			root rule.bind {"id":"$rule","target_type":"object_type","target_id":"secret"}
 			bob secret.resolve {"name":"db"} !permission-denied denied_by:$rule
@@ -172,7 +191,9 @@ func TestPoliciesAndRules(t *testing.T) {
 		"a rule on the scope of the secret": `
 			alice secret.create {"name":"api","value":"key","scope_id":"$team"} api=id
 			alice secret.grant {"id":"$api","holder_id":"eve"}
+			accept eve
 			alice secret.grant {"id":"$db","holder_id":"eve"}
+			accept eve
 			root rule.create {"name":"no","rule_type":"access","effect":"deny","conditions":{"action":"secret_resolve","object_type":"secret"}} rule=id
 			root rule.bind {"id":"$rule","target_type":"scope","target_id":"$team"}
 			eve secret.resolve {"name":"api"} !permission-denied denied_by:$rule

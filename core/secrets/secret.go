@@ -5,9 +5,11 @@ package secrets
 import (
 	"cmp"
 
+	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/secrets/reference"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
@@ -32,7 +34,7 @@ const (
 // The prefixes of the IDs of secrets and references.
 const (
 	Prefix    = "sec"
-	PrefixRef = "sref"
+	PrefixRef = reference.Prefix
 )
 
 // The actions of audit entries.
@@ -79,18 +81,20 @@ type Row struct {
 	ActiveVersion uint64     `cbor:"8,keyasint"`
 	NewestVersion uint64     `cbor:"9,keyasint"`
 	LastRotatedAt state.Time `cbor:"10,keyasint"`
-	// LastArchived ends all earlier references, also after a rollback of the archiving.
-	LastArchived cutoff     `cbor:"11,keyasint,omitzero"`
-	CreatedAt    state.Time `cbor:"12,keyasint"`
-	UpdatedAt    state.Time `cbor:"13,keyasint"`
+	// Cutoff ends the references from before the last archiving or acceptance, also after a rollback.
+	Cutoff    reference.Cutoff `cbor:"11,keyasint,omitzero"`
+	CreatedAt state.Time       `cbor:"12,keyasint"`
+	UpdatedAt state.Time       `cbor:"13,keyasint"`
+	// OfferedBy is consent.Grant.OfferedBy for the ownership.
+	OfferedBy urn.ID     `cbor:"14,keyasint,omitempty"`
+	OfferedAt state.Time `cbor:"15,keyasint,omitempty"`
+	// Acceptances counts the accepted offers. A rollback restores no rotation from before the last one.
+	Acceptances uint64 `cbor:"16,keyasint,omitempty"`
+	// NamedInOrg selects the index byOrgName instead of byName. Each write from consent.Since on sets it.
+	NamedInOrg bool `cbor:"17,keyasint,omitempty"`
 }
 
 var (
-	byName = &state.Index[Row]{Space: key.SecretName, Keys: func(s *Row, add func(key.Key)) {
-		if !s.Archived {
-			add(state.Key(key.SecretName, string(s.OwnerID), s.Name))
-		}
-	}}
 	byOwner = &state.Index[Row]{Space: key.SecretOwner, Keys: func(s *Row, add func(key.Key)) {
 		add(state.Key(key.SecretOwner, string(s.OwnerID), s.ID))
 	}}
@@ -102,7 +106,7 @@ var (
 	secrets = state.NewTable(state.Spec[Row]{
 		Space:   key.Secret,
 		Key:     func(s *Row) key.Key { return state.Key(key.Secret, s.ID) },
-		Indexes: []*state.Index[Row]{byName, byOwner, byScope},
+		Indexes: []*state.Index[Row]{byName, byOrgName, byOwner, byScope, byOffer},
 		References: func(s *Row, to func(key.Key)) {
 			to(state.Key(key.Principal, string(s.OwnerID)))
 			if to(state.Key(key.SecretVersion, s.ID, s.ActiveVersion)); s.ScopeID != "" {
@@ -120,11 +124,6 @@ func Find(v state.View, id urn.ID) (*Row, bool) {
 	return secrets.Get(v, state.Key(key.Secret, id))
 }
 
-// findByName returns the active secret of an owner that has a name.
-func findByName(v state.View, owner urn.ID, name string) (*Row, bool) {
-	return byName.Get(v, state.Key(key.SecretName, string(owner), name))
-}
-
 // All returns the secrets that follow an ID, or all of them if it is empty.
 func All(v state.View, after urn.ID) *state.Rows[Row] {
 	return secrets.Scan(v, state.After(after, key.Secret))
@@ -132,14 +131,6 @@ func All(v state.View, after urn.ID) *state.Rows[Row] {
 
 // Target returns the access target of a secret.
 func Target(id urn.ID) op.Target { return op.Target{Entity: Entity, ID: id} }
-
-// checkNameFree returns a fault if the owner has another active secret with the name.
-func (s *Row) checkNameFree(v state.View) *fault.Fault {
-	if other, ok := findByName(v, s.OwnerID, s.Name); ok && other.ID != s.ID && !s.Archived {
-		return fault.New(fault.AlreadyExists, "the owner already has an active secret with this name; rotate or archive that one, or choose another name")
-	}
-	return nil
-}
 
 // ChangeListener is called after the handler of a command that stored a secret. before is nil for a new one.
 type ChangeListener func(tx *op.Tx, before, after *Row) error
@@ -155,7 +146,7 @@ func OnChange(f ChangeListener) ChangeListener {
 // put stores the secret and returns its previous row, or nil.
 func (s *Row) put(tx *op.Tx) (before *Row) {
 	before, _ = Find(tx, s.ID)
-	s.UpdatedAt = tx.Time()
+	s.UpdatedAt, s.NamedInOrg = tx.Time(), consent.Enabled(tx)
 	secrets.Put(tx.Tx, s)
 	after := *s
 	for _, f := range changeListeners {
@@ -217,9 +208,9 @@ func (s *Row) State() State { return State{s.metadata(), s.Policy} }
 // SetContent replaces the content of the secret without an audit entry, for a rollback.
 func (s *Row) SetContent(tx *op.Tx, c Content) error {
 	if c.Archived && !s.Archived {
-		s.LastArchived = newCutoff(tx)
+		s.Cutoff = reference.NewCutoff(tx)
 	}
-	if s.Content = c; s.checkNameFree(tx) != nil {
+	if s.Content = c; CheckNameFree(tx, s) != nil {
 		return fault.New(fault.PreconditionFailed, "the owner has another active secret with this name; archive that one first")
 	}
 	s.put(tx)

@@ -11,7 +11,8 @@ import (
 )
 
 func TestVersions(t *testing.T) {
-	const granted = `alice secret.grant {"id":"$db","holder_id":"bob"}`
+	const granted = `alice secret.grant {"id":"$db","holder_id":"bob"}
+		accept bob`
 	playEach(t, map[string]string{
 		"overlap": granted + `
 			alice secret.rotate {"id":"$db","value":"two","overlap_seconds":60} active_version:2
@@ -68,7 +69,7 @@ func TestVersions(t *testing.T) {
 		"transfer": granted + `
 			alice secret.rotate {"id":"$db","value":"two"}
 			bob secret.create {"name":"db","value":"own"}
-			alice secret.transfer {"id":"$db","owner_id":"bob"} !already-exists
+			root secret.transfer {"id":"$db","owner_id":"bob"} !already-exists
 			eve secret.transfer {"id":"$db","owner_id":"eve"} !not-found
 			root secret.transfer {"id":"$db","owner_id":"eve"} owner_id:eve
 			alice secret.reveal {"id":"$db"} !not-found
@@ -191,7 +192,7 @@ func TestActingForAnother(t *testing.T) {
 	w.play(`
 		alice secret.grant {"id":"$db","holder_id":"` + user + `"}
 		root impersonation.start {"user_id":"` + user + `","reason":"a support ticket","mode":"write"} impersonation=id`)
-	if out, err := secrets.Resolve.Call(t.Context(), host, secrets.ResolveInput{Name: "db"}); err != nil || out.Value != "one" {
+	if out, err := secrets.Resolve.Call(t.Context(), host, secrets.ResolveInput{Name: "db", OwnerID: "alice"}); err != nil || out.Value != "one" {
 		t.Errorf("a host for the holder: %+v, %v", out, err)
 	}
 	for name, input := range map[string]string{"secret.resolve": `{"name":"db"}`, "secret.list": `{}`, "secret.create": `{"name":"a","value":"b"}`} {
@@ -206,6 +207,7 @@ func TestEvents(t *testing.T) {
 	playEach(t, map[string]string{
 		"holders and managers": `
 			alice secret.grant {"id":"$db","holder_id":"bob"} ref=id
+			accept bob
 			bob secret.resolve {"name":"db"}
 			alice secret.rotate {"id":"$db","value":"two"}
 			bob event.list {"target_id":"$db"} items.*.type:secret.created,secret.updated
@@ -214,7 +216,7 @@ func TestEvents(t *testing.T) {
 			alice secret.archive {"id":"$db"}
 			alice event.list {"target_id":"$db"} items.*.type:secret.created,secret.updated,secret.compromised,secret.archived
 			bob event.list {"target_id":"$db"} items.*.type:
-			bob event.list {"target_id":"$ref"} items.*.type:secret_ref.created,secret_ref.revoked
+			bob event.list {"target_id":"$ref"} items.*.type:secret_ref.created,secret_ref.updated,secret_ref.revoked
 			eve event.list {"target_id":"$ref"} items.*.type:`,
 	})
 }
@@ -230,6 +232,7 @@ func TestRollback(t *testing.T) {
 			bob secret.get {"id":"$db"} description: active_version:2 owner_id:bob`,
 		"reads are not changes": `
 			alice secret.grant {"id":"$db","holder_id":"bob"}
+			accept bob
 			alice secret.update {"id":"$db","description":"changed"}
 			bob secret.resolve {"name":"db"}
 			alice secret.reveal {"id":"$db"}
@@ -238,7 +241,9 @@ func TestRollback(t *testing.T) {
 			bob secret.get {"id":"$db"} description:`,
 		"references stay ended": `
 			alice secret.grant {"id":"$db","holder_id":"bob"} ref=id
+			accept bob
 			alice secret.grant {"id":"$db","holder_id":"eve"}
+			accept eve
 			mark before
 			alice secret.revoke_ref {"id":"$ref"}
 			alice rollback.create {"target":"$ref","at":"$before","reason":"a mistake"}
@@ -248,6 +253,7 @@ func TestRollback(t *testing.T) {
 			alice secret.reveal {"id":"$db"} value:one
 			eve secret.resolve {"name":"db"} !secret-access-denied
 			alice secret.grant {"id":"$db","holder_id":"eve"}
+			accept eve
 			eve secret.resolve {"name":"db"} value:one`,
 		"the name is taken": `
 			mark before

@@ -12,6 +12,7 @@ import (
 type TransferInput struct {
 	Input
 	OwnerID urn.ID `json:"owner_id" op:"required,id=principal" doc:"the new owner, an active principal"`
+	Offer   bool   `json:"offer,omitempty" op:"schema=2,since=11" doc:"for hosts and cluster administrators: make an offer that the new owner has to accept, as other callers do"`
 	// Keys has the version numbers, so that the handler notices a version that was added after Prepare.
 	Keys []values.RewrappedKey `json:"keys,omitempty" op:"prepared,max=500" doc:"the version keys, newest first"`
 }
@@ -19,9 +20,11 @@ type TransferInput struct {
 // Transfer gives a secret to another principal.
 var Transfer = op.NewCommand(Ops, op.Spec[TransferInput, StoredSecret]{
 	Name:    "transfer",
+	Schema:  2,
 	Since:   Since,
 	Summary: "Give a secret to another owner.",
-	Doc:     "For its managers and cluster administrators. References keep working. A secret of an organization can be owned only by its members.",
+	Doc: "For its managers and cluster administrators. References keep working until the new owner accepts an offered secret; see offer.accept. " +
+		"A secret of an organization can be owned only by its members.",
 	Route:   "POST /v1/secrets/{id}/transfer",
 	Access:  op.Anyone[TransferInput](ActionTransfer),
 	Faults:  ManagerFaults(fault.AlreadyExists, fault.OrgMismatch, fault.OrgNotActive, fault.ScopeFrozen, fault.StepUpRequired, fault.DependencyUnavailable),
@@ -42,8 +45,7 @@ var Transfer = op.NewCommand(Ops, op.Spec[TransferInput, StoredSecret]{
 		return StoredSecret{}, err
 	}
 	previous := s.OwnerID
-	s.OwnerID = in.OwnerID
-	if f := checkOwner(tx, s); f != nil {
+	if f := assignOwner(tx, s, in.OwnerID); f != nil {
 		return StoredSecret{}, f
 	}
 	if err := s.values().ReplaceKeys(tx, in.Keys); err != nil {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/secrets/reference"
 	"github.com/weir-store/weir/core/secrets/values"
 	"github.com/weir-store/weir/core/state"
 )
@@ -78,9 +79,14 @@ var Archive = op.NewCommand(Ops, op.Spec[Input, ArchiveOutput]{
 	if err != nil {
 		return ArchiveOutput{}, err
 	}
-	if !s.Archived {
-		s.Archived, s.LastArchived = true, newCutoff(tx)
-		s.Save(tx, ActionRevoke)
-	}
+	End(tx, s)
 	return ArchiveOutput{s.Show(tx.View()), s.readers(tx, s.ActiveVersion)}, nil
 })
+
+// End archives a secret, unless it is archived, and records that.
+func End(tx *op.Tx, s *Row) {
+	if !s.Archived {
+		s.Archived, s.Cutoff = true, reference.NewCutoff(tx)
+		s.Save(tx, ActionRevoke)
+	}
+}

@@ -47,7 +47,8 @@ func newScriptedWorld(t *testing.T) (*world, *testkit.Script) {
 
 // play runs one call for each line: caller, operation, input, and then words. The word !code expects a
 // fault, path:text a member of the reply, and name=path names one. "wait 1h" advances the clock, and
-// "mark name" names the current revision.
+// "mark name" names the current revision. "accept bob" accepts the secrets and references offered to bob.
+// The caller bob/ORG sends the header Weir-Org.
 func (w *world) play(script string) {
 	w.t.Helper()
 	for line := range strings.Lines(script) {
@@ -60,6 +61,8 @@ func (w *world) play(script string) {
 				w.t.Fatal(err)
 			}
 			w.Clock.Advance(d)
+		case "accept":
+			w.acceptAll(rest)
 		case "mark":
 			reply, err := w.Admin().Run(w.t.Context(), &op.Call{Op: "secret.held"})
 			if err != nil {
@@ -72,12 +75,23 @@ func (w *world) play(script string) {
 	}
 }
 
+func (w *world) acceptAll(caller string) {
+	w.t.Helper()
+	w.step(caller, `offer.list {} offers=items.*.id`)
+	for id := range strings.FieldsFuncSeq(w.names["offers"], func(r rune) bool { return r == ',' }) {
+		if strings.HasPrefix(id, "s") { // secrets and references
+			w.step(caller, `offer.accept {"id":"`+id+`"}`)
+		}
+	}
+}
+
 func (w *world) step(caller, line string) {
 	w.t.Helper()
 	name, rest, _ := strings.Cut(line, " ")
 	end := strings.LastIndexByte(rest, '}') + 1
 	name, at, _ := strings.Cut(name, "@")
-	reply, err := w.As(w.names[caller]).Run(w.t.Context(), &op.Call{Op: name, Input: op.JSON(rest[:end]), At: at})
+	caller, org, _ := strings.Cut(caller, "/")
+	reply, err := w.As(w.names[caller]).Run(w.t.Context(), &op.Call{Op: name, Input: op.JSON(rest[:end]), At: at, Trace: op.Trace{OrgID: urn.ID(org)}})
 	var code string
 	var raw []byte
 	if f, refused := fault.Of(err); refused {

@@ -15,6 +15,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/secrets"
+	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/server/gateway"
 )
@@ -30,9 +31,20 @@ func noteWith(text string) string { return `{"type":"note","data":{"a":` + quote
 
 func newLeakStore(t *testing.T, script string) *scenarioStore {
 	t.Helper()
+	return newLeakStoreAt(t, testkit.New(t), script)
+}
+
+// newFormerLeakStore returns a store at the last feature level at which a secret applies to the whole tenant of its owner.
+func newFormerLeakStore(t *testing.T, script string) *scenarioStore {
+	t.Helper()
+	return newLeakStoreAt(t, testkit.At(t, 10), script)
+}
+
+func newLeakStoreAt(t *testing.T, s *testkit.Solo, script string) *scenarioStore {
+	t.Helper()
 	t.Parallel()
 	seed, _ := scenarios(t)
-	p := play(t, testkit.New(t), seed, scenario{})
+	p := play(t, s, seed, scenario{})
 	p.script(createLeaked + "\n" + script)
 	return p
 }
@@ -68,7 +80,9 @@ func (p *scenarioStore) neverLogged(texts ...string) {
 }
 
 func TestLeakedValueIsRefused(t *testing.T) {
-	p := newLeakStore(t, `alice secret.create {"name":"fruit","value":"banana"}`)
+	p := newLeakStore(t, `alice secret.create {"name":"fruit","value":"banana"}
+alice secret.grant {"id":"$db","holder_id":"zoe","max_uses":1}
+zoe secret.resolve {"secret_id":"$db"}`)
 	forms := []string{
 		"dsn=" + leakedValue + ";", base64.StdEncoding.EncodeToString([]byte("u:" + leakedValue)), hex.EncodeToString([]byte(leakedValue)),
 		url.QueryEscape(leakedValue), `{"password":` + quoted(leakedValue) + `}`,
@@ -89,7 +103,7 @@ func TestLeakedValueIsRefused(t *testing.T) {
 	if got := p.listEvents(p.runner("zoe"), filter); len(got) != 0 {
 		t.Errorf("the writer sees %+v", got)
 	}
-	if trail := p.must(parse(`zoe audit.entries {}`)); bytes.Contains(trail, []byte(p.names["db"])) {
+	if trail := p.must(parse(`zoe audit.entries {"action":"secret_leak_detected"}`)); bytes.Contains(trail, []byte(p.names["db"])) {
 		t.Errorf("the writer sees %s", trail)
 	}
 	if history := p.must(parse(`alice temporal.history {"entity":"secret","id":"$db"}`)); bytes.Contains(history, []byte("leak")) {
@@ -189,7 +203,7 @@ func TestSearchFollowsTheSecret(t *testing.T) {
 }
 
 func TestTenantsCannotBlockEachOther(t *testing.T) {
-	p := newLeakStore(t, `una org.create {"name":"One","slug":"one"} one=org.id
+	p := newFormerLeakStore(t, `una org.create {"name":"One","slug":"one"} one=org.id
 otto org.create {"name":"Two","slug":"two"}
 una org.add_member {"id":"$one","usr_id":"$ida","role":"member"}
 una secret.create {"name":"common","value":"application/json"}
@@ -220,7 +234,9 @@ root secret.create {"name":"operator","value":"operator-Vz81-Kq55"}`)
 func TestSecretAppliesToFormerHolders(t *testing.T) {
 	p := newLeakStore(t, `otto org.create {"name":"Two","slug":"two"}`)
 	p.stores("otto", leakedValue)
-	p.script(`alice secret.grant {"id":"$db","holder_id":"$otto","max_uses":1}`)
+	p.script(`alice secret.grant {"id":"$db","holder_id":"$otto","max_uses":1} ref=id`)
+	p.stores("otto", leakedValue)
+	p.script(`otto offer.accept {"id":"$ref"}`)
 	p.refusesLeak("otto", "object.create", noteWith(leakedValue), "/data/a")
 	p.script(`otto secret.resolve {"name":"billing-db"}`)
 	if shown := p.refusesLeak("otto", "object.create", noteWith(leakedValue), "/data/a"); strings.Contains(shown, "billing-db") {
@@ -233,12 +249,12 @@ func TestRestoredValueAppliesToItsReaders(t *testing.T) {
 alice secret.restore {"id":"$db","version":1}
 alice secret.destroy {"id":"$db","versions":[1]}
 alice secret.grant {"id":"$db","holder_id":"$otto","max_uses":1}
-otto secret.resolve {"name":"billing-db"}`)
+otto secret.resolve {"secret_id":"$db"}`)
 	p.refusesLeak("otto", "object.create", noteWith(leakedValue), "/data/a")
 }
 
 func TestAnotherOwnerDoesNotWidenASecret(t *testing.T) {
-	p := newLeakStore(t, `otto org.create {"name":"Two","slug":"two"}
+	p := newFormerLeakStore(t, `otto org.create {"name":"Two","slug":"two"}
 otto secret.create {"name":"a","value":"Dear Sir or Madam","owner_id":"root"}
 otto secret.create {"name":"b","value":"Yours sincerely, Bob","owner_id":"alice"}`)
 	p.stores("bob", "Dear Sir or Madam")
@@ -246,11 +262,46 @@ otto secret.create {"name":"b","value":"Yours sincerely, Bob","owner_id":"alice"
 }
 
 func TestSecretAppliesToItsScope(t *testing.T) {
-	p := newLeakStore(t, `otto org.create {"name":"Two","slug":"two"}
+	p := newFormerLeakStore(t, `otto org.create {"name":"Two","slug":"two"}
 alice secret.create {"name":"shared","value":"shared-Vz81-Kq55","scope_id":"$team"}`)
 	p.stores("otto", "shared-Vz81-Kq55")
 	p.script(`alice scope.add_member {"id":"$team","principal_id":"$otto","role":"member"}`)
 	p.refusesLeak("otto", "object.create", noteWith("shared-Vz81-Kq55"), "/data/a")
+}
+
+func TestOnlyAcceptedGrantsApplyASecret(t *testing.T) {
+	p := newLeakStore(t, `root secret.create {"name":"operator","value":"operator-Vz81-Kq55"}
+una org.create {"name":"One","slug":"one"} one=org.id
+una org.add_member {"id":"$one","usr_id":"$ida","role":"member"} colleague=id
+ida offer.accept {"id":"$colleague"}
+una secret.create {"name":"org","value":"company-Vz81-Kq55","scope_id":"$one"}
+zoe scope.create {"name":"evil"} evil=id
+zoe secret.create {"name":"a","value":"Dear Sir or Madam","scope_id":"$evil"} a=id`)
+	p.stores("ida", "company-Vz81-Kq55")
+	p.stores("zoe", "operator-Vz81-Kq55")
+	p.stores("zoe", leakedValue)
+	for _, victim := range []string{"bob", "root"} {
+		p.script(`zoe secret.grant {"id":"$a","holder_id":"` + victim + `"}
+zoe scope.add_member {"id":"$evil","principal_id":"` + victim + `","role":"admin"} admin=id
+zoe secret.create {"name":"b","value":"Yours sincerely, ` + victim + `","owner_id":"` + victim + `"} b=id`)
+		p.stores(victim, "Dear Sir or Madam")
+		p.stores(victim, "Yours sincerely, "+victim)
+		p.script(victim + ` offer.accept {"id":"$b"}` + "\n" + victim + ` offer.accept {"id":"$admin"}`)
+		p.refusesLeak(victim, "object.create", noteWith("Dear Sir or Madam"), "/data/a")
+		p.refusesLeak(victim, "object.create", noteWith("Yours sincerely, "+victim), "/data/a")
+	}
+}
+
+func TestKeyOfAnOrganizationCannotGuessOtherSecrets(t *testing.T) {
+	p := newLeakStore(t, `una org.create {"name":"One","slug":"one"} one=org.id
+una secret.create {"name":"own","value":"private-Vz81-Kq55"}
+una key.create {"id":"$una","name":"inside","org_id":"$one"} inside=token`)
+	p.tokens["inside"] = p.names["inside"]
+	p.stores("inside", "private-Vz81-Kq55")
+	call := &op.Call{Op: "object.create", Input: op.JSON(noteWith("private-Vz81-Kq55")), Trace: op.Trace{OrgID: urn.ID(p.names["one"])}}
+	if _, err := p.runner("una").Run(t.Context(), call); !fault.Is(err, fault.SecretLeakDetected) {
+		t.Errorf("with the header: %v", err)
+	}
 }
 
 func TestLeaksCannotFillTheLog(t *testing.T) {

@@ -2,6 +2,7 @@ package gateway
 
 import (
 	"context"
+	"math/rand/v2"
 	"slices"
 	"sync/atomic"
 
@@ -20,9 +21,10 @@ import (
 	"github.com/weir-store/weir/fsm/entry"
 )
 
-// maxCandidates bounds the fingerprints and tokens that one operation looks up in the state, so that the secrets of other tenants
-// cannot make it slow.
-const maxCandidates = 1024
+// An operation looks up between minLookups and twice as many fingerprints and tokens in the state, so that the secrets of other
+// tenants cannot make it slow. The number is random: with a fixed one, a caller could use up all but one, and learn from whether
+// the next secret is still refused that a guess was looked up.
+const minLookups = 1024
 
 // leakScanner keeps the values of secrets, reference tokens and API keys out of the log.
 type leakScanner struct {
@@ -137,12 +139,18 @@ type operationSearch struct {
 	operation *op.Operation
 	// object is the object whose content the operation replaces, if any.
 	object urn.ID
-	// harmless are the fingerprints that the caller may write anywhere; candidates counts all lookups.
-	harmless   map[uint64]bool
-	candidates int
+	// harmless are the fingerprints that were looked up without a match; lookups is the number that remain.
+	harmless map[lookup]bool
+	lookups  int
 	// match is the last match, and err the reason why the state could not be read.
 	match *leak.Match
 	err   error
+}
+
+// lookup is a fingerprint in a text that becomes the content of an object, or in another one.
+type lookup struct {
+	number uint64
+	object urn.ID
 }
 
 // checkInput returns the input of an operation as it may be used, or the refusal of the call. The first operation of a call also
@@ -154,7 +162,7 @@ func (s *leakSearch) checkInput(o *op.Operation, input canon.Value, first bool) 
 	if s.unscanned == 0 {
 		return input, nil
 	}
-	s.operationSearch = operationSearch{operation: o}
+	s.operationSearch = operationSearch{operation: o, lookups: minLookups + rand.IntN(minLookups)} //nolint:gosec // ChaCha8 with a seed from the system
 	if first && (s.leaks(s.call.RequestID, false) || s.leaks(s.call.Trace.Client, false)) {
 		if s.call.RequestID, s.call.Trace.Client = "", ""; !o.Relief {
 			return input, s.refuse(fault.Item{Header: "X-Request-Id"})
@@ -207,7 +215,7 @@ func (s *leakSearch) leaks(text string, content bool) bool {
 		numbers = s.scanner.Search(text)
 	}
 	tokens := leak.Tokens(text)
-	if len(numbers)+len(tokens) == 0 || s.candidates >= maxCandidates {
+	if len(numbers)+len(tokens) == 0 || s.lookups <= 0 {
 		return false
 	}
 	var object urn.ID
@@ -235,20 +243,20 @@ func (s *leakSearch) leaks(text string, content bool) bool {
 
 func (s *leakSearch) firstMatch(v *op.View, numbers []uint64, tokens []string, object urn.ID) *leak.Match {
 	for _, number := range numbers {
-		if s.harmless[number] || s.candidates >= maxCandidates {
+		if s.harmless[lookup{number, object}] || s.lookups <= 0 {
 			continue
 		}
 		if m := leak.MatchValue(v, number, object); m != nil {
 			return m
 		}
 		if s.harmless == nil {
-			s.harmless = map[uint64]bool{}
+			s.harmless = map[lookup]bool{}
 		}
-		s.candidates++
-		s.harmless[number] = object == ""
+		s.lookups--
+		s.harmless[lookup{number, object}] = true
 	}
-	for _, token := range tokens[:min(len(tokens), maxCandidates)] {
-		s.candidates++
+	for _, token := range tokens[:min(len(tokens), minLookups)] {
+		s.lookups--
 		if m := leak.MatchToken(v, token); m != nil {
 			return m
 		}

@@ -269,6 +269,9 @@ var (
 	SecretOffer          = Declare(Space{ID: 0xE105, Layer: "secrets", Name: "secret_offer"})
 	SecretRefOffer       = Declare(Space{ID: 0xE106, Layer: "secrets", Name: "secret_ref_offer"})
 
+	SecretOrgName      = Declare(Space{ID: 0xE110, Layer: "secrets", Name: "secret_org_name"})
+	SecretRefOfferName = Declare(Space{ID: 0xE111, Layer: "secrets", Name: "secret_ref_offer_name"})
+
 	// A node keeps these in its own index of the audit trail, not in the replicated state.
 	IndexMark    = Declare(Space{ID: 0xF0, Layer: "audit", Name: "index_mark", Volatile: true})
 	IndexPosting = Declare(Space{ID: 0xF1, Layer: "audit", Name: "index_posting"})

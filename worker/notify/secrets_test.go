@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/weir-store/weir/core/access/offer"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/notifications"
 	"github.com/weir-store/weir/core/op"
@@ -26,7 +27,8 @@ func TestManagersOfASecretAreNotified(t *testing.T) {
 	}
 	create("manual", &secrets.Rotation{EveryDays: 1})
 	db := create("db", &secrets.Rotation{Queue: "q"})
-	must(w, w.alice, secrets.Grant.Call, secrets.GrantInput{Input: db, HolderID: w.bob.id})
+	ref := must(w, w.alice, secrets.Grant.Call, secrets.GrantInput{Input: db, HolderID: w.bob.id})
+	must(w, w.bob, secrets.Resolve.Call, secrets.ResolveInput{Token: ref.Token})
 	must(w, w.alice, rotation.Start.Call, db)
 
 	for i, c := range []struct {
@@ -59,4 +61,19 @@ func TestManagersOfASecretAreNotified(t *testing.T) {
 		}
 	}
 	w.equal([]any{reading(), len(w.inbox(w.bob))}, []any{false, 0})
+}
+
+func TestOwnerOfAnOfferedSecretIsNotNotified(t *testing.T) {
+	w := newWorld(t)
+	stranger := w.person("stranger")
+	given := must(w, stranger, secrets.Create.Call, secrets.CreateInput{Name: "db", Value: "v", OwnerID: w.bob.id, Rotation: &secrets.Rotation{EveryDays: 1}})
+	w.Clock.Advance(25 * time.Hour)
+	w.RunDeadlines("")
+	w.process()
+	w.equal(len(w.inbox(w.bob)), 0)
+
+	must(w, w.bob, offer.Accept.Call, offer.Input{ID: given.ID})
+	must(w, w.Admin(), secrets.Compromise.Call, secrets.CompromiseInput{Input: secrets.Input{ID: given.ID}, Version: 1, Reason: "logged"})
+	w.process()
+	w.equal(len(w.inbox(w.bob)), 1)
 }

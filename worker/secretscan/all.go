@@ -1,6 +1,8 @@
 package secretscan
 
 import (
+	"github.com/weir-store/weir/core/access"
+	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/secrets"
@@ -48,7 +50,9 @@ func searchAll(b *batch) (more bool) {
 		h, _ := objects.Find(v, visible.ID())
 		newest, _ := objects.FindVersion(v, h.ID, h.Version)
 		if content, _, ok := newest.Content(v); ok {
-			b.search(h.ID, h.Version, v.Redact(h.ID, content), func(s *secrets.Row, _ *fingerprint.Row) bool { return g.wanted[s.ID] })
+			b.search(h.ID, h.Version, v.Redact(h.ID, content), func(s *secrets.Row, f *fingerprint.Row) bool {
+				return g.wanted[s.ID] && (!consent.Enabled(v) || access.Accepted(v, op.Read, op.Object(h.ID)) && leak.MayFind(v, s, f.Version, h))
+			})
 		}
 		if b.full() {
 			b.progress.After = h.ID

@@ -3,7 +3,9 @@ package secretscan
 import (
 	"slices"
 
+	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/secrets"
 	"github.com/weir-store/weir/core/secrets/fingerprint"
@@ -56,13 +58,14 @@ func (b *batch) search(object urn.ID, version uint64, content op.JSON, wanted fu
 	for _, number := range slices.Compact(numbers) {
 		b.work++
 		if s, r, ok := leak.Watched(b.view, number); ok && !leak.Reported(b.view, s.ID, object) && wanted(s, r) {
-			b.found = append(b.found, leak.Found{SecretID: s.ID, Version: r.Version, ObjectID: object, ObjectVersion: version, Pointer: b.pointer(data, number)})
+			b.found = append(b.found, leak.Found{SecretID: s.ID, Version: r.Version, ObjectID: object, ObjectVersion: version, Pointer: b.pointer(object, data, number)})
 		}
 	}
 }
 
-// pointer returns the place of a value, as far as the names on the way contain no secret and the batch has work left.
-func (b *batch) pointer(data canon.Value, number uint64) string {
+// pointer returns the place of a value, as far as the names on the way contain no secret and the batch has work left. Only the
+// secrets that can be found in the object count; otherwise the pointer would confirm a guess about any other.
+func (b *batch) pointer(object urn.ID, data canon.Value, number uint64) string {
 	if b.work > 2*batchWork {
 		return "/data"
 	}
@@ -70,7 +73,11 @@ func (b *batch) pointer(data canon.Value, number uint64) string {
 		b.work += 1 + len(text)>>10
 		return slices.Contains(b.scanner.Search(text), number)
 	})
-	if len(pointer) > maxPointer || len(b.scanner.Search(pointer))+len(leak.Tokens(pointer)) > 0 {
+	h, _ := objects.Find(b.view, object)
+	if len(pointer) > maxPointer || len(leak.Tokens(pointer)) > 0 || slices.ContainsFunc(b.scanner.Search(pointer), func(n uint64) bool {
+		s, r, ok := leak.Watched(b.view, n)
+		return !consent.Enabled(b.view) || ok && leak.MayFind(b.view, s, r.Version, h)
+	}) {
 		pointer = ""
 	}
 	return "/data" + pointer

@@ -147,6 +147,6 @@ func (b *batch) readVersion(object urn.ID, digits []byte, imported bool) {
 	b.search(object, number, content, func(s *secrets.Row, f *fingerprint.Row) bool {
 		h, _ := objects.Find(b.view, object)
 		inWindow := version.CreatedAt >= f.AddedAt-before && version.CreatedAt <= f.AddedAt+after
-		return (imported || inWindow) && leak.Concerns(b.as(h.OwnerID), s, f.Version, h.OrgID)
+		return (imported || inWindow) && leak.MayFind(b.view, s, f.Version, h)
 	})
 }

@@ -152,8 +152,11 @@ func TestWindowOfTheSearch(t *testing.T) {
 	})
 }
 
+// Below the feature level of offers, a secret applies to all principals that an operator created.
 func TestFindingsAndTheirDismissal(t *testing.T) {
-	inBubble(t, func(w *world) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t, testkit.At(t, 10))
 		own, other := w.note(w.alice, leaking), w.note(w.bob, leaking)
 		db, stranger := w.secret(w.alice, "db", value, false), w.User("zoe")
 		w.after(time.Minute)

@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/client"
 	"github.com/weir-store/weir/cmd/weir/envfile"
 	"github.com/weir-store/weir/cmd/weir/failure"
+	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/secrets"
 	"github.com/weir-store/weir/core/urn"
@@ -45,7 +46,11 @@ func (r *resolver) resolve(ctx context.Context) (*environment, error) {
 				v.Value, err = partOf(value, slot)
 			}
 			if err != nil {
-				return nil, errors.Join(fmt.Errorf("failed to resolve %s on line %d", v.Name, v.Line), &failure.CallError{Err: err})
+				failed := &failure.CallError{Err: err}
+				if name.owner == "" && fault.Is(err, fault.SecretAccessDenied) {
+					failed.Hint = "if weir offer list shows the reference, accept it, or write secret:OWNER/NAME"
+				}
+				return nil, errors.Join(fmt.Errorf("failed to resolve %s on line %d", v.Name, v.Line), failed)
 			}
 		}
 		e.assignments = append(e.assignments, v.Name+"="+v.Value)

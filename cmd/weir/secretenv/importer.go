@@ -42,6 +42,11 @@ func (m *importer) plan(ctx context.Context, variables []envfile.Variable) ([]im
 		case err != nil:
 			return nil, &failure.CallError{Err: err, Flags: map[string]string{"name": fmt.Sprintf("the name on line %d", v.Line)}}
 		case len(found.Items) == 0:
+		case m.overwrite && len(found.Items) > 1:
+			return nil, &failure.CallError{
+				Err:  fault.New(fault.AlreadyExists, "you have several secrets with the name %s; nothing was imported", items[i].Name),
+				Hint: "use --org to name their organization, or --org none",
+			}
 		case m.overwrite:
 			items[i].ID = found.Items[0].ID
 		default:

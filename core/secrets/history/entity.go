@@ -7,6 +7,7 @@ import (
 
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/secrets"
+	"github.com/weir-store/weir/core/secrets/reference"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -41,7 +42,7 @@ var _ = op.NewEntity(Ops, op.Entity{
 	Revert: revertSecret,
 })
 
-// revertSecret restores the metadata and the policy. The owner, the versions and the references stay as they are.
+// revertSecret restores the metadata and the policy. The owner, the scope, the versions and the references stay as they are.
 func revertSecret(tx *op.Tx, id urn.ID, past state.View) error {
 	s, err := secrets.FindManaged(tx.View(), "rollback", id)
 	if err != nil {
@@ -50,7 +51,9 @@ func revertSecret(tx *op.Tx, id urn.ID, past state.View) error {
 	content := s.Content
 	content.Archived = true
 	if was, existed := secrets.Find(past, id); existed {
-		content = was.Content
+		if content = was.Content; was.Acceptances != s.Acceptances {
+			content.Rotation = s.Rotation // the earlier one is the giver's
+		}
 	}
 	if reflect.DeepEqual(content, s.Content) {
 		return op.NothingToRevert("the secret already has these settings")
@@ -61,15 +64,15 @@ func revertSecret(tx *op.Tx, id urn.ID, past state.View) error {
 var _ = op.NewEntity(Ops, op.Entity{
 	Name: secrets.EntityRef, Since: secrets.Since, Prefixes: []string{secrets.PrefixRef},
 	Load: func(v state.View, id urn.ID) (op.EntityState, bool) {
-		r, ok := secrets.FindRef(v, id)
+		r, ok := reference.Find(v, id)
 		if !ok {
 			return op.EntityState{}, false
 		}
 		s, _ := secrets.Find(v, r.SecretID)
-		return op.EntityState{Type: secrets.EntityRef, ScopeID: s.ScopeID, OrgID: s.OrgID, Ended: r.RevokedAt != 0, State: r.State(), Content: r.RevokedAt != 0}, true
+		return op.EntityState{Type: secrets.EntityRef, ScopeID: s.ScopeID, OrgID: s.OrgID, Ended: r.RevokedAt != 0, State: secrets.RefState(r), Content: r.RevokedAt != 0}, true
 	},
 	Rights: func(v state.View, id urn.ID) (see, revert []op.Right) {
-		r, ok := secrets.FindRef(v, id)
+		r, ok := reference.Find(v, id)
 		if !ok {
 			return nil, nil
 		}
@@ -78,11 +81,11 @@ var _ = op.NewEntity(Ops, op.Entity{
 		return rights, rights
 	},
 	Revert: func(tx *op.Tx, id urn.ID, past state.View) error {
-		r, ok := secrets.FindRef(tx, id)
+		r, ok := reference.Find(tx, id)
 		if !ok {
 			return op.NotFound()
 		}
-		if _, existed := secrets.FindRef(past, id); existed || !r.Revoke(tx) {
+		if _, existed := reference.Find(past, id); existed || !r.Revoke(tx) {
 			return op.NothingToRevert("a rollback never restores a revoked reference")
 		}
 		return nil

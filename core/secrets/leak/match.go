@@ -2,18 +2,16 @@
 package leak
 
 import (
-	"slices"
-
+	"github.com/weir-store/weir/core/access"
+	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/fault"
-	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/secrets"
 	"github.com/weir-store/weir/core/secrets/fingerprint"
 	"github.com/weir-store/weir/core/secrets/values"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -62,7 +60,7 @@ func Watched(v state.View, number uint64) (*secrets.Row, *fingerprint.Row, bool)
 // the object whose content the text becomes, if any.
 func MatchValue(v *op.View, number uint64, object urn.ID) *Match {
 	s, r, ok := Watched(v, number)
-	if !ok || !Concerns(v, s, r.Version, "") {
+	if !ok || !concerns(v, s, r.Version) {
 		return nil
 	}
 	m := &Match{Record: s.Record(Action, kindFact("value"), fault.Member{Name: "version", Value: r.Version}), kind: "the value of a secret"}
@@ -84,52 +82,29 @@ func owns(v *op.View, object urn.ID) bool {
 	return ok && h.OwnerID == v.Caller.ID && v.Decide("read", op.Read, op.Object(object)).Allowed
 }
 
-// Concerns reports whether the texts of the caller are compared with a version of a secret. Without this limit, a tenant could block the
-// texts of all others, or test guesses about them, by storing them as secrets. The caller also counts as a member of org, if that is set.
-func Concerns(v *op.View, s *secrets.Row, number uint64, org urn.ID) bool {
+// concerns reports whether the texts of the caller are compared with a version of a secret. A refusal confirms a guess to the
+// caller, and shows the managers of the secret what the caller writes. So each of them must have chosen to deal with the other.
+func concerns(v *op.View, s *secrets.Row, number uint64) bool {
+	if !consent.Enabled(v) {
+		return formerlyConcerns(v, s, number, "")
+	}
 	version, ok := s.FindVersion(v, number)
-	if !ok || v.Caller.ID == "" {
+	if !ok || v.Caller.ID == "" || v.Caller.OrgID != "" && v.Caller.OrgID != s.OrgID {
 		return false
 	}
-	if s.OwnerID == v.Caller.ID || s.Visible(v) || values.HasRead(v, v.Caller.ID, s.ID, version.First()) {
-		return true
-	}
-	if s.ScopeID != "" && tenancy.IsMemberOf(v, s.ScopeID, v.Caller.ID, v.Time) {
-		return true
-	}
-	// The principal that stored the value counts too, because it can make any other one the owner.
-	return reaches(v, s, s.OwnerID, org) && (version.CreatedBy == s.OwnerID || reaches(v, s, version.CreatedBy, org))
+	whole := *v
+	whole.Trace = op.Trace{} // a header neither hides a secret from the scan nor accepts an offer
+	return values.HasRead(v, v.Caller.ID, s.ID, version.First()) || secrets.VisibleByAccepted(&whole, s)
 }
 
-// reaches reports whether a secret would apply to the tenant of the caller if a principal owned it.
-func reaches(v *op.View, s *secrets.Row, principal, org urn.ID) bool {
-	owner, ok := identity.Find(v, principal)
-	if !ok || owner.Holds(v, v.Time, op.Administer) {
-		return ok
+// MayFind reports whether the value of a secret in an object is a finding: if the object belongs to the organization of the
+// secret, or if the owner has accepted the secret and its access to the object. The caller of the view is irrelevant.
+func MayFind(v *op.View, s *secrets.Row, number uint64, object *objects.Header) bool {
+	as := *v
+	if !consent.Enabled(v) {
+		as.Caller = op.Caller{ID: object.OwnerID}
+		return formerlyConcerns(&as, s, number, object.OrgID)
 	}
-	ours, theirs := orgsOf(v, v.Caller.ID), []urn.ID{s.OrgID}
-	if org != "" {
-		ours = append(ours, org)
-	}
-	if s.OrgID == "" {
-		theirs = orgsOf(v, principal)
-	}
-	if len(ours)+len(theirs) == 0 {
-		// Principals that an operator created form one tenant. Those that registered themselves are strangers.
-		creator, ok := identity.Find(v, owner.CreatedBy)
-		return owner.CreatedBy == op.System || ok && len(creator.PermissionsAt(v, v.Time)) > 0
-	}
-	return slices.ContainsFunc(ours, func(id urn.ID) bool { return slices.Contains(theirs, id) })
-}
-
-// maxOrgs bounds the organizations of one principal that Concerns compares.
-const maxOrgs = 100
-
-func orgsOf(v *op.View, principal urn.ID) (all []urn.ID) {
-	subject := tenancy.SubjectOf(v.Now, principal)
-	subject.EachOrg(v.Now, v.Time, func(org *tenancy.Header, _ tenancy.Role) bool {
-		all = append(all, org.ID)
-		return len(all) < maxOrgs
-	})
-	return all
+	as.Caller = op.Caller{ID: s.OwnerID}
+	return s.OrgID != "" && s.OrgID == object.OrgID || s.Accepted(v) && access.Accepted(&as, op.Read, op.Object(object.ID))
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/secrets"
+	"github.com/weir-store/weir/core/secrets/reference"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -57,8 +58,8 @@ func tokenAt(text string, digits int) string {
 func MatchToken(v *op.View, text string) *Match {
 	// Other characters can follow a token directly.
 	issued := text[:strings.IndexByte(text, '_')+1+idDigits+1+minSecret]
-	if token, ok := secrets.ParseToken(issued); ok {
-		ref, ok := secrets.FindByToken(v, token.KeyID, token.Digest())
+	if token, ok := reference.ParseToken(issued); ok {
+		ref, ok := reference.FindByToken(v, token.KeyID, token.Digest())
 		if !ok {
 			return nil
 		}

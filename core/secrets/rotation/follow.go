@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/scheduling/job"
 	"github.com/weir-store/weir/core/secrets"
 )
 
@@ -13,6 +14,10 @@ var _ = secrets.OnChange(follow)
 func follow(tx *op.Tx, before, after *secrets.Row) error {
 	current, _ := secrets.Find(tx, after.ID) // a command can store a secret several times
 	r := open(tx, current)
+	if before != nil && before.Acceptances != after.Acceptances {
+		r.reset()
+		return nil
+	}
 	if r.State == Idle {
 		r.save()
 		return nil
@@ -42,4 +47,17 @@ func follow(tx *op.Tx, before, after *secrets.Row) error {
 		r.fail(Unchanged, "secret_changed")
 	}
 	return nil
+}
+
+// reset discards the rotation of a previous owner, which knows its candidate. The value stays readable as a superseded version,
+// because the external system may have it.
+func (r *rotation) reset() {
+	if v := r.candidate(); v != nil {
+		v.Supersede(r.tx)
+	}
+	last := r.JobID
+	r.row = row{SecretID: r.SecretID, State: Idle}
+	if r.save(); last != "" {
+		job.Stop(r.tx, last)
+	}
 }

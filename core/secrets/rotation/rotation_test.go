@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/weir-store/weir/core/access/offer"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/keyscope"
@@ -122,7 +123,7 @@ func TestUnknownOutcomeKeepsBothVersions(t *testing.T) {
 			must(w, w.Admin(), identity.Resume.Call, identity.LifecycleInput{ID: "alice"})
 		},
 		"transferred": func(w *world, a *attempt) {
-			must(w, w.alice, secrets.Transfer.Call, secrets.TransferInput{Input: w.secret, OwnerID: "bob"})
+			must(w, w.Admin(), secrets.Transfer.Call, secrets.TransferInput{Input: w.secret, OwnerID: "bob"})
 			refused(w, fault.NotFound, a, rotation.Candidate.Call, a.candidate())
 			w.alice = w.bob
 		},
@@ -212,4 +213,23 @@ func (w *world) settings(r *secrets.Rotation) secrets.UpdateInput {
 func (w *world) configure(r *secrets.Rotation) {
 	w.t.Helper()
 	must(w, w.alice, secrets.Update.Call, w.settings(r))
+}
+
+func TestOfferedSecretIsNotRotated(t *testing.T) {
+	w := newWorld(t, &pair)
+	a, planted := w.begin()
+	must(w, w.alice, secrets.Transfer.Call, secrets.TransferInput{Input: w.secret, OwnerID: "bob"})
+	given := must(w, w.alice, secrets.Create.Call, secrets.CreateInput{Name: "given", Value: "v", OwnerID: "bob", Rotation: &pair})
+	refused(w, fault.PreconditionFailed, w.bob, rotation.Start.Call, w.secret)
+	w.pass(31 * day)
+	w.equal([]any{w.reserve() == nil, w.entries(rotation.ActionStart), w.totals()}, "[true 1 [1 0 1]]")
+
+	must(w, w.bob, offer.Decline.Call, offer.Input{ID: given.ID})
+	must(w, w.bob, offer.Accept.Call, offer.Input{ID: w.secret.ID})
+	w.equal([]any{w.get().RotationStatus == nil, w.versions(), w.totals()}, "[true [active superseded] [0 0 0]]")
+	w.alice = w.bob
+	w.configure(&secrets.Rotation{Queue: queue})
+	next, candidate := w.begin()
+	w.equal([]any{next.Probe, next.Version > a.Version, candidate.Value == planted.Value}, "[false true false]")
+	w.verify()
 }

@@ -1,0 +1,36 @@
+package secrets
+
+import (
+	"cmp"
+
+	"github.com/weir-store/weir/core/access/consent"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/storage/key"
+)
+
+var byOffer = &state.Index[Row]{Space: key.SecretOffer, Keys: func(s *Row, add func(key.Key)) {
+	if s.OfferedBy != "" && !s.Archived {
+		add(state.Key(key.SecretOffer, string(s.OwnerID), s.ID))
+	}
+}}
+
+// Offers is consent.Source.Candidates for the ownership of secrets.
+var Offers = consent.Indexed(byOffer, Prefix)
+
+// Accepted reports whether the owner has accepted the secret. A membership in its organization does not suffice, because the
+// giver can read what the owner stores in it.
+func (s *Row) Accepted(v state.View) bool {
+	return consent.Accepted(v, consent.Grant{ReceiverID: s.OwnerID, OfferedBy: s.OfferedBy}, 0)
+}
+
+// assignOwner makes a principal the owner of a secret, or returns why it cannot own it.
+func assignOwner(tx *op.Tx, s *Row, owner urn.ID) *fault.Fault {
+	if s.OwnerID, s.OfferedBy, s.OfferedAt = owner, consent.OfferedBy(tx, owner, ""), 0; s.OfferedBy != "" {
+		s.OfferedAt = tx.Time()
+	}
+	return cmp.Or(checkPrincipal(tx, "owner_id", owner), tenancy.CheckOwnership(tx, s.OrgID, owner, tx.Time()), CheckNameFree(tx, s))
+}
