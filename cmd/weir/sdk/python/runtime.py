@@ -52,7 +52,10 @@ class _NoRedirect(urllib.request.HTTPRedirectHandler):
 
 class Connection:
     """A way to one node. Each call is tried up to attempts times, but only while the
-    store says that the same call may succeed later, and within the timeout."""
+    store says that the same call may succeed later, and within the timeout.
+
+    act_as is the user for whom a host calls. org is the ID of the organization that all
+    calls are about, or "none" for things without one."""
 
     def __init__(
         self,
@@ -60,6 +63,7 @@ class Connection:
         token: Optional[str] = None,
         *,
         act_as: Optional[str] = None,
+        org: Optional[str] = None,
         timeout: float = 35.0,
         attempts: int = 5,
         ssl_context: Any = None,
@@ -67,6 +71,9 @@ class Connection:
         self.server = server.rstrip("/")
         self.token = token
         self.act_as = act_as
+        #: The option org; the attribute org has the operations on organizations.
+        self.org_id = org
+        self._context()
         self.timeout = timeout
         self.attempts = max(1, attempts)
         #: The newest revision that an answer spoke of.
@@ -104,8 +111,7 @@ class Connection:
             sent["Idempotency-Key"] = key
         if self.token and self.token.strip():
             sent["Authorization"] = "Bearer " + self.token.strip()
-        if self.act_as:
-            sent["X-Act-As"] = self.act_as
+        sent.update(self._context())
         versioned = any(isinstance((body or {}).get(name), int) for name in ("version", "entry_version"))
         if self.incarnation and (versioned or "If-Match" in sent):
             sent["Weir-Incarnation"] = self.incarnation
@@ -120,6 +126,18 @@ class Connection:
                     raise
                 time.sleep(wait * random.uniform(0.5, 1.0) if wait < 1 else wait)
                 attempt += 1
+
+    def _context(self) -> dict:
+        """Return the headers for act_as and org. To ignore an empty value would give the
+        call more rights than intended."""
+        headers = {}
+        for option, name, value in (("act_as", "X-Act-As", self.act_as), ("org", "Weir-Org", self.org_id)):
+            if value is None:
+                continue
+            if not value or not str(value).strip():
+                raise ValueError(f"{option} is empty; pass an ID, or None")
+            headers[name] = value
+        return headers
 
     def _once(self, request: urllib.request.Request, key: Optional[str]) -> Any:
         try:
