@@ -3,6 +3,7 @@ package access
 import (
 	"slices"
 
+	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/tenancy"
@@ -21,6 +22,8 @@ func Accepted(v *op.View, need op.Level, target op.Target) bool {
 		return way.Level >= need && acceptedReason(v, &way, target.ID)
 	})
 }
+
+var _ = consent.RegisterAccess(Accepted)
 
 func acceptedReason(v *op.View, way *op.Reason, target urn.ID) bool {
 	switch way.Via {

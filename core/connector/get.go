@@ -3,6 +3,7 @@ package connector
 import (
 	"slices"
 
+	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -74,8 +75,9 @@ var GetStatus = op.NewQuery(Ops, op.Spec[GetInput, Status]{
 
 // ListInput selects connectors.
 type ListInput struct {
-	OrgID urn.ID `json:"org_id,omitempty" op:"query,id=org" doc:"only the connectors of this organization"`
-	State string `json:"state,omitempty" op:"query,enum=invited|pending|active|suspended|rejected|revoked" doc:"only the connectors in this state"`
+	OrgID    urn.ID `json:"org_id,omitempty" op:"query,id=org" doc:"only the connectors of this organization"`
+	State    string `json:"state,omitempty" op:"query,enum=invited|pending|active|suspended|rejected|revoked" doc:"only the connectors in this state"`
+	Accepted bool   `json:"accepted,omitempty" op:"query" doc:"omit the connectors of organizations that you see only by an offer"`
 	op.Paging
 	Progress map[urn.ID]Progress `json:"-"`
 }
@@ -83,6 +85,7 @@ type ListInput struct {
 // List returns the connectors that the caller can see, in the order of their creation.
 var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Connector]]{
 	Name:     "list",
+	Schema:   2,
 	Summary:  "List the connectors of your organizations and scopes.",
 	Route:    "GET /v1/connectors",
 	Access:   op.Anyone[ListInput]("list"),
@@ -97,7 +100,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Connector]]{
 	},
 }, func(v *op.View, in ListInput) (op.Page[Connector], error) {
 	show := func(c *Row) (Connector, bool) {
-		if in.State != "" && c.State != in.State {
+		if in.State != "" && c.State != in.State || in.Accepted && !consent.Sees(v, op.Scope(c.OrgID)) {
 			return Connector{}, false
 		}
 		return describeForCaller(v, c, in.Progress[c.ID])

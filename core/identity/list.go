@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -17,6 +18,7 @@ type ListInput struct {
 	Lifecycle string `json:"lifecycle,omitempty" op:"query,enum=active|suspended|archived" doc:"list only principals in this lifecycle; all if absent"`
 	Role      string `json:"role,omitempty" op:"query,max=64" doc:"list only principals with this assigned role"`
 	Query     string `json:"q,omitempty" op:"query,blank,max=256" doc:"list only principals whose ID or display name contains this text; letter case is ignored"`
+	Accepted  bool   `json:"accepted,omitempty" op:"query" doc:"omit principals that you see only by an offer"`
 	// The times are times of creation.
 	CreatedAfter  state.Time `json:"created_after,omitzero" op:"query" doc:"list only principals created after this time"`
 	CreatedBefore state.Time `json:"created_before,omitzero" op:"query" doc:"list only principals created before this time"`
@@ -27,7 +29,7 @@ type ListInput struct {
 // List lists the principals that the caller can see, in order of id.
 var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Principal]]{
 	Name:    "list",
-	Schema:  3,
+	Schema:  4,
 	Summary: "List the principals that you can see.",
 	Route:   "GET /v1/principals",
 	Access:  op.Anyone[ListInput]("list"),
@@ -39,7 +41,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Principal]]{
 func (in *ListInput) Page(v *op.View) op.Page[Principal] {
 	show := func(p *Principal) (Principal, bool) {
 		shown := p.ShownTo(&v.Caller) // hidden fields must not be usable as filters
-		return shown, in.matches(&shown) && CanSee(v, p.ID)
+		return shown, in.matches(&shown) && in.shows(v, p.ID)
 	}
 	return op.FillPage(in.walk(v), in.Paging, show, func(p *Principal) op.Cursor { return op.Cursor(p.ID) })
 }
@@ -48,7 +50,7 @@ func (in *ListInput) Page(v *op.View) op.Page[Principal] {
 func (in *ListInput) PageOf(v *op.View, id urn.ID) op.Page[Principal] {
 	found := []Principal{}
 	if p, ok := Find(v, id); ok && (in.Cursor == "" || p.ID > urn.ID(in.Cursor)) {
-		if shown := p.ShownTo(&v.Caller); in.matches(&shown) && CanSee(v, id) {
+		if shown := p.ShownTo(&v.Caller); in.matches(&shown) && in.shows(v, id) {
 			found = append(found, shown)
 		}
 	}
@@ -89,6 +91,10 @@ func (in *ListInput) matches(p *Principal) bool {
 		(in.CreatedAfter == 0 || p.CreatedAt > in.CreatedAfter) && (in.CreatedBefore == 0 || p.CreatedAt < in.CreatedBefore) &&
 		(in.Query == "" || contains(string(p.ID), in.Query) || contains(p.DisplayName, in.Query)) &&
 		(in.Role == "" || slices.ContainsFunc(p.Assigned, func(a Assignment) bool { return a.Role == in.Role }))
+}
+
+func (in *ListInput) shows(v *op.View, id urn.ID) bool {
+	return CanSee(v, id) && (!in.Accepted || consent.Sees(v, op.Principal(id)))
 }
 
 // contains reports whether a text contains another one, ignoring case.

@@ -54,7 +54,7 @@ type Row struct {
 	Retried bool `cbor:"16,keyasint,omitempty" json:"-"`
 	// RecipientID is the recipient of an e-mail without an owner, if the address has a user.
 	RecipientID urn.ID `cbor:"17,keyasint,omitempty" json:"-"`
-	// Bulk is set for notifications and digests. They have a queue of their own, so that they never delay security mail.
+	// Bulk is set for notifications, digests and invitations. They have a queue of their own, so that they never delay security mail.
 	Bulk bool `cbor:"18,keyasint,omitempty" json:"-"`
 }
 

@@ -4,6 +4,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -16,6 +17,7 @@ type ListInput struct {
 	Type       string `json:"rule_type,omitempty" op:"query,enum=access|sharing|visibility|ownership|constraint|redaction|rate_limit|quota|feature_flag" doc:"only rules of this type"`
 	Effect     string `json:"effect,omitempty" op:"query,enum=allow|deny" doc:"only rules with this effect"`
 	ActiveOnly *bool  `json:"active_only,omitempty" op:"query" doc:"whether to list only active rules; default true"`
+	Accepted   bool   `json:"accepted,omitempty" op:"query" doc:"omit rules that you administer only by an offer"`
 	op.Paging
 }
 
@@ -23,6 +25,7 @@ type ListInput struct {
 // rules.
 var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Rule]]{
 	Name:    "list",
+	Schema:  2,
 	Summary: "List the rules that you administer, highest priority first.",
 	Route:   "GET /v1/rules",
 	Access:  op.Anyone[ListInput]("list"),
@@ -41,6 +44,9 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Rule]]{
 	found := byPriority.Scan(v, state.Range{Prefix: state.Key(key.RulePriority), After: last})
 	show := func(r *row) (Rule, bool) {
 		if !in.wants(r) || !r.readable(v) {
+			return Rule{}, false
+		}
+		if home, _ := r.homeRight(); in.Accepted && !maySeeAll(v) && !consent.Sees(v, home.Target) {
 			return Rule{}, false
 		}
 		return r.shown(), true

@@ -6,6 +6,7 @@ import (
 	"sort"
 	"strings"
 
+	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
@@ -21,6 +22,7 @@ type Filter struct {
 	Archived bool   `json:"include_archived,omitempty" op:"query" doc:"include archived scopes"`
 	Name     string `json:"name,omitempty" op:"query,max=256" doc:"only scopes with this name; letter case is ignored"`
 	Slug     string `json:"slug,omitempty" op:"query,max=63" doc:"only the organization with this slug"`
+	Accepted bool   `json:"accepted,omitempty" op:"query" doc:"omit scopes that you see only by an offer"`
 }
 
 // ListInput is the input of List.
@@ -36,7 +38,7 @@ const sortBound = 10000
 // List returns the scopes that the caller can see, oldest first.
 var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Scope]]{
 	Name:     "list",
-	Schema:   3,
+	Schema:   4,
 	Summary:  "List the scopes that you can see.",
 	Doc:      "If the order is by name, or newest first for callers who are not cluster administrators, the list can sort at most 10,000 scopes; filter by parent_id to reduce them.",
 	Route:    "GET /v1/scopes",
@@ -57,7 +59,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Scope]]{
 		if !ok {
 			return op.NewPage(items, ""), nil
 		}
-		if h, ok := Find(v, id); ok && in.matches(h) && visible(v, id) {
+		if h, ok := Find(v, id); ok && in.matches(h) && in.shows(v, id) {
 			items = append(items, h.shown())
 		}
 		if len(items) == in.Size() || seen == op.PageScan {
@@ -115,6 +117,10 @@ func (f *Filter) matches(h *Header) bool {
 		(f.Name == "" || strings.EqualFold(canon.NormalizeText(h.Name), canon.NormalizeText(f.Name))) && (f.Slug == "" || h.Slug == f.Slug)
 }
 
+func (f *Filter) shows(v *op.View, id urn.ID) bool {
+	return visible(v, id) && (!f.Accepted || consent.Sees(v, op.Scope(id)))
+}
+
 // direct reports whether the list scans the table of scopes and not the memberships of the
 // caller.
 func (f *Filter) direct(v *op.View) bool { return f.ParentID != "" || v.Caller.Holds(op.Administer) }
@@ -131,7 +137,7 @@ type Count struct {
 // Counted returns the number of scopes that List would return.
 var Counted = op.NewQuery(Ops, op.Spec[Filter, Count]{
 	Name:    "count",
-	Schema:  2,
+	Schema:  3,
 	Summary: "Count the scopes that you can see.",
 	Doc:     "Visits at most 5,000 scopes.",
 	Route:   "GET /v1/scopes/count",
@@ -148,7 +154,7 @@ var Counted = op.NewQuery(Ops, op.Spec[Filter, Count]{
 			n.Complete = true
 			break
 		}
-		if h, ok := Find(v, id); ok && in.matches(h) && visible(v, id) {
+		if h, ok := Find(v, id); ok && in.matches(h) && in.shows(v, id) {
 			n.Count++
 		}
 	}

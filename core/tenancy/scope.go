@@ -71,6 +71,8 @@ type Header struct {
 	Hidden bool `cbor:"22,keyasint,omitempty" json:"hidden,omitempty"`
 	// IncomingID marks the outgoing scope of a connector, and is its incoming scope.
 	IncomingID urn.ID `cbor:"23,keyasint,omitempty" json:"incoming_id,omitempty"`
+	// MaySend lets an organization mail its invitations. Only cluster administrators change it, so rollbacks leave it as it is.
+	MaySend bool `cbor:"24,keyasint,omitempty" json:"may_send,omitempty"`
 }
 
 // Status returns the status that results from the flags.

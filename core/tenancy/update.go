@@ -65,7 +65,8 @@ func (h *Header) Amend(tx *op.Tx, version uint64, change func() *fault.Fault) *f
 	if f := h.checkSlugFree(tx); f != nil {
 		return f
 	}
-	if h.Name != before.Name || h.Slug != before.Slug || h.Description != before.Description || !bytes.Equal(h.Metadata, before.Metadata) || h.OwnsObjects != before.OwnsObjects {
+	if h.Name != before.Name || h.Slug != before.Slug || h.Description != before.Description || !bytes.Equal(h.Metadata, before.Metadata) || h.OwnsObjects != before.OwnsObjects ||
+		h.MaySend != before.MaySend {
 		h.change(tx, "scope_modify", before)
 	}
 	return nil

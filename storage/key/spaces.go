@@ -131,6 +131,8 @@ var (
 	InvitationPending      = Declare(Space{ID: 0x78, Layer: "tenancy", Name: "invitation_pending"})
 	InvitationInviter      = Declare(Space{ID: 0x79, Layer: "tenancy", Name: "invitation_inviter"})
 	InvitationExpiry       = Declare(Space{ID: 0x7A, Layer: "tenancy", Name: "invitation_expiry"})
+	InvitationInvitee      = Declare(Space{ID: 0xE160, Layer: "tenancy", Name: "invitation_invitee"})
+	InvitationMailCount    = Declare(Space{ID: 0xE161, Layer: "tenancy", Name: "invitation_mail_count", Volatile: true})
 	Share                  = Declare(Space{ID: 0x7B, Layer: "tenancy", Name: "share"})
 	ShareDigest            = Declare(Space{ID: 0x7C, Layer: "tenancy", Name: "share_digest"})
 	ShareObject            = Declare(Space{ID: 0x7D, Layer: "tenancy", Name: "share_object"})

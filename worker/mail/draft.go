@@ -16,6 +16,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/outbox"
 	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/tenancy/invitation"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -36,6 +37,9 @@ var (
 // draft returns the message of a row as of now. body contains the decrypted texts of the row.
 func (t *Template) draft(v *op.View, r *outbox.Row, body []string) (*draft, error) {
 	kind, _ := mail.KindOf(r)
+	if kind == mail.Invitation {
+		return t.invitationDraft(v, r, mail.ContentOf(r, body))
+	}
 	if kind != mail.Notification && kind != mail.Digest {
 		return t.securityDraft(v, r, mail.ContentOf(r, body))
 	}
@@ -77,6 +81,23 @@ func (t *Template) securityDraft(v *op.View, r *outbox.Row, c mail.Content) (d *
 	if c.Token != "" && t.PublicURL != "" {
 		// Browsers do not send the fragment, so no server logs the token.
 		d.values.Link, err = link(t.PublicURL, c.Kind, "#token="+c.Token)
+	}
+	return d, err
+}
+
+// invitationDraft links to the console, or to the application if the nodes serve no console.
+func (t *Template) invitationDraft(v *op.View, r *outbox.Row, c mail.Content) (d *draft, err error) {
+	m, ok := invitation.MailOf(v, r)
+	if !ok {
+		return nil, errDropped
+	}
+	d = &draft{to: firstAddress(c.To), template: template.For(v, "", c.Kind), values: template.InvitationValues(m)}
+	d.values.Time, d.values.TargetID, d.values.Token = r.CreatedAt.String(), c.About, c.Token
+	switch {
+	case t.Console:
+		d.values.Link, err = link(t.api(), "console/invitations/"+c.About, "#token="+c.Token)
+	case t.PublicURL != "":
+		d.values.Link, err = link(t.PublicURL, "invitations/"+c.About, "#token="+c.Token)
 	}
 	return d, err
 }

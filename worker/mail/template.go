@@ -21,9 +21,9 @@ type Template struct {
 	From string
 	// PublicURL is the application that links lead to. Without it security mail contains the token alone.
 	PublicURL string
-	// APIURL is the address of the cluster in links to unsubscribe. The default is PublicURL, and then NodeURL.
+	// APIURL is the address of the cluster in links to the console and to unsubscribe. The default is PublicURL, and then NodeURL.
 	APIURL, NodeURL string
-	// Console reports whether the nodes serve the console, to which notifications link if PublicURL is empty.
+	// Console reports whether the nodes serve the console, to which invitations link, and notifications if PublicURL is empty.
 	Console bool
 }
 

@@ -61,6 +61,18 @@ func Shown(v state.View, accepted bool) *bool {
 	return &accepted
 }
 
+// Sees reports whether the caller can read a target by more than an offer.
+func Sees(v *op.View, target op.Target) bool { return accepted(v, op.Read, target) }
+
+var accepted = func(*op.View, op.Level, op.Target) bool { return true }
+
+// RegisterAccess sets the check for Sees, which the layers below core/access cannot import. Call it only to initialize a package
+// variable.
+func RegisterAccess(check func(*op.View, op.Level, op.Target) bool) bool {
+	accepted = check
+	return true
+}
+
 // joined reports whether a principal has an accepted membership in an organization.
 var joined = func(state.View, urn.ID, urn.ID, state.Time) bool { return false }
 

@@ -35,7 +35,7 @@ var Accept = op.NewCommand(Ops, op.Spec[Input, consent.Offer]{
 	Access: op.Anyone[Input]("accept").RulesInHandler(),
 	Faults: []fault.Code{
 		fault.NotFound, fault.PermissionDenied, fault.PreconditionFailed, fault.AlreadyExists, fault.LimitExceeded, fault.OrgNotActive, fault.ScopeFrozen,
-		fault.DuplicateMembership,
+		fault.DuplicateMembership, fault.InvalidIDType,
 	},
 	Example: Input{ID: example.ID},
 	Result:  example,

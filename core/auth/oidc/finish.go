@@ -259,6 +259,7 @@ func (a *login) checkNewUser(v *op.View, c *ExternalUser) *fault.Fault {
 // organization, the user becomes a member of that organization in any case.
 func (a *login) join(tx *op.Tx, c *ExternalUser) error {
 	if !a.joins {
+		a.acceptOffer(tx)
 		return nil
 	}
 	address, proved := a.verifiedAddress(c)

@@ -25,7 +25,7 @@ func (a *login) joinsOrg(v *op.View) (bool, *fault.Fault) {
 	if privileged(v, a.user) {
 		return false, privilegedUser()
 	}
-	_, role, _ := tenancy.OrgRank(v, org, a.user, v.Time)
+	role := roleOf(v, org, a.user)
 	m, in := tenancy.Current(v, org, a.user, v.Time)
 	switch {
 	case role != "" && !org.CanAssign(v, a.ChangedBy, role):
@@ -36,8 +36,23 @@ func (a *login) joinsOrg(v *op.View) (bool, *fault.Fault) {
 		return true, a.checkJoin(v, org)
 	case m.Status != tenancy.StatusActive:
 		return false, fault.New(fault.PermissionDenied, "your membership of the organization is %s; ask an administrator of the organization", m.Status)
+	case a.invitation != "" && a.JIT != jitOff && !m.IsAccepted(v, v.Time):
+		return true, a.checkJoin(v, org)
 	}
 	return false, nil
+}
+
+// roleOf returns the highest role of a user in an organization. Unlike tenancy.OrgRank, it includes the roles that a login
+// policy withholds until the login has accepted the membership.
+func roleOf(v *op.View, org *tenancy.Header, user urn.ID) tenancy.Role {
+	var roles []tenancy.Role
+	s := tenancy.SubjectOf(v, user)
+	for _, h := range s.Held(v, org.ID) {
+		if h.EffectiveIn(v, org, v.Time).Status == tenancy.StatusActive {
+			roles = append(roles, h.Role)
+		}
+	}
+	return tenancy.Highest(roles)
 }
 
 // checkJoin returns an error if the user cannot become a member of the organization.
@@ -69,6 +84,18 @@ func (a *login) addMember(tx *op.Tx) error {
 		return f
 	}
 	return nil
+}
+
+// acceptOffer accepts the user's membership in the organization of the provider. An offer alone gives the provider no
+// user: the user has linked the provider, or a cluster administrator has approved it for the user's address.
+func (a *login) acceptOffer(tx *op.Tx) {
+	if !isOrg(a.Name) {
+		return
+	}
+	org, _ := tenancy.Find(tx, a.Name)
+	if m, ok := tenancy.Current(tx, org, a.user, tx.Time()); ok {
+		m.Accept(tx)
+	}
 }
 
 // rolesFor returns the roles that the provider's configuration assigns to the values of the

@@ -30,7 +30,9 @@ const (
 	Reset = "reset"
 	// WebhookDisabled informs the owner of a webhook that it receives no more events.
 	WebhookDisabled = "webhook_disabled"
-	// Notification contains one notification, and Digest those of a day. All other kinds are security mail.
+	// Invitation contains a link that accepts an invitation to an organization.
+	Invitation = "invitation"
+	// Notification contains one notification, and Digest those of a day. The kinds before Invitation are security mail.
 	Notification = "notification"
 	Digest       = "digest"
 )
@@ -115,4 +117,14 @@ func Notify(tx *op.Tx, principal urn.ID, kind string, about urn.ID) {
 			ExpiresAt: tx.Time() + noticeLifetime, Body: append([]op.Sealed{""}, to...),
 		})
 	}
+}
+
+// Invite adds the message for an invitation to an organization. It waits in the queue of notifications, so that it never
+// delays security mail.
+func Invite(tx *op.Tx, id, org urn.ID, to op.Identifier, token op.Sealed, until state.Time) {
+	recipient, _ := identifier.Holder(tx, to)
+	outbox.Add(tx, outbox.Row{
+		Kind: outbox.Mail, Destination: outbox.Mail, OrgID: org, RecipientID: recipient, Reference: Invitation + " " + string(id),
+		ExpiresAt: min(until, tx.Time()+noticeLifetime), Body: []op.Sealed{token, to.Sealed}, Bulk: true,
+	})
 }

@@ -36,6 +36,9 @@ var (
 
 func suppressionKey(login op.Digest) key.Key { return state.Key(key.MailSuppression, string(login[:])) }
 
+// IsSuppressed reports whether a mail server has refused an address permanently.
+func IsSuppressed(v state.View, address op.Identifier) bool { return isSuppressed(v, address.Login) }
+
 func isSuppressed(v state.View, login op.Digest) bool {
 	_, ok := suppressions.Get(v, suppressionKey(login))
 	return ok

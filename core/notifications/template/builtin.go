@@ -2,9 +2,12 @@ package template
 
 import (
 	"strconv"
+	"strings"
+	"unicode"
 	"unicode/utf8"
 
 	"github.com/weir-store/weir/core/identity/mail"
+	"github.com/weir-store/weir/core/tenancy/invitation"
 )
 
 // Default returns the built-in template for a kind of message.
@@ -13,11 +16,13 @@ func Default(name string) Template {
 }
 
 const (
-	ignore      = "If you did not request this, ignore this message."
-	unsubscribe = `<a href="{{unsubscribe_link}}" style="color:#59636e">Unsubscribe</a>`
-	moreEvents  = "Further events of this kind: {{more}}"
-	moreUnread  = "Further unread notifications: {{more}}"
-	disabled    = "The webhook {{target_id}} was disabled, because its receiver answered 410 Gone or failed for five days.\n\n" +
+	ignore          = "If you did not request this, ignore this message."
+	unexpected      = "The sender chose the names in this message. If you did not expect an invitation, ignore it."
+	invitationToken = "Invitation: {{target_id}}\nToken: {{token}}"
+	unsubscribe     = `<a href="{{unsubscribe_link}}" style="color:#59636e">Unsubscribe</a>`
+	moreEvents      = "Further events of this kind: {{more}}"
+	moreUnread      = "Further unread notifications: {{more}}"
+	disabled        = "The webhook {{target_id}} was disabled, because its receiver answered 410 Gone or failed for five days.\n\n" +
 		"To see the failed attempts: weir webhook deliveries {{target_id}}\nTo continue where it stopped: weir webhook resume {{target_id}}"
 )
 
@@ -35,6 +40,10 @@ var builtIn = map[string]Parts{
 	mail.AccountExists: {
 		"You have an account", explanations[mail.AccountExists] + "\n\n" + ignore + "\n",
 		page(heading+paragraph(explanations[mail.AccountExists]), ignore),
+	},
+	mail.Invitation: {
+		"{{title}}", "{{body}}\n\n{{link}}{{^link}}" + invitationToken + "{{/link}}\n\n" + unexpected + "\n",
+		page(heading+paragraph("{{body}}")+section("link", button("Open the invitation"))+"{{^link}}\n"+paragraph(invitationToken)+"{{/link}}\n", unexpected),
 	},
 	mail.WebhookDisabled: {"Your webhook was disabled", disabled + "\n", page(heading+paragraph(disabled), "")},
 	mail.Notification: {
@@ -110,6 +119,38 @@ func SecurityValues(c mail.Content) mail.Values {
 	return v
 }
 
+// InvitationValues returns the values of an invitation, except time, ID, token and link.
+func InvitationValues(m invitation.Mail) mail.Values {
+	v := mail.Values{ScopeName: plainName(m.OrgName), ActorName: plainName(m.SenderName), TargetType: invitation.Entity}
+	org, invited := "an organization", "You are invited"
+	if v.ScopeName != "" {
+		org = `"` + v.ScopeName + `"`
+	}
+	if v.ActorName != "" {
+		invited = `"` + v.ActorName + `" has invited you`
+	}
+	v.Title = "Invitation to join " + org
+	v.Body = invited + " to join " + org + " with the role " + string(m.Role) + ". The invitation expires at " + m.ExpiresAt.String() + "."
+	return v
+}
+
+// maxName is the length of a name in an invitation, in characters.
+const maxName = 80
+
+// plainName returns a name as one short line that cannot pass for the text around it.
+func plainName(name string) string {
+	words := strings.FieldsFunc(name, func(r rune) bool { return isBreak(r) || unicode.Is(unicode.Bidi_Control, r) })
+	return shorten(strings.ReplaceAll(strings.Join(words, " "), `"`, "'"), maxName)
+}
+
+// shorten cuts a longer text to limit characters, of which the last is "…".
+func shorten(text string, limit int) string {
+	if utf8.RuneCountInString(text) <= limit {
+		return text
+	}
+	return string([]rune(text)[:limit-1]) + "…"
+}
+
 // maxExcerpt is the length of a body in a digest, in characters. It lets the longest digest fit into a message.
 const maxExcerpt = 300
 
@@ -117,9 +158,7 @@ const maxExcerpt = 300
 // links. It shortens the bodies of the items.
 func DigestValues(items []mail.Values, more int) mail.Values {
 	for i := range items {
-		if body := &items[i].Body; utf8.RuneCountInString(*body) > maxExcerpt {
-			*body = string([]rune(*body)[:maxExcerpt-1]) + "…"
-		}
+		items[i].Body = shorten(items[i].Body, maxExcerpt)
 	}
 	title := "1 unread notification"
 	if n := len(items) + more; n != 1 {

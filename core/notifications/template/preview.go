@@ -6,6 +6,8 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity/mail"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/tenancy/invitation"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -90,6 +92,11 @@ func sample(name string) mail.Values {
 		second.Title, second.More = "Invoice 1043 was updated", 2
 		v := DigestValues([]mail.Values{item, second}, 3)
 		v.Time, v.Link, v.UnsubscribeLink = at, site+"/notifications", item.UnsubscribeLink
+		return v
+	case mail.Invitation:
+		v := InvitationValues(invitation.Mail{OrgName: "Acme", SenderName: "Alice", Role: tenancy.Member, ExpiresAt: 1767862800000000})
+		v.Time, v.TargetID, v.Token = at, "inv_01890a5d0c1e7000a000000000000051", "sample"
+		v.Link = site + "/console/invitations/" + v.TargetID + "#token=sample"
 		return v
 	}
 	v := SecurityValues(mail.Content{Kind: name})

@@ -28,7 +28,7 @@ type AcceptInput struct {
 // Accepted is the result of Accept.
 type Accepted struct {
 	Invitation Invitation     `json:"invitation" doc:"the accepted invitation"`
-	Membership org.Membership `json:"membership" doc:"the new membership"`
+	Membership org.Membership `json:"membership" doc:"the membership, which is accepted"`
 	Tuples     []tuple.Tuple  `json:"materialized_tuples" doc:"the relationships for pre_tuples, in the same order; includes those that already existed"`
 }
 
@@ -84,9 +84,9 @@ var Accept = op.NewCommand(Ops, op.Spec[AcceptInput, Accepted]{
 			return Accepted{}, f
 		}
 	}
-	m, f := tenancy.Join(tx, o, user, r.Role, r.InvitedBy, 0)
-	if f != nil {
-		return Accepted{}, f
+	m, err := r.admit(tx, o, user)
+	if err != nil {
+		return Accepted{}, err
 	}
 	tuples, err := r.createRelationships(tx, user, m.Root)
 	if err != nil {

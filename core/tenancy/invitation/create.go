@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"encoding/base64"
 
+	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity/identifier"
 	"github.com/weir-store/weir/core/op"
@@ -28,9 +29,12 @@ type CreateInput struct {
 	Role       tenancy.Role `json:"role" op:"required" doc:"owner, admin, editor, member, viewer or guest; not higher than your own role"`
 	ExpiresAt  state.Time   `json:"expires_at" op:"required" doc:"when the invitation expires"`
 	PreTuples  []PreTuple   `json:"pre_tuples,omitempty" op:"max=100" doc:"relationships that the invitee gets with the membership and loses with it; you must be able to create each of them"`
+	Send       bool         `json:"send,omitempty" op:"schema=2,since=11" doc:"mail the invitation to the identifier, with a link to the console; requires a host, or an organization with may_send"`
 	// Named is the stored form of the identifier, and Digest that of the token.
 	Named  op.Identifier `json:"named,omitzero" op:"prepared" doc:"the identifier, sealed, and its digests"`
 	Digest op.Digest     `json:"digest,omitzero" op:"prepared" doc:"digest of the token"`
+	// Token is set only with Send.
+	Token op.Sealed `json:"sealed_token,omitempty" op:"prepared,schema=2,since=11" doc:"the token, sealed"`
 }
 
 // CreateOutput contains the token, which is returned only once.
@@ -39,28 +43,31 @@ type CreateOutput struct {
 	Token string `json:"token,omitempty" doc:"token to accept or decline the invitation without an account; it is not stored and cannot be shown again"`
 }
 
-// Create stores an invitation. The application must deliver it.
+// Create stores an invitation. The application delivers it, unless it asks for an e-mail.
 var Create = op.NewCommand(Ops, op.Spec[CreateInput, CreateOutput]{
 	Name:    "create",
+	Schema:  2,
 	Summary: "Invite a user to an organization; the token of the invitation is shown once.",
-	Doc:     "Send the token to the invitee, who can use it to accept the invitation without an account. There is one pending invitation per identifier: a new one revokes the previous one. The invitation also ends when it expires, when the organization is revoked, and when its sender can no longer invite.",
+	Doc:     "Set send, or deliver the token to the invitee, who can use it to accept the invitation without an account. An organization mails at most 500 invitations a day. There is one pending invitation per identifier: a new one revokes the previous one. The invitation also ends when it expires, when the organization is revoked, and when its sender can no longer invite.",
 	Route:   "POST /v1/orgs/{id}/invitations",
 	Status:  201,
 	Access:  op.May(actionCreate, op.Admin, func(in CreateInput) op.Target { return op.Scope(in.ID) }),
 	Faults: []fault.Code{
 		fault.NotFound, fault.PermissionDenied, fault.RoleHierarchy, fault.OrgNotActive, fault.ScopeFrozen, fault.PastExpiration,
-		fault.InvalidRole, fault.InvalidFormat, fault.InvalidID, fault.ManagedTuple, fault.ValidationFailed,
+		fault.InvalidRole, fault.InvalidFormat, fault.InvalidID, fault.ManagedTuple, fault.ValidationFailed, fault.RateLimited,
 	},
 	Example:   CreateInput{ID: exampleOrg, Identifier: exampleText, Role: tenancy.Member, ExpiresAt: exampleLate, PreTuples: []PreTuple{exampleGrant}},
 	Result:    CreateOutput{exampleIn(StatusPending), exampleToken},
 	Undo:      op.Reversible("invitation.revoke"),
-	Normalize: func(in *CreateInput) *fault.Fault { return identifier.CheckVisible("identifier", in.Identifier) },
+	Normalize: func(in *CreateInput) *fault.Fault { return in.checkIdentifier() },
 	Validate:  func(in *CreateInput) *fault.Fault { return in.validate() },
 	Prepare: func(env op.Env, in *CreateInput) (secret string, err error) {
 		secret = base64.RawURLEncoding.EncodeToString(env.Random(secretSize))
 		in.Digest = sha256.Sum256([]byte(secret))
 		in.Named, err = in.named(env)
-		in.Identifier = ""
+		if in.Identifier = ""; in.Send && err == nil {
+			in.Token, err = env.Seal(secret)
+		}
 		return secret, err
 	},
 	Assemble: func(out *CreateOutput, secret string) { out.Token = secret },
@@ -88,7 +95,12 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, CreateOutput]{
 	waiting := Pending(tx, org.ID, in.Named)
 	r := &Row{
 		ID: tx.NewID(urn.PrefixInvitation), OrgID: org.ID, Identifier: in.Named, Role: in.Role, Status: StatusPending, Grants: grants,
-		InvitedBy: tx.Caller.ID, Member: member, CreatedAt: tx.Time(), ExpiresAt: in.ExpiresAt, Digest: in.Digest,
+		InvitedBy: tx.Caller.ID, Member: member, CreatedAt: tx.Time(), ExpiresAt: in.ExpiresAt, Digest: in.Digest, Listed: consent.Enabled(tx),
+	}
+	if in.Send {
+		if err := r.send(tx, org, in.Token); err != nil {
+			return CreateOutput{}, err
+		}
 	}
 	r.put(tx, actionCreate, nil)
 	for _, old := range waiting {
@@ -98,6 +110,14 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, CreateOutput]{
 	}
 	return CreateOutput{Invitation: r.shown(tx, org, tx.Time())}, nil
 })
+
+func (in *CreateInput) checkIdentifier() *fault.Fault {
+	if in.Send && identifier.CheckAddress(in.Identifier) != nil {
+		const detail = "is not an e-mail address; correct it, or omit send"
+		return fault.New(fault.ValidationFailed, "identifier %s", detail).At(fault.Item{Pointer: "/identifier", Code: string(fault.InvalidFormat), Detail: detail})
+	}
+	return identifier.CheckVisible("identifier", in.Identifier)
+}
 
 func (in *CreateInput) validate() *fault.Fault {
 	if len(in.Identifier) > maxIdentifier {

@@ -1,6 +1,7 @@
 package invitation
 
 import (
+	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/system"
@@ -59,8 +60,10 @@ func checkDecline(v *op.View, in *DeclineInput) (*Row, *tenancy.Header, error) {
 		}
 		return nil, nil, denied(actionDecline, r.ID, "only the invitee can decline an invitation; use invitation.revoke")
 	}
-	if err := r.checkRules(v, actionDecline); err != nil {
-		return nil, nil, err
+	if isHost(&v.Caller) || !consent.Enabled(v) { // no rule keeps the invitee from declining
+		if err := r.checkRules(v, actionDecline); err != nil {
+			return nil, nil, err
+		}
 	}
 	if f := r.ended(v, o, v.Time).checkPending(); f != nil {
 		return nil, nil, f

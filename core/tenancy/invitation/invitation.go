@@ -57,6 +57,8 @@ type Row struct {
 	// Digest is the SHA-256 of the token.
 	Digest  op.Digest `cbor:"14,keyasint" json:"-"`
 	Version uint64    `cbor:"15,keyasint" json:"version"`
+	// Listed adds the invitation to the index for offer.list. Earlier feature levels do not set it.
+	Listed bool `cbor:"16,keyasint,omitempty" json:"-"`
 }
 
 // Grant is a relationship that the invitee gets with the membership.
@@ -105,7 +107,7 @@ var rows = state.NewTable(state.Spec[Row]{
 			to(state.Key(key.Principal, string(r.UserID)))
 		}
 	},
-	Indexes: []*state.Index[Row]{byOrg, byPending, byInviter, byExpiry},
+	Indexes: []*state.Index[Row]{byOrg, byPending, byInviter, byExpiry, byInvitee},
 })
 
 // find returns an invitation and its organization.

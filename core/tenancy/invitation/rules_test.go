@@ -10,7 +10,7 @@ import (
 )
 
 // A rule of the organization also applies to callers without a role in it: hosts, senders and
-// invitees.
+// invitees, who can always decline.
 func TestRulesAboutTheOrganization(t *testing.T) {
 	type deal func(y *fixture, as any, i invitation.CreateOutput) error
 	deals := map[string]deal{
@@ -41,7 +41,7 @@ func TestRulesAboutTheOrganization(t *testing.T) {
 		{"invitation_accept", host, fault.PermissionDenied},
 		{"invitation_accept", forUser(dan), fault.PermissionDenied},
 		{"invitation_decline", host, fault.PermissionDenied},
-		{"invitation_decline", dan, fault.PermissionDenied},
+		{"invitation_decline", dan, ""},
 		{"invitation_revoke", host, fault.PermissionDenied},
 		{"invitation_revoke", bea, fault.PermissionDenied},
 	} {
@@ -51,6 +51,9 @@ func TestRulesAboutTheOrganization(t *testing.T) {
 		bound := must(y, "root", rules.Bind, rules.BindInput{ID: rule.ID, TargetType: rules.TargetScope, TargetID: string(y.org)})
 		if err := deals[row.action](y, row.as, i); code(t, err) != row.want {
 			t.Errorf("%s as %v: %v, want %q", row.action, row.as, err, row.want)
+		}
+		if row.want == "" {
+			continue
 		}
 		must(y, "root", rules.Unbind, rules.UnbindInput{ID: rule.ID, TargetType: bound.TargetType, TargetID: bound.TargetID})
 		if err := deals[row.action](y, row.as, i); err != nil {

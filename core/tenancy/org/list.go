@@ -1,6 +1,7 @@
 package org
 
 import (
+	"cmp"
 	"strings"
 	"unicode"
 
@@ -15,30 +16,44 @@ import (
 type ListInput struct {
 	Status string `json:"status,omitempty" op:"query,enum=active|suspended|revoked" doc:"only organizations with this status"`
 	Query  string `json:"query,omitempty" op:"query,blank,max=256" doc:"only organizations whose name or slug contains this text; case does not matter, and there are no wildcards"`
+	Mine   bool   `json:"mine,omitempty" op:"query" doc:"only your own organizations, with your role"`
 	op.Paging
 }
 
-// List returns the organizations of the cluster, oldest first. It requires a permission in the
-// cluster; users find their organizations through their memberships.
+// List returns the organizations of the cluster, oldest first, or those of the caller.
 var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Org]]{
-	Name:     "list",
-	Summary:  "List the organizations of the cluster.",
-	Route:    "GET /v1/orgs",
-	Aliases:  []string{"GET /v1/admin/tenants"},
-	Access:   op.Holding[ListInput]("list", op.ReadOrgs, op.ActAsHost, op.Administer),
-	Faults:   []fault.Code{fault.InvalidCursor},
-	Example:  ListInput{Query: "exam"},
-	Result:   op.NewPage([]Org{example}, ""),
-	Validate: func(in *ListInput) *fault.Fault { return in.CheckCursor(urn.PrefixScope, urn.PrefixOrg) },
+	Name:    "list",
+	Schema:  2,
+	Summary: "List the organizations of the cluster, or your own.",
+	Doc:     "With mine, this needs no permission. It then lists the organizations in which you are an active member, also by a team or by an offer.",
+	Route:   "GET /v1/orgs",
+	Aliases: []string{"GET /v1/admin/tenants"},
+	Access: op.Holding[ListInput]("list", op.ReadOrgs, op.ActAsHost, op.Administer).
+		Except(func(in ListInput) bool { return in.Mine }, op.Anyone[ListInput]("list")),
+	Faults:  []fault.Code{fault.InvalidCursor},
+	Example: ListInput{Query: "exam"},
+	Result:  op.NewPage([]Org{example}, ""),
+	Validate: func(in *ListInput) *fault.Fault {
+		if _, id, _ := strings.Cut(in.Cursor, " "); in.Mine {
+			return op.Paging{Cursor: cmp.Or(id, in.Cursor)}.CheckCursor(urn.PrefixMembership)
+		}
+		return in.CheckCursor(urn.PrefixScope, urn.PrefixOrg)
+	},
 }, func(v *op.View, in ListInput) (op.Page[Org], error) {
-	query := fold(in.Query)
+	if in.Query = fold(in.Query); in.Mine {
+		return in.mine(v), nil
+	}
 	showIf := func(h *tenancy.Header) (Org, bool) {
 		o := show(h)
-		return o, h.Kind == tenancy.KindOrg && v.InOrg(op.Scope(h.ID)) && (in.Status == "" || o.Status == in.Status) &&
-			(holds(h.Name, query) || holds(h.Slug, query) || query == "")
+		return o, h.Kind == tenancy.KindOrg && v.InOrg(op.Scope(h.ID)) && in.matches(&o)
 	}
 	return op.FillPage(tenancy.All(v, urn.ID(in.Cursor)), in.Paging, showIf, func(h *tenancy.Header) op.Cursor { return op.Cursor(h.ID) }), nil
 })
+
+// matches reports whether an organization passes the filters. The query must be folded.
+func (in *ListInput) matches(o *Org) bool {
+	return (in.Status == "" || o.Status == in.Status) && (in.Query == "" || holds(value(o.Name), in.Query) || holds(value(o.Slug), in.Query))
+}
 
 // holds reports whether a text is not empty and contains a folded one.
 func holds(text, folded string) bool { return text != "" && strings.Contains(fold(text), folded) }

@@ -14,15 +14,18 @@ var Ops = &op.Set{Noun: "org", InOrgs: true, Doc: "Organizations are root scopes
 
 // Org is the representation of an organization in replies.
 type Org struct {
-	ID          urn.ID     `json:"id" doc:"ID of the organization"`
-	Status      string     `json:"status" doc:"active, suspended or revoked"`
-	Frozen      bool       `json:"frozen" doc:"whether it is read-only, except for the removal of members"`
-	Name        *string    `json:"name" doc:"display name; null if it has none"`
-	Slug        *string    `json:"slug" doc:"unique name for URLs; null if it has none"`
-	OwnsObjects bool       `json:"owns_objects,omitempty" doc:"whether objects that members create belong to the organization; absent if not"`
-	CreatedAt   state.Time `json:"created_at" doc:"when it was created"`
-	UpdatedAt   state.Time `json:"updated_at" doc:"when it was last changed"`
-	Version     uint64     `json:"version" doc:"incremented with each change"`
+	ID          urn.ID       `json:"id" doc:"ID of the organization"`
+	Status      string       `json:"status" doc:"active, suspended or revoked"`
+	Frozen      bool         `json:"frozen" doc:"whether it is read-only, except for the removal of members"`
+	Name        *string      `json:"name" doc:"display name; null if it has none"`
+	Slug        *string      `json:"slug" doc:"unique name for URLs; null if it has none"`
+	OwnsObjects bool         `json:"owns_objects,omitempty" doc:"whether objects that members create belong to the organization; absent if not"`
+	MaySend     bool         `json:"may_send,omitempty" doc:"whether a cluster administrator has allowed it to mail invitations; absent if not"`
+	CreatedAt   state.Time   `json:"created_at" doc:"when it was created"`
+	UpdatedAt   state.Time   `json:"updated_at" doc:"when it was last changed"`
+	Version     uint64       `json:"version" doc:"incremented with each change"`
+	Role        tenancy.Role `json:"role,omitempty" doc:"your highest role in it; only in org.list with mine"`
+	Accepted    *bool        `json:"accepted,omitempty" doc:"false if your membership is only an offer; only in org.list with mine"`
 }
 
 // ETagVersion returns the version for the ETag header.
@@ -30,7 +33,7 @@ func (o Org) ETagVersion() uint64 { return o.Version }
 
 // show returns the representation of an organization.
 func show(h *tenancy.Header) Org {
-	o := Org{ID: h.ID, Status: tenancy.StatusActive, Frozen: h.Frozen, Name: orNull(h.Name), Slug: orNull(h.Slug), OwnsObjects: h.OwnsObjects, CreatedAt: h.CreatedAt, UpdatedAt: max(h.UpdatedAt, h.CreatedAt), Version: h.Version}
+	o := Org{ID: h.ID, Status: tenancy.StatusActive, Frozen: h.Frozen, Name: orNull(h.Name), Slug: orNull(h.Slug), OwnsObjects: h.OwnsObjects, MaySend: h.MaySend, CreatedAt: h.CreatedAt, UpdatedAt: max(h.UpdatedAt, h.CreatedAt), Version: h.Version}
 	switch {
 	case h.Archived:
 		o.Status = tenancy.StatusRevoked

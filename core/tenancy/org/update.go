@@ -13,18 +13,27 @@ type UpdateInput struct {
 	Slug op.Patch[string] `json:"slug,omitzero" doc:"new unique name for URLs: 1 to 63 characters of a-z, 0-9 and hyphens, which cannot be first or last; the old one becomes available immediately"`
 	// OwnsObjects applies to objects that are created later.
 	OwnsObjects *bool  `json:"owns_objects,omitempty" op:"schema=2,since=7" doc:"whether objects that members create from now on belong to the organization"`
+	MaySend     *bool  `json:"may_send,omitempty" op:"schema=3,since=11" doc:"whether its owners and admins can have invitations mailed; requires cluster.admin"`
 	Version     uint64 `json:"version,omitempty" doc:"version that you read; the update fails if a newer one exists. Not checked if absent"`
 }
 
-// Update changes the name or slug of an organization. It also works while the organization is
-// suspended.
+func (in UpdateInput) target() op.Target { return op.Scope(in.ID) }
+
+func (in UpdateInput) setsOnlyMaySend() bool {
+	return in.MaySend != nil && in == UpdateInput{ID: in.ID, MaySend: in.MaySend, Version: in.Version}
+}
+
+// Update changes the name, slug or settings of an organization. It also works while the
+// organization is suspended.
 var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Org]{
-	Name:      "update",
-	Schema:    2,
-	Summary:   "Change the name, slug or settings of an organization.",
-	Route:     "PATCH /v1/orgs/{id}",
-	Access:    op.May("scope_modify", op.Admin, func(in UpdateInput) op.Target { return op.Scope(in.ID) }).Impersonable(),
-	Faults:    []fault.Code{fault.NotFound, fault.AlreadyTerminal, fault.ScopeFrozen, fault.VersionConflict, fault.OrgSlugFormat, fault.OrgSlugConflict},
+	Name:    "update",
+	Schema:  3,
+	Summary: "Change the name, slug or settings of an organization.",
+	Doc:     "Only cluster administrators change may_send, for which they need no role in the organization. No rollback changes it.",
+	Route:   "PATCH /v1/orgs/{id}",
+	Access: op.May("scope_modify", op.Admin, UpdateInput.target).Impersonable().
+		Except(UpdateInput.setsOnlyMaySend, op.Holding[UpdateInput]("scope_modify", op.Administer).On(UpdateInput.target)),
+	Faults:    []fault.Code{fault.NotFound, fault.PermissionDenied, fault.AlreadyTerminal, fault.ScopeFrozen, fault.VersionConflict, fault.OrgSlugFormat, fault.OrgSlugConflict},
 	Example:   UpdateInput{ID: exampleID, Name: op.Put("Example"), Slug: op.Clear[string]()},
 	Result:    example,
 	Undo:      op.Reversible("org.update with the previous values"),
@@ -35,8 +44,15 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Org]{
 	if !ok {
 		return Org{}, op.NotFound()
 	}
+	maySend := h.MaySend
+	if in.MaySend != nil && *in.MaySend != maySend {
+		if err := tx.RequirePermission("scope_modify", in.target(), op.Administer); err != nil {
+			return Org{}, err
+		}
+		maySend = *in.MaySend
+	}
 	f := h.Amend(tx, in.Version, func() *fault.Fault {
-		h.Name, h.Slug = in.Name.Or(h.Name), in.Slug.Or(h.Slug)
+		h.Name, h.Slug, h.MaySend = in.Name.Or(h.Name), in.Slug.Or(h.Slug), maySend
 		if in.OwnsObjects != nil {
 			h.OwnsObjects = *in.OwnsObjects
 		}
