@@ -9,7 +9,7 @@ import { listenForKeys } from "./ui/keys.js";
 import { shell } from "./ui/shell.js";
 import { failure, region } from "./ui/states.js";
 import { keepTimesCurrent } from "./ui/text.js";
-import { base, currentPath, go, param } from "./url.js";
+import { base, currentPath, go, invitationID, param } from "./url.js";
 
 /** @typedef {() => Promise<{default: (screen: Screen) => Child | Promise<Child>}>} Module */
 
@@ -22,6 +22,7 @@ const screens = {
   "/cluster": () => import("./screens/cluster.js"),
   "/connectors": () => import("./screens/connectors.js"),
   "/connectors/*": () => import("./screens/connector.js"),
+  "/invitations/*": () => import("./screens/invitation.js"),
   "/objects": () => import("./screens/objects.js"),
   "/objects/*": () => import("./screens/object.js"),
   "/principals": () => import("./screens/principals.js"),
@@ -66,10 +67,12 @@ async function signIn() {
   const { signInForm } = await load(() => import("./screens/login.js"));
   if (!me) {
     const next = currentPath() + location.search;
-    if (currentPath() !== "/login") history.replaceState(null, "", `${base}/login${next === "/" ? "" : "?" + new URLSearchParams({ next })}`);
+    const invited = invitationID() ? await load(() => import("./screens/invitation.js")) : undefined; // its URL stays, with the token
+    const wrap = invited?.signInOrRegister ?? ((/** @type {HTMLElement} */ form) => form);
+    if (currentPath() !== "/login" && !invited) history.replaceState(null, "", `${base}/login${next === "/" ? "" : "?" + new URLSearchParams({ next })}`);
     document.title = "Sign in · Weir";
     await new Promise((done) => document.body.replaceChildren(bands, h("main", { class: "alone" },
-      h("img", { src: new URL("icon.svg", import.meta.url).href, alt: "", width: 40, height: 40 }), h("h1", {}, "Sign in to Weir"), signInForm(done))));
+      h("img", { src: new URL("icon.svg", import.meta.url).href, alt: "", width: 40, height: 40 }), h("h1", {}, "Sign in to Weir"), wrap(signInForm(done)))));
     return;
   }
   /** @type {HTMLDialogElement | undefined} */

@@ -14,6 +14,9 @@ export const param = (name) => new URLSearchParams(location.search).get(name) ??
 /** Returns the path of the current screen below the console. */
 export const currentPath = () => location.pathname.slice(base.length).replace(/\/+$/, "") || "/";
 
+/** Returns the ID of the invitation whose screen is open; empty on other screens. */
+export const invitationID = () => /^\/invitations\/(inv_[0-9a-f]{32})$/.exec(currentPath())?.[1] ?? "";
+
 /**
  * @param {URLSearchParams} params
  * @param {Query} changes empty values remove a parameter

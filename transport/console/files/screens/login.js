@@ -3,7 +3,7 @@ import { call, Problem } from "../api.js";
 import { keyless, signedIn } from "../session.js";
 import { button, fill, h, note } from "../ui/dom.js";
 import { form, messageOf, textField } from "../ui/form.js";
-import { base, currentPath, param } from "../url.js";
+import { base, currentPath, invitationID, param } from "../url.js";
 
 const login = { ...keyless, cookie: true };
 const device = "Weir console";
@@ -57,7 +57,7 @@ class SignIn {
         button("Use an API key", () => this.#byKey())));
     const org = param("org") || new URLSearchParams(param("next").split("?")[1]).get("org");
     this.#attempt(async () => fill(providers, (await call("oidc.providers", { org_id: org?.startsWith("org_") ? org : "" }, keyless)).providers
-      .map(({ name, title }) => button(["Sign in with ", h("bdi", {}, title || name)], () => this.#attempt(() => this.#leaveForProvider(name))))));
+      .map(({ name, title }) => button([invitationID() ? "Sign in or join with " : "Sign in with ", h("bdi", {}, title || name)], () => this.#attempt(() => this.#leaveForProvider(name))))));
   }
 
   #byKey() {
@@ -84,7 +84,7 @@ class SignIn {
   /** @param {string} provider */
   async #leaveForProvider(provider) {
     const back = `${location.origin}${base}/login`;
-    const started = await call("oidc.start", { provider, redirect_uri: back }, keyless).catch((error) => {
+    const started = await call("oidc.start", { provider, redirect_uri: back, invitation: invitationID() }, keyless).catch((error) => {
       if (!(error instanceof Problem && error.document.code === "validation-failed")) throw error;
       throw new Error(`the provider is not set up for the console; ask an administrator to add ${back} to its redirect URIs`);
     });

@@ -34,10 +34,11 @@ export function messageOf(error) {
  * @param {Child} fields
  * @param {string} action the label of the button
  * @param {(values: Record<string, string>) => unknown} submit
+ * @param {string} [style] the class of the button
  */
-export function form(fields, action, submit) {
+export function form(fields, action, submit, style = "primary") {
   const message = h("p", { class: "message", role: "alert" });
-  const submitter = h("button", { class: "primary" }, action);
+  const submitter = h("button", { class: style }, action);
   /** @param {SubmitEvent} event */
   const onsubmit = async (event) => {
     event.preventDefault();
