@@ -23,13 +23,7 @@ func named(t *testing.T, admin *program, d *dev) {
 	script, norasScript := admin, asNora
 	admin, asNora, host = withNames(admin), withNames(asNora), withNames(host)
 	const once = "scope add-member plans --principal-id Omar --idempotency-key add-omar-to-the-plans"
-	for _, row := range []struct {
-		name         string
-		as           *program
-		args         string
-		status       int
-		want, absent string
-	}{
+	runSteps(t, []step{
 		{"a slug", asNora, "org get INITECH", 0, org, ""},
 		{"a slug for a host", host, "org get initech", 0, org, ""},
 		{"a user that only the host sees", host, "org add-member initech --usr-id omar --role member --act-as Nora", 0, omar, ""},
@@ -66,10 +60,5 @@ func named(t *testing.T, admin *program, d *dev) {
 		{"all members for scripts", asNora, "org members initech -o json", 0, omar, ""},
 		{"a filter of a command", admin, "object transfer-all --previous-owner-id Nora --owner-id " + mimic, 0, note, ""},
 		{"a duration as a point in the history", admin, "temporal history-at principal Nora --times 0s", 0, "", ""},
-	} {
-		r := row.as.run("", strings.Fields(row.args)...)
-		if text := r.out + r.err; r.status != row.status || !strings.Contains(text, row.want) || row.absent != "" && strings.Contains(text, row.absent) {
-			t.Errorf("%s: status %d, want %d with %q and without %q\n%s", row.name, r.status, row.status, row.want, row.absent, text)
-		}
-	}
+	})
 }

@@ -76,7 +76,7 @@ func newRoot() *cobra.Command {
 		if noun.Name() == objects.Ops.Noun {
 			edit := editor.Command(target)
 			edit.ValidArgsFunction = target.CompleteID(urn.PrefixObject)
-			noun.AddCommand(edit)
+			noun.AddCommand(append(verbs.Sharing(target), edit)...)
 		}
 		if noun.Name() == webhook.Ops.Noun {
 			noun.AddCommand(listen.Command(&target.Output))

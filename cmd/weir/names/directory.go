@@ -161,11 +161,12 @@ var directories = map[string]directory{
 	urn.PrefixObject:    {"", []lister{objectList}, nil},
 }
 
-// All returns the entities with one of the id prefixes that the caller can see, until a request fails.
+// All returns the entities with one of the id prefixes that the caller can see by more than an offer, until a
+// request fails.
 func All(ctx context.Context, r op.Runner, prefixes []string) iter.Seq[Entry] {
 	return func(yield func(Entry) bool) {
 		for _, list := range directories[prefixes[0]].lists {
-			for e, err := range list(ctx, r, "") {
+			for e, err := range list(ctx, withoutOffers{r}, "") {
 				if err != nil || accepts(prefixes, e.ID) && !yield(e) {
 					return
 				}

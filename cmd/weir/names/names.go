@@ -27,18 +27,23 @@ type Finder struct {
 	// literal makes every text that can be the custom id of a principal an id, and skipped reports
 	// that there was one.
 	literal, skipped bool
+	// offered contains the names that have matched only entities that the caller sees by an offer.
+	offered map[string]bool
 }
 
 // New returns a finder that asks the runners in order until one knows a name. A literal one never
 // looks up a text that can be a custom id: any user can choose an unused or invisible id as a name.
 func New(literal bool, runners ...op.Runner) *Finder {
-	return &Finder{runners: runners, known: map[string]urn.ID{}, literal: literal}
+	return &Finder{runners: runners, known: map[string]urn.ID{}, literal: literal, offered: map[string]bool{}}
 }
 
 // Hint returns advice for a call that may have failed because a name was not looked up; otherwise "".
 func (f *Finder) Hint(err error, actAs urn.ID) string {
 	if fault.Is(err, fault.NotFound) && (f.skipped || f.literal && actAs != "" && !urn.IsValid(actAs)) {
 		return "In a script, a word such as Ann is the ID of a principal. To look it up as a name, set WEIR_NAMES=true."
+	}
+	if fault.Is(err, fault.NotFound) && len(f.offered) > 0 {
+		return "An argument " + onlyOffered + "; " + answerOffer + "."
 	}
 	return ""
 }
@@ -98,6 +103,11 @@ func (f *Finder) ID(ctx context.Context, r Reference) (urn.ID, error) {
 			return "", err
 		}
 	}
+	if len(found) > 0 {
+		delete(f.offered, r.Text)
+	} else if f.offered[r.Text] && !r.Uncertain() {
+		return "", r.invalid(onlyOffered, answerOffer)
+	}
 	f.known[key], err = choose(found, d.noun, r)
 	return f.known[key], err
 }
@@ -113,7 +123,7 @@ func (f *Finder) search(ctx context.Context, d directory, r Reference) (found []
 			}
 		}
 		for _, list := range d.lists {
-			more, err := matches(ctx, runner, list, r)
+			more, err := f.acceptedMatches(ctx, runner, d, list, r)
 			if err != nil {
 				return nil, err
 			}

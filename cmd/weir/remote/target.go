@@ -166,6 +166,9 @@ func (t *Target) Connect(open bool) (op.Runner, Endpoint, error) {
 	if e.Token == "" && !open {
 		return nil, e, &failure.UsageError{Problem: "no token was given", Fix: "set WEIR_TOKEN, use --token-file, or run weir login"}
 	}
+	if e.ActAs == "" && t.command != nil && t.command.PersistentFlags().Changed("act-as") {
+		t.command.PrintErrln("warning: --act-as is empty, so the command runs with the rights of the token; name a user, or omit the flag")
+	}
 	if e, err = t.resolve(e); err != nil {
 		return nil, e, err
 	}

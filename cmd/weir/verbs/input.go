@@ -13,7 +13,6 @@ import (
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/internal/textfile"
-	"github.com/weir-store/weir/transport/sample"
 )
 
 // input is the flag for a field of an operation. It stores the value as JSON.
@@ -218,7 +217,7 @@ func (v *verb) input(args []string, r *record) ([]byte, error) {
 	}
 	var missing []string
 	for i, f := range v.path {
-		name := strings.ToUpper(sample.Word(f.Name))
+		name := strings.ToUpper(v.form.word(f))
 		if i >= len(args) {
 			if value, ok := r.member(f); ok {
 				add(f.Name, value.Append(nil))
@@ -240,7 +239,7 @@ func (v *verb) input(args []string, r *record) ([]byte, error) {
 		value, written := r.member(in.field)
 		switch {
 		case in.cleared && in.json != nil:
-			return nil, &failure.UsageError{Key: "--clear-" + sample.Word(in.field.Name), Problem: "cannot be combined with a value", Fix: "use one of them"}
+			return nil, &failure.UsageError{Key: "--clear-" + v.form.word(in.field), Problem: "cannot be combined with a value", Fix: "use one of them"}
 		case in.cleared:
 			none, _ := cleared(in.field)
 			add(in.field.Name, []byte(none))
@@ -248,8 +247,8 @@ func (v *verb) input(args []string, r *record) ([]byte, error) {
 			add(in.field.Name, in.json)
 		case written:
 			add(in.field.Name, value.Append(nil))
-		case in.field.Required:
-			missing = append(missing, "--"+sample.Word(in.field.Name))
+		case in.field.Required || in.field.Path:
+			missing = append(missing, "--"+v.form.word(in.field))
 		}
 	}
 	if missing != nil {

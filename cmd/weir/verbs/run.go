@@ -16,7 +16,6 @@ import (
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/transport/sample"
 )
 
 // Random returns a random request id or idempotency key.
@@ -50,6 +49,9 @@ func (v *verb) run(c *cobra.Command, args []string) error {
 		return err
 	}
 	if _, err := r.call(c.Context(), call); err != nil {
+		return err
+	}
+	if runner, err = v.withShares(c.Context(), runner, r.finder); err != nil {
 		return err
 	}
 	if r.postponed {
@@ -204,10 +206,10 @@ func allPages(ctx context.Context, runner op.Runner, call *op.Call) ([]json.RawM
 func (v *verb) flagNames() map[string]string {
 	m := map[string]string{"at": "--at"}
 	for _, f := range v.path {
-		m[f.Name] = strings.ToUpper(sample.Word(f.Name))
+		m[f.Name] = strings.ToUpper(v.form.word(f))
 	}
 	for _, in := range v.inputs {
-		m[in.field.Name] = "--" + sample.Word(in.field.Name)
+		m[in.field.Name] = "--" + v.form.word(in.field)
 	}
 	return m
 }

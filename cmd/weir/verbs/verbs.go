@@ -3,6 +3,7 @@
 package verbs
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,6 +15,7 @@ import (
 	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/secrets"
 	"github.com/weir-store/weir/transport/sample"
@@ -38,7 +40,7 @@ func Commands(sets []*op.Set, target *remote.Target) []*cobra.Command {
 				byName[set.Noun] = noun
 				nouns = append(nouns, noun)
 			}
-			noun.AddCommand(newVerb(o, target).command)
+			noun.AddCommand(Form{}.newVerb(o, target).command)
 		}
 	}
 	return nouns
@@ -46,7 +48,7 @@ func Commands(sets []*op.Set, target *remote.Target) []*cobra.Command {
 
 // Command returns the command of one operation, for use under another name.
 func Command(o *op.Operation, target *remote.Target) *cobra.Command {
-	return newVerb(o, target).command
+	return Form{}.newVerb(o, target).command
 }
 
 // Printer prints the output of a successful call. Its error is that of the command.
@@ -54,7 +56,7 @@ type Printer func(c *cobra.Command, output op.JSON) error
 
 // Printing returns the command of one operation with its own printer.
 func Printing(o *op.Operation, target *remote.Target, printer Printer) *cobra.Command {
-	v := newVerb(o, target)
+	v := Form{}.newVerb(o, target)
 	v.printer = printer
 	return v.command
 }
@@ -83,6 +85,7 @@ func sentence(s *op.Set) string {
 
 // verb is the command of one operation.
 type verb struct {
+	form    Form
 	op      *op.Operation
 	target  *remote.Target
 	command *cobra.Command
@@ -91,37 +94,39 @@ type verb struct {
 	printer Printer
 
 	at, consistency, key, ifMatch, file string
+	shares                              []string
+	shareLevel                          string
 	all, watch, yes, ended              bool
 }
 
-func newVerb(o *op.Operation, target *remote.Target) *verb {
-	v := &verb{op: o, target: target}
-	use := []string{sample.Verb(o)}
+func (form Form) newVerb(o *op.Operation, target *remote.Target) *verb {
+	v := &verb{form: form, op: o, target: target}
+	use := []string{cmp.Or(form.Name, sample.Verb(o))}
 	for _, f := range o.Input.Fields {
-		if f.Path {
+		if form.isArgument(f) {
 			v.path = append(v.path, f)
-			use = append(use, strings.ToUpper(sample.Word(f.Name)))
+			use = append(use, strings.ToUpper(v.form.word(f)))
 		}
 	}
 	v.command = &cobra.Command{
-		Use: strings.Join(use, " "), Short: o.Summary, Long: long(o), Example: "  " + sample.Line(o),
+		Use: strings.Join(use, " "), Short: o.Summary, Long: v.long(), Example: "  " + cmp.Or(form.Example, sample.Line(o)),
 		Args: v.args, ValidArgsFunction: v.completeArgs, RunE: v.run, DisableFlagsInUseLine: len(o.Input.Fields) == len(v.path),
 	}
 	f := v.command.Flags()
 	f.SortFlags = false
 	for _, field := range o.Input.Fields {
-		if field.Path || field.Prepared {
+		if form.isArgument(field) || field.Prepared {
 			continue
 		}
 		in := &input{field: field, stdin: v.command.InOrStdin, wholeFiles: o.Noun == secrets.Ops.Noun}
 		v.inputs = append(v.inputs, in)
-		flag := v.command.Flags().VarPF(in, sample.Word(field.Name), "", usage(field))
+		flag := v.command.Flags().VarPF(in, v.form.word(field), "", usage(field))
 		if field.Form == op.FormBoolean {
 			flag.NoOptDefVal = "true"
 		}
 		v.completeFlag(field)
 		if _, help := cleared(field); help != "" {
-			v.command.Flags().VarPF(clearFlag{in}, "clear-"+sample.Word(field.Name), "", help).NoOptDefVal = "true"
+			v.command.Flags().VarPF(clearFlag{in}, "clear-"+v.form.word(field), "", help).NoOptDefVal = "true"
 		}
 	}
 	v.commonFlags()
@@ -156,6 +161,9 @@ func (v *verb) commonFlags() {
 	if o.Name == orgMembers {
 		f.BoolVar(&v.ended, "ended", false, "also list suspended and ended memberships, as the formats json and yaml always do")
 	}
+	if o == objects.Create.Operation {
+		v.shareFlags()
+	}
 	if o.Versioned {
 		f.StringVar(&v.ifMatch, "if-match", "", "change only if this is the current version, such as v3; v0 if there is none yet")
 	}
@@ -186,7 +194,7 @@ func (v *verb) defaultFlags() error {
 
 // completeFlag adds shell completion for the flag of a field with fixed values or an id.
 func (v *verb) completeFlag(f *op.Field) {
-	name, ids := sample.Word(f.Name), prefixes(f, canon.Value{})
+	name, ids := v.form.word(f), prefixes(f, canon.Value{})
 	switch {
 	case f.Enum != nil:
 		completeFlag(v.command, name, f.Enum...)
@@ -208,7 +216,8 @@ func completeFlag(c *cobra.Command, flag string, values ...string) {
 	_ = c.RegisterFlagCompletionFunc(flag, cobra.FixedCompletions(values, cobra.ShellCompDirectiveNoFileComp)) // the flag exists and has no completion yet
 }
 
-func long(o *op.Operation) string {
+func (v *verb) long() string {
+	o := v.op
 	text := o.Summary
 	if o.Doc != "" {
 		text += "\n\n" + o.Doc
@@ -218,10 +227,8 @@ func long(o *op.Operation) string {
 		text += "\nTo undo: " + o.Undo.String() + "."
 	}
 	var fields []string
-	for _, f := range o.Input.Fields {
-		if f.Path {
-			fields = append(fields, "  "+strings.ToUpper(sample.Word(f.Name))+"  "+f.Doc)
-		}
+	for _, f := range v.path {
+		fields = append(fields, "  "+strings.ToUpper(v.form.word(f))+"  "+f.Doc)
 	}
 	if fields != nil {
 		text += "\n\nArguments:\n" + strings.Join(fields, "\n")
@@ -235,7 +242,7 @@ func usage(f *op.Field) string {
 	if len(f.Enum) > 0 {
 		text += " (" + strings.Join(f.Enum, ", ") + ")"
 	}
-	if f.Required {
+	if f.Required || f.Path {
 		text += " (required)"
 	}
 	return text
@@ -247,13 +254,21 @@ func (v *verb) args(c *cobra.Command, args []string) error {
 	}
 	var names []string
 	for _, f := range v.path {
-		names = append(names, strings.ToUpper(sample.Word(f.Name)))
+		names = append(names, strings.ToUpper(v.form.word(f)))
 	}
 	problem := "takes no arguments"
 	if len(names) > 0 {
 		problem = "takes " + strings.Join(names, " ") + ", " + strconv.Itoa(len(args)) + " given"
 	}
-	return &failure.UsageError{Key: sample.Word(v.op.Noun) + " " + c.Name(), Problem: problem, Fix: "see " + c.CommandPath() + " --help"}
+	return &failure.UsageError{Key: v.noun(c) + " " + c.Name(), Problem: problem, Fix: "see " + c.CommandPath() + " --help"}
+}
+
+// noun returns the word before that of a command.
+func (v *verb) noun(c *cobra.Command) string {
+	if v.form.Name != "" && c.HasParent() {
+		return c.Parent().Name()
+	}
+	return sample.Word(v.op.Noun)
 }
 
 // call converts arguments, flags and the objects in a file, if any, into a call. Several objects

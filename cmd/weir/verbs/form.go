@@ -1,0 +1,33 @@
+package verbs
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"github.com/weir-store/weir/cmd/weir/remote"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/transport/sample"
+)
+
+// Form is another command for an operation, with other arguments and flags.
+type Form struct {
+	Name, Example string
+	// Args are the fields that are arguments; all others are flags. Without any, those in the path of the route are.
+	Args []string
+	// Words are the names of arguments and flags by field, if they differ from those of the fields.
+	Words map[string]string
+}
+
+// Command returns the command of an operation in this form.
+func (form Form) Command(o *op.Operation, target *remote.Target) *cobra.Command {
+	return form.newVerb(o, target).command
+}
+
+func (form Form) isArgument(f *op.Field) bool {
+	return form.Args == nil && f.Path || slices.Contains(form.Args, f.Name)
+}
+
+// word returns the name of a field's flag or argument.
+func (form Form) word(f *op.Field) string { return cmp.Or(form.Words[f.Name], sample.Word(f.Name)) }
