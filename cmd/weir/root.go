@@ -24,6 +24,7 @@ import (
 	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/cmd/weir/sdk"
 	"github.com/weir-store/weir/cmd/weir/secretenv"
+	"github.com/weir-store/weir/cmd/weir/team"
 	"github.com/weir-store/weir/cmd/weir/verbs"
 	"github.com/weir-store/weir/cmd/weir/work"
 	"github.com/weir-store/weir/core"
@@ -95,6 +96,9 @@ func newRoot() *cobra.Command {
 		}
 		root.AddCommand(noun)
 	}
+	teams := team.Command(target)
+	teams.Args, teams.RunE = noArguments, showHelp
+	root.AddCommand(teams)
 	extendAudit(root, target)
 	extendCompliance(root, target)
 	extendCluster(root, target)

@@ -5,7 +5,6 @@ package access
 
 import (
 	"github.com/weir-store/weir/core/identity"
-	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/identity/relation"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules"
@@ -97,14 +96,7 @@ func accessReasons(v state.View, p *identity.Principal, r op.Request) []op.Reaso
 	case relation.EntityRelationship:
 		return relationshipReasons(v, p, r)
 	case op.EntityCredential:
-		c, known := apikey.FindAny(v, r.Target.ID)
-		if !known || r.OrgKey && c.OrgID != r.OrgID {
-			return nil
-		}
-		if c.PrincipalID == p.ID {
-			return []op.Reason{{Via: op.ViaSelf, Level: op.Own}}
-		}
-		return adminReasons(v, p, r)
+		return credentialReasons(v, p, r)
 	}
 	return nil
 }

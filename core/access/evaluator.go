@@ -118,11 +118,13 @@ func (j *evaluator) denyThroughScopes(q *rules.Request, why []op.Reason) (first 
 		if way.Level == op.None {
 			continue
 		}
-		for _, scope := range [...]urn.ID{way.ScopeID, way.FromScopeID} {
-			if scope == "" || way.DeniedBy != "" {
+		through := *q
+		through.Group = way.GroupID
+		for n, scope := range [...]urn.ID{way.ScopeID, way.FromScopeID} {
+			if scope == "" && (n > 0 || way.GroupID == "") || way.DeniedBy != "" { // the tuple of a group has no scope
 				continue
 			}
-			if rule, closed := j.denials.DeniesThrough(q, scope, j.roles); closed {
+			if rule, closed := j.denials.DeniesThrough(&through, scope, j.roles); closed {
 				way.Level, way.Cut, way.DeniedBy = op.None, cutRule, rule
 				if !denied {
 					first, denied = rule, true

@@ -1,7 +1,10 @@
 package access
 
 import (
+	"slices"
+
 	"github.com/weir-store/weir/core/identity"
+	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/identity/relation"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -17,6 +20,9 @@ func principalReasons(v state.View, p *identity.Principal, r op.Request) []op.Re
 		return append([]op.Reason{{Via: op.ViaSelf, Level: op.Own}}, adminReasons(v, p, r)...)
 	}
 	other, known := identity.Find(v, to)
+	if known && other.OrgID != "" {
+		return orgPrincipalReasons(v, p, other, r)
+	}
 	if !known || r.OrgKey && !(Authorizer{}).Belongs(v, to, r.OrgID, r.Time) {
 		return nil
 	}
@@ -25,6 +31,49 @@ func principalReasons(v state.View, p *identity.Principal, r op.Request) []op.Re
 		return always
 	}
 	return append(append(relatedReasons(v, p.ID, to), commonScopeReasons(v, r)...), always...)
+}
+
+// orgPrincipalReasons returns the reasons for access to a team or service account of an organization. Its admins and hosts have the
+// level of an owner, and its members other than guests can see it. Outside the organization only cluster permissions count.
+func orgPrincipalReasons(v state.View, p, other *identity.Principal, r op.Request) []op.Reason {
+	if r.OrgID != "" && r.OrgID != other.OrgID {
+		return nil
+	}
+	onOrg := r
+	onOrg.Target = op.Scope(other.OrgID)
+	var why []op.Reason
+	for _, way := range append(scopeReasons(v, onOrg), hostReasons(v, p, onOrg)...) {
+		switch {
+		case way.Level >= op.Admin:
+			way.Level = op.Own
+		case way.Level == op.None || way.Role == string(tenancy.Guest):
+			continue
+		default:
+			way.Level = op.Read
+		}
+		why = append(why, way)
+	}
+	if other.IsActive(v) && (Authorizer{}).Belongs(v, p.ID, other.OrgID, r.Time) {
+		why = slices.Concat(why, relatedReasons(v, p.ID, other.ID), commonScopeReasons(v, r))
+	}
+	return slices.Concat(why, adminReasons(v, p, r), userManagerReasons(v, p, other, r))
+}
+
+// credentialReasons returns the reasons for access to an API key: being its principal, managing that for an organization, or
+// administrator rights.
+func credentialReasons(v state.View, p *identity.Principal, r op.Request) []op.Reason {
+	c, known := apikey.FindAny(v, r.Target.ID)
+	switch {
+	case !known || r.OrgKey && c.OrgID != r.OrgID:
+		return nil
+	case c.PrincipalID == p.ID:
+		return []op.Reason{{Via: op.ViaSelf, Level: op.Own}}
+	case c.OrgID == "" || identity.OrgOf(v, c.PrincipalID) == "":
+		return adminReasons(v, p, r)
+	}
+	r.Target = op.Principal(c.PrincipalID)
+	managing := slices.DeleteFunc(principalReasons(v, p, r), func(way op.Reason) bool { return way.Level < op.Own })
+	return append(managing, adminReasons(v, p, r)...)
 }
 
 // userManagerReasons returns the access of principals that manage users. Hosts can see all users,
@@ -42,7 +91,7 @@ func relatedReasons(v state.View, from, to urn.ID) []op.Reason {
 	switch {
 	case relation.IsActive(v, to, relation.Administers, from):
 		return []op.Reason{{Via: op.ViaRelationship, Level: op.Admin}}
-	case relation.HasAncestor(v, from, to) || relation.HasAncestor(v, to, from):
+	case relation.HasAncestor(v, from, to) || relation.HasDescendant(v, from, to):
 		return []op.Reason{{Via: op.ViaRelationship, Level: op.Read}}
 	}
 	return nil
@@ -55,7 +104,9 @@ func commonScopeReasons(v state.View, r op.Request) []op.Reason {
 	scopes := tenancy.FewerScopes(v, &caller, &other)
 	theirs := map[urn.ID]bool{}
 	for _, m := range effective(v, other.Held(v, scopes...), r.Time) {
-		theirs[m.ScopeID] = true
+		if m.Group.ID == "" || m.Membership.IsAccepted(v, r.Time) { // an offer to a group does not reveal its members
+			theirs[m.ScopeID] = true
+		}
 	}
 	if len(theirs) == 0 {
 		return nil
@@ -73,16 +124,17 @@ func commonScopeReasons(v state.View, r op.Request) []op.Reason {
 }
 
 // relationshipReasons returns the reasons for access to a relationship: those for the parent,
-// provided that the child is visible as well.
+// provided that the child is visible as well. The admins of an organization also see suspended and former members of its teams.
 func relationshipReasons(v state.View, p *identity.Principal, r op.Request) []op.Reason {
 	edge, known := relation.Find(v, r.Target.ID)
 	if !known {
 		return nil
 	}
 	r.Target = op.Principal(edge.ChildID)
-	if len(principalReasons(v, p, r)) == 0 {
+	visible := len(principalReasons(v, p, r)) > 0
+	if !visible && edge.OrgID == "" {
 		return nil
 	}
 	r.Target = op.Principal(edge.ParentID)
-	return principalReasons(v, p, r)
+	return slices.DeleteFunc(principalReasons(v, p, r), func(way op.Reason) bool { return !visible && way.Level < op.Admin })
 }

@@ -109,6 +109,8 @@ var GiveRole = op.NewCommand(Ops, op.Spec[GiveRoleInput, Entitlement]{
 		return Entitlement{}, err
 	case p.IsConnector():
 		return Entitlement{}, p.CheckOrdinary()
+	case p.OrgID != "":
+		return Entitlement{}, CheckGrantee(tx.View(), p.ID, "", unknownAssignable())
 	case p.Lifecycle != Active:
 		return Entitlement{}, fault.New(fault.PrincipalInactive, "the principal is not active; resume it before you assign a role")
 	case r.Lifecycle != role.Active || r.Name == role.User:
@@ -149,9 +151,13 @@ func findAssignable(tx *op.Tx, action string, id urn.ID, name string) (*Principa
 	p, ok := Find(tx, id)
 	r, known := role.Find(tx, name)
 	if !ok || !known {
-		return nil, nil, fault.New(fault.NotFound, "the principal or the role does not exist")
+		return nil, nil, unknownAssignable()
 	}
 	return p, r, tx.RequireAll(action, op.Principal(id), r.Permissions...)
+}
+
+func unknownAssignable() *fault.Fault {
+	return fault.New(fault.NotFound, "the principal or the role does not exist")
 }
 
 // RevokeRoleInput selects a principal and a role.

@@ -24,7 +24,7 @@ func (p *Principal) content() content {
 }
 
 // Entity is the history of principals. A principal can read its own; rollbacks require a
-// cluster administrator, since they can restore permissions.
+// cluster administrator, since they can restore permissions, or an admin of the principal's organization.
 var Entity = op.NewEntity(Ops, op.Entity{
 	Name: op.EntityPrincipal, Prefixes: []string{"principal"},
 	Load: func(v state.View, id urn.ID) (op.EntityState, bool) {
@@ -32,11 +32,14 @@ var Entity = op.NewEntity(Ops, op.Entity{
 		if !ok {
 			return op.EntityState{}, false
 		}
-		return op.EntityState{Type: op.EntityPrincipal, Version: p.Version, Ended: p.Lifecycle == Archived, State: p, Content: p.content()}, true
+		return op.EntityState{Type: op.EntityPrincipal, ScopeID: p.OrgID, Version: p.Version, Ended: p.Lifecycle == Archived, State: p, Content: p.content()}, true
 	},
-	Rights: func(_ state.View, id urn.ID) (see, revert []op.Right) {
+	Rights: func(v state.View, id urn.ID) (see, revert []op.Right) {
 		administer := op.Right{Permission: op.Administer}
-		return []op.Right{{Target: op.Principal(id), Level: op.Own}, administer}, []op.Right{administer}
+		if org := OrgOf(v, id); org != "" {
+			revert = []op.Right{{Target: op.Scope(org), Level: op.Admin}}
+		}
+		return []op.Right{{Target: op.Principal(id), Level: op.Own}, administer}, append(revert, administer)
 	},
 	Revert: revert,
 })
@@ -75,6 +78,10 @@ func revert(tx *op.Tx, id urn.ID, past state.View) error {
 		return err
 	}
 	switch {
+	case now.Lifecycle == Archived && next.Lifecycle != Archived:
+		if f := next.admit(tx); f != nil {
+			return f
+		}
 	case now.Lifecycle != Archived && next.Lifecycle == Archived:
 		return tx.Guarded(Archive.Operation, ArchiveInput{ID: id})
 	case now.Lifecycle == Active && next.Lifecycle == Suspended:

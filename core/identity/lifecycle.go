@@ -15,6 +15,9 @@ type LifecycleInput struct {
 	Reason string `json:"reason,omitempty" op:"max=1024,schema=2,since=4" doc:"reason for the change, recorded in the audit trail"`
 }
 
+var lifecycleAccess = op.Holding[LifecycleInput]("lifecycle_change", op.WriteUsers, op.Administer).
+	Or(Managers, func(v *op.View, in LifecycleInput) *op.Decision { return Managed(v, "lifecycle_change", in.ID) })
+
 // Suspend suspends a principal until it is resumed: its keys are rejected, its memberships
 // and relationships have no effect, and it cannot get new ones. Only the row of the
 // principal changes.
@@ -27,7 +30,7 @@ var Suspend = op.NewCommand(Ops, op.Spec[LifecycleInput, Principal]{
 		"only owner of a scope can be; the scope then cannot be managed until the principal is resumed.",
 	Route:     "POST /v1/principals/{id}/suspend",
 	Aliases:   []string{"POST /v1/admin/users/{id}/suspend"},
-	Access:    op.Holding[LifecycleInput]("lifecycle_change", op.WriteUsers, op.Administer),
+	Access:    lifecycleAccess,
 	Faults:    []fault.Code{fault.InvalidTransition, fault.PreconditionFailed, fault.VersionConflict},
 	Example:   LifecycleInput{ID: "alice"},
 	Result:    exampleIn(Suspended),
@@ -52,7 +55,7 @@ var Resume = op.NewCommand(Ops, op.Spec[LifecycleInput, Principal]{
 	Summary:   "Resume a suspended principal.",
 	Route:     "POST /v1/principals/{id}/resume",
 	Aliases:   []string{"POST /v1/admin/users/{id}/restore"},
-	Access:    op.Holding[LifecycleInput]("lifecycle_change", op.WriteUsers, op.Administer),
+	Access:    lifecycleAccess,
 	Faults:    []fault.Code{fault.InvalidTransition, fault.PreconditionFailed, fault.VersionConflict},
 	Example:   LifecycleInput{ID: "alice"},
 	Result:    exampleIn(Active),
@@ -84,8 +87,9 @@ var Archive = op.NewCommand(Ops, op.Spec[ArchiveInput, Principal]{
 		"is the only active owner of a scope or organization that is not archived, set transfer_to, or successors for its organizations: they " +
 		"become owners in the same step. Its memberships in organizations end permanently; those in scopes are restored with the principal. Its " +
 		"objects are kept and stay shared; objects_to gives them a new owner in the same step, and object.transfer_all does so later.",
-	Route:  "POST /v1/principals/{id}/archive",
-	Access: op.Holding[ArchiveInput]("lifecycle_change", op.Administer),
+	Route: "POST /v1/principals/{id}/archive",
+	Access: op.Holding[ArchiveInput]("lifecycle_change", op.Administer).
+		Or(Managers, func(v *op.View, in ArchiveInput) *op.Decision { return Managed(v, "lifecycle_change", in.ID) }),
 	Faults: []fault.Code{
 		fault.InvalidTransition, fault.PreconditionFailed, fault.PrincipalInactive, fault.SoleOwner, fault.MembershipNotActive, fault.NotFound,
 		fault.VersionConflict, fault.OrgMismatch, fault.OrgNotActive, fault.ScopeFrozen,
@@ -116,7 +120,8 @@ var Archive = op.NewCommand(Ops, op.Spec[ArchiveInput, Principal]{
 	},
 	Versioned: true,
 }, func(tx *op.Tx, in ArchiveInput) (Principal, error) {
-	if in.TransferTo != "" || in.ObjectsTo != "" || len(in.Successors) > 0 { // the successors get their rights permanently
+	succeeded := in.TransferTo != "" || in.ObjectsTo != "" || len(in.Successors) > 0
+	if succeeded && !Manages(tx, "lifecycle_change", in.ID) { // the successors get their rights permanently
 		if err := tx.RequireGrantable("ownership_transfer", op.Principal(in.ID), op.Administer); err != nil {
 			return Principal{}, err
 		}
@@ -128,7 +133,7 @@ var Archive = op.NewCommand(Ops, op.Spec[ArchiveInput, Principal]{
 // from.
 func move(tx *op.Tx, in LifecycleInput, to string, from ...string) (Principal, error) {
 	p, ok := Find(tx, in.ID)
-	if !ok {
+	if !ok || p.OrgID != "" && !tx.View().InOrg(op.Scope(p.OrgID)) {
 		return Principal{}, op.NotFound()
 	}
 	if f := p.CheckOrdinary(); f != nil {
@@ -169,7 +174,7 @@ func (p *Principal) setLifecycle(lifecycle string, at state.Time) {
 // change stores a changed principal and records the change.
 func (p *Principal) change(tx *op.Tx, action string, before Principal, more ...fault.Member) {
 	p.write(tx)
-	tx.Record(op.Record{Action: action, Entity: op.EntityPrincipal, TargetID: p.ID, Before: &before, After: p, Metadata: more})
+	tx.Record(op.Record{Action: action, Entity: op.EntityPrincipal, TargetID: p.ID, ScopeID: p.OrgID, Before: &before, After: p, Metadata: more})
 }
 
 func (p *Principal) write(tx *op.Tx) {

@@ -1,11 +1,13 @@
 package identity
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
 	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -23,6 +25,7 @@ type ListInput struct {
 	CreatedAfter  state.Time `json:"created_after,omitzero" op:"query" doc:"list only principals created after this time"`
 	CreatedBefore state.Time `json:"created_before,omitzero" op:"query" doc:"list only principals created before this time"`
 	Order         string     `json:"order,omitempty" op:"query,enum=id|-id" doc:"sort order: id (default), which for generated IDs is the order of creation; a minus reverses it"`
+	OrgID         urn.ID     `json:"org_id,omitempty" op:"query,id=org,schema=4" doc:"list only the teams and service accounts that belong to this organization"`
 	op.Paging
 }
 
@@ -33,15 +36,23 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Principal]]{
 	Summary: "List the principals that you can see.",
 	Route:   "GET /v1/principals",
 	Access:  op.Anyone[ListInput]("list"),
+	Faults:  []fault.Code{fault.NotFound},
 	Example: ListInput{Kind: KindUser},
 	Result:  op.NewPage([]Principal{Example}, ""),
-}, func(v *op.View, in ListInput) (op.Page[Principal], error) { return in.Page(v), nil })
+}, func(v *op.View, in ListInput) (op.Page[Principal], error) {
+	if in.OrgID != "" && !v.Caller.HoldsAny(op.ReadUsers, op.Administer) {
+		if err := v.RequireLevel("list", op.Read, op.Scope(in.OrgID)); err != nil {
+			return op.Page[Principal]{}, err
+		}
+	}
+	return in.Page(v), nil
+})
 
 // Page returns the matching principals that the caller can see.
 func (in *ListInput) Page(v *op.View) op.Page[Principal] {
 	show := func(p *Principal) (Principal, bool) {
 		shown := p.ShownTo(&v.Caller) // hidden fields must not be usable as filters
-		return shown, in.matches(&shown) && in.shows(v, p.ID)
+		return shown, in.matches(&shown) && !in.namesOffer(v, p) && in.shows(v, p.ID)
 	}
 	return op.FillPage(in.walk(v), in.Paging, show, func(p *Principal) op.Cursor { return op.Cursor(p.ID) })
 }
@@ -57,7 +68,20 @@ func (in *ListInput) PageOf(v *op.View, id urn.ID) op.Page[Principal] {
 	return op.NewPage(found, "")
 }
 
+// namesOffer reports whether a search by name has found a principal of an organization that the caller has neither joined nor
+// named. The giver of the membership chose that name.
+func (in *ListInput) namesOffer(v *op.View, p *Principal) bool {
+	return in.Query != "" && p.OrgID != "" && p.OrgID != cmp.Or(in.OrgID, v.OrgID()) && orgs.Stay(v.Now, p.OrgID, v.Caller.ID).Offered
+}
+
 func (in *ListInput) walk(v state.View) *state.Rows[Principal] {
+	if in.OrgID != "" {
+		r := state.Range{Prefix: state.Key(key.PrincipalOrg, in.OrgID), Reverse: in.Order == "-id"}
+		if in.Cursor != "" {
+			r.After = state.Key(key.PrincipalOrg, in.OrgID, in.Cursor)
+		}
+		return byOrg.Scan(v, r)
+	}
 	kind := in.Kind
 	if kind != "" {
 		kind = state.Spelling(v, state.Key(key.PrincipalKind), kind)
@@ -89,7 +113,7 @@ func walk(v state.View, kind, lifecycle string, after urn.ID, reverse bool) *sta
 func (in *ListInput) matches(p *Principal) bool {
 	return (in.Kind == "" || canon.NormalizeText(p.Kind) == canon.NormalizeText(in.Kind)) && (in.Lifecycle == "" || p.Lifecycle == in.Lifecycle) &&
 		(in.CreatedAfter == 0 || p.CreatedAt > in.CreatedAfter) && (in.CreatedBefore == 0 || p.CreatedAt < in.CreatedBefore) &&
-		(in.Query == "" || contains(string(p.ID), in.Query) || contains(p.DisplayName, in.Query)) &&
+		(in.OrgID == "" || p.OrgID == in.OrgID) && (in.Query == "" || contains(string(p.ID), in.Query) || contains(p.DisplayName, in.Query)) &&
 		(in.Role == "" || slices.ContainsFunc(p.Assigned, func(a Assignment) bool { return a.Role == in.Role }))
 }
 
@@ -105,7 +129,7 @@ func contains(text, part string) bool {
 // CanSee reports whether the caller can see a principal, by its current rights.
 func CanSee(v *op.View, id urn.ID) bool {
 	if v.Caller.HoldsAny(op.ReadUsers, op.Administer) {
-		return v.CheckRules("read", op.Principal(id)) == nil
+		return v.CheckRules("read", op.Principal(id)) == nil && v.InOrg(op.Principal(id))
 	}
 	return v.Decide("read", op.Read, op.Principal(id)).Allowed
 }

@@ -1,6 +1,7 @@
 package identity
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/weir-store/weir/core/fault"
@@ -32,7 +33,7 @@ var Permit = op.NewCommand(Ops, op.Spec[PermitInput, Principal]{
 	if !ok {
 		return Principal{}, op.NotFound()
 	}
-	if f := p.CheckOrdinary(); f != nil {
+	if f := cmp.Or(p.CheckOrdinary(), CheckGrantee(tx.View(), p.ID, "", op.NotFound())); f != nil {
 		return Principal{}, f
 	}
 	if p.Lifecycle != Active {

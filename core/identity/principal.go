@@ -28,7 +28,7 @@ const (
 // KindUser is the kind whose ids have the prefix usr.
 const KindUser = "user"
 
-// Principal is a user, service, team or agent. ID and Kind never change.
+// Principal is a user, service, team or agent. ID, Kind and OrgID never change.
 type Principal struct {
 	ID          urn.ID          `cbor:"1,keyasint" json:"id" doc:"ID of the principal"`
 	Kind        string          `cbor:"2,keyasint" json:"kind" doc:"kind of the principal in your application, such as user, service, team or agent"`
@@ -47,6 +47,7 @@ type Principal struct {
 	Assigned []Assignment `cbor:"12,keyasint,omitempty" json:"assigned_roles,omitempty" doc:"the assigned roles"`
 	// ConnectorID is empty for principals of the kind connector from before the kind was reserved.
 	ConnectorID urn.ID `cbor:"13,keyasint,omitempty" json:"connector_id,omitempty" doc:"the connector that this principal represents; absent for all others"`
+	OrgID       urn.ID `cbor:"14,keyasint,omitempty" json:"org_id,omitempty" doc:"the organization that this team or service account belongs to; absent for all others"`
 }
 
 // Example is the principal in the API documentation.
@@ -62,7 +63,7 @@ var principals = state.NewTable(state.Spec[Principal]{
 	},
 	Key:        func(p *Principal) key.Key { return state.Key(key.Principal, string(p.ID)) },
 	References: func(p *Principal, to func(key.Key)) { to(state.Key(key.Registry, p.EntryID)) },
-	Indexes:    []*state.Index[Principal]{byKind, byLifecycle, byPermission},
+	Indexes:    []*state.Index[Principal]{byKind, byLifecycle, byPermission, byOrg, liveByOrg},
 })
 
 var byKind = &state.Index[Principal]{
@@ -106,7 +107,12 @@ func Find(v state.View, id urn.ID) (*Principal, bool) {
 // IsActive reports whether a principal exists and is active.
 func IsActive(v state.View, id urn.ID) bool {
 	p, ok := Find(v, id)
-	return ok && p.Lifecycle == Active
+	return ok && p.IsActive(v)
+}
+
+// IsActive reports whether the principal is active, and so is the organization that it belongs to.
+func (p *Principal) IsActive(v state.View) bool {
+	return p.Lifecycle == Active && (p.OrgID == "" || orgs.IsActive(v, p.OrgID))
 }
 
 // ArchivedSince returns the first time at or after from at which the principal was

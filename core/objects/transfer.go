@@ -1,6 +1,8 @@
 package objects
 
 import (
+	"cmp"
+
 	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
@@ -57,10 +59,11 @@ var Transfer = op.NewCommand(Ops, op.Spec[TransferInput, Ownership]{
 		out.Accepted = consent.Shown(tx, h.Accepted(tx, tx.Time()))
 		return out, nil
 	}
+	unknown := fault.New(fault.NotFound, "owner_id is not an existing principal")
 	if _, known := identity.Find(tx, in.OwnerID); !known {
-		return Ownership{}, fault.New(fault.NotFound, "owner_id is not an existing principal")
+		return Ownership{}, unknown
 	}
-	if f := identity.CheckOrdinary(tx, in.OwnerID); f != nil {
+	if f := cmp.Or(identity.CheckOrdinary(tx, in.OwnerID), identity.CheckGrantee(tx.View(), in.OwnerID, h.OrgID, unknown)); f != nil {
 		return Ownership{}, f
 	}
 	if !identity.IsActive(tx, in.OwnerID) {

@@ -309,6 +309,17 @@ type rule struct {
 	// other replaces the rule for the inputs for which otherIf returns true.
 	other   *rule
 	otherIf func(in any) bool
+	// special is the function of Access.Or, and specialFor describes the callers that it allows.
+	special    func(v View, in any) *Decision
+	specialFor string
+}
+
+// decideSpecial returns the decision of Access.Or; nil if it makes none.
+func (r *rule) decideSpecial(v View, in any) *Decision {
+	if r.special == nil {
+		return nil
+	}
+	return r.special(v, in)
 }
 
 type ruleKind uint8
@@ -364,6 +375,13 @@ func (a Access[In]) OrHolding(p Permission) Access[In] {
 // Except applies another rule to the inputs that meet a condition. Spec.Doc must describe it.
 func (a Access[In]) Except(condition func(in In) bool, other Access[In]) Access[In] {
 	a.other, a.otherIf = &other.rule, func(in any) bool { return condition(in.(In)) }
+	return a
+}
+
+// Or lets decide replace the rule for some calls; it returns nil for the others. Its decision also applies to keys of an
+// organization, and no rules that deny are checked after it. callers describes the principals that it allows.
+func (a Access[In]) Or(callers string, decide func(v *View, in In) *Decision) Access[In] {
+	a.specialFor, a.special = callers, func(v View, in any) *Decision { return decide(&v, in.(In)) }
 	return a
 }
 

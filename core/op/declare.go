@@ -238,6 +238,13 @@ func (o *Operation) Class() string {
 
 // Rights describes who may run the operation, for the documentation.
 func (o *Operation) Rights() string {
+	if o.rule.special != nil {
+		return usualRights(o) + "; also " + o.rule.specialFor
+	}
+	return usualRights(o)
+}
+
+func usualRights(o *Operation) string {
 	r := o.rule
 	switch r.kind {
 	case ruleOpen:
@@ -303,6 +310,10 @@ func authorize(o *Operation, v View, in any) *Decision {
 		return &Decision{Visible: true, MissingScope: keyscope.Scope(o.Name)}
 	case r.kind == ruleSystem:
 		return &Decision{Allowed: v.Caller.ID == System}
+	}
+	switch d := r.decideSpecial(v, in); {
+	case d != nil:
+		return d
 	case r.always != nil && r.exempts(v, in):
 		return granted()
 	case r.kind == ruleHolds && !v.Caller.HoldsAny(r.permissions...):

@@ -115,7 +115,7 @@ func authorizeInOrg(o *Operation, v View, in any) *Decision {
 		return &Decision{Visible: true, OrgConflict: true}
 	case path == "" && named != Personal && !known.Belongs(v.Now, v.Caller.ID, named, v.Time) && (o.rule.always == nil || !o.rule.exempts(v, in)):
 		return &Decision{}
-	case v.Caller.OrgID != "" && clusterWide(o):
+	case v.Caller.OrgID != "" && clusterWide(o) && o.rule.decideSpecial(v, in) == nil:
 		return &Decision{Visible: true, ClusterWide: true}
 	}
 	// The target is checked last, so that other reasons for a denial do not reveal whether it exists.

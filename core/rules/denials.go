@@ -19,6 +19,8 @@ type Request struct {
 	ObjectType    string
 	Environment   urn.ID
 	Connector     urn.ID
+	// Group is the group by which the principal has access, if any. The rules of groups that it has not accepted apply only then.
+	Group urn.ID
 }
 
 // facts returns the attributes of the request without a scope.
@@ -50,14 +52,19 @@ func (b *ruleCache) targets(r *Request) []target {
 		return own[:]
 	}
 	if b.groups == nil {
-		b.groups = []target{}
+		b.groups = []relation.Group{}
 		if system.LevelOf(b.view) >= sinceGroups {
-			for _, g := range relation.Groups(b.view, r.Principal) {
-				b.groups = append(b.groups, target{TargetPrincipal, string(g.ID)})
-			}
+			b.groups = append(b.groups, relation.Groups(b.view, r.Principal)...)
 		}
 	}
-	return append(own[:], b.groups...)
+	all := own[:]
+	byOffer := slices.ContainsFunc(b.groups, func(g relation.Group) bool { return g.Offered && g.ID == r.Group })
+	for _, g := range b.groups {
+		if !g.Offered || byOffer {
+			all = append(all, target{TargetPrincipal, string(g.ID)})
+		}
+	}
+	return all
 }
 
 // ruleCache reads and caches the access rules of each target in one view, for requests of one
@@ -68,7 +75,7 @@ type ruleCache struct {
 	keep  func(r *row) bool
 	read  map[target][]*row
 	// groups are the groups of the principal; nil if they have not been read.
-	groups []target
+	groups []relation.Group
 }
 
 func (b *ruleCache) bound(kind string) uint64 { return b.count.Bound[slices.Index(targets, kind)] }
@@ -120,8 +127,8 @@ func (d *Denials) Denies(r *Request) (rule urn.ID, denied bool) {
 // scope, or one whose conditions match there. roles returns the roles of the principal in the
 // scope; it is called only if a rule needs them.
 func (d *Denials) DeniesThrough(r *Request, scope urn.ID, roles func(scope urn.ID) []string) (rule urn.ID, denied bool) {
-	if d == nil {
-		return "", false
+	if d == nil || scope == "" {
+		return d.Denies(r)
 	}
 	lists := [][]*row{d.book.rules(target{TargetScope, string(scope)})}
 	for _, t := range d.book.targets(r) {

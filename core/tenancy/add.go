@@ -1,6 +1,8 @@
 package tenancy
 
 import (
+	"cmp"
+
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
@@ -75,7 +77,7 @@ func addMember(tx *op.Tx, in AddInput) (Membership, error) {
 			return Membership{}, err
 		}
 	}
-	if f := checkPrincipal(tx, in.PrincipalID); f != nil {
+	if f := checkPrincipal(tx, scope, in.PrincipalID); f != nil {
 		return Membership{}, f
 	}
 	if f := checkGroupRole(tx, in.Role, in.PrincipalID); f != nil {
@@ -91,13 +93,15 @@ func addMember(tx *op.Tx, in AddInput) (Membership, error) {
 	return m.Shown(tx, tx.Time()), nil
 }
 
-// checkPrincipal returns an error if a principal cannot become a member.
-func checkPrincipal(v state.View, id urn.ID) *fault.Fault {
-	p, ok := identity.Find(v, id)
+// checkPrincipal returns an error if a principal cannot become a member of a scope.
+func checkPrincipal(tx *op.Tx, scope *Header, id urn.ID) *fault.Fault {
+	p, ok := identity.Find(tx, id)
+	unknown := fault.New(fault.NotFound, "unknown principal")
 	if !ok {
-		return fault.New(fault.NotFound, "unknown principal")
+		return unknown
 	}
-	if f := p.CheckOrdinary(); f != nil {
+	org, _ := OrgOf(tx, scope.ID)
+	if f := cmp.Or(p.CheckOrdinary(), identity.CheckGrantee(tx.View(), id, org, unknown)); f != nil {
 		return f
 	}
 	if p.Lifecycle != identity.Active {

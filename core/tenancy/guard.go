@@ -105,7 +105,7 @@ func soleOwnerError(scopes []*Header, successors map[urn.ID]urn.ID) *fault.Fault
 
 // addOwner makes the successor an owner of the scope.
 func (h *Header) addOwner(tx *op.Tx, successor urn.ID) error {
-	if f := checkPrincipal(tx, successor); f != nil {
+	if f := checkPrincipal(tx, h, successor); f != nil {
 		return f
 	}
 	if h.Kind != KindOrg {

@@ -99,7 +99,7 @@ func (actor *manager) revertToMember(tx *op.Tx, org *Header, was *Membership) er
 	if err := actor.checkAssign(org, was.Role); err != nil {
 		return err
 	}
-	if f := checkPrincipal(tx, was.PrincipalID); f != nil {
+	if f := checkPrincipal(tx, org, was.PrincipalID); f != nil {
 		return f
 	}
 	m := org.startStay(tx, was.PrincipalID, tx.Caller.ID, Membership{Role: assignedRole(was), ExpiresAt: was.ExpiresAt, Extends: was.Extends, OfferedBy: was.reoffer(tx)})

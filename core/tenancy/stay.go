@@ -172,7 +172,7 @@ func offerStay(tx *op.Tx, org *Header, principal urn.ID, role Role, expires stat
 }
 
 func join(tx *op.Tx, org *Header, principal urn.ID, role Role, by urn.ID, expires state.Time, offeredBy urn.ID) (*Membership, *fault.Fault) {
-	if f := checkPrincipal(tx, principal); f != nil {
+	if f := checkPrincipal(tx, org, principal); f != nil {
 		return nil, f
 	}
 	if !urn.IsValid(principal, urn.PrefixUser, urn.PrefixService) {
@@ -185,10 +185,13 @@ func join(tx *op.Tx, org *Header, principal urn.ID, role Role, by urn.ID, expire
 	if f := checkOwnable(role, principal); f != nil {
 		return nil, f
 	}
-	with := Membership{Role: role, ExpiresAt: expires, Extends: extends(tx, role, principal), OfferedBy: offeredBy}
+	with := Membership{Role: role, ExpiresAt: expires, Extends: extendsInOrg(tx, role, principal), OfferedBy: offeredBy}
 	if m, ok := Current(tx, org, principal, tx.Time()); ok {
 		if m.Status == StatusActive && m.Role == role && with.Extends && !m.Extends {
 			return m.replace(tx, actionMembership, with), nil // the group was added before feature level 7
+		}
+		if m.Status == StatusActive && m.Role == Guest && identity.OrgOf(tx, principal) != "" {
+			return m.replace(tx, actionMembership, with), nil // teams and service accounts start as guests
 		}
 		return nil, fault.New(fault.DuplicateMembership, "the principal is already a member of the organization; change or reinstate that membership").
 			With("membership_id", string(m.ID)).With("status", m.Status)
@@ -232,7 +235,11 @@ func (m *Membership) ReplaceRole(tx *op.Tx, role Role) *Membership {
 
 // replaceRole replaces a membership with one that has an assigned role.
 func (m *Membership) replaceRole(tx *op.Tx, action string, role Role, expires state.Time) *Membership {
-	return m.replace(tx, action, Membership{Role: role, ExpiresAt: expires, Extends: m.Extends})
+	with := Membership{Role: role, ExpiresAt: expires, Extends: m.Extends}
+	if identity.OrgOf(tx, m.PrincipalID) != "" {
+		with.Extends = extendsInOrg(tx, role, m.PrincipalID)
+	}
+	return m.replace(tx, action, with)
 }
 
 // replace replaces a membership with the next one of the stay. with contains its roles, its expiry

@@ -7,6 +7,7 @@ import (
 
 	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/relation"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
@@ -60,6 +61,15 @@ type Holding struct {
 	SubjectID urn.ID
 }
 
+// heldBy returns the membership of a group as that of one of its members. It expires with the member's place in the group.
+func (s *Subject) heldBy(m *Membership, g relation.Group) Holding {
+	if g.Until != 0 && (m.ExpiresAt == 0 || g.Until < m.ExpiresAt) {
+		m = new(*m)
+		m.ExpiresAt = g.Until
+	}
+	return Holding{m, g, s.ID}
+}
+
 // Held returns the memberships of the subject in the scopes, like the function Held. They are
 // ordered by member, then like the scopes.
 func (s *Subject) Held(v state.View, scopes ...urn.ID) []Holding {
@@ -84,7 +94,7 @@ func (s *Subject) held(v state.View, scopes ...urn.ID) iter.Seq[Holding] {
 					continue
 				}
 				for _, m := range Held(v, scope, g.ID) {
-					if m.Extends && !yield(Holding{m, g, s.ID}) {
+					if m.Extends && !yield(s.heldBy(m, g)) {
 						return
 					}
 				}
@@ -102,7 +112,7 @@ func (s *Subject) EachHeld(v state.View, fn func(h Holding) bool) {
 	})
 	for i := 0; i < len(s.Groups) && more; i++ {
 		EachHeld(v, s.Groups[i].ID, func(m *Membership) bool {
-			more = !m.Extends || fn(Holding{m, s.Groups[i], s.ID})
+			more = !m.Extends || fn(s.heldBy(m, s.Groups[i]))
 			return more
 		})
 	}
@@ -128,7 +138,7 @@ func (s *Subject) eachOrg(v state.View, at state.Time, offers bool, fn func(org 
 			h.Group = s.Groups[i]
 		}
 		visit := func(m *Membership) bool {
-			if h.Membership = m; m.Status != StatusActive || i >= 0 && !m.Extends {
+			if h.Membership = m; m.Status != StatusActive || i >= 0 && (!m.Extends || !h.Group.Lasts(at)) {
 				return true
 			}
 			if org, ok := Find(v, m.ScopeID); ok && m.EffectiveIn(v, org, at).Status == StatusActive && !h.barred(v, at) {
@@ -195,6 +205,12 @@ func checkGroupRole(v state.View, role Role, principal urn.ID) *fault.Fault {
 // extends reports whether a new membership extends to the members of its principal.
 func extends(v state.View, role Role, principal urn.ID) bool {
 	return role != Owner && system.LevelOf(v) >= sinceGroups && relation.IsGroup(v, principal)
+}
+
+// extendsInOrg is extends for a role in an organization. The members of its own teams belong to it anyway, and must not become
+// guests as well.
+func extendsInOrg(v state.View, role Role, principal urn.ID) bool {
+	return extends(v, role, principal) && (role != Guest || identity.OrgOf(v, principal) == "")
 }
 
 // Adding a principal to a group changes memberships if the group has one that extends.

@@ -274,6 +274,10 @@ var (
 	SecretOrgName      = Declare(Space{ID: 0xE110, Layer: "secrets", Name: "secret_org_name"})
 	SecretRefOfferName = Declare(Space{ID: 0xE111, Layer: "secrets", Name: "secret_ref_offer_name"})
 
+	PrincipalOrg      = Declare(Space{ID: 0xE130, Layer: "identity", Name: "principal_org"})
+	PrincipalOrgLive  = Declare(Space{ID: 0xE131, Layer: "identity", Name: "principal_org_live"})
+	RelationshipGiver = Declare(Space{ID: 0xE132, Layer: "identity", Name: "relationship_giver"})
+
 	// A node keeps these in its own index of the audit trail, not in the replicated state.
 	IndexMark    = Declare(Space{ID: 0xF0, Layer: "audit", Name: "index_mark", Volatile: true})
 	IndexPosting = Declare(Space{ID: 0xF1, Layer: "audit", Name: "index_posting"})

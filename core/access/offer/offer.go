@@ -101,7 +101,7 @@ func find(v *op.View, s *consent.Source, id urn.ID) (consent.Offer, bool) {
 
 // administers reports whether the caller answers the offers to a group. A key of an organization changes no group.
 func administers(v *op.View, group urn.ID) bool {
-	return v.Caller.OrgID == "" && relation.IsGroup(v.Now, group) && relation.IsActive(v.Now, group, relation.Administers, v.Caller.ID)
+	return v.Caller.OrgID == "" && relation.IsGroup(v.Now, group) && relation.IsAccepted(v.Now, group, relation.Administers, v.Caller.ID)
 }
 
 var example = consent.Offer{

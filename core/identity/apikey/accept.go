@@ -16,9 +16,10 @@ const sinceAcceptance = 5
 // needsAcceptance reports whether a new key must be accepted by its owner. Otherwise a
 // principal with the permission to manage keys could read the data of others with a key
 // that it creates. Only permanent cluster administrators create keys for others that work
-// immediately.
+// immediately, and the admins of an organization for its service accounts.
 func needsAcceptance(tx *op.Tx, owner *identity.Principal) bool {
-	return owner.ID != tx.Caller.ID && !tx.Caller.HoldsPermanently(op.Administer) && system.LevelOf(tx) >= sinceAcceptance
+	return owner.ID != tx.Caller.ID && !tx.Caller.HoldsPermanently(op.Administer) && system.LevelOf(tx) >= sinceAcceptance &&
+		!identity.Manages(tx, "create", owner.ID)
 }
 
 // AcceptInput selects a key.
@@ -60,10 +61,7 @@ var Accept = op.NewCommand(Ops, op.Spec[AcceptInput, Issued]{
 		before := *c
 		c.Pending = false
 		credentials.Put(tx.Tx, c)
-		tx.Record(op.Record{
-			Action: "update", Entity: op.EntityCredential, TargetID: c.ID, Before: &before, After: c,
-			Metadata: []fault.Member{{Name: "principal_id", Value: string(c.PrincipalID)}},
-		})
+		c.record(tx, op.Record{Action: "update", Before: &before, After: c})
 	}
 	return c.issued(tx, tx.Time()), nil
 })

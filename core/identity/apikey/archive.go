@@ -42,9 +42,6 @@ var Archive = op.NewCommand(Ops, op.Spec[ArchiveInput, op.Nothing]{
 	before := *c
 	c.ArchivedAt = tx.Time()
 	credentials.Put(tx.Tx, c)
-	tx.Record(op.Record{
-		Action: "archive", Entity: op.EntityCredential, TargetID: c.ID, Before: &before, After: c,
-		Metadata: []fault.Member{{Name: "principal_id", Value: string(c.PrincipalID)}},
-	})
+	c.record(tx, op.Record{Action: "archive", Before: &before, After: c})
 	return op.Nothing{}, nil
 })

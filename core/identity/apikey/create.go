@@ -44,7 +44,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, CreateOutput]{
 	Name:    "create",
 	Schema:  3,
 	Summary: "Create an API key for a principal. The token is shown only once.",
-	Doc:     "A key that you create for yourself with another key expires with that key at the latest.",
+	Doc:     "A key that you create for yourself with another key expires with that key at the latest. The admins of an organization create keys for its service accounts, which are restricted to it.",
 	Route:   "POST /v1/principals/{id}/keys",
 	Status:  201,
 	Access:  op.May("create", op.Own, func(in CreateInput) op.Target { return op.Principal(in.PrincipalID) }).OrHolding(op.Administer),
@@ -65,7 +65,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, CreateOutput]{
 	if f := p.CheckOrdinary(); f != nil {
 		return CreateOutput{}, f
 	}
-	if p.Lifecycle != identity.Active {
+	if !p.IsActive(tx) {
 		return CreateOutput{}, fault.New(fault.PrincipalInactive, "the principal is not active; resume it before you create a key")
 	}
 	if err := p.CheckDelegation(tx, "create"); err != nil {
@@ -171,10 +171,7 @@ func Add(tx *op.Tx, c *Credential) *fault.Fault {
 		return f
 	}
 	credentials.Insert(tx.Tx, c)
-	tx.Record(op.Record{
-		Action: "create", Entity: op.EntityCredential, TargetID: c.ID, After: c,
-		Metadata: []fault.Member{{Name: "principal_id", Value: string(c.PrincipalID)}},
-	})
+	c.record(tx, op.Record{Action: "create", After: c})
 	return nil
 }
 

@@ -210,7 +210,7 @@ func Authenticate(v state.View, claim Claim, t state.Time) (op.Caller, *fault.Fa
 		return op.Caller{}, f
 	}
 	p, ok := identity.Find(v, owner)
-	if !ok || p.Lifecycle != identity.Active {
+	if !ok || !p.IsActive(v) {
 		return op.Caller{}, unauthenticated()
 	}
 	caller := op.Caller{ID: p.ID, Kind: p.Kind, Credential: claim.Credential, Rotation: claim.Rotation, Scopes: scopes, Permissions: p.PermissionsAt(v, t), Temporary: p.TemporaryPermissions(v, t)}

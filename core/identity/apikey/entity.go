@@ -2,6 +2,7 @@ package apikey
 
 import (
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -25,7 +26,7 @@ var Entity = op.NewEntity(Ops, op.Entity{
 		if !ok {
 			return op.EntityState{}, false
 		}
-		return op.EntityState{Type: op.EntityCredential, Ended: c.RevokedAt != 0, State: c, Content: c.content()}, true
+		return op.EntityState{Type: op.EntityCredential, ScopeID: identity.OrgOf(v, c.PrincipalID), Ended: c.RevokedAt != 0, State: c, Content: c.content()}, true
 	},
 	Rights: func(_ state.View, id urn.ID) (see, revert []op.Right) {
 		both := []op.Right{{Target: op.Credential(id), Level: op.Own}, {Permission: op.Administer}}

@@ -1,6 +1,7 @@
 package apikey
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/weir-store/weir/core/fault"
@@ -23,7 +24,7 @@ type IssueInput struct {
 	Name   string           `json:"name" op:"required,min=1,max=120" doc:"display name of the key"`
 	Scopes []keyscope.Scope `json:"scopes" op:"required,max=32" doc:"permission scopes of the key in the form NOUN.VERB, such as object.read or object.*; an empty list allows nothing; the key never allows more than you may do"`
 	Hours  int64            `json:"ttl_hours,omitempty" op:"min=1,max=8760" doc:"lifetime in hours; a year if absent; a key that you create with another key expires with that key at the latest"`
-	Owner  urn.ID           `json:"owner,omitempty" op:"id=principal" doc:"owner of the key, if you have the permission apikey.manage; you if absent"`
+	Owner  urn.ID           `json:"owner,omitempty" op:"id=principal" doc:"owner of the key, if you have the permission apikey.manage or it is a service account of your organization; you if absent"`
 	OrgID  urn.ID           `json:"org_id,omitempty" op:"id=org,schema=2,since=7" doc:"restrict the key to this organization, of which its owner must be a member; if absent, the key gets the organization of the key that you use"`
 	// Digest is the SHA-256 hash of the secret in hex, computed by the node that received
 	// the request.
@@ -91,12 +92,11 @@ var Issue = op.NewCommand(Ops, op.Spec[IssueInput, Issued]{
 		out.Token = &token
 	},
 }, func(tx *op.Tx, in IssueInput) (Issued, error) {
-	owner := tx.Caller.ID
-	if in.Owner != "" && in.Owner != owner {
+	owner := cmp.Or(in.Owner, tx.Caller.ID)
+	if owner != tx.Caller.ID && !identity.Manages(tx, "create", owner) {
 		if err := tx.RequirePermission("create", op.Principal(in.Owner), op.ManageKeys, op.Administer); err != nil {
 			return Issued{}, err
 		}
-		owner = in.Owner
 	}
 	if err := session.StepUp(tx); err != nil {
 		return Issued{}, err
@@ -107,7 +107,7 @@ var Issue = op.NewCommand(Ops, op.Spec[IssueInput, Issued]{
 		return Issued{}, op.NotFound()
 	case p.IsConnector():
 		return Issued{}, p.CheckOrdinary()
-	case p.Lifecycle != identity.Active:
+	case !p.IsActive(tx):
 		return Issued{}, fault.New(fault.PrincipalInactive, "the principal is not active; resume it before you create a key")
 	}
 	if err := p.CheckDelegation(tx, "create"); err != nil {

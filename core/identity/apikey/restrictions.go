@@ -27,7 +27,7 @@ func RestrictionsOf(tx *op.Tx) Restrictions {
 func (r Restrictions) Caller(v state.View, principal urn.ID, t state.Time) (op.Caller, bool) {
 	c := Credential{Host: r.HostID, ExpiresAt: r.ExpiresAt}
 	p, ok := identity.Find(v, principal)
-	if !ok || p.Lifecycle != identity.Active || !c.live(t) || !c.hostAllowed(v, t) {
+	if !ok || !p.IsActive(v) || !c.live(t) || !c.hostAllowed(v, t) {
 		return op.Caller{}, false
 	}
 	return restrict(op.Caller{ID: p.ID, Kind: p.Kind, Scopes: r.Scopes, Permissions: p.PermissionsAt(v, t)}, r.OrgID), true

@@ -42,10 +42,7 @@ var AdminRevoke = op.AdminCommand(Ops, Revoke, 4, "DELETE /v1/admin/api-keys/{id
 
 // revoke revokes the key and records it.
 func (c *Credential) revoke(tx *op.Tx) {
-	r := op.Record{
-		Action: "revoke", Entity: op.EntityCredential, TargetID: c.ID,
-		Metadata: []fault.Member{{Name: "principal_id", Value: string(c.PrincipalID)}},
-	}
+	r := op.Record{Action: "revoke"}
 	if IsLeased(tx, c.ID) { // it has no history, so the entry has no states
 		c.RevokedAt, c.RevokedBy = tx.Time(), tx.Caller.ID
 		PutLeased(tx, c)
@@ -53,7 +50,7 @@ func (c *Credential) revoke(tx *op.Tx) {
 		r.Before, r.After = new(*c), c
 		c.end(tx)
 	}
-	tx.Record(r)
+	c.record(tx, r)
 }
 
 // RevokeAll revokes the active keys of a principal except one, and the grants of its jobs. It returns the number of keys.

@@ -52,7 +52,7 @@ var Rotate = op.NewCommand(Ops, op.Spec[RotateInput, CreateOutput]{
 			"rotated; create a new one")
 	}
 	p, _ := identity.Find(tx, c.PrincipalID) // exists as long as its keys
-	if p.Lifecycle != identity.Active {
+	if !p.IsActive(tx) {
 		return CreateOutput{}, fault.New(fault.PrincipalInactive, "the principal is not active; resume it before you rotate its keys")
 	}
 	if err := p.CheckDelegation(tx, "update"); err != nil {
@@ -81,9 +81,6 @@ var Rotate = op.NewCommand(Ops, op.Spec[RotateInput, CreateOutput]{
 	c.Digest, c.RotatedAt, c.Host = digest, tx.Time(), hostOf(tx)
 	c.Rotation++
 	credentials.Put(tx.Tx, c)
-	tx.Record(op.Record{
-		Action: "update", Entity: op.EntityCredential, TargetID: c.ID, Before: &before, After: c,
-		Metadata: []fault.Member{{Name: "principal_id", Value: string(c.PrincipalID)}, {Name: "rotation", Value: c.Rotation}},
-	})
+	c.record(tx, op.Record{Action: "update", Before: &before, After: c, Metadata: []fault.Member{{Name: "rotation", Value: c.Rotation}}})
 	return CreateOutput{Key: c.withStatus(tx, tx.Time())}, nil
 })

@@ -3,6 +3,7 @@ package relation
 import (
 	"bytes"
 
+	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
@@ -15,21 +16,27 @@ type AddInput struct {
 	ChildID  urn.ID  `json:"child_id" op:"required,id=principal" doc:"the child principal; you must be able to see it"`
 	Label    string  `json:"relationship,omitempty" op:"compared,max=64" doc:"type of the relationship from child to parent; member_of if absent; a child with administers can manage the relationships below the parent"`
 	Metadata op.JSON `json:"metadata,omitempty" op:"max=16KiB" doc:"metadata of your application, a JSON object"`
+	Offer    bool    `json:"offer,omitempty" op:"schema=2,since=11" doc:"for hosts and cluster administrators: make an offer that the receiver has to accept, as other callers do"`
 }
 
 // Add creates a relationship. If it exists, it is returned, with the new metadata if there
 // are any. A removed relationship is restored with its id.
 var Add = op.NewCommand(Ops, op.Spec[AddInput, Relationship]{
 	Name:    "add",
+	Schema:  2,
 	Summary: "Create a relationship between two principals.",
 	Doc: "Only cluster administrators and principals that administer the parent can do this. A principal administers the parent if it " +
 		"is related to it by an active relationship administers. With member_of and a parent of kind group or team, the child gets the access " +
 		"that the group has as a member of scopes and organizations; a principal can be added to 100 groups. Any other relationship gives no " +
-		"access to data. The principals above and below a relationship can see that each other exist.",
-	Route:   "POST /v1/relationships",
-	Status:  201,
-	Access:  op.May("create", op.Admin, func(in AddInput) op.Target { return op.Principal(in.ParentID) }).OrHolding(op.Administer),
-	Faults:  []fault.Code{fault.PrincipalInactive, fault.LimitExceeded, fault.PreconditionFailed},
+		"access to data. The principals above and below a relationship can see that each other exist. The admins of an organization add its " +
+		"accepted members to its teams, which do not count towards the 100 groups.",
+	Route:  "POST /v1/relationships",
+	Status: 201,
+	Access: op.May("create", op.Admin, func(in AddInput) op.Target { return op.Principal(in.ParentID) }).OrHolding(op.Administer).
+		Or(teamManagers, func(v *op.View, in AddInput) *op.Decision {
+			return allowedInOrg(v, "create", identity.OrgOf(v.Now, in.ParentID), op.Principal(in.ParentID))
+		}),
+	Faults:  []fault.Code{fault.PrincipalInactive, fault.LimitExceeded, fault.PreconditionFailed, fault.OrgNotActive, fault.ScopeFrozen},
 	Example: AddInput{ParentID: "team", ChildID: "alice", Label: MemberOf},
 	Result:  example,
 	Undo:    op.Reversible("relationship.remove"),
@@ -53,29 +60,32 @@ var Add = op.NewCommand(Ops, op.Spec[AddInput, Relationship]{
 		return Relationship{}, f
 	}
 	r, ok := relationships.Get(tx, at(in.ParentID, in.Label, in.ChildID))
-	if !ok || r.Lifecycle != identity.Active {
-		if f := checkDirectGroups(tx, in); f != nil {
-			return Relationship{}, f
-		}
+	var before *Relationship
+	if ok {
+		before = new(*r)
+	} else {
+		r = &Relationship{ParentID: in.ParentID, ChildID: in.ChildID, Label: in.Label, CreatedAt: tx.Time(), CreatedBy: tx.Caller.ID, OrgID: identity.OrgOf(tx, in.ParentID)}
 	}
-	if !ok {
-		r = &Relationship{
-			ID: tx.NewID(urn.PrefixRelation), ParentID: in.ParentID, ChildID: in.ChildID, Label: in.Label,
-			Lifecycle: identity.Active, Metadata: in.Metadata, CreatedAt: tx.Time(), CreatedBy: tx.Caller.ID,
-		}
-		r.change(tx, r.addAction(tx), nil)
-		return *r, nil
-	}
-	before := *r
-	if len(in.Metadata) > 0 {
+	if !ok || len(in.Metadata) > 0 {
 		r.Metadata = in.Metadata
 	}
-	switch {
-	case before.Lifecycle != identity.Active:
-		r.activate(tx)
-		r.change(tx, r.addAction(tx), &before)
+	switch offeredBy := consent.OfferedBy(tx, r.ChildID, r.OrgID); {
+	case r.ended(tx):
+		if f := r.activate(tx, offeredBy); f != nil {
+			return Relationship{}, f
+		}
+		if !ok {
+			r.ID = tx.NewID(urn.PrefixRelation)
+		}
+		r.change(tx, r.addAction(tx), before)
+	case r.OfferedBy != "" && offeredBy == "":
+		r.OfferedBy = ""
+		if f := r.checkLimits(tx); f != nil {
+			return Relationship{}, f
+		}
+		r.change(tx, "update", before)
 	case !bytes.Equal(before.Metadata, r.Metadata):
-		r.change(tx, "update", &before)
+		r.change(tx, "update", before)
 	}
-	return *r, nil
+	return r.shown(tx, tx.Time()), nil
 })

@@ -3,6 +3,7 @@ package relation
 import (
 	"bytes"
 
+	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -25,7 +26,7 @@ var Entity = op.NewEntity(Ops, op.Entity{
 			return op.EntityState{}, false
 		}
 		return op.EntityState{
-			Type: EntityRelationship, Version: r.Version, Ended: r.Lifecycle == identity.Archived,
+			Type: EntityRelationship, ScopeID: r.OrgID, Version: r.Version, Ended: r.Lifecycle == identity.Archived,
 			State: r, Content: content{r.Lifecycle, r.Metadata},
 		}, true
 	},
@@ -56,11 +57,17 @@ func revert(tx *op.Tx, id urn.ID, past state.View) error {
 			return f
 		}
 		if now.Lifecycle != identity.Active {
-			if f := checkDirectGroups(tx, AddInput{ParentID: next.ParentID, ChildID: next.ChildID, Label: next.Label}); f != nil {
+			var offeredBy urn.ID
+			if now.Left || now.OfferedBy != "" {
+				offeredBy = consent.Reoffered(tx, now.ChildID, now.OrgID)
+			}
+			if f := next.activate(tx, offeredBy); f != nil {
 				return f
 			}
-			next.activate(tx)
 		}
+	}
+	if next.Lifecycle != now.Lifecycle && next.Lifecycle == identity.Archived {
+		next.Left = now.ChildID == tx.Caller.ID && consent.Enabled(tx)
 	}
 	next.write(tx)
 	return nil

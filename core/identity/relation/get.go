@@ -23,5 +23,5 @@ var Get = op.NewQuery(Ops, op.Spec[GetInput, Relationship]{
 	if !ok {
 		return Relationship{}, op.NotFound()
 	}
-	return r.effective(v), nil
+	return r.shown(v, v.At), nil
 })

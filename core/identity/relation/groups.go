@@ -43,12 +43,17 @@ type Group struct {
 	Since state.Time
 	// Offered is set if every way to the group contains a relationship that its child has not accepted.
 	Offered bool
+	// Until is, for a team of an organization, the expiry of the principal's membership there; 0 if there is none.
+	Until state.Time
 }
+
+// Lasts reports whether the principal still belongs to the group at a time. Groups and cached subjects do not depend on the time.
+func (g *Group) Lasts(at state.Time) bool { return g.Until == 0 || at < g.Until }
 
 // IsGroup reports whether an ID is that of a group.
 func IsGroup(v state.View, id urn.ID) bool { return graph{view: v, ended: true}.isGroup(id) }
 
-// Groups returns the active groups that an active principal belongs to, nearest first.
+// Groups returns the active groups that an active principal belongs to, nearest first, and offered ones last.
 func Groups(v state.View, principal urn.ID) []Group { return graph{view: v}.groups(principal) }
 
 // PastGroups returns the groups that a principal may have belonged to at any time: it also follows
@@ -90,8 +95,26 @@ func (g graph) groups(principal urn.ID) []Group {
 	if !g.ended && !identity.IsActive(g.view, principal) {
 		return nil
 	}
-	w := groupSearch{graph: g, start: principal}
-	level := []Group{{ID: principal}}
+	w := groupSearch{graph: g, start: principal, offers: g.ended}
+	w.run()
+	if w.skipped { // a second search, so that offers never displace accepted groups
+		all := groupSearch{graph: g, start: principal, offers: true}
+		all.run()
+		for _, group := range all.found {
+			if _, known := w.position[group.ID]; !known {
+				group.Offered = true
+				w.found = append(w.found, group)
+			}
+		}
+	}
+	if w.teams != nil {
+		return append(w.teams, w.found...)
+	}
+	return w.found
+}
+
+func (w *groupSearch) run() {
+	level := []Group{{ID: w.start}}
 	for range maxGroupDepth {
 		var next []Group
 		for i := range level {
@@ -102,7 +125,6 @@ func (g graph) groups(principal urn.ID) []Group {
 		}
 		level = next
 	}
-	return w.found
 }
 
 // groupSearch collects groups level by level. A group that is reached again by an uninterrupted
@@ -110,7 +132,10 @@ func (g graph) groups(principal urn.ID) []Group {
 type groupSearch struct {
 	graph
 	start urn.ID
-	found []Group
+	// offers makes the search follow offered relationships. Without it, skipped reports that there was one.
+	offers, skipped bool
+	// teams are those of organizations. They are not nested, and do not count towards maxGroups.
+	found, teams []Group
 	// position contains the groups of found. It is nil if there are none.
 	position map[urn.ID]groupIndex
 }
@@ -124,6 +149,17 @@ func (w *groupSearch) step(from *Group, next []Group) []Group {
 		g := Group{ID: r.ParentID, RelationshipID: from.RelationshipID, Since: max(from.Since, r.activeSince())}
 		if g.RelationshipID == "" {
 			g.RelationshipID = r.ID
+		}
+		if r.OrgID != "" {
+			if lifecycle, until := r.inStay(w.view, 0); w.ended || lifecycle == identity.Active {
+				g.Until = until
+				w.teams = append(w.teams, g)
+			}
+			return true
+		}
+		if !w.offers && !r.accepted(w.view) {
+			w.skipped = true
+			return true
 		}
 		at, known := w.position[g.ID]
 		switch {
@@ -152,13 +188,22 @@ func (w *groupSearch) step(from *Group, next []Group) []Group {
 // activeSince returns when the relationship was last added.
 func (r *Relationship) activeSince() state.Time { return max(r.CreatedAt, r.AddedAt) }
 
-// checkDirectGroups returns a fault if a new relationship would add a principal to too many groups.
-func checkDirectGroups(tx *op.Tx, in AddInput) *fault.Fault {
-	if in.Label != MemberOf || !IsGroup(tx, in.ParentID) || system.LevelOf(tx) < sinceGroups {
+// checkLimits returns a fault if a relationship that is about to be stored exceeds a limit: that of its giver if it is an offer, and
+// otherwise the number of groups of its child.
+func (r *Relationship) checkLimits(tx *op.Tx) *fault.Fault {
+	if r.OfferedBy != "" {
+		return r.checkOffers(tx)
+	}
+	if r.Label != MemberOf || r.OrgID != "" || !IsGroup(tx, r.ParentID) || system.LevelOf(tx) < sinceGroups {
 		return nil
 	}
 	n := 0
-	graph{view: tx}.eachGroup(in.ChildID, func(*Relationship) bool { n++; return n < maxDirectGroups })
+	graph{view: tx}.eachGroup(r.ChildID, func(other *Relationship) bool {
+		if other.OrgID == "" && other.ID != r.ID && other.accepted(tx) {
+			n++
+		}
+		return n < maxDirectGroups
+	})
 	if n < maxDirectGroups {
 		return nil
 	}

@@ -80,6 +80,11 @@ type listing struct {
 	items []Relationship
 }
 
+// visible reports whether the caller can see the other end of a relationship, or manages it in an organization.
+func (l *listing) visible(r *Relationship, dir direction) bool {
+	return identity.CanSee(l.v, r.end(dir)) || allowedInOrg(l.v, "read", r.OrgID, Target(r.ID)) != nil
+}
+
 // page adds the relationships in one direction. It returns a cursor if the page is full.
 func (l *listing) page(dir direction, after *Relationship) op.Cursor {
 	name := "parent"
@@ -90,9 +95,9 @@ func (l *listing) page(dir direction, after *Relationship) op.Cursor {
 	defer rows.Close()
 	for rows.Next() {
 		l.seen++
-		r := rows.Row().effective(l.v)
+		r := rows.Row().shown(l.v, l.v.At)
 		all := l.in.ActiveOnly != nil && !*l.in.ActiveOnly
-		if (all || r.Lifecycle == identity.Active) && r.has(l.in.Label) && identity.CanSee(l.v, r.end(dir)) {
+		if (all || r.Lifecycle == identity.Active) && r.has(l.in.Label) && l.visible(&r, dir) {
 			l.items = append(l.items, r)
 		}
 		if len(l.items) == l.in.Size() || l.seen == op.PageScan {

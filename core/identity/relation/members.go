@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -88,7 +87,7 @@ func (s *memberSearch) below(parent urn.ID, position, after Position) bool {
 // follows reports whether the shortest way from the child of a relationship to the group begins with it.
 func (s *memberSearch) follows(r *Relationship) bool {
 	if r.ParentID == s.group {
-		return s.ended || r.Lifecycle == identity.Active && identity.IsActive(s.view, r.ChildID)
+		return s.ended || r.isActive(s.view)
 	}
 	return slices.ContainsFunc(s.groups(r.ChildID), func(g Group) bool { return g.ID == s.group && g.RelationshipID == r.ID })
 }

@@ -106,10 +106,11 @@ func (in *NearInput) near() KinInput {
 
 // newSearch returns a search over the principals that the caller can see.
 func newSearch(v *op.View, label string, depth *int64) *search {
-	w := &search{view: v, label: label, depth: defaultDepth, limit: maxVisited, sees: func(id urn.ID) bool { return identity.CanSee(v, id) }}
+	w := &search{view: v, label: label, depth: defaultDepth, limit: maxVisited, at: v.At, sees: func(id urn.ID) bool { return identity.CanSee(v, id) }}
 	if depth != nil {
 		w.depth = int(*depth)
 	}
+	w.offers = w.depth
 	return w
 }
 

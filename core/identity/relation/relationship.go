@@ -4,6 +4,7 @@
 package relation
 
 import (
+	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
@@ -50,6 +51,15 @@ type Relationship struct {
 	AddedAt state.Time `cbor:"10,keyasint,omitempty" json:"-"`
 	// Past is the result of Periods once the relationship was removed or added again at feature level 11 or later.
 	Past []Period `cbor:"16,keyasint,omitempty" json:"-"`
+	// OfferedBy is consent.Grant.OfferedBy.
+	OfferedBy urn.ID `cbor:"11,keyasint,omitempty" json:"offered_by,omitempty" doc:"the principal that offered the relationship; absent once the child has accepted it"`
+	// Left is set if the child removed the relationship itself.
+	Left  bool   `cbor:"12,keyasint,omitempty" json:"-"`
+	OrgID urn.ID `cbor:"13,keyasint,omitempty" json:"org_id,omitempty" doc:"the organization that the parent belongs to; the relationship ends when the child leaves it"`
+	// Stay is the ID of the child's identity.Stay in OrgID.
+	Stay urn.ID `cbor:"14,keyasint,omitempty" json:"-"`
+	// Accepted is set in replies only.
+	Accepted *bool `cbor:"-" json:"accepted,omitempty" doc:"false for an offer, which gives access and nothing else; absent below feature level 11"`
 }
 
 // The rows are sorted by parent, so the children of a principal are adjacent.
@@ -62,7 +72,7 @@ var (
 			to(state.Key(key.Principal, string(r.ParentID)))
 			to(state.Key(key.Principal, string(r.ChildID)))
 		},
-		Indexes: []*state.Index[Relationship]{byID, byChild},
+		Indexes: []*state.Index[Relationship]{byID, byChild, byOffer, byGiver},
 	})
 	byID = &state.Index[Relationship]{
 		Space: key.RelationshipID,
@@ -100,12 +110,16 @@ func IsActive(v state.View, parent urn.ID, label string, child urn.ID) bool {
 }
 
 func (r *Relationship) isActive(v state.View) bool {
-	return r.effective(v).Lifecycle == identity.Active
+	return r.effective(v, 0).Lifecycle == identity.Active
 }
 
-// effective returns the relationship with its effective lifecycle.
-func (r *Relationship) effective(v state.View) Relationship {
+// effective returns the relationship with its effective lifecycle at a time. The time 0 disregards the expiry
+// of the child's stay.
+func (r *Relationship) effective(v state.View, at state.Time) Relationship {
 	s := *r
+	if s.Lifecycle == identity.Active {
+		s.Lifecycle, _ = r.inStay(v, at)
+	}
 	for _, end := range []urn.ID{r.ParentID, r.ChildID} {
 		if p, ok := identity.Find(v, end); ok && p.Lifecycle != identity.Active && s.Lifecycle != identity.Archived {
 			s.Lifecycle = p.Lifecycle
@@ -114,19 +128,37 @@ func (r *Relationship) effective(v state.View) Relationship {
 	return s
 }
 
-// activate makes a removed relationship active again.
-func (r *Relationship) activate(tx *op.Tx) {
-	r.Lifecycle = identity.Active
-	if system.LevelOf(tx) >= sinceGroups {
+// shown returns the relationship for a reply.
+func (r *Relationship) shown(v state.View, at state.Time) Relationship {
+	s := r.effective(v, at)
+	s.Accepted = consent.Shown(v, r.accepted(v))
+	return s
+}
+
+// activate makes a new or ended relationship active, or returns a fault if it is not permitted.
+func (r *Relationship) activate(tx *op.Tx, offeredBy urn.ID) *fault.Fault {
+	r.Lifecycle, r.OfferedBy, r.Left = identity.Active, offeredBy, false
+	if r.Version > 0 && system.LevelOf(tx) >= sinceGroups {
 		r.AddedAt = tx.Time()
 	}
+	if f := r.bindToStay(tx); f != nil {
+		return f
+	}
+	return r.checkLimits(tx)
+}
+
+// remove ends the relationship and records it.
+func (r *Relationship) remove(tx *op.Tx) {
+	before := *r
+	r.Lifecycle, r.Left = identity.Archived, r.ChildID == tx.Caller.ID && consent.Enabled(tx)
+	r.change(tx, "revoke", &before)
 }
 
 // change stores a relationship and records the change.
 func (r *Relationship) change(tx *op.Tx, action string, before *Relationship) {
 	r.write(tx)
 	record := op.Record{
-		Action: action, Entity: EntityRelationship, TargetID: r.ID, After: r,
+		Action: action, Entity: EntityRelationship, TargetID: r.ID, ScopeID: r.OrgID, After: r,
 		Metadata: []fault.Member{{Name: "parent_id", Value: string(r.ParentID)}, {Name: "child_id", Value: string(r.ChildID)}},
 	}
 	if before != nil {

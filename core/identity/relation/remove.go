@@ -1,6 +1,7 @@
 package relation
 
 import (
+	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
@@ -17,7 +18,8 @@ var Remove = op.NewCommand(Ops, op.Spec[RemoveInput, op.Nothing]{
 	Name:    "remove",
 	Summary: "Remove a relationship.",
 	Route:   "DELETE /v1/relationships/{id}",
-	Access:  op.May("revoke", op.Admin, func(in RemoveInput) op.Target { return Target(in.ID) }).OrHolding(op.Administer),
+	Access: op.May("revoke", op.Admin, func(in RemoveInput) op.Target { return Target(in.ID) }).OrHolding(op.Administer).
+		Or("the child, whatever the rules; and "+teamManagers, decideRemoval),
 	Faults:  []fault.Code{fault.NotFound},
 	Example: RemoveInput{ID: example.ID},
 	Undo:    op.Reversible("relationship.add"),
@@ -27,11 +29,20 @@ var Remove = op.NewCommand(Ops, op.Spec[RemoveInput, op.Nothing]{
 	if !ok {
 		return op.Nothing{}, op.NotFound()
 	}
-	if r.Lifecycle == identity.Archived {
-		return op.Nothing{}, nil
+	if r.Lifecycle != identity.Archived {
+		r.remove(tx)
 	}
-	before := *r
-	r.Lifecycle = identity.Archived
-	r.change(tx, "revoke", &before)
 	return op.Nothing{}, nil
 })
+
+// decideRemoval lets the child of a relationship leave, and keys of an organization change its teams.
+func decideRemoval(v *op.View, in RemoveInput) *op.Decision {
+	r, ok := Find(v.Now, in.ID)
+	switch {
+	case !ok || !consent.Enabled(v.Now):
+		return nil
+	case r.ChildID == v.Caller.ID && v.InOrg(Target(r.ID)):
+		return &op.Decision{Allowed: true, Visible: true, Level: op.Own}
+	}
+	return allowedInOrg(v, "revoke", r.OrgID, Target(r.ID))
+}

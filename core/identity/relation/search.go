@@ -51,6 +51,11 @@ type search struct {
 	sees func(urn.ID) bool
 	// target, if set, is the principal at which the search stops.
 	target urn.ID
+	// offers is the distance from the start below which offered edges are followed, and skipped reports that one was not.
+	offers  int
+	skipped bool
+	// at is the time for the expiry of memberships in organizations; 0 disregards it.
+	at state.Time
 
 	visited []node
 	// known contains all principals that were checked, with true for those that were
@@ -84,10 +89,17 @@ func (w *search) step(at int, dir direction) bool {
 			w.truncated = true
 			return false
 		}
-		w.edges++
 		r := rows.Row()
+		if here.depth >= w.offers && !r.accepted(w.view) {
+			w.skipped = true
+			continue
+		}
+		w.edges++
 		next := r.end(dir)
 		if _, checked := w.known[next]; checked || r.Lifecycle != identity.Active || !r.has(w.label) {
+			continue
+		}
+		if lifecycle, _ := r.inStay(w.view, w.at); lifecycle != identity.Active {
 			continue
 		}
 		w.known[next] = identity.IsActive(w.view, next) && (w.sees == nil || w.sees(next))
@@ -148,8 +160,19 @@ func (r *Relationship) end(dir direction) urn.ID {
 }
 
 // HasAncestor reports whether a principal is among the nearest ancestors of another one.
-func HasAncestor(v state.View, id, above urn.ID) bool {
-	w := search{view: v, depth: defaultDepth, limit: maxAccessVisited, target: above}
-	w.from(id, up)
-	return len(w.visited) > 1 && w.visited[len(w.visited)-1].id == above
+func HasAncestor(v state.View, id, above urn.ID) bool { return reaches(v, id, above, defaultDepth) }
+
+// HasDescendant is the inverse of HasAncestor, except that a relationship that was offered to a group does not lead to its members.
+func HasDescendant(v state.View, id, below urn.ID) bool { return reaches(v, below, id, 1) }
+
+// reaches searches upwards. It follows accepted relationships first, so that offers cannot use up the limits of the search.
+func reaches(v state.View, id, above urn.ID, offers int) bool {
+	for _, depth := range [...]int{0, offers} {
+		w := search{view: v, depth: defaultDepth, limit: maxAccessVisited, target: above, offers: depth}
+		w.from(id, up)
+		if found := len(w.visited) > 1 && w.visited[len(w.visited)-1].id == above; found || !w.skipped {
+			return found
+		}
+	}
+	return false
 }

@@ -1,6 +1,7 @@
 package org
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -29,7 +30,7 @@ var _ = op.NewGuard(Ops, identity.Archive, func(tx *op.Tx, in identity.ArchiveIn
 	if in.ObjectsTo == "" {
 		return nil
 	}
-	return handOver(tx, in.ID, in.ObjectsTo, "")
+	return handOver(tx, in.ID, in.ObjectsTo, identity.OrgOf(tx, in.ID))
 })
 
 // handOver gives the objects of a principal that belong to an organization to another principal; all
@@ -67,10 +68,11 @@ func checkRecipient(v *op.Tx, to, org urn.ID) *fault.Fault {
 	if org != "" && org != op.Personal {
 		return tenancy.CheckOwnership(v, org, to, v.Time())
 	}
+	unknown := fault.New(fault.NotFound, "the new owner is not an existing principal")
 	if _, ok := identity.Find(v, to); !ok {
-		return fault.New(fault.NotFound, "the new owner is not an existing principal")
+		return unknown
 	}
-	if f := identity.CheckOrdinary(v, to); f != nil {
+	if f := cmp.Or(identity.CheckOrdinary(v, to), identity.CheckGrantee(v.View(), to, "", unknown)); f != nil {
 		return f
 	}
 	if !identity.IsActive(v, to) {

@@ -1,6 +1,7 @@
 package tuple
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/weir-store/weir/core/fault"
@@ -49,7 +50,7 @@ func (p *party) checkCreate(k Key) error {
 	if f := checkExists(p.v, k); f != nil {
 		return f
 	}
-	if f := identity.CheckOrdinary(p.v.Now, k.Subject); f != nil {
+	if f := cmp.Or(identity.CheckOrdinary(p.v.Now, k.Subject), p.checkGrantee(k)); f != nil {
 		return f
 	}
 	if kind(k.Object) == urn.PrefixObject {
@@ -58,6 +59,29 @@ func (p *party) checkCreate(k Key) error {
 		}
 	}
 	return nil
+}
+
+// checkGrantee returns a fault if the subject is a team or service account of an organization that the object is not part of.
+// Objects of the application have no organization, so the party must manage that of the subject.
+func (p *party) checkGrantee(k Key) *fault.Fault {
+	own := identity.OrgOf(p.v.Now, k.Subject)
+	known, ok := p.v.Authorizer.(op.Organizations)
+	if own == "" || !ok {
+		return nil
+	}
+	var within bool
+	switch {
+	case kind(k.Object) == urn.PrefixObject:
+		within = known.InOrg(p.v.Now, op.Object(k.Object), own)
+	case isScope(k.Object):
+		within = known.InOrg(p.v.Now, op.Scope(k.Object), own)
+	default:
+		within = p.v.Authorizer.Decide(p.v.Now, op.Request{Principal: p.id, Action: "tuple_create", Target: op.Scope(own), Need: op.Admin, Time: p.v.Time}).Allowed
+	}
+	if within {
+		return nil
+	}
+	return identity.CheckGrantee(p.v, k.Subject, "", op.NotFound())
 }
 
 // checkWrite is checkManage for stored relationships. They outlast the right to create them, so
