@@ -329,9 +329,9 @@ func TestKeysOfServiceAccounts(t *testing.T) {
 	testkit.Fails(t, fault.InsufficientScope, robot, identity.Archive.Call, identity.ArchiveInput{ID: c.robot})
 
 	robot = c.As(must(t, c.ann, apikey.Rotate.Call, apikey.RotateInput{ID: key.Key.ID}).Token)
-	must(t, c.ann, org.Suspend.Call, org.Input{ID: c.org})
+	must(t, c.Admin(), org.Suspend.Call, org.Input{ID: c.org})
 	testkit.Fails(t, fault.APIKeyInvalid, robot, identity.Me.Call, identity.MeInput{})
-	must(t, c.ann, org.Reinstate.Call, org.Input{ID: c.org})
+	must(t, c.Admin(), org.Reinstate.Call, org.Input{ID: c.org})
 	c.reads(robot, true)
 
 	note := must(t, robot, objects.Create.Call, newNote).ID
