@@ -35,7 +35,7 @@ func teams(t *testing.T, admin *program, d *dev) {
 		{admin, "team add crew " + member, 0, member, ""},
 	} {
 		r := row.as.run("", strings.Fields(row.args)...)
-		if out := r.stdout + r.stderr; r.status != row.status || !strings.Contains(out, row.want) || row.absent != "" && strings.Contains(out, row.absent) {
+		if out := r.out + r.err; r.status != row.status || !strings.Contains(out, row.want) || row.absent != "" && strings.Contains(out, row.absent) {
 			t.Errorf("%s: status %d, want %d with %q and without %q:\n%s", row.args, r.status, row.status, row.want, row.absent, out)
 		}
 	}
