@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/access/consent"
+	"github.com/weir-store/weir/core/identity/relation"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/tenancy"
@@ -33,6 +34,8 @@ func acceptedReason(v *op.View, way *op.Reason, target urn.ID) bool {
 	case op.ViaTuple:
 		t, ok := tuple.Find(v.Now, way.TupleID)
 		return ok && t.AcceptedBy(v.Now, v.Caller.ID, v.Time)
+	case op.ViaRelationship:
+		return relation.HasAcceptedAncestor(v.Now, v.Caller.ID, target) || relation.HasDescendant(v.Now, v.Caller.ID, target)
 	case op.ViaMembership, op.ViaHierarchy:
 		org, _ := tenancy.OrgOf(v.Now, way.ScopeID)
 		if org != "" && org == v.OrgID() || way.ScopeID == v.Trace.ScopeID {

@@ -105,6 +105,8 @@ type referenceQuery struct {
 	subject tenancy.Subject
 	object  *objects.Header
 	at      state.Time
+	// byOffer is set while the access by an offered group is computed. The rules of such groups apply only then.
+	byOffer bool
 }
 
 // referenceLevel computes the access level independently of core/access. It starts from the
@@ -114,7 +116,7 @@ func referenceLevel(v *op.View, principal urn.ID, o *objects.Header, at state.Ti
 	if !ok || p.Lifecycle != identity.Active {
 		return op.None
 	}
-	q := referenceQuery{v, p, tenancy.SubjectOf(v, principal), o, at}
+	q := referenceQuery{v, p, tenancy.SubjectOf(v, principal), o, at, false}
 	member := true
 	if o.OrgID != "" {
 		org, ok := tenancy.Find(v, o.OrgID)
@@ -167,7 +169,8 @@ func (q *referenceQuery) receives() bool {
 func (q *referenceQuery) tupleLevel() op.Level {
 	best := op.None
 	for _, t := range tuple.Held(q, q.principal.ID, q.subject.Groups, q.object.ID, true) {
-		if t.EndedAt == 0 && (t.Stay == "" || q.stayContinues(t.Stay)) && t.InactiveReason(q, q.at) == "" {
+		q.byOffer = t.Group.Offered
+		if t.EndedAt == 0 && (!q.byOffer || !q.denied("")) && (t.Stay == "" || q.stayContinues(t.Stay)) && t.InactiveReason(q, q.at) == "" {
 			best = max(best, tenancy.Role(t.Relation).Cap())
 		}
 	}
@@ -196,6 +199,10 @@ func (q *referenceQuery) projectionLevel(p *tenancy.Projection) op.Level {
 		members = append(members, g.ID)
 	}
 	for i, member := range members {
+		if i > 0 && !q.subject.Groups[i-1].Lasts(q.at) {
+			continue
+		}
+		q.byOffer = i > 0 && q.subject.Groups[i-1].Offered
 		tenancy.Of(q, member).Each(func(m *tenancy.Membership) bool {
 			if m.Live(q.at) && (i == 0 || m.Extends) {
 				best = max(best, q.membershipLevel(m, p))
@@ -257,7 +264,9 @@ func (q *referenceQuery) denied(scope urn.ID) bool {
 	}
 	if system.LevelOf(q) >= sinceGroupRules {
 		for _, g := range q.subject.Groups {
-			targets = append(targets, struct{ kind, id string }{rules.TargetPrincipal, string(g.ID)})
+			if !g.Offered || q.byOffer {
+				targets = append(targets, struct{ kind, id string }{rules.TargetPrincipal, string(g.ID)})
+			}
 		}
 	}
 	if q.principal.IsConnector() {

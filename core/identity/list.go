@@ -1,7 +1,6 @@
 package identity
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
@@ -52,7 +51,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Principal]]{
 func (in *ListInput) Page(v *op.View) op.Page[Principal] {
 	show := func(p *Principal) (Principal, bool) {
 		shown := p.ShownTo(&v.Caller) // hidden fields must not be usable as filters
-		return shown, in.matches(&shown) && !in.namesOffer(v, p) && in.shows(v, p.ID)
+		return shown, in.matches(&shown) && in.shows(v, p.ID)
 	}
 	return op.FillPage(in.walk(v), in.Paging, show, func(p *Principal) op.Cursor { return op.Cursor(p.ID) })
 }
@@ -66,12 +65,6 @@ func (in *ListInput) PageOf(v *op.View, id urn.ID) op.Page[Principal] {
 		}
 	}
 	return op.NewPage(found, "")
-}
-
-// namesOffer reports whether a search by name has found a principal of an organization that the caller has neither joined nor
-// named. The giver of the membership chose that name.
-func (in *ListInput) namesOffer(v *op.View, p *Principal) bool {
-	return in.Query != "" && p.OrgID != "" && p.OrgID != cmp.Or(in.OrgID, v.OrgID()) && orgs.Stay(v.Now, p.OrgID, v.Caller.ID).Offered
 }
 
 func (in *ListInput) walk(v state.View) *state.Rows[Principal] {

@@ -6,7 +6,6 @@ import (
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -104,10 +103,12 @@ func denied(action string, id urn.ID, detail string) *op.AccessDenied {
 	return &op.AccessDenied{Fault: fault.New(fault.PermissionDenied, "%s", detail), Action: action, Target: Target(id), Decision: op.Decision{Visible: true}}
 }
 
-// checkPrincipal returns a fault unless a member of the input names a principal that can own or read a secret.
-func checkPrincipal(v state.View, member string, id urn.ID) *fault.Fault {
-	if p, ok := identity.Find(v, id); !ok || p.IsConnector() || !identity.IsActive(v, id) {
-		return invalid(member, "must be an active principal")
+// checkPrincipal returns a fault unless a member of the input names a principal that can own or read a secret of an organization,
+// or of none.
+func checkPrincipal(tx *op.Tx, member string, id, org urn.ID) *fault.Fault {
+	unknown := invalid(member, "must be an active principal")
+	if p, ok := identity.Find(tx, id); !ok || p.IsConnector() || !p.IsActive(tx) {
+		return unknown
 	}
-	return nil
+	return identity.CheckGrantee(tx.View(), id, org, unknown)
 }

@@ -41,7 +41,7 @@ var Grant = op.NewCommand(Ops, op.Spec[GrantInput, GrantOutput]{
 	Route:   "POST /v1/secrets/{id}/refs",
 	Status:  201,
 	Access:  op.Anyone[GrantInput](ActionGrant),
-	Faults:  ManagerFaults(),
+	Faults:  ManagerFaults(fault.PreconditionFailed),
 	Example: GrantInput{Input: exampleInput, HolderID: exampleRef.HolderID},
 	Result:  GrantOutput{exampleRef, exampleToken},
 	Undo:    op.Reversible("secret.revoke_ref"),
@@ -84,7 +84,7 @@ func checkGrant(tx *op.Tx, r *reference.Row, s *Row) error {
 	if err := apikey.RefuseLeased(tx, ActionGrant, Target(s.ID)); err != nil {
 		return err
 	}
-	if f := cmp.Or(checkPrincipal(tx, "holder_id", r.HolderID), checkFuture(r.ExpiresAt, tx.Time())); f != nil {
+	if f := cmp.Or(checkPrincipal(tx, "holder_id", r.HolderID, s.OrgID), checkFuture(r.ExpiresAt, tx.Time())); f != nil {
 		return f
 	}
 	if r.ScopeID != "" {

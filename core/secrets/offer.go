@@ -5,6 +5,7 @@ import (
 
 	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
@@ -29,8 +30,9 @@ func (s *Row) Accepted(v state.View) bool {
 
 // assignOwner makes a principal the owner of a secret, or returns why it cannot own it.
 func assignOwner(tx *op.Tx, s *Row, owner urn.ID) *fault.Fault {
-	if s.OwnerID, s.OfferedBy, s.OfferedAt = owner, consent.OfferedBy(tx, owner, ""), 0; s.OfferedBy != "" {
-		s.OfferedAt = tx.Time()
+	s.OwnerID, s.OfferedBy, s.OfferedAt = owner, "", 0
+	if by := consent.OfferedBy(tx, owner, ""); by != "" && (tx.Offer || !identity.Manages(tx, "update", owner)) { // admins answer for their service accounts
+		s.OfferedBy, s.OfferedAt = by, tx.Time()
 	}
-	return cmp.Or(checkPrincipal(tx, "owner_id", owner), tenancy.CheckOwnership(tx, s.OrgID, owner, tx.Time()), CheckNameFree(tx, s))
+	return cmp.Or(checkPrincipal(tx, "owner_id", owner, s.OrgID), tenancy.CheckOwnership(tx, s.OrgID, owner, tx.Time()), CheckNameFree(tx, s))
 }

@@ -27,7 +27,7 @@ var Transfer = op.NewCommand(Ops, op.Spec[TransferInput, StoredSecret]{
 		"A secret of an organization can be owned only by its members.",
 	Route:   "POST /v1/secrets/{id}/transfer",
 	Access:  op.Anyone[TransferInput](ActionTransfer),
-	Faults:  ManagerFaults(fault.AlreadyExists, fault.OrgMismatch, fault.OrgNotActive, fault.ScopeFrozen, fault.StepUpRequired, fault.DependencyUnavailable),
+	Faults:  ManagerFaults(fault.AlreadyExists, fault.OrgMismatch, fault.OrgNotActive, fault.ScopeFrozen, fault.StepUpRequired, fault.DependencyUnavailable, fault.PreconditionFailed),
 	Example: TransferInput{Input: exampleInput, OwnerID: "alice"},
 	Result:  example,
 	Undo:    op.Final("the new owner may have read the value; transfer the secret back and rotate it"),

@@ -67,6 +67,9 @@ func TestOfferedRelationships(t *testing.T) {
 	c := newClub(t, testkit.New(t))
 	id := c.add(c.dan).ID
 	c.expect(id, false)
+	if got := must(t, c.ben, identity.List.Call, identity.ListInput{Kind: "group", Accepted: true}).Items; len(got) > 0 {
+		t.Errorf("names match %+v", got)
+	}
 	must(t, c.ben, offer.Decline.Call, offer.Input{ID: id})
 	testkit.Fails(t, fault.NotFound, c.ben, objects.Get.Call, objects.GetInput{ID: c.note})
 	c.add(c.dan)

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/weir-store/weir/core/access/offer"
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/compliance"
 	"github.com/weir-store/weir/core/fault"
@@ -16,6 +17,7 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules/quota"
+	"github.com/weir-store/weir/core/secrets"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/temporal"
 	"github.com/weir-store/weir/core/tenancy"
@@ -167,7 +169,7 @@ func TestWhoSeesTeams(t *testing.T) {
 	// The names that a stranger chooses do not match.
 	must(t, c.dan, identity.Create.Call, identity.CreateInput{Kind: "team", DisplayName: "Sales", OrgID: c.evil})
 	must(t, c.dan, org.AddMember.Call, org.AddMemberInput{ID: c.evil, UsrID: ben, Role: tenancy.Admin})
-	if got := must(t, c.ben, identity.List.Call, identity.ListInput{Kind: "team", Query: "Sales"}).Items; len(got) != 1 || got[0].ID != c.team {
+	if got := must(t, c.ben, identity.List.Call, identity.ListInput{Kind: "team", Query: "Sales", Accepted: true}).Items; len(got) != 1 || got[0].ID != c.team {
 		t.Errorf("the name matches %+v", got)
 	}
 }
@@ -176,6 +178,7 @@ func TestWhoSeesTeams(t *testing.T) {
 func TestOnlyTheOrganizationGrants(t *testing.T) {
 	t.Parallel()
 	c := newCompany(t)
+	testkit.FirstEpoch(c.Solo)
 	ctx := t.Context()
 	second := must(t, c.ann, org.Create.Call, org.CreateInput{}).Org.ID
 	for as, own := range map[op.Runner][2]urn.ID{c.dan: {dan, c.evil}, c.ann: {ann, second}} {
@@ -193,6 +196,9 @@ func TestOnlyTheOrganizationGrants(t *testing.T) {
 			},
 			"tuple": func(to urn.ID) (any, error) {
 				return tuple.Create.Call(ctx, as, viewer(to, note))
+			},
+			"secret": func(to urn.ID) (any, error) {
+				return secrets.Create.Call(ctx, as, newSecret(to))
 			},
 			"relationship": func(to urn.ID) (any, error) {
 				return relation.Add.Call(ctx, as, relation.AddInput{ParentID: own[0], ChildID: to})
@@ -302,6 +308,7 @@ func TestSuspensionsAndRollbacksOfTeams(t *testing.T) {
 func TestKeysOfServiceAccounts(t *testing.T) {
 	t.Parallel()
 	c := newCompany(t)
+	testkit.FirstEpoch(c.Solo)
 	key := c.key()
 	robot := c.As(key.Token)
 	c.reads(robot, false)
@@ -334,6 +341,15 @@ func TestKeysOfServiceAccounts(t *testing.T) {
 	must(t, c.Admin(), org.Reinstate.Call, org.Input{ID: c.org})
 	c.reads(robot, true)
 
+	must(t, c.cat, secrets.Create.Call, newSecret(c.robot))
+	if offers := must(t, robot, offer.List.Call, offer.ListInput{}).Items; len(offers) > 0 {
+		t.Errorf("the service account has offers: %+v", offers)
+	}
+	must(t, c.ann, org.AddAuditor.Call, org.AuditorInput{ID: c.org, UsrID: c.robot})
+	testkit.Fails(t, fault.PermissionDenied, c.cat, apikey.Create.Call, apikey.CreateInput{PrincipalID: c.robot, Name: "k"})
+	testkit.Fails(t, fault.PermissionDenied, c.cat, apikey.Rotate.Call, apikey.RotateInput{ID: key.Key.ID})
+	must(t, c.ann, apikey.Create.Call, apikey.CreateInput{PrincipalID: c.robot, Name: "k"})
+
 	note := must(t, robot, objects.Create.Call, newNote).ID
 	must(t, c.cat, identity.Archive.Call, identity.ArchiveInput{ID: c.robot, ObjectsTo: ben})
 	must(t, c.ben, objects.Get.Call, objects.GetInput{ID: note})
@@ -345,6 +361,10 @@ func TestKeysOfServiceAccounts(t *testing.T) {
 	if !slices.ContainsFunc(entries, func(e audit.Entry) bool { return e.Action == "revoke" }) {
 		t.Errorf("the owner sees %+v", entries)
 	}
+}
+
+func newSecret(owner urn.ID) secrets.CreateInput {
+	return secrets.CreateInput{Name: "DB_PASSWORD", Value: "correct horse battery", OwnerID: owner}
 }
 
 func viewer(subject, object urn.ID) tuple.CreateInput {

@@ -162,6 +162,9 @@ func (r *Relationship) end(dir direction) urn.ID {
 // HasAncestor reports whether a principal is among the nearest ancestors of another one.
 func HasAncestor(v state.View, id, above urn.ID) bool { return reaches(v, id, above, defaultDepth) }
 
+// HasAcceptedAncestor is HasAncestor without offered relationships.
+func HasAcceptedAncestor(v state.View, id, above urn.ID) bool { return reaches(v, id, above, 0) }
+
 // HasDescendant is the inverse of HasAncestor, except that a relationship that was offered to a group does not lead to its members.
 func HasDescendant(v state.View, id, below urn.ID) bool { return reaches(v, below, id, 1) }
 

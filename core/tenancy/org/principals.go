@@ -3,6 +3,7 @@ package org
 import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
+	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
@@ -43,4 +44,27 @@ func (o organizations) Admit(tx *op.Tx, p *identity.Principal) *fault.Fault {
 	h, _ := find(tx, p.OrgID)
 	_, f := tenancy.Join(tx, h, p.ID, tenancy.Guest, tx.Caller.ID, 0)
 	return f
+}
+
+// Only owners appoint auditors, so an admin must not get the rights of one by a key of a service account.
+var (
+	_ = op.NewGuard(Ops, apikey.Create, func(tx *op.Tx, _ apikey.CreateInput) error { return checkAuditorKeys(tx) })
+	_ = op.NewGuard(Ops, apikey.Issue, func(tx *op.Tx, _ apikey.IssueInput) error { return checkAuditorKeys(tx) })
+	_ = op.NewGuard(Ops, apikey.Rotate, func(tx *op.Tx, _ apikey.RotateInput) error { return checkAuditorKeys(tx) })
+)
+
+// checkAuditorKeys returns an error if the command has given an admin the secret of a service account that is an auditor.
+func checkAuditorKeys(tx *op.Tx) error {
+	for _, r := range tx.Records() {
+		c, ok := r.After.(*apikey.Credential)
+		if !ok || r.ScopeID == "" || c.RevokedAt != 0 || c.PrincipalID == tx.Caller.ID || tx.Caller.Holds(op.Administer) {
+			continue
+		}
+		if a, ok := findAuditor(tx, auditorID(c.OrgID, c.PrincipalID)); ok && a.effective(tx, tx.Time()).Status != tenancy.StatusRevoked {
+			if err := tx.RequireLevel(r.Action, op.Own, op.Scope(c.OrgID)); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }

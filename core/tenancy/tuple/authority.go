@@ -65,23 +65,15 @@ func (p *party) checkCreate(k Key) error {
 // Objects of the application have no organization, so the party must manage that of the subject.
 func (p *party) checkGrantee(k Key) *fault.Fault {
 	own := identity.OrgOf(p.v.Now, k.Subject)
-	known, ok := p.v.Authorizer.(op.Organizations)
-	if own == "" || !ok {
+	if own == "" {
 		return nil
 	}
-	var within bool
-	switch {
-	case kind(k.Object) == urn.PrefixObject:
-		within = known.InOrg(p.v.Now, op.Object(k.Object), own)
-	case isScope(k.Object):
-		within = known.InOrg(p.v.Now, op.Scope(k.Object), own)
-	default:
-		within = p.v.Authorizer.Decide(p.v.Now, op.Request{Principal: p.id, Action: "tuple_create", Target: op.Scope(own), Need: op.Admin, Time: p.v.Time}).Allowed
+	org := orgOf(p.v.Now, k.Object)
+	manages := op.Request{Principal: p.id, Action: "tuple_create", Target: op.Scope(own), Need: op.Admin, Time: p.v.Time}
+	if !urn.IsKnownPrefix(kind(k.Object)) && p.v.Authorizer.Decide(p.v.Now, manages).Allowed {
+		org = own
 	}
-	if within {
-		return nil
-	}
-	return identity.CheckGrantee(p.v, k.Subject, "", op.NotFound())
+	return identity.CheckGrantee(p.v, k.Subject, org, op.NotFound())
 }
 
 // checkWrite is checkManage for stored relationships. They outlast the right to create them, so

@@ -130,7 +130,7 @@ func (s *periodSearch) own(id urn.ID, group bool) (all []relation.Period) {
 // through returns the periods during which the child of a relationship was a member by its parent.
 func (s *periodSearch) through(r *relation.Relationship, depth int) (all []relation.Period) {
 	inGroup := r.Periods()
-	if len(inGroup) == 0 || !relation.IsGroup(s.view, r.ParentID) {
+	if len(inGroup) == 0 || r.OrgID != "" || !relation.IsGroup(s.view, r.ParentID) { // the members of a team belong anyway
 		return nil
 	}
 	for _, a := range s.periods(r.ParentID, depth) {

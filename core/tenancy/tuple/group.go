@@ -46,6 +46,9 @@ type Holding struct {
 
 // InactiveReason is Row.InactiveReason for the principal.
 func (h Holding) InactiveReason(v state.View, at state.Time) string {
+	if !h.Group.Lasts(at) {
+		return reasonStay
+	}
 	return h.inactiveReasonFor(v, h.PrincipalID, at)
 }
 
@@ -73,7 +76,7 @@ func findExtended(v state.View, k Key, at state.Time) (tuple urn.ID, ok bool) {
 		return "", false
 	}
 	for _, g := range tenancy.SubjectOf(v, k.Subject).Groups {
-		if !isPrincipal(g.ID) {
+		if !isPrincipal(g.ID) || !g.Lasts(at) {
 			continue
 		}
 		if r, ok := stored(v, Key{g.ID, k.Relation, k.Object}); ok && r.Extends && r.inactiveReasonFor(v, k.Subject, at) == "" {
