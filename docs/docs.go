@@ -8,3 +8,8 @@ import "embed"
 //
 //go:embed guide/*.md guide/*.png reference/*.md
 var Files embed.FS
+
+// Compatibility is the page that lists what each feature level changes.
+//
+//go:embed compatibility.md
+var Compatibility string

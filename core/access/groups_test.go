@@ -112,6 +112,7 @@ func TestAccessByGroup(t *testing.T) {
 // Every question about members includes those by groups.
 func TestMembersByGroup(t *testing.T) {
 	s := groupsAt(t, system.Level)
+	must(s.shared, "root", system.Configure.Call, system.ConfigureInput{TrustAllUsers: new(true)})
 	m, _ := s.addAs(s.scope, sales, tenancy.Viewer)
 	if _, code := s.addAs(s.scope, kim, tenancy.Guest); code != "" {
 		t.Fatal(code)

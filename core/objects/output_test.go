@@ -22,6 +22,7 @@ func TestObjectAppendJSON(t *testing.T) {
 		for _, data := range contents {
 			o := objects.Object{Version: uint64(i) << 60, CreatedAt: 1, UpdatedAt: 1767225600000001, Data: data}
 			if i%2 == 1 {
+				o.Accepted = new(i%4 == 1)
 				o.Origin = &objects.OriginInfo{ObjectID: text, Version: uint64(i), ConnectorID: urn.ID(text)}
 			}
 			v := reflect.ValueOf(&o).Elem()
@@ -46,7 +47,7 @@ func TestObjectAppendJSON(t *testing.T) {
 
 // A new field must also be encoded.
 func TestObjectAppendJSONWritesAllFields(t *testing.T) {
-	if n := reflect.TypeFor[objects.Object]().NumField(); n != 14 {
-		t.Errorf("an object has %d members, and AppendJSON writes 14", n)
+	if n := reflect.TypeFor[objects.Object]().NumField(); n != 15 {
+		t.Errorf("an object has %d members, and AppendJSON writes 15", n)
 	}
 }

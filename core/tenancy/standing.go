@@ -53,12 +53,17 @@ func Barred(v state.View, org *Header, principal urn.ID, at state.Time) bool {
 	return BarredBy(v, org, principal, at) != ""
 }
 
+// MayBar reports whether the member of an active membership in an organization can be barred from it. It reads no memberships.
+func (m *Membership) MayBar(v state.View, at state.Time) bool {
+	return m.OfferedBy != "" && failsLoginPolicy(v, m.ScopeID, m.PrincipalID, at)
+}
+
 // barred reports whether the subject of the holding is barred from the organization that the scope is or is below.
 func (h *Holding) barred(v state.View, at state.Time) bool {
 	id := h.orgAbove()
 	if h.Root != "" {
-		if h.Group.ID == "" && h.OfferedBy == "" {
-			return false // its own status says all
+		if h.Group.ID == "" && !h.MayBar(v, at) {
+			return false
 		}
 		id = h.ScopeID
 	}

@@ -126,3 +126,11 @@ func TestFederationGuide(t *testing.T) {
 func TestSecretsGuide(t *testing.T) {
 	expect(t, runCommands(t, "secrets.md"), "DB_PASSWORD", "correct-horse-battery-staple\n", "another-long-password-2", "secret-access-denied", "status 4\n", "denied")
 }
+
+func TestConsentGuide(t *testing.T) {
+	out := runCommands(t, "consent.md")
+	expect(t, out, "accepted", "false", "note", "membership", "member", "Evil", "Dan")
+	if _, object, _ := strings.Cut(out, "obj_"); strings.Contains(strings.Split(object, "mem_")[0], "org_") {
+		t.Errorf("the object belongs to an organization:\n%s", out)
+	}
+}

@@ -3,6 +3,7 @@ package database
 import (
 	"context"
 	"fmt"
+	"regexp"
 	"strconv"
 	"strings"
 
@@ -16,6 +17,7 @@ import (
 	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/docs"
 )
 
 // Command returns the command weir db with the given subcommands.
@@ -172,7 +174,7 @@ func newMigrate(target *remote.Target) *cobra.Command {
 		Use: "migrate", Short: "Raise the feature level, once every node runs a version that supports it",
 		Long: "Migrate raises the feature level step by step to --to, or to the newest level that every node supports. Before, each\n" +
 			"node can return to the previous version; afterwards none can. If a node does not support the level, the command\n" +
-			"fails and changes nothing.",
+			"fails and changes nothing. Before it raises a level that corrects results, it prints the list of them.",
 		Example: "  weir db migrate\n  weir db migrate --to 2",
 	}
 	c.Flags().Uint64Var(&to, "to", 0, "target level (default: the newest that every node supports)")
@@ -191,6 +193,11 @@ func newMigrate(target *remote.Target) *cobra.Command {
 			to = l.Known
 		}
 		for next := min(l.Level+1, to); next <= to && done.Level != to; next++ {
+			if next > l.Level {
+				if _, err := fmt.Fprint(c.ErrOrStderr(), changesOf(next)); err != nil {
+					return err
+				}
+			}
 			raised, err := system.RaiseLevel.Call(c.Context(), runner, system.RaiseLevelInput{Level: next})
 			if err != nil {
 				return &failure.CallError{Err: err}
@@ -203,6 +210,19 @@ func newMigrate(target *remote.Target) *cobra.Command {
 		return reportKeyring(c, target, runner)
 	}
 	return c
+}
+
+var markdownLink = regexp.MustCompile(`\[([^]]*)]\([^)]*\)`)
+
+// changesOf returns the section of a feature level in the page about compatibility, or "" if it has none.
+func changesOf(level uint64) string {
+	title := fmt.Sprintf("Feature level %d\n", level)
+	_, rest, ok := strings.Cut(docs.Compatibility, "\n## "+title)
+	if !ok {
+		return ""
+	}
+	section, _, _ := strings.Cut(rest, "\n## ")
+	return title + markdownLink.ReplaceAllString(section, "$1") + "\n"
 }
 
 // reportKeyring waits until every node has the first epoch key, and tells the operator to copy the keyring again.

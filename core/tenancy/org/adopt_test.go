@@ -3,6 +3,7 @@ package org_test
 import (
 	"testing"
 
+	"github.com/weir-store/weir/core/access/offer"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
@@ -19,7 +20,7 @@ func (x *team) note(as urn.ID) urn.ID {
 // share shares an object of a principal into a scope.
 func (x *team) share(as, object, scope urn.ID) {
 	x.t.Helper()
-	ok(x, as, tenancy.Project, tenancy.ProjectInput{ID: scope, ObjectID: object, Level: "read"})
+	ok(x, as, tenancy.Project, tenancy.ProjectInput{ID: scope, ObjectID: object, Level: "write"})
 }
 
 // Members give their own objects to an organization, once.
@@ -68,6 +69,7 @@ func TestAdoptShared(t *testing.T) {
 	x := newTeam(t)
 	scope := ok(x, ann, tenancy.Create, tenancy.CreateInput{Name: "sales", ParentID: x.org}).ID
 	for _, id := range []urn.ID{cyd, dan} {
+		ok(x, id, offer.Accept, offer.Input{ID: x.mems[id]})
 		ok(x, ann, tenancy.Add, tenancy.AddInput{ID: scope, PrincipalID: id, Role: tenancy.Editor})
 	}
 	first, leaver, last := x.note(cyd), x.note(dan), x.note(cyd)

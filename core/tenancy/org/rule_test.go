@@ -18,7 +18,7 @@ func (y *rollbackFixture) deny(conditions string) {
 	run(y, y.Admin(), rules.Bind, rules.BindInput{ID: r.ID, TargetType: "scope", TargetID: string(y.org)})
 }
 
-// TestRulesAboutMemberships checks that a rule applies to all callers and operations.
+// TestRulesAboutMemberships checks that a rule applies to all callers and operations, except to members who leave.
 func TestRulesAboutMemberships(t *testing.T) {
 	for _, row := range []struct {
 		name, as, conditions string
@@ -40,11 +40,11 @@ func TestRulesAboutMemberships(t *testing.T) {
 		{"leaving", "cyd", `{"action":["membership_change"]}`, func(y *rollbackFixture, as op.Runner) error {
 			_, err := org.Leave.Call(y.t.Context(), as, org.LeaveInput{ID: y.mems["cyd"]})
 			return err
-		}, true},
+		}, false},
 		{"leaving the scope", "cyd", `{"action":["membership_change"]}`, func(y *rollbackFixture, as op.Runner) error {
 			_, err := tenancy.Leave.Call(y.t.Context(), as, tenancy.ScopeInput{ID: y.org})
 			return err
-		}, true},
+		}, false},
 		{"a suspension as an admin", "bea", `{"action":["membership_change"],"role":["admin"]}`, func(y *rollbackFixture, as op.Runner) error {
 			_, err := org.SuspendMember.Call(y.t.Context(), as, y.one("cyd"))
 			return err

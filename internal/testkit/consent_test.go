@@ -1,0 +1,120 @@
+package testkit_test
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"os"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/weir-store/weir/core/compliance"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/testkit"
+)
+
+// TestConsent runs the stories of testdata/consent.txt, whose head explains the syntax.
+func TestConsent(t *testing.T) {
+	text, err := os.ReadFile("testdata/consent.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	seed, _ := scenarios(t)
+	for _, story := range strings.Split(string(text), "\n== ")[1:] {
+		title, body, _ := strings.Cut(story, "\n")
+		t.Run(title, func(t *testing.T) {
+			t.Parallel()
+			level := uint64(11)
+			if strings.HasPrefix(title, "from level 10") {
+				level = 10
+			}
+			p := play(t, testkit.At(t, level), seed, scenario{})
+			for line := range strings.Lines(body) {
+				if line = strings.TrimSpace(line); line == "verify" {
+					p.comply()
+				} else if line != "" {
+					p.expect(line)
+				}
+			}
+			p.comply()
+		})
+	}
+}
+
+// comply fails for each violation that the compliance checks find.
+func (p *scenarioStore) comply() {
+	p.t.Helper()
+	page, err := compliance.Run.Call(p.t.Context(), p.Admin(), compliance.RunInput{Paging: op.Paging{Limit: 100}})
+	if err != nil || page.HasMore {
+		p.t.Fatalf("more pages: %t, %v", page.HasMore, err)
+	}
+	for _, r := range page.Items {
+		if r.Found > 0 {
+			p.t.Errorf("%s: %q", r.Check, r.Violations)
+		}
+	}
+}
+
+// expect runs one line of a story.
+func (p *scenarioStore) expect(line string) {
+	p.t.Helper()
+	call, wanted, _ := strings.Cut(line, " -> ")
+	x := parse(call)
+	c := &op.Call{Op: x.op, Input: op.JSON(p.expand(x.input))}
+	as, org, _ := strings.Cut(x.as, "@")
+	as, user, _ := strings.Cut(as, "/")
+	c.Trace.OrgID = urn.ID(p.names[org])
+	runner := p.runner(as)
+	if user != "" {
+		runner = p.For(p.tokens[as], urn.ID(p.names[user]))
+	}
+	reply, err := runner.Run(context.Background(), c)
+	if err != nil {
+		if string(codeOf(p.t, err)) != wanted {
+			p.t.Fatalf("%s: %v", line, err)
+		}
+		return
+	}
+	if x.name != "" {
+		for pair := range strings.SplitSeq(x.name+"="+x.member, " ") {
+			if name, path, _ := strings.Cut(pair, "="); path == "@" {
+				p.names[name] = strconv.FormatUint(reply.Revision, 10)
+			} else {
+				p.names[name] = member(p.t, reply.Output, path)
+			}
+		}
+	}
+	for pair := range strings.FieldsSeq(wanted) {
+		path, want, ok := strings.Cut(pair, "=")
+		if name, named := strings.CutPrefix(want, "$"); named {
+			want = p.names[name]
+		}
+		if got := valueAt(p.t, reply.Output, path); !ok || got != want {
+			p.t.Fatalf("%s: %s is %q in %s", line, path, got, reply.Output)
+		}
+	}
+}
+
+// valueAt returns a value as text, the length of a list, or "" if there is no value.
+func valueAt(t *testing.T, raw op.JSON, path string) string {
+	t.Helper()
+	var at any
+	if err := json.Unmarshal(raw, &at); err != nil {
+		t.Fatal(err)
+	}
+	for name := range strings.SplitSeq(path, ".") {
+		members, _ := at.(map[string]any)
+		items, _ := at.([]any)
+		if i, err := strconv.Atoi(name); err == nil && i < len(items) {
+			at = items[i]
+		} else if at = members[name]; at == nil {
+			return ""
+		}
+	}
+	if items, ok := at.([]any); ok {
+		return strconv.Itoa(len(items))
+	}
+	return fmt.Sprint(at)
+}
