@@ -170,7 +170,7 @@ func (s *reachability) endedInOrg(m *tenancy.Holding, home, root *tenancy.Header
 	default:
 		own = s.stay
 	}
-	if own != nil && own.PrincipalID == m.SubjectID && own.ScopeID == root.ID && !own.MayBar(s.view, s.at) {
+	if own != nil && own.PrincipalID == m.SubjectID && own.ScopeID == root.ID && !tenancy.MayBar(s.view, own, s.at) {
 		return ""
 	}
 	if s.barredOrg != root.ID || s.barredID != m.SubjectID {

@@ -74,21 +74,8 @@ func profile(v, now state.View, id urn.ID, at state.Time) (Profile, error) {
 
 func tenants(v state.View, principal urn.ID, at state.Time) []Tenant {
 	found := []Tenant{}
-	s := tenancy.SubjectOf(v, principal)
-	accepted := true
-	add := func(org *tenancy.Header, role tenancy.Role) bool {
-		switch i := slices.IndexFunc(found, func(t Tenant) bool { return t.ID == org.ID }); {
-		case !org.Shares():
-		case i < 0:
-			found = append(found, Tenant{org.ID, org.Name, role, consent.Shown(v, accepted)})
-		default:
-			found[i].Role = tenancy.Highest([]tenancy.Role{found[i].Role, role})
-		}
-		return len(found) < maxTenants
-	}
-	s.EachJoinedOrg(v, at, add)
-	if accepted = false; len(found) < maxTenants {
-		s.EachOrg(v, at, add)
+	for _, in := range tenancy.OrgsOf(v, principal, at, maxTenants) {
+		found = append(found, Tenant{in.Org.ID, in.Org.Name, in.Role, consent.Shown(v, in.Accepted)})
 	}
 	return found
 }

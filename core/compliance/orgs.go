@@ -29,7 +29,8 @@ func checkMembershipTuple(c *checkRun, row any) {
 	if !ok || scope.Kind != tenancy.KindOrg || m.TupleID == "" {
 		return
 	}
-	counts := scope.Shares() && identity.IsActive(c.v, m.PrincipalID) && m.EffectiveIn(c.v, scope, c.v.At).Status == tenancy.StatusActive
+	counts := scope.Shares() && identity.IsActive(c.v, m.PrincipalID) && m.EffectiveIn(c.v, scope, c.v.At).Status == tenancy.StatusActive &&
+		!tenancy.Barred(c.v, scope, m.PrincipalID, c.v.At)
 	// The member can have the same role by a group or by a later membership, with another tuple.
 	found, _ := tuple.Holds(c.v, tuple.Key{Subject: m.PrincipalID, Relation: string(m.Role), Object: m.ScopeID}, c.v.At)
 	if counts != (found == m.TupleID) {

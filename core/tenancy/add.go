@@ -118,7 +118,7 @@ func add(tx *op.Tx, scope *Header, in AddInput) *Membership {
 		}
 		before := *m
 		extended := !m.Extends && extends(tx, in.Role, in.PrincipalID)
-		offeredBy := m.offeredBy(tx)
+		offeredBy := giverOf(tx, m)
 		switch {
 		case m.EffectiveIn(tx, scope, tx.Time()).Status == StatusRevoked:
 			m.TupleID = "" // granted again, even if the stored status is active

@@ -196,7 +196,7 @@ func revertMembership(tx *op.Tx, id urn.ID, past state.View) error {
 		return fault.New(fault.PreconditionFailed, "%s", f.Detail)
 	}
 	if wasLive && !isLive {
-		m.GrantedBy, m.GrantedAt, m.TupleID, m.OfferedBy = tx.Caller.ID, tx.Time(), "", m.reoffer(tx)
+		m.GrantedBy, m.GrantedAt, m.TupleID, m.OfferedBy = tx.Caller.ID, tx.Time(), "", reoffer(tx, m)
 	}
 	m.Status, m.ExpiresAt, m.EndReason, m.RemovedBy, m.Extends = was.Status, was.ExpiresAt, was.EndReason, was.RemovedBy, was.Extends
 	m.put(tx)

@@ -47,12 +47,12 @@ func MayLeave(v *op.View, membership urn.ID) bool {
 }
 
 // leave ends a membership on behalf of its member. An owner that never accepted is not needed as the last one.
-func (m *Membership) leave(tx *op.Tx, scope *Header) error {
+func leave(tx *op.Tx, scope *Header, m *Membership) error {
 	if f := checkLastOwner(tx, scope, m, tx.Time()); f != nil && m.IsAccepted(tx, tx.Time()) {
 		return f
 	}
 	if scope.Kind != KindOrg {
-		m.revoke(tx, true, scope.Frozen)
+		revoke(tx, m, true, scope.Frozen)
 	} else {
 		before := *m
 		m.LeftSuspended = m.Status == StatusSuspended && len(GroupsIn(tx, scope.ID, m.PrincipalID, tx.Time())) > 0
@@ -62,12 +62,12 @@ func (m *Membership) leave(tx *op.Tx, scope *Header) error {
 	if m.Role != Owner || m.IsAccepted(tx, tx.Time()) {
 		return nil
 	}
-	return scope.abandon(tx, m.OfferedBy)
+	return abandon(tx, scope, m.OfferedBy)
 }
 
 // abandon archives a scope if its last owner has declined it. The end of an organization is final and includes the objects
 // of its members, so it goes back to the giver if that is still a member, and stays for any other member.
-func (h *Header) abandon(tx *op.Tx, giver urn.ID) error {
+func abandon(tx *op.Tx, h *Header, giver urn.ID) error {
 	owned := false
 	Owners(tx, h.ID).Each(func(m *Membership) bool {
 		owned = m.EffectiveIn(tx, h, tx.Time()).Status != StatusRevoked

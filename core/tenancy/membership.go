@@ -352,7 +352,7 @@ func grant(tx *op.Tx, scope, principal urn.ID, role Role, expires state.Time) *M
 		GrantedBy: tx.Caller.ID, GrantedAt: tx.Time(), ExpiresAt: expires, CreatedAt: tx.Time(), Above: above(tx, scope),
 		Extends: extends(tx, role, principal),
 	}
-	m.OfferedBy = m.offeredBy(tx)
+	m.OfferedBy = giverOf(tx, m)
 	m.save(tx, "membership_change", nil)
 	return m
 }

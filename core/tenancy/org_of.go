@@ -1,6 +1,8 @@
 package tenancy
 
 import (
+	"slices"
+
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity/relation"
 	"github.com/weir-store/weir/core/objects"
@@ -41,6 +43,33 @@ func OnlyOrg(v state.View, principal urn.ID, at state.Time) (only *Header, ok bo
 		return ok
 	})
 	return only, ok
+}
+
+// OrgRole is the highest role of a principal in an organization.
+type OrgRole struct {
+	Org      *Header
+	Role     Role
+	Accepted bool
+}
+
+// OrgsOf returns up to limit organizations of a principal that are not suspended. Offered ones come last.
+func OrgsOf(v state.View, principal urn.ID, at state.Time, limit int) (found []OrgRole) {
+	s, accepted := SubjectOf(v, principal), true
+	add := func(org *Header, role Role) bool {
+		switch i := slices.IndexFunc(found, func(in OrgRole) bool { return in.Org.ID == org.ID }); {
+		case !org.Shares():
+		case i < 0:
+			found = append(found, OrgRole{org, role, accepted})
+		case role.exceeds(found[i].Role):
+			found[i].Role = role
+		}
+		return len(found) < limit
+	}
+	s.EachJoinedOrg(v, at, add)
+	if accepted = false; len(found) < limit {
+		s.EachOrg(v, at, add)
+	}
+	return found
 }
 
 // checkSameOrg returns an error if an object belongs to another organization than the scope into

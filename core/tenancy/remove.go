@@ -85,11 +85,11 @@ func end(tx *op.Tx, in RemoveInput, left bool) error {
 	}
 	for _, m := range ending { // an error undoes the earlier ones
 		if left {
-			err = m.leave(tx, scope)
+			err = leave(tx, scope, m)
 		} else if f := checkLastOwner(tx, scope, m, tx.Time()); f != nil {
 			err = f
 		} else {
-			m.revoke(tx, false, !active)
+			revoke(tx, m, false, !active)
 		}
 		if err != nil {
 			return err
@@ -99,7 +99,7 @@ func end(tx *op.Tx, in RemoveInput, left bool) error {
 }
 
 // revoke ends a membership in a plain scope.
-func (m *Membership) revoke(tx *op.Tx, left, frozen bool) {
+func revoke(tx *op.Tx, m *Membership, left, frozen bool) {
 	before := *m
 	m.Status, m.EndReason, m.RemovedBy = StatusRevoked, EndRemoved, tx.Caller.ID
 	if left {

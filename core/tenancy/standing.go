@@ -54,15 +54,15 @@ func Barred(v state.View, org *Header, principal urn.ID, at state.Time) bool {
 }
 
 // MayBar reports whether the member of an active membership in an organization can be barred from it. It reads no memberships.
-func (m *Membership) MayBar(v state.View, at state.Time) bool {
+func MayBar(v state.View, m *Membership, at state.Time) bool {
 	return m.OfferedBy != "" && failsLoginPolicy(v, m.ScopeID, m.PrincipalID, at)
 }
 
-// barred reports whether the subject of the holding is barred from the organization that the scope is or is below.
-func (h *Holding) barred(v state.View, at state.Time) bool {
-	id := h.orgAbove()
+// Barred reports whether the subject of the holding is barred from the organization that the scope is or is below.
+func (h *Holding) Barred(v state.View, at state.Time) bool {
+	id := orgAbove(h.Membership)
 	if h.Root != "" {
-		if h.Group.ID == "" && !h.MayBar(v, at) {
+		if h.Group.ID == "" && !MayBar(v, h.Membership, at) {
 			return false
 		}
 		id = h.ScopeID

@@ -141,7 +141,7 @@ func (s *Subject) eachOrg(v state.View, at state.Time, offers bool, fn func(org 
 			if h.Membership = m; m.Status != StatusActive || i >= 0 && (!m.Extends || !h.Group.Lasts(at)) {
 				return true
 			}
-			if org, ok := Find(v, m.ScopeID); ok && m.EffectiveIn(v, org, at).Status == StatusActive && !h.barred(v, at) {
+			if org, ok := Find(v, m.ScopeID); ok && m.EffectiveIn(v, org, at).Status == StatusActive && !h.Barred(v, at) {
 				more = fn(org, m.Role)
 			}
 			return more
@@ -157,7 +157,7 @@ func (s *Subject) eachOrg(v state.View, at state.Time, offers bool, fn func(org 
 // shown returns the membership as that of the subject, with its effective state.
 func (h *Holding) shown(v state.View, scope *Header, at state.Time) Membership {
 	m := h.EffectiveIn(v, scope, at).Shown(v, at)
-	if m.Status == StatusActive && h.barred(v, at) {
+	if m.Status == StatusActive && h.Barred(v, at) {
 		m.Status = StatusSuspended
 	}
 	if h.Group.ID != "" {
@@ -169,7 +169,7 @@ func (h *Holding) shown(v state.View, scope *Header, at state.Time) Membership {
 // inScope returns the memberships of the subject in a scope or organization that are in effect.
 func (s *Subject) inScope(v state.View, scope *Header, at state.Time) []Holding {
 	held := s.active(v, scope, at)
-	if len(held) > 0 && held[0].barred(v, at) {
+	if len(held) > 0 && held[0].Barred(v, at) {
 		return nil
 	}
 	return held
