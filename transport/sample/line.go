@@ -8,7 +8,12 @@ import (
 )
 
 // Word returns a wire name in the spelling of the command line.
-func Word(name string) string { return strings.ReplaceAll(name, "_", "-") }
+func Word(name string) string {
+	if name == "all" { // the flag --all fetches all pages
+		return "all-owners"
+	}
+	return strings.ReplaceAll(name, "_", "-")
+}
 
 // Verb returns the verb of an operation's command.
 func Verb(o *op.Operation) string {
