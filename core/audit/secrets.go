@@ -3,6 +3,7 @@ package audit
 import (
 	"slices"
 
+	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
@@ -38,6 +39,8 @@ func (t *trail) seesHistory(e *chain.Entry) bool {
 	entity, ok := t.v.Catalog.Entity(e.Entity)
 	return ok && t.v.Caller.OnBehalfOf() == "" && cached(t.owned, e.TargetID, func(id urn.ID) bool {
 		see, _ := entity.Rights(t.v.Now, id)
-		return slices.ContainsFunc(see, func(r op.Right) bool { return t.v.Decide("read", r.Level, r.Target).Allowed })
+		return slices.ContainsFunc(see, func(r op.Right) bool {
+			return owned.Counts(t.v, t.v.Caller.ID, r.OrgID) && t.v.Decide("read", r.Level, r.Target).Allowed
+		})
 	})
 }

@@ -4,6 +4,8 @@ import (
 	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/secrets"
+	"github.com/weir-store/weir/core/secrets/reference"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/invitation"
 	"github.com/weir-store/weir/core/tenancy/tuple"
@@ -21,10 +23,11 @@ func Accepted(v *op.View, e *Event) bool {
 	if !consent.Enabled(v.Now) || consent.TrustsAll(v.Now) {
 		return Visible(v, e)
 	}
-	return !aboutOffer(v, e) && Visible(access.OnlyAccepted(v), e)
+	return (v.Caller.Holds(op.ReadAudit) || !aboutOffer(v, e)) && Visible(access.OnlyAccepted(v), e)
 }
 
-// aboutOffer reports whether the target of an event is or was offered to the caller, who sees it as its receiver.
+// aboutOffer reports whether the caller can see the target of an event only as the receiver of an offer, which is not a decision
+// of the authorizer.
 func aboutOffer(v *op.View, e *Event) bool {
 	switch e.Entry.Entity {
 	case tenancy.EntityMembership:
@@ -33,8 +36,18 @@ func aboutOffer(v *op.View, e *Event) bool {
 	case tuple.Entity:
 		t, ok := tuple.Find(v.Now, e.TargetID)
 		return ok && t.SubjectID == v.Caller.ID && !t.AcceptedBy(v.Now, v.Caller.ID, v.Time)
+	case secrets.Entity:
+		s, ok := secrets.Find(v.Now, e.TargetID)
+		return ok && !secrets.VisibleByAccepted(v, s)
+	case secrets.EntityRef:
+		r, ok := reference.Find(v.Now, e.TargetID)
+		if !ok || r.GrantedBy == v.Caller.ID || r.HolderID == v.Caller.ID && r.Accepted(v.Now, v.Time) {
+			return false
+		}
+		s, _ := secrets.Find(v.Now, r.SecretID)
+		return !secrets.VisibleByAccepted(v, s)
 	case invitation.Entity:
-		return !v.Caller.Holds(op.ReadAudit) && !access.Accepted(v, op.Read, op.Scope(e.ScopeID))
+		return !access.Accepted(v, op.Read, op.Scope(e.ScopeID))
 	}
 	return false
 }

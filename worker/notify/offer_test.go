@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/notifications/rule"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/secrets"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/org"
 	"github.com/weir-store/weir/core/urn"
@@ -41,9 +42,12 @@ func TestOwnRulesIgnoreOffers(t *testing.T) {
 	w := newWorld(t)
 	sam := w.person(samID)
 	for _, p := range []person{sam, w.bob} {
-		must(w, p, rule.Create.Call, rule.CreateInput{EventTypes: []string{"custom.*", "object.*", "membership.*", "scope.*", "projection.*"}, Recipients: only(p.id)})
+		must(w, p, rule.Create.Call, rule.CreateInput{EventTypes: []string{"custom.*", "object.*", "membership.*", "scope.*", "projection.*", "secret.*", "secret_ref.*"}, Recipients: only(p.id)})
 	}
 	w.offer(sam.id)
+	secret := must(w, w.alice, secrets.Create.Call, secrets.CreateInput{Name: "db", Value: "v"})
+	must(w, w.alice, secrets.Grant.Call, secrets.GrantInput{Input: secrets.Input{ID: secret.ID}, HolderID: sam.id})
+	must(w, w.alice, secrets.Create.Call, secrets.CreateInput{Name: "given", Value: "v", OwnerID: sam.id})
 	note := w.note(true)
 	w.update(note)
 	must(w, w.alice, objects.Delete.Call, objects.DeleteInput{ID: note})

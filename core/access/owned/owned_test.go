@@ -156,7 +156,8 @@ func TestRecordsOfEarlierLevels(t *testing.T) {
 			w.call(w.una, "membership.reinstate", `{"id":%q}`, w.membership)
 			w.call(w.Admin(), system.RaiseLevel.Name, `{"level":%d}`, state.Format)
 			w.create(k, "none")
-			w.equal(w.list(w.una, k.noun, true), append(want, w.create(k, w.org)))
+			want = append(want, w.create(k, w.org))
+			w.equal(w.list(w.una, k.noun, true), want)
 			w.Verify()
 		})
 	}
@@ -248,4 +249,12 @@ func TestSchedulesOfOfferedScopes(t *testing.T) {
 	w.call(w.una, "schedule.create", `{"name":"report","scope_id":%q,"interval_seconds":60,"job":{"queue":"q","name":"n"}}`, w.org)
 	accepted := func(as op.Runner) int { return len(w.call(as, "schedule.list", `{"accepted":true}`)["items"].([]any)) }
 	w.equal([]int{len(w.list(w.otto, "schedule", false)), accepted(w.otto), accepted(inOrg{w.otto, w.org}), accepted(w.una)}, []int{1, 0, 1, 1})
+}
+
+func TestHistoryOfSecrets(t *testing.T) {
+	w := newWorld(t, state.Format)
+	id := w.call(inOrg{w.otto, w.org}, "secret.create", `{"name":"db","value":"v"}`).id()
+	w.call(w.otto, "temporal.history", `{"entity":"secret","id":%q}`, id)
+	w.call(w.una, "membership.admin_remove", `{"id":%q}`, w.membership)
+	w.refused(fault.NotFound, w.otto, "temporal.history", `{"entity":"secret","id":%q}`, id)
 }

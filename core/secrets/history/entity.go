@@ -17,7 +17,7 @@ var Ops = secrets.Ops
 
 // managers returns the rights of the managers of the secret.
 func managers(s *secrets.Row) []op.Right {
-	rights := []op.Right{{Target: op.Principal(s.OwnerID), Level: op.Own}}
+	rights := []op.Right{{Target: op.Principal(s.OwnerID), Level: op.Own, OrgID: s.OrgID}}
 	if s.ScopeID != "" {
 		rights = append(rights, op.Right{Target: op.Scope(s.ScopeID), Level: op.Admin})
 	}
