@@ -35,6 +35,9 @@ func acceptedReason(v *op.View, way *op.Reason, target urn.ID) bool {
 		t, ok := tuple.Find(v.Now, way.TupleID)
 		return ok && t.AcceptedBy(v.Now, v.Caller.ID, v.Time)
 	case op.ViaRelationship:
+		if edge, ok := relation.Find(v.Now, target); ok {
+			target = edge.ParentID
+		}
 		return relation.HasAcceptedAncestor(v.Now, v.Caller.ID, target) || relation.HasDescendant(v.Now, v.Caller.ID, target)
 	case op.ViaMembership, op.ViaHierarchy:
 		org, _ := tenancy.OrgOf(v.Now, way.ScopeID)

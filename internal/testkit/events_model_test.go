@@ -23,7 +23,8 @@ var eventSeeds = flag.Uint64("event-seeds", 6, "number of random histories in Te
 
 // eventWorld has an organization with a scope, a plain scope with one below it, a group, and an object in and outside of
 // the organization.
-const eventWorld = `root principal.create {"id":"crew","kind":"team"}
+const eventWorld = trustAll + `
+	root principal.create {"id":"crew","kind":"team"}
 	root relationship.add {"parent_id":"crew","child_id":"$ida"} rel=id
 	root relationship.add {"parent_id":"crew","child_id":"$una"}
 	una object.create {"type":"note","data":{}} o0=id

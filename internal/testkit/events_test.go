@@ -207,7 +207,7 @@ func TestImpersonationHidesEventsOfCredentials(t *testing.T) {
 }
 
 func TestEventsOfOneOrganization(t *testing.T) {
-	p := seeded(t, leaveOrg+"\n"+`root principal.permit {"id":"$una","permission":"audit.read"}`)
+	p := seeded(t, trustAll+"\n"+leaveOrg+"\n"+`root principal.permit {"id":"$una","permission":"audit.read"}`)
 	all := p.listEvents(inOrg{p.runner("una"), urn.ID(p.names["org"])}, `{}`)
 	if got := typesOf(all); got != "scope.created membership.created membership.created object.created membership.revoked" {
 		t.Errorf("an auditor sees %s", got)

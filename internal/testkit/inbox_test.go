@@ -92,9 +92,12 @@ func TestInboundMessageArrivesOnce(t *testing.T) {
 	s.post(202, body, delivery, "one")
 	s.RunDeadlines("inbox_message")
 	s.post(200, body, delivery, "one")
-	got := s.listEvents(s.runner("bob"), `{"type":"inbound.github"}`)
+	got := s.listEvents(s.runner("bob"), `{"type":"inbound.github","scope_id":"`+s.names["team"]+`"}`)
 	if len(got) != 4 || string(got[0].ID) != first || got[0].ActorID != "alice" || string(*got[0].Data) != `{"a":"ä","z":1.10}` {
 		t.Errorf("a member sees %+v", got)
+	}
+	if got := s.listEvents(s.runner("bob"), `{"type":"inbound.*"}`); len(got) != 0 {
+		t.Errorf("a member that has not accepted the scope sees %+v", got)
 	}
 	if got := s.listEvents(s.runner("zoe"), `{"type":"inbound.*"}`); len(got) != 0 {
 		t.Errorf("an outsider sees %+v", got)

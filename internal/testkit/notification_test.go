@@ -3,6 +3,7 @@ package testkit_test
 import (
 	"context"
 	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -32,14 +33,17 @@ func (p *scenarioStore) prepareNotification(recipient string) error {
 	})
 }
 
+// trustAll is the step after which new grants are accepted.
+const trustAll = `root cluster.configure {"trust_all_users":true}`
+
 // After each command, a rule for all events has notified its owner of the later events that it can list.
 func TestNotificationsFollowEvents(t *testing.T) {
 	each(t, func(t *testing.T, o *op.Operation, seed []step, sc scenario) {
-		if o.Kind != op.KindCommand || o.Noun == "notification" || o.Noun == "notification_rule" || o.Noun == "cluster" {
+		if o.Kind != op.KindCommand || o.Noun == "notification" || o.Noun == "notification_rule" || o.Noun == "cluster" || o.Noun == "offer" {
 			return
 		}
 		synctest.Test(t, func(t *testing.T) {
-			p := play(t, testkit.Bare(t, memdb.New()), seed, scenario{})
+			p := play(t, testkit.Bare(t, memdb.New()), append([]step{parse(trustAll)}, seed...), scenario{})
 			for _, as := range []string{"alice", "bob", "una"} {
 				p.must(step{as: as, op: "notification_rule.create", input: `{"event_types":["*"],"recipients":{"principals":["` + p.principal(as) + `"]}}`})
 			}
@@ -47,6 +51,8 @@ func TestNotificationsFollowEvents(t *testing.T) {
 			for _, x := range append(sc.before, sc.call) {
 				p.must(x)
 			}
+			// The grants stay accepted. A scenario may have ended the access of root; the trust then stays too.
+			_, _ = p.run(parse(strings.Replace(trustAll, "true", "false", 1)), "")
 			p.Lead(notify.Task(p.Gateway, &notify.Totals{}, p.Config.Logger))
 			<-time.After(time.Second)
 			for _, as := range []string{"alice", "bob", "una"} {

@@ -42,12 +42,13 @@ func TestOwnRulesIgnoreOffers(t *testing.T) {
 	w := newWorld(t)
 	sam := w.person(samID)
 	for _, p := range []person{sam, w.bob} {
-		must(w, p, rule.Create.Call, rule.CreateInput{EventTypes: []string{"custom.*", "object.*", "membership.*", "scope.*", "projection.*", "secret.*", "secret_ref.*"}, Recipients: only(p.id)})
+		must(w, p, rule.Create.Call, rule.CreateInput{EventTypes: []string{"custom.*", "object.*", "membership.*", "scope.*", "projection.*", "secret.*", "secret_ref.*", "principal.*", "principal_relationship.*"}, Recipients: only(p.id)})
 	}
 	w.offer(sam.id)
 	secret := must(w, w.alice, secrets.Create.Call, secrets.CreateInput{Name: "db", Value: "v"})
 	must(w, w.alice, secrets.Grant.Call, secrets.GrantInput{Input: secrets.Input{ID: secret.ID}, HolderID: sam.id})
 	must(w, w.alice, secrets.Create.Call, secrets.CreateInput{Name: "given", Value: "v", OwnerID: sam.id})
+	must(w, w.alice, relation.Add.Call, relation.AddInput{ParentID: w.alice.id, ChildID: sam.id})
 	note := w.note(true)
 	w.update(note)
 	must(w, w.alice, objects.Delete.Call, objects.DeleteInput{ID: note})

@@ -14,7 +14,7 @@ import (
 const filter = "accepted"
 
 // filtered contains the nouns whose lists have the filter.
-var filtered = []string{"organization", "scope", Principal, "rule", "connector"}
+var filtered = []string{"organization", "scope", Principal, "rule", "connector", "schedule"}
 
 // withoutOffers sets the filter in the lists that have it. Nodes of earlier releases, which have no offers, get the call without it.
 type withoutOffers struct{ op.Runner }
