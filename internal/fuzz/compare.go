@@ -33,7 +33,7 @@ func (w *comparedStore) compare(r *rand.Rand) error {
 		earlier = w.past[r.IntN(len(w.past))].at
 	}
 	for _, at := range []state.Time{w.now, earlier} {
-		if err := w.compareAt(r, r.IntN(len(w.principals)), at, checkPrincipal, checkReaders); err != nil {
+		if err := w.compareAt(r, r.IntN(len(w.principals)), at, checkPrincipal, checkReaders, checkOffers); err != nil {
 			return err
 		}
 	}
@@ -203,7 +203,7 @@ func (c *comparison) listing(in objects.ListInput) []urn.ID {
 	var found []object
 	for o, x := range past.objects {
 		level := c.allowed(question{"read", c.p, o, c.comparedStore.now})
-		owned := !in.OwnedOnly || level == op.Own
+		owned := !in.OwnedOnly || level == op.Own && ownsAccepted(&c.model, o, c.comparedStore.now)
 		if level >= op.Read && owned && (in.Include != "" || !x.deleted) && (in.Type == "" || x.typ == in.Type) {
 			found = append(found, x)
 		}

@@ -1,6 +1,8 @@
 package fuzz
 
 import (
+	"slices"
+
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
@@ -25,6 +27,7 @@ var growth = []kind{
 	{"add to group", 3, addToGroup},
 	{"create organization", 1, createOrg},
 	{"add to organization", 4, onOrg(addMember)},
+	{"answer offer", 3, answerOffer},
 }
 
 // mutations are all later changes.
@@ -59,6 +62,7 @@ var mutations = []kind{
 	{"remove from organization", 3, onOrg(removeMember)},
 	{"suspend organization", 3, onOrg(suspendOrg)},
 	{"adopt", 3, onOrg(adopt)},
+	{"answer offer", 7, answerOffer},
 }
 
 var (
@@ -140,8 +144,8 @@ func transferObject(w *comparedStore, s step) error {
 	}
 	who, to := w.actor(s.a, admins(w, o, "ownership_transfer")...), int(s.c)%len(w.principals)
 	_, ok, err := try(w, who, mayChange(w, who, o, "ownership_transfer", op.Own), objects.Transfer, objects.TransferInput{ID: w.objects[o].id, OwnerID: w.principals[to].id})
-	if ok {
-		w.objects[o].owner = to
+	if x := &w.objects[o]; ok && x.owner != to {
+		x.owner, x.offered = to, offers(w, who, to, x.org)
 	}
 	return err
 }
@@ -197,11 +201,14 @@ func addMember(w *comparedStore, s step) error {
 	if role != tenancy.Owner && s.d/8%2 == 0 {
 		expires = w.now + hour*state.Time(1+s.d/16%3)
 	}
-	_, ok, err := try(w, who, w.scopeLevel(who, in, w.next()) >= need, tenancy.Add, tenancy.AddInput{
+	made, ok, err := try(w, who, w.scopeLevel(who, in, w.next()) >= need, tenancy.Add, tenancy.AddInput{
 		ID: w.scopes[in].id, PrincipalID: w.principals[whom].id, Role: role, ExpiresAt: expires,
 	})
 	if ok {
-		w.grant(member{scope: in, principal: whom, role: role, granted: w.now, expires: expires})
+		offered := offers(w, who, whom, w.scopes[in].org) && !slices.ContainsFunc(w.members, func(x member) bool {
+			return x.scope == in && x.principal == whom && !x.offered && lasts(&w.model, x, w.now) // one accepted role accepts all
+		})
+		w.grant(member{id: made.ID, scope: in, principal: whom, role: role, granted: w.now, expires: expires, offered: offered, giver: who})
 	}
 	return err
 }
@@ -227,11 +234,11 @@ func removeMember(w *comparedStore, s step) error {
 	if s.d%2 == 0 && w.scopes[in].org != in {
 		input.WhileFrozen = true
 		// Only owners can remove members of a frozen scope.
-		may = may && (!w.scopes[in].frozen || w.scopeLevel(who, in, at) >= op.Own || w.held(in, whom, input.Role, at) == 0)
+		may = may && (!w.scopes[in].frozen || who == whom || w.scopeLevel(who, in, at) >= op.Own || w.held(in, whom, input.Role, at) == 0)
 	}
 	_, ok, err := try(w, who, may, tenancy.Remove, input)
 	if ok {
-		w.revoke(in, whom, input.Role, at)
+		w.revoke(in, whom, input.Role, at, who == whom)
 	}
 	return err
 }
@@ -244,7 +251,7 @@ func leave(w *comparedStore, s step) error {
 	m, at := w.members[n], w.next()
 	_, ok, err := try(w, m.principal, mayLeave(w, m.principal, m.scope, ""), tenancy.Leave, tenancy.ScopeInput{ID: w.scopes[m.scope].id})
 	if ok {
-		w.revoke(m.scope, m.principal, "", at)
+		w.revoke(m.scope, m.principal, "", at, true)
 	}
 	return err
 }
@@ -353,14 +360,16 @@ func (w *comparedStore) held(s, p int, role tenancy.Role, at state.Time) int {
 	return n
 }
 
-// revoke removes memberships from the model.
-func (w *comparedStore) revoke(s, p int, role tenancy.Role, at state.Time) {
+// revoke removes memberships from the model. left is set if the member ends them.
+func (w *comparedStore) revoke(s, p int, role tenancy.Role, at state.Time, left bool) {
 	if w.scopes[s].archived { // its members keep reading it
 		return
 	}
 	for i := range w.members {
 		if x := &w.members[i]; x.scope == s && x.principal == p && (role == "" || x.role == role) && w.counts(*x, at) {
-			x.revoked = true
+			if x.revoked = true; left && x.role == tenancy.Owner && !accepted(&w.model, *x, at) {
+				abandon(&w.model, *x, at)
+			}
 		}
 	}
 }

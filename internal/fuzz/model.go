@@ -28,6 +28,9 @@ type principal struct {
 	id     urn.ID
 	kind   string
 	active bool
+	// inOrg is whether it was a member of each organization after the last step, and departed when it last ceased to be one.
+	inOrg    [maxScopes]bool
+	departed [maxScopes]state.Time
 }
 
 type object struct {
@@ -35,6 +38,8 @@ type object struct {
 	typ     string
 	owner   int
 	deleted bool
+	// offered is set for a grant that was an offer when it was made, until it is accepted.
+	offered bool
 	// deleter is the principal that deleted it last, and org its organization, or none.
 	deleter, org int
 }
@@ -54,12 +59,14 @@ type scope struct {
 func (s scope) grants() bool { return !s.archived && !s.suspended }
 
 type member struct {
+	id               urn.ID
 	scope, principal int
 	role             tenancy.Role
 	granted          state.Time
 	// expires is 0 if the membership does not expire.
-	expires state.Time
-	revoked bool
+	expires          state.Time
+	revoked, offered bool
+	giver            int
 }
 
 type share struct {
@@ -73,7 +80,8 @@ type relationTuple struct {
 	id                urn.ID
 	principal, object int
 	relation          string
-	ended             bool
+	created           state.Time
+	ended, offered    bool
 }
 
 // clone returns a copy of the model.

@@ -100,6 +100,16 @@ func TestMutants(t *testing.T) {
 				d.Level = op.Own
 			}
 		}}},
+		{"a relationship outlasts the membership", mutant{decide: func(d *op.Decision, _ op.Request) {
+			if d.Level == op.None && slices.ContainsFunc(d.Reasons, func(w op.Reason) bool { return w.Via == op.ViaTuple && w.Cut == "not in the organization" }) {
+				d.Level = op.Read
+			}
+		}}},
+		{"relationships of groups give nothing", mutant{decide: func(d *op.Decision, _ op.Request) {
+			if len(d.Reasons) == 1 && d.Reasons[0].GroupID != "" && d.Reasons[0].Via == op.ViaTuple {
+				*d = op.Decision{}
+			}
+		}}},
 		{"readers by groups are not listed", mutant{decide: func(d *op.Decision, _ op.Request) {
 			d.Reasons = slices.DeleteFunc(slices.Clone(d.Reasons), func(w op.Reason) bool { return w.GroupID != "" })
 		}}},

@@ -39,9 +39,9 @@ func effective(m *model, x member, at state.Time) bool {
 	return m.counts(x, at) && (in == none || in == x.scope || m.scopes[in].grants() && belongs(m, x.principal, in, x.granted, at))
 }
 
-// orgOfNew returns the organization of a new object: the only one of its creator, if that owns objects.
+// orgOfNew returns the organization of a new object: the only one that its creator has joined, if that owns objects.
 func orgOfNew(m *model, p int, at state.Time) int {
-	own := slices.DeleteFunc(orgs(m), func(in int) bool { return m.scopes[in].archived || !belongs(m, p, in, at, at) })
+	own := slices.DeleteFunc(orgs(m), func(in int) bool { return !joined(m, p, in, at) })
 	if len(own) == 1 && m.scopes[own[0]].ownsObjects {
 		return own[0]
 	}
@@ -66,11 +66,14 @@ func mayChange(w *comparedStore, p, o int, action string, need op.Level) bool {
 	return w.level(question{action, p, o, w.next()}) >= need && !readOnly(&w.model, o)
 }
 
-// mayLeave reports whether a principal may end its own membership. Only users leave organizations by
-// themselves.
+// mayLeave reports whether a principal may end its own membership, which needs no access to the scope. Only users leave
+// organizations that they have joined by themselves.
 func mayLeave(w *comparedStore, p, s int, role tenancy.Role) bool {
-	return w.scopeLevel(p, s, w.next()) >= op.Read &&
-		(w.scopes[s].org != s || w.scopes[s].archived || w.principals[p].kind == identity.KindUser || w.held(s, p, role, w.next()) == 0)
+	at := w.next()
+	own := slices.DeleteFunc(slices.Clone(w.members), func(x member) bool { return x.scope != s || x.principal != p || !lasts(&w.model, x, at) })
+	bound := func(x member) bool { return !x.offered && (role == "" || x.role == role) }
+	return (len(own) > 0 || w.scopeLevel(p, s, at) >= op.Read) &&
+		(w.scopes[s].org != s || w.principals[p].kind == identity.KindUser || !slices.ContainsFunc(own, bound))
 }
 
 func createOrg(w *comparedStore, s step) error {

@@ -67,7 +67,7 @@ func (m *model) allowed(q question) op.Level {
 	case o.deleted && !undoes:
 		return op.None
 	}
-	best := m.tupleLevel(q.principal, q.object)
+	best := m.tupleLevel(q.principal, q.object, q.at)
 	for _, x := range m.members {
 		if !inside || !m.scopes[x.scope].grants() || !hasAccess(m, q.principal, x) || !effective(m, x, q.at) {
 			continue

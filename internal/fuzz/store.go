@@ -176,9 +176,11 @@ func (w *comparedStore) say(format string, args ...any) {
 
 // take runs a step and saves the model after it.
 func (w *comparedStore) take(s step, kinds []kind) error {
+	before := w.clone()
 	if err := kinds[s.kind].run(w, s); err != nil {
 		return err
 	}
+	noteDepartures(&w.model, &before, w.now)
 	w.past = append(w.past, modelVersion{w.revision(), w.now, w.clone()})
 	return nil
 }
