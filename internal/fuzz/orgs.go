@@ -56,6 +56,12 @@ func recovers(m *model, q question) bool {
 		!belongs(m, o.owner, o.org, q.at, q.at) && slices.Contains(m.owners(o.org, q.at), q.principal)
 }
 
+// manages reports whether an owner of an organization deletes or restores one of its objects.
+func manages(m *model, q question) bool {
+	in := m.objects[q.object].org
+	return (q.action == "delete" || q.action == "restore") && in != none && slices.Contains(m.owners(in, q.at), q.principal)
+}
+
 // readOnly reports whether an object belongs to a frozen organization.
 func readOnly(m *model, o int) bool {
 	return o < len(m.objects) && m.objects[o].org != none && m.scopes[m.objects[o].org].frozen

@@ -64,6 +64,8 @@ func (m *model) allowed(q question) op.Level {
 		return op.None
 	case o.owner == q.principal && inside, recovers(m, q):
 		return op.Own
+	case manages(m, q) && !m.denied(q, o.org):
+		return op.Admin
 	case o.deleted && !undoes:
 		return op.None
 	}
