@@ -178,7 +178,6 @@ func TestWhoSeesTeams(t *testing.T) {
 func TestOnlyTheOrganizationGrants(t *testing.T) {
 	t.Parallel()
 	c := newCompany(t)
-	testkit.FirstEpoch(c.Solo)
 	ctx := t.Context()
 	second := must(t, c.ann, org.Create.Call, org.CreateInput{}).Org.ID
 	for as, own := range map[op.Runner][2]urn.ID{c.dan: {dan, c.evil}, c.ann: {ann, second}} {
@@ -308,7 +307,6 @@ func TestSuspensionsAndRollbacksOfTeams(t *testing.T) {
 func TestKeysOfServiceAccounts(t *testing.T) {
 	t.Parallel()
 	c := newCompany(t)
-	testkit.FirstEpoch(c.Solo)
 	key := c.key()
 	robot := c.As(key.Token)
 	c.reads(robot, false)
