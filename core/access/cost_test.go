@@ -68,7 +68,8 @@ func newManyScopes(tb testing.TB, engine storage.Engine, l layout, n int) *manyS
 	}
 	if l.inOrg {
 		s.org = succeed(s, s.boss, org.Create.Call, org.CreateInput{OwnsObjects: true}).Org.ID
-		s.join(s.org, member, tenancy.Member)
+		host := s.As(s.Host("app")) // members of a group are visible only by an accepted membership
+		succeed(s, host, tenancy.Add.Call, tenancy.AddInput{ID: s.org, PrincipalID: member, Role: tenancy.Member})
 		s.join(s.org, leo, tenancy.Member)
 	}
 	other := s.scope()

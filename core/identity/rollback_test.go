@@ -30,9 +30,9 @@ var changes = []change{
 	{
 		name: "a creation, of who owns a scope by now", change: step{as: "root", op: "principal.create", input: `{"id":"carl","kind":"user"}`},
 		between: []step{
-			{as: "alice", op: "scope.create", input: `{"name":"team"}`, name: "team"},
-			{as: "alice", op: "scope.add_member", input: `{"id":"$team","principal_id":"carl","role":"owner"}`},
-			{as: "alice", op: "scope.leave", input: `{"id":"$team"}`},
+			{as: "root", op: "scope.create", input: `{"name":"team"}`, name: "team"},
+			{as: "root", op: "scope.add_member", input: `{"id":"$team","principal_id":"carl","role":"owner"}`},
+			{as: "root", op: "scope.leave", input: `{"id":"$team"}`},
 		},
 		id: "carl", entity: "principal", want: fault.PreconditionFailed, show: "principal.get", input: `{"id":"carl"}`, member: "lifecycle", shows: "active",
 	},
