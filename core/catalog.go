@@ -40,7 +40,6 @@ import (
 	"github.com/weir-store/weir/core/scheduling"
 	"github.com/weir-store/weir/core/scheduling/job"
 	"github.com/weir-store/weir/core/secrets/history"
-	_ "github.com/weir-store/weir/core/secrets/offers" // declares offers
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/temporal"
 	"github.com/weir-store/weir/core/tenancy"

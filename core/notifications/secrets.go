@@ -21,13 +21,13 @@ var (
 		"The value of the secret {{target_id}} was found in an object, or in a command that was refused.\n\nTo see the objects: weir secret findings {{target_id}}")
 )
 
-// notifyManagers declares a notification for the owner that has accepted a secret and the administrators of its scope.
+// notifyManagers declares a notification for the owner of a secret and the administrators of its scope.
 func notifyManagers(eventType, action, title, body string) *BuiltIn {
 	return NewBuiltIn(BuiltIn{
 		Name: eventType, Since: secrets.Since, EventType: eventType, Topic: "secrets", Entity: secrets.Entity, Action: action, Title: title, Body: body,
 		Roles: []tenancy.Role{tenancy.Owner, tenancy.Admin},
 		Recipients: func(v *op.View, e *events.Event) []urn.ID {
-			if s, ok := secrets.Find(v, e.TargetID); ok && s.Accepted(v) {
+			if s, ok := secrets.Find(v, e.TargetID); ok {
 				return []urn.ID{s.OwnerID}
 			}
 			return nil

@@ -13,7 +13,7 @@ import (
 	"github.com/weir-store/weir/internal/testkit"
 )
 
-// acme creates una with the organizations $acme and $beta, and otto, to whom she has offered a membership in $acme.
+// acme creates una with the organizations $acme and $beta, and otto with an offered membership in $acme.
 const acme = `
 	root principal.create {"id":"usr_01890a5d0c1e7000a0000000000000b1","kind":"user"} una_id=id
 	root key.create {"id":"$una_id","name":"k"} una=token
@@ -23,7 +23,7 @@ const acme = `
 	una org.create {"name":"Beta","slug":"beta"} beta=org.id
 	una scope.add_member {"id":"$acme","principal_id":"$otto_id","role":"member"} membership=id`
 
-// Each script plants a secret of eve with the name that the victim is going to use, and a reference by which she reads it.
+// Each script plants a secret of eve with the name that the victim is going to use, and a reference by which eve reads it.
 func TestPlantedSecretTakesNoName(t *testing.T) {
 	t.Parallel()
 	scripts := map[string]string{}
@@ -57,15 +57,17 @@ func TestPlantedSecretTakesNoName(t *testing.T) {
 	playEach(t, scripts)
 }
 
-func TestOfferedOwnership(t *testing.T) {
-	t.Parallel()
-	const offered = `
+// given offers eve the secret $api, in which alice keeps a scope, a rotation and a reference.
+const given = `
 		alice secret.create {"name":"api","value":"one","scope_id":"$team","rotation":{"queue":"q"}} api=id
 		alice secret.grant {"id":"$api","holder_id":"alice"}
 		mark given
 		alice secret.transfer {"id":"$api","owner_id":"eve"} accepted:false`
+
+func TestOfferedOwnership(t *testing.T) {
+	t.Parallel()
 	playEach(t, map[string]string{
-		"accept": offered + `
+		"accept": given + `
 			eve offer.list {} items.*.id:$api items.0.kind:ownership items.0.offered_by:alice items.0.target_name:api
 			alice secret.grant {"id":"$api","holder_id":"bob"} ref=id
 			alice offer.accept {"id":"$api"} !not-found
@@ -80,7 +82,7 @@ func TestOfferedOwnership(t *testing.T) {
 			eve offer.accept {"id":"$api"} !not-found
 			eve secret.grant {"id":"$api","holder_id":"bob"}
 			bob secret.resolve {"name":"api","owner_id":"eve"} value:one`,
-		"a rollback restores nothing of the giver": offered + `
+		"a rollback restores nothing of the giver": given + `
 			eve offer.accept {"id":"$api"}
 			eve secret.update {"id":"$api","description":"mine"}
 			alice rollback.create {"target":"$api","at":"$given","reason":"r"} !not-found
@@ -91,7 +93,7 @@ func TestOfferedOwnership(t *testing.T) {
 			eve secret.update {"id":"$api","rotation":{"queue":"mine"}}
 			eve rollback.create {"target":"$api","at":"$own","reason":"r"}
 			eve secret.get {"id":"$api"} rotation:`,
-		"decline": offered + `
+		"decline": given + `
 			mark open
 			eve offer.decline {"id":"$api"}
 			eve offer.list {} items.*.id:
@@ -108,13 +110,19 @@ func TestOfferedOwnership(t *testing.T) {
 			alice secret.archive {"id":"$db"}
 			alice offer.accept {"id":"$first"}
 			alice offer.accept {"id":"$second"} !already-exists`,
-		"onward and back": offered + `
+		"onward and back": given + `
 			eve secret.transfer {"id":"$api","owner_id":"eve"} accepted:false
 			eve secret.transfer {"id":"$api","owner_id":"bob"} accepted:false offered_by:eve
 			eve offer.list {} items.*.id:
 			alice secret.transfer {"id":"$api","owner_id":"alice"} accepted:true offered_by:
 			bob offer.accept {"id":"$api"} !not-found
 			alice secret.resolve {"name":"api","owner_id":"alice"} value:one`,
+	})
+}
+
+func TestWhenAGrantIsAccepted(t *testing.T) {
+	t.Parallel()
+	playEach(t, map[string]string{
 		"administrators": `
 			root secret.create {"name":"a","value":"v","owner_id":"eve"} a=id accepted:true
 			root secret.create {"name":"a","value":"v","owner_id":"eve","offer":true} accepted:false
@@ -122,7 +130,7 @@ func TestOfferedOwnership(t *testing.T) {
 			root secret.grant {"id":"$a","holder_id":"bob"} accepted:true
 			root secret.grant {"id":"$a","holder_id":"bob","offer":true} accepted:false
 			root secret.transfer {"id":"$a","owner_id":"bob","offer":true} accepted:false`,
-		"trust_all_users": offered + `
+		"trust_all_users": given + `
 			alice secret.grant {"id":"$db","holder_id":"eve"}
 			root cluster.configure {"trust_all_users":true}
 			eve offer.list {} items.*.id:
@@ -137,7 +145,10 @@ func TestOfferedOwnership(t *testing.T) {
 			otto secret.get {"id":"$api"} accepted:false
 			una/$acme secret.create {"name":"second","value":"key","owner_id":"$otto_id"} accepted:false
 			otto offer.accept {"id":"$api"}
-			otto secret.get {"id":"$api"} accepted:true org_id:$acme`,
+			otto secret.get {"id":"$api"} accepted:true org_id:$acme
+			otto temporal.history {"entity":"secret","id":"$api"}
+			una scope.remove_member {"id":"$acme","principal_id":"$otto_id"}
+			otto temporal.history {"entity":"secret","id":"$api"} !not-found`,
 	})
 }
 

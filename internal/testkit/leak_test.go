@@ -304,6 +304,20 @@ una key.create {"id":"$una","name":"inside","org_id":"$one"} inside=token`)
 	}
 }
 
+// If a call had 1,024 lookups, the guess would take the last one exactly if it is a secret, and the own secret would pass.
+func TestLimitOfLookupsConfirmsNoGuess(t *testing.T) {
+	p := newLeakStore(t, `zoe secret.create {"name":"bait","value":"second-Vz81-Kq55"}`)
+	token := "weir_" + strings.Repeat("0", 32) + "_" + strings.Repeat("x", 43) + " "
+	tokens := quoted(token) + "," + quoted(strings.Repeat(token, 1021)) // the first is looked up twice, because of the read round
+	input := `{"type":"note","data":{"a":[` + tokens + `,` + quoted(leakedValue) + `,"second-Vz81-Kq55"]}}`
+	for range 4 { // one call in 1,024 has that limit
+		if _, err := p.run(step{as: "zoe", op: "object.create", input: input}, ""); fault.Is(err, fault.SecretLeakDetected) {
+			return
+		}
+	}
+	t.Error("the own secret passes after a correct guess")
+}
+
 func TestLeaksCannotFillTheLog(t *testing.T) {
 	p := newLeakStore(t, "")
 	length := p.Length()

@@ -1,6 +1,7 @@
 package notify
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -8,10 +9,12 @@ import (
 	"github.com/weir-store/weir/core/access/offer"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/notifications"
+	"github.com/weir-store/weir/core/notifications/rule"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/secrets"
 	"github.com/weir-store/weir/core/secrets/rotation"
 	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/urn"
 )
 
 func TestManagersOfASecretAreNotified(t *testing.T) {
@@ -63,9 +66,12 @@ func TestManagersOfASecretAreNotified(t *testing.T) {
 	w.equal([]any{reading(), len(w.inbox(w.bob))}, []any{false, 0})
 }
 
-func TestOwnerOfAnOfferedSecretIsNotNotified(t *testing.T) {
+func TestOfferedSecretsNotifyNoReceiver(t *testing.T) {
 	w := newWorld(t)
 	stranger := w.person("stranger")
+	must(w, w.bob, rule.Create.Call, rule.CreateInput{EventTypes: []string{"secret.*", "secret_ref.*"}, Recipients: rule.Recipients{Principals: []urn.ID{w.bob.id}}})
+	shared := must(w, stranger, secrets.Create.Call, secrets.CreateInput{Name: "shared", Value: "v"})
+	must(w, stranger, secrets.Grant.Call, secrets.GrantInput{Input: secrets.Input{ID: shared.ID}, HolderID: w.bob.id})
 	given := must(w, stranger, secrets.Create.Call, secrets.CreateInput{Name: "db", Value: "v", OwnerID: w.bob.id, Rotation: &secrets.Rotation{EveryDays: 1}})
 	w.Clock.Advance(25 * time.Hour)
 	w.RunDeadlines("")
@@ -75,5 +81,5 @@ func TestOwnerOfAnOfferedSecretIsNotNotified(t *testing.T) {
 	must(w, w.bob, offer.Accept.Call, offer.Input{ID: given.ID})
 	must(w, w.Admin(), secrets.Compromise.Call, secrets.CompromiseInput{Input: secrets.Input{ID: given.ID}, Version: 1, Reason: "logged"})
 	w.process()
-	w.equal(len(w.inbox(w.bob)), 1)
+	w.equal(slices.ContainsFunc(w.inbox(w.bob), func(n notifications.Notification) bool { return n.Title == "A secret is compromised" }), true)
 }

@@ -7,13 +7,14 @@ import (
 
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/secrets"
+	"github.com/weir-store/weir/core/secrets/offers"
 	"github.com/weir-store/weir/core/secrets/reference"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
 
 // Ops is secrets.Ops with the declarations of this package.
-var Ops = secrets.Ops
+var Ops = offers.Ops
 
 // managers returns the rights of the managers of the secret.
 func managers(s *secrets.Row) []op.Right {

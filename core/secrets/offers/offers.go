@@ -11,6 +11,9 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
+// Ops is secrets.Ops with the declarations of this package.
+var Ops = secrets.Ops
+
 var _ = consent.Declare(consent.Source{
 	Prefix:     secrets.Prefix,
 	Candidates: secrets.Offers,
