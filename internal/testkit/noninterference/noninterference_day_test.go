@@ -1,0 +1,174 @@
+package noninterference_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+)
+
+// step is a part of Sam's day.
+type step struct {
+	name string
+	// Sam runs script, and then run.
+	script string
+	run    func(w *world)
+	// admin marks the steps of the first administrator, which has no password, and gets all jobs and events by its permissions.
+	admin bool
+	// then is the script that each of Dan's accounts in a walk runs after the step. Its calls can be refused.
+	then string
+	// again makes Dan repeat the moves of a walk after the step.
+	again bool
+}
+
+// day is Sam's day. A new layer adds its steps here.
+var day = []step{
+	{name: "log in", run: logIn},
+	{name: "create", admin: true, script: `
+		object.create_many {"items":[{"type":"note","data":{"text":"$content"}}]}
+		object.create {"type":"note","data":{"text":"$content"}}
+		scope.create {"name":"Team"}
+		scope.project {"id":"$scp","object_id":"$obj"}
+		schedule.create {"name":"nightly","cron":"0 3 * * *","job":{"queue":"nightly","name":"render"}}
+		key.issue {"name":"laptop","scopes":["object.read"]}`, then: `
+		object.get {"id":"$sam_obj"}
+		org.adopt {"id":"$org","object_ids":["$sam_obj"]}
+		org.adopt {"id":"$org","scope_id":"$org"}
+		scope.project {"id":"$scp","object_id":"$sam_obj"}`},
+	{name: "subscribe", script: `
+		webhook.create {"url":"https://sam.example/hook"}
+		notification_rule.create {"event_types":["custom.*"],"recipients":{"principals":["$me"]},"channels":["in_app","email"]}`},
+	{name: "list own objects", admin: true, script: `
+		object.list {"owned_only":true}
+		object.count {"owned_only":true}`},
+	{name: "import a secret", admin: true, run: importSecret, then: `
+		secret.resolve {"secret_id":"$sec"}
+		secret.resolve {"name":"DB_PASSWORD","owner_id":"$sam"}
+		secret.reveal {"id":"$sec"}
+		object.create {"type":"$text","data":{"guesses":$guesses}}`},
+	{name: "resolve a secret", admin: true, script: `
+		secret.resolve {"name":"DB_PASSWORD"}
+		secret.resolve {"name":"DB_PASSWORD","owner_id":"$me"}
+		! secret.resolve {"name":"API_TOKEN"}`},
+	{name: "write a text", admin: true, again: true, script: `
+		! object.update {"id":"$obj","data":{"text":"my password is $value"}}
+		object.update {"id":"$obj","data":{"text":"$content, see $quoted"}}`, then: `
+		event.emit {"type":"custom.invoice.paid","scope_id":"$scp","data":{"by":"$text"}}
+		event.emit {"type":"custom.invoice.paid","scope_id":"$org","data":{"by":"$text"}}
+		object.update {"id":"$obj","data":{"by":"$text"}}`},
+	{name: "read findings", admin: true, run: func(w *world) {
+		w.sleep(90 * time.Second) // the search in recent writes ends after a minute
+		w.sam.play(`secret.findings {"id":"$sec"}`)
+	}, then: `
+		secret.findings {"id":"$sec"}`},
+	{name: "enqueue a job", script: `
+		job.enqueue {"queue":"reports","name":"render","unique_key":"january","concurrency_key":"january","payload":"$content"}`, then: `
+		job.list {"queue":"reports"}
+		queue.list {}
+		job.cancel {"id":"$sam_job"}`},
+	{name: "reserve a job", script: `
+		queue.reserve {"queue":"reports","max":10}
+		event.emit {"type":"custom.invoice.paid","scope_id":"$scp","data":{"text":"$content"}}`},
+	{name: "read events", run: func(w *world) {
+		w.sam.record("custom events", w.sam.items("event.list", `{"type":"custom.*"}`))
+		w.sam.record("all events", slices.DeleteFunc(w.sam.items("event.list", `{}`), w.aboutDan))
+	}},
+	{name: "read notifications", script: `notification.list {}`},
+	{name: "read e-mail", run: func(w *world) {
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		w.sam.record("e-mail", w.mails)
+	}},
+	{name: "receive a webhook", run: func(w *world) { w.sam.record("webhook", slices.DeleteFunc(slices.Clone(w.hooked), w.aboutDan)) }, then: `
+		scope.members {"id":"$scp","expand":true}
+		scope.members {"id":"$org","expand":true}
+		scope.is_member {"id":"$scp","principal_id":"carol"}
+		scope.is_member {"id":"$org","principal_id":"carol"}
+		access.who {"id":"$obj"}
+		object.list {}
+		secret.list {}
+		notification.list {}
+		membership.admin_remove {"id":"$mem","objects_to":"$me"}
+		object.transfer_all {"previous_owner_id":"$sam","owner_id":"$me","org_id":"$org"}
+		object.transfer {"id":"$sam_obj","owner_id":"$me"}
+		object.delete {"id":"$sam_obj"}
+		object.get {"id":"$sam_obj"}
+		secret.resolve {"secret_id":"$sam_sec"}
+		org.freeze {"id":"$org"}`},
+	{name: "use the records again", admin: true, again: true, script: `
+		object.get {"id":"$obj"}
+		object.patch {"id":"$obj","patch":{"done":true}}
+		secret.resolve {"name":"DB_PASSWORD"}
+		schedule.get {"id":"$sch"}`},
+	{name: "found an organization", script: `
+		org.create {"name":"Acme","owns_objects":true}
+		object.create {"type":"note","data":{}}
+		org.revoke {"id":"$org"}`},
+	{name: "leave", again: true, script: `scope.archive {"id":"$scp"}`, run: leave},
+	{name: "close the account", run: func(w *world) {
+		logIn(w)
+		w.sam.play(`user.disable {}`)
+	}},
+}
+
+// logIn starts a new session, and continues with it. After a failure Sam keeps the earlier session, so that the other
+// steps show their own differences.
+func logIn(w *world) {
+	anonymous := *w.sam
+	anonymous.token = ""
+	out := anonymous.play(`auth.login {"identifier":"` + samAddress + `","password":"$password"}`)
+	anonymous.token = text(out, "access_token")
+	if anonymous.play(`object.count {"owned_only":true}`) != nil {
+		w.sam.token = anonymous.token
+	}
+}
+
+// importSecret makes the calls of weir secret import --overwrite.
+func importSecret(w *world) {
+	found := slices.DeleteFunc(w.sam.items("secret.list", `{"name":"DB_PASSWORD","owner_id":"$me"}`), func(s any) bool {
+		return member(s, "accepted") == false
+	})
+	if w.sam.record("secret.list", found); len(found) > 0 {
+		w.sam.vars["sec"] = text(found[0], "id")
+		w.sam.play(`secret.rotate {"id":"$sec","value":"$value"}`)
+	} else {
+		w.sam.play(`secret.create {"name":"DB_PASSWORD","value":"$value"}`)
+	}
+	w.sam.play(`secret.grant {"id":"$sec","holder_id":"$me"}`)
+}
+
+// leave ends Sam's memberships in the scopes and organizations of others, and declines the other offers. The answer is
+// the list of those that remain. Only its administrators can answer for a group.
+func leave(w *world) {
+	type grant struct{ list, input, id, end string }
+	for _, g := range []grant{
+		{"scope.of_principal", `{"id":"$me","active_only":true}`, "scope_id", "scope.leave"},
+		{"offer.list", `{}`, "id", "offer.decline"},
+	} {
+		if _, ok := w.Catalog.Lookup(g.list); !ok {
+			continue
+		}
+		foreign := func() []any {
+			return slices.DeleteFunc(w.sam.items(g.list, g.input), func(item any) bool {
+				return slices.Contains(w.sam.created, text(item, g.id)) || strings.Contains(encode(item), group)
+			})
+		}
+		refusals := map[string]error{}
+		for _, item := range foreign() {
+			_, refusals[text(item, g.id)] = w.sam.try(g.end, fmt.Sprintf(`{"id":%q}`, text(item, g.id)))
+		}
+		for _, item := range foreign() {
+			w.sam.record(g.end, []any{fmt.Sprint(refusals[text(item, g.id)]), item})
+		}
+	}
+}
+
+// aboutDan reports whether an event is about a record of Dan, which an offered grant lets Sam see. That excludes custom
+// and inbound events.
+func (w *world) aboutDan(event any) bool {
+	kind, target := text(event, "type"), text(event, "target_id")
+	if strings.HasPrefix(kind, "custom.") || strings.HasPrefix(kind, "inbound.") || target == w.sam.vars["me"] || slices.Contains(w.sam.created, target) {
+		return false
+	}
+	return w.strangers[text(event, "actor_id")] || text(event, "actor_id") == "system"
+}
