@@ -16,11 +16,21 @@ import (
 // membership also counts if the credential or a header of the call names its scope or organization. Use it instead of
 // Decide for everything that reaches the caller unasked, such as jobs, custom events and notifications.
 func Accepted(v *op.View, need op.Level, target op.Target) bool {
+	return accepted(v, need, target, true)
+}
+
+// Chosen is like Accepted, but a cluster permission counts only if the call names an organization. Hosts have access to every
+// organization, including those of strangers.
+func Chosen(v *op.View, need op.Level, target op.Target) bool {
+	return accepted(v, need, target, v.OrgID() != "" || !consent.Enabled(v.Now))
+}
+
+func accepted(v *op.View, need op.Level, target op.Target, byPermission bool) bool {
 	all := *v
 	all.AllReasons = true
 	d := all.Decide("read", need, target)
 	return d.Allowed && slices.ContainsFunc(d.Reasons, func(way op.Reason) bool {
-		return way.Level >= need && acceptedReason(v, &way, target.ID)
+		return way.Level >= need && (byPermission || way.Via != op.ViaPermission) && acceptedReason(v, &way, target.ID)
 	})
 }
 

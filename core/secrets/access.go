@@ -51,7 +51,7 @@ func VisibleByAccepted(v *op.View, s *Row) bool {
 	if !s.inOrg(v) {
 		return false
 	}
-	if s.owned(v) && s.Accepted(v.Now) || s.ScopeID != "" && access.Accepted(v, op.Admin, op.Scope(s.ScopeID)) {
+	if s.owned(v) && s.Accepted(v.Now) || s.ScopeID != "" && access.Chosen(v, op.Admin, op.Scope(s.ScopeID)) {
 		return true
 	}
 	h := newHolder(v)
