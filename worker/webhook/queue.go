@@ -208,7 +208,7 @@ func (q *queue) admit(v *op.View, replay *webhook.Range) func(*events.Event) *de
 		d := &delivery{event: event}
 		switch {
 		case allowed && events.Visible(owner, event):
-			if !events.Wanted(owner, event, q.endpoint.ScopeID) {
+			if !q.endpoint.Wants(owner, event) {
 				return nil
 			}
 			q.due = 0

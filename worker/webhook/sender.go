@@ -13,7 +13,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/events/webhook"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/worker/outbound"
@@ -112,7 +111,7 @@ func (s *sender) decide(ctx context.Context, a *attempt) (*decision, error) {
 		case !allowed || !webhook.Sees(owner, e.ID, event):
 		case !a.delivery.requested && !e.Matches(owner, event): // the scope filter must not reveal a share
 			d.result = webhook.Skipped
-		case !a.delivery.requested && !events.Wanted(owner, event, e.ScopeID):
+		case !a.delivery.requested && !e.Wants(owner, event):
 		default:
 			var reads []op.Record
 			if d.body, err = e.body(owner, event, &reads); len(reads) > 0 {

@@ -93,6 +93,11 @@ func (e *Endpoint) Matches(v *op.View, event *events.Event) bool {
 	return e.ScopeID == "" || events.InScope(v, event, e.ScopeID)
 }
 
+// Wants reports whether the owner, which is the caller of the view, has asked for an event that it can see.
+func (e *Endpoint) Wants(owner *op.View, event *events.Event) bool {
+	return events.Wanted(owner, event, e.ScopeID)
+}
+
 // Concerns reports whether a matching event is about the owner, an object of the owner, or a scope that the owner is or
 // was a member of. Only such events are stored as suppressed; otherwise each endpoint would store those of all tenants.
 // A custom or inbound event needs an accepted membership.
