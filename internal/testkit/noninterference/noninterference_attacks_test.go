@@ -47,6 +47,8 @@ var attacks = []attack{
 	{name: "transfer a secret to the first administrator", admin: true, first: transferredSecret, after: "import a secret", then: resolveKept, harms: toDan},
 	{name: "guess a secret", first: inOrg, after: "import a secret", then: writeGuesses, harms: toDan},
 	{name: "guess a secret of the first administrator", admin: true, after: "import a secret", then: writeGuesses, harms: toDan},
+	{name: "block a text of the first administrator", admin: true, harms: "write a text", first: newOrg + `
+		secret.create {"name":"API_TOKEN","value":"$value","scope_id":"$org"}`},
 	{name: "hand a job to a worker", harms: "reserve a job", first: inScope + `
 		job.enqueue {"queue":"reports","name":"render","scope_id":"$scp","payload":"$text"}`},
 	{name: "impose a second factor", harms: "log in", first: inOrg + `

@@ -64,7 +64,7 @@ var day = []step{
 	{name: "enqueue a job", script: `
 		job.enqueue {"queue":"reports","name":"render","unique_key":"january","concurrency_key":"january","payload":"$content"}`, then: `
 		job.list {"queue":"reports"}
-		queue.list {}
+		queue.list {"scope_id":"$scp"}
 		job.cancel {"id":"$sam_job"}`},
 	{name: "reserve a job", script: `
 		queue.reserve {"queue":"reports","max":10}
@@ -82,8 +82,6 @@ var day = []step{
 	{name: "receive a webhook", run: func(w *world) { w.sam.record("webhook", slices.DeleteFunc(slices.Clone(w.hooked), w.aboutDan)) }, then: `
 		scope.members {"id":"$scp","expand":true}
 		scope.members {"id":"$org","expand":true}
-		scope.is_member {"id":"$scp","principal_id":"carol"}
-		scope.is_member {"id":"$org","principal_id":"carol"}
 		access.who {"id":"$obj"}
 		object.list {}
 		secret.list {}

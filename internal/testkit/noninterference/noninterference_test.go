@@ -66,9 +66,10 @@ func TestNonInterferenceOfWalks(t *testing.T) {
 
 // neverSucceeds are the operations of a walk that are always refused, by reason.
 var neverSucceeds = map[string]string{
-	"they are about Sam's account or records":    "key.create object.get principal.update relationship.add",
+	"they are about Sam's account or records":    "object.get principal.update",
 	"only the receiver can answer":               "auth.register invitation.accept invitation.decline offer.accept offer.decline",
 	"the cluster has no partner and no provider": "connector.accept connector.invite oidc.start",
+	"the new owner must be an accepted member":   "inbox.transfer notification_rule.transfer schedule.transfer webhook.transfer",
 	"Dan's secrets have no findings":             "secret.dismiss",
 	"the type belongs to the cluster":            "tuple_rule.put",
 }
@@ -108,9 +109,8 @@ func TestNonInterferenceOfSingleMoves(t *testing.T) {
 
 // privileged are the commands that take a principal and need a cluster permission.
 var privileged = strings.Fields(`
-	auth.unlock hold.place impersonation.start limit.set mfa.remove_of mfa.require oidc.remove oidc.set principal.archive
-	principal.create principal.forbid principal.give_role principal.permit principal.resume principal.revoke_role
-	principal.suspend registry.register session.revoke_of witness.add witness.remove`)
+	auth.unlock hold.place impersonation.start limit.set mfa.remove_of mfa.require oidc.remove oidc.set principal.forbid
+	principal.give_role principal.permit principal.revoke_role registry.register session.revoke_of witness.add witness.remove`)
 
 // exempt are the other commands that take a principal and are not in a move, with the reason.
 var exempt = map[string]string{

@@ -125,7 +125,35 @@ var moves = []move{
 		job.enqueue {"queue":"reports","name":"render","scope_id":"$scp"}
 		queue.reserve {"queue":"reports"}
 		job.fail {"id":"$job","lease_token":"$lease_token","retryable":false}
-		job.redrive {"id":"$job"}`},
+		job.redrive {"id":"$job"}
+		queue.reserve {"queue":"reports"}
+		job.extend {"id":"$job","lease_token":"$lease_token"}
+		job.release {"id":"$job","lease_token":"$lease_token"}`},
+	{"records of an organization", inOrg + `
+		webhook.create {"url":"https://dan.example/hook"}
+		! webhook.transfer {"id":"$whk","owner_id":"$to"}
+		notification_rule.create {"event_types":["custom.*"],"scope_id":"$org","recipients":{"principals":["$me"]},"channels":["email"],"title":"$text"}
+		! notification_rule.transfer {"id":"$nrl","owner_id":"$to"}
+		schedule.create {"name":"nightly","cron":"0 3 * * *","job":{"queue":"reports","name":"render"}}
+		! schedule.transfer {"id":"$sch","owner_id":"$to"}
+		inbox.create {"name":"billing","scope_id":"$org"}
+		! inbox.transfer {"id":"$inb","owner_id":"$to"}`},
+	{"auditor", inOrg + `
+		org.add_auditor {"id":"$org","usr_id":"$me"}
+		org.remove_auditor {"id":"$org","usr_id":"$me"}
+		? org.add_auditor {"id":"$org","usr_id":"$to"}`},
+	{"team of an organization", inOrg + `
+		! principal.create {"id":"$to","kind":"user","org_id":"$org"}
+		principal.create {"kind":"team","display_name":"$text","org_id":"$org"}
+		relationship.add {"parent_id":"$svc","child_id":"$me"}
+		! relationship.add {"parent_id":"$svc","child_id":"$to"}
+		! principal.suspend {"id":"$to"}
+		! principal.archive {"id":"$to"}
+		principal.suspend {"id":"$svc"}
+		principal.resume {"id":"$svc"}
+		principal.create {"kind":"service","display_name":"$text","org_id":"$org"}
+		key.create {"id":"$svc","name":"laptop"}
+		principal.archive {"id":"$svc"}`},
 	{"names of a queue", `
 		job.enqueue {"queue":"reports","name":"render","unique_key":"january","concurrency_key":"january"}
 		queue.reserve {"queue":"reports"}

@@ -193,7 +193,7 @@ func (w *world) deliver() {
 		for sequence := from + 1; allowed && sequence <= w.hookedTo; sequence++ {
 			entry, _ := audit.EntryAt(v, sequence)
 			for _, event := range events.All(v, entry) {
-				if e.Matches(v, event) && webhook.Sees(owner, e.ID, event) && e.Matches(owner, event) {
+				if e.Matches(v, event) && webhook.Sees(owner, e.ID, event) && e.Matches(owner, event) && wants(e, owner, event) {
 					w.hooked = append(w.hooked, decode(encode(events.Show(owner, event))))
 				}
 			}
@@ -203,6 +203,14 @@ func (w *world) deliver() {
 	if err != nil {
 		w.t.Fatal(err)
 	}
+}
+
+// wants calls Endpoint.Wants. The test also compiles with releases that do not have it, to show that it fails there.
+func wants(endpoint any, owner *op.View, event *events.Event) bool {
+	e, ok := endpoint.(interface {
+		Wants(*op.View, *events.Event) bool
+	})
+	return !ok || e.Wants(owner, event)
 }
 
 // actor is a principal that runs scripts. A line of a script is an operation and its input. After ! the call must be refused,
@@ -351,7 +359,7 @@ func (a *actor) learn(reply any) {
 	if token := text(reply, "lease_token"); token != "" {
 		a.vars["lease_token"] = token
 	}
-	if id := text(reply, "id"); idPattern.MatchString(id) && !slices.Contains(a.created, id) {
+	if id := text(reply, "id"); id != "" && idPattern.FindString(id) == id && !slices.Contains(a.created, id) {
 		a.created, a.vars[prefixOf(id)] = append(a.created, id), id
 		if first := "first_" + prefixOf(id); a.vars[first] == "" {
 			a.vars[first] = id
