@@ -2,6 +2,7 @@ package secrets
 
 import (
 	"github.com/weir-store/weir/core/access"
+	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/session"
@@ -24,13 +25,9 @@ func (s *Row) owned(v *op.View) bool {
 	return s.OrgID == "" || ok && orgs.Belongs(v.Now, s.OwnerID, s.OrgID, v.Time)
 }
 
-// Manageable reports whether the caller owns the secret or administers its scope.
+// Manageable reports whether the caller owns the secret, administers its scope, or owns the organization that its owner has left.
 func (s *Row) Manageable(v *op.View) bool {
-	return s.owned(v) || s.inOrg(v) && administers(v, s.ScopeID)
-}
-
-func administers(v *op.View, scope urn.ID) bool {
-	return scope != "" && v.Decide("read", op.Admin, op.Scope(scope)).Allowed
+	return s.owned(v) || s.inOrg(v) && (owned.Administers(v, s.ScopeID) || owned.Inherits(v, s.OwnerID, s.OrgID))
 }
 
 // Visible reports whether the caller may see the metadata of the secret: as a manager, with the

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/access"
+	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/scheduling/job"
@@ -22,6 +23,7 @@ type ListInput struct {
 	ScopeID        urn.ID `json:"scope_id,omitempty" op:"query,id=scp|org" doc:"only those of this scope"`
 	Classification string `json:"classification,omitempty" op:"query,enum=standard|sensitive|critical|general" doc:"only those with this classification"`
 	Lifecycle      string `json:"lifecycle,omitempty" op:"query,enum=active|archived" doc:"active (default) or archived"`
+	All            bool   `json:"all,omitempty" op:"query,schema=2" doc:"also those of former members of the organizations that you own"`
 	op.Paging
 }
 
@@ -41,6 +43,7 @@ func (in *ListInput) findsByName(v *op.View, s *Row) bool {
 // List returns the secrets that the caller may see.
 var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[StoredSecret]]{
 	Name:     "list",
+	Schema:   2,
 	Summary:  "List the secrets that you manage or have a live reference to, without their values.",
 	Doc:      "With the permission audit.read, the list contains all secrets.",
 	Route:    "GET /v1/secrets",
@@ -85,7 +88,7 @@ func candidates(v *op.View, in *ListInput) []urn.ID {
 	case named && in.OwnerID != "":
 		addNamed(in.OwnerID)
 		return following(ids, after)
-	case v.Caller.Holds(op.ReadAudit):
+	case v.Caller.Holds(op.ReadAudit), in.All && len(owned.Orgs(v)) > 0:
 		add(All(v.Now, after))
 		return ids
 	case named && in.ScopeID == "" && !v.Past(): // these indexes leave out the offers, which could fill the page
@@ -103,7 +106,7 @@ func candidates(v *op.View, in *ListInput) []urn.ID {
 		scopes = job.JoinedScopes(v)
 	}
 	for _, scope := range scopes {
-		if administers(v, scope) && (!named || in.ScopeID != "" || access.Accepted(v, op.Admin, op.Scope(scope))) {
+		if owned.Administers(v, scope) && (!named || in.ScopeID != "" || access.Accepted(v, op.Admin, op.Scope(scope))) {
 			add(byScope.Scan(v.Now, state.After(after, key.SecretScope, scope)))
 		}
 	}

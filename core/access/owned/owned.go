@@ -46,6 +46,10 @@ func OwnsOrg(v *op.View, org urn.ID) bool {
 	return org != "" && consent.Enabled(v.Now) && v.Decide("read", op.Own, op.Scope(org)).Allowed
 }
 
+// Inherits reports whether the caller owns an organization in which the ownership of a principal does not count any more. It is
+// for records whose content the organization's owners may not read while their owner is a member.
+func Inherits(v *op.View, owner, org urn.ID) bool { return OwnsOrg(v, org) && !Counts(v, owner, org) }
+
 // Manageable reports whether the caller owns the record or its organization, or administers its scope.
 func (r Record) Manageable(v *op.View) bool {
 	if org := v.OrgID(); org != "" && org != cmp.Or(r.OrgID, op.Personal) {

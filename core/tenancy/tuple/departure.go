@@ -41,14 +41,18 @@ func (r *Row) org(v state.View) (*tenancy.Header, bool) {
 	return nil, false
 }
 
-// departed reports whether the subject has departed from an organization since the relationship was created. Departures
-// before the feature level consent.Since do not count.
+// departed reports whether the subject has departed from an organization since the relationship was created.
 func (r *Row) departed(v state.View, org *tenancy.Header, at state.Time) bool {
-	created := state.MomentOf(r.CreatedAt, r.ID)
-	if m, ok := tenancy.Current(v, org, r.SubjectID, at); ok && state.MomentOf(m.Since, m.Root).Before(created) {
+	return Departed(v, org, r.SubjectID, state.MomentOf(r.CreatedAt, r.ID), at)
+}
+
+// Departed reports whether a principal has departed from an organization since a grant was created. Departures before the
+// feature level consent.Since do not count.
+func Departed(v state.View, org *tenancy.Header, principal urn.ID, created state.Moment, at state.Time) bool {
+	if m, ok := tenancy.Current(v, org, principal, at); ok && state.MomentOf(m.Since, m.Root).Before(created) {
 		return false
 	}
-	last := DepartureKey{r.SubjectID, org.ID}.Last(v, at)
+	last := DepartureKey{principal, org.ID}.Last(v, at)
 	if last.Before(created) {
 		return false
 	}
