@@ -4,7 +4,6 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/org"
 )
 
@@ -17,18 +16,10 @@ func (q *Question) Authorize(v *op.View) error {
 	if q.about(v) == v.Caller.ID {
 		return nil
 	}
-	if !mayAskAboutOthers(v) && !ReviewsInOrg(v, q.target()) {
+	if !mayAskAboutOthers(v) && !org.Reviews(v, q.target()) {
 		return v.RequireLevel("access_check", op.Admin, q.target())
 	}
 	return nil
-}
-
-// ReviewsInOrg reports whether the caller may ask who has access to a target because of its organization: auditors may for
-// objects and scopes, and owners for objects.
-func ReviewsInOrg(v *op.View, target op.Target) bool {
-	id := tenancy.OrgOfTarget(v.Now, target)
-	return id != "" && (org.Audits(v, id) ||
-		target.Entity == op.EntityObject && isOrgOwner(v.Now, id, v.Caller.ID, v.Time) && v.Decide("access_check", op.Own, op.Scope(id)).Allowed)
 }
 
 // Need returns the level that the action requires.

@@ -8,7 +8,7 @@ import (
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
-	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/core/tenancy/org"
 )
 
 // Objects must stay manageable by their organization, and when their owner leaves. These reasons grant
@@ -23,21 +23,10 @@ func managerReasons(v state.View, r op.Request, h *objects.Header) []op.Reason {
 	if r.Action != "delete" && r.Action != "restore" && r.Action != RollbackContent {
 		return nil
 	}
-	if h.OrgID == "" || h.IsImport() || !consent.Enabled(v) || !isOrgOwner(v, h.OrgID, r.Principal, r.Time) {
+	if h.OrgID == "" || h.IsImport() || !consent.Enabled(v) || !org.IsOwner(v, h.OrgID, r.Principal, r.Time) {
 		return nil
 	}
 	return []op.Reason{{Via: op.ViaMembership, ScopeID: h.OrgID, Role: string(tenancy.Owner), Level: op.Admin}}
-}
-
-// isOrgOwner reports whether a principal is an active owner of an organization. Nothing in a suspended
-// organization is accessible.
-func isOrgOwner(v state.View, id, principal urn.ID, at state.Time) bool {
-	org, ok := tenancy.Find(v, id)
-	if !ok || !org.Shares() {
-		return false
-	}
-	_, role, active := tenancy.OrgRank(v, org, principal, at)
-	return active && role == tenancy.Owner
 }
 
 // sinceAdminRestore is the feature level from which cluster administrators can restore objects whose
@@ -62,8 +51,8 @@ func recoveryReasons(v state.View, r op.Request, h *objects.Header) []op.Reason 
 // ownsOrg reports whether the principal is an owner of the object's organization, of which the
 // object's owner is not an active member.
 func ownsOrg(v state.View, r op.Request, h *objects.Header) bool {
-	org, ok := tenancy.Find(v, h.OrgID)
-	return ok && isOrgOwner(v, h.OrgID, r.Principal, r.Time) && !tenancy.Belongs(v, org, h.OwnerID, r.Time)
+	in, ok := tenancy.Find(v, h.OrgID)
+	return ok && org.IsOwner(v, h.OrgID, r.Principal, r.Time) && !tenancy.Belongs(v, in, h.OwnerID, r.Time)
 }
 
 // maySucceedArchived reports whether the principal is a cluster administrator, and the owner of the

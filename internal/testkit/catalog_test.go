@@ -219,7 +219,7 @@ func TestSuspensionTakesAll(t *testing.T) {
 		if _, err := p.run(sc.call, ""); open != (err == nil) || (err != nil && !fault.Is(err, want)) {
 			t.Errorf("while it is suspended: %v", err)
 		}
-		if diff := cmp.Diff(before, rows(t, p.Engine, position)); diff != "" {
+		if diff := cmp.Diff(before, rows(t, p.Engine, position)); diff != "" && o.Name != "share.read" { // it succeeds, and is audited
 			t.Errorf("the state changed:\n%s", diff)
 		}
 		p.must(step{as: "warden", op: "principal.resume", input: suspended})

@@ -33,7 +33,7 @@ var later = []step{
 // one, and for an earlier one the same as it was then.
 func TestEachQueryKnowsThePast(t *testing.T) {
 	each(t, func(t *testing.T, o *op.Operation, seed []step, sc scenario) {
-		if o.Kind != op.KindQuery {
+		if o.Kind != op.KindQuery || o.Name == "share.read" { // a bearer must not read at a time before a revocation
 			return
 		}
 		p := play(t, testkit.New(t), seed, sc)

@@ -15,7 +15,7 @@ import (
 )
 
 // companies is a store with two organizations. olga owns acme, in which adam is an admin, and mia and aud are members.
-// mia is also a member of other, which otto owns. She has the objects doc in acme, foreign in other, and private.
+// mia is also a member of other, which otto owns, and has the objects doc in acme, foreign in other, and private.
 type companies struct {
 	*testkit.Solo
 	t      *testing.T

@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/core/tenancy/org"
 	"github.com/weir-store/weir/core/tenancy/share"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -58,11 +59,11 @@ func (a Audience) Signed(sign func(op.Cursor) op.Cursor) any {
 	return a
 }
 
-// Readers is Who for callers that need only the principals, for example with client.Pages.
-var Readers = op.Query[WhoInput, op.Page[Reader]]{Operation: Who.Operation}
+// Readers is Review for callers that need only the principals, for example with client.Pages.
+var Readers = op.Query[WhoInput, op.Page[Reader]]{Operation: Review.Operation}
 
-// Who lists the principals and share links that can read an object.
-var Who = op.NewQuery(Ops, op.Spec[WhoInput, Audience]{
+// Review lists the principals and share links that can read an object.
+var Review = op.NewQuery(Ops, op.Spec[WhoInput, Audience]{
 	Name:    "who",
 	Summary: "List the principals that can see an object, with their levels and the reasons.",
 	Doc: "Lists each principal for which access.check allows read once, including groups and, unless their access is only offered, their members. With since or until, the list contains all principals that had access " +
@@ -108,7 +109,7 @@ func (in *WhoInput) audience(v *op.View, page op.Page[Reader], p period) Audienc
 // It is the same for an object that the caller cannot see as for one that does not exist.
 func checkAuditor(v *op.View, object urn.ID) error {
 	target := op.Object(object)
-	if !v.Caller.HoldsAny(op.Administer, op.ReadAudit) && !access.ReviewsInOrg(v, target) {
+	if !v.Caller.HoldsAny(op.Administer, op.ReadAudit) && !org.Reviews(v, target) {
 		return v.RequireLevel("access_check", op.Admin, target)
 	}
 	if _, ok := objects.Find(v.Now, object); !ok || !v.InOrg(target) {

@@ -68,6 +68,25 @@ func Audits(v *op.View, org urn.ID) bool {
 	return ok && a.effective(v.Now, v.Time).Status == tenancy.StatusActive && v.Decide("read", op.Read, op.Scope(org)).Allowed
 }
 
+// Reviews reports whether the caller may ask who has access to a target because of its organization: auditors may for
+// objects and scopes, and owners for objects.
+func Reviews(v *op.View, target op.Target) bool {
+	id := tenancy.OrgOfTarget(v.Now, target)
+	return id != "" && (Audits(v, id) ||
+		target.Entity == op.EntityObject && IsOwner(v.Now, id, v.Caller.ID, v.Time) && v.Decide("access_check", op.Own, op.Scope(id)).Allowed)
+}
+
+// IsOwner reports whether a principal is an active owner of an organization. Nothing in a suspended
+// organization is accessible.
+func IsOwner(v state.View, id, principal urn.ID, at state.Time) bool {
+	h, ok := find(v, id)
+	if !ok || !h.Shares() {
+		return false
+	}
+	_, role, active := tenancy.OrgRank(v, h, principal, at)
+	return active && role == tenancy.Owner
+}
+
 // effective returns the row with the status that follows from the stay of the member.
 func (a *Auditor) effective(v state.View, at state.Time) Auditor {
 	out := *a

@@ -68,7 +68,7 @@ func TestRead(t *testing.T) {
 			if want := map[bool]int{true: 4}[c.want == ""]; len(entries) != want {
 				t.Errorf("%d entries, want %d", len(entries), want)
 			}
-			links := must(st, "root", review.Who.Call, review.WhoInput{ID: st.note}).ShareLinks
+			links := must(st, "root", review.Review.Call, review.WhoInput{ID: st.note}).ShareLinks
 			if works := c.want == "" || c.want == fault.PermissionDenied; works != slices.ContainsFunc(links, func(s share.Share) bool { return s.ID == out.Share.ID }) {
 				t.Errorf("access.who has the links %+v", links)
 			}
@@ -99,7 +99,7 @@ func TestReadOnce(t *testing.T) {
 		t.Errorf("the audit trail is damaged: %+v", report)
 	}
 	period := review.WhoInput{ID: st.note, Since: out.Share.CreatedAt - 1}
-	if now, then := must(st, "alice", review.Who.Call, review.WhoInput{ID: st.note}), must(st, "alice", review.Who.Call, period); len(now.ShareLinks) != 0 || len(then.ShareLinks) != 1 || !now.AuditRead {
+	if now, then := must(st, "alice", review.Review.Call, review.WhoInput{ID: st.note}), must(st, "alice", review.Review.Call, period); len(now.ShareLinks) != 0 || len(then.ShareLinks) != 1 || !now.AuditRead {
 		t.Errorf("access.who gave %+v, and for the period %+v", now, then)
 	}
 }
