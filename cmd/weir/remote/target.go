@@ -55,6 +55,7 @@ type Target struct {
 	Timeout time.Duration
 
 	command                    *cobra.Command
+	registered                 []*cobra.Command
 	servers                    []string
 	tokenFile, caFile, context string
 	actAs, impersonation, org  string
@@ -67,7 +68,7 @@ func New(dial func(Endpoint) (op.Runner, error)) *Target {
 
 // Register adds the flags for the store to a command and its subcommands.
 func (t *Target) Register(c *cobra.Command) {
-	t.command = c
+	t.command, t.registered = c, append(t.registered, c)
 	f := c.PersistentFlags()
 	f.StringSliceVar(&t.servers, "server", nil, "URLs of nodes, separated by commas (WEIR_SERVER; default "+DefaultServer+")")
 	f.StringVar(&t.tokenFile, "token-file", "", "file with the bearer token (or set WEIR_TOKEN)")
@@ -166,7 +167,7 @@ func (t *Target) Connect(open bool) (op.Runner, Endpoint, error) {
 	if e.Token == "" && !open {
 		return nil, e, &failure.UsageError{Problem: "no token was given", Fix: "set WEIR_TOKEN, use --token-file, or run weir login"}
 	}
-	if e.ActAs == "" && t.command != nil && t.command.PersistentFlags().Changed("act-as") {
+	if e.ActAs == "" && slices.ContainsFunc(t.registered, hasActAs) {
 		t.command.PrintErrln("warning: --act-as is empty, so the command runs with the rights of the token; name a user, or omit the flag")
 	}
 	if e, err = t.resolve(e); err != nil {
@@ -175,6 +176,8 @@ func (t *Target) Connect(open bool) (op.Runner, Endpoint, error) {
 	runner, err := t.Dial(e)
 	return runner, e, err
 }
+
+func hasActAs(c *cobra.Command) bool { return c.PersistentFlags().Changed("act-as") }
 
 // Context returns a context with the timeout.
 func (t *Target) Context(parent context.Context) (context.Context, context.CancelFunc) {
