@@ -3,6 +3,7 @@ package template
 import (
 	"strconv"
 	"strings"
+	"time"
 	"unicode"
 	"unicode/utf8"
 
@@ -130,7 +131,8 @@ func InvitationValues(m invitation.Mail) mail.Values {
 		invited = `"` + v.ActorName + `" has invited you`
 	}
 	v.Title = "Invitation to join " + org
-	v.Body = invited + " to join " + org + " with the role " + string(m.Role) + ". The invitation expires at " + m.ExpiresAt.String() + "."
+	v.Body = invited + " to join " + org + " with the role " + string(m.Role) + ". The invitation expires on " +
+		time.UnixMicro(int64(m.ExpiresAt)).UTC().Format("2 January 2006 at 15:04 UTC.")
 	return v
 }
 
