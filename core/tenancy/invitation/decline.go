@@ -22,7 +22,7 @@ var Decline = op.NewCommand(Ops, op.Spec[DeclineInput, Invitation]{
 	Summary: "Decline an invitation.",
 	Doc:     "For the user with the verified identifier that it was sent to, for callers with its token, with or without an API key, and for hosts.",
 	Route:   "POST /v1/invitations/{id}/decline",
-	Access:  op.Open[DeclineInput](actionDecline),
+	Access:  op.Open[DeclineInput](actionDecline).Always(func(v *op.View, _ DeclineInput) bool { return beyondRules(v) }),
 	Faults:  []fault.Code{fault.NotFound, fault.PermissionDenied, fault.InvitationNotPending, fault.InvitationExpired},
 	Example: DeclineInput{ID: exampleID},
 	Result:  exampleIn(StatusDeclined),
@@ -49,6 +49,9 @@ var Decline = op.NewCommand(Ops, op.Spec[DeclineInput, Invitation]{
 	return r.shown(tx, o, tx.Time()), nil
 })
 
+// beyondRules reports whether no rule can deny the call. Invitees can always decline; rules still apply to hosts.
+func beyondRules(v *op.View) bool { return consent.Enabled(v.Now) && !isHost(&v.Caller) }
+
 func checkDecline(v *op.View, in *DeclineInput) (*Row, *tenancy.Header, error) {
 	r, o, ok := find(v, in.ID)
 	if !ok || !v.InOrg(op.Scope(o.ID)) {
@@ -60,7 +63,7 @@ func checkDecline(v *op.View, in *DeclineInput) (*Row, *tenancy.Header, error) {
 		}
 		return nil, nil, denied(actionDecline, r.ID, "only the invitee can decline an invitation; use invitation.revoke")
 	}
-	if isHost(&v.Caller) || !consent.Enabled(v) { // no rule keeps the invitee from declining
+	if !beyondRules(v) {
 		if err := r.checkRules(v, actionDecline); err != nil {
 			return nil, nil, err
 		}
