@@ -114,7 +114,12 @@ func TestNonInterferenceOfAttacks(t *testing.T) {
 			found, _ := interference(t, s, alone[s], c.stranger)
 			report(t, found)
 			s.level = lastUnprotected
-			if found, _ = interference(t, s, alone[s], c.stranger); found[c.harms] == "" {
+			if c.harms == toDan {
+				found, _ = interference(t, s, alone[s], c.stranger)
+			} else {
+				found = differences(alone[s].samGot, live(t, s, c.stranger()).samGot)
+			}
+			if found[c.harms] == "" {
 				t.Errorf("at feature level %d, the attack does not change %q", s.level, c.harms)
 			}
 		})

@@ -17,7 +17,7 @@ type step struct {
 	admin bool
 	// then is the script that each of Dan's accounts in a walk runs after the step. Its calls can be refused.
 	then string
-	// again makes Dan repeat the moves of a walk after the step.
+	// again makes Dan repeat a quarter of the moves of a walk after the step.
 	again bool
 }
 

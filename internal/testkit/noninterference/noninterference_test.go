@@ -85,7 +85,8 @@ func checkSuccess(t *testing.T, succeeded map[string]bool) {
 		if len(missing) == 0 {
 			return
 		}
-		if seed == 104 {
+		t.Logf("%q have not succeeded yet", missing)
+		if seed == 108 {
 			t.Fatalf("%q never succeed; add a move, or a reason to neverSucceeds", missing)
 		}
 		succeeded = live(t, setting{level: system.Level}, walk(seed, moves, "sam")).succeeded

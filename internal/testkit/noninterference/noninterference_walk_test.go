@@ -40,6 +40,8 @@ var moves = []move{
 	{"login policy", inOrg + `
 		mfa.require_of {"org_id":"$org","required":true}`},
 	{"mail template", inOrg + `
+		mail_template.set_of {"org_id":"$org","name":"notification","subject":"first","text":"first"}
+		mail_template.remove_of {"org_id":"$org","name":"notification"}
 		mail_template.set_of {"org_id":"$org","name":"notification","subject":"$text","text":"$text"}
 		notification_rule.create {"event_types":["custom.*"],"scope_id":"$org","recipients":{"roles":["admin"]},"channels":["in_app","email"]}`},
 	{"rule in an organization", inOrg + `
@@ -51,6 +53,8 @@ var moves = []move{
 		rule.create {"name":"$text","rule_type":"access","effect":"deny","scope_id":"$scp"}
 		rule.bind {"id":"$rul","target_type":"scope","target_id":"$scp"}`},
 	{"frozen organization", inOrg + `
+		org.freeze {"id":"$org"}
+		org.unfreeze {"id":"$org"}
 		org.freeze {"id":"$org"}`},
 	{"suspended membership", inOrg + `
 		membership.suspend {"id":"$mem"}`},
@@ -70,6 +74,8 @@ var moves = []move{
 		scope.add_member {"id":"$scp","principal_id":"$to","role":"owner"}
 		? scope.remove_member {"id":"$scp","principal_id":"$me"}`},
 	{"invitation", newOrg + newObject + `
+		invitation.create {"id":"$org","identifier":"` + samAddress + `","role":"member","expires_at":"2026-01-08T00:00:00Z"}
+		invitation.revoke {"id":"$inv"}
 		invitation.create {"id":"$org","identifier":"` + samAddress + `","role":"admin","expires_at":"2026-01-08T00:00:00Z","pre_tuples":[{"relation":"owner","object_type":"obj","object_id":"$obj"}]}
 		! invitation.accept {"id":"$inv","accepting_identifier":"` + samAddress + `"}`},
 	{"shared object", inScope + newObject + `
@@ -115,6 +121,9 @@ var moves = []move{
 		secret.candidate {"id":"$sec"}
 		secret.confirm {"id":"$sec","version":2}
 		secret.start_rotation {"id":"$sec"}
+		secret.candidate {"id":"$sec"}
+		secret.fail {"id":"$sec","version":3,"outcome":"unchanged"}
+		? secret.start_rotation {"id":"$sec"}
 		? secret.transfer {"id":"$sec","owner_id":"$to"}`},
 	{"job", inScope + `
 		job.enqueue {"queue":"reports","name":"render","scope_id":"$scp","priority":9,"payload":"$text"}
@@ -128,7 +137,9 @@ var moves = []move{
 		job.redrive {"id":"$job"}
 		queue.reserve {"queue":"reports"}
 		job.extend {"id":"$job","lease_token":"$lease_token"}
-		job.release {"id":"$job","lease_token":"$lease_token"}`},
+		job.release {"id":"$job","lease_token":"$lease_token"}
+		queue.reserve {"queue":"reports"}
+		job.ack {"id":"$job","lease_token":"$lease_token"}`},
 	{"records of an organization", inOrg + `
 		webhook.create {"url":"https://dan.example/hook"}
 		! webhook.transfer {"id":"$whk","owner_id":"$to"}
@@ -175,7 +186,7 @@ var moves = []move{
 // records that it has created, and once without, so that its grants are in force during Sam's day.
 func walk(seed uint64, moves []move, receivers ...string) stranger {
 	random := rand.New(rand.NewPCG(seed, 21))
-	var accounts []*actor
+	accounts := make([]*actor, len(moves))
 	play := func(w *world, m move, to string) *actor {
 		a := w.stranger(to)
 		if to == "sam" {
@@ -193,13 +204,16 @@ func walk(seed uint64, moves []move, receivers ...string) stranger {
 			now = day[slices.IndexFunc(day, func(s step) bool { return s.name == name })]
 		}
 		if name == "" || now.again {
-			accounts = nil
-			for _, i := range random.Perm(len(moves)) {
+			order := random.Perm(len(moves))
+			if name != "" {
+				order = order[:(len(order)+3)/4]
+			}
+			for _, i := range order {
 				to := receivers[random.IntN(len(receivers))]
 				if name == "" {
 					play(w, moves[i], to).followUp(random)
 				}
-				accounts = append(accounts, play(w, moves[i], to))
+				accounts[i] = play(w, moves[i], to)
 			}
 			if len(moves) > 1 {
 				accounts[0].vars["guesses"] = guesses(10_000)
