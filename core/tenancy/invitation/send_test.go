@@ -53,7 +53,7 @@ func TestWhoSends(t *testing.T) {
 	allows(eve, org.UpdateInput{MaySend: new(true)}, fault.NotFound)
 	allows(chef, org.UpdateInput{MaySend: new(true), OwnsObjects: new(true)}, fault.PermissionDenied)
 	allows(chef, org.UpdateInput{MaySend: new(true)}, "")
-	allows(ann, org.UpdateInput{MaySend: new(true), OwnsObjects: new(true)}, "") // what she has read
+	allows(ann, org.UpdateInput{MaySend: new(true), OwnsObjects: new(true)}, "") // may_send is unchanged
 	sends(bea, to, "")
 
 	y.Clock.Advance(time.Second)
