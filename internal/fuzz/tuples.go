@@ -67,12 +67,29 @@ func canWriteTuples(w *comparedStore, p, o int) bool {
 	return level == op.Own || level == op.Admin && w.tupleLevel(p, o, w.next()) == op.Admin && urn.IsValid(w.principals[p].id)
 }
 
+// insiders returns the objects of organizations, each with the members that can lose a relationship to it by leaving.
+func insiders(w *comparedStore) (all []relationTuple) {
+	for o, x := range w.objects {
+		for p := range w.principals {
+			if x.org != none && p != x.owner && w.principals[p].inOrg[x.org] {
+				all = append(all, relationTuple{principal: p, object: o})
+			}
+		}
+	}
+	return all
+}
+
 func writeTuple(w *comparedStore, s step) error {
 	o, ok := of(s.b, len(w.objects))
 	if !ok {
 		return nil
 	}
-	who, subject, relation := w.actor(s.a, w.objects[o].owner), int(s.c)%len(w.principals), relations[s.d%uint32(len(relations))]
+	subject := int(s.c) % len(w.principals)
+	if inside := insiders(w); len(inside) > 0 && s.d/8%3 > 0 {
+		t := inside[int(s.c)%len(inside)]
+		o, subject = t.object, t.principal
+	}
+	who, relation := w.actor(s.a, w.objects[o].owner), relations[s.d%uint32(len(relations))]
 	typ, f := urn.TypeOf(w.principals[subject].id)
 	if f != nil {
 		// Principals with an id chosen by the caller cannot be a subject.

@@ -100,7 +100,8 @@ func (s *pastSources) first(principal urn.ID) way {
 		}
 	}
 	for _, t := range pastTuples(s.v.Now, principal, s.object) {
-		if (s.own || t.Group.ID == "" || seesHoldersOf(s.v, t.ID)) && t.CreatedAt <= s.period.until && (t.EndedAt == 0 || t.EndedAt > s.period.start.at) {
+		searched := t.Group.ID == "" || tuple.LevelOf(t.Relation) > op.None && (s.own || seesHoldersOf(s.v, t.ID))
+		if searched && t.CreatedAt <= s.period.until && (t.EndedAt == 0 || t.EndedAt > s.period.start.at) {
 			consider(way{stage: stageTuple, id: t.ID})
 		}
 	}

@@ -322,7 +322,7 @@ func TestRelationshipsOfGroups(t *testing.T) {
 		t.Error("the relationship outlasts the membership of the group")
 	}
 	var allowed []bool
-	for _, x := range must(c, c.ann, review.History.Call, review.HistoryInput{PrincipalID: bea, ObjectID: c.note}).Items {
+	for _, x := range must(c, c.Admin(), review.History.Call, review.HistoryInput{PrincipalID: bea, ObjectID: c.note}).Items {
 		allowed = append(allowed, x.Allowed)
 	}
 	if want := []bool{false, true, false, true, false, true, false}; !slices.Equal(slices.Compact(allowed), want) {
@@ -336,6 +336,7 @@ func TestOfferHidesOnlyTheGroupOfAReader(t *testing.T) {
 	c := newCompany(t, 11)
 	c.link(bea, team)
 	c.give(team, "editor", c.memo)
+	must(c, c.host, tuple.Create.Call, tuple.CreateInput{KeyInput: input(team, "guest", c.memo)}) // grants nothing
 	c.give(bea, "viewer", c.memo)
 	for _, since := range []state.Time{0, state.Time(c.Clock.Now().UnixMicro())} {
 		items := must(c, c.ann, review.Readers.Call, review.WhoInput{ID: c.memo, Since: since}).Items
