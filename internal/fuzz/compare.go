@@ -13,6 +13,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/fuzz/machine"
 )
 
 // compare compares store and model, now and at a random earlier time: the readers of one object, and
@@ -23,16 +24,16 @@ func (w *comparedStore) compare(r *rand.Rand) error {
 		if !affected(w, p) {
 			continue
 		}
-		if err := w.compareAt(r, p, w.now, checkPrincipal); err != nil {
+		if err := w.compareAt(r, p, w.Now, checkPrincipal); err != nil {
 			return err
 		}
 	}
 	first := w.past[0].at
-	earlier := first + state.Time(r.Uint64N(uint64(w.now-first)+1))
+	earlier := first + state.Time(r.Uint64N(uint64(w.Now-first)+1))
 	if r.IntN(2) == 0 { // most of the time passes in few steps
 		earlier = w.past[r.IntN(len(w.past))].at
 	}
-	for _, at := range []state.Time{w.now, earlier} {
+	for _, at := range []state.Time{w.Now, earlier} {
 		if err := w.compareAt(r, r.IntN(len(w.principals)), at, checkPrincipal, checkReaders, checkOffers); err != nil {
 			return err
 		}
@@ -44,7 +45,7 @@ func (w *comparedStore) compare(r *rand.Rand) error {
 func affected(w *comparedStore, p int) bool {
 	before := &w.past[max(len(w.past)-2, 0)]
 	for o := range w.objects {
-		if before.model.allowed(question{"read", p, o, before.at}) != w.allowed(question{"read", p, o, w.now}) {
+		if before.model.allowed(question{"read", p, o, before.at}) != w.allowed(question{"read", p, o, w.Now}) {
 			return true
 		}
 	}
@@ -54,13 +55,13 @@ func affected(w *comparedStore, p int) bool {
 // compareAt runs checks for a principal as of a time.
 func (w *comparedStore) compareAt(r *rand.Rand, p int, at state.Time, checks ...func(*comparison) error) error {
 	m := w.past.at(at)
-	now, err := w.look(w.revision())
+	now, err := w.Look(w.Revision())
 	if err != nil {
 		return err
 	}
 	then := now
-	if m.revision != w.revision() {
-		if then, err = w.look(m.revision); err != nil {
+	if m.revision != w.Revision() {
+		if then, err = w.Look(m.revision); err != nil {
 			return err
 		}
 	}
@@ -97,7 +98,7 @@ type comparison struct {
 
 func (c *comparison) differencef(format string, args ...any) error {
 	who := c.moment.model.principals[c.p].id
-	return difference(fmt.Sprintf("%s as of revision %d (now %d) at %s: %s", who, c.moment.revision, c.revision(), c.at, fmt.Sprintf(format, args...)))
+	return difference(fmt.Sprintf("%s as of revision %d (now %d) at %s: %s", who, c.moment.revision, c.Revision(), c.at, fmt.Sprintf(format, args...)))
 }
 
 // checkDecisions checks the decisions about each object, including objects that did not exist
@@ -121,7 +122,7 @@ func (c *comparison) decide(action string, o int) (op.Level, error) {
 	id := c.objects[o].id
 	level := c.moment.model.allowed(question{action, c.p, o, c.at})
 	need := levels[c.r.IntN(len(levels))]
-	d := c.sight.Decide(c.then, op.Request{
+	d := c.Sight.Decide(c.then, op.Request{
 		Principal: c.principals[c.p].id, Action: action, Target: op.Object(id), Need: need, Time: c.at, Explain: c.r.IntN(4) == 0,
 	})
 	c.checks++
@@ -164,7 +165,7 @@ func (c *comparison) checkLists() error {
 		in.Type = types[c.r.IntN(len(types))]
 	}
 	var want []urn.ID
-	if !c.denied(question{"list", c.p, none, c.comparedStore.now}, none) {
+	if !c.denied(question{"list", c.p, none, c.comparedStore.Now}, none) {
 		want = c.listing(in)
 	}
 	got, err := pages(c, c.self(), objects.List, func(cursor string) objects.ListInput {
@@ -181,7 +182,7 @@ func (c *comparison) checkLists() error {
 	if !slices.Equal(ids, want) {
 		return c.differencef("lists with %+v %v, object.list gave %v", in, want, ids)
 	}
-	count, f, err := ask(c.machine, c.self(), objects.Count, objects.CountInput{Type: in.Type, OwnedOnly: in.OwnedOnly, Include: in.Include}, c.then, c.now, c.at)
+	count, f, err := machine.Ask(c.Machine, c.self(), objects.Count, objects.CountInput{Type: in.Type, OwnedOnly: in.OwnedOnly, Include: in.Include}, c.then, c.now, c.at)
 	if err != nil {
 		return err
 	}
@@ -202,8 +203,8 @@ func (c *comparison) listing(in objects.ListInput) []urn.ID {
 	past := c.moment.model
 	var found []object
 	for o, x := range past.objects {
-		level := c.allowed(question{"read", c.p, o, c.comparedStore.now})
-		owned := !in.OwnedOnly || level == op.Own && ownsAccepted(&c.model, o, c.comparedStore.now)
+		level := c.allowed(question{"read", c.p, o, c.comparedStore.Now})
+		owned := !in.OwnedOnly || level == op.Own && ownsAccepted(&c.model, o, c.comparedStore.Now)
 		if level >= op.Read && owned && (in.Include != "" || !x.deleted) && (in.Type == "" || x.typ == in.Type) {
 			found = append(found, x)
 		}
@@ -232,12 +233,12 @@ func pages[In, Item any](c *comparison, who op.Caller, q op.Query[In, op.Page[It
 	var items []Item
 	cursor := ""
 	for {
-		page, f, err := ask(c.machine, who, q, in(cursor), c.then, c.now, c.at)
+		page, f, err := machine.Ask(c.Machine, who, q, in(cursor), c.then, c.now, c.at)
 		c.checks++
 		if err == nil && f != nil && f.Code == fault.PermissionDenied && c.inForce() {
 			return nil, nil
 		}
-		if err := either(f, err); err != nil {
+		if err := machine.Either(f, err); err != nil {
 			return nil, fmt.Errorf("%s: %w", q.Name, err)
 		}
 		items = append(items, page.Items...)

@@ -19,6 +19,7 @@ import (
 	"github.com/weir-store/weir/core/compliance"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/internal/fuzz/machine"
 )
 
 // Config configures a run.
@@ -229,7 +230,7 @@ func (f *fuzzer) steps(w *comparedStore, r *rand.Rand, s script) error {
 		if p < periods {
 			checks = append(checks, checkPeriod)
 		}
-		if err := w.compareAt(r, p, w.now, checks...); err != nil {
+		if err := w.compareAt(r, p, w.Now, checks...); err != nil {
 			return err
 		}
 	}
@@ -238,12 +239,12 @@ func (f *fuzzer) steps(w *comparedStore, r *rand.Rand, s script) error {
 
 // verify verifies the audit trail and the states that it describes.
 func (w *comparedStore) verify() error {
-	now, err := w.look(w.revision())
+	now, err := w.Look(w.Revision())
 	if err != nil {
 		return err
 	}
-	report, f, err := ask(w.machine, root, audit.Verify, audit.VerifyInput{Bodies: true}, now, now, w.now)
-	if err := either(f, err); err != nil {
+	report, f, err := machine.Ask(w.Machine, root, audit.Verify, audit.VerifyInput{Bodies: true}, now, now, w.Now)
+	if err := machine.Either(f, err); err != nil {
 		return err
 	}
 	if !report.Valid {
@@ -254,22 +255,22 @@ func (w *comparedStore) verify() error {
 
 // checkCompliance runs the checks of the stored data, which must find no violation.
 func checkCompliance(w *comparedStore) error {
-	now, err := w.look(w.revision())
+	now, err := w.Look(w.Revision())
 	if err != nil {
 		return err
 	}
-	page, f, err := ask(w.machine, root, compliance.Run, compliance.RunInput{}, now, now, w.now)
+	page, f, err := machine.Ask(w.Machine, root, compliance.Run, compliance.RunInput{}, now, now, w.Now)
 	for _, r := range page.Items {
 		if r.Found > 0 {
 			return difference(fmt.Sprintf("the check %s reports %q", r.Check, r.Violations))
 		}
 	}
-	return either(f, err)
+	return machine.Either(f, err)
 }
 
 // checkRows checks all rows and indexes for consistency.
 func (w *comparedStore) checkRows() error {
-	now, err := w.look(w.revision())
+	now, err := w.Look(w.Revision())
 	if err != nil {
 		return err
 	}

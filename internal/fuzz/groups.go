@@ -59,7 +59,7 @@ func addToGroup(w *comparedStore, s step) error {
 	in := inGroup{member: int(s.b) % len(w.principals), group: group}
 	row, ok, err := administer(w, relation.Add, relation.AddInput{ParentID: w.principals[group].id, ChildID: w.principals[in.member].id})
 	if ok && !slices.ContainsFunc(w.inGroups, func(x inGroup) bool { return x.id == row.ID && !x.removed }) {
-		in.id, in.added = row.ID, w.now
+		in.id, in.added = row.ID, w.Now
 		w.inGroups = append(slices.DeleteFunc(w.inGroups, func(x inGroup) bool { return x.id == row.ID }), in)
 	}
 	return err

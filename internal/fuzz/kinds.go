@@ -71,6 +71,8 @@ var (
 	roles  = []tenancy.Role{tenancy.Owner, tenancy.Admin, tenancy.Editor, tenancy.Member, tenancy.Viewer, tenancy.Viewer, tenancy.Guest}
 )
 
+const hour = state.Time(3600 * 1e6)
+
 // The sizes of a graph. Small graphs have more interactions.
 const (
 	maxObjects = 10
@@ -85,7 +87,7 @@ func createObject(w *comparedStore, s step) error {
 	typ := types[s.b%2]
 	o, ok, err := try(w, who, true, objects.Create, objects.CreateInput{Type: typ, Data: op.JSON(`{}`)})
 	if ok {
-		w.objects = append(w.objects, object{id: o.ID, typ: typ, owner: who, org: orgOfNew(&w.model, who, w.now)})
+		w.objects = append(w.objects, object{id: o.ID, typ: typ, owner: who, org: orgOfNew(&w.model, who, w.Now)})
 	}
 	return err
 }
@@ -182,7 +184,7 @@ func createScope(w *comparedStore, s step) error {
 	made, ok, err := try(w, who, may, tenancy.Create, in)
 	if ok {
 		w.scopes = append(w.scopes, scope{id: made.ID, parent: parent, org: org})
-		w.grant(member{scope: len(w.scopes) - 1, principal: who, role: tenancy.Owner, granted: w.now})
+		w.grant(member{scope: len(w.scopes) - 1, principal: who, role: tenancy.Owner, granted: w.Now})
 	}
 	return err
 }
@@ -199,16 +201,16 @@ func addMember(w *comparedStore, s step) error {
 	}
 	var expires state.Time
 	if role != tenancy.Owner && s.d/8%2 == 0 {
-		expires = w.now + hour*state.Time(1+s.d/16%3)
+		expires = w.Now + hour*state.Time(1+s.d/16%3)
 	}
 	made, ok, err := try(w, who, w.scopeLevel(who, in, w.next()) >= need, tenancy.Add, tenancy.AddInput{
 		ID: w.scopes[in].id, PrincipalID: w.principals[whom].id, Role: role, ExpiresAt: expires,
 	})
 	if ok {
 		offered := offers(w, who, whom, w.scopes[in].org) && !slices.ContainsFunc(w.members, func(x member) bool {
-			return x.scope == in && x.principal == whom && !x.offered && lasts(&w.model, x, w.now) // one accepted role accepts all
+			return x.scope == in && x.principal == whom && !x.offered && lasts(&w.model, x, w.Now) // one accepted role accepts all
 		})
-		w.grant(member{id: made.ID, scope: in, principal: whom, role: role, granted: w.now, expires: expires, offered: offered, giver: who})
+		w.grant(member{id: made.ID, scope: in, principal: whom, role: role, granted: w.Now, expires: expires, offered: offered, giver: who})
 	}
 	return err
 }
@@ -335,19 +337,19 @@ func archiveScope(w *comparedStore, s step) error {
 
 // pass advances the clock, mostly to the exact time at which something expires.
 func pass(w *comparedStore, s step) error {
-	next := w.now + hour*state.Time(1+s.b%3)/2
+	next := w.Now + hour*state.Time(1+s.b%3)/2
 	for _, m := range w.members {
-		if s.a%3 > 0 && !m.revoked && m.expires > w.now {
+		if s.a%3 > 0 && !m.revoked && m.expires > w.Now {
 			next = min(next, m.expires)
 		}
 	}
-	w.now = next
-	w.say("it is %s", w.now)
+	w.Now = next
+	w.say("it is %s", w.Now)
 	return nil
 }
 
 // next returns the time of the next command.
-func (w *comparedStore) next() state.Time { return w.now + 1000 }
+func (w *comparedStore) next() state.Time { return w.Now + 1000 }
 
 // held counts the active memberships of a principal in a scope, in one role or in any.
 func (w *comparedStore) held(s, p int, role tenancy.Role, at state.Time) int {

@@ -20,7 +20,7 @@ func joined(m *model, p, in int, at state.Time) bool {
 
 // offers reports whether a grant within an organization, or none, is an offer.
 func offers(w *comparedStore, giver, receiver, in int) bool {
-	return giver != receiver && !joined(&w.model, receiver, in, w.now)
+	return giver != receiver && !joined(&w.model, receiver, in, w.Now)
 }
 
 // accepted reports whether a membership is accepted: by its member, or by that of the organization above.
@@ -137,7 +137,7 @@ func answerOffer(w *comparedStore, s step) error {
 
 // checkOffers checks the list of the principal's offers, now.
 func checkOffers(c *comparison) error {
-	if !c.principals[c.p].active || c.at != c.comparedStore.now {
+	if !c.principals[c.p].active || c.at != c.comparedStore.Now {
 		return nil
 	}
 	got, err := pages(c, c.self(), offer.List, func(cursor string) offer.ListInput { return offer.ListInput{Paging: c.paging(cursor)} })

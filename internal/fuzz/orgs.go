@@ -90,7 +90,7 @@ func createOrg(w *comparedStore, s step) error {
 	made, ok, err := try(w, who, urn.IsValid(w.principals[who].id, urn.PrefixUser), org.Create, in)
 	if ok {
 		w.scopes = append(w.scopes, scope{id: made.Org.ID, parent: none, org: len(w.scopes), ownsObjects: in.OwnsObjects})
-		w.grant(member{scope: len(w.scopes) - 1, principal: who, role: tenancy.Owner, granted: w.now})
+		w.grant(member{scope: len(w.scopes) - 1, principal: who, role: tenancy.Owner, granted: w.Now})
 	}
 	return err
 }

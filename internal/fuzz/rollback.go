@@ -11,6 +11,7 @@ import (
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/temporal"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/fuzz/machine"
 )
 
 // maxRollbacks is the number of changes at the end of a graph that are rolled back.
@@ -20,11 +21,11 @@ const maxRollbacks = 12
 // must have exactly its previous content, or must have ended if it did not exist. All others
 // must be unchanged.
 func (w *comparedStore) checkRollbacks() error {
-	now, err := w.look(w.revision())
+	now, err := w.Look(w.Revision())
 	if err != nil {
 		return err
 	}
-	sequence := audit.SizeAt(now, w.revision())
+	sequence := audit.SizeAt(now, w.Revision())
 	things := w.things(now, sequence)
 	for left := maxRollbacks; left > 0 && sequence > 0; sequence-- {
 		e, ok := audit.EntryAt(now, sequence)
@@ -66,7 +67,7 @@ func (w *comparedStore) things(now state.View, size uint64) []entityRef {
 			continue
 		}
 		known[e.Entity+" "+string(e.TargetID)] = true
-		if entity, declared := w.catalog.Entity(e.Entity); declared {
+		if entity, declared := w.Catalog.Entity(e.Entity); declared {
 			found = append(found, entityRef{entity, e.TargetID})
 		}
 	}
@@ -85,12 +86,12 @@ func (t entityRef) content(v state.View) (text string, ended bool, err error) {
 		return "", false, err
 	}
 	canonical, f := canon.Canonical(raw)
-	return string(canonical), k.Ended, either(f, nil)
+	return string(canonical), k.Ended, machine.Either(f, nil)
 }
 
 // contents returns the content of all entities.
 func (w *comparedStore) contents(things []entityRef) ([]string, error) {
-	v, err := w.look(w.revision())
+	v, err := w.Look(w.Revision())
 	if err != nil {
 		return nil, err
 	}
@@ -111,7 +112,7 @@ func (w *comparedStore) revert(things []entityRef, e *chain.Entry) error {
 	}
 	done := false
 	for _, who := range append([]urn.ID{e.ActorID, apikey.Root}, w.ids()...) {
-		out, f, err := call(w.machine, who, temporal.Create, temporal.CreateInput{EntryID: e.ID})
+		out, f, err := machine.Call(w.Machine, who, temporal.Create, temporal.CreateInput{EntryID: e.ID})
 		if err != nil {
 			return err
 		}
@@ -130,11 +131,11 @@ func (w *comparedStore) revert(things []entityRef, e *chain.Entry) error {
 
 // checkContents compares the contents of all entities with the expected ones.
 func (w *comparedStore) checkContents(things []entityRef, e *chain.Entry, before []string) error {
-	past, err := w.look(e.Revision - 1)
+	past, err := w.Look(e.Revision - 1)
 	if err != nil {
 		return err
 	}
-	now, err := w.look(w.revision())
+	now, err := w.Look(w.Revision())
 	if err != nil {
 		return err
 	}

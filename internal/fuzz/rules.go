@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/rules"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/fuzz/machine"
 )
 
 // rule is a rule of the model. Unset conditions are always met.
@@ -259,7 +260,7 @@ func archiveRule(w *comparedStore, s step) error {
 
 // administer runs a command as a cluster administrator.
 func administer[In, Out any](w *comparedStore, c op.Command[In, Out], in In) (out Out, ok bool, err error) {
-	out, f, err := call(w.machine, apikey.Root, c, in)
+	out, f, err := machine.Call(w.Machine, apikey.Root, c, in)
 	if err != nil {
 		return out, false, err
 	}

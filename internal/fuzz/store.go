@@ -12,11 +12,12 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/fuzz/machine"
 )
 
 // comparedStore is a store with the model of its content.
 type comparedStore struct {
-	*machine
+	*machine.Machine
 	model
 	// past contains the model after each step.
 	past modelVersions
@@ -80,26 +81,26 @@ func draw(r *rand.Rand, kinds []kind) step {
 }
 
 func newComparedStore(catalog *op.Catalog, sight op.Authorizer, principals int) (*comparedStore, error) {
-	m, err := newMachine(catalog, sight)
+	m, err := machine.New(catalog, sight)
 	if err != nil {
 		return nil, err
 	}
-	w := &comparedStore{machine: m}
+	w := &comparedStore{Machine: m}
 	for i := range principals + len(groupKinds) {
 		id, kind := idOf(i), kindOf(i)
 		if i >= principals {
 			kind = groupKinds[i-principals]
-			id = urn.Make(urn.PrefixService, uint64(start)/1000, uint16(i), [8]byte{})
+			id = urn.Make(urn.PrefixService, uint64(machine.Start)/1000, uint16(i), [8]byte{})
 		}
-		_, f, err := call(m, apikey.Root, identity.Create, identity.CreateInput{ID: id, Kind: kind})
-		if err := either(f, err); err != nil {
+		_, f, err := machine.Call(m, apikey.Root, identity.Create, identity.CreateInput{ID: id, Kind: kind})
+		if err := machine.Either(f, err); err != nil {
 			return nil, err
 		}
-		key, f, err := call(m, apikey.Root, apikey.Create, apikey.CreateInput{PrincipalID: id, Name: "key", Digest: digest(uint64(i) + 1)})
-		if err := either(f, err); err != nil {
+		key, f, err := machine.Call(m, apikey.Root, apikey.Create, apikey.CreateInput{PrincipalID: id, Name: "key", Digest: machine.Digest(uint64(i) + 1)})
+		if err := machine.Either(f, err); err != nil {
 			return nil, err
 		}
-		m.keys[id] = key.Key.ID
+		m.Keys[id] = key.Key.ID
 		w.principals = append(w.principals, principal{id: id, kind: kind, active: true})
 	}
 	return w, nil
@@ -111,9 +112,9 @@ func idOf(i int) urn.ID {
 	case i%4 == 3:
 		return urn.ID(fmt.Sprintf("p%d", i))
 	case kindOf(i) == identity.KindUser:
-		return urn.Make(urn.PrefixUser, uint64(start)/1000, uint16(i), [8]byte{})
+		return urn.Make(urn.PrefixUser, uint64(machine.Start)/1000, uint16(i), [8]byte{})
 	}
-	return urn.Make(urn.PrefixService, uint64(start)/1000, uint16(i), [8]byte{})
+	return urn.Make(urn.PrefixService, uint64(machine.Start)/1000, uint16(i), [8]byte{})
 }
 
 // kindOf returns the kind of a principal. There are two kinds, which rules can distinguish.
@@ -129,7 +130,7 @@ func kindOf(i int) string {
 // succeeded.
 func try[In, Out any](w *comparedStore, actor int, may bool, c op.Command[In, Out], in In) (out Out, ok bool, err error) {
 	who := w.principals[actor]
-	out, f, err := call(w.machine, who.id, c, in)
+	out, f, err := machine.Call(w.Machine, who.id, c, in)
 	if err != nil {
 		return out, false, err
 	}
@@ -180,8 +181,8 @@ func (w *comparedStore) take(s step, kinds []kind) error {
 	if err := kinds[s.kind].run(w, s); err != nil {
 		return err
 	}
-	noteDepartures(&w.model, &before, w.now)
-	w.past = append(w.past, modelVersion{w.revision(), w.now, w.clone()})
+	noteDepartures(&w.model, &before, w.Now)
+	w.past = append(w.past, modelVersion{w.Revision(), w.Now, w.clone()})
 	return nil
 }
 

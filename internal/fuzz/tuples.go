@@ -100,7 +100,7 @@ func writeTuple(w *comparedStore, s step) error {
 	}})
 	if ok {
 		w.tuples = append(w.tuples, relationTuple{
-			id: made.ID, principal: subject, object: o, relation: relation, created: w.now, offered: offers(w, who, subject, w.objects[o].org),
+			id: made.ID, principal: subject, object: o, relation: relation, created: w.Now, offered: offers(w, who, subject, w.objects[o].org),
 		})
 	}
 	return err

@@ -1,4 +1,5 @@
-package fuzz
+// Package machine runs the state machine for the comparison with the model of package fuzz.
+package machine
 
 import (
 	"encoding/binary"
@@ -20,62 +21,62 @@ import (
 	"github.com/weir-store/weir/storage/rowcache"
 )
 
-// start is the initial time: 2026-01-01T00:00:00Z.
-const start = state.Time(1767225600000000)
+// Start is the initial time: 2026-01-01T00:00:00Z.
+const Start = state.Time(1767225600000000)
 
-const hour = state.Time(3600 * 1e6)
-
-// machine is the real state machine over an engine in memory and the cache of rows and decisions, with
+// Machine is the real state machine over an engine in memory and the cache of rows and decisions, with
 // one command per log entry and its own clock and entropy.
-type machine struct {
+type Machine struct {
 	engine  storage.Engine
 	fsm     *fsm.Machine
-	catalog *op.Catalog
-	sight   op.Authorizer
-	now     state.Time
+	Catalog *op.Catalog
+	Sight   op.Authorizer
+	Now     state.Time
 	index   uint64
-	keys    map[urn.ID]urn.ID
+	Keys    map[urn.ID]urn.ID
 }
 
 const rootKey urn.ID = "pat_01890a5d0c1e7000a000000000000002"
 
-func newMachine(catalog *op.Catalog, sight op.Authorizer) (*machine, error) {
-	m := &machine{engine: rowcache.New(memdb.New(), 8<<20, key.Hot), catalog: catalog, sight: sight, now: start, keys: map[urn.ID]urn.ID{apikey.Root: rootKey}}
+// New returns a machine with a founded cluster.
+func New(catalog *op.Catalog, sight op.Authorizer) (*Machine, error) {
+	m := &Machine{engine: rowcache.New(memdb.New(), 8<<20, key.Hot), Catalog: catalog, Sight: sight, Now: Start, Keys: map[urn.ID]urn.ID{apikey.Root: rootKey}}
 	var err error
 	if m.fsm, err = fsm.New(m.engine, catalog, sight); err != nil {
 		return nil, err
 	}
 	_, f, err := m.run(op.System, apikey.Found.Operation, apikey.FoundInput{
-		ClusterID: "01890a5d0c1e4000a000000000000000", Level: system.Level, KeyID: rootKey, Digest: digest(0),
+		ClusterID: "01890a5d0c1e4000a000000000000000", Level: system.Level, KeyID: rootKey, Digest: Digest(0),
 	})
-	return m, either(f, err)
+	return m, Either(f, err)
 }
 
-func either(f *fault.Fault, err error) error {
+// Either returns the error or, without one, the fault.
+func Either(f *fault.Fault, err error) error {
 	if err == nil && f != nil {
 		return f
 	}
 	return err
 }
 
-// digest returns the digest of a secret that is never used.
-func digest(n uint64) string {
+// Digest returns the digest of a secret that is never used.
+func Digest(n uint64) string {
 	return hex.EncodeToString(binary.BigEndian.AppendUint64(make([]byte, 24), n))
 }
 
 // run applies one command. A fault is a regular result; an error means that the machine
 // stopped or that the operation has a bug.
-func (m *machine) run(actor urn.ID, o *op.Operation, in any) ([]byte, *fault.Fault, error) {
+func (m *Machine) run(actor urn.ID, o *op.Operation, in any) ([]byte, *fault.Fault, error) {
 	input, err := op.Marshal(in)
 	if err != nil {
 		return nil, nil, err
 	}
-	m.now += 1000
+	m.Now += 1000
 	m.index++
 	entropy := binary.BigEndian.AppendUint64(make([]byte, entry.EntropySize-8), m.index)
 	outcomes, err := m.fsm.Apply(m.index, 1, &entry.Entry{Format: entry.Format, Commands: []entry.Command{{
 		Items: []entry.Item{{Op: o.Name, Schema: o.Schema, Input: input}},
-		Actor: actor, Credential: m.keys[actor], Time: m.now, Entropy: entropy,
+		Actor: actor, Credential: m.Keys[actor], Time: m.Now, Entropy: entropy,
 	}}})
 	if err != nil {
 		return nil, nil, fmt.Errorf("%s stopped the machine: %w", o.Name, err)
@@ -92,8 +93,8 @@ func (m *machine) run(actor urn.ID, o *op.Operation, in any) ([]byte, *fault.Fau
 	return nil, f, nil
 }
 
-// call is a typed version of run.
-func call[In, Out any](m *machine, actor urn.ID, c op.Command[In, Out], in In) (out Out, f *fault.Fault, err error) {
+// Call is a typed version of run.
+func Call[In, Out any](m *Machine, actor urn.ID, c op.Command[In, Out], in In) (out Out, f *fault.Fault, err error) {
 	raw, f, err := m.run(actor, c.Operation, in)
 	if err == nil && f == nil {
 		err = op.Unmarshal(raw, &out)
@@ -101,11 +102,11 @@ func call[In, Out any](m *machine, actor urn.ID, c op.Command[In, Out], in In) (
 	return out, f, err
 }
 
-// revision returns the newest revision.
-func (m *machine) revision() uint64 { return m.engine.Published() }
+// Revision returns the newest revision.
+func (m *Machine) Revision() uint64 { return m.engine.Published() }
 
-// look opens a revision. Snapshots of the engine in memory need not be closed.
-func (m *machine) look(revision uint64) (state.View, error) {
+// Look opens a revision. Snapshots of the engine in memory need not be closed.
+func (m *Machine) Look(revision uint64) (state.View, error) {
 	s, err := m.engine.Snapshot(revision)
 	if err != nil {
 		return nil, err
@@ -113,18 +114,18 @@ func (m *machine) look(revision uint64) (state.View, error) {
 	return state.NewView(s), nil
 }
 
-// lookAt is look in the form that queries use.
-func (m *machine) lookAt(revision uint64, fn func(past state.View)) {
-	v, err := m.look(revision)
+// lookAt is Look in the form that queries use.
+func (m *Machine) lookAt(revision uint64, fn func(past state.View)) {
+	v, err := m.Look(revision)
 	if err != nil {
 		panic(&state.EngineError{Err: err})
 	}
 	fn(v)
 }
 
-// ask runs a query on a view like a node, after authentication and with a decrypted cursor.
-func ask[In, Out any](m *machine, who op.Caller, q op.Query[In, Out], in In, v, now state.View, at state.Time) (out Out, f *fault.Fault, err error) {
-	view := op.View{View: v, Now: now, Caller: who, Time: m.now, At: at, Authorizer: m.sight, Catalog: m.catalog, AtRevision: m.lookAt}
+// Ask runs a query on a view like a node, after authentication and with a decrypted cursor.
+func Ask[In, Out any](m *Machine, who op.Caller, q op.Query[In, Out], in In, v, now state.View, at state.Time) (out Out, f *fault.Fault, err error) {
+	view := op.View{View: v, Now: now, Caller: who, Time: m.Now, At: at, Authorizer: m.Sight, Catalog: m.Catalog, AtRevision: m.lookAt}
 	if f := q.Authorize(view, in).Fault(q.Need()); f != nil {
 		return out, f, nil
 	}
