@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/identity/relation"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/tuple"
 	"github.com/weir-store/weir/core/urn"
@@ -29,8 +30,13 @@ func accepted(v *op.View, need op.Level, target op.Target, byPermission bool) bo
 	all := *v
 	all.AllReasons = true
 	d := all.Decide("read", need, target)
+	return allowedByAccepted(v, &d, need, target, byPermission)
+}
+
+// allowedByAccepted reports whether a decision has an accepted reason that suffices.
+func allowedByAccepted(v *op.View, d *op.Decision, need op.Level, target op.Target, byPermission bool) bool {
 	return d.Allowed && slices.ContainsFunc(d.Reasons, func(way op.Reason) bool {
-		return way.Level >= need && (byPermission || way.Via != op.ViaPermission) && acceptedReason(v, &way, target.ID)
+		return way.Level >= max(need, op.Read) && (byPermission || way.Via != op.ViaPermission) && acceptedReason(v, &way, target.ID)
 	})
 }
 
@@ -60,4 +66,28 @@ func acceptedReason(v *op.View, way *op.Reason, target urn.ID) bool {
 		})
 	}
 	return true
+}
+
+// OnlyAccepted returns a view in which the caller has only the access for which Accepted is true. Code that makes several
+// decisions, such as that about an event, then needs no second version.
+func OnlyAccepted(v *op.View) *op.View {
+	all, _ := v.Authorizer.(Authorizer)
+	only := *v
+	only.Authorizer = acceptedOnly{all, v}
+	return &only
+}
+
+// acceptedOnly is the authorizer of OnlyAccepted.
+type acceptedOnly struct {
+	Authorizer
+	view *op.View
+}
+
+// Decide implements op.Authorizer.
+func (a acceptedOnly) Decide(v state.View, r op.Request) op.Decision {
+	r.Brief = false
+	if d := a.Authorizer.Decide(v, r); r.Principal != a.view.Caller.ID || allowedByAccepted(a.view, &d, r.Need, r.Target, true) {
+		return d
+	}
+	return op.Decision{}
 }

@@ -42,7 +42,7 @@ func ReadBefore(v *op.View, object urn.ID, revision uint64, at state.Time) bool 
 	why = applyCut(why, orgCut(v.Now, h.OrgID, p.ID, v.Time), false)
 	d := newEvaluator(v.Now, p, v.Time, r.Environment).decide(&r, why)
 	if only, ok := v.Authorizer.(acceptedOnly); ok {
-		return only.allows(&d, &r)
+		return allowedByAccepted(only.view, &d, r.Need, r.Target, true)
 	}
 	return d.Allowed
 }

@@ -149,10 +149,7 @@ type Membership struct {
 	Extends bool `cbor:"21,keyasint,omitempty" json:"extends,omitempty" doc:"whether the member is a group whose members have the same access"`
 	// OfferedBy is consent.Grant.OfferedBy.
 	OfferedBy urn.ID `cbor:"22,keyasint,omitempty" json:"offered_by,omitempty" doc:"the principal that offered the membership; absent once it is accepted"`
-	// LeftSuspended is set if a suspended member left, and remains a member by groups. The suspension then continues.
-	LeftSuspended bool `cbor:"23,keyasint,omitempty" json:"-"`
-	// EndOrder is the order of the state.Moment at which a stay ended, from feature level 11 on.
-	EndOrder uint64 `cbor:"24,keyasint,omitempty" json:"-"`
+	StayEnd
 	// Accepted and GroupID are set in replies only.
 	Accepted *bool  `cbor:"-" json:"accepted,omitempty" doc:"false for an offer, which gives access and nothing else; absent below feature level 11"`
 	GroupID  urn.ID `cbor:"-" json:"group_id,omitempty" doc:"ID of the group by which the principal is a member; absent for a membership of its own"`
@@ -288,7 +285,7 @@ func (m *Membership) EffectiveIn(v state.View, scope *Header, at state.Time) Mem
 	s := *m
 	switch {
 	case m.Status == StatusRevoked:
-		s.UpdatedAt = m.endedAt(v, scope, at)
+		s.UpdatedAt = endedAt(v, m, scope, at)
 	case scope.Kind == KindOrg:
 		s.endBy(m.endIn(v, scope, at))
 	case scope.Archived:
@@ -298,14 +295,14 @@ func (m *Membership) EffectiveIn(v state.View, scope *Header, at state.Time) Mem
 	case !identity.IsActive(v, m.PrincipalID):
 		s.Status = StatusSuspended
 	default:
-		s.Status = m.statusBelowOrg(v, at)
+		s.Status = statusBelowOrg(v, m, at)
 	}
 	return s
 }
 
 // endedAt returns when an ended membership ended, which can be earlier than when that was
 // stored.
-func (m *Membership) endedAt(v state.View, scope *Header, at state.Time) state.Time {
+func endedAt(v state.View, m *Membership, scope *Header, at state.Time) state.Time {
 	switch m.EndReason {
 	case EndExpired:
 		return m.ExpiresAt
@@ -325,10 +322,10 @@ func (m *Membership) put(tx *op.Tx) {
 	case m.TupleID == "":
 		m.TupleID, m.TupleAt = tx.NewID(urn.PrefixTuple), m.UpdatedAt
 	}
-	m.markEnd(tx)
+	markEnd(tx, m)
 	memberships.Put(tx.Tx, m)
 	if m.Root != "" && m.Status == StatusRevoked {
-		m.notifyEnd(tx)
+		notifyEnd(tx, m)
 	}
 }
 

@@ -11,6 +11,14 @@ import (
 	"github.com/weir-store/weir/storage/key"
 )
 
+// StayEnd contains the members of the row with which a stay has ended.
+type StayEnd struct {
+	// LeftSuspended is set if a suspended member left, and remains a member by groups. The suspension then continues.
+	LeftSuspended bool `cbor:"23,keyasint,omitempty" json:"-"`
+	// EndOrder is the order of the state.Moment at which a stay ended, from feature level 11 on.
+	EndOrder uint64 `cbor:"24,keyasint,omitempty" json:"-"`
+}
+
 // Stays returns the last row of each stay of a principal in an organization, newest first.
 func Stays(v state.View, org, principal urn.ID) iter.Seq[*Membership] {
 	return func(yield func(*Membership) bool) {
@@ -26,14 +34,14 @@ func Stays(v state.View, org, principal urn.ID) iter.Seq[*Membership] {
 }
 
 // markEnd sets EndOrder in a row that is about to be written, if a caller ends a stay with it.
-func (m *Membership) markEnd(tx *op.Tx) {
+func markEnd(tx *op.Tx, m *Membership) {
 	if m.Root != "" && m.Status == StatusRevoked && m.EndReason != EndRoleChange && m.EndReason != EndExpired && consent.Enabled(tx) {
 		m.EndOrder = tx.NewMoment().Order
 	}
 }
 
-// Period returns the period of a stay, given its last row.
-func (m *Membership) Period(v state.View, org *Header, at state.Time) relation.Period {
+// PeriodOf returns the period of a stay, given its last row.
+func PeriodOf(v state.View, org *Header, m *Membership, at state.Time) relation.Period {
 	p := relation.Period{From: state.MomentOf(m.Since, m.Root), Until: relation.Ongoing}
 	switch is := m.EffectiveIn(v, org, at); {
 	case is.Status != StatusRevoked:

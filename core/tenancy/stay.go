@@ -54,7 +54,7 @@ func (m *Membership) Precedes(in *Membership) bool {
 // statusBelowOrg returns the effective status of an active membership in a scope below an
 // organization. It is revoked if the member has left the organization since, even if they
 // returned, and suspended while the member or the organization is.
-func (m *Membership) statusBelowOrg(v state.View, at state.Time) string {
+func statusBelowOrg(v state.View, m *Membership, at state.Time) string {
 	if len(m.Above) == 0 {
 		return m.Status
 	}

@@ -119,7 +119,7 @@ func (s *periodSearch) periods(id urn.ID, depth int) []relation.Period {
 func (s *periodSearch) own(id urn.ID, group bool) (all []relation.Period) {
 	n := 0
 	for m := range tenancy.Stays(s.view, s.org.ID, id) {
-		p := m.Period(s.view, s.org, s.at)
+		p := tenancy.PeriodOf(s.view, s.org, m, s.at)
 		if !group || m.Extends {
 			all = append(all, p)
 		}
