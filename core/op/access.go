@@ -306,9 +306,6 @@ type rule struct {
 	auditAction string
 	// impersonable commands are allowed during an impersonation.
 	impersonable bool
-	// other replaces the rule for the inputs for which otherIf returns true.
-	other   *rule
-	otherIf func(in any) bool
 	// special is the function of Access.Or, and specialFor describes the callers that it allows.
 	special    func(v View, in any) *Decision
 	specialFor string
@@ -369,12 +366,6 @@ func May[In any](action string, need Level, target func(in In) Target) Access[In
 // OrHolding also allows the operation to holders of a cluster permission.
 func (a Access[In]) OrHolding(p Permission) Access[In] {
 	a.permissions = append(slices.Clip(a.permissions), p)
-	return a
-}
-
-// Except applies another rule to the inputs that meet a condition. Spec.Doc must describe it.
-func (a Access[In]) Except(condition func(in In) bool, other Access[In]) Access[In] {
-	a.other, a.otherIf = &other.rule, func(in any) bool { return condition(in.(In)) }
 	return a
 }
 

@@ -287,11 +287,6 @@ func (r *rule) permitted() string {
 // Authorize decides whether the caller may run the operation with this input, based on the current
 // state and rules.
 func (o *Operation) Authorize(v View, in any) *Decision {
-	if o.rule.other != nil && o.rule.otherIf(in) {
-		variant := *o
-		variant.rule = *o.rule.other
-		o = &variant
-	}
 	d := authorizeInOrg(o, v, in)
 	if !d.Allowed && d.AuditAction == "" {
 		d.AuditAction = o.rule.auditAction

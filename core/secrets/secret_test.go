@@ -178,7 +178,7 @@ func TestRestrictedCredentials(t *testing.T) {
 			inside secret.resolve {"token":"$token"} !secret-access-denied
 			otto secret.transfer {"id":"$api","owner_id":"eve"} !org-mismatch
 			una scope.remove_member {"id":"$org","principal_id":"$member"}
-			otto secret.reveal {"id":"$api"} !permission-denied
+			otto secret.reveal {"id":"$api"} !not-found
 			root secret.transfer {"id":"$api","owner_id":"$id"}
 			una secret.reveal {"id":"$api"} value:key`,
 	})

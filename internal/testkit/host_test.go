@@ -17,7 +17,7 @@ import (
 
 // A call that a host application makes for a user has the same result as a call of the user,
 // and the same audit entries except for the caller. The host has all permissions, which must
-// have no effect.
+// have no effect. Its grants are accepted, unless it asks for an offer.
 func TestAHostIsTheUser(t *testing.T) {
 	users := map[string]bool{"alice": true, "bob": true, "zoe": true, "una": true, "otto": true, "ida": true}
 	each(t, func(t *testing.T, o *op.Operation, seed []step, sc scenario) {
@@ -37,6 +37,9 @@ func TestAHostIsTheUser(t *testing.T) {
 					p.tokens[as] = p.key(as)
 				}
 				call := &op.Call{Op: o.Name, Input: op.JSON(p.expand(sc.call.input)), Token: p.tokens[as], IdempotencyKey: "0123456789abcdef0123456789abcdef"}
+				if _, grants := o.Input.Field("offer"); grants {
+					call.Input = append(op.JSON(`{"offer":true,`), call.Input[1:]...)
+				}
 				if hosted {
 					call.Token, call.ActAs = host, urn.ID(p.principal(as))
 				}

@@ -29,7 +29,12 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Org]]{
 	Route:   "GET /v1/orgs",
 	Aliases: []string{"GET /v1/admin/tenants"},
 	Access: op.Holding[ListInput]("list", op.ReadOrgs, op.ActAsHost, op.Administer).
-		Except(func(in ListInput) bool { return in.Mine }, op.Anyone[ListInput]("list")),
+		Or("with mine, every active principal", func(_ *op.View, in ListInput) *op.Decision {
+			if !in.Mine {
+				return nil
+			}
+			return &op.Decision{Allowed: true, Visible: true} // each organization is decided on its own
+		}),
 	Faults:  []fault.Code{fault.InvalidCursor},
 	Example: ListInput{Query: "exam"},
 	Result:  op.NewPage([]Org{example}, ""),

@@ -19,8 +19,12 @@ type UpdateInput struct {
 
 func (in UpdateInput) target() op.Target { return op.Scope(in.ID) }
 
-func (in UpdateInput) setsOnlyMaySend() bool {
-	return in.MaySend != nil && in == UpdateInput{ID: in.ID, MaySend: in.MaySend, Version: in.Version}
+// decideMaySend allows a cluster administrator an update that sets only MaySend.
+func decideMaySend(v *op.View, in UpdateInput) *op.Decision {
+	if in.MaySend == nil || in != (UpdateInput{ID: in.ID, MaySend: in.MaySend, Version: in.Version}) || !v.Caller.Holds(op.Administer) {
+		return nil
+	}
+	return &op.Decision{Allowed: true, Visible: true, ByPermission: true}
 }
 
 // Update changes the name, slug or settings of an organization. It also works while the
@@ -32,7 +36,7 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Org]{
 	Doc:     "Only cluster administrators change may_send, for which they need no role in the organization. No rollback changes it.",
 	Route:   "PATCH /v1/orgs/{id}",
 	Access: op.May("scope_modify", op.Admin, UpdateInput.target).Impersonable().
-		Except(UpdateInput.setsOnlyMaySend, op.Holding[UpdateInput]("scope_modify", op.Administer).On(UpdateInput.target)),
+		Or("for may_send alone, cluster administrators", decideMaySend),
 	Faults:    []fault.Code{fault.NotFound, fault.PermissionDenied, fault.AlreadyTerminal, fault.ScopeFrozen, fault.VersionConflict, fault.OrgSlugFormat, fault.OrgSlugConflict},
 	Example:   UpdateInput{ID: exampleID, Name: op.Put("Example"), Slug: op.Clear[string]()},
 	Result:    example,
