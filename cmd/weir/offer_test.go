@@ -39,7 +39,13 @@ func offered(t *testing.T, admin *program, d *dev) {
 	asStranger.ok("org", "add-member", "evil", "--usr-id", sam, "--role", "admin")
 	membership := asSam.id("offer list")
 	asStranger.ok("scope", "add-member", foreign, "--principal-id", sam, "--role", "admin")
+	secret := func(p *program, name string) string {
+		return strings.TrimSpace(p.run("value", "secret", "create", "--name", name, "--value", "-", "-o", "name").out)
+	}
+	mine, theirs, other := secret(admin, "SMTP"), secret(asStranger, "SMTP"), secret(asStranger, "IMAP")
 	runSteps(t, []step{
+		{"a secret of an auditor", admin, "secret get SMTP", 0, mine, theirs},
+		{"a secret that only its permission shows", admin, "secret get IMAP", 0, other, ""},
 		{"a scope", asSam, "scope get Offers", 0, own, foreign},
 		{"a slug", asSam, "org get evil", 2, "only by an offer", ""},
 		{"the name of an organization", asSam, "object list --org Evil", 2, "only by an offer", ""},

@@ -24,6 +24,7 @@ type ListInput struct {
 	Classification string `json:"classification,omitempty" op:"query,enum=standard|sensitive|critical|general" doc:"only those with this classification"`
 	Lifecycle      string `json:"lifecycle,omitempty" op:"query,enum=active|archived" doc:"active (default) or archived"`
 	All            bool   `json:"all,omitempty" op:"query,schema=2" doc:"also those of former members of the organizations that you own"`
+	Accepted       bool   `json:"accepted,omitempty" op:"query,schema=2" doc:"only those that you see by a grant that you have accepted; a permission is not enough"`
 	op.Paging
 }
 
@@ -37,7 +38,8 @@ func (in *ListInput) matches(s *Row) bool {
 // not add to it unless the filter also names the owner or the scope.
 func (in *ListInput) findsByName(v *op.View, s *Row) bool {
 	return (s.Accepted(v.Now) || matchesName(v, s, in.OwnerID)) &&
-		(in.OwnerID != "" || in.ScopeID != "" || VisibleByAccepted(v, s) || v.Caller.Holds(op.ReadAudit) && !s.Manageable(v))
+		(in.OwnerID != "" || in.ScopeID != "" || VisibleByAccepted(v, s) || v.Caller.Holds(op.ReadAudit) && !s.Manageable(v) ||
+			in.All && s.OrgID != "" && access.Accepted(v, op.Own, op.Scope(s.OrgID)))
 }
 
 // List returns the secrets that the caller may see.
@@ -57,7 +59,8 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[StoredSecret]]{
 	for i, id := range ids {
 		s, existed := Find(v, id)
 		now, _ := Find(v.Now, id)
-		matches := existed && in.matches(s) && now.Visible(v) && (in.Name == "" || in.findsByName(v, now))
+		matches := existed && in.matches(s) && now.Visible(v) && (in.Name == "" || in.findsByName(v, now)) &&
+			(!in.Accepted || VisibleByAccepted(v, now))
 		if matches && len(items) == in.Size() || i == op.PageScan {
 			return op.NewPage(items, op.Cursor(ids[i-1])), nil
 		}
@@ -88,7 +91,7 @@ func candidates(v *op.View, in *ListInput) []urn.ID {
 	case named && in.OwnerID != "":
 		addNamed(in.OwnerID)
 		return following(ids, after)
-	case v.Caller.Holds(op.ReadAudit), in.All && len(owned.Orgs(v)) > 0:
+	case !in.Accepted && (v.Caller.Holds(op.ReadAudit) || in.All && len(owned.Orgs(v)) > 0):
 		add(All(v.Now, after))
 		return ids
 	case named && in.ScopeID == "" && !v.Past(): // these indexes leave out the offers, which could fill the page

@@ -21,10 +21,11 @@ type RotateInput struct {
 
 // Rotate stores a new value, which is active at once.
 var Rotate = op.NewCommand(Ops, op.Spec[RotateInput, StoredSecret]{
-	Name:      "rotate",
-	Since:     Since,
-	Summary:   "Store a new value of a secret, which references return at once.",
-	Doc:       "For its managers. The previous version stays stored, and can be restored until it is destroyed.",
+	Name:    "rotate",
+	Since:   Since,
+	Summary: "Store a new value of a secret, which references return at once.",
+	Doc: "For its managers. The previous version stays stored, and can be restored until it is destroyed. " +
+		"If the secret was offered to you, call offer.accept first; until then its giver may be able to read the new value.",
 	Route:     "POST /v1/secrets/{id}/rotate",
 	Access:    op.Anyone[RotateInput](ActionRotate),
 	Faults:    ManagerFaults(fault.PayloadTooLarge, fault.PreconditionFailed, fault.DependencyUnavailable),

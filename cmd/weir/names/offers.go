@@ -14,7 +14,7 @@ import (
 const filter = "accepted"
 
 // filtered contains the nouns whose lists have the filter.
-var filtered = []string{"organization", "scope", Principal, "rule", "connector", "schedule"}
+var filtered = []string{"organization", "scope", Principal, "rule", "connector", "schedule", "secret"}
 
 // withoutOffers sets the filter in the lists that have it. Nodes of earlier releases, which have no offers, get the call without it.
 type withoutOffers struct{ op.Runner }
@@ -41,10 +41,14 @@ func (f *Finder) acceptedMatches(ctx context.Context, runner op.Runner, d direct
 	if len(found) == 0 || string(found[0].ID) == r.Text || !slices.Contains(filtered, d.noun) {
 		return found, err
 	}
-	if found, err = matches(ctx, withoutOffers{runner}, list, r); len(found) == 0 {
+	accepted, err := matches(ctx, withoutOffers{runner}, list, r)
+	if len(accepted) == 0 {
+		if d.noun == "secret" { // its list matches no offers by name, so the caller sees these by a permission
+			return found, err
+		}
 		f.offered[r.Text] = true
 	}
-	return found, err
+	return accepted, err
 }
 
 const (

@@ -123,9 +123,7 @@ func logIn(w *world) {
 
 // importSecret makes the calls of weir secret import --overwrite.
 func importSecret(w *world) {
-	found := slices.DeleteFunc(w.sam.items("secret.list", `{"name":"DB_PASSWORD","owner_id":"$me"}`), func(s any) bool {
-		return member(s, "accepted") == false
-	})
+	found := w.sam.items("secret.list", `{"name":"DB_PASSWORD","owner_id":"$me"}`)
 	if w.sam.record("secret.list", found); len(found) > 0 {
 		w.sam.vars["sec"] = text(found[0], "id")
 		w.sam.play(`secret.rotate {"id":"$sec","value":"$value"}`)
