@@ -14,6 +14,7 @@ import (
 type content struct {
 	Lifecycle string  `json:"lifecycle"`
 	Metadata  op.JSON `json:"metadata,omitempty"`
+	Stay      urn.ID  `json:"stay,omitempty"`
 }
 
 // Entity is the history of relationships. Principals that can see both ends can read it;
@@ -27,7 +28,7 @@ var Entity = op.NewEntity(Ops, op.Entity{
 		}
 		return op.EntityState{
 			Type: EntityRelationship, ScopeID: r.OrgID, Version: r.Version, Ended: r.Lifecycle == identity.Archived,
-			State: r, Content: content{r.Lifecycle, r.Metadata},
+			State: r, Content: content{r.Lifecycle, r.Metadata, r.Stay},
 		}, true
 	},
 	Rights: func(_ state.View, id urn.ID) (see, revert []op.Right) {
@@ -44,7 +45,7 @@ func revert(tx *op.Tx, id urn.ID, past state.View) error {
 		return op.NotFound()
 	}
 	next := *now
-	if was, there := Find(past, id); there {
+	if was, there := Find(past, id); there && was.Stay == now.Stay { // that of an earlier stay has ended with it
 		next.Lifecycle, next.Metadata = was.Lifecycle, was.Metadata
 	} else {
 		next.Lifecycle = identity.Archived
