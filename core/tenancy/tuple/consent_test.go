@@ -3,6 +3,8 @@ package tuple_test
 import (
 	"context"
 	"slices"
+	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -343,5 +345,22 @@ func TestOfferHidesOnlyTheGroupOfAReader(t *testing.T) {
 		if len(items) != 3 || items[2].PrincipalID != bea || len(items[2].Why) != 1 || items[2].Why[0].GroupID != "" {
 			t.Errorf("the readers since %d are %+v", since, items)
 		}
+	}
+}
+
+func TestHasMoreIgnoresObjectOfAnotherOrganization(t *testing.T) {
+	t.Parallel()
+	c := newCompany(t, 11)
+	c.add(host)
+	for n := range op.PageScan + 1 {
+		c.give(bea, "r_"+strings.Map(func(r rune) rune { return r - '0' + 'a' }, strconv.Itoa(n)), c.memo)
+	}
+	input := op.JSON(`{"object_type":"obj","object_id":"` + c.memo + `"}`)
+	reply, err := c.host.Run(t.Context(), &op.Call{Op: "tuple.list", Input: input, Trace: op.Trace{OrgID: c.org}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !strings.Contains(string(reply.Output), `"has_more":false`) {
+		t.Errorf("the page is %s", reply.Output)
 	}
 }

@@ -18,11 +18,14 @@ import (
 // relationships to the objects and scopes of the organization. One removal can affect any number of principals and
 // relationships, so the end is derived from the periods of the memberships, and no row is written.
 
-// orgOf returns the organization that an object or a scope belongs to; empty if there is none.
+// orgOf returns the organization that an object, a scope, a team or a service account belongs to; empty if there is none.
 func orgOf(v state.View, object urn.ID) (org urn.ID) {
-	if isScope(object) {
+	switch {
+	case isScope(object):
 		org, _ = tenancy.OrgOf(v, object)
-	} else if kind(object) == urn.PrefixObject {
+	case kind(object) == urn.PrefixService:
+		org = identity.OrgOf(v, object)
+	case kind(object) == urn.PrefixObject:
 		if h, ok := objects.Find(v, object); ok {
 			org = h.OrgID
 		}

@@ -145,10 +145,10 @@ func current(v state.View, stay urn.ID, at state.Time) (*tenancy.Membership, boo
 // inEffect reports whether an active membership counts as a relationship at a time. The
 // membership, its member and its scope must be in effect.
 func inEffect(v state.View, m *tenancy.Membership, at state.Time) bool {
-	return inEffectFor(v, m.PrincipalID, m, at)
+	return inEffectFor(v, &tenancy.Holding{Membership: m, SubjectID: m.PrincipalID}, at)
 }
 
 // inEffectFor is inEffect for a subject that has the membership itself or by a group.
-func inEffectFor(v state.View, subject urn.ID, m *tenancy.Membership, at state.Time) bool {
-	return isPrincipal(subject) && m.Effective(v, at).Status == tenancy.StatusActive && inactiveReason(v, subject, m.ScopeID) == ""
+func inEffectFor(v state.View, h *tenancy.Holding, at state.Time) bool {
+	return isPrincipal(h.SubjectID) && h.Effective(v, at).Status == tenancy.StatusActive && inactiveReason(v, h.SubjectID, h.ScopeID) == "" && !h.Barred(v, at)
 }

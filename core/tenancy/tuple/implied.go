@@ -29,7 +29,7 @@ func findImplied(v state.View, k Key, at state.Time) (tuple urn.ID, ok bool) {
 	}
 	s := tenancy.SubjectOf(v, k.Subject)
 	for _, m := range s.Held(v, k.Object) {
-		if m.TupleID != "" && string(m.Role) == k.Relation && inEffectFor(v, k.Subject, m.Membership, at) && !m.Barred(v, at) {
+		if m.TupleID != "" && string(m.Role) == k.Relation && inEffectFor(v, &m, at) {
 			return m.TupleID, true
 		}
 	}

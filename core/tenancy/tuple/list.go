@@ -35,6 +35,9 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Tuple]]{
 	if err := checkQuery(v, "list", in.SubjectID, in.ObjectID); err != nil {
 		return op.Page[Tuple]{}, err
 	}
+	if in.ObjectID != "" && !InOrg(v, in.ObjectID) { // has_more would show how many relationships the object has
+		return op.NewPage([]Tuple{}, ""), nil
+	}
 	return in.fill(v), nil
 })
 
