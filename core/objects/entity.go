@@ -105,7 +105,7 @@ func revert(tx *op.Tx, id urn.ID, past state.View, owner bool) error {
 	}
 	moves := was.OwnerID != h.OwnerID
 	if moves {
-		h.OwnerID, h.OfferedBy = was.OwnerID, consent.OfferedBy(tx, was.OwnerID, h.OrgID)
+		h.OwnerID, h.OfferedBy = was.OwnerID, consent.Reoffered(tx, was.OwnerID, h.OrgID)
 	}
 	h.returnTo(tx, was.Lifecycle, data, changed)
 	if moves {

@@ -1,8 +1,7 @@
 package tenancy
 
 import (
-	"cmp"
-
+	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/session"
@@ -23,13 +22,15 @@ var _ = op.NewGuard(Ops, identity.Archive, func(tx *op.Tx, in identity.ArchiveIn
 const sinceSuccession = 7
 
 // The same applies to users who disable their own account, since they do not return by themselves.
-// They can give their scopes to others only as far as an owner can: not in a frozen or suspended
-// one, and not against a rule.
+// Below feature level 11, they cannot give away a frozen or suspended scope, or one against a rule.
 var _ = op.NewGuard(Ops, session.Disable, func(tx *op.Tx, in session.DisableInput) error {
 	if system.LevelOf(tx) < sinceSuccession {
 		return nil
 	}
 	return succeed(tx, tx.Caller.ID, in.TransferTo, in.Successors, func(h *Header) error {
+		if consent.Enabled(tx) {
+			return nil
+		}
 		if f := h.CheckOpen(); f != nil {
 			return f
 		}
@@ -69,7 +70,12 @@ func succeed(tx *op.Tx, principal, transferTo urn.ID, named []identity.Successor
 	tx.Offer = true
 	defer func() { tx.Offer = false }()
 	for _, scope := range offered[:min(len(offered), maxSuccessions-len(scopes))] {
-		if next := cmp.Or(successors[scope.ID], transferTo); next != "" && may(scope) == nil {
+		next := successors[scope.ID]
+		// A new member could exceed the quota of a stranger's organization, and so keep a user from closing the account.
+		if _, member := Current(tx, scope, transferTo, tx.Time()); next == "" && (member || scope.Kind != KindOrg || principal != tx.Caller.ID) {
+			next = transferTo
+		}
+		if next != "" {
 			err := tx.Attempt(func() error { return scope.addOwner(tx, next) })
 			if _, refused := fault.Of(err); err != nil && !refused {
 				return err

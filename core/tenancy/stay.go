@@ -250,6 +250,9 @@ func (m *Membership) replace(tx *op.Tx, action string, with Membership) *Members
 		Replaces: m.ID, GrantedBy: m.GrantedBy, GrantedAt: tx.Time(), ExpiresAt: with.ExpiresAt, CreatedAt: max(tx.Time(), m.CreatedAt+1),
 		Root: m.Root, Since: m.Since, Own: with.Own, Extends: with.Extends, OfferedBy: m.OfferedBy,
 	}
+	if m.OfferedBy != "" && with.Role == Owner && m.Role != Owner {
+		next.OfferedBy = tx.Caller.ID // a declined organization goes back to the giver
+	}
 	m.end(tx, action, EndRoleChange, "")
 	next.save(tx, action, nil)
 	return next

@@ -53,7 +53,7 @@ func (r *rateLimiter) charge(s *openState, caller *op.Caller, call *op.Call) err
 		if units == 0 {
 			continue
 		}
-		subject, counts := l.Subject(s.view, caller, s.time)
+		subject, counts := l.Subject(s.view, caller, call.Trace.OrgID, s.time)
 		if !counts {
 			continue
 		}

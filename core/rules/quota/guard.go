@@ -25,6 +25,12 @@ func shared(v state.View, p *tenancy.Projection) bool {
 	return ok && h.Lifecycle == objects.Active
 }
 
+// counts reports whether a key counts towards the quota of a membership's organization. Of an offered member, only the keys that
+// are confined to it do.
+func counts(v state.View, c *apikey.Credential, m *tenancy.Membership, at state.Time) bool {
+	return c.OrgID == m.ScopeID || m.IsAccepted(v, at)
+}
+
 // Guard rejects a command that makes an organization exceed one of its quotas, or adds a warning if
 // the quota is soft. Only metrics that the command increased are checked, so an organization that
 // already exceeds a quota can still do everything else.
@@ -67,7 +73,7 @@ func Guard(tx *op.Tx) error {
 			}
 		case *apikey.Credential:
 			if records[i].Before == nil {
-				tenancy.EachHeld(tx, after.PrincipalID, func(m *tenancy.Membership) bool { return !m.IsAccepted(tx, tx.Time()) || add(m.ScopeID, Keys) })
+				tenancy.EachHeld(tx, after.PrincipalID, func(m *tenancy.Membership) bool { return !counts(tx, after, m, tx.Time()) || add(m.ScopeID, Keys) })
 			}
 		default:
 			if objects.Returned(&records[i]) {

@@ -92,8 +92,8 @@ func used(v state.View, org urn.ID, metric string, at state.Time, most int64) (n
 		invitation.EachOpen(v, org, at, func(*invitation.Row) bool { return more() })
 	case Keys:
 		tenancy.GrantsOn(v, org, "").Each(func(m *tenancy.Membership) bool {
-			if m.Live(at) && m.IsAccepted(v, at) {
-				apikey.EachLive(v, m.PrincipalID, at, func(*apikey.Credential) bool { return more() })
+			if m.Live(at) {
+				apikey.EachLive(v, m.PrincipalID, at, func(c *apikey.Credential) bool { return !counts(v, c, m, at) || more() })
 			}
 			return n < most
 		})

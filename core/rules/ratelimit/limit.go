@@ -56,28 +56,24 @@ func (l *Limit) AppliesTo(o *op.Operation) bool {
 func (l Limit) ETagVersion() uint64 { return l.Version }
 
 // Subject reports whether the limit applies to a caller, and returns the ID under which its calls
-// are counted. An empty ID stands for the caller's network address. Only authenticated properties
-// of the caller are used.
-func (l *Limit) Subject(v state.View, caller *op.Caller, at state.Time) (subject urn.ID, ok bool) {
+// are counted. An empty ID stands for the caller's network address. named is the header Weir-Org: an offered
+// membership counts only if that or the key names its organization.
+func (l *Limit) Subject(v state.View, caller *op.Caller, named urn.ID, at state.Time) (subject urn.ID, ok bool) {
 	switch {
 	case l.Version == 0:
 		return "", caller.ID == ""
 	case l.PrincipalID != "":
 		return l.PrincipalID, l.PrincipalID == caller.ID
+	case l.OrgID != "" && (l.OrgID == caller.OrgID || l.OrgID == named):
+		return l.OrgID, caller.ID != "" && tenancy.IsMemberOf(v, l.OrgID, caller.ID, at)
 	case l.OrgID != "":
-		return l.OrgID, caller.ID != "" && member(v, l.OrgID, caller, at)
+		return l.OrgID, caller.ID != "" && tenancy.Joined(v, l.OrgID, caller.ID, at)
 	case caller.Host != "":
 		return caller.ID, true // the host's key belongs to a whole application
 	case caller.Credential != "":
 		return caller.Credential, true
 	}
 	return caller.ID, true
-}
-
-// member reports whether a caller shares the limit of an organization. An offered membership counts only for a key of the
-// organization.
-func member(v state.View, org urn.ID, caller *op.Caller, at state.Time) bool {
-	return caller.OrgID == org || tenancy.Joined(v, org, caller.ID, at)
 }
 
 // limitsRow is the single row that contains all limits, because every call reads them.

@@ -126,7 +126,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, Limits]{
 	out := Limits{Items: []Shown{}}
 	sets := v.Caller.Holds(op.Administer)
 	for _, l := range slices.Clone(Effective(v)) {
-		_, mine := l.Subject(v.Now, &v.Caller, v.Time)
+		_, mine := l.Subject(v.Now, &v.Caller, v.Trace.OrgID, v.Time)
 		if !sets {
 			l.ChangedBy = ""
 		}

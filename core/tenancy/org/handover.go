@@ -51,15 +51,21 @@ func handOver(tx *op.Tx, from, to, org urn.ID) error {
 		if o, ok := find(tx, h.OrgID); ok && o.Archived {
 			continue // it has no members any more
 		}
-		if f := tenancy.CheckOwnership(tx, h.OrgID, to, tx.Time()); f != nil {
-			return f.With("object_id", string(h.ID))
-		}
-		if err := tx.CheckRules(actionTransfer, op.Object(h.ID)); err != nil {
+		if err := checkHandOver(tx, h, to); err == nil {
+			h.PassOn(tx, to)
+		} else if org != "" || h.Accepted(tx, tx.Time()) { // an offer stays behind here too
 			return err
 		}
-		h.PassOn(tx, to)
 	}
 	return nil
+}
+
+// checkHandOver returns an error if the organization or a rule keeps an object from getting an owner.
+func checkHandOver(tx *op.Tx, h *objects.Header, to urn.ID) error {
+	if f := tenancy.CheckOwnership(tx, h.OrgID, to, tx.Time()); f != nil {
+		return f.With("object_id", string(h.ID))
+	}
+	return tx.CheckRules(actionTransfer, op.Object(h.ID))
 }
 
 // checkRecipient returns an error if a principal cannot become an owner of objects. For those of an
