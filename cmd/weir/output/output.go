@@ -66,6 +66,11 @@ type textTable struct {
 func (v *value) show(b *textTable) {
 	if items, ok := v.members["items"]; ok && items.kind == '[' {
 		items.list(b)
+		if links := v.members["share_links"]; links != nil && len(links.elems) > 0 { // the bearers are readers too
+			b.WriteString("\nshare links:\n")
+			b.columns = []string{"id", "relation", "created_by", "expires_at"}
+			links.list(b)
+		}
 		if next := v.members["next_cursor"]; next != nil && next.text != "" {
 			fmt.Fprintf(&b.Buffer, "\nmore results: use --cursor %s, or --all\n", Clean(next.text))
 		}

@@ -26,6 +26,10 @@ func TestShow(t *testing.T) {
 			"a page that goes on says how", output.Table, `{"items":[{"id":"a"}],"next_cursor":"c1","has_more":true}`,
 			"ID\na\n\nmore results: use --cursor c1, or --all\n",
 		},
+		{
+			"share links follow the readers", output.Table, `{"items":[{"id":"a"}],"share_links":[{"id":"s","relation":"viewer","created_by":"a","expires_at":"t","status":"active"}]}`,
+			"ID\na\n\nshare links:\nID  RELATION  CREATED_BY  EXPIRES_AT\ns   viewer    a           t\n",
+		},
 		{"an empty page", output.Table, `{"items":[],"next_cursor":null,"has_more":false}`, "none\n"},
 		{
 			"a list inside an object is a table below it", output.Table, `{"nodes":[{"id":"n1"}],"leader":"n1"}`,

@@ -20,7 +20,7 @@ var Ops = &op.Set{Noun: "offer", InOrgs: true, Doc: "An offer is a membership, r
 
 // Input names an offer.
 type Input struct {
-	ID urn.ID `json:"id" op:"path,id=mem|tup|rel|sref|obj|sec|inv" doc:"ID of the offer, from offer.list"`
+	ID urn.ID `json:"id" op:"path,id=inv|mem|obj|rel|sec|sref|tup" doc:"ID of the offer, from offer.list"`
 }
 
 // Accept makes an offer an accepted grant.
