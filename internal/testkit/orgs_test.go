@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/weir-store/weir/core/access"
+	"github.com/weir-store/weir/core/access/offer"
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/compliance"
 	"github.com/weir-store/weir/core/fault"
@@ -68,6 +69,8 @@ func newTenants(t *testing.T) *tenants {
 		*o.org = must(t, x.ann, org.Create.Call, org.CreateInput{OwnsObjects: true}).Org.ID
 		*o.membership = must(t, x.ann, org.AddMember.Call, org.AddMemberInput{ID: *o.org, UsrID: o.member, Role: tenancy.Editor}).ID
 	}
+	must(t, x.ben, offer.Accept.Call, offer.Input{ID: x.benIn})
+	must(t, x.cat, offer.Accept.Call, offer.Input{ID: x.catIn})
 	x.firstScope = must(t, x.ann, tenancy.Create.Call, tenancy.CreateInput{Name: "team", ParentID: x.first}).ID
 	x.firstScopeBens = must(t, x.ann, tenancy.Add.Call, tenancy.AddInput{ID: x.firstScope, PrincipalID: ben, Role: tenancy.Editor}).ID
 	return x

@@ -33,8 +33,8 @@ type CreateInput struct {
 	// Named is the stored form of the identifier, and Digest that of the token.
 	Named  op.Identifier `json:"named,omitzero" op:"prepared" doc:"the identifier, sealed, and its digests"`
 	Digest op.Digest     `json:"digest,omitzero" op:"prepared" doc:"digest of the token"`
-	// Token is set only with Send.
-	Token op.Sealed `json:"sealed_token,omitempty" op:"prepared,schema=2,since=11" doc:"the token, sealed"`
+	// Token is set only with Send. Without it, the log entry has the schema that earlier releases know.
+	Token *op.Sealed `json:"sealed_token,omitempty" op:"prepared,schema=2,since=11" doc:"the token, sealed"`
 }
 
 // CreateOutput contains the token, which is returned only once.
@@ -66,7 +66,8 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, CreateOutput]{
 		in.Digest = sha256.Sum256([]byte(secret))
 		in.Named, err = in.named(env)
 		if in.Identifier = ""; in.Send && err == nil {
-			in.Token, err = env.Seal(secret)
+			in.Token = new(op.Sealed)
+			*in.Token, err = env.Seal(secret)
 		}
 		return secret, err
 	},
@@ -97,8 +98,8 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, CreateOutput]{
 		ID: tx.NewID(urn.PrefixInvitation), OrgID: org.ID, Identifier: in.Named, Role: in.Role, Status: StatusPending, Grants: grants,
 		InvitedBy: tx.Caller.ID, Member: member, CreatedAt: tx.Time(), ExpiresAt: in.ExpiresAt, Digest: in.Digest, Listed: consent.Enabled(tx),
 	}
-	if in.Send {
-		if err := r.send(tx, org, in.Token); err != nil {
+	if in.Token != nil {
+		if err := r.send(tx, org, *in.Token); err != nil {
 			return CreateOutput{}, err
 		}
 	}

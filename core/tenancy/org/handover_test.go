@@ -109,8 +109,8 @@ func TestObjectsOfFormerMembers(t *testing.T) {
 	transfer := func(as, to urn.ID) fault.Code {
 		return code(try(x, as, objects.Transfer, objects.TransferInput{ID: ids[0], OwnerID: to}))
 	}
-	if _, got := restore(ann); got != fault.NotFound {
-		t.Errorf("the owner restores the object of a member: %q", got)
+	if got := transfer(ann, ann); got != fault.NotFound {
+		t.Errorf("the owner takes the object of a member: %q", got)
 	}
 	ok(x, ann, org.Remove, org.MembershipInput{ID: x.mems[cyd]})
 	for _, as := range []urn.ID{bea, dan, sam} {
