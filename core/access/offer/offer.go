@@ -18,6 +18,9 @@ import (
 var Ops = &op.Set{Noun: "offer", InOrgs: true, Doc: "An offer is a membership, relationship, reference or ownership that another principal gave you without asking. " +
 	"It gives access and nothing else until you accept it."}
 
+// entity is the target of denials. It is the same for all kinds of grants.
+const entity = "offer"
+
 // Input names an offer.
 type Input struct {
 	ID urn.ID `json:"id" op:"path,id=inv|mem|obj|rel|sec|sref|tup" doc:"ID of the offer, from offer.list"`
@@ -84,7 +87,7 @@ func findOwn(tx *op.Tx, action string, id urn.ID) (*consent.Source, consent.Offe
 			return &all[i], o, nil
 		}
 	}
-	return nil, consent.Offer{}, op.DeniedAsNotFound(action, op.Principal(tx.Caller.ID), op.Decision{})
+	return nil, consent.Offer{}, op.DeniedAsNotFound(action, op.Target{Entity: entity, ID: id}, op.Decision{})
 }
 
 // find returns an open offer in the organization to which the call is restricted.
