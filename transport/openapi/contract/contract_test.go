@@ -37,6 +37,7 @@ func TestFindings(t *testing.T) {
 		{"nothing", `"/a/{id}":{"get":{"operationId":"a","responses":{"200":{}}}}`, nil},
 		{"one name for two", `"/a":{"get":{"operationId":"a"},"put":{"operationId":"a"}}`, []string{`PUT /a: the operationId "a" is missing or also used by "GET /a"`}},
 		{"a change by anybody", `"/a":{"post":{"operationId":"a","security":[]}}`, []string{"POST /a: changes state but has no Idempotency-Key parameter"}},
+		{"a query by anybody", `"/a":{"post":{"operationId":"a","x-kind":"query","security":[]}}`, nil},
 		{"content of nothing", `"/a":{"get":{"operationId":"a","responses":{"204":{"content":{"text/plain":{}}}}}}`, []string{"GET /a: response 204 must not have content"}},
 		{"no time to wait", `"/a":{"get":{"operationId":"a","responses":{"429":{}}}}`, []string{"GET /a: response 429 lacks the header Retry-After"}},
 		{

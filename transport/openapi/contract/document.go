@@ -18,6 +18,7 @@ type Document struct {
 type operation struct {
 	method, path string
 	ID           string `json:"operationId"`
+	Kind         string `json:"x-kind"`
 	Security     *[]any
 	Parameters   []parameter
 	Body         *struct{ Content map[string]media } `json:"requestBody"`

@@ -19,7 +19,7 @@ func (d *Document) Findings() []string {
 			find("the operationId %q is missing or also used by %q", o.ID, other)
 		}
 		ids[o.ID] = at
-		if o.method != "GET" && o.method != "HEAD" && o.Security != nil && len(*o.Security) == 0 {
+		if o.method != "GET" && o.method != "HEAD" && o.Kind != "query" && o.Security != nil && len(*o.Security) == 0 {
 			find("changes state but has no Idempotency-Key parameter")
 		}
 		for status, answer := range o.Responses {
