@@ -113,8 +113,8 @@ func early(v state.View) state.View {
 	},
 	{
 		name: "revoked-reference", says: "a revoked reference to a secret works for another 50 ms",
-		file:   "core/secrets/ref.go",
-		edits:  []edit{{"case r.revokedAt(v, s) != 0:", "case r.revokedAt(v, s) != 0 && v.Time > r.revokedAt(v, s)+50_000:"}},
+		file:   "core/secrets/reference/status.go",
+		edits:  []edit{{"case r.RevokedSince(v, c) != 0:", "case r.RevokedSince(v, c) != 0 && v.Time > r.RevokedSince(v, c)+50_000:"}},
 		faults: "kill-follower", workloads: "secrets",
 	},
 	{

@@ -55,6 +55,8 @@ type OrgInput struct {
 	Other    int    `json:"other"`
 	OtherMem string `json:"other_mem,omitempty"`
 	Role     string `json:"role,omitempty"`
+	// AlwaysLeaves reports that the cluster is known to have the feature level from which suspended members can leave.
+	AlwaysLeaves bool `json:"always_leaves,omitempty"`
 }
 
 // Seat is an active or suspended membership of a user; the zero value is none.
@@ -229,14 +231,14 @@ func (s seats) left(in OrgInput) (next seats, legal bool) {
 	next = s
 	next[in.User] = Seat{}
 	seat := s[in.User]
-	legal = seat.active() && seat.names(in.Mem) && (in.Actor == in.User || in.Actor == Nobody)
+	legal = seat.names(in.Mem) && (in.Actor == in.User || in.Actor == Nobody)
 	if in.Other == Nobody {
 		return next, legal && !s.isOnlyOwner(in.User)
 	}
 	if next[in.Other].Role != Owner {
 		next[in.Other] = Seat{ID: some, Role: Owner}
 	}
-	return next, legal && seat.Role == Owner && in.Other != in.User && s[in.Other].active()
+	return next, legal && seat.active() && seat.Role == Owner && in.Other != in.User && s[in.Other].active()
 }
 
 func (s seats) transferred(in OrgInput, r result[OrgOutput]) (next seats, legal bool) {
@@ -264,6 +266,9 @@ func (s seats) validReason(in OrgInput, code fault.Code) bool {
 	acting := Seat{Role: Owner}
 	if in.Actor != Nobody {
 		acting = s[in.Actor]
+	}
+	if in.Step == Leave && in.AlwaysLeaves && in.Other == Nobody && seat.Suspended && !seat.stale(in.Mem) {
+		return false
 	}
 	switch code {
 	case fault.SoleOwner:

@@ -62,6 +62,8 @@ func TestOrg(t *testing.T) {
 	join := func(call, ret int64, user int, role, made string) orgCall {
 		return org(call, ret, to(asHost(model.Join, user, ""), role), model.OrgOutput{Mem: made})
 	}
+	suspend, alwaysLeaves := org(1, 2, asHost(model.Suspend, 1, "p"), none), leave(3, 4, 1, "p")
+	alwaysLeaves.Input.AlwaysLeaves = true
 	o, p := two[0], two[1]
 	for _, row := range []struct {
 		name string
@@ -75,6 +77,10 @@ func TestOrg(t *testing.T) {
 		{"nobody is left to see", porcupine.Illegal, []orgCall{leave(1, 2, 0, "o"), sees(3, 4, roster{})}},
 		{"a read without an owner, in between", porcupine.Illegal, []orgCall{org(1, 9, with(asHost(model.Transfer, 0, "o"), 1, "p"), model.OrgOutput{Mem: "o2"}), sees(3, 4, roster{{ID: "o2", Role: model.Member}})}},
 		{"refused as the only owner beside another", porcupine.Illegal, []orgCall{refused(leave(1, 2, 0, "o"), fault.SoleOwner), sees(3, 4, two)}},
+		{"a suspended member leaves", porcupine.Ok, []orgCall{suspend, alwaysLeaves, join(5, 6, 1, model.Member, "a")}},
+		{"a suspended member cannot leave", porcupine.Illegal, []orgCall{suspend, refused(alwaysLeaves, fault.MembershipNotActive)}},
+		{"a suspended member cannot leave at an earlier level", porcupine.Ok, []orgCall{suspend, refused(leave(3, 4, 1, "p"), fault.MembershipNotActive)}},
+		{"a suspended owner names a successor", porcupine.Illegal, []orgCall{suspend, org(3, 4, with(alwaysLeaves.Input, 0, ""), none)}},
 		{"suspended owners do not count", porcupine.Ok, []orgCall{org(1, 2, asHost(model.Suspend, 1, "p"), none), refused(leave(3, 4, 0, "o"), fault.SoleOwner), sees(5, 6, roster{o})}},
 		{"left, and still listed", porcupine.Illegal, []orgCall{leave(1, 2, 0, "o"), sees(3, 4, two)}},
 		{"left, and listed while leaving", porcupine.Ok, []orgCall{leave(1, 9, 0, "o"), sees(3, 4, two), sees(5, 6, roster{1: p})}},

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/weir-store/weir/core/access/offer"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/secrets"
@@ -143,6 +144,9 @@ func (w *Workload) newRound(ctx context.Context, r *rand.Rand, ending model.Endi
 	limits := secrets.Limits{ScopeID: x.scope, MaxUses: uint64(x.reference.MaxUses)}
 	granted, err := secrets.Grant.Call(ctx, owner, secrets.GrantInput{Input: secrets.Input{ID: secret.ID}, HolderID: holderID, Limits: limits})
 	x.secret, x.reference.ID, x.token = secret.ID, string(granted.ID), granted.Token
+	if err == nil && granted.Accepted != nil { // a name finds only accepted references; absent below the feature level of offers
+		_, err = offer.Accept.Call(ctx, w.onRandomNode(r, w.holder), offer.Input{ID: granted.ID})
+	}
 	return x, err
 }
 

@@ -57,7 +57,9 @@ func Pairs() *Orgs {
 type sharedOrg struct {
 	id    urn.ID
 	users []urn.ID
-	mu    sync.Mutex // guards believed
+	// alwaysLeaves is model.OrgInput.AlwaysLeaves.
+	alwaysLeaves bool
+	mu           sync.Mutex // guards believed
 	// believed contains the memberships according to the latest responses.
 	believed [model.Users]model.Seat
 }
@@ -92,6 +94,7 @@ func (w *Orgs) begin(ctx context.Context, r *rand.Rand, place int) (*sharedOrg, 
 	o := &sharedOrg{users: w.users[place]}
 	made, err := org.Create.Call(ctx, w.app.as(r, o.users[0]), org.CreateInput{})
 	o.id, o.believed[0] = made.Org.ID, model.Seat{ID: string(made.OwnerMembership.ID), Role: model.Owner}
+	o.alwaysLeaves = made.OwnerMembership.Accepted != nil // both came with the same feature level
 	return o, err
 }
 
@@ -123,7 +126,7 @@ func (w *Orgs) draw(r *rand.Rand, o *sharedOrg) model.OrgInput {
 	switch {
 	case seat.Role == "":
 		in.Step = model.Join
-	case seat.Suspended && in.Step != model.Join && in.Step != model.Expel:
+	case seat.Suspended && in.Step != model.Join && in.Step != model.Expel && in.Step != model.Leave:
 		in.Step = model.Reinstate
 	}
 	in.Mem = seat.ID
@@ -133,7 +136,7 @@ func (w *Orgs) draw(r *rand.Rand, o *sharedOrg) model.OrgInput {
 	case model.ChangeRole:
 		in.Role = w.roles[r.IntN(len(w.roles))]
 	case model.Leave:
-		in.Actor = in.User
+		in.Actor, in.AlwaysLeaves = in.User, o.alwaysLeaves
 		if r.IntN(3) == 0 {
 			in.Other = r.IntN(model.Users)
 		}
