@@ -33,6 +33,7 @@ func (p person) mailViewer(t *testing.T, scope string) (person, string) {
 	email := someone(t)
 	viewer, _ := login(t, email, goodPassword)
 	p.add(t, scope, viewer, "viewer")
+	viewer.acceptOffers(t)
 	return viewer, email
 }
 

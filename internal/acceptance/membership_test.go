@@ -31,6 +31,15 @@ func has(t *testing.T, what string, got, want object) {
 	}
 }
 
+func TestSuspendedMemberLeaves(t *testing.T) {
+	c := newCompany(t)
+	path := "/v1/memberships/" + c.mem[c.member.id]
+	c.admin.must(t, "POST", path+"/suspend", nil)
+	has(t, "left", c.member.must(t, "POST", path+"/self-leave", nil), object{"status": "revoked", "end_reason": "self_leave"})
+	c.owner.ask(t, "POST", path+"/reinstate", nil).is(t, 409, "invalid-transition")
+	c.member.everywhere(t, "GET", c.path, nil, 404, "not-found")
+}
+
 // The life of a membership, with each call on another node.
 func TestMembershipLife(t *testing.T) {
 	c := newCompany(t)
@@ -66,7 +75,7 @@ func TestMembershipLife(t *testing.T) {
 	dan.everywhere(t, "GET", c.path, nil, 404, "not-found")
 	c.memberAs(t, dan, second)
 	dan.ask(t, "POST", "/v1/memberships/"+second+"/reinstate", nil).is(t, 403, "permission-denied")
-	dan.ask(t, "POST", "/v1/memberships/"+second+"/self-leave", nil).is(t, 409, "membership-not-active")
+	dan.ask(t, "POST", "/v1/memberships/"+second+"/self-leave", object{"transfer_to": c.admin.id}).is(t, 409, "membership-not-active")
 	c.owner.ask(t, "POST", "/v1/memberships/"+second+"/suspend", nil).is(t, 409, "membership-not-active")
 	c.owner.ask(t, "POST", c.path+"/members", object{"usr_id": dan.id, "role": "guest"}).is(t, 409, "duplicate-membership")
 	has(t, "reinstated", c.owner.must(t, "POST", "/v1/memberships/"+second+"/reinstate", nil), object{"id": second, "status": "active"})

@@ -50,6 +50,7 @@ func newAudience(t *testing.T, viewers int) *audience {
 	a := &audience{owner: newcomer(t, "alice")}
 	a.writer, a.scope = patientClient(t, a.owner.token), a.owner.must(t, "POST", "/v1/scopes", object{"name": "news"})["id"].(string)
 	a.first = a.follow(t)
+	host := newHost(t).acting(a.owner) // its members need not accept
 	for left := viewers - 2; left > 0; left -= 100 {
 		var create, members []object
 		for i := range min(left, 100) {
@@ -57,7 +58,7 @@ func newAudience(t *testing.T, viewers int) *audience {
 			create, members = append(create, object{"op": "principal.create", "input": object{"id": id, "kind": "user"}}), append(members, object{"principal_id": id})
 		}
 		root().must(t, "POST", "/v1/batch", object{"operations": create})
-		a.owner.must(t, "POST", "/v1/batch", object{"operations": []object{{"op": "scope.add_members", "input": object{"id": a.scope, "members": members}}}})
+		host.must(t, "POST", "/v1/batch", object{"operations": []object{{"op": "scope.add_members", "input": object{"id": a.scope, "members": members}}}})
 	}
 	a.last = a.follow(t)
 	rule := a.owner.must(t, "POST", "/v1/notification-rules", object{"event_types": []string{"custom.*"}, "scope_id": a.scope, "recipients": object{"roles": []string{"viewer"}}})
@@ -74,6 +75,7 @@ func (a *audience) follow(t *testing.T) func() notifications.Update {
 	t.Helper()
 	viewer := newcomer(t, "viewer")
 	a.owner.must(t, "POST", "/v1/scopes/"+a.scope+"/members", object{"principal_id": viewer.id})
+	viewer.acceptOffers(t)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute+time.Duration(*recipients)*5*time.Millisecond)
 	pull, stop := iter.Pull2(client.Follow(ctx, patientClient(t, viewer.token), notifications.Stream, notifications.StreamInput{}))
 	t.Cleanup(func() { cancel(); stop() })

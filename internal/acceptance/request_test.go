@@ -276,6 +276,14 @@ func (p person) add(t *testing.T, scope string, who person, role string) {
 	p.must(t, "POST", "/v1/scopes/"+scope+"/members", object{"principal_id": who.id, "role": role})
 }
 
+// acceptOffers accepts all that was offered to the person.
+func (p person) acceptOffers(t *testing.T) {
+	t.Helper()
+	for _, o := range p.ask(t, "GET", "/v1/offers", nil).items(t) {
+		p.must(t, "POST", "/v1/offers/"+o["id"].(string)+"/accept", nil)
+	}
+}
+
 func (p person) project(t *testing.T, scope, id, level string) {
 	t.Helper()
 	p.must(t, "POST", "/v1/scopes/"+scope+"/projections", object{"object_id": id, "level": level})

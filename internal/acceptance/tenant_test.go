@@ -18,6 +18,7 @@ func (p person) tenant(t *testing.T) tenant {
 	t.Helper()
 	x := tenant{id: p.must(t, "POST", "/v1/orgs", object{"owns_objects": true})["org"].(object)["id"].(string), member: user(t, "member")}
 	x.membership = p.must(t, "POST", "/v1/orgs/"+x.id+"/members", object{"usr_id": x.member.id, "role": "admin"})["id"].(string)
+	x.member.acceptOffers(t)
 	x.key = person{id: p.id, token: p.must(t, "POST", "/v1/principals/"+p.id+"/keys", object{"name": "k", "org_id": x.id})["token"].(string)}
 	return x
 }

@@ -47,6 +47,7 @@ func TestOnlyTheHolderResolves(t *testing.T) {
 	value := "pässword \"" + random() + "\"\n"
 	id := owner.secret(t, "db", value)
 	token := owner.reference(t, id, object{"holder_id": api.id})
+	api.acceptOffers(t)
 	for node, in := range []object{{"token": token}, {"name": "db"}, {"secret_id": id}} {
 		a := api.at(t, node, "POST", resolvePath, in)
 		matches(t, a.good(t), object{"value": value, "version": 1})
