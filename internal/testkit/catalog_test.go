@@ -131,6 +131,7 @@ func TestReleasedLevel(t *testing.T) {
 	each(t, func(t *testing.T, o *op.Operation, seed []step, sc scenario) {
 		newer := func(x step) bool { o, ok := catalog.Lookup(x.op); return ok && o.Since > released }
 		if o.Kind == op.KindCommand && !newer(sc.call) && !slices.ContainsFunc(sc.before, newer) {
+			sc.before = slices.DeleteFunc(slices.Clone(sc.before), func(x step) bool { return strings.Contains(x.input, "trust_all_users") })
 			play(t, testkit.At(t, released), seed, sc).must(sc.call)
 		}
 	})

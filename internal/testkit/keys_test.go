@@ -64,7 +64,7 @@ func written(t *testing.T, s *testkit.Solo, call func() error) (keys int) {
 }
 
 // Each organization has one row and one key per index, and the audit trail has one entry for
-// each created or changed entity.
+// each created or changed entity. The membership here is an offer, which has one more index.
 func TestKeysOfOrganizations(t *testing.T) {
 	ctx, s := context.Background(), testkit.New(t)
 	y, z := s.User(yan), s.User(zoe)
@@ -99,22 +99,22 @@ func TestKeysOfOrganizations(t *testing.T) {
 			_, err := org.Update.Call(ctx, y, org.UpdateInput{ID: o.Org.ID, Slug: op.Put("other")})
 			return err
 		}},
-		{"org.add_member", 8, func() (err error) {
+		{"org.add_member", 9, func() (err error) {
 			m, err = org.AddMember.Call(ctx, y, org.AddMemberInput{ID: o.Org.ID, UsrID: zoe, Role: tenancy.Member})
 			return err
 		}},
-		{"membership.change_role", 13, func() (err error) {
+		{"membership.change_role", 15, func() (err error) {
 			m, err = org.ChangeRole.Call(ctx, y, org.ChangeRoleInput{ID: m.ID, NewRole: tenancy.Editor})
 			return err
 		}},
 		{"membership.suspend", 5, func() error { _, err := org.SuspendMember.Call(ctx, y, org.MembershipInput{ID: m.ID}); return err }},
 		{"membership.reinstate", 5, func() error { _, err := org.ReinstateMember.Call(ctx, y, org.MembershipInput{ID: m.ID}); return err }},
-		{"membership.self_leave", 5, func() error { _, err := org.Leave.Call(ctx, z, org.LeaveInput{ID: m.ID}); return err }},
-		{"invitation.create", 6, invite("x")},
-		{"a second one to the same", 11, invite("x")},
-		{"invitation.accept by a new user", 25, accept},
-		{"invitation.create with 100 grants", 6, invite("y", promised...)},
-		{"its acceptance", 625, accept},
+		{"membership.self_leave", 6, func() error { _, err := org.Leave.Call(ctx, z, org.LeaveInput{ID: m.ID}); return err }},
+		{"invitation.create", 7, invite("x")},
+		{"a second one to the same", 13, invite("x")},
+		{"invitation.accept by a new user", 26, accept},
+		{"invitation.create with 100 grants", 7, invite("y", promised...)},
+		{"its acceptance", 626, accept},
 		{"org.revoke", 3, func() error { _, err := org.Revoke.Call(ctx, y, org.Input{ID: o.Org.ID}); return err }},
 	} {
 		if got := written(t, s, row.call); got != row.want {

@@ -263,7 +263,7 @@ var (
 	SecretRotation       = Declare(Space{ID: 0xE0F9, Layer: "secrets", Name: "secret_rotation", Volatile: true})
 	SecretRotationTotals = Declare(Space{ID: 0xE0FA, Layer: "secrets", Name: "secret_rotation_totals", Volatile: true, Hot: true})
 
-	MembershipOffer      = Declare(Space{ID: 0xE100, Layer: "tenancy", Name: "membership_offer"})
+	MembershipOffer      = Declare(Space{ID: 0xE107, Layer: "tenancy", Name: "membership_offer"})
 	MembershipOrgOffered = Declare(Space{ID: 0xE101, Layer: "tenancy", Name: "membership_org_offered", Hot: true})
 	ObjectOffer          = Declare(Space{ID: 0xE102, Layer: "objects", Name: "object_offer"})
 	TupleOffer           = Declare(Space{ID: 0xE103, Layer: "tenancy", Name: "tuple_offer"})

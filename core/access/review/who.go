@@ -39,8 +39,8 @@ type Reader struct {
 	Why         []op.Reason `json:"why" doc:"the reasons for the access, as of its beginning"`
 }
 
-// Audience is a page of the readers of an object, with the other ways to its content.
-type Audience struct {
+// ReaderPage is a page of the readers of an object, with the other ways to its content.
+type ReaderPage struct {
 	op.Page[Reader]
 	ShareLinks     []share.Share `json:"share_links" doc:"the share links that work, without tokens, newest first; with since or until, those that existed in the period and had not ended before it"`
 	MoreShareLinks bool          `json:"more_share_links,omitempty" doc:"whether there may be others: the list has at most 200 of the newest 1,000 links"`
@@ -48,13 +48,13 @@ type Audience struct {
 }
 
 // Counted returns the page with the length of the whole list.
-func (a Audience) Counted(total int64) any {
+func (a ReaderPage) Counted(total int64) any {
 	a.Total = &total
 	return a
 }
 
 // Signed returns the page with a signed cursor.
-func (a Audience) Signed(sign func(op.Cursor) op.Cursor) any {
+func (a ReaderPage) Signed(sign func(op.Cursor) op.Cursor) any {
 	a.Page, _ = a.Page.Signed(sign).(op.Page[Reader])
 	return a
 }
@@ -63,7 +63,7 @@ func (a Audience) Signed(sign func(op.Cursor) op.Cursor) any {
 var Readers = op.Query[WhoInput, op.Page[Reader]]{Operation: Review.Operation}
 
 // Review lists the principals and share links that can read an object.
-var Review = op.NewQuery(Ops, op.Spec[WhoInput, Audience]{
+var Review = op.NewQuery(Ops, op.Spec[WhoInput, ReaderPage]{
 	Name:    "who",
 	Summary: "List the principals that can see an object, with their levels and the reasons.",
 	Doc: "Lists each principal for which access.check allows read once, including groups and, unless their access is only offered, their members. With since or until, the list contains all principals that had access " +
@@ -74,11 +74,11 @@ var Review = op.NewQuery(Ops, op.Spec[WhoInput, Audience]{
 	Access:   op.Anyone[WhoInput]("access_check"),
 	Faults:   []fault.Code{fault.NotFound, fault.PermissionDenied, fault.MalformedRequest, fault.InvalidCursor, fault.StateCompacted},
 	Example:  WhoInput{ID: exampleObject},
-	Result:   Audience{Page: op.NewPage([]Reader{exampleReader}, ""), ShareLinks: []share.Share{}, AuditRead: true},
+	Result:   ReaderPage{Page: op.NewPage([]Reader{exampleReader}, ""), ShareLinks: []share.Share{}, AuditRead: true},
 	Validate: func(in *WhoInput) *fault.Fault { return in.validate() },
-}, func(v *op.View, in WhoInput) (Audience, error) {
+}, func(v *op.View, in WhoInput) (ReaderPage, error) {
 	if err := checkAuditor(v, in.ID); err != nil {
-		return Audience{}, err
+		return ReaderPage{}, err
 	}
 	v.AuditRead(op.Record{
 		Action: "access_check", Entity: op.EntityObject, TargetType: op.EntityObject, TargetID: in.ID,
@@ -86,23 +86,23 @@ var Review = op.NewQuery(Ops, op.Spec[WhoInput, Audience]{
 	})
 	start, rest, f := parsePosition(in.Cursor)
 	if f != nil {
-		return Audience{}, f
+		return ReaderPage{}, f
 	}
 	if in.Since == 0 && in.Until == 0 {
 		return in.audience(v, in.readers(v, start), period{}), nil
 	}
 	p, f := newPeriod(v, in.Since, in.Until)
 	if f != nil {
-		return Audience{}, f
+		return ReaderPage{}, f
 	}
 	return in.audience(v, in.pastReaders(v, p, start, rest), p), nil
 })
 
 // audience completes a page. The period is zero for a question about one time.
-func (in *WhoInput) audience(v *op.View, page op.Page[Reader], p period) Audience {
+func (in *WhoInput) audience(v *op.View, page op.Page[Reader], p period) ReaderPage {
 	links := share.Live(v, in.ID, p.start.at, p.until)
 	h, ok := objects.Find(v.Now, in.ID)
-	return Audience{Page: page, ShareLinks: links.Items, MoreShareLinks: links.HasMore, AuditRead: ok && !h.IsImport()}
+	return ReaderPage{Page: page, ShareLinks: links.Items, MoreShareLinks: links.HasMore, AuditRead: ok && !h.IsImport()}
 }
 
 // checkAuditor returns an error unless the caller may ask which principals have access to an object.

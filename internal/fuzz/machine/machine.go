@@ -138,7 +138,7 @@ func Ask[In, Out any](m *Machine, who op.Caller, q op.Query[In, Out], in In, v, 
 		}
 		return out, f, nil
 	}
-	if who, ok := answer.(review.Audience); ok {
+	if who, ok := answer.(review.ReaderPage); ok {
 		answer = who.Page
 	}
 	return answer.(Out), nil, nil
