@@ -31,7 +31,7 @@ func newHolder(v *op.View) *holder {
 
 // live reports whether a reference is active, and its holder is a member of its scope and is not barred.
 func (h *holder) live(r *reference.Row, s *Row) bool {
-	return RefStatus(h.view, r, s) == reference.Active && (r.ScopeID == "" || h.memberOf(r.ScopeID)) && !h.barred(s)
+	return r.Status(h.view, s.Cutoff, s.OrgID) == reference.Active && (r.ScopeID == "" || h.memberOf(r.ScopeID)) && !h.barred(s)
 }
 
 // barred reports whether the caller has no access in the organization of a secret, for example as a suspended member.

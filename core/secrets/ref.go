@@ -7,8 +7,6 @@ import (
 	"github.com/weir-store/weir/core/secrets/reference"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
-	"github.com/weir-store/weir/core/tenancy"
-	"github.com/weir-store/weir/core/tenancy/tuple"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -63,18 +61,10 @@ func (ReferenceStatus) Columns() []string {
 	return []string{"id", "holder_id", "status", "accepted", "expires_at", "uses", "last_used_at"}
 }
 
-// RefStatus returns the status of a reference. One to a secret of an organization ends when its holder leaves that.
-func RefStatus(v *op.View, r *reference.Row, s *Row) string {
-	if org, ok := tenancy.Find(v, s.OrgID); ok && tuple.Departed(v, org, r.HolderID, state.MomentOf(r.CreatedAt, r.ID), v.At) {
-		return reference.Revoked
-	}
-	return r.Status(v, s.Cutoff)
-}
-
 func showRef(v *op.View, r *reference.Row, s *Row) ReferenceStatus {
 	u := r.Use(v.Now)
 	shown := ReferenceStatus{
-		Reference: RefState(r), Status: RefStatus(v, r, s), Accepted: consent.Shown(v.Now, r.Accepted(v, v.At)), Uses: u.Uses, LastUsedAt: u.LastUsedAt,
+		Reference: RefState(r), Status: r.Status(v, s.Cutoff, s.OrgID), Accepted: consent.Shown(v.Now, r.Accepted(v, v.At)), Uses: u.Uses, LastUsedAt: u.LastUsedAt,
 	}
 	shown.RevokedAt = r.RevokedSince(v, s.Cutoff)
 	return shown

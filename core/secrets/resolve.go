@@ -113,7 +113,7 @@ func (in *ResolveInput) find(h *holder) (r *reference.Row, f *fault.Fault) {
 // judge makes the checks in their documented order, and returns the version to serve.
 func (in *ResolveInput) judge(h *holder, r *reference.Row, s *Row) (*Version, *op.AccessDenied) {
 	v := h.view
-	switch status := RefStatus(v, r, s); {
+	switch status := r.Status(v, s.Cutoff, s.OrgID); {
 	case r.HolderID != v.Caller.ID || !s.inOrg(v):
 		return nil, refusal(s.ID, accessDenied(), audit.ReasonNotHolder)
 	case s.Archived:

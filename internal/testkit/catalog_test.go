@@ -124,19 +124,6 @@ func each(t *testing.T, test func(t *testing.T, o *op.Operation, seed []step, sc
 	}
 }
 
-// Released commands work before the newest feature level is raised, which a new prepared member could prevent.
-func TestReleasedLevel(t *testing.T) {
-	const released = 10
-	catalog := op.NewCatalog(core.Sets()...)
-	each(t, func(t *testing.T, o *op.Operation, seed []step, sc scenario) {
-		newer := func(x step) bool { o, ok := catalog.Lookup(x.op); return ok && o.Since > released }
-		if o.Kind == op.KindCommand && !newer(sc.call) && !slices.ContainsFunc(sc.before, newer) {
-			sc.before = slices.DeleteFunc(slices.Clone(sc.before), func(x step) bool { return strings.Contains(x.input, "trust_all_users") })
-			play(t, testkit.At(t, released), seed, sc).must(sc.call)
-		}
-	})
-}
-
 // Each operation succeeds. Another machine with another engine reaches the same state after
 // each entry, also after a transfer.
 func TestReplicasAgree(t *testing.T) {

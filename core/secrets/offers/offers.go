@@ -61,7 +61,7 @@ var _ = consent.Declare(consent.Source{
 		if !ok || r.Offer.By == "" {
 			return consent.Offer{}, false
 		}
-		status := secrets.RefStatus(v, r, secrets.Of(v, r))
+		status := r.Status(v, secrets.Of(v, r).Cutoff, r.Offer.OrgID)
 		return consent.Offer{
 			ID: id, Kind: consent.KindReference, ReceiverID: r.HolderID, TargetID: r.SecretID, TargetName: r.Offer.Name, OrgID: r.Offer.OrgID,
 			OfferedBy: r.Offer.By, OfferedAt: r.CreatedAt, ExpiresAt: r.ExpiresAt, Accepted: r.Accepted(v, v.At),

@@ -3,6 +3,8 @@ package reference
 import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/tenancy/tuple"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
 )
@@ -82,9 +84,11 @@ const (
 )
 
 // Status returns the status of the reference at a time. Uses have no history, so they are always the current ones.
-func (r *Row) Status(v *op.View, c Cutoff) string {
+// A reference also ends when its holder leaves the organization of the secret.
+func (r *Row) Status(v *op.View, c Cutoff, orgID urn.ID) string {
+	org, inOrg := tenancy.Find(v, orgID)
 	switch {
-	case r.RevokedSince(v, c) != 0:
+	case r.RevokedSince(v, c) != 0, inOrg && tuple.Departed(v, org, r.HolderID, state.MomentOf(r.CreatedAt, r.ID), v.At):
 		return Revoked
 	case r.ExpiresAt != 0 && v.At >= r.ExpiresAt:
 		return Expired
