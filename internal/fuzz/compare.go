@@ -165,7 +165,7 @@ func (c *comparison) checkLists() error {
 		in.Type = types[c.r.IntN(len(types))]
 	}
 	var want []urn.ID
-	if !c.denied(question{"list", c.p, none, c.comparedStore.Now}, none) {
+	if !c.denied(question{"list", c.p, none, c.Now}, none) {
 		want = c.listing(in)
 	}
 	got, err := pages(c, c.self(), objects.List, func(cursor string) objects.ListInput {
@@ -203,8 +203,8 @@ func (c *comparison) listing(in objects.ListInput) []urn.ID {
 	past := c.moment.model
 	var found []object
 	for o, x := range past.objects {
-		level := c.allowed(question{"read", c.p, o, c.comparedStore.Now})
-		owned := !in.OwnedOnly || level == op.Own && ownsAccepted(&c.model, o, c.comparedStore.Now)
+		level := c.allowed(question{"read", c.p, o, c.Now})
+		owned := !in.OwnedOnly || level == op.Own && ownsAccepted(&c.model, o, c.Now)
 		if level >= op.Read && owned && (in.Include != "" || !x.deleted) && (in.Type == "" || x.typ == in.Type) {
 			found = append(found, x)
 		}

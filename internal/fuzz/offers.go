@@ -137,7 +137,7 @@ func answerOffer(w *comparedStore, s step) error {
 
 // checkOffers checks the list of the principal's offers, now.
 func checkOffers(c *comparison) error {
-	if !c.principals[c.p].active || c.at != c.comparedStore.Now {
+	if !c.principals[c.p].active || c.at != c.Now {
 		return nil
 	}
 	got, err := pages(c, c.self(), offer.List, func(cursor string) offer.ListInput { return offer.ListInput{Paging: c.paging(cursor)} })

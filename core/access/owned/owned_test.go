@@ -57,7 +57,8 @@ func (w *world) try(as op.Runner, name, format string, args ...any) (out reply, 
 	if err != nil || len(r.Output) == 0 {
 		return nil, err
 	}
-	return out, json.Unmarshal(r.Output, &out)
+	err = json.Unmarshal(r.Output, &out)
+	return out, err
 }
 
 func (w *world) call(as op.Runner, name, format string, args ...any) reply {

@@ -60,7 +60,7 @@ func (a ReaderPage) Signed(sign func(op.Cursor) op.Cursor) any {
 }
 
 // Readers is Review for callers that need only the principals, for example with client.Pages.
-var Readers = op.Query[WhoInput, op.Page[Reader]]{Operation: Review.Operation}
+var Readers = op.Query[WhoInput, op.Page[Reader]](Review)
 
 // Review lists the principals and share links that can read an object.
 var Review = op.NewQuery(Ops, op.Spec[WhoInput, ReaderPage]{

@@ -71,9 +71,9 @@ func TestOfferedRelationships(t *testing.T) {
 		t.Errorf("names match %+v", got)
 	}
 	must(t, c.ben, offer.Decline.Call, offer.Input{ID: id})
-	testkit.Fails(t, fault.NotFound, c.ben, objects.Get.Call, objects.GetInput{ID: c.note})
+	_ = testkit.Fails(t, fault.NotFound, c.ben, objects.Get.Call, objects.GetInput{ID: c.note})
 	c.add(c.dan)
-	testkit.Fails(t, fault.NotFound, c.dan, offer.Accept.Call, offer.Input{ID: id})
+	_ = testkit.Fails(t, fault.NotFound, c.dan, offer.Accept.Call, offer.Input{ID: id})
 	must(t, c.ben, offer.Accept.Call, offer.Input{ID: id})
 	c.add(c.dan)
 	c.expect(id, true)
@@ -100,7 +100,7 @@ func TestRelationshipsBeforeOffers(t *testing.T) {
 	if r.Accepted != nil || r.OfferedBy != "" {
 		t.Errorf("the relationship is %+v", r)
 	}
-	testkit.Fails(t, fault.PermissionDenied, c.ben, relation.Remove.Call, relation.RemoveInput{ID: r.ID})
+	_ = testkit.Fails(t, fault.PermissionDenied, c.ben, relation.Remove.Call, relation.RemoveInput{ID: r.ID})
 }
 
 // The rules of an offered group restrict only the access by it, and no rule keeps a member from leaving.
@@ -112,9 +112,9 @@ func TestRulesOfOfferedGroups(t *testing.T) {
 	must(t, c.Admin(), rules.Bind.Call, rules.BindInput{ID: rule.ID, TargetType: rules.TargetPrincipal, TargetID: string(c.group)})
 	id := c.add(c.dan).ID
 	must(t, c.ben, objects.Get.Call, own)
-	testkit.Fails(t, fault.NotFound, c.ben, objects.Get.Call, objects.GetInput{ID: c.note})
+	_ = testkit.Fails(t, fault.NotFound, c.ben, objects.Get.Call, objects.GetInput{ID: c.note})
 	must(t, c.ben, offer.Accept.Call, offer.Input{ID: id})
-	testkit.Fails(t, fault.PermissionDenied, c.ben, objects.Get.Call, own)
+	_ = testkit.Fails(t, fault.PermissionDenied, c.ben, objects.Get.Call, own)
 	must(t, c.ben, relation.Remove.Call, relation.RemoveInput{ID: id})
 	must(t, c.ben, objects.Get.Call, own)
 }
@@ -130,8 +130,8 @@ func TestLimitsOfOfferedRelationships(t *testing.T) {
 	}
 	c.expect(offered, false)
 	must(t, c.Admin(), relation.Add.Call, relation.AddInput{ParentID: c.newGroup(), ChildID: ben, Offer: true})
-	testkit.Fails(t, fault.LimitExceeded, c.ben, offer.Accept.Call, offer.Input{ID: offered})
-	testkit.Fails(t, fault.LimitExceeded, c.dan, relation.Add.Call, relation.AddInput{ParentID: dan, ChildID: ben, Label: "more"})
+	_ = testkit.Fails(t, fault.LimitExceeded, c.ben, offer.Accept.Call, offer.Input{ID: offered})
+	_ = testkit.Fails(t, fault.LimitExceeded, c.dan, relation.Add.Call, relation.AddInput{ParentID: dan, ChildID: ben, Label: "more"})
 	must(t, c.dan, relation.Add.Call, relation.AddInput{ParentID: dan, ChildID: ben, Label: "0"})
 }
 
@@ -143,7 +143,7 @@ func TestOffersToAGroupDoNotRevealItsMembers(t *testing.T) {
 	must(t, c.Admin(), relation.Add.Call, relation.AddInput{ParentID: group, ChildID: cat})
 	must(t, c.dan, tenancy.Add.Call, tenancy.AddInput{ID: c.scope, PrincipalID: group})
 	must(t, c.dan, relation.Add.Call, relation.AddInput{ParentID: dan, ChildID: group, Label: "watches"})
-	testkit.Fails(t, fault.NotFound, c.dan, identity.Get.Call, identity.GetInput{ID: cat})
+	_ = testkit.Fails(t, fault.NotFound, c.dan, identity.Get.Call, identity.GetInput{ID: cat})
 	if got := must(t, c.dan, relation.Children.Call, relation.NearInput{ID: group}).Items; len(got) > 0 {
 		t.Errorf("a stranger lists %+v", got)
 	}

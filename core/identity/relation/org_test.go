@@ -143,11 +143,11 @@ func TestWhoCreatesPrincipalsOfOrganizations(t *testing.T) {
 		"user":                    {c.ann, identity.CreateInput{Kind: "user", OrgID: c.org}, fault.ValidationFailed},
 		"custom ID":               {c.ann, identity.CreateInput{ID: "sales", Kind: "team", OrgID: c.org}, fault.ValidationFailed},
 	} {
-		t.Run(name, func(t *testing.T) { testkit.Fails(t, row.code, row.as, identity.Create.Call, row.in) })
+		t.Run(name, func(t *testing.T) { _ = testkit.Fails(t, row.code, row.as, identity.Create.Call, row.in) })
 	}
 	must(t, c.Admin(), quota.Set.Call, quota.SetInput{ID: c.org, Members: new(int64(8))})
-	testkit.Fails(t, fault.QuotaExceeded, c.ann, identity.Create.Call, team)
-	testkit.Fails(t, fault.FeatureLevel, testkit.At(t, 10).Admin(), identity.Create.Call, team)
+	_ = testkit.Fails(t, fault.QuotaExceeded, c.ann, identity.Create.Call, team)
+	_ = testkit.Fails(t, fault.FeatureLevel, testkit.At(t, 10).Admin(), identity.Create.Call, team)
 }
 
 func TestWhoSeesTeams(t *testing.T) {
@@ -159,12 +159,12 @@ func TestWhoSeesTeams(t *testing.T) {
 	if got := must(t, c.ben, relation.Children.Call, relation.NearInput{ID: c.team}).Items; len(got) != 1 || got[0].ID != ben {
 		t.Errorf("the members are %+v", got)
 	}
-	testkit.Fails(t, fault.PermissionDenied, c.ben, identity.Update.Call, identity.UpdateInput{ID: c.team, DisplayName: new("Mine")})
-	testkit.Fails(t, fault.PermissionDenied, c.ben, identity.Suspend.Call, identity.LifecycleInput{ID: c.team})
-	testkit.Fails(t, fault.PermissionDenied, c.ben, relation.Add.Call, relation.AddInput{ParentID: c.team, ChildID: cat})
-	testkit.Fails(t, fault.NotFound, c.dan, identity.List.Call, identity.ListInput{OrgID: c.org})
-	testkit.Fails(t, fault.NotFound, c.dan, identity.Get.Call, identity.GetInput{ID: c.team})
-	testkit.Fails(t, fault.NotFound, c.dan, relation.Get.Call, relation.GetInput{ID: c.benInTeam})
+	_ = testkit.Fails(t, fault.PermissionDenied, c.ben, identity.Update.Call, identity.UpdateInput{ID: c.team, DisplayName: new("Mine")})
+	_ = testkit.Fails(t, fault.PermissionDenied, c.ben, identity.Suspend.Call, identity.LifecycleInput{ID: c.team})
+	_ = testkit.Fails(t, fault.PermissionDenied, c.ben, relation.Add.Call, relation.AddInput{ParentID: c.team, ChildID: cat})
+	_ = testkit.Fails(t, fault.NotFound, c.dan, identity.List.Call, identity.ListInput{OrgID: c.org})
+	_ = testkit.Fails(t, fault.NotFound, c.dan, identity.Get.Call, identity.GetInput{ID: c.team})
+	_ = testkit.Fails(t, fault.NotFound, c.dan, relation.Get.Call, relation.GetInput{ID: c.benInTeam})
 
 	// The names that a stranger chooses do not match.
 	must(t, c.dan, identity.Create.Call, identity.CreateInput{Kind: "team", DisplayName: "Sales", OrgID: c.evil})
@@ -211,8 +211,8 @@ func TestOnlyTheOrganizationGrants(t *testing.T) {
 		}
 	}
 	must(t, c.ann, tuple.Create.Call, viewer(c.robot, c.note))
-	testkit.Fails(t, fault.PreconditionFailed, c.Admin(), identity.Permit.Call, identity.PermitInput{ID: c.robot, Permission: op.ReadAudit})
-	testkit.Fails(t, fault.PreconditionFailed, c.Admin(), identity.GiveRole.Call, identity.GiveRoleInput{ID: c.robot, Name: "admin"})
+	_ = testkit.Fails(t, fault.PreconditionFailed, c.Admin(), identity.Permit.Call, identity.PermitInput{ID: c.robot, Permission: op.ReadAudit})
+	_ = testkit.Fails(t, fault.PreconditionFailed, c.Admin(), identity.GiveRole.Call, identity.GiveRoleInput{ID: c.robot, Name: "admin"})
 }
 
 func TestWhoJoinsTeams(t *testing.T) {
@@ -220,12 +220,12 @@ func TestWhoJoinsTeams(t *testing.T) {
 	c := newCompany(t)
 	group := must(t, c.Admin(), identity.Create.Call, identity.CreateInput{Kind: "group"}).ID
 	must(t, c.host, org.AddMember.Call, org.AddMemberInput{ID: c.org, UsrID: group, Role: tenancy.Member})
-	testkit.Fails(t, fault.NotFound, c.cat, relation.Add.Call, relation.AddInput{ParentID: c.team, ChildID: dan})
+	_ = testkit.Fails(t, fault.NotFound, c.cat, relation.Add.Call, relation.AddInput{ParentID: c.team, ChildID: dan})
 	must(t, c.ann, org.AddMember.Call, org.AddMemberInput{ID: c.org, UsrID: dan, Role: tenancy.Member})
 	for _, in := range []relation.AddInput{
 		{ParentID: c.team, ChildID: dan}, {ParentID: c.team, ChildID: c.create("group")}, {ParentID: c.team, ChildID: group}, {ParentID: group, ChildID: c.team},
 	} {
-		testkit.Fails(t, fault.PreconditionFailed, c.Admin(), relation.Add.Call, in)
+		_ = testkit.Fails(t, fault.PreconditionFailed, c.Admin(), relation.Add.Call, in)
 	}
 	for range 101 {
 		if r := must(t, c.cat, relation.Add.Call, relation.AddInput{ParentID: c.create("team"), ChildID: ann}); !*r.Accepted {
@@ -236,7 +236,7 @@ func TestWhoJoinsTeams(t *testing.T) {
 
 	// The role of a team in the organization extends to its members.
 	must(t, c.ann, org.AddMember.Call, org.AddMemberInput{ID: c.org, UsrID: c.team, Role: tenancy.Admin})
-	testkit.Fails(t, fault.DuplicateMembership, c.ann, org.AddMember.Call, org.AddMemberInput{ID: c.org, UsrID: c.team, Role: tenancy.Member})
+	_ = testkit.Fails(t, fault.DuplicateMembership, c.ann, org.AddMember.Call, org.AddMemberInput{ID: c.org, UsrID: c.team, Role: tenancy.Member})
 	must(t, c.ben, identity.Create.Call, identity.CreateInput{Kind: "team", OrgID: c.org})
 	c.reads(c.ben, true)
 }
@@ -262,8 +262,8 @@ func TestLeaversAreOutOfTeams(t *testing.T) {
 			must(t, c.ann, tuple.Create.Call, viewer(c.team, c.note))
 			leave(c)
 			c.reads(c.ben, false)
-			testkit.Fails(t, fault.NotFound, c.ben, org.Get.Call, org.GetInput{ID: c.org})
-			testkit.Fails(t, fault.NotFound, c.ben, identity.Get.Call, identity.GetInput{ID: c.team})
+			_ = testkit.Fails(t, fault.NotFound, c.ben, org.Get.Call, org.GetInput{ID: c.org})
+			_ = testkit.Fails(t, fault.NotFound, c.ben, identity.Get.Call, identity.GetInput{ID: c.team})
 			if note := must(t, c.ben, objects.Create.Call, newNote); note.OrgID != "" {
 				t.Error("a new object belongs to the organization")
 			}
@@ -325,17 +325,17 @@ func TestKeysOfServiceAccounts(t *testing.T) {
 	if n := len(must(t, c.ann, apikey.List.Call, apikey.ListInput{PrincipalID: c.robot}).Items); n != 4 {
 		t.Errorf("the owner lists %d keys", n)
 	}
-	testkit.Fails(t, fault.NotFound, c.cat, apikey.Create.Call, apikey.CreateInput{PrincipalID: c.robot, Name: "k", OrgID: c.evil})
-	testkit.Fails(t, fault.PreconditionFailed, c.cat, apikey.Create.Call, apikey.CreateInput{PrincipalID: c.team, Name: "k"})
-	testkit.Fails(t, fault.PermissionDenied, c.ben, apikey.Create.Call, apikey.CreateInput{PrincipalID: c.robot, Name: "k"})
-	testkit.Fails(t, fault.NotFound, c.ben, apikey.Rotate.Call, apikey.RotateInput{ID: key.Key.ID})
-	testkit.Fails(t, fault.PermissionDenied, c.cat, apikey.Create.Call, apikey.CreateInput{PrincipalID: ann, Name: "k"})
-	testkit.Fails(t, fault.RoleHierarchy, c.cat, org.AddMember.Call, org.AddMemberInput{ID: c.org, UsrID: c.robot, Role: tenancy.Owner})
-	testkit.Fails(t, fault.InsufficientScope, robot, identity.Archive.Call, identity.ArchiveInput{ID: c.robot})
+	_ = testkit.Fails(t, fault.NotFound, c.cat, apikey.Create.Call, apikey.CreateInput{PrincipalID: c.robot, Name: "k", OrgID: c.evil})
+	_ = testkit.Fails(t, fault.PreconditionFailed, c.cat, apikey.Create.Call, apikey.CreateInput{PrincipalID: c.team, Name: "k"})
+	_ = testkit.Fails(t, fault.PermissionDenied, c.ben, apikey.Create.Call, apikey.CreateInput{PrincipalID: c.robot, Name: "k"})
+	_ = testkit.Fails(t, fault.NotFound, c.ben, apikey.Rotate.Call, apikey.RotateInput{ID: key.Key.ID})
+	_ = testkit.Fails(t, fault.PermissionDenied, c.cat, apikey.Create.Call, apikey.CreateInput{PrincipalID: ann, Name: "k"})
+	_ = testkit.Fails(t, fault.RoleHierarchy, c.cat, org.AddMember.Call, org.AddMemberInput{ID: c.org, UsrID: c.robot, Role: tenancy.Owner})
+	_ = testkit.Fails(t, fault.InsufficientScope, robot, identity.Archive.Call, identity.ArchiveInput{ID: c.robot})
 
 	robot = c.As(must(t, c.ann, apikey.Rotate.Call, apikey.RotateInput{ID: key.Key.ID}).Token)
 	must(t, c.Admin(), org.Suspend.Call, org.Input{ID: c.org})
-	testkit.Fails(t, fault.APIKeyInvalid, robot, identity.Me.Call, identity.MeInput{})
+	_ = testkit.Fails(t, fault.APIKeyInvalid, robot, identity.Me.Call, identity.MeInput{})
 	must(t, c.Admin(), org.Reinstate.Call, org.Input{ID: c.org})
 	c.reads(robot, true)
 
@@ -344,8 +344,8 @@ func TestKeysOfServiceAccounts(t *testing.T) {
 		t.Errorf("the service account has offers: %+v", offers)
 	}
 	must(t, c.ann, org.AddAuditor.Call, org.AuditorInput{ID: c.org, UsrID: c.robot})
-	testkit.Fails(t, fault.PermissionDenied, c.cat, apikey.Create.Call, apikey.CreateInput{PrincipalID: c.robot, Name: "k"})
-	testkit.Fails(t, fault.PermissionDenied, c.cat, apikey.Rotate.Call, apikey.RotateInput{ID: key.Key.ID})
+	_ = testkit.Fails(t, fault.PermissionDenied, c.cat, apikey.Create.Call, apikey.CreateInput{PrincipalID: c.robot, Name: "k"})
+	_ = testkit.Fails(t, fault.PermissionDenied, c.cat, apikey.Rotate.Call, apikey.RotateInput{ID: key.Key.ID})
 	must(t, c.ann, apikey.Create.Call, apikey.CreateInput{PrincipalID: c.robot, Name: "k"})
 
 	note := must(t, robot, objects.Create.Call, newNote).ID
@@ -354,7 +354,7 @@ func TestKeysOfServiceAccounts(t *testing.T) {
 	undo(t, c.ann, c.robot)
 	must(t, robot, objects.Create.Call, newNote)
 	must(t, c.cat, apikey.Revoke.Call, apikey.RevokeInput{ID: key.Key.ID})
-	testkit.Fails(t, fault.APIKeyInvalid, robot, identity.Me.Call, identity.MeInput{})
+	_ = testkit.Fails(t, fault.APIKeyInvalid, robot, identity.Me.Call, identity.MeInput{})
 	entries := must(t, c.ann, audit.Entries.Call, audit.EntriesInput{Filter: audit.Filter{TargetID: key.Key.ID}}).Items
 	if !slices.ContainsFunc(entries, func(e audit.Entry) bool { return e.Action == "revoke" }) {
 		t.Errorf("the owner sees %+v", entries)
@@ -378,7 +378,7 @@ func TestLimitOfPrincipalsOfAnOrganization(t *testing.T) {
 	for range 1000 {
 		last = must(t, owner, identity.Create.Call, in).ID
 	}
-	testkit.Fails(t, fault.LimitExceeded, owner, identity.Create.Call, in)
+	_ = testkit.Fails(t, fault.LimitExceeded, owner, identity.Create.Call, in)
 	must(t, owner, identity.Archive.Call, identity.ArchiveInput{ID: last})
 	must(t, owner, identity.Create.Call, in)
 }

@@ -73,7 +73,8 @@ func findUsable(v *op.View, digest op.Digest) (*row, *fault.Fault) {
 	if r == nil || !tuple.InOrg(v, r.Object) {
 		return nil, fault.New(fault.ShareInvalid, "unknown token")
 	}
-	return r, r.checkUsable(v)
+	f := r.checkUsable(v)
+	return r, f
 }
 
 // checkUsable returns the fault for the status of the share link, unless it is active.
