@@ -114,7 +114,7 @@ func early(v state.View) state.View {
 	{
 		name: "revoked-reference", says: "a revoked reference to a secret works for another 50 ms",
 		file:   "core/secrets/reference/status.go",
-		edits:  []edit{{"case r.RevokedSince(v, c) != 0:", "case r.RevokedSince(v, c) != 0 && v.Time > r.RevokedSince(v, c)+50_000:"}},
+		edits:  []edit{{"case r.RevokedSince(v, c) != 0,", "case r.RevokedSince(v, c) != 0 && v.Time > r.RevokedSince(v, c)+50_000,"}},
 		faults: "kill-follower", workloads: "secrets",
 	},
 	{

@@ -8,7 +8,7 @@ import (
 
 // teams runs the commands for teams as the owner of an organization, in a script.
 func teams(t *testing.T, admin *program, d *dev) {
-	_, owner := user(admin, d, "Theo")
+	_, owner := user(admin, d, "Ottilie")
 	member, asMember := user(admin, d, "Theo")
 	org := strings.TrimSpace(owner.ok("org", "create", "--slug", "hooli", "-o", "name"))
 	host := newProgram(t, "WEIR_SERVER="+d.URL)
