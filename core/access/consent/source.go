@@ -21,7 +21,7 @@ const (
 
 // Offer is a grant that its receiver has not accepted, or a pending invitation.
 type Offer struct {
-	ID            urn.ID     `json:"id" doc:"ID of the offer, which is that of the membership, relationship, reference or invitation; for an ownership, that of the object or secret"`
+	ID            urn.ID     `json:"id" doc:"ID of the offered membership, relationship, reference, invitation, object or secret"`
 	Kind          string     `json:"kind" doc:"membership, relationship, reference, ownership or invitation"`
 	ReceiverID    urn.ID     `json:"receiver_id" doc:"you, or a group that you administer"`
 	TargetID      urn.ID     `json:"target_id" doc:"the organization, scope, group, object or secret that the offer is about"`
@@ -43,9 +43,9 @@ func (Offer) Columns() []string {
 // Source declares the offers of one kind of grant. The operations of core/access/offer check that the caller may answer for
 // the receiver.
 type Source struct {
-	// Prefix is that of the IDs of the offers.
+	// Prefix begins the IDs of the offers.
 	Prefix string
-	// Candidates returns IDs in ascending order, after a given one. They include those of all offers to the receiver.
+	// Candidates returns IDs in ascending order, after a given one. Every offer to the receiver is among them.
 	Candidates func(v state.View, receiver, after urn.ID) iter.Seq[urn.ID]
 	// Find returns an offer that is still open: its grant has not ended and is not accepted. It leaves OfferedByName empty.
 	// It may also return, with Accepted, a grant that was accepted through its organization. That is not listed, but
