@@ -41,7 +41,7 @@ func TestPairingMistakes(t *testing.T) {
 	}{
 		{acme, "invite --send invoice", "", 2, "--org: must be set; you administer org_"},
 		{beta, "accept", "", 2, "takes FILE"},
-		{beta, "accept " + secret, "", 2, "no such file"},
+		{beta, "accept -- " + secret, "", 2, "no such file"}, // one secret in 64 begins with a hyphen
 		{beta, "accept -", file[:len(file)-9], 2, "invitation-damaged"},
 		{beta, "accept -", strings.Replace(file, "quote", "quota", 1), 2, "invitation-damaged"},
 		{beta, "accept -", "\xFF\xFE{\x00", 2, "is UTF-16 text"},
