@@ -9,8 +9,8 @@ import (
 
 	"filippo.io/age"
 
-	"github.com/weir-store/weir/internal/kmstest"
 	"github.com/weir-store/weir/server/keyring"
+	"github.com/weir-store/weir/tests/kmstest"
 )
 
 // fails runs a command line that must end with a status and print a text.

@@ -9,7 +9,7 @@ import (
 )
 
 // TestLogOnDisk writes a log with two checkpoints to files with the paths of C2SP
-// tlog-tiles. internal/witness verifies them without code of Weir.
+// tlog-tiles. tests/witness verifies them without code of Weir.
 func TestLogOnDisk(t *testing.T) {
 	l := newLog(t)
 	k := l.key()

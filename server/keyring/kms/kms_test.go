@@ -11,9 +11,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weir-store/weir/internal/kmstest"
 	"github.com/weir-store/weir/server/keyring"
 	"github.com/weir-store/weir/server/keyring/kms"
+	"github.com/weir-store/weir/tests/kmstest"
 )
 
 type vars = map[string]string

@@ -46,7 +46,7 @@ func (e Exceptions) Apply(found []Finding) []Finding {
 	for _, x := range e {
 		if !x.used {
 			left = append(left, Finding{
-				Rule: "exception", Path: "internal/arch/exceptions.txt", Name: x.subject,
+				Rule: "exception", Path: "tests/arch/exceptions.txt", Name: x.subject,
 				Text: x.rule + " " + x.subject + " is an unused exception; remove it",
 			})
 		}

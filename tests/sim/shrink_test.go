@@ -52,7 +52,7 @@ func fails(t *testing.T, s *Schedule, o Options, times int) (bad *Report) {
 	return found.Load()
 }
 
-// TestShrink reduces a failing schedule: go test ./internal/sim -shrink SEED.
+// TestShrink reduces a failing schedule: go test ./tests/sim -shrink SEED.
 func TestShrink(t *testing.T) {
 	if *shrink == 0 {
 		t.Skip("-shrink names no seed")
@@ -83,7 +83,7 @@ func TestShrink(t *testing.T) {
 	t.Logf("what is left:\n%s\nwhat happens:\n%s\nit is kept in %s; run it with -replay %s", text.String(), last.Text(), dir, filepath.Join(dir, "schedule.txt"))
 }
 
-// TestReplay runs the schedule in a file: go test ./internal/sim -replay FILE.
+// TestReplay runs the schedule in a file: go test ./tests/sim -replay FILE.
 func TestReplay(t *testing.T) {
 	if *replay == "" {
 		t.Skip("-replay names no file")

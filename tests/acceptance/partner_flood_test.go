@@ -18,7 +18,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weir-store/weir/internal/partner"
+	"github.com/weir-store/weir/tests/partner"
 )
 
 var partnerFlood = flag.Duration("partner-flood", 0, "let a partner send bodies of 1 GiB and floods of 100,000 requests to nodes of the test, each for at most this time")

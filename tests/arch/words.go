@@ -177,5 +177,5 @@ func formatWords(areas map[string]*Words) string {
 		lines = append(lines, fmt.Sprintf("%s %d\n", name, len(w.Phrases)))
 	}
 	slices.Sort(lines)
-	return "# Odd phrases in each area: see words.go. These numbers only fall.\n# go test ./internal/arch -run TestWords -update writes them.\n\n" + strings.Join(lines, "")
+	return "# Odd phrases in each area: see words.go. These numbers only fall.\n# go test ./tests/arch -run TestWords -update writes them.\n\n" + strings.Join(lines, "")
 }

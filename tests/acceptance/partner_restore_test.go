@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/weir-store/weir/internal/partner"
+	"github.com/weir-store/weir/tests/partner"
 )
 
 // restoredCluster rotates the TLS key of a separate cluster, and restores it from a backup.

@@ -1,5 +1,5 @@
 // A provider of OpenID Connect for the tests beside it; a module of its own so that users of Weir never see it.
-module github.com/weir-store/weir/internal/acceptance/issuer
+module github.com/weir-store/weir/tests/acceptance/issuer
 
 go 1.26.0
 

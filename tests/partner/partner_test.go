@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weir-store/weir/internal/partner"
+	"github.com/weir-store/weir/tests/partner"
 )
 
 func check(t *testing.T, err error) {

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weir-store/weir/internal/partner"
+	"github.com/weir-store/weir/tests/partner"
 )
 
 // exactContent changes if it is escaped for HTML or decoded into floating point numbers.

@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/mod/sumdb/tlog"
 
-	"github.com/weir-store/weir/internal/partner"
+	"github.com/weir-store/weir/tests/partner"
 )
 
 // refusedPairings alters the agreement and the secret of an invitation.

@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weir-store/weir/internal/kmstest"
 	"github.com/weir-store/weir/jepsen/nemesis"
+	"github.com/weir-store/weir/tests/kmstest"
 )
 
 var kmsAway = flag.Duration("kms-away", 0, "how long the key management system stays away after the restart of a node; the target is 1h")

@@ -12,11 +12,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weir-store/weir/internal/partner"
 	"github.com/weir-store/weir/jepsen/nemesis"
+	"github.com/weir-store/weir/tests/partner"
 )
 
-// partnerSite is a cluster on the loopback interface whose partners are those of internal/partner.
+// partnerSite is a cluster on the loopback interface whose partners are those of tests/partner.
 type partnerSite struct {
 	*side
 	listen func() (net.Listener, error)
