@@ -120,3 +120,4 @@ issues:
 run:
   timeout: 20m # CI runs it at a low priority beside the tests
   concurrency: 2
+  build-tags: [e2e]

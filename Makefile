@@ -34,7 +34,7 @@ test: ## run all tests
 	$(GO) test ./...
 
 acceptance: ## run the acceptance tests and print a table of requirements and results
-	@$(GO) test -json ./tests/acceptance -run '^TestA[0-9]+_' | $(GO) run ./tests/matrix
+	@$(GO) test -tags e2e -json ./tests/acceptance -run '^TestA[0-9]+_' | $(GO) run ./tests/matrix
 
 race:
 	$(GO) test -race ./storage/... ./core/... ./fsm/...

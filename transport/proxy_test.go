@@ -1,6 +1,9 @@
+//go:build e2e
+
 package transport_test
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -19,10 +22,15 @@ import (
 	"testing"
 	"time"
 
+	"github.com/weir-store/weir/client"
 	"github.com/weir-store/weir/core"
+	"github.com/weir-store/weir/core/events"
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/transport"
 	"github.com/weir-store/weir/transport/middleware"
+	"github.com/weir-store/weir/transport/wire"
 )
 
 // behindNginx serves a store under a path of nginx and returns the URL.
@@ -146,5 +154,42 @@ func TestBehindAProxyWithAPath(t *testing.T) {
 		if a := send("GET", path, ""); json.Unmarshal([]byte(a.body), &document) != nil || len(document.Servers) != 1 || document.Servers[0].URL != "/weir" {
 			t.Errorf("the servers of %s are %+v", path, document.Servers)
 		}
+	}
+}
+
+// A proxy passes each event on at once, and Last-Event-ID takes precedence over the cursor in the URL.
+func TestFeedBehindAProxy(t *testing.T) {
+	host, token := behindNginx(t)
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	c, err := client.New([]string{host + "/weir"}, token)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	var query, last string
+	for range 2 {
+		r, _ := http.NewRequestWithContext(ctx, http.MethodGet, host+"/weir"+events.Stream.Path+query, http.NoBody)
+		r.Header = http.Header{"Authorization": {"Bearer " + token}, "Accept": {op.FeedType}, wire.HeaderLastEventID: {last}}
+		response, err := http.DefaultClient.Do(r)
+		if err != nil {
+			t.Fatal(err)
+		}
+		note, err := objects.Create.Call(ctx, c, objects.CreateInput{Type: "note", Data: op.JSON("{}")})
+		if err != nil {
+			t.Fatal(err)
+		}
+		var got []op.Message
+		for d := wire.NewFeedDecoder(response.Body); len(got) < 2; {
+			m, err := d.Next()
+			if got = append(got, m...); err != nil {
+				t.Fatal(err)
+			}
+		}
+		_ = response.Body.Close()
+		if got[0].Kind != op.MessagePosition || !strings.Contains(string(got[1].Data), string(note.ID)) {
+			t.Fatalf("got %s, want a position and %s", got, note.ID)
+		}
+		query, last = "?cursor="+string(got[0].Cursor), string(got[1].Cursor)
 	}
 }

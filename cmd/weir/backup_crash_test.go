@@ -1,4 +1,4 @@
-//go:build failpoints
+//go:build e2e && failpoints
 
 package main
 
@@ -14,7 +14,7 @@ import (
 // A process that dies at any step of a backup or of a restore leaves what was
 // there before as it was, and nothing that could be taken for a whole one.
 //
-//	go test -tags failpoints ./cmd/weir -run TestBackupCrashes
+//	go test -tags e2e,failpoints ./cmd/weir -run TestBackupCrashes
 func TestBackupCrashes(t *testing.T) {
 	d := startDev(t)
 	admin := newProgram(t, "WEIR_SERVER="+d.URL, "WEIR_TOKEN="+d.token(t))

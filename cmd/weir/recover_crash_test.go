@@ -1,4 +1,4 @@
-//go:build failpoints
+//go:build e2e && failpoints
 
 package main
 
@@ -12,7 +12,7 @@ import (
 // A process that dies at any step of a recovery leaves a directory that nothing
 // but another recovery touches, and that goes on where it was.
 //
-//	go test -tags failpoints ./cmd/weir -run TestRecoverCrashes
+//	go test -tags e2e,failpoints ./cmd/weir -run TestRecoverCrashes
 func TestRecoverCrashes(t *testing.T) {
 	tried := 0
 	for _, point := range failpoint.All() {

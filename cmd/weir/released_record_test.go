@@ -1,3 +1,5 @@
+//go:build e2e
+
 package main
 
 import (
@@ -26,7 +28,7 @@ var release = flag.String("release", "", "commit whose program writes testdata/r
 // TestRecordRelease has the program of a commit write one of each kind of file that later
 // versions have to read:
 //
-//	go test ./cmd/weir -run TestRecordRelease -release $(git rev-parse --short HEAD)
+//	go test -tags e2e ./cmd/weir -run TestRecordRelease -release $(git rev-parse --short HEAD)
 func TestRecordRelease(t *testing.T) {
 	if *release == "" {
 		t.Skip("-release names no commit")

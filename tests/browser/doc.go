@@ -2,7 +2,7 @@
 //
 // The tests run only with a flag:
 //
-//	go test ./tests/browser -browser
+//	go test -tags e2e ./tests/browser -browser
 //
 // If a test fails, the logs of the nodes and a screenshot of each tab are kept, and the last line contains their path.
 package browser
