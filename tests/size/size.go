@@ -1,0 +1,10 @@
+// Package size selects the number of seeds, rounds or rows of an expensive test. The build tag e2e selects the full size.
+package size
+
+// Of returns full with the build tag e2e, and small without it.
+func Of[T any](small, full T) T {
+	if isFull {
+		return full
+	}
+	return small
+}
