@@ -4,9 +4,9 @@ package docs
 
 import "embed"
 
-// Files has the folders guide and reference.
+// Files contains the index and all pages that it lists, except the decisions.
 //
-//go:embed guide/*.md guide/*.png reference/*.md
+//go:embed README.md architecture.md compatibility.md performance.md start tasks operating reference internals
 var Files embed.FS
 
 // Compatibility is the page that lists what each feature level changes.

@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"unicode"
@@ -20,7 +21,7 @@ var (
 // TestLinks follows the links between all Markdown files, to the file and the heading, and the paths of
 // pages in comments.
 func TestLinks(t *testing.T) {
-	found := 0
+	found, known := 0, anchors{}
 	err := filepath.WalkDir("..", func(path string, d fs.DirEntry, err error) error {
 		if err != nil {
 			return err
@@ -59,7 +60,7 @@ func TestLinks(t *testing.T) {
 			if file != "" {
 				target = filepath.Join(filepath.Dir(path), file)
 			}
-			if !leads(target, fragment) {
+			if !known.leads(target, fragment) {
 				t.Errorf("%s: the link %s has no target", path, m[1])
 			}
 		}
@@ -70,18 +71,22 @@ func TestLinks(t *testing.T) {
 	}
 }
 
+// anchors caches the IDs of the headings of each file.
+type anchors map[string][]string
+
 // leads reports whether a file exists and has a heading with this fragment, if there is one.
-func leads(file, fragment string) bool {
-	text, err := os.ReadFile(file)
-	if err != nil || fragment == "" {
-		return err == nil
-	}
-	for _, m := range heading.FindAllStringSubmatch(string(text), -1) {
-		if anchor(m[1]) == fragment {
-			return true
+func (a anchors) leads(file, fragment string) bool {
+	if a[file] == nil {
+		text, err := os.ReadFile(file)
+		if err != nil {
+			return false
+		}
+		a[file] = []string{""}
+		for _, m := range heading.FindAllStringSubmatch(string(text), -1) {
+			a[file] = append(a[file], anchor(m[1]))
 		}
 	}
-	return false
+	return slices.Contains(a[file], fragment)
 }
 
 // anchor returns the ID that GitHub gives to a heading.

@@ -25,7 +25,7 @@ func golang(root string, sets []*op.Set) (string, error) {
 	}
 	var b strings.Builder
 	b.WriteString(generated)
-	b.WriteString("# Operations in Go\n\nThe Go name and package of each [operation](operations.md), for typed calls with the [client](../guide/go.md):\n\n" +
+	b.WriteString("# Operations in Go\n\nThe Go name and package of each [operation](operations.md), for typed calls with the [client](../tasks/clients/go.md):\n\n" +
 		"```go\nnote, err := objects.Get.Call(ctx, c, objects.GetInput{ID: id})\n```\n\n| operation | value | input | import |\n|---|---|---|---|\n")
 	for _, s := range sets {
 		for _, o := range shown(s) {

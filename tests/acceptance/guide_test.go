@@ -18,10 +18,11 @@ var (
 	ports    = regexp.MustCompile(`\b(84[234][0-3]|9000)\b`)
 )
 
-// guide returns the text of a page.
+// guide returns the text of a page of the folders start and tasks.
 func guide(t *testing.T, page string) string {
 	t.Helper()
-	text, err := os.ReadFile("../../docs/guide/" + page)
+	files, _ := filepath.Glob("../../docs/tasks/*/" + page) // the pattern is valid
+	text, err := os.ReadFile(append(files, "../../docs/start/"+page)[0])
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -13,7 +13,7 @@ import (
 )
 
 // TestEveryModuleHasItsReason compares the direct requirements in go.mod with the rows of
-// docs/dependencies.md, which omit github.com/.
+// docs/internals/dependencies.md, which omit github.com/.
 func TestEveryModuleHasItsReason(t *testing.T) {
 	mod := module(t, "../../go.mod")
 	var required, explained []string
@@ -22,7 +22,7 @@ func TestEveryModuleHasItsReason(t *testing.T) {
 			required = append(required, r.Mod.Path)
 		}
 	}
-	for _, row := range regexp.MustCompile("(?m)^\\| `([^`]+)` \\|").FindAllStringSubmatch(read(t, "../../docs/dependencies.md"), -1) {
+	for _, row := range regexp.MustCompile("(?m)^\\| `([^`]+)` \\|").FindAllStringSubmatch(read(t, "../../docs/internals/dependencies.md"), -1) {
 		path := row[1]
 		if !external(path) {
 			path = "github.com/" + path
@@ -32,7 +32,7 @@ func TestEveryModuleHasItsReason(t *testing.T) {
 	slices.Sort(required)
 	slices.Sort(explained)
 	if diff := cmp.Diff(required, explained); diff != "" {
-		t.Errorf("required directly (-) and explained in docs/dependencies.md (+):\n%s", diff)
+		t.Errorf("required directly (-) and explained in docs/internals/dependencies.md (+):\n%s", diff)
 	}
 }
 

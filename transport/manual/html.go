@@ -20,7 +20,7 @@ import (
 	"github.com/yuin/goldmark/text"
 )
 
-// Path is the URL path of the list of pages; each page is at Path/name.
+// Path is the URL path of the index; each page is at Path/name.
 const Path = "/docs"
 
 // Policy is the Content-Security-Policy of all pages: it allows only the embedded style sheet and pictures.
@@ -40,14 +40,9 @@ var layout = template.Must(template.New("page").Parse(`<!doctype html>
 </html>
 `))
 
-var index = template.Must(template.New("index").Parse(`{{if .Query}}<h1>{{.Query}}</h1>
+var results = template.Must(template.New("results").Parse(`<h1>{{.Query}}</h1>
 {{range .Hits}}<p><a href="` + Path + `/{{.Page}}{{if .Fragment}}#{{.Fragment}}{{end}}">{{.Heading}}</a> <small>{{.Page}}</small><br>{{.Line}}</p>
 {{else}}<p>No page has these words.</p>
-{{end}}{{else}}<h1>Documentation</h1>
-<ul>
-{{range .Pages}}<li><a href="` + Path + `/{{.Name}}">{{.Title}}</a></li>
-{{end}}</ul>
-<p>For programs: <a href="/openapi.json">openapi.json</a></p>
 {{end}}`))
 
 // Layout returns a complete HTML page for a body.
@@ -79,14 +74,13 @@ func WithPrefix(html []byte, prefix string) []byte {
 	return bytes.ReplaceAll(html, []byte(`action="/`), []byte(`action="`+prefix+`/`))
 }
 
-// Index returns the list of pages, or the results of a search.
+// Index returns the index, or the results of a search.
 func (m *Manual) Index(query string) ([]byte, error) {
+	if query = strings.TrimSpace(query); query == "" {
+		return m.index.HTML()
+	}
 	var b bytes.Buffer
-	err := index.Execute(&b, struct {
-		Query string
-		Hits  []Hit
-		Pages []*Page
-	}{strings.TrimSpace(query), m.Search(query), m.pages})
+	err := results.Execute(&b, map[string]any{"Query": query, "Hits": m.Search(query)})
 	if err != nil {
 		return nil, err
 	}
@@ -104,6 +98,13 @@ func (m *Manual) render(p *Page) ([]byte, error) {
 		return nil, err
 	}
 	var b bytes.Buffer
+	if folders := path.Dir(p.Name); folders != "." { // each folder has a heading in the index
+		b.WriteString(`<nav><a href="` + Path + `">manual</a>`)
+		for folder := range strings.SplitSeq(template.HTMLEscapeString(folders), "/") {
+			b.WriteString(` / <a href="` + Path + "#" + folder + `">` + folder + "</a>")
+		}
+		b.WriteString("</nav>\n")
+	}
 	if err := markdown.Renderer().Render(&b, p.source, tree); err != nil {
 		return nil, err
 	}
@@ -136,7 +137,7 @@ func (m *Manual) relink(p *Page, tree ast.Node) error {
 	var lost []*ast.Link
 	err := ast.Walk(tree, func(n ast.Node, entering bool) (ast.WalkStatus, error) {
 		if image, ok := n.(*ast.Image); ok && entering {
-			png, err := fs.ReadFile(m.files, path.Join(p.folder(), string(image.Destination)))
+			png, err := fs.ReadFile(m.files, path.Join(path.Dir(p.Name), string(image.Destination)))
 			image.Destination = base64.StdEncoding.AppendEncode([]byte("data:image/png;base64,"), png)
 			return ast.WalkSkipChildren, err
 		}
@@ -149,8 +150,8 @@ func (m *Manual) relink(p *Page, tree ast.Node) error {
 			return ast.WalkContinue, nil
 		}
 		file, fragment, has := strings.Cut(target, "#")
-		name := nameOf(path.Join(p.folder(), file))
-		if _, found := m.Find(name); !found {
+		name := path.Join(path.Dir(p.Name), strings.TrimSuffix(file, ".md"))
+		if page, found := m.Find(name); !found || page.Name != name {
 			lost = append(lost, link)
 			return ast.WalkContinue, nil
 		}
@@ -167,16 +168,6 @@ func (m *Manual) relink(p *Page, tree ast.Node) error {
 		link.Parent().RemoveChild(link.Parent(), link)
 	}
 	return err
-}
-
-// folder returns the folder of the page's file.
-func (p *Page) folder() string {
-	for _, f := range folders[1:] {
-		if strings.HasPrefix(p.Name, f+"-") {
-			return f
-		}
-	}
-	return folders[0]
 }
 
 // anchors generates the ids of headings in the way other Markdown renderers do, so that links

@@ -12,8 +12,7 @@ import (
 	"sync"
 )
 
-// Page is a page of the documentation. Its name is that of its file, with the prefix
-// reference- for files in that folder.
+// Page is a page of the documentation. Its name is the path of its file without .md, such as start/concepts.
 type Page struct {
 	Name  string `json:"name"`
 	Title string `json:"title"`
@@ -28,56 +27,54 @@ func (p *Page) Markdown() []byte { return p.source }
 // Manual is a set of pages.
 type Manual struct {
 	pages []*Page
+	index *Page
 	files fs.FS
 }
 
-// folders are the folders of the pages, in their order.
-var folders = []string{"guide", "reference"}
-
-// Open reads the pages from the folders guide and reference of a file system.
+// Open reads the Markdown files of a file system. README.md is the index, and its links determine the order of the pages.
 func Open(files fs.FS) (*Manual, error) {
 	m := &Manual{files: files}
-	for _, folder := range folders {
-		names, err := fs.Glob(files, folder+"/*.md")
-		if err != nil {
-			return nil, err
+	m.index = m.newPage("", nil)
+	err := fs.WalkDir(files, ".", func(file string, _ fs.DirEntry, err error) error {
+		name, ok := strings.CutSuffix(file, ".md")
+		if err != nil || !ok {
+			return err
 		}
-		for _, name := range names {
-			source, err := fs.ReadFile(files, name)
-			if err != nil {
-				return nil, err
-			}
-			m.add(nameOf(name), source)
+		source, err := fs.ReadFile(files, file)
+		if name == "README" {
+			m.index = m.newPage(name, source)
+		} else {
+			m.pages = append(m.pages, m.newPage(name, source))
 		}
-	}
-	return m, nil
+		return err
+	})
+	// As unsigned numbers, the positions of pages without a link are the highest.
+	position := func(p *Page) uint { return uint(bytes.Index(m.index.source, []byte("("+p.Name+".md)"))) } //nolint:gosec // see above
+	slices.SortStableFunc(m.pages, func(a, b *Page) int { return cmp.Compare(position(a), position(b)) })
+	return m, err
 }
 
-func (m *Manual) add(name string, source []byte) {
+func (m *Manual) newPage(name string, source []byte) *Page {
 	p := &Page{Name: name, Title: name, source: source}
 	if _, after, found := bytes.Cut(source, []byte("# ")); found {
 		title, _, _ := bytes.Cut(after, []byte("\n"))
 		p.Title = strings.ReplaceAll(string(title), "`", "")
 	}
 	p.html = sync.OnceValues(func() ([]byte, error) { return m.render(p) })
-	m.pages = append(m.pages, p)
+	return p
 }
 
-// nameOf returns the page name for a file.
-func nameOf(file string) string {
-	folder, base := path.Split(strings.TrimSuffix(file, ".md"))
-	if folder == folders[0]+"/" {
-		return base
-	}
-	return strings.ReplaceAll(folder, "/", "-") + base
-}
-
-// Pages returns all pages, those of the guide first.
+// Pages returns all pages in the order of the index.
 func (m *Manual) Pages() []*Page { return slices.Clone(m.pages) }
 
-// Find returns a page by name.
+// renamed maps the names of pages in earlier releases to the current ones.
+var renamed = map[string]string{"accounts": "login", "time-travel": "history", "trail": "audit-trail", "tuples": "relationships"}
+
+// Find returns a page by its name, by a name from an earlier release, or by its name without folders. If several folders have that
+// name, it returns the first page.
 func (m *Manual) Find(name string) (*Page, bool) {
-	i := slices.IndexFunc(m.pages, func(p *Page) bool { return p.Name == name })
+	name = strings.Replace(cmp.Or(renamed[name], name), "reference-", "reference/", 1)
+	i := slices.IndexFunc(m.pages, func(p *Page) bool { return p.Name == name || path.Base(p.Name) == name })
 	if i < 0 {
 		return nil, false
 	}

@@ -26,13 +26,20 @@ func open(t *testing.T) *manual.Manual {
 // TestLinksLead checks all links between pages, including fragments.
 func TestLinksLead(t *testing.T) {
 	m := open(t)
-	pages := map[string]string{manual.Path: "", "/openapi.json": ""}
+	index, err := m.Index("")
+	if err != nil {
+		t.Fatal(err)
+	}
+	pages := map[string]string{manual.Path: string(index)}
 	for _, p := range m.Pages() {
 		html, err := p.HTML()
 		if err != nil {
 			t.Fatal(err)
 		}
 		pages[manual.Path+"/"+p.Name] = string(html)
+		if !strings.Contains(string(index), `href="`+manual.Path+"/"+p.Name+`"`) {
+			t.Errorf("docs/README.md does not list %s", p.Name)
+		}
 	}
 	followed := 0
 	for at, html := range pages {
@@ -68,7 +75,8 @@ func TestPicturesAreEmbedded(t *testing.T) {
 // the manual.
 func TestFilesOfLinksExist(t *testing.T) {
 	files, err := filepath.Glob("../../docs/*/*.md")
-	if err != nil || len(files) < 50 {
+	tasks, _ := filepath.Glob("../../docs/tasks/*/*.md") // the pattern is valid
+	if files = append(files, tasks...); err != nil || len(files) < 50 {
 		t.Fatal(len(files), err)
 	}
 	for _, file := range files {
@@ -100,7 +108,7 @@ func TestPolicyAllowsTheStyle(t *testing.T) {
 
 func TestPages(t *testing.T) {
 	m, err := manual.Open(fstest.MapFS{
-		"guide/first.md":      {Data: []byte("# The `first`\n\nSee [that](../reference/second.md#a-b_c) and [this](../DESIGN.md).\n\n<script>alert(1)</script>\n\n| a | b |\n|---|---|\n| 1 | 2 |\n")},
+		"start/first.md":      {Data: []byte("# The `first`\n\nSee [that](../reference/second.md#a-b_c) and [this](../DESIGN.md).\n\n<script>alert(1)</script>\n\n| a | b |\n|---|---|\n| 1 | 2 |\n")},
 		"reference/second.md": {Data: []byte("# Second\n\n## A: b_c\n\n```\n# no heading\n```\nA tall tree.\n")},
 	})
 	if err != nil {
@@ -115,17 +123,18 @@ func TestPages(t *testing.T) {
 		t.Fatal(err)
 	}
 	for text, want := range map[string]bool{
-		`<a href="/docs/reference-second#a-b_c">that</a>`: true, " and this.": true, "<td>1</td>": true, "<script": false,
+		`<a href="/docs/reference/second#a-b_c">that</a>`: true, " and this.": true, "<td>1</td>": true, "<script": false,
+		`<a href="/docs#start">start</a>`: true,
 	} {
 		if strings.Contains(string(html), text) != want {
 			t.Errorf("%s is there: %v\n%s", text, !want, html)
 		}
 	}
-	if _, ok := m.Find("second"); ok {
-		t.Error("pages of the reference have a name of their own")
+	if _, ok := m.Find("start/second"); ok {
+		t.Error("a page is found in another folder")
 	}
 	for _, row := range []struct{ query, want string }{
-		{"tree TALL", "reference-second#a-b_c"}, {"heading", "reference-second#a-b_c"}, {"second", "reference-second#second"}, {"nowhere", ""}, {" ", ""},
+		{"tree TALL", "reference/second#a-b_c"}, {"heading", "reference/second#a-b_c"}, {"second", "reference/second#second"}, {"nowhere", ""}, {" ", ""},
 	} {
 		got := ""
 		if hits := m.Search(row.query); len(hits) > 0 {
@@ -139,7 +148,7 @@ func TestPages(t *testing.T) {
 
 func TestExcerpt(t *testing.T) {
 	m, err := manual.Open(fstest.MapFS{
-		"guide/all.md": {Data: []byte("# All\n\n| [b](#b) |\n|---|\n\n## a\n\nof a\n\n## b\n\n### b.make\n\n```\n## a\n```\n\nof b\n\n## c\n\nof c\n")},
+		"start/all.md": {Data: []byte("# All\n\n| [b](#b) |\n|---|\n\n## a\n\nof a\n\n## b\n\n### b.make\n\n```\n## a\n```\n\nof b\n\n## c\n\nof c\n")},
 	})
 	if err != nil {
 		t.Fatal(err)

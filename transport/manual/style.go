@@ -6,6 +6,7 @@ const style = `
 body { margin: 0 auto; max-width: 50rem; padding: 0 1rem 4rem; font: 1rem/1.6 system-ui, sans-serif; }
 header { display: flex; justify-content: space-between; align-items: center; padding: 1rem 0; border-bottom: 1px solid #8884; }
 header a { font-weight: 600; text-decoration: none; color: inherit; }
+nav { margin-top: 1rem; font-size: .875rem; }
 h1, h2, h3 { line-height: 1.25; margin: 2rem 0 .75rem; }
 h1 { font-size: 1.8rem; }
 h2 { font-size: 1.35rem; }

@@ -44,7 +44,7 @@ func (s *server) otherRoutes() {
 	s.handle("GET "+wire.VersionPath, middleware.ClassPublic, handler(s.version))
 	s.handle("GET "+wire.ProblemPath+"{code}", middleware.ClassPublic, handler(s.problemPage))
 	s.handle("GET "+manual.Path, middleware.ClassPublic, handler(s.pages))
-	s.handle("GET "+manual.Path+"/{page}", middleware.ClassPublic, s.page(parts))
+	s.handle("GET "+manual.Path+"/{page...}", middleware.ClassPublic, s.page(parts))
 	if s.Console != nil {
 		s.handle("GET "+console.Path, middleware.ClassPublic, handler(s.Console.Serve))
 		s.handle("GET "+console.Path+"/{path...}", middleware.ClassPublic, handler(s.Console.Serve))

@@ -19,12 +19,16 @@ func (s *server) pages(w http.ResponseWriter, r *http.Request) error {
 }
 
 // page returns a page of the documentation, or the reference of the operations in a part of
-// the OpenAPI document.
+// the OpenAPI document. Other names of a page redirect to it, unless a part has that name.
 func (s *server) page(split func() (map[string][]byte, error)) handler {
 	cut := sync.OnceValues(func() (map[string][]byte, error) { return partPages(s.manual, split) })
 	return func(w http.ResponseWriter, r *http.Request) error {
 		name := r.PathValue("page")
 		if p, ok := s.manual.Find(name); ok {
+			if parts, _ := split(); p.Name != name && parts[name] == nil { // the page is also useful without the parts
+				http.Redirect(w, r, manual.Path+"/"+p.Name, http.StatusMovedPermanently)
+				return nil
+			}
 			html, err := p.HTML()
 			return s.show(w, r, html, err)
 		}
@@ -52,7 +56,7 @@ func partPages(m *manual.Manual, split func() (map[string][]byte, error)) (map[s
 		for i, tag := range part.Tags {
 			nouns[i] = tag.Name
 		}
-		if pages[name], err = m.Excerpt("reference-operations", "Operations: "+name, nouns); err != nil {
+		if pages[name], err = m.Excerpt("reference/operations", "Operations: "+name, nouns); err != nil {
 			return nil, err
 		}
 	}
@@ -62,7 +66,7 @@ func partPages(m *manual.Manual, split func() (map[string][]byte, error)) (map[s
 var explanation = template.Must(template.New("problem").Parse(`<h1>{{.Title}}</h1>
 <p>Code <code>{{.Code}}</code>, status {{.Status}}{{if .Also}} or {{.Also}}{{end}}. {{if .Retryable}}The same call may succeed later.{{else}}The same call will fail again.{{end}}</p>
 <p>{{.Next}}</p>
-<p><a href="` + manual.Path + `/reference-faults">All codes</a></p>
+<p><a href="` + manual.Path + `/reference/faults">All codes</a></p>
 `))
 
 // problemPage returns the page to which the type of a problem document links.

@@ -27,7 +27,7 @@ func Command(format *output.Format) *cobra.Command {
 	c := &cobra.Command{
 		Use: "docs", Short: "Read the documentation of this version",
 		Long: "The program contains the documentation of its version, and every node serves it at /docs.\n" +
-			"WEIR_DOCS names a folder with guide and reference to read instead.",
+			"WEIR_DOCS names a folder with Markdown pages to read instead.",
 	}
 	c.PersistentFlags().VarP(format, "output", "o", output.Usage)
 	c.AddCommand(
@@ -87,8 +87,8 @@ func names(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective
 func open() (*manual.Manual, error) {
 	if folder := os.Getenv("WEIR_DOCS"); folder != "" {
 		m, err := manual.Open(os.DirFS(folder))
-		if err == nil && len(m.Pages()) == 0 {
-			return nil, &failure.UsageError{Key: "WEIR_DOCS", Problem: "has no pages", Fix: "name a folder that contains guide and reference"}
+		if len(m.Pages()) == 0 {
+			return nil, &failure.UsageError{Key: "WEIR_DOCS", Problem: "has no pages", Fix: "name a folder that contains Markdown files"}
 		}
 		return m, err
 	}
@@ -146,7 +146,7 @@ func handler(m *manual.Manual) http.Handler {
 		})
 	}
 	page("GET "+manual.Path, func(r *http.Request) ([]byte, error) { return m.Index(r.URL.Query().Get("q")) })
-	page("GET "+manual.Path+"/{page}", func(r *http.Request) ([]byte, error) {
+	page("GET "+manual.Path+"/{page...}", func(r *http.Request) ([]byte, error) {
 		p, ok := m.Find(r.PathValue("page"))
 		if !ok {
 			return nil, errors.New("page not found")

@@ -16,7 +16,7 @@ export default function connectors(screen) {
     tall: true,
     load: screen.pages("connector.list", () => ({ state: param("state") })),
     empty: () => (filters.any ? "No connector has this state. Select another one."
-      : ["Your organizations have no connectors. ", h("a", { href: root + "/docs/federation" }, "The guide"), " shows how to pair two clusters."]),
+      : ["Your organizations have no connectors. ", h("a", { href: root + "/docs/tasks/data/federation" }, "The guide"), " shows how to pair two clusters."]),
   }, {
     label: "Connectors",
     link: (c) => href("connectors", c.id),

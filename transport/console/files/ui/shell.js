@@ -15,7 +15,7 @@ function accountMenu() {
   /** @type {HTMLElement} */
   const menu = h("div", { id: "account", class: "menu", popover: true, onclick: (event) => event.target.closest("a, button") && menu.hidePopover() },
     h("a", { href: href("principals", me.id, { at: "" }) }, "Your account"),
-    h("a", { href: root + "/docs/console" }, "Guide"),
+    h("a", { href: root + "/docs/tasks/clients/console" }, "Guide"),
     button("Keys", openKeys),
     field("Colours", select({ "": "As the system", light: "Light", dark: "Dark" }, document.documentElement.dataset.theme ?? "", setTheme)),
     button("Sign out", leave));
