@@ -133,7 +133,7 @@ func (m *Machine) removeExpiredDays(b *state.Batch, n int) {
 		return
 	}
 	tx := b.Begin(now, nil)
-	rows := dailyResults.Scan(tx, state.Range{Prefix: state.Key(key.IdempotencyDay), After: m.removedTo})
+	rows := dailyResults.Open(tx, state.Range{Prefix: state.Key(key.IdempotencyDay), After: m.removedTo})
 	m.removed = kept
 	var expired []key.Key
 	for found := 0; rows.Next(); {
@@ -170,7 +170,7 @@ func (m *Machine) removeExpiredByTime(b *state.Batch, n int) {
 	}
 	tx := b.Begin(now, nil)
 	m.oldest = now
-	rows := byTime.Scan(tx, state.Range{Prefix: state.Key(key.IdempotencyTime)})
+	rows := byTime.Open(tx, state.Range{Prefix: state.Key(key.IdempotencyTime)})
 	var expired []key.Key
 	for rows.Next() {
 		d := rows.Row()

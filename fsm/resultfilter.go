@@ -32,7 +32,7 @@ func (f *resultFilter) load(b *state.Batch) {
 		return
 	}
 	tx := b.Begin(b.Head().Time, nil)
-	f.loaded = f.read(byTime.Scan(tx, f.rest(key.IdempotencyTime)), tx.Time()) && f.read(dailyResults.Scan(tx, f.rest(key.IdempotencyDay)), tx.Time())
+	f.loaded = f.read(byTime.Open(tx, f.rest(key.IdempotencyTime)), tx.Time()) && f.read(dailyResults.Open(tx, f.rest(key.IdempotencyDay)), tx.Time())
 	tx.Drop()
 }
 

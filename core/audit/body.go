@@ -27,7 +27,7 @@ func bodyKey(sequence uint64) key.Key { return state.Key(key.ConnectorBatch, seq
 
 // bodiesAfter returns the bodies of the entries after the given one.
 func bodiesAfter(v state.View, sequence uint64) *state.Rows[body] {
-	return bodies.Scan(v, state.Range{Prefix: state.Key(key.ConnectorBatch), After: bodyKey(sequence)})
+	return bodies.Open(v, state.Range{Prefix: state.Key(key.ConnectorBatch), After: bodyKey(sequence)})
 }
 
 // BodyOf returns the body of an entry. It returns false if the entry has none, or if the body

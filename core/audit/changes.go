@@ -147,7 +147,7 @@ func (f *Changes) loadTail() map[urn.ID][]Change {
 	}
 	f.tail = map[urn.ID][]Change{}
 	start := max(f.indexed, f.from-1)
-	rows := entries.Scan(f.v.Now, state.Range{Prefix: state.Key(key.Audit), After: state.Key(key.Audit, start)})
+	rows := entries.Open(f.v.Now, state.Range{Prefix: state.Key(key.Audit), After: state.Key(key.Audit, start)})
 	defer rows.Close()
 	for r := (row{}); rows.Next(); {
 		if r.read(rows.Raw()); r.Sequence > f.to {

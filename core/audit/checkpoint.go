@@ -114,7 +114,7 @@ var Checkpoints = op.NewQuery(Ops, op.Spec[CheckpointsInput, op.Page[Signed]]{
 	if after != 0 {
 		r.After = state.Key(key.AuditCheckpoint, after)
 	}
-	rows := checkpoints.Scan(v, r)
+	rows := checkpoints.Open(v, r)
 	defer rows.Close()
 	var items []Signed
 	for rows.Next() {
@@ -164,7 +164,7 @@ var Keys = op.NewQuery(Ops, op.Spec[KeysInput, KeyList]{
 	Result:  KeyList{Keys: []Key{exampleKey}},
 }, func(v *op.View, _ KeysInput) (KeyList, error) {
 	list := KeyList{Keys: []Key{}}
-	keys.Scan(v, state.Range{Prefix: state.Key(key.AuditKey)}).Each(func(k *Key) bool {
+	keys.Open(v, state.Range{Prefix: state.Key(key.AuditKey)}).Each(func(k *Key) bool {
 		list.Keys = append(list.Keys, *k)
 		return true
 	})

@@ -42,7 +42,7 @@ var Compact = op.NewCommand(Ops, op.Spec[CompactInput, Compacted]{
 	out := Compacted{}
 	from := max(in.After, base(tx).Size)
 	end := min(in.BeforeSequence, tx.Head().Sequence+1)
-	rows := entries.Scan(tx, state.Range{Prefix: state.Key(key.Audit), After: state.Key(key.Audit, from)})
+	rows := entries.Open(tx, state.Range{Prefix: state.Key(key.Audit), After: state.Key(key.Audit, from)})
 	defer rows.Close()
 	var found []*row
 	for n := 0; rows.Next() && rows.Row().Sequence < end; n++ {

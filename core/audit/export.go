@@ -103,7 +103,7 @@ func (t *trail) part(in *ExportInput, from uint64) (part []*row, last uint64) {
 	m := t.match(&in.Filter)
 	size := 0
 	last = from - 1
-	rows := entries.Scan(t.v.Now, state.Range{Prefix: state.Key(key.Audit), After: state.Key(key.Audit, from-1)})
+	rows := entries.Open(t.v.Now, state.Range{Prefix: state.Key(key.Audit), After: state.Key(key.Audit, from-1)})
 	defer rows.Close()
 	for last < to && size < maxExportBytes && rows.Next() {
 		r := rows.Row()
@@ -187,7 +187,7 @@ func (t *trail) tree(to uint64, signed string) *chain.Picked {
 // checkpointFor returns the smallest checkpoint that covers the entries up to a sequence,
 // or the newest one if there is none.
 func (t *trail) checkpointFor(to uint64) (*checkpoint, bool) {
-	rows := checkpoints.Scan(t.v.Now, state.Range{
+	rows := checkpoints.Open(t.v.Now, state.Range{
 		Prefix: state.Key(key.AuditCheckpoint), After: state.Key(key.AuditCheckpoint, max(to, 1)-1),
 	})
 	defer rows.Close()

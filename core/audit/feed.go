@@ -55,7 +55,7 @@ func After(v state.View, p Position, limit int) Span {
 	if p.Sequence >= end.Sequence {
 		return s
 	}
-	rows := entries.Scan(v, state.Range{Prefix: state.Key(key.Audit), After: state.Key(key.Audit, p.Sequence)})
+	rows := entries.Open(v, state.Range{Prefix: state.Key(key.Audit), After: state.Key(key.Audit, p.Sequence)})
 	defer rows.Close()
 	for r := (row{}); len(s.Entries) < limit && rows.Next(); s.Next.Sequence = r.Sequence {
 		r.read(rows.Raw())

@@ -32,7 +32,7 @@ func Bytes(v state.View, sequence uint64) []byte { return load(v, sequence).Entr
 
 // Each calls fn for each existing entry from..to. The bytes are valid only during the call.
 func Each(v state.View, from, to uint64, fn func(sequence uint64, entry []byte)) {
-	rows := entries.Scan(v, state.Range{Prefix: state.Key(key.Audit), After: state.Key(key.Audit, from-1)})
+	rows := entries.Open(v, state.Range{Prefix: state.Key(key.Audit), After: state.Key(key.Audit, from-1)})
 	defer rows.Close()
 	for r := (row{}); rows.Next(); fn(r.Sequence, r.Entry) {
 		if r.read(rows.Raw()); r.Sequence > to {
@@ -87,7 +87,7 @@ func Children(v state.View, sequence uint64) iter.Seq[uint64] {
 				return
 			}
 		}
-		named := links.Scan(v, state.Range{Prefix: state.Key(key.AuditLink, sequence), After: state.Key(key.AuditLink, sequence, own)})
+		named := links.Open(v, state.Range{Prefix: state.Key(key.AuditLink, sequence), After: state.Key(key.AuditLink, sequence, own)})
 		named.Each(func(l *link) bool { return yield(l.Child) })
 	}
 }

@@ -45,7 +45,7 @@ type holds []*match
 
 func activeHolds(v state.View) holds {
 	var all holds
-	holdRows.Scan(v, state.Range{Prefix: state.Key(key.AuditHold)}).Each(func(h *Hold) bool {
+	holdRows.Open(v, state.Range{Prefix: state.Key(key.AuditHold)}).Each(func(h *Hold) bool {
 		if h.ReleasedAt == 0 {
 			all = append(all, newMatch(v, &Filter{TargetID: h.TargetID, ActorID: h.ActorID, ScopeID: h.ScopeID, Since: h.Since, Until: h.Until}))
 		}
@@ -167,7 +167,7 @@ var Place = op.NewCommand(Holds, op.Spec[PlaceInput, Hold]{
 		r.Before = old
 	default:
 		count := 0
-		holdRows.Scan(tx, state.Range{Prefix: state.Key(key.AuditHold)}).Each(func(*Hold) bool { count++; return true })
+		holdRows.Open(tx, state.Range{Prefix: state.Key(key.AuditHold)}).Each(func(*Hold) bool { count++; return true })
 		if count >= maxHolds {
 			return Hold{}, fault.New(fault.LimitExceeded, "the limit of %d holds is reached; use the name of a released hold", maxHolds)
 		}
@@ -224,7 +224,7 @@ var ListHolds = op.NewQuery(Holds, op.Spec[HoldsInput, op.Page[Hold]]{
 		r.After = state.Key(key.AuditHold, in.Cursor)
 	}
 	var items []Hold
-	rows := holdRows.Scan(v, r)
+	rows := holdRows.Open(v, r)
 	defer rows.Close()
 	for rows.Next() {
 		if len(items) == in.Size() {

@@ -156,7 +156,7 @@ func (w *iterator) scan() (*row, bool) {
 		} else {
 			r.After = state.Key(key.Audit, w.from-1)
 		}
-		w.rows = entries.Scan(w.v, r)
+		w.rows = entries.Open(w.v, r)
 	}
 	if w.rows.Next() && !w.isAfter(w.rows.Row().Sequence, w.end) {
 		r := w.rows.Row()

@@ -51,7 +51,7 @@ func (t *Trace) recordExport(tx *state.Tx, sequence uint64) {
 
 // exportedTo returns the last entry up to which all entries after from were exported.
 func exportedTo(v state.View, from, to uint64) uint64 {
-	exports.Scan(v, state.Range{Prefix: state.Key(key.AuditExport)}).Each(func(e *exportRecord) bool {
+	exports.Open(v, state.Range{Prefix: state.Key(key.AuditExport)}).Each(func(e *exportRecord) bool {
 		if e.From > from+1 {
 			return false
 		}
@@ -218,7 +218,7 @@ func prunable(tx *op.Tx, from, to uint64) (cut uint64, stopped string) {
 	window := pruneWindow(tx, from)
 	end := min(to, window)
 	if all := activeHolds(tx); len(all) > 0 {
-		rows := entries.Scan(tx, state.Range{Prefix: state.Key(key.Audit), After: state.Key(key.Audit, from)})
+		rows := entries.Open(tx, state.Range{Prefix: state.Key(key.Audit), After: state.Key(key.Audit, from)})
 		defer rows.Close()
 		for rows.Next() && rows.Row().Sequence <= end {
 			if all.cover(tx, rows.Row()) {
@@ -251,7 +251,7 @@ const maxLinks = 5000
 // parentLinks returns the links whose parents are among the entries from+1..end, in
 // ascending order, and the last entry up to which they were read.
 func parentLinks(tx *op.Tx, from, end uint64) (causes []*link, upto uint64) {
-	links.Scan(tx, state.Range{Prefix: state.Key(key.AuditLink), After: state.Key(key.AuditLink, from+1)}).Each(func(l *link) bool {
+	links.Open(tx, state.Range{Prefix: state.Key(key.AuditLink), After: state.Key(key.AuditLink, from+1)}).Each(func(l *link) bool {
 		switch {
 		case l.Parent > end:
 			return false

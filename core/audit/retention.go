@@ -121,7 +121,7 @@ var EstimateQuery = op.NewQuery(Ops, op.Spec[EstimateInput, Estimate]{
 		out.Prune = max(min(free, wholeTiles(t.size)), t.base) - t.base
 	}
 	end := min(olderThan(v.Now, v.At, in.CompactAfterDays), t.size)
-	rows := entries.Scan(v.Now, state.Range{Prefix: state.Key(key.Audit), After: state.Key(key.Audit, out.CountedTo)})
+	rows := entries.Open(v.Now, state.Range{Prefix: state.Key(key.Audit), After: state.Key(key.Audit, out.CountedTo)})
 	defer rows.Close()
 	for n := 0; rows.Next() && rows.Row().Sequence <= end; n++ {
 		if n == maxCount {

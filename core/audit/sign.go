@@ -53,7 +53,7 @@ func origin(s *system.Settings) string { return chain.Origin(s.ClusterID, s.Inca
 
 // newest returns the checkpoint with the largest size up to a limit.
 func newest(v state.View, size uint64) (*checkpoint, bool) {
-	rows := checkpoints.Scan(v, state.Range{
+	rows := checkpoints.Open(v, state.Range{
 		Prefix: state.Key(key.AuditCheckpoint), After: state.Key(key.AuditCheckpoint, size+1), Reverse: true,
 	})
 	defer rows.Close()

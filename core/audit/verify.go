@@ -94,7 +94,7 @@ func (c Check) verify(v state.View) chain.Report {
 	}
 	p := trailVerifier{v: v, verifier: chain.NewVerifier(anchor(v, from-1)), reader: &reader{v: v}}
 	p.verifier.Leaf = p.leaf
-	p.signed = checkpoints.Scan(v, state.Range{Prefix: state.Key(key.AuditCheckpoint), After: state.Key(key.AuditCheckpoint, from-1)})
+	p.signed = checkpoints.Open(v, state.Range{Prefix: state.Key(key.AuditCheckpoint), After: state.Key(key.AuditCheckpoint, from-1)})
 	defer p.signed.Close()
 	p.nextCheckpoint()
 	if c.Bodies {
@@ -104,7 +104,7 @@ func (c Check) verify(v state.View) chain.Report {
 			p.states = &stateVerifier{check: c, v: v, seen: map[target]bool{}}
 		}
 	}
-	rows := entries.Scan(v, state.Range{Prefix: state.Key(key.Audit), After: state.Key(key.Audit, from-1)})
+	rows := entries.Open(v, state.Range{Prefix: state.Key(key.Audit), After: state.Key(key.Audit, from-1)})
 	defer rows.Close()
 	var r row // refers to memory of the storage engine, and is reused in each step
 	for n := from; n <= to && rows.Next(); n++ {

@@ -25,7 +25,7 @@ var _ = op.NewDeadline(Ops, op.Deadline{Kind: visitorDeadline, Handle: func(tx *
 // LastExpiry returns the time at which all records without a deadline have expired; 0 if there are none. They were written
 // below the feature level of deadlines.
 func LastExpiry(v state.View) (at state.Time) {
-	loginStates.Scan(v, state.Range{Prefix: state.Key(key.Visitor)}).Each(func(x *loginState) bool {
+	loginStates.Open(v, state.Range{Prefix: state.Key(key.Visitor)}).Each(func(x *loginState) bool {
 		if x.expiresAt() > at && !deadline.IsSet(v, visitorDeadline, x.id()) {
 			at = x.expiresAt()
 		}
@@ -48,7 +48,7 @@ func FindExpired(v state.View, at state.Time, after *op.Digest) (found []op.Dige
 		r.After = loginStateKey(*after)
 	}
 	seen := 0
-	loginStates.Scan(v, r).Each(func(x *loginState) bool {
+	loginStates.Open(v, r).Each(func(x *loginState) bool {
 		if x.expired(at) {
 			found = append(found, x.Under)
 		}

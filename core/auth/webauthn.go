@@ -36,7 +36,7 @@ func authenticatorKey(id string) key.Key {
 
 // accountByKey returns the account that a security key is registered with.
 func accountByKey(v state.View, id string) (a *account, found bool) {
-	byAuthenticator.Scan(v, state.Range{Prefix: authenticatorKey(id)}).Each(func(row *account) bool {
+	byAuthenticator.Open(v, state.Range{Prefix: authenticatorKey(id)}).Each(func(row *account) bool {
 		a, found = find(v, row.PrincipalID), true
 		return false
 	})

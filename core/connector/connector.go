@@ -165,19 +165,19 @@ func Find(v state.View, id urn.ID) (*Row, bool) {
 // FindLink returns the connector with a link.
 func FindLink(v state.View, link string) (found *Row, ok bool) {
 	if wire.IsLink(link) {
-		byLink.Scan(v, state.Range{Prefix: state.Key(key.ConnectorLink, link)}).Each(func(c *Row) bool { found = c; return false })
+		byLink.Open(v, state.Range{Prefix: state.Key(key.ConnectorLink, link)}).Each(func(c *Row) bool { found = c; return false })
 	}
 	return found, found != nil
 }
 
 // All returns the connectors after the given one, ordered by ID.
 func All(v state.View, after urn.ID) *state.Rows[Row] {
-	return connectors.Scan(v, state.After(after, key.Connector))
+	return connectors.Open(v, state.After(after, key.Connector))
 }
 
 // Open returns the connectors that are not closed.
 func Open(v state.View) (open []*Row) {
-	notClosed.Scan(v, state.After("", key.ConnectorOpen)).Each(func(c *Row) bool { open = append(open, c); return true })
+	notClosed.Open(v, state.After("", key.ConnectorOpen)).Each(func(c *Row) bool { open = append(open, c); return true })
 	return open
 }
 

@@ -107,7 +107,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Connector]]{
 	}
 	cursor := func(c *Row) op.Cursor { return op.Cursor(c.ID) }
 	if in.OrgID == "" {
-		return op.FillPage(All(v, urn.ID(in.Cursor)), in.Paging, show, cursor), nil
+		return op.PageBy(All(v, urn.ID(in.Cursor)).Each, in.Paging, show, cursor), nil
 	}
-	return op.FillPage(byOrg.Scan(v, state.After(urn.ID(in.Cursor), key.ConnectorOrg, in.OrgID)), in.Paging, show, cursor), nil
+	return op.PageBy(byOrg.Open(v, state.After(urn.ID(in.Cursor), key.ConnectorOrg, in.OrgID)).Each, in.Paging, show, cursor), nil
 })

@@ -38,7 +38,7 @@ var controls = state.NewTable(state.Spec[control]{
 })
 
 func controlsAfter(v state.View, id urn.ID, side string, sequence uint64) *state.Rows[control] {
-	return controls.Scan(v, state.Range{Prefix: state.Key(key.ConnectorStatement, id, side), After: controlKey(id, side, sequence)})
+	return controls.Open(v, state.Range{Prefix: state.Key(key.ConnectorStatement, id, side), After: controlKey(id, side, sequence)})
 }
 
 var _ = audit.OnDiscard(func(tx *op.Tx, e *chain.Entry) {
@@ -100,7 +100,7 @@ func Undelivered(v state.View, f *Flow) (sequences []uint64) {
 
 // Revocation returns the statement that ended the connector: that of the side that ended it.
 func (c *Row) Revocation(v state.View, p *Prover) (found *wire.Statement) {
-	controls.Scan(v, state.Range{Prefix: state.Key(key.ConnectorStatement, c.ID, c.End.Side), Reverse: true}).Each(func(s *control) bool {
+	controls.Open(v, state.Range{Prefix: state.Key(key.ConnectorStatement, c.ID, c.End.Side), Reverse: true}).Each(func(s *control) bool {
 		if s.Action != wire.ActionRevoke && s.Action != wire.ActionReject {
 			return true
 		}
@@ -139,5 +139,5 @@ var Statements = op.NewQuery(Ops, op.Spec[PageInput, op.Page[PartnerStatement]]{
 	show := func(s *control) (PartnerStatement, bool) {
 		return PartnerStatement{s.Sequence, s.Action, *s.Partner}, true
 	}
-	return op.FillPage(controlsAfter(v, c.ID, Remote, after), in.Paging, show, func(s *control) op.Cursor { return CursorOf(s.Sequence) }), nil
+	return op.PageBy(controlsAfter(v, c.ID, Remote, after).Each, in.Paging, show, func(s *control) op.Cursor { return CursorOf(s.Sequence) }), nil
 })

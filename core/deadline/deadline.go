@@ -63,7 +63,7 @@ func Due(v state.View, c *op.Catalog, from, now state.Time) (due []Key, next sta
 		due = append(due, *k)
 		return len(due) < full
 	}
-	byTime.Scan(v, state.Range{Prefix: state.Key(key.DeadlineTime), After: state.Key(key.DeadlineTime, from)}).Each(add)
+	byTime.Open(v, state.Range{Prefix: state.Key(key.DeadlineTime), After: state.Key(key.DeadlineTime, from)}).Each(add)
 	for _, d := range c.Deadlines() {
 		if d.Index == nil {
 			continue

@@ -50,6 +50,20 @@ func New(code Code, format string, args ...any) *Fault {
 	return &Fault{Code: code, Detail: fmt.Sprintf(format, args...)}
 }
 
+// Invalid returns the fault for the member of an input at a JSON Pointer. The detail completes a
+// sentence that begins with the name of the member: Invalid("/name", "must not be empty").
+func Invalid(pointer, detail string) *Fault { return InvalidAs(pointer, "invalid", detail) }
+
+// InvalidAs is Invalid with a more specific code in the item.
+func InvalidAs(pointer, code, detail string) *Fault {
+	return New(ValidationFailed, "%s %s", pointer[1:], detail).At(Item{Pointer: pointer, Code: code, Detail: detail})
+}
+
+// InvalidInput is InvalidAs for a detail that is a whole sentence.
+func InvalidInput(pointer, code, sentence string) *Fault {
+	return New(ValidationFailed, "%s", sentence).At(Item{Pointer: pointer, Code: code, Detail: sentence})
+}
+
 // With sets a member of f, replacing an existing one of the same name, and returns f.
 func (f *Fault) With(name string, value any) *Fault {
 	for i := range f.Members {

@@ -53,7 +53,7 @@ func (in *ListInput) Page(v *op.View) op.Page[Principal] {
 		shown := p.ShownTo(&v.Caller) // hidden fields must not be usable as filters
 		return shown, in.matches(&shown) && in.shows(v, p.ID)
 	}
-	return op.FillPage(in.walk(v), in.Paging, show, func(p *Principal) op.Cursor { return op.Cursor(p.ID) })
+	return op.PageBy(in.walk(v).Each, in.Paging, show, func(p *Principal) op.Cursor { return op.Cursor(p.ID) })
 }
 
 // PageOf is like Page for a filter that only one principal can match.
@@ -73,7 +73,7 @@ func (in *ListInput) walk(v state.View) *state.Rows[Principal] {
 		if in.Cursor != "" {
 			r.After = state.Key(key.PrincipalOrg, in.OrgID, in.Cursor)
 		}
-		return byOrg.Scan(v, r)
+		return byOrg.Open(v, r)
 	}
 	kind := in.Kind
 	if kind != "" {
@@ -89,12 +89,12 @@ func Walk(v state.View, kind, lifecycle string, after urn.ID) *state.Rows[Princi
 }
 
 func walk(v state.View, kind, lifecycle string, after urn.ID, reverse bool) *state.Rows[Principal] {
-	space, scan, parts := key.Principal, principals.Scan, []any(nil)
+	space, scan, parts := key.Principal, principals.Open, []any(nil)
 	switch {
 	case lifecycle != "" && lifecycle != Active:
-		space, scan, parts = key.PrincipalLifecycle, byLifecycle.Scan, []any{lifecycle}
+		space, scan, parts = key.PrincipalLifecycle, byLifecycle.Open, []any{lifecycle}
 	case kind != "":
-		space, scan, parts = key.PrincipalKind, byKind.Scan, []any{kind}
+		space, scan, parts = key.PrincipalKind, byKind.Open, []any{kind}
 	}
 	r := state.Range{Prefix: state.Key(space, parts...), Reverse: reverse}
 	if after != "" {

@@ -75,7 +75,7 @@ func (p *Principal) admit(tx *op.Tx) *fault.Fault {
 	if p.OrgID == "" {
 		return nil
 	}
-	rows := liveByOrg.Scan(tx, state.Range{Prefix: state.Key(key.PrincipalOrgLive, p.OrgID)})
+	rows := liveByOrg.Open(tx, state.Range{Prefix: state.Key(key.PrincipalOrgLive, p.OrgID)})
 	n := 0
 	for rows.Next() {
 		n++

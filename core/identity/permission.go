@@ -114,7 +114,7 @@ func (p *Principal) checkLastAdmin(v state.View, next *Principal) *fault.Fault {
 // HasOtherAdmin reports whether a principal other than the given one can administer the
 // cluster.
 func HasOtherAdmin(v state.View, except urn.ID) (found bool) {
-	byPermission.Scan(v, state.Range{Prefix: state.Key(key.PrincipalPermission, string(op.Administer))}).Each(func(p *Principal) bool {
+	byPermission.Open(v, state.Range{Prefix: state.Key(key.PrincipalPermission, string(op.Administer))}).Each(func(p *Principal) bool {
 		found = p.ID != except && p.Lifecycle == Active
 		return !found
 	})

@@ -93,7 +93,7 @@ func InSlot(v state.View, s Slot) (found *DataKey, ok bool) {
 	if epochs.Current.Number == 0 {
 		return nil, false
 	}
-	bySlot.Scan(v, state.Range{Prefix: s.key()}).Each(func(k *DataKey) bool {
+	bySlot.Open(v, state.Range{Prefix: s.key()}).Each(func(k *DataKey) bool {
 		if epochs.InUse(k.Epoch) {
 			found = k
 		}

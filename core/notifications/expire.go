@@ -25,7 +25,7 @@ var _ = op.NewDeadline(Ops, op.Deadline{Kind: expireDeadline, Handle: func(tx *o
 	b := inboxOf(tx, urn.ID(id))
 	var expired []*Row
 	var next state.Time
-	rows.Scan(tx, after(key.Notification, b.RecipientID, 0)).Each(func(r *Row) bool {
+	rows.Open(tx, after(key.Notification, b.RecipientID, 0)).Each(func(r *Row) bool {
 		switch {
 		case r.CreatedAt+retention > tx.Time():
 			next = r.CreatedAt + retention + day

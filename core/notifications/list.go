@@ -76,9 +76,9 @@ func (in *ListInput) matches(h Header) bool {
 
 // scan returns the rows after the cursor, newest first.
 func (in *ListInput) scan(v *op.View) *state.Rows[Row] {
-	scan, space := rows.Scan, key.Notification
+	scan, space := rows.Open, key.Notification
 	if in.Status == StatusUnread {
-		scan, space = unread.Scan, key.NotificationUnread
+		scan, space = unread.Open, key.NotificationUnread
 	}
 	last, _ := strconv.ParseUint(in.Cursor, 10, 64) // validated
 	r := after(space, v.Caller.ID, last)
@@ -118,7 +118,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, InboxPage]{
 	Needs:    renderNeeds,
 }, func(v *op.View, in ListInput) (InboxPage, error) {
 	r := newReader(v)
-	found := op.FillPage(in.scan(v), in.Paging,
+	found := op.PageBy(in.scan(v).Each, in.Paging,
 		func(row *Row) (*Row, bool) { return row, r.lists(row) && in.matches(r.current(row)) },
 		func(row *Row) op.Cursor { return op.Cursor(strconv.FormatUint(row.Number, 10)) })
 	var items []Notification

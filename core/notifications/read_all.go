@@ -61,7 +61,7 @@ func (b *inbox) applyMark(tx *op.Tx) {
 	b.Marks = slices.Clone(b.Marks)
 	m := &b.Marks[0]
 	var next []*Row
-	unread.Scan(tx, after(key.NotificationUnread, b.RecipientID, m.Done)).Each(func(r *Row) bool {
+	unread.Open(tx, after(key.NotificationUnread, b.RecipientID, m.Done)).Each(func(r *Row) bool {
 		if r.Number <= m.UpTo {
 			next = append(next, r)
 		}

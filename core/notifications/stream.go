@@ -66,7 +66,7 @@ func (r *reader) part(at streamPosition) (part op.Part, err error) {
 		at.unread, size = unread, size+len(data)
 		part.Messages = append(part.Messages, op.Message{Cursor: at.cursor(), Data: data})
 	}
-	rows.Scan(r.view.Now, after(key.Notification, r.RecipientID, at.number)).Each(func(row *Row) bool {
+	rows.Open(r.view.Now, after(key.Notification, r.RecipientID, at.number)).Each(func(row *Row) bool {
 		if at.number = row.Number; r.lists(row) {
 			n := r.show(row)
 			send(&n)

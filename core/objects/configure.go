@@ -99,7 +99,7 @@ var ListTypes = op.NewQuery(TypeOps, op.Spec[TypesInput, op.Page[Type]]{
 	if in.Cursor != "" {
 		r.After = state.Key(key.ObjectType, in.Cursor)
 	}
-	rows := types.Scan(v, r)
+	rows := types.Open(v, r)
 	defer rows.Close()
 	var items []Type
 	for rows.Next() {

@@ -54,9 +54,9 @@ func (o holding) key(parts ...any) key.Key {
 
 func (o holding) scan(v state.View, r state.Range) *state.Rows[Header] {
 	if o.org == "" {
-		return byOwner.Scan(v, r)
+		return byOwner.Open(v, r)
 	}
-	return byOrg.Scan(v, r)
+	return byOrg.Open(v, r)
 }
 
 // Owned returns walks that together cover the objects that a principal owns in the organization of
@@ -104,7 +104,7 @@ func OwnedAfter(v state.View, owner, org urn.ID, after Position, fn func(h *Head
 				r.After = k
 			}
 		}
-		index.Scan(v, r).Each(func(h *Header) bool { more = fn(h); return more })
+		index.Open(v, r).Each(func(h *Header) bool { more = fn(h); return more })
 	}
 	if org != "" && org != op.Personal {
 		scan(byOrg, holding{owner, org}.key())

@@ -26,14 +26,14 @@ func unreserved(tx *op.Tx, name, pointer string) *fault.Fault {
 // prefix. It was created below system.SinceReserved.
 func FindReserved(v state.View) (found *Header, ok bool) {
 	used := false
-	types.Scan(v, state.Range{Prefix: state.Key(key.ObjectType)}).Each(func(t *Type) bool {
+	types.Open(v, state.Range{Prefix: state.Key(key.ObjectType)}).Each(func(t *Type) bool {
 		used = strings.HasPrefix(t.Name, reservedPrefix)
 		return !used
 	})
 	if !used {
 		return nil, false
 	}
-	headers.Scan(v, state.Range{Prefix: state.Key(key.Object)}).Each(func(h *Header) bool {
+	headers.Open(v, state.Range{Prefix: state.Key(key.Object)}).Each(func(h *Header) bool {
 		if ok = h.Lifecycle == Active && strings.HasPrefix(h.Type, reservedPrefix); ok {
 			found = h
 		}

@@ -40,12 +40,12 @@ var tombstones = state.NewTable(state.Spec[Tombstone]{
 
 // Tombstones returns all tombstones that an object ever had.
 func Tombstones(v state.View, object urn.ID) *state.Rows[Tombstone] {
-	return tombstones.Scan(v, state.Range{Prefix: state.Key(key.Tombstone, object)})
+	return tombstones.Open(v, state.Range{Prefix: state.Key(key.Tombstone, object)})
 }
 
 // openTombstone returns the tombstone of an object that is currently deleted.
 func openTombstone(v state.View, object urn.ID) (*Tombstone, bool) {
-	rows := tombstones.Scan(v, state.Range{Prefix: state.Key(key.Tombstone, object), Reverse: true})
+	rows := tombstones.Open(v, state.Range{Prefix: state.Key(key.Tombstone, object), Reverse: true})
 	defer rows.Close()
 	if !rows.Next() || rows.Row().ReversedAt != 0 {
 		return nil, false

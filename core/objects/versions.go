@@ -61,7 +61,7 @@ var Versions = op.NewQuery(Ops, op.Spec[VersionsInput, op.Page[VersionInfo]]{
 	if n, err := strconv.ParseUint(in.Cursor, 10, 64); err == nil {
 		r.After = state.Key(key.ObjectVersion, in.ID, n)
 	}
-	rows := versions.Scan(v, r)
+	rows := versions.Open(v, r)
 	defer rows.Close()
 	var items []VersionInfo
 	size := 0

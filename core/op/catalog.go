@@ -8,8 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/weir-store/weir/core/fault"
-	"github.com/weir-store/weir/core/urn"
 )
 
 // Catalog contains the operations of a program, indexed by name.
@@ -110,77 +108,3 @@ func Unmarshal(raw JSON, v any) error {
 
 // Nothing is the output of operations that return no data.
 type Nothing struct{}
-
-// Cursor is the position after a page of a list. Handlers use a key of their own; callers receive
-// it as a signed token. It is empty before the first page and after the last.
-type Cursor string
-
-// MarshalJSON encodes an empty cursor as null.
-func (c Cursor) MarshalJSON() ([]byte, error) {
-	if c == "" {
-		return []byte("null"), nil
-	}
-	return json.Marshal(string(c))
-}
-
-// Page is one page of a list.
-type Page[T any] struct {
-	Items      []T    `json:"items" doc:"the items of this page"`
-	NextCursor Cursor `json:"next_cursor" doc:"pass it as cursor to get the next page; null on the last page"`
-	HasMore    bool   `json:"has_more" doc:"whether there may be more items; a page with more can still be shorter than the limit"`
-	Total      *int64 `json:"total,omitempty" doc:"the number of items in the whole list; present only with count=exact"`
-}
-
-// Counted returns the page with the length of the whole list.
-func (p Page[T]) Counted(total int64) any {
-	p.Total = &total
-	return p
-}
-
-// Length returns the number of items on the page and the cursor of the next page.
-func (p Page[T]) Length() (items int, next Cursor) { return len(p.Items), p.NextCursor }
-
-// NewPage returns a page. next is empty for the last page.
-func NewPage[T any](items []T, next Cursor) Page[T] {
-	if items == nil {
-		items = []T{}
-	}
-	return Page[T]{Items: items, NextCursor: next, HasMore: next != ""}
-}
-
-// Paging contains the paging parameters of lists; inputs embed it.
-type Paging struct {
-	Limit  int    `json:"limit,omitempty" op:"query,min=1" doc:"items per page: 1 to 200, default 50; larger values count as 200"`
-	Cursor string `json:"cursor,omitempty" op:"query,blank" doc:"next_cursor of the previous page"`
-}
-
-// Limits of Paging.Limit.
-const (
-	DefaultLimit = 50
-	MaxLimit     = 200
-)
-
-// Size returns the maximum number of items on the page.
-func (p Paging) Size() int {
-	if p.Limit == 0 {
-		return DefaultLimit
-	}
-	return min(p.Limit, MaxLimit)
-}
-
-// CheckCursor returns a fault unless the cursor is empty or an id with one of the prefixes. Lists
-// that are ordered by id use it.
-func (p Paging) CheckCursor(prefixes ...string) *fault.Fault {
-	if p.Cursor == "" || urn.IsValid(urn.ID(p.Cursor), prefixes...) {
-		return nil
-	}
-	return fault.New(fault.InvalidCursor, "the cursor does not belong to this list; start again without a cursor")
-}
-
-// Signed returns the page with its cursor replaced by the result of sign.
-func (p Page[T]) Signed(sign func(Cursor) Cursor) any {
-	if p.NextCursor != "" {
-		p.NextCursor = sign(p.NextCursor)
-	}
-	return p
-}

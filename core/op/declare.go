@@ -88,6 +88,9 @@ type Spec[In, Out any] struct {
 	// again when the log is applied, so a released check must not become stricter. Add new
 	// restrictions to Normalize.
 	Validate func(in *In) *fault.Fault
+	// Cursor lists the prefixes of the IDs by which a list is ordered. Any other cursor is rejected
+	// with invalid-cursor, after Validate.
+	Cursor []string
 	// Prepare runs once, on the node that receives the call. It sets the fields tagged prepared,
 	// clears those tagged secret, and may return a one-time secret for the reply, which is never
 	// logged in plain text. For a query it computes the digests to look up in the state.
@@ -436,6 +439,7 @@ func declare[In, Out any](set *Set, kind Kind, s Spec[In, Out]) *Operation {
 	}
 	o.By, o.Waiting = accessKinds[o.rule.kind], s.Waiting.untyped()
 	s.Disclosure.declare(o)
+	declareCursor(o, s.Cursor)
 	if s.Relief || s.Cost == Free {
 		o.Cost = 0 // revocations must always be possible
 	}

@@ -95,11 +95,11 @@ func Hidden(action string, target Target, d Decision) *AccessDenied {
 	return DeniedAsNotFound(action, target, d)
 }
 
-// Fill is FillPage.
+// Fill is PageBy for an open scan.
 //
-// Deprecated: use FillPage.
+// Deprecated: use PageBy.
 func Fill[R, T any](rows *state.Rows[R], p Paging, show func(*R) (T, bool), cursor func(*R) Cursor) Page[T] {
-	return FillPage(rows, p, show, cursor)
+	return PageBy(rows.Each, p, show, cursor)
 }
 
 // Flaw is the reason for which a credential or an assertion is rejected; see package mfa.

@@ -7,7 +7,6 @@ import (
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
-	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -182,31 +181,4 @@ func (o *Operation) choose(in canon.Value, keep func(*Field) bool) canon.Value {
 		}
 	}
 	return out
-}
-
-// PageScan is the maximum number of rows that one page of a list reads. A page that reaches it is
-// shorter and has a cursor.
-const PageScan = 1000
-
-// FillPage reads rows into a page and closes them. show converts a row or skips it; cursor returns
-// the position after a row. FillPage reads one row beyond a full page, so that the last page has no
-// cursor.
-func FillPage[R, T any](rows *state.Rows[R], p Paging, show func(*R) (T, bool), cursor func(*R) Cursor) Page[T] {
-	defer rows.Close()
-	var items []T
-	var next Cursor
-	for seen := 1; rows.Next(); seen++ {
-		row := rows.Row()
-		item, ok := show(row)
-		if ok && len(items) == p.Size() {
-			return NewPage(items, next)
-		}
-		if next = cursor(row); ok {
-			items = append(items, item)
-		}
-		if seen == PageScan {
-			return NewPage(items, next)
-		}
-	}
-	return NewPage(items, "")
 }

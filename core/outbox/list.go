@@ -40,7 +40,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Row]]{
 	Result:   op.NewPage([]Row{example}, ""),
 	Validate: func(in *ListInput) *fault.Fault { return in.CheckCursor(urn.PrefixOutbox) },
 }, func(v *op.View, in ListInput) (op.Page[Row], error) {
-	return op.FillPage(rows.Scan(v.Now, state.After(urn.ID(in.Cursor), key.Outbox)), in.Paging,
+	return op.PageBy(rows.Open(v.Now, state.After(urn.ID(in.Cursor), key.Outbox)).Each, in.Paging,
 		func(r *Row) (Row, bool) { return *r, in.matches(r) && r.InOrg(v) },
 		func(r *Row) op.Cursor { return op.Cursor(r.ID) }), nil
 })

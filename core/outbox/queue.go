@@ -70,13 +70,13 @@ func QueueOf(v state.View, kind, destination string) *Queue {
 
 // Queues returns the queues of a kind that have rows.
 func Queues(v state.View, kind string) *state.Rows[Queue] {
-	return queues.Scan(v, state.After("", key.OutboxQueue, kind))
+	return queues.Open(v, state.After("", key.OutboxQueue, kind))
 }
 
 // Each calls fn with the rows of the queue in the order of their DueAt, until it returns false. It reads only the index.
 func (q *Queue) Each(v state.View, fn func(id urn.ID, due state.Time) bool) {
 	prefix := state.Key(key.OutboxDue, q.Kind, q.Destination)
-	keys := byDue.Scan(v, state.Range{Prefix: prefix, After: state.Key(key.OutboxDue, q.Kind, q.Destination, q.DueFrom)})
+	keys := byDue.Open(v, state.Range{Prefix: prefix, After: state.Key(key.OutboxDue, q.Kind, q.Destination, q.DueFrom)})
 	defer keys.Close()
 	for keys.Next() {
 		if k := keys.Key(); !fn(state.TailID(urn.PrefixOutbox, k), state.Time(key.DecodeParts(k[len(prefix):]).Uint64())) {

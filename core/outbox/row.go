@@ -135,7 +135,7 @@ func Each(v state.View, kind, destination, status string, fn func(r *Row) bool) 
 	if status == Waiting && QueueOf(v, kind, destination).Waiting == 0 && kind != Mail { // e-mails have two queues
 		return
 	}
-	byDestination.Scan(v, state.After("", key.OutboxDestination, kind, destination, status)).Each(func(r *Row) bool {
+	byDestination.Open(v, state.After("", key.OutboxDestination, kind, destination, status)).Each(func(r *Row) bool {
 		return r.Skipped(v) || fn(r)
 	})
 }
@@ -143,9 +143,9 @@ func Each(v state.View, kind, destination, status string, fn func(r *Row) bool) 
 // Scan returns the rows after an ID, oldest first. With a status it returns those of one destination, and otherwise all.
 func Scan(v state.View, kind, destination, status string, after urn.ID) *state.Rows[Row] {
 	if status == "" {
-		return rows.Scan(v, state.After(after, key.Outbox))
+		return rows.Open(v, state.After(after, key.Outbox))
 	}
-	return byDestination.Scan(v, state.After(after, key.OutboxDestination, kind, destination, status))
+	return byDestination.Open(v, state.After(after, key.OutboxDestination, kind, destination, status))
 }
 
 // Skipped reports whether a row still waits although cluster.resume skipped it. It must not be sent.

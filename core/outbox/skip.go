@@ -32,7 +32,7 @@ var (
 func skip(tx *op.Tx, after urn.ID) {
 	var outcomes []Outcome
 	read := 0
-	rows.Scan(tx, state.After(after, key.Outbox)).Each(func(r *Row) bool {
+	rows.Open(tx, state.After(after, key.Outbox)).Each(func(r *Row) bool {
 		if r.Skipped(tx) {
 			outcomes = append(outcomes, Outcome{Result: Restored}.Of(r))
 		}

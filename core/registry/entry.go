@@ -119,17 +119,17 @@ func Find(v state.View, id urn.ID) (*Entry, bool) {
 
 // ByURN returns the entry with the given URN.
 func ByURN(v state.View, name urn.URN) (*Entry, bool) {
-	return first(byURN.Scan(v, state.Range{Prefix: state.Key(key.RegistryURN, name.Kind, name.Namespace, name.Name, uint64(name.Version))}))
+	return first(byURN.Open(v, state.Range{Prefix: state.Key(key.RegistryURN, name.Kind, name.Namespace, name.Name, uint64(name.Version))}))
 }
 
 // Newest returns the entry with the highest version of a name.
 func Newest(v state.View, kind, namespace, name string) (*Entry, bool) {
-	return first(byURN.Scan(v, state.Range{Prefix: state.Key(key.RegistryURN, kind, namespace, name), Reverse: true}))
+	return first(byURN.Open(v, state.Range{Prefix: state.Key(key.RegistryURN, kind, namespace, name), Reverse: true}))
 }
 
 // ByTarget returns the newest entry for a record.
 func ByTarget(v state.View, entity string, target urn.ID) (*Entry, bool) {
-	return first(byTarget.Scan(v, state.Range{Prefix: state.Key(key.RegistryTarget, entity, string(target)), Reverse: true}))
+	return first(byTarget.Open(v, state.Range{Prefix: state.Key(key.RegistryTarget, entity, string(target)), Reverse: true}))
 }
 
 func first(rows *state.Rows[Entry]) (*Entry, bool) {

@@ -72,7 +72,7 @@ var Introspect = op.NewQuery(Ops, op.Spec[IntrospectInput, Report]{
 	r := Report{Frozen: frozen(v), Duplicates: []string{}, Orphans: []string{}, Coverage: 100}
 	walk := (&QueryInput{Paging: op.Paging{Cursor: in.Cursor}}).after(key.Registry)
 	kinds, namespaces, lifecycles := map[string]uint64{}, map[string]uint64{}, map[string]uint64{}
-	entries.Scan(v, walk).Each(func(e *Entry) bool {
+	entries.Open(v, walk).Each(func(e *Entry) bool {
 		if r.Entries == reportScan {
 			return false
 		}

@@ -163,7 +163,7 @@ var Kinds = op.NewQuery(Ops, op.Spec[KindsInput, op.Page[Kind]]{
 		r.After = state.Key(key.RegistryCustom, after)
 	}
 	size := in.Size()
-	kinds.Scan(v, r).Each(func(k *Kind) bool {
+	kinds.Open(v, r).Each(func(k *Kind) bool {
 		if len(items) <= size {
 			items = append(items, k.shown())
 		}

@@ -51,14 +51,14 @@ var Query = op.NewQuery(Ops, op.Spec[QueryInput, op.Page[Entry]]{
 		}
 		return *s, true
 	}
-	return op.FillPage(in.walk(v), in.Paging, show, func(e *Entry) op.Cursor { return op.Cursor(e.ID) }), nil
+	return op.PageBy(in.walk(v).Each, in.Paging, show, func(e *Entry) op.Cursor { return op.Cursor(e.ID) }), nil
 })
 
 // walk scans the index that is likely to match the fewest entries. All index keys end with the
 // entry ID, so the same cursor works with every index.
 func (in *QueryInput) walk(v state.View) *state.Rows[Entry] {
 	along := func(x *state.Index[Entry], parts ...any) *state.Rows[Entry] {
-		return x.Scan(v, in.after(x.Space, parts...))
+		return x.Open(v, in.after(x.Space, parts...))
 	}
 	tag := in.Tag
 	if tag != "" {
@@ -76,7 +76,7 @@ func (in *QueryInput) walk(v state.View) *state.Rows[Entry] {
 	case in.Kind != "":
 		return along(byKind, in.Kind)
 	}
-	return entries.Scan(v, in.after(key.Registry))
+	return entries.Open(v, in.after(key.Registry))
 }
 
 func (in *QueryInput) after(space key.Space, parts ...any) state.Range {
@@ -132,7 +132,7 @@ var Changes = op.NewQuery(Ops, op.Spec[ChangesInput, op.Page[Entry]]{
 	} else {
 		r.After = state.Key(key.RegistryChange, revision+1)
 	}
-	rows := byChange.Scan(v, r)
+	rows := byChange.Open(v, r)
 	defer rows.Close()
 	var items []Entry
 	for rows.Next() {

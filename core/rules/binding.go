@@ -82,14 +82,14 @@ func BindingsAbout(v state.View, id urn.ID) (all []*Binding) {
 		return []*Binding{b}
 	}
 	if urn.IsValid(id, urn.PrefixRule) {
-		byRule.Scan(v, state.Range{Prefix: state.Key(key.RuleBindingRule, id)}).Each(func(b *Binding) bool { all = append(all, b); return true })
+		byRule.Open(v, state.Range{Prefix: state.Key(key.RuleBindingRule, id)}).Each(func(b *Binding) bool { all = append(all, b); return true })
 	}
 	return all
 }
 
 // bound returns the binding of a rule to a target.
 func bound(v state.View, rule urn.ID, t target) (*Binding, bool) {
-	found := byRule.Scan(v, state.Range{Prefix: state.Key(key.RuleBindingRule, rule, t.kind, t.id)})
+	found := byRule.Open(v, state.Range{Prefix: state.Key(key.RuleBindingRule, rule, t.kind, t.id)})
 	defer found.Close()
 	if !found.Next() {
 		return nil, false

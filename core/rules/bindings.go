@@ -34,7 +34,7 @@ var Bindings = op.NewQuery(Ops, op.Spec[BindingsInput, op.Page[Binding]]{
 	if last, ok := findBinding(v, urn.ID(in.Cursor)); ok {
 		within.After = state.Key(key.RuleBindingRule, r.ID, last.TargetType, last.TargetID, last.ID)
 	}
-	return page(byRule.Scan(v, within), in.Paging, func(b *Binding) (Binding, bool) { return b.effective(v, r, in.ActiveOnly) }), nil
+	return page(byRule.Open(v, within), in.Paging, func(b *Binding) (Binding, bool) { return b.effective(v, r, in.ActiveOnly) }), nil
 })
 
 // TargetInput identifies a target.
@@ -66,7 +66,7 @@ var TargetBindings = op.NewQuery(Ops, op.Spec[TargetInput, op.Page[Binding]]{
 	if in.Cursor != "" {
 		within.After = state.Key(key.RuleBindingTarget, in.TargetType, in.TargetID, urn.ID(in.Cursor))
 	}
-	return page(byTarget.Scan(v, within), in.Paging, func(b *Binding) (Binding, bool) {
+	return page(byTarget.Open(v, within), in.Paging, func(b *Binding) (Binding, bool) {
 		r, ok := find(v, b.RuleID)
 		if !ok || !r.readable(v) {
 			return Binding{}, false
@@ -86,5 +86,5 @@ func (b *Binding) effective(v *op.View, r *row, activeOnly *bool) (Binding, bool
 }
 
 func page(found *state.Rows[Binding], p op.Paging, show func(b *Binding) (Binding, bool)) op.Page[Binding] {
-	return op.FillPage(found, p, show, func(b *Binding) op.Cursor { return op.Cursor(b.ID) })
+	return op.PageBy(found.Each, p, show, func(b *Binding) op.Cursor { return op.Cursor(b.ID) })
 }

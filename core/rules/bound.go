@@ -28,5 +28,5 @@ func BoundRules(v state.View, targetType, targetID string) []Rule {
 // BindingsOf returns all bindings of rules to a target, including those that have ended, in order of
 // creation.
 func BindingsOf(v state.View, targetType, targetID string) *state.Rows[Binding] {
-	return byTarget.Scan(v, state.Range{Prefix: state.Key(key.RuleBindingTarget, targetType, targetID)})
+	return byTarget.Open(v, state.Range{Prefix: state.Key(key.RuleBindingTarget, targetType, targetID)})
 }

@@ -29,7 +29,7 @@ func TermsFor(v state.View, kind string, r *Request, scope urn.ID) []Terms {
 		if t.id == "" {
 			continue
 		}
-		byTarget.Scan(v, state.Range{Prefix: state.Key(key.RuleBindingTarget, t.kind, t.id)}).Each(func(b *Binding) bool {
+		byTarget.Open(v, state.Range{Prefix: state.Key(key.RuleBindingTarget, t.kind, t.id)}).Each(func(b *Binding) bool {
 			rule, ok := find(v, b.RuleID)
 			known := slices.ContainsFunc(found, func(x Terms) bool { return x.RuleID == b.RuleID })
 			if ok && !known && b.Lifecycle == Active && rule.Lifecycle == Active && rule.Type == kind {
@@ -48,7 +48,7 @@ var _ = op.NewGuard(Ops, system.RaiseLevel, func(tx *op.Tx, _ system.RaiseLevelI
 		return nil
 	}
 	others := uint64(0)
-	bindings.Scan(tx, state.Range{Prefix: state.Key(key.RuleBinding)}).Each(func(b *Binding) bool {
+	bindings.Open(tx, state.Range{Prefix: state.Key(key.RuleBinding)}).Each(func(b *Binding) bool {
 		if r, ok := find(tx, b.RuleID); ok && b.Lifecycle == Active && !controlsAccess(r.Type) {
 			others++
 		}

@@ -56,7 +56,7 @@ var Versions = op.NewQuery(Ops, op.Spec[VersionsInput, op.Page[Version]]{
 	if n, err := strconv.ParseUint(in.Cursor, 10, 64); err == nil {
 		within.After = state.Key(key.RuleVersion, r.ID, n)
 	}
-	found := versions.Scan(v, within)
+	found := versions.Open(v, within)
 	defer found.Close()
 	var items []Version
 	for found.Next() {

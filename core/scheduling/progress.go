@@ -61,7 +61,7 @@ func ByDueTime(v state.View, from state.Time, after urn.ID) *state.Rows[Progress
 	if after != "" {
 		r.After = state.Key(key.ScheduleDue, from, after)
 	}
-	return byDueTime.Scan(v, r)
+	return byDueTime.Open(v, r)
 }
 
 // follow adapts the progress to a change of its schedule, and decides whether the schedule is finished. Occurrences from before

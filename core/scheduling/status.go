@@ -110,7 +110,7 @@ func archiveOwned(tx *op.Tx, owner string) error {
 	}
 	var owned []*Row
 	size, more := 0, false
-	openByOwner.Scan(tx, state.After("", key.ScheduleOpen, owner)).Each(func(s *Row) bool {
+	openByOwner.Open(tx, state.After("", key.ScheduleOpen, owner)).Each(func(s *Row) bool {
 		if more = len(owned) == maxArchived || size >= maxArchivedBytes; !more {
 			owned, size = append(owned, s), size+len(s.Job.Sealed)
 		}

@@ -101,7 +101,7 @@ func candidates(v *op.View, in *ListInput) []urn.ID {
 			return len(ids) < 2*maxSearch
 		})
 	default:
-		add(byOwner.Scan(v.Now, state.After(after, key.SecretOwner, string(v.Caller.ID))))
+		add(byOwner.Open(v.Now, state.After(after, key.SecretOwner, string(v.Caller.ID))))
 		ids = append(ids, reference.Secrets(v.Now, v.Caller.ID, after, op.PageScan+1)...)
 	}
 	scopes := []urn.ID{in.ScopeID}
@@ -110,7 +110,7 @@ func candidates(v *op.View, in *ListInput) []urn.ID {
 	}
 	for _, scope := range scopes {
 		if owned.Administers(v, scope) && (!named || in.ScopeID != "" || access.Accepted(v, op.Admin, op.Scope(scope))) {
-			add(byScope.Scan(v.Now, state.After(after, key.SecretScope, scope)))
+			add(byScope.Open(v.Now, state.After(after, key.SecretScope, scope)))
 		}
 	}
 	return following(ids, after)

@@ -48,7 +48,7 @@ func findNamed(v state.View, owner urn.ID, name string, org urn.ID) (found []*Ro
 		if org != "" {
 			prefix = append(prefix, string(org))
 		}
-		byOrgName.Scan(v, state.Range{Prefix: state.Key(key.SecretOrgName, prefix...)}).Each(func(s *Row) bool {
+		byOrgName.Open(v, state.Range{Prefix: state.Key(key.SecretOrgName, prefix...)}).Each(func(s *Row) bool {
 			found = append(found, s)
 			return len(found) < maxSearch
 		})

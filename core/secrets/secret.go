@@ -126,7 +126,7 @@ func Find(v state.View, id urn.ID) (*Row, bool) {
 
 // All returns the secrets that follow an ID, or all of them if it is empty.
 func All(v state.View, after urn.ID) *state.Rows[Row] {
-	return secrets.Scan(v, state.After(after, key.Secret))
+	return secrets.Open(v, state.After(after, key.Secret))
 }
 
 // Target returns the access target of a secret.

@@ -13,14 +13,14 @@ var headKey = key.New(key.Meta)
 
 // Key returns a key in a space with the given parts: typed ids (16 bytes each), text, uint64 and
 // Time. Ids that callers can choose must be passed as text.
-func Key(space key.Space, parts ...any) key.Key {
-	// Cloned for the panic, so that parts do not escape to the heap.
-	k := key.New(space)
+func Key(space key.Space, parts ...any) key.Key { return appendParts(key.New(space), parts...) }
+
+func appendParts(k key.Key, parts ...any) key.Key {
 	for _, p := range parts {
 		switch p := p.(type) {
 		case urn.ID:
 			b, ok := p.Bytes()
-			if !ok {
+			if !ok { // cloned, so that parts do not escape to the heap
 				panic("state: " + strings.Clone(string(p)) + " is not a typed id")
 			}
 			k = k.Fixed16(b)

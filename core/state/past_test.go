@@ -45,11 +45,11 @@ func TestPastOfATransaction(t *testing.T) {
 			if f, ok := fruits.Get(v, named("apple")); !ok || f.Color != want[i].color {
 				t.Errorf("at %d the apple is %+v, not %s", r, f, want[i].color)
 			}
-			if got := names(fruits.Scan(v, state.Range{Prefix: named("")[:1]})); !slices.Equal(got, want[i].names) {
+			if got := names(fruits.Open(v, state.Range{Prefix: named("")[:1]})); !slices.Equal(got, want[i].names) {
 				t.Errorf("at %d there are %v, not %v", r, got, want[i].names)
 			}
 		}
-		if got := names(fruits.Scan(tx.Past(0), state.Range{Prefix: named("")[:1]})); len(got) != 0 {
+		if got := names(fruits.Open(tx.Past(0), state.Range{Prefix: named("")[:1]})); len(got) != 0 {
 			t.Errorf("before the first revision there are %v", got)
 		}
 	})

@@ -112,7 +112,7 @@ func TestDroppedTransactionLeavesNothing(t *testing.T) {
 		if f, _ := fruits.Get(reader, named("apple")); f == nil || f.Color != "red" {
 			t.Errorf("apple is %+v", f)
 		}
-		if got := names(byColor.Scan(reader, state.Range{Prefix: state.Key(key.PrincipalKind, "green")})); len(got) != 0 {
+		if got := names(byColor.Open(reader, state.Range{Prefix: state.Key(key.PrincipalKind, "green")})); len(got) != 0 {
 			t.Errorf("the index still names %v", got)
 		}
 		reader.Keep()
@@ -186,7 +186,7 @@ func TestAttemptTakesBackItsPart(t *testing.T) {
 		tx.Keep()
 		reader := b.Begin(20, nil)
 		for color, want := range map[string][]string{"red": {"apple"}, "green": {}, "blue": {"plum"}} {
-			if got := names(byColor.Scan(reader, state.Range{Prefix: state.Key(key.PrincipalKind, color)})); !slices.Equal(got, want) {
+			if got := names(byColor.Open(reader, state.Range{Prefix: state.Key(key.PrincipalKind, color)})); !slices.Equal(got, want) {
 				t.Errorf("%s: %v, want %v", color, got, want)
 			}
 		}
@@ -322,19 +322,19 @@ func compare(t *testing.T, v state.View, want map[string]string) {
 	}
 	slices.Sort(all)
 	slices.Sort(red)
-	if got := names(fruits.Scan(v, state.Range{Prefix: state.Key(key.Principal)})); !slices.Equal(got, all) {
+	if got := names(fruits.Open(v, state.Range{Prefix: state.Key(key.Principal)})); !slices.Equal(got, all) {
 		t.Errorf("revision %d: rows %v, want %v", v.Revision(), got, all)
 	}
 	slices.Reverse(all)
-	if got := names(fruits.Scan(v, state.Range{Prefix: state.Key(key.Principal), Reverse: true})); !slices.Equal(got, all) {
+	if got := names(fruits.Open(v, state.Range{Prefix: state.Key(key.Principal), Reverse: true})); !slices.Equal(got, all) {
 		t.Errorf("revision %d: rows in reverse %v, want %v", v.Revision(), got, all)
 	}
-	if got := names(byColor.Scan(v, state.Range{Prefix: state.Key(key.PrincipalKind, "red")})); !slices.Equal(got, red) {
+	if got := names(byColor.Open(v, state.Range{Prefix: state.Key(key.PrincipalKind, "red")})); !slices.Equal(got, red) {
 		t.Errorf("revision %d: red %v, want %v", v.Revision(), got, red)
 	}
 	if len(red) > 1 {
 		after := state.Key(key.PrincipalKind, "red", red[0])
-		if got := names(byColor.Scan(v, state.Range{Prefix: state.Key(key.PrincipalKind, "red"), After: after})); !slices.Equal(got, red[1:]) {
+		if got := names(byColor.Open(v, state.Range{Prefix: state.Key(key.PrincipalKind, "red"), After: after})); !slices.Equal(got, red[1:]) {
 			t.Errorf("revision %d: red after %s is %v, want %v", v.Revision(), red[0], got, red[1:])
 		}
 	}

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"fmt"
 
-	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage"
 	"github.com/weir-store/weir/storage/key"
 )
@@ -15,6 +14,9 @@ type Spec[R any] struct {
 	Space key.Space
 	// Key returns the primary key of a row within the space. It must not change.
 	Key func(*R) key.Key
+	// Parts replaces Key: it returns the parts of the primary key. It allocates, so tables that
+	// every request writes have Key.
+	Parts func(*R) []any
 	// Trail marks tables that record changes, such as the audit trail and idempotency results.
 	// Writing to them requires no audit entry.
 	Trail bool
@@ -42,6 +44,24 @@ type Index[R any] struct {
 	table *Table[R]
 }
 
+// IndexOn declares an index with at most one key for each row. parts returns the parts of the key,
+// or nil for a row that is not in the index.
+func IndexOn[R any](space key.Space, parts func(*R) []any) *Index[R] {
+	return &Index[R]{Space: space, Keys: func(row *R, add func(key.Key)) {
+		if p := parts(row); p != nil {
+			add(Key(space, p...))
+		}
+	}}
+}
+
+// If returns the parts of an index key if the row is in the index, and nil otherwise.
+func If(indexed bool, parts ...any) []any {
+	if !indexed {
+		return nil
+	}
+	return parts
+}
+
 // AlwaysCacheable is a Spec.Cacheable function for rows whose meaning never depends on the time.
 func AlwaysCacheable[R any](*R) bool { return true }
 
@@ -51,6 +71,9 @@ type Table[R any] struct{ spec Spec[R] }
 
 // NewTable declares a table. It must be called only to initialize package variables.
 func NewTable[R any](s Spec[R]) *Table[R] {
+	if s.Parts != nil {
+		s.Key = func(row *R) key.Key { return Key(s.Space, s.Parts(row)...) }
+	}
 	t := &Table[R]{spec: s}
 	for _, x := range s.Indexes {
 		x.table = t
@@ -61,6 +84,17 @@ func NewTable[R any](s Spec[R]) *Table[R] {
 	}
 	return t
 }
+
+// TableOn is NewTable for a table that has only a key space, the parts of its key, and indexes.
+func TableOn[R any](space key.Space, parts func(*R) []any, indexes ...*Index[R]) *Table[R] {
+	return NewTable(Spec[R]{Space: space, Parts: parts, Indexes: indexes})
+}
+
+// Key returns the primary key with the given parts.
+func (t *Table[R]) Key(parts ...any) key.Key { return Key(t.spec.Space, parts...) }
+
+// Find returns the row whose primary key has the given parts.
+func (t *Table[R]) Find(v View, parts ...any) (*R, bool) { return t.Get(v, t.Key(parts...)) }
 
 // Get returns the row with the given primary key.
 func (t *Table[R]) Get(v View, k key.Key) (*R, bool) {
@@ -214,50 +248,6 @@ func contains(keys []key.Key, k key.Key) bool {
 	return false
 }
 
-// Range selects a part of a table or index.
-type Range struct {
-	// Prefix is the common prefix of all keys, at least the key space.
-	Prefix key.Key
-	// After is the last key that was already read; nil starts at the beginning.
-	After key.Key
-	// Reverse returns the rows in descending order.
-	Reverse bool
-}
-
-// After returns the range of keys with the given parts that follow the key ending in the id after.
-// If after is empty, the range starts at the first key.
-func After(after urn.ID, space key.Space, parts ...any) Range {
-	r := Range{Prefix: Key(space, parts...)}
-	if after != "" {
-		r.After = Key(space, append(parts, after)...)
-	}
-	return r
-}
-
-func (r Range) bounds() (start, end []byte) {
-	start, end = key.Prefix(r.Prefix)
-	switch {
-	case r.After == nil:
-	case r.Reverse:
-		end = r.After
-	default:
-		start = append(append([]byte(nil), r.After...), 0)
-	}
-	return start, end
-}
-
-// Rows iterates over rows in key order. It must be closed.
-type Rows[R any] struct {
-	it   storage.Iterator
-	load func(k, v []byte, memo *storage.Memo) *R
-	row  *R
-}
-
-// Scan returns the table's rows in the range r.
-func (t *Table[R]) Scan(v View, r Range) *Rows[R] {
-	return rows(v, r, func(k, b []byte, memo *storage.Memo) *R { return t.trackCacheable(v, t.row(k, b, memo)) })
-}
-
 // Get returns the row with an index key.
 func (x *Index[R]) Get(v View, k key.Key) (*R, bool) {
 	primary, _, ok := v.get(k)
@@ -267,73 +257,5 @@ func (x *Index[R]) Get(v View, k key.Key) (*R, bool) {
 	return x.table.Get(v, primary)
 }
 
-// Scan returns the rows in the range r of the index, ordered by index key.
-func (x *Index[R]) Scan(v View, r Range) *Rows[R] {
-	return rows(v, r, func(k, primary []byte, _ *storage.Memo) *R {
-		row, ok := x.table.Get(v, primary)
-		if !ok {
-			panic(&EngineError{fmt.Errorf("index key %x of %s refers to a missing row", k, x.Space.Name)})
-		}
-		return row
-	})
-}
-
-func rows[R any](v View, r Range, load func(k, b []byte, memo *storage.Memo) *R) *Rows[R] {
-	start, end := r.bounds()
-	if end != nil && bytes.Compare(start, end) >= 0 {
-		return &Rows[R]{it: emptyIterator{}, load: load}
-	}
-	return &Rows[R]{it: v.scan(start, end, r.Reverse), load: load}
-}
-
-// Next advances to the next row and reports whether there is one.
-func (r *Rows[R]) Next() bool {
-	r.row = nil
-	if r.it.Next() {
-		return true
-	}
-	if err := r.it.Err(); err != nil {
-		panic(&EngineError{err})
-	}
-	return false
-}
-
-// Key returns the key of the current row; in a scan of an index, its index key. The caller may keep
-// it.
-func (r *Rows[R]) Key() key.Key { return append(key.Key(nil), r.it.Key()...) }
-
-// Row returns the current row. It is decoded on the first call.
-func (r *Rows[R]) Row() *R {
-	if r.row == nil {
-		var memo *storage.Memo
-		if kept, ok := r.it.(interface{ Memo() *storage.Memo }); ok {
-			memo = kept.Memo()
-		}
-		r.row = r.load(r.it.Key(), r.it.Value(), memo)
-	}
-	return r.row
-}
-
-// Raw returns the encoded row. It must not be changed, and is valid until the next call of Next.
-func (r *Rows[R]) Raw() []byte { return r.it.Value() }
-
-// Close ends the iteration.
-func (r *Rows[R]) Close() { r.it.Close() }
-
-// Each calls fn for every row until it returns false, and closes the iterator.
-func (r *Rows[R]) Each(fn func(row *R) bool) {
-	defer r.Close()
-	for r.Next() {
-		if !fn(r.Row()) {
-			return
-		}
-	}
-}
-
-type emptyIterator struct{}
-
-func (emptyIterator) Next() bool    { return false }
-func (emptyIterator) Key() []byte   { return nil }
-func (emptyIterator) Value() []byte { return nil }
-func (emptyIterator) Err() error    { return nil }
-func (emptyIterator) Close()        {}
+// Find returns the row whose index key has the given parts.
+func (x *Index[R]) Find(v View, parts ...any) (*R, bool) { return x.Get(v, Key(x.Space, parts...)) }

@@ -65,7 +65,7 @@ func HasJoined(v state.View, node, fingerprint string) bool {
 		return ok && t.usedBy(node, fingerprint)
 	}
 	found := false
-	joinTokens.Scan(v, state.Range{Prefix: state.Key(key.JoinToken)}).Each(func(t *JoinToken) bool {
+	joinTokens.Open(v, state.Range{Prefix: state.Key(key.JoinToken)}).Each(func(t *JoinToken) bool {
 		found = t.usedBy(node, fingerprint)
 		return !found
 	})
@@ -111,7 +111,7 @@ var Admit = op.NewCommand(Ops, op.Spec[AdmitInput, op.Nothing]{
 // otherValidToken returns a valid token, other than the given one, that a node of the same name
 // used. Its holder could also become the member of that name.
 func otherValidToken(v state.View, token urn.ID, node string) (other urn.ID, found bool) {
-	joinTokens.Scan(v, state.Range{Prefix: state.Key(key.JoinToken)}).Each(func(t *JoinToken) bool {
+	joinTokens.Open(v, state.Range{Prefix: state.Key(key.JoinToken)}).Each(func(t *JoinToken) bool {
 		if found = t.UsedBy == node && t.ID != token && t.RevokedAt == 0; found {
 			other = t.ID
 		}

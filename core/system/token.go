@@ -105,7 +105,7 @@ func checkLoggedToken(v state.View, in RedeemInput, at state.Time) *fault.Fault 
 // revokeTokens revokes the tokens used by a node for which meant returns true.
 func revokeTokens(tx *op.Tx, node string, meant func(t *JoinToken) bool) {
 	var live []*JoinToken
-	joinTokens.Scan(tx, state.Range{Prefix: state.Key(key.JoinToken)}).Each(func(t *JoinToken) bool {
+	joinTokens.Open(tx, state.Range{Prefix: state.Key(key.JoinToken)}).Each(func(t *JoinToken) bool {
 		if t.UsedBy == node && t.RevokedAt == 0 && meant(t) {
 			live = append(live, t)
 		}
@@ -179,7 +179,7 @@ var CreateJoinToken = op.NewCommand(Ops, op.Spec[JoinTokenInput, JoinTokenOutput
 		return JoinTokenOutput{}, fault.New(fault.ValidationFailed, "the token has no digest")
 	}
 	open := 0
-	joinTokens.Scan(tx, state.Range{Prefix: state.Key(key.JoinToken)}).Each(func(t *JoinToken) bool {
+	joinTokens.Open(tx, state.Range{Prefix: state.Key(key.JoinToken)}).Each(func(t *JoinToken) bool {
 		if t.shown(tx.Time()).Status == "open" {
 			open++
 		}
@@ -215,7 +215,7 @@ var JoinTokens = op.NewQuery(Ops, op.Spec[JoinTokensInput, op.Page[JoinTokenView
 	Access:  op.Holding[JoinTokensInput]("list", op.Administer),
 	Result:  op.NewPage([]JoinTokenView{{exampleToken, "open"}}, ""),
 }, func(v *op.View, in JoinTokensInput) (op.Page[JoinTokenView], error) {
-	rows := joinTokens.Scan(v, state.After(urn.ID(in.Cursor), key.JoinToken))
+	rows := joinTokens.Open(v, state.After(urn.ID(in.Cursor), key.JoinToken))
 	defer rows.Close()
 	var items []JoinTokenView
 	for rows.Next() {

@@ -39,7 +39,7 @@ var reversals = state.NewTable(state.Spec[reversal]{
 })
 
 func (t target) reversals(v state.View, upto uint64) *state.Rows[reversal] {
-	return reversals.Scan(v, state.Range{
+	return reversals.Open(v, state.Range{
 		Prefix:  state.Key(key.Reversal, t.entity.Name, string(t.id)),
 		After:   state.Key(key.Reversal, t.entity.Name, string(t.id), upto+1),
 		Reverse: true,

@@ -111,7 +111,7 @@ var byIncoming = &state.Index[Header]{
 
 // IncomingScopes returns the incoming scopes of all organizations, without archived ones.
 func IncomingScopes(v state.View) *state.Rows[Header] {
-	return byIncoming.Scan(v, state.Range{Prefix: state.Key(key.ScopeIncoming)})
+	return byIncoming.Open(v, state.Range{Prefix: state.Key(key.ScopeIncoming)})
 }
 
 // checkOrdinary returns an error for a scope whose lifecycle follows that of a connector.

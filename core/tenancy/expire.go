@@ -16,7 +16,7 @@ var _ = op.NewDeadline(Memberships, deadline.ForCommand(Expire, func(ids []urn.I
 
 // expiries yields the times at which memberships expire, earliest first.
 func expiries(v state.View, yield func(state.Time, string) bool) {
-	byExpiry.Scan(v, state.Range{Prefix: state.Key(key.MembershipExpiry)}).Each(func(r *Membership) bool { return yield(r.ExpiresAt, string(r.ID)) })
+	byExpiry.Open(v, state.Range{Prefix: state.Key(key.MembershipExpiry)}).Each(func(r *Membership) bool { return yield(r.ExpiresAt, string(r.ID)) })
 }
 
 // ExpireInput is the input of Expire.

@@ -44,17 +44,17 @@ func FindGrant(v state.View, tuple urn.ID) (*Membership, bool) {
 	if _, ok := tuple.Bytes(); !ok {
 		return nil, false
 	}
-	return first(byTuple.Scan(v, state.Range{Prefix: state.Key(key.MembershipTuple, tuple)}))
+	return first(byTuple.Open(v, state.Range{Prefix: state.Key(key.MembershipTuple, tuple)}))
 }
 
 // GrantsTo returns the active memberships of a principal in the order of their relationships,
 // after a given one. Use Effective to check whether each is in effect.
 func GrantsTo(v state.View, principal, after urn.ID) *state.Rows[Membership] {
-	return byTupleSubject.Scan(v, state.After(after, key.MembershipTupleSubject, string(principal)))
+	return byTupleSubject.Open(v, state.After(after, key.MembershipTupleSubject, string(principal)))
 }
 
 // GrantsOn returns the active memberships of a scope in the order of their relationships, after
 // a given one. Use Effective to check whether each is in effect.
 func GrantsOn(v state.View, scope, after urn.ID) *state.Rows[Membership] {
-	return byTupleObject.Scan(v, state.After(after, key.MembershipTupleObject, scope))
+	return byTupleObject.Open(v, state.After(after, key.MembershipTupleObject, scope))
 }

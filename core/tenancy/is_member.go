@@ -51,7 +51,7 @@ var OfPrincipal = op.NewQuery(Ops, op.Spec[OfPrincipalInput, op.Page[Membership]
 	fill := filler[Membership]{size: in.Size()}
 	for _, g := range list[from:] {
 		r.Prefix = state.Key(key.Membership, string(cmp.Or(g.ID, in.ID)))
-		memberships.Scan(v, r).Each(func(m *Membership) bool {
+		memberships.Open(v, r).Each(func(m *Membership) bool {
 			scope, _ := Find(v, m.ScopeID)
 			x := new(s.heldBy(m, g)).shown(v, scope, v.At)
 			return fill.add(x, (g.ID == "" || m.Extends) && (x.Status == StatusActive || (in.ActiveOnly != nil && !*in.ActiveOnly)) && v.InOrg(op.Scope(m.ScopeID)), m.cursor())

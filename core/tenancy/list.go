@@ -184,9 +184,9 @@ func candidates(v *op.View, f Filter, after urn.ID, reverse bool) idIterator {
 		r := reachable(v, after)
 		return idIterator{r.next, func() {}}
 	}
-	space, scan, parts := key.Scope, headers.Scan, []any(nil)
+	space, scan, parts := key.Scope, headers.Open, []any(nil)
 	if f.ParentID != "" {
-		space, scan, parts = key.ScopeParent, byParent.Scan, []any{f.ParentID}
+		space, scan, parts = key.ScopeParent, byParent.Open, []any{f.ParentID}
 	}
 	r := state.After(after, space, parts...)
 	r.Reverse = reverse

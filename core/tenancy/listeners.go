@@ -92,7 +92,7 @@ var byOutgoing = &state.Index[Projection]{
 // OutgoingScopes returns the outgoing scopes that an object is shared into.
 func OutgoingScopes(v state.View, object urn.ID) []urn.ID {
 	var scopes []urn.ID
-	rows := byOutgoing.Scan(v, state.Range{Prefix: state.Key(key.ProjectionOutgoing, object)})
+	rows := byOutgoing.Open(v, state.Range{Prefix: state.Key(key.ProjectionOutgoing, object)})
 	defer rows.Close()
 	for rows.Next() {
 		scopes = append(scopes, state.TailID(urn.PrefixScope, rows.Key()))

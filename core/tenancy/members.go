@@ -52,7 +52,7 @@ var Members = op.NewQuery(Ops, op.Spec[MembersInput, op.Page[Membership]]{
 	if in.Expand {
 		return in.expand(v, show), nil
 	}
-	return op.FillPage(MembersAfter(v, in.ID, urn.ID(in.Cursor)), in.Paging, show, (*Membership).cursor), nil
+	return op.PageBy(MembersAfter(v, in.ID, urn.ID(in.Cursor)).Each, in.Paging, show, (*Membership).cursor), nil
 })
 
 // expand returns a page with the members of each group after the group. A cursor

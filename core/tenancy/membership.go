@@ -215,7 +215,7 @@ var byExpiry = &state.Index[Membership]{
 
 // FindMembership returns a membership by ID.
 func FindMembership(v state.View, id urn.ID) (*Membership, bool) {
-	return first(byMembership.Scan(v, state.Range{Prefix: state.Key(key.MembershipID, id)}))
+	return first(byMembership.Open(v, state.Range{Prefix: state.Key(key.MembershipID, id)}))
 }
 
 // first returns the first row and closes rows.
@@ -247,7 +247,7 @@ var byOwner = &state.Index[Membership]{
 
 // Of returns all memberships of a principal, including ended ones, ordered by scope.
 func Of(v state.View, principal urn.ID) *state.Rows[Membership] {
-	return memberships.Scan(v, state.Range{Prefix: state.Key(key.Membership, string(principal))})
+	return memberships.Open(v, state.Range{Prefix: state.Key(key.Membership, string(principal))})
 }
 
 // Held returns the memberships of a principal in one scope. For an organization, it returns
@@ -256,7 +256,7 @@ func Held(v state.View, scope, principal urn.ID) []*Membership {
 	var held []*Membership
 	r := state.Range{Prefix: inScope(scope, principal)}
 	// The row cache keeps only forward scans that reach their end.
-	memberships.Scan(v, r).Each(func(m *Membership) bool {
+	memberships.Open(v, r).Each(func(m *Membership) bool {
 		held = append(held, m)
 		r.Reverse = m.Root != "" && len(held) == maxEnded
 		return !r.Reverse
@@ -265,7 +265,7 @@ func Held(v state.View, scope, principal urn.ID) []*Membership {
 		return held
 	}
 	if r.Reverse {
-		held[len(held)-1], _ = first(memberships.Scan(v, r))
+		held[len(held)-1], _ = first(memberships.Open(v, r))
 	}
 	return held[len(held)-1:]
 }
@@ -273,7 +273,7 @@ func Held(v state.View, scope, principal urn.ID) []*Membership {
 // History returns all memberships of a principal in one scope, including ended ones, oldest
 // first, after a given one.
 func History(v state.View, scope, principal, after urn.ID) *state.Rows[Membership] {
-	return memberships.Scan(v, state.After(after, key.Membership, string(principal), scope))
+	return memberships.Open(v, state.After(after, key.Membership, string(principal), scope))
 }
 
 func inScope(scope, principal urn.ID) key.Key {

@@ -28,7 +28,7 @@ func Stays(v state.View, org, principal urn.ID) iter.Seq[*Membership] {
 			}
 			before := state.After(m.Root, key.Membership, string(principal), org)
 			before.Reverse = true
-			m, _ = first(memberships.Scan(v, before))
+			m, _ = first(memberships.Open(v, before))
 		}
 	}
 }

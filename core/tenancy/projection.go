@@ -70,7 +70,7 @@ var byProjection = &state.Index[Projection]{
 
 // FindProjection returns a projection by ID.
 func FindProjection(v state.View, id urn.ID) (*Projection, bool) {
-	return first(byProjection.Scan(v, state.Range{Prefix: state.Key(key.ProjectionID, id)}))
+	return first(byProjection.Open(v, state.Range{Prefix: state.Key(key.ProjectionID, id)}))
 }
 
 // Projected returns the projection of an object into a scope.
@@ -80,7 +80,7 @@ func Projected(v state.View, scope, object urn.ID) (*Projection, bool) {
 
 // Shown returns the projections into a scope, ordered by object ID, after a given object.
 func Shown(v state.View, scope, after urn.ID) *state.Rows[Projection] {
-	return projections.Scan(v, state.After(after, key.Projection, scope))
+	return projections.Open(v, state.After(after, key.Projection, scope))
 }
 
 // Listed returns the projections into a scope that match a query. If the query uses the index
@@ -92,7 +92,7 @@ func Listed(v state.View, scope urn.ID, g op.ObjectQuery) *state.Rows[Projection
 		if g.After != "" {
 			r.After = state.Key(key.Projection, scope, g.After)
 		}
-		return projections.Scan(v, r)
+		return projections.Open(v, r)
 	}
 	r.Prefix = state.Key(key.ProjectionType, scope)
 	if g.Type != "" {
@@ -101,17 +101,17 @@ func Listed(v state.View, scope urn.ID, g op.ObjectQuery) *state.Rows[Projection
 	if g.After != "" {
 		r.After = state.Key(key.ProjectionType, scope, objects.TypeOfLast(v, g), g.After)
 	}
-	return byType.Scan(v, r)
+	return byType.Open(v, r)
 }
 
 // SharesAfter returns the same as Shares, after a given scope.
 func SharesAfter(v state.View, object, after urn.ID) *state.Rows[Projection] {
-	return byObject.Scan(v, state.After(after, key.ProjectionObject, object))
+	return byObject.Open(v, state.After(after, key.ProjectionObject, object))
 }
 
 // Shares returns the projections of an object, ordered by scope.
 func Shares(v state.View, object urn.ID) *state.Rows[Projection] {
-	return byObject.Scan(v, state.Range{Prefix: state.Key(key.ProjectionObject, object)})
+	return byObject.Open(v, state.Range{Prefix: state.Key(key.ProjectionObject, object)})
 }
 
 // SharedInto returns the scopes of Shares as input for Subject.Reaching, without reading the rows.
@@ -133,7 +133,7 @@ func AllShares(v state.View, after urn.ID, reverse bool) *state.Rows[Projection]
 	if r.Reverse = reverse; after != "" && !reverse {
 		_, r.After = key.Prefix(r.After)
 	}
-	return byObject.Scan(v, r)
+	return byObject.Open(v, r)
 }
 
 // ShareAt returns the object at a key of AllShares, and the scope as input for Subject.Reaching.

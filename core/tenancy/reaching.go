@@ -152,7 +152,7 @@ func (s *Subject) scopesUpTo(v state.View, limit int) []scopeKey {
 // there are more than limit. It reads keys only.
 func scopesOf(v state.View, principal urn.ID, limit int) (scopes []scopeKey) {
 	r := state.Range{Prefix: state.Key(key.Membership, string(principal))}
-	rows := memberships.Scan(v, r)
+	rows := memberships.Open(v, r)
 	for repeated := 0; len(scopes) <= limit && rows.Next(); repeated++ {
 		k := rows.Key()[:len(r.Prefix)+16]
 		if scope := scopeKey(k[len(r.Prefix):]); len(scopes) == 0 || scopes[len(scopes)-1] != scope {
@@ -160,7 +160,7 @@ func scopesOf(v state.View, principal urn.ID, limit int) (scopes []scopeKey) {
 		} else if repeated > maxEnded {
 			rows.Close()
 			_, r.After = key.Prefix(k)
-			rows = memberships.Scan(v, r)
+			rows = memberships.Open(v, r)
 		}
 	}
 	rows.Close()

@@ -10,7 +10,7 @@ import (
 
 // All returns all scopes of the cluster in order of creation, after a given one.
 func All(v state.View, after urn.ID) *state.Rows[Header] {
-	return headers.Scan(v, state.After(after, key.Scope))
+	return headers.Open(v, state.After(after, key.Scope))
 }
 
 // In returns all memberships of a scope, including ended ones, in the order in which they were
@@ -21,16 +21,16 @@ func In(v state.View, scope urn.ID) *state.Rows[Membership] {
 
 // MembersAfter returns the same as In, after a given membership.
 func MembersAfter(v state.View, scope, after urn.ID) *state.Rows[Membership] {
-	return byScope.Scan(v, state.After(after, key.MembershipScope, scope))
+	return byScope.Open(v, state.After(after, key.MembershipScope, scope))
 }
 
 // InOrgs returns all memberships of a principal in organizations, including ended ones, in
 // order of creation, after a given one.
 func InOrgs(v state.View, principal, after urn.ID) iter.Seq[*Membership] {
 	return func(yield func(*Membership) bool) {
-		a := byPrincipal.Scan(v, state.After(after, key.MembershipPrincipal, string(principal)))
+		a := byPrincipal.Open(v, state.After(after, key.MembershipPrincipal, string(principal)))
 		defer a.Close()
-		b := byOrgOffer.Scan(v, state.After(after, key.MembershipOrgOffered, string(principal)))
+		b := byOrgOffer.Open(v, state.After(after, key.MembershipOrgOffered, string(principal)))
 		defer b.Close()
 		for hasA, hasB := a.Next(), b.Next(); hasA || hasB; hasA = a.Next() {
 			if !hasA || hasB && b.Row().ID < a.Row().ID {
@@ -45,7 +45,7 @@ func InOrgs(v state.View, principal, after urn.ID) iter.Seq[*Membership] {
 
 // Owners returns the memberships of a scope's owners that were not revoked.
 func Owners(v state.View, scope urn.ID) *state.Rows[Membership] {
-	return byOwner.Scan(v, state.Range{Prefix: state.Key(key.MembershipOwner, scope)})
+	return byOwner.Open(v, state.Range{Prefix: state.Key(key.MembershipOwner, scope)})
 }
 
 // maxEnded is the number of ended memberships of one organization that are scanned before
@@ -69,7 +69,7 @@ func EachHeld(v state.View, principal urn.ID, fn func(m *Membership) bool) {
 		case ended == maxEnded:
 			rows.Close()
 			m = Held(v, m.ScopeID, principal)[0]
-			rows = memberships.Scan(v, state.Range{
+			rows = memberships.Open(v, state.Range{
 				Prefix: state.Key(key.Membership, string(principal)), After: state.Key(key.Membership, string(principal), m.ScopeID, m.ID),
 			})
 		default:

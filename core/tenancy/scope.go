@@ -128,7 +128,7 @@ var bySlug = &state.Index[Header]{
 
 // SlugHolder returns the organization that has a slug.
 func SlugHolder(v state.View, slug string) (*Header, bool) {
-	return first(bySlug.Scan(v, state.Range{Prefix: state.Key(key.OrgSlug, slug)}))
+	return first(bySlug.Open(v, state.Range{Prefix: state.Key(key.OrgSlug, slug)}))
 }
 
 // Find returns a scope by ID.
@@ -142,7 +142,7 @@ func Find(v state.View, id urn.ID) (*Header, bool) {
 
 // Below returns the child scopes of a scope, ordered by ID, after a given one.
 func Below(v state.View, parent, after urn.ID) *state.Rows[Header] {
-	return byParent.Scan(v, state.After(after, key.ScopeParent, parent))
+	return byParent.Open(v, state.After(after, key.ScopeParent, parent))
 }
 
 // Scope is the representation of a scope in replies.

@@ -149,7 +149,7 @@ func (s *Subject) eachOrg(v state.View, at state.Time, offers bool, fn func(org 
 		if member := cmp.Or(h.Group.ID, s.ID); offers {
 			InOrgs(v, member, "")(visit)
 		} else if !h.Group.Offered {
-			byPrincipal.Scan(v, state.After("", key.MembershipPrincipal, string(member))).Each(visit)
+			byPrincipal.Open(v, state.After("", key.MembershipPrincipal, string(member))).Each(visit)
 		}
 	}
 }
@@ -215,7 +215,7 @@ func extendsInOrg(v state.View, role Role, principal urn.ID) bool {
 
 // Adding a principal to a group changes memberships if the group has one that extends.
 var _ = relation.RegisterAccess(func(v state.View, group urn.ID) (found bool) {
-	memberships.Scan(v, state.Range{Prefix: state.Key(key.Membership, string(group))}).Each(func(m *Membership) bool {
+	memberships.Open(v, state.Range{Prefix: state.Key(key.Membership, string(group))}).Each(func(m *Membership) bool {
 		found = m.Extends && m.Status != StatusRevoked
 		return !found
 	})

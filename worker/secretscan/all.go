@@ -23,7 +23,7 @@ type group struct {
 // firstGroup returns the group of the oldest request; nil if there is none.
 func firstGroup(v state.View) (g *group) {
 	read := 0
-	fingerprint.Requests.Scan(v, state.After("", key.SecretScanRequest)).Each(func(r *fingerprint.Request) bool {
+	fingerprint.Requests.Open(v, state.After("", key.SecretScanRequest)).Each(func(r *fingerprint.Request) bool {
 		if g == nil {
 			g = &group{reader: r.ReaderID, after: r.After, wanted: map[urn.ID]bool{}}
 		}

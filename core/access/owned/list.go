@@ -97,7 +97,7 @@ func (m *merge[R]) open(v *op.View, k *Kind[R], in *Selection) {
 		}
 	}
 	scan := func(index *state.Index[R], of any) *state.Rows[R] {
-		return index.Scan(v, state.After(after, index.Space, of))
+		return index.Open(v, state.After(after, index.Space, of))
 	}
 	always := func() bool { return true }
 	if in.ScopeID != "" {
@@ -112,7 +112,7 @@ func (m *merge[R]) open(v *op.View, k *Kind[R], in *Selection) {
 	}
 	for i, org := range Orgs(v) {
 		if add(scan(k.ByOrg, org), always); i == 0 {
-			m.unindexed = k.Table.Scan(v, state.After(after, k.Space))
+			m.unindexed = k.Table.Open(v, state.After(after, k.Space))
 			add(m.unindexed, always)
 		}
 	}

@@ -143,7 +143,7 @@ func Store(tx *op.Tx, b Batch, content Body) (op.JSON, error) {
 
 // findSent returns the audit entry of a batch, searching after a given entry.
 func findSent(v state.View, id urn.ID, after uint64) (sequence uint64, found bool) {
-	batches.Scan(v, state.Range{Prefix: state.Key(key.AuditReads), After: state.Key(key.AuditReads, after)}).Each(func(b *Batch) bool {
+	batches.Open(v, state.Range{Prefix: state.Key(key.AuditReads), After: state.Key(key.AuditReads, after)}).Each(func(b *Batch) bool {
 		sequence, found = b.Sequence, b.ID == id
 		return !found
 	})
@@ -190,7 +190,7 @@ func Has(v state.View, sequence uint64) bool {
 
 // Scan returns the bodies of batches from an entry on.
 func Scan(v state.View, from uint64) *state.Rows[Batch] {
-	return batches.Scan(v, state.Range{Prefix: state.Key(key.AuditReads), After: state.Key(key.AuditReads, max(from, 1)-1)})
+	return batches.Open(v, state.Range{Prefix: state.Key(key.AuditReads), After: state.Key(key.AuditReads, max(from, 1)-1)})
 }
 
 // Content returns the content of the batch.

@@ -133,7 +133,7 @@ func HasScopePolicies(v state.View) bool {
 }
 
 func scopePolicies(v state.View) *state.Rows[Policy] {
-	return policies.Scan(v, state.Range{Prefix: append(state.Key(key.AuditReadPolicy), "scope"...)})
+	return policies.Open(v, state.Range{Prefix: append(state.Key(key.AuditReadPolicy), "scope"...)})
 }
 
 // stricter returns the stricter of two modes.
@@ -280,7 +280,7 @@ var Policies = op.NewQuery(Ops, op.Spec[PoliciesInput, op.Page[Policy]]{
 	if in.Cursor != "" {
 		r.After = policyKey(urn.ID(in.Cursor))
 	}
-	rows := policies.Scan(v, r)
+	rows := policies.Open(v, r)
 	defer rows.Close()
 	var items []Policy
 	for rows.Next() {

@@ -60,7 +60,7 @@ func Registered(v state.View, origin string) bool {
 }
 
 func allLogs(v state.View) (all []*Log) {
-	logs.Scan(v, state.Range{Prefix: state.Key(key.WitnessedLog)}).Each(func(l *Log) bool {
+	logs.Open(v, state.Range{Prefix: state.Key(key.WitnessedLog)}).Each(func(l *Log) bool {
 		if !l.Removed {
 			all = append(all, l)
 		}

@@ -87,7 +87,7 @@ func By(v state.View, name urn.ID, size uint64) (*Cosignature, bool) {
 // Under returns the cosignatures under a checkpoint.
 func Under(v state.View, size uint64) []*Cosignature {
 	var found []*Cosignature
-	cosignatures.Scan(v, state.Range{Prefix: state.Key(key.AuditCosignature, size)}).Each(func(c *Cosignature) bool {
+	cosignatures.Open(v, state.Range{Prefix: state.Key(key.AuditCosignature, size)}).Each(func(c *Cosignature) bool {
 		found = append(found, c)
 		return true
 	})
@@ -269,7 +269,7 @@ var _ = op.NewEntity(Ops, op.Entity{
 // All returns the witnesses that checkpoints are sent to.
 func All(v state.View) []*Witness {
 	var list []*Witness
-	witnesses.Scan(v, state.Range{Prefix: state.Key(key.AuditWitness)}).Each(func(w *Witness) bool {
+	witnesses.Open(v, state.Range{Prefix: state.Key(key.AuditWitness)}).Each(func(w *Witness) bool {
 		if !w.Removed {
 			list = append(list, w)
 		}

@@ -56,7 +56,7 @@ func linked(v state.View, subject op.Identifier) (user urn.ID, trusted, ok bool)
 
 // eachLink calls fn for each link of a user.
 func eachLink(v state.View, user urn.ID, fn func(l *link)) {
-	byOwner.Scan(v, state.Range{Prefix: state.Key(key.IssuerLinkOwner, string(user))}).Each(func(l *link) bool {
+	byOwner.Open(v, state.Range{Prefix: state.Key(key.IssuerLinkOwner, string(user))}).Each(func(l *link) bool {
 		fn(l)
 		return true
 	})

@@ -114,7 +114,7 @@ func find(v state.View, name urn.ID) (*Provider, bool) {
 
 // allEnabled returns the providers of the cluster, ordered by name.
 func allEnabled(v state.View) []*Provider {
-	return enabled(providers.Scan(v, state.Range{Prefix: state.Key(key.Issuer)}))
+	return enabled(providers.Open(v, state.Range{Prefix: state.Key(key.Issuer)}))
 }
 
 func enabled(rows *state.Rows[Provider]) []*Provider {
@@ -184,7 +184,7 @@ func scopeOf(provider urn.ID) urn.ID {
 // A restored backup may contain providers and links that were removed after it was taken, so
 // all providers are removed.
 var _ = op.NewGuard(Ops, auth.RevokeAll, func(tx *op.Tx, _ auth.RevokeAllInput) error {
-	for _, before := range append(allEnabled(tx), enabled(ofOrgs.Scan(tx, state.Range{Prefix: state.Key(key.IssuerOrg)}))...) {
+	for _, before := range append(allEnabled(tx), enabled(ofOrgs.Open(tx, state.Range{Prefix: state.Key(key.IssuerOrg)}))...) {
 		p := *before
 		p.Removed = true
 		p.save(tx, before)

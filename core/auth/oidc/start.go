@@ -52,7 +52,7 @@ func authRequestKey(s op.Digest) key.Key { return state.Key(key.IssuerTrip, stri
 // deleteExpired deletes some of the requests that have expired.
 func deleteExpired(tx *op.Tx) {
 	var over []op.Digest
-	byEnd.Scan(tx, state.Range{Prefix: state.Key(key.IssuerTripEnd)}).Each(func(t *authRequest) bool {
+	byEnd.Open(tx, state.Range{Prefix: state.Key(key.IssuerTripEnd)}).Each(func(t *authRequest) bool {
 		if t.Until <= tx.Time() {
 			over = append(over, t.State)
 		}

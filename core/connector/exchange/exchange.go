@@ -78,7 +78,7 @@ var _ = audit.OnDiscard(func(tx *op.Tx, e *chain.Entry) {
 
 // findBatch returns the batch that contains an item.
 func findBatch(v state.View, id urn.ID, direction string, item wire.Mark) (*batch, bool) {
-	rows := byNumber.Scan(v, state.Range{
+	rows := byNumber.Open(v, state.Range{
 		Prefix: state.Key(key.ConnectorReceipt, id, direction, item.Epoch), After: numberKey(id, direction, item.Epoch, item.Number+1), Reverse: true,
 	})
 	defer rows.Close()

@@ -75,7 +75,7 @@ func Compare(v state.View, c *connector.Row, in *wire.CompareRequest) (wire.Comp
 	if in.Upto != "" {
 		r.After = append(importKey(c.ID, urn.ID(in.Upto)), 0)
 	}
-	rows := imports.Scan(v, r)
+	rows := imports.Open(v, r)
 	defer rows.Close()
 	more := func() bool { return rows.Next() && string(rows.Row().OriginID) > in.Above }
 	most := maxRows

@@ -32,7 +32,7 @@ func newestFirst(v state.View, id urn.ID, before uint64) *state.Rows[batch] {
 	if before != 0 {
 		r.After = entryKey(id, before)
 	}
-	return byEntry.Scan(v, r)
+	return byEntry.Open(v, r)
 }
 
 // ReceiptsInput selects receipts.
@@ -81,7 +81,7 @@ var Receipts = op.NewQuery(Ops, op.Spec[ReceiptsInput, op.Page[BatchReceipt]]{
 		}
 		return BatchReceipt{b.Epoch, b.First, b.Last, b.At, r.Batch, cmp.Or(b.Acknowledged, b.Sequence), append([]wire.Exception{}, r.Exceptions...)}, true
 	}
-	return op.FillPage(newestFirst(v.Now, c.ID, before), in.Paging, show, func(b *batch) op.Cursor { return connector.CursorOf(b.Sequence) }), nil
+	return op.PageBy(newestFirst(v.Now, c.ID, before).Each, in.Paging, show, func(b *batch) op.Cursor { return connector.CursorOf(b.Sequence) }), nil
 })
 
 // ReceiptInput selects an item.

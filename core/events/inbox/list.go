@@ -34,11 +34,11 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Source]]{
 	}
 	cursor := func(s *Source) op.Cursor { return op.Cursor(s.ID) }
 	if in.ScopeID == "" {
-		return op.FillPage(sources.Scan(v, state.After(urn.ID(in.Cursor), key.InboxSource)), in.Paging, show, cursor), nil
+		return op.PageBy(sources.Open(v, state.After(urn.ID(in.Cursor), key.InboxSource)).Each, in.Paging, show, cursor), nil
 	}
 	org, _ := tenancy.OrgOf(v.Now, in.ScopeID)
 	if err := v.RequireLevel("list", op.Admin, op.Scope(in.ScopeID)); err != nil && (!in.All || !owned.OwnsOrg(v, org)) {
 		return op.Page[Source]{}, err
 	}
-	return op.FillPage(byScope.Scan(v, state.After(urn.ID(in.Cursor), key.InboxScope, in.ScopeID)), in.Paging, show, cursor), nil
+	return op.PageBy(byScope.Open(v, state.After(urn.ID(in.Cursor), key.InboxScope, in.ScopeID)).Each, in.Paging, show, cursor), nil
 })

@@ -111,7 +111,7 @@ func findManaged(v *op.View, action string, id urn.ID) (*Source, error) {
 // checkRoom returns a fault if a scope cannot have another source.
 func checkRoom(v state.View, scope urn.ID) *fault.Fault {
 	n := 0
-	byScope.Scan(v, state.After("", key.InboxScope, scope)).Each(func(*Source) bool { n++; return true })
+	byScope.Open(v, state.After("", key.InboxScope, scope)).Each(func(*Source) bool { n++; return true })
 	if n >= maxSources {
 		return fault.New(fault.LimitExceeded, "a scope can have at most %d sources; archive one", maxSources)
 	}

@@ -62,7 +62,7 @@ func undeliveredKey(endpoint, event urn.ID) key.Key {
 }
 
 func undeliveredOf(v state.View, endpoint urn.ID) *state.Rows[undeliveredEvent] {
-	return undelivered.Scan(v, state.After("", key.WebhookDelivery, endpoint))
+	return undelivered.Open(v, state.After("", key.WebhookDelivery, endpoint))
 }
 
 // waiting returns the outbox row, if there is one that waits.

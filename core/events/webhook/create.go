@@ -126,7 +126,7 @@ func (e *Endpoint) setScope(tx *op.Tx, id urn.ID) error {
 // checkRoom returns an error if a principal cannot have another endpoint. Those of archived scopes count: they keep
 // their progress, since a rollback can restore the scope.
 func checkRoom(tx *op.Tx, owner urn.ID) error {
-	if owned.Full(tx.View(), openByOwner.Scan(tx, state.After("", key.WebhookOpen, string(owner))), maxPerOwner, func(p *Progress) owned.Record {
+	if owned.Full(tx.View(), openByOwner.Open(tx, state.After("", key.WebhookOpen, string(owner))), maxPerOwner, func(p *Progress) owned.Record {
 		e, _ := Find(tx, p.ID)
 		return e.owned()
 	}) {

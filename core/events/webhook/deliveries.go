@@ -101,7 +101,7 @@ func (in *DeliveriesInput) gather(v *op.View) map[urn.ID]*Delivery {
 		}
 		fn(all[event])
 	}
-	for _, b := range collect(batches.Scan(v.Now, state.After("", key.WebhookAttempts, in.ID))) {
+	for _, b := range collect(batches.Open(v.Now, state.After("", key.WebhookAttempts, in.ID))) {
 		for i, a := range b.Attempts {
 			if a.StartedAt+keptFor > v.Time {
 				change(b.Events[i], func(d *Delivery) { d.addAttempt(a) })

@@ -75,7 +75,7 @@ func ProgressOf(v state.View, id urn.ID) (*Progress, bool) {
 
 // All returns the progress of all endpoints.
 func All(v state.View) []*Progress {
-	return collect(progress.Scan(v, state.After("", key.WebhookProgress)))
+	return collect(progress.Open(v, state.After("", key.WebhookProgress)))
 }
 
 func collect[R any](rows *state.Rows[R]) (all []*R) {

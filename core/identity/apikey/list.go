@@ -43,5 +43,5 @@ var AdminList = op.AdminQuery(Ops, List, "GET /v1/admin/users/{id}/api-keys", op
 
 // keysOf returns the keys of a principal after a given one.
 func keysOf(v state.View, principal, after urn.ID) *state.Rows[Credential] {
-	return byPrincipal.Scan(v, state.After(after, key.CredentialPrincipal, string(principal)))
+	return byPrincipal.Open(v, state.After(after, key.CredentialPrincipal, string(principal)))
 }

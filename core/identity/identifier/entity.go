@@ -30,7 +30,7 @@ var _ = op.NewEntity(Ops, op.Entity{
 // them now.
 func revert(tx *op.Tx, id urn.ID, past state.View) error {
 	var lost []*binding
-	byPrincipal.Scan(tx, state.Range{Prefix: state.Key(key.IdentifierPrincipal, string(id))}).Each(func(b *binding) bool {
+	byPrincipal.Open(tx, state.Range{Prefix: state.Key(key.IdentifierPrincipal, string(id))}).Each(func(b *binding) bool {
 		if was, had := bindings.Get(past, b.key()); !b.Released && (!had || was.Released) {
 			lost = append(lost, b)
 		}

@@ -94,7 +94,7 @@ func Has(v state.View, principal urn.ID, id op.Identifier) bool {
 // Each calls fn for the identifiers of a principal, with the digest for the login and the
 // text, until fn returns false.
 func Each(v state.View, principal urn.ID, fn func(id op.Identifier) bool) {
-	byPrincipal.Scan(v, state.Range{Prefix: state.Key(key.IdentifierPrincipal, string(principal))}).Each(func(b *binding) bool {
+	byPrincipal.Open(v, state.Range{Prefix: state.Key(key.IdentifierPrincipal, string(principal))}).Each(func(b *binding) bool {
 		return b.Released || fn(op.Identifier{Login: b.Login, Sealed: b.Text})
 	})
 }
@@ -112,7 +112,7 @@ func First(v state.View, principal urn.ID) (id op.Identifier, ok bool) {
 // each calls fn for the bindings of an identifier that are not released. At most one of
 // them belongs to a principal that is not archived.
 func each(v state.View, login op.Digest, fn func(b *binding)) {
-	bindings.Scan(v, state.Range{Prefix: state.Key(key.Identifier, string(login[:]))}).Each(func(b *binding) bool {
+	bindings.Open(v, state.Range{Prefix: state.Key(key.Identifier, string(login[:]))}).Each(func(b *binding) bool {
 		if !b.Released {
 			fn(b)
 		}
@@ -196,7 +196,7 @@ func put(tx *op.Tx, action string, b *binding) {
 // one.
 func identifiersOf(v state.View, principal urn.ID) (found []Identifier, had bool) {
 	found = []Identifier{}
-	byPrincipal.Scan(v, state.Range{Prefix: state.Key(key.IdentifierPrincipal, string(principal))}).Each(func(b *binding) bool {
+	byPrincipal.Open(v, state.Range{Prefix: state.Key(key.IdentifierPrincipal, string(principal))}).Each(func(b *binding) bool {
 		if had = true; !b.Released {
 			found = append(found, b.shown())
 		}

@@ -95,7 +95,7 @@ func find(v state.View, id urn.ID) (*Record, bool) {
 
 // listOpen returns the impersonations whose end is not recorded, oldest first.
 func listOpen(v state.View) (found []*Record) {
-	open.Scan(v, state.Range{Prefix: state.Key(key.ImpersonationOpen)}).Each(func(r *Record) bool {
+	open.Open(v, state.Range{Prefix: state.Key(key.ImpersonationOpen)}).Each(func(r *Record) bool {
 		found = append(found, r)
 		return true
 	})

@@ -82,7 +82,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Item]]{
 		r.After = state.Key(key.Impersonation, urn.ID(in.Cursor))
 	}
 	show := func(r *Record) (Item, bool) { return r.item(v, v.At), r.visibleTo(&v.Caller) }
-	return op.FillPage(records.Scan(v, r), in.Paging, show, func(r *Record) op.Cursor { return op.Cursor(r.ID) }), nil
+	return op.PageBy(records.Open(v, r).Each, in.Paging, show, func(r *Record) op.Cursor { return op.Cursor(r.ID) }), nil
 })
 
 // Usage returns the number of impersonations in force, and the highest number that one
@@ -94,7 +94,7 @@ func Usage(v state.View, t state.Time) (active, most uint64) {
 		}
 	}
 	began := map[urn.ID]uint64{}
-	records.Scan(v, state.Range{Prefix: state.Key(key.Impersonation), Reverse: true}).Each(func(r *Record) bool {
+	records.Open(v, state.Range{Prefix: state.Key(key.Impersonation), Reverse: true}).Each(func(r *Record) bool {
 		if r.StartedAt <= t-3600*second {
 			return false
 		}

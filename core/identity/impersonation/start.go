@@ -169,7 +169,7 @@ func (r *Record) count(v state.View) {
 
 // Totals returns the number of impersonations that were ever started, by mode.
 func Totals(v state.View) (reads, writes uint64) {
-	rows := records.Scan(v, state.Range{Prefix: state.Key(key.Impersonation), Reverse: true})
+	rows := records.Open(v, state.Range{Prefix: state.Key(key.Impersonation), Reverse: true})
 	defer rows.Close()
 	if rows.Next() {
 		return rows.Row().Reads, rows.Row().Writes

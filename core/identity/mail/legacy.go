@@ -16,7 +16,7 @@ var messages = state.NewTable(state.Spec[Message]{
 
 // CountPending returns the number of messages that Pending can return.
 func CountPending(v state.View) (n int) {
-	rows := messages.Scan(v, state.Range{Prefix: state.Key(key.Mail)})
+	rows := messages.Open(v, state.Range{Prefix: state.Key(key.Mail)})
 	defer rows.Close()
 	for rows.Next() {
 		n++
@@ -27,7 +27,7 @@ func CountPending(v state.View) (n int) {
 // Pending returns up to limit messages from before the outbox, oldest first, except those for
 // which skip returns true.
 func Pending(v state.View, limit int, skip func(m *Message) bool) (found []*Message) {
-	messages.Scan(v, state.Range{Prefix: state.Key(key.Mail)}).Each(func(m *Message) bool {
+	messages.Open(v, state.Range{Prefix: state.Key(key.Mail)}).Each(func(m *Message) bool {
 		if !skip(m) {
 			found = append(found, m)
 		}

@@ -45,7 +45,7 @@ func isSuppressed(v state.View, login op.Digest) bool {
 }
 
 func findSuppression(v state.View, id urn.ID) (found *Suppression, ok bool) {
-	suppressionsByID.Scan(v, state.Range{Prefix: state.Key(key.MailSuppressionID, id)}).Each(func(s *Suppression) bool {
+	suppressionsByID.Open(v, state.Range{Prefix: state.Key(key.MailSuppressionID, id)}).Each(func(s *Suppression) bool {
 		found = s
 		return false
 	})
@@ -118,8 +118,8 @@ var Suppressions = op.NewQuery(Ops, op.Spec[SuppressionsInput, op.Page[Suppressi
 		s.RecipientID, _ = identifier.Holder(v.Now, op.Identifier{Login: s.Login})
 		return s, true
 	}
-	rows := suppressionsByID.Scan(v.Now, state.After(urn.ID(in.Cursor), key.MailSuppressionID))
-	page := op.FillPage(rows, in.Paging, show, func(s *Suppression) op.Cursor { return op.Cursor(s.ID) })
+	rows := suppressionsByID.Open(v.Now, state.After(urn.ID(in.Cursor), key.MailSuppressionID))
+	page := op.PageBy(rows.Each, in.Paging, show, func(s *Suppression) op.Cursor { return op.Cursor(s.ID) })
 	v.AuditContentRead(op.Record{Action: "read", Entity: "operation", TargetID: "mail.suppressions", Items: uint64(len(page.Items))})
 	return page, nil
 })

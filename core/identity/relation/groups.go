@@ -69,7 +69,7 @@ func OfMember(v state.View, principal urn.ID) *state.Rows[Relationship] {
 
 // OfChild is OfMember for any label.
 func OfChild(v state.View, child urn.ID, label string) *state.Rows[Relationship] {
-	return byChild.Scan(v, state.Range{Prefix: state.Key(key.RelationshipChild, string(child), label)})
+	return byChild.Open(v, state.Range{Prefix: state.Key(key.RelationshipChild, string(child), label)})
 }
 
 // graph is the groups of a view and the relationships to them.

@@ -73,7 +73,7 @@ func (s *memberSearch) below(parent urn.ID, position, after Position) bool {
 		}
 	}
 	more := true
-	relationships.Scan(s.view, rest).Each(func(r *Relationship) bool {
+	relationships.Open(s.view, rest).Each(func(r *Relationship) bool {
 		if next := slices.Concat(position, Position{r.ChildID}); s.follows(r) {
 			more = s.yield(next, r.ChildID) && s.below(r.ChildID, next, nil)
 		} else {

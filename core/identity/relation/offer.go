@@ -52,7 +52,7 @@ func (r *Relationship) checkOffers(v state.View) *fault.Fault {
 	if r.Label == MemberOf {
 		limit = maxOfferedGroups
 	}
-	byGiver.Scan(v, state.Range{Prefix: state.Key(key.RelationshipGiver, r.offerClass()...)}).Each(func(other *Relationship) bool {
+	byGiver.Open(v, state.Range{Prefix: state.Key(key.RelationshipGiver, r.offerClass()...)}).Each(func(other *Relationship) bool {
 		if other.ID != r.ID {
 			n++
 		}

@@ -95,7 +95,7 @@ func Find(v state.View, id urn.ID) (*Relationship, bool) {
 	if !urn.IsValid(id, urn.PrefixRelation) {
 		return nil, false
 	}
-	rows := byID.Scan(v, state.Range{Prefix: state.Key(key.RelationshipID, id)})
+	rows := byID.Open(v, state.Range{Prefix: state.Key(key.RelationshipID, id)})
 	defer rows.Close()
 	if !rows.Next() {
 		return nil, false

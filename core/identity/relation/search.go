@@ -128,9 +128,9 @@ func (w *search) path() []node {
 // after a given one. If a label is stored in several spellings, all edges are returned;
 // check them with has.
 func edges(v state.View, id urn.ID, label string, dir direction, after *Relationship) *state.Rows[Relationship] {
-	space, scan := key.Relationship, relationships.Scan
+	space, scan := key.Relationship, relationships.Open
 	if dir == up {
-		space, scan = key.RelationshipChild, byChild.Scan
+		space, scan = key.RelationshipChild, byChild.Open
 	}
 	parts := []any{string(id)}
 	if label != "" {

@@ -58,7 +58,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Role]{
 		return Role{}, f
 	}
 	n := 0
-	roles.Scan(tx, state.Range{Prefix: state.Key(key.Role)}).Each(func(*Role) bool { n++; return n < maxRoles })
+	roles.Open(tx, state.Range{Prefix: state.Key(key.Role)}).Each(func(*Role) bool { n++; return n < maxRoles })
 	if n == maxRoles {
 		return Role{}, fault.New(fault.LimitExceeded, "the limit of %d roles is reached; change an existing role", maxRoles)
 	}

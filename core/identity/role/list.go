@@ -48,7 +48,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Role]]{
 	Result:  op.NewPage([]Role{example}, ""),
 }, func(v *op.View, in ListInput) (op.Page[Role], error) {
 	all := slices.Clone(builtIn)
-	roles.Scan(v, state.Range{Prefix: state.Key(key.Role)}).Each(func(r *Role) bool {
+	roles.Open(v, state.Range{Prefix: state.Key(key.Role)}).Each(func(r *Role) bool {
 		if r.Lifecycle == Active || in.Include != "" {
 			all = append(all, r.withPermissions())
 		}

@@ -43,7 +43,7 @@ func (s *Session) begin(tx *op.Tx) {
 // openSessions returns the sessions of a principal that were not ended, oldest first. Some
 // of them may have expired.
 func openSessions(v state.View, principal urn.ID) (found []*Session) {
-	byPrincipal.Scan(v, state.Range{Prefix: state.Key(key.SessionPrincipal, string(principal), statusOpen)}).Each(func(s *Session) bool {
+	byPrincipal.Open(v, state.Range{Prefix: state.Key(key.SessionPrincipal, string(principal), statusOpen)}).Each(func(s *Session) bool {
 		found = append(found, s)
 		return true
 	})

@@ -198,7 +198,7 @@ func (r *Rule) checkWebhook(tx *op.Tx, before *Rule) *fault.Fault {
 // checkRoom returns a fault if the owner or the scope cannot have another active rule.
 func (r *Rule) checkRoom(tx *op.Tx, before *Rule) *fault.Fault {
 	switch added := before.Status != Active; {
-	case (added || r.OwnerID != before.OwnerID) && owned.Full(tx.View(), active.Scan(tx, state.Range{Prefix: activeOf(r.OwnerID)}), maxActive, (*Rule).owned):
+	case (added || r.OwnerID != before.OwnerID) && owned.Full(tx.View(), active.Open(tx, state.Range{Prefix: activeOf(r.OwnerID)}), maxActive, (*Rule).owned):
 		return fault.New(fault.LimitExceeded, "a principal can have at most %d notification rules; archive one first", maxActive)
 	case r.ScopeID != "" && (added || r.ScopeID != before.ScopeID) && full(tx, activeIn(r.ScopeID)):
 		return fault.New(fault.LimitExceeded, "a scope can have at most %d notification rules; archive one first", maxActive)
@@ -207,7 +207,7 @@ func (r *Rule) checkRoom(tx *op.Tx, before *Rule) *fault.Fault {
 }
 
 func full(v state.View, prefix key.Key) bool {
-	rows, n := active.Scan(v, state.Range{Prefix: prefix}), 0
+	rows, n := active.Open(v, state.Range{Prefix: prefix}), 0
 	defer rows.Close()
 	for n < maxActive && rows.Next() {
 		n++

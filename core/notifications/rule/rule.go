@@ -140,7 +140,7 @@ func Find(v state.View, id urn.ID) (*Rule, bool) {
 
 // ActiveIn returns the active rules of a scope. For an empty ID, it returns those without a scope.
 func ActiveIn(v state.View, scope urn.ID) (all []*Rule) {
-	active.Scan(v, state.Range{Prefix: activeIn(scope)}).Each(func(r *Rule) bool {
+	active.Open(v, state.Range{Prefix: activeIn(scope)}).Each(func(r *Rule) bool {
 		all = append(all, r)
 		return true
 	})

@@ -82,7 +82,7 @@ func (c *count) until(over, now, window int64) int64 {
 // row, so unused rows do not accumulate and the cost per call is constant.
 func (c *count) deleteExpired(tx *op.Tx, now int64) {
 	var next *count
-	countTable.Scan(tx, state.Range{Prefix: state.Key(key.RateCount), After: c.key()}).Each(func(x *count) bool {
+	countTable.Open(tx, state.Range{Prefix: state.Key(key.RateCount), After: c.key()}).Each(func(x *count) bool {
 		next = x
 		return false
 	})

@@ -79,7 +79,7 @@ func eachQueue(v state.View, scope urn.ID, after string, fn func(q Queue) bool) 
 	for {
 		name := x.NextQueue(scope, after)
 		if scope == "" {
-			queueSettings.Scan(v, state.Range{Prefix: state.Key(key.Queue), After: queueKey(after)}).Each(func(s *Settings) bool {
+			queueSettings.Open(v, state.Range{Prefix: state.Key(key.Queue), After: queueKey(after)}).Each(func(s *Settings) bool {
 				name = min(cmp.Or(name, s.Name), s.Name)
 				return false
 			})

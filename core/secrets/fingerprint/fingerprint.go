@@ -68,12 +68,12 @@ func Numbered(v state.View, number uint64) (*Row, bool) {
 
 // After returns the fingerprints with higher numbers, oldest first.
 func After(v state.View, number uint64) *state.Rows[Row] {
-	return byNumber.Scan(v, state.Range{Prefix: state.Key(key.SecretFingerprintNumber), After: state.Key(key.SecretFingerprintNumber, number)})
+	return byNumber.Open(v, state.Range{Prefix: state.Key(key.SecretFingerprintNumber), After: state.Key(key.SecretFingerprintNumber, number)})
 }
 
 // Watched returns the fingerprints of a secret that nodes look for, newest first.
 func Watched(v state.View, secret urn.ID) (all []*Row) {
-	rows.Scan(v, state.Range{Prefix: state.Key(key.SecretFingerprint, secret), Reverse: true}).Each(func(r *Row) bool {
+	rows.Open(v, state.Range{Prefix: state.Key(key.SecretFingerprint, secret), Reverse: true}).Each(func(r *Row) bool {
 		if r.Number != 0 {
 			all = append(all, r)
 		}

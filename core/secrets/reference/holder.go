@@ -31,12 +31,12 @@ func OfHolder(v state.View, holder urn.ID, after *Row) *state.Rows[Row] {
 	if after != nil {
 		r.After = after.holderKey(false)
 	}
-	return byHolder.Scan(v, r)
+	return byHolder.Open(v, r)
 }
 
 // Held returns the references of a holder to a secret, newest first: either those that were revoked one by one, or the others.
 func Held(v state.View, holder, secret urn.ID, revoked bool) *state.Rows[Row] {
-	return byHolder.Scan(v, state.Range{Prefix: state.Key(key.SecretRefHolder, partOf(revoked), string(holder), secret), Reverse: true})
+	return byHolder.Open(v, state.Range{Prefix: state.Key(key.SecretRefHolder, partOf(revoked), string(holder), secret), Reverse: true})
 }
 
 // Secrets returns in order the secrets of the references in OfHolder that follow an ID, at most limit.
@@ -47,7 +47,7 @@ func Secrets(v state.View, holder, after urn.ID, limit int) (ids []urn.ID) {
 			r.After = append(r.After, 0xFF) // behind the references to that secret, whose IDs begin with a time
 		}
 		found := len(ids)
-		byHolder.Scan(v, r).Each(func(ref *Row) bool {
+		byHolder.Open(v, r).Each(func(ref *Row) bool {
 			if ref.SecretID == after {
 				return false // to seek past the other references to it
 			}
@@ -98,12 +98,12 @@ var Offers = consent.Indexed(byOffer, Prefix)
 // secret can be repeated. It skips the offers of strangers without reading them, so they cannot use up the limit of a search.
 func EachNamed(v state.View, holder urn.ID, name string, at state.Time, fn func(secret urn.ID) bool) {
 	more := true
-	holdings.Scan(v, state.Range{Prefix: state.Key(key.SecretHolding, string(holder), name), Reverse: true}).Each(func(h *holding) bool {
+	holdings.Open(v, state.Range{Prefix: state.Key(key.SecretHolding, string(holder), name), Reverse: true}).Each(func(h *holding) bool {
 		more = fn(h.SecretID)
 		return more
 	})
 	offered := func(org ...any) *state.Rows[Row] {
-		return byOfferedName.Scan(v, state.Range{Prefix: state.Key(key.SecretRefOfferName, append([]any{string(holder), name}, org...)...)})
+		return byOfferedName.Open(v, state.Range{Prefix: state.Key(key.SecretRefOfferName, append([]any{string(holder), name}, org...)...)})
 	}
 	visit := func(r *Row) bool {
 		more = more && fn(r.SecretID)

@@ -103,7 +103,7 @@ func FindByToken(v state.View, id urn.ID, digest op.Digest) (*Row, bool) {
 
 // OfSecret returns the references to a secret that follow an ID, or all of them if it is empty.
 func OfSecret(v state.View, secret, after urn.ID) *state.Rows[Row] {
-	return bySecret.Scan(v, state.After(after, key.SecretRefSecret, secret))
+	return bySecret.Open(v, state.After(after, key.SecretRefSecret, secret))
 }
 
 // Put stores a new or accepted reference to the secret with a name.

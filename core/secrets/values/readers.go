@@ -45,7 +45,7 @@ func HasRead(v state.View, principal, secret urn.ID, number uint64) bool {
 // Readers returns the principals that have read a version.
 func (s Set) Readers(v state.View, number uint64) Readers {
 	out := Readers{Readers: []urn.ID{}}
-	readers.Scan(v, state.Range{Prefix: state.Key(key.SecretReader, s.secret, number)}).Each(func(r *reader) bool {
+	readers.Open(v, state.Range{Prefix: state.Key(key.SecretReader, s.secret, number)}).Each(func(r *reader) bool {
 		if out.ReadersTruncated = len(out.Readers) == maxReaders; !out.ReadersTruncated {
 			out.Readers = append(out.Readers, r.PrincipalID)
 		}

@@ -19,7 +19,7 @@ type RewrappedKey struct {
 
 // NewestKeys returns the keys that a transfer replaces, newest first.
 func (s Set) NewestKeys(v state.View) (found []*Key) {
-	versionKeys.Scan(v, state.Range{Prefix: state.Key(key.SecretKey, s.secret), Reverse: true}).Each(func(k *Key) bool {
+	versionKeys.Open(v, state.Range{Prefix: state.Key(key.SecretKey, s.secret), Reverse: true}).Each(func(k *Key) bool {
 		found = append(found, k)
 		return len(found) < maxRewrapped
 	})

@@ -51,7 +51,7 @@ func TestTreeMatchesSortedSlice(t *testing.T) {
 				}
 			}
 			forest.Flush(tx)
-			table.pages.Scan(tx, state.After("", key.JobIndex)).Each(func(p *Page) bool {
+			table.pages.Open(tx, state.After("", key.JobIndex)).Each(func(p *Page) bool {
 				t.Errorf("the empty tree has the page %+v", p)
 				return false
 			})

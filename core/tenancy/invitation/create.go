@@ -173,7 +173,7 @@ func (in *CreateInput) parseGrants(tx *op.Tx) ([]Grant, error) {
 // Pending returns the invitations of an organization to an identifier that are stored as
 // pending.
 func Pending(v state.View, org urn.ID, id op.Identifier) (waiting []*Row) {
-	byPending.Scan(v, state.Range{Prefix: state.Key(key.InvitationPending, org, string(id.Exact[:]))}).Each(func(r *Row) bool {
+	byPending.Open(v, state.Range{Prefix: state.Key(key.InvitationPending, org, string(id.Exact[:]))}).Each(func(r *Row) bool {
 		waiting = append(waiting, r)
 		return true
 	})

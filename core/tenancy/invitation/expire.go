@@ -13,7 +13,7 @@ var _ = op.NewDeadline(Ops, deadline.ForCommand(Expire, func(ids []urn.ID) Expir
 
 // expiries yields the times at which invitations expire, earliest first.
 func expiries(v state.View, yield func(state.Time, string) bool) {
-	byExpiry.Scan(v, state.Range{Prefix: state.Key(key.InvitationExpiry)}).Each(func(r *Row) bool { return yield(r.ExpiresAt, string(r.ID)) })
+	byExpiry.Open(v, state.Range{Prefix: state.Key(key.InvitationExpiry)}).Each(func(r *Row) bool { return yield(r.ExpiresAt, string(r.ID)) })
 }
 
 // ExpireInput is the input of Expire.

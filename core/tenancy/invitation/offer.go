@@ -40,7 +40,7 @@ var _ = consent.Declare(consent.Source{
 func sentTo(v state.View, user, after urn.ID) iter.Seq[urn.ID] {
 	following := func(last urn.ID) (next urn.ID) {
 		identifier.Each(v, user, func(id op.Identifier) bool {
-			byInvitee.Scan(v, state.After(last, key.InvitationInvitee, string(id.Login[:]))).Each(func(r *Row) bool {
+			byInvitee.Open(v, state.After(last, key.InvitationInvitee, string(id.Login[:]))).Each(func(r *Row) bool {
 				if (next == "" || r.ID < next) && identifier.IsVerified(v, id) {
 					next = r.ID
 				}

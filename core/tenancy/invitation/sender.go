@@ -52,7 +52,7 @@ func revokeLost(tx *op.Tx, sent key.Key) {
 	var ends []end
 	looked := 0
 	orgs := map[urn.ID]*tenancy.Header{}
-	byInviter.Scan(tx, state.Range{Prefix: sent}).Each(func(r *Row) bool {
+	byInviter.Open(tx, state.Range{Prefix: sent}).Each(func(r *Row) bool {
 		org, known := orgs[r.OrgID]
 		if !known {
 			org, _ = tenancy.Find(tx, r.OrgID)

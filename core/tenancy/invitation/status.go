@@ -45,7 +45,7 @@ func (r *Row) ended(v state.View, org *tenancy.Header, at state.Time) end {
 // EachOpen calls fn with the invitations to an organization that are pending at a time, until
 // fn returns false.
 func EachOpen(v state.View, org urn.ID, at state.Time, fn func(r *Row) bool) {
-	byPending.Scan(v, state.Range{Prefix: state.Key(key.InvitationPending, org)}).Each(func(r *Row) bool {
+	byPending.Open(v, state.Range{Prefix: state.Key(key.InvitationPending, org)}).Each(func(r *Row) bool {
 		return r.StatusAt(v, at) != StatusPending || fn(r)
 	})
 }

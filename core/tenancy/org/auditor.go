@@ -57,7 +57,7 @@ func findAuditor(v state.View, id urn.ID) (*Auditor, bool) {
 
 // EverAudited reports whether a principal is or was an auditor of any organization.
 func EverAudited(v state.View, principal urn.ID) bool {
-	rows := auditors.Scan(v, state.Range{Prefix: state.Key(key.Auditor, string(principal))})
+	rows := auditors.Open(v, state.Range{Prefix: state.Key(key.Auditor, string(principal))})
 	defer rows.Close()
 	return rows.Next()
 }
@@ -270,7 +270,7 @@ var Auditors = op.NewQuery(Ops, op.Spec[AuditorsInput, op.Page[Auditor]]{
 	if in.Cursor != "" {
 		r.After = state.Key(key.AuditorOrg, in.ID, in.Cursor)
 	}
-	return op.FillPage(auditorsByOrg.Scan(v, r), in.Paging, func(row *Auditor) (Auditor, bool) {
+	return op.PageBy(auditorsByOrg.Open(v, r).Each, in.Paging, func(row *Auditor) (Auditor, bool) {
 		a := row.effective(v, v.At)
 		return a, a.Status != tenancy.StatusRevoked
 	}, func(a *Auditor) op.Cursor { return op.Cursor(a.UsrID) }), nil

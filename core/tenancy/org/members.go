@@ -79,7 +79,7 @@ var Members = op.NewQuery(Ops, op.Spec[MembersInput, op.Page[Membership]]{
 		m := shownIn(v, h, row, v.At)
 		return m, in.Status == "" || m.Status == in.Status
 	}
-	return op.FillPage(tenancy.MembersAfter(v, in.ID, urn.ID(in.Cursor)), in.Paging, show, cursor), nil
+	return op.PageBy(tenancy.MembersAfter(v, in.ID, urn.ID(in.Cursor)).Each, in.Paging, show, cursor), nil
 })
 
 // Chain contains the memberships of one stay.

@@ -47,7 +47,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Share]]{
 	all := denied == nil || v.Caller.Holds(op.Administer)
 	page := op.NewPage([]Share{}, "")
 	if tuple.InOrg(v, object) {
-		page = op.FillPage(byObject.Scan(v, r), in.Paging, func(r *row) (Share, bool) {
+		page = op.PageBy(byObject.Open(v, r).Each, in.Paging, func(r *row) (Share, bool) {
 			if !all && r.CreatedBy != v.Caller.ID {
 				return Share{}, false
 			}

@@ -98,7 +98,7 @@ func find(v state.View, id urn.ID) (*row, bool) {
 
 // findByDigest returns the share link whose token has the digest, or nil.
 func findByDigest(v state.View, digest op.Digest) (found *row) {
-	byDigest.Scan(v, state.Range{Prefix: digestKey(digest)}).Each(func(r *row) bool {
+	byDigest.Open(v, state.Range{Prefix: digestKey(digest)}).Each(func(r *row) bool {
 		if subtle.ConstantTimeCompare(r.Digest[:], digest[:]) == 1 {
 			found = r
 		}

@@ -127,7 +127,7 @@ func (e *evaluation) subjects(object urn.ID, b *Node) (found []urn.ID, f *fault.
 		})
 		return found, f
 	}
-	byObject.Scan(e.view, state.Range{Prefix: toObject(object, b.Tupleset)}).Each(func(r *Row) bool {
+	byObject.Open(e.view, state.Range{Prefix: toObject(object, b.Tupleset)}).Each(func(r *Row) bool {
 		return add(r.SubjectID, func() bool { return r.InForce(e.view, e.at) })
 	})
 	return found, f

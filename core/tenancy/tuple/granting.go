@@ -10,7 +10,7 @@ import (
 // Granting returns the relationships to an object that have not ended, in order of creation, after
 // a given one. It includes those that grant no rights.
 func Granting(v state.View, object, after urn.ID) *state.Rows[Row] {
-	return byObject.Scan(v, state.After(after, key.TupleObject, kind(object), object, ""))
+	return byObject.Open(v, state.After(after, key.TupleObject, kind(object), object, ""))
 }
 
 // EndAllOf ends up to limit relationships to an object, with an audit record for each, and reports whether none is left.

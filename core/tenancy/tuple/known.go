@@ -14,7 +14,7 @@ const recent = 1000
 // one of the newest relationships has it.
 func Known(v state.View, relation string) bool {
 	found := isRole(relation)
-	rules.Scan(v, state.Range{Prefix: state.Key(key.TupleRule)}).Each(func(r *Rules) bool {
+	rules.Open(v, state.Range{Prefix: state.Key(key.TupleRule)}).Each(func(r *Rules) bool {
 		found = found || slices.ContainsFunc(r.Relations, func(x Ruled) bool {
 			return x.Relation == relation || slices.ContainsFunc(x.Nodes, func(n Node) bool {
 				return relation != "" && (n.Relation == relation || n.Tupleset == relation || n.Computed == relation)
@@ -23,7 +23,7 @@ func Known(v state.View, relation string) bool {
 		return !found
 	})
 	read := 0
-	byID.Scan(v, state.Range{Prefix: state.Key(key.TupleID), Reverse: true}).Each(func(r *Row) bool {
+	byID.Open(v, state.Range{Prefix: state.Key(key.TupleID), Reverse: true}).Each(func(r *Row) bool {
 		found = found || r.Relation == relation
 		read++
 		return !found && read < recent

@@ -30,9 +30,9 @@ func To(v state.View, principal, object urn.ID, all bool) []*Row {
 		return true
 	}
 	if all {
-		rows.Scan(v, state.Range{Prefix: state.Key(key.Tuple, kind(principal), principal, kind(object), object)}).Each(keep)
+		rows.Open(v, state.Range{Prefix: state.Key(key.Tuple, kind(principal), principal, kind(object), object)}).Each(keep)
 	} else {
-		bySubject.Scan(v, state.Range{Prefix: ofSubject(principal, walkObject, object)}).Each(keep)
+		bySubject.Open(v, state.Range{Prefix: ofSubject(principal, walkObject, object)}).Each(keep)
 	}
 	return found
 }
@@ -61,7 +61,7 @@ func Listed(v state.View, g op.ObjectQuery) *state.Rows[Row] {
 			r.After = append(r.After, lastID...)
 		}
 	}
-	return bySubject.Scan(v, r)
+	return bySubject.Open(v, r)
 }
 
 // lastID sorts after all IDs.

@@ -155,7 +155,7 @@ func (in *ListInput) walks(call *op.View) []*walk {
 		if after != "" {
 			r.After = ofSubject(in.SubjectID, walkAll, after)
 		}
-		walks := []*walk{newWalk(bySubject.Scan(v, r), written)}
+		walks := []*walk{newWalk(bySubject.Open(v, r), written)}
 		if isPrincipal(in.SubjectID) && (in.ObjectID == "" || isScope(in.ObjectID)) {
 			walks = append(walks, newWalk(tenancy.GrantsTo(v, in.SubjectID, after), follows))
 		}
@@ -165,7 +165,7 @@ func (in *ListInput) walks(call *op.View) []*walk {
 	if after != "" {
 		r.After = toObject(in.ObjectID, in.Relation, after)
 	}
-	walks := []*walk{newWalk(byObject.Scan(v, r), written)}
+	walks := []*walk{newWalk(byObject.Open(v, r), written)}
 	if isScope(in.ObjectID) && (in.Relation == "" || isRole(in.Relation)) {
 		walks = append(walks, newWalk(tenancy.GrantsOn(v, in.ObjectID, after), follows))
 	}

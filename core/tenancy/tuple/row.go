@@ -113,7 +113,7 @@ func Find(v state.View, id urn.ID) (*Row, bool) {
 	if !urn.IsValid(id, urn.PrefixTuple) {
 		return nil, false
 	}
-	found := byID.Scan(v, state.Range{Prefix: state.Key(key.TupleID, id)})
+	found := byID.Open(v, state.Range{Prefix: state.Key(key.TupleID, id)})
 	defer found.Close()
 	if !found.Next() {
 		return nil, false
@@ -124,7 +124,7 @@ func Find(v state.View, id urn.ID) (*Row, bool) {
 // stored returns the row for a key that has not ended.
 func stored(v state.View, k Key) (r *Row, ok bool) {
 	prefix := state.Key(key.Tuple, kind(k.Subject), k.Subject, kind(k.Object), k.Object, k.Relation)
-	rows.Scan(v, state.Range{Prefix: prefix, Reverse: true}).Each(func(found *Row) bool {
+	rows.Open(v, state.Range{Prefix: prefix, Reverse: true}).Each(func(found *Row) bool {
 		if found.EndedAt == 0 {
 			r, ok = found, true
 		}

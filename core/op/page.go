@@ -1,0 +1,156 @@
+package op
+
+import (
+	"encoding/json"
+	"iter"
+	"reflect"
+	"slices"
+
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// Cursor is the position after a page of a list. Handlers use a key of their own; callers receive
+// it as a signed token. It is empty before the first page and after the last.
+type Cursor string
+
+// MarshalJSON encodes an empty cursor as null.
+func (c Cursor) MarshalJSON() ([]byte, error) {
+	if c == "" {
+		return []byte("null"), nil
+	}
+	return json.Marshal(string(c))
+}
+
+// Page is one page of a list.
+type Page[T any] struct {
+	Items      []T    `json:"items" doc:"the items of this page"`
+	NextCursor Cursor `json:"next_cursor" doc:"pass it as cursor to get the next page; null on the last page"`
+	HasMore    bool   `json:"has_more" doc:"whether there may be more items; a page with more can still be shorter than the limit"`
+	Total      *int64 `json:"total,omitempty" doc:"the number of items in the whole list; present only with count=exact"`
+}
+
+// Counted returns the page with the length of the whole list.
+func (p Page[T]) Counted(total int64) any {
+	p.Total = &total
+	return p
+}
+
+// Length returns the number of items on the page and the cursor of the next page.
+func (p Page[T]) Length() (items int, next Cursor) { return len(p.Items), p.NextCursor }
+
+// NewPage returns a page. next is empty for the last page.
+func NewPage[T any](items []T, next Cursor) Page[T] {
+	if items == nil {
+		items = []T{}
+	}
+	return Page[T]{Items: items, NextCursor: next, HasMore: next != ""}
+}
+
+// Paging contains the paging parameters of lists; inputs embed it.
+type Paging struct {
+	Limit  int    `json:"limit,omitempty" op:"query,min=1" doc:"items per page: 1 to 200, default 50; larger values count as 200"`
+	Cursor string `json:"cursor,omitempty" op:"query,blank" doc:"next_cursor of the previous page"`
+}
+
+// Limits of Paging.Limit.
+const (
+	DefaultLimit = 50
+	MaxLimit     = 200
+)
+
+// Size returns the maximum number of items on the page.
+func (p Paging) Size() int {
+	if p.Limit == 0 {
+		return DefaultLimit
+	}
+	return min(p.Limit, MaxLimit)
+}
+
+// CheckCursor returns a fault unless the cursor is empty or an id with one of the prefixes. Most
+// lists declare Spec.Cursor instead.
+func (p Paging) CheckCursor(prefixes ...string) *fault.Fault {
+	if p.Cursor == "" || urn.IsValid(urn.ID(p.Cursor), prefixes...) {
+		return nil
+	}
+	return ForeignCursor()
+}
+
+// ForeignCursor returns the fault for a cursor that the list did not return.
+func ForeignCursor() *fault.Fault {
+	return fault.New(fault.InvalidCursor, "the cursor does not belong to this list; start again without a cursor")
+}
+
+// declareCursor implements Spec.Cursor.
+func declareCursor(o *Operation, prefixes []string) {
+	if len(prefixes) == 0 {
+		return
+	}
+	type paged interface{ CheckCursor(...string) *fault.Fault }
+	if _, ok := o.Example.(paged); !ok {
+		panic("op: " + o.Name + " declares a cursor, but its input does not embed Paging")
+	}
+	if !slices.Contains(o.Faults, fault.InvalidCursor) {
+		o.Faults = append(slices.Clip(o.Faults), fault.InvalidCursor)
+	}
+	validate := o.validate
+	o.validate = func(in any) *fault.Fault {
+		if validate != nil {
+			if f := validate(in); f != nil {
+				return f
+			}
+		}
+		return in.(paged).CheckCursor(prefixes...)
+	}
+}
+
+// Signed returns the page with its cursor replaced by the result of sign.
+func (p Page[T]) Signed(sign func(Cursor) Cursor) any {
+	if p.NextCursor != "" {
+		p.NextCursor = sign(p.NextCursor)
+	}
+	return p
+}
+
+// PageScan is the maximum number of rows that one page of a list reads. A page that reaches it is
+// shorter and has a cursor.
+const PageScan = 1000
+
+// PageOf returns a page of rows that are ordered by their field ID, which becomes the cursor. show
+// converts a row or skips it.
+func PageOf[R, T any](rows iter.Seq[*R], p Paging, show func(*R) (T, bool)) Page[T] {
+	id := idField(reflect.TypeFor[R]())
+	return PageBy(rows, p, show, func(row *R) Cursor { return Cursor(reflect.ValueOf(row).Elem().FieldByIndex(id).String()) })
+}
+
+func idField(row reflect.Type) []int {
+	f, ok := row.FieldByName("ID")
+	if !ok || f.Type.Kind() != reflect.String {
+		panic("op: " + row.String() + " has no ID; use PageBy")
+	}
+	return f.Index
+}
+
+// PageBy is PageOf for rows in any order; cursor returns the position after a row. It reads one item
+// beyond a full page, so that the last page has no cursor.
+func PageBy[R, T any](rows iter.Seq[*R], p Paging, show func(*R) (T, bool), cursor func(*R) Cursor) Page[T] {
+	var items []T
+	var last *R
+	seen := 0
+	for row := range rows {
+		item, ok := show(row)
+		if ok && len(items) == p.Size() {
+			return NewPage(items, cursor(last))
+		}
+		if last = row; ok {
+			items = append(items, item)
+		}
+		if seen++; seen == PageScan {
+			return NewPage(items, cursor(last))
+		}
+	}
+	return NewPage(items, "")
+}
+
+// Whole is the show function of a page that contains all rows as they are.
+func Whole[R any](row *R) (R, bool) { return *row, true }
