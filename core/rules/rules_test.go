@@ -21,17 +21,17 @@ import (
 	"github.com/weir-store/weir/internal/testkit/stage"
 )
 
-// testStore is a store in which alice owns a scope with a child scope and a note, ann is an admin of
+// ruleStore is a store in which alice owns a scope with a child scope and a note, ann is an admin of
 // the scope, vic a viewer, root a cluster administrator and aud an auditor.
-type testStore struct {
+type ruleStore struct {
 	*stage.Stage
 	t                  testing.TB
 	scope, child, note urn.ID
 }
 
-func setUp(t *testing.T) *testStore {
+func newRuleStore(t *testing.T) *ruleStore {
 	t.Helper()
-	h := &testStore{Stage: stage.New(t, access.Authorizer{}, identity.Ops, objects.Ops, tenancy.Ops, rules.Ops, access.Ops), t: t}
+	h := &ruleStore{Stage: stage.New(t, access.Authorizer{}, identity.Ops, objects.Ops, tenancy.Ops, rules.Ops, access.Ops), t: t}
 	for _, id := range []urn.ID{"alice", "ann", "vic", "sam"} {
 		h.Principal(id)
 	}
@@ -46,17 +46,17 @@ func setUp(t *testing.T) *testStore {
 	return h
 }
 
-func ask[In, Out any](h *testStore, as urn.ID, call func(context.Context, op.Runner, In) (Out, error), in In) (Out, fault.Code) {
+func ask[In, Out any](h *ruleStore, as urn.ID, call func(context.Context, op.Runner, In) (Out, error), in In) (Out, fault.Code) {
 	h.t.Helper()
 	return stage.Do(h.Stage, as, call, in)
 }
 
-func must[In, Out any](h *testStore, as urn.ID, call func(context.Context, op.Runner, In) (Out, error), in In) Out {
+func must[In, Out any](h *ruleStore, as urn.ID, call func(context.Context, op.Runner, In) (Out, error), in In) Out {
 	h.t.Helper()
 	return stage.Must(h.Stage, as, call, in)
 }
 
-func (h *testStore) create(as urn.ID, in rules.CreateInput) rules.Rule {
+func (h *ruleStore) create(as urn.ID, in rules.CreateInput) rules.Rule {
 	h.t.Helper()
 	if in.Name == "" {
 		in.Name = "r"
@@ -71,7 +71,7 @@ func (h *testStore) create(as urn.ID, in rules.CreateInput) rules.Rule {
 }
 
 func TestWhoMayMakeRules(t *testing.T) {
-	h := setUp(t)
+	h := newRuleStore(t)
 	scoped := rules.CreateInput{Name: "r", Type: "access", Effect: rules.Deny, ScopeID: h.scope}
 	own := rules.CreateInput{Name: "r", Type: "access", Effect: rules.Deny, ObjectID: h.note}
 	global := rules.CreateInput{Name: "r", Type: "access", Effect: rules.Deny}
@@ -101,7 +101,7 @@ func TestWhoMayMakeRules(t *testing.T) {
 }
 
 func TestWhoMayChangeAndReadRules(t *testing.T) {
-	h := setUp(t)
+	h := newRuleStore(t)
 	scoped, own, global := h.create("ann", rules.CreateInput{ScopeID: h.scope}), h.create("alice", rules.CreateInput{ObjectID: h.note}), h.create("root", rules.CreateInput{})
 	const no, gone = fault.PermissionDenied, fault.NotFound
 	for _, row := range []struct {
@@ -141,7 +141,7 @@ func TestWhoMayChangeAndReadRules(t *testing.T) {
 }
 
 func TestHomes(t *testing.T) {
-	h := setUp(t)
+	h := newRuleStore(t)
 	harmless := op.JSON(`{"action":"delete"}`)
 	scoped, own := h.create("ann", rules.CreateInput{ScopeID: h.scope, Conditions: harmless}), h.create("alice", rules.CreateInput{ObjectID: h.note, Conditions: harmless})
 	global := h.create("root", rules.CreateInput{})
@@ -177,7 +177,7 @@ func TestHomes(t *testing.T) {
 }
 
 func TestVersions(t *testing.T) {
-	h := setUp(t)
+	h := newRuleStore(t)
 	r := h.create("root", rules.CreateInput{Conditions: op.JSON(`{"action":["update","delete","update"]}`)})
 	if string(r.Conditions) != `{"action":["delete","update"]}` {
 		t.Errorf("the one form is %s", r.Conditions)
@@ -215,7 +215,7 @@ func TestVersions(t *testing.T) {
 }
 
 func TestE57ArchivedRulesHideTheirBindings(t *testing.T) {
-	h := setUp(t)
+	h := newRuleStore(t)
 	r := h.create("root", rules.CreateInput{})
 	must(h, "root", rules.Bind.Call, rules.BindInput{ID: r.ID, TargetType: rules.TargetPrincipal, TargetID: "vic"})
 	count := func(all *bool) [2]int {
@@ -234,7 +234,7 @@ func TestE57ArchivedRulesHideTheirBindings(t *testing.T) {
 }
 
 func TestListIsByPriority(t *testing.T) {
-	h := setUp(t)
+	h := newRuleStore(t)
 	for _, p := range []int64{3, -7, 0, 1_000_000, 3, -1_000_000} {
 		h.create("root", rules.CreateInput{Priority: p})
 	}
@@ -260,7 +260,7 @@ func TestListIsByPriority(t *testing.T) {
 }
 
 func TestBoundOfRulesPerTarget(t *testing.T) {
-	h := setUp(t)
+	h := newRuleStore(t)
 	var last fault.Code
 	for n := 0; last == "" && n <= rules.MaxBound; n++ {
 		r := h.create("root", rules.CreateInput{})
@@ -272,7 +272,7 @@ func TestBoundOfRulesPerTarget(t *testing.T) {
 }
 
 func TestConditionsAreChecked(t *testing.T) {
-	h := setUp(t)
+	h := newRuleStore(t)
 	many := `["` + strings.Join(slices.Collect(func(yield func(string) bool) {
 		for i := range 65 {
 			if !yield("kind" + strconv.Itoa(i)) {
@@ -303,7 +303,7 @@ func TestConditionsAreChecked(t *testing.T) {
 }
 
 func TestRecordsAndCounts(t *testing.T) {
-	h := setUp(t)
+	h := newRuleStore(t)
 	r := h.create("ann", rules.CreateInput{ScopeID: h.scope})
 	if len(h.Records) != 1 || h.Records[0].Action != "rule_change" || h.Records[0].ScopeID != h.scope || h.Records[0].Before != nil || h.Records[0].After == nil {
 		t.Errorf("create leaves %+v", h.Records)
@@ -324,7 +324,7 @@ func TestRecordsAndCounts(t *testing.T) {
 
 // TestRevert rolls rules and bindings back to every earlier revision and compares their content.
 func TestRevert(t *testing.T) {
-	h := setUp(t)
+	h := newRuleStore(t)
 	catalog := op.NewCatalog(rules.Ops)
 	r := h.create("root", rules.CreateInput{Conditions: op.JSON(`{"action":"read"}`)})
 	b := must(h, "root", rules.Bind.Call, rules.BindInput{ID: r.ID, TargetType: rules.TargetPrincipal, TargetID: "vic"})
@@ -403,7 +403,7 @@ func TestRevert(t *testing.T) {
 }
 
 func TestEvaluate(t *testing.T) {
-	h := setUp(t)
+	h := newRuleStore(t)
 	evaluate := func(as urn.ID, in access.RequestInput) access.Evaluation {
 		t.Helper()
 		return must(h, as, access.Evaluate.Call, in)

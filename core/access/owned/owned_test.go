@@ -30,25 +30,25 @@ type inOrg struct {
 	org string
 }
 
-// world is an organization of una, in which otto is an administrator. ida owns another one.
-type world struct {
+// ownedWorld is an organization of una, in which otto is an administrator. ida owns another one.
+type ownedWorld struct {
 	*testkit.Solo
 	t               *testing.T
 	una, otto, ida  op.Runner
 	org, membership string
 }
 
-func newWorld(t *testing.T, level uint64) *world {
+func newOwnedWorld(t *testing.T, level uint64) *ownedWorld {
 	t.Parallel()
 	s := testkit.At(t, level)
-	w := &world{Solo: s, t: t, una: s.User(unaID), otto: s.User(ottoID), ida: s.User(idaID)}
+	w := &ownedWorld{Solo: s, t: t, una: s.User(unaID), otto: s.User(ottoID), ida: s.User(idaID)}
 	w.org = w.call(w.una, "org.create", `{"name":"Acme"}`)["org"].(map[string]any)["id"].(string)
 	w.call(w.ida, "org.create", `{"name":"Other"}`)
 	w.membership = w.call(w.una, "org.add_member", `{"id":%q,"usr_id":%q,"role":"admin"}`, w.org, ottoID).id()
 	return w
 }
 
-func (w *world) try(as op.Runner, name, format string, args ...any) (out reply, _ error) {
+func (w *ownedWorld) try(as op.Runner, name, format string, args ...any) (out reply, _ error) {
 	call := &op.Call{Op: name, Input: fmt.Appendf(nil, format, args...)}
 	if named, ok := as.(inOrg); ok {
 		call.Trace.OrgID = urn.ID(named.org)
@@ -61,7 +61,7 @@ func (w *world) try(as op.Runner, name, format string, args ...any) (out reply, 
 	return out, err
 }
 
-func (w *world) call(as op.Runner, name, format string, args ...any) reply {
+func (w *ownedWorld) call(as op.Runner, name, format string, args ...any) reply {
 	w.t.Helper()
 	out, err := w.try(as, name, format, args...)
 	if err != nil {
@@ -70,14 +70,14 @@ func (w *world) call(as op.Runner, name, format string, args ...any) reply {
 	return out
 }
 
-func (w *world) refused(code fault.Code, as op.Runner, name, format string, args ...any) {
+func (w *ownedWorld) refused(code fault.Code, as op.Runner, name, format string, args ...any) {
 	w.t.Helper()
 	if _, err := w.try(as, name, format, args...); !fault.Is(err, code) {
 		w.t.Fatalf("%s: got %v, want %s", name, err, code)
 	}
 }
 
-func (w *world) equal(got, want any) {
+func (w *ownedWorld) equal(got, want any) {
 	w.t.Helper()
 	if fmt.Sprint(got) != fmt.Sprint(want) {
 		w.t.Fatalf("got %v, want %v", got, want)
@@ -85,7 +85,7 @@ func (w *world) equal(got, want any) {
 }
 
 // list returns the IDs on all pages, which have one item each.
-func (w *world) list(as op.Runner, noun string, all bool) (ids []string) {
+func (w *ownedWorld) list(as op.Runner, noun string, all bool) (ids []string) {
 	w.t.Helper()
 	for cursor := ""; ; {
 		page := w.call(as, noun+".list", `{"all":%t,"limit":1%s}`, all, cursor)
@@ -99,10 +99,10 @@ func (w *world) list(as op.Runner, noun string, all bool) (ids []string) {
 	}
 }
 
-// kind is a kind of records, with the commands that create one without a scope and that end it.
-type kind struct{ noun, create, input, end string }
+// ownedKind is a kind of records, with the commands that create one without a scope and that end it.
+type ownedKind struct{ noun, create, input, end string }
 
-var kinds = []kind{
+var ownedKinds = []ownedKind{
 	{"webhook", "create", `{"url":"https://app.example/hooks","headers":{"x-token":"sesame"}}`, "archive"},
 	{"schedule", "create", `{"name":"report","interval_seconds":60,"job":{"queue":"q","name":"n","grant":["object.read"]}}`, "archive"},
 	{"notification_rule", "create", `{"event_types":["object.*"],"recipients":{"principals":["` + ottoID + `"]}}`, "archive"},
@@ -110,17 +110,17 @@ var kinds = []kind{
 }
 
 // create creates a record of otto.
-func (w *world) create(k kind, org string) string {
+func (w *ownedWorld) create(k ownedKind, org string) string {
 	w.t.Helper()
 	return w.call(inOrg{w.otto, org}, k.noun+"."+k.create, "%s", k.input).id()
 }
 
 func TestOwnershipCountsForMembers(t *testing.T) {
 	t.Parallel()
-	for _, k := range kinds {
+	for _, k := range ownedKinds {
 		for _, end := range []string{"membership.admin_remove", "membership.suspend"} {
 			t.Run(k.noun+" after "+end, func(t *testing.T) {
-				w := newWorld(t, state.Format)
+				w := newOwnedWorld(t, state.Format)
 				id, personal := w.create(k, w.org), w.create(k, "none")
 				w.call(w.una, end, `{"id":%q}`, w.membership)
 				for _, verb := range []string{".get", "." + k.end} {
@@ -146,9 +146,9 @@ func TestOwnershipCountsForMembers(t *testing.T) {
 
 func TestRecordsOfEarlierLevels(t *testing.T) {
 	t.Parallel()
-	for _, k := range kinds {
+	for _, k := range ownedKinds {
 		t.Run(k.noun, func(t *testing.T) {
-			w := newWorld(t, 10)
+			w := newOwnedWorld(t, 10)
 			w.create(k, "none")
 			want := []string{w.create(k, w.org), w.create(k, w.org)}
 			w.refused(fault.NotFound, w.una, k.noun+"."+k.end, `{"id":%q}`, want[0])
@@ -166,20 +166,20 @@ func TestRecordsOfEarlierLevels(t *testing.T) {
 
 func TestTransfer(t *testing.T) {
 	t.Parallel()
-	checks := map[string]func(w *world, r reply){
-		"webhook": func(w *world, r reply) {
+	checks := map[string]func(w *ownedWorld, r reply){
+		"webhook": func(w *ownedWorld, r reply) {
 			w.equal([]any{r["status"], r["headers"], r["only_org"], len(r["secrets"].([]any))}, []any{"paused", nil, w.org, 1})
 			w.equal(strings.HasPrefix(r["secret"].(string), "whsec_"), true)
 		},
-		"schedule": func(w *world, r reply) {
+		"schedule": func(w *ownedWorld, r reply) {
 			w.equal([]any{r["status"], r["job"].(map[string]any)["grant"]}, []any{"paused", nil})
 			w.equal(w.call(w.una, "schedule.trigger", `{"id":%q}`, r.id())["owner_id"], unaID)
 		},
-		"notification_rule": func(w *world, r reply) { w.equal(r["recipients"], map[string]any{"principals": []string{unaID}}) },
+		"notification_rule": func(w *ownedWorld, r reply) { w.equal(r["recipients"], map[string]any{"principals": []string{unaID}}) },
 	}
-	for _, k := range kinds[:3] {
+	for _, k := range ownedKinds[:3] {
 		t.Run(k.noun, func(t *testing.T) {
-			w, transfer := newWorld(t, state.Format), k.noun+".transfer"
+			w, transfer := newOwnedWorld(t, state.Format), k.noun+".transfer"
 			id, personal := w.create(k, w.org), w.create(k, "none")
 			before := w.Published()
 			w.refused(fault.PreconditionFailed, w.otto, transfer, `{"id":%q}`, personal)
@@ -207,7 +207,7 @@ func TestTransfer(t *testing.T) {
 }
 
 func TestSourceOfFormerMember(t *testing.T) {
-	w := newWorld(t, state.Format)
+	w := newOwnedWorld(t, state.Format)
 	scope := w.call(w.otto, "scope.create", `{"name":"team","parent_id":%q}`, w.org).id()
 	id := w.call(w.otto, "inbox.create", `{"name":"github","scope_id":%q,"scheme":"hmac_sha256_hex","signature_header":"X-Signature","secret":"a shared secret"}`, scope).id()
 	const message = `{"id":%q,"body":"{}","headers":{"x-signature":"11ed4cbe363231beef4e05aa21f1bd5bd812c20be4585a2629984198809f4424"}}`
@@ -222,8 +222,8 @@ func TestSourceOfFormerMember(t *testing.T) {
 }
 
 func TestOwnersSeeNoResults(t *testing.T) {
-	w := newWorld(t, state.Format)
-	id := w.create(kinds[3], w.org)
+	w := newOwnedWorld(t, state.Format)
+	id := w.create(ownedKinds[3], w.org)
 	w.equal(w.call(w.una, "queue.reserve", `{"queue":"q"}`)["jobs"], nil)
 	lease := w.call(w.otto, "queue.reserve", `{"queue":"q"}`)["jobs"].([]any)[0].(map[string]any)["lease_token"]
 	w.call(w.otto, "job.ack", `{"id":%q,"lease_token":%q,"result":"private"}`, id, lease)
@@ -232,9 +232,9 @@ func TestOwnersSeeNoResults(t *testing.T) {
 
 func TestLeftRecordsFreeTheLimit(t *testing.T) {
 	t.Parallel()
-	for _, k := range []kind{kinds[0], kinds[2]} {
+	for _, k := range []ownedKind{ownedKinds[0], ownedKinds[2]} {
 		t.Run(k.noun, func(t *testing.T) {
-			w := newWorld(t, state.Format)
+			w := newOwnedWorld(t, state.Format)
 			for range 100 {
 				w.create(k, w.org)
 			}
@@ -246,14 +246,14 @@ func TestLeftRecordsFreeTheLimit(t *testing.T) {
 }
 
 func TestSchedulesOfOfferedScopes(t *testing.T) {
-	w := newWorld(t, state.Format)
+	w := newOwnedWorld(t, state.Format)
 	w.call(w.una, "schedule.create", `{"name":"report","scope_id":%q,"interval_seconds":60,"job":{"queue":"q","name":"n"}}`, w.org)
 	accepted := func(as op.Runner) int { return len(w.call(as, "schedule.list", `{"accepted":true}`)["items"].([]any)) }
 	w.equal([]int{len(w.list(w.otto, "schedule", false)), accepted(w.otto), accepted(inOrg{w.otto, w.org}), accepted(w.una)}, []int{1, 0, 1, 1})
 }
 
 func TestHistoryOfSecrets(t *testing.T) {
-	w := newWorld(t, state.Format)
+	w := newOwnedWorld(t, state.Format)
 	id := w.call(inOrg{w.otto, w.org}, "secret.create", `{"name":"db","value":"v"}`).id()
 	w.call(w.otto, "temporal.history", `{"entity":"secret","id":%q}`, id)
 	w.call(w.una, "membership.admin_remove", `{"id":%q}`, w.membership)

@@ -23,7 +23,7 @@ type sharing struct {
 	tb testing.TB
 }
 
-func must[In, Out any](s sharing, call func(context.Context, op.Runner, In) (Out, error), in In) Out {
+func mustAsAdmin[In, Out any](s sharing, call func(context.Context, op.Runner, In) (Out, error), in In) Out {
 	s.tb.Helper()
 	out, err := call(s.tb.Context(), s.Admin(), in)
 	if err != nil {
@@ -34,16 +34,16 @@ func must[In, Out any](s sharing, call func(context.Context, op.Runner, In) (Out
 
 // share returns a new object and a new scope that it is shared into with the level admin.
 func (s sharing) share() (object, scope urn.ID) {
-	object = must(s, objects.Create.Call, objects.CreateInput{Type: "note", Data: op.JSON(`{}`)}).ID
-	scope = must(s, tenancy.Create.Call, tenancy.CreateInput{Name: "team"}).ID
-	must(s, tenancy.Project.Call, tenancy.ProjectInput{ID: scope, ObjectID: object, Level: "admin"})
+	object = mustAsAdmin(s, objects.Create.Call, objects.CreateInput{Type: "note", Data: op.JSON(`{}`)}).ID
+	scope = mustAsAdmin(s, tenancy.Create.Call, tenancy.CreateInput{Name: "team"}).ID
+	mustAsAdmin(s, tenancy.Project.Call, tenancy.ProjectInput{ID: scope, ObjectID: object, Level: "admin"})
 	return object, scope
 }
 
 // groupIn returns a new group that is a viewer of a scope.
 func (s sharing) groupIn(scope urn.ID) urn.ID {
-	group := must(s, identity.Create.Call, identity.CreateInput{Kind: relation.KindGroup}).ID
-	must(s, tenancy.Add.Call, tenancy.AddInput{ID: scope, PrincipalID: group})
+	group := mustAsAdmin(s, identity.Create.Call, identity.CreateInput{Kind: relation.KindGroup}).ID
+	mustAsAdmin(s, tenancy.Add.Call, tenancy.AddInput{ID: scope, PrincipalID: group})
 	return group
 }
 
@@ -68,15 +68,15 @@ func BenchmarkWho(b *testing.B) {
 	byGroup, other := s.share()
 	group := s.groupIn(other)
 	for i := range 20_000 {
-		user := must(s, identity.Create.Call, identity.CreateInput{ID: urn.ID(fmt.Sprint("user", i)), Kind: identity.KindUser}).ID
-		must(s, tenancy.Add.Call, tenancy.AddInput{ID: scope, PrincipalID: user})
-		must(s, relation.Add.Call, relation.AddInput{ParentID: group, ChildID: user})
+		user := mustAsAdmin(s, identity.Create.Call, identity.CreateInput{ID: urn.ID(fmt.Sprint("user", i)), Kind: identity.KindUser}).ID
+		mustAsAdmin(s, tenancy.Add.Call, tenancy.AddInput{ID: scope, PrincipalID: user})
+		mustAsAdmin(s, relation.Add.Call, relation.AddInput{ParentID: group, ChildID: user})
 	}
 	for name, object := range map[string]urn.ID{"members": direct, "group": byGroup} {
 		b.Run(name, func(b *testing.B) {
 			in := review.WhoInput{ID: object}
 			for b.Loop() {
-				if page := must(sharing{s.Solo, b}, review.Readers.Call, in); len(page.Items) != in.Size() {
+				if page := mustAsAdmin(sharing{s.Solo, b}, review.Readers.Call, in); len(page.Items) != in.Size() {
 					b.Fatalf("%d readers", len(page.Items))
 				}
 			}
@@ -91,13 +91,13 @@ func BenchmarkHistory(b *testing.B) {
 	group := s.groupIn(scope)
 	s.User("bob")
 	for range 500 {
-		r := must(s, relation.Add.Call, relation.AddInput{ParentID: group, ChildID: "bob"})
-		must(s, relation.Remove.Call, relation.RemoveInput{ID: r.ID})
+		r := mustAsAdmin(s, relation.Add.Call, relation.AddInput{ParentID: group, ChildID: "bob"})
+		mustAsAdmin(s, relation.Remove.Call, relation.RemoveInput{ID: r.ID})
 	}
 	for b.Loop() {
 		in, items := review.HistoryInput{PrincipalID: "bob", ObjectID: object, Paging: op.Paging{Limit: 200}}, 0
 		for more := true; more; {
-			page := must(s, review.History.Call, in)
+			page := mustAsAdmin(s, review.History.Call, in)
 			in.Cursor, more, items = string(page.NextCursor), page.HasMore, items+len(page.Items)
 		}
 		if items != 1001 {

@@ -87,8 +87,8 @@ var changes = []string{
 	`root:rule.bind {"id":"$rule","target_type":"connector","target_id":"$connector"}`,
 }
 
-// world is a store in which a few principals share objects at random.
-type world struct {
+// reviewWorld is a store in which a few principals share objects at random.
+type reviewWorld struct {
 	*testkit.Solo
 	*rand.Rand
 	t       *testing.T
@@ -104,12 +104,12 @@ type world struct {
 	imported  urn.ID
 }
 
-var kinds = map[string]string{"scp": "scope", "org": "org", "obj": "object", "tup": "tuple", "rul": "rule", "mem": "membership", "svc": "group", "rel": "relationship"}
+var kindOfPrefix = map[string]string{"scp": "scope", "org": "org", "obj": "object", "tup": "tuple", "rul": "rule", "mem": "membership", "svc": "group", "rel": "relationship"}
 
-func newWorld(t *testing.T, seed uint64) *world {
+func newReviewWorld(t *testing.T, seed uint64) *reviewWorld {
 	t.Helper()
 	solo, script := testkit.NewScripted(t)
-	w := &world{Solo: solo, Rand: rand.New(rand.NewPCG(seed, 1)), t: t, runners: map[string]op.Runner{}, known: map[string][]string{
+	w := &reviewWorld{Solo: solo, Rand: rand.New(rand.NewPCG(seed, 1)), t: t, runners: map[string]op.Runner{}, known: map[string][]string{
 		"role": {"owner", "admin", "editor", "viewer", "guest"}, "lower": {"admin", "viewer"}, "slug": {"one", "two"},
 	}}
 	for i := range 4 {
@@ -137,7 +137,7 @@ func newWorld(t *testing.T, seed uint64) *world {
 }
 
 // connect adds a connector whose lease does not end.
-func (w *world) connect(script *testkit.Script) {
+func (w *reviewWorld) connect(script *testkit.Script) {
 	for _, user := range w.known["user"] {
 		w.change(fmt.Sprintf(`org.add_member {"id":"$org","usr_id":%q,"role":"viewer"}`, user))
 	}
@@ -152,7 +152,7 @@ func (w *world) connect(script *testkit.Script) {
 }
 
 // changeConnector makes a change that the partner or the connector would cause.
-func (w *world) changeConnector(name string) {
+func (w *reviewWorld) changeConnector(name string) {
 	c := w.connector
 	if c == nil {
 		return
@@ -172,10 +172,10 @@ func (w *world) changeConnector(name string) {
 var seeds = flag.Uint64("seeds", 30, "number of random worlds for each test")
 
 // worlds runs a test on many random worlds.
-func worlds(t *testing.T, test func(w *world)) {
+func worlds(t *testing.T, test func(w *reviewWorld)) {
 	t.Helper()
 	for seed := range *seeds {
-		w := newWorld(t, seed)
+		w := newReviewWorld(t, seed)
 		test(w)
 		if t.Failed() {
 			t.Fatalf("seed %d:\n%s", seed, strings.Join(w.done, "\n"))
@@ -183,12 +183,12 @@ func worlds(t *testing.T, test func(w *world)) {
 	}
 }
 
-func (w *world) pick(from []string) string { return from[w.IntN(len(from))] }
+func (w *reviewWorld) pick(from []string) string { return from[w.IntN(len(from))] }
 
 var placeholder = regexp.MustCompile(`\$[a-z]+`)
 
 // change makes a change, which may be refused.
-func (w *world) change(text string) {
+func (w *reviewWorld) change(text string) {
 	if name, ok := strings.CutPrefix(text, "connector:"); ok {
 		w.changeConnector(name)
 		return
@@ -237,7 +237,7 @@ func (w *world) change(text string) {
 }
 
 // remember adds the result of a change and its audit entry to the values of the placeholders.
-func (w *world) remember(text string, reply *op.Reply) {
+func (w *reviewWorld) remember(text string, reply *op.Reply) {
 	if err := w.Look(func(v state.View) error {
 		e, _ := audit.EntryAt(v, audit.SizeAt(v, v.Revision()))
 		w.known["entry"] = append(w.known["entry"], string(e.ID))
@@ -255,13 +255,13 @@ func (w *world) remember(text string, reply *op.Reply) {
 	}
 	out.ID = cmp.Or(out.ID, out.Org.ID)
 	prefix, _, _ := strings.Cut(string(out.ID), "_")
-	if kind := kinds[prefix]; kind != "" && !slices.Contains(w.known[kind], string(out.ID)) {
+	if kind := kindOfPrefix[prefix]; kind != "" && !slices.Contains(w.known[kind], string(out.ID)) {
 		w.known[kind] = append(w.known[kind], string(out.ID))
 	}
 }
 
-// ask runs a query as the administrator, at a moment.
-func ask[Out any](w *world, name string, in any, at string) (out Out) {
+// askAt runs a query as the administrator, at a moment.
+func askAt[Out any](w *reviewWorld, name string, in any, at string) (out Out) {
 	raw, err := op.Marshal(in)
 	if err != nil {
 		w.t.Fatal(err)
@@ -277,10 +277,10 @@ func ask[Out any](w *world, name string, in any, at string) (out Out) {
 }
 
 // all returns the items of all pages, which have at most two each.
-func all[T any](w *world, name string, in map[string]any, at string) (items []T) {
+func all[T any](w *reviewWorld, name string, in map[string]any, at string) (items []T) {
 	in["limit"] = 2
 	for {
-		page := ask[op.Page[T]](w, name, in, at)
+		page := askAt[op.Page[T]](w, name, in, at)
 		items = append(items, page.Items...)
 		if !page.HasMore {
 			return items
@@ -289,12 +289,12 @@ func all[T any](w *world, name string, in map[string]any, at string) (items []T)
 	}
 }
 
-func (w *world) check(user, object, at string) access.Verdict {
-	return ask[access.Verdict](w, access.Check.Name, access.Question{PrincipalID: urn.ID(user), Action: "read", ObjectID: urn.ID(object)}, at)
+func (w *reviewWorld) check(user, object, at string) access.Verdict {
+	return askAt[access.Verdict](w, access.Check.Name, access.Question{PrincipalID: urn.ID(user), Action: "read", ObjectID: urn.ID(object)}, at)
 }
 
 // compareWho compares the readers of each object with the answers of access.check at a moment.
-func (w *world) compareWho(at string) {
+func (w *reviewWorld) compareWho(at string) {
 	for _, object := range w.known["object"] {
 		got, want := []string{}, []string{}
 		for _, r := range all[review.Reader](w, review.Readers.Name, map[string]any{"id": object}, at) {
@@ -314,7 +314,7 @@ func (w *world) compareWho(at string) {
 
 // Each principal that access.check allows to read is listed once, now and in the past.
 func TestWhoAgreesWithCheck(t *testing.T) {
-	worlds(t, func(w *world) {
+	worlds(t, func(w *reviewWorld) {
 		for range 60 {
 			w.change(w.pick(changes))
 		}
@@ -326,11 +326,11 @@ func TestWhoAgreesWithCheck(t *testing.T) {
 
 // Decisions and lists agree with the independent computation of the compliance check.
 func TestDecisionsAgreeWithCompliance(t *testing.T) {
-	worlds(t, func(w *world) {
+	worlds(t, func(w *reviewWorld) {
 		for range 60 {
 			w.change(w.pick(changes))
 		}
-		for _, r := range ask[op.Page[compliance.Result]](w, compliance.Run.Name, compliance.RunInput{Checks: "decision_agreement"}, "").Items {
+		for _, r := range askAt[op.Page[compliance.Result]](w, compliance.Run.Name, compliance.RunInput{Checks: "decision_agreement"}, "").Items {
 			if r.Outcome != compliance.Passed {
 				w.t.Errorf("%+v", r)
 			}
@@ -345,7 +345,7 @@ type when struct {
 }
 
 // moments returns the revisions from one on, and the times at which something expired, in order.
-func (w *world) moments(first uint64) (found []when) {
+func (w *reviewWorld) moments(first uint64) (found []when) {
 	expiries := slices.Sorted(slices.Values(w.expiries))
 	if err := w.Look(func(v state.View) error {
 		for r := first; r <= v.Revision(); r++ {
@@ -366,7 +366,7 @@ func (w *world) moments(first uint64) (found []when) {
 
 // The history has an item exactly where the answer of access.check changes.
 func TestHistoryAgreesWithCheck(t *testing.T) {
-	worlds(t, func(w *world) {
+	worlds(t, func(w *reviewWorld) {
 		first := w.Engine.Published()
 		for range 60 {
 			w.change(w.pick(changes))
@@ -377,7 +377,7 @@ func TestHistoryAgreesWithCheck(t *testing.T) {
 			q.Action, q.ObjectID, q.ScopeID = "read", "", urn.ID(w.pick(w.known["scope"]))
 			in = map[string]any{"scope_id": q.ScopeID}
 		}
-		check := func(at string) access.Verdict { return ask[access.Verdict](w, access.Check.Name, q, at) }
+		check := func(at string) access.Verdict { return askAt[access.Verdict](w, access.Check.Name, q, at) }
 		moments := w.moments(first)
 		want, at := []access.Verdict{check(moments[0].at)}, moments[:1:1]
 		for _, m := range moments[1:] {
@@ -402,7 +402,7 @@ func TestHistoryAgreesWithCheck(t *testing.T) {
 
 // The readers of a period are all principals that access.check allowed to read at some time in it.
 func TestReadersOfPeriodAgreeWithCheck(t *testing.T) {
-	worlds(t, func(w *world) {
+	worlds(t, func(w *reviewWorld) {
 		first := w.Engine.Published()
 		for range 60 {
 			w.change(w.pick(changes))

@@ -26,9 +26,9 @@ func TestRightsToAsk(t *testing.T) {
 		as := s.User(who)
 		switch who {
 		case "auditor":
-			must(s, identity.Permit.Call, identity.PermitInput{ID: who, Permission: op.ReadAudit})
+			mustAsAdmin(s, identity.Permit.Call, identity.PermitInput{ID: who, Permission: op.ReadAudit})
 		case "admin", "viewer":
-			must(s, tenancy.Add.Call, tenancy.AddInput{ID: scope, PrincipalID: who, Role: tenancy.Role(who)})
+			mustAsAdmin(s, tenancy.Add.Call, tenancy.AddInput{ID: scope, PrincipalID: who, Role: tenancy.Role(who)})
 		}
 		_, readers := review.Readers.Call(t.Context(), as, review.WhoInput{ID: object})
 		_, history := review.History.Call(t.Context(), as, review.HistoryInput{PrincipalID: "root", ObjectID: object})
@@ -37,7 +37,7 @@ func TestRightsToAsk(t *testing.T) {
 				t.Errorf("%s: %v, want %q", who, err, want)
 			}
 		}
-		if got := must(s, audit.Entries.Call, audit.EntriesInput{Filter: audit.Filter{ActorID: who}}).Items; want == "" && len(got) != 2 {
+		if got := mustAsAdmin(s, audit.Entries.Call, audit.EntriesInput{Filter: audit.Filter{ActorID: who}}).Items; want == "" && len(got) != 2 {
 			t.Errorf("%s left the entries %+v", who, got)
 		}
 	}
@@ -47,16 +47,16 @@ func TestRightsToAsk(t *testing.T) {
 func TestRestoredTupleInPeriod(t *testing.T) {
 	s := sharing{testkit.New(t), t}
 	object, _ := s.share()
-	user := must(s, identity.Create.Call, identity.CreateInput{Kind: identity.KindUser}).ID
-	made := must(s, tuple.Create.Call, tuple.CreateInput{KeyInput: tuple.KeyInput{
+	user := mustAsAdmin(s, identity.Create.Call, identity.CreateInput{Kind: identity.KindUser}).ID
+	made := mustAsAdmin(s, tuple.Create.Call, tuple.CreateInput{KeyInput: tuple.KeyInput{
 		SubjectType: urn.PrefixUser, SubjectID: user, Relation: "viewer", ObjectType: urn.PrefixObject, ObjectID: object,
 	}})
-	must(s, tuple.Delete.Call, tuple.DeleteInput{ID: made.ID})
-	deletion := must(s, audit.Entries.Call, audit.EntriesInput{Filter: audit.Filter{Action: "tuple_delete"}}).Items[0]
+	mustAsAdmin(s, tuple.Delete.Call, tuple.DeleteInput{ID: made.ID})
+	deletion := mustAsAdmin(s, audit.Entries.Call, audit.EntriesInput{Filter: audit.Filter{Action: "tuple_delete"}}).Items[0]
 	since := state.Time(s.Clock.Now().Add(time.Minute).UnixMicro())
 	s.Clock.Advance(time.Hour)
-	must(s, temporal.Create.Call, temporal.CreateInput{EntryID: deletion.ID})
-	got := must(s, review.Readers.Call, review.WhoInput{ID: object, Since: since}).Items
+	mustAsAdmin(s, temporal.Create.Call, temporal.CreateInput{EntryID: deletion.ID})
+	got := mustAsAdmin(s, review.Readers.Call, review.WhoInput{ID: object, Since: since}).Items
 	if !slices.ContainsFunc(got, func(r review.Reader) bool { return r.PrincipalID == user && r.From > since }) {
 		t.Errorf("the readers are %+v", got)
 	}

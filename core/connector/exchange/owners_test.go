@@ -110,7 +110,7 @@ func TestPersonalObjectsLeaveWhileTheirOwnerMayShare(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			a, b := connected(t)
+			a, b := connectedForOrders(t)
 			s := newSponsor(t, a)
 			if len(b.Imports()) != 1 || len(a.Differences()) != 0 || s.concerns(tenancy.EntityMembership, s.otherInOrg) || s.concerns(op.EntityObject, s.object) {
 				t.Fatal("the object must leave, regardless of other members")
@@ -127,7 +127,7 @@ func TestPersonalObjectsLeaveWhileTheirOwnerMayShare(t *testing.T) {
 
 func TestUpdateOfARemovedEmployeeDoesNotLeave(t *testing.T) {
 	t.Parallel()
-	a, b := connected(t)
+	a, b := connectedForOrders(t)
 	s := newSponsor(t, a)
 	must(t, a.Store.Admin(), relation.Remove.Call, relation.RemoveInput{ID: s.inTeam})
 	must(t, s.as, objects.Update.Call, objects.UpdateInput{ID: s.object, Data: op.JSON(`{"n":2}`)})

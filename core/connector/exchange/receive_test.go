@@ -22,8 +22,8 @@ import (
 
 type side = testkit.Side
 
-// connected returns two active sides. The second can forge statements.
-func connected(t *testing.T) (a, b *side) {
+// connectedForOrders returns two active sides. The second can forge statements.
+func connectedForOrders(t *testing.T) (a, b *side) {
 	t.Helper()
 	a, b = testkit.Sides(t)
 	a.Connect(connector.TermsInput{Send: []string{"invoice:supplier_invoice"}, Receive: []string{"order", "quote"}})
@@ -31,7 +31,7 @@ func connected(t *testing.T) (a, b *side) {
 	return a, b
 }
 
-func setTerms(s *side, in connector.TermsInput) {
+func settleTerms(s *side, in connector.TermsInput) {
 	testkit.Must(s, connector.SetTerms.Call, connector.SetTermsInput{ID: s.ID, TermsInput: in})
 	s.Settle()
 }
@@ -99,7 +99,7 @@ func receive(t *testing.T, a *side, r wire.DataRequest) string {
 }
 
 func TestNumbers(t *testing.T) {
-	a, b := connected(t)
+	a, b := connectedForOrders(t)
 	for n, c := range []struct {
 		epoch, first uint64
 		want         string
@@ -160,7 +160,7 @@ func TestOutcomes(t *testing.T) {
 		{"second commitment in a later epoch", 2, []item{order(1, 2, next)}, "2/1-1", next},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			a, b := connected(t)
+			a, b := connectedForOrders(t)
 			receive(t, a, forge(b, 1, 1, order(1, 2, held)))
 			a.Store.System(connector.Renew.Operation, a.Heartbeat())
 			if got := receive(t, a, forge(b, c.epoch, 3-c.epoch, c.items...)); got != c.want {
@@ -183,10 +183,10 @@ func sized(n int, filler string) string {
 }
 
 func TestPolicyOfTheReceiver(t *testing.T) {
-	a, b := connected(t)
+	a, b := connectedForOrders(t)
 	own := a.Share("invoice", `{}`)
 	deny(t, a, `{"action":"update"}`)
-	setTerms(a, connector.TermsInput{Receive: []string{"order"}})
+	settleTerms(a, connector.TermsInput{Receive: []string{"order"}})
 	got := receive(t, a, forge(b, 1, 1,
 		order(1, 1, `{}`), order(1, 2, `{}`), order(2, 1, `{}`).with(func(i *item) { i.ObjectID = string(own) }), order(3, 1, `{}`).with(func(i *item) { i.Type = "quote" })))
 	if want := "1/1-4 2:rejected:denied-by-rule 3:rejected:loop 4:rejected:type-not-allowed"; got != want {
@@ -201,7 +201,7 @@ func TestPolicyOfTheReceiver(t *testing.T) {
 
 // encoding/json matches names in any case. All readers of a stored body must get the items that were verified.
 func TestMembersInAnotherCase(t *testing.T) {
-	a, b := connected(t)
+	a, b := connectedForOrders(t)
 	r := forge(b, 1, 1, order(1, 1, `{}`))
 	r.Statement, r.Growth = b.Forge(wire.ActionBatch, strings.TrimSuffix(r.Statement.Body, "}")+`,"Items":[]}`)
 	receive(t, a, r)
@@ -211,8 +211,8 @@ func TestMembersInAnotherCase(t *testing.T) {
 }
 
 func TestRates(t *testing.T) {
-	a, b := connected(t)
-	setTerms(a, connector.TermsInput{Limits: connector.Limits{ObjectsPerMinute: 4, BytesPerMinute: 600}})
+	a, b := connectedForOrders(t)
+	settleTerms(a, connector.TermsInput{Limits: connector.Limits{ObjectsPerMinute: 4, BytesPerMinute: 600}})
 	next := uint64(1)
 	for _, c := range []struct {
 		wait        time.Duration
@@ -240,7 +240,7 @@ func TestRates(t *testing.T) {
 }
 
 func TestImportsAreReadOnly(t *testing.T) {
-	a, b := connected(t)
+	a, b := connectedForOrders(t)
 	invoice := a.Share("invoice", `{}`)
 	a.Send(invoice)
 	copied := b.Imports()[invoice]
@@ -254,7 +254,7 @@ func TestImportsAreReadOnly(t *testing.T) {
 }
 
 func TestCompareIntervals(t *testing.T) {
-	a, b := connected(t)
+	a, b := connectedForOrders(t)
 	const count = 5 * wire.MaxItems
 	for first := 1; first <= count; first += wire.MaxItems {
 		var items []item

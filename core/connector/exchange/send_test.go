@@ -37,7 +37,7 @@ func sendBatch(t *testing.T, s *side) {
 }
 
 func TestOnlyAllowedObjectsLeave(t *testing.T) {
-	a, b := connected(t)
+	a, b := connectedForOrders(t)
 	deny(t, b, `{"action":"read","object_type":"quote"}`)
 	private := testkit.Must(b, objects.Create.Call, objects.CreateInput{Type: "order", Data: op.JSON(`{}`)}).ID
 	allowed, denied, other := b.Share("order", `{"n":1}`), b.Share("quote", `{}`), b.Share("memo", `{}`)
@@ -58,14 +58,14 @@ func TestOnlyAllowedObjectsLeave(t *testing.T) {
 	if got := a.Imports()[allowed]; string(got.Data) != `{"n":2}` || got.Origin.Version != 2 {
 		t.Errorf("the copy is %+v", got)
 	}
-	setTerms(a, connector.TermsInput{Receive: []string{}})
+	settleTerms(a, connector.TermsInput{Receive: []string{}})
 	if b.Compare(); len(a.Imports()) != 0 {
 		t.Error("a copy of a type outside the terms remains")
 	}
 }
 
 func TestContentThatMayNoLongerLeaveIsAbsent(t *testing.T) {
-	a, b := connected(t)
+	a, b := connectedForOrders(t)
 	id := a.Share("invoice", `{"n":1}`)
 	commit(t, a, a.Changes(id))
 	testkit.Must(a, objects.Delete.Call, objects.DeleteInput{ID: id})
@@ -75,7 +75,7 @@ func TestContentThatMayNoLongerLeaveIsAbsent(t *testing.T) {
 }
 
 func TestCommandsOfAFormerLeader(t *testing.T) {
-	a, b := connected(t)
+	a, b := connectedForOrders(t)
 	in := a.Changes(a.Share("invoice", `{}`))
 	commit(t, a, in)
 	for _, again := range []exchange.CommitInput{in, a.Changes()} {
@@ -93,7 +93,7 @@ func TestCommandsOfAFormerLeader(t *testing.T) {
 }
 
 func TestForgedReceipts(t *testing.T) {
-	a, b := connected(t)
+	a, b := connectedForOrders(t)
 	commit(t, a, a.Changes(a.Share("invoice", `{}`)))
 	batch := a.Batch().Statement
 	for _, c := range []struct {
@@ -149,7 +149,7 @@ func TestLargestBatches(t *testing.T) {
 // busy returns sides that have exchanged batches of three, two and one objects.
 func busy(t *testing.T) (a, b *side, last urn.ID) {
 	t.Helper()
-	a, b = connected(t)
+	a, b = connectedForOrders(t)
 	a.Send(a.Share("invoice", `{}`), a.Share("invoice", `{}`), a.Share("invoice", `{}`))
 	b.Send(b.Share("order", `{}`), b.Share("quote", `{}`))
 	last = a.Share("invoice", `{}`)
@@ -244,7 +244,7 @@ func TestRetentionOfTheTrail(t *testing.T) {
 			if got := receive(t, a, forge(b, 1, 1, withdrawal(1))); got != "stale-epoch[{epoch 1}]" {
 				t.Errorf("a repetition without its receipt gets %s", got)
 			}
-			setTerms(a, connector.TermsInput{LeaseSeconds: 30})
+			settleTerms(a, connector.TermsInput{LeaseSeconds: 30})
 			a.Send(a.Share("invoice", `{}`))
 			if got := traffic(b, exchange.TrafficInput{}); got != "r5" || len(b.Imports()) != 5 {
 				t.Errorf("afterwards the traffic is %s, with %d copies", got, len(b.Imports()))

@@ -85,7 +85,7 @@ func TestRefusals(t *testing.T) {
 }
 
 // The users that each caller can see, for each status and page size.
-func TestList(t *testing.T) {
+func TestListAccounts(t *testing.T) {
 	s := testkit.New(t)
 	host, alice := s.As(s.Host("shop")), s.User("alice")
 	var ids []urn.ID

@@ -20,7 +20,7 @@ const (
 	root urn.ID = "root"
 )
 
-func setUp(t *testing.T) *stage.Stage {
+func newIdentifierStage(t *testing.T) *stage.Stage {
 	t.Helper()
 	s := stage.New(t, access.Authorizer{}, identity.Ops, identifier.Ops)
 	s.Principal(ann)
@@ -62,7 +62,7 @@ func holder(s *stage.Stage, text string) (who urn.ID) {
 
 // An identifier belongs to one user until that user is archived.
 func TestOneHolder(t *testing.T) {
-	s := setUp(t)
+	s := newIdentifierStage(t)
 	bind(t, s, ann, "a@x", "")
 	bind(t, s, ann, "a@x", "")
 	bind(t, s, bea, "a@x", fault.IdentifierInUse)
@@ -82,8 +82,8 @@ func TestOneHolder(t *testing.T) {
 	}
 }
 
-func TestList(t *testing.T) {
-	s := setUp(t)
+func TestListIdentifiers(t *testing.T) {
+	s := newIdentifierStage(t)
 	for _, text := range []string{"c@x", "a@x", "b@x"} {
 		bind(t, s, ann, text, "")
 	}
@@ -114,7 +114,7 @@ func TestList(t *testing.T) {
 
 // A rollback removes identifiers that were added later, and restores none.
 func TestRevert(t *testing.T) {
-	s := setUp(t)
+	s := newIdentifierStage(t)
 	bind(t, s, ann, "a@x", "")
 	before := s.Revision()
 	bind(t, s, ann, "b@x", "")

@@ -37,17 +37,17 @@ func newDesk(t *testing.T) *desk {
 	t.Helper()
 	d := &desk{Solo: testkit.New(t), t: t}
 	d.support = d.Token("sue")
-	must(d, identity.Permit.Call, d.Admin(), identity.PermitInput{ID: "sue", Permission: op.Administer})
+	mustAtDesk(d, identity.Permit.Call, d.Admin(), identity.PermitInput{ID: "sue", Permission: op.Administer})
 	token, f := urn.ParseToken(d.support)
 	if f != nil {
 		t.Fatal(f)
 	}
 	d.key = token.KeyID
-	d.note = must(d, objects.Create.Call, d.User("alice"), objects.CreateInput{Type: "note", Data: op.JSON(`{"title":"draft"}`)}).ID
+	d.note = mustAtDesk(d, objects.Create.Call, d.User("alice"), objects.CreateInput{Type: "note", Data: op.JSON(`{"title":"draft"}`)}).ID
 	return d
 }
 
-func must[In, Out any](d *desk, call func(context.Context, op.Runner, In) (Out, error), as op.Runner, in In) Out {
+func mustAtDesk[In, Out any](d *desk, call func(context.Context, op.Runner, In) (Out, error), as op.Runner, in In) Out {
 	d.t.Helper()
 	out, err := call(d.t.Context(), as, in)
 	if err != nil {
@@ -59,7 +59,7 @@ func must[In, Out any](d *desk, call func(context.Context, op.Runner, In) (Out, 
 // start starts an impersonation of alice by sue.
 func (d *desk) start(mode string) under {
 	d.t.Helper()
-	begun := must(d, impersonation.Start.Call, d.As(d.support), impersonation.StartInput{UserID: "alice", Reason: "cannot see her invoices", Mode: mode})
+	begun := mustAtDesk(d, impersonation.Start.Call, d.As(d.support), impersonation.StartInput{UserID: "alice", Reason: "cannot see her invoices", Mode: mode})
 	return under{d.Gateway, d.support, begun.ID}
 }
 
@@ -81,19 +81,19 @@ func (u under) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
 func TestActingOnBehalfOfAUser(t *testing.T) {
 	d := newDesk(t)
 	reader, writer := d.start(impersonation.ModeRead), d.start(impersonation.ModeWrite)
-	if me := must(d, identity.Me.Call, reader, identity.MeInput{}); me.ID != "alice" {
+	if me := mustAtDesk(d, identity.Me.Call, reader, identity.MeInput{}); me.ID != "alice" {
 		t.Errorf("calls are made as %s", me.ID)
 	}
-	must(d, objects.Get.Call, reader, objects.GetInput{ID: d.note})
+	mustAtDesk(d, objects.Get.Call, reader, objects.GetInput{ID: d.note})
 	in := objects.CreateInput{Type: "note", Data: op.JSON(`{}`)}
 	if _, err := objects.Create.Call(t.Context(), reader, in); !fault.Is(err, fault.PermissionDenied) {
 		t.Errorf("to write under an impersonation that reads: %v", err)
 	}
-	made := must(d, objects.Create.Call, writer, in)
+	made := mustAtDesk(d, objects.Create.Call, writer, in)
 	if made.OwnerID != "alice" || made.CreatedBy != "sue" || made.OnBehalfOf != "alice" {
 		t.Errorf("created: %+v", made)
 	}
-	if v := must(d, objects.GetVersion.Call, reader, objects.VersionInput{ID: made.ID, Version: 1}); v.CreatedBy != "sue" || v.OnBehalfOf != "alice" {
+	if v := mustAtDesk(d, objects.GetVersion.Call, reader, objects.VersionInput{ID: made.ID, Version: 1}); v.CreatedBy != "sue" || v.OnBehalfOf != "alice" {
 		t.Errorf("written: %+v", v)
 	}
 	if _, err := objects.Get.Call(t.Context(), d.As(d.support), objects.GetInput{ID: made.ID}); !fault.Is(err, fault.NotFound) {
@@ -107,9 +107,9 @@ func TestUserReadsEntriesOfImpersonation(t *testing.T) {
 	d := newDesk(t)
 	before := d.Length()
 	u := d.start(impersonation.ModeWrite)
-	must(d, identity.Me.Call, u, identity.MeInput{})
-	must(d, objects.Get.Call, u, objects.GetInput{ID: d.note})
-	must(d, objects.Update.Call, u, objects.UpdateInput{ID: d.note, Data: op.JSON(`{"title":"final"}`)})
+	mustAtDesk(d, identity.Me.Call, u, identity.MeInput{})
+	mustAtDesk(d, objects.Get.Call, u, objects.GetInput{ID: d.note})
+	mustAtDesk(d, objects.Update.Call, u, objects.UpdateInput{ID: d.note, Data: op.JSON(`{"title":"final"}`)})
 	if _, err := apikey.Mine.Call(t.Context(), u, apikey.MineInput{}); !fault.Is(err, fault.PermissionDenied) {
 		t.Errorf("keys: %v", err)
 	}
@@ -119,11 +119,11 @@ func TestUserReadsEntriesOfImpersonation(t *testing.T) {
 	if d.Length() < before+5 {
 		t.Errorf("the calls took %d entries", d.Length()-before)
 	}
-	must(d, impersonation.Stop.Call, u, impersonation.StopInput{})
+	mustAtDesk(d, impersonation.Stop.Call, u, impersonation.StopInput{})
 	d.Close() // which commits pending denials
-	alice := must(d, apikey.Create.Call, d.Admin(), apikey.CreateInput{PrincipalID: "alice", Name: "second"}).Token
+	alice := mustAtDesk(d, apikey.Create.Call, d.Admin(), apikey.CreateInput{PrincipalID: "alice", Name: "second"}).Token
 	var got []string
-	for _, e := range must(d, audit.Entries.Call, d.As(alice), audit.EntriesInput{}).Items {
+	for _, e := range mustAtDesk(d, audit.Entries.Call, d.As(alice), audit.EntriesInput{}).Items {
 		if e.ActorID != "sue" {
 			continue
 		}
@@ -163,7 +163,7 @@ func (d *desk) apply(u under) error {
 // expirations, and only once.
 func (d *desk) noted(u under, reason string) {
 	d.t.Helper()
-	shown := must(d, impersonation.Get.Call, d.Admin(), impersonation.GetInput{ID: u.id})
+	shown := mustAtDesk(d, impersonation.Get.Call, d.Admin(), impersonation.GetInput{ID: u.id})
 	if shown.Active || shown.EndReason != reason {
 		d.t.Errorf("shown: %+v", shown)
 	}
@@ -172,7 +172,7 @@ func (d *desk) noted(u under, reason string) {
 			d.t.Errorf("%d are due, want any: %v", n, want)
 		}
 	}
-	stopped := must(d, audit.Entries.Call, d.Admin(), audit.EntriesInput{Filter: audit.Filter{Action: "admin.impersonation.stopped"}}).Items
+	stopped := mustAtDesk(d, audit.Entries.Call, d.Admin(), audit.EntriesInput{Filter: audit.Filter{Action: "admin.impersonation.stopped"}}).Items
 	if len(stopped) != 1 || !strings.Contains(string(stopped[0].Metadata), reason) {
 		d.t.Errorf("the trail says %+v", stopped)
 	}
@@ -188,37 +188,39 @@ func TestImpersonationsEnd(t *testing.T) {
 		reason string
 	}{
 		{"by hand", func(d *desk, u under) {
-			must(d, impersonation.Revoke.Call, d.As(d.support), impersonation.RevokeInput{ID: u.id})
+			mustAtDesk(d, impersonation.Revoke.Call, d.As(d.support), impersonation.RevokeInput{ID: u.id})
 		}, fault.ImpersonationEnded, "manual"},
-		{"from within", func(d *desk, u under) { must(d, impersonation.Stop.Call, u, impersonation.StopInput{}) }, fault.ImpersonationEnded, "manual"},
-		{"all of them", func(d *desk, _ under) { must(d, impersonation.Stop.Call, d.As(d.support), impersonation.StopInput{}) }, fault.ImpersonationEnded, "manual"},
+		{"from within", func(d *desk, u under) { mustAtDesk(d, impersonation.Stop.Call, u, impersonation.StopInput{}) }, fault.ImpersonationEnded, "manual"},
+		{"all of them", func(d *desk, _ under) {
+			mustAtDesk(d, impersonation.Stop.Call, d.As(d.support), impersonation.StopInput{})
+		}, fault.ImpersonationEnded, "manual"},
 		{"by an administrator", func(d *desk, u under) {
-			must(d, impersonation.Revoke.Call, d.Admin(), impersonation.RevokeInput{ID: u.id})
+			mustAtDesk(d, impersonation.Revoke.Call, d.Admin(), impersonation.RevokeInput{ID: u.id})
 		}, fault.ImpersonationEnded, "admin_revoked"},
 		{"by time", func(d *desk, _ under) { d.Clock.Advance(15 * time.Minute) }, fault.ImpersonationEnded, "expired"},
 		{"the user is suspended, and resumed", func(d *desk, _ under) {
-			must(d, identity.Suspend.Call, d.Admin(), identity.LifecycleInput{ID: "alice"})
-			must(d, identity.Resume.Call, d.Admin(), identity.LifecycleInput{ID: "alice"})
+			mustAtDesk(d, identity.Suspend.Call, d.Admin(), identity.LifecycleInput{ID: "alice"})
+			mustAtDesk(d, identity.Resume.Call, d.Admin(), identity.LifecycleInput{ID: "alice"})
 		}, fault.ImpersonationEnded, "target_revoked"},
 		{"the actor is suspended, and resumed", func(d *desk, _ under) {
-			must(d, identity.Suspend.Call, d.Admin(), identity.LifecycleInput{ID: "sue"})
-			must(d, identity.Resume.Call, d.Admin(), identity.LifecycleInput{ID: "sue"})
+			mustAtDesk(d, identity.Suspend.Call, d.Admin(), identity.LifecycleInput{ID: "sue"})
+			mustAtDesk(d, identity.Resume.Call, d.Admin(), identity.LifecycleInput{ID: "sue"})
 		}, fault.ImpersonationEnded, "actor_revoked"},
 		{"the actor loses the permission, and gets it back", func(d *desk, _ under) {
-			must(d, identity.Forbid.Call, d.Admin(), identity.ForbidInput{ID: "sue", Permission: op.Administer})
-			must(d, identity.Permit.Call, d.Admin(), identity.PermitInput{ID: "sue", Permission: op.Administer})
+			mustAtDesk(d, identity.Forbid.Call, d.Admin(), identity.ForbidInput{ID: "sue", Permission: op.Administer})
+			mustAtDesk(d, identity.Permit.Call, d.Admin(), identity.PermitInput{ID: "sue", Permission: op.Administer})
 		}, fault.ImpersonationEnded, "actor_revoked"},
 		{"the actor loses a role, and gets it back", func(d *desk, _ under) {
 			role := identity.GiveRoleInput{ID: "sue", Name: "auditor"}
-			must(d, identity.GiveRole.Call, d.Admin(), role)
-			must(d, identity.RevokeRole.Call, d.Admin(), identity.RevokeRoleInput{ID: "sue", Name: "auditor"})
-			must(d, identity.GiveRole.Call, d.Admin(), role)
+			mustAtDesk(d, identity.GiveRole.Call, d.Admin(), role)
+			mustAtDesk(d, identity.RevokeRole.Call, d.Admin(), identity.RevokeRoleInput{ID: "sue", Name: "auditor"})
+			mustAtDesk(d, identity.GiveRole.Call, d.Admin(), role)
 		}, fault.ImpersonationEnded, "actor_revoked"},
 		{"the cluster is restored", func(d *desk, _ under) {
 			d.System(audit.Begin.Operation, audit.BeginInput{Incarnation: 2, Backup: "b", Digest: strings.Repeat("0", 64), Revision: 1})
 		}, fault.ImpersonationEnded, "actor_revoked"},
 		{"the actor's key is revoked", func(d *desk, _ under) {
-			must(d, apikey.Revoke.Call, d.Admin(), apikey.RevokeInput{ID: d.key})
+			mustAtDesk(d, apikey.Revoke.Call, d.Admin(), apikey.RevokeInput{ID: d.key})
 		}, fault.APIKeyInvalid, "actor_revoked"},
 	} {
 		t.Run(row.name, func(t *testing.T) {
@@ -245,7 +247,7 @@ func TestImpersonationsEnd(t *testing.T) {
 func TestAnImpersonationIsOfOneKey(t *testing.T) {
 	d := newDesk(t)
 	u := d.start(impersonation.ModeRead)
-	second := must(d, apikey.Create.Call, d.As(d.support), apikey.CreateInput{PrincipalID: "sue", Name: "second"}).Token
+	second := mustAtDesk(d, apikey.Create.Call, d.As(d.support), apikey.CreateInput{PrincipalID: "sue", Name: "second"}).Token
 	for name, token := range map[string]string{"another": d.Token("eve"), "an administrator": d.Root, "another key": second} {
 		if _, err := identity.Me.Call(t.Context(), under{d.Gateway, token, u.id}, identity.MeInput{}); !fault.Is(err, fault.ImpersonationEnded) {
 			t.Errorf("%s: %v", name, err)
@@ -273,7 +275,7 @@ func TestImpersonationsAreBounded(t *testing.T) {
 		t.Errorf("one more: %v", err)
 	}
 	d.Clock.Advance(time.Hour)
-	must(d, impersonation.Start.Call, d.As(d.support), again)
-	must(d, identity.Suspend.Call, d.Admin(), identity.LifecycleInput{ID: "sue"})
+	mustAtDesk(d, impersonation.Start.Call, d.As(d.support), again)
+	mustAtDesk(d, identity.Suspend.Call, d.Admin(), identity.LifecycleInput{ID: "sue"})
 	d.Verify()
 }

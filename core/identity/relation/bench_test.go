@@ -13,7 +13,7 @@ import (
 // BenchmarkSight measures lists in which access to each principal is checked: 1,000 members
 // of a team, listed by one of them, and a search over all of them.
 func BenchmarkSight(b *testing.B) {
-	f := setUp(b)
+	f := newFamily(b)
 	for i := range 1000 {
 		id := urn.ID(fmt.Sprintf("m%04d", i))
 		f.Principal(id)

@@ -13,7 +13,7 @@ import (
 )
 
 func TestAdd(t *testing.T) {
-	f := setUp(t)
+	f := newFamily(t)
 	f.relate("lab", "carl", relation.Administers)
 	scope, code := ask(f, "carl", tenancy.Create.Call, tenancy.CreateInput{Name: "team"})
 	if code != "" {
@@ -59,7 +59,7 @@ func TestAdd(t *testing.T) {
 // There is one row for each parent, label and child. It can be changed and removed, and is
 // restored when the relationship is added again.
 func TestOneRow(t *testing.T) {
-	f := setUp(t)
+	f := newFamily(t)
 	in := relation.AddInput{ParentID: "lab", ChildID: "bob", Metadata: op.JSON(`{"a":1}`)}
 	step := func(what string, in relation.AddInput, version uint64, records int, metadata string) relation.Relationship {
 		t.Helper()
@@ -94,8 +94,8 @@ func TestOneRow(t *testing.T) {
 	}
 }
 
-func TestList(t *testing.T) {
-	f := setUp(t)
+func TestListRelationships(t *testing.T) {
+	f := newFamily(t)
 	f.relate("alice", "sam", "advised_by")
 	gone := f.relate("alice", "bob", "advised_by")
 	if _, code := ask(f, "root", relation.Remove.Call, relation.RemoveInput{ID: gone}); code != "" {

@@ -24,7 +24,7 @@ type family struct {
 	t testing.TB
 }
 
-func setUp(tb testing.TB) *family {
+func newFamily(tb testing.TB) *family {
 	tb.Helper()
 	f := &family{stage.New(tb, access.Authorizer{}, identity.Ops, relation.Ops, relation.Resolve, objects.Ops, tenancy.Ops, access.Ops), tb}
 	f.Principal("root", op.Administer)
@@ -93,7 +93,7 @@ func TestKin(t *testing.T) {
 		{"as a member sees it", "bob", relation.Ancestors.Call, relation.KinInput{ID: "bob"}, "sales:1 company:2"},
 		{"without those that a member does not see", "bob", relation.Descendants.Call, relation.KinInput{ID: "company"}, "sales:1 bob:2"},
 	}
-	f := setUp(t)
+	f := newFamily(t)
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
 			k, code := ask(f, row.as, row.call, row.in)
@@ -112,7 +112,7 @@ func TestKin(t *testing.T) {
 
 // A search ends in spite of cycles, and a principal is not its own ancestor.
 func TestCycles(t *testing.T) {
-	f := setUp(t)
+	f := newFamily(t)
 	f.relate("alice", "company", "owned_by")
 	for call, want := range map[string]string{"up": "carl:1 lab:1 sales:1 company:2", "down": "company:1 lab:2 sales:2 bob:3"} {
 		ask1 := relation.Ancestors.Call
@@ -126,7 +126,7 @@ func TestCycles(t *testing.T) {
 }
 
 func TestPaths(t *testing.T) {
-	f := setUp(t)
+	f := newFamily(t)
 	f.relate("sam", "carl", "friend_of")
 	rows := []struct {
 		name string
@@ -173,7 +173,7 @@ func TestWalksAreBounded(t *testing.T) {
 	if testing.Short() {
 		t.Skip("creates 1100 principals")
 	}
-	f := setUp(t)
+	f := newFamily(t)
 	for i := range 1100 {
 		id := urn.ID(fmt.Sprintf("m%04d", i))
 		f.Principal(id)
@@ -199,7 +199,7 @@ func TestWalksAreBounded(t *testing.T) {
 
 // A relationship has effect only while both ends are active.
 func TestEndsDecide(t *testing.T) {
-	f := setUp(t)
+	f := newFamily(t)
 	up := func(of urn.ID) string {
 		t.Helper()
 		k, _ := ask(f, "root", relation.Ancestors.Call, relation.KinInput{ID: of})

@@ -13,7 +13,7 @@ import (
 )
 
 // startsAfter checks that the next rotation starts by itself within a minute of a time.
-func (w *world) startsAfter(d time.Duration) *attempt {
+func (w *rotationWorld) startsAfter(d time.Duration) *attempt {
 	w.t.Helper()
 	w.pass(d - time.Minute)
 	w.equal(w.get().RotationStatus.State, "idle")
@@ -22,19 +22,19 @@ func (w *world) startsAfter(d time.Duration) *attempt {
 	return w.reserve()
 }
 
-func (w *world) complete(a *attempt) {
+func (w *rotationWorld) complete(a *attempt) {
 	w.t.Helper()
 	must(w, a, rotation.Candidate.Call, a.candidate())
 	must(w, a, rotation.Confirm.Call, a.step())
 }
 
-func (w *world) limitAge(days int) {
+func (w *rotationWorld) limitAge(days int) {
 	w.t.Helper()
 	must(w, w.Admin(), secrets.SetClassPolicy.Call, secrets.ClassPolicy{ClassInput: secrets.ClassInput{Classification: secrets.Standard}, Policy: secrets.Policy{MaxAgeDays: days}})
 }
 
 func TestShortestPeriodStartsTheRotation(t *testing.T) {
-	w := newWorld(t, &pair)
+	w := newRotationWorld(t, &pair)
 	w.complete(w.startsAfter(30 * day))
 	must(w, w.alice, secrets.SetPolicy.Call, secrets.SetPolicyInput{Input: w.secret, Policy: secrets.Policy{MaxAgeDays: 20}})
 	w.complete(w.startsAfter(20 * day))
@@ -47,7 +47,7 @@ func TestShortestPeriodStartsTheRotation(t *testing.T) {
 }
 
 func TestFailedRotationWaitsBeforeTheNext(t *testing.T) {
-	w := newWorld(t, &pair)
+	w := newRotationWorld(t, &pair)
 	a := w.startsAfter(30 * day)
 	for _, hours := range []time.Duration{1, 2, 4, 8, 16, 24, 24} {
 		must(w, a, rotation.Fail.Call, a.failure(rotation.Unchanged))
@@ -60,7 +60,7 @@ func TestFailedRotationWaitsBeforeTheNext(t *testing.T) {
 }
 
 func TestSecretWithoutQueueIsReportedOnce(t *testing.T) {
-	w := newWorld(t, &secrets.Rotation{EveryDays: 30})
+	w := newRotationWorld(t, &secrets.Rotation{EveryDays: 30})
 	for n := range 2 {
 		w.pass(29 * day)
 		w.equal([]any{w.get().RotationDue, w.entries(rotation.ActionDue)}, []any{false, n})
@@ -77,7 +77,7 @@ func TestSecretWithoutQueueIsReportedOnce(t *testing.T) {
 }
 
 func TestRotationWaitsForASuspendedOwner(t *testing.T) {
-	w := newWorld(t, &pair)
+	w := newRotationWorld(t, &pair)
 	must(w, w.Admin(), identity.Suspend.Call, identity.LifecycleInput{ID: "alice"})
 	w.pass(31 * day)
 	w.pass(day)
@@ -87,7 +87,7 @@ func TestRotationWaitsForASuspendedOwner(t *testing.T) {
 }
 
 func TestNoRotationWhilePaused(t *testing.T) {
-	w := newWorld(t, &pair)
+	w := newRotationWorld(t, &pair)
 	must(w, w.Admin(), system.Pause.Call, system.PauseInput{})
 	w.pass(31 * day)
 	refused(w, fault.PreconditionFailed, w.alice, rotation.Start.Call, w.secret)
@@ -104,7 +104,7 @@ func TestNoRotationWhilePaused(t *testing.T) {
 
 func TestClassPolicyReachesAllSecretsInBatches(t *testing.T) {
 	const n = 210
-	w := newWorld(t, nil)
+	w := newRotationWorld(t, nil)
 	for i := range n - 1 {
 		w.create(strconv.Itoa(i), nil)
 	}

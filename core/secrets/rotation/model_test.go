@@ -16,9 +16,9 @@ import (
 
 var seeds = flag.Int("seeds", 4, "number of random histories in TestModel")
 
-// model predicts the state of a rotation, and has the passwords of the external system.
-type model struct {
-	*world
+// rotationModel predicts the state of a rotation, and has the passwords of the external system.
+type rotationModel struct {
+	*rotationWorld
 	random    *rand.Rand
 	state     string
 	passwords map[string]string
@@ -32,15 +32,15 @@ type model struct {
 	late         []*attempt
 }
 
-// TestModel runs workers that stop at any step. The served value must work, or the candidate that works must be kept.
-func TestModel(t *testing.T) {
+// TestRotationModel runs workers that stop at any step. The served value must work, or the candidate that works must be kept.
+func TestRotationModel(t *testing.T) {
 	for seed := range *seeds {
 		t.Run(strconv.Itoa(seed), func(t *testing.T) {
 			settings, first := secrets.Rotation{Queue: queue}, ""
 			if seed%2 == 0 {
 				settings.Slots, first = pair.Slots, "a"
 			}
-			m := &model{world: newWorld(t, &settings), random: rand.New(rand.NewPCG(uint64(seed), 0)), state: "idle", passwords: map[string]string{first: "first"}}
+			m := &rotationModel{rotationWorld: newRotationWorld(t, &settings), random: rand.New(rand.NewPCG(uint64(seed), 0)), state: "idle", passwords: map[string]string{first: "first"}}
 			steps := []func(){m.advance, m.advance, m.advance, m.advance, m.advance, m.advance, m.crash, m.giveUp, m.kill, m.callLate, m.rotateByHand}
 			for range 200 {
 				steps[m.random.IntN(len(steps))]()
@@ -52,7 +52,7 @@ func TestModel(t *testing.T) {
 }
 
 // advance takes the next step of a rotation without faults.
-func (m *model) advance() {
+func (m *rotationModel) advance() {
 	switch a := m.attempt; {
 	case m.state != "running":
 		m.equal(m.start().Probe, m.state == "unknown")
@@ -60,19 +60,19 @@ func (m *model) advance() {
 	case a == nil:
 		m.attempt = m.reserve()
 	case m.value == "":
-		m.value = must(m.world, a, rotation.Candidate.Call, a.candidate()).Value
+		m.value = must(m.rotationWorld, a, rotation.Candidate.Call, a.candidate()).Value
 		m.equal(m.stored == "" || m.stored == m.value, true)
 		m.stored = m.value
 	case m.passwords[a.Slot] != m.value:
 		m.passwords[a.Slot], m.set = m.value, true
 	default:
-		must(m.world, a, rotation.Confirm.Call, a.step())
+		must(m.rotationWorld, a, rotation.Confirm.Call, a.step())
 		m.end("idle")
 	}
 }
 
 // end ends the rotation and the lease.
-func (m *model) end(state string) {
+func (m *rotationModel) end(state string) {
 	if m.state = state; state == "idle" {
 		m.stored = ""
 	}
@@ -83,7 +83,7 @@ func (m *model) end(state string) {
 	m.attempt, m.value, m.set = nil, "", false
 }
 
-func (m *model) crash() {
+func (m *rotationModel) crash() {
 	if m.pass(lease); m.attempt == nil {
 		return
 	}
@@ -95,7 +95,7 @@ func (m *model) crash() {
 }
 
 // giveUp reports a failure based on the change that the attempt has made, and on the result of a probe.
-func (m *model) giveUp() {
+func (m *rotationModel) giveUp() {
 	a := m.attempt
 	if a == nil {
 		return
@@ -107,19 +107,19 @@ func (m *model) giveUp() {
 	if outcome == rotation.Unknown || m.earlier && !a.Probe {
 		next = "unknown"
 	}
-	must(m.world, a, rotation.Fail.Call, a.failure(outcome))
+	must(m.rotationWorld, a, rotation.Fail.Call, a.failure(outcome))
 	m.end(next)
 }
 
-func (m *model) kill() {
+func (m *rotationModel) kill() {
 	if m.attempt != nil {
-		must(m.world, m.worker, job.Fail.Call, job.FailInput{LeaseInput: m.attempt.lease, Retryable: new(false)})
+		must(m.rotationWorld, m.worker, job.Fail.Call, job.FailInput{LeaseInput: m.attempt.lease, Retryable: new(false)})
 		m.end("unknown")
 	}
 }
 
 // callLate repeats steps with the token of an earlier attempt. check finds any effect.
-func (m *model) callLate() {
+func (m *rotationModel) callLate() {
 	if len(m.late) == 0 {
 		return
 	}
@@ -131,18 +131,18 @@ func (m *model) callLate() {
 	}
 }
 
-func (m *model) rotateByHand() {
+func (m *rotationModel) rotateByHand() {
 	in := secrets.RotateInput{Input: m.secret, Value: fmt.Sprint("v", m.random.Uint32())}
 	if m.state == "running" && m.stored != "" {
-		refused(m.world, fault.InvalidTransition, m.alice, secrets.Rotate.Call, in)
+		refused(m.rotationWorld, fault.InvalidTransition, m.alice, secrets.Rotate.Call, in)
 		return
 	}
 	m.passwords[m.served().Slot] = in.Value
-	must(m.world, m.alice, secrets.Rotate.Call, in)
+	must(m.rotationWorld, m.alice, secrets.Rotate.Call, in)
 	m.end("idle")
 }
 
-func (m *model) check(slots bool) {
+func (m *rotationModel) check(slots bool) {
 	m.t.Helper()
 	var totals [3]int64
 	totals[slices.Index([]string{"idle", "running", "unknown"}, m.state)]++

@@ -17,7 +17,7 @@ import (
 )
 
 func TestSlotsTakeTurns(t *testing.T) {
-	w := newWorld(t, &pair)
+	w := newRotationWorld(t, &pair)
 	for i, slot := range []string{"b", "a", "b"} {
 		before := w.served()
 		a, candidate := w.begin()
@@ -36,7 +36,7 @@ func TestSlotsTakeTurns(t *testing.T) {
 }
 
 func TestStepsCheckTheirInput(t *testing.T) {
-	w := newWorld(t, &pair)
+	w := newRotationWorld(t, &pair)
 	step := rotation.StepInput{Input: w.secret, Version: 2}
 	refused(w, fault.InvalidTransition, w.alice, rotation.Candidate.Call, rotation.CandidateInput{Input: w.secret})
 	refused(w, fault.InvalidTransition, w.alice, rotation.Fail.Call, rotation.FailInput{StepInput: step, Outcome: rotation.Unknown})
@@ -56,7 +56,7 @@ func TestStepsCheckTheirInput(t *testing.T) {
 }
 
 func TestTokenWorksOnlyForItsRotation(t *testing.T) {
-	w := newWorld(t, &pair)
+	w := newRotationWorld(t, &pair)
 	a, _ := w.begin()
 	other := w.create("other", &pair)
 	must(w, w.alice, rotation.Start.Call, other)
@@ -74,7 +74,7 @@ func TestTokenWorksOnlyForItsRotation(t *testing.T) {
 }
 
 func TestNextAttemptGetsTheSameCandidate(t *testing.T) {
-	w := newWorld(t, &pair)
+	w := newRotationWorld(t, &pair)
 	late, candidate := w.begin()
 	w.pass(lease)
 	a := w.reserve()
@@ -86,7 +86,7 @@ func TestNextAttemptGetsTheSameCandidate(t *testing.T) {
 }
 
 func TestUnchangedDestroysTheCandidate(t *testing.T) {
-	w := newWorld(t, &pair)
+	w := newRotationWorld(t, &pair)
 	a, first := w.begin()
 	w.equal(must(w, a, rotation.Fail.Call, a.failure(rotation.Unchanged)), must(w, a, rotation.Fail.Call, a.failure(rotation.Unchanged)))
 	w.expect("idle", "active", "destroyed")
@@ -95,43 +95,43 @@ func TestUnchangedDestroysTheCandidate(t *testing.T) {
 }
 
 func TestUnknownOutcomeKeepsBothVersions(t *testing.T) {
-	for name, end := range map[string]func(w *world, a *attempt){
-		"reported": func(w *world, a *attempt) { must(w, a, rotation.Fail.Call, a.failure(rotation.Unknown)) },
-		"unchanged from a later attempt": func(w *world, _ *attempt) {
+	for name, end := range map[string]func(w *rotationWorld, a *attempt){
+		"reported": func(w *rotationWorld, a *attempt) { must(w, a, rotation.Fail.Call, a.failure(rotation.Unknown)) },
+		"unchanged from a later attempt": func(w *rotationWorld, _ *attempt) {
 			w.pass(lease)
 			a := w.reserve()
 			must(w, a, rotation.Fail.Call, a.failure(rotation.Unchanged))
 		},
-		"completed": func(w *world, a *attempt) { must(w, w.worker, job.Ack.Call, job.AckInput{LeaseInput: a.lease}) },
-		"dead": func(w *world, a *attempt) {
+		"completed": func(w *rotationWorld, a *attempt) { must(w, w.worker, job.Ack.Call, job.AckInput{LeaseInput: a.lease}) },
+		"dead": func(w *rotationWorld, a *attempt) {
 			must(w, w.worker, job.Fail.Call, job.FailInput{LeaseInput: a.lease, Retryable: new(false)})
 			refused(w, fault.InvalidTransition, w.alice, job.Redrive.Call, job.Input{ID: a.lease.ID})
 		},
-		"workers lost": func(w *world, _ *attempt) {
+		"workers lost": func(w *rotationWorld, _ *attempt) {
 			for w.pass(lease); w.reserve() != nil; {
 				w.pass(lease)
 			}
 		},
-		"cancelled": func(w *world, a *attempt) {
+		"cancelled": func(w *rotationWorld, a *attempt) {
 			must(w, w.alice, job.Cancel.Call, job.Input{ID: a.lease.ID})
 			w.pass(lease)
 		},
-		"owner suspended": func(w *world, a *attempt) {
+		"owner suspended": func(w *rotationWorld, a *attempt) {
 			must(w, w.Admin(), identity.Suspend.Call, identity.LifecycleInput{ID: "alice"})
 			w.pass(lease)
 			w.equal(w.reserve() == nil, true)
 			must(w, w.Admin(), identity.Resume.Call, identity.LifecycleInput{ID: "alice"})
 		},
-		"transferred": func(w *world, a *attempt) {
+		"transferred": func(w *rotationWorld, a *attempt) {
 			must(w, w.Admin(), secrets.Transfer.Call, secrets.TransferInput{Input: w.secret, OwnerID: "bob"})
 			refused(w, fault.NotFound, a, rotation.Candidate.Call, a.candidate())
 			w.alice = w.bob
 		},
-		"queue changed": func(w *world, _ *attempt) {
+		"queue changed": func(w *rotationWorld, _ *attempt) {
 			w.configure(&secrets.Rotation{Queue: "other", Slots: pair.Slots})
 			w.configure(&pair)
 		},
-		"archived and rolled back": func(w *world, _ *attempt) {
+		"archived and rolled back": func(w *rotationWorld, _ *attempt) {
 			before := w.Now()
 			w.pass(lease / 2)
 			must(w, w.alice, secrets.Archive.Call, w.secret)
@@ -141,7 +141,7 @@ func TestUnknownOutcomeKeepsBothVersions(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t, &pair)
+			w := newRotationWorld(t, &pair)
 			a, candidate := w.begin()
 			end(w, a)
 			w.pass(40 * day)
@@ -158,7 +158,7 @@ func TestUnknownOutcomeKeepsBothVersions(t *testing.T) {
 }
 
 func TestProbeCanReportUnchanged(t *testing.T) {
-	w := newWorld(t, &pair)
+	w := newRotationWorld(t, &pair)
 	a, _ := w.begin()
 	must(w, a, rotation.Fail.Call, a.failure(rotation.Unknown))
 	w.begin()
@@ -169,7 +169,7 @@ func TestProbeCanReportUnchanged(t *testing.T) {
 }
 
 func TestManualChangesDuringARotation(t *testing.T) {
-	w := newWorld(t, &pair)
+	w := newRotationWorld(t, &pair)
 	manual := secrets.RotateInput{Input: w.secret, Value: "manual"}
 	waiting := w.start()
 	must(w, w.alice, secrets.Rotate.Call, manual)
@@ -192,7 +192,7 @@ func TestManualChangesDuringARotation(t *testing.T) {
 }
 
 func TestCompromiseDuringARotation(t *testing.T) {
-	w := newWorld(t, &pair)
+	w := newRotationWorld(t, &pair)
 	a, known := w.begin()
 	must(w, w.alice, secrets.Compromise.Call, secrets.CompromiseInput{Input: w.secret, Version: 2, Reason: "logged"})
 	w.expect("unknown", "active", "compromised")
@@ -206,17 +206,17 @@ func TestCompromiseDuringARotation(t *testing.T) {
 	w.equal([]any{w.served(), next.Slot, next.Value == known.Value}, []any{next, "b", false})
 }
 
-func (w *world) settings(r *secrets.Rotation) secrets.UpdateInput {
+func (w *rotationWorld) settings(r *secrets.Rotation) secrets.UpdateInput {
 	return secrets.UpdateInput{Input: w.secret, Rotation: op.Patch[secrets.Rotation]{Given: true, Value: r}}
 }
 
-func (w *world) configure(r *secrets.Rotation) {
+func (w *rotationWorld) configure(r *secrets.Rotation) {
 	w.t.Helper()
 	must(w, w.alice, secrets.Update.Call, w.settings(r))
 }
 
 func TestOfferedSecretIsNotRotated(t *testing.T) {
-	w := newWorld(t, &pair)
+	w := newRotationWorld(t, &pair)
 	a, planted := w.begin()
 	must(w, w.alice, secrets.Transfer.Call, secrets.TransferInput{Input: w.secret, OwnerID: "bob"})
 	given := must(w, w.alice, secrets.Create.Call, secrets.CreateInput{Name: "given", Value: "v", OwnerID: "bob", Rotation: &pair})

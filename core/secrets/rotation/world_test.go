@@ -29,52 +29,52 @@ const (
 
 var pair = secrets.Rotation{Queue: queue, EveryDays: 30, Slots: []string{"a", "b"}}
 
-// world is a store with one secret of alice, a reference of app, and a worker with the permission job.work.
-type world struct {
+// rotationWorld is a store with one secret of alice, a reference of app, and a worker with the permission job.work.
+type rotationWorld struct {
 	*testkit.Solo
 	t                       *testing.T
 	alice, bob, app, worker op.Runner
 	secret                  secrets.Input
 }
 
-func newWorld(t *testing.T, settings *secrets.Rotation) *world {
+func newRotationWorld(t *testing.T, settings *secrets.Rotation) *rotationWorld {
 	t.Helper()
 	t.Parallel()
 	s := testkit.New(t)
-	w := &world{Solo: s, t: t, alice: s.User("alice"), bob: s.User("bob"), app: s.User("app"), worker: s.User("worker")}
+	w := &rotationWorld{Solo: s, t: t, alice: s.User("alice"), bob: s.User("bob"), app: s.User("app"), worker: s.User("worker")}
 	must(w, s.Admin(), identity.Permit.Call, identity.PermitInput{ID: "worker", Permission: op.WorkJobs})
 	w.secret = w.create("db", settings)
 	must(w, w.alice, secrets.Grant.Call, secrets.GrantInput{Input: w.secret, HolderID: "app"})
 	return w
 }
 
-func must[In, Out any](w *world, as op.Runner, call func(context.Context, op.Runner, In) (Out, error), in In) Out {
+func must[In, Out any](w *rotationWorld, as op.Runner, call func(context.Context, op.Runner, In) (Out, error), in In) Out {
 	w.t.Helper()
 	out, err := call(w.t.Context(), as, in)
 	w.equal(err, nil)
 	return out
 }
 
-func refused[In, Out any](w *world, code fault.Code, as op.Runner, call func(context.Context, op.Runner, In) (Out, error), in In) {
+func refused[In, Out any](w *rotationWorld, code fault.Code, as op.Runner, call func(context.Context, op.Runner, In) (Out, error), in In) {
 	w.t.Helper()
 	if _, err := call(w.t.Context(), as, in); !fault.Is(err, code) {
 		w.t.Fatalf("%+v: got %v, want %s", in, err, code)
 	}
 }
 
-func (w *world) equal(got, want any) {
+func (w *rotationWorld) equal(got, want any) {
 	w.t.Helper()
 	if fmt.Sprint(got) != fmt.Sprint(want) {
 		w.t.Fatalf("got %v, want %v", got, want)
 	}
 }
 
-func (w *world) create(name string, settings *secrets.Rotation) secrets.Input {
+func (w *rotationWorld) create(name string, settings *secrets.Rotation) secrets.Input {
 	w.t.Helper()
 	return secrets.Input{ID: must(w, w.alice, secrets.Create.Call, secrets.CreateInput{Name: name, Value: "first", Rotation: settings}).ID}
 }
 
-func (w *world) start() secrets.RotationStatus {
+func (w *rotationWorld) start() secrets.RotationStatus {
 	w.t.Helper()
 	return must(w, w.alice, rotation.Start.Call, w.secret)
 }
@@ -87,7 +87,7 @@ type attempt struct {
 }
 
 // reserve returns the attempt of the next job, or nil.
-func (w *world) reserve() *attempt {
+func (w *rotationWorld) reserve() *attempt {
 	w.t.Helper()
 	leases := must(w, w.worker, job.Reserve.Call, job.ReserveInput{Queue: queue, Names: []string{"weir.rotate_secret"}}).Jobs
 	if len(leases) == 0 {
@@ -99,7 +99,7 @@ func (w *world) reserve() *attempt {
 }
 
 // begin starts a rotation, and returns its first attempt with the candidate.
-func (w *world) begin() (*attempt, secrets.Value) {
+func (w *rotationWorld) begin() (*attempt, secrets.Value) {
 	w.t.Helper()
 	w.start()
 	a := w.reserve()
@@ -118,17 +118,17 @@ func (a *attempt) failure(outcome string) rotation.FailInput {
 	return rotation.FailInput{StepInput: a.step(), Outcome: outcome}
 }
 
-func (w *world) get() secrets.StoredSecret {
+func (w *rotationWorld) get() secrets.StoredSecret {
 	w.t.Helper()
 	return must(w, w.Admin(), secrets.Get.Call, w.secret)
 }
 
-func (w *world) served() secrets.Value {
+func (w *rotationWorld) served() secrets.Value {
 	w.t.Helper()
 	return must(w, w.app, secrets.Resolve.Call, secrets.ResolveInput{SecretID: w.secret.ID})
 }
 
-func (w *world) versions() (states []string) {
+func (w *rotationWorld) versions() (states []string) {
 	w.t.Helper()
 	for _, v := range must(w, w.Admin(), secrets.Versions.Call, secrets.PageInput{Input: w.secret, Paging: op.Paging{Limit: 200}}).Items {
 		states = append(states, v.State)
@@ -137,19 +137,19 @@ func (w *world) versions() (states []string) {
 }
 
 // expect checks the state of the rotation and those of all versions.
-func (w *world) expect(state string, versions ...string) {
+func (w *rotationWorld) expect(state string, versions ...string) {
 	w.t.Helper()
 	w.equal([]any{w.get().RotationStatus.State, w.versions()}, []any{state, versions})
 }
 
 // entries counts the audit entries of an action.
-func (w *world) entries(action string) any {
+func (w *rotationWorld) entries(action string) any {
 	w.t.Helper()
 	return must(w, w.Admin(), audit.Count.Call, audit.CountInput{Filter: audit.Filter{Action: action, Outcome: "ok"}}).Count
 }
 
 // totals returns the numbers of idle, running and unknown rotations.
-func (w *world) totals() (counts [3]int64) {
+func (w *rotationWorld) totals() (counts [3]int64) {
 	w.t.Helper()
 	w.equal(w.Look(func(v state.View) error {
 		t := rotation.TotalsOf(v)
@@ -159,19 +159,19 @@ func (w *world) totals() (counts [3]int64) {
 	return counts
 }
 
-func (w *world) jobStatus(id urn.ID) string {
+func (w *rotationWorld) jobStatus(id urn.ID) string {
 	w.t.Helper()
 	return must(w, w.worker, job.Get.Call, job.Input{ID: id}).Status
 }
 
 // pass advances the time, and processes all deadlines.
-func (w *world) pass(d time.Duration) {
+func (w *rotationWorld) pass(d time.Duration) {
 	for w.Clock.Advance(d); len(w.Due()) > 0; {
 		w.RunDeadlines("")
 	}
 }
 
-func (w *world) verify() {
+func (w *rotationWorld) verify() {
 	w.t.Helper()
 	for _, r := range must(w, w.Admin(), compliance.Run.Call, compliance.RunInput{Checks: "job_consistency,row_integrity,secret_hygiene,trace_coverage"}).Items {
 		w.equal(r.Violations, "[]")

@@ -55,7 +55,7 @@ func TestBinding(t *testing.T) {
 	}
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
-			y := newFixture(t)
+			y := newInvitationFixture(t)
 			var known urn.ID
 			if row.as == any("known") { // in another spelling
 				known = y.known("DAN@example.com")
@@ -65,7 +65,7 @@ func TestBinding(t *testing.T) {
 			token := map[string]string{"right": i.Token, "wrong": strings.Repeat("A", 43), "": ""}[row.token]
 			before := y.Engine.Published()
 			out, err := y.accept(row.as, i.ID, row.text, token)
-			if got := code(t, err); got != row.want {
+			if got := faultCode(t, err); got != row.want {
 				t.Fatalf("%q, want %q (%v)", got, row.want, err)
 			}
 			if err != nil {
@@ -85,14 +85,14 @@ func TestBinding(t *testing.T) {
 			if m.UsrID != user || m.OrgID != y.org || m.Role != tenancy.Viewer || m.InvitedBy == nil || *m.InvitedBy != ann || m.Replaces != nil || m.Status != "active" {
 				t.Errorf("the membership is %+v", m)
 			}
-			list := must(y, host, identifier.List, identifier.ListInput{ID: user}).Items
+			list := mustAs(y, host, identifier.List, identifier.ListInput{ID: user}).Items
 			if row.isNew && (len(list) != 1 || *list[0].Text != sent) {
 				t.Errorf("the new user has %+v", list)
 			}
 			if isOld := user == known || user == dan; isOld == row.isNew {
 				t.Errorf("accepted as %s", user)
 			}
-			if _, err := y.accept(row.as, i.ID, row.text, token); code(t, err) != fault.InvitationNotPending {
+			if _, err := y.accept(row.as, i.ID, row.text, token); faultCode(t, err) != fault.InvitationNotPending {
 				t.Errorf("again: %v", err)
 			}
 			y.Verify()
@@ -102,7 +102,7 @@ func TestBinding(t *testing.T) {
 
 // The stored data about invitations contains no identifiers in plain text.
 func TestNoPlainIdentifiers(t *testing.T) {
-	y := newFixture(t)
+	y := newInvitationFixture(t)
 	const sent, other = "mallory@plain.example", "trudy@plain.example"
 	i := y.invite(ann, invitation.CreateInput{Identifier: sent})
 	_, mismatch := y.accept(forUser(dan), i.ID, other, "")
@@ -126,7 +126,7 @@ func TestNoPlainIdentifiers(t *testing.T) {
 	if _, err := y.accept("", i.ID, sent, i.Token); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := do(y, "", invitation.Decline, invitation.DeclineInput{ID: second.ID, Token: &second.Token}); err != nil {
+	if _, err := doAs(y, "", invitation.Decline, invitation.DeclineInput{ID: second.ID, Token: &second.Token}); err != nil {
 		t.Fatal(err)
 	}
 	secrets := [][]byte{[]byte("plain.example"), []byte("mallory"), []byte("trudy"), []byte(i.Token), []byte(second.Token)}
@@ -163,25 +163,25 @@ func TestNoPlainIdentifiers(t *testing.T) {
 
 // TestOrderOfAcceptance checks the order of the conditions.
 func TestOrderOfAcceptance(t *testing.T) {
-	y := newFixture(t)
+	y := newInvitationFixture(t)
 	i := y.invite(bea, invitation.CreateInput{Role: tenancy.Admin, ExpiresAt: y.later(time.Hour)})
 	accept := func(who any, text string, want fault.Code) {
 		t.Helper()
 		_, err := y.accept(who, i.ID, text, "")
-		if got := code(t, err); got != want {
+		if got := faultCode(t, err); got != want {
 			t.Errorf("%q, want %q (%v)", got, want, err)
 		}
 	}
-	if _, err := y.accept(forUser(cyd), "inv_01890a5d0c1e7000a0000000000000ff", "", ""); code(t, err) != fault.NotFound {
+	if _, err := y.accept(forUser(cyd), "inv_01890a5d0c1e7000a0000000000000ff", "", ""); faultCode(t, err) != fault.NotFound {
 		t.Errorf("of none: %v", err)
 	}
 	// All conditions fail at first and are removed in order.
-	must(y, "root", identity.Suspend, identity.LifecycleInput{ID: bea})
-	must(y, host, org.Suspend, org.Input{ID: y.org})
+	mustAs(y, "root", identity.Suspend, identity.LifecycleInput{ID: bea})
+	mustAs(y, host, org.Suspend, org.Input{ID: y.org})
 	accept(forUser(cyd), "", fault.OrgNotActive)
-	must(y, host, org.Reinstate, org.Input{ID: y.org})
+	mustAs(y, host, org.Reinstate, org.Input{ID: y.org})
 	accept(forUser(cyd), "", fault.PermissionDenied)
-	must(y, "root", identity.Resume, identity.LifecycleInput{ID: bea})
+	mustAs(y, "root", identity.Resume, identity.LifecycleInput{ID: bea})
 	accept(forUser(cyd), "", fault.IdentifierBindingRequired)
 	accept(forUser(cyd), "x", fault.IdentifierMismatch)
 	accept(forUser(cyd), "dan@example.com", fault.DuplicateMembership)
@@ -190,13 +190,13 @@ func TestOrderOfAcceptance(t *testing.T) {
 	accept(forUser(dan), "", fault.InvitationNotPending)
 	i = again
 	y.Clock.Advance(2 * time.Hour)
-	must(y, host, org.Suspend, org.Input{ID: y.org})
+	mustAs(y, host, org.Suspend, org.Input{ID: y.org})
 	accept(forUser(dan), "", fault.InvitationExpired)
 }
 
 // An invitation expires exactly at its time, whether it is marked or not.
-func TestExpiry(t *testing.T) {
-	y := newFixture(t)
+func TestInvitationExpiry(t *testing.T) {
+	y := newInvitationFixture(t)
 	i := y.invite(ann, invitation.CreateInput{ExpiresAt: y.later(time.Hour)})
 	stays := y.invite(ann, invitation.CreateInput{Identifier: "x@x", ExpiresAt: y.later(3 * time.Hour)})
 	y.Clock.Advance(time.Hour)
@@ -207,10 +207,10 @@ func TestExpiry(t *testing.T) {
 			t.Errorf("%s it is shown as %+v", when, s)
 		}
 		_, accepted := y.accept(host, i.ID, "", "")
-		_, declined := do(y, host, invitation.Decline, invitation.DeclineInput{ID: i.ID})
-		_, revoked := do(y, ann, invitation.Revoke, invitation.Input{ID: i.ID})
+		_, declined := doAs(y, host, invitation.Decline, invitation.DeclineInput{ID: i.ID})
+		_, revoked := doAs(y, ann, invitation.Revoke, invitation.Input{ID: i.ID})
 		for _, err := range []error{accepted, declined, revoked} {
-			if code(t, err) != fault.InvitationExpired {
+			if faultCode(t, err) != fault.InvitationExpired {
 				t.Errorf("%s: %v", when, err)
 			}
 		}
@@ -233,10 +233,10 @@ func TestExpiry(t *testing.T) {
 
 // Relationships of an invitation last as long as the stay. Existing ones are not changed.
 func TestPreTuples(t *testing.T) {
-	y := newFixture(t)
-	plan := must(y, ann, objects.Create, objects.CreateInput{Type: "plan", Data: op.JSON(`{}`)})
-	note := must(y, ann, objects.Create, objects.CreateInput{Type: "note", Data: op.JSON(`{}`)})
-	had := must(y, ann, tuple.Create, tuple.CreateInput{KeyInput: tuple.KeyInput{SubjectType: "usr", SubjectID: dan, Relation: "reader", ObjectType: "obj", ObjectID: note.ID}})
+	y := newInvitationFixture(t)
+	plan := mustAs(y, ann, objects.Create, objects.CreateInput{Type: "plan", Data: op.JSON(`{}`)})
+	note := mustAs(y, ann, objects.Create, objects.CreateInput{Type: "note", Data: op.JSON(`{}`)})
+	had := mustAs(y, ann, tuple.Create, tuple.CreateInput{KeyInput: tuple.KeyInput{SubjectType: "usr", SubjectID: dan, Relation: "reader", ObjectType: "obj", ObjectID: note.ID}})
 	i := y.invite(ann, invitation.CreateInput{PreTuples: []invitation.PreTuple{
 		{Relation: "editor", ObjectType: "obj", ObjectID: plan.ID}, {Relation: "reader", ObjectType: "obj", ObjectID: note.ID},
 	}})
@@ -249,7 +249,7 @@ func TestPreTuples(t *testing.T) {
 		t.Errorf("materialized %+v", out.Tuples)
 	}
 	held := func() (n int) {
-		page := must(y, host, tuple.List, tuple.ListInput{SubjectType: "usr", SubjectID: dan})
+		page := mustAs(y, host, tuple.List, tuple.ListInput{SubjectType: "usr", SubjectID: dan})
 		for _, p := range page.Items {
 			if p.ObjectType == "obj" {
 				n++
@@ -265,19 +265,19 @@ func TestPreTuples(t *testing.T) {
 
 // If the sender can no longer grant a relationship, the invitation cannot be accepted.
 func TestPreTuplesOfRemovedSender(t *testing.T) {
-	y := newFixture(t)
-	plan := must(y, ann, objects.Create, objects.CreateInput{Type: "plan", Data: op.JSON(`{}`)})
+	y := newInvitationFixture(t)
+	plan := mustAs(y, ann, objects.Create, objects.CreateInput{Type: "plan", Data: op.JSON(`{}`)})
 	i := y.invite(ann, invitation.CreateInput{PreTuples: []invitation.PreTuple{{Relation: "editor", ObjectType: "obj", ObjectID: plan.ID}}})
-	must(y, ann, objects.Transfer, objects.TransferInput{ID: plan.ID, OwnerID: eve})
+	mustAs(y, ann, objects.Transfer, objects.TransferInput{ID: plan.ID, OwnerID: eve})
 	for _, who := range []any{forUser(dan), host, ""} {
-		if _, err := y.accept(who, i.ID, "dan@example.com", i.Token); code(t, err) != fault.PermissionDenied {
+		if _, err := y.accept(who, i.ID, "dan@example.com", i.Token); faultCode(t, err) != fault.PermissionDenied {
 			t.Errorf("as %v: %v", who, err)
 		}
 	}
 	if s := y.get(i.ID); s.Status != "pending" {
 		t.Errorf("it is %s", s.Status)
 	}
-	must(y, eve, objects.Transfer, objects.TransferInput{ID: plan.ID, OwnerID: ann})
+	mustAs(y, eve, objects.Transfer, objects.TransferInput{ID: plan.ID, OwnerID: ann})
 	if _, err := y.accept(forUser(dan), i.ID, "dan@example.com", ""); err != nil {
 		t.Error(err)
 	}
@@ -287,7 +287,7 @@ func TestPreTuplesOfRemovedSender(t *testing.T) {
 // A retry without authentication returns the first result. A call with another token under the
 // same idempotency key is a separate call.
 func TestAnonymousRetry(t *testing.T) {
-	y := newFixture(t)
+	y := newInvitationFixture(t)
 	one, two := y.invite(ann, invitation.CreateInput{Identifier: "a@x"}), y.invite(ann, invitation.CreateInput{Identifier: "b@x"})
 	call := func(id urn.ID, token string) (*op.Reply, error) {
 		raw, err := op.Marshal(invitation.AcceptInput{ID: id, Token: &token})
@@ -305,7 +305,7 @@ func TestAnonymousRetry(t *testing.T) {
 	if err != nil || !again.Replayed || !bytes.Equal(again.Output, first.Output) || !bytes.Contains(again.Output, []byte("a@x")) {
 		t.Errorf("again: %+v %v", again, err)
 	}
-	if _, err := call(one.ID, two.Token); code(t, err) != fault.InvitationNotPending || y.Length() != length+1 {
+	if _, err := call(one.ID, two.Token); faultCode(t, err) != fault.InvitationNotPending || y.Length() != length+1 {
 		t.Errorf("with another token: %v, %d entries", err, y.Length()-length)
 	}
 	if other, err := call(two.ID, two.Token); err != nil || other.Replayed {
@@ -315,13 +315,13 @@ func TestAnonymousRetry(t *testing.T) {
 
 // Open commands require no API key but validate one that is sent. A batch requires one.
 func TestOpenCommands(t *testing.T) {
-	y := newFixture(t)
+	y := newInvitationFixture(t)
 	i := y.invite(ann, invitation.CreateInput{})
 	raw, err := op.Marshal(invitation.AcceptInput{ID: i.ID, Token: &i.Token})
 	if err != nil {
 		t.Fatal(err)
 	}
-	must(y, "root", identity.Suspend, identity.LifecycleInput{ID: eve})
+	mustAs(y, "root", identity.Suspend, identity.LifecycleInput{ID: eve})
 	length := y.Length()
 	for name, call := range map[string]op.Call{
 		"a key of no form":      {Op: invitation.Accept.Name, Input: raw, Token: "x"},
@@ -330,7 +330,7 @@ func TestOpenCommands(t *testing.T) {
 		"such a batch, named":   {Op: invitation.Accept.Name, Items: []op.Item{{Op: invitation.Accept.Name, Input: raw}}},
 		"for a user, anonymous": {Op: invitation.Accept.Name, Input: raw, ActAs: dan},
 	} {
-		if _, err := y.Run(context.Background(), &call); code(t, err) != fault.APIKeyInvalid {
+		if _, err := y.Run(context.Background(), &call); faultCode(t, err) != fault.APIKeyInvalid {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

@@ -17,12 +17,12 @@ import (
 	"github.com/weir-store/weir/internal/testkit"
 )
 
-func TestCreate(t *testing.T) {
-	y := newFixture(t)
-	plan := must(y, ann, objects.Create, objects.CreateInput{Type: "plan", Data: op.JSON(`{}`)})
+func TestInvitationCreate(t *testing.T) {
+	y := newInvitationFixture(t)
+	plan := mustAs(y, ann, objects.Create, objects.CreateInput{Type: "plan", Data: op.JSON(`{}`)})
 	expires := y.later(time.Hour)
 	pre := []invitation.PreTuple{{Relation: "editor", ObjectType: "obj", ObjectID: plan.ID}, {Relation: "reader", ObjectType: "doc", ObjectID: "01890a5d0c1e7000a000000000000052"}}
-	must(y, "root", identity.Permit, identity.PermitInput{ID: ann, Permission: op.WriteTuples})
+	mustAs(y, "root", identity.Permit, identity.PermitInput{ID: ann, Permission: op.WriteTuples})
 	made := y.invite(ann, invitation.CreateInput{Identifier: " Dan@Example.COM ", Role: tenancy.Editor, ExpiresAt: expires, PreTuples: pre})
 	i := made.Invitation
 	if i.OrgID != y.org || *i.Identifier != " Dan@Example.COM " || i.Role != tenancy.Editor || i.Status != "pending" || i.InvitedBy != ann ||
@@ -39,8 +39,8 @@ func TestCreate(t *testing.T) {
 
 // TestCreateRejected checks invalid invitations, in the order of evaluation.
 func TestCreateRejected(t *testing.T) {
-	y := newFixture(t)
-	foreign := must(y, eve, objects.Create, objects.CreateInput{Type: "plan", Data: op.JSON(`{}`)})
+	y := newInvitationFixture(t)
+	foreign := mustAs(y, eve, objects.Create, objects.CreateInput{Type: "plan", Data: op.JSON(`{}`)})
 	pre := func(relation, typ string, id urn.ID) invitation.CreateInput {
 		return invitation.CreateInput{PreTuples: []invitation.PreTuple{{Relation: relation, ObjectType: typ, ObjectID: id}}}
 	}
@@ -77,8 +77,8 @@ func TestCreateRejected(t *testing.T) {
 	}
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
-			_, err := do(y, row.as, invitation.Create, y.filled(row.in))
-			if got := code(t, err); got != row.want {
+			_, err := doAs(y, row.as, invitation.Create, y.filled(row.in))
+			if got := faultCode(t, err); got != row.want {
 				t.Errorf("%q, want %q (%v)", got, row.want, err)
 			}
 		})
@@ -98,26 +98,26 @@ func TestStatesOfTheOrganization(t *testing.T) {
 		{"revoked", org.Revoke, fault.OrgNotActive, fault.InvitationNotPending, fault.InvitationNotPending, fault.InvitationNotPending, "revoked"},
 	} {
 		t.Run(row.name, func(t *testing.T) {
-			y := newFixture(t)
+			y := newInvitationFixture(t)
 			one, two, three := y.invite(ann, invitation.CreateInput{}), y.invite(ann, invitation.CreateInput{Identifier: "b@x"}), y.invite(ann, invitation.CreateInput{Identifier: "c@x"})
-			must(y, host, row.turn, org.Input{ID: y.org})
+			mustAs(y, host, row.turn, org.Input{ID: y.org})
 			if i := y.get(one.ID); i.Status != row.shown || (i.TerminalAt == nil) != (row.shown == "pending") || row.shown == "revoked" && *i.TerminalBy != host {
 				t.Errorf("shown as %+v", i)
 			}
-			_, err := do(y, host, invitation.Create, y.filled(invitation.CreateInput{Identifier: "new@x"}))
-			if got := code(t, err); got != row.create {
+			_, err := doAs(y, host, invitation.Create, y.filled(invitation.CreateInput{Identifier: "new@x"}))
+			if got := faultCode(t, err); got != row.create {
 				t.Errorf("create: %q, want %q", got, row.create)
 			}
 			_, err = y.accept("", one.ID, "", one.Token)
-			if got := code(t, err); got != row.accept {
+			if got := faultCode(t, err); got != row.accept {
 				t.Errorf("accept: %q, want %q", got, row.accept)
 			}
-			_, err = do(y, host, invitation.Decline, invitation.DeclineInput{ID: two.ID})
-			if got := code(t, err); got != row.decline {
+			_, err = doAs(y, host, invitation.Decline, invitation.DeclineInput{ID: two.ID})
+			if got := faultCode(t, err); got != row.decline {
 				t.Errorf("decline: %q, want %q", got, row.decline)
 			}
-			_, err = do(y, ann, invitation.Revoke, invitation.Input{ID: three.ID})
-			if got := code(t, err); got != row.revoke {
+			_, err = doAs(y, ann, invitation.Revoke, invitation.Input{ID: three.ID})
+			if got := faultCode(t, err); got != row.revoke {
 				t.Errorf("revoke: %q, want %q", got, row.revoke)
 			}
 			y.Verify()
@@ -127,7 +127,7 @@ func TestStatesOfTheOrganization(t *testing.T) {
 
 // A new invitation revokes the previous one to the same identifier, in any spelling.
 func TestOnePending(t *testing.T) {
-	y := newFixture(t)
+	y := newInvitationFixture(t)
 	first := y.invite(ann, invitation.CreateInput{Identifier: "d@x"})
 	other := y.invite(ann, invitation.CreateInput{Identifier: "dd@x"})
 	second := y.invite(bea, invitation.CreateInput{Identifier: "D@x", Role: tenancy.Viewer})
@@ -137,7 +137,7 @@ func TestOnePending(t *testing.T) {
 	if i := y.get(other.ID); i.Status != "pending" {
 		t.Errorf("another identifier's is %s", i.Status)
 	}
-	if _, err := y.accept("", first.ID, "", first.Token); code(t, err) != fault.InvitationNotPending {
+	if _, err := y.accept("", first.ID, "", first.Token); faultCode(t, err) != fault.InvitationNotPending {
 		t.Errorf("the first is accepted: %v", err)
 	}
 	// An expired invitation stays expired when the next one is sent.
@@ -148,7 +148,7 @@ func TestOnePending(t *testing.T) {
 		t.Errorf("the expired one is %+v", i)
 	}
 	for status, want := range map[string]int{"pending": 3, "revoked": 1, "expired": 1, "accepted": 2, "declined": 0, "": 7} {
-		page := must(y, bea, invitation.List, invitation.ListInput{ID: y.org, Status: status})
+		page := mustAs(y, bea, invitation.List, invitation.ListInput{ID: y.org, Status: status})
 		if len(page.Items) != want {
 			t.Errorf("%d are %q, want %d", len(page.Items), status, want)
 		}

@@ -31,52 +31,52 @@ const (
 	chef urn.ID = "svc_01890a5d0c1e7000a0000000000000b3"
 )
 
-// fixture is a store with an organization of ann's, in which bea is an administrator and cyd a
+// invitationFixture is a store with an organization of ann's, in which bea is an administrator and cyd a
 // member. dan and eve are users, host acts for all of them, chef administers the cluster, and
 // tool is a service account.
-type fixture struct {
+type invitationFixture struct {
 	*testkit.Solo
 	t      *testing.T
 	tokens map[urn.ID]string
 	org    urn.ID
 }
 
-func newFixture(t *testing.T) *fixture {
+func newInvitationFixture(t *testing.T) *invitationFixture {
 	t.Helper()
-	return newFixtureOn(t, memdb.New())
+	return newInvitationFixtureOn(t, memdb.New())
 }
 
-func newFixtureOn(t *testing.T, engine storage.Engine) *fixture {
+func newInvitationFixtureOn(t *testing.T, engine storage.Engine) *invitationFixture {
 	t.Helper()
-	y := &fixture{Solo: testkit.Over(t, engine), t: t, tokens: map[urn.ID]string{"": "", "root": ""}}
+	y := &invitationFixture{Solo: testkit.Over(t, engine), t: t, tokens: map[urn.ID]string{"": "", "root": ""}}
 	y.tokens["root"] = y.Root
 	for _, id := range []urn.ID{ann, bea, cyd, dan, eve} {
 		y.tokens[id] = y.Token(id)
 	}
 	for _, id := range []urn.ID{host, tool, chef} {
-		must(y, "root", identity.Create, identity.CreateInput{ID: id, Kind: "service"})
+		mustAs(y, "root", identity.Create, identity.CreateInput{ID: id, Kind: "service"})
 		y.key(id)
 	}
-	must(y, "root", identity.Permit, identity.PermitInput{ID: host, Permission: op.ActAsHost})
-	must(y, "root", identity.Permit, identity.PermitInput{ID: chef, Permission: op.Administer})
-	y.org = must(y, ann, org.Create, org.CreateInput{}).Org.ID
+	mustAs(y, "root", identity.Permit, identity.PermitInput{ID: host, Permission: op.ActAsHost})
+	mustAs(y, "root", identity.Permit, identity.PermitInput{ID: chef, Permission: op.Administer})
+	y.org = mustAs(y, ann, org.Create, org.CreateInput{}).Org.ID
 	y.join(bea, tenancy.Admin)
 	y.join(cyd, tenancy.Member)
 	return y
 }
 
 // key creates an API key for a principal.
-func (y *fixture) key(id urn.ID) {
+func (y *invitationFixture) key(id urn.ID) {
 	y.t.Helper()
-	y.tokens[id] = must(y, "root", apikey.Create, apikey.CreateInput{PrincipalID: id, Name: "test"}).Token
+	y.tokens[id] = mustAs(y, "root", apikey.Create, apikey.CreateInput{PrincipalID: id, Name: "test"}).Token
 }
 
 // join adds a member through an invitation.
-func (y *fixture) join(who urn.ID, role tenancy.Role) urn.ID {
+func (y *invitationFixture) join(who urn.ID, role tenancy.Role) urn.ID {
 	y.t.Helper()
 	text := string(who) + "@joins"
 	i := y.invite(host, invitation.CreateInput{Identifier: text, Role: role})
-	return must(y, forUser(who), invitation.Accept, invitation.AcceptInput{ID: i.ID, Text: &text}).Membership.ID
+	return mustAs(y, forUser(who), invitation.Accept, invitation.AcceptInput{ID: i.ID, Text: &text}).Membership.ID
 }
 
 // actor is a host and the user that it acts for.
@@ -98,7 +98,7 @@ func (r runner) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
 	return r.edge.Run(ctx, &c)
 }
 
-func (y *fixture) as(who any) runner {
+func (y *invitationFixture) as(who any) runner {
 	y.t.Helper()
 	a, ok := who.(actor)
 	if !ok {
@@ -120,23 +120,23 @@ type operation[In, Out any] interface {
 	Call(ctx context.Context, r op.Runner, in In) (Out, error)
 }
 
-// do makes a call as a principal ID, "" for an anonymous caller, or an actor.
-func do[In, Out any](y *fixture, who any, o operation[In, Out], in In) (Out, error) {
+// doAs makes a call as a principal ID, "" for an anonymous caller, or an actor.
+func doAs[In, Out any](y *invitationFixture, who any, o operation[In, Out], in In) (Out, error) {
 	y.t.Helper()
 	return o.Call(context.Background(), y.as(who), in)
 }
 
-func must[In, Out any](y *fixture, who any, o operation[In, Out], in In) Out {
+func mustAs[In, Out any](y *invitationFixture, who any, o operation[In, Out], in In) Out {
 	y.t.Helper()
-	out, err := do(y, who, o, in)
+	out, err := doAs(y, who, o, in)
 	if err != nil {
 		y.t.Fatalf("%T as %v: %v", in, who, err)
 	}
 	return out
 }
 
-// code returns the code of an error, or "" for nil.
-func code(t *testing.T, err error) fault.Code {
+// faultCode returns the code of an error, or "" for nil.
+func faultCode(t *testing.T, err error) fault.Code {
 	t.Helper()
 	if err == nil {
 		return ""
@@ -149,12 +149,12 @@ func code(t *testing.T, err error) fault.Code {
 }
 
 // later returns a time relative to now.
-func (y *fixture) later(d time.Duration) state.Time {
+func (y *invitationFixture) later(d time.Duration) state.Time {
 	return state.Time(y.Clock.Now().Add(d).UnixMicro())
 }
 
 // filled returns an input with the required fields set.
-func (y *fixture) filled(in invitation.CreateInput) invitation.CreateInput {
+func (y *invitationFixture) filled(in invitation.CreateInput) invitation.CreateInput {
 	if in.ID == "" {
 		in.ID = y.org
 	}
@@ -170,18 +170,18 @@ func (y *fixture) filled(in invitation.CreateInput) invitation.CreateInput {
 	return in
 }
 
-func (y *fixture) invite(as any, in invitation.CreateInput) invitation.CreateOutput {
+func (y *invitationFixture) invite(as any, in invitation.CreateInput) invitation.CreateOutput {
 	y.t.Helper()
-	return must(y, as, invitation.Create, y.filled(in))
+	return mustAs(y, as, invitation.Create, y.filled(in))
 }
 
-func (y *fixture) get(id urn.ID) invitation.Invitation {
+func (y *invitationFixture) get(id urn.ID) invitation.Invitation {
 	y.t.Helper()
-	return must(y, host, invitation.Get, invitation.Input{ID: id})
+	return mustAs(y, host, invitation.Get, invitation.Input{ID: id})
 }
 
 // accept accepts an invitation; identifier and token are optional.
-func (y *fixture) accept(who any, id urn.ID, text, token string) (invitation.Accepted, error) {
+func (y *invitationFixture) accept(who any, id urn.ID, text, token string) (invitation.Accepted, error) {
 	y.t.Helper()
 	in := invitation.AcceptInput{ID: id}
 	if text != "" {
@@ -190,15 +190,15 @@ func (y *fixture) accept(who any, id urn.ID, text, token string) (invitation.Acc
 	if token != "" {
 		in.Token = &token
 	}
-	return do(y, who, invitation.Accept, in)
+	return doAs(y, who, invitation.Accept, in)
 }
 
 // known creates a user with an identifier and an API key.
-func (y *fixture) known(text string) urn.ID {
+func (y *invitationFixture) known(text string) urn.ID {
 	y.t.Helper()
-	elsewhere := must(y, eve, org.Create, org.CreateInput{}).Org.ID
+	elsewhere := mustAs(y, eve, org.Create, org.CreateInput{}).Org.ID
 	i := y.invite(eve, invitation.CreateInput{ID: elsewhere, Identifier: text})
-	made := must(y, host, invitation.Accept, invitation.AcceptInput{ID: i.ID})
+	made := mustAs(y, host, invitation.Accept, invitation.AcceptInput{ID: i.ID})
 	id := *made.Invitation.InvitedUserID
 	y.key(id)
 	return id
@@ -208,7 +208,7 @@ func (y *fixture) known(text string) urn.ID {
 const doc urn.ID = "01890a5d-0c1e-7000-a000-000000000052"
 
 // holds reports whether a user has a relation to a document.
-func (y *fixture) holds(user urn.ID, relation string, object urn.ID) bool {
+func (y *invitationFixture) holds(user urn.ID, relation string, object urn.ID) bool {
 	y.t.Helper()
-	return must(y, host, tuple.Check, tuple.CheckInput{SubjectType: "usr", SubjectID: user, Relation: &relation, ObjectType: "doc", ObjectID: object}).Allowed
+	return mustAs(y, host, tuple.Check, tuple.CheckInput{SubjectType: "usr", SubjectID: user, Relation: &relation, ObjectType: "doc", ObjectID: object}).Allowed
 }

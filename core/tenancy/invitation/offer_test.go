@@ -16,10 +16,10 @@ import (
 )
 
 // offers returns the offers to a user, from pages of one.
-func (y *fixture) offers(user urn.ID) (all []consent.Offer) {
+func (y *invitationFixture) offers(user urn.ID) (all []consent.Offer) {
 	y.t.Helper()
 	for in := (offer.ListInput{Paging: op.Paging{Limit: 1}}); ; {
-		page := must(y, user, offer.List, in)
+		page := mustAs(y, user, offer.List, in)
 		if all = append(all, page.Items...); !page.HasMore {
 			return all
 		}
@@ -29,9 +29,9 @@ func (y *fixture) offers(user urn.ID) (all []consent.Offer) {
 
 func TestInvitationsAreOffers(t *testing.T) {
 	t.Parallel()
-	y := newFixture(t)
+	y := newInvitationFixture(t)
 	sam := y.known("sam@example.com")
-	other := must(y, dan, org.Create, org.CreateInput{Name: new("Other")}).Org.ID
+	other := mustAs(y, dan, org.Create, org.CreateInput{Name: new("Other")}).Org.ID
 	y.invite(ann, invitation.CreateInput{Identifier: "sam@example.com"}) // the next one replaces it
 	first := y.invite(bea, invitation.CreateInput{Identifier: "SAM@example.com", Role: tenancy.Editor})
 	second := y.invite(dan, invitation.CreateInput{ID: other, Identifier: "sam@example.com"})
@@ -50,17 +50,17 @@ func TestInvitationsAreOffers(t *testing.T) {
 	}
 	for _, who := range []urn.ID{eve, ann, bea, host} {
 		for _, answer := range []op.Command[offer.Input, consent.Offer]{offer.Accept, offer.Decline} {
-			if _, err := do(y, who, answer, offer.Input{ID: first.ID}); code(t, err) != fault.NotFound {
+			if _, err := doAs(y, who, answer, offer.Input{ID: first.ID}); faultCode(t, err) != fault.NotFound {
 				t.Errorf("%s as %s: %v", answer.Name, who, err)
 			}
 		}
 	}
-	must(y, sam, offer.Accept, offer.Input{ID: first.ID})
-	must(y, sam, offer.Decline, offer.Input{ID: second.ID})
+	mustAs(y, sam, offer.Accept, offer.Input{ID: first.ID})
+	mustAs(y, sam, offer.Decline, offer.Input{ID: second.ID})
 	if a, d := y.get(first.ID), y.get(second.ID); a.Status != invitation.StatusAccepted || d.Status != invitation.StatusDeclined || *d.TerminalBy != sam {
 		t.Errorf("the invitations are %+v and %+v", a, d)
 	}
-	mine := must(y, sam, org.List, org.ListInput{Mine: true}).Items
+	mine := mustAs(y, sam, org.List, org.ListInput{Mine: true}).Items
 	if len(mine) != 2 || mine[1].ID != y.org || mine[1].Role != tenancy.Editor || !*mine[1].Accepted {
 		t.Errorf("the organizations are %+v", mine)
 	}
@@ -75,8 +75,8 @@ func TestInvitationsAreOffers(t *testing.T) {
 // The sender of an invitation knows its token, so a user that the token created has not proved the address.
 func TestUnverifiedAddressesGetNoOffers(t *testing.T) {
 	t.Parallel()
-	y := newFixture(t)
-	i := y.invite(eve, invitation.CreateInput{ID: must(y, eve, org.Create, org.CreateInput{}).Org.ID})
+	y := newInvitationFixture(t)
+	i := y.invite(eve, invitation.CreateInput{ID: mustAs(y, eve, org.Create, org.CreateInput{}).Org.ID})
 	made, err := y.accept("", i.ID, "", i.Token)
 	if err != nil {
 		t.Fatal(err)
@@ -84,7 +84,7 @@ func TestUnverifiedAddressesGetNoOffers(t *testing.T) {
 	user := made.Membership.UsrID
 	y.key(user)
 	i = y.invite(ann, invitation.CreateInput{})
-	if _, err := do(y, user, offer.Accept, offer.Input{ID: i.ID}); code(t, err) != fault.NotFound || len(y.offers(user)) > 0 {
+	if _, err := doAs(y, user, offer.Accept, offer.Input{ID: i.ID}); faultCode(t, err) != fault.NotFound || len(y.offers(user)) > 0 {
 		t.Errorf("accept: %v, offers: %+v", err, y.offers(user))
 	}
 }
@@ -103,9 +103,9 @@ func TestInviteesWithAnOfferedMembership(t *testing.T) {
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			t.Parallel()
-			y := newFixture(t)
+			y := newInvitationFixture(t)
 			sam := y.known("sam@example.com")
-			m := must(y, ann, org.AddMember, org.AddMemberInput{ID: y.org, UsrID: sam, Role: row.offered})
+			m := mustAs(y, ann, org.AddMember, org.AddMemberInput{ID: y.org, UsrID: sam, Role: row.offered})
 			if *m.Accepted {
 				t.Fatal("the membership is not an offer")
 			}
@@ -117,7 +117,7 @@ func TestInviteesWithAnOfferedMembership(t *testing.T) {
 			i := y.invite(bea, invitation.CreateInput{Identifier: "sam@example.com", Role: row.invited})
 			got, err := y.accept(sam, i.ID, "sam@example.com", "")
 			switch {
-			case row.suspended && code(t, err) != fault.DuplicateMembership:
+			case row.suspended && faultCode(t, err) != fault.DuplicateMembership:
 				t.Errorf("got %v", err)
 			case row.suspended:
 			case err != nil || got.Membership.Role != row.want || !*got.Membership.Accepted || len(y.offers(sam)) > 0:

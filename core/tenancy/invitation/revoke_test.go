@@ -34,7 +34,7 @@ func TestDeclineAndRevoke(t *testing.T) {
 	}
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
-			y := newFixture(t)
+			y := newInvitationFixture(t)
 			known := y.known("dan@example.com")
 			if row.as == any("known") {
 				row.as = known
@@ -53,8 +53,8 @@ func TestDeclineAndRevoke(t *testing.T) {
 			case "wrong":
 				in.Token = new(strings.Repeat("A", 43))
 			}
-			got, err := do(y, row.as, invitation.Decline, in)
-			if c := code(t, err); c != row.decline {
+			got, err := doAs(y, row.as, invitation.Decline, in)
+			if c := faultCode(t, err); c != row.decline {
 				t.Errorf("decline: %q, want %q (%v)", c, row.decline, err)
 			}
 			if err == nil {
@@ -65,20 +65,20 @@ func TestDeclineAndRevoke(t *testing.T) {
 				if (by == "") != (got.TerminalBy == nil) || by != "" && *got.TerminalBy != by || got.Status != "declined" {
 					t.Errorf("declined as %+v", got)
 				}
-				if _, err := do(y, row.as, invitation.Decline, in); code(t, err) != fault.InvitationNotPending {
+				if _, err := doAs(y, row.as, invitation.Decline, in); faultCode(t, err) != fault.InvitationNotPending {
 					t.Errorf("again: %v", err)
 				}
 			}
 			two := y.invite(bea, invitation.CreateInput{Identifier: "dan@example.com"})
-			got, err = do(y, row.as, invitation.Revoke, invitation.Input{ID: two.ID})
-			if c := code(t, err); c != row.revoke {
+			got, err = doAs(y, row.as, invitation.Revoke, invitation.Input{ID: two.ID})
+			if c := faultCode(t, err); c != row.revoke {
 				t.Errorf("revoke: %q, want %q (%v)", c, row.revoke, err)
 			}
 			if err == nil {
 				if got.Status != "revoked" || *got.TerminalBy != row.by {
 					t.Errorf("revoked as %+v", got)
 				}
-				if _, err := do(y, row.as, invitation.Revoke, invitation.Input{ID: two.ID}); code(t, err) != fault.InvitationNotPending {
+				if _, err := doAs(y, row.as, invitation.Revoke, invitation.Input{ID: two.ID}); faultCode(t, err) != fault.InvitationNotPending {
 					t.Errorf("again: %v", err)
 				}
 			}
@@ -89,7 +89,7 @@ func TestDeclineAndRevoke(t *testing.T) {
 
 // TestGet checks who can see an invitation.
 func TestGet(t *testing.T) {
-	y := newFixture(t)
+	y := newInvitationFixture(t)
 	known := y.known("dan@example.com")
 	i := y.invite(bea, invitation.CreateInput{})
 	for _, row := range []struct {
@@ -106,10 +106,10 @@ func TestGet(t *testing.T) {
 		{eve, fault.NotFound, fault.NotFound},
 		{tool, fault.NotFound, fault.NotFound},
 	} {
-		if _, err := do(y, row.as, invitation.Get, invitation.Input{ID: i.ID}); code(t, err) != row.one {
+		if _, err := doAs(y, row.as, invitation.Get, invitation.Input{ID: i.ID}); faultCode(t, err) != row.one {
 			t.Errorf("%v gets it: %v", row.as, err)
 		}
-		if _, err := do(y, row.as, invitation.List, invitation.ListInput{ID: y.org}); code(t, err) != row.lists {
+		if _, err := doAs(y, row.as, invitation.List, invitation.ListInput{ID: y.org}); faultCode(t, err) != row.lists {
 			t.Errorf("%v lists: %v", row.as, err)
 		}
 	}
@@ -117,11 +117,11 @@ func TestGet(t *testing.T) {
 
 // An invitation to the identifier of an existing user does not create another user.
 func TestIdentifierInUse(t *testing.T) {
-	y := newFixture(t)
+	y := newInvitationFixture(t)
 	known := y.known("Dan@Example.com")
 	i := y.invite(ann, invitation.CreateInput{Identifier: "dan@example.com"})
 	for _, who := range []any{host, ""} {
-		if _, err := y.accept(who, i.ID, "", i.Token); code(t, err) != fault.IdentifierInUse {
+		if _, err := y.accept(who, i.ID, "", i.Token); faultCode(t, err) != fault.IdentifierInUse {
 			t.Errorf("as %v: %v", who, err)
 		}
 	}
@@ -129,7 +129,7 @@ func TestIdentifierInUse(t *testing.T) {
 	if _, err := y.accept(known, i.ID, "DAN@Example.com", ""); err != nil {
 		t.Errorf("the user who has it: %v", err)
 	}
-	must(y, "root", identity.Archive, identity.ArchiveInput{ID: known})
+	mustAs(y, "root", identity.Archive, identity.ArchiveInput{ID: known})
 	next := y.invite(ann, invitation.CreateInput{Identifier: "dan@example.com"})
 	if _, err := y.accept("", next.ID, "", next.Token); err != nil {
 		t.Errorf("once its user is archived: %v", err)

@@ -13,9 +13,9 @@ import (
 )
 
 // entry returns the last audit entry of an operation on a target.
-func (y *fixture) entry(operation string, target urn.ID) audit.Entry {
+func (y *invitationFixture) entry(operation string, target urn.ID) audit.Entry {
 	y.t.Helper()
-	page := must(y, "root", audit.Entries, audit.EntriesInput{Filter: audit.Filter{TargetID: target}, Order: "-sequence"})
+	page := mustAs(y, "root", audit.Entries, audit.EntriesInput{Filter: audit.Filter{TargetID: target}, Order: "-sequence"})
 	for _, e := range page.Items {
 		if e.Operation == operation {
 			return e
@@ -27,11 +27,11 @@ func (y *fixture) entry(operation string, target urn.ID) audit.Entry {
 
 // A rollback revokes pending invitations. The reply to an invitation cannot be reverted; the
 // resulting membership can.
-func TestRollback(t *testing.T) {
-	y := newFixture(t)
+func TestInvitationRollback(t *testing.T) {
+	y := newInvitationFixture(t)
 	back := func(as any, operation string, target urn.ID, want fault.Code) {
 		t.Helper()
-		if _, err := do(y, as, temporal.Create, temporal.CreateInput{EntryID: y.entry(operation, target).ID}); code(t, err) != want {
+		if _, err := doAs(y, as, temporal.Create, temporal.CreateInput{EntryID: y.entry(operation, target).ID}); faultCode(t, err) != want {
 			t.Errorf("%s of %s is taken back with %v, want %q", operation, target, err, want)
 		}
 	}
@@ -44,9 +44,9 @@ func TestRollback(t *testing.T) {
 	for _, operation := range []string{"invitation.revoke", "invitation.decline"} {
 		i := y.invite(ann, invitation.CreateInput{})
 		if operation == "invitation.revoke" {
-			must(y, ann, invitation.Revoke, invitation.Input{ID: i.ID})
+			mustAs(y, ann, invitation.Revoke, invitation.Input{ID: i.ID})
 		} else {
-			must(y, host, invitation.Decline, invitation.DeclineInput{ID: i.ID})
+			mustAs(y, host, invitation.Decline, invitation.DeclineInput{ID: i.ID})
 		}
 		back(ann, operation, i.ID, fault.RollbackFailed)
 	}
@@ -58,17 +58,17 @@ func TestRollback(t *testing.T) {
 	user := *out.Invitation.InvitedUserID
 	back(ann, "invitation.accept", i.ID, "")
 	back(ann, "invitation.accept", out.Membership.ID, "")
-	if m := must(y, host, org.GetMembership, org.MembershipInput{ID: out.Membership.ID}); m.Status != "revoked" || *m.EndReason != "rollback" {
+	if m := mustAs(y, host, org.GetMembership, org.MembershipInput{ID: out.Membership.ID}); m.Status != "revoked" || *m.EndReason != "rollback" {
 		t.Errorf("the membership is %+v", m)
 	}
 	if s := y.get(i.ID); s.Status != "accepted" || *s.InvitedUserID != user {
 		t.Errorf("the invitation is %+v", s)
 	}
 	// The user who was created loses the identifier.
-	if _, err := do(y, "root", temporal.Create, temporal.CreateInput{Target: string(user), Entity: identifier.Entity, At: "1"}); err != nil {
+	if _, err := doAs(y, "root", temporal.Create, temporal.CreateInput{Target: string(user), Entity: identifier.Entity, At: "1"}); err != nil {
 		t.Errorf("the identifier is not taken back: %v", err)
 	}
-	if list := must(y, host, identifier.List, identifier.ListInput{ID: user}); len(list.Items) != 0 {
+	if list := mustAs(y, host, identifier.List, identifier.ListInput{ID: user}); len(list.Items) != 0 {
 		t.Errorf("it has %v", list.Items)
 	}
 	again := y.invite(ann, invitation.CreateInput{Identifier: "new@x"})

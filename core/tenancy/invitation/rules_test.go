@@ -12,22 +12,22 @@ import (
 // A rule of the organization also applies to callers without a role in it: hosts, senders and
 // invitees, who can always decline.
 func TestRulesAboutTheOrganization(t *testing.T) {
-	type deal func(y *fixture, as any, i invitation.CreateOutput) error
+	type deal func(y *invitationFixture, as any, i invitation.CreateOutput) error
 	deals := map[string]deal{
-		"read": func(y *fixture, as any, i invitation.CreateOutput) error {
-			_, err := do(y, as, invitation.Get, invitation.Input{ID: i.ID})
+		"read": func(y *invitationFixture, as any, i invitation.CreateOutput) error {
+			_, err := doAs(y, as, invitation.Get, invitation.Input{ID: i.ID})
 			return err
 		},
-		"invitation_accept": func(y *fixture, as any, i invitation.CreateOutput) error {
+		"invitation_accept": func(y *invitationFixture, as any, i invitation.CreateOutput) error {
 			_, err := y.accept(as, i.ID, "dan@example.com", "")
 			return err
 		},
-		"invitation_decline": func(y *fixture, as any, i invitation.CreateOutput) error {
-			_, err := do(y, as, invitation.Decline, invitation.DeclineInput{ID: i.ID, Token: &i.Token})
+		"invitation_decline": func(y *invitationFixture, as any, i invitation.CreateOutput) error {
+			_, err := doAs(y, as, invitation.Decline, invitation.DeclineInput{ID: i.ID, Token: &i.Token})
 			return err
 		},
-		"invitation_revoke": func(y *fixture, as any, i invitation.CreateOutput) error {
-			_, err := do(y, as, invitation.Revoke, invitation.Input{ID: i.ID})
+		"invitation_revoke": func(y *invitationFixture, as any, i invitation.CreateOutput) error {
+			_, err := doAs(y, as, invitation.Revoke, invitation.Input{ID: i.ID})
 			return err
 		},
 	}
@@ -45,17 +45,17 @@ func TestRulesAboutTheOrganization(t *testing.T) {
 		{"invitation_revoke", host, fault.PermissionDenied},
 		{"invitation_revoke", bea, fault.PermissionDenied},
 	} {
-		y := newFixture(t)
+		y := newInvitationFixture(t)
 		i := y.invite(bea, invitation.CreateInput{})
-		rule := must(y, "root", rules.Create, rules.CreateInput{Name: "closed", Type: "access", Effect: rules.Deny, Conditions: op.JSON(`{"action":"` + row.action + `"}`)})
-		bound := must(y, "root", rules.Bind, rules.BindInput{ID: rule.ID, TargetType: rules.TargetScope, TargetID: string(y.org)})
-		if err := deals[row.action](y, row.as, i); code(t, err) != row.want {
+		rule := mustAs(y, "root", rules.Create, rules.CreateInput{Name: "closed", Type: "access", Effect: rules.Deny, Conditions: op.JSON(`{"action":"` + row.action + `"}`)})
+		bound := mustAs(y, "root", rules.Bind, rules.BindInput{ID: rule.ID, TargetType: rules.TargetScope, TargetID: string(y.org)})
+		if err := deals[row.action](y, row.as, i); faultCode(t, err) != row.want {
 			t.Errorf("%s as %v: %v, want %q", row.action, row.as, err, row.want)
 		}
 		if row.want == "" {
 			continue
 		}
-		must(y, "root", rules.Unbind, rules.UnbindInput{ID: rule.ID, TargetType: bound.TargetType, TargetID: bound.TargetID})
+		mustAs(y, "root", rules.Unbind, rules.UnbindInput{ID: rule.ID, TargetType: bound.TargetType, TargetID: bound.TargetID})
 		if err := deals[row.action](y, row.as, i); err != nil {
 			t.Errorf("%s as %v without the rule: %v", row.action, row.as, err)
 		}

@@ -12,29 +12,29 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
-func (y *fixture) send(as any, to string) fault.Code {
+func (y *invitationFixture) send(as any, to string) fault.Code {
 	y.t.Helper()
-	_, err := do(y, as, invitation.Create, y.filled(invitation.CreateInput{Identifier: to, Send: true}))
-	return code(y.t, err)
+	_, err := doAs(y, as, invitation.Create, y.filled(invitation.CreateInput{Identifier: to, Send: true}))
+	return faultCode(y.t, err)
 }
 
 func TestWhoSends(t *testing.T) {
 	t.Parallel()
-	y := newFixture(t)
+	y := newInvitationFixture(t)
 	sent := 0
 	sends := func(as any, to string, want fault.Code) {
 		t.Helper()
 		if want == "" {
 			sent++
 		}
-		if got, mails := y.send(as, to), must(y, "root", mail.List, mail.ListInput{Kind: mail.Invitation}).Items; got != want || len(mails) != sent {
+		if got, mails := y.send(as, to), mustAs(y, "root", mail.List, mail.ListInput{Kind: mail.Invitation}).Items; got != want || len(mails) != sent {
 			t.Errorf("%v sends to %s: %q with %d messages, want %q with %d", as, to, got, len(mails), want, sent)
 		}
 	}
 	allows := func(as urn.ID, in org.UpdateInput, want fault.Code) {
 		t.Helper()
 		in.ID = y.org
-		if o, err := do(y, as, org.Update, in); code(t, err) != want || err == nil && o.MaySend != *in.MaySend {
+		if o, err := doAs(y, as, org.Update, in); faultCode(t, err) != want || err == nil && o.MaySend != *in.MaySend {
 			t.Errorf("%s sets %+v: %+v, %v, want %q", as, in, o, err, want)
 		}
 	}
@@ -60,9 +60,9 @@ func TestWhoSends(t *testing.T) {
 	allowed := y.Clock.Now().Format(time.RFC3339Nano)
 	y.Clock.Advance(time.Second)
 	allows(chef, org.UpdateInput{MaySend: new(false)}, "")
-	must(y, ann, org.Update, org.UpdateInput{ID: y.org, OwnsObjects: new(false)})
-	must(y, ann, temporal.Create, temporal.CreateInput{Target: string(y.org), At: allowed})
-	if o := must(y, ann, org.Get, org.GetInput{ID: y.org}); o.MaySend || !o.OwnsObjects {
+	mustAs(y, ann, org.Update, org.UpdateInput{ID: y.org, OwnsObjects: new(false)})
+	mustAs(y, ann, temporal.Create, temporal.CreateInput{Target: string(y.org), At: allowed})
+	if o := mustAs(y, ann, org.Get, org.GetInput{ID: y.org}); o.MaySend || !o.OwnsObjects {
 		t.Errorf("after the rollback: %+v", o)
 	}
 	sends(ann, to, fault.PermissionDenied)
@@ -71,7 +71,7 @@ func TestWhoSends(t *testing.T) {
 
 func TestMailOfAnOrganizationIsLimited(t *testing.T) {
 	t.Parallel()
-	y := newFixture(t)
+	y := newInvitationFixture(t)
 	for i := range 500 {
 		if got := y.send(host, "dan@example.com"); got != "" {
 			t.Fatalf("invitation %d: %s", i, got)
@@ -82,7 +82,7 @@ func TestMailOfAnOrganizationIsLimited(t *testing.T) {
 		t.Errorf("beyond the limit: %q", got)
 	}
 	y.invite(ann, invitation.CreateInput{})
-	y.invite(host, invitation.CreateInput{ID: must(y, eve, org.Create, org.CreateInput{}).Org.ID, Send: true})
+	y.invite(host, invitation.CreateInput{ID: mustAs(y, eve, org.Create, org.CreateInput{}).Org.ID, Send: true})
 	y.Clock.Advance(16 * time.Hour)
 	if got := y.send(host, "dan@example.com"); got != "" {
 		t.Errorf("on the next day: %q", got)

@@ -12,13 +12,13 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
-func (x *team) note(as urn.ID) urn.ID {
+func (x *orgTeam) note(as urn.ID) urn.ID {
 	x.t.Helper()
 	return ok(x, as, objects.Create, objects.CreateInput{Type: "note", Data: op.JSON(`{}`)}).ID
 }
 
 // share shares an object of a principal into a scope.
-func (x *team) share(as, object, scope urn.ID) {
+func (x *orgTeam) share(as, object, scope urn.ID) {
 	x.t.Helper()
 	ok(x, as, tenancy.Project, tenancy.ProjectInput{ID: scope, ObjectID: object, Level: "write"})
 }

@@ -23,7 +23,7 @@ func TestMarkingExpiryChangesNothing(t *testing.T) {
 		"its member was archived":      func(s *stage.Stage, _ urn.ID) { s.SetLifecycle(bea, identity.Archived) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := setUp(t)
+			s := newOrgStage(t)
 			o := createOrg(s, ann, "acme").Org.ID
 			m := stage.Must(s, ann, org.AddMember.Call, org.AddMemberInput{ID: o, UsrID: bea, Role: tenancy.Admin, ExpiresAt: s.Now + stage.Hour})
 			end(s, o)
@@ -49,7 +49,7 @@ func TestMarkingExpiryChangesNothing(t *testing.T) {
 
 // Commands of one batch have the same time. The order of the log still applies.
 func TestEndsAtOneTime(t *testing.T) {
-	s := setUp(t)
+	s := newOrgStage(t)
 	s.Now += stage.Hour
 	at := s.Now
 	now := func() { s.Now = at }

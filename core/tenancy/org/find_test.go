@@ -10,7 +10,7 @@ import (
 
 // TestFindByName selects scopes by name and organizations by slug. Callers find only what they can see.
 func TestFindByName(t *testing.T) {
-	h := newFixture(t)
+	h := newOrgFixture(t)
 	team := stage.Must(h.Stage, h.who["owner"], tenancy.Create.Call, tenancy.CreateInput{Name: "Team"}).ID
 	for _, row := range []struct {
 		as     string

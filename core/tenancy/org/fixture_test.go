@@ -10,9 +10,9 @@ import (
 	"github.com/weir-store/weir/internal/testkit/stage"
 )
 
-// fixture is an organization with one member per role, named after the role, and an heir who can
+// orgFixture is an organization with one member per role, named after the role, and an heir who can
 // be another owner.
-type fixture struct {
+type orgFixture struct {
 	*stage.Stage
 	t    *testing.T
 	org  urn.ID
@@ -22,10 +22,10 @@ type fixture struct {
 
 var roles = []tenancy.Role{tenancy.Owner, tenancy.Admin, tenancy.Editor, tenancy.Member, tenancy.Viewer, tenancy.Guest}
 
-func newFixture(t *testing.T) *fixture {
+func newOrgFixture(t *testing.T) *orgFixture {
 	t.Helper()
-	s := setUp(t)
-	h := &fixture{Stage: s, t: t, who: map[string]urn.ID{"owner": ann, "stranger": sam, "host": host, "root": root}, rows: map[string]urn.ID{}}
+	s := newOrgStage(t)
+	h := &orgFixture{Stage: s, t: t, who: map[string]urn.ID{"owner": ann, "stranger": sam, "host": host, "root": root}, rows: map[string]urn.ID{}}
 	o := createOrg(s, ann, "acme")
 	h.org, h.rows["owner"] = o.Org.ID, o.OwnerMembership.ID
 	for i, role := range roles[1:] {
@@ -36,20 +36,20 @@ func newFixture(t *testing.T) *fixture {
 	return h
 }
 
-func (h *fixture) person(name string, id urn.ID) {
+func (h *orgFixture) person(name string, id urn.ID) {
 	h.Principal(id)
 	h.who[name] = id
 }
 
 // join adds a member as the host.
-func (h *fixture) join(name string, role tenancy.Role) {
+func (h *orgFixture) join(name string, role tenancy.Role) {
 	h.t.Helper()
 	m := stage.Must(h.Stage, host, org.AddMember.Call, org.AddMemberInput{ID: h.org, UsrID: h.who[name], Role: role})
 	h.rows[name] = m.ID
 }
 
 // state changes the state of the organization.
-func (h *fixture) state(state string) {
+func (h *orgFixture) state(state string) {
 	h.t.Helper()
 	for _, move := range states[state] {
 		if code := moves[move](h.Stage, by(move), h.org); code != "" {
@@ -58,72 +58,72 @@ func (h *fixture) state(state string) {
 	}
 }
 
-func (h *fixture) suspended(name string) {
+func (h *orgFixture) suspended(name string) {
 	h.t.Helper()
 	stage.Must(h.Stage, host, org.SuspendMember.Call, org.MembershipInput{ID: h.rows[name]})
 }
 
 // calls are the operations on a membership.
-var calls = map[string]func(h *fixture, me, whom urn.ID, mem org.MembershipInput) fault.Code{
-	"add": func(h *fixture, me, whom urn.ID, _ org.MembershipInput) fault.Code {
-		return code(stage.Do(h.Stage, me, org.AddMember.Call, org.AddMemberInput{ID: h.org, UsrID: whom, Role: tenancy.Member}))
+var calls = map[string]func(h *orgFixture, me, whom urn.ID, mem org.MembershipInput) fault.Code{
+	"add": func(h *orgFixture, me, whom urn.ID, _ org.MembershipInput) fault.Code {
+		return onlyCode(stage.Do(h.Stage, me, org.AddMember.Call, org.AddMemberInput{ID: h.org, UsrID: whom, Role: tenancy.Member}))
 	},
-	"scope.add": func(h *fixture, me, whom urn.ID, _ org.MembershipInput) fault.Code {
-		return code(stage.Do(h.Stage, me, tenancy.Add.Call, tenancy.AddInput{ID: h.org, PrincipalID: whom, Role: tenancy.Member}))
+	"scope.add": func(h *orgFixture, me, whom urn.ID, _ org.MembershipInput) fault.Code {
+		return onlyCode(stage.Do(h.Stage, me, tenancy.Add.Call, tenancy.AddInput{ID: h.org, PrincipalID: whom, Role: tenancy.Member}))
 	},
-	"change": func(h *fixture, me, _ urn.ID, mem org.MembershipInput) fault.Code {
-		return code(stage.Do(h.Stage, me, org.ChangeRole.Call, org.ChangeRoleInput{ID: mem.ID, NewRole: tenancy.Viewer}))
+	"change": func(h *orgFixture, me, _ urn.ID, mem org.MembershipInput) fault.Code {
+		return onlyCode(stage.Do(h.Stage, me, org.ChangeRole.Call, org.ChangeRoleInput{ID: mem.ID, NewRole: tenancy.Viewer}))
 	},
-	"suspend": func(h *fixture, me, _ urn.ID, mem org.MembershipInput) fault.Code {
-		return code(stage.Do(h.Stage, me, org.SuspendMember.Call, mem))
+	"suspend": func(h *orgFixture, me, _ urn.ID, mem org.MembershipInput) fault.Code {
+		return onlyCode(stage.Do(h.Stage, me, org.SuspendMember.Call, mem))
 	},
-	"reinstate": func(h *fixture, me, _ urn.ID, mem org.MembershipInput) fault.Code {
-		return code(stage.Do(h.Stage, me, org.ReinstateMember.Call, mem))
+	"reinstate": func(h *orgFixture, me, _ urn.ID, mem org.MembershipInput) fault.Code {
+		return onlyCode(stage.Do(h.Stage, me, org.ReinstateMember.Call, mem))
 	},
-	"leave": func(h *fixture, me, _ urn.ID, mem org.MembershipInput) fault.Code {
-		return code(stage.Do(h.Stage, me, org.Leave.Call, org.LeaveInput{ID: mem.ID}))
+	"leave": func(h *orgFixture, me, _ urn.ID, mem org.MembershipInput) fault.Code {
+		return onlyCode(stage.Do(h.Stage, me, org.Leave.Call, org.LeaveInput{ID: mem.ID}))
 	},
-	"scope.leave": func(h *fixture, me, _ urn.ID, _ org.MembershipInput) fault.Code {
-		return code(stage.Do(h.Stage, me, tenancy.Leave.Call, tenancy.ScopeInput{ID: h.org}))
+	"scope.leave": func(h *orgFixture, me, _ urn.ID, _ org.MembershipInput) fault.Code {
+		return onlyCode(stage.Do(h.Stage, me, tenancy.Leave.Call, tenancy.ScopeInput{ID: h.org}))
 	},
-	"leave to admin": func(h *fixture, me, _ urn.ID, mem org.MembershipInput) fault.Code {
-		return code(stage.Do(h.Stage, me, org.Leave.Call, org.LeaveInput{ID: mem.ID, TransferTo: h.who["admin"]}))
+	"leave to admin": func(h *orgFixture, me, _ urn.ID, mem org.MembershipInput) fault.Code {
+		return onlyCode(stage.Do(h.Stage, me, org.Leave.Call, org.LeaveInput{ID: mem.ID, TransferTo: h.who["admin"]}))
 	},
-	"remove": func(h *fixture, me, _ urn.ID, mem org.MembershipInput) fault.Code {
-		return code(stage.Do(h.Stage, me, org.Remove.Call, mem))
+	"remove": func(h *orgFixture, me, _ urn.ID, mem org.MembershipInput) fault.Code {
+		return onlyCode(stage.Do(h.Stage, me, org.Remove.Call, mem))
 	},
-	"scope.remove": func(h *fixture, me, whom urn.ID, _ org.MembershipInput) fault.Code {
-		return code(stage.Do(h.Stage, me, tenancy.Remove.Call, tenancy.RemoveInput{ID: h.org, PrincipalID: whom}))
+	"scope.remove": func(h *orgFixture, me, whom urn.ID, _ org.MembershipInput) fault.Code {
+		return onlyCode(stage.Do(h.Stage, me, tenancy.Remove.Call, tenancy.RemoveInput{ID: h.org, PrincipalID: whom}))
 	},
-	"transfer": func(h *fixture, me, _ urn.ID, mem org.MembershipInput) fault.Code {
-		return code(stage.Do(h.Stage, me, org.Transfer.Call, org.TransferInput{ID: h.org, FromMemID: h.rows["owner"], ToMemID: mem.ID}))
+	"transfer": func(h *orgFixture, me, _ urn.ID, mem org.MembershipInput) fault.Code {
+		return onlyCode(stage.Do(h.Stage, me, org.Transfer.Call, org.TransferInput{ID: h.org, FromMemID: h.rows["owner"], ToMemID: mem.ID}))
 	},
-	"members": func(h *fixture, me, _ urn.ID, _ org.MembershipInput) fault.Code {
-		return code(stage.Do(h.Stage, me, org.Members.Call, org.MembersInput{ID: h.org}))
+	"members": func(h *orgFixture, me, _ urn.ID, _ org.MembershipInput) fault.Code {
+		return onlyCode(stage.Do(h.Stage, me, org.Members.Call, org.MembersInput{ID: h.org}))
 	},
-	"scope.members": func(h *fixture, me, _ urn.ID, _ org.MembershipInput) fault.Code {
-		return code(stage.Do(h.Stage, me, tenancy.Members.Call, tenancy.MembersInput{ID: h.org}))
+	"scope.members": func(h *orgFixture, me, _ urn.ID, _ org.MembershipInput) fault.Code {
+		return onlyCode(stage.Do(h.Stage, me, tenancy.Members.Call, tenancy.MembersInput{ID: h.org}))
 	},
-	"scope.is_member": func(h *fixture, me, whom urn.ID, _ org.MembershipInput) fault.Code {
-		return code(stage.Do(h.Stage, me, tenancy.IsMember.Call, tenancy.StandingInput{ID: h.org, PrincipalID: whom}))
+	"scope.is_member": func(h *orgFixture, me, whom urn.ID, _ org.MembershipInput) fault.Code {
+		return onlyCode(stage.Do(h.Stage, me, tenancy.IsMember.Call, tenancy.StandingInput{ID: h.org, PrincipalID: whom}))
 	},
-	"get": func(h *fixture, me, _ urn.ID, mem org.MembershipInput) fault.Code {
-		return code(stage.Do(h.Stage, me, org.GetMembership.Call, mem))
+	"get": func(h *orgFixture, me, _ urn.ID, mem org.MembershipInput) fault.Code {
+		return onlyCode(stage.Do(h.Stage, me, org.GetMembership.Call, mem))
 	},
-	"chain": func(h *fixture, me, _ urn.ID, mem org.MembershipInput) fault.Code {
-		return code(stage.Do(h.Stage, me, org.GetChain.Call, mem))
+	"chain": func(h *orgFixture, me, _ urn.ID, mem org.MembershipInput) fault.Code {
+		return onlyCode(stage.Do(h.Stage, me, org.GetChain.Call, mem))
 	},
 }
 
-func code[T any](_ T, c fault.Code) fault.Code { return c }
+func onlyCode[T any](_ T, c fault.Code) fault.Code { return c }
 
 // do calls an operation on the membership of whom.
-func (h *fixture) do(what, as, whom string) fault.Code {
+func (h *orgFixture) do(what, as, whom string) fault.Code {
 	h.t.Helper()
 	return calls[what](h, h.who[as], h.who[whom], org.MembershipInput{ID: h.rows[whom]})
 }
 
-func (h *fixture) get(name string) org.Membership {
+func (h *orgFixture) get(name string) org.Membership {
 	h.t.Helper()
 	return stage.Must(h.Stage, host, org.GetMembership.Call, org.MembershipInput{ID: h.rows[name]})
 }

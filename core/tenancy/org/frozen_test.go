@@ -15,7 +15,7 @@ import (
 func TestUnprojectInEachState(t *testing.T) {
 	for state, want := range map[string]fault.Code{"active": "", "suspended": "", "frozen": "", "both": "", "revoked": fault.AlreadyTerminal} {
 		for _, as := range []string{"owner", "administrator"} {
-			s := setUp(t)
+			s := newOrgStage(t)
 			id := createOrg(s, ann, "acme").Org.ID
 			join(s, id, bea, tenancy.Admin)
 			join(s, id, cyd, tenancy.Editor)

@@ -16,9 +16,9 @@ import (
 	"github.com/weir-store/weir/internal/testkit"
 )
 
-// team is an organization in a whole store. ann is its owner, bea an administrator, and cyd and dan
+// orgTeam is an organization in a whole store. ann is its owner, bea an administrator, and cyd and dan
 // are editors. sam is a stranger.
-type team struct {
+type orgTeam struct {
 	*testkit.Solo
 	t    *testing.T
 	org  urn.ID
@@ -26,10 +26,10 @@ type team struct {
 	mems map[urn.ID]urn.ID
 }
 
-func newTeam(t *testing.T) *team {
+func newTeam(t *testing.T) *orgTeam {
 	t.Helper()
 	s := testkit.New(t)
-	x := &team{Solo: s, t: t, as: map[urn.ID]op.Runner{root: s.Admin()}, mems: map[urn.ID]urn.ID{}}
+	x := &orgTeam{Solo: s, t: t, as: map[urn.ID]op.Runner{root: s.Admin()}, mems: map[urn.ID]urn.ID{}}
 	for _, id := range []urn.ID{ann, bea, cyd, dan, sam} {
 		x.as[id] = s.User(id)
 	}
@@ -44,7 +44,7 @@ func newTeam(t *testing.T) *team {
 }
 
 // try runs a command and returns the code of its fault, or "".
-func try[In, Out any](x *team, as urn.ID, c op.Command[In, Out], in In) (Out, fault.Code) {
+func try[In, Out any](x *orgTeam, as urn.ID, c op.Command[In, Out], in In) (Out, fault.Code) {
 	x.t.Helper()
 	out, err := c.Call(context.Background(), x.as[as], in)
 	f, is := fault.Of(err)
@@ -57,7 +57,7 @@ func try[In, Out any](x *team, as urn.ID, c op.Command[In, Out], in In) (Out, fa
 	return out, ""
 }
 
-func ok[In, Out any](x *team, as urn.ID, c op.Command[In, Out], in In) Out {
+func ok[In, Out any](x *orgTeam, as urn.ID, c op.Command[In, Out], in In) Out {
 	x.t.Helper()
 	out, code := try(x, as, c, in)
 	if code != "" {
@@ -67,7 +67,7 @@ func ok[In, Out any](x *team, as urn.ID, c op.Command[In, Out], in In) Out {
 }
 
 // notes creates notes of a principal that belong to the organization.
-func (x *team) notes(as urn.ID, n int) []urn.ID {
+func (x *orgTeam) notes(as urn.ID, n int) []urn.ID {
 	x.t.Helper()
 	items := make([]objects.CreateInput, n)
 	for i := range items {
@@ -88,7 +88,7 @@ func (x *team) notes(as urn.ID, n int) []urn.ID {
 }
 
 // read returns the data and the owner of an object, or the code of the fault.
-func (x *team) read(as, id urn.ID) string {
+func (x *orgTeam) read(as, id urn.ID) string {
 	x.t.Helper()
 	o, err := objects.Get.Call(context.Background(), x.as[as], objects.GetInput{ID: id})
 	if f, is := fault.Of(err); is {
@@ -107,7 +107,7 @@ func TestObjectsOfFormerMembers(t *testing.T) {
 		return try(x, as, objects.Restore, objects.RestoreInput{ID: ids[0]})
 	}
 	transfer := func(as, to urn.ID) fault.Code {
-		return code(try(x, as, objects.Transfer, objects.TransferInput{ID: ids[0], OwnerID: to}))
+		return onlyCode(try(x, as, objects.Transfer, objects.TransferInput{ID: ids[0], OwnerID: to}))
 	}
 	if got := transfer(ann, ann); got != fault.NotFound {
 		t.Errorf("the owner takes the object of a member: %q", got)
@@ -152,7 +152,7 @@ func TestRemoveWithObjects(t *testing.T) {
 	for _, row := range []struct {
 		name   string
 		as, to urn.ID
-		before func(x *team)
+		before func(x *orgTeam)
 		want   fault.Code
 	}{
 		{"by the owner", ann, dan, nil, ""},
@@ -161,7 +161,7 @@ func TestRemoveWithObjects(t *testing.T) {
 		{"to an outsider", ann, sam, nil, fault.OrgMismatch},
 		{"to an unknown user", ann, "usr_01890a5d0c1e7000a0000000000000ff", nil, fault.OrgMismatch},
 		{"to the removed member", ann, cyd, nil, fault.OrgMismatch},
-		{"in a frozen organization", ann, dan, func(x *team) { ok(x, ann, org.Freeze, org.Input{ID: x.org}) }, fault.ScopeFrozen},
+		{"in a frozen organization", ann, dan, func(x *orgTeam) { ok(x, ann, org.Freeze, org.Input{ID: x.org}) }, fault.ScopeFrozen},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			x := newTeam(t)

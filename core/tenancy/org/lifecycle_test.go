@@ -94,7 +94,7 @@ func by(move string) urn.ID {
 
 func inState(t *testing.T, state string) (*stage.Stage, urn.ID) {
 	t.Helper()
-	s := setUp(t)
+	s := newOrgStage(t)
 	o := createOrg(s, ann, "acme")
 	for _, move := range states[state] {
 		if code := moves[move](s, by(move), o.Org.ID); code != "" {
@@ -160,7 +160,7 @@ func TestTransitionPermissions(t *testing.T) {
 		"scope.archive": {fault.AlreadyTerminal, denied, denied, denied, hidden, fault.AlreadyTerminal, denied},
 		"scope.update":  {fault.AlreadyTerminal, fault.AlreadyTerminal, denied, denied, hidden, fault.AlreadyTerminal, denied},
 	} {
-		s := setUp(t)
+		s := newOrgStage(t)
 		id := createOrg(s, ann, "acme").Org.ID
 		join(s, id, bea, tenancy.Admin)
 		join(s, id, cyd, tenancy.Member)
@@ -180,7 +180,7 @@ func TestTransitionPermissions(t *testing.T) {
 // TestSuspended checks who can see a suspended organization, and that everything is restored
 // afterwards.
 func TestSuspended(t *testing.T) {
-	s := setUp(t)
+	s := newOrgStage(t)
 	id := createOrg(s, ann, "acme").Org.ID
 	join(s, id, bea, tenancy.Admin)
 	m := join(s, id, cyd, tenancy.Member)
@@ -231,7 +231,7 @@ func TestSuspended(t *testing.T) {
 
 // TestRevoked checks everything that ends with an organization.
 func TestRevoked(t *testing.T) {
-	s := setUp(t)
+	s := newOrgStage(t)
 	o := createOrg(s, ann, "acme")
 	id := o.Org.ID
 	m := join(s, id, cyd, tenancy.Member)
@@ -271,7 +271,7 @@ func TestTrailOfStates(t *testing.T) {
 			t.Errorf("%s left %+v", move, s.Records)
 		}
 	}
-	s := setUp(t)
+	s := newOrgStage(t)
 	createOrg(s, ann, "acme")
 	if len(s.Records) != 2 || s.Records[0].Action != "scope_create" || s.Records[1].Action != "membership_change" {
 		t.Errorf("create left %+v", s.Records)

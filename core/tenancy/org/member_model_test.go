@@ -199,7 +199,7 @@ func TestRandomMemberships(t *testing.T) {
 		seeds = 10
 	}
 	for seed := range seeds {
-		s := setUp(t)
+		s := newOrgStage(t)
 		o := createOrg(s, ann, "acme")
 		m := &model{rows: []*row{{user: ann, role: tenancy.Owner, status: "active"}}, asleep: map[urn.ID]bool{}}
 		w := &walk{s, rand.New(rand.NewPCG(seed, 11)), m, o.Org.ID, []urn.ID{o.OwnerMembership.ID}}

@@ -13,8 +13,8 @@ import (
 	"github.com/weir-store/weir/internal/testkit/stage"
 )
 
-// TestWhoMay checks who can change the membership of a viewer, or add a member.
-func TestWhoMay(t *testing.T) {
+// TestOrgWhoMay checks who can change the membership of a viewer, or add a member.
+func TestOrgWhoMay(t *testing.T) {
 	const denied, none = fault.PermissionDenied, fault.NotFound
 	callers := []string{"owner", "admin", "editor", "member", "guest", "stranger", "host", "root", "suspended"}
 	for what, want := range map[string][]fault.Code{
@@ -34,7 +34,7 @@ func TestWhoMay(t *testing.T) {
 		"chain":           {"", "", "", "", none, none, "", "", none},
 	} {
 		for i, as := range callers {
-			h := newFixture(t)
+			h := newOrgFixture(t)
 			h.who["suspended"] = dan
 			h.join("suspended", tenancy.Admin)
 			h.suspended("suspended")
@@ -55,7 +55,7 @@ func TestWhoMay(t *testing.T) {
 // TestOwnMembership checks what members can do with their own membership in each state.
 func TestOwnMembership(t *testing.T) {
 	for _, as := range roles[1:] {
-		h := newFixture(t)
+		h := newOrgFixture(t)
 		name := string(as)
 		for _, what := range []string{"get", "chain"} {
 			if code := h.do(what, name, name); code != "" {
@@ -70,7 +70,7 @@ func TestOwnMembership(t *testing.T) {
 			t.Errorf("a %s leaves a suspended organization: %q", name, code)
 		}
 	}
-	h := newFixture(t)
+	h := newOrgFixture(t)
 	h.suspended("member")
 	for what, want := range map[string]fault.Code{
 		"get": "", "leave": fault.MembershipNotActive, "reinstate": fault.PermissionDenied, "remove": fault.PermissionDenied, "change": fault.MembershipNotActive,
@@ -92,12 +92,12 @@ func TestRanks(t *testing.T) {
 	for _, as := range []string{"admin", "owner", "host"} {
 		rank := map[string]int{"admin": 3, "owner": 4, "host": 5}[as]
 		for _, role := range roles {
-			h := newFixture(t)
+			h := newOrgFixture(t)
 			if _, code := stage.Do(h.Stage, h.who[as], org.AddMember.Call, org.AddMemberInput{ID: h.org, UsrID: h.who["fresh"], Role: role}); code != allowed(role.Rank() <= rank) {
 				t.Errorf("%s adds an %s: %q", as, role, code)
 			}
 			for _, what := range []string{"suspend", "remove", "scope.remove", "reinstate"} {
-				h := newFixture(t)
+				h := newOrgFixture(t)
 				h.who["other"] = dan
 				h.join("other", role)
 				owner := role == tenancy.Owner && what != "reinstate"
@@ -109,7 +109,7 @@ func TestRanks(t *testing.T) {
 				}
 			}
 			for _, next := range roles {
-				h := newFixture(t)
+				h := newOrgFixture(t)
 				h.who["other"] = dan
 				h.join("other", role)
 				m, code := stage.Do(h.Stage, h.who[as], org.ChangeRole.Call, org.ChangeRoleInput{ID: h.rows["other"], NewRole: next})
@@ -141,7 +141,7 @@ func TestStates(t *testing.T) {
 		"transfer":       {"", off, frozen, off, fault.FromNotActive},
 	} {
 		for i, state := range []string{"active", "suspended", "frozen", "both", "revoked"} {
-			h := newFixture(t)
+			h := newOrgFixture(t)
 			as, whom := "owner", "viewer"
 			switch what {
 			case "add", "scope.add":
@@ -165,29 +165,29 @@ func TestStates(t *testing.T) {
 func TestOrderOfChecks(t *testing.T) {
 	for _, row := range []struct {
 		what, as, whom string
-		before         func(h *fixture)
+		before         func(h *orgFixture)
 		want           fault.Code
 	}{
-		{"remove", "member", "viewer", func(h *fixture) { h.do("remove", "owner", "viewer") }, fault.MembershipNotActive},
-		{"remove", "stranger", "viewer", func(h *fixture) { h.do("remove", "owner", "viewer") }, fault.NotFound},
+		{"remove", "member", "viewer", func(h *orgFixture) { h.do("remove", "owner", "viewer") }, fault.MembershipNotActive},
+		{"remove", "stranger", "viewer", func(h *orgFixture) { h.do("remove", "owner", "viewer") }, fault.NotFound},
 		{"remove", "member", "owner", nil, fault.PermissionDenied},
 		{"remove", "owner", "owner", nil, fault.RoleHierarchy},
 		{"remove", "host", "owner", nil, fault.SoleOwner},
-		{"remove", "owner", "viewer", func(h *fixture) { h.suspended("viewer") }, ""},
+		{"remove", "owner", "viewer", func(h *orgFixture) { h.suspended("viewer") }, ""},
 		{"remove", "owner", "unknown", nil, fault.NotFound},
-		{"suspend", "member", "viewer", func(h *fixture) { h.suspended("viewer") }, fault.MembershipNotActive},
+		{"suspend", "member", "viewer", func(h *orgFixture) { h.suspended("viewer") }, fault.MembershipNotActive},
 		{"suspend", "admin", "owner", nil, fault.RoleHierarchy},
 		{"reinstate", "member", "viewer", nil, fault.InvalidTransition},
-		{"change", "admin", "owner", func(h *fixture) { h.state("frozen") }, fault.ScopeFrozen},
-		{"change", "member", "owner", func(h *fixture) { h.state("frozen") }, fault.PermissionDenied},
-		{"leave", "admin", "viewer", func(h *fixture) { h.suspended("viewer") }, fault.PermissionDenied},
+		{"change", "admin", "owner", func(h *orgFixture) { h.state("frozen") }, fault.ScopeFrozen},
+		{"change", "member", "owner", func(h *orgFixture) { h.state("frozen") }, fault.PermissionDenied},
+		{"leave", "admin", "viewer", func(h *orgFixture) { h.suspended("viewer") }, fault.PermissionDenied},
 		{"add", "member", "viewer", nil, fault.PermissionDenied},
-		{"add", "owner", "viewer", func(h *fixture) { h.state("frozen") }, fault.ScopeFrozen},
+		{"add", "owner", "viewer", func(h *orgFixture) { h.state("frozen") }, fault.ScopeFrozen},
 		{"add", "owner", "viewer", nil, fault.DuplicateMembership},
-		{"add", "owner", "viewer", func(h *fixture) { h.suspended("viewer") }, fault.DuplicateMembership},
-		{"add", "owner", "viewer", func(h *fixture) { h.do("remove", "owner", "viewer") }, ""},
+		{"add", "owner", "viewer", func(h *orgFixture) { h.suspended("viewer") }, fault.DuplicateMembership},
+		{"add", "owner", "viewer", func(h *orgFixture) { h.do("remove", "owner", "viewer") }, ""},
 	} {
-		h := newFixture(t)
+		h := newOrgFixture(t)
 		h.rows["unknown"] = "mem_01890a5d0c1e7000a0000000000000ff"
 		if row.before != nil {
 			row.before(h)
@@ -217,7 +217,7 @@ func TestEligibleMembers(t *testing.T) {
 		{org.AddMemberInput{UsrID: cyd, Role: "chief"}, fault.InvalidRole},
 		{org.AddMemberInput{UsrID: "alice", Role: tenancy.Guest}, fault.InvalidID},
 	} {
-		h := newFixture(t)
+		h := newOrgFixture(t)
 		h.Principal(service)
 		h.SetLifecycle(bea, "suspended")
 		h.SetLifecycle(dan, "archived")
@@ -235,7 +235,7 @@ func TestEligibleMembers(t *testing.T) {
 // TestSeveral checks that members are added all or none, and that the error identifies the
 // invalid one.
 func TestSeveral(t *testing.T) {
-	h := newFixture(t)
+	h := newOrgFixture(t)
 	in := tenancy.AddMembersInput{ID: h.org, Members: []tenancy.MemberInput{{PrincipalID: cyd, Role: tenancy.Guest}, {PrincipalID: h.who["viewer"], Role: tenancy.Guest}}}
 	_, err := tenancy.AddMembers.Call(t.Context(), h.As(ann), in)
 	f, _ := fault.Of(err)
@@ -255,7 +255,7 @@ func TestSeveral(t *testing.T) {
 
 // TestServices checks the restrictions of service accounts.
 func TestServices(t *testing.T) {
-	h := newFixture(t)
+	h := newOrgFixture(t)
 	h.person("service", "svc_01890a5d0c1e7000a0000000000000d9")
 	h.join("service", tenancy.Admin)
 	if _, code := stage.Do(h.Stage, ann, org.ChangeRole.Call, org.ChangeRoleInput{ID: h.rows["service"], NewRole: tenancy.Owner}); code != fault.PreconditionFailed {
@@ -278,7 +278,7 @@ func TestServices(t *testing.T) {
 // TestRoleChange checks the rows after a change of role, and that the chain is the same from each
 // of them.
 func TestRoleChange(t *testing.T) {
-	h := newFixture(t)
+	h := newOrgFixture(t)
 	joined := h.get("viewer")
 	var rows []urn.ID
 	id := joined.ID
@@ -332,7 +332,7 @@ func TestRoleChange(t *testing.T) {
 
 // TestSameRole checks that assigning the same role changes nothing.
 func TestSameRole(t *testing.T) {
-	h := newFixture(t)
+	h := newOrgFixture(t)
 	before := h.get("viewer")
 	m := stage.Must(h.Stage, ann, org.ChangeRole.Call, org.ChangeRoleInput{ID: before.ID, NewRole: tenancy.Viewer})
 	if m.ID != before.ID || m.Version != before.Version || len(h.Records) != 0 {
@@ -354,7 +354,7 @@ func TestEnds(t *testing.T) {
 		{"scope.remove", "owner", tenancy.EndRemoved, ann},
 		{"remove", "host", tenancy.EndRemoved, host},
 	} {
-		h := newFixture(t)
+		h := newOrgFixture(t)
 		if code := h.do(row.what, row.as, "viewer"); code != "" {
 			t.Errorf("%s by the %s: %q", row.what, row.as, code)
 		}
@@ -378,7 +378,7 @@ func TestEnds(t *testing.T) {
 
 // TestSuspend checks a suspension and the corresponding relationship.
 func TestSuspend(t *testing.T) {
-	h := newFixture(t)
+	h := newOrgFixture(t)
 	tuple := func() (id urn.ID) {
 		h.Look(func(v state.View) {
 			m, _ := tenancy.FindMembership(v, h.rows["viewer"])
@@ -403,7 +403,7 @@ func TestSuspend(t *testing.T) {
 
 // TestPlainScopes checks that memberships of plain scopes can be read but not changed here.
 func TestPlainScopes(t *testing.T) {
-	h := newFixture(t)
+	h := newOrgFixture(t)
 	team := stage.Must(h.Stage, ann, tenancy.Create.Call, tenancy.CreateInput{Name: "team"})
 	m := stage.Must(h.Stage, ann, tenancy.Add.Call, tenancy.AddInput{ID: team.ID, PrincipalID: bea})
 	h.rows["plain"] = m.ID
@@ -422,7 +422,7 @@ func TestPlainScopes(t *testing.T) {
 
 // TestMembers checks the filter by status and the order of pages.
 func TestMembers(t *testing.T) {
-	h := newFixture(t)
+	h := newOrgFixture(t)
 	h.suspended("viewer")
 	h.do("remove", "owner", "guest")
 	for status, want := range map[string][]string{
@@ -445,7 +445,7 @@ func TestMembers(t *testing.T) {
 
 // TestOfUser checks who can list the memberships of a user.
 func TestOfUser(t *testing.T) {
-	h := newFixture(t)
+	h := newOrgFixture(t)
 	for as, want := range map[string]fault.Code{"viewer": "", "host": "", "root": "", "owner": fault.PermissionDenied, "stranger": fault.NotFound} {
 		page, code := stage.Do(h.Stage, h.who[as], org.OfUser.Call, org.OfUserInput{ID: h.who["viewer"]})
 		if code != want {

@@ -63,7 +63,7 @@ func (r registry) asks(o *orgModel, move string, name, slug op.Patch[string]) fa
 func TestRandomHistories(t *testing.T) {
 	words := rapid.SampledFrom([]op.Patch[string]{{}, op.Clear[string](), op.Put("a"), op.Put("b"), op.Put("c")})
 	rapid.Check(t, func(r *rapid.T) {
-		s := setUp(t)
+		s := newOrgStage(t)
 		var all registry
 		create := func(r *rapid.T) {
 			if len(all) == 5 {

@@ -29,7 +29,7 @@ const (
 	root urn.ID = "root"
 )
 
-func setUp(t *testing.T) *stage.Stage {
+func newOrgStage(t *testing.T) *stage.Stage {
 	t.Helper()
 	s := stage.New(t, access.Authorizer{}, identity.Ops, account.Ops, objects.Ops, tenancy.Ops, tenancy.Memberships, org.Ops, rules.Ops, access.Ops)
 	for _, id := range []urn.ID{ann, bea, cyd, dan, sam} {
@@ -44,8 +44,8 @@ func createOrg(s *stage.Stage, as urn.ID, slug string) org.Created {
 	return stage.Must(s, as, org.Create.Call, org.CreateInput{Slug: &slug})
 }
 
-func TestCreate(t *testing.T) {
-	s := setUp(t)
+func TestOrgCreate(t *testing.T) {
+	s := newOrgStage(t)
 	o := createOrg(s, ann, "acme")
 	if m := o.OwnerMembership; o.Org.Status != "active" || m.UsrID != ann || m.OrgID != o.Org.ID || m.Role != tenancy.Owner || m.InvitedBy != nil || m.Replaces != nil || m.Status != "active" {
 		t.Errorf("created %+v", o)
@@ -61,7 +61,7 @@ func TestCreate(t *testing.T) {
 // Service accounts can be members but not owners. Principals whose ID was chosen by a caller
 // cannot be members.
 func TestServiceAccountsCannotOwn(t *testing.T) {
-	s := setUp(t)
+	s := newOrgStage(t)
 	o := createOrg(s, ann, "acme").Org.ID
 	s.Principal("zed")
 	for _, row := range []struct {
@@ -88,7 +88,7 @@ func TestServiceAccountsCannotOwn(t *testing.T) {
 // A scope below an organization needs an owner who is a member, so a host cannot create one for
 // itself.
 func TestNoScopeWithoutOwner(t *testing.T) {
-	s := setUp(t)
+	s := newOrgStage(t)
 	o := createOrg(s, ann, "acme").Org.ID
 	in := tenancy.CreateInput{Name: "team", ParentID: o}
 	if _, code := stage.Do(s, host, tenancy.Create.Call, in); code != fault.PreconditionFailed {
@@ -101,7 +101,7 @@ func TestNoScopeWithoutOwner(t *testing.T) {
 
 // A principal who can only see a scope from above cannot see its memberships.
 func TestMembershipsBelow(t *testing.T) {
-	s := setUp(t)
+	s := newOrgStage(t)
 	o := createOrg(s, ann, "acme").Org.ID
 	join(s, o, bea, tenancy.Editor)
 	join(s, o, cyd, tenancy.Member)
@@ -116,7 +116,7 @@ func TestMembershipsBelow(t *testing.T) {
 
 // TestSlugForm checks invalid slugs.
 func TestSlugForm(t *testing.T) {
-	s := setUp(t)
+	s := newOrgStage(t)
 	for slug, want := range map[string]fault.Code{
 		"": fault.OrgSlugFormat, "-a": fault.OrgSlugFormat, "a-": fault.OrgSlugFormat, "A": fault.OrgSlugFormat, "a\n": fault.OrgSlugFormat, "a_b": fault.OrgSlugFormat,
 		"0123456789012345678901234567890123456789012345678901234567890123": fault.OrgSlugFormat,
@@ -129,7 +129,7 @@ func TestSlugForm(t *testing.T) {
 }
 
 func TestVisibility(t *testing.T) {
-	s := setUp(t)
+	s := newOrgStage(t)
 	o := createOrg(s, ann, "acme")
 	for id, want := range map[urn.ID]fault.Code{ann: "", host: "", root: "", sam: fault.NotFound} {
 		if _, code := stage.Do(s, id, org.Get.Call, org.GetInput{ID: o.Org.ID}); code != want {

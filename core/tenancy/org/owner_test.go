@@ -14,18 +14,18 @@ import (
 )
 
 // endings are the ways in which an organization could lose its owner ann.
-var endings = map[string]func(h *fixture) fault.Code{
-	"a change of role by the owner": func(h *fixture) fault.Code { return h.do("change", "owner", "owner") },
-	"a change of role by a host":    func(h *fixture) fault.Code { return h.do("change", "host", "owner") },
-	"a suspension by the owner":     func(h *fixture) fault.Code { return h.do("suspend", "owner", "owner") },
-	"a suspension by a host":        func(h *fixture) fault.Code { return h.do("suspend", "host", "owner") },
-	"leaving":                       func(h *fixture) fault.Code { return h.do("leave", "owner", "owner") },
-	"leaving by a host":             func(h *fixture) fault.Code { return h.do("leave", "host", "owner") },
-	"leaving the scope":             func(h *fixture) fault.Code { return h.do("scope.leave", "owner", "owner") },
-	"removing oneself":              func(h *fixture) fault.Code { return h.do("scope.remove", "owner", "owner") },
-	"removal by a host":             func(h *fixture) fault.Code { return h.do("remove", "host", "owner") },
-	"removal from the scope":        func(h *fixture) fault.Code { return h.do("scope.remove", "host", "owner") },
-	"archiving the user": func(h *fixture) fault.Code {
+var endings = map[string]func(h *orgFixture) fault.Code{
+	"a change of role by the owner": func(h *orgFixture) fault.Code { return h.do("change", "owner", "owner") },
+	"a change of role by a host":    func(h *orgFixture) fault.Code { return h.do("change", "host", "owner") },
+	"a suspension by the owner":     func(h *orgFixture) fault.Code { return h.do("suspend", "owner", "owner") },
+	"a suspension by a host":        func(h *orgFixture) fault.Code { return h.do("suspend", "host", "owner") },
+	"leaving":                       func(h *orgFixture) fault.Code { return h.do("leave", "owner", "owner") },
+	"leaving by a host":             func(h *orgFixture) fault.Code { return h.do("leave", "host", "owner") },
+	"leaving the scope":             func(h *orgFixture) fault.Code { return h.do("scope.leave", "owner", "owner") },
+	"removing oneself":              func(h *orgFixture) fault.Code { return h.do("scope.remove", "owner", "owner") },
+	"removal by a host":             func(h *orgFixture) fault.Code { return h.do("remove", "host", "owner") },
+	"removal from the scope":        func(h *orgFixture) fault.Code { return h.do("scope.remove", "host", "owner") },
+	"archiving the user": func(h *orgFixture) fault.Code {
 		_, code := stage.Do(h.Stage, root, identity.Archive.Call, identity.ArchiveInput{ID: ann})
 		return code
 	},
@@ -34,24 +34,24 @@ var endings = map[string]func(h *fixture) fault.Code{
 // TestSoleOwner tries each of them with different other owners; only active ones count.
 func TestSoleOwner(t *testing.T) {
 	beside := map[string]struct {
-		act  func(h *fixture)
+		act  func(h *orgFixture)
 		want fault.Code
 	}{
-		"no owner":                {func(*fixture) {}, fault.SoleOwner},
-		"another owner":           {func(h *fixture) { h.join("other", tenancy.Owner) }, ""},
-		"one who is suspended":    {func(h *fixture) { h.join("other", tenancy.Owner); h.suspended("other") }, fault.SoleOwner},
-		"one who has left":        {func(h *fixture) { h.join("other", tenancy.Owner); h.do("leave", "other", "other") }, fault.SoleOwner},
-		"one who stepped down":    {func(h *fixture) { h.join("other", tenancy.Owner); h.do("change", "other", "other") }, fault.SoleOwner},
-		"one whose user sleeps":   {func(h *fixture) { h.join("other", tenancy.Owner); h.SetLifecycle(dan, "suspended") }, fault.SoleOwner},
-		"one whose user has gone": {func(h *fixture) { h.join("other", tenancy.Owner); h.SetLifecycle(dan, "archived") }, fault.SoleOwner},
-		"one who was made so": {func(h *fixture) {
+		"no owner":                {func(*orgFixture) {}, fault.SoleOwner},
+		"another owner":           {func(h *orgFixture) { h.join("other", tenancy.Owner) }, ""},
+		"one who is suspended":    {func(h *orgFixture) { h.join("other", tenancy.Owner); h.suspended("other") }, fault.SoleOwner},
+		"one who has left":        {func(h *orgFixture) { h.join("other", tenancy.Owner); h.do("leave", "other", "other") }, fault.SoleOwner},
+		"one who stepped down":    {func(h *orgFixture) { h.join("other", tenancy.Owner); h.do("change", "other", "other") }, fault.SoleOwner},
+		"one whose user sleeps":   {func(h *orgFixture) { h.join("other", tenancy.Owner); h.SetLifecycle(dan, "suspended") }, fault.SoleOwner},
+		"one whose user has gone": {func(h *orgFixture) { h.join("other", tenancy.Owner); h.SetLifecycle(dan, "archived") }, fault.SoleOwner},
+		"one who was made so": {func(h *orgFixture) {
 			h.join("other", tenancy.Viewer)
 			stage.Must(h.Stage, ann, org.ChangeRole.Call, org.ChangeRoleInput{ID: h.rows["other"], NewRole: tenancy.Owner})
 		}, ""},
 	}
 	for what, end := range endings {
 		for with, row := range beside {
-			h := newFixture(t)
+			h := newOrgFixture(t)
 			h.who["other"] = dan
 			row.act(h)
 			before := h.get("owner")
@@ -77,7 +77,7 @@ func TestTransfer(t *testing.T) {
 		{"owner", tenancy.Admin, tenancy.Admin, tenancy.Admin},
 		{"host", tenancy.Member, tenancy.Owner, tenancy.Member},
 	} {
-		h := newFixture(t)
+		h := newOrgFixture(t)
 		h.who["other"] = dan
 		h.join("other", row.to)
 		done := stage.Must(h.Stage, h.who[row.as], org.Transfer.Call, org.TransferInput{ID: h.org, FromMemID: h.rows["owner"], ToMemID: h.rows["other"], FromNewRole: row.role})
@@ -100,54 +100,54 @@ func TestTransfer(t *testing.T) {
 func TestTransferRejected(t *testing.T) {
 	for _, row := range []struct {
 		name, as string
-		in       func(h *fixture) org.TransferInput
+		in       func(h *orgFixture) org.TransferInput
 		want     fault.Code
 	}{
-		{"no such membership", "owner", func(h *fixture) org.TransferInput {
+		{"no such membership", "owner", func(h *orgFixture) org.TransferInput {
 			return org.TransferInput{FromMemID: h.rows["owner"], ToMemID: "mem_01890a5d0c1e7000a0000000000000ff"}
 		}, fault.NotFound},
-		{"one that the caller does not see", "owner", func(h *fixture) org.TransferInput {
+		{"one that the caller does not see", "owner", func(h *orgFixture) org.TransferInput {
 			return org.TransferInput{FromMemID: h.rows["owner"], ToMemID: createOrg(h.Stage, sam, "other").OwnerMembership.ID}
 		}, fault.NotFound},
-		{"one of another organization", "host", func(h *fixture) org.TransferInput {
+		{"one of another organization", "host", func(h *orgFixture) org.TransferInput {
 			return org.TransferInput{FromMemID: h.rows["owner"], ToMemID: createOrg(h.Stage, sam, "other").OwnerMembership.ID}
 		}, fault.OrgMismatch},
-		{"one of another that the owner has too", "owner", func(h *fixture) org.TransferInput {
+		{"one of another that the owner has too", "owner", func(h *orgFixture) org.TransferInput {
 			return org.TransferInput{FromMemID: createOrg(h.Stage, ann, "other").OwnerMembership.ID, ToMemID: h.rows["admin"]}
 		}, fault.OrgMismatch},
-		{"from one who has ended", "owner", func(h *fixture) org.TransferInput {
+		{"from one who has ended", "owner", func(h *orgFixture) org.TransferInput {
 			h.do("leave", "viewer", "viewer")
 			return org.TransferInput{FromMemID: h.rows["viewer"], ToMemID: h.rows["viewer"]}
 		}, fault.FromNotActive},
-		{"from one who is suspended", "host", func(h *fixture) org.TransferInput {
+		{"from one who is suspended", "host", func(h *orgFixture) org.TransferInput {
 			h.suspended("viewer")
 			return org.TransferInput{FromMemID: h.rows["viewer"], ToMemID: h.rows["admin"]}
 		}, fault.FromNotActive},
-		{"to one who is suspended", "owner", func(h *fixture) org.TransferInput {
+		{"to one who is suspended", "owner", func(h *orgFixture) org.TransferInput {
 			h.suspended("viewer")
 			return org.TransferInput{FromMemID: h.rows["owner"], ToMemID: h.rows["viewer"]}
 		}, fault.ToNotActive},
-		{"from one who owns nothing", "owner", func(h *fixture) org.TransferInput {
+		{"from one who owns nothing", "owner", func(h *orgFixture) org.TransferInput {
 			return org.TransferInput{FromMemID: h.rows["viewer"], ToMemID: h.rows["viewer"]}
 		}, fault.FromNotOwner},
-		{"to oneself", "owner", func(h *fixture) org.TransferInput {
+		{"to oneself", "owner", func(h *orgFixture) org.TransferInput {
 			return org.TransferInput{FromMemID: h.rows["owner"], ToMemID: h.rows["owner"]}
 		}, fault.SelfTransfer},
-		{"by another member", "admin", func(h *fixture) org.TransferInput {
+		{"by another member", "admin", func(h *orgFixture) org.TransferInput {
 			return org.TransferInput{FromMemID: h.rows["owner"], ToMemID: h.rows["admin"]}
 		}, fault.PermissionDenied},
-		{"by another owner", "other", func(h *fixture) org.TransferInput {
+		{"by another owner", "other", func(h *orgFixture) org.TransferInput {
 			h.join("other", tenancy.Owner)
 			return org.TransferInput{FromMemID: h.rows["owner"], ToMemID: h.rows["admin"]}
 		}, fault.PermissionDenied},
-		{"to a role that is not lower", "owner", func(h *fixture) org.TransferInput {
+		{"to a role that is not lower", "owner", func(h *orgFixture) org.TransferInput {
 			return org.TransferInput{FromMemID: h.rows["owner"], ToMemID: h.rows["admin"], FromNewRole: tenancy.Owner}
 		}, fault.InvalidRole},
-		{"to a role that is too low", "owner", func(h *fixture) org.TransferInput {
+		{"to a role that is too low", "owner", func(h *orgFixture) org.TransferInput {
 			return org.TransferInput{FromMemID: h.rows["owner"], ToMemID: h.rows["admin"], FromNewRole: tenancy.Guest}
 		}, fault.InvalidRole},
 	} {
-		h := newFixture(t)
+		h := newOrgFixture(t)
 		h.who["other"] = dan
 		in := row.in(h)
 		in.ID = h.org
@@ -161,22 +161,22 @@ func TestTransferRejected(t *testing.T) {
 func TestLeaveTo(t *testing.T) {
 	for _, row := range []struct {
 		name, as, to string
-		before       func(h *fixture)
+		before       func(h *orgFixture)
 		want         fault.Code
 	}{
 		{"the last owner to a viewer", "owner", "viewer", nil, ""},
-		{"an owner to another one", "owner", "other", func(h *fixture) { h.join("other", tenancy.Owner) }, ""},
-		{"an owner to a member, beside another", "owner", "viewer", func(h *fixture) { h.join("other", tenancy.Owner) }, ""},
+		{"an owner to another one", "owner", "other", func(h *orgFixture) { h.join("other", tenancy.Owner) }, ""},
+		{"an owner to a member, beside another", "owner", "viewer", func(h *orgFixture) { h.join("other", tenancy.Owner) }, ""},
 		{"to oneself", "owner", "owner", nil, fault.SelfTransfer},
 		{"by one who owns nothing", "admin", "viewer", nil, fault.FromNotOwner},
 		{"by one who owns nothing, to oneself", "admin", "admin", nil, fault.SelfTransfer},
 		{"to a stranger", "owner", "stranger", nil, fault.NotFound},
 		{"to an unknown member", "owner", "unknown", nil, fault.NotFound},
-		{"to one who has left", "owner", "viewer", func(h *fixture) { h.do("leave", "viewer", "viewer") }, fault.NotFound},
-		{"to one who is suspended", "owner", "viewer", func(h *fixture) { h.suspended("viewer") }, fault.NotFound},
-		{"to one whose user sleeps", "owner", "viewer", func(h *fixture) { h.SetLifecycle(h.who["viewer"], "suspended") }, fault.SoleOwner},
+		{"to one who has left", "owner", "viewer", func(h *orgFixture) { h.do("leave", "viewer", "viewer") }, fault.NotFound},
+		{"to one who is suspended", "owner", "viewer", func(h *orgFixture) { h.suspended("viewer") }, fault.NotFound},
+		{"to one whose user sleeps", "owner", "viewer", func(h *orgFixture) { h.SetLifecycle(h.who["viewer"], "suspended") }, fault.SoleOwner},
 	} {
-		h := newFixture(t)
+		h := newOrgFixture(t)
 		h.who["other"], h.who["unknown"] = dan, "usr_01890a5d0c1e7000a0000000000000ee"
 		if row.before != nil {
 			row.before(h)
@@ -197,7 +197,7 @@ func TestLeaveTo(t *testing.T) {
 
 // TestSuccessors checks who becomes an owner when the only one is archived.
 func TestSuccessors(t *testing.T) {
-	h := newFixture(t)
+	h := newOrgFixture(t)
 	second := createOrg(h.Stage, ann, "second").Org.ID
 	third := createOrg(h.Stage, ann, "third").Org.ID
 	stage.Must(h.Stage, host, org.AddMember.Call, org.AddMemberInput{ID: third, UsrID: bea, Role: tenancy.Owner})
@@ -262,9 +262,9 @@ func orgsOf(f *fault.Fault) []string {
 	return nil
 }
 
-// TestExpiry checks a membership at its expiry.
-func TestExpiry(t *testing.T) {
-	h := newFixture(t)
+// TestOrgExpiry checks a membership at its expiry.
+func TestOrgExpiry(t *testing.T) {
+	h := newOrgFixture(t)
 	at := h.Now + stage.Hour
 	m := stage.Must(h.Stage, ann, org.AddMember.Call, org.AddMemberInput{ID: h.org, UsrID: dan, Role: tenancy.Admin, ExpiresAt: at})
 	kept := stage.Must(h.Stage, ann, org.AddMember.Call, org.AddMemberInput{ID: h.org, UsrID: bea, Role: tenancy.Admin, ExpiresAt: at})
@@ -317,7 +317,7 @@ func b2u(b bool) uint64 {
 
 // TestMembershipBelowOrg checks the membership of a team below an organization.
 func TestMembershipBelowOrg(t *testing.T) {
-	h := newFixture(t)
+	h := newOrgFixture(t)
 	team := stage.Must(h.Stage, ann, tenancy.Create.Call, tenancy.CreateInput{Name: "team", ParentID: h.org}).ID
 	add := func() tenancy.Membership {
 		return stage.Must(h.Stage, ann, tenancy.Add.Call, tenancy.AddInput{ID: team, PrincipalID: h.who["guest"], Role: tenancy.Editor})

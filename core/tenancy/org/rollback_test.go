@@ -118,8 +118,8 @@ func (y *rollbackFixture) now(name string) (role tenancy.Role, status string, ro
 	return role, status, rows
 }
 
-// TestRollback checks a member after a rollback, and after reverting the rollback.
-func TestRollback(t *testing.T) {
+// TestOrgRollback checks a member after a rollback, and after reverting the rollback.
+func TestOrgRollback(t *testing.T) {
 	type what struct {
 		role   tenancy.Role
 		status string
@@ -198,8 +198,8 @@ func (y *rollbackFixture) actor(name string) urn.ID {
 	return y.users[name]
 }
 
-// irreversible lists rollbacks that are rejected, with the caller and the error.
-var irreversible = []struct {
+// irreversibleInOrgs lists rollbacks that are rejected, with the caller and the error.
+var irreversibleInOrgs = []struct {
 	name string
 	act  func(y *rollbackFixture) urn.ID
 	by   string
@@ -291,9 +291,9 @@ var irreversible = []struct {
 	}, "root", "", fault.SoleOwner},
 }
 
-// TestRollbackRejected checks those rollbacks.
-func TestRollbackRejected(t *testing.T) {
-	for _, row := range irreversible {
+// TestOrgRollbackRejected checks those rollbacks.
+func TestOrgRollbackRejected(t *testing.T) {
+	for _, row := range irreversibleInOrgs {
 		t.Run(row.name, func(t *testing.T) {
 			y := newRollbackFixture(t)
 			_, err := temporal.Create.Call(t.Context(), y.as(row.by), temporal.CreateInput{EntryID: row.act(y), Mode: row.mode})

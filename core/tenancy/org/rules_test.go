@@ -25,7 +25,7 @@ func TestRuleAgainstTransfers(t *testing.T) {
 		{"about the host", rules.TargetPrincipal, func(urn.ID) urn.ID { return host }, host},
 	} {
 		t.Run(row.name, func(t *testing.T) {
-			s := setUp(t)
+			s := newOrgStage(t)
 			o := createOrg(s, ann, "acme")
 			to := join(s, o.Org.ID, bea, tenancy.Admin)
 			rule := stage.Must(s, root, rules.Create.Call, rules.CreateInput{Name: "stay", Type: "access", Effect: rules.Deny, Conditions: op.JSON(`{"action":"ownership_transfer"}`)})
@@ -57,7 +57,7 @@ func TestOwnersRemoveRules(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := setUp(t)
+			s := newOrgStage(t)
 			o := createOrg(s, ann, "acme").Org.ID
 			join(s, o, bea, tenancy.Admin)
 			join(s, o, cyd, tenancy.Admin)
@@ -77,7 +77,7 @@ func TestOwnersRemoveRules(t *testing.T) {
 			stage.Must(s, ann, org.Get.Call, org.GetInput{ID: o})
 		})
 	}
-	s := setUp(t)
+	s := newOrgStage(t)
 	o := createOrg(s, ann, "acme").Org.ID
 	rule := stage.Must(s, root, rules.Create.Call, rules.CreateInput{Name: "all", Type: "access", Effect: rules.Deny}).ID
 	stage.Must(s, root, rules.Bind.Call, rules.BindInput{ID: rule, TargetType: rules.TargetScope, TargetID: string(o)})

@@ -12,7 +12,7 @@ import (
 // If the only owner of a team below an organization has left, only the owners of the
 // organization can take it over.
 func TestAbandonedTeam(t *testing.T) {
-	s := setUp(t)
+	s := newOrgStage(t)
 	o := createOrg(s, ann, "acme").Org.ID
 	lead := stage.Must(s, ann, org.AddMember.Call, org.AddMemberInput{ID: o, UsrID: bea, Role: tenancy.Admin})
 	stage.Must(s, ann, org.AddMember.Call, org.AddMemberInput{ID: o, UsrID: cyd, Role: tenancy.Admin})

@@ -12,8 +12,8 @@ import (
 	"github.com/weir-store/weir/internal/testkit/stage"
 )
 
-// TestUpdate checks changes of name and slug, and when they are stored.
-func TestUpdate(t *testing.T) {
+// TestOrgUpdate checks changes of name and slug, and when they are stored.
+func TestOrgUpdate(t *testing.T) {
 	none := op.Patch[string]{}
 	for _, row := range []struct {
 		what       string
@@ -38,7 +38,7 @@ func TestUpdate(t *testing.T) {
 		{"an empty slug", none, op.Put(""), "Acme", "acme", fault.OrgSlugFormat, false},
 		{"an empty name", op.Put(""), none, "Acme", "acme", fault.ValidationFailed, false},
 	} {
-		s := setUp(t)
+		s := newOrgStage(t)
 		createOrg(s, bea, "taken")
 		moves["suspend"](s, host, createOrg(s, bea, "paused").Org.ID)
 		moves["revoke"](s, bea, createOrg(s, bea, "over").Org.ID)
@@ -66,7 +66,7 @@ func orEmpty(text *string) string {
 // TestSlugIsFreeAtOnce checks that a slug is available once it is cleared or changed.
 func TestSlugIsFreeAtOnce(t *testing.T) {
 	for what, slug := range map[string]op.Patch[string]{"cleared": op.Clear[string](), "changed": op.Put("apex")} {
-		s := setUp(t)
+		s := newOrgStage(t)
 		o := createOrg(s, ann, "acme")
 		stage.Must(s, ann, org.Update.Call, org.UpdateInput{ID: o.Org.ID, Slug: slug})
 		other := createOrg(s, bea, "acme")
@@ -82,7 +82,7 @@ func TestSlugIsFreeAtOnce(t *testing.T) {
 }
 
 func TestUpdateOfAVersion(t *testing.T) {
-	s := setUp(t)
+	s := newOrgStage(t)
 	o := createOrg(s, ann, "acme").Org
 	in := org.UpdateInput{ID: o.ID, Name: op.Put("Apex"), Version: o.Version}
 	stage.Must(s, ann, org.Update.Call, in)
@@ -99,9 +99,9 @@ func TestFoldingIsPinned(t *testing.T) {
 	}
 }
 
-// TestList checks each filter.
-func TestList(t *testing.T) {
-	s := setUp(t)
+// TestOrgList checks each filter.
+func TestOrgList(t *testing.T) {
+	s := newOrgStage(t)
 	found2 := func(name, slug string) {
 		in := org.CreateInput{}
 		if name != "" {

@@ -19,40 +19,46 @@ func TestBacked(t *testing.T) {
 	lifecycle := identity.LifecycleInput{ID: "bob"}
 	for _, row := range []struct {
 		name       string
-		object     func(st *fixture, in *share.CreateInput)
+		object     func(st *linkFixture, in *share.CreateInput)
 		as         urn.ID
-		end, again func(st *fixture)
+		end, again func(st *linkFixture)
 	}{
 		{
 			"the creator is suspended", nil, "bob",
-			func(st *fixture) { must(st, "root", identity.Suspend.Call, lifecycle) },
-			func(st *fixture) { must(st, "root", identity.Resume.Call, lifecycle) },
+			func(st *linkFixture) { mustWithKey(st, "root", identity.Suspend.Call, lifecycle) },
+			func(st *linkFixture) { mustWithKey(st, "root", identity.Resume.Call, lifecycle) },
 		},
-		{"the creator is archived", nil, "bob", func(st *fixture) { must(st, "root", identity.Archive.Call, identity.ArchiveInput{ID: "bob"}) }, nil},
+		{"the creator is archived", nil, "bob", func(st *linkFixture) {
+			mustWithKey(st, "root", identity.Archive.Call, identity.ArchiveInput{ID: "bob"})
+		}, nil},
 		{
 			"the creator is removed", nil, "bob",
-			func(st *fixture) {
-				must(st, "alice", tenancy.Remove.Call, tenancy.RemoveInput{ID: st.scope, PrincipalID: "bob"})
+			func(st *linkFixture) {
+				mustWithKey(st, "alice", tenancy.Remove.Call, tenancy.RemoveInput{ID: st.scope, PrincipalID: "bob"})
 			},
-			func(st *fixture) {
-				must(st, "alice", tenancy.Add.Call, tenancy.AddInput{ID: st.scope, PrincipalID: "bob", Role: tenancy.Admin})
+			func(st *linkFixture) {
+				mustWithKey(st, "alice", tenancy.Add.Call, tenancy.AddInput{ID: st.scope, PrincipalID: "bob", Role: tenancy.Admin})
 			},
 		},
-		{"the host lost its permission", nil, "hanna", func(st *fixture) {
-			must(st, "root", identity.Forbid.Call, identity.ForbidInput{ID: "hanna", Permission: op.ActAsHost})
+		{"the host lost its permission", nil, "hanna", func(st *linkFixture) {
+			mustWithKey(st, "root", identity.Forbid.Call, identity.ForbidInput{ID: "hanna", Permission: op.ActAsHost})
 		}, nil},
 		{
 			"the object is deleted", nil, "alice",
-			func(st *fixture) { must(st, "alice", objects.Delete.Call, objects.DeleteInput{ID: st.note}) },
-			func(st *fixture) { must(st, "alice", objects.Restore.Call, objects.RestoreInput{ID: st.note}) },
+			func(st *linkFixture) { mustWithKey(st, "alice", objects.Delete.Call, objects.DeleteInput{ID: st.note}) },
+			func(st *linkFixture) {
+				mustWithKey(st, "alice", objects.Restore.Call, objects.RestoreInput{ID: st.note})
+			},
 		},
 		{
-			"the scope is archived", func(st *fixture, in *share.CreateInput) { in.ObjectType, in.ObjectID = "scp", st.scope }, "alice",
-			func(st *fixture) { must(st, "alice", tenancy.Archive.Call, tenancy.ScopeInput{ID: st.scope}) }, nil,
+			"the scope is archived", func(st *linkFixture, in *share.CreateInput) { in.ObjectType, in.ObjectID = "scp", st.scope }, "alice",
+			func(st *linkFixture) {
+				mustWithKey(st, "alice", tenancy.Archive.Call, tenancy.ScopeInput{ID: st.scope})
+			}, nil,
 		},
 	} {
 		t.Run(row.name, func(t *testing.T) {
-			st := newFixture(t)
+			st := newLinkFixture(t)
 			out := st.share(row.as, func(in *share.CreateInput) {
 				if row.object != nil {
 					row.object(st, in)
@@ -65,7 +71,7 @@ func TestBacked(t *testing.T) {
 			if code := st.verify(out.Token); code != fault.ShareRevoked {
 				t.Errorf("after: %q", code)
 			}
-			if got := must(st, "hanna", share.List.Call, share.ListInput{ObjectType: out.Share.ObjectType, ObjectID: out.Share.ObjectID}); row.as != "hanna" &&
+			if got := mustWithKey(st, "hanna", share.List.Call, share.ListInput{ObjectType: out.Share.ObjectType, ObjectID: out.Share.ObjectID}); row.as != "hanna" &&
 				(len(got.Items) != 1 || got.Items[0].Status != share.StatusRevoked || got.Items[0].RevokedAt != nil) {
 				t.Errorf("it shows %+v", got.Items)
 			}
@@ -81,10 +87,10 @@ func TestBacked(t *testing.T) {
 
 // Share links of an organization stop while it is suspended, and new ones cannot be created.
 func TestOrganizations(t *testing.T) {
-	st := newFixture(t)
-	in := org.Input{ID: must(st, owner, org.Create.Call, org.CreateInput{}).Org.ID}
+	st := newLinkFixture(t)
+	in := org.Input{ID: mustWithKey(st, owner, org.Create.Call, org.CreateInput{}).Org.ID}
 	share1 := func(as urn.ID) (share.CreateOutput, fault.Code) {
-		return do(st, as, share.Create.Call, share.CreateInput{ObjectType: "org", ObjectID: in.ID, Relation: "viewer", ExpiresIn: hours})
+		return doWithKey(st, as, share.Create.Call, share.CreateInput{ObjectType: "org", ObjectID: in.ID, Relation: "viewer", ExpiresIn: hours})
 	}
 	out, code := share1(owner)
 	if code != "" || out.Share.ObjectID != in.ID {
@@ -102,14 +108,14 @@ func TestOrganizations(t *testing.T) {
 		}
 	}
 	expect("active", state{})
-	must(st, owner, org.Freeze.Call, in)
+	mustWithKey(st, owner, org.Freeze.Call, in)
 	expect("frozen", state{"", fault.ScopeFrozen})
-	must(st, owner, org.Unfreeze.Call, in)
-	must(st, "hanna", org.Suspend.Call, in)
+	mustWithKey(st, owner, org.Unfreeze.Call, in)
+	mustWithKey(st, "hanna", org.Suspend.Call, in)
 	expect("suspended", state{fault.ShareRevoked, fault.OrgNotActive})
-	must(st, "hanna", org.Reinstate.Call, in)
+	mustWithKey(st, "hanna", org.Reinstate.Call, in)
 	expect("reinstated", state{})
-	must(st, owner, org.Revoke.Call, in)
+	mustWithKey(st, owner, org.Revoke.Call, in)
 	expect("revoked", state{fault.ShareRevoked, fault.OrgNotActive})
 }
 
@@ -125,27 +131,27 @@ func TestDenied(t *testing.T) {
 		{"the type", rules.TargetObjectType, "note", fault.PermissionDenied},
 	} {
 		t.Run(row.name, func(t *testing.T) {
-			st := newFixture(t)
+			st := newLinkFixture(t)
 			out := st.share("alice", nil)
-			rule := must(st, "root", rules.Create.Call, rules.CreateInput{Name: "no", Type: "access", Effect: rules.Deny, Conditions: op.JSON(`{"action":"share_create"}`)})
+			rule := mustWithKey(st, "root", rules.Create.Call, rules.CreateInput{Name: "no", Type: "access", Effect: rules.Deny, Conditions: op.JSON(`{"action":"share_create"}`)})
 			target := row.target
 			if target == "" {
 				target = string(st.note)
 			}
-			must(st, "root", rules.Bind.Call, rules.BindInput{ID: rule.ID, TargetType: row.kind, TargetID: target})
-			if _, code := do(st, "alice", share.Create.Call, st.input()); code != fault.PermissionDenied {
+			mustWithKey(st, "root", rules.Bind.Call, rules.BindInput{ID: rule.ID, TargetType: row.kind, TargetID: target})
+			if _, code := doWithKey(st, "alice", share.Create.Call, st.input()); code != fault.PermissionDenied {
 				t.Errorf("made: %q", code)
 			}
-			if _, code := do(st, "hanna", share.Create.Call, st.input()); code != row.other {
+			if _, code := doWithKey(st, "hanna", share.Create.Call, st.input()); code != row.other {
 				t.Errorf("made by a host: %q, want %q", code, row.other)
 			}
-			if _, code := do(st, "zoe", share.Create.Call, st.input()); code != fault.NotFound {
+			if _, code := doWithKey(st, "zoe", share.Create.Call, st.input()); code != fault.NotFound {
 				t.Errorf("made by a stranger: %q", code)
 			}
 			if code := st.verify(out.Token); code != fault.ShareRevoked {
 				t.Errorf("used: %q", code)
 			}
-			must(st, "root", rules.Unbind.Call, rules.UnbindInput{ID: rule.ID, TargetType: row.kind, TargetID: target})
+			mustWithKey(st, "root", rules.Unbind.Call, rules.UnbindInput{ID: rule.ID, TargetType: row.kind, TargetID: target})
 			if code := st.verify(out.Token); code != "" {
 				t.Errorf("used after the rule: %q", code)
 			}

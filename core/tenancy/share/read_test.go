@@ -21,16 +21,16 @@ import (
 func TestRead(t *testing.T) {
 	t.Parallel()
 	relation := func(name string) func(*share.CreateInput) { return func(in *share.CreateInput) { in.Relation = name } }
-	deny := func(target string) func(*fixture, share.CreateOutput) {
-		return func(st *fixture, _ share.CreateOutput) {
-			rule := must(st, "root", rules.Create.Call, rules.CreateInput{Name: "r", Type: "access", Effect: rules.Deny, Conditions: op.JSON(`{"action":"read"}`)})
+	deny := func(target string) func(*linkFixture, share.CreateOutput) {
+		return func(st *linkFixture, _ share.CreateOutput) {
+			rule := mustWithKey(st, "root", rules.Create.Call, rules.CreateInput{Name: "r", Type: "access", Effect: rules.Deny, Conditions: op.JSON(`{"action":"read"}`)})
 			id := map[string]string{rules.TargetObject: string(st.note), rules.TargetScope: string(st.scope)}[target]
-			must(st, "root", rules.Bind.Call, rules.BindInput{ID: rule.ID, TargetType: target, TargetID: id})
+			mustWithKey(st, "root", rules.Bind.Call, rules.BindInput{ID: rule.ID, TargetType: target, TargetID: id})
 		}
 	}
 	for name, c := range map[string]struct {
 		link func(in *share.CreateInput)
-		then func(st *fixture, out share.CreateOutput)
+		then func(st *linkFixture, out share.CreateOutput)
 		want fault.Code
 	}{
 		"viewer":           {},
@@ -39,36 +39,36 @@ func TestRead(t *testing.T) {
 		"another relation": {link: relation("commenter"), want: fault.PermissionDenied},
 		"rule on object":   {then: deny(rules.TargetObject), want: fault.PermissionDenied},
 		"rule on scope":    {then: deny(rules.TargetScope), want: fault.PermissionDenied},
-		"expired":          {then: func(st *fixture, _ share.CreateOutput) { st.Clock.Advance(2 * time.Hour) }, want: fault.ShareExpired},
-		"revoked": {want: fault.ShareRevoked, then: func(st *fixture, out share.CreateOutput) {
-			must(st, "bob", share.Revoke.Call, share.GetInput{ID: out.Share.ID})
+		"expired":          {then: func(st *linkFixture, _ share.CreateOutput) { st.Clock.Advance(2 * time.Hour) }, want: fault.ShareExpired},
+		"revoked": {want: fault.ShareRevoked, then: func(st *linkFixture, out share.CreateOutput) {
+			mustWithKey(st, "bob", share.Revoke.Call, share.GetInput{ID: out.Share.ID})
 		}},
-		"deleted": {want: fault.ShareRevoked, then: func(st *fixture, _ share.CreateOutput) {
-			must(st, "alice", objects.Delete.Call, objects.DeleteInput{ID: st.note})
+		"deleted": {want: fault.ShareRevoked, then: func(st *linkFixture, _ share.CreateOutput) {
+			mustWithKey(st, "alice", objects.Delete.Call, objects.DeleteInput{ID: st.note})
 		}},
-		"creator removed": {want: fault.ShareRevoked, then: func(st *fixture, _ share.CreateOutput) {
-			must(st, "alice", tenancy.Remove.Call, tenancy.RemoveInput{ID: st.scope, PrincipalID: "bob"})
+		"creator removed": {want: fault.ShareRevoked, then: func(st *linkFixture, _ share.CreateOutput) {
+			mustWithKey(st, "alice", tenancy.Remove.Call, tenancy.RemoveInput{ID: st.scope, PrincipalID: "bob"})
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			st := newFixture(t)
+			st := newLinkFixture(t)
 			out := st.share("bob", c.link)
-			must(st, "alice", objects.Update.Call, objects.UpdateInput{ID: st.note, Data: op.JSON(`{"n":2}`)})
+			mustWithKey(st, "alice", objects.Update.Call, objects.UpdateInput{ID: st.note, Data: op.JSON(`{"n":2}`)})
 			if c.then != nil {
 				c.then(st, out)
 			}
 			for range 2 {
-				got, code := do(st, "", share.Read.Call, share.VerifyInput{Token: out.Token})
+				got, code := doWithKey(st, "", share.Read.Call, share.VerifyInput{Token: out.Token})
 				if code != c.want || (string(got.Data) == `{"n":2}`) != (c.want == "") {
 					t.Fatalf("read %+v, %q; want %q", got, code, c.want)
 				}
 			}
-			entries := must(st, "root", audit.Entries.Call, audit.EntriesInput{Filter: audit.Filter{TargetID: st.note, Operation: "share.read"}}).Items
+			entries := mustWithKey(st, "root", audit.Entries.Call, audit.EntriesInput{Filter: audit.Filter{TargetID: st.note, Operation: "share.read"}}).Items
 			if want := map[bool]int{true: 4}[c.want == ""]; len(entries) != want {
 				t.Errorf("%d entries, want %d", len(entries), want)
 			}
-			links := must(st, "root", review.Review.Call, review.WhoInput{ID: st.note}).ShareLinks
+			links := mustWithKey(st, "root", review.Review.Call, review.WhoInput{ID: st.note}).ShareLinks
 			if works := c.want == "" || c.want == fault.PermissionDenied; works != slices.ContainsFunc(links, func(s share.Share) bool { return s.ID == out.Share.ID }) {
 				t.Errorf("access.who has the links %+v", links)
 			}
@@ -78,12 +78,12 @@ func TestRead(t *testing.T) {
 
 func TestReadOnce(t *testing.T) {
 	t.Parallel()
-	st := newFixture(t)
+	st := newLinkFixture(t)
 	out := st.share("alice", func(in *share.CreateInput) { in.SingleUse = true })
 	in := share.VerifyInput{Token: out.Token}
-	before := must(st, "root", audit.Entries.Call, audit.EntriesInput{Order: "-sequence"}).Items[0].Revision
-	must(st, "", share.Read.Call, in)
-	if _, code := do(st, "", share.Read.Call, in); code != fault.ShareConsumed || st.verify(out.Token) != fault.ShareConsumed {
+	before := mustWithKey(st, "root", audit.Entries.Call, audit.EntriesInput{Order: "-sequence"}).Items[0].Revision
+	mustWithKey(st, "", share.Read.Call, in)
+	if _, code := doWithKey(st, "", share.Read.Call, in); code != fault.ShareConsumed || st.verify(out.Token) != fault.ShareConsumed {
 		t.Errorf("the second read gave %q", code)
 	}
 	_, err := st.As("").Run(t.Context(), &op.Call{Op: "share.read", Input: op.JSON(`{"token":"` + out.Token + `"}`), At: strconv.FormatUint(before, 10)})
@@ -95,11 +95,11 @@ func TestReadOnce(t *testing.T) {
 	if _, err := audit.Commit.Call(t.Context(), st.Gateway.System(), audit.TraceInput{Traces: []audit.Trace{late}}); !fault.Is(err, fault.ShareConsumed) {
 		t.Errorf("the concurrent read gave %v", err)
 	}
-	if report := must(st, "root", audit.Verify.Call, audit.VerifyInput{Bodies: true}); !report.Valid {
+	if report := mustWithKey(st, "root", audit.Verify.Call, audit.VerifyInput{Bodies: true}); !report.Valid {
 		t.Errorf("the audit trail is damaged: %+v", report)
 	}
 	period := review.WhoInput{ID: st.note, Since: out.Share.CreatedAt - 1}
-	if now, then := must(st, "alice", review.Review.Call, review.WhoInput{ID: st.note}), must(st, "alice", review.Review.Call, period); len(now.ShareLinks) != 0 || len(then.ShareLinks) != 1 || !now.AuditRead {
+	if now, then := mustWithKey(st, "alice", review.Review.Call, review.WhoInput{ID: st.note}), mustWithKey(st, "alice", review.Review.Call, period); len(now.ShareLinks) != 0 || len(then.ShareLinks) != 1 || !now.AuditRead {
 		t.Errorf("access.who gave %+v, and for the period %+v", now, then)
 	}
 }
@@ -108,11 +108,11 @@ func TestReadOnce(t *testing.T) {
 func TestReadOnceNeedsLevel(t *testing.T) {
 	t.Parallel()
 	s := testkit.At(t, 10)
-	st := &fixture{Solo: s, t: t, keys: map[urn.ID]string{"root": s.Root}}
-	st.note = must(st, "root", objects.Create.Call, objects.CreateInput{Type: "note", Data: op.JSON(`{}`)}).ID
-	must(st, "", share.Read.Call, share.VerifyInput{Token: st.share("root", nil).Token})
+	st := &linkFixture{Solo: s, t: t, keys: map[urn.ID]string{"root": s.Root}}
+	st.note = mustWithKey(st, "root", objects.Create.Call, objects.CreateInput{Type: "note", Data: op.JSON(`{}`)}).ID
+	mustWithKey(st, "", share.Read.Call, share.VerifyInput{Token: st.share("root", nil).Token})
 	once := st.share("root", func(in *share.CreateInput) { in.SingleUse = true })
-	if _, code := do(st, "", share.Read.Call, share.VerifyInput{Token: once.Token}); code != fault.PreconditionFailed {
+	if _, code := doWithKey(st, "", share.Read.Call, share.VerifyInput{Token: once.Token}); code != fault.PreconditionFailed {
 		t.Errorf("the read gave %q", code)
 	}
 }

@@ -20,9 +20,9 @@ import (
 	"github.com/weir-store/weir/internal/testkit"
 )
 
-// fixture is a store with a note of alice's, and a scope with bob as administrator and vic as
+// linkFixture is a store with a note of alice's, and a scope with bob as administrator and vic as
 // viewer that the note is shared with as admin. hanna is a host.
-type fixture struct {
+type linkFixture struct {
 	*testkit.Solo
 	t     *testing.T
 	keys  map[urn.ID]string
@@ -38,28 +38,28 @@ const (
 	hours = int64(3600)
 )
 
-func newFixture(t *testing.T) *fixture {
+func newLinkFixture(t *testing.T) *linkFixture {
 	t.Helper()
-	st := &fixture{Solo: testkit.New(t), t: t, keys: map[urn.ID]string{}}
+	st := &linkFixture{Solo: testkit.New(t), t: t, keys: map[urn.ID]string{}}
 	st.keys["root"] = st.Root
 	for _, id := range []urn.ID{"alice", "bob", "vic", "zoe", "hanna", "tom", "adam", owner, editor} {
 		st.keys[id] = st.Token(id)
 	}
-	must(st, "root", identity.Permit.Call, identity.PermitInput{ID: "hanna", Permission: op.ActAsHost})
-	must(st, "root", identity.Permit.Call, identity.PermitInput{ID: "tom", Permission: op.WriteTuples})
-	must(st, "root", identity.Permit.Call, identity.PermitInput{ID: "adam", Permission: op.Administer})
+	mustWithKey(st, "root", identity.Permit.Call, identity.PermitInput{ID: "hanna", Permission: op.ActAsHost})
+	mustWithKey(st, "root", identity.Permit.Call, identity.PermitInput{ID: "tom", Permission: op.WriteTuples})
+	mustWithKey(st, "root", identity.Permit.Call, identity.PermitInput{ID: "adam", Permission: op.Administer})
 	for id, relation := range map[urn.ID]string{owner: "owner", editor: "editor"} {
-		must(st, "tom", tuple.Create.Call, tuple.CreateInput{KeyInput: tuple.KeyInput{SubjectType: "usr", SubjectID: id, Relation: relation, ObjectType: "doc", ObjectID: doc}})
+		mustWithKey(st, "tom", tuple.Create.Call, tuple.CreateInput{KeyInput: tuple.KeyInput{SubjectType: "usr", SubjectID: id, Relation: relation, ObjectType: "doc", ObjectID: doc}})
 	}
-	st.note = must(st, "alice", objects.Create.Call, objects.CreateInput{Type: "note", Data: op.JSON(`{}`)}).ID
-	st.scope = must(st, "alice", tenancy.Create.Call, tenancy.CreateInput{Name: "street"}).ID
-	must(st, "alice", tenancy.Add.Call, tenancy.AddInput{ID: st.scope, PrincipalID: "bob", Role: tenancy.Admin})
-	must(st, "alice", tenancy.Add.Call, tenancy.AddInput{ID: st.scope, PrincipalID: "vic", Role: tenancy.Viewer})
-	must(st, "alice", tenancy.Project.Call, tenancy.ProjectInput{ID: st.scope, ObjectID: st.note, Level: "admin"})
+	st.note = mustWithKey(st, "alice", objects.Create.Call, objects.CreateInput{Type: "note", Data: op.JSON(`{}`)}).ID
+	st.scope = mustWithKey(st, "alice", tenancy.Create.Call, tenancy.CreateInput{Name: "street"}).ID
+	mustWithKey(st, "alice", tenancy.Add.Call, tenancy.AddInput{ID: st.scope, PrincipalID: "bob", Role: tenancy.Admin})
+	mustWithKey(st, "alice", tenancy.Add.Call, tenancy.AddInput{ID: st.scope, PrincipalID: "vic", Role: tenancy.Viewer})
+	mustWithKey(st, "alice", tenancy.Project.Call, tenancy.ProjectInput{ID: st.scope, ObjectID: st.note, Level: "admin"})
 	return st
 }
 
-func do[In, Out any](st *fixture, as urn.ID, call func(context.Context, op.Runner, In) (Out, error), in In) (Out, fault.Code) {
+func doWithKey[In, Out any](st *linkFixture, as urn.ID, call func(context.Context, op.Runner, In) (Out, error), in In) (Out, fault.Code) {
 	st.t.Helper()
 	out, err := call(context.Background(), st.As(st.keys[as]), in)
 	if err == nil {
@@ -72,9 +72,9 @@ func do[In, Out any](st *fixture, as urn.ID, call func(context.Context, op.Runne
 	return out, f.Code
 }
 
-func must[In, Out any](st *fixture, as urn.ID, call func(context.Context, op.Runner, In) (Out, error), in In) Out {
+func mustWithKey[In, Out any](st *linkFixture, as urn.ID, call func(context.Context, op.Runner, In) (Out, error), in In) Out {
 	st.t.Helper()
-	out, code := do(st, as, call, in)
+	out, code := doWithKey(st, as, call, in)
 	if code != "" {
 		st.t.Fatalf("%s: %+v as %s", code, in, as)
 	}
@@ -82,35 +82,35 @@ func must[In, Out any](st *fixture, as urn.ID, call func(context.Context, op.Run
 }
 
 // input returns the input for a share link of the note for an hour.
-func (st *fixture) input() share.CreateInput {
+func (st *linkFixture) input() share.CreateInput {
 	return share.CreateInput{ObjectType: "obj", ObjectID: st.note, Relation: "viewer", ExpiresIn: hours}
 }
 
-func (st *fixture) share(as urn.ID, change func(in *share.CreateInput)) share.CreateOutput {
+func (st *linkFixture) share(as urn.ID, change func(in *share.CreateInput)) share.CreateOutput {
 	st.t.Helper()
 	in := st.input()
 	if change != nil {
 		change(&in)
 	}
-	return must(st, as, share.Create.Call, in)
+	return mustWithKey(st, as, share.Create.Call, in)
 }
 
 // verify presents a token without authentication.
-func (st *fixture) verify(token string) fault.Code {
+func (st *linkFixture) verify(token string) fault.Code {
 	st.t.Helper()
-	_, code := do(st, "zoe", share.Verify.Call, share.VerifyInput{Token: token})
+	_, code := doWithKey(st, "zoe", share.Verify.Call, share.VerifyInput{Token: token})
 	return code
 }
 
 // An unknown token is rejected before the log.
 func TestVerifyWithoutKey(t *testing.T) {
-	st := newFixture(t)
+	st := newLinkFixture(t)
 	out := st.share("alice", func(in *share.CreateInput) { in.SingleUse = true })
 	rejected := func(token string, want fault.Code) {
 		t.Helper()
 		before := len(st.Entries)
 		for _, as := range []urn.ID{"nobody", "zoe"} {
-			if _, code := do(st, as, share.Verify.Call, share.VerifyInput{Token: token}); code != want {
+			if _, code := doWithKey(st, as, share.Verify.Call, share.VerifyInput{Token: token}); code != want {
 				t.Errorf("%s got %q, want %q", as, code, want)
 			}
 		}
@@ -119,15 +119,15 @@ func TestVerifyWithoutKey(t *testing.T) {
 		}
 	}
 	rejected(strings.Repeat("x", 43), fault.ShareInvalid)
-	must(st, "nobody", share.Verify.Call, share.VerifyInput{Token: out.Token})
+	mustWithKey(st, "nobody", share.Verify.Call, share.VerifyInput{Token: out.Token})
 	rejected(out.Token, fault.ShareConsumed)
-	if e := must(st, "root", audit.Entries.Call, audit.EntriesInput{Filter: audit.Filter{Action: share.ActionUse}}).Items; len(e) != 1 || e[0].ActorID != "" {
+	if e := mustWithKey(st, "root", audit.Entries.Call, audit.EntriesInput{Filter: audit.Filter{Action: share.ActionUse}}).Items; len(e) != 1 || e[0].ActorID != "" {
 		t.Errorf("the trail has %+v", e)
 	}
 	st.Verify()
 }
 
-func TestCreate(t *testing.T) {
+func TestLinkCreate(t *testing.T) {
 	app := func(in *share.CreateInput) { in.ObjectType, in.ObjectID = "doc", doc }
 	scope := func(in *share.CreateInput) { in.ObjectType, in.ObjectID = "scp", "" } // filled in below
 	for _, row := range []struct {
@@ -173,7 +173,7 @@ func TestCreate(t *testing.T) {
 		{"longer than a number holds in microseconds", "alice", func(in *share.CreateInput) { in.ExpiresIn = 1 << 62 }, fault.ShareLifetime},
 	} {
 		t.Run(row.name, func(t *testing.T) {
-			st := newFixture(t)
+			st := newLinkFixture(t)
 			in := st.input()
 			if row.change != nil {
 				row.change(&in)
@@ -181,7 +181,7 @@ func TestCreate(t *testing.T) {
 			if in.ObjectType == "scp" {
 				in.ObjectID = st.scope
 			}
-			out, code := do(st, row.as, share.Create.Call, in)
+			out, code := doWithKey(st, row.as, share.Create.Call, in)
 			if code != row.want {
 				t.Fatalf("got %q, want %q", code, row.want)
 			}
@@ -191,7 +191,7 @@ func TestCreate(t *testing.T) {
 			if len(out.Token) != 43 || out.Share.CreatedBy != row.as || out.Share.Status != share.StatusActive || out.Share.ConsumedAt != nil || out.Share.RevokedAt != nil {
 				t.Errorf("got %+v", out)
 			}
-			got := must(st, "zoe", share.Verify.Call, share.VerifyInput{Token: out.Token})
+			got := mustWithKey(st, "zoe", share.Verify.Call, share.VerifyInput{Token: out.Token})
 			if want := (share.Handle{ShareID: out.Share.ID, ObjectType: out.Share.ObjectType, ObjectID: out.Share.ObjectID, Relation: in.Relation}); got != want {
 				t.Errorf("verified as %+v, want %+v", got, want)
 			}
@@ -200,8 +200,8 @@ func TestCreate(t *testing.T) {
 }
 
 // The link expires exactly at expires_at.
-func TestExpiry(t *testing.T) {
-	st := newFixture(t)
+func TestLinkExpiry(t *testing.T) {
+	st := newLinkFixture(t)
 	out := st.share("alice", nil)
 	if got := out.Share.ExpiresAt - out.Share.CreatedAt; int64(got) != hours*1e6 {
 		t.Fatalf("it lives %d µs", got)
@@ -229,34 +229,36 @@ func TestExpiry(t *testing.T) {
 
 // If there are several reasons to reject a token, the documented order applies.
 func TestVerifyRejects(t *testing.T) {
-	revoke := func(st *fixture, s share.Share) { must(st, "alice", share.Revoke.Call, share.GetInput{ID: s.ID}) }
+	revoke := func(st *linkFixture, s share.Share) {
+		mustWithKey(st, "alice", share.Revoke.Call, share.GetInput{ID: s.ID})
+	}
 	for _, row := range []struct {
 		name   string
 		single bool
-		before func(st *fixture, out share.CreateOutput)
+		before func(st *linkFixture, out share.CreateOutput)
 		token  string
 		want   fault.Code
 		status string
 	}{
 		{"unknown", false, nil, strings.Repeat("x", 43), fault.ShareInvalid, share.StatusActive},
 		{"empty", false, nil, "-", fault.ShareInvalid, share.StatusActive},
-		{"revoked", false, func(st *fixture, out share.CreateOutput) { revoke(st, out.Share) }, "", fault.ShareRevoked, share.StatusRevoked},
-		{"used up", true, func(st *fixture, out share.CreateOutput) { st.verify(out.Token) }, "", fault.ShareConsumed, share.StatusConsumed},
-		{"used, and good for more", false, func(st *fixture, out share.CreateOutput) { st.verify(out.Token) }, "", "", share.StatusActive},
-		{"expired", false, func(st *fixture, _ share.CreateOutput) { st.Clock.Advance(2 * time.Hour) }, "", fault.ShareExpired, share.StatusExpired},
-		{"revoked, used up and expired", true, func(st *fixture, out share.CreateOutput) {
+		{"revoked", false, func(st *linkFixture, out share.CreateOutput) { revoke(st, out.Share) }, "", fault.ShareRevoked, share.StatusRevoked},
+		{"used up", true, func(st *linkFixture, out share.CreateOutput) { st.verify(out.Token) }, "", fault.ShareConsumed, share.StatusConsumed},
+		{"used, and good for more", false, func(st *linkFixture, out share.CreateOutput) { st.verify(out.Token) }, "", "", share.StatusActive},
+		{"expired", false, func(st *linkFixture, _ share.CreateOutput) { st.Clock.Advance(2 * time.Hour) }, "", fault.ShareExpired, share.StatusExpired},
+		{"revoked, used up and expired", true, func(st *linkFixture, out share.CreateOutput) {
 			st.verify(out.Token)
 			revoke(st, out.Share)
 			st.Clock.Advance(2 * time.Hour)
 		}, "", fault.ShareRevoked, share.StatusRevoked},
-		{"used up and expired", true, func(st *fixture, out share.CreateOutput) {
+		{"used up and expired", true, func(st *linkFixture, out share.CreateOutput) {
 			st.verify(out.Token)
 			st.Clock.Advance(2 * time.Hour)
 		}, "", fault.ShareConsumed, share.StatusConsumed},
-		{"single use, but expired before", true, func(st *fixture, _ share.CreateOutput) { st.Clock.Advance(2 * time.Hour) }, "", fault.ShareExpired, share.StatusExpired},
+		{"single use, but expired before", true, func(st *linkFixture, _ share.CreateOutput) { st.Clock.Advance(2 * time.Hour) }, "", fault.ShareExpired, share.StatusExpired},
 	} {
 		t.Run(row.name, func(t *testing.T) {
-			st := newFixture(t)
+			st := newLinkFixture(t)
 			out := st.share("alice", func(in *share.CreateInput) { in.SingleUse = row.single })
 			if row.before != nil {
 				row.before(st, out)
@@ -268,7 +270,7 @@ func TestVerifyRejects(t *testing.T) {
 			if got := st.verify(token); got != row.want {
 				t.Errorf("got %q, want %q", got, row.want)
 			}
-			if got := must(st, "alice", share.Get.Call, share.GetInput{ID: out.Share.ID}); got.Status != row.status {
+			if got := mustWithKey(st, "alice", share.Get.Call, share.GetInput{ID: out.Share.ID}); got.Status != row.status {
 				t.Errorf("it shows %s, want %s", got.Status, row.status)
 			}
 		})
@@ -290,17 +292,17 @@ func TestManage(t *testing.T) {
 		{as: "zoe", list: fault.NotFound, get: fault.NotFound, revoke: fault.NotFound},
 	} {
 		t.Run(string(row.as), func(t *testing.T) {
-			st := newFixture(t)
+			st := newLinkFixture(t)
 			out := st.share("alice", nil)
 			st.share("bob", nil)
-			list, code := do(st, row.as, share.List.Call, share.ListInput{ObjectType: "obj", ObjectID: st.note})
+			list, code := doWithKey(st, row.as, share.List.Call, share.ListInput{ObjectType: "obj", ObjectID: st.note})
 			if code != row.list || len(list.Items) != row.listed {
 				t.Errorf("list: %q, %d items", code, len(list.Items))
 			}
-			if _, code := do(st, row.as, share.Get.Call, share.GetInput{ID: out.Share.ID}); code != row.get {
+			if _, code := doWithKey(st, row.as, share.Get.Call, share.GetInput{ID: out.Share.ID}); code != row.get {
 				t.Errorf("get: %q", code)
 			}
-			if _, code := do(st, row.as, share.Revoke.Call, share.GetInput{ID: out.Share.ID}); code != row.revoke {
+			if _, code := doWithKey(st, row.as, share.Revoke.Call, share.GetInput{ID: out.Share.ID}); code != row.revoke {
 				t.Errorf("revoke: %q", code)
 			}
 			if code := st.verify(out.Token); (code == "") != (row.revoke != "") {
@@ -309,28 +311,28 @@ func TestManage(t *testing.T) {
 		})
 	}
 	t.Run("a creator without rights sees and revokes their own links", func(t *testing.T) {
-		st := newFixture(t)
+		st := newLinkFixture(t)
 		st.share("alice", nil)
 		out := st.share("bob", nil)
-		must(st, "alice", tenancy.Remove.Call, tenancy.RemoveInput{ID: st.scope, PrincipalID: "bob"})
-		list := must(st, "bob", share.List.Call, share.ListInput{ObjectType: "obj", ObjectID: st.note})
+		mustWithKey(st, "alice", tenancy.Remove.Call, tenancy.RemoveInput{ID: st.scope, PrincipalID: "bob"})
+		list := mustWithKey(st, "bob", share.List.Call, share.ListInput{ObjectType: "obj", ObjectID: st.note})
 		if len(list.Items) != 1 || list.Items[0].ID != out.Share.ID {
 			t.Errorf("the creator sees %+v", list.Items)
 		}
-		must(st, "bob", share.Revoke.Call, share.GetInput{ID: out.Share.ID})
+		mustWithKey(st, "bob", share.Revoke.Call, share.GetInput{ID: out.Share.ID})
 	})
 }
 
 func TestRevoke(t *testing.T) {
-	st := newFixture(t)
+	st := newLinkFixture(t)
 	out := st.share("alice", nil)
-	first := must(st, "alice", share.Revoke.Call, share.GetInput{ID: out.Share.ID})
+	first := mustWithKey(st, "alice", share.Revoke.Call, share.GetInput{ID: out.Share.ID})
 	if first.RevokedAt == nil || first.Status != share.StatusRevoked {
 		t.Fatalf("got %+v", first)
 	}
 	st.Clock.Advance(time.Hour)
 	before := st.Length()
-	if again := must(st, "hanna", share.Revoke.Call, share.GetInput{ID: out.Share.ID}); *again.RevokedAt != *first.RevokedAt {
+	if again := mustWithKey(st, "hanna", share.Revoke.Call, share.GetInput{ID: out.Share.ID}); *again.RevokedAt != *first.RevokedAt {
 		t.Errorf("revoked at %d, then at %d", *first.RevokedAt, *again.RevokedAt)
 	}
 	if got := st.entries(share.ActionRevoke); got != 1 {
@@ -339,23 +341,23 @@ func TestRevoke(t *testing.T) {
 }
 
 // entries counts the audit entries with an action.
-func (st *fixture) entries(action string) int {
+func (st *linkFixture) entries(action string) int {
 	st.t.Helper()
-	return len(must(st, "root", audit.Entries.Call, audit.EntriesInput{Filter: audit.Filter{Action: action}}).Items)
+	return len(mustWithKey(st, "root", audit.Entries.Call, audit.EntriesInput{Filter: audit.Filter{Action: action}}).Items)
 }
 
 // Pages are in order of creation, including ended links.
 func TestListPages(t *testing.T) {
-	st := newFixture(t)
+	st := newLinkFixture(t)
 	var want []urn.ID
 	for range 3 {
 		want = append(want, st.share("alice", nil).Share.ID)
 	}
-	must(st, "alice", share.Revoke.Call, share.GetInput{ID: want[1]})
+	mustWithKey(st, "alice", share.Revoke.Call, share.GetInput{ID: want[1]})
 	in := share.ListInput{ObjectType: "obj", ObjectID: st.note}
 	in.Limit = 2
 	for at := 0; ; {
-		page := must(st, "alice", share.List.Call, in)
+		page := mustWithKey(st, "alice", share.List.Call, in)
 		for _, s := range page.Items {
 			if at >= len(want) || s.ID != want[at] {
 				t.Fatalf("item %d is %s", at, s.ID)
@@ -374,12 +376,12 @@ func TestListPages(t *testing.T) {
 
 // The audit trail records each link and each use, but no token.
 func TestTrail(t *testing.T) {
-	st := newFixture(t)
+	st := newLinkFixture(t)
 	out := st.share("alice", func(in *share.CreateInput) { in.SingleUse = true })
 	st.verify(out.Token)
 	st.verify(out.Token)
 	st.verify(strings.Repeat("x", 43))
-	must(st, "alice", share.Revoke.Call, share.GetInput{ID: out.Share.ID})
+	mustWithKey(st, "alice", share.Revoke.Call, share.GetInput{ID: out.Share.ID})
 	for action, want := range map[string]int{share.ActionCreate: 1, share.ActionUse: 1, share.ActionRevoke: 1} {
 		if got := st.entries(action); got != want {
 			t.Errorf("%s: %d entries", action, got)
@@ -394,13 +396,13 @@ func TestTrail(t *testing.T) {
 }
 
 // Reverting the creation revokes the link. Revocation and use cannot be reverted.
-func TestRollback(t *testing.T) {
-	st := newFixture(t)
+func TestLinkRollback(t *testing.T) {
+	st := newLinkFixture(t)
 	out := st.share("alice", func(in *share.CreateInput) { in.SingleUse = true })
-	created := must(st, "root", audit.Entries.Call, audit.EntriesInput{Filter: audit.Filter{Action: share.ActionCreate}}).Items[0].ID
+	created := mustWithKey(st, "root", audit.Entries.Call, audit.EntriesInput{Filter: audit.Filter{Action: share.ActionCreate}}).Items[0].ID
 	st.verify(out.Token)
-	must(st, "alice", temporal.Create.Call, temporal.CreateInput{EntryID: created, Reason: "a mistake", Mode: "overwrite"})
-	if got := must(st, "alice", share.Get.Call, share.GetInput{ID: out.Share.ID}); got.Status != share.StatusRevoked || got.ConsumedAt == nil {
+	mustWithKey(st, "alice", temporal.Create.Call, temporal.CreateInput{EntryID: created, Reason: "a mistake", Mode: "overwrite"})
+	if got := mustWithKey(st, "alice", share.Get.Call, share.GetInput{ID: out.Share.ID}); got.Status != share.StatusRevoked || got.ConsumedAt == nil {
 		t.Errorf("after the rollback: %+v", got)
 	}
 	if code := st.verify(out.Token); code != fault.ShareRevoked {

@@ -19,12 +19,12 @@ func thing(typ string, n int) urn.ID {
 	return urn.ID(fmt.Sprintf("%s_01890a5d0c1e7000a00000000000%04x", typ, n))
 }
 
-func (s *store) put(t *testing.T, typ string, said map[string][]tuple.Node) {
+func (s *tupleStore) put(t *testing.T, typ string, said map[string][]tuple.Node) {
 	t.Helper()
 	stage.Must(s.Stage, app, tuple.Put.Call, tuple.PutInput{ObjectType: typ, Rules: said})
 }
 
-func (s *store) say(t *testing.T, subject urn.ID, relation string, object urn.ID) urn.ID {
+func (s *tupleStore) say(t *testing.T, subject urn.ID, relation string, object urn.ID) urn.ID {
 	t.Helper()
 	kind := func(id urn.ID) string { k, _, _ := strings.Cut(string(id), "_"); return k }
 	got, code := s.write(app, tuple.KeyInput{SubjectType: kind(subject), SubjectID: subject, Relation: relation, ObjectType: kind(object), ObjectID: object})
@@ -46,7 +46,7 @@ func about(subject urn.ID, object urn.ID, relations ...string) tuple.CheckInput 
 }
 
 func TestCheckForm(t *testing.T) {
-	s := setUp(t)
+	s := newTupleStore(t)
 	one, none, bad := "viewer", []string{}, []string{"viewer", "v"}
 	rows := []struct {
 		name      string
@@ -73,7 +73,7 @@ func TestCheckForm(t *testing.T) {
 // TestQueryPermissions checks who can query bea's relationships, and those of objects that ann
 // manages.
 func TestQueryPermissions(t *testing.T) {
-	s := setUp(t)
+	s := newTupleStore(t)
 	s.say(t, cyd, "owner", thing("doc", 0xd1))
 	for _, row := range []struct {
 		as                 urn.ID
@@ -115,27 +115,27 @@ func TestDenials(t *testing.T) {
 	rows := []struct {
 		name       string
 		conditions string
-		target     func(s *store) (kind, id string)
-		object     func(s *store) urn.ID
+		target     func(s *tupleStore) (kind, id string)
+		object     func(s *tupleStore) urn.ID
 		relation   string
 		denied     bool
 	}{
-		{"about the subject", ``, func(*store) (string, string) { return rules.TargetPrincipal, string(bea) }, func(s *store) urn.ID { return s.note }, "reviewer", true},
-		{"about another subject", ``, func(*store) (string, string) { return rules.TargetPrincipal, string(cyd) }, func(s *store) urn.ID { return s.note }, "reviewer", false},
-		{"about the object", ``, func(s *store) (string, string) { return rules.TargetObject, string(s.note) }, func(s *store) urn.ID { return s.note }, "reviewer", true},
-		{"about the object's type", ``, func(*store) (string, string) { return rules.TargetObjectType, "note" }, func(s *store) urn.ID { return s.note }, "reviewer", true},
-		{"about an application's type", ``, func(*store) (string, string) { return rules.TargetObjectType, "doc" }, func(*store) urn.ID { return thing("doc", 1) }, "reviewer", true},
-		{"about the scope", ``, func(s *store) (string, string) { return rules.TargetScope, string(s.org) }, func(s *store) urn.ID { return s.org }, "reviewer", true},
-		{"about the relation as an action", `{"action":"reviewer"}`, func(s *store) (string, string) { return rules.TargetObject, string(s.note) }, func(s *store) urn.ID { return s.note }, "reviewer", true},
-		{"about another action", `{"action":"delete"}`, func(s *store) (string, string) { return rules.TargetObject, string(s.note) }, func(s *store) urn.ID { return s.note }, "reviewer", false},
-		{"about reads, and a role", `{"action":"read"}`, func(s *store) (string, string) { return rules.TargetObject, string(s.note) }, func(s *store) urn.ID { return s.note }, "viewer", true},
-		{"about reads, and no role", `{"action":"read"}`, func(s *store) (string, string) { return rules.TargetObject, string(s.note) }, func(s *store) urn.ID { return s.note }, "reviewer", false},
-		{"about updates, and an editor", `{"action":"update"}`, func(s *store) (string, string) { return rules.TargetObject, string(s.note) }, func(s *store) urn.ID { return s.note }, "editor", true},
-		{"about checks", `{"action":"access_check"}`, func(s *store) (string, string) { return rules.TargetObject, string(s.note) }, func(s *store) urn.ID { return s.note }, "reviewer", true},
+		{"about the subject", ``, func(*tupleStore) (string, string) { return rules.TargetPrincipal, string(bea) }, func(s *tupleStore) urn.ID { return s.note }, "reviewer", true},
+		{"about another subject", ``, func(*tupleStore) (string, string) { return rules.TargetPrincipal, string(cyd) }, func(s *tupleStore) urn.ID { return s.note }, "reviewer", false},
+		{"about the object", ``, func(s *tupleStore) (string, string) { return rules.TargetObject, string(s.note) }, func(s *tupleStore) urn.ID { return s.note }, "reviewer", true},
+		{"about the object's type", ``, func(*tupleStore) (string, string) { return rules.TargetObjectType, "note" }, func(s *tupleStore) urn.ID { return s.note }, "reviewer", true},
+		{"about an application's type", ``, func(*tupleStore) (string, string) { return rules.TargetObjectType, "doc" }, func(*tupleStore) urn.ID { return thing("doc", 1) }, "reviewer", true},
+		{"about the scope", ``, func(s *tupleStore) (string, string) { return rules.TargetScope, string(s.org) }, func(s *tupleStore) urn.ID { return s.org }, "reviewer", true},
+		{"about the relation as an action", `{"action":"reviewer"}`, func(s *tupleStore) (string, string) { return rules.TargetObject, string(s.note) }, func(s *tupleStore) urn.ID { return s.note }, "reviewer", true},
+		{"about another action", `{"action":"delete"}`, func(s *tupleStore) (string, string) { return rules.TargetObject, string(s.note) }, func(s *tupleStore) urn.ID { return s.note }, "reviewer", false},
+		{"about reads, and a role", `{"action":"read"}`, func(s *tupleStore) (string, string) { return rules.TargetObject, string(s.note) }, func(s *tupleStore) urn.ID { return s.note }, "viewer", true},
+		{"about reads, and no role", `{"action":"read"}`, func(s *tupleStore) (string, string) { return rules.TargetObject, string(s.note) }, func(s *tupleStore) urn.ID { return s.note }, "reviewer", false},
+		{"about updates, and an editor", `{"action":"update"}`, func(s *tupleStore) (string, string) { return rules.TargetObject, string(s.note) }, func(s *tupleStore) urn.ID { return s.note }, "editor", true},
+		{"about checks", `{"action":"access_check"}`, func(s *tupleStore) (string, string) { return rules.TargetObject, string(s.note) }, func(s *tupleStore) urn.ID { return s.note }, "reviewer", true},
 	}
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
-			s := setUp(t)
+			s := newTupleStore(t)
 			s.say(t, bea, row.relation, row.object(s))
 			rule := stage.Must(s.Stage, root, rules.Create.Call, rules.CreateInput{Name: "r", Type: "access", Effect: rules.Deny, Conditions: op.JSON(row.conditions)})
 			kind, id := row.target(s)
@@ -155,7 +155,7 @@ func TestDenials(t *testing.T) {
 
 // One relation of a set is sufficient, even if another one is denied.
 func TestSetForm(t *testing.T) {
-	s := setUp(t)
+	s := newTupleStore(t)
 	s.put(t, "doc", map[string][]tuple.Node{"viewer": {{Type: "computed_userset", Relation: "editor"}}, "editor": {{Type: "computed_userset", Relation: "owner"}}})
 	id := s.say(t, bea, "owner", d)
 	rule := stage.Must(s.Stage, root, rules.Create.Call, rules.CreateInput{Name: "r", Type: "access", Effect: rules.Deny, Conditions: op.JSON(`{"action":"viewer"}`)})
@@ -176,70 +176,70 @@ func TestSetForm(t *testing.T) {
 // ways lists rules and relationships, and whether bea is a viewer of the first document.
 var ways = []struct {
 	name string
-	set  func(t *testing.T, s *store)
+	set  func(t *testing.T, s *tupleStore)
 	want bool
 	code fault.Code
 }{
-	{"none", func(t *testing.T, s *store) { s.say(t, bea, "editor", d) }, false, ""},
-	{"a direct tuple beside rules", func(t *testing.T, s *store) {
+	{"none", func(t *testing.T, s *tupleStore) { s.say(t, bea, "editor", d) }, false, ""},
+	{"a direct tuple beside rules", func(t *testing.T, s *tupleStore) {
 		s.put(t, "doc", map[string][]tuple.Node{"viewer": {computed("editor")}})
 		s.say(t, bea, "viewer", d)
 	}, true, ""},
-	{"another relation", func(t *testing.T, s *store) {
+	{"another relation", func(t *testing.T, s *tupleStore) {
 		s.put(t, "doc", map[string][]tuple.Node{"viewer": {{Type: "this"}, computed("admin"), computed("editor")}})
 		s.say(t, bea, "editor", d)
 	}, true, ""},
-	{"rules of another type", func(t *testing.T, s *store) {
+	{"rules of another type", func(t *testing.T, s *tupleStore) {
 		s.put(t, "dir", map[string][]tuple.Node{"viewer": {computed("editor")}})
 		s.say(t, bea, "editor", d)
 	}, false, ""},
-	{"a hop", func(t *testing.T, s *store) {
+	{"a hop", func(t *testing.T, s *tupleStore) {
 		s.put(t, "doc", map[string][]tuple.Node{"viewer": {hop("parent", "viewer")}})
 		s.say(t, folder, "parent", d)
 		s.say(t, bea, "viewer", folder)
 	}, true, ""},
-	{"a hop to an organization", func(t *testing.T, s *store) {
+	{"a hop to an organization", func(t *testing.T, s *tupleStore) {
 		s.put(t, "doc", map[string][]tuple.Node{"viewer": {hop("parent", "member")}})
 		s.say(t, s.org, "parent", d)
 		s.join(bea, tenancy.Member)
 	}, true, ""},
-	{"a hop from an organization's members", func(t *testing.T, s *store) {
+	{"a hop from an organization's members", func(t *testing.T, s *tupleStore) {
 		s.put(t, "doc", map[string][]tuple.Node{"viewer": {hop("parent", "lead")}})
 		s.put(t, "org", map[string][]tuple.Node{"lead": {hop("owner", "buddy")}})
 		s.say(t, s.org, "parent", d)
 		s.say(t, bea, "buddy", ann)
 	}, true, ""},
-	{"a hop that takes another type", func(t *testing.T, s *store) {
+	{"a hop that takes another type", func(t *testing.T, s *tupleStore) {
 		n := hop("parent", "viewer")
 		n.SubjectType = "org"
 		s.put(t, "doc", map[string][]tuple.Node{"viewer": {n}})
 		s.say(t, folder, "parent", d)
 		s.say(t, bea, "viewer", folder)
 	}, false, ""},
-	{"a hop over a tuple that does not count", func(t *testing.T, s *store) {
+	{"a hop over a tuple that does not count", func(t *testing.T, s *tupleStore) {
 		s.put(t, "doc", map[string][]tuple.Node{"viewer": {hop("parent", "viewer")}})
 		s.say(t, s.note, "parent", d)
 		s.say(t, bea, "viewer", s.note)
 		s.SetLifecycle(bea, "suspended")
 	}, false, ""},
-	{"a cycle", func(t *testing.T, s *store) {
+	{"a cycle", func(t *testing.T, s *tupleStore) {
 		s.put(t, "doc", map[string][]tuple.Node{"viewer": {computed("editor")}, "editor": {computed("viewer")}})
 	}, false, ""},
-	{"a cycle and a way out of it", func(t *testing.T, s *store) {
+	{"a cycle and a way out of it", func(t *testing.T, s *tupleStore) {
 		s.put(t, "doc", map[string][]tuple.Node{"viewer": {computed("editor")}, "editor": {computed("viewer"), computed("owner")}})
 		s.say(t, bea, "owner", d)
 	}, true, ""},
-	{"folders in each other", func(t *testing.T, s *store) {
+	{"folders in each other", func(t *testing.T, s *tupleStore) {
 		s.put(t, "dir", map[string][]tuple.Node{"viewer": {hop("parent", "viewer")}})
 		s.put(t, "doc", map[string][]tuple.Node{"viewer": {hop("parent", "viewer")}})
 		s.say(t, folder, "parent", d)
 		s.say(t, thing("dir", 3), "parent", folder)
 		s.say(t, folder, "parent", thing("dir", 3))
 	}, false, ""},
-	{"eight steps", func(t *testing.T, s *store) { s.chain(t, 8) }, true, ""},
-	{"nine steps", func(t *testing.T, s *store) { s.chain(t, 9) }, false, fault.EvaluationLimit},
-	{"1024 parents", func(t *testing.T, s *store) { s.fan(t, 1024) }, true, ""},
-	{"1025 parents", func(t *testing.T, s *store) { s.fan(t, 1025) }, false, fault.EvaluationLimit},
+	{"eight steps", func(t *testing.T, s *tupleStore) { s.chain(t, 8) }, true, ""},
+	{"nine steps", func(t *testing.T, s *tupleStore) { s.chain(t, 9) }, false, fault.EvaluationLimit},
+	{"1024 parents", func(t *testing.T, s *tupleStore) { s.fan(t, 1024) }, true, ""},
+	{"1025 parents", func(t *testing.T, s *tupleStore) { s.fan(t, 1025) }, false, fault.EvaluationLimit},
 }
 
 func computed(relation string) tuple.Node {
@@ -256,7 +256,7 @@ var d, folder = thing("doc", 1), thing("dir", 2)
 func TestRules(t *testing.T) {
 	for _, row := range ways {
 		t.Run(row.name, func(t *testing.T) {
-			s := setUp(t)
+			s := newTupleStore(t)
 			row.set(t, s)
 			a, code := stage.Do(s.Stage, app, tuple.Check.Call, about(bea, d, "viewer"))
 			if code != row.code || a.Allowed != row.want {
@@ -267,7 +267,7 @@ func TestRules(t *testing.T) {
 }
 
 // chain puts the first document below n nested folders, of which bea owns the last.
-func (s *store) chain(t *testing.T, n int) {
+func (s *tupleStore) chain(t *testing.T, n int) {
 	t.Helper()
 	up := []tuple.Node{{Type: "tuple_to_userset", Tupleset: "parent", Computed: "viewer"}}
 	s.put(t, "doc", map[string][]tuple.Node{"viewer": up})
@@ -282,7 +282,7 @@ func (s *store) chain(t *testing.T, n int) {
 }
 
 // fan puts the first document into n folders, of which bea owns the last.
-func (s *store) fan(t *testing.T, n int) {
+func (s *tupleStore) fan(t *testing.T, n int) {
 	t.Helper()
 	s.put(t, "doc", map[string][]tuple.Node{"viewer": {{Type: "tuple_to_userset", Tupleset: "parent", Computed: "viewer"}}})
 	s.Change(func(tx *op.Tx) {
@@ -297,7 +297,7 @@ func (s *store) fan(t *testing.T, n int) {
 
 // The limits can be configured and apply immediately.
 func TestLimits(t *testing.T) {
-	s := setUp(t)
+	s := newTupleStore(t)
 	s.Change(func(tx *op.Tx) {
 		if _, f := system.Initialize(tx, "01890a5d0c1e4000a000000000000000", system.Level); f != nil {
 			t.Fatal(f)
@@ -331,7 +331,7 @@ func TestLimits(t *testing.T) {
 
 // TestPut checks that errors point to the invalid field.
 func TestPut(t *testing.T) {
-	s := setUp(t)
+	s := newTupleStore(t)
 	node := func(n tuple.Node) map[string][]tuple.Node {
 		return map[string][]tuple.Node{"viewer": {{Type: "this"}, n}}
 	}

@@ -14,7 +14,7 @@ import (
 )
 
 // status changes the status of a membership.
-func (s *store) status(id urn.ID, status string) {
+func (s *tupleStore) status(id urn.ID, status string) {
 	s.Change(func(tx *op.Tx) {
 		m, _ := tenancy.FindMembership(tx, id)
 		m.Status = status
@@ -23,7 +23,7 @@ func (s *store) status(id urn.ID, status string) {
 }
 
 // grant grants a relation to the note for the duration of a stay.
-func (s *store) grant(t *testing.T, m *tenancy.Membership, relation string) (id urn.ID, existed bool) {
+func (s *tupleStore) grant(t *testing.T, m *tenancy.Membership, relation string) (id urn.ID, existed bool) {
 	t.Helper()
 	s.Change(func(tx *op.Tx) {
 		r, was, err := tuple.Grant(tx, tuple.Key{Subject: m.PrincipalID, Relation: relation, Object: s.note}, ann, m.Root)
@@ -35,7 +35,7 @@ func (s *store) grant(t *testing.T, m *tenancy.Membership, relation string) (id 
 	return id, existed
 }
 
-func (s *store) holds(t *testing.T, relation string) bool {
+func (s *tupleStore) holds(t *testing.T, relation string) bool {
 	t.Helper()
 	a, code := s.check(bea, input(bea, relation, s.note))
 	if code != "" {
@@ -54,7 +54,7 @@ func (s *store) holds(t *testing.T, relation string) bool {
 // A relationship from an invitation survives changes of role, is suspended with the membership
 // or the organization, and ends with the stay.
 func TestGrantEndsWithItsStay(t *testing.T) {
-	s := setUp(t)
+	s := newTupleStore(t)
 	m := s.join(bea, tenancy.Member)
 	first, existed := s.grant(t, m, "viewer")
 	if existed || !s.holds(t, "viewer") {
@@ -123,7 +123,7 @@ func TestGrantEndsWithItsStay(t *testing.T) {
 // An independent relationship replaces a suspended one from an invitation, and is not affected
 // by later ones.
 func TestGrantsOfTwoKinds(t *testing.T) {
-	s := setUp(t)
+	s := newTupleStore(t)
 	m := s.join(bea, tenancy.Member)
 	derived, _ := s.grant(t, m, "viewer")
 	s.status(m.ID, tenancy.StatusSuspended)
@@ -149,7 +149,7 @@ func TestGrantsOfTwoKinds(t *testing.T) {
 
 // The current rights of the granting principal apply.
 func TestGrantableBy(t *testing.T) {
-	s := setUp(t)
+	s := newTupleStore(t)
 	if _, code := s.write(app, input(bea, "admin", doc)); code != "" {
 		t.Fatal(code)
 	}

@@ -21,7 +21,7 @@ func TestCheckAgreesWithLists(t *testing.T) {
 	relations := []string{"owner", "admin", "editor", "member", "viewer", "guest", "reviewer", "parent"}
 	users := []urn.ID{bea, cyd, sam}
 	rapid.Check(t, func(r *rapid.T) {
-		s := setUp(t)
+		s := newTupleStore(t)
 		below := stage.Must(s.Stage, ann, tenancy.Create.Call, tenancy.CreateInput{Name: "below", ParentID: s.org}).ID
 		objects := []urn.ID{s.note, s.org, s.scope, below, thing("doc", 1)}
 		var written []urn.ID
@@ -105,12 +105,12 @@ type answer struct {
 }
 
 // answer queries the current state after the clock has reached the time of the last command.
-func (s *store) answer(t *testing.T, user, object urn.ID) answer {
+func (s *tupleStore) answer(t *testing.T, user, object urn.ID) answer {
 	s.Change(func(*op.Tx) {})
 	return s.answerAt(t, user, object, s.Revision())
 }
 
-func (s *store) answerAt(t *testing.T, user, object urn.ID, revision uint64) answer {
+func (s *tupleStore) answerAt(t *testing.T, user, object urn.ID, revision uint64) answer {
 	reply, err := s.As(app).Run(t.Context(), &op.Call{Op: tuple.Check.Name, At: itoa(revision), Input: marshal(t, about(user, object, "member", "admin", "viewer", "reviewer"))})
 	if err != nil {
 		t.Fatal(err)
@@ -119,7 +119,7 @@ func (s *store) answerAt(t *testing.T, user, object urn.ID, revision uint64) ans
 }
 
 // agrees compares check with the lists for one user.
-func (s *store) agrees(r *rapid.T, u urn.ID, objects []urn.ID, relations []string) {
+func (s *tupleStore) agrees(r *rapid.T, u urn.ID, objects []urn.ID, relations []string) {
 	all := s.pages(r, tuple.ListInput{SubjectType: "usr", SubjectID: u})
 	for _, o := range objects {
 		in := input(u, "", o)
@@ -152,7 +152,7 @@ func answered(id urn.ID) urn.ID {
 }
 
 // pages reads a list two items at a time.
-func (s *store) pages(r *rapid.T, in tuple.ListInput) []tuple.Tuple {
+func (s *tupleStore) pages(r *rapid.T, in tuple.ListInput) []tuple.Tuple {
 	var all []tuple.Tuple
 	in.Limit = 2
 	for {
@@ -193,7 +193,7 @@ func TestRulesAgreeWithBruteForce(t *testing.T) {
 	}
 	subjects := append([]urn.ID{bea, cyd}, things...)
 	rapid.Check(t, func(r *rapid.T) {
-		s := setUp(t)
+		s := newTupleStore(t)
 		relation := rapid.SampledFrom(relations)
 		tuples := map[relationship]bool{}
 		for range rapid.IntRange(2, 14).Draw(r, "tuples") {

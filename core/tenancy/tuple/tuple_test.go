@@ -35,16 +35,16 @@ const (
 	doc = "01890a5d-0c1e-7000-a000-0000000000d1"
 )
 
-type store struct {
+type tupleStore struct {
 	*stage.Stage
 	note  urn.ID
 	org   urn.ID
 	scope urn.ID
 }
 
-func setUp(t *testing.T) *store {
+func newTupleStore(t *testing.T) *tupleStore {
 	t.Helper()
-	s := &store{Stage: stage.New(t, access.Authorizer{}, system.Ops, identity.Ops, objects.Ops, tenancy.Ops, tenancy.Memberships, tuple.Ops, tuple.RuleOps, org.Ops, rules.Ops, access.Ops)}
+	s := &tupleStore{Stage: stage.New(t, access.Authorizer{}, system.Ops, identity.Ops, objects.Ops, tenancy.Ops, tenancy.Memberships, tuple.Ops, tuple.RuleOps, org.Ops, rules.Ops, access.Ops)}
 	for _, id := range []urn.ID{ann, bea, cyd, sam, zed} {
 		s.Principal(id)
 	}
@@ -59,7 +59,7 @@ func setUp(t *testing.T) *store {
 }
 
 // join adds a member to the organization.
-func (s *store) join(id urn.ID, role tenancy.Role) (m *tenancy.Membership) {
+func (s *tupleStore) join(id urn.ID, role tenancy.Role) (m *tenancy.Membership) {
 	s.Change(func(tx *op.Tx) {
 		o, _ := tenancy.Find(tx, s.org)
 		m, _ = tenancy.Join(tx, o, id, role, ann, 0)
@@ -77,11 +77,11 @@ func input(subject urn.ID, relation string, object urn.ID) tuple.KeyInput {
 	return tuple.KeyInput{SubjectType: typeOf(subject), SubjectID: subject, Relation: relation, ObjectType: typ, ObjectID: object}
 }
 
-func (s *store) write(as urn.ID, in tuple.KeyInput) (tuple.Tuple, fault.Code) {
+func (s *tupleStore) write(as urn.ID, in tuple.KeyInput) (tuple.Tuple, fault.Code) {
 	return stage.Do(s.Stage, as, tuple.Create.Call, tuple.CreateInput{KeyInput: in})
 }
 
-func (s *store) check(as urn.ID, in tuple.KeyInput, relations ...string) (tuple.Answer, fault.Code) {
+func (s *tupleStore) check(as urn.ID, in tuple.KeyInput, relations ...string) (tuple.Answer, fault.Code) {
 	q := tuple.CheckInput{SubjectType: in.SubjectType, SubjectID: in.SubjectID, ObjectType: in.ObjectType, ObjectID: in.ObjectID}
 	if len(relations) == 0 {
 		q.Relation = &in.Relation
@@ -91,7 +91,7 @@ func (s *store) check(as urn.ID, in tuple.KeyInput, relations ...string) (tuple.
 	return stage.Do(s.Stage, as, tuple.Check.Call, q)
 }
 
-func (s *store) list(as urn.ID, in tuple.ListInput) []tuple.Tuple {
+func (s *tupleStore) list(as urn.ID, in tuple.ListInput) []tuple.Tuple {
 	return stage.Must(s.Stage, as, tuple.List.Call, in).Items
 }
 
@@ -134,7 +134,7 @@ func TestForm(t *testing.T) {
 	}
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
-			s := setUp(t)
+			s := newTupleStore(t)
 			got, code := s.write(app, row.in)
 			if code != row.want {
 				t.Fatalf("got %q, want %q", code, row.want)
@@ -151,32 +151,32 @@ func TestWriters(t *testing.T) {
 	rows := []struct {
 		name   string
 		as     urn.ID
-		object func(s *store) urn.ID
+		object func(s *tupleStore) urn.ID
 		want   fault.Code
 		// deletes is the result of deleting such a relationship of bea's.
 		deletes fault.Code
 	}{
-		{"an object's owner", ann, func(s *store) urn.ID { return s.note }, "", ""},
-		{"a stranger to the object", sam, func(s *store) urn.ID { return s.note }, fault.NotFound, fault.NotFound},
-		{"a viewer of the object", bea, func(s *store) urn.ID { return s.note }, fault.PermissionDenied, fault.PermissionDenied},
-		{"a scope's owner", ann, func(s *store) urn.ID { return s.scope }, "", ""},
-		{"a scope's viewer", bea, func(s *store) urn.ID { return s.scope }, fault.PermissionDenied, fault.PermissionDenied},
-		{"a stranger to the scope", sam, func(s *store) urn.ID { return s.scope }, fault.NotFound, fault.NotFound},
-		{"an organization's owner", ann, func(s *store) urn.ID { return s.org }, "", ""},
-		{"an organization's admin", cyd, func(s *store) urn.ID { return s.org }, "", ""},
-		{"a stranger to the organization", sam, func(s *store) urn.ID { return s.org }, fault.NotFound, fault.NotFound},
-		{"a thing's owner by a tuple", cyd, func(*store) urn.ID { return doc }, "", ""},
-		{"a thing's viewer by a tuple", bea, func(*store) urn.ID { return doc }, fault.PermissionDenied, fault.PermissionDenied},
-		{"a stranger to a thing", sam, func(*store) urn.ID { return doc }, fault.PermissionDenied, fault.NotFound},
-		{"principal with a chosen ID", zed, func(*store) urn.ID { return doc }, fault.PermissionDenied, fault.NotFound},
-		{"who may write tuples", app, func(s *store) urn.ID { return s.note }, "", ""},
-		{"a host", host, func(s *store) urn.ID { return s.scope }, "", ""},
-		{"an administrator of the cluster", root, func(*store) urn.ID { return doc }, fault.PermissionDenied, fault.PermissionDenied},
-		{"an auditor", aud, func(*store) urn.ID { return doc }, fault.PermissionDenied, fault.PermissionDenied},
+		{"an object's owner", ann, func(s *tupleStore) urn.ID { return s.note }, "", ""},
+		{"a stranger to the object", sam, func(s *tupleStore) urn.ID { return s.note }, fault.NotFound, fault.NotFound},
+		{"a viewer of the object", bea, func(s *tupleStore) urn.ID { return s.note }, fault.PermissionDenied, fault.PermissionDenied},
+		{"a scope's owner", ann, func(s *tupleStore) urn.ID { return s.scope }, "", ""},
+		{"a scope's viewer", bea, func(s *tupleStore) urn.ID { return s.scope }, fault.PermissionDenied, fault.PermissionDenied},
+		{"a stranger to the scope", sam, func(s *tupleStore) urn.ID { return s.scope }, fault.NotFound, fault.NotFound},
+		{"an organization's owner", ann, func(s *tupleStore) urn.ID { return s.org }, "", ""},
+		{"an organization's admin", cyd, func(s *tupleStore) urn.ID { return s.org }, "", ""},
+		{"a stranger to the organization", sam, func(s *tupleStore) urn.ID { return s.org }, fault.NotFound, fault.NotFound},
+		{"a thing's owner by a tuple", cyd, func(*tupleStore) urn.ID { return doc }, "", ""},
+		{"a thing's viewer by a tuple", bea, func(*tupleStore) urn.ID { return doc }, fault.PermissionDenied, fault.PermissionDenied},
+		{"a stranger to a thing", sam, func(*tupleStore) urn.ID { return doc }, fault.PermissionDenied, fault.NotFound},
+		{"principal with a chosen ID", zed, func(*tupleStore) urn.ID { return doc }, fault.PermissionDenied, fault.NotFound},
+		{"who may write tuples", app, func(s *tupleStore) urn.ID { return s.note }, "", ""},
+		{"a host", host, func(s *tupleStore) urn.ID { return s.scope }, "", ""},
+		{"an administrator of the cluster", root, func(*tupleStore) urn.ID { return doc }, fault.PermissionDenied, fault.PermissionDenied},
+		{"an auditor", aud, func(*tupleStore) urn.ID { return doc }, fault.PermissionDenied, fault.PermissionDenied},
 	}
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
-			s := setUp(t)
+			s := newTupleStore(t)
 			s.join(cyd, tenancy.Admin)
 			stage.Must(s.Stage, ann, tenancy.Add.Call, tenancy.AddInput{ID: s.scope, PrincipalID: bea, Role: tenancy.Viewer})
 			stage.Must(s.Stage, ann, tenancy.Project.Call, tenancy.ProjectInput{ID: s.scope, ObjectID: s.note, Level: "read"})
@@ -200,7 +200,7 @@ func TestWriters(t *testing.T) {
 }
 
 func TestCreateDeleteAndThePast(t *testing.T) {
-	s := setUp(t)
+	s := newTupleStore(t)
 	in := input(bea, "viewer", s.note)
 	if a, _ := s.check(bea, in); a.Allowed || a.MatchedTupleID != nil {
 		t.Errorf("an empty store says %+v", a)
@@ -249,7 +249,7 @@ func TestCreateDeleteAndThePast(t *testing.T) {
 }
 
 func TestManaged(t *testing.T) {
-	s := setUp(t)
+	s := newTupleStore(t)
 	m := s.join(bea, tenancy.Editor)
 	for _, object := range []urn.ID{s.org, s.scope, "org_01890a5d0c1e7000a0000000000000d1"} {
 		for _, relation := range []string{"owner", "admin", "editor", "member", "viewer", "guest"} {
@@ -295,15 +295,15 @@ func TestManaged(t *testing.T) {
 
 // TestInForce checks what makes a relationship ineffective and effective again.
 func TestInForce(t *testing.T) {
-	suspend := func(s *store, on bool) {
+	suspend := func(s *tupleStore, on bool) {
 		lifecycle := identity.Active
 		if on {
 			lifecycle = identity.Suspended
 		}
 		s.SetLifecycle(bea, lifecycle)
 	}
-	headers := func(change func(h *tenancy.Header, on bool)) func(s *store, on bool) {
-		return func(s *store, on bool) {
+	headers := func(change func(h *tenancy.Header, on bool)) func(s *tupleStore, on bool) {
+		return func(s *tupleStore, on bool) {
 			s.Change(func(tx *op.Tx) {
 				h, _ := tenancy.Find(tx, s.org)
 				change(h, on)
@@ -313,18 +313,18 @@ func TestInForce(t *testing.T) {
 	}
 	rows := []struct {
 		name     string
-		in       func(s *store) tuple.KeyInput
-		make     func(s *store)
-		change   func(s *store, on bool)
+		in       func(s *tupleStore) tuple.KeyInput
+		make     func(s *tupleStore)
+		change   func(s *tupleStore, on bool)
 		survives bool
 	}{
-		{"the subject is suspended", func(s *store) tuple.KeyInput { return input(bea, "viewer", s.note) }, nil, suspend, false},
-		{"the member is suspended", func(s *store) tuple.KeyInput { return input(bea, "member", s.org) }, func(s *store) { s.join(bea, tenancy.Member) }, suspend, false},
-		{"the organization is suspended", func(s *store) tuple.KeyInput { return input(bea, "auditor", s.org) }, nil, headers(func(h *tenancy.Header, on bool) { h.Suspended = on }), false},
-		{"the member's organization is suspended", func(s *store) tuple.KeyInput { return input(bea, "member", s.org) }, func(s *store) { s.join(bea, tenancy.Member) }, headers(func(h *tenancy.Header, on bool) { h.Suspended = on }), false},
-		{"the organization is frozen", func(s *store) tuple.KeyInput { return input(bea, "auditor", s.org) }, nil, headers(func(h *tenancy.Header, on bool) { h.Frozen = on }), true},
-		{"the organization is revoked", func(s *store) tuple.KeyInput { return input(bea, "auditor", s.org) }, nil, headers(func(h *tenancy.Header, on bool) { h.Archived = on }), false},
-		{"the object is deleted", func(s *store) tuple.KeyInput { return input(bea, "viewer", s.note) }, nil, func(s *store, on bool) {
+		{"the subject is suspended", func(s *tupleStore) tuple.KeyInput { return input(bea, "viewer", s.note) }, nil, suspend, false},
+		{"the member is suspended", func(s *tupleStore) tuple.KeyInput { return input(bea, "member", s.org) }, func(s *tupleStore) { s.join(bea, tenancy.Member) }, suspend, false},
+		{"the organization is suspended", func(s *tupleStore) tuple.KeyInput { return input(bea, "auditor", s.org) }, nil, headers(func(h *tenancy.Header, on bool) { h.Suspended = on }), false},
+		{"the member's organization is suspended", func(s *tupleStore) tuple.KeyInput { return input(bea, "member", s.org) }, func(s *tupleStore) { s.join(bea, tenancy.Member) }, headers(func(h *tenancy.Header, on bool) { h.Suspended = on }), false},
+		{"the organization is frozen", func(s *tupleStore) tuple.KeyInput { return input(bea, "auditor", s.org) }, nil, headers(func(h *tenancy.Header, on bool) { h.Frozen = on }), true},
+		{"the organization is revoked", func(s *tupleStore) tuple.KeyInput { return input(bea, "auditor", s.org) }, nil, headers(func(h *tenancy.Header, on bool) { h.Archived = on }), false},
+		{"the object is deleted", func(s *tupleStore) tuple.KeyInput { return input(bea, "viewer", s.note) }, nil, func(s *tupleStore, on bool) {
 			if on {
 				stage.Must(s.Stage, ann, objects.Delete.Call, objects.DeleteInput{ID: s.note})
 			} else if a, _ := s.check(app, input(bea, "viewer", s.note)); !a.Allowed {
@@ -334,7 +334,7 @@ func TestInForce(t *testing.T) {
 	}
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
-			s := setUp(t)
+			s := newTupleStore(t)
 			in := row.in(s)
 			if row.make != nil {
 				row.make(s)
@@ -356,7 +356,7 @@ func TestInForce(t *testing.T) {
 // The relationship of a membership expires with it. Below an organization, it is effective only
 // while the member is in the organization.
 func TestMembershipsBehindTuples(t *testing.T) {
-	s := setUp(t)
+	s := newTupleStore(t)
 	stage.Must(s.Stage, ann, tenancy.Add.Call, tenancy.AddInput{ID: s.scope, PrincipalID: bea, Role: tenancy.Viewer, ExpiresAt: s.Now + stage.Hour})
 	below := stage.Must(s.Stage, ann, tenancy.Create.Call, tenancy.CreateInput{Name: "below", ParentID: s.org}).ID
 	m := s.join(bea, tenancy.Member)

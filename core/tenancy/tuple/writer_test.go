@@ -17,7 +17,7 @@ import (
 // Sharing can be revoked, but relationships stay. So admin through a share permits neither
 // creating nor deleting them.
 func TestSharedAdminCannotWrite(t *testing.T) {
-	s := setUp(t)
+	s := newTupleStore(t)
 	stage.Must(s.Stage, ann, tenancy.Add.Call, tenancy.AddInput{ID: s.scope, PrincipalID: bea, Role: tenancy.Admin})
 	stage.Must(s.Stage, ann, tenancy.Project.Call, tenancy.ProjectInput{ID: s.scope, ObjectID: s.note, Level: "admin"})
 	if _, code := s.write(bea, input(bea, "owner", s.note)); code != fault.PermissionDenied {
@@ -35,7 +35,7 @@ func TestSharedAdminCannotWrite(t *testing.T) {
 
 // The same applies to rollbacks.
 func TestSharedAdminCannotRollBack(t *testing.T) {
-	s := setUp(t)
+	s := newTupleStore(t)
 	stage.Must(s.Stage, ann, tenancy.Add.Call, tenancy.AddInput{ID: s.scope, PrincipalID: bea, Role: tenancy.Admin})
 	stage.Must(s.Stage, ann, tenancy.Project.Call, tenancy.ProjectInput{ID: s.scope, ObjectID: s.note, Level: "admin"})
 	before := s.Revision()
@@ -70,7 +70,7 @@ func TestSharedAdminCannotRollBack(t *testing.T) {
 
 // A rule that denies deleting relationships does not hide them.
 func TestRuleAgainstDeletes(t *testing.T) {
-	s := setUp(t)
+	s := newTupleStore(t)
 	of, _ := s.write(ann, input(cyd, "billing", s.org))
 	rule := stage.Must(s.Stage, root, rules.Create.Call, rules.CreateInput{Name: "keep", Type: "access", Effect: rules.Deny, Conditions: op.JSON(`{"action":"tuple_delete"}`)})
 	stage.Must(s.Stage, root, rules.Bind.Call, rules.BindInput{ID: rule.ID, TargetType: rules.TargetScope, TargetID: string(s.org)})
@@ -84,7 +84,7 @@ func TestRuleAgainstDeletes(t *testing.T) {
 // Relationship rules grant authority over objects of an application, but not over built-in
 // types.
 func TestRulesGiveNoAuthority(t *testing.T) {
-	s := setUp(t)
+	s := newTupleStore(t)
 	s.join(cyd, tenancy.Member)
 	for _, typ := range []string{"org", "obj", "doc"} {
 		stage.Must(s.Stage, host, tuple.Put.Call, tuple.PutInput{ObjectType: typ, Rules: map[string][]tuple.Node{"owner": {
@@ -107,7 +107,7 @@ func TestRulesGiveNoAuthority(t *testing.T) {
 
 // A full page has no cursor if no more items match.
 func TestLastPage(t *testing.T) {
-	s := setUp(t)
+	s := newTupleStore(t)
 	s.join(bea, tenancy.Member)
 	for _, relation := range []string{"aa", "bb"} {
 		s.say(t, bea, relation, thing("doc", 0xd1))
