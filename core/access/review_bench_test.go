@@ -1,0 +1,107 @@
+package access_test
+
+import (
+	"context"
+	"fmt"
+	"testing"
+
+	"github.com/weir-store/weir/core/access/review"
+	"github.com/weir-store/weir/core/identity"
+	"github.com/weir-store/weir/core/identity/relation"
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/testkit"
+	"github.com/weir-store/weir/storage"
+	"github.com/weir-store/weir/storage/badgerdb"
+)
+
+// sharing is a store in which the administrator shares objects.
+type sharing struct {
+	*testkit.Solo
+	tb testing.TB
+}
+
+func mustAsAdmin[In, Out any](s sharing, call func(context.Context, op.Runner, In) (Out, error), in In) Out {
+	s.tb.Helper()
+	out, err := call(s.tb.Context(), s.Admin(), in)
+	if err != nil {
+		s.tb.Fatalf("%+v: %v", in, err)
+	}
+	return out
+}
+
+// share returns a new object and a new scope that it is shared into with the level admin.
+func (s sharing) share() (object, scope urn.ID) {
+	object = mustAsAdmin(s, objects.Create.Call, objects.CreateInput{Type: "note", Data: op.JSON(`{}`)}).ID
+	scope = mustAsAdmin(s, tenancy.Create.Call, tenancy.CreateInput{Name: "team"}).ID
+	mustAsAdmin(s, tenancy.Project.Call, tenancy.ProjectInput{ID: scope, ObjectID: object, Level: "admin"})
+	return object, scope
+}
+
+// groupIn returns a new group that is a viewer of a scope.
+func (s sharing) groupIn(scope urn.ID) urn.ID {
+	group := mustAsAdmin(s, identity.Create.Call, identity.CreateInput{Kind: relation.KindGroup}).ID
+	mustAsAdmin(s, tenancy.Add.Call, tenancy.AddInput{ID: scope, PrincipalID: group})
+	return group
+}
+
+func onDisk(b *testing.B) storage.Engine {
+	b.Helper()
+	db, err := badgerdb.Open(b.TempDir(), badgerdb.Options{})
+	if err != nil {
+		b.Fatal(err)
+	}
+	b.Cleanup(func() {
+		if err := db.Close(); err != nil {
+			b.Error(err)
+		}
+	})
+	return db
+}
+
+// BenchmarkWho measures the first page of 20,000 readers, without cached rows or decisions.
+func BenchmarkWho(b *testing.B) {
+	s := sharing{testkit.Bare(b, onDisk(b)), b}
+	direct, scope := s.share()
+	byGroup, other := s.share()
+	group := s.groupIn(other)
+	for i := range 20_000 {
+		user := mustAsAdmin(s, identity.Create.Call, identity.CreateInput{ID: urn.ID(fmt.Sprint("user", i)), Kind: identity.KindUser}).ID
+		mustAsAdmin(s, tenancy.Add.Call, tenancy.AddInput{ID: scope, PrincipalID: user})
+		mustAsAdmin(s, relation.Add.Call, relation.AddInput{ParentID: group, ChildID: user})
+	}
+	for name, object := range map[string]urn.ID{"members": direct, "group": byGroup} {
+		b.Run(name, func(b *testing.B) {
+			in := review.WhoInput{ID: object}
+			for b.Loop() {
+				if page := mustAsAdmin(sharing{s.Solo, b}, review.Readers.Call, in); len(page.Items) != in.Size() {
+					b.Fatalf("%d readers", len(page.Items))
+				}
+			}
+		})
+	}
+}
+
+// BenchmarkHistory measures all pages of a history with 1,000 changes, without the audit index.
+func BenchmarkHistory(b *testing.B) {
+	s := sharing{testkit.Bare(b, onDisk(b)), b}
+	object, scope := s.share()
+	group := s.groupIn(scope)
+	s.User("bob")
+	for range 500 {
+		r := mustAsAdmin(s, relation.Add.Call, relation.AddInput{ParentID: group, ChildID: "bob"})
+		mustAsAdmin(s, relation.Remove.Call, relation.RemoveInput{ID: r.ID})
+	}
+	for b.Loop() {
+		in, items := review.HistoryInput{PrincipalID: "bob", ObjectID: object, Paging: op.Paging{Limit: 200}}, 0
+		for more := true; more; {
+			page := mustAsAdmin(s, review.History.Call, in)
+			in.Cursor, more, items = string(page.NextCursor), page.HasMore, items+len(page.Items)
+		}
+		if items != 1001 {
+			b.Fatalf("%d items", items)
+		}
+	}
+}
