@@ -164,8 +164,8 @@ func TestActionsAgreeWithOperations(t *testing.T) {
 			} else {
 				q.ScopeID = s.scope
 			}
-			if need, ok := access.NeedForTest(q); !ok || need != o.Need() {
-				t.Errorf("%s (%s) needs %s, the table says %s", o.Name, o.Action(), o.Need(), need)
+			if _, code := ask(s, "root", access.Check.Call, q); code != "" || q.Need() != o.Need() {
+				t.Errorf("%s (%s) needs %s, the table has %s, and the check returns %q", o.Name, o.Action(), o.Need(), q.Need(), code)
 			}
 		}
 	}

@@ -182,9 +182,11 @@ func TestSound(t *testing.T) {
 
 // TestEachLayerIsChecked fails if a layer has no implementation of its checks.
 func TestEachLayerIsChecked(t *testing.T) {
-	s := testkit.New(t)
-	if names := compliance.Unknown(s.Catalog); len(names) > 0 {
-		t.Errorf("the layers of %v are there, and their checks are not", names)
+	s := &store{Solo: testkit.New(t), t: t}
+	for _, r := range s.inParts(1_000_000) {
+		if r.Outcome == compliance.Failed {
+			t.Errorf("%s: %q", r.Check, r.Violations)
+		}
 	}
 }
 
@@ -252,7 +254,7 @@ func TestPlantedDefects(t *testing.T) {
 		t.Run(x.name, func(t *testing.T) {
 			s := newStore(t)
 			x.damage(s)
-			results := compliance.InParts(s.view(), 1_000_000)
+			results := s.inParts(1_000_000)
 			i := slices.IndexFunc(results, func(r compliance.Result) bool { return r.Check == x.check })
 			if r := results[i]; r.Outcome != compliance.Failed || !strings.Contains(strings.Join(r.Violations, "\n"), x.want) {
 				t.Errorf("%+v", r)
@@ -269,7 +271,7 @@ func checkParts(t *testing.T, s *store, whole []compliance.Result) {
 		whole[i].Checked = 0
 	}
 	for budget := 1; budget < 12; budget++ {
-		parts := compliance.InParts(s.view(), budget)
+		parts := s.inParts(budget)
 		for i := range parts {
 			parts[i].Checked = 0
 		}
@@ -393,10 +395,9 @@ func TestPagesOfEntriesWithOneTime(t *testing.T) {
 	if _, err := objects.CreateMany.Call(t.Context(), alice, in); err != nil {
 		t.Fatal(err)
 	}
-	v := s.view()
 	steps := func(budget int) int {
 		before := engine.Steps
-		compliance.InParts(v, budget)
+		s.inParts(budget)
 		return engine.Steps - before
 	}
 	if whole, parts := steps(1_000_000), steps(200); parts > 2*whole {

@@ -81,7 +81,7 @@ func TestPlantedDefectsOfConnectors(t *testing.T) {
 			s := &store{Solo: testkit.New(t), t: t}
 			s.connect()
 			x.damage(s)
-			results := compliance.InParts(s.view(), 1_000_000)
+			results := s.inParts(1_000_000)
 			i := slices.IndexFunc(results, func(r compliance.Result) bool { return r.Check == "connector_integrity" })
 			if r := results[i]; r.Outcome != compliance.Failed || !strings.Contains(strings.Join(r.Violations, "\n"), x.want) {
 				t.Errorf("%+v", r)

@@ -118,7 +118,7 @@ func document(subject urn.ID, relation string) tuple.KeyInput {
 }
 
 func TestTownIsSound(t *testing.T) {
-	for _, r := range compliance.InParts(newOrgStore(t).view(), 1_000_000) {
+	for _, r := range newOrgStore(t).inParts(1_000_000) {
 		if r.Outcome == compliance.Failed || !r.Done {
 			t.Errorf("%+v", r)
 		}
@@ -138,7 +138,7 @@ func TestRolesOfOneCall(t *testing.T) {
 	if _, err := s.For(s.Host("mall"), ann).Run(t.Context(), roles); err != nil {
 		t.Fatal(err)
 	}
-	for _, r := range compliance.InParts(s.view(), 1_000_000) {
+	for _, r := range s.inParts(1_000_000) {
 		if r.Outcome == compliance.Failed {
 			t.Errorf("%+v", r)
 		}
@@ -250,12 +250,12 @@ func TestPlantedDefectsOfOrganizations(t *testing.T) {
 		t.Run(x.name, func(t *testing.T) {
 			s := newOrgStore(t)
 			x.damage(s)
-			results := compliance.InParts(s.view(), 1_000_000)
+			results := s.inParts(1_000_000)
 			i := slices.IndexFunc(results, func(r compliance.Result) bool { return r.Check == x.check })
 			if r := results[i]; r.Outcome != compliance.Failed || !strings.Contains(strings.Join(r.Violations, "\n"), x.want) {
 				t.Errorf("%+v", r)
 			}
-			parts := compliance.InParts(s.view(), 3)
+			parts := s.inParts(3)
 			for i := range parts {
 				parts[i].Checked, results[i].Checked = 0, 0
 			}

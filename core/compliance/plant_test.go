@@ -3,6 +3,7 @@ package compliance_test
 import (
 	"bytes"
 
+	"github.com/weir-store/weir/core/compliance"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/state"
@@ -12,6 +13,29 @@ import (
 )
 
 type principal = identity.Principal
+
+// inParts runs all checks with the given budget per page.
+func (s *store) inParts(budget int) []compliance.Result {
+	s.t.Helper()
+	var merged []compliance.Result
+	var in compliance.RunInput
+	for v := s.view(); ; {
+		page, f := compliance.RunPage(v, in, budget)
+		if f != nil {
+			s.t.Fatal(f)
+		}
+		for _, r := range page.Items {
+			if n := len(merged); n > 0 && merged[n-1].Check == r.Check {
+				merged[n-1].Merge(r)
+			} else {
+				merged = append(merged, r)
+			}
+		}
+		if in.Cursor = string(page.NextCursor); in.Cursor == "" {
+			return merged
+		}
+	}
+}
 
 func findPrincipal(v state.View, id urn.ID) (*principal, bool) { return identity.Find(v, id) }
 

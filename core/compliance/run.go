@@ -39,6 +39,19 @@ var Run = op.NewQuery(Ops, op.Spec[RunInput, op.Page[Result]]{
 	if err := requireAuditor(v); err != nil {
 		return op.Page[Result]{}, err
 	}
+	page, f := RunPage(v, in, rowsPerPage)
+	if f != nil {
+		return page, f
+	}
+	v.AuditRead(op.Record{
+		Action: "access_check", Operation: Ops.Noun + ".run", Entity: Ops.Noun, TargetType: Ops.Noun, TargetID: "run",
+		Metadata: []fault.Member{{Name: "as_of", Value: strconv.FormatUint(v.Revision(), 10)}},
+	})
+	return page, nil
+})
+
+// RunPage returns one page of a run, for which it checks at most budget rows.
+func RunPage(v *op.View, in RunInput, budget int) (op.Page[Result], *fault.Fault) {
 	selected, f := selectChecks(in.Checks)
 	if f != nil {
 		return op.Page[Result]{}, f
@@ -47,13 +60,8 @@ var Run = op.NewQuery(Ops, op.Spec[RunInput, op.Page[Result]]{
 	if f != nil {
 		return op.Page[Result]{}, f
 	}
-	v.AuditRead(op.Record{
-		Action: "access_check", Operation: Ops.Noun + ".run", Entity: Ops.Noun, TargetType: Ops.Noun, TargetID: "run",
-		Metadata: []fault.Member{{Name: "as_of", Value: strconv.FormatUint(v.Revision(), 10)}},
-	})
-	results, next := run(v, selected, from, rowsPerPage)
-	return op.NewPage(results, next), nil
-})
+	return op.NewPage(run(v, selected, from, budget)), nil
+}
 
 // requireAuditor returns a fault unless the caller may check the whole store.
 func requireAuditor(v *op.View) error {

@@ -26,7 +26,7 @@ func TestDamagedSecrets(t *testing.T) {
 			s := &store{Solo: testkit.New(t), t: t}
 			s.secret = must(t, s.Admin(), secrets.Create, secrets.CreateInput{Name: "db", Value: "one"}).ID
 			damage(s)
-			for _, r := range compliance.InParts(s.view(), 1000) {
+			for _, r := range s.inParts(1000) {
 				if r.Check == "secret_ref_validity" && r.Outcome != compliance.Failed {
 					t.Errorf("%+v", r)
 				}

@@ -11,6 +11,7 @@ import (
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit/stage"
+	"github.com/weir-store/weir/storage/key"
 )
 
 func (tr *fixture) members(scope urn.ID) []string {
@@ -205,13 +206,27 @@ func TestMembersPages(t *testing.T) {
 	}
 }
 
+// These tables write rows directly, without their indexes.
+var (
+	scopeRows = state.NewTable(state.Spec[tenancy.Header]{
+		Space: key.Scope,
+		Key:   func(h *tenancy.Header) key.Key { return state.Key(key.Scope, h.ID) },
+	})
+	membershipRows = state.NewTable(state.Spec[tenancy.Membership]{
+		Space: key.Membership,
+		Key: func(m *tenancy.Membership) key.Key {
+			return state.Key(key.Membership, string(m.PrincipalID), m.ScopeID, m.ID)
+		},
+	})
+)
+
 // organization stores an organization of alice's with a plain scope below it and an object
 // shared there.
 func (tr *fixture) organization() (org, below, object urn.ID) {
 	tr.t.Helper()
 	org = "org_01890a5d0c1e7000a0000000000000aa"
 	tr.Change(func(tx *op.Tx) {
-		tenancy.PutScopeForTest(tx, &tenancy.Header{ID: org, Kind: tenancy.KindOrg, OwnerID: "alice", CreatedAt: tx.Time(), Version: 1})
+		scopeRows.Put(tx.Tx, &tenancy.Header{ID: org, Kind: tenancy.KindOrg, OwnerID: "alice", CreatedAt: tx.Time(), Version: 1})
 	})
 	tr.storeMemberships(org, "alice", tenancy.Membership{ID: member(100), Role: tenancy.Owner, Status: tenancy.StatusActive, CreatedAt: tr.Now})
 	below = tr.create("alice", org)
@@ -225,7 +240,7 @@ func (tr *fixture) storeMemberships(scope, principal urn.ID, rows ...tenancy.Mem
 	tr.Change(func(tx *op.Tx) {
 		for i := range rows {
 			rows[i].ScopeID, rows[i].PrincipalID = scope, principal
-			tenancy.PutForTest(tx, &rows[i])
+			membershipRows.Put(tx.Tx, &rows[i])
 		}
 	})
 }

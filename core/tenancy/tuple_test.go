@@ -17,9 +17,8 @@ import (
 	"github.com/weir-store/weir/internal/testkit/stage"
 )
 
-// ann owns a note, an organization and a scope; bea and cyd are users, and sam is a stranger.
-// host acts for users, app can write relationships, aud can read the audit trail, and root
-// administers the cluster. The ID of zed was chosen by a caller.
+// In the tests of tuples, ann owns a note, an organization and a scope. app can write relationships,
+// and aud can read the audit trail. The ID of zed was chosen by a caller.
 const (
 	gone urn.ID = "usr_01890a5d0c1e7000a0000000000000a9"
 	app  urn.ID = "svc_01890a5d0c1e7000a0000000000000a7"

@@ -3,13 +3,13 @@ package chain_test
 import (
 	"bytes"
 	"fmt"
+	"os"
 	"strings"
 	"testing"
 
 	"golang.org/x/mod/sumdb/note"
 
 	"github.com/weir-store/weir/core/audit/chain"
-	"github.com/weir-store/weir/internal/testkit"
 )
 
 // FuzzCheckpoint signs checkpoints and changes one byte. Open accepts only the signed text,
@@ -51,8 +51,13 @@ func FuzzCheckpoint(f *testing.F) {
 // FuzzParseWitness parses verifier keys of witnesses. The name and hash must be those in
 // the key.
 func FuzzParseWitness(f *testing.F) {
+	b, err := os.ReadFile("testdata/mldsa44.txt")
+	if err != nil {
+		f.Fatal(err)
+	}
+	postQuantum, _, _ := strings.Cut(string(b), "\n\n")
 	f.Add("witness.example/w1+7d9e2a1c+BAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8g")
-	f.Add(testkit.NewPostQuantumWitness("witness.example/w2").VerifierKey())
+	f.Add(postQuantum)
 	f.Add("a+b+c")
 	f.Add("")
 	f.Fuzz(func(t *testing.T, text string) {
