@@ -46,6 +46,7 @@ func inspect(t *testing.T, tree *Tree, policy *Policy, limits Limits) []Finding 
 	found = append(found, members...)
 	found = append(found, habits...)
 	found = append(found, impure...)
+	found = append(found, tree.Recompiled(policy)...)
 	found = append(found, tree.Reach(limits.Reach)...)
 	return append(found, tree.Budgets(limits)...)
 }
