@@ -20,13 +20,15 @@ import (
 	"github.com/weir-store/weir/internal/process"
 )
 
-const eventsPage = "events.md"
+const webhooksPage = "webhooks.md"
 
 func TestEventsGuide(t *testing.T) {
 	t.Run("command line", func(t *testing.T) {
 		language(t, "openssl")
 		language(t, "curl")
-		expect(t, runCommands(t, eventsPage), "object.created", "custom.order.paid", "paused", "active", `"data":{"action":"opened"}`)
+		expect(t, runCommands(t, "events.md"), "object.created", "custom.order.paid")
+		expect(t, runCommands(t, webhooksPage), "paused", "active")
+		expect(t, runCommands(t, "inbound-webhooks.md"), `"data":{"action":"opened"}`)
 	})
 	t.Run("listen", func(t *testing.T) {
 		listener := tryReceiver(t, func(port, secret string) *exec.Cmd {
@@ -64,7 +66,7 @@ func save(t *testing.T, name, content string) string {
 // saveReceiver saves the receiver of the guide in a language, with another port.
 func saveReceiver(t *testing.T, language, port string) string {
 	t.Helper()
-	source := regexp.MustCompile("(?s)```" + language + "\n(.*?)```").FindStringSubmatch(guide(t, eventsPage))
+	source := regexp.MustCompile("(?s)```" + language + "\n(.*?)```").FindStringSubmatch(guide(t, webhooksPage))
 	if len(source) < 2 || strings.Count(source[1], "\n") >= 30 {
 		t.Fatal("the page has no receiver of less than 30 lines in ", language)
 	}
