@@ -82,11 +82,3 @@ func (x *Index[R]) After(v View, after urn.ID, parts ...any) iter.Seq[*R] {
 func (x *Index[R]) Before(v View, before urn.ID, parts ...any) iter.Seq[*R] {
 	return x.Scan(v, Before(before, x.Space, parts...))
 }
-
-// First returns the first of the rows.
-func First[R any](rows iter.Seq[*R]) (*R, bool) {
-	for row := range rows {
-		return row, true
-	}
-	return nil, false
-}

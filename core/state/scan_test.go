@@ -64,6 +64,13 @@ func TestScansByKeyParts(t *testing.T) {
 			t.Errorf("%s: a second scan begins with %v", name, x)
 		}
 	}
+	ofAnn := func(x *ticket) bool { return x.Owner == "ann" }
+	if got := state.Take(state.Where(tickets.Under(v), ofAnn), 2); len(got) != 2 || got[0].ID != ids[0] || got[1].ID != ids[2] {
+		t.Errorf("the first two tickets of ann are %v", got)
+	}
+	if !state.Any(byTeam.Under(v, "red"), ofAnn) || state.Any(byOwner.Under(v, "bob"), ofAnn) {
+		t.Error("Any does not report whether a row matches")
+	}
 	if x, ok := tickets.Get(v, state.Key(key.Webhook, ids[3])); !ok || x.Owner != "anna" {
 		t.Errorf("the row under its key is %v", x)
 	}
