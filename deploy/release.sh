@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Builds a release in bin/release: for each platform an archive with the program, the systemd unit and the sample configuration;
+# Builds a release in bin/release: for each platform an archive with the program, a README, the systemd unit and the sample configuration;
 # a bill of materials (CycloneDX); and the checksums of all files.
 # Builds of a commit with the same version of Go are identical on all machines:
 #   deploy/release.sh               build a release
@@ -38,7 +38,8 @@ for platform in linux/amd64 linux/arm64; do
 	name=weir-$version-$GOOS-$GOARCH
 	mkdir -p "$out/$name"
 	build "$out/$name"
-	cp LICENSE README.md deploy/systemd/weir.service deploy/weir.conf.sample "$out/$name"
+	cp deploy/README.release.md "$out/$name/README.md"
+	cp LICENSE deploy/systemd/weir.service deploy/weir.conf.sample "$out/$name"
 	env -u GOOS -u GOARCH go tool -modfile=internal/tools/go.mod cyclonedx-gomod bin \
 		-json -std -noserial -notimestamp -version "$version" -output "$out/$name.cdx.json" "$out/$name/weir"
 	tar --create --sort=name --mtime="$when" --owner=0 --group=0 --numeric-owner --mode=go-w --directory "$out" "$name" | gzip --no-name >"$out/$name.tar.gz"
