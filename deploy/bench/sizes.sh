@@ -4,7 +4,7 @@
 #   deploy/bench/sizes.sh [objects] [port]      1000000 objects, on 8490, when left out
 #
 # Each call creates 500 objects. The output is a table separated by tabs: number of objects, metric, value.
-# WORK is the directory for data, about 3 KB per object (default: a temporary one), WEIR a binary to use
+# WORK is the directory for data (default: a temporary one), WEIR a binary to use
 # instead of building one, and FIRST the number of objects at the first measurement (default 10000), which
 # then grows tenfold.
 set -eu
@@ -67,6 +67,7 @@ have=0 size=${FIRST:-10000}
 while [ "$size" -le "$objects" ]; do
 	fill "$have" "$size"
 	have=$size
+	row "$size" "disk, bytes for each object" $(($(du -sk "$work/data" | cut -f1) * 1024 / size))
 	memory "$size" "under load"
 	for workload in object-create object-get check; do bench "$size" "$workload"; done
 	row "$size" "page of 100, first, ms" "$(pages "")"
