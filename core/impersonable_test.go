@@ -22,7 +22,7 @@ func TestWhatMayBeDoneInTheNameOfOthers(t *testing.T) {
 			continue
 		}
 		fmt.Fprintf(&now, "%s %s\n", o.Kind, o.Name)
-		if o.Secret() || o.Internal() || o.Open() || o.Relief && o.Name != "object.delete" {
+		if o.Secret || o.Internal || o.Open || o.Relief && o.Name != "object.delete" {
 			t.Errorf("%s (%s:%d) must not be allowed during an impersonation", o.Name, o.File, o.Line)
 		}
 	}
@@ -44,7 +44,7 @@ func TestWhatMayBeDoneInTheNameOfOthers(t *testing.T) {
 // So are commands during an impersonation without write access.
 func TestNothingElseIsDoneInTheNameOfOthers(t *testing.T) {
 	for _, o := range op.NewCatalog(core.Sets()...).Operations() {
-		if o.Open() && o.Kind != op.KindCommand {
+		if o.Open && o.Kind != op.KindCommand {
 			continue // the caller is not checked
 		}
 		for _, writes := range []bool{false, true} {
@@ -52,7 +52,7 @@ func TestNothingElseIsDoneInTheNameOfOthers(t *testing.T) {
 				continue
 			}
 			caller := op.Caller{ID: "alice", Permissions: op.Permissions(), Impersonation: &op.Impersonation{ActorID: "sue", Writes: writes}}
-			if d := o.Authorize(op.View{Caller: caller}, o.Example); d.Allowed || !d.DeniedByImpersonation {
+			if d := op.Authorize(o, op.View{Caller: caller}, o.Example); d.Allowed || !d.DeniedByImpersonation {
 				t.Errorf("%s (%s:%d) is open under an impersonation that writes = %v", o.Name, o.File, o.Line, writes)
 			}
 		}

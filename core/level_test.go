@@ -65,7 +65,7 @@ func TestWhatApplyReadsOfDeclarationsStays(t *testing.T) {
 	}
 	known := strings.Split(strings.TrimSpace(string(b)), "\n")
 	for _, o := range op.NewCatalog(core.Sets()...).Operations() {
-		if o.Kind != op.KindCommand || o.Internal() {
+		if o.Kind != op.KindCommand || o.Internal {
 			continue
 		}
 		if line := fmt.Sprintf("%s cost=%d relief=%v entry=%v", o.Name, o.Cost, o.Relief, o.Entry); !slices.Contains(known, line) {

@@ -28,7 +28,7 @@ type failed struct {
 }
 
 var _ = op.NewCommand(probing, op.Spec[failure, failed]{
-	Name: "fail", Summary: "Fail in a chosen way.", Access: op.Anyone[failure]("create"), Undo: op.Final("it is a probe"),
+	Name: "fail", Summary: "Fail in a chosen way.", Access: op.Anyone("create"), Undo: op.Final("it is a probe"),
 }, func(tx *op.Tx, in failure) (failed, error) {
 	text := strings.Repeat("x", in.Size)
 	tx.Record(op.Record{Action: "create", Entity: "probe", TargetID: "probe"})

@@ -25,7 +25,7 @@ type defect struct {
 }
 
 var _ = op.NewCommand(probing, op.Spec[defect, op.Nothing]{
-	Name: "break", Summary: "Break something.", Access: op.Anyone[defect]("create"), Undo: op.Final("it is a probe"),
+	Name: "break", Summary: "Break something.", Access: op.Anyone("create"), Undo: op.Final("it is a probe"),
 }, func(tx *op.Tx, in defect) (op.Nothing, error) {
 	const id = "obj_01890a5d0c1e7000a000000000000003"
 	tx.Record(op.Record{Action: "create", Entity: "probe", TargetID: "probe"})

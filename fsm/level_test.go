@@ -20,7 +20,7 @@ import (
 )
 
 var _ = op.NewCommand(probing, op.Spec[probeInput, op.Nothing]{
-	Name: "later", Since: 2, Summary: "Come later.", Access: op.Anyone[probeInput]("create"), Undo: op.Final("it is a probe"),
+	Name: "later", Since: 2, Summary: "Come later.", Access: op.Anyone("create"), Undo: op.Final("it is a probe"),
 }, func(tx *op.Tx, _ probeInput) (op.Nothing, error) {
 	tx.Record(op.Record{Action: "create", Entity: "probe", TargetID: "probe"})
 	return op.Nothing{}, nil

@@ -85,7 +85,7 @@ func (m *Machine) run(b *state.Batch, c *entry.Command) (out entry.Outcome, err 
 // command may have no principal.
 func (m *Machine) caller(tx *state.Tx, c *entry.Command, claim impersonation.Claim) (op.Caller, *fault.Fault) {
 	if c.Actor == "" && c.Credential == "" && c.Impersonator == "" && !c.Batch && len(c.Items) == 1 {
-		if o, ok := m.catalog.Lookup(c.Items[0].Op); ok && o.Open() {
+		if o, ok := m.catalog.Lookup(c.Items[0].Op); ok && o.Open {
 			return op.Caller{}, nil
 		}
 	}
@@ -159,13 +159,13 @@ func (m *Machine) runItem(tx *op.Tx, item *entry.Item, earlier [][]byte) ([]byte
 	if v, f = op.Resolve(o, v, earlier); f != nil {
 		return nil, &rejection{fault: f}, nil
 	}
-	in, f := o.Load(v)
+	in, f := op.Load(o, v)
 	if f != nil {
 		return nil, &rejection{fault: f}, nil
 	}
-	decision := o.Authorize(*tx.View(), in)
-	if f := decision.Fault(o.Need()); f != nil {
-		return nil, &rejection{fault: f, policy: true, action: o.Action(), target: o.Target(in), denied: decision}, nil
+	decision := op.Authorize(o, *tx.View(), in)
+	if f := decision.Fault(o.Need); f != nil {
+		return nil, &rejection{fault: f, policy: true, action: o.Action, target: op.TargetOf(o, in), denied: decision}, nil
 	}
 	tx.SetOperation(o.Name)
 	out, err := execute(tx, o, in, decision)
@@ -181,7 +181,7 @@ func (m *Machine) runItem(tx *op.Tx, item *entry.Item, earlier [][]byte) ([]byte
 		if errors.As(err, &denied) {
 			return nil, &rejection{fault: f, policy: true, action: denied.Action, target: denied.Target, denied: &denied.Decision, metadata: denied.Metadata}, nil
 		}
-		return nil, &rejection{fault: f, policy: f.Code == fault.PermissionDenied, action: o.Action(), target: o.Target(in), denied: decision}, nil
+		return nil, &rejection{fault: f, policy: f.Code == fault.PermissionDenied, action: o.Action, target: op.TargetOf(o, in), denied: decision}, nil
 	}
 	raw, err := op.Marshal(out)
 	if err != nil {
@@ -198,7 +198,7 @@ func execute(tx *op.Tx, o *op.Operation, in any, decision *op.Decision) (any, er
 			return nil, err
 		}
 	}
-	return o.Execute(tx, in)
+	return op.Execute(o, tx, in)
 }
 
 // reject records a policy rejection in the audit trail, unless the caller has no principal.

@@ -45,7 +45,7 @@ type probeInput struct {
 }
 
 var _ = op.NewCommand(probing, op.Spec[probeInput, op.Nothing]{
-	Name: "write", Summary: "Write rows.", Access: op.Anyone[probeInput]("create"), Undo: op.Final("it is a probe"),
+	Name: "write", Summary: "Write rows.", Access: op.Anyone("create"), Undo: op.Final("it is a probe"),
 }, func(tx *op.Tx, in probeInput) (op.Nothing, error) {
 	for i := range in.Rows {
 		probes.Put(tx.Tx, &probe{Name: strconv.Itoa(i), Text: strings.Repeat("x", in.Size)})
@@ -62,7 +62,7 @@ type knock struct {
 }
 
 var _ = op.NewCommand(probing, op.Spec[knock, op.Nothing]{
-	Name: "knock", Summary: "Knock.", Access: op.Open[knock]("create"), Undo: op.Final("it is a probe"),
+	Name: "knock", Summary: "Knock.", Access: op.Open("create"), Undo: op.Final("it is a probe"),
 	Screen: func(*op.View, knock) error { return nil },
 }, func(tx *op.Tx, in knock) (op.Nothing, error) {
 	if in.Away {

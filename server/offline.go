@@ -77,7 +77,7 @@ func (o *offline) Run(ctx context.Context, call *op.Call) (reply *op.Reply, err 
 	if f != nil {
 		return nil, f
 	}
-	in, f := q.Decode(value)
+	in, f := op.Decode(q, value)
 	if f != nil {
 		return nil, f
 	}

@@ -79,7 +79,7 @@ func (c *benchStore) fill(b *testing.B, tx *op.Tx, scope urn.ID) {
 		if i%100 == 1 {
 			typ = "rare"
 		}
-		out, err := objects.Create.Execute(tx, objects.CreateInput{Type: typ, Data: op.JSON(`{"n":1}`)})
+		out, err := op.Execute(objects.Create.Operation, tx, objects.CreateInput{Type: typ, Data: op.JSON(`{"n":1}`)})
 		if err != nil {
 			b.Fatal(err)
 		}
@@ -92,7 +92,7 @@ func (c *benchStore) fill(b *testing.B, tx *op.Tx, scope urn.ID) {
 			continue
 		}
 		c.sharedOnes = append(c.sharedOnes, id)
-		if _, err := tenancy.Project.Execute(tx, tenancy.ProjectInput{ID: scope, ObjectID: id}); err != nil {
+		if _, err := op.Execute(tenancy.Project.Operation, tx, tenancy.ProjectInput{ID: scope, ObjectID: id}); err != nil {
 			b.Fatal(err)
 		}
 	}

@@ -154,18 +154,18 @@ func TestActionsAgreeWithOperations(t *testing.T) {
 	compared := 0
 	for _, set := range []*op.Set{objects.Ops, tenancy.Ops} {
 		for _, o := range set.Operations() {
-			if o.Need() == op.None || slices.Contains(own, o.Name) {
+			if o.Need == op.None || slices.Contains(own, o.Name) {
 				continue
 			}
 			compared++
-			q := access.Question{PrincipalID: "vic", Action: o.Action()}
+			q := access.Question{PrincipalID: "vic", Action: o.Action}
 			if o.Noun == "object" {
 				q.ObjectID = s.note
 			} else {
 				q.ScopeID = s.scope
 			}
-			if _, code := ask(s, "root", access.Check.Call, q); code != "" || q.Need() != o.Need() {
-				t.Errorf("%s (%s) needs %s, the table has %s, and the check returns %q", o.Name, o.Action(), o.Need(), q.Need(), code)
+			if _, code := ask(s, "root", access.Check.Call, q); code != "" || q.Need() != o.Need {
+				t.Errorf("%s (%s) needs %s, the table has %s, and the check returns %q", o.Name, o.Action, o.Need, q.Need(), code)
 			}
 		}
 	}

@@ -31,7 +31,7 @@ var Visible = op.NewQuery(Ops, op.Spec[VisibleInput, op.Page[Seen]]{
 	Doc:      "Asking about others requires cluster administrator rights or the permission audit.read.",
 	Schema:   2,
 	Route:    "GET /v1/access/visible",
-	Access:   op.Anyone[VisibleInput]("list"),
+	Access:   op.Anyone("list"),
 	Faults:   []fault.Code{fault.PermissionDenied, fault.InvalidCursor},
 	Example:  VisibleInput{Type: "note"},
 	Result:   op.NewPage([]Seen{{ObjectID: exampleObject, Level: op.Read}}, ""),

@@ -131,7 +131,7 @@ func TestPruningOfBodies(t *testing.T) {
 	in := PruneInput{To: to, Head: l.hash(to)}
 	for more := true; more; {
 		if f := l.do(op.System, func(tx *op.Tx) {
-			out, err := Prune.Execute(tx, in)
+			out, err := op.Execute(Prune.Operation, tx, in)
 			if keys, _ := tx.Writes(); err != nil || keys > 4990 {
 				t.Fatalf("%d keys: %v", keys, err)
 			}

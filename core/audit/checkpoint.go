@@ -24,7 +24,7 @@ var Checkpoint = op.NewQuery(Ops, op.Spec[CheckpointInput, op.Raw]{
 	Doc: "The response is a signed note in the C2SP tlog-checkpoint format with three lines: origin, size and root. Keep it: with it " +
 		"you can prove later whether an entry up to this size was changed.",
 	Route:   "GET /v1/audit/checkpoint",
-	Access:  op.Anyone[CheckpointInput]("read"),
+	Access:  op.Anyone("read"),
 	Faults:  []fault.Code{fault.NotFound},
 	Example: CheckpointInput{},
 	Result:  op.Raw{ContentType: noteType, Body: []byte(exampleNote)},
@@ -55,7 +55,7 @@ var CheckpointOf = op.NewQuery(Ops, op.Spec[SignedInput, op.Raw]{
 	Name:    "checkpoint_of",
 	Summary: "Get the signed checkpoint of a given size.",
 	Route:   "GET /v1/audit/checkpoints/{size}",
-	Access:  op.Anyone[SignedInput]("read"),
+	Access:  op.Anyone("read"),
 	Faults:  []fault.Code{fault.NotFound},
 	Example: SignedInput{Size: 41},
 	Result:  op.Raw{ContentType: noteType, Body: []byte(exampleNote)},
@@ -95,7 +95,7 @@ var Checkpoints = op.NewQuery(Ops, op.Spec[CheckpointsInput, op.Page[Signed]]{
 	Name:    "checkpoints",
 	Summary: "List the signed checkpoints.",
 	Route:   "GET /v1/audit/checkpoints",
-	Access:  op.Anyone[CheckpointsInput]("read"),
+	Access:  op.Anyone("read"),
 	Faults:  []fault.Code{fault.InvalidCursor},
 	Example: CheckpointsInput{Order: "-size"},
 	Result: op.NewPage([]Signed{{
@@ -160,7 +160,7 @@ var Keys = op.NewQuery(Ops, op.Spec[KeysInput, KeyList]{
 	Name:    "keys",
 	Summary: "Show the public keys that verify checkpoints.",
 	Route:   "GET /v1/audit/keys",
-	Access:  op.Anyone[KeysInput]("read"),
+	Access:  op.Anyone("read"),
 	Result:  KeyList{Keys: []Key{exampleKey}},
 }, func(v *op.View, _ KeysInput) (KeyList, error) {
 	list := KeyList{Keys: []Key{}}

@@ -32,7 +32,7 @@ var Compact = op.NewCommand(Ops, op.Spec[CompactInput, Compacted]{
 	Summary: "Delete the data stored beside old entries: the keys of state digests and the bodies of read batches.",
 	Doc:     "The chain, the tree and all proofs stay valid. Entries under a legal hold are skipped. One call reads 1,000 entries; continue with next.",
 	Route:   "POST /v1/audit/compact",
-	Access:  op.Holding[CompactInput]("audit_compact", op.Administer),
+	Access:  op.Holding("audit_compact", op.Administer),
 	Example: CompactInput{BeforeSequence: 40},
 	Result:  Compacted{Compacted: 31, Held: 1},
 	Undo:    op.Final("what was dropped is gone"),

@@ -31,7 +31,7 @@ type Cosigned struct {
 var Cosign = op.NewCommand(Ops, op.Spec[CosignInput, Cosigned]{
 	Name:    "cosign",
 	Summary: "Store the cosignature of a witness.",
-	Access:  op.Internal[CosignInput]("audit_checkpoint"),
+	Access:  op.Internal("audit_checkpoint"),
 	Faults:  []fault.Code{fault.NotFound, fault.TraceIntegrity},
 	Example: CosignInput{Size: 41, Witness: "partner", Lines: "— witness.example/w1 …\n"},
 	Result:  Cosigned{Time: 1767225600},

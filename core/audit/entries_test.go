@@ -25,7 +25,7 @@ func shared(t *testing.T) (l *testLog, object, scope urn.ID) {
 		if f := l.do(who, func(tx *op.Tx) {
 			tx.SetOperation(o.Name)
 			var err error
-			if out, err = o.Execute(tx, in); err != nil {
+			if out, err = op.Execute(o, tx, in); err != nil {
 				t.Fatal(err)
 			}
 		}); f != nil {
@@ -126,7 +126,7 @@ func TestEntriesFilter(t *testing.T) {
 			}
 		})
 	}
-	if _, f := Entries.Decode(parsed(t, `{"since":"2026-01-02T00:00:00Z","until":"2026-01-01T00:00:00Z"}`)); f == nil || f.Status() != 400 {
+	if _, f := op.Decode(Entries.Operation, parsed(t, `{"since":"2026-01-02T00:00:00Z","until":"2026-01-01T00:00:00Z"}`)); f == nil || f.Status() != 400 {
 		t.Errorf("an inverted time gives %v", f)
 	}
 }
@@ -198,7 +198,7 @@ func TestTraces(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	in, f := Commit.Load(parsed(t, string(raw)))
+	in, f := op.Load(Commit.Operation, parsed(t, string(raw)))
 	if f != nil {
 		t.Fatal(f)
 	}

@@ -40,7 +40,7 @@ var Export = op.NewQuery(Ops, op.Spec[ExportInput, op.Raw]{
 		"entries form a part of the hash chain.",
 	Route:   "GET /v1/audit/export",
 	Aliases: []string{"GET /v1/admin/audit/export"},
-	Access:  op.Holding[ExportInput]("export", op.ReadAudit),
+	Access:  op.Holding("export", op.ReadAudit),
 	Faults:  []fault.Code{fault.MalformedRequest},
 	Example: ExportInput{From: 1, To: 2},
 	Result:  op.Raw{ContentType: ndjsonType},

@@ -30,7 +30,7 @@ type Began struct {
 var Begin = op.NewCommand(Ops, op.Spec[BeginInput, Began]{
 	Name:    "begin",
 	Summary: "Begin a new incarnation of the cluster after a restore.",
-	Access:  op.Internal[BeginInput]("restore"),
+	Access:  op.Internal("restore"),
 	Faults:  []fault.Code{fault.PreconditionFailed},
 	Example: BeginInput{
 		Incarnation: 2, Backup: "20260101T000000Z-r97-5e8848", Revision: 97,

@@ -126,7 +126,7 @@ func (l *testLog) run(o *op.Operation, in any) error {
 	var failed error
 	if f := l.do(op.System, func(tx *op.Tx) {
 		tx.SetOperation(o.Name)
-		_, failed = o.Execute(tx, in)
+		_, failed = op.Execute(o, tx, in)
 	}); f != nil {
 		l.t.Fatal(f)
 	}
@@ -170,8 +170,8 @@ func ask[In, Out any](l *testLog, who urn.ID, q op.Query[In, Out], in In) (out O
 		caller.Permissions = p.Permissions
 	}
 	v := op.View{View: now, Now: now, Caller: caller, Time: l.head.Time, At: l.head.Time, Authorizer: access.Authorizer{}}
-	if d := q.Authorize(v, in); !d.Allowed {
-		return out, nil, d.Fault(q.Need())
+	if d := op.Authorize(q.Operation, v, in); !d.Allowed {
+		return out, nil, d.Fault(q.Need)
 	}
 	answer, err := q.Answer(op.NewView(v, &traces), in)
 	if err != nil {

@@ -109,7 +109,7 @@ var Prune = op.NewCommand(Ops, op.Spec[PruneInput, PruneResult]{
 		"the last one, which weir audit verify prints for the exported copy. One call removes at most 2,048 entries; repeat it while more is " +
 		"true.",
 	Route:   "POST /v1/audit/prune",
-	Access:  op.Holding[PruneInput]("audit_prune", op.Administer),
+	Access:  op.Holding("audit_prune", op.Administer),
 	Faults:  []fault.Code{fault.PreconditionFailed, fault.LegalHold, fault.TraceIntegrity},
 	Example: PruneInput{To: 256, Head: strings.Repeat("5e", 32)},
 	Result:  PruneResult{Removed: 256, Base: 256},

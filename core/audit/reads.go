@@ -97,7 +97,7 @@ var ReadsQuery = op.NewQuery(Ops, op.Spec[ReadsInput, op.Page[Read]]{
 	Doc: "You see your own reads and reads of objects that you own, or that belong to an organization whose auditor you are. With the permission audit.read you see all reads. With target_id, the list " +
 		"also contains the lists that returned the target. It omits reads of the audit trail itself; they are entries with the entity audit.",
 	Route:   "GET /v1/audit/reads",
-	Access:  op.Anyone[ReadsInput]("read"),
+	Access:  op.Anyone("read"),
 	Faults:  []fault.Code{fault.InvalidCursor, fault.MalformedRequest},
 	Example: ReadsInput{TargetID: "obj_01890a5d0c1e7000a000000000000003"},
 	Result:  op.NewPage([]Read{exampleRead}, ""),

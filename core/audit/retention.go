@@ -47,7 +47,7 @@ var GetRetention = op.NewQuery(Ops, op.Spec[GetRetentionInput, RetentionPolicy]{
 	Name:    "retention",
 	Summary: "Show the minimum age of audit entries that can be removed.",
 	Route:   "GET /v1/audit/retention",
-	Access:  op.Holding[GetRetentionInput]("read", op.ReadAudit),
+	Access:  op.Holding("read", op.ReadAudit),
 	Result:  RetentionPolicy{PruneAfterDays: 3650, SetAt: 1767225600000000, SetBy: "alice"},
 }, func(v *op.View, _ GetRetentionInput) (RetentionPolicy, error) { return retention(v), nil })
 
@@ -62,7 +62,7 @@ var SetRetention = op.NewCommand(Ops, op.Spec[SetRetentionInput, RetentionPolicy
 	Summary: "Set the minimum age of audit entries that can be removed.",
 	Doc:     "Entries are removed only by audit.prune, never automatically. Without a policy, or with 0, no entries can be removed.",
 	Route:   "PUT /v1/audit/retention",
-	Access:  op.Holding[SetRetentionInput]("audit_retention", op.Administer),
+	Access:  op.Holding("audit_retention", op.Administer),
 	Example: SetRetentionInput{PruneAfterDays: 3650},
 	Result:  RetentionPolicy{PruneAfterDays: 3650, SetAt: 1767225600000000, SetBy: "alice"},
 	Undo:    op.Final("set the former policy again; what was pruned does not come back"),
@@ -103,7 +103,7 @@ var EstimateQuery = op.NewQuery(Ops, op.Spec[EstimateInput, Estimate]{
 	Summary: "Estimate how many entries compaction and pruning would affect.",
 	Doc:     "The numbers are exact. One request reads 20,000 entries. Pruning stops at the first entry under a legal hold.",
 	Route:   "GET /v1/audit/estimate",
-	Access:  op.Holding[EstimateInput]("read", op.Administer),
+	Access:  op.Holding("read", op.Administer),
 	Faults:  []fault.Code{fault.MalformedRequest},
 	Example: EstimateInput{PruneAfterDays: 3650},
 	Result:  Estimate{Prune: 256, Compact: 31, CountedTo: 300, Complete: true},

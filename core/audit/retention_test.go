@@ -20,7 +20,7 @@ func exec[In, Out any](l *testLog, c op.Command[In, Out], in In) (out Out, err e
 	if f := l.do(op.System, func(tx *op.Tx) {
 		tx.SetOperation(c.Name)
 		var answer any
-		if answer, err = c.Execute(tx, in); err == nil {
+		if answer, err = op.Execute(c.Operation, tx, in); err == nil {
 			out = answer.(Out)
 		}
 	}); f != nil {
@@ -168,7 +168,7 @@ func TestHolds(t *testing.T) {
 		t.Errorf("listed: %+v", page)
 	}
 	for _, name := range []string{"a b", "ü"} {
-		if _, f := Place.Decode(parsed(t, fmt.Sprintf(`{"name":%q}`, name))); f == nil {
+		if _, f := op.Decode(Place.Operation, parsed(t, fmt.Sprintf(`{"name":%q}`, name))); f == nil {
 			t.Errorf("%q is a name", name)
 		}
 	}

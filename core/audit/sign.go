@@ -94,7 +94,7 @@ type RegisterKeyInput struct {
 var RegisterKey = op.NewCommand(Ops, op.Spec[RegisterKeyInput, Key]{
 	Name:    "register_key",
 	Summary: "Register the key that signs checkpoints.",
-	Access:  op.Internal[RegisterKeyInput]("register"),
+	Access:  op.Internal("register"),
 	Faults:  []fault.Code{fault.AlreadyExists, fault.ValidationFailed, fault.PreconditionFailed},
 	Example: RegisterKeyInput{VerifierKey: exampleKey.VerifierKey},
 	Result:  exampleKey,
@@ -141,7 +141,7 @@ type CheckpointStored struct {
 var CheckpointStore = op.NewCommand(Ops, op.Spec[CheckpointStoreInput, CheckpointStored]{
 	Name:    "checkpoint_store",
 	Summary: "Store a signed checkpoint.",
-	Access:  op.Internal[CheckpointStoreInput]("audit_checkpoint"),
+	Access:  op.Internal("audit_checkpoint"),
 	Faults:  []fault.Code{fault.TraceIntegrity, fault.PreconditionFailed},
 	Example: CheckpointStoreInput{Note: exampleNote},
 	Result:  CheckpointStored{Size: 41, Sequence: 42},

@@ -22,7 +22,7 @@ var Tile = op.NewQuery(Ops, op.Spec[TileInput, op.Raw]{
 	Summary: "Get a tile of the tree or a bundle of entries.",
 	Doc:     "Paths and content are those of C2SP tlog-tiles; the prefix of the log is /v1/audit.",
 	Route:   "GET /v1/audit/tile/{path...}",
-	Access:  op.Holding[TileInput]("read", op.ReadAudit),
+	Access:  op.Holding("read", op.ReadAudit),
 	Faults:  []fault.Code{fault.NotFound, fault.StateCompacted},
 	Example: TileInput{Path: "0/000.p/1"},
 	Result:  op.Raw{ContentType: tileType},

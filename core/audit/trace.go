@@ -132,7 +132,7 @@ var Commit = op.NewCommand(Ops, op.Spec[TraceInput, Traced]{
 	Name:    "trace",
 	Schema:  2,
 	Summary: "Record reads and denied requests in the audit trail.",
-	Access:  op.Internal[TraceInput]("trace"),
+	Access:  op.Internal("trace"),
 	Example: TraceInput{Traces: []Trace{{
 		ActorID: "alice", Action: "read", Operation: "audit.entries", Entity: EntityAudit, TargetType: EntityAudit, TargetID: EntityAudit, Count: 1,
 	}}},

@@ -31,7 +31,7 @@ var Verify = op.NewQuery(Ops, op.Spec[VerifyInput, chain.Report]{
 		"nodes, run weir audit verify on an export.",
 	Route:   "GET /v1/audit/verify",
 	Aliases: []string{"GET /v1/admin/audit/verify"},
-	Access:  op.Holding[VerifyInput]("read", op.ReadAudit),
+	Access:  op.Holding("read", op.ReadAudit),
 	Faults:  []fault.Code{fault.MalformedRequest},
 	Example: VerifyInput{From: 1, To: 42},
 	Result:  chain.Report{Verdict: chain.Valid, Valid: true, Checked: 42, First: 1, Last: 42, Head: strings.Repeat("5e", 32), Signed: 41},

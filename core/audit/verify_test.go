@@ -40,7 +40,7 @@ func TestVerifyRanges(t *testing.T) {
 		})
 	}
 	for _, in := range []string{`{"from":3,"to":2}`, `{"from":0}`} {
-		if _, f := Verify.Decode(parsed(t, in)); f == nil || f.Status()/100 != 4 {
+		if _, f := op.Decode(Verify.Operation, parsed(t, in)); f == nil || f.Status()/100 != 4 {
 			t.Errorf("%s gives %v", in, f)
 		}
 	}

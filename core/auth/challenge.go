@@ -50,7 +50,7 @@ var VerifyFactor = op.NewCommand(mfa.Ops, op.Spec[ChallengeInput, ChallengeResul
 	Summary: "Complete a login with a second factor.",
 	Doc:     "Five wrong codes cancel the login. Each also counts as a failed login attempt and can lock the account for a while.",
 	Route:   "POST /v1/auth/mfa/challenges/{id}/verify",
-	Access:  op.Open[ChallengeInput]("login"),
+	Access:  op.Open("login"),
 	Faults:  []fault.Code{fault.Unauthenticated, fault.MFAInvalid, fault.AccountLocked, fault.ValidationFailed},
 	Example: ChallengeInput{ID: session.Example.SessionID, Type: mfa.TOTP, Code: "287082"},
 	Result:  ChallengeResult{Tokens: session.Example},

@@ -84,7 +84,7 @@ var ListFactors = op.NewQuery(mfa.Ops, op.Spec[FactorsInput, Protection]{
 	Name:    "list",
 	Summary: "List your second factors.",
 	Route:   "GET /v1/auth/mfa",
-	Access:  op.Anyone[FactorsInput]("read"),
+	Access:  op.Anyone("read"),
 	Result: Protection{Enabled: true, Methods: []Factor{
 		{ID: exampleFactor, Type: mfa.TOTP, Status: "active", CreatedAt: 1767225600000000, Recovery: 10},
 		{ID: exampleKey, Type: mfa.WebAuthn, Status: "active", CreatedAt: 1767225600000000, Recovery: 10, Name: "telephone", Passkey: true},

@@ -39,7 +39,7 @@ var CountMisses = op.NewCommand(Ops, op.Spec[MissInput, op.Nothing]{
 	Name:    "count_misses",
 	Since:   3,
 	Summary: "Count failed login attempts.",
-	Access:  op.Internal[MissInput]("login"),
+	Access:  op.Internal("login"),
 	Example: MissInput{Misses: []Miss{{Count: 1}}},
 	Undo:    op.Final("they were wrong"),
 }, func(tx *op.Tx, in MissInput) (op.Nothing, error) {

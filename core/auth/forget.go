@@ -71,7 +71,7 @@ var Forget = op.NewCommand(Ops, op.Spec[ForgetInput, op.Nothing]{
 	Name:    "forget",
 	Since:   3,
 	Summary: "Delete expired registrations and failed login attempts.",
-	Access:  op.Internal[ForgetInput]("expire"),
+	Access:  op.Internal("expire"),
 	Example: ForgetInput{Under: []op.Digest{{}}},
 	Undo:    op.Final("nothing of it mattered"),
 }, func(tx *op.Tx, in ForgetInput) (op.Nothing, error) {

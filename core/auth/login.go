@@ -51,7 +51,7 @@ var Login = op.NewCommand(Ops, op.Spec[LoginInput, LoggedIn]{
 	Summary: "Log in with an e-mail address and a password.",
 	Doc:     "Five wrong passwords within 15 minutes lock the login for 30 seconds; each further one doubles the time. While it is locked, the correct password is rejected too. If the user has a second factor, the reply contains a challenge instead of tokens.",
 	Route:   "POST /v1/auth/login",
-	Access:  op.Open[LoginInput]("login"),
+	Access:  op.Open("login"),
 	Faults:  []fault.Code{fault.Unauthenticated, fault.AccountDisabled, fault.Unverified, fault.AccountLocked},
 	Example: LoginInput{Identifier: "alice@example.com", Password: "Correct-Horse-7", Device: "laptop"},
 	Result:  LoggedIn{Tokens: session.Example},

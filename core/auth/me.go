@@ -48,7 +48,7 @@ var Me = op.NewQuery(Ops, op.Spec[MeInput, Profile]{
 	Name:    "me",
 	Summary: "Show your profile, with your e-mail address and organizations.",
 	Route:   "GET /v1/auth/me",
-	Access:  op.Anyone[MeInput]("read"),
+	Access:  op.Anyone("read"),
 	Result:  exampleProfile(),
 }, func(v *op.View, _ MeInput) (Profile, error) {
 	out, err := profile(v, v.Now, v.Caller.ID, v.At)
@@ -93,7 +93,7 @@ var UpdateMe = op.NewCommand(Ops, op.Spec[UpdateMeInput, Profile]{
 	Since:   3,
 	Summary: "Change your display name or metadata.",
 	Route:   "PATCH /v1/auth/me",
-	Access:  op.Anyone[UpdateMeInput]("update"),
+	Access:  op.Anyone("update"),
 	Faults:  []fault.Code{fault.VersionConflict, fault.PayloadTooLarge},
 	Example: UpdateMeInput{Metadata: op.JSON(`{"floor":3}`)},
 	Result:  exampleProfile(),

@@ -45,7 +45,7 @@ var Register = op.NewCommand(Ops, op.Spec[RegisterInput, VerificationPending]{
 	Doc:       "An e-mail with a link is sent to the address. The link works once, within 24 hours. The reply does not reveal whether the address already has an account; in that case, its owner is notified. With an invitation and its token, the user also becomes a member of the organization after verification.",
 	Route:     "POST /v1/auth/register",
 	Status:    202,
-	Access:    op.Open[RegisterInput]("register"),
+	Access:    op.Open("register"),
 	Faults:    slices.Concat([]fault.Code{fault.PasswordPolicy, fault.PermissionDenied, fault.ValidationFailed}, invitation.Accept.Faults),
 	Example:   RegisterInput{Email: "alice@example.com", Password: "Correct-Horse-7", DisplayName: "Alice"},
 	Result:    verificationPending,
@@ -186,7 +186,7 @@ var Resend = op.NewCommand(Ops, op.Spec[ResendInput, VerificationPending]{
 	Doc:      "The previous link becomes invalid. The reply does not reveal whether the address was registered.",
 	Route:    "POST /v1/auth/verify/resend",
 	Status:   202,
-	Access:   op.Open[ResendInput]("register"),
+	Access:   op.Open("register"),
 	Example:  ResendInput{Email: "alice@example.com"},
 	Result:   verificationPending,
 	Undo:     op.Final("what was sent was sent"),
@@ -228,7 +228,7 @@ var Verify = op.NewCommand(Ops, op.Spec[VerifyInput, Verified]{
 	Summary: "Verify your e-mail address with the token that was sent to it.",
 	Doc:     "Creates the user, who can then log in. If the address was registered more than once with different passwords, use the token once more to choose your password.",
 	Route:   "POST /v1/auth/verify",
-	Access:  op.Open[VerifyInput]("register"),
+	Access:  op.Open("register"),
 	Faults:  []fault.Code{fault.InvalidToken, fault.PermissionDenied},
 	Example: VerifyInput{Token: strings.Repeat("x", 86)},
 	Result:  Verified{Verified: true},
@@ -278,7 +278,7 @@ func (p *pendingRegistration) createUser(tx *op.Tx) (urn.ID, error) {
 		}
 		return user.ID, nil
 	}
-	if _, err := invitation.Accept.Execute(tx, in); err != nil {
+	if _, err := op.Execute(invitation.Accept.Operation, tx, in); err != nil {
 		return "", err
 	}
 	identifier.MarkVerified(tx, p.Identifier)

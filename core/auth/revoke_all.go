@@ -42,7 +42,7 @@ const sinceResetVoided = 5
 var RevokeAll = op.NewCommand(Ops, op.Spec[RevokeAllInput, RevokedAll]{
 	Name:    "begin_anew",
 	Summary: "Revoke all API keys and passwords, and create a new key for an administrator.",
-	Access:  op.Internal[RevokeAllInput]("revoke"),
+	Access:  op.Internal("revoke"),
 	Faults:  []fault.Code{fault.PreconditionFailed, fault.ValidationFailed},
 	Example: RevokeAllInput{KeyID: "pat_01890a5d0c1e7000a000000000000099", Digest: "5e884898da28047151d0e56f8dc6292773603d0d6aabbdd62a11ef721d1542d8"},
 	Result:  RevokedAll{Keys: 12, Passwords: 7},

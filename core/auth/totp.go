@@ -41,7 +41,7 @@ var Enroll = op.NewCommand(mfa.Ops, op.Spec[EnrollInput, Enrolled]{
 	Doc:     "Requires a session that started within the last 30 minutes and, if you have a second factor, used it. Confirm the app with a code within ten minutes; until then, login does not require it.",
 	Route:   "POST /v1/auth/mfa/totp",
 	Status:  201,
-	Access:  op.Anyone[EnrollInput]("update"),
+	Access:  op.Anyone("update"),
 	Faults:  []fault.Code{fault.StepUpRequired, fault.AlreadyExists, fault.PreconditionFailed, fault.LimitExceeded},
 	Result:  Enrolled{ID: exampleFactor, Secret: "GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ", Until: 1767226200000000},
 	Undo:    op.Reversible("mfa.remove"),

@@ -21,7 +21,7 @@ var Unlock = op.NewCommand(Ops, op.Spec[UnlockInput, op.Nothing]{
 	Since:   3,
 	Summary: "Unlock a user after too many failed login attempts.",
 	Route:   "POST /v1/admin/users/{id}/unlock",
-	Access:  op.Holding[UnlockInput]("unlock", op.UnlockUsers, op.Administer),
+	Access:  op.Holding("unlock", op.UnlockUsers, op.Administer),
 	Faults:  []fault.Code{fault.NotFound},
 	Example: UnlockInput{ID: "usr_01890a5d0c1e7000a000000000000007"},
 	Undo:    op.Final("wrong passwords lock the user again"),

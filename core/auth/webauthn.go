@@ -96,7 +96,7 @@ var EnrollKey = op.NewCommand(mfa.Ops, op.Spec[KeyInput, KeyEnrolled]{
 		"Requires a session that started within the last 30 minutes and, if you have a second factor, used it.",
 	Route:   "POST /v1/auth/mfa/webauthn",
 	Status:  201,
-	Access:  op.Anyone[KeyInput]("update"),
+	Access:  op.Anyone("update"),
 	Faults:  []fault.Code{fault.StepUpRequired, fault.PreconditionFailed, fault.LimitExceeded},
 	Example: KeyInput{Name: "telephone", Passkey: true},
 	Result:  KeyEnrolled{ID: exampleKey, Options: exampleKeys.Creation(exampleKey, "usr_01890a5d0c1e7000a000000000000007", new(op.Sealed("alice@example.com")), "Alice"), Until: 1767226200000000},

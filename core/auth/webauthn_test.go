@@ -176,7 +176,7 @@ func TestSlowLoginsSuspendNoKey(t *testing.T) {
 	if refused != nil {
 		t.Fatal(refused)
 	}
-	wants(t, "what came late", auth.VerifyFactor.Refuse(out.Outputs[0]), fault.MFAInvalid)
+	wants(t, "what came late", op.Refuse(auth.VerifyFactor.Operation, out.Outputs[0]), fault.MFAInvalid)
 	if in := login(t, s); in.Options == nil {
 		t.Error("the key is suspended")
 	}

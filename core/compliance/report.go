@@ -50,7 +50,7 @@ var Reporting = op.NewQuery(Ops, op.Spec[ReportInput, Report]{
 	Summary: "Report on invariants, layers and the registry, as JSON and as text.",
 	Doc:     "Requires cluster administrator rights or the permission audit.read. The report checks as many rows as one page of compliance.run; complete is false if there are more.",
 	Route:   "GET /v1/compliance/report",
-	Access:  op.Anyone[ReportInput]("export"),
+	Access:  op.Anyone("export"),
 	Faults:  []fault.Code{fault.PermissionDenied, fault.ValidationFailed},
 	Example: ReportInput{Parts: "checks,layers"},
 	Result: Report{

@@ -27,7 +27,7 @@ var Run = op.NewQuery(Ops, op.Spec[RunInput, op.Page[Result]]{
 	Summary: "Check the invariants on all stored data.",
 	Doc:     "Requires cluster administrator rights or the permission audit.read. Each page checks a limited number of rows; an unfinished check continues on the next page. Further pages require the parameter at with the revision of the first page. weir compliance run does this automatically.",
 	Route:   "GET /v1/compliance/run",
-	Access:  op.Anyone[RunInput]("access_check"),
+	Access:  op.Anyone("access_check"),
 	Faults:  []fault.Code{fault.PermissionDenied, fault.ValidationFailed, fault.InvalidCursor},
 	Example: RunInput{Checks: "trace_integrity,version_integrity"},
 	Result:  op.NewPage([]Result{example}, ""),

@@ -70,7 +70,7 @@ func findStoppable(tx *op.Tx, action string, id urn.ID) (*Row, error) {
 // for other callers.
 func permitted(v *op.View, operation string, in any) bool {
 	o, ok := v.Catalog.Lookup(operation)
-	return ok && o.Authorize(*v, in).Allowed
+	return ok && op.Authorize(o, *v, in).Allowed
 }
 
 // FindInternal returns the connector of an internal command.

@@ -71,7 +71,7 @@ var Contradict = op.NewCommand(Ops, op.Spec[ContradictInput, op.Nothing]{
 	Name:    "contradict",
 	Since:   Since,
 	Summary: "Suspend a connector because the partner's checkpoints contradict each other.",
-	Access:  op.Internal[ContradictInput]("suspend"),
+	Access:  op.Internal("suspend"),
 	Faults:  []fault.Code{fault.NotFound},
 	Example: ContradictInput{ID: ExampleID, LogKey: exampleIdentity.LogKey, Stored: "…", Checkpoint: "…"},
 	Undo:    Stated,
@@ -99,7 +99,7 @@ var ListEvidence = op.NewQuery(Ops, op.Spec[PageInput, op.Page[Evidence]]{
 	Name:    "evidence",
 	Summary: "List the contradictions that have suspended a connector, as files that others can check.",
 	Route:   "GET /v1/connectors/{id}/evidence",
-	Access:  op.Anyone[PageInput]("read"),
+	Access:  op.Anyone("read"),
 	Faults:  manageFaults(fault.InvalidCursor),
 	Example: PageInput{ID: ExampleID},
 	Result: op.NewPage([]Evidence{{

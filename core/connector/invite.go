@@ -156,7 +156,7 @@ var Pair = op.NewCommand(Ops, op.Spec[PairInput, op.Nothing]{
 	Name:    "pair",
 	Since:   Since,
 	Summary: "Record the partner that has accepted an invitation.",
-	Access:  op.Internal[PairInput]("connector_pair"),
+	Access:  op.Internal("connector_pair"),
 	Faults:  []fault.Code{fault.NotFound, fault.InvitationUsed, fault.InvitationExpired, fault.TermsRefused, fault.StatementInvalid},
 	Example: PairInput{ID: ExampleID, Identity: ExampleStatement, Agreement: "{}"},
 	Undo:    Stated,

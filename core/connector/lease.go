@@ -41,7 +41,7 @@ var Renew = op.NewCommand(Ops, op.Spec[RenewInput, op.Nothing]{
 	Name:    "renew",
 	Since:   Since,
 	Summary: "Extend the leases of imports after heartbeats, or record that they are over.",
-	Access:  op.Internal[RenewInput]("update"),
+	Access:  op.Internal("update"),
 	Example: RenewInput{Renewals: []Renewal{{ID: ExampleID, AskedAt: exampleTime, Seconds: 60}}},
 	Undo:    op.Final("the time has passed"),
 }, func(tx *op.Tx, in RenewInput) (op.Nothing, error) {
@@ -87,7 +87,7 @@ var Witness = op.NewCommand(Ops, op.Spec[WitnessInput, op.Nothing]{
 	Name:    "witness",
 	Since:   Since,
 	Summary: "Store the cosignature of a partner under a checkpoint.",
-	Access:  op.Internal[WitnessInput]("audit_checkpoint"),
+	Access:  op.Internal("audit_checkpoint"),
 	Faults:  []fault.Code{fault.NotFound, fault.TraceIntegrity, fault.PreconditionFailed},
 	Example: WitnessInput{ID: ExampleID, Size: 41, Line: "— weir/4c/1/witness …\n"},
 	Undo:    op.Final("what was signed is out"),

@@ -96,7 +96,7 @@ var Doctor = op.NewQuery(Ops, op.Spec[DoctorInput, Diagnosis]{
 	Name:    "doctor",
 	Summary: "Check the way to the partner from each node, and name the side, cause and remedy of each problem.",
 	Route:   "POST /v1/connectors/{id}/doctor",
-	Access:  op.Anyone[DoctorInput]("read"),
+	Access:  op.Anyone("read"),
 	Faults:  []fault.Code{fault.NotFound, fault.PermissionDenied, fault.DependencyUnavailable},
 	Example: DoctorInput{ID: ExampleID},
 	Result: Diagnosis{Findings: []Finding{{

@@ -127,7 +127,7 @@ var Notice = op.NewCommand(Ops, op.Spec[NoticeInput, op.Nothing]{
 	Name:    "notice",
 	Since:   Since,
 	Summary: "Apply control statements of the partner.",
-	Access:  op.Internal[NoticeInput](actionNotice),
+	Access:  op.Internal(actionNotice),
 	Faults:  []fault.Code{fault.NotFound, fault.MalformedRequest, fault.StatementInvalid, fault.GrowthMismatch, fault.Superseded, fault.RateLimited},
 	Example: NoticeInput{ID: ExampleID, ControlRequest: wire.ControlRequest{Statements: []wire.Statement{ExampleStatement}}},
 	Undo:    Stated,

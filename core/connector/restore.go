@@ -115,7 +115,7 @@ var Repin = op.NewCommand(Ops, op.Spec[RepinInput, Connector]{
 	Summary: "Trust the new keys of a partner that cannot prove them with its old ones.",
 	Doc:     "Get the six words from the partner's administrator in person or by telephone, not from the file. This requires a recent login.",
 	Route:   "POST /v1/connectors/{id}/repin",
-	Access:  op.Anyone[RepinInput]("repin"),
+	Access:  op.Anyone("repin"),
 	Faults:  manageFaults(fault.ConnectorInactive, fault.StepUpRequired, fault.StatementInvalid, fault.TermsRefused),
 	Example: RepinInput{ID: ExampleID, Identity: op.JSON(wire.Encode(ExampleStatement)), Words: wire.Words(exampleIdentity.LogKey)},
 	Result:  example,

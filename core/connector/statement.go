@@ -127,7 +127,7 @@ var Statements = op.NewQuery(Ops, op.Spec[PageInput, op.Page[PartnerStatement]]{
 	Name:    "statements",
 	Summary: "List the partner's approvals, suspensions and other control statements, with their proofs.",
 	Route:   "GET /v1/connectors/{id}/statements",
-	Access:  op.Anyone[PageInput]("read"),
+	Access:  op.Anyone("read"),
 	Faults:  []fault.Code{fault.NotFound, fault.PermissionDenied, fault.InvalidCursor},
 	Example: PageInput{ID: ExampleID},
 	Result:  op.NewPage([]PartnerStatement{{Sequence: 42, Action: wire.ActionApprove, Statement: ExampleStatement}}, ""),

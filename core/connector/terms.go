@@ -78,7 +78,7 @@ var SetTerms = op.NewCommand(Ops, op.Spec[SetTermsInput, Connector]{
 	Doc: "Terms within the agreement apply at once, and copies of other types are withdrawn. Terms beyond it are a proposal, which changes nothing " +
 		"until the partner approves it; a later call replaces it. Absent members stay as they are.",
 	Route:    "PATCH /v1/connectors/{id}/terms",
-	Access:   op.Anyone[SetTermsInput]("update"),
+	Access:   op.Anyone("update"),
 	Faults:   manageFaults(fault.ConnectorInactive),
 	Example:  SetTermsInput{ID: ExampleID, TermsInput: TermsInput{Receive: []string{"order", "quote"}}},
 	Result:   example,

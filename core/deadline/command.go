@@ -17,7 +17,7 @@ func ForCommand[In any](c op.Command[In, op.Nothing], input func(ids []urn.ID) I
 		Index: index,
 		Handle: func(tx *op.Tx, id string) error {
 			tx.SetOperation(c.Name)
-			_, err := c.Execute(tx, input([]urn.ID{urn.ID(id)}))
+			_, err := op.Execute(c.Operation, tx, input([]urn.ID{urn.ID(id)}))
 			return err
 		},
 		Propose: func(ctx context.Context, system op.Runner, ids []string) error {

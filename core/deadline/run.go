@@ -36,7 +36,7 @@ var Run = op.NewCommand(Ops, op.Spec[RunInput, RunResult]{
 	Name:    "run",
 	Since:   Since,
 	Summary: "Process deadlines that are due.",
-	Access:  op.Internal[RunInput]("expire"),
+	Access:  op.Internal("expire"),
 	Example: RunInput{Keys: []Key{{At: 1767225600000000, Kind: "membership", ID: "mem_01890a5d0c1e7000a000000000000007"}}},
 	Undo:    op.Final("the time has passed"),
 }, func(tx *op.Tx, in RunInput) (out RunResult, _ error) {

@@ -16,7 +16,7 @@ var Get = op.NewQuery(Ops, op.Spec[GetInput, Event]{
 	Name:    "get",
 	Summary: "Show an event.",
 	Route:   "GET /v1/events/{id}",
-	Access:  op.Anyone[GetInput]("read"),
+	Access:  op.Anyone("read"),
 	Faults:  []fault.Code{fault.NotFound},
 	Example: GetInput{ID: Example.ID},
 	Result:  Example,

@@ -33,7 +33,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Event]]{
 		"deleted or is not shared any more, you see the events from the time when you could read it, as long as you remain a member of the " +
 		"scope. A page reads at most 2,000 audit entries, so it can be empty although there are more events.",
 	Route:    "GET /v1/events",
-	Access:   op.Anyone[ListInput]("list"),
+	Access:   op.Anyone("list"),
 	Faults:   []fault.Code{fault.InvalidCursor, fault.ValidationFailed},
 	Example:  ListInput{Filter: Filter{Type: "object.*"}},
 	Result:   op.NewPage([]Event{Example}, ""),

@@ -37,7 +37,7 @@ var Types = op.NewQuery(Ops, op.Spec[op.Nothing, EventTypes]{
 	Name:    "types",
 	Summary: "List the types of events.",
 	Route:   "GET /v1/events/types",
-	Access:  op.Anyone[op.Nothing]("list"),
+	Access:  op.Anyone("list"),
 	Result:  EventTypes{[]EventType{{"object.updated", op.EntityObject, "An object was updated."}}},
 }, func(*op.View, op.Nothing) (EventTypes, error) {
 	all := []EventType{

@@ -32,7 +32,7 @@ var Stream = op.NewFeed[StreamInput, Event](Ops, op.Spec[StreamInput, op.Raw]{
 	Doc: "The response consists of server-sent events. Each has an id, with which the stream resumes on any node without a missing or " +
 		"repeated event. The stream ends when your credential expires or is revoked, or after the last event up to until.",
 	Route:    "GET /v1/events/stream",
-	Access:   op.Anyone[StreamInput]("read"),
+	Access:   op.Anyone("read"),
 	Faults:   []fault.Code{fault.ValidationFailed},
 	Example:  StreamInput{Filter: Filter{Type: "object.*"}},
 	Validate: func(in *StreamInput) *fault.Fault { return in.Validate() },

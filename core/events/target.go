@@ -34,7 +34,7 @@ func Target(v *op.View, e *Event) (op.JSON, error) {
 	if err != nil {
 		return nil, err
 	}
-	return o.Unseal(raw, func(op.Sealed) (string, bool) { return "", false })
+	return op.Unseal(o, raw, func(op.Sealed) (string, bool) { return "", false })
 }
 
 // getter returns the query that shows the target of an event, and its input; nil if there is none.
@@ -60,7 +60,7 @@ func getter(v *op.View, e *Event) (*op.Operation, any) {
 			input = input.With(field.Name, canon.Value{Kind: canon.String, Text: string(target.ID)})
 		}
 	}
-	in, f := o.Decode(input)
+	in, f := op.Decode(o, input)
 	if f != nil {
 		return nil, nil
 	}

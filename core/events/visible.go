@@ -82,7 +82,7 @@ func succeeds[In, Out any](v *op.View, q op.Query[In, Out], in In) bool {
 
 // answer returns the output of a query, if the caller may run it.
 func answer(v *op.View, o *op.Operation, in any) (any, bool) {
-	if !o.Authorize(*v, in).Allowed {
+	if !op.Authorize(o, *v, in).Allowed {
 		return nil, false
 	}
 	out, err := o.Answer(v, in)

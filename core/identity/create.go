@@ -27,7 +27,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Principal]{
 	Route:   "POST /v1/principals",
 	Aliases: []string{"POST /v1/admin/users"},
 	Status:  201,
-	Access:  op.Holding[CreateInput]("create", op.WriteUsers, op.Administer).Or("with org_id, admins of that organization, and hosts", decideInOrg),
+	Access:  op.Or(op.Holding("create", op.WriteUsers, op.Administer), "with org_id, admins of that organization, and hosts", decideInOrg),
 	Faults:  []fault.Code{fault.AlreadyExists, fault.NotFound, fault.LimitExceeded, fault.OrgNotActive, fault.ScopeFrozen},
 	Example: CreateInput{ID: "alice", Kind: KindUser, DisplayName: "Alice"},
 	Result:  Example,

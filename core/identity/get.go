@@ -48,7 +48,7 @@ var Me = op.NewQuery(Ops, op.Spec[MeInput, Principal]{
 	Name:    "me",
 	Summary: "Show the principal that you are authenticated as.",
 	Route:   "GET /v1/me",
-	Access:  op.Anyone[MeInput]("read"),
+	Access:  op.Anyone("read"),
 	Result:  Example,
 }, func(v *op.View, _ MeInput) (Principal, error) {
 	p, ok := Find(v, v.Caller.ID)

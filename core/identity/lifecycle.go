@@ -15,8 +15,8 @@ type LifecycleInput struct {
 	Reason string `json:"reason,omitempty" op:"max=1024,schema=2,since=4" doc:"reason for the change, recorded in the audit trail"`
 }
 
-var lifecycleAccess = op.Holding[LifecycleInput]("lifecycle_change", op.WriteUsers, op.Administer).
-	Or(Managers, func(v *op.View, in LifecycleInput) *op.Decision { return Managed(v, "lifecycle_change", in.ID) })
+var lifecycleAccess = op.Or(op.Holding("lifecycle_change", op.WriteUsers, op.Administer),
+	Managers, func(v *op.View, in LifecycleInput) *op.Decision { return Managed(v, "lifecycle_change", in.ID) })
 
 // Suspend suspends a principal until it is resumed: its keys are rejected, its memberships
 // and relationships have no effect, and it cannot get new ones. Only the row of the
@@ -88,8 +88,8 @@ var Archive = op.NewCommand(Ops, op.Spec[ArchiveInput, Principal]{
 		"become owners in the same step. Its memberships in organizations end permanently; those in scopes are restored with the principal. Its " +
 		"objects are kept and stay shared; objects_to gives them a new owner in the same step, and object.transfer_all does so later.",
 	Route: "POST /v1/principals/{id}/archive",
-	Access: op.Holding[ArchiveInput]("lifecycle_change", op.Administer).
-		Or(Managers, func(v *op.View, in ArchiveInput) *op.Decision { return Managed(v, "lifecycle_change", in.ID) }),
+	Access: op.Or(op.Holding("lifecycle_change", op.Administer),
+		Managers, func(v *op.View, in ArchiveInput) *op.Decision { return Managed(v, "lifecycle_change", in.ID) }),
 	Faults: []fault.Code{
 		fault.InvalidTransition, fault.PreconditionFailed, fault.PrincipalInactive, fault.SoleOwner, fault.MembershipNotActive, fault.NotFound,
 		fault.VersionConflict, fault.OrgMismatch, fault.OrgNotActive, fault.ScopeFrozen,

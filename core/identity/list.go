@@ -34,7 +34,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Principal]]{
 	Schema:  4,
 	Summary: "List the principals that you can see.",
 	Route:   "GET /v1/principals",
-	Access:  op.Anyone[ListInput]("list"),
+	Access:  op.Anyone("list"),
 	Faults:  []fault.Code{fault.NotFound},
 	Example: ListInput{Kind: KindUser},
 	Result:  op.NewPage([]Principal{Example}, ""),

@@ -19,8 +19,8 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Principal]{
 	Name:    "update",
 	Summary: "Change the display name or metadata of a principal.",
 	Route:   "PATCH /v1/principals/{id}",
-	Access: op.May("update", op.Own, func(in UpdateInput) op.Target { return op.Principal(in.ID) }).OrHolding(op.Administer).
-		Or(Managers, func(v *op.View, in UpdateInput) *op.Decision { return Managed(v, "update", in.ID) }),
+	Access: op.Or(op.May("update", op.Own, func(in UpdateInput) op.Target { return op.Principal(in.ID) }).OrHolding(op.Administer),
+		Managers, func(v *op.View, in UpdateInput) *op.Decision { return Managed(v, "update", in.ID) }),
 	Faults:    []fault.Code{fault.PrincipalInactive, fault.VersionConflict, fault.PayloadTooLarge, fault.PreconditionFailed},
 	Example:   UpdateInput{ID: "alice", Metadata: op.JSON(`{"floor":3}`)},
 	Result:    Example,

@@ -62,7 +62,7 @@ var Status = op.NewQuery(Ops, op.Spec[op.Nothing, KeyringStatus]{
 	Name:    "status",
 	Summary: "Show the epochs of the keyring, the members that have their keys, and the progress of a rotation.",
 	Route:   "GET /v1/cluster/keys",
-	Access:  op.Holding[op.Nothing]("read", op.ReadOps, op.Administer),
+	Access:  op.Holding("read", op.ReadOps, op.Administer),
 	Needs:   []op.Service{op.ServiceOf[Service]()},
 	Result: KeyringStatus{
 		State: Idle, Epoch: 2, Fingerprint: "9f86d081884c7d659a2feaa0c55ad015", Progress: RotationProgress{DataKeys: 12, Rewrapped: 12}, WaitingFor: []string{},

@@ -67,7 +67,7 @@ var CreateMany = op.NewCommand(Ops, op.Spec[CreateManyInput, CreateManyOutput]{
 	Name:     "create_many",
 	Since:    Since,
 	Summary:  "Create the notifications for a part of the audit trail.",
-	Access:   op.Internal[CreateManyInput]("notify"),
+	Access:   op.Internal("notify"),
 	Undo:     noHistory,
 	Validate: (*CreateManyInput).validate,
 }, func(tx *op.Tx, in CreateManyInput) (CreateManyOutput, error) {

@@ -33,7 +33,7 @@ var ReadAll = op.NewCommand(Ops, op.Spec[ReadAllInput, ReadAllOutput]{
 	Since:    Since,
 	Summary:  "Mark all your notifications as read, or those of one topic.",
 	Route:    "POST /v1/notifications/read-all",
-	Access:   op.Anyone[ReadAllInput]("update"),
+	Access:   op.Anyone("update"),
 	Result:   ReadAllOutput{Read: 3},
 	Undo:     noHistory,
 	Validate: func(in *ReadAllInput) *fault.Fault { return checkTopic(in.Topic) },

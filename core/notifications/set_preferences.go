@@ -36,7 +36,7 @@ var GetPreferences = op.NewQuery(Ops, op.Spec[op.Nothing, PreferencesOutput]{
 	Name:    "preferences",
 	Summary: "Show your notification preferences, and whether e-mail can reach you.",
 	Route:   "GET /v1/notifications/preferences",
-	Access:  op.Anyone[op.Nothing]("read"),
+	Access:  op.Anyone("read"),
 	Result:  examplePreferences,
 }, func(v *op.View, _ op.Nothing) (PreferencesOutput, error) {
 	_, status := mail.AddressOf(v.Now, v.Sealer, v.Caller.ID)
@@ -100,7 +100,7 @@ var SetPreferences = op.NewCommand(Ops, op.Spec[SetPreferencesInput, Preferences
 	Summary:  "Replace your notification preferences.",
 	Doc:      "Absent members get their defaults. Preferences apply to all organizations, so the key of an organization cannot change them.",
 	Route:    "PUT /v1/notifications/preferences",
-	Access:   op.Anyone[SetPreferencesInput]("update"),
+	Access:   op.Anyone("update"),
 	Faults:   []fault.Code{fault.PermissionDenied},
 	Example:  SetPreferencesInput{Topics: examplePreferences.Topics, Timezone: examplePreferences.Timezone},
 	Result:   examplePreferences,

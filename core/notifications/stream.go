@@ -43,7 +43,7 @@ var Stream = op.NewFeed[StreamInput, Update](Ops, op.Spec[StreamInput, op.Raw]{
 	Doc: "The response consists of server-sent events, of which the first has the current number. Each has an id, with which the stream " +
 		"resumes on any node without a missing or repeated notification.",
 	Route:  "GET /v1/notifications/stream",
-	Access: op.Anyone[StreamInput]("read"),
+	Access: op.Anyone("read"),
 	Faults: []fault.Code{fault.InvalidCursor},
 	Needs:  renderNeeds,
 }, func(v *op.View, _ StreamInput, cursor op.Cursor) (op.Part, error) {

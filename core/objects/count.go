@@ -23,7 +23,7 @@ var Count = op.NewQuery(Ops, op.Spec[CountInput, Counted]{
 	Name:    "count",
 	Summary: "Count the objects that you can see, up to about 10,000.",
 	Route:   "GET /v1/objects/count",
-	Access:  op.Anyone[CountInput]("list"),
+	Access:  op.Anyone("list"),
 	Example: CountInput{Type: "note"},
 	Result:  Counted{Count: 42, Complete: true},
 }, func(v *op.View, in CountInput) (Counted, error) {

@@ -69,7 +69,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Object]]{
 	Summary: "List the objects that you can see.",
 	Schema:  3,
 	Route:   "GET /v1/objects",
-	Access:  op.Anyone[ListInput]("list"),
+	Access:  op.Anyone("list"),
 	Example: ListInput{Type: "note", Order: "-created_at"},
 	Result:  op.NewPage([]Object{example}, ""),
 }, func(v *op.View, in ListInput) (op.Page[Object], error) {

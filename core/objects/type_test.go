@@ -196,7 +196,7 @@ func TestTypesOfAPrincipalAreBounded(t *testing.T) {
 	for n := range 999 {
 		s.Change(func(tx *op.Tx) {
 			tx.Caller = op.Caller{ID: "alice"}
-			if _, err := objects.Create.Execute(tx, objects.CreateInput{Type: "t" + strconv.Itoa(n), Data: op.JSON(`{}`)}); err != nil {
+			if _, err := op.Execute(objects.Create.Operation, tx, objects.CreateInput{Type: "t" + strconv.Itoa(n), Data: op.JSON(`{}`)}); err != nil {
 				t.Fatal(err)
 			}
 		})
@@ -333,7 +333,7 @@ func TestCountsAreBounded(t *testing.T) {
 		s.Change(func(tx *op.Tx) {
 			tx.Caller = op.Caller{ID: "alice"}
 			for range 500 {
-				if _, err := objects.Create.Execute(tx, objects.CreateInput{Type: "t" + strconv.Itoa(n%3), Data: op.JSON(`{}`)}); err != nil {
+				if _, err := op.Execute(objects.Create.Operation, tx, objects.CreateInput{Type: "t" + strconv.Itoa(n%3), Data: op.JSON(`{}`)}); err != nil {
 					t.Fatal(err)
 				}
 			}

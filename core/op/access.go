@@ -1,6 +1,7 @@
 package op
 
 import (
+	"reflect"
 	"slices"
 
 	"github.com/weir-store/weir/core/fault"
@@ -284,8 +285,9 @@ type ObjectIterator interface {
 	Close()
 }
 
-// rule is an Access without its type parameter.
-type rule struct {
+// Access declares who may run an operation. The pipeline evaluates it in the transaction that applies the
+// operation, before the handler runs.
+type Access struct {
 	kind   ruleKind
 	action string
 	need   Level
@@ -306,17 +308,19 @@ type rule struct {
 	auditAction string
 	// impersonable commands are allowed during an impersonation.
 	impersonable bool
-	// special is the function of Access.Or, and specialFor describes the callers that it allows.
+	// special is the function of Or, and specialFor describes the callers that it allows.
 	special    func(v View, in any) *Decision
 	specialFor string
+	// inputs are the types that the functions take. Each must be the input type of the operation.
+	inputs []reflect.Type
 }
 
-// decideSpecial returns the decision of Access.Or; nil if it makes none.
-func (r *rule) decideSpecial(v View, in any) *Decision {
-	if r.special == nil {
+// decideSpecial returns the decision of Or; nil if it makes none.
+func (a *Access) decideSpecial(v View, in any) *Decision {
+	if a.special == nil {
 		return nil
 	}
-	return r.special(v, in)
+	return a.special(v, in)
 }
 
 type ruleKind uint8
@@ -330,91 +334,92 @@ const (
 	ruleMay
 )
 
-// Access declares who may run an operation with input In. The pipeline evaluates it in the
-// transaction that applies the operation, before the handler runs.
-type Access[In any] struct{ rule }
-
 // Open allows the operation without a credential; the caller's ID is then empty. A command with a
 // credential is authorized like any other: the key's permission scopes and the rules apply.
-func Open[In any](action string) Access[In] {
-	return Access[In]{rule{kind: ruleOpen, action: action}}
+func Open(action string) Access {
+	return Access{kind: ruleOpen, action: action}
 }
 
 // Internal allows the operation only to the cluster itself.
-func Internal[In any](action string) Access[In] {
-	return Access[In]{rule{kind: ruleSystem, action: action}}
+func Internal(action string) Access {
+	return Access{kind: ruleSystem, action: action}
 }
 
 // Anyone allows the operation to every active principal. The handler restricts the result to what
 // the caller can see.
-func Anyone[In any](action string) Access[In] {
-	return Access[In]{rule{kind: ruleAnyone, action: action}}
+func Anyone(action string) Access {
+	return Access{kind: ruleAnyone, action: action}
 }
 
 // Holding allows the operation to holders of any of the given cluster permissions. The first must
 // be the least powerful, since it is the one named in a denial. If On sets a target, callers
 // without a permission who cannot see the target receive not-found.
-func Holding[In any](action string, some ...Permission) Access[In] {
-	return Access[In]{rule{kind: ruleHolds, action: action, permissions: some}}
+func Holding(action string, some ...Permission) Access {
+	return Access{kind: ruleHolds, action: action, permissions: some}
 }
 
 // May allows the operation to principals that have at least the given level on the target.
-func May[In any](action string, need Level, target func(in In) Target) Access[In] {
-	return Access[In]{rule{kind: ruleMay, action: action, need: need, target: func(in any) Target { return target(in.(In)) }}}
+func May[In any](action string, need Level, target func(in In) Target) Access {
+	return On(Access{kind: ruleMay, action: action, need: need}, target)
 }
 
 // OrHolding also allows the operation to holders of a cluster permission.
-func (a Access[In]) OrHolding(p Permission) Access[In] {
+func (a Access) OrHolding(p Permission) Access {
 	a.permissions = append(slices.Clip(a.permissions), p)
 	return a
 }
 
 // Or lets decide replace the rule for some calls; it returns nil for the others. Its decision also applies to keys of an
 // organization, and no rules that deny are checked after it. callers describes the principals that it allows.
-func (a Access[In]) Or(callers string, decide func(v *View, in In) *Decision) Access[In] {
+func Or[In any](a Access, callers string, decide func(v *View, in In) *Decision) Access {
 	a.specialFor, a.special = callers, func(v View, in any) *Decision { return decide(&v, in.(In)) }
-	return a
+	return a.taking(reflect.TypeFor[In]())
 }
 
 // On sets the target of an operation that requires no level on it, so that rules about the target
 // apply.
-func (a Access[In]) On(target func(in In) Target) Access[In] {
+func On[In any](a Access, target func(in In) Target) Access {
 	a.target = func(in any) Target { return target(in.(In)) }
-	return a
+	return a.taking(reflect.TypeFor[In]())
 }
 
 // Refused sets the action under which the audit trail records a denial, instead of access_check.
-func (a Access[In]) Refused(trail string) Access[In] {
+func (a Access) Refused(trail string) Access {
 	a.auditAction = trail
 	return a
 }
 
 // Impersonable allows a command during an impersonation that permits writes. Use it only for
 // commands that change no access rights and involve no secrets.
-func (a Access[In]) Impersonable() Access[In] {
+func (a Access) Impersonable() Access {
 	a.impersonable = true
 	return a
 }
 
 // BeyondRules exempts holders of a cluster permission from rules that deny the operation, so that
 // they can always remove rules.
-func (a Access[In]) BeyondRules(p Permission) Access[In] {
+func (a Access) BeyondRules(p Permission) Access {
 	a.exempt = p
 	return a
 }
 
 // Always allows the calls for which own returns true, regardless of levels and rules. It is for principals that leave.
-func (a Access[In]) Always(own func(v *View, in In) bool) Access[In] {
+func Always[In any](a Access, own func(v *View, in In) bool) Access {
 	a.always = func(v *View, in any) bool { return own(v, in.(In)) }
+	return a.taking(reflect.TypeFor[In]())
+}
+
+func (a Access) taking(input reflect.Type) Access {
+	a.inputs = append(slices.Clip(a.inputs), input)
 	return a
 }
 
 // exempts reports whether Always allows a call. It takes a copy of the view, which other calls then need not allocate.
-func (r *rule) exempts(v View, in any) bool { return r.always(&v, in) }
+func (a *Access) exempts(v View, in any) bool { return a.always(&v, in) }
 
 // RulesInHandler leaves the rules that deny the operation to its handler, which calls View.CheckRules
 // after the checks that take precedence.
-func (a Access[In]) RulesInHandler() Access[In] {
+func (a Access) RulesInHandler() Access {
 	a.rulesInHandler = true
 	return a
 }

@@ -49,34 +49,34 @@ func (c *Catalog) Lookup(name string) (*Operation, bool) {
 func (c *Catalog) Operations() []*Operation { return slices.Clone(c.list) }
 
 // Call runs the command on r.
-func (c Command[In, Out]) Call(ctx context.Context, r Runner, in In) (Out, error) {
-	return send[In, Out](ctx, r, c.Operation, in)
+func (c Command[In, Out]) Call(ctx context.Context, r Runner, in In) (out Out, err error) {
+	err = send(ctx, r, c.Operation, in, &out)
+	return out, err
 }
 
 // Call runs the query on r.
-func (q Query[In, Out]) Call(ctx context.Context, r Runner, in In) (Out, error) {
-	return send[In, Out](ctx, r, q.Operation, in)
+func (q Query[In, Out]) Call(ctx context.Context, r Runner, in In) (out Out, err error) {
+	err = send(ctx, r, q.Operation, in, &out)
+	return out, err
 }
 
-func send[In, Out any](ctx context.Context, r Runner, o *Operation, in In) (Out, error) {
-	var out Out
+func send(ctx context.Context, r Runner, o *Operation, in, out any) error {
 	raw, err := Marshal(in)
 	if err != nil {
-		return out, err
+		return err
 	}
 	reply, err := r.Run(ctx, &Call{Op: o.Name, Operation: o, Input: raw})
 	if err != nil {
-		return out, err
+		return err
 	}
-	if raw, ok := any(&out).(*Raw); ok && reply.Raw != nil {
+	if raw, ok := out.(*Raw); ok && reply.Raw != nil {
 		*raw = *reply.Raw
-		return out, nil
+		return nil
 	}
 	if len(reply.Output) == 0 {
-		return out, nil
+		return nil
 	}
-	err = Unmarshal(reply.Output, &out)
-	return out, err
+	return Unmarshal(reply.Output, out)
 }
 
 // JSONAppender is implemented by outputs that encode their own JSON for speed. The bytes must equal

@@ -59,7 +59,7 @@ type Spec[In, Out any] struct {
 	Aliases []string
 	// Status is the HTTP status of success; 0 means 200, or 204 without output; 204 means either.
 	Status int
-	Access Access[In]
+	Access Access
 	// Faults are the codes that the handler can return, in addition to those of the pipeline and
 	// the gateway.
 	Faults  []fault.Code
@@ -142,7 +142,8 @@ type Deprecation struct{ Since, Sunset state.Time }
 // by the rules that apply now.
 type RebuildFunc func(v *View, id urn.ID) any
 
-// Operation is a declared operation without its type parameters.
+// Operation is a declared operation without its type parameters. It must have no methods: Command and Query embed it,
+// so the compiler would generate two wrappers of each method for every operation.
 type Operation struct {
 	Name, Noun, Verb string
 	Kind             Kind
@@ -183,6 +184,27 @@ type Operation struct {
 	// By is the kind of access rule: ByOpenAccess, ByAnyPrincipal, ByLevel (permissions may also be
 	// accepted) or ByPermission. It is empty for internal operations.
 	By string
+	// Action is the audit action.
+	Action string
+	// Open operations need no credential. Internal operations are only for the cluster itself.
+	Open, Internal bool
+	// Need is the access level that the operation requires on its target.
+	Need Level
+	// Permissions are the cluster permissions that allow the operation; any one is sufficient.
+	Permissions []Permission
+	// Rights describes who may run the operation, for the documentation.
+	Rights string
+	// Class is the rate limit class.
+	Class string
+	// Paged operations return a list with a cursor.
+	Paged bool
+	// ETagged outputs have a version for the ETag header. IsRaw outputs are not JSON. Secret outputs may contain a
+	// one-time secret.
+	ETagged, IsRaw, Secret bool
+	// Screen checks a prepared command before it is proposed; nil if the declaration has none.
+	Screen func(v *View, in any) error
+	// Answer is the handler of a query.
+	Answer func(v *View, in any) (any, error)
 	// File and Line are the source position of the declaration.
 	File string
 	Line int
@@ -192,31 +214,14 @@ type Operation struct {
 	credentials bool
 	inOrgs      bool
 
-	rule rule
-	new  func() any
-	// normalize is nil if the declaration has no Normalize.
-	normalize func(in any) *fault.Fault
-	validate  func(in any) *fault.Fault
-	prepare   func(env Env, in any) (string, error)
-	screen    func(v *View, in any) error
-	assemble  func(out JSON, secret string) (JSON, error)
-	opener    opener
-	refuse    func(out JSON) error
-	command   func(tx *Tx, in any) (any, error)
-	query     func(v *View, in any) (any, error)
+	rule Access
+	// spec has the hooks that are called by reflection, and typed has the hooks of every request.
+	spec    *Spec[any, any]
+	typed   typedSpec
+	command func(tx *Tx, in any) (any, error)
+	// sealed are the prepared members of the output of a Disclosure.
+	sealed []*Field
 }
-
-// Action returns the audit action of the operation.
-func (o *Operation) Action() string { return o.rule.action }
-
-// Open reports whether the operation can be called without a credential.
-func (o *Operation) Open() bool { return o.rule.kind == ruleOpen }
-
-// Internal reports whether only the cluster itself may run the operation.
-func (o *Operation) Internal() bool { return o.rule.kind == ruleSystem }
-
-// Secret reports whether the reply may contain a one-time secret.
-func (o *Operation) Secret() bool { return o.assemble != nil }
 
 // Classes of operations with separate rate limits.
 const (
@@ -226,10 +231,9 @@ const (
 	ClassAdmin = "admin"
 )
 
-// Class returns the rate limit class of the operation.
-func (o *Operation) Class() string {
+func classOf(o *Operation) string {
 	switch {
-	case o.Open() && !o.Signed:
+	case o.Open && !o.Signed:
 		return ClassAuth
 	case o.rule.kind == ruleHolds:
 		return ClassAdmin
@@ -239,12 +243,14 @@ func (o *Operation) Class() string {
 	return ClassRead
 }
 
-// Rights describes who may run the operation, for the documentation.
-func (o *Operation) Rights() string {
-	if o.rule.special != nil {
-		return usualRights(o) + "; also " + o.rule.specialFor
+// setAccess sets the access rule of an operation and the fields that follow from it.
+func setAccess(o *Operation, a Access) {
+	o.rule, o.By, o.Action, o.Need, o.Permissions = a, accessKinds[a.kind], a.action, a.need, slices.Clip(a.permissions)
+	o.Open, o.Internal = a.kind == ruleOpen, a.kind == ruleSystem
+	o.Class, o.Rights = classOf(o), usualRights(o)
+	if a.special != nil {
+		o.Rights += "; also " + a.specialFor
 	}
-	return usualRights(o)
 }
 
 func usualRights(o *Operation) string {
@@ -275,13 +281,10 @@ func usualRights(o *Operation) string {
 	return words
 }
 
-// Permissions returns the cluster permissions that allow the operation; any one is sufficient.
-func (o *Operation) Permissions() []Permission { return slices.Clone(o.rule.permissions) }
-
 // permitted returns the names of the sufficient permissions, joined by "or".
-func (r *rule) permitted() string {
-	words := make([]string, len(r.permissions))
-	for i, p := range r.permissions {
+func (a *Access) permitted() string {
+	words := make([]string, len(a.permissions))
+	for i, p := range a.permissions {
 		words[i] = string(p)
 	}
 	return strings.Join(words, " or ")
@@ -289,7 +292,7 @@ func (r *rule) permitted() string {
 
 // Authorize decides whether the caller may run the operation with this input, based on the current
 // state and rules.
-func (o *Operation) Authorize(v View, in any) *Decision {
+func Authorize(o *Operation, v View, in any) *Decision {
 	d := authorizeInOrg(o, v, in)
 	if !d.Allowed && d.AuditAction == "" {
 		d.AuditAction = o.rule.auditAction
@@ -330,7 +333,7 @@ func authorize(o *Operation, v View, in any) *Decision {
 	if r.rulesInHandler || r.exempt != "" && v.Caller.Holds(r.exempt) {
 		return d
 	}
-	if rule, denied := v.Authorizer.DeniedByRule(v.Now, v.request(r.action, r.need, o.Target(in))); denied {
+	if rule, denied := v.Authorizer.DeniedByRule(v.Now, v.request(r.action, r.need, TargetOf(o, in))); denied {
 		return &Decision{Visible: true, DeniedBy: rule}
 	}
 	return d
@@ -348,11 +351,8 @@ const (
 
 var accessKinds = map[ruleKind]string{ruleOpen: ByOpenAccess, ruleAnyone: ByAnyPrincipal, ruleMay: ByLevel, ruleHolds: ByPermission}
 
-// Need returns the access level that the operation requires on its target.
-func (o *Operation) Need() Level { return o.rule.need }
-
-// Target returns the target of an input, or the zero Target if the declaration has none.
-func (o *Operation) Target(in any) Target {
+// TargetOf returns the target of an input, or the zero Target if the declaration has none.
+func TargetOf(o *Operation, in any) Target {
 	if o.rule.target == nil {
 		return Target{}
 	}
@@ -361,42 +361,55 @@ func (o *Operation) Target(in any) Target {
 
 // Prepare runs Spec.Prepare on the input. It returns the input as it will be logged, and the
 // one-time secret, if any.
-func (o *Operation) Prepare(env Env, in any) (prepared any, secret string, err error) {
-	if o.prepare == nil {
+func Prepare(o *Operation, env Env, in any) (prepared any, secret string, err error) {
+	if !o.Prepares {
 		return in, "", nil
 	}
-	p := reflect.New(reflect.TypeOf(in))
-	p.Elem().Set(reflect.ValueOf(in))
-	if secret, err = o.prepare(env, p.Interface()); err != nil {
+	changed := in // a variable of its own, so that other operations allocate nothing
+	if secret, err = o.spec.Prepare(env, &changed); err != nil {
 		return nil, "", err
 	}
-	prepared = p.Elem().Interface()
-	if name, leak := o.Input.leaks(p.Elem()); leak {
+	if name, leak := o.Input.leaks(reflect.ValueOf(changed)); leak {
 		return nil, "", fmt.Errorf("op: %s leaves the secret field %s in its log entry", o.Name, name)
 	}
-	return prepared, secret, nil
+	return changed, secret, nil
 }
 
-// Screened reports whether the command is checked before it is proposed.
-func (o *Operation) Screened() bool { return o.screen != nil }
-
-// Screen checks a prepared command before it is proposed.
-func (o *Operation) Screen(v *View, in any) error { return o.screen(v, in) }
-
 // Refuse returns the fault of a committed command that was rejected, or nil.
-func (o *Operation) Refuse(out JSON) error {
-	if o.refuse == nil {
+func Refuse(o *Operation, raw JSON) error {
+	if o.spec.Refuse == nil {
 		return nil
 	}
-	return o.refuse(out)
+	out, err := decodeOutput(o, raw)
+	if err != nil {
+		return err
+	}
+	if f := o.spec.Refuse(out.Interface()); f != nil {
+		return f
+	}
+	return nil
 }
 
 // Assemble adds the one-time secret to a reply.
-func (o *Operation) Assemble(out JSON, secret string) (JSON, error) { return o.assemble(out, secret) }
+func Assemble(o *Operation, raw JSON, secret string) (JSON, error) {
+	decoded, err := decodeOutput(o, raw)
+	if err != nil {
+		return nil, err
+	}
+	out := decoded.Interface()
+	o.spec.Assemble(&out, secret)
+	return Marshal(out)
+}
+
+// decodeOutput returns an addressable value of the output type.
+func decodeOutput(o *Operation, raw JSON) (reflect.Value, error) {
+	out := reflect.New(o.Output.typ)
+	return out.Elem(), Unmarshal(raw, out.Interface())
+}
 
 // Execute runs the handler of a command, then the functions that it scheduled with AfterHandler,
 // then the guards.
-func (o *Operation) Execute(tx *Tx, in any) (any, error) {
+func Execute(o *Operation, tx *Tx, in any) (any, error) {
 	tx.path, tx.Offer = orgInPath(o, in), asksOffer(o, in)
 	out, err := o.command(tx, in)
 	if err != nil {
@@ -418,28 +431,18 @@ func asksOffer(o *Operation, in any) bool {
 	return ok && reflect.ValueOf(in).FieldByIndex(f.index).Interface() == true
 }
 
-// Answer runs the handler of a query.
-func (o *Operation) Answer(v *View, in any) (any, error) { return o.query(v, in) }
-
-func declare[In, Out any](set *Set, kind Kind, s Spec[In, Out]) *Operation {
+func declare(set *Set, kind Kind, typed typedSpec) *Operation {
+	s, in, out := untyped(typed)
 	o := &Operation{
 		Name: set.Noun + "." + s.Name, Noun: set.Noun, Verb: s.Name, Kind: kind,
 		Summary: s.Summary, Doc: s.Doc, Schema: max(s.Schema, 1), Since: max(s.Since, 1), Aliases: s.Aliases, Status: s.Status,
-		Faults: s.Faults, Undo: s.Undo, Versioned: s.Versioned,
-		Input: inputOf(reflect.TypeFor[In](), s.Name), Output: shapeOf(reflect.TypeFor[Out]()),
-		Example: s.Example, Result: s.Result, Relief: s.Relief, Growth: s.Growth, Alone: s.Alone, Entry: s.Entry, Form: s.Form, Cacheable: s.Cacheable, Cost: cmp.Or(s.Cost, 1), Deprecated: s.Deprecated, rule: s.Access.rule,
-		IgnoresImpersonation: set.IgnoresImpersonation, credentials: set.Credentials, inOrgs: set.InOrgs, Signed: s.Signed, ShortKeys: s.ShortKeys, Needs: s.Needs,
-		new: func() any { return new(In) },
-		validate: func(in any) *fault.Fault {
-			if s.Validate == nil {
-				return nil
-			}
-			return s.Validate(in.(*In))
-		},
+		Faults: s.Faults, Undo: s.Undo, Versioned: s.Versioned, Input: inputOf(in, s.Name), Output: shapeOf(out),
+		Example: s.Example, Result: s.Result, Relief: s.Relief, Growth: s.Growth, Alone: s.Alone, Entry: s.Entry, Form: s.Form,
+		Cacheable: s.Cacheable, Cost: cmp.Or(s.Cost, 1), Deprecated: s.Deprecated, Signed: s.Signed, ShortKeys: s.ShortKeys, Needs: s.Needs,
+		IgnoresImpersonation: set.IgnoresImpersonation, credentials: set.Credentials, inOrgs: set.InOrgs,
+		Prepares: s.Prepare != nil, Secret: s.Assemble != nil, Screen: s.Screen, spec: s, typed: typed,
 	}
-	o.By, o.Waiting = accessKinds[o.rule.kind], s.Waiting.untyped()
-	s.Disclosure.declare(o)
-	declareCursor(o, s.Cursor)
+	setAccess(o, s.Access)
 	if s.Relief || s.Cost == Free {
 		o.Cost = 0 // revocations must always be possible
 	}
@@ -447,51 +450,32 @@ func declare[In, Out any](set *Set, kind Kind, s Spec[In, Out]) *Operation {
 	if kind != KindCommand {
 		o.Input.filters(strings.HasPrefix(s.Route, "GET "))
 	}
-	if s.Normalize != nil {
-		o.normalize = func(in any) *fault.Fault { return s.Normalize(in.(*In)) }
-	}
-	if s.Prepare != nil {
-		o.Prepares = true
-		o.prepare = func(env Env, in any) (string, error) { return s.Prepare(env, in.(*In)) }
-	}
-	if s.Screen != nil {
-		o.screen = func(v *View, in any) error { return s.Screen(v, in.(In)) }
-	}
-	if s.Assemble != nil {
-		o.assemble = func(raw JSON, secret string) (JSON, error) {
-			var out Out
-			if err := Unmarshal(raw, &out); err != nil {
-				return nil, err
-			}
-			s.Assemble(&out, secret)
-			return Marshal(out)
-		}
-	}
+	cursor, ok := o.Input.Field("cursor")
+	o.Paged, o.IsRaw = ok && cursor.Query, out == reflect.TypeFor[Raw]()
+	_, o.ETagged = o.Result.(interface{ ETagVersion() uint64 })
 	if s.Rebuild != nil {
-		o.Rebuild = func(v *View, id urn.ID) any { return s.Rebuild(v, id) }
+		o.Rebuild = typed.rebuild
 	}
-	if s.Refuse != nil {
-		o.refuse = func(raw JSON) error {
-			var out Out
-			if err := Unmarshal(raw, &out); err != nil {
-				return err
-			}
-			if f := s.Refuse(out); f != nil {
-				return f
-			}
-			return nil
-		}
+	if s.Waiting.Wait != nil {
+		o.Waiting = &s.Waiting
 	}
-	if o.rule.kind == ruleNone {
-		panic("op: " + o.Name + " has no access rule")
-	}
-	if kind == KindCommand && o.Open() && o.screen == nil || kind != KindCommand && o.screen != nil {
-		panic("op: " + o.Name + ": open commands must have a Screen function, and queries must not have one")
-	}
-	if o.Cacheable && (kind != KindQuery || o.Open() || o.Paged() || o.Prepares || !reflect.TypeFor[In]().Comparable()) {
-		panic("op: " + o.Name + ": a cacheable operation must be a query for callers with a credential, without pages, Prepare and lists in its input")
-	}
+	declareCursor(o)
+	declareDisclosure(o)
+	checkDeclaration(o)
 	_, o.File, o.Line, _ = runtime.Caller(2)
 	set.operations = append(set.operations, o)
 	return o
+}
+
+func checkDeclaration(o *Operation) {
+	switch {
+	case o.rule.kind == ruleNone:
+		panic("op: " + o.Name + " has no access rule")
+	case slices.ContainsFunc(o.rule.inputs, func(t reflect.Type) bool { return t != o.Input.typ }):
+		panic("op: " + o.Name + ": the functions of its access rule must take " + o.Input.typ.String())
+	case o.Kind == KindCommand && o.Open && o.Screen == nil, o.Kind != KindCommand && o.Screen != nil:
+		panic("op: " + o.Name + ": open commands must have a Screen function, and queries must not have one")
+	case o.Cacheable && (o.Kind != KindQuery || o.Open || o.Paged || o.Prepares || !o.Input.typ.Comparable()):
+		panic("op: " + o.Name + ": a cacheable operation must be a query for callers with a credential, without pages, Prepare and lists in its input")
+	}
 }

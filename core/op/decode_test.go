@@ -37,7 +37,7 @@ type probeInput struct {
 }
 
 var probe = op.NewCommand(ops, op.Spec[probeInput, probeInput]{
-	Name: "probe", Route: "POST /v1/probes/{id}", Access: op.Anyone[probeInput]("update"),
+	Name: "probe", Route: "POST /v1/probes/{id}", Access: op.Anyone("update"),
 	Prepare: func(_ op.Env, in *probeInput) (string, error) {
 		in.Digest = strings.ToUpper(in.Password)
 		if in.Color != "green" {
@@ -55,7 +55,7 @@ func decode(t *testing.T, input string) (probeInput, *fault.Fault) {
 	if f != nil {
 		t.Fatalf("the test's own input is malformed: %v", f)
 	}
-	in, f := probe.Decode(v)
+	in, f := op.Decode(probe.Operation, v)
 	if f != nil {
 		return probeInput{}, f
 	}
@@ -175,27 +175,27 @@ func (noWorld) Login(string) (op.Digest, error)          { return op.Digest{}, n
 
 func TestSecretsDoNotReachTheLog(t *testing.T) {
 	v, _ := canon.Parse([]byte(`{"id":"` + id + `","password":"hush"}`))
-	in, f := probe.Decode(v)
+	in, f := op.Decode(probe.Operation, v)
 	if f != nil {
 		t.Fatal(f)
 	}
-	prepared, _, err := probe.Prepare(noWorld{}, in)
+	prepared, _, err := op.Prepare(probe.Operation, noWorld{}, in)
 	if err != nil {
 		t.Fatal(err)
 	}
-	logged, err := probe.Logged(v, prepared)
+	logged, err := op.Logged(probe.Operation, v, prepared)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if got := string(logged.Append(nil)); got != `{"digest":"HUSH","id":"`+id+`"}` {
 		t.Errorf("the log would hold %s", got)
 	}
-	if _, f := probe.Load(logged); f != nil {
+	if _, f := op.Load(probe.Operation, logged); f != nil {
 		t.Errorf("the log's own form is refused: %v", f)
 	}
 	leaky, _ := canon.Parse([]byte(`{"id":"` + id + `","password":"hush","color":"green"}`))
-	in, _ = probe.Decode(leaky)
-	if _, _, err := probe.Prepare(noWorld{}, in); err == nil {
+	in, _ = op.Decode(probe.Operation, leaky)
+	if _, _, err := op.Prepare(probe.Operation, noWorld{}, in); err == nil {
 		t.Error("a Prepare that leaves the secret was accepted")
 	}
 }
@@ -237,7 +237,7 @@ func FuzzDecode(f *testing.F) {
 		if bad != nil {
 			return
 		}
-		in, bad := probe.Decode(v)
+		in, bad := op.Decode(probe.Operation, v)
 		if bad != nil {
 			return
 		}
@@ -249,7 +249,7 @@ func FuzzDecode(f *testing.F) {
 		if bad != nil {
 			t.Fatalf("what was encoded cannot be parsed: %v", bad)
 		}
-		if _, bad := probe.Load(again); bad != nil {
+		if _, bad := op.Load(probe.Operation, again); bad != nil {
 			t.Fatalf("what was encoded cannot be read: %v\n%s", bad, raw)
 		}
 	})
@@ -268,12 +268,12 @@ func TestDecodeBoundsIDs(t *testing.T) {
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			set := &op.Set{Noun: "thing"}
-			o := op.NewQuery(set, op.Spec[input, op.Nothing]{Name: "get", Access: op.Anyone[input]("read")}, func(*op.View, input) (op.Nothing, error) { return op.Nothing{}, nil })
+			o := op.NewQuery(set, op.Spec[input, op.Nothing]{Name: "get", Access: op.Anyone("read")}, func(*op.View, input) (op.Nothing, error) { return op.Nothing{}, nil })
 			v, f := canon.Parse([]byte(`{"id":"` + row.id + `"}`))
 			if f != nil {
 				t.Fatal(f)
 			}
-			if _, f := o.Decode(v); (f == nil) != row.want {
+			if _, f := op.Decode(o.Operation, v); (f == nil) != row.want {
 				t.Errorf("got %v", f)
 			}
 		})

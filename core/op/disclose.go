@@ -34,44 +34,32 @@ func (e *UnopenedError) Error() string { return "op: open a secret: " + e.Err.Er
 func (e *UnopenedError) Unwrap() error { return e.Err }
 
 // Discloses reports whether a command has a Disclosure.
-func Discloses(o *Operation) bool { return o.opener != nil }
+func Discloses(o *Operation) bool { return o.spec.Disclosure.Open != nil }
 
 // Disclose returns the output of a committed command with its secret opened, or an *UnopenedError.
-func Disclose(o *Operation, env Env, out JSON) (JSON, error) { return o.opener.open(env, out) }
-
-// opener is a Disclosure without its type parameter.
-type opener interface {
-	open(env Env, out JSON) (JSON, error)
-}
-
-type typedOpener[Out any] struct {
-	Disclosure[Out]
-	// sealed are the prepared members of the output.
-	sealed []*Field
-}
-
-func (d Disclosure[Out]) declare(o *Operation) {
-	if d.Open == nil {
-		return
-	}
-	if o.Kind != KindCommand || d.Withheld == nil || o.Waiting != nil {
-		panic("op: " + o.Name + ": a disclosure needs Withheld, and a command that is not a long poll")
-	}
-	sealed := slices.DeleteFunc(slices.Clone(o.Output.Fields), func(f *Field) bool { return !f.Prepared })
-	o.Output.Fields = slices.DeleteFunc(o.Output.Fields, func(f *Field) bool { return f.Prepared })
-	o.Alone, o.opener = true, typedOpener[Out]{d, sealed}
-}
-
-func (t typedOpener[Out]) open(env Env, raw JSON) (JSON, error) {
-	var out Out
-	if err := Unmarshal(raw, &out); err != nil {
+func Disclose(o *Operation, env Env, raw JSON) (JSON, error) {
+	decoded, err := decodeOutput(o, raw)
+	if err != nil {
 		return nil, err
 	}
-	if err := t.Open(env, &out); err != nil {
-		return nil, &UnopenedError{Record: t.Withheld(out), Err: err}
+	out := decoded.Interface()
+	if err := o.spec.Disclosure.Open(env, &out); err != nil {
+		return nil, &UnopenedError{Record: o.spec.Disclosure.Withheld(out), Err: err}
 	}
-	for _, f := range t.sealed {
-		reflect.ValueOf(&out).Elem().FieldByIndex(f.index).SetZero()
+	decoded.Set(reflect.ValueOf(out))
+	for _, f := range o.sealed {
+		decoded.FieldByIndex(f.index).SetZero()
 	}
-	return Marshal(out)
+	return Marshal(decoded.Interface())
+}
+
+func declareDisclosure(o *Operation) {
+	if !Discloses(o) {
+		return
+	}
+	if o.Kind != KindCommand || o.spec.Disclosure.Withheld == nil || o.Waiting != nil {
+		panic("op: " + o.Name + ": a disclosure needs Withheld, and a command that is not a long poll")
+	}
+	o.Alone, o.sealed = true, slices.DeleteFunc(slices.Clone(o.Output.Fields), func(f *Field) bool { return !f.Prepared })
+	o.Output.Fields = slices.DeleteFunc(o.Output.Fields, func(f *Field) bool { return f.Prepared })
 }

@@ -16,8 +16,8 @@ type Feed[In, Out any] struct{ *Operation }
 // empty at the start of a stream without a cursor.
 func NewFeed[In, Out any](set *Set, s Spec[In, Raw], read func(v *View, in In, after Cursor) (Part, error)) Feed[In, Out] {
 	s.Result = Raw{ContentType: FeedType}
-	o := declare(set, KindStream, s)
-	o.Feed = &FeedHandler{
+	o := declare(set, KindStream, &s)
+	o.Paged, o.Feed = false, &FeedHandler{
 		Item: shapeOf(reflect.TypeFor[Out]()),
 		Read: func(v *View, in any, after Cursor) (Part, error) { return read(v, in.(In), after) },
 	}

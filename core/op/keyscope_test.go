@@ -78,14 +78,14 @@ func TestScopesCover(t *testing.T) {
 
 var (
 	drinks = &op.Set{Noun: "drink"}
-	look   = op.NewQuery(drinks, op.Spec[op.Nothing, op.Nothing]{Name: "look", Access: op.Anyone[op.Nothing]("read")},
+	look   = op.NewQuery(drinks, op.Spec[op.Nothing, op.Nothing]{Name: "look", Access: op.Anyone("read")},
 		func(*op.View, op.Nothing) (op.Nothing, error) { return op.Nothing{}, nil })
-	pour = op.NewCommand(drinks, op.Spec[op.Nothing, op.Nothing]{Name: "pour", Access: op.Holding[op.Nothing]("update", op.Administer)},
+	pour = op.NewCommand(drinks, op.Spec[op.Nothing, op.Nothing]{Name: "pour", Access: op.Holding("update", op.Administer)},
 		func(*op.Tx, op.Nothing) (op.Nothing, error) { return op.Nothing{}, nil })
-	smell = op.NewQuery(drinks, op.Spec[op.Nothing, op.Nothing]{Name: "smell", Access: op.Open[op.Nothing]("read")},
+	smell = op.NewQuery(drinks, op.Spec[op.Nothing, op.Nothing]{Name: "smell", Access: op.Open("read")},
 		func(*op.View, op.Nothing) (op.Nothing, error) { return op.Nothing{}, nil })
-	stir  = op.NewLocal(drinks, op.Spec[op.Nothing, op.Nothing]{Name: "stir", Route: "POST /v1/drinks/stir", Access: op.Holding[op.Nothing]("read", op.Administer)})
-	empty = op.NewStream(drinks, op.Spec[op.Nothing, op.Raw]{Name: "empty", Access: op.Anyone[op.Nothing]("empty")})
+	stir  = op.NewLocal(drinks, op.Spec[op.Nothing, op.Nothing]{Name: "stir", Route: "POST /v1/drinks/stir", Access: op.Holding("read", op.Administer)})
+	empty = op.NewStream(drinks, op.Spec[op.Nothing, op.Raw]{Name: "empty", Access: op.Anyone("empty")})
 )
 
 // blind is an Authorizer without rules.
@@ -112,7 +112,7 @@ func TestScopesNarrow(t *testing.T) {
 		t.Run(string(row.scope), func(t *testing.T) {
 			v := op.View{Authorizer: blind{}, Caller: op.Caller{ID: "alice", Permissions: []op.Permission{op.Administer}, Scopes: []keyscope.Scope{row.scope}}}
 			for o, want := range map[*op.Operation]bool{look.Operation: row.look, pour.Operation: row.pour, smell.Operation: row.smell, empty.Operation: row.empty, stir.Operation: row.stir} {
-				d := o.Authorize(v, op.Nothing{})
+				d := op.Authorize(o, v, op.Nothing{})
 				if d.Allowed != want {
 					t.Errorf("%s is %v", o.Name, d.Allowed)
 				}
@@ -121,7 +121,7 @@ func TestScopesNarrow(t *testing.T) {
 				}
 			}
 			v.Caller.Permissions = nil
-			if pour.Authorize(v, op.Nothing{}).Allowed {
+			if op.Authorize(pour.Operation, v, op.Nothing{}).Allowed {
 				t.Error("a scope gave what its principal may not do")
 			}
 		})

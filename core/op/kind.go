@@ -25,24 +25,24 @@ type Query[In, Out any] struct{ *Operation }
 
 // NewCommand declares a command and adds it to set.
 func NewCommand[In, Out any](set *Set, s Spec[In, Out], handle func(tx *Tx, in In) (Out, error)) Command[In, Out] {
-	o := declare(set, KindCommand, s)
+	o := declare(set, KindCommand, &s)
 	o.command = func(tx *Tx, in any) (any, error) { return handle(tx, in.(In)) }
 	return Command[In, Out]{o}
 }
 
 // NewQuery declares a query and adds it to set.
 func NewQuery[In, Out any](set *Set, s Spec[In, Out], handle func(v *View, in In) (Out, error)) Query[In, Out] {
-	o := declare(set, KindQuery, s)
-	o.query = func(v *View, in any) (any, error) { return handle(v, in.(In)) }
+	o := declare(set, KindQuery, &s)
+	o.Answer = func(v *View, in any) (any, error) { return handle(v, in.(In)) }
 	return Query[In, Out]{o}
 }
 
 // NewLocal declares an operation on the node that receives the call. The node supplies the handler.
 func NewLocal[In, Out any](set *Set, s Spec[In, Out]) Query[In, Out] {
-	return Query[In, Out]{declare(set, KindLocal, s)}
+	return Query[In, Out]{declare(set, KindLocal, &s)}
 }
 
 // NewStream declares an operation that returns a stream of bytes (Reply.Stream).
 func NewStream[In any](set *Set, s Spec[In, Raw]) Query[In, Raw] {
-	return Query[In, Raw]{declare(set, KindStream, s)}
+	return Query[In, Raw]{declare(set, KindStream, &s)}
 }

@@ -30,7 +30,7 @@ type labelInput struct {
 }
 
 var labeling = op.NewCommand(ops, op.Spec[labelInput, op.Nothing]{
-	Name: "label", Access: op.Anyone[labelInput]("update"),
+	Name: "label", Access: op.Anyone("update"),
 	Normalize: func(in *labelInput) *fault.Fault {
 		if in.Word = strings.ToLower(in.Word); in.Word == "none" {
 			return fault.New(fault.ValidationFailed, "the word can't be none")
@@ -63,15 +63,15 @@ func TestLoggedInputIsNormal(t *testing.T) {
 			if f != nil {
 				t.Fatal(f)
 			}
-			checked, f := labeling.CheckReferences(given, 1)
+			checked, f := op.CheckReferences(labeling.Operation, given, 1)
 			if f != nil {
 				t.Fatal(f)
 			}
-			in, f := labeling.Decode(checked)
+			in, f := op.Decode(labeling.Operation, checked)
 			if f != nil {
 				t.Fatal(f)
 			}
-			logged, err := labeling.Logged(given, in)
+			logged, err := op.Logged(labeling.Operation, given, in)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -94,8 +94,8 @@ func TestNamesThatExistKeepTheirForm(t *testing.T) {
 			t.Fatal(f)
 		}
 		got := ""
-		if in, f := labeling.Decode(v, exists); f == nil {
-			logged, err := labeling.Logged(v, in)
+		if in, f := op.Decode(labeling.Operation, v, exists); f == nil {
+			logged, err := op.Logged(labeling.Operation, v, in)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -113,10 +113,10 @@ func TestNormalizeRunsForCallersOnly(t *testing.T) {
 		if f != nil {
 			t.Fatal(f)
 		}
-		if _, f := labeling.Decode(v); !fault.Is(f, fault.ValidationFailed) {
+		if _, f := op.Decode(labeling.Operation, v); !fault.Is(f, fault.ValidationFailed) {
 			t.Errorf("%s of a caller: %v, want a refusal", input, f)
 		}
-		if _, f := labeling.Load(v); f != nil {
+		if _, f := op.Load(labeling.Operation, v); f != nil {
 			t.Errorf("%s of a log: %v", input, f)
 		}
 	}

@@ -120,7 +120,7 @@ func authorizeInOrg(o *Operation, v View, in any) *Decision {
 	}
 	// The target is checked last, so that other reasons for a denial do not reveal whether it exists.
 	d := authorize(o, v, in)
-	if d.ByPermission && !v.InOrg(o.Target(in)) {
+	if d.ByPermission && !v.InOrg(TargetOf(o, in)) {
 		return &Decision{}
 	}
 	return d

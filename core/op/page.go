@@ -81,26 +81,21 @@ func ForeignCursor() *fault.Fault {
 	return fault.New(fault.InvalidCursor, "the cursor does not belong to this list; start again without a cursor")
 }
 
-// declareCursor implements Spec.Cursor.
-func declareCursor(o *Operation, prefixes []string) {
-	if len(prefixes) == 0 {
+// paged is an input that embeds Paging.
+type paged interface {
+	CheckCursor(prefixes ...string) *fault.Fault
+}
+
+// declareCursor checks the declaration of Spec.Cursor, and adds its fault.
+func declareCursor(o *Operation) {
+	if len(o.spec.Cursor) == 0 {
 		return
 	}
-	type paged interface{ CheckCursor(...string) *fault.Fault }
 	if _, ok := o.Example.(paged); !ok {
 		panic("op: " + o.Name + " declares a cursor, but its input does not embed Paging")
 	}
 	if !slices.Contains(o.Faults, fault.InvalidCursor) {
 		o.Faults = append(slices.Clip(o.Faults), fault.InvalidCursor)
-	}
-	validate := o.validate
-	o.validate = func(in any) *fault.Fault {
-		if validate != nil {
-			if f := validate(in); f != nil {
-				return f
-			}
-		}
-		return in.(paged).CheckCursor(prefixes...)
 	}
 }
 

@@ -27,7 +27,7 @@ func reference(v canon.Value) (k int, name string, ok bool) {
 // Resolve replaces references by values from the outputs of earlier operations in the batch. Only a
 // top-level member with an id can be a reference; elsewhere the same JSON is ordinary data.
 func Resolve(o *Operation, in canon.Value, earlier [][]byte) (canon.Value, *fault.Fault) {
-	return o.substitute(in, func(k int, name string, at string) (canon.Value, *fault.Fault) {
+	return substitute(o, in, func(k int, name string, at string) (canon.Value, *fault.Fault) {
 		if k < 0 || k >= len(earlier) {
 			return canon.Value{}, badReference(at, "names operation "+strconv.Itoa(k)+", which does not precede this one")
 		}
@@ -46,8 +46,8 @@ func Resolve(o *Operation, in canon.Value, earlier [][]byte) (canon.Value, *faul
 
 // CheckReferences checks the form and position of references in an input and replaces them by
 // placeholder ids, so that the gateway can validate the input before the batch runs.
-func (o *Operation) CheckReferences(in canon.Value, position int) (canon.Value, *fault.Fault) {
-	return o.substitute(in, func(k int, _ string, at string) (canon.Value, *fault.Fault) {
+func CheckReferences(o *Operation, in canon.Value, position int) (canon.Value, *fault.Fault) {
+	return substitute(o, in, func(k int, _ string, at string) (canon.Value, *fault.Fault) {
 		if k < 0 || k >= position {
 			return canon.Value{}, badReference(at, "names operation "+strconv.Itoa(k)+", which does not precede this one")
 		}
@@ -74,7 +74,7 @@ func badReference(at, why string) *fault.Fault {
 		At(fault.Item{Pointer: at, Code: "bad-reference", Detail: why})
 }
 
-func (o *Operation) substitute(in canon.Value, find func(k int, name, at string) (canon.Value, *fault.Fault)) (canon.Value, *fault.Fault) {
+func substitute(o *Operation, in canon.Value, find func(k int, name, at string) (canon.Value, *fault.Fault)) (canon.Value, *fault.Fault) {
 	if in.Kind != canon.Object {
 		return in, nil
 	}
@@ -103,12 +103,12 @@ func (o *Operation) substitute(in canon.Value, find func(k int, name, at string)
 }
 
 // Load decodes an input from the log. It contains prepared fields and no secret ones.
-func (o *Operation) Load(v canon.Value) (any, *fault.Fault) { return o.read(v, fromLog) }
+func Load(o *Operation, v canon.Value) (any, *fault.Fault) { return readInput(o, v, fromLog) }
 
 // Decode decodes and validates a caller's input and returns an In, by value. exists keeps existing
 // names in their stored form; see Field.Names.
-func (o *Operation) Decode(v canon.Value, exists ...Exists) (any, *fault.Fault) {
-	return o.read(v, fromCaller, exists...)
+func Decode(o *Operation, v canon.Value, exists ...Exists) (any, *fault.Fault) {
+	return readInput(o, v, fromCaller, exists...)
 }
 
 // Exists reports whether an entity of the given kind and name exists.
@@ -125,18 +125,18 @@ func (c *Catalog) Exists(v state.View) Exists {
 	}
 }
 
-func (o *Operation) read(v canon.Value, from source, exists ...Exists) (any, *fault.Fault) {
-	p := o.new()
-	if f := o.Input.decode(v, reflect.ValueOf(p).Elem(), from, exists...); f != nil {
+func readInput(o *Operation, v canon.Value, from source, exists ...Exists) (any, *fault.Fault) {
+	p := reflect.New(o.Input.typ)
+	if f := o.Input.decode(v, p.Elem(), from, exists...); f != nil {
 		return nil, f
 	}
-	if o.normalize != nil && from == fromCaller {
-		if f := o.normalize(p); f != nil {
+	if f := o.typed.check(p.Interface(), from == fromCaller); f != nil {
+		return nil, f
+	}
+	if len(o.spec.Cursor) > 0 {
+		if f := p.Interface().(paged).CheckCursor(o.spec.Cursor...); f != nil {
 			return nil, f
 		}
 	}
-	if f := o.validate(p); f != nil {
-		return nil, f
-	}
-	return reflect.ValueOf(p).Elem().Interface(), nil
+	return p.Elem().Interface(), nil
 }

@@ -42,16 +42,16 @@ type Identifier struct {
 }
 
 // Unseal returns the output with its sealed texts decrypted by open.
-func (o *Operation) Unseal(raw JSON, open func(Sealed) (text string, ok bool)) (JSON, error) {
+func Unseal(o *Operation, raw JSON, open func(Sealed) (text string, ok bool)) (JSON, error) {
 	if !o.Output.hasSealed() || len(raw) == 0 {
 		return raw, nil
 	}
-	out := reflect.New(o.Output.typ)
-	if err := Unmarshal(raw, out.Interface()); err != nil {
+	out, err := decodeOutput(o, raw)
+	if err != nil {
 		return nil, err
 	}
-	unseal(o.Output, out.Elem(), open)
-	return Marshal(out.Interface())
+	unseal(o.Output, out, open)
+	return Marshal(out.Addr().Interface())
 }
 
 var sealedType = reflect.TypeFor[Sealed]()

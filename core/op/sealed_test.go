@@ -32,7 +32,7 @@ type letterInput struct {
 var letters = &op.Set{Noun: "letter"}
 
 var write = op.NewCommand(letters, op.Spec[letterInput, sealedOutput]{
-	Name: "write", Access: op.Open[letterInput]("create"), Screen: func(*op.View, letterInput) error { return nil },
+	Name: "write", Access: op.Open("create"), Screen: func(*op.View, letterInput) error { return nil },
 	Prepare: func(env op.Env, in *letterInput) (_ string, err error) {
 		in.Kept, err = env.Identifier(in.Name)
 		in.Name = ""
@@ -49,7 +49,7 @@ func TestSealedTextsAreOpened(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	got, err := write.Unseal(raw, func(s op.Sealed) (string, bool) {
+	got, err := op.Unseal(write.Operation, raw, func(s op.Sealed) (string, bool) {
 		text, ok := strings.CutPrefix(string(s), "sealed ")
 		return text, ok && text != "x"
 	})
@@ -63,7 +63,7 @@ func TestSealedTextsAreOpened(t *testing.T) {
 // An output without sealed texts is returned unchanged.
 func TestNothingSealed(t *testing.T) {
 	raw := op.JSON(`{"b": 1, "a":2}`)
-	if got, err := probe.Unseal(raw, nil); err != nil || string(got) != string(raw) {
+	if got, err := op.Unseal(probe.Operation, raw, nil); err != nil || string(got) != string(raw) {
 		t.Errorf("%s %v", got, err)
 	}
 }
@@ -71,28 +71,28 @@ func TestNothingSealed(t *testing.T) {
 // The log contains the digests of an identifier, but not its text.
 func TestIdentifiersInTheLog(t *testing.T) {
 	v, _ := canon.Parse([]byte(`{"name":"alice@example.com"}`))
-	in, f := write.Decode(v)
+	in, f := op.Decode(write.Operation, v)
 	if f != nil {
 		t.Fatal(f)
 	}
-	prepared, _, err := write.Prepare(stamped{}, in)
+	prepared, _, err := op.Prepare(write.Operation, stamped{}, in)
 	if err != nil {
 		t.Fatal(err)
 	}
-	logged, err := write.Logged(v, prepared)
+	logged, err := op.Logged(write.Operation, v, prepared)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if text := string(logged.Append(nil)); strings.Contains(text, "alice") || !strings.Contains(text, strings.Repeat("07", 32)) {
 		t.Errorf("the log has %s", text)
 	}
-	again, f := write.Load(logged)
+	again, f := op.Load(write.Operation, logged)
 	if f != nil || again != prepared {
 		t.Errorf("read back as %+v (%v), want %+v", again, f, prepared)
 	}
 	for _, bad := range []string{`"07"`, `"` + strings.Repeat("zz", 32) + `"`, `1`} {
 		v, _ := canon.Parse([]byte(`{"kept":{"exact":` + bad + `}}`))
-		if _, f := write.Load(v); f == nil {
+		if _, f := op.Load(write.Operation, v); f == nil {
 			t.Errorf("a digest was read from %s", bad)
 		}
 	}
@@ -125,7 +125,7 @@ func TestOpenCommands(t *testing.T) {
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
 			v := op.View{Authorizer: strict{denied: row.denied}, Caller: row.caller}
-			if got := write.Authorize(v, letterInput{}).Allowed; got != row.want {
+			if got := op.Authorize(write.Operation, v, letterInput{}).Allowed; got != row.want {
 				t.Errorf("allowed: %v", got)
 			}
 		})

@@ -17,7 +17,7 @@ func (f fixed) Now() string { return string(f) }
 func TestServices(t *testing.T) {
 	set := &op.Set{Noun: "probe"}
 	c := op.NewQuery(set, op.Spec[struct{}, op.Nothing]{
-		Name: "time", Access: op.Open[struct{}]("read"), Needs: []op.Service{op.ServiceOf[clock]()},
+		Name: "time", Access: op.Open("read"), Needs: []op.Service{op.ServiceOf[clock]()},
 		Prepare: func(op.Env, *struct{}) (string, error) { return "", nil },
 	}, func(*op.View, struct{}) (op.Nothing, error) { return op.Nothing{}, nil })
 	catalog, services := op.NewCatalog(set), op.Services{}

@@ -7,4 +7,4 @@ type SignedRequest struct {
 }
 
 // IsText reports whether an operation is signed, and its request and response are text, not JSON.
-func IsText(o *Operation) bool { return o.Signed && o.IsRaw() }
+func IsText(o *Operation) bool { return o.Signed && o.IsRaw }

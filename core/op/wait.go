@@ -38,13 +38,3 @@ type Ready struct {
 // NoItems is the output of a long poll that took nothing. It is not stored for an idempotency key,
 // so that a call that lost its items to another node can continue to wait.
 const NoItems = "{}"
-
-func (w Waiting[In]) untyped() *Waiting[any] {
-	if w.Wait == nil {
-		return nil
-	}
-	return &Waiting[any]{
-		Wait:  func(in any) Wait { return w.Wait(in.(In)) },
-		Ready: func(v *View, in any, limit int) (Ready, *fault.Fault) { return w.Ready(v, in.(In), limit) },
-	}
-}

@@ -46,18 +46,6 @@ func ParseInput(input JSON) (canon.Value, *fault.Fault) {
 	return canon.Parse(input)
 }
 
-// Paged reports whether the operation returns a list with a cursor.
-func (o *Operation) Paged() bool {
-	f, ok := o.Input.Field("cursor")
-	return ok && f.Query && o.Feed == nil
-}
-
-// ETagged reports whether the output has a version for the ETag header.
-func (o *Operation) ETagged() bool {
-	_, ok := o.Result.(interface{ ETagVersion() uint64 })
-	return ok
-}
-
 // OutputID returns the member id of an output.
 func OutputID(output JSON) urn.ID {
 	return urn.ID(strings.Trim(string(canon.Peek(output, "id")), `"`))
@@ -85,18 +73,12 @@ func Creates(o *Operation) bool {
 	last := strings.Trim(o.Path[strings.LastIndexByte(o.Path, '/')+1:], "{}")
 	f, ok := o.Input.Field(last)
 	given := ok && f.Path && len(f.Prefixes) > 0
-	return o.Method == put && o.ETagged() && !given
-}
-
-// IsRaw reports whether the output is not JSON.
-func (o *Operation) IsRaw() bool {
-	_, ok := o.Result.(Raw)
-	return ok
+	return o.Method == put && o.ETagged && !given
 }
 
 // SchemaOf returns the lowest schema version that can represent an input. An input without newly
 // added members is logged with the previous schema, which older binaries can read.
-func (o *Operation) SchemaOf(in canon.Value) uint64 {
+func SchemaOf(o *Operation, in canon.Value) uint64 {
 	schema := o.Schema
 	for _, f := range o.Input.Fields {
 		if f.Schema > 0 {
@@ -123,15 +105,15 @@ func (s *Shape) Newest(in canon.Value) (newest *Field) {
 }
 
 // PathValues returns the members of an input that are part of the URL path.
-func (o *Operation) PathValues(in canon.Value) canon.Value {
-	return o.choose(in, func(f *Field) bool { return f.Path })
+func PathValues(o *Operation, in canon.Value) canon.Value {
+	return choose(o, in, func(f *Field) bool { return f.Path })
 }
 
 // Logged converts a caller's input to the form in the log: references are kept, secret members
 // removed, prepared members added, and texts normalized. Members that a schema version added are
 // omitted if null, so that the previous version suffices.
-func (o *Operation) Logged(in canon.Value, prepared any) (canon.Value, error) {
-	out := o.choose(in, func(f *Field) bool { return !f.Secret })
+func Logged(o *Operation, in canon.Value, prepared any) (canon.Value, error) {
+	out := choose(o, in, func(f *Field) bool { return !f.Secret })
 	v := reflect.ValueOf(prepared)
 	for _, f := range o.Input.Fields {
 		if given, ok := out.Get(f.Name); !f.Prepared && (!ok || !normalizes(o, f, given, v.FieldByIndex(f.index))) {
@@ -154,7 +136,7 @@ func (o *Operation) Logged(in canon.Value, prepared any) (canon.Value, error) {
 
 // normalizes reports whether decoding may have changed the value of a member.
 func normalizes(o *Operation, f *Field, given canon.Value, decoded reflect.Value) bool {
-	if o.normalize == nil && !f.compares() || given.Kind == canon.Null {
+	if o.spec.Normalize == nil && !f.compares() || given.Kind == canon.Null {
 		return false
 	}
 	if given.Kind == canon.String && decoded.Kind() == reflect.String {
@@ -173,7 +155,7 @@ func (s *Shape) compares() bool {
 }
 
 // choose returns the members whose field satisfies keep.
-func (o *Operation) choose(in canon.Value, keep func(*Field) bool) canon.Value {
+func choose(o *Operation, in canon.Value, keep func(*Field) bool) canon.Value {
 	out := canon.Value{Kind: canon.Object, Members: make([]canon.Member, 0, len(in.Members))}
 	for _, m := range in.Members {
 		if f, ok := o.Input.Field(m.Name); ok && keep(f) {

@@ -22,7 +22,7 @@ var Report = op.NewCommand(Ops, op.Spec[ReportInput, op.Nothing]{
 	Name:    "report",
 	Since:   Since,
 	Summary: "Record the outcomes of attempts.",
-	Access:  op.Internal[ReportInput]("notify"),
+	Access:  op.Internal("notify"),
 	Example: ReportInput{Outcomes: []Outcome{{ID: example.ID, Revision: 42, Result: Sent}}},
 	Undo:    op.Final("what was sent was sent"),
 }, func(tx *op.Tx, in ReportInput) (op.Nothing, error) {

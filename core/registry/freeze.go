@@ -38,7 +38,7 @@ var Freeze = op.NewCommand(Ops, op.Spec[op.Nothing, Status]{
 	Name:    "freeze",
 	Summary: "Reject new kinds, and new entries of the kinds that applications are built from.",
 	Route:   "POST /v1/registry/freeze",
-	Access:  op.Holding[op.Nothing]("lifecycle_change", op.Administer),
+	Access:  op.Holding("lifecycle_change", op.Administer),
 	Result:  Status{Frozen: true, Version: 1},
 	Undo:    op.Reversible("registry.unfreeze"),
 	Relief:  true,
@@ -49,7 +49,7 @@ var Unfreeze = op.NewCommand(Ops, op.Spec[op.Nothing, Status]{
 	Name:    "unfreeze",
 	Summary: "Accept new kinds and entries again.",
 	Route:   "POST /v1/registry/unfreeze",
-	Access:  op.Holding[op.Nothing]("lifecycle_change", op.Administer),
+	Access:  op.Holding("lifecycle_change", op.Administer),
 	Result:  Status{Version: 2},
 	Undo:    op.Reversible("registry.freeze"),
 }, func(tx *op.Tx, _ op.Nothing) (Status, error) { return setFrozen(tx, false), nil })

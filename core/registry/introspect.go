@@ -56,7 +56,7 @@ var Introspect = op.NewQuery(Ops, op.Spec[IntrospectInput, Report]{
 	Name:    "introspect",
 	Summary: "Show statistics of the registry, and entries whose record is missing.",
 	Route:   "GET /v1/registry/introspection",
-	Access:  op.Holding[IntrospectInput]("read", op.ReadAudit),
+	Access:  op.Holding("read", op.ReadAudit),
 	Faults:  []fault.Code{fault.InvalidCursor},
 	Result: Report{
 		Entries: 1, ByKind: []Count{{"model", 1}}, ByNamespace: []Count{{"app", 1}}, ByLifecycle: []Count{{Active, 1}},

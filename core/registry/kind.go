@@ -118,7 +118,7 @@ var DefineKind = op.NewCommand(Ops, op.Spec[DefineKindInput, Kind]{
 	Summary: "Define a custom kind. If it already exists, it is returned unchanged.",
 	Route:   "POST /v1/registry/kinds",
 	Status:  201,
-	Access:  op.Holding[DefineKindInput]("register", op.Administer),
+	Access:  op.Holding("register", op.Administer),
 	Faults:  []fault.Code{fault.RegistryFrozen, fault.ValidationFailed},
 	Example: DefineKindInput{Name: "dashboard", Description: "Charts on one page"},
 	Result:  exampleKind,
@@ -147,7 +147,7 @@ var Kinds = op.NewQuery(Ops, op.Spec[KindsInput, op.Page[Kind]]{
 	Name:    "kinds",
 	Summary: "List the kinds of entities that can be registered.",
 	Route:   "GET /v1/registry/kinds",
-	Access:  op.Anyone[KindsInput]("list"),
+	Access:  op.Anyone("list"),
 	Faults:  []fault.Code{fault.InvalidCursor},
 	Result:  op.NewPage([]Kind{exampleKind}, ""),
 }, func(v *op.View, in KindsInput) (op.Page[Kind], error) {

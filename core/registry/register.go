@@ -29,7 +29,7 @@ var RegisterEntry = op.NewCommand(Ops, op.Spec[RegisterInput, Entry]{
 	Summary: "Register a permanent name. It can't be reused, even after the entry is archived.",
 	Route:   "POST /v1/registry/entries",
 	Status:  201,
-	Access:  op.Holding[RegisterInput]("register", op.Administer),
+	Access:  op.Holding("register", op.Administer),
 	Faults:  []fault.Code{fault.AlreadyRegistered, fault.RegistryFrozen, fault.NotFound, fault.ValidationFailed},
 	Example: RegisterInput{Kind: "model", Namespace: "app", Name: "invoice", Version: 1, Metadata: op.JSON(`{"team":"billing"}`), Tags: []string{"money"}},
 	Result:  example,

@@ -43,7 +43,7 @@ type probed struct {
 var probe = &op.Set{Noun: "probe"}
 
 var use = op.NewCommand(probe, op.Spec[probeInput, probed]{
-	Name: "use", Access: op.Anyone[probeInput]("use"), Undo: op.Final("a test"),
+	Name: "use", Access: op.Anyone("use"), Undo: op.Final("a test"),
 }, func(tx *op.Tx, in probeInput) (out probed, err error) {
 	switch {
 	case in.Enroll != "":

@@ -114,11 +114,11 @@ func UnknownAction(v *op.View, word string) string {
 	}
 	var legal []string
 	for _, o := range v.Catalog.Operations() {
-		if o.Action() == word {
+		if o.Action == word {
 			return ""
 		}
-		if !o.Internal() && isAction(o.Action()) {
-			legal = append(legal, o.Action())
+		if !o.Internal && isAction(o.Action) {
+			legal = append(legal, o.Action)
 		}
 	}
 	if tuple.Known(v, word) {

@@ -18,7 +18,7 @@ var Archive = op.NewCommand(Ops, op.Spec[RuleInput, Rule]{
 	Summary: "Archive a rule and all its bindings, effective immediately on every node.",
 	Route:   "POST /v1/rules/{id}/archive",
 	Cost:    op.Free, // otherwise, two rate limit rules could prevent each other's removal
-	Access:  op.Anyone[RuleInput]("lifecycle_change").BeyondRules(op.Administer),
+	Access:  op.Anyone("lifecycle_change").BeyondRules(op.Administer),
 	Faults:  []fault.Code{fault.NotFound, fault.PermissionDenied},
 	Example: RuleInput{ID: exampleID},
 	Result:  example,

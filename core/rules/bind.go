@@ -20,7 +20,7 @@ var Bind = op.NewCommand(Ops, op.Spec[BindInput, Binding]{
 	Summary:  "Bind a rule to a scope, principal, object type, object, environment or connector, effective immediately on every node.",
 	Route:    "POST /v1/rules/{id}/bindings",
 	Status:   201,
-	Access:   op.Anyone[BindInput]("rule_change"),
+	Access:   op.Anyone("rule_change"),
 	Faults:   []fault.Code{fault.NotFound, fault.PermissionDenied, fault.PreconditionFailed, fault.ValidationFailed, fault.LimitExceeded},
 	Example:  BindInput{ID: exampleID, TargetType: TargetObjectType, TargetID: "invoice"},
 	Result:   exampleBinding,

@@ -26,7 +26,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Rule]{
 	Doc:     "Without scope_id or object_id, the rule belongs to the cluster and requires the permission cluster.admin.",
 	Route:   "POST /v1/rules",
 	Status:  201,
-	Access:  op.Anyone[CreateInput]("rule_change"),
+	Access:  op.Anyone("rule_change"),
 	Faults:  []fault.Code{fault.NotFound, fault.PermissionDenied, fault.ValidationFailed, fault.PayloadTooLarge},
 	Example: CreateInput{Name: "No services", Type: "access", Effect: Deny, Conditions: op.JSON(`{"action":["delete","update"],"principal_kind":"service"}`)},
 	Result:  example,

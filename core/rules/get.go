@@ -7,7 +7,7 @@ var Get = op.NewQuery(Ops, op.Spec[RuleInput, Rule]{
 	Name:    "get",
 	Summary: "Show a rule.",
 	Route:   "GET /v1/rules/{id}",
-	Access:  op.Anyone[RuleInput]("read"),
+	Access:  op.Anyone("read"),
 	Example: RuleInput{ID: exampleID},
 	Result:  example,
 }, func(v *op.View, in RuleInput) (Rule, error) {

@@ -28,7 +28,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Rule]]{
 	Schema:  2,
 	Summary: "List the rules that you administer, highest priority first.",
 	Route:   "GET /v1/rules",
-	Access:  op.Anyone[ListInput]("list"),
+	Access:  op.Anyone("list"),
 	Faults:  []fault.Code{fault.InvalidCursor},
 	Example: ListInput{Effect: Deny},
 	Result:  op.NewPage([]Rule{example}, ""),

@@ -21,7 +21,7 @@ var Unbind = op.NewCommand(Ops, op.Spec[UnbindInput, op.Nothing]{
 	Schema:   2,
 	Route:    "DELETE /v1/rules/{id}/bindings",
 	Cost:     op.Free, // see rule.archive
-	Access:   op.Anyone[UnbindInput]("rule_change").BeyondRules(op.Administer),
+	Access:   op.Anyone("rule_change").BeyondRules(op.Administer),
 	Faults:   []fault.Code{fault.NotFound, fault.PermissionDenied, fault.ValidationFailed},
 	Example:  UnbindInput{ID: exampleID, TargetType: TargetObjectType, TargetID: "invoice"},
 	Undo:     op.Reversible("rule.bind"),

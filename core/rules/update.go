@@ -21,7 +21,7 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Rule]{
 	Name:      "update",
 	Summary:   "Update a rule by adding a new version.",
 	Route:     "PATCH /v1/rules/{id}",
-	Access:    op.Anyone[UpdateInput]("rule_change"),
+	Access:    op.Anyone("rule_change"),
 	Faults:    []fault.Code{fault.NotFound, fault.PermissionDenied, fault.PreconditionFailed, fault.VersionConflict, fault.ValidationFailed, fault.PayloadTooLarge},
 	Example:   UpdateInput{ID: exampleID, Conditions: op.JSON(`{"action":"delete"}`), Reason: "updates are fine"},
 	Result:    example,

@@ -34,7 +34,7 @@ var Versions = op.NewQuery(Ops, op.Spec[VersionsInput, op.Page[Version]]{
 	Name:    "versions",
 	Summary: "List the versions of a rule.",
 	Route:   "GET /v1/rules/{id}/versions",
-	Access:  op.Anyone[VersionsInput]("read"),
+	Access:  op.Anyone("read"),
 	Faults:  []fault.Code{fault.InvalidCursor},
 	Example: VersionsInput{ID: exampleID},
 	Result: op.NewPage([]Version{{

@@ -31,7 +31,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Schedule]{
 		"The jobs belong to you; occurrences are skipped while you are suspended or lack the write level on the scope.",
 	Route:     "POST /v1/schedules",
 	Status:    201,
-	Access:    op.Anyone[CreateInput]("create"),
+	Access:    op.Anyone("create"),
 	Faults:    append(job.OriginFaults(), fault.PayloadTooLarge, fault.TenantContextMissing),
 	Example:   CreateInput{Settings: Settings{Name: example.Name, Timing: example.Timing}, Job: exampleJob},
 	Result:    example,

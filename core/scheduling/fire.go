@@ -60,7 +60,7 @@ var Fire = op.NewCommand(Ops, op.Spec[FireInput, FireResult]{
 	Name:    "fire",
 	Since:   job.Since,
 	Summary: "Create the jobs of schedules that are due.",
-	Access:  op.Internal[FireInput]("create"),
+	Access:  op.Internal("create"),
 	Example: FireInput{Items: []Firing{{ID: exampleID, Revision: 42, Due: []state.Time{exampleTime}, Next: exampleTime + 60*second, Then: exampleTime + 120*second}}},
 	Undo:    op.Final("the time has passed"),
 	Growth:  true,

@@ -29,7 +29,7 @@ var Next = op.NewQuery(Ops, op.Spec[NextInput, Upcoming]{
 	Summary: "Show the next times of a schedule, in its time zone.",
 	Doc:     "The times include the jitter. For a paused schedule, they are those that follow if it is resumed now.",
 	Route:   "GET /v1/schedules/{id}/next",
-	Access:  op.Anyone[NextInput]("read"),
+	Access:  op.Anyone("read"),
 	Faults:  []fault.Code{fault.NotFound},
 	Example: NextInput{Input: Input{ID: exampleID}, N: 2},
 	Result:  Upcoming{Timezone: example.Timezone, Items: []string{"2026-01-01T09:00:00+01:00", "2026-01-02T09:00:00+01:00"}},

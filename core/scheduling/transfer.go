@@ -20,7 +20,7 @@ var Transfer = op.NewCommand(Ops, op.Spec[TransferInput, Schedule]{
 	Summary: "Take over a schedule of an organization that you own.",
 	Doc:     "Later jobs belong to the new owner, who needs the write level on the scope. A schedule whose job has a grant loses it and is paused.",
 	Route:   "POST /v1/schedules/{id}/transfer",
-	Access:  op.Anyone[TransferInput](owned.ActionTransfer),
+	Access:  op.Anyone(owned.ActionTransfer),
 	Faults:  owned.TransferFaults(fault.InvalidTransition),
 	Example: TransferInput{Input: Input{ID: exampleID}},
 	Result:  example,

@@ -14,7 +14,7 @@ var Trigger = op.NewCommand(Ops, op.Spec[Input, job.NewJob]{
 	Doc:     "For its owner, the administrators of its scope and the owners of its organization. It also works while the schedule is paused or finished, and ignores overlap.",
 	Route:   "POST /v1/schedules/{id}/trigger",
 	Status:  201,
-	Access:  op.Anyone[Input]("trigger"),
+	Access:  op.Anyone("trigger"),
 	Faults:  []fault.Code{fault.NotFound, fault.InvalidTransition, fault.PermissionDenied, fault.ScopeFrozen, fault.QuotaExceeded},
 	Example: Input{ID: exampleID},
 	Result:  job.Enqueue.Result.(job.NewJob),

@@ -38,7 +38,7 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Schedule]{
 	Doc: "Only for its owner. After a change of cron, interval_seconds, timezone or start_at, the next time is computed from now. " +
 		"A finished schedule becomes active if it has occurrences again.",
 	Route:     "PATCH /v1/schedules/{id}",
-	Access:    op.Anyone[UpdateInput]("update"),
+	Access:    op.Anyone("update"),
 	Faults:    append(job.OriginFaults(), fault.PayloadTooLarge, fault.InvalidTransition, fault.OrgMismatch, fault.VersionConflict),
 	Example:   UpdateInput{ID: exampleID, Cron: op.Put("30 8 * * MON-FRI")},
 	Result:    example,

@@ -41,7 +41,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, StoredSecret]{
 	Doc:     "The node that receives the call encrypts the value. Only the owner can reveal it; other principals need a reference from secret.grant.",
 	Route:   "POST /v1/secrets",
 	Status:  201,
-	Access:  op.Anyone[CreateInput](ActionCreate),
+	Access:  op.Anyone(ActionCreate),
 	Faults: []fault.Code{
 		fault.AlreadyExists, fault.PayloadTooLarge, fault.NotFound, fault.PermissionDenied, fault.ScopeFrozen, fault.OrgNotActive, fault.OrgMismatch,
 		fault.TenantContextMissing, fault.PreconditionFailed, fault.DependencyUnavailable,

@@ -30,7 +30,7 @@ var Compromise = op.NewCommand(Ops, op.Spec[CompromiseInput, CompromiseOutput]{
 	Doc: "For the managers of the secret and cluster administrators. The reply lists the principals that have read the version. " +
 		"If it is the active one, reads fail until the secret is rotated. It also applies to the versions that share the value through secret.restore.",
 	Route:   "POST /v1/secrets/{id}/compromise",
-	Access:  op.Anyone[CompromiseInput](ActionCompromise),
+	Access:  op.Anyone(ActionCompromise),
 	Faults:  ManagerFaults(fault.StepUpRequired),
 	Example: CompromiseInput{Input: exampleInput, Version: 1, Reason: "found in a build log"},
 	Result:  CompromiseOutput{exampleVersion(Compromised), exampleReaders},
@@ -78,7 +78,7 @@ var Destroy = op.NewCommand(Ops, op.Spec[DestroyInput, DestroyOutput]{
 	Summary: "Destroy the values of superseded or compromised versions.",
 	Doc:     "For the managers of the secret; a session must be recent. The active version can be destroyed after the secret is archived. Either all versions are destroyed or none.",
 	Route:   "POST /v1/secrets/{id}/destroy",
-	Access:  op.Anyone[DestroyInput](ActionDestroy),
+	Access:  op.Anyone(ActionDestroy),
 	Faults:  ManagerFaults(fault.StepUpRequired),
 	Example: DestroyInput{Input: exampleInput, Versions: []uint64{1}},
 	Result:  DestroyOutput{[]Version{exampleVersion(Destroyed)}},

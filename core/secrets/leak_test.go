@@ -46,7 +46,7 @@ func plant(s *op.Shape, f *op.Field, fn func(v canon.Value, pointer string, f *o
 func TestEachTextOfEachCommandIsChecked(t *testing.T) {
 	t.Parallel()
 	for _, o := range op.NewCatalog(core.Sets()...).Operations() {
-		if o.Kind != op.KindCommand || o.Internal() {
+		if o.Kind != op.KindCommand || o.Internal {
 			continue
 		}
 		plant(o.Input, nil, func(input canon.Value, at string, f *op.Field) {

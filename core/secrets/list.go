@@ -49,7 +49,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[StoredSecret]]{
 	Summary:  "List the secrets that you manage or have a live reference to, without their values.",
 	Doc:      "With the permission audit.read, the list contains all secrets.",
 	Route:    "GET /v1/secrets",
-	Access:   op.Anyone[ListInput]("list"),
+	Access:   op.Anyone("list"),
 	Faults:   []fault.Code{fault.InvalidCursor},
 	Result:   op.NewPage([]StoredSecret{example}, ""),
 	Validate: func(in *ListInput) *fault.Fault { return in.CheckCursor(Prefix) },

@@ -36,7 +36,7 @@ var Resolve = op.NewCommand(Ops, op.Spec[ResolveInput, Value]{
 	Doc: "Send one of token, secret_id and name. Without a token, your newest live reference counts. The owner needs a reference too, or can use secret.reveal. " +
 		"The audit entry is committed before the reply. Idempotency keys are ignored: each call is checked, counted and recorded.",
 	Route:      "POST /v1/secrets/resolve",
-	Access:     op.Anyone[ResolveInput](ruleResolve).Refused(ActionResolve).RulesInHandler(),
+	Access:     op.Anyone(ruleResolve).Refused(ActionResolve).RulesInHandler(),
 	Faults:     []fault.Code{fault.SecretAccessDenied, fault.SecretRefExpired, fault.PermissionDenied, fault.PreconditionFailed, fault.DependencyUnavailable},
 	Example:    ResolveInput{Name: example.Name},
 	Result:     exampleRead,

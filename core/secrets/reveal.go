@@ -55,7 +55,7 @@ var Reveal = op.NewCommand(Ops, op.Spec[RevealInput, Value]{
 	Doc: "A session must be recent. The audit entry is committed before the reply, and idempotency keys are ignored. " +
 		"Cluster administrators can disable this operation with secret_reveal of cluster.configure.",
 	Route:      "POST /v1/secrets/{id}/reveal",
-	Access:     op.Anyone[RevealInput](ActionRead).Refused(ActionRead).RulesInHandler(),
+	Access:     op.Anyone(ActionRead).Refused(ActionRead).RulesInHandler(),
 	Faults:     ManagerFaults(fault.StepUpRequired, fault.SecretRefExpired, fault.PreconditionFailed, fault.DependencyUnavailable),
 	Example:    RevealInput{Input: exampleInput},
 	Result:     exampleRead,

@@ -27,7 +27,7 @@ var Rotate = op.NewCommand(Ops, op.Spec[RotateInput, StoredSecret]{
 	Doc: "For its managers. The previous version stays stored, and can be restored until it is destroyed. " +
 		"If the secret was offered to you, call offer.accept first; until then its giver may be able to read the new value.",
 	Route:     "POST /v1/secrets/{id}/rotate",
-	Access:    op.Anyone[RotateInput](ActionRotate),
+	Access:    op.Anyone(ActionRotate),
 	Faults:    ManagerFaults(fault.PayloadTooLarge, fault.PreconditionFailed, fault.DependencyUnavailable),
 	Example:   RotateInput{Input: exampleInput, Value: exampleValue, OverlapSeconds: 60},
 	Result:    exampleAt(2, false),
@@ -71,7 +71,7 @@ var Restore = op.NewCommand(Ops, op.Spec[RestoreInput, StoredSecret]{
 	Summary: "Make the value of an earlier version active again, as a new version.",
 	Doc:     "For its managers. Candidates, compromised and destroyed versions can't be restored.",
 	Route:   "POST /v1/secrets/{id}/restore",
-	Access:  op.Anyone[RestoreInput](ActionRotate),
+	Access:  op.Anyone(ActionRotate),
 	Faults:  ManagerFaults(),
 	Example: RestoreInput{Input: exampleInput, Version: 1},
 	Result:  exampleAt(3, false),

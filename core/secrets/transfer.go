@@ -26,7 +26,7 @@ var Transfer = op.NewCommand(Ops, op.Spec[TransferInput, StoredSecret]{
 	Doc: "For its managers and cluster administrators. References keep working until the new owner accepts an offered secret; see offer.accept. " +
 		"A secret of an organization can be owned only by its members.",
 	Route:   "POST /v1/secrets/{id}/transfer",
-	Access:  op.Anyone[TransferInput](ActionTransfer),
+	Access:  op.Anyone(ActionTransfer),
 	Faults:  ManagerFaults(fault.AlreadyExists, fault.OrgMismatch, fault.OrgNotActive, fault.ScopeFrozen, fault.StepUpRequired, fault.DependencyUnavailable, fault.PreconditionFailed),
 	Example: TransferInput{Input: exampleInput, OwnerID: "alice"},
 	Result:  example,

@@ -26,7 +26,7 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, StoredSecret]{
 	Summary:   "Change the description, classification, expiry or rotation settings of a secret.",
 	Doc:       "For its managers. Absent members stay unchanged. Use secret.rotate to change the value.",
 	Route:     "PATCH /v1/secrets/{id}",
-	Access:    op.Anyone[UpdateInput](ActionUpdate),
+	Access:    op.Anyone(ActionUpdate),
 	Faults:    ManagerFaults(),
 	Example:   UpdateInput{Input: exampleInput, Classification: Standard},
 	Result:    example,
@@ -68,7 +68,7 @@ var Archive = op.NewCommand(Ops, op.Spec[Input, ArchiveOutput]{
 	Doc: "For its managers. The reply lists the principals that have read the active version. The name can be used again. " +
 		"A rollback restores the secret, but not its references. The values stay stored until secret.destroy.",
 	Route:   "POST /v1/secrets/{id}/archive",
-	Access:  op.Anyone[Input](ActionRevoke),
+	Access:  op.Anyone(ActionRevoke),
 	Faults:  []fault.Code{fault.NotFound, fault.PermissionDenied},
 	Example: exampleInput,
 	Result:  ArchiveOutput{exampleAt(1, true), exampleReaders},

@@ -82,7 +82,7 @@ var Admit = op.NewCommand(Ops, op.Spec[AdmitInput, op.Nothing]{
 	Name:    "admit",
 	Since:   2,
 	Summary: "Record that a server joins the cluster, and with which credential.",
-	Access:  op.Internal[AdmitInput]("create"),
+	Access:  op.Internal("create"),
 	Example: AdmitInput{NodeID: "n4", ServerID: "n4.01890a5d", JoinTokenID: exampleToken.ID},
 	Undo:    op.Final("remove the node"),
 }, func(tx *op.Tx, in AdmitInput) (op.Nothing, error) {

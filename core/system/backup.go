@@ -25,7 +25,7 @@ var Backup = op.NewStream(Ops, op.Spec[BackupInput, op.Raw]{
 		"It contains every version of all data, but not the keyring. A node creates one backup at a time. " +
 		"An API key only for backups needs the permission scope cluster.backup; *.read does not include it.",
 	Route:  "GET /v1/cluster/backup",
-	Access: op.Holding[BackupInput]("backup", op.Administer),
+	Access: op.Holding("backup", op.Administer),
 	Faults: []fault.Code{fault.RateLimited},
 	Result: op.Raw{ContentType: BackupType},
 })

@@ -28,7 +28,7 @@ var ShowChecks = op.NewLocal(Ops, op.Spec[ChecksInput, Checks]{
 	Name:    "checks",
 	Summary: "Run the self-checks behind a node's health probes and show each result.",
 	Route:   "GET /v1/admin/checks",
-	Access:  op.Holding[ChecksInput]("read", op.ReadOps, op.Administer),
+	Access:  op.Holding("read", op.ReadOps, op.Administer),
 	Result: Checks{Status: "degraded", NodeID: "n1", Checks: []Check{
 		{Name: "quorum", Status: "ok", LatencyMS: 1, Critical: true},
 		{Name: "disk-full", Status: "failing", Detail: "39 MiB of 256 MiB are free, and growth leaves 64 MiB"},

@@ -44,7 +44,7 @@ var ForceCircuit = op.NewCommand(Ops, op.Spec[ForceInput, Forced]{
 	Since:   2,
 	Summary: "Open or close the circuit breaker of an external destination, or return it to automatic control.",
 	Route:   "PUT /v1/admin/circuits/{target}",
-	Access:  op.Holding[ForceInput]("update", op.Operate, op.Administer),
+	Access:  op.Holding("update", op.Operate, op.Administer),
 	Faults:  []fault.Code{fault.NotFound, fault.LimitExceeded},
 	Example: ForceInput{Target: "hooks.example.com", Force: "open"},
 	Result:  Forced{"hooks.example.com", "open"},
@@ -98,6 +98,6 @@ var ShowCircuits = op.NewLocal(Ops, op.Spec[CircuitsInput, Circuits]{
 	Name:    "circuits",
 	Summary: "Show the circuit breakers for external destinations on all nodes.",
 	Route:   "GET /v1/admin/circuits",
-	Access:  op.Holding[CircuitsInput]("read", op.ReadOps, op.Administer),
+	Access:  op.Holding("read", op.ReadOps, op.Administer),
 	Result:  Circuits{[]Circuit{{Target: "hooks.example.com", NodeID: "n1", State: "open", Force: "auto"}}},
 })

@@ -33,7 +33,7 @@ var Configure = op.NewCommand(Ops, op.Spec[ConfigureInput, Limits]{
 	Summary: "Set limits for the whole cluster.",
 	Route:   "PATCH /v1/cluster/limits",
 	Aliases: []string{"PATCH /v1/admin/config"},
-	Access:  op.Holding[ConfigureInput]("update", op.Operate, op.Administer),
+	Access:  op.Holding("update", op.Operate, op.Administer),
 	Example: ConfigureInput{TupleDepth: new(int64(8))},
 	Result:  Limits{TupleDepth: 8, TupleFanOut: 1024},
 	Undo:    op.Reversible("cluster.configure"),

@@ -23,7 +23,7 @@ var Diagnose = op.NewLocal(Ops, op.Spec[DiagnosticsInput, Diagnostics]{
 	Name:    "diagnostics",
 	Summary: "Show all health information of the cluster in one reply, for support requests.",
 	Route:   "GET /v1/admin/diagnostics",
-	Access:  op.Holding[DiagnosticsInput]("read", op.ReadOps, op.Administer),
+	Access:  op.Holding("read", op.ReadOps, op.Administer),
 	Result: Diagnostics{
 		Program: "v1.0.0", Cluster: StatusQuery.Result.(Status), Checks: ShowChecks.Result.(Checks), Maintenance: sampleMaintenance,
 		Limits: GetLimits.Result.(Limits), Circuits: ShowCircuits.Result.(Circuits), Objectives: ShowSLO.Result.(SLO),

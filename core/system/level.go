@@ -80,7 +80,7 @@ var RaiseLevel = op.NewCommand(Ops, op.Spec[RaiseLevelInput, Levels]{
 	Name:    "raise_level",
 	Summary: "Raise the feature level, after every node was upgraded to a release that supports it.",
 	Route:   "POST /v1/cluster/level",
-	Access:  op.Holding[RaiseLevelInput]("update", op.Administer),
+	Access:  op.Holding("update", op.Administer),
 	Faults:  []fault.Code{fault.FeatureLevel, fault.InvalidTransition, fault.PreconditionFailed},
 	Example: RaiseLevelInput{Level: Level},
 	Result:  Levels{Level: Level, Before: 1},

@@ -41,6 +41,6 @@ var GetLimits = op.NewQuery(Ops, op.Spec[LimitsInput, Limits]{
 	Summary: "Show the limits of the whole cluster.",
 	Route:   "GET /v1/cluster/limits",
 	Aliases: []string{"GET /v1/admin/config"},
-	Access:  op.Holding[LimitsInput]("read", op.ReadOps, op.Administer),
+	Access:  op.Holding("read", op.ReadOps, op.Administer),
 	Result:  Limits{TupleDepth: 8, TupleFanOut: 1024},
 }, func(v *op.View, _ LimitsInput) (Limits, error) { return LimitsOf(v), nil })

@@ -18,7 +18,7 @@ var SetLogLevel = op.NewLocal(Ops, op.Spec[LogLevelInput, LogLevel]{
 	Name:    "set_log_level",
 	Summary: "Change the log level of a node until it restarts.",
 	Route:   "PUT /v1/admin/log-level",
-	Access:  op.Holding[LogLevelInput]("update", op.Operate, op.Administer),
+	Access:  op.Holding("update", op.Operate, op.Administer),
 	Example: LogLevelInput{Level: "debug"},
 	Result:  LogLevel{"n1", "debug"},
 })
@@ -31,6 +31,6 @@ var ShowLogLevel = op.NewLocal(Ops, op.Spec[ShowLogLevelInput, LogLevel]{
 	Name:    "log_level",
 	Summary: "Show the log level of a node.",
 	Route:   "GET /v1/admin/log-level",
-	Access:  op.Holding[ShowLogLevelInput]("read", op.ReadOps, op.Administer),
+	Access:  op.Holding("read", op.ReadOps, op.Administer),
 	Result:  LogLevel{"n1", "info"},
 })

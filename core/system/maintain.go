@@ -44,7 +44,7 @@ const (
 // CheckMaintenance returns a fault if maintenance mode rejects the call. Relief commands and logins
 // are always accepted: revoking access must not wait for the end of the maintenance.
 func CheckMaintenance(v state.View, o *op.Operation, caller *op.Caller, now state.Time) *fault.Fault {
-	if o.Relief || o.Entry || o.Internal() {
+	if o.Relief || o.Entry || o.Internal {
 		return nil
 	}
 	m := MaintenanceOf(v, now)
@@ -76,7 +76,7 @@ var Maintain = op.NewCommand(Ops, op.Spec[MaintainInput, Maintenance]{
 		"Rejected requests receive the status 503, the code maintenance and a Retry-After header. " +
 		"To block a single organization, use org.freeze or org.suspend.",
 	Route:   "PUT /v1/admin/maintenance",
-	Access:  op.Holding[MaintainInput]("update", op.Operate, op.Administer),
+	Access:  op.Holding("update", op.Operate, op.Administer),
 	Faults:  []fault.Code{fault.NotFound, fault.PastExpiration},
 	Example: MaintainInput{Mode: ReadOnly, Reason: "the disks are being replaced"},
 	Result:  sampleMaintenance,
@@ -120,6 +120,6 @@ var ShowMaintenance = op.NewQuery(Ops, op.Spec[MaintenanceInput, Maintenance]{
 	Name:    "maintenance",
 	Summary: "Show the current maintenance mode.",
 	Route:   "GET /v1/admin/maintenance",
-	Access:  op.Holding[MaintenanceInput]("read", op.ReadOps, op.Administer),
+	Access:  op.Holding("read", op.ReadOps, op.Administer),
 	Result:  sampleMaintenance,
 }, func(v *op.View, _ MaintenanceInput) (Maintenance, error) { return MaintenanceOf(v, v.Time), nil })

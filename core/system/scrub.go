@@ -43,7 +43,7 @@ var StartScrub = op.NewLocal(Ops, op.Spec[ScrubInput, Scrubs]{
 	Doc: "A node that finds damage reports it, stops, and does not start again until it is repaired. " +
 		"The request is recorded in the audit trail, so it requires a leader. The daily automatic scrubs do not.",
 	Route:   "POST /v1/cluster/scrub",
-	Access:  op.Holding[ScrubInput]("update", op.Operate, op.Administer),
+	Access:  op.Holding("update", op.Operate, op.Administer),
 	Faults:  []fault.Code{fault.NotFound, fault.NoLeader},
 	Example: ScrubInput{NodeID: "n1"},
 	Result:  sampleScrubs,
@@ -54,7 +54,7 @@ var ShowScrubs = op.NewLocal(Ops, op.Spec[ScrubInput, Scrubs]{
 	Name:    "scrubs",
 	Summary: "Show the progress and the last result of the scrubs that verify stored data.",
 	Route:   "GET /v1/cluster/scrub",
-	Access:  op.Holding[ScrubInput]("read", op.ReadOps, op.Administer),
+	Access:  op.Holding("read", op.ReadOps, op.Administer),
 	Faults:  []fault.Code{fault.NotFound},
 	Example: ScrubInput{NodeID: "n1"},
 	Result:  sampleScrubs,

@@ -44,7 +44,7 @@ var ShowSeries = op.NewLocal(Ops, op.Spec[SeriesInput, Series]{
 	Name:    "series",
 	Summary: "Show replication lag, request rates, latency and leader changes of the last hour.",
 	Route:   "GET /v1/admin/nodes/series",
-	Access:  op.Holding[SeriesInput]("read", op.ReadOps, op.Administer),
+	Access:  op.Holding("read", op.ReadOps, op.Administer),
 	Result: Series{
 		StepSeconds: 5, Since: 1767222002000000, Until: 1767225602000000,
 		Nodes: []NodeSeries{{ID: "n1", Answered: true, Points: []SeriesPoint{{

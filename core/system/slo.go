@@ -38,7 +38,7 @@ var ShowSLO = op.NewLocal(Ops, op.Spec[SLOInput, SLO]{
 	Name:    "slo",
 	Summary: "Show how well all nodes met the service level objectives since they started.",
 	Route:   "GET /v1/admin/slo",
-	Access:  op.Holding[SLOInput]("read", op.ReadOps, op.Administer),
+	Access:  op.Holding("read", op.ReadOps, op.Administer),
 	Result: SLO{Since: 1767225600000000, Nodes: []string{"n1"}, Objectives: []Objective{{
 		Class: "public", Target: json.Number("0.999"), Requests: 10000, Errors: 5, SLI: json.Number("0.9995"),
 		Budget: json.Number("0.5"), Burn: json.Number("0.5"), LatencyMS: 500, InTime: 1,

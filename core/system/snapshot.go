@@ -25,7 +25,7 @@ var TakeSnapshot = op.NewLocal(Ops, op.Spec[SnapshotInput, Snapshotted]{
 	Doc: "Nodes take snapshots automatically when their log has grown. An additional one before a planned restart shortens the restart. The newest entries " +
 		"remain in the log for nodes that were offline. To create a copy of the data on another machine, use cluster.backup.",
 	Route:  "POST /v1/cluster/snapshot",
-	Access: op.Holding[SnapshotInput]("update", op.Operate, op.Administer),
+	Access: op.Holding("update", op.Operate, op.Administer),
 	Faults: []fault.Code{fault.NoLeader, fault.StorageFull},
 	Result: Snapshotted{"n1", 4711, 1, 4800, 1 << 20},
 })

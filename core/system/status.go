@@ -67,7 +67,7 @@ var StatusQuery = op.NewLocal(Ops, op.Spec[StatusInput, Status]{
 	Name:    "status",
 	Summary: "Show the cluster: its leader, its members and their progress.",
 	Route:   "GET /v1/cluster",
-	Access:  op.Anyone[StatusInput]("read"),
+	Access:  op.Anyone("read"),
 	Result: Status{
 		ClusterID: "01890a5d0c1e4000a000000000000000", Incarnation: 1, NodeID: "n1", LeaderID: "n1", Term: 2, Revision: 42, Level: Level,
 		Nodes: []Node{{ID: "n1", Role: "leader", Health: "alive", URL: "http://127.0.0.1:8420", Address: "127.0.0.1:8421", Revision: 42, Index: 17, Level: Level, UsesKey: "9f86d081884c7d65", AcceptsKeys: []string{"9f86d081884c7d65"}, Reasons: []Reason{}}},

@@ -32,6 +32,6 @@ var ShowTasks = op.NewLocal(Ops, op.Spec[TasksInput, Tasks]{
 	Name:    "tasks",
 	Summary: "Show the background tasks of the leader, with their progress and last errors.",
 	Route:   "GET /v1/admin/tasks",
-	Access:  op.Holding[TasksInput]("read", op.ReadOps, op.Administer),
+	Access:  op.Holding("read", op.ReadOps, op.Administer),
 	Result:  Tasks{[]Task{{Name: "deadlines", NodeID: "n1", State: "running", LastRun: 1767225600000000}}},
 })

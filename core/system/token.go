@@ -157,7 +157,7 @@ var CreateJoinToken = op.NewCommand(Ops, op.Spec[JoinTokenInput, JoinTokenOutput
 		"its own certificate, which becomes invalid when the node is removed or the token is revoked.",
 	Route:   "POST /v1/cluster/join-tokens",
 	Status:  201,
-	Access:  op.Holding[JoinTokenInput]("create", op.Administer),
+	Access:  op.Holding("create", op.Administer),
 	Faults:  []fault.Code{fault.LimitExceeded, fault.PreconditionFailed},
 	Example: JoinTokenInput{NodeID: "n4", TTLSeconds: 3600},
 	Result:  JoinTokenOutput{JoinToken: JoinTokenView{exampleToken, "open"}, Token: "weirjoin." + string(exampleToken.ID) + ".xxx.xxx@10.0.0.1:8421"},
@@ -212,7 +212,7 @@ var JoinTokens = op.NewQuery(Ops, op.Spec[JoinTokensInput, op.Page[JoinTokenView
 	Name:    "join_tokens",
 	Summary: "List the join tokens and the nodes that used them.",
 	Route:   "GET /v1/cluster/join-tokens",
-	Access:  op.Holding[JoinTokensInput]("list", op.Administer),
+	Access:  op.Holding("list", op.Administer),
 	Result:  op.NewPage([]JoinTokenView{{exampleToken, "open"}}, ""),
 }, func(v *op.View, in JoinTokensInput) (op.Page[JoinTokenView], error) {
 	rows := joinTokens.Open(v, state.After(urn.ID(in.Cursor), key.JoinToken))
@@ -244,7 +244,7 @@ var RevokeJoinToken = op.NewCommand(Ops, op.Spec[RevokeJoinTokenInput, op.Nothin
 	Summary: "Revoke a join token and the certificates based on it.",
 	Doc:     "A node that joined with the token remains a member until its certificate expires, and can't renew it. To exclude a node immediately, remove it.",
 	Route:   "DELETE /v1/cluster/join-tokens/{id}",
-	Access:  op.Holding[RevokeJoinTokenInput]("revoke", op.Administer),
+	Access:  op.Holding("revoke", op.Administer),
 	Faults:  []fault.Code{fault.NotFound},
 	Example: RevokeJoinTokenInput{ID: exampleToken.ID},
 	Undo:    op.Final("a revoked token stays dead; make a new one"),
@@ -273,7 +273,7 @@ var Redeem = op.NewCommand(Ops, op.Spec[RedeemInput, op.Nothing]{
 	Name:    "redeem_join_token",
 	Since:   2,
 	Summary: "Use a join token for a new node.",
-	Access:  op.Internal[RedeemInput]("update"),
+	Access:  op.Internal("update"),
 	Example: RedeemInput{ID: exampleToken.ID, Digest: exampleDigest, NodeID: "n4", Key: exampleDigest},
 	Undo:    op.Final("revoke the token, or remove the node"),
 }, func(tx *op.Tx, in RedeemInput) (op.Nothing, error) {

@@ -88,7 +88,7 @@ var Create = op.NewCommand(Rollbacks, op.Spec[CreateInput, Outcome]{
 		"Rules that deny the action rollback apply. To undo a rollback, roll back its own audit entry. " +
 		"Changes of a request or an actor are rolled back newest first, at most 500 entities per request; the response contains a cursor for the rest.",
 	Route:  "POST /v1/rollbacks",
-	Access: op.Anyone[CreateInput]("rollback"),
+	Access: op.Anyone("rollback"),
 	Faults: []fault.Code{
 		fault.NotFound, fault.RollbackDenied, fault.RollbackFailed, fault.RollbackConflict, fault.PreconditionFailed,
 		fault.LimitExceeded, fault.ScopeFrozen, fault.AlreadyExists, fault.IsolationViolation, fault.PrincipalInactive, fault.ImportedObject,

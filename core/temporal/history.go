@@ -42,7 +42,7 @@ var History = op.NewQuery(Ops, op.Spec[HistoryInput, op.Page[Change]]{
 	Doc: "If one command changed the entity in several steps, all of them show the state after the command. With sharing, the history of an object contains " +
 		"the changes that you may see of its shares, and of the members of the scopes that it was shared into at that time.",
 	Route:   "GET /v1/temporal/{entity}/{id}/history",
-	Access:  op.Anyone[HistoryInput]("read"),
+	Access:  op.Anyone("read"),
 	Faults:  []fault.Code{fault.ValidationFailed, fault.NotFound, fault.InvalidCursor},
 	Example: HistoryInput{Entity: op.EntityObject, ID: string(exampleObject)},
 	Result: op.NewPage([]Change{{

@@ -37,7 +37,7 @@ var List = op.NewQuery(Rollbacks, op.Spec[ListInput, op.Page[Rollback]]{
 	Name:    "list",
 	Summary: "List the rollbacks of an entity, newest first.",
 	Route:   "GET /v1/rollbacks",
-	Access:  op.Anyone[ListInput]("read"),
+	Access:  op.Anyone("read"),
 	Faults:  []fault.Code{fault.ValidationFailed, fault.NotFound, fault.InvalidCursor, fault.LimitExceeded},
 	Example: ListInput{Target: string(exampleObject)},
 	Result: op.NewPage([]Rollback{{

@@ -31,7 +31,7 @@ type reverted struct {
 var probe = &op.Set{Noun: "probe"}
 
 var revert = op.NewCommand(probe, op.Spec[revertInput, reverted]{
-	Name: "revert", Access: op.Anyone[revertInput]("rollback"), Undo: op.Final("a test"),
+	Name: "revert", Access: op.Anyone("rollback"), Undo: op.Final("a test"),
 }, func(tx *op.Tx, in revertInput) (reverted, error) {
 	e, ok := op.NewCatalog(tenancy.Ops).Entity(in.Entity)
 	if !ok {

@@ -29,7 +29,7 @@ type ExpireInput struct {
 var Expire = op.NewCommand(Memberships, op.Spec[ExpireInput, op.Nothing]{
 	Name:    "expire",
 	Summary: "Mark memberships as expired.",
-	Access:  op.Internal[ExpireInput]("revoke"),
+	Access:  op.Internal("revoke"),
 	Example: ExpireInput{IDs: []urn.ID{exampleMember.ID}},
 	Undo:    op.Final("its time is over; add the member again"),
 }, func(tx *op.Tx, in ExpireInput) (op.Nothing, error) {

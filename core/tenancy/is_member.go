@@ -118,7 +118,7 @@ var IsMember = op.NewQuery(Ops, op.Spec[StandingInput, Standing]{
 	Name:    "is_member",
 	Summary: "Check whether a principal is a member of a scope, directly or by a group, and with which role.",
 	Route:   "GET /v1/scopes/{id}/members/{principal_id}",
-	Access:  op.Anyone[StandingInput]("read"),
+	Access:  op.Anyone("read"),
 	Faults:  []fault.Code{fault.NotFound, fault.PermissionDenied},
 	Example: StandingInput{ID: exampleID, PrincipalID: "bob"},
 	Result:  Standing{IsMember: true, Memberships: []Membership{exampleMember}},

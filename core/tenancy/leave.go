@@ -17,7 +17,7 @@ var LeaveScope = op.NewCommand(Ops, op.Spec[ScopeInput, Removed]{
 	Doc:     "No rule or freeze prevents this. If you are also a member by groups, the response is 200 and lists them in still_by.",
 	Route:   "POST /v1/scopes/{id}/leave",
 	Status:  204,
-	Access:  op.May("revoke", op.Read, target).Always(func(v *op.View, in ScopeInput) bool { return mayLeave(v, in.ID) }),
+	Access:  op.Always(op.May("revoke", op.Read, target), func(v *op.View, in ScopeInput) bool { return mayLeave(v, in.ID) }),
 	Faults:  []fault.Code{fault.NotFound, fault.ScopeFrozen, fault.SoleOwner, fault.MembershipNotActive},
 	Example: ScopeInput{ID: exampleID},
 	Result:  RemoveMember.Result.(Removed),

@@ -42,7 +42,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Scope]]{
 	Summary:  "List the scopes that you can see.",
 	Doc:      "If the order is by name, or newest first for callers who are not cluster administrators, the list can sort at most 10,000 scopes; filter by parent_id to reduce them.",
 	Route:    "GET /v1/scopes",
-	Access:   op.Anyone[ListInput]("list"),
+	Access:   op.Anyone("list"),
 	Faults:   []fault.Code{fault.InvalidCursor, fault.LimitExceeded},
 	Example:  ListInput{Filter: Filter{OwnerID: exampleOwner}},
 	Result:   op.NewPage([]Scope{example}, ""),
@@ -141,7 +141,7 @@ var Counted = op.NewQuery(Ops, op.Spec[Filter, Count]{
 	Summary: "Count the scopes that you can see.",
 	Doc:     "Visits at most 5,000 scopes.",
 	Route:   "GET /v1/scopes/count",
-	Access:  op.Anyone[Filter]("list"),
+	Access:  op.Anyone("list"),
 	Example: Filter{OwnerID: exampleOwner},
 	Result:  Count{Count: 1, Complete: true},
 }, func(v *op.View, in Filter) (Count, error) {

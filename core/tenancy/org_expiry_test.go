@@ -36,7 +36,7 @@ func TestMarkingExpiryChangesNothing(t *testing.T) {
 				t.Fatalf("it is %+v", before)
 			}
 			s.Change(func(tx *op.Tx) {
-				if _, err := tenancy.Expire.Execute(tx, tenancy.ExpireInput{IDs: []urn.ID{m.ID}}); err != nil {
+				if _, err := op.Execute(tenancy.Expire.Operation, tx, tenancy.ExpireInput{IDs: []urn.ID{m.ID}}); err != nil {
 					t.Error(err)
 				}
 			})

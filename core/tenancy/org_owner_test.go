@@ -295,7 +295,7 @@ func TestOrgExpiry(t *testing.T) {
 			if len(due) != 2 && !noted {
 				t.Errorf("due are %v", due)
 			}
-			if _, err := deadline.Run.Execute(tx, deadline.RunInput{Keys: due}); err != nil && len(due) > 0 {
+			if _, err := op.Execute(deadline.Run.Operation, tx, deadline.RunInput{Keys: due}); err != nil && len(due) > 0 {
 				t.Error(err)
 			}
 		})

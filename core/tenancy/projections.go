@@ -101,7 +101,7 @@ var IsProjected = op.NewQuery(Ops, op.Spec[ShareInput, Share]{
 	Name:    "is_projected",
 	Summary: "Check whether an object is shared into a scope.",
 	Route:   "GET /v1/scopes/{id}/projections/{object_id}",
-	Access:  op.Anyone[ShareInput]("read"),
+	Access:  op.Anyone("read"),
 	Faults:  []fault.Code{fault.NotFound, fault.PermissionDenied},
 	Example: ShareInput{ID: exampleID, ObjectID: exampleObject},
 	Result:  Share{IsProjected: true, Projection: &exampleProjection},

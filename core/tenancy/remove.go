@@ -29,8 +29,8 @@ var RemoveMember = op.NewCommand(Ops, op.Spec[RemoveInput, Removed]{
 	Doc:     "Ends the principal's own membership. If it is also a member by groups, the response is 200 and lists them in still_by; to end that access, remove the principal from the groups, or the groups from the scope.",
 	Route:   "DELETE /v1/scopes/{id}/members/{principal_id}",
 	Status:  204,
-	Access: op.May("revoke", op.Read, func(in RemoveInput) op.Target { return op.Scope(in.ID) }).
-		Always(func(v *op.View, in RemoveInput) bool { return in.PrincipalID == v.Caller.ID && mayLeave(v, in.ID) }),
+	Access: op.Always(op.May("revoke", op.Read, func(in RemoveInput) op.Target { return op.Scope(in.ID) }),
+		func(v *op.View, in RemoveInput) bool { return in.PrincipalID == v.Caller.ID && mayLeave(v, in.ID) }),
 	Faults:  []fault.Code{fault.NotFound, fault.PermissionDenied, fault.ScopeFrozen, fault.SoleOwner, fault.InvalidRole, fault.RoleHierarchy, fault.MembershipNotActive},
 	Example: RemoveInput{ID: exampleID, PrincipalID: "bob"},
 	Result:  Removed{StillBy: []urn.ID{"svc_01890a5d0c1e7000a000000000000042"}},

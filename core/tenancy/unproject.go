@@ -20,7 +20,7 @@ var Unproject = op.NewCommand(Ops, op.Spec[UnprojectInput, op.Nothing]{
 	Name:    "unproject",
 	Summary: "End the share of an object into a scope; effective immediately on all nodes.",
 	Route:   "DELETE /v1/scopes/{id}/projections/{object_id}",
-	Access:  op.Anyone[UnprojectInput]("revoke"),
+	Access:  op.Anyone("revoke"),
 	Faults:  []fault.Code{fault.NotFound, fault.PermissionDenied, fault.ScopeFrozen, fault.AlreadyTerminal},
 	Example: UnprojectInput{ID: exampleID, ObjectID: exampleObject},
 	Undo:    op.Reversible("scope.project"),

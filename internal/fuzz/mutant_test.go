@@ -162,7 +162,7 @@ func TestRollbackMutants(t *testing.T) {
 						})
 					}
 					if other != "" {
-						if _, err := objects.Delete.Execute(tx, objects.DeleteInput{ID: other}); err != nil {
+						if _, err := op.Execute(objects.Delete.Operation, tx, objects.DeleteInput{ID: other}); err != nil {
 							return err
 						}
 					}

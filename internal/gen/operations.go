@@ -22,7 +22,7 @@ func operations(sets []*op.Set) string {
 		"| operation | route | who may |\n|---|---|---|\n")
 	for _, s := range sets {
 		for _, o := range shown(s) {
-			fmt.Fprintf(&b, "| [`%s`](#%s) | `%s %s` | %s |\n", o.Name, anchor(o), o.Method, o.Path, cell(o.Rights()))
+			fmt.Fprintf(&b, "| [`%s`](#%s) | `%s %s` | %s |\n", o.Name, anchor(o), o.Method, o.Path, cell(o.Rights))
 		}
 	}
 	for _, s := range sets {
@@ -53,8 +53,8 @@ func operation(b *strings.Builder, o *op.Operation) {
 	facts := [][2]string{
 		{"also", code(o.Aliases)},
 		{"kind", o.Kind.String()},
-		{"who may", o.Rights()},
-		{"audit action", "`" + o.Action() + "`"},
+		{"who may", o.Rights},
+		{"audit action", "`" + o.Action + "`"},
 		{"success", success(o)},
 		{"faults", codes(o.Faults)},
 		{"undone by", o.Undo.String()},
@@ -72,7 +72,7 @@ func operation(b *strings.Builder, o *op.Operation) {
 			}
 		}
 	}
-	if raw, err := op.Marshal(o.Result); err == nil && !o.IsRaw() && len(o.Output.Fields) > 0 {
+	if raw, err := op.Marshal(o.Result); err == nil && !o.IsRaw && len(o.Output.Fields) > 0 {
 		fmt.Fprintf(b, "\n```json\n%s\n```\n", raw)
 	}
 }
@@ -83,7 +83,7 @@ func success(o *op.Operation) string {
 	switch {
 	case o.Status != 0:
 		return strconv.Itoa(o.Status)
-	case len(o.Output.Fields) == 0 && !o.IsRaw():
+	case len(o.Output.Fields) == 0 && !o.IsRaw:
 		return "204"
 	case op.Creates(o):
 		return "200, or 201 if the object was created"

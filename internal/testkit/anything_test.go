@@ -226,10 +226,10 @@ func anything(t *testing.T, seed uint64, calls int) (s *testkit.Solo, done map[s
 	operations := s.Catalog.Operations()
 	var commands, societies []*op.Operation
 	for _, o := range operations {
-		if noun, _, _ := strings.Cut(o.Name, "."); slices.Contains([]string{"org", "membership", "invitation", "tuple", "share", "rollback"}, noun) && !o.Internal() {
+		if noun, _, _ := strings.Cut(o.Name, "."); slices.Contains([]string{"org", "membership", "invitation", "tuple", "share", "rollback"}, noun) && !o.Internal {
 			societies = append(societies, o)
 		}
-		if o.Kind == op.KindCommand && !o.Internal() {
+		if o.Kind == op.KindCommand && !o.Internal {
 			commands = append(commands, o)
 		}
 	}

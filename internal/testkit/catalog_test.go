@@ -35,11 +35,11 @@ func TestDeclarationsAreComplete(t *testing.T) {
 	routes := map[string]string{}
 	for _, o := range op.NewCatalog(core.Sets()...).Operations() {
 		t.Run(o.Name, func(t *testing.T) {
-			if o.Summary == "" || o.Action() == "" {
+			if o.Summary == "" || o.Action == "" {
 				t.Error("no summary, or no audit action")
 			}
-			if (o.Method == "") != o.Internal() {
-				t.Errorf("route %q %q of an operation with internal = %v", o.Method, o.Path, o.Internal())
+			if (o.Method == "") != o.Internal {
+				t.Errorf("route %q %q of an operation with internal = %v", o.Method, o.Path, o.Internal)
 			}
 			for _, r := range append(slices.Clone(o.Aliases), o.Method+" "+o.Path) {
 				if was := routes[r]; was != "" && r != " " {
@@ -65,7 +65,7 @@ func TestDeclarationsAreComplete(t *testing.T) {
 			if f != nil {
 				t.Fatal(f)
 			}
-			in, f := o.Load(v)
+			in, f := op.Load(o, v)
 			if f != nil {
 				t.Fatalf("the example does not decode: %v", f)
 			}
@@ -160,7 +160,7 @@ func TestReplicasAgree(t *testing.T) {
 }
 
 // anyone reports whether an operation requires no permission of its own.
-func anyone(o *op.Operation) bool { return strings.HasPrefix(o.Rights(), "every active principal") }
+func anyone(o *op.Operation) bool { return strings.HasPrefix(o.Rights, "every active principal") }
 
 // Callers without permission are rejected, and only the audit trail changes.
 func TestStrangersChangeNothing(t *testing.T) {
@@ -173,23 +173,23 @@ func TestStrangersChangeNothing(t *testing.T) {
 		_, err := p.run(stranger, "")
 		if err != nil {
 			declared(t, o, err)
-			if c := codeOf(t, err); c != fault.NotFound && c != fault.PermissionDenied && !o.Open() && !anyone(o) {
+			if c := codeOf(t, err); c != fault.NotFound && c != fault.PermissionDenied && !o.Open && !anyone(o) {
 				t.Errorf("refused with %s", c)
 			}
 		}
-		if err == nil && !o.Open() && !anyone(o) {
-			t.Errorf("a stranger may do what is for %s", o.Rights())
+		if err == nil && !o.Open && !anyone(o) {
+			t.Errorf("a stranger may do what is for %s", o.Rights)
 		}
 		if err != nil || o.Kind != op.KindCommand {
 			if diff := cmp.Diff(before, rows(t, p.Engine, trail)); diff != "" {
 				t.Errorf("the state changed:\n%s", diff)
 			}
 		}
-		if o.Open() && o.Kind != op.KindCommand {
+		if o.Open && o.Kind != op.KindCommand {
 			return // the operation is public
 		}
 		nobody := op.Call{Op: o.Name, Input: op.JSON(p.expand(sc.call.input)), Token: "weir_x"}
-		if _, err := p.Run(context.Background(), &nobody); !fault.Is(err, fault.APIKeyInvalid) && !o.Internal() {
+		if _, err := p.Run(context.Background(), &nobody); !fault.Is(err, fault.APIKeyInvalid) && !o.Internal {
 			t.Errorf("without a key: %v", err)
 		}
 	})
@@ -211,7 +211,7 @@ func TestSuspensionTakesAll(t *testing.T) {
 		suspended := `{"id":"` + p.principal(sc.call.as) + `"}`
 		p.must(step{as: "warden", op: "principal.suspend", input: suspended})
 		before := rows(t, p.Engine, position)
-		open := o.Open() && o.Kind != op.KindCommand
+		open := o.Open && o.Kind != op.KindCommand
 		loggedIn, want := p.loggedIn(sc.call.as), fault.APIKeyInvalid
 		if loggedIn {
 			want = fault.SessionRevoked
@@ -238,7 +238,7 @@ func TestSuspensionTakesAll(t *testing.T) {
 func TestCommandsHappenOnce(t *testing.T) {
 	const name = "0123456789abcdef0123456789abcdef"
 	each(t, func(t *testing.T, o *op.Operation, seed []step, sc scenario) {
-		if o.Kind != op.KindCommand || o.Internal() || o.Name == session.Logout.Name || o.Name == session.Disable.Name {
+		if o.Kind != op.KindCommand || o.Internal || o.Name == session.Logout.Name || o.Name == session.Disable.Name {
 			return // after a logout or closing the account, the caller cannot authenticate for a repeated call
 		}
 		p := play(t, testkit.New(t), seed, sc)
@@ -338,7 +338,7 @@ func strip(v any) any {
 // One-time secrets are in no log entry, row, stream or log line.
 func TestSecretsStayOut(t *testing.T) {
 	each(t, func(t *testing.T, o *op.Operation, seed []step, sc scenario) {
-		if takes := slices.ContainsFunc(o.Input.Fields, func(f *op.Field) bool { return f.Secret }); !takes && !o.Secret() {
+		if takes := slices.ContainsFunc(o.Input.Fields, func(f *op.Field) bool { return f.Secret }); !takes && !o.Secret {
 			return
 		}
 		var lines bytes.Buffer

@@ -20,7 +20,7 @@ const notCompared = " display_name name title body description reason ticket dev
 func TestComparedTextHasOneForm(t *testing.T) {
 	const given = " e\u0301 "
 	for _, o := range op.NewCatalog(core.Sets()...).Operations() {
-		if o.Kind != op.KindCommand || o.Internal() {
+		if o.Kind != op.KindCommand || o.Internal {
 			continue
 		}
 		raw, err := op.Marshal(o.Example)
@@ -45,11 +45,11 @@ func TestComparedTextHasOneForm(t *testing.T) {
 				continue
 			}
 			call := example.With(field.Name, v)
-			in, f := o.Decode(call)
+			in, f := op.Decode(o, call)
 			if f != nil {
 				continue // it has a form
 			}
-			logged, err := o.Logged(call, in)
+			logged, err := op.Logged(o, call, in)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -23,7 +23,7 @@ func TestAHostIsTheUser(t *testing.T) {
 	each(t, func(t *testing.T, o *op.Operation, seed []step, sc scenario) {
 		kept := slices.Contains([]string{"key.create", "key.issue", "key.rotate"}, o.Name) // the key contains the host
 		for _, as := range []string{sc.call.as, "zoe"} {
-			if !users[as] || o.Internal() || o.Signed || kept {
+			if !users[as] || o.Internal || o.Signed || kept {
 				continue
 			}
 			ask := func(hosted bool) (output string, trail []line) {

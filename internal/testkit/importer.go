@@ -32,7 +32,7 @@ func NewScripted(tb testing.TB) (*Solo, *Script) {
 	tb.Helper()
 	s, set := &Script{tb: tb}, &op.Set{Noun: "script", Doc: "Functions of a test."}
 	s.command = op.NewCommand(set, op.Spec[op.Nothing, op.Nothing]{
-		Name: "run", Summary: "Run a function of the test.", Access: op.Internal[op.Nothing]("update"), Undo: op.Final("it is part of a test"),
+		Name: "run", Summary: "Run a function of the test.", Access: op.Internal("update"), Undo: op.Final("it is part of a test"),
 	}, func(tx *op.Tx, _ op.Nothing) (op.Nothing, error) {
 		s.next(tx)
 		return op.Nothing{}, nil

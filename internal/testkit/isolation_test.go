@@ -192,7 +192,7 @@ func (w *isolation) inputs(o *op.Operation) []string {
 	slices.Sort(all)
 	return slices.DeleteFunc(slices.Compact(all), func(in string) bool {
 		parsed, _ := canon.Parse([]byte(in))
-		_, f := o.Decode(parsed)
+		_, f := op.Decode(o, parsed)
 		return f != nil || w.unknown(in) == in
 	})
 }

@@ -361,7 +361,7 @@ func TestCredentialsInCommandsAreDeclaredSecret(t *testing.T) {
 		}
 	}
 	for _, o := range testkit.Unfounded(t).Catalog.Operations() {
-		if o.Kind == op.KindCommand && !o.Internal() {
+		if o.Kind == op.KindCommand && !o.Internal {
 			check(o.Name, o.Input, false)
 		}
 	}

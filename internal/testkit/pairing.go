@@ -236,7 +236,7 @@ type forgeInput struct {
 }
 
 var forge = op.NewCommand(forgeOps, op.Spec[forgeInput, op.Nothing]{
-	Name: "state", Summary: "Write any statement.", Access: op.Internal[forgeInput]("update"), Undo: connector.Stated,
+	Name: "state", Summary: "Write any statement.", Access: op.Internal("update"), Undo: connector.Stated,
 }, func(tx *op.Tx, in forgeInput) (op.Nothing, error) {
 	c, err := connector.FindInternal(tx, in.ID)
 	if err == nil {

@@ -81,7 +81,7 @@ func TestEachQueryKnowsThePast(t *testing.T) {
 func TestWhatHasNoPast(t *testing.T) {
 	s := testkit.New(t)
 	for _, o := range op.NewCatalog(core.Sets()...).Operations() {
-		if o.Kind == op.KindQuery || o.Internal() {
+		if o.Kind == op.KindQuery || o.Internal {
 			continue
 		}
 		in, err := op.Marshal(o.Example)

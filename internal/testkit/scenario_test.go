@@ -155,7 +155,7 @@ func (p *scenarioStore) run(x step, key string) (*op.Reply, error) {
 	}
 	if o, ok := p.Catalog.Lookup(x.op); err == nil && ok && op.IsText(o) {
 		p.secrets = append(p.secrets, string(reply.Raw.Body))
-	} else if err == nil && ok && o.Secret() && !strings.Contains(x.input, inboxSecret) && string(reply.Output) != op.NoItems && canon.Peek(reply.Output, "challenge_id") == nil && canon.Peek(reply.Output, "options") == nil {
+	} else if err == nil && ok && o.Secret && !strings.Contains(x.input, inboxSecret) && string(reply.Output) != op.NoItems && canon.Peek(reply.Output, "challenge_id") == nil && canon.Peek(reply.Output, "options") == nil {
 		token := secretIn(p.t, reply.Output)
 		p.secrets = append(p.secrets, token)
 		// The digest that a node sends to redeem the secret.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
@@ -169,13 +170,13 @@ func TestTokensForNoNodeAreReplayed(t *testing.T) {
 	if f != nil {
 		t.Fatal(f)
 	}
-	if _, f := system.CreateJoinToken.Load(input); f != nil {
+	if _, f := op.Load(system.CreateJoinToken.Operation, input); f != nil {
 		t.Errorf("an entry from before cannot be read: %v", f)
 	}
-	if _, f := system.CreateJoinToken.Decode(input); f == nil {
+	if _, f := op.Decode(system.CreateJoinToken.Operation, input); f == nil {
 		t.Error("one for no node can still be made")
 	}
-	if s := system.CreateJoinToken.SchemaOf(input); s != 1 {
+	if s := op.SchemaOf(system.CreateJoinToken.Operation, input); s != 1 {
 		t.Errorf("it is of schema %d", s)
 	}
 }

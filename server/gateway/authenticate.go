@@ -71,7 +71,7 @@ func (a *authenticator) authenticate(ctx context.Context, call *op.Call, confirm
 // sender authenticates the caller of a command. A single open command needs no
 // credentials; its caller is empty then.
 func (a *authenticator) sender(ctx context.Context, call *op.Call) (*openState, op.Caller, error) {
-	if o, ok := a.catalog.Lookup(call.Op); ok && o.Open() && len(call.Items) == 0 && call.Token == "" && call.ActAs == "" {
+	if o, ok := a.catalog.Lookup(call.Op); ok && o.Open && len(call.Items) == 0 && call.Token == "" && call.ActAs == "" {
 		s, err := a.states.open(ctx)
 		return s, op.Caller{}, err
 	}
@@ -80,7 +80,7 @@ func (a *authenticator) sender(ctx context.Context, call *op.Call) (*openState, 
 
 // reader authenticates the caller of a query. An open query ignores credentials.
 func (a *authenticator) reader(ctx context.Context, call *op.Call, o *op.Operation) (*openState, op.Caller, error) {
-	if o.Open() {
+	if o.Open {
 		if err := a.log.Confirm(ctx); err != nil {
 			return nil, op.Caller{}, err
 		}

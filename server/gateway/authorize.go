@@ -40,7 +40,7 @@ func newAuthorizer(c authorizerConfig) *authorizer {
 // authorize rejects a command, or returns its effect outside of the state; nil if it
 // has none.
 func (a *authorizer) authorize(ctx context.Context, call *op.Call, caller op.Caller, c *command) (*ExternalAction, error) {
-	if c.ops[0].Screened() && !c.entry.Batch {
+	if c.ops[0].Screen != nil && !c.entry.Batch {
 		if err := a.screen(ctx, call, caller, c); err != nil {
 			return nil, err
 		}
@@ -59,7 +59,7 @@ func (a *authorizer) authorize(ctx context.Context, call *op.Call, caller op.Cal
 // decide returns the policy decision about one operation.
 func decide(s *openState, caller op.Caller, o *op.Operation, in any, trace op.Trace) (d *op.Decision, err error) {
 	defer state.Guard(&err)
-	return o.Authorize(s.viewFor(caller, trace), in), nil
+	return op.Authorize(o, s.viewFor(caller, trace), in), nil
 }
 
 // checkPermissions rejects a command that the state machine would reject. It is for
@@ -71,7 +71,7 @@ func (a *authorizer) checkPermissions(ctx context.Context, call *op.Call, c *com
 	}
 	defer s.close()
 	o := c.ops[0]
-	in, f := o.Decode(c.inputs[0])
+	in, f := op.Decode(o, c.inputs[0])
 	if f != nil {
 		return f
 	}
@@ -79,8 +79,8 @@ func (a *authorizer) checkPermissions(ctx context.Context, call *op.Call, c *com
 	if err != nil {
 		return err
 	}
-	if f := decision.Fault(o.Need()); f != nil {
-		a.traces.denied(caller, call, o, o.Target(in), decision)
+	if f := decision.Fault(o.Need); f != nil {
+		a.traces.denied(caller, call, o, op.TargetOf(o, in), decision)
 		return f
 	}
 	return nil
@@ -120,7 +120,7 @@ func (a *authorizer) screenPublished(ctx context.Context, call *op.Call, caller 
 	if fsm.Happened(s.view, &c.entry, s.time) {
 		return nil
 	}
-	in, f := c.ops[0].Load(c.logged[0])
+	in, f := op.Load(c.ops[0], c.logged[0])
 	if f != nil {
 		return f
 	}
@@ -159,7 +159,7 @@ func (a *authorizer) runBefore(ctx context.Context, call *op.Call, c *command) e
 		return err
 	}
 	defer s.close()
-	in, f := c.ops[0].Decode(c.inputs[0])
+	in, f := op.Decode(c.ops[0], c.inputs[0])
 	if f != nil {
 		return f
 	}
@@ -187,7 +187,7 @@ func (a *authorizer) externalAction(ctx context.Context, call *op.Call, c *comma
 	if !found {
 		return nil, nil
 	}
-	in, f := o.Load(c.logged[0])
+	in, f := op.Load(o, c.logged[0])
 	if f != nil {
 		return nil, f
 	}
@@ -197,15 +197,15 @@ func (a *authorizer) externalAction(ctx context.Context, call *op.Call, c *comma
 	}
 	defer s.close()
 	decision, err := decide(s, caller, o, in, call.Trace)
-	if err != nil || decision.Fault(o.Need()) != nil || fsm.Happened(s.view, &c.entry, s.time) {
+	if err != nil || decision.Fault(o.Need) != nil || fsm.Happened(s.view, &c.entry, s.time) {
 		return &external, err
 	}
 	if in, err = external.Check(ctx, in); err != nil {
 		return nil, err
 	}
-	logged, err := o.Logged(c.logged[0], in)
+	logged, err := op.Logged(o, c.logged[0], in)
 	if err == nil {
-		item.Input, item.Schema = logged.Append(nil), o.SchemaOf(logged)
+		item.Input, item.Schema = logged.Append(nil), op.SchemaOf(o, logged)
 	}
 	return &external, err
 }

@@ -24,7 +24,7 @@ func (r *queryRunner) count(ctx context.Context, s *openState, q *query, page an
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
-		in, f := q.operation.Decode(input, r.catalog.Exists(s.view))
+		in, f := op.Decode(q.operation, input, r.catalog.Exists(s.view))
 		if f != nil {
 			return nil, f
 		}

@@ -40,13 +40,13 @@ func (r *queryRunner) decode(s *openState, q *query) error {
 		return f
 	}
 	q.input = input
-	if cursor, ok := input.Get("cursor"); ok && cursor.Kind == canon.String && q.operation.Paged() {
+	if cursor, ok := input.Get("cursor"); ok && cursor.Kind == canon.String && q.operation.Paged {
 		if cursor.Text, f = r.cursors.open(s.view, q, cursor.Text); f != nil {
 			return f
 		}
 		input = input.With("cursor", cursor)
 	}
-	if q.in, f = q.operation.Decode(input, r.catalog.Exists(s.view)); f != nil {
+	if q.in, f = op.Decode(q.operation, input, r.catalog.Exists(s.view)); f != nil {
 		return f
 	}
 	return nil

@@ -34,7 +34,7 @@ type env struct {
 
 // prepare runs the Prepare function of an operation.
 func (n *environment) prepare(ctx context.Context, call *op.Call, caller *op.Caller, o *op.Operation, in any) (prepared any, oneTime string, err error) {
-	return o.Prepare(&env{n, ctx, call, caller, o, 0}, in)
+	return op.Prepare(o, &env{n, ctx, call, caller, o, 0}, in)
 }
 
 // confirmed calls fn with the newest confirmed state, as a caller sees it.

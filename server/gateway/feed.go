@@ -63,7 +63,7 @@ func openFeed(ctx context.Context, monitor *streamMonitor, queries *queryRunner,
 
 func (f *feed) startRecord() op.Record {
 	return op.Record{
-		Action: f.operation.Action(), Entity: "operation", TargetType: "operation", TargetID: urn.ID(f.operation.Name),
+		Action: f.operation.Action, Entity: "operation", TargetType: "operation", TargetID: urn.ID(f.operation.Name),
 		Metadata: []fault.Member{{Name: factStream, Value: "start"}},
 	}
 }

@@ -248,7 +248,7 @@ func (g *Gateway) run(ctx context.Context, call *op.Call) (reply *op.Reply, err 
 		return g.runCommand(ctx, call)
 	}
 	o, ok := g.config.Catalog.Lookup(call.Op)
-	if !ok || o.Internal() {
+	if !ok || o.Internal {
 		return nil, fault.New(fault.NotFound, "the operation does not exist")
 	}
 	switch o.Kind {

@@ -120,7 +120,7 @@ func idempotencyKey(c *command, call *op.Call, caller op.Caller, digest [32]byte
 	operation, paths := op.Batch, ""
 	if !c.entry.Batch {
 		operation = c.ops[0].Name
-		paths = string(c.ops[0].PathValues(c.inputs[0]).Append(make([]byte, 0, 64)))
+		paths = string(op.PathValues(c.ops[0], c.inputs[0]).Append(make([]byte, 0, 64)))
 	}
 	name := make([]byte, 0, 512)
 	for _, part := range [...]string{keyLabel, string(caller.ID), operation, paths, call.IdempotencyKey} {

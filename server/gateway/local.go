@@ -30,7 +30,7 @@ func (g *Gateway) runLocal(ctx context.Context, call *op.Call, o *op.Operation) 
 	if err != nil {
 		return nil, err
 	}
-	if f := decision.Fault(o.Need()); f != nil {
+	if f := decision.Fault(o.Need); f != nil {
 		if acts {
 			g.traces.denied(caller, call, o, op.Target{Entity: o.Noun, ID: urn.ID(o.Noun)}, decision)
 		}
@@ -45,7 +45,7 @@ func (g *Gateway) runLocal(ctx context.Context, call *op.Call, o *op.Operation) 
 		if err != nil {
 			return nil, err
 		}
-		record.Action = o.Action()
+		record.Action = o.Action
 		if err := g.traces.commit(ctx, caller, call, o, []op.Record{record}); err != nil {
 			return nil, err
 		}

@@ -30,7 +30,7 @@ type longPoll struct {
 }
 
 func newLongPoll(call *op.Call, c *command, a *authenticator) (*longPoll, error) {
-	in, f := c.ops[0].Load(c.logged[0])
+	in, f := op.Load(c.ops[0], c.logged[0])
 	if f != nil {
 		return nil, f
 	}
@@ -59,7 +59,7 @@ func (p *longPoll) ready(s *openState, limit int) (ready op.Ready, err error) {
 		return op.Ready{}, f
 	}
 	v := s.viewFor(caller, call.Trace)
-	if !o.Authorize(v, p.in).Allowed {
+	if !op.Authorize(o, v, p.in).Allowed {
 		return op.Ready{Items: limit}, nil
 	}
 	if ready, f = o.Waiting.Ready(op.NewView(v, nil), p.in, limit); f != nil {

@@ -48,7 +48,7 @@ func newInternalRunner(catalog *op.Catalog, available *availability, p *proposer
 // Run implements op.Runner.
 func (r *internalRunner) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
 	o, ok := r.catalog.Lookup(call.Op)
-	if !ok || !o.Internal() {
+	if !ok || !o.Internal {
 		return nil, fmt.Errorf("gateway: %s is not an internal operation", call.Op)
 	}
 	// An input that the state machine can't decode would stop every node.
@@ -56,7 +56,7 @@ func (r *internalRunner) Run(ctx context.Context, call *op.Call) (*op.Reply, err
 	if f != nil {
 		return nil, f
 	}
-	if _, f := o.Load(v); f != nil {
+	if _, f := op.Load(o, v); f != nil {
 		return nil, f
 	}
 	if err := r.available.checkLevel(ctx, o.Name, o.Since); err != nil {
@@ -64,7 +64,7 @@ func (r *internalRunner) Run(ctx context.Context, call *op.Call) (*op.Reply, err
 	}
 	out, rejected, err := r.proposer.propose(ctx, &entry.Command{
 		Actor: op.System, RequestID: call.RequestID, Trace: call.Trace,
-		Items: []entry.Item{{Op: o.Name, Schema: o.SchemaOf(v), Input: call.Input}},
+		Items: []entry.Item{{Op: o.Name, Schema: op.SchemaOf(o, v), Input: call.Input}},
 	})
 	if err != nil {
 		return nil, err

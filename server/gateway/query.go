@@ -96,7 +96,7 @@ func (r *queryRunner) run(ctx context.Context, s *openState, q *query) (*op.Repl
 	reply := &op.Reply{Revision: result.revision, Stale: q.call.Stale}
 	if cached, ok := result.out.(*CachedAnswer); ok {
 		reply.Version = cached.Version
-		reply.Output, err = q.operation.Unseal(cached.Output, r.environment.unseal)
+		reply.Output, err = op.Unseal(q.operation, cached.Output, r.environment.unseal)
 		return reply, err
 	}
 	if v, ok := result.out.(interface{ ETagVersion() uint64 }); ok {
@@ -119,7 +119,7 @@ func (r *queryRunner) run(ctx context.Context, s *openState, q *query) (*op.Repl
 	if err != nil {
 		return nil, err
 	}
-	reply.Output, err = q.operation.Unseal(raw, r.environment.unseal)
+	reply.Output, err = op.Unseal(q.operation, raw, r.environment.unseal)
 	return reply, err
 }
 
@@ -170,9 +170,9 @@ func (r *queryRunner) answer(ctx context.Context, s *openState, q *query, in any
 	}
 	authorizing := v
 	authorizing.AllReasons = reads.HasScopePolicies(v.Now)
-	decision := o.Authorize(authorizing, in)
-	if f := decision.Fault(o.Need()); f != nil {
-		r.traces.denied(q.caller, q.call, o, o.Target(in), decision)
+	decision := op.Authorize(o, authorizing, in)
+	if f := decision.Fault(o.Need); f != nil {
+		r.traces.denied(q.caller, q.call, o, op.TargetOf(o, in), decision)
 		return result, f
 	}
 	if o.Prepares {
@@ -194,7 +194,7 @@ func (r *queryRunner) answer(ctx context.Context, s *openState, q *query, in any
 	if errors.As(err, &denied) {
 		r.traces.denied(q.caller, q.call, o, denied.Target, &denied.Decision)
 	} else if f, ok := fault.Of(err); ok && f.Code == fault.PermissionDenied {
-		r.traces.denied(q.caller, q.call, o, o.Target(in), &op.Decision{Visible: true})
+		r.traces.denied(q.caller, q.call, o, op.TargetOf(o, in), &op.Decision{Visible: true})
 	}
 	return result, err
 }
@@ -202,11 +202,11 @@ func (r *queryRunner) answer(ctx context.Context, s *openState, q *query, in any
 // impersonatedRead is the audit record of a query that leaves none unless the caller
 // impersonates a user.
 func impersonatedRead(o *op.Operation, in any) op.Record {
-	target := o.Target(in)
+	target := op.TargetOf(o, in)
 	if target.Entity == "" || target.ID == "" {
 		target = op.Target{Entity: "operation", ID: urn.ID(o.Name)}
 	}
-	return op.Record{Action: o.Action(), Entity: target.Entity, TargetType: target.Entity, TargetID: target.ID}
+	return op.Record{Action: o.Action, Entity: target.Entity, TargetType: target.Entity, TargetID: target.ID}
 }
 
 // addRecords sorts records by the policy for reads, which may also drop them. Reads

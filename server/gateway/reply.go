@@ -39,7 +39,7 @@ func (b *replyBuilder) reply(ctx context.Context, call *op.Call, c *command, out
 		err = op.Unmarshal(results[0], &reply.Raw)
 	default:
 		reply.Output = results[0]
-		if version := canon.Peek(results[0], "version"); c.ops[0].ETagged() && version != nil {
+		if version := canon.Peek(results[0], "version"); c.ops[0].ETagged && version != nil {
 			if reply.Version, err = strconv.ParseUint(string(version), 10, 64); err != nil {
 				err = fmt.Errorf("gateway: version of the output: %w", err)
 			}
@@ -62,14 +62,14 @@ func (b *replyBuilder) results(call *op.Call, c *command, out *entry.Outcome) (r
 	}
 	results = make([]op.JSON, len(out.Outputs))
 	for i, raw := range out.Outputs {
-		if err := c.ops[i].Refuse(raw); err != nil {
+		if err := op.Refuse(c.ops[i], raw); err != nil {
 			return nil, err
 		}
-		if results[i], err = c.ops[i].Unseal(raw, b.sealer.unseal); err != nil {
+		if results[i], err = op.Unseal(c.ops[i], raw, b.sealer.unseal); err != nil {
 			return nil, err
 		}
 		if i < len(oneTime) && oneTime[i] != "" {
-			if results[i], err = c.ops[i].Assemble(results[i], oneTime[i]); err != nil {
+			if results[i], err = op.Assemble(c.ops[i], results[i], oneTime[i]); err != nil {
 				return nil, err
 			}
 		}

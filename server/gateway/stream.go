@@ -35,9 +35,9 @@ func (g *Gateway) runStream(ctx context.Context, call *op.Call, o *op.Operation)
 		return nil, f
 	}
 	v := s.viewFor(caller, call.Trace)
-	decision := o.Authorize(v, in)
-	if f := decision.Fault(o.Need()); f != nil {
-		g.traces.denied(caller, call, o, o.Target(in), decision)
+	decision := op.Authorize(o, v, in)
+	if f := decision.Fault(o.Need); f != nil {
+		g.traces.denied(caller, call, o, op.TargetOf(o, in), decision)
 		return nil, f
 	}
 	if err := session.StepUpPermitted(&v, decision); err != nil {
@@ -98,7 +98,7 @@ func (st *stream) authorize(s *openState) (v op.View, err error) {
 		return v, f
 	}
 	v = s.viewFor(caller, st.call.Trace)
-	if f := st.operation.Authorize(v, st.in).Fault(st.operation.Need()); f != nil {
+	if f := op.Authorize(st.operation, v, st.in).Fault(st.operation.Need); f != nil {
 		return v, f
 	}
 	if f := system.CheckMaintenance(s.view, st.operation, &caller, s.time); f != nil {
@@ -127,7 +127,7 @@ func openBytes(ctx context.Context, monitor *streamMonitor, traces *traceWriter,
 	if err != nil {
 		return nil, err
 	}
-	answer.Trace.Action = st.operation.Action()
+	answer.Trace.Action = st.operation.Action
 	if err := traces.commit(ctx, st.caller, st.call, st.operation, []op.Record{answer.Trace}); err != nil {
 		if answer.Cancel != nil {
 			answer.Cancel()

@@ -95,7 +95,7 @@ func (t *traceWriter) commit(ctx context.Context, caller op.Caller, call *op.Cal
 
 // denied records that a call was denied.
 func (t *traceWriter) denied(caller op.Caller, call *op.Call, o *op.Operation, target op.Target, d *op.Decision) {
-	t.add(caller, call, audit.DeniedRecord(o.Action(), o.Name, target, d))
+	t.add(caller, call, audit.DeniedRecord(o.Action, o.Name, target, d))
 }
 
 // deniedActing records that a principal asked to act for a user without permission.

@@ -81,7 +81,7 @@ func (v *validator) command(ctx context.Context, call *op.Call, caller op.Caller
 		}
 		input := c.logged[i].Append(make([]byte, 0, inputSize))
 		size += len(input)
-		c.entry.Items[i] = entry.Item{Op: o.Name, Schema: o.SchemaOf(c.logged[i]), Input: input}
+		c.entry.Items[i] = entry.Item{Op: o.Name, Schema: op.SchemaOf(o, c.logged[i]), Input: input}
 	}
 	if size > maxCommand {
 		return nil, fault.New(fault.PayloadTooLarge, "the operations of one call may have %d bytes in total; split it", maxCommand)
@@ -100,7 +100,7 @@ func (v *validator) operation(ctx context.Context, call *op.Call, caller *op.Cal
 		name = call.Items[i].Op
 	}
 	o, ok := v.catalog.Lookup(name)
-	if !ok || o.Kind != op.KindCommand || o.Internal() {
+	if !ok || o.Kind != op.KindCommand || o.Internal {
 		return fault.New(fault.ValidationFailed, "the command does not exist").
 			At(fault.Item{Pointer: "/op", Code: "unknown-operation", Detail: "not the name of a command"})
 	}
@@ -124,7 +124,7 @@ func (v *validator) operation(ctx context.Context, call *op.Call, caller *op.Cal
 	}
 	checked := input
 	if c.entry.Batch {
-		if checked, f = o.CheckReferences(input, i); f != nil {
+		if checked, f = op.CheckReferences(o, input, i); f != nil {
 			return f
 		}
 	}
@@ -139,7 +139,7 @@ func (v *validator) operation(ctx context.Context, call *op.Call, caller *op.Cal
 	if err := search.checkMessage(prepared); err != nil {
 		return err
 	}
-	logged, err := o.Logged(input, prepared)
+	logged, err := op.Logged(o, input, prepared)
 	if err != nil {
 		return err
 	}
@@ -154,9 +154,9 @@ func (v *validator) operation(ctx context.Context, call *op.Call, caller *op.Cal
 // input has names that may exist in another form.
 func (v *validator) decode(ctx context.Context, call *op.Call, caller *op.Caller, o *op.Operation, input canon.Value) (any, error) {
 	needsState := false
-	in, f := o.Decode(input, func(string, string) bool { needsState = true; return false })
+	in, f := op.Decode(o, input, func(string, string) bool { needsState = true; return false })
 	if needsState {
-		err := v.environment.confirmed(ctx, call, caller, func(view *op.View) { in, f = o.Decode(input, v.catalog.Exists(view)) })
+		err := v.environment.confirmed(ctx, call, caller, func(view *op.View) { in, f = op.Decode(o, input, v.catalog.Exists(view)) })
 		if err != nil {
 			return nil, err
 		}
@@ -173,5 +173,5 @@ func decodeInput(o *op.Operation, call *op.Call) (any, *fault.Fault) {
 	if f != nil {
 		return nil, f
 	}
-	return o.Decode(v)
+	return op.Decode(o, v)
 }

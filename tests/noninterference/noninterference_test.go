@@ -133,7 +133,7 @@ func TestNonInterferenceCoversTheCatalog(t *testing.T) {
 	}
 	listed := slices.Concat(privileged, slices.Collect(maps.Keys(exempt)))
 	for _, o := range op.NewCatalog(core.Sets()...).Operations() {
-		if o.Kind != op.KindCommand || o.Internal() || !takesPrincipal(o.Input) || walked[o.Name] {
+		if o.Kind != op.KindCommand || o.Internal || !takesPrincipal(o.Input) || walked[o.Name] {
 			continue
 		}
 		if !slices.Contains(listed, o.Name) {

@@ -237,7 +237,7 @@ func (a *actor) followUp(random *rand.Rand) {
 	var all []command
 	for _, id := range a.created {
 		for _, o := range a.w.Catalog.Operations() {
-			if o.Kind != op.KindCommand || o.Internal() || o.By == op.ByPermission {
+			if o.Kind != op.KindCommand || o.Internal || o.By == op.ByPermission {
 				continue
 			}
 			if in, ok := a.inputFor(o, id, random); ok {

@@ -105,7 +105,7 @@ type builder struct {
 func (b *builder) set(set *op.Set) bool {
 	found := false
 	for _, o := range set.Operations() {
-		if o.Kind == op.KindCommand && !o.Internal() {
+		if o.Kind == op.KindCommand && !o.Internal {
 			b.faults = append(b.faults, o.Faults...)
 		}
 		for i, route := range wire.Routes(o) {
@@ -133,7 +133,7 @@ func (b *builder) add(method, path string, operation object) {
 
 func (b *builder) operation(route *wire.Route, id string) object {
 	o := route.Operation
-	text := strings.TrimSpace(o.Doc + "\n\nAllowed: " + o.Rights() + ".")
+	text := strings.TrimSpace(o.Doc + "\n\nAllowed: " + o.Rights + ".")
 	responses := b.responses(o)
 	if route.Silent {
 		delete(responses, strconv.Itoa(o.Status))
@@ -142,7 +142,7 @@ func (b *builder) operation(route *wire.Route, id string) object {
 	d := object{
 		"operationId": id, "tags": []string{o.Noun}, "summary": o.Summary, "description": text,
 		"parameters": b.parameters(route), "responses": responses, "security": security(o),
-		"x-operation": o.Name, "x-kind": o.Kind.String(), "x-rate-class": o.Class(), "x-rate-cost": o.Cost, "x-access": o.By, "x-permissions": permissions(o),
+		"x-operation": o.Name, "x-kind": o.Kind.String(), "x-rate-class": o.Class, "x-rate-cost": o.Cost, "x-access": o.By, "x-permissions": permissions(o),
 		"x-idempotency": idempotency(o.Kind), "x-consistency": consistency(o.Kind), "x-codeSamples": sample.Of(route),
 	}
 	if o.Feed != nil {
@@ -162,9 +162,9 @@ func security(o *op.Operation) []object {
 	switch {
 	case o.Signed:
 		return []object{{}}
-	case o.Open() && o.Kind == op.KindCommand:
+	case o.Open && o.Kind == op.KindCommand:
 		return append([]object{{}}, credentials()...) // authentication is optional
-	case o.Open():
+	case o.Open:
 		return []object{}
 	}
 	return credentials()
@@ -179,7 +179,7 @@ func credentials() []object {
 // other ways.
 func permissions(o *op.Operation) []string {
 	names := []string{}
-	for _, p := range o.Permissions() {
+	for _, p := range o.Permissions {
 		names = append(names, string(p))
 	}
 	return names
@@ -269,7 +269,7 @@ func (b *builder) responses(o *op.Operation) object {
 		made["description"] = "Created, because it did not exist."
 		all["201"] = made
 	}
-	if o.ETagged() && o.Method == http.MethodGet {
+	if o.ETagged && o.Method == http.MethodGet {
 		all["304"] = object{"description": "The version that If-None-Match names is the current one."}
 	}
 	return all

@@ -50,11 +50,11 @@ func (b *builder) parameters(route *wire.Route) []object {
 			list = append(list, header(wire.HeaderIdempotencyKey, "has no effect: each call is checked and recorded, and counts as a use",
 				object{"type": "string", "minLength": wire.MinKey, "maxLength": wire.MaxKey}))
 		} else if !o.Signed { // the id of the message has that purpose
-			list = append(list, keyParameter(o.Secret() && !o.ShortKeys))
+			list = append(list, keyParameter(o.Secret && !o.ShortKeys))
 		}
 	case op.KindQuery:
 		list = append(list, readParameters()...)
-		if o.Paged() {
+		if o.Paged {
 			list = append(list, object{
 				"name": wire.ParamCount, "in": "query", "required": false, "schema": object{"type": "string", "enum": []string{wire.Exact}},
 				"description": "exact adds total, the length of the whole list, to the response; it costs as much as ten pages and fails for more than 20,000 items",
@@ -72,14 +72,14 @@ func (b *builder) parameters(route *wire.Route) []object {
 	if o.Versioned && o.Method == http.MethodPut || o.Status == http.StatusCreated && slices.Contains(o.Faults, fault.AlreadyExists) {
 		list = append(list, header("If-None-Match", "* only creates, and fails if the target exists", object{"type": "string", "enum": []string{"*"}}))
 	}
-	if o.ETagged() && o.Method == http.MethodGet {
+	if o.ETagged && o.Method == http.MethodGet {
 		list = append(list, header("If-None-Match", "versions that the client has cached", object{"type": "string", "pattern": wire.TagsPattern}))
 	}
 	return list
 }
 
 // authenticated reports whether the operation uses the caller's identity.
-func authenticated(o *op.Operation) bool { return !o.Open() || o.Kind == op.KindCommand && !o.Signed }
+func authenticated(o *op.Operation) bool { return !o.Open || o.Kind == op.KindCommand && !o.Signed }
 
 func actParameter() object {
 	return header(wire.HeaderActAs, "the user for whom a host application makes the call", object{"type": "string"})
@@ -158,7 +158,7 @@ func answerHeaders(o *op.Operation, created bool) object {
 	if o.Cost > 0 {
 		all[wire.HeaderLimit], all[wire.HeaderLimitPolicy] = reference("Limit"), reference("Policy")
 	}
-	if o.ETagged() {
+	if o.ETagged {
 		all["ETag"] = reference("ETag")
 	}
 	if op.Impersonable(o) || o.IgnoresImpersonation {
@@ -167,7 +167,7 @@ func answerHeaders(o *op.Operation, created bool) object {
 	if created {
 		all["Location"] = reference("Location")
 	}
-	if o.Paged() {
+	if o.Paged {
 		all["Link"] = reference("Link")
 	}
 	if o.Kind == op.KindCommand {

@@ -62,25 +62,25 @@ var (
 	}, func(*op.Tx, putInput) (probe, error) { return probe{}, nil })
 
 	_ = op.NewCommand(ops, op.Spec[dropInput, op.Nothing]{
-		Name: "drop", Summary: "Drop a probe.", Route: "DELETE /v1/probes/{id}", Access: op.Holding[dropInput]("delete", op.Administer),
+		Name: "drop", Summary: "Drop a probe.", Route: "DELETE /v1/probes/{id}", Access: op.Holding("delete", op.Administer),
 		Example: dropInput{ID: probeID, Reason: "lost"},
 	}, func(*op.Tx, dropInput) (op.Nothing, error) { return op.Nothing{}, nil })
 
 	_ = op.NewQuery(ops, op.Spec[listInput, op.Page[probe]]{
-		Name: "list", Summary: "List probes.", Route: "GET /v1/probes", Access: op.Anyone[listInput]("list"),
+		Name: "list", Summary: "List probes.", Route: "GET /v1/probes", Access: op.Anyone("list"),
 		Example: listInput{Near: true}, Result: op.NewPage([]probe{example}, ""),
 	}, func(*op.View, listInput) (op.Page[probe], error) { return op.Page[probe]{}, nil })
 
 	_ = op.NewQuery(ops, op.Spec[tileInput, op.Raw]{
-		Name: "tile", Summary: "Give a tile.", Route: "GET /v1/tiles/{level}/{tile...}", Access: op.Anyone[tileInput]("read"),
+		Name: "tile", Summary: "Give a tile.", Route: "GET /v1/tiles/{level}/{tile...}", Access: op.Anyone("read"),
 		Example: tileInput{Tile: "x001/067"}, Result: op.Raw{ContentType: "application/octet-stream"},
 	}, func(*op.View, tileInput) (op.Raw, error) { return op.Raw{}, nil })
 
 	_ = op.NewLocal(ops, op.Spec[op.Nothing, map[string]string]{
-		Name: "status", Summary: "Show the node.", Route: "GET /v1/probe-status", Access: op.Open[op.Nothing]("read"), Result: map[string]string{"id": "n1"},
+		Name: "status", Summary: "Show the node.", Route: "GET /v1/probe-status", Access: op.Open("read"), Result: map[string]string{"id": "n1"},
 	})
 
 	_ = op.NewCommand(ops, op.Spec[op.Nothing, op.Nothing]{
-		Name: "tick", Summary: "Not for callers.", Access: op.Internal[op.Nothing]("tick"),
+		Name: "tick", Summary: "Not for callers.", Access: op.Internal("tick"),
 	}, func(*op.Tx, op.Nothing) (op.Nothing, error) { return op.Nothing{}, nil })
 )

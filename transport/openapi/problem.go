@@ -54,7 +54,7 @@ func codes(o *op.Operation) []fault.Code {
 	if slices.ContainsFunc(o.Input.Fields, func(f *op.Field) bool { return f.Format == "id" }) {
 		all = append(all, fault.InvalidID, fault.InvalidIDType)
 	}
-	if (o.Kind == op.KindCommand || o.Kind == op.KindStream) && len(o.Permissions()) > 0 {
+	if (o.Kind == op.KindCommand || o.Kind == op.KindStream) && len(o.Permissions) > 0 {
 		all = append(all, fault.StepUpRequired)
 	}
 	if o.Feed != nil {
@@ -63,7 +63,7 @@ func codes(o *op.Operation) []fault.Code {
 	if o.Versioned {
 		all = append(all, fault.VersionConflict)
 	}
-	if o.Paged() {
+	if o.Paged {
 		all = append(all, fault.InvalidCursor, fault.LimitExceeded)
 	}
 	return all

@@ -103,10 +103,10 @@ func (s *server) batch(w http.ResponseWriter, r *http.Request) error {
 func checkBatch(catalog *op.Catalog, items []op.Item) (secret bool, f *fault.Fault) {
 	for i, item := range items {
 		o, ok := catalog.Lookup(item.Op)
-		if !ok || o.Kind != op.KindCommand || o.Internal() {
+		if !ok || o.Kind != op.KindCommand || o.Internal {
 			return false, wire.UnknownInBatch(i)
 		}
-		secret = secret || o.Secret()
+		secret = secret || o.Secret
 	}
 	return secret, nil
 }

@@ -29,7 +29,7 @@ type endpoint struct {
 
 func newEndpoint(s *server, route *wire.Route) *endpoint {
 	o := route.Operation
-	e := &endpoint{server: s, route: route, operation: o, status: o.Status, paged: o.Paged()}
+	e := &endpoint{server: s, route: route, operation: o, status: o.Status, paged: o.Paged}
 	_, own := o.Input.Field(wire.ParamCount)
 	e.counted = e.paged && !own
 	e.issuesSession = wire.IssuesSession(o)
@@ -48,7 +48,7 @@ func (e *endpoint) answer(w http.ResponseWriter, r *http.Request) error {
 	setDeprecationHeaders(w.Header(), e.operation.Deprecated)
 	oneClick := e.operation.Name == wire.UnsubscribeOperation && isOneClick(r)
 	// The media type of a raw response may depend on the input, so Accept is not checked.
-	if !e.operation.IsRaw() && !oneClick && !wire.Accepts(r.Header["Accept"], wire.JSONType) {
+	if !e.operation.IsRaw && !oneClick && !wire.Accepts(r.Header["Accept"], wire.JSONType) {
 		return fault.New(fault.NotAcceptable, "the response is %s; accept this media type", wire.JSONType)
 	}
 	call := &op.Call{Op: e.operation.Name, Operation: e.operation, Address: e.server.client(r), Agent: r.UserAgent()}
@@ -160,13 +160,13 @@ func (e *endpoint) headers(r *http.Request, call *op.Call) (f *fault.Fault) {
 	if f := e.readIfNoneMatch(r, call); f != nil {
 		return f
 	}
-	if e.operation.ETagged() && (r.Method == http.MethodGet || r.Method == http.MethodHead) {
+	if e.operation.ETagged && (r.Method == http.MethodGet || r.Method == http.MethodHead) {
 		if f := wire.CheckNoneMatch(r.Header["If-None-Match"]); f != nil {
 			return f
 		}
 	}
 	if e.operation.Kind == op.KindCommand {
-		call.IdempotencyKey, f = wire.IdempotencyKey(r.Header[wire.HeaderIdempotencyKey], e.operation.Secret() && !e.operation.ShortKeys)
+		call.IdempotencyKey, f = wire.IdempotencyKey(r.Header[wire.HeaderIdempotencyKey], e.operation.Secret && !e.operation.ShortKeys)
 	}
 	return f
 }
@@ -206,7 +206,7 @@ func (s *server) identify(r *http.Request, call *op.Call) (f *fault.Fault) {
 	if f := readSessionCookie(&s.Origins, r, call); f != nil {
 		return f
 	}
-	if open := call.Operation != nil && call.Operation.Open(); call.Token == "" && !open {
+	if open := call.Operation != nil && call.Operation.Open; call.Token == "" && !open {
 		return fault.New(fault.Unauthenticated, "authentication is required; send Authorization: Bearer <key>").
 			At(fault.Item{Header: "Authorization", Code: "required", Detail: "is required"})
 	}

@@ -30,11 +30,11 @@ type tileInput struct {
 
 var (
 	_ = op.NewQuery(ops, op.Spec[tileInput, op.Raw]{
-		Name: "tile", Route: "GET /v1/tiles/{tile...}", Access: op.Anyone[tileInput]("read"), Example: tileInput{"0/x001"},
+		Name: "tile", Route: "GET /v1/tiles/{tile...}", Access: op.Anyone("read"), Example: tileInput{"0/x001"},
 		Result: op.Raw{ContentType: "application/octet-stream"},
 	}, func(*op.View, tileInput) (op.Raw, error) { return op.Raw{}, nil })
 	_ = op.NewLocal(ops, op.Spec[op.Nothing, map[string]string]{
-		Name: "status", Route: "GET /v1/cluster", Access: op.Open[op.Nothing]("read"),
+		Name: "status", Route: "GET /v1/cluster", Access: op.Open("read"),
 		Deprecated: op.Deprecation{Since: 1767225600000000, Sunset: 1798761600000000},
 	})
 )

@@ -30,7 +30,7 @@ func Of(route *wire.Route) []Sample {
 		panic("sample: " + o.Name + ": " + f.Error())
 	}
 	all := []Sample{
-		{"Shell", "curl", Curl(route.Method, target, string(body), o.Signed || o.Open() && o.Kind != op.KindCommand)},
+		{"Shell", "curl", Curl(route.Method, target, string(body), o.Signed || o.Open && o.Kind != op.KindCommand)},
 		{"Go", "Go", call(o, string(input))},
 	}
 	if o.Kind != op.KindStream || o.Feed != nil {

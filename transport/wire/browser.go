@@ -36,7 +36,7 @@ const UnsubscribeOperation = "notification.unsubscribe"
 // BeforeLogin reports whether an operation is for callers without a session: to log in,
 // register, recover an account or unsubscribe. It ignores the session cookie.
 func BeforeLogin(o *op.Operation) bool {
-	return o.Entry || o.Name == UnsubscribeOperation || o.Open() && strings.HasPrefix(o.Name, "auth.")
+	return o.Entry || o.Name == UnsubscribeOperation || o.Open && strings.HasPrefix(o.Name, "auth.")
 }
 
 // IssuesSession reports whether the response of an operation may contain session tokens.

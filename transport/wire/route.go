@@ -53,7 +53,7 @@ type segment struct {
 // Routes returns the routes of an operation, the canonical one first. Operations without HTTP
 // access have none. It panics if a declaration cannot be mapped to HTTP.
 func Routes(o *op.Operation) []*Route {
-	if o.Path == "" || o.Internal() {
+	if o.Path == "" || o.Internal {
 		return nil
 	}
 	routes := []*Route{newRoute(o, o.Method, o.Path)}

@@ -38,13 +38,13 @@ type tileInput struct {
 
 var (
 	query = op.NewQuery(ops, op.Spec[queryInput, op.Nothing]{
-		Name: "list", Route: "GET /v1/probes/{id}/things", Aliases: []string{"GET /v1/old/{id}"}, Access: op.Anyone[queryInput]("list"),
+		Name: "list", Route: "GET /v1/probes/{id}/things", Aliases: []string{"GET /v1/old/{id}"}, Access: op.Anyone("list"),
 	}, func(*op.View, queryInput) (op.Nothing, error) { return op.Nothing{}, nil })
 	command = op.NewCommand(ops, op.Spec[commandInput, op.Nothing]{
-		Name: "drop", Route: "DELETE /v1/probes/{id}", Access: op.Anyone[commandInput]("delete"),
+		Name: "drop", Route: "DELETE /v1/probes/{id}", Access: op.Anyone("delete"),
 	}, func(*op.Tx, commandInput) (op.Nothing, error) { return op.Nothing{}, nil })
 	tile = op.NewQuery(ops, op.Spec[tileInput, op.Nothing]{
-		Name: "tile", Route: "GET /v1/tile/{level}/{tile...}", Access: op.Anyone[tileInput]("read"),
+		Name: "tile", Route: "GET /v1/tile/{level}/{tile...}", Access: op.Anyone("read"),
 	}, func(*op.View, tileInput) (op.Nothing, error) { return op.Nothing{}, nil })
 )
 
@@ -241,11 +241,11 @@ func TestRoutesPanicOnWhatHTTPCannotCarry(t *testing.T) {
 		name string
 		o    *op.Operation
 	}{
-		{"an object in the query", op.NewLocal(set, op.Spec[nested, op.Nothing]{Name: "a", Route: "GET /a", Access: op.Anyone[nested]("read")}).Operation},
-		{"a parameter that every read has", op.NewLocal(set, op.Spec[timed, op.Nothing]{Name: "b", Route: "GET /b", Access: op.Anyone[timed]("read")}).Operation},
-		{"a path member that is not in the path", op.NewLocal(set, op.Spec[lost, op.Nothing]{Name: "c", Route: "GET /c", Access: op.Anyone[lost]("read")}).Operation},
-		{"a path without its member", op.NewLocal(set, op.Spec[timed, op.Nothing]{Name: "d", Route: "GET /d/{id}", Access: op.Anyone[timed]("read")}).Operation},
-		{"a method that is none", op.NewLocal(set, op.Spec[op.Nothing, op.Nothing]{Name: "e", Route: "FETCH /e", Access: op.Anyone[op.Nothing]("read")}).Operation},
+		{"an object in the query", op.NewLocal(set, op.Spec[nested, op.Nothing]{Name: "a", Route: "GET /a", Access: op.Anyone("read")}).Operation},
+		{"a parameter that every read has", op.NewLocal(set, op.Spec[timed, op.Nothing]{Name: "b", Route: "GET /b", Access: op.Anyone("read")}).Operation},
+		{"a path member that is not in the path", op.NewLocal(set, op.Spec[lost, op.Nothing]{Name: "c", Route: "GET /c", Access: op.Anyone("read")}).Operation},
+		{"a path without its member", op.NewLocal(set, op.Spec[timed, op.Nothing]{Name: "d", Route: "GET /d/{id}", Access: op.Anyone("read")}).Operation},
+		{"a method that is none", op.NewLocal(set, op.Spec[op.Nothing, op.Nothing]{Name: "e", Route: "FETCH /e", Access: op.Anyone("read")}).Operation},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			defer func() {

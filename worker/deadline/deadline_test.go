@@ -75,7 +75,7 @@ func declare(s *testkit.Solo, d op.Deadline) func(at state.Time, ids ...string) 
 	layer := &op.Set{Noun: "timer"}
 	d.Kind = "timer"
 	op.NewDeadline(layer, d)
-	set := op.NewCommand(layer, op.Spec[setInput, op.Nothing]{Name: "set", Access: op.Internal[setInput]("update")}, func(tx *op.Tx, in setInput) (op.Nothing, error) {
+	set := op.NewCommand(layer, op.Spec[setInput, op.Nothing]{Name: "set", Access: op.Internal("update")}, func(tx *op.Tx, in setInput) (op.Nothing, error) {
 		for _, id := range in.IDs {
 			deadline.Set(tx, d.Kind, id, in.At)
 		}

@@ -157,7 +157,7 @@ type noticeInput struct {
 const webhookID urn.ID = "whk_01890a5d0c1e7000a000000000000001"
 
 // notice gives ann identifiers and notifies her.
-var notice = op.NewCommand(queue.Ops, op.Spec[noticeInput, op.Nothing]{Name: "notice", Access: op.Internal[noticeInput]("notify")},
+var notice = op.NewCommand(queue.Ops, op.Spec[noticeInput, op.Nothing]{Name: "notice", Access: op.Internal("notify")},
 	func(tx *op.Tx, in noticeInput) (op.Nothing, error) {
 		for _, id := range in.Identifiers {
 			if f := identifier.Bind(tx, "ann", id); f != nil {

@@ -31,7 +31,7 @@ type addInput struct {
 }
 
 // add is the command of a layer that causes effects.
-var add = op.NewCommand(outbox.Ops, op.Spec[addInput, op.Nothing]{Name: "add", Access: op.Internal[addInput]("create")},
+var add = op.NewCommand(outbox.Ops, op.Spec[addInput, op.Nothing]{Name: "add", Access: op.Internal("create")},
 	func(tx *op.Tx, in addInput) (op.Nothing, error) {
 		for range max(in.Count, 1) {
 			outbox.Add(tx, outbox.Row{

@@ -17,7 +17,7 @@ func TestMissingService(t *testing.T) {
 	declared := *system.Ops
 	defer func() { *system.Ops = declared }()
 	op.NewQuery(system.Ops, op.Spec[struct{}, op.Nothing]{
-		Name: "print", Access: op.Open[struct{}]("read"), Needs: []op.Service{op.ServiceOf[printer]()},
+		Name: "print", Access: op.Open("read"), Needs: []op.Service{op.ServiceOf[printer]()},
 		Prepare: func(op.Env, *struct{}) (string, error) { return "", nil },
 	}, nil)
 	keys, err := server.RandomKeys()

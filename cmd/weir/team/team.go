@@ -44,7 +44,7 @@ type call struct {
 // operation.
 func form(target *remote.Target, o *op.Operation, use, short, example string, prepare func(c *call) ([]string, error), hidden ...string) *cobra.Command {
 	c := verbs.Command(o, target)
-	c.Use, c.Short, c.Long = use, short, short+" This is a form of the operation "+o.Name+".\n\nAllowed for: "+o.Rights()+"."
+	c.Use, c.Short, c.Long = use, short, short+" This is a form of the operation "+o.Name+".\n\nAllowed for: "+o.Rights+"."
 	c.Example = "  weir team " + c.Name() + " " + example
 	c.Args, c.ValidArgsFunction = nil, target.CompleteID(names.Principal) // the arguments follow from Use
 	for _, name := range hidden {

@@ -37,7 +37,7 @@ func (v *verb) run(c *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	runner, endpoint, err := v.target.Connect(v.op.Open())
+	runner, endpoint, err := v.target.Connect(v.op.Open)
 	if err != nil {
 		return err
 	}
@@ -108,7 +108,7 @@ func (v *verb) once(ctx context.Context, c *cobra.Command, runner op.Runner, cal
 	// In tables, also print the revision and the idempotency key for a retry. The key is omitted if
 	// a retry would reveal a secret again.
 	text := fmt.Sprintf("revision %d", reply.Revision)
-	if !v.op.Secret() && !op.Discloses(v.op) {
+	if !v.op.Secret && !op.Discloses(v.op) {
 		text += ", idempotency key " + call.IdempotencyKey
 	}
 	_, err = fmt.Fprintln(c.ErrOrStderr(), text)

@@ -73,7 +73,7 @@ func Replace(noun *cobra.Command, commands ...*cobra.Command) {
 
 // Shown reports whether an operation has a command.
 func Shown(o *op.Operation) bool {
-	return !o.Internal() && o.Path != "" && (o.Kind != op.KindStream || o.Feed != nil)
+	return !o.Internal && o.Path != "" && (o.Kind != op.KindStream || o.Feed != nil)
 }
 
 func sentence(s *op.Set) string {
@@ -167,7 +167,7 @@ func (v *verb) commonFlags() {
 	if o.Versioned {
 		f.StringVar(&v.ifMatch, "if-match", "", "change only if this is the current version, such as v3; v0 if there is none yet")
 	}
-	if o.Paged() {
+	if o.Paged {
 		f.BoolVar(&v.all, "all", false, "fetch all pages")
 	}
 }
@@ -185,7 +185,7 @@ func (v *verb) defaultFlags() error {
 			return err
 		}
 	}
-	if v.watch && v.op.Paged() && !f.Changed("limit") {
+	if v.watch && v.op.Paged && !f.Changed("limit") {
 		v.all = true
 		return f.Set("limit", strconv.Itoa(op.MaxLimit))
 	}
@@ -222,7 +222,7 @@ func (v *verb) long() string {
 	if o.Doc != "" {
 		text += "\n\n" + o.Doc
 	}
-	text += "\n\nAllowed for: " + o.Rights() + "."
+	text += "\n\nAllowed for: " + o.Rights + "."
 	if o.Undo != (op.Undo{}) {
 		text += "\nTo undo: " + o.Undo.String() + "."
 	}

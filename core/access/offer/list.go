@@ -20,7 +20,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[consent.Offer]]{
 	Summary: "List the offers to you and to the groups that you administer, and invitations to your verified addresses.",
 	Doc:     "Offers are ordered by receiver and ID. A page can be short or empty although has_more is true.",
 	Route:   "GET /v1/offers",
-	Access:  op.Anyone[ListInput]("list").Always(func(*op.View, ListInput) bool { return true }),
+	Access:  op.Always(op.Anyone("list"), func(*op.View, ListInput) bool { return true }),
 	Faults:  []fault.Code{fault.InvalidCursor},
 	Result:  op.NewPage([]consent.Offer{example}, ""),
 	Validate: func(in *ListInput) *fault.Fault {

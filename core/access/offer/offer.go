@@ -35,7 +35,7 @@ var Accept = op.NewCommand(Ops, op.Spec[Input, consent.Offer]{
 		"references, relationships, share links and shares of the object or secret, and clears the scope and the rotation of a secret. In an " +
 		"organization, accept the membership first.",
 	Route:  "POST /v1/offers/{id}/accept",
-	Access: op.Anyone[Input]("accept").RulesInHandler(),
+	Access: op.Anyone("accept").RulesInHandler(),
 	Faults: []fault.Code{
 		fault.NotFound, fault.PermissionDenied, fault.PreconditionFailed, fault.AlreadyExists, fault.LimitExceeded, fault.OrgNotActive, fault.ScopeFrozen,
 		fault.DuplicateMembership, fault.InvalidIDType,
@@ -61,7 +61,7 @@ var Decline = op.NewCommand(Ops, op.Spec[Input, consent.Offer]{
 	Doc: "Declining an ownership deletes the object, archives the secret, or archives the scope if it has no other owner. " +
 		"No rule, freeze or login policy prevents this.",
 	Route:   "POST /v1/offers/{id}/decline",
-	Access:  op.Anyone[Input]("revoke").Always(func(*op.View, Input) bool { return true }),
+	Access:  op.Always(op.Anyone("revoke"), func(*op.View, Input) bool { return true }),
 	Faults:  []fault.Code{fault.NotFound, fault.PreconditionFailed},
 	Example: Input{ID: example.ID},
 	Result:  example,

@@ -74,7 +74,7 @@ var History = op.NewQuery(Ops, op.Spec[HistoryInput, op.Page[AccessChange]]{
 	Doc: "The first item is the answer at the start. You can always ask about yourself. Asking about others requires cluster administrator rights, " +
 		"the permission audit.read, or the admin level on the target; auditors of its organization can ask too, and owners about objects.",
 	Route:    "GET /v1/access/history",
-	Access:   op.Anyone[HistoryInput]("access_check"),
+	Access:   op.Anyone("access_check"),
 	Faults:   []fault.Code{fault.NotFound, fault.PermissionDenied, fault.ValidationFailed, fault.MalformedRequest, fault.InvalidCursor, fault.StateCompacted},
 	Example:  HistoryInput{PrincipalID: "bob", ObjectID: exampleObject},
 	Result:   op.NewPage([]AccessChange{exampleChange}, ""),

@@ -71,7 +71,7 @@ var Review = op.NewQuery(Ops, op.Spec[WhoInput, ReaderPage]{
 		"For principals with the admin level on the object, owners and auditors of its organization, cluster administrators and holders of audit.read. " +
 		"The request is recorded in the audit trail.",
 	Route:    "GET /v1/objects/{id}/access",
-	Access:   op.Anyone[WhoInput]("access_check"),
+	Access:   op.Anyone("access_check"),
 	Faults:   []fault.Code{fault.NotFound, fault.PermissionDenied, fault.MalformedRequest, fault.InvalidCursor, fault.StateCompacted},
 	Example:  WhoInput{ID: exampleObject},
 	Result:   ReaderPage{Page: op.NewPage([]Reader{exampleReader}, ""), ShareLinks: []share.Share{}, AuditRead: true},

@@ -98,7 +98,7 @@ var Commit = op.NewCommand(Ops, op.Spec[CommitInput, Committed]{
 	Name:    "commit",
 	Schema:  3,
 	Summary: "Record a batch of reads in the audit trail.",
-	Access:  op.Internal[CommitInput]("trace"),
+	Access:  op.Internal("trace"),
 	Faults:  []fault.Code{fault.LimitExceeded},
 	Example: CommitInput{Batch: "5e0b", Reads: []Reads{exampleReads}},
 	Result:  Committed{Sequence: 42},

@@ -162,7 +162,7 @@ var SetPolicy = op.NewCommand(Ops, op.Spec[SetPolicyInput, Policy]{
 		"used. Without one, the mode of the cluster applies, which is batched by default. Reads of secrets, blobs and the audit trail, and " +
 		"exports, are always strict.",
 	Route:   "PUT /v1/audit/read-policies",
-	Access:  op.Holding[SetPolicyInput]("update", op.Administer),
+	Access:  op.Holding("update", op.Administer),
 	Faults:  []fault.Code{fault.NotFound},
 	Example: SetPolicyInput{Type: "note", Mode: Strict},
 	Result:  examplePolicy,
@@ -272,7 +272,7 @@ var Policies = op.NewQuery(Ops, op.Spec[PoliciesInput, op.Page[Policy]]{
 	Summary: "List the policies for recording reads.",
 	Doc:     "If the list is empty, all reads are recorded in batches.",
 	Route:   "GET /v1/audit/read-policies",
-	Access:  op.Holding[PoliciesInput]("read", op.ReadAudit),
+	Access:  op.Holding("read", op.ReadAudit),
 	Faults:  []fault.Code{fault.InvalidCursor},
 	Result:  op.NewPage([]Policy{examplePolicy}, ""),
 }, func(v *op.View, in PoliciesInput) (op.Page[Policy], error) {

@@ -62,7 +62,7 @@ var AddCheckpoint = op.NewCommand(Ops, op.Spec[AddCheckpointInput, op.Raw]{
 		"signature of the log is the credential. If the old size is not the one that was cosigned last, the response has the status 409 " +
 		"and that size as text/x.tlog.size.",
 	Route:   "POST /v1/witness/add-checkpoint",
-	Access:  op.Open[AddCheckpointInput]("update"),
+	Access:  op.Open("update"),
 	Faults:  []fault.Code{fault.MalformedRequest, fault.NotFound, fault.PermissionDenied, fault.GrowthMismatch, fault.PreconditionFailed, fault.ValidationFailed, fault.RateLimited},
 	Example: AddCheckpointInput{SignedRequest: op.SignedRequest{Body: exampleSubmission}},
 	Result:  op.Raw{ContentType: textType, Body: []byte("— witness.example/w1 …\n")},

@@ -119,7 +119,7 @@ var Add = op.NewCommand(Ops, op.Spec[AddInput, Witness]{
 		"cosignature with the checkpoint. To change a witness, add it again under the same name.",
 	Route:   "POST /v1/audit/witnesses",
 	Status:  201,
-	Access:  op.Holding[AddInput]("update", op.Administer),
+	Access:  op.Holding("update", op.Administer),
 	Faults:  []fault.Code{fault.ValidationFailed, fault.LimitExceeded, fault.FeatureLevel},
 	Example: AddInput{Name: "partner", URL: exampleWitness.URL, VerifierKey: exampleWitness.VerifierKey},
 	Result:  exampleWitness,
@@ -188,7 +188,7 @@ var Remove = op.NewCommand(Ops, op.Spec[Input, op.Nothing]{
 	Name:    "remove",
 	Summary: "Remove a witness. Existing cosignatures are kept.",
 	Route:   "DELETE /v1/audit/witnesses/{name}",
-	Access:  op.Holding[Input]("update", op.Administer),
+	Access:  op.Holding("update", op.Administer),
 	Faults:  []fault.Code{fault.NotFound},
 	Example: Input{Name: "partner"},
 	Undo:    op.Reversible("witness.add"),
@@ -291,7 +291,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, ListOutput]{
 	Name:    "list",
 	Summary: "List the witnesses that cosign checkpoints.",
 	Route:   "GET /v1/audit/witnesses",
-	Access:  op.Holding[ListInput]("read", op.ReadAudit),
+	Access:  op.Holding("read", op.ReadAudit),
 	Result:  ListOutput{Witnesses: []Witness{exampleWitness}},
 }, func(v *op.View, _ ListInput) (ListOutput, error) {
 	list := ListOutput{Witnesses: []Witness{}}

@@ -91,7 +91,7 @@ var Require = op.NewCommand(mfa.Ops, op.Spec[RequireInput, Demand]{
 	Summary: "Set whether all users, the members of an organization, or one user must use multi-factor authentication.",
 	Doc:     "Applies from the next login; existing sessions continue. Users without a second factor then receive a session that only permits adding one.",
 	Route:   "PUT /v1/admin/mfa/policy",
-	Access:  op.Holding[RequireInput]("update", op.Administer),
+	Access:  op.Holding("update", op.Administer),
 	Faults:  []fault.Code{fault.NotFound, fault.ValidationFailed},
 	Example: RequireInput{Required: new(true), GraceUntil: 1769904000000000},
 	Result:  exampleDemand,
@@ -178,7 +178,7 @@ var List = op.NewQuery(mfa.Ops, op.Spec[ListInput, op.Page[Demand]]{
 	Name:    "policy",
 	Summary: "Show which users must use multi-factor authentication.",
 	Route:   "GET /v1/admin/mfa/policy",
-	Access:  op.Holding[ListInput]("read", op.Administer),
+	Access:  op.Holding("read", op.Administer),
 	Faults:  []fault.Code{fault.InvalidCursor},
 	Result:  op.NewPage([]Demand{exampleDemand}, ""),
 }, func(v *op.View, in ListInput) (op.Page[Demand], error) {

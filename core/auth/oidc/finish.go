@@ -68,7 +68,7 @@ var Finish = op.NewCommand(Ops, op.Spec[FinishInput, auth.LoggedIn]{
 	Doc: "The provider's jit setting determines whether new users can log in. If a user already has your e-mail address, the login is rejected " +
 		"unless the provider is authoritative for the address: log in as before, and link the provider.",
 	Route:   "POST /v1/auth/oidc/{provider}/finish",
-	Access:  op.Open[FinishInput]("login"),
+	Access:  op.Open("login"),
 	Faults:  slices.Concat(faults, []fault.Code{fault.AccountDisabled}, invitation.Accept.Faults),
 	Example: FinishInput{Back: exampleBack, Device: "laptop"},
 	Result:  auth.LoggedIn{Tokens: session.Example},
@@ -283,6 +283,6 @@ func (a *login) join(tx *op.Tx, c *ExternalUser) error {
 	if !proved {
 		tx.Caller.Host = op.System // the provider has verified the address within this organization
 	}
-	_, err := invitation.Accept.Execute(tx, invitation.AcceptInput{ID: a.invitation, Named: c.Address})
+	_, err := op.Execute(invitation.Accept.Operation, tx, invitation.AcceptInput{ID: a.invitation, Named: c.Address})
 	return err
 }

@@ -93,7 +93,7 @@ var Link = op.NewCommand(Ops, op.Spec[LinkInput, Linked]{
 	Doc: "Call start first, and send what the provider returned. Requires a session that started within the last 30 minutes. " +
 		"The operator of the provider can then log in as you: link an organization's provider only if it may have all your permissions.",
 	Route:   "POST /v1/auth/oidc/{provider}/link",
-	Access:  op.Anyone[LinkInput]("update"),
+	Access:  op.Anyone("update"),
 	Faults:  append([]fault.Code{fault.StepUpRequired, fault.AlreadyExists}, faults...),
 	Example: LinkInput{exampleBack},
 	Result:  Linked{example.Name, 1767225600000000},
@@ -146,7 +146,7 @@ var ListLinks = op.NewQuery(Ops, op.Spec[LinksInput, Links]{
 	Name:    "links",
 	Summary: "List the identity providers that are linked to your account.",
 	Route:   "GET /v1/auth/oidc/links",
-	Access:  op.Anyone[LinksInput]("read"),
+	Access:  op.Anyone("read"),
 	Result:  Links{[]Linked{{example.Name, 1767225600000000}}},
 }, func(v *op.View, _ LinksInput) (Links, error) {
 	out := Links{Links: []Linked{}}
@@ -166,7 +166,7 @@ var Unlink = op.NewCommand(Ops, op.Spec[UnlinkInput, op.Nothing]{
 	Summary: "Unlink an identity provider from your account; your other sessions end.",
 	Doc:     "Requires a session that started within the last 30 minutes. Make sure that you can log in with another method, such as a password.",
 	Route:   "DELETE /v1/auth/oidc/{provider}/link",
-	Access:  op.Anyone[UnlinkInput]("revoke"),
+	Access:  op.Anyone("revoke"),
 	Faults:  []fault.Code{fault.NotFound, fault.StepUpRequired},
 	Example: UnlinkInput{example.Name},
 	Undo:    op.Final("link the provider again"),

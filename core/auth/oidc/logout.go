@@ -22,7 +22,7 @@ var Logout = op.NewCommand(Ops, op.Spec[LogoutInput, op.Nothing]{
 	Summary: "End the sessions of a user who logged out at an identity provider.",
 	Doc:     "For identity providers: configure this address for back-channel logout. All sessions of the user that started with an identity provider end.",
 	Route:   "POST /v1/auth/oidc/{provider}/logout",
-	Access:  op.Open[LogoutInput]("revoke"),
+	Access:  op.Open("revoke"),
 	Faults:  []fault.Code{fault.NotFound, fault.InvalidToken, fault.UpstreamTimeout, fault.DependencyUnavailable, fault.CircuitOpen},
 	Example: LogoutInput{Provider: example.Name, Token: "from the provider"},
 	Undo:    op.Final("log in again"),

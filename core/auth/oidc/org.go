@@ -150,7 +150,7 @@ var Trust = op.NewCommand(Ops, op.Spec[TrustInput, Provider]{
 	Summary: "Approve e-mail domains and private network access for the identity provider of an organization.",
 	Doc:     "The approval ends if the organization changes the issuer, client_id or redirect_uris. Omitted fields are reset.",
 	Route:   "PUT /v1/admin/tenants/{org_id}/oidc/trust",
-	Access:  op.Holding[TrustInput]("update", op.Administer),
+	Access:  op.Holding("update", op.Administer),
 	Faults:  []fault.Code{fault.NotFound, fault.ValidationFailed, fault.StepUpRequired},
 	Example: TrustInput{OrgID: exampleOf.Name, Domains: []string{"example.com"}, Reason: "they showed that it is theirs"},
 	Result:  exampleOf,

@@ -81,7 +81,7 @@ var Set = op.NewCommand(Ops, op.Spec[SetInput, Provider]{
 	Summary:   "Configure an OpenID Connect identity provider.",
 	Doc:       "Omitted fields are reset, including the secret. Logins in progress must be started again.",
 	Route:     "PUT /v1/admin/oidc/providers/{name}",
-	Access:    op.Holding[SetInput]("update", op.Administer),
+	Access:    op.Holding("update", op.Administer),
 	Faults:    []fault.Code{fault.ValidationFailed, fault.LimitExceeded, fault.VersionConflict, fault.StepUpRequired},
 	Example:   SetInput{Name: example.Name, Settings: exampleSettings(example)},
 	Result:    example,
@@ -188,7 +188,7 @@ var Remove = op.NewCommand(Ops, op.Spec[Input, op.Nothing]{
 	Summary: "Remove an identity provider; users can no longer log in with it.",
 	Doc:     "Existing sessions continue. Links to user accounts are kept and work again if you configure the provider again.",
 	Route:   "DELETE /v1/admin/oidc/providers/{name}",
-	Access:  op.Holding[Input]("update", op.Administer),
+	Access:  op.Holding("update", op.Administer),
 	Faults:  []fault.Code{fault.NotFound},
 	Example: Input{example.Name},
 	Undo:    op.Reversible("oidc.set"),
@@ -223,7 +223,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, Providers]{
 	Name:    "list",
 	Summary: "List the identity providers, without their secrets.",
 	Route:   "GET /v1/admin/oidc/providers",
-	Access:  op.Holding[ListInput]("read", op.Administer),
+	Access:  op.Holding("read", op.Administer),
 	Result:  Providers{[]Provider{example}},
 }, func(v *op.View, _ ListInput) (Providers, error) {
 	out := Providers{Providers: []Provider{}}
@@ -257,7 +257,7 @@ var ListLoginProviders = op.NewQuery(Ops, op.Spec[ListLoginProvidersInput, Login
 	Schema:  2,
 	Summary: "List the identity providers that users can log in with.",
 	Route:   "GET /v1/auth/oidc/providers",
-	Access:  op.Open[ListLoginProvidersInput]("read"),
+	Access:  op.Open("read"),
 	Result:  LoginProviders{[]LoginProvider{example.loginProvider()}},
 }, func(v *op.View, in ListLoginProvidersInput) (LoginProviders, error) {
 	out := LoginProviders{Providers: []LoginProvider{}}

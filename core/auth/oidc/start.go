@@ -107,7 +107,7 @@ var Start = op.NewCommand(Ops, op.Spec[StartInput, Started]{
 	Doc: "For applications that complete the login themselves: open authorization_url, and send what the provider returns to finish, together with the secret. " +
 		"A GET request to the same address redirects the browser to the provider and back to callback.",
 	Route:   "POST /v1/auth/oidc/{provider}/start",
-	Access:  op.Open[StartInput]("login"),
+	Access:  op.Open("login"),
 	Faults:  []fault.Code{fault.NotFound, fault.ValidationFailed, fault.UpstreamTimeout, fault.DependencyUnavailable, fault.CircuitOpen},
 	Example: StartInput{Provider: example.Name},
 	Result:  Started{URL: example.Issuer + "/authorize?client_id=weir", State: strings.Repeat("x", 43), Secret: strings.Repeat("y", 43), Redirect: example.Redirects[0], Expires: int64(requestLifetime / second)},

@@ -60,7 +60,7 @@ var Acknowledge = op.NewCommand(Ops, op.Spec[AcknowledgeInput, op.Nothing]{
 	Name:    "acknowledge",
 	Since:   connector.Since,
 	Summary: "Store the partner's receipt for a batch.",
-	Access:  op.Internal[AcknowledgeInput](ActionAcknowledge),
+	Access:  op.Internal(ActionAcknowledge),
 	Faults:  []fault.Code{fault.NotFound, fault.VersionConflict, fault.StatementInvalid, fault.GrowthMismatch, fault.StaleEpoch},
 	Example: AcknowledgeInput{ID: connector.ExampleID, Statement: connector.ExampleStatement},
 	Undo:    op.Final("the partner has received the batch"),

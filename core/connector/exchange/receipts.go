@@ -60,7 +60,7 @@ var Receipts = op.NewQuery(Ops, op.Spec[ReceiptsInput, op.Page[BatchReceipt]]{
 	Name:    "receipts",
 	Summary: "List the receipts of a connector, newest first.",
 	Route:   "GET /v1/connectors/{id}/receipts",
-	Access:  op.Anyone[ReceiptsInput]("read"),
+	Access:  op.Anyone("read"),
 	Faults:  []fault.Code{fault.NotFound, fault.PermissionDenied, fault.InvalidCursor},
 	Example: ReceiptsInput{PageInput: connector.PageInput{ID: connector.ExampleID}},
 	Result: op.NewPage([]BatchReceipt{{
@@ -98,7 +98,7 @@ var GetReceipt = op.NewQuery(Ops, op.Spec[ReceiptInput, wire.Statement]{
 	Summary: "Get the partner's statement about an item, as a file that others can verify.",
 	Doc:     "Verify it with weir audit verify --statement and the log key of the partner.",
 	Route:   "GET /v1/connectors/{id}/receipts/{epoch}/{number}",
-	Access:  op.Anyone[ReceiptInput]("read"),
+	Access:  op.Anyone("read"),
 	Faults:  []fault.Code{fault.NotFound, fault.PermissionDenied},
 	Example: ReceiptInput{ID: connector.ExampleID, Epoch: 1, Number: 918},
 	Result:  connector.ExampleStatement,

@@ -114,7 +114,7 @@ var Receive = op.NewCommand(Ops, op.Spec[ReceiveInput, Reception]{
 	Name:    "receive",
 	Since:   connector.Since,
 	Summary: "Apply a batch of the partner, and write the receipt.",
-	Access:  op.Internal[ReceiveInput](wire.ActionReceipt),
+	Access:  op.Internal(wire.ActionReceipt),
 	Faults: []fault.Code{
 		fault.NotFound, fault.NotActive, fault.StatementInvalid, fault.GrowthMismatch, fault.Gap, fault.StaleEpoch, fault.RateLimited,
 	},

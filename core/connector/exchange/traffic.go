@@ -101,7 +101,7 @@ var Traffic = op.NewQuery(Ops, op.Spec[TrafficInput, op.Page[Item]]{
 	Name:    "traffic",
 	Summary: "List what a connector has sent and received, with the outcomes, newest first.",
 	Route:   "GET /v1/connectors/{id}/traffic",
-	Access:  op.Anyone[TrafficInput]("read"),
+	Access:  op.Anyone("read"),
 	Faults:  []fault.Code{fault.NotFound, fault.PermissionDenied, fault.InvalidCursor},
 	Example: TrafficInput{ID: connector.ExampleID, Outcome: wire.Rejected},
 	Result: op.NewPage([]Item{{

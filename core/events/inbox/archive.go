@@ -13,7 +13,7 @@ var Archive = op.NewCommand(Ops, op.Spec[Input, op.Nothing]{
 	Summary: "Archive a source, so that it accepts no more requests.",
 	Doc:     "For administrators of its scope and owners of its organization. Its events remain.",
 	Route:   "DELETE /v1/inbox-sources/{id}",
-	Access:  op.Anyone[Input]("revoke"),
+	Access:  op.Anyone("revoke"),
 	Faults:  []fault.Code{fault.NotFound},
 	Example: Input{ID: example.ID},
 	Undo:    op.Reversible("a rollback"),

@@ -17,7 +17,7 @@ var Get = op.NewQuery(Ops, op.Spec[Input, Source]{
 	Summary: "Show a source, without its secret.",
 	Doc:     "For administrators of its scope and owners of its organization.",
 	Route:   "GET /v1/inbox-sources/{id}",
-	Access:  op.Anyone[Input]("read"),
+	Access:  op.Anyone("read"),
 	Faults:  []fault.Code{fault.NotFound},
 	Example: Input{ID: example.ID},
 	Result:  example,

@@ -23,7 +23,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Source]]{
 	Schema:   2,
 	Summary:  "List the active sources of the scopes that you administer.",
 	Route:    "GET /v1/inbox-sources",
-	Access:   op.Anyone[ListInput]("list"),
+	Access:   op.Anyone("list"),
 	Faults:   []fault.Code{fault.InvalidCursor, fault.NotFound, fault.PermissionDenied},
 	Example:  ListInput{ScopeID: example.ScopeID},
 	Result:   op.NewPage([]Source{example}, ""),

@@ -35,7 +35,7 @@ var Receive = op.NewCommand(Ops, op.Spec[ReceiveInput, Receipt]{
 		"the query string are ignored. A message that is repeated within 24 hours creates no second event.",
 	Route:  "POST /v1/inbox/{id}",
 	Status: 202,
-	Access: op.Open[ReceiveInput]("create"),
+	Access: op.Open("create"),
 	Faults: []fault.Code{
 		fault.NotFound, fault.Unauthenticated, fault.UnsupportedMediaType, fault.PayloadTooLarge, fault.ScopeFrozen, fault.OrgNotActive,
 		fault.DependencyUnavailable,

@@ -22,7 +22,7 @@ var Transfer = op.NewCommand(Ops, op.Spec[TransferInput, NewSource]{
 	Summary: "Take over a source of an organization that you own; its new secret is shown once.",
 	Doc:     "The old secret ends immediately. If the other system chooses the secret, set that with inbox.update afterwards.",
 	Route:   "POST /v1/inbox-sources/{id}/transfer",
-	Access:  op.Anyone[TransferInput](owned.ActionTransfer),
+	Access:  op.Anyone(owned.ActionTransfer),
 	Faults:  owned.TransferFaults(),
 	Example: TransferInput{Input: Input{ID: example.ID}},
 	Result:  Create.Result.(NewSource),

@@ -27,7 +27,7 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Source]{
 	Summary:   "Change the name, the headers or the secret of a source.",
 	Doc:       "For administrators of its scope and owners of its organization.",
 	Route:     "PATCH /v1/inbox-sources/{id}",
-	Access:    op.Anyone[UpdateInput]("update"),
+	Access:    op.Anyone("update"),
 	Faults:    []fault.Code{fault.NotFound, fault.VersionConflict, fault.PreconditionFailed},
 	Example:   UpdateInput{ID: example.ID, Name: "github"},
 	Result:    example,

@@ -69,7 +69,9 @@ func (e *Endpoint) setURL(tx *op.Tx, action, url string) error {
 	return nil
 }
 
-func mayListEvents(v *op.View) *op.Decision { return events.List.Authorize(*v, events.List.Example) }
+func mayListEvents(v *op.View) *op.Decision {
+	return op.Authorize(events.List.Operation, *v, events.List.Example)
+}
 
 // OwnerView returns v with the owner as its caller, under the restrictions of the endpoint. It returns false if such a
 // caller could not list events, or has left the organization of the endpoint.

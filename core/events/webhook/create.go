@@ -46,7 +46,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, WithSecret]{
 		"the organization and the expiry of an API key. A principal can have 100 webhooks.",
 	Route:     "POST /v1/webhooks",
 	Status:    201,
-	Access:    op.Anyone[CreateInput]("create"),
+	Access:    op.Anyone("create"),
 	Faults:    []fault.Code{fault.NotFound, fault.PermissionDenied, fault.InsufficientScope, fault.LimitExceeded, fault.PreconditionFailed, fault.OrgMismatch, fault.OrgNotActive, fault.ScopeFrozen, fault.TenantContextMissing},
 	Example:   CreateInput{URL: example.URL, EventTypes: example.EventTypes},
 	Result:    exampleWithSecret,

@@ -53,7 +53,7 @@ var Deliveries = op.NewQuery(Ops, op.Spec[DeliveriesInput, op.Page[Delivery]]{
 		"Other attempts are listed for up to 7 days; under load, only the newest ones. Events that you could never see are omitted.",
 	Route:   "GET /v1/webhooks/{id}/deliveries",
 	Cost:    5,
-	Access:  op.Anyone[DeliveriesInput]("list"),
+	Access:  op.Anyone("list"),
 	Faults:  []fault.Code{fault.NotFound, fault.InvalidCursor},
 	Example: DeliveriesInput{ID: exampleID},
 	Result:  op.NewPage([]Delivery{{exampleEvent, "object.updated", Delivered, 0, []Attempt{{Attempt: 1, StartedAt: exampleTime, DurationMS: 12, Status: 204}}}}, ""),

@@ -42,7 +42,7 @@ var Replay = op.NewCommand(Ops, op.Spec[ReplayInput, Webhook]{
 	Route:   "POST /v1/webhooks/{id}/replay",
 	Status:  202,
 	Cost:    10,
-	Access:  op.Anyone[ReplayInput]("replay"),
+	Access:  op.Anyone("replay"),
 	Faults:  ownerFaults(fault.ValidationFailed),
 	Example: ReplayInput{ID: exampleID, From: exampleTime, Only: "failed"},
 	Result:  example,

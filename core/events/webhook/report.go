@@ -62,7 +62,7 @@ var Report = op.NewCommand(Ops, op.Spec[ReportInput, ReportOutput]{
 	Schema:  2,
 	Since:   since,
 	Summary: "Store the positions and attempts of webhooks.",
-	Access:  op.Internal[ReportInput]("report"),
+	Access:  op.Internal("report"),
 	Example: ReportInput{Parts: []Part{{ID: exampleID}}},
 	Undo:    sent,
 }, func(tx *op.Tx, in ReportInput) (ReportOutput, error) {

@@ -51,7 +51,7 @@ var RotateSecret = op.NewCommand(Ops, op.Spec[RotateSecretInput, WithSecret]{
 	Summary:  "Replace the signing secret of a webhook; the new one is shown once.",
 	Doc:      "During the overlap, each request has two signatures. Another rotation ends the oldest secret immediately.",
 	Route:    "POST /v1/webhooks/{id}/secrets/rotate",
-	Access:   op.Anyone[RotateSecretInput]("rotate_secret"),
+	Access:   op.Anyone("rotate_secret"),
 	Faults:   ownerFaults(),
 	Example:  RotateSecretInput{ID: exampleID},
 	Result:   exampleWithSecret,

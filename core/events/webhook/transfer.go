@@ -26,7 +26,7 @@ var Transfer = op.NewCommand(Ops, op.Spec[TransferInput, WithSecret]{
 	Doc: "The webhook is paused, loses its headers and its waiting deliveries, and is restricted to the events of the organization. " +
 		"The new owner checks the URL and resumes it.",
 	Route:    "POST /v1/webhooks/{id}/transfer",
-	Access:   op.Anyone[TransferInput](owned.ActionTransfer),
+	Access:   op.Anyone(owned.ActionTransfer),
 	Faults:   owned.TransferFaults(fault.LimitExceeded),
 	Example:  TransferInput{GetInput: GetInput{ID: exampleID}},
 	Result:   exampleWithSecret,

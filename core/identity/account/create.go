@@ -17,7 +17,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, User]{
 	Summary: "Create a user for whom a host can act.",
 	Route:   "POST /v1/users",
 	Status:  201,
-	Access:  op.Holding[CreateInput]("create", op.ActAsHost, op.Administer),
+	Access:  op.Holding("create", op.ActAsHost, op.Administer),
 	Example: CreateInput{DisplayName: &exampleName},
 	Result:  example,
 	Undo:    op.Reversible("archive the principal with principal.archive"),

@@ -21,7 +21,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[User]]{
 	Summary: "List the users that you can see.",
 	Doc:     "Hosts and cluster administrators see all users. Principals of kind user with a custom ID are listed only by principal.list.",
 	Route:   "GET /v1/users",
-	Access:  op.Anyone[ListInput]("list"),
+	Access:  op.Anyone("list"),
 	Faults:  []fault.Code{fault.InvalidCursor},
 	Example: ListInput{Status: identity.Active},
 	Result:  op.NewPage([]User{example}, ""),

@@ -42,7 +42,7 @@ var Found = op.NewCommand(Ops, op.Spec[FoundInput, FoundOutput]{
 	Name:    "found",
 	Schema:  3,
 	Summary: "Initialize the cluster with its first administrator and its first host.",
-	Access:  op.Internal[FoundInput]("create"),
+	Access:  op.Internal("create"),
 	Faults:  []fault.Code{fault.AlreadyExists},
 	Example: FoundInput{ClusterID: "01890a5d0c1e4000a000000000000000", KeyID: example.ID, Digest: "5e884898da28047151d0e56f8dc6292773603d0d6aabbdd62a11ef721d1542d8"},
 	Result:  FoundOutput{ClusterID: "01890a5d0c1e4000a000000000000000", RootID: Root},

@@ -25,7 +25,7 @@ var Introspect = op.NewQuery(Ops, op.Spec[IntrospectInput, Introspected]{
 	Doc: "Only the owner of the key and cluster administrators get details. For all other tokens the response is the same as for an " +
 		"invalid token.",
 	Route:   "POST /v1/auth/api-keys/introspect",
-	Access:  op.Anyone[IntrospectInput]("read"),
+	Access:  op.Anyone("read"),
 	Example: IntrospectInput{Token: exampleToken},
 	Result:  Introspected{true, &exampleIssued},
 }, func(v *op.View, in IntrospectInput) (Introspected, error) {

@@ -21,7 +21,7 @@ var Find = op.NewQuery(identity.Ops, op.Spec[FindInput, op.Page[identity.Princip
 	Summary: "List all principals, or find a user by e-mail address.",
 	Doc:     "A search by address is recorded in the audit trail with the user that was found, without the address.",
 	Route:   "GET /v1/admin/users",
-	Access:  op.Holding[FindInput]("list", op.ReadUsers, op.Administer),
+	Access:  op.Holding("list", op.ReadUsers, op.Administer),
 	Example: FindInput{Email: "alice@example.com"},
 	Result:  op.NewPage([]identity.Principal{identity.Example}, ""),
 	Prepare: func(env op.Env, in *FindInput) (string, error) {

@@ -24,7 +24,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Identifier]]{
 	Doc: "A user gets an identifier by accepting an invitation that was sent to it. Two users cannot have the same identifier; letter " +
 		"case is ignored. Only the user, hosts and cluster administrators can call this.",
 	Route:   "GET /v1/users/{id}/identifiers",
-	Access:  op.Anyone[ListInput]("read"),
+	Access:  op.Anyone("read"),
 	Faults:  []fault.Code{fault.NotFound, fault.PermissionDenied},
 	Example: ListInput{ID: exampleUser},
 	Result:  op.NewPage([]Identifier{example()}, ""),

@@ -26,7 +26,7 @@ var Revoke = op.NewCommand(Ops, op.Spec[RevokeInput, op.Nothing]{
 	Summary: "End an impersonation, with immediate effect on every node.",
 	Doc:     "Only the principal that started it and cluster administrators can end an impersonation. Ending it again has no effect.",
 	Route:   "DELETE /v1/admin/impersonations/{id}",
-	Access:  op.Holding[RevokeInput]("revoke", op.Impersonate, op.Administer),
+	Access:  op.Holding("revoke", op.Impersonate, op.Administer),
 	Faults:  []fault.Code{fault.NotFound},
 	Example: RevokeInput{ID: example.ID},
 	Undo:    op.Final(cannotResume),
@@ -55,7 +55,7 @@ var Stop = op.NewCommand(Ops, op.Spec[StopInput, op.Nothing]{
 	Since:   4,
 	Summary: "End your current impersonation, or all of yours if the request does not name one.",
 	Route:   "POST /v1/admin/impersonate/stop",
-	Access:  op.Holding[StopInput]("revoke", op.Impersonate, op.Administer),
+	Access:  op.Holding("revoke", op.Impersonate, op.Administer),
 	Undo:    op.Final(cannotResume),
 	Relief:  true,
 }, func(tx *op.Tx, _ StopInput) (op.Nothing, error) {
@@ -128,7 +128,7 @@ var Expire = op.NewCommand(Ops, op.Spec[ExpireInput, op.Nothing]{
 	Name:    "expire",
 	Since:   4,
 	Summary: "Record the end of expired impersonations.",
-	Access:  op.Internal[ExpireInput]("revoke"),
+	Access:  op.Internal("revoke"),
 	Example: ExpireInput{IDs: []urn.ID{example.ID}},
 	Undo:    op.Final(cannotResume),
 }, func(tx *op.Tx, in ExpireInput) (op.Nothing, error) {

@@ -49,7 +49,7 @@ var Start = op.NewCommand(Ops, op.Spec[StartInput, op.Impersonation]{
 	Route:   "POST /v1/admin/impersonations",
 	Aliases: []string{"POST /v1/admin/impersonate/start 204"},
 	Status:  201,
-	Access:  op.Holding[StartInput](actionStart, op.Impersonate, op.Administer).Refused(op.ImpersonationDenied),
+	Access:  op.Holding(actionStart, op.Impersonate, op.Administer).Refused(op.ImpersonationDenied),
 	Faults:  []fault.Code{fault.NotFound, fault.InvalidIDType, fault.PreconditionFailed, fault.PrincipalInactive, fault.StepUpRequired, fault.LimitExceeded},
 	Example: StartInput{UserID: example.UserID, Reason: example.Reason, Ticket: example.Ticket, Mode: ModeRead, Seconds: 600},
 	Result:  op.Impersonation{ID: example.ID, UserID: example.UserID, ExpiresAt: example.ExpiresAt},

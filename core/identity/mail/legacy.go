@@ -54,7 +54,7 @@ var Done = op.NewCommand(Ops, op.Spec[DoneInput, op.Nothing]{
 	Name:    "done",
 	Since:   3,
 	Summary: "Record the outcome of a message.",
-	Access:  op.Internal[DoneInput]("notify"),
+	Access:  op.Internal("notify"),
 	Example: DoneInput{ID: "ntf_01890a5d0c1e7000a000000000000061", Outcome: Sent},
 	Undo:    op.Final("what was sent was sent"),
 }, func(tx *op.Tx, in DoneInput) (op.Nothing, error) {

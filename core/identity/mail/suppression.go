@@ -106,7 +106,7 @@ var Suppressions = op.NewQuery(Ops, op.Spec[SuppressionsInput, op.Page[Suppressi
 	Summary: "List the addresses that a mail server refused permanently.",
 	Doc:     "These addresses receive only security mail, such as password resets. Verifying an address again removes it from the list.",
 	Route:   "GET /v1/admin/mail/suppressions",
-	Access:  op.Holding[SuppressionsInput]("list", op.ReadUsers, op.Administer),
+	Access:  op.Holding("list", op.ReadUsers, op.Administer),
 	Faults:  []fault.Code{fault.InvalidCursor},
 	Result: op.NewPage([]Suppression{{
 		ID: example.ID, Address: &exampleAddress, RecipientID: example.RecipientID, SMTPCode: 550, EnhancedStatus: "5.1.1", CreatedAt: example.CreatedAt,
@@ -135,7 +135,7 @@ var Unsuppress = op.NewCommand(Ops, op.Spec[UnsuppressInput, op.Nothing]{
 	Since:   Since,
 	Summary: "Send notifications to a suppressed address again.",
 	Route:   "DELETE /v1/admin/mail/suppressions/{id}",
-	Access:  op.Holding[UnsuppressInput]("delete", op.WriteUsers, op.Administer),
+	Access:  op.Holding("delete", op.WriteUsers, op.Administer),
 	Faults:  []fault.Code{fault.NotFound},
 	Example: UnsuppressInput{ID: example.ID},
 	Undo:    op.Final("the address is suppressed again when a mail server refuses it"),

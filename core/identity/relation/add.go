@@ -32,8 +32,8 @@ var Add = op.NewCommand(Ops, op.Spec[AddInput, Relationship]{
 		"accepted members to its teams, which do not count towards the 100 groups.",
 	Route:  "POST /v1/relationships",
 	Status: 201,
-	Access: op.May("create", op.Admin, func(in AddInput) op.Target { return op.Principal(in.ParentID) }).OrHolding(op.Administer).
-		Or(teamManagers, func(v *op.View, in AddInput) *op.Decision {
+	Access: op.Or(op.May("create", op.Admin, func(in AddInput) op.Target { return op.Principal(in.ParentID) }).OrHolding(op.Administer),
+		teamManagers, func(v *op.View, in AddInput) *op.Decision {
 			return allowedInOrg(v, "create", identity.OrgOf(v.Now, in.ParentID), op.Principal(in.ParentID))
 		}),
 	Faults:  []fault.Code{fault.PrincipalInactive, fault.LimitExceeded, fault.PreconditionFailed, fault.OrgNotActive, fault.ScopeFrozen},

@@ -18,8 +18,8 @@ var Remove = op.NewCommand(Ops, op.Spec[RemoveInput, op.Nothing]{
 	Name:    "remove",
 	Summary: "Remove a relationship.",
 	Route:   "DELETE /v1/relationships/{id}",
-	Access: op.May("revoke", op.Admin, func(in RemoveInput) op.Target { return Target(in.ID) }).OrHolding(op.Administer).
-		Or("the child, whatever the rules; and "+teamManagers, decideRemoval),
+	Access: op.Or(op.May("revoke", op.Admin, func(in RemoveInput) op.Target { return Target(in.ID) }).OrHolding(op.Administer),
+		"the child, whatever the rules; and "+teamManagers, decideRemoval),
 	Faults:  []fault.Code{fault.NotFound},
 	Example: RemoveInput{ID: example.ID},
 	Undo:    op.Reversible("relationship.add"),

@@ -20,7 +20,7 @@ var Get = op.NewQuery(Ops, op.Spec[GetInput, Role]{
 	Name:    "get",
 	Summary: "Show a role and its permissions.",
 	Route:   "GET /v1/admin/roles/{name}",
-	Access:  op.Holding[GetInput]("read", op.ReadRoles, op.WriteRoles, op.Administer),
+	Access:  op.Holding("read", op.ReadRoles, op.WriteRoles, op.Administer),
 	Faults:  []fault.Code{fault.NotFound},
 	Example: GetInput{Name: example.Name},
 	Result:  example,
@@ -43,7 +43,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Role]]{
 	Name:    "list",
 	Summary: "List the roles.",
 	Route:   "GET /v1/admin/roles",
-	Access:  op.Holding[ListInput]("list", op.ReadRoles, op.WriteRoles, op.Administer),
+	Access:  op.Holding("list", op.ReadRoles, op.WriteRoles, op.Administer),
 	Faults:  []fault.Code{fault.InvalidCursor},
 	Result:  op.NewPage([]Role{example}, ""),
 }, func(v *op.View, in ListInput) (op.Page[Role], error) {
@@ -67,7 +67,7 @@ var Permissions = op.NewQuery(Ops, op.Spec[PermissionsInput, op.Page[op.Permissi
 	Name:    "permissions",
 	Summary: "List the cluster permissions that principals and roles can have.",
 	Route:   "GET /v1/admin/permissions",
-	Access:  op.Holding[PermissionsInput]("list", op.ReadRoles, op.WriteRoles, op.Administer),
+	Access:  op.Holding("list", op.ReadRoles, op.WriteRoles, op.Administer),
 	Faults:  []fault.Code{fault.InvalidCursor},
 	Result:  op.NewPage(op.PermissionInfos()[:1], ""),
 }, func(_ *op.View, in PermissionsInput) (op.Page[op.PermissionInfo], error) {

@@ -27,7 +27,7 @@ var Disable = op.NewCommand(account.Ops, op.Spec[DisableInput, op.Nothing]{
 		"you are the only active owner of a scope or organization that is not archived, set transfer_to, or successors for your organizations: " +
 		"they become owners in the same step. Scopes that were only offered to you need no successor.",
 	Route:  "POST /v1/auth/account/disable",
-	Access: op.Anyone[DisableInput]("lifecycle_change").Always(func(v *op.View, _ DisableInput) bool { return consent.Enabled(v.Now) }),
+	Access: op.Always(op.Anyone("lifecycle_change"), func(v *op.View, _ DisableInput) bool { return consent.Enabled(v.Now) }),
 	Faults: []fault.Code{
 		fault.StepUpRequired, fault.PreconditionFailed, fault.SoleOwner, fault.NotFound, fault.PrincipalInactive, fault.MembershipNotActive,
 		fault.OrgNotActive, fault.ScopeFrozen,

@@ -27,7 +27,7 @@ var Refresh = op.NewCommand(Ops, op.Spec[RefreshInput, Tokens]{
 	Doc: "A refresh token can be used once. If it is used again, the session ends, since the token may have been stolen. To repeat a " +
 		"request whose response was lost, send the same Idempotency-Key: the response is then the same.",
 	Route:   "POST /v1/auth/refresh",
-	Access:  op.Open[RefreshInput]("refresh"),
+	Access:  op.Open("refresh"),
 	Faults:  []fault.Code{fault.Unauthenticated, fault.SessionRevoked, fault.TokenExpired},
 	Example: RefreshInput{Token: Example.RefreshToken},
 	Result:  Example,

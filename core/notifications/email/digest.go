@@ -162,7 +162,7 @@ var Digest = op.NewCommand(Ops, op.Spec[DigestInput, op.Nothing]{
 	Name:    "digest",
 	Since:   mail.Since,
 	Summary: "Schedule or send the daily digests of principals.",
-	Access:  op.Internal[DigestInput]("notify"),
+	Access:  op.Internal("notify"),
 	Example: DigestInput{Steps: []Step{{PrincipalID: "usr_01890a5d0c1e7000a000000000000007", Version: 1, DueAt: 1767258000000000}}},
 	Undo:    op.Final("what was sent was sent"),
 }, func(tx *op.Tx, in DigestInput) (op.Nothing, error) {

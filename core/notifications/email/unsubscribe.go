@@ -65,7 +65,7 @@ var Unsubscribe = op.NewCommand(Ops, op.Spec[UnsubscribeInput, Unsubscribed]{
 	Doc: "Mail programs send the form List-Unsubscribe=One-Click (RFC 8058). GET returns a page with a button, and changes nothing. " +
 		"The token of a digest with several topics stops all topics that are set to daily.",
 	Route:   "POST /v1/notifications/unsubscribe",
-	Access:  op.Open[UnsubscribeInput]("update"),
+	Access:  op.Open("update"),
 	Faults:  []fault.Code{fault.InvalidToken},
 	Example: UnsubscribeInput{Token: "from-the-link"},
 	Result:  Unsubscribed{Topics: []string{"billing"}},

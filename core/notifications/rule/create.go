@@ -35,7 +35,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Rule]{
 		"scope_name, time, link and more. A principal and a scope can each have 100 rules.",
 	Route:   "POST /v1/notification-rules",
 	Status:  201,
-	Access:  op.Anyone[CreateInput]("create"),
+	Access:  op.Anyone("create"),
 	Faults:  changeFaults,
 	Example: CreateInput{EventTypes: example.EventTypes, ScopeID: example.ScopeID, Recipients: example.Recipients},
 	Result:  example,

@@ -21,7 +21,7 @@ var Transfer = op.NewCommand(Ops, op.Spec[TransferInput, Rule]{
 	Summary: "Take over a notification rule of an organization that you own.",
 	Doc:     "A rule that notified only its owner notifies the new one. The channel webhook works only while the rule and the webhook have the same owner.",
 	Route:   "POST /v1/notification-rules/{id}/transfer",
-	Access:  op.Anyone[TransferInput](owned.ActionTransfer),
+	Access:  op.Anyone(owned.ActionTransfer),
 	Faults:  owned.TransferFaults(fault.LimitExceeded),
 	Example: TransferInput{GetInput: GetInput{ID: exampleID}},
 	Result:  example,

@@ -20,7 +20,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Template]]{
 	Name:    "list",
 	Summary: "List the templates of the cluster, and the built-in ones for the other kinds of e-mail.",
 	Route:   "GET /v1/admin/mail-templates",
-	Access:  op.Holding[ListInput]("list", op.Administer),
+	Access:  op.Holding("list", op.Administer),
 	Result:  op.NewPage([]Template{example}, ""),
 }, func(v *op.View, in ListInput) (op.Page[Template], error) { return list(v, "", in.Paging), nil })
 

@@ -39,7 +39,7 @@ var Preview = op.NewQuery(Ops, op.Spec[PreviewInput, Parts]{
 	Name:     "preview",
 	Summary:  "Show an e-mail with sample values, without sending it.",
 	Route:    "POST /v1/admin/mail-templates/{name}/preview",
-	Access:   op.Holding[PreviewInput]("read", op.Administer),
+	Access:   op.Holding("read", op.Administer),
 	Faults:   []fault.Code{fault.ValidationFailed},
 	Example:  PreviewInput{NameInput: NameInput{mail.Notification}},
 	Result:   examplePreview,

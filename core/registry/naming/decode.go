@@ -23,7 +23,7 @@ var Decode = op.NewQuery(Ops, op.Spec[DecodeInput, DecodeOutput]{
 	Summary: "Split an ID into its type prefix and its UUID.",
 	Doc:     "The checks are, in this order: the separator, a known prefix, 32 digits of 0-9 a-f, and a UUID version from 1 to 8. Case and white space are significant.",
 	Route:   "POST /v1/ids/decode",
-	Access:  op.Anyone[DecodeInput]("read"),
+	Access:  op.Anyone("read"),
 	Faults:  []fault.Code{fault.InvalidID, fault.InvalidIDType},
 	Example: DecodeInput{ID: exampleID},
 	Result:  DecodeOutput{Type: urn.PrefixOrg, UUID: exampleUUID},

@@ -22,7 +22,7 @@ var Encode = op.NewQuery(Ops, op.Spec[EncodeInput, EncodeOutput]{
 	Name:    "encode",
 	Summary: "Build an ID from a type prefix and a UUID.",
 	Route:   "POST /v1/ids/encode",
-	Access:  op.Anyone[EncodeInput]("read"),
+	Access:  op.Anyone("read"),
 	Faults:  []fault.Code{fault.InvalidIDType, fault.InvalidID},
 	Example: EncodeInput{Type: urn.PrefixOrg, UUID: exampleUUID},
 	Result:  EncodeOutput{ID: exampleID},

@@ -21,7 +21,7 @@ var Validate = op.NewQuery(Ops, op.Spec[ValidateInput, ValidateOutput]{
 	Name:    "validate",
 	Summary: "Check whether a text is a valid ID, optionally of a given type.",
 	Route:   "POST /v1/ids/validate",
-	Access:  op.Anyone[ValidateInput]("read"),
+	Access:  op.Anyone("read"),
 	Example: ValidateInput{ID: exampleID},
 	Result:  ValidateOutput{Valid: true},
 }, func(_ *op.View, in ValidateInput) (ValidateOutput, error) {

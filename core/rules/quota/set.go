@@ -128,7 +128,7 @@ var Set = op.NewCommand(Ops, op.Spec[SetInput, Quotas]{
 	Schema:    2,
 	Route:     "PUT /v1/orgs/{id}/quotas",
 	Since:     2,
-	Access:    op.Holding[SetInput]("update", op.Administer, op.ActAsHost).On(func(in SetInput) op.Target { return op.Scope(in.ID) }),
+	Access:    op.On(op.Holding("update", op.Administer, op.ActAsHost), func(in SetInput) op.Target { return op.Scope(in.ID) }),
 	Faults:    []fault.Code{fault.NotFound, fault.VersionConflict},
 	Example:   SetInput{ID: exampleID, Members: new(int64(25))},
 	Result:    example,

@@ -13,7 +13,7 @@ import (
 func CheckOperation(catalog *op.Catalog) func(context.Context, any) (bool, error) {
 	return func(_ context.Context, in any) (acted bool, err error) {
 		l := Limit{Operation: in.(SetInput).Operation}
-		if slices.ContainsFunc(catalog.Operations(), func(o *op.Operation) bool { return !o.Internal() && l.AppliesTo(o) }) {
+		if slices.ContainsFunc(catalog.Operations(), func(o *op.Operation) bool { return !o.Internal && l.AppliesTo(o) }) {
 			return false, nil
 		}
 		detail := "is unknown; see x-operation in the OpenAPI document"

@@ -49,7 +49,7 @@ var defaultLimits = []Limit{
 // AppliesTo reports whether the limit applies to an operation.
 func (l *Limit) AppliesTo(o *op.Operation) bool {
 	noun, all := strings.CutSuffix(l.Operation, ".*")
-	return (l.Operation == "" || l.Operation == o.Name || all && noun == o.Noun) && (l.Class == "" || l.Class == o.Class())
+	return (l.Operation == "" || l.Operation == o.Name || all && noun == o.Noun) && (l.Class == "" || l.Class == o.Class)
 }
 
 // ETagVersion returns the version for the ETag header.

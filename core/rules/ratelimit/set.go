@@ -33,7 +33,7 @@ var Set = op.NewCommand(Ops, op.Spec[SetInput, Limit]{
 	Route:     "PUT /v1/limits/{name}",
 	Since:     2,
 	Cost:      op.Free, // otherwise, a limit could prevent its own removal
-	Access:    op.Holding[SetInput]("update", op.Administer),
+	Access:    op.Holding("update", op.Administer),
 	Faults:    []fault.Code{fault.NotFound, fault.VersionConflict},
 	Example:   SetInput{Name: "default", Units: new(int64(120)), Window: 60},
 	Result:    example,
@@ -120,7 +120,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, Limits]{
 	Doc:     "Cluster administrators see all limits, including the default limits auth and oidc. These apply to calls without a credential that register users, log in or request e-mails. The header RateLimit-Policy of each reply also lists the limits.",
 	Route:   "GET /v1/limits",
 	Cost:    op.Free,
-	Access:  op.Anyone[ListInput]("read"),
+	Access:  op.Anyone("read"),
 	Result:  Limits{[]Shown{{example, 120}}},
 }, func(v *op.View, _ ListInput) (Limits, error) {
 	out := Limits{Items: []Shown{}}

@@ -13,7 +13,7 @@ var Cancel = op.NewCommand(Ops, op.Spec[Input, Job]{
 	Summary: "Cancel a job that you own, whose scope you administer, or whose organization you own.",
 	Doc:     "A running job gets cancel_requested. It is completed if its worker acknowledges it, and cancelled if the attempt ends in any other way.",
 	Route:   "POST /v1/jobs/{id}/cancel",
-	Access:  op.Anyone[Input]("update"),
+	Access:  op.Anyone("update"),
 	Faults:  []fault.Code{fault.NotFound, fault.PermissionDenied, fault.InvalidTransition},
 	Example: Input{ID: exampleID},
 	Result:  example(Cancelled),

@@ -125,7 +125,7 @@ var GetQueue = op.NewQuery(Queues, op.Spec[QueueInput, Queue]{
 	Summary:  "Show the number of jobs by status and the limits of a queue.",
 	Doc:      readersDoc,
 	Route:    "GET /v1/queues/{queue}",
-	Access:   op.Anyone[QueueInput]("read"),
+	Access:   op.Anyone("read"),
 	Faults:   []fault.Code{fault.NotFound, fault.PermissionDenied},
 	Example:  QueueInput{Queue: exampleQueue.Name},
 	Result:   exampleQueue,
@@ -149,7 +149,7 @@ var ListQueues = op.NewQuery(Queues, op.Spec[QueuesInput, op.Page[Queue]]{
 	Summary: "List the queues that have jobs or settings.",
 	Doc:     readersDoc,
 	Route:   "GET /v1/queues",
-	Access:  op.Anyone[QueuesInput]("list"),
+	Access:  op.Anyone("list"),
 	Faults:  []fault.Code{fault.NotFound, fault.PermissionDenied},
 	Result:  op.NewPage([]Queue{exampleQueue}, ""),
 }, func(v *op.View, in QueuesInput) (op.Page[Queue], error) {

@@ -12,7 +12,7 @@ var Redrive = op.NewCommand(Ops, op.Spec[Input, Job]{
 	Since:   Since,
 	Summary: "Queue a dead job again, with all its attempts.",
 	Route:   "POST /v1/jobs/{id}/redrive",
-	Access:  op.Anyone[Input]("update"),
+	Access:  op.Anyone("update"),
 	Faults:  []fault.Code{fault.NotFound, fault.InvalidTransition, fault.AlreadyExists, fault.QuotaExceeded},
 	Example: Input{ID: exampleID},
 	Result:  example(Queued),

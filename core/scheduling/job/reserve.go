@@ -71,7 +71,7 @@ var Reserve = op.NewCommand(Queues, op.Spec[ReserveInput, Reservation]{
 		"A repeat with the same idempotency key returns the same jobs.",
 	Route:     "POST /v1/queues/{queue}/reserve",
 	Status:    204,
-	Access:    op.Anyone[ReserveInput]("update"),
+	Access:    op.Anyone("update"),
 	Faults:    []fault.Code{fault.NotFound},
 	Example:   ReserveInput{Queue: exampleTemplate.Queue, Max: 10},
 	Result:    Reservation{Jobs: []Lease{{Job: example(Running), LeaseToken: exampleLease.LeaseToken}}},

@@ -52,7 +52,7 @@ var Access = op.NewQuery(Ops, op.Spec[AccessInput, op.Page[ReadAttempt]]{
 	Summary: "List the reads of a secret and the refusals, newest first.",
 	Doc:     "For its managers and principals with the permission audit.read.",
 	Route:   "GET /v1/secrets/{id}/access",
-	Access:  op.Anyone[AccessInput]("list"),
+	Access:  op.Anyone("list"),
 	Faults:  []fault.Code{fault.NotFound, fault.PermissionDenied, fault.StepUpRequired, fault.InvalidCursor},
 	Example: AccessInput{Input: secrets.Input{ID: secrets.ExampleID}},
 	Result: op.NewPage([]ReadAttempt{{

@@ -95,7 +95,7 @@ var Findings = op.NewQuery(secrets.Ops, op.Spec[FindingsInput, FindingsPage]{
 	Doc: "Managers of the secret see all findings, but only the objects that they can read. Other principals see the findings in " +
 		"objects that they own. A finding stays until it is dismissed, because earlier versions of the object keep the value.",
 	Route:    "GET /v1/secrets/{id}/findings",
-	Access:   op.Anyone[FindingsInput]("list"),
+	Access:   op.Anyone("list"),
 	Faults:   []fault.Code{fault.NotFound, fault.InvalidCursor},
 	Example:  FindingsInput{Input: secrets.Input{ID: secrets.ExampleID}},
 	Result:   FindingsPage{Page: op.NewPage([]Occurrence{example}, "")},
@@ -137,7 +137,7 @@ var Dismiss = op.NewCommand(secrets.Ops, op.Spec[DismissInput, Occurrence]{
 	Summary: "Dismiss a finding: it is not reported again, and the object may keep the value.",
 	Doc:     "For the owner of the object, and for managers of the secret that can read the object.",
 	Route:   "POST /v1/secrets/{id}/findings/{object_id}/dismiss",
-	Access:  op.Anyone[DismissInput](ActionDismiss),
+	Access:  op.Anyone(ActionDismiss),
 	Faults:  []fault.Code{fault.NotFound},
 	Example: DismissInput{Input: secrets.Input{ID: secrets.ExampleID}, ObjectID: example.ObjectID},
 	Result:  Occurrence{Found: example.Found, FoundAt: example.FoundAt, DismissedAt: example.FoundAt, DismissedBy: "alice"},

@@ -62,7 +62,7 @@ var Report = op.NewCommand(secrets.Ops, op.Spec[ReportInput, op.Nothing]{
 	Name:    "report_scan",
 	Since:   secrets.Since,
 	Summary: "Store the findings and the progress of the search for secrets in objects.",
-	Access:  op.Internal[ReportInput](Action),
+	Access:  op.Internal(Action),
 	Example: ReportInput{Found: []Found{example.Found}},
 	Undo:    op.Final("a finding can only be dismissed"),
 }, func(tx *op.Tx, in ReportInput) (op.Nothing, error) {

@@ -39,7 +39,7 @@ var Start = op.NewCommand(secrets.Ops, op.Spec[secrets.Input, secrets.RotationSt
 	Doc: "For its managers. It enqueues the job weir.rotate_secret in the queue of the secret's rotation settings. " +
 		"After an unknown outcome, the job gets the same candidate and probe: true.",
 	Route:   "POST /v1/secrets/{id}/rotation",
-	Access:  op.Anyone[secrets.Input](ActionStart),
+	Access:  op.Anyone(ActionStart),
 	Faults:  secrets.ManagerFaults(fault.PreconditionFailed, fault.QuotaExceeded),
 	Example: exampleInput,
 	Result:  example(Running),

@@ -39,7 +39,7 @@ var Accept = op.NewCommand(Ops, op.Spec[AcceptInput, Accepted]{
 	Doc: "An existing user must send the identifier that the invitation was sent to. The identifier must be verified, unless a host acts for the user (X-Act-As) and has verified it. " +
 		"A host that acts as itself, or a caller with the token and no API key, creates a new user with the identifier. If only the token was presented, another user can still register and verify the identifier.",
 	Route:  "POST /v1/invitations/{id}/accept",
-	Access: op.Open[AcceptInput](actionAccept),
+	Access: op.Open(actionAccept),
 	Faults: []fault.Code{
 		fault.NotFound, fault.InvitationNotPending, fault.InvitationExpired, fault.OrgNotActive, fault.ScopeFrozen, fault.PermissionDenied,
 		fault.IdentifierBindingRequired, fault.IdentifierMismatch, fault.IdentifierInUse, fault.DuplicateMembership, fault.ValidationFailed, fault.InvalidIDType,

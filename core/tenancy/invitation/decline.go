@@ -22,7 +22,7 @@ var Decline = op.NewCommand(Ops, op.Spec[DeclineInput, Invitation]{
 	Summary: "Decline an invitation.",
 	Doc:     "For the user with the verified identifier that it was sent to, for callers with its token, with or without an API key, and for hosts.",
 	Route:   "POST /v1/invitations/{id}/decline",
-	Access:  op.Open[DeclineInput](actionDecline).Always(func(v *op.View, _ DeclineInput) bool { return beyondRules(v) }),
+	Access:  op.Always(op.Open(actionDecline), func(v *op.View, _ DeclineInput) bool { return beyondRules(v) }),
 	Faults:  []fault.Code{fault.NotFound, fault.PermissionDenied, fault.InvitationNotPending, fault.InvitationExpired},
 	Example: DeclineInput{ID: exampleID},
 	Result:  exampleIn(StatusDeclined),

@@ -26,7 +26,7 @@ type ExpireInput struct {
 var Expire = op.NewCommand(Ops, op.Spec[ExpireInput, op.Nothing]{
 	Name:    "expire",
 	Summary: "Mark invitations as expired.",
-	Access:  op.Internal[ExpireInput](actionExpire),
+	Access:  op.Internal(actionExpire),
 	Example: ExpireInput{IDs: []urn.ID{exampleID}},
 	Undo:    op.Final("its time is over; send a new invitation"),
 }, func(tx *op.Tx, in ExpireInput) (op.Nothing, error) {

@@ -12,7 +12,7 @@ var Get = op.NewQuery(Ops, op.Spec[Input, Invitation]{
 	Summary: "Show an invitation.",
 	Doc:     "For owners and administrators of the organization, the sender, the user with the verified identifier that it was sent to, hosts and cluster administrators.",
 	Route:   "GET /v1/invitations/{id}",
-	Access:  op.Anyone[Input]("read"),
+	Access:  op.Anyone("read"),
 	Faults:  []fault.Code{fault.NotFound},
 	Example: Input{ID: exampleID},
 	Result:  exampleIn(StatusPending),

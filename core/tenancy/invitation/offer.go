@@ -26,7 +26,7 @@ var _ = consent.Declare(consent.Source{
 	Find:       findOffer,
 	Accept: func(tx *op.Tx, o consent.Offer) error {
 		r, _, _ := find(tx, o.ID)
-		_, err := Accept.Execute(tx, AcceptInput{ID: r.ID, Named: &r.Identifier})
+		_, err := op.Execute(Accept.Operation, tx, AcceptInput{ID: r.ID, Named: &r.Identifier})
 		return err
 	},
 	Decline: func(tx *op.Tx, o consent.Offer) error {

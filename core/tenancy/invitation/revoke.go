@@ -18,7 +18,7 @@ var Revoke = op.NewCommand(Ops, op.Spec[Input, Invitation]{
 	Summary: "Revoke a pending invitation.",
 	Doc:     "For owners and administrators of the organization, the sender and hosts.",
 	Route:   "POST /v1/invitations/{id}/revoke",
-	Access:  op.Anyone[Input](actionRevoke),
+	Access:  op.Anyone(actionRevoke),
 	Faults:  []fault.Code{fault.NotFound, fault.PermissionDenied, fault.InvitationNotPending, fault.InvitationExpired},
 	Example: Input{ID: exampleID},
 	Result:  exampleIn(StatusRevoked),

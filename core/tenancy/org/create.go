@@ -28,7 +28,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Created]{
 	Summary:  "Create an organization; you become its owner.",
 	Route:    "POST /v1/orgs",
 	Status:   201,
-	Access:   op.Anyone[CreateInput]("scope_create"),
+	Access:   op.Anyone("scope_create"),
 	Faults:   []fault.Code{fault.PermissionDenied, fault.OrgSlugFormat, fault.OrgSlugConflict},
 	Example:  CreateInput{Name: text("Example"), Slug: text("example")},
 	Result:   Created{example, exampleMember},

@@ -23,8 +23,8 @@ var Leave = op.NewCommand(tenancy.Memberships, op.Spec[LeaveInput, Membership]{
 	Doc: "No rule prevents this. It also works for suspended members and in suspended and frozen organizations, but not with transfer_to or objects_to. A host can call it on behalf of a member. " +
 		"The organization keeps your objects in it, which you cannot access any more.",
 	Route: "POST /v1/memberships/{id}/self-leave",
-	Access: op.May("membership_change", op.Read, func(in LeaveInput) op.Target { return tenancy.TargetMembership(in.ID) }).
-		Always(func(v *op.View, in LeaveInput) bool { return tenancy.MayLeave(v, in.ID) }),
+	Access: op.Always(op.May("membership_change", op.Read, func(in LeaveInput) op.Target { return tenancy.TargetMembership(in.ID) }),
+		func(v *op.View, in LeaveInput) bool { return tenancy.MayLeave(v, in.ID) }),
 	Faults: []fault.Code{
 		fault.NotFound, fault.PermissionDenied, fault.MembershipNotActive, fault.SoleOwner, fault.SelfTransfer, fault.FromNotOwner,
 		fault.OrgNotActive, fault.ScopeFrozen, fault.PreconditionFailed, fault.OrgMismatch,

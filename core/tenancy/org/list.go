@@ -28,8 +28,8 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Org]]{
 	Doc:     "With mine, this needs no permission. It then lists the organizations in which you are an active member, also by a team or by an offer.",
 	Route:   "GET /v1/orgs",
 	Aliases: []string{"GET /v1/admin/tenants"},
-	Access: op.Holding[ListInput]("list", op.ReadOrgs, op.ActAsHost, op.Administer).
-		Or("with mine, every active principal", func(_ *op.View, in ListInput) *op.Decision {
+	Access: op.Or(op.Holding("list", op.ReadOrgs, op.ActAsHost, op.Administer),
+		"with mine, every active principal", func(_ *op.View, in ListInput) *op.Decision {
 			if !in.Mine {
 				return nil
 			}

@@ -52,7 +52,7 @@ var TransferObjects = op.NewCommand(objects.Ops, op.Spec[TransferObjectsInput, o
 		"Repeat the call with next_cursor until has_more is false; the command line does so itself. Deleted objects are included. Objects that you " +
 		"cannot transfer are listed with the reason.",
 	Route:  "POST /v1/objects/transfer",
-	Access: op.Anyone[TransferObjectsInput](actionTransfer),
+	Access: op.Anyone(actionTransfer),
 	Faults: []fault.Code{
 		fault.NotFound, fault.PermissionDenied, fault.PrincipalInactive, fault.OrgMismatch, fault.OrgNotActive, fault.ScopeFrozen, fault.InvalidCursor,
 		fault.StepUpRequired, fault.PreconditionFailed,

@@ -35,8 +35,8 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Org]{
 	Summary: "Change the name, slug or settings of an organization.",
 	Doc:     "Only cluster administrators change may_send, for which they need no role in the organization. No rollback changes it.",
 	Route:   "PATCH /v1/orgs/{id}",
-	Access: op.May("scope_modify", op.Admin, UpdateInput.target).Impersonable().
-		Or("for may_send alone, cluster administrators", decideMaySend),
+	Access: op.Or(op.May("scope_modify", op.Admin, UpdateInput.target).Impersonable(),
+		"for may_send alone, cluster administrators", decideMaySend),
 	Faults:    []fault.Code{fault.NotFound, fault.PermissionDenied, fault.AlreadyTerminal, fault.ScopeFrozen, fault.VersionConflict, fault.OrgSlugFormat, fault.OrgSlugConflict},
 	Example:   UpdateInput{ID: exampleID, Name: op.Put("Example"), Slug: op.Clear[string]()},
 	Result:    example,

@@ -45,7 +45,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, CreateOutput]{
 	Doc:      "Requires the relation owner or admin to the object, the level admin on it, or the permission tuples.write or org.host. Only an owner of an organization or scope can share it with the relation owner. The link is suspended while its creator lacks this right.",
 	Route:    "POST /v1/shares",
 	Status:   201,
-	Access:   op.Anyone[CreateInput](ActionCreate),
+	Access:   op.Anyone(ActionCreate),
 	Faults:   []fault.Code{fault.NotFound, fault.PermissionDenied, fault.RoleHierarchy, fault.ShareLifetime, fault.InvalidFormat, fault.InvalidID, fault.OrgNotActive, fault.ScopeFrozen, fault.IsolationViolation, fault.ImportedObject},
 	Example:  CreateInput{ObjectType: example.ObjectType, ObjectID: example.ObjectID, Relation: example.Relation, ExpiresIn: 3600, SingleUse: true},
 	Result:   CreateOutput{Share: example, Token: exampleToken},

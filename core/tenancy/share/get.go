@@ -17,7 +17,7 @@ var Get = op.NewQuery(Ops, op.Spec[GetInput, Share]{
 	Summary: "Show a share link, without its token.",
 	Doc:     "For its creator, principals who can share the object, hosts and cluster administrators.",
 	Route:   "GET /v1/shares/{id}",
-	Access:  op.Anyone[GetInput]("read"),
+	Access:  op.Anyone("read"),
 	Faults:  []fault.Code{fault.NotFound},
 	Example: GetInput{ID: exampleID},
 	Result:  example,

@@ -23,7 +23,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Share]]{
 	Summary: "List the share links of an object, including those that have ended.",
 	Doc:     "Callers who can neither share the object nor administer the cluster see only the links that they created.",
 	Route:   "GET /v1/shares",
-	Access:  op.Anyone[ListInput]("list"),
+	Access:  op.Anyone("list"),
 	Faults:  []fault.Code{fault.NotFound, fault.PermissionDenied, fault.InvalidFormat, fault.InvalidID, fault.InvalidCursor},
 	Example: ListInput{ObjectType: example.ObjectType, ObjectID: example.ObjectID},
 	Result:  op.NewPage([]Share{example}, ""),

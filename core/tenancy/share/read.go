@@ -17,7 +17,7 @@ var Read = op.NewQuery(Ops, op.Spec[VerifyInput, objects.Object]{
 	Doc: "Returns the newest version. The link must be for the type obj, with a role other than guest as its relation. " +
 		"Rules that deny the creator of the link to read the object also apply to the bearer. Invalid tokens give the errors of share.verify.",
 	Route:  "POST /v1/shares/read",
-	Access: op.Open[VerifyInput](ActionUse),
+	Access: op.Open(ActionUse),
 	Faults: []fault.Code{
 		fault.ShareInvalid, fault.ShareRevoked, fault.ShareConsumed, fault.ShareExpired, fault.PermissionDenied, fault.PreconditionFailed,
 	},

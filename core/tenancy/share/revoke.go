@@ -12,7 +12,7 @@ var Revoke = op.NewCommand(Ops, op.Spec[GetInput, Share]{
 	Summary: "Revoke a share link; effective immediately on all nodes.",
 	Doc:     "For its creator, principals who can share the object, hosts and cluster administrators.",
 	Route:   "POST /v1/shares/{id}/revoke",
-	Access:  op.Anyone[GetInput](ActionRevoke),
+	Access:  op.Anyone(ActionRevoke),
 	Faults:  []fault.Code{fault.NotFound},
 	Example: GetInput{ID: exampleID},
 	Result:  example,

@@ -31,7 +31,7 @@ var Verify = op.NewCommand(Ops, op.Spec[VerifyInput, Handle]{
 	Summary: "Verify the token of a share link; this consumes a single-use link.",
 	Doc:     "Errors are reported in this order: share-invalid, share-revoked, share-consumed, share-expired.",
 	Route:   "POST /v1/shares/verify",
-	Access:  op.Open[VerifyInput](ActionUse),
+	Access:  op.Open(ActionUse),
 	Faults:  []fault.Code{fault.ShareInvalid, fault.ShareRevoked, fault.ShareConsumed, fault.ShareExpired},
 	Example: VerifyInput{Token: exampleToken},
 	Result:  Handle{ShareID: example.ID, ObjectType: example.ObjectType, ObjectID: example.ObjectID, Relation: example.Relation},

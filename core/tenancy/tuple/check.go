@@ -35,7 +35,7 @@ var Check = op.NewQuery(Ops, op.Spec[CheckInput, Answer]{
 	Summary:  "Check whether a subject has a relation to an object.",
 	Doc:      "You can always check your own relations. Checking those of others requires the relation owner or admin to the object, ownership of it, or the permission tuples.write, audit.read, cluster.admin or org.host.",
 	Route:    "POST /v1/tuples/check",
-	Access:   op.Anyone[CheckInput]("access_check"),
+	Access:   op.Anyone("access_check"),
 	Faults:   []fault.Code{fault.NotFound, fault.PermissionDenied, fault.InvalidFormat, fault.InvalidID, fault.EmptyRelationSet, fault.EvaluationLimit},
 	Example:  CheckInput{SubjectType: urn.PrefixUser, SubjectID: exampleSubject, Relation: &example.Relation, ObjectType: urn.PrefixObject, ObjectID: exampleObject},
 	Result:   Answer{Allowed: true, MatchedTupleID: &example.ID},

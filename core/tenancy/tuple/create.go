@@ -24,7 +24,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Tuple]{
 	Doc:      "Requires the relation owner or admin to the object, ownership of it, or the permission tuples.write or org.host. The relations owner, admin, editor, member, viewer and guest to an organization or scope follow from memberships and cannot be created. If the subject is a group, its members have the relationship too. A relationship to an object or a scope of an organization ends when the subject leaves the organization.",
 	Route:    "POST /v1/tuples",
 	Status:   201,
-	Access:   op.Anyone[CreateInput]("tuple_create"),
+	Access:   op.Anyone("tuple_create"),
 	Faults:   []fault.Code{fault.ScopeFrozen, fault.OrgNotActive, fault.NotFound, fault.PermissionDenied, fault.ManagedTuple, fault.DuplicateTuple, fault.InvalidFormat, fault.InvalidID, fault.PreconditionFailed, fault.ImportedObject},
 	Example:  CreateInput{KeyInput: exampleKey},
 	Result:   example,

@@ -22,7 +22,7 @@ var Delete = op.NewCommand(Ops, op.Spec[DeleteInput, op.Nothing]{
 	Summary: "Delete a relationship.",
 	Doc:     "Requires the same rights as creating relationships of the object. The subject can always delete a relationship that it has not accepted.",
 	Route:   "DELETE /v1/tuples/{id}",
-	Access:  op.Anyone[DeleteInput]("tuple_delete").Always(isOwnOffer),
+	Access:  op.Always(op.Anyone("tuple_delete"), isOwnOffer),
 	Faults:  []fault.Code{fault.NotFound, fault.PermissionDenied, fault.ManagedTuple},
 	Example: DeleteInput{ID: exampleID},
 	Undo:    op.Reversible("tuple.create"),

@@ -16,7 +16,7 @@ var Get = op.NewQuery(RuleOps, op.Spec[TypeInput, RuleSet]{
 	Summary:  "Show the relationship rules of an object type.",
 	Doc:      "For cluster administrators, holders of tuples.write or audit.read, and hosts.",
 	Route:    "GET /v1/tuple-rules/{object_type}",
-	Access:   op.Anyone[TypeInput]("read"),
+	Access:   op.Anyone("read"),
 	Faults:   []fault.Code{fault.PermissionDenied, fault.InvalidFormat},
 	Example:  TypeInput{ObjectType: "doc"},
 	Result:   exampleRules,

@@ -26,7 +26,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Tuple]]{
 	Summary:  "List the relationships of a subject or an object that are in effect.",
 	Doc:      "A subject can list its own relationships. Those of an object require the relation owner or admin to it, or ownership. Holders of tuples.write, audit.read or cluster.admin and hosts can list all.",
 	Route:    "GET /v1/tuples",
-	Access:   op.Anyone[ListInput]("list"),
+	Access:   op.Anyone("list"),
 	Faults:   []fault.Code{fault.NotFound, fault.PermissionDenied, fault.InvalidFormat, fault.InvalidID, fault.InvalidCursor},
 	Example:  ListInput{SubjectType: urn.PrefixUser, SubjectID: exampleSubject},
 	Result:   op.NewPage([]Tuple{example}, ""),

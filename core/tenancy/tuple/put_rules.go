@@ -22,7 +22,7 @@ var Put = op.NewCommand(RuleOps, op.Spec[PutInput, RuleSet]{
 	Summary:   "Set the relationship rules of an object type, which define which relations imply others.",
 	Doc:       "For cluster administrators, holders of tuples.write, and hosts.",
 	Route:     "PUT /v1/tuple-rules/{object_type}",
-	Access:    op.Anyone[PutInput]("update"),
+	Access:    op.Anyone("update"),
 	Faults:    []fault.Code{fault.PermissionDenied, fault.InvalidFormat, fault.LimitExceeded, fault.VersionConflict},
 	Example:   PutInput{ObjectType: "doc", Rules: exampleRules.Rules},
 	Result:    exampleRules,

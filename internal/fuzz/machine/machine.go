@@ -126,7 +126,7 @@ func (m *Machine) lookAt(revision uint64, fn func(past state.View)) {
 // Ask runs a query on a view like a node, after authentication and with a decrypted cursor.
 func Ask[In, Out any](m *Machine, who op.Caller, q op.Query[In, Out], in In, v, now state.View, at state.Time) (out Out, f *fault.Fault, err error) {
 	view := op.View{View: v, Now: now, Caller: who, Time: m.Now, At: at, Authorizer: m.Sight, Catalog: m.Catalog, AtRevision: m.lookAt}
-	if f := q.Authorize(view, in).Fault(q.Need()); f != nil {
+	if f := op.Authorize(q.Operation, view, in).Fault(q.Need); f != nil {
 		return out, f, nil
 	}
 	var traces []op.Record

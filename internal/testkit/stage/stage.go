@@ -179,7 +179,7 @@ func (s *Stage) run(id urn.ID, call *op.Call) (*op.Reply, error) {
 	if f != nil {
 		return nil, f
 	}
-	in, f := o.Decode(v)
+	in, f := op.Decode(o, v)
 	if f != nil {
 		return nil, f
 	}
@@ -192,7 +192,7 @@ func (s *Stage) run(id urn.ID, call *op.Call) (*op.Reply, error) {
 			if err := s.authorize(o, view, in); err != nil {
 				return err
 			}
-			out, err = o.Execute(tx, in)
+			out, err = op.Execute(o, tx, in)
 			return err
 		})
 	} else {
@@ -210,9 +210,9 @@ func (s *Stage) run(id urn.ID, call *op.Call) (*op.Reply, error) {
 }
 
 func (s *Stage) authorize(o *op.Operation, v op.View, in any) error {
-	d := o.Authorize(v, in)
-	if f := d.Fault(o.Need()); f != nil {
-		return &op.AccessDenied{Fault: f, Action: o.Action(), Target: o.Target(in), Decision: *d}
+	d := op.Authorize(o, v, in)
+	if f := d.Fault(o.Need); f != nil {
+		return &op.AccessDenied{Fault: f, Action: o.Action, Target: op.TargetOf(o, in), Decision: *d}
 	}
 	return nil
 }
