@@ -14,7 +14,7 @@ import (
 )
 
 // Ops contains the queries about access rights.
-var Ops = &op.Set{Noun: "access", Doc: "Access answers who may do what, and why, at any revision."}
+var Ops = &op.Set{Noun: "access", Group: "Access", Short: "Check and explain access decisions", Doc: "Access answers who may do what, and why, at any revision."}
 
 // Authorizer implements op.Authorizer. Access comes from ownership, memberships, the scope
 // hierarchy and tuples; rules that deny it always take precedence.

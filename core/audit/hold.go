@@ -13,7 +13,8 @@ import (
 )
 
 // Holds are the operations on legal holds.
-var Holds = &op.Set{Noun: "hold", Doc: "A legal hold protects entries of the audit trail from compaction and pruning."}
+var Holds = &op.Set{Noun: "hold", Group: "Compliance", Short: "Protect audit entries from removal", Doc: "A legal hold protects entries of the " +
+	"audit trail from compaction and pruning."}
 
 // EntityHold is the entity name of legal holds in audit entries.
 const EntityHold = "hold"

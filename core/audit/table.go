@@ -15,7 +15,8 @@ import (
 )
 
 // Ops are the operations on the audit trail.
-var Ops = &op.Set{Noun: "audit", Doc: "The audit trail records who did what and when, and proves that no entry was changed."}
+var Ops = &op.Set{Noun: "audit", Group: "Access", Short: "Read, export and verify the audit trail", Doc: "The audit trail records who did what " +
+	"and when, and proves that no entry was changed."}
 
 // EntityAudit is the entity name of the trail itself in audit entries.
 const EntityAudit = "audit"

@@ -12,7 +12,7 @@ import (
 )
 
 // Ops contains the compliance operations.
-var Ops = &op.Set{Noun: "compliance", Doc: "Compliance checks verify the invariants of the live store."}
+var Ops = &op.Set{Noun: "compliance", Group: "Compliance", Short: "Check the invariants of stored data", Doc: "Compliance checks verify the invariants of the live store."}
 
 // Outcomes of a check.
 const (

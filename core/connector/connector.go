@@ -17,7 +17,7 @@ import (
 
 // Ops contains the operations on connectors.
 var Ops = &op.Set{
-	Noun: "connector", InOrgs: true,
+	Noun: "connector", Group: "Data", Short: "Exchange objects with another cluster", InOrgs: true,
 	Doc: "A connector exchanges chosen objects with an organization on another cluster, under an agreement that both approve and either can end.",
 }
 

@@ -15,7 +15,8 @@ import (
 )
 
 // Ops contains the operations on events.
-var Ops = &op.Set{Noun: "event", InOrgs: true, Doc: "An event reports a change to the principals that have access to its target."}
+var Ops = &op.Set{Noun: "event", Group: "Events", Short: "List, follow and emit events", InOrgs: true, Doc: "An event reports a change to the " +
+	"principals that have access to its target."}
 
 const (
 	// Since is the feature level of the commands of this layer.

@@ -15,7 +15,8 @@ import (
 )
 
 // Ops are the operations on principals.
-var Ops = &op.Set{Noun: "principal", Doc: "A principal is a user, service, team or agent that can act and have permissions."}
+var Ops = &op.Set{Noun: "principal", Group: "Identity", Short: "Manage users, services, teams and agents", Doc: "A principal is a user, service, " +
+	"team or agent that can act and have permissions."}
 
 // The lifecycles of a principal. Only an active principal can act and has access;
 // everything else is derived from this field.

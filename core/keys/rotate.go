@@ -9,8 +9,8 @@ import (
 )
 
 // Ops are the operations on the keyring.
-var Ops = &op.Set{Noun: "keyring", Doc: "The keyring contains the secrets that all nodes share. Its epoch key wraps the data keys, " +
-	"under which secrets and other sealed texts are stored. A rotation replaces the epoch key."}
+var Ops = &op.Set{Noun: "keyring", Group: "Cluster", Short: "Rotate and recover encryption keys", Doc: "The keyring contains the secrets that all " +
+	"nodes share. Its epoch key wraps the data keys, under which secrets and other sealed texts are stored. A rotation replaces the epoch key."}
 
 // Steps are the commands by which the nodes carry out a rotation.
 var Steps = &op.Set{Noun: "key", Doc: "The steps of a rotation of the keyring."}

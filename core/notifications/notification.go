@@ -16,8 +16,8 @@ import (
 // Ops are the operations on notifications. An impersonating principal gets its own ones, and cannot read the history of
 // the user's preferences.
 var Ops = &op.Set{
-	Noun: Entity, Doc: "A notification informs one principal of an event: in its inbox, by e-mail or by a webhook.",
-	InOrgs: true, IgnoresImpersonation: true, Credentials: true,
+	Noun: Entity, Group: "Events", Short: "Read notifications and set preferences", InOrgs: true, IgnoresImpersonation: true, Credentials: true,
+	Doc: "A notification informs one principal of an event: in its inbox, by e-mail or by a webhook.",
 }
 
 const (

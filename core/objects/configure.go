@@ -9,8 +9,8 @@ import (
 )
 
 // TypeOps are the operations on types of objects.
-var TypeOps = &op.Set{Noun: "object_type", Doc: "An object type is a name that the application chooses for its objects. A type can require " +
-	"that each change names the version that it is based on."}
+var TypeOps = &op.Set{Noun: "object_type", Group: "Data model", Short: "Configure types of objects", Doc: "An object type is a name that the " +
+	"application chooses for its objects. A type can require that each change names the version that it is based on."}
 
 // ConfigureInput holds the settings of a type.
 type ConfigureInput struct {

@@ -12,8 +12,8 @@ import (
 )
 
 // Ops are the operations on objects.
-var Ops = &op.Set{Noun: "object", InOrgs: true, Doc: "Objects store your data. An object is private until it is shared. Every version is kept, and a " +
-	"deleted object can be restored."}
+var Ops = &op.Set{Noun: "object", Group: "Data", Short: "Store versioned JSON documents", InOrgs: true, Doc: "Objects store your data. An object " +
+	"is private until it is shared. Every version is kept, and a deleted object can be restored."}
 
 // The lifecycles of an object.
 const (

@@ -24,6 +24,8 @@ type Set struct {
 	Noun string
 	// Doc describes the noun in the reference documentation, in one sentence.
 	Doc string
+	// Group and Short place and describe the noun in weir help all: a group has at most eight nouns, and Short at most eight words.
+	Group, Short string
 	// Credentials marks operations on credentials, which are not available during an impersonation.
 	Credentials bool
 	// InOrgs marks commands that keys of an organization can call. They must respect View.InOrg.

@@ -14,7 +14,8 @@ import (
 )
 
 // Ops are the operations on the outbox.
-var Ops = &op.Set{Noun: "outbox", Doc: "The outbox contains the e-mails and webhook retries that wait to be sent, and those that failed."}
+var Ops = &op.Set{Noun: "outbox", Group: "Delivery", Short: "Retry or discard pending e-mails and webhooks", Doc: "The outbox contains the " +
+	"e-mails and webhook retries that wait to be sent, and those that failed."}
 
 // Since is the feature level from which the outbox exists.
 const Since = 7

@@ -11,7 +11,7 @@ import (
 )
 
 // Ops contains the operations of the registry.
-var Ops = &op.Set{Noun: "registry", Doc: "The registry assigns a permanent URN to every entity."}
+var Ops = &op.Set{Noun: "registry", Group: "Data model", Short: "Register and look up permanent URNs", Doc: "The registry assigns a permanent URN to every entity."}
 
 // Lifecycles of an entry.
 const (

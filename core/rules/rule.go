@@ -11,7 +11,8 @@ import (
 )
 
 // Ops contains the operations on rules.
-var Ops = &op.Set{Noun: "rule", InOrgs: true, Doc: "Rules deny access that would otherwise be allowed. A rule has conditions and an effect, and is bound to scopes, principals, object types, objects, environments or connectors."}
+var Ops = &op.Set{Noun: "rule", Group: "Access", Short: "Deny access under conditions", InOrgs: true, Doc: "Rules deny access that would " +
+	"otherwise be allowed. A rule has conditions and an effect, and is bound to scopes, principals, object types, objects, environments or connectors."}
 
 // Names of rules and bindings in the audit trail.
 const (

@@ -16,7 +16,8 @@ import (
 )
 
 // Ops contains the operations on schedules.
-var Ops = &op.Set{Noun: "schedule", InOrgs: true, Doc: "A schedule creates a job at each time of a cron expression or an interval."}
+var Ops = &op.Set{Noun: "schedule", Group: "Jobs", Short: "Create jobs at recurring times", InOrgs: true, Doc: "A schedule creates a job at each " +
+	"time of a cron expression or an interval."}
 
 // Entity is the name of schedules in audit entries.
 const Entity = "schedule"

@@ -17,7 +17,7 @@ import (
 
 // Ops contains the operations on secrets.
 var Ops = &op.Set{
-	Noun: "secret", Credentials: true, InOrgs: true,
+	Noun: "secret", Group: "Data", Short: "Store, rotate and hand out secrets", Credentials: true, InOrgs: true,
 	Doc: "A secret is a named value with versions. Only its owner and the holders of a reference can read it, and each read is recorded.",
 }
 

@@ -6,7 +6,7 @@ import (
 )
 
 // Ops contains the operations on the cluster itself.
-var Ops = &op.Set{Noun: "cluster", Doc: "The cluster consists of the nodes that replicate the store."}
+var Ops = &op.Set{Noun: "cluster", Group: "Cluster", Short: "Inspect and manage the nodes", Doc: "The cluster consists of the nodes that replicate the store."}
 
 // StatusInput is empty: there is one cluster.
 type StatusInput struct{}

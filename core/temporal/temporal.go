@@ -18,10 +18,12 @@ import (
 )
 
 // Ops contains the queries about past states.
-var Ops = &op.Set{Noun: "temporal", Doc: "The history of entities: their states at any time, and the changes that led to them."}
+var Ops = &op.Set{Noun: "temporal", Group: "Data", Short: "Read earlier states and their changes", Doc: "The history of entities: their states at " +
+	"any time, and the changes that led to them."}
 
 // Rollbacks contains the rollback operations.
-var Rollbacks = &op.Set{Noun: "rollback", InOrgs: true, Doc: "A rollback undoes changes by adding a new change. The history remains complete, and a rollback can itself be rolled back."}
+var Rollbacks = &op.Set{Noun: "rollback", Group: "Data", Short: "Undo changes", InOrgs: true, Doc: "A rollback undoes changes by adding a new " +
+	"change. The history remains complete, and a rollback can itself be rolled back."}
 
 // target is one entity with a history.
 type target struct {

@@ -12,7 +12,8 @@ import (
 )
 
 // Ops are the operations on scopes.
-var Ops = &op.Set{Noun: "scope", InOrgs: true, Doc: "Scopes contain members and objects that are shared into them. Members can access the objects in their scope and read those in the scopes above it."}
+var Ops = &op.Set{Noun: "scope", Group: "Data", Short: "Group members and the objects shared with them", InOrgs: true, Doc: "Scopes contain " +
+	"members and objects that are shared into them. Members can access the objects in their scope and read those in the scopes above it."}
 
 // MaxDepth is the maximum number of scopes above a scope. Creation enforces it, so every walk
 // to the root is bounded.

@@ -15,8 +15,8 @@ import (
 )
 
 // Ops are the operations on offers.
-var Ops = &op.Set{Noun: "offer", InOrgs: true, Doc: "An offer is a membership, relationship, reference or ownership that another principal gave you without asking. " +
-	"It gives access and nothing else until you accept it."}
+var Ops = &op.Set{Noun: "offer", Group: "Access", Short: "Accept or decline grants from others", InOrgs: true, Doc: "An offer is a membership, " +
+	"relationship, reference or ownership that another principal gave you without asking. It gives access and nothing else until you accept it."}
 
 // entity is the target of denials. It is the same for all kinds of grants.
 const entity = "offer"

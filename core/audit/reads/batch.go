@@ -14,8 +14,8 @@ import (
 )
 
 // Ops are the operations on read policies and read batches.
-var Ops = &op.Set{Noun: "read", Doc: "Reads are recorded in the audit trail before the response, shortly after it, or not at all, " +
-	"depending on the read policies."}
+var Ops = &op.Set{Noun: "read", Group: "Compliance", Short: "Choose which reads are audited", Doc: "Reads are recorded in the audit trail before " +
+	"the response, shortly after it, or not at all, depending on the read policies."}
 
 // EntityBatch is the entity name of read batches in audit entries.
 const EntityBatch = "trace_batch"

@@ -15,8 +15,8 @@ import (
 )
 
 // Logs are the operations on the logs that this cluster witnesses.
-var Logs = &op.Set{Noun: "witnessed_log", Doc: "A witnessed log is a transparency log, such as the audit trail of another cluster, whose " +
-	"checkpoints this cluster cosigns."}
+var Logs = &op.Set{Noun: "witnessed_log", Group: "Compliance", Short: "Cosign the logs of other systems", Doc: "A witnessed log is a transparency " +
+	"log, such as the audit trail of another cluster, whose checkpoints this cluster cosigns."}
 
 // EntityLog is the entity name of witnessed logs in audit entries.
 const EntityLog = "witnessed_log"

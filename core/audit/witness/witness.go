@@ -15,8 +15,8 @@ import (
 )
 
 // Ops are the operations on witnesses.
-var Ops = &op.Set{Noun: "witness", Doc: "A witness is an external service that verifies that the audit trail is append-only, and cosigns " +
-	"its checkpoints."}
+var Ops = &op.Set{Noun: "witness", Group: "Compliance", Short: "Have external services cosign the audit trail", Doc: "A witness is an external " +
+	"service that verifies that the audit trail is append-only, and cosigns its checkpoints."}
 
 // Entity is the entity name of witnesses in audit entries.
 const Entity = "witness"

@@ -20,7 +20,8 @@ import (
 )
 
 // Ops are the operations for login with identity providers.
-var Ops = &op.Set{Noun: "oidc", Doc: "Users log in with an account at an OpenID Connect identity provider.", Credentials: true}
+var Ops = &op.Set{Noun: "oidc", Group: "Authentication", Short: "Configure OpenID Connect identity providers", Credentials: true, Doc: "Users log in " +
+	"with an account at an OpenID Connect identity provider."}
 
 // Entity is the entity name of providers in the audit trail.
 const Entity = "oidc_provider"

@@ -15,7 +15,7 @@ import (
 
 // Ops contains the operations on sources.
 var Ops = &op.Set{
-	Noun: "inbox", InOrgs: true,
+	Noun: "inbox", Group: "Events", Short: "Receive webhooks from other systems", InOrgs: true,
 	Doc: "A source accepts signed webhooks from another system, and turns each into an event of its scope.",
 }
 

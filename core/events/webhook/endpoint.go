@@ -18,7 +18,8 @@ import (
 )
 
 // Ops are the operations on webhooks.
-var Ops = &op.Set{Noun: "webhook", Doc: "A webhook sends the events that its owner can see to a URL, as signed requests.", InOrgs: true, Credentials: true}
+var Ops = &op.Set{Noun: "webhook", Group: "Events", Short: "Send events to a URL", InOrgs: true, Credentials: true, Doc: "A webhook sends the " +
+	"events that its owner can see to a URL, as signed requests."}
 
 // Entity is the entity of the audit entries.
 const Entity = "webhook"

@@ -10,7 +10,7 @@ import (
 )
 
 // Ops are the operations on users.
-var Ops = &op.Set{Noun: "user", Doc: "A user can own organizations and be invited into them. Hosts act on behalf of users."}
+var Ops = &op.Set{Noun: "user", Group: "Identity", Short: "Manage user accounts", Doc: "A user can own organizations and be invited into them. Hosts act on behalf of users."}
 
 // User is the representation of a user in responses.
 type User struct {

@@ -17,8 +17,8 @@ import (
 )
 
 // Ops are the operations on keys.
-var Ops = &op.Set{Noun: "key", InOrgs: true, Doc: "An API key authenticates a principal. Its token is shown only once, and a revoked key is rejected " +
-	"immediately on every node.", Credentials: true}
+var Ops = &op.Set{Noun: "key", Group: "Identity", Short: "Create and revoke API keys", InOrgs: true, Credentials: true, Doc: "An API key " +
+	"authenticates a principal. Its token is shown only once, and a revoked key is rejected immediately on every node."}
 
 // Credential is an API key of a principal.
 type Credential struct {

@@ -13,8 +13,8 @@ import (
 )
 
 // Ops are the operations on identifiers.
-var Ops = &op.Set{Noun: "identifier", Doc: "An identifier, such as an e-mail address, identifies a user outside of Weir. It is stored " +
-	"after it was verified."}
+var Ops = &op.Set{Noun: "identifier", Group: "Authentication", Short: "Manage verified e-mail addresses and other identifiers", Doc: "An " +
+	"identifier, such as an e-mail address, identifies a user outside of Weir. It is stored after it was verified."}
 
 // Entity is the entity name of a principal's identifiers in audit entries.
 const Entity = "identifier"

@@ -16,7 +16,7 @@ import (
 
 // Ops are the operations on impersonations.
 var Ops = &op.Set{
-	Noun: "impersonation", IgnoresImpersonation: true,
+	Noun: "impersonation", Group: "Authentication", Short: "Act as a user for a limited time", IgnoresImpersonation: true,
 	Doc: "An impersonation allows a principal to act on behalf of a user, for a limited time and a stated reason. Each request is recorded " +
 		"with both principals in the audit trail, where the user can see it.",
 }

@@ -15,7 +15,8 @@ import (
 )
 
 // Ops are the operations on mail.
-var Ops = &op.Set{Noun: "mail", Doc: "The e-mails that wait to be sent or have failed, and the addresses that a mail server refused."}
+var Ops = &op.Set{Noun: "mail", Group: "Delivery", Short: "Inspect pending e-mails and suppressed addresses", Doc: "The e-mails that wait to be " +
+	"sent or have failed, and the addresses that a mail server refused."}
 
 // Since is the feature level that adds notifications, templates and suppressions.
 const Since = outbox.SinceOutcomes

@@ -11,8 +11,8 @@ import (
 )
 
 // Ops are the operations on second factors.
-var Ops = &op.Set{Noun: "mfa", Doc: "Multi-factor authentication requires a second factor after the password: the code of an authenticator " +
-	"app, a security key or a recovery code.", Credentials: true}
+var Ops = &op.Set{Noun: "mfa", Group: "Authentication", Short: "Manage second factors", Credentials: true, Doc: "Multi-factor authentication " +
+	"requires a second factor after the password: the code of an authenticator app, a security key or a recovery code."}
 
 // Factor is an authenticator app or a security key of a user.
 type Factor struct {

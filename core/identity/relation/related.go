@@ -7,8 +7,8 @@ import (
 )
 
 // Resolve are the queries over the graph of relationships.
-var Resolve = &op.Set{Noun: "resolve", Doc: "These queries follow the relationships of principals. They include only principals that you " +
-	"can see, and ignore relationships with inactive principals."}
+var Resolve = &op.Set{Noun: "resolve", Group: "Data model", Short: "Follow the relationships of principals", Doc: "These queries follow the " +
+	"relationships of principals. They include only principals that you can see, and ignore relationships with inactive principals."}
 
 // KinInput selects the start and the range of a search.
 type KinInput struct {

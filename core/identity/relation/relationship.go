@@ -15,8 +15,8 @@ import (
 )
 
 // Ops are the operations on relationships.
-var Ops = &op.Set{Noun: "relationship", Doc: "A relationship connects two principals: for example, a user is a member of a team, and a " +
-	"team is a member of a company."}
+var Ops = &op.Set{Noun: "relationship", Group: "Data model", Short: "Connect principals, such as users and teams", Doc: "A relationship connects " +
+	"two principals: for example, a user is a member of a team, and a team is a member of a company."}
 
 // EntityRelationship is the entity name of relationships in audit entries.
 const EntityRelationship = "principal_relationship"

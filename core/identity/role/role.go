@@ -12,8 +12,8 @@ import (
 )
 
 // Ops are the operations on roles.
-var Ops = &op.Set{Noun: "role", Doc: "A role is a named set of cluster permissions. A change of a role applies immediately to all " +
-	"principals that have it."}
+var Ops = &op.Set{Noun: "role", Group: "Access", Short: "Manage named sets of cluster permissions", Doc: "A role is a named set of cluster " +
+	"permissions. A change of a role applies immediately to all principals that have it."}
 
 // Entity is the entity name of roles in audit entries.
 const Entity = "role"

@@ -16,7 +16,8 @@ import (
 )
 
 // Ops are the operations on sessions.
-var Ops = &op.Set{Noun: "session", Doc: "A session is created at login. A revoked session is rejected immediately on every node.", Credentials: true}
+var Ops = &op.Set{Noun: "session", Group: "Identity", Short: "List and revoke login sessions", Credentials: true, Doc: "A session is created at " +
+	"login. A revoked session is rejected immediately on every node."}
 
 // Entity is the entity name of sessions in audit entries.
 const Entity = "session"

@@ -17,7 +17,8 @@ import (
 )
 
 // Ops are the operations on notification rules.
-var Ops = &op.Set{Noun: Entity, Doc: "A notification rule turns events into notifications for the principals that can see them.", InOrgs: true}
+var Ops = &op.Set{Noun: Entity, Group: "Events", Short: "Turn events into notifications", InOrgs: true, Doc: "A notification rule turns events " +
+	"into notifications for the principals that can see them."}
 
 const (
 	// Entity is the entity of the audit entries.

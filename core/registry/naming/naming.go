@@ -8,7 +8,8 @@ import (
 )
 
 // Ops contains the operations on IDs.
-var Ops = &op.Set{Noun: "id", Doc: "An ID consists of a prefix for its type, an underscore and the 32 digits of a UUID."}
+var Ops = &op.Set{Noun: "id", Group: "Data model", Short: "Encode, decode and validate IDs", Doc: "An ID consists of a prefix for its type, an " +
+	"underscore and the 32 digits of a UUID."}
 
 const (
 	exampleID   = "org_01890a5d0c1e7000a000000000000001"

@@ -16,7 +16,8 @@ import (
 )
 
 // Ops contains the operations on quotas.
-var Ops = &op.Set{Noun: "quota", Doc: "Quotas limit the number of members, invitations, API keys and shared objects of an organization."}
+var Ops = &op.Set{Noun: "quota", Group: "Cluster", Short: "Limit the resources of an organization", Doc: "Quotas limit the number of members, " +
+	"invitations, API keys and shared objects of an organization."}
 
 // Entity is the name of quotas in the audit trail. Each one belongs to an organization.
 const Entity = "quota"

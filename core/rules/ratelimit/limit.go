@@ -15,7 +15,8 @@ import (
 )
 
 // Ops contains the operations on rate limits.
-var Ops = &op.Set{Noun: "limit", Doc: "Limits restrict the number of calls within a time window. By default, only calls that log in or register users without a credential are limited."}
+var Ops = &op.Set{Noun: "limit", Group: "Cluster", Short: "Limit the rate of calls", Doc: "Limits restrict the number of calls within a time " +
+	"window. By default, only calls that log in or register users without a credential are limited."}
 
 // Entity is the name of rate limits in the audit trail.
 const Entity = "limit"

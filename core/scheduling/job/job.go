@@ -16,7 +16,8 @@ import (
 )
 
 // Ops contains the operations on jobs.
-var Ops = &op.Set{Noun: "job", InOrgs: true, Doc: "A job is a unit of work that waits in a queue until a worker reserves and acknowledges it."}
+var Ops = &op.Set{Noun: "job", Group: "Jobs", Short: "Enqueue and process background jobs", InOrgs: true, Doc: "A job is a unit of work that " +
+	"waits in a queue until a worker reserves and acknowledges it."}
 
 const (
 	// Since is the feature level of the commands of this layer.

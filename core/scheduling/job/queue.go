@@ -14,7 +14,8 @@ import (
 )
 
 // Queues contains the operations on queues.
-var Queues = &op.Set{Noun: "queue", InOrgs: true, Doc: "A queue hands its jobs to workers, within its limits. It exists as soon as it has a job."}
+var Queues = &op.Set{Noun: "queue", Group: "Jobs", Short: "Inspect and configure job queues", InOrgs: true, Doc: "A queue hands its jobs to " +
+	"workers, within its limits. It exists as soon as it has a job."}
 
 // EntityQueue is the name of queues in audit entries.
 const EntityQueue = "queue"

@@ -13,7 +13,8 @@ import (
 )
 
 // Ops are the operations on invitations.
-var Ops = &op.Set{Noun: "invitation", InOrgs: true, Doc: "Invitations let users join an organization, with a role and further relationships."}
+var Ops = &op.Set{Noun: "invitation", Group: "Identity", Short: "Invite users into an organization", InOrgs: true, Doc: "Invitations let users " +
+	"join an organization, with a role and further relationships."}
 
 // Entity is the entity name of invitations in the audit trail.
 const Entity = "invitation"

@@ -10,7 +10,8 @@ import (
 )
 
 // Ops are the operations on organizations.
-var Ops = &op.Set{Noun: "org", InOrgs: true, Doc: "Organizations are root scopes. Each member has exactly one role, and there is always at least one owner."}
+var Ops = &op.Set{Noun: "org", Group: "Identity", Short: "Manage organizations and their members", InOrgs: true, Doc: "Organizations are root " +
+	"scopes. Each member has exactly one role, and there is always at least one owner."}
 
 // Org is the representation of an organization in replies.
 type Org struct {

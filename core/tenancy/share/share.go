@@ -15,7 +15,8 @@ import (
 )
 
 // Ops are the operations on share links.
-var Ops = &op.Set{Noun: "share", InOrgs: true, Doc: "A share link is a token that grants its bearer one relation to one object, for a limited time or a single use."}
+var Ops = &op.Set{Noun: "share", Group: "Data", Short: "Share one object by a link", InOrgs: true, Doc: "A share link is a token that grants its " +
+	"bearer one relation to one object, for a limited time or a single use."}
 
 // EntityShare is the entity name of share links in the audit trail.
 const EntityShare = "share"

@@ -15,7 +15,8 @@ import (
 )
 
 // Ops are the operations on relationships.
-var Ops = &op.Set{Noun: "tuple", InOrgs: true, Doc: "A relationship connects a subject to an object by a relation: a user is the owner of a document, a document is in a folder. Each active membership is a relationship too."}
+var Ops = &op.Set{Noun: "tuple", Group: "Access", Short: "Grant access by a relation to an object", InOrgs: true, Doc: "A relationship connects a " +
+	"subject to an object by a relation: a user is the owner of a document, a document is in a folder. Each active membership is a relationship too."}
 
 // Entity is the entity name of relationships in the audit trail.
 const Entity = "tuple"

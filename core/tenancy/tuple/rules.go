@@ -14,7 +14,8 @@ import (
 )
 
 // RuleOps are the operations on relationship rules.
-var RuleOps = &op.Set{Noun: "tuple_rule", Doc: "Relationship rules define, for each object type, which relations imply others."}
+var RuleOps = &op.Set{Noun: "tuple_rule", Group: "Data model", Short: "Define which relations imply others", Doc: "Relationship rules define, for " +
+	"each object type, which relations imply others."}
 
 // EntityRules is the entity name of the rules of a type in the audit trail.
 const EntityRules = "tuple_rules"
