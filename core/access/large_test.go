@@ -88,7 +88,9 @@ func TestLargeGraphs(t *testing.T) {
 
 func (s *grouped) compareReaching(v state.View, object urn.ID) {
 	var into []urn.ID
-	tenancy.Shares(v, object).Each(func(p *tenancy.Projection) bool { into = append(into, p.ScopeID); return true })
+	for p := range tenancy.Shares(v, object).Each {
+		into = append(into, p.ScopeID)
+	}
 	relevant := func(held []tenancy.Holding) (ids []urn.ID) {
 		for _, m := range held {
 			if slices.ContainsFunc(into, m.Reaches) {

@@ -114,11 +114,8 @@ var Checkpoints = op.NewQuery(Ops, op.Spec[CheckpointsInput, op.Page[Signed]]{
 	if after != 0 {
 		r.After = state.Key(key.AuditCheckpoint, after)
 	}
-	rows := checkpoints.Open(v, r)
-	defer rows.Close()
 	var items []Signed
-	for rows.Next() {
-		c := rows.Row()
+	for c := range checkpoints.Scan(v, r) {
 		s := Signed{
 			Size: c.Size, Sequence: c.Sequence, Revision: c.Revision, StoredAt: c.StoredAt, Note: string(c.cosigned(v)),
 			Cosignatures: []Cosignature{},
@@ -164,9 +161,8 @@ var Keys = op.NewQuery(Ops, op.Spec[KeysInput, KeyList]{
 	Result:  KeyList{Keys: []Key{exampleKey}},
 }, func(v *op.View, _ KeysInput) (KeyList, error) {
 	list := KeyList{Keys: []Key{}}
-	keys.Open(v, state.Range{Prefix: state.Key(key.AuditKey)}).Each(func(k *Key) bool {
+	for k := range keys.Under(v) {
 		list.Keys = append(list.Keys, *k)
-		return true
-	})
+	}
 	return list, nil
 })

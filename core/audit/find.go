@@ -87,8 +87,12 @@ func Children(v state.View, sequence uint64) iter.Seq[uint64] {
 				return
 			}
 		}
-		named := links.Open(v, state.Range{Prefix: state.Key(key.AuditLink, sequence), After: state.Key(key.AuditLink, sequence, own)})
-		named.Each(func(l *link) bool { return yield(l.Child) })
+		named := links.Scan(v, state.Range{Prefix: state.Key(key.AuditLink, sequence), After: state.Key(key.AuditLink, sequence, own)})
+		for l := range named {
+			if !yield(l.Child) {
+				break
+			}
+		}
 	}
 }
 

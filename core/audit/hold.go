@@ -46,12 +46,11 @@ type holds []*match
 
 func activeHolds(v state.View) holds {
 	var all holds
-	holdRows.Open(v, state.Range{Prefix: state.Key(key.AuditHold)}).Each(func(h *Hold) bool {
+	for h := range holdRows.Under(v) {
 		if h.ReleasedAt == 0 {
 			all = append(all, newMatch(v, &Filter{TargetID: h.TargetID, ActorID: h.ActorID, ScopeID: h.ScopeID, Since: h.Since, Until: h.Until}))
 		}
-		return true
-	})
+	}
 	return all
 }
 
@@ -167,9 +166,7 @@ var Place = op.NewCommand(Holds, op.Spec[PlaceInput, Hold]{
 	case known:
 		r.Before = old
 	default:
-		count := 0
-		holdRows.Open(tx, state.Range{Prefix: state.Key(key.AuditHold)}).Each(func(*Hold) bool { count++; return true })
-		if count >= maxHolds {
+		if len(state.Take(holdRows.Under(tx), maxHolds)) == maxHolds {
 			return Hold{}, fault.New(fault.LimitExceeded, "the limit of %d holds is reached; use the name of a released hold", maxHolds)
 		}
 	}
@@ -224,14 +221,5 @@ var ListHolds = op.NewQuery(Holds, op.Spec[HoldsInput, op.Page[Hold]]{
 	if in.Cursor != "" {
 		r.After = state.Key(key.AuditHold, in.Cursor)
 	}
-	var items []Hold
-	rows := holdRows.Open(v, r)
-	defer rows.Close()
-	for rows.Next() {
-		if len(items) == in.Size() {
-			return op.NewPage(items, op.Cursor(items[len(items)-1].Name)), nil
-		}
-		items = append(items, *rows.Row())
-	}
-	return op.NewPage(items, ""), nil
+	return op.PageBy(holdRows.Scan(v, r), in.Paging, op.Whole, func(h *Hold) op.Cursor { return op.Cursor(h.Name) }), nil
 })

@@ -51,13 +51,14 @@ func (t *Trace) recordExport(tx *state.Tx, sequence uint64) {
 
 // exportedTo returns the last entry up to which all entries after from were exported.
 func exportedTo(v state.View, from, to uint64) uint64 {
-	exports.Open(v, state.Range{Prefix: state.Key(key.AuditExport)}).Each(func(e *exportRecord) bool {
+	for e := range exports.Under(v) {
 		if e.From > from+1 {
-			return false
+			break
 		}
-		from = max(from, e.To)
-		return from < to
-	})
+		if from = max(from, e.To); from >= to {
+			break
+		}
+	}
 	return min(from, to)
 }
 
@@ -251,7 +252,7 @@ const maxLinks = 5000
 // parentLinks returns the links whose parents are among the entries from+1..end, in
 // ascending order, and the last entry up to which they were read.
 func parentLinks(tx *op.Tx, from, end uint64) (causes []*link, upto uint64) {
-	links.Open(tx, state.Range{Prefix: state.Key(key.AuditLink), After: state.Key(key.AuditLink, from+1)}).Each(func(l *link) bool {
+	links.Scan(tx, state.Range{Prefix: state.Key(key.AuditLink), After: state.Key(key.AuditLink, from+1)})(func(l *link) bool {
 		switch {
 		case l.Parent > end:
 			return false

@@ -33,14 +33,16 @@ func (t *trail) match(f *Filter) *match {
 	// their own actions there.
 	all := t.all() || cached(t.owned, f.TargetID, t.ownsObject) || t.audits(op.Object(f.TargetID))
 	var shares, members condition
-	tenancy.Shares(t.v.Now, f.TargetID).Each(func(p *tenancy.Projection) bool {
+	for p := range tenancy.Shares(t.v.Now, f.TargetID).Each {
 		if all || cached(t.administered, p.ScopeID, t.administers) {
 			// Rollbacks of earlier releases name only the projection.
 			shares = append(shares, op.Term{Field: fieldTarget, Text: string(p.ID)})
 			members = append(members, op.Term{Field: fieldMembers, Text: string(p.ScopeID)})
 		}
-		return len(members) < maxSharedScopes
-	})
+		if len(members) >= maxSharedScopes {
+			break
+		}
+	}
 	m.conditions[0] = slices.Concat(m.conditions[0], shares, members)
 	m.shared = func(scope urn.ID, revision uint64) (live bool) {
 		t.v.AtRevision(revision, func(past state.View) {

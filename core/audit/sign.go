@@ -53,14 +53,9 @@ func origin(s *system.Settings) string { return chain.Origin(s.ClusterID, s.Inca
 
 // newest returns the checkpoint with the largest size up to a limit.
 func newest(v state.View, size uint64) (*checkpoint, bool) {
-	rows := checkpoints.Open(v, state.Range{
+	return state.First(checkpoints.Scan(v, state.Range{
 		Prefix: state.Key(key.AuditCheckpoint), After: state.Key(key.AuditCheckpoint, size+1), Reverse: true,
-	})
-	defer rows.Close()
-	if !rows.Next() {
-		return nil, false
-	}
-	return rows.Row(), true
+	}))
 }
 
 // currentKey returns the key of the current log.

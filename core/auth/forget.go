@@ -25,12 +25,11 @@ var _ = op.NewDeadline(Ops, op.Deadline{Kind: visitorDeadline, Handle: func(tx *
 // LastExpiry returns the time at which all records without a deadline have expired; 0 if there are none. They were written
 // below the feature level of deadlines.
 func LastExpiry(v state.View) (at state.Time) {
-	loginStates.Open(v, state.Range{Prefix: state.Key(key.Visitor)}).Each(func(x *loginState) bool {
+	for x := range loginStates.Under(v) {
 		if x.expiresAt() > at && !deadline.IsSet(v, visitorDeadline, x.id()) {
 			at = x.expiresAt()
 		}
-		return true
-	})
+	}
 	return at
 }
 
@@ -48,7 +47,7 @@ func FindExpired(v state.View, at state.Time, after *op.Digest) (found []op.Dige
 		r.After = loginStateKey(*after)
 	}
 	seen := 0
-	loginStates.Open(v, r).Each(func(x *loginState) bool {
+	for x := range loginStates.Scan(v, r) {
 		if x.expired(at) {
 			found = append(found, x.Under)
 		}
@@ -56,8 +55,10 @@ func FindExpired(v state.View, at state.Time, after *op.Digest) (found []op.Dige
 		if seen == maxScanned || len(found) == maxExpired {
 			next = &x.Under
 		}
-		return next == nil
-	})
+		if next != nil {
+			break
+		}
+	}
 	return found, next
 }
 

@@ -55,10 +55,9 @@ var RevokeAll = op.NewCommand(Ops, op.Spec[RevokeAllInput, RevokedAll]{
 		}
 	}
 	var all []urn.ID
-	identity.Walk(tx, "", "", in.After).Each(func(p *identity.Principal) bool {
+	for _, p := range state.Take(identity.Walk(tx, "", "", in.After), maxPrincipals) {
 		all = append(all, p.ID)
-		return len(all) < maxPrincipals
-	})
+	}
 	for i, id := range all {
 		if out.Keys >= enoughKeys && i > 0 {
 			out.Next = all[i-1]
@@ -109,11 +108,10 @@ func administrator(v state.View, at state.Time) (id urn.ID, found bool) {
 	if p, ok := identity.Find(v, apikey.Root); ok && is(p) {
 		return p.ID, true
 	}
-	identity.Walk(v, "", "", "").Each(func(p *identity.Principal) bool {
-		if found = is(p); found {
-			id = p.ID
+	for p := range identity.Walk(v, "", "", "") {
+		if is(p) {
+			return p.ID, true
 		}
-		return !found
-	})
-	return id, found
+	}
+	return "", false
 }

@@ -36,11 +36,10 @@ func authenticatorKey(id string) key.Key {
 
 // accountByKey returns the account that a security key is registered with.
 func accountByKey(v state.View, id string) (a *account, found bool) {
-	byAuthenticator.Open(v, state.Range{Prefix: authenticatorKey(id)}).Each(func(row *account) bool {
-		a, found = find(v, row.PrincipalID), true
-		return false
-	})
-	return a, found
+	for row := range byAuthenticator.Scan(v, state.Range{Prefix: authenticatorKey(id)}) {
+		return find(v, row.PrincipalID), true
+	}
+	return nil, false
 }
 
 // acceptSignature records the use of a security key, or returns why it is rejected.

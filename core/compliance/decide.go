@@ -139,12 +139,11 @@ func referenceLevel(v *op.View, principal urn.ID, o *objects.Header, at state.Ti
 		return op.None
 	}
 	best := q.tupleLevel()
-	tenancy.Shares(v, o.ID).Each(func(p *tenancy.Projection) bool {
+	for p := range tenancy.Shares(v, o.ID).Each {
 		if p.Live() && member {
 			best = max(best, q.projectionLevel(p))
 		}
-		return true
-	})
+	}
 	return best
 }
 
@@ -203,12 +202,11 @@ func (q *referenceQuery) projectionLevel(p *tenancy.Projection) op.Level {
 			continue
 		}
 		q.byOffer = i > 0 && q.subject.Groups[i-1].Offered
-		tenancy.Of(q, member).Each(func(m *tenancy.Membership) bool {
+		for m := range tenancy.Of(q, member).Each {
 			if m.Live(q.at) && (i == 0 || m.Extends) {
 				best = max(best, q.membershipLevel(m, p))
 			}
-			return true
-		})
+		}
 	}
 	return best
 }

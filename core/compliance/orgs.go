@@ -103,11 +103,7 @@ func checkStay(c *checkRun, row any) {
 // time, so comparing a membership with the next one only is sufficient, and the cost does not grow
 // with their number.
 func following(v state.View, m *tenancy.Membership) (next *tenancy.Membership, ok bool) {
-	tenancy.History(v, m.ScopeID, m.PrincipalID, m.ID).Each(func(x *tenancy.Membership) bool {
-		next, ok = x, true
-		return false
-	})
-	return next, ok
+	return state.First(tenancy.History(v, m.ScopeID, m.PrincipalID, m.ID).Each)
 }
 
 // checkOrganization checks the row of an organization.
@@ -133,14 +129,8 @@ func checkOrganization(c *checkRun, row any) {
 		})
 		return
 	}
-	owners := 0
-	tenancy.Owners(c.v, h.ID).Each(func(m *tenancy.Membership) bool {
-		if m.EffectiveIn(c.v, h, c.v.At).Status == tenancy.StatusActive {
-			owners++
-		}
-		return owners == 0
-	})
-	if owners == 0 {
+	active := func(m *tenancy.Membership) bool { return m.EffectiveIn(c.v, h, c.v.At).Status == tenancy.StatusActive }
+	if !state.Any(tenancy.Owners(c.v, h.ID), active) {
 		c.reportOwnerless(h, "it has no active owner")
 	}
 }

@@ -3,6 +3,7 @@ package compliance
 import (
 	"bytes"
 	"fmt"
+	"iter"
 	"slices"
 
 	"github.com/weir-store/weir/core/canon"
@@ -117,13 +118,10 @@ func (c *checkRun) members(scope urn.ID, look func(m *tenancy.Membership)) {
 }
 
 // first calls fn for the first rows and closes them.
-func first[R any](rows *state.Rows[R], fn func(*R)) {
-	n := 0
-	rows.Each(func(row *R) bool {
+func first[R any](rows iter.Seq[*R], fn func(*R)) {
+	for _, row := range state.Take(rows, sample) {
 		fn(row)
-		n++
-		return n < sample
-	})
+	}
 }
 
 // checkTombstones compares objects with their tombstones.
@@ -131,12 +129,11 @@ func checkTombstones(c *checkRun, row any) {
 	switch x := row.(type) {
 	case *objects.Header:
 		n := 0
-		objects.Tombstones(c.v, x.ID).Each(func(t *objects.Tombstone) bool {
+		for t := range objects.Tombstones(c.v, x.ID) {
 			if t.ReversedAt == 0 {
 				n++
 			}
-			return true
-		})
+		}
 		want := 0
 		if x.Lifecycle == objects.Tombstoned {
 			want = 1
@@ -207,13 +204,15 @@ func checkScopeOwner(c *checkRun, row any) {
 		return
 	}
 	owners, acting := 0, 0
-	tenancy.Owners(c.v, h.ID).Each(func(m *tenancy.Membership) bool {
+	for m := range tenancy.Owners(c.v, h.ID) {
 		owners++
 		if m.Live(c.v.At) && identity.IsActive(c.v, m.PrincipalID) {
 			acting++
 		}
-		return acting == 0
-	})
+		if acting != 0 {
+			break
+		}
+	}
 	switch {
 	case owners == 0:
 		c.reportOwnerless(h, "the scope has no owner")

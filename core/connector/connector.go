@@ -3,6 +3,9 @@
 package connector
 
 import (
+	"iter"
+	"slices"
+
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/connector/wire"
 	"github.com/weir-store/weir/core/deadline"
@@ -163,22 +166,21 @@ func Find(v state.View, id urn.ID) (*Row, bool) {
 }
 
 // FindLink returns the connector with a link.
-func FindLink(v state.View, link string) (found *Row, ok bool) {
+func FindLink(v state.View, link string) (*Row, bool) {
 	if wire.IsLink(link) {
-		byLink.Open(v, state.Range{Prefix: state.Key(key.ConnectorLink, link)}).Each(func(c *Row) bool { found = c; return false })
+		return state.First(byLink.Under(v, link))
 	}
-	return found, found != nil
+	return nil, false
 }
 
 // All returns the connectors after the given one, ordered by ID.
-func All(v state.View, after urn.ID) *state.Rows[Row] {
-	return connectors.Open(v, state.After(after, key.Connector))
+func All(v state.View, after urn.ID) iter.Seq[*Row] {
+	return connectors.After(v, after)
 }
 
 // Open returns the connectors that are not closed.
-func Open(v state.View) (open []*Row) {
-	notClosed.Open(v, state.After("", key.ConnectorOpen)).Each(func(c *Row) bool { open = append(open, c); return true })
-	return open
+func Open(v state.View) []*Row {
+	return slices.Collect(notClosed.Under(v))
 }
 
 // OfOutgoing returns the ID that the connector of an outgoing scope has.

@@ -110,10 +110,10 @@ var ListEvidence = op.NewQuery(Ops, op.Spec[PageInput, op.Page[Evidence]]{
 	if err != nil {
 		return op.Page[Evidence]{}, err
 	}
-	rows := evidence.Open(v, state.Range{Prefix: state.Key(key.ConnectorEvidence, c.ID), After: state.Key(key.ConnectorEvidence, c.ID, after)})
+	rows := evidence.Scan(v, state.Range{Prefix: state.Key(key.ConnectorEvidence, c.ID), After: state.Key(key.ConnectorEvidence, c.ID, after)})
 	show := func(e *Evidence) (Evidence, bool) {
 		e.Format = evidenceFormat
 		return *e, true
 	}
-	return op.PageBy(rows.Each, in.Paging, show, func(e *Evidence) op.Cursor { return CursorOf(e.Sequence) }), nil
+	return op.PageBy(rows, in.Paging, show, func(e *Evidence) op.Cursor { return CursorOf(e.Sequence) }), nil
 })

@@ -6,9 +6,7 @@ import (
 	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/storage/key"
 )
 
 // GetInput selects a connector.
@@ -105,9 +103,8 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Connector]]{
 		}
 		return describeForCaller(v, c, in.Progress[c.ID])
 	}
-	cursor := func(c *Row) op.Cursor { return op.Cursor(c.ID) }
 	if in.OrgID == "" {
-		return op.PageBy(All(v, urn.ID(in.Cursor)).Each, in.Paging, show, cursor), nil
+		return op.PageOf(All(v, urn.ID(in.Cursor)), in.Paging, show), nil
 	}
-	return op.PageBy(byOrg.Open(v, state.After(urn.ID(in.Cursor), key.ConnectorOrg, in.OrgID)).Each, in.Paging, show, cursor), nil
+	return op.PageOf(byOrg.After(v, urn.ID(in.Cursor), in.OrgID), in.Paging, show), nil
 })

@@ -1,6 +1,7 @@
 package connector
 
 import (
+	"iter"
 	"slices"
 
 	"github.com/weir-store/weir/core/audit"
@@ -37,8 +38,8 @@ var controls = state.NewTable(state.Spec[control]{
 	Trail:      true,
 })
 
-func controlsAfter(v state.View, id urn.ID, side string, sequence uint64) *state.Rows[control] {
-	return controls.Open(v, state.Range{Prefix: state.Key(key.ConnectorStatement, id, side), After: controlKey(id, side, sequence)})
+func controlsAfter(v state.View, id urn.ID, side string, sequence uint64) iter.Seq[*control] {
+	return controls.Scan(v, state.Range{Prefix: state.Key(key.ConnectorStatement, id, side), After: controlKey(id, side, sequence)})
 }
 
 var _ = audit.OnDiscard(func(tx *op.Tx, e *chain.Entry) {
@@ -87,10 +88,9 @@ func (c *Row) inform(tx *op.Tx, action string, body wire.Body) uint64 {
 // Undelivered returns the entries of the next statements that the partner has not handled, in order. Of the identity statements, only
 // the newest counts. The view must be of the newest state.
 func Undelivered(v state.View, f *Flow) (sequences []uint64) {
-	controlsAfter(v, f.ID, Local, f.Delivered).Each(func(s *control) bool {
+	for _, s := range state.Take(controlsAfter(v, f.ID, Local, f.Delivered), wire.MaxStatements) {
 		sequences = append(sequences, s.Sequence)
-		return len(sequences) < wire.MaxStatements
-	})
+	}
 	if own := OwnIdentity(v); own.Sequence > f.Delivered {
 		sequences = append(sequences, own.Sequence)
 		slices.Sort(sequences)
@@ -100,15 +100,15 @@ func Undelivered(v state.View, f *Flow) (sequences []uint64) {
 
 // Revocation returns the statement that ended the connector: that of the side that ended it.
 func (c *Row) Revocation(v state.View, p *Prover) (found *wire.Statement) {
-	controls.Open(v, state.Range{Prefix: state.Key(key.ConnectorStatement, c.ID, c.End.Side), Reverse: true}).Each(func(s *control) bool {
+	for s := range controls.Before(v, "", c.ID, c.End.Side) {
 		if s.Action != wire.ActionRevoke && s.Action != wire.ActionReject {
-			return true
+			continue
 		}
 		if found = s.Partner; found == nil {
 			found, _ = p.Statement(s.Sequence)
 		}
-		return false
-	})
+		break
+	}
 	return found
 }
 
@@ -139,5 +139,5 @@ var Statements = op.NewQuery(Ops, op.Spec[PageInput, op.Page[PartnerStatement]]{
 	show := func(s *control) (PartnerStatement, bool) {
 		return PartnerStatement{s.Sequence, s.Action, *s.Partner}, true
 	}
-	return op.PageBy(controlsAfter(v, c.ID, Remote, after).Each, in.Paging, show, func(s *control) op.Cursor { return CursorOf(s.Sequence) }), nil
+	return op.PageBy(controlsAfter(v, c.ID, Remote, after), in.Paging, show, func(s *control) op.Cursor { return CursorOf(s.Sequence) }), nil
 })

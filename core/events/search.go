@@ -7,6 +7,7 @@ import (
 
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 )
 
@@ -25,10 +26,9 @@ func (f *Filter) search(v *op.View) (audit.Filter, [][]op.Term) {
 	if scope, ok := tenancy.Find(v.Now, f.ScopeID); ok && reads(v, op.Scope(scope.ID)) {
 		filter.Since = max(f.Since, scope.CreatedAt)
 		var shared []string
-		tenancy.Shown(v.Now, scope.ID, "").Each(func(p *tenancy.Projection) bool {
+		for _, p := range state.Take(tenancy.Shown(v.Now, scope.ID, ""), maxObjectTerms+1) {
 			shared = append(shared, string(p.ObjectID))
-			return len(shared) <= maxObjectTerms
-		})
+		}
 		if len(shared) <= maxObjectTerms && scope.Kind != tenancy.KindOrg && scope.SourceID == "" {
 			ofObjects = termsOf("target_id", shared)
 		}

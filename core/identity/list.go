@@ -1,6 +1,7 @@
 package identity
 
 import (
+	"iter"
 	"slices"
 	"strings"
 
@@ -53,7 +54,7 @@ func (in *ListInput) Page(v *op.View) op.Page[Principal] {
 		shown := p.ShownTo(&v.Caller) // hidden fields must not be usable as filters
 		return shown, in.matches(&shown) && in.shows(v, p.ID)
 	}
-	return op.PageBy(in.walk(v).Each, in.Paging, show, func(p *Principal) op.Cursor { return op.Cursor(p.ID) })
+	return op.PageOf(in.walk(v), in.Paging, show)
 }
 
 // PageOf is like Page for a filter that only one principal can match.
@@ -67,13 +68,13 @@ func (in *ListInput) PageOf(v *op.View, id urn.ID) op.Page[Principal] {
 	return op.NewPage(found, "")
 }
 
-func (in *ListInput) walk(v state.View) *state.Rows[Principal] {
+func (in *ListInput) walk(v state.View) iter.Seq[*Principal] {
 	if in.OrgID != "" {
 		r := state.Range{Prefix: state.Key(key.PrincipalOrg, in.OrgID), Reverse: in.Order == "-id"}
 		if in.Cursor != "" {
 			r.After = state.Key(key.PrincipalOrg, in.OrgID, in.Cursor)
 		}
-		return byOrg.Open(v, r)
+		return byOrg.Scan(v, r)
 	}
 	kind := in.Kind
 	if kind != "" {
@@ -84,17 +85,17 @@ func (in *ListInput) walk(v state.View) *state.Rows[Principal] {
 
 // Walk returns the principals of a kind and in a lifecycle ("" means any) in order of id,
 // after a given one. It uses the most selective index, so other principals can be included.
-func Walk(v state.View, kind, lifecycle string, after urn.ID) *state.Rows[Principal] {
+func Walk(v state.View, kind, lifecycle string, after urn.ID) iter.Seq[*Principal] {
 	return walk(v, kind, lifecycle, after, false)
 }
 
-func walk(v state.View, kind, lifecycle string, after urn.ID, reverse bool) *state.Rows[Principal] {
-	space, scan, parts := key.Principal, principals.Open, []any(nil)
+func walk(v state.View, kind, lifecycle string, after urn.ID, reverse bool) iter.Seq[*Principal] {
+	space, scan, parts := key.Principal, principals.Scan, []any(nil)
 	switch {
 	case lifecycle != "" && lifecycle != Active:
-		space, scan, parts = key.PrincipalLifecycle, byLifecycle.Open, []any{lifecycle}
+		space, scan, parts = key.PrincipalLifecycle, byLifecycle.Scan, []any{lifecycle}
 	case kind != "":
-		space, scan, parts = key.PrincipalKind, byKind.Open, []any{kind}
+		space, scan, parts = key.PrincipalKind, byKind.Scan, []any{kind}
 	}
 	r := state.Range{Prefix: state.Key(space, parts...), Reverse: reverse}
 	if after != "" {

@@ -9,7 +9,6 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/storage/key"
 )
 
 // PermitInput selects a principal and a cluster permission.
@@ -113,10 +112,6 @@ func (p *Principal) checkLastAdmin(v state.View, next *Principal) *fault.Fault {
 
 // HasOtherAdmin reports whether a principal other than the given one can administer the
 // cluster.
-func HasOtherAdmin(v state.View, except urn.ID) (found bool) {
-	byPermission.Open(v, state.Range{Prefix: state.Key(key.PrincipalPermission, string(op.Administer))}).Each(func(p *Principal) bool {
-		found = p.ID != except && p.Lifecycle == Active
-		return !found
-	})
-	return found
+func HasOtherAdmin(v state.View, except urn.ID) bool {
+	return state.Any(byPermission.Under(v, string(op.Administer)), func(p *Principal) bool { return p.ID != except && p.Lifecycle == Active })
 }

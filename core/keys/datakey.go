@@ -93,13 +93,12 @@ func InSlot(v state.View, s Slot) (found *DataKey, ok bool) {
 	if epochs.Current.Number == 0 {
 		return nil, false
 	}
-	bySlot.Open(v, state.Range{Prefix: s.key()}).Each(func(k *DataKey) bool {
+	for k := range bySlot.Open(v, state.Range{Prefix: s.key()}).Each {
 		if epochs.InUse(k.Epoch) {
-			found = k
+			return k, true
 		}
-		return found == nil
-	})
-	return found, found != nil
+	}
+	return nil, false
 }
 
 // Wrapped is a key that is encrypted under a data key: the ID of the data key, a dot, and the

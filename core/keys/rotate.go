@@ -176,13 +176,9 @@ var Rewrap = op.NewCommand(Steps, op.Spec[RewrapInput, op.Nothing]{
 })
 
 // OfEpoch returns up to RewrapBatch data keys of an epoch whose IDs follow after.
-func OfEpoch(v state.View, epoch uint64, after string) (found []*DataKey) {
+func OfEpoch(v state.View, epoch uint64, after string) []*DataKey {
 	r := state.Range{Prefix: state.Key(key.DataKeyEpoch, epoch), After: state.Key(key.DataKeyEpoch, epoch, after)}
-	byEpoch.Open(v, r).Each(func(k *DataKey) bool {
-		found = append(found, k)
-		return len(found) < RewrapBatch
-	})
-	return found
+	return state.Take(byEpoch.Scan(v, r), RewrapBatch)
 }
 
 // Acknowledge stores what a member reports about its keyring.

@@ -25,7 +25,7 @@ var _ = op.NewDeadline(Ops, op.Deadline{Kind: expireDeadline, Handle: func(tx *o
 	b := inboxOf(tx, urn.ID(id))
 	var expired []*Row
 	var next state.Time
-	rows.Open(tx, after(key.Notification, b.RecipientID, 0)).Each(func(r *Row) bool {
+	for r := range rows.Scan(tx, after(key.Notification, b.RecipientID, 0)) {
 		switch {
 		case r.CreatedAt+retention > tx.Time():
 			next = r.CreatedAt + retention + day
@@ -34,8 +34,10 @@ var _ = op.NewDeadline(Ops, op.Deadline{Kind: expireDeadline, Handle: func(tx *o
 		default:
 			expired = append(expired, r)
 		}
-		return next == 0
-	})
+		if next != 0 {
+			break
+		}
+	}
 	for _, r := range expired {
 		b.uncount(tx, r)
 		rows.Delete(tx.Tx, r.key())

@@ -147,11 +147,10 @@ func (r *reader) lists(row *Row) bool {
 
 // unread returns the number of unread notifications that the caller sees. An empty topic counts all topics.
 func (r *reader) unread(topic string) (n int) {
-	counts.Open(r.view.Now, after(key.NotificationCount, r.RecipientID, 0)).Each(func(c *count) bool {
+	for c := range counts.Scan(r.view.Now, after(key.NotificationCount, r.RecipientID, 0)) {
 		if (topic == "" || topic == c.Topic) && r.shows(c.group) && r.readAt(c.group, c.Newest) == 0 {
 			n += c.Unread
 		}
-		return true
-	})
+	}
 	return n
 }

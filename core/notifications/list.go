@@ -1,13 +1,13 @@
 package notifications
 
 import (
+	"iter"
 	"strconv"
 
 	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/notifications/rule"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
@@ -75,10 +75,10 @@ func (in *ListInput) matches(h Header) bool {
 }
 
 // scan returns the rows after the cursor, newest first.
-func (in *ListInput) scan(v *op.View) *state.Rows[Row] {
-	scan, space := rows.Open, key.Notification
+func (in *ListInput) scan(v *op.View) iter.Seq[*Row] {
+	scan, space := rows.Scan, key.Notification
 	if in.Status == StatusUnread {
-		scan, space = unread.Open, key.NotificationUnread
+		scan, space = unread.Scan, key.NotificationUnread
 	}
 	last, _ := strconv.ParseUint(in.Cursor, 10, 64) // validated
 	r := after(space, v.Caller.ID, last)
@@ -118,7 +118,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, InboxPage]{
 	Needs:    renderNeeds,
 }, func(v *op.View, in ListInput) (InboxPage, error) {
 	r := newReader(v)
-	found := op.PageBy(in.scan(v).Each, in.Paging,
+	found := op.PageBy(in.scan(v), in.Paging,
 		func(row *Row) (*Row, bool) { return row, r.lists(row) && in.matches(r.current(row)) },
 		func(row *Row) op.Cursor { return op.Cursor(strconv.FormatUint(row.Number, 10)) })
 	var items []Notification

@@ -87,7 +87,7 @@ func Digest(v *op.View, recipient urn.ID, from, to uint64, limit int) (items []*
 	b, preferences := inboxOf(v.Now, recipient), PreferencesOf(v.Now, recipient)
 	newest := after(key.Notification, recipient, to+1)
 	newest.Reverse = true
-	rows.Open(v.Now, newest).Each(func(r *Row) bool {
+	rows.Scan(v.Now, newest)(func(r *Row) bool {
 		switch {
 		case r.Number <= from:
 			return false

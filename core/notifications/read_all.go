@@ -61,12 +61,14 @@ func (b *inbox) applyMark(tx *op.Tx) {
 	b.Marks = slices.Clone(b.Marks)
 	m := &b.Marks[0]
 	var next []*Row
-	unread.Open(tx, after(key.NotificationUnread, b.RecipientID, m.Done)).Each(func(r *Row) bool {
+	for r := range unread.Scan(tx, after(key.NotificationUnread, b.RecipientID, m.Done)) {
 		if r.Number <= m.UpTo {
 			next = append(next, r)
 		}
-		return r.Number < m.UpTo && len(next) < batch
-	})
+		if r.Number >= m.UpTo || len(next) >= batch {
+			break
+		}
+	}
 	for _, r := range next {
 		if m.Done = r.Number; m.includes(r.group()) {
 			b.uncount(tx, r)

@@ -66,15 +66,16 @@ func (r *reader) part(at streamPosition) (part op.Part, err error) {
 		at.unread, size = unread, size+len(data)
 		part.Messages = append(part.Messages, op.Message{Cursor: at.cursor(), Data: data})
 	}
-	rows.Open(r.view.Now, after(key.Notification, r.RecipientID, at.number)).Each(func(row *Row) bool {
+	for row := range rows.Scan(r.view.Now, after(key.Notification, r.RecipientID, at.number)) {
 		if at.number = row.Number; r.lists(row) {
 			n := r.show(row)
 			send(&n)
 		}
 		part.Scanned++
-		part.More = part.Scanned == batch || size > op.MaxPartBytes/2
-		return err == nil && !part.More
-	})
+		if part.More = part.Scanned == batch || size > op.MaxPartBytes/2; err != nil || part.More {
+			break
+		}
+	}
 	if !part.More {
 		at.number = NumberAt(r.view.Now) // it decreases after a restore
 	}

@@ -99,13 +99,11 @@ var ListTypes = op.NewQuery(TypeOps, op.Spec[TypesInput, op.Page[Type]]{
 	if in.Cursor != "" {
 		r.After = state.Key(key.ObjectType, in.Cursor)
 	}
-	rows := types.Open(v, r)
-	defer rows.Close()
 	var items []Type
-	for rows.Next() {
-		items = append(items, *rows.Row())
+	for row := range types.Scan(v, r) {
+		items = append(items, *row)
 		if len(items) == in.Size() {
-			return op.NewPage(items, op.Cursor(rows.Row().Name)), nil
+			return op.NewPage(items, op.Cursor(row.Name)), nil
 		}
 	}
 	return op.NewPage(items, ""), nil

@@ -104,7 +104,11 @@ func OwnedAfter(v state.View, owner, org urn.ID, after Position, fn func(h *Head
 				r.After = k
 			}
 		}
-		index.Open(v, r).Each(func(h *Header) bool { more = fn(h); return more })
+		for h := range index.Open(v, r).Each {
+			if more = fn(h); !more {
+				break
+			}
+		}
 	}
 	if org != "" && org != op.Personal {
 		scan(byOrg, holding{owner, org}.key())

@@ -7,7 +7,6 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
-	"github.com/weir-store/weir/storage/key"
 )
 
 // reservedPrefix begins the names of Weir's own types. The type secret is reserved too.
@@ -24,20 +23,10 @@ func unreserved(tx *op.Tx, name, pointer string) *fault.Fault {
 
 // FindReserved returns an object, not tombstoned, whose type begins with the reserved
 // prefix. It was created below system.SinceReserved.
-func FindReserved(v state.View) (found *Header, ok bool) {
-	used := false
-	types.Open(v, state.Range{Prefix: state.Key(key.ObjectType)}).Each(func(t *Type) bool {
-		used = strings.HasPrefix(t.Name, reservedPrefix)
-		return !used
-	})
-	if !used {
+func FindReserved(v state.View) (*Header, bool) {
+	if !state.Any(types.Under(v), func(t *Type) bool { return strings.HasPrefix(t.Name, reservedPrefix) }) {
 		return nil, false
 	}
-	headers.Open(v, state.Range{Prefix: state.Key(key.Object)}).Each(func(h *Header) bool {
-		if ok = h.Lifecycle == Active && strings.HasPrefix(h.Type, reservedPrefix); ok {
-			found = h
-		}
-		return !ok
-	})
-	return found, ok
+	reserved := func(h *Header) bool { return h.Lifecycle == Active && strings.HasPrefix(h.Type, reservedPrefix) }
+	return state.First(state.Where(headers.Under(v), reserved))
 }

@@ -3,6 +3,7 @@ package objects
 import (
 	"cmp"
 	"fmt"
+	"iter"
 	"slices"
 
 	"github.com/weir-store/weir/core/fault"
@@ -39,18 +40,17 @@ var tombstones = state.NewTable(state.Spec[Tombstone]{
 })
 
 // Tombstones returns all tombstones that an object ever had.
-func Tombstones(v state.View, object urn.ID) *state.Rows[Tombstone] {
-	return tombstones.Open(v, state.Range{Prefix: state.Key(key.Tombstone, object)})
+func Tombstones(v state.View, object urn.ID) iter.Seq[*Tombstone] {
+	return tombstones.Under(v, object)
 }
 
 // openTombstone returns the tombstone of an object that is currently deleted.
 func openTombstone(v state.View, object urn.ID) (*Tombstone, bool) {
-	rows := tombstones.Open(v, state.Range{Prefix: state.Key(key.Tombstone, object), Reverse: true})
-	defer rows.Close()
-	if !rows.Next() || rows.Row().ReversedAt != 0 {
+	t, ok := state.First(tombstones.Before(v, "", object))
+	if !ok || t.ReversedAt != 0 {
 		return nil, false
 	}
-	return rows.Row(), true
+	return t, true
 }
 
 // sinceRestorable is the feature level from which a principal can restore what it deleted, even if it

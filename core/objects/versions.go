@@ -61,12 +61,9 @@ var Versions = op.NewQuery(Ops, op.Spec[VersionsInput, op.Page[VersionInfo]]{
 	if n, err := strconv.ParseUint(in.Cursor, 10, 64); err == nil {
 		r.After = state.Key(key.ObjectVersion, in.ID, n)
 	}
-	rows := versions.Open(v, r)
-	defer rows.Close()
 	var items []VersionInfo
 	size := 0
-	for rows.Next() {
-		x := rows.Row()
+	for x := range versions.Scan(v, r) {
 		items = append(items, info(v, x))
 		if size += int(x.Size); len(items) == in.Size() || size > pageBytes {
 			return op.NewPage(items, op.Cursor(strconv.FormatUint(x.Number, 10))), nil

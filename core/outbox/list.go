@@ -5,9 +5,7 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/storage/key"
 )
 
 var example = Row{
@@ -40,9 +38,8 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Row]]{
 	Result:   op.NewPage([]Row{example}, ""),
 	Validate: func(in *ListInput) *fault.Fault { return in.CheckCursor(urn.PrefixOutbox) },
 }, func(v *op.View, in ListInput) (op.Page[Row], error) {
-	return op.PageBy(rows.Open(v.Now, state.After(urn.ID(in.Cursor), key.Outbox)).Each, in.Paging,
-		func(r *Row) (Row, bool) { return *r, in.matches(r) && r.InOrg(v) },
-		func(r *Row) op.Cursor { return op.Cursor(r.ID) }), nil
+	return op.PageOf(rows.After(v.Now, urn.ID(in.Cursor)), in.Paging,
+		func(r *Row) (Row, bool) { return *r, in.matches(r) && r.InOrg(v) }), nil
 })
 
 // IDInput names a row.

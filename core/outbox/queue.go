@@ -1,6 +1,8 @@
 package outbox
 
 import (
+	"iter"
+
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -69,8 +71,8 @@ func QueueOf(v state.View, kind, destination string) *Queue {
 }
 
 // Queues returns the queues of a kind that have rows.
-func Queues(v state.View, kind string) *state.Rows[Queue] {
-	return queues.Open(v, state.After("", key.OutboxQueue, kind))
+func Queues(v state.View, kind string) iter.Seq[*Queue] {
+	return queues.Under(v, kind)
 }
 
 // Each calls fn with the rows of the queue in the order of their DueAt, until it returns false. It reads only the index.

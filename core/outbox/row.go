@@ -4,6 +4,7 @@ package outbox
 
 import (
 	"cmp"
+	"iter"
 
 	"github.com/weir-store/weir/core/deadline"
 	"github.com/weir-store/weir/core/op"
@@ -136,17 +137,19 @@ func Each(v state.View, kind, destination, status string, fn func(r *Row) bool) 
 	if status == Waiting && QueueOf(v, kind, destination).Waiting == 0 && kind != Mail { // e-mails have two queues
 		return
 	}
-	byDestination.Open(v, state.After("", key.OutboxDestination, kind, destination, status)).Each(func(r *Row) bool {
-		return r.Skipped(v) || fn(r)
-	})
+	for r := range byDestination.Under(v, kind, destination, status) {
+		if !r.Skipped(v) && !fn(r) {
+			break
+		}
+	}
 }
 
 // Scan returns the rows after an ID, oldest first. With a status it returns those of one destination, and otherwise all.
-func Scan(v state.View, kind, destination, status string, after urn.ID) *state.Rows[Row] {
+func Scan(v state.View, kind, destination, status string, after urn.ID) iter.Seq[*Row] {
 	if status == "" {
-		return rows.Open(v, state.After(after, key.Outbox))
+		return rows.After(v, after)
 	}
-	return byDestination.Open(v, state.After(after, key.OutboxDestination, kind, destination, status))
+	return byDestination.After(v, after, kind, destination, status)
 }
 
 // Skipped reports whether a row still waits although cluster.resume skipped it. It must not be sent.

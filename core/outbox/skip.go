@@ -3,10 +3,8 @@ package outbox
 import (
 	"github.com/weir-store/weir/core/deadline"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/storage/key"
 )
 
 const (
@@ -32,13 +30,14 @@ var (
 func skip(tx *op.Tx, after urn.ID) {
 	var outcomes []Outcome
 	read := 0
-	rows.Open(tx, state.After(after, key.Outbox)).Each(func(r *Row) bool {
+	for r := range rows.After(tx, after) {
 		if r.Skipped(tx) {
 			outcomes = append(outcomes, Outcome{Result: Restored}.Of(r))
 		}
-		after, read = r.ID, read+1
-		return read < skipBatch
-	})
+		if after, read = r.ID, read+1; read >= skipBatch {
+			break
+		}
+	}
 	settleAll(tx, outcomes...)
 	if read == skipBatch {
 		deadline.Set(tx, skipDeadline, string(after), tx.Time())

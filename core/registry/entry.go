@@ -119,25 +119,17 @@ func Find(v state.View, id urn.ID) (*Entry, bool) {
 
 // ByURN returns the entry with the given URN.
 func ByURN(v state.View, name urn.URN) (*Entry, bool) {
-	return first(byURN.Open(v, state.Range{Prefix: state.Key(key.RegistryURN, name.Kind, name.Namespace, name.Name, uint64(name.Version))}))
+	return state.First(byURN.Under(v, name.Kind, name.Namespace, name.Name, uint64(name.Version)))
 }
 
 // Newest returns the entry with the highest version of a name.
 func Newest(v state.View, kind, namespace, name string) (*Entry, bool) {
-	return first(byURN.Open(v, state.Range{Prefix: state.Key(key.RegistryURN, kind, namespace, name), Reverse: true}))
+	return state.First(byURN.Before(v, "", kind, namespace, name))
 }
 
 // ByTarget returns the newest entry for a record.
 func ByTarget(v state.View, entity string, target urn.ID) (*Entry, bool) {
-	return first(byTarget.Open(v, state.Range{Prefix: state.Key(key.RegistryTarget, entity, string(target)), Reverse: true}))
-}
-
-func first(rows *state.Rows[Entry]) (*Entry, bool) {
-	defer rows.Close()
-	if !rows.Next() {
-		return nil, false
-	}
-	return rows.Row(), true
+	return state.First(byTarget.Before(v, "", entity, string(target)))
 }
 
 // insert registers an entry whose kind, namespace, name and version are set. It returns

@@ -7,7 +7,6 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/storage/key"
 )
 
 // Limits of one report: the number of entries read and of names listed.
@@ -70,11 +69,10 @@ var Introspect = op.NewQuery(Ops, op.Spec[IntrospectInput, Report]{
 	},
 }, func(v *op.View, in IntrospectInput) (Report, error) {
 	r := Report{Frozen: frozen(v), Duplicates: []string{}, Orphans: []string{}, Coverage: 100}
-	walk := (&QueryInput{Paging: op.Paging{Cursor: in.Cursor}}).after(key.Registry)
 	kinds, namespaces, lifecycles := map[string]uint64{}, map[string]uint64{}, map[string]uint64{}
-	entries.Open(v, walk).Each(func(e *Entry) bool {
+	for e := range entries.After(v, urn.ID(in.Cursor)) {
 		if r.Entries == reportScan {
-			return false
+			break
 		}
 		r.Entries++
 		kinds[e.Kind]++
@@ -82,8 +80,7 @@ var Introspect = op.NewQuery(Ops, op.Spec[IntrospectInput, Report]{
 		lifecycles[e.Lifecycle]++
 		r.examine(v, e)
 		r.NextCursor = op.Cursor(e.ID)
-		return true
-	})
+	}
 	if r.Entries < reportScan {
 		r.NextCursor = ""
 	}

@@ -163,12 +163,12 @@ var Kinds = op.NewQuery(Ops, op.Spec[KindsInput, op.Page[Kind]]{
 		r.After = state.Key(key.RegistryCustom, after)
 	}
 	size := in.Size()
-	kinds.Open(v, r).Each(func(k *Kind) bool {
-		if len(items) <= size {
-			items = append(items, k.shown())
+	for k := range kinds.Scan(v, r) {
+		if len(items) > size {
+			break
 		}
-		return len(items) <= size
-	})
+		items = append(items, k.shown())
+	}
 	if len(items) <= size {
 		return op.NewPage(items, ""), nil
 	}

@@ -1,6 +1,7 @@
 package registry
 
 import (
+	"iter"
 	"slices"
 	"strconv"
 	"strings"
@@ -51,14 +52,14 @@ var Query = op.NewQuery(Ops, op.Spec[QueryInput, op.Page[Entry]]{
 		}
 		return *s, true
 	}
-	return op.PageBy(in.walk(v).Each, in.Paging, show, func(e *Entry) op.Cursor { return op.Cursor(e.ID) }), nil
+	return op.PageOf(in.walk(v), in.Paging, show), nil
 })
 
 // walk scans the index that is likely to match the fewest entries. All index keys end with the
 // entry ID, so the same cursor works with every index.
-func (in *QueryInput) walk(v state.View) *state.Rows[Entry] {
-	along := func(x *state.Index[Entry], parts ...any) *state.Rows[Entry] {
-		return x.Open(v, in.after(x.Space, parts...))
+func (in *QueryInput) walk(v state.View) iter.Seq[*Entry] {
+	along := func(x *state.Index[Entry], parts ...any) iter.Seq[*Entry] {
+		return x.After(v, urn.ID(in.Cursor), parts...)
 	}
 	tag := in.Tag
 	if tag != "" {
@@ -76,15 +77,7 @@ func (in *QueryInput) walk(v state.View) *state.Rows[Entry] {
 	case in.Kind != "":
 		return along(byKind, in.Kind)
 	}
-	return entries.Open(v, in.after(key.Registry))
-}
-
-func (in *QueryInput) after(space key.Space, parts ...any) state.Range {
-	r := state.Range{Prefix: state.Key(space, parts...)}
-	if in.Cursor != "" {
-		r.After = state.Key(space, append(parts, urn.ID(in.Cursor))...)
-	}
-	return r
+	return entries.After(v, urn.ID(in.Cursor))
 }
 
 func (in *QueryInput) wants(e *Entry) bool {
@@ -132,11 +125,8 @@ var Changes = op.NewQuery(Ops, op.Spec[ChangesInput, op.Page[Entry]]{
 	} else {
 		r.After = state.Key(key.RegistryChange, revision+1)
 	}
-	rows := byChange.Open(v, r)
-	defer rows.Close()
 	var items []Entry
-	for rows.Next() {
-		e := rows.Row()
+	for e := range byChange.Scan(v, r) {
 		items = append(items, e.shown())
 		if len(items) == in.Size() {
 			return op.NewPage(items, op.Cursor(strconv.FormatUint(e.Revision, 10)+"."+string(e.ID))), nil

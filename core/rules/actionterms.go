@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy/tuple"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -132,9 +133,7 @@ func unknownKind(v *op.View, kind string) string {
 	if slices.Contains(kinds, kind) {
 		return ""
 	}
-	found := identity.Walk(v, kind, "", "")
-	defer found.Close()
-	if kind != "" && found.Next() {
+	if _, exists := state.First(identity.Walk(v, kind, "", "")); exists && kind != "" {
 		return ""
 	}
 	return "must be one of " + strings.Join(kinds, ", ") + ", or the kind of an existing principal"

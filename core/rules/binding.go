@@ -82,19 +82,14 @@ func BindingsAbout(v state.View, id urn.ID) (all []*Binding) {
 		return []*Binding{b}
 	}
 	if urn.IsValid(id, urn.PrefixRule) {
-		byRule.Open(v, state.Range{Prefix: state.Key(key.RuleBindingRule, id)}).Each(func(b *Binding) bool { all = append(all, b); return true })
+		all = slices.AppendSeq(all, byRule.Under(v, id))
 	}
 	return all
 }
 
 // bound returns the binding of a rule to a target.
 func bound(v state.View, rule urn.ID, t target) (*Binding, bool) {
-	found := byRule.Open(v, state.Range{Prefix: state.Key(key.RuleBindingRule, rule, t.kind, t.id)})
-	defer found.Close()
-	if !found.Next() {
-		return nil, false
-	}
-	return found.Row(), true
+	return state.First(byRule.Under(v, rule, t.kind, t.id))
 }
 
 // targetRules lists the access rules that are bound to a target, for access decisions. A target

@@ -1,6 +1,8 @@
 package rules
 
 import (
+	"iter"
+
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -34,7 +36,7 @@ var Bindings = op.NewQuery(Ops, op.Spec[BindingsInput, op.Page[Binding]]{
 	if last, ok := findBinding(v, urn.ID(in.Cursor)); ok {
 		within.After = state.Key(key.RuleBindingRule, r.ID, last.TargetType, last.TargetID, last.ID)
 	}
-	return page(byRule.Open(v, within), in.Paging, func(b *Binding) (Binding, bool) { return b.effective(v, r, in.ActiveOnly) }), nil
+	return page(byRule.Scan(v, within), in.Paging, func(b *Binding) (Binding, bool) { return b.effective(v, r, in.ActiveOnly) }), nil
 })
 
 // TargetInput identifies a target.
@@ -62,11 +64,8 @@ var TargetBindings = op.NewQuery(Ops, op.Spec[TargetInput, op.Page[Binding]]{
 		return in.CheckCursor(urn.PrefixBinding)
 	},
 }, func(v *op.View, in TargetInput) (op.Page[Binding], error) {
-	within := state.Range{Prefix: state.Key(key.RuleBindingTarget, in.TargetType, in.TargetID)}
-	if in.Cursor != "" {
-		within.After = state.Key(key.RuleBindingTarget, in.TargetType, in.TargetID, urn.ID(in.Cursor))
-	}
-	return page(byTarget.Open(v, within), in.Paging, func(b *Binding) (Binding, bool) {
+	found := byTarget.After(v, urn.ID(in.Cursor), in.TargetType, in.TargetID)
+	return page(found, in.Paging, func(b *Binding) (Binding, bool) {
 		r, ok := find(v, b.RuleID)
 		if !ok || !r.readable(v) {
 			return Binding{}, false
@@ -85,6 +84,6 @@ func (b *Binding) effective(v *op.View, r *row, activeOnly *bool) (Binding, bool
 	return shown, (shown.Lifecycle == Active || activeOnly != nil && !*activeOnly) && target{b.TargetType, b.TargetID}.inOrg(v)
 }
 
-func page(found *state.Rows[Binding], p op.Paging, show func(b *Binding) (Binding, bool)) op.Page[Binding] {
-	return op.PageBy(found.Each, p, show, func(b *Binding) op.Cursor { return op.Cursor(b.ID) })
+func page(found iter.Seq[*Binding], p op.Paging, show func(b *Binding) (Binding, bool)) op.Page[Binding] {
+	return op.PageOf(found, p, show)
 }

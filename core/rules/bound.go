@@ -1,9 +1,10 @@
 package rules
 
 import (
+	"iter"
+
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/storage/key"
 )
 
 // TypeOf returns the type of a rule, or "" if the rule does not exist.
@@ -27,6 +28,6 @@ func BoundRules(v state.View, targetType, targetID string) []Rule {
 
 // BindingsOf returns all bindings of rules to a target, including those that have ended, in order of
 // creation.
-func BindingsOf(v state.View, targetType, targetID string) *state.Rows[Binding] {
-	return byTarget.Open(v, state.Range{Prefix: state.Key(key.RuleBindingTarget, targetType, targetID)})
+func BindingsOf(v state.View, targetType, targetID string) iter.Seq[*Binding] {
+	return byTarget.Under(v, targetType, targetID)
 }

@@ -41,7 +41,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Rule]]{
 	if f != nil {
 		return op.Page[Rule]{}, f
 	}
-	found := byPriority.Open(v, state.Range{Prefix: state.Key(key.RulePriority), After: last})
+	found := byPriority.Scan(v, state.Range{Prefix: state.Key(key.RulePriority), After: last})
 	show := func(r *row) (Rule, bool) {
 		if !in.wants(r) || !r.readable(v) {
 			return Rule{}, false
@@ -51,7 +51,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Rule]]{
 		}
 		return r.shown(), true
 	}
-	return op.PageBy(found.Each, in.Paging, show, func(r *row) op.Cursor {
+	return op.PageBy(found, in.Paging, show, func(r *row) op.Cursor {
 		return op.Cursor(strconv.FormatInt(r.Body.Priority, 10) + "/" + string(r.ID))
 	}), nil
 })

@@ -56,11 +56,8 @@ var Versions = op.NewQuery(Ops, op.Spec[VersionsInput, op.Page[Version]]{
 	if n, err := strconv.ParseUint(in.Cursor, 10, 64); err == nil {
 		within.After = state.Key(key.RuleVersion, r.ID, n)
 	}
-	found := versions.Open(v, within)
-	defer found.Close()
 	var items []Version
-	for found.Next() {
-		x := found.Row()
+	for x := range versions.Scan(v, within) {
 		items = append(items, Version{
 			ID: x.ID, RuleID: x.RuleID, Number: x.Number, Effect: x.Body.Effect, Priority: x.Body.Priority,
 			Conditions: x.Body.conditions(), CreatedAt: x.CreatedAt, CreatedBy: x.CreatedBy, Reason: x.Reason,

@@ -48,9 +48,12 @@ func (h *holder) memberOf(scope urn.ID) bool {
 // returns one that explains the refusal, or nil.
 func (h *holder) refTo(s *Row) (found *reference.Row, live bool) {
 	for _, revoked := range [...]bool{false, true} {
-		reference.Held(h.view, h.view.Caller.ID, s.ID, revoked).Each(func(r *reference.Row) bool {
+		for r := range reference.Held(h.view, h.view.Caller.ID, s.ID, revoked) {
 			if h.budget--; h.acceptedOnly && !r.Accepted(h.view, h.view.Time) {
-				return h.budget > 0
+				if h.budget <= 0 {
+					break
+				}
+				continue
 			}
 			isLive := h.live(r, s)
 			fits := isLive && (h.fits == nil || h.fits(r))
@@ -58,8 +61,10 @@ func (h *holder) refTo(s *Row) (found *reference.Row, live bool) {
 				found, live = r, isLive
 			}
 			// All references before one that a cutoff has revoked are revoked too.
-			return !fits && h.budget > 0 && r.RevokedSince(h.view, s.Cutoff) == 0
-		})
+			if fits || h.budget <= 0 || r.RevokedSince(h.view, s.Cutoff) != 0 {
+				break
+			}
+		}
 		if found != nil {
 			break
 		}

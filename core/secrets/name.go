@@ -48,10 +48,11 @@ func findNamed(v state.View, owner urn.ID, name string, org urn.ID) (found []*Ro
 		if org != "" {
 			prefix = append(prefix, string(org))
 		}
-		byOrgName.Open(v, state.Range{Prefix: state.Key(key.SecretOrgName, prefix...)}).Each(func(s *Row) bool {
-			found = append(found, s)
-			return len(found) < maxSearch
-		})
+		for s := range byOrgName.Under(v, prefix...) {
+			if found = append(found, s); len(found) >= maxSearch {
+				break
+			}
+		}
 	}
 	if scan(partAccepted); consent.TrustsAll(v) {
 		scan(partOffered)

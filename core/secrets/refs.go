@@ -1,10 +1,11 @@
 package secrets
 
 import (
+	"iter"
+
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/secrets/reference"
-	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -67,16 +68,16 @@ var Held = op.NewQuery(Ops, op.Spec[HeldInput, op.Page[HeldReference]]{
 })
 
 // pageOfRefs returns a page of the references for which show reports true.
-func pageOfRefs[T any](rows *state.Rows[reference.Row], size int, show func(r *reference.Row) (T, bool)) op.Page[T] {
-	defer rows.Close()
+func pageOfRefs[T any](rows iter.Seq[*reference.Row], size int, show func(r *reference.Row) (T, bool)) op.Page[T] {
 	var items []T
 	var last urn.ID
-	for read := 0; rows.Next(); read++ {
-		item, listed := show(rows.Row())
+	read := 0
+	for r := range rows {
+		item, listed := show(r)
 		if listed && len(items) == size || read == op.PageScan {
 			return op.NewPage(items, op.Cursor(last))
 		}
-		if last = rows.Row().ID; listed {
+		if last, read = r.ID, read+1; listed {
 			items = append(items, item)
 		}
 	}

@@ -82,10 +82,9 @@ func (s *store) at(revision uint64) storage.Snapshot {
 
 func names(rows *state.Rows[fruit]) []string {
 	out := []string{}
-	rows.Each(func(f *fruit) bool {
+	for f := range rows.Each {
 		out = append(out, f.Name)
-		return true
-	})
+	}
 	return out
 }
 

@@ -64,12 +64,7 @@ func HasJoined(v state.View, node, fingerprint string) bool {
 		t, ok := findToken(v, m.Grant)
 		return ok && t.usedBy(node, fingerprint)
 	}
-	found := false
-	joinTokens.Open(v, state.Range{Prefix: state.Key(key.JoinToken)}).Each(func(t *JoinToken) bool {
-		found = t.usedBy(node, fingerprint)
-		return !found
-	})
-	return found
+	return state.Any(joinTokens.Under(v), func(t *JoinToken) bool { return t.usedBy(node, fingerprint) })
 }
 
 func (t *JoinToken) usedBy(node, fingerprint string) bool {
@@ -111,11 +106,10 @@ var Admit = op.NewCommand(Ops, op.Spec[AdmitInput, op.Nothing]{
 // otherValidToken returns a valid token, other than the given one, that a node of the same name
 // used. Its holder could also become the member of that name.
 func otherValidToken(v state.View, token urn.ID, node string) (other urn.ID, found bool) {
-	joinTokens.Open(v, state.Range{Prefix: state.Key(key.JoinToken)}).Each(func(t *JoinToken) bool {
-		if found = t.UsedBy == node && t.ID != token && t.RevokedAt == 0; found {
-			other = t.ID
+	for t := range joinTokens.Under(v) {
+		if t.UsedBy == node && t.ID != token && t.RevokedAt == 0 {
+			return t.ID, true
 		}
-		return !found
-	})
-	return other, found
+	}
+	return "", false
 }

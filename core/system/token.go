@@ -5,6 +5,7 @@ import (
 	"crypto/subtle"
 	"encoding/base64"
 	"encoding/hex"
+	"slices"
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
@@ -104,13 +105,7 @@ func checkLoggedToken(v state.View, in RedeemInput, at state.Time) *fault.Fault 
 
 // revokeTokens revokes the tokens used by a node for which meant returns true.
 func revokeTokens(tx *op.Tx, node string, meant func(t *JoinToken) bool) {
-	var live []*JoinToken
-	joinTokens.Open(tx, state.Range{Prefix: state.Key(key.JoinToken)}).Each(func(t *JoinToken) bool {
-		if t.UsedBy == node && t.RevokedAt == 0 && meant(t) {
-			live = append(live, t)
-		}
-		return true
-	})
+	live := slices.Collect(state.Where(joinTokens.Under(tx), func(t *JoinToken) bool { return t.UsedBy == node && t.RevokedAt == 0 && meant(t) }))
 	for _, t := range live {
 		t.revoke(tx)
 	}
@@ -179,12 +174,11 @@ var CreateJoinToken = op.NewCommand(Ops, op.Spec[JoinTokenInput, JoinTokenOutput
 		return JoinTokenOutput{}, fault.New(fault.ValidationFailed, "the token has no digest")
 	}
 	open := 0
-	joinTokens.Open(tx, state.Range{Prefix: state.Key(key.JoinToken)}).Each(func(t *JoinToken) bool {
+	for t := range joinTokens.Under(tx) {
 		if t.shown(tx.Time()).Status == "open" {
 			open++
 		}
-		return true
-	})
+	}
 	if open >= maxOpenTokens {
 		return JoinTokenOutput{}, fault.New(fault.LimitExceeded, "at most %d join tokens can be open at the same time; revoke some first", maxOpenTokens)
 	}
@@ -215,17 +209,15 @@ var JoinTokens = op.NewQuery(Ops, op.Spec[JoinTokensInput, op.Page[JoinTokenView
 	Access:  op.Holding("list", op.Administer),
 	Result:  op.NewPage([]JoinTokenView{{exampleToken, "open"}}, ""),
 }, func(v *op.View, in JoinTokensInput) (op.Page[JoinTokenView], error) {
-	rows := joinTokens.Open(v, state.After(urn.ID(in.Cursor), key.JoinToken))
-	defer rows.Close()
 	var items []JoinTokenView
-	for rows.Next() {
-		t := rows.Row().shown(v.At)
+	for row := range joinTokens.After(v, urn.ID(in.Cursor)) {
+		t := row.shown(v.At)
 		if in.Open && t.Status != "open" {
 			continue
 		}
 		items = append(items, t)
 		if len(items) == in.Size() {
-			return op.NewPage(items, op.Cursor(rows.Row().ID)), nil
+			return op.NewPage(items, op.Cursor(row.ID)), nil
 		}
 	}
 	return op.NewPage(items, ""), nil

@@ -56,11 +56,8 @@ var List = op.NewQuery(Rollbacks, op.Spec[ListInput, op.Page[Rollback]]{
 		upto = n - 1
 	}
 	back := lookback{target: t}
-	rows := t.reversals(v, upto)
-	defer rows.Close()
 	var items []Rollback
-	for rows.Next() {
-		r := rows.Row()
+	for r := range t.reversals(v, upto) {
 		by, f := back.undoneBy(v, r.Sequence, "rollback")
 		if f != nil {
 			return op.Page[Rollback]{}, f

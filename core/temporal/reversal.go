@@ -1,6 +1,8 @@
 package temporal
 
 import (
+	"iter"
+
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
@@ -38,8 +40,8 @@ var reversals = state.NewTable(state.Spec[reversal]{
 	},
 })
 
-func (t target) reversals(v state.View, upto uint64) *state.Rows[reversal] {
-	return reversals.Open(v, state.Range{
+func (t target) reversals(v state.View, upto uint64) iter.Seq[*reversal] {
+	return reversals.Scan(v, state.Range{
 		Prefix:  state.Key(key.Reversal, t.entity.Name, string(t.id)),
 		After:   state.Key(key.Reversal, t.entity.Name, string(t.id), upto+1),
 		Reverse: true,
@@ -48,12 +50,7 @@ func (t target) reversals(v state.View, upto uint64) *state.Rows[reversal] {
 
 // newest returns the latest rollback of the entity among the first upto audit entries.
 func (t target) newest(v state.View, upto uint64) (*reversal, bool) {
-	rows := t.reversals(v, upto)
-	defer rows.Close()
-	if !rows.Next() {
-		return nil, false
-	}
-	return rows.Row(), true
+	return state.First(t.reversals(v, upto))
 }
 
 // newestEntry is greater than the sequence of all entries, including those of the current command.

@@ -63,10 +63,7 @@ func (d *descent) walk(parent urn.ID, depth int, path []urn.ID) bool {
 			return false
 		}
 	}
-	rows := Below(d.v, parent, after)
-	defer rows.Close()
-	for rows.Next() {
-		h := rows.Row()
+	for h := range Below(d.v, parent, after).Each {
 		d.path = append(d.path[:depth-1], h.ID)
 		d.seen++
 		if !h.Archived && depth == d.level {

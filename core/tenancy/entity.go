@@ -112,18 +112,22 @@ func (h *Header) checkRevert(tx *op.Tx, was *Header) error {
 // cannot be rolled back.
 func checkUnused(tx *op.Tx, h *Header) *fault.Fault {
 	var f *fault.Fault
-	GrantsOn(tx, h.ID, "").Each(func(m *Membership) bool {
+	for m := range GrantsOn(tx, h.ID, "").Each {
 		if m.PrincipalID != h.OwnerID && m.Live(tx.Time()) {
 			f = rollbackConflict("the scope has members other than its creator; roll back their memberships too, or archive the scope")
 		}
-		return f == nil
-	})
-	Below(tx, h.ID, "").Each(func(child *Header) bool {
+		if f != nil {
+			break
+		}
+	}
+	for child := range Below(tx, h.ID, "").Each {
 		if !child.Archived {
 			f = rollbackConflict("there are scopes below; roll back their creation too, or archive the scope")
 		}
-		return f == nil
-	})
+		if f != nil {
+			break
+		}
+	}
 	return f
 }
 

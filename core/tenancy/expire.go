@@ -6,7 +6,6 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/storage/key"
 )
 
 // Memberships are the operations on memberships.
@@ -17,7 +16,11 @@ var _ = op.NewDeadline(Memberships, deadline.ForCommand(Expire, func(ids []urn.I
 
 // expiries yields the times at which memberships expire, earliest first.
 func expiries(v state.View, yield func(state.Time, string) bool) {
-	byExpiry.Open(v, state.Range{Prefix: state.Key(key.MembershipExpiry)}).Each(func(r *Membership) bool { return yield(r.ExpiresAt, string(r.ID)) })
+	for r := range byExpiry.Under(v) {
+		if !yield(r.ExpiresAt, string(r.ID)) {
+			break
+		}
+	}
 }
 
 // ExpireInput is the input of Expire.

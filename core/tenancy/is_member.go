@@ -51,17 +51,19 @@ var OfPrincipal = op.NewQuery(Ops, op.Spec[OfPrincipalInput, op.Page[Membership]
 	fill := filler[Membership]{size: in.Size()}
 	for _, g := range list[from:] {
 		r.Prefix = state.Key(key.Membership, string(cmp.Or(g.ID, in.ID)))
-		memberships.Open(v, r).Each(func(m *Membership) bool {
+		for m := range memberships.Scan(v, r) {
 			scope, _ := Find(v, m.ScopeID)
 			x := new(s.heldBy(m, g)).shown(v, scope, v.At)
-			return fill.add(x, (g.ID == "" || m.Extends) && (x.Status == StatusActive || (in.ActiveOnly != nil && !*in.ActiveOnly)) && v.InOrg(op.Scope(m.ScopeID)), m.cursor())
-		})
+			if !fill.add(x, (g.ID == "" || m.Extends) && (x.Status == StatusActive || (in.ActiveOnly != nil && !*in.ActiveOnly)) && v.InOrg(op.Scope(m.ScopeID)), m.cursor()) {
+				break
+			}
+		}
 		r.After = nil
 	}
 	return fill.page(), nil
 })
 
-// FillPage returns a page of memberships that are ordered by ID, like op.FillPage.
+// FillPage is op.PageOf, except that a list that ends exactly at the scan limit has no cursor.
 func FillPage[T any](rows iter.Seq[*Membership], p op.Paging, show func(m *Membership) (T, bool)) op.Page[T] {
 	fill := filler[T]{size: p.Size()}
 	rows(func(m *Membership) bool {
@@ -71,7 +73,7 @@ func FillPage[T any](rows iter.Seq[*Membership], p op.Paging, show func(m *Membe
 	return fill.page()
 }
 
-// filler fills a page from several lists, like op.FillPage from one.
+// filler fills a page from several lists, like FillPage from one.
 type filler[T any] struct {
 	size, seen int
 	items      []T

@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -68,11 +69,7 @@ func leave(tx *op.Tx, scope *Header, m *Membership) error {
 // abandon archives a scope if its last owner has declined it. The end of an organization is final and includes the objects
 // of its members, so it goes back to the giver if that is still a member, and stays for any other member.
 func abandon(tx *op.Tx, h *Header, giver urn.ID) error {
-	owned := false
-	Owners(tx, h.ID).Each(func(m *Membership) bool {
-		owned = m.EffectiveIn(tx, h, tx.Time()).Status != StatusRevoked
-		return !owned
-	})
+	owned := state.Any(Owners(tx, h.ID), func(m *Membership) bool { return m.EffectiveIn(tx, h, tx.Time()).Status != StatusRevoked })
 	if owned || h.Archived || checkOrdinary(h) != nil {
 		return nil
 	}

@@ -3,6 +3,7 @@ package tenancy
 import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -68,19 +69,8 @@ const countBound = 1000
 // endCounts returns audit metadata with the number of memberships and shares that end with a
 // scope, up to countBound.
 func endCounts(tx *op.Tx, scope urn.ID) []fault.Member {
-	var members, shares uint64
-	GrantsOn(tx, scope, "").Each(func(m *Membership) bool {
-		if m.Live(tx.Time()) {
-			members++
-		}
-		return members < countBound
-	})
-	Shown(tx, scope, "").Each(func(p *Projection) bool {
-		if p.Live() {
-			shares++
-		}
-		return shares < countBound
-	})
+	members := uint64(len(state.Take(state.Where(GrantsOn(tx, scope, "").Each, func(m *Membership) bool { return m.Live(tx.Time()) }), countBound)))
+	shares := uint64(len(state.Take(state.Where(Shown(tx, scope, ""), (*Projection).Live), countBound)))
 	return []fault.Member{
 		{Name: "members", Value: members},
 		{Name: "projections", Value: shares},

@@ -52,7 +52,7 @@ var Members = op.NewQuery(Ops, op.Spec[MembersInput, op.Page[Membership]]{
 	if in.Expand {
 		return in.expand(v, show), nil
 	}
-	return op.PageBy(MembersAfter(v, in.ID, urn.ID(in.Cursor)).Each, in.Paging, show, (*Membership).cursor), nil
+	return op.PageOf(MembersAfter(v, in.ID, urn.ID(in.Cursor)), in.Paging, show), nil
 })
 
 // expand returns a page with the members of each group after the group. A cursor
@@ -78,14 +78,16 @@ func (in *MembersInput) expand(v *op.View, show func(m *Membership) (Membership,
 			return fill.page()
 		}
 	}
-	MembersAfter(v, in.ID, urn.ID(last)).Each(func(m *Membership) bool {
+	for m := range MembersAfter(v, in.ID, urn.ID(last)) {
 		x, matches := show(m)
 		cursor := m.cursor()
 		if m.Extends {
 			cursor += " "
 		}
-		return fill.add(x, matches, cursor) && within(m, nil)
-	})
+		if !fill.add(x, matches, cursor) || !within(m, nil) {
+			break
+		}
+	}
 	return fill.page()
 }
 

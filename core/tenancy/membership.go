@@ -256,11 +256,12 @@ func Held(v state.View, scope, principal urn.ID) []*Membership {
 	var held []*Membership
 	r := state.Range{Prefix: inScope(scope, principal)}
 	// The row cache keeps only forward scans that reach their end.
-	memberships.Open(v, r).Each(func(m *Membership) bool {
+	for m := range memberships.Open(v, r).Each {
 		held = append(held, m)
-		r.Reverse = m.Root != "" && len(held) == maxEnded
-		return !r.Reverse
-	})
+		if r.Reverse = m.Root != "" && len(held) == maxEnded; r.Reverse {
+			break
+		}
+	}
 	if len(held) == 0 || held[0].Root == "" {
 		return held
 	}

@@ -70,7 +70,7 @@ var byProjection = &state.Index[Projection]{
 
 // FindProjection returns a projection by ID.
 func FindProjection(v state.View, id urn.ID) (*Projection, bool) {
-	return first(byProjection.Open(v, state.Range{Prefix: state.Key(key.ProjectionID, id)}))
+	return state.First(byProjection.Under(v, id))
 }
 
 // Projected returns the projection of an object into a scope.
@@ -79,8 +79,8 @@ func Projected(v state.View, scope, object urn.ID) (*Projection, bool) {
 }
 
 // Shown returns the projections into a scope, ordered by object ID, after a given object.
-func Shown(v state.View, scope, after urn.ID) *state.Rows[Projection] {
-	return projections.Open(v, state.After(after, key.Projection, scope))
+func Shown(v state.View, scope, after urn.ID) iter.Seq[*Projection] {
+	return projections.After(v, after, scope)
 }
 
 // Listed returns the projections into a scope that match a query. If the query uses the index
@@ -105,8 +105,8 @@ func Listed(v state.View, scope urn.ID, g op.ObjectQuery) *state.Rows[Projection
 }
 
 // SharesAfter returns the same as Shares, after a given scope.
-func SharesAfter(v state.View, object, after urn.ID) *state.Rows[Projection] {
-	return byObject.Open(v, state.After(after, key.ProjectionObject, object))
+func SharesAfter(v state.View, object, after urn.ID) iter.Seq[*Projection] {
+	return byObject.After(v, after, object)
 }
 
 // Shares returns the projections of an object, ordered by scope.

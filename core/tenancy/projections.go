@@ -41,7 +41,7 @@ var Projections = op.NewQuery(Ops, op.Spec[ProjectionsInput, op.Page[Projection]
 		return s, (s.Live() || (in.ActiveOnly != nil && !*in.ActiveOnly)) && !hiddenByRule(v, p.ObjectID)
 	}
 	rows := Shown(v, in.ID, urn.ID(in.Cursor))
-	return op.PageBy(rows.Each, in.Paging, show, func(p *Projection) op.Cursor { return op.Cursor(p.ObjectID) }), nil
+	return op.PageBy(rows, in.Paging, show, func(p *Projection) op.Cursor { return op.Cursor(p.ObjectID) }), nil
 })
 
 // hiddenByRule reports whether a rule denies the caller access to an object that would be visible
@@ -80,7 +80,7 @@ var OfObject = op.NewQuery(Ops, op.Spec[OfObjectInput, op.Page[Projection]]{
 		s := p.shown(v, scope)
 		return s, s.Live() || (in.ActiveOnly != nil && !*in.ActiveOnly)
 	}
-	return op.PageBy(byObject.Open(v, r).Each, in.Paging, show, func(p *Projection) op.Cursor { return op.Cursor(p.ScopeID) }), nil
+	return op.PageBy(byObject.Scan(v, r), in.Paging, show, func(p *Projection) op.Cursor { return op.Cursor(p.ScopeID) }), nil
 })
 
 // ShareInput is the input of IsProjected.

@@ -9,43 +9,30 @@ import (
 )
 
 // All returns all scopes of the cluster in order of creation, after a given one.
-func All(v state.View, after urn.ID) *state.Rows[Header] {
-	return headers.Open(v, state.After(after, key.Scope))
+func All(v state.View, after urn.ID) iter.Seq[*Header] {
+	return headers.After(v, after)
 }
 
 // In returns all memberships of a scope, including ended ones, in the order in which they were
 // first granted.
-func In(v state.View, scope urn.ID) *state.Rows[Membership] {
+func In(v state.View, scope urn.ID) iter.Seq[*Membership] {
 	return MembersAfter(v, scope, "")
 }
 
 // MembersAfter returns the same as In, after a given membership.
-func MembersAfter(v state.View, scope, after urn.ID) *state.Rows[Membership] {
-	return byScope.Open(v, state.After(after, key.MembershipScope, scope))
+func MembersAfter(v state.View, scope, after urn.ID) iter.Seq[*Membership] {
+	return byScope.After(v, after, scope)
 }
 
 // InOrgs returns all memberships of a principal in organizations, including ended ones, in
 // order of creation, after a given one.
 func InOrgs(v state.View, principal, after urn.ID) iter.Seq[*Membership] {
-	return func(yield func(*Membership) bool) {
-		a := byPrincipal.Open(v, state.After(after, key.MembershipPrincipal, string(principal)))
-		defer a.Close()
-		b := byOrgOffer.Open(v, state.After(after, key.MembershipOrgOffered, string(principal)))
-		defer b.Close()
-		for hasA, hasB := a.Next(), b.Next(); hasA || hasB; hasA = a.Next() {
-			if !hasA || hasB && b.Row().ID < a.Row().ID {
-				a, b, hasB = b, a, hasA
-			}
-			if !yield(a.Row()) {
-				return
-			}
-		}
-	}
+	return state.Merge(v, after, byPrincipal.Section(string(principal)), byOrgOffer.Section(string(principal)))
 }
 
 // Owners returns the memberships of a scope's owners that were not revoked.
-func Owners(v state.View, scope urn.ID) *state.Rows[Membership] {
-	return byOwner.Open(v, state.Range{Prefix: state.Key(key.MembershipOwner, scope)})
+func Owners(v state.View, scope urn.ID) iter.Seq[*Membership] {
+	return byOwner.Under(v, scope)
 }
 
 // maxEnded is the number of ended memberships of one organization that are scanned before

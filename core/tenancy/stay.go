@@ -142,12 +142,10 @@ func (m *Membership) endBy(e ending) {
 }
 
 // HasOtherOwner reports whether the scope has an active owner other than the given one.
-func HasOtherOwner(v state.View, scope *Header, but urn.ID, at state.Time) (yes bool) {
-	Owners(v, scope.ID).Each(func(m *Membership) bool {
-		yes = m.PrincipalID != but && m.EffectiveIn(v, scope, at).Status == StatusActive && identity.IsActive(v, m.PrincipalID)
-		return !yes
+func HasOtherOwner(v state.View, scope *Header, but urn.ID, at state.Time) bool {
+	return state.Any(Owners(v, scope.ID), func(m *Membership) bool {
+		return m.PrincipalID != but && m.EffectiveIn(v, scope, at).Status == StatusActive && identity.IsActive(v, m.PrincipalID)
 	})
-	return yes
 }
 
 // CustomIDHint returns the end of an error message for a principal that organizations reject because

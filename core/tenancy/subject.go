@@ -214,12 +214,8 @@ func extendsInOrg(v state.View, role Role, principal urn.ID) bool {
 }
 
 // Adding a principal to a group changes memberships if the group has one that extends.
-var _ = relation.RegisterAccess(func(v state.View, group urn.ID) (found bool) {
-	memberships.Open(v, state.Range{Prefix: state.Key(key.Membership, string(group))}).Each(func(m *Membership) bool {
-		found = m.Extends && m.Status != StatusRevoked
-		return !found
-	})
-	return found
+var _ = relation.RegisterAccess(func(v state.View, group urn.ID) bool {
+	return state.Any(memberships.Open(v, state.Range{Prefix: state.Key(key.Membership, string(group))}).Each, func(m *Membership) bool { return m.Extends && m.Status != StatusRevoked })
 })
 
 // GroupsIn returns the groups by which a principal is an active member of a scope.

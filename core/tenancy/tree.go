@@ -31,7 +31,7 @@ var Children = op.NewQuery(Ops, op.Spec[ChildrenInput, op.Page[Scope]]{
 		}
 		return h.shown(), true
 	}
-	return op.PageBy(Below(v, in.ID, urn.ID(in.Cursor)).Each, in.Paging, show, func(h *Header) op.Cursor { return op.Cursor(h.ID) }), nil
+	return op.PageOf(Below(v, in.ID, urn.ID(in.Cursor)).Each, in.Paging, show), nil
 })
 
 // Ancestors returns the scopes above a scope that the caller can see, nearest first. Membership

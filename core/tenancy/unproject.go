@@ -3,6 +3,7 @@ package tenancy
 import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -69,13 +70,7 @@ func (p *Projection) revoke(tx *op.Tx, more ...fault.Member) {
 // UnprojectAll ends the shares of an object, also those into frozen and archived scopes. It ends none and returns false if
 // there are more than limit. The caller must check the rights.
 func UnprojectAll(tx *op.Tx, object urn.ID, limit int) (done bool) {
-	var live []*Projection
-	Shares(tx, object).Each(func(p *Projection) bool {
-		if p.Live() {
-			live = append(live, p)
-		}
-		return len(live) <= limit
-	})
+	live := state.Take(state.Where(Shares(tx, object).Each, (*Projection).Live), limit+1)
 	if len(live) > limit {
 		return false
 	}

@@ -154,12 +154,14 @@ func TestRollbackMutants(t *testing.T) {
 				if h, ok := objects.Find(tx, id); ok {
 					var other urn.ID
 					for _, rows := range objects.Owned(tx, op.ObjectQuery{Principal: h.OwnerID}) {
-						rows.Each(func(o *objects.Header) bool {
+						for o := range rows.Each {
 							if o.ID != id && o.Lifecycle == objects.Active {
 								other = o.ID
 							}
-							return other == ""
-						})
+							if other != "" {
+								break
+							}
+						}
 					}
 					if other != "" {
 						if _, err := op.Execute(objects.Delete.Operation, tx, objects.DeleteInput{ID: other}); err != nil {

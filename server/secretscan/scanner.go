@@ -119,11 +119,10 @@ func (l *loader) addNew(totals fingerprint.Totals) error {
 		l.index = newIndex(h)
 		l.mu.Unlock()
 	}
-	fingerprint.After(l.view, l.last.Load()).Each(func(r *fingerprint.Row) bool {
+	for r := range fingerprint.After(l.view, l.last.Load()) {
 		l.add(r)
 		l.last.Store(r.Number)
-		return true
-	})
+	}
 	l.last.Store(max(l.last.Load(), totals.Last))
 	return nil
 }
@@ -150,10 +149,9 @@ func (l *loader) retire(totals fingerprint.Totals) bool {
 
 // rebuild adds all rows of the view to the index, and drops the retired one.
 func (l *loader) rebuild() {
-	fingerprint.After(l.view, 0).Each(func(r *fingerprint.Row) bool {
+	for r := range fingerprint.After(l.view, 0) {
 		l.add(r)
-		return true
-	})
+	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.retired = nil

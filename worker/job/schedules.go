@@ -111,13 +111,13 @@ func (p *pass) read(ctx context.Context, v state.View) (firings []scheduling.Fir
 		p.from = head.Time
 	}
 	occurrences := 0
-	scheduling.ByDueTime(v, p.at, p.last).Each(func(progress *scheduling.Progress) bool {
+	for progress := range scheduling.ByDueTime(v, p.at, p.last).Each {
 		if first {
 			p.from = min(p.from, progress.DueAt)
 		}
 		if progress.DueAt > p.now {
 			p.next = time.UnixMicro(int64(progress.DueAt))
-			return false
+			break
 		}
 		s, _ := scheduling.Find(v, progress.ID)
 		f, err := plan(p.calendar, s, progress, p.now)
@@ -126,8 +126,9 @@ func (p *pass) read(ctx context.Context, v state.View) (firings []scheduling.Fir
 			runner.Report(ctx, fmt.Errorf("schedule %s: %w", s.ID, err))
 		}
 		firings, occurrences = append(firings, f), occurrences+len(f.Due)
-		p.at, p.last = progress.DueAt, progress.ID
-		return len(firings) < scheduling.MaxFirings && occurrences < maxOccurrences
-	})
+		if p.at, p.last = progress.DueAt, progress.ID; len(firings) >= scheduling.MaxFirings || occurrences >= maxOccurrences {
+			break
+		}
+	}
 	return firings, nil
 }

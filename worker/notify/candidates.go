@@ -48,7 +48,7 @@ func (s *members) after(p relation.Position) {
 			return
 		}
 	}
-	tenancy.MembersAfter(s.view, s.scope.ID, last).Each(func(m *tenancy.Membership) bool {
+	tenancy.MembersAfter(s.view, s.scope.ID, last)(func(m *tenancy.Membership) bool {
 		switch {
 		case !s.counts(m):
 			return s.yield(cursorOf(m), "")

@@ -89,14 +89,13 @@ func (d *dispatcher) load() error {
 	clear(d.ready)
 	err := d.store.Look(func(v state.View) error {
 		var due []*outbox.Queue
-		outbox.Queues(v, d.policy.Kind).Each(func(q *outbox.Queue) bool {
+		for q := range outbox.Queues(v, d.policy.Kind) {
 			if q.DueFrom <= now {
 				due = append(due, q)
 			} else {
 				next = min(next, q.DueFrom)
 			}
-			return true
-		})
+		}
 		for _, q := range due {
 			q.Each(v, func(id urn.ID, at state.Time) bool {
 				if at > now {

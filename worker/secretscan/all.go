@@ -23,16 +23,17 @@ type group struct {
 // firstGroup returns the group of the oldest request; nil if there is none.
 func firstGroup(v state.View) (g *group) {
 	read := 0
-	fingerprint.Requests.Open(v, state.After("", key.SecretScanRequest)).Each(func(r *fingerprint.Request) bool {
+	for r := range fingerprint.Requests.Scan(v, state.After("", key.SecretScanRequest)) {
 		if g == nil {
 			g = &group{reader: r.ReaderID, after: r.After, wanted: map[urn.ID]bool{}}
 		}
 		if r.ReaderID == g.reader && r.After == g.after {
 			g.secrets, g.wanted[r.SecretID] = append(g.secrets, r.SecretID), true
 		}
-		read++
-		return read < leak.MaxReported
-	})
+		if read++; read >= leak.MaxReported {
+			break
+		}
+	}
 	return g
 }
 

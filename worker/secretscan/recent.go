@@ -86,10 +86,9 @@ func (r *recent) rewind(v *op.View, totals fingerprint.Totals) bool {
 		return false
 	}
 	var first state.Time
-	fingerprint.After(v, r.Known).Each(func(f *fingerprint.Row) bool {
+	if f, ok := state.First(fingerprint.After(v, r.Known)); ok {
 		first = f.AddedAt
-		return false
-	})
+	}
 	if v.Time < first+gather {
 		r.due = first + gather
 		return false

@@ -67,12 +67,11 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[consent.Offer]]{
 // receivers returns the caller and the groups that it administers, sorted.
 func receivers(v *op.View) []urn.ID {
 	all := []urn.ID{v.Caller.ID}
-	relation.OfChild(v.Now, v.Caller.ID, relation.Administers).Each(func(r *relation.Relationship) bool {
+	for r := range relation.OfChild(v.Now, v.Caller.ID, relation.Administers).Each {
 		if administers(v, r.ParentID) {
 			all = append(all, r.ParentID)
 		}
-		return true
-	})
+	}
 	slices.Sort(all)
 	return all
 }

@@ -58,10 +58,9 @@ func (d *dependencies) principal(id urn.ID) []urn.ID {
 		d.groups[id] = withGroups(d.view, id)
 		for _, member := range d.groups[id] {
 			d.add(member)
-			relation.OfMember(d.view, member).Each(func(r *relation.Relationship) bool {
+			for r := range relation.OfMember(d.view, member).Each {
 				d.add(r.ID)
-				return true
-			})
+			}
 		}
 	}
 	return d.groups[id]
@@ -78,10 +77,9 @@ func withGroups(v state.View, principal urn.ID) []urn.ID {
 
 // rules adds the rules that were ever bound to a target.
 func (d *dependencies) rules(targetType, targetID string) {
-	rules.BindingsOf(d.view, targetType, targetID).Each(func(b *rules.Binding) bool {
+	for b := range rules.BindingsOf(d.view, targetType, targetID) {
 		d.add(b.ID, b.RuleID)
-		return true
-	})
+	}
 }
 
 // object adds an object and everything by which the subject reaches it.
@@ -134,13 +132,12 @@ func pastTuples(v state.View, principal, object urn.ID) []tuple.Holding {
 func reachedBy(v state.View, principal urn.ID) map[urn.ID][]*tenancy.Membership {
 	reached := map[urn.ID][]*tenancy.Membership{}
 	for _, member := range withGroups(v, principal) {
-		tenancy.Of(v, member).Each(func(m *tenancy.Membership) bool {
+		for m := range tenancy.Of(v, member).Each {
 			reached[m.ScopeID] = append(reached[m.ScopeID], m)
 			for _, above := range m.Above {
 				reached[above] = append(reached[above], m)
 			}
-			return true
-		})
+		}
 	}
 	return reached
 }
@@ -159,10 +156,9 @@ func (d *dependencies) membership(m *tenancy.Membership) {
 // member adds all memberships of a principal and its groups in a scope.
 func (d *dependencies) member(scope, principal urn.ID) {
 	for _, member := range d.principal(principal) {
-		tenancy.History(d.view, scope, member, "").Each(func(m *tenancy.Membership) bool {
+		for m := range tenancy.History(d.view, scope, member, "").Each {
 			d.add(m.ID, m.ScopeID)
-			return true
-		})
+		}
 	}
 }
 
@@ -182,21 +178,16 @@ func (d *dependencies) scope(id urn.ID) {
 	for _, member := range d.principal(d.subject) {
 		d.member(root, member)
 	}
-	owner := false
-	tenancy.History(d.view, root, d.subject, "").Each(func(m *tenancy.Membership) bool {
-		owner = owner || m.Role == tenancy.Owner
-		return !owner
-	})
+	owner := state.Any(tenancy.History(d.view, root, d.subject, "").Each, func(m *tenancy.Membership) bool { return m.Role == tenancy.Owner })
 	if !owner || root == id {
 		return
 	}
-	tenancy.In(d.view, id).Each(func(m *tenancy.Membership) bool {
+	for m := range tenancy.In(d.view, id) {
 		if m.Role == tenancy.Owner {
 			d.add(m.PrincipalID, m.ID)
 			d.member(root, m.PrincipalID)
 		}
-		return true
-	})
+	}
 }
 
 // expiry is a time at which a membership or a role expires; 0 for never.

@@ -79,10 +79,7 @@ func neverReached(v *op.View, q *access.Question, p period) bool {
 	s := pastSources{v: v, object: q.ObjectID, period: p, own: true}
 	owner := false
 	if org := tenancy.OrgOfTarget(v.Now, op.Object(q.ObjectID)); org != "" {
-		tenancy.History(v.Now, org, v.Caller.ID, "").Each(func(m *tenancy.Membership) bool {
-			owner = m.Role == tenancy.Owner
-			return !owner
-		})
+		owner = state.Any(tenancy.History(v.Now, org, v.Caller.ID, "").Each, func(m *tenancy.Membership) bool { return m.Role == tenancy.Owner })
 	}
 	if owner || s.first(v.Caller.ID) != (way{}) {
 		return false

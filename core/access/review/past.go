@@ -65,10 +65,11 @@ func (s *pastSources) tuples(last urn.ID, visit func(r *tuple.Row) bool) bool {
 	more := true
 	oldest, _ := audit.Start(s.v.Now)
 	s.v.AtRevision(oldest, func(past state.View) {
-		tuple.Granting(past, s.object, last).Each(func(r *tuple.Row) bool {
-			last, more = r.ID, visit(r)
-			return more
-		})
+		for r := range tuple.Granting(past, s.object, last) {
+			if last, more = r.ID, visit(r); !more {
+				break
+			}
+		}
 	})
 	created := audit.Filter{Entity: tuple.Entity, Action: "tuple_create"}
 	if last != "" {

@@ -159,12 +159,12 @@ func (s *sources) tuples(p path) bool {
 	if s.past != nil {
 		return s.past.tuples(last, visit)
 	}
-	more := true
-	tuple.Granting(s.view, s.object, last).Each(func(r *tuple.Row) bool {
-		more = visit(r)
-		return more
-	})
-	return more
+	for r := range tuple.Granting(s.view, s.object, last) {
+		if !visit(r) {
+			return false
+		}
+	}
+	return true
 }
 
 // holders searches the members of the group that is the subject of a tuple, after a position. An offer does not reveal them.
@@ -212,7 +212,7 @@ func (s *sources) shares(p path) {
 func eachShare(v state.View, object, after urn.ID, fn func(p *tenancy.Projection) bool) {
 	h, ok := objects.Find(v, object)
 	if !ok || !h.IsImport() {
-		tenancy.SharesAfter(v, object, after).Each(fn)
+		tenancy.SharesAfter(v, object, after)(fn)
 	} else if scope, ok := tenancy.IncomingOf(v, h.OwnerID); ok && after == "" {
 		fn(&tenancy.Projection{ScopeID: scope.ID, ObjectID: object, Status: tenancy.StatusActive})
 	}
@@ -238,10 +238,7 @@ func (s *sources) scope(at path, into urn.ID, h *tenancy.Header, p path) bool {
 	} else if !s.members(at, into, h.ID, p) {
 		return false
 	}
-	rows := tenancy.Below(s.view, h.ID, last)
-	defer rows.Close()
-	for rows.Next() {
-		below := rows.Row()
+	for below := range tenancy.Below(s.view, h.ID, last).Each {
 		if !s.visit(at.then(below.ID), candidate{}) || !s.scope(at.then(below.ID), into, below, nil) {
 			return false
 		}
@@ -257,10 +254,7 @@ func (s *sources) members(at path, into, scope urn.ID, p path) bool {
 			return false
 		}
 	}
-	rows := tenancy.MembersAfter(s.view, scope, last)
-	defer rows.Close()
-	for rows.Next() {
-		m := rows.Row()
+	for m := range tenancy.MembersAfter(s.view, scope, last) {
 		c := candidate{}
 		if s.counts(m) {
 			c = candidate{m.PrincipalID, way{stageMember, into, m.ID}}

@@ -111,7 +111,11 @@ func modeOf(v state.View, id urn.ID) string {
 func belongs(v state.View, principal urn.ID) bool {
 	strict := func(scope urn.ID) bool { return modeOf(v, policyOf("scope", string(scope))) == Strict }
 	strictScopes := func(yield func(urn.ID) bool) {
-		scopePolicies(v).Each(func(p *Policy) bool { return p.Mode != Strict || yield(p.ScopeID) })
+		for p := range scopePolicies(v).Each {
+			if p.Mode == Strict && !yield(p.ScopeID) {
+				break
+			}
+		}
 	}
 	anyStrict := func(held []tenancy.Holding) bool {
 		return slices.ContainsFunc(held, func(m tenancy.Holding) bool { return strict(m.ScopeID) || slices.ContainsFunc(m.Above, strict) })
@@ -280,16 +284,14 @@ var Policies = op.NewQuery(Ops, op.Spec[PoliciesInput, op.Page[Policy]]{
 	if in.Cursor != "" {
 		r.After = policyKey(urn.ID(in.Cursor))
 	}
-	rows := policies.Open(v, r)
-	defer rows.Close()
 	var items []Policy
-	for rows.Next() {
-		if rows.Row().isDefault() {
+	for row := range policies.Scan(v, r) {
+		if row.isDefault() {
 			continue
 		}
-		items = append(items, *rows.Row())
+		items = append(items, *row)
 		if len(items) == in.Size() {
-			return op.NewPage(items, op.Cursor(rows.Row().ID)), nil
+			return op.NewPage(items, op.Cursor(row.ID)), nil
 		}
 	}
 	return op.NewPage(items, ""), nil

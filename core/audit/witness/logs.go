@@ -3,6 +3,7 @@ package witness
 import (
 	"cmp"
 	"crypto/sha256"
+	"slices"
 	"strings"
 	"unicode"
 
@@ -59,14 +60,8 @@ func Registered(v state.View, origin string) bool {
 	return logs.Has(v, state.Key(key.WitnessedLog, logID(origin)))
 }
 
-func allLogs(v state.View) (all []*Log) {
-	logs.Open(v, state.Range{Prefix: state.Key(key.WitnessedLog)}).Each(func(l *Log) bool {
-		if !l.Removed {
-			all = append(all, l)
-		}
-		return true
-	})
-	return all
+func allLogs(v state.View) []*Log {
+	return slices.Collect(state.Where(logs.Under(v), func(l *Log) bool { return !l.Removed }))
 }
 
 // save stores a log and completes the record of the change.

@@ -3,6 +3,7 @@
 package witness
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/weir-store/weir/core/audit/chain"
@@ -86,12 +87,7 @@ func By(v state.View, name urn.ID, size uint64) (*Cosignature, bool) {
 
 // Under returns the cosignatures under a checkpoint.
 func Under(v state.View, size uint64) []*Cosignature {
-	var found []*Cosignature
-	cosignatures.Open(v, state.Range{Prefix: state.Key(key.AuditCosignature, size)}).Each(func(c *Cosignature) bool {
-		found = append(found, c)
-		return true
-	})
-	return found
+	return slices.Collect(cosignatures.Under(v, size))
 }
 
 // maxWitnesses is the maximum number of witnesses of a cluster. Each one is called for
@@ -268,14 +264,7 @@ var _ = op.NewEntity(Ops, op.Entity{
 
 // All returns the witnesses that checkpoints are sent to.
 func All(v state.View) []*Witness {
-	var list []*Witness
-	witnesses.Open(v, state.Range{Prefix: state.Key(key.AuditWitness)}).Each(func(w *Witness) bool {
-		if !w.Removed {
-			list = append(list, w)
-		}
-		return true
-	})
-	return list
+	return slices.Collect(state.Where(witnesses.Under(v), func(w *Witness) bool { return !w.Removed }))
 }
 
 // ListInput is empty: all witnesses are returned.

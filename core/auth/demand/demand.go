@@ -188,7 +188,7 @@ var List = op.NewQuery(mfa.Ops, op.Spec[ListInput, op.Page[Demand]]{
 		r.After = demandKey(urn.ID(org), urn.ID(principal))
 	}
 	show := func(d *Demand) (Demand, bool) { return *d, true }
-	return op.PageBy(demands.Open(v, r).Each, in.Paging, show, func(d *Demand) op.Cursor { return op.Cursor(d.OrgID + "/" + d.PrincipalID) }), nil
+	return op.PageBy(demands.Scan(v, r), in.Paging, show, func(d *Demand) op.Cursor { return op.Cursor(d.OrgID + "/" + d.PrincipalID) }), nil
 })
 
 var exampleDemand = Demand{OrgID: "org_01890a5d0c1e7000a000000000000050", Required: true, GraceUntil: 1769904000000000, ChangedAt: 1767225600000000, ChangedBy: "root"}

@@ -56,10 +56,9 @@ func linked(v state.View, subject op.Identifier) (user urn.ID, trusted, ok bool)
 
 // eachLink calls fn for each link of a user.
 func eachLink(v state.View, user urn.ID, fn func(l *link)) {
-	byOwner.Open(v, state.Range{Prefix: state.Key(key.IssuerLinkOwner, string(user))}).Each(func(l *link) bool {
+	for l := range byOwner.Under(v, string(user)) {
 		fn(l)
-		return true
-	})
+	}
 }
 
 // link connects the external account to a user, unless it already is.

@@ -5,6 +5,7 @@
 package oidc
 
 import (
+	"iter"
 	"reflect"
 	"slices"
 	"strings"
@@ -115,18 +116,11 @@ func find(v state.View, name urn.ID) (*Provider, bool) {
 
 // allEnabled returns the providers of the cluster, ordered by name.
 func allEnabled(v state.View) []*Provider {
-	return enabled(providers.Open(v, state.Range{Prefix: state.Key(key.Issuer)}))
+	return enabled(providers.Under(v))
 }
 
-func enabled(rows *state.Rows[Provider]) []*Provider {
-	var found []*Provider
-	rows.Each(func(p *Provider) bool {
-		if !p.Removed {
-			found = append(found, p)
-		}
-		return true
-	})
-	return found
+func enabled(rows iter.Seq[*Provider]) []*Provider {
+	return slices.Collect(state.Where(rows, func(p *Provider) bool { return !p.Removed }))
 }
 
 // redirectTo returns the redirect URI to use: the given one, which must be configured exactly
@@ -185,7 +179,7 @@ func scopeOf(provider urn.ID) urn.ID {
 // A restored backup may contain providers and links that were removed after it was taken, so
 // all providers are removed.
 var _ = op.NewGuard(Ops, auth.RevokeAll, func(tx *op.Tx, _ auth.RevokeAllInput) error {
-	for _, before := range append(allEnabled(tx), enabled(ofOrgs.Open(tx, state.Range{Prefix: state.Key(key.IssuerOrg)}))...) {
+	for _, before := range append(allEnabled(tx), enabled(ofOrgs.Under(tx))...) {
 		p := *before
 		p.Removed = true
 		p.save(tx, before)

@@ -52,12 +52,14 @@ func authRequestKey(s op.Digest) key.Key { return state.Key(key.IssuerTrip, stri
 // deleteExpired deletes some of the requests that have expired.
 func deleteExpired(tx *op.Tx) {
 	var over []op.Digest
-	byEnd.Open(tx, state.Range{Prefix: state.Key(key.IssuerTripEnd)}).Each(func(t *authRequest) bool {
-		if t.Until <= tx.Time() {
-			over = append(over, t.State)
+	for t := range byEnd.Under(tx) {
+		if t.Until > tx.Time() {
+			break
 		}
-		return t.Until <= tx.Time() && len(over) < maxExpired
-	})
+		if over = append(over, t.State); len(over) == maxExpired {
+			break
+		}
+	}
 	for _, s := range over {
 		authRequests.Delete(tx.Tx, authRequestKey(s))
 	}

@@ -78,14 +78,13 @@ var _ = audit.OnDiscard(func(tx *op.Tx, e *chain.Entry) {
 
 // findBatch returns the batch that contains an item.
 func findBatch(v state.View, id urn.ID, direction string, item wire.Mark) (*batch, bool) {
-	rows := byNumber.Open(v, state.Range{
+	b, ok := state.First(byNumber.Scan(v, state.Range{
 		Prefix: state.Key(key.ConnectorReceipt, id, direction, item.Epoch), After: numberKey(id, direction, item.Epoch, item.Number+1), Reverse: true,
-	})
-	defer rows.Close()
-	if !rows.Next() || rows.Row().Last < item.Number {
+	}))
+	if !ok || b.Last < item.Number {
 		return nil, false
 	}
-	return rows.Row(), true
+	return b, true
 }
 
 // facts returns the range of the batch, for its entries.

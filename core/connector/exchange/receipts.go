@@ -2,6 +2,7 @@ package exchange
 
 import (
 	"cmp"
+	"iter"
 
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/connector"
@@ -27,12 +28,12 @@ func (b *batch) receipt(v state.View) (*wire.Receipt, bool) {
 }
 
 // newestFirst returns the batches of a connector before an entry; all if that is 0.
-func newestFirst(v state.View, id urn.ID, before uint64) *state.Rows[batch] {
+func newestFirst(v state.View, id urn.ID, before uint64) iter.Seq[*batch] {
 	r := state.Range{Prefix: state.Key(key.ConnectorTraffic, id), Reverse: true}
 	if before != 0 {
 		r.After = entryKey(id, before)
 	}
-	return byEntry.Open(v, r)
+	return byEntry.Scan(v, r)
 }
 
 // ReceiptsInput selects receipts.
@@ -81,7 +82,7 @@ var Receipts = op.NewQuery(Ops, op.Spec[ReceiptsInput, op.Page[BatchReceipt]]{
 		}
 		return BatchReceipt{b.Epoch, b.First, b.Last, b.At, r.Batch, cmp.Or(b.Acknowledged, b.Sequence), append([]wire.Exception{}, r.Exceptions...)}, true
 	}
-	return op.PageBy(newestFirst(v.Now, c.ID, before).Each, in.Paging, show, func(b *batch) op.Cursor { return connector.CursorOf(b.Sequence) }), nil
+	return op.PageBy(newestFirst(v.Now, c.ID, before), in.Paging, show, func(b *batch) op.Cursor { return connector.CursorOf(b.Sequence) }), nil
 })
 
 // ReceiptInput selects an item.

@@ -121,15 +121,13 @@ var Traffic = op.NewQuery(Ops, op.Spec[TrafficInput, op.Page[Item]]{
 	if sequence != 0 {
 		before++
 	}
-	rows := newestFirst(v.Now, c.ID, before)
-	defer rows.Close()
 	var page []Item
 	cursor := func() op.Cursor { return connector.CursorOf(sequence) + "." + connector.CursorOf(number) }
-	for read := 0; rows.Next(); read += 1 + pageItems/op.PageScan {
+	read := 0
+	for b := range newestFirst(v.Now, c.ID, before) {
 		if read >= pageItems {
 			return op.NewPage(page, cursor()), nil
 		}
-		b := rows.Row()
 		var items []Item
 		if in.Direction == "" || b.Direction == in.Direction {
 			items = b.items(v.Now)
@@ -144,6 +142,7 @@ var Traffic = op.NewQuery(Ops, op.Spec[TrafficInput, op.Page[Item]]{
 			page, sequence, number = append(page, i), i.Sequence, i.Number
 		}
 		sequence, number = b.Sequence, b.First
+		read += 1 + pageItems/op.PageScan
 	}
 	return op.NewPage(page, ""), nil
 })

@@ -37,12 +37,11 @@ func Messages(v state.View, endpoint urn.ID) *outbox.Queue {
 
 // WithMessages returns the endpoints for which messages wait.
 func WithMessages(v state.View) (endpoints []urn.ID) {
-	outbox.Queues(v, outbox.Webhook).Each(func(q *outbox.Queue) bool {
+	for q := range outbox.Queues(v, outbox.Webhook) {
 		if id, ok := strings.CutSuffix(q.Destination, messageSuffix); ok {
 			endpoints = append(endpoints, urn.ID(id))
 		}
-		return true
-	})
+	}
 	return endpoints
 }
 

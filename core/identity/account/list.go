@@ -34,5 +34,5 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[User]]{
 		return show(p), true
 	}
 	rows := identity.Walk(v, identity.KindUser, in.Status, urn.ID(in.Cursor))
-	return op.PageBy(rows.Each, in.Paging, visible, func(p *identity.Principal) op.Cursor { return op.Cursor(p.ID) }), nil
+	return op.PageOf(rows, in.Paging, visible), nil
 })

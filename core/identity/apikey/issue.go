@@ -162,7 +162,7 @@ var Mine = op.NewQuery(Ops, op.Spec[MineInput, op.Page[Issued]]{
 	show := func(c *Credential) (Issued, bool) {
 		return c.issued(v, v.At), (c.ArchivedAt == 0 || in.Include != "") && v.InOrg(op.Credential(c.ID))
 	}
-	return op.PageBy(keysOf(v, v.Caller.ID, urn.ID(in.Cursor)).Each, in.Paging, show, func(c *Credential) op.Cursor { return op.Cursor(c.ID) }), nil
+	return op.PageOf(keysOf(v, v.Caller.ID, urn.ID(in.Cursor)), in.Paging, show), nil
 })
 
 var exampleIssued = Issued{

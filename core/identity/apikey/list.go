@@ -1,10 +1,11 @@
 package apikey
 
 import (
+	"iter"
+
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/storage/key"
 )
 
 // ListInput selects the principal whose keys are listed.
@@ -23,16 +24,14 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Key]]{
 	Example: ListInput{PrincipalID: "alice"},
 	Result:  op.NewPage([]Key{{example, StatusActive}}, ""),
 }, func(v *op.View, in ListInput) (op.Page[Key], error) {
-	rows := keysOf(v, in.PrincipalID, urn.ID(in.Cursor))
-	defer rows.Close()
 	var items []Key
-	for rows.Next() {
-		if !v.InOrg(op.Credential(rows.Row().ID)) {
+	for row := range keysOf(v, in.PrincipalID, urn.ID(in.Cursor)) {
+		if !v.InOrg(op.Credential(row.ID)) {
 			continue
 		}
-		items = append(items, rows.Row().withStatus(v, v.At))
+		items = append(items, row.withStatus(v, v.At))
 		if len(items) == in.Size() {
-			return op.NewPage(items, op.Cursor(rows.Row().ID)), nil
+			return op.NewPage(items, op.Cursor(row.ID)), nil
 		}
 	}
 	return op.NewPage(items, ""), nil
@@ -42,6 +41,6 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Key]]{
 var AdminList = op.AdminQuery(Ops, List, "GET /v1/admin/users/{id}/api-keys", op.ManageKeys, op.Administer)
 
 // keysOf returns the keys of a principal after a given one.
-func keysOf(v state.View, principal, after urn.ID) *state.Rows[Credential] {
-	return byPrincipal.Open(v, state.After(after, key.CredentialPrincipal, string(principal)))
+func keysOf(v state.View, principal, after urn.ID) iter.Seq[*Credential] {
+	return byPrincipal.After(v, after, string(principal))
 }

@@ -31,7 +31,11 @@ var liveKeyRows = state.NewTable(state.Spec[liveKeys]{
 func EachLive(v state.View, principal urn.ID, t state.Time, fn func(c *Credential) bool) {
 	r, ok := liveKeyRows.Get(v, state.Key(key.CredentialRoll, string(principal)))
 	if !ok {
-		keysOf(v, principal, "").Each(func(c *Credential) bool { return !c.live(t) || fn(c) })
+		for c := range keysOf(v, principal, "") {
+			if c.live(t) && !fn(c) {
+				break
+			}
+		}
 		return
 	}
 	for _, id := range r.Keys {

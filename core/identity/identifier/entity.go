@@ -4,7 +4,6 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/storage/key"
 )
 
 // The history of the identifiers of a principal. Its id is that of the principal, so that
@@ -30,12 +29,11 @@ var _ = op.NewEntity(Ops, op.Entity{
 // them now.
 func revert(tx *op.Tx, id urn.ID, past state.View) error {
 	var lost []*binding
-	byPrincipal.Open(tx, state.Range{Prefix: state.Key(key.IdentifierPrincipal, string(id))}).Each(func(b *binding) bool {
+	for b := range byPrincipal.Under(tx, string(id)) {
 		if was, had := bindings.Get(past, b.key()); !b.Released && (!had || was.Released) {
 			lost = append(lost, b)
 		}
-		return true
-	})
+	}
 	if len(lost) == 0 {
 		return op.NothingToRevert("it has no identifier that it had not then")
 	}

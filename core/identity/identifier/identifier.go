@@ -94,9 +94,11 @@ func Has(v state.View, principal urn.ID, id op.Identifier) bool {
 // Each calls fn for the identifiers of a principal, with the digest for the login and the
 // text, until fn returns false.
 func Each(v state.View, principal urn.ID, fn func(id op.Identifier) bool) {
-	byPrincipal.Open(v, state.Range{Prefix: state.Key(key.IdentifierPrincipal, string(principal))}).Each(func(b *binding) bool {
-		return b.Released || fn(op.Identifier{Login: b.Login, Sealed: b.Text})
-	})
+	for b := range byPrincipal.Under(v, string(principal)) {
+		if !b.Released && !fn(op.Identifier{Login: b.Login, Sealed: b.Text}) {
+			break
+		}
+	}
 }
 
 // First returns one identifier of a principal. It is always the same while the principal
@@ -112,12 +114,11 @@ func First(v state.View, principal urn.ID) (id op.Identifier, ok bool) {
 // each calls fn for the bindings of an identifier that are not released. At most one of
 // them belongs to a principal that is not archived.
 func each(v state.View, login op.Digest, fn func(b *binding)) {
-	bindings.Open(v, state.Range{Prefix: state.Key(key.Identifier, string(login[:]))}).Each(func(b *binding) bool {
+	for b := range bindings.Under(v, string(login[:])) {
 		if !b.Released {
 			fn(b)
 		}
-		return true
-	})
+	}
 }
 
 // Bind assigns a verified identifier to a user. It returns the fault identifier-in-use if
@@ -196,12 +197,11 @@ func put(tx *op.Tx, action string, b *binding) {
 // one.
 func identifiersOf(v state.View, principal urn.ID) (found []Identifier, had bool) {
 	found = []Identifier{}
-	byPrincipal.Open(v, state.Range{Prefix: state.Key(key.IdentifierPrincipal, string(principal))}).Each(func(b *binding) bool {
+	for b := range byPrincipal.Under(v, string(principal)) {
 		if had = true; !b.Released {
 			found = append(found, b.shown())
 		}
-		return true
-	})
+	}
 	return found, had
 }
 

@@ -47,7 +47,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Identifier]]{
 	}
 	show := func(b *binding) (Identifier, bool) { return b.shown(), !b.Released }
 	cursor := func(b *binding) op.Cursor { return op.Cursor(hex.EncodeToString(b.Login[:])) }
-	page := op.PageBy(byPrincipal.Open(v, r).Each, in.Paging, show, cursor)
+	page := op.PageBy(byPrincipal.Scan(v, r), in.Paging, show, cursor)
 	v.AuditContentRead(op.Record{Action: "read", Entity: Entity, TargetID: in.ID, Items: uint64(len(page.Items))})
 	return page, nil
 })

@@ -4,6 +4,8 @@
 package impersonation
 
 import (
+	"slices"
+
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/apikey"
@@ -94,12 +96,8 @@ func find(v state.View, id urn.ID) (*Record, bool) {
 }
 
 // listOpen returns the impersonations whose end is not recorded, oldest first.
-func listOpen(v state.View) (found []*Record) {
-	open.Open(v, state.Range{Prefix: state.Key(key.ImpersonationOpen)}).Each(func(r *Record) bool {
-		found = append(found, r)
-		return true
-	})
-	return found
+func listOpen(v state.View) []*Record {
+	return slices.Collect(open.Under(v))
 }
 
 // endReason returns the reason why an impersonation is no longer in force at a time,

@@ -5,7 +5,6 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/storage/key"
 )
 
 // Item is the representation of an impersonation in responses.
@@ -77,12 +76,8 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Item]]{
 	Result:   op.NewPage([]Item{{Record: example, Active: true}}, ""),
 	Validate: func(in *ListInput) *fault.Fault { return in.CheckCursor(urn.PrefixImpersonation) },
 }, func(v *op.View, in ListInput) (op.Page[Item], error) {
-	r := state.Range{Prefix: state.Key(key.Impersonation), Reverse: true}
-	if in.Cursor != "" {
-		r.After = state.Key(key.Impersonation, urn.ID(in.Cursor))
-	}
 	show := func(r *Record) (Item, bool) { return r.item(v, v.At), r.visibleTo(&v.Caller) }
-	return op.PageBy(records.Open(v, r).Each, in.Paging, show, func(r *Record) op.Cursor { return op.Cursor(r.ID) }), nil
+	return op.PageOf(records.Before(v, urn.ID(in.Cursor)), in.Paging, show), nil
 })
 
 // Usage returns the number of impersonations in force, and the highest number that one
@@ -94,14 +89,13 @@ func Usage(v state.View, t state.Time) (active, most uint64) {
 		}
 	}
 	began := map[urn.ID]uint64{}
-	records.Open(v, state.Range{Prefix: state.Key(key.Impersonation), Reverse: true}).Each(func(r *Record) bool {
+	for r := range records.Before(v, "") {
 		if r.StartedAt <= t-3600*second {
-			return false
+			break
 		}
 		began[r.ActorID]++
 		most = max(most, began[r.ActorID])
-		return true
-	})
+	}
 	return active, most
 }
 

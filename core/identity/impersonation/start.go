@@ -11,7 +11,6 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/storage/key"
 )
 
 const (
@@ -169,10 +168,8 @@ func (r *Record) count(v state.View) {
 
 // Totals returns the number of impersonations that were ever started, by mode.
 func Totals(v state.View) (reads, writes uint64) {
-	rows := records.Open(v, state.Range{Prefix: state.Key(key.Impersonation), Reverse: true})
-	defer rows.Close()
-	if rows.Next() {
-		return rows.Row().Reads, rows.Row().Writes
+	if r, ok := state.First(records.Before(v, "")); ok {
+		return r.Reads, r.Writes
 	}
 	return 0, 0
 }

@@ -26,14 +26,8 @@ func CountPending(v state.View) (n int) {
 
 // Pending returns up to limit messages from before the outbox, oldest first, except those for
 // which skip returns true.
-func Pending(v state.View, limit int, skip func(m *Message) bool) (found []*Message) {
-	messages.Open(v, state.Range{Prefix: state.Key(key.Mail)}).Each(func(m *Message) bool {
-		if !skip(m) {
-			found = append(found, m)
-		}
-		return len(found) < limit
-	})
-	return found
+func Pending(v state.View, limit int, skip func(m *Message) bool) []*Message {
+	return state.Take(state.Where(messages.Under(v), func(m *Message) bool { return !skip(m) }), limit)
 }
 
 // The outcomes of a message.

@@ -68,10 +68,10 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Mail]]{
 	Validate: func(in *ListInput) *fault.Fault { return in.CheckCursor(urn.PrefixOutbox) },
 }, func(v *op.View, in ListInput) (op.Page[Mail], error) {
 	rows := outbox.Scan(v.Now, outbox.Mail, outbox.Mail, in.Status, urn.ID(in.Cursor))
-	return op.PageBy(rows.Each, in.Paging, func(r *outbox.Row) (Mail, bool) {
+	return op.PageOf(rows, in.Paging, func(r *outbox.Row) (Mail, bool) {
 		m, ok := show(v, r)
 		return m, ok && cmp.Or(in.Kind, m.Kind) == m.Kind && cmp.Or(in.RecipientID, m.RecipientID) == m.RecipientID
-	}, func(r *outbox.Row) op.Cursor { return op.Cursor(r.ID) }), nil
+	}), nil
 })
 
 // IDInput names a message.

@@ -44,12 +44,8 @@ func isSuppressed(v state.View, login op.Digest) bool {
 	return ok
 }
 
-func findSuppression(v state.View, id urn.ID) (found *Suppression, ok bool) {
-	suppressionsByID.Open(v, state.Range{Prefix: state.Key(key.MailSuppressionID, id)}).Each(func(s *Suppression) bool {
-		found = s
-		return false
-	})
-	return found, found != nil
+func findSuppression(v state.View, id urn.ID) (*Suppression, bool) {
+	return state.First(suppressionsByID.Under(v, id))
 }
 
 const (
@@ -118,8 +114,8 @@ var Suppressions = op.NewQuery(Ops, op.Spec[SuppressionsInput, op.Page[Suppressi
 		s.RecipientID, _ = identifier.Holder(v.Now, op.Identifier{Login: s.Login})
 		return s, true
 	}
-	rows := suppressionsByID.Open(v.Now, state.After(urn.ID(in.Cursor), key.MailSuppressionID))
-	page := op.PageBy(rows.Each, in.Paging, show, func(s *Suppression) op.Cursor { return op.Cursor(s.ID) })
+	rows := suppressionsByID.After(v.Now, urn.ID(in.Cursor))
+	page := op.PageOf(rows, in.Paging, show)
 	v.AuditContentRead(op.Record{Action: "read", Entity: "operation", TargetID: "mail.suppressions", Items: uint64(len(page.Items))})
 	return page, nil
 })

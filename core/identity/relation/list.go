@@ -91,11 +91,9 @@ func (l *listing) page(dir direction, after *Relationship) op.Cursor {
 	if dir == up {
 		name = "child"
 	}
-	rows := edges(l.v, l.in.ID, l.in.Label, dir, after)
-	defer rows.Close()
-	for rows.Next() {
+	for row := range edges(l.v, l.in.ID, l.in.Label, dir, after).Each {
 		l.seen++
-		r := rows.Row().shown(l.v, l.v.At)
+		r := row.shown(l.v, l.v.At)
 		all := l.in.ActiveOnly != nil && !*l.in.ActiveOnly
 		if (all || r.Lifecycle == identity.Active) && r.has(l.in.Label) && l.visible(&r, dir) {
 			l.items = append(l.items, r)

@@ -73,14 +73,16 @@ func (s *memberSearch) below(parent urn.ID, position, after Position) bool {
 		}
 	}
 	more := true
-	relationships.Open(s.view, rest).Each(func(r *Relationship) bool {
+	for r := range relationships.Scan(s.view, rest) {
 		if next := slices.Concat(position, Position{r.ChildID}); s.follows(r) {
 			more = s.yield(next, r.ChildID) && s.below(r.ChildID, next, nil)
 		} else {
 			more = s.yield(next, "")
 		}
-		return more
-	})
+		if !more {
+			break
+		}
+	}
 	return more
 }
 

@@ -52,12 +52,11 @@ func (r *Relationship) checkOffers(v state.View) *fault.Fault {
 	if r.Label == MemberOf {
 		limit = maxOfferedGroups
 	}
-	byGiver.Open(v, state.Range{Prefix: state.Key(key.RelationshipGiver, r.offerClass()...)}).Each(func(other *Relationship) bool {
+	for other := range byGiver.Under(v, r.offerClass()...) {
 		if other.ID != r.ID {
 			n++
 		}
-		return true
-	})
+	}
 	if n < limit {
 		return nil
 	}

@@ -10,7 +10,6 @@ import (
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/storage/key"
 )
 
 // since is the feature level that introduced roles.
@@ -57,9 +56,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Role]{
 	if f := CheckSupported(tx, in.Permissions...); f != nil {
 		return Role{}, f
 	}
-	n := 0
-	roles.Open(tx, state.Range{Prefix: state.Key(key.Role)}).Each(func(*Role) bool { n++; return n < maxRoles })
-	if n == maxRoles {
+	if len(state.Take(roles.Under(tx), maxRoles)) == maxRoles {
 		return Role{}, fault.New(fault.LimitExceeded, "the limit of %d roles is reached; change an existing role", maxRoles)
 	}
 	e, f := registry.Register(tx, urn.URN{Kind: Entity, Namespace: "identity", Name: in.Name, Version: 1}, Entity, urn.ID(in.Name))

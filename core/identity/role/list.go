@@ -6,8 +6,6 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/storage/key"
 )
 
 // GetInput selects a role.
@@ -48,12 +46,11 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Role]]{
 	Result:  op.NewPage([]Role{example}, ""),
 }, func(v *op.View, in ListInput) (op.Page[Role], error) {
 	all := slices.Clone(builtIn)
-	roles.Open(v, state.Range{Prefix: state.Key(key.Role)}).Each(func(r *Role) bool {
+	for r := range roles.Under(v) {
 		if r.Lifecycle == Active || in.Include != "" {
 			all = append(all, r.withPermissions())
 		}
-		return true
-	})
+	}
 	slices.SortFunc(all, func(a, b Role) int { return strings.Compare(a.Name, b.Name) })
 	return page(all, in.Paging, func(r Role) string { return r.Name }), nil
 })

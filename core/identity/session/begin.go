@@ -10,7 +10,6 @@ import (
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/storage/key"
 )
 
 // Begin creates a session for an authenticated principal. If the principal has maxLive
@@ -42,12 +41,8 @@ func (s *Session) begin(tx *op.Tx) {
 
 // openSessions returns the sessions of a principal that were not ended, oldest first. Some
 // of them may have expired.
-func openSessions(v state.View, principal urn.ID) (found []*Session) {
-	byPrincipal.Open(v, state.Range{Prefix: state.Key(key.SessionPrincipal, string(principal), statusOpen)}).Each(func(s *Session) bool {
-		found = append(found, s)
-		return true
-	})
-	return found
+func openSessions(v state.View, principal urn.ID) []*Session {
+	return slices.Collect(byPrincipal.Under(v, string(principal), statusOpen))
 }
 
 // End ends the sessions of a principal except one, and returns the number of those that

@@ -60,5 +60,5 @@ func page(v *op.View, principal urn.ID, p op.Paging) op.Page[Item] {
 		r.After = last.indexKey()
 	}
 	show := func(s *Session) (Item, bool) { return Item{*s, s.until(), s.ID == v.Caller.Credential}, !s.Waits }
-	return op.PageBy(byPrincipal.Open(v, r).Each, p, show, func(s *Session) op.Cursor { return op.Cursor(s.ID) })
+	return op.PageOf(byPrincipal.Scan(v, r), p, show)
 }

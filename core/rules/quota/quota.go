@@ -88,19 +88,29 @@ func used(v state.View, org urn.ID, metric string, at state.Time, most int64) (n
 	more := func() bool { n++; return n < most }
 	switch metric {
 	case Members:
-		tenancy.GrantsOn(v, org, "").Each(func(m *tenancy.Membership) bool { return !m.Live(at) || more() })
+		for m := range tenancy.GrantsOn(v, org, "").Each {
+			if m.Live(at) && !more() {
+				break
+			}
+		}
 	case Invitations:
 		invitation.EachOpen(v, org, at, func(*invitation.Row) bool { return more() })
 	case Keys:
-		tenancy.GrantsOn(v, org, "").Each(func(m *tenancy.Membership) bool {
+		for m := range tenancy.GrantsOn(v, org, "").Each {
 			if m.Live(at) {
 				apikey.EachLive(v, m.PrincipalID, at, func(c *apikey.Credential) bool { return !counts(v, c, m, at) || more() })
 			}
-			return n < most
-		})
+			if n >= most {
+				break
+			}
+		}
 	case Objects:
 		// Ordering by type uses an index that omits ended projections.
-		tenancy.Listed(v, org, op.ObjectQuery{ByType: true}).Each(func(p *tenancy.Projection) bool { return !shared(v, p) || more() })
+		for p := range tenancy.Listed(v, org, op.ObjectQuery{ByType: true}).Each {
+			if shared(v, p) && !more() {
+				break
+			}
+		}
 	}
 	return n
 }

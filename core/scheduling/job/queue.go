@@ -80,10 +80,9 @@ func eachQueue(v state.View, scope urn.ID, after string, fn func(q Queue) bool) 
 	for {
 		name := x.NextQueue(scope, after)
 		if scope == "" {
-			queueSettings.Open(v, state.Range{Prefix: state.Key(key.Queue), After: queueKey(after)}).Each(func(s *Settings) bool {
+			if s, ok := state.First(queueSettings.Scan(v, state.Range{Prefix: state.Key(key.Queue), After: queueKey(after)})); ok {
 				name = min(cmp.Or(name, s.Name), s.Name)
-				return false
-			})
+			}
 		}
 		if after = name; name == "" || !fn(describe(v, name, scope)) {
 			return

@@ -3,6 +3,8 @@
 package fingerprint
 
 import (
+	"iter"
+
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -67,18 +69,18 @@ func Numbered(v state.View, number uint64) (*Row, bool) {
 }
 
 // After returns the fingerprints with higher numbers, oldest first.
-func After(v state.View, number uint64) *state.Rows[Row] {
-	return byNumber.Open(v, state.Range{Prefix: state.Key(key.SecretFingerprintNumber), After: state.Key(key.SecretFingerprintNumber, number)})
+func After(v state.View, number uint64) iter.Seq[*Row] {
+	return byNumber.Scan(v, state.Range{Prefix: state.Key(key.SecretFingerprintNumber), After: state.Key(key.SecretFingerprintNumber, number)})
 }
 
 // Watched returns the fingerprints of a secret that nodes look for, newest first.
 func Watched(v state.View, secret urn.ID) (all []*Row) {
-	rows.Open(v, state.Range{Prefix: state.Key(key.SecretFingerprint, secret), Reverse: true}).Each(func(r *Row) bool {
-		if r.Number != 0 {
-			all = append(all, r)
+	for r := range rows.Before(v, "", secret) {
+		if r.Number == 0 {
+			break
 		}
-		return r.Number != 0
-	})
+		all = append(all, r)
+	}
 	return all
 }
 

@@ -106,7 +106,7 @@ var Findings = op.NewQuery(secrets.Ops, op.Spec[FindingsInput, FindingsPage]{
 		return FindingsPage{}, system.MissingTarget(v, "list", secrets.Target(in.ID))
 	}
 	manages, known := s.Manageable(v), in.Cursor != "" || s.Visible(v)
-	page := op.PageBy(findings.Open(v, state.After(urn.ID(in.Cursor), key.SecretFinding, in.ID)).Each, in.Paging,
+	page := op.PageBy(findings.After(v, urn.ID(in.Cursor), in.ID), in.Paging,
 		func(row *Occurrence) (Occurrence, bool) {
 			f, sees := *row, manages || owns(v, row.ObjectID)
 			if known = known || sees; sees && !reads(v, f.ObjectID) {

@@ -1,6 +1,8 @@
 package reference
 
 import (
+	"iter"
+
 	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
@@ -26,17 +28,17 @@ func (r *Row) holderKey(revoked bool) key.Key {
 }
 
 // OfHolder returns the references of a holder that were not revoked one by one, ordered by secret. after may be nil.
-func OfHolder(v state.View, holder urn.ID, after *Row) *state.Rows[Row] {
+func OfHolder(v state.View, holder urn.ID, after *Row) iter.Seq[*Row] {
 	r := state.Range{Prefix: state.Key(key.SecretRefHolder, partOpen, string(holder))}
 	if after != nil {
 		r.After = after.holderKey(false)
 	}
-	return byHolder.Open(v, r)
+	return byHolder.Scan(v, r)
 }
 
 // Held returns the references of a holder to a secret, newest first: either those that were revoked one by one, or the others.
-func Held(v state.View, holder, secret urn.ID, revoked bool) *state.Rows[Row] {
-	return byHolder.Open(v, state.Range{Prefix: state.Key(key.SecretRefHolder, partOf(revoked), string(holder), secret), Reverse: true})
+func Held(v state.View, holder, secret urn.ID, revoked bool) iter.Seq[*Row] {
+	return byHolder.Before(v, "", partOf(revoked), string(holder), secret)
 }
 
 // Secrets returns in order the secrets of the references in OfHolder that follow an ID, at most limit.
@@ -47,13 +49,14 @@ func Secrets(v state.View, holder, after urn.ID, limit int) (ids []urn.ID) {
 			r.After = append(r.After, 0xFF) // behind the references to that secret, whose IDs begin with a time
 		}
 		found := len(ids)
-		byHolder.Open(v, r).Each(func(ref *Row) bool {
+		for ref := range byHolder.Scan(v, r) {
 			if ref.SecretID == after {
-				return false // to seek past the other references to it
+				break // to seek past the other references to it
 			}
-			after, ids = ref.SecretID, append(ids, ref.SecretID)
-			return len(ids) < limit
-		})
+			if after, ids = ref.SecretID, append(ids, ref.SecretID); len(ids) >= limit {
+				break
+			}
+		}
 		if len(ids) == found {
 			break
 		}
@@ -98,28 +101,30 @@ var Offers = consent.Indexed(byOffer, Prefix)
 // secret can be repeated. It skips the offers of strangers without reading them, so they cannot use up the limit of a search.
 func EachNamed(v state.View, holder urn.ID, name string, at state.Time, fn func(secret urn.ID) bool) {
 	more := true
-	holdings.Open(v, state.Range{Prefix: state.Key(key.SecretHolding, string(holder), name), Reverse: true}).Each(func(h *holding) bool {
-		more = fn(h.SecretID)
-		return more
-	})
-	offered := func(org ...any) *state.Rows[Row] {
-		return byOfferedName.Open(v, state.Range{Prefix: state.Key(key.SecretRefOfferName, append([]any{string(holder), name}, org...)...)})
+	for h := range holdings.Before(v, "", string(holder), name) {
+		if more = fn(h.SecretID); !more {
+			break
+		}
+	}
+	offered := func(org ...any) iter.Seq[*Row] {
+		return byOfferedName.Under(v, append([]any{string(holder), name}, org...)...)
 	}
 	visit := func(r *Row) bool {
 		more = more && fn(r.SecretID)
 		return more
 	}
 	var hasOffers bool
-	offered().Each(func(r *Row) bool {
-		hasOffers = true
-		return consent.TrustsAll(v) && visit(r)
-	})
+	for r := range offered() {
+		if hasOffers = true; !consent.TrustsAll(v) || !visit(r) {
+			break
+		}
+	}
 	if !hasOffers || consent.TrustsAll(v) {
 		return
 	}
 	subject := tenancy.SubjectOf(v, holder)
 	subject.EachJoinedOrg(v, at, func(org *tenancy.Header, _ tenancy.Role) bool {
-		offered(string(org.ID)).Each(visit)
+		offered(string(org.ID))(visit)
 		return more
 	})
 }

@@ -4,6 +4,7 @@ package reference
 
 import (
 	"crypto/subtle"
+	"iter"
 	"strings"
 
 	"github.com/weir-store/weir/core/access/consent"
@@ -102,8 +103,8 @@ func FindByToken(v state.View, id urn.ID, digest op.Digest) (*Row, bool) {
 }
 
 // OfSecret returns the references to a secret that follow an ID, or all of them if it is empty.
-func OfSecret(v state.View, secret, after urn.ID) *state.Rows[Row] {
-	return bySecret.Open(v, state.After(after, key.SecretRefSecret, secret))
+func OfSecret(v state.View, secret, after urn.ID) iter.Seq[*Row] {
+	return bySecret.After(v, after, secret)
 }
 
 // Put stores a new or accepted reference to the secret with a name.

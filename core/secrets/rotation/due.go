@@ -63,11 +63,7 @@ func planAfter(tx *op.Tx, id urn.ID) {
 }
 
 func planNext(tx *op.Tx, _ string) error {
-	var batch []*secrets.Row
-	secrets.All(tx, TotalsOf(tx).Planned).Each(func(s *secrets.Row) bool {
-		batch = append(batch, s)
-		return len(batch) < planBatch
-	})
+	batch := state.Take(secrets.All(tx, TotalsOf(tx).Planned).Each, planBatch)
 	for _, s := range batch {
 		open(tx, s).save()
 	}

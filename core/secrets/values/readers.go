@@ -45,11 +45,11 @@ func HasRead(v state.View, principal, secret urn.ID, number uint64) bool {
 // Readers returns the principals that have read a version.
 func (s Set) Readers(v state.View, number uint64) Readers {
 	out := Readers{Readers: []urn.ID{}}
-	readers.Open(v, state.Range{Prefix: state.Key(key.SecretReader, s.secret, number)}).Each(func(r *reader) bool {
-		if out.ReadersTruncated = len(out.Readers) == maxReaders; !out.ReadersTruncated {
-			out.Readers = append(out.Readers, r.PrincipalID)
+	for r := range readers.Under(v, s.secret, number) {
+		if out.ReadersTruncated = len(out.Readers) == maxReaders; out.ReadersTruncated {
+			break
 		}
-		return !out.ReadersTruncated
-	})
+		out.Readers = append(out.Readers, r.PrincipalID)
+	}
 	return out
 }

@@ -18,12 +18,8 @@ type RewrappedKey struct {
 }
 
 // NewestKeys returns the keys that a transfer replaces, newest first.
-func (s Set) NewestKeys(v state.View) (found []*Key) {
-	versionKeys.Open(v, state.Range{Prefix: state.Key(key.SecretKey, s.secret), Reverse: true}).Each(func(k *Key) bool {
-		found = append(found, k)
-		return len(found) < maxRewrapped
-	})
-	return found
+func (s Set) NewestKeys(v state.View) []*Key {
+	return state.Take(versionKeys.Before(v, "", s.secret), maxRewrapped)
 }
 
 // Rewrap wraps the result of NewestKeys for the owner of the set, in Prepare.

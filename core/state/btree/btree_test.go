@@ -51,10 +51,10 @@ func TestTreeMatchesSortedSlice(t *testing.T) {
 				}
 			}
 			forest.Flush(tx)
-			table.pages.Open(tx, state.After("", key.JobIndex)).Each(func(p *Page) bool {
+			for p := range table.pages.Scan(tx, state.After("", key.JobIndex)) {
 				t.Errorf("the empty tree has the page %+v", p)
-				return false
-			})
+				break
+			}
 		})
 	}
 }

@@ -3,6 +3,7 @@ package invitation
 import (
 	"crypto/sha256"
 	"encoding/base64"
+	"slices"
 
 	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/fault"
@@ -12,7 +13,6 @@ import (
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/tuple"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/storage/key"
 )
 
 const (
@@ -172,10 +172,6 @@ func (in *CreateInput) parseGrants(tx *op.Tx) ([]Grant, error) {
 
 // Pending returns the invitations of an organization to an identifier that are stored as
 // pending.
-func Pending(v state.View, org urn.ID, id op.Identifier) (waiting []*Row) {
-	byPending.Open(v, state.Range{Prefix: state.Key(key.InvitationPending, org, string(id.Exact[:]))}).Each(func(r *Row) bool {
-		waiting = append(waiting, r)
-		return true
-	})
-	return waiting
+func Pending(v state.View, org urn.ID, id op.Identifier) []*Row {
+	return slices.Collect(byPending.Under(v, org, string(id.Exact[:])))
 }

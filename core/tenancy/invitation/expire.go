@@ -6,14 +6,17 @@ import (
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/storage/key"
 )
 
 var _ = op.NewDeadline(Ops, deadline.ForCommand(Expire, func(ids []urn.ID) ExpireInput { return ExpireInput{ids} }, expiries))
 
 // expiries yields the times at which invitations expire, earliest first.
 func expiries(v state.View, yield func(state.Time, string) bool) {
-	byExpiry.Open(v, state.Range{Prefix: state.Key(key.InvitationExpiry)}).Each(func(r *Row) bool { return yield(r.ExpiresAt, string(r.ID)) })
+	for r := range byExpiry.Under(v) {
+		if !yield(r.ExpiresAt, string(r.ID)) {
+			break
+		}
+	}
 }
 
 // ExpireInput is the input of Expire.

@@ -35,7 +35,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Invitation]]{
 		i := r.shown(v, o, v.At)
 		return i, in.Status == "" || i.Status == in.Status
 	}
-	page := op.PageBy(byOrg.Open(v, r).Each, in.Paging, show, func(r *Row) op.Cursor { return op.Cursor(r.ID) })
+	page := op.PageOf(byOrg.Scan(v, r), in.Paging, show)
 	v.AuditContentRead(op.Record{Action: "read", Entity: Entity, TargetID: in.ID, ScopeID: in.ID, Items: uint64(len(page.Items))})
 	return page, nil
 })

@@ -40,12 +40,10 @@ var _ = consent.Declare(consent.Source{
 func sentTo(v state.View, user, after urn.ID) iter.Seq[urn.ID] {
 	following := func(last urn.ID) (next urn.ID) {
 		identifier.Each(v, user, func(id op.Identifier) bool {
-			byInvitee.Open(v, state.After(last, key.InvitationInvitee, string(id.Login[:]))).Each(func(r *Row) bool {
-				if (next == "" || r.ID < next) && identifier.IsVerified(v, id) {
-					next = r.ID
-				}
-				return false
-			})
+			r, ok := state.First(byInvitee.After(v, last, string(id.Login[:])))
+			if ok && (next == "" || r.ID < next) && identifier.IsVerified(v, id) {
+				next = r.ID
+			}
 			return true
 		})
 		return next

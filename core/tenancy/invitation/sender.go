@@ -52,7 +52,7 @@ func revokeLost(tx *op.Tx, sent key.Key) {
 	var ends []end
 	looked := 0
 	orgs := map[urn.ID]*tenancy.Header{}
-	byInviter.Open(tx, state.Range{Prefix: sent}).Each(func(r *Row) bool {
+	for r := range byInviter.Scan(tx, state.Range{Prefix: sent}) {
 		org, known := orgs[r.OrgID]
 		if !known {
 			org, _ = tenancy.Find(tx, r.OrgID)
@@ -61,14 +61,18 @@ func revokeLost(tx *op.Tx, sent key.Key) {
 		e := r.ended(tx, org, tx.Time())
 		looked++
 		if e.status != StatusRevoked {
-			return looked < maxScanned
+			if looked >= maxScanned {
+				break
+			}
+			continue
 		}
 		if e.at >= tx.Time() { // it ends because of this command
 			e = end{StatusRevoked, tx.Time(), tx.Caller.ID}
 		}
-		lost, ends = append(lost, r), append(ends, e)
-		return looked < maxScanned && len(lost) < maxRevoked
-	})
+		if lost, ends = append(lost, r), append(ends, e); looked >= maxScanned || len(lost) >= maxRevoked {
+			break
+		}
+	}
 	for i, r := range lost {
 		r.finish(tx, actionRevoke, ends[i])
 	}

@@ -6,7 +6,6 @@ import (
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/storage/key"
 )
 
 // end describes when, how and by whom an invitation was ended. It is empty while the invitation
@@ -45,9 +44,11 @@ func (r *Row) ended(v state.View, org *tenancy.Header, at state.Time) end {
 // EachOpen calls fn with the invitations to an organization that are pending at a time, until
 // fn returns false.
 func EachOpen(v state.View, org urn.ID, at state.Time, fn func(r *Row) bool) {
-	byPending.Open(v, state.Range{Prefix: state.Key(key.InvitationPending, org)}).Each(func(r *Row) bool {
-		return r.StatusAt(v, at) != StatusPending || fn(r)
-	})
+	for r := range byPending.Under(v, org) {
+		if r.StatusAt(v, at) == StatusPending && !fn(r) {
+			break
+		}
+	}
 }
 
 // StatusAt returns the effective status of the invitation at a time.
@@ -73,13 +74,14 @@ func (r *Row) senderLost(v state.View, org *tenancy.Header, at state.Time) (e en
 		return end{}, false
 	}
 	last := sent
-	tenancy.History(v, r.OrgID, sent.PrincipalID, sent.ID).Each(func(m *tenancy.Membership) bool {
+	for m := range tenancy.History(v, r.OrgID, sent.PrincipalID, sent.ID).Each {
 		if m.Root != sent.Root {
-			return false
+			break
 		}
-		last, lost = m, !canInvite(m.Role, r.Role)
-		return !lost
-	})
+		if last, lost = m, !canInvite(m.Role, r.Role); lost {
+			break
+		}
+	}
 	if lost {
 		return end{StatusRevoked, last.CreatedAt, ""}, true
 	}

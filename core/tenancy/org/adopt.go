@@ -110,10 +110,7 @@ func (a *adoption) shared(in AdoptInput) (op.Page[ObjectOutcome], error) {
 	}
 	var out []ObjectOutcome
 	var last urn.ID
-	rows := tenancy.Shown(a.tx, in.ScopeID, urn.ID(in.Cursor))
-	defer rows.Close()
-	for rows.Next() {
-		p := rows.Row()
+	for p := range tenancy.Shown(a.tx, in.ScopeID, urn.ID(in.Cursor)) {
 		a.read++
 		if object, ok := objects.Find(a.tx, p.ObjectID); ok && p.Live() && object.OrgID == "" {
 			err := a.take(object, p)
@@ -168,7 +165,7 @@ func (a *adoption) adopt(object *objects.Header) error {
 // checkShares returns an error if an object is shared into a scope outside the organization, whose
 // members would lose their access.
 func (a *adoption) checkShares(object urn.ID) (f *fault.Fault) {
-	tenancy.Shares(a.tx, object).Each(func(p *tenancy.Projection) bool {
+	for p := range tenancy.Shares(a.tx, object).Each {
 		scope, ok := tenancy.Find(a.tx, p.ScopeID)
 		switch a.read++; {
 		case a.read > maxRead:
@@ -176,8 +173,10 @@ func (a *adoption) checkShares(object urn.ID) (f *fault.Fault) {
 		case p.Live() && ok && !scope.Archived && orgOf(a.tx, p.ScopeID) != a.org.ID:
 			f = fault.New(fault.OrgMismatch, "the object is also shared into a scope outside the organization; its owner has to end that share first")
 		}
-		return f == nil
-	})
+		if f != nil {
+			break
+		}
+	}
 	return f
 }
 

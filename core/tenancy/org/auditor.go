@@ -270,7 +270,7 @@ var Auditors = op.NewQuery(Ops, op.Spec[AuditorsInput, op.Page[Auditor]]{
 	if in.Cursor != "" {
 		r.After = state.Key(key.AuditorOrg, in.ID, in.Cursor)
 	}
-	return op.PageBy(auditorsByOrg.Open(v, r).Each, in.Paging, func(row *Auditor) (Auditor, bool) {
+	return op.PageBy(auditorsByOrg.Scan(v, r), in.Paging, func(row *Auditor) (Auditor, bool) {
 		a := row.effective(v, v.At)
 		return a, a.Status != tenancy.StatusRevoked
 	}, func(a *Auditor) op.Cursor { return op.Cursor(a.UsrID) }), nil

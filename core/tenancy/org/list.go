@@ -52,7 +52,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Org]]{
 		o := show(h)
 		return o, h.Kind == tenancy.KindOrg && v.InOrg(op.Scope(h.ID)) && in.matches(&o)
 	}
-	return op.PageBy(tenancy.All(v, urn.ID(in.Cursor)).Each, in.Paging, showIf, func(h *tenancy.Header) op.Cursor { return op.Cursor(h.ID) }), nil
+	return op.PageOf(tenancy.All(v, urn.ID(in.Cursor)), in.Paging, showIf), nil
 })
 
 // matches reports whether an organization passes the filters. The query must be folded.

@@ -79,7 +79,7 @@ var Members = op.NewQuery(Ops, op.Spec[MembersInput, op.Page[Membership]]{
 		m := shownIn(v, h, row, v.At)
 		return m, in.Status == "" || m.Status == in.Status
 	}
-	return op.PageBy(tenancy.MembersAfter(v, in.ID, urn.ID(in.Cursor)).Each, in.Paging, show, cursor), nil
+	return op.PageOf(tenancy.MembersAfter(v, in.ID, urn.ID(in.Cursor)), in.Paging, show), nil
 })
 
 // Chain contains the memberships of one stay.
@@ -103,11 +103,10 @@ var GetChain = op.NewQuery(tenancy.Memberships, op.Spec[MembershipInput, Chain]{
 		return Chain{}, op.NotFound()
 	}
 	var c Chain
-	tenancy.History(v, m.ScopeID, m.PrincipalID, "").Each(func(row *tenancy.Membership) bool {
+	for row := range tenancy.History(v, m.ScopeID, m.PrincipalID, "").Each {
 		if row.ID == m.ID || row.Root != "" && row.Root == m.Root {
 			c.Items = append(c.Items, Shown(v, row, v.At))
 		}
-		return true
-	})
+	}
 	return c, nil
 })

@@ -34,5 +34,3 @@ var OfUser = op.NewQuery(account.Ops, op.Spec[OfUserInput, op.Page[Membership]]{
 	}
 	return tenancy.FillPage(tenancy.InOrgs(v, in.ID, urn.ID(in.Cursor)), in.Paging, show), nil
 })
-
-func cursor(row *tenancy.Membership) op.Cursor { return op.Cursor(row.ID) }

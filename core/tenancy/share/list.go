@@ -47,12 +47,12 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Share]]{
 	all := denied == nil || v.Caller.Holds(op.Administer)
 	page := op.NewPage([]Share{}, "")
 	if tuple.InOrg(v, object) {
-		page = op.PageBy(byObject.Open(v, r).Each, in.Paging, func(r *row) (Share, bool) {
+		page = op.PageOf(byObject.Scan(v, r), in.Paging, func(r *row) (Share, bool) {
 			if !all && r.CreatedBy != v.Caller.ID {
 				return Share{}, false
 			}
 			return r.shown(v), true
-		}, func(r *row) op.Cursor { return op.Cursor(r.ID) })
+		})
 	}
 	if !all && in.Cursor == "" && len(page.Items) == 0 {
 		return op.Page[Share]{}, denied

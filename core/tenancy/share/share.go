@@ -99,12 +99,11 @@ func find(v state.View, id urn.ID) (*row, bool) {
 
 // findByDigest returns the share link whose token has the digest, or nil.
 func findByDigest(v state.View, digest op.Digest) (found *row) {
-	byDigest.Open(v, state.Range{Prefix: digestKey(digest)}).Each(func(r *row) bool {
+	for r := range byDigest.Open(v, state.Range{Prefix: digestKey(digest)}).Each {
 		if subtle.ConstantTimeCompare(r.Digest[:], digest[:]) == 1 {
 			found = r
 		}
-		return true
-	})
+	}
 	return found
 }
 

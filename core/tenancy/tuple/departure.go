@@ -106,10 +106,9 @@ func (s *periodSearch) periods(id urn.ID, depth int) []relation.Period {
 	}
 	all = s.own(id, depth > 0)
 	if depth < relation.MaxGroupDepth {
-		relation.OfMember(s.view, id).Each(func(r *relation.Relationship) bool {
+		for r := range relation.OfMember(s.view, id).Each {
 			all = append(all, s.through(r, depth+1)...)
-			return true
-		})
+		}
 	}
 	if p, ok := identity.Find(s.view, id); ok {
 		all = splitAtArchivals(union(all), p)

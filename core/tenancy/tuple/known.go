@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/storage/key"
 )
 
 // recent is the number of the newest relationships that Known reads.
@@ -14,19 +13,22 @@ const recent = 1000
 // one of the newest relationships has it.
 func Known(v state.View, relation string) bool {
 	found := isRole(relation)
-	rules.Open(v, state.Range{Prefix: state.Key(key.TupleRule)}).Each(func(r *Rules) bool {
+	for r := range rules.Under(v) {
 		found = found || slices.ContainsFunc(r.Relations, func(x Ruled) bool {
 			return x.Relation == relation || slices.ContainsFunc(x.Nodes, func(n Node) bool {
 				return relation != "" && (n.Relation == relation || n.Tupleset == relation || n.Computed == relation)
 			})
 		})
-		return !found
-	})
+		if found {
+			break
+		}
+	}
 	read := 0
-	byID.Open(v, state.Range{Prefix: state.Key(key.TupleID), Reverse: true}).Each(func(r *Row) bool {
+	for r := range byID.Before(v, "") {
 		found = found || r.Relation == relation
-		read++
-		return !found && read < recent
-	})
+		if read++; found || read >= recent {
+			break
+		}
+	}
 	return found
 }
