@@ -60,7 +60,7 @@ var CheckpointOf = op.NewQuery(Ops, op.Spec[SignedInput, op.Raw]{
 	Example: SignedInput{Size: 41},
 	Result:  op.Raw{ContentType: noteType, Body: []byte(exampleNote)},
 }, func(v *op.View, in SignedInput) (op.Raw, error) {
-	c, ok := checkpoints.Get(v, state.Key(key.AuditCheckpoint, in.Size))
+	c, ok := checkpoints.Find(v, in.Size)
 	if !ok {
 		return op.Raw{}, op.NotFound()
 	}

@@ -10,7 +10,6 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/storage/key"
 )
 
 // CosignInput is the response of a witness.
@@ -37,7 +36,7 @@ var Cosign = op.NewCommand(Ops, op.Spec[CosignInput, Cosigned]{
 	Result:  Cosigned{Time: 1767225600},
 	Undo:    op.Final("what was signed is out"),
 }, func(tx *op.Tx, in CosignInput) (Cosigned, error) {
-	c, ok := checkpoints.Get(tx, state.Key(key.AuditCheckpoint, in.Size))
+	c, ok := checkpoints.Find(tx, in.Size)
 	w, known := witness.Find(tx, in.Witness)
 	if !ok || !known {
 		return Cosigned{}, op.NotFound()
@@ -70,7 +69,7 @@ const maxCosignatures = 80
 // StoreCosignature verifies the cosignature of a partner, which is not a registered witness, and
 // stores it under a stored checkpoint. It has no effect if HasCosignature reports true.
 func StoreCosignature(tx *op.Tx, size uint64, verifierKey, line string) error {
-	c, ok := checkpoints.Get(tx, state.Key(key.AuditCheckpoint, size))
+	c, ok := checkpoints.Find(tx, size)
 	if !ok {
 		return op.NotFound()
 	}

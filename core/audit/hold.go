@@ -36,10 +36,7 @@ type Hold struct {
 	ReleasedBy urn.ID     `cbor:"11,keyasint,omitempty" json:"released_by,omitempty" doc:"the principal that released the hold"`
 }
 
-var holdRows = state.NewTable(state.Spec[Hold]{
-	Space: key.AuditHold,
-	Key:   func(h *Hold) key.Key { return state.Key(key.AuditHold, h.Name) },
-})
+var holdRows = state.TableOn(key.AuditHold, func(h *Hold) []any { return []any{h.Name} })
 
 // holds are the filters of all holds in force.
 type holds []*match
@@ -155,7 +152,7 @@ var Place = op.NewCommand(Holds, op.Spec[PlaceInput, Hold]{
 		Since: in.Since, Until: in.Until, PlacedAt: tx.Time(), PlacedBy: tx.Caller.ID,
 	}
 	r := op.Record{Action: "audit_hold", Entity: EntityHold, TargetID: urn.ID(h.Name), ScopeID: h.ScopeID, After: &h}
-	old, known := holdRows.Get(tx, state.Key(key.AuditHold, in.Name))
+	old, known := holdRows.Find(tx, in.Name)
 	switch {
 	case known && old.ReleasedAt == 0:
 		h.PlacedAt, h.PlacedBy = old.PlacedAt, old.PlacedBy
@@ -191,7 +188,7 @@ var Release = op.NewCommand(Holds, op.Spec[ReleaseInput, Hold]{
 	Result:  exampleHold,
 	Undo:    op.Final("what was dropped since would not come back; place it again"),
 }, func(tx *op.Tx, in ReleaseInput) (Hold, error) {
-	h, ok := holdRows.Get(tx, state.Key(key.AuditHold, in.Name))
+	h, ok := holdRows.Find(tx, in.Name)
 	if !ok {
 		return Hold{}, op.NotFound()
 	}

@@ -78,13 +78,13 @@ type restore struct {
 
 var restores = state.NewTable(state.Spec[restore]{
 	Space: key.AuditRestore,
-	Key:   func(r *restore) key.Key { return state.Key(key.AuditRestore, r.Incarnation) },
+	Parts: func(r *restore) []any { return []any{r.Incarnation} },
 	Trail: true,
 })
 
 // RestoredSize returns the number of entries that the trail has in common with an earlier incarnation.
 func RestoredSize(v state.View, incarnation uint64) uint64 {
-	if r, ok := restores.Get(v, state.Key(key.AuditRestore, incarnation)); ok {
+	if r, ok := restores.Find(v, incarnation); ok {
 		return r.Size
 	}
 	restoredAt, _ := system.Paused(v) // the backup was below sinceFeed

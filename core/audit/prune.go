@@ -23,7 +23,7 @@ type exportRecord struct {
 
 var exports = state.NewTable(state.Spec[exportRecord]{
 	Space: key.AuditExport,
-	Key:   func(e *exportRecord) key.Key { return state.Key(key.AuditExport, e.From) },
+	Parts: func(e *exportRecord) []any { return []any{e.From} },
 	Trail: true,
 })
 
@@ -44,7 +44,7 @@ func (t *Trace) recordExport(tx *state.Tx, sequence uint64) {
 			return // exported with a filter or in a format that cannot be verified
 		}
 	}
-	if old, ok := exports.Get(tx, state.Key(key.AuditExport, e.From)); e.From > 0 && e.To >= e.From && (!ok || old.To < e.To) {
+	if old, ok := exports.Find(tx, e.From); e.From > 0 && e.To >= e.From && (!ok || old.To < e.To) {
 		exports.Put(tx, e)
 	}
 }

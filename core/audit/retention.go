@@ -23,7 +23,7 @@ var retentions = state.NewTable(state.Spec[RetentionPolicy]{
 
 // retention returns the policy in force, or the zero policy if none was set.
 func retention(v state.View) RetentionPolicy {
-	if p, ok := retentions.Get(v, state.Key(key.AuditRetention)); ok {
+	if p, ok := retentions.Find(v); ok {
 		return *p
 	}
 	return RetentionPolicy{}

@@ -69,7 +69,7 @@ func currentKey(v state.View) (*Key, bool) {
 
 // KeyOf returns the registered key of a log.
 func KeyOf(v state.View, origin string) (*Key, bool) {
-	return keys.Get(v, state.Key(key.AuditKey, origin))
+	return keys.Find(v, origin)
 }
 
 // KeyRegistered reports whether the key of the current log is registered.

@@ -10,7 +10,6 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/storage/key"
 )
 
 // stateVerifier compares the state digests in entries with the stored states at the
@@ -110,7 +109,7 @@ func (s *stateVerifier) revisionAt(sequence uint64) uint64 {
 	if b := base(s.v); sequence <= b.Size {
 		return b.Revision
 	}
-	if r, ok := entries.Get(s.v, state.Key(key.Audit, sequence)); ok {
+	if r, ok := entries.Find(s.v, sequence); ok {
 		return r.Revision
 	}
 	return 0

@@ -87,7 +87,7 @@ func (c Check) Run(v state.View) (report chain.Report, err error) {
 // verify verifies the entries From..To.
 func (c Check) verify(v state.View) chain.Report {
 	from, to := c.From, c.To
-	if from > base(v).Size+1 && !entries.Has(v, state.Key(key.Audit, from-1)) {
+	if from > base(v).Size+1 && !entries.Has(v, entries.Key(from-1)) {
 		r := chain.Report{}
 		r.Settle(&chain.Break{Sequence: from - 1, Reason: chain.Missing})
 		return r
@@ -136,7 +136,7 @@ func (p *trailVerifier) finish(to uint64) {
 		}
 		return
 	}
-	r, ok := entries.Get(p.v, state.Key(key.Audit, to+1))
+	r, ok := entries.Find(p.v, to+1)
 	if !ok {
 		p.verifier.Reject(chain.Missing)
 		return

@@ -43,7 +43,7 @@ func (r *Restriction) narrows(approval uint64) bool {
 
 var agreements = state.NewTable(state.Spec[Agreement]{
 	Space:      key.ConnectorAgreement,
-	Key:        func(a *Agreement) key.Key { return state.Key(key.ConnectorAgreement, a.ConnectorID, a.Digest) },
+	Parts:      func(a *Agreement) []any { return []any{a.ConnectorID, a.Digest} },
 	References: func(a *Agreement, to func(key.Key)) { to(state.Key(key.Connector, a.ConnectorID)) },
 })
 
@@ -52,7 +52,7 @@ func (c *Row) Agreement(v state.View, digest string) (*Agreement, bool) {
 	if len(digest) != 64 {
 		return nil, false
 	}
-	return agreements.Get(v, state.Key(key.ConnectorAgreement, c.ID, digest))
+	return agreements.Find(v, c.ID, digest)
 }
 
 // agreementOf returns the stored version with a text, or a new one.

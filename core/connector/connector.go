@@ -126,28 +126,15 @@ type Losses struct {
 	Remote *wire.Loss `cbor:"2,keyasint,omitempty" json:"remote,omitempty" doc:"what the partner lost in its last restore"`
 }
 
-var byLink = &state.Index[Row]{
-	Space: key.ConnectorLink,
-	Keys:  func(c *Row, add func(key.Key)) { add(state.Key(key.ConnectorLink, c.Link)) },
-}
+var byLink = state.IndexOn(key.ConnectorLink, func(c *Row) []any { return []any{c.Link} })
 
-var byOrg = &state.Index[Row]{
-	Space: key.ConnectorOrg,
-	Keys:  func(c *Row, add func(key.Key)) { add(state.Key(key.ConnectorOrg, c.OrgID, c.ID)) },
-}
+var byOrg = state.IndexOn(key.ConnectorOrg, func(c *Row) []any { return []any{c.OrgID, c.ID} })
 
-var notClosed = &state.Index[Row]{
-	Space: key.ConnectorOpen,
-	Keys: func(c *Row, add func(key.Key)) {
-		if !c.End.Closed {
-			add(state.Key(key.ConnectorOpen, c.ID))
-		}
-	},
-}
+var notClosed = state.IndexOn(key.ConnectorOpen, func(c *Row) []any { return state.If(!c.End.Closed, c.ID) })
 
 var connectors = state.NewTable(state.Spec[Row]{
 	Space: key.Connector,
-	Key:   func(c *Row) key.Key { return state.Key(key.Connector, c.ID) },
+	Parts: func(c *Row) []any { return []any{c.ID} },
 	References: func(c *Row, to func(key.Key)) {
 		for _, scope := range []urn.ID{c.OrgID, c.OutgoingScopeID(), c.IncomingScopeID} {
 			to(state.Key(key.Scope, scope))
@@ -162,7 +149,7 @@ func Find(v state.View, id urn.ID) (*Row, bool) {
 	if !urn.IsValid(id, urn.PrefixConnector) {
 		return nil, false
 	}
-	return connectors.Get(v, state.Key(key.Connector, id))
+	return connectors.Find(v, id)
 }
 
 // FindLink returns the connector with a link.

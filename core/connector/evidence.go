@@ -39,7 +39,7 @@ func (Evidence) Columns() []string { return []string{"sequence", "recorded_at", 
 
 var evidence = state.NewTable(state.Spec[Evidence]{
 	Space:      key.ConnectorEvidence,
-	Key:        func(e *Evidence) key.Key { return state.Key(key.ConnectorEvidence, e.ConnectorID, e.Sequence) },
+	Parts:      func(e *Evidence) []any { return []any{e.ConnectorID, e.Sequence} },
 	References: func(e *Evidence, to func(key.Key)) { to(state.Key(key.Connector, e.ConnectorID)) },
 })
 

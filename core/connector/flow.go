@@ -112,13 +112,13 @@ func (c Counts) Plus(more Counts) Counts {
 
 var flows = state.NewTable(state.Spec[Flow]{
 	Space:      key.ConnectorFlow,
-	Key:        func(f *Flow) key.Key { return state.Key(key.ConnectorFlow, f.ID) },
+	Parts:      func(f *Flow) []any { return []any{f.ID} },
 	References: func(f *Flow, to func(key.Key)) { to(state.Key(key.Connector, f.ID)) },
 })
 
 // FlowOf returns the progress of a connector. The view must be of the newest state.
 func FlowOf(v state.View, id urn.ID) *Flow {
-	if f, ok := flows.Get(v, state.Key(key.ConnectorFlow, id)); ok {
+	if f, ok := flows.Find(v, id); ok {
 		return f
 	}
 	return &Flow{ID: id}

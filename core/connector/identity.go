@@ -44,7 +44,7 @@ var owns = state.NewTable(state.Spec[Own]{
 
 // OwnIdentity returns the identity of this cluster.
 func OwnIdentity(v state.View) *Own {
-	if own, ok := owns.Get(v, state.Key(key.ConnectorIdentity)); ok {
+	if own, ok := owns.Find(v); ok {
 		return own
 	}
 	return &Own{Oldest: 1, Newest: 1}

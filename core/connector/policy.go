@@ -18,7 +18,7 @@ type Policy struct {
 
 var policies = state.NewTable(state.Spec[Policy]{
 	Space:      key.ConnectorPolicy,
-	Key:        func(p *Policy) key.Key { return state.Key(key.ConnectorPolicy, p.OrgID) },
+	Parts:      func(p *Policy) []any { return []any{p.OrgID} },
 	References: func(p *Policy, to func(key.Key)) { to(state.Key(key.Scope, p.OrgID)) },
 })
 
@@ -26,7 +26,7 @@ func findPolicy(v state.View, org urn.ID) (*Policy, bool) {
 	if !urn.IsValid(org, urn.PrefixOrg) {
 		return nil, false
 	}
-	return policies.Get(v, state.Key(key.ConnectorPolicy, org))
+	return policies.Find(v, org)
 }
 
 func policyOf(v state.View, org urn.ID) Policy {

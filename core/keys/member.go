@@ -31,14 +31,11 @@ func nodeOf(server string) string {
 	return server
 }
 
-var copies = state.NewTable(state.Spec[Copy]{
-	Space: key.KeyringCopy,
-	Key:   func(c *Copy) key.Key { return state.Key(key.KeyringCopy, nodeOf(c.ServerID)) },
-})
+var copies = state.TableOn(key.KeyringCopy, func(c *Copy) []any { return []any{nodeOf(c.ServerID)} })
 
 // CopyOf returns the last report of a server, or an empty one.
 func CopyOf(v state.View, server string) *Copy {
-	if c, ok := copies.Get(v, state.Key(key.KeyringCopy, nodeOf(server))); ok && c.ServerID == server {
+	if c, ok := copies.Find(v, nodeOf(server)); ok && c.ServerID == server {
 		return c
 	}
 	return &Copy{ServerID: server}

@@ -75,15 +75,9 @@ const numberBits = 9
 func NumberAt(v state.View) uint64 { return (v.Revision()+1)<<numberBits - 1 }
 
 var (
-	byID = &state.Index[Row]{Space: key.NotificationID, Keys: func(r *Row, add func(key.Key)) {
-		add(state.Key(key.NotificationID, r.ID))
-	}}
-	unread = &state.Index[Row]{Space: key.NotificationUnread, Keys: func(r *Row, add func(key.Key)) {
-		if r.counted() {
-			add(state.Key(key.NotificationUnread, string(r.RecipientID), r.Number))
-		}
-	}}
-	rows = state.NewTable(state.Spec[Row]{Space: key.Notification, Key: (*Row).key, Indexes: []*state.Index[Row]{byID, unread}})
+	byID   = state.IndexOn(key.NotificationID, func(r *Row) []any { return []any{r.ID} })
+	unread = state.IndexOn(key.NotificationUnread, func(r *Row) []any { return state.If(r.counted(), string(r.RecipientID), r.Number) })
+	rows   = state.NewTable(state.Spec[Row]{Space: key.Notification, Key: (*Row).key, Indexes: []*state.Index[Row]{byID, unread}})
 )
 
 func (r *Row) key() key.Key { return rowKey(r.RecipientID, r.Number) }
@@ -115,7 +109,7 @@ func (r *Row) source() string {
 // Find returns a notification, without checking access. The view must be of the newest state.
 func Find(v state.View, id urn.ID) (found *Row, ok bool) {
 	if urn.IsValid(id, urn.PrefixNotification) {
-		return byID.Get(v, state.Key(key.NotificationID, id))
+		return byID.Find(v, id)
 	}
 	return nil, false
 }

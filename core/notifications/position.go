@@ -38,7 +38,7 @@ func PositionOf(v state.View) (p Position, reading bool) {
 	if totals.Active == 0 && !builtIn {
 		return p, false
 	}
-	switch stored, ok := position.Get(v, state.Key(key.NotificationPosition)); {
+	switch stored, ok := position.Find(v); {
 	case builtIn && stored.Before(*last):
 		return *stored, true
 	case totals.Active == 0:

@@ -36,10 +36,7 @@ type Queue struct {
 }
 
 var (
-	totals = state.NewTable(state.Spec[Totals]{
-		Space: key.OutboxTotals,
-		Key:   func(t *Totals) key.Key { return state.Key(key.OutboxTotals, t.Kind) },
-	})
+	totals = state.TableOn(key.OutboxTotals, func(t *Totals) []any { return []any{t.Kind} })
 	queues = state.NewTable(state.Spec[Queue]{Space: key.OutboxQueue, Key: (*Queue).key})
 )
 
@@ -47,7 +44,7 @@ func (q *Queue) key() key.Key { return state.Key(key.OutboxQueue, q.Kind, q.Dest
 
 // TotalsOf returns the totals of a kind.
 func TotalsOf(v state.View, kind string) *Totals {
-	if t, ok := totals.Get(v, state.Key(key.OutboxTotals, kind)); ok {
+	if t, ok := totals.Find(v, kind); ok {
 		return t
 	}
 	return &Totals{Kind: kind}

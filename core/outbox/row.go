@@ -85,19 +85,13 @@ func (Row) Columns() []string {
 }
 
 var (
-	byDestination = &state.Index[Row]{Space: key.OutboxDestination, Keys: func(r *Row, add func(key.Key)) {
-		add(state.Key(key.OutboxDestination, r.Kind, r.Destination, r.Status, r.ID))
-	}}
-	byDue = &state.Index[Row]{Space: key.OutboxDue, Keys: func(r *Row, add func(key.Key)) {
+	byDestination = state.IndexOn(key.OutboxDestination, func(r *Row) []any { return []any{r.Kind, r.Destination, r.Status, r.ID} })
+	byDue         = &state.Index[Row]{Space: key.OutboxDue, Keys: func(r *Row, add func(key.Key)) {
 		if r.Status == Waiting {
 			add(state.Key(key.OutboxDue, r.Kind, r.queue(), r.DueAt, r.ID))
 		}
 	}}
-	rows = state.NewTable(state.Spec[Row]{
-		Space:   key.Outbox,
-		Key:     func(r *Row) key.Key { return state.Key(key.Outbox, r.ID) },
-		Indexes: []*state.Index[Row]{byDestination, byDue},
-	})
+	rows = state.TableOn(key.Outbox, func(r *Row) []any { return []any{r.ID} }, byDestination, byDue)
 )
 
 // Add stores a waiting row and returns it with its ID. It is due at once unless DueAt is set.
@@ -111,12 +105,12 @@ func Add(tx *op.Tx, r Row) *Row {
 }
 
 // Load returns a row.
-func Load(v state.View, id urn.ID) (*Row, bool) { return rows.Get(v, state.Key(key.Outbox, id)) }
+func Load(v state.View, id urn.ID) (*Row, bool) { return rows.Find(v, id) }
 
 // Delete removes a row, if it exists.
 func Delete(tx *op.Tx, id urn.ID) {
 	if r, ok := Load(tx, id); ok {
-		rows.Delete(tx.Tx, state.Key(key.Outbox, id))
+		rows.Delete(tx.Tx, rows.Key(id))
 		count(tx, r, -1)
 		deadline.Set(tx, endDeadline, string(id), 0)
 	}

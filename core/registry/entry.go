@@ -68,53 +68,32 @@ func (e *Entry) shown() Entry {
 // Indexes. Archived entries are omitted from those for kinds, namespaces and tags. Active entries
 // are omitted from the index by lifecycle, since most entries are active.
 var (
-	byURN = &state.Index[Entry]{Space: key.RegistryURN, Keys: func(e *Entry, add func(key.Key)) {
-		add(state.Key(key.RegistryURN, e.Kind, e.Namespace, e.Name, e.Version))
-	}}
-	byTarget = &state.Index[Entry]{Space: key.RegistryTarget, Keys: func(e *Entry, add func(key.Key)) {
-		if e.TargetEntity != "" {
-			add(state.Key(key.RegistryTarget, e.TargetEntity, string(e.TargetID), e.ID))
-		}
-	}}
-	byKind = &state.Index[Entry]{Space: key.RegistryKind, Keys: func(e *Entry, add func(key.Key)) {
-		if e.Lifecycle != Archived {
-			add(state.Key(key.RegistryKind, e.Kind, e.ID))
-		}
-	}}
-	byNamespace = &state.Index[Entry]{Space: key.RegistryNamespace, Keys: func(e *Entry, add func(key.Key)) {
-		if e.Lifecycle != Archived {
-			add(state.Key(key.RegistryNamespace, e.Namespace, e.ID))
-		}
-	}}
-	byTag = &state.Index[Entry]{Space: key.RegistryTag, Keys: func(e *Entry, add func(key.Key)) {
+	byURN    = state.IndexOn(key.RegistryURN, func(e *Entry) []any { return []any{e.Kind, e.Namespace, e.Name, e.Version} })
+	byTarget = state.IndexOn(key.RegistryTarget, func(e *Entry) []any {
+		return state.If(e.TargetEntity != "", e.TargetEntity, string(e.TargetID), e.ID)
+	})
+	byKind      = state.IndexOn(key.RegistryKind, func(e *Entry) []any { return state.If(e.Lifecycle != Archived, e.Kind, e.ID) })
+	byNamespace = state.IndexOn(key.RegistryNamespace, func(e *Entry) []any { return state.If(e.Lifecycle != Archived, e.Namespace, e.ID) })
+	byTag       = &state.Index[Entry]{Space: key.RegistryTag, Keys: func(e *Entry, add func(key.Key)) {
 		for _, tag := range e.Tags {
 			if e.Lifecycle != Archived {
 				add(state.Key(key.RegistryTag, tag, e.ID))
 			}
 		}
 	}}
-	byLifecycle = &state.Index[Entry]{Space: key.RegistryLifecycle, Keys: func(e *Entry, add func(key.Key)) {
-		if e.Lifecycle != Active {
-			add(state.Key(key.RegistryLifecycle, e.Lifecycle, e.ID))
-		}
-	}}
-	byChange = &state.Index[Entry]{Space: key.RegistryChange, Keys: func(e *Entry, add func(key.Key)) {
-		add(state.Key(key.RegistryChange, e.Revision, e.ID))
-	}}
+	byLifecycle = state.IndexOn(key.RegistryLifecycle, func(e *Entry) []any { return state.If(e.Lifecycle != Active, e.Lifecycle, e.ID) })
+	byChange    = state.IndexOn(key.RegistryChange, func(e *Entry) []any { return []any{e.Revision, e.ID} })
 )
 
-var entries = state.NewTable(state.Spec[Entry]{
-	Space:   key.Registry,
-	Key:     func(e *Entry) key.Key { return state.Key(key.Registry, e.ID) },
-	Indexes: []*state.Index[Entry]{byURN, byTarget, byKind, byNamespace, byTag, byLifecycle, byChange},
-})
+var entries = state.TableOn(key.Registry, func(e *Entry) []any { return []any{e.ID} },
+	byURN, byTarget, byKind, byNamespace, byTag, byLifecycle, byChange)
 
 // Find returns the entry with the given ID.
 func Find(v state.View, id urn.ID) (*Entry, bool) {
 	if !urn.IsValid(id, urn.PrefixRegistry) {
 		return nil, false
 	}
-	return entries.Get(v, state.Key(key.Registry, id))
+	return entries.Find(v, id)
 }
 
 // ByURN returns the entry with the given URN.

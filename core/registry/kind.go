@@ -63,10 +63,7 @@ type Kind struct {
 	Construct bool `cbor:"-" json:"construct" doc:"whether a frozen registry rejects new entries of the kind"`
 }
 
-var kinds = state.NewTable(state.Spec[Kind]{
-	Space: key.RegistryCustom,
-	Key:   func(k *Kind) key.Key { return state.Key(key.RegistryCustom, k.Name) },
-})
+var kinds = state.TableOn(key.RegistryCustom, func(k *Kind) []any { return []any{k.Name} })
 
 // predefinedLater lists kinds that are predefined from a feature level on. Below it, some nodes
 // treat the name as one that can be defined.
@@ -92,7 +89,7 @@ func kindOf(v state.View, name string) (Kind, bool) {
 	if i := slices.IndexFunc(known, func(k Kind) bool { return k.Name == name }); i >= 0 {
 		return known[i], true
 	}
-	k, ok := kinds.Get(v, state.Key(key.RegistryCustom, name))
+	k, ok := kinds.Find(v, name)
 	if !ok {
 		return Kind{}, false
 	}

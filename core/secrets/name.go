@@ -19,11 +19,7 @@ const (
 
 var (
 	// byName has the secrets from the time when a name was unique across the organizations of its owner.
-	byName = &state.Index[Row]{Space: key.SecretName, Keys: func(s *Row, add func(key.Key)) {
-		if !s.Archived && !s.NamedInOrg {
-			add(state.Key(key.SecretName, string(s.OwnerID), s.Name))
-		}
-	}}
+	byName    = state.IndexOn(key.SecretName, func(s *Row) []any { return state.If(!s.Archived && !s.NamedInOrg, string(s.OwnerID), s.Name) })
 	byOrgName = &state.Index[Row]{Space: key.SecretOrgName, Keys: func(s *Row, add func(key.Key)) {
 		part := partAccepted
 		if s.OfferedBy != "" {
@@ -40,7 +36,7 @@ func orgOf(s *Row) urn.ID { return cmp.Or(s.OrgID, op.Personal) }
 
 // findNamed returns the active secrets with a name whose ownership a principal has accepted. org is like View.OrgID.
 func findNamed(v state.View, owner urn.ID, name string, org urn.ID) (found []*Row) {
-	if s, ok := byName.Get(v, state.Key(key.SecretName, string(owner), name)); ok && (org == "" || org == orgOf(s)) {
+	if s, ok := byName.Find(v, string(owner), name); ok && (org == "" || org == orgOf(s)) {
 		found = append(found, s)
 	}
 	scan := func(part string) {

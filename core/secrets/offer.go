@@ -13,11 +13,7 @@ import (
 	"github.com/weir-store/weir/storage/key"
 )
 
-var byOffer = &state.Index[Row]{Space: key.SecretOffer, Keys: func(s *Row, add func(key.Key)) {
-	if s.OfferedBy != "" && !s.Archived {
-		add(state.Key(key.SecretOffer, string(s.OwnerID), s.ID))
-	}
-}}
+var byOffer = state.IndexOn(key.SecretOffer, func(s *Row) []any { return state.If(s.OfferedBy != "" && !s.Archived, string(s.OwnerID), s.ID) })
 
 // Offers is consent.Source.Candidates for the ownership of secrets.
 var Offers = consent.Indexed(byOffer, Prefix)

@@ -28,13 +28,10 @@ type classPolicy struct {
 	Policy         Policy `cbor:"2,keyasint"`
 }
 
-var classPolicies = state.NewTable(state.Spec[classPolicy]{
-	Space: key.SecretPolicy,
-	Key:   func(p *classPolicy) key.Key { return state.Key(key.SecretPolicy, p.Classification) },
-})
+var classPolicies = state.TableOn(key.SecretPolicy, func(p *classPolicy) []any { return []any{p.Classification} })
 
 func policyOf(v state.View, classification string) Policy {
-	if p, ok := classPolicies.Get(v, state.Key(key.SecretPolicy, classification)); ok {
+	if p, ok := classPolicies.Find(v, classification); ok {
 		return p.Policy
 	}
 	return Policy{}

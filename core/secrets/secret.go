@@ -95,17 +95,11 @@ type Row struct {
 }
 
 var (
-	byOwner = &state.Index[Row]{Space: key.SecretOwner, Keys: func(s *Row, add func(key.Key)) {
-		add(state.Key(key.SecretOwner, string(s.OwnerID), s.ID))
-	}}
-	byScope = &state.Index[Row]{Space: key.SecretScope, Keys: func(s *Row, add func(key.Key)) {
-		if s.ScopeID != "" {
-			add(state.Key(key.SecretScope, s.ScopeID, s.ID))
-		}
-	}}
+	byOwner = state.IndexOn(key.SecretOwner, func(s *Row) []any { return []any{string(s.OwnerID), s.ID} })
+	byScope = state.IndexOn(key.SecretScope, func(s *Row) []any { return state.If(s.ScopeID != "", s.ScopeID, s.ID) })
 	secrets = state.NewTable(state.Spec[Row]{
 		Space:   key.Secret,
-		Key:     func(s *Row) key.Key { return state.Key(key.Secret, s.ID) },
+		Parts:   func(s *Row) []any { return []any{s.ID} },
 		Indexes: []*state.Index[Row]{byName, byOrgName, byOwner, byScope, byOffer},
 		References: func(s *Row, to func(key.Key)) {
 			to(state.Key(key.Principal, string(s.OwnerID)))
@@ -121,7 +115,7 @@ func Find(v state.View, id urn.ID) (*Row, bool) {
 	if !urn.IsValid(id, Prefix) {
 		return nil, false
 	}
-	return secrets.Get(v, state.Key(key.Secret, id))
+	return secrets.Find(v, id)
 }
 
 // All returns the secrets that follow an ID, or all of them if it is empty.

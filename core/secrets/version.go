@@ -42,13 +42,13 @@ func (Version) Columns() []string {
 
 var versions = state.NewTable(state.Spec[Version]{
 	Space:      key.SecretVersion,
-	Key:        func(v *Version) key.Key { return state.Key(key.SecretVersion, v.SecretID, v.Version) },
+	Parts:      func(v *Version) []any { return []any{v.SecretID, v.Version} },
 	References: func(v *Version, to func(key.Key)) { to(state.Key(key.Secret, v.SecretID)) },
 })
 
 // FindVersion returns a version of the secret. A copy of a compromised value is compromised too.
 func (s *Row) FindVersion(v state.View, number uint64) (*Version, bool) {
-	version, ok := versions.Get(v, state.Key(key.SecretVersion, s.ID, number))
+	version, ok := versions.Find(v, s.ID, number)
 	if ok && version.CopyOf != 0 && version.State != Destroyed {
 		if first, _ := s.FindVersion(v, version.CopyOf); first.Leaked {
 			version.State, version.UsableUntil, version.Reason = Compromised, 0, first.Reason

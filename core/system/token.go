@@ -55,16 +55,13 @@ func (t *JoinToken) shown(at state.Time) JoinTokenView {
 	return v
 }
 
-var joinTokens = state.NewTable(state.Spec[JoinToken]{
-	Space: key.JoinToken,
-	Key:   func(t *JoinToken) key.Key { return state.Key(key.JoinToken, t.ID) },
-})
+var joinTokens = state.TableOn(key.JoinToken, func(t *JoinToken) []any { return []any{t.ID} })
 
 func findToken(v state.View, id urn.ID) (*JoinToken, bool) {
 	if !urn.IsValid(id, urn.PrefixJoinToken) {
 		return nil, false
 	}
-	return joinTokens.Get(v, state.Key(key.JoinToken, id))
+	return joinTokens.Find(v, id)
 }
 
 // Granted reports whether a node's certificates that are based on a token are still valid.

@@ -33,12 +33,7 @@ type reversal struct {
 	KeptOwner bool `cbor:"12,keyasint,omitempty"`
 }
 
-var reversals = state.NewTable(state.Spec[reversal]{
-	Space: key.Reversal,
-	Key: func(r *reversal) key.Key {
-		return state.Key(key.Reversal, r.Entity, string(r.ID), r.Sequence)
-	},
-})
+var reversals = state.TableOn(key.Reversal, func(r *reversal) []any { return []any{r.Entity, string(r.ID), r.Sequence} })
 
 func (t target) reversals(v state.View, upto uint64) iter.Seq[*reversal] {
 	return reversals.Scan(v, state.Range{

@@ -28,14 +28,11 @@ const (
 	minute     state.Time = 60_000_000
 )
 
-var cosignedRows = state.NewTable(state.Spec[cosigned]{
-	Space: key.WitnessedCheckpoint,
-	Key:   func(c *cosigned) key.Key { return state.Key(key.WitnessedCheckpoint, c.LogID) },
-})
+var cosignedRows = state.TableOn(key.WitnessedCheckpoint, func(c *cosigned) []any { return []any{c.LogID} })
 
 // lastCosigned returns the checkpoint of a log that was cosigned last, or that of the empty tree.
 func lastCosigned(v state.View, logID string) *cosigned {
-	if c, ok := cosignedRows.Get(v, state.Key(key.WitnessedCheckpoint, logID)); ok {
+	if c, ok := cosignedRows.Find(v, logID); ok {
 		return c
 	}
 	return &cosigned{LogID: logID, Root: chain.Root(nil)}

@@ -38,10 +38,7 @@ type Log struct {
 	ChangedBy   urn.ID     `cbor:"6,keyasint" json:"changed_by" doc:"the principal that made the last change"`
 }
 
-var logs = state.NewTable(state.Spec[Log]{
-	Space: key.WitnessedLog,
-	Key:   func(l *Log) key.Key { return state.Key(key.WitnessedLog, l.ID) },
-})
+var logs = state.TableOn(key.WitnessedLog, func(l *Log) []any { return []any{l.ID} })
 
 // logID returns the ID of the log with an origin, which can contain any character.
 func logID(origin string) string {
@@ -51,13 +48,13 @@ func logID(origin string) string {
 
 // findLog returns a log unless it was removed.
 func findLog(v state.View, id string) (*Log, bool) {
-	l, ok := logs.Get(v, state.Key(key.WitnessedLog, id))
+	l, ok := logs.Find(v, id)
 	return l, ok && !l.Removed
 }
 
 // Registered reports whether a log with an origin was ever added. Only AddCheckpoint may cosign its checkpoints.
 func Registered(v state.View, origin string) bool {
-	return logs.Has(v, state.Key(key.WitnessedLog, logID(origin)))
+	return logs.Has(v, logs.Key(logID(origin)))
 }
 
 func allLogs(v state.View) []*Log {

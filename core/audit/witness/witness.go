@@ -82,7 +82,7 @@ func (c *Cosignature) Keep(tx *op.Tx) { cosignatures.Insert(tx.Tx, c) }
 
 // By returns the cosignature of one witness under a checkpoint.
 func By(v state.View, name urn.ID, size uint64) (*Cosignature, bool) {
-	return cosignatures.Get(v, state.Key(key.AuditCosignature, size, string(name)))
+	return cosignatures.Find(v, size, string(name))
 }
 
 // Under returns the cosignatures under a checkpoint.

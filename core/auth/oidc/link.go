@@ -25,18 +25,11 @@ type link struct {
 	Trusted bool `cbor:"7,keyasint,omitempty"`
 }
 
-var byOwner = &state.Index[link]{
-	Space: key.IssuerLinkOwner,
-	Keys: func(l *link, add func(key.Key)) {
-		if !l.Ended {
-			add(state.Key(key.IssuerLinkOwner, string(l.PrincipalID), string(l.Subject[:])))
-		}
-	},
-}
+var byOwner = state.IndexOn(key.IssuerLinkOwner, func(l *link) []any { return state.If(!l.Ended, string(l.PrincipalID), string(l.Subject[:])) })
 
 var links = state.NewTable(state.Spec[link]{
 	Space:      key.IssuerLink,
-	Key:        func(l *link) key.Key { return state.Key(key.IssuerLink, string(l.Subject[:])) },
+	Parts:      func(l *link) []any { return []any{string(l.Subject[:])} },
 	References: func(l *link, to func(key.Key)) { to(state.Key(key.Principal, string(l.PrincipalID))) },
 	Indexes:    []*state.Index[link]{byOwner},
 })
@@ -44,7 +37,7 @@ var links = state.NewTable(state.Spec[link]{
 // linked returns the user who is linked to a subject, and whether the link is a trusted one.
 // Archiving a user invalidates the links.
 func linked(v state.View, subject op.Identifier) (user urn.ID, trusted, ok bool) {
-	l, ok := links.Get(v, state.Key(key.IssuerLink, string(subject.Exact[:])))
+	l, ok := links.Find(v, string(subject.Exact[:]))
 	if !ok || l.Ended {
 		return "", false, false
 	}

@@ -72,13 +72,10 @@ type Grant struct {
 }
 
 var (
-	providers = state.NewTable(state.Spec[Provider]{
-		Space: key.Issuer,
-		Key:   func(p *Provider) key.Key { return state.Key(key.Issuer, string(p.Name)) },
-	})
-	ofOrgs = state.NewTable(state.Spec[Provider]{
+	providers = state.TableOn(key.Issuer, func(p *Provider) []any { return []any{string(p.Name)} })
+	ofOrgs    = state.NewTable(state.Spec[Provider]{
 		Space:      key.IssuerOrg,
-		Key:        func(p *Provider) key.Key { return state.Key(key.IssuerOrg, p.Name) },
+		Parts:      func(p *Provider) []any { return []any{p.Name} },
 		References: func(p *Provider, to func(key.Key)) { to(state.Key(key.Scope, p.Name)) },
 	})
 )
@@ -90,9 +87,9 @@ func isOrg(name urn.ID) bool { return urn.IsValid(name, urn.PrefixOrg) }
 // get returns a provider, including a removed one.
 func get(v state.View, name urn.ID) (*Provider, bool) {
 	if isOrg(name) {
-		return ofOrgs.Get(v, state.Key(key.IssuerOrg, name))
+		return ofOrgs.Find(v, name)
 	}
-	return providers.Get(v, state.Key(key.Issuer, string(name)))
+	return providers.Find(v, string(name))
 }
 
 func (p *Provider) put(tx *op.Tx) {

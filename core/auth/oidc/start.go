@@ -34,12 +34,7 @@ type authRequest struct {
 	Until      state.Time `cbor:"6,keyasint"`
 }
 
-var byEnd = &state.Index[authRequest]{
-	Space: key.IssuerTripEnd,
-	Keys: func(t *authRequest, add func(key.Key)) {
-		add(state.Key(key.IssuerTripEnd, t.Until, string(t.State[:])))
-	},
-}
+var byEnd = state.IndexOn(key.IssuerTripEnd, func(t *authRequest) []any { return []any{t.Until, string(t.State[:])} })
 
 var authRequests = state.NewTable(state.Spec[authRequest]{
 	Space:   key.IssuerTrip,

@@ -33,12 +33,7 @@ type binding struct {
 	Unverified bool `cbor:"6,keyasint,omitempty"`
 }
 
-var byPrincipal = &state.Index[binding]{
-	Space: key.IdentifierPrincipal,
-	Keys: func(b *binding, add func(key.Key)) {
-		add(state.Key(key.IdentifierPrincipal, string(b.PrincipalID), string(b.Login[:])))
-	},
-}
+var byPrincipal = state.IndexOn(key.IdentifierPrincipal, func(b *binding) []any { return []any{string(b.PrincipalID), string(b.Login[:])} })
 
 var bindings = state.NewTable(state.Spec[binding]{
 	Space:      key.Identifier,

@@ -69,18 +69,11 @@ type Record struct {
 }
 
 // open indexes the impersonations whose end is not recorded. Some of them may have expired.
-var open = &state.Index[Record]{
-	Space: key.ImpersonationOpen,
-	Keys: func(r *Record, add func(key.Key)) {
-		if r.EndedAt == 0 {
-			add(state.Key(key.ImpersonationOpen, r.ID))
-		}
-	},
-}
+var open = state.IndexOn(key.ImpersonationOpen, func(r *Record) []any { return state.If(r.EndedAt == 0, r.ID) })
 
 var records = state.NewTable(state.Spec[Record]{
 	Space: key.Impersonation,
-	Key:   func(r *Record) key.Key { return state.Key(key.Impersonation, r.ID) },
+	Parts: func(r *Record) []any { return []any{r.ID} },
 	References: func(r *Record, to func(key.Key)) {
 		to(state.Key(key.Principal, string(r.ActorID)))
 		to(state.Key(key.Principal, string(r.UserID)))
@@ -92,7 +85,7 @@ func find(v state.View, id urn.ID) (*Record, bool) {
 	if !urn.IsValid(id, urn.PrefixImpersonation) {
 		return nil, false
 	}
-	return records.Get(v, state.Key(key.Impersonation, id))
+	return records.Find(v, id)
 }
 
 // listOpen returns the impersonations whose end is not recorded, oldest first.

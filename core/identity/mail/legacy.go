@@ -9,10 +9,7 @@ import (
 )
 
 // messages is the queue below the feature level of the outbox.
-var messages = state.NewTable(state.Spec[Message]{
-	Space: key.Mail,
-	Key:   func(m *Message) key.Key { return state.Key(key.Mail, m.ID) },
-})
+var messages = state.TableOn(key.Mail, func(m *Message) []any { return []any{m.ID} })
 
 // CountPending returns the number of messages that Pending can return.
 func CountPending(v state.View) (n int) {

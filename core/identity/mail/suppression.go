@@ -24,10 +24,8 @@ type Suppression struct {
 }
 
 var (
-	suppressionsByID = &state.Index[Suppression]{Space: key.MailSuppressionID, Keys: func(s *Suppression, add func(key.Key)) {
-		add(state.Key(key.MailSuppressionID, s.ID))
-	}}
-	suppressions = state.NewTable(state.Spec[Suppression]{
+	suppressionsByID = state.IndexOn(key.MailSuppressionID, func(s *Suppression) []any { return []any{s.ID} })
+	suppressions     = state.NewTable(state.Spec[Suppression]{
 		Space:   key.MailSuppression,
 		Key:     func(s *Suppression) key.Key { return suppressionKey(s.Login) },
 		Indexes: []*state.Index[Suppression]{suppressionsByID},

@@ -63,7 +63,7 @@ func newBuiltIn(name, description string, permissions ...op.Permission) Role {
 var roles = state.NewTable(state.Spec[Role]{
 	Space:      key.Role,
 	Cacheable:  state.AlwaysCacheable[Role],
-	Key:        func(r *Role) key.Key { return state.Key(key.Role, r.Name) },
+	Parts:      func(r *Role) []any { return []any{r.Name} },
 	References: func(r *Role, to func(key.Key)) { to(state.Key(key.Registry, r.EntryID)) },
 })
 
@@ -73,7 +73,7 @@ func Find(v state.View, name string) (*Role, bool) {
 		r := builtIn[i]
 		return &r, true
 	}
-	return roles.Get(v, state.Key(key.Role, name))
+	return roles.Find(v, name)
 }
 
 // AddPermissions adds the current permissions of a role to a sorted list.

@@ -29,14 +29,7 @@ type Totals struct {
 	Watched uint64 `cbor:"2,keyasint"`
 }
 
-var byNumber = &state.Index[Row]{
-	Space: key.SecretFingerprintNumber,
-	Keys: func(r *Row, add func(key.Key)) {
-		if r.Number != 0 {
-			add(state.Key(key.SecretFingerprintNumber, r.Number))
-		}
-	},
-}
+var byNumber = state.IndexOn(key.SecretFingerprintNumber, func(r *Row) []any { return state.If(r.Number != 0, r.Number) })
 
 var rows = state.NewTable(state.Spec[Row]{
 	Space:   key.SecretFingerprint,
@@ -65,7 +58,7 @@ func TotalsOf(v state.View) Totals {
 
 // Numbered returns the fingerprint with a number.
 func Numbered(v state.View, number uint64) (*Row, bool) {
-	return byNumber.Get(v, state.Key(key.SecretFingerprintNumber, number))
+	return byNumber.Find(v, number)
 }
 
 // After returns the fingerprints with higher numbers, oldest first.

@@ -17,10 +17,7 @@ type Request struct {
 }
 
 // Requests contains the unfinished searches. Package leak advances and deletes them.
-var Requests = state.NewTable(state.Spec[Request]{
-	Space: key.SecretScanRequest,
-	Key:   func(r *Request) key.Key { return state.Key(key.SecretScanRequest, r.SecretID) },
-})
+var Requests = state.TableOn(key.SecretScanRequest, func(r *Request) []any { return []any{r.SecretID} })
 
 // RequestScan makes the leader search existing objects for a secret. It must be called after Put, and does nothing for a secret
 // without a fingerprint. Any principal can name another one as the owner, and must not test guesses about that one's objects. So

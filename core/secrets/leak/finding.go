@@ -34,7 +34,7 @@ func (Occurrence) Columns() []string {
 
 var findings = state.NewTable(state.Spec[Occurrence]{
 	Space: key.SecretFinding,
-	Key:   func(f *Occurrence) key.Key { return state.Key(key.SecretFinding, f.SecretID, f.ObjectID) },
+	Parts: func(f *Occurrence) []any { return []any{f.SecretID, f.ObjectID} },
 	References: func(f *Occurrence, to func(key.Key)) {
 		to(state.Key(key.Secret, f.SecretID))
 		to(state.Key(key.Object, f.ObjectID))
@@ -45,7 +45,7 @@ func find(v state.View, secret, object urn.ID) (*Occurrence, bool) {
 	if !urn.IsValid(object, urn.PrefixObject) {
 		return nil, false
 	}
-	return findings.Get(v, state.Key(key.SecretFinding, secret, object))
+	return findings.Find(v, secret, object)
 }
 
 // Reported reports whether a secret and an object have a finding, even a dismissed one.

@@ -81,11 +81,9 @@ var (
 		Key:        (*holding).key,
 		References: func(h *holding, to func(key.Key)) { to(state.Key(key.Secret, h.SecretID)) },
 	})
-	byOffer = &state.Index[Row]{Space: key.SecretRefOffer, Keys: func(r *Row, add func(key.Key)) {
-		if r.Offer.By != "" && r.RevokedAt == 0 {
-			add(state.Key(key.SecretRefOffer, string(r.HolderID), r.ID))
-		}
-	}}
+	byOffer = state.IndexOn(key.SecretRefOffer, func(r *Row) []any {
+		return state.If(r.Offer.By != "" && r.RevokedAt == 0, string(r.HolderID), r.ID)
+	})
 	// byOfferedName finds the offers that count as accepted since their holder has joined their organization.
 	byOfferedName = &state.Index[Row]{Space: key.SecretRefOfferName, Keys: func(r *Row, add func(key.Key)) {
 		if r.Offer.By != "" && r.RevokedAt == 0 {

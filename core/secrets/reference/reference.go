@@ -55,13 +55,11 @@ func (r *Row) Accepted(v state.View, at state.Time) bool {
 }
 
 var (
-	bySecret = &state.Index[Row]{Space: key.SecretRefSecret, Keys: func(r *Row, add func(key.Key)) {
-		add(state.Key(key.SecretRefSecret, r.SecretID, r.ID))
-	}}
+	bySecret = state.IndexOn(key.SecretRefSecret, func(r *Row) []any { return []any{r.SecretID, r.ID} })
 	byHolder = &state.Index[Row]{Space: key.SecretRefHolder, Keys: func(r *Row, add func(key.Key)) { add(r.holderKey(r.RevokedAt != 0)) }}
 	rows     = state.NewTable(state.Spec[Row]{
 		Space:   key.SecretRef,
-		Key:     func(r *Row) key.Key { return state.Key(key.SecretRef, r.ID) },
+		Parts:   func(r *Row) []any { return []any{r.ID} },
 		Indexes: []*state.Index[Row]{bySecret, byHolder, byOffer, byOfferedName},
 		References: func(r *Row, to func(key.Key)) {
 			to(state.Key(key.Secret, r.SecretID))
@@ -75,7 +73,7 @@ func Find(v state.View, id urn.ID) (*Row, bool) {
 	if !urn.IsValid(id, Prefix) {
 		return nil, false
 	}
-	return rows.Get(v, state.Key(key.SecretRef, id))
+	return rows.Find(v, id)
 }
 
 // The random part of a token has TokenSize bytes, which are TokenLength characters in base64url.

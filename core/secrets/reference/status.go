@@ -16,14 +16,11 @@ type Use struct {
 	LastUsedAt state.Time `cbor:"3,keyasint"`
 }
 
-var uses = state.NewTable(state.Spec[Use]{
-	Space: key.SecretRefUse,
-	Key:   func(u *Use) key.Key { return state.Key(key.SecretRefUse, u.RefID) },
-})
+var uses = state.TableOn(key.SecretRefUse, func(u *Use) []any { return []any{u.RefID} })
 
 // Use returns how often and when the reference was resolved. It needs the newest state.
 func (r *Row) Use(v state.View) *Use {
-	if u, ok := uses.Get(v, state.Key(key.SecretRefUse, r.ID)); ok {
+	if u, ok := uses.Find(v, r.ID); ok {
 		return u
 	}
 	return &Use{RefID: r.ID}
@@ -68,7 +65,7 @@ func (r *Row) RevokedSince(v state.View, c Cutoff) state.Time {
 	case c.revokes(r):
 		return c.At
 	}
-	if all, ok := revocation.Get(v, state.Key(key.SecretRevocation)); ok && all.revokes(r) {
+	if all, ok := revocation.Find(v); ok && all.revokes(r) {
 		return all.At
 	}
 	return 0

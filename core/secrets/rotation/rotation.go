@@ -58,12 +58,12 @@ type overdue struct {
 
 var rows = state.NewTable(state.Spec[row]{
 	Space:      key.SecretRotation,
-	Key:        func(r *row) key.Key { return state.Key(key.SecretRotation, r.SecretID) },
+	Parts:      func(r *row) []any { return []any{r.SecretID} },
 	References: func(r *row, to func(key.Key)) { to(state.Key(key.Secret, r.SecretID)) },
 })
 
 func rowOf(v state.View, id urn.ID) row {
-	if r, ok := rows.Get(v, state.Key(key.SecretRotation, id)); ok {
+	if r, ok := rows.Find(v, id); ok {
 		return *r
 	}
 	return row{SecretID: id, State: Idle}
@@ -149,7 +149,7 @@ var totals = state.NewTable(state.Spec[Totals]{
 
 // TotalsOf returns the totals. The view must be of the newest state.
 func TotalsOf(v state.View) Totals {
-	if t, ok := totals.Get(v, state.Key(key.SecretRotationTotals)); ok {
+	if t, ok := totals.Find(v); ok {
 		return *t
 	}
 	return Totals{}

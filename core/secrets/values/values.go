@@ -36,20 +36,14 @@ type Key struct {
 }
 
 var (
-	values = state.NewTable(state.Spec[value]{
-		Space: key.SecretValue,
-		Key:   func(c *value) key.Key { return state.Key(key.SecretValue, c.SecretID, c.Version) },
-	})
-	versionKeys = state.NewTable(state.Spec[Key]{
-		Space: key.SecretKey,
-		Key:   func(k *Key) key.Key { return state.Key(key.SecretKey, k.SecretID, k.Version) },
-	})
+	values      = state.TableOn(key.SecretValue, func(c *value) []any { return []any{c.SecretID, c.Version} })
+	versionKeys = state.TableOn(key.SecretKey, func(k *Key) []any { return []any{k.SecretID, k.Version} })
 )
 
 // Get returns the sealed value of a version, or false if it is destroyed.
 func (s Set) Get(v state.View, version uint64) (Stored, bool) {
-	k, hasKey := versionKeys.Get(v, state.Key(key.SecretKey, s.secret, version))
-	c, hasValue := values.Get(v, state.Key(key.SecretValue, s.secret, version))
+	k, hasKey := versionKeys.Find(v, s.secret, version)
+	c, hasValue := values.Find(v, s.secret, version)
 	if !hasKey || !hasValue {
 		return Stored{}, false
 	}

@@ -72,10 +72,7 @@ func (g *Grant) to(subject urn.ID) tuple.Key {
 	return tuple.Key{Subject: subject, Relation: g.Relation, Object: g.Object}
 }
 
-var byOrg = &state.Index[Row]{
-	Space: key.InvitationOrg,
-	Keys:  func(r *Row, add func(key.Key)) { add(state.Key(key.InvitationOrg, r.OrgID, r.ID)) },
-}
+var byOrg = state.IndexOn(key.InvitationOrg, func(r *Row) []any { return []any{r.OrgID, r.ID} })
 
 // pendingOnly returns an index function for invitations that are stored as pending.
 func pendingOnly(keys func(r *Row) key.Key) func(r *Row, add func(key.Key)) {
@@ -100,7 +97,7 @@ var (
 
 var rows = state.NewTable(state.Spec[Row]{
 	Space: key.Invitation,
-	Key:   func(r *Row) key.Key { return state.Key(key.Invitation, r.ID) },
+	Parts: func(r *Row) []any { return []any{r.ID} },
 	References: func(r *Row, to func(key.Key)) {
 		to(state.Key(key.Scope, r.OrgID))
 		to(state.Key(key.Principal, string(r.InvitedBy)))
@@ -116,7 +113,7 @@ func find(v state.View, id urn.ID) (*Row, *tenancy.Header, bool) {
 	if _, ok := id.Bytes(); !ok {
 		return nil, nil, false
 	}
-	r, ok := rows.Get(v, state.Key(key.Invitation, id))
+	r, ok := rows.Find(v, id)
 	if !ok {
 		return nil, nil, false
 	}

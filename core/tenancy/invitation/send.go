@@ -26,10 +26,7 @@ type mailCount struct {
 	Until state.Time `cbor:"3,keyasint"`
 }
 
-var mailCounts = state.NewTable(state.Spec[mailCount]{
-	Space: key.InvitationMailCount,
-	Key:   func(c *mailCount) key.Key { return state.Key(key.InvitationMailCount, c.OrgID) },
-})
+var mailCounts = state.TableOn(key.InvitationMailCount, func(c *mailCount) []any { return []any{c.OrgID} })
 
 // send adds the e-mail with the sealed token to the outbox.
 func (r *Row) send(tx *op.Tx, org *tenancy.Header, token op.Sealed) error {
@@ -40,7 +37,7 @@ func (r *Row) send(tx *op.Tx, org *tenancy.Header, token op.Sealed) error {
 			Action: actionCreate, Target: op.Scope(org.ID), Decision: op.Decision{Visible: true},
 		}
 	}
-	c, ok := mailCounts.Get(tx, state.Key(key.InvitationMailCount, org.ID))
+	c, ok := mailCounts.Find(tx, org.ID)
 	if !ok || tx.Time() >= c.Until {
 		c = &mailCount{OrgID: org.ID, Until: tx.Time() + mailPeriod}
 	}

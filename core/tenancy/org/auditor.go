@@ -29,18 +29,13 @@ type Auditor struct {
 	Version   uint64     `cbor:"8,keyasint" json:"version" doc:"incremented with each change"`
 }
 
-var auditorsByOrg = &state.Index[Auditor]{
-	Space: key.AuditorOrg,
-	Keys: func(a *Auditor, add func(key.Key)) {
-		if a.Status == tenancy.StatusActive {
-			add(state.Key(key.AuditorOrg, a.OrgID, string(a.UsrID)))
-		}
-	},
-}
+var auditorsByOrg = state.IndexOn(key.AuditorOrg, func(a *Auditor) []any {
+	return state.If(a.Status == tenancy.StatusActive, a.OrgID, string(a.UsrID))
+})
 
 var auditors = state.NewTable(state.Spec[Auditor]{
 	Space: key.Auditor,
-	Key:   func(a *Auditor) key.Key { return state.Key(key.Auditor, string(a.UsrID), string(a.OrgID)) },
+	Parts: func(a *Auditor) []any { return []any{string(a.UsrID), string(a.OrgID)} },
 	References: func(a *Auditor, to func(key.Key)) {
 		to(state.Key(key.Principal, string(a.UsrID)))
 		to(state.Key(key.Scope, a.OrgID))
@@ -52,7 +47,7 @@ func auditorID(org, principal urn.ID) urn.ID { return org + ":" + principal }
 
 func findAuditor(v state.View, id urn.ID) (*Auditor, bool) {
 	org, principal, _ := strings.Cut(string(id), ":")
-	return auditors.Get(v, state.Key(key.Auditor, principal, org))
+	return auditors.Find(v, principal, org)
 }
 
 // EverAudited reports whether a principal is or was an auditor of any organization.
