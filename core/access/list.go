@@ -26,16 +26,16 @@ type Seen struct {
 // Visible lists the objects that a principal can see: its own, including deleted ones, and those
 // shared with it. In a query about the past, it uses the rights of that revision.
 var Visible = op.NewQuery(Ops, op.Spec[VisibleInput, op.Page[Seen]]{
-	Name:     "visible",
-	Summary:  "List the objects that a principal can see, and its level on each.",
-	Doc:      "Asking about others requires cluster administrator rights or the permission audit.read.",
-	Schema:   2,
-	Route:    "GET /v1/access/visible",
-	Access:   op.Anyone("list"),
-	Faults:   []fault.Code{fault.PermissionDenied, fault.InvalidCursor},
-	Example:  VisibleInput{Type: "note"},
-	Result:   op.NewPage([]Seen{{ObjectID: exampleObject, Level: op.Read}}, ""),
-	Validate: func(in *VisibleInput) *fault.Fault { return in.CheckCursor(urn.PrefixObject) },
+	Name:    "visible",
+	Summary: "List the objects that a principal can see, and its level on each.",
+	Doc:     "Asking about others requires cluster administrator rights or the permission audit.read.",
+	Schema:  2,
+	Route:   "GET /v1/access/visible",
+	Access:  op.Anyone("list"),
+	Faults:  []fault.Code{fault.PermissionDenied},
+	Example: VisibleInput{Type: "note"},
+	Result:  op.NewPage([]Seen{{ObjectID: exampleObject, Level: op.Read}}, ""),
+	Cursor:  []string{urn.PrefixObject},
 }, func(v *op.View, in VisibleInput) (op.Page[Seen], error) {
 	about := in.PrincipalID
 	if about == "" {

@@ -137,7 +137,7 @@ func sizeCursor(cursor string) (size uint64, f *fault.Fault) {
 	}
 	size, err := strconv.ParseUint(cursor, 10, 53)
 	if err != nil || size == 0 {
-		return 0, fault.New(fault.InvalidCursor, "the cursor does not belong to this list; start again without a cursor")
+		return 0, op.ForeignCursor()
 	}
 	return size, nil
 }

@@ -74,7 +74,7 @@ func ParseCursor(cursor string) (uint64, *fault.Fault) {
 	}
 	n, err := strconv.ParseUint(cursor, 10, 53)
 	if err != nil || n == 0 {
-		return 0, fault.New(fault.InvalidCursor, "the cursor does not belong to this list; start again without a cursor").Wrap(err)
+		return 0, op.ForeignCursor().Wrap(err)
 	}
 	return n, nil
 }

@@ -232,7 +232,7 @@ func (in *ReadsInput) position() (sequence, skip uint64, f *fault.Fault) {
 		skip, err = strconv.ParseUint(second, 10, 32)
 	}
 	if err != nil || sequence == 0 {
-		return 0, 0, fault.New(fault.InvalidCursor, "the cursor does not belong to this list; start again without a cursor")
+		return 0, 0, op.ForeignCursor()
 	}
 	return sequence, skip, nil
 }

@@ -92,7 +92,7 @@ type PageInput struct {
 func (in *PageInput) Open(v *op.View) (c *Row, sequence uint64, err error) {
 	if in.Cursor != "" {
 		if sequence, err = strconv.ParseUint(in.Cursor, 10, 53); err != nil {
-			return nil, 0, InvalidCursor()
+			return nil, 0, op.ForeignCursor()
 		}
 	}
 	c, err = FindManaged(v, "read", in.ID)
@@ -101,11 +101,6 @@ func (in *PageInput) Open(v *op.View) (c *Row, sequence uint64, err error) {
 
 // CursorOf returns the cursor after an entry.
 func CursorOf(sequence uint64) op.Cursor { return op.Cursor(strconv.FormatUint(sequence, 10)) }
-
-// InvalidCursor returns the fault for a cursor of another list.
-func InvalidCursor() *fault.Fault {
-	return fault.New(fault.InvalidCursor, "the cursor does not belong to this list; start again without a cursor")
-}
 
 // manageFaults returns the faults of a command of administrators.
 func manageFaults(more ...fault.Code) []fault.Code {

@@ -82,16 +82,15 @@ type ListInput struct {
 
 // List returns the connectors that the caller can see, in the order of their creation.
 var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Connector]]{
-	Name:     "list",
-	Schema:   2,
-	Summary:  "List the connectors of your organizations and scopes.",
-	Route:    "GET /v1/connectors",
-	Access:   op.Anyone("list"),
-	Faults:   []fault.Code{fault.InvalidCursor},
-	Example:  ListInput{OrgID: exampleOrg},
-	Result:   op.NewPage([]Connector{example}, ""),
-	Needs:    []op.Service{needsNetwork},
-	Validate: func(in *ListInput) *fault.Fault { return in.CheckCursor(urn.PrefixConnector) },
+	Name:    "list",
+	Schema:  2,
+	Summary: "List the connectors of your organizations and scopes.",
+	Route:   "GET /v1/connectors",
+	Access:  op.Anyone("list"),
+	Example: ListInput{OrgID: exampleOrg},
+	Result:  op.NewPage([]Connector{example}, ""),
+	Needs:   []op.Service{needsNetwork},
+	Cursor:  []string{urn.PrefixConnector},
 	Prepare: func(env op.Env, in *ListInput) (_ string, err error) {
 		in.Progress, err = progressFor(env, "")
 		return "", err

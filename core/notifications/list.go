@@ -57,7 +57,7 @@ type ListInput struct {
 
 func (in *ListInput) validate() *fault.Fault {
 	if _, err := strconv.ParseUint(in.Cursor, 10, 64); err != nil && in.Cursor != "" {
-		return fault.New(fault.InvalidCursor, "the cursor does not belong to this list; start again without a cursor")
+		return op.ForeignCursor()
 	}
 	return checkTopic(in.Topic)
 }

@@ -28,15 +28,14 @@ func (in *ListInput) matches(r *Row) bool {
 
 // List returns rows without their bodies.
 var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Row]]{
-	Name:     "list",
-	Summary:  "List the messages that wait to be sent or have failed, oldest first.",
-	Doc:      "Delivered messages are not listed, and dead ones for 30 days. Recipients and contents are never shown. The outbox has no history: the result is always the current one.",
-	Route:    "GET /v1/admin/outbox",
-	Access:   op.Holding("list", op.ReadOps, op.Administer),
-	Faults:   []fault.Code{fault.InvalidCursor},
-	Example:  ListInput{Status: Waiting},
-	Result:   op.NewPage([]Row{example}, ""),
-	Validate: func(in *ListInput) *fault.Fault { return in.CheckCursor(urn.PrefixOutbox) },
+	Name:    "list",
+	Summary: "List the messages that wait to be sent or have failed, oldest first.",
+	Doc:     "Delivered messages are not listed, and dead ones for 30 days. Recipients and contents are never shown. The outbox has no history: the result is always the current one.",
+	Route:   "GET /v1/admin/outbox",
+	Access:  op.Holding("list", op.ReadOps, op.Administer),
+	Example: ListInput{Status: Waiting},
+	Result:  op.NewPage([]Row{example}, ""),
+	Cursor:  []string{urn.PrefixOutbox},
 }, func(v *op.View, in ListInput) (op.Page[Row], error) {
 	return op.PageOf(rows.After(v.Now, urn.ID(in.Cursor)), in.Paging,
 		func(r *Row) (Row, bool) { return *r, in.matches(r) && r.InOrg(v) }), nil

@@ -63,7 +63,7 @@ var Introspect = op.NewQuery(Ops, op.Spec[IntrospectInput, Report]{
 	},
 	Validate: func(in *IntrospectInput) *fault.Fault {
 		if in.Cursor != "" && !urn.IsValid(urn.ID(in.Cursor), urn.PrefixRegistry) {
-			return invalidCursor()
+			return op.ForeignCursor()
 		}
 		return nil
 	},

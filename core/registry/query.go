@@ -38,7 +38,7 @@ var Query = op.NewQuery(Ops, op.Spec[QueryInput, op.Page[Entry]]{
 	Validate: func(in *QueryInput) *fault.Fault {
 		switch {
 		case in.Cursor != "" && !urn.IsValid(urn.ID(in.Cursor), urn.PrefixRegistry):
-			return invalidCursor()
+			return op.ForeignCursor()
 		case (in.TargetEntity == "") != (in.TargetID == ""):
 			return incompleteTarget()
 		}
@@ -143,11 +143,7 @@ func (in *ChangesInput) place() (revision uint64, id urn.ID, f *fault.Fault) {
 	number, rest, _ := strings.Cut(in.Cursor, ".")
 	revision, err := strconv.ParseUint(number, 10, 64)
 	if err != nil || !urn.IsValid(urn.ID(rest), urn.PrefixRegistry) {
-		return 0, "", invalidCursor()
+		return 0, "", op.ForeignCursor()
 	}
 	return revision, urn.ID(rest), nil
-}
-
-func invalidCursor() *fault.Fault {
-	return fault.New(fault.InvalidCursor, "the cursor does not belong to this list; start again without a cursor")
 }

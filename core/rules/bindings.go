@@ -19,14 +19,13 @@ type BindingsInput struct {
 
 // Bindings lists the targets of a rule, ordered by type and ID.
 var Bindings = op.NewQuery(Ops, op.Spec[BindingsInput, op.Page[Binding]]{
-	Name:     "bindings",
-	Summary:  "List the targets that a rule is bound to.",
-	Route:    "GET /v1/rules/{id}/bindings",
-	Access:   op.Anyone("read"),
-	Faults:   []fault.Code{fault.InvalidCursor},
-	Example:  BindingsInput{ID: exampleID},
-	Result:   op.NewPage([]Binding{exampleBinding}, ""),
-	Validate: func(in *BindingsInput) *fault.Fault { return in.CheckCursor(urn.PrefixBinding) },
+	Name:    "bindings",
+	Summary: "List the targets that a rule is bound to.",
+	Route:   "GET /v1/rules/{id}/bindings",
+	Access:  op.Anyone("read"),
+	Example: BindingsInput{ID: exampleID},
+	Result:  op.NewPage([]Binding{exampleBinding}, ""),
+	Cursor:  []string{urn.PrefixBinding},
 }, func(v *op.View, in BindingsInput) (op.Page[Binding], error) {
 	r, err := findReadable(v, in.ID)
 	if err != nil {
@@ -50,19 +49,15 @@ type TargetInput struct {
 // TargetBindings lists the rules that are bound to a target and that the caller may read, in the
 // order in which they were first bound.
 var TargetBindings = op.NewQuery(Ops, op.Spec[TargetInput, op.Page[Binding]]{
-	Name:    "target_bindings",
-	Summary: "List the rules that are bound to a scope, principal, object type, object, environment or connector, and that you can read.",
-	Route:   "GET /v1/rules/bindings",
-	Access:  op.Anyone("list"),
-	Faults:  []fault.Code{fault.InvalidCursor, fault.ValidationFailed},
-	Example: TargetInput{TargetType: TargetObjectType, TargetID: "invoice"},
-	Result:  op.NewPage([]Binding{exampleBinding}, ""),
-	Validate: func(in *TargetInput) *fault.Fault {
-		if f := (target{in.TargetType, in.TargetID}).check(); f != nil {
-			return f
-		}
-		return in.CheckCursor(urn.PrefixBinding)
-	},
+	Name:     "target_bindings",
+	Summary:  "List the rules that are bound to a scope, principal, object type, object, environment or connector, and that you can read.",
+	Route:    "GET /v1/rules/bindings",
+	Access:   op.Anyone("list"),
+	Faults:   []fault.Code{fault.InvalidCursor, fault.ValidationFailed},
+	Example:  TargetInput{TargetType: TargetObjectType, TargetID: "invoice"},
+	Result:   op.NewPage([]Binding{exampleBinding}, ""),
+	Validate: func(in *TargetInput) *fault.Fault { return target{in.TargetType, in.TargetID}.check() },
+	Cursor:   []string{urn.PrefixBinding},
 }, func(v *op.View, in TargetInput) (op.Page[Binding], error) {
 	found := byTarget.After(v, urn.ID(in.Cursor), in.TargetType, in.TargetID)
 	return page(found, in.Paging, func(b *Binding) (Binding, bool) {

@@ -69,7 +69,7 @@ func after(cursor string) (key.Key, *fault.Fault) {
 	text, id, _ := strings.Cut(cursor, "/")
 	priority, err := strconv.ParseInt(text, 10, 64)
 	if err != nil || priority > maxPriority || priority < -maxPriority || !urn.IsValid(urn.ID(id), urn.PrefixRule) {
-		return nil, fault.New(fault.InvalidCursor, "the cursor does not belong to this list; start again without a cursor")
+		return nil, op.ForeignCursor()
 	}
 	return state.Key(key.RulePriority, rank(priority), urn.ID(id)), nil
 }

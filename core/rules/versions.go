@@ -43,7 +43,7 @@ var Versions = op.NewQuery(Ops, op.Spec[VersionsInput, op.Page[Version]]{
 	}}, ""),
 	Validate: func(in *VersionsInput) *fault.Fault {
 		if _, err := strconv.ParseUint(in.Cursor, 10, 64); in.Cursor != "" && err != nil {
-			return fault.New(fault.InvalidCursor, "the cursor does not belong to this list; start again without a cursor")
+			return op.ForeignCursor()
 		}
 		return nil
 	},

@@ -6,7 +6,6 @@ import (
 
 	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/access/owned"
-	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/scheduling/job"
 	"github.com/weir-store/weir/core/secrets/reference"
@@ -44,15 +43,14 @@ func (in *ListInput) findsByName(v *op.View, s *Row) bool {
 
 // List returns the secrets that the caller may see.
 var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[StoredSecret]]{
-	Name:     "list",
-	Schema:   2,
-	Summary:  "List the secrets that you manage or have a live reference to, without their values.",
-	Doc:      "With the permission audit.read, the list contains all secrets.",
-	Route:    "GET /v1/secrets",
-	Access:   op.Anyone("list"),
-	Faults:   []fault.Code{fault.InvalidCursor},
-	Result:   op.NewPage([]StoredSecret{example}, ""),
-	Validate: func(in *ListInput) *fault.Fault { return in.CheckCursor(Prefix) },
+	Name:    "list",
+	Schema:  2,
+	Summary: "List the secrets that you manage or have a live reference to, without their values.",
+	Doc:     "With the permission audit.read, the list contains all secrets.",
+	Route:   "GET /v1/secrets",
+	Access:  op.Anyone("list"),
+	Result:  op.NewPage([]StoredSecret{example}, ""),
+	Cursor:  []string{Prefix},
 }, func(v *op.View, in ListInput) (op.Page[StoredSecret], error) {
 	var items []StoredSecret
 	ids := candidates(v, &in)

@@ -11,15 +11,15 @@ import (
 
 // Refs lists the references to a secret.
 var Refs = op.NewQuery(Ops, op.Spec[PageInput, op.Page[ReferenceStatus]]{
-	Name:     "refs",
-	Summary:  "List the references to a secret with their last use, including those that have ended.",
-	Doc:      "For its managers and principals with the permission audit.read.",
-	Route:    "GET /v1/secrets/{id}/refs",
-	Access:   op.Anyone("list"),
-	Faults:   []fault.Code{fault.NotFound, fault.PermissionDenied, fault.StepUpRequired, fault.InvalidCursor},
-	Example:  PageInput{Input: exampleInput},
-	Result:   op.NewPage([]ReferenceStatus{exampleRef}, ""),
-	Validate: func(in *PageInput) *fault.Fault { return in.CheckCursor(PrefixRef) },
+	Name:    "refs",
+	Summary: "List the references to a secret with their last use, including those that have ended.",
+	Doc:     "For its managers and principals with the permission audit.read.",
+	Route:   "GET /v1/secrets/{id}/refs",
+	Access:  op.Anyone("list"),
+	Faults:  []fault.Code{fault.NotFound, fault.PermissionDenied, fault.StepUpRequired},
+	Example: PageInput{Input: exampleInput},
+	Result:  op.NewPage([]ReferenceStatus{exampleRef}, ""),
+	Cursor:  []string{PrefixRef},
 }, func(v *op.View, in PageInput) (op.Page[ReferenceStatus], error) {
 	if _, err := FindManaged(v, "list", in.ID, op.ReadAudit); err != nil {
 		return op.Page[ReferenceStatus]{}, err
@@ -46,18 +46,17 @@ type HeldInput struct{ op.Paging }
 
 // Held lists the live references of the caller.
 var Held = op.NewQuery(Ops, op.Spec[HeldInput, op.Page[HeldReference]]{
-	Name:     "held",
-	Summary:  "List your live references, with the name and the active version of each secret.",
-	Doc:      "Poll it to notice rotations: unlike secret.resolve, it writes nothing.",
-	Route:    "GET /v1/secret-refs",
-	Access:   op.Anyone("list"),
-	Faults:   []fault.Code{fault.InvalidCursor},
-	Result:   op.NewPage([]HeldReference{{exampleRef, example.Name, example.OwnerID, 1}}, ""),
-	Validate: func(in *HeldInput) *fault.Fault { return in.CheckCursor(PrefixRef) },
+	Name:    "held",
+	Summary: "List your live references, with the name and the active version of each secret.",
+	Doc:     "Poll it to notice rotations: unlike secret.resolve, it writes nothing.",
+	Route:   "GET /v1/secret-refs",
+	Access:  op.Anyone("list"),
+	Result:  op.NewPage([]HeldReference{{exampleRef, example.Name, example.OwnerID, 1}}, ""),
+	Cursor:  []string{PrefixRef},
 }, func(v *op.View, in HeldInput) (op.Page[HeldReference], error) {
 	last, ok := reference.Find(v.Now, urn.ID(in.Cursor))
 	if in.Cursor != "" && (!ok || last.HolderID != v.Caller.ID) {
-		return op.Page[HeldReference]{}, fault.New(fault.InvalidCursor, "the cursor does not belong to this list; start again without a cursor")
+		return op.Page[HeldReference]{}, op.ForeignCursor()
 	}
 	h := newHolder(v)
 	return pageOfRefs(reference.OfHolder(v, v.Caller.ID, last), in.Size(), func(r *reference.Row) (HeldReference, bool) {

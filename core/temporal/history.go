@@ -90,7 +90,7 @@ func (t target) changed(v *op.View, e *chain.Entry) (of target, visible bool) {
 // checkCursor returns a fault unless the text is a valid cursor for lists ordered by sequence.
 func checkCursor(cursor string) *fault.Fault {
 	if n, err := strconv.ParseUint(cursor, 10, 64); cursor != "" && (err != nil || n == 0 || n > canon.MaxInt) {
-		return fault.New(fault.InvalidCursor, "the cursor does not belong to this list; start again without a cursor")
+		return op.ForeignCursor()
 	}
 	return nil
 }

@@ -23,14 +23,14 @@ type OfPrincipalInput struct {
 // OfPrincipal returns the memberships of a principal, ordered by scope, and then those by each of
 // its groups. The principal itself and cluster administrators can call it.
 var OfPrincipal = op.NewQuery(Ops, op.Spec[OfPrincipalInput, op.Page[Membership]]{
-	Name:     "of_principal",
-	Summary:  "List the memberships of a principal, including those by its groups.",
-	Route:    "GET /v1/principals/{id}/memberships",
-	Access:   op.May("list", op.Read, func(in OfPrincipalInput) op.Target { return op.Principal(in.ID) }),
-	Faults:   []fault.Code{fault.PermissionDenied, fault.InvalidCursor},
-	Example:  OfPrincipalInput{ID: "bob"},
-	Result:   op.NewPage([]Membership{exampleMember}, ""),
-	Validate: func(in *OfPrincipalInput) *fault.Fault { return in.CheckCursor(urn.PrefixMembership) },
+	Name:    "of_principal",
+	Summary: "List the memberships of a principal, including those by its groups.",
+	Route:   "GET /v1/principals/{id}/memberships",
+	Access:  op.May("list", op.Read, func(in OfPrincipalInput) op.Target { return op.Principal(in.ID) }),
+	Faults:  []fault.Code{fault.PermissionDenied},
+	Example: OfPrincipalInput{ID: "bob"},
+	Result:  op.NewPage([]Membership{exampleMember}, ""),
+	Cursor:  []string{urn.PrefixMembership},
 }, func(v *op.View, in OfPrincipalInput) (op.Page[Membership], error) {
 	if in.ID != v.Caller.ID && !v.Caller.Holds(op.Administer) {
 		return op.Page[Membership]{}, fault.New(fault.PermissionDenied, "only the principal itself and cluster administrators can see this")

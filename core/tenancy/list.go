@@ -37,16 +37,16 @@ const sortBound = 10000
 
 // List returns the scopes that the caller can see, oldest first.
 var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Scope]]{
-	Name:     "list",
-	Schema:   4,
-	Summary:  "List the scopes that you can see.",
-	Doc:      "If the order is by name, or newest first for callers who are not cluster administrators, the list can sort at most 10,000 scopes; filter by parent_id to reduce them.",
-	Route:    "GET /v1/scopes",
-	Access:   op.Anyone("list"),
-	Faults:   []fault.Code{fault.InvalidCursor, fault.LimitExceeded},
-	Example:  ListInput{Filter: Filter{OwnerID: exampleOwner}},
-	Result:   op.NewPage([]Scope{example}, ""),
-	Validate: func(in *ListInput) *fault.Fault { return in.CheckCursor(urn.PrefixScope, urn.PrefixOrg) },
+	Name:    "list",
+	Schema:  4,
+	Summary: "List the scopes that you can see.",
+	Doc:     "If the order is by name, or newest first for callers who are not cluster administrators, the list can sort at most 10,000 scopes; filter by parent_id to reduce them.",
+	Route:   "GET /v1/scopes",
+	Access:  op.Anyone("list"),
+	Faults:  []fault.Code{fault.InvalidCursor, fault.LimitExceeded},
+	Example: ListInput{Filter: Filter{OwnerID: exampleOwner}},
+	Result:  op.NewPage([]Scope{example}, ""),
+	Cursor:  []string{urn.PrefixScope, urn.PrefixOrg},
 }, func(v *op.View, in ListInput) (op.Page[Scope], error) {
 	way, f := in.iterate(v)
 	if f != nil {

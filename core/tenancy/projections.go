@@ -19,14 +19,14 @@ type ProjectionsInput struct {
 // Projections returns the objects that are shared into a scope, ordered by object ID. The
 // caller must have a role that can read them.
 var Projections = op.NewQuery(Ops, op.Spec[ProjectionsInput, op.Page[Projection]]{
-	Name:     "projections",
-	Summary:  "List the objects that are shared into a scope.",
-	Route:    "GET /v1/scopes/{id}/projections",
-	Access:   op.May("list", op.Read, func(in ProjectionsInput) op.Target { return op.Scope(in.ID) }),
-	Faults:   []fault.Code{fault.PermissionDenied, fault.InvalidCursor},
-	Example:  ProjectionsInput{ID: exampleID},
-	Result:   op.NewPage([]Projection{exampleProjection}, ""),
-	Validate: func(in *ProjectionsInput) *fault.Fault { return in.CheckCursor(urn.PrefixObject) },
+	Name:    "projections",
+	Summary: "List the objects that are shared into a scope.",
+	Route:   "GET /v1/scopes/{id}/projections",
+	Access:  op.May("list", op.Read, func(in ProjectionsInput) op.Target { return op.Scope(in.ID) }),
+	Faults:  []fault.Code{fault.PermissionDenied},
+	Example: ProjectionsInput{ID: exampleID},
+	Result:  op.NewPage([]Projection{exampleProjection}, ""),
+	Cursor:  []string{urn.PrefixObject},
 }, func(v *op.View, in ProjectionsInput) (op.Page[Projection], error) {
 	none := op.Page[Projection]{}
 	if f := checkMember(v, in.ID, op.Read); f != nil {
@@ -59,14 +59,14 @@ type OfObjectInput struct {
 
 // OfObject returns the scopes that an object is shared into, to its owner.
 var OfObject = op.NewQuery(Ops, op.Spec[OfObjectInput, op.Page[Projection]]{
-	Name:     "of_object",
-	Summary:  "List the scopes that an object is shared into.",
-	Route:    "GET /v1/objects/{object_id}/projections",
-	Access:   op.May("list", op.Read, func(in OfObjectInput) op.Target { return op.Object(in.ObjectID) }),
-	Faults:   []fault.Code{fault.PermissionDenied, fault.InvalidCursor},
-	Example:  OfObjectInput{ObjectID: exampleObject},
-	Result:   op.NewPage([]Projection{exampleProjection}, ""),
-	Validate: func(in *OfObjectInput) *fault.Fault { return in.CheckCursor(urn.PrefixScope, urn.PrefixOrg) },
+	Name:    "of_object",
+	Summary: "List the scopes that an object is shared into.",
+	Route:   "GET /v1/objects/{object_id}/projections",
+	Access:  op.May("list", op.Read, func(in OfObjectInput) op.Target { return op.Object(in.ObjectID) }),
+	Faults:  []fault.Code{fault.PermissionDenied},
+	Example: OfObjectInput{ObjectID: exampleObject},
+	Result:  op.NewPage([]Projection{exampleProjection}, ""),
+	Cursor:  []string{urn.PrefixScope, urn.PrefixOrg},
 }, func(v *op.View, in OfObjectInput) (op.Page[Projection], error) {
 	if hiddenByRule(v, in.ObjectID) {
 		return op.Page[Projection]{}, op.NotFound()

@@ -27,7 +27,21 @@ func MembersAfter(v state.View, scope, after urn.ID) iter.Seq[*Membership] {
 // InOrgs returns all memberships of a principal in organizations, including ended ones, in
 // order of creation, after a given one.
 func InOrgs(v state.View, principal, after urn.ID) iter.Seq[*Membership] {
-	return state.Merge(v, after, byPrincipal.Section(string(principal)), byOrgOffer.Section(string(principal)))
+	// Requests for objects can call this, and state.Merge allocates more.
+	return func(yield func(*Membership) bool) {
+		a := byPrincipal.Open(v, state.After(after, key.MembershipPrincipal, string(principal)))
+		defer a.Close()
+		b := byOrgOffer.Open(v, state.After(after, key.MembershipOrgOffered, string(principal)))
+		defer b.Close()
+		for hasA, hasB := a.Next(), b.Next(); hasA || hasB; hasA = a.Next() {
+			if !hasA || hasB && b.Row().ID < a.Row().ID {
+				a, b, hasB = b, a, hasA
+			}
+			if !yield(a.Row()) {
+				return
+			}
+		}
+	}
 }
 
 // Owners returns the memberships of a scope's owners that were not revoked.

@@ -3,7 +3,6 @@ package tenancy
 import (
 	"slices"
 
-	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -16,14 +15,13 @@ type ChildrenInput struct {
 
 // Children returns the child scopes of a scope that are not archived.
 var Children = op.NewQuery(Ops, op.Spec[ChildrenInput, op.Page[Scope]]{
-	Name:     "children",
-	Summary:  "List the child scopes of a scope.",
-	Route:    "GET /v1/scopes/{id}/children",
-	Access:   op.May("read", op.Read, func(in ChildrenInput) op.Target { return op.Scope(in.ID) }),
-	Faults:   []fault.Code{fault.InvalidCursor},
-	Example:  ChildrenInput{ID: exampleID},
-	Result:   op.NewPage([]Scope{example}, ""),
-	Validate: func(in *ChildrenInput) *fault.Fault { return in.CheckCursor(urn.PrefixScope) },
+	Name:    "children",
+	Summary: "List the child scopes of a scope.",
+	Route:   "GET /v1/scopes/{id}/children",
+	Access:  op.May("read", op.Read, func(in ChildrenInput) op.Target { return op.Scope(in.ID) }),
+	Example: ChildrenInput{ID: exampleID},
+	Result:  op.NewPage([]Scope{example}, ""),
+	Cursor:  []string{urn.PrefixScope},
 }, func(v *op.View, in ChildrenInput) (op.Page[Scope], error) {
 	show := func(h *Header) (Scope, bool) {
 		if h.Archived || !visible(v, h.ID) {

@@ -90,7 +90,7 @@ func (c *cursorSealer) seal(v state.View, q *query, position string) (op.Cursor,
 }
 
 func (c *cursorSealer) open(v state.View, q *query, sealed string) (position string, f *fault.Fault) {
-	invalid := fault.New(fault.InvalidCursor, "the cursor does not belong to this list; start again without a cursor")
+	invalid := op.ForeignCursor()
 	b, err := base64.RawURLEncoding.DecodeString(sealed)
 	if err != nil || len(b) <= cursorMACSize {
 		return "", invalid

@@ -170,7 +170,7 @@ func parseMoment(cursor string) (m moment, f *fault.Fault) {
 		return m, nil
 	}
 	if _, err := fmt.Sscanf(cursor, "%d %d %d", &m.revision, &m.at, &m.sequence); err != nil || m.revision == 0 {
-		return m, fault.New(fault.InvalidCursor, "the cursor does not belong to this list; start again without a cursor")
+		return m, op.ForeignCursor()
 	}
 	return m, nil
 }

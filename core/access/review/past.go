@@ -141,7 +141,7 @@ func parsePosition(cursor string) (p path, rest *unfinished, f *fault.Fault) {
 	}
 	rest = &unfinished{}
 	if _, err := fmt.Sscanf(more, "%d %d %d %d %d %s", &rest.revision, &rest.at, &rest.sequence, &rest.from, &rest.level, &rest.principal); err != nil || rest.revision == 0 {
-		return nil, nil, fault.New(fault.InvalidCursor, "the cursor does not belong to this list; start again without a cursor")
+		return nil, nil, op.ForeignCursor()
 	}
 	return p, rest, nil
 }

@@ -73,7 +73,7 @@ func (p path) cursor() op.Cursor { return relation.Position(p).Cursor() }
 func parsePath(cursor string) (path, *fault.Fault) {
 	p := path(relation.ParsePosition(cursor))
 	if len(p) > 0 && !p.valid() {
-		return nil, fault.New(fault.InvalidCursor, "the cursor does not belong to this list; start again without a cursor")
+		return nil, op.ForeignCursor()
 	}
 	return p, nil
 }

@@ -111,7 +111,7 @@ var Traffic = op.NewQuery(Ops, op.Spec[TrafficInput, op.Page[Item]]{
 }, func(v *op.View, in TrafficInput) (op.Page[Item], error) {
 	sequence, number, ok := in.position()
 	if !ok {
-		return op.Page[Item]{}, connector.InvalidCursor()
+		return op.Page[Item]{}, op.ForeignCursor()
 	}
 	c, err := connector.FindManaged(v, "read", in.ID)
 	if err != nil {

@@ -150,14 +150,13 @@ type MineInput struct {
 
 // Mine lists the keys of the caller without their secrets.
 var Mine = op.NewQuery(Ops, op.Spec[MineInput, op.Page[Issued]]{
-	Name:     "mine",
-	Schema:   2,
-	Summary:  "List your API keys without their secrets.",
-	Route:    "GET /v1/auth/api-keys",
-	Access:   op.Anyone("list"),
-	Faults:   []fault.Code{fault.InvalidCursor},
-	Result:   op.NewPage([]Issued{exampleIssued}, ""),
-	Validate: func(in *MineInput) *fault.Fault { return in.CheckCursor(urn.PrefixKey) },
+	Name:    "mine",
+	Schema:  2,
+	Summary: "List your API keys without their secrets.",
+	Route:   "GET /v1/auth/api-keys",
+	Access:  op.Anyone("list"),
+	Result:  op.NewPage([]Issued{exampleIssued}, ""),
+	Cursor:  []string{urn.PrefixKey},
 }, func(v *op.View, in MineInput) (op.Page[Issued], error) {
 	show := func(c *Credential) (Issued, bool) {
 		return c.issued(v, v.At), (c.ArchivedAt == 0 || in.Include != "") && v.InOrg(op.Credential(c.ID))

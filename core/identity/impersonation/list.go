@@ -66,15 +66,14 @@ type ListInput struct{ op.Paging }
 
 // List lists impersonations, including ended ones.
 var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Item]]{
-	Name:     "list",
-	Summary:  "List impersonations, newest first, including ended ones.",
-	Doc:      "You see your own impersonations. Cluster administrators and principals with the permission audit.read see all.",
-	Route:    "GET /v1/admin/impersonations",
-	Aliases:  []string{"GET /v1/admin/audit/reports/impersonations"},
-	Access:   op.Holding("list", op.Impersonate, op.Administer, op.ReadAudit),
-	Faults:   []fault.Code{fault.InvalidCursor},
-	Result:   op.NewPage([]Item{{Record: example, Active: true}}, ""),
-	Validate: func(in *ListInput) *fault.Fault { return in.CheckCursor(urn.PrefixImpersonation) },
+	Name:    "list",
+	Summary: "List impersonations, newest first, including ended ones.",
+	Doc:     "You see your own impersonations. Cluster administrators and principals with the permission audit.read see all.",
+	Route:   "GET /v1/admin/impersonations",
+	Aliases: []string{"GET /v1/admin/audit/reports/impersonations"},
+	Access:  op.Holding("list", op.Impersonate, op.Administer, op.ReadAudit),
+	Result:  op.NewPage([]Item{{Record: example, Active: true}}, ""),
+	Cursor:  []string{urn.PrefixImpersonation},
 }, func(v *op.View, in ListInput) (op.Page[Item], error) {
 	show := func(r *Record) (Item, bool) { return r.item(v, v.At), r.visibleTo(&v.Caller) }
 	return op.PageOf(records.Before(v, urn.ID(in.Cursor)), in.Paging, show), nil

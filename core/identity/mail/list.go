@@ -57,15 +57,14 @@ type ListInput struct {
 
 // List returns the messages that were not sent.
 var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Mail]]{
-	Name:     "list",
-	Summary:  "List the e-mails that wait to be sent or have failed, oldest first.",
-	Doc:      "Dead messages are listed for 30 days. Sent ones are in the audit trail. Addresses and texts are never shown.",
-	Route:    "GET /v1/admin/mail",
-	Access:   op.Holding("list", op.ReadUsers, op.Administer),
-	Faults:   []fault.Code{fault.InvalidCursor},
-	Example:  ListInput{Status: outbox.Waiting},
-	Result:   op.NewPage([]Mail{example}, ""),
-	Validate: func(in *ListInput) *fault.Fault { return in.CheckCursor(urn.PrefixOutbox) },
+	Name:    "list",
+	Summary: "List the e-mails that wait to be sent or have failed, oldest first.",
+	Doc:     "Dead messages are listed for 30 days. Sent ones are in the audit trail. Addresses and texts are never shown.",
+	Route:   "GET /v1/admin/mail",
+	Access:  op.Holding("list", op.ReadUsers, op.Administer),
+	Example: ListInput{Status: outbox.Waiting},
+	Result:  op.NewPage([]Mail{example}, ""),
+	Cursor:  []string{urn.PrefixOutbox},
 }, func(v *op.View, in ListInput) (op.Page[Mail], error) {
 	rows := outbox.Scan(v.Now, outbox.Mail, outbox.Mail, in.Status, urn.ID(in.Cursor))
 	return op.PageOf(rows, in.Paging, func(r *outbox.Row) (Mail, bool) {

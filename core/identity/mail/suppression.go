@@ -101,11 +101,10 @@ var Suppressions = op.NewQuery(Ops, op.Spec[SuppressionsInput, op.Page[Suppressi
 	Doc:     "These addresses receive only security mail, such as password resets. Verifying an address again removes it from the list.",
 	Route:   "GET /v1/admin/mail/suppressions",
 	Access:  op.Holding("list", op.ReadUsers, op.Administer),
-	Faults:  []fault.Code{fault.InvalidCursor},
 	Result: op.NewPage([]Suppression{{
 		ID: example.ID, Address: &exampleAddress, RecipientID: example.RecipientID, SMTPCode: 550, EnhancedStatus: "5.1.1", CreatedAt: example.CreatedAt,
 	}}, ""),
-	Validate: func(in *SuppressionsInput) *fault.Fault { return in.CheckCursor(urn.PrefixOutbox) },
+	Cursor: []string{urn.PrefixOutbox},
 }, func(v *op.View, in SuppressionsInput) (op.Page[Suppression], error) {
 	show := func(stored *Suppression) (Suppression, bool) {
 		s := *stored

@@ -61,7 +61,7 @@ func (in *ListInput) start(v *op.View) (*Relationship, direction, *fault.Fault) 
 	case ok && dir == "child" && r.ChildID == in.ID:
 		return r, up, nil
 	}
-	return nil, 0, fault.New(fault.InvalidCursor, "the cursor does not belong to this list; start again without a cursor")
+	return nil, 0, op.ForeignCursor()
 }
 
 // next returns the direction to list after another one, or 0.

@@ -1,7 +1,6 @@
 package session
 
 import (
-	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -21,14 +20,13 @@ type ListInput struct{ op.Paging }
 
 // List lists the sessions of the caller, including ended ones.
 var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Item]]{
-	Name:     "list",
-	Summary:  "List your sessions, including ended ones.",
-	Doc:      "Sessions that have not ended are listed first.",
-	Route:    "GET /v1/auth/sessions",
-	Access:   op.Anyone("list"),
-	Faults:   []fault.Code{fault.InvalidCursor},
-	Result:   op.NewPage([]Item{{example, example.until(), true}}, ""),
-	Validate: func(in *ListInput) *fault.Fault { return in.CheckCursor(urn.PrefixSession) },
+	Name:    "list",
+	Summary: "List your sessions, including ended ones.",
+	Doc:     "Sessions that have not ended are listed first.",
+	Route:   "GET /v1/auth/sessions",
+	Access:  op.Anyone("list"),
+	Result:  op.NewPage([]Item{{example, example.until(), true}}, ""),
+	Cursor:  []string{urn.PrefixSession},
 }, func(v *op.View, in ListInput) (op.Page[Item], error) { return page(v, v.Caller.ID, in.Paging), nil })
 
 // ListOfInput selects a user.
@@ -39,14 +37,13 @@ type ListOfInput struct {
 
 // ListOf lists the sessions of a user, for administrators.
 var ListOf = op.NewQuery(Ops, op.Spec[ListOfInput, op.Page[Item]]{
-	Name:     "list_of",
-	Summary:  "List the sessions of a user.",
-	Route:    "GET /v1/admin/users/{id}/sessions",
-	Access:   op.Holding("list", op.ListSessions, op.Administer),
-	Faults:   []fault.Code{fault.InvalidCursor},
-	Example:  ListOfInput{ID: example.PrincipalID},
-	Result:   op.NewPage([]Item{{example, example.until(), false}}, ""),
-	Validate: func(in *ListOfInput) *fault.Fault { return in.CheckCursor(urn.PrefixSession) },
+	Name:    "list_of",
+	Summary: "List the sessions of a user.",
+	Route:   "GET /v1/admin/users/{id}/sessions",
+	Access:  op.Holding("list", op.ListSessions, op.Administer),
+	Example: ListOfInput{ID: example.PrincipalID},
+	Result:  op.NewPage([]Item{{example, example.until(), false}}, ""),
+	Cursor:  []string{urn.PrefixSession},
 }, func(v *op.View, in ListOfInput) (op.Page[Item], error) {
 	if _, ok := identity.Find(v, in.ID); !ok {
 		return op.Page[Item]{}, op.NotFound()

@@ -50,15 +50,14 @@ type ListInput struct {
 
 // List returns the jobs that the caller may see.
 var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Job]]{
-	Name:     "list",
-	Schema:   2,
-	Summary:  "List the jobs that you may see, oldest first.",
-	Route:    "GET /v1/jobs",
-	Access:   op.Anyone("list"),
-	Faults:   []fault.Code{fault.InvalidCursor},
-	Example:  ListInput{Queue: exampleTemplate.Queue, Status: Queued},
-	Result:   op.NewPage([]Job{example(Queued)}, ""),
-	Validate: func(in *ListInput) *fault.Fault { return in.CheckCursor(urn.PrefixJob) },
+	Name:    "list",
+	Schema:  2,
+	Summary: "List the jobs that you may see, oldest first.",
+	Route:   "GET /v1/jobs",
+	Access:  op.Anyone("list"),
+	Example: ListInput{Queue: exampleTemplate.Queue, Status: Queued},
+	Result:  op.NewPage([]Job{example(Queued)}, ""),
+	Cursor:  []string{urn.PrefixJob},
 }, list)
 
 // DeadInput selects a page of dead jobs.
@@ -69,14 +68,13 @@ type DeadInput struct {
 
 // ListDead returns the dead jobs of a queue.
 var ListDead = op.NewQuery(Queues, op.Spec[DeadInput, op.Page[Job]]{
-	Name:     "dead",
-	Summary:  "List the dead jobs of a queue that you may see, with their last errors.",
-	Route:    "GET /v1/queues/{queue}/dlq",
-	Access:   op.Anyone("list"),
-	Faults:   []fault.Code{fault.InvalidCursor},
-	Example:  DeadInput{Queue: exampleTemplate.Queue},
-	Result:   op.NewPage([]Job{example(Dead)}, ""),
-	Validate: func(in *DeadInput) *fault.Fault { return in.CheckCursor(urn.PrefixJob) },
+	Name:    "dead",
+	Summary: "List the dead jobs of a queue that you may see, with their last errors.",
+	Route:   "GET /v1/queues/{queue}/dlq",
+	Access:  op.Anyone("list"),
+	Example: DeadInput{Queue: exampleTemplate.Queue},
+	Result:  op.NewPage([]Job{example(Dead)}, ""),
+	Cursor:  []string{urn.PrefixJob},
 }, func(v *op.View, in DeadInput) (op.Page[Job], error) {
 	return list(v, ListInput{Queue: in.Queue, Status: Dead, Filter: in.Filter})
 })

@@ -94,12 +94,12 @@ var Findings = op.NewQuery(secrets.Ops, op.Spec[FindingsInput, FindingsPage]{
 	Summary: "List the objects in which the value of a secret was found.",
 	Doc: "Managers of the secret see all findings, but only the objects that they can read. Other principals see the findings in " +
 		"objects that they own. A finding stays until it is dismissed, because earlier versions of the object keep the value.",
-	Route:    "GET /v1/secrets/{id}/findings",
-	Access:   op.Anyone("list"),
-	Faults:   []fault.Code{fault.NotFound, fault.InvalidCursor},
-	Example:  FindingsInput{Input: secrets.Input{ID: secrets.ExampleID}},
-	Result:   FindingsPage{Page: op.NewPage([]Occurrence{example}, "")},
-	Validate: func(in *FindingsInput) *fault.Fault { return in.CheckCursor(urn.PrefixObject) },
+	Route:   "GET /v1/secrets/{id}/findings",
+	Access:  op.Anyone("list"),
+	Faults:  []fault.Code{fault.NotFound},
+	Example: FindingsInput{Input: secrets.Input{ID: secrets.ExampleID}},
+	Result:  FindingsPage{Page: op.NewPage([]Occurrence{example}, "")},
+	Cursor:  []string{urn.PrefixObject},
 }, func(v *op.View, in FindingsInput) (FindingsPage, error) {
 	s, ok := secrets.Find(v.Now, in.ID)
 	if !ok {

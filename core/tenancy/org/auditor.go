@@ -244,15 +244,15 @@ type AuditorsInput struct {
 
 // Auditors lists the active and suspended auditors of an organization.
 var Auditors = op.NewQuery(Ops, op.Spec[AuditorsInput, op.Page[Auditor]]{
-	Name:     "auditors",
-	Summary:  "List the auditors of an organization.",
-	Doc:      "For members other than guests, hosts and cluster administrators.",
-	Route:    "GET /v1/orgs/{id}/auditors",
-	Access:   op.May("list", op.Read, func(in AuditorsInput) op.Target { return op.Scope(in.ID) }),
-	Faults:   []fault.Code{fault.PermissionDenied, fault.InvalidCursor},
-	Example:  AuditorsInput{ID: exampleID},
-	Result:   op.NewPage([]Auditor{exampleAuditor}, ""),
-	Validate: func(in *AuditorsInput) *fault.Fault { return in.CheckCursor(urn.PrefixUser, urn.PrefixService) },
+	Name:    "auditors",
+	Summary: "List the auditors of an organization.",
+	Doc:     "For members other than guests, hosts and cluster administrators.",
+	Route:   "GET /v1/orgs/{id}/auditors",
+	Access:  op.May("list", op.Read, func(in AuditorsInput) op.Target { return op.Scope(in.ID) }),
+	Faults:  []fault.Code{fault.PermissionDenied},
+	Example: AuditorsInput{ID: exampleID},
+	Result:  op.NewPage([]Auditor{exampleAuditor}, ""),
+	Cursor:  []string{urn.PrefixUser, urn.PrefixService},
 }, func(v *op.View, in AuditorsInput) (op.Page[Auditor], error) {
 	h, ok := find(v, in.ID)
 	if !ok {

@@ -57,15 +57,15 @@ type MembersInput struct {
 // Members returns all memberships of an organization, including ended ones, in order of
 // creation.
 var Members = op.NewQuery(Ops, op.Spec[MembersInput, op.Page[Membership]]{
-	Name:     "members",
-	Summary:  "List the memberships of an organization, including ended ones.",
-	Doc:      "For members other than guests, hosts and cluster administrators.",
-	Route:    "GET /v1/orgs/{id}/members",
-	Access:   op.May("list", op.Read, func(in MembersInput) op.Target { return op.Scope(in.ID) }),
-	Faults:   []fault.Code{fault.PermissionDenied, fault.InvalidCursor},
-	Example:  MembersInput{ID: exampleID, Status: tenancy.StatusActive},
-	Result:   op.NewPage([]Membership{exampleMember, exampleNext}, ""),
-	Validate: func(in *MembersInput) *fault.Fault { return in.CheckCursor(urn.PrefixMembership) },
+	Name:    "members",
+	Summary: "List the memberships of an organization, including ended ones.",
+	Doc:     "For members other than guests, hosts and cluster administrators.",
+	Route:   "GET /v1/orgs/{id}/members",
+	Access:  op.May("list", op.Read, func(in MembersInput) op.Target { return op.Scope(in.ID) }),
+	Faults:  []fault.Code{fault.PermissionDenied},
+	Example: MembersInput{ID: exampleID, Status: tenancy.StatusActive},
+	Result:  op.NewPage([]Membership{exampleMember, exampleNext}, ""),
+	Cursor:  []string{urn.PrefixMembership},
 }, func(v *op.View, in MembersInput) (op.Page[Membership], error) {
 	none := op.Page[Membership]{}
 	h, ok := find(v, in.ID)

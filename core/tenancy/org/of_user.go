@@ -16,15 +16,15 @@ type OfUserInput struct {
 
 // OfUser returns all memberships of a user in organizations, including ended ones.
 var OfUser = op.NewQuery(account.Ops, op.Spec[OfUserInput, op.Page[Membership]]{
-	Name:     "memberships",
-	Summary:  "List the memberships of a user in organizations, including ended ones.",
-	Doc:      "For the user, hosts and cluster administrators.",
-	Route:    "GET /v1/users/{id}/memberships",
-	Access:   op.May("list", op.Read, func(in OfUserInput) op.Target { return op.Principal(in.ID) }),
-	Faults:   []fault.Code{fault.PermissionDenied, fault.InvalidCursor},
-	Example:  OfUserInput{ID: exampleNext.UsrID},
-	Result:   op.NewPage([]Membership{exampleNext}, ""),
-	Validate: func(in *OfUserInput) *fault.Fault { return in.CheckCursor(urn.PrefixMembership) },
+	Name:    "memberships",
+	Summary: "List the memberships of a user in organizations, including ended ones.",
+	Doc:     "For the user, hosts and cluster administrators.",
+	Route:   "GET /v1/users/{id}/memberships",
+	Access:  op.May("list", op.Read, func(in OfUserInput) op.Target { return op.Principal(in.ID) }),
+	Faults:  []fault.Code{fault.PermissionDenied},
+	Example: OfUserInput{ID: exampleNext.UsrID},
+	Result:  op.NewPage([]Membership{exampleNext}, ""),
+	Cursor:  []string{urn.PrefixMembership},
 }, func(v *op.View, in OfUserInput) (op.Page[Membership], error) {
 	if in.ID != v.Caller.ID && !v.Caller.HoldsAny(op.ActAsHost, op.Administer) {
 		return op.Page[Membership]{}, fault.New(fault.PermissionDenied, "only the user, hosts and cluster administrators can see this")
