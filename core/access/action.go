@@ -75,8 +75,7 @@ func (q *Question) need() op.Level {
 
 func (q *Question) validate() *fault.Fault {
 	if (q.ObjectID == "") == (q.ScopeID == "") {
-		detail := "specify either object_id or scope_id, but not both"
-		return fault.New(fault.ValidationFailed, "%s", detail).At(fault.Item{Pointer: "/object_id", Code: "one-of", Detail: detail})
+		return fault.InvalidInput("/object_id", "one-of", "specify either object_id or scope_id, but not both")
 	}
 	if q.need() != op.None {
 		return nil
@@ -87,6 +86,5 @@ func (q *Question) validate() *fault.Fault {
 			legal = append(legal, a.name)
 		}
 	}
-	detail := "must be one of " + strings.Join(legal, ", ")
-	return fault.New(fault.ValidationFailed, "action %s", detail).At(fault.Item{Pointer: "/action", Code: "unknown-action", Detail: detail})
+	return fault.InvalidAs("/action", "unknown-action", "must be one of "+strings.Join(legal, ", "))
 }

@@ -107,8 +107,7 @@ var ExplainRules = op.NewQuery(rules.Ops, op.Spec[RequestInput, Explanation]{
 
 func (in *RequestInput) validate() *fault.Fault {
 	if in.ObjectID != "" && in.ObjectType != "" {
-		detail := "specify either object_id or object_type, but not both"
-		return fault.New(fault.ValidationFailed, "%s", detail).At(fault.Item{Pointer: "/object_type", Code: "one-of", Detail: detail})
+		return fault.InvalidInput("/object_type", "one-of", "specify either object_id or object_type, but not both")
 	}
 	return nil
 }
@@ -142,7 +141,7 @@ func (in *RequestInput) judge(v *op.View) ([]rules.Judged, error) {
 		return nil, op.NotFound()
 	}
 	if why := rules.UnknownAction(v, in.Action); why != "" {
-		return nil, fault.New(fault.ValidationFailed, "action %s", why).At(fault.Item{Pointer: "/action", Code: "unknown-action", Detail: why})
+		return nil, fault.InvalidAs("/action", "unknown-action", why)
 	}
 	action, _ := rules.AuditActions(in.Action)
 	return evaluateRules(v, p, op.Request{Principal: p.ID, Action: action, Target: in.asTarget(), Time: v.At, Past: v.Past(), Environment: in.EnvironmentID}, in.ConnectorID, in.ScopeIDs), nil

@@ -137,12 +137,10 @@ var Place = op.NewCommand(Holds, op.Spec[PlaceInput, Hold]{
 	Undo:    op.Final("it ends by hold.release, which says when"),
 	Validate: func(in *PlaceInput) *fault.Fault {
 		if !chain.IsWord(in.Name) {
-			return fault.New(fault.ValidationFailed, "name can contain only letters, digits and ._:@/-").
-				At(fault.Item{Pointer: "/name", Code: "not-a-word", Detail: "can contain only letters, digits and ._:@/-"})
+			return fault.InvalidAs("/name", "not-a-word", "can contain only letters, digits and ._:@/-")
 		}
 		if in.Since != 0 && in.Until != 0 && in.Until < in.Since {
-			return fault.New(fault.ValidationFailed, "until must not be before since").
-				At(fault.Item{Pointer: "/until", Code: "inverted-range", Detail: "must not be before since"})
+			return fault.InvalidAs("/until", "inverted-range", "must not be before since")
 		}
 		return nil
 	},

@@ -61,8 +61,7 @@ var Reporting = op.NewQuery(Ops, op.Spec[ReportInput, Report]{
 	Validate: func(in *ReportInput) *fault.Fault {
 		for _, p := range strings.Split(in.Parts, ",") {
 			if in.Parts != "" && !slices.Contains(parts, p) {
-				detail := "must be a comma-separated list of the names " + strings.Join(parts, ", ")
-				return fault.New(fault.ValidationFailed, "parts %s", detail).At(fault.Item{Pointer: "/parts", Code: "unknown-part", Detail: detail})
+				return fault.InvalidAs("/parts", "unknown-part", "must be a comma-separated list of the names "+strings.Join(parts, ", "))
 			}
 		}
 		return nil

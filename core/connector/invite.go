@@ -52,7 +52,7 @@ var Invite = op.NewCommand(Ops, op.Spec[InviteInput, Invitation]{
 	Needs:   []op.Service{needsSeeds, needsNetwork},
 	Validate: func(in *InviteInput) *fault.Fault {
 		if len(in.Send)+len(in.Receive) == 0 {
-			return invalid("send", "and receive are both empty; name at least one object type")
+			return fault.Invalid("/send", "and receive are both empty; name at least one object type")
 		}
 		return in.check()
 	},

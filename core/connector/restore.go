@@ -137,14 +137,14 @@ var Repin = op.NewCommand(Ops, op.Spec[RepinInput, Connector]{
 	}
 	var statement wire.Statement
 	if op.Unmarshal(text, &statement) != nil || statement.Entry == "" {
-		return Connector{}, invalid("identity", "has no statement; use the output of weir connector identity -o json at the partner")
+		return Connector{}, fault.Invalid("/identity", "has no statement; use the output of weir connector identity -o json at the partner")
 	}
 	i, s, f := statement.OpenIdentity()
 	if f != nil {
 		return Connector{}, f
 	}
 	if !wire.MatchWords(i.LogKey, in.Words) {
-		return Connector{}, invalid("words", "are not those of this identity; if you have typed them correctly, do not trust the file")
+		return Connector{}, fault.Invalid("/words", "are not those of this identity; if you have typed them correctly, do not trust the file")
 	}
 	if f := checkForeign(tx, i); f != nil {
 		return Connector{}, f

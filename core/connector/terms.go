@@ -23,17 +23,13 @@ type Limits struct {
 	BytesPerMinute   uint64 `json:"bytes_per_minute,omitempty" op:"min=1,max=1000000000000" doc:"content in a minute; 64 MiB for a new connector"`
 }
 
-func invalid(field, detail string) *fault.Fault {
-	return fault.New(fault.ValidationFailed, "%s %s", field, detail).At(fault.Item{Pointer: "/" + field, Code: "invalid", Detail: detail})
-}
-
 func (in *TermsInput) check() *fault.Fault {
 	t := in.applyTo(Inviter, wire.Terms{})
 	if problem := t.InviterSends.Problem(); problem != "" {
-		return invalid("send", problem)
+		return fault.Invalid("/send", problem)
 	}
 	if problem := t.AcceptorSends.Problem(); problem != "" {
-		return invalid("receive", problem)
+		return fault.Invalid("/receive", problem)
 	}
 	return nil
 }

@@ -52,7 +52,7 @@ func invalidParameter(name, detail string) *fault.Fault {
 
 // Invalid returns the fault for a member of an input.
 func Invalid(member, detail string) *fault.Fault {
-	return fault.New(fault.ValidationFailed, "%s %s", member, detail).At(fault.Item{Pointer: "/" + member, Code: string(fault.ValidationFailed), Detail: detail})
+	return fault.InvalidAs("/"+member, string(fault.ValidationFailed), detail)
 }
 
 // Matches reports whether an event matches the filter, apart from its scope; see InScope.

@@ -34,7 +34,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Principal]{
 	Undo:    op.Reversible("archive the principal with principal.archive"),
 	Validate: func(in *CreateInput) *fault.Fault {
 		invalid := func(member, detail string) *fault.Fault {
-			return fault.New(fault.ValidationFailed, "%s %s", member, detail).At(fault.Item{Pointer: "/" + member, Code: "not-allowed", Detail: detail})
+			return fault.InvalidAs("/"+member, "not-allowed", detail)
 		}
 		switch {
 		case in.OrgID != "" && in.ID != "":

@@ -101,7 +101,7 @@ var Archive = op.NewCommand(Ops, op.Spec[ArchiveInput, Principal]{
 	Validate: func(in *ArchiveInput) *fault.Fault {
 		const detail = "must be another principal"
 		self := func(field string) *fault.Fault {
-			return fault.New(fault.ValidationFailed, "%s %s", field, detail).At(fault.Item{Pointer: "/" + field, Code: "self", Detail: detail})
+			return fault.InvalidAs("/"+field, "self", detail)
 		}
 		switch in.ID {
 		case in.TransferTo:
@@ -111,7 +111,7 @@ var Archive = op.NewCommand(Ops, op.Spec[ArchiveInput, Principal]{
 		}
 		for i, s := range in.Successors {
 			if s.UsrID == in.ID {
-				f := fault.New(fault.ValidationFailed, "usr_id %s", detail).At(fault.Item{Pointer: "/usr_id", Code: "self", Detail: detail})
+				f := fault.InvalidAs("/usr_id", "self", detail)
 				_ = op.AtItem(f, "successors", i) // adds to the fault itself
 				return f
 			}

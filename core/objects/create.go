@@ -47,8 +47,7 @@ func create(tx *op.Tx, in CreateInput, n *typeLimit) (Object, error) {
 		return Object{}, err
 	}
 	if in.OrgID != "" && in.OrgID != org {
-		const detail = "is not the organization of the call; send it in the header Weir-Org"
-		return Object{}, fault.New(fault.ValidationFailed, "org_id %s", detail).At(fault.Item{Pointer: "/org_id", Code: string(fault.OrgMismatch), Detail: detail})
+		return Object{}, fault.InvalidAs("/org_id", string(fault.OrgMismatch), "is not the organization of the call; send it in the header Weir-Org")
 	}
 	n.holding = holding{tx.Caller.ID, org}
 	if f := unreserved(tx, in.Type, "/type"); f != nil {

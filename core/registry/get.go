@@ -131,8 +131,7 @@ var FindEntry = op.NewQuery(Ops, op.Spec[FindInput, Found]{
 		case (in.Entity == "") != (in.ID == ""):
 			return incompleteTarget()
 		case (in.URN == "") == (in.ID == ""):
-			detail := "specify either urn or a target, but not both"
-			return fault.New(fault.ValidationFailed, "%s", detail).At(fault.Item{Pointer: "/urn", Code: "one-of", Detail: detail})
+			return fault.InvalidInput("/urn", "one-of", "specify either urn or a target, but not both")
 		case in.URN != "":
 			return (&URNInput{in.URN}).validate()
 		}

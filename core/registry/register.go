@@ -79,8 +79,7 @@ func exists(tx *op.Tx, entity string, id urn.ID) bool {
 }
 
 func incompleteTarget() *fault.Fault {
-	detail := "target_entity and target_id must be specified together"
-	return fault.New(fault.ValidationFailed, "%s", detail).At(fault.Item{Pointer: "/target_id", Code: "incomplete", Detail: detail})
+	return fault.InvalidInput("/target_id", "incomplete", "target_entity and target_id must be specified together")
 }
 
 // maxTag is the maximum length of a tag in characters.
@@ -89,8 +88,7 @@ const maxTag = 64
 func checkTags(tags []string) *fault.Fault {
 	for _, t := range tags {
 		if n := len([]rune(t)); n == 0 || n > maxTag || strings.ContainsFunc(t, unicode.IsControl) {
-			detail := "a tag must have 1 to 64 characters and no control characters"
-			return fault.New(fault.ValidationFailed, "%s", detail).At(fault.Item{Pointer: "/tags", Code: "bad-tag", Detail: detail})
+			return fault.InvalidInput("/tags", "bad-tag", "a tag must have 1 to 64 characters and no control characters")
 		}
 	}
 	return nil

@@ -149,8 +149,7 @@ func (t target) check() *fault.Fault {
 	if ok {
 		return nil
 	}
-	detail := "is not a valid ID for this target_type"
-	return fault.New(fault.ValidationFailed, "target_id %s", detail).At(fault.Item{Pointer: "/target_id", Code: "bad-target", Detail: detail})
+	return fault.InvalidAs("/target_id", "bad-target", "is not a valid ID for this target_type")
 }
 
 // within reports whether a scope equals top or is below it.

@@ -33,8 +33,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Rule]{
 	Undo:    op.Reversible("rule.archive"),
 	Validate: func(in *CreateInput) *fault.Fault {
 		if in.ScopeID != "" && in.ObjectID != "" {
-			detail := "specify either scope_id or object_id, but not both"
-			return fault.New(fault.ValidationFailed, "%s", detail).At(fault.Item{Pointer: "/object_id", Code: "one-of", Detail: detail})
+			return fault.InvalidInput("/object_id", "one-of", "specify either scope_id or object_id, but not both")
 		}
 		_, f := compose(in.Type, in.Effect, in.Priority, in.Conditions)
 		return f

@@ -103,7 +103,7 @@ func denied(action string, id urn.ID, detail string) *op.AccessDenied {
 // checkPrincipal returns a fault unless a member of the input names a principal that can own or read a secret of an organization,
 // or of none.
 func checkPrincipal(tx *op.Tx, member string, id, org urn.ID) *fault.Fault {
-	unknown := invalid(member, "must be an active principal")
+	unknown := fault.Invalid("/"+member, "must be an active principal")
 	if p, ok := identity.Find(tx, id); !ok || p.IsConnector() || !p.IsActive(tx) {
 		return unknown
 	}

@@ -51,7 +51,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, StoredSecret]{
 	Undo:    op.Reversible("secret.archive"),
 	Normalize: func(in *CreateInput) *fault.Fault {
 		if strings.ContainsFunc(in.Name, unicode.IsControl) {
-			return invalid("name", "must not contain control characters")
+			return fault.Invalid("/name", "must not contain control characters")
 		}
 		return cmp.Or(CheckValue(in.Value), in.Rotation.check())
 	},

@@ -47,7 +47,7 @@ var Grant = op.NewCommand(Ops, op.Spec[GrantInput, GrantOutput]{
 	Undo:    op.Reversible("secret.revoke_ref"),
 	Validate: func(in *GrantInput) *fault.Fault {
 		if in.ExpiresAt != 0 && in.ExpiresAt <= in.NotBefore {
-			return invalid("expires_at", "must be after not_before")
+			return fault.Invalid("/expires_at", "must be after not_before")
 		}
 		return nil
 	},

@@ -104,9 +104,9 @@ func (h *holder) refByName(name string, owner urn.ID) (found *reference.Row, _ *
 	}
 	switch {
 	case owner == "" && (len(matches) > 1 || h.budget <= 0):
-		return nil, invalid("owner_id", "is required, because you have references to several secrets with this name")
+		return nil, fault.Invalid("/owner_id", "is required, because you have references to several secrets with this name")
 	case len(matches) > 1:
-		return nil, invalid("name", "belongs to secrets of this owner in several organizations; name one in the header Weir-Org, or send secret_id")
+		return nil, fault.Invalid("/name", "belongs to secrets of this owner in several organizations; name one in the header Weir-Org, or send secret_id")
 	}
 	return found, nil
 }

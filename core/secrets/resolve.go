@@ -82,11 +82,11 @@ func refFact(r *reference.Row) fault.Member { return fault.Member{Name: "ref_id"
 func (in *ResolveInput) check() *fault.Fault {
 	switch {
 	case in.Token == "" && in.byToken():
-		return invalid("token", "or secret_id or name is required")
+		return fault.Invalid("/token", "or secret_id or name is required")
 	case in.Token != "" && !in.byToken(), in.SecretID != "" && in.Name != "":
-		return invalid("token", "and secret_id and name exclude each other; send one of them")
+		return fault.Invalid("/token", "and secret_id and name exclude each other; send one of them")
 	case in.OwnerID != "" && in.Name == "":
-		return invalid("owner_id", "applies only to name; omit it")
+		return fault.Invalid("/owner_id", "applies only to name; omit it")
 	}
 	return nil
 }

@@ -45,7 +45,7 @@ var Rotate = op.NewCommand(Ops, op.Spec[RotateInput, StoredSecret]{
 		return StoredSecret{}, err
 	}
 	if in.Slot != "" && (s.Rotation == nil || !slices.Contains(s.Rotation.Slots, in.Slot)) {
-		return StoredSecret{}, invalid("slot", "must be one of the slots in the rotation settings of the secret")
+		return StoredSecret{}, fault.Invalid("/slot", "must be one of the slots in the rotation settings of the secret")
 	}
 	active, _ := s.FindVersion(tx, s.ActiveVersion)
 	next, err := s.AddCandidate(tx, in.Sealed, cmp.Or(in.Slot, active.Slot), in.Reason)

@@ -24,9 +24,9 @@ func (r *Rotation) check() *fault.Fault {
 	case r == nil:
 		return nil
 	case r.Queue == "" && r.EveryDays == 0 && len(r.Slots) == 0:
-		return invalid("rotation", "must contain queue, every_days or slots")
+		return fault.Invalid("/rotation", "must contain queue, every_days or slots")
 	case len(r.Slots) > 0 && (len(r.Slots) != 2 || r.Slots[0] == r.Slots[1] || !isSlotName(r.Slots[0]) || !isSlotName(r.Slots[1])):
-		return invalid("rotation/slots", "must be two different names of 1 to 63 letters, digits and the characters _ . @ -")
+		return fault.Invalid("/rotation/slots", "must be two different names of 1 to 63 letters, digits and the characters _ . @ -")
 	case r.Queue != "":
 		return job.CheckQueue("/rotation/queue", r.Queue)
 	}

@@ -178,14 +178,10 @@ func classification(name string) string {
 	return cmp.Or(name, Standard)
 }
 
-func invalid(member, detail string) *fault.Fault {
-	return fault.New(fault.ValidationFailed, "%s %s", member, detail).At(fault.Item{Pointer: "/" + member, Code: "invalid", Detail: detail})
-}
-
 // checkFuture returns a fault if the member expires_at is set and has passed.
 func checkFuture(expires, now state.Time) *fault.Fault {
 	if expires != 0 && expires <= now {
-		return invalid("expires_at", "must be in the future")
+		return fault.Invalid("/expires_at", "must be in the future")
 	}
 	return nil
 }

@@ -26,7 +26,7 @@ var Needs = values.Needs
 func CheckValue(value string) *fault.Fault {
 	switch {
 	case value == "":
-		return invalid("value", "must not be empty")
+		return fault.Invalid("/value", "must not be empty")
 	case len(value) > MaxValue:
 		const detail = "must not be larger than 64 KiB"
 		return fault.New(fault.PayloadTooLarge, "value %s", detail).At(fault.Item{Pointer: "/value", Code: string(fault.PayloadTooLarge), Detail: detail})

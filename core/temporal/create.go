@@ -147,7 +147,7 @@ func (in *CreateInput) validate() *fault.Fault {
 	default:
 		return nil
 	}
-	return fault.New(fault.ValidationFailed, "%s", detail).At(fault.Item{Pointer: "/" + member, Code: "one-of", Detail: detail})
+	return fault.InvalidInput("/"+member, "one-of", detail)
 }
 
 const (

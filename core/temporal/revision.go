@@ -13,7 +13,7 @@ import (
 // state before the first change.
 func parseRevision(v *op.View, text, pointer string, parse func(string) (state.Time, *fault.Fault)) (uint64, *fault.Fault) {
 	bad := func(why string) (uint64, *fault.Fault) {
-		return 0, fault.New(fault.ValidationFailed, "%s", why).At(fault.Item{Pointer: pointer, Code: "bad-at", Detail: why})
+		return 0, fault.InvalidInput(pointer, "bad-at", why)
 	}
 	if n, err := strconv.ParseUint(text, 10, 64); err == nil {
 		if n == 0 || n > v.Now.Revision() {

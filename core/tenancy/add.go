@@ -135,5 +135,5 @@ func add(tx *op.Tx, scope *Header, in AddInput) *Membership {
 }
 
 func badExpiry(why string) *fault.Fault {
-	return fault.New(fault.ValidationFailed, "%s", why).At(fault.Item{Pointer: "/expires_at", Code: "bad-expiry", Detail: why})
+	return fault.InvalidInput("/expires_at", "bad-expiry", why)
 }

@@ -173,8 +173,7 @@ var SetPolicy = op.NewCommand(Ops, op.Spec[SetPolicyInput, Policy]{
 	Undo:    op.Reversible("read.set_policy"),
 	Validate: func(in *SetPolicyInput) *fault.Fault {
 		if in.Type != "" && in.ScopeID != "" {
-			detail := "set either type or scope_id, not both"
-			return fault.New(fault.ValidationFailed, "%s", detail).At(fault.Item{Pointer: "/scope_id", Code: "one-of", Detail: detail})
+			return fault.InvalidInput("/scope_id", "one-of", "set either type or scope_id, not both")
 		}
 		return nil
 	},

@@ -100,8 +100,7 @@ var Require = op.NewCommand(mfa.Ops, op.Spec[RequireInput, Demand]{
 		if in.OrgID == "" || in.PrincipalID == "" {
 			return nil
 		}
-		const detail = "set org_id or principal_id, not both"
-		return fault.New(fault.ValidationFailed, detail).At(fault.Item{Pointer: "/principal_id", Code: "one-of", Detail: detail})
+		return fault.InvalidInput("/principal_id", "one-of", "set org_id or principal_id, not both")
 	},
 }, func(tx *op.Tx, in RequireInput) (Demand, error) {
 	if in.OrgID != "" {

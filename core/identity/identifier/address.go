@@ -24,8 +24,7 @@ func CheckAddress(text string) *fault.Fault {
 	if text == "" || len(text) <= maxAddress && name != "" && host != "" && !strings.Contains(host, "@") && !strings.ContainsFunc(address, apart) {
 		return nil
 	}
-	const detail = "is not an e-mail address"
-	return fault.New(fault.ValidationFailed, "email %s", detail).At(fault.Item{Pointer: "/email", Code: string(fault.InvalidFormat), Detail: detail})
+	return fault.InvalidAs("/email", string(fault.InvalidFormat), "is not an e-mail address")
 }
 
 // CheckVisible returns a fault for an address with invisible characters, which could look
@@ -34,7 +33,5 @@ func CheckVisible(field, text string) *fault.Fault {
 	if !strings.Contains(text, "@") || canon.IsVisible(text) {
 		return nil
 	}
-	const detail = "must not contain invisible characters; type the address again"
-	return fault.New(fault.ValidationFailed, "%s %s", field, detail).
-		At(fault.Item{Pointer: "/" + field, Code: string(fault.InvalidFormat), Detail: detail})
+	return fault.InvalidAs("/"+field, string(fault.InvalidFormat), "must not contain invisible characters; type the address again")
 }

@@ -45,8 +45,7 @@ var Add = op.NewCommand(Ops, op.Spec[AddInput, Relationship]{
 			in.Label = MemberOf
 		}
 		if in.ParentID == in.ChildID {
-			detail := "must differ from parent_id"
-			return fault.New(fault.ValidationFailed, "child_id %s", detail).At(fault.Item{Pointer: "/child_id", Code: "self", Detail: detail})
+			return fault.InvalidAs("/child_id", "self", "must differ from parent_id")
 		}
 		return nil
 	},

@@ -16,8 +16,6 @@ func CheckOperation(catalog *op.Catalog) func(context.Context, any) (bool, error
 		if slices.ContainsFunc(catalog.Operations(), func(o *op.Operation) bool { return !o.Internal && l.AppliesTo(o) }) {
 			return false, nil
 		}
-		detail := "is unknown; see x-operation in the OpenAPI document"
-		return false, fault.New(fault.ValidationFailed, "operation %s", detail).
-			At(fault.Item{Pointer: "/operation", Code: "unknown-operation", Detail: detail})
+		return false, fault.InvalidAs("/operation", "unknown-operation", "is unknown; see x-operation in the OpenAPI document")
 	}
 }

@@ -34,7 +34,7 @@ func parse(raw op.JSON) (t terms, f *fault.Fault) {
 		return t, f
 	}
 	if v.Kind != canon.Object {
-		return t, invalid("/conditions", "bad-condition", "conditions must be an object")
+		return t, fault.InvalidInput("/conditions", "bad-condition", "conditions must be an object")
 	}
 	for _, m := range v.Members {
 		switch m.Name {
@@ -43,14 +43,14 @@ func parse(raw op.JSON) (t terms, f *fault.Fault) {
 		case "rate_limit":
 			t.Max, t.Window, f = rate(m.Value)
 		default:
-			f = invalid("/conditions/"+canon.Pointer(m.Name), "bad-condition", "a rule of the type rate_limit can only have the conditions action and rate_limit")
+			f = fault.InvalidInput("/conditions/"+canon.Pointer(m.Name), "bad-condition", "a rule of the type rate_limit can only have the conditions action and rate_limit")
 		}
 		if f != nil {
 			return t, f
 		}
 	}
 	if t.Max == 0 {
-		return t, invalid("/conditions/rate_limit", "required", "the condition rate_limit is required, with max_count and window_seconds")
+		return t, fault.InvalidInput("/conditions/rate_limit", "required", "the condition rate_limit is required, with max_count and window_seconds")
 	}
 	return t, nil
 }
@@ -63,7 +63,7 @@ func actions(v canon.Value) ([]string, *fault.Fault) {
 	var all []string
 	for _, e := range list {
 		if e.Kind != canon.String || e.Text == "" {
-			return nil, invalid("/conditions/action", "bad-condition", "action must be an audit action or a list of them")
+			return nil, fault.InvalidInput("/conditions/action", "bad-condition", "action must be an audit action or a list of them")
 		}
 		all = append(all, e.Text)
 	}
@@ -75,13 +75,13 @@ func rate(v canon.Value) (count, window int64, f *fault.Fault) {
 		value, _ := v.Get(name)
 		n, err := strconv.ParseInt(value.Text, 10, 64)
 		if f == nil && (value.Kind != canon.Number || err != nil || n < 1 || n > most) {
-			f = invalid("/conditions/rate_limit/"+name, "range", name+" must be an integer from 1 to "+strconv.FormatInt(most, 10))
+			f = fault.InvalidInput("/conditions/rate_limit/"+name, "range", name+" must be an integer from 1 to "+strconv.FormatInt(most, 10))
 		}
 		return n
 	}
 	count, window = number("max_count", maxCount), number("window_seconds", maxWindow)
 	if f == nil && len(v.Members) != 2 {
-		f = invalid("/conditions/rate_limit", "bad-condition", "rate_limit must contain only max_count and window_seconds")
+		f = fault.InvalidInput("/conditions/rate_limit", "bad-condition", "rate_limit must contain only max_count and window_seconds")
 	}
 	return count, window, f
 }

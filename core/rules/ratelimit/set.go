@@ -41,10 +41,10 @@ var Set = op.NewCommand(Ops, op.Spec[SetInput, Limit]{
 	Versioned: true,
 	Validate: func(in *SetInput) *fault.Fault {
 		if strings.ContainsFunc(in.Name, func(r rune) bool { return r != '-' && r != '_' && (r < '0' || r > '9') && (r < 'a' || r > 'z') }) {
-			return invalid("/name", "format", "name can contain only lower-case letters, digits, hyphens and underscores")
+			return fault.InvalidInput("/name", "format", "name can contain only lower-case letters, digits, hyphens and underscores")
 		}
 		if in.OrgID != "" && in.PrincipalID != "" {
-			return invalid("/principal_id", "one-of", "specify either org_id or principal_id, but not both")
+			return fault.InvalidInput("/principal_id", "one-of", "specify either org_id or principal_id, but not both")
 		}
 		return nil
 	},
@@ -93,10 +93,6 @@ func (in *SetInput) known(tx *op.Tx) *fault.Fault {
 		}
 	}
 	return nil
-}
-
-func invalid(pointer, code, why string) *fault.Fault {
-	return fault.New(fault.ValidationFailed, "%s", why).At(fault.Item{Pointer: pointer, Code: code, Detail: why})
 }
 
 // ListInput is empty.

@@ -114,8 +114,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, CreateOutput]{
 
 func (in *CreateInput) checkIdentifier() *fault.Fault {
 	if in.Send && identifier.CheckAddress(in.Identifier) != nil {
-		const detail = "is not an e-mail address; correct it, or omit send"
-		return fault.New(fault.ValidationFailed, "identifier %s", detail).At(fault.Item{Pointer: "/identifier", Code: string(fault.InvalidFormat), Detail: detail})
+		return fault.InvalidAs("/identifier", string(fault.InvalidFormat), "is not an e-mail address; correct it, or omit send")
 	}
 	return identifier.CheckVisible("identifier", in.Identifier)
 }
@@ -134,8 +133,7 @@ func (in *CreateInput) validate() *fault.Fault {
 }
 
 func tooLong(field string) *fault.Fault {
-	detail := "must have at most 320 bytes"
-	return fault.New(fault.ValidationFailed, "%s %s", field, detail).At(fault.Item{Pointer: "/" + field, Code: string(fault.ValidationFailed), Detail: detail})
+	return fault.InvalidAs("/"+field, string(fault.ValidationFailed), "must have at most 320 bytes")
 }
 
 // inviter returns the caller's membership that permits the invitation, or that of one of its groups.

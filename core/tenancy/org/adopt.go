@@ -64,8 +64,7 @@ var Adopt = op.NewCommand(Ops, op.Spec[AdoptInput, op.Page[ObjectOutcome]]{
 
 func (in *AdoptInput) validate() *fault.Fault {
 	if (len(in.ObjectIDs) == 0) == (in.ScopeID == "") {
-		detail := "specify either object_ids or scope_id, but not both"
-		return fault.New(fault.ValidationFailed, "%s", detail).At(fault.Item{Pointer: "/object_ids", Code: "one-of", Detail: detail})
+		return fault.InvalidInput("/object_ids", "one-of", "specify either object_ids or scope_id, but not both")
 	}
 	if in.Cursor != "" && !urn.IsValid(urn.ID(in.Cursor), urn.PrefixObject) {
 		return fault.New(fault.InvalidCursor, "the cursor does not belong to this command; start again without a cursor")

@@ -81,8 +81,7 @@ func (in *CheckInput) validate() *fault.Fault {
 		return f
 	}
 	if (in.Relation == nil) == (in.Relations == nil) {
-		detail := "set either relation or relations"
-		return fault.New(fault.ValidationFailed, "%s", detail).At(fault.Item{Pointer: "/relation", Code: "one-of", Detail: detail})
+		return fault.InvalidInput("/relation", "one-of", "set either relation or relations")
 	}
 	if in.Relations != nil && len(*in.Relations) == 0 {
 		detail := "must contain at least one relation"

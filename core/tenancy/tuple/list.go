@@ -44,8 +44,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Tuple]]{
 func (in *ListInput) validate() *fault.Fault {
 	subject, object := in.SubjectType != "" || in.SubjectID != "", in.ObjectType != "" || in.ObjectID != ""
 	if !subject && !object {
-		detail := "set subject_type and subject_id, or object_type and object_id"
-		return fault.New(fault.ValidationFailed, "%s", detail).At(fault.Item{Pointer: "/subject_id", Code: "one-of", Detail: detail})
+		return fault.InvalidInput("/subject_id", "one-of", "set subject_type and subject_id, or object_type and object_id")
 	}
 	if subject {
 		if f := checkThing("subject", in.SubjectType, &in.SubjectID); f != nil {

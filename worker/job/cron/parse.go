@@ -48,7 +48,7 @@ func (c *Calendar) Zone(name string) (*time.Location, error) {
 			return zone, nil
 		}
 	}
-	return nil, invalid("timezone", "is not a known time zone; use a case-sensitive IANA name such as Europe/Berlin or UTC")
+	return nil, fault.Invalid("/timezone", "is not a known time zone; use a case-sensitive IANA name such as Europe/Berlin or UTC")
 }
 
 // Parse returns the occurrences of a cron expression in the named zone. An expression such as
@@ -97,22 +97,22 @@ func split(expression string) ([]string, error) {
 	text := strings.ToLower(strings.TrimSpace(expression))
 	switch {
 	case strings.HasPrefix(text, "tz="), strings.HasPrefix(text, "cron_tz="):
-		return nil, invalid("cron", "must not contain a time zone; set timezone instead")
+		return nil, fault.Invalid("/cron", "must not contain a time zone; set timezone instead")
 	case strings.HasPrefix(text, "@every"):
-		return nil, invalid("cron", "does not support @every; set interval_seconds instead")
+		return nil, fault.Invalid("/cron", "does not support @every; set interval_seconds instead")
 	case strings.HasPrefix(text, "@"):
 		if text = descriptors[text]; text == "" {
-			return nil, invalid("cron", "has an unknown descriptor; use @hourly, @daily, @weekly, @monthly or @yearly")
+			return nil, fault.Invalid("/cron", "has an unknown descriptor; use @hourly, @daily, @weekly, @monthly or @yearly")
 		}
 	}
 	values := strings.Fields(text)
 	if len(values) != len(fields) {
-		return nil, invalid("cron", fmt.Sprintf("must have 5 fields (minute, hour, day of month, month, weekday), but has %d; for seconds, set interval_seconds instead", len(values)))
+		return nil, fault.Invalid("/cron", fmt.Sprintf("must have 5 fields (minute, hour, day of month, month, weekday), but has %d; for seconds, set interval_seconds instead", len(values)))
 	}
 	for i, value := range values {
 		for element := range strings.SplitSeq(value, ",") {
 			if extension.MatchString(element) {
-				return nil, invalid("cron", "does not support L, W, # and H; use numbers, names, lists, ranges and steps")
+				return nil, fault.Invalid("/cron", "does not support L, W, # and H; use numbers, names, lists, ranges and steps")
 			}
 			if !item.MatchString(element) {
 				return nil, invalidField(i)
@@ -132,13 +132,9 @@ func (c *Calendar) explain(values []string) error {
 			return invalidField(i)
 		}
 	}
-	return invalid("cron", "is too long; use ranges and steps")
+	return fault.Invalid("/cron", "is too long; use ranges and steps")
 }
 
 func invalidField(i int) error {
-	return invalid("cron", fmt.Sprintf("has an invalid %s; use *, or %s with lists, ranges and steps that are shorter than their range", fields[i].name, fields[i].values))
-}
-
-func invalid(member, detail string) error {
-	return fault.New(fault.ValidationFailed, "%s %s", member, detail).At(fault.Item{Pointer: "/" + member, Code: "invalid", Detail: detail})
+	return fault.Invalid("/cron", fmt.Sprintf("has an invalid %s; use *, or %s with lists, ranges and steps that are shorter than their range", fields[i].name, fields[i].values))
 }
