@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -28,7 +29,7 @@ var Check = op.NewQuery(Ops, op.Spec[Question, Verdict]{
 	Aliases:  []string{"POST /v1/authz/check"},
 	Access:   op.Anyone("access_check"),
 	Faults:   []fault.Code{fault.NotFound, fault.PermissionDenied, fault.ValidationFailed},
-	Example:  Question{Action: "read", ObjectID: exampleObject},
+	Example:  Question{Action: "read", ObjectID: sample.Object},
 	Result:   exampleVerdict,
 	Validate: func(in *Question) *fault.Fault { return in.validate() },
 }, func(v *op.View, in Question) (Verdict, error) { return answer(v, in, false) })
@@ -48,7 +49,7 @@ var Explain = op.NewQuery(Ops, op.Spec[Question, Account]{
 	Aliases:  []string{"POST /v1/authz/explain"},
 	Access:   op.Anyone("access_check"),
 	Faults:   []fault.Code{fault.NotFound, fault.PermissionDenied, fault.ValidationFailed},
-	Example:  Question{Action: "read", ObjectID: exampleObject},
+	Example:  Question{Action: "read", ObjectID: sample.Object},
 	Result:   Account{exampleVerdict, []rules.Judged{}},
 	Validate: func(in *Question) *fault.Fault { return in.validate() },
 }, func(v *op.View, in Question) (Account, error) {
@@ -123,12 +124,7 @@ func traceCheck(v *op.View, about urn.ID, in Question, d op.Decision) {
 	})
 }
 
-const (
-	exampleObject urn.ID = "obj_01890a5d0c1e7000a000000000000003"
-	exampleScope  urn.ID = "scp_01890a5d0c1e7000a000000000000004"
-)
-
 var exampleVerdict = Verdict{
 	Allowed: true, Level: op.Read,
-	Why: []op.Reason{{Via: op.ViaMembership, ScopeID: exampleScope, Role: "viewer", Level: op.Read}},
+	Why: []op.Reason{{Via: op.ViaMembership, ScopeID: sample.Scope, Role: "viewer", Level: op.Read}},
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -34,7 +35,7 @@ var Visible = op.NewQuery(Ops, op.Spec[VisibleInput, op.Page[Seen]]{
 	Access:  op.Anyone("list"),
 	Faults:  []fault.Code{fault.PermissionDenied},
 	Example: VisibleInput{Type: "note"},
-	Result:  op.NewPage([]Seen{{ObjectID: exampleObject, Level: op.Read}}, ""),
+	Result:  op.NewPage([]Seen{{ObjectID: sample.Object, Level: op.Read}}, ""),
 	Cursor:  []string{urn.PrefixObject},
 }, func(v *op.View, in VisibleInput) (op.Page[Seen], error) {
 	about := in.PrincipalID

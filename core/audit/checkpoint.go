@@ -6,6 +6,7 @@ import (
 	"github.com/weir-store/weir/core/audit/witness"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
@@ -99,7 +100,7 @@ var Checkpoints = op.NewQuery(Ops, op.Spec[CheckpointsInput, op.Page[Signed]]{
 	Faults:  []fault.Code{fault.InvalidCursor},
 	Example: CheckpointsInput{Order: "-size"},
 	Result: op.NewPage([]Signed{{
-		Size: 41, Sequence: 42, Revision: 97, StoredAt: 1767225600000000, Note: exampleNote, Cosignatures: []Cosignature{},
+		Size: 41, Sequence: 42, Revision: 97, StoredAt: sample.Time, Note: exampleNote, Cosignatures: []Cosignature{},
 	}}, ""),
 	Validate: func(in *CheckpointsInput) *fault.Fault {
 		_, f := sizeCursor(in.Cursor)

@@ -6,6 +6,7 @@ import (
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -28,7 +29,7 @@ var Entries = op.NewQuery(Ops, op.Spec[EntriesInput, op.Page[Entry]]{
 	Route:    "GET /v1/audit/entries",
 	Access:   op.Anyone("read"),
 	Faults:   []fault.Code{fault.InvalidCursor, fault.MalformedRequest},
-	Example:  EntriesInput{Filter: Filter{TargetID: "obj_01890a5d0c1e7000a000000000000003"}},
+	Example:  EntriesInput{Filter: Filter{TargetID: sample.Object}},
 	Result:   op.NewPage([]Entry{example}, ""),
 	Validate: func(in *EntriesInput) *fault.Fault { return in.validate() },
 }, func(v *op.View, in EntriesInput) (op.Page[Entry], error) {

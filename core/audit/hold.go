@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/audit/reads"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
@@ -120,7 +121,7 @@ type PlaceInput struct {
 }
 
 var exampleHold = Hold{
-	Name: "case-17", Reason: "litigation", ActorID: "alice", PlacedAt: 1767225600000000, PlacedBy: "usr_01890a5d0c1e7000a000000000000001",
+	Name: "case-17", Reason: "litigation", ActorID: "alice", PlacedAt: sample.Time, PlacedBy: "usr_01890a5d0c1e7000a000000000000001",
 }
 
 // Place places a hold. Placing the same hold again has no effect.

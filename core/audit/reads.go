@@ -11,6 +11,7 @@ import (
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -99,7 +100,7 @@ var ReadsQuery = op.NewQuery(Ops, op.Spec[ReadsInput, op.Page[Read]]{
 	Route:   "GET /v1/audit/reads",
 	Access:  op.Anyone("read"),
 	Faults:  []fault.Code{fault.InvalidCursor, fault.MalformedRequest},
-	Example: ReadsInput{TargetID: "obj_01890a5d0c1e7000a000000000000003"},
+	Example: ReadsInput{TargetID: sample.Object},
 	Result:  op.NewPage([]Read{exampleRead}, ""),
 	Validate: func(in *ReadsInput) *fault.Fault {
 		if in.Since != 0 && in.Until != 0 && in.Until < in.Since {

@@ -4,6 +4,7 @@ import (
 	"github.com/weir-store/weir/core/audit/reads"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/storage/key"
 )
@@ -48,7 +49,7 @@ var GetRetention = op.NewQuery(Ops, op.Spec[GetRetentionInput, RetentionPolicy]{
 	Summary: "Show the minimum age of audit entries that can be removed.",
 	Route:   "GET /v1/audit/retention",
 	Access:  op.Holding("read", op.ReadAudit),
-	Result:  RetentionPolicy{PruneAfterDays: 3650, SetAt: 1767225600000000, SetBy: "alice"},
+	Result:  RetentionPolicy{PruneAfterDays: 3650, SetAt: sample.Time, SetBy: "alice"},
 }, func(v *op.View, _ GetRetentionInput) (RetentionPolicy, error) { return retention(v), nil })
 
 // SetRetentionInput is the new policy.
@@ -64,7 +65,7 @@ var SetRetention = op.NewCommand(Ops, op.Spec[SetRetentionInput, RetentionPolicy
 	Route:   "PUT /v1/audit/retention",
 	Access:  op.Holding("audit_retention", op.Administer),
 	Example: SetRetentionInput{PruneAfterDays: 3650},
-	Result:  RetentionPolicy{PruneAfterDays: 3650, SetAt: 1767225600000000, SetBy: "alice"},
+	Result:  RetentionPolicy{PruneAfterDays: 3650, SetAt: sample.Time, SetBy: "alice"},
 	Undo:    op.Final("set the former policy again; what was pruned does not come back"),
 }, func(tx *op.Tx, in SetRetentionInput) (RetentionPolicy, error) {
 	old := retention(tx)

@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/identity/mfa"
 	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -225,7 +226,7 @@ var RemoveOf = op.NewCommand(mfa.Ops, op.Spec[RemoveOfInput, op.Nothing]{
 	Route:   "DELETE /v1/admin/users/{id}/mfa",
 	Access:  op.Holding("revoke", op.Administer),
 	Faults:  []fault.Code{fault.NotFound},
-	Example: RemoveOfInput{ID: "usr_01890a5d0c1e7000a000000000000007"},
+	Example: RemoveOfInput{ID: sample.User},
 	Undo:    op.Final("a secret that others may know does not come back; the user adds another"),
 }, func(tx *op.Tx, in RemoveOfInput) (op.Nothing, error) {
 	if _, ok := identity.Find(tx, in.ID); !ok {

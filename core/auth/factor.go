@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/identity/mfa"
 	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -86,8 +87,8 @@ var ListFactors = op.NewQuery(mfa.Ops, op.Spec[FactorsInput, Protection]{
 	Route:   "GET /v1/auth/mfa",
 	Access:  op.Anyone("read"),
 	Result: Protection{Enabled: true, Methods: []Factor{
-		{ID: exampleFactor, Type: mfa.TOTP, Status: "active", CreatedAt: 1767225600000000, Recovery: 10},
-		{ID: exampleKey, Type: mfa.WebAuthn, Status: "active", CreatedAt: 1767225600000000, Recovery: 10, Name: "telephone", Passkey: true},
+		{ID: exampleFactor, Type: mfa.TOTP, Status: "active", CreatedAt: sample.Time, Recovery: 10},
+		{ID: exampleKey, Type: mfa.WebAuthn, Status: "active", CreatedAt: sample.Time, Recovery: 10, Name: "telephone", Passkey: true},
 	}},
 }, func(v *op.View, _ FactorsInput) (Protection, error) {
 	out := Protection{Methods: []Factor{}}

@@ -6,6 +6,7 @@ import (
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/identifier"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -23,7 +24,7 @@ var Unlock = op.NewCommand(Ops, op.Spec[UnlockInput, op.Nothing]{
 	Route:   "POST /v1/admin/users/{id}/unlock",
 	Access:  op.Holding("unlock", op.UnlockUsers, op.Administer),
 	Faults:  []fault.Code{fault.NotFound},
-	Example: UnlockInput{ID: "usr_01890a5d0c1e7000a000000000000007"},
+	Example: UnlockInput{ID: sample.User},
 	Undo:    op.Final("wrong passwords lock the user again"),
 }, func(tx *op.Tx, in UnlockInput) (op.Nothing, error) {
 	if _, ok := identity.Find(tx, in.ID); !ok {

@@ -13,6 +13,7 @@ import (
 	"github.com/weir-store/weir/core/identity/mfa"
 	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
@@ -98,7 +99,7 @@ var EnrollKey = op.NewCommand(mfa.Ops, op.Spec[KeyInput, KeyEnrolled]{
 	Access:  op.Anyone("update"),
 	Faults:  []fault.Code{fault.StepUpRequired, fault.PreconditionFailed, fault.LimitExceeded},
 	Example: KeyInput{Name: "telephone", Passkey: true},
-	Result:  KeyEnrolled{ID: exampleKey, Options: exampleKeys.Creation(exampleKey, "usr_01890a5d0c1e7000a000000000000007", new(op.Sealed("alice@example.com")), "Alice"), Until: 1767226200000000},
+	Result:  KeyEnrolled{ID: exampleKey, Options: exampleKeys.Creation(exampleKey, sample.User, new(op.Sealed("alice@example.com")), "Alice"), Until: 1767226200000000},
 	Undo:    op.Reversible("mfa.remove"),
 	Needs:   []op.Service{webAuthn},
 	Prepare: func(env op.Env, in *KeyInput) (string, error) {

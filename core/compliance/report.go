@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/registry"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 )
 
@@ -54,7 +55,7 @@ var Reporting = op.NewQuery(Ops, op.Spec[ReportInput, Report]{
 	Faults:  []fault.Code{fault.PermissionDenied, fault.ValidationFailed},
 	Example: ReportInput{Parts: "checks,layers"},
 	Result: Report{
-		GeneratedAt: 1767225600000000, Revision: 42, Passed: true, Complete: true, Checks: []Result{example},
+		GeneratedAt: sample.Time, Revision: 42, Passed: true, Complete: true, Checks: []Result{example},
 		Layers: []Layer{{Number: 3, Name: "objects", Present: true, Operations: 17, Tables: []string{"object"}, Invariants: []uint64{1, 3, 4, 5, 8, 9}, Checks: []string{"version_integrity"}}},
 		Text:   "…",
 	},

@@ -87,8 +87,8 @@ func above(v state.View, id urn.ID) []urn.ID {
 	return found
 }
 
-// sample is the number of rows that are checked in each scope.
-const sample = 5
+// sampleSize is the number of rows that are checked in each scope.
+const sampleSize = 5
 
 // checkScopeBoundary checks the position of a scope in the hierarchy, and that an archived scope
 // grants no access.
@@ -119,7 +119,7 @@ func (c *checkRun) members(scope urn.ID, look func(m *tenancy.Membership)) {
 
 // first calls fn for the first rows and closes them.
 func first[R any](rows iter.Seq[*R], fn func(*R)) {
-	for _, row := range state.Take(rows, sample) {
+	for _, row := range state.Take(rows, sampleSize) {
 		fn(row)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"github.com/weir-store/weir/core/connector/wire"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
@@ -103,7 +104,7 @@ var ListEvidence = op.NewQuery(Ops, op.Spec[PageInput, op.Page[Evidence]]{
 	Faults:  manageFaults(fault.InvalidCursor),
 	Example: PageInput{ID: ExampleID},
 	Result: op.NewPage([]Evidence{{
-		Format: evidenceFormat, ConnectorID: ExampleID, Sequence: 42, RecordedAt: exampleTime, Kind: Fork, LogKey: exampleIdentity.LogKey, Notes: []string{"…", "…"},
+		Format: evidenceFormat, ConnectorID: ExampleID, Sequence: 42, RecordedAt: sample.Time, Kind: Fork, LogKey: exampleIdentity.LogKey, Notes: []string{"…", "…"},
 	}}, ""),
 }, func(v *op.View, in PageInput) (op.Page[Evidence], error) {
 	c, after, err := in.Open(v)

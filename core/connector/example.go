@@ -2,7 +2,7 @@ package connector
 
 import (
 	"github.com/weir-store/weir/core/connector/wire"
-	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -10,9 +10,8 @@ import (
 const ExampleID urn.ID = "con_01890a5d0c1e7000a000000000000070"
 
 const (
-	exampleOrg    urn.ID     = "org_01890a5d0c1e7000a000000000000010"
-	exampleTime   state.Time = 1767225600000000
-	exampleDigest            = "5e884898da28047151d0e56f8dc6292773603d0d6aabbdd62a11ef721d1542d8"
+	exampleOrg    urn.ID = "org_01890a5d0c1e7000a000000000000010"
+	exampleDigest        = "5e884898da28047151d0e56f8dc6292773603d0d6aabbdd62a11ef721d1542d8"
 )
 
 // ExampleStatement is the statement in the API documentation.
@@ -38,7 +37,7 @@ func exampleIn(state string) Connector {
 		Details: Details{
 			Link: "7d1f0a5d0c1e4000a000000000000000", Role: Inviter, Words: wire.Words(""), AgreementDigest: exampleDigest, AgreementVersion: 1,
 			Agreement:   &ShownAgreement{Version: 1, Digest: exampleDigest, ShownTerms: terms, Approved: Sides{agreed, agreed}, Text: `{"acceptor":…}`},
-			PrincipalID: ExampleID.WithPrefix(urn.PrefixService), CreatedAt: exampleTime, CreatedBy: "alice",
+			PrincipalID: ExampleID.WithPrefix(urn.PrefixService), CreatedAt: sample.Time, CreatedBy: "alice",
 		},
 	}
 	if state != Invited {

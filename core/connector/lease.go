@@ -5,6 +5,7 @@ import (
 	"github.com/weir-store/weir/core/connector/wire"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
@@ -42,7 +43,7 @@ var Renew = op.NewCommand(Ops, op.Spec[RenewInput, op.Nothing]{
 	Since:   Since,
 	Summary: "Extend the leases of imports after heartbeats, or record that they are over.",
 	Access:  op.Internal("update"),
-	Example: RenewInput{Renewals: []Renewal{{ID: ExampleID, AskedAt: exampleTime, Seconds: 60}}},
+	Example: RenewInput{Renewals: []Renewal{{ID: ExampleID, AskedAt: sample.Time, Seconds: 60}}},
 	Undo:    op.Final("the time has passed"),
 }, func(tx *op.Tx, in RenewInput) (op.Nothing, error) {
 	for i := range in.Renewals {

@@ -2,6 +2,7 @@ package deadline
 
 import (
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 )
 
@@ -37,7 +38,7 @@ var Run = op.NewCommand(Ops, op.Spec[RunInput, RunResult]{
 	Since:   Since,
 	Summary: "Process deadlines that are due.",
 	Access:  op.Internal("expire"),
-	Example: RunInput{Keys: []Key{{At: 1767225600000000, Kind: "membership", ID: "mem_01890a5d0c1e7000a000000000000007"}}},
+	Example: RunInput{Keys: []Key{{At: sample.Time, Kind: "membership", ID: "mem_01890a5d0c1e7000a000000000000007"}}},
 	Undo:    op.Final("the time has passed"),
 }, func(tx *op.Tx, in RunInput) (out RunResult, _ error) {
 	for _, k := range in.Keys {

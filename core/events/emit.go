@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
@@ -35,7 +36,7 @@ func (in *EmitInput) validate() *fault.Fault {
 	return nil
 }
 
-var exampleEmit = EmitInput{Type: "custom.order.paid", ScopeID: "scp_01890a5d0c1e7000a000000000000004", Data: op.JSON(`{"order":1042}`)}
+var exampleEmit = EmitInput{Type: "custom.order.paid", ScopeID: sample.Scope, Data: op.JSON(`{"order":1042}`)}
 
 // Emit records a custom event.
 var Emit = op.NewCommand(Ops, op.Spec[EmitInput, Event]{

@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -177,6 +178,6 @@ var exampleData = op.JSON(`{"before_version":1}`)
 
 // Example is an event for the documentation.
 var Example = Event{
-	ID: "evt_01890a5d0c1e7000a000000000000006", Type: "object.updated", Time: 1767225600000000, Sequence: 42, Revision: 80,
-	ActorID: "alice", TargetType: "note", TargetID: "obj_01890a5d0c1e7000a000000000000003", Version: 2, Data: &exampleData,
+	ID: "evt_01890a5d0c1e7000a000000000000006", Type: "object.updated", Time: sample.Time, Sequence: 42, Revision: 80,
+	ActorID: "alice", TargetType: "note", TargetID: sample.Object, Version: 2, Data: &exampleData,
 }

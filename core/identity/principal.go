@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity/role"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
@@ -52,7 +53,7 @@ type Principal struct {
 }
 
 // Example is the principal in the API documentation.
-var Example = Principal{ID: "alice", Kind: KindUser, DisplayName: "Alice", Lifecycle: Active, CreatedAt: 1767225600000000, CreatedBy: "root", Version: 1, EntryID: "reg_01890a5d0c1e7000a000000000000001"}
+var Example = Principal{ID: "alice", Kind: KindUser, DisplayName: "Alice", Lifecycle: Active, CreatedAt: sample.Time, CreatedBy: "root", Version: 1, EntryID: "reg_01890a5d0c1e7000a000000000000001"}
 
 // ETagVersion returns the version in the ETag header of the response.
 func (p Principal) ETagVersion() uint64 { return p.Version }

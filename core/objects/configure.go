@@ -3,6 +3,7 @@ package objects
 import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
@@ -111,5 +112,5 @@ var ListTypes = op.NewQuery(TypeOps, op.Spec[TypesInput, op.Page[Type]]{
 
 var exampleType = Type{
 	Name: "invoice", Description: "Invoices sent to customers", RequireVersion: true, EntryID: "reg_01890a5d0c1e7000a000000000000001",
-	CreatedAt: 1767225600000000, CreatedBy: "alice", Version: 1,
+	CreatedAt: sample.Time, CreatedBy: "alice", Version: 1,
 }

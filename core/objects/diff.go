@@ -5,6 +5,7 @@ import (
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -34,7 +35,7 @@ var Diff = op.NewQuery(Ops, op.Spec[DiffInput, DiffOutput]{
 	Summary: "Compare two versions of an object.",
 	Route:   "GET /v1/objects/{id}/diff",
 	Access:  op.May("read", op.Read, func(in DiffInput) op.Target { return op.Object(in.ID) }),
-	Example: DiffInput{ID: exampleID, From: 1, To: 2},
+	Example: DiffInput{ID: sample.Object, From: 1, To: 2},
 	Result: DiffOutput{
 		Added: map[string]op.JSON{}, Removed: map[string]op.JSON{},
 		Changed: map[string]Change{"title": {Old: op.JSON(`"draft"`), New: op.JSON(`"final"`)}},

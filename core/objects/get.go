@@ -2,6 +2,7 @@ package objects
 
 import (
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -19,7 +20,7 @@ var Get = op.NewQuery(Ops, op.Spec[GetInput, Object]{
 	Route:     "GET /v1/objects/{id}",
 	Access:    op.May("read", op.Read, func(in GetInput) op.Target { return op.Object(in.ID) }),
 	Cacheable: true,
-	Example:   GetInput{ID: exampleID},
+	Example:   GetInput{ID: sample.Object},
 	Result:    example,
 }, func(v *op.View, in GetInput) (Object, error) {
 	h, ok := findIncluded(v, in.ID, in.Include != "")

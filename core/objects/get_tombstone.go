@@ -3,6 +3,7 @@ package objects
 import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -29,8 +30,8 @@ var GetTombstone = op.NewQuery(Ops, op.Spec[MarkerInput, Marker]{
 	Route:   "GET /v1/objects/{id}/tombstone",
 	Access:  op.May("read", op.Read, func(in MarkerInput) op.Target { return op.Object(in.ID) }).OrHolding(op.Administer),
 	Faults:  []fault.Code{fault.NotFound},
-	Example: MarkerInput{ID: exampleID},
-	Result:  Marker{ObjectID: exampleID, TombstonedAt: 1767225600000000, TombstonedBy: "alice", Reason: "obsolete", LastVersion: 1},
+	Example: MarkerInput{ID: sample.Object},
+	Result:  Marker{ObjectID: sample.Object, TombstonedAt: sample.Time, TombstonedBy: "alice", Reason: "obsolete", LastVersion: 1},
 }, func(v *op.View, in MarkerInput) (Marker, error) {
 	t, ok := openTombstone(v, in.ID)
 	if !ok {

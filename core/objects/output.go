@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -174,14 +175,11 @@ func record(tx *op.Tx, action string, h *Header, before, after *auditState) {
 	tx.Record(r)
 }
 
-const (
-	exampleID  urn.ID = "obj_01890a5d0c1e7000a000000000000003"
-	exampleSum string = "5e884898da28047151d0e56f8dc6292773603d0d6aabbdd62a11ef721d1542d8"
-)
+const exampleSum string = "5e884898da28047151d0e56f8dc6292773603d0d6aabbdd62a11ef721d1542d8"
 
 var example = Object{
-	ID: exampleID, Type: "note", OwnerID: "alice", Version: 1, Lifecycle: Active,
-	CreatedAt: 1767225600000000, UpdatedAt: 1767225600000000, Checksum: exampleSum, Data: op.JSON(`{"title":"draft"}`),
+	ID: sample.Object, Type: "note", OwnerID: "alice", Version: 1, Lifecycle: Active,
+	CreatedAt: sample.Time, UpdatedAt: sample.Time, Checksum: exampleSum, Data: op.JSON(`{"title":"draft"}`),
 }
 
 // current returns the newest version of an object.

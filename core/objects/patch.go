@@ -6,6 +6,7 @@ import (
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -28,7 +29,7 @@ var Patch = op.NewCommand(Ops, op.Spec[PatchInput, Object]{
 	Route:     "PATCH /v1/objects/{id}",
 	Access:    op.May("update", op.Write, func(in PatchInput) op.Target { return op.Object(in.ID) }).Impersonable(),
 	Faults:    []fault.Code{fault.NotFound, fault.PermissionDenied, fault.IsolationViolation, fault.VersionConflict, fault.PreconditionRequired, fault.PayloadTooLarge, fault.LimitExceeded, fault.ImportedObject},
-	Example:   PatchInput{ID: exampleID, Version: 1, Patch: op.JSON(`{"title":"final"}`)},
+	Example:   PatchInput{ID: sample.Object, Version: 1, Patch: op.JSON(`{"title":"final"}`)},
 	Result:    example,
 	Undo:      op.Reversible("update the object with the data of the previous version"),
 	Versioned: true,

@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
@@ -134,7 +135,7 @@ var Delete = op.NewCommand(Ops, op.Spec[DeleteInput, op.Nothing]{
 	Route:     "DELETE /v1/objects/{id}",
 	Access:    op.May("delete", op.Admin, func(in DeleteInput) op.Target { return op.Object(in.ID) }).Impersonable(),
 	Faults:    []fault.Code{fault.NotFound, fault.VersionConflict, fault.PreconditionRequired, fault.ImportedObject},
-	Example:   DeleteInput{ID: exampleID, Reason: "obsolete"},
+	Example:   DeleteInput{ID: sample.Object, Reason: "obsolete"},
 	Undo:      op.Reversible("object.restore"),
 	Relief:    true,
 	Versioned: true,
@@ -182,7 +183,7 @@ var Restore = op.NewCommand(Ops, op.Spec[RestoreInput, Object]{
 	Route:     "POST /v1/objects/{id}/restore",
 	Access:    op.May("restore", op.Admin, func(in RestoreInput) op.Target { return op.Object(in.ID) }).Impersonable(),
 	Faults:    []fault.Code{fault.NotFound, fault.IsolationViolation, fault.VersionConflict, fault.PreconditionRequired, fault.ImportedObject},
-	Example:   RestoreInput{ID: exampleID},
+	Example:   RestoreInput{ID: sample.Object},
 	Result:    example,
 	Undo:      op.Reversible("object.delete"),
 	Versioned: true,

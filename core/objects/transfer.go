@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -40,8 +41,8 @@ var Transfer = op.NewCommand(Ops, op.Spec[TransferInput, Ownership]{
 		fault.NotFound, fault.IsolationViolation, fault.PrincipalInactive, fault.OrgMismatch, fault.OrgNotActive, fault.ScopeFrozen,
 		fault.PreconditionFailed, fault.ImportedObject,
 	},
-	Example: TransferInput{ID: exampleID, OwnerID: "bob"},
-	Result:  Ownership{ObjectID: exampleID, OwnerID: "bob", PreviousOwnerID: "alice"},
+	Example: TransferInput{ID: sample.Object, OwnerID: "bob"},
+	Result:  Ownership{ObjectID: sample.Object, OwnerID: "bob", PreviousOwnerID: "alice"},
 	Undo:    op.Reversible("object.transfer"),
 }, func(tx *op.Tx, in TransferInput) (Ownership, error) {
 	h, ok := Find(tx, in.ID)

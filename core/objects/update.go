@@ -3,6 +3,7 @@ package objects
 import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -21,7 +22,7 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Object]{
 	Route:     "PUT /v1/objects/{id}",
 	Access:    op.May("update", op.Write, func(in UpdateInput) op.Target { return op.Object(in.ID) }).Impersonable(),
 	Faults:    []fault.Code{fault.NotFound, fault.IsolationViolation, fault.VersionConflict, fault.PreconditionRequired, fault.ImportedObject},
-	Example:   UpdateInput{ID: exampleID, Version: 1, Data: op.JSON(`{"title":"final"}`)},
+	Example:   UpdateInput{ID: sample.Object, Version: 1, Data: op.JSON(`{"title":"final"}`)},
 	Result:    example,
 	Undo:      op.Reversible("update the object with the data of the previous version"),
 	Versioned: true,

@@ -6,6 +6,7 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
@@ -43,7 +44,7 @@ var Versions = op.NewQuery(Ops, op.Spec[VersionsInput, op.Page[VersionInfo]]{
 	Summary: "List the versions of an object, oldest first by default.",
 	Route:   "GET /v1/objects/{id}/versions",
 	Access:  op.May("read", op.Read, func(in VersionsInput) op.Target { return op.Object(in.ID) }),
-	Example: VersionsInput{ID: exampleID},
+	Example: VersionsInput{ID: sample.Object},
 	Result:  op.NewPage([]VersionInfo{exampleInfo}, ""),
 	Validate: func(in *VersionsInput) *fault.Fault {
 		if _, err := strconv.ParseUint(in.Cursor, 10, 64); in.Cursor != "" && err != nil {
@@ -86,7 +87,7 @@ func info(v *op.View, x *Version) VersionInfo {
 }
 
 var exampleInfo = VersionInfo{
-	ObjectID: exampleID, Version: 1, CreatedAt: 1767225600000000, CreatedBy: "alice", Reason: "created",
+	ObjectID: sample.Object, Version: 1, CreatedAt: sample.Time, CreatedBy: "alice", Reason: "created",
 	Origin: OriginWrite, Checksum: exampleSum, Data: op.JSON(`{"title":"draft"}`),
 }
 
@@ -103,7 +104,7 @@ var GetVersion = op.NewQuery(Ops, op.Spec[VersionInput, VersionInfo]{
 	Summary: "Show one version of an object.",
 	Route:   "GET /v1/objects/{id}/versions/{version}",
 	Access:  op.May("read", op.Read, func(in VersionInput) op.Target { return op.Object(in.ID) }),
-	Example: VersionInput{ID: exampleID, Version: 1},
+	Example: VersionInput{ID: sample.Object, Version: 1},
 	Result:  exampleInfo,
 }, func(v *op.View, in VersionInput) (VersionInfo, error) { return getVersion(v, in.ID, in.Version) })
 
@@ -118,7 +119,7 @@ var CurrentVersion = op.NewQuery(Ops, op.Spec[CurrentInput, VersionInfo]{
 	Summary: "Show the newest version of an object, with its author, time and reason.",
 	Route:   "GET /v1/objects/{id}/versions/current",
 	Access:  op.May("read", op.Read, func(in CurrentInput) op.Target { return op.Object(in.ID) }),
-	Example: CurrentInput{ID: exampleID},
+	Example: CurrentInput{ID: sample.Object},
 	Result:  exampleInfo,
 }, func(v *op.View, in CurrentInput) (VersionInfo, error) { return getVersion(v, in.ID, 0) })
 

@@ -5,13 +5,14 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/urn"
 )
 
 var example = Row{
 	ID: "out_01890a5d0c1e7000a000000000000062", Kind: Mail, Destination: Mail, Reference: "verify", Status: Waiting, Attempt: 1,
-	CreatedAt: 1767225600000000, DueAt: 1767225605000000, ExpiresAt: 1767312000000000,
-	Error: &Failure{Code: Failed, Detail: "mail: the server replied to RCPT with 451 4.3.0", At: 1767225600000000},
+	CreatedAt: sample.Time, DueAt: 1767225605000000, ExpiresAt: 1767312000000000,
+	Error: &Failure{Code: Failed, Detail: "mail: the server replied to RCPT with 451 4.3.0", At: sample.Time},
 }
 
 // ListInput selects rows.

@@ -5,6 +5,7 @@ package registry
 import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
@@ -149,5 +150,5 @@ const exampleID urn.ID = "reg_01890a5d0c1e7000a000000000000001"
 
 var example = Entry{
 	ID: exampleID, URN: "weir:model:app:invoice:1", Kind: "model", Namespace: "app", Name: "invoice", Version: 1, Lifecycle: Active,
-	RegisteredAt: 1767225600000000, RegisteredBy: "root", EntryVersion: 1, Metadata: op.JSON(`{"team":"billing"}`), Tags: []string{"money"}, Revision: 7,
+	RegisteredAt: sample.Time, RegisteredBy: "root", EntryVersion: 1, Metadata: op.JSON(`{"team":"billing"}`), Tags: []string{"money"}, Revision: 7,
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
@@ -172,4 +173,4 @@ var Kinds = op.NewQuery(Ops, op.Spec[KindsInput, op.Page[Kind]]{
 	return op.NewPage(items[:size], op.Cursor(items[size-1].Name)), nil
 })
 
-var exampleKind = Kind{Name: "dashboard", Description: "Charts on one page", Custom: true, DefinedAt: 1767225600000000, DefinedBy: "root", Construct: true}
+var exampleKind = Kind{Name: "dashboard", Description: "Charts on one page", Custom: true, DefinedAt: sample.Time, DefinedBy: "root", Construct: true}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
@@ -208,5 +209,5 @@ func (b *Binding) record(tx *op.Tx, rule *row, before *Binding) {
 
 var exampleBinding = Binding{
 	ID: "bnd_01890a5d0c1e7000a000000000000009", RuleID: exampleID, TargetType: TargetObjectType, TargetID: "invoice",
-	Lifecycle: Active, BoundAt: exampleTime, BoundBy: "root", Version: 1,
+	Lifecycle: Active, BoundAt: sample.Time, BoundBy: "root", Version: 1,
 }

@@ -5,6 +5,7 @@ package rules
 
 import (
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
@@ -208,15 +209,10 @@ func optional(id urn.ID) *urn.ID {
 	return &id
 }
 
-const (
-	exampleID     urn.ID = "rul_01890a5d0c1e7000a000000000000008"
-	exampleScope  urn.ID = "scp_01890a5d0c1e7000a000000000000004"
-	exampleObject urn.ID = "obj_01890a5d0c1e7000a000000000000003"
-	exampleTime          = state.Time(1767225600000000)
-)
+const exampleID urn.ID = "rul_01890a5d0c1e7000a000000000000008"
 
 var example = Rule{
 	ID: exampleID, Name: "No services", Description: "Services change no invoices.", Type: "access", Effect: Deny,
 	Conditions: op.JSON(`{"action":["delete","update"],"principal_kind":"service"}`), Lifecycle: Active, Version: 1,
-	CreatedAt: exampleTime, CreatedBy: "root", UpdatedAt: exampleTime, EntryID: "reg_01890a5d0c1e7000a000000000000001",
+	CreatedAt: sample.Time, CreatedBy: "root", UpdatedAt: sample.Time, EntryID: "reg_01890a5d0c1e7000a000000000000001",
 }

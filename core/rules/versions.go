@@ -5,6 +5,7 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
@@ -39,7 +40,7 @@ var Versions = op.NewQuery(Ops, op.Spec[VersionsInput, op.Page[Version]]{
 	Example: VersionsInput{ID: exampleID},
 	Result: op.NewPage([]Version{{
 		ID: "ver_01890a5d0c1e7000a00000000000000a", RuleID: exampleID, Number: 1, Effect: Deny, Conditions: example.Conditions,
-		CreatedAt: exampleTime, CreatedBy: "root", Reason: "created",
+		CreatedAt: sample.Time, CreatedBy: "root", Reason: "created",
 	}}, ""),
 	Validate: func(in *VersionsInput) *fault.Fault {
 		if _, err := strconv.ParseUint(in.Cursor, 10, 64); in.Cursor != "" && err != nil {

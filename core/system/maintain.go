@@ -3,6 +3,7 @@ package system
 import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 )
 
@@ -113,7 +114,7 @@ var Maintain = op.NewCommand(Ops, op.Spec[MaintainInput, Maintenance]{
 // MaintenanceInput is empty: there is one cluster.
 type MaintenanceInput struct{}
 
-var sampleMaintenance = Maintenance{Mode: ReadOnly, Reason: "the disks are being replaced", Since: 1767225600000000}
+var sampleMaintenance = Maintenance{Mode: ReadOnly, Reason: "the disks are being replaced", Since: sample.Time}
 
 // ShowMaintenance returns the current maintenance mode.
 var ShowMaintenance = op.NewQuery(Ops, op.Spec[MaintenanceInput, Maintenance]{

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 )
 
@@ -48,7 +49,7 @@ var ShowSeries = op.NewLocal(Ops, op.Spec[SeriesInput, Series]{
 	Result: Series{
 		StepSeconds: 5, Since: 1767222002000000, Until: 1767225602000000,
 		Nodes: []NodeSeries{{ID: "n1", Answered: true, Points: []SeriesPoint{{
-			Timestamp: 1767225600000000, ReadsPerSecond: json.Number("12.4"), WritesPerSecond: json.Number("3.2"),
+			Timestamp: sample.Time, ReadsPerSecond: json.Number("12.4"), WritesPerSecond: json.Number("3.2"),
 			ReadP99MS: json.Number("1.2"), WriteP99MS: json.Number("8.5"),
 		}}}},
 		Elections: []Election{{Timestamp: 1767225597000000, LeaderID: "n1", Term: 2}},

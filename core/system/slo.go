@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 )
 
@@ -39,7 +40,7 @@ var ShowSLO = op.NewLocal(Ops, op.Spec[SLOInput, SLO]{
 	Summary: "Show how well all nodes met the service level objectives since they started.",
 	Route:   "GET /v1/admin/slo",
 	Access:  op.Holding("read", op.ReadOps, op.Administer),
-	Result: SLO{Since: 1767225600000000, Nodes: []string{"n1"}, Objectives: []Objective{{
+	Result: SLO{Since: sample.Time, Nodes: []string{"n1"}, Objectives: []Objective{{
 		Class: "public", Target: json.Number("0.999"), Requests: 10000, Errors: 5, SLI: json.Number("0.9995"),
 		Budget: json.Number("0.5"), Burn: json.Number("0.5"), LatencyMS: 500, InTime: 1,
 	}}},

@@ -2,6 +2,7 @@ package system
 
 import (
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 )
 
@@ -33,5 +34,5 @@ var ShowTasks = op.NewLocal(Ops, op.Spec[TasksInput, Tasks]{
 	Summary: "Show the background tasks of the leader, with their progress and last errors.",
 	Route:   "GET /v1/admin/tasks",
 	Access:  op.Holding("read", op.ReadOps, op.Administer),
-	Result:  Tasks{[]Task{{Name: "deadlines", NodeID: "n1", State: "running", LastRun: 1767225600000000}}},
+	Result:  Tasks{[]Task{{Name: "deadlines", NodeID: "n1", State: "running", LastRun: sample.Time}}},
 })

@@ -9,6 +9,7 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
@@ -339,5 +340,5 @@ var _ = op.NewEntity(Ops, op.Entity{
 const exampleDigest = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"
 
 var exampleToken = JoinToken{
-	ID: "jtk_01890a5d0c1e7000a000000000000005", NodeID: "n4", CreatedAt: 1767225600000000, CreatedBy: "root", ExpiresAt: 1767229200000000,
+	ID: "jtk_01890a5d0c1e7000a000000000000005", NodeID: "n4", CreatedAt: sample.Time, CreatedBy: "root", ExpiresAt: 1767229200000000,
 }

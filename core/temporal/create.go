@@ -5,6 +5,7 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -97,7 +98,7 @@ var Create = op.NewCommand(Rollbacks, op.Spec[CreateInput, Outcome]{
 	Example: CreateInput{EntryID: exampleEntry, Reason: "a mistake"},
 	Result: Outcome{
 		Success: true, RolledBack: []urn.ID{exampleEntry}, RollbackTraceIDs: []urn.ID{exampleRollback}, Skipped: []urn.ID{}, Denied: []urn.ID{},
-		EntryCount: 1, Ranges: []Range{{Entity: op.EntityObject, TargetID: exampleObject, FromSequence: 6, ToSequence: 7}},
+		EntryCount: 1, Ranges: []Range{{Entity: op.EntityObject, TargetID: sample.Object, FromSequence: 6, ToSequence: 7}},
 	},
 	Undo: op.Reversible("roll back the rollback"),
 	Normalize: func(in *CreateInput) *fault.Fault {
@@ -151,7 +152,6 @@ func (in *CreateInput) validate() *fault.Fault {
 }
 
 const (
-	exampleObject   urn.ID = "obj_01890a5d0c1e7000a000000000000003"
 	exampleEntry    urn.ID = "aud_01890a5d0c1e7000a000000000000007"
 	exampleRollback urn.ID = "aud_01890a5d0c1e7000a000000000000008"
 )

@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -44,7 +45,7 @@ var History = op.NewQuery(Ops, op.Spec[HistoryInput, op.Page[Change]]{
 	Route:   "GET /v1/temporal/{entity}/{id}/history",
 	Access:  op.Anyone("read"),
 	Faults:  []fault.Code{fault.ValidationFailed, fault.NotFound, fault.InvalidCursor},
-	Example: HistoryInput{Entity: op.EntityObject, ID: string(exampleObject)},
+	Example: HistoryInput{Entity: op.EntityObject, ID: string(sample.Object)},
 	Result: op.NewPage([]Change{{
 		Sequence: 7, Action: "create", Operation: "object.create", ActorID: "alice", Reconstructed: exampleState,
 	}}, ""),

@@ -5,6 +5,7 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -39,10 +40,10 @@ var List = op.NewQuery(Rollbacks, op.Spec[ListInput, op.Page[Rollback]]{
 	Route:   "GET /v1/rollbacks",
 	Access:  op.Anyone("read"),
 	Faults:  []fault.Code{fault.ValidationFailed, fault.NotFound, fault.InvalidCursor, fault.LimitExceeded},
-	Example: ListInput{Target: string(exampleObject)},
+	Example: ListInput{Target: string(sample.Object)},
 	Result: op.NewPage([]Rollback{{
-		TraceID: exampleRollback, Entity: op.EntityObject, TargetID: exampleObject, Revision: 15, BaseRevision: 12, FromSequence: 6, ToSequence: 7,
-		RolledBack: exampleEntry, Reason: "a mistake", RolledBackBy: "alice", RolledBackAt: 1767225600000000,
+		TraceID: exampleRollback, Entity: op.EntityObject, TargetID: sample.Object, Revision: 15, BaseRevision: 12, FromSequence: 6, ToSequence: 7,
+		RolledBack: exampleEntry, Reason: "a mistake", RolledBackBy: "alice", RolledBackAt: sample.Time,
 	}}, ""),
 	Validate: func(in *ListInput) *fault.Fault { return checkCursor(in.Cursor) },
 }, func(v *op.View, in ListInput) (op.Page[Rollback], error) {

@@ -6,6 +6,7 @@ import (
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
@@ -41,7 +42,7 @@ var Reconstruct = op.NewQuery(Ops, op.Spec[ReconstructInput, Reconstructed]{
 	Route:   "GET /v1/temporal/{entity}/{id}",
 	Access:  op.Anyone("read"),
 	Faults:  []fault.Code{fault.ValidationFailed, fault.NotFound},
-	Example: ReconstructInput{Entity: op.EntityObject, ID: string(exampleObject)},
+	Example: ReconstructInput{Entity: op.EntityObject, ID: string(sample.Object)},
 	Result:  exampleState,
 }, func(v *op.View, in ReconstructInput) (Reconstructed, error) {
 	t, err := open(v, in.Entity, in.ID)
@@ -76,7 +77,7 @@ var ReconstructMany = op.NewQuery(Ops, op.Spec[ManyInput, States]{
 	Route:   "POST /v1/temporal/reconstruct",
 	Access:  op.Anyone("read"),
 	Faults:  []fault.Code{fault.ValidationFailed, fault.NotFound},
-	Example: ManyInput{Targets: []Thing{{Entity: op.EntityObject, ID: string(exampleObject)}}},
+	Example: ManyInput{Targets: []Thing{{Entity: op.EntityObject, ID: string(sample.Object)}}},
 	Result:  States{Items: []Reconstructed{exampleState}},
 }, func(v *op.View, in ManyInput) (States, error) {
 	var out States
@@ -105,7 +106,7 @@ var HistoryAt = op.NewQuery(Ops, op.Spec[HistoryAtInput, States]{
 	Route:   "POST /v1/temporal/{entity}/{id}/states",
 	Access:  op.Anyone("read"),
 	Faults:  []fault.Code{fault.ValidationFailed, fault.NotFound},
-	Example: HistoryAtInput{Entity: op.EntityObject, ID: string(exampleObject), Times: []string{"42"}},
+	Example: HistoryAtInput{Entity: op.EntityObject, ID: string(sample.Object), Times: []string{"42"}},
 	Result:  States{Items: []Reconstructed{exampleState}},
 }, func(v *op.View, in HistoryAtInput) (States, error) {
 	t, err := open(v, in.Entity, in.ID)
@@ -176,6 +177,6 @@ func (t target) stateIn(v *op.View, past state.View) Reconstructed {
 }
 
 var exampleState = Reconstructed{
-	Entity: op.EntityObject, TargetType: "note", TargetID: exampleObject, Revision: 42, Timestamp: 1767225600000000,
+	Entity: op.EntityObject, TargetType: "note", TargetID: sample.Object, Revision: 42, Timestamp: sample.Time,
 	Found: true, Version: 1, State: map[string]string{"owner_id": "alice"},
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -35,7 +36,7 @@ var Add = op.NewCommand(Ops, op.Spec[AddInput, Membership]{
 		fault.NotFound, fault.PermissionDenied, fault.ScopeFrozen, fault.PrincipalInactive, fault.InvalidRole, fault.ValidationFailed,
 		fault.OrgNotActive, fault.RoleHierarchy, fault.DuplicateMembership, fault.InvalidIDType, fault.PreconditionFailed,
 	},
-	Example:  AddInput{ID: exampleID, PrincipalID: "bob", Role: Viewer},
+	Example:  AddInput{ID: sample.Scope, PrincipalID: "bob", Role: Viewer},
 	Result:   exampleMember,
 	Undo:     op.Reversible("scope.remove_member"),
 	Validate: func(in *AddInput) *fault.Fault { return in.validate() },

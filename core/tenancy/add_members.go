@@ -3,6 +3,7 @@ package tenancy
 import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -36,7 +37,7 @@ var AddMembers = op.NewCommand(Ops, op.Spec[AddMembersInput, Added]{
 	Status:  201,
 	Access:  op.May("membership_change", op.Admin, func(in AddMembersInput) op.Target { return op.Scope(in.ID) }),
 	Faults:  Add.Faults,
-	Example: AddMembersInput{ID: exampleID, Members: []MemberInput{{PrincipalID: "bob", Role: Viewer}}},
+	Example: AddMembersInput{ID: sample.Scope, Members: []MemberInput{{PrincipalID: "bob", Role: Viewer}}},
 	Result:  Added{Items: []Membership{exampleMember}},
 	Undo:    op.Reversible("scope.remove_member for each"),
 	Validate: func(in *AddMembersInput) *fault.Fault {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -18,7 +19,7 @@ var Descendants = op.NewQuery(Ops, op.Spec[ChildrenInput, op.Page[Scope]]{
 	Route:    "GET /v1/scopes/{id}/descendants",
 	Access:   op.May("read", op.Read, func(in ChildrenInput) op.Target { return op.Scope(in.ID) }),
 	Faults:   []fault.Code{fault.InvalidCursor},
-	Example:  ChildrenInput{ID: exampleID},
+	Example:  ChildrenInput{ID: sample.Scope},
 	Result:   op.NewPage([]Scope{example}, ""),
 	Validate: func(in *ChildrenInput) *fault.Fault { _, _, f := openDescent(in.Cursor); return f },
 }, func(v *op.View, in ChildrenInput) (op.Page[Scope], error) {

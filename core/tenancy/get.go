@@ -2,6 +2,7 @@ package tenancy
 
 import (
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -19,7 +20,7 @@ var Get = op.NewQuery(Ops, op.Spec[ScopeInput, Scope]{
 	Summary: "Show a scope.",
 	Route:   "GET /v1/scopes/{id}",
 	Access:  op.May("read", op.Read, target),
-	Example: ScopeInput{ID: exampleID},
+	Example: ScopeInput{ID: sample.Scope},
 	Result:  example,
 }, func(v *op.View, in ScopeInput) (Scope, error) {
 	h, ok := Find(v, in.ID)

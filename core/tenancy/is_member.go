@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity/relation"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
@@ -122,7 +123,7 @@ var IsMember = op.NewQuery(Ops, op.Spec[StandingInput, Standing]{
 	Route:   "GET /v1/scopes/{id}/members/{principal_id}",
 	Access:  op.Anyone("read"),
 	Faults:  []fault.Code{fault.NotFound, fault.PermissionDenied},
-	Example: StandingInput{ID: exampleID, PrincipalID: "bob"},
+	Example: StandingInput{ID: sample.Scope, PrincipalID: "bob"},
 	Result:  Standing{IsMember: true, Memberships: []Membership{exampleMember}},
 }, func(v *op.View, in StandingInput) (Standing, error) {
 	none := Standing{Memberships: []Membership{}}

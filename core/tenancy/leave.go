@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -20,7 +21,7 @@ var LeaveScope = op.NewCommand(Ops, op.Spec[ScopeInput, Removed]{
 	Status:  204,
 	Access:  op.Always(op.May("revoke", op.Read, target), func(v *op.View, in ScopeInput) bool { return mayLeave(v, in.ID) }),
 	Faults:  []fault.Code{fault.NotFound, fault.ScopeFrozen, fault.SoleOwner, fault.MembershipNotActive},
-	Example: ScopeInput{ID: exampleID},
+	Example: ScopeInput{ID: sample.Scope},
 	Result:  RemoveMember.Result.(Removed),
 	Undo:    op.Reversible("scope.add_member"),
 	Relief:  true,

@@ -3,6 +3,7 @@ package tenancy
 import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -14,7 +15,7 @@ var Freeze = op.NewCommand(Ops, op.Spec[ScopeInput, Scope]{
 	Route:     "POST /v1/scopes/{id}/freeze",
 	Access:    op.May("lifecycle_change", op.Own, target),
 	Faults:    []fault.Code{fault.NotFound, fault.ScopeFrozen, fault.AlreadyTerminal, fault.VersionConflict},
-	Example:   ScopeInput{ID: exampleID},
+	Example:   ScopeInput{ID: sample.Scope},
 	Result:    example,
 	Undo:      op.Reversible("scope.unfreeze"),
 	Relief:    true,
@@ -28,7 +29,7 @@ var Unfreeze = op.NewCommand(Ops, op.Spec[ScopeInput, Scope]{
 	Route:     "POST /v1/scopes/{id}/unfreeze",
 	Access:    op.May("lifecycle_change", op.Own, target),
 	Faults:    []fault.Code{fault.NotFound, fault.ScopeFrozen, fault.AlreadyTerminal, fault.InvalidTransition, fault.VersionConflict},
-	Example:   ScopeInput{ID: exampleID},
+	Example:   ScopeInput{ID: sample.Scope},
 	Result:    example,
 	Undo:      op.Reversible("scope.freeze"),
 	Versioned: true,
@@ -43,7 +44,7 @@ var Archive = op.NewCommand(Ops, op.Spec[ScopeInput, Scope]{
 	Route:     "POST /v1/scopes/{id}/archive",
 	Access:    op.May("scope_dissolve", op.Own, target),
 	Faults:    []fault.Code{fault.PreconditionFailed, fault.NotFound, fault.ScopeFrozen, fault.AlreadyTerminal, fault.VersionConflict},
-	Example:   ScopeInput{ID: exampleID},
+	Example:   ScopeInput{ID: sample.Scope},
 	Result:    archived(),
 	Undo:      op.Reversible("a rollback of the audit entry; not possible for an organization"),
 	Relief:    true,

@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity/relation"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -27,7 +28,7 @@ var Members = op.NewQuery(Ops, op.Spec[MembersInput, op.Page[Membership]]{
 	Route:   "GET /v1/scopes/{id}/members",
 	Access:  op.May("list", op.Read, func(in MembersInput) op.Target { return op.Scope(in.ID) }),
 	Faults:  []fault.Code{fault.PermissionDenied, fault.InvalidCursor, fault.InvalidRole},
-	Example: MembersInput{ID: exampleID, Role: Viewer},
+	Example: MembersInput{ID: sample.Scope, Role: Viewer},
 	Result:  op.NewPage([]Membership{exampleMember}, ""),
 	Validate: func(in *MembersInput) *fault.Fault {
 		p := in.Paging

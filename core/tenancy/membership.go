@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
@@ -365,6 +366,6 @@ func above(v state.View, id urn.ID) []urn.ID {
 }
 
 var exampleMember = Membership{
-	ID: "mem_01890a5d0c1e7000a000000000000005", ScopeID: exampleID, PrincipalID: "bob", Role: Viewer, Status: StatusActive,
-	GrantedBy: exampleOwner, GrantedAt: exampleTime, CreatedAt: exampleTime, UpdatedAt: exampleTime, Version: 1,
+	ID: "mem_01890a5d0c1e7000a000000000000005", ScopeID: sample.Scope, PrincipalID: "bob", Role: Viewer, Status: StatusActive,
+	GrantedBy: exampleOwner, GrantedAt: sample.Time, CreatedAt: sample.Time, UpdatedAt: sample.Time, Version: 1,
 }

@@ -4,6 +4,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -23,7 +24,7 @@ var Project = op.NewCommand(Ops, op.Spec[ProjectInput, Projection]{
 	Status:  201,
 	Access:  op.May("projection", op.Write, func(in ProjectInput) op.Target { return op.Scope(in.ID) }),
 	Faults:  []fault.Code{fault.NotFound, fault.PermissionDenied, fault.ScopeFrozen, fault.OrgNotActive, fault.IsolationViolation, fault.OrgMismatch, fault.ValidationFailed, fault.PreconditionFailed, fault.ImportedObject},
-	Example: ProjectInput{ID: exampleID, ObjectID: exampleObject, Level: "read"},
+	Example: ProjectInput{ID: sample.Scope, ObjectID: sample.Object, Level: "read"},
 	Result:  exampleProjection,
 	Undo:    op.Reversible("scope.unproject"),
 }, func(tx *op.Tx, in ProjectInput) (Projection, error) {

@@ -6,6 +6,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
@@ -163,9 +164,7 @@ func (p *Projection) save(tx *op.Tx, action string, before *Projection, more ...
 	tx.Record(r)
 }
 
-const exampleObject urn.ID = "obj_01890a5d0c1e7000a000000000000003"
-
 var exampleProjection = Projection{
-	ID: "prj_01890a5d0c1e7000a000000000000006", ScopeID: exampleID, ObjectID: exampleObject, Level: op.Read,
-	Status: StatusActive, ProjectedAt: exampleTime, ProjectedBy: exampleOwner, Version: 1, ObjectType: "note",
+	ID: "prj_01890a5d0c1e7000a000000000000006", ScopeID: sample.Scope, ObjectID: sample.Object, Level: op.Read,
+	Status: StatusActive, ProjectedAt: sample.Time, ProjectedBy: exampleOwner, Version: 1, ObjectType: "note",
 }

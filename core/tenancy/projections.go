@@ -4,6 +4,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
@@ -24,7 +25,7 @@ var Projections = op.NewQuery(Ops, op.Spec[ProjectionsInput, op.Page[Projection]
 	Route:   "GET /v1/scopes/{id}/projections",
 	Access:  op.May("list", op.Read, func(in ProjectionsInput) op.Target { return op.Scope(in.ID) }),
 	Faults:  []fault.Code{fault.PermissionDenied},
-	Example: ProjectionsInput{ID: exampleID},
+	Example: ProjectionsInput{ID: sample.Scope},
 	Result:  op.NewPage([]Projection{exampleProjection}, ""),
 	Cursor:  []string{urn.PrefixObject},
 }, func(v *op.View, in ProjectionsInput) (op.Page[Projection], error) {
@@ -64,7 +65,7 @@ var OfObject = op.NewQuery(Ops, op.Spec[OfObjectInput, op.Page[Projection]]{
 	Route:   "GET /v1/objects/{object_id}/projections",
 	Access:  op.May("list", op.Read, func(in OfObjectInput) op.Target { return op.Object(in.ObjectID) }),
 	Faults:  []fault.Code{fault.PermissionDenied},
-	Example: OfObjectInput{ObjectID: exampleObject},
+	Example: OfObjectInput{ObjectID: sample.Object},
 	Result:  op.NewPage([]Projection{exampleProjection}, ""),
 	Cursor:  []string{urn.PrefixScope, urn.PrefixOrg},
 }, func(v *op.View, in OfObjectInput) (op.Page[Projection], error) {
@@ -103,7 +104,7 @@ var IsProjected = op.NewQuery(Ops, op.Spec[ShareInput, Share]{
 	Route:   "GET /v1/scopes/{id}/projections/{object_id}",
 	Access:  op.Anyone("read"),
 	Faults:  []fault.Code{fault.NotFound, fault.PermissionDenied},
-	Example: ShareInput{ID: exampleID, ObjectID: exampleObject},
+	Example: ShareInput{ID: sample.Scope, ObjectID: sample.Object},
 	Result:  Share{IsProjected: true, Projection: &exampleProjection},
 }, func(v *op.View, in ShareInput) (Share, error) {
 	if v.RequireLevel("read", op.Own, op.Object(in.ObjectID)) != nil {

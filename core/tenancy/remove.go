@@ -4,6 +4,7 @@ import (
 	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -32,7 +33,7 @@ var RemoveMember = op.NewCommand(Ops, op.Spec[RemoveInput, Removed]{
 	Access: op.Always(op.May("revoke", op.Read, func(in RemoveInput) op.Target { return op.Scope(in.ID) }),
 		func(v *op.View, in RemoveInput) bool { return in.PrincipalID == v.Caller.ID && mayLeave(v, in.ID) }),
 	Faults:  []fault.Code{fault.NotFound, fault.PermissionDenied, fault.ScopeFrozen, fault.SoleOwner, fault.InvalidRole, fault.RoleHierarchy, fault.MembershipNotActive},
-	Example: RemoveInput{ID: exampleID, PrincipalID: "bob"},
+	Example: RemoveInput{ID: sample.Scope, PrincipalID: "bob"},
 	Result:  Removed{StillBy: []urn.ID{"svc_01890a5d0c1e7000a000000000000042"}},
 	Undo:    op.Reversible("scope.add_member"),
 	Relief:  true,

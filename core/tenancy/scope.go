@@ -6,6 +6,7 @@ package tenancy
 import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
@@ -192,13 +193,9 @@ func (h *Header) change(tx *op.Tx, action string, before Header, more ...fault.M
 	tx.Record(op.Record{Action: action, Entity: op.EntityScope, TargetID: h.ID, ScopeID: h.ID, Before: &before, After: h, Metadata: more})
 }
 
-const (
-	exampleID    urn.ID = "scp_01890a5d0c1e7000a000000000000004"
-	exampleTime         = state.Time(1767225600000000)
-	exampleOwner urn.ID = "alice"
-)
+const exampleOwner urn.ID = "alice"
 
 var example = Scope{
-	ID: exampleID, Name: "Team", Description: "Shared files of the team", OwnerID: exampleOwner, Status: StatusActive,
-	Metadata: op.JSON(`{"color":"blue"}`), CreatedAt: exampleTime, Version: 1,
+	ID: sample.Scope, Name: "Team", Description: "Shared files of the team", OwnerID: exampleOwner, Status: StatusActive,
+	Metadata: op.JSON(`{"color":"blue"}`), CreatedAt: sample.Time, Version: 1,
 }

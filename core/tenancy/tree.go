@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -19,7 +20,7 @@ var Children = op.NewQuery(Ops, op.Spec[ChildrenInput, op.Page[Scope]]{
 	Summary: "List the child scopes of a scope.",
 	Route:   "GET /v1/scopes/{id}/children",
 	Access:  op.May("read", op.Read, func(in ChildrenInput) op.Target { return op.Scope(in.ID) }),
-	Example: ChildrenInput{ID: exampleID},
+	Example: ChildrenInput{ID: sample.Scope},
 	Result:  op.NewPage([]Scope{example}, ""),
 	Cursor:  []string{urn.PrefixScope},
 }, func(v *op.View, in ChildrenInput) (op.Page[Scope], error) {
@@ -39,7 +40,7 @@ var Ancestors = op.NewQuery(Ops, op.Spec[ScopeInput, op.Page[Scope]]{
 	Summary: "List the scopes above a scope, nearest first.",
 	Route:   "GET /v1/scopes/{id}/ancestors",
 	Access:  op.May("read", op.Read, target),
-	Example: ScopeInput{ID: exampleID},
+	Example: ScopeInput{ID: sample.Scope},
 	Result:  op.NewPage([]Scope{example}, ""),
 }, func(v *op.View, in ScopeInput) (op.Page[Scope], error) {
 	var items []Scope
@@ -58,7 +59,7 @@ var Path = op.NewQuery(Ops, op.Spec[ScopeInput, op.Page[Scope]]{
 	Summary: "List the scopes from the root to a scope.",
 	Route:   "GET /v1/scopes/{id}/path",
 	Access:  op.May("read", op.Read, target),
-	Example: ScopeInput{ID: exampleID},
+	Example: ScopeInput{ID: sample.Scope},
 	Result:  op.NewPage([]Scope{example}, ""),
 }, func(v *op.View, in ScopeInput) (op.Page[Scope], error) {
 	var items []Scope

@@ -3,6 +3,7 @@ package tenancy
 import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -23,7 +24,7 @@ var Unproject = op.NewCommand(Ops, op.Spec[UnprojectInput, op.Nothing]{
 	Route:   "DELETE /v1/scopes/{id}/projections/{object_id}",
 	Access:  op.Anyone("revoke"),
 	Faults:  []fault.Code{fault.NotFound, fault.PermissionDenied, fault.ScopeFrozen, fault.AlreadyTerminal},
-	Example: UnprojectInput{ID: exampleID, ObjectID: exampleObject},
+	Example: UnprojectInput{ID: sample.Scope, ObjectID: sample.Object},
 	Undo:    op.Reversible("scope.project"),
 	Relief:  true,
 }, func(tx *op.Tx, in UnprojectInput) (op.Nothing, error) {

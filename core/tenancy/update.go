@@ -5,6 +5,7 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -24,7 +25,7 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Scope]{
 	Route:     "PATCH /v1/scopes/{id}",
 	Access:    op.May("scope_modify", op.Admin, func(in UpdateInput) op.Target { return op.Scope(in.ID) }).Impersonable(),
 	Faults:    []fault.Code{fault.NotFound, fault.ScopeFrozen, fault.AlreadyTerminal, fault.VersionConflict, fault.PayloadTooLarge},
-	Example:   UpdateInput{ID: exampleID, Metadata: op.JSON(`{"color":"blue"}`)},
+	Example:   UpdateInput{ID: sample.Scope, Metadata: op.JSON(`{"color":"blue"}`)},
 	Result:    example,
 	Undo:      op.Reversible("scope.update with the previous values"),
 	Versioned: true,

@@ -11,6 +11,7 @@ import (
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/relation"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -110,5 +111,5 @@ func administers(v *op.View, group urn.ID) bool {
 var example = consent.Offer{
 	ID: "mem_01890a5d0c1e7000a000000000000009", Kind: consent.KindMembership, ReceiverID: "usr_01890a5d0c1e7000a00000000000000a",
 	TargetID: "org_01890a5d0c1e7000a000000000000050", TargetName: "Acme", Role: "member", OrgID: "org_01890a5d0c1e7000a000000000000050",
-	OfferedBy: "usr_01890a5d0c1e7000a000000000000001", OfferedByName: "Ann", OfferedAt: 1767225600000000,
+	OfferedBy: "usr_01890a5d0c1e7000a000000000000001", OfferedByName: "Ann", OfferedAt: sample.Time,
 }

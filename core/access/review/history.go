@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
@@ -76,7 +77,7 @@ var History = op.NewQuery(Ops, op.Spec[HistoryInput, op.Page[AccessChange]]{
 	Route:    "GET /v1/access/history",
 	Access:   op.Anyone("access_check"),
 	Faults:   []fault.Code{fault.NotFound, fault.PermissionDenied, fault.ValidationFailed, fault.MalformedRequest, fault.InvalidCursor, fault.StateCompacted},
-	Example:  HistoryInput{PrincipalID: "bob", ObjectID: exampleObject},
+	Example:  HistoryInput{PrincipalID: "bob", ObjectID: sample.Object},
 	Result:   op.NewPage([]AccessChange{exampleChange}, ""),
 	Validate: func(in *HistoryInput) *fault.Fault { return in.validate() },
 }, func(v *op.View, in HistoryInput) (op.Page[AccessChange], error) {
@@ -176,7 +177,7 @@ func parseMoment(cursor string) (m moment, f *fault.Fault) {
 }
 
 var exampleChange = AccessChange{
-	Revision: 42, Timestamp: 1767225600000000, Reason: reasonChanged,
+	Revision: 42, Timestamp: sample.Time, Reason: reasonChanged,
 	Verdict: access.Verdict{Allowed: true, Level: op.Read, Why: exampleReader.Why},
 	Cause:   &Cause{Sequence: 17, Action: "projection", Entity: tenancy.EntityProjection, TargetID: "prj_01890a5d0c1e7000a000000000000006", ActorID: "alice"},
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy/org"
@@ -73,7 +74,7 @@ var Review = op.NewQuery(Ops, op.Spec[WhoInput, ReaderPage]{
 	Route:    "GET /v1/objects/{id}/access",
 	Access:   op.Anyone("access_check"),
 	Faults:   []fault.Code{fault.NotFound, fault.PermissionDenied, fault.MalformedRequest, fault.InvalidCursor, fault.StateCompacted},
-	Example:  WhoInput{ID: exampleObject},
+	Example:  WhoInput{ID: sample.Object},
 	Result:   ReaderPage{Page: op.NewPage([]Reader{exampleReader}, ""), ShareLinks: []share.Share{}, AuditRead: true},
 	Validate: func(in *WhoInput) *fault.Fault { return in.validate() },
 }, func(v *op.View, in WhoInput) (ReaderPage, error) {
@@ -162,9 +163,7 @@ func (c *candidate) decide(v *op.View, r op.Request) (access.Verdict, bool) {
 	return d, first == c.way
 }
 
-const exampleObject urn.ID = "obj_01890a5d0c1e7000a000000000000003"
-
 var exampleReader = Reader{
 	PrincipalID: "bob", Level: op.Read,
-	Why: []op.Reason{{Via: op.ViaMembership, ScopeID: "scp_01890a5d0c1e7000a000000000000004", Role: "viewer", Level: op.Read}},
+	Why: []op.Reason{{Via: op.ViaMembership, ScopeID: sample.Scope, Role: "viewer", Level: op.Read}},
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
@@ -212,7 +213,7 @@ func (b *Body) Listed(read int) []urn.ID {
 }
 
 var exampleReads = Reads{
-	Minute: 1767225600000000, ActorID: "alice", CredentialID: "pat_01890a5d0c1e7000a000000000000002", Action: "read",
+	Minute: sample.Time, ActorID: "alice", CredentialID: "pat_01890a5d0c1e7000a000000000000002", Action: "read",
 	Operation: "object.get", Entity: "object", TargetType: "note",
-	Targets: []Target{{ID: "obj_01890a5d0c1e7000a000000000000003", Count: 3}},
+	Targets: []Target{{ID: sample.Object, Count: 3}},
 }

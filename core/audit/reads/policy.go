@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
@@ -296,4 +297,4 @@ var Policies = op.NewQuery(Ops, op.Spec[PoliciesInput, op.Page[Policy]]{
 	return op.NewPage(items, ""), nil
 })
 
-var examplePolicy = Policy{ID: "type:note", Type: "note", Mode: Strict, ChangedAt: 1767225600000000, ChangedBy: "alice"}
+var examplePolicy = Policy{ID: "type:note", Type: "note", Mode: Strict, ChangedAt: sample.Time, ChangedBy: "alice"}

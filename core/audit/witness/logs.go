@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
@@ -218,5 +219,5 @@ var _ = op.NewEntity(Logs, op.Entity{
 
 var exampleLog = Log{
 	ID: logID("log.example/l1"), Origin: "log.example/l1", VerifierKey: "log.example/l1+2fbb5531+AaL6L0o1W6LpB6UwCenjfK3fesfmagi6B2MfVTBys/JM",
-	ChangedAt: 1767225600000000, ChangedBy: "alice",
+	ChangedAt: sample.Time, ChangedBy: "alice",
 }

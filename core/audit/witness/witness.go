@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
@@ -292,5 +293,5 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, ListOutput]{
 
 var exampleWitness = Witness{
 	Name: "partner", URL: "https://witness.example", VerifierKey: "witness.example/w1+7e136b5c+BAABAgMEBQYHCAkKCwwNDg8QERITFBUWFxgZGhscHR4f",
-	ChangedAt: 1767225600000000, ChangedBy: "alice",
+	ChangedAt: sample.Time, ChangedBy: "alice",
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/identity/mfa"
 	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
@@ -190,4 +191,4 @@ var List = op.NewQuery(mfa.Ops, op.Spec[ListInput, op.Page[Demand]]{
 	return op.PageBy(demands.Scan(v, r), in.Paging, show, func(d *Demand) op.Cursor { return op.Cursor(d.OrgID + "/" + d.PrincipalID) }), nil
 })
 
-var exampleDemand = Demand{OrgID: "org_01890a5d0c1e7000a000000000000050", Required: true, GraceUntil: 1769904000000000, ChangedAt: 1767225600000000, ChangedBy: "root"}
+var exampleDemand = Demand{OrgID: "org_01890a5d0c1e7000a000000000000050", Required: true, GraceUntil: 1769904000000000, ChangedAt: sample.Time, ChangedBy: "root"}

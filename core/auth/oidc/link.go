@@ -5,6 +5,7 @@ import (
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
@@ -88,7 +89,7 @@ var Link = op.NewCommand(Ops, op.Spec[LinkInput, Linked]{
 	Access:  op.Anyone("update"),
 	Faults:  append([]fault.Code{fault.StepUpRequired, fault.AlreadyExists}, faults...),
 	Example: LinkInput{exampleBack},
-	Result:  Linked{example.Name, 1767225600000000},
+	Result:  Linked{example.Name, sample.Time},
 	Undo:    op.Final("unlink the provider"),
 	Alone:   true,
 	Needs:   []op.Service{identityProviders},
@@ -139,7 +140,7 @@ var ListLinks = op.NewQuery(Ops, op.Spec[LinksInput, Links]{
 	Summary: "List the identity providers that are linked to your account.",
 	Route:   "GET /v1/auth/oidc/links",
 	Access:  op.Anyone("read"),
-	Result:  Links{[]Linked{{example.Name, 1767225600000000}}},
+	Result:  Links{[]Linked{{example.Name, sample.Time}}},
 }, func(v *op.View, _ LinksInput) (Links, error) {
 	out := Links{Links: []Linked{}}
 	eachLink(v, v.Caller.ID, func(l *link) { out.Links = append(out.Links, Linked{l.Provider, l.Since}) })

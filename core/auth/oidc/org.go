@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -185,5 +186,5 @@ var Trust = op.NewCommand(Ops, op.Spec[TrustInput, Provider]{
 var exampleOf = Provider{
 	Name: "org_01890a5d0c1e7000a000000000000007", Title: example.Title, Issuer: example.Issuer, ClientID: example.ClientID,
 	Redirects: []string{"https://weir.example.com/v1/auth/oidc/org_01890a5d0c1e7000a000000000000007/callback"},
-	Scopes:    example.Scopes, JIT: jitCreate, ChangedAt: example.ChangedAt, ChangedBy: "usr_01890a5d0c1e7000a000000000000007", Version: 1, Role: tenancy.Viewer,
+	Scopes:    example.Scopes, JIT: jitCreate, ChangedAt: example.ChangedAt, ChangedBy: sample.User, Version: 1, Role: tenancy.Viewer,
 }

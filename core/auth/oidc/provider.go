@@ -14,6 +14,7 @@ import (
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
@@ -242,7 +243,7 @@ var _ = op.NewEntity(Ops, op.Entity{
 
 var example = Provider{
 	Name: "acme", Title: "Acme", Issuer: "https://login.example.com", ClientID: "weir", Redirects: []string{"https://weir.example.com/v1/auth/oidc/acme/callback"},
-	Scopes: []string{"email", "profile"}, JIT: jitCreate, Domains: []string{"example.com"}, ChangedAt: 1767225600000000, ChangedBy: "root", Version: 1,
+	Scopes: []string{"email", "profile"}, JIT: jitCreate, Domains: []string{"example.com"}, ChangedAt: sample.Time, ChangedBy: "root", Version: 1,
 }
 
 // exampleSettings returns settings that produce an example provider.

@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/connector/wire"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
@@ -65,7 +66,7 @@ var Receipts = op.NewQuery(Ops, op.Spec[ReceiptsInput, op.Page[BatchReceipt]]{
 	Faults:  []fault.Code{fault.NotFound, fault.PermissionDenied, fault.InvalidCursor},
 	Example: ReceiptsInput{PageInput: connector.PageInput{ID: connector.ExampleID}},
 	Result: op.NewPage([]BatchReceipt{{
-		Epoch: 1, First: 918, Last: 919, At: 1767225600000000, Batch: wire.Digest(""), Sequence: 42, Exceptions: []wire.Exception{},
+		Epoch: 1, First: 918, Last: 919, At: sample.Time, Batch: wire.Digest(""), Sequence: 42, Exceptions: []wire.Exception{},
 	}}, ""),
 }, func(v *op.View, in ReceiptsInput) (op.Page[BatchReceipt], error) {
 	c, before, err := in.Open(v)

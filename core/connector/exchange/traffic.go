@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/connector/wire"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -105,7 +106,7 @@ var Traffic = op.NewQuery(Ops, op.Spec[TrafficInput, op.Page[Item]]{
 	Faults:  []fault.Code{fault.NotFound, fault.PermissionDenied, fault.InvalidCursor},
 	Example: TrafficInput{ID: connector.ExampleID, Outcome: wire.Rejected},
 	Result: op.NewPage([]Item{{
-		At: 1767225600000000, Direction: Sent, Epoch: 1, Number: 918, Kind: wire.KindObject, ObjectID: "obj_01890a5d0c1e7000a000000000000003",
+		At: sample.Time, Direction: Sent, Epoch: 1, Number: 918, Kind: wire.KindObject, ObjectID: string(sample.Object),
 		Type: "invoice", Version: 4, Outcome: wire.Rejected, Code: wire.CodeDeniedByRule, Sequence: 42,
 	}}, ""),
 }, func(v *op.View, in TrafficInput) (op.Page[Item], error) {

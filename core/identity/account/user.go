@@ -5,6 +5,7 @@ package account
 import (
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -37,5 +38,5 @@ const exampleID urn.ID = "usr_01890a5d0c1e7000a000000000000001"
 
 var (
 	exampleName = "Alice"
-	example     = User{ID: exampleID, Status: identity.Active, DisplayName: &exampleName, CreatedAt: 1767225600000000, CreatedBy: "host", Version: 1}
+	example     = User{ID: exampleID, Status: identity.Active, DisplayName: &exampleName, CreatedAt: sample.Time, CreatedBy: "host", Version: 1}
 )

@@ -11,6 +11,7 @@ import (
 	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/keyscope"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
@@ -177,4 +178,4 @@ func Add(tx *op.Tx, c *Credential) *fault.Fault {
 
 var exampleToken = "weir_01890a5d0c1e7000a000000000000002_" + strings.Repeat("x", 43)
 
-var example = Credential{ID: "pat_01890a5d0c1e7000a000000000000002", PrincipalID: "alice", Name: "laptop", CreatedAt: 1767225600000000, CreatedBy: "root"}
+var example = Credential{ID: "pat_01890a5d0c1e7000a000000000000002", PrincipalID: "alice", Name: "laptop", CreatedAt: sample.Time, CreatedBy: "root"}

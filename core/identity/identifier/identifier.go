@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
@@ -200,9 +201,7 @@ func identifiersOf(v state.View, principal urn.ID) (found []Identifier, had bool
 	return found, had
 }
 
-const exampleUser urn.ID = "usr_01890a5d0c1e7000a000000000000007"
-
 func example() Identifier {
 	text := op.Sealed("alice@example.com")
-	return Identifier{&text, 1767225600000000}
+	return Identifier{&text, sample.Time}
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
@@ -26,7 +27,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Identifier]]{
 	Route:   "GET /v1/users/{id}/identifiers",
 	Access:  op.Anyone("read"),
 	Faults:  []fault.Code{fault.NotFound, fault.PermissionDenied},
-	Example: ListInput{ID: exampleUser},
+	Example: ListInput{ID: sample.User},
 	Result:  op.NewPage([]Identifier{example()}, ""),
 }, func(v *op.View, in ListInput) (op.Page[Identifier], error) {
 	if !v.Caller.Holds(op.Administer) && !v.Caller.Holds(op.ActAsHost) {

@@ -3,6 +3,7 @@ package impersonation
 import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -100,5 +101,5 @@ func Usage(v state.View, t state.Time) (active, most uint64) {
 
 var example = Record{
 	ID: "imp_01890a5d0c1e7000a000000000000070", ActorID: "root", CredentialID: "pat_01890a5d0c1e7000a000000000000002", UserID: "alice", Mode: ModeRead,
-	Reason: "Invoices are missing after an upgrade", Ticket: "SUP-1204", StartedAt: 1767225600000000, ExpiresAt: 1767226200000000,
+	Reason: "Invoices are missing after an upgrade", Ticket: "SUP-1204", StartedAt: sample.Time, ExpiresAt: 1767226200000000,
 }

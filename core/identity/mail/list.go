@@ -6,6 +6,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/outbox"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -40,10 +41,10 @@ func show(v *op.View, r *outbox.Row) (Mail, bool) {
 }
 
 var example = Mail{
-	ID: "out_01890a5d0c1e7000a000000000000062", Kind: Reset, RecipientID: "usr_01890a5d0c1e7000a000000000000007", Reference: Reset,
-	Status: outbox.Waiting, Attempt: 1, CreatedAt: 1767225600000000, DueAt: 1767225605000000, ExpiresAt: 1767312000000000,
+	ID: "out_01890a5d0c1e7000a000000000000062", Kind: Reset, RecipientID: sample.User, Reference: Reset,
+	Status: outbox.Waiting, Attempt: 1, CreatedAt: sample.Time, DueAt: 1767225605000000, ExpiresAt: 1767312000000000,
 	Error: &outbox.Failure{
-		Code: outbox.Failed, Detail: "mail: the server replied to RCPT with 452 4.2.2", At: 1767225600000000, SMTPCode: 452, EnhancedStatus: "4.2.2",
+		Code: outbox.Failed, Detail: "mail: the server replied to RCPT with 452 4.2.2", At: sample.Time, SMTPCode: 452, EnhancedStatus: "4.2.2",
 	},
 }
 

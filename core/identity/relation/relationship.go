@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
@@ -187,5 +188,5 @@ func checkEnds(v state.View, ends ...urn.ID) *fault.Fault {
 
 var example = Relationship{
 	ID: "rel_01890a5d0c1e7000a000000000000007", ParentID: "team", ChildID: "alice", Label: MemberOf, Lifecycle: identity.Active,
-	CreatedAt: 1767225600000000, CreatedBy: "root", Version: 1,
+	CreatedAt: sample.Time, CreatedBy: "root", Version: 1,
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
@@ -98,5 +99,5 @@ func (r *Role) withPermissions() Role {
 
 var example = Role{
 	Name: "helpdesk", Description: "First line", Permissions: []op.Permission{op.ReadUsers, op.UnlockUsers}, Lifecycle: Active,
-	CreatedAt: 1767225600000000, CreatedBy: "root", Version: 1, EntryID: "reg_01890a5d0c1e7000a000000000000001",
+	CreatedAt: sample.Time, CreatedBy: "root", Version: 1, EntryID: "reg_01890a5d0c1e7000a000000000000001",
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/keyscope"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
@@ -199,6 +200,6 @@ func invalidToken() *fault.Fault {
 const exampleID urn.ID = "ses_01890a5d0c1e7000a000000000000060"
 
 var example = Session{
-	ID: exampleID, PrincipalID: "usr_01890a5d0c1e7000a000000000000007", Method: "password", Device: "laptop",
-	CreatedAt: 1767225600000000, LastSeenAt: 1767225600000000,
+	ID: exampleID, PrincipalID: sample.User, Method: "password", Device: "laptop",
+	CreatedAt: sample.Time, LastSeenAt: sample.Time,
 }

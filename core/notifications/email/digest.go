@@ -14,6 +14,7 @@ import (
 	"github.com/weir-store/weir/core/notifications"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/outbox"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
@@ -163,7 +164,7 @@ var Digest = op.NewCommand(Ops, op.Spec[DigestInput, op.Nothing]{
 	Since:   mail.Since,
 	Summary: "Schedule or send the daily digests of principals.",
 	Access:  op.Internal("notify"),
-	Example: DigestInput{Steps: []Step{{PrincipalID: "usr_01890a5d0c1e7000a000000000000007", Version: 1, DueAt: 1767258000000000}}},
+	Example: DigestInput{Steps: []Step{{PrincipalID: sample.User, Version: 1, DueAt: 1767258000000000}}},
 	Undo:    op.Final("what was sent was sent"),
 }, func(tx *op.Tx, in DigestInput) (op.Nothing, error) {
 	var added int64

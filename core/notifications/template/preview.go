@@ -70,11 +70,11 @@ func (d *Draft) render(v *op.View, org urn.ID, name string) (Parts, error) {
 		t.Text, t.HTML = d.Text, ""
 	}
 	t.Subject, t.HTML = cmp.Or(d.Subject, t.Subject), cmp.Or(d.HTML, t.HTML)
-	return t.Render(r, sample(name))
+	return t.Render(r, sampleValues(name))
 }
 
-// sample returns values like those of a real message.
-func sample(name string) mail.Values {
+// sampleValues returns values like those of a real message.
+func sampleValues(name string) mail.Values {
 	const (
 		site = "https://app.example.com"
 		at   = "2026-01-01T09:00:00Z"

@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity/mail"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -57,7 +58,7 @@ const (
 
 var (
 	exampleContent = Content{Subject: "Acme: {{title}}", Text: "{{body}} {{link}}", HTML: "<p>{{body}}</p>"}
-	example        = Template{Name: mail.Notification, Source: Cluster, Parts: Parts(exampleContent), Version: 1, UpdatedAt: 1767225600000000}
+	example        = Template{Name: mail.Notification, Source: Cluster, Parts: Parts(exampleContent), Version: 1, UpdatedAt: sample.Time}
 	exampleOf      = Template{Name: mail.Notification, OrgID: exampleOrg, Source: Organization, Parts: example.Parts, Version: 1, UpdatedAt: example.UpdatedAt}
 )
 

@@ -6,6 +6,7 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
@@ -78,7 +79,7 @@ var Get = op.NewQuery(Ops, op.Spec[Input, Quotas]{
 	Cost:    5,
 	Access:  op.May("read", op.Admin, func(in Input) op.Target { return op.Scope(in.ID) }).OrHolding(op.Administer),
 	Faults:  []fault.Code{fault.NotFound},
-	Example: Input{ID: exampleID},
+	Example: Input{ID: sample.Org},
 	Result:  example,
 }, func(v *op.View, in Input) (Quotas, error) {
 	if h, ok := tenancy.Find(v, in.ID); !ok || h.Kind != tenancy.KindOrg {
@@ -130,7 +131,7 @@ var Set = op.NewCommand(Ops, op.Spec[SetInput, Quotas]{
 	Since:     2,
 	Access:    op.On(op.Holding("update", op.Administer, op.ActAsHost), func(in SetInput) op.Target { return op.Scope(in.ID) }),
 	Faults:    []fault.Code{fault.NotFound, fault.VersionConflict},
-	Example:   SetInput{ID: exampleID, Members: new(int64(25))},
+	Example:   SetInput{ID: sample.Org, Members: new(int64(25))},
 	Result:    example,
 	Undo:      op.Reversible("quota.set"),
 	Versioned: true,
@@ -212,8 +213,6 @@ var _ = op.NewEntity(Ops, op.Entity{
 		return nil
 	},
 })
-
-const exampleID urn.ID = "org_01890a5d0c1e7000a000000000000006"
 
 var example = Quotas{Version: 1, Items: []Quota{
 	{Metric: Members, Limit: new(int64(25)), Used: 3}, {Metric: Invitations, Used: 1}, {Metric: Keys, Used: 4}, {Metric: Objects, Limit: new(int64(10)), Used: 12, Soft: true},

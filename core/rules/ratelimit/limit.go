@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
@@ -188,7 +189,7 @@ var _ = op.NewEntity(Ops, op.Entity{
 })
 
 var example = Limit{
-	Name: "default", Units: 120, Window: 60, ChangedAt: 1767225600000000, ChangedBy: "root", Version: 1,
+	Name: "default", Units: 120, Window: 60, ChangedAt: sample.Time, ChangedBy: "root", Version: 1,
 }
 
 // On is AppliesTo.

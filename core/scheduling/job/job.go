@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/scheduling/job/index"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -190,7 +191,7 @@ var exampleTemplate = Template{Definition: Definition{Queue: "reports", Name: "r
 
 // example returns a job for the documentation.
 func example(status string) Job {
-	const at = 1767225600000000
+	const at = sample.Time
 	j := Job{
 		ID: exampleID, ShownTemplate: ShownTemplate{exampleTemplate.WithDefaults(), op.SealedValue(exampleTemplate.Payload)},
 		Origin: Origin{OwnerID: "alice"}, Progress: Progress{Status: status, AvailableAt: at, CreatedAt: at},

@@ -6,6 +6,7 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/scheduling/job/index"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
@@ -107,7 +108,7 @@ var (
 	queueReaders = []op.Permission{op.ReadOps, op.WorkJobs, op.Administer}
 	exampleQueue = Queue{
 		Settings: Settings{Name: exampleTemplate.Queue, Limits: Limits{Concurrency: 20, MaxWaitingPerGroup: 1_000_000}, PausedScopes: []urn.ID{}},
-		Counts:   Counts{Queued: 12, Running: 4, Completed: 380}, OldestAvailableAt: 1767225600000000,
+		Counts:   Counts{Queued: 12, Running: 4, Completed: 380}, OldestAvailableAt: sample.Time,
 	}
 )
 

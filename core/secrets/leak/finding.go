@@ -3,6 +3,7 @@ package leak
 import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/secrets"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
@@ -59,8 +60,8 @@ func reads(v *op.View, object urn.ID) bool {
 }
 
 var example = Occurrence{
-	Found:   Found{SecretID: secrets.ExampleID, Version: 1, ObjectID: "obj_01890a5d0c1e7000a000000000000003", ObjectVersion: 1, Pointer: "/data/dsn"},
-	FoundAt: 1767225600000000,
+	Found:   Found{SecretID: secrets.ExampleID, Version: 1, ObjectID: sample.Object, ObjectVersion: 1, Pointer: "/data/dsn"},
+	FoundAt: sample.Time,
 }
 
 // FindingsInput selects a page of the findings of a secret.

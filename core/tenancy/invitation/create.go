@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity/identifier"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/tuple"
@@ -56,7 +57,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, CreateOutput]{
 		fault.NotFound, fault.PermissionDenied, fault.RoleHierarchy, fault.OrgNotActive, fault.ScopeFrozen, fault.PastExpiration,
 		fault.InvalidRole, fault.InvalidFormat, fault.InvalidID, fault.ManagedTuple, fault.ValidationFailed, fault.RateLimited,
 	},
-	Example:   CreateInput{ID: exampleOrg, Identifier: exampleText, Role: tenancy.Member, ExpiresAt: exampleLate, PreTuples: []PreTuple{exampleGrant}},
+	Example:   CreateInput{ID: sample.Org, Identifier: exampleText, Role: tenancy.Member, ExpiresAt: exampleLate, PreTuples: []PreTuple{exampleGrant}},
 	Result:    CreateOutput{exampleIn(StatusPending), exampleToken},
 	Undo:      op.Reversible("invitation.revoke"),
 	Normalize: func(in *CreateInput) *fault.Fault { return in.checkIdentifier() },

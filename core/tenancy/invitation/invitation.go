@@ -5,6 +5,7 @@ package invitation
 
 import (
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/tuple"
@@ -191,12 +192,9 @@ func (r *Row) shown(v state.View, org *tenancy.Header, at state.Time) Invitation
 }
 
 const (
-	exampleOrg  urn.ID = "org_01890a5d0c1e7000a000000000000006"
-	exampleUser urn.ID = "usr_01890a5d0c1e7000a000000000000007"
 	exampleID   urn.ID = "inv_01890a5d0c1e7000a000000000000051"
 	exampleText        = "alice@example.com"
-	exampleTime        = state.Time(1767225600000000)
-	exampleLate        = exampleTime + 7*24*3600*1_000_000
+	exampleLate        = sample.Time + 7*24*3600*1_000_000
 	// exampleToken has the format of a token.
 	exampleToken = "Zm9yIHRoZSBkb2N1bWVudHMsIGFuZCBubyByZWFsIG9uZQ"
 )
@@ -207,11 +205,11 @@ var exampleGrant = PreTuple{Relation: "editor", ObjectType: "doc", ObjectID: "01
 func exampleIn(status string) Invitation {
 	text := op.Sealed(exampleText)
 	i := Invitation{
-		ID: exampleID, OrgID: exampleOrg, Identifier: &text, Role: tenancy.Member, Status: status, PreTuples: []PreTuple{exampleGrant},
-		InvitedBy: exampleUser, CreatedAt: exampleTime, ExpiresAt: exampleLate,
+		ID: exampleID, OrgID: sample.Org, Identifier: &text, Role: tenancy.Member, Status: status, PreTuples: []PreTuple{exampleGrant},
+		InvitedBy: sample.User, CreatedAt: sample.Time, ExpiresAt: exampleLate,
 	}
 	if status != StatusPending {
-		at, by := exampleTime+3600*1_000_000, exampleUser
+		at, by := sample.Time+3600*1_000_000, sample.User
 		i.TerminalAt, i.TerminalBy = &at, &by
 	}
 	if status == StatusAccepted {

@@ -3,6 +3,7 @@ package invitation
 import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
@@ -23,7 +24,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Invitation]]{
 	Route:   "GET /v1/orgs/{id}/invitations",
 	Access:  op.May("read", op.Admin, func(in ListInput) op.Target { return op.Scope(in.ID) }).OrHolding(op.Administer),
 	Faults:  []fault.Code{fault.NotFound, fault.PermissionDenied},
-	Example: ListInput{ID: exampleOrg, Status: StatusPending},
+	Example: ListInput{ID: sample.Org, Status: StatusPending},
 	Result:  op.NewPage([]Invitation{exampleIn(StatusPending)}, ""),
 }, func(v *op.View, in ListInput) (op.Page[Invitation], error) {
 	o, ok := tenancy.Find(v, in.ID)

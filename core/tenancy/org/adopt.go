@@ -5,6 +5,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
@@ -34,8 +35,8 @@ var Adopt = op.NewCommand(Ops, op.Spec[AdoptInput, op.Page[ObjectOutcome]]{
 	Faults: []fault.Code{
 		fault.NotFound, fault.PermissionDenied, fault.OrgMismatch, fault.OrgNotActive, fault.ScopeFrozen, fault.InvalidCursor, fault.ValidationFailed, fault.ImportedObject,
 	},
-	Example:  AdoptInput{ID: exampleID, ObjectIDs: []urn.ID{exampleObject}},
-	Result:   op.NewPage([]ObjectOutcome{{ObjectID: exampleObject, Changed: true}}, ""),
+	Example:  AdoptInput{ID: sample.Org, ObjectIDs: []urn.ID{sample.Object}},
+	Result:   op.NewPage([]ObjectOutcome{{ObjectID: sample.Object, Changed: true}}, ""),
 	Undo:     op.Final("the organization of an object never changes"),
 	Validate: func(in *AdoptInput) *fault.Fault { return in.validate() },
 }, func(tx *op.Tx, in AdoptInput) (op.Page[ObjectOutcome], error) {

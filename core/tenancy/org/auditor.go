@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity/relation"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
@@ -196,7 +197,7 @@ var AddAuditor = op.NewCommand(Ops, op.Spec[AuditorInput, Auditor]{
 	Route:   "PUT /v1/orgs/{id}/auditors/{usr_id}",
 	Access:  changeAuditors,
 	Faults:  []fault.Code{fault.NotFound, fault.PermissionDenied, fault.OrgNotActive, fault.ScopeFrozen, fault.PreconditionFailed},
-	Example: AuditorInput{ID: exampleID, UsrID: exampleUser},
+	Example: AuditorInput{ID: sample.Org, UsrID: sample.User},
 	Result:  exampleAuditor,
 	Undo:    op.Reversible("org.remove_auditor"),
 }, func(tx *op.Tx, in AuditorInput) (Auditor, error) {
@@ -224,7 +225,7 @@ var RemoveAuditor = op.NewCommand(Ops, op.Spec[AuditorInput, op.Nothing]{
 	Route:   "DELETE /v1/orgs/{id}/auditors/{usr_id}",
 	Access:  changeAuditors,
 	Faults:  []fault.Code{fault.NotFound, fault.PermissionDenied},
-	Example: AuditorInput{ID: exampleID, UsrID: exampleUser},
+	Example: AuditorInput{ID: sample.Org, UsrID: sample.User},
 	Undo:    op.Reversible("org.add_auditor"),
 	Relief:  true,
 }, func(tx *op.Tx, in AuditorInput) (op.Nothing, error) {
@@ -250,7 +251,7 @@ var Auditors = op.NewQuery(Ops, op.Spec[AuditorsInput, op.Page[Auditor]]{
 	Route:   "GET /v1/orgs/{id}/auditors",
 	Access:  op.May("list", op.Read, func(in AuditorsInput) op.Target { return op.Scope(in.ID) }),
 	Faults:  []fault.Code{fault.PermissionDenied},
-	Example: AuditorsInput{ID: exampleID},
+	Example: AuditorsInput{ID: sample.Org},
 	Result:  op.NewPage([]Auditor{exampleAuditor}, ""),
 	Cursor:  []string{urn.PrefixUser, urn.PrefixService},
 }, func(v *op.View, in AuditorsInput) (op.Page[Auditor], error) {
@@ -272,6 +273,6 @@ var Auditors = op.NewQuery(Ops, op.Spec[AuditorsInput, op.Page[Auditor]]{
 })
 
 var exampleAuditor = Auditor{
-	ID: auditorID(exampleID, exampleUser), OrgID: exampleID, UsrID: exampleUser, Status: tenancy.StatusActive,
-	GrantedBy: exampleUser, GrantedAt: exampleTime, Version: 1,
+	ID: auditorID(sample.Org, sample.User), OrgID: sample.Org, UsrID: sample.User, Status: tenancy.StatusActive,
+	GrantedBy: sample.User, GrantedAt: sample.Time, Version: 1,
 }

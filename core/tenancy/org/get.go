@@ -2,6 +2,7 @@ package org
 
 import (
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -16,7 +17,7 @@ var Get = op.NewQuery(Ops, op.Spec[GetInput, Org]{
 	Summary: "Show an organization.",
 	Route:   "GET /v1/orgs/{id}",
 	Access:  op.May("read", op.Read, func(in GetInput) op.Target { return op.Scope(in.ID) }),
-	Example: GetInput{ID: exampleID},
+	Example: GetInput{ID: sample.Org},
 	Result:  example,
 }, func(v *op.View, in GetInput) (Org, error) {
 	h, ok := find(v, in.ID)

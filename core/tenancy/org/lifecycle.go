@@ -3,6 +3,7 @@ package org
 import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/tenancy"
 )
 
@@ -16,7 +17,7 @@ var Suspend = op.NewCommand(Ops, op.Spec[Input, Org]{
 	Route:     "POST /v1/orgs/{id}/suspend",
 	Access:    op.On(op.Holding("lifecycle_change", op.ActAsHost, op.Administer), target),
 	Faults:    []fault.Code{fault.NotFound, fault.AlreadyTerminal, fault.VersionConflict},
-	Example:   Input{ID: exampleID},
+	Example:   Input{ID: sample.Org},
 	Result:    exampleIn(tenancy.StatusSuspended),
 	Undo:      op.Reversible("org.reinstate"),
 	Relief:    true,
@@ -31,7 +32,7 @@ var Reinstate = op.NewCommand(Ops, op.Spec[Input, Org]{
 	Route:     "POST /v1/orgs/{id}/reinstate",
 	Access:    op.On(op.Holding("lifecycle_change", op.ActAsHost, op.Administer), target),
 	Faults:    []fault.Code{fault.NotFound, fault.InvalidTransition, fault.VersionConflict},
-	Example:   Input{ID: exampleID},
+	Example:   Input{ID: sample.Org},
 	Result:    example,
 	Undo:      op.Reversible("org.suspend"),
 	Versioned: true,
@@ -53,7 +54,7 @@ var Revoke = op.NewCommand(Ops, op.Spec[Input, Org]{
 	Route:     "POST /v1/orgs/{id}/revoke",
 	Access:    op.May("scope_dissolve", op.Own, target),
 	Faults:    []fault.Code{fault.NotFound, fault.AlreadyTerminal, fault.VersionConflict},
-	Example:   Input{ID: exampleID},
+	Example:   Input{ID: sample.Org},
 	Result:    exampleIn(tenancy.StatusRevoked),
 	Undo:      op.Final("a revoked organization stays revoked; create another, which may have its slug"),
 	Relief:    true,
@@ -68,7 +69,7 @@ var Freeze = op.NewCommand(Ops, op.Spec[Input, Org]{
 	Route:     "POST /v1/orgs/{id}/freeze",
 	Access:    op.May("lifecycle_change", op.Own, target),
 	Faults:    []fault.Code{fault.NotFound, fault.ScopeFrozen, fault.AlreadyTerminal, fault.VersionConflict},
-	Example:   Input{ID: exampleID},
+	Example:   Input{ID: sample.Org},
 	Result:    exampleIn(tenancy.StatusFrozen),
 	Undo:      op.Reversible("org.unfreeze"),
 	Relief:    true,
@@ -83,7 +84,7 @@ var Unfreeze = op.NewCommand(Ops, op.Spec[Input, Org]{
 	Route:     "POST /v1/orgs/{id}/unfreeze",
 	Access:    op.May("lifecycle_change", op.Own, target),
 	Faults:    []fault.Code{fault.NotFound, fault.AlreadyTerminal, fault.InvalidTransition, fault.VersionConflict},
-	Example:   Input{ID: exampleID},
+	Example:   Input{ID: sample.Org},
 	Result:    example,
 	Undo:      op.Reversible("org.freeze"),
 	Versioned: true,

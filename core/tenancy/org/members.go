@@ -3,6 +3,7 @@ package org
 import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
@@ -31,7 +32,7 @@ var AddMember = op.NewCommand(Ops, op.Spec[AddMemberInput, Membership]{
 		fault.NotFound, fault.PermissionDenied, fault.RoleHierarchy, fault.OrgNotActive, fault.ScopeFrozen, fault.PrincipalInactive,
 		fault.DuplicateMembership, fault.InvalidRole, fault.ValidationFailed, fault.PreconditionFailed,
 	},
-	Example:  AddMemberInput{ID: exampleID, UsrID: exampleNext.UsrID, Role: tenancy.Member},
+	Example:  AddMemberInput{ID: sample.Org, UsrID: exampleNext.UsrID, Role: tenancy.Member},
 	Result:   exampleNext,
 	Undo:     op.Reversible("membership.admin_remove"),
 	Validate: func(in *AddMemberInput) *fault.Fault { return tenancy.CheckExpiry(in.Role, in.ExpiresAt) },
@@ -63,7 +64,7 @@ var Members = op.NewQuery(Ops, op.Spec[MembersInput, op.Page[Membership]]{
 	Route:   "GET /v1/orgs/{id}/members",
 	Access:  op.May("list", op.Read, func(in MembersInput) op.Target { return op.Scope(in.ID) }),
 	Faults:  []fault.Code{fault.PermissionDenied},
-	Example: MembersInput{ID: exampleID, Status: tenancy.StatusActive},
+	Example: MembersInput{ID: sample.Org, Status: tenancy.StatusActive},
 	Result:  op.NewPage([]Membership{exampleMember, exampleNext}, ""),
 	Cursor:  []string{urn.PrefixMembership},
 }, func(v *op.View, in MembersInput) (op.Page[Membership], error) {

@@ -3,6 +3,7 @@ package org
 import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
@@ -80,13 +81,13 @@ var GetMembership = op.NewQuery(tenancy.Memberships, op.Spec[MembershipInput, Me
 })
 
 var exampleMember = Membership{
-	ID: "mem_01890a5d0c1e7000a000000000000008", UsrID: exampleUser, OrgID: exampleID, Role: tenancy.Owner, Status: tenancy.StatusActive,
-	CreatedAt: exampleTime, UpdatedAt: exampleTime, Version: 1,
+	ID: "mem_01890a5d0c1e7000a000000000000008", UsrID: sample.User, OrgID: sample.Org, Role: tenancy.Owner, Status: tenancy.StatusActive,
+	CreatedAt: sample.Time, UpdatedAt: sample.Time, Version: 1,
 }
 
 var exampleNext = Membership{
-	ID: "mem_01890a5d0c1e7000a000000000000009", UsrID: "usr_01890a5d0c1e7000a00000000000000a", OrgID: exampleID, Role: tenancy.Member,
-	Status: tenancy.StatusActive, InvitedBy: ref(exampleUser), CreatedAt: exampleTime, UpdatedAt: exampleTime, Version: 1,
+	ID: "mem_01890a5d0c1e7000a000000000000009", UsrID: "usr_01890a5d0c1e7000a00000000000000a", OrgID: sample.Org, Role: tenancy.Member,
+	Status: tenancy.StatusActive, InvitedBy: ref(sample.User), CreatedAt: sample.Time, UpdatedAt: sample.Time, Version: 1,
 }
 
 func ref[T any](value T) *T { return &value }
@@ -116,6 +117,6 @@ func exampleLeft() Membership {
 
 func exampleRemoved() Membership {
 	m := exampleLeft()
-	m.EndReason, m.RemovedBy = ref(tenancy.EndRemoved), ref(exampleUser)
+	m.EndReason, m.RemovedBy = ref(tenancy.EndRemoved), ref(sample.User)
 	return m
 }

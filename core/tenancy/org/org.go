@@ -4,6 +4,7 @@ package org
 
 import (
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
@@ -66,12 +67,6 @@ type Input struct {
 
 func target(in Input) op.Target { return op.Scope(in.ID) }
 
-const (
-	exampleID   urn.ID = "org_01890a5d0c1e7000a000000000000006"
-	exampleTime        = state.Time(1767225600000000)
-	exampleUser urn.ID = "usr_01890a5d0c1e7000a000000000000007"
-)
-
-var example = Org{ID: exampleID, Status: tenancy.StatusActive, Name: text("Example"), Slug: text("example"), CreatedAt: exampleTime, UpdatedAt: exampleTime, Version: 1}
+var example = Org{ID: sample.Org, Status: tenancy.StatusActive, Name: text("Example"), Slug: text("example"), CreatedAt: sample.Time, UpdatedAt: sample.Time, Version: 1}
 
 func text(s string) *string { return &s }

@@ -3,6 +3,7 @@ package org
 import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -32,7 +33,7 @@ var Transfer = op.NewCommand(Ops, op.Spec[TransferInput, Transferred]{
 		fault.NotFound, fault.PermissionDenied, fault.OrgMismatch, fault.FromNotActive, fault.ToNotActive, fault.FromNotOwner,
 		fault.SelfTransfer, fault.OrgNotActive, fault.ScopeFrozen, fault.SoleOwner, fault.InvalidRole, fault.PreconditionFailed,
 	},
-	Example: TransferInput{ID: exampleID, FromMemID: exampleMember.ID, ToMemID: exampleNext.ID, FromNewRole: tenancy.Member},
+	Example: TransferInput{ID: sample.Org, FromMemID: exampleMember.ID, ToMemID: exampleNext.ID, FromNewRole: tenancy.Member},
 	Result:  Transferred{FromMembership: exampleFormerOwner(), ToMembership: exampleAdmin()},
 	Undo:    op.Reversible("org.transfer_ownership in the other direction"),
 	Validate: func(in *TransferInput) *fault.Fault {

@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -57,8 +58,8 @@ var TransferObjects = op.NewCommand(objects.Ops, op.Spec[TransferObjectsInput, o
 		fault.NotFound, fault.PermissionDenied, fault.PrincipalInactive, fault.OrgMismatch, fault.OrgNotActive, fault.ScopeFrozen, fault.InvalidCursor,
 		fault.StepUpRequired, fault.PreconditionFailed,
 	},
-	Example:  TransferObjectsInput{PreviousOwnerID: exampleNext.UsrID, OwnerID: exampleUser, OrgID: exampleID},
-	Result:   op.NewPage([]ObjectOutcome{{ObjectID: exampleObject, Changed: true}}, ""),
+	Example:  TransferObjectsInput{PreviousOwnerID: exampleNext.UsrID, OwnerID: sample.User, OrgID: sample.Org},
+	Result:   op.NewPage([]ObjectOutcome{{ObjectID: sample.Object, Changed: true}}, ""),
 	Undo:     op.Reversible("object.transfer_all"),
 	Validate: func(in *TransferObjectsInput) *fault.Fault { _, f := parsePosition(in.Cursor); return f },
 }, func(tx *op.Tx, in TransferObjectsInput) (op.Page[ObjectOutcome], error) {
@@ -169,5 +170,3 @@ func parsePosition(cursor string) (p objects.Position, f *fault.Fault) {
 	}
 	return p, nil
 }
-
-const exampleObject urn.ID = "obj_01890a5d0c1e7000a000000000000003"

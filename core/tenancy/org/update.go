@@ -3,6 +3,7 @@ package org
 import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -38,7 +39,7 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Org]{
 	Access: op.Or(op.May("scope_modify", op.Admin, UpdateInput.target).Impersonable(),
 		"for may_send alone, cluster administrators", decideMaySend),
 	Faults:    []fault.Code{fault.NotFound, fault.PermissionDenied, fault.AlreadyTerminal, fault.ScopeFrozen, fault.VersionConflict, fault.OrgSlugFormat, fault.OrgSlugConflict},
-	Example:   UpdateInput{ID: exampleID, Name: op.Put("Example"), Slug: op.Clear[string]()},
+	Example:   UpdateInput{ID: sample.Org, Name: op.Put("Example"), Slug: op.Clear[string]()},
 	Result:    example,
 	Undo:      op.Reversible("org.update with the previous values"),
 	Versioned: true,

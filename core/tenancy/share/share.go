@@ -9,6 +9,7 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
@@ -182,5 +183,5 @@ const exampleID urn.ID = "shr_01890a5d0c1e7000a000000000000040"
 
 var example = Share{
 	ID: exampleID, ObjectType: "doc", ObjectID: "01890a5d-0c1e-7000-a000-000000000041", Relation: "reader",
-	CreatedBy: "alice", CreatedAt: 1767225600000000, ExpiresAt: 1767229200000000, SingleUse: true, Status: StatusActive,
+	CreatedBy: "alice", CreatedAt: sample.Time, ExpiresAt: 1767229200000000, SingleUse: true, Status: StatusActive,
 }

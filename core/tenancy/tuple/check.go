@@ -6,6 +6,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -37,7 +38,7 @@ var Check = op.NewQuery(Ops, op.Spec[CheckInput, Answer]{
 	Route:    "POST /v1/tuples/check",
 	Access:   op.Anyone("access_check"),
 	Faults:   []fault.Code{fault.NotFound, fault.PermissionDenied, fault.InvalidFormat, fault.InvalidID, fault.EmptyRelationSet, fault.EvaluationLimit},
-	Example:  CheckInput{SubjectType: urn.PrefixUser, SubjectID: exampleSubject, Relation: &example.Relation, ObjectType: urn.PrefixObject, ObjectID: exampleObject},
+	Example:  CheckInput{SubjectType: urn.PrefixUser, SubjectID: exampleSubject, Relation: &example.Relation, ObjectType: urn.PrefixObject, ObjectID: sample.Object},
 	Result:   Answer{Allowed: true, MatchedTupleID: &example.ID},
 	Validate: func(in *CheckInput) *fault.Fault { return in.validate() },
 }, func(v *op.View, in CheckInput) (Answer, error) {

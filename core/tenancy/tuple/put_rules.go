@@ -6,6 +6,7 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -100,5 +101,5 @@ var exampleRules = RuleSet{
 		{Type: nodeComputed, Relation: "editor"},
 		{Type: nodeHop, Tupleset: "parent", Computed: "viewer"},
 	}},
-	UpdatedAt: exampleTime, Version: 1,
+	UpdatedAt: sample.Time, Version: 1,
 }

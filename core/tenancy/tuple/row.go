@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/identity/relation"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
@@ -217,14 +218,12 @@ func (r *Row) Shown() Tuple {
 const (
 	exampleID      urn.ID = "tup_01890a5d0c1e7000a000000000000041"
 	exampleSubject urn.ID = "usr_01890a5d0c1e7000a000000000000001"
-	exampleObject  urn.ID = "obj_01890a5d0c1e7000a000000000000003"
-	exampleTime           = state.Time(1767225600000000)
 )
 
 var (
-	exampleKey = KeyInput{SubjectType: urn.PrefixUser, SubjectID: exampleSubject, Relation: "editor", ObjectType: urn.PrefixObject, ObjectID: exampleObject}
+	exampleKey = KeyInput{SubjectType: urn.PrefixUser, SubjectID: exampleSubject, Relation: "editor", ObjectType: urn.PrefixObject, ObjectID: sample.Object}
 	example    = Tuple{
 		ID: exampleID, SubjectType: urn.PrefixUser, SubjectID: exampleSubject, Relation: "editor",
-		ObjectType: urn.PrefixObject, ObjectID: exampleObject, CreatedAt: exampleTime, CreatedBy: "root",
+		ObjectType: urn.PrefixObject, ObjectID: sample.Object, CreatedAt: sample.Time, CreatedBy: "root",
 	}
 )
