@@ -51,15 +51,11 @@ func FindExpired(v state.View, at state.Time, after *op.Digest) (found []op.Dige
 		if x.expired(at) {
 			found = append(found, x.Under)
 		}
-		seen++
-		if seen == maxScanned || len(found) == maxExpired {
-			next = &x.Under
-		}
-		if next != nil {
-			break
+		if seen++; seen == maxScanned || len(found) == maxExpired {
+			return found, &x.Under
 		}
 	}
-	return found, next
+	return found, nil
 }
 
 // ForgetInput is the input of Forget.

@@ -36,7 +36,7 @@ func authenticatorKey(id string) key.Key {
 }
 
 // accountByKey returns the account that a security key is registered with.
-func accountByKey(v state.View, id string) (a *account, found bool) {
+func accountByKey(v state.View, id string) (*account, bool) {
 	for row := range byAuthenticator.Scan(v, state.Range{Prefix: authenticatorKey(id)}) {
 		return find(v, row.PrincipalID), true
 	}
