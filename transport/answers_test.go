@@ -5,13 +5,14 @@ import (
 	"flag"
 	"fmt"
 	"io"
-	"net"
 	"os"
 	"regexp"
 	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/weir-store/weir/tests/loopback"
 )
 
 var update = flag.Bool("update", false, "write testdata/responses.txt")
@@ -19,7 +20,7 @@ var update = flag.Bool("update", false, "write testdata/responses.txt")
 // exchange sends a request and returns the response as it is on the wire.
 func (s *store) exchange(token, method, target, body string, headers ...string) string {
 	s.t.Helper()
-	c, err := net.Dial("tcp", strings.TrimPrefix(s.url, "http://"))
+	c, err := loopback.Dial(s.t.Context(), "tcp", strings.TrimPrefix(s.url, "http://"))
 	if err != nil {
 		s.t.Fatal(err)
 	}

@@ -3,6 +3,8 @@ package transport_test
 import (
 	"bytes"
 	"context"
+	"crypto/tls"
+	"crypto/x509"
 	"encoding/pem"
 	"log/slog"
 	"net/http/httptest"
@@ -19,6 +21,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/tests/loopback"
 	"github.com/weir-store/weir/transport"
 	"github.com/weir-store/weir/transport/wire"
 )
@@ -149,7 +152,9 @@ func TestTLSWithACAOfOnesOwn(t *testing.T) {
 			}
 		})
 	}
-	answer, err := server.Client().Get(server.URL + "/livez")
+	roots := x509.NewCertPool()
+	roots.AddCert(server.Certificate())
+	answer, err := loopback.NewClient(loopback.Transport(&tls.Config{RootCAs: roots})).Get(server.URL + "/livez")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -5,13 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/weir-store/weir/client/weirtest"
+	"github.com/weir-store/weir/tests/loopback"
 )
 
 // zeros is an endless body.
@@ -34,7 +34,7 @@ func TestRefusalsOfLargeBodiesCanBeRead(t *testing.T) {
 		{"a client that asks first", authorized + "Content-Length: 67108864\r\nExpect: 100-continue\r\n", 0, http.StatusRequestEntityTooLarge},
 	} {
 		t.Run(row.name, func(t *testing.T) {
-			conn, err := net.Dial("tcp", strings.TrimPrefix(s.URL, "http://"))
+			conn, err := loopback.Dial(t.Context(), "tcp", strings.TrimPrefix(s.URL, "http://"))
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -12,6 +12,7 @@ import (
 	"github.com/weir-store/weir/client/weirtest"
 	"github.com/weir-store/weir/core"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/tests/loopback"
 	"github.com/weir-store/weir/transport/wire"
 )
 
@@ -42,7 +43,7 @@ func send(t *testing.T, s *weirtest.Store, method, target, body string, headers 
 		}
 		r.Header.Add(name, value)
 	}
-	got, err := http.DefaultClient.Do(r)
+	got, err := loopback.Client.Do(r)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -26,6 +26,7 @@ import (
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit"
+	"github.com/weir-store/weir/tests/loopback"
 	"github.com/weir-store/weir/transport"
 	"github.com/weir-store/weir/transport/wire"
 )
@@ -81,7 +82,7 @@ func (s *store) send(token, method, target, body string, headers ...string) answ
 	for i := 0; i < len(headers); i += 2 {
 		r.Header.Set(headers[i], headers[i+1])
 	}
-	answer, err := http.DefaultClient.Do(r)
+	answer, err := loopback.Client.Do(r)
 	if err != nil {
 		s.t.Fatal(err)
 	}

@@ -28,6 +28,7 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/internal/testkit"
+	"github.com/weir-store/weir/tests/loopback"
 	"github.com/weir-store/weir/transport"
 	"github.com/weir-store/weir/transport/middleware"
 	"github.com/weir-store/weir/transport/wire"
@@ -104,7 +105,7 @@ func TestBehindAProxyWithAPath(t *testing.T) {
 		for i := 0; i < len(headers); i += 2 {
 			r.Header.Set(headers[i], headers[i+1])
 		}
-		got, err := http.DefaultClient.Do(r)
+		got, err := loopback.Client.Do(r)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -171,7 +172,7 @@ func TestFeedBehindAProxy(t *testing.T) {
 	for range 2 {
 		r, _ := http.NewRequestWithContext(ctx, http.MethodGet, host+"/weir"+events.Stream.Path+query, http.NoBody)
 		r.Header = http.Header{"Authorization": {"Bearer " + token}, "Accept": {op.FeedType}, wire.HeaderLastEventID: {last}}
-		response, err := http.DefaultClient.Do(r)
+		response, err := loopback.Client.Do(r)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -20,6 +20,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit"
+	"github.com/weir-store/weir/tests/loopback"
 	"github.com/weir-store/weir/worker"
 	"github.com/weir-store/weir/worker/circuit"
 	"github.com/weir-store/weir/worker/outbound"
@@ -100,7 +101,7 @@ func (s *store) submit(body string) (status int, mediaType, answer string) {
 		return 0, "", ""
 	}
 	r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
-	reply, err := http.DefaultClient.Do(r)
+	reply, err := loopback.Client.Do(r)
 	if err != nil {
 		s.t.Error(err)
 		return 0, "", ""

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"github.com/weir-store/weir/tests/loopback"
 )
 
 // nameServer answers questions for addresses over UDP.
@@ -81,8 +83,7 @@ func (s *nameServer) set(name string, last byte) {
 
 func (s *nameServer) resolver() *net.Resolver {
 	return &net.Resolver{PreferGo: true, Dial: func(ctx context.Context, _, _ string) (net.Conn, error) {
-		var d net.Dialer
-		return d.DialContext(ctx, "udp", s.conn.LocalAddr().String())
+		return loopback.Dial(ctx, "udp", s.conn.LocalAddr().String())
 	}}
 }
 

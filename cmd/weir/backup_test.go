@@ -7,12 +7,13 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
-	"net/http"
 	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/weir-store/weir/tests/loopback"
 )
 
 // A store is backed up while it runs, the copies are verified, and one of them
@@ -92,7 +93,7 @@ func TestBackups(t *testing.T) {
 func rememberedBackup(t *testing.T, d *dev) {
 	t.Helper()
 	last := func(url string) string {
-		answer, err := http.Get(url + "/metrics")
+		answer, err := loopback.Client.Get(url + "/metrics")
 		if err != nil {
 			t.Fatal(err)
 		}

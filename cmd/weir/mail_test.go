@@ -5,7 +5,6 @@ package main
 import (
 	"io"
 	"net"
-	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
@@ -14,6 +13,8 @@ import (
 
 	"github.com/emersion/go-sasl"
 	"github.com/emersion/go-smtp"
+
+	"github.com/weir-store/weir/tests/loopback"
 )
 
 // tokenServer is a mail server that takes any access token, and reports it.
@@ -61,7 +62,7 @@ func TestAccessTokenForMail(t *testing.T) {
 	d := p.startDev("--mail-server", l.Addr().String(), "--mail-tls", "plain", "--mail-user", "weir@example.com", "--mail-oauth-token-file", file)
 	for _, token := range []string{"first", "second"} {
 		renew(token)
-		r, err := http.Post(d.URL+"/v1/auth/register", "application/json", strings.NewReader(`{"email":"`+token+`@example.com","password":"Correct-Horse-7"}`))
+		r, err := loopback.Client.Post(d.URL+"/v1/auth/register", "application/json", strings.NewReader(`{"email":"`+token+`@example.com","password":"Correct-Horse-7"}`))
 		if err != nil || r.Body.Close() != nil || r.StatusCode >= 300 {
 			t.Fatal(r, err)
 		}

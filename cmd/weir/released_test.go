@@ -25,6 +25,7 @@ import (
 	"github.com/weir-store/weir/core"
 	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/storage/badgerdb"
+	"github.com/weir-store/weir/tests/loopback"
 	"github.com/weir-store/weir/transport"
 )
 
@@ -232,7 +233,7 @@ func (p *recording) ask(c call) answered {
 			r.Header.Set(name, value)
 		}
 	}
-	answer, err := http.DefaultClient.Do(r)
+	answer, err := loopback.Client.Do(r)
 	if err != nil {
 		p.t.Fatal(err)
 	}

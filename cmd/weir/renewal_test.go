@@ -10,7 +10,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net/http"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -20,6 +19,7 @@ import (
 
 	"github.com/weir-store/weir/deploy"
 	"github.com/weir-store/weir/internal/process"
+	"github.com/weir-store/weir/tests/loopback"
 )
 
 // service is a node that runs as its systemd unit starts it.
@@ -140,7 +140,7 @@ func (s *service) until(what string, is func() bool) {
 
 // shown returns the certificate that clients get; nil while the node does not answer.
 func (s *service) shown() *x509.Certificate {
-	conn, err := tls.Dial("tcp", s.address, &tls.Config{InsecureSkipVerify: true})
+	conn, err := loopback.DialTLS(s.t.Context(), s.address, &tls.Config{InsecureSkipVerify: true})
 	if err != nil {
 		return nil
 	}
@@ -149,7 +149,7 @@ func (s *service) shown() *x509.Certificate {
 }
 
 func (s *service) metrics() string {
-	answer, err := (&http.Client{Transport: anyCertificate}).Get(s.node.URL + "/metrics")
+	answer, err := loopback.NewClient(anyCertificate).Get(s.node.URL + "/metrics")
 	if err != nil {
 		s.t.Fatal(err)
 	}

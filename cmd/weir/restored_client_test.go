@@ -15,6 +15,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/tests/loopback"
 )
 
 // currentServer sends requests to wherever the store is now, as a name in DNS does.
@@ -26,7 +27,7 @@ func (m *currentServer) RoundTrip(r *http.Request) (*http.Response, error) {
 		return nil, err
 	}
 	r.URL.Host = u.Host
-	return http.DefaultTransport.RoundTrip(r)
+	return loopback.Client.Transport.RoundTrip(r)
 }
 
 // staleClient is a client that goes on over a restore, with what it read before.

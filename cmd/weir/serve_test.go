@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"github.com/weir-store/weir/internal/process"
+	"github.com/weir-store/weir/tests/loopback"
 )
 
 func TestServeRefusesWrongSettings(t *testing.T) {
@@ -108,7 +109,7 @@ func TestServeRefusesTakenPorts(t *testing.T) {
 // get asks a node without a key.
 func get(t *testing.T, url string) (status int, says string) {
 	t.Helper()
-	answer, err := http.Get(url)
+	answer, err := loopback.Client.Get(url)
 	if err != nil {
 		t.Fatal(err)
 	}

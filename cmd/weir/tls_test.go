@@ -17,6 +17,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/weir-store/weir/tests/loopback"
 )
 
 // certificate writes a certificate of 127.0.0.1 that signs itself, and its key.
@@ -49,7 +51,11 @@ func certificate(t *testing.T) (cert, key string) {
 }
 
 // anyCertificate connects to nodes whatever their certificate is.
-var anyCertificate = &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, DisableKeepAlives: true}
+var anyCertificate = func() *http.Transport {
+	transport := loopback.Transport(&tls.Config{InsecureSkipVerify: true})
+	transport.DisableKeepAlives = true
+	return transport
+}()
 
 func TestTLS(t *testing.T) {
 	if testing.Short() {
@@ -61,7 +67,7 @@ func TestTLS(t *testing.T) {
 		d.URL: "max-age=63072000; includeSubDomains",
 		startDev(t, "--tls-cert", cert, "--tls-key", key, "--hsts-subdomains=false").URL: "max-age=63072000",
 	} {
-		client := &http.Client{Transport: anyCertificate}
+		client := loopback.NewClient(anyCertificate)
 		answer, err := client.Get(url + "/livez")
 		if err != nil {
 			t.Fatal(err)

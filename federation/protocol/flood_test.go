@@ -4,7 +4,6 @@ package protocol
 
 import (
 	"context"
-	"crypto/tls"
 	"flag"
 	"io"
 	"net/http"
@@ -20,6 +19,7 @@ import (
 
 	"github.com/weir-store/weir/core/connector/wire"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/tests/loopback"
 )
 
 var flood = flag.Duration("flood", 0, "measure the cost of each kind of overload for this long")
@@ -43,8 +43,8 @@ func overload(ctx context.Context, t *testing.T, kind, address string) {
 				body := io.Reader(strings.NewReader(`{"protocol":1,"link":"` + testLink + `"}`))
 				switch kind {
 				case "handshakes", "strangers":
-					d := tls.Dialer{Config: clientTLS(peer(testKey(map[string]byte{"handshakes": 3, "strangers": 5}[kind])))}
-					if conn, err := d.DialContext(ctx, "tcp", address); err == nil {
+					config := clientTLS(peer(testKey(map[string]byte{"handshakes": 3, "strangers": 5}[kind])))
+					if conn, err := loopback.DialTLS(ctx, address, config); err == nil {
 						_ = conn.Close()
 					}
 					continue
@@ -93,7 +93,7 @@ func TestFlood(t *testing.T) {
 		t.Run(kind, func(t *testing.T) {
 			var answered, refused atomic.Int64
 			address := start(t, true, ServerConfig{Answered: func(string, fault.Code) { answered.Add(1) }, Refused: func(string) { refused.Add(1) }})
-			other := NewClient(loopback, peer(otherKey, address))
+			other := NewClient(allowLoopback, peer(otherKey, address))
 			defer other.Close()
 			child, done := exec.Command(os.Args[0], "-test.run=^TestFlood$", "-flood="+flood.String()), make(chan error)
 			child.Env = append(os.Environ(), "FLOOD="+kind+" "+address)

@@ -22,12 +22,13 @@ import (
 
 	"github.com/weir-store/weir/core/connector/wire"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/tests/loopback"
 	"github.com/weir-store/weir/worker/outbound"
 )
 
 const testLink = "7d1f0000000000000000000000000000"
 
-var loopback = outbound.Config{Allow: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}}
+var allowLoopback = outbound.Config{Allow: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}}
 
 // Keys of the server (old and next), of two partners, and of a cluster without connectors.
 var oldKey, nextKey, partnerKey, otherKey, strangerKey = testKey(1), testKey(2), testKey(3), testKey(4), testKey(5)
@@ -80,7 +81,7 @@ func peer(own ed25519.PrivateKey, endpoints ...string) Peer {
 
 func call(t *testing.T, p Peer, name string, in any) (echoed, error) {
 	t.Helper()
-	c := NewClient(loopback, p)
+	c := NewClient(allowLoopback, p)
 	defer c.Close()
 	var out echoed
 	err := c.Call(t.Context(), name, in, &out)
@@ -174,7 +175,7 @@ func TestFailover(t *testing.T) {
 		calls.Add(1)
 		return nil, fault.New(fault.NoQuorum, "node 3 is down")
 	}}})
-	c := NewClient(loopback, peer(partnerKey, dead.Addr().String(), silent.Addr().String(), leaderless, start(t, false, ServerConfig{})))
+	c := NewClient(allowLoopback, peer(partnerKey, dead.Addr().String(), silent.Addr().String(), leaderless, start(t, false, ServerConfig{})))
 	defer c.Close()
 	if err := dead.Close(); err != nil {
 		t.Fatal(err)
@@ -194,7 +195,7 @@ func TestFailover(t *testing.T) {
 
 func TestControlDoesNotWaitForData(t *testing.T) {
 	entered, release, done := make(chan struct{}), make(chan struct{}), make(chan error)
-	c := NewClient(loopback, peer(partnerKey, start(t, false, ServerConfig{Handlers: map[string]Handler{wire.CallData: func(context.Context, *Request) (any, error) {
+	c := NewClient(allowLoopback, peer(partnerKey, start(t, false, ServerConfig{Handlers: map[string]Handler{wire.CallData: func(context.Context, *Request) (any, error) {
 		entered <- struct{}{}
 		<-release
 		return struct{}{}, nil
@@ -217,9 +218,10 @@ func TestControlDoesNotWaitForData(t *testing.T) {
 // rawClient sends any request with a key, over HTTP/2 or HTTP/1.1.
 func rawClient(tb testing.TB, own ed25519.PrivateKey, http2 bool) *http.Client {
 	tb.Helper()
-	transport := &http.Transport{TLSClientConfig: clientTLS(peer(own)), ForceAttemptHTTP2: http2, MaxIdleConnsPerHost: 64}
+	transport := loopback.Transport(clientTLS(peer(own)))
+	transport.ForceAttemptHTTP2 = http2
 	tb.Cleanup(transport.CloseIdleConnections)
-	return &http.Client{Transport: transport}
+	return loopback.NewClient(transport)
 }
 
 func TestLargeBodies(t *testing.T) {
@@ -244,7 +246,7 @@ func TestLargeBodies(t *testing.T) {
 func TestOnePartnerDoesNotLimitAnother(t *testing.T) {
 	t.Parallel()
 	address := start(t, false, ServerConfig{})
-	greedy := NewClient(loopback, peer(partnerKey, address))
+	greedy := NewClient(allowLoopback, peer(partnerKey, address))
 	defer greedy.Close()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
@@ -272,7 +274,7 @@ func TestOnePartnerDoesNotLimitAnother(t *testing.T) {
 func TestConnExporter(t *testing.T) {
 	address := start(t, true, ServerConfig{Handlers: map[string]Handler{wire.CallPair: func(_ context.Context, r *Request) (any, error) { return r.Exporter() }}})
 	p := peer(strangerKey)
-	conn, err := Dial(t.Context(), loopback, p.Destination(), p, address)
+	conn, err := Dial(t.Context(), allowLoopback, p.Destination(), p, address)
 	if err != nil {
 		t.Fatal(err)
 	}

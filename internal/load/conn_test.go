@@ -3,6 +3,7 @@ package load_test
 import (
 	"context"
 	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"io"
@@ -14,6 +15,7 @@ import (
 	"time"
 
 	"github.com/weir-store/weir/internal/load"
+	"github.com/weir-store/weir/tests/loopback"
 )
 
 // echo responds as the path specifies.
@@ -44,7 +46,8 @@ func connect(t *testing.T, server *httptest.Server, timeout time.Duration) func(
 	t.Helper()
 	var trust *tls.Config
 	if server.TLS != nil {
-		trust = server.Client().Transport.(*http.Transport).TLSClientConfig
+		trust = &tls.Config{RootCAs: x509.NewCertPool()}
+		trust.RootCAs.AddCert(server.Certificate())
 	}
 	s, err := load.ParseServer(server.URL+"/base", trust)
 	if err != nil {
@@ -229,7 +232,7 @@ func BenchmarkNetHTTP(b *testing.B) {
 			b.Fatal(err)
 		}
 		r.Header.Set("Authorization", "Bearer secret")
-		a, err := http.DefaultClient.Do(r)
+		a, err := loopback.Client.Do(r)
 		if err != nil {
 			b.Fatal(err)
 		}

@@ -22,6 +22,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit"
+	"github.com/weir-store/weir/tests/loopback"
 	"github.com/weir-store/weir/transport"
 )
 
@@ -65,7 +66,7 @@ func (s sender) post(want int, body string, headers ...string) op.JSON {
 		r.Header.Set(pair[0], pair[1])
 	}
 	length := s.Length()
-	answer, err := s.server.Client().Do(r)
+	answer, err := loopback.Client.Do(r)
 	if err != nil {
 		s.t.Fatal(err)
 	}

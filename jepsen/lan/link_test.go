@@ -8,6 +8,8 @@ import (
 	"os"
 	"testing"
 	"time"
+
+	"github.com/weir-store/weir/tests/loopback"
 )
 
 // A link has the same effects on packets between namespaces and in a relay.
@@ -24,11 +26,11 @@ func TestLinks(t *testing.T) {
 			t.Fatal(err)
 		}
 		serveEcho(t, l)
-		r, err := NewRelay(1, func(context.Context) (net.Conn, error) { return net.Dial("tcp", l.Addr().String()) })
+		r, err := NewRelay(1, func(ctx context.Context) (net.Conn, error) { return loopback.Dial(ctx, "tcp", l.Addr().String()) })
 		if err != nil {
 			t.Fatal(err)
 		}
-		testLinks(t, r.Set, func() (net.Conn, error) { return net.Dial("tcp", r.Address()) })
+		testLinks(t, r.Set, func() (net.Conn, error) { return loopback.Dial(t.Context(), "tcp", r.Address()) })
 		if err := r.Close(); err != nil {
 			t.Error(err)
 		}

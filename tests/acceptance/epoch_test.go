@@ -28,13 +28,14 @@ import (
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/jepsen/nemesis"
 	"github.com/weir-store/weir/server/keyring"
+	"github.com/weir-store/weir/tests/loopback"
 )
 
 var epochSecrets = flag.Int("epoch-secrets", 50, "secrets, each with its own data key, during the rotation of the keyring; the target is 100000")
 
 // keyFailures counts the responses of nodes that lacked a key. The client would hide them by repeating the call.
 type keyFailures struct {
-	http.Transport
+	*http.Transport
 	count atomic.Int64
 }
 
@@ -106,7 +107,7 @@ func TestEpochRotation(t *testing.T) {
 	if len(old) == 0 {
 		t.Fatal("the cluster is ready without an epoch key")
 	}
-	failures := &keyFailures{}
+	failures := &keyFailures{Transport: loopback.Transport(nil)}
 	defer failures.CloseIdleConnections()
 	c, err := client.New(r.Nodes(), r.Root, client.Attempts(1000), client.RoundTripper(failures))
 	noError(t, err)

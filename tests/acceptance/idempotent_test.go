@@ -6,7 +6,6 @@ import (
 	"bufio"
 	"bytes"
 	"io"
-	"net"
 	"net/http"
 	"path/filepath"
 	"strings"
@@ -15,6 +14,7 @@ import (
 	"time"
 
 	"github.com/weir-store/weir/jepsen/nemesis"
+	"github.com/weir-store/weir/tests/loopback"
 )
 
 // A repeated call has one effect and the same response on every node, also if the first node
@@ -142,7 +142,7 @@ func TestA2_04SlowRequests(t *testing.T) {
 // A body that stops arriving ends the request with a response.
 func TestA2_05SlowBodies(t *testing.T) {
 	t.Parallel() // it waits more than it works
-	conn, err := (&net.Dialer{}).DialContext(t.Context(), "tcp", strings.TrimPrefix(cluster.Nodes()[0], "http://"))
+	conn, err := loopback.Dial(t.Context(), "tcp", strings.TrimPrefix(cluster.Nodes()[0], "http://"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -16,6 +16,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"github.com/weir-store/weir/tests/loopback"
 )
 
 // buildIssuer builds the identity provider once.
@@ -128,12 +130,13 @@ func (e *elsewhere) logIn(t *testing.T, at, name string) *url.URL {
 	if err != nil {
 		t.Fatal(err)
 	}
-	browser := &http.Client{Jar: jar, CheckRedirect: func(r *http.Request, _ []*http.Request) error {
+	browser := loopback.NewClient(loopback.Client.Transport)
+	browser.Jar, browser.CheckRedirect = jar, func(r *http.Request, _ []*http.Request) error {
 		if !strings.HasPrefix(r.URL.String(), e.address) {
 			return http.ErrUseLastResponse
 		}
 		return nil
-	}}
+	}
 	page, err := browser.Get(at)
 	if err != nil {
 		t.Fatal(err)

@@ -13,6 +13,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/weir-store/weir/tests/loopback"
 )
 
 var emails = flag.Int("emails", 0, "measure the time for this number of notification e-mails, in steps of 250")
@@ -47,7 +49,7 @@ func browse(t *testing.T, method, address, media, body string) (status int, text
 		t.Fatal(err)
 	}
 	r.Header.Set("Content-Type", media)
-	reply, err := http.DefaultClient.Do(r)
+	reply, err := loopback.Client.Do(r)
 	if err != nil {
 		t.Fatal(err)
 	}

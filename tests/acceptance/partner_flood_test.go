@@ -20,6 +20,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/weir-store/weir/tests/loopback"
 	"github.com/weir-store/weir/tests/partner"
 )
 
@@ -159,7 +160,8 @@ func (l *partnerLink) sendLargeBodies(t *testing.T) {
 		size = 1 << 30
 	}
 	for i, length := range []int64{size, size, -1, -1} {
-		transport := &http.Transport{TLSClientConfig: l.Misbehave().TLS(), ForceAttemptHTTP2: i%2 == 0, DisableKeepAlives: true}
+		transport := loopback.Transport(l.Misbehave().TLS())
+		transport.ForceAttemptHTTP2, transport.DisableKeepAlives = i%2 == 0, true
 		var body spaces
 		r, err := http.NewRequestWithContext(t.Context(), http.MethodPost, "https://"+l.Status().Remote.Endpoints[i%3]+"/federation/v1/data", io.LimitReader(&body, size))
 		succeeds(t, err)

@@ -16,18 +16,24 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/weir-store/weir/tests/loopback"
 )
 
 // watched is the transport of all requests. It also checks the responses.
-var watched = &reader{next: &http.Transport{MaxIdleConnsPerHost: 128, DisableCompression: true}}
+var watched = func() *reader {
+	transport := loopback.Transport(nil)
+	transport.DisableCompression = true
+	return &reader{next: transport}
+}()
 
 // web keeps connections open, does not follow redirects and requests no compression, so that
 // tests see the original response.
-var web = &http.Client{
-	Timeout:       40 * time.Second,
-	Transport:     watched,
-	CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
-}
+var web = func() *http.Client {
+	c := loopback.NewClient(watched)
+	c.Timeout, c.CheckRedirect = 40*time.Second, func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
+	return c
+}()
 
 // header contains additional request headers: names and values in turn.
 type header []string

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"flag"
 	"iter"
+	"net/http"
 	"path/filepath"
 	"testing"
 	"time"
@@ -19,6 +20,7 @@ import (
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/jepsen/lan"
 	"github.com/weir-store/weir/jepsen/nemesis"
+	"github.com/weir-store/weir/tests/loopback"
 )
 
 var cutStream = flag.Bool("cut-stream", false, "cut off a node that serves a stream; needs network namespaces and 15 s")
@@ -29,10 +31,10 @@ type follower struct {
 	writer *client.Client
 }
 
-func newFollower(t *testing.T, nodes []string, token string, options ...client.Option) *follower {
+func newFollower(t *testing.T, nodes []string, token string, transport http.RoundTripper) *follower {
 	t.Helper()
-	reader, err := client.New(nodes, token, options...)
-	writer, other := client.New(nodes[1:], token, append(options, client.Attempts(100), client.AttemptTimeout(3*time.Second))...)
+	reader, err := client.New(nodes, token, client.RoundTripper(transport))
+	writer, other := client.New(nodes[1:], token, client.RoundTripper(transport), client.Attempts(100), client.AttemptTimeout(3*time.Second))
 	if err := errors.Join(err, other); err != nil {
 		t.Fatal(err)
 	}
@@ -65,7 +67,7 @@ func (f *follower) expect(t *testing.T, created ...objects.Object) {
 }
 
 func TestStreamResumesOnAnotherNode(t *testing.T) {
-	f := newFollower(t, cluster.Nodes(), newcomer(t, "alice").token)
+	f := newFollower(t, cluster.Nodes(), newcomer(t, "alice").token, loopback.Transport(nil))
 	before := f.create(t)
 	if err := cluster.Kill(0); err != nil {
 		t.Fatal(err)
@@ -83,7 +85,7 @@ func TestStreamEndsWithItsKey(t *testing.T) {
 	alice := newcomer(t, "alice")
 	token := alice.must(t, "POST", "/v1/principals/"+alice.id+"/keys", object{"name": "stream"})["token"].(string)
 	key, _ := urn.ParseToken(token)
-	f := newFollower(t, cluster.Nodes(), token)
+	f := newFollower(t, cluster.Nodes(), token, loopback.Transport(nil))
 	if a := alice.at(t, 1, "DELETE", "/v1/keys/"+string(key.KeyID), nil); a.status > 299 {
 		t.Fatal(a)
 	}
@@ -104,7 +106,7 @@ func TestStreamLeavesANodeThatIsCutOff(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = nodes.Close() })
-	f := newFollower(t, nodes.Nodes(), nodes.Root, client.RoundTripper(nodes.Means().Transport))
+	f := newFollower(t, nodes.Nodes(), nodes.Root, nodes.Means().Transport)
 	for _, path := range [][2]int{{0, 1}, {1, 0}, {0, 2}, {2, 0}} {
 		if err := nodes.Means().Cut(path[0], path[1], lan.Path{Cut: true}); err != nil {
 			t.Fatal(err)

@@ -18,6 +18,7 @@ import (
 
 	"github.com/weir-store/weir/client/webhook"
 	"github.com/weir-store/weir/internal/process"
+	"github.com/weir-store/weir/tests/loopback"
 )
 
 const webhooksPage = "webhooks.md"
@@ -81,7 +82,9 @@ func tryReceiver(t *testing.T, command func(port, secret string) *exec.Cmd) *pro
 	_, port, _ := net.SplitHostPort(address)
 	program := process.New("receiver", "http://"+address, filepath.Join(t.TempDir(), "output"))
 	// The programs listen on 127.0.0.1, which the nodes of these tests may not call.
-	proxy, err := serveReceiver(sink.TLS, httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: address}).ServeHTTP)
+	forward := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: address})
+	forward.Transport = loopback.Client.Transport
+	proxy, err := serveReceiver(sink.TLS, forward.ServeHTTP)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -99,7 +102,7 @@ func tryReceiver(t *testing.T, command func(port, secret string) *exec.Cmd) *pro
 		until(t, "a response of the receiver", func(ctx context.Context) bool {
 			req, _ := http.NewRequestWithContext(ctx, http.MethodPost, program.URL, strings.NewReader(body))
 			req.Header, _ = webhook.Sign([]string{secret}, "evt_1", []byte(signed), time.Now().Add(-age))
-			resp, err := http.DefaultClient.Do(req)
+			resp, err := loopback.Client.Do(req)
 			if err != nil {
 				return false
 			}

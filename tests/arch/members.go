@@ -5,10 +5,11 @@ import (
 	"go/ast"
 	"path"
 	"strconv"
+	"strings"
 )
 
 // Members finds uses of package members, such as net/http.Transport, outside the folders to
-// which the policy restricts them.
+// which the policy restricts them, and test code that creates its own connections.
 func (t *Tree) Members(p *Policy) ([]Finding, error) {
 	var found []Finding
 	for _, f := range t.files {
@@ -23,7 +24,12 @@ func (t *Tree) Members(p *Policy) ([]Finding, error) {
 				imported[spec.Name.Name] = name
 			}
 		}
+		testCode := f.test || within(f.dir, []string{"tests"})
+		var pointedTo ast.Node // a pointer type creates nothing
 		ast.Inspect(f.syntax, func(n ast.Node) bool {
+			if star, ok := n.(*ast.StarExpr); ok {
+				pointedTo = star.X
+			}
 			s, ok := n.(*ast.SelectorExpr)
 			if !ok {
 				return true
@@ -33,11 +39,15 @@ func (t *Tree) Members(p *Policy) ([]Finding, error) {
 				return true
 			}
 			member := imported[pkg.Name] + "." + s.Sel.Name
-			folders, pinned := p.pins[member]
-			if !pinned {
-				return true
+			text := ""
+			if folders, ok := p.via[member]; ok && testCode {
+				if n != pointedTo && !within(f.dir, folders) {
+					text = fmt.Sprintf("test code uses %s instead of %s", strings.Join(folders, ", "), member)
+				}
+			} else if folders, ok := p.pins[member]; ok {
+				text = f.outside(folders, member)
 			}
-			if text := f.outside(folders, member); text != "" {
+			if text != "" {
 				found = append(found, Finding{Rule: "member", Path: f.path, Line: t.line(s), Name: member, Text: text})
 			}
 			return true

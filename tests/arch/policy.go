@@ -14,6 +14,7 @@ const testFiles = "TEST"
 type Policy struct {
 	below map[string]map[string]bool // the packages that a package may import
 	pins  map[string][]string        // the folders that may import a path
+	via   map[string][]string        // the folders from which test code must get a member
 	pure  []string
 	uses  []grant
 }
@@ -23,7 +24,7 @@ type grant struct{ folders, packages []string }
 // ParsePolicy parses statements that end with a semicolon; # starts a comment. It returns an
 // error for the first invalid statement.
 func ParsePolicy(text string) (*Policy, error) {
-	p := &Policy{below: map[string]map[string]bool{"NONE": {}}, pins: map[string][]string{}}
+	p := &Policy{below: map[string]map[string]bool{"NONE": {}}, pins: map[string][]string{}, via: map[string][]string{}}
 	var plain strings.Builder
 	for line := range strings.Lines(text) {
 		code, _, _ := strings.Cut(line, "#")
@@ -42,16 +43,18 @@ func ParsePolicy(text string) (*Policy, error) {
 }
 
 func (p *Policy) statement(words []string) error {
-	keyword := slices.IndexFunc(words, func(w string) bool { return w == "<" || w == "only" || w == "pure" || w == "use" })
+	keyword := slices.IndexFunc(words, func(w string) bool { return slices.Contains([]string{"<", "only", "via", "pure", "use"}, w) })
 	if keyword < 0 {
-		return fmt.Errorf("no <, only, pure or use")
+		return fmt.Errorf("no <, only, via, pure or use")
 	}
 	left, right := names(words[:keyword]), words[keyword+1:]
 	switch words[keyword] {
 	case "<":
 		return p.chain(left, right)
 	case "only":
-		return p.pin(left, names(right))
+		return pin(p.pins, left, names(right))
+	case "via":
+		return pin(p.via, left, names(right))
 	case "pure":
 		p.pure = append(p.pure, names(right)...)
 	case "use":
@@ -94,15 +97,15 @@ func (p *Policy) chain(lower, rest []string) error {
 	}
 }
 
-func (p *Policy) pin(paths, folders []string) error {
+func pin(pins map[string][]string, paths, folders []string) error {
 	if len(paths) == 0 || len(folders) == 0 {
 		return fmt.Errorf("an empty list")
 	}
 	for _, m := range paths {
-		if p.pins[m] != nil {
+		if pins[m] != nil {
 			return fmt.Errorf("%s is pinned twice", m)
 		}
-		p.pins[m] = folders
+		pins[m] = folders
 	}
 	return nil
 }

@@ -14,6 +14,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"github.com/weir-store/weir/tests/loopback"
 )
 
 // hook handles a request in place of the proxy. next forwards the request to the node.
@@ -85,6 +87,7 @@ func (p *proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // to returns a handler that forwards requests to a node. It responds with 502 if the node is down.
 func (p *proxy) to(node string) http.Handler {
 	return &httputil.ReverseProxy{
+		Transport:     loopback.Client.Transport,
 		FlushInterval: -1,
 		ErrorLog:      slog.NewLogLogger(slog.DiscardHandler, slog.LevelError),
 		Rewrite: func(r *httputil.ProxyRequest) {

@@ -16,6 +16,7 @@ import (
 	"testing"
 
 	"github.com/weir-store/weir/jepsen/nemesis"
+	"github.com/weir-store/weir/tests/loopback"
 )
 
 // object is a JSON object.
@@ -121,7 +122,7 @@ func (u user) ask(t *testing.T, method, path string, body any) (status int, resu
 			t.Fatal(err)
 		}
 		request.Header = header
-		response, err := http.DefaultClient.Do(request)
+		response, err := loopback.Client.Do(request)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -10,9 +10,10 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"net/http"
 	"slices"
 	"time"
+
+	"github.com/weir-store/weir/tests/loopback"
 )
 
 // invitation is the file that the inviter passes to the acceptor.
@@ -113,10 +114,11 @@ func (p *Partner) Accept(ctx context.Context, file []byte, edit func(*Agreement)
 	p.c.link, p.c.remote, p.c.versions = inv.Link, inviter, versions{{Agreement: agreement, digest: Digest(text)}}
 	p.mu.Unlock()
 
-	once := &http.Transport{DisableKeepAlives: true, DialTLSContext: func(context.Context, string, string) (net.Conn, error) { return conn, nil }}
+	once := loopback.Transport(nil)
+	once.DisableKeepAlives, once.DialTLSContext = true, func(context.Context, string, string) (net.Conn, error) { return conn, nil }
 	var answer pairAnswer
 	request := pairRequest{Header{1, inv.Link}, identity, text, proof, time.Now().UTC().Truncate(time.Second)}
-	err = p.exchange(ctx, &Client{&http.Client{Transport: once, Timeout: timeout}, []string{endpoint}}, "pair", request, &answer)
+	err = p.exchange(ctx, clientWith(once, endpoint), "pair", request, &answer)
 	if err == nil && answer.AgreementDigest != Digest(text) {
 		err = errors.New("the inviter answered with the digest of another agreement")
 	}

@@ -16,6 +16,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/weir-store/weir/tests/loopback"
 )
 
 const (
@@ -65,9 +67,9 @@ func dial(ctx context.Context, key tls.Certificate, server Identity) (conn *tls.
 	defer cancel()
 	failures := errors.New("no endpoint is reachable")
 	for _, endpoint := range server.Endpoints {
-		conn, err := (&tls.Dialer{Config: clientTLS(key, server)}).DialContext(ctx, "tcp", endpoint)
+		conn, err := loopback.DialTLS(ctx, endpoint, clientTLS(key, server))
 		if err == nil {
-			return conn.(*tls.Conn), endpoint, nil
+			return conn, endpoint, nil
 		}
 		failures = errors.Join(failures, err)
 	}
@@ -177,8 +179,15 @@ type Client struct {
 }
 
 func newClient(key tls.Certificate, server Identity) *Client {
-	transport := &http.Transport{TLSClientConfig: clientTLS(key, server), ForceAttemptHTTP2: true, MaxConnsPerHost: 1}
-	return &Client{&http.Client{Transport: transport, Timeout: timeout}, server.Endpoints}
+	transport := loopback.Transport(clientTLS(key, server))
+	transport.ForceAttemptHTTP2, transport.MaxConnsPerHost = true, 1
+	return clientWith(transport, server.Endpoints...)
+}
+
+func clientWith(transport *http.Transport, endpoints ...string) *Client {
+	c := &Client{loopback.NewClient(transport), endpoints}
+	c.http.Timeout = timeout
+	return c
 }
 
 // Close closes the idle connections.

@@ -17,6 +17,8 @@ import (
 	"time"
 
 	"golang.org/x/mod/sumdb/tlog"
+
+	"github.com/weir-store/weir/tests/loopback"
 )
 
 // node is a running node with its HTTP address.
@@ -55,7 +57,7 @@ func start(t *testing.T) node {
 	defer tick.Stop()
 	deadline := time.After(30 * time.Second)
 	for {
-		if resp, err := http.Get(n.url + "/readyz"); err == nil {
+		if resp, err := loopback.Client.Get(n.url + "/readyz"); err == nil {
 			_ = resp.Body.Close() // only the status matters
 			if resp.StatusCode == http.StatusOK {
 				break
@@ -83,7 +85,7 @@ func (n node) ask(method, path, body string) []byte {
 	}
 	req.Header.Set("Authorization", "Bearer "+n.token)
 	req.Header.Set("Content-Type", "application/json")
-	resp, err := http.DefaultClient.Do(req)
+	resp, err := loopback.Client.Do(req)
 	if err != nil {
 		n.t.Fatal(err)
 	}

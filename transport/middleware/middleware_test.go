@@ -17,6 +17,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/tests/loopback"
 	"github.com/weir-store/weir/transport/middleware"
 	"github.com/weir-store/weir/transport/wire"
 )
@@ -198,7 +199,8 @@ func TestBodiesAreCountedAsTheyCome(t *testing.T) {
 		t.Run(row.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				p := serve(t, http.HandlerFunc(body))
-				transport := &http.Transport{DialContext: func(context.Context, string, string) (net.Conn, error) { return p.dial(), nil }}
+				transport := loopback.Transport(nil)
+				transport.DialContext = func(context.Context, string, string) (net.Conn, error) { return p.dial(), nil }
 				defer transport.CloseIdleConnections()
 				// The type hides the length, so that the body is sent in chunks.
 				content := struct{ io.Reader }{strings.NewReader(strings.Repeat(" ", row.size))}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/tests/loopback"
 	"github.com/weir-store/weir/worker/circuit"
 )
 
@@ -33,12 +34,12 @@ type bench struct {
 	*testing.T
 	board  circuit.Board
 	up     upstream
-	client http.Client
+	client *http.Client
 }
 
 func newBench(t *testing.T) *bench {
 	b := &bench{T: t, up: upstream{status: 200}}
-	b.client.Transport = b.board.Transport(&b.up)
+	b.client = loopback.NewClient(b.board.Transport(&b.up))
 	return b
 }
 

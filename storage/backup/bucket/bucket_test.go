@@ -9,7 +9,6 @@ import (
 	"io/fs"
 	"math/rand/v2"
 	"net"
-	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -21,6 +20,7 @@ import (
 	"github.com/weir-store/weir/storage/backup/bucket"
 	"github.com/weir-store/weir/storage/key"
 	"github.com/weir-store/weir/storage/memdb"
+	"github.com/weir-store/weir/tests/loopback"
 )
 
 // serverModule is an S3-compatible service for the tests. It is built on demand, so that it is
@@ -79,7 +79,7 @@ func serve(t *testing.T) (endpoint, dir string) {
 	tick := time.NewTicker(100 * time.Millisecond)
 	defer tick.Stop()
 	for range 600 {
-		if answer, err := http.Get("http://" + addr + "/"); err == nil {
+		if answer, err := loopback.Client.Get("http://" + addr + "/"); err == nil {
 			if err := answer.Body.Close(); err != nil {
 				t.Fatal(err)
 			}

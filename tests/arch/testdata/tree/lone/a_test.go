@@ -1,1 +1,5 @@
 package lone
+
+import "net/http"
+
+var _ *http.Client = &http.Client{} // want member
