@@ -11,6 +11,7 @@ import (
 )
 
 func TestPlacesOfBackups(t *testing.T) {
+	t.Parallel()
 	for _, row := range []struct{ place, path string }{
 		{"/tmp/x", "/tmp/x"},
 		{"x/y", "x/y"},

@@ -19,6 +19,7 @@ import (
 // A store is backed up while it runs, the copies are verified, and one of them
 // becomes a store again, in which the past is what it was.
 func TestBackups(t *testing.T) {
+	t.Parallel()
 	d := startDev(t)
 	admin := newProgram(t, "WEIR_SERVER="+d.URL, "WEIR_TOKEN="+d.token(t))
 	place := filepath.Join(admin.home, "backups")

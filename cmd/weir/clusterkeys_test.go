@@ -15,6 +15,7 @@ import (
 // The three steps end the use of lines that earlier versions took for keys, without a
 // moment in which nodes use a key that others do not accept.
 func TestFormerKeysAreRotated(t *testing.T) {
+	t.Parallel()
 	key := strings.Repeat("k", 40)
 	for _, row := range []struct{ name, file, used string }{
 		{"comment", "# the key of the production cluster\n" + key, key},

@@ -25,6 +25,7 @@ func owner(t *testing.T, org string) *program {
 
 // TestPairingMistakes covers what the guide does not: wrong input, and unconfirmed approvals.
 func TestPairingMistakes(t *testing.T) {
+	t.Parallel()
 	if testing.Short() {
 		t.Skip("starts processes")
 	}

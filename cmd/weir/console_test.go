@@ -34,6 +34,7 @@ func awaitOutput(t *testing.T, n *process.Node, pattern string) string {
 }
 
 func TestConsoleFlag(t *testing.T) {
+	t.Parallel()
 	if testing.Short() {
 		t.Skip("starts processes")
 	}
@@ -52,6 +53,7 @@ func TestConsoleFlag(t *testing.T) {
 }
 
 func TestTourPrintsConsoleAddress(t *testing.T) {
+	t.Parallel()
 	if testing.Short() {
 		t.Skip("starts processes")
 	}

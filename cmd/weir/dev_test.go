@@ -104,6 +104,7 @@ func (d *dev) token(t *testing.T) string {
 }
 
 func TestDev(t *testing.T) {
+	t.Parallel()
 	if testing.Short() {
 		t.Skip("starts processes")
 	}
@@ -291,6 +292,7 @@ func mainJob(t *testing.T, admin *program, d *dev) {
 }
 
 func TestOps(t *testing.T) {
+	t.Parallel()
 	p := newProgram(t)
 	out := p.ok("ops", "show", "object.create")
 	for _, said := range []string{"POST /v1/objects", "core/objects/create.go:", "weir object create --type note", "every active principal"} {

@@ -17,6 +17,7 @@ import (
 )
 
 func TestLoginWithPassword(t *testing.T) {
+	t.Parallel()
 	const email, password = "ann@example.com", "Correct-Horse-7\r\n"
 	d := startDev(t, "--dev-expose-tokens")
 	p := newProgram(t, "WEIR_SERVER="+d.URL)

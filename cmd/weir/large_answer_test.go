@@ -12,6 +12,7 @@ import (
 // A program of b4788ed wrote this directory: a bulk call whose answer was too large to be
 // stored is in its log, and stopped the node at each start. Now the node applies it.
 func TestLogWithLargeAnswerIsApplied(t *testing.T) {
+	t.Parallel()
 	if testing.Short() {
 		t.Skip("starts a process")
 	}

@@ -40,6 +40,7 @@ func (s tokenServer) Next(response []byte) (challenge []byte, done bool, err err
 
 // A program that renews the access token only replaces its file.
 func TestAccessTokenForMail(t *testing.T) {
+	t.Parallel()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

@@ -32,6 +32,7 @@ import (
 // TestReleasedData opens what each release wrote, and compares the answers with those
 // that the release gave. TestRecordRelease records them.
 func TestReleasedData(t *testing.T) {
+	t.Parallel()
 	if testing.Short() {
 		t.Skip("starts processes")
 	}

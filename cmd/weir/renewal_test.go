@@ -177,6 +177,7 @@ func leaf(t *testing.T, file string) *x509.Certificate {
 // TestRenewalUnderSystemd renews the certificate and the cluster key of a running
 // service, however the files are replaced, and breaks both.
 func TestRenewalUnderSystemd(t *testing.T) {
+	t.Parallel()
 	if testing.Short() {
 		t.Skip("starts processes")
 	}

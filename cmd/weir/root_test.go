@@ -43,6 +43,7 @@ func TestEveryCommandRefusesWhatItDoesNotKnow(t *testing.T) {
 }
 
 func TestManualAndCompletion(t *testing.T) {
+	t.Parallel()
 	p := newProgram(t)
 	p.ok("help", "man", "man1")
 	for _, page := range []string{"weir-config-check.1", "weir-sdk-typescript.1", "weir-db-history.1", "weir-obs-scaffold-k8s.1", "weir-dx-openapi-diff.1"} {
@@ -61,6 +62,7 @@ func TestManualAndCompletion(t *testing.T) {
 
 // TestSecretsOnTheCommandLine are refused, and not repeated where logs may keep them.
 func TestSecretsOnTheCommandLine(t *testing.T) {
+	t.Parallel()
 	p := newProgram(t)
 	for _, line := range []string{"login hunter2", "auth login --identifier ann@example.com --password hunter2", "key introspect --token=hunter2"} {
 		if r := p.run("", strings.Fields(line)...); r.status != 2 || strings.Contains(r.out+r.err, "hunter2") {
@@ -71,6 +73,7 @@ func TestSecretsOnTheCommandLine(t *testing.T) {
 
 // TestFiles writes what the program carries.
 func TestFiles(t *testing.T) {
+	t.Parallel()
 	p := newProgram(t)
 	for _, row := range []struct {
 		args   string
@@ -122,6 +125,7 @@ func TestFiles(t *testing.T) {
 
 // TestMonitoringWithoutDocker has all files written, and hears how to use them.
 func TestMonitoringWithoutDocker(t *testing.T) {
+	t.Parallel()
 	p := newProgram(t, "PATH=")
 	r := p.run("", "obs", "up", "--dir", "obs", "--metrics", "127.0.0.1:1,https://n2.example:8424")
 	for _, want := range []string{

@@ -51,6 +51,7 @@ func (v *vault) expectFile(t *testing.T, name, want string) {
 }
 
 func TestSecretImport(t *testing.T) {
+	t.Parallel()
 	v := startVault(t)
 	plain := "# database\r\nexport DB='" + plantedValue + "' # rotate in May\r\nPORT=80\r\nEMPTY=\r\nKEY=\"a\\nb\"\r\n"
 	v.write(t, "app.env", plain)
@@ -167,6 +168,7 @@ func (s *supervised) signal(t *testing.T, signal os.Signal, want string) {
 }
 
 func TestSecretRun(t *testing.T) {
+	t.Parallel()
 	v := startVault(t)
 	v.write(t, "app.env", "DB="+plantedValue)
 	id := strings.TrimSpace(v.owner.ok("secret", "import", "app.env", "--holder", "api", "-o", "name"))

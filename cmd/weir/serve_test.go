@@ -18,6 +18,7 @@ import (
 )
 
 func TestServeRefusesWrongSettings(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	write := func(name, text string) string {
 		path := filepath.Join(dir, name)
@@ -87,6 +88,7 @@ func TestServeRefusesWrongSettings(t *testing.T) {
 
 // All addresses that somebody else has are named at once, before anything is made.
 func TestServeRefusesTakenPorts(t *testing.T) {
+	t.Parallel()
 	taken := func() string {
 		l, err := net.Listen("tcp", "127.0.0.1:0")
 		if err != nil {
@@ -123,6 +125,7 @@ func get(t *testing.T, url string) (status int, says string) {
 // A node that is told to stop says so to balancers and goes on meanwhile. Told again,
 // it ends at once.
 func TestStoppingNodeAnswers(t *testing.T) {
+	t.Parallel()
 	if testing.Short() {
 		t.Skip("starts processes")
 	}
@@ -148,6 +151,7 @@ func TestStoppingNodeAnswers(t *testing.T) {
 // Metrics, checks and profiles are on the address of operators, and not on that of
 // clients.
 func TestOperatorsHaveAnAddress(t *testing.T) {
+	t.Parallel()
 	if testing.Short() {
 		t.Skip("starts processes")
 	}
@@ -168,6 +172,7 @@ func TestOperatorsHaveAnAddress(t *testing.T) {
 
 // TestTour is the main job of the product, on three processes.
 func TestTour(t *testing.T) {
+	t.Parallel()
 	if testing.Short() {
 		t.Skip("starts processes")
 	}
@@ -192,6 +197,7 @@ func TestTour(t *testing.T) {
 
 // A node that crashes writes no core dump, even if its environment asks for one.
 func TestNoCoreDump(t *testing.T) {
+	t.Parallel()
 	if testing.Short() {
 		t.Skip("starts processes")
 	}

@@ -15,6 +15,7 @@ import (
 // TestStopWithoutDataDirectory removes the data directory of a node, which cannot close
 // its storage engine then: the process must end all the same, and report it.
 func TestStopWithoutDataDirectory(t *testing.T) {
+	t.Parallel()
 	if testing.Short() {
 		t.Skip("starts processes")
 	}

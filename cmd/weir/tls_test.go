@@ -58,6 +58,7 @@ var anyCertificate = func() *http.Transport {
 }()
 
 func TestTLS(t *testing.T) {
+	t.Parallel()
 	if testing.Short() {
 		t.Skip("starts processes")
 	}

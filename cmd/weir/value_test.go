@@ -10,6 +10,7 @@ import (
 // An empty value is not an absent flag: the command would use the live store, the key in
 // the export, or the whole trail.
 func TestEmptyValuesAreRefused(t *testing.T) {
+	t.Parallel()
 	server := httptest.NewServer(http.NotFoundHandler())
 	defer server.Close()
 	for _, args := range []string{

@@ -61,6 +61,7 @@ for (const given of [{ version: 3 }, { if_match: '"v3"' }]) {
 // TestVersionsBelongToAnIncarnation has the generated clients go on over a restore: changes
 // that name a version come with the incarnation in which it was read.
 func TestVersionsBelongToAnIncarnation(t *testing.T) {
+	t.Parallel()
 	for _, row := range []struct {
 		name    string
 		command func(t *testing.T, url string) *exec.Cmd
@@ -75,7 +76,7 @@ func TestVersionsBelongToAnIncarnation(t *testing.T) {
 			}
 			c := exec.CommandContext(t.Context(), language(t, "go"), "run", "./try", url)
 			c.Dir = filepath.Dir(filepath.Dir(program))
-			c.Env = append(os.Environ(), "GOWORK=off", "GOFLAGS=-trimpath")
+			c.Env = append(os.Environ(), "GOWORK=off")
 			return c
 		}},
 		{"TypeScript", func(t *testing.T, url string) *exec.Cmd {

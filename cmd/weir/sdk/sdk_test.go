@@ -92,6 +92,7 @@ func main() {
 // TestTokensStayOutOfOutput gives the generated clients tokens with white space around
 // them, which is left out, and with characters that no token has.
 func TestTokensStayOutOfOutput(t *testing.T) {
+	t.Parallel()
 	const token = "weir_01890a5d0c1e7000a000000000000002_canary"
 	for _, row := range []struct {
 		name    string
@@ -108,7 +109,7 @@ func TestTokensStayOutOfOutput(t *testing.T) {
 			}
 			c := exec.CommandContext(t.Context(), language(t, "go"), "run", "./try", url)
 			c.Dir = filepath.Dir(filepath.Dir(program))
-			c.Env = append(os.Environ(), "GOWORK=off", "GOFLAGS=-trimpath")
+			c.Env = append(os.Environ(), "GOWORK=off")
 			return c
 		}},
 	} {
@@ -134,6 +135,7 @@ func TestTokensStayOutOfOutput(t *testing.T) {
 // TestPythonRepeatsOnlyWhatMayHelp has the generated client call a server that
 // refuses at first.
 func TestPythonRepeatsOnlyWhatMayHelp(t *testing.T) {
+	t.Parallel()
 	python3, dir := language(t, "python3"), written(t, python)
 	for _, row := range []struct {
 		name, problem, script string
