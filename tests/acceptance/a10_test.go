@@ -145,6 +145,7 @@ except weir.Unreachable:
 `
 
 func TestA10_03PythonClient(t *testing.T) {
+	shareCluster(t)
 	python := language(t, "python3")
 	first, second := t.TempDir(), t.TempDir()
 	for _, folder := range []string{first, second} {
@@ -211,6 +212,7 @@ console.log("done");
 `
 
 func TestA10_03TypeScriptClient(t *testing.T) {
+	shareCluster(t)
 	node, compiler := language(t, "node"), language(t, "tsc")
 	folder, out := t.TempDir(), t.TempDir()
 	mustWeir(t, "sdk", "ts", "--dir", folder)
@@ -286,6 +288,7 @@ func main() {
 `
 
 func TestA10_03GoClient(t *testing.T) {
+	shareCluster(t)
 	folder := t.TempDir()
 	mustWeir(t, "sdk", "go", "--dir", folder)
 	writeAll(t, map[string]string{
@@ -307,6 +310,7 @@ func TestA10_03GoClient(t *testing.T) {
 
 // TestA10_03PostmanCollection sends a request of the collection like Postman.
 func TestA10_03PostmanCollection(t *testing.T) {
+	shareCluster(t)
 	folder := t.TempDir()
 	mustWeir(t, "sdk", "postman", "--dir", folder)
 	raw, err := os.ReadFile(filepath.Join(folder, "weir.postman_collection.json"))

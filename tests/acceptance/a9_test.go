@@ -24,6 +24,7 @@ func described(visit func(method, path string, o *openapi3.Operation)) {
 }
 
 func TestA9_01DocumentIsCompleteAndTheSameEverywhere(t *testing.T) {
+	shareCluster(t)
 	first := person{}.at(t, 0, "GET", "/openapi.json", nil)
 	sum := sha256.Sum256(first.body)
 	for node := range 3 {
@@ -78,6 +79,7 @@ func TestA9_01DocumentIsCompleteAndTheSameEverywhere(t *testing.T) {
 
 // TestA9_01PartsMakeTheWhole checks that each part is a valid document.
 func TestA9_01PartsMakeTheWhole(t *testing.T) {
+	shareCluster(t)
 	found := map[string]int{}
 	for _, name := range []string{"auth", "tenancy", "objects", "rules", "audit", "ops"} {
 		a := person{}.ask(t, "GET", "/v1/openapi/"+name+".json", nil)
@@ -112,6 +114,7 @@ func TestA9_01PartsMakeTheWhole(t *testing.T) {
 // TestA9_02ProblemsAreAsTheDocumentSays triggers errors of the gateway and the state machine.
 // The responses of all other tests are compared with the document too; see reader.
 func TestA9_02ProblemsAreAsTheDocumentSays(t *testing.T) {
+	shareCluster(t)
 	alice, bob := newcomer(t, "alice"), newcomer(t, "bob")
 	id := alice.note(t, object{"n": 1})
 	path, key := "/v1/objects/"+id, random()
@@ -155,6 +158,7 @@ func TestA9_02ProblemsAreAsTheDocumentSays(t *testing.T) {
 }
 
 func TestA9_03DocumentHasNoFindings(t *testing.T) {
+	shareCluster(t)
 	mustWeir(t, "dx", "openapi", "lint")
 	var paths []string
 	for path := range watched.document.Paths.Map() {

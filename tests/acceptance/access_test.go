@@ -8,6 +8,7 @@ import (
 )
 
 func TestChecks(t *testing.T) {
+	shareCluster(t)
 	owner, bob, eve := newcomer(t, "owner"), newcomer(t, "bob"), newcomer(t, "eve")
 	scope, id := owner.scope(t, ""), owner.note(t, object{})
 	owner.add(t, scope, bob, "viewer")
@@ -75,6 +76,7 @@ func TestChecks(t *testing.T) {
 }
 
 func TestPermissions(t *testing.T) {
+	shareCluster(t)
 	auditor := newcomer(t, "auditor")
 	path := "/v1/principals/" + auditor.id + "/permissions"
 	auditor.ask(t, "GET", "/v1/audit/verify", nil).is(t, 403, "permission-denied")

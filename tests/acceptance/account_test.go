@@ -59,6 +59,7 @@ func login(t *testing.T, email, password string) (person, object) {
 // Register on one node, verify on the next, log in on the third: then every node knows the
 // user.
 func TestA1_01RegisterVerifyLoginMe(t *testing.T) {
+	shareCluster(t)
 	nobody, email := person{}, address()
 	body := object{"email": email, "password": goodPassword, "display_name": "Ann"}
 	first := nobody.at(t, 0, "POST", "/v1/auth/register", body)
@@ -119,6 +120,9 @@ func TestA1_01RegisterVerifyLoginMe(t *testing.T) {
 // The leader crashes during a registration. After a retry with the same idempotency key, there
 // is one user and one e-mail.
 func TestA1_01RegisterOutlivesTheLeader(t *testing.T) {
+	if ranInChild(t) {
+		return
+	}
 	email, key := address(), random()
 	body := object{"email": email, "password": goodPassword}
 	var victim int
@@ -155,6 +159,7 @@ func TestA1_01RegisterOutlivesTheLeader(t *testing.T) {
 
 // A user who registers with an invitation becomes a member when the address is verified.
 func TestA1_01RegisterWithAnInvitation(t *testing.T) {
+	shareCluster(t)
 	c, nobody := newCompany(t), person{}
 	email := address()
 	i, token := c.owner.invite(t, c, object{"identifier": email})
@@ -193,6 +198,7 @@ func TestA1_01RegisterWithAnInvitation(t *testing.T) {
 }
 
 func TestA1_02PasswordPolicy(t *testing.T) {
+	shareCluster(t)
 	nobody, name := person{}, "mallory."+random()[:4]
 	email := name + "@example.com"
 	for _, row := range []struct {
@@ -260,6 +266,7 @@ func TestA1_03Lockout(t *testing.T) {
 // A session is used on every node and revoked on one. No call that starts after the response
 // succeeds on any node.
 func TestA1_05NothingSucceedsBehindTheEnd(t *testing.T) {
+	shareCluster(t)
 	email := someone(t)
 	for round := range 3 {
 		who, tokens := login(t, email, goodPassword)
@@ -293,6 +300,7 @@ func TestA1_05NothingSucceedsBehindTheEnd(t *testing.T) {
 
 // Everything that ends a session ends it on all nodes, from the response on.
 func TestA1_05SessionListAndRevoke(t *testing.T) {
+	shareCluster(t)
 	nobody, email := person{}, someone(t)
 	here, tokens := login(t, email, goodPassword)
 	there, other := login(t, email, goodPassword)
@@ -356,6 +364,7 @@ func TestA1_05SessionListAndRevoke(t *testing.T) {
 // Users who close their account lose access everywhere immediately, also with API keys, until
 // an administrator reopens it.
 func TestA1_05DisableOneself(t *testing.T) {
+	shareCluster(t)
 	email := someone(t)
 	me, _ := login(t, email, goodPassword)
 	key := person{id: me.id, token: me.must(t, "POST", "/v1/auth/api-keys", object{"name": "k", "scopes": []string{"auth.me", "user.disable"}})["key"].(string)}

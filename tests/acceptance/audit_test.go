@@ -7,6 +7,7 @@ import (
 	"encoding/binary"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -16,6 +17,7 @@ import (
 )
 
 func TestWhoSeesTheTrail(t *testing.T) {
+	shareCluster(t)
 	alice, bob := newcomer(t, "alice"), newcomer(t, "bob")
 	id := alice.note(t, object{})
 	alice.must(t, "PUT", "/v1/objects/"+id, object{"data": object{}}, "X-Request-Id", "request-of-alice")
@@ -65,25 +67,8 @@ func TestWhoSeesTheTrail(t *testing.T) {
 }
 
 func TestNodesAgreeOnTheTrail(t *testing.T) {
+	afterOthers(t)
 	sameHeads(t)
-}
-
-// sameHeads verifies the audit trail on all nodes up to the same entry and compares the
-// results.
-func sameHeads(t *testing.T) {
-	t.Helper()
-	to := string(root().must(t, "GET", "/v1/audit/verify", nil)["last"].(json.Number))
-	var heads []string
-	for node := range 3 {
-		v := root().at(t, node, "GET", "/v1/audit/verify?to="+to, nil).good(t)
-		if v["valid"] != true || v["last"] != json.Number(to) || v["checked"] != json.Number(to) {
-			t.Errorf("node %d: %v", node, v)
-		}
-		heads = append(heads, v["head"].(string))
-	}
-	if heads[0] != heads[1] || heads[1] != heads[2] {
-		t.Errorf("the heads at %s are %v", to, heads)
-	}
 }
 
 // witness reads the audit trail of a node with third-party tools. It implements
@@ -170,6 +155,9 @@ func (w witness) entries(n int64) [][]byte {
 }
 
 func TestProofsVerify(t *testing.T) {
+	for range 6 { // more entries than fit into two tiles
+		root().must(t, "POST", "/v1/objects/bulk", object{"items": slices.Repeat([]object{{"type": "note", "data": object{}}}, 100)})
+	}
 	old, _ := witness{t, 0}.checkpoint(true)
 	newcomer(t, "somebody")
 	now, raw := witness{t, 1}.checkpoint(true)
@@ -261,6 +249,7 @@ func rootOf(t *testing.T, entries [][]byte) tlog.Hash {
 }
 
 func TestExports(t *testing.T) {
+	shareCluster(t)
 	var exports [3][]byte
 	for node := range exports {
 		exports[node] = witness{t, node}.read("export?from=1&to=20")

@@ -73,6 +73,7 @@ func once(t *testing.T, path string, body object, status int, code string) (toke
 // Add a security key and log in with it, each step on another node. A signature is valid for
 // one login, and a copy of it for none.
 func TestA1_07SecurityKey(t *testing.T) {
+	shareCluster(t)
 	nobody, email, key := person{}, someone(t), authenticator.New(site, page)
 	ann, _ := login(t, email, goodPassword)
 	program := root().must(t, "POST", "/v1/principals/"+ann.id+"/keys", object{"name": "program"})["token"].(string)
@@ -116,6 +117,7 @@ func TestA1_07SecurityKey(t *testing.T) {
 
 // A passkey logs in its user without a password or another factor, once per challenge.
 func TestA1_07Passkey(t *testing.T) {
+	shareCluster(t)
 	nobody, email, key := person{}, someone(t), authenticator.New(site, page)
 	ann, _ := login(t, email, goodPassword)
 	ann.enroll(t, key, object{"name": "telephone", "passkey": true})

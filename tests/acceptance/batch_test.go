@@ -25,6 +25,7 @@ func (p person) owns(t *testing.T) int {
 }
 
 func TestBatches(t *testing.T) {
+	shareCluster(t)
 	alice, bob := newcomer(t, "alice"), newcomer(t, "bob")
 	scope := alice.scope(t, "")
 	alice.add(t, scope, bob, "viewer")
@@ -50,6 +51,7 @@ func TestBatches(t *testing.T) {
 }
 
 func TestBatchesFailAsOne(t *testing.T) {
+	shareCluster(t)
 	alice, bob := newcomer(t, "alice"), newcomer(t, "bob")
 	scope, shared := alice.scope(t, ""), alice.note(t, object{})
 	foreign := bob.scope(t, "")
@@ -90,6 +92,7 @@ func TestBatchesFailAsOne(t *testing.T) {
 }
 
 func TestBatchesRepeated(t *testing.T) {
+	shareCluster(t)
 	alice := newcomer(t, "alice")
 	key := random()
 	in := object{"operations": []object{create(6), create(7)}}

@@ -1,23 +1,22 @@
-//go:build e2e
-
 package acceptance_test
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"flag"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/weir-store/weir/jepsen/nemesis"
+	"github.com/weir-store/weir/tests/built"
 )
 
-// cluster is the three nodes that all tests share; dir holds their data and logs.
+// cluster is the three nodes that tests share; dir holds their data and logs.
 var (
 	cluster *nemesis.Processes
 	dir     string
@@ -27,90 +26,103 @@ func TestMain(m *testing.M) {
 	flag.Parse()
 	if testing.Short() {
 		fmt.Println("acceptance: not run with -short, as it starts processes")
-		os.Exit(0)
+		return
 	}
-	code, err := run(m)
+	var err error
+	if dir, err = os.MkdirTemp("", "weir-acceptance-"); err == nil {
+		err = withServices(func(options nemesis.Options) error { return run(m, options) })
+	}
+	if err == nil {
+		err = os.RemoveAll(dir)
+	}
 	if err != nil {
-		fmt.Fprintln(os.Stderr, err)
-		code = 1
+		fmt.Fprintf(os.Stderr, "%v\nlogs and data of the nodes are kept in %s\n", err, dir)
+		os.Exit(1)
 	}
-	os.Exit(code)
 }
 
 // run builds the program, starts the nodes, runs the tests and ends the nodes.
-// What the nodes wrote is kept if something failed.
-func run(m *testing.M) (code int, err error) {
-	if dir, err = os.MkdirTemp("", "weir-acceptance-"); err != nil {
-		return 1, err
+func run(m *testing.M, options nemesis.Options) (err error) {
+	var tags []string
+	if options.Failpoints {
+		tags = []string{"failpoints"}
 	}
-	defer func() {
-		if code != 0 || err != nil {
-			fmt.Fprintln(os.Stderr, "logs and data of the nodes are kept in", dir)
-			return
-		}
-		err = os.RemoveAll(dir)
-	}()
-	binary := filepath.Join(dir, "weir")
-	build := []string{"build", "-o", binary}
-	if *crash {
-		build = append(build, "-tags", "failpoints")
-		for name, value := range crashSettings {
-			if err := os.Setenv(name, value); err != nil {
-				return 1, err
-			}
-		}
+	options.Dir, options.Nodes = dir, 3
+	if options.Binary, err = built.Weir(dir, tags...); err != nil {
+		return err
 	}
-	if out, err := exec.Command("go", append(build, "github.com/weir-store/weir/cmd/weir")...).CombinedOutput(); err != nil {
-		return 1, fmt.Errorf("build: %w\n%s", err, out)
-	}
-	if err := errors.Join(steal(filepath.Join(dir, "stolen")), openSite(), openSink(filepath.Join(dir, "certificates"))); err != nil {
-		return 1, err
-	}
-	defer sink.Close()
-	server, err := post.open()
-	if err != nil {
-		return 1, err
-	}
-	defer func() { err = errors.Join(err, server.Close()) }()
-	collector, err := traced.open(filepath.Join(dir, "traces"))
-	if err != nil {
-		return 1, err
-	}
-	defer collector.Close()
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
-	options := nemesis.Options{Binary: binary, Dir: dir, Nodes: 3, Failpoints: *crash}
-	if *large != "" {
-		options.Spare = 1
-	}
 	if cluster, err = nemesis.Launch(ctx, options); err != nil {
-		return 1, err
+		return err
 	}
-	defer func() {
-		if err = errors.Join(err, cluster.Close(), planted.search(dir)); err != nil {
-			code = 1
-		}
-	}()
+	defer func() { err = errors.Join(err, cluster.Close(), planted.search(dir)) }()
 	if err := watched.open(ctx, cluster.Nodes()[0]); err != nil {
-		return 1, fmt.Errorf("the document of the nodes: %w", err)
+		return fmt.Errorf("the document of the nodes: %w", err)
 	}
 	key, err := os.ReadFile(filepath.Join(dir, "cluster.key"))
 	if err != nil {
-		return 1, err
+		return err
 	}
-	for kind, secret := range map[string]string{
-		"root key": cluster.Root, "host key": cluster.Host, "cluster key": strings.TrimSpace(string(key)), "key of the collector": collectorKey,
-		"password of the mail server": mailPassword,
-	} {
+	for kind, secret := range map[string]string{"root key": cluster.Root, "host key": cluster.Host, "cluster key": strings.TrimSpace(string(key))} {
 		planted.add(kind, secret)
 	}
-	code = m.Run()
-	if err := keepMetrics(); err != nil {
-		return 1, err
+	if m.Run() != 0 {
+		err = errors.New("tests failed")
 	}
+	err = errors.Join(err, keepMetrics())
 	for _, wrong := range watched.findings() {
-		fmt.Fprintln(os.Stderr, "not as the document says:", wrong)
-		code = 1
+		err = errors.Join(err, fmt.Errorf("not as the document says: %s", wrong))
 	}
-	return code, nil
+	return err
+}
+
+// keepMetrics saves the metrics of the nodes beside their logs.
+func keepMetrics() error {
+	for node := range 3 {
+		a, err := send(context.Background(), node, "", "GET", "/metrics", nil, nil)
+		if err == nil {
+			err = os.WriteFile(filepath.Join(dir, cluster.Name(node)+".metrics"), a.body, 0o600)
+		}
+		if err != nil {
+			return fmt.Errorf("metrics of %s: %w", cluster.Name(node), err)
+		}
+	}
+	return nil
+}
+
+func leader(ctx context.Context) (int, bool) {
+	for node := range 3 {
+		try, cancel := context.WithTimeout(ctx, 2*time.Second)
+		a, err := send(try, node, cluster.Root, "GET", "/v1/cluster", nil, nil)
+		cancel()
+		var status struct {
+			LeaderID string `json:"leader_id"`
+		}
+		if err != nil || a.status != 200 || json.Unmarshal(a.body, &status) != nil {
+			continue
+		}
+		if i := cluster.Index(status.LeaderID); i >= 0 {
+			return i, true
+		}
+	}
+	return -1, false
+}
+
+// sameHeads verifies the audit trail on all nodes up to the same entry and compares the
+// results.
+func sameHeads(t *testing.T) {
+	t.Helper()
+	to := string(root().must(t, "GET", "/v1/audit/verify", nil)["last"].(json.Number))
+	var heads []string
+	for node := range 3 {
+		v := root().at(t, node, "GET", "/v1/audit/verify?to="+to, nil).good(t)
+		if v["valid"] != true || v["last"] != json.Number(to) || v["checked"] != json.Number(to) {
+			t.Errorf("node %d: %v", node, v)
+		}
+		heads = append(heads, v["head"].(string))
+	}
+	if heads[0] != heads[1] || heads[1] != heads[2] {
+		t.Errorf("the heads at %s are %v", to, heads)
+	}
 }

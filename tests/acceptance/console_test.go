@@ -41,6 +41,7 @@ func (b browser) does(t *testing.T, site, method, path string, body any, more ..
 // A web console logs in without access of scripts to the tokens. Each call may go to another
 // node.
 func TestA1_01ConsoleKeepsTheSession(t *testing.T) {
+	shareCluster(t)
 	const here, elsewhere = "same-origin", "cross-site"
 	email := someone(t)
 	in := object{"identifier": email, "password": goodPassword}

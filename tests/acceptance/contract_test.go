@@ -94,6 +94,7 @@ func misplaced(id, principal string) []refused {
 }
 
 func TestRefusedRequests(t *testing.T) {
+	shareCluster(t)
 	alice := newcomer(t, "alice")
 	id := alice.note(t, object{"n": 1})
 	for _, row := range append(malformed(id), misplaced(id, alice.id)...) {
@@ -131,6 +132,7 @@ func num(v any) int64 {
 }
 
 func TestKeysThatDoNotOpen(t *testing.T) {
+	shareCluster(t)
 	alice := newcomer(t, "alice")
 	id := alice.note(t, object{})
 	keys := alice.ask(t, "GET", "/v1/principals/"+alice.id+"/keys", nil).items(t)
@@ -168,6 +170,7 @@ func TestKeysThatDoNotOpen(t *testing.T) {
 }
 
 func TestVersions(t *testing.T) {
+	shareCluster(t)
 	alice := newcomer(t, "alice")
 	id := alice.note(t, object{"n": 1})
 	path := "/v1/objects/" + id
@@ -233,6 +236,7 @@ func TestMakingOnlyWhatIsNotThere(t *testing.T) {
 }
 
 func TestNumbersAreKept(t *testing.T) {
+	shareCluster(t)
 	alice := newcomer(t, "alice")
 	const data = `{"big":1152921504606846977,"money":1.10,"small":1e-400,"text":"é \u2028"}`
 	id := alice.must(t, "POST", "/v1/objects", `{"type":"note","data":`+data+`}`)["id"].(string)
@@ -250,6 +254,7 @@ func TestNumbersAreKept(t *testing.T) {
 }
 
 func TestIdempotency(t *testing.T) {
+	shareCluster(t)
 	alice := newcomer(t, "alice")
 	key := random()
 	in := object{"type": "note", "data": object{"n": 1}}
@@ -288,6 +293,7 @@ func TestIdempotency(t *testing.T) {
 }
 
 func TestRequestIDs(t *testing.T) {
+	shareCluster(t)
 	for _, row := range []struct {
 		name, given string
 		kept        bool
@@ -302,6 +308,7 @@ func TestRequestIDs(t *testing.T) {
 }
 
 func TestPages(t *testing.T) {
+	shareCluster(t)
 	alice, bob := newcomer(t, "alice"), newcomer(t, "bob")
 	var want []string
 	for range 5 {
@@ -333,6 +340,7 @@ func TestPages(t *testing.T) {
 }
 
 func TestReadingThePast(t *testing.T) {
+	shareCluster(t)
 	alice := newcomer(t, "alice")
 	made := alice.ask(t, "POST", "/v1/objects", object{"type": "note", "data": object{"n": 1}})
 	path := "/v1/objects/" + made.good(t)["id"].(string)
@@ -354,6 +362,7 @@ func TestReadingThePast(t *testing.T) {
 }
 
 func TestService(t *testing.T) {
+	shareCluster(t)
 	for _, path := range []string{"/livez", "/readyz", "/startupz", "/metrics", "/openapi.json", "/v1/openapi.json", "/problems/version-conflict"} {
 		for node := range 3 {
 			if a := (person{}).at(t, node, "GET", path, nil); a.status != 200 || len(a.body) == 0 {

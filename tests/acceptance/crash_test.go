@@ -97,6 +97,7 @@ func isElsewhere(point string) bool {
 // The table contains all fail points of the write path, the log, copies, installs and cluster
 // formation.
 func TestEachFailpointHasAWay(t *testing.T) {
+	t.Parallel()
 	all := declared(t)
 	for _, point := range all {
 		if points[point] == "" && !isElsewhere(point) {

@@ -100,6 +100,7 @@ func (r *rig) storedKeyring(t *testing.T, node int) *keyring.Keyring {
 
 // One member is away when the rotation begins. The leader dies before it returns, and is away when it ends.
 func TestEpochRotation(t *testing.T) {
+	startsNodes(t)
 	r := newRig(t, nemesis.Options{Binary: filepath.Join(dir, "weir")})
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute+time.Duration(*epochSecrets)*20*time.Millisecond)
 	defer cancel()

@@ -32,6 +32,7 @@ func app(t *testing.T, seed string, steps int64) string {
 // Add an authenticator app and log in with it. Each code is valid for one login, also if it is
 // sent to all nodes at once.
 func TestA1_07SecondFactor(t *testing.T) {
+	shareCluster(t)
 	nobody, email := person{}, someone(t)
 	ann, _ := login(t, email, goodPassword)
 	in := object{"identifier": email, "password": goodPassword}
@@ -111,6 +112,7 @@ func TestA1_07SecondFactor(t *testing.T) {
 
 // An API key has the permissions of its permission scopes and its owner, until it is revoked.
 func TestA1_06APIKeys(t *testing.T) {
+	shareCluster(t)
 	ann, _ := login(t, someone(t), goodPassword)
 	note := ann.note(t, object{})
 	made := ann.ask(t, "POST", "/v1/auth/api-keys", object{"name": "backup", "scopes": []string{"object.read"}, "ttl_hours": 24})
@@ -173,6 +175,7 @@ func TestA1_06APIKeys(t *testing.T) {
 // An organization requires multi-factor authentication. Users without a second factor can log
 // in only to add one.
 func TestA1_07RequiredFactor(t *testing.T) {
+	shareCluster(t)
 	c, email := newCompany(t), someone(t)
 	ann, _ := login(t, email, goodPassword)
 	i, _ := c.owner.invite(t, c, object{"identifier": email})

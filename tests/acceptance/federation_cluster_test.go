@@ -13,7 +13,6 @@ import (
 	"maps"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -22,6 +21,7 @@ import (
 	"time"
 
 	"github.com/weir-store/weir/jepsen/nemesis"
+	"github.com/weir-store/weir/tests/built"
 )
 
 // federation is a group of clusters with three nodes each, in network namespaces if the machine allows them.
@@ -51,11 +51,7 @@ type side struct {
 
 // buildWithFailpoints returns the program for wrong clocks.
 var buildWithFailpoints = sync.OnceValues(func() (string, error) {
-	binary := filepath.Join(dir, "failpoints", "weir")
-	if out, err := exec.Command("go", "build", "-tags", "failpoints", "-o", binary, "github.com/weir-store/weir/cmd/weir").CombinedOutput(); err != nil {
-		return "", fmt.Errorf("%w\n%s", err, out)
-	}
-	return binary, nil
+	return built.Weir(filepath.Join(dir, "failpoints"), "failpoints")
 })
 
 // newFederation starts two clusters.

@@ -11,6 +11,7 @@ import (
 
 // The leader has the metrics that dashboards and alerts use, and the doctor checks from each node.
 func TestFederationMonitoring(t *testing.T) {
+	startsNodes(t)
 	f := newFederation(t)
 	a, b := f.connect(t, nil)
 	b.receives(t, a.share(t, "invoice"))

@@ -89,6 +89,7 @@ func expect(t *testing.T, out string, texts ...string) {
 }
 
 func TestFirstCluster(t *testing.T) {
+	startsNodes(t)
 	for _, program := range []string{"openssl", "curl"} {
 		language(t, program)
 	}
@@ -96,10 +97,12 @@ func TestFirstCluster(t *testing.T) {
 }
 
 func TestGoClient(t *testing.T) {
+	shareCluster(t)
 	expect(t, runProgram(t, "go.md"), "changed by others: true", `before: {"title":"draft"}`, "has version 2")
 }
 
 func TestSmallApplication(t *testing.T) {
+	shareCluster(t)
 	const page = "application.md"
 	t.Run("command line", func(t *testing.T) {
 		script := strings.Join(commands.FindAllString(guide(t, page), -1), "")
@@ -120,6 +123,7 @@ func TestSmallApplication(t *testing.T) {
 }
 
 func TestFederationGuide(t *testing.T) {
+	startsNodes(t)
 	expect(t, runCommands(t, "federation.md"),
 		"your words", "weir connector accept FILE", "partner's words", "you receive", "the partner must approve too",
 		`{"total":1.10}`, "imported-object", "status 4\n", "flowing", "verdict  healthy", "received items 1 of epoch 1",
@@ -127,10 +131,12 @@ func TestFederationGuide(t *testing.T) {
 }
 
 func TestSecretsGuide(t *testing.T) {
+	shareCluster(t)
 	expect(t, runCommands(t, "secrets.md"), "DB_PASSWORD", "correct-horse-battery-staple\n", "another-long-password-2", "secret-access-denied", "status 4\n", "denied")
 }
 
 func TestConsentGuide(t *testing.T) {
+	shareCluster(t)
 	out := runCommands(t, "consent.md")
 	expect(t, out, "accepted", "false", "note", "membership", "member", "Evil", "Dan")
 	if _, object, _ := strings.Cut(out, "obj_"); strings.Contains(strings.Split(object, "mem_")[0], "org_") {

@@ -28,6 +28,7 @@ func (p person) user(t *testing.T) string {
 // Which users a header can name, and for which a host application may act, tested on every
 // node.
 func TestWhomAHostMayActFor(t *testing.T) {
+	shareCluster(t)
 	host, alice := newHost(t), newcomer(t, "alice")
 	user := host.user(t)
 	suspended, archived := host.user(t), host.user(t)
@@ -82,6 +83,7 @@ func TestWhomAHostMayActFor(t *testing.T) {
 
 // A header without a valid user, or with two, is rejected and not ignored.
 func TestHeadersThatNameNobody(t *testing.T) {
+	shareCluster(t)
 	host := newHost(t)
 	user := host.user(t)
 	for name, values := range map[string][]string{
@@ -119,6 +121,7 @@ func TestHeadersThatNameNobody(t *testing.T) {
 
 // Revoking a host application takes effect on every node with the response.
 func TestHostsEndEverywhereAtOnce(t *testing.T) {
+	shareCluster(t)
 	for _, row := range []struct {
 		name   string
 		end    func(t *testing.T, host person, user string)
@@ -161,6 +164,7 @@ func TestHostsEndEverywhereAtOnce(t *testing.T) {
 // Writes that were accepted before the permission was revoked are not applied afterwards: each
 // is authorized at its position in the log.
 func TestNoWriteBehindTheEndOfAHost(t *testing.T) {
+	shareCluster(t)
 	host := newHost(t)
 	const writers, most = 9, 400
 	revisions, under := make(chan uint64, writers*most), make(chan struct{}, writers*most)
@@ -200,6 +204,7 @@ func TestNoWriteBehindTheEndOfAHost(t *testing.T) {
 
 // Permissions, cursors and idempotency keys are those of the user; the audit trail names both.
 func TestActingForAUser(t *testing.T) {
+	shareCluster(t)
 	host := newHost(t)
 	user, other := host.user(t), host.user(t)
 	act := []string{"X-Act-As", user}
@@ -252,6 +257,7 @@ func TestActingForAUser(t *testing.T) {
 // The host application created with the cluster can act for users immediately, on every node,
 // and has no other permissions.
 func TestTheFirstHost(t *testing.T) {
+	shareCluster(t)
 	host := person{id: "host", token: cluster.Host}
 	me := host.must(t, "GET", "/v1/me", nil)
 	if held, _ := me["permissions"].([]any); me["id"] != "host" || me["kind"] != "service" || len(held) != 1 || held[0] != "org.host" {
@@ -269,6 +275,7 @@ func TestTheFirstHost(t *testing.T) {
 
 // Users over HTTP.
 func TestUsers(t *testing.T) {
+	shareCluster(t)
 	host, eve := newHost(t), newcomer(t, "eve")
 	made := host.ask(t, "POST", "/v1/users", object{"display_name": "Ada"})
 	made.is(t, 201, "")
@@ -325,6 +332,7 @@ func TestUsers(t *testing.T) {
 
 // Ids over HTTP: one case for each rule.
 func TestIds(t *testing.T) {
+	shareCluster(t)
 	alice := newcomer(t, "alice")
 	const digits, uuid = "01890a5d0c1e7000a000000000000001", "01890a5d-0c1e-7000-a000-000000000001"
 	for _, row := range []struct {

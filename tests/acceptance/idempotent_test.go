@@ -20,6 +20,9 @@ import (
 // A repeated call has one effect and the same response on every node, also if the first node
 // was killed and has restarted.
 func TestA3_01RepeatedCalls(t *testing.T) {
+	if ranInChild(t) {
+		return
+	}
 	alice := newcomer(t, "alice")
 	in := object{"type": "note", "data": object{"n": 1}}
 	key := random()
@@ -53,6 +56,7 @@ func TestA3_01RepeatedCalls(t *testing.T) {
 // Reusing an idempotency key with another input is rejected. With another caller or route it
 // is a different key.
 func TestA3_02ReusedKeys(t *testing.T) {
+	shareCluster(t)
 	alice, bob := newcomer(t, "alice"), newcomer(t, "bob")
 	in, key := object{"type": "note", "data": object{"n": 1}}, random()
 	id := alice.must(t, "POST", "/v1/objects", in, "Idempotency-Key", key)["id"].(string)
@@ -73,6 +77,7 @@ func TestA3_02ReusedKeys(t *testing.T) {
 // Of several writes based on one version, one succeeds. The others receive the current
 // version.
 func TestA3_03Versions(t *testing.T) {
+	shareCluster(t)
 	alice := newcomer(t, "alice")
 	made := alice.must(t, "POST", "/v1/objects", object{"type": "note", "data": object{}})
 	path := "/v1/objects/" + made["id"].(string)
@@ -120,8 +125,8 @@ func read(t *testing.T, resp *http.Response) answer {
 
 // A request that exceeds its time limit gets a response in time.
 func TestA2_04SlowRequests(t *testing.T) {
-	t.Setenv("WEIR_REQUEST_TIMEOUT", "3s")
-	r := newRig(t, nemesis.Options{Binary: filepath.Join(dir, "weir")})
+	startsNodes(t)
+	r := newRig(t, nemesis.Options{Binary: filepath.Join(dir, "weir"), Env: []string{"WEIR_REQUEST_TIMEOUT=3s"}})
 	for node := range 3 {
 		req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, r.Nodes()[node]+whoAmI, nil)
 		if err != nil {
@@ -141,7 +146,7 @@ func TestA2_04SlowRequests(t *testing.T) {
 
 // A body that stops arriving ends the request with a response.
 func TestA2_05SlowBodies(t *testing.T) {
-	t.Parallel() // it waits more than it works
+	shareCluster(t)
 	conn, err := loopback.Dial(t.Context(), "tcp", strings.TrimPrefix(cluster.Nodes()[0], "http://"))
 	if err != nil {
 		t.Fatal(err)

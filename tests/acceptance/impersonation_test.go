@@ -33,6 +33,7 @@ func (p person) impersonate(t *testing.T, user, mode string) (id string) {
 // After the response to DELETE on one node, no later call under the impersonation succeeds on
 // any node.
 func TestA1_04ImpersonationNothingSucceedsBehindTheEnd(t *testing.T) {
+	shareCluster(t)
 	admin, _ := supporter(t)
 	user := newcomer(t, "ann")
 	for round := range 3 {
@@ -73,6 +74,7 @@ func TestA1_04ImpersonationNothingSucceedsBehindTheEnd(t *testing.T) {
 
 // Required inputs and permissions.
 func TestA1_04ImpersonationIsRefused(t *testing.T) {
+	shareCluster(t)
 	admin, _ := supporter(t)
 	user, other := newcomer(t, "ann"), newcomer(t, "ben")
 	asleep := newcomer(t, "zoe")
@@ -114,6 +116,7 @@ func TestA1_04ImpersonationIsRefused(t *testing.T) {
 // The administrator reads and writes as the user, without additional access, and the audit
 // trail names both.
 func TestA1_04ImpersonationActsAsTheUser(t *testing.T) {
+	shareCluster(t)
 	admin, _ := supporter(t)
 	user := newcomer(t, "ann")
 	draft := user.note(t, object{"title": "draft"})
@@ -182,6 +185,7 @@ func TestA1_04ImpersonationActsAsTheUser(t *testing.T) {
 // A browser stores the impersonation, which is useless without the administrator's
 // credentials.
 func TestA1_04ImpersonationInABrowser(t *testing.T) {
+	shareCluster(t)
 	admin, tokens := supporter(t)
 	user, thief := newcomer(t, "ann"), newcomer(t, "eve")
 	a := admin.ask(t, "POST", "/v1/admin/impersonate/start", object{"user_id": user.id, "reason": "cannot see the invoices"})
@@ -223,6 +227,7 @@ func TestA1_04ImpersonationInABrowser(t *testing.T) {
 
 // It expires at the time in the first response, and the audit trail records this.
 func TestA1_04ImpersonationExpires(t *testing.T) {
+	shareCluster(t)
 	admin, _ := supporter(t)
 	user := newcomer(t, "ann")
 	begun := admin.must(t, "POST", "/v1/admin/impersonations", object{"user_id": user.id, "reason": "cannot see the invoices", "ttl_seconds": 1})

@@ -35,6 +35,7 @@ func accepting(invitation object) string {
 // An invitation from one node is accepted on another, by a person without an account, who is
 // then a user and member on all nodes.
 func TestInviteAndAccept(t *testing.T) {
+	shareCluster(t)
 	c := newCompany(t)
 	to, document := address(), uuid()
 	root().must(t, "POST", "/v1/principals/"+c.owner.id+"/permissions", object{"permission": "tuples.write"})
@@ -105,6 +106,7 @@ func TestInviteAndAccept(t *testing.T) {
 
 // A user accepts through a host application or with their own key.
 func TestWhoMayAccept(t *testing.T) {
+	shareCluster(t)
 	c := newCompany(t)
 	to := address()
 	i, token := c.admin.invite(t, c, object{"identifier": to})
@@ -146,6 +148,7 @@ func TestWhoMayAccept(t *testing.T) {
 
 // Rejected inputs, and callers without permission.
 func TestInvitationsThatAreRefused(t *testing.T) {
+	shareCluster(t)
 	c := newCompany(t)
 	pre := func(relation, typ, id string) object {
 		return object{"pre_tuples": []any{object{"relation": relation, "object_type": typ, "object_id": id}}}
@@ -199,6 +202,7 @@ func TestInvitationsThatAreRefused(t *testing.T) {
 
 // An invitation that has ended is invalid on every node immediately.
 func TestInvitationsEndEverywhere(t *testing.T) {
+	shareCluster(t)
 	c := newCompany(t)
 	nobody := person{}
 	to := address()
@@ -263,6 +267,7 @@ func TestInvitationsExpire(t *testing.T) {
 
 // If many accept an invitation concurrently, one succeeds.
 func TestOneAcceptance(t *testing.T) {
+	shareCluster(t)
 	c := newCompany(t)
 	i, token := c.owner.invite(t, c, nil)
 	var group sync.WaitGroup

@@ -158,6 +158,7 @@ func (e *elsewhere) logIn(t *testing.T, at, name string) *url.URL {
 
 // Start a login on one node, finish it on another, and use the session on the third.
 func TestA1_01LogInWithAnAccountElsewhere(t *testing.T) {
+	shareCluster(t)
 	nobody, e, email := person{}, openIssuer(t, "acme"), address()
 	offered := nobody.must(t, "GET", "/v1/auth/oidc/providers", nil)["providers"].([]any)
 	if !slices.ContainsFunc(offered, func(p any) bool { return p.(object)["title"] == "The acme" }) {
@@ -195,6 +196,7 @@ func TestA1_01LogInWithAnAccountElsewhere(t *testing.T) {
 // An existing user links the external account explicitly, unless the provider is authoritative
 // for the e-mail address.
 func TestA1_01AddressesProveNoUser(t *testing.T) {
+	shareCluster(t)
 	e, email := openIssuer(t, "linked"), someone(t)
 	denied, _, _ := e.come(t, email)
 	denied.is(t, 409, "identifier-in-use")
@@ -223,6 +225,7 @@ func TestA1_01AddressesProveNoUser(t *testing.T) {
 
 // The provider accepts each code once, with the client authentication method in its metadata.
 func TestA1_01ClientAuthentication(t *testing.T) {
+	shareCluster(t)
 	e, email := openIssuer(t, "posted", "-auth=client_secret_post"), address()
 	for range 2 {
 		e.enter(t, email)
@@ -231,6 +234,7 @@ func TestA1_01ClientAuthentication(t *testing.T) {
 
 // Rules for new users from an identity provider.
 func TestA1_01WhoMayComeFromElsewhere(t *testing.T) {
+	shareCluster(t)
 	e, c, guest := openIssuer(t, "strict"), newCompany(t), address()
 	for _, jit := range []string{"off", "invite"} {
 		e.set(t, "jit", jit)
@@ -253,6 +257,7 @@ func TestA1_01WhoMayComeFromElsewhere(t *testing.T) {
 // Through the provider of an organization, users get access to this organization only, with
 // the roles of their current groups.
 func TestA1_04ProviderOfAnOrganization(t *testing.T) {
+	shareCluster(t)
 	c, email := newCompany(t), someone(t)
 	e := runIssuer(t, c.id)
 	e.owner, e.path = c.owner, "/v1/orgs/"+c.id+"/oidc/provider"
@@ -285,6 +290,7 @@ func TestA1_04ProviderOfAnOrganization(t *testing.T) {
 // Users without an e-mail address can add a second factor, and must do so where it is
 // required.
 func TestA1_07SecondFactorWithoutAnAddress(t *testing.T) {
+	shareCluster(t)
 	e, name := openIssuer(t, "nameless"), "unsure."+address()
 	_, he := e.enter(t, name)
 	root().must(t, "PUT", "/v1/admin/mfa/policy", object{"required": true, "principal_id": he["id"]})
@@ -315,6 +321,7 @@ func TestA1_07SecondFactorWithoutAnAddress(t *testing.T) {
 
 // Administrators can find a user by e-mail address, which is not stored in the audit trail.
 func TestA1_04UsersAreFoundByAddress(t *testing.T) {
+	shareCluster(t)
 	email := someone(t)
 	bob, _ := login(t, email, goodPassword)
 	find := func(address string) []any {
@@ -333,7 +340,7 @@ func TestA1_04UsersAreFoundByAddress(t *testing.T) {
 
 // A provider that does not respond delays callers only briefly, and its outage is reported.
 func TestA2_06OutboundTimeout(t *testing.T) {
-	t.Parallel() // it waits more than it works
+	shareCluster(t)
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

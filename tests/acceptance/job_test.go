@@ -27,6 +27,7 @@ func (p person) reserveJob(t *testing.T, node int, queue string) object {
 }
 
 func TestA4_01JobIsCompleted(t *testing.T) {
+	shareCluster(t)
 	alice, worker, queue := newcomer(t, "alice"), newWorker(t), "q"+random()
 	created := alice.at(t, 0, "POST", "/v1/jobs", object{"queue": queue, "name": "render", "payload": object{"title": "<Größe>"}})
 	if created.status != http.StatusCreated {
@@ -55,6 +56,7 @@ func TestA4_01JobIsCompleted(t *testing.T) {
 }
 
 func TestA4_02FailedJobIsRetriedUntilDead(t *testing.T) {
+	shareCluster(t)
 	alice, worker, queue := newcomer(t, "alice"), newWorker(t), "q"+random()
 	id := alice.must(t, "POST", "/v1/jobs", object{"queue": queue, "name": "render", "backoff": object{"base_seconds": 1, "cap_seconds": 1}})["id"].(string)
 	available := ""
@@ -82,6 +84,7 @@ func TestA4_02FailedJobIsRetriedUntilDead(t *testing.T) {
 }
 
 func TestUniqueKeyOnTwoNodes(t *testing.T) {
+	shareCluster(t)
 	alice := newcomer(t, "alice")
 	in := object{"queue": "q" + random(), "name": "render", "unique_key": "january"}
 	var answers [2]answer

@@ -48,6 +48,7 @@ func (p person) awaitJob(t *testing.T, route string, want object) {
 }
 
 func TestA10_02WorkerOnTheCommandLine(t *testing.T) {
+	shareCluster(t)
 	t.Run("queued and scheduled jobs", func(t *testing.T) {
 		t.Parallel()
 		alice, queue := newcomer(t, "alice"), "q"+random()
@@ -103,6 +104,7 @@ func TestA10_02WorkerOnTheCommandLine(t *testing.T) {
 }
 
 func TestJobsGuide(t *testing.T) {
+	shareCluster(t)
 	expect(t, runCommands(t, jobsPage), "completed", `{"month":"2026-01"}`, "dead", "exit-1", "queued", "cancelled")
 	source := func(language string) string {
 		return regexp.MustCompile("(?s)```" + language + "\n(.*?)```").FindStringSubmatch(guide(t, jobsPage))[1]

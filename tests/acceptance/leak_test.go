@@ -9,6 +9,7 @@ import (
 )
 
 func TestLeakedSecretIsFoundOnEachNode(t *testing.T) {
+	shareCluster(t)
 	alice, value := newcomer(t, "alice"), "leak-"+random()
 	note := alice.note(t, object{"dsn": "postgres://app:" + value + "@db"})
 	secret := "/v1/secrets/" + text(alice.must(t, "POST", "/v1/secrets", object{"name": "db", "value": value})["id"])
@@ -25,6 +26,7 @@ func TestLeakedSecretIsFoundOnEachNode(t *testing.T) {
 
 // A follower applies an entry later than the leader acknowledges it.
 func TestNewSecretIsRefusedAtOnce(t *testing.T) {
+	shareCluster(t)
 	alice := newcomer(t, "alice")
 	for i := range 9 {
 		value := "leak-" + random()
@@ -34,5 +36,6 @@ func TestNewSecretIsRefusedAtOnce(t *testing.T) {
 }
 
 func TestLeakGuide(t *testing.T) {
+	shareCluster(t)
 	expect(t, runCommands(t, "leaks.md"), "/data/dsn", "secret-leak-detected", "refused", "dismissed_at")
 }

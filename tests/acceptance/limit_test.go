@@ -72,6 +72,7 @@ func TestA2_01LimitedCalls(t *testing.T) {
 // Organizations have separate limits on a route, regardless of the caller's headers, and the
 // response lists all limits.
 func TestA2_02LimitsOfOrganizations(t *testing.T) {
+	shareCluster(t)
 	const route = "/v1/objects/count"
 	host := newHost(t)
 	type tenant struct {
@@ -115,6 +116,7 @@ func TestA2_02LimitsOfOrganizations(t *testing.T) {
 
 // Units are restored over time, one call after the other.
 func TestA2_03LimitsComeBack(t *testing.T) {
+	shareCluster(t)
 	p := newcomer(t, "patient")
 	limit(t, object{"limit": 2, "window_seconds": 4, "principal_id": p.id})
 	spent := func() (calls int) {
@@ -139,6 +141,7 @@ func TestA2_03LimitsComeBack(t *testing.T) {
 
 // An organization gets a warning for a soft quota and an error for a hard one, on any node.
 func TestQuotasThatWarn(t *testing.T) {
+	shareCluster(t)
 	host := newHost(t)
 	owner := host.acting(user(t, "owner"))
 	org, _ := owner.found(t)

@@ -120,27 +120,12 @@ func (l *load) client(ctx context.Context) error {
 	}
 }
 
-func leader(ctx context.Context) (int, bool) {
-	for node := range 3 {
-		try, cancel := context.WithTimeout(ctx, 2*time.Second)
-		a, err := send(try, node, cluster.Root, "GET", "/v1/cluster", nil, nil)
-		cancel()
-		var status struct {
-			LeaderID string `json:"leader_id"`
-		}
-		if err != nil || a.status != 200 || json.Unmarshal(a.body, &status) != nil {
-			continue
-		}
-		if i := cluster.Index(status.LeaderID); i >= 0 {
-			return i, true
-		}
-	}
-	return -1, false
-}
-
 // TestLoadWhileLeadersDie has 64 clients create objects on all nodes while the leader is
 // killed twice.
 func TestLoadWhileLeadersDie(t *testing.T) {
+	if ranInChild(t) {
+		return
+	}
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 	defer cancel()
 	l := &load{who: newcomer(t, "load"), want: loads(t), ids: map[string]int64{}}

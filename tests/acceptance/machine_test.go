@@ -11,7 +11,6 @@ import (
 	"io"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -164,6 +163,7 @@ func (r *rig) key(t *testing.T) string {
 const memo = `{"type":"note","data":{"a":1}}`
 
 func TestFullDisks(t *testing.T) {
+	startsNodes(t)
 	r := newRig(t, nemesis.Options{Binary: filepath.Join(dir, "weir"), Disk: 128 << 20})
 	object := r.until(t, 201, 0, "POST", "/v1/objects", memo)["id"].(string)
 	keys := []string{r.key(t), r.key(t), r.key(t)}
@@ -259,11 +259,8 @@ func TestFaultyMachines(t *testing.T) {
 	if !*faulty {
 		t.Skip("takes minutes; -faulty runs it")
 	}
-	binary := filepath.Join(t.TempDir(), "weir")
-	out, err := exec.Command("go", "build", "-tags", "failpoints", "-o", binary, "github.com/weir-store/weir/cmd/weir").CombinedOutput()
-	if err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
+	binary, err := buildWithFailpoints()
+	noError(t, err)
 	r := newRig(t, nemesis.Options{Binary: binary, Failpoints: true})
 	r.until(t, 201, 0, "POST", "/v1/objects", memo)
 	t.Run("slow disk", r.slowDisk)

@@ -61,6 +61,7 @@ func browse(t *testing.T, method, address, media, body string) (status int, text
 }
 
 func TestUnsubscribe(t *testing.T) {
+	shareCluster(t)
 	alice := newcomer(t, "alice")
 	scope := alice.scope(t, "")
 	ann, email := alice.mailViewer(t, scope)
@@ -95,11 +96,15 @@ func TestUnsubscribe(t *testing.T) {
 
 // The request is larger than others may be.
 func TestTemplateOfOneMebibyte(t *testing.T) {
+	shareCluster(t)
 	root().ask(t, "PUT", "/v1/admin/mail-templates/digest", object{"subject": "x", "text": strings.Repeat("x", 1<<20)}).is(t, 422, "validation-failed")
 }
 
 // The leader dies while messages are sent and not yet reported. Repeated messages have the same Message-ID.
 func TestMailWhileTheLeaderDies(t *testing.T) {
+	if ranInChild(t) {
+		return
+	}
 	const events = 30
 	alice := newcomer(t, "alice")
 	scope := alice.scope(t, "")

@@ -121,6 +121,7 @@ func refuses(t *testing.T, a answer, place string) {
 // TestMalformedInput sends invalid values for each parameter and member of each route, as an
 // administrator. All of them are rejected and leave nothing in the log.
 func TestMalformedInput(t *testing.T) {
+	shareCluster(t)
 	chief, eve := newcomer(t, "chief"), newcomer(t, "eve")
 	root().must(t, "POST", "/v1/principals/"+chief.id+"/permissions", object{"permission": "cluster.admin"})
 	places := 0

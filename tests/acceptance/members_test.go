@@ -54,6 +54,9 @@ func (l *load) more(t *testing.T) {
 // Each node is shut down and restarted under load. With the client's own retries no write
 // fails, and none is lost. Errors occur only because a node stops or the leader changes.
 func TestRollingRestart(t *testing.T) {
+	if ranInChild(t) {
+		return
+	}
 	under(t, 16, func(l *load) {
 		defer func() {
 			l.mu.Lock()
@@ -127,7 +130,9 @@ func member(ctx context.Context, id string) object {
 // under load as described in the guide, and the node follows. It becomes leader, and is then
 // removed. Afterwards neither the node nor its token can rejoin.
 func TestANodeComesAndGoes(t *testing.T) {
-	t.Parallel() // it waits more than it works
+	if ranInChild(t) {
+		return
+	}
 	var made struct{ Token string }
 	if err := json.Unmarshal([]byte(mustWeir(t, "cluster", "join-token", "--node-id", "n4", "--output", "json")), &made); err != nil {
 		t.Fatal(err)
@@ -196,6 +201,9 @@ func free(t *testing.T, n int) []string {
 // Two of three nodes are lost permanently. The third continues alone, with everything that was
 // acknowledged while it was a member.
 func TestOneOfThreeRecovers(t *testing.T) {
+	if ranInChild(t) {
+		return
+	}
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	place := t.TempDir()

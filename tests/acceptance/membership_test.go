@@ -34,6 +34,7 @@ func has(t *testing.T, what string, got, want object) {
 }
 
 func TestSuspendedMemberLeaves(t *testing.T) {
+	shareCluster(t)
 	c := newCompany(t)
 	path := "/v1/memberships/" + c.mem[c.member.id]
 	c.admin.must(t, "POST", path+"/suspend", nil)
@@ -44,6 +45,7 @@ func TestSuspendedMemberLeaves(t *testing.T) {
 
 // The life of a membership, with each call on another node.
 func TestMembershipLife(t *testing.T) {
+	shareCluster(t)
 	c := newCompany(t)
 	dan := user(t, "dan")
 	made := c.owner.ask(t, "POST", c.path+"/members", object{"usr_id": dan.id, "role": "member"})
@@ -105,6 +107,7 @@ func TestMembershipLife(t *testing.T) {
 
 // Who can list memberships, and who gets not found.
 func TestMembershipsAreShown(t *testing.T) {
+	shareCluster(t)
 	c := newCompany(t)
 	other := "/v1/memberships/" + c.mem[c.member.id]
 	for _, row := range []struct {
@@ -135,6 +138,7 @@ func TestMembershipsAreShown(t *testing.T) {
 
 // The last owner cannot be removed in any way, but can transfer the ownership.
 func TestOwnersOverHTTP(t *testing.T) {
+	shareCluster(t)
 	c := newCompany(t)
 	mine := "/v1/memberships/" + c.mem[c.owner.id]
 	sole := func(a answer) { t.Helper(); a.is(t, 409, "sole-owner") }
@@ -181,6 +185,7 @@ func TestOwnersOverHTTP(t *testing.T) {
 
 // If all owners leave concurrently on different nodes, one remains.
 func TestOwnersLeaveAtOnce(t *testing.T) {
+	shareCluster(t)
 	c := newCompany(t)
 	owners := []person{c.owner}
 	mems := []string{c.mem[c.owner.id]}
@@ -229,6 +234,7 @@ func TestOwnersLeaveAtOnce(t *testing.T) {
 
 // An acknowledged removal is effective on every node, in any state of the organization.
 func TestRemovalIsAtOnce(t *testing.T) {
+	shareCluster(t)
 	c := newCompany(t)
 	note := c.owner.note(t, object{})
 	c.owner.project(t, c.id, note, "read")

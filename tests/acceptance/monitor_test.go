@@ -24,6 +24,7 @@ var (
 
 // All metrics in dashboards and rules exist on a node.
 func TestMonitoringAsksForWhatThereIs(t *testing.T) {
+	afterOthers(t)
 	root().ask(t, "POST", "/v1/audit/witnesses", object{
 		"name": "nobody", "url": "http://127.0.0.1:1", "allow_internal": true,
 		"verifier_key": "witness.example/w1+7e136b5c+BAABAgMEBQYHCAkKCwwNDg8QERITFBUWFxgZGhscHR4f",

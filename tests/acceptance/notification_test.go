@@ -114,6 +114,9 @@ func expectNotification(t *testing.T, next func() notifications.Update, e events
 
 // The leader dies when the first recipient has its notification.
 func TestNotificationsWhileTheLeaderDies(t *testing.T) {
+	if ranInChild(t) {
+		return
+	}
 	a, victim := newAudience(t, *recipients), -1
 	until(t, "a leader", func(ctx context.Context) (ok bool) { victim, ok = leader(ctx); return ok })
 	e := a.emit(t)
@@ -201,5 +204,6 @@ func TestNotificationFigures(t *testing.T) {
 }
 
 func TestNotificationsGuide(t *testing.T) {
+	shareCluster(t)
 	expect(t, runCommands(t, "notifications.md"), "Invoice paid in Shop", "Europe/Berlin")
 }

@@ -9,6 +9,7 @@ import (
 )
 
 func TestDeletedObjects(t *testing.T) {
+	shareCluster(t)
 	owner, bob := newcomer(t, "owner"), newcomer(t, "bob")
 	scope, id := owner.scope(t, ""), owner.note(t, object{"n": 1})
 	owner.add(t, scope, bob, "editor")
@@ -49,6 +50,7 @@ func TestDeletedObjects(t *testing.T) {
 
 // TestAbsentAndHiddenLookAlike checks that an error does not reveal whether an object exists.
 func TestAbsentAndHiddenLookAlike(t *testing.T) {
+	shareCluster(t)
 	owner, eve := newcomer(t, "owner"), newcomer(t, "eve")
 	hidden := map[string]string{"obj": owner.note(t, object{}), "scp": owner.scope(t, "")}
 	owner.must(t, "GET", "/v1/me", nil)

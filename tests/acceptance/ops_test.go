@@ -38,6 +38,7 @@ func scrape(t *testing.T, node int) map[string]string {
 // After one request to each node, its metrics include it. Reading metrics needs no key and is
 // not logged.
 func TestA8_01Metrics(t *testing.T) {
+	afterOthers(t)
 	id := root().note(t, object{"a": 1})
 	for node := range 3 {
 		root().at(t, node, "GET", "/v1/objects/"+id, nil).good(t)
@@ -132,7 +133,7 @@ func TestA8_02Maintenance(t *testing.T) {
 
 // A failing witness is not called for a while, then probed, and used again when it works.
 func TestA8_02Circuits(t *testing.T) {
-	t.Parallel() // it waits more than it works
+	shareCluster(t)
 	var well atomic.Bool
 	upstream := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		if !well.Load() {
@@ -195,6 +196,7 @@ func TestA8_02Circuits(t *testing.T) {
 
 // One node of three reports its own status and serves no other calls.
 func TestA8_03Minority(t *testing.T) {
+	startsNodes(t)
 	r := newRig(t, nemesis.Options{Binary: filepath.Join(dir, "weir")})
 	object := r.until(t, 201, 0, "POST", "/v1/objects", memo)["id"].(string)
 	r.until(t, 200, 0, "GET", "/v1/objects/"+object, "")

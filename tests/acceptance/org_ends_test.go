@@ -12,6 +12,7 @@ import (
 // node: by memberships, by grants of an invitation, by share links, and by pending
 // invitations.
 func TestOrgGrantsEndWithIt(t *testing.T) {
+	shareCluster(t)
 	c := newCompany(t)
 	soon := time.Now().Add(time.Hour).UTC().Format(time.RFC3339)
 	doc := "01890a5d-0c1e-7000-a000-" + random()[:12]

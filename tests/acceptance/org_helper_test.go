@@ -26,11 +26,3 @@ func (p person) found(t *testing.T) (org, owner string) {
 	made := p.must(t, "POST", "/v1/orgs", object{"name": "Acme", "slug": "acme-" + random()})
 	return made["org"].(object)["id"].(string), made["owner_membership"].(object)["id"].(string)
 }
-
-// everywhere calls each node and checks that all return the same status and code.
-func (p person) everywhere(t *testing.T, method, path string, body any, status int, code string) {
-	t.Helper()
-	for node := range 3 {
-		p.at(t, node, method, path, body).is(t, status, code)
-	}
-}

@@ -6,6 +6,7 @@ import "testing"
 
 // The paths of scopes accept the id of an organization and have the same effect.
 func TestOrgByScopePaths(t *testing.T) {
+	shareCluster(t)
 	c := newCompany(t)
 	scope := "/v1/scopes/" + c.id
 	listed := func(want bool) {

@@ -36,6 +36,7 @@ func newCompany(t *testing.T) company {
 // The response contains the organization and its owner's membership. Members without a value
 // are null.
 func TestOrgCreate(t *testing.T) {
+	shareCluster(t)
 	host := newHost(t)
 	owner := host.acting(user(t, "owner"))
 	made := owner.ask(t, "POST", "/v1/orgs", object{})
@@ -67,6 +68,7 @@ func TestOrgCreate(t *testing.T) {
 // An update distinguishes null from omitted members, accepts the version in header or body,
 // and frees the old slug immediately.
 func TestOrgUpdate(t *testing.T) {
+	shareCluster(t)
 	c := newCompany(t)
 	slug := "s-" + random()
 	change := func(body object, more ...string) answer { return c.admin.ask(t, "PATCH", c.path, body, more...) }
@@ -101,6 +103,7 @@ func TestOrgUpdate(t *testing.T) {
 // A suspended organization grants no access on any node from the response on, and all of it
 // again after its reactivation.
 func TestOrgSuspend(t *testing.T) {
+	shareCluster(t)
 	c := newCompany(t)
 	note := c.owner.note(t, object{})
 	c.owner.project(t, c.id, note, "write")
@@ -157,6 +160,7 @@ func TestOrgSuspend(t *testing.T) {
 }
 
 func TestOrgFreeze(t *testing.T) {
+	shareCluster(t)
 	c := newCompany(t)
 	note := c.owner.note(t, object{})
 	c.owner.project(t, c.id, note, "write")
@@ -184,6 +188,7 @@ func TestOrgFreeze(t *testing.T) {
 
 // Revocation is final and ends all access, for all callers and on all nodes.
 func TestOrgRevoke(t *testing.T) {
+	shareCluster(t)
 	c := newCompany(t)
 	slug := c.owner.must(t, "GET", c.path, nil)["slug"]
 	note := c.owner.note(t, object{})
@@ -224,6 +229,7 @@ func TestOrgRevoke(t *testing.T) {
 
 // Only cluster administrators can list organizations. Filters accept all characters.
 func TestOrgList(t *testing.T) {
+	shareCluster(t)
 	c := newCompany(t)
 	word := random()
 	name := "100%_" + word

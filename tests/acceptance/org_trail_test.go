@@ -10,6 +10,7 @@ import (
 // Each change of an organization is one audit entry with its principal and the host
 // application that acted for them. The owner can read them.
 func TestOrgTrail(t *testing.T) {
+	shareCluster(t)
 	host := newHost(t)
 	owner := host.acting(user(t, "owner"))
 	id, _ := owner.found(t)

@@ -47,6 +47,7 @@ func launchPartnerSite(t *testing.T) *partnerSite {
 
 // TestPartner runs a cluster against an independent implementation of docs/reference/federation.md.
 func TestPartner(t *testing.T) {
+	startsNodes(t)
 	s := launchPartnerSite(t)
 	t.Run("floods", s.floods) // alone, because it counts the entries of the cluster
 

@@ -10,6 +10,7 @@ import (
 // If one item of a bulk call is invalid, none is applied, and the response names it. The audit
 // trail has no entry for a change.
 func TestB14AllOrNone(t *testing.T) {
+	shareCluster(t)
 	owner, bob, carol := newcomer(t, "owner"), newcomer(t, "bob"), newcomer(t, "carol")
 	scope := owner.scope(t, "")
 	members := "/v1/scopes/" + scope + "/members"
@@ -60,6 +61,7 @@ func TestB14AllOrNone(t *testing.T) {
 
 // All compliance checks complete while there are keys in the store, and each has a result.
 func TestB16AllChecksRun(t *testing.T) {
+	afterOthers(t)
 	newcomer(t, "keyholder").note(t, object{"secret": random()})
 	outcome := map[string]string{}
 	for path, at := "/v1/compliance/run", ""; path != ""; {

@@ -22,6 +22,7 @@ func (p person) rollBack(t *testing.T, node int, entry string) answer {
 
 // Rolling back a deletion restores the object with its versions, also for scope members.
 func TestB8DeletedAndRolledBack(t *testing.T) {
+	shareCluster(t)
 	owner, bob := newcomer(t, "owner"), newcomer(t, "bob")
 	scope, id := owner.scope(t, ""), owner.note(t, object{"n": 1})
 	owner.add(t, scope, bob, "viewer")
@@ -45,6 +46,7 @@ func TestB8DeletedAndRolledBack(t *testing.T) {
 
 // A rollback affects only the entity of its entry.
 func TestB9EachThingForItself(t *testing.T) {
+	shareCluster(t)
 	owner, bob := newcomer(t, "owner"), newcomer(t, "bob")
 	scope, id := owner.scope(t, ""), owner.note(t, object{"n": 1})
 	path := "/v1/scopes/" + scope
@@ -103,6 +105,7 @@ func TestB9EachThingForItself(t *testing.T) {
 // An entry cannot be rolled back twice or if later changes depend on it, and version numbers
 // are never reused.
 func TestB10RolledBackOutOfOrder(t *testing.T) {
+	shareCluster(t)
 	who := newcomer(t, "writer")
 	id := who.note(t, object{"n": 1})
 	update := func(n int64) string {

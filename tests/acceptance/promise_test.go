@@ -59,6 +59,9 @@ func writer(ctx context.Context, who person, id string) error {
 
 // A crash never separates a change from its audit entry.
 func TestB1NothingBetweenDataAndTrace(t *testing.T) {
+	if ranInChild(t) {
+		return
+	}
 	const writers, kills = 8, 3
 	who := newcomer(t, "writer")
 	var ids []string
@@ -121,6 +124,7 @@ func TestB1NothingBetweenDataAndTrace(t *testing.T) {
 // Concurrent updates of an object either succeed or return a conflict, and each version has
 // one audit entry.
 func TestB2ConcurrentUpdates(t *testing.T) {
+	shareCluster(t)
 	const clients, tries = 12, 20
 	who := newcomer(t, "writer")
 	id := who.note(t, object{})
@@ -168,6 +172,7 @@ func TestB2ConcurrentUpdates(t *testing.T) {
 
 // Two concurrent calls have the same result as in some sequential order.
 func TestB3RacesAreSerial(t *testing.T) {
+	shareCluster(t)
 	const rounds = 15
 	who, bob := newcomer(t, "writer"), newcomer(t, "bob")
 	race := func(first, second func() answer) (a, b answer) {
@@ -228,6 +233,7 @@ func TestB3RacesAreSerial(t *testing.T) {
 // An acknowledged revocation is effective on each node and for all ways of access: read, list,
 // check and visible set, direct and inherited.
 func TestB5RevokedIsRevoked(t *testing.T) {
+	shareCluster(t)
 	owner, bob := newcomer(t, "owner"), newcomer(t, "bob")
 	parent := owner.scope(t, "")
 	child := owner.scope(t, parent)
@@ -269,6 +275,7 @@ func TestB5RevokedIsRevoked(t *testing.T) {
 // Members with write access through a scope can write with the routes of the object; those
 // with read access cannot.
 func TestB6MembersWrite(t *testing.T) {
+	shareCluster(t)
 	owner, editor, viewer := newcomer(t, "owner"), newcomer(t, "editor"), newcomer(t, "viewer")
 	scope, id := owner.scope(t, ""), owner.note(t, object{"n": 1})
 	owner.project(t, scope, id, "write")
@@ -290,6 +297,7 @@ func TestB6MembersWrite(t *testing.T) {
 
 // Ambiguous data is rejected. Numbers keep all their digits.
 func TestB13DataIsExact(t *testing.T) {
+	shareCluster(t)
 	who := newcomer(t, "writer")
 	for _, data := range []string{`{"n":NaN}`, `{"n":Infinity}`, `{"n":1,"n":2}`, `{"at":2026-01-01}`, `[1]`, `"text"`, `{"n":01}`} {
 		a := who.ask(t, "POST", "/v1/objects", content(data))

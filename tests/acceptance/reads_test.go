@@ -45,6 +45,7 @@ func TestReadsAreTracedOnEachNode(t *testing.T) {
 
 // All signed checkpoints stay available.
 func TestCheckpointsAreAHistory(t *testing.T) {
+	shareCluster(t)
 	newcomer(t, "alice")
 	root().ask(t, "GET", "/v1/audit/checkpoint?fresh=true", nil)
 	for node := range 3 {

@@ -12,6 +12,7 @@ import (
 // If one of many new members is invalid, none is added on any node, and the response names the
 // item.
 func TestB14ManyMembersOrNone(t *testing.T) {
+	shareCluster(t)
 	owner, bob, carol := newcomer(t, "owner"), newcomer(t, "bob"), newcomer(t, "carol")
 	scope := owner.scope(t, "")
 	path := "/v1/scopes/" + scope + "/members/bulk"
@@ -56,6 +57,7 @@ func TestExpiredMembershipsAreTraced(t *testing.T) {
 
 // A registered name is never released, on any node.
 func TestNamesAreNeverFreed(t *testing.T) {
+	shareCluster(t)
 	name := "n-" + random()
 	entry := object{"kind": "task", "namespace": "acceptance", "name": name, "tags": []string{name}}
 	first := root().must(t, "POST", "/v1/registry/entries", entry)

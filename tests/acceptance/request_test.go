@@ -1,5 +1,3 @@
-//go:build e2e
-
 package acceptance_test
 
 import (
@@ -123,6 +121,14 @@ func (p person) at(t *testing.T, node int, method, path string, body any, more .
 	})
 	a.wellFormed(t)
 	return a
+}
+
+// everywhere calls each node and checks that all return the same status and code.
+func (p person) everywhere(t *testing.T, method, path string, body any, status int, code string) {
+	t.Helper()
+	for node := range 3 {
+		p.at(t, node, method, path, body).is(t, status, code)
+	}
 }
 
 // must is ask for calls that must succeed. It returns the decoded response.

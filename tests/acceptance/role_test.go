@@ -21,6 +21,7 @@ func (a answer) lacks(t *testing.T, permission string) {
 // Administration requires a permission, from a role or directly. Administrators have no access
 // to objects of others.
 func TestA1_04AdministrationTakesItsPermission(t *testing.T) {
+	shareCluster(t)
 	ann := newcomer(t, "ann")
 	ann.ask(t, "GET", "/v1/admin/users", nil).lacks(t, "user.read")
 	root().must(t, "PUT", "/v1/admin/users/"+ann.id+"/roles/support", object{"reason": "first line"})
@@ -44,6 +45,7 @@ func TestA1_04AdministrationTakesItsPermission(t *testing.T) {
 // A permission revoked on one node is ineffective on the others with the next call, whether by
 // removing a role from a user, changing a role, or a rollback.
 func TestA1_04RolesEndEverywhereAtOnce(t *testing.T) {
+	shareCluster(t)
 	ann := newcomer(t, "ann")
 	name := "desk-" + random()[:8]
 	of, desk := "/v1/admin/users/"+ann.id+"/roles/"+name, "/v1/admin/roles/"+name
@@ -77,6 +79,7 @@ func TestA1_04RolesEndEverywhereAtOnce(t *testing.T) {
 
 // All administrative routes reject callers without permission, for any target.
 func TestA1_04EachRouteOfAdministration(t *testing.T) {
+	shareCluster(t)
 	ann := user(t, "ann")
 	n := 0
 	for _, r := range routes(t) {
@@ -109,6 +112,7 @@ func TestA1_04EachRouteOfAdministration(t *testing.T) {
 // Administrators of API keys have no access to the data of others: a key that they create for
 // a user is invalid until the user accepts it.
 func TestA1_06KeysForOthersWaitForTheirOwner(t *testing.T) {
+	shareCluster(t)
 	keeper, ann, eve := newcomer(t, "keeper"), newcomer(t, "ann"), newcomer(t, "eve")
 	note, name := ann.note(t, object{"secret": 1}), "keys-"+random()[:8]
 	root().must(t, "POST", "/v1/admin/roles", object{"name": name, "permissions": []string{"apikey.manage"}})
@@ -138,6 +142,7 @@ func TestA1_06KeysForOthersWaitForTheirOwner(t *testing.T) {
 
 // A temporary cluster administrator has no permissions after the end.
 func TestA1_04AdministrationForATimeEnds(t *testing.T) {
+	shareCluster(t)
 	guest, ann := newcomer(t, "guest"), newcomer(t, "ann")
 	of := "/v1/admin/users/" + guest.id + "/roles/admin"
 	root().must(t, "PUT", of, object{"expires_at": time.Now().Add(time.Hour).UTC().Format(time.RFC3339)})
@@ -152,6 +157,7 @@ func TestA1_04AdministrationForATimeEnds(t *testing.T) {
 
 // Granting a role requires a recent login, and revoking one ends the user's sessions.
 func TestA1_04SessionsAndRoles(t *testing.T) {
+	shareCluster(t)
 	email := someone(t)
 	ann, _ := login(t, email, goodPassword)
 	of := "/v1/admin/users/" + ann.id + "/roles/admin"

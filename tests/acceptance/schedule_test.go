@@ -17,6 +17,9 @@ var (
 )
 
 func TestA4_03EachSecondOnceWhileLeadersDie(t *testing.T) {
+	if ranInChild(t) {
+		return
+	}
 	alice := newcomer(t, "alice")
 	created := alice.must(t, "POST", "/v1/schedules", object{"interval_seconds": 1, "misfire": "all", "job": object{"queue": "ticks", "name": "tick"}})
 	route := "/v1/schedules/" + created["id"].(string)

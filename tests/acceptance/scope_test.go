@@ -30,6 +30,7 @@ func newFamily(t *testing.T) family {
 }
 
 func TestChildrenSeeTheirAncestors(t *testing.T) {
+	shareCluster(t)
 	f := newFamily(t)
 	rows := []struct {
 		name        string
@@ -61,6 +62,7 @@ func TestChildrenSeeTheirAncestors(t *testing.T) {
 // Principals without access to a scope cannot change anything in it, and each attempt is
 // recorded in the audit trail.
 func TestB4StrangersGainNothing(t *testing.T) {
+	shareCluster(t)
 	f := newFamily(t)
 	rows := []struct {
 		name, method, path string
@@ -104,6 +106,7 @@ func TestB4StrangersGainNothing(t *testing.T) {
 }
 
 func TestRolesAndLevels(t *testing.T) {
+	shareCluster(t)
 	owner := newcomer(t, "owner")
 	scope := owner.scope(t, "")
 	rows := []struct {
@@ -142,6 +145,7 @@ func TestRolesAndLevels(t *testing.T) {
 }
 
 func TestRevocationIsImmediate(t *testing.T) {
+	shareCluster(t)
 	owner, bob := newcomer(t, "owner"), newcomer(t, "bob")
 	scope, id := owner.scope(t, ""), owner.note(t, object{})
 	path := "/v1/objects/" + id
@@ -178,6 +182,7 @@ func TestRevocationIsImmediate(t *testing.T) {
 }
 
 func TestLifecycleOfScopes(t *testing.T) {
+	shareCluster(t)
 	f := newFamily(t)
 	path := "/v1/scopes/" + f.parent
 	f.owner.must(t, "POST", path+"/freeze", object{})

@@ -4,7 +4,6 @@ package acceptance_test
 
 import (
 	"context"
-	"fmt"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -94,6 +93,7 @@ func useWebhookSecrets(t *testing.T, p person) {
 
 // TestSecretsAreFound checks that the search finds secrets.
 func TestSecretsAreFound(t *testing.T) {
+	t.Parallel()
 	s := newSecrets()
 	s.add("token", "weir_0123456789abcdef0123456789abcdef_the-secret-part")
 	s.add("password", "the-secret-pass")
@@ -121,18 +121,4 @@ func logs(t *testing.T, level string) {
 	for node := range 3 {
 		root().at(t, node, "PUT", "/v1/admin/log-level", object{"level": level}).good(t)
 	}
-}
-
-// keepMetrics saves the metrics of the nodes beside their logs.
-func keepMetrics() error {
-	for node := range 3 {
-		a, err := send(context.Background(), node, "", "GET", "/metrics", nil, nil)
-		if err == nil {
-			err = os.WriteFile(filepath.Join(dir, cluster.Name(node)+".metrics"), a.body, 0o600)
-		}
-		if err != nil {
-			return fmt.Errorf("metrics of %s: %w", cluster.Name(node), err)
-		}
-	}
-	return nil
 }

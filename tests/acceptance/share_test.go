@@ -41,6 +41,7 @@ func verify(t *testing.T, node int, token string) answer {
 }
 
 func TestShares(t *testing.T) {
+	shareCluster(t)
 	host := application(t)
 	document := uuid()
 	made := host.ask(t, "POST", "/v1/shares", object{"object_type": "doc", "object_id": document, "relation": "reader", "expires_in": 60})
@@ -83,6 +84,7 @@ func TestShares(t *testing.T) {
 }
 
 func TestSharesAreRefused(t *testing.T) {
+	shareCluster(t)
 	host := application(t)
 	for _, row := range []struct {
 		name   string
@@ -125,6 +127,7 @@ func TestSharesAreRefused(t *testing.T) {
 
 // If many present a share link for a single use on all nodes at once, one succeeds.
 func TestOneUseIsOne(t *testing.T) {
+	shareCluster(t)
 	host := application(t)
 	id, token := host.shared(t, object{"single_use": true})
 	const tries = 12
@@ -162,6 +165,7 @@ func TestOneUseIsOne(t *testing.T) {
 
 // The same idempotency key returns the same response, including the token.
 func TestShareIsRepeated(t *testing.T) {
+	shareCluster(t)
 	host := application(t)
 	in := object{"object_type": "doc", "object_id": uuid(), "relation": "reader", "expires_in": 60, "single_use": true}
 	key := uuid()
@@ -179,6 +183,7 @@ func TestShareIsRepeated(t *testing.T) {
 
 // A share link ends with the access of its creator, on every node.
 func TestShareEndsWithItsCreatorsRight(t *testing.T) {
+	shareCluster(t)
 	alice, bob := newcomer(t, "alice"), newcomer(t, "bob")
 	note, scope := alice.note(t, object{"title": "draft"}), alice.scope(t, "")
 	alice.project(t, scope, note, "admin")
@@ -197,6 +202,7 @@ func TestShareEndsWithItsCreatorsRight(t *testing.T) {
 
 // A host application creates a share link for a user, and the audit trail names both.
 func TestShareOfAUser(t *testing.T) {
+	shareCluster(t)
 	host, alice, bob := application(t), user(t, "alice"), user(t, "bob")
 	note := alice.note(t, object{})
 	id, token := host.acting(alice).shared(t, object{"object_type": "obj", "object_id": note, "relation": "viewer"})

@@ -154,6 +154,7 @@ type stranger struct {
 // TestStrangers has principals without access call all routes, with the ids of existing
 // entities and with unknown ones. All calls fail, with the same response in both cases.
 func TestStrangers(t *testing.T) {
+	afterOthers(t)
 	owner, things := estate(t)
 	nothings := map[string]string{}
 	for kind := range things {

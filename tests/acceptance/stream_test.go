@@ -67,6 +67,9 @@ func (f *follower) expect(t *testing.T, created ...objects.Object) {
 }
 
 func TestStreamResumesOnAnotherNode(t *testing.T) {
+	if ranInChild(t) {
+		return
+	}
 	f := newFollower(t, cluster.Nodes(), newcomer(t, "alice").token, loopback.Transport(nil))
 	before := f.create(t)
 	if err := cluster.Kill(0); err != nil {
@@ -82,6 +85,7 @@ func TestStreamResumesOnAnotherNode(t *testing.T) {
 }
 
 func TestStreamEndsWithItsKey(t *testing.T) {
+	shareCluster(t)
 	alice := newcomer(t, "alice")
 	token := alice.must(t, "POST", "/v1/principals/"+alice.id+"/keys", object{"name": "stream"})["token"].(string)
 	key, _ := urn.ParseToken(token)

@@ -11,6 +11,9 @@ import (
 
 // The tasks move with the leadership, every node shows them, and the new leader records an expiry.
 func TestTasksFollowTheLeader(t *testing.T) {
+	if ranInChild(t) {
+		return
+	}
 	alice, bob := user(t, "alice"), user(t, "bob")
 	scope := text(alice.must(t, "POST", "/v1/scopes", object{"name": random()})["id"])
 	alice.must(t, "POST", "/v1/scopes/"+scope+"/members", object{"principal_id": bob.id, "role": "viewer", "expires_at": in(3 * time.Second)})

@@ -26,6 +26,7 @@ func (p person) tenant(t *testing.T) tenant {
 }
 
 func TestA6_01ObjectsBelongToTheTenant(t *testing.T) {
+	shareCluster(t)
 	owner, note := user(t, "owner"), object{"type": "note", "data": object{}}
 	a, b := owner.tenant(t), owner.tenant(t)
 	made := a.member.ask(t, "POST", "/v1/objects", note)
@@ -58,6 +59,7 @@ func TestA6_01ObjectsBelongToTheTenant(t *testing.T) {
 }
 
 func TestA6_02ForeignObjectsAreNotFound(t *testing.T) {
+	shareCluster(t)
 	const unknown = "obj_01890a5d0c1e7000a0000000000000ff"
 	owner := user(t, "owner")
 	a, b := owner.tenant(t), owner.tenant(t)
@@ -107,6 +109,7 @@ func TestA6_02ForeignObjectsAreNotFound(t *testing.T) {
 }
 
 func TestA6_02FormerMembersLoseTheirObjects(t *testing.T) {
+	shareCluster(t)
 	owner := user(t, "owner")
 	x := owner.tenant(t)
 	path := "/v1/objects/" + x.member.note(t, object{})

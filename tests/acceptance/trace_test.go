@@ -120,6 +120,7 @@ func path(steps []step, name string) (way string) {
 // A forwarded write is one trace, started by the caller and continued by two nodes. The same
 // applies to a read with its confirmation by the leader.
 func TestTraceCrossesNodes(t *testing.T) {
+	shareCluster(t)
 	alice := newcomer(t, "alice")
 	until(t, "a forwarded write in a trace", func(ctx context.Context) bool {
 		leads, ok := leader(ctx)

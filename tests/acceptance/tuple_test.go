@@ -29,6 +29,7 @@ func (p person) says(t *testing.T, said object, want bool) {
 
 // Creating and deleting a relationship is effective on every node after the response.
 func TestTupleEverywhere(t *testing.T) {
+	shareCluster(t)
 	host := newHost(t)
 	ann, bea, document := user(t, "ann"), user(t, "bea"), uuid()
 	first := host.at(t, 0, "POST", "/v1/tuples", saying(ann.id, "owner", "doc", document))
@@ -62,6 +63,7 @@ func TestTupleEverywhere(t *testing.T) {
 
 // TestTupleRefusals has a row for each error of the calls.
 func TestTupleRefusals(t *testing.T) {
+	shareCluster(t)
 	host := newHost(t)
 	c := newCompany(t)
 	document, note := uuid(), c.owner.note(t, object{})
@@ -126,6 +128,7 @@ func TestTupleRefusals(t *testing.T) {
 
 // A membership is also a relationship with the same lifetime, on every node.
 func TestMembershipsAreTuples(t *testing.T) {
+	shareCluster(t)
 	c := newCompany(t)
 	said := saying(c.member.id, "member", "org", c.id)
 	c.host.says(t, said, true)
@@ -148,6 +151,7 @@ func TestMembershipsAreTuples(t *testing.T) {
 // A relationship with an object of Weir grants access to it, and rules define which relations
 // imply others, on every node immediately.
 func TestTuplesGiveRights(t *testing.T) {
+	shareCluster(t)
 	c := newCompany(t)
 	note := c.owner.note(t, object{})
 	path := "/v1/objects/" + note
@@ -176,6 +180,7 @@ func TestTuplesGiveRights(t *testing.T) {
 
 // One batch creates a user and the user's relationships, which can refer to earlier results.
 func TestTuplesInABatch(t *testing.T) {
+	shareCluster(t)
 	host := newHost(t)
 	document := uuid()
 	made := func(k int) object { return object{"$result": []any{k, "id"}} }

@@ -45,6 +45,7 @@ func (p person) resolves(t *testing.T) map[string]int {
 
 // Only the holder resolves a reference. Others cannot tell its token from an invented one.
 func TestOnlyTheHolderResolves(t *testing.T) {
+	shareCluster(t)
 	owner, api, third := newcomer(t, "owner"), newcomer(t, "api"), newcomer(t, "third")
 	value := "pässword \"" + random() + "\"\n"
 	id := owner.secret(t, "db", value)
@@ -86,6 +87,7 @@ func TestOnlyTheHolderResolves(t *testing.T) {
 }
 
 func TestUsesOfAReferenceAreExact(t *testing.T) {
+	shareCluster(t)
 	owner, api := newcomer(t, "owner"), newcomer(t, "api")
 	id := owner.secret(t, "db", random())
 	token := owner.reference(t, id, object{"holder_id": api.id, "max_uses": 3})
@@ -118,6 +120,7 @@ func TestUsesOfAReferenceAreExact(t *testing.T) {
 }
 
 func TestInvalidSecretsAreNotStored(t *testing.T) {
+	shareCluster(t)
 	owner, api, suspended := newcomer(t, "owner"), newcomer(t, "api"), newcomer(t, "suspended")
 	root().must(t, "POST", "/v1/principals/"+suspended.id+"/suspend", object{})
 	const limit = 64 << 10

@@ -338,6 +338,7 @@ func (w *walk) run(t *testing.T) {
 
 // The search finds a text at any position within encoded data.
 func TestEncodingsAreFound(t *testing.T) {
+	t.Parallel()
 	w := &walk{hidden: newSecrets()}
 	value := w.value()
 	for _, around := range []string{"", "a", "ab"} {

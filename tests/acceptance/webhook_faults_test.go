@@ -28,6 +28,9 @@ type change struct {
 // Each leader dies with open requests, unreported successes and unsent events. All events arrive,
 // repeats have the same id, and per_target keeps the order of versions.
 func TestWebhooksWhileLeadersDie(t *testing.T) {
+	if ranInChild(t) {
+		return
+	}
 	const objects, versionsPerBatch = 10, 10
 	kills := max(1, *deliveries/500)
 	batches := max(1, *deliveries/kills/(objects*versionsPerBatch))
@@ -177,6 +180,7 @@ func (r *revocation) check(t *testing.T, start time.Time, messages []message) {
 // No request starts after the removal of the webhook's owner from the scope was acknowledged, even
 // for events from before.
 func TestWebhooksRaceRevocations(t *testing.T) {
+	shareCluster(t)
 	const members = 4
 	start, owner, rounds := time.Now(), newcomer(t, "owner"), max(1, *deliveries/(revokeAt-1)/members)
 	var receivers []*receiver

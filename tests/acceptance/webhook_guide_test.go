@@ -24,6 +24,7 @@ import (
 const webhooksPage = "webhooks.md"
 
 func TestEventsGuide(t *testing.T) {
+	shareCluster(t)
 	t.Run("command line", func(t *testing.T) {
 		language(t, "openssl")
 		language(t, "curl")

@@ -17,6 +17,7 @@ import (
 )
 
 func TestA5_01SignedDelivery(t *testing.T) {
+	shareCluster(t)
 	alice := newcomer(t, "alice")
 	thin, full := alice.subscribe(t, nil, nil), alice.subscribe(t, object{"payload": "full"}, nil)
 	id := alice.note(t, object{})
@@ -60,6 +61,7 @@ func TestA5_01SignedDelivery(t *testing.T) {
 }
 
 func TestA5_02RetryUntilSuccess(t *testing.T) {
+	shareCluster(t)
 	alice := newcomer(t, "alice")
 	released, release := context.WithCancel(t.Context())
 	defer release()
@@ -88,6 +90,7 @@ func TestA5_02RetryUntilSuccess(t *testing.T) {
 }
 
 func TestA5_03SecretRotation(t *testing.T) {
+	shareCluster(t)
 	alice := newcomer(t, "alice")
 	r, id := alice.subscribe(t, nil, nil), alice.note(t, object{})
 	rotate := func(in object) string { return alice.must(t, "POST", r.route+"/secrets/rotate", in)["secret"].(string) }

@@ -34,6 +34,7 @@ func (r *rig) wrapperUp(t *testing.T, i int, wrapper string, up int) {
 }
 
 func TestKMSAway(t *testing.T) {
+	startsNodes(t)
 	kms := kmstest.Start(t, "weir")
 	transit := kms.Transit("weir")
 	r := newRig(t, nemesis.Options{Binary: filepath.Join(dir, "weir"), Env: append(kms.Environ(), "WEIR_KEYRING_WRAP="+transit)})

@@ -9,11 +9,12 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"testing"
 	"time"
 
 	"github.com/chromedp/chromedp"
+
+	"github.com/weir-store/weir/tests/built"
 )
 
 var enabled = flag.Bool("browser", false, "run the tests of the console in Chromium")
@@ -69,9 +70,8 @@ func run(m *testing.M) (code int, err error) {
 		}
 		err = os.RemoveAll(dir)
 	}()
-	binary = filepath.Join(dir, "weir")
-	if out, err := exec.Command("go", "build", "-o", binary, "github.com/weir-store/weir/cmd/weir").CombinedOutput(); err != nil {
-		return 1, fmt.Errorf("build: %w\n%s", err, out)
+	if binary, err = built.Weir(dir); err != nil {
+		return 1, err
 	}
 	allocator, stop := chromedp.NewExecAllocator(context.Background(), chromiumOptions(path)...)
 	defer stop()

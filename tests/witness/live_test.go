@@ -18,6 +18,7 @@ import (
 
 	"golang.org/x/mod/sumdb/tlog"
 
+	"github.com/weir-store/weir/tests/built"
 	"github.com/weir-store/weir/tests/loopback"
 )
 
@@ -31,9 +32,9 @@ type node struct {
 func start(t *testing.T) node {
 	t.Helper()
 	dir := t.TempDir()
-	binary := filepath.Join(dir, "weir")
-	if out, err := exec.Command("go", "build", "-o", binary, "../../cmd/weir").CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
+	binary, err := built.Weir(dir)
+	if err != nil {
+		t.Fatal(err)
 	}
 	free, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
