@@ -10,7 +10,7 @@ IMAGE   ?= weir:dev
 # Packages whose tests need no processes, for make quick.
 QUICK   := ./core/... ./fsm/... ./transport/... ./client/... ./worker/...
 
-.PHONY: all build image push quick test acceptance race lint format bench docs smoke jepsen release ci clean
+.PHONY: all build image push quick test e2e acceptance race lint format bench docs smoke jepsen release ci clean
 
 all: build test
 
@@ -30,8 +30,11 @@ quick: ## vet and test the packages that change most, within a minute; .ci/run h
 	$(GO) vet $(QUICK)
 	$(GO) test -short -vet=off $(QUICK)
 
-test: ## run all tests
+test: ## run the tests that need only Go
 	$(GO) test ./...
+
+e2e: ## run the tests that start programs
+	.ci/run e2e
 
 acceptance: ## run the acceptance tests and print a table of requirements and results
 	@$(GO) test -tags e2e -json ./tests/acceptance -run '^TestA[0-9]+_' | $(GO) run ./tests/matrix
