@@ -33,6 +33,7 @@ func shell(t *testing.T, node int, program string, args ...string) (out string, 
 }
 
 func TestA10_01DatabaseCommands(t *testing.T) {
+	shareCluster(t)
 	program, who := filepath.Join(dir, "weir"), "seeded-"+random()[:8]
 	file := filepath.Join(t.TempDir(), "users.json")
 	seed := `{"operations":[{"op":"principal.create","input":{"id":"` + who + `","kind":"user","display_name":"S"}}]}`
