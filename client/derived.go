@@ -32,8 +32,8 @@ func (c *Client) WithToken(token string) *Client {
 	return c.derive(func(d *op.Call) { d.Token, d.ActAs = token, "" })
 }
 
-// ActingAs returns a client that acts for a user and shares the connections. Its token must be that
-// of a host. With an empty ID, calls have the rights of the host itself, so check IDs that come from
+// ActingAs returns a client that acts for a user and shares the connections. Its token must belong to
+// a host. With an empty ID, calls have the rights of the host itself, so check IDs that come from
 // outside.
 func (c *Client) ActingAs(id urn.ID) *Client {
 	return c.derive(func(d *op.Call) { d.ActAs = id })

@@ -67,7 +67,7 @@ func ReadYourWrites() Option {
 	}
 }
 
-// CAFile trusts the CA certificates in a PEM file instead of those of the system.
+// CAFile trusts the CA certificates in a PEM file instead of the system's certificates.
 func CAFile(path string) Option {
 	return func(s *settings) error {
 		pem, err := os.ReadFile(path)

@@ -191,7 +191,7 @@ func read(answer *http.Response, body []byte) (*op.Reply, error) {
 	if text := answer.Header.Get(wire.HeaderRevision); text != "" {
 		n, err := strconv.ParseUint(text, 10, 64)
 		if err != nil {
-			return nil, fault.New(fault.DependencyUnavailable, "the response has no valid revision; check that the URL is that of a Weir server").Wrap(err)
+			return nil, fault.New(fault.DependencyUnavailable, "the response has no valid revision; check that the URL points to a Weir server").Wrap(err)
 		}
 		reply.Revision = n
 	}

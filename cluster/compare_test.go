@@ -16,7 +16,7 @@ import (
 )
 
 // alter changes a row without the knowledge of the node, with correct checksums. The data is then
-// not damaged, but differs from that of the other nodes.
+// not damaged, but differs from the data of the other nodes.
 func (m *testEngine) alter(t *testing.T, key []byte) {
 	t.Helper()
 	err := m.DB.Replace(m.Published(), func(add func(storage.Version) error) error {

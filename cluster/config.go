@@ -28,8 +28,8 @@ type Config struct {
 	Dir, Node string
 	Identity  *trust.Identity
 
-	// Listener is the cluster port. Advertise is its address for other nodes; empty for that of
-	// the listener.
+	// Listener is the cluster port. Advertise is its address for other nodes; empty for the listener's
+	// address.
 	Listener  net.Listener
 	Advertise string
 	// Dial opens plain connections to other nodes; nil for TCP.
@@ -120,7 +120,7 @@ const (
 type Gossip struct {
 	// Bind and Advertise are gossip addresses, host:port.
 	Bind, Advertise string
-	// Keys encrypt it, the active one first. A node that joined by a token uses those of its grant.
+	// Keys encrypt it, the active one first. A node that joined by a token uses the keys of its grant.
 	Keys [][]byte
 	// Seeds are gossip addresses of other nodes.
 	Seeds []string
@@ -154,7 +154,7 @@ type Tuning struct {
 	// SlowSync is the mean time to sync the log above which the disk is slow.
 	// 500 ms.
 	SlowSync time.Duration
-	// ClockBound is how far the clock may differ from that of most nodes. 500 ms.
+	// ClockBound is how far the clock may differ from the clocks of most nodes. 500 ms.
 	ClockBound time.Duration
 	// Stall is how long the machine may take for a batch of entries before the process stops. 30 s.
 	Stall time.Duration

@@ -93,7 +93,7 @@ func TestJoinByToken(t *testing.T) {
 		t.Errorf("a wrong secret: %v", err)
 	}
 	if err := enroll(identity, func(t *membership.Token) { t.Pin = sha256.Sum256(nil) }); err == nil {
-		t.Error("the node trusts another cluster than that of its token")
+		t.Error("the node trusts a cluster that did not issue its token")
 	}
 	for range 2 { // the second time as after an answer that was lost
 		if err := enroll(identity, func(*membership.Token) {}); err != nil {
@@ -244,7 +244,7 @@ func TestTokenGrantsNoMembersName(t *testing.T) {
 }
 
 // A node that used a token and never joined does not own the name: its certificate must not
-// pass for that of a later member.
+// pass for the certificate of a later member.
 func TestUnusedGrantDoesNotReserveName(t *testing.T) {
 	t.Parallel()
 	w := newTestCluster(t)
@@ -288,7 +288,7 @@ func TestUnusedGrantDoesNotReserveName(t *testing.T) {
 	// and for Raft.
 	other := trust.Name{Node: "d", Grant: "token"}
 	if err := leader.admission.AdmitCall(other); err == nil || leader.admission.AdmitRaft(other) == nil {
-		t.Error("another certificate passes for that of the member")
+		t.Error("another certificate passes for the member's certificate")
 	}
 	held = other.Grant
 	if err := leader.admission.AdmitCall(other); err != nil || leader.admission.AdmitRaft(other) != nil {

@@ -155,7 +155,7 @@ type admitter struct {
 }
 
 // admit rejects a command if this node does not lead, if the nodes disagree on their state,
-// if Check fails, or if the disks have no room: that of this node, or those of so many voters that the others
+// if Check fails, or if the disk is full on this node, or on so many voters that the others
 // are no majority.
 func (a *admitter) admit(command []byte) error {
 	if !a.group.Leads() {

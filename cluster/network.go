@@ -27,7 +27,7 @@ const (
 	forwardProtocol = "weir-fwd/1"
 )
 
-// listeners are those of the protocols that this package serves.
+// listeners has a listener for each protocol that this package serves.
 type listeners struct {
 	calls, copies, terms, grants *mux.Listener
 }

@@ -27,7 +27,7 @@ type Status struct {
 	// Leading reports whether this node leads and answers from its state.
 	Leading bool   `json:"leading"`
 	Term    uint64 `json:"term"`
-	// Index and Revision are those of the published state; Committed is the newest entry
+	// Index and Revision describe the published state; Committed is the newest entry
 	// that this node knows to be committed.
 	Index     uint64   `json:"index"`
 	Revision  uint64   `json:"revision"`
@@ -66,7 +66,7 @@ type Status struct {
 type Host struct {
 	// Disk is the result of the last measurement.
 	Disk disk.Space `json:"disk"`
-	// ClockOffset is how far the clock is ahead of that of most nodes.
+	// ClockOffset is how far the clock is ahead of the clocks of most nodes.
 	ClockOffset time.Duration `json:"clock_offset"`
 }
 

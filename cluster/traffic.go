@@ -12,7 +12,7 @@ import (
 type Traffic struct {
 	// Leaders is the number of times that the leader changed, as this node observed it.
 	Leaders uint64 `json:"leaders"`
-	// Forwarded is the number of attempts to send a command to the leader, Unknown that of
+	// Forwarded is the number of attempts to send a command to the leader, Unknown the number of
 	// commands with an unknown outcome.
 	Forwarded uint64 `json:"forwarded"`
 	Unknown   uint64 `json:"unknown"`

@@ -22,7 +22,7 @@ const storedFile = "testdata/stored.txt"
 var skipReason = regexp.MustCompile(`(?:NothingToRevert|\.skip)\(("[^"]*")`)
 
 // Results of commands with an idempotency key are stored, and so are the descriptions of
-// permissions. If a release changed one of these texts, its nodes would store other bytes than those
+// permissions. If a release changed one of these texts, its nodes would store other bytes than nodes
 // of the previous release, and the cluster would report damage.
 //
 // testdata/stored.txt lists the released texts after their package, operation or URN; only new ones

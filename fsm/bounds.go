@@ -7,7 +7,7 @@ import (
 )
 
 // Limits for the writes of one command and of one log entry, in keys and in bytes of keys and
-// values. The limits of an entry are lower than those of the engine, because rejected commands
+// values. The limits of an entry are lower than the limits of the engine, because rejected commands
 // add an audit entry of a few kilobytes each, and expired results are removed.
 const (
 	maxKeys       = 5000

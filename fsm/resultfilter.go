@@ -12,7 +12,7 @@ import (
 // only makes the search faster: without it, or after a false positive, the machine reads the
 // row. So it is not part of the state, and may differ between replicas.
 type resultFilter struct {
-	// today has the keys that were added on day, before those of the day before it. Results
+	// today has the keys that were added on day, before the keys of the day before it. Results
 	// expire after one day, so older keys are not needed.
 	today, before *hashSet
 	day           state.Time

@@ -54,7 +54,7 @@ func LinkFaults() []LinkFault {
 	}
 }
 
-// ChooseLinkFaults returns the faults with the given names, and those of the groups default and all.
+// ChooseLinkFaults returns the faults with the given names, and the faults in the groups default and all.
 func ChooseLinkFaults(names []string) (chosen []LinkFault, err error) {
 	known := []string{"default", "all"}
 	for _, f := range LinkFaults() {

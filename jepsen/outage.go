@@ -23,7 +23,7 @@ type Outage struct {
 	Clients int    `json:"clients"`
 	// Retries reports that clients retry writes on other nodes like applications.
 	Retries bool `json:"retries"`
-	// Acknowledged is the number of acknowledged writes, and Failed that of the others, which may
+	// Acknowledged is the number of acknowledged writes, and Failed the number of the others, which may
 	// have taken effect.
 	Acknowledged int `json:"acknowledged"`
 	Failed       int `json:"failed"`

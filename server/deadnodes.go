@@ -62,7 +62,7 @@ func removeDead(ctx context.Context, s runner.Store, node *cluster.Node, dead cl
 }
 
 // removable returns the member that has been dead for longest, if its removal is safe.
-// The conditions are those of raft-autopilot, and stricter: the dead are a minority of the
+// The conditions follow raft-autopilot, but are stricter: the dead are a minority of the
 // voters, a majority of all voters is alive, enough voters remain, and no learner is about
 // to become a voter.
 func removable(members []cluster.Member, after time.Duration) (longest cluster.Member, found bool) {

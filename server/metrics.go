@@ -25,7 +25,7 @@ import (
 // metrics has the measurements of a node. Durations are observed when they occur; most
 // other values are read when the metrics are collected.
 type metrics struct {
-	// registry has all measurements. requests has those of HTTP requests, which other nodes
+	// registry has all measurements. requests has the measurements of HTTP requests, which other nodes
 	// ask for often.
 	registry, requests *prometheus.Registry
 	steps              map[cluster.Step]prometheus.Histogram
@@ -321,7 +321,7 @@ var metricList = []metric{
 	gauge("weir_log_bytes", "The estimated size of the Raft log in bytes.", func(r *reading) float64 { return float64(r.LogBytes) }),
 	gauge("weir_disk_free_bytes", "Free bytes on the disk of the node, without the reserve.", func(r *reading) float64 { return float64(r.Disk.Free) }),
 	gauge("weir_disk_reserve_bytes", "Bytes that the node keeps in reserve on its disk.", func(r *reading) float64 { return float64(r.Disk.Reserve) }),
-	gauge("weir_clock_offset_seconds", "How far the clock of the node is ahead of that of most nodes.", func(r *reading) float64 { return r.ClockOffset.Seconds() }),
+	gauge("weir_clock_offset_seconds", "How far the clock of the node is ahead of the clocks of most nodes.", func(r *reading) float64 { return r.ClockOffset.Seconds() }),
 	{"weir_degraded", "1 for each reason why the node is degraded, 0 for the other possible reasons.", "reason", prometheus.GaugeValue, func(r *reading, add func(float64, ...string)) {
 		for _, code := range health.Codes() {
 			add(oneIf(health.Has(r.Reasons, code)), string(code))

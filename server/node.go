@@ -228,7 +228,7 @@ func (n *Node) openGateway() error {
 		Meter:           n.limits.meter,
 		Members:         n.epochs.members,
 		LeadingTerm:     func() uint64 { return cluster.LeadingTerm(b.cluster) },
-		// The clock of the cluster is right even if that of this machine is not.
+		// The clock of the cluster is right even if the clock of this machine is not.
 		Clock: b.cluster.Now, Random: rand.Reader, Logger: c.Log,
 	})
 	if err := g.MissingService(); err != nil {
@@ -258,7 +258,7 @@ func (n *Node) serve(listener net.Listener) error {
 	return n.http.serveOperators(c, ops)
 }
 
-// startBackground starts the tasks that run on every node. Those of the leader are in
+// startBackground starts the tasks that run on every node. The tasks of the leader are in
 // leaderTasks.
 func (n *Node) startBackground() {
 	var ctx context.Context

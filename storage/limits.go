@@ -3,7 +3,7 @@ package storage
 import "errors"
 
 // The limits for one batch. The caller must keep them, since an engine that rejects a batch
-// cannot continue. They are those of Badger with a memtable of 64 MiB.
+// cannot continue. They are the limits of Badger with a memtable of 64 MiB.
 const (
 	// MaxKey and MaxValue limit a single write, in bytes.
 	MaxKey   = 65_000 - 1

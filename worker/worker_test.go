@@ -113,7 +113,7 @@ func TestFirstKeys(t *testing.T) {
 			s.Root = strings.TrimSpace(string(token))
 		}
 		if err != nil || me.ID != want.ID || me.Kind != want.Kind || !slices.Equal(me.Permissions, want.Permissions) {
-			t.Errorf("the %s key is that of %+v: %v", file, me, err)
+			t.Errorf("the %s key belongs to %+v: %v", file, me, err)
 		}
 	}
 	s.Verify()

@@ -39,7 +39,7 @@ func newAttempt(w *worker, j *job.Lease) *attempt {
 	}
 }
 
-// run calls the handler and reports the outcome. The context is that of the worker.
+// run calls the handler and reports the outcome. ctx is the worker's context.
 func (a *attempt) run(ctx context.Context) {
 	leased, lose := context.WithCancelCause(context.WithoutCancel(ctx))
 	handling, interrupt := context.WithCancelCause(ctx)

@@ -26,7 +26,7 @@ const (
 	api    = "testdata/api.txt"
 )
 
-// TestNoNameDisappears compares the names that client programs use with those of all
+// TestNoNameDisappears compares the names that client programs use with the names of all
 // releases: these packages, the operations that other packages of core declare, and the
 // types that are reached from there. -update adds new names, for a release.
 func TestNoNameDisappears(t *testing.T) {

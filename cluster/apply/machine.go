@@ -20,7 +20,7 @@ type Machine interface {
 	// go into one atomic commit; when entries are split over several commits, each contains the
 	// position of its last entry. When Apply returns, the entries are visible to readers.
 	//
-	// There is exactly one Replies per entry. An error means that the state may differ from that
+	// There is exactly one Replies per entry. An error means that the state may differ from the state
 	// of the other nodes: the node stops. The outcome of an operation, also a rejection, is a
 	// reply and not an error.
 	Apply(entries []Entry) ([]Replies, error)
@@ -79,10 +79,10 @@ func (e Encoded) Encode() ([]byte, error) { return e, nil }
 
 // Position describes which part of the log a state contains.
 type Position struct {
-	// Index and Term are those of the newest entry in the state; 0 if it is empty.
+	// Index and Term identify the newest entry in the state; 0 if it is empty.
 	Index uint64
 	Term  uint64
-	// Configuration and ConfigurationIndex are those of the newest membership entry at or below
+	// Configuration and ConfigurationIndex come from the newest membership entry at or below
 	// Index, in Raft's encoding.
 	Configuration      []byte
 	ConfigurationIndex uint64

@@ -159,7 +159,7 @@ func (b *Bootstrapper) step(ctx context.Context) error {
 }
 
 // prepare does what has to be done before Raft starts, and starts it. In most cases that is
-// nothing: the log of this node and those of the members overlap. An error describes what is
+// nothing: the log of this node and the logs of the members overlap. An error describes what is
 // missing; the caller tries again.
 func (b *Bootstrapper) prepare(ctx context.Context) error {
 	last, err := b.RaftLog.LastIndex()

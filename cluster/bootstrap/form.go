@@ -98,7 +98,7 @@ func (b *Bootstrapper) bootstrap(ctx context.Context, members []gossip.Meta) err
 	return b.formed()
 }
 
-// formed makes the generated id that of the cluster.
+// formed adopts the generated id as the cluster id.
 func (b *Bootstrapper) formed() error {
 	if err := b.Dir.EndForming(); err != nil {
 		return err

@@ -20,7 +20,7 @@ type HoldRequest struct {
 	Server string `json:"server"`
 	// Cluster is the cluster that the data directory belongs to, if any.
 	Cluster string `json:"cluster,omitempty"`
-	// Index is that of the state that is being copied; 0 to ask only.
+	// Index is the log index of the state that is being copied; 0 to ask only.
 	Index uint64 `json:"index"`
 	// Level is the newest feature level that the node knows.
 	Level uint64 `json:"level"`

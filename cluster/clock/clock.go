@@ -164,7 +164,7 @@ func (c *Clock) seen(r reading) []sighting {
 	return seen
 }
 
-// Now returns the time at which rights are judged: that of this node, or that of most nodes if
+// Now returns the time at which rights are judged: the time of this node, or the time of most nodes if
 // this one is behind. So where a clock is wrong, temporary rights end early and not late.
 func (c *Clock) Now() time.Time {
 	r := c.now()
@@ -179,7 +179,7 @@ func (c *Clock) Now() time.Time {
 // Wall returns this node's wall clock.
 func (c *Clock) Wall() time.Time { return c.now().wall }
 
-// Offset returns how far this node's clock is ahead of that of most nodes; 0 if there was no
+// Offset returns how far this node's clock is ahead of the clocks of most nodes; 0 if there was no
 // comparison.
 func (c *Clock) Offset() time.Duration {
 	middle := c.middle.Load()
@@ -190,7 +190,7 @@ func (c *Clock) Offset() time.Duration {
 	return r.wall.Sub(time.Unix(0, middle+int64(r.mono)))
 }
 
-// Off returns how far this node's clock is ahead of those of a majority of the voters that
+// Off returns how far this node's clock is ahead of the clocks of a majority of the voters that
 // differ from it by more than the bound; 0 if there is no such majority. One node of two cannot
 // know which clock is right.
 func (c *Clock) Off() time.Duration {
@@ -245,7 +245,7 @@ func (c *Clock) Stamp() (time.Time, error) {
 // Apart describes how far a clock is from most others.
 func Apart(off time.Duration) string {
 	if off < 0 {
-		return (-off).Round(time.Millisecond).String() + " behind that of most nodes"
+		return (-off).Round(time.Millisecond).String() + " behind the clocks of most nodes"
 	}
-	return off.Round(time.Millisecond).String() + " ahead of that of most nodes"
+	return off.Round(time.Millisecond).String() + " ahead of the clocks of most nodes"
 }

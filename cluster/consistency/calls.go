@@ -38,7 +38,7 @@ type Request struct {
 	Ranges bool `json:"ranges,omitempty"`
 }
 
-// Digests are those of one server. Only digests that are present are compared.
+// Digests contains the digests of one server. Only digests that are present are compared.
 type Digests struct {
 	Server string `json:"server"`
 	// Applied covers everything that was ever applied, Rows all historic rows as they

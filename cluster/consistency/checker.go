@@ -1,5 +1,5 @@
 // Package consistency compares the states of the nodes and stops a node whose state
-// differs from that of a majority.
+// differs from the state of a majority.
 package consistency
 
 import (
@@ -47,13 +47,13 @@ type Options struct {
 	Rate  int64
 	// Transfer transfers the leadership to a node, or to any voter if the name is empty.
 	Transfer func(ctx context.Context, node string) error
-	// Stop ends this node because its state differs from that of a majority.
+	// Stop ends this node because its state differs from the state of a majority.
 	Stop func(error)
 	// Go runs a function that the node waits for when it closes.
 	Go func(func())
 }
 
-// Checker compares the state of this node with those of the others.
+// Checker compares the state of this node with the states of the others.
 type Checker struct {
 	Options
 	diverged atomic.Bool // a majority has another state, and this node stops
@@ -78,15 +78,15 @@ func (c *Checker) Compared() (at time.Time, rounds uint64) {
 	return c.comparedAt, c.rounds
 }
 
-// Diverged reports whether the state of this node differs from that of a majority.
+// Diverged reports whether the state of this node differs from the state of a majority.
 func (c *Checker) Diverged() bool { return c.diverged.Load() }
 
-// CheckRead returns an error if the state of this node differs from that of a majority.
+// CheckRead returns an error if the state of this node differs from the state of a majority.
 func (c *Checker) CheckRead() error {
 	if !c.diverged.Load() {
 		return nil
 	}
-	return fault.New(fault.Draining, "the state of this node differs from that of the others; use another node")
+	return fault.New(fault.Draining, "the state of this node differs from the state of the others; use another node")
 }
 
 // CheckWrite returns an error if no majority of the nodes has the same state, or if this

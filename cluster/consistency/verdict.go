@@ -83,14 +83,14 @@ func (c *Checker) record(b Ballot, split string, agreed int) {
 	}
 }
 
-// stop ends this node, whose state differs from that of a majority. The node answers no
+// stop ends this node, whose state differs from the state of a majority. The node answers no
 // calls while it looks for the row that differs from the other server's.
 func (c *Checker) stop(ctx context.Context, b Ballot, kind string, other Answer) {
 	if !c.diverged.CompareAndSwap(false, true) {
 		return
 	}
 	c.Group.SetReady(0)
-	c.Log.Error("the state of this node differs from that of the others", "differs", kind, "index", b.Index, "other", other.Server)
+	c.Log.Error("the state of this node differs from the state of the others", "differs", kind, "index", b.Index, "other", other.Server)
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), locateTimeout)
 	defer cancel()
 	d := &damage.Divergence{Where: kind, What: fmt.Sprintf("not what a majority has as of entry %d", b.Index)}
@@ -109,8 +109,8 @@ func (c *Checker) stop(ctx context.Context, b Ballot, kind string, other Answer)
 	c.Stop(d)
 }
 
-// stepDown transfers the leadership, if this node has it, preferably to the server whose
-// state is that of the majority.
+// stepDown transfers the leadership, if this node has it, preferably to the server that
+// agrees with the majority.
 func (c *Checker) stepDown(ctx context.Context, to Answer) error {
 	if c.Group.Raft.State() != raft.Leader {
 		return nil
@@ -122,7 +122,7 @@ func (c *Checker) stepDown(ctx context.Context, to Answer) error {
 	return err
 }
 
-// locate finds the first row that differs between this state and that of another server.
+// locate finds the first row that differs between this state and the state of another server.
 func (c *Checker) locate(ctx context.Context, r Request, other string) (where, how string, err error) {
 	mine, err := c.rangesOf(ctx, r.Revision)
 	if err != nil {
@@ -149,7 +149,7 @@ func (c *Checker) locate(ctx context.Context, r Request, other string) (where, h
 		return "", "", err
 	}
 	if how == "" {
-		return "the range after " + digest.Name(after), "its digest differs from that of the other nodes", nil
+		return "the range after " + digest.Name(after), "its digest differs from the digest of the other nodes", nil
 	}
 	return fmt.Sprintf("%s, revision %d", digest.Name(row.Key), row.Revision), how, nil
 }

@@ -30,14 +30,14 @@ const (
 	Server Part = "server"
 )
 
-// Divergence reports a state that is not damaged but differs from that of the other nodes.
+// Divergence reports a state that is not damaged but differs from the state of the other nodes.
 type Divergence struct { //nolint:errname // it names a finding, as storage.Corruption does
 	// Where is the range and the key, What the difference.
 	Where, What string
 }
 
 func (d *Divergence) Error() string {
-	return "the state differs from that of the other nodes: " + d.Where + ": " + d.What
+	return "the state differs from the state of the other nodes: " + d.Where + ": " + d.What
 }
 
 // Note describes the damage.
@@ -78,7 +78,7 @@ func Of(err error, index uint64, serverFiles ...string) *Note {
 func (n *Note) Fault() *fault.Fault {
 	text := "the data of this node is damaged: " + n.Where + ": " + n.What
 	if n.Diverged {
-		text = "the state of this node is not that of the other nodes: " + n.Where + ": " + n.What
+		text = "the state of this node differs from the state of the other nodes: " + n.Where + ": " + n.What
 	}
 	return fault.New(fault.DataDamaged, "%s", text).With("part", string(n.Part)).With("found_at", n.At.Format(time.RFC3339))
 }

@@ -33,7 +33,7 @@ const (
 	keyringFile = "keyring"
 )
 
-// The steps at which a directory becomes that of a member.
+// The steps at which a directory becomes a member's data directory.
 var (
 	pointFile           = failpoint.New("dir.rename")
 	pointServer         = failpoint.New("dir.server")

@@ -26,8 +26,8 @@ var errHalfRestored = errors.New("cluster: a restore into this directory did not
 var ErrOccupied = errors.New("a restore needs an empty directory")
 
 // Restore builds the data directory of the only node of a new incarnation of a cluster:
-// a state that ends where its log will begin, and no entries. The directory becomes that
-// of a node as a whole or not at all.
+// a state that ends where its log will begin, and no entries. The directory becomes a
+// node's data directory as a whole or not at all.
 type Restore struct {
 	dir    string
 	server raft.ServerID
@@ -91,7 +91,7 @@ var (
 	pointNamed  = failpoint.New("restore.named")
 )
 
-// Complete makes the directory that of a member. The state ends with an entry of the
+// Complete turns the directory into a member's data directory. The state ends with an entry of the
 // term; no later vote may be for an earlier one.
 func (r *Restore) Complete(cluster string, term uint64, keyring []byte) error {
 	if err := r.createLog(term); err != nil {

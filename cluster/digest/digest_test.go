@@ -175,7 +175,7 @@ func TestVolatileRangesAreApart(t *testing.T) {
 func TestCount(t *testing.T) {
 	for _, row := range []struct {
 		name   string
-		votes  string // a letter is the digest of a voter, a capital one that of a server without a vote
+		votes  string // a letter is the digest of a voter, a capital one the digest of a server without a vote
 		voters int
 		want   Verdict
 		digest string

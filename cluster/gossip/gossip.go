@@ -62,7 +62,7 @@ type Config struct {
 	// Memory is the file that stores the addresses of the other nodes for the next start; empty
 	// for none.
 	Memory string
-	// Resolver resolves names; nil for that of the machine.
+	// Resolver resolves names; nil for the system resolver.
 	Resolver *net.Resolver
 	Meta     Meta
 	// Heard receives what other nodes Tell and must not keep the slice; nil ignores it.

@@ -46,7 +46,7 @@ func (s sink) Accept(name string, level hclog.Level, msg string, args ...any) {
 	for i := 0; i+1 < len(args); i += 2 {
 		key, value := fmt.Sprint(args[i]), args[i+1]
 		switch key {
-		case slog.TimeKey, slog.LevelKey, slog.MessageKey: // would replace those of the line
+		case slog.TimeKey, slog.LevelKey, slog.MessageKey: // would replace the attributes of the line
 			key = name + "_" + key
 		}
 		switch v := value.(type) {

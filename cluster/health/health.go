@@ -22,7 +22,7 @@ const (
 	DiskSlow Code = "disk-slow"
 	// ReplicasDisagree: no majority of the nodes has the same state.
 	ReplicasDisagree Code = "replicas-disagree"
-	// ClockOff: the wall clock differs from that of most other nodes.
+	// ClockOff: the wall clock differs from the clocks of most other nodes.
 	ClockOff Code = "clock-off"
 	// KeyringUnavailable: the node waits for a wrapper of its keyring.
 	KeyringUnavailable Code = "keyring-unavailable"

@@ -22,7 +22,7 @@ func CheckNote(dir string) error {
 
 // NoteDamage returns the fault for an error that reports damage, and records the damage in
 // the data directory, so that the node does not start again on that data. It returns any
-// other error as it is. The index is that of the newest entry in the state.
+// other error as it is. index identifies the newest entry in the state.
 func NoteDamage(dir string, err error, index uint64, log *slog.Logger) error {
 	note := damage.Of(err, index, datadir.ServerFiles()...)
 	if note == nil {

@@ -27,7 +27,7 @@ type Admission struct {
 	vouched map[string]bool
 }
 
-// NewAdmission returns the admission of a node. The functions are those of Config.Door.
+// NewAdmission returns the admission of a node. The functions come from Config.Door.
 func NewAdmission(group *raftgroup.Group, bars func(token, node, server string) bool, granted func(token, node string) bool) *Admission {
 	return &Admission{group: group, bars: bars, granted: granted, vouched: map[string]bool{}}
 }

@@ -49,7 +49,7 @@ type GrantOptions struct {
 	Gossip *gossip.Gossip
 	// ClusterID returns the id of the cluster; empty while this node belongs to none.
 	ClusterID func() string
-	// Redeem, Granted and Holds are those of Config.Door.
+	// Redeem, Granted and Holds come from Config.Door.
 	Redeem  func(ctx context.Context, r Redemption) error
 	Granted func(token, node string) bool
 	Holds   func(node string, key []byte) bool
@@ -58,7 +58,7 @@ type GrantOptions struct {
 	Go func(func())
 }
 
-// Grants gives certificates to nodes without the cluster key, and renews that of this node
+// Grants gives certificates to nodes without the cluster key, and renews the certificate of this node
 // if it was granted one itself.
 type Grants struct{ GrantOptions }
 
@@ -66,7 +66,7 @@ type Grants struct{ GrantOptions }
 func NewGrants(o GrantOptions) *Grants { return &Grants{o} }
 
 // Serve answers requests until the listener closes. It keeps no request waiting, so that
-// the handshakes of members do not queue behind those of strangers.
+// the handshakes of members do not queue behind the handshakes of strangers.
 func (g *Grants) Serve(ctx context.Context, listener net.Listener) {
 	slots := make(chan struct{}, grantSlots)
 	for {

@@ -52,7 +52,7 @@ func (r *Removal) Without(id raft.ServerID) uint64 {
 	return p.ConfigurationIndex
 }
 
-// Learn records what a member returned from Without about this node. Members are those of
+// Learn records what a member returned from Without about this node. Members are taken from
 // the configuration that this node knows, so no other node can claim that it was removed.
 func (r *Removal) Learn(index uint64) {
 	// Raft does not report the index of its configuration, but it is not after the last entry. The applied configuration decides if

@@ -6,7 +6,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Only an answer about a newer configuration than that of the server counts.
+// Only an answer about a configuration newer than the server's counts.
 func TestRemovedSince(t *testing.T) {
 	t.Parallel()
 	members := []raft.Server{{ID: "a"}, {ID: "b"}}

@@ -31,7 +31,7 @@ type Options struct {
 	Gossip *gossip.Gossip
 	// Machine contains the members before Raft runs.
 	Machine apply.Machine
-	// Address is that of this node.
+	// Address is the Raft address of this node.
 	Address raft.ServerAddress
 }
 

@@ -52,7 +52,7 @@ func (l *Log) Reconcile(index, term uint64) error {
 	return nil
 }
 
-// raiseTerm raises the stored term to that of the state: this node must ignore leaders of older
+// raiseTerm raises the stored term to the term of the state: this node must ignore leaders of older
 // terms, although it may not have taken part in any later one when it copied the state of
 // another node.
 func (l *Log) raiseTerm(term uint64) error {

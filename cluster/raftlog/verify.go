@@ -161,7 +161,7 @@ func (v *verifier) judgeClosed(s closedSeal) error {
 	return nil
 }
 
-// judgeOpen judges a file with an openSeal, which must be that of the newest
+// judgeOpen judges a file with an openSeal, which must belong to the newest
 // transaction or have announced it.
 func (v *verifier) judgeOpen(s closedSeal) error {
 	want := v.open.Now
@@ -182,7 +182,7 @@ func (v *verifier) judgeOpen(s closedSeal) error {
 	case s == closedSealOf(v.found.held, v.written+1):
 		v.found.form = closing
 	default:
-		return damaged("the seal is not that of an open file")
+		return damaged("the seal does not belong to an open file")
 	}
 	v.found.stable = v.open.Stable
 	return nil

@@ -32,7 +32,7 @@ const (
 // few syncs. Tests reduce the size.
 var segmentBytes = 16 << 20
 
-// The keys besides those of Raft.
+// The keys that Weir stores beside Raft's keys.
 const (
 	segmentsKey = "weir/segments" // the library's list of its segments
 	endKey      = "weir/end"      // the newest entry, once the log is closed

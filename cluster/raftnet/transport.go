@@ -35,7 +35,7 @@ type Transport struct {
 	activity activity
 }
 
-var errDeposed = errors.New("raftnet: the state is of a later term than that of this leader")
+var errDeposed = errors.New("raftnet: the state has a later term than this leader")
 
 // prepared is a state that is exported only when it is sent.
 type prepared interface {

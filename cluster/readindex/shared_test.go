@@ -57,6 +57,6 @@ func TestImpatientCallerLeavesAlone(t *testing.T) {
 	}
 	close(proceed)
 	if _, err := s.Get(t.Context()); !errors.Is(err, failure) {
-		t.Errorf("error %v, want that of the question", err)
+		t.Errorf("error %v, want the error of the question", err)
 	}
 }

@@ -33,7 +33,7 @@ type Result struct {
 // Status is the progress of the scrubs.
 type Status struct {
 	Running bool `json:"running"`
-	// Part is the part that is being read, Read the bytes so far, and Expected those of the
+	// Part is the part that is being read, Read the bytes so far, and Expected the bytes of the
 	// last scrub; 0 the first time.
 	Part     string `json:"part,omitempty"`
 	Read     int64  `json:"read"`

@@ -15,7 +15,7 @@ import (
 //
 //	"WEIRSNP1" payload length(8) "WEIR.END" sha256(32)
 //
-// where length is that of the payload and the digest covers everything before it.
+// where length is the size of the payload and the digest covers everything before it.
 const (
 	magic       = "WEIRSNP1"
 	end         = "WEIR.END"

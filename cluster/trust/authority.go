@@ -98,7 +98,7 @@ func (a *authority) certify(name Name, public crypto.PublicKey, now time.Time) (
 type keyed struct {
 	node string
 	mu   sync.Mutex // guards what follows
-	// authorities are those of the keys; the first one signs, all are trusted.
+	// authorities has one authority for each key; the first one signs, all are trusted.
 	authorities []*authority
 	roots       *x509.CertPool
 	leaf        *tls.Certificate

@@ -24,7 +24,7 @@ import (
 
 // Grant lets a node without the cluster key connect to the members.
 type Grant struct {
-	// Leaf is the certificate of the node. Authorities are those of the cluster, first the one
+	// Leaf is the certificate of the node. Authorities are the CA certificates of the cluster, first the one
 	// that signed the leaf. All are in DER.
 	Leaf        []byte   `json:"leaf"`
 	Authorities [][]byte `json:"authorities"`

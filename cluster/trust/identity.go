@@ -14,7 +14,7 @@ import (
 type Identity struct {
 	// Node is the node-id.
 	Node string
-	// Clock returns the time at which certificates are checked; nil for that of this machine.
+	// Clock returns the time at which certificates are checked; nil for the clock of this machine.
 	Clock  func() time.Time
 	source source
 	// pin is the digest of the only authority that a node without a grant accepts.

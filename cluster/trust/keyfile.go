@@ -70,7 +70,7 @@ func checkKey(secret string) string {
 
 // ReadKeys reads the file of the cluster keys as ParseKeys does. With former it also accepts
 // lines that ParseKeys skips or rejects, for a node that may use them: earlier versions took
-// every line of 32 bytes or more for a key. The order is that of the file, which other nodes
+// every line of 32 bytes or more for a key. The keys keep the order of the file, which other nodes
 // follow, except for comments: they come last, so that the node uses a key that is meant as
 // one, and new nodes, which never accept comments, can join. The misread error contains such
 // lines; it is nil if there are none.

@@ -60,7 +60,7 @@ func (r *Reloaded[T]) stat() []fs.FileInfo {
 }
 
 // unchanged reports whether two looks at a path found the same file with the same
-// content. A time alone does not identify it: copies may keep that of their source.
+// content. A time alone does not identify it: copies may keep the time of their source.
 func unchanged(a, b fs.FileInfo) bool {
 	return a != nil && b != nil && os.SameFile(a, b) && a.ModTime().Equal(b.ModTime()) && a.Size() == b.Size()
 }

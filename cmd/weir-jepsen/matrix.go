@@ -25,7 +25,7 @@ type matrixRun struct {
 	previous string
 	runs     string
 	pages    string
-	// rows contains the results in the file runs, followed by those of this command.
+	// rows contains the results in the file runs, followed by the results of this command.
 	rows []jepsen.Row
 }
 

@@ -51,7 +51,7 @@ func newVerify(target *remote.Target) *cobra.Command {
 			"nothing. Exports may be compressed with gzip. The exit status is 1 if the trail is broken or the export is\n" +
 			"incomplete; the report names the entry, or the missing part.\n\n" +
 			"With --statement and --key it verifies what a partner has signed, also without a store: the output of weir\n" +
-			"connector receipt or evidence, or that of weir connector statements or identity in JSON. It also verifies\n" +
+			"connector receipt or evidence, or the output of weir connector statements or identity in JSON. It also verifies\n" +
 			"an entry that was downloaded from the console.",
 		Example: "  weir audit verify\n  weir audit export --file trail.ndjson\n  weir audit verify --file trail.ndjson --key 'weir/…+…+…'\n  weir audit verify --data /var/lib/weir --bodies\n" +
 			"  weir audit verify --statement receipt.json --key partner.key",

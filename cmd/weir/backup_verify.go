@@ -182,7 +182,7 @@ func (r *backupReport) write(w io.Writer) error {
 		{"KIND", r.Backup.Kind},
 		{"POSITION", fmt.Sprintf("revision %d, %d entries of the trail, incarnation %d", r.Backup.Revision, r.Backup.Entries, r.Backup.Incarnation)},
 		{"CREATED AT", r.Backup.CreatedAt},
-		{"FILES", fmt.Sprintf("%d, including those of %d backups that it builds on", r.Files, len(r.BuildsOn))},
+		{"FILES", fmt.Sprintf("%d, including the files of %d backups that it builds on", r.Files, len(r.BuildsOn))},
 		{"KEYRING", r.Keyring + " (fingerprint; keep the keyring elsewhere)"},
 	}
 	if r.Trail != nil {

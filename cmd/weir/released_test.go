@@ -201,7 +201,7 @@ type answered struct {
 // recording is the calls that were made to a store, and their answers.
 type recording struct {
 	t *testing.T
-	// url is that of the store that is asked now.
+	// url is the address of the store that is asked now.
 	url string
 	// Names are ids and tokens.
 	Names map[string]string

@@ -36,7 +36,7 @@ type staleClient struct {
 	server *currentServer
 	note   objects.Object
 	read   uint64
-	// cursor is that of the last event of the note.
+	// cursor is the cursor of the last event of the note.
 	cursor op.Cursor
 }
 

@@ -125,7 +125,7 @@ func newRoot() *cobra.Command {
 	return root
 }
 
-// newDB returns the command weir db. Its backup commands are those of weir backup.
+// newDB returns the command weir db. Its backup commands are the same as in weir backup.
 func newDB(target *remote.Target) *cobra.Command {
 	create, restore, verify := newBackupCreate(target), newBackupRestore(target), newBackupVerify(target)
 	create.Use, create.Example = "backup PLACE", "  weir db backup /backups/weir"

@@ -121,7 +121,7 @@ func TestSecretImport(t *testing.T) {
 	}
 }
 
-// supervised is a running weir secret run, with its output and that of its child.
+// supervised is a running weir secret run, with its output and the output of its child.
 type supervised struct {
 	*exec.Cmd
 	lines *bufio.Scanner

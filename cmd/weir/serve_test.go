@@ -148,7 +148,7 @@ func TestStoppingNodeAnswers(t *testing.T) {
 	_ = d.Wait() // by the signal, and before the hour is over
 }
 
-// Metrics, checks and profiles are on the address of operators, and not on that of
+// Metrics, checks and profiles are on the address of operators, and not on the address of
 // clients.
 func TestOperatorsHaveAnAddress(t *testing.T) {
 	t.Parallel()

@@ -24,8 +24,8 @@ var (
 	flagUsage = regexp.MustCompile(`(?m)^ +(?:-(\w), )?--([\w-]+)`)
 )
 
-// TestNothingDisappears compares commands, flags, variables and statuses with those of all
-// releases. -update adds new ones, for a release.
+// TestNothingDisappears compares commands, flags, variables and statuses with the lists of
+// all releases. -update adds new ones, for a release.
 func TestNothingDisappears(t *testing.T) {
 	const file = "testdata/surface.txt"
 	lines := map[string]bool{}

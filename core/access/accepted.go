@@ -21,7 +21,7 @@ func Accepted(v *op.View, need op.Level, target op.Target) bool {
 }
 
 // Chosen is like Accepted, but a cluster permission counts only if the call names an organization. Hosts have access to every
-// organization, including those of strangers.
+// organization, including the organizations of strangers.
 func Chosen(v *op.View, need op.Level, target op.Target) bool {
 	return accepted(v, need, target, v.OrgID() != "" || !consent.Enabled(v.Now))
 }

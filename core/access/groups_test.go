@@ -157,7 +157,7 @@ func TestMembersByGroup(t *testing.T) {
 		t.Errorf("after the removal kim is still a member by %v", gone.StillBy)
 	}
 	if s.level(kim, s.note) != op.Read {
-		t.Error("the removal of kim's own membership ended that of the group")
+		t.Error("the removal of kim's own membership ended the membership of the group")
 	}
 }
 
@@ -235,7 +235,7 @@ func TestGroupsOfEarlierLevels(t *testing.T) {
 }
 
 // Below an organization, the membership of a group counts while the group belongs to the
-// organization, and that of a principal while it belongs to it, directly or by a group.
+// organization, and the membership of a principal while it belongs to it, directly or by a group.
 func TestGroupsInOrganization(t *testing.T) {
 	s := groupsAt(t, system.Level)
 	company := must(s.shared, boss, org.Create.Call, org.CreateInput{}).Org.ID

@@ -11,7 +11,7 @@ import (
 
 // The results of commands are stored, so all nodes must encode them in the same way. They omit soft
 // quotas while some nodes do not support them.
-func TestAnswersAreThoseOfOlderNodes(t *testing.T) {
+func TestAnswersMatchOlderNodes(t *testing.T) {
 	for level, want := range map[uint64]string{
 		4: `{"metric":"members","limit":25,"used":1}`,
 		5: `{"metric":"members","limit":25,"used":1,"soft":false,"resets_at":null}`,

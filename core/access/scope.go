@@ -73,7 +73,7 @@ func effective(v state.View, held []tenancy.Holding, at state.Time) []tenancy.Ho
 	})
 }
 
-// hostReasons returns the access of hosts to organizations, which equals that of their owners.
+// hostReasons returns the access of hosts to organizations, which is the same as for their owners.
 func hostReasons(v state.View, p *identity.Principal, r op.Request) []op.Reason {
 	scope := r.Target.ID
 	if !p.Holds(v, r.Time, op.ActAsHost) {

@@ -23,7 +23,7 @@ type source struct {
 		Close()
 	}
 	// reached and shared are set for shared objects, shared alone for those that a connector sends,
-	// tuples for those of tuples, and imports to the reasons for imports. For owned objects all are nil.
+	// tuples for objects reached by tuples, and imports to the reasons for imports. For owned objects all are nil.
 	imports []op.Reason
 	reached *reachedScope
 	shared  *state.Rows[tenancy.Projection]

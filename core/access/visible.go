@@ -19,7 +19,7 @@ import (
 const pageScan = 1000
 
 // Visible implements op.Authorizer. It merges the objects that the principal owns, those shared
-// into each scope that it reaches, imports, and those of its tuples. All sources have the requested order,
+// into each scope that it reaches, imports, and the objects of its tuples. All sources have the requested order,
 // so the cost depends on the size of the page and not of the store. For a principal in many scopes, a
 // shareScan replaces the sources of the scopes as long as it is cheaper.
 func (Authorizer) Visible(v state.View, g op.ObjectQuery) op.ObjectIterator {
@@ -102,7 +102,7 @@ func (w *objectIterator) orgCut(org urn.ID) string {
 }
 
 // addOwnedAndTuples adds the sources for the objects that the principal owns, in the organizations
-// and without one, and for those of its tuples.
+// and without one, and for the objects of its tuples.
 func (w *objectIterator) addOwnedAndTuples(orgs []urn.ID) {
 	orgs = append(orgs, "")
 	slices.Sort(orgs)

@@ -62,7 +62,7 @@ func (c *checkpoint) cosign(tx *op.Tx, s witness.Cosignature, lines string) (Cos
 	return Cosigned{Time: s.Time}, nil
 }
 
-// maxCosignatures is the number of cosignatures of a checkpoint from which those of partners are
+// maxCosignatures is the number of cosignatures of a checkpoint from which the cosignatures of partners are
 // dropped. It leaves room for the registered witnesses: package note rejects more than 100.
 const maxCosignatures = 80
 

@@ -197,7 +197,7 @@ type ChildrenInput struct {
 var ChildrenOf = op.NewQuery(Ops, op.Spec[ChildrenInput, op.Page[Entry]]{
 	Name:    "children",
 	Summary: "List the entries that an entry caused.",
-	Doc: "This includes the other entries of the same request, and those of later requests that named the entry in the header " +
+	Doc: "This includes the other entries of the same request, and the entries of later requests that named the entry in the header " +
 		"Weir-Parent-Trace. Only entries that you may see are listed.",
 	Route:   "GET /v1/audit/entries/{sequence}/children",
 	Access:  op.Anyone("read"),

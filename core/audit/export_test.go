@@ -259,7 +259,7 @@ func TestExportWithFilter(t *testing.T) {
 		"an entry is left out": func() [][]byte { return append(lines[:1:1], lines[3:]...) },
 		"a proof is left out":  func() [][]byte { return append(lines[:2:2], lines[3:]...) },
 		"the end is left out":  func() [][]byte { return lines[:len(lines)-1] },
-		"the root is not that of c": func() [][]byte {
+		"the root does not match c": func() [][]byte {
 			lines[0] = bytes.Replace(lines[0], []byte(`"root":"`), []byte(`"root":"AAAA`), 1)
 			return lines
 		},

@@ -65,7 +65,7 @@ func SequenceOf(v state.View, id urn.ID) (sequence uint64, found bool) {
 func idOf(r *row) urn.ID { return urn.ID(chain.Text(r.Entry, "id")) }
 
 // Children returns the sequences of the entries with a given parent, in ascending order:
-// first those of its own command, then those of later commands. The view must be of the
+// first the entries of its own command, then the entries of later commands. The view must be of the
 // newest state.
 func Children(v state.View, sequence uint64) iter.Seq[uint64] {
 	return func(yield func(uint64) bool) {

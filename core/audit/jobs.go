@@ -24,7 +24,7 @@ const (
 
 // JobChange is one job in the body of an entry. The fields are in canonical order.
 type JobChange struct {
-	// Action is that of the job's event; empty if the change has none.
+	// Action is the action of the job's event; empty if the change has none.
 	Action   string `json:"action,omitempty"`
 	Attempts int    `json:"attempts,omitempty"`
 	// Error is the code of the failure, if the change is one.
@@ -48,7 +48,7 @@ type jobList struct {
 }
 
 // JobRecord returns the record of a command that changed jobs. The entry itself contains only what they have in common,
-// so a principal that sees it because of one job learns nothing about those of others.
+// so a principal that sees it because of one job learns nothing about the jobs of others.
 func JobRecord(action string, jobs []JobChange) op.Record {
 	common := jobs[0]
 	for _, j := range jobs[1:] {

@@ -91,7 +91,7 @@ func (Read) Columns() []string {
 // maxLines is the approximate number of recorded reads that one page searches.
 const maxLines = 20_000
 
-// ReadsQuery lists reads, including those of objects in lists.
+// ReadsQuery lists reads, including reads of objects in lists.
 var ReadsQuery = op.NewQuery(Ops, op.Spec[ReadsInput, op.Page[Read]]{
 	Name:    "reads",
 	Summary: "List the recorded reads that you may see, oldest first.",

@@ -84,7 +84,7 @@ var SetRetention = op.NewCommand(Ops, op.Spec[SetRetentionInput, RetentionPolicy
 
 // EstimateInput describes a policy to estimate.
 type EstimateInput struct {
-	PruneAfterDays   uint64 `json:"prune_after_days,omitempty" op:"query,max=36500" doc:"age for the estimate of removed entries, in days; that of the retention policy if absent"`
+	PruneAfterDays   uint64 `json:"prune_after_days,omitempty" op:"query,max=36500" doc:"age for the estimate of removed entries, in days; the age in the retention policy if absent"`
 	CompactAfterDays uint64 `json:"compact_after_days,omitempty" op:"query,max=36500" doc:"age for the estimate of compacted entries, in days; all entries if absent"`
 	After            uint64 `json:"after,omitempty" op:"query" doc:"continue after this entry: counted_to of the previous response"`
 }

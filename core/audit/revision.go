@@ -44,7 +44,7 @@ func SizeAt(v state.View, revision uint64) uint64 {
 }
 
 // last returns the sequence of the last entry for which passes is true, by binary search,
-// or that of the last pruned entry if there is none. Revisions, times and ids never
+// or the sequence of the last pruned entry if there is none. Revisions, times and ids never
 // decrease along the trail.
 func last(v state.View, passes func(r *row) bool) uint64 {
 	b := base(v).Size

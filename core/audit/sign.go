@@ -12,7 +12,7 @@ import (
 
 // DueCheckpoint returns the checkpoint to sign next: the root of all entries in a view of
 // the newest state. None is due before the cluster is initialized, or if the only new entry
-// is that of the last checkpoint.
+// records the last checkpoint.
 func DueCheckpoint(v state.View) (c *chain.Checkpoint, due bool) {
 	if c = Current(v); c == nil || c.Size <= LastSigned(v) {
 		return nil, false

@@ -89,7 +89,7 @@ var entries = state.NewTable(state.Spec[row]{
 // prunedBase describes the pruned part of the trail, so that the remaining entries can be
 // verified. All pruned entries are in complete tiles, so the tree does not need them.
 type prunedBase struct {
-	// Size is the number of pruned entries. Hash, Revision and Timestamp are those of the
+	// Size is the number of pruned entries. Hash, Revision and Timestamp describe the
 	// last one.
 	Size      uint64   `cbor:"1,keyasint"`
 	Hash      [32]byte `cbor:"2,keyasint"`

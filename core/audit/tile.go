@@ -20,7 +20,7 @@ type TileInput struct {
 var Tile = op.NewQuery(Ops, op.Spec[TileInput, op.Raw]{
 	Name:    "tile",
 	Summary: "Get a tile of the tree or a bundle of entries.",
-	Doc:     "Paths and content are those of C2SP tlog-tiles; the prefix of the log is /v1/audit.",
+	Doc:     "Paths and content follow C2SP tlog-tiles; the prefix of the log is /v1/audit.",
 	Route:   "GET /v1/audit/tile/{path...}",
 	Access:  op.Holding("read", op.ReadAudit),
 	Faults:  []fault.Code{fault.NotFound, fault.StateCompacted},

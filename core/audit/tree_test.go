@@ -95,7 +95,7 @@ func TestProofsVerify(t *testing.T) {
 	})
 }
 
-func TestTilesAreThoseOfTlog(t *testing.T) {
+func TestTilesMatchTlog(t *testing.T) {
 	l := newLog(t)
 	l.fill(600, 64)
 	m, v := model(t, l), l.view()
@@ -260,7 +260,7 @@ func TestTilesAfterRestartAndDroppedCommands(t *testing.T) {
 	}
 }
 
-// Roots and proofs are those of package tlog while the trail grows, across restarts and the change
+// Roots and proofs agree with package tlog while the trail grows, across restarts and the change
 // of the feature level, and they need only the entries after the stored edge.
 func TestEdgeAgreesWithTlog(t *testing.T) {
 	for seed := range uint64(3) {
@@ -297,7 +297,7 @@ func TestEdgeAgreesWithTlog(t *testing.T) {
 	}
 }
 
-// agree compares the root of a size and the proofs for an entry with those of a model.
+// agree compares the root of a size and the proofs for an entry with a model.
 func agree(t *testing.T, v state.View, m tlog.HashReader, from, to uint64) {
 	t.Helper()
 	if want, err := tlog.TreeHash(int64(to), m); err != nil || Root(v, to) != want {

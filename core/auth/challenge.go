@@ -133,7 +133,7 @@ var VerifyFactor = op.NewCommand(mfa.Ops, op.Spec[ChallengeInput, ChallengeResul
 })
 
 // openChallenge returns the login that waits for a second factor, and the state that wrong
-// codes are counted in. Wrong codes of this login cancel it; those of other logins lock it, so
+// codes are counted in. Wrong codes of this login cancel it; wrong codes of other logins lock it, so
 // that starting many logins does not permit more guesses.
 func openChallenge(v state.View, in *ChallengeInput, t state.Time) (*session.Session, *loginState, *fault.Fault) {
 	s, f := session.Pending(v, in.ID, t)

@@ -27,7 +27,7 @@ func idOf(t *testing.T, s *testkit.Solo) urn.ID {
 	return me.ID
 }
 
-// The strictest policy applies; that of an organization only to its members.
+// The strictest policy applies; an organization's policy only to its members.
 func TestStrictestPolicyApplies(t *testing.T) {
 	s := testkit.New(t)
 	register(t, s)

@@ -26,7 +26,7 @@ type Profile struct {
 	Roles     []string        `json:"roles" doc:"your roles: user, which all users have, the roles that were assigned to you, and admin if you administer the cluster"`
 	Tenants   []Tenant        `json:"tenants" doc:"organizations that you are a member of, at most 100"`
 	MFA       bool            `json:"mfa" doc:"whether login requires a second factor"`
-	Effective []op.Permission `json:"effective_permissions,omitempty" doc:"the cluster permissions that you have with this credential, including those of your roles; only in auth.me"`
+	Effective []op.Permission `json:"effective_permissions,omitempty" doc:"the cluster permissions that you have with this credential, including the permissions of your roles; only in auth.me"`
 }
 
 // Tenant is an organization that the caller is a member of.

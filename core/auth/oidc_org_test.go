@@ -114,7 +114,7 @@ func TestProvidersOfOrganizations(t *testing.T) {
 		wants(t, "to give "+none, h.set(t, "create", oidc.Grant{Value: "x", Role: none}), fault.ValidationFailed)
 	}
 	h.owner = s.User(eve)
-	wants(t, "to set that of others", h.set(t, "create"), fault.NotFound)
+	wants(t, "to set the provider of another organization", h.set(t, "create"), fault.NotFound)
 	s.Verify()
 }
 

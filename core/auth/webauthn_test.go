@@ -234,7 +234,7 @@ func TestPasskeys(t *testing.T) {
 	second.Counts = false
 	codes, err := enroll(t, s, out.AccessToken, second, false)
 	if wants(t, "a second key", err, ""); codes != nil {
-		t.Error("there are new recovery codes, and those of before would be void")
+		t.Error("there are new recovery codes, and the earlier codes would be void")
 	}
 	_, err = byPasskey(s, await(t, s), second)
 	wantFlaw(t, "a second factor alone", err, fault.Unauthenticated, "unknown")

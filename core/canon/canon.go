@@ -28,7 +28,7 @@ type Value struct {
 	Bool bool
 	// Text is the content of a string, or the digits of a number as written.
 	Text string
-	// Elems are the items of an array, Members those of an object. Members are in canonical order
+	// Elems are the items of an array, Members the members of an object. Members are in canonical order
 	// and have unique names.
 	Elems   []Value
 	Members []Member

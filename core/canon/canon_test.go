@@ -161,7 +161,7 @@ func TestPointer(t *testing.T) {
 	}
 }
 
-// TestCommit compares the result with that of another HMAC implementation.
+// TestCommit compares the result with another HMAC implementation.
 func TestCommit(t *testing.T) {
 	var salt [32]byte
 	for i := range salt {

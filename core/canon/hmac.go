@@ -2,7 +2,7 @@ package canon
 
 import "crypto/sha256"
 
-// HMAC returns the HMAC-SHA256 of the concatenated parts. It equals that of crypto/hmac, but
+// HMAC returns the HMAC-SHA256 of the concatenated parts. It has the same result as crypto/hmac, but
 // allocates no memory, which makes it several times as fast for short messages.
 func HMAC(key []byte, parts ...[]byte) (sum [sha256.Size]byte) {
 	var pad [sha256.BlockSize]byte

@@ -3,7 +3,7 @@ package canon
 import "slices"
 
 // Merge applies a JSON merge patch (RFC 7396). Where the patch has an object, its members are merged
-// into those of the target, and null removes a member. Any other value replaces the target.
+// into the members of the target, and null removes a member. Any other value replaces the target.
 func Merge(target, patch Value) Value {
 	if patch.Kind != Object {
 		return patch

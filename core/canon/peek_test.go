@@ -24,7 +24,7 @@ func TestPeek(t *testing.T) {
 	}
 }
 
-// FuzzPeek compares the result with that of encoding/json, and verifies that invalid input causes
+// FuzzPeek compares the result with encoding/json, and verifies that invalid input causes
 // no panic.
 func FuzzPeek(f *testing.F) {
 	f.Add([]byte(`{"a":1,"b":{"c":[1,"x,}"]},"d":""}`))

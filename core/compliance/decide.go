@@ -147,7 +147,7 @@ func referenceLevel(v *op.View, principal urn.ID, o *objects.Header, at state.Ti
 	return best
 }
 
-// sends reports whether the principal is that of a connector, and the object is in its outgoing scope.
+// sends reports whether the principal belongs to a connector, and the object is in its outgoing scope.
 func (q *referenceQuery) sends() bool {
 	scope, ok := tenancy.OutgoingOf(q, q.principal.ID)
 	if !ok || !q.principal.IsConnector() || !scope.Shares() || q.denied(scope.ID) {

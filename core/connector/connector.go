@@ -66,7 +66,7 @@ type Row struct {
 	SuspendedBy Suspension `cbor:"7,keyasint,omitzero" json:"suspended_by,omitzero"`
 	Partner     Partner    `cbor:"8,keyasint,omitzero" json:"partner,omitzero"`
 	// InForce, Offered and Proposed are digests of agreements: the one with both approvals, the newest that waits for the local
-	// approval, and the newest that waits for that of the partner. While the connector is invited, Offered is the draft.
+	// approval, and the newest that waits for the approval of the partner. While the connector is invited, Offered is the draft.
 	InForce         string     `cbor:"9,keyasint,omitempty" json:"in_force,omitempty"`
 	Offered         string     `cbor:"10,keyasint,omitempty" json:"offered,omitempty"`
 	Proposed        string     `cbor:"11,keyasint,omitempty" json:"proposed,omitempty"`
@@ -82,7 +82,7 @@ type Row struct {
 	End        End        `cbor:"20,keyasint,omitzero" json:"end,omitzero"`
 	// KeyRef names the key under which new imports are sealed.
 	KeyRef string `cbor:"21,keyasint" json:"key_ref"`
-	// Incarnation is that of this cluster at the pairing.
+	// Incarnation is the incarnation of this cluster at the pairing.
 	Incarnation uint64 `cbor:"22,keyasint" json:"incarnation"`
 	Lost        Losses `cbor:"23,keyasint,omitzero" json:"lost,omitzero"`
 	Version     uint64 `cbor:"24,keyasint" json:"version"`

@@ -76,7 +76,7 @@ type Flight struct {
 
 // Withdrawal describes the withdrawals that the partner has not confirmed. Leases of the partner end as if the link was cut at Since.
 type Withdrawal struct {
-	// Since is not after the oldest of them, and Revision is that of the newest.
+	// Since is not after the oldest of them, and Revision is the revision of the newest.
 	Since    state.Time `cbor:"1,keyasint"`
 	Revision uint64     `cbor:"2,keyasint"`
 	// Skipped reports that only the comparison finds some of them.

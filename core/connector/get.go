@@ -21,7 +21,7 @@ func askLeader(env op.Env, in *GetInput) (string, error) {
 	return "", err
 }
 
-// progressFor asks the leader for its progress, if the caller may see that of a connector; of any if id is empty.
+// progressFor asks the leader for its progress, if the caller may see the progress of a connector; of any if id is empty.
 func progressFor(env op.Env, id urn.ID) (map[urn.ID]Progress, error) {
 	needed := false
 	err := env.Glance(func(v *op.View) {

@@ -27,7 +27,7 @@ type Own struct {
 	Oldest    uint64 `cbor:"4,keyasint"`
 	Newest    uint64 `cbor:"5,keyasint"`
 	RotatedAt uint64 `cbor:"6,keyasint,omitempty"`
-	// Digest is that of the statement's body.
+	// Digest is the digest of the statement's body.
 	Digest string `cbor:"7,keyasint"`
 }
 

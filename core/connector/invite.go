@@ -22,7 +22,7 @@ const (
 // InviteInput describes the offered agreement.
 type InviteInput struct {
 	OrgID urn.ID `json:"org_id" op:"required,id=org" doc:"your organization"`
-	Name  string `json:"name,omitempty" op:"max=128" doc:"your name for the connector; that of the partner if absent"`
+	Name  string `json:"name,omitempty" op:"max=128" doc:"your name for the connector; the partner's name if absent"`
 	TermsInput
 	ExpiresIn     int64     `json:"expires_in,omitempty" op:"min=3600,max=604800" doc:"seconds until both sides must have approved: 1 hour to 7 days, default 24 hours"`
 	AllowInternal bool      `json:"allow_internal,omitempty" doc:"allow a partner at an internal address; the nodes must also have it in --outbound-allow"`

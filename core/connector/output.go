@@ -35,7 +35,7 @@ type Details struct {
 	Link             string          `json:"link,omitempty" doc:"the name of the connector on both clusters"`
 	Role             string          `json:"role,omitempty" doc:"inviter or acceptor"`
 	Words            string          `json:"words,omitempty" doc:"six words that stand for the log key of this cluster"`
-	AgreementDigest  string          `json:"agreement_digest,omitempty" doc:"the digest to approve: that of the proposal, or else of the agreement"`
+	AgreementDigest  string          `json:"agreement_digest,omitempty" doc:"the digest to approve: the digest of the proposal, or else of the agreement"`
 	AgreementVersion uint64          `json:"agreement_version,omitempty" doc:"the version of the agreement"`
 	Agreement        *ShownAgreement `json:"agreement,omitempty" doc:"the agreement in force, or the first one while it waits for approvals"`
 	Proposal         *ShownAgreement `json:"proposal,omitempty" doc:"the next version, while it waits for an approval"`
@@ -68,8 +68,8 @@ type Sides struct {
 
 // RestrictedTerms contains the restriction of each side.
 type RestrictedTerms struct {
-	Local  *ShownTerms `json:"local,omitempty" doc:"that of this side"`
-	Remote *ShownTerms `json:"remote,omitempty" doc:"that of the partner"`
+	Local  *ShownTerms `json:"local,omitempty" doc:"the restriction of this side"`
+	Remote *ShownTerms `json:"remote,omitempty" doc:"the restriction of the partner"`
 }
 
 // ShownTerms are terms in replies, as this side sees them.

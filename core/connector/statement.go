@@ -98,7 +98,7 @@ func Undelivered(v state.View, f *Flow) (sequences []uint64) {
 	return sequences[:min(len(sequences), wire.MaxStatements)]
 }
 
-// Revocation returns the statement that ended the connector: that of the side that ended it.
+// Revocation returns the statement that ended the connector, made by the side that ended it.
 func (c *Row) Revocation(v state.View, p *Prover) (found *wire.Statement) {
 	for s := range controls.Before(v, "", c.ID, c.End.Side) {
 		if s.Action != wire.ActionRevoke && s.Action != wire.ActionReject {

@@ -49,7 +49,7 @@ type Status struct {
 // SuspendedBy is a suspension in replies.
 type SuspendedBy struct {
 	Sides
-	Reason       string `json:"reason" doc:"operator, policy, evidence, organization or restored; that of this side if both have suspended"`
+	Reason       string `json:"reason" doc:"operator, policy, evidence, organization or restored; the reason of this side if both have suspended"`
 	RemoteReason string `json:"remote_reason,omitempty" doc:"the reason of the partner"`
 }
 

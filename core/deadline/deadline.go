@@ -52,7 +52,7 @@ func IsSet(v state.View, kind, id string) bool { return table.Has(v, primary(kin
 
 // Due returns up to MaxRun deadlines that are due at a time, earliest first. If there are none, next is the time of the
 // earliest deadline, or 0. The shared table is read from the time from on, which saves passing its deleted keys: no
-// deadline is stored with a time before that of its transaction.
+// deadline is stored with a time before the time of its transaction.
 func Due(v state.View, c *op.Catalog, from, now state.Time) (due []Key, next state.Time) {
 	full := MaxRun // the length of due at which the current index is left
 	add := func(k *Key) bool {

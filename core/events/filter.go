@@ -37,7 +37,7 @@ func (f *Filter) Validate() *fault.Fault {
 	case len(patterns) > maxTypes:
 		return invalidParameter("type", "must list at most 20 types; use a wildcard, such as object.*")
 	case f.Type != "" && len(patterns) == 0, slices.ContainsFunc(patterns, func(p string) bool { return !CheckType(p) }):
-		return invalidParameter("type", "contains an unknown event type; use those of event.types, in lower case, or a wildcard such as object.*")
+		return invalidParameter("type", "contains an unknown event type; use a type from event.types, in lower case, or a wildcard such as object.*")
 	case f.Until != 0 && f.Until < f.Since:
 		return invalidParameter("until", "must not be before since")
 	}

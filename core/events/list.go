@@ -78,7 +78,7 @@ type page struct {
 	descending bool
 	at         position
 	items      []Event
-	// size is that of the data of the items, and examined the number of events of other targets than the filter's.
+	// size is the size of the data of the items, and examined the number of events of other targets than the filter's.
 	size, examined int
 	full           bool
 }

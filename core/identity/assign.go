@@ -29,7 +29,7 @@ const maxAssigned = 32
 type Entitlement struct {
 	PrincipalID urn.ID          `json:"principal_id" doc:"the principal"`
 	Roles       []Assignment    `json:"roles" doc:"the assigned roles, except user, which every principal has"`
-	Permissions []op.Permission `json:"permissions" doc:"all cluster permissions of the principal, including those of its roles"`
+	Permissions []op.Permission `json:"permissions" doc:"all cluster permissions of the principal, including the permissions of its roles"`
 }
 
 func (p *Principal) entitlement(v state.View, at state.Time) Entitlement {

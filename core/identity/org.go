@@ -13,7 +13,7 @@ const maxPerOrg = 1000
 
 // Stay is the own membership of a principal in an organization, across changes of its role.
 type Stay struct {
-	// ID is that of the first membership. It is empty if the principal is not a member.
+	// ID identifies the first membership. It is empty if the principal is not a member.
 	ID                 urn.ID
 	Suspended, Offered bool
 	// Until is the expiry; 0 if there is none.

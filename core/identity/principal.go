@@ -127,7 +127,7 @@ func (p *Principal) ArchivedSince(from state.Time) (state.Time, bool) {
 	return p.Archivals[i], true
 }
 
-// PermissionsAt returns the cluster permissions of the principal at a time, including those
+// PermissionsAt returns the cluster permissions of the principal at a time, including the permissions
 // of its roles, sorted.
 func (p *Principal) PermissionsAt(v state.View, at state.Time) []op.Permission {
 	held := p.Permissions

@@ -18,8 +18,8 @@ import (
 // Since is the feature level of epochs and data keys.
 const Since = 10
 
-// Service wraps and unwraps keys on a node. Its faults are dependency-unavailable and those of
-// reading the state.
+// Service wraps and unwraps keys on a node. Its faults are dependency-unavailable and the faults
+// from reading the state.
 type Service interface {
 	// Wrap encrypts a key under the owner's data key of the current month. Unwrap needs the same
 	// binding, which names the purpose. The handler of the command must call Envelope.Accept.

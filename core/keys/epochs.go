@@ -29,7 +29,7 @@ type Epochs struct {
 	// Requested is set from the request of a rotation until the activation of its epoch.
 	Requested   bool       `cbor:"5,keyasint,omitempty"`
 	ActivatedAt state.Time `cbor:"6,keyasint,omitempty"`
-	// DataKeys counts the data keys of Current and Previous, and Remaining those of Previous.
+	// DataKeys counts the data keys of Current and Previous, and Remaining the data keys of Previous.
 	DataKeys  uint64 `cbor:"7,keyasint,omitempty"`
 	Remaining uint64 `cbor:"8,keyasint,omitempty"`
 }

@@ -15,7 +15,7 @@ import (
 type BuiltIn struct {
 	// Name is stored, so it must not change.
 	Name string
-	// Since is the feature level from which the notifications are created; at least that of this layer.
+	// Since is the feature level from which the notifications are created; at least the level of this layer.
 	Since            uint64
 	EventType, Topic string
 	// Entity and Action identify the audit entries of these events. Without rules, the leader reads the trail only after one.

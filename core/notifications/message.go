@@ -30,7 +30,7 @@ func (r *Row) message(v *op.View, channel string, others ...*op.View) (*Message,
 }
 
 // MailOf returns the content of the e-mail for a notification. It returns false if the e-mail must be dropped. The view must
-// be that of a background task.
+// belong to a background task.
 func MailOf(v *op.View, recipient, id urn.ID) (*Message, bool) {
 	r, ok := Find(v.Now, id)
 	if !ok || r.RecipientID != recipient {
@@ -81,8 +81,8 @@ func WebhookBody(owner *op.View, id urn.ID) ([]byte, error) {
 }
 
 // Digest returns the unread notifications of daily topics whose numbers are above from and at most to; see NumberAt. It
-// returns up to limit of those that the recipient can see now, newest first, and the number of older ones. The view must be
-// that of a background task, unless limit is 0.
+// returns up to limit of those that the recipient can see now, newest first, and the number of older ones. The view must belong
+// to a background task, unless limit is 0.
 func Digest(v *op.View, recipient urn.ID, from, to uint64, limit int) (items []*Message, further int) {
 	b, preferences := inboxOf(v.Now, recipient), PreferencesOf(v.Now, recipient)
 	newest := after(key.Notification, recipient, to+1)

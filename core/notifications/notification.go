@@ -44,7 +44,7 @@ type Header struct {
 	RuleID      *urn.ID    `cbor:"3,keyasint,omitempty" json:"rule_id" doc:"the rule that created it; null for a built-in notification"`
 	EventID     urn.ID     `cbor:"4,keyasint" json:"event_id" doc:"the event"`
 	Topic       string     `cbor:"5,keyasint" json:"topic" doc:"the topic of the rule"`
-	ScopeID     urn.ID     `cbor:"6,keyasint,omitempty" json:"scope_id,omitempty" doc:"the scope of the rule, or else that of the event"`
+	ScopeID     urn.ID     `cbor:"6,keyasint,omitempty" json:"scope_id,omitempty" doc:"the scope of the rule, or else the scope of the event"`
 	OrgID       urn.ID     `cbor:"7,keyasint,omitempty" json:"org_id,omitempty" doc:"the organization of the event"`
 	CreatedAt   state.Time `cbor:"8,keyasint" json:"created_at" doc:"time of the creation"`
 	Status      string     `cbor:"9,keyasint" json:"status" doc:"unread, read or dismissed"`
@@ -71,7 +71,7 @@ type Row struct {
 // numberBits is the number of bits that count the notifications of one revision.
 const numberBits = 9
 
-// NumberAt returns a number that is not below those of the existing notifications, and below those of later ones.
+// NumberAt returns a number that is not below the numbers of the existing notifications, and below the numbers of later ones.
 func NumberAt(v state.View) uint64 { return (v.Revision()+1)<<numberBits - 1 }
 
 var (
@@ -114,7 +114,7 @@ func Find(v state.View, id urn.ID) (found *Row, ok bool) {
 	return nil, false
 }
 
-// idOf derives the ID of a notification. It begins like that of the event, so IDs sort by time.
+// idOf derives the ID of a notification. It begins like the ID of the event, so IDs sort by time.
 func idOf(event urn.ID, source string, recipient urn.ID) urn.ID {
 	plain, _ := event.CutNumber()
 	b, _ := plain.Bytes()

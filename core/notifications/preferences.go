@@ -12,7 +12,7 @@ import (
 	"github.com/weir-store/weir/storage/key"
 )
 
-// EntityPreferences is the entity of preferences. Its ID is that of the principal.
+// EntityPreferences is the entity of preferences. It uses the principal's ID.
 const EntityPreferences = "notification_preferences"
 
 // The settings of a channel.

@@ -31,7 +31,7 @@ type ReadAllOutput struct {
 var ReadAll = op.NewCommand(Ops, op.Spec[ReadAllInput, ReadAllOutput]{
 	Name:     "read_all",
 	Since:    Since,
-	Summary:  "Mark all your notifications as read, or those of one topic.",
+	Summary:  "Mark all your notifications as read, or the notifications of one topic.",
 	Route:    "POST /v1/notifications/read-all",
 	Access:   op.Anyone("update"),
 	Result:   ReadAllOutput{Read: 3},

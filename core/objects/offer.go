@@ -12,7 +12,7 @@ import (
 // count towards no limit of their owner, and a list of owned objects does not read them.
 const OfferedOrg urn.ID = "org_00000000000070008000000000000000"
 
-// Position returns the place of the object among those of its owner.
+// Position returns the place of the object among the objects of its owner.
 func (h *Header) Position() Position {
 	if h.OrgID == "" && h.OfferedBy != "" {
 		return Position{OfferedOrg, h.Type, h.ID}

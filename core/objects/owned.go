@@ -86,7 +86,7 @@ func Owned(v state.View, g op.ObjectQuery) []*state.Rows[Header] {
 	return walks
 }
 
-// Position is the place of an object among those of its owner. The zero value is the beginning.
+// Position is the place of an object among the objects of its owner. The zero value is the beginning.
 type Position struct {
 	OrgID urn.ID
 	Type  string

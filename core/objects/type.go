@@ -61,7 +61,7 @@ func findOrCreateType(tx *op.Tx, name string) (*Type, *fault.Fault) {
 // cannot add another type. Listing the objects costs one seek for each type.
 const maxTypes = 1000
 
-// typeLimit counts the new types that one command adds to those of an owner.
+// typeLimit counts the new types that one command adds to the types of an owner.
 type typeLimit struct {
 	// holding is the owner and the organization of the new objects.
 	holding holding

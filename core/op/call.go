@@ -41,7 +41,7 @@ type Caller struct {
 	Host urn.ID
 	// Permissions are the caller's cluster permissions, sorted.
 	Permissions []Permission
-	// Temporary are those of Permissions that expire.
+	// Temporary is the subset of Permissions that expire.
 	Temporary []Permission
 	// Impersonation is the impersonation under which the call was made, or nil. ID is then the
 	// impersonated user, except for operations of a Set that is marked IgnoresImpersonation.
@@ -82,7 +82,7 @@ type View struct {
 	Now state.View
 	// At is the time of the embedded View. It differs from Time only in a query about the past.
 	At state.Time
-	// AtRevision calls fn with the state as of a revision, which must be between 1 and that of Now.
+	// AtRevision calls fn with the state as of a revision, which must be between 1 and the revision of Now.
 	// The state is valid until fn returns.
 	AtRevision func(revision uint64, fn func(past state.View))
 	// Trace is the cause of the call, as declared by the caller.
@@ -91,7 +91,7 @@ type View struct {
 	AuditIndex AuditIndex
 	// Sealer decrypts sealed texts; nil without a keyring, as when the log is applied.
 	Sealer Sealer
-	// Services are those of the node; nil when the log is applied.
+	// Services are the services of the node; nil when the log is applied.
 	Services Services
 	// AllReasons makes decisions about the caller contain every reason; see Request.Brief.
 	AllReasons bool

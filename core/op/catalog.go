@@ -80,7 +80,7 @@ func send(ctx context.Context, r Runner, o *Operation, in, out any) error {
 }
 
 // JSONAppender is implemented by outputs that encode their own JSON for speed. The bytes must equal
-// those of the default encoding, since results are stored.
+// the default encoding, since results are stored.
 type JSONAppender interface{ AppendJSON(b []byte) []byte }
 
 // Marshal returns the JSON encoding of an input or output, without HTML escaping.

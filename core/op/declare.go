@@ -62,7 +62,7 @@ type Spec[In, Out any] struct {
 	// Status is the HTTP status of success; 0 means 200, or 204 without output; 204 means either.
 	Status int
 	Access Access
-	// Faults are the codes that the handler can return, in addition to those of the pipeline and
+	// Faults are the codes that the handler can return, in addition to the codes of the pipeline and
 	// the gateway.
 	Faults  []fault.Code
 	Example In

@@ -40,8 +40,8 @@ type Sealer interface {
 	// Identifier returns the stored form of a text that identifies a person, such as an
 	// e-mail address. It fails while the node has no keyring.
 	Identifier(text string) (Identifier, error)
-	// Login returns the digest by which the user with an identifier is found. The form is
-	// that of canon.NormalizeIdentifier.
+	// Login returns the digest by which the user with an identifier is found. The form comes
+	// from canon.NormalizeIdentifier.
 	Login(form string) (Digest, error)
 	// Seal encrypts a text that no answer shows. Unseal decrypts such texts and identifiers.
 	Seal(text string) (Sealed, error)

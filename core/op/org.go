@@ -37,7 +37,7 @@ func (v *View) OrgID() urn.ID { return cmp.Or(v.Caller.OrgID, v.Trace.OrgID) }
 // InOrg reports whether a target is within the organization to which the call is restricted. Access
 // decisions check it too; use it if something else allows the action, such as a cluster permission.
 //
-// Objects and scopes have an organization, and other entities that of their object or scope. All the
+// Objects and scopes have an organization, and other entities the organization of their object or scope. All the
 // rest is cluster-wide: the header does not hide it, but a key of an organization does not reach it.
 func (v *View) InOrg(target Target) bool {
 	known, ok := v.Authorizer.(Organizations)
@@ -83,7 +83,7 @@ func (v *View) RequireClusterWide(action string) error {
 }
 
 // OrgOfNew returns the organization of a record that the command creates for its caller: the one
-// that the credential, the path or the header names, else that of the caller's only membership.
+// that the credential, the path or the header names, else the organization of the caller's only membership.
 func (tx *Tx) OrgOfNew() (urn.ID, error) {
 	known, ok := tx.Authorizer.(Organizations)
 	if !ok || tx.Head().Format < SinceOrgs {

@@ -67,7 +67,7 @@ type Field struct {
 	// Secret members are never logged. Personal members are secret members that forms may show to
 	// the person who enters them, such as an e-mail address.
 	Prepared, Secret, Personal bool
-	// Compared texts are compared with those of other calls, so they are converted by
+	// Compared texts are compared with the texts of other calls, so they are converted by
 	// canon.NormalizeText. Names is the kind of entity that the text names, if any. Earlier
 	// releases stored names unconverted, so the name of an existing entity is left unchanged.
 	Compared bool

@@ -60,15 +60,15 @@ type Reply struct {
 	Unknown *op.Identifier
 }
 
-// Of returns the outcome as that of the next attempt of a row.
+// Of returns the outcome assigned to the next attempt of a row.
 func (o Outcome) Of(r *Row) Outcome {
 	o.ID, o.Attempt, o.Revision = r.ID, r.Attempt, r.Revision
 	o.Detail = strings.ToValidUTF8(o.Detail[:min(len(o.Detail), maxDetail)], "")
 	return o
 }
 
-// Settle applies an outcome and returns the changed or deleted row. It does nothing and returns false if the outcome is
-// not that of the current attempt, so reports can be repeated. It adds no audit entry.
+// Settle applies an outcome and returns the changed or deleted row. It does nothing and returns false if the outcome does
+// not belong to the current attempt, so reports can be repeated. It adds no audit entry.
 func Settle(tx *op.Tx, o Outcome) (*Row, bool) {
 	r, ok := Load(tx, o.ID)
 	switch {

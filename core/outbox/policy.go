@@ -44,7 +44,7 @@ func PolicyOf(kind string) Policy {
 	return policies[slices.IndexFunc(policies, func(p Policy) bool { return p.Kind == kind })]
 }
 
-// IsBulk reports whether the Destination of a Queue is that of notifications and digests.
+// IsBulk reports whether the Destination of a Queue is for notifications and digests.
 func IsBulk(destination string) bool { return strings.HasSuffix(destination, bulkSuffix) }
 
 // Limit returns the number of attempts that can run at the same time for the Destination of a Queue.

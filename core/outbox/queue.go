@@ -14,7 +14,7 @@ type Totals struct {
 	Kind    string `cbor:"1,keyasint"`
 	Waiting int    `cbor:"2,keyasint,omitempty"`
 	Dead    int    `cbor:"3,keyasint,omitempty"`
-	// Revision is that of the last change of a row. Senders read nothing else while it stays the same.
+	// Revision is the revision of the last change of a row. Senders read nothing else while it stays the same.
 	Revision uint64 `cbor:"4,keyasint"`
 	// The outcomes of all e-mails so far. Dropped includes those whose owner lost access.
 	Sent    uint64 `cbor:"5,keyasint,omitempty"`

@@ -138,7 +138,7 @@ func Each(v state.View, kind, destination, status string, fn func(r *Row) bool) 
 	}
 }
 
-// Scan returns the rows after an ID, oldest first. With a status it returns those of one destination, and otherwise all.
+// Scan returns the rows after an ID, oldest first. With a status it returns the rows of one destination, and otherwise all.
 func Scan(v state.View, kind, destination, status string, after urn.ID) iter.Seq[*Row] {
 	if status == "" {
 		return rows.After(v, after)

@@ -8,7 +8,7 @@ import (
 )
 
 const (
-	// skipDeadline continues skip. Its ID is that of the last row that was read.
+	// skipDeadline continues skip. Its ID identifies the last row that was read.
 	skipDeadline = "outbox_skip"
 	skipBatch    = 500
 )

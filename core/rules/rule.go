@@ -66,7 +66,7 @@ type row struct {
 type body struct {
 	Effect   string `cbor:"1,keyasint"`
 	Priority int64  `cbor:"2,keyasint,omitempty"`
-	// When contains the conditions of an access rule, Other those of all other types, as canonical
+	// When contains the conditions of an access rule, Other the conditions of all other types, as canonical
 	// JSON.
 	When  conditions `cbor:"3,keyasint,omitempty"`
 	Other op.JSON    `cbor:"4,keyasint,omitempty"`

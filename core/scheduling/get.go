@@ -86,7 +86,7 @@ var Get = op.NewQuery(Ops, op.Spec[Input, Schedule]{
 type ListInput struct {
 	ScopeID  urn.ID `json:"scope_id,omitempty" op:"query,id=scp|org" doc:"only the schedules of this scope"`
 	Status   string `json:"status,omitempty" op:"query,enum=active|paused|finished|archived" doc:"only those with this status; default: all but archived"`
-	All      bool   `json:"all,omitempty" op:"query,schema=2" doc:"also those of other principals in the organizations that you own"`
+	All      bool   `json:"all,omitempty" op:"query,schema=2" doc:"also the schedules of other principals in the organizations that you own"`
 	Accepted bool   `json:"accepted,omitempty" op:"query,schema=2" doc:"omit those that you see only by a membership that you have not accepted"`
 	op.Paging
 }
@@ -95,7 +95,7 @@ type ListInput struct {
 var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Schedule]]{
 	Name:     "list",
 	Schema:   2,
-	Summary:  "List your schedules and those of the scopes that you administer.",
+	Summary:  "List your schedules and the schedules of the scopes that you administer.",
 	Route:    "GET /v1/schedules",
 	Access:   op.Anyone("list"),
 	Faults:   []fault.Code{fault.InvalidCursor},

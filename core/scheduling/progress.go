@@ -18,7 +18,7 @@ type LastRun struct {
 // Progress is the volatile state of a schedule. Its occurrences are those without jitter.
 type Progress struct {
 	ID urn.ID `cbor:"1,keyasint"`
-	// Revision is that of the last change. A Firing that is based on another one is ignored.
+	// Revision is the revision of the last change. A Firing that is based on another one is ignored.
 	Revision uint64 `cbor:"2,keyasint"`
 	// Anchor is the time from which an interval counts.
 	Anchor state.Time `cbor:"3,keyasint,omitempty"`

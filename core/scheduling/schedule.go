@@ -74,7 +74,7 @@ type Settings struct {
 type Content struct {
 	Settings `cbor:"1,keyasint"`
 	Job      job.Template `cbor:"2,keyasint"`
-	// Restrictions are those of the credential that chose the grant of the job.
+	// Restrictions come from the credential that chose the grant of the job.
 	Restrictions *apikey.Restrictions `cbor:"3,keyasint,omitempty"`
 	Status       string               `cbor:"4,keyasint"`
 }

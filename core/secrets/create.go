@@ -27,7 +27,7 @@ type CreateInput struct {
 	Classification string     `json:"classification,omitempty" op:"enum=standard|sensitive|critical|general" doc:"selects a policy: standard (default), sensitive or critical; general means standard"`
 	ExpiresAt      state.Time `json:"expires_at,omitzero" doc:"the value is not served from this time on"`
 	Rotation       *Rotation  `json:"rotation,omitempty" doc:"settings for the rotation with an external system"`
-	Scan           bool       `json:"scan,omitempty" doc:"also search all objects that you can read by accepted grants for the value, or those of the owner if you are a cluster administrator; see secret.findings"`
+	Scan           bool       `json:"scan,omitempty" doc:"also search all objects that you can read by accepted grants for the value, or the objects of the owner if you are a cluster administrator; see secret.findings"`
 	Offer          bool       `json:"offer,omitempty" op:"schema=2,since=11" doc:"for hosts and cluster administrators: make an offer that the owner has to accept, as other callers do"`
 	Sealed         *Sealed    `json:"sealed,omitempty" op:"prepared" doc:"the value, encrypted"`
 }

@@ -18,11 +18,11 @@ import (
 // ListInput selects a page of secrets.
 type ListInput struct {
 	Name           string `json:"name,omitempty" op:"query,compared,max=128" doc:"only the secrets with this name; offers to you match no name"`
-	OwnerID        urn.ID `json:"owner_id,omitempty" op:"query,id=principal" doc:"only those of this owner"`
-	ScopeID        urn.ID `json:"scope_id,omitempty" op:"query,id=scp|org" doc:"only those of this scope"`
+	OwnerID        urn.ID `json:"owner_id,omitempty" op:"query,id=principal" doc:"only the secrets of this owner"`
+	ScopeID        urn.ID `json:"scope_id,omitempty" op:"query,id=scp|org" doc:"only the secrets of this scope"`
 	Classification string `json:"classification,omitempty" op:"query,enum=standard|sensitive|critical|general" doc:"only those with this classification"`
 	Lifecycle      string `json:"lifecycle,omitempty" op:"query,enum=active|archived" doc:"active (default) or archived"`
-	All            bool   `json:"all,omitempty" op:"query,schema=2" doc:"also those of former members of the organizations that you own"`
+	All            bool   `json:"all,omitempty" op:"query,schema=2" doc:"also the secrets of former members of the organizations that you own"`
 	Accepted       bool   `json:"accepted,omitempty" op:"query,schema=2" doc:"only those that you see by a grant that you have accepted; a permission is not enough"`
 	op.Paging
 }

@@ -164,7 +164,7 @@ func (in *ResolveInput) checkPolicies(h *holder, r *reference.Row, s *Row) *op.A
 }
 
 // checkRules returns a denial if a rule denies the action: for the object type secret, or through the
-// scope of the secret or that of the call.
+// scope of the secret or the scope of the call.
 func checkRules(v *op.View, s *Row, action string, scope urn.ID) *op.AccessDenied {
 	for _, id := range [...]urn.ID{s.ScopeID, scope} {
 		var d *op.AccessDenied

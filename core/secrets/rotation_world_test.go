@@ -136,7 +136,7 @@ func (w *rotationWorld) versions() (states []string) {
 	return states
 }
 
-// expect checks the state of the rotation and those of all versions.
+// expect checks the states of the rotation and of all versions.
 func (w *rotationWorld) expect(state string, versions ...string) {
 	w.t.Helper()
 	w.equal([]any{w.get().RotationStatus.State, w.versions()}, []any{state, versions})

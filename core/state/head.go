@@ -51,7 +51,7 @@ type Head struct {
 }
 
 // clone returns a copy that shares no memory with h that a transaction can change. A transaction
-// appends to Leaves, but changes only bytes after those of h.
+// appends to Leaves, but changes only bytes after the end of h.Leaves.
 func (h *Head) clone() Head {
 	c := *h
 	c.Peaks = append([][32]byte(nil), h.Peaks...)

@@ -10,7 +10,7 @@ import (
 // reflection. It is built from MemberWriter and MemberReader, and a test compares it with them.
 
 // RowEncoder is implemented by rows that encode themselves for speed, with a MemberWriter. The bytes
-// must equal those of Marshal.
+// must equal the output of Marshal.
 type RowEncoder interface{ EncodeRow() []byte }
 
 // MemberWriter appends the encoding of a struct with numbered fields, as Marshal returns it. The

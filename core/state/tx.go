@@ -34,7 +34,7 @@ type undoEntry struct {
 // Revision returns the revision that the writes will have.
 func (tx *Tx) Revision() uint64 { return tx.head.Revision }
 
-// Time returns the time of the command. It is never before that of an earlier command.
+// Time returns the time of the command. It is never before the time of an earlier command.
 func (tx *Tx) Time() Time { return tx.head.Time }
 
 // Head returns the head as the command will leave it. The audit trail updates it.

@@ -21,7 +21,7 @@ const BackupType = "application/octet-stream"
 var Backup = op.NewStream(Ops, op.Spec[BackupInput, op.Raw]{
 	Name:    "backup",
 	Summary: "Stream a backup of the state as of one revision, while the cluster stays available.",
-	Doc: "The format is that of weir backup create, which also stores and verifies the backup. The stream ends with a digest of its content; without it the backup is incomplete. " +
+	Doc: "The format is the same as for weir backup create, which also stores and verifies the backup. The stream ends with a digest of its content; without it the backup is incomplete. " +
 		"It contains every version of all data, but not the keyring. A node creates one backup at a time. " +
 		"An API key only for backups needs the permission scope cluster.backup; *.read does not include it.",
 	Route:  "GET /v1/cluster/backup",

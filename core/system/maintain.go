@@ -13,7 +13,7 @@ const (
 	Off = "off"
 	// ReadOnly rejects all changes except those that revoke access or free space.
 	ReadOnly = "read_only"
-	// AdminOnly rejects all requests except those of cluster administrators.
+	// AdminOnly rejects all requests except from cluster administrators.
 	AdminOnly = "admin_only"
 )
 
@@ -63,7 +63,7 @@ func CheckMaintenance(v state.View, o *op.Operation, caller *op.Caller, now stat
 
 // MaintainInput contains the new maintenance mode.
 type MaintainInput struct {
-	Mode   string     `json:"mode" op:"required,enum=off|read_only|admin_only" doc:"off accepts all requests; read_only rejects changes; admin_only rejects all requests except those of cluster administrators"`
+	Mode   string     `json:"mode" op:"required,enum=off|read_only|admin_only" doc:"off accepts all requests; read_only rejects changes; admin_only rejects all requests except from cluster administrators"`
 	Reason string     `json:"reason,omitempty" op:"max=200" doc:"the reason that rejected callers receive; required unless the mode is off"`
 	Until  state.Time `json:"until,omitzero" doc:"when maintenance ends automatically; never when absent"`
 }

@@ -10,7 +10,7 @@ import (
 
 // SeriesInput selects the start of the window.
 type SeriesInput struct {
-	Since state.Time `json:"since,omitzero" op:"query" doc:"return only points and elections after this time; when absent, those of the last hour"`
+	Since state.Time `json:"since,omitzero" op:"query" doc:"return only points and elections after this time; when absent, from the last hour"`
 }
 
 // Series contains the recent measurements of all members on one time axis.

@@ -48,7 +48,7 @@ func (t target) newest(v state.View, upto uint64) (*reversal, bool) {
 	return state.First(t.reversals(v, upto))
 }
 
-// newestEntry is greater than the sequence of all entries, including those of the current command.
+// newestEntry is greater than the sequence of all entries, including the entries of the current command.
 const newestEntry = canon.MaxInt
 
 // maxSteps is the maximum number of rollbacks of one entity that a call reads. Rollbacks that later

@@ -9,8 +9,8 @@ import (
 	"github.com/weir-store/weir/core/tenancy"
 )
 
-// A principal with admin access can roll back its own deletion of an object, but not that of the
-// owner.
+// A principal with admin access can roll back its own deletion of an object, but not the owner's
+// deletion.
 func TestRollBackOwnDeletion(t *testing.T) {
 	p := setUp(t)
 	o := p.newNote(`{"n":1}`)

@@ -114,7 +114,7 @@ func IncomingScopes(v state.View) *state.Rows[Header] {
 	return byIncoming.Open(v, state.Range{Prefix: state.Key(key.ScopeIncoming)})
 }
 
-// checkOrdinary returns an error for a scope whose lifecycle follows that of a connector.
+// checkOrdinary returns an error for a scope that follows the lifecycle of a connector.
 func checkOrdinary(h *Header) *fault.Fault {
 	if h.ConnectorID() == "" {
 		return nil

@@ -12,7 +12,7 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
-// LeaveScope ends all memberships of the caller in a scope, but not those of its groups.
+// LeaveScope ends all memberships of the caller in a scope, but not the memberships of its groups.
 var LeaveScope = op.NewCommand(Ops, op.Spec[ScopeInput, Removed]{
 	Name:    "leave",
 	Summary: "Leave a scope.",

@@ -52,7 +52,7 @@ func (h *Holding) IsAccepted(v state.View, at state.Time) bool {
 }
 
 // Joined reports whether a principal is an active member of a scope or an organization by an accepted membership, its own
-// or that of a group.
+// or a group's.
 func Joined(v state.View, scope, principal urn.ID, at state.Time) bool {
 	h, ok := Find(v, scope)
 	s := SubjectOf(v, principal)

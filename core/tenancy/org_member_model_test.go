@@ -226,7 +226,7 @@ type walk struct {
 
 func pick[T any](r *rand.Rand, of ...T) T { return of[r.IntN(len(of))] }
 
-// step makes one call and returns the result and that of the model.
+// step makes one call and returns its result and the model's result.
 func (w *walk) step() (what string, got, want fault.Code) {
 	users := []urn.ID{ann, bea, cyd, dan, sam}
 	as, user, role := pick(w.r, append(users, host, host)...), pick(w.r, users...), pick(w.r, roles...)

@@ -316,7 +316,7 @@ func TestRoleChange(t *testing.T) {
 	for _, row := range append(rows, h.rows["viewer"]) {
 		page := stage.Must(h.Stage, host, org.OfUser.Call, org.OfUserInput{ID: h.who["viewer"]})
 		if !slices.ContainsFunc(page.Items, func(m org.Membership) bool { return m.ID == row }) {
-			t.Errorf("%s is not among those of the user", row)
+			t.Errorf("%s is not among the memberships of the user", row)
 		}
 	}
 	for _, what := range []string{"change", "suspend", "remove"} {

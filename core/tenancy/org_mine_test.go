@@ -78,6 +78,6 @@ func TestOwnOrganizations(t *testing.T) {
 		t.Errorf("all organizations: %v", err)
 	}
 	if page, err := org.List.Call(t.Context(), s.Admin(), org.ListInput{Mine: true}); err != nil || len(page.Items) > 0 {
-		t.Errorf("those of the administrator: %+v, %v", page, err)
+		t.Errorf("the organizations of the administrator: %+v, %v", page, err)
 	}
 }

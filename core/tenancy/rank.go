@@ -96,7 +96,7 @@ func (actor *manager) checkAssign(org *Header, role Role) error {
 	return actor.rankError(org, "you cannot assign a role higher than your own; ask an owner")
 }
 
-// checkLastOwner returns an error if the membership is that of the only active owner. Every
+// checkLastOwner returns an error if the membership belongs to the only active owner. Every
 // change that ends, demotes or suspends a membership calls it. A suspended owner, or an owner
 // whose account is suspended, does not count as active.
 func checkLastOwner(v state.View, scope *Header, m *Membership, at state.Time) *fault.Fault {

@@ -21,7 +21,7 @@ type Removed struct {
 	StillBy []urn.ID `json:"still_by,omitempty" doc:"IDs of the groups by which the principal is still a member; absent if there are none"`
 }
 
-// RemoveMember ends the memberships of a principal in a scope, but not those of its groups. Objects that
+// RemoveMember ends the memberships of a principal in a scope, but not the memberships of its groups. Objects that
 // the member has shared stay shared; their owner can stop sharing them. If the principal is not a
 // member, nothing changes.
 var RemoveMember = op.NewCommand(Ops, op.Spec[RemoveInput, Removed]{

@@ -22,7 +22,7 @@ func RegisterLoginPolicy(fails func(v state.View, org, user urn.ID, at state.Tim
 }
 
 // standing reports whether the subject has an active membership in an organization, and returns the reason if it has no
-// access there all the same. The suspension of its own membership also applies to those of its groups. A login policy
+// access there all the same. The suspension of its own membership also applies to the memberships of its groups. A login policy
 // does not apply to the login of a user whose memberships are only offered, so it guards the organization here.
 func (s *Subject) standing(v state.View, org *Header, at state.Time) (member bool, barred string) {
 	for h := range s.held(v, org.ID) { // the own membership comes first

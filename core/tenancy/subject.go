@@ -61,7 +61,7 @@ type Holding struct {
 	SubjectID urn.ID
 }
 
-// heldBy returns the membership of a group as that of one of its members. It expires with the member's place in the group.
+// heldBy returns the membership of a group as held by one of its members. It expires with the member's place in the group.
 func (s *Subject) heldBy(m *Membership, g relation.Group) Holding {
 	if g.Until != 0 && (m.ExpiresAt == 0 || g.Until < m.ExpiresAt) {
 		m = new(*m)
@@ -154,7 +154,7 @@ func (s *Subject) eachOrg(v state.View, at state.Time, offers bool, fn func(org 
 	}
 }
 
-// shown returns the membership as that of the subject, with its effective state.
+// shown returns the membership as held by the subject, with its effective state.
 func (h *Holding) shown(v state.View, scope *Header, at state.Time) Membership {
 	m := h.EffectiveIn(v, scope, at).Shown(v, at)
 	if m.Status == StatusActive && h.Barred(v, at) {

@@ -22,7 +22,7 @@ func (h *Header) CheckOpen() *fault.Fault {
 }
 
 // checkEditable returns an error if the name and other attributes of the scope cannot be changed.
-// Those of a suspended organization can.
+// A suspended organization can be edited.
 func (h *Header) checkEditable() *fault.Fault {
 	switch {
 	case h.Archived:

@@ -70,7 +70,7 @@ func TestCheckForm(t *testing.T) {
 	}
 }
 
-// TestQueryPermissions checks who can query bea's relationships, and those of objects that ann
+// TestQueryPermissions checks who can query bea's relationships, and the relationships of objects that ann
 // manages.
 func TestQueryPermissions(t *testing.T) {
 	s := newTupleStore(t)

@@ -92,7 +92,7 @@ func TestDecode(t *testing.T) {
 	tests := []struct {
 		name string
 		id   urn.ID
-		// strict is the expected code of Decode, loose that of DecodeAny.
+		// strict is the expected code of Decode, loose the expected code of DecodeAny.
 		strict, loose fault.Code
 	}{
 		{"typed", "obj_" + digits, "", ""},

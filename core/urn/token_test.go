@@ -54,7 +54,7 @@ func TestParseToken(t *testing.T) {
 				t.Errorf("got key %s, token %s", token.KeyID, token.Reveal())
 			}
 			if token.Digest() != sha256.Sum256([]byte(tt.text[38:])) {
-				t.Error("the digest is not that of the secret")
+				t.Error("the digest does not match the secret")
 			}
 		})
 	}

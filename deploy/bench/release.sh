@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Compares creates and gets of this checkout with those of a commit: three nodes of each, loaded in turn. Requires jq.
+# Compares creates and gets of this checkout and of a commit: three nodes of each, loaded in turn. Requires jq.
 #
 #   deploy/bench/release.sh --commit 8e3c1824 --rounds 21 --duration 2s
 #

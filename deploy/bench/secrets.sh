@@ -4,7 +4,7 @@
 #
 #   deploy/bench/secrets.sh --seconds 10 --rounds 3 --secrets 10000 --references 1000000
 #
-# --short gives the other cluster as many secrets that are too short to be looked for, to tell the cost of the scan from that of a larger store.
+# --short gives the other cluster as many secrets that are too short to be looked for, to tell the cost of the scan from the cost of a larger store.
 # --references 0 omits the last part. --settle is the time in seconds for the leak scan after new secrets. DATA and WEIR are as for compare.sh.
 set -euo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)

@@ -142,7 +142,7 @@ func (s *Service) examineEndpoint(ctx context.Context, e *examination, endpoint 
 	}
 	if ahead := date.Sub(s.config.Store.Now()); !date.IsZero() {
 		findings = append(findings, verdict(checkClock, ahead.Abs() <= notableSkew, partner,
-			"the clock of the partner is "+offset(ahead)+" that of this cluster", "synchronize the clocks of both clusters with NTP"))
+			"the clock of the partner is "+offset(ahead)+" the clock of this cluster", "synchronize the clocks of both clusters with NTP"))
 	}
 	if err == nil {
 		findings = append(findings, examineAnswer(e.row, &answer)...)

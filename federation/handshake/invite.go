@@ -66,7 +66,7 @@ func (s *Service) authenticate(r *protocol.Request, in *wire.PairRequest) error 
 		return fault.New(fault.ProofInvalid, "the proof does not match: the invitation was altered or is from another cluster; ask the inviter to send it again, and compare the six words")
 	}
 	if ahead := time.UnixMicro(int64(in.Time)).Sub(s.config.Store.Now()); in.Time != 0 && ahead.Abs() > maxSkew {
-		return fault.New(fault.ClockSkew, "the clock of the acceptor is %s that of the inviter; synchronize the clocks of both clusters with NTP, and accept again", offset(ahead))
+		return fault.New(fault.ClockSkew, "the clock of the acceptor is %s the clock of the inviter; synchronize the clocks of both clusters with NTP, and accept again", offset(ahead))
 	}
 	return nil
 }

@@ -21,7 +21,7 @@ import (
 // Peer describes the partner of a connector.
 type Peer struct {
 	Link string
-	// Endpoints are hosts with ports. Pins are those of the partner's TLS keys, oldest first.
+	// Endpoints are hosts with ports. Pins identify the partner's TLS keys, oldest first.
 	Endpoints, Pins []string
 	// Own is the TLS key that this side presents.
 	Own ed25519.PrivateKey
@@ -158,7 +158,7 @@ func (e *NetworkError) Error() string {
 // Unwrap returns the causes.
 func (e *NetworkError) Unwrap() []error { return e.Causes }
 
-// Codes that Explain returns in addition to those of outbound.Explain.
+// Codes that Explain returns in addition to the codes of outbound.Explain.
 const (
 	WrongKey   = "wrong-key"
 	KeyRefused = "key-refused"

@@ -14,7 +14,7 @@ import (
 
 // Conn is a connection for one request, for callers that need to know the connection: pairing and diagnosis.
 type Conn struct {
-	// Pin is that of the key that the server presented.
+	// Pin is the pin of the key that the server presented.
 	Pin  string
 	tls  *tls.Conn
 	link string

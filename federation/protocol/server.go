@@ -58,7 +58,7 @@ type ServerConfig struct {
 	Confirm func(ctx context.Context, pin string) (connectors int, err error)
 	// Handlers are by the name of the request.
 	Handlers map[string]Handler
-	// Now returns the time for the header Date, by which partners compare clocks; nil for that of the machine.
+	// Now returns the time for the header Date, by which partners compare clocks; nil for the clock of the machine.
 	Now func() time.Time
 	// Log receives internal errors, at most one a second. It may be nil.
 	Log *slog.Logger
@@ -235,7 +235,7 @@ func (s *Server) answer(w http.ResponseWriter, r *http.Request, name string) (bo
 	return body, p
 }
 
-// admit returns the result of Admit, confirmed if it would refuse a request as that of an unknown key.
+// admit returns the result of Admit, confirmed if it would refuse a request for an unknown key.
 func (s *Server) admit(ctx context.Context, pin, name string) (connectors int, pairing bool, err error) {
 	connectors, pairing = s.config.Admit(pin)
 	if connectors == 0 && name != wire.CallPair && name != "unknown" && s.config.Confirm != nil {

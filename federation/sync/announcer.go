@@ -29,7 +29,7 @@ type AnnouncerConfig struct {
 }
 
 // Announce keeps the identity statement current until the context ends. Each node runs it and adds its own endpoint; the leader removes
-// those of former members. A cluster in which no node has ever listened gets no statement.
+// the endpoints of former members. A cluster in which no node has ever listened gets no statement.
 func Announce(ctx context.Context, c AnnouncerConfig) {
 	var logged time.Time
 	step := func(ctx context.Context) (time.Time, error) {

@@ -19,7 +19,7 @@ type comparison struct {
 	round uint64
 	// upto is the highest ID that is not compared yet, and stored the value of it that the state has; an empty bound does not limit.
 	upto, stored string
-	// intervals are those of the partner from upto on.
+	// intervals are the partner's intervals from upto on.
 	intervals []wire.Interval
 	// own are the objects of the first interval from upto down to below, where the scan continues.
 	own   []wire.Held

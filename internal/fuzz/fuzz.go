@@ -1,6 +1,6 @@
 // Package fuzz compares the store with a model. It creates random principals, groups, organizations,
 // scopes, memberships, shares and rules, changes them with the real commands, and after each change
-// compares the store's access decisions with those of the model, now and at earlier times.
+// compares the store's access decisions with the model, now and at earlier times.
 package fuzz
 
 import (

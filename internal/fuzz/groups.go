@@ -48,7 +48,7 @@ func (m *model) groupsOf(p int, since state.Time) []int {
 	return reached[1:]
 }
 
-// hasAccess reports whether a principal has the access of a membership: its own, or that of a group it
+// hasAccess reports whether a principal has the access of a membership: its own, or the membership of a group it
 // belongs to. Groups are owners only of scopes that they created, which their members do not share.
 func hasAccess(m *model, p int, x member) bool {
 	return x.principal == p || x.role != tenancy.Owner && slices.Contains(m.groupsOf(p, anyTime), x.principal)

@@ -23,7 +23,7 @@ func offers(w *comparedStore, giver, receiver, in int) bool {
 	return giver != receiver && !joined(&w.model, receiver, in, w.Now)
 }
 
-// accepted reports whether a membership is accepted: by its member, or by that of the organization above.
+// accepted reports whether a membership is accepted: by its member, or through a membership in the organization above.
 func accepted(m *model, x member, at state.Time) bool {
 	in := m.scopes[x.scope].org
 	return !x.offered || in != x.scope && joined(m, x.principal, in, at)

@@ -14,7 +14,7 @@ import (
 // and one that grants none.
 var relations = []string{"owner", "admin", "editor", "member", "viewer", "viewer", "guest", "reviewer"}
 
-// tupleLevel returns the access level that relationships grant a principal on an object: its own, and those of its groups.
+// tupleLevel returns the access level that relationships grant a principal on an object: its own, and the relationships of its groups.
 func (m *model) tupleLevel(p, o int, at state.Time) op.Level {
 	best := op.None
 	for _, t := range m.tuples {
@@ -61,7 +61,7 @@ func noteDepartures(m, before *model, at state.Time) {
 
 // canWriteTuples reports whether a principal may write and delete relationships of an object:
 // its owner, and owners and admins by a relationship. Admin access by a share is not
-// sufficient, and neither is that of a group for a member whose id was chosen by a caller.
+// sufficient, and neither is the access of a group for a member whose id was chosen by a caller.
 func canWriteTuples(w *comparedStore, p, o int) bool {
 	level := w.level(question{"read", p, o, w.next()})
 	return level == op.Own || level == op.Admin && w.tupleLevel(p, o, w.next()) == op.Admin && urn.IsValid(w.principals[p].id)

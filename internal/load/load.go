@@ -40,7 +40,7 @@ func (e *Error) Error() string {
 type Config struct {
 	// Clients is the number of clients.
 	Clients int
-	// Warmup is the time before the measurement, Duration that of the measurement.
+	// Warmup is the time before the measurement, Duration the length of the measurement.
 	Warmup, Duration time.Duration
 	// Rate is the number of calls per second that all clients together start, regardless of
 	// whether earlier ones have ended. 0 means that each client calls in a loop.

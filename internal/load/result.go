@@ -22,7 +22,7 @@ type Result struct {
 	// Unbegun is the number of scheduled calls that were not started because no client was
 	// free.
 	Unbegun int64
-	// Cost is the CPU time of this process during the measurement, Servers that of the
+	// Cost is the CPU time of this process during the measurement, Servers the CPU time of the
 	// measured processes.
 	Cost, Servers time.Duration
 

@@ -111,7 +111,7 @@ func (w *isolation) exempt(o *op.Operation) bool {
 		return true
 	case o.Name == "invitation.accept": // it is open to callers that know the ID
 		return w.foreign["org"] == ""
-	case o.Name == "principal.list": // cluster administrators see all principals, including those of connectors
+	case o.Name == "principal.list": // cluster administrators see all principals, including the principals of connectors
 		return w.header && w.privileged
 	case o.By == op.ByPermission: // the header does not affect the administration of the cluster
 		return w.header && !slices.Contains([]string{"org", "quota", "audit"}, o.Noun)

@@ -110,7 +110,7 @@ func Member(err error, name string) any {
 	return nil
 }
 
-// Settle delivers the control statements of both sides, first those of this one.
+// Settle delivers the control statements of both sides, first the statements of this one.
 func (s *Side) Settle() {
 	s.tb.Helper()
 	for sent := 1; sent > 0; {

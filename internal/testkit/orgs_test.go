@@ -220,7 +220,7 @@ func TestMembersThatLeaveLoseTheirObjects(t *testing.T) {
 	}
 }
 
-// Objects of a suspended organization do not exist for anyone, those of a frozen one can be read.
+// Objects of a suspended organization do not exist for anyone, objects of a frozen one can be read.
 func TestObjectsFollowTheStateOfTheirOrganization(t *testing.T) {
 	x := newTenants(t)
 	o := must(t, x.ben, objects.Create.Call, newNote)
@@ -354,7 +354,7 @@ func TestGrantsToOutsiders(t *testing.T) {
 	must(t, x.ben, tuple.Delete.Call, tuple.DeleteInput{ID: granted.ID})
 }
 
-// Archiving hands over the objects of a member by a group, and omits those of revoked organizations.
+// Archiving hands over the objects of a member by a group, and omits the objects of revoked organizations.
 func TestArchiveOfAMemberByAGroup(t *testing.T) {
 	x := newTenants(t)
 	const group = "svc_01890a5d0c1e7000a000000000000008"
@@ -368,7 +368,7 @@ func TestArchiveOfAMemberByAGroup(t *testing.T) {
 	must(t, x.ben, objects.Get.Call, objects.GetInput{ID: o.ID})
 }
 
-// Steps of one object reach personal objects and those of each organization.
+// Steps of one object reach personal objects and the objects of each organization.
 func TestTransferAcrossOrganizations(t *testing.T) {
 	x := newTenants(t)
 	var want, got []org.ObjectOutcome

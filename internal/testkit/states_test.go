@@ -199,7 +199,7 @@ func TestRewrittenRowsAreFound(t *testing.T) {
 			}
 			e, err := audit.Get.Call(ctx, p.Admin(), audit.GetInput{Sequence: r.BrokenAt})
 			if err != nil || e.Operation != x.operation {
-				t.Errorf("entry %d of %s is blamed (%v), want that of %s", r.BrokenAt, e.Operation, err, x.operation)
+				t.Errorf("entry %d of %s is blamed (%v), want an entry of %s", r.BrokenAt, e.Operation, err, x.operation)
 			}
 			offline := audit.Check{Bodies: true, Catalog: p.Catalog, Look: p.lookAt}
 			if err := p.Look(func(v state.View) error {

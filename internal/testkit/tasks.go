@@ -30,7 +30,7 @@ func (s *Solo) Due() (due []deadline.Key) {
 	return due
 }
 
-// RunDeadlines processes the deadlines that are due, like the leader, and returns the number of those of a kind.
+// RunDeadlines processes the deadlines that are due, like the leader, and returns how many had the given kind.
 func (s *Solo) RunDeadlines(kind string) (n int) {
 	s.tb.Helper()
 	for _, k := range s.Due() {

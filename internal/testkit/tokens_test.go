@@ -63,7 +63,7 @@ func (w memberStore) barred(token urn.ID, server string) (barred bool) {
 }
 
 // Only one member at a time can have a name. If two nodes were admitted with the same name,
-// the second one in the log is rejected, and its certificate does not replace that of the
+// the second one in the log is rejected, and its certificate does not replace the certificate of the
 // first.
 func TestNamesAreOfOneMember(t *testing.T) {
 	ctx := context.Background()

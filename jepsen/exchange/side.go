@@ -27,7 +27,7 @@ type side struct {
 	name string
 	// sends is the type of the objects that this side sends.
 	sends string
-	// admin is the token of the organization's owner, and member that of a member of the incoming scope.
+	// admin is the token of the organization's owner, and member the token of a member of the incoming scope.
 	admin, member            string
 	adminID, memberID        urn.ID
 	org, connector, outgoing urn.ID

@@ -44,7 +44,7 @@ type ExchangeInput struct {
 	AtSender bool `json:"at_sender,omitempty"`
 }
 
-// Copy is an object as the receiver shows it. Object and Version are those of its origin.
+// Copy is an object as the receiver shows it. Object and Version identify its origin.
 type Copy struct {
 	Object  string `json:"object"`
 	Version uint64 `json:"version"`
@@ -114,7 +114,7 @@ func (s original) step(in ExchangeInput, r result[ExchangeOutput], lease time.Du
 	return true, next
 }
 
-// byOriginal returns a history for each object that was visible. A read belongs to those of all its
+// byOriginal returns a history for each object that was visible. A read belongs to the histories of all its
 // copies, and a backup or restore of the sender to all.
 func byOriginal(ops []porcupine.Operation) (parts [][]porcupine.Operation) {
 	var reads, common []porcupine.Operation

@@ -77,10 +77,10 @@ const some = "?"
 // Founder is the membership of the creator of an organization, whose id is in the first response.
 var Founder = Seat{ID: some, Role: Owner}
 
-// names reports whether an id may be that of the membership.
+// names reports whether an id may identify the membership.
 func (s Seat) names(id string) bool { return s.live() && (s.ID == id || s.ID == some) }
 
-// stale reports whether an id may be that of a former membership.
+// stale reports whether an id may identify a former membership.
 func (s Seat) stale(id string) bool { return s.ID != id || s.ID == some }
 
 // OrgOutput contains the active members for a read, and the ids of new memberships for a change.

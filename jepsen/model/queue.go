@@ -32,7 +32,7 @@ type QueueInput struct {
 	Token uint64 `json:"token,omitempty"`
 }
 
-// Job is a job in a response. Its times are those of the cluster.
+// Job is a job in a response. Its times come from the cluster's clock.
 type Job struct {
 	Name      string `json:"name"`
 	ID        string `json:"id"`

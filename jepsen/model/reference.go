@@ -26,7 +26,7 @@ const (
 type Reference struct {
 	ID     string `json:"id"`
 	Ending Ending `json:"ending"`
-	// Value is that of the secret.
+	// Value is the value of the secret.
 	Value string `json:"value"`
 	// MaxUses is set for UseUp.
 	MaxUses int `json:"max_uses,omitempty"`

@@ -75,8 +75,8 @@ func (p *Processes) resolve(i int, address string) error {
 	return nil
 }
 
-// command returns the command for a node, which sees the nodes' hosts file instead of that of the
-// machine.
+// command returns the command for a node, which sees the nodes' hosts file instead of the machine's
+// file.
 func (p *Processes) command(binary string, args []string) *exec.Cmd {
 	if !p.options.Hosts {
 		return exec.Command(binary, args...)

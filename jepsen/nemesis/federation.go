@@ -25,7 +25,7 @@ import (
 //
 // With Options.Network, the nodes are hosts of one private network, and faults apply to packets.
 // Otherwise each endpoint is a lan.Relay, which cannot distinguish its callers: the link that was
-// set last for a cluster applies to all connections to it, including its own and those of Dial.
+// set last for a cluster applies to all connections to it, including its own and the connections of Dial.
 type Federation struct {
 	Clusters []*Processes
 

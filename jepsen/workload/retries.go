@@ -90,7 +90,7 @@ func (w *Retries) turn(ctx context.Context, r *rand.Rand, client int, id urn.ID)
 	})
 }
 
-// send retries until it receives a response or a rejection. The error is that of the whole request:
+// send retries until it receives a response or a rejection. The error applies to the whole request:
 // unknown if any attempt is.
 func (q *request) send(ctx context.Context) (version uint64, err error) {
 	open := false
@@ -124,7 +124,7 @@ func (q *request) send(ctx context.Context) (version uint64, err error) {
 	return 0, err
 }
 
-// try makes one attempt, and compares the response with those of other attempts. At most one may
+// try makes one attempt, and compares the response with the responses of other attempts. At most one may
 // not be marked as a replay.
 func (q *request) try(ctx context.Context, node int, value string) (version uint64, err error) {
 	runner := &recordingRunner{Runner: q.retries.cluster.at(node, q.retries.token), change: func(c *op.Call) { c.IdempotencyKey = q.key }}

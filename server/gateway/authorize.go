@@ -173,7 +173,7 @@ func (a *authorizer) runBefore(ctx context.Context, call *op.Call, c *command) e
 
 // externalAction returns the effect of a command outside of the state, after checking
 // it and adding its exact subject to the log entry. Two kinds of calls skip the check:
-// those of callers without permission, whose denial the log records, and repeated ones,
+// calls by callers without permission, whose denial the log records, and repeated ones,
 // which get the stored result.
 func (a *authorizer) externalAction(ctx context.Context, call *op.Call, c *command) (action *ExternalAction, err error) {
 	defer state.Guard(&err)

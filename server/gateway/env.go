@@ -28,7 +28,7 @@ type env struct {
 	call      *op.Call
 	caller    *op.Caller
 	operation *op.Operation
-	// revision is that of the committed command; 0 before it is proposed.
+	// revision is the revision of the committed command; 0 before it is proposed.
 	revision uint64
 }
 

@@ -69,8 +69,8 @@ type LocalAction func(ctx context.Context, in any) (record op.Record, perform Lo
 // are authorized. It reports whether it may have changed the state.
 type Before func(ctx context.Context, in any) (changed bool, err error)
 
-// Stream prepares a reply of unlimited length, or rejects the call. The context is
-// that of the preparation.
+// Stream prepares a reply of unlimited length, or rejects the call. The context applies
+// only to the preparation.
 type Stream func(ctx context.Context, in any) (*StreamedAnswer, error)
 
 // StreamedAnswer is a reply of unlimited length before its first byte.
@@ -109,7 +109,7 @@ type Config struct {
 	Keys       Keys
 	// AuditIndex is the node's index of the audit trail; nil if it has none.
 	AuditIndex op.AuditIndex
-	// Local has the handlers of operations that only read, and LocalActions those of
+	// Local has the handlers of operations that only read, and LocalActions the handlers of
 	// operations that change something on the node; both by name.
 	Local        map[string]Local
 	LocalActions map[string]LocalAction

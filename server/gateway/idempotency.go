@@ -103,7 +103,7 @@ func (v *validator) inputDigest(c *command, call *op.Call, org urn.ID) (digest [
 }
 
 // deriveKey returns the key that HKDF-SHA256 (RFC 5869) derives from a secret without a salt. It
-// equals that of crypto/hkdf, but every command with an idempotency key needs one.
+// has the same result as crypto/hkdf, but every command with an idempotency key needs one.
 func deriveKey(secret, label string) [32]byte {
 	extracted := canon.HMAC(nil, []byte(secret))
 	return canon.HMAC(extracted[:], []byte(label), []byte{1})

@@ -207,7 +207,7 @@ func TestPartsOfABatch(t *testing.T) {
 	}
 }
 
-// The strictest applicable policy decides; that of the cluster applies if there is no other.
+// The strictest applicable policy decides; the cluster's policy applies if there is no other.
 func TestPoliciesOfReads(t *testing.T) {
 	const cluster, ofType, ofScope = "cluster", "type", "scope"
 	type set struct{ what, mode string }

@@ -110,7 +110,7 @@ func (st *stream) authorize(s *openState) (v op.View, err error) {
 // factStream is start or end in the audit records of a stream.
 const factStream = "stream"
 
-// endRecord returns the audit record for the end of the stream, given that of its start.
+// endRecord returns the audit record for the end of the stream, given the record of its start.
 // It is a denial if the caller lost access.
 func (st *stream) endRecord(r op.Record) op.Record {
 	r.Operation, r.Metadata = st.operation.Name, []fault.Member{{Name: factStream, Value: "end"}}

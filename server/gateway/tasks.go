@@ -69,7 +69,7 @@ func (n *environment) forTask(ctx context.Context, fn func(v *op.View) error) (e
 	return cmp.Or(failed, err)
 }
 
-// ReadRecorder returns the function that records reads of objects, which a task made for the caller of v, like those of a
+// ReadRecorder returns the function that records reads of objects, which a task made for the caller of v, like the reads of a
 // query. The task must call it before the content leaves the node; v need not be open then.
 func (g *Gateway) ReadRecorder(v *op.View, o *op.Operation, records []op.Record) func(context.Context) error {
 	var result queryResult

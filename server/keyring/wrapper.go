@@ -115,7 +115,7 @@ func (f *File) unlock(ctx context.Context, wrappers []Wrapper) (*Unlocked, []out
 	return nil, outcomes, err
 }
 
-// unwrap returns the file key. A wrapper without a copy under its own name tries those of its kind,
+// unwrap returns the file key. A wrapper without a copy under its own name tries the copies of its kind,
 // because the path or the URL of a key may change.
 func (f *File) unwrap(ctx context.Context, w Wrapper) (key []byte, err error) {
 	ctx, cancel := context.WithTimeout(ctx, wrapperTimeout)

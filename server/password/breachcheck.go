@@ -31,8 +31,8 @@ var (
 	hexDigits = regexp.MustCompile(`^[0-9A-F]+$`)
 )
 
-// Check returns the reason why the list can't be searched: its format or its order is not
-// that of Have I Been Pwned. The error completes a sentence about the list.
+// Check returns the reason why the list can't be searched: its format or its order differs
+// from Have I Been Pwned. The error completes a sentence about the list.
 func (b *Breaches) Check() error {
 	info, err := os.Stat(b.Path)
 	if err != nil {

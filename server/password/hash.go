@@ -58,7 +58,7 @@ func New(cost Cost, policy Policy) *Hasher {
 }
 
 // Hash returns the stored form of a password: $argon2id$v=19$m=...,t=...,p=...$salt$hash.
-// Keyboards differ in how they compose accents, so the hash is that of the composed form.
+// Keyboards differ in how they compose accents, so the hash is computed from the composed form.
 func (h *Hasher) Hash(ctx context.Context, password string) (string, error) {
 	salt := make([]byte, saltSize)
 	_, _ = rand.Read(salt) // never fails: see crypto/rand

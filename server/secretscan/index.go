@@ -66,7 +66,7 @@ func (x *index) add(number uint64, fingerprint []byte) {
 	}
 }
 
-// addForm adds a form of n bytes. The last of the hashes is that of the whole form.
+// addForm adds a form of n bytes. The last of the hashes covers the whole form.
 func (x *index) addForm(number uint64, n uint32, hashes []byte, d digest) {
 	x.addStart(binary.BigEndian.Uint64(hashes))
 	var prefix uint64

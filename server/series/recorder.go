@@ -1,4 +1,4 @@
-// Package series keeps the measurements of a node for the last hour in memory, and merges those
+// Package series keeps the measurements of a node for the last hour in memory, and merges the measurements
 // of several nodes on one time axis.
 package series
 

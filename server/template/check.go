@@ -112,7 +112,7 @@ func (c *checker) closeSection(t tag) string {
 	return ""
 }
 
-// inValue reports whether the innermost section is that of a single value, which {{.}} then stands for.
+// inValue reports whether the innermost section belongs to a single value, which {{.}} then stands for.
 func (c *checker) inValue() bool {
 	last := len(c.open) - 1
 	return last >= 0 && c.open[last].sigil == '#' && !c.open[last].isList()

@@ -239,7 +239,7 @@ func TestDamageIsNamed(t *testing.T) {
 	if err := os.WriteFile(manifests[1], other, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	named(t, manifests[1], "replaced by that of another")
+	named(t, manifests[1], "replaced by the manifest of another")
 	if err := os.WriteFile(manifests[1], good, 0o600); err != nil {
 		t.Fatal(err)
 	}

@@ -71,7 +71,7 @@ type Header struct {
 	// SinceHead is the Head as of Since. A cluster that was recovered without its newest
 	// changes reaches the same revisions again, with another head.
 	SinceHead string `json:"since_head,omitempty"`
-	// Index and Term are those of the newest log entry in the state, Time is its newest time
+	// Index and Term identify the newest log entry in the state, Time is its newest time
 	// in RFC 3339.
 	Index uint64 `json:"index"`
 	Term  uint64 `json:"term"`

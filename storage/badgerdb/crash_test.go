@@ -257,7 +257,7 @@ func copyDir(tb testing.TB, from, to string) {
 }
 
 // lostLog creates a directory as after a power failure: of two memtables that were not in
-// tables yet, the log of the first is lost and that of the second is not.
+// tables yet, the log of the first is lost and the log of the second is not.
 func lostLog(t *testing.T) string {
 	t.Helper()
 	dir, image := t.TempDir(), t.TempDir()

@@ -13,7 +13,7 @@ import (
 )
 
 // settled returns a closed directory with several tables. Rows of later revisions are in other
-// tables than those of earlier ones.
+// tables than the rows of earlier ones.
 func settled(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()

@@ -9,9 +9,9 @@ import (
 	"github.com/weir-store/weir/storage"
 )
 
-// The limits in package storage, which the state machine enforces, are exactly those of this
+// The limits in package storage, which the state machine enforces, are exactly the limits of this
 // engine.
-func TestBoundsAreThoseOfTheEngine(t *testing.T) {
+func TestBoundsMatchTheEngine(t *testing.T) {
 	t.Parallel()
 	key := func(size int) []byte { return bytes.Repeat([]byte("k"), size) }
 	// full returns writes with the maximum number of bytes of a batch, plus some more.

@@ -98,7 +98,7 @@ func TestA9_01PartsMakeTheWhole(t *testing.T) {
 			for method, o := range item.Operations() {
 				found[method+" "+path]++
 				if whole := watched.document.Paths.Value(path).GetOperation(method); whole == nil || whole.OperationID != o.OperationID {
-					t.Errorf("%s: %s %s is not that of the whole", name, method, path)
+					t.Errorf("%s: %s %s differs from the whole document", name, method, path)
 				}
 			}
 		}

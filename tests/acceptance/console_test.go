@@ -73,7 +73,7 @@ func TestA1_01ConsoleKeepsTheSession(t *testing.T) {
 	before := b.cookies()
 	b.does(t, elsewhere, "POST", "/v1/auth/refresh?session=cookie", nil).is(t, 403, "csrf")
 	if b.does(t, here, "POST", "/v1/auth/refresh?session=cookie", nil).is(t, 200, ""); b.cookies() == before {
-		t.Error("the tokens are those of before")
+		t.Error("the tokens did not change")
 	}
 	b.does(t, here, "GET", "/v1/me", nil).is(t, 200, "")
 	// An expired session cookie does not prevent a new login.

@@ -232,7 +232,7 @@ func (s *side) keepMetrics() (all error) {
 	return all
 }
 
-// written returns the content of a file up to the first MiB of zeros. Those of the engine are large and mostly unused.
+// written returns the content of a file up to the first MiB of zeros. The files of the engine are large and mostly unused.
 func written(path string) (content []byte, err error) {
 	file, err := os.Open(path)
 	if err != nil {

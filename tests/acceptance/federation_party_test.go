@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// lease is that of connectors, unless their test or side has another: the shortest possible one.
+// lease is the lease of connectors, unless their test or side has another: the shortest possible one.
 const lease = 10 * time.Second
 
 // party is the owner of an organization with its end of a connector.
@@ -42,7 +42,7 @@ func (p *party) hire(t *testing.T, role string) account {
 	return u
 }
 
-// use makes a connector that of the party.
+// use sets the party's connector.
 func (p *party) use(t *testing.T, c object) {
 	t.Helper()
 	p.connector, p.outgoing, p.incoming = c["id"].(string), c["outgoing_scope_id"].(string), c["incoming_scope_id"].(string)
@@ -170,7 +170,7 @@ func (p *party) imports(t *testing.T) map[string]object {
 	return found
 }
 
-// holds waits until the imports are exactly those of the given objects in the given versions.
+// holds waits until the imports are exactly copies of the given objects in the given versions.
 func (p *party) holds(t *testing.T, versions map[string]int) (found map[string]object) {
 	t.Helper()
 	settle(t, func() string {

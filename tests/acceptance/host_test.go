@@ -202,7 +202,7 @@ func TestNoWriteBehindTheEndOfAHost(t *testing.T) {
 	}
 }
 
-// Permissions, cursors and idempotency keys are those of the user; the audit trail names both.
+// Permissions, cursors and idempotency keys belong to the user; the audit trail names both.
 func TestActingForAUser(t *testing.T) {
 	shareCluster(t)
 	host := newHost(t)

@@ -13,7 +13,7 @@ import (
 )
 
 var (
-	// Expressions of dashboards are JSON strings. Those of rules are in single quotes.
+	// Expressions of dashboards are JSON strings. Expressions of rules are in single quotes.
 	inJSON   = regexp.MustCompile(`"expr": "((?:[^"\\]|\\.)*)"`)
 	inRules  = regexp.MustCompile(`expr: '([^']*)'`)
 	recorded = regexp.MustCompile(`record: (\S+)`)

@@ -101,7 +101,7 @@ func (l *partnerLink) recorded(t *testing.T) []partner.Exchange {
 	return requests
 }
 
-// actions returns those of the audit entries, without the periodic checkpoints and the reads of this function.
+// actions returns the actions of the audit entries, without the periodic checkpoints and the reads of this function.
 func (s *partnerSite) actions(t *testing.T) (actions []any) {
 	t.Helper()
 	for _, e := range s.root().all(t, "/v1/audit/entries?") {

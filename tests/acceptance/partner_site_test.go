@@ -18,7 +18,7 @@ import (
 	"github.com/weir-store/weir/tests/partner"
 )
 
-// partnerSite is a cluster on the loopback interface whose partners are those of tests/partner.
+// partnerSite is a cluster on the loopback interface whose partners come from tests/partner.
 type partnerSite struct {
 	*side
 	listen func() (net.Listener, error)

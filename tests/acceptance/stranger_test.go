@@ -279,7 +279,7 @@ func nothingOf(t *testing.T, a answer, id string) {
 	}
 }
 
-// settled waits until the audit trail contains all denied calls so far. Those of reads are
+// settled waits until the audit trail contains all denied calls so far. Denied reads are
 // written in batches a moment later.
 func (s stranger) settled(t *testing.T) {
 	t.Helper()

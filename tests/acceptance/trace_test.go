@@ -102,7 +102,7 @@ func (c *traces) find(id string) []step {
 	return slices.Clone(c.wanted[id])
 }
 
-// path returns the names of the spans from that of a request down to one with a name; "" if it
+// path returns the names of the spans from the span of a request down to one with a name; "" if it
 // was not received.
 func path(steps []step, name string) (way string) {
 	at := slices.IndexFunc(steps, func(s step) bool { return s.name == name })

@@ -10,7 +10,7 @@ import (
 // members of types.
 type Limits struct {
 	File, FileNever, Function, Switch, Struct, Interface, Methods, Package int
-	// Reach is the number of methods that a type may have with those of embedded fields.
+	// Reach is the number of methods that a type may have with the methods of embedded fields.
 	Reach int
 }
 

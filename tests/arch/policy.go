@@ -63,7 +63,7 @@ func (p *Policy) statement(words []string) error {
 	return nil
 }
 
-// chain adds a < b < c: the packages of each list may import those of the lists before.
+// chain adds a < b < c: the packages of each list may import the packages of the lists before.
 func (p *Policy) chain(lower, rest []string) error {
 	for _, n := range lower {
 		if p.below[n] == nil {

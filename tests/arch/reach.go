@@ -31,7 +31,7 @@ func (t *Tree) Reach(limit int) []Finding {
 		_, short, _ := strings.Cut(path.Base(name), ".")
 		found = append(found, Finding{
 			Rule: "methods", Path: r.file, Line: r.line, Name: short,
-			Text: fmt.Sprintf("%s has %d methods with those of embedded fields, the limit is %d; use named fields", short, len(methods), limit),
+			Text: fmt.Sprintf("%s has %d methods with the methods of embedded fields, the limit is %d; use named fields", short, len(methods), limit),
 		})
 	}
 	return found

@@ -48,7 +48,7 @@ func (g *gallery) testLinks(t *testing.T) {
 // link is an address below the console, with the screen that offers it.
 type link struct {
 	Path string `json:"path"`
-	// Operation is that of the entry, in lists of entries.
+	// Operation is the operation of the entry, in lists of entries.
 	Operation string `json:"operation"`
 	from      string
 }

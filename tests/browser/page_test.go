@@ -50,7 +50,7 @@ type pageLog struct {
 	mu       sync.Mutex
 	requests []request
 	problems []string
-	// hosts are the permitted hosts other than that of the console.
+	// hosts are the permitted hosts other than the console's host.
 	hosts []string
 }
 

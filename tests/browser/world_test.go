@@ -17,7 +17,7 @@ type world struct {
 	admin, auditor, owner, member, stranger user
 	// org is "Acme". group is "Accounting", a viewer of finance.
 	org, group string
-	// company is the parent of sales and finance, and sales that of europe.
+	// company is the parent of sales and finance, and sales the parent of europe.
 	company, sales, europe, finance string
 	// invoice is "Invoice 4711" with three versions. It was shared into sales, unshared, and shared again.
 	invoice string

@@ -1,5 +1,5 @@
 // Package noninterference_test shows that a stranger changes nothing. Sam has a fixed day, and Dan registers accounts and
-// gives Sam every grant that needs no permission. Sam's answers must equal those of a day without Dan, and Dan's answers
+// gives Sam every grant that needs no permission. Sam's answers must equal the answers of a day without Dan, and Dan's answers
 // must not depend on Sam's content.
 //
 // A new layer adds a step to day, and a line to moves.

@@ -104,7 +104,7 @@ type version struct {
 	restrictions [2]*Terms
 }
 
-// versions are the known agreements of a link; the first is that of the pairing.
+// versions are the known agreements of a link; the first comes from the pairing.
 type versions []version
 
 // best returns the highest version that passes a test, or else the first.

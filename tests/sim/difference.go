@@ -20,7 +20,7 @@ type difference struct {
 // maxDifferences is the number of different rows that are listed.
 const maxDifferences = 20
 
-// listDifferences records the rows in which the state of the differing node differs from those of the others.
+// listDifferences records the rows in which the state of the differing node differs from the states of the others.
 func (w *simulation) listDifferences() error {
 	w.mu.Lock()
 	d := w.first

@@ -137,7 +137,7 @@ func (w *simulation) addViolation(format string, args ...any) {
 	w.violations = append(w.violations, fmt.Sprintf(format, args...))
 }
 
-// compareState compares a node's state after a log entry with that of the others.
+// compareState compares a node's state after a log entry with the states of the others.
 func (w *simulation) compareState(node string, h state.Head) {
 	w.mu.Lock()
 	first, ok := w.digests[h.Index]

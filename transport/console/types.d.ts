@@ -1,4 +1,4 @@
-// Types for the JSDoc comments in files/. Those of the API come from the generated client: .ci/run types writes it to bin/sdk.
+// Types for the JSDoc comments in files/. The types of the API come from the generated client: .ci/run types writes it to bin/sdk.
 import type { Client, schema } from "../../bin/sdk/weir";
 
 declare global {

@@ -29,7 +29,7 @@ type Exchange struct {
 	// Waited is how long a long poll waited. It does not count as latency.
 	Waited time.Duration
 
-	// values are those of the first set response headers.
+	// values holds the values of the first response headers that are set.
 	values [6]string
 	set    int
 }

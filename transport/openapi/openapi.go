@@ -21,7 +21,7 @@ import (
 // same bytes.
 type object = map[string]any
 
-// Document returns the document of a catalog. The version is that of the program.
+// Document returns the document of a catalog. version is the program's version.
 func Document(sets []*op.Set, version string) ([]byte, error) {
 	b := builder{schemas: object{}, owners: map[string]string{}, paths: object{}, answers: object{}, examples: object{}}
 	var tags []object

@@ -11,7 +11,7 @@ import (
 	"github.com/weir-store/weir/transport/wire"
 )
 
-// codes returns the faults that an operation can end with: those it declares, and those of the
+// codes returns the faults that an operation can end with: those it declares, and the faults of the
 // request path for its kind.
 func codes(o *op.Operation) []fault.Code {
 	all := slices.Clone(o.Faults)

@@ -13,7 +13,7 @@ import (
 )
 
 // answerSigned answers a request that another system has signed. That system chooses its headers and its query string, so
-// those of this API, such as Authorization and Idempotency-Key, have no meaning.
+// the parameters of this API, such as Authorization and Idempotency-Key, have no meaning.
 func (e *endpoint) answerSigned(w http.ResponseWriter, r *http.Request, call *op.Call) error {
 	read := middleware.ReadBody
 	if op.IsText(e.operation) {

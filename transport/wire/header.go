@@ -38,7 +38,7 @@ const (
 // CookieImpersonation is the cookie for the user's current impersonation.
 const CookieImpersonation = "__Host-impersonation"
 
-// Query parameters of all reads, in addition to those of the operation.
+// Query parameters of all reads, in addition to the parameters of the operation.
 const (
 	ParamAt          = "at"
 	ParamConsistency = "consistency"

@@ -32,7 +32,7 @@ type Item struct {
 	Event *events.Event // nil if the entry has none of its own
 }
 
-// Events returns all events of the entry. Those of the changes that a statement lists are too many to cache.
+// Events returns all events of the entry. The events of the changes that a statement lists are too many to cache.
 func (i Item) Events(v state.View) []*events.Event {
 	if i.Event != nil {
 		return []*events.Event{i.Event}
@@ -50,7 +50,7 @@ func (f *Feed) Advance(v state.View) {
 	}
 }
 
-// At returns the entry with a sequence. The view must be that of the last Advance.
+// At returns the entry with a sequence. The view must come from the last Advance.
 func (f *Feed) At(v state.View, sequence uint64) Item {
 	item := &f.items[sequence%cacheSize]
 	if item.Entry == nil || item.Entry.Sequence != sequence {

@@ -173,7 +173,7 @@ func (m *Member) fetch(ctx context.Context, e keys.Epoch, inUse bool) error {
 		}
 		err = errors.Join(err, failed)
 	}
-	return fmt.Errorf("no member sent the key of epoch %d: %v", e.Number, err) //nolint:errorlint // the faults of other nodes are not those of this one
+	return fmt.Errorf("no member sent the key of epoch %d: %v", e.Number, err) //nolint:errorlint // the faults of other nodes must not pass for faults of this one
 }
 
 func (m *Member) fetchFrom(ctx context.Context, server string, e keys.Epoch) ([]byte, error) {

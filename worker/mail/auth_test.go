@@ -92,7 +92,7 @@ func TestMessagesInAnyScript(t *testing.T) {
 		defer cancel()
 		return server.Send(t.Context(), "ntf_1", to, message)
 	}), mail.Template{From: from, PublicURL: "https://bücher.example:8443/größe"}, slog.New(slog.DiscardHandler))
-	_ = task.Run(ctx) // the error is that of the context
+	_ = task.Run(ctx) // the error comes from the context
 	if len(p.messages) != 1 {
 		t.Fatalf("%d messages arrived", len(p.messages))
 	}

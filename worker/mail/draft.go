@@ -132,7 +132,7 @@ func (t *Template) valuesOf(v *op.View, r *outbox.Row, items []*notifications.Me
 	return values, err
 }
 
-// linkTo returns the page of a notification in the application, or else that of its target in the console. For the zero
+// linkTo returns the page of a notification in the application, or else the page of its target in the console. For the zero
 // message it returns the page of all notifications.
 func (t *Template) linkTo(m *notifications.Message) (string, error) {
 	switch target := urn.ID(m.Values.TargetID); {

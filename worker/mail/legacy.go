@@ -62,7 +62,7 @@ func (l *legacy) step(ctx context.Context) (next time.Time, err error) {
 	return next, err
 }
 
-// deliver makes one attempt. The error is that of the store.
+// deliver makes one attempt. Errors come from the store.
 func (l *legacy) deliver(ctx context.Context, m *mail.Message) error {
 	var body []string
 	row, result, readable := m.Row(), outbox.Failed, false

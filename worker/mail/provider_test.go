@@ -19,7 +19,7 @@ import (
 	"github.com/weir-store/weir/worker/mail"
 )
 
-// provider is a mail server that refuses what those of Google and Microsoft refuse: a
+// provider is a mail server that refuses what the servers of Google and Microsoft refuse: a
 // client without a proper name, without TLS or without authentication, and headers that
 // are not ASCII.
 type provider struct {

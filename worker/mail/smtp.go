@@ -27,13 +27,13 @@ const (
 type Server struct {
 	// Address is host:port, Security one of the constants above.
 	Address, Security string
-	// EHLO is the name or IP address in the EHLO command; that of the host when empty.
+	// EHLO is the name or IP address in the EHLO command; the host name when empty.
 	EHLO string
 	Credentials
 	// From is the address that receives bounces.
 	From string
-	// Roots are the authorities that issue the certificate of the server; those of the
-	// system when nil.
+	// Roots are the authorities that issue the certificate of the server; the system's
+	// roots when nil.
 	Roots *x509.CertPool
 }
 

@@ -12,7 +12,7 @@ import (
 )
 
 // candidates yields the named principals, which must be sorted, and then the members of a scope that have one of the roles. The
-// cursor of a named principal is its ID. That of a member is the membership, the nested groups, and the ID. A principal occurs
+// cursor of a named principal is its ID. The cursor of a member is the membership, the nested groups, and the ID. A principal occurs
 // once for each membership; apply ignores the repetitions.
 func candidates(v *op.View, scope urn.ID, r rule.Recipients, cursor string) iter.Seq2[string, urn.ID] {
 	return func(yield func(string, urn.ID) bool) {

@@ -27,7 +27,7 @@ const (
 type route struct {
 	// plain reports a URL with http://.
 	plain bool
-	// proxied reports that the dialled address is that of the operator's proxy.
+	// proxied reports that the dialled address belongs to the operator's proxy.
 	proxied bool
 }
 

@@ -33,7 +33,7 @@ func BenchmarkBacklog(b *testing.B) {
 				cancel()
 			}
 			return o
-		}).Run(ctx) // the error is that of the context
+		}).Run(ctx) // the error comes from the context
 	}
 	find := func(b *testing.B) {
 		b.Helper()

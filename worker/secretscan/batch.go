@@ -17,7 +17,7 @@ const (
 	// batchWork bounds one batch. An audit entry and a match count 1, and an object 4 and one more for each KiB.
 	batchWork  = 8192
 	objectWork = 4
-	// maxPointer bounds the size of a report. Longer pointers are replaced by that of the whole content.
+	// maxPointer bounds the size of a report. Longer pointers are replaced by the pointer of the whole content.
 	maxPointer = 512
 )
 

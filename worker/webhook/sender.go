@@ -34,7 +34,7 @@ type attempt struct {
 	delivery *delivery
 	endpoint *endpoint
 	number   int
-	// reset is that of the progress when the attempt began.
+	// reset is the value of Reset in the progress when the attempt began.
 	reset uint64
 	probe bool
 

@@ -54,7 +54,7 @@ func (c *Collector) Task() runner.Task {
 }
 
 // Collect calls each witness that has not cosigned the newest checkpoint, unless it failed
-// recently, and returns the time of the next retry. Errors are those of the store.
+// recently, and returns the time of the next retry. Errors come from the store.
 func (c *Collector) Collect(ctx context.Context) (due time.Time, err error) {
 	var size uint64
 	var note []byte

@@ -19,7 +19,7 @@ type Config struct {
 	Workload string
 	// Clients are the numbers of concurrent clients, one per run.
 	Clients []int
-	// Warmup is the time before the measurement, Duration that of the measurement.
+	// Warmup is the time before the measurement, Duration the length of the measurement.
 	Warmup, Duration time.Duration
 	// Rate is the number of calls per second that all clients start together, whether or not
 	// earlier ones have returned; 0 sends the next call when the last one returns.

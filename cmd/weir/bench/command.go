@@ -35,7 +35,7 @@ single slow call. With --rate calls start on a schedule, whether or not earlier 
 (open loop), and latency is measured from the scheduled start, as users experience it. Use enough
 --clients for the calls in flight; the report warns if there were too few.
 
-Latencies are those of successful calls. Failed calls are counted by problem code; the codes
+Latencies cover only successful calls. Failed calls are counted by problem code; the codes
 "unreachable", "broken", "timeout" and "unanswered" stand for calls without a response. Each client
 has one connection to one of the servers, never retries, and uses no proxy.
 

@@ -12,7 +12,7 @@ import (
 	"github.com/weir-store/weir/internal/load"
 )
 
-// Report is the result for one number of clients. Latencies are those of successful calls.
+// Report is the result for one number of clients. Latencies cover only successful calls.
 type Report struct {
 	Workload     string  `json:"workload"`
 	As           string  `json:"as"`

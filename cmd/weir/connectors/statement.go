@@ -31,7 +31,7 @@ type document struct {
 
 // proof describes a verified statement or contradiction.
 type proof struct {
-	// Action is that of a statement, and Evidence the kind of a contradiction.
+	// Action is the action of a statement, and Evidence the kind of a contradiction.
 	Action    string          `json:"action,omitempty"`
 	Evidence  string          `json:"evidence,omitempty"`
 	Link      string          `json:"link,omitempty"`
@@ -60,7 +60,7 @@ func VerifyStatement(c *cobra.Command, format output.Format, file, key string) e
 	if err != nil {
 		return err
 	}
-	const fix = "use the output of weir connector receipt or evidence, that of statements or identity with -o json, or a statement from the console"
+	const fix = "use the output of weir connector receipt or evidence, the output of statements or identity with -o json, or a statement from the console"
 	text, err := readText(c, "--statement", file)
 	if err != nil {
 		return err
@@ -157,7 +157,7 @@ func verifyStatement(s *wire.Statement, key string) (proof, wire.Body, error) {
 	}
 	body := wire.BodyOf(v.Action)
 	if body == nil {
-		return proof{}, nil, invalid(wire.Invalid(wire.StepForm, "the action is not that of a statement"))
+		return proof{}, nil, invalid(wire.Invalid(wire.StepForm, "the action does not belong to a statement"))
 	}
 	if f := v.Decode(v.Action, v.Link, body); f != nil {
 		return proof{}, nil, invalid(f)

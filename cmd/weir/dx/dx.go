@@ -46,7 +46,7 @@ func Command(target *remote.Target) *cobra.Command {
 			},
 		},
 		&cobra.Command{
-			Use: "lint [FILE]", Short: "List the problems of an OpenAPI document (default: that of this program)", Args: fileArguments(0, 1),
+			Use: "lint [FILE]", Short: "List the problems of an OpenAPI document (default: this program's document)", Args: fileArguments(0, 1),
 			Long: "Lint finds operations without a unique name, changes without an idempotency key, lists without pages, responses\n" +
 				"that contradict their status, and ambiguous paths. The exit status is 1 if it finds a problem.",
 			Example: "  weir dx openapi lint openapi.json",

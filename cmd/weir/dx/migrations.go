@@ -26,7 +26,7 @@ func newMigrations(target *remote.Target) *cobra.Command {
 	c := &cobra.Command{Use: "migrations", Short: "Check whether this program can run the nodes of a cluster"}
 	target.Register(c)
 	check := &cobra.Command{
-		Use: "check", Short: "Compare the feature levels of this program with those of a cluster",
+		Use: "check", Short: "Compare the feature levels of this program with the levels of a cluster",
 		Long: "Check compares the feature level in force with the levels that this program supports. If the program is too old,\n" +
 			"nodes would not start with it, and the exit status is 5. Otherwise pending is the number of levels that weir db\n" +
 			"migrate can raise once every node runs this program; until then each node can return to its old version.",

@@ -45,7 +45,7 @@ func Join() *cobra.Command {
 	c := Serve()
 	c.Use, c.Short = "join", "Run a node that joins an existing cluster"
 	c.Long = "Join is weir serve without --bootstrap-expect: if the node finds no cluster, it does not form one. It copies the\n" +
-		"state and becomes a voter once it keeps up. The data directory must be empty, or that of a member. The node needs\n" +
+		"state and becomes a voter once it keeps up. The data directory must be empty, or belong to a member. The node needs\n" +
 		"the cluster key or a join token: see weir cluster join-token --help."
 	c.Example = "  weir cluster join --node-id node4 --data /var/lib/weir --join 10.0.0.1:8422 --join-token-file node4.token"
 	run := c.RunE
@@ -69,7 +69,7 @@ func Dev() *cobra.Command {
 	c := &cobra.Command{
 		Use: "dev", Short: "Run a single node for development",
 		Long: "Dev runs a node without configuration. It listens on loopback only. The file root.key in its data directory\n" +
-			"contains the token of the first administrator, and host.key that of the first host. Without --data it uses a\n" +
+			"contains the token of the first administrator, and host.key the token of the first host. Without --data it uses a\n" +
 			"temporary directory and removes it at the end.",
 		Example: "  weir dev --data /tmp/weir",
 	}

@@ -53,7 +53,7 @@ type Reference struct {
 	// Place is the flag or the line of a file. Errors contain it instead of the text, which may be a
 	// secret.
 	Place, Text string
-	// Prefixes are those of the ids that the place accepts.
+	// Prefixes are the ID prefixes that the place accepts.
 	Prefixes []string
 	// Free reports that the place also accepts other texts than ids.
 	Free bool

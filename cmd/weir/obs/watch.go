@@ -98,7 +98,7 @@ type targetGroup struct {
 	Labels  map[string]string `json:"labels"`
 }
 
-// write creates the configuration, and replaces that of earlier runs.
+// write creates the configuration, and replaces the configuration of earlier runs.
 func (w *monitoring) write(e *remote.Endpoint) error {
 	var nodes []targetGroup
 	for i, text := range e.Servers {

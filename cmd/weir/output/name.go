@@ -9,7 +9,7 @@ import (
 // ErrNoID is returned for a response that the format Name cannot print.
 var ErrNoID = errors.New("the response has no id; use --output json")
 
-// ids prints the id of each item of a list, or that of an object, one per line.
+// ids prints the id of each item of a list, or the id of an object, one per line.
 func (v *value) ids(b *bytes.Buffer) error {
 	if rows := v.items(); rows != nil {
 		for _, e := range rows.elems {
@@ -50,7 +50,7 @@ func (v *value) items() *value {
 	return nil
 }
 
-// id returns the id of an object: the member id, else the name, else the first reference, else that
+// id returns the id of an object: the member id, else the name, else the first reference, else the id
 // of the first object in it.
 func (v *value) id() string {
 	for _, n := range []string{"id", "name"} {

@@ -81,7 +81,7 @@ func (v *value) show(b *textTable) {
 	}
 	switch v.kind {
 	case '{':
-		b.columns = nil // they are those of a list of such objects
+		b.columns = nil // the columns apply to a list of such objects
 		v.object(b)
 	case '[':
 		v.list(b)

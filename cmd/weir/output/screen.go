@@ -26,7 +26,7 @@ const gap = len("  ")
 
 // fit returns the rows for a terminal of the given width. The first row contains the names of the
 // columns. Lines that are too long get shorter times and references, and then lose columns, except
-// for the first one, ID, STATUS, and those of a table that declares its columns.
+// for the first one, ID, STATUS, and the columns of a table that declares its columns.
 func fit(rows [][]string, width int, declared bool) [][]string {
 	if width == 0 || lineWidth(rows) <= width {
 		return rows

@@ -34,7 +34,7 @@ func newRun(target *remote.Target) *cobra.Command {
 		Long: "Run starts the command with the variables of the file. A value secret:NAME or secret:OWNER/NAME is replaced by the value\n" +
 			"of a secret that you have a reference to, and secret-slot:NAME by the account that this value belongs to. Nothing is\n" +
 			"written to disk. If a secret cannot be resolved, the command does not start and the exit status is 4.\n\n" +
-			"Signals are forwarded, and the exit status is that of the command. After a rotation, --restart stops it with SIGTERM,\n" +
+			"Signals are forwarded, and weir exits with the command's status. After a rotation, --restart stops it with SIGTERM,\n" +
 			"and 10 s later SIGKILL, and starts it with the new values. The command keeps running while the store is unreachable.",
 		Example: "  weir secret run --env-file app.env -- ./server\n  weir secret run --env-file app.env --restart -- ./server --port 8080",
 	}

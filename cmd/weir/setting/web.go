@@ -39,7 +39,7 @@ func isOrigin(text string) bool {
 		(!pattern || strings.Count(u.Hostname(), ".") > 1) // https://*.org is too broad
 }
 
-// isAppOrigin reports whether a text is an origin, or that of an Android app, which has no host.
+// isAppOrigin reports whether a text is a web origin, or the origin of an Android app, which has no host.
 func isAppOrigin(text string) bool {
 	return strings.HasPrefix(text, "android:apk-key-hash:") || isOrigin(text)
 }

@@ -19,7 +19,7 @@ type Node struct {
 // Standing is the verification result of one node.
 type Standing struct {
 	Node string `json:"node"`
-	// Odd reports whether the trail differs from that of most nodes.
+	// Odd reports whether the trail differs from the trail of most nodes.
 	Odd    bool         `json:"odd"`
 	Report chain.Report `json:"report"`
 	// Error is the reason why the node returned no report.

@@ -24,7 +24,7 @@ type document struct {
 	lines map[string]int
 }
 
-// line returns the line of a value, or that of the closest value around it.
+// line returns the line of a value, or the line of the closest value around it.
 func (d *document) line(pointer string) int {
 	for {
 		if n, ok := d.lines[pointer]; ok || pointer == "" {

@@ -16,7 +16,7 @@ type Form struct {
 	Name, Example string
 	// Args are the fields that are arguments; all others are flags. Without any, those in the path of the route are.
 	Args []string
-	// Words are the names of arguments and flags by field, if they differ from those of the fields.
+	// Words are the names of arguments and flags by field, if they differ from the names of the fields.
 	Words map[string]string
 }
 

@@ -110,7 +110,7 @@ func (r *record) differs(f *op.Field, argument string) bool {
 		urn.IsValid(urn.ID(argument), f.Prefixes...) && urn.IsValid(urn.ID(v.Text), f.Prefixes...)
 }
 
-// takesFile reports whether the input of an operation can come from a file, as that of every command
+// takesFile reports whether the input of an operation can come from a file, as it can for every command
 // with a body.
 func takesFile(o *op.Operation) bool {
 	return o.Kind == op.KindCommand && slices.ContainsFunc(o.Input.Fields, func(f *op.Field) bool { return !f.Path && !f.Query && !f.Prepared })

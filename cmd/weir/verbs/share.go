@@ -93,7 +93,7 @@ func (s sharer) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
 		Results []op.JSON `json:"results"`
 	}
 	if json.Unmarshal(reply.Output, &out) != nil || len(out.Results) < created {
-		return nil, errors.New("the response is not that of a batch")
+		return nil, errors.New("the response is not a batch response")
 	}
 	if out.Results, reply.Output = out.Results[:created], out.Results[0]; call.Items != nil {
 		reply.Output, err = op.Marshal(out)

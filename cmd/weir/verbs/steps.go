@@ -88,8 +88,8 @@ func (s stepper) combine(results []map[string]json.RawMessage) op.JSON {
 	return op.JSON("{" + strings.Join(members, ",") + "}")
 }
 
-// combineMember joins lists, adds counts, and returns true only if all steps did. Other members are
-// those of the last step. It returns "" if the member is absent.
+// combineMember joins lists, adds counts, and returns true only if all steps did. Other members come
+// from the last step. It returns "" if the member is absent.
 func combineMember(f *op.Field, results []map[string]json.RawMessage) string {
 	var items []string
 	value, sum := "", 0

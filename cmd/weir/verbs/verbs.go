@@ -51,7 +51,7 @@ func Command(o *op.Operation, target *remote.Target) *cobra.Command {
 	return Form{}.newVerb(o, target).command
 }
 
-// Printer prints the output of a successful call. Its error is that of the command.
+// Printer prints the output of a successful call. The command returns its error.
 type Printer func(c *cobra.Command, output op.JSON) error
 
 // Printing returns the command of one operation with its own printer.
@@ -176,7 +176,7 @@ func (v *verb) commonFlags() {
 // others.
 const orgMembers = "org.members"
 
-// defaultFlags sets the flags whose defaults differ from those of the API.
+// defaultFlags sets the flags whose defaults differ from the defaults of the API.
 func (v *verb) defaultFlags() error {
 	f, format := v.command.Flags(), v.target.Output
 	// Existing scripts expect all memberships in JSON and YAML.
@@ -263,7 +263,7 @@ func (v *verb) args(c *cobra.Command, args []string) error {
 	return &failure.UsageError{Key: v.noun(c) + " " + c.Name(), Problem: problem, Fix: "see " + c.CommandPath() + " --help"}
 }
 
-// noun returns the word before that of a command.
+// noun returns the word before the name of a command.
 func (v *verb) noun(c *cobra.Command) string {
 	if v.form.Name != "" && c.HasParent() {
 		return c.Parent().Name()

@@ -37,7 +37,7 @@ func Command(target *remote.Target) *cobra.Command {
 			"Exit status 0 completes the job, and JSON on standard output is its result. Status 100 makes the job dead. Any other\n" +
 			"status retries it. The last 4 KiB of standard error are the error text.\n\n" +
 			"The command gets WEIR_JOB_ID, WEIR_JOB_NAME, WEIR_JOB_ATTEMPT, WEIR_LEASE_TOKEN and WEIR_SERVER. WEIR_TOKEN is the token\n" +
-			"of the job's grant, if it has one; the command never gets that of the worker.\n\n" +
+			"of the job's grant, if it has one; the command never gets the worker's token.\n\n" +
 			"After SIGTERM or Ctrl-C the commands get SIGTERM, and 10 s later SIGKILL. Unfinished jobs return to the queue without\n" +
 			"losing an attempt. A command is stopped in the same way if its job is cancelled or its lease is lost.",
 		Example: "  weir job work --queue reports --exec ./render.sh --concurrency 4\n" +

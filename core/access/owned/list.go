@@ -44,7 +44,7 @@ type Kind[R any] struct {
 
 // Selection selects a page of records.
 type Selection struct {
-	// Scopes adds the records of those scopes that the caller administers, and All those of Orgs.
+	// Scopes adds the records of those scopes that the caller administers, and All the records of Orgs.
 	Scopes []urn.ID
 	All    bool
 	// ScopeID replaces Scopes and omits the records of other scopes, unless it is empty.

@@ -58,7 +58,7 @@ func (r Record) Manageable(v *op.View) bool {
 	return r.OwnerID == v.Caller.ID && Counts(v, r.OwnerID, r.OrgID) || Administers(v, r.ScopeID) || OwnsOrg(v, r.OrgID)
 }
 
-// Rights returns the rights of the managers of the record, and those of its owner alone. Both include cluster administrators.
+// Rights returns the rights of the managers of the record, and the rights of its owner alone. Both include cluster administrators.
 func (r Record) Rights(v state.View) (managers, owner []op.Right) {
 	managers, owner = op.ManagerRights(r.OwnerID, r.ScopeID), op.ManagerRights(r.OwnerID, "")
 	for _, rights := range [...][]op.Right{managers, owner} {

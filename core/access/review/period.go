@@ -10,7 +10,7 @@ import (
 	"github.com/weir-store/weir/core/state"
 )
 
-// Ops are the operations of access.Ops, including those of this package.
+// Ops are the operations of access.Ops, including the operations of this package.
 var Ops = access.Ops
 
 // period is a part of the past.
@@ -48,7 +48,7 @@ func newPeriod(v *op.View, since, until state.Time) (period, *fault.Fault) {
 	return period{moment{revision, start, audit.SizeAt(v.Now, revision)}, until}, nil
 }
 
-// changes returns the changes in the period after an audit entry, except those of the data of
+// changes returns the changes in the period after an audit entry, except changes to the data of
 // objects, which change no access. A new version of an import can end its withdrawal.
 func (p *period) changes(v *op.View, after uint64) *audit.Changes {
 	return audit.FindChanges(v, after, p.until, func(c *audit.Change) bool {

@@ -61,7 +61,7 @@ type candidate struct {
 }
 
 // path is a position in the search: the stage, then the ids that lead to the candidate. For a
-// member these are the scope that the object is shared into, the scopes below it down to that of
+// member these are the scope that the object is shared into, the scopes below it down to the scope of
 // the membership, the membership and, for a member of a group, its position in the group.
 type path []urn.ID
 

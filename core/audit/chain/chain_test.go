@@ -92,7 +92,7 @@ func TestParseRefuses(t *testing.T) {
 	}
 }
 
-func TestPeaksAreThoseOfTlog(t *testing.T) {
+func TestPeaksMatchTlog(t *testing.T) {
 	var peaks [][32]byte
 	var stored []tlog.Hash
 	read := tlog.HashReaderFunc(func(indexes []int64) ([]tlog.Hash, error) {

@@ -47,7 +47,7 @@ func Open(signed []byte, verifierKey string) (*Checkpoint, error) {
 	return c, nil
 }
 
-// openNote verifies a signed note. Its only verified signature is that of the key.
+// openNote verifies a signed note. Its only verified signature was made with the key.
 func openNote(signed []byte, verifierKey string) (*note.Note, error) {
 	verifier, err := note.NewVerifier(verifierKey)
 	if err != nil {

@@ -42,7 +42,7 @@ type Entry struct {
 	Sequence  uint64 `json:"sequence" doc:"position in the trail, from 1 without gaps"`
 	ID        urn.ID `json:"id" doc:"ID of the entry"`
 	Revision  uint64 `json:"revision" doc:"revision of the state that the entry belongs to"`
-	Timestamp string `json:"timestamp" doc:"time of the action; never earlier than that of the previous entry"`
+	Timestamp string `json:"timestamp" doc:"time of the action; never earlier than the time of the previous entry"`
 	Action    string `json:"action" doc:"the action: create, update, revoke, read, access_check, ..."`
 	Operation string `json:"operation,omitempty" doc:"the operation that was called"`
 	Outcome   string `json:"outcome" doc:"ok or denied"`

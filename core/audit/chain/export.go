@@ -126,7 +126,7 @@ type Export struct {
 
 const progressEvery = 1 << 14
 
-// Verify reads and verifies an export. The error is that of the reader. Exports that
+// Verify reads and verifies an export. Errors come from the reader. Exports that
 // another program reformatted are accepted if their entries are unchanged.
 func (x Export) Verify(r io.Reader) (Report, error) {
 	in := bufio.NewReaderSize(r, 2*MaxEntry)

@@ -10,7 +10,7 @@ import (
 // selection is the state of a segment whose entries a filter selected. Each entry has its
 // own inclusion proof.
 type selection struct {
-	// count is the number of verified entries, part that of this segment; first and last
+	// count is the number of verified entries, part the number in this segment; first and last
 	// are their sequences.
 	count, part, first, last uint64
 	// entry is the entry whose proof is on the next line.

@@ -73,7 +73,7 @@ func policyOf(kind, name string) urn.ID {
 // and for the scopes that give the reader access, or the mode of the cluster if there are
 // none. The decision d is the one that allowed the read. A list has no single decision; it
 // is strict if the reader belongs to any strict scope. Reads by a host on behalf of a user
-// are recorded like those of the user.
+// are recorded like the user's own reads.
 func Mode(v state.View, caller *op.Caller, r *op.Record, d *op.Decision) string {
 	cluster, ok := policies.Get(v, policyKey(ofCluster))
 	if !ok {

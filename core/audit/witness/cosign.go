@@ -30,7 +30,7 @@ const (
 
 var cosignedRows = state.TableOn(key.WitnessedCheckpoint, func(c *cosigned) []any { return []any{c.LogID} })
 
-// lastCosigned returns the checkpoint of a log that was cosigned last, or that of the empty tree.
+// lastCosigned returns the checkpoint of a log that was cosigned last, or the checkpoint of the empty tree.
 func lastCosigned(v state.View, logID string) *cosigned {
 	if c, ok := cosignedRows.Find(v, logID); ok {
 		return c

@@ -6,7 +6,7 @@ import "github.com/weir-store/weir/core/state"
 // Failures counts failed attempts. It is a part of stored rows.
 type Failures struct {
 	Count uint64 `cbor:"1,keyasint,omitempty"`
-	// First is the time of the first attempt that counts, Last that of the latest.
+	// First is the time of the first attempt that counts, Last the time of the latest.
 	First state.Time `cbor:"2,keyasint,omitempty"`
 	Last  state.Time `cbor:"3,keyasint,omitempty"`
 }

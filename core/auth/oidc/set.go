@@ -247,7 +247,7 @@ type LoginProviders struct {
 
 // ListLoginProvidersInput is the input of ListLoginProviders.
 type ListLoginProvidersInput struct {
-	OrgID urn.ID `json:"org_id,omitempty" op:"query,id=org" doc:"return the provider of this organization instead of those of the cluster"`
+	OrgID urn.ID `json:"org_id,omitempty" op:"query,id=org" doc:"return the provider of this organization instead of the providers of the cluster"`
 }
 
 // ListLoginProviders returns the identity providers that users can log in with. It requires no

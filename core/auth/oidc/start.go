@@ -81,7 +81,7 @@ type StartInput struct {
 	Provider   urn.ID `json:"provider" op:"path,compared,max=36" doc:"name of the identity provider"`
 	Redirect   string `json:"redirect_uri,omitempty" op:"query,max=2048" doc:"redirect URI, one of those configured for the provider; the first one if absent"`
 	Invitation urn.ID `json:"invitation,omitempty" op:"query,id=inv" doc:"ID of an invitation to your e-mail address, which the login accepts"`
-	// State is the digest of the state parameter, and Version that of the provider's
+	// State is the digest of the state parameter, and Version the version of the provider's
 	// configuration.
 	State   op.Digest `json:"state,omitzero" op:"prepared" doc:"digest of the state"`
 	Version uint64    `json:"version,omitempty" op:"prepared" doc:"version of the provider"`

@@ -15,7 +15,7 @@ import (
 	"github.com/weir-store/weir/storage/key"
 )
 
-// Ops contains the operations on connectors, including those of this package.
+// Ops contains the operations on connectors, including the operations of this package.
 var Ops = connector.Ops
 
 // The directions of a batch.
@@ -24,7 +24,7 @@ const (
 	Received = "received"
 )
 
-// batch locates a batch and its receipt in the audit trail. The own statement is the body of its entry, and that of the partner the
+// batch locates a batch and its receipt in the audit trail. The own statement is the body of its entry, and the partner's statement the
 // attachment of the entry that recorded it. The row is deleted with the first of them.
 type batch struct {
 	ConnectorID urn.ID `cbor:"1,keyasint"`

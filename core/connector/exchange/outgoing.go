@@ -16,7 +16,7 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
-// The reasons why an object in the outgoing scope is not sent. Those of the receiver are the codes in package wire.
+// The reasons why an object in the outgoing scope is not sent. The receiver's reasons are the codes in package wire.
 const (
 	reasonReserved = "reserved-type"
 	// reasonGone is not counted: the object is deleted, is not in the scope, or its owner may not share into the scope any more.
@@ -87,7 +87,7 @@ func Concerns(v state.View, c *connector.Row, b *rules.Binding) bool {
 	return target == c.ID || target == c.PrincipalID() || target == c.OutgoingScopeID()
 }
 
-// Contents returns the contents of a batch. Those of objects that may no longer leave are absent.
+// Contents returns the contents of a batch. It omits objects that may no longer leave.
 func (s *Selection) Contents(b *wire.Batch) []wire.Content {
 	contents := make([]wire.Content, 0, len(b.Items))
 	for i := range b.Items {

@@ -57,7 +57,7 @@ type Item struct {
 	Version    uint64 `json:"version,omitempty"`
 }
 
-// IsObjectID reports whether a text has the form of an object ID. Those of a partner need not be UUIDs.
+// IsObjectID reports whether a text has the form of an object ID. A partner's IDs need not be UUIDs.
 func IsObjectID(text string) bool {
 	digits, ok := strings.CutPrefix(text, "obj_")
 	return ok && isHex(digits, 32)

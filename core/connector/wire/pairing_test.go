@@ -20,14 +20,14 @@ import (
 	"github.com/weir-store/weir/core/fault"
 )
 
-func TestPinIsThatOfX509(t *testing.T) {
+func TestPinMatchesX509(t *testing.T) {
 	key := ed25519.NewKeyFromSeed([]byte(digest[:32]))
 	if got, want := wire.Pin(key), wire.Digest(string(must(x509.MarshalPKIXPublicKey(key.Public())))); got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }
 
-func TestWordsAreThoseOfBIP39(t *testing.T) {
+func TestWordsMatchBIP39(t *testing.T) {
 	if !slices.Equal(strings.Fields(string(must(os.ReadFile("bip39-english.txt")))), wordlists.English) {
 		t.Fatal("the word list differs")
 	}

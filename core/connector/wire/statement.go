@@ -252,7 +252,7 @@ func Encode(v any) string {
 	}
 	b, f := canon.Canonical(b)
 	if f != nil {
-		panic(f) // their limits are below those of the parser
+		panic(f) // their limits are below the limits of the parser
 	}
 	return string(b)
 }

@@ -101,7 +101,7 @@ func (e *Endpoint) Wants(owner *op.View, event *events.Event) bool {
 }
 
 // Concerns reports whether a matching event is about the owner, an object of the owner, or a scope that the owner is or
-// was a member of. Only such events are stored as suppressed; otherwise each endpoint would store those of all tenants.
+// was a member of. Only such events are stored as suppressed; otherwise each endpoint would store the events of all tenants.
 // A custom or inbound event needs an accepted membership.
 func (e *Endpoint) Concerns(v state.View, event *events.Event) bool {
 	custom := event.Entry.Entity == events.Entity

@@ -123,7 +123,7 @@ func (e *Endpoint) setScope(tx *op.Tx, id urn.ID) error {
 	return e.checkOpen(tx)
 }
 
-// checkRoom returns an error if a principal cannot have another endpoint. Those of archived scopes count: they keep
+// checkRoom returns an error if a principal cannot have another endpoint. Endpoints of archived scopes count: they keep
 // their progress, since a rollback can restore the scope.
 func checkRoom(tx *op.Tx, owner urn.ID) error {
 	if owned.Full(tx.View(), openByOwner.Open(tx, state.After("", key.WebhookOpen, string(owner))), maxPerOwner, func(p *Progress) owned.Record {

@@ -69,9 +69,9 @@ var Get = op.NewQuery(Ops, op.Spec[GetInput, Webhook]{
 
 // ListInput is the input of List.
 type ListInput struct {
-	ScopeID urn.ID `json:"scope_id,omitempty" op:"query,id=scp|org" doc:"only the webhooks of this scope; its administrators also see those of other principals"`
+	ScopeID urn.ID `json:"scope_id,omitempty" op:"query,id=scp|org" doc:"only the webhooks of this scope; its administrators also see the webhooks of other principals"`
 	Status  string `json:"status,omitempty" op:"query,enum=active|unreachable|paused|disabled|archived" doc:"only those with this status; default: all but archived"`
-	All     bool   `json:"all,omitempty" op:"query,schema=2" doc:"also those of other principals in the organizations that you own"`
+	All     bool   `json:"all,omitempty" op:"query,schema=2" doc:"also the webhooks of other principals in the organizations that you own"`
 	op.Paging
 }
 
@@ -79,7 +79,7 @@ type ListInput struct {
 var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Webhook]]{
 	Name:     "list",
 	Schema:   2,
-	Summary:  "List your webhooks, or those of a scope that you administer.",
+	Summary:  "List your webhooks, or the webhooks of a scope that you administer.",
 	Route:    "GET /v1/webhooks",
 	Access:   op.Anyone("list"),
 	Faults:   []fault.Code{fault.InvalidCursor},

@@ -75,7 +75,7 @@ func headerProblem(name, value string) string {
 	return ""
 }
 
-// or returns the headers to store: those of the input, or else the current ones.
+// or returns the headers to store: the new headers if the input has any, or else the current ones.
 func (in *HeadersInput) or(current []Header, now state.Time) (headers []Header) {
 	if in.SealedHeaders == nil {
 		return current

@@ -113,7 +113,7 @@ func sortScopes(scopes []keyscope.Scope) []keyscope.Scope {
 const sinceExpiryLimit = 5
 
 // limitExpiry returns the expiry of a key that a principal creates for itself with another
-// key. It is limited to that of the other key; otherwise a temporary key could be extended
+// key. It is limited to the expiry of the other key; otherwise a temporary key could be extended
 // without end.
 func limitExpiry(tx *op.Tx, owner urn.ID, requested state.Time) state.Time {
 	used, ok := FindAny(tx, tx.Caller.Credential)
@@ -135,7 +135,7 @@ func checkExpiry(tx *op.Tx, c *Credential) error {
 	}
 }
 
-// checkScopes returns an error if the scopes exceed those of the caller's own key, or if that key cannot pass them on.
+// checkScopes returns an error if the scopes exceed the scopes of the caller's own key, or if that key cannot pass them on.
 func checkScopes(tx *op.Tx, action string, target op.Target, scopes []keyscope.Scope) error {
 	if tx.Caller.Covers(scopes) {
 		return RefuseLeased(tx, action, target)

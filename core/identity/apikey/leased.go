@@ -16,7 +16,7 @@ var leased = state.NewTable(state.Spec[Credential]{
 	References: func(c *Credential, to func(key.Key)) { to(state.Key(key.Principal, string(c.PrincipalID))) },
 })
 
-// IsLeased reports whether an ID is that of the key of a job.
+// IsLeased reports whether an ID identifies the key of a job.
 func IsLeased(v state.View, id urn.ID) bool {
 	return urn.IsValid(id, urn.PrefixKey) && leased.Has(v, state.Key(key.JobCredential, id))
 }

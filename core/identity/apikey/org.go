@@ -10,7 +10,7 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
-// orgOf returns the organization of a new key: the requested one, else that which the owner belongs to, else that
+// orgOf returns the organization of a new key: the requested one, else the owner's organization, else the organization
 // of the key that the caller uses. The owner must be a member.
 func orgOf(tx *op.Tx, owner, requested urn.ID) (urn.ID, error) {
 	own := identity.OrgOf(tx, owner)

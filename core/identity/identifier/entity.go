@@ -6,7 +6,7 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
-// The history of the identifiers of a principal. Its id is that of the principal, so that
+// The history of the identifiers of a principal. It uses the principal's id, so that
 // digests of identifiers do not appear in the audit trail.
 var _ = op.NewEntity(Ops, op.Entity{
 	Name: Entity,

@@ -103,7 +103,7 @@ var (
 	_ = op.NewGuard(Ops, identity.RevokeRole, func(tx *op.Tx, in identity.RevokeRoleInput) error { return endOf(tx, in.ID) })
 )
 
-// endOf ends the impersonations by a principal, and those of a principal that is not
+// endOf ends the impersonations by a principal, and the impersonations of a principal that is not
 // active.
 func endOf(tx *op.Tx, principal urn.ID) error {
 	endAll(tx, func(r *Record) string {

@@ -33,7 +33,7 @@ const (
 	WebhookDisabled = "webhook_disabled"
 	// Invitation contains a link that accepts an invitation to an organization.
 	Invitation = "invitation"
-	// Notification contains one notification, and Digest those of a day. The kinds before Invitation are security mail.
+	// Notification contains one notification, and Digest the notifications of a day. The kinds before Invitation are security mail.
 	Notification = "notification"
 	Digest       = "digest"
 )

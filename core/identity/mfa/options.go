@@ -7,7 +7,7 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
-// The field names are those of WebAuthn, so that pages can pass the values to the browser.
+// The field names follow WebAuthn, so that pages can pass the values to the browser.
 
 // Creation contains the options for creating a credential.
 type Creation struct {

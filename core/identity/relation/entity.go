@@ -45,7 +45,7 @@ func revert(tx *op.Tx, id urn.ID, past state.View) error {
 		return op.NotFound()
 	}
 	next := *now
-	if was, there := Find(past, id); there && was.Stay == now.Stay { // that of an earlier stay has ended with it
+	if was, there := Find(past, id); there && was.Stay == now.Stay { // a relationship of an earlier stay has ended with it
 		next.Lifecycle, next.Metadata = was.Lifecycle, was.Metadata
 	} else {
 		next.Lifecycle = identity.Archived

@@ -50,7 +50,7 @@ type Group struct {
 // Lasts reports whether the principal still belongs to the group at a time. Groups and cached subjects do not depend on the time.
 func (g *Group) Lasts(at state.Time) bool { return g.Until == 0 || at < g.Until }
 
-// IsGroup reports whether an ID is that of a group.
+// IsGroup reports whether an ID identifies a group.
 func IsGroup(v state.View, id urn.ID) bool { return graph{view: v, ended: true}.isGroup(id) }
 
 // Groups returns the active groups that an active principal belongs to, nearest first, and offered ones last.
@@ -136,7 +136,7 @@ type groupSearch struct {
 	start urn.ID
 	// offers makes the search follow offered relationships. Without it, skipped reports that there was one.
 	offers, skipped bool
-	// teams are those of organizations. They are not nested, and do not count towards maxGroups.
+	// teams are the groups of organizations. They are not nested, and do not count towards maxGroups.
 	found, teams []Group
 	// position contains the groups of found. It is nil if there are none.
 	position map[urn.ID]groupIndex
@@ -190,7 +190,7 @@ func (w *groupSearch) step(from *Group, next []Group) []Group {
 // activeSince returns when the relationship was last added.
 func (r *Relationship) activeSince() state.Time { return max(r.CreatedAt, r.AddedAt) }
 
-// checkLimits returns a fault if a relationship that is about to be stored exceeds a limit: that of its giver if it is an offer, and
+// checkLimits returns a fault if a relationship that is about to be stored exceeds a limit: the limit of its giver if it is an offer, and
 // otherwise the number of groups of its child.
 func (r *Relationship) checkLimits(tx *op.Tx) *fault.Fault {
 	if r.OfferedBy != "" {

@@ -12,7 +12,7 @@ import (
 type RefreshInput struct {
 	Token string `json:"refresh_token,omitempty" op:"required,secret" doc:"the most recent refresh token"`
 	// SessionID is the session of the token. Shown contains the digests of its secret and
-	// of its common prefix, Next those of the new tokens.
+	// of its common prefix, Next the digests of the new tokens.
 	SessionID urn.ID  `json:"session_id,omitempty" op:"prepared" doc:"the session"`
 	Shown     Secrets `json:"shown,omitzero" op:"prepared" doc:"digests of the token"`
 	Next      Secrets `json:"next,omitzero" op:"prepared" doc:"digests of the new tokens"`

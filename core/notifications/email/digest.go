@@ -197,7 +197,7 @@ func plan(v *op.View, ids []string) (propose func(context.Context, op.Runner) er
 }
 
 // DigestOf returns the notifications that the digest of an outbox row lists now, and the number of further ones. The view
-// must be that of a background task.
+// must belong to a background task.
 func DigestOf(v *op.View, r *outbox.Row) (items []*notifications.Message, further int) {
 	var from, to uint64
 	if _, err := fmt.Sscanf(r.Reference, referenceFormat, &from, &to); err != nil {

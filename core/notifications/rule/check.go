@@ -25,7 +25,7 @@ const (
 	Security     = "security"
 	defaultTopic = "general"
 	maxTopic     = 64
-	// maxActive limits the rules of an owner, and those of a scope.
+	// maxActive limits the rules of an owner, and the rules of a scope.
 	maxActive = 100
 )
 

@@ -48,9 +48,9 @@ var Get = op.NewQuery(Ops, op.Spec[GetInput, Rule]{
 
 // ListInput is the input of List.
 type ListInput struct {
-	ScopeID urn.ID `json:"scope_id,omitempty" op:"query,id=scp|org" doc:"only the rules of this scope; its administrators also see those of other principals"`
+	ScopeID urn.ID `json:"scope_id,omitempty" op:"query,id=scp|org" doc:"only the rules of this scope; its administrators also see the rules of other principals"`
 	Status  string `json:"status,omitempty" op:"query,enum=active|archived" doc:"only those with this status; default active"`
-	All     bool   `json:"all,omitempty" op:"query,schema=2" doc:"also those of other principals in the organizations that you own"`
+	All     bool   `json:"all,omitempty" op:"query,schema=2" doc:"also the rules of other principals in the organizations that you own"`
 	op.Paging
 }
 
@@ -58,7 +58,7 @@ type ListInput struct {
 var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Rule]]{
 	Name:     "list",
 	Schema:   2,
-	Summary:  "List your notification rules, or those of a scope that you administer.",
+	Summary:  "List your notification rules, or the rules of a scope that you administer.",
 	Route:    "GET /v1/notification-rules",
 	Access:   op.Anyone("list"),
 	Faults:   []fault.Code{fault.InvalidCursor},

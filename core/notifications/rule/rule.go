@@ -77,7 +77,7 @@ type Rule struct {
 	Version   uint64     `cbor:"3,keyasint" json:"version" doc:"increases with each change"`
 	CreatedAt state.Time `cbor:"4,keyasint" json:"created_at" doc:"time of the creation"`
 	UpdatedAt state.Time `cbor:"5,keyasint" json:"updated_at" doc:"time of the last change"`
-	// Revision is that of the last change.
+	// Revision is the revision of the last change.
 	Revision uint64 `cbor:"6,keyasint" json:"-"`
 	// Indexed is owned.Record.Indexed.
 	Indexed bool `cbor:"7,keyasint,omitempty" json:"-"`
@@ -169,7 +169,7 @@ func (r *Rule) Matches(v *op.View, e *events.Event) bool {
 // Totals describes all rules, so that the leader reads neither rules nor the trail without need.
 type Totals struct {
 	Active int `cbor:"1,keyasint,omitempty"`
-	// Revision is that of the last change of a rule.
+	// Revision is the revision of the last change of a rule.
 	Revision uint64 `cbor:"2,keyasint"`
 	// From is the end of the trail at the last change that found Active at 0.
 	From audit.Position `cbor:"3,keyasint"`

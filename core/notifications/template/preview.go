@@ -73,7 +73,7 @@ func (d *Draft) render(v *op.View, org urn.ID, name string) (Parts, error) {
 	return t.Render(r, sampleValues(name))
 }
 
-// sampleValues returns values like those of a real message.
+// sampleValues returns values like the values of a real message.
 func sampleValues(name string) mail.Values {
 	const (
 		site = "https://app.example.com"

@@ -144,7 +144,7 @@ var Remove = op.NewCommand(Ops, op.Spec[NameInput, op.Nothing]{
 var RemoveOf = op.NewCommand(Ops, op.Spec[OfInput, op.Nothing]{
 	Name:    "remove_of",
 	Since:   mail.Since,
-	Summary: "Remove a template of your organization; that of the cluster applies again.",
+	Summary: "Remove a template of your organization; the cluster's template applies again.",
 	Route:   "DELETE /v1/orgs/{org_id}/mail-templates/{name}",
 	Access:  op.May("delete", op.Admin, func(in OfInput) op.Target { return op.Scope(in.OrgID) }).OrHolding(op.Administer),
 	Faults:  []fault.Code{fault.NotFound, fault.OrgNotActive, fault.ScopeFrozen},

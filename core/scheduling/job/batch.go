@@ -139,7 +139,7 @@ type transition struct {
 	outcome string
 	failure *Failure
 	result  op.Value
-	// availableAt replaces that of the job unless it is 0.
+	// availableAt replaces the job's AvailableAt unless it is 0.
 	availableAt state.Time
 }
 

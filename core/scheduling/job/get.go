@@ -17,7 +17,7 @@ type Input struct {
 var Get = op.NewQuery(Ops, op.Spec[Input, Job]{
 	Name:    "get",
 	Summary: "Show a job.",
-	Doc: "You see your own jobs, those of the scopes that you administer and the organizations that you own, and with the permission job.work all. " +
+	Doc: "You see your own jobs, the jobs of the scopes that you administer and the organizations that you own, and with the permission job.work all. " +
 		"The payload is deleted when a job is completed or cancelled. Jobs have no history: a read of the past shows their current state.",
 	Route:   "GET /v1/jobs/{id}",
 	Access:  op.Anyone("read"),
@@ -44,7 +44,7 @@ type Filter struct {
 type ListInput struct {
 	Queue  string `json:"queue,omitempty" op:"query,compared,max=64" doc:"only jobs of this queue"`
 	Status string `json:"status,omitempty" op:"query,enum=queued|running|completed|dead|cancelled" doc:"only jobs with this status"`
-	All    bool   `json:"all,omitempty" op:"query,schema=2" doc:"also those of other principals in the organizations that you own"`
+	All    bool   `json:"all,omitempty" op:"query,schema=2" doc:"also the jobs of other principals in the organizations that you own"`
 	Filter
 }
 
@@ -92,7 +92,7 @@ func list(v *op.View, in ListInput) (op.Page[Job], error) {
 	if in.All {
 		orgs = owned.Orgs(v)
 	}
-	// Jobs that are not in the index of their organization come first, and are searched among those of all principals.
+	// Jobs that are not in the index of their organization come first, and are searched among the jobs of all principals.
 	unindexed := len(orgs) > 0
 	sources := in.sources(v, s.index, orgs, unindexed)
 	var items []Job

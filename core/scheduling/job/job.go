@@ -64,7 +64,7 @@ type Origin struct {
 	OrgID        urn.ID     `cbor:"3,keyasint,omitempty" json:"org_id,omitempty" doc:"the organization that the job belongs to"`
 	ScheduleID   urn.ID     `cbor:"4,keyasint,omitempty" json:"schedule_id,omitempty" doc:"the schedule that created the job"`
 	ScheduledFor state.Time `cbor:"5,keyasint,omitempty" json:"scheduled_for,omitzero" doc:"the occurrence of that schedule"`
-	// Restrictions are those of the credential that chose the grant; nil without a grant. The token of the job inherits them.
+	// Restrictions come from the credential that chose the grant; nil without a grant. The token of the job inherits them.
 	Restrictions *apikey.Restrictions `cbor:"6,keyasint,omitempty" json:"-"`
 }
 

@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	// skipDeadline continues skip. Its ID is that of the last job that was read.
+	// skipDeadline continues skip. Its ID identifies the last job that was read.
 	skipDeadline = "job_skip"
 	// resumeRows is the part of the writes of cluster.resume that jobs may use.
 	resumeRows = 300

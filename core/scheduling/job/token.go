@@ -45,7 +45,7 @@ func addTokens(out *Reservation, seed string) {
 	}
 }
 
-// issueKey creates the API key for a new lease, and deletes that of the previous one.
+// issueKey creates the API key for a new lease, and deletes the key of the previous one.
 func issueKey(tx *op.Tx, j *row, digest [sha256.Size]byte) {
 	deleteKey(tx, j)
 	j.KeyID = tx.NewID(urn.PrefixKey)

@@ -14,7 +14,7 @@ import (
 )
 
 // Position is the progress of the search in the writes that may have raced new fingerprints. Each position is a valid place to
-// continue from, so that of a deposed leader only repeats work.
+// continue from, so the position of a deposed leader only repeats work.
 type Position struct {
 	Known uint64 `cbor:"1,keyasint,omitempty" json:"known,omitempty" doc:"the newest fingerprint that the other members account for"`
 	// Next and Until describe the entries around the newest fingerprints, which are read first.

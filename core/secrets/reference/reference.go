@@ -14,7 +14,7 @@ import (
 	"github.com/weir-store/weir/storage/key"
 )
 
-// Prefix is that of the IDs of references.
+// Prefix is the ID prefix of references.
 const Prefix = "sref"
 
 // Limits restrict the use of a reference.
@@ -34,7 +34,7 @@ type Row struct {
 	// Digest is the SHA-256 of the random part of the token.
 	Digest op.Digest `cbor:"5,keyasint"`
 	Limits `cbor:"6,keyasint"`
-	// Revision is that of the grant.
+	// Revision is the revision of the grant.
 	Revision  uint64     `cbor:"7,keyasint"`
 	CreatedAt state.Time `cbor:"8,keyasint"`
 	RevokedAt state.Time `cbor:"9,keyasint,omitempty"`

@@ -31,7 +31,7 @@ type CreateInput struct {
 	ExpiresAt  state.Time   `json:"expires_at" op:"required" doc:"when the invitation expires"`
 	PreTuples  []PreTuple   `json:"pre_tuples,omitempty" op:"max=100" doc:"relationships that the invitee gets with the membership and loses with it; you must be able to create each of them"`
 	Send       bool         `json:"send,omitempty" op:"schema=2,since=11" doc:"mail the invitation to the identifier, with a link to the console; requires a host, or an organization with may_send"`
-	// Named is the stored form of the identifier, and Digest that of the token.
+	// Named is the stored form of the identifier, and Digest the digest of the token.
 	Named  op.Identifier `json:"named,omitzero" op:"prepared" doc:"the identifier, sealed, and its digests"`
 	Digest op.Digest     `json:"digest,omitzero" op:"prepared" doc:"digest of the token"`
 	// Token is set only with Send. Without it, the log entry has the schema that earlier releases know.
@@ -137,7 +137,7 @@ func tooLong(field string) *fault.Fault {
 	return fault.InvalidAs("/"+field, string(fault.ValidationFailed), "must have at most 320 bytes")
 }
 
-// inviter returns the caller's membership that permits the invitation, or that of one of its groups.
+// inviter returns the caller's membership that permits the invitation, or the membership of one of its groups.
 // It is empty for a host that acts as itself.
 func inviter(tx *op.Tx, org *tenancy.Header, role tenancy.Role) (member urn.ID, f *fault.Fault) {
 	m, ok := senderMembership(tx, org, tx.Caller.ID, role, tx.Time())

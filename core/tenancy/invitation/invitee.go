@@ -21,7 +21,7 @@ func digest(token *string) *op.Digest {
 	return &d
 }
 
-// matchesToken reports whether a token is that of the invitation.
+// matchesToken reports whether a token belongs to the invitation.
 func (r *Row) matchesToken(proof *op.Digest) bool {
 	return proof != nil && subtle.ConstantTimeCompare(proof[:], r.Digest[:]) == 1
 }

@@ -17,7 +17,7 @@ const (
 	maxScanned = 1000
 )
 
-// senderMembership returns the membership by which a principal invites to a role: its own, unless only that
+// senderMembership returns the membership by which a principal invites to a role: its own, unless only the membership
 // of one of its groups permits the invitation.
 func senderMembership(v state.View, org *tenancy.Header, principal urn.ID, role tenancy.Role, at state.Time) (*tenancy.Membership, bool) {
 	own, ok := tenancy.Current(v, org, principal, at)

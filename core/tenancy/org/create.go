@@ -56,7 +56,7 @@ func value(s *string) string {
 	return *s
 }
 
-// maxSlug is the maximum length of a slug, which equals that of a DNS label.
+// maxSlug is the maximum length of a slug, the same as for a DNS label.
 const maxSlug = 63
 
 // checkSlug returns an error if the slug is set and malformed.

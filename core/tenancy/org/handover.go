@@ -68,7 +68,7 @@ func checkHandOver(tx *op.Tx, h *objects.Header, to urn.ID) error {
 	return tx.CheckRules(actionTransfer, op.Object(h.ID))
 }
 
-// checkRecipient returns an error if a principal cannot become an owner of objects. For those of an
+// checkRecipient returns an error if a principal cannot become an owner of objects. For objects of an
 // organization, it does not reveal whether a principal outside it exists.
 func checkRecipient(v *op.Tx, to, org urn.ID) *fault.Fault {
 	if org != "" && org != op.Personal {

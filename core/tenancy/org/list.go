@@ -20,7 +20,7 @@ type ListInput struct {
 	op.Paging
 }
 
-// List returns the organizations of the cluster, oldest first, or those of the caller.
+// List returns the organizations of the cluster, oldest first, or the caller's organizations.
 var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Org]]{
 	Name:    "list",
 	Schema:  2,
@@ -65,7 +65,7 @@ func holds(text, folded string) bool { return text != "" && strings.Contains(fol
 
 // fold normalizes the case of a text. It maps each letter to the lowest code point among those
 // that simple Unicode case folding considers equal. The result does not depend on a language,
-// and letters are never expanded. The tables are those of the Go release that built the
+// and letters are never expanded. The tables come from the Go release that built the
 // program; a test pins their version.
 func fold(text string) string {
 	return strings.Map(func(r rune) rune {

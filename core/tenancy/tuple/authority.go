@@ -62,7 +62,7 @@ func (p *party) checkCreate(k Key) error {
 }
 
 // checkGrantee returns a fault if the subject is a team or service account of an organization that the object is not part of.
-// Objects of the application have no organization, so the party must manage that of the subject.
+// Objects of the application have no organization, so the party must manage the subject's organization.
 func (p *party) checkGrantee(k Key) *fault.Fault {
 	own := identity.OrgOf(p.v.Now, k.Subject)
 	if own == "" {
@@ -118,7 +118,7 @@ func (p *party) checkManage(action string, object urn.ID, permissions []op.Permi
 	return &op.AccessDenied{Fault: f, Action: action, Target: t, Decision: d}
 }
 
-// isImport reports whether an ID is that of an import, which no permission can manage.
+// isImport reports whether an ID identifies an import, which no permission can manage.
 func isImport(v state.View, id urn.ID) bool {
 	if kind(id) != urn.PrefixObject {
 		return false

@@ -34,7 +34,7 @@ type Answer struct {
 var Check = op.NewQuery(Ops, op.Spec[CheckInput, Answer]{
 	Name:     "check",
 	Summary:  "Check whether a subject has a relation to an object.",
-	Doc:      "You can always check your own relations. Checking those of others requires the relation owner or admin to the object, ownership of it, or the permission tuples.write, audit.read, cluster.admin or org.host.",
+	Doc:      "You can always check your own relations. Checking the relations of others requires the relation owner or admin to the object, ownership of it, or the permission tuples.write, audit.read, cluster.admin or org.host.",
 	Route:    "POST /v1/tuples/check",
 	Access:   op.Anyone("access_check"),
 	Faults:   []fault.Code{fault.NotFound, fault.PermissionDenied, fault.InvalidFormat, fault.InvalidID, fault.EmptyRelationSet, fault.EvaluationLimit},

@@ -14,7 +14,7 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
-// A principal departs from an organization when its last membership ends, its own or that of a group. This ends its
+// A principal departs from an organization when its last membership ends, its own or a group's. This ends its
 // relationships to the objects and scopes of the organization. One removal can affect any number of principals and
 // relationships, so the end is derived from the periods of the memberships, and no row is written.
 

@@ -40,7 +40,7 @@ func findImplied(v state.View, k Key, at state.Time) (tuple urn.ID, ok bool) {
 // relationship rules.
 func Holds(v state.View, k Key, at state.Time) (tuple urn.ID, ok bool) { return direct(v, k, at) }
 
-// direct returns the relationship for a key if it is in effect, or that of one of the subject's groups.
+// direct returns the relationship for a key if it is in effect, or the relationship of one of the subject's groups.
 func direct(v state.View, k Key, at state.Time) (tuple urn.ID, ok bool) {
 	if k.managed() {
 		return findImplied(v, k, at)

@@ -24,7 +24,7 @@ type ListInput struct {
 var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Tuple]]{
 	Name:     "list",
 	Summary:  "List the relationships of a subject or an object that are in effect.",
-	Doc:      "A subject can list its own relationships. Those of an object require the relation owner or admin to it, or ownership. Holders of tuples.write, audit.read or cluster.admin and hosts can list all.",
+	Doc:      "A subject can list its own relationships. Listing the relationships of an object requires the relation owner or admin to it, or ownership. Holders of tuples.write, audit.read or cluster.admin and hosts can list all.",
 	Route:    "GET /v1/tuples",
 	Access:   op.Anyone("list"),
 	Faults:   []fault.Code{fault.NotFound, fault.PermissionDenied, fault.InvalidFormat, fault.InvalidID, fault.InvalidCursor},

@@ -101,7 +101,7 @@ func parse(args []string) (*plan, error) {
 	return p, err
 }
 
-// choose selects the named cases, or those of all running stores.
+// choose selects the named cases, or the cases of all running stores.
 func (p *plan) choose(names string, stores map[string]*store) error {
 	asked := strings.FieldsFunc(names, func(r rune) bool { return r == ',' })
 	for _, c := range cases() {

@@ -48,7 +48,7 @@ func table(w io.Writer, p *plan, cells []cell) error {
 		return fmt.Sprintf("%.0f ±%.0f%%<br>%.2f / %.1f", median(ops), spread,
 			median(values(cells, name, clients, half)), median(values(cells, name, clients, most)))
 	})
-	b.WriteString("\nCPU time of all three nodes per call in µs, median; in parentheses that of the load generator.\n\n")
+	b.WriteString("\nCPU time of all three nodes per call in µs, median; in parentheses the CPU time of the load generator.\n\n")
 	p.section(&b, func(name string, clients int) string {
 		return fmt.Sprintf("%.0f (%.0f)", median(values(cells, name, clients, (*load.Result).ServersEach)),
 			median(values(cells, name, clients, (*load.Result).CostEach)))

@@ -133,7 +133,7 @@ func (c *caller) Call(ctx context.Context) error {
 	return nil
 }
 
-// post lets clients on all nodes send bodies to a path. It also returns the number of answers, including those of the warm-up.
+// post lets clients on all nodes send bodies to a path. It also returns the number of answers, including the warm-up.
 func (c *cluster) post(ctx context.Context, clients int, d time.Duration, path string, bodies []string) (*load.Result, int64, error) {
 	var answered atomic.Int64
 	fields := []load.Field{{Name: "Authorization", Value: "Bearer " + c.token}, {Name: "Content-Type", Value: "application/json"}}

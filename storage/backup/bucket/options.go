@@ -14,7 +14,7 @@ import (
 
 // Options configure the connection to the service and its credentials.
 type Options struct {
-	// Endpoint is a URL; that of Amazon S3 when empty.
+	// Endpoint is a URL; Amazon S3 when empty.
 	Endpoint, Region string
 	// AllowPlain permits an endpoint without TLS on another machine.
 	AllowPlain bool

@@ -32,7 +32,7 @@ func (c *Counts) of(status string) *int {
 	return &c.Cancelled
 }
 
-// counter names the jobs that a row counts: those of a queue, of a group in it, with a concurrency key in that group, or of a schedule.
+// counter names the jobs that a row counts: the jobs of a queue, of a group in it, with a concurrency key in that group, or of a schedule.
 type counter struct {
 	Queue    string `cbor:"1,keyasint,omitempty"`
 	Group    string `cbor:"2,keyasint,omitempty"`
@@ -144,7 +144,7 @@ func (c *counts) list(name counter, used bool) {
 	}
 }
 
-// IsScope reports whether a group is that of a scope.
+// IsScope reports whether a group stands for a scope.
 func IsScope(group string) bool { return urn.IsValid(urn.ID(group), urn.PrefixScope, urn.PrefixOrg) }
 
 // Counts returns the counts of a queue, or of a group in it.

@@ -11,7 +11,7 @@ import (
 	"github.com/weir-store/weir/storage/key"
 )
 
-// lane selects queued jobs of a group: all, those of an owner, those with a name, or both. A job is in every lane that
+// lane selects queued jobs of a group: all, by owner, by name, or both. A job is in every lane that
 // selects it, so a reserve never passes jobs that it does not ask for.
 type lane struct {
 	Queue string `cbor:"1,keyasint"`

@@ -94,7 +94,7 @@ function change(screen, e) {
 async function states(screen, e, signal) {
   const times = [e.revision - 1, e.revision].map(String);
   const [before, after] = (await screen.call("temporal.history_at", { entity: e.entity, id: e.target_id, times }, { at: "", signal })).items;
-  // The checksum follows from the data, and the time is that of the entry.
+  // The checksum follows from the data, and the time comes from the entry.
   const shown = (/** @type {object | undefined} */ state) => ({ ...state, checksum: undefined, updated_at: undefined });
   return difference(shown(before.state), shown(after.state), ["Before", "After"]);
 }

@@ -32,7 +32,7 @@ export default function objects(screen) {
     empty: () => {
       if (filters.any) return "No object matches these filters. Change or clear them.";
       return ["You own no objects, and none are shared with you. ", holds("cluster.admin", "audit.read")
-        ? [h("a", { href: href("access") }, "Access"), " shows those of other principals."] : [h("code", {}, "weir object create"), " creates one."]];
+        ? [h("a", { href: href("access") }, "Access"), " shows the objects of other principals."] : [h("code", {}, "weir object create"), " creates one."]];
     },
   }, {
     label: "Objects",
