@@ -20,7 +20,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Object]{
 	Name:    "create",
 	Schema:  2,
 	Summary: "Create an object that only you can see.",
-	Doc: "The object belongs to the organization in the header Weir-Org, or to that of your API key. Without either, it belongs to your only " +
+	Doc: "The object belongs to the organization in the header Weir-Org, or to the organization of your API key. Without either, it belongs to your only " +
 		"organization if that has owns_objects, else to none.",
 	Route:   "POST /v1/objects",
 	Status:  201,

@@ -31,7 +31,7 @@ type Endpoint struct {
 	Token string `json:"token,omitempty"`
 	// Session renews the token; nil for an API key.
 	Session *Session `json:"session,omitempty"`
-	// CAFile contains CA certificates in PEM; empty for those of the system.
+	// CAFile contains CA certificates in PEM; empty for the system's certificates.
 	CAFile string `json:"ca_file,omitempty"`
 	// ActAs is the user to act for, Impersonation the one to call under, and Org the organization that
 	// the calls are about. All are optional and not saved in contexts.
@@ -75,7 +75,7 @@ func (t *Target) Register(c *cobra.Command) {
 	f.StringVar(&t.actAs, "act-as", "", "user to act for; requires the token of a host (WEIR_ACT_AS)")
 	f.StringVar(&t.impersonation, "impersonation", "", "id of the impersonation to call under (WEIR_IMPERSONATION); see weir impersonation start")
 	f.StringVar(&t.org, "org", "", "organization that the command is about, or none for objects without one (WEIR_ORG)")
-	f.StringVar(&t.caFile, "ca-file", "", "CA certificates in PEM to trust instead of those of the system")
+	f.StringVar(&t.caFile, "ca-file", "", "CA certificates in PEM to trust instead of the system's certificates")
 	f.StringVar(&t.context, "context", "", "context to use (default: the current one); see weir login")
 	f.VarP(&t.Output, "output", "o", output.Usage)
 	f.DurationVar(&t.Timeout, "timeout", 30*time.Second, "time limit of a call, including retries")
