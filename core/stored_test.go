@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/weir-store/weir/core"
+	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 )
 
@@ -21,13 +22,22 @@ const storedFile = "testdata/stored.txt"
 // op.NothingToRevert, and the texts in core/temporal.
 var skipReason = regexp.MustCompile(`(?:NothingToRevert|\.skip)\(("[^"]*")`)
 
+var (
+	// declaredReason matches the calls of fault.Reason. The first group is set for a declaration that
+	// only rewords released texts.
+	declaredReason = regexp.MustCompile(`(_ += )?fault\.Reason\(\s*("[^"]*")`)
+	reasonCode     = regexp.MustCompile(`^[a-z0-9]+(-[a-z0-9]+)*$`)
+)
+
 // Results of commands with an idempotency key are stored, and so are the descriptions of
 // permissions. If a release changed one of these texts, its nodes would store other bytes than nodes
 // of the previous release, and the cluster would report damage.
 //
 // testdata/stored.txt lists the released texts after their package, operation or URN; only new ones
-// may be added, which -update does. It does not find the errors that op.Entity.Revert returns: the
-// result of a partial rollback contains them, so add new ones by hand.
+// may be added, which -update does. A new reason must be a code that has a sentence.
+//
+// The test does not find the errors that op.Entity.Revert returns, unless fault.Reason declares their
+// details. The result of a partial rollback contains them, so declare new ones.
 func TestStoredTextsAreUnchanged(t *testing.T) {
 	sources := readSources(t)
 	found := slices.Concat(skipReasons(sources), declaredTexts())
@@ -42,7 +52,25 @@ func TestStoredTextsAreUnchanged(t *testing.T) {
 			t.Errorf("the stored text %s was changed or removed", line)
 		}
 	}
-	if *update {
+	for where, source := range sources {
+		for _, match := range declaredReason.FindAllStringSubmatch(source, -1) {
+			if match[1] == "" && !strings.Contains(string(raw), " "+match[2]+"\n") {
+				found = append(found, where+" "+match[2])
+			}
+		}
+	}
+	for _, line := range found {
+		where, quoted, _ := strings.Cut(line, " ")
+		text, _ := strconv.Unquote(quoted)
+		switch {
+		case strings.HasPrefix(where, "weir:permission:"):
+		case reasonCode.MatchString(text) && fault.Explain(text) == text:
+			t.Errorf("users would see the code %s; declare it with fault.Reason at package level", line)
+		case !reasonCode.MatchString(text) && !strings.Contains(string(raw), " "+quoted):
+			t.Errorf("the new reason %s could never be corrected; declare a code and its sentence with fault.Reason", line)
+		}
+	}
+	if *update && !t.Failed() {
 		released = append(released, found...)
 		slices.Sort(released)
 		released = slices.Compact(released)
@@ -88,7 +116,7 @@ func skipReasons(sources map[string]string) (lines []string) {
 // denied entry, and the descriptions of permissions in the registry.
 func declaredTexts() (lines []string) {
 	for _, o := range op.NewCatalog(core.Sets()...).Operations() {
-		if why := o.Undo.Why(); why != "" && o.Kind == op.KindCommand {
+		if why := o.Undo.Code(); why != "" && o.Kind == op.KindCommand {
 			lines = append(lines, o.Name+" "+strconv.Quote(why))
 		}
 	}

@@ -55,7 +55,7 @@ func TestPairingMistakes(t *testing.T) {
 		{beta, "get Acme", "", 0, "no side yet"},
 		{beta, "doctor Acme", "", 1, "not healthy"},
 		{beta, "repin Acme - --words a", "{", 2, "is not a JSON object"},
-		{beta, "repin Acme - --words a", acme.ok("connector", "identity", "-o", "json"), 2, "--words: are not those of this identity"},
+		{beta, "repin Acme - --words a", acme.ok("connector", "identity", "-o", "json"), 2, "--words: do not match this identity"},
 		{beta, "verify Acme --peer -", "", 4, "audit.read"},
 	} {
 		r := row.p.run(row.stdin, strings.Fields("connector "+row.line)...)

@@ -35,7 +35,7 @@ var Compact = op.NewCommand(Ops, op.Spec[CompactInput, Compacted]{
 	Access:  op.Holding("audit_compact", op.Administer),
 	Example: CompactInput{BeforeSequence: 40},
 	Result:  Compacted{Compacted: 31, Held: 1},
-	Undo:    op.Final("what was dropped is gone"),
+	Undo:    op.Final(fault.Reason("what was dropped is gone", "the removed data cannot be restored")),
 	Relief:  true,
 }, func(tx *op.Tx, in CompactInput) (Compacted, error) {
 	holds := activeHolds(tx)

@@ -34,7 +34,7 @@ var Cosign = op.NewCommand(Ops, op.Spec[CosignInput, Cosigned]{
 	Faults:  []fault.Code{fault.NotFound, fault.TraceIntegrity},
 	Example: CosignInput{Size: 41, Witness: "partner", Lines: "— witness.example/w1 …\n"},
 	Result:  Cosigned{Time: 1767225600},
-	Undo:    op.Final("what was signed is out"),
+	Undo:    SignatureUndo,
 }, func(tx *op.Tx, in CosignInput) (Cosigned, error) {
 	c, ok := checkpoints.Find(tx, in.Size)
 	w, known := witness.Find(tx, in.Witness)

@@ -135,7 +135,7 @@ var Place = op.NewCommand(Holds, op.Spec[PlaceInput, Hold]{
 	Faults:  []fault.Code{fault.AlreadyExists, fault.LimitExceeded},
 	Example: PlaceInput{Name: "case-17", Reason: "litigation", ActorID: "alice"},
 	Result:  exampleHold,
-	Undo:    op.Final("it ends by hold.release, which says when"),
+	Undo:    op.Final(fault.Reason("it ends by hold.release, which says when", "end the hold with hold.release, which records the time")),
 	Validate: func(in *PlaceInput) *fault.Fault {
 		if !chain.IsWord(in.Name) {
 			return fault.InvalidAs("/name", "not-a-word", "can contain only letters, digits and ._:@/-")
@@ -185,7 +185,7 @@ var Release = op.NewCommand(Holds, op.Spec[ReleaseInput, Hold]{
 	Faults:  []fault.Code{fault.NotFound},
 	Example: ReleaseInput{Name: "case-17"},
 	Result:  exampleHold,
-	Undo:    op.Final("what was dropped since would not come back; place it again"),
+	Undo:    op.Final(fault.Reason("what was dropped since would not come back; place it again", "data that was removed after the release cannot be restored; place a new hold")),
 }, func(tx *op.Tx, in ReleaseInput) (Hold, error) {
 	h, ok := holdRows.Find(tx, in.Name)
 	if !ok {

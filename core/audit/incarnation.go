@@ -37,7 +37,7 @@ var Begin = op.NewCommand(Ops, op.Spec[BeginInput, Began]{
 		Digest: "5e884898da28047151d0e56f8dc6292773603d0d6aabbdd62a11ef721d1542d8",
 	},
 	Result: Began{Origin: chain.Origin(exampleCluster, 2), OldOrigin: chain.Origin(exampleCluster, 1), LastCheckpoint: 41},
-	Undo:   op.Final("what was restored goes on"),
+	Undo:   op.Final(fault.Reason("what was restored goes on", "the cluster continues from the restored backup")),
 }, func(tx *op.Tx, in BeginInput) (Began, error) {
 	before, after, f := system.BeginIncarnation(tx, in.Incarnation)
 	if f != nil {

@@ -114,7 +114,7 @@ var Prune = op.NewCommand(Ops, op.Spec[PruneInput, PruneResult]{
 	Faults:  []fault.Code{fault.PreconditionFailed, fault.LegalHold, fault.TraceIntegrity},
 	Example: PruneInput{To: 256, Head: strings.Repeat("5e", 32)},
 	Result:  PruneResult{Removed: 256, Base: 256},
-	Undo:    op.Final("what was removed is gone; look into the exported copy"),
+	Undo:    op.Final(fault.Reason("what was removed is gone; look into the exported copy", "pruned entries cannot be restored; read them in the exported copy")),
 	Relief:  true,
 }, func(tx *op.Tx, in PruneInput) (PruneResult, error) {
 	before := base(tx)

@@ -66,7 +66,7 @@ var SetRetention = op.NewCommand(Ops, op.Spec[SetRetentionInput, RetentionPolicy
 	Access:  op.Holding("audit_retention", op.Administer),
 	Example: SetRetentionInput{PruneAfterDays: 3650},
 	Result:  RetentionPolicy{PruneAfterDays: 3650, SetAt: sample.Time, SetBy: "alice"},
-	Undo:    op.Final("set the former policy again; what was pruned does not come back"),
+	Undo:    op.Final(fault.Reason("set the former policy again; what was pruned does not come back", "set the previous policy again; pruned entries cannot be restored")),
 }, func(tx *op.Tx, in SetRetentionInput) (RetentionPolicy, error) {
 	old := retention(tx)
 	if old.SetAt != 0 && old.PruneAfterDays == in.PruneAfterDays {

@@ -93,7 +93,7 @@ var RegisterKey = op.NewCommand(Ops, op.Spec[RegisterKeyInput, Key]{
 	Faults:  []fault.Code{fault.AlreadyExists, fault.ValidationFailed, fault.PreconditionFailed},
 	Example: RegisterKeyInput{VerifierKey: exampleKey.VerifierKey},
 	Result:  exampleKey,
-	Undo:    op.Final("a verifier knows one key for each log"),
+	Undo:    op.Final(fault.Reason("a verifier knows one key for each log", "the key of a log cannot change, since verifiers rely on it")),
 }, func(tx *op.Tx, in RegisterKeyInput) (Key, error) {
 	settings, founded := system.Load(tx)
 	if !founded {
@@ -130,6 +130,9 @@ type CheckpointStored struct {
 	Sequence uint64 `json:"sequence" doc:"the audit entry of the checkpoint"`
 }
 
+// SignatureUndo is the Undo of commands that publish a signature.
+var SignatureUndo = op.Final(fault.Reason("what was signed is out", "a published signature cannot be withdrawn"))
+
 // CheckpointStore stores a signed checkpoint. Every node rejects a checkpoint that is not
 // signed by the registered key or differs from its own root, so a leader cannot get a false
 // history signed.
@@ -140,7 +143,7 @@ var CheckpointStore = op.NewCommand(Ops, op.Spec[CheckpointStoreInput, Checkpoin
 	Faults:  []fault.Code{fault.TraceIntegrity, fault.PreconditionFailed},
 	Example: CheckpointStoreInput{Note: exampleNote},
 	Result:  CheckpointStored{Size: 41, Sequence: 42},
-	Undo:    op.Final("what was signed is out"),
+	Undo:    SignatureUndo,
 }, storeCheckpoint)
 
 // StoreCheckpoint stores a signed checkpoint as CheckpointStore does, as a part of another command.

@@ -137,7 +137,7 @@ var Commit = op.NewCommand(Ops, op.Spec[TraceInput, Traced]{
 		ActorID: "alice", Action: "read", Operation: "audit.entries", Entity: EntityAudit, TargetType: EntityAudit, TargetID: EntityAudit, Count: 1,
 	}}},
 	Result: Traced{First: 42, Last: 42},
-	Undo:   op.Final("what was read was read"),
+	Undo:   reads.Undo,
 }, func(tx *op.Tx, in TraceInput) (Traced, error) {
 	first := tx.Head().Sequence + 1
 	listed := reads.Body{Lists: in.Lists}

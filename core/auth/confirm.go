@@ -153,7 +153,7 @@ var Renew = op.NewCommand(mfa.Ops, op.Spec[RenewInput, RecoveryCodes]{
 	Access:  op.Anyone("update"),
 	Faults:  []fault.Code{fault.StepUpRequired, fault.PreconditionFailed},
 	Result:  RecoveryCodes{Codes: []string{"ABCD-EFGH-JKMN"}},
-	Undo:    op.Final("codes that others may know do not come back"),
+	Undo:    op.Final(fault.Reason("codes that others may know do not come back", "the previous recovery codes may be known to others")),
 	Prepare: func(env op.Env, in *RenewInput) (secret string, err error) {
 		secret, in.Recovery, err = mfa.DrawRecovery(env)
 		return secret, err
@@ -194,7 +194,7 @@ var Remove = op.NewCommand(mfa.Ops, op.Spec[RemoveInput, op.Nothing]{
 	Access:  op.Anyone("revoke"),
 	Faults:  []fault.Code{fault.NotFound, fault.StepUpRequired},
 	Example: RemoveInput{ID: exampleFactor},
-	Undo:    op.Final("a secret that others may know does not come back; add another"),
+	Undo:    op.Final(fault.Reason("a secret that others may know does not come back; add another", "the secret of a removed factor may be known to others; add a new factor")),
 }, func(tx *op.Tx, in RemoveInput) (op.Nothing, error) {
 	a := find(tx, tx.Caller.ID)
 	f := a.Factors.Find(in.ID)
@@ -227,7 +227,7 @@ var RemoveOf = op.NewCommand(mfa.Ops, op.Spec[RemoveOfInput, op.Nothing]{
 	Access:  op.Holding("revoke", op.Administer),
 	Faults:  []fault.Code{fault.NotFound},
 	Example: RemoveOfInput{ID: sample.User},
-	Undo:    op.Final("a secret that others may know does not come back; the user adds another"),
+	Undo:    op.Final(fault.Reason("a secret that others may know does not come back; the user adds another", "the secret of a removed factor may be known to others; the user must add a new factor")),
 }, func(tx *op.Tx, in RemoveOfInput) (op.Nothing, error) {
 	if _, ok := identity.Find(tx, in.ID); !ok {
 		return op.Nothing{}, op.NotFound()

@@ -41,7 +41,7 @@ var CountMisses = op.NewCommand(Ops, op.Spec[MissInput, op.Nothing]{
 	Summary: "Count failed login attempts.",
 	Access:  op.Internal("login"),
 	Example: MissInput{Misses: []Miss{{Count: 1}}},
-	Undo:    op.Final("they were wrong"),
+	Undo:    op.Final(fault.Reason("they were wrong", "failed attempts remain counted")),
 }, func(tx *op.Tx, in MissInput) (op.Nothing, error) {
 	total := uint64(0)
 	for _, m := range in.Misses {

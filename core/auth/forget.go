@@ -4,6 +4,7 @@ import (
 	"encoding/hex"
 
 	"github.com/weir-store/weir/core/deadline"
+	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/storage/key"
@@ -70,7 +71,7 @@ var Forget = op.NewCommand(Ops, op.Spec[ForgetInput, op.Nothing]{
 	Summary: "Delete expired registrations and failed login attempts.",
 	Access:  op.Internal("expire"),
 	Example: ForgetInput{Under: []op.Digest{{}}},
-	Undo:    op.Final("nothing of it mattered"),
+	Undo:    op.Final(fault.Reason("nothing of it mattered", "it only deletes expired records")),
 }, func(tx *op.Tx, in ForgetInput) (op.Nothing, error) {
 	for _, under := range in.Under {
 		if x := loginStateOf(tx, under); x.expired(tx.Time()) {

@@ -27,6 +27,9 @@ type PasskeyChallenge struct {
 	Expires int64       `json:"expires_in" doc:"seconds until the login expires"`
 }
 
+// AttemptUndo is the Undo of commands that start a login.
+var AttemptUndo = op.Final(fault.Reason("it ends by itself", "an unfinished login expires automatically"))
+
 // StartPasskeyLogin starts a login without a password.
 var StartPasskeyLogin = op.NewCommand(Ops, op.Spec[StartPasskeyInput, PasskeyChallenge]{
 	Name:    "passkey_start",
@@ -37,7 +40,7 @@ var StartPasskeyLogin = op.NewCommand(Ops, op.Spec[StartPasskeyInput, PasskeyCha
 	Access:  op.Open("login"),
 	Faults:  []fault.Code{fault.PreconditionFailed},
 	Result:  PasskeyChallenge{mfa.Ask(strings.Repeat("x", 43), "example.com"), session.ChallengeFor},
-	Undo:    op.Final("it ends by itself"),
+	Undo:    AttemptUndo,
 	Alone:   true,
 	Entry:   true,
 	Needs:   []op.Service{webAuthn},

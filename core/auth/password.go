@@ -10,11 +10,12 @@ import (
 	"github.com/weir-store/weir/core/identity/mail"
 	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/outbox"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 )
 
-const passwordIsFinal = "an old password does not come back; choose another"
+var passwordIsFinal = fault.Reason("an old password does not come back; choose another", "a previous password cannot be restored; set a new one")
 
 // ChangeInput is the input of Change.
 type ChangeInput struct {
@@ -112,7 +113,7 @@ var Forgot = op.NewCommand(Ops, op.Spec[ForgotInput, ResetPending]{
 	Access:   op.Open("update"),
 	Example:  ForgotInput{Email: "alice@example.com"},
 	Result:   resetPending,
-	Undo:     op.Final("what was sent was sent"),
+	Undo:     outbox.SentUndo,
 	Alone:    true,
 	Validate: func(in *ForgotInput) *fault.Fault { return identifier.CheckAddress(in.Email) },
 	Needs:    []op.Service{registration},

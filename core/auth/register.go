@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/identity/identifier"
 	"github.com/weir-store/weir/core/identity/mail"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/outbox"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy/invitation"
 	"github.com/weir-store/weir/core/urn"
@@ -49,7 +50,7 @@ var Register = op.NewCommand(Ops, op.Spec[RegisterInput, VerificationPending]{
 	Faults:    slices.Concat([]fault.Code{fault.PasswordPolicy, fault.PermissionDenied, fault.ValidationFailed}, invitation.Accept.Faults),
 	Example:   RegisterInput{Email: "alice@example.com", Password: "Correct-Horse-7", DisplayName: "Alice"},
 	Result:    verificationPending,
-	Undo:      op.Final("it ends by itself unless the address is verified"),
+	Undo:      op.Final(fault.Reason("it ends by itself unless the address is verified", "the registration expires unless the address is verified")),
 	Alone:     true,
 	Normalize: func(in *RegisterInput) *fault.Fault { return identifier.CheckVisible("email", in.Email) },
 	Validate:  func(in *RegisterInput) *fault.Fault { return identifier.CheckAddress(in.Email) },
@@ -189,7 +190,7 @@ var Resend = op.NewCommand(Ops, op.Spec[ResendInput, VerificationPending]{
 	Access:   op.Open("register"),
 	Example:  ResendInput{Email: "alice@example.com"},
 	Result:   verificationPending,
-	Undo:     op.Final("what was sent was sent"),
+	Undo:     outbox.SentUndo,
 	Alone:    true,
 	Validate: func(in *ResendInput) *fault.Fault { return identifier.CheckAddress(in.Email) },
 	Needs:    []op.Service{registration},

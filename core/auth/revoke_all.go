@@ -46,7 +46,7 @@ var RevokeAll = op.NewCommand(Ops, op.Spec[RevokeAllInput, RevokedAll]{
 	Faults:  []fault.Code{fault.PreconditionFailed, fault.ValidationFailed},
 	Example: RevokeAllInput{KeyID: "pat_01890a5d0c1e7000a000000000000099", Digest: "5e884898da28047151d0e56f8dc6292773603d0d6aabbdd62a11ef721d1542d8"},
 	Result:  RevokedAll{Keys: 12, Passwords: 7},
-	Undo:    op.Final("secrets that others may know do not come back; make new ones"),
+	Undo:    op.Final(fault.Reason("secrets that others may know do not come back; make new ones", "revoked credentials may be known to others; create new ones")),
 }, func(tx *op.Tx, in RevokeAllInput) (RevokedAll, error) {
 	var out RevokedAll
 	if in.After == "" {

@@ -91,7 +91,7 @@ var Witness = op.NewCommand(Ops, op.Spec[WitnessInput, op.Nothing]{
 	Access:  op.Internal("audit_checkpoint"),
 	Faults:  []fault.Code{fault.NotFound, fault.TraceIntegrity, fault.PreconditionFailed},
 	Example: WitnessInput{ID: ExampleID, Size: 41, Line: "— weir/4c/1/witness …\n"},
-	Undo:    op.Final("what was signed is out"),
+	Undo:    audit.SignatureUndo,
 }, func(tx *op.Tx, in WitnessInput) (op.Nothing, error) {
 	c, err := FindInternal(tx, in.ID)
 	if err == nil && in.Checkpoint != "" {

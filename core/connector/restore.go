@@ -108,6 +108,8 @@ type RepinInput struct {
 	Words    string  `json:"words" op:"required,max=256" doc:"the six words that the partner's administrator has told you"`
 }
 
+var wrongWords = fault.Reason("are not those of this identity; if you have typed them correctly, do not trust the file", "do not match this identity; if you have typed them correctly, do not trust the file")
+
 // Repin accepts a log key that the pinned one did not sign.
 var Repin = op.NewCommand(Ops, op.Spec[RepinInput, Connector]{
 	Name:    "repin",
@@ -144,7 +146,7 @@ var Repin = op.NewCommand(Ops, op.Spec[RepinInput, Connector]{
 		return Connector{}, f
 	}
 	if !wire.MatchWords(i.LogKey, in.Words) {
-		return Connector{}, fault.Invalid("/words", "are not those of this identity; if you have typed them correctly, do not trust the file")
+		return Connector{}, fault.Invalid("/words", wrongWords)
 	}
 	if f := checkForeign(tx, i); f != nil {
 		return Connector{}, f

@@ -98,6 +98,8 @@ func (p *Principal) hasPermanentAdminRole() bool {
 	return slices.Contains(p.Assigned, Assignment{Role: role.Admin})
 }
 
+var lastAdmin = fault.Reason("this is the last cluster administrator who can act; give cluster.admin to another active principal first", "this is the last active cluster administrator; grant cluster.admin to another active principal first")
+
 // checkLastAdmin returns a fault if replacing the principal by next would remove the last
 // cluster administrator.
 func (p *Principal) checkLastAdmin(v state.View, next *Principal) *fault.Fault {
@@ -107,7 +109,7 @@ func (p *Principal) checkLastAdmin(v state.View, next *Principal) *fault.Fault {
 	if HasOtherAdmin(v, p.ID) {
 		return nil
 	}
-	return fault.New(fault.PreconditionFailed, "this is the last cluster administrator who can act; give cluster.admin to another active principal first")
+	return fault.New(fault.PreconditionFailed, "%s", lastAdmin)
 }
 
 // HasOtherAdmin reports whether a principal other than the given one can administer the

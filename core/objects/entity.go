@@ -130,6 +130,8 @@ func (h *Header) returnTo(tx *op.Tx, lifecycle string, data op.JSON, changed boo
 	}
 }
 
+var inactiveOwner = fault.Reason("the owner that the object would have again is not active", "the previous owner of the object is not active")
+
 // mayReturn checks that the object can return to an earlier state: the earlier owner must
 // be active, and only the current owner can return the object to another principal.
 func (h *Header) mayReturn(tx *op.Tx, was *Header) error {
@@ -141,7 +143,7 @@ func (h *Header) mayReturn(tx *op.Tx, was *Header) error {
 	}
 	returns := h.Lifecycle == Tombstoned && was.Lifecycle == Active
 	if (moves || returns) && !identity.IsActive(tx, was.OwnerID) {
-		return fault.New(fault.PreconditionFailed, "the owner that the object would have again is not active")
+		return fault.New(fault.PreconditionFailed, "%s", inactiveOwner)
 	}
 	return nil
 }

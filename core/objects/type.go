@@ -112,6 +112,8 @@ func (h *Header) checkStated(tx *op.Tx, body uint64) *fault.Fault {
 		With("type", h.Type).With("current", h.Version)
 }
 
+var sameSettings = fault.Reason("the type is configured like this already", "the type already has these settings")
+
 // PastOfTypes declares object types as an entity with a history that can be read and rolled
 // back.
 var PastOfTypes = op.NewEntity(TypeOps, op.Entity{
@@ -137,7 +139,7 @@ var PastOfTypes = op.NewEntity(TypeOps, op.Entity{
 			was = &Type{}
 		}
 		if !t.set(tx, was.settings()) {
-			return op.NothingToRevert("the type is configured like this already")
+			return op.NothingToRevert(sameSettings)
 		}
 		return nil
 	},

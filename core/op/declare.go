@@ -107,6 +107,8 @@ type Spec[In, Out any] struct {
 	Screen func(v *View, in In) error
 	// Assemble adds the one-time secret to the reply.
 	Assemble func(out *Out, secret string)
+	// Explain replaces the stored reasons in the output of a command by fault.Explain, for the reply.
+	Explain func(out *Out)
 	// Disclosure makes a command return a secret that is opened after the commit.
 	Disclosure Disclosure[Out]
 	// ShortKeys accepts short idempotency keys despite a one-time secret, which few replies contain.
@@ -400,6 +402,20 @@ func Assemble(o *Operation, raw JSON, secret string) (JSON, error) {
 	}
 	out := decoded.Interface()
 	o.spec.Assemble(&out, secret)
+	return Marshal(out)
+}
+
+// Explain returns the output of a command with the sentences for its stored reasons.
+func Explain(o *Operation, raw JSON) (JSON, error) {
+	if o.spec.Explain == nil {
+		return raw, nil
+	}
+	decoded, err := decodeOutput(o, raw)
+	if err != nil {
+		return nil, err
+	}
+	out := decoded.Interface()
+	o.spec.Explain(&out)
 	return Marshal(out)
 }
 

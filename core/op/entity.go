@@ -18,21 +18,25 @@ type Undo struct {
 // entity in the command's audit entries. by is the usual way to undo it, preferably an operation.
 func Reversible(by string) Undo { return Undo{by: by} }
 
-// Final declares that the command cannot be undone. why is shown to users.
-func Final(why string) Undo { return Undo{final: why} }
+// Final declares that the command cannot be undone. Results of rollbacks store the reason, so
+// declare it with fault.Reason.
+func Final(reason string) Undo { return Undo{final: reason} }
 
 // By returns the usual way to undo the command; empty if there is none.
 func (u Undo) By() string { return u.by }
 
-// Why returns the reason why the command is final; empty if it is not.
-func (u Undo) Why() string { return u.final }
+// Code returns the stored reason why the command is final; empty if it is not.
+func (u Undo) Code() string { return u.final }
+
+// Why returns the sentence that users see for Code.
+func (u Undo) Why() string { return fault.Explain(u.final) }
 
 // Reversible reports whether a rollback undoes the command.
 func (u Undo) Reversible() bool { return u.by != "" }
 
 func (u Undo) String() string {
 	if u.final != "" {
-		return "not possible by rollback; " + u.final
+		return "not possible by rollback; " + u.Why()
 	}
 	return u.by
 }
@@ -130,7 +134,7 @@ type Entity struct {
 func (e *Entity) ParseID(text string) (urn.ID, *fault.Fault) { return parseID(text, e.Prefixes) }
 
 // NothingToRevert is returned by Entity.Revert if there is nothing to restore. Its value is the
-// reason. Results of rollbacks contain it and are stored, so released texts must not change.
+// reason. Results of rollbacks store it, so declare it with fault.Reason.
 type NothingToRevert string //nolint:errname // it is an outcome
 
 func (m NothingToRevert) Error() string { return string(m) }

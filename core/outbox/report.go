@@ -17,6 +17,9 @@ type ReportInput struct {
 	Outcomes []Outcome `json:"outcomes" op:"required,max=512" doc:"the outcomes, at most 512"`
 }
 
+// SentUndo is the Undo of commands that send a message.
+var SentUndo = op.Final(fault.Reason("what was sent was sent", "a message that was sent cannot be recalled"))
+
 // Report applies outcomes.
 var Report = op.NewCommand(Ops, op.Spec[ReportInput, op.Nothing]{
 	Name:    "report",
@@ -24,7 +27,7 @@ var Report = op.NewCommand(Ops, op.Spec[ReportInput, op.Nothing]{
 	Summary: "Record the outcomes of attempts.",
 	Access:  op.Internal("notify"),
 	Example: ReportInput{Outcomes: []Outcome{{ID: example.ID, Revision: 42, Result: Sent}}},
-	Undo:    op.Final("what was sent was sent"),
+	Undo:    SentUndo,
 }, func(tx *op.Tx, in ReportInput) (op.Nothing, error) {
 	Apply(tx, in.Outcomes)
 	return op.Nothing{}, nil

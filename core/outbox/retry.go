@@ -17,7 +17,7 @@ var Retry = op.NewCommand(Ops, op.Spec[IDInput, Row]{
 	Faults:  []fault.Code{fault.NotFound, fault.PreconditionFailed},
 	Example: IDInput{ID: example.ID},
 	Result:  example,
-	Undo:    op.Final("what was sent was sent"),
+	Undo:    SentUndo,
 }, func(tx *op.Tx, in IDInput) (Row, error) {
 	return Requeue(tx, in.ID)
 })

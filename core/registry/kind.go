@@ -120,7 +120,7 @@ var DefineKind = op.NewCommand(Ops, op.Spec[DefineKindInput, Kind]{
 	Faults:  []fault.Code{fault.RegistryFrozen, fault.ValidationFailed},
 	Example: DefineKindInput{Name: "dashboard", Description: "Charts on one page"},
 	Result:  exampleKind,
-	Undo:    op.Final("a kind that was used in a name stays known"),
+	Undo:    op.Final(fault.Reason("a kind that was used in a name stays known", "a kind cannot be removed, since names may refer to it")),
 	Validate: func(in *DefineKindInput) *fault.Fault {
 		return urn.URN{Kind: in.Name, Namespace: "x", Name: "x", Version: 1}.Check()
 	},

@@ -19,13 +19,15 @@ const (
 // Permissions are registered when the cluster reaches the feature level that introduces them.
 var _ = op.NewGuard(Ops, system.RaiseLevel, func(tx *op.Tx, _ system.RaiseLevelInput) error { return RegisterPermissions(tx) })
 
+var permissionIsFinal = fault.Reason("permissions come with the program, and their entries say what it does; make a role of them", "permissions are built in, and their entries cannot be changed; create a role to combine them")
+
 // checkPredefined returns an error for kinds whose entries are defined by the software and can't be
 // changed.
 func checkPredefined(v state.View, kind string) error {
 	if kind != kindOfPermissions || system.LevelOf(v) < sincePermissions {
 		return nil
 	}
-	return fault.New(fault.PermissionDenied, "permissions come with the program, and their entries say what it does; make a role of them")
+	return fault.New(fault.PermissionDenied, "%s", permissionIsFinal)
 }
 
 // RegisterPermissions registers the permissions of the current feature level that are not

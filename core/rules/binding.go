@@ -152,6 +152,8 @@ func updateCounts(tx *op.Tx, change func(t *counts)) {
 	}
 }
 
+var tooManyRules = fault.Reason("one target has at most %d rules; say more in the conditions of fewer", "a target can have at most %s rules; combine their conditions in fewer rules")
+
 // setActive activates or ends a binding.
 func (b *Binding) setActive(tx *op.Tx, rule *row, active bool) *fault.Fault {
 	if active {
@@ -176,7 +178,7 @@ func (b *Binding) setActive(tx *op.Tx, rule *row, active bool) *fault.Fault {
 	r := loadTargetRules(tx, b.target())
 	if active {
 		if len(r.Rules) == MaxBound {
-			return fault.New(fault.LimitExceeded, "one target has at most %d rules; say more in the conditions of fewer", MaxBound).With("max_rules", int64(MaxBound))
+			return fault.New(fault.LimitExceeded, tooManyRules, MaxBound).With("max_rules", int64(MaxBound))
 		}
 		r.Rules = append(r.Rules, b.RuleID)
 		updateCounts(tx, func(t *counts) { t.Bound[kind]++ })

@@ -76,6 +76,8 @@ func (in *UpdateInput) over(r *row) (body, *fault.Fault) {
 	return compose(r.Type, effect, priority, conditions)
 }
 
+var archivedRule = fault.Reason("the rule is archived; roll its archiving back first", "the rule is archived; restore it with a rollback first")
+
 func notActive() *fault.Fault {
-	return fault.New(fault.PreconditionFailed, "the rule is archived; roll its archiving back first")
+	return fault.New(fault.PreconditionFailed, "%s", archivedRule)
 }

@@ -48,7 +48,7 @@ var ForceCircuit = op.NewCommand(Ops, op.Spec[ForceInput, Forced]{
 	Faults:  []fault.Code{fault.NotFound, fault.LimitExceeded},
 	Example: ForceInput{Target: "hooks.example.com", Force: "open"},
 	Result:  Forced{"hooks.example.com", "open"},
-	Undo:    op.Final("force what was before"),
+	Undo:    op.Final(fault.Reason("force what was before", "set the circuit to its previous state")),
 }, func(tx *op.Tx, in ForceInput) (Forced, error) {
 	out := Forced(in)
 	s, founded := Load(tx)

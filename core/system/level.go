@@ -84,7 +84,7 @@ var RaiseLevel = op.NewCommand(Ops, op.Spec[RaiseLevelInput, Levels]{
 	Faults:  []fault.Code{fault.FeatureLevel, fault.InvalidTransition, fault.PreconditionFailed},
 	Example: RaiseLevelInput{Level: Level},
 	Result:  Levels{Level: Level, Before: 1},
-	Undo:    op.Final("older binaries cannot read what a newer level wrote"),
+	Undo:    op.Final(fault.Reason("older binaries cannot read what a newer level wrote", "older releases cannot read the data of a newer feature level")),
 	// Not in Validate, which also runs when the log is applied: a node must not skip a level that
 	// the others activate.
 	Prepare: func(_ op.Env, in *RaiseLevelInput) (string, error) {

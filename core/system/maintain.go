@@ -81,7 +81,7 @@ var Maintain = op.NewCommand(Ops, op.Spec[MaintainInput, Maintenance]{
 	Faults:  []fault.Code{fault.NotFound, fault.PastExpiration},
 	Example: MaintainInput{Mode: ReadOnly, Reason: "the disks are being replaced"},
 	Result:  sampleMaintenance,
-	Undo:    op.Final("set the mode that was before"),
+	Undo:    op.Final(fault.Reason("set the mode that was before", "set the previous mode again")),
 	Relief:  true,
 	Validate: func(in *MaintainInput) *fault.Fault {
 		if in.Mode != Off && in.Reason == "" {

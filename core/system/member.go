@@ -21,6 +21,8 @@ type RemoveOutput struct {
 	ServerID string `json:"server_id,omitempty" doc:"the removed server, identified by the node ID and its data directory; a newer server with the same node ID stays in the cluster"`
 }
 
+var removedNode = op.Final(fault.Reason("a removed node is never taken back; start one with an empty directory", "a removed node cannot rejoin; start a new node with an empty data directory"))
+
 // Remove removes a node from the cluster. The log entry records the caller and the server ID that
 // the node has at that time. After the commit, the node that received the call removes this server
 // from the Raft configuration. The leader first rejects a removal that would cost the quorum. The
@@ -41,7 +43,7 @@ var Remove = op.NewCommand(Ops, op.Spec[RemoveInput, RemoveOutput]{
 	Faults:  []fault.Code{fault.NotFound, fault.PreconditionFailed, fault.NoLeader},
 	Example: RemoveInput{ID: "n3"},
 	Result:  RemoveOutput{ServerID: "n3.01890a5d"},
-	Undo:    op.Final("a removed node is never taken back; start one with an empty directory"),
+	Undo:    removedNode,
 	Relief:  true,
 }, func(tx *op.Tx, in RemoveInput) (RemoveOutput, error) {
 	revokeTokens(tx, in.ID, anyToken)
@@ -67,7 +69,7 @@ var Replace = op.NewCommand(Ops, op.Spec[ReplaceInput, op.Nothing]{
 	Summary: "Record the automatic removal of a dead node.",
 	Access:  op.Internal("revoke"),
 	Example: ReplaceInput{ID: "n3", Silent: 600},
-	Undo:    op.Final("a removed node is never taken back; start one with an empty directory"),
+	Undo:    removedNode,
 }, func(tx *op.Tx, in ReplaceInput) (op.Nothing, error) {
 	if LimitsOf(tx).RemoveDeadAfter == 0 {
 		return op.Nothing{}, fault.New(fault.PreconditionFailed, "automatic removal of dead nodes is disabled; set remove_dead_after_seconds to enable it")
@@ -107,7 +109,7 @@ var Transfer = op.NewCommand(Ops, op.Spec[TransferInput, TransferOutput]{
 	Faults:  []fault.Code{fault.NotFound, fault.PreconditionFailed, fault.NoLeader},
 	Example: TransferInput{NodeID: "n2"},
 	Result:  TransferOutput{LeaderID: "n2", Term: 7},
-	Undo:    op.Final("hand it over again"),
+	Undo:    op.Final(fault.Reason("hand it over again", "transfer the leadership again")),
 	Relief:  true,
 }, func(tx *op.Tx, in TransferInput) (TransferOutput, error) {
 	r := op.Record{Action: "update", Entity: EntityNode, TargetID: urn.ID(in.NodeID)}

@@ -237,7 +237,7 @@ var RevokeJoinToken = op.NewCommand(Ops, op.Spec[RevokeJoinTokenInput, op.Nothin
 	Access:  op.Holding("revoke", op.Administer),
 	Faults:  []fault.Code{fault.NotFound},
 	Example: RevokeJoinTokenInput{ID: exampleToken.ID},
-	Undo:    op.Final("a revoked token stays dead; make a new one"),
+	Undo:    op.Final(fault.Reason("a revoked token stays dead; make a new one", "a revoked join token cannot be restored; create a new one")),
 	Relief:  true,
 }, func(tx *op.Tx, in RevokeJoinTokenInput) (op.Nothing, error) {
 	t, ok := findToken(tx, in.ID)
@@ -303,6 +303,8 @@ type tokenContent struct {
 
 func (t *JoinToken) content() tokenContent { return tokenContent{t.UsedAt != 0, t.RevokedAt != 0} }
 
+var spentToken = fault.Reason("a join token that was used or revoked stays so; make a new one", "a used or revoked join token cannot be restored; create a new one")
+
 var _ = op.NewEntity(Ops, op.Entity{
 	Name: EntityJoinToken, Prefixes: []string{urn.PrefixJoinToken},
 	Load: func(v state.View, id urn.ID) (op.EntityState, bool) {
@@ -327,7 +329,7 @@ var _ = op.NewEntity(Ops, op.Entity{
 		case there && was.content() == now.content():
 			return op.NothingToRevert("the join token is already as it was")
 		case there:
-			return fault.New(fault.PreconditionFailed, "a join token that was used or revoked stays so; make a new one")
+			return fault.New(fault.PreconditionFailed, "%s", spentToken)
 		case now.RevokedAt != 0:
 			return op.NothingToRevert("the join token is already revoked")
 		}

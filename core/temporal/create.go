@@ -110,6 +110,7 @@ var Create = op.NewCommand(Rollbacks, op.Spec[CreateInput, Outcome]{
 	},
 	Validate: func(in *CreateInput) *fault.Fault { return in.validate() },
 	Prepare:  func(env op.Env, in *CreateInput) (string, error) { return "", in.prepare(env) },
+	Explain:  (*Outcome).explain,
 }, func(tx *op.Tx, in CreateInput) (Outcome, error) {
 	r := newRollback(tx, in)
 	err := tx.Attempt(r.run)

@@ -150,7 +150,7 @@ func (r *rollback) planEntry(sequence uint64) error {
 			r.skip(f.Detail, e)
 			return nil
 		case sequence != r.root && !change:
-			r.skip("it is no change", e)
+			r.skip(noChange, e)
 			return nil
 		}
 		return r.deny(why, e)

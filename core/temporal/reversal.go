@@ -70,7 +70,7 @@ func (t target) eachInEffect(v state.View, upto uint64, fn func(r *reversal) (on
 }
 
 func tooManyRollbacks() *fault.Fault {
-	return fault.New(fault.LimitExceeded, "the thing was changed and rolled back too often since; name a time to go back to instead").
+	return fault.New(fault.LimitExceeded, "%s", changedTooOften).
 		With("max_rollbacks", int64(maxSteps))
 }
 

@@ -19,17 +19,17 @@ func (r *rollback) irreversible(e *chain.Entry, declared bool) (change bool, why
 	switch {
 	case e.Entity == audit.EntityAudit:
 		return false, &op.AccessDenied{
-			Fault:  fault.New(fault.RollbackDenied, "the audit trail cannot be changed, not by a rollback either"),
+			Fault:  fault.New(fault.RollbackDenied, "%s", trailIsFinal),
 			Action: "rollback", Target: op.Target{Entity: e.Entity, ID: e.ID}, Decision: op.Decision{Visible: true},
 		}
 	case e.Outcome != chain.OK:
-		return false, failed("the entry tells of a refusal, which changed nothing")
+		return false, failed(onlyDenial)
 	case known && o.Kind != op.KindCommand:
-		return false, failed("the entry tells of a read, which changed nothing")
+		return false, failed(onlyRead)
 	case !known:
-		return true, failed("the operation that made the entry is not known any more")
+		return true, failed(unknownOperation)
 	case !o.Undo.Reversible():
-		return true, failed("what " + o.Name + " does cannot be taken back: " + o.Undo.Why())
+		return true, failed("what " + o.Name + " does cannot be taken back: " + o.Undo.Code())
 	case !declared:
 		return true, failed("nothing is known of how to bring back a " + e.Entity)
 	}
@@ -61,9 +61,9 @@ func (r *rollback) checkRights(t target) error {
 	if d.Frozen || d.Imported != nil {
 		return &op.AccessDenied{Fault: d.Fault(op.None), Action: "rollback", Target: t.opTarget(), Decision: d}
 	}
-	f := fault.New(fault.RollbackDenied, "you may see this but not take its changes back")
+	f := fault.New(fault.RollbackDenied, "%s", onlyVisible)
 	if d.DeniedBy != "" {
-		f = fault.New(fault.RollbackDenied, "a rule denies that this is rolled back").With("denied_by", string(d.DeniedBy))
+		f = fault.New(fault.RollbackDenied, "%s", deniedByRule).With("denied_by", string(d.DeniedBy))
 	}
 	return &op.AccessDenied{Fault: f, Action: "rollback", Target: t.opTarget(), Decision: d}
 }
@@ -76,6 +76,6 @@ func asRollbackDenied(err error) error {
 		return err
 	}
 	r := *refused
-	r.Fault = fault.New(fault.RollbackDenied, "bringing this back takes a right that you do not have")
+	r.Fault = fault.New(fault.RollbackDenied, "%s", lacksRight)
 	return &r
 }

@@ -137,7 +137,7 @@ func (r *rollback) apply(s *step) error {
 	past := r.tx.Past(s.base)
 	was, existed := s.entity.Load(past, s.id)
 	if !existed && s.before.Ended {
-		r.skip("what was made has ended", s.entries...)
+		r.skip(alreadyEnded, s.entries...)
 		return nil
 	}
 	revert := s.entity.Revert
@@ -186,7 +186,7 @@ func (r *rollback) checkConflict(s *step) *fault.Fault {
 			return f
 		}
 		if !alike {
-			return fault.New(fault.RollbackConflict, "the %s was changed since; roll the later change back first, or ask for mode overwrite", s.entity.Name).
+			return fault.New(fault.RollbackConflict, changedSince, s.entity.Name).
 				With("entity", s.entity.Name).With("target_id", string(s.id))
 		}
 		view, upto = r.tx.Past(e.Revision-1), audit.SizeAt(r.tx, e.Revision-1)
@@ -194,8 +194,7 @@ func (r *rollback) checkConflict(s *step) *fault.Fault {
 	return nil
 }
 
-// skip lists entries that need no rollback. The reason is part of the stored result, so released
-// texts must not change.
+// skip lists entries that need no rollback. The result stores the reason; see fault.Reason.
 func (r *rollback) skip(why string, entries ...*chain.Entry) {
 	for _, e := range entries {
 		r.skipped = append(r.skipped, e.ID)

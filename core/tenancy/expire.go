@@ -35,7 +35,7 @@ var Expire = op.NewCommand(Memberships, op.Spec[ExpireInput, op.Nothing]{
 	Summary: "Mark memberships as expired.",
 	Access:  op.Internal("revoke"),
 	Example: ExpireInput{IDs: []urn.ID{exampleMember.ID}},
-	Undo:    op.Final("its time is over; add the member again"),
+	Undo:    op.Final(fault.Reason("its time is over; add the member again", "the membership has expired; add the member again")),
 }, func(tx *op.Tx, in ExpireInput) (op.Nothing, error) {
 	for _, id := range in.IDs {
 		m, ok := FindMembership(tx, id)

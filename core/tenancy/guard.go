@@ -92,6 +92,11 @@ const maxSuccessions = 200
 // maxListed limits the organizations that the error lists.
 const maxListed = 100
 
+var (
+	ownsScopes = fault.Reason("this principal is the only active owner of %d scopes; name somebody in transfer_to, or give them other owners first", "this principal is the only active owner of %s scopes; name a new owner in transfer_to, or add other owners first")
+	ownsOrgs   = fault.Reason("this principal is the only active owner of organizations; name who takes them over in successors or transfer_to, or give them other owners first", "this principal is the only active owner of organizations; name the new owners in successors or transfer_to, or add other owners first")
+)
+
 // soleOwnerError returns the error for ending the account of the only owner of scopes without
 // naming a successor.
 func soleOwnerError(scopes []*Header, successors map[urn.ID]urn.ID) *fault.Fault {
@@ -102,10 +107,10 @@ func soleOwnerError(scopes []*Header, successors map[urn.ID]urn.ID) *fault.Fault
 		}
 	}
 	if len(orgs) > 0 {
-		return fault.New(fault.SoleOwner, "this principal is the only active owner of organizations; name who takes them over in successors or transfer_to, or give them other owners first").
+		return fault.New(fault.SoleOwner, "%s", ownsOrgs).
 			With("org_ids", orgs).With("scopes", int64(len(scopes)))
 	}
-	return fault.New(fault.PreconditionFailed, "this principal is the only active owner of %d scopes; name somebody in transfer_to, or give them other owners first", len(scopes)).
+	return fault.New(fault.PreconditionFailed, ownsScopes, len(scopes)).
 		With("scope_id", string(scopes[0].ID)).With("scopes", int64(len(scopes)))
 }
 

@@ -1,6 +1,7 @@
 package tenancy
 
 import (
+	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -50,10 +51,12 @@ func knownInOrg(v state.View, org *Header, m *Membership) op.EntityState {
 	}
 }
 
+var sameMember = fault.Reason("the member is what it was", "the member already has this role and status")
+
 func revertInOrg(tx *op.Tx, org *Header, principal urn.ID, past state.View) error {
 	is, was := newest(tx, org.ID, principal), newest(past, org.ID, principal)
 	if is.roleAndStatus() == was.roleAndStatus() {
-		return op.NothingToRevert("the member is what it was")
+		return op.NothingToRevert(sameMember)
 	}
 	if org.Archived {
 		return rollbackConflict("the organization is revoked, and its memberships with it")

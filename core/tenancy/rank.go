@@ -96,6 +96,11 @@ func (actor *manager) checkAssign(org *Header, role Role) error {
 	return actor.rankError(org, "you cannot assign a role higher than your own; ask an owner")
 }
 
+var (
+	soleOrgOwner   = fault.Reason("this is the only active owner of the organization; transfer the ownership first, make somebody else an owner, or revoke the organization", "this is the only active owner of the organization; transfer the ownership first, add another owner, or revoke the organization")
+	soleScopeOwner = fault.Reason("this is the only active owner of the scope; make somebody else an owner first, or archive the scope", "this is the only active owner of the scope; add another owner first, or archive the scope")
+)
+
 // checkLastOwner returns an error if the membership belongs to the only active owner. Every
 // change that ends, demotes or suspends a membership calls it. A suspended owner, or an owner
 // whose account is suspended, does not count as active.
@@ -104,7 +109,7 @@ func checkLastOwner(v state.View, scope *Header, m *Membership, at state.Time) *
 		return nil
 	}
 	if scope.Kind == KindOrg {
-		return fault.New(fault.SoleOwner, "this is the only active owner of the organization; transfer the ownership first, make somebody else an owner, or revoke the organization")
+		return fault.New(fault.SoleOwner, "%s", soleOrgOwner)
 	}
-	return fault.New(fault.SoleOwner, "this is the only active owner of the scope; make somebody else an owner first, or archive the scope")
+	return fault.New(fault.SoleOwner, "%s", soleScopeOwner)
 }

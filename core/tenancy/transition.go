@@ -10,11 +10,13 @@ import (
 // being frozen, and cannot be restored once it is revoked. All operations and rollbacks use
 // these functions to change the flags.
 
+var orgNotActive = fault.Reason("the organization is %s, so nothing can be added to it or given in it", "the organization is %s, so it accepts no new members, records or grants")
+
 // CheckOpen returns an error if no members, child scopes or shares can be added to the scope.
 func (h *Header) CheckOpen() *fault.Fault {
 	switch {
 	case h.Kind == KindOrg && !h.Shares():
-		return fault.New(fault.OrgNotActive, "the organization is %s, so nothing can be added to it or given in it", h.Status()).With("status", h.Status())
+		return fault.New(fault.OrgNotActive, orgNotActive, h.Status()).With("status", h.Status())
 	case h.Frozen || h.Archived:
 		return frozenError(h.Status())
 	}

@@ -229,7 +229,7 @@ func (g *Gateway) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
 	}
 	err = withoutEngineError(err)
 	if f, ok := fault.Of(err); ok {
-		if readable := f.Unseal(g.sealer.unseal); readable != f {
+		if readable := f.Unseal(g.sealer.unseal).Explained(); readable != f {
 			err = readable
 		}
 	}

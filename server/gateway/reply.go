@@ -68,6 +68,9 @@ func (b *replyBuilder) results(call *op.Call, c *command, out *entry.Outcome) (r
 		if results[i], err = op.Unseal(c.ops[i], raw, b.sealer.unseal); err != nil {
 			return nil, err
 		}
+		if results[i], err = op.Explain(c.ops[i], results[i]); err != nil {
+			return nil, err
+		}
 		if i < len(oneTime) && oneTime[i] != "" {
 			if results[i], err = op.Assemble(c.ops[i], results[i], oneTime[i]); err != nil {
 				return nil, err

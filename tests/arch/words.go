@@ -1,11 +1,10 @@
 package arch
 
 import (
-	"bytes"
-	"errors"
 	"fmt"
 	"go/ast"
 	"go/token"
+	"go/types"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -17,12 +16,12 @@ import (
 )
 
 // odd matches phrases that technical English avoids: pronouns for users and nodes, "who"
-// and "what" as nouns, "X says whether", "is no X". TestWords has the rates of such phrases
-// in other projects.
+// and "what" as nouns, "X says whether", "is no X", a pronoun before "of" in place of its noun.
+// TestWords has the rates of such phrases in other projects.
 var odd = regexp.MustCompile(`(?i)\b(whoever|whomever|somebody|someone|nobody|anybody|he|him|his|she|her|for want of)\b` +
 	`|(^|[.;:(] |\b(of|to|for|by|from|with|and|or|but|than|as|if|unless|that|because|since|while|where|when) )who\b` +
 	`|\b(of|to|for|by|from|with|and|or|but|than|as|on|in|about|behind|that|is|are|gives?|has|have) what\b` +
-	`|(^|[.;:(] )what\b` +
+	`|(^|[.;:(] )what\b|\b(that|those) of\b` +
 	`|\b(says?|tells?|said|told|knows?) (whether|that|what|who|how|so|which|it)\b` +
 	`|\b(is|are|was|were) no [a-z]+\b`)
 
@@ -71,16 +70,21 @@ func sentences(text string) func(yield func(string) bool) {
 	}
 }
 
-// storedTexts is the list of released texts that are part of the state and cannot be reworded.
-const storedTexts = "core/testdata/stored.txt"
+// storedText returns the text of a node that is part of the state and cannot be reworded: the code in
+// a call of fault.Reason, or the registered description of a permission. Otherwise it returns nil.
+func storedText(n ast.Node) ast.Node {
+	if call, ok := n.(*ast.CallExpr); ok && types.ExprString(call.Fun) == "fault.Reason" {
+		return call.Args[0]
+	}
+	if field, ok := n.(*ast.KeyValueExpr); ok && types.ExprString(field.Key) == "Registered" {
+		return field.Value
+	}
+	return nil
+}
 
 // Words reads the comments and the texts of each top-level folder, and the documentation. It omits
 // stored texts.
 func (t *Tree) Words() (map[string]*Words, error) {
-	stored, err := os.ReadFile(filepath.Join(t.root, filepath.FromSlash(storedTexts)))
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, err
-	}
 	areas := map[string]*Words{}
 	area := func(name string) *Words {
 		if areas[name] == nil {
@@ -99,8 +103,10 @@ func (t *Tree) Words() (map[string]*Words, error) {
 		if f.test {
 			continue
 		}
+		stored := map[ast.Node]bool{}
 		ast.Inspect(f.syntax, func(n ast.Node) bool {
-			if literal, ok := n.(*ast.BasicLit); ok && literal.Kind == token.STRING && !bytes.Contains(stored, []byte(literal.Value)) {
+			stored[storedText(n)] = true
+			if literal, ok := n.(*ast.BasicLit); ok && literal.Kind == token.STRING && !stored[n] {
 				if text, err := strconv.Unquote(literal.Value); err == nil && strings.Count(text, " ") >= 2 && !strings.Contains(text, `\b`) {
 					area("texts "+top).read(f.path, t.fset.Position(literal.Pos()).Line, text)
 				}

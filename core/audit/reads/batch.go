@@ -93,6 +93,9 @@ type Committed struct {
 	Sequence uint64 `json:"sequence" doc:"the audit entry"`
 }
 
+// Undo declares that commands that record a read are final.
+var Undo = op.Final(fault.Reason("what was read was read", "the caller has already received the data"))
+
 // Commit records a batch of reads as one audit entry. A batch that is sent again because
 // its outcome was unknown is recorded only once.
 var Commit = op.NewCommand(Ops, op.Spec[CommitInput, Committed]{
@@ -103,7 +106,7 @@ var Commit = op.NewCommand(Ops, op.Spec[CommitInput, Committed]{
 	Faults:  []fault.Code{fault.LimitExceeded},
 	Example: CommitInput{Batch: "5e0b", Reads: []Reads{exampleReads}},
 	Result:  Committed{Sequence: 42},
-	Undo:    op.Final("what was read was read"),
+	Undo:    Undo,
 }, func(tx *op.Tx, in CommitInput) (Committed, error) {
 	if sequence, ok := findSent(tx, in.Batch, in.After); ok {
 		return Committed{Sequence: sequence}, nil

@@ -85,6 +85,8 @@ type RequireInput struct {
 	GraceUntil  state.Time `json:"grace_until,omitzero" doc:"until this time, users can still log in without a second factor; the policy applies immediately if absent"`
 }
 
+var policyUndo = op.Final(fault.Reason("require what was required before", "set the previous requirement again"))
+
 // Require sets the policy for all users, for an organization or for one user.
 var Require = op.NewCommand(mfa.Ops, op.Spec[RequireInput, Demand]{
 	Name:    "require",
@@ -96,7 +98,7 @@ var Require = op.NewCommand(mfa.Ops, op.Spec[RequireInput, Demand]{
 	Faults:  []fault.Code{fault.NotFound, fault.ValidationFailed},
 	Example: RequireInput{Required: new(true), GraceUntil: 1769904000000000},
 	Result:  exampleDemand,
-	Undo:    op.Final("require what was required before"),
+	Undo:    policyUndo,
 	Validate: func(in *RequireInput) *fault.Fault {
 		if in.OrgID == "" || in.PrincipalID == "" {
 			return nil
@@ -140,7 +142,7 @@ var RequireOf = op.NewCommand(mfa.Ops, op.Spec[RequireOfInput, Demand]{
 	Faults:  []fault.Code{fault.NotFound, fault.ScopeFrozen, fault.StepUpRequired},
 	Example: RequireOfInput{OrgID: exampleDemand.OrgID, Required: new(true)},
 	Result:  exampleDemand,
-	Undo:    op.Final("require what was required before"),
+	Undo:    policyUndo,
 }, func(tx *op.Tx, in RequireOfInput) (Demand, error) {
 	org, ok := tenancy.Find(tx, in.OrgID)
 	if !ok || !org.Shares() {

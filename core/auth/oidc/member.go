@@ -13,6 +13,8 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
+var roleTooHigh = fault.Reason("your role is higher than that of the administrator who configured the identity provider; use another login method, or ask an owner to configure it again", "your role is higher than the role of the administrator who configured the identity provider; use another login method, or ask an owner to configure it again")
+
 // joinsOrg reports whether the user has yet to join the organization of the provider. It
 // returns an error if the user must not log in with this provider: the operator of the provider
 // can impersonate its users, so none of them may have a higher role than the administrator who
@@ -29,7 +31,7 @@ func (a *login) joinsOrg(v *op.View) (bool, *fault.Fault) {
 	m, in := tenancy.Current(v, org, a.user, v.Time)
 	switch {
 	case role != "" && !org.CanAssign(v, a.ChangedBy, role):
-		return false, fault.New(fault.PermissionDenied, "your role is higher than that of the administrator who configured the identity provider; use another login method, or ask an owner to configure it again")
+		return false, fault.New(fault.PermissionDenied, "%s", roleTooHigh)
 	case !in && a.invitation == "" && len(tenancy.Held(v, org.ID, a.user)) > 0:
 		return false, fault.New(fault.PermissionDenied, "you are no longer a member of the organization; ask for an invitation")
 	case !in:
@@ -140,9 +142,11 @@ var (
 	_ = op.NewGuard(Ops, identity.Permit, func(tx *op.Tx, in identity.PermitInput) error { return checkNotManaged(tx, in.ID) })
 )
 
+var linkedToOrg = fault.Reason("this user logs in by the provider of an organization, and whoever runs that could do all that you give; have the user unlink it first", "this user logs in through an organization's identity provider, whose operator could use these permissions; ask the user to unlink the provider first")
+
 func checkNotManaged(tx *op.Tx, user urn.ID) error {
 	if managedByOrg(tx, user) {
-		return fault.New(fault.PreconditionFailed, "this user logs in by the provider of an organization, and whoever runs that could do all that you give; have the user unlink it first")
+		return fault.New(fault.PreconditionFailed, "%s", linkedToOrg)
 	}
 	return nil
 }

@@ -155,7 +155,7 @@ var Trust = op.NewCommand(Ops, op.Spec[TrustInput, Provider]{
 	Faults:  []fault.Code{fault.NotFound, fault.ValidationFailed, fault.StepUpRequired},
 	Example: TrustInput{OrgID: exampleOf.Name, Domains: []string{"example.com"}, Reason: "they showed that it is theirs"},
 	Result:  exampleOf,
-	Undo:    op.Final("say it anew without them"),
+	Undo:    op.Final(fault.Reason("say it anew without them", "set the trusted values again, without the ones that were added")),
 	Validate: func(in *TrustInput) *fault.Fault {
 		if !each(in.Domains, isDomain) {
 			return invalid("authoritative_for", mustBeDomains)

@@ -5,6 +5,7 @@ import (
 	"encoding/base64"
 	"strings"
 
+	"github.com/weir-store/weir/core/auth"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -108,7 +109,7 @@ var Start = op.NewCommand(Ops, op.Spec[StartInput, Started]{
 	Faults:  []fault.Code{fault.NotFound, fault.ValidationFailed, fault.UpstreamTimeout, fault.DependencyUnavailable, fault.CircuitOpen},
 	Example: StartInput{Provider: example.Name},
 	Result:  Started{URL: example.Issuer + "/authorize?client_id=weir", State: strings.Repeat("x", 43), Secret: strings.Repeat("y", 43), Redirect: example.Redirects[0], Expires: int64(requestLifetime / second)},
-	Undo:    op.Final("it ends by itself"),
+	Undo:    auth.AttemptUndo,
 	Alone:   true,
 	Entry:   true,
 	Needs:   []op.Service{identityProviders},

@@ -123,6 +123,8 @@ func (e *Endpoint) setScope(tx *op.Tx, id urn.ID) error {
 	return e.checkOpen(tx)
 }
 
+var tooMany = fault.Reason("a principal can have at most %d webhooks, including those of archived scopes; archive one first", "a principal can have at most %s webhooks, including the webhooks of archived scopes; archive one first")
+
 // checkRoom returns an error if a principal cannot have another endpoint. Endpoints of archived scopes count: they keep
 // their progress, since a rollback can restore the scope.
 func checkRoom(tx *op.Tx, owner urn.ID) error {
@@ -130,7 +132,7 @@ func checkRoom(tx *op.Tx, owner urn.ID) error {
 		e, _ := Find(tx, p.ID)
 		return e.owned()
 	}) {
-		return fault.New(fault.LimitExceeded, "a principal can have at most %d webhooks, including those of archived scopes; archive one first", maxPerOwner)
+		return fault.New(fault.LimitExceeded, tooMany, maxPerOwner)
 	}
 	return nil
 }

@@ -23,7 +23,7 @@ var Archive = op.NewCommand(Ops, op.Spec[ArchiveInput, op.Nothing]{
 	Access:  op.May("revoke", op.Own, func(in ArchiveInput) op.Target { return op.Credential(in.ID) }).OrHolding(op.Administer),
 	Faults:  []fault.Code{fault.NotFound, fault.PreconditionFailed},
 	Example: ArchiveInput{ID: example.ID, Force: true},
-	Undo:    op.Final("a revoked key stays dead; make a new one"),
+	Undo:    op.Final(staysRevoked),
 	Relief:  true,
 }, func(tx *op.Tx, in ArchiveInput) (op.Nothing, error) {
 	c, ok := Find(tx, in.ID)

@@ -35,6 +35,8 @@ var Entity = op.NewEntity(Ops, op.Entity{
 	Revert: revert,
 })
 
+var cannotRestore = fault.Reason("a key that was revoked stays dead; make a new one", "a revoked key cannot be restored; create a new one")
+
 // revert revokes a key that did not exist at the earlier revision. All other changes of a
 // key make a secret invalid, so they are not undone.
 func revert(tx *op.Tx, id urn.ID, past state.View) error {
@@ -47,7 +49,7 @@ func revert(tx *op.Tx, id urn.ID, past state.View) error {
 	case there && was.content() == now.content():
 		return op.NothingToRevert("the key is already as it was")
 	case there:
-		return fault.New(fault.PreconditionFailed, "a key that was revoked stays dead; make a new one")
+		return fault.New(fault.PreconditionFailed, "%s", cannotRestore)
 	case now.RevokedAt != 0:
 		return op.NothingToRevert("the key is already revoked")
 	}

@@ -46,7 +46,7 @@ var Found = op.NewCommand(Ops, op.Spec[FoundInput, FoundOutput]{
 	Faults:  []fault.Code{fault.AlreadyExists},
 	Example: FoundInput{ClusterID: "01890a5d0c1e4000a000000000000000", KeyID: example.ID, Digest: "5e884898da28047151d0e56f8dc6292773603d0d6aabbdd62a11ef721d1542d8"},
 	Result:  FoundOutput{ClusterID: "01890a5d0c1e4000a000000000000000", RootID: Root},
-	Undo:    op.Final("a cluster is founded once"),
+	Undo:    op.Final(fault.Reason("a cluster is founded once", "a cluster is initialized only once")),
 	Validate: func(in *FoundInput) *fault.Fault {
 		if (in.HostKeyID == "") != (in.HostDigest == "") || in.HostKeyID == in.KeyID {
 			return fault.New(fault.ValidationFailed, "the first host needs a key ID and a digest of its own")

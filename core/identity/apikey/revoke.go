@@ -12,6 +12,8 @@ type RevokeInput struct {
 	Reason string `json:"reason,omitempty" op:"query,max=1024,schema=2,since=4" doc:"reason for the revocation, recorded in the audit trail"`
 }
 
+var staysRevoked = fault.Reason("a revoked key stays dead; make a new one", "a revoked key cannot be restored; create a new one")
+
 // Revoke revokes a key. From this revision on, all nodes reject it. Revoking it again has
 // no effect.
 var Revoke = op.NewCommand(Ops, op.Spec[RevokeInput, op.Nothing]{
@@ -23,7 +25,7 @@ var Revoke = op.NewCommand(Ops, op.Spec[RevokeInput, op.Nothing]{
 	Access:  op.May("revoke", op.Own, func(in RevokeInput) op.Target { return op.Credential(in.ID) }).OrHolding(op.Administer),
 	Faults:  []fault.Code{fault.NotFound},
 	Example: RevokeInput{ID: example.ID},
-	Undo:    op.Final("a revoked key stays dead; make a new one"),
+	Undo:    op.Final(staysRevoked),
 	Relief:  true,
 }, func(tx *op.Tx, in RevokeInput) (op.Nothing, error) {
 	c, ok := FindAny(tx, in.ID)

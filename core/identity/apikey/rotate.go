@@ -33,7 +33,7 @@ var Rotate = op.NewCommand(Ops, op.Spec[RotateInput, CreateOutput]{
 	Faults:  []fault.Code{fault.PreconditionFailed, fault.PrincipalInactive, fault.InsufficientScope, fault.StepUpRequired},
 	Example: RotateInput{ID: example.ID, Overlap: 3600},
 	Result:  CreateOutput{Key: Key{example, StatusActive}, Token: exampleToken},
-	Undo:    op.Final("an old secret that others may know does not come back; rotate again, or revoke the key"),
+	Undo:    op.Final(fault.Reason("an old secret that others may know does not come back; rotate again, or revoke the key", "the previous secret may be known to others; rotate again, or revoke the key")),
 	Prepare: func(env op.Env, in *RotateInput) (secret string, err error) {
 		secret, in.Digest = newSecret(env)
 		return secret, nil

@@ -1,6 +1,7 @@
 package identifier
 
 import (
+	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -24,6 +25,8 @@ var _ = op.NewEntity(Ops, op.Entity{
 	Revert: revert,
 })
 
+var noneAdded = fault.Reason("it has no identifier that it had not then", "no identifier was added since then")
+
 // revert removes the identifiers that the principal did not have at the earlier revision.
 // Identifiers that it has lost since then are not restored, because another user may have
 // them now.
@@ -35,7 +38,7 @@ func revert(tx *op.Tx, id urn.ID, past state.View) error {
 		}
 	}
 	if len(lost) == 0 {
-		return op.NothingToRevert("it has no identifier that it had not then")
+		return op.NothingToRevert(noneAdded)
 	}
 	for _, b := range lost {
 		b.Released = true

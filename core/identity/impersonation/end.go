@@ -12,7 +12,7 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
-const cannotResume = "an impersonation that has ended stays so; start another"
+var cannotResume = fault.Reason("an impersonation that has ended stays so; start another", "an ended impersonation cannot be resumed; start a new one")
 
 // RevokeInput selects an impersonation.
 type RevokeInput struct {

@@ -41,7 +41,7 @@ var _ = op.NewEntity(Ops, op.Entity{
 		case there && was.EndedAt == now.EndedAt:
 			return op.NothingToRevert("the impersonation is as it was")
 		case there:
-			return fault.New(fault.PreconditionFailed, cannotResume)
+			return fault.New(fault.PreconditionFailed, "%s", cannotResume)
 		case now.EndedAt != 0:
 			return op.NothingToRevert("the impersonation has ended already")
 		}

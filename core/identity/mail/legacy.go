@@ -3,6 +3,7 @@ package mail
 import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/outbox"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
@@ -47,7 +48,7 @@ var Done = op.NewCommand(Ops, op.Spec[DoneInput, op.Nothing]{
 	Summary: "Record the outcome of a message.",
 	Access:  op.Internal("notify"),
 	Example: DoneInput{ID: "ntf_01890a5d0c1e7000a000000000000061", Outcome: Sent},
-	Undo:    op.Final("what was sent was sent"),
+	Undo:    outbox.SentUndo,
 }, func(tx *op.Tx, in DoneInput) (op.Nothing, error) {
 	k := state.Key(key.Mail, in.ID)
 	m, ok := messages.Get(tx, k)

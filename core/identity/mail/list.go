@@ -110,7 +110,7 @@ var Retry = op.NewCommand(Ops, op.Spec[IDInput, Mail]{
 	Faults:  []fault.Code{fault.NotFound, fault.PreconditionFailed},
 	Example: IDInput{ID: example.ID},
 	Result:  example,
-	Undo:    op.Final("what was sent was sent"),
+	Undo:    outbox.SentUndo,
 }, func(tx *op.Tx, in IDInput) (Mail, error) {
 	if _, err := find(tx.View(), in); err != nil {
 		return Mail{}, err

@@ -44,7 +44,7 @@ var Report = op.NewCommand(Ops, op.Spec[ReportInput, op.Nothing]{
 	Summary: "Record the outcomes of attempts, and suppress refused addresses.",
 	Access:  op.Internal("notify"),
 	Example: ReportInput{Outcomes: []Outcome{{ID: example.ID, Revision: 42, Result: outbox.Sent}}},
-	Undo:    op.Final("what was sent was sent"),
+	Undo:    outbox.SentUndo,
 }, func(tx *op.Tx, in ReportInput) (op.Nothing, error) {
 	outcomes := make([]outbox.Outcome, len(in.Outcomes))
 	for i, o := range in.Outcomes {

@@ -32,7 +32,7 @@ var Disable = op.NewCommand(account.Ops, op.Spec[DisableInput, op.Nothing]{
 		fault.StepUpRequired, fault.PreconditionFailed, fault.SoleOwner, fault.NotFound, fault.PrincipalInactive, fault.MembershipNotActive,
 		fault.OrgNotActive, fault.ScopeFrozen,
 	},
-	Undo:   op.Final("sessions stay ended; an administrator opens the account again"),
+	Undo:   op.Final(fault.Reason("sessions stay ended; an administrator opens the account again", "ended sessions cannot be restored; an administrator can reactivate the account")),
 	Relief: true,
 }, func(tx *op.Tx, in DisableInput) (op.Nothing, error) {
 	if f := CheckRecent(tx.View(), false); f != nil {

@@ -36,6 +36,8 @@ var _ = op.NewEntity(Ops, op.Entity{
 	Revert: revert,
 })
 
+var onlyTokensChanged = fault.Reason("the session is as it was, but for its tokens, which do not come back", "only the tokens of the session changed, and they cannot be restored")
+
 // revert ends a session that did not exist at the earlier revision. Ended sessions are not
 // restored.
 func revert(tx *op.Tx, id urn.ID, past state.View) error {
@@ -46,9 +48,9 @@ func revert(tx *op.Tx, id urn.ID, past state.View) error {
 	was, there := find(past, id)
 	switch {
 	case there && was.content() == now.content():
-		return op.NothingToRevert("the session is as it was, but for its tokens, which do not come back")
+		return op.NothingToRevert(onlyTokensChanged)
 	case there:
-		return fault.New(fault.PreconditionFailed, cannotRestore)
+		return fault.New(fault.PreconditionFailed, "%s", cannotRestore)
 	case now.RevokedAt != 0:
 		return op.NothingToRevert("the session has ended already")
 	}

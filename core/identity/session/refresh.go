@@ -31,7 +31,7 @@ var Refresh = op.NewCommand(Ops, op.Spec[RefreshInput, Tokens]{
 	Faults:  []fault.Code{fault.Unauthenticated, fault.SessionRevoked, fault.TokenExpired},
 	Example: RefreshInput{Token: Example.RefreshToken},
 	Result:  Example,
-	Undo:    op.Final("the tokens of before may be known to others; log out, and in again"),
+	Undo:    op.Final(fault.Reason("the tokens of before may be known to others; log out, and in again", "the previous tokens may be known to others; log out and log in again")),
 	Alone:   true,
 	Entry:   true,
 	Prepare: func(env op.Env, in *RefreshInput) (secret string, err error) {

@@ -7,7 +7,7 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
-const cannotRestore = "a session that was ended lets nobody in again; log in"
+var cannotRestore = fault.Reason("a session that was ended lets nobody in again; log in", "an ended session cannot be restored; log in again")
 
 // RevokeInput selects a session.
 type RevokeInput struct {

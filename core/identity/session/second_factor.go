@@ -102,6 +102,8 @@ func StepUpPermitted(v *op.View, d *op.Decision) error {
 	return stepUp(v)
 }
 
+var needsStepUp = fault.Reason("this takes a session that began, or showed a second factor, within the last half hour", "this requires a login or a second factor within the last 30 minutes")
+
 // CheckRecent returns a fault unless the caller has logged in or presented a second factor
 // within the last 30 minutes. With factor set, only a second factor counts.
 func CheckRecent(v *op.View, factor bool) *fault.Fault {
@@ -115,5 +117,5 @@ func CheckRecent(v *op.View, factor bool) *fault.Fault {
 			return nil
 		}
 	}
-	return fault.New(fault.StepUpRequired, "this takes a session that began, or showed a second factor, within the last half hour")
+	return fault.New(fault.StepUpRequired, "%s", needsStepUp)
 }

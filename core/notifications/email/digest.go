@@ -165,7 +165,7 @@ var Digest = op.NewCommand(Ops, op.Spec[DigestInput, op.Nothing]{
 	Summary: "Schedule or send the daily digests of principals.",
 	Access:  op.Internal("notify"),
 	Example: DigestInput{Steps: []Step{{PrincipalID: sample.User, Version: 1, DueAt: 1767258000000000}}},
-	Undo:    op.Final("what was sent was sent"),
+	Undo:    outbox.SentUndo,
 }, func(tx *op.Tx, in DigestInput) (op.Nothing, error) {
 	var added int64
 	for _, s := range in.Steps {

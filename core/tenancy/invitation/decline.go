@@ -26,7 +26,7 @@ var Decline = op.NewCommand(Ops, op.Spec[DeclineInput, Invitation]{
 	Faults:  []fault.Code{fault.NotFound, fault.PermissionDenied, fault.InvitationNotPending, fault.InvitationExpired},
 	Example: DeclineInput{ID: exampleID},
 	Result:  exampleIn(StatusDeclined),
-	Undo:    op.Final("an invitation that was declined stays declined; send a new one"),
+	Undo:    op.Final(fault.Reason("an invitation that was declined stays declined; send a new one", "a declined invitation cannot be restored; send a new one")),
 	Relief:  true,
 	Prepare: func(_ op.Env, in *DeclineInput) (string, error) {
 		in.Digest, in.Token = digest(in.Token), nil

@@ -40,6 +40,8 @@ var _ = op.NewEntity(Ops, op.Entity{
 	Revert: revert,
 })
 
+var onlyAnswered = fault.Reason("the invitation is as it was, but for its answer, which stays", "only the answer to the invitation changed, and it cannot be rolled back")
+
 // revert revokes an invitation that did not exist at the target time. The end of an invitation
 // cannot be reverted.
 func revert(tx *op.Tx, id urn.ID, past state.View) error {
@@ -50,9 +52,9 @@ func revert(tx *op.Tx, id urn.ID, past state.View) error {
 	was, _, there := find(past, id)
 	switch {
 	case there && was.content() == r.content():
-		return op.NothingToRevert("the invitation is as it was, but for its answer, which stays")
+		return op.NothingToRevert(onlyAnswered)
 	case there:
-		return fault.New(fault.PreconditionFailed, "an invitation that was revoked stays revoked; send a new one")
+		return fault.New(fault.PreconditionFailed, "%s", staysRevoked)
 	case r.ended(tx, o, tx.Time()).status != "":
 		return op.NothingToRevert("the invitation has ended")
 	}

@@ -2,6 +2,7 @@ package invitation
 
 import (
 	"github.com/weir-store/weir/core/deadline"
+	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
@@ -31,7 +32,7 @@ var Expire = op.NewCommand(Ops, op.Spec[ExpireInput, op.Nothing]{
 	Summary: "Mark invitations as expired.",
 	Access:  op.Internal(actionExpire),
 	Example: ExpireInput{IDs: []urn.ID{exampleID}},
-	Undo:    op.Final("its time is over; send a new invitation"),
+	Undo:    op.Final(fault.Reason("its time is over; send a new invitation", "the invitation has expired; send a new one")),
 }, func(tx *op.Tx, in ExpireInput) (op.Nothing, error) {
 	for _, id := range in.IDs {
 		if r, org, ok := find(tx, id); ok {

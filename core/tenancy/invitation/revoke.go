@@ -12,6 +12,8 @@ type Input struct {
 	ID urn.ID `json:"id" op:"path,id=inv" doc:"ID of the invitation"`
 }
 
+var staysRevoked = fault.Reason("an invitation that was revoked stays revoked; send a new one", "a revoked invitation cannot be restored; send a new one")
+
 // Revoke ends a pending invitation.
 var Revoke = op.NewCommand(Ops, op.Spec[Input, Invitation]{
 	Name:    "revoke",
@@ -22,7 +24,7 @@ var Revoke = op.NewCommand(Ops, op.Spec[Input, Invitation]{
 	Faults:  []fault.Code{fault.NotFound, fault.PermissionDenied, fault.InvitationNotPending, fault.InvitationExpired},
 	Example: Input{ID: exampleID},
 	Result:  exampleIn(StatusRevoked),
-	Undo:    op.Final("an invitation that was revoked stays revoked; send a new one"),
+	Undo:    op.Final(staysRevoked),
 	Relief:  true,
 }, func(tx *op.Tx, in Input) (Invitation, error) {
 	r, o, ok := find(tx, in.ID)

@@ -56,7 +56,7 @@ var Revoke = op.NewCommand(Ops, op.Spec[Input, Org]{
 	Faults:    []fault.Code{fault.NotFound, fault.AlreadyTerminal, fault.VersionConflict},
 	Example:   Input{ID: sample.Org},
 	Result:    exampleIn(tenancy.StatusRevoked),
-	Undo:      op.Final("a revoked organization stays revoked; create another, which may have its slug"),
+	Undo:      op.Final(fault.Reason("a revoked organization stays revoked; create another, which may have its slug", "a revoked organization cannot be restored; create a new one, which can reuse the slug")),
 	Relief:    true,
 	Versioned: true,
 }, func(tx *op.Tx, in Input) (Org, error) { return transition(tx, in, (*tenancy.Header).Archive) })

@@ -61,7 +61,7 @@ func revert(tx *op.Tx, id urn.ID, past state.View) error {
 	case there && was.content() == now.content():
 		return op.NothingToRevert("the share is as it was")
 	case there:
-		return fault.New(fault.PreconditionFailed, "a revoked share stays dead; make a new one")
+		return fault.New(fault.PreconditionFailed, "%s", staysRevoked)
 	case now.RevokedAt != 0:
 		return op.NothingToRevert("the share is already revoked")
 	}

@@ -5,6 +5,8 @@ import (
 	"github.com/weir-store/weir/core/op"
 )
 
+var staysRevoked = fault.Reason("a revoked share stays dead; make a new one", "a revoked share link cannot be restored; create a new one")
+
 // Revoke ends a share link. All nodes reject its token from this revision on. Revoking it again
 // changes nothing.
 var Revoke = op.NewCommand(Ops, op.Spec[GetInput, Share]{
@@ -16,7 +18,7 @@ var Revoke = op.NewCommand(Ops, op.Spec[GetInput, Share]{
 	Faults:  []fault.Code{fault.NotFound},
 	Example: GetInput{ID: exampleID},
 	Result:  example,
-	Undo:    op.Final("a revoked share stays dead; make a new one"),
+	Undo:    op.Final(staysRevoked),
 	Relief:  true,
 }, func(tx *op.Tx, in GetInput) (Share, error) {
 	r, err := findManaged(tx.View(), ActionRevoke, in.ID)

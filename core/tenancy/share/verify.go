@@ -35,7 +35,7 @@ var Verify = op.NewCommand(Ops, op.Spec[VerifyInput, Handle]{
 	Faults:  []fault.Code{fault.ShareInvalid, fault.ShareRevoked, fault.ShareConsumed, fault.ShareExpired},
 	Example: VerifyInput{Token: exampleToken},
 	Result:  Handle{ShareID: example.ID, ObjectType: example.ObjectType, ObjectID: example.ObjectID, Relation: example.Relation},
-	Undo:    op.Final("what was learned by it stays known; revoke the share"),
+	Undo:    op.Final(fault.Reason("what was learned by it stays known; revoke the share", "the caller has already received the result; revoke the share link")),
 	Prepare: hashToken,
 	Screen: func(v *op.View, in VerifyInput) error {
 		if _, f := findUsable(v, in.Digest); f != nil {

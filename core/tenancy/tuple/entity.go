@@ -52,6 +52,8 @@ func tupleRights(v state.View, id urn.ID) (see, revert []op.Right) {
 	return see, revert
 }
 
+var duplicateTuple = fault.Reason("there is another tuple by now that says the same; delete that first", "an equal tuple was created since; delete it first")
+
 // revertTuple ends a relationship that did not exist at the target time, or restores one that
 // has ended since, unless another one has replaced it. Both require the right to write it.
 func revertTuple(tx *op.Tx, id urn.ID, past state.View) error {
@@ -71,7 +73,7 @@ func revertTuple(tx *op.Tx, id urn.ID, past state.View) error {
 		r.EndedAt, r.EndedBy = tx.Time(), tx.Caller.ID
 	default:
 		if _, taken := stored(tx, r.Key()); taken {
-			return fault.New(fault.RollbackConflict, "there is another tuple by now that says the same; delete that first")
+			return fault.New(fault.RollbackConflict, "%s", duplicateTuple)
 		}
 		if err := Grantable(tx, r.Key()); err != nil {
 			return err
