@@ -72,12 +72,12 @@ func sentences(text string) func(yield func(string) bool) {
 
 // storedText returns the text of a node that is part of the state and cannot be reworded: the code in
 // a call of fault.Reason, or the registered description of a permission. Otherwise it returns nil.
-func storedText(n ast.Node) ast.Node {
+func storedText(path string, n ast.Node) ast.Node {
 	if call, ok := n.(*ast.CallExpr); ok && types.ExprString(call.Fun) == "fault.Reason" {
 		return call.Args[0]
 	}
-	if field, ok := n.(*ast.KeyValueExpr); ok && types.ExprString(field.Key) == "Registered" {
-		return field.Value
+	if row, ok := n.(*ast.CompositeLit); ok && path == "core/op/permission.go" && row.Type == nil {
+		return row.Elts[len(row.Elts)-1]
 	}
 	return nil
 }
@@ -105,7 +105,7 @@ func (t *Tree) Words() (map[string]*Words, error) {
 		}
 		stored := map[ast.Node]bool{}
 		ast.Inspect(f.syntax, func(n ast.Node) bool {
-			stored[storedText(n)] = true
+			stored[storedText(f.path, n)] = true
 			if literal, ok := n.(*ast.BasicLit); ok && literal.Kind == token.STRING && !stored[n] {
 				if text, err := strconv.Unquote(literal.Value); err == nil && strings.Count(text, " ") >= 2 && !strings.Contains(text, `\b`) {
 					area("texts "+top).read(f.path, t.fset.Position(literal.Pos()).Line, text)
