@@ -4,6 +4,7 @@ import (
 	"context"
 	"path/filepath"
 
+	"github.com/weir-store/weir/cluster/datadir"
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/server/gateway"
@@ -62,8 +63,8 @@ func (l *leaderTasks) founder(store runner.Store) *worker.Founder {
 	c := l.config
 	return &worker.Founder{
 		Store: store, ClusterID: l.backend.cluster.ClusterID, Level: l.backend.cluster.CommonLevel,
-		Root: worker.FirstKey{Given: c.RootKey, File: filepath.Join(c.Data, rootKeyFile)},
-		Host: worker.FirstKey{Given: c.HostKey, File: filepath.Join(c.Data, hostKeyFile)},
+		Root: worker.FirstKey{Given: c.RootKey, File: filepath.Join(c.Data, datadir.RootKeyFile)},
+		Host: worker.FirstKey{Given: c.HostKey, File: filepath.Join(c.Data, datadir.HostKeyFile)},
 	}
 }
 

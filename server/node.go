@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/weir-store/weir/cluster"
+	"github.com/weir-store/weir/cluster/datadir"
 	"github.com/weir-store/weir/cluster/scrub"
 	"github.com/weir-store/weir/cluster/trust"
 	"github.com/weir-store/weir/core"
@@ -258,6 +259,15 @@ func (n *Node) serve(listener net.Listener) error {
 	return n.http.serveOperators(c, ops)
 }
 
+// incarnation returns the incarnation in the name of a cluster; 0 without a name.
+func incarnation(name string) uint64 {
+	if name == "" {
+		return 0
+	}
+	_, number := cluster.SplitName(name)
+	return number
+}
+
 // startBackground starts the tasks that run on every node. The tasks of the leader are in
 // leaderTasks.
 func (n *Node) startBackground() {
@@ -293,7 +303,7 @@ func (n *Node) URL() string { return n.url }
 
 // RootFile returns the file with the token of the first administrator, if the node
 // generated it.
-func (n *Node) RootFile() string { return filepath.Join(n.config.Data, rootKeyFile) }
+func (n *Node) RootFile() string { return filepath.Join(n.config.Data, datadir.RootKeyFile) }
 
 // Drain makes the readiness probe fail, and gives load balancers some time to send calls
 // elsewhere. The node answers during that time. Drain returns early if the node fails.

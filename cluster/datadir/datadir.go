@@ -31,6 +31,9 @@ const (
 	SpoolDir    = "spool"
 	EngineDir   = "state"
 	keyringFile = "keyring"
+	// RootKeyFile and HostKeyFile have the tokens of the first administrator and the first host.
+	RootKeyFile = "root.key"
+	HostKeyFile = "host.key"
 )
 
 // The steps at which a directory becomes a member's data directory.

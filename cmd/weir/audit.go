@@ -24,7 +24,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
-	"github.com/weir-store/weir/server"
+	"github.com/weir-store/weir/server/offline"
 )
 
 // extendAudit replaces two derived commands: verify also verifies files and sets the exit status,
@@ -158,7 +158,7 @@ func verifyStopped(ctx context.Context, data string, check audit.Check) (report 
 	if check.To != 0 && check.From > check.To {
 		return report, &failure.UsageError{Key: "--to", Problem: "is before --from", Fix: "use a range that ends at or after --from"}
 	}
-	err = server.Stopped(ctx, data, func(v state.View, look func(uint64, func(state.View))) error {
+	err = offline.Stopped(ctx, data, func(v state.View, look func(uint64, func(state.View))) error {
 		head, err := state.LoadHead(v)
 		if err != nil {
 			return err

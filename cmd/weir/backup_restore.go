@@ -11,7 +11,7 @@ import (
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/keyrings"
 	"github.com/weir-store/weir/cmd/weir/remote"
-	"github.com/weir-store/weir/server"
+	"github.com/weir-store/weir/server/offline"
 )
 
 func newBackupRestore(target *remote.Target) *cobra.Command {
@@ -20,7 +20,7 @@ func newBackupRestore(target *remote.Target) *cobra.Command {
 	var revision uint64
 	var without bool
 	var place placeFlags
-	r := server.Restoration{Now: time.Now}
+	r := offline.Restoration{Now: time.Now}
 	c := &cobra.Command{
 		Use: "restore PLACE", Short: "Create the data directory of a first node from a backup", Args: exactArguments("PLACE"),
 		Long: "Restore writes the backup into an empty directory. The node that starts there forms a new cluster of one in a\n" +

@@ -19,8 +19,8 @@ import (
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/fault"
-	"github.com/weir-store/weir/server"
 	"github.com/weir-store/weir/server/keyring"
+	"github.com/weir-store/weir/server/offline"
 	"github.com/weir-store/weir/storage/backup"
 )
 
@@ -98,7 +98,7 @@ func newBackupVerify(target *remote.Target) *cobra.Command {
 // state. Damage is part of the report; the error is about the depot or the temporary folder.
 func verifyBackup(ctx context.Context, c *backup.Chain, scratchIn string, rings []*keyring.Unlocked) (report *backupReport, err error) {
 	m := c.Last()
-	if err := server.MatchKeyrings(m, rings); err != nil {
+	if err := offline.MatchKeyrings(m, rings); err != nil {
 		return nil, err
 	}
 	report = &backupReport{
@@ -131,7 +131,7 @@ func verifyBackup(ctx context.Context, c *backup.Chain, scratchIn string, rings 
 	}
 	defer discard(scratch, &err)
 	bar = newTransfer("restored", bytes)
-	unpacked, err := server.Unpack(ctx, c, filepath.Join(scratch, "state"), bar.by)
+	unpacked, err := offline.Unpack(ctx, c, filepath.Join(scratch, "state"), bar.by)
 	bar.clear()
 	var damage *backup.Damage
 	if errors.As(err, &damage) {
@@ -151,7 +151,7 @@ func verifyBackup(ctx context.Context, c *backup.Chain, scratchIn string, rings 
 }
 
 // look checks the restored state.
-func (r *backupReport) look(ctx context.Context, u *server.Unpacked) error {
+func (r *backupReport) look(ctx context.Context, u *offline.Unpacked) error {
 	different, err := u.Compare(ctx)
 	if err != nil {
 		return err

@@ -8,7 +8,7 @@ import (
 
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/remote"
-	"github.com/weir-store/weir/server"
+	"github.com/weir-store/weir/server/offline"
 )
 
 // compaction contains the size of the state on disk, in bytes.
@@ -34,7 +34,7 @@ func newCompact(target *remote.Target) *cobra.Command {
 		if _, err := os.Stat(data); err != nil {
 			return &failure.UsageError{Key: "--data", Problem: "does not exist", Fix: "name the data directory of the stopped node"}
 		}
-		before, after, err := server.Compact(c.Context(), data)
+		before, after, err := offline.Compact(c.Context(), data)
 		if err != nil {
 			return err
 		}

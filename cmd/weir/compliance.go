@@ -21,7 +21,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/internal/fuzz"
-	"github.com/weir-store/weir/server"
+	"github.com/weir-store/weir/server/offline"
 )
 
 // extendCompliance replaces the derived command run by one that fetches all pages, can check the
@@ -123,7 +123,7 @@ func (r *checkReport) add(x compliance.Result) {
 
 // checkData checks the data directory of a stopped node.
 func checkData(ctx context.Context, dir, names string) (report checkReport, err error) {
-	err = server.Offline(dir, func(runner op.Runner) error {
+	err = offline.Query(dir, func(runner op.Runner) error {
 		report, err = runChecks(ctx, runner, names)
 		return err
 	})

@@ -14,7 +14,7 @@ import (
 	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/core/system"
-	"github.com/weir-store/weir/server"
+	"github.com/weir-store/weir/server/offline"
 )
 
 // extendMembers adds commands for the data directory and the key file of a node.
@@ -46,14 +46,14 @@ func newRecover(target *remote.Target) *cobra.Command {
 		if data == "" {
 			return &failure.UsageError{Key: "--data", Problem: "is missing", Fix: "name the data directory of a stopped node"}
 		}
-		r, err := server.Recover(data, true)
+		r, err := offline.Recover(data, true)
 		if err != nil {
 			return err
 		}
 		switch accept {
 		case "":
 		case r.Cluster:
-			if r, err = server.Recover(data, false); err != nil {
+			if r, err = offline.Recover(data, false); err != nil {
 				return err
 			}
 		default:

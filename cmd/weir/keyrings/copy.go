@@ -13,9 +13,9 @@ import (
 
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/server"
 	"github.com/weir-store/weir/server/keyring"
 	"github.com/weir-store/weir/server/keyring/kms"
+	"github.com/weir-store/weir/server/offline"
 )
 
 // Copies are the keyring files that a command takes by --keyring, with the wrappers of --keyring-wrap.
@@ -96,9 +96,9 @@ func Explain(err error) error {
 		}
 	case errors.Is(err, keyring.ErrExternal):
 		return &failure.UsageError{Key: "--keyring-file", Problem: err.Error(), Fix: "name the former file"}
-	case errors.Is(err, server.ErrKeyring):
+	case errors.Is(err, offline.ErrKeyring):
 		return &failure.UsageError{Key: "--keyring", Problem: err.Error(), Fix: "use the right copy; if it is lost, restore with --new-keyring"}
-	case errors.Is(err, server.ErrEpochKeys):
+	case errors.Is(err, offline.ErrEpochKeys):
 		return fmt.Errorf("%w; add --keyring with a copy of DATA/keyring that has this epoch, "+
 			"or give up that content with weir backup restore --without-epoch-keys", err)
 	}
@@ -123,8 +123,8 @@ func CheckData(c *cobra.Command) *cobra.Command {
 		if err != nil || len(copies) == 0 {
 			return err
 		}
-		return server.Stopped(c.Context(), data, func(v state.View, _ func(uint64, func(state.View))) error {
-			_, err := server.CompleteKeyring(v, copies)
+		return offline.Stopped(c.Context(), data, func(v state.View, _ func(uint64, func(state.View))) error {
+			_, err := offline.CompleteKeyring(v, copies)
 			return err
 		})
 	}

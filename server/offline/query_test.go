@@ -1,4 +1,4 @@
-package server
+package offline
 
 import (
 	"context"
@@ -29,7 +29,7 @@ func TestOfflineQueriesCanBeCanceled(t *testing.T) {
 			cancel()
 		}
 	}
-	_, err := (&offline{engine, s.Catalog}).Run(ctx, &op.Call{Op: compliance.Run.Name, Input: op.JSON(`{}`)})
+	_, err := (&queryRunner{engine, s.Catalog}).Run(ctx, &op.Call{Op: compliance.Run.Name, Input: op.JSON(`{}`)})
 	if !errors.Is(err, context.Canceled) {
 		t.Errorf("the query ended with %v, want context.Canceled", err)
 	}

@@ -1,4 +1,4 @@
-package server
+package offline
 
 import (
 	"context"
@@ -66,7 +66,7 @@ func Unpack(ctx context.Context, c *backup.Chain, dir string, progress func(byte
 func (u *Unpacked) Close() error { return u.engine.Close() }
 
 // Runner returns a runner that answers queries as the cluster itself.
-func (u *Unpacked) Runner() op.Runner { return &offline{u.engine, op.NewCatalog(core.Sets()...)} }
+func (u *Unpacked) Runner() op.Runner { return &queryRunner{u.engine, op.NewCatalog(core.Sets()...)} }
 
 // Compare reads the state back from disk and returns its differences from the manifest.
 func (u *Unpacked) Compare(ctx context.Context) (differences []string, err error) {

@@ -1,4 +1,5 @@
-package server
+// Package offline works on the data of stopped nodes and on backups: it queries, verifies, restores, recovers and compacts them.
+package offline
 
 import (
 	"context"
@@ -20,10 +21,10 @@ import (
 	"github.com/weir-store/weir/storage/badgerdb"
 )
 
-// Offline opens the data directory of a stopped node and calls use with a runner that
+// Query opens the data directory of a stopped node and calls use with a runner that
 // answers queries as the cluster itself, without authentication and audit records. The
 // runner rejects commands.
-func Offline(dir string, use func(op.Runner) error) (err error) {
+func Query(dir string, use func(op.Runner) error) (err error) {
 	if err := datadir.CheckComplete(dir); err != nil {
 		return err
 	}
@@ -36,7 +37,7 @@ func Offline(dir string, use func(op.Runner) error) (err error) {
 		return fmt.Errorf("open the data of a stopped node: %w", err)
 	}
 	defer func() { err = errors.Join(err, engine.Close()) }()
-	return use(&offline{engine, op.NewCatalog(core.Sets()...)})
+	return use(&queryRunner{engine, op.NewCatalog(core.Sets()...)})
 }
 
 // canceled replaces the error of work that was canceled by the error of its context.
@@ -59,14 +60,14 @@ func revisionsOf(engine storage.Engine, c *gateway.Cancellation) func(revision u
 	}
 }
 
-// offline answers queries from an engine.
-type offline struct {
+// queryRunner answers queries from an engine.
+type queryRunner struct {
 	engine  storage.Engine
 	catalog *op.Catalog
 }
 
 // Run implements op.Runner.
-func (o *offline) Run(ctx context.Context, call *op.Call) (reply *op.Reply, err error) {
+func (o *queryRunner) Run(ctx context.Context, call *op.Call) (reply *op.Reply, err error) {
 	defer canceled(ctx, &err)
 	defer state.Guard(&err)
 	q, ok := o.catalog.Lookup(call.Op)

@@ -1,4 +1,4 @@
-package server
+package offline
 
 import (
 	"cmp"
@@ -66,13 +66,6 @@ type Restored struct {
 	RootKey   string `json:"root_key,omitempty"`
 }
 
-// rootKeyFile and hostKeyFile are the files in the data directory with the tokens of the first
-// administrator and the first host.
-const (
-	rootKeyFile = "root.key"
-	hostKeyFile = "host.key"
-)
-
 // revisionGap is how many revisions a restore skips. The lost cluster continued after the
 // backup, and clients remember its revisions, so the new incarnation must use higher ones.
 // JSON numbers are exact up to 2^53, which is enough for two million restores.
@@ -114,15 +107,6 @@ func (r *Restoration) Run(ctx context.Context) (*Restored, error) {
 	return out, trust.KeepStrictKeys(r.Data) // the new cluster has used no key yet
 }
 
-// incarnation returns the incarnation in the name of a cluster; 0 without a name.
-func incarnation(name string) uint64 {
-	if name == "" {
-		return 0
-	}
-	_, number := cluster.SplitName(name)
-	return number
-}
-
 // begin applies the first entries of the new incarnation as a Raft log would: its
 // configuration, and the origin of its state. They have a new term, so that no entry of the
 // old log can be taken for one of the new log.
@@ -161,7 +145,7 @@ func (r *Restoration) begin(u *Unpacked, heir *datadir.Restore, ring *keyring.Un
 
 // revokeAll revokes all API keys and passwords, and creates a new administrator key.
 func (out *Restored) revokeAll(log *initialLog) (err error) {
-	out.RootKey = filepath.Join(out.Data, rootKeyFile)
+	out.RootKey = filepath.Join(out.Data, datadir.RootKeyFile)
 	in := auth.RevokeAllInput{}
 	if in.KeyID, in.Digest, err = (worker.FirstKey{File: out.RootKey}).Ready(); err != nil {
 		return err
@@ -193,7 +177,7 @@ type initialLog struct {
 func (l *initialLog) Run(_ context.Context, call *op.Call) (*op.Reply, error) {
 	o, known := l.catalog.Lookup(call.Op)
 	if !known {
-		return nil, fmt.Errorf("server: unknown operation %s", call.Op)
+		return nil, fmt.Errorf("offline: unknown operation %s", call.Op)
 	}
 	entropy := make([]byte, 32)
 	_, _ = rand.Read(entropy) // never fails: see crypto/rand
