@@ -62,6 +62,17 @@ type Status struct {
 	Level uint64 `json:"level"`
 }
 
+// RoleOf returns the role of a member: leader, follower or learner.
+func (s Status) RoleOf(m Member) string {
+	switch {
+	case m.Node == s.Leader:
+		return "leader"
+	case m.Voter:
+		return "follower"
+	}
+	return "learner"
+}
+
 // Host describes the machine of a node.
 type Host struct {
 	// Disk is the result of the last measurement.

@@ -17,6 +17,7 @@ import (
 	"github.com/weir-store/weir/federation/handshake"
 	"github.com/weir-store/weir/federation/protocol"
 	fedsync "github.com/weir-store/weir/federation/sync"
+	"github.com/weir-store/weir/server/metrics"
 	"github.com/weir-store/weir/worker/outbound"
 	"github.com/weir-store/weir/worker/runner"
 )
@@ -25,7 +26,7 @@ import (
 type federation struct {
 	config  *Config
 	backend *backend
-	metrics *federationMetrics
+	metrics *metrics.Registry
 	// listener is nil if the node does not serve partners.
 	listener net.Listener
 
@@ -37,9 +38,8 @@ type federation struct {
 }
 
 // newFederation opens the port for partners, if the node has one.
-func newFederation(c *Config, b *backend) (f *federation, err error) {
-	f = &federation{config: c, backend: b}
-	f.metrics = newFederationMetrics(f)
+func newFederation(c *Config, b *backend, m *metrics.Registry) (f *federation, err error) {
+	f = &federation{config: c, backend: b, metrics: m}
 	if c.FederationListen != "" {
 		if f.listener, err = net.Listen("tcp", c.FederationListen); err != nil {
 			return nil, fmt.Errorf("listen for partners: %w", err)
@@ -55,7 +55,7 @@ func (f *federation) open(store runner.Store, keys connector.Keys, o outbound.Co
 	handlers[wire.CallPair] = f.HandlePair
 	f.server = protocol.NewServer(protocol.ServerConfig{
 		Keys: directory.Keys, Admit: directory.Admit, Confirm: directory.Confirm, Handlers: handlers, Now: store.Now, Log: log,
-		Answered: f.metrics.countAnswer, Refused: f.metrics.countRefusal,
+		Answered: f.metrics.CountAnswer, Refused: f.metrics.CountRefusal,
 	})
 	f.announcer = fedsync.AnnouncerConfig{Store: store, Keys: keys, Node: f.config.NodeID, Endpoint: f.endpoint(), Members: f.ledMembers, Log: log}
 	f.sender = fedsync.NewSender(fedsync.SenderConfig{Store: store, Keys: keys, Outbound: o, Log: log})

@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/weir-store/weir/server/metrics"
 	"github.com/weir-store/weir/transport/rest"
 )
 
@@ -95,11 +96,11 @@ func (s *httpServers) closeOperators() (err error) {
 
 // shutdown waits for the running calls of clients as long as ctx lasts, and closes all
 // servers.
-func (s *httpServers) shutdown(ctx context.Context, calls *callCounter) error {
-	running, forced := calls.running.Load(), int64(0)
+func (s *httpServers) shutdown(ctx context.Context, calls *metrics.Calls) error {
+	running, forced := calls.Running(), int64(0)
 	err := s.clients.Shutdown(ctx)
 	if err != nil {
-		forced = calls.running.Load()
+		forced = calls.Running()
 		err = errors.Join(err, s.clients.Close())
 	}
 	s.log.Info("stopped accepting calls", "in_flight", running, "forced", forced)

@@ -28,6 +28,7 @@ import (
 	"github.com/weir-store/weir/internal/buildinfo"
 	"github.com/weir-store/weir/server/gateway"
 	"github.com/weir-store/weir/server/keyring"
+	"github.com/weir-store/weir/server/metrics"
 	"github.com/weir-store/weir/server/oidc"
 	"github.com/weir-store/weir/transport"
 	"github.com/weir-store/weir/worker/runner"
@@ -38,7 +39,7 @@ type Node struct {
 	config      *Config
 	url         string
 	catalog     *op.Catalog
-	metrics     *metrics
+	metrics     *metrics.Registry
 	tracing     *traceExporter
 	backend     *backend
 	outbound    *outboundCalls
@@ -55,7 +56,7 @@ type Node struct {
 	leader      *leaderTasks
 	backups     *backups
 	health      *healthChecks
-	calls       *callCounter
+	calls       *metrics.Calls
 	http        *httpServers
 
 	failed     chan error
@@ -82,14 +83,14 @@ func Open(config Config) (_ *Node, err error) {
 	c.People.Template.NodeURL, c.People.Template.Console = n.url, c.Console
 
 	// Parts that the cluster calls while it opens.
-	n.catalog, n.metrics, n.backend = op.NewCatalog(core.Sets()...), newMetrics(), newBackend()
+	n.catalog, n.metrics, n.backend = op.NewCatalog(core.Sets()...), metrics.New(), newBackend()
 	if n.tracing, err = newTraceExporter(c); err != nil {
 		return nil, err
 	}
-	n.outbound = newOutboundCalls(c, n.backend, n.tracing.tracer, n.metrics.registry)
-	n.reports = newNodeReports(c, n.backend, n.metrics.requests, n.outbound)
+	n.outbound = newOutboundCalls(c, n.backend, n.tracing.tracer, n.metrics.All)
+	n.reports = newNodeReports(c, n.backend, n.metrics.Requests, n.outbound)
 	n.series = newClusterSeries(n.backend)
-	if n.federation, err = newFederation(c, n.backend); err != nil {
+	if n.federation, err = newFederation(c, n.backend, n.metrics); err != nil {
 		return nil, err
 	}
 	if l := n.federation.listener; l != nil {
@@ -97,7 +98,7 @@ func Open(config Config) (_ *Node, err error) {
 	}
 	n.admission = newAdmission(n.backend)
 	n.limits = newLimitGossip(n.backend)
-	n.store = newStore(n.catalog, n.metrics.observeApply, c.Log)
+	n.store = newStore(n.catalog, n.metrics.ObserveApply, c.Log)
 	if n.credentials, err = openCredentials(c); err != nil {
 		return nil, err
 	}
@@ -126,15 +127,10 @@ func Open(config Config) (_ *Node, err error) {
 	if err := n.openGateway(); err != nil {
 		return nil, err
 	}
-	n.calls = newCallCounter(newCallTimer(newKeyringGate(n.backend.gateway, n.catalog, n.keys), n.catalog, n.series.recorder))
-	n.metrics.collect(&collector{
-		backend: n.backend, store: n.store, calls: n.calls, backups: n.backups, outbound: n.outbound, leader: n.leader, credentials: n.credentials,
-	})
-	jobs, err := newJobMetrics(n.backend.gateway)
-	if err != nil {
+	n.calls = metrics.CountCalls(newCallTimer(newKeyringGate(n.backend.gateway, n.catalog, n.keys), n.catalog, n.series.recorder))
+	if err := n.metrics.AddSources(n.metricSources()); err != nil {
 		return nil, err
 	}
-	n.metrics.registry.MustRegister(n.federation.metrics, wrapperMetrics{n.keys}, jobs)
 	if err := n.serve(listener); err != nil {
 		return nil, err
 	}
@@ -175,7 +171,7 @@ func (n *Node) openCluster() (*cluster.Node, error) {
 		Gossip: gossip, Expect: expect, HTTP: n.url, Level: system.Level, InForce: n.admission.featureLevel,
 		Engine: n.store.openEngine, Machine: n.store.openMachine,
 		Proposals: cluster.Proposals{Weigh: gateway.DiskUse(n.catalog), Check: n.backend.checkScanned},
-		Measures:  cluster.Measures{Took: n.metrics.observeStep, Tracer: n.tracing.tracer},
+		Measures:  cluster.Measures{Took: n.metrics.ObserveStep, Tracer: n.tracing.tracer},
 		Exchange:  cluster.Exchange{Tell: n.reports.encoded, Answer: n.series.answerPeer(n.federation.answerPeer)},
 		Keyring:   n.keys,
 		Scrub:     []scrub.Part{scrubIndex(n.backend, func() *trailIndex { return n.index })},
@@ -240,12 +236,21 @@ func (n *Node) openGateway() error {
 	return nil
 }
 
+func (n *Node) metricSources() *metrics.Sources {
+	return &metrics.Sources{
+		Cluster: n.backend.cluster, Gateway: n.backend.gateway, Tasks: n.backend.tasks, Engine: n.store.disk, Cache: n.store.engine, Keys: n.keys,
+		Calls: n.calls, Circuits: &n.outbound.circuits, Notified: &n.leader.notified, Witnesses: n.leader.witnesses,
+		BackupEnded: &n.backups.ended, BackupsFailed: &n.backups.failed, Certificates: n.credentials.certificates,
+		Network: n.federation, PeerTimeout: peerTimeout,
+	}
+}
+
 // serve starts the HTTP servers.
 func (n *Node) serve(listener net.Listener) error {
 	c, h, raft := n.config, n.health, n.backend.cluster
 	ops := operatorRoutes(c, h.check)
 	clients, err := transport.NewServer(transport.Config{
-		Sets: core.Sets(), Runner: n.calls, Version: buildinfo.Version(), Logger: c.Log, Metrics: n.metrics.page(),
+		Sets: core.Sets(), Runner: n.calls, Version: buildinfo.Version(), Logger: c.Log, Metrics: metrics.Page{Registerer: n.metrics.Requests, Gatherer: n.metrics.All},
 		Live: h.live, Ready: h.ready, Started: h.starting, Degraded: h.degraded, Checks: system.ShowChecks.Operation,
 		Origins: c.Origins, Proxies: c.Proxies, StrictTransport: c.StrictTransport, Console: c.Console,
 		Timeout: c.RequestTimeout, BodyTimeout: c.BodyTimeout, IdleTimeout: c.IdleTimeout, Ops: ops, Tracer: n.tracing.tracer,

@@ -33,7 +33,7 @@ func (b *backend) status(ctx context.Context, _ any) (any, error) {
 	defer cancel()
 	var requests sync.WaitGroup
 	for i, m := range s.Members {
-		out.Nodes[i] = system.Node{ID: m.Node, Role: role(s, m), Health: "alive", Reasons: []system.Reason{}, URL: m.HTTP, Address: m.Address}
+		out.Nodes[i] = system.Node{ID: m.Node, Role: s.RoleOf(m), Health: "alive", Reasons: []system.Reason{}, URL: m.HTTP, Address: m.Address}
 		if m.Node == s.Node {
 			setNodeStatus(&out.Nodes[i], s)
 			continue
@@ -79,16 +79,6 @@ func (b *backend) elections() []system.Election {
 		list = append(list, system.Election{Timestamp: state.Time(e.Time.UnixMicro()), LeaderID: e.Leader, Term: e.Term})
 	}
 	return list
-}
-
-func role(s cluster.Status, m cluster.Member) string {
-	switch {
-	case m.Node == s.Leader:
-		return "leader"
-	case m.Voter:
-		return "follower"
-	}
-	return "learner"
 }
 
 // setNodeStatus copies the status that a node reports.

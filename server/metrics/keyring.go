@@ -1,4 +1,4 @@
-package server
+package metrics
 
 import (
 	"github.com/prometheus/client_golang/prometheus"
@@ -22,10 +22,6 @@ func (m wrapperMetrics) Collect(to chan<- prometheus.Metric) {
 		wrappers = []keyring.WrapperStatus{{Name: "none", Up: true}}
 	}
 	for _, w := range wrappers {
-		up := 0.0
-		if w.Up {
-			up = 1
-		}
-		to <- prometheus.MustNewConstMetric(wrapperUp, prometheus.GaugeValue, up, w.Name)
+		to <- prometheus.MustNewConstMetric(wrapperUp, prometheus.GaugeValue, oneIf(w.Up), w.Name)
 	}
 }

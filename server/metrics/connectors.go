@@ -1,4 +1,4 @@
-package server
+package metrics
 
 import (
 	"context"
@@ -7,37 +7,11 @@ import (
 
 	"github.com/weir-store/weir/core/connector"
 	"github.com/weir-store/weir/core/connector/wire"
-	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 )
 
-// federationMetrics counts the requests of partners on each node, and reports the connectors on the leader. Labels contain
-// the IDs of connectors, never their names.
-type federationMetrics struct {
-	federation        *federation
-	requests, refused *prometheus.CounterVec
-}
-
-func newFederationMetrics(f *federation) *federationMetrics {
-	m := &federationMetrics{
-		federation: f,
-		requests: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "weir_federation_requests_total", Help: "Requests of partners, by their name and the code of the answer.",
-		}, []string{"name", "code"}),
-		refused: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "weir_federation_refused_connections_total", Help: "Connections to the federation port that were refused: rate, connections, unknown-key or tls.",
-		}, []string{"reason"}),
-	}
-	m.requests.WithLabelValues(wire.CallHeartbeat, "ok")
-	m.refused.WithLabelValues("unknown-key")
-	return m
-}
-
-func (m *federationMetrics) countAnswer(name string, code fault.Code) {
-	m.requests.WithLabelValues(name, string(code)).Inc()
-}
-
-func (m *federationMetrics) countRefusal(reason string) { m.refused.WithLabelValues(reason).Inc() }
+// connectorMetrics reports the connectors on the leader. Labels contain the IDs of connectors, never their names.
+type connectorMetrics struct{ *Sources }
 
 func connectorMetric(name, help string, labels ...string) *prometheus.Desc {
 	return prometheus.NewDesc("weir_connector_"+name, help, append([]string{"connector"}, labels...), nil)
@@ -54,27 +28,22 @@ var (
 )
 
 // Describe implements prometheus.Collector.
-func (m *federationMetrics) Describe(ch chan<- *prometheus.Desc) {
-	m.requests.Describe(ch)
-	m.refused.Describe(ch)
+func (connectorMetrics) Describe(ch chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{connectorStatus, connectorStopped, connectorItems, connectorLag, connectorBacklog, connectorLeaseLeft, connectorAnswerAge} {
 		ch <- d
 	}
 }
 
 // Collect implements prometheus.Collector.
-func (m *federationMetrics) Collect(ch chan<- prometheus.Metric) {
-	m.requests.Collect(ch)
-	m.refused.Collect(ch)
-	b := m.federation.backend
-	if !b.cluster.Status().Leading {
+func (m connectorMetrics) Collect(ch chan<- prometheus.Metric) {
+	if !m.Cluster.Status().Leading {
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), peerTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), m.PeerTimeout)
 	defer cancel()
-	progress := m.federation.Progress(ctx)
+	progress := m.Network.Progress(ctx)
 	// A leader without a quorum reports no connectors, but all other metrics.
-	_ = b.gateway.Confirmed(ctx, func(v *op.View) error {
+	_ = m.Gateway.Confirmed(ctx, func(v *op.View) error {
 		for _, c := range connector.Open(v) {
 			if !c.Ended() {
 				collectConnector(ch, v, string(c.ID), c.Status(v, progress[c.ID]))

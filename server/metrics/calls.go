@@ -1,4 +1,4 @@
-package server
+package metrics
 
 import (
 	"context"
@@ -11,8 +11,8 @@ import (
 	"github.com/weir-store/weir/core/secrets"
 )
 
-// callCounter runs the calls of clients and counts their outcomes.
-type callCounter struct {
+// Calls runs the calls of clients and counts their outcomes.
+type Calls struct {
 	runner   op.Runner
 	running  atomic.Int64
 	outcomes [outcomes]atomic.Uint64
@@ -25,7 +25,11 @@ type callCounter struct {
 	resolves [len(resolveOutcomes)]atomic.Uint64
 }
 
-func newCallCounter(runner op.Runner) *callCounter { return &callCounter{runner: runner} }
+// CountCalls returns a runner that counts the calls of another one.
+func CountCalls(runner op.Runner) *Calls { return &Calls{runner: runner} }
+
+// Running returns the number of calls that have not returned.
+func (c *Calls) Running() int64 { return c.running.Load() }
 
 // The outcomes that are counted separately.
 const (
@@ -60,7 +64,7 @@ func resolveOutcomeOf(err error) string {
 }
 
 // Run implements op.Runner.
-func (c *callCounter) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
+func (c *Calls) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
 	c.running.Add(1)
 	defer c.running.Add(-1)
 	reply, err := c.runner.Run(ctx, call)
@@ -112,7 +116,7 @@ func outcomeOf(err error) int {
 }
 
 // authenticated returns the number of calls with valid credentials.
-func (c *callCounter) authenticated() (sum uint64) {
+func (c *Calls) authenticated() (sum uint64) {
 	for i := range c.outcomes {
 		if i != unauthenticated {
 			sum += c.outcomes[i].Load()

@@ -1,219 +1,18 @@
-package server
+package metrics
 
 import (
 	"cmp"
-	"context"
 	"crypto/x509"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
-	"github.com/prometheus/client_golang/prometheus/collectors"
 
-	"github.com/weir-store/weir/cluster"
 	"github.com/weir-store/weir/cluster/health"
-	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/identity/impersonation"
-	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/outbox"
 	"github.com/weir-store/weir/core/secrets/rotation"
-	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
-	"github.com/weir-store/weir/storage/badgerdb"
-	"github.com/weir-store/weir/storage/rowcache"
 )
-
-// metrics has the measurements of a node. Durations are observed when they occur; most
-// other values are read when the metrics are collected.
-type metrics struct {
-	// registry has all measurements. requests has the measurements of HTTP requests, which other nodes
-	// ask for often.
-	registry, requests *prometheus.Registry
-	steps              map[cluster.Step]prometheus.Histogram
-	applied            *prometheus.HistogramVec
-}
-
-// durations are buckets from a tenth of a millisecond to some seconds.
-var durations = prometheus.ExponentialBuckets(0.0001, 3, 11)
-
-func newMetrics() *metrics {
-	m := &metrics{
-		registry: prometheus.NewRegistry(), requests: prometheus.NewRegistry(), steps: map[cluster.Step]prometheus.Histogram{},
-		applied: prometheus.NewHistogramVec(prometheus.HistogramOpts{
-			Name: "raft_apply_duration_seconds", Help: "Time to apply a log entry, by the operation that all its commands call, or several.", Buckets: durations,
-		}, []string{"command"}),
-	}
-	for step, o := range map[cluster.Step]prometheus.HistogramOpts{
-		cluster.LogSync:     {Name: "weir_log_sync_seconds", Help: "Time to write and sync log entries or a vote."},
-		cluster.EngineFlush: {Name: "weir_engine_flush_seconds", Help: "Time to write the memory tables of the storage engine to disk."},
-		cluster.Propose:     {Name: "raft_propose_duration_seconds", Help: "Time from the proposal of a command on this node to its outcome."},
-	} {
-		o.Buckets = durations
-		m.steps[step] = prometheus.NewHistogram(o)
-		m.registry.MustRegister(m.steps[step])
-	}
-	m.registry.MustRegister(
-		collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}), m.applied, m.requests,
-	)
-	return m
-}
-
-func (m *metrics) observeStep(step cluster.Step, took time.Duration) {
-	m.steps[step].Observe(took.Seconds())
-}
-
-func (m *metrics) observeApply(operation string, took time.Duration) {
-	m.applied.WithLabelValues(operation).Observe(took.Seconds())
-}
-
-// collect adds the metrics that are read from components.
-func (m *metrics) collect(c *collector) { m.registry.MustRegister(c) }
-
-// page returns the registry for the metrics of the HTTP server, and the source of /metrics.
-func (m *metrics) page() metricsPage { return metricsPage{m.requests, m.registry} }
-
-type metricsPage struct {
-	prometheus.Registerer
-	prometheus.Gatherer
-}
-
-// collector reads the components of a node when the metrics are collected.
-type collector struct {
-	backend     *backend
-	store       *store
-	calls       *callCounter
-	backups     *backups
-	outbound    *outboundCalls
-	leader      *leaderTasks
-	credentials *credentials
-}
-
-// reading has the values that several metrics share, read at one moment.
-type reading struct {
-	cluster.Status
-	*collector
-	scrub         cluster.ScrubStatus
-	size          badgerdb.Size
-	rows, answers rowcache.Count
-	// opened and closed count states that were opened for requests; free is how many more
-	// may be open.
-	opened, closed, free uint64
-	head                 state.Head
-	tasks                []system.Task
-	outbox               []*outbox.Totals
-	checkpointValid      bool
-	rotations            rotation.Totals
-	epoch                uint64
-	impersonations       struct{ active, most, reads, writes uint64 }
-}
-
-func (c *collector) read() (*reading, error) {
-	r := &reading{collector: c, Status: c.backend.cluster.Status(), size: c.store.disk.Size()}
-	r.tasks = c.backend.tasks.Status()
-	r.rows, r.answers = c.store.engine.Counts()
-	var err error
-	if r.scrub, err = c.backend.cluster.Scrub(context.Background(), "", false); err != nil {
-		return nil, err
-	}
-	return r, c.backend.gateway.Look(func(v state.View) error {
-		r.opened, r.closed, r.free = c.backend.gateway.OpenStates() // including this one
-		r.checkpointValid, r.rotations = audit.CheckpointValid(v), rotation.TotalsOf(v)
-		r.epoch = keys.Load(v).Current.Number
-		for _, p := range outbox.Policies() {
-			r.outbox = append(r.outbox, outbox.TotalsOf(v, p.Kind))
-		}
-		i := &r.impersonations
-		i.active, i.most = impersonation.Usage(v, state.Time(c.backend.cluster.Now().UnixMicro()))
-		i.reads, i.writes = impersonation.Totals(v)
-		r.head, err = state.LoadHead(v)
-		return err
-	})
-}
-
-// Describe implements prometheus.Collector.
-func (c *collector) Describe(ch chan<- *prometheus.Desc) {
-	for i := range metricList {
-		ch <- metricList[i].describe()
-	}
-}
-
-// Collect implements prometheus.Collector.
-func (c *collector) Collect(ch chan<- prometheus.Metric) {
-	r, err := c.read()
-	if err != nil {
-		ch <- prometheus.NewInvalidMetric(metricList[0].describe(), err)
-		return
-	}
-	for i := range metricList {
-		m := &metricList[i]
-		desc := m.describe()
-		m.read(r, func(value float64, label ...string) {
-			ch <- prometheus.MustNewConstMetric(desc, m.kind, value, label...)
-		})
-	}
-}
-
-// metric is read when the metrics are collected. It has at most one label, with one value
-// for each call of add.
-type metric struct {
-	name, help string
-	label      string
-	kind       prometheus.ValueType
-	read       func(r *reading, add func(value float64, label ...string))
-}
-
-func (m *metric) describe() *prometheus.Desc {
-	var labels []string
-	if m.label != "" {
-		labels = []string{m.label}
-	}
-	return prometheus.NewDesc(m.name, m.help, labels, nil)
-}
-
-func gauge(name, help string, value func(r *reading) float64) metric {
-	return metric{name, help, "", prometheus.GaugeValue, func(r *reading, add func(float64, ...string)) { add(value(r)) }}
-}
-
-func counter(name, help string, count func(r *reading) uint64) metric {
-	return metric{name, help, "", prometheus.CounterValue, func(r *reading, add func(float64, ...string)) { add(float64(count(r))) }}
-}
-
-// poolMetric is a metric of the open states, in the form of a connection pool.
-func poolMetric(name, help string, kind prometheus.ValueType, count func(r *reading) uint64) metric {
-	return metric{name, help, "db", kind, func(r *reading, add func(float64, ...string)) { add(float64(count(r)), "badger") }}
-}
-
-// certificateMetric is a metric of the certificates in use.
-func certificateMetric(name, help string, when func(c *x509.Certificate) time.Time) metric {
-	return metric{name, help, "use", prometheus.GaugeValue, func(r *reading, add func(float64, ...string)) {
-		for use, c := range r.credentials.certificates() {
-			add(float64(when(c).Unix()), use)
-		}
-	}}
-}
-
-// taskMetric is a metric of the leader's tasks.
-func taskMetric(name, help string, kind prometheus.ValueType, value func(t *system.Task) float64) metric {
-	return metric{name, help, "task", kind, func(r *reading, add func(float64, ...string)) {
-		for i := range r.tasks {
-			add(value(&r.tasks[i]), r.tasks[i].Name)
-		}
-	}}
-}
-
-func oneIf(is bool) float64 {
-	if is {
-		return 1
-	}
-	return 0
-}
-
-// unixSeconds returns 0 for the zero time.
-func unixSeconds(t time.Time) float64 {
-	if t.IsZero() {
-		return 0
-	}
-	return float64(t.Unix())
-}
 
 var metricList = []metric{
 	poolMetric("db_pool_in_use", "States of the store that requests have open.", prometheus.GaugeValue, func(r *reading) uint64 { return r.opened - r.closed }),
@@ -243,7 +42,7 @@ var metricList = []metric{
 	{"raft_role", "1 for the role of the node: leader, follower or learner; absent while it is not a member.", "role", prometheus.GaugeValue, func(r *reading, add func(float64, ...string)) {
 		for _, m := range r.Members {
 			if m.Node == r.Node {
-				add(1, role(r.Status, m))
+				add(1, r.RoleOf(m))
 			}
 		}
 	}},
@@ -267,20 +66,20 @@ var metricList = []metric{
 	}},
 
 	gauge("backup_ended_seconds", "When the last complete backup from this node ended, in seconds since 1970; 0 if there was none.", func(r *reading) float64 {
-		return float64(r.backups.ended.Load())
+		return float64(r.node.BackupEnded.Load())
 	}),
-	counter("backup_failed_total", "Backups from this node that failed.", func(r *reading) uint64 { return r.backups.failed.Load() }),
+	counter("backup_failed_total", "Backups from this node that failed.", func(r *reading) uint64 { return r.node.BackupsFailed.Load() }),
 
 	gauge("audit_sequence", "The sequence number of the newest entry of the audit trail.", func(r *reading) float64 { return float64(r.head.Sequence) }),
 	gauge("audit_verify_ok", "1 if the newest signed checkpoint matches the audit trail.", func(r *reading) float64 { return oneIf(r.checkpointValid) }),
 
 	{"authz_decisions_total", "Calls that were allowed, and calls that were denied to callers who may see the target.", "effect", prometheus.CounterValue, func(r *reading, add func(float64, ...string)) {
-		add(float64(r.calls.outcomes[succeeded].Load()), "allow")
-		add(float64(r.calls.outcomes[denied].Load()), "deny")
+		add(float64(r.node.Calls.outcomes[succeeded].Load()), "allow")
+		add(float64(r.node.Calls.outcomes[denied].Load()), "deny")
 	}},
 	{"auth_attempts_total", "Calls with valid credentials, and calls with invalid ones.", "result", prometheus.CounterValue, func(r *reading, add func(float64, ...string)) {
-		add(float64(r.calls.authenticated()), "accepted")
-		add(float64(r.calls.outcomes[unauthenticated].Load()), "refused")
+		add(float64(r.node.Calls.authenticated()), "accepted")
+		add(float64(r.node.Calls.outcomes[unauthenticated].Load()), "refused")
 	}},
 	gauge("impersonations_active", "Active impersonations in the cluster.", func(r *reading) float64 { return float64(r.impersonations.active) }),
 	gauge("impersonations_actor_hour_max", "The most impersonations that one principal started within the last hour.", func(r *reading) float64 { return float64(r.impersonations.most) }),
@@ -288,25 +87,25 @@ var metricList = []metric{
 		add(float64(r.impersonations.reads), impersonation.ModeRead)
 		add(float64(r.impersonations.writes), impersonation.ModeWrite)
 	}},
-	counter("ratelimit_rejected_total", "Calls that a rate limit rejected.", func(r *reading) uint64 { return r.calls.outcomes[rateLimited].Load() }),
-	counter("lockouts_total", "Calls that were rejected after too many wrong passwords.", func(r *reading) uint64 { return r.calls.outcomes[lockedOut].Load() }),
+	counter("ratelimit_rejected_total", "Calls that a rate limit rejected.", func(r *reading) uint64 { return r.node.Calls.outcomes[rateLimited].Load() }),
+	counter("lockouts_total", "Calls that were rejected after too many wrong passwords.", func(r *reading) uint64 { return r.node.Calls.outcomes[lockedOut].Load() }),
 	{"quota_rejected_total", "Commands that a quota of an organization rejected, by its metric.", "metric", prometheus.CounterValue, func(r *reading, add func(float64, ...string)) {
 		for i, metric := range quotas {
-			add(float64(r.calls.exceeded[i].Load()), metric)
+			add(float64(r.node.Calls.exceeded[i].Load()), metric)
 		}
 	}},
 	{"quota_warnings_total", "Commands that exceeded a soft quota of an organization, by its metric.", "metric", prometheus.CounterValue, func(r *reading, add func(float64, ...string)) {
 		for i, metric := range quotas {
-			add(float64(r.calls.warned[i].Load()), metric)
+			add(float64(r.node.Calls.warned[i].Load()), metric)
 		}
 	}},
 	{"secret_resolves_total", "Calls of secret.resolve: ok, denied, expired, unavailable if this node could not decrypt the value, or failed.", "outcome", prometheus.CounterValue, func(r *reading, add func(float64, ...string)) {
 		for i, outcome := range resolveOutcomes {
-			add(float64(r.calls.resolves[i].Load()), outcome)
+			add(float64(r.node.Calls.resolves[i].Load()), outcome)
 		}
 	}},
-	counter("idempotency_replays_total", "Commands that returned the stored result of their idempotency key.", func(r *reading) uint64 { return r.calls.replayed.Load() }),
-	counter("idempotency_conflicts_total", "Commands whose idempotency key was used for another command.", func(r *reading) uint64 { return r.calls.outcomes[idempotencyConflict].Load() }),
+	counter("idempotency_replays_total", "Commands that returned the stored result of their idempotency key.", func(r *reading) uint64 { return r.node.Calls.replayed.Load() }),
+	counter("idempotency_conflicts_total", "Commands whose idempotency key was used for another command.", func(r *reading) uint64 { return r.node.Calls.outcomes[idempotencyConflict].Load() }),
 
 	gauge("weir_revision", "The newest published revision.", func(r *reading) float64 { return float64(r.Revision) }),
 	gauge("weir_nodes_silent", "Other nodes of the cluster that this node does not hear from.", func(r *reading) float64 {
@@ -361,15 +160,15 @@ var metricList = []metric{
 		}
 	}},
 	{"circuit_breaker_state", "The circuit breaker of an outbound destination: 0 closed, 1 half open, 2 open.", "target", prometheus.GaugeValue, func(r *reading, add func(float64, ...string)) {
-		for _, c := range r.outbound.circuits.Circuits() {
+		for _, c := range r.node.Circuits.Circuits() {
 			add(float64(c.State), c.Target)
 		}
 	}},
 	taskMetric("weir_task_failures_total", "Failures of a background task of the leader.", prometheus.CounterValue, func(t *system.Task) float64 { return float64(t.Failures) }),
 	taskMetric("weir_task_last_run_timestamp_seconds", "When a task last checked for work; an idle task does not check.", prometheus.GaugeValue, func(t *system.Task) float64 { return float64(t.LastRun) / 1e6 }),
 	taskMetric("weir_task_lag_entries", "Audit entries that a task has not processed yet.", prometheus.GaugeValue, func(t *system.Task) float64 { return float64(*cmp.Or(t.Lag, new(uint64))) }),
-	counter("weir_notifications_created_total", "Notifications that this node created as the leader.", func(r *reading) uint64 { return r.leader.notified.Created.Load() }),
-	counter("weir_notifications_folded_total", "Events that this node folded into existing notifications as the leader.", func(r *reading) uint64 { return r.leader.notified.Folded.Load() }),
-	counter("weir_witness_cosignatures_total", "Cosignatures of checkpoints that this node collected as the leader.", func(r *reading) uint64 { return r.leader.witnesses.Collected.Load() }),
-	counter("weir_witness_failures_total", "Requests to witnesses that returned no cosignature.", func(r *reading) uint64 { return r.leader.witnesses.Failed.Load() }),
+	counter("weir_notifications_created_total", "Notifications that this node created as the leader.", func(r *reading) uint64 { return r.node.Notified.Created.Load() }),
+	counter("weir_notifications_folded_total", "Events that this node folded into existing notifications as the leader.", func(r *reading) uint64 { return r.node.Notified.Folded.Load() }),
+	counter("weir_witness_cosignatures_total", "Cosignatures of checkpoints that this node collected as the leader.", func(r *reading) uint64 { return r.node.Witnesses.Collected.Load() }),
+	counter("weir_witness_failures_total", "Requests to witnesses that returned no cosignature.", func(r *reading) uint64 { return r.node.Witnesses.Failed.Load() }),
 }
