@@ -26,14 +26,15 @@ var Patch = op.NewCommand(Ops, op.Spec[PatchInput, Object]{
 	Summary: "Change a part of an object's content.",
 	Doc: "The patch is applied to the newest version, so concurrent changes of other members are kept. Like an update, every patch creates a version. " +
 		"It cannot set a member to null; use object.update for that.",
-	Route:     "PATCH /v1/objects/{id}",
-	Access:    op.May("update", op.Write, func(in PatchInput) op.Target { return op.Object(in.ID) }).Impersonable(),
-	Faults:    []fault.Code{fault.NotFound, fault.PermissionDenied, fault.IsolationViolation, fault.VersionConflict, fault.PreconditionRequired, fault.PayloadTooLarge, fault.LimitExceeded, fault.ImportedObject},
-	Example:   PatchInput{ID: sample.Object, Version: 1, Patch: op.JSON(`{"title":"final"}`)},
-	Result:    example,
-	Undo:      op.Reversible("update the object with the data of the previous version"),
-	Versioned: true,
-	Rebuild:   rebuild,
+	Route:           "PATCH /v1/objects/{id}",
+	Access:          op.May("update", op.Write, func(in PatchInput) op.Target { return op.Object(in.ID) }).Impersonable(),
+	Faults:          []fault.Code{fault.NotFound, fault.PermissionDenied, fault.IsolationViolation, fault.VersionConflict, fault.PreconditionRequired, fault.PayloadTooLarge, fault.LimitExceeded, fault.ImportedObject},
+	Example:         PatchInput{ID: sample.Object, Version: 1, Patch: op.JSON(`{"title":"final"}`)},
+	Result:          example,
+	Undo:            op.Reversible("update the object with the data of the previous version"),
+	Versioned:       true,
+	ReplacesContent: true,
+	Rebuild:         rebuild,
 }, func(tx *op.Tx, in PatchInput) (Object, error) {
 	return change(tx, UpdateInput{ID: in.ID, Reason: in.Reason, Version: in.Version}, func(content op.JSON) (op.JSON, error) {
 		patch, f := canon.Parse(in.Patch)

@@ -17,16 +17,17 @@ type UpdateInput struct {
 
 // Update writes a new version; earlier versions stay readable.
 var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Object]{
-	Name:      "update",
-	Summary:   "Replace the content of an object with a new version.",
-	Route:     "PUT /v1/objects/{id}",
-	Access:    op.May("update", op.Write, func(in UpdateInput) op.Target { return op.Object(in.ID) }).Impersonable(),
-	Faults:    []fault.Code{fault.NotFound, fault.IsolationViolation, fault.VersionConflict, fault.PreconditionRequired, fault.ImportedObject},
-	Example:   UpdateInput{ID: sample.Object, Version: 1, Data: op.JSON(`{"title":"final"}`)},
-	Result:    example,
-	Undo:      op.Reversible("update the object with the data of the previous version"),
-	Versioned: true,
-	Rebuild:   rebuild,
+	Name:            "update",
+	Summary:         "Replace the content of an object with a new version.",
+	Route:           "PUT /v1/objects/{id}",
+	Access:          op.May("update", op.Write, func(in UpdateInput) op.Target { return op.Object(in.ID) }).Impersonable(),
+	Faults:          []fault.Code{fault.NotFound, fault.IsolationViolation, fault.VersionConflict, fault.PreconditionRequired, fault.ImportedObject},
+	Example:         UpdateInput{ID: sample.Object, Version: 1, Data: op.JSON(`{"title":"final"}`)},
+	Result:          example,
+	Undo:            op.Reversible("update the object with the data of the previous version"),
+	Versioned:       true,
+	ReplacesContent: true,
+	Rebuild:         rebuild,
 }, func(tx *op.Tx, in UpdateInput) (Object, error) {
 	return change(tx, in, nil)
 })

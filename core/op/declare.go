@@ -33,11 +33,13 @@ type Set struct {
 	// IgnoresImpersonation marks operations that always concern the caller itself, even during an
 	// impersonation.
 	IgnoresImpersonation bool
-	operations           []*Operation
-	entities             []*Entity
-	guards               []*Guard
-	deadlines            []Deadline
-	consumers            []Consumer
+	// Templates marks operations with templates in their inputs. Their request bodies may be twice as large.
+	Templates  bool
+	operations []*Operation
+	entities   []*Entity
+	guards     []*Guard
+	deadlines  []Deadline
+	consumers  []Consumer
 }
 
 // Operations returns the operations in order of declaration.
@@ -125,6 +127,15 @@ type Spec[In, Out any] struct {
 	Waiting Waiting[In]
 	// Form also accepts the input as an HTML form.
 	Form bool
+	// OneClick marks a command that unsubscribes by the member token. It also accepts the form of RFC 8058, and has a
+	// page for browsers.
+	OneClick bool
+	// ReplacesContent marks a command that changes the content of the object in its member id, so that the leak scan
+	// accepts the findings that were dismissed for this object.
+	ReplacesContent bool
+	// Inbound returns the message that a prepared input carries for a principal. The leak scan checks it like a text of
+	// that principal.
+	Inbound func(v *View, in In) (owner urn.ID, message JSON)
 	// Signed marks a command whose sender signs the HTTP request. Its input embeds SignedRequest.
 	Signed bool
 	// Alone excludes a command from batches, where one call could test many secrets.
@@ -173,6 +184,9 @@ type Operation struct {
 	Entry           bool
 	Form, Signed    bool
 	Cacheable       bool
+	// Templates, OneClick, ReplacesContent and Inbound are as in Set and Spec.
+	Templates, OneClick, ReplacesContent bool
+	Inbound                              func(v *View, in any) (owner urn.ID, message JSON)
 	// Prepares reports whether the operation has a Prepare function.
 	Prepares bool
 	// Needs lists the services of the node that Prepare or the handler of a query uses.
@@ -458,6 +472,7 @@ func declare(set *Set, kind Kind, typed typedSpec) *Operation {
 		Example: s.Example, Result: s.Result, Relief: s.Relief, Growth: s.Growth, Alone: s.Alone, Entry: s.Entry, Form: s.Form,
 		Cacheable: s.Cacheable, Cost: cmp.Or(s.Cost, 1), Deprecated: s.Deprecated, Signed: s.Signed, ShortKeys: s.ShortKeys, Needs: s.Needs,
 		IgnoresImpersonation: set.IgnoresImpersonation, credentials: set.Credentials, inOrgs: set.InOrgs,
+		Templates: set.Templates, OneClick: s.OneClick, ReplacesContent: s.ReplacesContent, Inbound: s.Inbound,
 		Prepares: s.Prepare != nil, Secret: s.Assemble != nil, Screen: s.Screen, spec: s, typed: typed,
 	}
 	setAccess(o, s.Access)

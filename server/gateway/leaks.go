@@ -7,10 +7,8 @@ import (
 	"sync/atomic"
 
 	"github.com/weir-store/weir/core/canon"
-	"github.com/weir-store/weir/core/events/inbox"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/keys"
-	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/secrets"
 	"github.com/weir-store/weir/core/secrets/fingerprint"
@@ -168,7 +166,7 @@ func (s *leakSearch) checkInput(o *op.Operation, input canon.Value, first bool) 
 			return input, s.refuse(fault.Item{Header: "X-Request-Id"})
 		}
 	}
-	if o == objects.Update.Operation || o == objects.Patch.Operation {
+	if o.ReplacesContent {
 		id, _ := input.Get("id")
 		s.object, _ = urn.Normalize(urn.PrefixObject, id.Text) // the decoder refuses an invalid ID
 	}
@@ -184,20 +182,21 @@ func (s *leakSearch) checkInput(o *op.Operation, input canon.Value, first bool) 
 	return clean, nil
 }
 
-// checkMessage returns the refusal of an inbound webhook. It is checked after its signature, like a text of the source's owner.
-func (s *leakSearch) checkMessage(prepared any) error {
-	in, ok := prepared.(inbox.ReceiveInput)
-	if !ok || s.unscanned == 0 {
+// checkInbound returns the refusal of the message of Spec.Inbound. It is checked after its signature, like a text of its owner.
+func (s *leakSearch) checkInbound(o *op.Operation, prepared any) error {
+	if o.Inbound == nil || s.unscanned == 0 {
 		return nil
 	}
-	data, f := canon.Parse(in.Data)
+	var owner urn.ID
+	var message op.JSON
+	if err := s.environment.published(s.ctx, s.call, s.caller, func(v *op.View) { owner, message = o.Inbound(v, prepared) }); err != nil {
+		return err
+	}
+	data, f := canon.Parse(message)
 	if f != nil {
 		return f
 	}
-	err := s.environment.published(s.ctx, s.call, s.caller, func(v *op.View) { s.caller = &op.Caller{ID: inbox.OwnerOf(v, in.ID)} })
-	if err != nil {
-		return err
-	}
+	s.caller = &op.Caller{ID: owner}
 	if pointer, found := leak.Locate(data, func(text string) bool { return s.leaks(text, false) }); found {
 		if s.match != nil {
 			s.match.SecretID, s.match.Name = "", "" // the sender is not the owner

@@ -136,7 +136,7 @@ func (v *validator) operation(ctx context.Context, call *op.Call, caller *op.Cal
 	if err != nil {
 		return err
 	}
-	if err := search.checkMessage(prepared); err != nil {
+	if err := search.checkInbound(o, prepared); err != nil {
 		return err
 	}
 	logged, err := op.Logged(o, input, prepared)

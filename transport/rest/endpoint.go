@@ -46,7 +46,7 @@ func newEndpoint(s *server, route *wire.Route) *endpoint {
 
 func (e *endpoint) answer(w http.ResponseWriter, r *http.Request) error {
 	setDeprecationHeaders(w.Header(), e.operation.Deprecated)
-	oneClick := e.operation.Name == wire.UnsubscribeOperation && isOneClick(r)
+	oneClick := e.operation.OneClick && isOneClick(r)
 	// The media type of a raw response may depend on the input, so Accept is not checked.
 	if !e.operation.IsRaw && !oneClick && !wire.Accepts(r.Header["Accept"], wire.JSONType) {
 		return fault.New(fault.NotAcceptable, "the response is %s; accept this media type", wire.JSONType)
@@ -89,7 +89,7 @@ func (e *endpoint) answerCall(w http.ResponseWriter, r *http.Request, call *op.C
 			read = middleware.ReadForm
 		case e.route.Whole != nil:
 			read = middleware.ReadPatch
-		case e.operation.Noun == "mail_template", e.operation.Noun == "notification_rule":
+		case e.operation.Templates:
 			read = middleware.ReadTemplates
 		}
 		if body, f = read(w, r, e.server.BodyTimeout); f != nil {

@@ -33,9 +33,12 @@ You can change this in your notification preferences.</p>
 <form method="post"><input type="hidden" name="List-Unsubscribe" value="One-Click"><button name="page" value="1">Unsubscribe</button></form>
 {{end}}`))
 
-// addUnsubscribePage adds the page of the link, if the catalog has the operation.
+// addUnsubscribePage adds the page of the link for each operation with Spec.OneClick.
 func addUnsubscribePage(s *server) {
-	if o, ok := s.Catalog.Lookup(wire.UnsubscribeOperation); ok {
+	for _, o := range s.Catalog.Operations() {
+		if !o.OneClick {
+			continue
+		}
 		s.handle("GET "+o.Path, middleware.ClassPublic, handler(func(w http.ResponseWriter, r *http.Request) error {
 			return unsubscribeView{}.show(s, w, r, http.StatusOK)
 		}))

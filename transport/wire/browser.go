@@ -30,13 +30,10 @@ const (
 	LogoutOperation = "session.logout"
 )
 
-// UnsubscribeOperation also accepts the form of RFC 8058, and has a page for browsers.
-const UnsubscribeOperation = "notification.unsubscribe"
-
 // BeforeLogin reports whether an operation is for callers without a session: to log in,
 // register, recover an account or unsubscribe. It ignores the session cookie.
 func BeforeLogin(o *op.Operation) bool {
-	return o.Entry || o.Name == UnsubscribeOperation || o.Open && strings.HasPrefix(o.Name, "auth.")
+	return o.Entry || o.OneClick || o.Open && strings.HasPrefix(o.Name, "auth.")
 }
 
 // IssuesSession reports whether the response of an operation may contain session tokens.

@@ -51,6 +51,7 @@ var Receive = op.NewCommand(Ops, op.Spec[ReceiveInput, Receipt]{
 		}
 		return "", op.Inspect(env, func(v *op.View) error { return in.prepare(v, env) })
 	},
+	Inbound: func(v *op.View, in ReceiveInput) (urn.ID, op.JSON) { return OwnerOf(v, in.ID), in.Data },
 	Screen: func(v *op.View, in ReceiveInput) error {
 		_, err := findOpen(v, in.ID)
 		return err

@@ -17,7 +17,7 @@ import (
 )
 
 // Ops are the operations on notification rules.
-var Ops = &op.Set{Noun: Entity, Group: "Events", Short: "Turn events into notifications", InOrgs: true, Doc: "A notification rule turns events " +
+var Ops = &op.Set{Noun: Entity, Group: "Events", Short: "Turn events into notifications", InOrgs: true, Templates: true, Doc: "A notification rule turns events " +
 	"into notifications for the principals that can see them."}
 
 const (

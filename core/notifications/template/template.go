@@ -13,7 +13,7 @@ import (
 )
 
 // Ops are the operations on templates.
-var Ops = &op.Set{Noun: Entity, Group: "Delivery", Short: "Customize the texts of e-mails", InOrgs: true, Doc: "A mail template defines the " +
+var Ops = &op.Set{Noun: Entity, Group: "Delivery", Short: "Customize the texts of e-mails", InOrgs: true, Templates: true, Doc: "A mail template defines the " +
 	"subject, text and HTML of one kind of e-mail. An organization's template precedes the cluster's template, which precedes the built-in one."}
 
 // Entity is the entity of the audit entries. The ID of a template is its name, after the organization and a colon if it has one.
