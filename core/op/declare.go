@@ -6,7 +6,6 @@ package op
 
 import (
 	"cmp"
-	"fmt"
 	"reflect"
 	"runtime"
 	"slices"
@@ -375,92 +374,6 @@ func TargetOf(o *Operation, in any) Target {
 		return Target{}
 	}
 	return o.rule.target(in)
-}
-
-// Prepare runs Spec.Prepare on the input. It returns the input as it will be logged, and the
-// one-time secret, if any.
-func Prepare(o *Operation, env Env, in any) (prepared any, secret string, err error) {
-	if !o.Prepares {
-		return in, "", nil
-	}
-	changed := in // a variable of its own, so that other operations allocate nothing
-	if secret, err = o.spec.Prepare(env, &changed); err != nil {
-		return nil, "", err
-	}
-	if name, leak := o.Input.leaks(reflect.ValueOf(changed)); leak {
-		return nil, "", fmt.Errorf("op: %s leaves the secret field %s in its log entry", o.Name, name)
-	}
-	return changed, secret, nil
-}
-
-// Refuse returns the fault of a committed command that was rejected, or nil.
-func Refuse(o *Operation, raw JSON) error {
-	if o.spec.Refuse == nil {
-		return nil
-	}
-	out, err := decodeOutput(o, raw)
-	if err != nil {
-		return err
-	}
-	if f := o.spec.Refuse(out.Interface()); f != nil {
-		return f
-	}
-	return nil
-}
-
-// Assemble adds the one-time secret to a reply.
-func Assemble(o *Operation, raw JSON, secret string) (JSON, error) {
-	decoded, err := decodeOutput(o, raw)
-	if err != nil {
-		return nil, err
-	}
-	out := decoded.Interface()
-	o.spec.Assemble(&out, secret)
-	return Marshal(out)
-}
-
-// Explain returns the output of a command with the sentences for its stored reasons.
-func Explain(o *Operation, raw JSON) (JSON, error) {
-	if o.spec.Explain == nil {
-		return raw, nil
-	}
-	decoded, err := decodeOutput(o, raw)
-	if err != nil {
-		return nil, err
-	}
-	out := decoded.Interface()
-	o.spec.Explain(&out)
-	return Marshal(out)
-}
-
-// decodeOutput returns an addressable value of the output type.
-func decodeOutput(o *Operation, raw JSON) (reflect.Value, error) {
-	out := reflect.New(o.Output.typ)
-	return out.Elem(), Unmarshal(raw, out.Interface())
-}
-
-// Execute runs the handler of a command, then the functions that it scheduled with AfterHandler,
-// then the guards.
-func Execute(o *Operation, tx *Tx, in any) (any, error) {
-	tx.path, tx.Offer = orgInPath(o, in), asksOffer(o, in)
-	out, err := o.command(tx, in)
-	if err != nil {
-		return nil, err
-	}
-	for len(tx.afterHandler) > 0 {
-		part := tx.afterHandler[0]
-		tx.afterHandler = tx.afterHandler[1:]
-		if err := part(); err != nil {
-			return nil, err
-		}
-	}
-	return out, tx.Guarded(o, in)
-}
-
-// asksOffer reports whether an input has the member offer, with the value true.
-func asksOffer(o *Operation, in any) bool {
-	f, ok := o.Input.Field("offer")
-	return ok && reflect.ValueOf(in).FieldByIndex(f.index).Interface() == true
 }
 
 func declare(set *Set, kind Kind, typed typedSpec) *Operation {
