@@ -15,6 +15,7 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/transport/wire"
 )
 
@@ -129,14 +130,8 @@ func (c *Client) pause(ctx context.Context, i int, last error) error {
 	if deadline, ok := ctx.Deadline(); ok && time.Until(deadline) < wait {
 		return last
 	}
-	timer := time.NewTimer(wait)
-	defer timer.Stop()
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-timer.C:
-		return nil
-	}
+	sleep.For(ctx, wait)
+	return ctx.Err()
 }
 
 // isTLSFailure reports whether the certificate of a server is invalid or the server does not support

@@ -12,6 +12,7 @@ import (
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/internal/sleep"
 )
 
 // Limits of the pause before a feed is opened again. It doubles while that fails.
@@ -79,11 +80,7 @@ func resuming(ctx context.Context, r op.Runner, o *op.Operation, input canon.Val
 				yield(op.Message{}, err)
 				return
 			}
-			select {
-			case <-time.After(pause/2 + rand.N(pause/2+1)):
-			case <-ctx.Done():
-			}
-			if ctx.Err() != nil {
+			if !sleep.For(ctx, pause/2+rand.N(pause/2+1)) {
 				yield(op.Message{}, ctx.Err())
 				return
 			}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/jepsen/exchange"
 	"github.com/weir-store/weir/jepsen/lan"
 	"github.com/weir-store/weir/jepsen/nemesis"
@@ -85,7 +86,7 @@ func (f *federation) disturbLink(ctx context.Context) error {
 	random := rand.New(rand.NewPCG(f.config.Seed, 0xFE))
 	faults := f.config.LinkFaults
 	order := random.Perm(len(faults))
-	for n := 0; len(faults) > 0 && sleep(ctx, f.config.Every/2+time.Duration(random.Int64N(int64(f.config.Every)))); n++ {
+	for n := 0; len(faults) > 0 && sleep.For(ctx, f.config.Every/2+time.Duration(random.Int64N(int64(f.config.Every)))); n++ {
 		fault := faults[order[n%len(order)]]
 		l := &linkRound{federation: f, random: random, side: random.IntN(2), length: fault.length + time.Duration(random.Int64N(int64(linkFaultSpread)))}
 		e := nemesis.Event{Fault: fault.Name, Node: nemesis.ClusterName(l.side), At: time.Since(f.begin)}
@@ -103,7 +104,7 @@ func (f *federation) disturbLink(ctx context.Context) error {
 // disturb applies a path to the link for the duration of the fault.
 func (l *linkRound) disturb(ctx context.Context, p lan.Path) error {
 	l.nodes.Disturb(0, 1, p)
-	sleep(ctx, l.length)
+	sleep.For(ctx, l.length)
 	return nil
 }
 
@@ -120,13 +121,13 @@ func cutLink(ctx context.Context, l *linkRound) error { return l.disturb(ctx, la
 
 func loseAnswers(ctx context.Context, l *linkRound) error {
 	l.nodes.SetLink(l.side, 1-l.side, lan.Link{Answers: lan.Path{Cut: true}})
-	sleep(ctx, l.length)
+	sleep.For(ctx, l.length)
 	return nil
 }
 
 func cutOneWay(ctx context.Context, l *linkRound) error {
 	l.nodes.CutOneWay(l.side, 1-l.side)
-	sleep(ctx, l.length)
+	sleep.For(ctx, l.length)
 	return nil
 }
 
@@ -152,12 +153,12 @@ func restoreSide(ctx context.Context, l *linkRound) error {
 	if err := l.load.Backup(whole, l.side, l.random, func() error { return p.Backup(whole, place) }); err != nil {
 		return err
 	}
-	sleep(ctx, l.length)
+	sleep.For(ctx, l.length)
 	if err := l.load.Restore(whole, l.side, func() error { return p.Restore(whole, place) }); err != nil {
 		return err
 	}
 	// Other faults assume that the cluster can lose a node.
-	for c := l.clusters[l.side]; sleep(ctx, time.Second/4); {
+	for c := l.clusters[l.side]; sleep.For(ctx, time.Second/4); {
 		status, err := system.StatusQuery.Call(ctx, c.Connect(c.Nodes[0], c.Root), system.StatusInput{})
 		learners := 0
 		for i := range status.Nodes {
@@ -170,14 +171,4 @@ func restoreSide(ctx context.Context, l *linkRound) error {
 		}
 	}
 	return nil
-}
-
-// sleep returns false if the context ended first.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/jepsen/nemesis"
 	"github.com/weir-store/weir/jepsen/workload"
 )
@@ -160,17 +161,8 @@ func (w *writer) write(ctx context.Context, r op.Runner) {
 		}
 		w.mu.Unlock()
 		if err != nil {
-			pause(ctx, 50*time.Millisecond)
+			sleep.For(ctx, 50*time.Millisecond)
 		}
-	}
-}
-
-func pause(ctx context.Context, d time.Duration) {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-	case <-ctx.Done():
 	}
 }
 

@@ -11,7 +11,7 @@ import (
 
 	"github.com/weir-store/weir/cluster"
 	"github.com/weir-store/weir/cluster/trust"
-	"github.com/weir-store/weir/worker/runner"
+	"github.com/weir-store/weir/internal/sleep"
 )
 
 // credentials are the keys and certificates that the node reads again when their files
@@ -84,7 +84,7 @@ func (k *credentials) watch(ctx context.Context, n *cluster.Node) {
 		files = append(files, &credentialFile{setting: "cluster-key-file", path: c.KeyFile, reload: k.reloadKeys(n)})
 	}
 	for {
-		runner.Sleep(ctx, reloadEvery)
+		sleep.For(ctx, reloadEvery)
 		if ctx.Err() != nil {
 			return
 		}

@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/cluster"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/worker/runner"
 )
 
@@ -43,7 +44,7 @@ func removeDeadNodes(s runner.Store, node *cluster.Node, log *slog.Logger) runne
 		return s.Now().Add(after - silent), err // no member can be dead earlier
 	}
 	return runner.Task{Name: "dead_nodes", Run: func(ctx context.Context) error {
-		runner.Sleep(ctx, removeEvery) // a new leader has not heard from the members yet
+		sleep.For(ctx, removeEvery) // a new leader has not heard from the members yet
 		return runner.OnChange(s, removeEvery, step)(ctx)
 	}}
 }

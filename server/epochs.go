@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/server/keyring"
 	keytasks "github.com/weir-store/weir/worker/keys"
 	"github.com/weir-store/weir/worker/runner"
@@ -65,6 +66,6 @@ func (e *epochKeys) checkFirst() error {
 // a leader would take sealed texts for lost.
 func (e *epochKeys) await(ctx context.Context) {
 	for ctx.Err() == nil && e.check() != nil {
-		runner.Sleep(ctx, 20*time.Millisecond)
+		sleep.For(ctx, 20*time.Millisecond)
 	}
 }

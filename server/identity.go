@@ -9,7 +9,7 @@ import (
 	"github.com/weir-store/weir/cluster/membership"
 	"github.com/weir-store/weir/cluster/trust"
 	"github.com/weir-store/weir/core/fault"
-	"github.com/weir-store/weir/worker/runner"
+	"github.com/weir-store/weir/internal/sleep"
 )
 
 // openIdentity returns the certificate that the node shows to others: the operator's own,
@@ -73,7 +73,7 @@ func enroll(c *Config, identity *trust.Identity, token membership.Token) error {
 			return err
 		}
 		c.Log.Warn("failed to join the cluster; trying again", "error", err)
-		runner.Sleep(ctx, enrollPause)
+		sleep.For(ctx, enrollPause)
 	}
 }
 

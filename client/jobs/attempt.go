@@ -12,6 +12,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/scheduling/job"
+	"github.com/weir-store/weir/internal/sleep"
 )
 
 const (
@@ -64,7 +65,7 @@ func (a *attempt) run(ctx context.Context) {
 			a.worker.onFinish(finished)
 			return
 		}
-		if !temporary(err) || !sleep(reporting, retryPause) {
+		if !temporary(err) || !sleep.For(reporting, retryPause) {
 			lose(err)
 		}
 	}
@@ -89,7 +90,7 @@ func (a *attempt) handle(ctx context.Context) (result any, err error) {
 func (a *attempt) keep(ctx context.Context, interrupt context.CancelCauseFunc) error {
 	ctx, cancel := context.WithTimeout(ctx, seconds(a.job.TimeoutSeconds))
 	defer cancel()
-	for expiry := time.Now().Add(a.visibility); sleep(ctx, min(a.visibility/3, time.Until(expiry)/3)); {
+	for expiry := time.Now().Add(a.visibility); sleep.For(ctx, min(a.visibility/3, time.Until(expiry)/3)); {
 		sent := time.Now()
 		extended, err := withTimeout(ctx, min(callTimeout, time.Until(expiry)*2/3), func(ctx context.Context) (job.Job, error) {
 			return job.Extend.Call(ctx, a.worker.runner, job.ExtendInput{LeaseInput: a.lease})

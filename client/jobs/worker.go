@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/scheduling/job"
+	"github.com/weir-store/weir/internal/sleep"
 )
 
 const (
@@ -59,7 +60,7 @@ func (w *worker) run(ctx context.Context) error {
 		default:
 			w.log.Warn("failed to reserve jobs; retrying", "queue", in.Queue, "error", err)
 			in.WaitSeconds = 0
-			sleep(ctx, retryPause)
+			sleep.For(ctx, retryPause)
 		}
 		for i := range leases {
 			busy <- struct{}{}
@@ -97,16 +98,6 @@ func outlast(ctx context.Context, d time.Duration) (context.Context, context.Can
 	later, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	stop := context.AfterFunc(ctx, func() { time.AfterFunc(d, cancel) })
 	return later, func() { stop(); cancel() }
-}
-
-// sleep reports whether the time has passed before the context ended.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }
 
 func seconds(n int) time.Duration { return time.Duration(n) * time.Second }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/weir-store/weir/cluster/forward"
+	"github.com/weir-store/weir/internal/sleep"
 )
 
 const (
@@ -99,8 +100,8 @@ func (r *Receiver) awaitOffer(ctx context.Context, source string, after uint64) 
 		case o.Behind && time.Since(begin) > patience:
 			return nil, errBehind
 		}
-		if err := pause(ctx); err != nil {
-			return nil, err
+		if !sleep.For(ctx, askAgain) {
+			return nil, ctx.Err()
 		}
 	}
 }
@@ -119,19 +120,8 @@ func (r *Receiver) call(ctx context.Context, source, method string, request any)
 		if !lost || n == tries {
 			return b, err
 		}
-		if err := pause(ctx); err != nil {
-			return nil, err
+		if !sleep.For(ctx, askAgain) {
+			return nil, ctx.Err()
 		}
-	}
-}
-
-func pause(ctx context.Context) error {
-	timer := time.NewTimer(askAgain)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
 	}
 }

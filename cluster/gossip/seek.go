@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/weir-store/weir/internal/atomicfile"
+	"github.com/weir-store/weir/internal/sleep"
 )
 
 const (
@@ -77,9 +78,7 @@ func (s *seeker) run(ctx context.Context) {
 			limit = lonely
 		}
 		pause = min(pause, limit)
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
+		if !sleep.For(ctx, pause) {
 			return
 		}
 		if !s.locate(ctx) {

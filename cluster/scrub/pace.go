@@ -3,6 +3,8 @@ package scrub
 import (
 	"context"
 	"time"
+
+	"github.com/weir-store/weir/internal/sleep"
 )
 
 // Pace returns a function that a reader calls with the number of bytes that it has read. It
@@ -20,13 +22,7 @@ func Pace(ctx context.Context, rate int64) func(bytes int) error {
 		if ahead < step {
 			return nil
 		}
-		timer := time.NewTimer(ahead)
-		defer timer.Stop()
-		select {
-		case <-timer.C:
-			return nil
-		case <-ctx.Done():
-			return ctx.Err()
-		}
+		sleep.For(ctx, ahead)
+		return ctx.Err()
 	}
 }

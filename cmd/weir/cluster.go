@@ -21,6 +21,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/server"
 )
 
@@ -93,11 +94,7 @@ func awaitScrub(ctx context.Context, runner op.Runner, in system.ScrubInput) (sy
 			return now, nil
 		}
 		bar.show(read, whole, fmt.Sprintf("%d nodes, %d MiB", running, read>>20))
-		timer := time.NewTimer(scrubPollInterval)
-		select {
-		case <-timer.C:
-		case <-ctx.Done():
-			timer.Stop()
+		if !sleep.For(ctx, scrubPollInterval) {
 			return now, ctx.Err()
 		}
 		now, err = system.ShowScrubs.Call(ctx, runner, in)

@@ -4,6 +4,8 @@ import (
 	"context"
 	"sync"
 	"time"
+
+	"github.com/weir-store/weir/internal/sleep"
 )
 
 // rate is the refill per second and the size of a bucket.
@@ -44,18 +46,7 @@ func (b *bucket) take(ctx context.Context, r rate, patience time.Duration) bool 
 	if !ok {
 		wait = patience
 	}
-	return sleep(ctx, wait) && ok
-}
-
-// sleep waits for d, and reports whether ctx is still valid.
-func sleep(ctx context.Context, d time.Duration) bool {
-	if d > 0 {
-		select {
-		case <-ctx.Done():
-		case <-time.After(d):
-		}
-	}
-	return ctx.Err() == nil
+	return sleep.For(ctx, wait) && ok
 }
 
 // Costs of a request in tokens, in addition to the one that admits it.

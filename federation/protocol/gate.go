@@ -11,6 +11,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/weir-store/weir/internal/sleep"
 )
 
 // Limits of connections before their key is known.
@@ -88,7 +90,7 @@ func (g *gate) run() {
 	held := make(chan struct{}, maxHeld)
 	for {
 		raw, err := g.Listener.Accept()
-		if errors.Is(err, net.ErrClosed) || err != nil && !sleep(g.ctx, 100*time.Millisecond) {
+		if errors.Is(err, net.ErrClosed) || err != nil && !sleep.For(g.ctx, 100*time.Millisecond) {
 			return
 		} else if err != nil {
 			continue // for example, no file descriptors are left
@@ -98,13 +100,13 @@ func (g *gate) run() {
 			select {
 			case held <- struct{}{}:
 				handshakes.Go(func() {
-					sleep(g.ctx, holdTime)
+					sleep.For(g.ctx, holdTime)
 					g.refuse(raw, refusedConnections)
 					<-held
 				})
 			default:
 				g.refuse(raw, refusedConnections)
-				sleep(g.ctx, refusalPause)
+				sleep.For(g.ctx, refusalPause)
 			}
 			continue
 		}
@@ -304,7 +306,7 @@ func (l *link) Read(p []byte) (int, error) {
 		}
 		return n, err
 	}
-	if wait, ok := l.account.overhead.reserve(l.overhead, 0, Timeout); !ok || !sleep(l.gate.ctx, wait) {
+	if wait, ok := l.account.overhead.reserve(l.overhead, 0, Timeout); !ok || !sleep.For(l.gate.ctx, wait) {
 		return 0, errors.New("protocol: the client sends too much outside of requests")
 	}
 	n, err := l.Conn.Read(p)

@@ -13,7 +13,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/federation/protocol"
-	"github.com/weir-store/weir/worker/runner"
+	"github.com/weir-store/weir/internal/sleep"
 )
 
 const (
@@ -100,7 +100,7 @@ func (d *dataLane) commit(ctx context.Context, c *call, q *queue) (more bool, er
 	out := &c.flow.Out
 	next := q.peek(out.Position)
 	if wait := batchEvery - time.Since(d.committed); wait > 0 && len(next.changes) > 0 && len(next.changes) < wire.MaxItems && !out.Comparing {
-		runner.Sleep(ctx, wait)
+		sleep.For(ctx, wait)
 		next = q.peek(out.Position)
 	}
 	switch {
@@ -143,7 +143,7 @@ func (d *dataLane) commit(ctx context.Context, c *call, q *queue) (more bool, er
 func (d *dataLane) overRate(ctx context.Context) bool {
 	wait := time.Until(d.due.Add(-time.Minute))
 	if wait > 0 {
-		runner.Sleep(ctx, min(wait, firstPause))
+		sleep.For(ctx, min(wait, firstPause))
 	}
 	return wait > 0
 }
@@ -162,7 +162,7 @@ func (d *dataLane) compare(ctx context.Context, c *call, changesWait bool) (*exc
 	if d.comparison.due() == nil && (d.compareNext || !changesWait) {
 		ask := func(in wire.CompareRequest) (answer wire.CompareAnswer, err error) {
 			if !in.Items {
-				runner.Sleep(ctx, comparePause)
+				sleep.For(ctx, comparePause)
 			}
 			err = c.client.Call(ctx, wire.CallCompare, in, &answer)
 			return answer, err
@@ -228,7 +228,7 @@ func (d *dataLane) send(ctx context.Context, c *call, request *wire.DataRequest,
 // diverge starts an epoch. The pause keeps a partner that refuses every epoch from filling the log.
 func (d *dataLane) diverge(ctx context.Context, c *call, epoch uint64) error {
 	if time.Since(d.diverged) < longestPause {
-		runner.Sleep(ctx, firstPause)
+		sleep.For(ctx, firstPause)
 	}
 	d.diverged = time.Now()
 	return d.restart(ctx, c, exchange.Diverged, epoch)

@@ -13,6 +13,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/weir-store/weir/internal/sleep"
 )
 
 // Server is the target of requests.
@@ -139,7 +141,7 @@ func (c *Conn) Do(ctx context.Context, request []byte) (Response, error) {
 }
 
 func (c *Conn) dial(ctx context.Context) error {
-	if !wait(ctx, c.pause) {
+	if !sleep.For(ctx, c.pause) {
 		return ctx.Err()
 	}
 	dialing, cancel := context.WithTimeout(ctx, dialTimeout)
@@ -185,19 +187,4 @@ func fail(err error) error {
 		return &Error{Code: "broken", Detail: "the server closed the connection"}
 	}
 	return &Error{Code: "broken", Detail: err.Error()}
-}
-
-// wait returns false if the context ended first.
-func wait(ctx context.Context, d time.Duration) bool {
-	if d <= 0 {
-		return ctx.Err() == nil
-	}
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-ctx.Done():
-		return false
-	case <-t.C:
-		return true
-	}
 }

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/HdrHistogram/hdrhistogram-go"
+
+	"github.com/weir-store/weir/internal/sleep"
 )
 
 // Caller makes the calls of one client, one at a time.
@@ -135,7 +137,7 @@ func Run(ctx context.Context, cfg Config, caller func(client int) (Caller, error
 
 // watch reports progress and measures CPU times.
 func (r *run) watch(ctx context.Context, clients []*client) error {
-	if !wait(ctx, time.Until(r.counts)) {
+	if !sleep.For(ctx, time.Until(r.counts)) {
 		return nil
 	}
 	own := ownTime()
@@ -220,7 +222,7 @@ func (c *client) due(n int) time.Time {
 // omission). The time is zero if the run ended first.
 func (c *client) begin(ctx context.Context, due, now time.Time) time.Time {
 	if now.Before(due) {
-		if !wait(ctx, due.Sub(now)) {
+		if !sleep.For(ctx, due.Sub(now)) {
 			return time.Time{}
 		}
 		if now = time.Now(); now.Sub(due) < late {

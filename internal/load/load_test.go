@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/weir-store/weir/internal/load"
+	"github.com/weir-store/weir/internal/sleep"
 )
 
 // calls is a caller that runs a function for its n-th call, starting at 1.
@@ -26,14 +27,8 @@ func (c *calls) Close() {}
 
 // pause waits in the virtual time of the test.
 func pause(ctx context.Context, d time.Duration) error {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-t.C:
-		return nil
-	}
+	sleep.For(ctx, d)
+	return ctx.Err()
 }
 
 // measure generates load in virtual time.

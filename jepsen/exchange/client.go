@@ -13,6 +13,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/jepsen/history"
 	"github.com/weir-store/weir/jepsen/model"
 )
@@ -123,7 +124,7 @@ func (d *direction) await(ctx context.Context, id urn.ID, version uint64) {
 	ctx, cancel := context.WithTimeout(ctx, Lease)
 	defer cancel()
 	in := objects.ListInput{Type: d.sender.sends, Order: "-created_at", Paging: op.Paging{Limit: op.MaxLimit}}
-	for n := 0; sleep(ctx, backoff); n++ {
+	for n := 0; sleep.For(ctx, backoff); n++ {
 		page, err := objects.List.Call(ctx, d.receiver.onNode(n, d.receiver.member), in)
 		if err == nil && slices.ContainsFunc(copies(page.Items...), func(c model.Copy) bool { return c.Object == string(id) && c.Version == version }) {
 			return

@@ -14,6 +14,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/jepsen/history"
 	"github.com/weir-store/weir/jepsen/model"
 )
@@ -73,13 +74,13 @@ func (s *side) pace(ctx context.Context, r *rand.Rand, turn func(context.Context
 	one, cancel := context.WithTimeout(context.WithoutCancel(ctx), s.Patience)
 	defer cancel()
 	if outcome := turn(one); outcome == history.Nothing || outcome == history.Unknown {
-		sleep(ctx, backoff) // a node that is down fails faster than others respond
+		sleep.For(ctx, backoff) // a node that is down fails faster than others respond
 	}
-	sleep(ctx, time.Duration(r.Int64N(int64(s.Pause)+1)))
+	sleep.For(ctx, time.Duration(r.Int64N(int64(s.Pause)+1)))
 }
 
 func (w *Workload) suspendBriefly(ctx context.Context, side int, r *rand.Rand) error {
-	for sleep(ctx, time.Duration(r.Int64N(int64(2*suspendEvery)))) {
+	for sleep.For(ctx, time.Duration(r.Int64N(int64(2*suspendEvery)))) {
 		if err := w.Suspend(ctx, side, time.Duration(r.Int64N(int64(time.Second)))); err != nil {
 			return err
 		}
@@ -96,7 +97,7 @@ func (w *Workload) Suspend(ctx context.Context, side int, length time.Duration) 
 	if err != nil {
 		return err
 	}
-	sleep(ctx, length)
+	sleep.For(ctx, length)
 	return w.resume(context.WithoutCancel(ctx), side)
 }
 
@@ -154,14 +155,4 @@ func (w *Workload) record(ctx context.Context, side int, step model.ExchangeStep
 		return fmt.Errorf("exchange: %s at %s: %w", step, w.sides[side].name, err)
 	}
 	return nil
-}
-
-// sleep returns false if the context ended first.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }

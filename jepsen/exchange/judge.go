@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/jepsen/model"
 	"github.com/weir-store/weir/jepsen/workload"
 )
@@ -55,7 +56,7 @@ func (d *direction) settle(ctx context.Context) (differences []string, err error
 		if err != nil {
 			return nil, fmt.Errorf("exchange: list the objects from %s: %w", d.sender.name, err)
 		}
-		if differences = compare(shared, held); len(differences) == 0 || !sleep(ctx, backoff) {
+		if differences = compare(shared, held); len(differences) == 0 || !sleep.For(ctx, backoff) {
 			return differences, nil
 		}
 	}

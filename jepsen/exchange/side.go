@@ -12,6 +12,7 @@ import (
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/org"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/jepsen/history"
 	"github.com/weir-store/weir/jepsen/model"
 	"github.com/weir-store/weir/jepsen/nemesis"
@@ -146,7 +147,7 @@ func (s *side) insist(ctx context.Context, token string, call func(context.Conte
 	ctx, cancel := context.WithTimeout(ctx, insistTimeout)
 	defer cancel()
 	for n := 0; ; n++ {
-		if err := call(ctx, s.onNode(n, token)); err == nil || history.Classify(err) == history.Refused || !sleep(ctx, backoff) {
+		if err := call(ctx, s.onNode(n, token)); err == nil || history.Classify(err) == history.Refused || !sleep.For(ctx, backoff) {
 			return err
 		}
 	}

@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 	"time"
+
+	"github.com/weir-store/weir/internal/sleep"
 )
 
 // withFailpoints activates failpoints for the duration of the fault.
@@ -88,7 +90,7 @@ func clockStrobe(ctx context.Context, s *injector) error {
 		if k == 0 {
 			s.started(ctx, i)
 		}
-		if !wait(ctx, 100*ms) {
+		if !sleep.For(ctx, 100*ms) {
 			break
 		}
 	}

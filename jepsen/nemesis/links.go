@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/jepsen/lan"
 )
 
@@ -133,7 +134,7 @@ func flapping(ctx context.Context, s *injector) error {
 		if k == 0 {
 			s.started(ctx, i)
 		}
-		if !wait(ctx, 100*ms) {
+		if !sleep.For(ctx, 100*ms) {
 			break
 		}
 	}

@@ -7,6 +7,8 @@ import (
 	"os"
 	"path/filepath"
 	"time"
+
+	"github.com/weir-store/weir/internal/sleep"
 )
 
 // transferInterval is the interval between transfers.
@@ -29,7 +31,7 @@ func leaderChurn(ctx context.Context, s *injector) error {
 		if done == 1 && s.event == nil {
 			s.started(ctx)
 		}
-		if !wait(ctx, transferInterval) {
+		if !sleep.For(ctx, transferInterval) {
 			break
 		}
 	}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/weir-store/weir/client"
 	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/internal/sleep"
 )
 
 // Leader returns the node that is the leader. It waits for an election until the context ends.
@@ -27,7 +28,7 @@ func (p *Processes) Leader(ctx context.Context) (int, error) {
 				return i, nil
 			}
 		}
-		if !wait(ctx, 50*ms) {
+		if !sleep.For(ctx, 50*ms) {
 			return 0, errNoLeader
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/internal/sleep"
 )
 
 // Event is an injected fault.
@@ -88,7 +89,7 @@ func Rage(ctx context.Context, c Cluster, seed uint64, plan Plan) ([]Event, erro
 	// Each fault occurs once before any is repeated, so that short runs cover all of them.
 	order := s.random.Perm(len(plan.Faults))
 	for n := 0; plan.Rounds == 0 || n < plan.Rounds; {
-		if !wait(ctx, plan.Every/2+time.Duration(s.random.Int64N(int64(plan.Every)))) {
+		if !sleep.For(ctx, plan.Every/2+time.Duration(s.random.Int64N(int64(plan.Every)))) {
 			return events, nil
 		}
 		fault := plan.Faults[order[n%len(order)]]
@@ -194,7 +195,7 @@ func (s *injector) write(ctx context.Context) bool {
 					cancel()
 					return
 				}
-				wait(ctx, 10*time.Millisecond)
+				sleep.For(ctx, 10*time.Millisecond)
 			}
 		})
 	}
@@ -241,16 +242,4 @@ func (s *injector) randomDuration(least, most time.Duration) time.Duration {
 }
 
 // last waits for the duration of the current fault, or until the context ends.
-func (s *injector) last(ctx context.Context) { wait(ctx, s.length) }
-
-// wait returns false if the context ended first.
-func wait(ctx context.Context, d time.Duration) bool {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return true
-	case <-ctx.Done():
-		return false
-	}
-}
+func (s *injector) last(ctx context.Context) { sleep.For(ctx, s.length) }

@@ -14,6 +14,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/scheduling/job"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/jepsen/history"
 	"github.com/weir-store/weir/jepsen/model"
 	"github.com/weir-store/weir/jepsen/workload"
@@ -72,7 +73,7 @@ func (w *Workload) Run(ctx context.Context, seed uint64) {
 				for _, l := range c.reserve(ctx, 1+r.IntN(3)) {
 					c.work(ctx, r, l, &group)
 				}
-				workload.Sleep(ctx, time.Duration(r.Int64N(int64(w.cluster.Pause)+1)))
+				sleep.For(ctx, time.Duration(r.Int64N(int64(w.cluster.Pause)+1)))
 			}
 		})
 	}
@@ -97,7 +98,7 @@ func (c *client) do(ctx context.Context, in model.QueueInput, call func(ctx cont
 		return jobs, nil
 	})
 	if outcome == history.Nothing {
-		workload.Sleep(ctx, backoff)
+		sleep.For(ctx, backoff)
 	}
 	return outcome
 }
@@ -132,7 +133,7 @@ func (c *client) work(ctx context.Context, r *rand.Rand, l model.Job, group *syn
 		runner, stall := c.node(), time.Duration((0.8+r.Float64())*float64(leaseTime))
 		late := &client{Workload: c.Workload, number: clients + c.number, node: func() op.Runner { return runner }}
 		group.Go(func() {
-			workload.Sleep(ctx, stall)
+			sleep.For(ctx, stall)
 			late.finish(ctx, model.Ack, l)
 		})
 	case 3:
@@ -227,7 +228,7 @@ func (c *client) none(ctx context.Context, status string) bool {
 		}
 	}
 	if err != nil || status != job.Dead && len(page.Items) > 0 {
-		workload.Sleep(ctx, backoff)
+		sleep.For(ctx, backoff)
 	}
 	return err == nil && len(page.Items) == 0
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/weir-store/weir/core/secrets"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/jepsen/history"
 	"github.com/weir-store/weir/jepsen/model"
 	"github.com/weir-store/weir/jepsen/workload"
@@ -76,7 +77,7 @@ func (w *Workload) Run(ctx context.Context, seed uint64) {
 		if w.Round(ctx, r, Endings[n%len(Endings)]) == nil {
 			n++
 		} else {
-			workload.Sleep(ctx, backoff) // because of a fault
+			sleep.For(ctx, backoff) // because of a fault
 		}
 	}
 }
@@ -104,7 +105,7 @@ func (w *Workload) Round(ctx context.Context, r *rand.Rand, ending model.Ending)
 	}
 	begun.Wait()
 	for ending != model.UseUp && ctx.Err() == nil && x.revoke(ctx, r) == history.Nothing {
-		workload.Sleep(ctx, backoff)
+		sleep.For(ctx, backoff)
 	}
 	ended()
 	resolvers.Wait()
@@ -161,7 +162,7 @@ func (x *round) resolve(ctx context.Context, r *rand.Rand, client int) {
 	if outcome == history.Nothing || outcome == history.Unknown {
 		pause = backoff
 	}
-	workload.Sleep(ctx, pause)
+	sleep.For(ctx, pause)
 }
 
 func (x *round) revoke(ctx context.Context, r *rand.Rand) history.Outcome {

@@ -11,6 +11,7 @@ import (
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/jepsen/history"
 )
 
@@ -110,7 +111,7 @@ func play[T any](ctx context.Context, c *Cluster, g schedule, seed uint64, begin
 							outcome := turn(ctx, own, place*clientsToPart+k, thing)
 							left.spend(outcome)
 							if outcome == history.Nothing {
-								Sleep(ctx, backoff) // a node that is down fails faster than others respond
+								sleep.For(ctx, backoff) // a node that is down fails faster than others respond
 							}
 							if g.slowly {
 								c.pause(ctx, own)

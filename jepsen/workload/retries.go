@@ -11,6 +11,7 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/jepsen/history"
 	"github.com/weir-store/weir/jepsen/model"
 )
@@ -115,7 +116,7 @@ func (q *request) send(ctx context.Context) (version uint64, err error) {
 		case outcome == history.Refused:
 			return 0, err
 		default:
-			Sleep(ctx, 50*time.Millisecond) // the cluster currently has no leader
+			sleep.For(ctx, 50*time.Millisecond) // the cluster currently has no leader
 		}
 	}
 	if open {

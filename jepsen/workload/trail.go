@@ -11,6 +11,7 @@ import (
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/jepsen/history"
 )
 
@@ -30,7 +31,7 @@ func ReadTrail(ctx context.Context, c *Cluster) (*Trail, error) {
 			if tries++; tries > 20*len(c.Nodes) {
 				return nil, fmt.Errorf("workload: export the trail from entry %d: %w", next, err)
 			}
-			Sleep(ctx, 250*time.Millisecond)
+			sleep.For(ctx, 250*time.Millisecond)
 			continue
 		}
 		if next, err = t.add(part); err != nil {

@@ -15,6 +15,7 @@ import (
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/jepsen/history"
 	"github.com/weir-store/weir/jepsen/model"
 )
@@ -198,17 +199,7 @@ func count[In, Out any](name string, ops []history.Operation[In, Out]) Result {
 
 // pause distributes the operations of a partition over the run, so that faults affect them.
 func (c *Cluster) pause(ctx context.Context, r *rand.Rand) {
-	Sleep(ctx, time.Duration(r.Int64N(int64(c.Pause)+1)))
-}
-
-// Sleep returns after d, or when the context ends.
-func Sleep(ctx context.Context, d time.Duration) {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-	case <-ctx.Done():
-	}
+	sleep.For(ctx, time.Duration(r.Int64N(int64(c.Pause)+1)))
 }
 
 // budget limits the operations of one partition.

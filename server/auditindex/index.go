@@ -18,6 +18,7 @@ import (
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/storage"
 	"github.com/weir-store/weir/storage/key"
 )
@@ -85,9 +86,7 @@ func (x *Index) Run(ctx context.Context, waitChange func(ctx context.Context, af
 			}
 		}
 		last = published
-		select {
-		case <-time.After(checkEvery):
-		case <-ctx.Done():
+		if !sleep.For(ctx, checkEvery) {
 			return
 		}
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/fsm"
-	"github.com/weir-store/weir/worker/runner"
+	"github.com/weir-store/weir/internal/sleep"
 )
 
 const (
@@ -101,7 +101,7 @@ func (l *LongPolls) run(ctx context.Context, call *op.Call, caller op.Caller, c 
 		if err != nil || string(reply.Output) != op.NoItems || waiting.Err() != nil {
 			return reply, err
 		}
-		runner.Sleep(waiting, pause) // a call on another node was faster
+		sleep.For(waiting, pause) // a call on another node was faster
 		call.Waited += pause
 	}
 }

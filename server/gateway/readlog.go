@@ -14,6 +14,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/sleep"
 )
 
 const (
@@ -166,11 +167,7 @@ func (l *readLog) run() {
 			return
 		}
 		for l.flush(l.ctx) != nil {
-			timer.Reset(retryReads)
-			select {
-			case <-timer.C:
-			case <-l.ctx.Done():
-				timer.Stop()
+			if !sleep.For(l.ctx, retryReads) {
 				return
 			}
 		}

@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/worker/runner"
 )
 
@@ -174,7 +175,7 @@ func (m *streamMonitor) run(ctx context.Context) {
 			if m.confirm(ctx) {
 				close(round)
 			}
-			runner.Sleep(ctx, roundPause+time.Duration(m.count())*roundPausePerStream)
+			sleep.For(ctx, roundPause+time.Duration(m.count())*roundPausePerStream)
 		case <-ticker.C:
 			m.check(ctx)
 			if time.Since(m.lastRound) >= idleRoundInterval {
@@ -194,7 +195,7 @@ func (m *streamMonitor) confirm(ctx context.Context) bool {
 	trying, cancel := context.WithTimeout(ctx, max(quorumTimeout-time.Since(m.lastRound), checkInterval))
 	defer cancel()
 	defer func() { m.lastRound = time.Now() }()
-	for ; trying.Err() == nil; runner.Sleep(trying, confirmPause) {
+	for ; trying.Err() == nil; sleep.For(trying, confirmPause) {
 		if m.log.Confirm(trying) == nil {
 			return true
 		}

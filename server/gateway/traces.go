@@ -13,7 +13,7 @@ import (
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/worker/runner"
+	"github.com/weir-store/weir/internal/sleep"
 )
 
 const (
@@ -67,7 +67,7 @@ func (t *traceWriter) close() {
 	ctx, cancel := context.WithTimeout(context.Background(), tracePause)
 	defer cancel()
 	for !t.flush(ctx) && ctx.Err() == nil {
-		runner.Sleep(ctx, traceDelay) // a leader that stops has just caused an election
+		sleep.For(ctx, traceDelay) // a leader that stops has just caused an election
 	}
 }
 
@@ -161,11 +161,7 @@ func (t *traceWriter) run() {
 		case <-t.ctx.Done():
 			return
 		}
-		timer := time.NewTimer(traceDelay)
-		select {
-		case <-timer.C:
-		case <-t.ctx.Done():
-			timer.Stop()
+		if !sleep.For(t.ctx, traceDelay) {
 			return
 		}
 		t.flush(t.ctx)

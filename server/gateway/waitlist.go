@@ -12,6 +12,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/worker/runner"
 )
 
@@ -231,7 +232,7 @@ func (l *waitList) run(ctx context.Context) {
 		began, due := time.Now(), waitRoundInterval
 		l.inNewest(ctx, waiters, func(s *openState) { due = l.pass(s, waiters, confirm) })
 		timer := time.NewTimer(due)
-		runner.Sleep(ctx, passPause+passPauseFactor*time.Since(began))
+		sleep.For(ctx, passPause+passPauseFactor*time.Since(began))
 		confirm = false
 		select {
 		case <-rounds.C:

@@ -6,6 +6,8 @@ import (
 	"errors"
 	"slices"
 	"time"
+
+	"github.com/weir-store/weir/internal/sleep"
 )
 
 const (
@@ -42,7 +44,7 @@ func (s *Store) Run(ctx context.Context, report func(locked error)) {
 		default:
 			retry = backoff{}
 		}
-		sleep(ctx, pause)
+		sleep.For(ctx, pause)
 	}
 }
 
@@ -113,11 +115,4 @@ type backoff struct{ last time.Duration }
 func (b *backoff) next() time.Duration {
 	b.last = min(max(2*b.last, firstPause), longestPause)
 	return b.last
-}
-
-func sleep(ctx context.Context, d time.Duration) {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
-	}
 }

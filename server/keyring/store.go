@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/internal/sleep"
 )
 
 // Settings are the choices of the operator.
@@ -240,7 +241,7 @@ func (s *Store) Accept(ctx context.Context, encoded []byte) error {
 		if IsRefused(err) {
 			s.options.Fatal(err)
 		}
-		sleep(ctx, s.retry.next())
+		sleep.For(ctx, s.retry.next())
 		return err
 	}
 	s.writing.Lock()

@@ -4,6 +4,8 @@ import (
 	"context"
 	"encoding/binary"
 	"time"
+
+	"github.com/weir-store/weir/internal/sleep"
 )
 
 // The meters of several nodes send each other what callers used. No node asks others before
@@ -64,18 +66,13 @@ const shareEvery = 100 * time.Millisecond
 // Share sends the use at this node until ctx is done.
 func (m *Meter) Share(ctx context.Context, send func(message []byte)) {
 	m.Unshared() // from here on there is something to share
-	timer := time.NewTimer(shareEvery)
-	defer timer.Stop()
 	for {
 		select {
 		case <-m.used:
 		case <-ctx.Done():
 			return
 		}
-		timer.Reset(shareEvery)
-		select {
-		case <-timer.C:
-		case <-ctx.Done():
+		if !sleep.For(ctx, shareEvery) {
 			return
 		}
 		for _, message := range m.Unshared() {

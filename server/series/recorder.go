@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/internal/sleep"
 )
 
 const (
@@ -65,10 +66,8 @@ func (r *Recorder) Run(ctx context.Context) {
 	now := r.now()
 	previous := now.Truncate(step)
 	for {
-		select {
-		case <-ctx.Done():
+		if !sleep.For(ctx, now.Truncate(step).Add(step).Sub(now)) {
 			return
-		case <-time.After(now.Truncate(step).Add(step).Sub(now)):
 		}
 		now = r.now()
 		if end := now.Truncate(step); now.Sub(end) <= maxDelay && !end.Equal(previous) {

@@ -20,6 +20,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/jepsen/nemesis"
 	"github.com/weir-store/weir/tests/built"
 )
@@ -345,9 +346,7 @@ func (c account) try(ctx context.Context, method, path string, body any) (answer
 		if problem.Code != "no-leader" && (!unstable || err == nil && a.status != 503 && a.status != 504) {
 			return a, err
 		}
-		select {
-		case <-time.After(20 * time.Millisecond):
-		case <-ctx.Done():
+		if !sleep.For(ctx, 20*time.Millisecond) {
 			return a, errors.Join(fmt.Errorf("no final answer to %v", a), err)
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/worker/runner"
 )
 
@@ -96,14 +97,14 @@ func (p *processor) wait(ctx context.Context, seen uint64, next time.Time, cost 
 	if !next.IsZero() {
 		rest = min(rest, next.Sub(p.store.Now()))
 	}
-	runner.Sleep(ctx, rest)
+	sleep.For(ctx, rest)
 	runner.Wait(ctx, p.store, seen, next)
 }
 
 // process proposes the deadlines that are due. Unless more are waiting, it then lets the next ones accumulate.
 func (p *processor) process(ctx context.Context, s search, repeated bool) error {
 	if repeated {
-		runner.Sleep(ctx, repeatAfter)
+		sleep.For(ctx, repeatAfter)
 	}
 	var handled []deadline.Key
 	proposed := map[string][]string{}
@@ -121,7 +122,7 @@ func (p *processor) process(ctx context.Context, s search, repeated bool) error 
 		}
 	}
 	if len(s.due) < deadline.MaxRun {
-		runner.Sleep(ctx, searchEvery)
+		sleep.For(ctx, searchEvery)
 	}
 	return err
 }

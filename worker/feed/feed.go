@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/worker/runner"
 )
 
@@ -70,6 +71,6 @@ func Watch(ctx context.Context, s runner.Store, seen uint64, pause time.Duration
 		case changed <- struct{}{}:
 		default:
 		}
-		runner.Sleep(ctx, pause)
+		sleep.For(ctx, pause)
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/weir-store/weir/core/scheduling"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/worker/runner"
 )
 
@@ -56,7 +57,7 @@ func (s *scheduler) step(ctx context.Context) (time.Time, error) {
 			pause = 0
 		default:
 			pause = min(max(2*pause, 10*time.Millisecond), longestPause)
-			runner.Sleep(ctx, pause)
+			sleep.For(ctx, pause)
 		}
 	}
 	return time.Time{}, nil

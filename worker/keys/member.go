@@ -16,6 +16,7 @@ import (
 	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/server/keyring"
 	"github.com/weir-store/weir/server/seal"
 	"github.com/weir-store/weir/worker/runner"
@@ -74,7 +75,7 @@ func (m *Member) Run(ctx context.Context) {
 		err := m.Sync(ctx)
 		if err == nil {
 			delay, logged = pause, false
-			runner.Sleep(ctx, pause)
+			sleep.For(ctx, pause)
 			runner.Wait(ctx, m.Store, seen, m.Store.Now().Add(reportEvery))
 			continue
 		}
@@ -82,7 +83,7 @@ func (m *Member) Run(ctx context.Context) {
 			m.Log.Warn("failed to update the keyring", "error", err)
 			logged = true
 		}
-		runner.Sleep(ctx, delay)
+		sleep.For(ctx, delay)
 		if m.confirmed.Load() {
 			delay = min(2*delay, longestPause)
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/weir-store/weir/core/notifications"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/worker/runner"
 )
 
@@ -112,7 +113,7 @@ func (r *reader) batch(ctx context.Context) (more bool, err error) {
 	}
 	r.shown.Store(r.read.Sequence)
 	if took := time.Since(start); more && withinEntry && r.store.Published() > before+ownRevisions {
-		runner.Sleep(ctx, min(time.Duration(s.candidates)*perCandidate-took, maxYield*took))
+		sleep.For(ctx, min(time.Duration(s.candidates)*perCandidate-took, maxYield*took))
 	}
 	return more, nil
 }

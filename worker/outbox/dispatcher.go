@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/outbox"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/worker/runner"
 )
 
@@ -167,7 +168,7 @@ func (d *dispatcher) report(ctx context.Context) {
 		batch := d.outcomes[:min(len(d.outcomes), outbox.MaxOutcomes)]
 		if err := d.Commit(ctx, batch); err != nil {
 			runner.Report(ctx, err)
-			runner.Sleep(ctx, reportAfter)
+			sleep.For(ctx, reportAfter)
 			continue
 		}
 		for _, o := range batch {

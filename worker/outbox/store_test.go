@@ -14,6 +14,7 @@ import (
 	"github.com/weir-store/weir/core/outbox"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/internal/testkit"
 	sender "github.com/weir-store/weir/worker/outbox"
 	"github.com/weir-store/weir/worker/runner"
@@ -90,7 +91,7 @@ func (s *store) lead(node runner.Store, answer outbox.Outcome) (stop func()) {
 			<-ctx.Done()
 			return outbox.Outcome{Result: outbox.Failed}
 		}
-		runner.Sleep(ctx, latency)
+		sleep.For(ctx, latency)
 		return answer
 	}
 	task := runner.Task{Name: "test", Outward: true, Run: sender.New(node, outbox.Webhook, send).Run}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/internal/sleep"
 )
 
 // The pause before a failed task is restarted doubles from the first to the longest. It starts again with the first after the
@@ -84,7 +85,7 @@ func (r *Runner) supervise(ctx context.Context, t *tracked) {
 		t.enter(failed)
 		Report(ctx, err)
 		r.log.Warn("background task failed", "task", t.Name, "restart_in", pause, "error", err)
-		Sleep(ctx, pause)
+		sleep.For(ctx, pause)
 		pause = min(2*pause, longestPause)
 	}
 }
@@ -128,7 +129,7 @@ func (r *Runner) awaitPaused(ctx context.Context, want bool) error {
 		if err != nil || is == want {
 			return err
 		}
-		Sleep(ctx, settingsEvery)
+		sleep.For(ctx, settingsEvery)
 		if err := r.store.WaitChange(ctx, seen); err != nil {
 			return err
 		}

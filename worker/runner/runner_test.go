@@ -14,6 +14,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/worker/runner"
 )
@@ -33,7 +34,7 @@ func TestRestarts(t *testing.T) {
 			defer func() { ended = time.Now() }()
 			switch len(pauses) {
 			case 9:
-				runner.Sleep(ctx, time.Minute) // it has recovered
+				sleep.For(ctx, time.Minute) // it has recovered
 			case 10:
 				panic("defect")
 			case 11:
@@ -80,7 +81,7 @@ func TestNoEffectAfterPause(t *testing.T) {
 					return err
 				}
 				effects.Add(1)
-				runner.Sleep(ctx, time.Millisecond)
+				sleep.For(ctx, time.Millisecond)
 			}
 		}})
 		for _, step := range [][2]string{{"cluster.pause", "paused"}, {"cluster.resume", "running"}, {"cluster.pause", "paused"}} {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/internal/sleep"
 )
 
 // Task is a loop that runs on the leader only.
@@ -59,7 +60,7 @@ func OnChange(s Store, pause time.Duration, step Step) func(context.Context) err
 				return err
 			}
 			Report(ctx, nil)
-			Sleep(ctx, pause)
+			sleep.For(ctx, pause)
 			Wait(ctx, s, seen, due)
 		}
 		return nil
@@ -79,13 +80,5 @@ func Wait(ctx context.Context, s Store, seen uint64, due time.Time) {
 		timer, cancel := context.WithTimeout(ctx, min(due.Sub(s.Now()), longestTimer))
 		changed = s.WaitChange(timer, seen) == nil
 		cancel()
-	}
-}
-
-// Sleep returns after d, or when the context ends.
-func Sleep(ctx context.Context, d time.Duration) {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/secrets/fingerprint"
 	"github.com/weir-store/weir/core/secrets/leak"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/worker/runner"
 )
 
@@ -89,7 +90,7 @@ func (s *searcher) run(ctx context.Context, search func(b *batch) (more bool)) (
 		}
 	}
 	if more {
-		runner.Sleep(ctx, rest*took)
+		sleep.For(ctx, rest*took)
 	}
 	return more, nil
 }

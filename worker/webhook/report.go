@@ -9,6 +9,7 @@ import (
 
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/events/webhook"
+	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/worker/runner"
 )
 
@@ -59,7 +60,7 @@ func (r *reporter) start(queues []*queue) time.Duration {
 	go func() {
 		// Apply ignores a repetition, and giving up would send the events again.
 		for tries := 0; tries == 0 || tries < 3 && next.err != nil && ctx.Err() == nil; tries++ {
-			runner.Sleep(ctx, time.Duration(tries)*r.every)
+			sleep.For(ctx, time.Duration(tries)*r.every)
 			next.out, next.err = webhook.Report.Call(ctx, r.store.System(), next.in)
 		}
 		r.done <- next

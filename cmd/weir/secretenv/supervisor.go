@@ -12,6 +12,7 @@ import (
 
 	"github.com/weir-store/weir/cmd/weir/child"
 	"github.com/weir-store/weir/cmd/weir/terminal"
+	"github.com/weir-store/weir/internal/sleep"
 )
 
 // forwarded are the signals that reach the process, by their names for --signal.
@@ -90,10 +91,8 @@ func (s *supervisor) attend(ctx context.Context, p *child.Process, e *environmen
 func (s *supervisor) watch(ctx context.Context, p *child.Process, e *environment) *environment {
 	var reported []string
 	for len(e.served) > 0 {
-		select {
-		case <-ctx.Done():
+		if !sleep.For(ctx, s.reaction.interval) {
 			return nil
-		case <-time.After(s.reaction.interval):
 		}
 		rotated, ended, err := s.resolver.changes(ctx, e)
 		if err != nil {

@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/weir-store/weir/internal/load"
+	"github.com/weir-store/weir/internal/sleep"
 )
 
 const (
@@ -60,10 +61,7 @@ func (b *bench) waitForJobs(ctx context.Context, n int) error {
 		return err
 	}
 	defer c.Close()
-	select {
-	case <-time.After(idleWait * time.Duration(n) / idleWorkers):
-	case <-ctx.Done():
-	}
+	sleep.For(ctx, idleWait*time.Duration(n)/idleWorkers)
 	for err == nil {
 		_, err = c.post(ctx, b.worker, "/v1/queues/idle/reserve", fmt.Sprintf(`{"wait_seconds":%.0f}`, idleWait.Seconds()))
 	}

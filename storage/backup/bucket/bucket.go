@@ -16,6 +16,7 @@ import (
 
 	"github.com/minio/minio-go/v7"
 
+	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/storage/backup"
 )
 
@@ -87,9 +88,7 @@ func (b *Bucket) upload(ctx context.Context, name string, content []byte) error 
 		if minio.ToErrorResponse(err).Code != "ConditionalRequestConflict" || pause > longestPause {
 			return err
 		}
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
+		if !sleep.For(ctx, pause) {
 			return ctx.Err()
 		}
 	}
