@@ -17,6 +17,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/internal/bytesize"
 	"github.com/weir-store/weir/internal/failpoint"
 )
 
@@ -223,16 +224,5 @@ func (g *Guard) give(size int64) (err error) {
 }
 
 func (s Space) String() string {
-	return fmt.Sprintf("%s of %s are free, and growth leaves %s", size(s.Free), size(s.Total), size(s.Needed))
-}
-
-// size returns a number of bytes in readable units.
-func size(bytes int64) string {
-	switch {
-	case bytes >= 10<<30:
-		return fmt.Sprintf("%d GiB", bytes>>30)
-	case bytes >= 10<<20:
-		return fmt.Sprintf("%d MiB", bytes>>20)
-	}
-	return fmt.Sprintf("%d KiB", bytes>>10)
+	return fmt.Sprintf("%s of %s are free, and growth leaves %s", bytesize.Whole(s.Free), bytesize.Whole(s.Total), bytesize.Whole(s.Needed))
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/internal/bytesize"
 	"github.com/weir-store/weir/storage/backup"
 )
 
@@ -55,36 +56,21 @@ func newTransfer(verb string, whole int64) *transfer {
 // at sets the number of bytes done, by adds to it.
 func (p *transfer) at(done int64) {
 	p.done = done
-	p.show(done, p.whole, p.verb+" "+formatBytes(done)+rest(p.whole)+", "+p.rate())
+	p.show(done, p.whole, p.verb+" "+bytesize.Format(done)+rest(p.whole)+", "+p.rate())
 }
 
 func (p *transfer) by(more int64) { p.at(p.done + more) }
 
 func (p *transfer) rate() string {
 	seconds := max(time.Since(p.begun).Seconds(), 1e-3)
-	return formatBytes(int64(float64(p.done)/seconds)) + "/s"
+	return bytesize.Format(int64(float64(p.done)/seconds)) + "/s"
 }
 
 func rest(whole int64) string {
 	if whole == 0 {
 		return ""
 	}
-	return " of " + formatBytes(whole)
-}
-
-// formatBytes formats a number of bytes.
-func formatBytes(n int64) string {
-	const unit = 1024
-	if n < unit {
-		return fmt.Sprintf("%d B", n)
-	}
-	f, names := float64(n), "KMGTP"
-	i := -1
-	for f >= unit && i < len(names)-1 {
-		f /= unit
-		i++
-	}
-	return fmt.Sprintf("%.1f %ciB", f, names[i])
+	return " of " + bytesize.Format(whole)
 }
 
 // exactArguments accepts exactly the named arguments.
@@ -125,7 +111,7 @@ const (
 func summaryOf(m *backup.Manifest) backupSummary {
 	l := backupSummary{
 		ID: m.ID, State: finished, CreatedAt: m.CreatedAt, Kind: whole, Revision: m.Revision, Entries: m.Sequence,
-		Incarnation: m.Incarnation, Size: formatBytes(m.Size()), Bytes: m.Size(), Cluster: m.ClusterID,
+		Incarnation: m.Incarnation, Size: bytesize.Format(m.Size()), Bytes: m.Size(), Cluster: m.ClusterID,
 	}
 	if m.Incremental() {
 		l.Kind, l.Base = incremental, m.Base.ID
@@ -244,7 +230,7 @@ func createBackup(ctx context.Context, target *remote.Target, runner op.Runner, 
 		}
 		return nil, "", err
 	}
-	return m, fmt.Sprintf("%s of state in %s, %s", formatBytes(m.Raw()), time.Since(bar.begun).Round(time.Millisecond), bar.rate()), nil
+	return m, fmt.Sprintf("%s of state in %s, %s", bytesize.Format(m.Raw()), time.Since(bar.begun).Round(time.Millisecond), bar.rate()), nil
 }
 
 func newBackupList(target *remote.Target) *cobra.Command {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/remote"
+	"github.com/weir-store/weir/internal/bytesize"
 	"github.com/weir-store/weir/server/offline"
 )
 
@@ -41,7 +42,7 @@ func newCompact(target *remote.Target) *cobra.Command {
 		if !target.Output.ForPeople() {
 			return show(c, target, compaction{before, after})
 		}
-		_, err = fmt.Fprintf(c.OutOrStdout(), "The state took %s and now takes %s.\n", formatBytes(before), formatBytes(after))
+		_, err = fmt.Fprintf(c.OutOrStdout(), "The state took %s and now takes %s.\n", bytesize.Format(before), bytesize.Format(after))
 		return err
 	}
 	return c
