@@ -7,17 +7,12 @@ import (
 	"strings"
 
 	"github.com/weir-store/weir/client"
-	"github.com/weir-store/weir/core/connector"
-	"github.com/weir-store/weir/core/events/webhook"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/identity/identifier"
-	"github.com/weir-store/weir/core/notifications/rule"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/rules"
-	"github.com/weir-store/weir/core/scheduling"
-	"github.com/weir-store/weir/core/secrets"
+	"github.com/weir-store/weir/core/registry"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/org"
 	"github.com/weir-store/weir/core/urn"
@@ -30,6 +25,8 @@ type Entry struct {
 	// ended reports that the entity is archived or revoked, and unique that the name is a slug or an
 	// e-mail address.
 	ended, unique bool
+	// scope is the scope of the entity, if the list does not show whether the caller sees it only by an offer.
+	scope urn.ID
 }
 
 // lister returns the entities of a type that the caller can see; with a name, at least those that
@@ -53,7 +50,7 @@ func listOf[In, T any](list op.Query[In, op.Page[T]], input func(name string) (I
 	}
 }
 
-const maxSlug = 63
+const maxSlug, archived = 63, "archived"
 
 var (
 	full = op.Paging{Limit: op.MaxLimit}
@@ -95,41 +92,23 @@ var (
 			return identifier.FindInput{Email: address}, strings.Contains(address, "@")
 		},
 		func(p identity.Principal, address string) Entry { return Entry{ID: p.ID, Name: address, unique: true} })
-	ruleList = listOf(rules.List,
-		func(string) (rules.ListInput, bool) { return rules.ListInput{Paging: full}, true },
-		func(r rules.Rule, _ string) Entry { return Entry{ID: r.ID, Name: r.Name, ended: ended(r.Lifecycle)} })
 	keys = listOf(apikey.Mine,
 		func(string) (apikey.MineInput, bool) { return apikey.MineInput{Paging: full}, true },
 		func(k apikey.Issued, _ string) Entry { return Entry{ID: k.ID, Name: k.Name, ended: ended(k.Status)} })
-	webhooks = listOf(webhook.List,
-		func(string) (webhook.ListInput, bool) { return webhook.ListInput{Paging: full}, true },
-		func(w webhook.Webhook, _ string) Entry { return Entry{ID: w.ID, Name: w.Name} })
-	schedules = listOf(scheduling.List,
-		func(string) (scheduling.ListInput, bool) { return scheduling.ListInput{Paging: full}, true },
-		func(s scheduling.Schedule, _ string) Entry { return Entry{ID: s.ID, Name: s.Name} })
-	secretList = listOf(secrets.List,
-		func(name string) (secrets.ListInput, bool) { return secrets.ListInput{Name: name, Paging: full}, true },
-		func(s secrets.StoredSecret, _ string) Entry { return Entry{ID: s.ID, Name: s.Name} })
-	archivedSecrets = listOf(secrets.List,
-		func(name string) (secrets.ListInput, bool) {
-			return secrets.ListInput{Name: name, Lifecycle: "archived", Paging: full}, name != ""
+	// A name is repeated in other namespaces and versions, so only the whole URN identifies an entry.
+	urns = listOf(registry.Query,
+		func(text string) (registry.QueryInput, bool) {
+			u, f := urn.ParseURN(text)
+			return registry.QueryInput{Kind: u.Kind, Namespace: u.Namespace, Paging: full}, f == nil
 		},
-		func(s secrets.StoredSecret, _ string) Entry { return Entry{ID: s.ID, Name: s.Name, ended: true} })
-	notificationRules = listOf(rule.List,
-		func(string) (rule.ListInput, bool) { return rule.ListInput{Paging: full}, true },
-		func(r rule.Rule, _ string) Entry { return Entry{ID: r.ID, Name: r.Name} })
-	connectors = listOf(connector.List,
-		func(string) (connector.ListInput, bool) { return connector.ListInput{Paging: full}, true },
-		func(c connector.Connector, _ string) Entry {
-			return Entry{ID: c.ID, Name: c.Name, ended: c.State == connector.Rejected || c.State == connector.Revoked}
-		})
+		func(e registry.Entry, _ string) Entry { return Entry{ID: e.ID, Name: e.URN} })
 	objectList = listOf(objects.List,
 		func(string) (objects.ListInput, bool) { return objects.ListInput{Order: "-created_at"}, true },
 		func(o objects.Object, _ string) Entry { return Entry{ID: o.ID} })
 )
 
 func ended(status string) bool {
-	return slices.Contains([]string{"archived", "revoked", "expired"}, status)
+	return slices.Contains([]string{archived, "revoked", "expired", "rejected"}, status)
 }
 
 // Principal is the prefix option of fields that accept every form of principal id.
@@ -142,32 +121,34 @@ type directory struct {
 	lists []lister
 	// fallback is used if the lists have no result. Most callers may not use it.
 	fallback lister
+	// filtered reports that the lists can omit offers.
+	filtered bool
 }
 
-// directories contains the directories by the first id prefix of a field.
-var directories = map[string]directory{
-	urn.PrefixOrg:       {"organization", []lister{slugs, scopes}, hostedOrgs},
-	urn.PrefixScope:     {"scope", []lister{slugs, scopes}, hostedOrgs},
-	Principal:           {"principal", []lister{principals}, addresses},
-	urn.PrefixUser:      {"principal", []lister{principals}, addresses},
-	urn.PrefixService:   {"principal", []lister{principals}, nil},
-	urn.PrefixRule:      {"rule", []lister{ruleList}, nil},
-	urn.PrefixKey:       {"API key", []lister{keys}, nil},
-	"whk":               {"webhook", []lister{webhooks}, nil},
-	"sch":               {"schedule", []lister{schedules}, nil},
-	secrets.Prefix:      {"secret", []lister{secretList, archivedSecrets}, nil},
-	"nrl":               {"notification rule", []lister{notificationRules}, nil},
-	urn.PrefixConnector: {"connector", []lister{connectors}, nil},
-	urn.PrefixObject:    {"", []lister{objectList}, nil},
+// special contains the directories that do not follow from the catalog, because their names are not the member name of NOUN.list.
+var special = map[string]directory{
+	urn.PrefixOrg:      {"organization", []lister{slugs, scopes}, hostedOrgs, true},
+	urn.PrefixScope:    {"scope", []lister{slugs, scopes}, hostedOrgs, true},
+	Principal:          {"principal", []lister{principals}, addresses, true},
+	urn.PrefixUser:     {"principal", []lister{principals}, addresses, true},
+	urn.PrefixService:  {"principal", []lister{principals}, nil, true},
+	urn.PrefixKey:      {"API key", []lister{keys}, nil, false},
+	urn.PrefixRegistry: {"registry entry", []lister{urns}, nil, false},
+	urn.PrefixObject:   {"", []lister{objectList}, nil, false},
 }
 
 // All returns the entities with one of the id prefixes that the caller can see by more than an offer, until a
 // request fails.
 func All(ctx context.Context, r op.Runner, prefixes []string) iter.Seq[Entry] {
 	return func(yield func(Entry) bool) {
-		for _, list := range directories[prefixes[0]].lists {
+		known := acceptedScopes{}
+		for _, list := range directories()[prefixes[0]].lists {
 			for e, err := range list(ctx, withoutOffers{r}, "") {
-				if err != nil || accepts(prefixes, e.ID) && !yield(e) {
+				accepted := false
+				if err == nil {
+					accepted, err = known.contain(ctx, r, e.scope)
+				}
+				if err != nil || accepted && accepts(prefixes, e.ID) && !yield(e) {
 					return
 				}
 			}

@@ -22,8 +22,9 @@ import (
 
 // Finder looks up names, each of them once.
 type Finder struct {
-	runners []op.Runner
-	known   map[string]urn.ID
+	runners     []op.Runner
+	directories map[string]directory
+	known       map[string]urn.ID
 	// literal makes every text that can be the custom id of a principal an id, and skipped reports
 	// that there was one.
 	literal, skipped bool
@@ -34,7 +35,7 @@ type Finder struct {
 // New returns a finder that asks the runners in order until one knows a name. A literal one never
 // looks up a text that can be a custom id: any user can choose an unused or invisible id as a name.
 func New(literal bool, runners ...op.Runner) *Finder {
-	return &Finder{runners: runners, known: map[string]urn.ID{}, literal: literal, offered: map[string]bool{}}
+	return &Finder{runners: runners, directories: directories(), known: map[string]urn.ID{}, literal: literal, offered: map[string]bool{}}
 }
 
 // Hint returns advice for a call that may have failed because a name was not looked up; otherwise "".
@@ -80,7 +81,7 @@ func (r Reference) invalid(problem, fix string) error {
 // ID returns the id for a reference. Generated ids need no request. An uncertain text is returned
 // unchanged unless it is found as a name.
 func (f *Finder) ID(ctx context.Context, r Reference) (urn.ID, error) {
-	d, key := directories[r.Prefixes[0]], fmt.Sprint(r.Prefixes, r.Free, r.Text)
+	d, key := f.directories[r.Prefixes[0]], fmt.Sprint(r.Prefixes, r.Free, r.Text)
 	switch {
 	case urn.ContainsToken([]byte(r.Text)):
 		return "", r.invalid("is a secret token", "use the ID or the name")
@@ -89,7 +90,7 @@ func (f *Finder) ID(ctx context.Context, r Reference) (urn.ID, error) {
 	case f.literal && d.noun == Principal && r.Uncertain():
 		f.skipped = true
 		return urn.ID(r.Text), nil
-	case r.Prefixes[0] == urn.PrefixMembership:
+	case r.Prefixes[0] == urn.PrefixMembership && (!r.Free || strings.Contains(r.Text, "/")):
 		return f.membership(ctx, r)
 	case d.noun == "":
 		return urn.ID(r.Text), nil // the store explains which ids it accepts
@@ -162,6 +163,9 @@ func matches(ctx context.Context, runner op.Runner, list lister, r Reference) ([
 	return found, nil
 }
 
+// consonantY matches the end of a noun whose plural ends in ies.
+var consonantY = regexp.MustCompile(`([^aeou])y$`)
+
 // maxListed is the number of entities that an error lists.
 const maxListed = 10
 
@@ -185,7 +189,7 @@ func choose(found []Entry, noun string, r Reference) (urn.ID, error) {
 		for _, e := range found[:min(len(found), maxListed)] {
 			fix = append(fix, fmt.Sprintf("  %s  %s", e.ID, output.Clean(e.Name)))
 		}
-		return "", r.invalid(fmt.Sprintf("is the name of %d %ss", len(found), noun), strings.Join(fix, "\n"))
+		return "", r.invalid(fmt.Sprintf("is the name of %d %ss", len(found), consonantY.ReplaceAllString(noun, "${1}ie")), strings.Join(fix, "\n"))
 	case !accepts(r.Prefixes, found[0].ID):
 		return "", r.invalid("is a principal with a custom ID, which does not work here or in organizations", "create the principal without --id")
 	}

@@ -36,6 +36,17 @@ func (t *Target) Finder(e Endpoint, stale bool) (*names.Finder, error) {
 	return names.New(t.literal(), runners...), nil
 }
 
+// ID returns the id for one reference in the calls to an endpoint.
+func (t *Target) ID(ctx context.Context, e Endpoint, r names.Reference) (urn.ID, error) {
+	finder, err := t.Finder(e, false)
+	if err != nil {
+		return "", err
+	}
+	ctx, cancel := t.Context(ctx)
+	defer cancel()
+	return finder.ID(ctx, r)
+}
+
 // literal reports whether a text that can be a custom id is never a name. This is the default in scripts.
 func (t *Target) literal() bool {
 	if byName, err := strconv.ParseBool(os.Getenv("WEIR_NAMES")); err == nil {
@@ -57,19 +68,13 @@ func (l lookups) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
 
 // resolve returns the endpoint with ids in place of the names of its user and organization.
 func (t *Target) resolve(e Endpoint) (_ Endpoint, err error) {
-	ctx, cancel := t.Context(context.Background())
-	defer cancel()
 	user, org := e.ActAs, e.Org
 	e.ActAs, e.Org = "", ""
 	find := func(flag string, text urn.ID, prefix string) (urn.ID, error) {
 		if text == "" || text == op.Personal {
 			return text, nil
 		}
-		finder, err := t.Finder(e, false)
-		if err != nil {
-			return "", err
-		}
-		return finder.ID(ctx, names.Reference{Place: flag, Text: string(text), Prefixes: []string{prefix}})
+		return t.ID(context.Background(), e, names.Reference{Place: flag, Text: string(text), Prefixes: []string{prefix}})
 	}
 	if e.ActAs, err = find("--act-as", user, names.Principal); err == nil {
 		e.Org, err = find("--org", org, urn.PrefixOrg)

@@ -135,6 +135,6 @@ func connect(c *cobra.Command, target *remote.Target, f *importFlags) (*importer
 	if err != nil {
 		return nil, &failure.CallError{Err: err}
 	}
-	holder, err := findID(c, target, endpoint, names.Reference{Place: "--holder", Text: f.holder, Prefixes: []string{names.Principal}})
+	holder, err := target.ID(c.Context(), endpoint, names.Reference{Place: "--holder", Text: f.holder, Prefixes: []string{names.Principal}})
 	return &importer{runner: runner, owner: me.ID, holder: cmp.Or(holder, me.ID), prefix: f.prefix, overwrite: f.overwrite}, err
 }

@@ -93,7 +93,7 @@ func run(c *cobra.Command, target *remote.Target, f *runFlags, arguments []strin
 		return err
 	}
 	r := &resolver{runner: target.Renewing(target.Patient(runner), endpoint), variables: file.Variables}
-	if r.scope, err = findID(c, target, endpoint, names.Reference{Place: "--scope-id", Text: f.scope, Prefixes: []string{urn.PrefixScope, urn.PrefixOrg}}); err != nil {
+	if r.scope, err = target.ID(c.Context(), endpoint, names.Reference{Place: "--scope-id", Text: f.scope, Prefixes: []string{urn.PrefixScope, urn.PrefixOrg}}); err != nil {
 		return err
 	}
 	e, err := r.resolve(c.Context())
@@ -105,15 +105,4 @@ func run(c *cobra.Command, target *remote.Target, f *runFlags, arguments []strin
 		return &failure.ExitError{Status: status}
 	}
 	return err
-}
-
-// findID returns the ID for the value of a flag, which may be a name.
-func findID(c *cobra.Command, target *remote.Target, endpoint remote.Endpoint, r names.Reference) (urn.ID, error) {
-	finder, err := target.Finder(endpoint, false)
-	if err != nil {
-		return "", err
-	}
-	ctx, cancel := target.Context(c.Context())
-	defer cancel()
-	return finder.ID(ctx, r)
 }

@@ -58,38 +58,38 @@ func (r *resolver) input(ctx context.Context, raw op.JSON, from *record) (op.JSO
 	if f != nil {
 		return raw, nil // the store rejects it with the position
 	}
-	if err := r.value(ctx, nil, r.verb.op.Input, canon.Value{}, &v, ""); err != nil || !r.changed {
+	if err := r.value(ctx, nil, r.verb.op.Input, nil, &v, ""); err != nil || !r.changed {
 		return raw, err
 	}
 	return v.Append(nil), nil
 }
 
-// value makes the replacements in the value of a field of the object parent.
-func (r *resolver) value(ctx context.Context, f *op.Field, s *op.Shape, parent canon.Value, v *canon.Value, at string) error {
+// value makes the replacements in the value of a field, whose ids have the prefixes ids.
+func (r *resolver) value(ctx context.Context, f *op.Field, s *op.Shape, ids []string, v *canon.Value, at string) error {
 	switch {
 	case v.Kind == canon.Object && s.Form == op.FormObject:
 		for i, m := range v.Members {
 			if f, ok := s.Field(m.Name); ok {
-				if err := r.value(ctx, f, f.Shape, *v, &v.Members[i].Value, at+"/"+canon.Pointer(m.Name)); err != nil {
+				if err := r.value(ctx, f, f.Shape, prefixes(f, s, *v), &v.Members[i].Value, at+"/"+canon.Pointer(m.Name)); err != nil {
 					return err
 				}
 			}
 		}
 	case v.Kind == canon.Array && s.Form == op.FormArray:
 		for i := range v.Elems {
-			if err := r.value(ctx, f, s.Elem, parent, &v.Elems[i], at+"/"+strconv.Itoa(i)); err != nil {
+			if err := r.value(ctx, f, s.Elem, ids, &v.Elems[i], at+"/"+strconv.Itoa(i)); err != nil {
 				return err
 			}
 		}
 	case v.Kind == canon.String && v.Text != "":
-		text, err := r.text(ctx, f, s, parent, v.Text, at)
+		text, err := r.text(ctx, f, s, ids, v.Text, at)
 		r.changed, v.Text = r.changed || text != v.Text, text
 		return err
 	}
 	return nil
 }
 
-func (r *resolver) text(ctx context.Context, f *op.Field, s *op.Shape, parent canon.Value, text, at string) (string, error) {
+func (r *resolver) text(ctx context.Context, f *op.Field, s *op.Shape, ids []string, text, at string) (string, error) {
 	o, flag := r.verb.op, r.verb.flagNames()[topName(at)]
 	place := flag
 	if _, written := r.record.member(f); written || !f.Path {
@@ -107,7 +107,7 @@ func (r *resolver) text(ctx context.Context, f *op.Field, s *op.Shape, parent ca
 		}
 		return t, nil
 	}
-	ref := names.Reference{Place: place, Text: text, Prefixes: prefixes(f, parent), Free: len(f.Prefixes) == 0}
+	ref := names.Reference{Place: place, Text: text, Prefixes: ids, Free: len(f.Prefixes) == 0}
 	inBody := o.Kind == op.KindCommand && !f.Path && !f.Query
 	switch {
 	case len(ref.Prefixes) == 0, inBody && at == "/id": // the id of a new principal
@@ -135,8 +135,8 @@ var (
 	}
 )
 
-// prefixes returns the prefixes of the ids in a field of an object; none if they are unknown.
-func prefixes(f *op.Field, object canon.Value) []string {
+// prefixes returns the prefixes of the ids in a field of an object with the shape s; none if they are unknown.
+func prefixes(f *op.Field, s *op.Shape, object canon.Value) []string {
 	stem, reference := strings.CutSuffix(f.Name, "_id")
 	switch {
 	case len(f.Prefixes) > 0:
@@ -145,10 +145,19 @@ func prefixes(f *op.Field, object canon.Value) []string {
 		return implied[f.Name]
 	}
 	kind, ok := object.Get(stem + "_type")
+	if field, known := s.Field(stem + "_type"); ok && (!known || field.Enum == nil) { // applications choose types such as job
+		return implied[kind.Text]
+	}
+	if !ok {
+		kind, ok = object.Get(stem + "_entity")
+	}
 	if !ok && (stem == "id" || stem == "target") {
 		kind, _ = object.Get("entity")
 	}
-	return implied[kind.Text]
+	if ids := implied[kind.Text]; ids != nil || kind.Text == "" {
+		return ids
+	}
+	return names.PrefixesOf(kind.Text)
 }
 
 // idsFirst sends a command with the texts that can be ids or names as ids, and looks them up only if

@@ -1,0 +1,125 @@
+package names
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"iter"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"unicode/utf8"
+
+	"github.com/weir-store/weir/client"
+	"github.com/weir-store/weir/core"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/urn"
+)
+
+var (
+	catalog = sync.OnceValue(func() *op.Catalog { return op.NewCatalog(core.Sets()...) })
+	// directories returns the directories by the first id prefix of a field.
+	directories = sync.OnceValue(func() map[string]directory { return directoriesOf(catalog()) })
+)
+
+// PrefixesOf returns the id prefixes of the entity with a name such as webhook; none if it is unknown.
+func PrefixesOf(entity string) []string {
+	if e, ok := catalog().Entity(entity); ok {
+		return e.Prefixes
+	}
+	return nil
+}
+
+// directoriesOf returns a directory for each noun whose query NOUN.list needs no input and returns a page of ids and names.
+func directoriesOf(c *op.Catalog) map[string]directory {
+	all := map[string]directory{}
+	for _, o := range c.Operations() {
+		if o.Verb != "list" || !o.Paged || !has(o.Output.Row(), "id") || !has(o.Output.Row(), "name") ||
+			slices.ContainsFunc(o.Input.Fields, func(f *op.Field) bool { return f.Required || f.Path }) {
+			continue
+		}
+		if name, prefixes := kindOf(c, o.Noun); len(prefixes) > 0 {
+			all[prefixes[0]] = directory{noun: strings.ReplaceAll(name, "_", " "), lists: listersOf(o), filtered: has(o.Input, filter)}
+		}
+	}
+	maps.Copy(all, special)
+	return all
+}
+
+// kindOf returns the name and the id prefixes of the entities of a noun. The entity inbox_source, for example, has the ids of inbox.get.
+func kindOf(c *op.Catalog, noun string) (name string, prefixes []string) {
+	if get, ok := c.Lookup(noun + ".get"); ok {
+		if id, ok := get.Input.Field("id"); ok {
+			prefixes = id.Prefixes
+		}
+	}
+	for _, e := range c.Entities() {
+		if len(e.Prefixes) > 0 && (e.Name == noun || slices.Equal(e.Prefixes, prefixes)) {
+			return e.Name, e.Prefixes
+		}
+	}
+	return noun, prefixes
+}
+
+func has(s *op.Shape, field string) bool {
+	_, ok := s.Field(field)
+	return ok
+}
+
+// listersOf returns the lister of a query, and another for archived entities if the query can select them.
+func listersOf(list *op.Operation) []lister {
+	listers := []lister{listerOf(list, "")}
+	for _, name := range []string{"status", "lifecycle"} {
+		if f, ok := list.Input.Field(name); ok && slices.Contains(f.Enum, archived) {
+			listers = append(listers, listerOf(list, name))
+		}
+	}
+	return listers
+}
+
+// maxSearched is the number of entities that a lookup reads from a list.
+const maxSearched = 10_000
+
+var errTooMany = errors.New("there are too many records to search them by name; use the ID")
+
+// listerOf returns the lister of a query. If statusField is set, it lists archived entities, and only for a name.
+func listerOf(list *op.Operation, statusField string) lister {
+	query := op.Query[map[string]any, op.Page[map[string]any]]{Operation: list}
+	return func(ctx context.Context, r op.Runner, name string) iter.Seq2[Entry, error] {
+		return func(yield func(Entry, error) bool) {
+			in := map[string]any{"limit": op.MaxLimit}
+			if statusField != "" {
+				in[statusField] = archived
+			}
+			byName, ok := list.Input.Field("name")
+			if ok && name != "" {
+				in["name"] = name
+			}
+			if name == "" && statusField != "" || ok && byName.Max > 0 && int64(utf8.RuneCountInString(name)) > byName.Max {
+				return
+			}
+			read := 0
+			for item, err := range client.Pages(ctx, r, query, in) {
+				if read++; read > maxSearched {
+					err = errTooMany
+				}
+				if !yield(entryOf(list, item), err) || err != nil {
+					return
+				}
+			}
+		}
+	}
+}
+
+func entryOf(list *op.Operation, item map[string]any) Entry {
+	text := func(member string) string {
+		s, _ := item[member].(string)
+		return s
+	}
+	e := Entry{ID: urn.ID(text("id")), Name: text("name"), ended: ended(cmp.Or(text("lifecycle"), text("state"), text("status")))}
+	if !has(list.Input, filter) && !slices.Contains(ownLists, list.Name) {
+		e.scope = urn.ID(text("scope_id"))
+	}
+	return e
+}
