@@ -13,10 +13,9 @@ import (
 
 	"github.com/weir-store/weir/cmd/weir/connectors"
 	"github.com/weir-store/weir/cmd/weir/failure"
-	"github.com/weir-store/weir/cmd/weir/keyrings"
+	"github.com/weir-store/weir/cmd/weir/names"
 	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/cmd/weir/trail"
-	"github.com/weir-store/weir/cmd/weir/verbs"
 	"github.com/weir-store/weir/core"
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/audit/chain"
@@ -26,16 +25,6 @@ import (
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/server/offline"
 )
-
-// extendAudit replaces two derived commands: verify also verifies files and sets the exit status,
-// and export fetches the whole trail.
-func extendAudit(root *cobra.Command, target *remote.Target) {
-	noun, _, err := root.Find([]string{audit.Ops.Noun})
-	if err != nil || noun == root {
-		return
-	}
-	verbs.Replace(noun, keyrings.CheckData(newVerify(target)), newExport(target))
-}
 
 // errBroken is returned after the report of a broken trail has been printed.
 var errBroken = fault.New(fault.TraceIntegrity, "the audit trail failed verification; the report names the entry")
@@ -200,8 +189,16 @@ func newExport(target *remote.Target) *cobra.Command {
 				return &failure.UsageError{Problem: "a filter is not valid UTF-8", Fix: "check the character set of the terminal (LANG)"}
 			}
 		}
-		runner, _, err := target.Connect(false)
+		runner, endpoint, err := target.Connect(false)
 		if err != nil {
+			return err
+		}
+		actor := names.Reference{Place: "--actor-id", Text: string(in.ActorID), Prefixes: []string{names.Principal}, Free: true}
+		if in.ActorID, err = target.ID(c.Context(), endpoint, actor); err != nil {
+			return err
+		}
+		scope := names.Reference{Place: "--scope-id", Text: string(in.ScopeID), Prefixes: names.PrefixesOf("scope"), Free: true}
+		if in.ScopeID, err = target.ID(c.Context(), endpoint, scope); err != nil {
 			return err
 		}
 		export := func(out io.Writer) error {

@@ -17,23 +17,12 @@ import (
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/cmd/weir/remote"
-	"github.com/weir-store/weir/cmd/weir/verbs"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/server"
 )
-
-// extendCluster replaces the derived command scrub by one that waits for the result and series by one
-// that prints a summary, and adds heal.
-func extendCluster(root *cobra.Command, target *remote.Target) {
-	noun, _, err := root.Find([]string{system.Ops.Noun})
-	if err != nil || noun == root {
-		return
-	}
-	verbs.Replace(noun, newScrub(target), newSeries(target), newHeal(target))
-}
 
 // scrubPollInterval is the polling interval of a running scrub.
 const scrubPollInterval = 500 * time.Millisecond

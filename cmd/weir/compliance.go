@@ -11,10 +11,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/weir-store/weir/cmd/weir/failure"
-	"github.com/weir-store/weir/cmd/weir/keyrings"
 	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/cmd/weir/remote"
-	"github.com/weir-store/weir/cmd/weir/verbs"
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/compliance"
 	"github.com/weir-store/weir/core/fault"
@@ -23,16 +21,6 @@ import (
 	"github.com/weir-store/weir/internal/fuzz"
 	"github.com/weir-store/weir/server/offline"
 )
-
-// extendCompliance replaces the derived command run by one that fetches all pages, can check the
-// data of a stopped node, and sets the exit status.
-func extendCompliance(root *cobra.Command, target *remote.Target) {
-	noun, _, err := root.Find([]string{compliance.Ops.Noun})
-	if err != nil || noun == root {
-		return
-	}
-	verbs.Replace(noun, keyrings.CheckData(newCheck(target)), newFuzz(target))
-}
 
 // errViolated is returned after a report with violations has been printed.
 var errViolated = fault.New(fault.ComplianceViolation, "the store violates an invariant; see the report")

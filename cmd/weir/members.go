@@ -10,21 +10,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/weir-store/weir/cmd/weir/failure"
-	"github.com/weir-store/weir/cmd/weir/launch"
 	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/server/offline"
 )
-
-// extendMembers adds commands for the data directory and the key file of a node.
-func extendMembers(root *cobra.Command, target *remote.Target) {
-	noun, _, err := root.Find([]string{system.Ops.Noun})
-	if err != nil || noun == root {
-		return
-	}
-	noun.AddCommand(launch.Join(), newRecover(target), newRotateKeys(target))
-}
 
 func newRecover(target *remote.Target) *cobra.Command {
 	var data, accept string

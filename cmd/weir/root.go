@@ -3,46 +3,30 @@ package main
 import (
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
 
-	"github.com/weir-store/weir/cmd/weir/connectors"
 	"github.com/weir-store/weir/cmd/weir/database"
 	"github.com/weir-store/weir/cmd/weir/dx"
-	"github.com/weir-store/weir/cmd/weir/editor"
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/handbook"
-	"github.com/weir-store/weir/cmd/weir/keyrings"
 	"github.com/weir-store/weir/cmd/weir/launch"
-	"github.com/weir-store/weir/cmd/weir/listen"
 	"github.com/weir-store/weir/cmd/weir/login"
 	"github.com/weir-store/weir/cmd/weir/obs"
 	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/cmd/weir/sdk"
-	"github.com/weir-store/weir/cmd/weir/secretenv"
 	"github.com/weir-store/weir/cmd/weir/team"
 	"github.com/weir-store/weir/cmd/weir/verbs"
-	"github.com/weir-store/weir/cmd/weir/work"
 	"github.com/weir-store/weir/core"
-	"github.com/weir-store/weir/core/connector"
-	"github.com/weir-store/weir/core/events/webhook"
-	"github.com/weir-store/weir/core/keys"
-	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/scheduling/job"
-	"github.com/weir-store/weir/core/secrets"
 	"github.com/weir-store/weir/core/system"
-	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/buildinfo"
-)
-
-const (
-	groupNode  = "node"
-	groupTools = "tools"
+	"github.com/weir-store/weir/transport/sample"
 )
 
 // newRoot returns the complete command line.
@@ -56,71 +40,29 @@ func newRoot() *cobra.Command {
 		SilenceUsage: true, SilenceErrors: true, Args: noArguments, RunE: showHelp, Version: buildinfo.Version(),
 	}
 	root.SetVersionTemplate("weir {{.Version}}\n")
-	root.SetFlagErrorFunc(func(c *cobra.Command, err error) error {
-		return &failure.UsageError{Problem: flagErrorText(err), Fix: "see " + c.CommandPath() + " --help"}
-	})
-	root.AddGroup(
-		&cobra.Group{ID: groupNode, Title: "Run a node:"},
-		&cobra.Group{ID: verbs.Group, Title: "Call a store (weir NOUN VERB):"},
-		&cobra.Group{ID: groupTools, Title: "Tools:"},
-	)
-	root.SetHelpCommandGroupID(groupTools)
-	root.SetCompletionCommandGroupID(groupTools)
+	root.SetFlagErrorFunc(flagError)
 	target := remote.New(new(remote.Pool).Dial)
-	for _, c := range []*cobra.Command{launch.Serve(), launch.Dev(), newTour(), launch.Config(&target.Output)} {
-		c.GroupID = groupNode
-		root.AddCommand(c)
-	}
-	for _, noun := range verbs.Commands(core.Sets(), target) {
+	for _, noun := range append(verbs.Commands(core.Sets(), target), team.Command(target)) {
 		target.Register(noun)
 		noun.Args, noun.RunE = noArguments, showHelp
-		if noun.Name() == objects.Ops.Noun {
-			edit := editor.Command(target)
-			edit.ValidArgsFunction = target.CompleteID(urn.PrefixObject)
-			noun.AddCommand(append(verbs.Sharing(target), edit)...)
-		}
-		if noun.Name() == webhook.Ops.Noun {
-			noun.AddCommand(listen.Command(&target.Output))
-		}
-		if noun.Name() == job.Ops.Noun {
-			noun.AddCommand(work.Command(target))
-		}
-		if noun.Name() == secrets.Ops.Noun {
-			secretenv.Extend(noun, target)
-		}
-		if noun.Name() == keys.Ops.Noun {
-			noun.AddCommand(keyrings.Recover(&target.Output))
-		}
-		if noun.Name() == connector.Ops.Noun {
-			connectors.Extend(noun, target)
-		}
-		root.AddCommand(noun)
+		addToGroup(root, noun.GroupID, noun)
 	}
-	teams := team.Command(target)
-	teams.Args, teams.RunE = noArguments, showHelp
-	root.AddCommand(teams)
-	extendAudit(root, target)
-	extendCompliance(root, target)
-	extendCluster(root, target)
-	extendMembers(root, target)
-	for _, c := range []*cobra.Command{
-		newBatch(target), login.Command(target), login.Logout(target), login.Contexts(target), newBackup(target), newBench(target), newOps(target), newVersion(target),
-		newDB(target), database.Health(target), handbook.Command(&target.Output), sdk.Command(), obs.Command(target), dx.Command(target),
-	} {
-		c.GroupID = groupTools
-		root.AddCommand(c)
+	for set, commands := range handWritten(target) {
+		noun, _, _ := root.Find([]string{sample.Word(set.Noun)}) // each set has a derived verb
+		verbs.Replace(noun, commands...)
 	}
+	addToGroup(root, "Cluster", newBackup(target), newDB(target), database.Health(target))
+	addToGroup(root, "Running nodes", launch.Serve(), launch.Dev(), newTour(), launch.Config(&target.Output), obs.Command(target), newBench(target))
+	addToGroup(root, "Client", login.Command(target), login.Logout(target), login.Contexts(target), newBatch(target), newVersion(target))
+	addToGroup(root, "Reference", handbook.Command(&target.Output), newOps(target), sdk.Command(), dx.Command(target))
+	root.SetHelpCommandGroupID("Reference")
+	root.SetCompletionCommandGroupID("Client")
 	root.InitDefaultHelpCmd()
 	root.InitDefaultCompletionCmd()
-	for _, c := range root.Commands() {
-		switch c.Name() {
-		case "help":
-			c.AddCommand(handbook.Man())
-			c.RunE = showHelpFor
-		case "completion":
-			c.Args, c.RunE = noArguments, showHelp
-		}
-	}
+	help, _, _ := root.Find([]string{"help"}) // cobra has just added both
+	completion, _, _ := root.Find([]string{"completion"})
+	completion.Short, completion.Args, completion.RunE = "Generate the completion script for a shell", noArguments, showHelp
+	setHelp(root, help, target)
 	completeCommand(root)
 	return root
 }
@@ -178,28 +120,22 @@ func noArguments(c *cobra.Command, args []string) error {
 // maxSuggestionDistance is the maximum edit distance of a suggested command.
 const maxSuggestionDistance = 2
 
-// showHelpFor prints the help of the command that the arguments name.
-func showHelpFor(c *cobra.Command, args []string) error {
-	about, rest, err := c.Root().Find(args)
-	if err == nil {
-		err = noArguments(about, rest)
-	}
-	if err != nil {
-		return err
-	}
-	return about.Help()
-}
+// unknownFlag matches the errors for unknown flags, and plainFlag the errors that quote no more than a misspelled flag.
+var (
+	unknownFlag = regexp.MustCompile(`^(unknown (shorthand )?flag|bad flag syntax):`)
+	plainFlag   = regexp.MustCompile(`^unknown (flag: -(-[a-z]{1,14})+|shorthand flag: '.' in -.)$`)
+)
 
-func showHelp(c *cobra.Command, _ []string) error { return c.Help() }
-
-// flagErrorText returns the message of a flag error without the value, which may be a secret.
-func flagErrorText(err error) string {
-	text := err.Error()
+// flagError returns the usage error for a flag, without a value or an argument that may be a secret.
+func flagError(c *cobra.Command, err error) error {
+	text, fix := err.Error(), "see "+c.CommandPath()+" --help"
 	var wrong interface{ GetValue() string }
 	if errors.As(err, &wrong) {
 		text = strings.ReplaceAll(text, " "+strconv.Quote(wrong.GetValue()), "")
+	} else if unknownFlag.MatchString(text) && !plainFlag.MatchString(text) {
+		text, fix = "unknown flag", "if an argument begins with a hyphen, put -- before it; "+fix
 	}
-	return strings.ReplaceAll(text, "invalid argument ", "wrong value ")
+	return &failure.UsageError{Problem: strings.ReplaceAll(text, "invalid argument ", "wrong value "), Fix: fix}
 }
 
 // version is the version of the program, with the newest feature level that it supports.

@@ -18,10 +18,10 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
-// Extend completes the command weir connector.
-func Extend(noun *cobra.Command, target *remote.Target) {
+// Commands returns the verbs of weir connector that are not plain calls.
+func Commands(target *remote.Target) []*cobra.Command {
 	whole := func(o *op.Operation) *cobra.Command { return verbs.Printing(o, target, printer(target, describe)) }
-	verbs.Replace(noun,
+	return []*cobra.Command{
 		newInvite(target), newAccept(target), newApprove(target), newRepin(target), newDoctor(target), newVerify(target),
 		whole(connector.Get.Operation), whole(connector.SetTerms.Operation), whole(connector.Reject.Operation),
 		whole(connector.Suspend.Operation), whole(connector.Resume.Operation), whole(connector.Revoke.Operation), whole(connector.Retry.Operation),
@@ -29,7 +29,7 @@ func Extend(noun *cobra.Command, target *remote.Target) {
 		verbs.Printing(connector.ShowIdentity.Operation, target, printer(target, describeIdentity)),
 		verbs.Printing(connector.RotateKey.Operation, target, printer(target, describeIdentity)),
 		asFile(exchange.GetReceipt.Operation, target), asFile(connector.ListEvidence.Operation, target),
-	)
+	}
 }
 
 // printer returns a printer with a text for the default format.
@@ -105,13 +105,9 @@ func fetch(c *cobra.Command, target *remote.Target, name string) (shown connecto
 	if err != nil {
 		return shown, err
 	}
-	finder, err := target.Finder(endpoint, false)
-	if err != nil {
-		return shown, err
-	}
 	ctx, cancel := target.Context(c.Context())
 	defer cancel()
-	id, err := finder.ID(ctx, names.Reference{Place: "ID", Text: name, Prefixes: []string{urn.PrefixConnector}})
+	id, err := target.ID(ctx, endpoint, names.Reference{Place: "ID", Text: name, Prefixes: []string{urn.PrefixConnector}})
 	if err != nil {
 		return shown, err
 	}

@@ -23,7 +23,7 @@ import (
 // Command returns the command weir db with the given subcommands.
 func Command(target *remote.Target, others ...*cobra.Command) *cobra.Command {
 	c := &cobra.Command{
-		Use: "db", Short: "Administer the database: status, feature level, seeds and backups",
+		Use: "db", Short: "Initialize, migrate, seed and compact the database",
 		Long: "The store has no schema to migrate. Its feature level determines which records the log may contain; raise it\n" +
 			"once every node runs a version that supports it.\n\n" +
 			"Calls end after --timeout or on interrupt, and hold no locks.",

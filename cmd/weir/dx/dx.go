@@ -21,7 +21,7 @@ import (
 // Command returns the command weir dx.
 func Command(target *remote.Target) *cobra.Command {
 	c := &cobra.Command{
-		Use: "dx", Short: "Check a version before an upgrade: its API and its feature levels",
+		Use: "dx", Short: "Check a version before an upgrade",
 		Long: "For developers of clients and operators who upgrade a cluster.",
 	}
 	documents := &cobra.Command{Use: "openapi", Short: "Compare and check OpenAPI documents"}

@@ -30,7 +30,7 @@ import (
 func Command(target *remote.Target) *cobra.Command {
 	var reason string
 	c := &cobra.Command{
-		Use: "edit ID", Short: "Edit the content of an object in a text editor",
+		Use: "edit ID", Short: "Edit the content of an object in a text editor", ValidArgsFunction: target.CompleteID(urn.PrefixObject),
 		Long: "Edit opens the content as JSON in the editor of VISUAL or EDITOR (default: vi), and sends only what you changed.\n" +
 			"If the text is not valid, or there is a newer version by then, nothing is changed and your text is kept in a file.",
 		Example: "  weir object edit obj_01890a5d0c1e7000a000000000000003\n  EDITOR='code --wait' weir object edit obj_01890a5d0c1e7000a000000000000003",

@@ -42,7 +42,7 @@ func Contexts(target *remote.Target) *cobra.Command {
 // Logout returns the command weir logout.
 func Logout(target *remote.Target) *cobra.Command {
 	c := &cobra.Command{
-		Use: "logout", Short: "End the session of a context, and remove its credentials from this machine",
+		Use: "logout", Short: "End a session and remove its saved credentials",
 		Long: "Logout ends a session that weir login started with a password or a provider. API keys stay valid; revoke them\n" +
 			"with weir key revoke.",
 		Example: "  weir logout\n  weir logout --context work",

@@ -30,7 +30,7 @@ type login struct {
 func Command(target *remote.Target) *cobra.Command {
 	l := &login{target: target}
 	l.Command = &cobra.Command{
-		Use: "login", Short: "Log in to a store, and save server and credentials for later calls",
+		Use: "login", Short: "Log in and save the server and credentials",
 		Long: "Login accepts a token, a password or an identity provider, and checks it against the store. On a terminal it asks\n" +
 			"for missing ones. In scripts, it reads the token from --token-file, from WEIR_TOKEN, or from the first line of\n" +
 			"the standard input; with --email that line is the password.\n\n" +

@@ -22,7 +22,7 @@ import (
 // Command returns the command weir obs.
 func Command(target *remote.Target) *cobra.Command {
 	c := &cobra.Command{
-		Use: "obs", Short: "Monitor a cluster with Prometheus and Grafana, and generate deployment files",
+		Use: "obs", Short: "Monitor a cluster and generate deployment files",
 		Long: "The generated files match the metrics of this version. Existing files are replaced only with --force.",
 	}
 	c.AddCommand(

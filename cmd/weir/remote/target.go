@@ -89,6 +89,26 @@ func (t *Target) Register(c *cobra.Command) {
 	}
 }
 
+// FlagUsages returns the help of the flags that Register adds.
+func FlagUsages() string {
+	c := &cobra.Command{}
+	New(nil).Register(c)
+	return c.PersistentFlags().FlagUsages()
+}
+
+// HideFlags removes the flags that Register adds from the help of a command, and reports whether it has them.
+func (t *Target) HideFlags(c *cobra.Command) bool {
+	for ; c != nil; c = c.Parent() {
+		if slices.Contains(t.registered, c) {
+			for _, name := range []string{"server", "token-file", "act-as", "impersonation", "org", "ca-file", "context", "output", "timeout"} {
+				c.PersistentFlags().Lookup(name).Hidden = true
+			}
+			return true
+		}
+	}
+	return false
+}
+
 // Endpoint returns the selected store. Flags take precedence over the environment, and the
 // environment over the context. The token of a context is sent only to its own servers.
 func (t *Target) Endpoint() (Endpoint, error) {

@@ -57,7 +57,7 @@ var generators = []generator{
 // Command returns the command weir sdk.
 func Command() *cobra.Command {
 	c := &cobra.Command{
-		Use: "sdk", Short: "Generate clients in other languages, and print the OpenAPI document",
+		Use: "sdk", Short: "Generate clients and print the OpenAPI document",
 		Long: "The clients are generated from the OpenAPI document of this program, without a store or network access.",
 	}
 	for _, k := range generators {

@@ -18,8 +18,8 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
-// Extend completes the command weir secret.
-func Extend(noun *cobra.Command, target *remote.Target) {
+// Commands returns the verbs of weir secret that are not plain calls.
+func Commands(target *remote.Target) []*cobra.Command {
 	printValue := func(c *cobra.Command, raw op.JSON) error {
 		if !target.Output.ForPeople() {
 			return output.Show(c.OutOrStdout(), target.Output, raw)
@@ -31,8 +31,10 @@ func Extend(noun *cobra.Command, target *remote.Target) {
 		_, err := io.WriteString(c.OutOrStdout(), v.Value)
 		return err
 	}
-	verbs.Replace(noun, newImport(target), newRun(target),
-		verbs.Printing(secrets.Resolve.Operation, target, printValue), verbs.Printing(secrets.Reveal.Operation, target, printValue))
+	return []*cobra.Command{
+		newImport(target), newRun(target),
+		verbs.Printing(secrets.Resolve.Operation, target, printValue), verbs.Printing(secrets.Reveal.Operation, target, printValue),
+	}
 }
 
 // The prefixes of values that refer to a secret: to its value, or to the account that the value belongs to.

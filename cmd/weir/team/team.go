@@ -20,8 +20,10 @@ import (
 
 // Command returns the command weir team.
 func Command(target *remote.Target) *cobra.Command {
-	noun := &cobra.Command{Use: "team", Short: "A team gives its members the access that it has in scopes and organizations.", GroupID: verbs.Group}
-	target.Register(noun)
+	noun := &cobra.Command{
+		Use: "team", GroupID: "Identity", Short: "Give several principals the same access",
+		Long: "A team gives its members the access that it has in scopes and organizations.",
+	}
 	noun.AddCommand(
 		form(target, identity.Create.Operation, "create", "Create a team.", "--name Sales --org-id acme", create, "kind"),
 		form(target, relation.Add.Operation, "add TEAM MEMBER", "Add a member to a team.", "Sales Bob", add, "parent-id", "child-id", "relationship"),

@@ -5,9 +5,33 @@ import (
 	"encoding/json"
 	"slices"
 
+	"github.com/spf13/cobra"
+
+	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 )
+
+// adjustments change the derived commands of a noun or of one operation.
+var adjustments = map[string]func(*verb){"object.create": (*verb).shareFlags, "org.members": (*verb).hideEnded, "secret": (*verb).keepLineEnds}
+
+// hideEnded limits a list to active members, unless a flag asks for others. Existing scripts expect all of them in JSON and YAML.
+func (v *verb) hideEnded() {
+	f := v.command.Flags()
+	ended := f.Bool("ended", false, "also list suspended and ended memberships, as the formats json and yaml always do")
+	v.command.PreRunE = func(*cobra.Command, []string) error {
+		if format := v.target.Output; *ended || f.Changed("status") || format == output.JSON || format == output.YAML {
+			return nil
+		}
+		return f.Set("status", "active")
+	}
+}
+
+func (v *verb) keepLineEnds() {
+	for _, in := range v.inputs {
+		in.wholeFiles = true
+	}
+}
 
 // settings are members that commands set unless their flag is given. The API leaves them off,
 // because programs that are older than the member depend on that.

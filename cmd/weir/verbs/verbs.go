@@ -12,17 +12,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/weir-store/weir/cmd/weir/failure"
-	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/core/canon"
-	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/secrets"
 	"github.com/weir-store/weir/transport/sample"
 )
-
-// Group is the id of the help section for nouns.
-const Group = "nouns"
 
 // Commands returns a command for each noun, with a subcommand for each operation that clients can
 // call.
@@ -36,7 +30,7 @@ func Commands(sets []*op.Set, target *remote.Target) []*cobra.Command {
 			}
 			noun := byName[set.Noun]
 			if noun == nil {
-				noun = &cobra.Command{Use: sample.Word(set.Noun), Short: sentence(set), GroupID: Group}
+				noun = &cobra.Command{Use: sample.Word(set.Noun), Short: set.Short, Long: set.Doc, GroupID: set.Group}
 				byName[set.Noun] = noun
 				nouns = append(nouns, noun)
 			}
@@ -76,13 +70,6 @@ func Shown(o *op.Operation) bool {
 	return !o.Internal && o.Path != "" && (o.Kind != op.KindStream || o.Feed != nil)
 }
 
-func sentence(s *op.Set) string {
-	if s.Doc != "" {
-		return s.Doc
-	}
-	return "Operations on " + s.Noun + "."
-}
-
 // verb is the command of one operation.
 type verb struct {
 	form    Form
@@ -96,7 +83,7 @@ type verb struct {
 	at, consistency, key, ifMatch, file string
 	shares                              []string
 	shareLevel                          string
-	all, watch, yes, ended              bool
+	all, watch, yes                     bool
 }
 
 func (form Form) newVerb(o *op.Operation, target *remote.Target) *verb {
@@ -118,7 +105,7 @@ func (form Form) newVerb(o *op.Operation, target *remote.Target) *verb {
 		if form.isArgument(field) || field.Prepared {
 			continue
 		}
-		in := &input{field: field, stdin: v.command.InOrStdin, wholeFiles: o.Noun == secrets.Ops.Noun}
+		in := &input{field: field, stdin: v.command.InOrStdin}
 		v.inputs = append(v.inputs, in)
 		flag := v.command.Flags().VarPF(in, v.form.word(field), "", usage(field))
 		if field.Form == op.FormBoolean {
@@ -130,6 +117,11 @@ func (form Form) newVerb(o *op.Operation, target *remote.Target) *verb {
 		}
 	}
 	v.commonFlags()
+	for _, name := range []string{o.Noun, o.Name} {
+		if adjust := adjustments[name]; adjust != nil {
+			adjust(v)
+		}
+	}
 	return v
 }
 
@@ -158,12 +150,6 @@ func (v *verb) commonFlags() {
 	if o.Kind != op.KindCommand && o.Feed == nil && o.Output.Form == op.FormObject {
 		f.BoolVarP(&v.watch, "watch", "w", false, "print the result and then its changes, until the command is interrupted")
 	}
-	if o.Name == orgMembers {
-		f.BoolVar(&v.ended, "ended", false, "also list suspended and ended memberships, as the formats json and yaml always do")
-	}
-	if o == objects.Create.Operation {
-		v.shareFlags()
-	}
 	if o.Versioned {
 		f.StringVar(&v.ifMatch, "if-match", "", "change only if this is the current version, such as v3; v0 if there is none yet")
 	}
@@ -172,19 +158,9 @@ func (v *verb) commonFlags() {
 	}
 }
 
-// orgMembers is the list that the command line limits to active members, unless a flag asks for
-// others.
-const orgMembers = "org.members"
-
 // defaultFlags sets the flags whose defaults differ from the defaults of the API.
 func (v *verb) defaultFlags() error {
-	f, format := v.command.Flags(), v.target.Output
-	// Existing scripts expect all memberships in JSON and YAML.
-	if v.op.Name == orgMembers && !v.ended && !f.Changed("status") && format != output.JSON && format != output.YAML {
-		if err := f.Set("status", "active"); err != nil {
-			return err
-		}
-	}
+	f := v.command.Flags()
 	if v.watch && v.op.Paged && !f.Changed("limit") {
 		v.all = true
 		return f.Set("limit", strconv.Itoa(op.MaxLimit))

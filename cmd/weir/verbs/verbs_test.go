@@ -55,9 +55,9 @@ func (s *shell) run(t *testing.T, stdin string, args ...string) (string, error) 
 	t.Setenv("WEIR_SERVER", "http://node")
 	target := remote.New(func(remote.Endpoint) (op.Runner, error) { return s, nil })
 	root := &cobra.Command{Use: "weir", SilenceErrors: true, SilenceUsage: true}
-	root.AddGroup(&cobra.Group{ID: verbs.Group, Title: "Nouns:"})
 	for _, noun := range verbs.Commands(core.Sets(), target) {
 		target.Register(noun)
+		root.AddGroup(&cobra.Group{ID: noun.GroupID})
 		root.AddCommand(noun)
 	}
 	var out bytes.Buffer

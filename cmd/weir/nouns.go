@@ -1,0 +1,40 @@
+package main
+
+import (
+	"github.com/spf13/cobra"
+
+	"github.com/weir-store/weir/cmd/weir/connectors"
+	"github.com/weir-store/weir/cmd/weir/editor"
+	"github.com/weir-store/weir/cmd/weir/keyrings"
+	"github.com/weir-store/weir/cmd/weir/launch"
+	"github.com/weir-store/weir/cmd/weir/listen"
+	"github.com/weir-store/weir/cmd/weir/remote"
+	"github.com/weir-store/weir/cmd/weir/secretenv"
+	"github.com/weir-store/weir/cmd/weir/verbs"
+	"github.com/weir-store/weir/cmd/weir/work"
+	"github.com/weir-store/weir/core/audit"
+	"github.com/weir-store/weir/core/compliance"
+	"github.com/weir-store/weir/core/connector"
+	"github.com/weir-store/weir/core/events/webhook"
+	"github.com/weir-store/weir/core/keys"
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/scheduling/job"
+	"github.com/weir-store/weir/core/secrets"
+	"github.com/weir-store/weir/core/system"
+)
+
+// handWritten returns the verbs that are not derived from an operation, by noun. They replace derived verbs with the same names.
+func handWritten(target *remote.Target) map[*op.Set][]*cobra.Command {
+	return map[*op.Set][]*cobra.Command{
+		audit.Ops:      {keyrings.CheckData(newVerify(target)), newExport(target)},
+		compliance.Ops: {keyrings.CheckData(newCheck(target)), newFuzz(target)},
+		connector.Ops:  connectors.Commands(target),
+		job.Ops:        {work.Command(target)},
+		keys.Ops:       {keyrings.Recover(&target.Output)},
+		objects.Ops:    append(verbs.Sharing(target), editor.Command(target)),
+		secrets.Ops:    secretenv.Commands(target),
+		system.Ops:     {newScrub(target), newSeries(target), newHeal(target), launch.Join(), newRecover(target), newRotateKeys(target)},
+		webhook.Ops:    {listen.Command(&target.Output)},
+	}
+}
