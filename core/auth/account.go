@@ -15,8 +15,7 @@ import (
 )
 
 // Ops are the operations for registration, login and passwords.
-var Ops = &op.Set{Noun: "auth", Group: "Authentication", Short: "Register, log in and reset passwords", Doc: "Register with an e-mail address, " +
-	"log in with a password, and reset a lost password."}
+var Ops = &op.Set{Noun: "auth", Group: "Authentication", Short: "Register, log in and reset passwords", Doc: "Register with an e-mail address, log in with a password, and reset a lost password."}
 
 // account holds the password, second factors and recovery codes of a principal.
 type account struct {

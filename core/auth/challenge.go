@@ -132,9 +132,8 @@ var VerifyFactor = op.NewCommand(mfa.Ops, op.Spec[ChallengeInput, ChallengeResul
 	return ChallengeResult{Left: &left, Flaw: flaw}, nil
 })
 
-// openChallenge returns the login that waits for a second factor, and the state that wrong
-// codes are counted in. Wrong codes of this login cancel it; wrong codes of other logins lock it, so
-// that starting many logins does not permit more guesses.
+// openChallenge returns the login that waits for a second factor, and the state that wrong codes are counted in. Wrong codes of this login
+// cancel it; wrong codes of other logins lock it, so that starting many logins does not permit more guesses.
 func openChallenge(v state.View, in *ChallengeInput, t state.Time) (*session.Session, *loginState, *fault.Fault) {
 	s, f := session.Pending(v, in.ID, t)
 	if f != nil {

@@ -11,9 +11,8 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
-// CompleteLogin returns the result of a login whose first step succeeded. If the user has a
-// second factor, it is a challenge. If the user must have one but does not, it is a session
-// that can only add a factor. Otherwise, it is a session.
+// CompleteLogin returns the result of a login whose first step succeeded. If the user has a second factor, it is a challenge. If the user
+// must have one but does not, it is a session that can only add a factor. Otherwise, it is a session.
 func CompleteLogin(tx *op.Tx, user urn.ID, method, device string, next session.Secrets) LoggedIn {
 	if a := find(tx, user); a.Factors.Required() {
 		out := LoggedIn{Tokens: session.Tokens{ExpiresIn: session.ChallengeFor}, Result: "mfa_required", Methods: a.Factors.Methods()}

@@ -14,9 +14,8 @@ import (
 	"github.com/weir-store/weir/storage/key"
 )
 
-// loginState holds what anonymous callers cause for an identifier: a registration that waits
-// for verification, a password reset, failed attempts. It exists whether the identifier has an
-// account or not, so that replies do not reveal accounts. A login with a passkey has no
+// loginState holds what anonymous callers cause for an identifier: a registration that waits for verification, a password reset, failed
+// attempts. It exists whether the identifier has an account or not, so that replies do not reveal accounts. A login with a passkey has no
 // identifier; its state is stored under the digest of the challenge.
 type loginState struct {
 	// Under is the digest of the identifier, device, user or challenge.

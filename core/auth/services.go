@@ -8,8 +8,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 )
 
-// Passwords hashes and checks passwords, which deliberately takes time and memory. It is a
-// service of the node.
+// Passwords hashes and checks passwords, which deliberately takes time and memory. It is a service of the node.
 type Passwords interface {
 	// Judge rejects a password that is easy to guess, also from the identifier of its owner.
 	Judge(password, identifier string) *fault.Fault
@@ -20,8 +19,7 @@ type Passwords interface {
 	Matches(ctx context.Context, hash, password string) (ok, outdated bool, err error)
 }
 
-// GuessLimit slows down networks that send many wrong passwords, and then rejects their
-// logins. It is a service of the node.
+// GuessLimit slows down networks that send many wrong passwords, and then rejects their logins. It is a service of the node.
 type GuessLimit interface {
 	Guess(ctx context.Context, address string) error
 }
