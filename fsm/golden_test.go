@@ -70,7 +70,10 @@ func TestLogsOfOlderLevels(t *testing.T) {
 		t.Fatal(files, err)
 	}
 	for _, file := range files {
-		t.Run(filepath.Base(file), func(t *testing.T) { replay(t, file) })
+		t.Run(filepath.Base(file), func(t *testing.T) {
+			t.Parallel()
+			replay(t, file)
+		})
 	}
 }
 
@@ -88,12 +91,13 @@ func replay(t *testing.T, file string) {
 	lines := bufio.NewScanner(text)
 	lines.Buffer(nil, 1<<20)
 	var m *fsm.Machine
+	catalog := op.NewCatalog(core.Sets()...)
 	name, n, logs, parted := "", uint64(0), 0, false
 	for lines.Scan() {
 		data, digest, ok := strings.Cut(lines.Text(), " ")
 		if !ok {
 			name, n, logs, parted = data, 0, logs+1, false
-			if m, err = fsm.New(memdb.New(), op.NewCatalog(core.Sets()...), access.Authorizer{}); err != nil {
+			if m, err = fsm.New(memdb.New(), catalog, access.Authorizer{}); err != nil {
 				t.Fatal(err)
 			}
 			continue

@@ -342,6 +342,7 @@ func TestVisible(t *testing.T) {
 // TestWalkIsBounded gives a member a thousand revoked shares before a live one. The page must end
 // early and continue with a cursor.
 func TestWalkIsBounded(t *testing.T) {
+	t.Parallel()
 	if testing.Short() {
 		t.Skip("shares 1100 objects")
 	}

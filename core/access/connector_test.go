@@ -136,6 +136,7 @@ func (s *connected) comply() {
 }
 
 func TestReadersOfImports(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct {
 		change func(s *connected)
 		// cut is the explanation if the reader loses access.

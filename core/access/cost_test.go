@@ -169,6 +169,7 @@ func (s *manyScopes) requests() []request {
 // Without any cache, requests read the same number of rows in twice as many scopes. Both sizes
 // exceed a page, whose objects are then all in different scopes.
 func TestRowsReadInManyScopes(t *testing.T) {
+	t.Parallel()
 	for _, l := range layouts {
 		t.Run(l.name, func(t *testing.T) {
 			before := map[string]int64{}

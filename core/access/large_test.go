@@ -67,6 +67,7 @@ func (s *grouped) largeGraph(r *rand.Rand) []urn.ID {
 // The graphs of the model are too small for the lookups that depend on sizes. On larger ones, these
 // must give the same memberships, decisions and lists as reading everything.
 func TestLargeGraphs(t *testing.T) {
+	t.Parallel()
 	for seed := range uint64(12) {
 		t.Run(strconv.FormatUint(seed, 10), func(t *testing.T) {
 			s, r := groupsAt(t, system.Level), rand.New(rand.NewPCG(seed, 0))

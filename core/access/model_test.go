@@ -22,6 +22,7 @@ import (
 	"github.com/weir-store/weir/core/tenancy/tuple"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit/stage"
+	"github.com/weir-store/weir/tests/size"
 )
 
 // facts is a simple model of the store, based on maps.
@@ -475,6 +476,7 @@ func (w *modelTest) grow(r *rapid.T) {
 // TestDecideAgreesWithModel compares decisions, lists and checks with the model on random
 // histories, for the current and for earlier revisions.
 func TestDecideAgreesWithModel(t *testing.T) {
+	size.Checks(t, 15)
 	rapid.Check(t, func(r *rapid.T) {
 		w := newModelTest(t)
 		w.grow(r)

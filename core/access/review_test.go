@@ -24,6 +24,7 @@ import (
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit"
+	"github.com/weir-store/weir/tests/size"
 )
 
 // changes are the commands of a random history. Each placeholder is replaced by a random value of its
@@ -169,7 +170,7 @@ func (w *reviewWorld) changeConnector(name string) {
 	}
 }
 
-var seeds = flag.Uint64("seeds", 30, "number of random worlds for each test")
+var seeds = flag.Uint64("seeds", size.Of[uint64](8, 30), "number of random worlds for each test")
 
 // worlds runs a test on many random worlds.
 func worlds(t *testing.T, test func(w *reviewWorld)) {
@@ -314,6 +315,7 @@ func (w *reviewWorld) compareWho(at string) {
 
 // Each principal that access.check allows to read is listed once, now and in the past.
 func TestWhoAgreesWithCheck(t *testing.T) {
+	t.Parallel()
 	worlds(t, func(w *reviewWorld) {
 		for range 60 {
 			w.change(w.pick(changes))
@@ -326,6 +328,7 @@ func TestWhoAgreesWithCheck(t *testing.T) {
 
 // Decisions and lists agree with the independent computation of the compliance check.
 func TestDecisionsAgreeWithCompliance(t *testing.T) {
+	t.Parallel()
 	worlds(t, func(w *reviewWorld) {
 		for range 60 {
 			w.change(w.pick(changes))
@@ -366,6 +369,7 @@ func (w *reviewWorld) moments(first uint64) (found []when) {
 
 // The history has an item exactly where the answer of access.check changes.
 func TestHistoryAgreesWithCheck(t *testing.T) {
+	t.Parallel()
 	worlds(t, func(w *reviewWorld) {
 		first := w.Engine.Published()
 		for range 60 {
@@ -402,6 +406,7 @@ func TestHistoryAgreesWithCheck(t *testing.T) {
 
 // The readers of a period are all principals that access.check allowed to read at some time in it.
 func TestReadersOfPeriodAgreeWithCheck(t *testing.T) {
+	t.Parallel()
 	worlds(t, func(w *reviewWorld) {
 		first := w.Engine.Published()
 		for range 60 {

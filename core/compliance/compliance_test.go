@@ -30,6 +30,7 @@ import (
 	"github.com/weir-store/weir/storage"
 	"github.com/weir-store/weir/storage/key"
 	"github.com/weir-store/weir/storage/memdb"
+	"github.com/weir-store/weir/tests/size"
 )
 
 // store is a small store that contains rows of every kind.
@@ -192,6 +193,7 @@ func TestEachLayerIsChecked(t *testing.T) {
 
 // TestPlantedDefects damages one row for each check, which must detect it.
 func TestPlantedDefects(t *testing.T) {
+	t.Parallel()
 	if testing.Short() {
 		t.Skip("checks a whole store for each defect")
 	}
@@ -270,7 +272,7 @@ func checkParts(t *testing.T, s *store, whole []compliance.Result) {
 	for i := range whole {
 		whole[i].Checked = 0
 	}
-	for budget := 1; budget < 12; budget++ {
+	for _, budget := range size.Of([]int{1, 7}, []int{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11}) {
 		parts := s.inParts(budget)
 		for i := range parts {
 			parts[i].Checked = 0

@@ -39,6 +39,7 @@ func editFirst[R any](s *store, space key.Space, fits func(*R) bool, change func
 }
 
 func TestPlantedDefectsOfConnectors(t *testing.T) {
+	t.Parallel()
 	row := func(change func(*connector.Row)) func(*store) {
 		return func(s *store) { editFirst(s, key.Connector, nil, change) }
 	}

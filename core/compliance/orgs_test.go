@@ -246,6 +246,7 @@ var damages = []struct {
 }
 
 func TestPlantedDefectsOfOrganizations(t *testing.T) {
+	t.Parallel()
 	for _, x := range damages {
 		t.Run(x.name, func(t *testing.T) {
 			s := newOrgStore(t)

@@ -128,6 +128,7 @@ func TestNumbers(t *testing.T) {
 
 // The receiver holds version 2 of object 1 before each case.
 func TestOutcomes(t *testing.T) {
+	t.Parallel()
 	const held, next = `{"v":2}`, `{"title":"<script>", "total":1.10}`
 	const suspended = "not-active[{state suspended}]"
 	for _, c := range []struct {

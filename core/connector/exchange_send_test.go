@@ -113,6 +113,7 @@ func TestForgedReceipts(t *testing.T) {
 
 // The fullest batches fit into a request, and their commands into the log of the receiver.
 func TestLargestBatches(t *testing.T) {
+	t.Parallel()
 	const maxRequest = 1 << 20
 	longest := func(filler string) string { return "a" + strings.Repeat(filler, wire.MaxName-2) + "z" }
 	for _, c := range []struct {

@@ -100,6 +100,7 @@ func play(t *testing.T, a *side, script string) {
 }
 
 func TestStates(t *testing.T) {
+	t.Parallel()
 	const active = "a.approve b.approve a.send b.send "
 	for script, want := range map[string]string{
 		"a.approve a.send b.send":                          "pending pending",

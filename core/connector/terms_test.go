@@ -93,6 +93,7 @@ func TestConcurrentProposals(t *testing.T) {
 
 // After any actions of the administrators and any deliveries, both sides end with the same terms and the same objects.
 func TestRandomHistoriesConverge(t *testing.T) {
+	t.Parallel()
 	for seed := range *histories {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			r := rand.New(rand.NewPCG(seed, 1))
@@ -274,6 +275,7 @@ func TestWithdrawalByTermsAndRulesShortensTheLease(t *testing.T) {
 }
 
 func TestControlStatementsHaveARate(t *testing.T) {
+	t.Parallel()
 	a, b := connected(t)
 	send := func(action string) error {
 		s, growth := b.Forge(action, `{"padding":"`+strings.Repeat("x ", 90<<10)+`","reason":"operator"}`)

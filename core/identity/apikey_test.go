@@ -278,6 +278,7 @@ func TestSecretsDoNotComeBack(t *testing.T) {
 
 // A principal with the maximum number of keys can create a new one when another has ended.
 func TestKeysAreBounded(t *testing.T) {
+	t.Parallel()
 	if testing.Short() {
 		t.Skip("creates 1000 keys")
 	}

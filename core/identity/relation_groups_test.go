@@ -16,6 +16,7 @@ import (
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit/stage"
+	"github.com/weir-store/weir/tests/size"
 )
 
 // groupsModel is a graph of principals with the relationships between them.
@@ -132,6 +133,7 @@ func membersOf(v state.View, group urn.ID, rows int) (found []urn.ID) {
 // TestGroupsAgreeWithModel compares the groups of all principals and the members of all groups with
 // a model that follows every way, on random graphs with nested groups and cycles.
 func TestGroupsAgreeWithModel(t *testing.T) {
+	size.Checks(t, 25)
 	kinds := map[urn.ID]string{"usr_01890a5d0c1e7000a0000000000000e1": "user", "carl": "user", "usr_01890a5d0c1e7000a0000000000000e2": "user", "app": "service"}
 	for i := range 6 {
 		kinds[urn.ID(fmt.Sprintf("group%d", i))] = []string{"group", "team"}[i%2]

@@ -14,7 +14,7 @@ import (
 	"github.com/weir-store/weir/core/secrets/rotation"
 )
 
-var seeds = flag.Int("seeds", 4, "number of random histories in TestModel")
+var seeds = flag.Int("seeds", 4, "number of random histories in TestRotationModel")
 
 // rotationModel predicts the state of a rotation, and has the passwords of the external system.
 type rotationModel struct {

@@ -11,6 +11,7 @@ import (
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/storage/badgerdb"
+	"github.com/weir-store/weir/tests/size"
 )
 
 // onDisk returns a store with the storage engine of real nodes.
@@ -30,12 +31,9 @@ func onDisk(t *testing.T) *testStore {
 }
 
 // The cost of a rollback does not depend on the number of later changes: it writes one entry and
-// one version. go test ./core/temporal -run Length -v shows the times.
+// one version. go test -tags e2e ./core/temporal -run Length -v shows the times.
 func TestLengthCostsNothing(t *testing.T) {
-	updates := 10_000
-	if testing.Short() {
-		updates = 500
-	}
+	updates := size.Of(500, 10_000)
 	p := onDisk(t)
 	var o objects.Object
 	p.newNote(`{}`)

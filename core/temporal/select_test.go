@@ -159,6 +159,7 @@ func TestRollBackActor(t *testing.T) {
 // A selection of more entities than one call can roll back takes several calls. Each entity is rolled
 // back by one of them, and a dry run has the same steps.
 func TestRollBackInSteps(t *testing.T) {
+	t.Parallel()
 	p := setUp(t)
 	byAlice := within{p.alice, "request-1"}
 	var ids []urn.ID
@@ -328,6 +329,7 @@ func (m model) without(overwrite bool) string {
 // Two actors change objects at random and roll some changes back. Then all changes of one of them are
 // rolled back: the result equals a model.
 func TestRandomChangesOfActor(t *testing.T) {
+	t.Parallel()
 	seeds := 30
 	if testing.Short() {
 		seeds = 10
@@ -374,6 +376,7 @@ func TestRandomChangesOfActor(t *testing.T) {
 
 // A partial rollback continues after a step in which everything is denied.
 func TestPartialStepWithoutSuccess(t *testing.T) {
+	t.Parallel()
 	p := setUp(t)
 	var byAlice op.Runner = within{p.alice, "request-1"}
 	large := objects.CreateInput{Type: "note", Data: op.JSON(`{"a":"` + strings.Repeat("x", 250_000) + `"}`)}

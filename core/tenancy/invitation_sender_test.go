@@ -177,6 +177,7 @@ func TestManyInvitations(t *testing.T) {
 
 // A change of role is not slowed down by many invitations that stay valid.
 func TestManyValidInvitations(t *testing.T) {
+	t.Parallel()
 	engine := &testkit.Walks{Engine: memdb.New()}
 	y := newInvitationFixtureOn(t, engine)
 	m := y.join(dan, tenancy.Owner)

@@ -206,19 +206,13 @@ func TestMembersPages(t *testing.T) {
 	}
 }
 
-// These tables write rows directly, without their indexes.
-var (
-	scopeRows = state.NewTable(state.Spec[tenancy.Header]{
-		Space: key.Scope,
-		Key:   func(h *tenancy.Header) key.Key { return state.Key(key.Scope, h.ID) },
-	})
-	membershipRows = state.NewTable(state.Spec[tenancy.Membership]{
-		Space: key.Membership,
-		Key: func(m *tenancy.Membership) key.Key {
-			return state.Key(key.Membership, string(m.PrincipalID), m.ScopeID, m.ID)
-		},
-	})
-)
+// memberships writes rows directly, without their indexes.
+var memberships = state.NewTable(state.Spec[tenancy.Membership]{
+	Space: key.Membership,
+	Key: func(m *tenancy.Membership) key.Key {
+		return state.Key(key.Membership, string(m.PrincipalID), m.ScopeID, m.ID)
+	},
+})
 
 // organization stores an organization of alice's with a plain scope below it and an object
 // shared there.
@@ -226,7 +220,7 @@ func (tr *fixture) organization() (org, below, object urn.ID) {
 	tr.t.Helper()
 	org = "org_01890a5d0c1e7000a0000000000000aa"
 	tr.Change(func(tx *op.Tx) {
-		scopeRows.Put(tx.Tx, &tenancy.Header{ID: org, Kind: tenancy.KindOrg, OwnerID: "alice", CreatedAt: tx.Time(), Version: 1})
+		scopes.Put(tx.Tx, &tenancy.Header{ID: org, Kind: tenancy.KindOrg, OwnerID: "alice", CreatedAt: tx.Time(), Version: 1})
 	})
 	tr.storeMemberships(org, "alice", tenancy.Membership{ID: member(100), Role: tenancy.Owner, Status: tenancy.StatusActive, CreatedAt: tr.Now})
 	below = tr.create("alice", org)
@@ -240,7 +234,7 @@ func (tr *fixture) storeMemberships(scope, principal urn.ID, rows ...tenancy.Mem
 	tr.Change(func(tx *op.Tx) {
 		for i := range rows {
 			rows[i].ScopeID, rows[i].PrincipalID = scope, principal
-			membershipRows.Put(tx.Tx, &rows[i])
+			memberships.Put(tx.Tx, &rows[i])
 		}
 	})
 }

@@ -194,6 +194,7 @@ func (m *model) transfer(as urn.ID, i, j int, role tenancy.Role) fault.Code {
 // TestRandomMemberships compares the results with the model on random histories, and checks
 // that there is always an owner.
 func TestRandomMemberships(t *testing.T) {
+	t.Parallel()
 	seeds := uint64(60)
 	if testing.Short() {
 		seeds = 10

@@ -13,11 +13,13 @@ import (
 	"github.com/weir-store/weir/core/tenancy/tuple"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit/stage"
+	"github.com/weir-store/weir/tests/size"
 )
 
 // TestCheckAgreesWithLists compares check with the lists by subject and by object on random
 // histories.
 func TestCheckAgreesWithLists(t *testing.T) {
+	size.Checks(t, 25)
 	relations := []string{"owner", "admin", "editor", "member", "viewer", "guest", "reviewer", "parent"}
 	users := []urn.ID{bea, cyd, sam}
 	rapid.Check(t, func(r *rapid.T) {
