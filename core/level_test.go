@@ -68,8 +68,17 @@ func TestWhatApplyReadsOfDeclarationsStays(t *testing.T) {
 		if o.Kind != op.KindCommand || o.Internal {
 			continue
 		}
-		if line := fmt.Sprintf("%s cost=%d relief=%v entry=%v", o.Name, o.Cost, o.Relief, o.Entry); !slices.Contains(known, line) {
-			t.Errorf("%s:%d: testdata/judged.txt has no line %q; add it if the command is new", o.File, o.Line, line)
+		switch line := fmt.Sprintf("%s cost=%d relief=%v entry=%v", o.Name, o.Cost, o.Relief, o.Entry); {
+		case slices.Contains(known, line):
+		case *update && !strings.Contains("\n"+string(b), "\n"+o.Name+" "):
+			known = append(known, line)
+		default:
+			t.Errorf("%s:%d: testdata/judged.txt has no line %q; run go generate ./core if the command is new", o.File, o.Line, line)
+		}
+	}
+	if *update {
+		if err := os.WriteFile("testdata/judged.txt", []byte(strings.Join(known, "\n")+"\n"), 0o644); err != nil {
+			t.Fatal(err)
 		}
 	}
 }

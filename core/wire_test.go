@@ -14,7 +14,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 )
 
-//go:generate go test . -run TestWire -update
+//go:generate go test . -run TestWire|TestWhatApplyReads -update
 
 var update = flag.Bool("update", false, "update the golden file")
 
