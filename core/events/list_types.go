@@ -2,9 +2,11 @@ package events
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/record"
 )
 
 // EventType describes a type of events.
@@ -44,7 +46,12 @@ var Types = op.NewQuery(Ops, op.Spec[op.Nothing, EventTypes]{
 		{custom + ".*", custom, "An application sent an event with event.emit."},
 		{inbound + ".*", inbound, "Another system sent a webhook to the source with this name."},
 	}
-	for _, s := range sources {
+	entities := slices.Clone(sources)
+	for _, k := range record.Kinds() {
+		entities = append(entities, sourceOfKind(k))
+	}
+	slices.SortFunc(entities, func(a, b source) int { return cmp.Compare(a.entity, b.entity) })
+	for _, s := range entities {
 		for word := range strings.FieldsSeq(s.words) {
 			all = append(all, EventType{s.entity + "." + word, s.entity, s.noun + " " + cmp.Or(phrases[word], "was "+word) + "."})
 		}

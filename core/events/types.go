@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/identity/relation"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/record"
 	"github.com/weir-store/weir/core/secrets"
 	"github.com/weir-store/weir/core/secrets/leak"
 	"github.com/weir-store/weir/core/secrets/rotation"
@@ -24,7 +25,7 @@ type source struct {
 	words string
 }
 
-// sources lists all event types. A new layer adds its entities here, and its actions to verbs or to Silent.
+// sources lists the event types of the entities that are not kinds of core/record. A new action goes into verbs or Silent.
 var sources = []source{
 	{"auditor", "An auditor of an organization", "", "created revoked restored"},
 	{"cluster", "The cluster", "", "updated restored"},
@@ -34,7 +35,6 @@ var sources = []source{
 	{"hold", "A legal hold", "", "created updated"},
 	{"identifier", "An identifier of a user", "", "created updated revoked restored"},
 	{"impersonation", "An impersonation", "impersonation.get", "started stopped restored"},
-	{"inbox_source", "A source of inbound webhooks", "inbox.get", "created updated transferred archived restored"},
 	{"invitation", "An invitation", "invitation.get", "created accepted declined revoked expired restored"},
 	{"job", "A job", "job.get", "created completed dead cancelled"},
 	{"join_token", "A join token", "", "created updated revoked restored"},
@@ -44,7 +44,6 @@ var sources = []source{
 	{"mfa_policy", "A policy for multi-factor authentication", "", "updated"},
 	{"node", "A member of the cluster", "", "created updated revoked"},
 	{"notification_preferences", "The set of notification preferences of a principal", "", "updated restored"},
-	{"notification_rule", "A notification rule", "notification_rule.get", "created updated transferred archived restored"},
 	{"object", "An object", "object.get", "created updated deleted transferred restored"},
 	{"object_type", "An object type", "object_type.get", "updated restored"},
 	{"oidc_provider", "An identity provider", "", "created updated revoked restored"},
@@ -60,7 +59,6 @@ var sources = []source{
 	{"role", "A role", "role.get", "created updated lifecycle_changed restored"},
 	{"rule", "A rule", "rule.get", "created updated lifecycle_changed restored"},
 	{"rule_binding", "A binding of a rule", "", "created updated restored"},
-	{"schedule", "A schedule", "schedule.get", "created updated transferred paused resumed skipped finished archived restored"},
 	{"scope", "A scope or an organization", "scope.get", "created updated lifecycle_changed archived restored"},
 	{"secret", "A secret", "secret.get", "created updated archived rotation_due rotation_failed compromised leak_detected restored"},
 	{"secret_policy", "The policy of a classification of secrets", "secret.class_policy", "updated restored"},
@@ -69,7 +67,6 @@ var sources = []source{
 	{"share", "A share link", "share.get", "created used revoked restored"},
 	{"tuple", "A relationship tuple", "", "created updated deleted restored"},
 	{"tuple_rules", "The set of relation rules of a type", "tuple_rule.get", "updated restored"},
-	{"webhook", "A webhook endpoint", "webhook.get", "created updated transferred paused resumed disabled archived restored test"},
 	{"witness", "A witness of the audit trail", "", "created updated revoked restored"},
 	{"witnessed_log", "A witnessed log", "", "created updated revoked restored"},
 }
@@ -149,7 +146,18 @@ func sourceOf(entity string) source {
 	if i := slices.IndexFunc(sources, func(s source) bool { return s.entity == entity }); i >= 0 {
 		return sources[i]
 	}
+	if k, ok := record.KindOf(entity); ok {
+		return sourceOfKind(k)
+	}
 	return source{}
+}
+
+func sourceOfKind(k *record.Info) source {
+	article := "A "
+	if strings.IndexAny(k.Noun, "aeio") == 0 {
+		article = "An "
+	}
+	return source{k.Entity, article + k.Noun, k.Set.Noun + ".get", k.Events}
 }
 
 // typeOf returns the event type of an entry, or "" if it has none.

@@ -311,6 +311,9 @@ type Access struct {
 	// special is the function of Or, and specialFor describes the callers that it allows.
 	special    func(v View, in any) *Decision
 	specialFor string
+	// callers and faults are set by InHandler.
+	callers string
+	faults  []fault.Code
 	// inputs are the types that the functions take. Each must be the input type of the operation.
 	inputs []reflect.Type
 }
@@ -416,6 +419,12 @@ func (a Access) taking(input reflect.Type) Access {
 
 // exempts reports whether Always allows a call. It takes a copy of the view, which other calls then need not allocate.
 func (a *Access) exempts(v View, in any) bool { return a.always(&v, in) }
+
+// InHandler documents the check that the handler of an operation for Anyone makes: the callers that it allows, and its faults.
+func (a Access) InHandler(callers string, faults ...fault.Code) Access {
+	a.callers, a.faults = callers, faults
+	return a
+}
 
 // RulesInHandler leaves the rules that deny the operation to its handler, which calls View.CheckRules
 // after the checks that take precedence.

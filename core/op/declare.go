@@ -282,6 +282,8 @@ func usualRights(o *Operation) string {
 		return "the cluster itself"
 	case ruleAnyone:
 		switch {
+		case r.callers != "":
+			return r.callers
 		case o.Kind == KindCommand && slices.ContainsFunc(o.Input.Fields, func(f *Field) bool { return f.Format == "id" }):
 			return "every active principal with access to the entities in the input"
 		case o.Kind == KindCommand:
@@ -381,7 +383,7 @@ func declare(set *Set, kind Kind, typed typedSpec) *Operation {
 	o := &Operation{
 		Name: set.Noun + "." + s.Name, Noun: set.Noun, Verb: s.Name, Kind: kind,
 		Summary: s.Summary, Doc: s.Doc, Schema: max(s.Schema, 1), Since: max(s.Since, 1), Aliases: s.Aliases, Status: s.Status,
-		Faults: s.Faults, Undo: s.Undo, Versioned: s.Versioned, Input: inputOf(in, s.Name), Output: shapeOf(out),
+		Faults: slices.Concat(s.Access.faults, s.Faults), Undo: s.Undo, Versioned: s.Versioned, Input: inputOf(in, s.Name), Output: shapeOf(out),
 		Example: s.Example, Result: s.Result, Relief: s.Relief, Growth: s.Growth, Alone: s.Alone, Entry: s.Entry, Form: s.Form,
 		Cacheable: s.Cacheable, Cost: cmp.Or(s.Cost, 1), Deprecated: s.Deprecated, Signed: s.Signed, ShortKeys: s.ShortKeys, Needs: s.Needs,
 		IgnoresImpersonation: set.IgnoresImpersonation, credentials: set.Credentials, inOrgs: set.InOrgs,

@@ -85,16 +85,6 @@ type Right struct {
 	OrgID urn.ID
 }
 
-// ManagerRights returns the rights of those that manage a record: the administrators of its scope if it has one, its owner, and
-// cluster administrators.
-func ManagerRights(owner, scope urn.ID) []Right {
-	rights := []Right{{Target: Principal(owner), Level: Own}, {Permission: Administer}}
-	if scope == "" {
-		return rights
-	}
-	return append([]Right{{Target: Scope(scope), Level: Admin}}, rights...)
-}
-
 // Entity declares a kind of entity whose history can be shown and rolled back. It is declared by
 // the package that owns the rows.
 type Entity struct {

@@ -57,7 +57,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Schedule]{
 		ID: tx.NewID(prefix), OwnerID: origin.OwnerID, OrgID: origin.OrgID, CreatedAt: tx.Time(), Indexed: consent.Enabled(tx),
 		Content: Content{Settings: in.withDefaults(), Job: in.Job, Restrictions: origin.Restrictions, Status: Active},
 	}
-	s.save(tx, "create", &Row{}, in.Forecast)
+	s.save(tx, "create", nil, in.Forecast)
 	return s.show(tx.View()), nil
 })
 
@@ -75,13 +75,13 @@ func (s Settings) withDefaults() Settings {
 func (s *Settings) check() *fault.Fault {
 	switch {
 	case s.Cron == "" && s.IntervalSeconds == 0:
-		return invalid("cron", "or interval_seconds is required")
+		return fault.Invalid("/cron", "or interval_seconds is required")
 	case s.Cron != "" && s.IntervalSeconds != 0:
-		return invalid("interval_seconds", "must not be combined with cron; omit one of them")
+		return fault.Invalid("/interval_seconds", "must not be combined with cron; omit one of them")
 	case s.Cron == "" && cmp.Or(s.Timezone, utc) != utc:
-		return invalid("timezone", "applies only to cron; omit it, or use cron instead of interval_seconds")
+		return fault.Invalid("/timezone", "applies only to cron; omit it, or use cron instead of interval_seconds")
 	case s.EndAt != 0 && s.EndAt < s.StartAt:
-		return invalid("end_at", "must not be before start_at")
+		return fault.Invalid("/end_at", "must not be before start_at")
 	}
 	return nil
 }

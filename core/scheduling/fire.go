@@ -6,6 +6,7 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/scheduling/job"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
@@ -61,7 +62,7 @@ var Fire = op.NewCommand(Ops, op.Spec[FireInput, FireResult]{
 	Since:   job.Since,
 	Summary: "Create the jobs of schedules that are due.",
 	Access:  op.Internal("create"),
-	Example: FireInput{Items: []Firing{{ID: exampleID, Revision: 42, Due: []state.Time{exampleTime}, Next: exampleTime + 60*second, Then: exampleTime + 120*second}}},
+	Example: FireInput{Items: []Firing{{ID: exampleID, Revision: 42, Due: []state.Time{sample.Time}, Next: sample.Time + 60*second, Then: sample.Time + 120*second}}},
 	Undo:    op.Final("the time has passed"),
 	Growth:  true,
 }, func(tx *op.Tx, in FireInput) (out FireResult, _ error) {
@@ -115,11 +116,8 @@ func (r *firingRun) fire(f *Firing) bool {
 		p.After = times[done]
 	}
 	if p.Next, p.Then = times[done], times[done+1]; p.Next == 0 || s.endsBefore(p.Next) {
-		before := *s
-		s.Status = Finished
-		s.put(r.tx)
+		schedules.SetStatus(r.tx, "finish", s, Finished)
 		r.rewritten += len(s.Job.Sealed)
-		s.recordChange(r.tx, "finish", &before)
 	}
 	p.put(r.tx, s)
 	return true
@@ -140,7 +138,7 @@ func (r *firingRun) occur(s *Row, p *Progress, at state.Time) {
 		}
 	}
 	if reason != p.LastSkipReason || p.LastRunAt > p.LastSkippedAt {
-		r.tx.Record(s.record("skip", fault.Member{Name: "reason", Value: reason}))
+		r.tx.Record(schedules.Entry("skip", s, fault.Member{Name: "reason", Value: reason}))
 	}
 	p.LastSkippedAt, p.LastSkipReason = at, reason
 }

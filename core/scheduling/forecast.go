@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"github.com/weir-store/weir/core/calendar"
+	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -43,7 +44,7 @@ func newForecast(env op.Env, t Timing, now state.Time) (*Forecast, error) {
 		f.Times = append(f.Times, at)
 	}
 	if len(f.Times) == 0 || f.Times[0] > f.From+horizon {
-		return nil, invalid("cron", "has no occurrence in the next 5 years; check the day of month and the month")
+		return nil, fault.Invalid("/cron", "has no occurrence in the next 5 years; check the day of month and the month")
 	}
 	return f, nil
 }

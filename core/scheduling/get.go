@@ -3,8 +3,9 @@ package scheduling
 import (
 	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/access/owned"
-	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/record"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/scheduling/job"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -65,19 +66,15 @@ type Input struct {
 var Get = op.NewQuery(Ops, op.Spec[Input, Schedule]{
 	Name:    "get",
 	Summary: "Show a schedule with its next and last run.",
-	Doc:     "For its owner, the administrators of its scope and the owners of its organization. Only the owner sees the payload.",
+	Doc:     "Only the owner sees the payload.",
 	Route:   "GET /v1/schedules/{id}",
-	Access:  op.Anyone("read"),
-	Faults:  []fault.Code{fault.NotFound},
+	Access:  schedules.Seen("read"),
 	Example: Input{ID: exampleID},
 	Result:  example,
 }, func(v *op.View, in Input) (Schedule, error) {
-	if _, err := findManaged(v, "read", in.ID); err != nil {
+	s, err := schedules.Get(v, in.ID)
+	if err != nil {
 		return Schedule{}, err
-	}
-	s, ok := Find(v, in.ID)
-	if !ok {
-		return Schedule{}, op.NotFound()
 	}
 	return s.show(v), nil
 })
@@ -93,35 +90,31 @@ type ListInput struct {
 
 // List returns the schedules that the caller can manage.
 var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Schedule]]{
-	Name:     "list",
-	Schema:   2,
-	Summary:  "List your schedules and the schedules of the scopes that you administer.",
-	Route:    "GET /v1/schedules",
-	Access:   op.Anyone("list"),
-	Faults:   []fault.Code{fault.InvalidCursor},
-	Result:   op.NewPage([]Schedule{exampleRow.summary()}, ""),
-	Validate: func(in *ListInput) *fault.Fault { return in.CheckCursor(prefix) },
+	Name:    "list",
+	Schema:  2,
+	Summary: "List your schedules and the schedules of the scopes that you administer.",
+	Route:   "GET /v1/schedules",
+	Access:  op.Anyone("list"),
+	Result:  op.NewPage([]Schedule{exampleRow.summary()}, ""),
+	Cursor:  []string{prefix},
 }, func(v *op.View, in ListInput) (op.Page[Schedule], error) {
-	from := owned.Selection{All: in.All, ScopeID: in.ScopeID, Paging: in.Paging}
+	from := record.Selection{All: in.All, ScopeID: in.ScopeID, Paging: in.Paging}
 	if in.ScopeID == "" {
-		from.Scopes = job.JoinedScopes(v)
+		from.Scopes = owned.JoinedScopes(v)
 	}
 	if in.Accepted {
 		v = access.OnlyAccepted(v)
 	}
-	return owned.List(v, kind, from, func(s *Row) (Schedule, bool) {
-		return s.listed(v), s.Status == in.Status || in.Status == "" && s.Status != Archived
+	return record.PageOf(v, schedules, from, func(s *Row) (Schedule, bool) {
+		return s.listed(v), record.HasStatus(s.Status, in.Status)
 	}), nil
 })
 
-const (
-	exampleID   urn.ID = "sch_01890a5d0c1e7000a000000000000080"
-	exampleTime        = state.Time(1767225600000000)
-)
+const exampleID urn.ID = "sch_01890a5d0c1e7000a000000000000080"
 
 var (
 	exampleJob = job.Template{Definition: job.Definition{Queue: "reports", Name: "report.render"}}
-	exampleRow = Row{ID: exampleID, OwnerID: "alice", Version: 1, CreatedAt: exampleTime, UpdatedAt: exampleTime, Content: Content{
+	exampleRow = Row{ID: exampleID, OwnerID: "alice", Version: 1, CreatedAt: sample.Time, UpdatedAt: sample.Time, Content: Content{
 		Settings: Settings{Name: "daily report", Timing: Timing{Cron: "0 9 * * MON-FRI", Timezone: "Europe/Berlin"}}.withDefaults(), Job: exampleJob, Status: Active,
 	}}
 	example = exampleWith(Active)
@@ -130,7 +123,7 @@ var (
 func exampleWith(status string) Schedule {
 	s := exampleRow.summary()
 	if s.Status = status; status == Active {
-		s.NextRunAt = exampleTime + 8*3600*second
+		s.NextRunAt = sample.Time + 8*3600*second
 	}
 	return s
 }

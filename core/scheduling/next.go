@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/weir-store/weir/core/calendar"
-	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 )
@@ -29,13 +28,12 @@ var Next = op.NewQuery(Ops, op.Spec[NextInput, Upcoming]{
 	Summary: "Show the next times of a schedule, in its time zone.",
 	Doc:     "The times include the jitter. For a paused schedule, they are those that follow if it is resumed now.",
 	Route:   "GET /v1/schedules/{id}/next",
-	Access:  op.Anyone("read"),
-	Faults:  []fault.Code{fault.NotFound},
+	Access:  schedules.Managed("read"),
 	Example: NextInput{Input: Input{ID: exampleID}, N: 2},
 	Result:  Upcoming{Timezone: example.Timezone, Items: []string{"2026-01-01T09:00:00+01:00", "2026-01-02T09:00:00+01:00"}},
 	Needs:   needs,
 }, func(v *op.View, in NextInput) (Upcoming, error) {
-	s, err := findManaged(v, "read", in.ID)
+	s, err := schedules.FindManaged(v, "read", in.ID)
 	if err != nil {
 		return Upcoming{}, err
 	}

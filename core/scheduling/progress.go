@@ -33,14 +33,10 @@ type Progress struct {
 }
 
 var (
-	byDueTime = &state.Index[Progress]{Space: key.ScheduleDue, Keys: func(p *Progress, add func(key.Key)) {
-		if p.DueAt != 0 {
-			add(state.Key(key.ScheduleDue, p.DueAt, p.ID))
-		}
-	}}
-	progress = state.NewTable(state.Spec[Progress]{
+	byDueTime = state.IndexOn(key.ScheduleDue, func(p *Progress) []any { return state.If(p.DueAt != 0, p.DueAt, p.ID) })
+	progress  = state.NewTable(state.Spec[Progress]{
 		Space:      key.ScheduleProgress,
-		Key:        func(p *Progress) key.Key { return state.Key(key.ScheduleProgress, p.ID) },
+		Parts:      func(p *Progress) []any { return []any{p.ID} },
 		Indexes:    []*state.Index[Progress]{byDueTime},
 		References: func(p *Progress, to func(key.Key)) { to(state.Key(key.Schedule, p.ID)) },
 	})
@@ -48,7 +44,7 @@ var (
 
 // ProgressOf returns the progress of a schedule. The view must be of the newest state.
 func ProgressOf(v state.View, id urn.ID) *Progress {
-	if p, ok := progress.Get(v, state.Key(key.ScheduleProgress, id)); ok {
+	if p, ok := progress.Find(v, id); ok {
 		return p
 	}
 	return &Progress{ID: id}

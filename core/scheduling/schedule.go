@@ -3,12 +3,14 @@
 package scheduling
 
 import (
+	"cmp"
 	"reflect"
 
 	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/record"
 	"github.com/weir-store/weir/core/scheduling/job"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -88,101 +90,65 @@ type Row struct {
 	Version   uint64     `cbor:"5,keyasint"`
 	CreatedAt state.Time `cbor:"6,keyasint"`
 	UpdatedAt state.Time `cbor:"7,keyasint"`
-	// Indexed is owned.Record.Indexed.
+	// Indexed is record.Fields.Indexed.
 	Indexed bool `cbor:"8,keyasint,omitempty"`
 }
 
-var (
-	byOwner = &state.Index[Row]{Space: key.ScheduleOwner, Keys: func(s *Row, add func(key.Key)) {
-		add(state.Key(key.ScheduleOwner, string(s.OwnerID), s.ID))
-	}}
-	byScope = &state.Index[Row]{Space: key.ScheduleScope, Keys: func(s *Row, add func(key.Key)) {
-		if s.ScopeID != "" {
-			add(state.Key(key.ScheduleScope, s.ScopeID, s.ID))
-		}
-	}}
-	openByOwner = &state.Index[Row]{Space: key.ScheduleOpen, Keys: func(s *Row, add func(key.Key)) {
-		if s.Status != Archived {
-			add(state.Key(key.ScheduleOpen, string(s.OwnerID), s.ID))
-		}
-	}}
-	byOrg     = owned.OrgIndex(key.ScheduleOrg, (*Row).owned)
-	schedules = state.NewTable(state.Spec[Row]{
-		Space:   key.Schedule,
-		Key:     func(s *Row) key.Key { return state.Key(key.Schedule, s.ID) },
-		Indexes: []*state.Index[Row]{byOwner, byScope, openByOwner, byOrg},
-		References: func(s *Row, to func(key.Key)) {
-			if to(state.Key(key.Principal, string(s.OwnerID))); s.ScopeID != "" {
-				to(state.Key(key.Scope, s.ScopeID))
-			}
-		},
-	})
-	kind = &owned.Kind[Row]{Space: key.Schedule, Table: schedules, ByOwner: byOwner, ByScope: byScope, ByOrg: byOrg, Of: (*Row).owned}
-)
+var openByOwner = state.IndexOn(key.ScheduleOpen, func(s *Row) []any { return state.If(s.Status != Archived, string(s.OwnerID), s.ID) })
 
-func (s *Row) owned() owned.Record {
-	return owned.Record{ID: s.ID, OwnerID: s.OwnerID, ScopeID: s.ScopeID, OrgID: s.OrgID, Indexed: s.Indexed}
+// After a rollback, the jobs that were created stay, and no occurrence is repeated.
+var schedules = record.Declare(Ops, record.Kind[Row]{
+	Entity: Entity, Prefix: prefix, Noun: "schedule", Since: job.Since,
+	Spaces:  record.Spaces{Rows: key.Schedule, ByOwner: key.ScheduleOwner, ByScope: key.ScheduleScope, ByOrg: key.ScheduleOrg},
+	Indexes: []*state.Index[Row]{openByOwner},
+	Content: func(s *Row) []any { return []any{&s.Content} },
+	Manage:  owned.Managers, Rollback: owned.Owner,
+	Events: "created updated transferred paused resumed skipped finished archived restored",
+	State:  func(s *Row) any { return s.summary() },
+	Fields: (*Row).fields,
+	Released: &record.Released{
+		ArchivedCode: fault.InvalidTransition, ArchivedDetail: "the schedule is archived; create a new one",
+		Unchanged: op.NothingToRevert("the schedule already has these settings"), IgnoresRules: true,
+	},
+}).OnRollback(func(tx *op.Tx, s, before *Row) error {
+	if !reflect.DeepEqual(s, before) && s.Status != Archived && isArchived(tx, s.OwnerID) {
+		return fault.New(fault.PreconditionFailed, "the owner of the schedule is archived; restore the owner first")
+	}
+	s.updateProgress(tx, before, nil)
+	return nil
+})
+
+func (s *Row) fields() record.Fields {
+	return record.Fields{
+		Record: owned.Record{ID: s.ID, OwnerID: s.OwnerID, ScopeID: s.ScopeID, OrgID: s.OrgID}, Indexed: s.Indexed,
+		Name: &s.Name, Status: &s.Status, Version: &s.Version, UpdatedAt: &s.UpdatedAt,
+	}
 }
 
 // Find returns a schedule.
-func Find(v state.View, id urn.ID) (*Row, bool) {
-	if !urn.IsValid(id, prefix) {
-		return nil, false
-	}
-	return schedules.Get(v, state.Key(key.Schedule, id))
-}
+func Find(v state.View, id urn.ID) (*Row, bool) { return schedules.Find(v, id) }
 
 // origin returns the origin of the job for an occurrence.
 func (s *Row) origin(at state.Time) job.Origin {
 	return job.Origin{OwnerID: s.OwnerID, ScopeID: s.ScopeID, OrgID: s.OrgID, ScheduleID: s.ID, ScheduledFor: at, Restrictions: s.Restrictions}
 }
 
-// store writes the next version of the schedule and its progress, unless nothing has changed. before is the zero Row for a new
-// schedule.
-func (s *Row) store(tx *op.Tx, before *Row, forecast *Forecast) (changed bool) {
+// updateProgress decides whether the schedule is finished, and writes its progress unless the schedule equals before.
+func (s *Row) updateProgress(tx *op.Tx, before *Row, forecast *Forecast) {
 	p := ProgressOf(tx, s.ID)
-	p.follow(s, before, tx.Time(), forecast)
-	if reflect.DeepEqual(s, before) {
-		return false
+	if p.follow(s, before, tx.Time(), forecast); !reflect.DeepEqual(s, before) {
+		p.put(tx, s)
 	}
-	p.put(tx, s)
-	s.put(tx)
-	return true
 }
 
-func (s *Row) put(tx *op.Tx) {
-	s.Version, s.UpdatedAt = s.Version+1, tx.Time()
-	schedules.Put(tx.Tx, s)
-}
-
-// save stores and records the schedule, unless nothing has changed.
+// save is Store.Save for the schedule and its progress.
 func (s *Row) save(tx *op.Tx, action string, before *Row, forecast *Forecast) {
-	if s.store(tx, before, forecast) {
-		s.recordChange(tx, action, before)
-	}
+	s.updateProgress(tx, cmp.Or(before, &Row{}), forecast)
+	schedules.Save(tx, action, s, before)
 }
 
 func (s *Row) setStatus(tx *op.Tx, action, status string, forecast *Forecast) {
 	before := *s
 	s.Status = status
 	s.save(tx, action, &before, forecast)
-}
-
-func (s *Row) recordChange(tx *op.Tx, action string, before *Row) {
-	r := s.record(action)
-	if r.After = s.summary(); before.ID != "" {
-		r.Before = before.summary()
-	}
-	tx.Record(r)
-}
-
-func (s *Row) record(action string, facts ...fault.Member) op.Record {
-	if s.OrgID != "" {
-		facts = append(facts, fault.Member{Name: "org_id", Value: string(s.OrgID)})
-	}
-	return op.Record{Action: action, Entity: Entity, TargetID: s.ID, ScopeID: s.ScopeID, Metadata: facts}
-}
-
-func invalid(member, detail string) *fault.Fault {
-	return fault.New(fault.ValidationFailed, "%s %s", member, detail).At(fault.Item{Pointer: "/" + member, Code: "invalid", Detail: detail})
 }

@@ -14,7 +14,7 @@ type skipRow struct {
 	At state.Time `cbor:"1,keyasint"`
 }
 
-var skips = state.NewTable(state.Spec[skipRow]{Space: key.ScheduleSkip, Key: func(*skipRow) key.Key { return state.Key(key.ScheduleSkip) }})
+var skips = state.TableOn(key.ScheduleSkip, func(*skipRow) []any { return nil })
 
 var _ = op.NewGuard(Ops, system.Resume, func(tx *op.Tx, _ system.PauseInput) error {
 	if system.Skips(tx) && system.LevelOf(tx) >= job.Since {
@@ -25,7 +25,7 @@ var _ = op.NewGuard(Ops, system.Resume, func(tx *op.Tx, _ system.PauseInput) err
 
 // droppedUntil returns the time up to which occurrences create no jobs; 0 if there is none.
 func droppedUntil(v state.View) state.Time {
-	if r, ok := skips.Get(v, state.Key(key.ScheduleSkip)); ok {
+	if r, ok := skips.Find(v); ok {
 		return r.At
 	}
 	return 0

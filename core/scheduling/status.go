@@ -8,7 +8,6 @@ import (
 	"github.com/weir-store/weir/core/scheduling/job"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/storage/key"
 )
 
 // Archive ends a schedule.
@@ -16,16 +15,14 @@ var Archive = op.NewCommand(Ops, op.Spec[Input, Schedule]{
 	Name:    "archive",
 	Since:   job.Since,
 	Summary: "Archive a schedule; its existing jobs stay.",
-	Doc:     "For its owner, the administrators of its scope and the owners of its organization.",
 	Route:   "DELETE /v1/schedules/{id}",
-	Access:  op.Anyone("archive"),
-	Faults:  []fault.Code{fault.NotFound},
+	Access:  schedules.Managed("archive"),
 	Example: Input{ID: exampleID},
 	Result:  exampleWith(Archived),
 	Undo:    op.Reversible("a rollback"),
 	Relief:  true,
 }, func(tx *op.Tx, in Input) (Schedule, error) {
-	s, err := findManaged(tx.View(), "archive", in.ID)
+	s, err := schedules.FindManaged(tx.View(), "archive", in.ID)
 	if err != nil {
 		return Schedule{}, err
 	}
@@ -38,10 +35,8 @@ var Pause = op.NewCommand(Ops, op.Spec[Input, Schedule]{
 	Name:    "pause",
 	Since:   job.Since,
 	Summary: "Pause a schedule; its occurrences are dropped until it is resumed.",
-	Doc:     "For its owner, the administrators of its scope and the owners of its organization.",
 	Route:   "POST /v1/schedules/{id}/pause",
-	Access:  op.Anyone("pause"),
-	Faults:  []fault.Code{fault.NotFound, fault.InvalidTransition},
+	Access:  schedules.Changed("pause"),
 	Example: Input{ID: exampleID},
 	Result:  exampleWith(Paused),
 	Undo:    op.Reversible("schedule.resume"),
@@ -59,10 +54,8 @@ var Resume = op.NewCommand(Ops, op.Spec[ResumeInput, Schedule]{
 	Name:    "resume",
 	Since:   job.Since,
 	Summary: "Resume a paused schedule with its next occurrence from now.",
-	Doc:     "For its owner, the administrators of its scope and the owners of its organization.",
 	Route:   "POST /v1/schedules/{id}/resume",
-	Access:  op.Anyone("resume"),
-	Faults:  []fault.Code{fault.NotFound, fault.InvalidTransition},
+	Access:  schedules.Changed("resume"),
 	Example: ResumeInput{Input: Input{ID: exampleID}},
 	Result:  example,
 	Undo:    op.Reversible("schedule.pause"),
@@ -78,7 +71,7 @@ var Resume = op.NewCommand(Ops, op.Spec[ResumeInput, Schedule]{
 
 // move pauses or resumes a schedule.
 func move(tx *op.Tx, action string, id urn.ID, status string, forecast *Forecast) (Schedule, error) {
-	s, err := findOpen(tx, action, id)
+	s, err := schedules.FindOpen(tx, action, id)
 	if err != nil {
 		return Schedule{}, err
 	}
@@ -108,15 +101,15 @@ func archiveOwned(tx *op.Tx, owner string) error {
 	if !isArchived(tx, urn.ID(owner)) {
 		return nil
 	}
-	var owned []*Row
+	var some []*Row
 	size, more := 0, false
-	openByOwner.Open(tx, state.After("", key.ScheduleOpen, owner)).Each(func(s *Row) bool {
-		if more = len(owned) == maxArchived || size >= maxArchivedBytes; !more {
-			owned, size = append(owned, s), size+len(s.Job.Sealed)
+	for s := range openByOwner.Under(tx, owner) {
+		if more = len(some) == maxArchived || size >= maxArchivedBytes; more {
+			break
 		}
-		return !more
-	})
-	for _, s := range owned {
+		some, size = append(some, s), size+len(s.Job.Sealed)
+	}
+	for _, s := range some {
 		s.setStatus(tx, "archive", Archived, nil)
 	}
 	if more {

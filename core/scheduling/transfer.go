@@ -26,12 +26,12 @@ var Transfer = op.NewCommand(Ops, op.Spec[TransferInput, Schedule]{
 	Result:  example,
 	Undo:    owned.TransferUndo,
 }, func(tx *op.Tx, in TransferInput) (Schedule, error) {
-	s, err := findOpen(tx, owned.ActionTransfer, in.ID)
+	s, err := schedules.FindOpen(tx, owned.ActionTransfer, in.ID)
 	if err != nil {
 		return Schedule{}, err
 	}
 	before := *s
-	if s.OwnerID, err = in.NewOwner(tx, s.owned()); err != nil {
+	if s.OwnerID, err = in.NewOwner(tx, s.fields().Record); err != nil {
 		return Schedule{}, err
 	}
 	if len(s.Job.Grant) > 0 && s.Status == Active {

@@ -11,16 +11,16 @@ var Trigger = op.NewCommand(Ops, op.Spec[Input, job.NewJob]{
 	Name:    "trigger",
 	Since:   job.Since,
 	Summary: "Create one job of a schedule now, without moving its times.",
-	Doc:     "For its owner, the administrators of its scope and the owners of its organization. It also works while the schedule is paused or finished, and ignores overlap.",
+	Doc:     "It also works while the schedule is paused or finished, and ignores overlap.",
 	Route:   "POST /v1/schedules/{id}/trigger",
 	Status:  201,
-	Access:  op.Anyone("trigger"),
-	Faults:  []fault.Code{fault.NotFound, fault.InvalidTransition, fault.PermissionDenied, fault.ScopeFrozen, fault.QuotaExceeded},
+	Access:  schedules.Changed("trigger"),
+	Faults:  []fault.Code{fault.PermissionDenied, fault.ScopeFrozen, fault.QuotaExceeded},
 	Example: Input{ID: exampleID},
 	Result:  job.Enqueue.Result.(job.NewJob),
 	Undo:    op.Final("cancel the job; a worker may have run it already"),
 }, func(tx *op.Tx, in Input) (job.NewJob, error) {
-	s, err := findOpen(tx, "trigger", in.ID)
+	s, err := schedules.FindOpen(tx, "trigger", in.ID)
 	if err != nil {
 		return job.NewJob{}, err
 	}

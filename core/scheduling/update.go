@@ -53,7 +53,7 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Schedule]{
 	Needs:   needs,
 	Prepare: func(env op.Env, in *UpdateInput) (string, error) { return "", in.prepare(env) },
 }, func(tx *op.Tx, in UpdateInput) (Schedule, error) {
-	s, err := findOpen(tx, "update", in.ID)
+	s, err := schedules.FindOpen(tx, "update", in.ID)
 	if err != nil {
 		return Schedule{}, err
 	}

@@ -7,7 +7,6 @@ import (
 	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/scheduling/job"
 	"github.com/weir-store/weir/core/secrets/reference"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
@@ -104,7 +103,7 @@ func candidates(v *op.View, in *ListInput) []urn.ID {
 	}
 	scopes := []urn.ID{in.ScopeID}
 	if in.ScopeID == "" {
-		scopes = job.JoinedScopes(v)
+		scopes = owned.JoinedScopes(v)
 	}
 	for _, scope := range scopes {
 		if owned.Administers(v, scope) && (!named || in.ScopeID != "" || access.Accepted(v, op.Admin, op.Scope(scope))) {

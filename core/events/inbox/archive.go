@@ -2,7 +2,6 @@ package inbox
 
 import (
 	"github.com/weir-store/weir/core/events"
-	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 )
 
@@ -11,19 +10,16 @@ var Archive = op.NewCommand(Ops, op.Spec[Input, op.Nothing]{
 	Name:    "archive",
 	Since:   events.Since,
 	Summary: "Archive a source, so that it accepts no more requests.",
-	Doc:     "For administrators of its scope and owners of its organization. Its events remain.",
+	Doc:     "Its events remain.",
 	Route:   "DELETE /v1/inbox-sources/{id}",
-	Access:  op.Anyone("revoke"),
-	Faults:  []fault.Code{fault.NotFound},
+	Access:  sources.Managed("revoke"),
 	Example: Input{ID: example.ID},
 	Undo:    op.Reversible("a rollback"),
 	Relief:  true,
 }, func(tx *op.Tx, in Input) (op.Nothing, error) {
-	s, err := findManaged(tx.View(), "revoke", in.ID)
-	if err == nil && s.Status != Archived {
-		before := *s
-		s.Status = Archived
-		save(tx, "archive", before, s)
+	s, err := sources.FindManaged(tx.View(), "revoke", in.ID)
+	if err == nil {
+		sources.SetStatus(tx, "archive", s, Archived)
 	}
 	return op.Nothing{}, err
 })

@@ -65,7 +65,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, NewSource]{
 	s := in.source()
 	s.ID, s.OwnerID, s.CreatedAt = tx.NewID(prefix), tx.Caller.ID, tx.Time()
 	s.OrgID, _ = tenancy.OrgOf(tx, s.ScopeID)
-	save(tx, "create", nil, s)
+	sources.Save(tx, "create", s, nil)
 	return NewSource{Source: *s}, nil
 })
 

@@ -1,7 +1,6 @@
 package inbox
 
 import (
-	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -15,16 +14,8 @@ type Input struct {
 var Get = op.NewQuery(Ops, op.Spec[Input, Source]{
 	Name:    "get",
 	Summary: "Show a source, without its secret.",
-	Doc:     "For administrators of its scope and owners of its organization.",
 	Route:   "GET /v1/inbox-sources/{id}",
-	Access:  op.Anyone("read"),
-	Faults:  []fault.Code{fault.NotFound},
+	Access:  sources.Seen("read"),
 	Example: Input{ID: example.ID},
 	Result:  example,
-}, func(v *op.View, in Input) (Source, error) {
-	s, err := findManaged(v, "read", in.ID)
-	if err != nil {
-		return Source{}, err
-	}
-	return *s, nil
-})
+}, func(v *op.View, in Input) (Source, error) { return sources.Get(v, in.ID) })

@@ -21,22 +21,17 @@ type message struct {
 	ExpiresAt state.Time `cbor:"3,keyasint"`
 }
 
-func messageKey(id string) key.Key { return state.Key(key.InboxMessage, id) }
-
-var messages = state.NewTable(state.Spec[message]{
-	Space: key.InboxMessage,
-	Key:   func(m *message) key.Key { return messageKey(m.ID) },
-})
+var messages = state.TableOn(key.InboxMessage, func(m *message) []any { return []any{m.ID} })
 
 var messageExpiry = op.NewDeadline(Ops, op.Deadline{Kind: "inbox_message", Handle: func(tx *op.Tx, id string) error {
-	messages.Delete(tx.Tx, messageKey(id))
+	messages.Delete(tx.Tx, messages.Key(id))
 	return nil
 }})
 
 // once returns the event of a message. It calls add only if the source has not received the message recently.
 func once(tx *op.Tx, source urn.ID, digest op.Digest, add func() urn.ID) Receipt {
 	id := string(source) + "/" + hex.EncodeToString(digest[:16])
-	if m, ok := messages.Get(tx, messageKey(id)); ok && tx.Time() < m.ExpiresAt {
+	if m, ok := messages.Find(tx, id); ok && tx.Time() < m.ExpiresAt {
 		return Receipt{EventID: m.EventID, Duplicate: true}
 	}
 	m := &message{ID: id, EventID: add(), ExpiresAt: tx.Time() + remembered}

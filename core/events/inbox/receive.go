@@ -89,7 +89,7 @@ func (in *ReceiveInput) prepare(v *op.View, sealer op.Sealer) error {
 
 // findActive returns a source unless it or its scope is archived, or its owner, who knows the secret, has left the organization.
 func findActive(v *op.View, id urn.ID) (*Source, error) {
-	if s, ok := find(v, id); ok && s.Status == Active && owned.Counts(v, s.OwnerID, s.OrgID) {
+	if s, ok := sources.Find(v, id); ok && s.Status == Active && owned.Counts(v, s.OwnerID, s.OrgID) {
 		if scope, _ := tenancy.Find(v, s.ScopeID); !scope.Archived {
 			return s, nil
 		}

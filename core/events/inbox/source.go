@@ -2,12 +2,15 @@
 package inbox
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/record"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
@@ -35,8 +38,8 @@ const (
 
 // The statuses of a source.
 const (
-	Active   = "active"
-	Archived = "archived"
+	Active   = record.Active
+	Archived = record.Archived
 )
 
 // Source accepts signed requests from another system.
@@ -62,57 +65,42 @@ func (s Source) ETagVersion() uint64 { return s.Version }
 func (Source) Columns() []string { return []string{"id", "name", "scope_id", "scheme", "status"} }
 
 // byScope contains the active sources.
-var byScope = &state.Index[Source]{
-	Space: key.InboxScope,
-	Keys: func(s *Source, add func(key.Key)) {
-		if s.Status == Active {
-			add(state.Key(key.InboxScope, s.ScopeID, s.ID))
+var byScope = state.IndexOn(key.InboxScope, func(s *Source) []any { return state.If(s.Status == Active, s.ScopeID, s.ID) })
+
+// A rollback does not restore the secret, which may have been replaced because it leaked.
+var sources = record.Declare(Ops, record.Kind[Source]{
+	Entity: Entity, Prefix: prefix, Noun: "source of inbound webhooks", Since: events.Since,
+	Spaces: record.Spaces{Rows: key.InboxSource}, Indexes: []*state.Index[Source]{byScope},
+	Content: func(s *Source) []any { return []any{&s.SignatureHeader, &s.IDHeader} },
+	Manage:  owned.ScopeAdmin | owned.OrgOwner,
+	Events:  "created updated transferred archived restored",
+	Fields: func(s *Source) record.Fields {
+		return record.Fields{Record: owned.Record{ID: s.ID, OwnerID: s.OwnerID, ScopeID: s.ScopeID, OrgID: s.OrgID}, Name: &s.Name, Status: &s.Status, Version: &s.Version}
+	},
+	Released: &record.Released{
+		ArchivedCode: fault.PreconditionFailed, ArchivedDetail: "the source is archived; create a new one",
+		Unchanged: op.NothingToRevert("the source is unchanged"), OmitsOrg: true,
+	},
+}).OnRollback(func(tx *op.Tx, s, before *Source) error {
+	if before.Status == Archived && s.Status == Active {
+		if f := checkRoom(tx, s.ScopeID); f != nil {
+			return fault.New(fault.PreconditionFailed, "%s", f.Detail)
 		}
-	},
-}
-
-var sources = state.NewTable(state.Spec[Source]{
-	Space: key.InboxSource,
-	Key:   func(s *Source) key.Key { return state.Key(key.InboxSource, s.ID) },
-	References: func(s *Source, to func(key.Key)) {
-		to(state.Key(key.Scope, s.ScopeID))
-		to(state.Key(key.Principal, string(s.OwnerID)))
-	},
-	Indexes: []*state.Index[Source]{byScope},
-})
-
-func find(v state.View, id urn.ID) (*Source, bool) {
-	if !urn.IsValid(id, prefix) {
-		return nil, false
 	}
-	return sources.Get(v, state.Key(key.InboxSource, id))
-}
+	return nil
+})
 
 // OwnerOf returns the principal on whose behalf a source receives messages; empty if the source does not exist.
 func OwnerOf(v state.View, id urn.ID) urn.ID {
-	if s, ok := find(v, id); ok {
+	if s, ok := sources.Find(v, id); ok {
 		return s.OwnerID
 	}
 	return ""
 }
 
-// findManaged returns a source to the administrators of its scope and the owners of its organization. For all others it does not exist.
-func findManaged(v *op.View, action string, id urn.ID) (*Source, error) {
-	s, ok := find(v, id)
-	if ok && owned.OwnsOrg(v, s.OrgID) {
-		return s, v.RequireLevel(action, op.Own, op.Scope(s.OrgID))
-	}
-	if !ok || !owned.Administers(v, s.ScopeID) {
-		return nil, op.DeniedAsNotFound(action, op.Target{Entity: Entity, ID: id}, op.Decision{})
-	}
-	return s, v.RequireLevel(action, op.Admin, op.Scope(s.ScopeID))
-}
-
 // checkRoom returns a fault if a scope cannot have another source.
 func checkRoom(v state.View, scope urn.ID) *fault.Fault {
-	n := 0
-	byScope.Open(v, state.After("", key.InboxScope, scope)).Each(func(*Source) bool { n++; return true })
-	if n >= maxSources {
+	if len(slices.Collect(byScope.Under(v, scope))) >= maxSources {
 		return fault.New(fault.LimitExceeded, "a scope can have at most %d sources; archive one", maxSources)
 	}
 	return events.CheckOpen(v, scope)
@@ -137,14 +125,7 @@ func isHeader(name string) bool {
 	return name != "" && strings.Trim(name, "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_") == ""
 }
 
-// save stores a source and adds an audit record. before is nil for a new one.
-func save(tx *op.Tx, action string, before any, s *Source) {
-	s.Version++
-	sources.Put(tx.Tx, s)
-	tx.Record(op.Record{Action: action, Entity: Entity, TargetID: s.ID, ScopeID: s.ScopeID, Before: before, After: *s})
-}
-
 var example = Source{
-	ID: "inb_01890a5d0c1e7000a000000000000060", Name: "github", ScopeID: "scp_01890a5d0c1e7000a000000000000004", OwnerID: "alice",
-	Scheme: HexHMAC, SignatureHeader: "X-Hub-Signature-256", IDHeader: "X-GitHub-Delivery", Status: Active, Version: 1, CreatedAt: 1767225600000000,
+	ID: "inb_01890a5d0c1e7000a000000000000060", Name: "github", ScopeID: sample.Scope, OwnerID: "alice",
+	Scheme: HexHMAC, SignatureHeader: "X-Hub-Signature-256", IDHeader: "X-GitHub-Delivery", Status: Active, Version: 1, CreatedAt: sample.Time,
 }

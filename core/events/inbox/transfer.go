@@ -4,8 +4,8 @@ import (
 	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/events/signature"
-	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/urn"
 )
 
 // TransferInput is the input of Transfer.
@@ -34,18 +34,9 @@ var Transfer = op.NewCommand(Ops, op.Spec[TransferInput, NewSource]{
 	},
 	Assemble: func(out *NewSource, secret string) { out.Secret = secret },
 }, func(tx *op.Tx, in TransferInput) (NewSource, error) {
-	s, err := findManaged(tx.View(), owned.ActionTransfer, in.ID)
-	if err != nil {
-		return NewSource{}, err
-	}
-	before := *s
-	if s.OwnerID, err = in.NewOwner(tx, owned.Record{OwnerID: s.OwnerID, OrgID: s.OrgID}); err != nil {
-		return NewSource{}, err
-	}
-	if s.Status == Archived {
-		return NewSource{}, fault.New(fault.PreconditionFailed, "the source is archived; create a new one")
-	}
-	s.Sealed = in.Sealed
-	save(tx, owned.ActionTransfer, before, s)
-	return NewSource{Source: *s}, nil
+	s, err := sources.Transfer(tx, in.ID, in.TransferInput, func(s *Source, owner urn.ID) error {
+		s.OwnerID, s.Sealed = owner, in.Sealed
+		return nil
+	})
+	return NewSource{Source: s}, err
 })

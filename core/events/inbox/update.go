@@ -3,7 +3,6 @@ package inbox
 import (
 	"cmp"
 
-	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
@@ -25,10 +24,9 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Source]{
 	Name:      "update",
 	Since:     events.Since,
 	Summary:   "Change the name, the headers or the secret of a source.",
-	Doc:       "For administrators of its scope and owners of its organization.",
 	Route:     "PATCH /v1/inbox-sources/{id}",
-	Access:    op.Anyone("update"),
-	Faults:    []fault.Code{fault.NotFound, fault.VersionConflict, fault.PreconditionFailed},
+	Access:    sources.Changed("update"),
+	Faults:    []fault.Code{fault.VersionConflict},
 	Example:   UpdateInput{ID: example.ID, Name: "github"},
 	Result:    example,
 	Undo:      op.Reversible("inbox.update"),
@@ -39,7 +37,7 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Source]{
 		}
 		return "", op.Inspect(env, func(v *op.View) (err error) {
 			scheme := "" // the handler rejects callers that cannot see the source
-			if s, ok := find(v, in.ID); ok && (owned.Administers(v, s.ScopeID) || owned.OwnsOrg(v, s.OrgID)) {
+			if s, ok := sources.Find(v, in.ID); ok && sources.Manages(v, s) {
 				scheme = s.Scheme
 			}
 			in.Sealed, err = seal(env, scheme, in.Secret)
@@ -48,21 +46,12 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Source]{
 		})
 	},
 }, func(tx *op.Tx, in UpdateInput) (Source, error) {
-	s, err := findManaged(tx.View(), "update", in.ID)
-	if err != nil {
-		return Source{}, err
-	}
-	if s.Status == Archived {
-		return Source{}, fault.New(fault.PreconditionFailed, "the source is archived; create a new one")
-	}
-	before := *s
-	s.Name, s.SignatureHeader = cmp.Or(in.Name, s.Name), cmp.Or(in.SignatureHeader, s.SignatureHeader)
-	s.IDHeader, s.Sealed = in.IDHeader.Or(s.IDHeader), cmp.Or(in.Sealed, s.Sealed)
-	if f := cmp.Or(tx.CheckVersion(s.Version, 0), check(s)); f != nil {
-		return Source{}, f
-	}
-	if *s != before {
-		save(tx, "update", before, s)
-	}
-	return *s, nil
+	return sources.Change(tx, "update", in.ID, func(s *Source) error {
+		s.Name, s.SignatureHeader = cmp.Or(in.Name, s.Name), cmp.Or(in.SignatureHeader, s.SignatureHeader)
+		s.IDHeader, s.Sealed = in.IDHeader.Or(s.IDHeader), cmp.Or(in.Sealed, s.Sealed)
+		if f := check(s); f != nil {
+			return f
+		}
+		return nil
+	})
 })

@@ -11,56 +11,42 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
 
 // Manageable reports whether the caller owns the endpoint or its organization, or administers its scope.
-func (e *Endpoint) Manageable(v *op.View) bool { return e.owned().Manageable(v) }
-
-// findManaged returns the current state of an endpoint that the caller can manage.
-func findManaged(v *op.View, action string, id urn.ID) (*Endpoint, error) {
-	e, ok := Find(v.Now, id)
-	if !ok || !e.Manageable(v) {
-		return nil, system.MissingTarget(v, action, op.Target{Entity: Entity, ID: id})
-	}
-	return e, nil
-}
+func (e *Endpoint) Manageable(v *op.View) bool { return endpoints.Manages(v, e) }
 
 // findOwned returns an endpoint that the caller owns and that is not archived.
 func findOwned(tx *op.Tx, action string, id urn.ID) (*Endpoint, error) {
-	e, err := findManaged(tx.View(), action, id)
+	e, err := endpoints.FindManaged(tx.View(), action, id)
 	if err != nil {
 		return nil, err
 	}
 	if e.OwnerID != tx.Caller.ID {
-		return nil, e.denied(action, fault.New(fault.PermissionDenied, "only the owner of the webhook can do this; you can pause or archive it"))
+		return nil, endpoints.Denied(action, e.ID, fault.New(fault.PermissionDenied, "only the owner of the webhook can do this; you can pause or archive it"))
 	}
 	err = e.checkOpen(tx)
 	return e, err
 }
 
-// ownerFaults are the codes that findOwned returns.
-func ownerFaults(more ...fault.Code) []fault.Code {
-	return append([]fault.Code{fault.NotFound, fault.PermissionDenied, fault.PreconditionFailed}, more...)
+// forOwner is the Access of an operation whose handler calls findOwned.
+func forOwner(action string) op.Access {
+	return op.Anyone(action).InHandler(owned.Owner.String(), fault.NotFound, fault.PermissionDenied, fault.PreconditionFailed)
 }
 
 func (e *Endpoint) checkOpen(v state.View) error {
 	if e.StatusIn(v) == Archived {
-		return fault.New(fault.PreconditionFailed, "the webhook or its scope is archived; create a new webhook")
+		return fault.New(fault.PreconditionFailed, archivedDetail)
 	}
 	return nil
-}
-
-func (e *Endpoint) denied(action string, f *fault.Fault) error {
-	return &op.AccessDenied{Fault: f, Action: action, Target: op.Target{Entity: Entity, ID: e.ID}, Decision: op.Decision{Visible: true}}
 }
 
 // setURL sets the URL. The caller will receive the events there, so the restrictions of its credential apply to them.
 func (e *Endpoint) setURL(tx *op.Tx, action, url string) error {
 	if f := mayListEvents(tx.View()).Fault(op.None); f != nil {
-		return e.denied(action, f)
+		return endpoints.Denied(action, e.ID, f)
 	}
 	if err := apikey.RefuseLeased(tx, action, op.Target{Entity: Entity, ID: e.ID}); err != nil {
 		return err

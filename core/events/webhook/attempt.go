@@ -1,6 +1,8 @@
 package webhook
 
 import (
+	"iter"
+
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/outbox"
 	"github.com/weir-store/weir/core/state"
@@ -44,10 +46,7 @@ type undeliveredEvent struct {
 }
 
 var (
-	batches = state.NewTable(state.Spec[batch]{
-		Space: key.WebhookAttempts,
-		Key:   func(b *batch) key.Key { return state.Key(key.WebhookAttempts, b.Endpoint, b.Slot) },
-	})
+	batches     = state.TableOn(key.WebhookAttempts, func(b *batch) []any { return []any{b.Endpoint, b.Slot} })
 	undelivered = state.NewTable(state.Spec[undeliveredEvent]{Space: key.WebhookDelivery, Key: (*undeliveredEvent).key})
 )
 
@@ -61,8 +60,8 @@ func undeliveredKey(endpoint, event urn.ID) key.Key {
 	return state.Key(key.WebhookDelivery, endpoint, event, number)
 }
 
-func undeliveredOf(v state.View, endpoint urn.ID) *state.Rows[undeliveredEvent] {
-	return undelivered.Open(v, state.After("", key.WebhookDelivery, endpoint))
+func undeliveredOf(v state.View, endpoint urn.ID) iter.Seq[*undeliveredEvent] {
+	return undelivered.Under(v, endpoint)
 }
 
 // waiting returns the outbox row, if there is one that waits.
@@ -94,12 +93,14 @@ func (p *Progress) trim(tx *op.Tx) {
 		return
 	}
 	var old []*undeliveredEvent
-	undeliveredOf(tx, p.ID).Each(func(u *undeliveredEvent) bool {
+	for u := range undeliveredOf(tx, p.ID) {
 		if _, waits := u.waiting(tx); !waits {
 			old = append(old, u)
 		}
-		return p.Undelivered-len(old) > keptUndelivered*9/10
-	})
+		if p.Undelivered-len(old) <= keptUndelivered*9/10 {
+			break
+		}
+	}
 	for _, u := range old {
 		p.remove(tx, u)
 	}

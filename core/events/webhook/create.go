@@ -13,10 +13,8 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/outbox"
-	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/storage/key"
 )
 
 const (
@@ -92,12 +90,12 @@ func normalize(url *string, eventTypes, targetTypes []string) *fault.Fault {
 func NormalizeFilters(eventTypes, targetTypes []string) *fault.Fault {
 	for i, t := range eventTypes {
 		if eventTypes[i] = strings.TrimSpace(t); !events.CheckType(eventTypes[i]) {
-			return invalid("/event_types/"+strconv.Itoa(i), "unknown-event-type", "is not an event type; GET /v1/events/types lists them")
+			return fault.InvalidAs("/event_types/"+strconv.Itoa(i), "unknown-event-type", "is not an event type; GET /v1/events/types lists them")
 		}
 	}
 	for i, t := range targetTypes {
 		if targetTypes[i] = canon.NormalizeText(t); targetTypes[i] == "" || len(t) > maxTargetType {
-			return invalid("/target_types/"+strconv.Itoa(i), "length", "must have 1 to 256 bytes")
+			return fault.InvalidAs("/target_types/"+strconv.Itoa(i), "length", "must have 1 to 256 bytes")
 		}
 	}
 	return nil
@@ -128,9 +126,9 @@ var tooMany = fault.Reason("a principal can have at most %d webhooks, including 
 // checkRoom returns an error if a principal cannot have another endpoint. Endpoints of archived scopes count: they keep
 // their progress, since a rollback can restore the scope.
 func checkRoom(tx *op.Tx, owner urn.ID) error {
-	if owned.Full(tx.View(), openByOwner.Open(tx, state.After("", key.WebhookOpen, string(owner))), maxPerOwner, func(p *Progress) owned.Record {
+	if owned.Full(tx.View(), openByOwner.Under(tx, string(owner)), maxPerOwner, func(p *Progress) owned.Record {
 		e, _ := Find(tx, p.ID)
-		return e.owned()
+		return e.fields().Record
 	}) {
 		return fault.New(fault.LimitExceeded, tooMany, maxPerOwner)
 	}

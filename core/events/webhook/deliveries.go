@@ -9,9 +9,9 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/outbox"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/storage/key"
 )
 
 // The statuses of a delivery.
@@ -49,20 +49,20 @@ var Deliveries = op.NewQuery(Ops, op.Spec[DeliveriesInput, op.Page[Delivery]]{
 	Name:    "deliveries",
 	Schema:  2,
 	Summary: "List the recent deliveries of a webhook with their attempts, newest event first.",
-	Doc: "For its owner, the administrators of its scope and the owners of its organization. Up to 5,000 undelivered events are kept, each with its last attempt. " +
+	Doc: "Up to 5,000 undelivered events are kept, each with its last attempt. " +
 		"Other attempts are listed for up to 7 days; under load, only the newest ones. Events that you could never see are omitted.",
 	Route:   "GET /v1/webhooks/{id}/deliveries",
 	Cost:    5,
-	Access:  op.Anyone("list"),
-	Faults:  []fault.Code{fault.NotFound, fault.InvalidCursor},
+	Access:  endpoints.Managed("list"),
+	Faults:  []fault.Code{fault.InvalidCursor},
 	Example: DeliveriesInput{ID: exampleID},
-	Result:  op.NewPage([]Delivery{{exampleEvent, "object.updated", Delivered, 0, []Attempt{{Attempt: 1, StartedAt: exampleTime, DurationMS: 12, Status: 204}}}}, ""),
+	Result:  op.NewPage([]Delivery{{exampleEvent, "object.updated", Delivered, 0, []Attempt{{Attempt: 1, StartedAt: sample.Time, DurationMS: 12, Status: 204}}}}, ""),
 	Validate: func(in *DeliveriesInput) *fault.Fault {
 		event, _ := urn.ID(in.Cursor).CutNumber()
 		return op.Paging{Cursor: string(event)}.CheckCursor(events.Prefix, urn.PrefixNotification)
 	},
 }, func(v *op.View, in DeliveriesInput) (op.Page[Delivery], error) {
-	e, err := findManaged(v, "list", in.ID)
+	e, err := endpoints.FindManaged(v, "list", in.ID)
 	if err != nil {
 		return op.Page[Delivery]{}, err
 	}
@@ -101,17 +101,16 @@ func (in *DeliveriesInput) gather(v *op.View) map[urn.ID]*Delivery {
 		}
 		fn(all[event])
 	}
-	for _, b := range collect(batches.Open(v.Now, state.After("", key.WebhookAttempts, in.ID))) {
+	for b := range batches.Under(v.Now, in.ID) {
 		for i, a := range b.Attempts {
 			if a.StartedAt+keptFor > v.Time {
 				change(b.Events[i], func(d *Delivery) { d.addAttempt(a) })
 			}
 		}
 	}
-	undeliveredOf(v.Now, in.ID).Each(func(u *undeliveredEvent) bool {
+	for u := range undeliveredOf(v.Now, in.ID) {
 		change(u.Event, func(d *Delivery) { d.addUndelivered(v.Now, u) })
-		return true
-	})
+	}
 	for _, status := range []string{outbox.Waiting, outbox.Dead} {
 		n := 0
 		outbox.Each(v.Now, outbox.Webhook, string(in.ID)+messageSuffix, status, func(r *outbox.Row) bool {

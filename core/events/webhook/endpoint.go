@@ -3,7 +3,7 @@
 package webhook
 
 import (
-	"reflect"
+	"slices"
 
 	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/audit"
@@ -11,6 +11,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/record"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
@@ -78,44 +79,46 @@ type Endpoint struct {
 	Version   uint64     `cbor:"5,keyasint" json:"version" doc:"increases with each change"`
 	CreatedAt state.Time `cbor:"6,keyasint" json:"created_at" doc:"time of the creation"`
 	UpdatedAt state.Time `cbor:"7,keyasint" json:"updated_at" doc:"time of the last change"`
-	// Indexed is owned.Record.Indexed.
+	// Indexed is record.Fields.Indexed.
 	Indexed bool `cbor:"8,keyasint,omitempty" json:"-"`
 	// TransferredAt is when it last got another owner.
 	TransferredAt state.Time `cbor:"9,keyasint,omitempty" json:"-"`
 }
 
-var (
-	byOwner = &state.Index[Endpoint]{Space: key.WebhookOwner, Keys: func(e *Endpoint, add func(key.Key)) {
-		add(state.Key(key.WebhookOwner, string(e.OwnerID), e.ID))
-	}}
-	byScope = &state.Index[Endpoint]{Space: key.WebhookScope, Keys: func(e *Endpoint, add func(key.Key)) {
-		if e.ScopeID != "" {
-			add(state.Key(key.WebhookScope, e.ScopeID, e.ID))
-		}
-	}}
-	byOrg     = owned.OrgIndex(key.WebhookOrg, (*Endpoint).owned)
-	endpoints = state.NewTable(state.Spec[Endpoint]{
-		Space:   key.Webhook,
-		Key:     func(e *Endpoint) key.Key { return state.Key(key.Webhook, e.ID) },
-		Indexes: []*state.Index[Endpoint]{byOwner, byScope, byOrg},
-		References: func(e *Endpoint, to func(key.Key)) {
-			to(state.Key(key.Principal, string(e.OwnerID)))
-		},
-	})
-	kind = &owned.Kind[Endpoint]{Space: key.Webhook, Table: endpoints, ByOwner: byOwner, ByScope: byScope, ByOrg: byOrg, Of: (*Endpoint).owned}
-)
+const archivedDetail = "the webhook or its scope is archived; create a new webhook"
 
-func (e *Endpoint) owned() owned.Record {
-	return owned.Record{ID: e.ID, OwnerID: e.OwnerID, ScopeID: e.ScopeID, OrgID: e.OrgID, Indexed: e.Indexed}
+// A rollback restores a URL with the restrictions that it had. Secrets stay as they are.
+var endpoints = record.Declare(Ops, record.Kind[Endpoint]{
+	Entity: Entity, Prefix: prefix, Noun: "webhook endpoint", Since: since,
+	Spaces:  record.Spaces{Rows: key.Webhook, ByOwner: key.WebhookOwner, ByScope: key.WebhookScope, ByOrg: key.WebhookOrg},
+	Content: func(e *Endpoint) []any { return []any{&e.Settings} },
+	Manage:  owned.Managers, Rollback: owned.Owner,
+	Events: "created updated transferred paused resumed disabled archived restored test",
+	Fields: (*Endpoint).fields,
+	Released: &record.Released{
+		ArchivedCode: fault.PreconditionFailed, ArchivedDetail: archivedDetail,
+		Unchanged: op.NothingToRevert("the webhook already has these settings"), IgnoresRules: true,
+	},
+})
+
+var _ = endpoints.OnWrite(updateProgress).OnRollback(func(tx *op.Tx, e, before *Endpoint) error {
+	if e.Status == Archived {
+		e.Reason = ""
+	} else if before.Status == Archived && checkRoom(tx, e.OwnerID) != nil {
+		return fault.New(fault.PreconditionFailed, "the owner already has %d webhooks; archive one first", maxPerOwner)
+	}
+	return nil
+})
+
+func (e *Endpoint) fields() record.Fields {
+	return record.Fields{
+		Record: owned.Record{ID: e.ID, OwnerID: e.OwnerID, ScopeID: e.ScopeID, OrgID: e.OrgID}, Indexed: e.Indexed,
+		Name: &e.Name, Status: &e.Status, Version: &e.Version, UpdatedAt: &e.UpdatedAt,
+	}
 }
 
 // Find returns an endpoint.
-func Find(v state.View, id urn.ID) (*Endpoint, bool) {
-	if !urn.IsValid(id, prefix) {
-		return nil, false
-	}
-	return endpoints.Get(v, state.Key(key.Webhook, id))
-}
+func Find(v state.View, id urn.ID) (*Endpoint, bool) { return endpoints.Find(v, id) }
 
 // StatusIn returns the stored status, or Archived while the scope of the endpoint is archived.
 func (e *Endpoint) StatusIn(v state.View) string {
@@ -127,44 +130,23 @@ func (e *Endpoint) StatusIn(v state.View) string {
 	return e.Status
 }
 
-// store writes the next version of the endpoint, and updates its progress.
-func (e *Endpoint) store(tx *op.Tx, before *Endpoint) {
-	e.Version, e.UpdatedAt = e.Version+1, tx.Time()
-	endpoints.Put(tx.Tx, e)
+func updateProgress(tx *op.Tx, e, before *Endpoint) {
 	switch p, open := ProgressOf(tx, e.ID); {
 	case e.Status == Archived:
 		forget(tx, e.ID)
 	case !open:
-		left := len(collect(undeliveredOf(tx, e.ID))) // if a rollback comes before dropUndelivered has finished
+		left := len(slices.Collect(undeliveredOf(tx, e.ID))) // if a rollback comes before dropUndelivered has finished
 		progress.Insert(tx.Tx, &Progress{ID: e.ID, OwnerID: e.OwnerID, Position: audit.End(tx), Reported: tx.Revision(), Reset: tx.Revision(), Undelivered: left})
 	case e.URL != before.URL, e.Status == Active && before.Status != Active:
 		p.reset(tx)
 	}
 }
 
-// save stores and records the endpoint, unless it equals before.
+// save is Store.Save, with the reason of a disabled endpoint in the audit entry.
 func (e *Endpoint) save(tx *op.Tx, action string, before *Endpoint) {
-	if reflect.DeepEqual(e, before) {
-		return
-	}
-	e.store(tx, before)
-	r := e.record(action)
-	if r.After = e; before != nil {
-		r.Before = before
-	}
+	var facts []fault.Member
 	if e.Reason != "" {
-		r.Metadata = append(r.Metadata, fault.Member{Name: "reason", Value: e.Reason})
+		facts = []fault.Member{{Name: "reason", Value: e.Reason}}
 	}
-	tx.Record(r)
-}
-
-func (e *Endpoint) record(action string, facts ...fault.Member) op.Record {
-	if e.OrgID != "" {
-		facts = append(facts, fault.Member{Name: "org_id", Value: string(e.OrgID)})
-	}
-	return op.Record{Action: action, Entity: Entity, TargetID: e.ID, ScopeID: e.ScopeID, Metadata: facts}
-}
-
-func invalid(pointer, code, detail string) *fault.Fault {
-	return fault.New(fault.ValidationFailed, "%s %s", pointer[1:], detail).At(fault.Item{Pointer: pointer, Code: code, Detail: detail})
+	endpoints.Save(tx, action, e, before, facts...)
 }

@@ -3,10 +3,10 @@ package webhook
 import (
 	"slices"
 
-	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/events/signature"
-	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/record"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -50,19 +50,15 @@ type GetInput struct {
 var Get = op.NewQuery(Ops, op.Spec[GetInput, Webhook]{
 	Name:    "get",
 	Summary: "Show a webhook and its status.",
-	Doc:     "For its owner, the administrators of its scope and the owners of its organization. Secrets and header values are never shown.",
+	Doc:     "Secrets and header values are never shown.",
 	Route:   "GET /v1/webhooks/{id}",
-	Access:  op.Anyone("read"),
-	Faults:  []fault.Code{fault.NotFound},
+	Access:  endpoints.Seen("read"),
 	Example: GetInput{ID: exampleID},
 	Result:  example,
 }, func(v *op.View, in GetInput) (Webhook, error) {
-	if _, err := findManaged(v, "read", in.ID); err != nil {
+	e, err := endpoints.Get(v, in.ID)
+	if err != nil {
 		return Webhook{}, err
-	}
-	e, ok := Find(v, in.ID)
-	if !ok {
-		return Webhook{}, op.NotFound()
 	}
 	return e.shown(v), nil
 })
@@ -77,31 +73,29 @@ type ListInput struct {
 
 // List returns the endpoints of the caller or of a scope.
 var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Webhook]]{
-	Name:     "list",
-	Schema:   2,
-	Summary:  "List your webhooks, or the webhooks of a scope that you administer.",
-	Route:    "GET /v1/webhooks",
-	Access:   op.Anyone("list"),
-	Faults:   []fault.Code{fault.InvalidCursor},
-	Result:   op.NewPage([]Webhook{example}, ""),
-	Validate: func(in *ListInput) *fault.Fault { return in.CheckCursor(prefix) },
+	Name:    "list",
+	Schema:  2,
+	Summary: "List your webhooks, or the webhooks of a scope that you administer.",
+	Route:   "GET /v1/webhooks",
+	Access:  op.Anyone("list"),
+	Result:  op.NewPage([]Webhook{example}, ""),
+	Cursor:  []string{prefix},
 }, func(v *op.View, in ListInput) (op.Page[Webhook], error) {
-	from := owned.Selection{All: in.All, ScopeID: in.ScopeID, Paging: in.Paging}
-	return owned.List(v, kind, from, func(e *Endpoint) (Webhook, bool) {
+	from := record.Selection{All: in.All, ScopeID: in.ScopeID, Paging: in.Paging}
+	return record.PageOf(v, endpoints, from, func(e *Endpoint) (Webhook, bool) {
 		w := e.shown(v)
-		return w, w.Status == in.Status || in.Status == "" && w.Status != Archived
+		return w, record.HasStatus(w.Status, in.Status)
 	}), nil
 })
 
 const (
 	exampleID    = "whk_01890a5d0c1e7000a000000000000050"
 	exampleEvent = "evt_01890a5d0c1e7000a000000000000051"
-	exampleTime  = state.Time(1767225600000000)
 )
 
 var (
 	example = Webhook{Endpoint: Endpoint{
-		ID: exampleID, OwnerID: "alice", Version: 1, CreatedAt: exampleTime, UpdatedAt: exampleTime, Secrets: []Secret{{CreatedAt: exampleTime}},
+		ID: exampleID, OwnerID: "alice", Version: 1, CreatedAt: sample.Time, UpdatedAt: sample.Time, Secrets: []Secret{{CreatedAt: sample.Time}},
 		Settings: Settings{URL: "https://app.example/hooks", EventTypes: []string{"object.updated"}, Payload: "thin", Ordering: "none", Status: Active},
 	}}
 	exampleWithSecret = WithSecret{example, signature.Secret(make([]byte, secretSize))}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 )
@@ -42,7 +43,7 @@ func (in *HeadersInput) seal(env op.Env) error {
 		return nil
 	}
 	if len(in.Headers) > maxHeaders {
-		return invalid("/headers", "too-many", "must contain at most 10 headers")
+		return fault.InvalidAs("/headers", "too-many", "must contain at most 10 headers")
 	}
 	sealed := map[string]op.Sealed{}
 	for _, given := range slices.Sorted(maps.Keys(in.Headers)) {
@@ -52,7 +53,7 @@ func (in *HeadersInput) seal(env op.Env) error {
 			problem = "must contain " + name + " only once"
 		}
 		if problem != "" {
-			return invalid("/headers", "header-not-allowed", problem)
+			return fault.InvalidAs("/headers", "header-not-allowed", problem)
 		}
 		var err error
 		if sealed[name], err = env.Seal(value); err != nil {

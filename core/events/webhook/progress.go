@@ -1,6 +1,8 @@
 package webhook
 
 import (
+	"slices"
+
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/deadline"
 	"github.com/weir-store/weir/core/events"
@@ -58,33 +60,15 @@ func (h Health) NextProbe(now state.Time) state.Time {
 }
 
 var (
-	openByOwner = &state.Index[Progress]{Space: key.WebhookOpen, Keys: func(p *Progress, add func(key.Key)) {
-		add(state.Key(key.WebhookOpen, string(p.OwnerID), p.ID))
-	}}
-	progress = state.NewTable(state.Spec[Progress]{
-		Space:   key.WebhookProgress,
-		Key:     func(p *Progress) key.Key { return state.Key(key.WebhookProgress, p.ID) },
-		Indexes: []*state.Index[Progress]{openByOwner},
-	})
+	openByOwner = state.IndexOn(key.WebhookOpen, func(p *Progress) []any { return []any{string(p.OwnerID), p.ID} })
+	progress    = state.TableOn(key.WebhookProgress, func(p *Progress) []any { return []any{p.ID} }, openByOwner)
 )
 
 // ProgressOf returns the progress of an endpoint. The view must be of the newest state.
-func ProgressOf(v state.View, id urn.ID) (*Progress, bool) {
-	return progress.Get(v, state.Key(key.WebhookProgress, id))
-}
+func ProgressOf(v state.View, id urn.ID) (*Progress, bool) { return progress.Find(v, id) }
 
 // All returns the progress of all endpoints.
-func All(v state.View) []*Progress {
-	return collect(progress.Open(v, state.After("", key.WebhookProgress)))
-}
-
-func collect[R any](rows *state.Rows[R]) (all []*R) {
-	rows.Each(func(r *R) bool {
-		all = append(all, r)
-		return true
-	})
-	return all
-}
+func All(v state.View) []*Progress { return slices.Collect(progress.Under(v)) }
 
 // reset clears the failures and stores the progress.
 func (p *Progress) reset(tx *op.Tx) {
@@ -117,16 +101,14 @@ func (p *Progress) oldestNeeded(v state.View) uint64 {
 	if outbox.QueueOf(v, outbox.Webhook, string(p.ID)).Waiting == 0 {
 		return oldest
 	}
-	undeliveredOf(v, p.ID).Each(func(u *undeliveredEvent) bool {
+	for u := range undeliveredOf(v, p.ID) {
 		if _, waits := u.waiting(v); !waits {
-			return true
+			continue
 		}
-		sequence, found := events.SequenceOf(v, u.Event)
-		if found {
-			oldest = min(oldest, sequence-1)
+		if sequence, found := events.SequenceOf(v, u.Event); found {
+			return min(oldest, sequence-1)
 		}
-		return !found
-	})
+	}
 	return oldest
 }
 
@@ -149,9 +131,9 @@ func forget(tx *op.Tx, id urn.ID) {
 	dropUndelivered(tx, id)
 	dropMessages(tx, id, tx.Revision())
 	for slot := range min(p.Batches, keptBatches) {
-		batches.Delete(tx.Tx, state.Key(key.WebhookAttempts, id, slot))
+		batches.Delete(tx.Tx, batches.Key(id, slot))
 	}
-	progress.Delete(tx.Tx, state.Key(key.WebhookProgress, id))
+	progress.Delete(tx.Tx, progress.Key(id))
 }
 
 const (
@@ -164,11 +146,12 @@ const (
 func dropUndelivered(tx *op.Tx, id urn.ID) {
 	var some []*undeliveredEvent
 	full := false
-	undeliveredOf(tx, id).Each(func(u *undeliveredEvent) bool {
+	for u := range undeliveredOf(tx, id) {
 		some = append(some, u)
-		full = len(some) == dropBatch && tx.Head().Format >= sinceBatches
-		return !full
-	})
+		if full = len(some) == dropBatch && tx.Head().Format >= sinceBatches; full {
+			break
+		}
+	}
 	for _, u := range some {
 		u.deleteRow(tx)
 		undelivered.Delete(tx.Tx, u.key())

@@ -6,6 +6,7 @@ import (
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -42,9 +43,9 @@ var Replay = op.NewCommand(Ops, op.Spec[ReplayInput, Webhook]{
 	Route:   "POST /v1/webhooks/{id}/replay",
 	Status:  202,
 	Cost:    10,
-	Access:  op.Anyone("replay"),
-	Faults:  ownerFaults(fault.ValidationFailed),
-	Example: ReplayInput{ID: exampleID, From: exampleTime, Only: "failed"},
+	Access:  forOwner("replay"),
+	Faults:  []fault.Code{fault.ValidationFailed},
+	Example: ReplayInput{ID: exampleID, From: sample.Time, Only: "failed"},
 	Result:  example,
 	Undo:    sent,
 }, func(tx *op.Tx, in ReplayInput) (Webhook, error) {
@@ -56,13 +57,13 @@ var Replay = op.NewCommand(Ops, op.Spec[ReplayInput, Webhook]{
 	r := &Range{From: in.From, To: cmp.Or(in.To, tx.Time()), Only: cmp.Or(in.Only, "all")}
 	switch {
 	case r.From > r.To:
-		return Webhook{}, invalid("/from", "range", "must not be later than to, which is now by default")
+		return Webhook{}, fault.InvalidAs("/from", "range", "must not be later than to, which is now by default")
 	case p.Replay != nil:
 		return Webhook{}, fault.New(fault.PreconditionFailed, "a replay of this webhook is running; wait until it has ended")
 	}
 	r.Position, r.End = audit.Before(tx, r.From), audit.Before(tx, min(r.To, tx.Time())+1)
 	p.Replay = r
 	progress.Put(tx.Tx, p)
-	tx.Record(e.record("replay", fault.Member{Name: "from", Value: r.From.String()}, fault.Member{Name: "to", Value: r.To.String()}))
+	tx.Record(endpoints.Entry("replay", e, fault.Member{Name: "from", Value: r.From.String()}, fault.Member{Name: "to", Value: r.To.String()}))
 	return e.shown(tx.View()), nil
 })

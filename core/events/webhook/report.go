@@ -9,9 +9,7 @@ import (
 	"github.com/weir-store/weir/core/identity/mail"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/outbox"
-	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/storage/key"
 )
 
 // The results of an Outcome, besides Delivered and Suppressed.
@@ -88,7 +86,7 @@ func (p *Progress) apply(tx *op.Tx, part Part, messages []MessageOutcome) {
 	}
 	settleMessages(tx, b, messages)
 	if len(b.Events) > 0 {
-		batches.PutWithoutHistory(tx.Tx, state.Key(key.WebhookAttempts, p.ID, b.Slot), b)
+		batches.PutWithoutHistory(tx.Tx, batches.Key(p.ID, b.Slot), b)
 		p.Batches++
 	}
 	if p.Replay != nil && part.Replayed != nil {

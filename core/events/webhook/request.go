@@ -29,8 +29,8 @@ var Test = op.NewCommand(Ops, op.Spec[GetInput, Queued]{
 	Doc:     "It is sent once, also while the webhook is paused or disabled. A failure does not change its status.",
 	Route:   "POST /v1/webhooks/{id}/test",
 	Status:  202,
-	Access:  op.Anyone("test"),
-	Faults:  ownerFaults(fault.LimitExceeded),
+	Access:  forOwner("test"),
+	Faults:  []fault.Code{fault.LimitExceeded},
 	Example: GetInput{ID: exampleID},
 	Result:  Queued{exampleEvent},
 	Undo:    sent,
@@ -39,7 +39,7 @@ var Test = op.NewCommand(Ops, op.Spec[GetInput, Queued]{
 	if err != nil {
 		return Queued{}, err
 	}
-	return request(tx, e.ID, events.IDOf(tx.RecordWithID(e.record("test"))))
+	return request(tx, e.ID, events.IDOf(tx.RecordWithID(endpoints.Entry("test", e))))
 })
 
 // RedeliverInput is the input of Redeliver.
@@ -56,8 +56,8 @@ var Redeliver = op.NewCommand(Ops, op.Spec[RedeliverInput, Queued]{
 	Doc:     "It is sent once, also while the webhook is paused or disabled. A failure does not change its status.",
 	Route:   "POST /v1/webhooks/{id}/deliveries/{event_id}/redeliver",
 	Status:  202,
-	Access:  op.Anyone("redeliver"),
-	Faults:  ownerFaults(fault.LimitExceeded),
+	Access:  forOwner("redeliver"),
+	Faults:  []fault.Code{fault.LimitExceeded},
 	Example: RedeliverInput{ID: exampleID, EventID: exampleEvent},
 	Result:  Queued{exampleEvent},
 	Undo:    sent,
@@ -84,7 +84,7 @@ var Redeliver = op.NewCommand(Ops, op.Spec[RedeliverInput, Queued]{
 	if err != nil {
 		return Queued{}, err
 	}
-	tx.Record(e.record("redeliver"))
+	tx.Record(endpoints.Entry("redeliver", e))
 	return request(tx, e.ID, in.EventID)
 })
 

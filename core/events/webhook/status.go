@@ -1,8 +1,9 @@
 package webhook
 
 import (
+	"slices"
+
 	"github.com/weir-store/weir/core/audit"
-	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -12,16 +13,15 @@ var Archive = op.NewCommand(Ops, op.Spec[GetInput, Webhook]{
 	Name:    "archive",
 	Since:   since,
 	Summary: "Archive a webhook and discard its deliveries.",
-	Doc:     "For its owner, the administrators of its scope and the owners of its organization. After a rollback, it receives new events again.",
+	Doc:     "After a rollback, it receives new events again.",
 	Route:   "DELETE /v1/webhooks/{id}",
-	Access:  op.Anyone("archive"),
-	Faults:  []fault.Code{fault.NotFound},
+	Access:  endpoints.Managed("archive"),
 	Example: GetInput{ID: exampleID},
 	Result:  example,
 	Undo:    op.Reversible("a rollback"),
 	Relief:  true,
 }, func(tx *op.Tx, in GetInput) (Webhook, error) {
-	e, err := findManaged(tx.View(), "archive", in.ID)
+	e, err := endpoints.FindManaged(tx.View(), "archive", in.ID)
 	if err != nil {
 		return Webhook{}, err
 	}
@@ -34,16 +34,14 @@ var Pause = op.NewCommand(Ops, op.Spec[GetInput, Webhook]{
 	Name:    "pause",
 	Since:   since,
 	Summary: "Pause a webhook; its events wait until it is resumed.",
-	Doc:     "For its owner, the administrators of its scope and the owners of its organization.",
 	Route:   "POST /v1/webhooks/{id}/pause",
-	Access:  op.Anyone("pause"),
-	Faults:  []fault.Code{fault.NotFound, fault.PreconditionFailed},
+	Access:  endpoints.Changed("pause"),
 	Example: GetInput{ID: exampleID},
 	Result:  example,
 	Undo:    op.Reversible("webhook.resume"),
 	Relief:  true,
 }, func(tx *op.Tx, in GetInput) (Webhook, error) {
-	e, err := findManaged(tx.View(), "pause", in.ID)
+	e, err := endpoints.FindManaged(tx.View(), "pause", in.ID)
 	if err != nil {
 		return Webhook{}, err
 	}
@@ -65,8 +63,7 @@ var Resume = op.NewCommand(Ops, op.Spec[ResumeInput, Webhook]{
 	Since:   since,
 	Summary: "Resume a paused, disabled or unreachable webhook.",
 	Route:   "POST /v1/webhooks/{id}/resume",
-	Access:  op.Anyone("resume"),
-	Faults:  ownerFaults(),
+	Access:  forOwner("resume"),
 	Example: ResumeInput{ID: exampleID},
 	Result:  example,
 	Undo:    op.Reversible("webhook.pause"),
@@ -82,7 +79,7 @@ var Resume = op.NewCommand(Ops, op.Spec[ResumeInput, Webhook]{
 	if in.From == "now" {
 		p.Position = audit.End(tx)
 		dropMessages(tx, e.ID, tx.Revision())
-		for _, u := range collect(undeliveredOf(tx, e.ID)) {
+		for _, u := range slices.Collect(undeliveredOf(tx, e.ID)) {
 			u.deleteRow(tx)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/urn"
 )
 
 // TransferInput is the input of Transfer.
@@ -34,20 +35,17 @@ var Transfer = op.NewCommand(Ops, op.Spec[TransferInput, WithSecret]{
 	Prepare:  func(env op.Env, in *TransferInput) (string, error) { return newSecret(env, &in.SealedSecret) },
 	Assemble: (*WithSecret).assemble,
 }, func(tx *op.Tx, in TransferInput) (WithSecret, error) {
-	e, err := findManaged(tx.View(), owned.ActionTransfer, in.ID)
+	e, err := endpoints.Transfer(tx, in.ID, in.TransferInput, func(e *Endpoint, owner urn.ID) error {
+		if err := cmp.Or(e.checkOpen(tx), checkRoom(tx, owner)); err != nil {
+			return err
+		}
+		e.OwnerID, e.Secrets, e.Headers, e.TransferredAt = owner, []Secret{{CreatedAt: tx.Time(), Value: in.SealedSecret}}, nil, tx.Time()
+		e.Status, e.Reason, e.OnlyOrg, e.Restrictions = Paused, "", e.OrgID, apikey.Restrictions{OrgID: e.OrgID}
+		forget(tx, e.ID)
+		return nil
+	})
 	if err != nil {
 		return WithSecret{}, err
 	}
-	before := *e
-	if e.OwnerID, err = in.NewOwner(tx, e.owned()); err != nil {
-		return WithSecret{}, err
-	}
-	if err := cmp.Or(e.checkOpen(tx), checkRoom(tx, e.OwnerID)); err != nil {
-		return WithSecret{}, err
-	}
-	e.Secrets, e.Headers, e.TransferredAt = []Secret{{CreatedAt: tx.Time(), Value: in.SealedSecret}}, nil, tx.Time()
-	e.Status, e.Reason, e.OnlyOrg, e.Restrictions = Paused, "", e.OrgID, apikey.Restrictions{OrgID: e.OrgID}
-	forget(tx, e.ID)
-	e.save(tx, owned.ActionTransfer, &before)
 	return WithSecret{Webhook: e.shown(tx.View())}, nil
 })

@@ -29,8 +29,8 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Webhook]{
 	Doc: "A new URL makes an unreachable or disabled webhook active. If you send url, even the current one, the webhook inherits " +
 		"the restrictions of the credential that you use now.",
 	Route:     "PATCH /v1/webhooks/{id}",
-	Access:    op.Anyone("update"),
-	Faults:    ownerFaults(fault.InsufficientScope, fault.OrgMismatch, fault.VersionConflict),
+	Access:    forOwner("update"),
+	Faults:    []fault.Code{fault.InsufficientScope, fault.OrgMismatch, fault.VersionConflict},
 	Example:   UpdateInput{ID: exampleID, Payload: Full},
 	Result:    example,
 	Undo:      op.Reversible("webhook.update"),

@@ -2,6 +2,7 @@ package rule
 
 import (
 	"cmp"
+	"reflect"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,10 +15,8 @@ import (
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/identity/mail"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/storage/key"
 )
 
 const (
@@ -91,7 +90,7 @@ func (r *Rule) complete(tx *op.Tx, action string, before *Rule) error {
 	if err := r.checkAuthority(tx, action); err != nil {
 		return err
 	}
-	if f := cmp.Or(r.checkRecipients(tx, before), r.checkWebhook(tx, before), r.checkRoom(tx, before)); f != nil {
+	if f := cmp.Or(r.checkRecipients(tx, before), r.checkWebhook(tx, before)); f != nil {
 		return f
 	}
 	return nil
@@ -195,22 +194,14 @@ func (r *Rule) checkWebhook(tx *op.Tx, before *Rule) *fault.Fault {
 	return nil
 }
 
-// checkRoom returns a fault if the owner or the scope cannot have another active rule.
-func (r *Rule) checkRoom(tx *op.Tx, before *Rule) *fault.Fault {
-	switch added := before.Status != Active; {
-	case (added || r.OwnerID != before.OwnerID) && owned.Full(tx.View(), active.Open(tx, state.Range{Prefix: activeOf(r.OwnerID)}), maxActive, (*Rule).owned):
-		return fault.New(fault.LimitExceeded, "a principal can have at most %d notification rules; archive one first", maxActive)
-	case r.ScopeID != "" && (added || r.ScopeID != before.ScopeID) && full(tx, activeIn(r.ScopeID)):
-		return fault.New(fault.LimitExceeded, "a scope can have at most %d notification rules; archive one first", maxActive)
+// checkRollback returns a fault unless the caller could create a rule with the restored settings.
+func checkRollback(tx *op.Tx, r, before *Rule) error {
+	switch {
+	case r.Status == Archived, reflect.DeepEqual(r, before):
+	case !tx.Caller.Holds(op.Administer) && r.checkAuthority(tx, "rollback") != nil:
+		return fault.New(fault.PreconditionFailed, "the rule would notify other principals; ask an administrator of its scope to restore it")
+	case rules.CheckRoom(tx, r, before) != nil:
+		return fault.New(fault.PreconditionFailed, "the owner or the scope already has %d notification rules; archive one first", maxActive)
 	}
 	return nil
-}
-
-func full(v state.View, prefix key.Key) bool {
-	rows, n := active.Open(v, state.Range{Prefix: prefix}), 0
-	defer rows.Close()
-	for n < maxActive && rows.Next() {
-		n++
-	}
-	return n == maxActive
 }

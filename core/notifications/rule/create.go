@@ -56,6 +56,5 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Rule]{
 	if err := r.complete(tx, "create", &Rule{}); err != nil {
 		return Rule{}, err
 	}
-	r.save(tx, "create", nil)
-	return *r, nil
+	return rules.Commit(tx, "create", r, nil)
 })

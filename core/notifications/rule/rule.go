@@ -2,7 +2,6 @@
 package rule
 
 import (
-	"reflect"
 	"slices"
 
 	"github.com/weir-store/weir/core/access/owned"
@@ -10,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/record"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
@@ -30,8 +30,8 @@ const (
 
 // The statuses of a rule.
 const (
-	Active   = "active"
-	Archived = "archived"
+	Active   = record.Active
+	Archived = record.Archived
 )
 
 // The channels of a notification.
@@ -79,7 +79,7 @@ type Rule struct {
 	UpdatedAt state.Time `cbor:"5,keyasint" json:"updated_at" doc:"time of the last change"`
 	// Revision is the revision of the last change.
 	Revision uint64 `cbor:"6,keyasint" json:"-"`
-	// Indexed is owned.Record.Indexed.
+	// Indexed is record.Fields.Indexed.
 	Indexed bool `cbor:"7,keyasint,omitempty" json:"-"`
 }
 
@@ -91,62 +91,35 @@ func (Rule) Columns() []string {
 // ETagVersion returns the version for the ETag header.
 func (r Rule) ETagVersion() uint64 { return r.Version }
 
-var (
-	byOwner = &state.Index[Rule]{Space: key.NotificationRuleOwner, Keys: func(r *Rule, add func(key.Key)) {
-		add(state.Key(key.NotificationRuleOwner, string(r.OwnerID), r.ID))
-	}}
-	byScope = &state.Index[Rule]{Space: key.NotificationRuleScope, Keys: func(r *Rule, add func(key.Key)) {
-		if r.ScopeID != "" {
-			add(state.Key(key.NotificationRuleScope, r.ScopeID, r.ID))
+var rules = record.Declare(Ops, record.Kind[Rule]{
+	Entity: Entity, Prefix: prefix, Noun: "notification rule", Since: Since,
+	Spaces: record.Spaces{
+		Rows: key.NotificationRule, ByOwner: key.NotificationRuleOwner, ByScope: key.NotificationRuleScope, ByOrg: key.NotificationRuleOrg,
+		Active: key.NotificationRuleActive,
+	},
+	Content:  func(r *Rule) []any { return []any{&r.Settings} },
+	Manage:   owned.Managers,
+	PerOwner: maxActive, PerScope: maxActive,
+	Events: "created updated transferred archived restored",
+	Fields: func(r *Rule) record.Fields {
+		return record.Fields{
+			Record: owned.Record{ID: r.ID, OwnerID: r.OwnerID, ScopeID: r.ScopeID, OrgID: r.OrgID}, Indexed: r.Indexed,
+			Name: &r.Name, Status: &r.Status, Version: &r.Version, UpdatedAt: &r.UpdatedAt, Revision: &r.Revision,
 		}
-	}}
-	active = &state.Index[Rule]{Space: key.NotificationRuleActive, Keys: func(r *Rule, add func(key.Key)) {
-		if id, _ := r.ID.Bytes(); r.Status == Active {
-			add(activeOf(r.OwnerID).Fixed16(id))
-			add(activeIn(r.ScopeID).Fixed16(id))
-		}
-	}}
-	byOrg = owned.OrgIndex(key.NotificationRuleOrg, (*Rule).owned)
-	rules = state.NewTable(state.Spec[Rule]{
-		Space:      key.NotificationRule,
-		Key:        func(r *Rule) key.Key { return state.Key(key.NotificationRule, r.ID) },
-		Indexes:    []*state.Index[Rule]{byOwner, byScope, active, byOrg},
-		References: func(r *Rule, to func(key.Key)) { to(state.Key(key.Principal, string(r.OwnerID))) },
-	})
-	kind = &owned.Kind[Rule]{Space: key.NotificationRule, Table: rules, ByOwner: byOwner, ByScope: byScope, ByOrg: byOrg, Of: (*Rule).owned}
-)
+	},
+	Released: &record.Released{
+		ArchivedCode: fault.PreconditionFailed, ArchivedDetail: "the rule is archived; create a new rule",
+		Unchanged: op.NothingToRevert("the rule already has these settings"), IgnoresRules: true,
+	},
+})
 
-func (r *Rule) owned() owned.Record {
-	return owned.Record{ID: r.ID, OwnerID: r.OwnerID, ScopeID: r.ScopeID, OrgID: r.OrgID, Indexed: r.Indexed}
-}
-
-func activeOf(owner urn.ID) key.Key {
-	return state.Key(key.NotificationRuleActive, "owner", string(owner))
-}
-
-func activeIn(scope urn.ID) key.Key {
-	if scope == "" {
-		return state.Key(key.NotificationRuleActive, "none")
-	}
-	return state.Key(key.NotificationRuleActive, "scope", scope)
-}
+var _ = rules.OnWrite(updateTotals).OnRollback(checkRollback)
 
 // Find returns a rule.
-func Find(v state.View, id urn.ID) (*Rule, bool) {
-	if !urn.IsValid(id, prefix) {
-		return nil, false
-	}
-	return rules.Get(v, state.Key(key.NotificationRule, id))
-}
+func Find(v state.View, id urn.ID) (*Rule, bool) { return rules.Find(v, id) }
 
-// ActiveIn returns the active rules of a scope. For an empty ID, it returns those without a scope.
-func ActiveIn(v state.View, scope urn.ID) (all []*Rule) {
-	active.Open(v, state.Range{Prefix: activeIn(scope)}).Each(func(r *Rule) bool {
-		all = append(all, r)
-		return true
-	})
-	return all
-}
+// ActiveIn returns the active rules of a scope. For an empty ID, it returns the rules without a scope.
+func ActiveIn(v state.View, scope urn.ID) []*Rule { return slices.Collect(rules.ActiveIn(v, scope)) }
 
 // Before returns the rule as it was before a revision, and whether it was active then and is now. A change therefore never
 // applies to earlier events, however late they are processed.
@@ -175,23 +148,17 @@ type Totals struct {
 	From audit.Position `cbor:"3,keyasint"`
 }
 
-var totals = state.NewTable(state.Spec[Totals]{
-	Space: key.NotificationRuleTotals,
-	Key:   func(*Totals) key.Key { return state.Key(key.NotificationRuleTotals) },
-})
+var totals = state.TableOn(key.NotificationRuleTotals, func(*Totals) []any { return nil })
 
 // TotalsOf returns the totals. The view must be of the newest state.
 func TotalsOf(v state.View) *Totals {
-	if t, ok := totals.Get(v, state.Key(key.NotificationRuleTotals)); ok {
+	if t, ok := totals.Find(v); ok {
 		return t
 	}
 	return &Totals{}
 }
 
-// store writes the next version of the rule.
-func (r *Rule) store(tx *op.Tx, before *Rule) {
-	r.Version, r.UpdatedAt, r.Revision = r.Version+1, tx.Time(), tx.Revision()
-	rules.Put(tx.Tx, r)
+func updateTotals(tx *op.Tx, r, before *Rule) {
 	t := TotalsOf(tx)
 	if t.Revision = tx.Revision(); t.Active == 0 {
 		t.From = audit.End(tx)
@@ -203,20 +170,4 @@ func (r *Rule) store(tx *op.Tx, before *Rule) {
 		t.Active++
 	}
 	totals.Put(tx.Tx, t)
-}
-
-// save stores and records the rule, unless it equals before.
-func (r *Rule) save(tx *op.Tx, action string, before *Rule) {
-	if reflect.DeepEqual(r, before) {
-		return
-	}
-	r.store(tx, before)
-	record := op.Record{Action: action, Entity: Entity, TargetID: r.ID, ScopeID: r.ScopeID, After: r}
-	if before != nil {
-		record.Before = before
-	}
-	if r.OrgID != "" {
-		record.Metadata = []fault.Member{{Name: "org_id", Value: string(r.OrgID)}}
-	}
-	tx.Record(record)
 }

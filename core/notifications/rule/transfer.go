@@ -27,23 +27,11 @@ var Transfer = op.NewCommand(Ops, op.Spec[TransferInput, Rule]{
 	Result:  example,
 	Undo:    owned.TransferUndo,
 }, func(tx *op.Tx, in TransferInput) (Rule, error) {
-	r, err := findManaged(tx.View(), owned.ActionTransfer, in.ID)
-	if err != nil {
-		return Rule{}, err
-	}
-	before := *r
-	if r.OwnerID, err = in.NewOwner(tx, r.owned()); err != nil {
-		return Rule{}, err
-	}
-	if r.Status == Archived {
-		return Rule{}, fault.New(fault.PreconditionFailed, "the rule is archived; create a new rule")
-	}
-	if f := r.checkRoom(tx, &before); f != nil {
-		return Rule{}, f
-	}
-	if before.onlyForOwner() {
-		r.Recipients.Principals = []urn.ID{r.OwnerID}
-	}
-	r.save(tx, owned.ActionTransfer, &before)
-	return *r, nil
+	return rules.Transfer(tx, in.ID, in.TransferInput, func(r *Rule, owner urn.ID) error {
+		if r.onlyForOwner() {
+			r.Recipients.Principals = []urn.ID{owner}
+		}
+		r.OwnerID = owner
+		return nil
+	})
 })

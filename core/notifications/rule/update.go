@@ -29,9 +29,9 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Rule]{
 	Name:      "update",
 	Since:     Since,
 	Summary:   "Change a notification rule.",
-	Doc:       "For its owner and the administrators of its scope. New templates also apply to existing notifications; all else only to later events.",
+	Doc:       "New templates also apply to existing notifications; all else only to later events.",
 	Route:     "PATCH /v1/notification-rules/{id}",
-	Access:    op.Anyone("update"),
+	Access:    rules.Changed("update"),
 	Faults:    append([]fault.Code{fault.VersionConflict}, changeFaults...),
 	Example:   UpdateInput{ID: exampleID, Channels: []string{InApp, Email}},
 	Result:    example,
@@ -45,23 +45,11 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Rule]{
 		return "", checkTemplates(env, in.Title.Or(""), in.Body.Or(""))
 	},
 }, func(tx *op.Tx, in UpdateInput) (Rule, error) {
-	r, err := findManaged(tx.View(), "update", in.ID)
-	if err != nil {
-		return Rule{}, err
-	}
-	if r.Status == Archived {
-		return Rule{}, fault.New(fault.PreconditionFailed, "the rule is archived; create a new rule")
-	}
-	if f := tx.CheckVersion(r.Version, 0); f != nil {
-		return Rule{}, f
-	}
-	before := *r
-	in.apply(&r.Settings)
-	if err := r.complete(tx, "update", &before); err != nil {
-		return Rule{}, err
-	}
-	r.save(tx, "update", &before)
-	return *r, nil
+	return rules.Change(tx, "update", in.ID, func(r *Rule) error {
+		before := *r
+		in.apply(&r.Settings)
+		return r.complete(tx, "update", &before)
+	})
 })
 
 func (in *UpdateInput) apply(s *Settings) {
@@ -83,21 +71,11 @@ var Archive = op.NewCommand(Ops, op.Spec[GetInput, Rule]{
 	Name:    "archive",
 	Since:   Since,
 	Summary: "Archive a notification rule; its notifications stay.",
-	Doc:     "For its owner, the administrators of its scope and the owners of its organization. After a rollback, it matches new events again.",
+	Doc:     "After a rollback, it matches new events again.",
 	Route:   "DELETE /v1/notification-rules/{id}",
-	Access:  op.Anyone("archive"),
-	Faults:  []fault.Code{fault.NotFound},
+	Access:  rules.Managed("archive"),
 	Example: GetInput{ID: exampleID},
 	Result:  example,
 	Undo:    op.Reversible("a rollback"),
 	Relief:  true,
-}, func(tx *op.Tx, in GetInput) (Rule, error) {
-	r, err := findManaged(tx.View(), "archive", in.ID)
-	if err != nil {
-		return Rule{}, err
-	}
-	before := *r
-	r.Status = Archived
-	r.save(tx, "archive", &before)
-	return *r, nil
-})
+}, func(tx *op.Tx, in GetInput) (Rule, error) { return rules.Archive(tx, in.ID) })

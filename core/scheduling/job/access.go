@@ -2,7 +2,6 @@ package job
 
 import (
 	"cmp"
-	"slices"
 
 	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/fault"
@@ -73,7 +72,7 @@ func MayRun(v *op.View, o *Origin) bool {
 
 // Visible reports whether the caller may see a job: as its manager, or with the permission job.work.
 func Visible(v *op.View, owner, scope, org urn.ID) bool {
-	return inOrg(v, org) && v.Caller.Holds(op.WorkJobs) || owned.Record{OwnerID: owner, ScopeID: scope, OrgID: org}.Manageable(v)
+	return inOrg(v, org) && v.Caller.Holds(op.WorkJobs) || owned.Record{OwnerID: owner, ScopeID: scope, OrgID: org}.Allows(v, owned.Managers)
 }
 
 func (j *row) owned() owned.Record {
@@ -85,17 +84,6 @@ func (j *row) visible(v *op.View) bool { return j != nil && Visible(v, j.OwnerID
 // inOrg reports whether the call reaches the jobs of an organization, or those without one.
 func inOrg(v *op.View, org urn.ID) bool {
 	return v.OrgID() == "" || v.OrgID() == cmp.Or(org, op.Personal)
-}
-
-// JoinedScopes returns the scopes in which the caller has or had a membership, in order.
-func JoinedScopes(v *op.View) (scopes []urn.ID) {
-	subject := tenancy.SubjectOf(v.Now, v.Caller.ID)
-	subject.EachHeld(v.Now, func(h tenancy.Holding) bool {
-		scopes = append(scopes, h.ScopeID)
-		return true
-	})
-	slices.Sort(scopes)
-	return slices.Compact(scopes)
 }
 
 // findVisible returns a job that the caller may see. Others do not exist for it.

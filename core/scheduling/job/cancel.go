@@ -1,6 +1,7 @@
 package job
 
 import (
+	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
@@ -25,7 +26,7 @@ var Cancel = op.NewCommand(Ops, op.Spec[Input, Job]{
 	switch {
 	case err != nil:
 		return Job{}, err
-	case !j.owned().Manageable(v):
+	case !j.owned().Allows(v, owned.Managers):
 		f := fault.New(fault.PermissionDenied, "only the owner of the job and the administrators of its scope can cancel it")
 		return Job{}, &op.AccessDenied{Fault: f, Action: "update", Target: op.Target{Entity: Entity, ID: j.ID}, Decision: op.Decision{Visible: true}}
 	case j.ended():

@@ -139,7 +139,7 @@ func (in *ListInput) sources(v *op.View, x *index.Index, orgs []urn.ID, unindexe
 	}
 	scopes := []urn.ID{in.ScopeID}
 	if in.ScopeID == "" {
-		scopes = JoinedScopes(v)
+		scopes = owned.JoinedScopes(v)
 	}
 	visible := x.OwnedBy(v.Caller.ID, in.Status)
 	for _, scope := range scopes {

@@ -118,7 +118,7 @@ type row struct {
 	// Lease is the token of the last lease, and LeaseSeconds its visibility timeout.
 	Lease        uint64 `cbor:"8,keyasint,omitempty"`
 	LeaseSeconds int    `cbor:"9,keyasint,omitempty"`
-	// Indexed is owned.Record.Indexed.
+	// Indexed is false for jobs from before the feature level consent.Since, which are not in the index by organization.
 	Indexed bool `cbor:"10,keyasint,omitempty"`
 }
 

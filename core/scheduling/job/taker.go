@@ -63,7 +63,7 @@ func (t *taker) ownGroups() []string {
 		return []string{string(t.in.ScopeID)}
 	}
 	groups := []string{t.ownGroup("")}
-	for _, scope := range JoinedScopes(t.v) {
+	for _, scope := range owned.JoinedScopes(t.v) {
 		if groups = append(groups, string(scope)); urn.IsValid(scope, urn.PrefixOrg) {
 			groups = append(groups, t.ownGroup(scope))
 		}

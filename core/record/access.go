@@ -1,0 +1,126 @@
+package record
+
+import (
+	"cmp"
+
+	"github.com/weir-store/weir/core/access/owned"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// Seen is the Access of an operation whose handler calls Get.
+func (k *Info) Seen(action string) op.Access { return k.access(action, k.See) }
+
+// Managed is the Access of an operation whose handler calls FindManaged or Archive.
+func (k *Info) Managed(action string) op.Access { return k.access(action, k.Manage) }
+
+// Changed is the Access of an operation whose handler calls FindOpen or Change.
+func (k *Info) Changed(action string) op.Access {
+	if k.Released != nil {
+		return k.access(action, k.Manage, k.Released.ArchivedCode)
+	}
+	return k.access(action, k.Manage, fault.InvalidTransition, fault.ScopeFrozen, fault.OrgNotActive)
+}
+
+// Created is the Access of an operation whose handler calls Create.
+func (k *Info) Created(action string) op.Access {
+	return op.Anyone(action).InHandler("every active principal; in a scope, its administrators",
+		fault.NotFound, fault.PermissionDenied, fault.LimitExceeded, fault.ScopeFrozen, fault.OrgNotActive, fault.TenantContextMissing)
+}
+
+func (k *Info) access(action string, who owned.Who, more ...fault.Code) op.Access {
+	faults := []fault.Code{fault.NotFound}
+	if !k.ignoresRules() {
+		faults = append(faults, fault.PermissionDenied)
+	}
+	return op.Anyone(action).InHandler(who.String(), append(faults, more...)...)
+}
+
+func (k *Info) ignoresRules() bool { return k.Released != nil && k.Released.IgnoresRules }
+
+// Denied returns the error for an action on a record that the caller can see.
+func (k *Info) Denied(action string, id urn.ID, f *fault.Fault) error {
+	return &op.AccessDenied{Fault: f, Action: action, Target: op.Target{Entity: k.Entity, ID: id}, Decision: op.Decision{Visible: true}}
+}
+
+// require returns an error unless the caller is among who. For a record that it cannot see, that is the error for an unknown ID.
+func (k *Info) require(v *op.View, who owned.Who, action string, r owned.Record) error {
+	right, ok := r.Right(v, who)
+	switch {
+	case ok && (k.ignoresRules() || right.Target.Entity != op.EntityScope):
+		return nil
+	case ok:
+		return v.RequireLevel(action, right.Level, right.Target)
+	case who != k.See && r.Allows(v, k.See):
+		return k.Denied(action, r.ID, fault.New(fault.PermissionDenied, "only %s can change this %s; ask one of them", who, k.Noun))
+	}
+	return k.missing(v, action, r.ID)
+}
+
+func (k *Info) missing(v *op.View, action string, id urn.ID) error {
+	return system.MissingTarget(v, action, op.Target{Entity: k.Entity, ID: id})
+}
+
+// checkOpen returns an error if a record cannot be changed.
+func (k *Info) checkOpen(v state.View, f Fields) error {
+	switch {
+	case k.Released != nil && f.archived():
+		return fault.New(k.Released.ArchivedCode, "%s", k.Released.ArchivedDetail)
+	case f.archived():
+		return fault.New(fault.InvalidTransition, "the %s is archived; create a new one, or roll back its archiving", k.Noun)
+	case k.Released != nil:
+		return nil
+	}
+	if frozen := cmp.Or(checkScope(v, f.ScopeID), checkScope(v, f.OrgID)); frozen != nil {
+		return frozen
+	}
+	return nil
+}
+
+func checkScope(v state.View, id urn.ID) *fault.Fault {
+	if scope, ok := tenancy.Find(v, id); ok {
+		return scope.CheckOpen()
+	}
+	return nil
+}
+
+// Manages reports whether the caller is among Kind.Manage for a record.
+func (s *Store[R]) Manages(v *op.View, r *R) bool { return s.kind.Fields(r).Allows(v, s.Manage) }
+
+func (s *Store[R]) findFor(v *op.View, who owned.Who, action string, id urn.ID) (*R, error) {
+	r, ok := s.Find(v.Now, id)
+	if !ok {
+		return nil, s.missing(v, action, id)
+	}
+	return r, s.require(v, who, action, s.kind.Fields(r).Record)
+}
+
+// Get returns a record as of the revision of the view, if the caller can see it now.
+func (s *Store[R]) Get(v *op.View, id urn.ID) (none R, _ error) {
+	if _, err := s.findFor(v, s.See, "read", id); err != nil {
+		return none, err
+	}
+	r, ok := s.Find(v, id)
+	if !ok {
+		return none, op.NotFound()
+	}
+	return *r, nil
+}
+
+// FindManaged returns the current state of a record that the caller manages.
+func (s *Store[R]) FindManaged(v *op.View, action string, id urn.ID) (*R, error) {
+	return s.findFor(v, s.Manage, action, id)
+}
+
+// FindOpen is FindManaged for a record that can still be changed.
+func (s *Store[R]) FindOpen(tx *op.Tx, action string, id urn.ID) (*R, error) {
+	r, err := s.FindManaged(tx.View(), action, id)
+	if err != nil {
+		return nil, err
+	}
+	return r, s.checkOpen(tx, s.kind.Fields(r))
+}
