@@ -130,7 +130,7 @@ func TestOwnershipCountsForMembers(t *testing.T) {
 				}
 				if k.noun != "job" {
 					w.refused(fault.NotFound, w.otto, "temporal.history", `{"entity":%q,"id":%q}`, k.noun, id)
-					w.refused(fault.NotFound, w.otto, "rollback.create", `{"target":%q,"at":"1"}`, id)
+					w.refused(fault.NotFound, w.otto, "rollback.create", `{"entity":%q,"target":%q,"at":"1"}`, k.noun, id)
 					w.call(w.una, "temporal.history", `{"entity":%q,"id":%q}`, k.noun, id)
 				}
 				w.equal(w.list(w.otto, k.noun, true), []string{personal})
@@ -195,9 +195,7 @@ func TestTransfer(t *testing.T) {
 			w.refused(fault.NotFound, w.otto, k.noun+".get", `{"id":%q}`, id)
 			w.refused(fault.PreconditionFailed, w.una, transfer, `{"id":%q}`, id)
 			w.call(w.una, k.noun+".update", `{"id":%q,"name":"taken"}`, id)
-			if _, err := w.try(w.una, "rollback.create", `{"target":%q,"at":"%d","mode":"overwrite"}`, id, before); err == nil {
-				t.Fatal("a rollback restored the settings of the former owner")
-			}
+			w.refused(fault.PreconditionFailed, w.una, "rollback.create", `{"entity":%q,"target":%q,"at":"%d"}`, k.noun, id, before)
 			w.call(w.ida, "offer.accept", `{"id":%q}`, offered)
 			w.call(w.una, transfer, `{"id":%q,"owner_id":%q}`, id, idaID)
 			w.equal(w.list(w.ida, k.noun, false), []string{id})
