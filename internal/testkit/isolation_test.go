@@ -15,6 +15,7 @@ import (
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/record"
 	"github.com/weir-store/weir/core/temporal"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit"
@@ -40,20 +41,23 @@ una event.emit {"type":"custom.a","scope_id":"$scp","target_id":"$obj"} evt=id
 notify una {}
 system notification.create_many {$request}
 una notification.list {} ntf=items.0.id
-una inbox.create {"name":"a","scope_id":"$scp"} inb=id
 una connector.invite {"org_id":"$org","send":["note"]} con=id
 una job.enqueue {"queue":"reports","name":"render","scope_id":"$scp"} job=id
 una object.list {}
 una object.get {"id":"$obj"}`
 
-// tenant runs tenantScript. It returns the IDs by their prefix.
+// tenant runs tenantScript, and creates a record of each declared kind. It returns the IDs by their prefix.
 func (p *scenarioStore) tenant() map[string]string {
 	delete(p.tokens, "token")
 	p.script(tenantScript)
 	created := audit.EntriesInput{Filter: audit.Filter{TargetID: urn.ID(p.names["obj"]), Action: "update"}}
 	ids := map[string]string{"aud": string(must(p.t, p.Admin(), audit.Entries.Call, created).Items[0].ID)}
-	for name := range strings.FieldsSeq("job con evt nrl ntf inb org mem pat obj scp prj tup shr inv rul bnd reg") {
+	for name := range strings.FieldsSeq("job con evt ntf org mem pat obj scp prj tup shr inv rul bnd reg") {
 		ids[p.names[name][:3]] = p.names[name]
+	}
+	for _, k := range record.Kinds() {
+		in := testkit.RecordInput(p.t, k, "create", map[string]any{"name": "a", "scope_id": "$scp"})
+		ids[k.Prefix] = member(p.t, p.must(step{as: "una", op: k.Set.Noun + ".create", input: in}), "id")
 	}
 	return ids
 }

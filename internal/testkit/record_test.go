@@ -17,7 +17,7 @@ import (
 	"github.com/weir-store/weir/storage/memdb"
 )
 
-var record = flag.String("record", "", "file for the logs of all scenarios, which package fsm holds later versions to")
+var recordTo = flag.String("record", "", "file for the logs of all scenarios, which package fsm holds later versions to")
 
 // inID matches the unique part of a typed id.
 var inID = regexp.MustCompile(`_01[0-9a-f]{30}`)
@@ -26,7 +26,7 @@ var inID = regexp.MustCompile(`_01[0-9a-f]{30}`)
 // version with a feature level. Each call is also made by a principal without permission, and
 // for a missing target.
 func TestRecord(t *testing.T) {
-	if *record == "" {
+	if *recordTo == "" {
 		t.Skip("nobody asks for it")
 	}
 	var text, packed bytes.Buffer
@@ -56,7 +56,7 @@ func TestRecord(t *testing.T) {
 	}
 	out := gzip.NewWriter(&packed)
 	_, err := text.WriteTo(out)
-	if err := errors.Join(err, out.Close(), os.WriteFile(*record, packed.Bytes(), 0o600)); err != nil {
+	if err := errors.Join(err, out.Close(), os.WriteFile(*recordTo, packed.Bytes(), 0o600)); err != nil {
 		t.Fatal(err)
 	}
 }

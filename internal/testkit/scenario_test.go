@@ -21,6 +21,7 @@ import (
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/record"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/authenticator"
@@ -40,6 +41,25 @@ type scenario struct {
 	undo, show *step
 }
 
+// recordScenarios returns the script for the operations that each kind of record has. A file can replace its scenarios.
+func recordScenarios(t *testing.T, k *record.Info) string {
+	t.Helper()
+	line := func(verb, name string) string {
+		in := map[string]any{"id": "$record", "name": name}
+		if verb == "create" {
+			in["scope_id"] = "$team"
+		}
+		return "alice " + k.Set.Noun + "." + verb + " " + testkit.RecordInput(t, k, verb, in)
+	}
+	create, list := line("create", "first")+" record=id\n", "alice "+k.Set.Noun+".list {}\n"
+	section := func(verb string) string { return "\n== " + k.Set.Noun + "." + verb + "\n" + create }
+	return section("create") + "undo " + line("archive", "") + "\nshow " + list +
+		section("get") + line("get", "") +
+		section("list") + list +
+		section("update") + line("update", "first") + "\n" + line("update", "second") + "\nundo " + line("update", "first") + "\nshow " + line("get", "") +
+		section("archive") + line("archive", "")
+}
+
 // scenarios parses the scripts; there is one file per noun.
 func scenarios(t *testing.T) (seed []step, all map[string]scenario) {
 	t.Helper()
@@ -48,6 +68,9 @@ func scenarios(t *testing.T) (seed []step, all map[string]scenario) {
 		t.Fatal(err)
 	}
 	var script strings.Builder
+	for _, k := range record.Kinds() {
+		script.WriteString(recordScenarios(t, k))
+	}
 	for _, f := range files {
 		text, err := os.ReadFile(f)
 		if err != nil {

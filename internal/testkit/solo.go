@@ -83,16 +83,16 @@ type Solo struct {
 	Entries [][]byte
 }
 
-// New creates a store over an engine in memory.
-func New(tb testing.TB) *Solo {
+// New creates a store over an engine in memory. more are added to the operations of the catalog.
+func New(tb testing.TB, more ...*op.Set) *Solo {
 	tb.Helper()
-	return Over(tb, memdb.New())
+	return Over(tb, memdb.New(), more...)
 }
 
 // Over creates a store over an empty engine.
-func Over(tb testing.TB, engine storage.Engine) *Solo {
+func Over(tb testing.TB, engine storage.Engine, more ...*op.Set) *Solo {
 	tb.Helper()
-	s := empty(tb, engine)
+	s := empty(tb, engine, more...)
 	bootstrap(s, system.Level)
 	return s
 }
