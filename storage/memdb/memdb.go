@@ -20,7 +20,7 @@ type DB struct {
 	closed    bool
 }
 
-// content holds the keys in order, and the versions of each key by descending revision.
+// content holds the keys in order, and the versions of each key by ascending revision.
 // Replace creates a new one; open snapshots continue to use the old one.
 type content struct {
 	keys     []string
@@ -116,7 +116,13 @@ func (c *content) add(v storage.Version) {
 		at, _ := slices.BinarySearch(c.keys, k)
 		c.keys = slices.Insert(c.keys, at, k)
 	}
-	c.versions[k] = append([]storage.Version{v}, old...)
+	c.versions[k] = append(old, v)
+}
+
+// upTo returns the versions of a key that are not newer than a revision.
+func (c *content) upTo(k string, revision uint64) []storage.Version {
+	all := c.versions[k]
+	return all[:sort.Search(len(all), func(i int) bool { return all[i].Revision > revision })]
 }
 
 // Dump implements storage.Engine.
@@ -134,10 +140,7 @@ func (d *DB) Dump(ctx context.Context, revision uint64, start []byte, fn func(st
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		for _, v := range d.content.versions[k] {
-			if v.Revision > revision {
-				continue
-			}
+		for _, v := range slices.Backward(d.content.upTo(k, revision)) {
 			if !v.Volatile || !v.Delete {
 				if err := fn(v); err != nil {
 					return err
@@ -176,6 +179,9 @@ func (d *DB) Replace(revision uint64, fill func(add func(storage.Version) error)
 		return err
 	}
 	slices.Sort(next.keys)
+	for _, versions := range next.versions {
+		slices.Reverse(versions) // a dump has the newest first
+	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.content, d.published = next, revision
@@ -207,12 +213,12 @@ func (s *snapshot) Get(key []byte) ([]byte, error) {
 
 // at returns the version of a key at the snapshot's revision, if it is not a deletion.
 func (s *snapshot) at(k string) (storage.Version, bool) {
-	for _, v := range s.content.versions[k] {
-		if v.Revision <= s.revision {
-			return v, !v.Delete
-		}
+	versions := s.content.upTo(k, s.revision)
+	if len(versions) == 0 {
+		return storage.Version{}, false
 	}
-	return storage.Version{}, false
+	v := versions[len(versions)-1]
+	return v, !v.Delete
 }
 
 func (s *snapshot) Scan(start, end []byte, reverse bool) storage.Iterator {
