@@ -4,6 +4,7 @@
 package testkit
 
 import (
+	"bytes"
 	"context"
 	"crypto/sha256"
 	"encoding/binary"
@@ -192,20 +193,18 @@ type checkedEngine struct {
 
 // Apply implements storage.Engine.
 func (w *checkedEngine) Apply(b *storage.Batch) error {
-	written := map[string]bool{}
-	for _, c := range b.Commits {
-		for i := range c.Writes {
-			written[string(c.Writes[i].Key)] = true
-		}
-	}
 	if b.Commits[0].Revision%sometimes == 0 {
 		w.checkCachedResults()
 	}
-	w.Each(func(key, value []byte, made any) {
-		if written[string(key)] {
-			checkUnchanged(w.tb, key, value, made)
+	for _, c := range b.Commits {
+		for _, write := range c.Writes {
+			w.EachWith(write.Key, func(key, value []byte, made any) {
+				if bytes.Equal(key, write.Key) {
+					checkUnchanged(w.tb, key, value, made)
+				}
+			})
 		}
-	})
+	}
 	return w.Engine.Apply(b)
 }
 

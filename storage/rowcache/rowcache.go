@@ -146,16 +146,38 @@ func (e *Engine) Each(fn func(key, value []byte, decoded any)) {
 		all := s.rows.Values()
 		s.mu.Unlock()
 		for _, row := range all {
-			switch row := row.(type) {
-			case *cachedRow:
-				if row.live {
-					fn(row.key, row.value, row.memo.Load())
-				}
-			case *cachedScan:
-				for i := range row.rows {
-					fn(row.rows[i].key, row.rows[i].value, row.rows[i].memo.Load())
-				}
-			}
+			visit(row, fn)
+		}
+	}
+}
+
+// EachWith is like Each for the rows and scans that can contain k.
+func (e *Engine) EachWith(k []byte, fn func(key, value []byte, decoded any)) {
+	if !e.cacheable(k) {
+		return
+	}
+	names := []string{string(k)}
+	for _, n := range e.lengths.of(key.SpaceID(k)) {
+		names = append(names, prefixName(k[:min(n, len(k))]))
+	}
+	for _, name := range names {
+		s := e.shard(name)
+		s.mu.Lock()
+		row, _ := s.rows.Peek(name)
+		s.mu.Unlock()
+		visit(row, fn)
+	}
+}
+
+func visit(row entry, fn func(key, value []byte, decoded any)) {
+	switch row := row.(type) {
+	case *cachedRow:
+		if row.live {
+			fn(row.key, row.value, row.memo.Load())
+		}
+	case *cachedScan:
+		for i := range row.rows {
+			fn(row.rows[i].key, row.rows[i].value, row.rows[i].memo.Load())
 		}
 	}
 }
