@@ -79,16 +79,14 @@ type Config struct {
 // NewServer returns a server without a listener. The caller sets TLS, serves and shuts it
 // down.
 func NewServer(c Config) (*http.Server, error) {
-	document, err := openapi.Document(c.Sets, c.Version)
-	if err != nil {
-		return nil, err
-	}
+	document := func() ([]byte, error) { return openapi.Document(c.Sets, c.Version) }
 	if c.Metrics == nil {
 		c.Metrics = prometheus.NewRegistry()
 	}
 	catalog := op.NewCatalog(c.Sets...)
 	var pages *console.Console
 	if c.Console {
+		var err error
 		if pages, err = console.New(catalog); err != nil {
 			return nil, err
 		}

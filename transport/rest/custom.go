@@ -13,7 +13,6 @@ import (
 	"github.com/weir-store/weir/transport/console"
 	"github.com/weir-store/weir/transport/manual"
 	"github.com/weir-store/weir/transport/middleware"
-	"github.com/weir-store/weir/transport/openapi"
 	"github.com/weir-store/weir/transport/wire"
 )
 
@@ -35,10 +34,10 @@ func (s *server) otherRoutes() {
 		gathered.ServeHTTP(w, r)
 		return nil
 	}))
-	whole := handler(func(w http.ResponseWriter, r *http.Request) error { return s.documents.answer(w, r, "", s.Document) })
+	whole := handler(s.wholeDocument)
 	s.handle("GET /openapi.json", middleware.ClassPublic, whole)
 	s.handle("GET /v1/openapi.json", middleware.ClassPublic, whole)
-	parts := sync.OnceValues(func() (map[string][]byte, error) { return openapi.Parts(s.Document) })
+	parts := sync.OnceValues(s.documentParts)
 	s.handle("GET /v1/openapi/{part}", middleware.ClassPublic, s.part(parts))
 	s.handle("GET /{$}", middleware.ClassPublic, s.landingHandler(parts))
 	s.handle("GET "+wire.VersionPath, middleware.ClassPublic, handler(s.version))
@@ -114,7 +113,11 @@ func checkBatch(catalog *op.Catalog, items []op.Item) (secret bool, f *fault.Fau
 // version returns the program version and the digest of the OpenAPI document, to compare the
 // nodes of a cluster.
 func (s *server) version(w http.ResponseWriter, r *http.Request) error {
-	sum := sha256.Sum256(s.Document)
+	document, err := s.Document()
+	if err != nil {
+		return err
+	}
+	sum := sha256.Sum256(document)
 	body, err := op.Marshal(struct {
 		Version string `json:"version"`
 		API     string `json:"api"`

@@ -54,6 +54,24 @@ func (c *documentCache) answer(w http.ResponseWriter, r *http.Request, part stri
 	return d.Serve(w, r)
 }
 
+// wholeDocument serves the OpenAPI document.
+func (s *server) wholeDocument(w http.ResponseWriter, r *http.Request) error {
+	text, err := s.Document()
+	if err != nil {
+		return err
+	}
+	return s.documents.answer(w, r, "", text)
+}
+
+// documentParts splits the OpenAPI document.
+func (s *server) documentParts() (map[string][]byte, error) {
+	text, err := s.Document()
+	if err != nil {
+		return nil, err
+	}
+	return openapi.Parts(text)
+}
+
 // part serves /v1/openapi/NAME.json, a part of the OpenAPI document.
 func (s *server) part(split func() (map[string][]byte, error)) handler {
 	return func(w http.ResponseWriter, r *http.Request) error {

@@ -21,7 +21,7 @@ func TestOldAddressesOfPages(t *testing.T) {
 	}
 	h := serve(t, func(c *rest.Config) {
 		c.Proxies = middleware.Proxies{netip.MustParsePrefix("10.0.0.0/8")}
-		c.Document = []byte(`{"tags": [{"name": "object"}, {"name": "key"}, {"name": "rule"}]}`)
+		c.Document = fixedDocument(`{"tags": [{"name": "object"}, {"name": "key"}, {"name": "rule"}]}`)
 	})
 	get := func(name string) *httptest.ResponseRecorder {
 		r := httptest.NewRequest(http.MethodGet, "/docs/"+name, nil)

@@ -38,9 +38,10 @@ type Config struct {
 		prometheus.Registerer
 		prometheus.Gatherer
 	}
-	// Document is the OpenAPI document of the catalog, Version the version of the program.
-	Document []byte
-	Version  string
+	// Document builds the OpenAPI document of the catalog. The server calls it once, on first use.
+	Document func() ([]byte, error)
+	// Version is the version of the program.
+	Version string
 	// Live, Ready and Started return the reason why a probe fails. A nil function always
 	// passes. Faults are shown to the caller; other errors are only logged.
 	Live, Ready, Started func() error
@@ -108,7 +109,7 @@ func (s *server) client(r *http.Request) string {
 // New returns the handler for all routes. It panics if a declaration cannot be mapped to HTTP,
 // and fails if the metrics are already registered.
 func New(c Config) (http.Handler, error) {
-	if c.Catalog == nil || c.Runner == nil || c.Logger == nil || c.Metrics == nil || len(c.Document) == 0 {
+	if c.Catalog == nil || c.Runner == nil || c.Logger == nil || c.Metrics == nil || c.Document == nil {
 		return nil, errors.New("rest: the configuration is incomplete")
 	}
 	if c.Timeout == 0 {
@@ -117,6 +118,7 @@ func New(c Config) (http.Handler, error) {
 	if c.BodyTimeout == 0 {
 		c.BodyTimeout = middleware.BodyTime
 	}
+	c.Document = sync.OnceValues(c.Document)
 	metrics, err := middleware.NewMetrics(c.Metrics)
 	if err != nil {
 		return nil, err

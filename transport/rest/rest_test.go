@@ -62,15 +62,15 @@ func (s *stub) Run(_ context.Context, call *op.Call) (*op.Reply, error) {
 
 func sets() []*op.Set { return []*op.Set{objects.Ops, apikey.Ops, ops} }
 
+func fixedDocument(text string) func() ([]byte, error) {
+	return func() ([]byte, error) { return []byte(text), nil }
+}
+
 func serve(t *testing.T, change func(*rest.Config)) http.Handler {
 	t.Helper()
-	document, err := openapi.Document(sets(), "test")
-	if err != nil {
-		t.Fatal(err)
-	}
 	c := rest.Config{
 		Catalog: op.NewCatalog(sets()...), Runner: &stub{}, Logger: slog.New(slog.DiscardHandler),
-		Metrics: prometheus.NewRegistry(), Document: document,
+		Metrics: prometheus.NewRegistry(), Document: func() ([]byte, error) { return openapi.Document(sets(), "test") },
 	}
 	change(&c)
 	h, err := rest.New(c)

@@ -293,7 +293,7 @@ func TestNewRefusesHalfAConfiguration(t *testing.T) {
 	}
 	registry := prometheus.NewRegistry()
 	c := rest.Config{
-		Catalog: op.NewCatalog(), Runner: &stub{}, Logger: slog.New(slog.DiscardHandler), Metrics: registry, Document: []byte("{}"),
+		Catalog: op.NewCatalog(), Runner: &stub{}, Logger: slog.New(slog.DiscardHandler), Metrics: registry, Document: fixedDocument("{}"),
 	}
 	if _, err := rest.New(c); err != nil {
 		t.Fatal(err)
@@ -307,7 +307,7 @@ func BenchmarkGet(b *testing.B) {
 	runner := &stub{reply: &op.Reply{Output: op.JSON(`{"id":"` + object + `","data":{"a":"` + strings.Repeat("x", 256) + `"}}`), Revision: 12, Version: 4}}
 	c := rest.Config{
 		Catalog: op.NewCatalog(sets()...), Runner: runner, Logger: slog.New(slog.NewTextHandler(io.Discard, nil)),
-		Metrics: prometheus.NewRegistry(), Document: []byte("{}"),
+		Metrics: prometheus.NewRegistry(), Document: fixedDocument("{}"),
 	}
 	h, err := rest.New(c)
 	if err != nil {
