@@ -189,12 +189,39 @@ func TestDocumentIsValid(t *testing.T) {
 			}
 			d, err := openapi3.NewLoader().LoadFromData(changed)
 			if err == nil {
+				dropRepeats(d)
 				err = d.Validate(t.Context())
 			}
 			if (err == nil) != row.valid {
 				t.Error(err)
 			}
 		})
+	}
+}
+
+// dropRepeats removes repeated uses of shared responses and examples, so that each is validated once. The validator compiles the
+// schema anew for each use.
+func dropRepeats(d *openapi3.T) {
+	seen := map[[2]string]bool{}
+	for _, response := range d.Components.Responses {
+		for _, content := range response.Value.Content {
+			for name, example := range content.Examples {
+				use := [2]string{content.Schema.Ref, example.Ref}
+				if seen[use] {
+					delete(content.Examples, name)
+				}
+				seen[use] = content.Schema.Ref != "" && example.Ref != ""
+			}
+		}
+	}
+	for _, path := range d.Paths.Map() {
+		for _, o := range path.Operations() {
+			for _, response := range o.Responses.Map() {
+				if response.Ref != "" {
+					response.Value = openapi3.NewResponse().WithDescription("validated as a component")
+				}
+			}
+		}
 	}
 }
 
