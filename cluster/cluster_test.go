@@ -23,6 +23,14 @@ import (
 	"github.com/weir-store/weir/storage/memdb"
 )
 
+// TestMain runs more tests in parallel than there are cores, because they mostly wait for elections. -parallel overrides the number.
+func TestMain(m *testing.M) {
+	if err := flag.Set("test.parallel", "6"); err != nil {
+		panic(err)
+	}
+	m.Run()
+}
+
 // testEngine is an engine in memory that loses unflushed data when it is killed.
 type testEngine struct {
 	*memdb.DB

@@ -127,11 +127,13 @@ func entriesAndVotesSurviveReopen(t *testing.T, kind Kind) {
 
 func TestSecondProcessIsRefused(t *testing.T) {
 	eachKind(t, func(t *testing.T, kind Kind) {
-		dir := t.TempDir()
-		openLog(t, dir, kind)
-		if _, err := Open(dir, kind, hclog.NewNullLogger()); err == nil {
-			t.Error("two logs are open on one file")
-		}
+		synctest.Test(t, func(t *testing.T) { // Open waits for the lock
+			dir := t.TempDir()
+			openLog(t, dir, kind)
+			if _, err := Open(dir, kind, hclog.NewNullLogger()); err == nil {
+				t.Error("two logs are open on one file")
+			}
+		})
 	})
 }
 
