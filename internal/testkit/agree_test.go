@@ -8,9 +8,14 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/fsm"
 	"github.com/weir-store/weir/fsm/entry"
+	"github.com/weir-store/weir/internal/testkit"
+	"github.com/weir-store/weir/storage"
+	"github.com/weir-store/weir/storage/badgerdb"
 	"github.com/weir-store/weir/storage/memdb"
+	"github.com/weir-store/weir/tests/size"
 )
 
 // shared distributes the commands of a log over entries of random sizes, like a leader under
@@ -39,13 +44,53 @@ func shared(t *testing.T, log [][]byte, r *rand.Rand) [][]byte {
 	return out
 }
 
+// Each operation succeeds. Another machine with another engine reaches the same state after
+// each entry, also after a transfer. The small size has that engine on disk for a sample of the operations.
+func TestReplicasAgree(t *testing.T) {
+	n := 0
+	each(t, func(t *testing.T, _ *op.Operation, seed []step, sc scenario) {
+		p := play(t, testkit.New(t), seed, sc)
+		p.must(sc.call)
+		var engine storage.Engine = memdb.New()
+		if n++; n%size.Of(8, 1) == 0 {
+			engine = disk(t, badgerdb.Options{MemTableSize: 1 << 20})
+		}
+		one, other := machine(t, memdb.New()), machine(t, engine)
+		for i, data := range p.Entries {
+			a, b := apply(t, one, i, data), apply(t, other, i, data)
+			if diff := cmp.Diff(a, b); diff != "" {
+				t.Fatalf("the outcomes of entry %d differ:\n%s", i+1, diff)
+			}
+			if one.Head().Digest != other.Head().Digest {
+				t.Fatalf("the digests part at entry %d", i+1)
+			}
+		}
+		want := rows(t, p.Engine, nothing)
+		if diff := cmp.Diff(want, rows(t, other.engine, nothing)); diff != "" {
+			t.Errorf("the rows differ:\n%s", diff)
+		}
+		var stream bytes.Buffer
+		head, err := other.Export(context.Background(), &stream)
+		if err != nil {
+			t.Fatal(err)
+		}
+		third := machine(t, memdb.New())
+		if err := third.Restore(&stream, fsm.Position{Index: head.Index, Term: head.Term}); err != nil {
+			t.Fatal(err)
+		}
+		if diff := cmp.Diff(want, rows(t, third.engine, nothing)); diff != "" || third.Head().Digest != head.Digest {
+			t.Errorf("the transfer changes the state:\n%s", diff)
+		}
+	})
+}
+
 // Replicas reach the same state for any log and any number of commands per entry: one in
 // memory, one that is reopened regularly, and one that started with a snapshot.
 func TestReplicasAgreeOnAnything(t *testing.T) {
-	s, _ := anything(t, 1, 12_000)
+	s, _ := anything(t, 1, size.Of(3_000, 12_000))
 	r := rand.New(rand.NewPCG(3, 4))
 	log := shared(t, s.Entries, r)
-	one, engine := machine(t, memdb.New()), disk(t)
+	one, engine := machine(t, memdb.New()), disk(t, badgerdb.Options{})
 	other := machine(t, engine)
 	var third opened
 	for i, data := range log {

@@ -14,6 +14,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit"
+	"github.com/weir-store/weir/tests/size"
 )
 
 // hostile generates inputs that mostly match the schema of an operation. They contain existing
@@ -197,8 +198,8 @@ func TestNoInputBreaksTheStore(t *testing.T) {
 		"tuple.create", "tuple.delete", "tuple.check", "share.create", "share.verify", "share.revoke",
 	}
 	// Some operations succeed rarely, so other seeds are tried if one is missing.
-	for seed := uint64(1); len(missing) > 0 && seed <= 5; seed++ {
-		_, done := anything(t, seed, 40_000)
+	for seed := uint64(1); len(missing) > 0 && seed <= uint64(size.Of(20, 5)); seed++ {
+		_, done := anything(t, seed, size.Of(10_000, 40_000))
 		missing = slices.DeleteFunc(missing, func(name string) bool { return done[name] > 0 })
 	}
 	if len(missing) > 0 {

@@ -14,6 +14,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/storage/memdb"
+	"github.com/weir-store/weir/tests/size"
 )
 
 // filling generates inputs of maximum size. A character can need up to six bytes in JSON, and
@@ -102,18 +103,18 @@ func (f filling) object(s *op.Shape, was map[string]any, budget int, chosen *op.
 const budget = 1<<20 - 4<<10
 
 // The largest inputs of all commands, alone and in batches, with and without an idempotency
-// key, stop no replica, and all replicas reach the same state.
+// key, stop no replica, and all replicas reach the same state. The small size has a sample of the commands.
 func TestLargestInputsStopNoReplica(t *testing.T) {
 	seed, all := scenarios(t)
 	r := rand.New(rand.NewPCG(5, 8))
 	accepted, commands := 0, 0
-	for _, name := range slices.Sorted(maps.Keys(all)) {
-		sc := all[name]
-		p := play(t, testkit.New(t), seed, sc)
-		o, ok := p.Catalog.Lookup(name)
-		if !ok || o.Kind != op.KindCommand {
+	for n, name := range slices.Sorted(maps.Keys(all)) {
+		o, ok := catalog.Lookup(name)
+		if !ok || o.Kind != op.KindCommand || n%size.Of(8, 1) != 0 {
 			continue
 		}
+		sc := all[name]
+		p := play(t, testkit.New(t), seed, sc)
 		commands++
 		if awkward(t, p, o, sc.call, r) {
 			accepted++

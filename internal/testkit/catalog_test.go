@@ -33,7 +33,7 @@ import (
 // All operations declare the data that is derived from declarations.
 func TestDeclarationsAreComplete(t *testing.T) {
 	routes := map[string]string{}
-	for _, o := range op.NewCatalog(core.Sets()...).Operations() {
+	for _, o := range catalog.Operations() {
 		t.Run(o.Name, func(t *testing.T) {
 			if o.Summary == "" || o.Action == "" {
 				t.Error("no summary, or no audit action")
@@ -110,7 +110,7 @@ func declared(t *testing.T, o *op.Operation, err error) {
 func each(t *testing.T, test func(t *testing.T, o *op.Operation, seed []step, sc scenario)) {
 	t.Helper()
 	seed, all := scenarios(t)
-	for _, o := range op.NewCatalog(core.Sets()...).Operations() {
+	for _, o := range catalog.Operations() {
 		if o.Kind == op.KindLocal || o.Kind == op.KindStream || o.Name == "key.found" {
 			continue
 		}
@@ -122,41 +122,6 @@ func each(t *testing.T, test func(t *testing.T, o *op.Operation, seed []step, sc
 			test(t, o, seed, sc)
 		})
 	}
-}
-
-// Each operation succeeds. Another machine with another engine reaches the same state after
-// each entry, also after a transfer.
-func TestReplicasAgree(t *testing.T) {
-	each(t, func(t *testing.T, _ *op.Operation, seed []step, sc scenario) {
-		p := play(t, testkit.New(t), seed, sc)
-		p.must(sc.call)
-		one, other := machine(t, memdb.New()), machine(t, disk(t))
-		for i, data := range p.Entries {
-			a, b := apply(t, one, i, data), apply(t, other, i, data)
-			if diff := cmp.Diff(a, b); diff != "" {
-				t.Fatalf("the outcomes of entry %d differ:\n%s", i+1, diff)
-			}
-			if one.Head().Digest != other.Head().Digest {
-				t.Fatalf("the digests part at entry %d", i+1)
-			}
-		}
-		want := rows(t, p.Engine, nothing)
-		if diff := cmp.Diff(want, rows(t, other.engine, nothing)); diff != "" {
-			t.Errorf("the rows differ:\n%s", diff)
-		}
-		var stream bytes.Buffer
-		head, err := other.Export(context.Background(), &stream)
-		if err != nil {
-			t.Fatal(err)
-		}
-		third := machine(t, memdb.New())
-		if err := third.Restore(&stream, fsm.Position{Index: head.Index, Term: head.Term}); err != nil {
-			t.Fatal(err)
-		}
-		if diff := cmp.Diff(want, rows(t, third.engine, nothing)); diff != "" || third.Head().Digest != head.Digest {
-			t.Errorf("the transfer changes the state:\n%s", diff)
-		}
-	})
 }
 
 // anyone reports whether an operation requires no permission of its own.
@@ -268,7 +233,6 @@ func TestCommandsHappenOnce(t *testing.T) {
 
 // The operation that a declaration names as its undo reverses the change.
 func TestUndoTakesBack(t *testing.T) {
-	catalog := op.NewCatalog(core.Sets()...)
 	each(t, func(t *testing.T, o *op.Operation, seed []step, sc scenario) {
 		if _, named := catalog.Lookup(o.Undo.By()); named && sc.undo == nil {
 			t.Fatalf("undo is %s, but the scenario shows none", o.Undo)
@@ -384,7 +348,9 @@ func TestFailuresOfTheEngine(t *testing.T) {
 		last := len(p.Entries) - 1
 		past := memdb.New()
 		m := machine(t, past)
+		var copied uint64
 		for i, data := range p.Entries[:last] {
+			copied = past.Published()
 			apply(t, m, i, data)
 		}
 		before := m.Head().Digest
@@ -395,11 +361,9 @@ func TestFailuresOfTheEngine(t *testing.T) {
 			t.Fatal(err)
 		}
 		for n := 1; ; n++ {
-			engine := &failing{Engine: memdb.New()}
+			engine := &failing{Engine: copyAt(t, past, copied)}
 			x := machine(t, engine)
-			for i, data := range p.Entries[:last] {
-				apply(t, x, i, data)
-			}
+			apply(t, x, last-1, p.Entries[last-1]) // so that the failure does not hit a new machine
 			engine.countdown = n
 			_, err := x.Apply(uint64(last+1), 1, commands)
 			if engine.countdown > 0 {
@@ -423,6 +387,19 @@ func TestFailuresOfTheEngine(t *testing.T) {
 	})
 }
 
+// copyAt returns a copy of an engine at a revision.
+func copyAt(t *testing.T, engine storage.Engine, revision uint64) storage.Engine {
+	t.Helper()
+	db := memdb.New()
+	if err := db.Replace(revision, func(add func(storage.Version) error) error { return engine.Dump(t.Context(), revision, nil, add) }); err != nil {
+		t.Fatal(err)
+	}
+	return db
+}
+
+// catalog contains all operations.
+var catalog = op.NewCatalog(core.Sets()...)
+
 // opened is a machine with its engine.
 type opened struct {
 	*fsm.Machine
@@ -431,16 +408,16 @@ type opened struct {
 
 func machine(t *testing.T, engine storage.Engine) opened {
 	t.Helper()
-	m, err := fsm.New(engine, op.NewCatalog(core.Sets()...), access.Authorizer{})
+	m, err := fsm.New(engine, catalog, access.Authorizer{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	return opened{m, engine}
 }
 
-func disk(t *testing.T) storage.Engine {
+func disk(t *testing.T, o badgerdb.Options) storage.Engine {
 	t.Helper()
-	db, err := badgerdb.Open(t.TempDir(), badgerdb.Options{})
+	db, err := badgerdb.Open(t.TempDir(), o)
 	if err != nil {
 		t.Fatal(err)
 	}

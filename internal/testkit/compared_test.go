@@ -4,7 +4,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weir-store/weir/core"
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/op"
 )
@@ -19,7 +18,7 @@ const notCompared = " display_name name title body description reason ticket dev
 // All commands store compared texts in the form of canon.Compared.
 func TestComparedTextHasOneForm(t *testing.T) {
 	const given = " e\u0301 "
-	for _, o := range op.NewCatalog(core.Sets()...).Operations() {
+	for _, o := range catalog.Operations() {
 		if o.Kind != op.KindCommand || o.Internal {
 			continue
 		}

@@ -8,7 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weir-store/weir/core"
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/events"
@@ -42,7 +41,7 @@ func TestEntriesHaveEventTypes(t *testing.T) {
 			}
 		}
 	})
-	for _, entity := range op.NewCatalog(core.Sets()...).Entities() {
+	for _, entity := range catalog.Entities() {
 		if !events.CheckType(entity.Name + ".restored") {
 			t.Errorf("the rollback of a %s has no event type", entity.Name)
 		}

@@ -5,7 +5,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weir-store/weir/core"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/internal/testkit"
 )
@@ -13,7 +12,6 @@ import (
 // Released commands work before the newest feature level is raised, which a new prepared member could prevent.
 func TestReleasedLevel(t *testing.T) {
 	const released = 10
-	catalog := op.NewCatalog(core.Sets()...)
 	each(t, func(t *testing.T, o *op.Operation, seed []step, sc scenario) {
 		newer := func(x step) bool { o, ok := catalog.Lookup(x.op); return ok && o.Since > released }
 		if o.Kind == op.KindCommand && !newer(sc.call) && !slices.ContainsFunc(sc.before, newer) {

@@ -6,7 +6,6 @@ import (
 	"strconv"
 	"testing"
 
-	"github.com/weir-store/weir/core"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/internal/testkit"
@@ -80,7 +79,7 @@ func TestEachQueryKnowsThePast(t *testing.T) {
 // Queries about a node and commands do not accept a revision.
 func TestWhatHasNoPast(t *testing.T) {
 	s := testkit.New(t)
-	for _, o := range op.NewCatalog(core.Sets()...).Operations() {
+	for _, o := range catalog.Operations() {
 		if o.Kind == op.KindQuery || o.Internal {
 			continue
 		}

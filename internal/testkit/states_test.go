@@ -5,7 +5,6 @@ import (
 	"context"
 	"testing"
 
-	"github.com/weir-store/weir/core"
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/audit/reads"
@@ -69,7 +68,7 @@ func TestStatesBehindTheTrail(t *testing.T) {
 			t.Errorf("only %d states of %d entries were held against them", r.States, digests)
 		}
 	})
-	for _, e := range op.NewCatalog(core.Sets()...).Entities() {
+	for _, e := range catalog.Entities() {
 		if !held[e.Name] {
 			t.Errorf("no scenario leaves a state of a %s", e.Name)
 		}

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/weir-store/weir/internal/testkit"
+	"github.com/weir-store/weir/tests/size"
 )
 
 // moves are the steps of a random history with a few notes and scopes. Steps that fail are
@@ -63,11 +64,7 @@ func filled(input string, numbers ...any) string {
 // Random histories, including rollbacks, are rolled back entry by entry. Then all content is
 // as at the beginning. Rolling back the rollbacks restores the content at the end.
 func TestRandomHistoriesAreTakenBack(t *testing.T) {
-	seeds := 40
-	if testing.Short() {
-		seeds = 8
-	}
-	for seed := range uint64(seeds) {
+	for seed := range uint64(size.Of(8, 40)) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			r := rand.New(rand.NewPCG(seed, 7))
 			start, _ := scenarios(t)
