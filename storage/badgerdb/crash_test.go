@@ -2,8 +2,10 @@ package badgerdb
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
+	"flag"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -13,6 +15,7 @@ import (
 	"testing"
 
 	"github.com/weir-store/weir/storage"
+	"github.com/weir-store/weir/tests/size"
 )
 
 // childEnv names a directory in which the test binary writes as a child process.
@@ -25,6 +28,9 @@ func TestMain(m *testing.M) {
 	}
 	if serving := os.Getenv(steadyEnv); serving != "" {
 		os.Exit(steady(serving == "true"))
+	}
+	if err := flag.Set("rapid.checks", cmp.Or(os.Getenv("RAPID_CHECKS"), histories)); err != nil {
+		panic(err)
 	}
 	os.Exit(m.Run())
 }
@@ -183,11 +189,7 @@ func TestKilledWriterLeavesWholeBatches(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	random := rand.New(rand.NewPCG(1, 2))
-	rounds := 8
-	if testing.Short() {
-		rounds = 3
-	}
-	for range rounds {
+	for range size.Of(3, 8) {
 		published, durable := killAfter(t, dir, 1+random.IntN(200))
 		d := openDB(t, dir, small)
 		// The writer may have continued after its last line was read.

@@ -14,10 +14,14 @@ import (
 
 	"github.com/weir-store/weir/storage"
 	"github.com/weir-store/weir/storage/storagetest"
+	"github.com/weir-store/weir/tests/size"
 )
 
 // small has memtables that fill up within a test.
 var small = Options{MemTableSize: 1 << 20}
+
+// histories is the default of -rapid.checks. Each random history opens and flushes an engine.
+var histories = size.Of("20", "100")
 
 func open(tb testing.TB, dir string) storage.Engine {
 	tb.Helper()

@@ -16,6 +16,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/tests/size"
 )
 
 // toDan is the key of interference for the differences in Dan's answers.
@@ -44,7 +45,7 @@ func report(t *testing.T, found map[string]string) {
 func TestNonInterferenceOfWalks(t *testing.T) {
 	t.Parallel()
 	user, admin := setting{level: system.Level}, setting{level: system.Level, admin: true}
-	for seed, c := range []struct {
+	walks := []struct {
 		name string
 		setting
 		receivers []string
@@ -52,7 +53,8 @@ func TestNonInterferenceOfWalks(t *testing.T) {
 		{"user", user, []string{"sam"}},
 		{"user and group", user, []string{"sam", group}},
 		{"first administrator", admin, []string{"sam"}},
-	} {
+	}
+	for seed, c := range size.Of(walks[:1], walks) {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			found, succeeded := interference(t, c.setting, live(t, c.setting, nil), func() stranger { return walk(uint64(seed), moves, c.receivers...) })

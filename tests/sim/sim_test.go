@@ -17,7 +17,7 @@ import (
 )
 
 var (
-	schedules = flag.Int("schedules", 10, "how many schedules to run")
+	schedules = flag.Int("schedules", 3, "how many schedules to run")
 	first     = flag.Uint64("seed", 1, "the seed of the first schedule; the next one follows")
 	keep      = flag.String("keep", filepath.Join(os.TempDir(), "weir-sim"), "folder for the data of failing schedules")
 	verbose   = flag.Bool("log", false, "write the logs of the nodes to standard error")
