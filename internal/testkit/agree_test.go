@@ -47,6 +47,7 @@ func shared(t *testing.T, log [][]byte, r *rand.Rand) [][]byte {
 // Each operation succeeds. Another machine with another engine reaches the same state after
 // each entry, also after a transfer. The small size has that engine on disk for a sample of the operations.
 func TestReplicasAgree(t *testing.T) {
+	t.Parallel()
 	n := 0
 	each(t, func(t *testing.T, _ *op.Operation, seed []step, sc scenario) {
 		p := play(t, testkit.New(t), seed, sc)
@@ -87,6 +88,7 @@ func TestReplicasAgree(t *testing.T) {
 // Replicas reach the same state for any log and any number of commands per entry: one in
 // memory, one that is reopened regularly, and one that started with a snapshot.
 func TestReplicasAgreeOnAnything(t *testing.T) {
+	t.Parallel()
 	s, _ := anything(t, 1, size.Of(3_000, 12_000))
 	r := rand.New(rand.NewPCG(3, 4))
 	log := shared(t, s.Entries, r)

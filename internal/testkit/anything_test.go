@@ -191,6 +191,7 @@ var closing = []string{"org.revoke", "org.freeze", "org.suspend", "scope.archive
 
 // No input stops the state machine or triggers a bug.
 func TestNoInputBreaksTheStore(t *testing.T) {
+	t.Parallel()
 	missing := []string{
 		"object.create", "object.delete", "scope.create", "key.create", "access.visible", "",
 		"org.create", "org.update", "org.add_member", "org.suspend", "org.revoke", "org.members", "membership.change_role",

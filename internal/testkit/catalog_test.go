@@ -129,6 +129,7 @@ func anyone(o *op.Operation) bool { return strings.HasPrefix(o.Rights, "every ac
 
 // Callers without permission are rejected, and only the audit trail changes.
 func TestStrangersChangeNothing(t *testing.T) {
+	t.Parallel()
 	each(t, func(t *testing.T, o *op.Operation, seed []step, sc scenario) {
 		p := play(t, testkit.New(t), seed, sc)
 		stranger := sc.call
@@ -163,6 +164,7 @@ func TestStrangersChangeNothing(t *testing.T) {
 // Suspending a principal takes effect immediately for all operations, and so does its
 // reactivation.
 func TestSuspensionTakesAll(t *testing.T) {
+	t.Parallel()
 	each(t, func(t *testing.T, o *op.Operation, seed []step, sc scenario) {
 		if sc.call.as == "system" {
 			return
@@ -201,6 +203,7 @@ func TestSuspensionTakesAll(t *testing.T) {
 
 // Calls with the same idempotency key have one effect and the same response.
 func TestCommandsHappenOnce(t *testing.T) {
+	t.Parallel()
 	const name = "0123456789abcdef0123456789abcdef"
 	each(t, func(t *testing.T, o *op.Operation, seed []step, sc scenario) {
 		if o.Kind != op.KindCommand || o.Internal || o.Name == session.Logout.Name || o.Name == session.Disable.Name {
@@ -339,6 +342,7 @@ func TestSecretsStayOut(t *testing.T) {
 // A failure in any call of the engine stops the machine and leaves the state before or after
 // the entry.
 func TestFailuresOfTheEngine(t *testing.T) {
+	t.Parallel()
 	each(t, func(t *testing.T, o *op.Operation, seed []step, sc scenario) {
 		if o.Kind != op.KindCommand {
 			return

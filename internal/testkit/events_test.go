@@ -23,6 +23,7 @@ import (
 // Every audit entry of every command has an event type or is listed as having none. The filter
 // for its type finds it, and its target can be shown.
 func TestEntriesHaveEventTypes(t *testing.T) {
+	t.Parallel()
 	each(t, func(t *testing.T, o *op.Operation, seed []step, sc scenario) {
 		if o.Kind != op.KindCommand {
 			return

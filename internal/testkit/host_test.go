@@ -19,6 +19,7 @@ import (
 // and the same audit entries except for the caller. The host has all permissions, which must
 // have no effect. Its grants are accepted, unless it asks for an offer.
 func TestAHostIsTheUser(t *testing.T) {
+	t.Parallel()
 	users := map[string]bool{"alice": true, "bob": true, "zoe": true, "una": true, "otto": true, "ida": true}
 	each(t, func(t *testing.T, o *op.Operation, seed []step, sc scenario) {
 		kept := slices.Contains([]string{"key.create", "key.issue", "key.rotate"}, o.Name) // the key contains the host

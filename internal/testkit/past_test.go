@@ -31,6 +31,7 @@ var later = []step{
 // All queries accept a revision. For the newest revision the result is the same as without
 // one, and for an earlier one the same as it was then.
 func TestEachQueryKnowsThePast(t *testing.T) {
+	t.Parallel()
 	each(t, func(t *testing.T, o *op.Operation, seed []step, sc scenario) {
 		if o.Kind != op.KindQuery || o.Name == "share.read" { // a bearer must not read at a time before a revocation
 			return

@@ -27,6 +27,7 @@ import (
 // rollbacks restores the content after the command. The test fails for commands whose entities
 // cannot be restored.
 func TestRollbackTakesEachCommandBack(t *testing.T) {
+	t.Parallel()
 	each(t, func(t *testing.T, o *op.Operation, seed []step, sc scenario) {
 		if o.Kind != op.KindCommand {
 			return

@@ -2,6 +2,7 @@ package testkit_test
 
 import (
 	"context"
+	"runtime/debug"
 	"strconv"
 	"testing"
 
@@ -12,6 +13,12 @@ import (
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/internal/testkit"
 )
+
+// TestMain makes garbage collections rare. The tests create thousands of small stores, and keep few at a time.
+func TestMain(m *testing.M) {
+	debug.SetGCPercent(400)
+	m.Run()
+}
 
 func TestMainJob(t *testing.T) {
 	ctx := context.Background()

@@ -33,6 +33,7 @@ var timeless = map[string]string{
 
 // The states before and after a change in the audit trail match the tables at that revision.
 func TestStatesBehindTheTrail(t *testing.T) {
+	t.Parallel()
 	held := map[string]bool{}
 	each(t, func(t *testing.T, o *op.Operation, seed []step, sc scenario) {
 		if o.Name == auth.RevokeAll.Name {
