@@ -49,14 +49,16 @@ func (c *Catalog) Lookup(name string) (*Operation, bool) {
 func (c *Catalog) Operations() []*Operation { return slices.Clone(c.list) }
 
 // Call runs the command on r.
-func (c Command[In, Out]) Call(ctx context.Context, r Runner, in In) (out Out, err error) {
-	err = send(ctx, r, c.Operation, in, &out)
+func (c Command[In, Out]) Call(ctx context.Context, r Runner, in In) (Out, error) {
+	var out Out
+	err := send(ctx, r, c.Operation, in, &out)
 	return out, err
 }
 
 // Call runs the query on r.
-func (q Query[In, Out]) Call(ctx context.Context, r Runner, in In) (out Out, err error) {
-	err = send(ctx, r, q.Operation, in, &out)
+func (q Query[In, Out]) Call(ctx context.Context, r Runner, in In) (Out, error) {
+	var out Out
+	err := send(ctx, r, q.Operation, in, &out)
 	return out, err
 }
 
