@@ -87,6 +87,35 @@ func TestReadersOfTheirRevision(t *testing.T) {
 	}
 }
 
+func TestEachWithFindsRowsAndScans(t *testing.T) {
+	e := rowcache.New(memdb.New(), 1<<20, all)
+	k, other := []byte{1, 1, 1, 1}, []byte{1, 1, 2, 1}
+	if err := e.Apply(&storage.Batch{Commits: []storage.Commit{{Revision: 1, Writes: []storage.Write{{Key: k}, {Key: other}}}}}); err != nil {
+		t.Fatal(err)
+	}
+	s, err := e.Snapshot(1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer s.Close()
+	for _, read := range [][]byte{k, other} {
+		if _, err := s.Get(read); err != nil {
+			t.Fatal(err)
+		}
+		start, end := key.Prefix(read[:3])
+		rows := s.Scan(start, end, false)
+		if !rows.Next() || rows.Next() {
+			t.Fatalf("the prefix of %x must have one row", read)
+		}
+		rows.Close()
+	}
+	var found []byte
+	e.EachWith(k, func(key, _ []byte, _ any) { found = append(found, key...) })
+	if !bytes.Equal(found, bytes.Repeat(k, 2)) {
+		t.Errorf("found %x, want %x as a row and in a scan", found, k)
+	}
+}
+
 // sized is a result with many bytes.
 type sized int
 
