@@ -8,7 +8,7 @@ import (
 	"github.com/weir-store/weir/tests/size"
 )
 
-var graphs = flag.Int("graphs", size.Of(8, 40), "number of graphs in TestB7")
+var graphs = flag.Int("graphs", size.Of(12, 40), "number of graphs in TestB7")
 
 func run(t *testing.T, c Config) Result {
 	t.Helper()
