@@ -47,7 +47,7 @@ func run(m *testing.M, options nemesis.Options) (err error) {
 	if options.Failpoints {
 		tags = []string{"failpoints"}
 	}
-	options.Dir, options.Nodes = dir, 3
+	options.Dir, options.Nodes, options.Env = dir, 3, []string{"WEIR_RESERVE_BYTES=1048576"} // the reserve is searched too
 	if options.Binary, err = built.Weir(dir, tags...); err != nil {
 		return err
 	}

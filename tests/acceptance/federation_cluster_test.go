@@ -233,25 +233,6 @@ func (s *side) keepMetrics() (all error) {
 	return all
 }
 
-// written returns the content of a file up to the first MiB of zeros. The files of the engine are large and mostly unused.
-func written(path string) (content []byte, err error) {
-	file, err := os.Open(path)
-	if err != nil {
-		return nil, err
-	}
-	defer func() { err = errors.Join(err, file.Close()) }()
-	for piece := make([]byte, 1<<20); ; {
-		n, err := file.Read(piece)
-		if err != nil && !errors.Is(err, io.EOF) {
-			return nil, err
-		}
-		if bytes.Count(piece[:n], []byte{0}) == n {
-			return content, nil
-		}
-		content = append(content, piece[:n]...)
-	}
-}
-
 // search returns an error for each file of a cluster with a secret or with content of another cluster, and for each log or metric
 // with its own content. Its data must have that, or the search proves nothing.
 func (f *federation) search(s *side) (all error) {
@@ -260,7 +241,7 @@ func (f *federation) search(s *side) (all error) {
 		if err != nil || !d.Type().IsRegular() || d.Name() == "root.key" || d.Name() == "host.key" {
 			return err
 		}
-		content, err := written(path)
+		content, err := readSparse(path)
 		found := planted.in(content)
 		for _, author := range f.sides {
 			switch {

@@ -134,7 +134,7 @@ func (s *secrets) search(dir string) error {
 		if err != nil || !d.Type().IsRegular() || slices.Contains([]string{"weir", "issuer", "cluster.key", "root.key", "host.key"}, d.Name()) {
 			return err
 		}
-		content, err := os.ReadFile(path)
+		content, err := readSparse(path)
 		files++
 		if found := s.in(content); len(found) > 0 {
 			errs = append(errs, fmt.Errorf("%s holds %s", path, strings.Join(found, ", ")))
@@ -143,4 +143,27 @@ func (s *secrets) search(dir string) error {
 	})
 	fmt.Printf("%d files hold none of %d secrets: %s\n", files-len(errs), planted, strings.Join(slices.Sorted(maps.Keys(kinds)), ", "))
 	return errors.Join(append(errs, err)...)
+}
+
+// readSparse reads a file, and shortens each long run of zeros to at least one block. Most bytes in the files of a killed node are zeros.
+func readSparse(path string) (content []byte, err error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = f.Close() }() // it was only read
+	block, zeros := make([]byte, 1<<16), make([]byte, 1<<16)
+	for afterZeros := false; ; {
+		n, err := f.Read(block)
+		if errors.Is(err, io.EOF) {
+			return content, nil
+		} else if err != nil {
+			return content, err
+		}
+		empty := bytes.Equal(block[:n], zeros)
+		if !empty || !afterZeros {
+			content = append(content, block[:n]...)
+		}
+		afterZeros = empty
+	}
 }

@@ -107,7 +107,7 @@ func TestSecretsAreFound(t *testing.T) {
 		}
 	}
 	file := filepath.Join(t.TempDir(), "000001.mem")
-	if err := os.WriteFile(file, []byte("...the-secret-part..."), 0o600); err != nil {
+	if err := os.WriteFile(file, append(make([]byte, 1<<20-5), "...the-secret-part..."...), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	if err := s.search(filepath.Dir(file)); err == nil || !strings.Contains(err.Error(), file) {

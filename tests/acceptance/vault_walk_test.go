@@ -248,7 +248,7 @@ func (w *walk) collect(t *testing.T, folder string, place func(name string) stri
 		if err != nil || !d.Type().IsRegular() {
 			return err
 		}
-		content, err := written(path)
+		content, err := readSparse(path)
 		if err == nil && bytes.HasPrefix(content, []byte("\x28\xb5\x2f\xfd")) {
 			content, err = decoder.DecodeAll(content, nil)
 		}
