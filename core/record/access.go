@@ -32,12 +32,12 @@ func (k *Info) Created(action string) op.Access {
 		fault.NotFound, fault.PermissionDenied, fault.LimitExceeded, fault.ScopeFrozen, fault.OrgNotActive, fault.TenantContextMissing)
 }
 
-func (k *Info) access(action string, who owned.Who, more ...fault.Code) op.Access {
+func (k *Info) access(action string, roles owned.Roles, more ...fault.Code) op.Access {
 	faults := []fault.Code{fault.NotFound}
 	if !k.ignoresRules() {
 		faults = append(faults, fault.PermissionDenied)
 	}
-	return op.Anyone(action).InHandler(who.String(), append(faults, more...)...)
+	return op.Anyone(action).InHandler(roles.String(), append(faults, more...)...)
 }
 
 func (k *Info) ignoresRules() bool { return k.Released != nil && k.Released.IgnoresRules }
@@ -47,16 +47,16 @@ func (k *Info) Denied(action string, id urn.ID, f *fault.Fault) error {
 	return &op.AccessDenied{Fault: f, Action: action, Target: op.Target{Entity: k.Entity, ID: id}, Decision: op.Decision{Visible: true}}
 }
 
-// require returns an error unless the caller is among who. For a record that it cannot see, that is the error for an unknown ID.
-func (k *Info) require(v *op.View, who owned.Who, action string, r owned.Record) error {
-	right, ok := r.Right(v, who)
+// require returns an error unless the caller has one of the roles. For a record that it cannot see, that is the error for an unknown ID.
+func (k *Info) require(v *op.View, roles owned.Roles, action string, r owned.Record) error {
+	right, ok := r.Right(v, roles)
 	switch {
 	case ok && (k.ignoresRules() || right.Target.Entity != op.EntityScope):
 		return nil
 	case ok:
 		return v.RequireLevel(action, right.Level, right.Target)
-	case who != k.See && r.Allows(v, k.See):
-		return k.Denied(action, r.ID, fault.New(fault.PermissionDenied, "only %s can change this %s; ask one of them", who, k.Noun))
+	case roles != k.See && r.Allows(v, k.See):
+		return k.Denied(action, r.ID, fault.New(fault.PermissionDenied, "only %s can change this %s; ask one of them", roles, k.Noun))
 	}
 	return k.missing(v, action, r.ID)
 }
@@ -88,15 +88,15 @@ func checkScope(v state.View, id urn.ID) *fault.Fault {
 	return nil
 }
 
-// Manages reports whether the caller is among Kind.Manage for a record.
+// Manages reports whether the caller has a role of Kind.Manage for a record.
 func (s *Store[R]) Manages(v *op.View, r *R) bool { return s.kind.Fields(r).Allows(v, s.Manage) }
 
-func (s *Store[R]) findFor(v *op.View, who owned.Who, action string, id urn.ID) (*R, error) {
+func (s *Store[R]) findFor(v *op.View, roles owned.Roles, action string, id urn.ID) (*R, error) {
 	r, ok := s.Find(v.Now, id)
 	if !ok {
 		return nil, s.missing(v, action, id)
 	}
-	return r, s.require(v, who, action, s.kind.Fields(r).Record)
+	return r, s.require(v, roles, action, s.kind.Fields(r).Record)
 }
 
 // Get returns a record as of the revision of the view, if the caller can see it now.

@@ -27,9 +27,9 @@ type Kind[R any] struct {
 	Indexes []*state.Index[R]
 	// Content returns pointers to the fields that a rollback restores, besides the name and the status.
 	Content func(*R) []any
-	// Manage are the principals that change and archive a record. See adds principals that read it. Rollback replaces Manage for
+	// Manage are the roles that change and archive a record. See adds roles that read it. Rollback replaces Manage for
 	// rollbacks, unless it is 0.
-	Manage, See, Rollback owned.Who
+	Manage, See, Rollback owned.Roles
 	// PerOwner and PerScope limit the records that are not archived; 0 means no limit. PerOwner is at most op.PageScan.
 	PerOwner, PerScope int
 	// Events are the words of the event types, by default "created updated archived restored".
@@ -72,7 +72,7 @@ type Info struct {
 	Set                          *op.Set
 	Entity, Prefix, Noun, Plural string
 	Events                       string
-	Manage, See, Rollback        owned.Who
+	Manage, See, Rollback        owned.Roles
 	PerOwner, PerScope           int
 	Released                     *Released
 }

@@ -9,13 +9,13 @@ import (
 	"github.com/weir-store/weir/core/state"
 )
 
-// Who is a set of the principals that have to do with a record.
-type Who uint8
+// Roles is a set of roles that principals have for a record.
+type Roles uint8
 
-// The principals that have to do with a record.
+// The roles for a record.
 const (
 	// Owner counts in an organization only as its member. For the history and rollbacks, it includes cluster administrators.
-	Owner Who = 1 << iota
+	Owner Roles = 1 << iota
 	ScopeReader
 	ScopeAdmin
 	OrgOwner
@@ -24,10 +24,10 @@ const (
 )
 
 // String describes the principals, for the reference and for faults.
-func (w Who) String() string {
+func (roles Roles) String() string {
 	var names []string
 	for i, name := range [...]string{"its owner", "the readers of its scope", "the administrators of its scope", "the owners of its organization"} {
-		if bit := Who(1) << i; w&bit != 0 && (bit != ScopeAdmin || w&ScopeReader == 0) {
+		if bit := Roles(1) << i; roles&bit != 0 && (bit != ScopeAdmin || roles&ScopeReader == 0) {
 			names = append(names, name)
 		}
 	}
@@ -37,18 +37,18 @@ func (w Who) String() string {
 	return strings.Join(names, "")
 }
 
-// scopeRight returns the right on the scope that makes a principal one of who, if there is one.
-func (r Record) scopeRight(who Who) (op.Right, bool) {
+// scopeRight returns the right on the scope that gives one of the roles, if there is one.
+func (r Record) scopeRight(roles Roles) (op.Right, bool) {
 	right := op.Right{Target: op.Scope(r.ScopeID), Level: op.Admin}
-	if who&ScopeReader != 0 {
+	if roles&ScopeReader != 0 {
 		right.Level = op.Read
 	}
-	return right, r.ScopeID != "" && who&(ScopeReader|ScopeAdmin) != 0
+	return right, r.ScopeID != "" && roles&(ScopeReader|ScopeAdmin) != 0
 }
 
-// Right reports whether the caller is among who, and returns the right on a scope by which it is; none for the owner.
-func (r Record) Right(v *op.View, who Who) (op.Right, bool) {
-	if who&Owner != 0 {
+// Right reports whether the caller has one of the roles, and returns the right on a scope that gives it; none for the owner.
+func (r Record) Right(v *op.View, roles Roles) (op.Right, bool) {
+	if roles&Owner != 0 {
 		if org := v.OrgID(); org != "" && org != cmp.Or(r.OrgID, op.Personal) {
 			return op.Right{}, false
 		}
@@ -56,28 +56,28 @@ func (r Record) Right(v *op.View, who Who) (op.Right, bool) {
 			return op.Right{}, true
 		}
 	}
-	if who&OrgOwner != 0 && OwnsOrg(v, r.OrgID) {
+	if roles&OrgOwner != 0 && OwnsOrg(v, r.OrgID) {
 		return op.Right{Target: op.Scope(r.OrgID), Level: op.Own}, true
 	}
-	right, ok := r.scopeRight(who)
+	right, ok := r.scopeRight(roles)
 	return right, ok && v.Decide("read", right.Level, right.Target).Allowed
 }
 
-// Allows reports whether the caller is among who.
-func (r Record) Allows(v *op.View, who Who) bool {
-	_, ok := r.Right(v, who)
+// Allows reports whether the caller has one of the roles.
+func (r Record) Allows(v *op.View, roles Roles) bool {
+	_, ok := r.Right(v, roles)
 	return ok
 }
 
-// Rights returns the rights of who, for op.Entity.Rights.
-func (r Record) Rights(v state.View, who Who) (rights []op.Right) {
-	if who&OrgOwner != 0 && r.OrgID != "" && consent.Enabled(v) {
+// Rights returns the rights that give the roles, for op.Entity.Rights.
+func (r Record) Rights(v state.View, roles Roles) (rights []op.Right) {
+	if roles&OrgOwner != 0 && r.OrgID != "" && consent.Enabled(v) {
 		rights = append(rights, op.Right{Target: op.Scope(r.OrgID), Level: op.Own})
 	}
-	if right, ok := r.scopeRight(who); ok {
+	if right, ok := r.scopeRight(roles); ok {
 		rights = append(rights, right)
 	}
-	if who&Owner != 0 {
+	if roles&Owner != 0 {
 		rights = append(rights, op.Right{Target: op.Principal(r.OwnerID), Level: op.Own, OrgID: r.OrgID}, op.Right{Permission: op.Administer})
 	}
 	return rights
