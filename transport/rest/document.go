@@ -64,8 +64,8 @@ func (s *server) wholeDocument(w http.ResponseWriter, r *http.Request) error {
 }
 
 // documentParts splits the OpenAPI document.
-func (s *server) documentParts() (map[string][]byte, error) {
-	text, err := s.Document()
+func documentParts(document func() ([]byte, error)) (map[string][]byte, error) {
+	text, err := document()
 	if err != nil {
 		return nil, err
 	}
@@ -73,7 +73,7 @@ func (s *server) documentParts() (map[string][]byte, error) {
 }
 
 // part serves /v1/openapi/NAME.json, a part of the OpenAPI document.
-func (s *server) part(split func() (map[string][]byte, error)) handler {
+func (c *documentCache) part(split func() (map[string][]byte, error)) handler {
 	return func(w http.ResponseWriter, r *http.Request) error {
 		parts, err := split()
 		if err != nil {
@@ -84,6 +84,6 @@ func (s *server) part(split func() (map[string][]byte, error)) handler {
 		if !ok || !named {
 			return fault.New(fault.NotFound, "part not found; the parts are %s", strings.Join(slices.Sorted(maps.Keys(parts)), ", "))
 		}
-		return s.documents.answer(w, r, name, text)
+		return c.answer(w, r, name, text)
 	}
 }
