@@ -208,8 +208,6 @@ func checkScopeOwner(c *checkRun, row any) {
 		owners++
 		if m.Live(c.v.At) && identity.IsActive(c.v, m.PrincipalID) {
 			acting++
-		}
-		if acting != 0 {
 			break
 		}
 	}

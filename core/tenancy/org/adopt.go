@@ -164,20 +164,17 @@ func (a *adoption) adopt(object *objects.Header) error {
 
 // checkShares returns an error if an object is shared into a scope outside the organization, whose
 // members would lose their access.
-func (a *adoption) checkShares(object urn.ID) (f *fault.Fault) {
+func (a *adoption) checkShares(object urn.ID) *fault.Fault {
 	for p := range tenancy.Shares(a.tx, object).Each {
 		scope, ok := tenancy.Find(a.tx, p.ScopeID)
 		switch a.read++; {
 		case a.read > maxRead:
-			f = fault.New(fault.LimitExceeded, "the objects are shared into too many scopes to check them in one call; send fewer").With("max_shares", int64(maxRead))
+			return fault.New(fault.LimitExceeded, "the objects are shared into too many scopes to check them in one call; send fewer").With("max_shares", int64(maxRead))
 		case p.Live() && ok && !scope.Archived && orgOf(a.tx, p.ScopeID) != a.org.ID:
-			f = fault.New(fault.OrgMismatch, "the object is also shared into a scope outside the organization; its owner has to end that share first")
-		}
-		if f != nil {
-			break
+			return fault.New(fault.OrgMismatch, "the object is also shared into a scope outside the organization; its owner has to end that share first")
 		}
 	}
-	return f
+	return nil
 }
 
 func orgOf(v state.View, scope urn.ID) urn.ID {
