@@ -177,11 +177,12 @@ func (w *objectIterator) addImportsOfOrgs(orgs []urn.ID) {
 	if len(orgs) == 0 {
 		return
 	}
-	for scope := range tenancy.IncomingScopes(w.view).Each {
+	tenancy.IncomingScopes(w.view).Each(func(scope *tenancy.Header) bool {
 		if slices.Contains(orgs, scope.ParentID) {
 			w.addImports(scope)
 		}
-	}
+		return true
+	})
 }
 
 // addImportsOfHeld calls addImports for the incoming scopes of memberships, whose rows s has read.

@@ -54,11 +54,11 @@ const maxQuickShares = 32
 // that a caller cannot see then cost no decision about the past.
 func mayBeWithdrawn(v state.View, h *objects.Header) bool {
 	maybe, n := h.Lifecycle == objects.Tombstoned, 0
-	for p := range tenancy.Shares(v, h.ID).Each {
-		if n++; maybe || !p.Live() || n > maxQuickShares {
-			return true
-		}
-	}
+	tenancy.Shares(v, h.ID).Each(func(p *tenancy.Projection) bool {
+		n++
+		maybe = maybe || !p.Live() || n > maxQuickShares
+		return !maybe
+	})
 	return maybe
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/storage/key"
 )
 
 // A tile has a height of 8: the 256 hashes of one level are the leaves of a subtree whose
@@ -80,7 +81,7 @@ func (r *reader) tile(level, n uint64) *tile {
 	if t := r.last[level]; t != nil && t.Number == n {
 		return t
 	}
-	t, ok := tiles.Find(r.v, level, n)
+	t, ok := tiles.Get(r.v, state.Key(key.AuditTile, level, n))
 	if !ok {
 		t, ok = edges.Get(r.v, edgeKey(level))
 	}

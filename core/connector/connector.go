@@ -149,7 +149,7 @@ func Find(v state.View, id urn.ID) (*Row, bool) {
 	if !urn.IsValid(id, urn.PrefixConnector) {
 		return nil, false
 	}
-	return connectors.Find(v, id)
+	return connectors.Get(v, state.Key(key.Connector, id))
 }
 
 // FindLink returns the connector with a link.

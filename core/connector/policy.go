@@ -26,7 +26,7 @@ func findPolicy(v state.View, org urn.ID) (*Policy, bool) {
 	if !urn.IsValid(org, urn.PrefixOrg) {
 		return nil, false
 	}
-	return policies.Find(v, org)
+	return policies.Get(v, state.Key(key.ConnectorPolicy, org))
 }
 
 func policyOf(v state.View, org urn.ID) Policy {

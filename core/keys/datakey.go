@@ -93,12 +93,13 @@ func InSlot(v state.View, s Slot) (found *DataKey, ok bool) {
 	if epochs.Current.Number == 0 {
 		return nil, false
 	}
-	for k := range bySlot.Open(v, state.Range{Prefix: s.key()}).Each {
+	bySlot.Open(v, state.Range{Prefix: s.key()}).Each(func(k *DataKey) bool {
 		if epochs.InUse(k.Epoch) {
-			return k, true
+			found = k
 		}
-	}
-	return nil, false
+		return found == nil
+	})
+	return found, found != nil
 }
 
 // Wrapped is a key that is encrypted under a data key: the ID of the data key, a dot, and the

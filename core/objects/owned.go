@@ -104,11 +104,7 @@ func OwnedAfter(v state.View, owner, org urn.ID, after Position, fn func(h *Head
 				r.After = k
 			}
 		}
-		for h := range index.Open(v, r).Each {
-			if more = fn(h); !more {
-				break
-			}
-		}
+		index.Open(v, r).Each(func(h *Header) bool { more = fn(h); return more })
 	}
 	if org != "" && org != op.Personal {
 		scan(byOrg, holding{owner, org}.key())

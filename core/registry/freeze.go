@@ -20,7 +20,7 @@ var statuses = state.NewTable(state.Spec[Status]{
 })
 
 func status(v state.View) Status {
-	if s, ok := statuses.Find(v, "registry"); ok {
+	if s, ok := statuses.Get(v, state.Key(key.Setting, "registry")); ok {
 		return *s
 	}
 	return Status{}

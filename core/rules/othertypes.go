@@ -29,13 +29,14 @@ func TermsFor(v state.View, kind string, r *Request, scope urn.ID) []Terms {
 		if t.id == "" {
 			continue
 		}
-		for b := range byTarget.Open(v, state.Range{Prefix: state.Key(key.RuleBindingTarget, t.kind, t.id)}).Each {
+		byTarget.Open(v, state.Range{Prefix: state.Key(key.RuleBindingTarget, t.kind, t.id)}).Each(func(b *Binding) bool {
 			rule, ok := find(v, b.RuleID)
 			known := slices.ContainsFunc(found, func(x Terms) bool { return x.RuleID == b.RuleID })
 			if ok && !known && b.Lifecycle == Active && rule.Lifecycle == Active && rule.Type == kind {
 				found = append(found, Terms{rule.ID, rule.Body.Other})
 			}
-		}
+			return true
+		})
 	}
 	return found
 }
@@ -47,11 +48,12 @@ var _ = op.NewGuard(Ops, system.RaiseLevel, func(tx *op.Tx, _ system.RaiseLevelI
 		return nil
 	}
 	others := uint64(0)
-	for b := range bindings.Open(tx, state.Range{Prefix: state.Key(key.RuleBinding)}).Each {
+	bindings.Open(tx, state.Range{Prefix: state.Key(key.RuleBinding)}).Each(func(b *Binding) bool {
 		if r, ok := find(tx, b.RuleID); ok && b.Lifecycle == Active && !controlsAccess(r.Type) {
 			others++
 		}
-	}
+		return true
+	})
 	updateCounts(tx, func(t *counts) { t.Others = others })
 	return nil
 })

@@ -47,7 +47,7 @@ var settings = state.NewTable(state.Spec[Settings]{
 })
 
 // Load returns the settings, or false if the cluster is not founded yet.
-func Load(v state.View) (*Settings, bool) { return settings.Find(v, "cluster") }
+func Load(v state.View) (*Settings, bool) { return settings.Get(v, state.Key(key.Setting, "cluster")) }
 
 // Initialize writes the settings of a new cluster. It starts at the highest feature level that all
 // founding nodes support. An error that is not a fault means that this node does not support the

@@ -257,12 +257,11 @@ func Held(v state.View, scope, principal urn.ID) []*Membership {
 	var held []*Membership
 	r := state.Range{Prefix: inScope(scope, principal)}
 	// The row cache keeps only forward scans that reach their end.
-	for m := range memberships.Open(v, r).Each {
+	memberships.Open(v, r).Each(func(m *Membership) bool {
 		held = append(held, m)
-		if r.Reverse = m.Root != "" && len(held) == maxEnded; r.Reverse {
-			break
-		}
-	}
+		r.Reverse = m.Root != "" && len(held) == maxEnded
+		return !r.Reverse
+	})
 	if len(held) == 0 || held[0].Root == "" {
 		return held
 	}

@@ -112,11 +112,7 @@ func modeOf(v state.View, id urn.ID) string {
 func belongs(v state.View, principal urn.ID) bool {
 	strict := func(scope urn.ID) bool { return modeOf(v, policyOf("scope", string(scope))) == Strict }
 	strictScopes := func(yield func(urn.ID) bool) {
-		for p := range scopePolicies(v).Each {
-			if p.Mode == Strict && !yield(p.ScopeID) {
-				break
-			}
-		}
+		scopePolicies(v).Each(func(p *Policy) bool { return p.Mode != Strict || yield(p.ScopeID) })
 	}
 	anyStrict := func(held []tenancy.Holding) bool {
 		return slices.ContainsFunc(held, func(m tenancy.Holding) bool { return strict(m.ScopeID) || slices.ContainsFunc(m.Above, strict) })
@@ -284,14 +280,16 @@ var Policies = op.NewQuery(Ops, op.Spec[PoliciesInput, op.Page[Policy]]{
 	if in.Cursor != "" {
 		r.After = policyKey(urn.ID(in.Cursor))
 	}
+	rows := policies.Open(v, r)
+	defer rows.Close()
 	var items []Policy
-	for row := range policies.Scan(v, r) {
-		if row.isDefault() {
+	for rows.Next() {
+		if rows.Row().isDefault() {
 			continue
 		}
-		items = append(items, *row)
+		items = append(items, *rows.Row())
 		if len(items) == in.Size() {
-			return op.NewPage(items, op.Cursor(row.ID)), nil
+			return op.NewPage(items, op.Cursor(rows.Row().ID)), nil
 		}
 	}
 	return op.NewPage(items, ""), nil

@@ -31,11 +31,8 @@ var liveKeyRows = state.NewTable(state.Spec[liveKeys]{
 func EachLive(v state.View, principal urn.ID, t state.Time, fn func(c *Credential) bool) {
 	r, ok := liveKeyRows.Get(v, state.Key(key.CredentialRoll, string(principal)))
 	if !ok {
-		for c := range keysOf(v, principal, "") {
-			if c.live(t) && !fn(c) {
-				break
-			}
-		}
+		// Not keysOf: a range would move fn to the heap, for each command that checks quotas.
+		byPrincipal.Open(v, state.After("", key.CredentialPrincipal, string(principal))).Each(func(c *Credential) bool { return !c.live(t) || fn(c) })
 		return
 	}
 	for _, id := range r.Keys {

@@ -85,7 +85,7 @@ func find(v state.View, id urn.ID) (*Record, bool) {
 	if !urn.IsValid(id, urn.PrefixImpersonation) {
 		return nil, false
 	}
-	return records.Find(v, id)
+	return records.Get(v, state.Key(key.Impersonation, id))
 }
 
 // listOpen returns the impersonations whose end is not recorded, oldest first.

@@ -86,11 +86,9 @@ func (g graph) isGroup(id urn.ID) bool {
 
 // eachGroup calls fn with the relationships of a principal to groups, until fn returns false.
 func (g graph) eachGroup(principal urn.ID, fn func(r *Relationship) bool) {
-	for r := range OfMember(g.view, principal).Each {
-		if (g.ended || r.Lifecycle == identity.Active) && g.isGroup(r.ParentID) && !fn(r) {
-			break
-		}
-	}
+	OfMember(g.view, principal).Each(func(r *Relationship) bool {
+		return !g.ended && r.Lifecycle != identity.Active || !g.isGroup(r.ParentID) || fn(r)
+	})
 }
 
 func (g graph) groups(principal urn.ID) []Group {

@@ -96,7 +96,12 @@ func Find(v state.View, id urn.ID) (*Relationship, bool) {
 	if !urn.IsValid(id, urn.PrefixRelation) {
 		return nil, false
 	}
-	return state.First(byID.Under(v, id))
+	rows := byID.Open(v, state.Range{Prefix: state.Key(key.RelationshipID, id)})
+	defer rows.Close()
+	if !rows.Next() {
+		return nil, false
+	}
+	return rows.Row(), true
 }
 
 // IsActive reports whether a relationship exists and both of its ends are active.

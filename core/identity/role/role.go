@@ -74,7 +74,7 @@ func Find(v state.View, name string) (*Role, bool) {
 		r := builtIn[i]
 		return &r, true
 	}
-	return roles.Find(v, name)
+	return roles.Get(v, state.Key(key.Role, name))
 }
 
 // AddPermissions adds the current permissions of a role to a sorted list.

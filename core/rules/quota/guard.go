@@ -77,11 +77,7 @@ func Guard(tx *op.Tx) error {
 			}
 		default:
 			if objects.Returned(&records[i]) {
-				for p := range tenancy.Shares(tx, records[i].TargetID).Each {
-					if p.Live() && !add(p.ScopeID, Objects) {
-						break
-					}
-				}
+				tenancy.Shares(tx, records[i].TargetID).Each(func(p *tenancy.Projection) bool { return !p.Live() || add(p.ScopeID, Objects) })
 			}
 		}
 	}

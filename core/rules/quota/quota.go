@@ -88,29 +88,19 @@ func used(v state.View, org urn.ID, metric string, at state.Time, most int64) (n
 	more := func() bool { n++; return n < most }
 	switch metric {
 	case Members:
-		for m := range tenancy.GrantsOn(v, org, "").Each {
-			if m.Live(at) && !more() {
-				break
-			}
-		}
+		tenancy.GrantsOn(v, org, "").Each(func(m *tenancy.Membership) bool { return !m.Live(at) || more() })
 	case Invitations:
 		invitation.EachOpen(v, org, at, func(*invitation.Row) bool { return more() })
 	case Keys:
-		for m := range tenancy.GrantsOn(v, org, "").Each {
+		tenancy.GrantsOn(v, org, "").Each(func(m *tenancy.Membership) bool {
 			if m.Live(at) {
 				apikey.EachLive(v, m.PrincipalID, at, func(c *apikey.Credential) bool { return !counts(v, c, m, at) || more() })
 			}
-			if n >= most {
-				break
-			}
-		}
+			return n < most
+		})
 	case Objects:
 		// Ordering by type uses an index that omits ended projections.
-		for p := range tenancy.Listed(v, org, op.ObjectQuery{ByType: true}).Each {
-			if shared(v, p) && !more() {
-				break
-			}
-		}
+		tenancy.Listed(v, org, op.ObjectQuery{ByType: true}).Each(func(p *tenancy.Projection) bool { return !shared(v, p) || more() })
 	}
 	return n
 }

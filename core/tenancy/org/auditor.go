@@ -48,7 +48,7 @@ func auditorID(org, principal urn.ID) urn.ID { return org + ":" + principal }
 
 func findAuditor(v state.View, id urn.ID) (*Auditor, bool) {
 	org, principal, _ := strings.Cut(string(id), ":")
-	return auditors.Find(v, principal, org)
+	return auditors.Get(v, state.Key(key.Auditor, principal, org))
 }
 
 // EverAudited reports whether a principal is or was an auditor of any organization.

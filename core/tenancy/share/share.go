@@ -100,11 +100,12 @@ func find(v state.View, id urn.ID) (*row, bool) {
 
 // findByDigest returns the share link whose token has the digest, or nil.
 func findByDigest(v state.View, digest op.Digest) (found *row) {
-	for r := range byDigest.Open(v, state.Range{Prefix: digestKey(digest)}).Each {
+	byDigest.Open(v, state.Range{Prefix: digestKey(digest)}).Each(func(r *row) bool {
 		if subtle.ConstantTimeCompare(r.Digest[:], digest[:]) == 1 {
 			found = r
 		}
-	}
+		return true
+	})
 	return found
 }
 

@@ -122,18 +122,14 @@ func (e *evaluation) subjects(object urn.ID, b *Node) (found []urn.ID, f *fault.
 		return f == nil
 	}
 	if isScope(object) && isRole(b.Tupleset) {
-		for m := range tenancy.GrantsOn(e.view, object, "").Each {
-			if !add(m.PrincipalID, func() bool { return string(m.Role) == b.Tupleset && inEffect(e.view, m, e.at) }) {
-				break
-			}
-		}
+		tenancy.GrantsOn(e.view, object, "").Each(func(m *tenancy.Membership) bool {
+			return add(m.PrincipalID, func() bool { return string(m.Role) == b.Tupleset && inEffect(e.view, m, e.at) })
+		})
 		return found, f
 	}
-	for r := range byObject.Open(e.view, state.Range{Prefix: toObject(object, b.Tupleset)}).Each {
-		if !add(r.SubjectID, func() bool { return r.InForce(e.view, e.at) }) {
-			break
-		}
-	}
+	byObject.Open(e.view, state.Range{Prefix: toObject(object, b.Tupleset)}).Each(func(r *Row) bool {
+		return add(r.SubjectID, func() bool { return r.InForce(e.view, e.at) })
+	})
 	return found, f
 }
 

@@ -115,18 +115,24 @@ func Find(v state.View, id urn.ID) (*Row, bool) {
 	if !urn.IsValid(id, urn.PrefixTuple) {
 		return nil, false
 	}
-	return state.First(byID.Under(v, id))
+	found := byID.Open(v, state.Range{Prefix: state.Key(key.TupleID, id)})
+	defer found.Close()
+	if !found.Next() {
+		return nil, false
+	}
+	return found.Row(), true
 }
 
 // stored returns the row for a key that has not ended.
-func stored(v state.View, k Key) (*Row, bool) {
+func stored(v state.View, k Key) (r *Row, ok bool) {
 	prefix := state.Key(key.Tuple, kind(k.Subject), k.Subject, kind(k.Object), k.Object, k.Relation)
-	for r := range rows.Scan(v, state.Range{Prefix: prefix, Reverse: true}) {
-		if r.EndedAt == 0 {
-			return r, true
+	rows.Open(v, state.Range{Prefix: prefix, Reverse: true}).Each(func(found *Row) bool {
+		if found.EndedAt == 0 {
+			r, ok = found, true
 		}
-	}
-	return nil, false
+		return !ok
+	})
+	return r, ok
 }
 
 // insert stores a new relationship and adds an audit record.
