@@ -61,6 +61,18 @@ func (k *Info) require(v *op.View, roles owned.Roles, action string, r owned.Rec
 	return k.missing(v, action, r.ID)
 }
 
+// requireScope returns an error if the caller has lost access to the scope of a record, or a rule on the scope denies the action.
+// Ownership alone must not let it change what the members of a scope see.
+func (k *Info) requireScope(v *op.View, action string, r owned.Record) error {
+	switch {
+	case k.Released != nil, r.ScopeID == "":
+		return nil
+	case r.Allows(v, owned.ScopeReader|owned.OrgOwner):
+		return v.CheckRules(action, op.Scope(r.ScopeID))
+	}
+	return k.Denied(action, r.ID, fault.New(fault.PermissionDenied, "you have no access to the scope of this %s; you can only read or archive it", k.Noun))
+}
+
 func (k *Info) missing(v *op.View, action string, id urn.ID) error {
 	return system.MissingTarget(v, action, op.Target{Entity: k.Entity, ID: id})
 }
@@ -122,5 +134,8 @@ func (s *Store[R]) FindOpen(tx *op.Tx, action string, id urn.ID) (*R, error) {
 	if err != nil {
 		return nil, err
 	}
-	return r, s.checkOpen(tx, s.kind.Fields(r))
+	if err := s.checkOpen(tx, s.kind.Fields(r)); err != nil {
+		return nil, err
+	}
+	return r, s.requireScope(tx.View(), action, s.kind.Fields(r).Record)
 }

@@ -82,6 +82,35 @@ func TestFrozenScope(t *testing.T) {
 	w.call(w.otto, "archive", object{"id": id})
 }
 
+// A removed administrator could otherwise change what the scope's readers see, and use up the scope's limit.
+func TestOwnerRemovedFromTheScope(t *testing.T) {
+	w := newWorld(t, bookmarks.Info)
+	scope := w.call(w.una.in("none"), "scope.create", object{"name": "team"})["id"]
+	member := object{"id": scope, "principal_id": w.ida.id}
+	offer := w.call(w.una, "scope.add_member", object{"id": scope, "principal_id": w.ida.id, "role": "admin"})["id"]
+	w.call(w.ida, "offer.accept", object{"id": offer})
+	id := w.call(w.ida, "create", object{"scope_id": scope})["id"].(string)
+	created := w.Published()
+	w.call(w.una, "scope.remove_member", member)
+	w.refused(fault.PermissionDenied, w.ida, "update", object{"id": id, "name": "b"})
+	w.call(w.ida, "archive", object{"id": id})
+	w.refused(fault.RollbackDenied, w.ida, "rollback.create", w.rollbackTo(id, created))
+	w.call(w.root, "rollback.create", w.rollbackTo(id, created))
+	w.equal(w.call(w.una, "update", object{"id": id, "name": "b"})["version"], 4)
+}
+
+func TestRulesOnTheScopeApplyToTheOwner(t *testing.T) {
+	w := newWorld(t, bookmarks.Info)
+	own, other := w.create(w.otto, "a"), w.create(w.una, "b")
+	rule := w.call(w.una, "rule.create", object{
+		"name": "no updates", "rule_type": "access", "effect": "deny", "scope_id": w.org, "conditions": object{"action": "update"},
+	})["id"]
+	w.call(w.una, "rule.bind", object{"id": rule, "target_type": "scope", "target_id": w.org})
+	for _, id := range []string{other, own} {
+		w.refused(fault.PermissionDenied, w.otto, "update", object{"id": id})
+	}
+}
+
 // The manual promises one short file, and quotes from it.
 func TestExampleInTheManual(t *testing.T) {
 	t.Parallel()

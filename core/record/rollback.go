@@ -61,10 +61,16 @@ func (s *Store[R]) revert(tx *op.Tx, id urn.ID, past state.View) error {
 		return s.Released.Unchanged
 	case reflect.DeepEqual(r, &before):
 		return unchanged
-	case s.CheckRoom(tx, r, &before) != nil:
-		return fault.New(fault.PreconditionFailed, "%s", noRoom)
-	case !f.archived() && s.checkOpen(tx, f) != nil:
+	case f.archived():
+	case s.checkOpen(tx, f) != nil:
 		return fault.New(fault.PreconditionFailed, "%s", notOpen)
+	case !tx.Caller.Holds(op.Administer):
+		if err := s.requireScope(tx.View(), "rollback", f.Record); err != nil {
+			return err
+		}
+	}
+	if s.CheckRoom(tx, r, &before) != nil {
+		return fault.New(fault.PreconditionFailed, "%s", noRoom)
 	}
 	s.put(tx, r, &before)
 	return nil
