@@ -1,6 +1,7 @@
 package fault
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -41,8 +42,8 @@ func Explain(stored string) string {
 	return stored
 }
 
-// arguments returns the explained arguments with which a format produces a text, if it can. The
-// verbs of the format have one letter.
+// arguments returns the arguments with which a format produces a text, if it can, and replaces codes by their sentences.
+// It matches no format in an argument, since callers could nest these without limit. The verbs have one letter.
 func arguments(format, text string) (args []any, ok bool) {
 	prefix, rest, _ := strings.Cut(format, "%")
 	if text, ok = strings.CutPrefix(text, prefix); !ok {
@@ -55,7 +56,7 @@ func arguments(format, text string) (args []any, ok bool) {
 				return nil, false
 			}
 		}
-		args, text = append(args, Explain(arg)), after
+		args, text = append(args, cmp.Or(sentences[arg], arg)), after
 	}
 	return args, text == ""
 }

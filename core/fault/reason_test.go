@@ -1,6 +1,7 @@
 package fault_test
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/weir-store/weir/core/fault"
@@ -26,6 +27,14 @@ func TestExplain(t *testing.T) {
 		if got := fault.Explain(stored); got != want {
 			t.Errorf("%q is shown as %q, want %q", stored, got, want)
 		}
+	}
+}
+
+// A detail can begin with the name of an unknown field, which any caller chooses.
+func TestExplainMatchesOneFormat(t *testing.T) {
+	rest := strings.Repeat("test of a (3): ", 20000)
+	if got := fault.Explain("test of a (3): " + rest); got != "a failed 3 times: "+rest {
+		t.Errorf("an argument was changed: %.60s", got)
 	}
 }
 
