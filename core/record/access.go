@@ -63,7 +63,7 @@ func (k *Info) require(v *op.View, roles owned.Roles, action string, r owned.Rec
 
 // requireScope returns an error if the caller has lost access to the scope of a record, or a rule on the scope denies the action.
 // Ownership alone must not let it change what the members of a scope see.
-func (k *Info) requireScope(v *op.View, action string, r owned.Record) error {
+func requireScope(k *Info, v *op.View, action string, r owned.Record) error {
 	switch {
 	case k.Released != nil, r.ScopeID == "":
 		return nil
@@ -137,5 +137,5 @@ func (s *Store[R]) FindOpen(tx *op.Tx, action string, id urn.ID) (*R, error) {
 	if err := s.checkOpen(tx, s.kind.Fields(r)); err != nil {
 		return nil, err
 	}
-	return r, s.requireScope(tx.View(), action, s.kind.Fields(r).Record)
+	return r, requireScope(s.Info, tx.View(), action, s.kind.Fields(r).Record)
 }
