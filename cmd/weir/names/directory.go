@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/weir-store/weir/client"
+	"github.com/weir-store/weir/core/auth"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/identity/identifier"
@@ -107,6 +108,21 @@ var (
 		func(o objects.Object, _ string) Entry { return Entry{ID: o.ID} })
 )
 
+// factors lists the caller's second factors, whose query has no pages.
+func factors(ctx context.Context, r op.Runner, _ string) iter.Seq2[Entry, error] {
+	return func(yield func(Entry, error) bool) {
+		out, err := auth.ListFactors.Call(ctx, r, auth.FactorsInput{})
+		if err != nil {
+			yield(Entry{}, err)
+		}
+		for _, f := range out.Methods {
+			if !yield(Entry{ID: f.ID, Name: f.Name}, nil) {
+				return
+			}
+		}
+	}
+}
+
 func ended(status string) bool {
 	return slices.Contains([]string{archived, "revoked", "expired", "rejected"}, status)
 }
@@ -133,6 +149,7 @@ var special = map[string]directory{
 	urn.PrefixUser:     {"principal", []lister{principals}, addresses, true},
 	urn.PrefixService:  {"principal", []lister{principals}, nil, true},
 	urn.PrefixKey:      {"API key", []lister{keys}, nil, false},
+	urn.PrefixFactor:   {"second factor", []lister{factors}, nil, false},
 	urn.PrefixRegistry: {"registry entry", []lister{urns}, nil, false},
 	urn.PrefixObject:   {"", []lister{objectList}, nil, false},
 }

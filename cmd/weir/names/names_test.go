@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/weir-store/weir/core/auth"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit"
@@ -96,6 +97,23 @@ func TestNewKindNeedsOnlyItsDeclaration(t *testing.T) {
 		if got := lookUp(t, f, "ret", name); got != want {
 			t.Errorf("%s: got %q, want %q", name, got, want)
 		}
+	}
+}
+
+// fixed answers each call with the same output.
+type fixed struct{ output any }
+
+func (f fixed) Run(context.Context, *op.Call) (*op.Reply, error) {
+	raw, err := op.Marshal(f.output)
+	return &op.Reply{Output: raw}, err
+}
+
+func TestNameOfSecondFactor(t *testing.T) {
+	t.Parallel()
+	const id = "mfa_01890a5d0c1e7000a000000000000002"
+	list := fixed{auth.Protection{Methods: []auth.Factor{{ID: "mfa_01890a5d0c1e7000a000000000000001"}, {ID: id, Name: "telephone"}}}}
+	if got := lookUp(t, New(true, list), urn.PrefixFactor, "telephone"); got != id {
+		t.Errorf("got %q, want %s", got, id)
 	}
 }
 
