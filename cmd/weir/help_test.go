@@ -101,9 +101,21 @@ func TestUnknownFlagsMayBeSecrets(t *testing.T) {
 			t.Errorf("%s: status %d: %s", secret, status, text)
 		}
 	}
+	if text, status := execute(t, newRoot(), "connector", "accept", "-fhunter2"); status != 2 || strings.Contains(text, "hunter2") || !strings.Contains(text, "--file") {
+		t.Errorf("a secret that is read as --file: status %d: %s", status, text)
+	}
 	for _, flag := range []string{"--org-di", "-Z"} {
 		if text, status := execute(t, root, "connector", "accept", flag); status != 2 || !strings.Contains(text, flag) {
 			t.Errorf("%s: status %d: %s", flag, status, text)
+		}
+	}
+}
+
+func TestPagesAreCompletedWithoutFolders(t *testing.T) {
+	t.Parallel()
+	for typed, want := range map[string]string{"con": "concepts", "sta": "start/concepts"} {
+		if text, _ := execute(t, newRoot(), "__complete", "docs", "show", typed); !strings.HasPrefix(text, want+"\n") {
+			t.Errorf("%s: %.80s", typed, text)
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/http"
 	"os"
+	"path"
 	"strings"
 	"time"
 
@@ -71,15 +72,19 @@ func Command(format *output.Format) *cobra.Command {
 	return c
 }
 
-// names completes the names of pages.
-func names(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
+// names completes the names of pages, with or without their folders.
+func names(_ *cobra.Command, _ []string, typed string) ([]string, cobra.ShellCompDirective) {
 	m, err := open()
 	if err != nil {
 		return nil, cobra.ShellCompDirectiveError
 	}
 	var list []string
 	for _, p := range m.Pages() {
-		list = append(list, p.Name)
+		if strings.HasPrefix(p.Name, typed) {
+			list = append(list, p.Name)
+		} else if base := path.Base(p.Name); strings.HasPrefix(base, typed) {
+			list = append(list, base)
+		}
 	}
 	return list, cobra.ShellCompDirectiveNoFileComp
 }

@@ -1,6 +1,7 @@
 package verbs
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -35,8 +36,9 @@ func (r *record) place(pointer string) string {
 // store returns them, contain one for each item.
 func readRecords(o *op.Operation, stdin io.Reader, name string) ([]*record, error) {
 	raw, err := ReadFile(stdin, name)
-	if err != nil {
-		return nil, &failure.UsageError{Key: "--file", Problem: "can't be read: " + err.Error(), Fix: "name a JSON or YAML file, or - for the standard input"}
+	if err != nil { // without the name, which may be the rest of a secret that begins with -f
+		problem := "can't be read: " + cmp.Or(errors.Unwrap(err), err).Error()
+		return nil, &failure.UsageError{Key: "--file", Problem: problem, Fix: "name a JSON or YAML file, or - for the standard input"}
 	}
 	if name == "-" {
 		name = "standard input"
