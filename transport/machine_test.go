@@ -241,6 +241,20 @@ func TestSecretsReplayIdentically(t *testing.T) {
 	}
 }
 
+// A template of the size of the limit is rejected with its field, not as a request that is too large.
+func TestBodiesWithTemplates(t *testing.T) {
+	t.Parallel()
+	s := serve(t)
+	alice := s.Token("alice")
+	for size, status := range map[int]int{1 << 20: http.StatusUnprocessableEntity, 2 << 20: http.StatusRequestEntityTooLarge} {
+		body := `{"event_types":["object.updated"],"recipients":{"roles":["viewer"]},"body":"` + strings.Repeat("x", size) + `"}`
+		a := s.send(alice, "POST", "/v1/notification-rules", body)
+		if a.StatusCode != status || status == http.StatusUnprocessableEntity && !strings.Contains(a.body, `"/body"`) {
+			t.Errorf("%d bytes: got %d %.300s", size, a.StatusCode, a.body)
+		}
+	}
+}
+
 func TestHostileBodies(t *testing.T) {
 	s := serve(t)
 	alice := s.Token("alice")
