@@ -1,0 +1,14 @@
+// Package slicesx has the functions that the standard package slices lacks.
+package slicesx
+
+// Map returns the results of convert for all items, in order. The result is never nil, so its JSON is an array.
+func Map[T, U any](items []T, convert func(T) U) []U {
+	converted := make([]U, len(items))
+	for i, item := range items {
+		converted[i] = convert(item)
+	}
+	return converted
+}
+
+// Strings converts items of a string type.
+func Strings[T ~string](items []T) []string { return Map(items, func(s T) string { return string(s) }) }
