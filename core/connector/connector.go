@@ -243,23 +243,16 @@ func (c *Row) inactive(remedy string) *fault.Fault {
 	return fault.New(fault.ConnectorInactive, "the connector is %s; %s", c.State, remedy).With("state", c.State)
 }
 
-var _ = op.NewEntity(Ops, op.Entity{
-	Name: Entity, Since: Since, Prefixes: []string{urn.PrefixConnector},
-	Load: func(v state.View, id urn.ID) (op.EntityState, bool) {
-		c, ok := Find(v, id)
-		if !ok {
-			return op.EntityState{}, false
-		}
-		return op.EntityState{Type: Entity, ScopeID: c.OrgID, OrgID: c.OrgID, Version: c.Version, Ended: c.Ended(), State: c, Content: c.Version}, true
+var _ = op.NewRowEntity(Ops, op.RowEntity[Row]{
+	Name: Entity, Since: Since, Prefixes: []string{urn.PrefixConnector}, Find: Find,
+	State: func(_ state.View, c *Row) op.EntityState {
+		return op.EntityState{ScopeID: c.OrgID, OrgID: c.OrgID, Version: c.Version, Ended: c.Ended(), State: c, Content: c.Version}
 	},
-	Rights: func(v state.View, id urn.ID) (see, revert []op.Right) {
-		if c, ok := Find(v, id); ok {
-			revert = []op.Right{{Target: op.Scope(c.OrgID), Level: op.Admin}}
-			see = []op.Right{revert[0], {Permission: op.Administer}}
-		}
-		return see, revert
+	RowRights: func(_ state.View, c *Row) (see, revert []op.Right) {
+		manage := op.Right{Target: op.Scope(c.OrgID), Level: op.Admin}
+		return []op.Right{manage, {Permission: op.Administer}}, []op.Right{manage}
 	},
-	Revert: func(*op.Tx, urn.ID, state.View) error {
+	Revert: func(*op.Tx, *Row, *Row) error {
 		return fault.New(fault.PreconditionFailed, "a connector cannot be rolled back, because the partner has its statements; suspend or revoke it instead")
 	},
 })

@@ -23,16 +23,12 @@ func (p *Principal) content() content {
 	return content{p.DisplayName, p.Lifecycle, p.Permissions, p.Metadata, p.Assigned}
 }
 
-// Entity is the history of principals. A principal can read its own; rollbacks require a
+// The history of principals. A principal can read its own; rollbacks require a
 // cluster administrator, since they can restore permissions, or an admin of the principal's organization.
-var Entity = op.NewEntity(Ops, op.Entity{
-	Name: op.EntityPrincipal, Prefixes: []string{"principal"},
-	Load: func(v state.View, id urn.ID) (op.EntityState, bool) {
-		p, ok := Find(v, id)
-		if !ok {
-			return op.EntityState{}, false
-		}
-		return op.EntityState{Type: op.EntityPrincipal, ScopeID: p.OrgID, Version: p.Version, Ended: p.Lifecycle == Archived, State: p, Content: p.content()}, true
+var _ = op.NewRowEntity(Ops, op.RowEntity[Principal]{
+	Name: op.EntityPrincipal, Prefixes: []string{"principal"}, Find: Find,
+	State: func(_ state.View, p *Principal) op.EntityState {
+		return op.EntityState{ScopeID: p.OrgID, Version: p.Version, Ended: p.Lifecycle == Archived, State: p, Content: p.content()}
 	},
 	Rights: func(v state.View, id urn.ID) (see, revert []op.Right) {
 		administer := op.Right{Permission: op.Administer}
@@ -47,16 +43,12 @@ var Entity = op.NewEntity(Ops, op.Entity{
 // revert restores the earlier state of a principal, or archives it if it did not exist. The
 // last cluster administrator cannot be removed this way, and the guards of other packages
 // run as for the corresponding operations.
-func revert(tx *op.Tx, id urn.ID, past state.View) error {
-	now, ok := Find(tx, id)
-	if !ok {
-		return op.NotFound()
-	}
+func revert(tx *op.Tx, now, was *Principal) error {
 	if f := now.CheckOrdinary(); f != nil {
 		return f
 	}
 	next := *now
-	if was, there := Find(past, id); there {
+	if was != nil {
 		next.DisplayName, next.Permissions, next.Metadata, next.Assigned = was.DisplayName, was.Permissions, was.Metadata, was.Assigned
 		next.setLifecycle(was.Lifecycle, tx.Time())
 	} else {
@@ -83,15 +75,15 @@ func revert(tx *op.Tx, id urn.ID, past state.View) error {
 			return f
 		}
 	case now.Lifecycle != Archived && next.Lifecycle == Archived:
-		return tx.Guarded(Archive.Operation, ArchiveInput{ID: id})
+		return tx.Guarded(Archive.Operation, ArchiveInput{ID: now.ID})
 	case now.Lifecycle == Active && next.Lifecycle == Suspended:
-		return tx.Guarded(Suspend.Operation, LifecycleInput{ID: id})
+		return tx.Guarded(Suspend.Operation, LifecycleInput{ID: now.ID})
 	}
 	for _, p := range now.Permissions {
 		if slices.Contains(next.Permissions, p) {
 			continue
 		}
-		if err := tx.Guarded(Forbid.Operation, ForbidInput{ID: id, Permission: p}); err != nil {
+		if err := tx.Guarded(Forbid.Operation, ForbidInput{ID: now.ID, Permission: p}); err != nil {
 			return err
 		}
 	}
@@ -99,7 +91,7 @@ func revert(tx *op.Tx, id urn.ID, past state.View) error {
 		if slices.Contains(next.Assigned, a) {
 			continue
 		}
-		if err := tx.Guarded(RevokeRole.Operation, RevokeRoleInput{ID: id, Name: a.Role}); err != nil {
+		if err := tx.Guarded(RevokeRole.Operation, RevokeRoleInput{ID: now.ID, Name: a.Role}); err != nil {
 			return err
 		}
 	}

@@ -116,26 +116,15 @@ var sameSettings = fault.Reason("the type is configured like this already", "the
 
 // PastOfTypes declares object types as an entity with a history that can be read and rolled
 // back.
-var PastOfTypes = op.NewEntity(TypeOps, op.Entity{
+var PastOfTypes = op.NewRowEntity(TypeOps, op.RowEntity[Type]{
 	Name: EntityType,
-	Load: func(v state.View, id urn.ID) (op.EntityState, bool) {
-		t, ok := FindType(v, string(id))
-		if !ok {
-			return op.EntityState{}, false
-		}
-		return op.EntityState{Type: EntityType, Version: t.Version, State: t, Content: t.settings()}, true
+	Find: func(v state.View, id urn.ID) (*Type, bool) { return FindType(v, string(id)) },
+	State: func(_ state.View, t *Type) op.EntityState {
+		return op.EntityState{Version: t.Version, State: t, Content: t.settings()}
 	},
-	Rights: func(state.View, urn.ID) (see, revert []op.Right) {
-		admin := []op.Right{{Permission: op.Administer}}
-		return admin, admin
-	},
-	Revert: func(tx *op.Tx, id urn.ID, past state.View) error {
-		t, ok := FindType(tx, string(id))
-		if !ok {
-			return op.NotFound()
-		}
-		was, known := FindType(past, string(id))
-		if !known {
+	Rights: op.Holders([]op.Permission{op.Administer}, op.Administer),
+	Revert: func(tx *op.Tx, t, was *Type) error {
+		if was == nil {
 			was = &Type{}
 		}
 		if !t.set(tx, was.settings()) {

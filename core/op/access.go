@@ -6,6 +6,7 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/keyscope"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -224,7 +225,7 @@ func (d *Decision) Fault(need Level) *fault.Fault {
 		f = f.With("required_level", need.String()).With("level", d.Level.String())
 	}
 	if len(d.MissingPermissions) > 0 {
-		f = f.With("missing_permissions", texts(d.MissingPermissions))
+		f = f.With("missing_permissions", slicesx.Strings(d.MissingPermissions))
 	}
 	if d.DeniedBy != "" {
 		f = f.With("denied_by", string(d.DeniedBy))

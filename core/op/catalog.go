@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/weir-store/weir/core/canon"
 )
 
 // Catalog contains the operations of a program, indexed by name.
@@ -97,6 +99,19 @@ func Marshal(v any) (JSON, error) {
 		return nil, fmt.Errorf("op: encode %T: %w", v, err)
 	}
 	return bytes.TrimRight(b.Bytes(), "\n"), nil
+}
+
+// MarshalCanonical returns the canonical JSON of a value, from which digests are computed.
+func MarshalCanonical(v any) ([]byte, error) {
+	raw, err := Marshal(v)
+	if err != nil {
+		return nil, err
+	}
+	b, f := canon.Canonical(raw)
+	if f != nil {
+		return nil, f
+	}
+	return b, nil
 }
 
 // Unmarshal decodes an output. It ignores unknown members, so that clients work with newer nodes.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/keyscope"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -301,13 +302,7 @@ func usualRights(o *Operation) string {
 }
 
 // permitted returns the names of the sufficient permissions, joined by "or".
-func (a *Access) permitted() string {
-	words := make([]string, len(a.permissions))
-	for i, p := range a.permissions {
-		words[i] = string(p)
-	}
-	return strings.Join(words, " or ")
-}
+func (a *Access) permitted() string { return strings.Join(slicesx.Strings(a.permissions), " or ") }
 
 // Authorize decides whether the caller may run the operation with this input, based on the current
 // state and rules.

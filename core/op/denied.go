@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -80,7 +81,7 @@ func (tx *Tx) RequireGrantable(action string, target Target, some ...Permission)
 	if len(passing) == 0 {
 		return nil
 	}
-	f := fault.New(fault.PermissionDenied, "your own permission is temporary and can't be passed on; ask an administrator with a permanent one").With("missing_permissions", texts(passing))
+	f := fault.New(fault.PermissionDenied, "your own permission is temporary and can't be passed on; ask an administrator with a permanent one").With("missing_permissions", slicesx.Strings(passing))
 	return &AccessDenied{Fault: f, Action: action, Target: target, Decision: Decision{Visible: true, MissingPermissions: passing}}
 }
 

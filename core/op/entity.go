@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -83,6 +84,12 @@ type Right struct {
 	Permission Permission
 	// OrgID is set for the right of an owner that counts only for the members of this organization.
 	OrgID urn.ID
+}
+
+// Holders returns the Entity.Rights of an entity that belongs to the cluster: only permissions give access.
+func Holders(see []Permission, revert ...Permission) func(state.View, urn.ID) (see, revert []Right) {
+	right := func(p Permission) Right { return Right{Permission: p} }
+	return func(state.View, urn.ID) (_, _ []Right) { return slicesx.Map(see, right), slicesx.Map(revert, right) }
 }
 
 // Entity declares a kind of entity whose history can be shown and rolled back. It is declared by

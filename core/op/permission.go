@@ -3,6 +3,7 @@ package op
 import (
 	"slices"
 
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -81,23 +82,11 @@ func PermissionInfos() []PermissionInfo {
 
 // Permissions returns the names of all permissions, sorted.
 func Permissions() []Permission {
-	names := make([]Permission, len(permissions))
-	for i, r := range permissions {
-		names[i] = r.Name
-	}
-	return names
+	return slicesx.Map(permissions, func(r PermissionInfo) Permission { return r.Name })
 }
 
 // Since returns the feature level from which the permission can be granted.
 func (p Permission) Since() uint64 {
 	i := slices.IndexFunc(permissions, func(r PermissionInfo) bool { return r.Name == p })
 	return permissions[i].Since
-}
-
-func texts(some []Permission) []string {
-	all := make([]string, len(some))
-	for i, p := range some {
-		all[i] = string(p)
-	}
-	return all
 }

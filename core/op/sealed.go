@@ -3,6 +3,7 @@ package op
 import (
 	"encoding/hex"
 	"reflect"
+	"slices"
 
 	"github.com/weir-store/weir/core/fault"
 )
@@ -61,12 +62,7 @@ func (s *Shape) hasSealed() bool {
 	if s.typ == reflect.PointerTo(sealedType) || s.typ == sealedValueType || s.Elem != nil && s.Elem.hasSealed() {
 		return true
 	}
-	for _, f := range s.Fields {
-		if f.hasSealed() {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(s.Fields, (*Field).hasSealed)
 }
 
 func unseal(s *Shape, v reflect.Value, open func(Sealed) (string, bool)) {

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -231,7 +232,7 @@ func (f *Field) options(tag string) {
 			f.Only = value
 		case "enum":
 			if f.Enum = strings.Split(value, "|"); value == "permission" {
-				f.Enum = texts(Permissions())
+				f.Enum = slicesx.Strings(Permissions())
 			}
 		case "id":
 			f.Prefixes = strings.Split(value, "|")

@@ -19,8 +19,8 @@ const (
 // Entries and the status of the registry can be rolled back. Kinds cannot: they never change after
 // their definition.
 var (
-	_ = op.NewEntity(Ops, op.Entity{Name: EntityEntry, Prefixes: []string{urn.PrefixRegistry}, Load: knownEntry, Rights: entryRights, Revert: revertEntry})
-	_ = op.NewEntity(Ops, op.Entity{Name: EntityRegistry, Load: knownStatus, Rights: statusRights, Revert: revertStatus})
+	_ = op.NewRowEntity(Ops, op.RowEntity[Entry]{Name: EntityEntry, Prefixes: []string{urn.PrefixRegistry}, Find: Find, State: knownEntry, RowRights: entryRights, Revert: revertEntry})
+	_ = op.NewEntity(Ops, op.Entity{Name: EntityRegistry, Load: knownStatus, Rights: op.Holders([]op.Permission{op.Administer, op.ReadAudit}, op.Administer), Revert: revertStatus})
 )
 
 // entryContent is the part of an entry that a rollback restores.
@@ -36,19 +36,11 @@ func (e *Entry) content() entryContent {
 	return entryContent{Lifecycle: s.Lifecycle, Metadata: string(s.Metadata), Tags: strings.Join(s.Tags, "\n")}
 }
 
-func knownEntry(v state.View, id urn.ID) (op.EntityState, bool) {
-	e, ok := Find(v, id)
-	if !ok {
-		return op.EntityState{}, false
-	}
-	return op.EntityState{Type: EntityEntry, Version: e.EntryVersion, Ended: e.Lifecycle == Archived, State: e.shown(), Content: e.content()}, true
+func knownEntry(_ state.View, e *Entry) op.EntityState {
+	return op.EntityState{Version: e.EntryVersion, Ended: e.Lifecycle == Archived, State: e.shown(), Content: e.content()}
 }
 
-func entryRights(v state.View, id urn.ID) (see, revert []op.Right) {
-	e, ok := Find(v, id)
-	if !ok {
-		return nil, nil
-	}
+func entryRights(_ state.View, e *Entry) (see, revert []op.Right) {
 	registrant := op.Right{Target: op.Principal(e.RegisteredBy), Level: op.Own}
 	revert = []op.Right{{Permission: op.Administer}}
 	see = []op.Right{{Permission: op.ReadAudit}, {Permission: op.Administer}, registrant}
@@ -61,19 +53,14 @@ func entryRights(v state.View, id urn.ID) (see, revert []op.Right) {
 	return see, revert
 }
 
-func revertEntry(tx *op.Tx, id urn.ID, past state.View) error {
-	e, ok := Find(tx, id)
-	if !ok {
-		return op.NotFound()
-	}
+func revertEntry(tx *op.Tx, e, was *Entry) error {
 	if err := checkPredefined(tx, e.Kind); err != nil {
 		return err
 	}
-	was, had := Find(past, id)
 	switch {
-	case !had && e.Lifecycle == Archived, had && e.content() == was.content():
+	case was == nil && e.Lifecycle == Archived, was != nil && e.content() == was.content():
 		return op.NothingToRevert("the entry is as it was")
-	case !had:
+	case was == nil:
 		e.Lifecycle = Archived
 	default:
 		e.Lifecycle, e.Metadata, e.Tags = was.Lifecycle, was.Metadata, was.Tags
@@ -88,11 +75,6 @@ func knownStatus(v state.View, id urn.ID) (op.EntityState, bool) {
 		Frozen bool `json:"frozen"`
 	}{s.Frozen}
 	return op.EntityState{Type: EntityRegistry, Version: s.Version, State: s, Content: content}, id == EntityRegistry
-}
-
-func statusRights(state.View, urn.ID) (see, revert []op.Right) {
-	admin := op.Right{Permission: op.Administer}
-	return []op.Right{admin, {Permission: op.ReadAudit}}, []op.Right{admin}
 }
 
 func revertStatus(tx *op.Tx, _ urn.ID, past state.View) error {

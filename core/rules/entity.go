@@ -10,8 +10,8 @@ import (
 
 // Rules and bindings can be rolled back.
 var (
-	_ = op.NewEntity(Ops, op.Entity{Name: Entity, Prefixes: []string{urn.PrefixRule}, Load: knownRule, Rights: ruleRights, Revert: revertRule})
-	_ = op.NewEntity(Ops, op.Entity{Name: EntityBinding, Prefixes: []string{urn.PrefixBinding}, Load: knownBinding, Rights: bindingRights, Revert: revertBinding})
+	_ = op.NewRowEntity(Ops, op.RowEntity[row]{Name: Entity, Prefixes: []string{urn.PrefixRule}, Find: find, State: knownRule, RowRights: ruleRights, Revert: revertRule})
+	_ = op.NewRowEntity(Ops, op.RowEntity[Binding]{Name: EntityBinding, Prefixes: []string{urn.PrefixBinding}, Find: findBinding, State: knownBinding, RowRights: bindingRights, Revert: revertBinding})
 )
 
 // ruleContent is the part of a rule that a rollback restores.
@@ -22,22 +22,14 @@ type ruleContent struct {
 	Lifecycle  string  `json:"lifecycle"`
 }
 
-func knownRule(v state.View, id urn.ID) (op.EntityState, bool) {
-	r, ok := find(v, id)
-	if !ok {
-		return op.EntityState{}, false
-	}
+func knownRule(_ state.View, r *row) op.EntityState {
 	return op.EntityState{
-		Type: Entity, ScopeID: r.ScopeID, Version: r.Changes, Ended: r.Lifecycle == Archived, State: r.shown(),
+		ScopeID: r.ScopeID, Version: r.Changes, Ended: r.Lifecycle == Archived, State: r.shown(),
 		Content: ruleContent{r.Body.Effect, r.Body.Priority, r.Body.conditions(), r.Lifecycle},
-	}, true
+	}
 }
 
-func ruleRights(v state.View, id urn.ID) (see, revert []op.Right) {
-	r, ok := find(v, id)
-	if !ok {
-		return nil, nil
-	}
+func ruleRights(_ state.View, r *row) (see, revert []op.Right) {
 	revert = []op.Right{{Permission: op.Administer}}
 	if right, ok := r.homeRight(); ok {
 		revert = append(revert, right)
@@ -45,13 +37,8 @@ func ruleRights(v state.View, id urn.ID) (see, revert []op.Right) {
 	return append(slices.Clone(revert), op.Right{Permission: op.ReadAudit}), revert
 }
 
-func revertRule(tx *op.Tx, id urn.ID, past state.View) error {
-	r, ok := find(tx, id)
-	if !ok {
-		return op.NotFound()
-	}
-	was, had := find(past, id)
-	if !had {
+func revertRule(tx *op.Tx, r, was *row) error {
+	if was == nil {
 		// The creation of the rule is rolled back: archive it unchanged.
 		ended := *r
 		was, ended.Lifecycle = &ended, Archived
@@ -77,11 +64,7 @@ type bindingContent struct {
 	Lifecycle string `json:"lifecycle"`
 }
 
-func knownBinding(v state.View, id urn.ID) (op.EntityState, bool) {
-	b, ok := findBinding(v, id)
-	if !ok {
-		return op.EntityState{}, false
-	}
+func knownBinding(v state.View, b *Binding) op.EntityState {
 	scope := urn.ID("")
 	if r, ok := find(v, b.RuleID); ok {
 		scope = r.ScopeID
@@ -90,26 +73,20 @@ func knownBinding(v state.View, id urn.ID) (op.EntityState, bool) {
 		scope = urn.ID(b.TargetID)
 	}
 	return op.EntityState{
-		Type: EntityBinding, ScopeID: scope, Version: b.Version, Ended: b.Lifecycle == Archived, State: b,
+		ScopeID: scope, Version: b.Version, Ended: b.Lifecycle == Archived, State: b,
 		Content: bindingContent{b.Lifecycle},
-	}, true
+	}
 }
 
-func bindingRights(v state.View, id urn.ID) (see, revert []op.Right) {
-	b, ok := findBinding(v, id)
-	if !ok {
-		return nil, nil
+func bindingRights(v state.View, b *Binding) (see, revert []op.Right) {
+	if r, ok := find(v, b.RuleID); ok {
+		return ruleRights(v, r)
 	}
-	return ruleRights(v, b.RuleID)
+	return nil, nil
 }
 
-func revertBinding(tx *op.Tx, id urn.ID, past state.View) error {
-	b, ok := findBinding(tx, id)
-	if !ok {
-		return op.NotFound()
-	}
-	was, had := findBinding(past, id)
-	active := had && was.Lifecycle == Active
+func revertBinding(tx *op.Tx, b, was *Binding) error {
+	active := was != nil && was.Lifecycle == Active
 	if active == (b.Lifecycle == Active) {
 		return op.NothingToRevert("the binding is as it was")
 	}

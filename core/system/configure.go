@@ -97,10 +97,7 @@ var _ = op.NewEntity(Ops, op.Entity{
 		}
 		return op.EntityState{Type: Entity, Version: s.Version, State: s, Content: LimitsOf(v)}, true
 	},
-	Rights: func(state.View, urn.ID) (see, revert []op.Right) {
-		administer := op.Right{Permission: op.Administer}
-		return []op.Right{administer, {Permission: op.ReadAudit}}, []op.Right{administer}
-	},
+	Rights: op.Holders([]op.Permission{op.Administer, op.ReadAudit}, op.Administer),
 	Revert: func(tx *op.Tx, _ urn.ID, past state.View) error {
 		s, founded := Load(tx)
 		was, had := Load(past)

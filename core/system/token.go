@@ -1,6 +1,7 @@
 package system
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"crypto/subtle"
 	"encoding/base64"
@@ -180,10 +181,7 @@ var CreateJoinToken = op.NewCommand(Ops, op.Spec[JoinTokenInput, JoinTokenOutput
 	if open >= maxOpenTokens {
 		return JoinTokenOutput{}, fault.New(fault.LimitExceeded, "at most %d join tokens can be open at the same time; revoke some first", maxOpenTokens)
 	}
-	life := in.TTLSeconds
-	if life == 0 {
-		life = defaultTokenLife
-	}
+	life := cmp.Or(in.TTLSeconds, defaultTokenLife)
 	t := &JoinToken{
 		ID: tx.NewID(urn.PrefixJoinToken), Digest: [32]byte(digest), NodeID: in.NodeID,
 		CreatedAt: tx.Time(), CreatedBy: tx.Caller.ID, ExpiresAt: tx.Time() + state.Time(life*1_000_000),
@@ -285,7 +283,7 @@ var Redeem = op.NewCommand(Ops, op.Spec[RedeemInput, op.Nothing]{
 // replaceTokens replaces the tokens that the same node used earlier with the same key. The node is
 // rejoining after its certificate expired, and keeps its membership.
 func replaceTokens(tx *op.Tx, by *JoinToken, in RedeemInput) {
-	m, ok := members.Get(tx, memberKey(in.NodeID))
+	m, ok := members.Find(tx, in.NodeID)
 	if ok {
 		t, known := findToken(tx, m.Grant)
 		if known && t.usedBy(in.NodeID, in.Key) {
@@ -305,30 +303,18 @@ func (t *JoinToken) content() tokenContent { return tokenContent{t.UsedAt != 0, 
 
 var spentToken = fault.Reason("a join token that was used or revoked stays so; make a new one", "a used or revoked join token cannot be restored; create a new one")
 
-var _ = op.NewEntity(Ops, op.Entity{
-	Name: EntityJoinToken, Prefixes: []string{urn.PrefixJoinToken},
-	Load: func(v state.View, id urn.ID) (op.EntityState, bool) {
-		t, ok := findToken(v, id)
-		if !ok {
-			return op.EntityState{}, false
-		}
-		return op.EntityState{Type: EntityJoinToken, Ended: t.RevokedAt != 0, State: t, Content: t.content()}, true
+var _ = op.NewRowEntity(Ops, op.RowEntity[JoinToken]{
+	Name: EntityJoinToken, Prefixes: []string{urn.PrefixJoinToken}, Find: findToken,
+	State: func(_ state.View, t *JoinToken) op.EntityState {
+		return op.EntityState{Ended: t.RevokedAt != 0, State: t, Content: t.content()}
 	},
-	Rights: func(state.View, urn.ID) (see, revert []op.Right) {
-		administer := op.Right{Permission: op.Administer}
-		return []op.Right{administer, {Permission: op.ReadAudit}}, []op.Right{administer}
-	},
+	Rights: op.Holders([]op.Permission{op.Administer, op.ReadAudit}, op.Administer),
 	// A token that did not exist in the past is revoked. Use and revocation cannot be rolled back.
-	Revert: func(tx *op.Tx, id urn.ID, past state.View) error {
-		now, ok := findToken(tx, id)
-		if !ok {
-			return op.NotFound()
-		}
-		was, there := findToken(past, id)
+	Revert: func(tx *op.Tx, now, was *JoinToken) error {
 		switch {
-		case there && was.content() == now.content():
+		case was != nil && was.content() == now.content():
 			return op.NothingToRevert("the join token is already as it was")
-		case there:
+		case was != nil:
 			return fault.New(fault.PreconditionFailed, "%s", spentToken)
 		case now.RevokedAt != 0:
 			return op.NothingToRevert("the join token is already revoked")

@@ -12,9 +12,9 @@ import (
 // can roll back changes in it, even if it is archived; editors can see its history. Principals
 // who can only see the scope can see the scope's own history.
 var (
-	_ = op.NewEntity(Ops, op.Entity{Name: op.EntityScope, Prefixes: []string{urn.PrefixScope, urn.PrefixOrg}, Load: knownScope, Rights: scopeRights, Revert: revertScope})
+	_ = op.NewRowEntity(Ops, op.RowEntity[Header]{Name: op.EntityScope, Prefixes: []string{urn.PrefixScope, urn.PrefixOrg}, Find: Find, State: knownScope, Rights: scopeRights, Revert: revertScope})
 	_ = op.NewEntity(Ops, op.Entity{Name: EntityMembership, Prefixes: []string{urn.PrefixMembership}, Load: knownMembership, RollbackID: firstMembership, Rights: membershipRights, Revert: revertMembership})
-	_ = op.NewEntity(Ops, op.Entity{Name: EntityProjection, Prefixes: []string{urn.PrefixProjection}, Load: knownProjection, Rights: projectionRights, Revert: revertProjection})
+	_ = op.NewRowEntity(Ops, op.RowEntity[Projection]{Name: EntityProjection, Prefixes: []string{urn.PrefixProjection}, Find: FindProjection, State: knownProjection, RowRights: projectionRights, Revert: revertProjection})
 )
 
 // scopeContent is the part of a scope that a rollback restores.
@@ -34,28 +34,19 @@ func (h *Header) content() scopeContent {
 	return scopeContent{Name: s.Name, Description: s.Description, Metadata: string(s.Metadata), Status: s.Status, Slug: h.Slug, Frozen: h.Frozen, OwnsObjects: h.OwnsObjects}
 }
 
-func knownScope(v state.View, id urn.ID) (op.EntityState, bool) {
-	h, ok := Find(v, id)
-	if !ok {
-		return op.EntityState{}, false
-	}
-	return op.EntityState{Type: op.EntityScope, ScopeID: id, Version: h.Version, Ended: h.Archived, State: h.shown(), Audited: h, Content: h.content()}, true
+func knownScope(_ state.View, h *Header) op.EntityState {
+	return op.EntityState{ScopeID: h.ID, Version: h.Version, Ended: h.Archived, State: h.shown(), Audited: h, Content: h.content()}
 }
 
 func scopeRights(_ state.View, id urn.ID) (see, revert []op.Right) {
 	return []op.Right{{Target: op.Scope(id), Level: op.Read}}, []op.Right{{Target: op.Scope(id), Level: op.Own}}
 }
 
-func revertScope(tx *op.Tx, id urn.ID, past state.View) error {
-	h, ok := Find(tx, id)
-	if !ok {
-		return op.NotFound()
-	}
-	was, had := Find(past, id)
-	if f := checkOrdinary(h); f != nil && (!had || h.Archived != was.Archived || h.Suspended != was.Suspended) {
+func revertScope(tx *op.Tx, h, was *Header) error {
+	if f := checkOrdinary(h); f != nil && (was == nil || h.Archived != was.Archived || h.Suspended != was.Suspended) {
 		return f
 	}
-	if !had {
+	if was == nil {
 		if h.Archived {
 			return op.NothingToRevert("the scope is archived")
 		}
@@ -217,33 +208,20 @@ func (p *Projection) content() projectionContent {
 	return projectionContent{Level: p.Level, Status: p.Status}
 }
 
-func knownProjection(v state.View, id urn.ID) (op.EntityState, bool) {
-	p, ok := FindProjection(v, id)
-	if !ok {
-		return op.EntityState{}, false
-	}
+func knownProjection(v state.View, p *Projection) op.EntityState {
 	scope, _ := Find(v, p.ScopeID)
 	s := p.shown(v, scope)
-	return op.EntityState{Type: EntityProjection, ScopeID: p.ScopeID, ObjectID: p.ObjectID, Version: p.Version, Ended: !s.Live(), State: p, Content: p.content()}, true
+	return op.EntityState{ScopeID: p.ScopeID, ObjectID: p.ObjectID, Version: p.Version, Ended: !s.Live(), State: p, Content: p.content()}
 }
 
-func projectionRights(v state.View, id urn.ID) (see, revert []op.Right) {
-	p, ok := FindProjection(v, id)
-	if !ok {
-		return nil, nil
-	}
+func projectionRights(_ state.View, p *Projection) (see, revert []op.Right) {
 	owner := op.Right{Target: op.Object(p.ObjectID), Level: op.Own}
 	return []op.Right{{Target: op.Scope(p.ScopeID), Level: op.Write}, owner},
 		[]op.Right{{Target: op.Scope(p.ScopeID), Level: op.Own}, owner}
 }
 
-func revertProjection(tx *op.Tx, id urn.ID, past state.View) error {
-	p, ok := FindProjection(tx, id)
-	if !ok {
-		return op.NotFound()
-	}
-	was, had := FindProjection(past, id)
-	if !had {
+func revertProjection(tx *op.Tx, p, was *Projection) error {
+	if was == nil {
 		was = &Projection{Level: p.Level, Status: StatusRevoked, RevokedAt: tx.Time(), RevokedBy: tx.Caller.ID}
 	}
 	scope, _ := Find(tx, p.ScopeID)

@@ -243,9 +243,7 @@ var _ = op.NewEntity(Ops, op.Entity{
 		}
 		return op.EntityState{Type: EntityPolicy, ScopeID: p.ScopeID, Ended: p.isDefault(), State: p, Content: content{p.Mode}}, true
 	},
-	Rights: func(state.View, urn.ID) (see, revert []op.Right) {
-		return []op.Right{{Permission: op.ReadAudit}, {Permission: op.Administer}}, []op.Right{{Permission: op.Administer}}
-	},
+	Rights: op.Holders([]op.Permission{op.ReadAudit, op.Administer}, op.Administer),
 	Revert: func(tx *op.Tx, id urn.ID, past state.View) error {
 		now, ok := policies.Get(tx, policyKey(id))
 		if !ok {
@@ -276,10 +274,7 @@ var Policies = op.NewQuery(Ops, op.Spec[PoliciesInput, op.Page[Policy]]{
 	Faults:  []fault.Code{fault.InvalidCursor},
 	Result:  op.NewPage([]Policy{examplePolicy}, ""),
 }, func(v *op.View, in PoliciesInput) (op.Page[Policy], error) {
-	r := state.Range{Prefix: state.Key(key.AuditReadPolicy)}
-	if in.Cursor != "" {
-		r.After = policyKey(urn.ID(in.Cursor))
-	}
+	r := state.AfterPart(in.Cursor, key.AuditReadPolicy)
 	rows := policies.Open(v, r)
 	defer rows.Close()
 	var items []Policy

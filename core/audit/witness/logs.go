@@ -209,9 +209,7 @@ var _ = op.NewEntity(Logs, op.Entity{
 		}
 		return op.EntityState{Type: EntityLog, Ended: !active, State: l, Content: l.VerifierKey}, true
 	},
-	Rights: func(state.View, urn.ID) (see, revert []op.Right) {
-		return []op.Right{{Permission: op.Administer}}, []op.Right{{Permission: op.Administer}}
-	},
+	Rights: op.Holders([]op.Permission{op.Administer}, op.Administer),
 	Revert: func(*op.Tx, urn.ID, state.View) error {
 		return fault.New(fault.PreconditionFailed, "a witnessed log cannot be rolled back; add or remove it instead")
 	},

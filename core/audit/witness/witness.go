@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
@@ -36,12 +37,7 @@ type Witness struct {
 	ChangedBy urn.ID     `cbor:"7,keyasint" json:"changed_by" doc:"the principal that made the last change"`
 }
 
-var witnesses = state.NewTable(state.Spec[Witness]{
-	Space: key.AuditWitness,
-	Key:   func(w *Witness) key.Key { return witnessKey(w.Name) },
-})
-
-func witnessKey(name urn.ID) key.Key { return state.Key(key.AuditWitness, string(name)) }
+var witnesses = state.TableOn(key.AuditWitness, func(w *Witness) []any { return []any{string(w.Name)} })
 
 // Cosignature is the signature of a witness under a checkpoint. It is not an audit entry,
 // since it would then require another checkpoint.
@@ -74,7 +70,7 @@ var cosignatures = state.NewTable(state.Spec[Cosignature]{
 
 // Find returns a witness that was not removed.
 func Find(v state.View, name urn.ID) (*Witness, bool) {
-	w, ok := witnesses.Get(v, witnessKey(name))
+	w, ok := witnesses.Find(v, string(name))
 	return w, ok && !w.Removed
 }
 
@@ -140,7 +136,7 @@ var Add = op.NewCommand(Ops, op.Spec[AddInput, Witness]{
 	if err := supported(tx, in.VerifierKey); err != nil {
 		return Witness{}, err
 	}
-	before, known := witnesses.Get(tx, witnessKey(in.Name))
+	before, known := witnesses.Find(tx, string(in.Name))
 	w := Witness{Name: in.Name, URL: strings.TrimRight(in.URL, "/"), VerifierKey: in.VerifierKey, Internal: in.AllowInternal}
 	if known && before.content() == w.content() {
 		return *before, nil
@@ -191,7 +187,7 @@ var Remove = op.NewCommand(Ops, op.Spec[Input, op.Nothing]{
 	Undo:    op.Reversible("witness.add"),
 	Relief:  true,
 }, func(tx *op.Tx, in Input) (op.Nothing, error) {
-	before, ok := witnesses.Get(tx, witnessKey(in.Name))
+	before, ok := witnesses.Find(tx, string(in.Name))
 	if !ok {
 		return op.Nothing{}, op.NotFound()
 	}
@@ -231,25 +227,15 @@ func (w *Witness) content() witnessContent {
 	return witnessContent{w.URL, w.VerifierKey, w.Internal, w.Removed}
 }
 
-var _ = op.NewEntity(Ops, op.Entity{
+var _ = op.NewRowEntity(Ops, op.RowEntity[Witness]{
 	Name: Entity,
-	Load: func(v state.View, id urn.ID) (op.EntityState, bool) {
-		w, ok := witnesses.Get(v, witnessKey(id))
-		if !ok {
-			return op.EntityState{}, false
-		}
-		return op.EntityState{Type: Entity, Ended: w.Removed, State: w, Content: w.content()}, true
+	Find: func(v state.View, id urn.ID) (*Witness, bool) { return witnesses.Find(v, string(id)) },
+	State: func(_ state.View, w *Witness) op.EntityState {
+		return op.EntityState{Ended: w.Removed, State: w, Content: w.content()}
 	},
-	Rights: func(state.View, urn.ID) (see, revert []op.Right) {
-		return []op.Right{{Permission: op.ReadAudit}, {Permission: op.Administer}}, []op.Right{{Permission: op.Administer}}
-	},
-	Revert: func(tx *op.Tx, id urn.ID, past state.View) error {
-		now, ok := witnesses.Get(tx, witnessKey(id))
-		if !ok {
-			return op.NotFound()
-		}
-		was, had := witnesses.Get(past, witnessKey(id))
-		if !had {
+	Rights: op.Holders([]op.Permission{op.ReadAudit, op.Administer}, op.Administer),
+	Revert: func(tx *op.Tx, now, was *Witness) error {
+		if was == nil {
 			removed := *now
 			removed.Removed = true
 			was = &removed
@@ -284,11 +270,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, ListOutput]{
 	Access:  op.Holding("read", op.ReadAudit),
 	Result:  ListOutput{Witnesses: []Witness{exampleWitness}},
 }, func(v *op.View, _ ListInput) (ListOutput, error) {
-	list := ListOutput{Witnesses: []Witness{}}
-	for _, w := range All(v) {
-		list.Witnesses = append(list.Witnesses, *w)
-	}
-	return list, nil
+	return ListOutput{Witnesses: slicesx.Map(All(v), func(w *Witness) Witness { return *w })}, nil
 })
 
 var exampleWitness = Witness{

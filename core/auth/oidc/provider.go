@@ -198,14 +198,10 @@ func (p *Provider) content() content {
 	return c
 }
 
-var _ = op.NewEntity(Ops, op.Entity{
-	Name: Entity,
-	Load: func(v state.View, id urn.ID) (op.EntityState, bool) {
-		p, ok := get(v, id)
-		if !ok {
-			return op.EntityState{}, false
-		}
-		return op.EntityState{Type: Entity, ScopeID: p.scope(), Version: p.Version, Ended: p.Removed, State: p, Content: p.content()}, true
+var _ = op.NewRowEntity(Ops, op.RowEntity[Provider]{
+	Name: Entity, Find: get,
+	State: func(_ state.View, p *Provider) op.EntityState {
+		return op.EntityState{ScopeID: p.scope(), Version: p.Version, Ended: p.Removed, State: p, Content: p.content()}
 	},
 	Rights: func(_ state.View, id urn.ID) (see, revert []op.Right) {
 		if isOrg(id) {
@@ -214,24 +210,20 @@ var _ = op.NewEntity(Ops, op.Entity{
 		}
 		return []op.Right{{Permission: op.ReadAudit}, {Permission: op.Administer}}, []op.Right{{Permission: op.Administer}}
 	},
-	Revert: func(tx *op.Tx, id urn.ID, past state.View) error {
-		now, ok := get(tx, id)
-		if !ok {
-			return op.NotFound()
-		}
+	Revert: func(tx *op.Tx, now, was *Provider) error {
 		next := *now
 		next.Removed = true
-		if was, had := get(past, id); had {
+		if was != nil {
 			next = *was
 		}
-		if isOrg(id) {
+		if isOrg(now.Name) {
 			next.keepTrust(now)
 		}
 		if reflect.DeepEqual(next.content(), now.content()) {
 			return op.NothingToRevert("the provider is as it was")
 		}
-		if !next.Removed && !isOrg(id) {
-			if err := tx.RequireGrantable("rollback", op.Target{Entity: Entity, ID: id}, op.Administer); err != nil {
+		if !next.Removed && !isOrg(now.Name) {
+			if err := tx.RequireGrantable("rollback", op.Target{Entity: Entity, ID: now.Name}, op.Administer); err != nil {
 				return err
 			}
 		}

@@ -18,15 +18,11 @@ type content struct {
 
 func (c *Credential) content() content { return content{c.Name, c.ExpiresAt, c.RevokedAt != 0} }
 
-// Entity is the history of keys, for their principals and cluster administrators.
-var Entity = op.NewEntity(Ops, op.Entity{
-	Name: op.EntityCredential, Prefixes: []string{urn.PrefixKey},
-	Load: func(v state.View, id urn.ID) (op.EntityState, bool) {
-		c, ok := Find(v, id)
-		if !ok {
-			return op.EntityState{}, false
-		}
-		return op.EntityState{Type: op.EntityCredential, ScopeID: identity.OrgOf(v, c.PrincipalID), Ended: c.RevokedAt != 0, State: c, Content: c.content()}, true
+// The history of keys, for their principals and cluster administrators.
+var _ = op.NewRowEntity(Ops, op.RowEntity[Credential]{
+	Name: op.EntityCredential, Prefixes: []string{urn.PrefixKey}, Find: Find,
+	State: func(v state.View, c *Credential) op.EntityState {
+		return op.EntityState{ScopeID: identity.OrgOf(v, c.PrincipalID), Ended: c.RevokedAt != 0, State: c, Content: c.content()}
 	},
 	Rights: func(_ state.View, id urn.ID) (see, revert []op.Right) {
 		both := []op.Right{{Target: op.Credential(id), Level: op.Own}, {Permission: op.Administer}}
@@ -39,16 +35,11 @@ var cannotRestore = fault.Reason("a key that was revoked stays dead; make a new 
 
 // revert revokes a key that did not exist at the earlier revision. All other changes of a
 // key make a secret invalid, so they are not undone.
-func revert(tx *op.Tx, id urn.ID, past state.View) error {
-	now, ok := Find(tx, id)
-	if !ok {
-		return op.NotFound()
-	}
-	was, there := Find(past, id)
+func revert(tx *op.Tx, now, was *Credential) error {
 	switch {
-	case there && was.content() == now.content():
+	case was != nil && was.content() == now.content():
 		return op.NothingToRevert("the key is already as it was")
-	case there:
+	case was != nil:
 		return fault.New(fault.PreconditionFailed, "%s", cannotRestore)
 	case now.RevokedAt != 0:
 		return op.NothingToRevert("the key is already revoked")

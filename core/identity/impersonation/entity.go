@@ -14,33 +14,20 @@ type content struct {
 
 // The history of impersonations, for the principals that started them and for
 // administrators.
-var _ = op.NewEntity(Ops, op.Entity{
-	Name: Entity, Prefixes: []string{urn.PrefixImpersonation},
-	Load: func(v state.View, id urn.ID) (op.EntityState, bool) {
-		r, ok := find(v, id)
-		if !ok {
-			return op.EntityState{}, false
-		}
-		return op.EntityState{Type: Entity, Ended: r.EndedAt != 0, State: r, Content: content{r.EndedAt != 0}}, true
+var _ = op.NewRowEntity(Ops, op.RowEntity[Record]{
+	Name: Entity, Prefixes: []string{urn.PrefixImpersonation}, Find: find,
+	State: func(_ state.View, r *Record) op.EntityState {
+		return op.EntityState{Ended: r.EndedAt != 0, State: r, Content: content{r.EndedAt != 0}}
 	},
-	Rights: func(v state.View, id urn.ID) (see, revert []op.Right) {
-		r, ok := find(v, id)
-		if !ok {
-			return nil, nil
-		}
+	RowRights: func(_ state.View, r *Record) (see, revert []op.Right) {
 		both := []op.Right{{Target: op.Principal(r.ActorID), Level: op.Own}, {Permission: op.Administer}}
 		return append(both, op.Right{Permission: op.ReadAudit}), both
 	},
-	Revert: func(tx *op.Tx, id urn.ID, past state.View) error {
-		now, ok := find(tx, id)
-		if !ok {
-			return op.NotFound()
-		}
-		was, there := find(past, id)
+	Revert: func(tx *op.Tx, now, was *Record) error {
 		switch {
-		case there && was.EndedAt == now.EndedAt:
+		case was != nil && was.EndedAt == now.EndedAt:
 			return op.NothingToRevert("the impersonation is as it was")
-		case there:
+		case was != nil:
 			return fault.New(fault.PreconditionFailed, "%s", cannotResume)
 		case now.EndedAt != 0:
 			return op.NothingToRevert("the impersonation has ended already")

@@ -17,19 +17,15 @@ type content struct {
 	Stay      urn.ID  `json:"stay,omitempty"`
 }
 
-// Entity is the history of relationships. Principals that can see both ends can read it;
+// The history of relationships. Principals that can see both ends can read it;
 // principals that can manage the relationships below the parent can roll back changes.
-var Entity = op.NewEntity(Ops, op.Entity{
-	Name: EntityRelationship, Prefixes: []string{urn.PrefixRelation},
-	Load: func(v state.View, id urn.ID) (op.EntityState, bool) {
-		r, ok := Find(v, id)
-		if !ok {
-			return op.EntityState{}, false
-		}
+var _ = op.NewRowEntity(Ops, op.RowEntity[Relationship]{
+	Name: EntityRelationship, Prefixes: []string{urn.PrefixRelation}, Find: Find,
+	State: func(_ state.View, r *Relationship) op.EntityState {
 		return op.EntityState{
-			Type: EntityRelationship, ScopeID: r.OrgID, Version: r.Version, Ended: r.Lifecycle == identity.Archived,
+			ScopeID: r.OrgID, Version: r.Version, Ended: r.Lifecycle == identity.Archived,
 			State: r, Content: content{r.Lifecycle, r.Metadata, r.Stay},
-		}, true
+		}
 	},
 	Rights: func(_ state.View, id urn.ID) (see, revert []op.Right) {
 		administer := op.Right{Permission: op.Administer}
@@ -39,13 +35,9 @@ var Entity = op.NewEntity(Ops, op.Entity{
 })
 
 // revert restores the earlier state of a relationship, or removes it if it did not exist.
-func revert(tx *op.Tx, id urn.ID, past state.View) error {
-	now, ok := Find(tx, id)
-	if !ok {
-		return op.NotFound()
-	}
+func revert(tx *op.Tx, now, was *Relationship) error {
 	next := *now
-	if was, there := Find(past, id); there && was.Stay == now.Stay { // a relationship of an earlier stay has ended with it
+	if was != nil && was.Stay == now.Stay { // a relationship of an earlier stay has ended with it
 		next.Lifecycle, next.Metadata = was.Lifecycle, was.Metadata
 	} else {
 		next.Lifecycle = identity.Archived

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -16,35 +17,24 @@ type content struct {
 }
 
 func (r *Role) content() content {
-	names := make([]string, len(r.Permissions))
-	for i, p := range r.Permissions {
-		names[i] = string(p)
-	}
-	return content{r.Description, strings.Join(names, " "), r.Lifecycle}
+	return content{r.Description, strings.Join(slicesx.Strings(r.Permissions), " "), r.Lifecycle}
 }
 
 // The history of roles. A rollback can restore permissions that the caller does not have,
 // so it requires a cluster administrator.
-var _ = op.NewEntity(Ops, op.Entity{
+var _ = op.NewRowEntity(Ops, op.RowEntity[Role]{
 	Name: Entity,
-	Load: func(v state.View, id urn.ID) (op.EntityState, bool) {
+	Find: func(v state.View, id urn.ID) (*Role, bool) {
 		r, ok := Find(v, string(id))
-		if !ok || r.BuiltIn {
-			return op.EntityState{}, false
-		}
-		return op.EntityState{Type: Entity, Version: r.Version, Ended: r.Lifecycle == Archived, State: r, Content: r.content()}, true
+		return r, ok && !r.BuiltIn
 	},
-	Rights: func(state.View, urn.ID) (see, revert []op.Right) {
-		administer := op.Right{Permission: op.Administer}
-		return []op.Right{{Permission: op.ReadRoles}, {Permission: op.WriteRoles}, administer}, []op.Right{administer}
+	State: func(_ state.View, r *Role) op.EntityState {
+		return op.EntityState{Version: r.Version, Ended: r.Lifecycle == Archived, State: r, Content: r.content()}
 	},
-	Revert: func(tx *op.Tx, id urn.ID, past state.View) error {
-		now, ok := Find(tx, string(id))
-		if !ok || now.BuiltIn {
-			return op.NotFound()
-		}
+	Rights: op.Holders([]op.Permission{op.ReadRoles, op.WriteRoles, op.Administer}, op.Administer),
+	Revert: func(tx *op.Tx, now, was *Role) error {
 		next := *now
-		if was, there := Find(past, string(id)); there {
+		if was != nil {
 			next.Description, next.Permissions, next.Lifecycle = was.Description, was.Permissions, was.Lifecycle
 		} else {
 			next.Lifecycle = Archived
@@ -56,7 +46,7 @@ var _ = op.NewEntity(Ops, op.Entity{
 		if now.Lifecycle == Active {
 			gives = difference(gives, now.Permissions)
 		}
-		if err := tx.RequireGrantable("rollback", op.Target{Entity: Entity, ID: id}, gives...); err != nil {
+		if err := tx.RequireGrantable("rollback", op.Target{Entity: Entity, ID: urn.ID(now.Name)}, gives...); err != nil {
 			return err
 		}
 		next.write(tx)

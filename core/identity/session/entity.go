@@ -16,20 +16,12 @@ type content struct {
 func (s *Session) content() content { return content{s.RevokedAt != 0} }
 
 // The history of sessions, for their principal and cluster administrators.
-var _ = op.NewEntity(Ops, op.Entity{
-	Name: Entity, Prefixes: []string{urn.PrefixSession},
-	Load: func(v state.View, id urn.ID) (op.EntityState, bool) {
-		s, ok := find(v, id)
-		if !ok {
-			return op.EntityState{}, false
-		}
-		return op.EntityState{Type: Entity, Ended: s.RevokedAt != 0, State: s, Content: s.content()}, true
+var _ = op.NewRowEntity(Ops, op.RowEntity[Session]{
+	Name: Entity, Prefixes: []string{urn.PrefixSession}, Find: find,
+	State: func(_ state.View, s *Session) op.EntityState {
+		return op.EntityState{Ended: s.RevokedAt != 0, State: s, Content: s.content()}
 	},
-	Rights: func(v state.View, id urn.ID) (see, revert []op.Right) {
-		s, ok := find(v, id)
-		if !ok {
-			return nil, nil
-		}
+	RowRights: func(_ state.View, s *Session) (see, revert []op.Right) {
 		both := []op.Right{{Target: op.Principal(s.PrincipalID), Level: op.Own}, {Permission: op.Administer}}
 		return both, both
 	},
@@ -40,16 +32,11 @@ var onlyTokensChanged = fault.Reason("the session is as it was, but for its toke
 
 // revert ends a session that did not exist at the earlier revision. Ended sessions are not
 // restored.
-func revert(tx *op.Tx, id urn.ID, past state.View) error {
-	now, ok := find(tx, id)
-	if !ok {
-		return op.NotFound()
-	}
-	was, there := find(past, id)
+func revert(tx *op.Tx, now, was *Session) error {
 	switch {
-	case there && was.content() == now.content():
+	case was != nil && was.content() == now.content():
 		return op.NothingToRevert(onlyTokensChanged)
-	case there:
+	case was != nil:
 		return fault.New(fault.PreconditionFailed, "%s", cannotRestore)
 	case now.RevokedAt != 0:
 		return op.NothingToRevert("the session has ended already")

@@ -4,24 +4,15 @@ import (
 	"github.com/weir-store/weir/core/identity/mail"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/urn"
 )
 
-var _ = op.NewEntity(Ops, op.Entity{Name: Entity, Since: mail.Since, Load: load, Rights: rights, Revert: revert})
+var _ = op.NewRowEntity(Ops, op.RowEntity[Template]{Name: Entity, Since: mail.Since, Find: find, State: load, RowRights: rights, Revert: revert})
 
-func load(v state.View, id urn.ID) (op.EntityState, bool) {
-	t, ok := find(v, id)
-	if !ok {
-		return op.EntityState{}, false
-	}
-	return op.EntityState{Type: Entity, ScopeID: t.OrgID, Version: t.Version, Ended: t.Removed, State: t, Content: t.Parts}, true
+func load(_ state.View, t *Template) op.EntityState {
+	return op.EntityState{ScopeID: t.OrgID, Version: t.Version, Ended: t.Removed, State: t, Content: t.Parts}
 }
 
-func rights(v state.View, id urn.ID) (see, revert []op.Right) {
-	t, ok := find(v, id)
-	if !ok {
-		return nil, nil
-	}
+func rights(_ state.View, t *Template) (see, revert []op.Right) {
 	manage := op.Right{Permission: op.Administer}
 	see = []op.Right{{Permission: op.ReadAudit}, manage}
 	if t.OrgID != "" {
@@ -31,14 +22,10 @@ func rights(v state.View, id urn.ID) (see, revert []op.Right) {
 	return see, []op.Right{manage}
 }
 
-func revert(tx *op.Tx, id urn.ID, past state.View) error {
-	now, ok := find(tx, id)
-	if !ok {
-		return op.NotFound()
-	}
+func revert(tx *op.Tx, now, was *Template) error {
 	next := *now
 	next.Parts, next.Removed = Parts{}, true
-	if was, existed := find(past, id); existed {
+	if was != nil {
 		next.Parts, next.Removed = was.Parts, was.Removed
 	}
 	if next == *now {

@@ -191,10 +191,7 @@ var _ = op.NewEntity(Ops, op.Entity{
 		bounds := content{r.Members, r.Invitations, r.Keys, r.Objects, r.Soft}
 		return op.EntityState{Type: Entity, ScopeID: id, Version: r.Version, Ended: !r.limited(), State: r, Content: bounds}, true
 	},
-	Rights: func(state.View, urn.ID) (see, revert []op.Right) {
-		revert = []op.Right{{Permission: op.Administer}, {Permission: op.ActAsHost}}
-		return append([]op.Right{{Permission: op.ReadAudit}}, revert...), revert
-	},
+	Rights: op.Holders([]op.Permission{op.ReadAudit, op.Administer, op.ActAsHost}, op.Administer, op.ActAsHost),
 	Revert: func(tx *op.Tx, id urn.ID, past state.View) error {
 		now, ok := find(tx, id)
 		if !ok {

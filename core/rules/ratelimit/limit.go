@@ -156,26 +156,15 @@ func (l *Limit) content() content {
 	return content{l.Units, l.Window, l.Class, l.Operation, l.OrgID, l.PrincipalID}
 }
 
-var _ = op.NewEntity(Ops, op.Entity{
+var _ = op.NewRowEntity(Ops, op.RowEntity[Limit]{
 	Name: Entity,
-	Load: func(v state.View, id urn.ID) (op.EntityState, bool) {
-		l, ok := find(v, string(id))
-		if !ok {
-			return op.EntityState{}, false
-		}
-		return op.EntityState{Type: Entity, ScopeID: l.OrgID, Version: l.Version, Ended: l.Units == 0, State: l, Content: l.content()}, true
+	Find: func(v state.View, id urn.ID) (*Limit, bool) { return find(v, string(id)) },
+	State: func(_ state.View, l *Limit) op.EntityState {
+		return op.EntityState{ScopeID: l.OrgID, Version: l.Version, Ended: l.Units == 0, State: l, Content: l.content()}
 	},
-	Rights: func(state.View, urn.ID) (see, revert []op.Right) {
-		administer := op.Right{Permission: op.Administer}
-		return []op.Right{administer, {Permission: op.ReadAudit}}, []op.Right{administer}
-	},
-	Revert: func(tx *op.Tx, id urn.ID, past state.View) error {
-		l, ok := find(tx, string(id))
-		if !ok {
-			return op.NotFound()
-		}
-		was, had := find(past, string(id))
-		if !had {
+	Rights: op.Holders([]op.Permission{op.Administer, op.ReadAudit}, op.Administer),
+	Revert: func(tx *op.Tx, l, was *Limit) error {
+		if was == nil {
 			lifted := *l
 			lifted.Units, was = 0, &lifted
 		}

@@ -19,10 +19,7 @@ var _ = op.NewEntity(Queues, op.Entity{
 		}
 		return op.EntityState{Type: EntityQueue, Ended: s.equal(&Settings{}), State: s, Content: s}, true
 	},
-	Rights: func(state.View, urn.ID) (see, revert []op.Right) {
-		revert = []op.Right{{Permission: op.Operate}, {Permission: op.Administer}}
-		return append([]op.Right{{Permission: op.ReadOps}, {Permission: op.ReadAudit}}, revert...), revert
-	},
+	Rights: op.Holders([]op.Permission{op.ReadOps, op.ReadAudit, op.Operate, op.Administer}, op.Operate, op.Administer),
 	Revert: func(tx *op.Tx, id urn.ID, past state.View) error {
 		was := settingsOf(past, string(id))
 		if was.equal(settingsOf(tx, string(id))) {

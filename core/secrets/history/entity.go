@@ -25,33 +25,24 @@ func managers(s *secrets.Row) []op.Right {
 	return rights
 }
 
-var _ = op.NewEntity(Ops, op.Entity{
-	Name: secrets.Entity, Since: secrets.Since, Prefixes: []string{secrets.Prefix},
-	Load: func(v state.View, id urn.ID) (op.EntityState, bool) {
-		s, ok := secrets.Find(v, id)
-		if !ok {
-			return op.EntityState{}, false
-		}
-		return op.EntityState{Type: secrets.Entity, ScopeID: s.ScopeID, OrgID: s.OrgID, Ended: s.Archived, State: s.State(), Content: s.Content}, true
+var _ = op.NewRowEntity(Ops, op.RowEntity[secrets.Row]{
+	Name: secrets.Entity, Since: secrets.Since, Prefixes: []string{secrets.Prefix}, Find: secrets.Find,
+	State: func(_ state.View, s *secrets.Row) op.EntityState {
+		return op.EntityState{ScopeID: s.ScopeID, OrgID: s.OrgID, Ended: s.Archived, State: s.State(), Content: s.Content}
 	},
-	Rights: func(v state.View, id urn.ID) (see, revert []op.Right) {
-		if s, ok := secrets.Find(v, id); ok {
-			return managers(s), managers(s)
-		}
-		return nil, nil
-	},
-	Revert: revertSecret,
+	RowRights: func(_ state.View, s *secrets.Row) (see, revert []op.Right) { return managers(s), managers(s) },
+	Revert:    revertSecret,
 })
 
 // revertSecret restores the metadata and the policy. The owner, the scope, the versions and the references stay as they are.
-func revertSecret(tx *op.Tx, id urn.ID, past state.View) error {
-	s, err := secrets.FindManaged(tx.View(), "rollback", id)
+func revertSecret(tx *op.Tx, now, was *secrets.Row) error {
+	s, err := secrets.FindManaged(tx.View(), "rollback", now.ID)
 	if err != nil {
 		return err
 	}
 	content := s.Content
 	content.Archived = true
-	if was, existed := secrets.Find(past, id); existed {
+	if was != nil {
 		if content = was.Content; was.Acceptances != s.Acceptances {
 			content.Rotation = s.Rotation // the earlier one is the giver's
 		}
@@ -62,31 +53,19 @@ func revertSecret(tx *op.Tx, id urn.ID, past state.View) error {
 	return s.SetContent(tx, content)
 }
 
-var _ = op.NewEntity(Ops, op.Entity{
-	Name: secrets.EntityRef, Since: secrets.Since, Prefixes: []string{secrets.PrefixRef},
-	Load: func(v state.View, id urn.ID) (op.EntityState, bool) {
-		r, ok := reference.Find(v, id)
-		if !ok {
-			return op.EntityState{}, false
-		}
+var _ = op.NewRowEntity(Ops, op.RowEntity[reference.Row]{
+	Name: secrets.EntityRef, Since: secrets.Since, Prefixes: []string{secrets.PrefixRef}, Find: reference.Find,
+	State: func(v state.View, r *reference.Row) op.EntityState {
 		s, _ := secrets.Find(v, r.SecretID)
-		return op.EntityState{Type: secrets.EntityRef, ScopeID: s.ScopeID, OrgID: s.OrgID, Ended: r.RevokedAt != 0, State: secrets.RefState(r), Content: r.RevokedAt != 0}, true
+		return op.EntityState{ScopeID: s.ScopeID, OrgID: s.OrgID, Ended: r.RevokedAt != 0, State: secrets.RefState(r), Content: r.RevokedAt != 0}
 	},
-	Rights: func(v state.View, id urn.ID) (see, revert []op.Right) {
-		r, ok := reference.Find(v, id)
-		if !ok {
-			return nil, nil
-		}
+	RowRights: func(v state.View, r *reference.Row) (see, revert []op.Right) {
 		s, _ := secrets.Find(v, r.SecretID)
 		rights := append(managers(s), op.Right{Target: op.Principal(r.GrantedBy), Level: op.Own}, op.Right{Target: op.Principal(r.HolderID), Level: op.Own})
 		return rights, rights
 	},
-	Revert: func(tx *op.Tx, id urn.ID, past state.View) error {
-		r, ok := reference.Find(tx, id)
-		if !ok {
-			return op.NotFound()
-		}
-		if _, existed := reference.Find(past, id); existed || !r.Revoke(tx) {
+	Revert: func(tx *op.Tx, r, was *reference.Row) error {
+		if was != nil || !r.Revoke(tx) {
 			return op.NothingToRevert("a rollback never restores a revoked reference")
 		}
 		return nil
@@ -101,10 +80,7 @@ var _ = op.NewEntity(Ops, op.Entity{
 		p := secrets.ClassPolicyOf(v, string(id))
 		return op.EntityState{Type: secrets.EntityPolicy, State: p, Content: p}, slices.Contains(classifications, id)
 	},
-	Rights: func(state.View, urn.ID) (see, revert []op.Right) {
-		administer := []op.Right{{Permission: op.Administer}}
-		return administer, administer
-	},
+	Rights: op.Holders([]op.Permission{op.Administer}, op.Administer),
 	Revert: func(tx *op.Tx, id urn.ID, past state.View) error {
 		if !secrets.PutClassPolicy(tx, string(id), secrets.ClassPolicyOf(past, string(id)).Policy) {
 			return op.NothingToRevert("the policy is as it was")

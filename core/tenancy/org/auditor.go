@@ -141,28 +141,15 @@ func (a *Auditor) content() auditorContent {
 	return auditorContent{a.Stay}
 }
 
-var _ = op.NewEntity(Ops, op.Entity{
-	Name: entityAuditor, Since: consent.Since,
-	Load: func(v state.View, id urn.ID) (op.EntityState, bool) {
-		a, ok := findAuditor(v, id)
-		if !ok {
-			return op.EntityState{}, false
-		}
-		return op.EntityState{Type: entityAuditor, ScopeID: a.OrgID, Version: a.Version, Ended: a.Status == tenancy.StatusRevoked, State: a, Content: a.content()}, true
+var _ = op.NewRowEntity(Ops, op.RowEntity[Auditor]{
+	Name: entityAuditor, Since: consent.Since, Find: findAuditor,
+	State: func(_ state.View, a *Auditor) op.EntityState {
+		return op.EntityState{ScopeID: a.OrgID, Version: a.Version, Ended: a.Status == tenancy.StatusRevoked, State: a, Content: a.content()}
 	},
-	Rights: func(v state.View, id urn.ID) (see, revert []op.Right) {
-		a, ok := findAuditor(v, id)
-		if !ok {
-			return nil, nil
-		}
+	RowRights: func(_ state.View, a *Auditor) (see, revert []op.Right) {
 		return []op.Right{{Target: op.Scope(a.OrgID), Level: op.Admin}, {Permission: op.Administer}}, []op.Right{{Target: op.Scope(a.OrgID), Level: op.Own}}
 	},
-	Revert: func(tx *op.Tx, id urn.ID, past state.View) error {
-		a, ok := findAuditor(tx, id)
-		if !ok {
-			return op.NotFound()
-		}
-		was, _ := findAuditor(past, id)
+	Revert: func(tx *op.Tx, a, was *Auditor) error {
 		switch {
 		case was.content() == a.content():
 			return op.NothingToRevert("the auditor is unchanged")
@@ -262,10 +249,7 @@ var Auditors = op.NewQuery(Ops, op.Spec[AuditorsInput, op.Page[Auditor]]{
 	if f := h.CheckList(v); f != nil {
 		return op.Page[Auditor]{}, f
 	}
-	r := state.Range{Prefix: state.Key(key.AuditorOrg, in.ID)}
-	if in.Cursor != "" {
-		r.After = state.Key(key.AuditorOrg, in.ID, in.Cursor)
-	}
+	r := state.AfterPart(in.Cursor, key.AuditorOrg, in.ID)
 	return op.PageBy(auditorsByOrg.Scan(v, r), in.Paging, func(row *Auditor) (Auditor, bool) {
 		a := row.effective(v, v.At)
 		return a, a.Status != tenancy.StatusRevoked

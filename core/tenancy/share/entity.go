@@ -16,27 +16,19 @@ type content struct {
 func (r *row) content() content { return content{r.RevokedAt != 0} }
 
 // Share links have a history, which their creator and managers of the object can see.
-var _ = op.NewEntity(Ops, op.Entity{Name: EntityShare, Prefixes: []string{urn.PrefixShare}, Load: known, Rights: rights, Revert: revert})
+var _ = op.NewRowEntity(Ops, op.RowEntity[row]{Name: EntityShare, Prefixes: []string{urn.PrefixShare}, Find: find, State: known, RowRights: rights, Revert: revert})
 
-func known(v state.View, id urn.ID) (op.EntityState, bool) {
-	r, ok := find(v, id)
-	if !ok {
-		return op.EntityState{}, false
-	}
-	k := op.EntityState{Type: EntityShare, Ended: r.RevokedAt != 0, State: r, Content: r.content()}
+func known(_ state.View, r *row) op.EntityState {
+	k := op.EntityState{Ended: r.RevokedAt != 0, State: r, Content: r.content()}
 	if t, ok := target(r.Object); ok && t.Entity == op.EntityScope {
 		k.ScopeID = t.ID
 	} else if ok {
 		k.ObjectID = t.ID
 	}
-	return k, true
+	return k
 }
 
-func rights(v state.View, id urn.ID) (see, revert []op.Right) {
-	r, ok := find(v, id)
-	if !ok {
-		return nil, nil
-	}
+func rights(_ state.View, r *row) (see, revert []op.Right) {
 	both := []op.Right{
 		{Target: op.Principal(r.CreatedBy), Level: op.Own},
 		{Permission: op.Administer},
@@ -51,16 +43,11 @@ func rights(v state.View, id urn.ID) (see, revert []op.Right) {
 
 // revert revokes a share link that did not exist at the target time. All other changes restrict
 // the link and cannot be reverted.
-func revert(tx *op.Tx, id urn.ID, past state.View) error {
-	now, ok := find(tx, id)
-	if !ok {
-		return op.NotFound()
-	}
-	was, there := find(past, id)
+func revert(tx *op.Tx, now, was *row) error {
 	switch {
-	case there && was.content() == now.content():
+	case was != nil && was.content() == now.content():
 		return op.NothingToRevert("the share is as it was")
-	case there:
+	case was != nil:
 		return fault.New(fault.PreconditionFailed, "%s", staysRevoked)
 	case now.RevokedAt != 0:
 		return op.NothingToRevert("the share is already revoked")

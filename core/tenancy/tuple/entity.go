@@ -10,8 +10,8 @@ import (
 
 // Relationships and the rules of a type have a history and can be rolled back.
 var (
-	_ = op.NewEntity(Ops, op.Entity{Name: Entity, Prefixes: []string{urn.PrefixTuple}, Load: knownTuple, Rights: tupleRights, Revert: revertTuple})
-	_ = op.NewEntity(RuleOps, op.Entity{Name: EntityRules, Load: knownRules, Rights: rulesRights, Revert: revertRules})
+	_ = op.NewRowEntity(Ops, op.RowEntity[Row]{Name: Entity, Prefixes: []string{urn.PrefixTuple}, Find: Find, State: knownTuple, RowRights: tupleRights, Revert: revertTuple})
+	_ = op.NewRowEntity(RuleOps, op.RowEntity[Rules]{Name: EntityRules, Find: findRules, State: knownRules, Rights: rulesRights, Revert: revertRules})
 )
 
 // content is the part of a relationship that a rollback restores.
@@ -19,25 +19,17 @@ type content struct {
 	Ended bool `json:"ended"`
 }
 
-func knownTuple(v state.View, id urn.ID) (op.EntityState, bool) {
-	r, ok := Find(v, id)
-	if !ok {
-		return op.EntityState{}, false
-	}
-	k := op.EntityState{Type: Entity, ScopeID: r.scope(), Version: r.Version, Ended: r.EndedAt != 0, State: r, Content: content{r.EndedAt != 0}}
+func knownTuple(_ state.View, r *Row) op.EntityState {
+	k := op.EntityState{ScopeID: r.scope(), Version: r.Version, Ended: r.EndedAt != 0, State: r, Content: content{r.EndedAt != 0}}
 	if r.ObjectID != "" && kind(r.ObjectID) == urn.PrefixObject {
 		k.ObjectID = r.ObjectID
 	}
-	return k, true
+	return k
 }
 
 // tupleRights lets the subject and managers of the object see the history of a relationship.
 // Managers of the object can also revert changes.
-func tupleRights(v state.View, id urn.ID) (see, revert []op.Right) {
-	r, ok := Find(v, id)
-	if !ok {
-		return nil, nil
-	}
+func tupleRights(_ state.View, r *Row) (see, revert []op.Right) {
 	for _, p := range writers {
 		revert = append(revert, op.Right{Permission: p})
 	}
@@ -56,13 +48,8 @@ var duplicateTuple = fault.Reason("there is another tuple by now that says the s
 
 // revertTuple ends a relationship that did not exist at the target time, or restores one that
 // has ended since, unless another one has replaced it. Both require the right to write it.
-func revertTuple(tx *op.Tx, id urn.ID, past state.View) error {
-	r, ok := Find(tx, id)
-	if !ok {
-		return op.NotFound()
-	}
-	was, had := Find(past, id)
-	there := had && was.EndedAt == 0
+func revertTuple(tx *op.Tx, r, was *Row) error {
+	there := was != nil && was.EndedAt == 0
 	switch {
 	case there == (r.EndedAt == 0):
 		return op.NothingToRevert("the tuple is as it was")
@@ -90,29 +77,18 @@ func revertTuple(tx *op.Tx, id urn.ID, past state.View) error {
 	return nil
 }
 
-func knownRules(v state.View, id urn.ID) (op.EntityState, bool) {
-	r, ok := FindRules(v, string(id))
-	if !ok {
-		return op.EntityState{}, false
-	}
-	return op.EntityState{Type: EntityRules, Version: r.Version, Ended: len(r.Relations) == 0, State: r, Content: r.shown().Rules}, true
+func findRules(v state.View, id urn.ID) (*Rules, bool) { return FindRules(v, string(id)) }
+
+func knownRules(_ state.View, r *Rules) op.EntityState {
+	return op.EntityState{Version: r.Version, Ended: len(r.Relations) == 0, State: r, Content: r.shown().Rules}
 }
 
-func rulesRights(state.View, urn.ID) (see, revert []op.Right) {
-	for _, p := range []op.Permission{op.Administer, op.WriteTuples, op.ActAsHost} {
-		revert = append(revert, op.Right{Permission: p})
-	}
-	return append([]op.Right{{Permission: op.ReadAudit}}, revert...), revert
-}
+var rulesRights = op.Holders([]op.Permission{op.ReadAudit, op.Administer, op.WriteTuples, op.ActAsHost}, op.Administer, op.WriteTuples, op.ActAsHost)
 
 // revertRules restores the earlier rules of a type, or removes them if it had none.
-func revertRules(tx *op.Tx, id urn.ID, past state.View) error {
-	r, ok := FindRules(tx, string(id))
-	if !ok {
-		return op.NotFound()
-	}
+func revertRules(tx *op.Tx, r, was *Rules) error {
 	var relations []Ruled
-	if was, had := FindRules(past, string(id)); had {
+	if was != nil {
 		relations = was.Relations
 	}
 	if equal(r.Relations, relations) {
