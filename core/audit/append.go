@@ -173,7 +173,7 @@ func (w *writer) state(name string, value any) (string, error) {
 	if value == nil {
 		return "", nil
 	}
-	canonical, err := encode(value)
+	canonical, err := op.MarshalCanonical(value)
 	if err != nil {
 		return "", err
 	}

@@ -111,10 +111,8 @@ var Checkpoints = op.NewQuery(Ops, op.Spec[CheckpointsInput, op.Page[Signed]]{
 	if f != nil {
 		return op.Page[Signed]{}, f
 	}
-	r := state.Range{Prefix: state.Key(key.AuditCheckpoint), Reverse: in.Order == "-size"}
-	if after != 0 {
-		r.After = state.Key(key.AuditCheckpoint, after)
-	}
+	r := state.AfterPart(after, key.AuditCheckpoint)
+	r.Reverse = in.Order == "-size"
 	var items []Signed
 	for c := range checkpoints.Scan(v, r) {
 		s := Signed{

@@ -213,9 +213,6 @@ var ListHolds = op.NewQuery(Holds, op.Spec[HoldsInput, op.Page[Hold]]{
 	Faults:  []fault.Code{fault.InvalidCursor},
 	Result:  op.NewPage([]Hold{exampleHold}, ""),
 }, func(v *op.View, in HoldsInput) (op.Page[Hold], error) {
-	r := state.Range{Prefix: state.Key(key.AuditHold)}
-	if in.Cursor != "" {
-		r.After = state.Key(key.AuditHold, in.Cursor)
-	}
+	r := state.AfterPart(in.Cursor, key.AuditHold)
 	return op.PageBy(holdRows.Scan(v, r), in.Paging, op.Whole, func(h *Hold) op.Cursor { return op.Cursor(h.Name) }), nil
 })

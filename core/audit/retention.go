@@ -1,6 +1,8 @@
 package audit
 
 import (
+	"cmp"
+
 	"github.com/weir-store/weir/core/audit/reads"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
@@ -17,10 +19,7 @@ type RetentionPolicy struct {
 	SetBy          string     `cbor:"3,keyasint" json:"set_by,omitempty" doc:"the principal that made the last change"`
 }
 
-var retentions = state.NewTable(state.Spec[RetentionPolicy]{
-	Space: key.AuditRetention,
-	Key:   func(*RetentionPolicy) key.Key { return state.Key(key.AuditRetention) },
-})
+var retentions = state.SingleRow[RetentionPolicy](key.AuditRetention)
 
 // retention returns the policy in force, or the zero policy if none was set.
 func retention(v state.View) RetentionPolicy {
@@ -111,10 +110,7 @@ var EstimateQuery = op.NewQuery(Ops, op.Spec[EstimateInput, Estimate]{
 }, func(v *op.View, in EstimateInput) (Estimate, error) {
 	t := open(v)
 	all := activeHolds(v)
-	days := in.PruneAfterDays
-	if days == 0 {
-		days = retention(v).PruneAfterDays
-	}
+	days := cmp.Or(in.PruneAfterDays, retention(v).PruneAfterDays)
 	out := Estimate{CountedTo: max(in.After, t.base), Complete: true}
 	if old := min(olderThan(v.Now, v.At, days), t.size); days > 0 && old > t.base {
 		var free uint64

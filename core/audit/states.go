@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/weir-store/weir/core/audit/chain"
-	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -96,7 +95,7 @@ func (s *stateVerifier) matches(past state.View, name string, t *stateClaim, dig
 	if !ok {
 		return false
 	}
-	b, err := encode(k.AuditValue())
+	b, err := op.MarshalCanonical(k.AuditValue())
 	if err != nil || chain.Digest(t.opening, name, b) != digest {
 		return false
 	}
@@ -113,17 +112,4 @@ func (s *stateVerifier) revisionAt(sequence uint64) uint64 {
 		return r.Revision
 	}
 	return 0
-}
-
-// encode returns the canonical bytes of a state, from which its digest is computed.
-func encode(value any) ([]byte, error) {
-	raw, err := op.Marshal(value)
-	if err != nil {
-		return nil, err
-	}
-	b, f := canon.Canonical(raw)
-	if f != nil {
-		return nil, f
-	}
-	return b, nil
 }

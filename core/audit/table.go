@@ -99,14 +99,11 @@ type prunedBase struct {
 	Sequence uint64 `cbor:"5,keyasint"`
 }
 
-var prunedBases = state.NewTable(state.Spec[prunedBase]{
-	Space: key.AuditBase,
-	Key:   func(*prunedBase) key.Key { return state.Key(key.AuditBase) },
-})
+var prunedBases = state.SingleRow[prunedBase](key.AuditBase)
 
 // base returns the pruned part of the trail, or the zero value.
 func base(v state.View) prunedBase {
-	if b, ok := prunedBases.Get(v, state.Key(key.AuditBase)); ok {
+	if b, ok := prunedBases.Find(v); ok {
 		return *b
 	}
 	return prunedBase{}
@@ -158,10 +155,7 @@ type Key struct {
 	Sequence     uint64     `cbor:"4,keyasint" json:"sequence" doc:"the audit entry of the registration"`
 }
 
-var keys = state.NewTable(state.Spec[Key]{
-	Space: key.AuditKey,
-	Key:   func(k *Key) key.Key { return state.Key(key.AuditKey, k.Origin) },
-})
+var keys = state.TableOn(key.AuditKey, func(k *Key) []any { return []any{k.Origin} })
 
 // head returns the head of a view of the newest state.
 func head(v state.View) state.Head {

@@ -37,10 +37,7 @@ type Node struct {
 	Endpoint string `cbor:"2,keyasint" json:"endpoint" op:"required,max=260" doc:"its address for partners"`
 }
 
-var owns = state.NewTable(state.Spec[Own]{
-	Space: key.ConnectorIdentity,
-	Key:   func(*Own) key.Key { return state.Key(key.ConnectorIdentity) },
-})
+var owns = state.SingleRow[Own](key.ConnectorIdentity)
 
 // OwnIdentity returns the identity of this cluster.
 func OwnIdentity(v state.View) *Own {

@@ -22,10 +22,7 @@ type Key struct {
 	ID   string     `cbor:"3,keyasint" json:"id" op:"required,max=512" doc:"the record"`
 }
 
-var byTime = &state.Index[Key]{
-	Space: key.DeadlineTime,
-	Keys:  func(k *Key, add func(key.Key)) { add(state.Key(key.DeadlineTime, k.At, k.Kind, k.ID)) },
-}
+var byTime = state.IndexOn(key.DeadlineTime, func(k *Key) []any { return []any{k.At, k.Kind, k.ID} })
 
 var table = state.NewTable(state.Spec[Key]{
 	Space:   key.Deadline,

@@ -27,15 +27,10 @@ type dataRow struct {
 	Data op.JSON `cbor:"2,keyasint"`
 }
 
-func dataKey(id urn.ID) key.Key { return state.Key(key.EventData, id) }
-
-var stored = state.NewTable(state.Spec[dataRow]{
-	Space: key.EventData,
-	Key:   func(r *dataRow) key.Key { return dataKey(r.ID) },
-})
+var stored = state.TableOn(key.EventData, func(r *dataRow) []any { return []any{r.ID} })
 
 var dataExpiry = op.NewDeadline(Ops, op.Deadline{Kind: "event_data", Handle: func(tx *op.Tx, id string) error {
-	stored.Delete(tx.Tx, dataKey(urn.ID(id)))
+	stored.Delete(tx.Tx, stored.Key(urn.ID(id)))
 	return nil
 }})
 

@@ -26,7 +26,7 @@ func Show(v *op.View, e *Event) Event {
 		shown.Data = &data
 		return shown
 	}
-	switch row, ok := stored.Get(v.Now, dataKey(e.ID)); {
+	switch row, ok := stored.Find(v.Now, e.ID); {
 	case !ok || v.Time >= e.Time+retention:
 		shown.DataExpired = true
 	case hasAccess(v, e): // audit.read shows the event, but no content

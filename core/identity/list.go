@@ -70,10 +70,8 @@ func (in *ListInput) PageOf(v *op.View, id urn.ID) op.Page[Principal] {
 
 func (in *ListInput) walk(v state.View) iter.Seq[*Principal] {
 	if in.OrgID != "" {
-		r := state.Range{Prefix: state.Key(key.PrincipalOrg, in.OrgID), Reverse: in.Order == "-id"}
-		if in.Cursor != "" {
-			r.After = state.Key(key.PrincipalOrg, in.OrgID, in.Cursor)
-		}
+		r := state.AfterPart(in.Cursor, key.PrincipalOrg, in.OrgID)
+		r.Reverse = in.Order == "-id"
 		return byOrg.Scan(v, r)
 	}
 	kind := in.Kind
@@ -97,10 +95,8 @@ func walk(v state.View, kind, lifecycle string, after urn.ID, reverse bool) iter
 	case kind != "":
 		space, scan, parts = key.PrincipalKind, byKind.Scan, []any{kind}
 	}
-	r := state.Range{Prefix: state.Key(space, parts...), Reverse: reverse}
-	if after != "" {
-		r.After = state.Key(space, append(parts, string(after))...)
-	}
+	r := state.AfterPart(string(after), space, parts...)
+	r.Reverse = reverse
 	return scan(v, r)
 }
 

@@ -43,24 +43,12 @@ func RegisterOrgs(o Organizations) bool {
 // Orgs returns the organizations.
 func Orgs() Organizations { return orgs }
 
-var byOrg = &state.Index[Principal]{
-	Space: key.PrincipalOrg,
-	Keys: func(p *Principal, add func(key.Key)) {
-		if p.OrgID != "" {
-			add(state.Key(key.PrincipalOrg, p.OrgID, string(p.ID)))
-		}
-	},
-}
+var byOrg = state.IndexOn(key.PrincipalOrg, func(p *Principal) []any { return state.If(p.OrgID != "", p.OrgID, string(p.ID)) })
 
 // liveByOrg is byOrg without archived principals.
-var liveByOrg = &state.Index[Principal]{
-	Space: key.PrincipalOrgLive,
-	Keys: func(p *Principal, add func(key.Key)) {
-		if p.OrgID != "" && p.Lifecycle != Archived {
-			add(state.Key(key.PrincipalOrgLive, p.OrgID, string(p.ID)))
-		}
-	},
-}
+var liveByOrg = state.IndexOn(key.PrincipalOrgLive, func(p *Principal) []any {
+	return state.If(p.OrgID != "" && p.Lifecycle != Archived, p.OrgID, string(p.ID))
+})
 
 // OrgOf returns the organization that a team or service account belongs to; empty for all other principals.
 func OrgOf(v state.View, id urn.ID) urn.ID {

@@ -68,23 +68,11 @@ var principals = state.NewTable(state.Spec[Principal]{
 	Indexes:    []*state.Index[Principal]{byKind, byLifecycle, byPermission, byOrg, liveByOrg},
 })
 
-var byKind = &state.Index[Principal]{
-	Space: key.PrincipalKind,
-	Keys: func(p *Principal, add func(key.Key)) {
-		add(state.Key(key.PrincipalKind, p.Kind, string(p.ID)))
-	},
-}
+var byKind = state.IndexOn(key.PrincipalKind, func(p *Principal) []any { return []any{p.Kind, string(p.ID)} })
 
 // byLifecycle contains only principals that are not active. Nearly all principals are
 // active, so a scan of the table finds them as fast.
-var byLifecycle = &state.Index[Principal]{
-	Space: key.PrincipalLifecycle,
-	Keys: func(p *Principal, add func(key.Key)) {
-		if p.Lifecycle != Active {
-			add(state.Key(key.PrincipalLifecycle, p.Lifecycle, string(p.ID)))
-		}
-	},
-}
+var byLifecycle = state.IndexOn(key.PrincipalLifecycle, func(p *Principal) []any { return state.If(p.Lifecycle != Active, p.Lifecycle, string(p.ID)) })
 
 // byPermission indexes the principals with a cluster permission. For op.Administer it
 // includes permanent holders of the role admin, so that the last administrator can be

@@ -71,15 +71,9 @@ type DataKey struct {
 var (
 	bySlot = &state.Index[DataKey]{Space: key.DataKeySlot, Keys: func(k *DataKey, add func(key.Key)) { add(k.Slot.key(k.ID)) }}
 
-	byEpoch = &state.Index[DataKey]{Space: key.DataKeyEpoch, Keys: func(k *DataKey, add func(key.Key)) {
-		add(state.Key(key.DataKeyEpoch, k.Epoch, k.ID))
-	}}
+	byEpoch = state.IndexOn(key.DataKeyEpoch, func(k *DataKey) []any { return []any{k.Epoch, k.ID} })
 
-	dataKeys = state.NewTable(state.Spec[DataKey]{
-		Space:   key.DataKey,
-		Key:     func(k *DataKey) key.Key { return state.Key(key.DataKey, k.ID) },
-		Indexes: []*state.Index[DataKey]{bySlot, byEpoch},
-	})
+	dataKeys = state.TableOn(key.DataKey, func(k *DataKey) []any { return []any{k.ID} }, bySlot, byEpoch)
 )
 
 // Find returns the data key with an ID.

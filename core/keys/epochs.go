@@ -34,14 +34,11 @@ type Epochs struct {
 	Remaining uint64 `cbor:"8,keyasint,omitempty"`
 }
 
-var epochs = state.NewTable(state.Spec[Epochs]{
-	Space: key.KeyEpochs,
-	Key:   func(*Epochs) key.Key { return state.Key(key.KeyEpochs) },
-})
+var epochs = state.SingleRow[Epochs](key.KeyEpochs)
 
 // Load returns the epochs. All are zero below the feature level Since.
 func Load(v state.View) *Epochs {
-	if e, ok := epochs.Get(v, state.Key(key.KeyEpochs)); ok {
+	if e, ok := epochs.Find(v); ok {
 		return e
 	}
 	return &Epochs{}

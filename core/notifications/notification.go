@@ -88,11 +88,7 @@ func rowKey(recipient urn.ID, number uint64) key.Key {
 
 // after returns the range of a recipient's rows or index keys that follow a number; all of them for 0.
 func after(space key.Space, recipient urn.ID, number uint64) state.Range {
-	r := state.Range{Prefix: state.Key(space, string(recipient))}
-	if number > 0 {
-		r.After = state.Key(space, string(recipient), number)
-	}
-	return r
+	return state.AfterPart(number, space, string(recipient))
 }
 
 // counted reports whether the row is stored as an unread one of the inbox.

@@ -19,22 +19,16 @@ type Position struct {
 	Recipient string `cbor:"5,keyasint,omitempty" json:"recipient,omitempty" doc:"its last recipient, with the membership and the groups that lead to it"`
 }
 
-var position = state.NewTable(state.Spec[Position]{
-	Space: key.NotificationPosition,
-	Key:   func(*Position) key.Key { return state.Key(key.NotificationPosition) },
-})
+var position = state.SingleRow[Position](key.NotificationPosition)
 
 // lastBuiltIn is the end of the trail after the last command that caused a built-in notification.
-var lastBuiltIn = state.NewTable(state.Spec[audit.Position]{
-	Space: key.NotificationBuiltIn,
-	Key:   func(*audit.Position) key.Key { return state.Key(key.NotificationBuiltIn) },
-})
+var lastBuiltIn = state.SingleRow[audit.Position](key.NotificationBuiltIn)
 
 // PositionOf returns the position, and whether the trail must be read: for a rule, or up to the event of a built-in
 // notification. The view must be of the newest state.
 func PositionOf(v state.View) (p Position, reading bool) {
 	totals := rule.TotalsOf(v)
-	last, builtIn := lastBuiltIn.Get(v, state.Key(key.NotificationBuiltIn))
+	last, builtIn := lastBuiltIn.Find(v)
 	if totals.Active == 0 && !builtIn {
 		return p, false
 	}

@@ -96,10 +96,7 @@ var ListTypes = op.NewQuery(TypeOps, op.Spec[TypesInput, op.Page[Type]]{
 	Example: TypesInput{},
 	Result:  op.NewPage([]Type{exampleType}, ""),
 }, func(v *op.View, in TypesInput) (op.Page[Type], error) {
-	r := state.Range{Prefix: state.Key(key.ObjectType)}
-	if in.Cursor != "" {
-		r.After = state.Key(key.ObjectType, in.Cursor)
-	}
+	r := state.AfterPart(in.Cursor, key.ObjectType)
 	var items []Type
 	for row := range types.Scan(v, r) {
 		items = append(items, *row)

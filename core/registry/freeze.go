@@ -14,10 +14,7 @@ type Status struct {
 }
 
 // The status is a single row in the space of the settings.
-var statuses = state.NewTable(state.Spec[Status]{
-	Space: key.Setting,
-	Key:   func(*Status) key.Key { return state.Key(key.Setting, "registry") },
-})
+var statuses = state.TableOn(key.Setting, func(*Status) []any { return []any{"registry"} })
 
 func status(v state.View) Status {
 	if s, ok := statuses.Get(v, state.Key(key.Setting, "registry")); ok {

@@ -156,10 +156,7 @@ var Kinds = op.NewQuery(Ops, op.Spec[KindsInput, op.Page[Kind]]{
 	if after == "" || i >= 0 {
 		items, after = slices.Clone(known[i+1:]), ""
 	}
-	r := state.Range{Prefix: state.Key(key.RegistryCustom)}
-	if after != "" {
-		r.After = state.Key(key.RegistryCustom, after)
-	}
+	r := state.AfterPart(after, key.RegistryCustom)
 	size := in.Size()
 	for k := range kinds.Scan(v, r) {
 		if len(items) > size {

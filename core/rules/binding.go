@@ -49,19 +49,9 @@ type Binding struct {
 
 func (b *Binding) target() target { return target{b.TargetType, b.TargetID} }
 
-var byRule = &state.Index[Binding]{
-	Space: key.RuleBindingRule,
-	Keys: func(b *Binding, add func(key.Key)) {
-		add(state.Key(key.RuleBindingRule, b.RuleID, b.TargetType, b.TargetID, b.ID))
-	},
-}
+var byRule = state.IndexOn(key.RuleBindingRule, func(b *Binding) []any { return []any{b.RuleID, b.TargetType, b.TargetID, b.ID} })
 
-var byTarget = &state.Index[Binding]{
-	Space: key.RuleBindingTarget,
-	Keys: func(b *Binding, add func(key.Key)) {
-		add(state.Key(key.RuleBindingTarget, b.TargetType, b.TargetID, b.ID))
-	},
-}
+var byTarget = state.IndexOn(key.RuleBindingTarget, func(b *Binding) []any { return []any{b.TargetType, b.TargetID, b.ID} })
 
 var bindings = state.NewTable(state.Spec[Binding]{
 	Space:      key.RuleBinding,

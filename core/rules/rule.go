@@ -95,12 +95,7 @@ type version struct {
 }
 
 // byPriority orders rules by descending priority.
-var byPriority = &state.Index[row]{
-	Space: key.RulePriority,
-	Keys: func(r *row, add func(key.Key)) {
-		add(state.Key(key.RulePriority, rank(r.Body.Priority), r.ID))
-	},
-}
+var byPriority = state.IndexOn(key.RulePriority, func(r *row) []any { return []any{rank(r.Body.Priority), r.ID} })
 
 // rank converts a priority to an ascending sort key.
 func rank(priority int64) uint64 { return uint64(maxPriority - priority) }

@@ -28,6 +28,15 @@ func After(after urn.ID, space key.Space, parts ...any) Range {
 	return r
 }
 
+// AfterPart is After for keys that end in a text or a number. If after is empty or 0, the range starts at the first key.
+func AfterPart[P string | uint64](after P, space key.Space, parts ...any) Range {
+	r := Range{Prefix: Key(space, parts...)}
+	if after != *new(P) {
+		r.After = appendParts(slices.Clip(r.Prefix), after)
+	}
+	return r
+}
+
 // Before is After in descending order. If before is empty, the range starts at the last key.
 func Before(before urn.ID, space key.Space, parts ...any) Range {
 	r := After(before, space, parts...)

@@ -90,6 +90,11 @@ func TableOn[R any](space key.Space, parts func(*R) []any, indexes ...*Index[R])
 	return NewTable(Spec[R]{Space: space, Parts: parts, Indexes: indexes})
 }
 
+// SingleRow declares a table with at most one row, whose key has no parts.
+func SingleRow[R any](space key.Space) *Table[R] {
+	return TableOn(space, func(*R) []any { return nil })
+}
+
 // Key returns the primary key with the given parts.
 func (t *Table[R]) Key(parts ...any) key.Key { return Key(t.spec.Space, parts...) }
 

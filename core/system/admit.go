@@ -19,12 +19,7 @@ type Member struct {
 	Grant urn.ID `cbor:"3,keyasint,omitempty" json:"join_token_id,omitempty"`
 }
 
-var members = state.NewTable(state.Spec[Member]{
-	Space: key.Member,
-	Key:   func(m *Member) key.Key { return memberKey(m.NodeID) },
-})
-
-func memberKey(node string) key.Key { return state.Key(key.Member, node) }
+var members = state.TableOn(key.Member, func(m *Member) []any { return []any{m.NodeID} })
 
 // AdmitInput describes a server that joins the cluster.
 type AdmitInput struct {
@@ -36,7 +31,7 @@ type AdmitInput struct {
 // Admitted reports whether the state contains the server with the same credential, and whether that
 // credential is still valid.
 func Admitted(v state.View, in AdmitInput) bool {
-	m, ok := members.Get(v, memberKey(in.NodeID))
+	m, ok := members.Find(v, in.NodeID)
 	return ok && *m == Member{in.NodeID, in.ServerID, in.JoinTokenID} && (in.JoinTokenID == "" || Granted(v, in.JoinTokenID, in.NodeID))
 }
 
@@ -45,7 +40,7 @@ func Admitted(v state.View, in AdmitInput) bool {
 // one. A certificate that this state has no record of is accepted, because the state may be older
 // than the membership; the member must be able to replicate newer entries to this node.
 func RejectsCertificate(v state.View, token urn.ID, node, server string) bool {
-	m, noted := members.Get(v, memberKey(node))
+	m, noted := members.Find(v, node)
 	t, heard := findToken(v, token)
 	switch {
 	case !heard || t.UsedAt == 0 || !noted:
@@ -59,7 +54,7 @@ func RejectsCertificate(v state.View, token urn.ID, node, server string) bool {
 // HasJoined reports whether the node joined before with the same key and the token of its
 // membership. It is then the same node, which is rejoining.
 func HasJoined(v state.View, node, fingerprint string) bool {
-	m, noted := members.Get(v, memberKey(node))
+	m, noted := members.Find(v, node)
 	if noted {
 		t, ok := findToken(v, m.Grant)
 		return ok && t.usedBy(node, fingerprint)

@@ -41,10 +41,7 @@ type Settings struct {
 	OffersOrder uint64 `cbor:"14,keyasint,omitempty" json:"-"`
 }
 
-var settings = state.NewTable(state.Spec[Settings]{
-	Space: key.Setting,
-	Key:   func(*Settings) key.Key { return state.Key(key.Setting, "cluster") },
-})
+var settings = state.TableOn(key.Setting, func(*Settings) []any { return []any{"cluster"} })
 
 // Load returns the settings, or false if the cluster is not founded yet.
 func Load(v state.View) (*Settings, bool) { return settings.Get(v, state.Key(key.Setting, "cluster")) }

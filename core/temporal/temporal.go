@@ -10,7 +10,6 @@ import (
 
 	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/access/owned"
-	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -81,13 +80,9 @@ func equalContent(x, y *op.EntityState) bool { return bytes.Equal(contentOf(x), 
 
 // contentOf returns the canonical encoding of an entity's content.
 func contentOf(k *op.EntityState) []byte {
-	raw, err := op.Marshal(k.Content)
+	canonical, err := op.MarshalCanonical(k.Content)
 	if err != nil {
 		panic(&state.EngineError{Err: err})
-	}
-	canonical, f := canon.Canonical(raw)
-	if f != nil {
-		panic(&state.EngineError{Err: f})
 	}
 	return canonical
 }

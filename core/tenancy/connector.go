@@ -100,14 +100,7 @@ func IncomingOf(v state.View, id urn.ID) (*Header, bool) {
 	return Find(v, out.IncomingID)
 }
 
-var byIncoming = &state.Index[Header]{
-	Space: key.ScopeIncoming,
-	Keys: func(h *Header, add func(key.Key)) {
-		if h.IsIncoming() && !h.Archived {
-			add(state.Key(key.ScopeIncoming, h.ID))
-		}
-	},
-}
+var byIncoming = state.IndexOn(key.ScopeIncoming, func(h *Header) []any { return state.If(h.IsIncoming() && !h.Archived, h.ID) })
 
 // IncomingScopes returns the incoming scopes of all organizations, without archived ones.
 func IncomingScopes(v state.View) *state.Rows[Header] {

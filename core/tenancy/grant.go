@@ -10,34 +10,13 @@ import (
 // is not stored separately; these indexes find it.
 
 // byTuple finds a membership by the ID of its relationship.
-var byTuple = &state.Index[Membership]{
-	Space: key.MembershipTuple,
-	Keys: func(m *Membership, add func(key.Key)) {
-		if m.TupleID != "" {
-			add(state.Key(key.MembershipTuple, m.TupleID))
-		}
-	},
-}
+var byTuple = state.IndexOn(key.MembershipTuple, func(m *Membership) []any { return state.If(m.TupleID != "", m.TupleID) })
 
 // byTupleSubject and byTupleObject list the relationships of a member and of a scope in order
 // of creation.
-var byTupleSubject = &state.Index[Membership]{
-	Space: key.MembershipTupleSubject,
-	Keys: func(m *Membership, add func(key.Key)) {
-		if m.TupleID != "" {
-			add(state.Key(key.MembershipTupleSubject, string(m.PrincipalID), m.TupleID))
-		}
-	},
-}
+var byTupleSubject = state.IndexOn(key.MembershipTupleSubject, func(m *Membership) []any { return state.If(m.TupleID != "", string(m.PrincipalID), m.TupleID) })
 
-var byTupleObject = &state.Index[Membership]{
-	Space: key.MembershipTupleObject,
-	Keys: func(m *Membership, add func(key.Key)) {
-		if m.TupleID != "" {
-			add(state.Key(key.MembershipTupleObject, m.ScopeID, m.TupleID))
-		}
-	},
-}
+var byTupleObject = state.IndexOn(key.MembershipTupleObject, func(m *Membership) []any { return state.If(m.TupleID != "", m.ScopeID, m.TupleID) })
 
 // FindGrant returns the membership behind a relationship.
 func FindGrant(v state.View, tuple urn.ID) (*Membership, bool) {

@@ -186,33 +186,18 @@ var memberships = state.NewTable(state.Spec[Membership]{
 })
 
 // byMembership finds a membership by ID.
-var byMembership = &state.Index[Membership]{
-	Space: key.MembershipID,
-	Keys: func(m *Membership, add func(key.Key)) {
-		add(state.Key(key.MembershipID, m.ID))
-	},
-}
+var byMembership = state.IndexOn(key.MembershipID, func(m *Membership) []any { return []any{m.ID} })
 
 // byPrincipal lists the accepted memberships of a principal in organizations, including ended ones, in
 // order of creation.
-var byPrincipal = &state.Index[Membership]{
-	Space: key.MembershipPrincipal,
-	Keys: func(m *Membership, add func(key.Key)) {
-		if m.Root != "" && m.OfferedBy == "" {
-			add(state.Key(key.MembershipPrincipal, string(m.PrincipalID), m.ID))
-		}
-	},
-}
+var byPrincipal = state.IndexOn(key.MembershipPrincipal, func(m *Membership) []any {
+	return state.If(m.Root != "" && m.OfferedBy == "", string(m.PrincipalID), m.ID)
+})
 
 // byExpiry lists the memberships that have yet to expire, ordered by time.
-var byExpiry = &state.Index[Membership]{
-	Space: key.MembershipExpiry,
-	Keys: func(m *Membership, add func(key.Key)) {
-		if m.ExpiresAt != 0 && m.Status != StatusRevoked {
-			add(state.Key(key.MembershipExpiry, m.ExpiresAt, m.ID))
-		}
-	},
-}
+var byExpiry = state.IndexOn(key.MembershipExpiry, func(m *Membership) []any {
+	return state.If(m.ExpiresAt != 0 && m.Status != StatusRevoked, m.ExpiresAt, m.ID)
+})
 
 // FindMembership returns a membership by ID.
 func FindMembership(v state.View, id urn.ID) (*Membership, bool) {
@@ -228,23 +213,13 @@ func first[R any](rows *state.Rows[R]) (*R, bool) {
 	return rows.Row(), true
 }
 
-var byScope = &state.Index[Membership]{
-	Space: key.MembershipScope,
-	Keys: func(m *Membership, add func(key.Key)) {
-		add(state.Key(key.MembershipScope, m.ScopeID, m.ID))
-	},
-}
+var byScope = state.IndexOn(key.MembershipScope, func(m *Membership) []any { return []any{m.ScopeID, m.ID} })
 
 // byOwner lists the active owners of a scope, so that the last one is found without a scan of
 // all members.
-var byOwner = &state.Index[Membership]{
-	Space: key.MembershipOwner,
-	Keys: func(m *Membership, add func(key.Key)) {
-		if m.Role == Owner && m.Status == StatusActive {
-			add(state.Key(key.MembershipOwner, m.ScopeID, m.ID))
-		}
-	},
-}
+var byOwner = state.IndexOn(key.MembershipOwner, func(m *Membership) []any {
+	return state.If(m.Role == Owner && m.Status == StatusActive, m.ScopeID, m.ID)
+})
 
 // Of returns all memberships of a principal, including ended ones, ordered by scope.
 func Of(v state.View, principal urn.ID) *state.Rows[Membership] {

@@ -13,25 +13,15 @@ import (
 )
 
 // byOffer lists the memberships of a principal that were offered and have not ended.
-var byOffer = &state.Index[Membership]{
-	Space: key.MembershipOffer,
-	Keys: func(m *Membership, add func(key.Key)) {
-		if m.OfferedBy != "" && m.Status != StatusRevoked {
-			add(state.Key(key.MembershipOffer, string(m.PrincipalID), m.ID))
-		}
-	},
-}
+var byOffer = state.IndexOn(key.MembershipOffer, func(m *Membership) []any {
+	return state.If(m.OfferedBy != "" && m.Status != StatusRevoked, string(m.PrincipalID), m.ID)
+})
 
 // byOrgOffer is byPrincipal for offers. They are apart, so that a stranger cannot slow down the search for the organization
 // of a new object.
-var byOrgOffer = &state.Index[Membership]{
-	Space: key.MembershipOrgOffered,
-	Keys: func(m *Membership, add func(key.Key)) {
-		if m.Root != "" && m.OfferedBy != "" {
-			add(state.Key(key.MembershipOrgOffered, string(m.PrincipalID), m.ID))
-		}
-	},
-}
+var byOrgOffer = state.IndexOn(key.MembershipOrgOffered, func(m *Membership) []any {
+	return state.If(m.Root != "" && m.OfferedBy != "", string(m.PrincipalID), m.ID)
+})
 
 // orgAbove returns the organization above the scope of the membership; empty if there is none.
 func orgAbove(m *Membership) urn.ID {

@@ -95,14 +95,7 @@ func (h *Header) Status() string {
 // Shares reports whether memberships and projections of the scope are in effect.
 func (h *Header) Shares() bool { return !h.Archived && !h.Suspended }
 
-var byParent = &state.Index[Header]{
-	Space: key.ScopeParent,
-	Keys: func(h *Header, add func(key.Key)) {
-		if h.ParentID != "" {
-			add(state.Key(key.ScopeParent, h.ParentID, h.ID))
-		}
-	},
-}
+var byParent = state.IndexOn(key.ScopeParent, func(h *Header) []any { return state.If(h.ParentID != "", h.ParentID, h.ID) })
 
 var headers = state.NewTable(state.Spec[Header]{
 	Space:     key.Scope,
@@ -119,14 +112,9 @@ var headers = state.NewTable(state.Spec[Header]{
 })
 
 // bySlug finds an organization by slug. Revoked organizations release theirs.
-var bySlug = &state.Index[Header]{
-	Space: key.OrgSlug,
-	Keys: func(h *Header, add func(key.Key)) {
-		if h.Kind == KindOrg && h.Slug != "" && !h.Archived {
-			add(state.Key(key.OrgSlug, h.Slug))
-		}
-	},
-}
+var bySlug = state.IndexOn(key.OrgSlug, func(h *Header) []any {
+	return state.If(h.Kind == KindOrg && h.Slug != "" && !h.Archived, h.Slug)
+})
 
 // SlugHolder returns the organization that has a slug.
 func SlugHolder(v state.View, slug string) (*Header, bool) {

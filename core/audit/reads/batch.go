@@ -5,7 +5,6 @@ package reads
 import (
 	"slices"
 
-	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
@@ -136,7 +135,7 @@ var Commit = op.NewCommand(Ops, op.Spec[CommitInput, Committed]{
 // Store stores the reads that an audit entry stands for. It returns the value to which the entry must
 // commit.
 func Store(tx *op.Tx, b Batch, content Body) (op.JSON, error) {
-	body, err := canonical(content)
+	body, err := op.MarshalCanonical(content)
 	if err != nil {
 		return nil, err
 	}
@@ -159,18 +158,6 @@ const minute = state.Time(60_000_000)
 
 // MinuteOf returns the start of the minute of a time.
 func MinuteOf(t state.Time) state.Time { return t - t%minute }
-
-func canonical(value any) ([]byte, error) {
-	raw, err := op.Marshal(value)
-	if err != nil {
-		return nil, err
-	}
-	b, f := canon.Canonical(raw)
-	if f != nil {
-		return nil, f
-	}
-	return b, nil
-}
 
 // Find returns the body of a batch. It returns false if the entry is not a batch or its
 // body was deleted.

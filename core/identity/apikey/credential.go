@@ -3,6 +3,7 @@
 package apikey
 
 import (
+	"cmp"
 	"crypto/subtle"
 
 	"github.com/weir-store/weir/core/fault"
@@ -81,12 +82,7 @@ func (c *Credential) withStatus(v state.View, t state.Time) Key {
 	return k
 }
 
-var byPrincipal = &state.Index[Credential]{
-	Space: key.CredentialPrincipal,
-	Keys: func(c *Credential, add func(key.Key)) {
-		add(state.Key(key.CredentialPrincipal, string(c.PrincipalID), c.ID))
-	},
-}
+var byPrincipal = state.IndexOn(key.CredentialPrincipal, func(c *Credential) []any { return []any{string(c.PrincipalID), c.ID} })
 
 var credentials = state.NewTable(state.Spec[Credential]{
 	Space:      key.Credential,
@@ -201,10 +197,7 @@ func Authenticate(v state.View, claim Claim, t state.Time) (op.Caller, *fault.Fa
 	if claim.Principal == op.System && claim.Credential == "" {
 		return op.Caller{ID: op.System, Kind: string(op.System)}, nil
 	}
-	owner := claim.Principal
-	if claim.Host != "" {
-		owner = claim.Host
-	}
+	owner := cmp.Or(claim.Host, claim.Principal)
 	scopes, org, f := claim.checkCredential(v, owner, t)
 	if f != nil {
 		return op.Caller{}, f

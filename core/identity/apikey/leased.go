@@ -46,10 +46,7 @@ type revocation struct {
 	At          state.Time `cbor:"2,keyasint"`
 }
 
-var revocations = state.NewTable(state.Spec[revocation]{
-	Space: key.JobRevocation,
-	Key:   func(r *revocation) key.Key { return state.Key(key.JobRevocation, string(r.PrincipalID)) },
-})
+var revocations = state.TableOn(key.JobRevocation, func(r *revocation) []any { return []any{string(r.PrincipalID)} })
 
 func revokeGrants(tx *op.Tx, principal urn.ID) {
 	if system.LevelOf(tx) >= sinceLeased {

@@ -25,20 +25,14 @@ type Suppression struct {
 
 var (
 	suppressionsByID = state.IndexOn(key.MailSuppressionID, func(s *Suppression) []any { return []any{s.ID} })
-	suppressions     = state.NewTable(state.Spec[Suppression]{
-		Space:   key.MailSuppression,
-		Key:     func(s *Suppression) key.Key { return suppressionKey(s.Login) },
-		Indexes: []*state.Index[Suppression]{suppressionsByID},
-	})
+	suppressions     = state.TableOn(key.MailSuppression, func(s *Suppression) []any { return []any{string(s.Login[:])} }, suppressionsByID)
 )
-
-func suppressionKey(login op.Digest) key.Key { return state.Key(key.MailSuppression, string(login[:])) }
 
 // IsSuppressed reports whether a mail server has refused an address permanently.
 func IsSuppressed(v state.View, address op.Identifier) bool { return isSuppressed(v, address.Login) }
 
 func isSuppressed(v state.View, login op.Digest) bool {
-	_, ok := suppressions.Get(v, suppressionKey(login))
+	_, ok := suppressions.Find(v, string(login[:]))
 	return ok
 }
 
@@ -69,13 +63,13 @@ func suppress(tx *op.Tx, id urn.ID, reply outbox.Reply) {
 }
 
 func (s *Suppression) delete(tx *op.Tx) {
-	suppressions.Delete(tx.Tx, suppressionKey(s.Login))
+	suppressions.Delete(tx.Tx, suppressions.Key(string(s.Login[:])))
 	deadline.Set(tx, unownedDeadline, string(s.ID), 0)
 }
 
 var (
 	_ = identifier.OnProof(func(tx *op.Tx, login op.Digest) {
-		if s, ok := suppressions.Get(tx, suppressionKey(login)); ok {
+		if s, ok := suppressions.Find(tx, string(login[:])); ok {
 			s.delete(tx)
 		}
 	})

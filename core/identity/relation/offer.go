@@ -17,25 +17,15 @@ const (
 )
 
 // byOffer lists the offered relationships of a child that were not removed.
-var byOffer = &state.Index[Relationship]{
-	Space: key.RelationshipOffer,
-	Keys: func(r *Relationship, add func(key.Key)) {
-		if r.OfferedBy != "" && r.Lifecycle == identity.Active {
-			add(state.Key(key.RelationshipOffer, string(r.ChildID), r.ID))
-		}
-	},
-}
+var byOffer = state.IndexOn(key.RelationshipOffer, func(r *Relationship) []any {
+	return state.If(r.OfferedBy != "" && r.Lifecycle == identity.Active, string(r.ChildID), r.ID)
+})
 
 // byGiver lists the offers that count towards a limit of their giver. Those with other labels than MemberOf also count after
 // their removal, because a giver could otherwise leave a row for every label, which searches from the child read.
-var byGiver = &state.Index[Relationship]{
-	Space: key.RelationshipGiver,
-	Keys: func(r *Relationship, add func(key.Key)) {
-		if r.OfferedBy != "" && (r.Lifecycle == identity.Active || r.Label != MemberOf) {
-			add(state.Key(key.RelationshipGiver, append(r.offerClass(), r.ID)...))
-		}
-	},
-}
+var byGiver = state.IndexOn(key.RelationshipGiver, func(r *Relationship) []any {
+	return state.If(r.OfferedBy != "" && (r.Lifecycle == identity.Active || r.Label != MemberOf), append(r.offerClass(), r.ID)...)
+})
 
 // offerClass returns the key parts that the offers under one limit have in common.
 func (r *Relationship) offerClass() []any {

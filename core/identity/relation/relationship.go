@@ -75,16 +75,8 @@ var (
 		},
 		Indexes: []*state.Index[Relationship]{byID, byChild, byOffer, byGiver},
 	})
-	byID = &state.Index[Relationship]{
-		Space: key.RelationshipID,
-		Keys:  func(r *Relationship, add func(key.Key)) { add(state.Key(key.RelationshipID, r.ID)) },
-	}
-	byChild = &state.Index[Relationship]{
-		Space: key.RelationshipChild,
-		Keys: func(r *Relationship, add func(key.Key)) {
-			add(state.Key(key.RelationshipChild, string(r.ChildID), r.Label, string(r.ParentID)))
-		},
-	}
+	byID    = state.IndexOn(key.RelationshipID, func(r *Relationship) []any { return []any{r.ID} })
+	byChild = state.IndexOn(key.RelationshipChild, func(r *Relationship) []any { return []any{string(r.ChildID), r.Label, string(r.ParentID)} })
 )
 
 func at(parent urn.ID, label string, child urn.ID) key.Key {

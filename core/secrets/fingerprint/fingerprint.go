@@ -41,16 +41,11 @@ func primary(secret urn.ID, version uint64) key.Key {
 	return state.Key(key.SecretFingerprint, secret, version)
 }
 
-var totalsKey = state.Key(key.SecretFingerprintTotals)
-
-var totals = state.NewTable(state.Spec[Totals]{
-	Space: key.SecretFingerprintTotals,
-	Key:   func(*Totals) key.Key { return totalsKey },
-})
+var totals = state.SingleRow[Totals](key.SecretFingerprintTotals)
 
 // TotalsOf returns the totals. Like all reads of this package, it needs the newest state.
 func TotalsOf(v state.View) Totals {
-	if t, ok := totals.Get(v, totalsKey); ok {
+	if t, ok := totals.Find(v); ok {
 		return *t
 	}
 	return Totals{}

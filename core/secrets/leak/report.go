@@ -25,16 +25,11 @@ type Position struct {
 	OlderEnd  uint64 `cbor:"5,keyasint,omitempty" json:"older_end,omitempty" doc:"the entry after the last of the older ones"`
 }
 
-var positionKey = state.Key(key.SecretScanPosition)
-
-var position = state.NewTable(state.Spec[Position]{
-	Space: key.SecretScanPosition,
-	Key:   func(*Position) key.Key { return positionKey },
-})
+var position = state.SingleRow[Position](key.SecretScanPosition)
 
 // PositionOf returns the stored position. The view must be of the newest state.
 func PositionOf(v state.View) Position {
-	if p, ok := position.Get(v, positionKey); ok {
+	if p, ok := position.Find(v); ok {
 		return *p
 	}
 	return Position{}

@@ -85,11 +85,9 @@ var (
 		return state.If(r.Offer.By != "" && r.RevokedAt == 0, string(r.HolderID), r.ID)
 	})
 	// byOfferedName finds the offers that count as accepted since their holder has joined their organization.
-	byOfferedName = &state.Index[Row]{Space: key.SecretRefOfferName, Keys: func(r *Row, add func(key.Key)) {
-		if r.Offer.By != "" && r.RevokedAt == 0 {
-			add(state.Key(key.SecretRefOfferName, string(r.HolderID), r.Offer.Name, string(r.Offer.OrgID), r.ID))
-		}
-	}}
+	byOfferedName = state.IndexOn(key.SecretRefOfferName, func(r *Row) []any {
+		return state.If(r.Offer.By != "" && r.RevokedAt == 0, string(r.HolderID), r.Offer.Name, string(r.Offer.OrgID), r.ID)
+	})
 )
 
 // Offers is consent.Source.Candidates for references.

@@ -49,10 +49,7 @@ func (c *Cutoff) revokes(r *Row) bool {
 }
 
 // revocation has one row, which applies to the references of all secrets.
-var revocation = state.NewTable(state.Spec[Cutoff]{
-	Space: key.SecretRevocation,
-	Key:   func(*Cutoff) key.Key { return state.Key(key.SecretRevocation) },
-})
+var revocation = state.SingleRow[Cutoff](key.SecretRevocation)
 
 // RevokeAll ends the references to all secrets.
 func RevokeAll(tx *op.Tx) { revocation.Put(tx.Tx, new(NewCutoff(tx))) }

@@ -142,10 +142,7 @@ type Totals struct {
 	Held bool `cbor:"5,keyasint,omitempty"`
 }
 
-var totals = state.NewTable(state.Spec[Totals]{
-	Space: key.SecretRotationTotals,
-	Key:   func(*Totals) key.Key { return state.Key(key.SecretRotationTotals) },
-})
+var totals = state.SingleRow[Totals](key.SecretRotationTotals)
 
 // TotalsOf returns the totals. The view must be of the newest state.
 func TotalsOf(v state.View) Totals {

@@ -75,25 +75,14 @@ func (g *Grant) to(subject urn.ID) tuple.Key {
 
 var byOrg = state.IndexOn(key.InvitationOrg, func(r *Row) []any { return []any{r.OrgID, r.ID} })
 
-// pendingOnly returns an index function for invitations that are stored as pending.
-func pendingOnly(keys func(r *Row) key.Key) func(r *Row, add func(key.Key)) {
-	return func(r *Row, add func(key.Key)) {
-		if r.Status == StatusPending {
-			add(keys(r))
-		}
-	}
-}
-
 var (
-	byPending = &state.Index[Row]{Space: key.InvitationPending, Keys: pendingOnly(func(r *Row) key.Key {
-		return state.Key(key.InvitationPending, r.OrgID, string(r.Identifier.Exact[:]), r.ID)
-	})}
-	byInviter = &state.Index[Row]{Space: key.InvitationInviter, Keys: pendingOnly(func(r *Row) key.Key {
-		return state.Key(key.InvitationInviter, string(r.InvitedBy), r.OrgID, r.ID)
-	})}
-	byExpiry = &state.Index[Row]{Space: key.InvitationExpiry, Keys: pendingOnly(func(r *Row) key.Key {
-		return state.Key(key.InvitationExpiry, r.ExpiresAt, r.ID)
-	})}
+	byPending = state.IndexOn(key.InvitationPending, func(r *Row) []any {
+		return state.If(r.Status == StatusPending, r.OrgID, string(r.Identifier.Exact[:]), r.ID)
+	})
+	byInviter = state.IndexOn(key.InvitationInviter, func(r *Row) []any {
+		return state.If(r.Status == StatusPending, string(r.InvitedBy), r.OrgID, r.ID)
+	})
+	byExpiry = state.IndexOn(key.InvitationExpiry, func(r *Row) []any { return state.If(r.Status == StatusPending, r.ExpiresAt, r.ID) })
 )
 
 var rows = state.NewTable(state.Spec[Row]{

@@ -13,11 +13,9 @@ import (
 )
 
 // byInvitee lists the pending invitations to an identifier.
-var byInvitee = &state.Index[Row]{Space: key.InvitationInvitee, Keys: func(r *Row, add func(key.Key)) {
-	if r.Listed && r.Status == StatusPending {
-		add(state.Key(key.InvitationInvitee, string(r.Identifier.Login[:]), r.ID))
-	}
-}}
+var byInvitee = state.IndexOn(key.InvitationInvitee, func(r *Row) []any {
+	return state.If(r.Listed && r.Status == StatusPending, string(r.Identifier.Login[:]), r.ID)
+})
 
 // A pending invitation is an offer to the user who has verified its identifier.
 var _ = consent.Declare(consent.Source{

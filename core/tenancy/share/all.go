@@ -9,7 +9,7 @@ import (
 // RevokeAllOf revokes up to limit share links of an object that could still work, including those that are suspended, and
 // adds their audit records. It reports whether none is left.
 func RevokeAllOf(tx *op.Tx, object urn.ID, limit int) (done bool) {
-	live := state.Take(state.Where(byObject.Scan(tx, state.Range{Prefix: objectKey(object)}), func(r *row) bool { return !r.hasEnded(tx.Time()) }), limit+1)
+	live := state.Take(state.Where(byObject.Under(tx, typeOf(object), object), func(r *row) bool { return !r.hasEnded(tx.Time()) }), limit+1)
 	for _, r := range live[:min(len(live), limit)] {
 		r.revoke(tx)
 	}
@@ -31,7 +31,7 @@ func (r *row) revoke(tx *op.Tx) {
 // Live returns up to op.MaxLimit share links of an object that work at the time of the view, newest first. If until is not 0,
 // it returns those that were not ended at some time from since to until. It does not check access.
 func Live(v *op.View, object urn.ID, since, until state.Time) op.Page[Share] {
-	rows := byObject.Scan(v, state.Range{Prefix: objectKey(object), Reverse: true})
+	rows := byObject.Before(v, "", typeOf(object), object)
 	return op.PageOf(rows, op.Paging{Limit: op.MaxLimit}, func(r *row) (Share, bool) {
 		if until == 0 && r.hasEnded(v.At) || until != 0 && (r.CreatedAt > until || r.hasEnded(since)) {
 			return Share{}, false

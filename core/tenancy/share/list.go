@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/tuple"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/storage/key"
 )
 
 // ListInput is the input of List.
@@ -39,10 +40,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Share]]{
 	if f != nil {
 		return op.Page[Share]{}, f
 	}
-	r := state.Range{Prefix: objectKey(object)}
-	if in.Cursor != "" {
-		r.After = objectKey(object, urn.ID(in.Cursor))
-	}
+	r := state.After(urn.ID(in.Cursor), key.ShareObject, typeOf(object), object)
 	denied := tuple.CheckManage(v, v.Caller.ID, "list", object)
 	all := denied == nil || v.Caller.Holds(op.Administer)
 	page := op.NewPage([]Share{}, "")

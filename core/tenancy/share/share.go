@@ -66,15 +66,7 @@ func digestKey(digest op.Digest, id ...any) key.Key {
 	return state.Key(key.ShareDigest, append([]any{hex.EncodeToString(digest[:16])}, id...)...)
 }
 
-var byObject = &state.Index[row]{
-	Space: key.ShareObject,
-	Keys:  func(r *row, add func(key.Key)) { add(objectKey(r.Object, r.ID)) },
-}
-
-// objectKey returns the index key for the share links of an object.
-func objectKey(object urn.ID, id ...any) key.Key {
-	return state.Key(key.ShareObject, append([]any{typeOf(object), object}, id...)...)
-}
+var byObject = state.IndexOn(key.ShareObject, func(r *row) []any { return []any{typeOf(r.Object), r.Object, r.ID} })
 
 var shares = state.NewTable(state.Spec[row]{
 	Space: key.Share,

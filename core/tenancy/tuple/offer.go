@@ -13,14 +13,9 @@ import (
 )
 
 // byOffer lists the relationships of a principal that were offered and have not ended.
-var byOffer = &state.Index[Row]{
-	Space: key.TupleOffer,
-	Keys: func(r *Row, add func(key.Key)) {
-		if r.OfferedBy != "" && r.EndedAt == 0 {
-			add(state.Key(key.TupleOffer, string(r.SubjectID), r.ID))
-		}
-	},
-}
+var byOffer = state.IndexOn(key.TupleOffer, func(r *Row) []any {
+	return state.If(r.OfferedBy != "" && r.EndedAt == 0, string(r.SubjectID), r.ID)
+})
 
 // IsAccepted reports whether the subject has accepted the relationship.
 func (r *Row) IsAccepted(v state.View, at state.Time) bool {

@@ -63,10 +63,7 @@ var rows = state.NewTable(state.Spec[Row]{
 })
 
 // byID finds a row by ID.
-var byID = &state.Index[Row]{
-	Space: key.TupleID,
-	Keys:  func(r *Row, add func(key.Key)) { add(state.Key(key.TupleID, r.ID)) },
-}
+var byID = state.IndexOn(key.TupleID, func(r *Row) []any { return []any{r.ID} })
 
 // Parts of the index by subject: all relationships in order of creation, and those that grant
 // rights on objects, by object and by type.

@@ -86,10 +86,7 @@ type Rules struct {
 	Version    uint64     `cbor:"5,keyasint" json:"version"`
 }
 
-var rules = state.NewTable(state.Spec[Rules]{
-	Space: key.TupleRule,
-	Key:   func(r *Rules) key.Key { return state.Key(key.TupleRule, r.ObjectType) },
-})
+var rules = state.TableOn(key.TupleRule, func(r *Rules) []any { return []any{r.ObjectType} })
 
 // FindRules returns the rules of a type.
 func FindRules(v state.View, objectType string) (*Rules, bool) {
