@@ -1,6 +1,7 @@
 package access
 
 import (
+	"cmp"
 	"strconv"
 
 	"github.com/weir-store/weir/core/fault"
@@ -38,10 +39,7 @@ var Visible = op.NewQuery(Ops, op.Spec[VisibleInput, op.Page[Seen]]{
 	Result:  op.NewPage([]Seen{{ObjectID: sample.Object, Level: op.Read}}, ""),
 	Cursor:  []string{urn.PrefixObject},
 }, func(v *op.View, in VisibleInput) (op.Page[Seen], error) {
-	about := in.PrincipalID
-	if about == "" {
-		about = v.Caller.ID
-	}
+	about := cmp.Or(in.PrincipalID, v.Caller.ID)
 	if about != v.Caller.ID {
 		if !mayAskAboutOthers(v) {
 			return op.Page[Seen]{}, fault.New(fault.PermissionDenied, "only cluster administrators and holders of audit.read can list the objects that others can see")

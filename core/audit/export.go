@@ -2,6 +2,7 @@ package audit
 
 import (
 	"bytes"
+	"cmp"
 	"strconv"
 	"strings"
 
@@ -95,10 +96,7 @@ func (t *trail) selects(in *ExportInput) bool { return in.Filter != (Filter{}) |
 // part returns the entries that match the filter, from a sequence up to the limits of one
 // response; last is the last entry that was read.
 func (t *trail) part(in *ExportInput, from uint64) (part []*row, last uint64) {
-	to := in.To
-	if to == 0 {
-		to = t.size
-	}
+	to := cmp.Or(in.To, t.size)
 	to = min(to, t.size, from+maxExport-1)
 	m := t.match(&in.Filter)
 	size := 0

@@ -91,14 +91,6 @@ func (j *JobChange) facts() []chain.Fact {
 	}, func(f chain.Fact) bool { return f.Text == "" && f.Number == 0 })
 }
 
-// Jobs returns the jobs that an entry lists. Compaction deletes them with the body. The view must be of the newest state.
-func Jobs(v state.View, e *chain.Entry) []JobChange {
-	if e.Entity != EntityJob {
-		return nil
-	}
-	return bodyJobs(v, e.Sequence)
-}
-
 // EachJob calls fn for the jobs that the entries from..to list. The view must be of the newest state.
 func EachJob(v state.View, from, to uint64, fn func(j *JobChange)) {
 	Each(v, from, to, func(sequence uint64, entry []byte) {

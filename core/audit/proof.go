@@ -1,10 +1,13 @@
 package audit
 
 import (
+	"cmp"
+
 	"golang.org/x/mod/sumdb/tlog"
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
 )
 
@@ -96,11 +99,7 @@ func ConsistencyHashes(v state.View, from, to uint64) [][32]byte {
 }
 
 func plainHashes(hashes []tlog.Hash) [][32]byte {
-	plain := make([][32]byte, len(hashes))
-	for i, h := range hashes {
-		plain[i] = h
-	}
-	return plain
+	return slicesx.Map(hashes, func(h tlog.Hash) [32]byte { return h })
 }
 
 func proveTree(v state.View, from, to uint64) tlog.TreeProof {
@@ -113,9 +112,7 @@ func proveTree(v state.View, from, to uint64) tlog.TreeProof {
 
 // treeSize returns the requested size of the tree, or the current one for 0.
 func (t *trail) treeSize(size uint64, parameter string) (uint64, *fault.Fault) {
-	if size == 0 {
-		size = t.size
-	}
+	size = cmp.Or(size, t.size)
 	if size == 0 || size > t.size {
 		return 0, outOfRange(parameter, "must not be larger than the number of entries").With("entries", t.size)
 	}
@@ -128,10 +125,4 @@ func outOfRange(parameter, detail string) *fault.Fault {
 		At(fault.Item{Parameter: parameter, Code: "out-of-range", Detail: detail})
 }
 
-func shownHashes(hashes []tlog.Hash) []string {
-	shown := make([]string, len(hashes))
-	for i, h := range hashes {
-		shown[i] = h.String()
-	}
-	return shown
-}
+func shownHashes(hashes []tlog.Hash) []string { return slicesx.Map(hashes, tlog.Hash.String) }

@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/identity/identifier"
 	"github.com/weir-store/weir/core/identity/role"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
@@ -73,11 +74,9 @@ func profile(v, now state.View, id urn.ID, at state.Time) (Profile, error) {
 }
 
 func tenants(v state.View, principal urn.ID, at state.Time) []Tenant {
-	found := []Tenant{}
-	for _, in := range tenancy.OrgsOf(v, principal, at, maxTenants) {
-		found = append(found, Tenant{in.Org.ID, in.Org.Name, in.Role, consent.Shown(v, in.Accepted)})
-	}
-	return found
+	return slicesx.Map(tenancy.OrgsOf(v, principal, at, maxTenants), func(in tenancy.OrgRole) Tenant {
+		return Tenant{in.Org.ID, in.Org.Name, in.Role, consent.Shown(v, in.Accepted)}
+	})
 }
 
 // UpdateMeInput lists the fields to change. Absent fields keep their values.

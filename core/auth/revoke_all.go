@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
@@ -54,10 +55,7 @@ var RevokeAll = op.NewCommand(Ops, op.Spec[RevokeAllInput, RevokedAll]{
 			return RevokedAll{}, f
 		}
 	}
-	var all []urn.ID
-	for _, p := range state.Take(identity.Walk(tx, "", "", in.After), maxPrincipals) {
-		all = append(all, p.ID)
-	}
+	all := slicesx.Map(state.Take(identity.Walk(tx, "", "", in.After), maxPrincipals), func(p *identity.Principal) urn.ID { return p.ID })
 	for i, id := range all {
 		if out.Keys >= enoughKeys && i > 0 {
 			out.Next = all[i-1]

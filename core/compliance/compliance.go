@@ -9,6 +9,7 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/slicesx"
 )
 
 // Ops contains the compliance operations.
@@ -77,13 +78,7 @@ func (r *Result) settle() {
 }
 
 // Names returns the names of all checks, in the order in which they run.
-func Names() []string {
-	names := make([]string, 0, len(checks))
-	for _, c := range checks {
-		names = append(names, c.name)
-	}
-	return names
-}
+func Names() []string { return slicesx.Map(checks, func(c *check) string { return c.name }) }
 
 // selectChecks returns the checks in a comma-separated list of names, or all checks for an empty
 // list, in the order in which they run.
@@ -92,17 +87,11 @@ func selectChecks(list string) ([]*check, *fault.Fault) {
 		return checks, nil
 	}
 	asked := strings.Split(list, ",")
-	var found []*check
-	for _, c := range checks {
-		if slices.Contains(asked, c.name) {
-			found = append(found, c)
-		}
-	}
 	for _, name := range asked {
 		if !slices.Contains(Names(), name) {
 			detail := "must be a comma-separated list of the names " + strings.Join(Names(), ", ")
 			return nil, fault.New(fault.ValidationFailed, "unknown check; %s", detail).At(fault.Item{Pointer: "/checks", Code: "unknown-check", Detail: detail})
 		}
 	}
-	return found, nil
+	return slices.DeleteFunc(slices.Clone(checks), func(c *check) bool { return !slices.Contains(asked, c.name) }), nil
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/weir-store/weir/core/connector/wire"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -39,10 +40,7 @@ func (in *TermsInput) applyTo(role string, t wire.Terms) wire.Terms {
 	replace := func(d *wire.Direction, names []string) {
 		d.ObjectsPerMinute, d.BytesPerMinute = cmp.Or(in.Limits.ObjectsPerMinute, d.ObjectsPerMinute), cmp.Or(in.Limits.BytesPerMinute, d.BytesPerMinute)
 		if names != nil {
-			d.Types = make([]wire.Type, len(names))
-			for i, name := range names {
-				d.Types[i] = wire.ParseType(name)
-			}
+			d.Types = slicesx.Map(names, wire.ParseType)
 		}
 	}
 	send, receive := directions(role, &t)
@@ -52,13 +50,7 @@ func (in *TermsInput) applyTo(role string, t wire.Terms) wire.Terms {
 	return t
 }
 
-func typeNames(d *wire.Direction) []string {
-	names := make([]string, len(d.Types))
-	for i, t := range d.Types {
-		names[i] = t.String()
-	}
-	return names
-}
+func typeNames(d *wire.Direction) []string { return slicesx.Map(d.Types, wire.Type.String) }
 
 // SetTermsInput contains the terms to change.
 type SetTermsInput struct {

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -21,10 +22,7 @@ func ForCommand[In any](c op.Command[In, op.Nothing], input func(ids []urn.ID) I
 			return err
 		},
 		Propose: func(ctx context.Context, system op.Runner, ids []string) error {
-			typed := make([]urn.ID, len(ids))
-			for i, id := range ids {
-				typed[i] = urn.ID(id)
-			}
+			typed := slicesx.Map(ids, func(id string) urn.ID { return urn.ID(id) })
 			_, err := c.Call(ctx, system, input(typed))
 			return err
 		},

@@ -7,6 +7,7 @@ import (
 
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/record"
+	"github.com/weir-store/weir/core/slicesx"
 )
 
 // EventType describes a type of events.
@@ -46,10 +47,7 @@ var Types = op.NewQuery(Ops, op.Spec[op.Nothing, EventTypes]{
 		{custom + ".*", custom, "An application sent an event with event.emit."},
 		{inbound + ".*", inbound, "Another system sent a webhook to the source with this name."},
 	}
-	entities := slices.Clone(sources)
-	for _, k := range record.Kinds() {
-		entities = append(entities, sourceOfKind(k))
-	}
+	entities := slices.Concat(sources, slicesx.Map(record.Kinds(), sourceOfKind))
 	slices.SortFunc(entities, func(a, b source) int { return cmp.Compare(a.entity, b.entity) })
 	for _, s := range entities {
 		for word := range strings.FieldsSeq(s.words) {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 )
@@ -25,10 +26,7 @@ func (f *Filter) search(v *op.View) (audit.Filter, [][]op.Term) {
 	// For other callers, the number of pages would reveal that the scope exists.
 	if scope, ok := tenancy.Find(v.Now, f.ScopeID); ok && reads(v, op.Scope(scope.ID)) {
 		filter.Since = max(f.Since, scope.CreatedAt)
-		var shared []string
-		for _, p := range state.Take(tenancy.Shown(v.Now, scope.ID, ""), maxObjectTerms+1) {
-			shared = append(shared, string(p.ObjectID))
-		}
+		shared := slicesx.Map(state.Take(tenancy.Shown(v.Now, scope.ID, ""), maxObjectTerms+1), func(p *tenancy.Projection) string { return string(p.ObjectID) })
 		if len(shared) <= maxObjectTerms && scope.Kind != tenancy.KindOrg && scope.SourceID == "" {
 			ofObjects = termsOf("target_id", shared)
 		}
@@ -57,9 +55,5 @@ func typeTerms(patterns []string) [][]op.Term {
 
 func termsOf(field string, texts []string) []op.Term {
 	slices.Sort(texts)
-	terms := make([]op.Term, 0, len(texts))
-	for _, text := range slices.Compact(texts) {
-		terms = append(terms, op.Term{Field: field, Text: text})
-	}
-	return terms
+	return slicesx.Map(slices.Compact(texts), func(text string) op.Term { return op.Term{Field: field, Text: text} })
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/notifications/rule"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
@@ -121,11 +122,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, InboxPage]{
 	found := op.PageBy(in.scan(v), in.Paging,
 		func(row *Row) (*Row, bool) { return row, r.lists(row) && in.matches(r.current(row)) },
 		func(row *Row) op.Cursor { return op.Cursor(strconv.FormatUint(row.Number, 10)) })
-	var items []Notification
-	for _, row := range found.Items {
-		items = append(items, r.show(row))
-	}
-	return InboxPage{r.unread(""), op.NewPage(items, found.NextCursor)}, nil
+	return InboxPage{r.unread(""), op.NewPage(slicesx.Map(found.Items, r.show), found.NextCursor)}, nil
 })
 
 var (

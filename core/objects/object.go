@@ -50,11 +50,6 @@ type Header struct {
 	OfferedBy urn.ID `cbor:"12,keyasint,omitempty"`
 }
 
-// URN returns the object's name in the registry, which has no separate entry for it.
-func (h *Header) URN() string {
-	return urn.URN{Kind: "instance", Namespace: "objects", Name: string(h.ID), Version: 1}.String()
-}
-
 // Version is one immutable state of an object's data.
 type Version struct {
 	ObjectID   urn.ID     `cbor:"1,keyasint"`

@@ -1,6 +1,7 @@
 package objects
 
 import (
+	"cmp"
 	"encoding/hex"
 	"strconv"
 
@@ -129,9 +130,7 @@ func getVersion(v *op.View, id urn.ID, number uint64) (VersionInfo, error) {
 	if !ok {
 		return VersionInfo{}, op.NotFound()
 	}
-	if number == 0 {
-		number = h.Version
-	}
+	number = cmp.Or(number, h.Version)
 	x, ok := FindVersion(v, id, number)
 	if !ok {
 		return VersionInfo{}, op.NotFound()

@@ -3,6 +3,8 @@
 package registry
 
 import (
+	"cmp"
+
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
@@ -124,9 +126,7 @@ func insert(tx *op.Tx, e *Entry) *fault.Fault {
 		}
 		e.PreviousID = before.ID
 	}
-	if e.Lifecycle == "" {
-		e.Lifecycle = Active
-	}
+	e.Lifecycle = cmp.Or(e.Lifecycle, Active)
 	e.ID, e.URN = tx.NewID(urn.PrefixRegistry), e.urn().String()
 	e.RegisteredAt, e.RegisteredBy, e.EntryVersion, e.Revision = tx.Time(), tx.Caller.ID, 1, tx.Revision()
 	entries.Insert(tx.Tx, e)

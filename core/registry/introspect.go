@@ -6,6 +6,7 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -108,9 +109,5 @@ func (r *Report) examine(v *op.View, e *Entry) {
 }
 
 func counts(m map[string]uint64) []Count {
-	list := make([]Count, 0, len(m))
-	for _, name := range slices.Sorted(maps.Keys(m)) {
-		list = append(list, Count{name, m[name]})
-	}
-	return list
+	return slicesx.Map(slices.Sorted(maps.Keys(m)), func(name string) Count { return Count{name, m[name]} })
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -170,9 +171,6 @@ func texts(values []string) canon.Value {
 	if len(values) == 1 {
 		return canon.Value{Kind: canon.String, Text: values[0]}
 	}
-	list := canon.Value{Kind: canon.Array}
-	for _, s := range values {
-		list.Elems = append(list.Elems, canon.Value{Kind: canon.String, Text: s})
-	}
-	return list
+	text := func(s string) canon.Value { return canon.Value{Kind: canon.String, Text: s} }
+	return canon.Value{Kind: canon.Array, Elems: slicesx.Map(values, text)}
 }

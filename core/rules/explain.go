@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -64,11 +65,7 @@ func EvaluateAll(v state.View, r Request, scopes []ScopeRoles) []Judged {
 		}
 		return 1
 	})
-	judged := make([]Judged, 0, len(found))
-	for i := range found {
-		judged = append(judged, found[i].shown())
-	}
-	return judged
+	return slicesx.Map(found, func(c candidate) Judged { return c.shown() })
 }
 
 // candidate is a rule with the facts for which it matches, or was last evaluated.

@@ -1,6 +1,8 @@
 package rules
 
 import (
+	"cmp"
+
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
@@ -63,10 +65,7 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Rule]{
 
 // over returns the content of the rule after the update.
 func (in *UpdateInput) over(r *row) (body, *fault.Fault) {
-	effect, priority, conditions := r.Body.Effect, r.Body.Priority, r.Body.conditions()
-	if in.Effect != "" {
-		effect = in.Effect
-	}
+	effect, priority, conditions := cmp.Or(in.Effect, r.Body.Effect), r.Body.Priority, r.Body.conditions()
 	if in.Priority != nil {
 		priority = *in.Priority
 	}

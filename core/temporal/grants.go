@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/relation"
 	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/org"
@@ -83,10 +84,7 @@ func roleOf(v state.View, m *tenancy.Membership) string {
 
 // permissionsOf describes the status, the cluster permissions and the roles of a principal.
 func permissionsOf(p *identity.Principal) string {
-	parts := []string{p.Lifecycle}
-	for _, permission := range p.Permissions {
-		parts = append(parts, string(permission))
-	}
+	parts := append([]string{p.Lifecycle}, slicesx.Strings(p.Permissions)...)
 	for _, a := range p.Assigned {
 		parts = append(parts, withExpiry("role "+a.Role, a.ExpiresAt))
 	}

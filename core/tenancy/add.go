@@ -43,9 +43,7 @@ var Add = op.NewCommand(Ops, op.Spec[AddInput, Membership]{
 }, addMember)
 
 func (in *AddInput) validate() *fault.Fault {
-	if in.Role == "" {
-		in.Role = Viewer
-	}
+	in.Role = cmp.Or(in.Role, Viewer)
 	return CheckExpiry(in.Role, in.ExpiresAt)
 }
 

@@ -6,14 +6,6 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
-// CreateOrg creates an organization with the caller as its owner. Name and slug may be empty;
-// the slug must be unique.
-func CreateOrg(tx *op.Tx, name, slug string) (*Header, *Membership, *fault.Fault) {
-	h := &Header{Name: name, Slug: slug}
-	m, f := h.CreateOrg(tx)
-	return h, m, f
-}
-
 // CreateOrg creates an organization with the name, slug and settings in h. The caller becomes its
 // owner.
 func (h *Header) CreateOrg(tx *op.Tx) (*Membership, *fault.Fault) {

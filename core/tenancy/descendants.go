@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -87,9 +88,7 @@ func (d *descent) walk(parent urn.ID, depth int, path []urn.ID) bool {
 func (d *descent) cursor() op.Cursor {
 	words := make([]string, 0, MaxDepth+1)
 	words = append(words, strconv.Itoa(d.level))
-	for _, id := range d.path {
-		words = append(words, string(id))
-	}
+	words = append(words, slicesx.Strings(d.path)...)
 	return op.Cursor(strings.Join(words, " "))
 }
 

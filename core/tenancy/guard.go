@@ -1,6 +1,8 @@
 package tenancy
 
 import (
+	"cmp"
+
 	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
@@ -47,9 +49,7 @@ func succeed(tx *op.Tx, principal, transferTo urn.ID, named []identity.Successor
 	}
 	scopes, offered := soleOwnerOf(tx, principal)
 	for _, scope := range scopes {
-		if successors[scope.ID] == "" {
-			successors[scope.ID] = transferTo
-		}
+		successors[scope.ID] = cmp.Or(successors[scope.ID], transferTo)
 		if successors[scope.ID] == "" {
 			return soleOwnerError(scopes, successors)
 		}

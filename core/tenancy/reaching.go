@@ -5,6 +5,7 @@ import (
 	"iter"
 	"slices"
 
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
@@ -40,11 +41,7 @@ func SameScope(a, b urn.ID) bool { return a == b || keyOf(a) == keyOf(b) }
 func sortedIDs(keys []scopeKey) []urn.ID {
 	keys = slices.Clone(keys)
 	slices.SortFunc(keys, func(a, b scopeKey) int { return bytes.Compare(a[:], b[:]) })
-	ids := make([]urn.ID, 0, len(keys))
-	for _, k := range slices.Compact(keys) {
-		ids = append(ids, k.id())
-	}
-	return ids
+	return slicesx.Map(slices.Compact(keys), scopeKey.id)
 }
 
 // Reaching returns the memberships of the subject in the given scopes and in those below, in the

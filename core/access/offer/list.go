@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity/relation"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -28,11 +29,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[consent.Offer]]{
 		if _, id, ok := strings.Cut(p.Cursor, " "); ok {
 			p.Cursor = id
 		}
-		var prefixes []string
-		for _, s := range consent.Sources() {
-			prefixes = append(prefixes, s.Prefix)
-		}
-		return p.CheckCursor(prefixes...)
+		return p.CheckCursor(slicesx.Map(consent.Sources(), func(s consent.Source) string { return s.Prefix })...)
 	},
 }, func(v *op.View, in ListInput) (op.Page[consent.Offer], error) {
 	lastReceiver, lastID, _ := strings.Cut(in.Cursor, " ")

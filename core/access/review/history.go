@@ -1,6 +1,7 @@
 package review
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 
@@ -26,10 +27,7 @@ type HistoryInput struct {
 }
 
 func (in *HistoryInput) question() access.Question {
-	q := access.Question{PrincipalID: in.PrincipalID, Action: in.Action, ObjectID: in.ObjectID, ScopeID: in.ScopeID}
-	if q.Action == "" {
-		q.Action = "read"
-	}
+	q := access.Question{PrincipalID: in.PrincipalID, Action: cmp.Or(in.Action, "read"), ObjectID: in.ObjectID, ScopeID: in.ScopeID}
 	return q
 }
 
@@ -85,9 +83,7 @@ var History = op.NewQuery(Ops, op.Spec[HistoryInput, op.Page[AccessChange]]{
 	if err := q.Authorize(v); err != nil {
 		return op.Page[AccessChange]{}, err
 	}
-	if q.PrincipalID == "" {
-		q.PrincipalID = v.Caller.ID
-	}
+	q.PrincipalID = cmp.Or(q.PrincipalID, v.Caller.ID)
 	in.record(v, &q)
 	p, f := newPeriod(v, in.Since, in.Until)
 	if f != nil {

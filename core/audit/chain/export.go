@@ -2,6 +2,7 @@ package chain
 
 import (
 	"bufio"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -269,10 +270,7 @@ func (s *exportScan) openCheckpoint(g *Segment) {
 	if g.Checkpoint == "" {
 		return
 	}
-	verifierKey := s.export.VerifierKey
-	if verifierKey == "" {
-		verifierKey = g.VerifierKey
-	}
+	verifierKey := cmp.Or(s.export.VerifierKey, g.VerifierKey)
 	c, err := Open([]byte(g.Checkpoint), verifierKey)
 	if err != nil || c.Origin != g.Origin {
 		s.verifier.fail(g.From, Signature)
@@ -309,9 +307,4 @@ func (s *exportScan) end(line []byte) {
 }
 
 // SetPeaks sets the peaks.
-func (g *Segment) SetPeaks(peaks [][32]byte) {
-	g.Peaks = make([]tlog.Hash, len(peaks))
-	for i, p := range peaks {
-		g.Peaks[i] = p
-	}
-}
+func (g *Segment) SetPeaks(peaks [][32]byte) { g.Peaks = tlogHashes(peaks) }

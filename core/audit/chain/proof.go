@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"golang.org/x/mod/sumdb/tlog"
+
+	"github.com/weir-store/weir/core/slicesx"
 )
 
 // maxSizeBits limits sizes and indexes, so that they are exact in JSON.
@@ -46,11 +48,7 @@ func CheckGrowth(hashes [][32]byte, oldSize uint64, oldRoot [32]byte, c *Checkpo
 }
 
 func tlogHashes(hashes [][32]byte) []tlog.Hash {
-	converted := make([]tlog.Hash, len(hashes))
-	for i, h := range hashes {
-		converted[i] = h
-	}
-	return converted
+	return slicesx.Map(hashes, func(h [32]byte) tlog.Hash { return h })
 }
 
 const proofHeader = "c2sp.org/tlog-proof@v1\n"

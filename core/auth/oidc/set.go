@@ -1,6 +1,7 @@
 package oidc
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -8,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -48,14 +50,8 @@ func (in *Settings) prepare(env op.Env) error {
 // provider returns the next version of a provider with these settings.
 func (in *Settings) provider(tx *op.Tx, name urn.ID, before *Provider) (*Provider, *fault.Fault) {
 	p := &Provider{
-		Name: name, Title: in.Title, Issuer: in.Issuer, ClientID: in.ClientID, Secret: op.Sealed(in.Sealed), Redirects: in.Redirects,
-		Scopes: in.Scopes, JIT: in.JIT, Form: in.Form, Claim: in.Claim, Roles: in.Roles,
-	}
-	if p.Title == "" {
-		p.Title = string(name)
-	}
-	if p.JIT == "" {
-		p.JIT = jitOff
+		Name: name, Title: cmp.Or(in.Title, string(name)), Issuer: in.Issuer, ClientID: in.ClientID, Secret: op.Sealed(in.Sealed), Redirects: in.Redirects,
+		Scopes: in.Scopes, JIT: cmp.Or(in.JIT, jitOff), Form: in.Form, Claim: in.Claim, Roles: in.Roles,
 	}
 	if in.Scopes == nil {
 		p.Scopes = []string{"email", "profile"}
@@ -226,11 +222,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, Providers]{
 	Access:  op.Holding("read", op.Administer),
 	Result:  Providers{[]Provider{example}},
 }, func(v *op.View, _ ListInput) (Providers, error) {
-	out := Providers{Providers: []Provider{}}
-	for _, p := range allEnabled(v) {
-		out.Providers = append(out.Providers, *p)
-	}
-	return out, nil
+	return Providers{Providers: slicesx.Map(allEnabled(v), func(p *Provider) Provider { return *p })}, nil
 })
 
 // LoginProvider is an identity provider for a login page.
@@ -267,10 +259,7 @@ var ListLoginProviders = op.NewQuery(Ops, op.Spec[ListLoginProvidersInput, Login
 		}
 		return out, nil
 	}
-	for _, p := range allEnabled(v) {
-		out.Providers = append(out.Providers, p.loginProvider())
-	}
-	return out, nil
+	return LoginProviders{Providers: slicesx.Map(allEnabled(v), (*Provider).loginProvider)}, nil
 })
 
 func (p *Provider) loginProvider() LoginProvider {

@@ -1,6 +1,7 @@
 package exchange
 
 import (
+	"cmp"
 	"encoding/base64"
 	"encoding/hex"
 	"slices"
@@ -85,9 +86,7 @@ func (r *receiver) receive(a *Arrival, contents []Sealed) uint64 {
 	row.Sequence = c.Record(r.tx, c.PrincipalID(), wire.ActionReceipt, body, append(row.facts(), connector.FactsOf(a.Statement)...)...)
 	row.put(r.tx)
 	for _, i := range r.written {
-		if i.Receipt == 0 {
-			i.Receipt = row.Sequence
-		}
+		i.Receipt = cmp.Or(i.Receipt, row.Sequence)
 		imports.Insert(r.tx.Tx, i)
 	}
 	f.Log, f.In.Last, f.In.Outcomes = a.Statement.Head, wire.Mark{Epoch: a.Epoch, Number: a.Last()}, f.In.Outcomes.Plus(outcomes(&a.Batch, &receipt))

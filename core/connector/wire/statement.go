@@ -14,6 +14,7 @@ import (
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -200,11 +201,7 @@ type Growth struct {
 
 // NewGrowth encodes a consistency proof.
 func NewGrowth(from uint64, hashes [][32]byte) Growth {
-	g := Growth{From: from, Hashes: make([]string, len(hashes))}
-	for i := range hashes {
-		g.Hashes[i] = base64.StdEncoding.EncodeToString(hashes[i][:])
-	}
-	return g
+	return Growth{From: from, Hashes: slicesx.Map(hashes, func(h [32]byte) string { return base64.StdEncoding.EncodeToString(h[:]) })}
 }
 
 // MemberFork is the member of a fault that contains a checkpoint which contradicts the stored one.

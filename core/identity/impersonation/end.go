@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -149,10 +150,7 @@ var _ = op.NewDeadline(Ops, deadline.ForCommand(Expire, func(ids []urn.ID) Expir
 // expiries yields the times at which the open impersonations end, earliest first.
 func expiries(v state.View, yield func(state.Time, string) bool) {
 	all := listOpen(v)
-	ends := make([]deadline.Key, len(all))
-	for i, r := range all {
-		ends[i] = deadline.Key{At: r.endsAt(v), ID: string(r.ID)}
-	}
+	ends := slicesx.Map(all, func(r *Record) deadline.Key { return deadline.Key{At: r.endsAt(v), ID: string(r.ID)} })
 	slices.SortStableFunc(ends, func(a, b deadline.Key) int { return cmp.Compare(a.At, b.At) })
 	for _, end := range ends {
 		if !yield(end.At, end.ID) {

@@ -1,6 +1,7 @@
 package impersonation
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -80,15 +81,10 @@ var Start = op.NewCommand(Ops, op.Spec[StartInput, op.Impersonation]{
 	},
 }, func(tx *op.Tx, in StartInput) (op.Impersonation, error) {
 	r := &Record{
-		ActorID: tx.Caller.ID, CredentialID: tx.Caller.Credential, UserID: in.UserID, Mode: in.Mode, Reason: in.Reason, Ticket: in.Ticket,
+		ActorID: tx.Caller.ID, CredentialID: tx.Caller.Credential, UserID: in.UserID, Mode: cmp.Or(in.Mode, ModeRead), Reason: in.Reason, Ticket: in.Ticket,
 		Address: in.Address, Agent: in.Agent, Incarnation: incarnation(tx),
 	}
-	if r.Mode == "" {
-		r.Mode = ModeRead
-	}
-	if in.Seconds == 0 {
-		in.Seconds = defaultSeconds
-	}
+	in.Seconds = cmp.Or(in.Seconds, defaultSeconds)
 	if err := r.check(tx); err != nil {
 		return op.Impersonation{}, err
 	}

@@ -2,6 +2,7 @@ package relation
 
 import (
 	"bytes"
+	"cmp"
 
 	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/fault"
@@ -41,9 +42,7 @@ var Add = op.NewCommand(Ops, op.Spec[AddInput, Relationship]{
 	Result:  example,
 	Undo:    op.Reversible("relationship.remove"),
 	Validate: func(in *AddInput) *fault.Fault {
-		if in.Label == "" {
-			in.Label = MemberOf
-		}
+		in.Label = cmp.Or(in.Label, MemberOf)
 		if in.ParentID == in.ChildID {
 			return fault.InvalidAs("/child_id", "self", "must differ from parent_id")
 		}

@@ -1,6 +1,7 @@
 package relation
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/weir-store/weir/core/fault"
@@ -146,10 +147,7 @@ type groupIndex struct{ found, level int }
 // step appends the groups directly above a principal or group to next.
 func (w *groupSearch) step(from *Group, next []Group) []Group {
 	w.eachGroup(from.ID, func(r *Relationship) bool {
-		g := Group{ID: r.ParentID, RelationshipID: from.RelationshipID, Since: max(from.Since, r.activeSince())}
-		if g.RelationshipID == "" {
-			g.RelationshipID = r.ID
-		}
+		g := Group{ID: r.ParentID, RelationshipID: cmp.Or(from.RelationshipID, r.ID), Since: max(from.Since, r.activeSince())}
 		if r.OrgID != "" {
 			if lifecycle, until := r.inStay(w.view, 0); w.ended || lifecycle == identity.Active {
 				g.Until = until

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
@@ -16,13 +17,7 @@ import (
 type Position []urn.ID
 
 // Cursor returns the IDs separated by spaces.
-func (p Position) Cursor() op.Cursor {
-	words := make([]string, len(p))
-	for i, id := range p {
-		words[i] = string(id)
-	}
-	return op.Cursor(strings.Join(words, " "))
-}
+func (p Position) Cursor() op.Cursor { return op.Cursor(strings.Join(slicesx.Strings(p), " ")) }
 
 // ParsePosition is the inverse of Position.Cursor.
 func ParsePosition(cursor string) (p Position) {

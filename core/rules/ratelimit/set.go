@@ -1,6 +1,7 @@
 package ratelimit
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -63,10 +64,7 @@ var Set = op.NewCommand(Ops, op.Spec[SetInput, Limit]{
 	if !had && len(set(tx)) == maxLimits {
 		return Limit{}, fault.New(fault.LimitExceeded, "a cluster can have at most %d limits; reuse the name of a disabled one", maxLimits)
 	}
-	l := Limit{Name: in.Name, Units: *in.Units, Window: in.Window, Class: in.Class, Operation: in.Operation, OrgID: in.OrgID, PrincipalID: in.PrincipalID}
-	if l.Window == 0 {
-		l.Window = 60
-	}
+	l := Limit{Name: in.Name, Units: *in.Units, Window: cmp.Or(in.Window, 60), Class: in.Class, Operation: in.Operation, OrgID: in.OrgID, PrincipalID: in.PrincipalID}
 	r := op.Record{Action: "update", Entity: Entity, TargetID: urn.ID(in.Name), ScopeID: in.OrgID}
 	if had {
 		if l.content() == before.content() {

@@ -1,6 +1,7 @@
 package job
 
 import (
+	"cmp"
 	"strconv"
 
 	"github.com/weir-store/weir/core/fault"
@@ -66,10 +67,7 @@ var Enqueue = op.NewCommand(Ops, op.Spec[EnqueueInput, NewJob]{
 })
 
 func (b *Batch) enqueue(in *EnqueueInput, o Origin) (j *row, created bool, _ error) {
-	at := in.AvailableAt
-	if at == 0 {
-		at = b.tx.Time() + seconds(in.DelaySeconds)
-	}
+	at := cmp.Or(in.AvailableAt, b.tx.Time()+seconds(in.DelaySeconds))
 	if at > b.tx.Time()+seconds(maxDelay) {
 		return nil, false, invalid("/available_at", "must be at most 366 days ahead")
 	}

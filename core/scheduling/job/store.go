@@ -95,8 +95,3 @@ func (j *row) item() *index.Item {
 		Status: j.Status, ConcurrencyKey: j.ConcurrencyKey, Priority: j.Priority, AvailableAt: j.AvailableAt, Until: until, Indexed: j.Indexed,
 	}
 }
-
-// OfSchedule returns the numbers of queued and of running jobs of a schedule.
-func OfSchedule(v state.View, schedule urn.ID) (queued, running int) {
-	return index.Open(v).OfSchedule(schedule)
-}

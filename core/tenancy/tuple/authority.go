@@ -147,7 +147,7 @@ func (p *party) isManager(object urn.ID) bool {
 	}
 	return slices.ContainsFunc([]tenancy.Role{tenancy.Owner, tenancy.Admin}, func(role tenancy.Role) bool {
 		if ours {
-			_, ok := direct(p.v.Now, Key{p.id, string(role), object}, p.v.Time)
+			_, ok := Holds(p.v.Now, Key{p.id, string(role), object}, p.v.Time)
 			return ok
 		}
 		_, ok, f := find(object, string(role))

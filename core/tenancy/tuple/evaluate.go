@@ -52,7 +52,7 @@ func (e *evaluation) step(n node, depth int64) (tuple urn.ID, ok bool, f *fault.
 	if depth > 0 && depth > e.bounds().TupleDepth {
 		return "", false, limitError("max_depth", e.limits.TupleDepth)
 	}
-	if tuple, ok := direct(e.view, Key{e.subject, n.relation, n.object}, e.at); ok {
+	if tuple, ok := Holds(e.view, Key{e.subject, n.relation, n.object}, e.at); ok {
 		return tuple, true, nil
 	}
 	branches := e.branches(n)

@@ -36,12 +36,9 @@ func findImplied(v state.View, k Key, at state.Time) (tuple urn.ID, ok bool) {
 	return "", false
 }
 
-// Holds returns the relationship for a key if it is in effect at a time. It does not apply
-// relationship rules.
-func Holds(v state.View, k Key, at state.Time) (tuple urn.ID, ok bool) { return direct(v, k, at) }
-
-// direct returns the relationship for a key if it is in effect, or the relationship of one of the subject's groups.
-func direct(v state.View, k Key, at state.Time) (tuple urn.ID, ok bool) {
+// Holds returns the relationship for a key if it is in effect at a time, or the relationship of one of the
+// subject's groups. It does not apply relationship rules.
+func Holds(v state.View, k Key, at state.Time) (tuple urn.ID, ok bool) {
 	if k.managed() {
 		return findImplied(v, k, at)
 	}

@@ -21,7 +21,7 @@ func (e *evaluation) search(object urn.ID, relation string) (tuple urn.ID, ok bo
 		}
 		var next []node
 		for _, n := range level {
-			if tuple, ok := direct(e.view, Key{e.subject, n.relation, n.object}, e.at); ok {
+			if tuple, ok := Holds(e.view, Key{e.subject, n.relation, n.object}, e.at); ok {
 				return tuple, true, nil
 			}
 			if decided(kind(n.object), n.relation) {
