@@ -36,7 +36,7 @@ var example = Bookmark{record.ExampleHeader("snp", "manual"), "https://example.c
 type CreateInput struct {
 	Name    string `json:"name" op:"required,compared,min=1,max=128" doc:"its name"`
 	ScopeID urn.ID `json:"scope_id,omitempty" op:"id=scp|org" doc:"the scope whose readers see it"`
-	URL     string `json:"url" op:"required,min=1,max=2048" doc:"the link"`
+	URL     string `json:"url" op:"required,compared,min=1,max=2048" doc:"the link"`
 }
 
 // Create creates a bookmark.
@@ -69,7 +69,7 @@ var List = op.NewQuery(Ops, op.Spec[record.ListInput, op.Page[Bookmark]]{
 type UpdateInput struct {
 	Input
 	Name string `json:"name,omitempty" op:"compared,min=1,max=128" doc:"its name"`
-	URL  string `json:"url,omitempty" op:"min=1,max=2048" doc:"the link"`
+	URL  string `json:"url,omitempty" op:"compared,min=1,max=2048" doc:"the link"`
 }
 
 // Update changes a bookmark.
