@@ -91,7 +91,7 @@ func newVerify(target *remote.Target) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		if err := show(c, target, report); err != nil {
+		if err := target.Print(c, report); err != nil {
 			return err
 		}
 		switch {
@@ -133,7 +133,7 @@ func verifyEach(c *cobra.Command, target *remote.Target, in audit.VerifyInput) e
 	if err != nil {
 		return err
 	}
-	if err := show(c, target, comparison); err != nil {
+	if err := target.Print(c, comparison); err != nil {
 		return err
 	}
 	if !comparison.Valid {

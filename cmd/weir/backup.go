@@ -162,7 +162,7 @@ func newBackupCreate(target *remote.Target) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		if err := show(c, target, summaryOf(m)); err != nil || !target.Output.ForPeople() {
+		if err := target.Print(c, summaryOf(m)); err != nil || !target.Output.ForPeople() {
 			return err
 		}
 		_, err = fmt.Fprintf(c.ErrOrStderr(), "%s\nnext: weir backup verify %s --id %s\n", rate, args[0], m.ID)
@@ -268,7 +268,7 @@ func newBackupList(target *remote.Target) *cobra.Command {
 				lines.Items = append(lines.Items, summaryOf(l.Manifest))
 			}
 		}
-		return show(c, target, lines)
+		return target.Print(c, lines)
 	}
 	return c
 }

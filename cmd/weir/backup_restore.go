@@ -82,7 +82,7 @@ func newBackupRestore(target *remote.Target) *cobra.Command {
 		case err != nil:
 			return keyrings.Explain(damaged(err))
 		}
-		if err := show(c, target, restored); err != nil || !target.Output.ForPeople() {
+		if err := target.Print(c, restored); err != nil || !target.Output.ForPeople() {
 			return err
 		}
 		_, err = fmt.Fprintf(c.ErrOrStderr(), "next: weir serve --node-id %s --data %s --bootstrap-expect 1 ..., with a new cluster key\n"+

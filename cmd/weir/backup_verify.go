@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -81,11 +80,7 @@ func newBackupVerify(target *remote.Target) *cobra.Command {
 		if err != nil {
 			return keyrings.Explain(err)
 		}
-		if !target.Output.ForPeople() {
-			err = show(c, target, report)
-		} else {
-			err = report.write(c.OutOrStdout())
-		}
+		err = target.Report(c, report, report.text())
 		if err == nil && !report.Valid {
 			err = fault.New(fault.BackupDamaged, "the backup is damaged; the report names the problem")
 		}
@@ -174,8 +169,8 @@ func (r *backupReport) look(ctx context.Context, u *offline.Unpacked) error {
 	return nil
 }
 
-// write prints the report as text.
-func (r *backupReport) write(w io.Writer) error {
+// text returns the report as text.
+func (r *backupReport) text() string {
 	var b strings.Builder
 	rows := [][]string{
 		{"BACKUP", r.Backup.ID},
@@ -200,10 +195,7 @@ func (r *backupReport) write(w io.Writer) error {
 		b.WriteString("\n")
 	}
 	if r.Compliance != nil {
-		b.WriteString("\n")
-		if err := r.Compliance.write(&b); err != nil {
-			return err
-		}
+		b.WriteString("\n" + r.Compliance.text())
 	}
 	verdict := "the backup can be restored"
 	if !r.Valid {
@@ -211,7 +203,5 @@ func (r *backupReport) write(w io.Writer) error {
 	} else if r.unopened != nil {
 		verdict = "the backup is intact, but this keyring does NOT open its sealed content"
 	}
-	fmt.Fprintf(&b, "\n%s\n", verdict)
-	_, err := io.WriteString(w, b.String())
-	return err
+	return b.String() + "\n" + verdict + "\n"
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
 	"strconv"
@@ -38,21 +37,12 @@ func newScrub(target *remote.Target) *cobra.Command {
 		Example: "  weir cluster scrub\n  weir cluster scrub --node-id n2 --output json",
 	}
 	c.Flags().StringVar(&in.NodeID, "node-id", "", "node to scrub (default: all nodes)")
-	c.RunE = func(c *cobra.Command, _ []string) error {
-		runner, _, err := target.Connect(false)
+	c.RunE = target.RunE(func(c *cobra.Command, _ []string, runner op.Runner) error {
+		done, err := awaitScrub(c.Context(), runner, in)
 		if err != nil {
 			return err
 		}
-		done, err := awaitScrub(c.Context(), target.Patient(runner), in)
-		if err != nil {
-			return err
-		}
-		if !target.Output.ForPeople() {
-			err = show(c, target, done)
-		} else {
-			err = writeScrubs(c.OutOrStdout(), done)
-		}
-		if err != nil {
+		if err := target.Report(c, done, describeScrubs(done)); err != nil {
 			return err
 		}
 		for _, s := range done.Nodes {
@@ -61,7 +51,7 @@ func newScrub(target *remote.Target) *cobra.Command {
 			}
 		}
 		return nil
-	}
+	})
 	return c
 }
 
@@ -91,7 +81,7 @@ func awaitScrub(ctx context.Context, runner op.Runner, in system.ScrubInput) (sy
 	return now, err
 }
 
-func writeScrubs(w io.Writer, s system.Scrubs) error {
+func describeScrubs(s system.Scrubs) string {
 	rows := [][]string{{"NODE", "RESULT", "ENDED", "MIB", "STATES EQUAL AT"}}
 	for _, n := range s.Nodes {
 		result := "no damage found"
@@ -110,8 +100,7 @@ func writeScrubs(w io.Writer, s system.Scrubs) error {
 		}
 		rows = append(rows, []string{n.NodeID, result, ended, strconv.FormatInt(n.Bytes>>20, 10), compared})
 	}
-	_, err := io.WriteString(w, output.Columns(rows))
-	return err
+	return output.Columns(rows)
 }
 
 func newHeal(target *remote.Target) *cobra.Command {
@@ -142,10 +131,7 @@ func newHeal(target *remote.Target) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		if !target.Output.ForPeople() {
-			return show(c, target, healedParts{healed.Aside, healed.Moved, healed.Again})
-		}
-		return writeHealed(c.OutOrStdout(), healed)
+		return target.Report(c, healedParts{healed.Aside, healed.Moved, healed.Again}, describeHealed(healed))
 	}
 	return c
 }
@@ -158,7 +144,7 @@ type healedParts struct {
 	Keeps bool     `json:"keeps_place"`
 }
 
-func writeHealed(w io.Writer, h *damage.Healed) error {
+func describeHealed(h *damage.Healed) string {
 	text := "Moved to " + h.Aside + ":\n  " + strings.Join(h.Moved, "\n  ") + "\n"
 	if h.Again {
 		text += "\nThe Raft log and the vote are intact. Start the node: it rebuilds its state from its log or from another node.\n"
@@ -166,7 +152,5 @@ func writeHealed(w io.Writer, h *damage.Healed) error {
 		text += "\nThe Raft log or the vote is damaged, so the node must join as a new server. Run on another node:\n" +
 			"  weir cluster remove " + h.Node + "\nthen start this node: it joins, copies the state and becomes a voter.\n"
 	}
-	text += "Delete " + h.Aside + " when the node is ready and you no longer need the damaged files.\n"
-	_, err := io.WriteString(w, text)
-	return err
+	return text + "Delete " + h.Aside + " when the node is ready and you no longer need the damaged files.\n"
 }

@@ -39,11 +39,7 @@ func newCompact(target *remote.Target) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		if !target.Output.ForPeople() {
-			return show(c, target, compaction{before, after})
-		}
-		_, err = fmt.Fprintf(c.OutOrStdout(), "The state took %s and now takes %s.\n", bytesize.Format(before), bytesize.Format(after))
-		return err
+		return target.Report(c, compaction{before, after}, fmt.Sprintf("The state took %s and now takes %s.\n", bytesize.Format(before), bytesize.Format(after)))
 	}
 	return c
 }

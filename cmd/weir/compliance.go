@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"io"
 	"os"
 	"strconv"
 	"strings"
@@ -56,12 +55,7 @@ func newCheck(target *remote.Target) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		if !target.Output.ForPeople() {
-			err = show(c, target, report)
-		} else {
-			err = report.write(c.OutOrStdout())
-		}
-		if err != nil || report.Passed {
+		if err := target.Report(c, report, report.text()); err != nil || report.Passed {
 			return err
 		}
 		return errViolated
@@ -167,8 +161,8 @@ func compareNodes(ctx context.Context, runner op.Runner, endpoint remote.Endpoin
 	return r
 }
 
-// write prints the report as text.
-func (r *checkReport) write(w io.Writer) error {
+// text returns the report as text.
+func (r *checkReport) text() string {
 	marks := map[string]string{compliance.Passed: "ok", compliance.Failed: "FAILED", compliance.NotApplicable: "-", compliance.Unfinished: "unfinished"}
 	rows := [][]string{{"CHECK", "RESULT", "CHECKED", "DETAILS"}}
 	for _, x := range r.Checks {
@@ -191,9 +185,7 @@ func (r *checkReport) write(w io.Writer) error {
 	if !r.Passed {
 		verdict = "invariants are violated"
 	}
-	fmt.Fprintf(&b, "\n%s\n", verdict)
-	_, err := io.WriteString(w, b.String())
-	return err
+	return b.String() + "\n" + verdict + "\n"
 }
 
 // newFuzz returns the hidden command weir compliance fuzz.
@@ -225,12 +217,7 @@ func newFuzz(target *remote.Target) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		if !target.Output.ForPeople() {
-			err = show(c, target, result)
-		} else {
-			_, err = io.WriteString(c.OutOrStdout(), result.String())
-		}
-		if err != nil || len(result.Violations) == 0 {
+		if err := target.Report(c, result, result.String()); err != nil || len(result.Violations) == 0 {
 			return err
 		}
 		return errViolated

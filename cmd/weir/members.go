@@ -2,7 +2,6 @@ package main
 
 import (
 	"fmt"
-	"io"
 	"slices"
 	"strconv"
 	"strings"
@@ -49,28 +48,24 @@ func newRecover(target *remote.Target) *cobra.Command {
 		default:
 			return &failure.UsageError{Key: "--accept-loss", Problem: "is not the cluster id of this directory", Fix: "run the command without it, and check that this is the right directory"}
 		}
-		if !target.Output.ForPeople() {
-			return show(c, target, r)
-		}
 		others := "no other members"
 		if len(r.Others) > 0 {
 			others = strings.Join(r.Others, ", ")
 		}
-		w := c.OutOrStdout()
-		_, err = io.WriteString(w, output.Columns([][]string{
+		text := output.Columns([][]string{
 			{"cluster", r.Cluster},
 			{"node", r.Node},
 			{"last log index", strconv.FormatUint(r.Index, 10)},
 			{"unconfirmed", fmt.Sprintf("%d log entries that the others may not have accepted", r.Unsure)},
 			{"members to drop", others},
-		}))
-		if err == nil && accept == "" {
-			_, err = fmt.Fprintf(w, "\nNothing was changed. If %s cannot be repaired, and no remaining node has a higher log index, run:\n  weir cluster recover --data %s --accept-loss %s\n", others, data, r.Cluster)
-		} else if err == nil {
-			_, err = fmt.Fprintf(w, "\n%s is now the only member. Start it with its previous flags; it ignores --bootstrap-expect and does not wait for the nodes in --join.\n"+
+		})
+		if accept == "" {
+			text += fmt.Sprintf("\nNothing was changed. If %s cannot be repaired, and no remaining node has a higher log index, run:\n  weir cluster recover --data %s --accept-loss %s\n", others, data, r.Cluster)
+		} else {
+			text += fmt.Sprintf("\n%s is now the only member. Start it with its previous flags; it ignores --bootstrap-expect and does not wait for the nodes in --join.\n"+
 				"Once it is ready, start other nodes with empty directories, with --join pointing to this node, and without --bootstrap-expect.\n", r.Node)
 		}
-		return err
+		return target.Report(c, r, text)
 	}
 	return c
 }

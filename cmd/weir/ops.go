@@ -38,11 +38,7 @@ func newOps(target *remote.Target) *cobra.Command {
 				l := operation{o.Name, o.Kind.String(), strings.TrimSpace(o.Method + " " + o.Path), o.Summary}
 				list, rows = append(list, l), append(rows, []string{l.Operation, l.Kind, l.Route, l.Summary})
 			}
-			if !target.Output.ForPeople() {
-				return show(c, target, list)
-			}
-			_, err := io.WriteString(c.OutOrStdout(), output.Columns(rows))
-			return err
+			return target.Report(c, list, output.Columns(rows))
 		},
 	}
 	list.Flags().VarP(&target.Output, "output", "o", output.Usage)

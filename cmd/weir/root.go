@@ -23,7 +23,6 @@ import (
 	"github.com/weir-store/weir/cmd/weir/team"
 	"github.com/weir-store/weir/cmd/weir/verbs"
 	"github.com/weir-store/weir/core"
-	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/internal/buildinfo"
 	"github.com/weir-store/weir/transport/sample"
@@ -148,22 +147,9 @@ func newVersion(target *remote.Target) *cobra.Command {
 	c := &cobra.Command{
 		Use: "version", Short: "Show the version of this program", Args: noArguments,
 		RunE: func(c *cobra.Command, _ []string) error {
-			if !target.Output.ForPeople() {
-				return show(c, target, version{buildinfo.Version(), system.Level})
-			}
-			_, err := fmt.Fprintln(c.OutOrStdout(), "weir", buildinfo.Version())
-			return err
+			return target.Report(c, version{buildinfo.Version(), system.Level}, "weir "+buildinfo.Version()+"\n")
 		},
 	}
 	c.Flags().VarP(&target.Output, "output", "o", output.Usage)
 	return c
-}
-
-// show prints v in the selected format.
-func show(c *cobra.Command, target *remote.Target, v any) error {
-	raw, err := op.Marshal(v)
-	if err != nil {
-		return err
-	}
-	return output.Show(c.OutOrStdout(), target.Output, raw)
 }

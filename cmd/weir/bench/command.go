@@ -144,11 +144,7 @@ func printReports(c *cobra.Command, target *remote.Target, reports []*Report, pi
 		if target.Output.ForPeople() {
 			continue
 		}
-		raw, err := op.Marshal(r)
-		if err == nil {
-			err = output.Show(c.OutOrStdout(), target.Output, raw)
-		}
-		if err != nil {
+		if err := target.Print(c, r); err != nil {
 			return err
 		}
 	}

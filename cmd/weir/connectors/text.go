@@ -9,7 +9,6 @@ import (
 
 	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/core/connector"
-	"github.com/weir-store/weir/core/op"
 )
 
 // show prints the text in the default format, and otherwise the value in the selected format.
@@ -18,11 +17,7 @@ func show(c *cobra.Command, format output.Format, v any, text string) error {
 		_, err := io.WriteString(c.OutOrStdout(), text)
 		return err
 	}
-	raw, err := op.Marshal(v)
-	if err != nil {
-		return err
-	}
-	return output.Show(c.OutOrStdout(), format, raw)
+	return output.Print(c.OutOrStdout(), format, v)
 }
 
 // table aligns rows, except for those that are only a label. It cleans all cells, since they can contain text of the partner.

@@ -10,7 +10,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/weir-store/weir/cmd/weir/failure"
-	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/cmd/weir/verbs"
 	"github.com/weir-store/weir/core/fault"
@@ -62,7 +61,7 @@ func newInit(target *remote.Target) *cobra.Command {
 			if err != nil {
 				return &failure.CallError{Err: err}
 			}
-			return show(c, target, s)
+			return target.Print(c, s)
 		},
 	}
 }
@@ -154,17 +153,13 @@ func readLevels(ctx context.Context, runner op.Runner) (levels, error) {
 func newVersion(target *remote.Target) *cobra.Command {
 	return &cobra.Command{
 		Use: "version", Short: "Show the feature level in force, and the newest that every node supports",
-		RunE: func(c *cobra.Command, _ []string) error {
-			runner, _, err := target.Connect(false)
+		RunE: target.RunE(func(c *cobra.Command, _ []string, runner op.Runner) error {
+			l, err := readLevels(c.Context(), runner)
 			if err != nil {
 				return err
 			}
-			l, err := readLevels(c.Context(), target.Patient(runner))
-			if err != nil {
-				return err
-			}
-			return show(c, target, l)
-		},
+			return target.Print(c, l)
+		}),
 	}
 }
 
@@ -178,12 +173,7 @@ func newMigrate(target *remote.Target) *cobra.Command {
 		Example: "  weir db migrate\n  weir db migrate --to 2",
 	}
 	c.Flags().Uint64Var(&to, "to", 0, "target level (default: the newest that every node supports)")
-	c.RunE = func(c *cobra.Command, _ []string) error {
-		runner, _, err := target.Connect(false)
-		if err != nil {
-			return err
-		}
-		runner = target.Patient(runner)
+	c.RunE = target.RunE(func(c *cobra.Command, _ []string, runner op.Runner) error {
 		l, err := readLevels(c.Context(), runner)
 		if err != nil {
 			return err
@@ -204,11 +194,11 @@ func newMigrate(target *remote.Target) *cobra.Command {
 			}
 			done.Level = raised.Level
 		}
-		if err := show(c, target, done); err != nil || done.Before >= keys.Since || done.Level < keys.Since {
+		if err := target.Print(c, done); err != nil || done.Before >= keys.Since || done.Level < keys.Since {
 			return err
 		}
 		return reportKeyring(c, target, runner)
-	}
+	})
 	return c
 }
 
@@ -251,12 +241,7 @@ func newRollback(target *remote.Target) *cobra.Command {
 		Long: "A feature level in force cannot be lowered, because older versions cannot read the log: the store rejects the\n" +
 			"request and changes nothing. Before a level is raised there is nothing to roll back: start the older version.\n" +
 			"Afterwards, restore a backup from before: weir db restore.\n\nTo revert changes of data, see weir rollback --help.",
-		RunE: func(c *cobra.Command, _ []string) error {
-			runner, _, err := target.Connect(false)
-			if err != nil {
-				return err
-			}
-			runner = target.Patient(runner)
+		RunE: target.RunE(func(c *cobra.Command, _ []string, runner op.Runner) error {
 			s, err := system.StatusQuery.Call(c.Context(), runner, system.StatusInput{})
 			if err != nil {
 				return &failure.CallError{Err: err}
@@ -271,16 +256,7 @@ func newRollback(target *remote.Target) *cobra.Command {
 			if err != nil {
 				return &failure.CallError{Err: err}
 			}
-			return show(c, target, done)
-		},
+			return target.Print(c, done)
+		}),
 	}
-}
-
-// show prints v in the selected format.
-func show(c *cobra.Command, target *remote.Target, v any) error {
-	raw, err := op.Marshal(v)
-	if err != nil {
-		return err
-	}
-	return output.Show(c.OutOrStdout(), target.Output, raw)
 }

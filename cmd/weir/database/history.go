@@ -31,17 +31,13 @@ func newHistory(target *remote.Target) *cobra.Command {
 		Long: "History reads the audit trail and requires permission to do so. The first level is the one that the cluster was\n" +
 			"created with.",
 		Example: "  weir db history",
-		RunE: func(c *cobra.Command, _ []string) error {
-			runner, _, err := target.Connect(false)
-			if err != nil {
-				return err
-			}
-			periods, err := history(c.Context(), target.Patient(runner))
+		RunE: target.RunE(func(c *cobra.Command, _ []string, runner op.Runner) error {
+			periods, err := history(c.Context(), runner)
 			if err != nil {
 				return &failure.CallError{Err: err}
 			}
-			return show(c, target, periods)
-		},
+			return target.Print(c, periods)
+		}),
 	}
 }
 

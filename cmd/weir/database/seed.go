@@ -56,7 +56,7 @@ func newSeed(target *remote.Target) *cobra.Command {
 		if err != nil {
 			return &failure.CallError{Err: err}
 		}
-		return show(c, target, done)
+		return target.Print(c, done)
 	}
 	return c
 }

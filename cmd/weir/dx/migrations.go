@@ -4,7 +4,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/weir-store/weir/cmd/weir/failure"
-	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
@@ -32,12 +31,8 @@ func newMigrations(target *remote.Target) *cobra.Command {
 			"migrate can raise once every node runs this program; until then each node can return to its old version.",
 		Example: "  weir dx migrations check --server https://weir.example:8420",
 	}
-	check.RunE = func(c *cobra.Command, _ []string) error {
-		runner, _, err := target.Connect(false)
-		if err != nil {
-			return err
-		}
-		s, err := system.StatusQuery.Call(c.Context(), target.Patient(runner), system.StatusInput{})
+	check.RunE = target.RunE(func(c *cobra.Command, _ []string, runner op.Runner) error {
+		s, err := system.StatusQuery.Call(c.Context(), runner, system.StatusInput{})
 		if err != nil {
 			return &failure.CallError{Err: err}
 		}
@@ -45,12 +40,8 @@ func newMigrations(target *remote.Target) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		raw, err := op.Marshal(m)
-		if err != nil {
-			return err
-		}
-		return output.Show(c.OutOrStdout(), target.Output, raw)
-	}
+		return target.Print(c, m)
+	})
 	c.AddCommand(check)
 	return c
 }

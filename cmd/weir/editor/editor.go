@@ -16,7 +16,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/weir-store/weir/cmd/weir/failure"
-	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
@@ -36,12 +35,8 @@ func Command(target *remote.Target) *cobra.Command {
 		Example: "  weir object edit obj_01890a5d0c1e7000a000000000000003\n  EDITOR='code --wait' weir object edit obj_01890a5d0c1e7000a000000000000003",
 	}
 	c.Flags().StringVar(&reason, "reason", "", "reason for the change, kept in the history")
-	c.RunE = func(c *cobra.Command, args []string) error {
-		runner, _, err := target.Connect(false)
-		if err != nil {
-			return err
-		}
-		runner = target.Patient(runner) // the time in the editor does not count
+	c.RunE = target.RunE(func(c *cobra.Command, args []string, runner op.Runner) error {
+		// The time in the editor does not count towards the timeout.
 		now, err := objects.Get.Call(c.Context(), runner, objects.GetInput{ID: urn.ID(args[0])})
 		if err != nil {
 			return &failure.CallError{Flags: map[string]string{"id": "ID"}, Err: err}
@@ -61,12 +56,8 @@ func Command(target *remote.Target) *cobra.Command {
 		if changed.Version == now.Version {
 			c.PrintErrln("no changes")
 		}
-		raw, err := op.Marshal(changed)
-		if err != nil {
-			return err
-		}
-		return output.Show(c.OutOrStdout(), target.Output, raw)
-	}
+		return target.Print(c, changed)
+	})
 	return c
 }
 

@@ -18,7 +18,6 @@ import (
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/core/fault"
-	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/docs"
 	"github.com/weir-store/weir/transport/manual"
 )
@@ -39,7 +38,7 @@ func Command(format *output.Format) *cobra.Command {
 				if err != nil {
 					return err
 				}
-				return show(c, *format, m.Pages())
+				return output.Print(c.OutOrStdout(), *format, m.Pages())
 			},
 		},
 		&cobra.Command{
@@ -64,7 +63,7 @@ func Command(format *output.Format) *cobra.Command {
 				if err != nil {
 					return err
 				}
-				return show(c, *format, m.Search(strings.Join(args, " ")))
+				return output.Print(c.OutOrStdout(), *format, m.Search(strings.Join(args, " ")))
 			},
 		},
 		newServe(),
@@ -98,14 +97,6 @@ func open() (*manual.Manual, error) {
 		return m, err
 	}
 	return manual.Open(docs.Files)
-}
-
-func show(c *cobra.Command, f output.Format, v any) error {
-	raw, err := op.Marshal(v)
-	if err != nil {
-		return err
-	}
-	return output.Show(c.OutOrStdout(), f, raw)
 }
 
 func newServe() *cobra.Command {

@@ -12,7 +12,6 @@ import (
 
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/output"
-	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/internal/atomicfile"
 	"github.com/weir-store/weir/internal/textfile"
 	"github.com/weir-store/weir/server/keyring"
@@ -129,10 +128,7 @@ func write(unlocked *keyring.Unlocked, path, out string) error {
 }
 
 func (r recovered) show(c *cobra.Command, format output.Format) error {
-	raw, err := op.Marshal(r)
-	if err == nil {
-		err = output.Show(c.OutOrStdout(), format, raw)
-	}
+	err := output.Print(c.OutOrStdout(), format, r)
 	if err == nil && len(r.Wrappers) == 0 {
 		_, err = fmt.Fprintf(c.ErrOrStderr(), "%s is not encrypted now; a node that starts with --keyring-wrap encrypts it\n", r.File)
 	}

@@ -9,7 +9,6 @@ import (
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/cmd/weir/setting"
-	"github.com/weir-store/weir/core/op"
 )
 
 // Config returns the command weir config.
@@ -92,7 +91,7 @@ func newCheck(format *output.Format) *cobra.Command {
 		values, _ := read(c, file, nil, setting.Source.Values) // checkConfig has reported the errors
 		v.Paths = setting.Paths(values)
 		if ok && (err == nil || !format.ForPeople()) { // in a table the problems are printed as errors
-			err = errors.Join(err, show(c, *format, v))
+			err = errors.Join(err, output.Print(c.OutOrStdout(), *format, v))
 		}
 		return err
 	}
@@ -135,15 +134,7 @@ func newPrint(format *output.Format) *cobra.Command {
 				list[i].Value = "(hidden)"
 			}
 		}
-		return show(c, *format, list)
+		return output.Print(c.OutOrStdout(), *format, list)
 	}
 	return c
-}
-
-func show(c *cobra.Command, f output.Format, v any) error {
-	raw, err := op.Marshal(v)
-	if err != nil {
-		return err
-	}
-	return output.Show(c.OutOrStdout(), f, raw)
 }

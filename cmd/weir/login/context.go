@@ -24,7 +24,7 @@ func Contexts(target *remote.Target) *cobra.Command {
 				if err != nil {
 					return err
 				}
-				return show(c, target, list)
+				return target.Print(c, list)
 			},
 		},
 		&cobra.Command{

@@ -9,11 +9,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/weir-store/weir/cmd/weir/failure"
-	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/cmd/weir/terminal"
 	"github.com/weir-store/weir/core/identity"
-	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/textfile"
 )
@@ -140,13 +138,4 @@ func decode(source string, raw []byte) (string, error) {
 		return "", &failure.UsageError{Key: source, Problem: err.Error()}
 	}
 	return text, nil
-}
-
-// show prints v in the selected format.
-func show(c *cobra.Command, target *remote.Target, v any) error {
-	raw, err := op.Marshal(v)
-	if err != nil {
-		return err
-	}
-	return output.Show(c.OutOrStdout(), target.Output, raw)
 }

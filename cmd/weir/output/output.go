@@ -11,10 +11,21 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/weir-store/weir/core/op"
 )
 
 // maxCellWidth is the maximum width of a table cell.
 const maxCellWidth = 64
+
+// Print encodes v as JSON and shows it like a response.
+func Print(w io.Writer, f Format, v any, columns ...string) error {
+	raw, err := op.Marshal(v)
+	if err != nil {
+		return err
+	}
+	return Show(w, f, raw, columns...)
+}
 
 // Show prints a response in a format. A table has a row for each item of a list or member of an
 // object. If columns are given, a list shows only these members, unless the format is Wide.

@@ -5,6 +5,7 @@ package remote
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"os"
 	"slices"
 	"strings"
@@ -234,4 +235,29 @@ func (t *Target) CompleteContext(*cobra.Command, []string, string) ([]cobra.Comp
 		}
 	}
 	return found, cobra.ShellCompDirectiveNoFileComp
+}
+
+// RunE returns the RunE of a command that calls a store. The timeout applies to each call.
+func (t *Target) RunE(run func(c *cobra.Command, args []string, runner op.Runner) error) func(*cobra.Command, []string) error {
+	return func(c *cobra.Command, args []string) error {
+		runner, _, err := t.Connect(false)
+		if err != nil {
+			return err
+		}
+		return run(c, args, t.Patient(runner))
+	}
+}
+
+// Print prints a result in the selected format.
+func (t *Target) Print(c *cobra.Command, v any) error {
+	return output.Print(c.OutOrStdout(), t.Output, v)
+}
+
+// Report is like Print, but prints text in place of a table.
+func (t *Target) Report(c *cobra.Command, v any, text string) error {
+	if !t.Output.ForPeople() {
+		return t.Print(c, v)
+	}
+	_, err := fmt.Fprint(c.OutOrStdout(), text)
+	return err
 }

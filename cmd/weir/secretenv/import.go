@@ -118,11 +118,7 @@ func importFile(c *cobra.Command, target *remote.Target, f *importFlags, path st
 		c.PrintErrf("%s contains no values to import\n", path)
 		return nil
 	}
-	raw, err := op.Marshal(op.NewPage(items, ""))
-	if err == nil {
-		err = output.Show(c.OutOrStdout(), target.Output, raw, "variable", "id", "name", "active_version", "holder_id")
-	}
-	return err
+	return output.Print(c.OutOrStdout(), target.Output, op.NewPage(items, ""), "variable", "id", "name", "active_version", "holder_id")
 }
 
 func connect(c *cobra.Command, target *remote.Target, f *importFlags) (*importer, error) {

@@ -167,11 +167,7 @@ func (v *verb) pages(ctx context.Context, c *cobra.Command, runner op.Runner, ca
 	if err != nil {
 		return err
 	}
-	raw, err := op.Marshal(map[string]any{"items": whole, "next_cursor": nil, "has_more": false})
-	if err != nil {
-		return err
-	}
-	return output.Show(c.OutOrStdout(), v.target.Output, raw, v.columns()...)
+	return output.Print(c.OutOrStdout(), v.target.Output, map[string]any{"items": whole, "next_cursor": nil, "has_more": false}, v.columns()...)
 }
 
 // allPages fetches all pages of a list. They have the same revision only if the caller uses --at.

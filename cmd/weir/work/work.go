@@ -2,7 +2,6 @@
 package work
 
 import (
-	"cmp"
 	"fmt"
 	"io"
 	"log/slog"
@@ -15,7 +14,6 @@ import (
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/cmd/weir/remote"
-	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/scheduling/job"
 )
 
@@ -95,8 +93,7 @@ func run(c *cobra.Command, target *remote.Target, f *flags) error {
 // show prints a job after an attempt.
 func show(w io.Writer, format output.Format, j *job.Job) error {
 	if !format.ForPeople() {
-		raw, err := op.Marshal(j)
-		return cmp.Or(err, output.Show(w, format, raw))
+		return output.Print(w, format, j)
 	}
 	line := fmt.Sprintf("%s  %s  %s  %s  attempts %d of %d", time.Now().Format(time.TimeOnly), j.ID, j.Name, j.Status, j.Attempts, j.MaxAttempts)
 	if j.Error != nil {
