@@ -10,20 +10,18 @@ import (
 )
 
 // federationAddress accepts an address whose port may be left out.
-func federationAddress(at func(*Server) *string) setter {
-	return func(s *Server, text string) *failure.UsageError {
-		if strings.Contains(text, "://") {
-			return wrong("is a URL", "write a host with an optional port, such as weir.example.org:8423")
-		}
-		bare := strings.TrimSuffix(strings.TrimPrefix(text, "["), "]")
-		if _, err := netip.ParseAddr(bare); err == nil || text != "" && !strings.Contains(text, ":") {
-			if strings.Trim(bare, "0123456789") == "" {
-				return wrong("has no host", "write host:port, such as 0.0.0.0:8423")
-			}
-			text = net.JoinHostPort(bare, "8423")
-		}
-		return address(at)(s, strings.ToLower(text))
+func federationAddress(text string) (string, *failure.UsageError) {
+	if strings.Contains(text, "://") {
+		return "", wrong("is a URL", "write a host with an optional port, such as weir.example.org:8423")
 	}
+	bare := strings.TrimSuffix(strings.TrimPrefix(text, "["), "]")
+	if _, err := netip.ParseAddr(bare); err == nil || text != "" && !strings.Contains(text, ":") {
+		if strings.Trim(bare, "0123456789") == "" {
+			return "", wrong("has no host", "write host:port, such as 0.0.0.0:8423")
+		}
+		text = net.JoinHostPort(bare, "8423")
+	}
+	return address(strings.ToLower(text))
 }
 
 // checkEndpoint returns the reason why partners could not use the advertised address.

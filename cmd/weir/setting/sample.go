@@ -1,6 +1,7 @@
 package setting
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 )
@@ -23,11 +24,7 @@ func Sample() string {
 			fmt.Fprintf(&b, "# Set %s in the environment.\n", s.Env())
 			continue
 		}
-		value := s.Default
-		if value == "" {
-			value = s.Value
-		}
-		fmt.Fprintf(&b, "#%s = %s\n", s.Name, value)
+		fmt.Fprintf(&b, "#%s = %s\n", s.Name, cmp.Or(s.Default, s.Value))
 	}
 	return b.String()
 }

@@ -169,67 +169,67 @@ func All() []*Setting { return all }
 
 var all = []*Setting{
 	{
-		Name: "node-id", Value: "NAME", Node: true, set: nodeID,
+		Name: "node-id", Value: "NAME", Node: true, set: field(nodeID, func(s *Server) *string { return &s.NodeID }),
 		Doc: "The name of the node. It must be unique in the cluster and never changes.",
 	},
 	{
-		Name: "data", Value: "DIR", set: text(func(s *Server) *string { return &s.Data }),
+		Name: "data", Value: "DIR", set: field(text, func(s *Server) *string { return &s.Data }),
 		Doc: "The data directory of the node. It must be on a local disk and not be shared with other nodes.",
 	},
 	{
-		Name: "listen", Value: "HOST:PORT", Default: "127.0.0.1:8420", set: address(func(s *Server) *string { return &s.Listen }),
+		Name: "listen", Value: "HOST:PORT", Default: "127.0.0.1:8420", set: field(address, func(s *Server) *string { return &s.Listen }),
 		Doc: "The HTTP address of the API. An address that is not loopback requires tls-cert or allow-plain-http.",
 	},
 	{
-		Name: "cluster-listen", Value: "HOST:PORT", Default: "127.0.0.1:8421", Node: true, set: address(func(s *Server) *string { return &s.ClusterListen }),
+		Name: "cluster-listen", Value: "HOST:PORT", Default: "127.0.0.1:8421", Node: true, set: field(address, func(s *Server) *string { return &s.ClusterListen }),
 		Doc: "The address for other nodes of the cluster, protected by mutual TLS.",
 	},
 	{
-		Name: "gossip-listen", Value: "HOST:PORT", Default: "127.0.0.1:8422", Node: true, set: address(func(s *Server) *string { return &s.GossipListen }),
+		Name: "gossip-listen", Value: "HOST:PORT", Default: "127.0.0.1:8422", Node: true, set: field(address, func(s *Server) *string { return &s.GossipListen }),
 		Doc: "The gossip address, over TCP and UDP, through which nodes find each other.",
 	},
 	{
-		Name: "advertise", Value: "HOST", Node: true, set: host(func(s *Server) *string { return &s.Advertise }),
+		Name: "advertise", Value: "HOST", Node: true, set: field(host, func(s *Server) *string { return &s.Advertise }),
 		Doc: "The host that other nodes use to reach this node, if it differs from the host that the node listens on.",
 	},
 	{
-		Name: "join", Value: "HOST:PORT,...", Node: true, set: join,
+		Name: "join", Value: "HOST:PORT,...", Node: true, set: field(list(peer), func(s *Server) *[]string { return &s.Join }),
 		Doc: "Gossip addresses of other nodes. The list may include this node.",
 	},
 	{
-		Name: "bootstrap-expect", Value: "N", Default: "0", Node: true, set: expect,
+		Name: "bootstrap-expect", Value: "N", Default: "0", Node: true, set: field(expect, func(s *Server) *int { return &s.BootstrapExpect }),
 		Doc: "The number of empty nodes that form a new cluster once they have found each other; 0 only joins an existing cluster.",
 	},
 	{
-		Name: "cluster-key-file", Value: "FILE", Node: true, set: text(func(s *Server) *string { return &s.ClusterKeyFile }),
+		Name: "cluster-key-file", Value: "FILE", Node: true, set: field(text, func(s *Server) *string { return &s.ClusterKeyFile }),
 		Doc: "The file with the cluster key: 32 or more printable characters on one line; lines that begin with # are comments. The node uses the first key and accepts all. It reloads the file when it changes.",
 	},
 	{
-		Name: "cluster-key", Value: "KEY", Secret: true, Node: true, set: secret(func(s *Server) *string { return &s.ClusterKey }),
+		Name: "cluster-key", Value: "KEY", Secret: true, Node: true, set: field(secret, func(s *Server) *string { return &s.ClusterKey }),
 		Doc: "The cluster key, as an alternative to cluster-key-file.",
 	},
 	{
-		Name: "join-token-file", Value: "FILE", Node: true, set: text(func(s *Server) *string { return &s.JoinToken.File }),
+		Name: "join-token-file", Value: "FILE", Node: true, set: field(text, func(s *Server) *string { return &s.JoinToken.File }),
 		Doc: "The file with a join token, for a node without the cluster key. The token is used once; the node keeps the credentials that it receives in its data directory.",
 	},
 	{
-		Name: "join-token", Value: "TOKEN", Secret: true, Node: true, set: secret(func(s *Server) *string { return &s.JoinToken.Text }),
+		Name: "join-token", Value: "TOKEN", Secret: true, Node: true, set: field(secret, func(s *Server) *string { return &s.JoinToken.Text }),
 		Doc: "The join token, as an alternative to join-token-file.",
 	},
 	{
-		Name: "cluster-tls-cert", Value: "FILE", Node: true, set: text(func(s *Server) *string { return &s.ClusterTLSCert }),
+		Name: "cluster-tls-cert", Value: "FILE", Node: true, set: field(text, func(s *Server) *string { return &s.ClusterTLSCert }),
 		Doc: "Your own certificate for the cluster port in PEM, with the URI weir:node:NAME. By default it is derived from the cluster key.",
 	},
 	{
-		Name: "cluster-tls-key", Value: "FILE", Node: true, set: text(func(s *Server) *string { return &s.ClusterTLSKey }),
+		Name: "cluster-tls-key", Value: "FILE", Node: true, set: field(text, func(s *Server) *string { return &s.ClusterTLSKey }),
 		Doc: "The private key of cluster-tls-cert in PEM.",
 	},
 	{
-		Name: "cluster-tls-ca", Value: "FILE", Node: true, set: text(func(s *Server) *string { return &s.ClusterTLSCA }),
+		Name: "cluster-tls-ca", Value: "FILE", Node: true, set: field(text, func(s *Server) *string { return &s.ClusterTLSCA }),
 		Doc: "The CA certificates that issue the certificates of all nodes, in PEM.",
 	},
 	{
-		Name: "keyring-file", Value: "FILE", Node: true, set: text(func(s *Server) *string { return &s.KeyringFile }),
+		Name: "keyring-file", Value: "FILE", Node: true, set: field(text, func(s *Server) *string { return &s.KeyringFile }),
 		Doc: "The keyring of the cluster, if it is not in the data directory. The node never writes this file; it keeps the epoch keys in the data directory, encrypted.",
 	},
 	{
@@ -241,75 +241,75 @@ var all = []*Setting{
 		Doc: "A public key of age (age1…) whose private key opens the keyring if all wrappers are lost; see weir keyring recover.",
 	},
 	{
-		Name: "tls-cert", Value: "FILE", set: text(func(s *Server) *string { return &s.TLSCert }),
+		Name: "tls-cert", Value: "FILE", set: field(text, func(s *Server) *string { return &s.TLSCert }),
 		Doc: "The certificate for HTTPS in PEM. The node reloads it when it changes.",
 	},
 	{
-		Name: "tls-key", Value: "FILE", set: text(func(s *Server) *string { return &s.TLSKey }),
+		Name: "tls-key", Value: "FILE", set: field(text, func(s *Server) *string { return &s.TLSKey }),
 		Doc: "The private key of tls-cert in PEM.",
 	},
 	{
-		Name: "allow-plain-http", Default: "false", set: toggle(func(s *Server) *bool { return &s.AllowPlainHTTP }),
+		Name: "allow-plain-http", Default: "false", set: field(toggle, func(s *Server) *bool { return &s.AllowPlainHTTP }),
 		Doc: "Allow HTTP without TLS on an address that is not loopback, if the network is protected by other means.",
 	},
 	{
-		Name: "cors-origins", Value: "ORIGIN,...", set: origins(func(s *Server) *[]string { return &s.Origins }, isOrigin),
+		Name: "cors-origins", Value: "ORIGIN,...", set: field(list(origin(isOrigin)), func(s *Server) *[]string { return &s.Origins }),
 		Doc: "Sites whose pages may call the API from a browser, such as https://app.example.org; https://*.example.org allows all subdomains with one label, and * every site.",
 	},
 	{
-		Name: "cors-credentials", Default: "false", set: toggle(func(s *Server) *bool { return &s.Credentials }),
+		Name: "cors-credentials", Default: "false", set: field(toggle, func(s *Server) *bool { return &s.Credentials }),
 		Doc: "Allow browsers to send cookies and client certificates with calls from the sites in cors-origins. It cannot be combined with *.",
 	},
 	{
-		Name: "trusted-proxies", Value: "NETWORK,...", set: networks(func(s *Server) *[]netip.Prefix { return &s.Proxies }),
+		Name: "trusted-proxies", Value: "NETWORK,...", set: field(list(network), func(s *Server) *[]netip.Prefix { return &s.Proxies }),
 		Doc: "Addresses or networks of trusted proxies, such as 10.0.0.0/8. The node uses X-Forwarded-For (client address) and X-Forwarded-Prefix (path of the API) only from these.",
 	},
 	{
-		Name: "console", Default: "true", set: toggle(func(s *Server) *bool { return &s.Console }),
+		Name: "console", Default: "true", set: field(toggle, func(s *Server) *bool { return &s.Console }),
 		Doc: "Whether the node serves the web console at /console.",
 	},
 	{
-		Name: "hsts-subdomains", Default: "true", set: toggle(func(s *Server) *bool { return &s.HSTSSubdomains }),
+		Name: "hsts-subdomains", Default: "true", set: field(toggle, func(s *Server) *bool { return &s.HSTSSubdomains }),
 		Doc: "Whether browsers that reached the node over TLS must use HTTPS for all subdomains of its host, too. Set it to false if a subdomain serves plain HTTP.",
 	},
 	{
-		Name: "request-timeout", Also: "http.request_timeout", Value: "DURATION", Default: "30s", set: duration(func(s *Server) *time.Duration { return &s.RequestTimeout }),
+		Name: "request-timeout", Also: "http.request_timeout", Value: "DURATION", Default: "30s", set: field(duration, func(s *Server) *time.Duration { return &s.RequestTimeout }),
 		Doc: "The time limit of a request. After it the node returns status 504.",
 	},
 	{
-		Name: "body-timeout", Also: "http.body_timeout", Value: "DURATION", Default: "15s", set: duration(func(s *Server) *time.Duration { return &s.BodyTimeout }),
+		Name: "body-timeout", Also: "http.body_timeout", Value: "DURATION", Default: "15s", set: field(duration, func(s *Server) *time.Duration { return &s.BodyTimeout }),
 		Doc: "The time limit for receiving the body of a request. After it the node returns status 408.",
 	},
 	{
-		Name: "idle-timeout", Also: "http.idle_timeout", Value: "DURATION", Default: "620s", set: duration(func(s *Server) *time.Duration { return &s.IdleTimeout }),
+		Name: "idle-timeout", Also: "http.idle_timeout", Value: "DURATION", Default: "620s", set: field(duration, func(s *Server) *time.Duration { return &s.IdleTimeout }),
 		Doc: "How long an idle connection stays open. Use a longer time than the idle timeout of your load balancer, which otherwise sends requests to closed connections.",
 	},
 	{
-		Name: "client-timeout", Also: "http.client_timeout", Value: "DURATION", Default: "10s", set: duration(func(s *Server) *time.Duration { return &s.ClientTimeout }),
+		Name: "client-timeout", Also: "http.client_timeout", Value: "DURATION", Default: "10s", set: field(duration, func(s *Server) *time.Duration { return &s.ClientTimeout }),
 		Doc: "The time limit of requests from the node to other services, such as witnesses of the audit trail.",
 	},
 	{
-		Name: "outbound-allow", Value: "CIDR,...", set: networks(func(s *Server) *[]netip.Prefix { return &s.OutboundAllow }),
+		Name: "outbound-allow", Value: "CIDR,...", set: field(list(network), func(s *Server) *[]netip.Prefix { return &s.OutboundAllow }),
 		Doc: "Internal networks that the node may call on behalf of users, such as 10.20.0.0/16 for the identity providers of organizations. Other destinations of users need a public address and https://. Link-local addresses and the ports of the cluster are never allowed.",
 	},
 	{
-		Name: "federation-listen", Value: "HOST[:PORT]", set: federationAddress(func(s *Server) *string { return &s.FederationListen }),
+		Name: "federation-listen", Value: "HOST[:PORT]", set: field(federationAddress, func(s *Server) *string { return &s.FederationListen }),
 		Doc: "The address for the partners of connectors, protected by mutual TLS with pinned keys. The default port is 8423. Without it, the node accepts no connections from partners.",
 	},
 	{
-		Name: "federation-advertise", Value: "HOST[:PORT]", set: federationAddress(func(s *Server) *string { return &s.FederationAdvertise }),
+		Name: "federation-advertise", Value: "HOST[:PORT]", set: field(federationAddress, func(s *Server) *string { return &s.FederationAdvertise }),
 		Doc: "The address at which partners and the nodes of this cluster reach federation-listen, such as a layer 4 load balancer. The default port is 8423. Without it, the node uses the host of advertise or of federation-listen, and the port of federation-listen.",
 	},
 	{
-		Name: "shutdown-delay", Value: "DURATION", Default: "5s", set: delay(func(s *Server) *time.Duration { return &s.Delay }),
+		Name: "shutdown-delay", Value: "DURATION", Default: "5s", set: field(delay, func(s *Server) *time.Duration { return &s.Delay }),
 		Doc: "How long a stopping node continues to accept requests while /readyz reports that it stops, so that load balancers notice.",
 	},
 	{
-		Name: "shutdown-grace", Also: "shutdown.grace", Value: "DURATION", Default: "20s", set: duration(func(s *Server) *time.Duration { return &s.Grace }),
+		Name: "shutdown-grace", Also: "shutdown.grace", Value: "DURATION", Default: "20s", set: field(duration, func(s *Server) *time.Duration { return &s.Grace }),
 		Doc: "The time limit after shutdown-delay for transferring leadership, finishing requests and closing files. The process then ends even if a step hangs.",
 	},
 	{
-		Name: "root-key", Value: "TOKEN", Secret: true, set: rootKey,
+		Name: "root-key", Value: "TOKEN", Secret: true, set: field(token, func(s *Server) *string { return &s.RootKey }),
 		Doc: "The token of the first administrator, which must be the same on all nodes. By default the cluster generates one and writes it to root.key.",
 	},
 	{
@@ -317,143 +317,143 @@ var all = []*Setting{
 		Doc: "The token of the first host, an application that acts for users. It must be the same on all nodes. By default the cluster generates one and writes it to host.key.",
 	},
 	{
-		Name: "min-free-bytes", Value: "SIZE", Default: "2GiB", set: size(func(s *Server) *int64 { return &s.MinFreeBytes }),
+		Name: "min-free-bytes", Value: "SIZE", Default: "2GiB", set: field(size, func(s *Server) *int64 { return &s.MinFreeBytes }),
 		Doc: "The free disk space below which the node accepts only changes that revoke access or free space; at most a quarter of the disk.",
 	},
 	{
-		Name: "min-free-share", Value: "SHARE", Default: "0.1", set: fraction(func(s *Server) *float64 { return &s.MinFreeShare }),
+		Name: "min-free-share", Value: "SHARE", Default: "0.1", set: field(fraction, func(s *Server) *float64 { return &s.MinFreeShare }),
 		Doc: "The same limit as a fraction of the disk, from 0 to 0.9. The larger of the two applies. Setting both to 0 disables the check; a full disk then stops the node.",
 	},
 	{
-		Name: "reserve-bytes", Value: "SIZE", Default: "256MiB", set: size(func(s *Server) *int64 { return &s.ReserveBytes }),
+		Name: "reserve-bytes", Value: "SIZE", Default: "256MiB", set: field(size, func(s *Server) *int64 { return &s.ReserveBytes }),
 		Doc: "Disk space reserved in DATA/reserve for revocations on a full disk; at most a sixteenth of the disk.",
 	},
 	{
-		Name: "huge-pages", Value: "auto|on|off", Default: "auto", set: choice(func(s *Server) *string { return &s.HugePages }, "auto", "on", "off"),
+		Name: "huge-pages", Value: "auto|on|off", Default: "auto", set: field(choice("auto", "on", "off"), func(s *Server) *string { return &s.HugePages }),
 		Doc: "Whether the heap uses huge pages. They make writes up to 1.4 times as fast on virtual machines where new memory is slow. With auto, the node measures this at startup, and uses none with less than 3 GiB of memory.",
 	},
 	{
-		Name: "slow-sync", Value: "DURATION", Default: "500ms", Node: true, set: duration(func(s *Server) *time.Duration { return &s.SlowSync }),
+		Name: "slow-sync", Value: "DURATION", Default: "500ms", Node: true, set: field(duration, func(s *Server) *time.Duration { return &s.SlowSync }),
 		Doc: "The mean time to sync the log above which the node considers its disk slow and transfers the leadership.",
 	},
 	{
-		Name: "max-clock-offset", Value: "DURATION", Default: "500ms", Node: true, set: duration(func(s *Server) *time.Duration { return &s.MaxClockOffset }),
+		Name: "max-clock-offset", Value: "DURATION", Default: "500ms", Node: true, set: field(duration, func(s *Server) *time.Duration { return &s.MaxClockOffset }),
 		Doc: "The maximum difference between the clock of a node and the clocks of the majority. Beyond it the node assigns no timestamps and transfers the leadership.",
 	},
 	{
-		Name: "scrub-every", Value: "DURATION", Default: "24h", set: interval(func(s *Server) *time.Duration { return &s.ScrubEvery }),
+		Name: "scrub-every", Value: "DURATION", Default: "24h", set: field(interval, func(s *Server) *time.Duration { return &s.ScrubEvery }),
 		Doc: "The interval between scrubs, in which the node verifies the checksums of all its data; 0 disables them.",
 	},
 	{
-		Name: "scrub-rate", Value: "SIZE", Default: "32MiB", set: size(func(s *Server) *int64 { return &s.ScrubRate }),
+		Name: "scrub-rate", Value: "SIZE", Default: "32MiB", set: field(size, func(s *Server) *int64 { return &s.ScrubRate }),
 		Doc: "The maximum read rate of a scrub, in bytes per second.",
 	},
 	{
-		Name: "compare-every", Value: "DURATION", Default: "10m", Node: true, set: interval(func(s *Server) *time.Duration { return &s.CompareEvery }),
+		Name: "compare-every", Value: "DURATION", Default: "10m", Node: true, set: field(interval, func(s *Server) *time.Duration { return &s.CompareEvery }),
 		Doc: "The interval between comparisons of the states of all nodes, as configured on the leader; 0 also disables the comparison of applied entries.",
 	},
 	{
-		Name: "registration", Value: "open|invite|closed", Default: "open", set: choice(func(s *Server) *string { return &s.Registration }, "open", "invite", "closed"),
+		Name: "registration", Value: "open|invite|closed", Default: "open", set: field(choice("open", "invite", "closed"), func(s *Server) *string { return &s.Registration }),
 		Doc: "Whether users can register: with any e-mail address (open), only with an invitation to an organization (invite), or not at all (closed).",
 	},
 	{
-		Name: "public-url", Value: "URL", set: site(func(s *Server) *string { return &s.PublicURL }),
+		Name: "public-url", Value: "URL", set: field(site, func(s *Server) *string { return &s.PublicURL }),
 		Doc: "The URL of your application. Links in e-mails point to URL/verify and URL/reset with #token= at the end, and to URL/notifications/ID. Without it, e-mails contain only the token, and notifications link to the console.",
 	},
 	{
-		Name: "api-url", Value: "URL", set: site(func(s *Server) *string { return &s.APIURL }),
+		Name: "api-url", Value: "URL", set: field(site, func(s *Server) *string { return &s.APIURL }),
 		Doc: "The URL at which the recipients of e-mails reach the cluster, for links to unsubscribe. The default is public-url, which must then forward /v1/notifications/unsubscribe to the nodes, or else the address of the leader.",
 	},
 	{
-		Name: "webauthn-origins", Value: "ORIGIN,...", set: origins(func(s *Server) *[]string { return &s.KeyOrigins }, isAppOrigin),
+		Name: "webauthn-origins", Value: "ORIGIN,...", set: field(list(origin(isAppOrigin)), func(s *Server) *[]string { return &s.KeyOrigins }),
 		Doc: "Sites where users can use security keys and passkeys, such as https://app.example.org (default: the site of public-url). Write an Android app as android:apk-key-hash:HASH, with the SHA-256 of its signing certificate in base64url. Use the same value on all nodes.",
 	},
 	{
-		Name: "webauthn-rp-id", Value: "DOMAIN", set: text(func(s *Server) *string { return &s.KeyDomain }),
+		Name: "webauthn-rp-id", Value: "DOMAIN", set: field(text, func(s *Server) *string { return &s.KeyDomain }),
 		Doc: "The domain of security keys and passkeys (the WebAuthn relying party ID): the host of the sites in webauthn-origins or a parent domain. The default is the host of the first site. Changing it invalidates all registered keys.",
 	},
 	{
-		Name: "password-profile", Value: "classic|modern", Default: "classic", set: choice(func(s *Server) *string { return &s.PasswordProfile }, "classic", "modern"),
+		Name: "password-profile", Value: "classic|modern", Default: "classic", set: field(choice("classic", "modern"), func(s *Server) *string { return &s.PasswordProfile }),
 		Doc: "The password policy: twelve characters of all kinds, or fifteen characters that are hard to guess.",
 	},
 	{
-		Name: "breach-file", Value: "PATH", set: text(func(s *Server) *string { return &s.BreachFile }),
+		Name: "breach-file", Value: "PATH", set: field(text, func(s *Server) *string { return &s.BreachFile }),
 		Doc: "Hashes of breached passwords to reject, in the format of Have I Been Pwned: one sorted file of SHA-1 hashes, or a folder of ranges. The node checks the format at startup. By default passwords are not compared with breaches.",
 	},
 	{
-		Name: "breach-fail", Value: "open|closed", Default: "open", set: choice(func(s *Server) *string { return &s.BreachFail }, "open", "closed"),
+		Name: "breach-fail", Value: "open|closed", Default: "open", set: field(choice("open", "closed"), func(s *Server) *string { return &s.BreachFail }),
 		Doc: "Whether new passwords are accepted while breach-file cannot be read.",
 	},
 	{
-		Name: "mail-server", Value: "HOST:PORT", set: address(func(s *Server) *string { return &s.MailServer }),
+		Name: "mail-server", Value: "HOST:PORT", set: field(address, func(s *Server) *string { return &s.MailServer }),
 		Doc: "The SMTP server that delivers e-mails to users. Without it, or mail-dir, users cannot verify an address.",
 	},
 	{
-		Name: "mail-tls", Value: "starttls|tls|plain", Default: "starttls", set: choice(func(s *Server) *string { return &s.MailTLS }, "starttls", "tls", "plain"),
+		Name: "mail-tls", Value: "starttls|tls|plain", Default: "starttls", set: field(choice("starttls", "tls", "plain"), func(s *Server) *string { return &s.MailTLS }),
 		Doc: "How the connection with mail-server is protected.",
 	},
 	{
-		Name: "mail-ehlo", Value: "HOST", set: host(func(s *Server) *string { return &s.MailEHLO }),
+		Name: "mail-ehlo", Value: "HOST", set: field(host, func(s *Server) *string { return &s.MailEHLO }),
 		Doc: "The name or IP address in the EHLO command to mail-server. The default is the fully qualified host name, or else the address of the host. Relays that identify senders by domain need a name in yours.",
 	},
 	{
-		Name: "mail-user", Value: "NAME", set: text(func(s *Server) *string { return &s.MailUser }),
+		Name: "mail-user", Value: "NAME", set: field(text, func(s *Server) *string { return &s.MailUser }),
 		Doc: "The user name for mail-server, if it requires authentication.",
 	},
 	{
-		Name: "mail-password-file", Value: "FILE", set: text(func(s *Server) *string { return &s.MailPassword.File }),
+		Name: "mail-password-file", Value: "FILE", set: field(text, func(s *Server) *string { return &s.MailPassword.File }),
 		Doc: "The file with the password of mail-user.",
 	},
 	{
-		Name: "mail-password", Value: "PASSWORD", Secret: true, set: secret(func(s *Server) *string { return &s.MailPassword.Text }),
+		Name: "mail-password", Value: "PASSWORD", Secret: true, set: field(secret, func(s *Server) *string { return &s.MailPassword.Text }),
 		Doc: "The password of mail-user, as an alternative to mail-password-file.",
 	},
 	{
-		Name: "mail-oauth-token-file", Value: "FILE", set: text(func(s *Server) *string { return &s.MailToken }),
+		Name: "mail-oauth-token-file", Value: "FILE", set: field(text, func(s *Server) *string { return &s.MailToken }),
 		Doc: "The file with an OAuth 2.0 access token of mail-user, used instead of a password (XOAUTH2). The node reads it for each session, so another program can renew it.",
 	},
 	{
-		Name: "mail-from", Value: "ADDRESS", Default: "weir@localhost", verbatim: isMailbox, set: mailbox(func(s *Server) *string { return &s.MailFrom }),
+		Name: "mail-from", Value: "ADDRESS", Default: "weir@localhost", verbatim: isMailbox, set: field(mailbox, func(s *Server) *string { return &s.MailFrom }),
 		Doc: "The sender of e-mails, with or without a display name.",
 	},
 	{
-		Name: "mail-dir", Value: "DIR", set: text(func(s *Server) *string { return &s.MailDir }),
+		Name: "mail-dir", Value: "DIR", set: field(text, func(s *Server) *string { return &s.MailDir }),
 		Doc: "A directory to write e-mails to instead of sending them, for development and tests.",
 	},
 	{
-		Name: "dev-expose-tokens", Default: "false", set: toggle(func(s *Server) *bool { return &s.DevExposeTokens }),
+		Name: "dev-expose-tokens", Default: "false", set: field(toggle, func(s *Server) *bool { return &s.DevExposeTokens }),
 		Doc: "Also return e-mailed tokens in API responses, for tests without e-mail. Anyone who knows an address can then take over its account, so the node rejects this setting with TLS and on addresses that are not loopback.",
 	},
 	{
-		Name: "log-format", Value: "json|text", Default: "json", set: choice(func(s *Server) *string { return &s.LogFormat }, "json", "text"),
+		Name: "log-format", Value: "json|text", Default: "json", set: field(choice("json", "text"), func(s *Server) *string { return &s.LogFormat }),
 		Doc: "The log format.",
 	},
 	{
-		Name: "log-level", Value: "LEVEL", Default: "info", set: choice(func(s *Server) *string { return &s.LogLevel }, "debug", "info", "warn", "error"),
+		Name: "log-level", Value: "LEVEL", Default: "info", set: field(choice("debug", "info", "warn", "error"), func(s *Server) *string { return &s.LogLevel }),
 		Doc: "The minimum level of log messages: debug, info, warn or error.",
 	},
 	{
-		Name: "log-store", Value: "bolt|wal", set: choice(func(s *Server) *string { return (*string)(&s.LogStore) }, "bolt", "wal"),
+		Name: "log-store", Value: "bolt|wal", set: field(choice("bolt", "wal"), func(s *Server) *string { return (*string)(&s.LogStore) }),
 		Doc: "The storage of the Raft log: one file (bolt), or append-only segments (wal). The node converts an existing log at startup. By default it keeps the existing format; new nodes use bolt.",
 	},
 	{
-		Name: "log-bytes", Value: "SIZE", Default: "256MiB", set: size(func(s *Server) *int64 { return &s.LogBytes }),
+		Name: "log-bytes", Value: "SIZE", Default: "256MiB", set: field(size, func(s *Server) *int64 { return &s.LogBytes }),
 		Doc: "The size of the Raft log at which the node truncates it.",
 	},
 	{
-		Name: "log-entries", Value: "N", Default: "10240", set: count(func(s *Server) *int64 { return &s.LogEntries }),
+		Name: "log-entries", Value: "N", Default: "10240", set: field(count, func(s *Server) *int64 { return &s.LogEntries }),
 		Doc: "The number of entries that remain in the Raft log after a truncation. A node that was offline for longer copies the whole state.",
 	},
 	{
-		Name: "ops-listen", Value: "HOST:PORT", set: address(func(s *Server) *string { return &s.OpsListen }),
+		Name: "ops-listen", Value: "HOST:PORT", set: field(address, func(s *Server) *string { return &s.OpsListen }),
 		Doc: "A separate address for /metrics and the health checks; clients can then no longer read the metrics at the API address. It requires no authentication: allow access only from your own network.",
 	},
 	{
-		Name: "profile-listen", Value: "HOST:PORT", set: address(func(s *Server) *string { return &s.ProfileListen }),
+		Name: "profile-listen", Value: "HOST:PORT", set: field(address, func(s *Server) *string { return &s.ProfileListen }),
 		Doc: "A loopback address for the profiles of the Go runtime under /debug/pprof/. It may be the address of ops-listen. By default profiles are disabled.",
 	},
 	{
-		Name: "trace-endpoint", Value: "URL", set: endpoint,
+		Name: "trace-endpoint", Value: "URL", set: field(endpoint, func(s *Server) *string { return &s.TraceEndpoint }),
 		Doc: "The OpenTelemetry collector to send traces to with OTLP over HTTP, such as http://127.0.0.1:4318 (default: OTEL_EXPORTER_OTLP_ENDPOINT). The other OTEL_ variables for traces also apply.",
 	},
 }

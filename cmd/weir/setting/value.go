@@ -17,59 +17,68 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
-type setter = func(s *Server, text string) *failure.UsageError
+// parser converts the text of a setting to its value.
+type parser[T any] = func(text string) (T, *failure.UsageError)
+
+// field returns the setter that parses a text into a field.
+func field[T any](parse parser[T], at func(*Server) *T) func(*Server, string) *failure.UsageError {
+	return func(s *Server, text string) *failure.UsageError {
+		value, u := parse(text)
+		if u == nil {
+			*at(s) = value
+		}
+		return u
+	}
+}
+
+// list parses values that are separated by commas.
+func list[T any](parse parser[T]) parser[[]T] {
+	return func(text string) (all []T, _ *failure.UsageError) {
+		for one := range strings.SplitSeq(text, ",") {
+			value, u := parse(strings.TrimSpace(one))
+			if u != nil {
+				return nil, u
+			}
+			all = append(all, value)
+		}
+		return all, nil
+	}
+}
 
 // secret accepts any text; it is validated where it is used.
-func secret(at func(*Server) *string) setter {
-	return func(s *Server, text string) *failure.UsageError {
-		*at(s) = text
-		return nil
+func secret(text string) (string, *failure.UsageError) { return text, nil }
+
+func text(text string) (string, *failure.UsageError) {
+	if strings.ContainsFunc(text, unicode.IsControl) {
+		return "", wrong("contains a control character", "write it on one line, without tabs")
 	}
+	return text, nil
 }
 
-func text(at func(*Server) *string) setter {
-	return func(s *Server, text string) *failure.UsageError {
-		if strings.ContainsFunc(text, unicode.IsControl) {
-			return wrong("contains a control character", "write it on one line, without tabs")
-		}
-		*at(s) = text
-		return nil
+func host(text string) (string, *failure.UsageError) {
+	if _, err := netip.ParseAddr(text); err != nil && (text == "" || strings.ContainsFunc(text, invalidInHost)) {
+		return "", wrong("is not a host name or IP address", "write a host without a port, such as 10.0.0.1")
 	}
-}
-
-func host(at func(*Server) *string) setter {
-	return func(s *Server, text string) *failure.UsageError {
-		if _, err := netip.ParseAddr(text); err != nil && (text == "" || strings.ContainsFunc(text, invalidInHost)) {
-			return wrong("is not a host name or IP address", "write a host without a port, such as 10.0.0.1")
-		}
-		*at(s) = text
-		return nil
-	}
+	return text, nil
 }
 
 func invalidInHost(r rune) bool {
 	return r != '.' && r != '-' && r != '_' && !unicode.IsLetter(r) && !unicode.IsDigit(r)
 }
 
-func site(at func(*Server) *string) setter {
-	return func(s *Server, text string) *failure.UsageError {
-		u, err := url.Parse(text)
-		if err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Host == "" || u.User != nil || u.RawQuery != "" || u.Fragment != "" {
-			return wrong("is not the URL of a site", "write it as https://app.example.org")
-		}
-		*at(s) = text
-		return nil
+func site(text string) (string, *failure.UsageError) {
+	u, err := url.Parse(text)
+	if err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Host == "" || u.User != nil || u.RawQuery != "" || u.Fragment != "" {
+		return "", wrong("is not the URL of a site", "write it as https://app.example.org")
 	}
+	return text, nil
 }
 
-func mailbox(at func(*Server) *string) setter {
-	return func(s *Server, text string) *failure.UsageError {
-		if !isMailbox(text) {
-			return wrong("is not an e-mail address", "write it as weir@example.org, or as Weir <weir@example.org>")
-		}
-		*at(s) = text
-		return nil
+func mailbox(text string) (string, *failure.UsageError) {
+	if !isMailbox(text) {
+		return "", wrong("is not an e-mail address", "write it as weir@example.org, or as Weir <weir@example.org>")
 	}
+	return text, nil
 }
 
 func isMailbox(text string) bool {
@@ -77,140 +86,105 @@ func isMailbox(text string) bool {
 	return err == nil
 }
 
-func toggle(at func(*Server) *bool) setter {
-	return func(s *Server, text string) *failure.UsageError {
-		on, err := strconv.ParseBool(text)
-		if err != nil {
-			return wrong("is neither true nor false", "write true or false")
-		}
-		*at(s) = on
-		return nil
+func toggle(text string) (bool, *failure.UsageError) {
+	on, err := strconv.ParseBool(text)
+	if err != nil {
+		return false, wrong("is neither true nor false", "write true or false")
 	}
+	return on, nil
 }
 
-func choice(at func(*Server) *string, legal ...string) setter {
-	return func(s *Server, text string) *failure.UsageError {
+func choice(legal ...string) parser[string] {
+	return func(text string) (string, *failure.UsageError) {
 		if !slices.Contains(legal, text) {
-			return wrong("is not a valid value", "use "+strings.Join(legal, ", "))
+			return "", wrong("is not a valid value", "use "+strings.Join(legal, ", "))
 		}
-		*at(s) = text
-		return nil
+		return text, nil
 	}
 }
 
-func address(at func(*Server) *string) setter {
-	return func(s *Server, text string) *failure.UsageError {
-		if u := checkAddress(text); u != nil {
-			return u
-		}
-		*at(s) = text
-		return nil
-	}
-}
-
-func checkAddress(text string) *failure.UsageError {
+func address(text string) (string, *failure.UsageError) {
 	host, port, err := net.SplitHostPort(text)
 	if err != nil {
-		return wrong("is not an address", "write host:port, such as 127.0.0.1:8420")
+		return "", wrong("is not an address", "write host:port, such as 127.0.0.1:8420")
 	}
 	if _, err := strconv.ParseUint(port, 10, 16); err != nil {
-		return wrong("has no port from 0 to 65535", "write host:port, such as 127.0.0.1:8420")
+		return "", wrong("has no port from 0 to 65535", "write host:port, such as 127.0.0.1:8420")
 	}
 	if strings.ContainsAny(host, " /") {
-		return wrong("has an invalid host", "write host:port, such as 127.0.0.1:8420")
+		return "", wrong("has an invalid host", "write host:port, such as 127.0.0.1:8420")
 	}
-	return nil
+	return text, nil
 }
 
-func fraction(at func(*Server) *float64) setter {
-	return func(s *Server, text string) *failure.UsageError {
-		f, err := strconv.ParseFloat(text, 64)
-		if err != nil || !(f >= 0 && f <= 0.9) {
-			return wrong("is not a fraction from 0 to 0.9", "write a number such as 0.1 for 10%")
-		}
-		*at(s) = f
-		return nil
+func fraction(text string) (float64, *failure.UsageError) {
+	f, err := strconv.ParseFloat(text, 64)
+	if err != nil || !(f >= 0 && f <= 0.9) {
+		return 0, wrong("is not a fraction from 0 to 0.9", "write a number such as 0.1 for 10%")
 	}
+	return f, nil
 }
 
-func duration(at func(*Server) *time.Duration) setter {
-	return func(s *Server, text string) *failure.UsageError {
-		d, err := time.ParseDuration(text)
-		if err != nil || d <= 0 {
-			return wrong("is not a positive duration", "write a number with a unit, such as 500ms or 2s")
-		}
-		*at(s) = d
-		return nil
+func duration(text string) (time.Duration, *failure.UsageError) {
+	d, err := time.ParseDuration(text)
+	if err != nil || d <= 0 {
+		return 0, wrong("is not a positive duration", "write a number with a unit, such as 500ms or 2s")
 	}
+	return d, nil
 }
 
-func delay(at func(*Server) *time.Duration) setter {
-	return func(s *Server, text string) *failure.UsageError {
-		d, err := time.ParseDuration(text)
-		if err != nil || d < 0 {
-			return wrong("is not a duration", "write a number with a unit, such as 5s, or 0 for none")
-		}
-		*at(s) = d
-		return nil
+func delay(text string) (time.Duration, *failure.UsageError) {
+	d, err := time.ParseDuration(text)
+	if err != nil || d < 0 {
+		return 0, wrong("is not a duration", "write a number with a unit, such as 5s, or 0 for none")
 	}
+	return d, nil
 }
 
-func join(s *Server, text string) *failure.UsageError {
-	s.Join = nil
-	for one := range strings.SplitSeq(text, ",") {
-		one = strings.TrimSpace(one)
-		if u := checkAddress(one); u != nil {
-			return wrong("contains an invalid address", "write host:port,host:port, such as 10.0.0.1:8422,10.0.0.2:8422")
-		}
-		s.Join = append(s.Join, one)
+func peer(text string) (string, *failure.UsageError) {
+	if _, u := address(text); u != nil {
+		return "", wrong("contains an invalid address", "write host:port,host:port, such as 10.0.0.1:8422,10.0.0.2:8422")
 	}
-	return nil
+	return text, nil
 }
 
 // maxVoters limits bootstrap-expect: more voters slow down writes without making the cluster safer.
 const maxVoters = 9
 
-func expect(s *Server, text string) *failure.UsageError {
+func expect(text string) (int, *failure.UsageError) {
 	n, err := strconv.Atoi(text)
 	if err != nil || n < 0 || n > maxVoters {
-		return wrong("is not a number from 0 to "+strconv.Itoa(maxVoters), "use the number of nodes that form the cluster, such as 3 or 5")
+		return 0, wrong("is not a number from 0 to "+strconv.Itoa(maxVoters), "use the number of nodes that form the cluster, such as 3 or 5")
 	}
-	s.BootstrapExpect = n
-	return nil
+	return n, nil
 }
 
-func nodeID(s *Server, text string) *failure.UsageError {
+func nodeID(text string) (string, *failure.UsageError) {
 	if trust.CheckNode(text) != nil {
-		return wrong("is not a valid node name", "use 1 to 63 of A-Z a-z 0-9 . _ -, with a letter or digit at both ends")
+		return "", wrong("is not a valid node name", "use 1 to 63 of A-Z a-z 0-9 . _ -, with a letter or digit at both ends")
 	}
-	s.NodeID = text
-	return nil
+	return text, nil
 }
 
-func rootKey(s *Server, text string) *failure.UsageError {
+func token(text string) (string, *failure.UsageError) {
 	text = strings.TrimSpace(text)
 	if _, f := urn.ParseToken(text); f != nil {
-		return noToken()
+		return "", wrong("is not a token of Weir", "write weir_<32 hex digits of a UUID>_<43 or more of A-Z a-z 0-9 _ ->, or omit it to have one generated")
 	}
-	s.RootKey = text
-	return nil
+	return text, nil
 }
 
 func hostKey(s *Server, text string) *failure.UsageError {
-	text = strings.TrimSpace(text)
-	t, f := urn.ParseToken(text)
-	if f != nil {
-		return noToken()
+	text, u := token(text)
+	if u != nil {
+		return u
 	}
+	t, _ := urn.ParseToken(text) // token has checked it
 	if root, f := urn.ParseToken(s.RootKey); f == nil && root.KeyID == t.KeyID {
 		return wrong("has the key id of WEIR_ROOT_KEY", "generate another token")
 	}
 	s.HostKey = text
 	return nil
-}
-
-func noToken() *failure.UsageError {
-	return wrong("is not a token of Weir", "write weir_<32 hex digits of a UUID>_<43 or more of A-Z a-z 0-9 _ ->, or omit it to have one generated")
 }
 
 // wrong returns an error without a key, which the caller adds. The text must not contain the value,
@@ -225,45 +199,33 @@ var units = []struct {
 	bytes int64
 }{{"GiB", 1 << 30}, {"MiB", 1 << 20}, {"KiB", 1 << 10}, {"B", 1}, {"", 1}}
 
-func size(at func(*Server) *int64) setter {
-	return func(s *Server, text string) *failure.UsageError {
-		for _, u := range units {
-			number, ok := strings.CutSuffix(text, u.name)
-			if !ok {
-				continue
-			}
-			n, err := strconv.ParseInt(number, 10, 64)
-			if err != nil || n < 0 || n > math.MaxInt64/u.bytes {
-				break
-			}
-			*at(s) = n * u.bytes
-			return nil
+func size(text string) (int64, *failure.UsageError) {
+	for _, u := range units {
+		number, ok := strings.CutSuffix(text, u.name)
+		if !ok {
+			continue
 		}
-		return wrong("is not a size", "write a number of bytes, or a number with KiB, MiB or GiB, such as 256MiB")
+		n, err := strconv.ParseInt(number, 10, 64)
+		if err != nil || n < 0 || n > math.MaxInt64/u.bytes {
+			break
+		}
+		return n * u.bytes, nil
 	}
+	return 0, wrong("is not a size", "write a number of bytes, or a number with KiB, MiB or GiB, such as 256MiB")
 }
 
-func interval(at func(*Server) *time.Duration) setter {
-	return func(s *Server, text string) *failure.UsageError {
-		d, err := time.ParseDuration(text)
-		if text == "0" {
-			d, err = 0, nil
-		}
-		if err != nil || d < 0 || d > 0 && d < time.Second {
-			return wrong("is not an interval of at least 1s", "write a duration such as 10m or 24h, or 0 for never")
-		}
-		*at(s) = d
-		return nil
+func interval(text string) (time.Duration, *failure.UsageError) {
+	d, err := time.ParseDuration(text)
+	if err != nil || d < 0 || d > 0 && d < time.Second {
+		return 0, wrong("is not an interval of at least 1s", "write a duration such as 10m or 24h, or 0 for never")
 	}
+	return d, nil
 }
 
-func count(at func(*Server) *int64) setter {
-	return func(s *Server, text string) *failure.UsageError {
-		n, err := strconv.ParseInt(text, 10, 64)
-		if err != nil || n < 64 {
-			return wrong("is not a number of at least 64", "write the number of entries to keep")
-		}
-		*at(s) = n
-		return nil
+func count(text string) (int64, *failure.UsageError) {
+	n, err := strconv.ParseInt(text, 10, 64)
+	if err != nil || n < 64 {
+		return 0, wrong("is not a number of at least 64", "write the number of entries to keep")
 	}
+	return n, nil
 }

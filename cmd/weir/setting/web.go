@@ -8,19 +8,13 @@ import (
 	"github.com/weir-store/weir/cmd/weir/failure"
 )
 
-// origins parses a list of origins and checks each with valid.
-func origins(at func(*Server) *[]string, valid func(text string) bool) setter {
-	return func(s *Server, text string) *failure.UsageError {
-		all := at(s)
-		*all = nil
-		for one := range strings.SplitSeq(text, ",") {
-			one = strings.TrimSpace(one)
-			if !valid(one) {
-				return wrong("contains an invalid origin", "write scheme, host and optional port in lower case, such as https://app.example.org; * can replace the first label of the host")
-			}
-			*all = append(*all, one)
+// origin parses an origin that valid accepts.
+func origin(valid func(text string) bool) parser[string] {
+	return func(text string) (string, *failure.UsageError) {
+		if !valid(text) {
+			return "", wrong("contains an invalid origin", "write scheme, host and optional port in lower case, such as https://app.example.org; * can replace the first label of the host")
 		}
-		return nil
+		return text, nil
 	}
 }
 
@@ -44,31 +38,22 @@ func isAppOrigin(text string) bool {
 	return strings.HasPrefix(text, "android:apk-key-hash:") || isOrigin(text)
 }
 
-// networks parses a list of addresses and networks.
-func networks(at func(*Server) *[]netip.Prefix) setter {
-	return func(s *Server, text string) *failure.UsageError {
-		all := at(s)
-		*all = nil
-		for one := range strings.SplitSeq(text, ",") {
-			one = strings.TrimSpace(one)
-			network, err := netip.ParsePrefix(one)
-			if ip, bad := netip.ParseAddr(one); bad == nil {
-				network, err = ip.Prefix(ip.BitLen())
-			}
-			if err != nil {
-				return wrong("contains an invalid address or network", "write them as 10.0.0.7 or 10.0.0.0/8")
-			}
-			*all = append(*all, network)
-		}
-		return nil
+// network parses an address or a network.
+func network(text string) (netip.Prefix, *failure.UsageError) {
+	prefix, err := netip.ParsePrefix(text)
+	if ip, bad := netip.ParseAddr(text); bad == nil {
+		prefix, err = ip.Prefix(ip.BitLen())
 	}
+	if err != nil {
+		return prefix, wrong("contains an invalid address or network", "write them as 10.0.0.7 or 10.0.0.0/8")
+	}
+	return prefix, nil
 }
 
-func endpoint(s *Server, text string) *failure.UsageError {
+func endpoint(text string) (string, *failure.UsageError) {
 	u, err := url.Parse(text)
 	if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
-		return wrong("is not the URL of a server", "write http://HOST:PORT, or https://HOST:PORT")
+		return "", wrong("is not the URL of a server", "write http://HOST:PORT, or https://HOST:PORT")
 	}
-	s.TraceEndpoint = text
-	return nil
+	return text, nil
 }
