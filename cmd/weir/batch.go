@@ -1,6 +1,8 @@
 package main
 
 import (
+	"cmp"
+
 	"github.com/spf13/cobra"
 
 	"github.com/weir-store/weir/cmd/weir/failure"
@@ -37,10 +39,7 @@ func newBatch(target *remote.Target) *cobra.Command {
 		}
 		ctx, cancel := target.Context(c.Context())
 		defer cancel()
-		call := &op.Call{Items: items, Token: endpoint.Token, IdempotencyKey: key, RequestID: verbs.Random()}
-		if call.IdempotencyKey == "" {
-			call.IdempotencyKey = verbs.Random()
-		}
+		call := &op.Call{Items: items, Token: endpoint.Token, IdempotencyKey: cmp.Or(key, verbs.Random()), RequestID: verbs.Random()}
 		reply, err := runner.Run(ctx, call)
 		if err != nil {
 			return &failure.CallError{RequestID: call.RequestID, IdempotencyKey: call.IdempotencyKey, Err: err}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"runtime"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -88,13 +89,8 @@ func showOperation(w io.Writer, o *op.Operation) error {
 		rows = append(rows, []string{"output", ""})
 	}
 	rows = append(rows, fieldRows(o.Output.Fields)...)
-	kept := rows[:0]
-	for _, r := range rows {
-		if len(r) != 2 || r[1] != "" || r[0] == "input" || r[0] == "output" {
-			kept = append(kept, r)
-		}
-	}
-	_, err := fmt.Fprint(w, output.Columns(kept))
+	rows = slices.DeleteFunc(rows, func(r []string) bool { return r[1] == "" && r[0] != "input" && r[0] != "output" })
+	_, err := fmt.Fprint(w, output.Columns(rows))
 	return err
 }
 

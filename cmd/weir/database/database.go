@@ -1,6 +1,7 @@
 package database
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"regexp"
@@ -179,9 +180,7 @@ func newMigrate(target *remote.Target) *cobra.Command {
 			return err
 		}
 		done := system.Levels{Level: l.Level, Before: l.Level}
-		if to == 0 {
-			to = l.Known
-		}
+		to = cmp.Or(to, l.Known)
 		for next := min(l.Level+1, to); next <= to && done.Level != to; next++ {
 			if next > l.Level {
 				if _, err := fmt.Fprint(c.ErrOrStderr(), changesOf(next)); err != nil {

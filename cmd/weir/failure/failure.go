@@ -117,19 +117,17 @@ func Print(w io.Writer, err error) {
 	}
 	var text strings.Builder
 	var list, cause interface{ Unwrap() []error }
+	all := []error{err}
 	one, _ := fault.Of(err)
 	if errors.As(err, &list) && (one == nil || !errors.As(one, &cause) || cause != list) { // several causes of one fault are not several errors
-		for _, e := range list.Unwrap() {
-			if f, ok := faultOf(e); ok {
-				describe(&text, f, e)
-			} else {
-				fmt.Fprintf(&text, "weir: %v\n", e)
-			}
+		all = list.Unwrap()
+	}
+	for _, e := range all {
+		if f, ok := faultOf(e); ok {
+			describe(&text, f, e)
+		} else {
+			fmt.Fprintf(&text, "weir: %v\n", e)
 		}
-	} else if f, ok := faultOf(err); ok {
-		describe(&text, f, err)
-	} else {
-		fmt.Fprintf(&text, "weir: %v\n", err)
 	}
 	_, _ = io.WriteString(w, text.String()) // there is no other place to report it
 }

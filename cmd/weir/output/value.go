@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"slices"
 
 	"github.com/weir-store/weir/core/op"
 )
@@ -94,13 +95,5 @@ func (v *value) inside(d *json.Decoder, src []byte) error {
 
 // rows reports whether the value is a list of objects, which is printed as a table.
 func (v *value) rows() bool {
-	if v.kind != '[' || len(v.elems) == 0 {
-		return false
-	}
-	for _, e := range v.elems {
-		if e.kind != '{' {
-			return false
-		}
-	}
-	return true
+	return v.kind == '[' && len(v.elems) > 0 && !slices.ContainsFunc(v.elems, func(e *value) bool { return e.kind != '{' })
 }

@@ -1,6 +1,7 @@
 package reconcile
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -148,12 +149,7 @@ func read(s Source, side, name string, other *log) (_ *log, err error) {
 }
 
 func (l *log) open(g *chain.Segment) {
-	if l.First == 0 {
-		l.First = g.From
-	}
-	if l.LogKey == "" {
-		l.LogKey = g.VerifierKey
-	}
+	l.First, l.LogKey = cmp.Or(l.First, g.From), cmp.Or(l.LogKey, g.VerifierKey)
 	l.Origin, l.Last, l.Filtered = g.Origin, g.To, g.Picked != nil
 	l.tree.open(g)
 }

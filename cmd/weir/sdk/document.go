@@ -173,19 +173,6 @@ func (o *operation) InBody() []parameter {
 // Named returns all parameters except those in the path.
 func (o *operation) Named() []parameter { return slices.Concat(o.InBody(), o.InQuery(), o.InHeader()) }
 
-// result returns the schema of a successful response: nil if it is not JSON. ok is false if the
-// response is empty.
-func (o *operation) result() (s *schema, ok bool) {
-	for _, status := range slices.Sorted(maps.Keys(o.Responses)) {
-		if status[0] != '2' {
-			continue
-		}
-		answer := o.Responses[status].Content
-		return answer["application/json"].Schema, len(answer) > 0
-	}
-	return nil, false
-}
-
 // Demands reports whether a parameter outside the path is required.
 func (o *operation) Demands() bool {
 	return slices.ContainsFunc(o.Named(), func(p parameter) bool { return p.Required })

@@ -16,7 +16,7 @@ var golangFiles embed.FS
 // requests.
 func golangTypes(anything string) typeSyntax {
 	return typeSyntax{
-		anything: anything, object: anything, list: "[]%s", dict: "map[string]%s", orNull: "*%s",
+		anything: anything, object: anything, list: "[]%s", dict: "map[string]%s", orNull: "*%s", bytes: "[]byte",
 		scalars: map[string]string{"string": "string", "integer": "int64", "number": "float64", "boolean": "bool"},
 		named:   exported,
 	}
@@ -38,33 +38,16 @@ var golangTemplates = template.Must(template.New("go").Funcs(template.FuncMap{
 			return "Optional[" + t + "]"
 		}
 	},
-	"notes": func(o *operation) string { return exported(o.Verb()) + ": " + o.Summary + "\n\n" + o.Description },
-	"returns": func(o *operation) string {
-		s, ok := o.result()
-		switch {
-		case !ok:
-			return ""
-		case s == nil:
-			return "[]byte"
-		}
-		return golangTypes("json.RawMessage").of(s)
-	},
+	"notes":   func(o *operation) string { return exported(o.Verb()) + ": " + o.Summary + "\n\n" + o.Description },
+	"returns": golangTypes("json.RawMessage").returns,
 	"target": func(o *operation) string {
-		text := `"` + o.Path + `"`
-		for _, p := range o.InPath() {
-			text = strings.ReplaceAll(text, "{"+p.Name+"}", `" + url.PathEscape(in.`+exported(p.Name)+`) + "`)
-		}
-		return strings.TrimSuffix(text, ` + ""`)
+		return target(o, func(p parameter) string { return "url.PathEscape(in." + exported(p.Name) + ")" })
 	},
 	"fields": func(list []parameter) string {
 		if len(list) == 0 {
 			return "nil"
 		}
-		pairs := make([]string, len(list))
-		for i, p := range list {
-			pairs[i] = fmt.Sprintf("%q: in.%s", p.Name, exported(p.Name))
-		}
-		return "fields{" + strings.Join(pairs, ", ") + "}"
+		return "fields{" + pairs(list, func(p parameter) string { return "in." + exported(p.Name) }) + "}"
 	},
 }).ParseFS(golangFiles, "golang/*"))
 

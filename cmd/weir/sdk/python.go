@@ -2,7 +2,6 @@ package sdk
 
 import (
 	"embed"
-	"fmt"
 	"slices"
 	"strings"
 	"text/template"
@@ -12,7 +11,11 @@ import (
 var pythonFiles embed.FS
 
 var pythonTemplates = template.Must(template.New("python").Funcs(template.FuncMap{
-	"class": class, "identifier": identifier, "local": local, "doc": doc, "dict": dict, "notes": notes, "target": target, "returns": returns,
+	"class": class, "identifier": identifier, "local": local, "doc": doc, "dict": dict, "returns": pythonTypes("schema.").returns,
+	"notes": func(o *operation) string { return notes(o, local) },
+	"target": func(o *operation) string {
+		return target(o, func(p parameter) string { return "quote(" + local(p) + ")" })
+	},
 	"type":   pythonTypes("schema.").of,
 	"member": member,
 }).ParseFS(pythonFiles, "python/*"))
@@ -36,7 +39,7 @@ func python(d *document) (map[string]string, error) {
 // pythonTypes returns the types of Python, with a prefix for named ones.
 func pythonTypes(module string) typeSyntax {
 	return typeSyntax{
-		anything: "Any", list: "List[%s]", dict: "Dict[str, %s]", orNull: "Optional[%s]", object: "Dict[str, Any]",
+		anything: "Any", list: "List[%s]", dict: "Dict[str, %s]", orNull: "Optional[%s]", object: "Dict[str, Any]", none: "None", bytes: "bytes",
 		scalars: map[string]string{"string": "str", "integer": "int", "number": "float", "boolean": "bool"},
 		named:   func(name string) string { return module + name },
 	}
@@ -45,30 +48,10 @@ func pythonTypes(module string) typeSyntax {
 // member returns the type of a member of a response, which may be optional.
 func member(s *schema, name string) string {
 	t := pythonTypes("").of(s.Properties[name])
-	if slices.Contains(s.Required, name) {
+	if s.Requires(name) {
 		return t
 	}
 	return "NotRequired[" + t + "]"
-}
-
-func returns(o *operation) string {
-	s, ok := o.result()
-	switch {
-	case !ok:
-		return "None"
-	case s == nil:
-		return "bytes"
-	}
-	return pythonTypes("schema.").of(s)
-}
-
-// target returns the path of an operation as a Python expression.
-func target(o *operation) string {
-	text := `"` + o.Path + `"`
-	for _, p := range o.InPath() {
-		text = strings.ReplaceAll(text, "{"+p.Name+"}", `" + quote(`+local(p)+`) + "`)
-	}
-	return strings.TrimSuffix(text, ` + ""`)
 }
 
 // dict maps parameter names to arguments.
@@ -76,20 +59,7 @@ func dict(list []parameter) string {
 	if len(list) == 1 && list[0].In == whole {
 		return local(list[0])
 	}
-	var pairs []string
-	for _, p := range list {
-		pairs = append(pairs, fmt.Sprintf("%q: %s", p.Name, local(p)))
-	}
-	return "{" + strings.Join(pairs, ", ") + "}"
-}
-
-// notes documents an operation and its arguments.
-func notes(o *operation) string {
-	text := operationDoc(o, slices.Concat(o.InPath(), o.Named()), local)
-	if o.Keyed() {
-		text += "\nidempotency_key: a retried call with the same key takes effect once (default: a random key)"
-	}
-	return text
+	return "{" + pairs(list, local) + "}"
 }
 
 // doc formats a text as the content of a docstring at the given indentation.

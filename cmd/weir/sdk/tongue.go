@@ -3,6 +3,7 @@ package sdk
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 )
@@ -15,6 +16,8 @@ type typeSyntax struct {
 	scalars map[string]string
 	// list, dict and orNull are formats with %s for the inner type.
 	list, dict, orNull string
+	// none is the result of an operation without a response, bytes a result that is not JSON.
+	none, bytes string
 	// named returns the type for a named schema.
 	named func(name string) string
 }
@@ -49,6 +52,22 @@ func (t typeSyntax) of(s *schema) string {
 	return name
 }
 
+// returns returns the type of the result of an operation.
+func (t typeSyntax) returns(o *operation) string {
+	for _, status := range slices.Sorted(maps.Keys(o.Responses)) {
+		switch answer := o.Responses[status].Content; {
+		case status[0] != '2':
+		case len(answer) == 0:
+			return t.none
+		case answer["application/json"].Schema == nil:
+			return t.bytes
+		default:
+			return t.of(answer["application/json"].Schema)
+		}
+	}
+	return t.none
+}
+
 func (s *schema) nullable() bool { return slices.Contains(s.Type, "null") }
 
 // values returns the schema of the values of a map.
@@ -69,15 +88,36 @@ func class(noun string) string {
 	return name.String()
 }
 
-// operationDoc documents an operation and its arguments, with names of the target language.
-func operationDoc(o *operation, list []parameter, name func(parameter) string) string {
+// notes documents an operation and its arguments.
+func notes(o *operation, name func(parameter) string) string {
 	lines := []string{o.Summary, "", o.Description, ""}
-	for _, p := range list {
+	for _, p := range slices.Concat(o.InPath(), o.Named()) {
 		if p.Description != "" {
 			lines = append(lines, name(p)+": "+p.Description)
 		}
 	}
+	if o.Keyed() {
+		lines = append(lines, "idempotency_key: a retried call with the same key takes effect once (default: a random key)")
+	}
 	return strings.Join(lines, "\n")
+}
+
+// pairs returns the entries of a map from the names of parameters to their arguments.
+func pairs(list []parameter, argument func(parameter) string) string {
+	var all []string
+	for _, p := range list {
+		all = append(all, fmt.Sprintf("%q: %s", p.Name, argument(p)))
+	}
+	return strings.Join(all, ", ")
+}
+
+// target returns the path of an operation as a sum of texts, which is the same in Go and Python.
+func target(o *operation, escaped func(parameter) string) string {
+	text := `"` + o.Path + `"`
+	for _, p := range o.InPath() {
+		text = strings.ReplaceAll(text, "{"+p.Name+"}", `" + `+escaped(p)+` + "`)
+	}
+	return strings.TrimSuffix(text, ` + ""`)
 }
 
 // width is the maximum line length of descriptions.

@@ -2,8 +2,6 @@ package sdk
 
 import (
 	"embed"
-	"fmt"
-	"slices"
 	"strings"
 	"text/template"
 )
@@ -14,7 +12,7 @@ var typescriptFiles embed.FS
 // typescriptTypes returns the types of TypeScript, with a prefix for named ones.
 func typescriptTypes(namespace string) typeSyntax {
 	return typeSyntax{
-		anything: "any", list: "Array<%s>", dict: "{ [name: string]: %s }", orNull: "%s | null", object: "{ [name: string]: any }",
+		anything: "any", list: "Array<%s>", dict: "{ [name: string]: %s }", orNull: "%s | null", object: "{ [name: string]: any }", none: "void", bytes: "Uint8Array",
 		scalars: map[string]string{"string": "string", "integer": "number", "number": "number", "boolean": "boolean"},
 		named:   func(name string) string { return namespace + class(name) },
 	}
@@ -26,23 +24,8 @@ var typescriptTemplates = template.Must(template.New("typescript").Funcs(templat
 	"doc": func(indent, text string) string {
 		return indent + "/**\n" + comment(indent+" * ", strings.ReplaceAll(text, "*/", "* /")) + "\n" + indent + " */"
 	},
-	"notes": func(o *operation) string {
-		text := operationDoc(o, slices.Concat(o.InPath(), o.Named()), typescriptName)
-		if o.Keyed() {
-			text += "\nidempotency_key: a retried call with the same key takes effect once (default: a random key)"
-		}
-		return text
-	},
-	"returns": func(o *operation) string {
-		s, ok := o.result()
-		switch {
-		case !ok:
-			return "void"
-		case s == nil:
-			return "Uint8Array"
-		}
-		return typescriptTypes("schema.").of(s)
-	},
+	"notes":   func(o *operation) string { return notes(o, typescriptName) },
+	"returns": typescriptTypes("schema.").returns,
 	"target": func(o *operation) string {
 		text := o.Path
 		for _, p := range o.InPath() {
@@ -51,14 +34,11 @@ var typescriptTemplates = template.Must(template.New("typescript").Funcs(templat
 		return "`" + text + "`"
 	},
 	"members": func(list []parameter) string {
+		argument := func(p parameter) string { return "input." + typescriptName(p) }
 		if len(list) == 1 && list[0].In == whole {
-			return "input." + typescriptName(list[0])
+			return argument(list[0])
 		}
-		pairs := make([]string, len(list))
-		for i, p := range list {
-			pairs[i] = fmt.Sprintf("%q: input.%s", p.Name, typescriptName(p))
-		}
-		return "{ " + strings.Join(pairs, ", ") + " }"
+		return "{ " + pairs(list, argument) + " }"
 	},
 }).ParseFS(typescriptFiles, "typescript/*"))
 

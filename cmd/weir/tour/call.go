@@ -25,15 +25,30 @@ type user struct {
 }
 
 // as returns a runner with a token for some nodes, or for all if none is given.
-func (t *tour) as(token string, through ...*node) (op.Runner, error) {
+func (t *tour) as(token string, through ...*node) op.Runner {
 	if len(through) == 0 {
 		through = t.nodes
 	}
-	e := remote.Endpoint{Token: token}
+	c := caller{dial: t.Dial, endpoint: remote.Endpoint{Token: token}}
 	for _, n := range through {
-		e.Servers = append(e.Servers, n.URL)
+		c.endpoint.Servers = append(c.endpoint.Servers, n.URL)
 	}
-	return t.Dial(e)
+	return c
+}
+
+// caller dials for each call, so that the call reports an error in dialing.
+type caller struct {
+	dial     func(remote.Endpoint) (op.Runner, error)
+	endpoint remote.Endpoint
+}
+
+// Run implements op.Runner.
+func (c caller) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
+	runner, err := c.dial(c.endpoint)
+	if err != nil {
+		return nil, err
+	}
+	return runner.Run(ctx, call)
 }
 
 // others returns all nodes except one.
@@ -43,10 +58,7 @@ func (t *tour) others(but *node) []*node {
 
 // createUser creates a user with an API key.
 func (t *tour) createUser(ctx context.Context, name string) (user, error) {
-	admin, err := t.as(t.root)
-	if err != nil {
-		return user{}, err
-	}
+	admin := t.as(t.root)
 	p, err := identity.Create.Call(ctx, admin, identity.CreateInput{Kind: identity.KindUser, DisplayName: name})
 	if err != nil {
 		return user{}, err
@@ -77,15 +89,11 @@ func (t *tour) bobMayRead(ctx context.Context, at string) (bool, error) {
 }
 
 func (t *tour) run(ctx context.Context, n *node, token string, o *op.Operation, input any, at string) (*op.Reply, error) {
-	runner, err := t.as(token, n)
-	if err != nil {
-		return nil, err
-	}
 	raw, err := op.Marshal(input)
 	if err != nil {
 		return nil, err
 	}
-	return runner.Run(ctx, &op.Call{Op: o.Name, Operation: o, Input: raw, At: at})
+	return t.as(token, n).Run(ctx, &op.Call{Op: o.Name, Operation: o, Input: raw, At: at})
 }
 
 // expectStatus returns nil if err is a fault with the given HTTP status.
@@ -108,13 +116,9 @@ func (t *tour) leader(ctx context.Context, ask ...*node) (*node, error) {
 	defer tick.Stop()
 	for {
 		for _, n := range ask {
-			reply, err := t.run(ctx, n, t.root, system.StatusQuery.Operation, system.StatusInput{}, "")
+			status, err := system.StatusQuery.Call(ctx, t.as(t.root, n), system.StatusInput{})
 			if err != nil {
 				return nil, fmt.Errorf("ask %s for the leader: %w", n.Name, err)
-			}
-			var status system.Status
-			if err := op.Unmarshal(reply.Output, &status); err != nil {
-				return nil, err
 			}
 			if i := slices.IndexFunc(ask, func(n *node) bool { return n.Name == status.LeaderID }); i >= 0 {
 				return ask[i], nil

@@ -75,15 +75,8 @@ func await(ctx context.Context, what string, done func() (bool, error)) error {
 }
 
 func formBoth(ctx context.Context, t *tour) error {
-	for _, n := range t.all() {
-		if err := n.start(); err != nil {
-			return err
-		}
-	}
-	for _, n := range t.all() {
-		if err := n.Ready(ctx); err != nil {
-			return err
-		}
+	if err := start(ctx, t.all()...); err != nil {
+		return err
 	}
 	return errors.Join(t.found(ctx, "Acme", "Alice"), t.partner.found(ctx, "Beta", "Bob"))
 }
@@ -94,9 +87,7 @@ func (t *tour) found(ctx context.Context, name, owner string) error {
 	if err != nil {
 		return err
 	}
-	if t.admin, err = t.as(u.token); err != nil {
-		return err
-	}
+	t.admin = t.as(u.token)
 	created, err := org.Create.Call(ctx, t.admin, org.CreateInput{Name: &name})
 	if err != nil {
 		return err
@@ -233,10 +224,7 @@ func senderDies(ctx context.Context, t *tour) error {
 		return err
 	}
 	t.report("Bob reads the next version, %s, %s after the kill", t.partner.invoice.Data, seconds(time.Since(began)))
-	if err := leader.start(); err != nil {
-		return err
-	}
-	return leader.Ready(ctx)
+	return start(ctx, leader)
 }
 
 func aliceWithdraws(ctx context.Context, t *tour) error {
@@ -290,10 +278,7 @@ func acmeRevokes(ctx context.Context, t *tour) error {
 func trailsAgree(ctx context.Context, t *tour) error {
 	var sources [2]reconcile.Source
 	for i, side := range []*tour{t.partner, t} {
-		root, err := side.as(side.root)
-		if err != nil {
-			return err
-		}
+		root := side.as(side.root)
 		var export bytes.Buffer
 		if err := trail.Export(ctx, root, 1, 0, &export, nil); err != nil {
 			return err

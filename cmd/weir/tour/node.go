@@ -1,11 +1,13 @@
 package tour
 
 import (
+	"context"
 	"crypto/rand"
 	"encoding/hex"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -59,18 +61,22 @@ func (t *tour) newNodes(dir, cluster string, addresses []string) ([]*node, error
 
 // cleanEnv returns the environment without settings of weir.
 func cleanEnv() []string {
-	var env []string
-	for _, e := range os.Environ() {
-		if !strings.HasPrefix(e, "WEIR_") {
-			env = append(env, e)
-		}
-	}
-	return env
+	return slices.DeleteFunc(os.Environ(), func(e string) bool { return strings.HasPrefix(e, "WEIR_") })
 }
 
-// start starts the process of the node.
-func (n *node) start() error {
-	c := exec.Command(n.args[0], n.args[1:]...)
-	c.Env = n.env
-	return n.Start(c)
+// start starts the nodes and waits until all are ready.
+func start(ctx context.Context, list ...*node) error {
+	for _, n := range list {
+		c := exec.Command(n.args[0], n.args[1:]...)
+		c.Env = n.env
+		if err := n.Start(c); err != nil {
+			return err
+		}
+	}
+	for _, n := range list {
+		if err := n.Ready(ctx); err != nil {
+			return err
+		}
+	}
+	return nil
 }

@@ -41,7 +41,7 @@ var story = []step{
 	{
 		"Bob tries to read it",
 		"Every node returns 404, as if the object did not exist.",
-		bobCannotRead,
+		bobGets404,
 	},
 	{
 		"Alice shares it into a scope",
@@ -91,15 +91,10 @@ var story = []step{
 }
 
 func form(ctx context.Context, t *tour) error {
-	for _, n := range t.nodes {
-		if err := n.start(); err != nil {
-			return err
-		}
+	if err := start(ctx, t.nodes...); err != nil {
+		return err
 	}
 	for _, n := range t.nodes {
-		if err := n.Ready(ctx); err != nil {
-			return err
-		}
 		t.report("%s is ready at %s", n.Name, n.URL)
 	}
 	leader, err := t.leader(ctx)
@@ -117,11 +112,7 @@ func aliceCreates(ctx context.Context, t *tour) (err error) {
 	if t.bob, err = t.createUser(ctx, "Bob"); err != nil {
 		return err
 	}
-	alice, err := t.as(t.alice.token)
-	if err != nil {
-		return err
-	}
-	t.note, err = objects.Create.Call(ctx, alice, objects.CreateInput{Type: "note", Data: op.JSON(`{"title":"draft"}`)})
+	t.note, err = objects.Create.Call(ctx, t.as(t.alice.token), objects.CreateInput{Type: "note", Data: op.JSON(`{"title":"draft"}`)})
 	if err != nil {
 		return err
 	}
@@ -129,15 +120,8 @@ func aliceCreates(ctx context.Context, t *tour) (err error) {
 	return nil
 }
 
-func bobCannotRead(ctx context.Context, t *tour) error {
-	return t.bobGets404(ctx)
-}
-
 func aliceShares(ctx context.Context, t *tour) error {
-	alice, err := t.as(t.alice.token)
-	if err != nil {
-		return err
-	}
+	alice := t.as(t.alice.token)
 	scope, err := tenancy.Create.Call(ctx, alice, tenancy.CreateInput{Name: "project"})
 	if err != nil {
 		return err
@@ -164,11 +148,7 @@ func bobReads(ctx context.Context, t *tour) error {
 		t.shared = max(t.shared, reply.Revision)
 		t.report("%s: Bob reads the object at revision %d", n.Name, reply.Revision)
 	}
-	bob, err := t.as(t.bob.token)
-	if err != nil {
-		return err
-	}
-	_, err = objects.Update.Call(ctx, bob, objects.UpdateInput{ID: t.note.ID, Data: op.JSON(`{"title":"mine"}`)})
+	_, err := objects.Update.Call(ctx, t.as(t.bob.token), objects.UpdateInput{ID: t.note.ID, Data: op.JSON(`{"title":"mine"}`)})
 	if err := expectStatus(err, 403); err != nil {
 		return fmt.Errorf("bob writes: %w", err)
 	}
@@ -184,10 +164,7 @@ func leaderDies(ctx context.Context, t *tour) error {
 	if err != nil {
 		return err
 	}
-	alice, err := t.as(t.alice.token, t.others(leader)...)
-	if err != nil {
-		return err
-	}
+	alice := t.as(t.alice.token, t.others(leader)...)
 	began := time.Now()
 	if err := leader.Kill(); err != nil {
 		return err
@@ -213,10 +190,7 @@ func leaderDies(ctx context.Context, t *tour) error {
 }
 
 func nodeReturns(ctx context.Context, t *tour) error {
-	if err := t.lost.start(); err != nil {
-		return err
-	}
-	if err := t.lost.Ready(ctx); err != nil {
+	if err := start(ctx, t.lost); err != nil {
 		return err
 	}
 	reply, err := t.getNote(ctx, t.lost, t.alice.token, "")
@@ -231,22 +205,20 @@ func nodeReturns(ctx context.Context, t *tour) error {
 }
 
 func aliceRevokes(ctx context.Context, t *tour) error {
-	alice, err := t.as(t.alice.token)
-	if err != nil {
-		return err
-	}
-	if _, err := tenancy.Unproject.Call(ctx, alice, tenancy.UnprojectInput{ID: t.scope, ObjectID: t.note.ID}); err != nil {
+	if _, err := tenancy.Unproject.Call(ctx, t.as(t.alice.token), tenancy.UnprojectInput{ID: t.scope, ObjectID: t.note.ID}); err != nil {
 		return err
 	}
 	t.report("the share is revoked")
-	return t.bobGets404(ctx)
+	return bobGets404(ctx, t)
 }
 
 // bobGets404 checks that Bob cannot read the object on any node. It calls all nodes at the same
 // time.
-func (t *tour) bobGets404(ctx context.Context) error {
+func bobGets404(ctx context.Context, t *tour) error {
 	var asked errgroup.Group
+	var names []string
 	for _, n := range t.nodes {
+		names = append(names, n.Name)
 		asked.Go(func() error {
 			_, err := t.getNote(ctx, n, t.bob.token, "")
 			if err := expectStatus(err, 404); err != nil {
@@ -257,10 +229,6 @@ func (t *tour) bobGets404(ctx context.Context) error {
 	}
 	if err := asked.Wait(); err != nil {
 		return err
-	}
-	var names []string
-	for _, n := range t.nodes {
-		names = append(names, n.Name)
 	}
 	t.report("%s: Bob gets 404", strings.Join(names, ", "))
 	return nil

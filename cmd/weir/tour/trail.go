@@ -15,10 +15,7 @@ import (
 func trailVerifies(ctx context.Context, t *tour) error {
 	var first chain.Report
 	for i, n := range t.nodes {
-		runner, err := t.as(t.root, n)
-		if err != nil {
-			return err
-		}
+		runner := t.as(t.root, n)
 		// Each call adds entries, so later nodes must verify up to the same entry.
 		r, err := audit.Verify.Call(ctx, runner, audit.VerifyInput{To: first.Last})
 		if err != nil {
@@ -37,10 +34,7 @@ func trailVerifies(ctx context.Context, t *tour) error {
 
 // tamperedFails changes an entry in an exported copy and verifies it.
 func tamperedFails(ctx context.Context, t *tour) error {
-	admin, err := t.as(t.root)
-	if err != nil {
-		return err
-	}
+	admin := t.as(t.root)
 	var export bytes.Buffer
 	if err := trail.Export(ctx, admin, 1, 0, &export, nil); err != nil {
 		return err

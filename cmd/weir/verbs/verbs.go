@@ -268,9 +268,7 @@ func (v *verb) call(args []string, records []*record) (*op.Call, error) {
 		}
 	}
 	if v.op.Kind == op.KindCommand {
-		if call.IdempotencyKey = v.key; v.key == "" {
-			call.IdempotencyKey = Random()
-		}
+		call.IdempotencyKey = cmp.Or(v.key, Random())
 	}
 	return call, v.options(call)
 }
@@ -296,14 +294,11 @@ func (v *verb) options(call *op.Call) error {
 			call.IfMatch = op.MustNotExist
 		}
 	}
+	call.At = v.at
 	if _, err := strconv.ParseUint(v.at, 10, 64); v.at != "" && err != nil {
-		at, err := parseTime(v.at, true, time.Now())
-		if err != nil {
+		if call.At, err = parseTime(v.at, true, time.Now()); err != nil {
 			return &failure.UsageError{Key: "--at", Problem: err.Error(), Fix: "or write a revision"}
 		}
-		call.At = at
-	} else {
-		call.At = v.at
 	}
 	return nil
 }
