@@ -14,6 +14,7 @@ import (
 	"github.com/weir-store/weir/cluster/raftgroup"
 	"github.com/weir-store/weir/cluster/raftlog"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/storage"
 )
 
@@ -56,14 +57,8 @@ type maintenance struct {
 }
 
 func (m *maintenance) run(ctx context.Context) {
-	tick := time.NewTicker(maintainEvery)
-	defer tick.Stop()
-	for {
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			return
-		}
+	tick := time.Tick(maintainEvery)
+	for sleep.Until(ctx, tick) {
 		if err := m.disk.Measure(); err != nil {
 			m.log.Error("failed to measure the free disk space", "error", err)
 		}

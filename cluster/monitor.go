@@ -17,6 +17,7 @@ import (
 	"github.com/weir-store/weir/cluster/health"
 	"github.com/weir-store/weir/cluster/membership"
 	"github.com/weir-store/weir/cluster/raftgroup"
+	"github.com/weir-store/weir/internal/sleep"
 )
 
 // yieldPause is the time between two attempts of a degraded leader to transfer the
@@ -45,17 +46,14 @@ type monitor struct {
 }
 
 func (m *monitor) run(ctx context.Context) {
-	tick := time.NewTicker(health.Every)
-	defer tick.Stop()
+	tick := time.Tick(health.Every)
 	for {
 		m.askAll(ctx)
 		m.checkSelf()
 		if m.group.Leads() {
 			m.yield(ctx)
 		}
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
+		if !sleep.Until(ctx, tick) {
 			return
 		}
 	}

@@ -50,14 +50,11 @@ func (r *router) call(ctx context.Context, method string, payload []byte, here f
 		if !fault.Is(err, fault.NoLeader) || time.Since(start) > r.seek {
 			return reply, err
 		}
-		timer := time.NewTimer(retryPause)
 		select {
-		case <-timer.C:
+		case <-time.After(retryPause):
 		case <-ctx.Done():
-			timer.Stop()
 			return nil, err
 		case <-r.ctx.Done():
-			timer.Stop()
 			return nil, fault.New(fault.Draining, "the node stops")
 		}
 	}

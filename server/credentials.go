@@ -83,11 +83,7 @@ func (k *credentials) watch(ctx context.Context, n *cluster.Node) {
 	if c.KeyFile != "" {
 		files = append(files, &credentialFile{setting: "cluster-key-file", path: c.KeyFile, reload: k.reloadKeys(n)})
 	}
-	for {
-		sleep.For(ctx, reloadEvery)
-		if ctx.Err() != nil {
-			return
-		}
+	for sleep.For(ctx, reloadEvery) {
 		for _, f := range files {
 			if err := f.reload(); f.failure.isNew(err) {
 				c.Log.Error("failed to reload key or certificate", "setting", f.setting, "file", f.path, "error", err)

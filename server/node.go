@@ -315,10 +315,8 @@ func (n *Node) RootFile() string { return filepath.Join(n.config.Data, datadir.R
 func (n *Node) Drain(delay time.Duration) error {
 	n.health.draining.Store(true)
 	n.backend.gateway.LongPolls.Close()
-	t := time.NewTimer(delay)
-	defer t.Stop()
 	select {
-	case <-t.C:
+	case <-time.After(delay):
 		return nil
 	case err := <-n.failed:
 		return err

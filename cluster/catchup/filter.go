@@ -9,6 +9,7 @@ import (
 
 	"github.com/weir-store/weir/cluster/raftgroup"
 	"github.com/weir-store/weir/cluster/raftlog"
+	"github.com/weir-store/weir/internal/sleep"
 )
 
 const (
@@ -60,8 +61,7 @@ func (f *Filter) Needless(ctx context.Context, id raft.ServerID) (bool, error) {
 // awaitCopied waits while a server copies a state by itself. Raft has nothing else to send
 // to it, and would try again up to ten seconds too late.
 func (f *Filter) awaitCopied(ctx context.Context, id raft.ServerID) (index uint64, err error) {
-	tick := time.NewTicker(statusEvery)
-	defer tick.Stop()
+	tick := time.Tick(statusEvery)
 	for {
 		asking, cancel := context.WithTimeout(ctx, statusTimeout)
 		index, copying, err := f.progress(asking, id)
@@ -72,9 +72,7 @@ func (f *Filter) awaitCopied(ctx context.Context, id raft.ServerID) (index uint6
 		if f.group.Raft.State() != raft.Leader {
 			return index, ErrNoLeader
 		}
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
+		if !sleep.Until(ctx, tick) {
 			return index, ctx.Err()
 		}
 	}

@@ -20,6 +20,7 @@ import (
 	"github.com/weir-store/weir/cluster/raftlog"
 	"github.com/weir-store/weir/cluster/trust"
 	"github.com/weir-store/weir/internal/failpoint"
+	"github.com/weir-store/weir/internal/sleep"
 )
 
 // holdEvery is how often the members are asked to keep holding their logs.
@@ -246,14 +247,8 @@ func (p *Puller) holdFor(ctx context.Context, spool *Spool, survey Survey) (uint
 // keepHolding renews the holds until the context ends. It cancels the context when the
 // leader's log was cut past the state.
 func (p *Puller) keepHolding(ctx context.Context, spool *Spool, after uint64, cancel context.CancelCauseFunc) {
-	tick := time.NewTicker(holdEvery)
-	defer tick.Stop()
-	for {
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			return
-		}
+	tick := time.Tick(holdEvery)
+	for sleep.Until(ctx, tick) {
 		index := max(spool.Progress().Index, after) // the spool may still contain an older state
 		survey, _ := p.Ask(ctx, index)              // a member that does not answer is asked again
 		if leader := survey.Leader(); leader != nil && leader.Held != index {

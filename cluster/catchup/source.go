@@ -21,6 +21,7 @@ import (
 	"github.com/weir-store/weir/cluster/snapshot"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/internal/failpoint"
+	"github.com/weir-store/weir/internal/sleep"
 )
 
 // The state is written for other nodes between these two steps.
@@ -194,14 +195,8 @@ func (s *Source) make() {
 }
 
 func (s *Source) expire(e *export) {
-	tick := time.NewTicker(keptIdle / 8)
-	defer tick.Stop()
-	for {
-		select {
-		case <-tick.C:
-		case <-s.ctx.Done():
-			return
-		}
+	tick := time.Tick(keptIdle / 8)
+	for sleep.Until(s.ctx, tick) {
 		s.mu.Lock()
 		gone := s.current != e
 		if !gone && time.Since(e.used) > keptIdle {

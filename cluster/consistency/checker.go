@@ -20,6 +20,7 @@ import (
 	"github.com/weir-store/weir/cluster/health"
 	"github.com/weir-store/weir/cluster/raftgroup"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/storage"
 )
 
@@ -108,17 +109,14 @@ func (c *Checker) Lead(ctx context.Context) {
 	if c.Every < 0 {
 		return
 	}
-	tick := time.NewTicker(min(appliedEvery, c.Every))
-	defer tick.Stop()
+	tick := time.Tick(min(appliedEvery, c.Every))
 	for {
 		at, _ := c.Compared()
 		stored := time.Since(at) >= c.Every || c.CheckWrite() != nil
 		if err := c.Compare(ctx, stored); err != nil && ctx.Err() == nil {
 			c.Log.Warn("failed to compare the states of the nodes", "error", err)
 		}
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
+		if !sleep.Until(ctx, tick) {
 			return
 		}
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/weir-store/weir/cluster/raftgroup"
 	"github.com/weir-store/weir/cluster/trust"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/internal/sleep"
 )
 
 const (
@@ -169,14 +170,8 @@ func (g *Grants) checkName(node string, key []byte) error {
 
 // Renew asks the members for changes of this node's grant until ctx ends.
 func (g *Grants) Renew(ctx context.Context, every time.Duration) {
-	tick := time.NewTicker(every)
-	defer tick.Stop()
-	for {
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			return
-		}
+	tick := time.Tick(every)
+	for sleep.Until(ctx, tick) {
 		if err := g.RenewOnce(ctx); err != nil && ctx.Err() == nil {
 			g.Log.Warn("failed to renew the certificate of this node", "error", err)
 		}

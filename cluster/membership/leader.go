@@ -16,6 +16,7 @@ import (
 	"github.com/weir-store/weir/cluster/raftnet"
 	"github.com/weir-store/weir/cluster/trust"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/internal/sleep"
 )
 
 const (
@@ -187,16 +188,10 @@ func changeError(err error) error {
 // Maintain updates addresses and gives votes until the leadership ends, one change at a
 // time.
 func (l *Leader) Maintain(ctx context.Context) {
-	tick := time.NewTicker(maintainEvery)
-	defer tick.Stop()
+	tick := time.Tick(maintainEvery)
 	keepingUp := map[raft.ServerID]time.Time{}
 	l.silence.reset()
-	for {
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			return
-		}
+	for sleep.Until(ctx, tick) {
 		l.silence.update(l.Group.Servers(), l.Alive, time.Now())
 		if err := l.maintainOnce(ctx, keepingUp); err != nil && ctx.Err() == nil {
 			l.Log.Warn("failed to change the members", "error", err)

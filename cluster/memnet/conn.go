@@ -114,11 +114,9 @@ func wait(changed <-chan struct{}, until time.Time) {
 		<-changed
 		return
 	}
-	timer := time.NewTimer(time.Until(until))
-	defer timer.Stop()
 	select {
 	case <-changed:
-	case <-timer.C:
+	case <-time.After(time.Until(until)):
 	}
 }
 

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/weir-store/weir/internal/sleep"
 )
 
 // Group is the Raft group of a node. Its methods may be called before Raft starts; a
@@ -139,11 +141,7 @@ func (g *Group) BecomeReady(ctx context.Context, transferring func(bool)) (term 
 			return term, true
 		}
 		transferring(errors.Is(err, raft.ErrLeadershipTransferInProgress))
-		pause := time.NewTimer(barrierPause)
-		select {
-		case <-pause.C:
-		case <-ctx.Done():
-			pause.Stop()
+		if !sleep.Until(ctx, time.After(barrierPause)) {
 			return 0, false
 		}
 	}

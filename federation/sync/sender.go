@@ -13,6 +13,7 @@ import (
 	"github.com/weir-store/weir/core/connector"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/worker/feed"
 	"github.com/weir-store/weir/worker/outbound"
 	"github.com/weir-store/weir/worker/runner"
@@ -123,7 +124,7 @@ func (s *Sender) run(ctx context.Context) error {
 				return err
 			}
 			if runner.Report(ctx, nil); !more {
-				changed.wait(ctx)
+				sleep.Until(ctx, changed)
 			}
 		}
 		return nil
@@ -165,12 +166,5 @@ func (s signal) send() {
 	select {
 	case s <- struct{}{}:
 	default:
-	}
-}
-
-func (s signal) wait(ctx context.Context) {
-	select {
-	case <-s:
-	case <-ctx.Done():
 	}
 }

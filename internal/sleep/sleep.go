@@ -1,4 +1,4 @@
-// Package sleep waits for a duration unless a context ends first.
+// Package sleep waits for a duration or a channel unless a context ends first.
 package sleep
 
 import (
@@ -9,10 +9,17 @@ import (
 // For returns after d, or when ctx ends. It reports whether ctx is still valid.
 func For(ctx context.Context, d time.Duration) bool {
 	if d > 0 {
-		select {
-		case <-time.After(d):
-		case <-ctx.Done():
-		}
+		Until(ctx, time.After(d))
 	}
 	return ctx.Err() == nil
+}
+
+// Until receives from c, such as the channel of time.Tick. It returns false if ctx ends first.
+func Until[T any](ctx context.Context, c <-chan T) bool {
+	select {
+	case <-c:
+		return true
+	case <-ctx.Done():
+		return false
+	}
 }

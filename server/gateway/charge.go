@@ -12,6 +12,7 @@ import (
 	"github.com/weir-store/weir/core/rules/ratelimit"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/sleep"
 	meter "github.com/weir-store/weir/server/ratelimit"
 )
 
@@ -184,14 +185,10 @@ func (r *rateLimiter) Guess(ctx context.Context, address string) error {
 	case left == 0:
 		return fault.New(fault.RateLimited, "too many wrong passwords came from your network; try again in %d s", seconds(wait)).With("retry_after", seconds(wait))
 	}
-	delay := time.NewTimer(time.Duration(maxWrongPasswords-slowAfter-left+1) * slowStep)
-	defer delay.Stop()
-	select {
-	case <-delay.C:
-		return nil
-	case <-ctx.Done():
+	if !sleep.Until(ctx, time.After(time.Duration(maxWrongPasswords-slowAfter-left+1)*slowStep)) {
 		return ctx.Err()
 	}
+	return nil
 }
 
 // seconds rounds up, so that a caller who waits that long is not rejected again.

@@ -157,13 +157,10 @@ func (l *readLog) run() {
 		case <-l.ctx.Done():
 			return
 		}
-		timer := time.NewTimer(l.delay)
 		select {
-		case <-timer.C:
+		case <-time.After(l.delay):
 		case <-l.full:
-			timer.Stop()
 		case <-l.ctx.Done():
-			timer.Stop()
 			return
 		}
 		for l.flush(l.ctx) != nil {

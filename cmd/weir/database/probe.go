@@ -14,6 +14,7 @@ import (
 	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/transport/wire"
 )
 
@@ -120,8 +121,7 @@ func (p *probe) passes(ctx context.Context) error {
 
 // await repeats a check until it succeeds, and returns its last error when the context ends.
 func await(ctx context.Context, ask func(ctx context.Context) error) error {
-	tick := time.NewTicker(pollInterval)
-	defer tick.Stop()
+	tick := time.Tick(pollInterval)
 	var last error
 	for {
 		err := ask(ctx)
@@ -131,9 +131,7 @@ func await(ctx context.Context, ask func(ctx context.Context) error) error {
 		if last == nil || ctx.Err() == nil {
 			last = err // the error of a check that was interrupted is not useful
 		}
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
+		if !sleep.Until(ctx, tick) {
 			return last
 		}
 	}

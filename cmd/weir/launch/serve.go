@@ -31,12 +31,10 @@ func serve(ctx context.Context, config server.Config, s *setting.Server, ready f
 		return err
 	case <-running.Done():
 	}
-	limit := time.NewTimer(s.Delay + s.Grace)
-	defer limit.Stop()
 	select {
 	case err := <-ended:
 		return err
-	case <-limit.C:
+	case <-time.After(s.Delay + s.Grace):
 		config.Log.Error("failed to stop in time, exiting", "shutdown_grace", s.Grace.String())
 		err := fmt.Errorf("the node did not stop within --shutdown-grace (%s) and was terminated; check its log for the cause and start it again", s.Grace)
 		if cause := context.Cause(running); cause != context.Cause(ctx) { //nolint:errorlint // it is the same or another

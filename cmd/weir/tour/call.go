@@ -16,6 +16,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/sleep"
 )
 
 // user is a user of the tour.
@@ -112,8 +113,7 @@ func (t *tour) leader(ctx context.Context, ask ...*node) (*node, error) {
 	if len(ask) == 0 {
 		ask = t.nodes
 	}
-	tick := time.NewTicker(20 * time.Millisecond)
-	defer tick.Stop()
+	tick := time.Tick(20 * time.Millisecond)
 	for {
 		for _, n := range ask {
 			status, err := system.StatusQuery.Call(ctx, t.as(t.root, n), system.StatusInput{})
@@ -124,10 +124,8 @@ func (t *tour) leader(ctx context.Context, ask ...*node) (*node, error) {
 				return ask[i], nil
 			}
 		}
-		select {
-		case <-ctx.Done():
+		if !sleep.Until(ctx, tick) {
 			return nil, fmt.Errorf("no node reports a leader: %w", ctx.Err())
-		case <-tick.C:
 		}
 	}
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/org"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/sleep"
 )
 
 // link is one side of the connector.
@@ -58,18 +59,15 @@ var federationStory = []step{
 
 // await calls a function until it reports success or fails.
 func await(ctx context.Context, what string, done func() (bool, error)) error {
-	tick := time.NewTicker(20 * time.Millisecond)
-	defer tick.Stop()
+	tick := time.Tick(20 * time.Millisecond)
 	for {
 		if ok, err := done(); ok && err == nil {
 			return nil
 		} else if err != nil {
 			return fmt.Errorf("wait for %s: %w", what, err)
 		}
-		select {
-		case <-ctx.Done():
+		if !sleep.Until(ctx, tick) {
 			return fmt.Errorf("wait for %s: %w", what, ctx.Err())
-		case <-tick.C:
 		}
 	}
 }
