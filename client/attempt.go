@@ -144,8 +144,7 @@ func isTLSFailure(err error) bool {
 // connectionError returns the error of a failed attempt without the URL. It wraps errNotSent if nothing
 // was sent.
 func connectionError(err error, sent bool) error {
-	var outer *url.Error
-	if errors.As(err, &outer) {
+	if outer, ok := errors.AsType[*url.Error](err); ok {
 		err = outer.Err
 	}
 	var dial *net.OpError

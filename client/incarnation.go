@@ -2,6 +2,7 @@ package client
 
 import (
 	"net/http"
+	"slices"
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/op"
@@ -10,15 +11,8 @@ import (
 
 // dependsOnVersion reports whether a command depends on a version that was read before.
 func dependsOnVersion(call *op.Call) bool {
-	if call.IfMatch != 0 && call.IfMatch != op.MustNotExist || hasVersion(call.Input) {
-		return true
-	}
-	for i := range call.Items {
-		if hasVersion(call.Items[i].Input) {
-			return true
-		}
-	}
-	return false
+	return call.IfMatch != 0 && call.IfMatch != op.MustNotExist || hasVersion(call.Input) ||
+		slices.ContainsFunc(call.Items, func(i op.Item) bool { return hasVersion(i.Input) })
 }
 
 // hasVersion reports whether an input contains a version number.

@@ -14,10 +14,8 @@ import (
 // cannot be sent in a header.
 func bearer(token string) (string, *fault.Fault) {
 	token = strings.TrimSpace(token)
-	for _, r := range token {
-		if r <= ' ' || r > '~' {
-			return "", fault.New(fault.Unauthenticated, "the token is malformed: it contains white space or invalid characters; copy the whole token again")
-		}
+	if strings.ContainsFunc(token, func(r rune) bool { return r <= ' ' || r > '~' }) {
+		return "", fault.New(fault.Unauthenticated, "the token is malformed: it contains white space or invalid characters; copy the whole token again")
 	}
 	return token, nil
 }

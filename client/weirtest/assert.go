@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weir-store/weir/client"
 	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/fault"
@@ -92,20 +93,12 @@ func (s *Store) checkReadable(kind string, a *Actor, object urn.ID, want bool) b
 }
 
 func (s *Store) lists(a *Actor, object urn.ID) (bool, error) {
-	in := objects.ListInput{}
-	for {
-		page, err := objects.List.Call(s.tb.Context(), a, in)
-		if err != nil {
-			return false, err
+	for o, err := range client.Pages(s.tb.Context(), a, objects.List, objects.ListInput{}) {
+		if err != nil || o.ID == object {
+			return err == nil, err
 		}
-		if slices.ContainsFunc(page.Items, func(o objects.Object) bool { return o.ID == object }) {
-			return true, nil
-		}
-		if !page.HasMore {
-			return false, nil
-		}
-		in.Cursor = string(page.NextCursor)
 	}
+	return false, nil
 }
 
 // CanRead asserts that an actor can read an object.

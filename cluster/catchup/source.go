@@ -1,6 +1,7 @@
 package catchup
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/json"
@@ -75,9 +76,7 @@ type export struct {
 
 // NewSource returns a source and removes the files of an earlier process.
 func NewSource(options SourceOptions) (*Source, error) {
-	if options.ChunkBytes == 0 {
-		options.ChunkBytes = ChunkBytes
-	}
+	options.ChunkBytes = cmp.Or(options.ChunkBytes, ChunkBytes)
 	if err := os.RemoveAll(options.Dir); err != nil {
 		return nil, fmt.Errorf("catchup: clear the source's directory: %w", err)
 	}

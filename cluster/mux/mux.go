@@ -8,7 +8,9 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"net"
+	"slices"
 	"sync"
 	"time"
 
@@ -84,10 +86,7 @@ func (m *Mux) Listen(protocol string, admit Admit) *Listener {
 // Serve accepts connections until Close.
 func (m *Mux) Serve() {
 	m.mu.Lock()
-	names := make([]string, 0, len(m.protocols))
-	for name := range m.protocols {
-		names = append(names, name)
-	}
+	names := slices.Collect(maps.Keys(m.protocols))
 	m.mu.Unlock()
 	config := m.identity.Server(names...)
 	config.GetConfigForClient = func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
@@ -240,10 +239,7 @@ func (m *Mux) Close() error {
 		return nil
 	}
 	m.closed = true
-	conns := make([]*Conn, 0, len(m.conns))
-	for c := range m.conns {
-		conns = append(conns, c)
-	}
+	conns := slices.Collect(maps.Keys(m.conns))
 	for _, l := range m.protocols {
 		l.shut()
 	}

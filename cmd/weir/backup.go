@@ -280,8 +280,7 @@ func registerOutput(c *cobra.Command, target *remote.Target) {
 
 // damaged turns damage of a backup into a fault with its own exit status.
 func damaged(err error) error {
-	var d *backup.Damage
-	if errors.As(err, &d) {
+	if d, ok := errors.AsType[*backup.Damage](err); ok {
 		return fault.New(fault.BackupDamaged, "%s", d.Error())
 	}
 	return err

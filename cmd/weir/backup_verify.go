@@ -128,8 +128,7 @@ func verifyBackup(ctx context.Context, c *backup.Chain, scratchIn string, rings 
 	bar = newTransfer("restored", bytes)
 	unpacked, err := offline.Unpack(ctx, c, filepath.Join(scratch, "state"), bar.by)
 	bar.clear()
-	var damage *backup.Damage
-	if errors.As(err, &damage) {
+	if damage, ok := errors.AsType[*backup.Damage](err); ok {
 		report.Damage = append(report.Damage, damage.Error())
 		return report, nil
 	}

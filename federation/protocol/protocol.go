@@ -16,8 +16,6 @@ import (
 
 // Constants of the protocol.
 const (
-	// Port is the usual port of the listener.
-	Port = 8423
 	// MaxBody is the maximum size of a request and of an answer in bytes.
 	MaxBody = 1 << 20
 	// Timeout limits a call.

@@ -4,6 +4,7 @@
 package fuzz
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -89,9 +90,7 @@ func Run(ctx context.Context, c Config) (Result, error) {
 	if c.Workers == 0 {
 		c.Workers = runtime.GOMAXPROCS(0)
 	}
-	if c.Enough == 0 {
-		c.Enough = 5
-	}
+	c.Enough = cmp.Or(c.Enough, 5)
 	f := &fuzzer{Config: c, catalog: op.NewCatalog(core.Sets()...), result: Result{Seed: c.Seed, Violations: []Violation{}}}
 	var group sync.WaitGroup
 	for range c.Workers {

@@ -270,8 +270,7 @@ func (c *client) count(begin, end time.Time, err error) {
 func (c *client) failedAt(err error) {
 	c.failed.Add(1)
 	code := "other"
-	var own *Error
-	if errors.As(err, &own) {
+	if own, ok := errors.AsType[*Error](err); ok {
 		code = own.Code
 	}
 	c.errors[code]++

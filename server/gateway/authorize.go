@@ -98,8 +98,7 @@ func (a *authorizer) screen(ctx context.Context, call *op.Call, caller op.Caller
 	if err == nil {
 		err = a.screenPublished(ctx, call, caller, c)
 	}
-	var wrong *op.WrongSecret
-	if errors.As(err, &wrong) {
+	if wrong, ok := errors.AsType[*op.WrongSecret](err); ok {
 		return a.wrongSecrets.count(ctx, wrong, call.Address)
 	}
 	if caller.ID == "" || discloses || isUnauthorized(err) {

@@ -36,8 +36,7 @@ func (c *Cancellation) check() error {
 // withoutEngineError returns the fault of a stopped request without the engine error that
 // state.Guard has wrapped around it, and any other error as it is.
 func withoutEngineError(err error) error {
-	var broken *state.EngineError
-	if errors.As(err, &broken) && fault.Is(broken.Err, fault.HandlerTimeout) {
+	if broken, ok := errors.AsType[*state.EngineError](err); ok && fault.Is(broken.Err, fault.HandlerTimeout) {
 		return broken.Err
 	}
 	return err

@@ -190,8 +190,7 @@ func (r *queryRunner) answer(ctx context.Context, s *openState, q *query, in any
 		records = []op.Record{impersonatedRead(o, in)}
 	}
 	result.addRecords(&v, records, decision)
-	var denied *op.AccessDenied
-	if errors.As(err, &denied) {
+	if denied, ok := errors.AsType[*op.AccessDenied](err); ok {
 		r.traces.denied(q.caller, q.call, o, denied.Target, &denied.Decision)
 	} else if f, ok := fault.Of(err); ok && f.Code == fault.PermissionDenied {
 		r.traces.denied(q.caller, q.call, o, op.TargetOf(o, in), &op.Decision{Visible: true})

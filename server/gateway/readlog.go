@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/hex"
 	"log/slog"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -223,11 +224,7 @@ func (l *readLog) send(ctx context.Context) error {
 
 // group returns a batch as the log takes it, in a fixed order.
 func group(taken map[read]readCount) (content reads.Body) {
-	keys := make([]read, 0, len(taken))
-	for k := range taken {
-		keys = append(keys, k)
-	}
-	slices.SortFunc(keys, func(a, b read) int {
+	keys := slices.SortedFunc(maps.Keys(taken), func(a, b read) int {
 		return cmp.Or(
 			cmp.Compare(a.minute, b.minute), cmp.Compare(a.actor, b.actor), cmp.Compare(a.host, b.host), cmp.Compare(a.credential, b.credential),
 			cmp.Compare(a.action, b.action), cmp.Compare(a.operation, b.operation), cmp.Compare(a.entity, b.entity),

@@ -2,6 +2,7 @@ package backup
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/sha256"
@@ -46,9 +47,7 @@ var (
 // Run reads a stream to its end and stores it. The manifest is written last, so an unfinished
 // backup has none and does not affect others.
 func (c *Creation) Run(ctx context.Context, stream io.Reader) (*Manifest, error) {
-	if c.FileSize == 0 {
-		c.FileSize = FileSize
-	}
+	c.FileSize = cmp.Or(c.FileSize, FileSize)
 	group, until := errgroup.WithContext(ctx) // canceled after the last file, before the manifest
 	group.SetLimit(inFlight)
 	w := &fileWriter{creation: c, ctx: until, group: group}

@@ -3,6 +3,7 @@
 package rest
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -112,12 +113,8 @@ func New(c Config) (http.Handler, error) {
 	if c.Catalog == nil || c.Runner == nil || c.Logger == nil || c.Metrics == nil || c.Document == nil {
 		return nil, errors.New("rest: the configuration is incomplete")
 	}
-	if c.Timeout == 0 {
-		c.Timeout = HandlerTimeout
-	}
-	if c.BodyTimeout == 0 {
-		c.BodyTimeout = middleware.BodyTime
-	}
+	c.Timeout = cmp.Or(c.Timeout, HandlerTimeout)
+	c.BodyTimeout = cmp.Or(c.BodyTimeout, middleware.BodyTime)
 	c.Document = sync.OnceValues(c.Document)
 	metrics, err := middleware.NewMetrics(c.Metrics)
 	if err != nil {

@@ -1,6 +1,7 @@
 package wire
 
 import (
+	"maps"
 	"net/url"
 	"slices"
 	"strings"
@@ -60,7 +61,7 @@ func (r *Route) Decode(p Parts) (*Input, *fault.Fault) {
 		}
 		v = v.With(s.field.Name, value)
 	}
-	for _, name := range sorted(p.Query) {
+	for _, name := range slices.Sorted(maps.Keys(p.Query)) {
 		value, f := in.parameter(name, p.Query[name])
 		if f != nil {
 			return nil, f
@@ -294,13 +295,4 @@ func textOf(v canon.Value) (string, bool) {
 		return "false", true
 	}
 	return "", false
-}
-
-func sorted(q url.Values) []string {
-	names := make([]string, 0, len(q))
-	for name := range q {
-		names = append(names, name)
-	}
-	slices.Sort(names)
-	return names
 }

@@ -110,8 +110,7 @@ func (c *Collector) witnessState(w *witness.Witness) *witnessState {
 // seen a different size than assumed, it tries once more.
 func (c *Collector) cosign(ctx context.Context, w *witness.Witness, s *witnessState, size uint64, note []byte) error {
 	lines, err := c.addCheckpoint(ctx, w, s.seen, size, note)
-	var other *sizeError
-	if errors.As(err, &other) {
+	if other, ok := errors.AsType[*sizeError](err); ok {
 		if other.size > size {
 			return &aheadError{seen: other.size, size: size}
 		}

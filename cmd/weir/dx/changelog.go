@@ -52,8 +52,7 @@ func newChangelog() *cobra.Command {
 func git(c *cobra.Command, args ...string) (string, error) {
 	run := exec.CommandContext(c.Context(), "git", args...)
 	out, err := run.Output()
-	var exit *exec.ExitError
-	if errors.As(err, &exit) {
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
 		first, _, _ := bytes.Cut(exit.Stderr, []byte("\n"))
 		err = errors.New(string(first))
 	}

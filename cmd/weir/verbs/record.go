@@ -190,8 +190,7 @@ func first(records []*record) *record {
 
 // inRecord adds the position of a record to an error about it.
 func inRecord(r *record, err error) error {
-	var usage *failure.UsageError
-	if errors.As(err, &usage) && !strings.HasPrefix(usage.Key, r.file) {
+	if usage, ok := errors.AsType[*failure.UsageError](err); ok && !strings.HasPrefix(usage.Key, r.file) {
 		usage.Key = r.place("") + ": " + usage.Key
 	}
 	return err

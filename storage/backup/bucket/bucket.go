@@ -111,8 +111,7 @@ func (b *Bucket) Get(ctx context.Context, name string) (io.ReadCloser, error) {
 		_, err = object.Stat()
 	}
 	if err != nil {
-		var answer minio.ErrorResponse
-		if errors.As(err, &answer) && (answer.Code == minio.NoSuchKey || answer.StatusCode == http.StatusNotFound) && answer.Code != minio.NoSuchBucket {
+		if answer, ok := errors.AsType[minio.ErrorResponse](err); ok && (answer.Code == minio.NoSuchKey || answer.StatusCode == http.StatusNotFound) && answer.Code != minio.NoSuchBucket {
 			return nil, fmt.Errorf("backup: %s in %s: %w", name, b, fs.ErrNotExist)
 		}
 		return nil, fmt.Errorf("backup: get %s from %s: %w", name, b, err)
