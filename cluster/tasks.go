@@ -4,6 +4,8 @@ import (
 	"context"
 	"sync"
 	"time"
+
+	"github.com/weir-store/weir/internal/sleep"
 )
 
 // stopTimeout is how long a transfer of the leadership waits for canceled tasks to return.
@@ -25,10 +27,7 @@ func newTermTasks() *termTasks { return &termTasks{resumed: make(chan struct{}, 
 func (t *termTasks) run(ctx context.Context, lead func(context.Context)) {
 	for ctx.Err() == nil {
 		t.runOnce(ctx, lead)
-		select {
-		case <-t.resumed:
-		case <-ctx.Done():
-		}
+		sleep.Until(ctx, t.resumed)
 	}
 }
 

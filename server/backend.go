@@ -6,6 +6,7 @@ import (
 	"github.com/weir-store/weir/cluster"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/server/gateway"
 	"github.com/weir-store/weir/worker/runner"
 )
@@ -37,12 +38,10 @@ func (b *backend) isOpen() bool {
 
 // wait returns when the backend is open, or with an error when ctx is done.
 func (b *backend) wait(ctx context.Context) error {
-	select {
-	case <-b.opened:
-		return nil
-	case <-ctx.Done():
+	if !sleep.Until(ctx, b.opened) {
 		return ctx.Err()
 	}
+	return nil
 }
 
 // check returns an error while the node is starting.

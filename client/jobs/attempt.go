@@ -56,7 +56,7 @@ func (a *attempt) run(ctx context.Context) {
 	})
 
 	result, err := a.handle(handling)
-	reporting, cancel := outlast(ctx, reportGrace)
+	reporting, cancel := sleep.Outlast(ctx, reportGrace)
 	defer cancel()
 	report := a.reporter(result, err, handling.Err() != nil)
 	for leased.Err() == nil {

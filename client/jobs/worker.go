@@ -75,7 +75,7 @@ func (w *worker) run(ctx context.Context) error {
 }
 
 func (w *worker) take(ctx context.Context, in job.ReserveInput) ([]job.Lease, error) {
-	ctx, stop := outlast(ctx, reserveGrace)
+	ctx, stop := sleep.Outlast(ctx, reserveGrace)
 	defer stop()
 	ctx, cancel := context.WithTimeout(ctx, callTimeout+seconds(in.WaitSeconds))
 	defer cancel()
@@ -91,13 +91,6 @@ func temporary(err error) bool {
 	}
 	info, _ := fault.Lookup(f.Code)
 	return info.Retryable || f.Status() >= 500
-}
-
-// outlast returns a context that ends some time after ctx.
-func outlast(ctx context.Context, d time.Duration) (context.Context, context.CancelFunc) {
-	later, cancel := context.WithCancel(context.WithoutCancel(ctx))
-	stop := context.AfterFunc(ctx, func() { time.AfterFunc(d, cancel) })
-	return later, func() { stop(); cancel() }
 }
 
 func seconds(n int) time.Duration { return time.Duration(n) * time.Second }

@@ -23,3 +23,10 @@ func Until[T any](ctx context.Context, c <-chan T) bool {
 		return false
 	}
 }
+
+// Outlast returns a context that ends d after ctx, so that work in progress can finish.
+func Outlast(ctx context.Context, d time.Duration) (context.Context, context.CancelFunc) {
+	later, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	stop := context.AfterFunc(ctx, func() { time.AfterFunc(d, cancel) })
+	return later, func() { stop(); cancel() }
+}

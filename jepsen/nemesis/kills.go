@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"syscall"
 	"time"
+
+	"github.com/weir-store/weir/internal/sleep"
 )
 
 // killAndRestart kills nodes at the same time, and restarts them after the fault.
@@ -70,9 +72,7 @@ func (s *injector) restart(ctx context.Context, i int) error {
 	if err := s.Signal(i, syscall.SIGTERM); err != nil {
 		return err
 	}
-	select {
-	case <-s.Gone(i):
-	case <-ctx.Done():
+	if !sleep.Until(ctx, s.Gone(i)) {
 		return fmt.Errorf("%s did not exit within %s after SIGTERM", s.Name(i), exitTimeout)
 	}
 	if err := s.Start(i); err != nil {

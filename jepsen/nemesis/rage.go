@@ -201,12 +201,7 @@ func (s *injector) write(ctx context.Context) bool {
 	}
 	defer group.Wait()
 	defer cancel()
-	select {
-	case <-done:
-		return true
-	case <-ctx.Done():
-		return false
-	}
+	return sleep.Until(ctx, done)
 }
 
 // leader returns the current leader.

@@ -152,12 +152,7 @@ func (l *readLog) take() map[read]readCount {
 }
 
 func (l *readLog) run() {
-	for {
-		select {
-		case <-l.begun:
-		case <-l.ctx.Done():
-			return
-		}
+	for sleep.Until(l.ctx, l.begun) {
 		select {
 		case <-time.After(l.delay):
 		case <-l.full:

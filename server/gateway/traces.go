@@ -155,12 +155,7 @@ func (t *traceWriter) take() []audit.Trace {
 }
 
 func (t *traceWriter) run() {
-	for {
-		select {
-		case <-t.wake:
-		case <-t.ctx.Done():
-			return
-		}
+	for sleep.Until(t.ctx, t.wake) {
 		if !sleep.For(t.ctx, traceDelay) {
 			return
 		}

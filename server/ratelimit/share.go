@@ -66,12 +66,7 @@ const shareEvery = 100 * time.Millisecond
 // Share sends the use at this node until ctx is done.
 func (m *Meter) Share(ctx context.Context, send func(message []byte)) {
 	m.Unshared() // from here on there is something to share
-	for {
-		select {
-		case <-m.used:
-		case <-ctx.Done():
-			return
-		}
+	for sleep.Until(ctx, m.used) {
 		if !sleep.For(ctx, shareEvery) {
 			return
 		}

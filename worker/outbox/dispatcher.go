@@ -180,10 +180,5 @@ func (d *dispatcher) report(ctx context.Context) {
 
 // WithGrace returns a context that ends a second after its parent, so that a started attempt can finish.
 func WithGrace(parent context.Context) (context.Context, context.CancelFunc) {
-	ctx, cancel := context.WithCancel(context.WithoutCancel(parent))
-	stop := context.AfterFunc(parent, func() { time.AfterFunc(grace, cancel) })
-	return ctx, func() {
-		stop()
-		cancel()
-	}
+	return sleep.Outlast(parent, grace)
 }
