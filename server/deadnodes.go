@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/weir-store/weir/cluster"
-	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/worker/runner"
@@ -26,11 +25,8 @@ const (
 // removeDeadNodes returns the task that removes dead members, one at a time, if the limits of the cluster allow it.
 func removeDeadNodes(s runner.Store, node *cluster.Node, log *slog.Logger) runner.Task {
 	step := func(ctx context.Context) (time.Time, error) {
-		var after, silent time.Duration
-		err := s.Look(func(v state.View) error {
-			after = time.Duration(system.LimitsOf(v).RemoveDeadAfter) * time.Second
-			return nil
-		})
+		limits, err := runner.Read(s, system.LimitsOf)
+		after, silent := time.Duration(limits.RemoveDeadAfter)*time.Second, time.Duration(0)
 		if after == 0 {
 			return time.Time{}, err
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/federation/protocol"
 	"github.com/weir-store/weir/internal/sleep"
+	"github.com/weir-store/weir/worker/runner"
 )
 
 const (
@@ -240,11 +241,8 @@ func (d *dataLane) witness(ctx context.Context, c *call, head wire.Head, line st
 		return nil
 	}
 	line, valid := cosignature(c.side, head.Note, line)
-	err := d.config.Store.Look(func(v state.View) error {
-		valid = valid && audit.LastSigned(v) < head.Size
-		return nil
-	})
-	if err != nil || !valid {
+	signed, err := runner.Read(d.config.Store, audit.LastSigned)
+	if err != nil || !valid || signed >= head.Size {
 		return err
 	}
 	d.witnessedAt = time.Now()

@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 	"maps"
+	"slices"
 	"sync"
 	"time"
 
@@ -61,13 +62,7 @@ func (s *Sender) Task() runner.Task {
 		},
 		// Without partners, the trail is not read.
 		Run: runner.OnChange(s.config.Store, idlePause, func(ctx context.Context) (time.Time, error) {
-			paired := false
-			err := s.config.Store.Look(func(v state.View) error {
-				for _, c := range connector.Open(v) {
-					paired = paired || c.Paired()
-				}
-				return nil
-			})
+			paired, err := runner.Read(s.config.Store, func(v state.View) bool { return slices.ContainsFunc(connector.Open(v), (*connector.Row).Paired) })
 			if err != nil || !paired {
 				return time.Time{}, err
 			}
@@ -119,8 +114,8 @@ func (s *Sender) run(ctx context.Context) error {
 			})
 		})
 		for ctx.Err() == nil {
-			more := false
-			if err := store.Look(func(v state.View) error { more = trail.read(v); return nil }); err != nil || len(s.running()) == 0 {
+			more, err := runner.Read(store, trail.read)
+			if err != nil || len(s.running()) == 0 {
 				return err
 			}
 			if runner.Report(ctx, nil); !more {

@@ -66,10 +66,9 @@ func newJobMetrics(store runner.Store) (*jobMetrics, error) {
 	m.processed.WithLabelValues(otherLabel, job.Completed)
 	m.failures.WithLabelValues(otherLabel, otherLabel)
 	m.duration.WithLabelValues(otherLabel)
-	return m, store.Look(func(v state.View) error {
-		m.counted = audit.Size(v)
-		return nil
-	})
+	var err error
+	m.counted, err = runner.Read(store, audit.Size)
+	return m, err
 }
 
 func (m *jobMetrics) counters() []prometheus.Collector {

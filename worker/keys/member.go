@@ -3,6 +3,7 @@
 package keys
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -128,12 +129,8 @@ func (m *Member) Sync(ctx context.Context) error {
 func mayBeRetired(ring *keyring.Keyring) bool { return len(ring.Epochs()) > 1 }
 
 func load(s runner.Store) (*keys.Epochs, error) {
-	epochs := &keys.Epochs{}
-	err := s.Look(func(v state.View) error {
-		epochs = keys.Load(v)
-		return nil
-	})
-	return epochs, err
+	epochs, err := runner.Read(s, keys.Load)
+	return cmp.Or(epochs, &keys.Epochs{}), err
 }
 
 func (m *Member) deleteRetired(seen *keyring.Keyring, epochs *keys.Epochs) error {
@@ -154,11 +151,7 @@ func (m *Member) deleteRetired(seen *keyring.Keyring, epochs *keys.Epochs) error
 func (m *Member) fetch(ctx context.Context, e keys.Epoch, inUse bool) error {
 	self, members := m.Cluster.Servers()
 	members = slices.DeleteFunc(members, func(server string) bool { return server == self })
-	var sources []string
-	err := m.Store.Look(func(v state.View) error {
-		sources = keys.Holders(v, members, e)
-		return nil
-	})
+	sources, err := runner.Read(m.Store, func(v state.View) []string { return keys.Holders(v, members, e) })
 	if err != nil || !inUse && len(sources) == 0 {
 		return err // the report of the leader follows its announcement
 	}
@@ -214,12 +207,8 @@ func (m *Member) report(ctx context.Context) error {
 	for _, w := range m.Keyring.Wrappers() {
 		own.Wrappers = append(own.Wrappers, keys.Wrapper{Name: w.Name, KMS: w.Kind != "file", Outdated: w.Stale})
 	}
-	known := true
-	err = m.Store.Look(func(v state.View) error {
-		known = keys.CopyOf(v, own.ServerID).Equal(&own)
-		return nil
-	})
-	if err != nil || known {
+	changed, err := runner.Read(m.Store, func(v state.View) bool { return !keys.CopyOf(v, own.ServerID).Equal(&own) })
+	if err != nil || !changed {
 		return err
 	}
 	_, err = keys.Acknowledge.Call(ctx, m.Store.System(), own)

@@ -77,14 +77,11 @@ func (r *Rotator) distribute(ctx context.Context, epochs *keys.Epochs) (due time
 		}
 	}
 	_, members := m.Cluster.Servers()
-	now, holders := m.Store.Now(), 0
+	now := m.Store.Now()
 	if r.awaited != next.Epoch {
 		r.awaited, r.since = next.Epoch, now
 	}
-	err = m.Store.Look(func(v state.View) error {
-		holders = len(keys.Holders(v, members, next.Epoch))
-		return nil
-	})
+	holders, err := runner.Read(m.Store, func(v state.View) int { return len(keys.Holders(v, members, next.Epoch)) })
 	first, needed := epochs.Current.Number == 0, max(len(members), 1)
 	if first && now.Sub(r.since) >= firstEpochWait {
 		needed = len(members)/2 + 1
@@ -133,11 +130,7 @@ func (r *Rotator) rewrap(ctx context.Context, epochs *keys.Epochs) error {
 		return fmt.Errorf("keys: the keyring lacks the key of epoch %d or %d", epochs.Previous.Number, epochs.Current.Number)
 	}
 	for after := ""; ; { // without a position, each scan would pass the deleted index keys again
-		var batch []*keys.DataKey
-		err := m.Store.Look(func(v state.View) error {
-			batch = keys.OfEpoch(v, from.Number, after)
-			return nil
-		})
+		batch, err := runner.Read(m.Store, func(v state.View) []*keys.DataKey { return keys.OfEpoch(v, from.Number, after) })
 		if err != nil || len(batch) == 0 {
 			return err
 		}

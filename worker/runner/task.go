@@ -43,6 +43,15 @@ type Store interface {
 	Now() time.Time
 }
 
+// Read returns the result of fn for the state that Look shows, or the zero value if there is no state yet.
+func Read[T any](s Store, fn func(v state.View) T) (result T, err error) {
+	err = s.Look(func(v state.View) error {
+		result = fn(v)
+		return nil
+	})
+	return result, err
+}
+
 // Step does the work that is due. It returns the time at which more is due if the state does not change; zero if never.
 type Step func(ctx context.Context) (due time.Time, err error)
 

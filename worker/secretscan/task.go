@@ -41,11 +41,7 @@ type searcher struct {
 
 // step does all work that is due. Without secrets, it reads one row.
 func (s *searcher) step(ctx context.Context) (due time.Time, err error) {
-	var more bool
-	err = s.store.Look(func(v state.View) error {
-		more = fingerprint.TotalsOf(v).Last > 0
-		return nil
-	})
+	more, err := runner.Read(s.store, func(v state.View) bool { return fingerprint.TotalsOf(v).Last > 0 })
 	for more && err == nil && ctx.Err() == nil {
 		var inRecent, inAll bool
 		if inRecent, err = s.run(ctx, s.searchRecent); err == nil {

@@ -56,11 +56,7 @@ func Task(c Config) runner.Task {
 		Position: func(v state.View) uint64 { return audit.Size(v) - min(lag.Load(), audit.Size(v)) },
 		// Without endpoints, the trail is not read.
 		Run: runner.OnChange(c.Store, c.ReportEvery/5, func(ctx context.Context) (time.Time, error) {
-			var exist bool
-			err := c.Store.Look(func(v state.View) error {
-				exist = len(webhook.All(v)) > 0
-				return nil
-			})
+			exist, err := runner.Read(c.Store, func(v state.View) bool { return len(webhook.All(v)) > 0 })
 			if exist {
 				err = newScheduler(c, sender, &lag).run(ctx)
 			}
