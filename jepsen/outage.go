@@ -12,6 +12,7 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/process"
 	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/jepsen/nemesis"
 	"github.com/weir-store/weir/jepsen/workload"
@@ -80,7 +81,7 @@ func (c *Config) outage(ctx context.Context, fault nemesis.Fault, report *Outage
 	say := func(format string, args ...any) { _, _ = fmt.Fprintf(c.Log, format+"\n", args...) }
 	c.Faults, c.Named = []nemesis.Fault{fault}, nil
 	say("starting %d nodes in %s", c.Nodes, c.Dir)
-	root := nemesis.Token()
+	root := process.Token()
 	nodes, to, err := open(ctx, c, root, say)
 	if err != nil {
 		return nil, err

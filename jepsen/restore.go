@@ -12,6 +12,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/internal/process"
 	"github.com/weir-store/weir/jepsen/nemesis"
 	"github.com/weir-store/weir/jepsen/workload"
 )
@@ -36,7 +37,7 @@ func (r *Restoration) Passed() bool {
 func Restore(ctx context.Context, c *Config, times int) (report *Restoration, err error) {
 	c.On, c.Faults, c.Named = OnLoopback, []nemesis.Fault{nemesis.KillAll}, nil
 	say := func(format string, args ...any) { _, _ = fmt.Fprintf(c.Log, format+"\n", args...) }
-	root := nemesis.Token()
+	root := process.Token()
 	nodes, to, err := open(ctx, c, root, say)
 	if err != nil {
 		return nil, err

@@ -15,6 +15,7 @@ import (
 
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/internal/process"
 	"github.com/weir-store/weir/jepsen/nemesis"
 	"github.com/weir-store/weir/jepsen/queue"
 	"github.com/weir-store/weir/jepsen/vault"
@@ -130,7 +131,7 @@ func Run(ctx context.Context, c *Config) (report *Report, err error) {
 	say("starting %d nodes in %s", c.Nodes, c.Dir)
 	start, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
-	root := nemesis.Token()
+	root := process.Token()
 	nodes, to, err := open(start, c, root, say)
 	if err != nil {
 		return nil, err

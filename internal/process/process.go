@@ -4,6 +4,9 @@ package process
 
 import (
 	"context"
+	"crypto/rand"
+	"encoding/base64"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
@@ -151,4 +154,12 @@ func (n *Node) Tail() string {
 		return err.Error()
 	}
 	return string(text)
+}
+
+// Token returns a new token for WEIR_ROOT_KEY or WEIR_HOST_KEY.
+func Token() string {
+	var b [16 + 32]byte
+	_, _ = rand.Read(b[:])                      // never fails: see crypto/rand
+	b[6], b[8] = b[6]&0x0F|0x40, b[8]&0x3F|0x80 // the id is a UUID of version 4
+	return "weir_" + hex.EncodeToString(b[:16]) + "_" + base64.RawURLEncoding.EncodeToString(b[16:])
 }

@@ -3,7 +3,6 @@ package nemesis
 import (
 	"context"
 	"crypto/rand"
-	"encoding/base64"
 	"encoding/hex"
 	"errors"
 	"fmt"
@@ -161,15 +160,6 @@ func random(n int) string {
 	b := make([]byte, n)
 	_, _ = rand.Read(b) // never fails: see crypto/rand
 	return hex.EncodeToString(b)
-}
-
-// Token returns a random bearer token with a UUIDv4 as key id.
-func Token() string {
-	id := []byte(random(16))
-	id[12], id[16] = '4', '8'
-	secret := make([]byte, 32)
-	_, _ = rand.Read(secret) // never fails: see crypto/rand
-	return "weir_" + string(id) + "_" + base64.RawURLEncoding.EncodeToString(secret)
 }
 
 // Start implements Cluster.

@@ -1,6 +1,7 @@
 package nemesis
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -8,6 +9,8 @@ import (
 	"slices"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/weir-store/weir/internal/process"
 )
 
 // site contains what all kinds of clusters have in common: the files of each node, and the faults
@@ -21,14 +24,7 @@ type site struct {
 }
 
 func newSite(o Options) site {
-	s := site{options: o, Root: o.Root, Host: o.Host, clusterKey: random(32)}
-	if s.Root == "" {
-		s.Root = Token()
-	}
-	if s.Host == "" {
-		s.Host = Token()
-	}
-	return s
+	return site{options: o, Root: cmp.Or(o.Root, process.Token()), Host: cmp.Or(o.Host, process.Token()), clusterKey: random(32)}
 }
 
 func nodeName(i int) string { return fmt.Sprintf("n%d", i+1) }

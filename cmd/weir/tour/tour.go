@@ -4,9 +4,6 @@ package tour
 
 import (
 	"context"
-	"crypto/rand"
-	"encoding/base64"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
@@ -62,7 +59,7 @@ func Run(ctx context.Context, cfg Config) (err error) {
 	if err != nil {
 		return err
 	}
-	t := &tour{Config: cfg, root: newToken()}
+	t := &tour{Config: cfg, root: process.Token()}
 	defer func() {
 		for _, n := range t.all() {
 			_ = n.Stop() // the steps have reported failures
@@ -71,7 +68,7 @@ func Run(ctx context.Context, cfg Config) (err error) {
 	}()
 	title, steps, clusters := "three nodes", story, map[string]*tour{"node": t}
 	if cfg.Federation {
-		t.partner = &tour{Config: cfg, root: newToken()}
+		t.partner = &tour{Config: cfg, root: process.Token()}
 		title, steps, clusters = "two clusters", federationStory, map[string]*tour{"acme": t, "beta": t.partner}
 	}
 	addresses, err := process.FreeAddresses(len(clusters) * nodes * ports)
@@ -186,18 +183,3 @@ func indent(text string) string {
 }
 
 func seconds(d time.Duration) string { return fmt.Sprintf("%.2f s", d.Seconds()) }
-
-// newToken generates a token for WEIR_ROOT_KEY. The id of its key is a UUID of version 7.
-func newToken() string {
-	var id [16]byte
-	secret := make([]byte, 32)
-	_, _ = rand.Read(id[:])
-	_, _ = rand.Read(secret) // neither ever fails
-	ms := time.Now().UnixMilli()
-	for i := range 6 {
-		id[i] = byte(ms >> (40 - 8*i))
-	}
-	id[6] = id[6]&0x0f | 0x70
-	id[8] = id[8]&0x3f | 0x80
-	return "weir_" + hex.EncodeToString(id[:]) + "_" + base64.RawURLEncoding.EncodeToString(secret)
-}
