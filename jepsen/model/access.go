@@ -2,7 +2,6 @@ package model
 
 import (
 	"fmt"
-	"hash/maphash"
 
 	"github.com/anishathalye/porcupine"
 
@@ -66,38 +65,21 @@ func (g grants) hasAccess() bool {
 // Access is the model of an object that is shared through a scope. After an acknowledged revocation
 // by member, share, key, principal, rule or scope, no later call on any node is allowed by it.
 func Access() porcupine.Model {
-	return porcupine.Model{
-		Partition: partition(func(in AccessInput) string { return in.Pair }),
-		Init:      func() any { return grants{} },
-		Step: func(s, in, out any) (bool, any) {
-			return stepAccess(s.(grants), in.(AccessInput).Step, out.(result[AccessOutput]))
-		},
-		Hash: func(s any) uint64 { return maphash.Comparable(seed, s.(grants)) },
-		DescribeOperation: func(in, out any) string {
-			i, o := in.(AccessInput), out.(result[AccessOutput])
-			return fmt.Sprintf("%s: %s %s allowed=%v %s", i.Step, o.Outcome, o.Code, o.Out.Allowed, o.Out.Why)
-		},
-		DescribeState: func(s any) string { return fmt.Sprintf("%+v", s) },
+	describe := func(i AccessInput, o result[AccessOutput]) string {
+		return fmt.Sprintf("%s: %s %s allowed=%v %s", i.Step, o.Outcome, o.Code, o.Out.Allowed, o.Out.Why)
 	}
+	return machine(grants{}, func(in AccessInput) string { return in.Pair }, stepAccess, describe)
 }
 
-func stepAccess(s grants, step AccessStep, r result[AccessOutput]) (bool, any) {
+func stepAccess(s grants, in AccessInput, r result[AccessOutput]) (bool, grants) {
 	if r.Outcome == history.Nothing {
 		return true, s
 	}
-	if legal, asked := s.answers(step, r); asked {
+	if legal, asked := s.answers(in.Step, r); asked {
 		return legal, s
 	}
-	next, legal := s.after(step)
-	switch {
-	case r.Outcome == history.OK:
-		return legal, next
-	case r.Outcome == history.Refused:
-		return s.validReason(step, r.Code), s
-	case legal: // unknown
-		return true, next
-	}
-	return true, s
+	next, legal := s.after(in.Step)
+	return effect(s, next, legal, s.validReason(in.Step, r.Code), r.Outcome)
 }
 
 // answers reports whether a read or check may have this result; asked is false for a change.

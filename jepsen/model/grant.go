@@ -2,7 +2,6 @@ package model
 
 import (
 	"fmt"
-	"hash/maphash"
 
 	"github.com/anishathalye/porcupine"
 
@@ -53,22 +52,13 @@ type granted struct{ member, suspended, written, inGroup bool }
 // a document. After an acknowledged revocation, no check on any node is allowed by it and no list
 // contains the user; before, all are.
 func Grants() porcupine.Model {
-	return porcupine.Model{
-		Partition: partition(func(in GrantInput) string { return in.Org }),
-		Init:      func() any { return granted{} },
-		Step: func(s, in, out any) (bool, any) {
-			return stepGrants(s.(granted), in.(GrantInput), out.(result[GrantOutput]))
-		},
-		Hash: func(s any) uint64 { return maphash.Comparable(seed, s.(granted)) },
-		DescribeOperation: func(in, out any) string {
-			i, o := in.(GrantInput), out.(result[GrantOutput])
-			return fmt.Sprintf("%s: %s %s allowed=%v", i.Step, o.Outcome, o.Code, o.Out.Allowed)
-		},
-		DescribeState: func(s any) string { return fmt.Sprintf("%+v", s) },
+	describe := func(i GrantInput, o result[GrantOutput]) string {
+		return fmt.Sprintf("%s: %s %s allowed=%v", i.Step, o.Outcome, o.Code, o.Out.Allowed)
 	}
+	return machine(granted{}, func(in GrantInput) string { return in.Org }, stepGrants, describe)
 }
 
-func stepGrants(s granted, in GrantInput, r result[GrantOutput]) (bool, any) {
+func stepGrants(s granted, in GrantInput, r result[GrantOutput]) (bool, granted) {
 	if r.Outcome == history.Nothing {
 		return true, s
 	}
@@ -76,15 +66,7 @@ func stepGrants(s granted, in GrantInput, r result[GrantOutput]) (bool, any) {
 		return r.Outcome == history.Unknown || r.Outcome == history.OK && r.Out.Allowed == allowed, s
 	}
 	next, legal := s.after(in.Step, r)
-	switch {
-	case r.Outcome == history.OK:
-		return legal, next
-	case r.Outcome == history.Refused:
-		return s.validReason(in.Step, r.Code), s
-	case legal: // unknown
-		return true, next
-	}
-	return true, s
+	return effect(s, next, legal, s.validReason(in.Step, r.Code), r.Outcome)
 }
 
 // answer returns the expected result of a read or check; asked is false for a change.

@@ -43,27 +43,34 @@ type result[Out any] struct {
 // Register is the model of a versioned object. A conditional write succeeds only for the current
 // version, and each write adds one version.
 func Register(initial RegisterOutput) porcupine.Model {
+	describe := func(i RegisterInput, o result[RegisterOutput]) string {
+		if i.Write == "" {
+			return fmt.Sprintf("read v%d: %s v%d %q", i.Version, o.Outcome, o.Out.Version, o.Out.Value)
+		}
+		return fmt.Sprintf("write %q if v%d: %s v%d", i.Write, i.Expect, o.Outcome, o.Out.Version)
+	}
+	m := machine(initial, func(in RegisterInput) string { return in.Object }, stepRegister, describe)
+	m.DescribeState = func(s any) string { r := s.(RegisterOutput); return fmt.Sprintf("v%d %q", r.Version, r.Value) }
+	return m
+}
+
+// machine returns the model of a state machine. Operations with different results of part are independent.
+func machine[S comparable, In, Out any](
+	initial S, part func(In) string, step func(S, In, result[Out]) (bool, S), describe func(In, result[Out]) string,
+) porcupine.Model {
 	return porcupine.Model{
-		Partition: partition(func(in RegisterInput) string { return in.Object }),
-		Init:      func() any { return initial },
-		Step: func(s, in, out any) (bool, any) {
-			return stepRegister(s.(RegisterOutput), in.(RegisterInput), out.(result[RegisterOutput]))
-		},
-		Hash: func(s any) uint64 { return maphash.Comparable(seed, s.(RegisterOutput)) },
-		DescribeOperation: func(in, out any) string {
-			i, o := in.(RegisterInput), out.(result[RegisterOutput])
-			if i.Write == "" {
-				return fmt.Sprintf("read v%d: %s v%d %q", i.Version, o.Outcome, o.Out.Version, o.Out.Value)
-			}
-			return fmt.Sprintf("write %q if v%d: %s v%d", i.Write, i.Expect, o.Outcome, o.Out.Version)
-		},
-		DescribeState: func(s any) string { r := s.(RegisterOutput); return fmt.Sprintf("v%d %q", r.Version, r.Value) },
+		Partition:         partition(part),
+		Init:              func() any { return initial },
+		Step:              func(s, in, out any) (bool, any) { return step(s.(S), in.(In), out.(result[Out])) },
+		Hash:              func(s any) uint64 { return maphash.Comparable(seed, s.(S)) },
+		DescribeOperation: func(in, out any) string { return describe(in.(In), out.(result[Out])) },
+		DescribeState:     func(s any) string { return fmt.Sprintf("%+v", s) },
 	}
 }
 
 var seed = maphash.MakeSeed()
 
-func stepRegister(s RegisterOutput, in RegisterInput, r result[RegisterOutput]) (bool, any) {
+func stepRegister(s RegisterOutput, in RegisterInput, r result[RegisterOutput]) (bool, RegisterOutput) {
 	written := RegisterOutput{s.Version + 1, in.Write}
 	matches := in.Expect == 0 || in.Expect == s.Version
 	switch {

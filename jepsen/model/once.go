@@ -2,7 +2,6 @@ package model
 
 import (
 	"fmt"
-	"hash/maphash"
 
 	"github.com/anishathalye/porcupine"
 
@@ -57,28 +56,21 @@ const (
 
 // once returns the model of an item whose state is a string.
 func once(initial string, step func(s string, in OnceInput, r result[OnceOutput]) (bool, string)) porcupine.Model {
-	return porcupine.Model{
-		Partition: partition(func(in OnceInput) string { return in.Thing }),
-		Init:      func() any { return initial },
-		Step: func(s, in, out any) (bool, any) {
-			r := out.(result[OnceOutput])
-			if r.Outcome == history.Nothing {
-				return true, s
-			}
-			return step(s.(string), in.(OnceInput), r)
-		},
-		Hash: func(s any) uint64 { return maphash.Comparable(seed, s.(string)) },
-		DescribeOperation: func(in, out any) string {
-			i, o := in.(OnceInput), out.(result[OnceOutput])
-			return fmt.Sprintf("%s %s: %s %s %s", i.Step, i.Who, o.Outcome, o.Code, o.Out.State)
-		},
-		DescribeState: func(s any) string { return s.(string) },
+	describe := func(i OnceInput, o result[OnceOutput]) string {
+		return fmt.Sprintf("%s %s: %s %s %s", i.Step, i.Who, o.Outcome, o.Code, o.Out.State)
 	}
+	unlessNothing := func(s string, in OnceInput, r result[OnceOutput]) (bool, string) {
+		if r.Outcome == history.Nothing {
+			return true, s
+		}
+		return step(s, in, r)
+	}
+	return machine(initial, func(in OnceInput) string { return in.Thing }, unlessNothing, describe)
 }
 
 // effect returns the next state for the outcome of a call that must succeed if it is legal, and
 // otherwise be rejected for a valid reason.
-func effect(s, next string, legal, reason bool, outcome history.Outcome) (bool, string) {
+func effect[S any](s, next S, legal, reason bool, outcome history.Outcome) (bool, S) {
 	switch {
 	case outcome == history.OK:
 		return legal, next

@@ -1,8 +1,8 @@
 package model
 
 import (
+	"cmp"
 	"fmt"
-	"hash/maphash"
 	"strings"
 
 	"github.com/anishathalye/porcupine"
@@ -99,22 +99,13 @@ type seats [Users]Seat
 // active at any time, and only permitted users can make a change. Rejections must have a valid
 // reason.
 func Org(initial [Users]Seat) porcupine.Model {
-	return porcupine.Model{
-		Partition: partition(func(in OrgInput) string { return in.Org }),
-		Init:      func() any { return seats(initial) },
-		Step: func(s, in, out any) (bool, any) {
-			return stepOrg(s.(seats), in.(OrgInput), out.(result[OrgOutput]))
-		},
-		Hash: func(s any) uint64 { return maphash.Comparable(seed, s.(seats)) },
-		DescribeOperation: func(in, out any) string {
-			i, o := in.(OrgInput), out.(result[OrgOutput])
-			if i.Step == ReadMembers {
-				return fmt.Sprintf("read: %s %s", o.Outcome, seats(o.Out.Active))
-			}
-			return fmt.Sprintf("%d: %s %d(%s) to %d(%s) %s: %s %s", i.Actor, i.Step, i.User, tail(i.Mem), i.Other, tail(i.OtherMem), i.Role, o.Outcome, o.Code)
-		},
-		DescribeState: func(s any) string { return s.(seats).String() },
+	describe := func(i OrgInput, o result[OrgOutput]) string {
+		if i.Step == ReadMembers {
+			return fmt.Sprintf("read: %s %s", o.Outcome, seats(o.Out.Active))
+		}
+		return fmt.Sprintf("%d: %s %d(%s) to %d(%s) %s: %s %s", i.Actor, i.Step, i.User, tail(i.Mem), i.Other, tail(i.OtherMem), i.Role, o.Outcome, o.Code)
 	}
+	return machine(seats(initial), func(in OrgInput) string { return in.Org }, stepOrg, describe)
 }
 
 func tail(id string) string { return id[max(0, len(id)-4):] }
@@ -133,7 +124,7 @@ func (s seats) String() string {
 	return b.String()
 }
 
-func stepOrg(s seats, in OrgInput, r result[OrgOutput]) (bool, any) {
+func stepOrg(s seats, in OrgInput, r result[OrgOutput]) (bool, seats) {
 	if r.Outcome == history.Nothing {
 		return true, s
 	}
@@ -144,19 +135,11 @@ func stepOrg(s seats, in OrgInput, r result[OrgOutput]) (bool, any) {
 		return s.shows(r.Out)
 	}
 	next, legal := s.after(in, r)
-	switch {
-	case r.Outcome == history.Refused:
-		return s.validReason(in, r.Code), s
-	case r.Outcome == history.OK:
-		return legal, next
-	case legal: // unknown
-		return true, next
-	}
-	return true, s
+	return effect(s, next, legal, s.validReason(in, r.Code), r.Outcome)
 }
 
 // shows compares the active members with the result of a read, and learns unknown ids.
-func (s seats) shows(out OrgOutput) (bool, any) {
+func (s seats) shows(out OrgOutput) (bool, seats) {
 	for u, seen := range out.Active {
 		seat := s[u]
 		if !seat.active() {
@@ -253,12 +236,7 @@ func (s seats) transferred(in OrgInput, r result[OrgOutput]) (next seats, legal 
 }
 
 // made returns the id of a new membership, or some if it is unknown.
-func made(id string) string {
-	if id == "" {
-		return some
-	}
-	return id
-}
+func made(id string) string { return cmp.Or(id, some) }
 
 // validReason reports whether the reason for a rejected call was valid.
 func (s seats) validReason(in OrgInput, code fault.Code) bool {

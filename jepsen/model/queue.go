@@ -3,7 +3,6 @@ package model
 import (
 	"cmp"
 	"fmt"
-	"hash/maphash"
 	"slices"
 	"sort"
 
@@ -62,19 +61,10 @@ type jobState struct {
 // only after the previous one has ended or expired, and only a valid lease changes a job. Leases
 // whose responses were lost are absent from the history: they can only make others later.
 func Queue() porcupine.Model {
-	return porcupine.Model{
-		Partition: partition(func(in QueueInput) string { return in.Job }),
-		Init:      func() any { return jobState{} },
-		Step: func(s, in, out any) (bool, any) {
-			return s.(jobState).step(in.(QueueInput), out.(result[Job]))
-		},
-		Hash: func(s any) uint64 { return maphash.Comparable(seed, s.(jobState)) },
-		DescribeOperation: func(in, out any) string {
-			i, o := in.(QueueInput), out.(result[Job])
-			return fmt.Sprintf("%s %s %d: %s %s %+v", i.Call, i.Job, i.Token, o.Outcome, o.Code, o.Out)
-		},
-		DescribeState: func(s any) string { return fmt.Sprintf("%+v", s) },
+	describe := func(i QueueInput, o result[Job]) string {
+		return fmt.Sprintf("%s %s %d: %s %s %+v", i.Call, i.Job, i.Token, o.Outcome, o.Code, o.Out)
 	}
+	return machine(jobState{}, func(in QueueInput) string { return in.Job }, jobState.step, describe)
 }
 
 func (s jobState) step(in QueueInput, r result[Job]) (bool, jobState) {
