@@ -13,7 +13,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/internal/process"
 	"github.com/weir-store/weir/jepsen/nemesis"
@@ -83,15 +82,7 @@ type Chain struct {
 
 // Passed reports whether all checks passed and each planned fault was injected.
 func (r *Report) Passed(c *Config) bool {
-	if len(r.Missing(c)) > 0 {
-		return false
-	}
-	for _, w := range r.Results {
-		if !w.Passed() {
-			return false
-		}
-	}
-	return r.Chain.Valid
+	return len(r.Missing(c)) == 0 && r.Chain.Valid && !slices.ContainsFunc(r.Results, func(w workload.Result) bool { return !w.Passed() })
 }
 
 // Missing returns the planned faults that were never injected.
@@ -110,15 +101,7 @@ func (r *Report) Missing(c *Config) (missing []nemesis.Fault) {
 
 // Violated reports whether a history is invalid, or the audit trails of the nodes differ.
 func (r *Report) Violated() bool {
-	if !r.Chain.Valid {
-		return true
-	}
-	for _, w := range r.Results {
-		if w.Violated() {
-			return true
-		}
-	}
-	return false
+	return !r.Chain.Valid || slices.ContainsFunc(r.Results, func(w workload.Result) bool { return w.Violated() })
 }
 
 // Run starts a cluster, injects faults for the configured time, and checks the histories.
@@ -224,20 +207,12 @@ func rage(ctx context.Context, c *Config, nodes nemesis.Cluster, cluster *worklo
 func chain(ctx context.Context, nodes nemesis.Cluster, c *workload.Cluster) (Chain, error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
-	found := Chain{Valid: true}
-	for i, node := range c.Nodes {
+	for i := range c.Nodes {
 		if err := nodes.Ready(ctx, i); err != nil {
-			return found, err
+			return Chain{Valid: true}, err
 		}
-		v, err := audit.Verify.Call(ctx, c.Connect(node, c.Root), audit.VerifyInput{To: found.Entries})
-		if err != nil {
-			return found, fmt.Errorf("jepsen: verify the trail at %s: %w", nodes.Name(i), err)
-		}
-		found.Entries = v.Last
-		found.Heads = append(found.Heads, v.Head)
-		found.Valid = found.Valid && v.Valid && v.Head == found.Heads[0]
 	}
-	return found, nil
+	return verifyNew(ctx, nodes, c, Chain{})
 }
 
 // Keep returns the path of the JSON report.

@@ -92,15 +92,15 @@ const ms = time.Millisecond
 
 // faultSpecs defines all faults.
 var faultSpecs = []faultSpec{
-	{KillLeader, "kills", "SIGKILL of the leader, which restarts later with its data", "", nil, 200 * ms, 2700 * ms, killLeader},
-	{KillFollower, "kills", "SIGKILL of a follower, which restarts later with its data", "", nil, 200 * ms, 2700 * ms, killFollower},
+	{KillLeader, "kills", "SIGKILL of the leader, which restarts later with its data", "", nil, 200 * ms, 2700 * ms, on((*injector).leader, (*injector).killAndRestart)},
+	{KillFollower, "kills", "SIGKILL of a follower, which restarts later with its data", "", nil, 200 * ms, 2700 * ms, on((*injector).follower, (*injector).killAndRestart)},
 	{KillMinority, "kills", "SIGKILL of a minority, possibly including the leader", "", nil, 200 * ms, 2700 * ms, killMinority},
 	{KillAll, "kills", "SIGKILL of all nodes at once", "", nil, 0, 1000 * ms, killAll},
 	{RestartAll, "kills", "a rolling restart: SIGTERM to one node after the other", "", nil, 0, 300 * ms, restartAll},
 	{TornTail, "kills", "SIGKILL of a node, then unsynced ends of its files are cut off or overwritten", "", nil, 0, 1000 * ms, tornTail},
 
-	{PauseLeader, "pauses", "SIGSTOP and SIGCONT of the leader", "", nil, 100 * ms, 4000 * ms, pauseLeader},
-	{PauseFollower, "pauses", "SIGSTOP and SIGCONT of a follower", "", nil, 100 * ms, 4000 * ms, pauseFollower},
+	{PauseLeader, "pauses", "SIGSTOP and SIGCONT of the leader", "", nil, 100 * ms, 4000 * ms, on((*injector).leader, (*injector).pause)},
+	{PauseFollower, "pauses", "SIGSTOP and SIGCONT of a follower", "", nil, 100 * ms, 4000 * ms, on((*injector).follower, (*injector).pause)},
 	{PauseAll, "pauses", "SIGSTOP of all nodes in turn, with overlaps", "", nil, 100 * ms, 3000 * ms, pauseAll},
 
 	{IsolateLeader, "partitions", "the leader is isolated from all other nodes", noLinks, (*Means).cuts, 1500 * ms, 5000 * ms, isolateLeader},

@@ -37,20 +37,15 @@ func (s *injector) start(nodes ...int) error {
 	return nil
 }
 
-func killLeader(ctx context.Context, s *injector) error {
-	i, err := s.leader(ctx)
-	if err != nil {
-		return err
+// on returns the fault that applies do to the node that choose returns.
+func on(choose func(*injector, context.Context) (int, error), do func(*injector, context.Context, ...int) error) func(context.Context, *injector) error {
+	return func(ctx context.Context, s *injector) error {
+		i, err := choose(s, ctx)
+		if err != nil {
+			return err
+		}
+		return do(s, ctx, i)
 	}
-	return s.killAndRestart(ctx, i)
-}
-
-func killFollower(ctx context.Context, s *injector) error {
-	i, err := s.follower(ctx)
-	if err != nil {
-		return err
-	}
-	return s.killAndRestart(ctx, i)
 }
 
 func killMinority(ctx context.Context, s *injector) error {
@@ -144,22 +139,6 @@ func (s *injector) pause(ctx context.Context, nodes ...int) error {
 		s.last(ctx)
 	}
 	return s.Signal(nodes[len(nodes)-1], syscall.SIGCONT)
-}
-
-func pauseLeader(ctx context.Context, s *injector) error {
-	i, err := s.leader(ctx)
-	if err != nil {
-		return err
-	}
-	return s.pause(ctx, i)
-}
-
-func pauseFollower(ctx context.Context, s *injector) error {
-	i, err := s.follower(ctx)
-	if err != nil {
-		return err
-	}
-	return s.pause(ctx, i)
 }
 
 func pauseAll(ctx context.Context, s *injector) error {

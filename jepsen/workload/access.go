@@ -59,8 +59,6 @@ func (w *Access) Run(ctx context.Context, seed uint64) {
 }
 
 func (w *Access) begin(ctx context.Context, r *rand.Rand, _ int) (accessCase, error) {
-	ctx, cancel := w.cluster.within(ctx)
-	defer cancel()
 	a := accessCase{reader: urn.ID(fmt.Sprintf("access-reader-%d", w.readers.Add(1)))}
 	admin, owner := w.cluster.onRandomNode(r, w.cluster.Root), w.cluster.onRandomNode(r, w.owner)
 	if _, err := identity.Create.Call(ctx, admin, identity.CreateInput{ID: a.reader, Kind: identity.KindUser}); err != nil {

@@ -47,8 +47,6 @@ func (w *Grants) Run(ctx context.Context, seed uint64) {
 }
 
 func (w *Grants) begin(ctx context.Context, r *rand.Rand, place int) (grant, error) {
-	ctx, cancel := w.app.cluster.within(ctx)
-	defer cancel()
 	made, err := org.Create.Call(ctx, w.app.as(r, w.users[orgSchedule.places]), org.CreateInput{})
 	if err != nil {
 		return grant{}, err

@@ -97,7 +97,9 @@ func play[T any](ctx context.Context, c *Cluster, g schedule, seed uint64, begin
 		group.Go(func() {
 			r := rand.New(rand.NewPCG(seed, uint64(place)))
 			for ctx.Err() == nil {
-				thing, err := begin(ctx, r, place)
+				limited, cancel := c.within(ctx)
+				thing, err := begin(limited, r, place)
+				cancel()
 				c.pause(ctx, r)
 				if err != nil {
 					continue // because of a fault: abandon the item

@@ -52,8 +52,6 @@ func (w *Invitations) Run(ctx context.Context, seed uint64) {
 }
 
 func (w *Invitations) begin(ctx context.Context, r *rand.Rand, _ int) (*letter, error) {
-	ctx, cancel := w.app.cluster.within(ctx)
-	defer cancel()
 	made, err := org.Create.Call(ctx, w.app.as(r, w.founder), org.CreateInput{})
 	if err != nil {
 		return nil, err

@@ -56,8 +56,6 @@ func (w *Shares) Run(ctx context.Context, seed uint64) {
 }
 
 func (w *Shares) begin(ctx context.Context, r *rand.Rand, _ int) (share.CreateOutput, error) {
-	ctx, cancel := w.app.cluster.within(ctx)
-	defer cancel()
 	return share.Create.Call(ctx, w.app.asHost(r), share.CreateInput{ObjectType: "doc", ObjectID: document(r), Relation: "reader", ExpiresIn: 24 * 3600, SingleUse: true})
 }
 
@@ -124,8 +122,6 @@ func (w *Slugs) Run(ctx context.Context, seed uint64) {
 }
 
 func (w *Slugs) begin(ctx context.Context, r *rand.Rand, _ int) (*name, error) {
-	ctx, cancel := w.app.cluster.within(ctx)
-	defer cancel()
 	n := &name{slug: fmt.Sprintf("slug-%d", w.slugs.Add(1))}
 	for range 2 {
 		made, err := org.Create.Call(ctx, w.app.as(r, w.users[0]), org.CreateInput{})

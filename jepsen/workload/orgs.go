@@ -89,8 +89,6 @@ func (w *Orgs) Run(ctx context.Context, seed uint64) {
 }
 
 func (w *Orgs) begin(ctx context.Context, r *rand.Rand, place int) (*sharedOrg, error) {
-	ctx, cancel := w.app.cluster.within(ctx)
-	defer cancel()
 	o := &sharedOrg{users: w.users[place]}
 	made, err := org.Create.Call(ctx, w.app.as(r, o.users[0]), org.CreateInput{})
 	o.id, o.believed[0] = made.Org.ID, model.Seat{ID: string(made.OwnerMembership.ID), Role: model.Owner}

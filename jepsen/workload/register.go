@@ -54,8 +54,6 @@ func (w *Register) Run(ctx context.Context, seed uint64) {
 }
 
 func (w *Register) begin(ctx context.Context, r *rand.Rand, _ int) (*register, error) {
-	ctx, cancel := w.cluster.within(ctx)
-	defer cancel()
 	o, err := objects.Create.Call(ctx, w.cluster.onRandomNode(r, w.token), objects.CreateInput{Type: "register", Data: encode(firstVersion.Value)})
 	x := &register{id: o.ID}
 	x.seen.Store(1)

@@ -46,8 +46,6 @@ func (w *Retries) Run(ctx context.Context, seed uint64) {
 }
 
 func (w *Retries) begin(ctx context.Context, r *rand.Rand, _ int) (urn.ID, error) {
-	ctx, cancel := w.cluster.within(ctx)
-	defer cancel()
 	o, err := objects.Create.Call(ctx, w.cluster.onRandomNode(r, w.token), objects.CreateInput{Type: "retried", Data: encode("first")})
 	if err != nil {
 		return "", err

@@ -90,8 +90,6 @@ func (w *Sessions) Run(ctx context.Context, seed uint64) {
 }
 
 func (w *Sessions) begin(ctx context.Context, r *rand.Rand, _ int) (*session, error) {
-	ctx, cancel := w.cluster.within(ctx)
-	defer cancel()
 	runner := &recordingRunner{Runner: w.cluster.onRandomNode(r, w.cluster.Root), change: func(*op.Call) {}}
 	o, err := objects.Create.Call(ctx, runner, objects.CreateInput{Type: "session", Data: encode("first")})
 	s := &session{id: o.ID}
@@ -176,8 +174,6 @@ func (w *Past) Run(ctx context.Context, seed uint64) {
 }
 
 func (w *Past) begin(ctx context.Context, r *rand.Rand, _ int) (*sharedObject, error) {
-	ctx, cancel := w.cluster.within(ctx)
-	defer cancel()
 	e := &sharedObject{kind: fmt.Sprintf("past-%d", w.values.Add(1))}
 	runner := &recordingRunner{Runner: w.cluster.onRandomNode(r, w.owner), change: func(*op.Call) {}}
 	scope, err := tenancy.Create.Call(ctx, runner, tenancy.CreateInput{Name: e.kind})

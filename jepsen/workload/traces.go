@@ -51,8 +51,6 @@ func (w *Traces) Run(ctx context.Context, seed uint64) {
 }
 
 func (w *Traces) begin(ctx context.Context, r *rand.Rand, _ int) (urn.ID, error) {
-	ctx, cancel := w.cluster.within(ctx)
-	defer cancel()
 	o, err := objects.Create.Call(ctx, w.cluster.onRandomNode(r, w.owner), objects.CreateInput{Type: "traced", Data: encode("first")})
 	return o.ID, err
 }

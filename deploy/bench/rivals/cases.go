@@ -98,6 +98,31 @@ func weir(workload string, member bool) opener {
 	}
 }
 
+// callKind sets the requests of a caller, and its check of the responses.
+type callKind func(c *caller, s load.Server, run uint64, client int)
+
+// overHTTP opens callers of the leader of a store, after create has stored the things to read.
+func overHTTP(findLeader func(context.Context, *store) (string, error), create func(ctx context.Context, url string) error, kind callKind) opener {
+	return func(ctx context.Context, s *store, run uint64, _ int) (func(int) (load.Caller, error), error) {
+		leader, err := findLeader(ctx, s)
+		if err != nil {
+			return nil, err
+		}
+		if _, err := once(s, "things", func() (bool, error) { return true, create(ctx, leader) }); err != nil {
+			return nil, err
+		}
+		server, err := load.ParseServer(leader, nil)
+		if err != nil {
+			return nil, err
+		}
+		return func(n int) (load.Caller, error) {
+			c := &caller{conn: load.NewConn(server, timeout), random: rand.New(rand.NewPCG(run, uint64(n)))}
+			kind(c, server, run, n)
+			return c, nil
+		}, nil
+	}
+}
+
 // once prepares state once for each leader.
 func once[T any](s *store, key string, prepare func() (T, error)) (T, error) {
 	if made, ok := s.prepared[key].(T); ok {

@@ -39,26 +39,7 @@ func putKey(run uint64, client, n int) []byte {
 func readKey(n int) []byte { return fmt.Appendf(nil, "read/%06d", n) }
 
 // etcdJSON returns clients for the JSON gateway of the leader.
-func etcdJSON(kind func(c *caller, s load.Server, run uint64, client int)) opener {
-	return func(ctx context.Context, s *store, run uint64, _ int) (func(int) (load.Caller, error), error) {
-		leader, err := etcdLeader(ctx, s)
-		if err != nil {
-			return nil, err
-		}
-		if _, err := once(s, "things", func() (bool, error) { return true, etcdThings(ctx, leader) }); err != nil {
-			return nil, err
-		}
-		server, err := load.ParseServer(leader, nil)
-		if err != nil {
-			return nil, err
-		}
-		return func(n int) (load.Caller, error) {
-			c := &caller{conn: load.NewConn(server, timeout), random: rand.New(rand.NewPCG(run, uint64(n)))}
-			kind(c, server, run, n)
-			return c, nil
-		}, nil
-	}
-}
+func etcdJSON(kind callKind) opener { return overHTTP(etcdLeader, etcdThings, kind) }
 
 // etcdThings creates the keys for reads.
 func etcdThings(ctx context.Context, url string) error {

@@ -29,27 +29,7 @@ func rqliteLeader(ctx context.Context, s *store) (string, error) {
 }
 
 // rqlite returns clients for the leader.
-func rqlite(kind func(c *caller, s load.Server, run uint64, client int)) opener {
-	return func(ctx context.Context, s *store, run uint64, _ int) (func(int) (load.Caller, error), error) {
-		leader, err := rqliteLeader(ctx, s)
-		if err != nil {
-			return nil, err
-		}
-		if _, err := once(s, "things", func() (bool, error) { return true, rqliteThings(ctx, leader) }); err != nil {
-			return nil, err
-		}
-		server, err := load.ParseServer(leader, nil)
-		if err != nil {
-			return nil, err
-		}
-		return func(n int) (load.Caller, error) {
-			c := &caller{conn: load.NewConn(server, timeout), random: rand.New(rand.NewPCG(run, uint64(n)))}
-			c.good = func(body []byte) bool { return !bytes.Contains(body, []byte(`"error"`)) }
-			kind(c, server, run, n)
-			return c, nil
-		}, nil
-	}
-}
+func rqlite(kind callKind) opener { return overHTTP(rqliteLeader, rqliteThings, kind) }
 
 // rqliteThings creates the table and the rows for reads.
 func rqliteThings(ctx context.Context, url string) error {
@@ -85,6 +65,7 @@ func insert(c *caller, s load.Server, run uint64, client int) {
 		fill(values, c.random)
 		return request
 	}
+	c.good = func(body []byte) bool { return !bytes.Contains(body, []byte(`"error"`)) }
 }
 
 func query(c *caller, s load.Server, _ uint64, _ int) {
