@@ -127,13 +127,9 @@ func (n *Node) handlers() map[string]forward.Handler {
 			index, err := n.index.IndexFor(ctx, f)
 			return binary.BigEndian.AppendUint64(nil, index), err
 		}),
-		methodScrub: forMembers(n.group, func(_ context.Context, _ string, payload []byte) ([]byte, error) {
-			var r scrubRequest
-			if err := json.Unmarshal(payload, &r); err != nil {
-				return nil, fault.New(fault.MalformedRequest, "the call cannot be read")
-			}
-			return json.Marshal(n.scrubHere(r.Start))
-		}),
+		methodScrub: forMembers(n.group, forward.JSON(func(_ context.Context, r scrubRequest) (ScrubStatus, error) {
+			return n.scrubHere(r.Start), nil
+		})),
 	}
 	if answer := n.config.Answer; answer != nil {
 		handlers[methodAsk] = forMembers(n.group, func(ctx context.Context, _ string, question []byte) ([]byte, error) { return answer(ctx, question) })

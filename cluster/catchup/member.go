@@ -7,6 +7,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/weir-store/weir/cluster/apply"
+	"github.com/weir-store/weir/cluster/forward"
 	"github.com/weir-store/weir/cluster/raftgroup"
 	"github.com/weir-store/weir/cluster/raftlog"
 	"github.com/weir-store/weir/core/fault"
@@ -54,8 +55,8 @@ type Member struct {
 // HandleHold answers a HoldRequest.
 func (m *Member) HandleHold(_ context.Context, node string, payload []byte) ([]byte, error) {
 	var request HoldRequest
-	if err := json.Unmarshal(payload, &request); err != nil {
-		return nil, fault.New(fault.MalformedRequest, "the call cannot be read")
+	if err := forward.Decode(payload, &request); err != nil {
+		return nil, err
 	}
 	server := raft.ServerID(request.Server)
 	if raftgroup.NodeOf(server) != node {

@@ -137,10 +137,7 @@ func (s *Source) open(node string, payload []byte, request any) error {
 	if err := s.options.Allow(node); err != nil {
 		return err
 	}
-	if err := json.Unmarshal(payload, request); err != nil {
-		return fault.New(fault.MalformedRequest, "the call cannot be read")
-	}
-	return nil
+	return forward.Decode(payload, request)
 }
 
 // offer returns the current state if it is new enough; otherwise it starts to write one.

@@ -3,7 +3,6 @@ package consistency
 import (
 	"context"
 	"encoding/hex"
-	"encoding/json"
 	"fmt"
 
 	"github.com/weir-store/weir/cluster/digest"
@@ -72,31 +71,13 @@ type rowsRequest struct {
 // Handlers returns the handlers of calls from other members.
 func (c *Checker) Handlers() map[string]forward.Handler {
 	return map[string]forward.Handler{
-		MethodDigest: func(ctx context.Context, _ string, payload []byte) ([]byte, error) {
-			var r Request
-			if err := decode(payload, &r); err != nil {
-				return nil, err
-			}
-			reply, err := c.digests(ctx, r)
-			if err != nil {
-				return nil, err
-			}
-			return json.Marshal(reply)
-		},
-		MethodRows: func(ctx context.Context, _ string, payload []byte) ([]byte, error) {
-			var r rowsRequest
-			if err := decode(payload, &r); err != nil {
-				return nil, err
-			}
-			rows, err := digest.Rows(ctx, c.Engine, r.Revision, r.After, rowsPerCall)
-			if err != nil {
-				return nil, err
-			}
-			return json.Marshal(rows)
-		},
+		MethodDigest: forward.JSON(c.digests),
+		MethodRows: forward.JSON(func(ctx context.Context, r rowsRequest) ([]digest.Row, error) {
+			return digest.Rows(ctx, c.Engine, r.Revision, r.After, rowsPerCall)
+		}),
 		MethodBallot: func(ctx context.Context, _ string, payload []byte) ([]byte, error) {
 			var b Ballot
-			if err := decode(payload, &b); err != nil {
+			if err := forward.Decode(payload, &b); err != nil {
 				return nil, err
 			}
 			// The caller need not wait: this may stop the node.
@@ -104,13 +85,6 @@ func (c *Checker) Handlers() map[string]forward.Handler {
 			return nil, nil
 		},
 	}
-}
-
-func decode(payload []byte, into any) error {
-	if err := json.Unmarshal(payload, into); err != nil {
-		return fault.New(fault.MalformedRequest, "the call cannot be read")
-	}
-	return nil
 }
 
 // digests returns the digests of this node.

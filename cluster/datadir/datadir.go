@@ -94,9 +94,7 @@ func Open(path, node string) (*Dir, error) {
 	err := d.read()
 	switch {
 	case errors.Is(err, os.ErrNotExist):
-		if d.Server, err = newServerID(node); err != nil {
-			return nil, err
-		}
+		d.Server = newServerID(node)
 		if err := d.save(); err != nil {
 			return nil, err
 		}
@@ -197,9 +195,7 @@ func (d *Dir) Join(id string) error {
 // first configuration is written, and EndForming after it.
 func (d *Dir) BeginForming() error {
 	var id [16]byte
-	if _, err := rand.Read(id[:]); err != nil {
-		return fmt.Errorf("cluster: generate a cluster id: %w", err)
-	}
+	_, _ = rand.Read(id[:]) // never fails: see crypto/rand
 	d.Cluster, d.Forming = hex.EncodeToString(id[:]), true
 	return d.save()
 }
@@ -282,10 +278,8 @@ func NodeIn(path string) (string, error) {
 	return raftgroup.NodeOf(o.Server), nil
 }
 
-func newServerID(node string) (raft.ServerID, error) {
+func newServerID(node string) raft.ServerID {
 	var id [4]byte
-	if _, err := rand.Read(id[:]); err != nil {
-		return "", fmt.Errorf("cluster: generate a server id: %w", err)
-	}
-	return raft.ServerID(node + "." + hex.EncodeToString(id[:])), nil
+	_, _ = rand.Read(id[:]) // never fails: see crypto/rand
+	return raft.ServerID(node + "." + hex.EncodeToString(id[:]))
 }

@@ -56,8 +56,7 @@ func BeginRestore(dir, node string) (*Restore, error) {
 	if err := os.Mkdir(filepath.Join(dir, restoreDir), 0o700); err != nil {
 		return nil, fmt.Errorf("cluster: %w", err)
 	}
-	id, err := newServerID(node)
-	return &Restore{dir, id}, err
+	return &Restore{dir, newServerID(node)}, nil
 }
 
 // checkRestored returns an error if a restore into a directory was interrupted.

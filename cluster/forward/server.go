@@ -185,3 +185,26 @@ func (p *session) answer(ctx context.Context, id uint64, c call) {
 		_ = p.conn.Close() // half a frame cannot be used: the caller learns that the answer is lost
 	}
 }
+
+// Decode reads the payload of a call as JSON.
+func Decode(payload []byte, into any) error {
+	if json.Unmarshal(payload, into) != nil {
+		return fault.New(fault.MalformedRequest, "the call cannot be read")
+	}
+	return nil
+}
+
+// JSON returns the handler of a method whose payload and result are JSON.
+func JSON[In, Out any](handle func(context.Context, In) (Out, error)) Handler {
+	return func(ctx context.Context, _ string, payload []byte) ([]byte, error) {
+		var in In
+		if err := Decode(payload, &in); err != nil {
+			return nil, err
+		}
+		out, err := handle(ctx, in)
+		if err != nil {
+			return nil, err
+		}
+		return json.Marshal(out)
+	}
+}

@@ -5,6 +5,7 @@ package membership
 
 import (
 	"fmt"
+	"slices"
 	"sync"
 
 	"github.com/hashicorp/raft"
@@ -90,7 +91,7 @@ func (a *Admission) CheckBarred(peer trust.Name) error {
 // a granted certificate is believed only if it is a member in this node's own
 // configuration; a node with the cluster key could pose as any member anyway.
 func (a *Admission) Vouch(by trust.Name, members []raft.ServerID, own []raft.Server) {
-	if by.Grant != "" && !containsNode(own, by.Node) {
+	if by.Grant != "" && !slices.ContainsFunc(own, func(s raft.Server) bool { return raftgroup.NodeOf(s.ID) == by.Node }) {
 		return
 	}
 	a.mu.Lock()
@@ -98,13 +99,4 @@ func (a *Admission) Vouch(by trust.Name, members []raft.ServerID, own []raft.Ser
 	for _, id := range members {
 		a.vouched[raftgroup.NodeOf(id)] = true
 	}
-}
-
-func containsNode(servers []raft.Server, node string) bool {
-	for _, s := range servers {
-		if raftgroup.NodeOf(s.ID) == node {
-			return true
-		}
-	}
-	return false
 }
