@@ -5,13 +5,9 @@ import (
 	"os"
 	"strings"
 	"time"
-)
 
-// isTerminal reports whether f is a terminal.
-func isTerminal(f *os.File) bool {
-	info, err := f.Stat()
-	return err == nil && info.Mode()&os.ModeCharDevice != 0
-}
+	"github.com/weir-store/weir/cmd/weir/terminal"
+)
 
 // bar is a progress bar. It prints nothing unless its output is a terminal.
 type bar struct {
@@ -25,7 +21,7 @@ const (
 )
 
 func newBar(out *os.File) *bar {
-	if !isTerminal(out) {
+	if !terminal.Is(out) {
 		return &bar{}
 	}
 	return &bar{out: out}

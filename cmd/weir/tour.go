@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/weir-store/weir/cmd/weir/remote"
+	"github.com/weir-store/weir/cmd/weir/terminal"
 	"github.com/weir-store/weir/cmd/weir/tour"
 )
 
@@ -23,7 +24,7 @@ func newTour() *cobra.Command {
 			if cfg.Binary, err = os.Executable(); err != nil {
 				return err
 			}
-			cfg.Out, cfg.Color, cfg.Dial = c.OutOrStdout(), isTerminal(os.Stdout) && os.Getenv("NO_COLOR") == "", new(remote.Pool).Dial
+			cfg.Out, cfg.Color, cfg.Dial = c.OutOrStdout(), terminal.Is(os.Stdout) && os.Getenv("NO_COLOR") == "", new(remote.Pool).Dial
 			return tour.Run(c.Context(), cfg)
 		},
 	}

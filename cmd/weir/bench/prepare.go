@@ -82,7 +82,7 @@ func (cfg *Config) createObjects(ctx context.Context, owner op.Runner, scope urn
 			random := rand.New(rand.NewPCG(cfg.Seed, uint64(hand)))
 			text := make([]byte, max(cfg.Size-dataOverhead, 0))
 			for i := hand; i < len(ids); i += parallelCreates {
-				fill(text, random)
+				Fill(text, random)
 				o, err := objects.Create.Call(ctx, owner, objects.CreateInput{Type: objectType, Data: op.JSON(`{"text":"` + string(text) + `"}`)})
 				if err == nil && scope != "" {
 					_, err = tenancy.Project.Call(ctx, owner, tenancy.ProjectInput{ID: scope, ObjectID: o.ID, Level: op.Write.String()})

@@ -136,7 +136,7 @@ func (s *script) next() []byte {
 		copy(r.id, s.objects[s.random.IntN(len(s.objects))])
 	}
 	if r.data != nil {
-		fill(r.data, s.random)
+		Fill(r.data, s.random)
 	}
 	if r.key != nil {
 		s.number++
@@ -150,8 +150,8 @@ func (s *script) next() []byte {
 
 const letters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_"
 
-// fill writes random letters, ten for each random number.
-func fill(text []byte, random *mathrand.Rand) {
+// Fill writes random letters, ten for each random number.
+func Fill(text []byte, random *mathrand.Rand) {
 	for at := 0; at < len(text); {
 		bits := random.Uint64()
 		for end := min(at+10, len(text)); at < end; at++ {

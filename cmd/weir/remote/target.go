@@ -131,9 +131,7 @@ func (t *Target) Endpoint() (Endpoint, error) {
 	if len(e.Servers) == 0 {
 		e.Servers = []string{DefaultServer}
 	}
-	if t.caFile != "" {
-		e.CAFile = t.caFile
-	}
+	e.CAFile = cmp.Or(t.caFile, e.CAFile)
 	e.ActAs = urn.ID(cmp.Or(t.actAs, os.Getenv("WEIR_ACT_AS")))
 	e.Impersonation = urn.ID(cmp.Or(t.impersonation, os.Getenv("WEIR_IMPERSONATION")))
 	e.Org = urn.ID(cmp.Or(t.org, os.Getenv("WEIR_ORG")))

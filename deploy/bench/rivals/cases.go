@@ -216,16 +216,3 @@ func part(request, text []byte) []byte {
 	}
 	return request[at : at+len(text)]
 }
-
-const letters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_"
-
-// fill writes random letters.
-func fill(text []byte, random *rand.Rand) {
-	for at := 0; at < len(text); {
-		bits := random.Uint64()
-		for end := min(at+10, len(text)); at < end; at++ {
-			text[at] = letters[bits%64]
-			bits /= 64
-		}
-	}
-}

@@ -9,8 +9,10 @@ import (
 	"math/rand/v2"
 	"net/http"
 
-	"github.com/weir-store/weir/internal/load"
 	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/weir-store/weir/cmd/weir/bench"
+	"github.com/weir-store/weir/internal/load"
 )
 
 func etcdLeader(ctx context.Context, s *store) (string, error) {
@@ -50,7 +52,7 @@ func etcdThings(ctx context.Context, url string) error {
 	defer func() { _ = cl.Close() }()
 	value := make([]byte, size)
 	for i := range things {
-		fill(value, rand.New(rand.NewPCG(1, uint64(i))))
+		bench.Fill(value, rand.New(rand.NewPCG(1, uint64(i))))
 		if _, err := cl.Put(ctx, string(readKey(i)), string(value)); err != nil {
 			return err
 		}
@@ -69,7 +71,7 @@ func putJSON(c *caller, s load.Server, run uint64, client int) {
 	n := 0
 	c.next = func() []byte {
 		n++
-		fill(value, c.random)
+		bench.Fill(value, c.random)
 		text.Encode(keys, putKey(run, client, n))
 		text.Encode(values, value)
 		return request
@@ -124,7 +126,7 @@ type grpcCaller struct {
 // Call implements load.Caller.
 func (c *grpcCaller) Call(ctx context.Context) error {
 	c.n++
-	fill(c.value, c.random)
+	bench.Fill(c.value, c.random)
 	if _, err := c.client.Put(ctx, string(putKey(c.run, c.number, c.n)), string(c.value)); err != nil {
 		return &load.Error{Code: "put", Detail: err.Error()}
 	}

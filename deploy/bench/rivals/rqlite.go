@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"strings"
 
+	"github.com/weir-store/weir/cmd/weir/bench"
 	"github.com/weir-store/weir/internal/load"
 )
 
@@ -37,7 +38,7 @@ func rqliteThings(ctx context.Context, url string) error {
 	b.WriteString(`[["CREATE TABLE thing (id TEXT PRIMARY KEY, data TEXT NOT NULL)"]`)
 	value := make([]byte, size)
 	for i := range things {
-		fill(value, rand.New(rand.NewPCG(1, uint64(i))))
+		bench.Fill(value, rand.New(rand.NewPCG(1, uint64(i))))
 		fmt.Fprintf(&b, `,["INSERT INTO thing (id, data) VALUES (?, ?)","%s","%s"]`, readKey(i), value)
 	}
 	b.WriteString("]")
@@ -62,7 +63,7 @@ func insert(c *caller, s load.Server, run uint64, client int) {
 	c.next = func() []byte {
 		n++
 		copy(keys, putKey(run, client, n))
-		fill(values, c.random)
+		bench.Fill(values, c.random)
 		return request
 	}
 	c.good = func(body []byte) bool { return !bytes.Contains(body, []byte(`"error"`)) }
