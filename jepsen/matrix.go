@@ -110,7 +110,7 @@ func (c cell) String() string {
 // Table formats rows as tables of faults and workloads, and of the runs. Void runs are listed but
 // not counted.
 func Table(rows []Row) string {
-	cells := map[nemesis.Fault]map[string]*cell{}
+	cells := map[nemesis.Fault]map[string]cell{}
 	var names []string
 	var total cell
 	for i := range rows {
@@ -119,7 +119,7 @@ func Table(rows []Row) string {
 			continue
 		}
 		if cells[r.Fault] == nil {
-			cells[r.Fault] = map[string]*cell{}
+			cells[r.Fault] = map[string]cell{}
 		}
 		for k := range r.Results {
 			result := &r.Results[k]
@@ -127,11 +127,8 @@ func Table(rows []Row) string {
 				names = append(names, result.Name)
 			}
 			c := cells[r.Fault][result.Name]
-			if c == nil {
-				c = &cell{}
-				cells[r.Fault][result.Name] = c
-			}
 			c.add(result)
+			cells[r.Fault][result.Name] = c
 			total.add(result)
 		}
 	}
@@ -145,11 +142,7 @@ func Table(rows []Row) string {
 		}
 		fmt.Fprintf(&b, "| `%s`", f)
 		for _, name := range names {
-			c := cell{}
-			if found := cells[f][name]; found != nil {
-				c = *found
-			}
-			fmt.Fprintf(&b, " | %s", c)
+			fmt.Fprintf(&b, " | %s", cells[f][name])
 		}
 		b.WriteString(" |\n")
 	}

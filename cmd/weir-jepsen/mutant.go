@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -41,11 +42,11 @@ func find(name string) (mutant, error) {
 
 // plant writes the changed file, and an overlay file for go build.
 func (m *mutant) plant(ctx context.Context, dir string) (overlay string, err error) {
-	root, err := exec.CommandContext(ctx, "go", "list", "-m", "-f", "{{.Dir}}", "github.com/weir-store/weir").Output()
+	root, err := sources(ctx)
 	if err != nil {
-		return "", fmt.Errorf("find the source: %w", err)
+		return "", err
 	}
-	file := filepath.Join(string(bytes.TrimSpace(root)), m.file)
+	file := filepath.Join(root, m.file)
 	source, err := os.ReadFile(file)
 	if err != nil {
 		return "", fmt.Errorf("plant %s: %w", m.name, err)
@@ -184,7 +185,7 @@ func (m *mutant) try(ctx context.Context, c *jepsen.Config) (noticed bool, err e
 		return m.fails(ctx, dir)
 	}
 	own := *c
-	own.Dir, own.Log = dir, nothing{}
+	own.Dir, own.Log = dir, io.Discard
 	run := jepsen.Run
 	if m.linkFault == "" {
 		own.Faults, own.Workloads = []nemesis.Fault{nemesis.Fault(m.faults)}, strings.Split(m.workloads, ",")
@@ -206,11 +207,6 @@ func (m *mutant) try(ctx context.Context, c *jepsen.Config) (noticed bool, err e
 	}
 	return report.Violated(), nil
 }
-
-// nothing discards the log.
-type nothing struct{}
-
-func (nothing) Write(p []byte) (int, error) { return len(p), nil }
 
 // fails reports whether the test of the package fails with the defect. A build failure is an error.
 func (m *mutant) fails(ctx context.Context, dir string) (bool, error) {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/weir-store/weir/client"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/tenancy"
@@ -64,14 +65,11 @@ func (d *direction) settle(ctx context.Context) (differences []string, err error
 
 // shared returns the objects in the outgoing scope.
 func (d *direction) shared(ctx context.Context, r op.Runner) ([]model.Copy, error) {
-	projections, err := pages(func(p op.Paging) (op.Page[tenancy.Projection], error) {
-		return tenancy.Projections.Call(ctx, r, tenancy.ProjectionsInput{ID: d.sender.outgoing, Paging: p})
-	})
-	if err != nil {
-		return nil, err
-	}
 	projected := map[urn.ID]bool{}
-	for _, p := range projections {
+	for p, err := range client.Pages(ctx, r, tenancy.Projections, tenancy.ProjectionsInput{ID: d.sender.outgoing, Paging: op.Paging{Limit: op.MaxLimit}}) {
+		if err != nil {
+			return nil, err
+		}
 		projected[p.ObjectID] = true
 	}
 	all, err := d.list(ctx, r)
@@ -79,21 +77,14 @@ func (d *direction) shared(ctx context.Context, r op.Runner) ([]model.Copy, erro
 }
 
 // list returns all objects of this direction that the caller can read.
-func (d *direction) list(ctx context.Context, r op.Runner) ([]objects.Object, error) {
-	return pages(func(p op.Paging) (op.Page[objects.Object], error) {
-		return objects.List.Call(ctx, r, objects.ListInput{Type: d.sender.sends, Paging: p})
-	})
-}
-
-// pages returns the items of all pages.
-func pages[T any](page func(op.Paging) (op.Page[T], error)) (all []T, err error) {
-	for p := (op.Paging{Limit: op.MaxLimit}); ; {
-		next, err := page(p)
-		if all = append(all, next.Items...); err != nil || !next.HasMore {
-			return all, err
+func (d *direction) list(ctx context.Context, r op.Runner) (all []objects.Object, _ error) {
+	for o, err := range client.Pages(ctx, r, objects.List, objects.ListInput{Type: d.sender.sends, Paging: op.Paging{Limit: op.MaxLimit}}) {
+		if err != nil {
+			return nil, err
 		}
-		p.Cursor = string(next.NextCursor)
+		all = append(all, o)
 	}
+	return all, nil
 }
 
 // compare describes the objects that do not have exactly one copy with their newest version, and

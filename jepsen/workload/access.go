@@ -25,10 +25,9 @@ var accessSchedule = schedule{places: 4, calls: 150, slowly: true}
 // Access shares objects with readers and revokes the access in every possible way, while the
 // readers read, write and list on all nodes.
 type Access struct {
-	cluster *Cluster
+	recorded[model.AccessInput, model.AccessOutput]
 	owner   string
 	readers atomic.Uint64
-	history *history.Recorder[model.AccessInput, model.AccessOutput]
 }
 
 // accessCase is a reader with an API key, and a scope, an object and a deny rule that can change the
@@ -47,8 +46,7 @@ func (*Access) Name() string { return "access" }
 
 // Prepare implements Workload.
 func (w *Access) Prepare(ctx context.Context, c *Cluster) (err error) {
-	w.cluster = c
-	w.history = history.NewRecorder[model.AccessInput, model.AccessOutput](w.Name())
+	w.open(c, w.Name())
 	w.owner, err = c.User(ctx, "access-owner")
 	return err
 }
@@ -97,9 +95,7 @@ func (w *Access) turn(ctx context.Context, r *rand.Rand, client int, a accessCas
 	case n < 4:
 		in.Step = model.CheckAccess
 	}
-	return w.history.Do(ctx, client, in, func(ctx context.Context) (model.AccessOutput, error) {
-		ctx, cancel := w.cluster.within(ctx)
-		defer cancel()
+	return w.record(ctx, client, in, func(ctx context.Context) (model.AccessOutput, error) {
 		switch in.Step {
 		case model.ReadObject, model.WriteObject, model.ListObjects:
 			return use(ctx, w.cluster.onRandomNode(r, a.token), a, in.Step)

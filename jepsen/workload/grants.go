@@ -19,9 +19,9 @@ import (
 // Grants adds and removes a member, directly and by a group, suspends the organization, and writes and deletes a
 // relationship, while other clients check and list on all nodes.
 type Grants struct {
-	app     *application
-	users   []urn.ID
-	history *history.Recorder[model.GrantInput, model.GrantOutput]
+	recorded[model.GrantInput, model.GrantOutput]
+	app   *application
+	users []urn.ID
 }
 
 // grant is a user with an organization, a group that is a member of it, and a document. belongs is the
@@ -33,7 +33,7 @@ func (*Grants) Name() string { return "grants" }
 
 // Prepare implements Workload.
 func (w *Grants) Prepare(ctx context.Context, c *Cluster) (err error) {
-	w.history = history.NewRecorder[model.GrantInput, model.GrantOutput](w.Name())
+	w.open(c, w.Name())
 	if w.app, err = c.application(ctx, "grants-host"); err != nil {
 		return err
 	}
@@ -43,7 +43,7 @@ func (w *Grants) Prepare(ctx context.Context, c *Cluster) (err error) {
 
 // Run implements Workload.
 func (w *Grants) Run(ctx context.Context, seed uint64) {
-	play(ctx, w.app.cluster, orgSchedule, seed, w.begin, w.turn)
+	play(ctx, w.cluster, orgSchedule, seed, w.begin, w.turn)
 }
 
 func (w *Grants) begin(ctx context.Context, r *rand.Rand, place int) (grant, error) {
@@ -72,7 +72,7 @@ func (w *Grants) begin(ctx context.Context, r *rand.Rand, place int) (grant, err
 
 // asAdmin returns a runner of the cluster administrator on a random node.
 func (w *Grants) asAdmin(r *rand.Rand) op.Runner {
-	return w.app.cluster.onRandomNode(r, w.app.cluster.Root)
+	return w.cluster.onRandomNode(r, w.cluster.Root)
 }
 
 func (w *Grants) turn(ctx context.Context, r *rand.Rand, client int, g grant) history.Outcome {
@@ -86,9 +86,7 @@ func (w *Grants) turn(ctx context.Context, r *rand.Rand, client int, g grant) hi
 	if g.belongs == "" && (in.Step == model.JoinGroup || in.Step == model.LeaveGroup) {
 		in.Step = model.CheckMember
 	}
-	return w.history.Do(ctx, client, in, func(ctx context.Context) (model.GrantOutput, error) {
-		ctx, cancel := w.app.cluster.within(ctx)
-		defer cancel()
+	return w.record(ctx, client, in, func(ctx context.Context) (model.GrantOutput, error) {
 		allowed, err := w.call(ctx, r, g, in.Step)
 		return model.GrantOutput{Allowed: allowed}, err
 	})

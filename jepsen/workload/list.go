@@ -20,10 +20,9 @@ var listSchedule = schedule{places: 4, calls: 100, slowly: true}
 
 // Lists creates and deletes objects while others list them page by page.
 type Lists struct {
-	cluster *Cluster
-	owner   string
-	names   atomic.Uint64
-	history *history.Recorder[model.ListInput, model.ListOutput]
+	recorded[model.ListInput, model.ListOutput]
+	owner string
+	names atomic.Uint64
 }
 
 // catalog contains the objects of one type, with the ids of those that can be deleted.
@@ -43,8 +42,7 @@ func (*Lists) Name() string { return "lists" }
 
 // Prepare implements Workload.
 func (w *Lists) Prepare(ctx context.Context, c *Cluster) (err error) {
-	w.cluster = c
-	w.history = history.NewRecorder[model.ListInput, model.ListOutput](w.Name())
+	w.open(c, w.Name())
 	w.owner, err = c.User(ctx, "lists-owner")
 	return err
 }
@@ -70,9 +68,7 @@ func (w *Lists) turn(ctx context.Context, r *rand.Rand, client int, c *catalog) 
 			in.Step, in.Value = model.Delete, found.value
 		}
 	}
-	return w.history.Do(ctx, client, in, func(ctx context.Context) (out model.ListOutput, err error) {
-		ctx, cancel := w.cluster.within(ctx)
-		defer cancel()
+	return w.record(ctx, client, in, func(ctx context.Context) (out model.ListOutput, err error) {
 		runner := w.cluster.onRandomNode(r, w.owner)
 		switch in.Step {
 		case model.Create:

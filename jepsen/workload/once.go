@@ -20,12 +20,12 @@ var onceSchedule = schedule{places: 3, calls: 12}
 
 // oneWinner is the common part of workloads about items that only one caller can win.
 type oneWinner struct {
-	app     *application
-	history *history.Recorder[model.OnceInput, model.OnceOutput]
+	recorded[model.OnceInput, model.OnceOutput]
+	app *application
 }
 
 func (w *oneWinner) prepare(ctx context.Context, c *Cluster, name string) (err error) {
-	w.history = history.NewRecorder[model.OnceInput, model.OnceOutput](name)
+	w.open(c, name)
 	w.app, err = c.application(ctx, name+"-host")
 	return err
 }
@@ -33,9 +33,7 @@ func (w *oneWinner) prepare(ctx context.Context, c *Cluster, name string) (err e
 // do records a call that returns the state of an item.
 func (w *oneWinner) do(ctx context.Context, client int, thing urn.ID, step model.OnceStep, who urn.ID, call func(ctx context.Context) (string, error)) history.Outcome {
 	in := model.OnceInput{Thing: string(thing), Step: step, Who: string(who)}
-	return w.history.Do(ctx, client, in, func(ctx context.Context) (model.OnceOutput, error) {
-		ctx, cancel := w.app.cluster.within(ctx)
-		defer cancel()
+	return w.record(ctx, client, in, func(ctx context.Context) (model.OnceOutput, error) {
 		state, err := call(ctx)
 		return model.OnceOutput{State: state}, err
 	})
@@ -52,7 +50,7 @@ func (w *Shares) Prepare(ctx context.Context, c *Cluster) error { return w.prepa
 
 // Run implements Workload.
 func (w *Shares) Run(ctx context.Context, seed uint64) {
-	play(ctx, w.app.cluster, onceSchedule, seed, w.begin, w.turn)
+	play(ctx, w.cluster, onceSchedule, seed, w.begin, w.turn)
 }
 
 func (w *Shares) begin(ctx context.Context, r *rand.Rand, _ int) (share.CreateOutput, error) {
@@ -118,7 +116,7 @@ func (w *Slugs) Prepare(ctx context.Context, c *Cluster) (err error) {
 
 // Run implements Workload.
 func (w *Slugs) Run(ctx context.Context, seed uint64) {
-	play(ctx, w.app.cluster, onceSchedule, seed, w.begin, w.turn)
+	play(ctx, w.cluster, onceSchedule, seed, w.begin, w.turn)
 }
 
 func (w *Slugs) begin(ctx context.Context, r *rand.Rand, _ int) (*name, error) {

@@ -22,6 +22,7 @@ var orgSchedule = schedule{places: 4, calls: maxPerPart, slowly: true}
 // Orgs changes the memberships and roles of an organization, as members and as the host. All
 // clients share what they know about the current state.
 type Orgs struct {
+	recorded[model.OrgInput, model.OrgOutput]
 	name string
 	// steps are the calls, chosen with equal probability; first is the lowest affected user, and
 	// roles contains the roles to assign.
@@ -29,9 +30,8 @@ type Orgs struct {
 	first int
 	roles []string
 
-	app     *application
-	users   [][]urn.ID
-	history *history.Recorder[model.OrgInput, model.OrgOutput]
+	app   *application
+	users [][]urn.ID
 }
 
 // Owners returns a workload with many owners in few organizations who try to leave.
@@ -69,7 +69,7 @@ func (w *Orgs) Name() string { return w.name }
 
 // Prepare implements Workload.
 func (w *Orgs) Prepare(ctx context.Context, c *Cluster) (err error) {
-	w.history = history.NewRecorder[model.OrgInput, model.OrgOutput](w.Name())
+	w.open(c, w.Name())
 	if w.app, err = c.application(ctx, w.name+"-host"); err != nil {
 		return err
 	}
@@ -85,7 +85,7 @@ func (w *Orgs) Prepare(ctx context.Context, c *Cluster) (err error) {
 
 // Run implements Workload.
 func (w *Orgs) Run(ctx context.Context, seed uint64) {
-	play(ctx, w.app.cluster, orgSchedule, seed, w.begin, w.turn)
+	play(ctx, w.cluster, orgSchedule, seed, w.begin, w.turn)
 }
 
 func (w *Orgs) begin(ctx context.Context, r *rand.Rand, place int) (*sharedOrg, error) {
@@ -98,9 +98,7 @@ func (w *Orgs) begin(ctx context.Context, r *rand.Rand, place int) (*sharedOrg, 
 
 func (w *Orgs) turn(ctx context.Context, r *rand.Rand, client int, o *sharedOrg) history.Outcome {
 	in := w.draw(r, o)
-	return w.history.Do(ctx, client, in, func(ctx context.Context) (model.OrgOutput, error) {
-		ctx, cancel := w.app.cluster.within(ctx)
-		defer cancel()
+	return w.record(ctx, client, in, func(ctx context.Context) (model.OrgOutput, error) {
 		runner := w.app.asHost(r)
 		if in.Actor != model.Nobody {
 			runner = w.app.as(r, o.users[in.Actor])

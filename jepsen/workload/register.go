@@ -18,10 +18,9 @@ import (
 // Register writes and reads objects and their versions from several clients. Most writes are
 // conditional.
 type Register struct {
-	cluster *Cluster
-	token   string
-	values  atomic.Uint64
-	history *history.Recorder[model.RegisterInput, model.RegisterOutput]
+	recorded[model.RegisterInput, model.RegisterOutput]
+	token  string
+	values atomic.Uint64
 }
 
 // register is an object with the newest version that its clients know.
@@ -42,8 +41,7 @@ var firstVersion = model.RegisterOutput{Version: 1, Value: "first"}
 
 // Prepare implements Workload.
 func (w *Register) Prepare(ctx context.Context, c *Cluster) (err error) {
-	w.cluster = c
-	w.history = history.NewRecorder[model.RegisterInput, model.RegisterOutput](w.Name())
+	w.open(c, w.Name())
 	w.token, err = c.User(ctx, "register-writer")
 	return err
 }
@@ -72,9 +70,7 @@ func (w *Register) turn(ctx context.Context, r *rand.Rand, client int, x *regist
 		in.Version = 1 + r.Uint64N(x.seen.Load()+1)
 	}
 	runner := w.cluster.onRandomNode(r, w.token)
-	return w.history.Do(ctx, client, in, func(ctx context.Context) (model.RegisterOutput, error) {
-		ctx, cancel := w.cluster.within(ctx)
-		defer cancel()
+	return w.record(ctx, client, in, func(ctx context.Context) (model.RegisterOutput, error) {
 		return x.call(ctx, runner, in)
 	})
 }

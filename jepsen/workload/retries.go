@@ -34,8 +34,7 @@ func (*Retries) Name() string { return "retries" }
 
 // Prepare implements Workload.
 func (w *Retries) Prepare(ctx context.Context, c *Cluster) (err error) {
-	w.cluster = c
-	w.history = history.NewRecorder[model.RevisionInput, model.RevisionOutput](w.Name())
+	w.open(c, w.Name())
 	w.token, err = c.User(ctx, "retries-writer")
 	return err
 }
@@ -80,7 +79,7 @@ func (w *Retries) turn(ctx context.Context, r *rand.Rand, client int, id urn.ID)
 		q.nodes, q.lost = append(q.nodes, r.IntN(len(w.cluster.Nodes))), append(q.lost, r.IntN(10) < 3)
 	}
 	other := r.IntN(20) == 0
-	return w.do(ctx, client, model.RevisionInput{Object: string(id), Write: true}, func(ctx context.Context) (model.RevisionOutput, error) {
+	return w.record(ctx, client, model.RevisionInput{Object: string(id), Write: true}, func(ctx context.Context) (model.RevisionOutput, error) {
 		version, err := q.send(ctx)
 		if err == nil && other {
 			q.reuse(ctx)
@@ -162,7 +161,7 @@ func (q *request) reuse(ctx context.Context) {
 // requests that took effect.
 func (w *Retries) Judge(ctx context.Context, end *End) (Result, error) {
 	for i, id := range w.objects {
-		w.do(ctx, 0, model.RevisionInput{Object: string(id)}, func(ctx context.Context) (model.RevisionOutput, error) {
+		w.record(ctx, 0, model.RevisionInput{Object: string(id)}, func(ctx context.Context) (model.RevisionOutput, error) {
 			o, err := objects.Get.Call(ctx, w.cluster.at(i%len(w.cluster.Nodes), w.token), objects.GetInput{ID: id})
 			return model.RevisionOutput{Version: o.Version}, err
 		})

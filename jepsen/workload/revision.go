@@ -22,9 +22,8 @@ import (
 
 // revisions is the common part of workloads that check responses by their revision.
 type revisions struct {
-	cluster *Cluster
-	values  atomic.Uint64
-	history *history.Recorder[model.RevisionInput, model.RevisionOutput]
+	recorded[model.RevisionInput, model.RevisionOutput]
+	values atomic.Uint64
 }
 
 // recordingRunner modifies calls and keeps their responses.
@@ -49,15 +48,6 @@ func digest(b []byte) string {
 	return hex.EncodeToString(sum[:12])
 }
 
-// do records a call.
-func (w *revisions) do(ctx context.Context, client int, in model.RevisionInput, call func(ctx context.Context) (model.RevisionOutput, error)) history.Outcome {
-	return w.history.Do(ctx, client, in, func(ctx context.Context) (model.RevisionOutput, error) {
-		ctx, cancel := w.cluster.within(ctx)
-		defer cancel()
-		return call(ctx)
-	})
-}
-
 // write adds a version to an object.
 func (w *revisions) write(ctx context.Context, runner op.Runner, id urn.ID) (model.RevisionOutput, error) {
 	o, err := objects.Update.Call(ctx, runner, objects.UpdateInput{ID: id, Data: encode(fmt.Sprintf("v%d", w.values.Add(1)))})
@@ -79,8 +69,7 @@ func (*Sessions) Name() string { return "sessions" }
 
 // Prepare implements Workload.
 func (w *Sessions) Prepare(_ context.Context, c *Cluster) error {
-	w.cluster = c
-	w.history = history.NewRecorder[model.RevisionInput, model.RevisionOutput](w.Name())
+	w.open(c, w.Name())
 	return nil
 }
 
@@ -107,7 +96,7 @@ func (w *Sessions) turn(ctx context.Context, r *rand.Rand, client int, s *sessio
 	runner := &recordingRunner{Runner: w.cluster.onRandomNode(r, w.cluster.Root), change: func(c *op.Call) {
 		c.MinRevision, c.Stale = in.Least, !in.Write
 	}}
-	return w.do(ctx, client, in, func(ctx context.Context) (out model.RevisionOutput, err error) {
+	return w.record(ctx, client, in, func(ctx context.Context) (out model.RevisionOutput, err error) {
 		if in.Write {
 			out, err = w.write(ctx, runner, s.id)
 		} else {
@@ -159,8 +148,7 @@ func (*Past) Name() string { return "past" }
 
 // Prepare implements Workload.
 func (w *Past) Prepare(ctx context.Context, c *Cluster) (err error) {
-	w.cluster = c
-	w.history = history.NewRecorder[model.RevisionInput, model.RevisionOutput](w.Name())
+	w.open(c, w.Name())
 	if w.owner, err = c.User(ctx, "past-owner"); err != nil {
 		return err
 	}
@@ -239,7 +227,7 @@ func (w *Past) ask(ctx context.Context, node, client int, e *sharedObject, in mo
 	if in.Ask == "check" {
 		runner.Runner = w.cluster.at(node, w.reader)
 	}
-	return w.do(ctx, client, in, func(ctx context.Context) (out model.RevisionOutput, err error) {
+	return w.record(ctx, client, in, func(ctx context.Context) (out model.RevisionOutput, err error) {
 		if in.Write {
 			out, err = w.write(ctx, runner, e.object)
 		} else {

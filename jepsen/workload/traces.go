@@ -20,11 +20,10 @@ import (
 // response. Rejected calls must leave one entry about the denial. The bytes of entries are compared
 // between nodes.
 type Traces struct {
-	cluster         *Cluster
+	recorded[model.TraceInput, model.TraceOutput]
 	owner, stranger string
 	values          atomic.Uint64
 	newest          atomic.Uint64
-	history         *history.Recorder[model.TraceInput, model.TraceOutput]
 }
 
 // traceSchedule are short, so that the entries about an object fit on one page.
@@ -35,8 +34,7 @@ func (*Traces) Name() string { return "traces" }
 
 // Prepare implements Workload.
 func (w *Traces) Prepare(ctx context.Context, c *Cluster) (err error) {
-	w.cluster = c
-	w.history = history.NewRecorder[model.TraceInput, model.TraceOutput](w.Name())
+	w.open(c, w.Name())
 	w.newest.Store(1)
 	if w.owner, err = c.User(ctx, "traces-owner"); err != nil {
 		return err
@@ -89,11 +87,7 @@ func (w *Traces) turn(ctx context.Context, r *rand.Rand, client int, id urn.ID) 
 			return model.TraceOutput{Digest: digest(raw.Body)}, err
 		}
 	}
-	return w.history.Do(ctx, client, in, func(ctx context.Context) (model.TraceOutput, error) {
-		ctx, cancel := w.cluster.within(ctx)
-		defer cancel()
-		return call(ctx)
-	})
+	return w.record(ctx, client, in, call)
 }
 
 // look lists the entries about an object except the first.

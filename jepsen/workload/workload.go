@@ -248,6 +248,23 @@ func (c *Cluster) at(node int, token string) op.Runner {
 	return traced{c.Connect(c.Nodes[node], token)}
 }
 
+// recorded is the part of a workload that makes calls and keeps their history.
+type recorded[In, Out any] struct {
+	cluster *Cluster
+	history *history.Recorder[In, Out]
+}
+
+func (w *recorded[In, Out]) open(c *Cluster, name string) {
+	w.cluster, w.history = c, history.NewRecorder[In, Out](name)
+}
+
+// record makes a call within its time limit, and adds it to the history.
+func (w *recorded[In, Out]) record(ctx context.Context, client int, in In, call func(ctx context.Context) (Out, error)) history.Outcome {
+	ctx, cancel := w.cluster.within(ctx)
+	defer cancel()
+	return w.history.Do(ctx, client, in, call)
+}
+
 // within returns a context with the time limit of a call.
 func (c *Cluster) within(ctx context.Context) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(context.WithoutCancel(ctx), c.Patience)
