@@ -35,14 +35,7 @@ func Stopped(ctx context.Context, data string, fn func(v state.View, look func(r
 		return err
 	}
 	defer func() { err = errors.Join(err, engine.Close()) }()
-	snapshot, err := engine.Snapshot(engine.Published())
-	if err != nil {
-		return err
-	}
-	cancellation := gateway.NewCancellation(ctx)
-	snapshot = cancellation.Over(snapshot)
-	defer snapshot.Close()
-	return fn(state.NewView(snapshot), revisionsOf(engine, cancellation))
+	return view(ctx, engine, func(v state.View) error { return fn(v, revisionsOf(engine, gateway.NewCancellation(ctx))) })
 }
 
 // tempDirBeside creates a temporary directory next to another one: that disk has room for

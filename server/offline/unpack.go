@@ -84,7 +84,7 @@ func (u *Unpacked) Compare(ctx context.Context) (differences []string, err error
 	compare("the digest of the state", sum.Digest, m.State.Digest)
 	compare("the number of versions", sum.Versions, m.State.Versions)
 	compare("the counts of rows", fmt.Sprint(sum.Tables), fmt.Sprint(m.State.Tables))
-	err = u.view(ctx, func(v state.View) error {
+	err = view(ctx, u.engine, func(v state.View) error {
 		head, err := state.LoadHead(v)
 		if err != nil {
 			return err
@@ -111,17 +111,17 @@ func (u *Unpacked) Compare(ctx context.Context) (differences []string, err error
 func (u *Unpacked) Trail(ctx context.Context, check audit.Check) (report chain.Report, err error) {
 	check.Bodies, check.Catalog = true, op.NewCatalog(core.Sets()...)
 	check.Look = revisionsOf(u.engine, gateway.NewCancellation(ctx))
-	err = u.view(ctx, func(v state.View) error {
+	err = view(ctx, u.engine, func(v state.View) error {
 		report, err = check.Run(v)
 		return err
 	})
 	return report, err
 }
 
-func (u *Unpacked) view(ctx context.Context, fn func(v state.View) error) (err error) {
+func view(ctx context.Context, engine storage.Engine, fn func(v state.View) error) (err error) {
 	defer canceled(ctx, &err)
 	defer state.Guard(&err)
-	snapshot, err := u.engine.Snapshot(u.engine.Published())
+	snapshot, err := engine.Snapshot(engine.Published())
 	if err != nil {
 		return err
 	}
