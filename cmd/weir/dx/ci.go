@@ -40,21 +40,16 @@ func newCI() *cobra.Command {
 			checks = append(checks, check{[]string{"config", "check", "--config", config}, "the configuration is valid"})
 		}
 		checks = append(checks, check{[]string{"tour"}, "three nodes survive the loss of one, and a backup can be restored"})
-		if !run {
-			return list(c, checks)
+		if run {
+			return runAll(c, checks)
 		}
-		return runAll(c, checks)
+		var lines []string
+		for _, k := range checks {
+			lines = append(lines, "weir "+strings.Join(k.args, " "), "    "+k.shows)
+		}
+		return report(c, lines, nil)
 	}
 	return c
-}
-
-func list(c *cobra.Command, checks []check) error {
-	for _, k := range checks {
-		if _, err := fmt.Fprintf(c.OutOrStdout(), "weir %s\n    %s\n", strings.Join(k.args, " "), k.shows); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // runAll runs all checks, even if some fail, and prints the output of failed ones.

@@ -33,42 +33,40 @@ func Command(format *output.Format) *cobra.Command {
 	c.AddCommand(
 		&cobra.Command{
 			Use: "list", Short: "List the pages",
-			RunE: func(c *cobra.Command, _ []string) error {
-				m, err := open()
-				if err != nil {
-					return err
-				}
+			RunE: withManual(func(c *cobra.Command, _ []string, m *manual.Manual) error {
 				return output.Print(c.OutOrStdout(), *format, m.Pages())
-			},
+			}),
 		},
 		&cobra.Command{
 			Use: "show PAGE", Short: "Print a page as Markdown", Example: "  weir docs show concepts", ValidArgsFunction: names,
-			RunE: func(c *cobra.Command, args []string) error {
-				m, err := open()
-				if err != nil {
-					return err
-				}
+			RunE: withManual(func(c *cobra.Command, args []string, m *manual.Manual) error {
 				p, ok := m.Find(args[0])
 				if !ok {
 					return fault.New(fault.NotFound, "page %.40s does not exist; see weir docs list", args[0])
 				}
-				_, err = c.OutOrStdout().Write(p.Markdown())
+				_, err := c.OutOrStdout().Write(p.Markdown())
 				return err
-			},
+			}),
 		},
 		&cobra.Command{
 			Use: "search WORD...", Short: "Find the sections that contain all words", Example: "  weir docs search revoke key",
-			RunE: func(c *cobra.Command, args []string) error {
-				m, err := open()
-				if err != nil {
-					return err
-				}
+			RunE: withManual(func(c *cobra.Command, args []string, m *manual.Manual) error {
 				return output.Print(c.OutOrStdout(), *format, m.Search(strings.Join(args, " ")))
-			},
+			}),
 		},
 		newServe(),
 	)
 	return c
+}
+
+func withManual(run func(*cobra.Command, []string, *manual.Manual) error) func(*cobra.Command, []string) error {
+	return func(c *cobra.Command, args []string) error {
+		m, err := open()
+		if err != nil {
+			return err
+		}
+		return run(c, args, m)
+	}
 }
 
 // names completes the names of pages, with or without their folders.
@@ -103,11 +101,7 @@ func newServe() *cobra.Command {
 	listen := "127.0.0.1:0"
 	c := &cobra.Command{Use: "serve", Short: "Serve the documentation over HTTP until interrupted"}
 	c.Flags().StringVar(&listen, "listen", listen, "address to listen on; port 0 selects a free port")
-	c.RunE = func(c *cobra.Command, _ []string) error {
-		m, err := open()
-		if err != nil {
-			return err
-		}
+	c.RunE = withManual(func(c *cobra.Command, _ []string, m *manual.Manual) error {
 		l, err := net.Listen("tcp", listen)
 		if err != nil {
 			return &failure.UsageError{Key: "--listen", Problem: err.Error(), Fix: "use a free address, such as 127.0.0.1:8430"}
@@ -122,7 +116,7 @@ func newServe() *cobra.Command {
 			return err
 		}
 		return nil
-	}
+	})
 	return c
 }
 

@@ -22,18 +22,15 @@ func checkAddresses(c *server.Config) error {
 		if err == nil {
 			err = l.Close()
 		}
-		var u *failure.UsageError
 		switch {
 		case err == nil:
-			return
 		case errors.Is(err, syscall.EADDRINUSE):
-			u = &failure.UsageError{Key: key, Problem: address + " is in use by another program", Fix: "stop that program, which may be a running node, or use another port"}
+			errs = append(errs, &failure.UsageError{Key: key, Problem: address + " is in use by another program", Fix: "stop that program, which may be a running node, or use another port"})
 		case errors.Is(err, syscall.EADDRNOTAVAIL):
-			u = &failure.UsageError{Key: key, Problem: address + " is not an address of this machine", Fix: "use an address of this machine, or 0.0.0.0 for all"}
+			errs = append(errs, &failure.UsageError{Key: key, Problem: address + " is not an address of this machine", Fix: "use an address of this machine, or 0.0.0.0 for all"})
 		default:
-			u = &failure.UsageError{Key: key, Problem: "can't be listened on: " + err.Error(), Fix: "use another address"}
+			errs = append(errs, &failure.UsageError{Key: key, Problem: "can't be listened on: " + err.Error(), Fix: "use another address"})
 		}
-		errs = append(errs, u)
 	}
 	stream := func(address string) (io.Closer, error) { return net.Listen("tcp", address) }
 	packets := func(address string) (io.Closer, error) { return net.ListenPacket("udp", address) }
