@@ -154,7 +154,7 @@ func (r *Recorder[In, Out]) Do(ctx context.Context, client int, in In, call func
 func (r *Recorder[In, Out]) Operations() []Operation[In, Out] {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return append([]Operation[In, Out](nil), r.done...)
+	return slices.Clone(r.done)
 }
 
 // Settle resolves operations with unknown outcome. effect returns the revision at which a request

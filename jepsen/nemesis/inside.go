@@ -3,13 +3,12 @@ package nemesis
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"time"
-
-	"github.com/weir-store/weir/internal/sleep"
 )
 
 // withFailpoints activates failpoints for the duration of the fault.
@@ -79,22 +78,9 @@ func clockStep(ctx context.Context, s *injector) error {
 
 func clockStrobe(ctx context.Context, s *injector) error {
 	i := s.randomNode()
-	for k := 0; k == 0 || time.Since(s.begin)-s.event.At < s.length; k++ {
-		step := 200 * ms
-		if k%2 == 1 {
-			step = -step
-		}
-		if err := s.Means().Rules(i, "clock="+step.String()); err != nil {
-			return err
-		}
-		if k == 0 {
-			s.started(ctx, i)
-		}
-		if !sleep.For(ctx, 100*ms) {
-			break
-		}
-	}
-	return s.Means().Rules(i, "")
+	steps := [2]time.Duration{200 * ms, -200 * ms}
+	err := s.alternate(ctx, i, func(phase int) error { return s.Means().Rules(i, "clock="+steps[phase].String()) })
+	return errors.Join(err, s.Means().Rules(i, ""))
 }
 
 // maxTorn is the maximum number of bytes removed from the end of a file.

@@ -2,9 +2,9 @@ package nemesis
 
 import (
 	"context"
-	"time"
+	"errors"
+	"slices"
 
-	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/jepsen/lan"
 )
 
@@ -70,27 +70,18 @@ func halves(ctx context.Context, s *injector) error {
 	n := len(s.Nodes())
 	nodes := s.random.Perm(n)
 	minority := nodes[:(n-1)/2]
-	few := sides(n, minority)
-	return s.withPaths(ctx, s.every(func(from, to int) bool { return few[from] != few[to] }), cut, minority...)
+	few := func(i int) bool { return slices.Contains(minority, i) }
+	return s.withPaths(ctx, s.every(func(from, to int) bool { return few(from) != few(to) }), cut, minority...)
 }
 
 func bridge(ctx context.Context, s *injector) error {
 	n := len(s.Nodes())
 	nodes := s.random.Perm(n)
 	middle := nodes[0]
-	left := sides(n, nodes[1:1+(n-1)/2])
+	left := func(i int) bool { return slices.Contains(nodes[1:1+(n-1)/2], i) }
 	return s.withPaths(ctx, s.every(func(from, to int) bool {
-		return from != middle && to != middle && left[from] != left[to]
+		return from != middle && to != middle && left(from) != left(to)
 	}), cut, middle)
-}
-
-// sides returns a flag for each of n nodes.
-func sides(n int, nodes []int) []bool {
-	marked := make([]bool, n)
-	for _, i := range nodes {
-		marked[i] = true
-	}
-	return marked
 }
 
 func ring(ctx context.Context, s *injector) error {
@@ -122,23 +113,9 @@ func flapping(ctx context.Context, s *injector) error {
 	if err != nil {
 		return err
 	}
-	ways := s.linksOf(i)
-	for k := 0; k == 0 || time.Since(s.begin)-s.event.At < s.length; k++ {
-		p := cut
-		if k%2 == 1 {
-			p = whole
-		}
-		if err := s.set(ways, p); err != nil {
-			return err
-		}
-		if k == 0 {
-			s.started(ctx, i)
-		}
-		if !sleep.For(ctx, 100*ms) {
-			break
-		}
-	}
-	return s.Means().Heal()
+	ways, paths := s.linksOf(i), [2]lan.Path{cut, whole}
+	err = s.alternate(ctx, i, func(phase int) error { return s.set(ways, paths[phase]) })
+	return errors.Join(err, s.Means().Heal())
 }
 
 func lossyLinks(ctx context.Context, s *injector) error {

@@ -238,3 +238,17 @@ func (s *injector) randomDuration(least, most time.Duration) time.Duration {
 
 // last waits for the duration of the current fault, or until the context ends.
 func (s *injector) last(ctx context.Context) { sleep.For(ctx, s.length) }
+
+// alternate calls set with 0 and 1 in turn, ten times a second, for the length of a fault of a node.
+func (s *injector) alternate(ctx context.Context, node int, set func(phase int) error) error {
+	if err := set(0); err != nil {
+		return err
+	}
+	s.started(ctx, node)
+	for k := 1; sleep.For(ctx, 100*ms) && time.Since(s.begin)-s.event.At < s.length; k++ {
+		if err := set(k % 2); err != nil {
+			return err
+		}
+	}
+	return nil
+}
