@@ -39,10 +39,8 @@ func (b *builder) parameters(route *wire.Route) []object {
 		list = append(list, underParameter())
 	}
 	if wire.IssuesSession(o) {
-		list = append(list, object{
-			"name": wire.ParamSession, "in": "query", "required": false, "schema": object{"type": "string", "enum": []string{wire.InCookies}},
-			"description": "cookie stores the tokens in cookies that scripts cannot read, and omits them from the response",
-		})
+		list = append(list, query(wire.ParamSession, "cookie stores the tokens in cookies that scripts cannot read, and omits them from the response",
+			object{"type": "string", "enum": []string{wire.InCookies}}))
 	}
 	switch o.Kind {
 	case op.KindCommand:
@@ -55,10 +53,8 @@ func (b *builder) parameters(route *wire.Route) []object {
 	case op.KindQuery:
 		list = append(list, readParameters()...)
 		if o.Paged {
-			list = append(list, object{
-				"name": wire.ParamCount, "in": "query", "required": false, "schema": object{"type": "string", "enum": []string{wire.Exact}},
-				"description": "exact adds total, the length of the whole list, to the response; it costs as much as ten pages and fails for more than 20,000 items",
-			})
+			list = append(list, query(wire.ParamCount, "exact adds total, the length of the whole list, to the response; it costs as much as ten pages and fails for more than 20,000 items",
+				object{"type": "string", "enum": []string{wire.Exact}}))
 		}
 	}
 	if o.Feed != nil {
@@ -105,9 +101,6 @@ func keyParameter(secret bool) object {
 }
 
 func readParameters() []object {
-	query := func(name, doc string, schema object) object {
-		return object{"name": name, "in": "query", "required": false, "description": doc, "schema": schema}
-	}
 	return []object{
 		query(wire.ParamAt, "read the state as of a revision or an RFC 3339 time; current permissions apply", object{"type": "string"}),
 		query(wire.ParamConsistency, "stale reads without confirmation by a quorum; for cluster administrators during an outage",
@@ -116,8 +109,12 @@ func readParameters() []object {
 	}
 }
 
-func header(name, doc string, schema object) object {
-	return object{"name": name, "in": "header", "required": false, "description": doc, "schema": schema}
+func query(name, doc string, schema object) object { return parameter("query", name, doc, schema) }
+
+func header(name, doc string, schema object) object { return parameter("header", name, doc, schema) }
+
+func parameter(in, name, doc string, schema object) object {
+	return object{"name": name, "in": in, "required": in == "path", "description": doc, "schema": schema}
 }
 
 // headers returns the response headers.

@@ -22,22 +22,11 @@ type serviceRoute struct {
 
 // service adds the routes without an operation.
 func (b *builder) service() {
-	code := object{
-		"name": "code", "in": "path", "required": true, "description": "the code of a problem",
-		"schema": object{"type": "string"}, "example": fault.NotFound,
-	}
-	page := object{
-		"name": "page", "in": "path", "required": true, "description": "the name of a page", "schema": object{"type": "string"}, "example": "concepts",
-	}
-	part := object{
-		"name": "part", "in": "path", "required": true, "description": "the name of a part, followed by .json", "schema": object{"type": "string"}, "example": "objects.json",
-	}
-	screen := object{
-		"name": "path", "in": "path", "required": true, "description": "the path of a screen or a file", "schema": object{"type": "string"}, "example": "access",
-	}
-	search := object{
-		"name": "q", "in": "query", "required": false, "description": "words to search for", "schema": object{"type": "string"}, "example": "revoke",
-	}
+	code := textParameter("path", "code", "the code of a problem", fault.NotFound)
+	page := textParameter("path", "page", "the name of a page", "concepts")
+	part := textParameter("path", "part", "the name of a part, followed by .json", "objects.json")
+	screen := textParameter("path", "path", "the path of a screen or a file", "access")
+	search := textParameter("query", "q", "words to search for", "revoke")
 	html := media("text/html", object{"type": "string"}, "<!doctype html>")
 	document := media(wire.JSONType, object{"type": "object"}, object{"openapi": "3.1.0"})
 	for _, r := range append(probes(), []serviceRoute{
@@ -59,10 +48,8 @@ func (b *builder) service() {
 
 // probes returns the routes of all probes, including aliases.
 func probes() (routes []serviceRoute) {
-	verbose := object{
-		"name": wire.ParamVerbose, "in": "query", "required": false, "description": "list all checks; for cluster administrators",
-		"allowEmptyValue": true, "schema": object{"type": "string"}, "example": "",
-	}
+	verbose := textParameter("query", wire.ParamVerbose, "list all checks; for cluster administrators", "")
+	verbose["allowEmptyValue"] = true
 	faults := []fault.Code{fault.NoLeader, fault.NoQuorum, fault.ApplyStalled, fault.IndexNotReached, fault.Draining, fault.Replaying, fault.DependencyUnavailable, fault.KeyringUnavailable}
 	for _, p := range wire.Probes() {
 		for i, path := range p.Paths {
@@ -89,6 +76,12 @@ func (b *builder) serviceOperation(r serviceRoute) object {
 		d["parameters"] = r.parameters
 	}
 	return d
+}
+
+func textParameter(in, name, doc string, example any) object {
+	p := parameter(in, name, doc, object{"type": "string"})
+	p["example"] = example
+	return p
 }
 
 // media returns content of one type.
