@@ -46,16 +46,16 @@ var mutants = []mutant{
 	{
 		name: "older-access", says: "access is decided at an earlier revision than the data",
 		file:  "server/gateway/query.go",
-		edits: []edit{{"decision := o.Authorize(authorizing, in)", "decision := earlier(s, authorizing, o, in)"}},
+		edits: []edit{{"decision := op.Authorize(o, authorizing, in)", "decision := earlier(s, authorizing, o, in)"}},
 		more: `
 func earlier(s *openState, v op.View, o *op.Operation, in any) (d *op.Decision) {
 	newest := v.Now.Revision()
 	if newest <= 40 {
-		return o.Authorize(v, in)
+		return op.Authorize(o, v, in)
 	}
 	s.look(newest-20, func(past state.View) {
 		v.View, v.Now = past, past
-		d = o.Authorize(v, in)
+		d = op.Authorize(o, v, in)
 	})
 	return d
 }
@@ -66,7 +66,7 @@ func earlier(s *openState, v op.View, o *op.Operation, in any) (d *op.Decision) 
 		name: "cache", says: "access decisions are cached without regard to the revision",
 		file: "server/gateway/query.go",
 		edits: []edit{
-			{"decision := o.Authorize(authorizing, in)", "decision := cached(authorizing, o, in)"},
+			{"decision := op.Authorize(o, authorizing, in)", "decision := cached(authorizing, o, in)"},
 			{"\t\"strconv\"\n", "\t\"strconv\"\n\t\"sync\"\n"},
 		},
 		more: `
@@ -77,7 +77,7 @@ func cached(v op.View, o *op.Operation, in any) *op.Decision {
 	if d, ok := decisions.Load(key); ok {
 		return d.(*op.Decision)
 	}
-	d := o.Authorize(v, in)
+	d := op.Authorize(o, v, in)
 	decisions.Store(key, d)
 	return d
 }
@@ -99,7 +99,7 @@ func cached(v op.View, o *op.Operation, in any) *op.Decision {
 	{
 		name: "early-count", says: "owners are counted at an earlier revision",
 		file:  "core/tenancy/stay.go",
-		edits: []edit{{"\tOwners(v, scope.ID).Each(", "\tOwners(early(v), scope.ID).Each("}},
+		edits: []edit{{"state.Any(Owners(v, scope.ID),", "state.Any(Owners(early(v), scope.ID),"}},
 		more: `
 func early(v state.View) state.View {
 	tx, ok := v.(interface{ Past(revision uint64) state.View })
