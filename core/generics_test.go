@@ -43,7 +43,7 @@ func ownFunctions(t *testing.T) []gosym.Func {
 	if err != nil {
 		t.Skipf("the test reads only ELF programs: %v", err)
 	}
-	defer program.Close()
+	t.Cleanup(func() { _ = program.Close() }) // it is only read
 	section := program.Section(".gopclntab")
 	if section == nil {
 		t.Skip("the program has no section .gopclntab")

@@ -63,24 +63,26 @@ func setHelp(root, help *cobra.Command, target *remote.Target) {
 
 // overview returns the text of weir --help.
 func overview(root *cobra.Command) string {
-	text := "Weir is a replicated store with access control and a verifiable audit trail.\n\nStart with weir COMMAND:\n"
+	var text strings.Builder
+	text.WriteString("Weir is a replicated store with access control and a verifiable audit trail.\n\nStart with weir COMMAND:\n")
 	for _, path := range firstCommands {
 		c, _, _ := root.Find(strings.Fields(path)) // a test checks the paths
-		text += fmt.Sprintf("  %-14s %s\n", path, strings.TrimSuffix(c.Short, "."))
+		fmt.Fprintf(&text, "  %-14s %s\n", path, strings.TrimSuffix(c.Short, "."))
 	}
-	text += "\nCall a store with weir NOUN VERB; weir NOUN lists the verbs:\n"
+	text.WriteString("\nCall a store with weir NOUN VERB; weir NOUN lists the verbs:\n")
 	for _, group := range commonGroups {
 		var nouns []string
 		for _, c := range inGroup(root, group) {
 			nouns = append(nouns, c.Name())
 		}
-		text += fmt.Sprintf("  %-9s %s\n", group, strings.Join(nouns, ", "))
+		fmt.Fprintf(&text, "  %-9s %s\n", group, strings.Join(nouns, ", "))
 	}
-	return text + "\nAll commands and nouns: weir help all. Flags of every call: weir help flags.\n"
+	return text.String() + "\nAll commands and nouns: weir help all. Flags of every call: weir help flags.\n"
 }
 
 // index returns the text of weir help all.
-func index(root *cobra.Command) (text string) {
+func index(root *cobra.Command) string {
+	var text strings.Builder
 	groups := slices.Clone(commonGroups)
 	for _, g := range root.Groups() {
 		if !slices.Contains(groups, g.ID) {
@@ -88,13 +90,13 @@ func index(root *cobra.Command) (text string) {
 		}
 	}
 	for _, group := range groups {
-		text += group + ":\n"
+		text.WriteString(group + ":\n")
 		for _, c := range inGroup(root, group) {
-			text += fmt.Sprintf("  %-18s %s\n", c.Name(), c.Short)
+			fmt.Fprintf(&text, "  %-18s %s\n", c.Name(), c.Short)
 		}
-		text += "\n"
+		text.WriteString("\n")
 	}
-	return text + "Details: weir COMMAND --help. Flags of every call: weir help flags.\n"
+	return text.String() + "Details: weir COMMAND --help. Flags of every call: weir help flags.\n"
 }
 
 func inGroup(root *cobra.Command, group string) []*cobra.Command {

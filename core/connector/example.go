@@ -11,7 +11,7 @@ const ExampleID urn.ID = "con_01890a5d0c1e7000a000000000000070"
 
 const (
 	exampleOrg    urn.ID = "org_01890a5d0c1e7000a000000000000010"
-	exampleDigest        = "5e884898da28047151d0e56f8dc6292773603d0d6aabbdd62a11ef721d1542d8"
+	exampleDigest string = "5e884898da28047151d0e56f8dc6292773603d0d6aabbdd62a11ef721d1542d8"
 )
 
 // ExampleStatement is the statement in the API documentation.

@@ -57,7 +57,7 @@ func callHook(hook reflect.Value, args []reflect.Value) []reflect.Value {
 		default:
 			args[i] = reflect.New(t.Elem())
 			args[i].Elem().Set(arg.Elem().Elem())
-			defer arg.Elem().Set(args[i].Elem())
+			defer arg.Elem().Set(args[i].Elem()) //nolint:gocritic // it must run after the hook
 		}
 	}
 	return hook.Call(args)

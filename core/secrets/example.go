@@ -14,7 +14,7 @@ const ExampleID urn.ID = "sec_01890a5d0c1e7000a0000000000000b0"
 
 const (
 	exampleRefID urn.ID = "sref_01890a5d0c1e7000a0000000000000b1"
-	exampleValue        = "example"
+	exampleValue string = "example"
 )
 
 var (

@@ -97,33 +97,33 @@ func TestForm(t *testing.T) {
 		want fault.Code
 	}{
 		{"all well", input(bea, "viewer", doc), ""},
-		{"the subject as a UUID", tuple.KeyInput{"usr", user, "viewer", "doc", doc}, ""},
-		{"the subject as digits", tuple.KeyInput{"usr", bea[4:], "viewer", "doc", doc}, ""},
-		{"the object as digits", tuple.KeyInput{"usr", bea, "viewer", "doc", "01890a5d0c1e7000a0000000000000d1"}, ""},
-		{"the object as typed", tuple.KeyInput{"usr", bea, "viewer", "doc", "doc_01890a5d0c1e7000a0000000000000d1"}, ""},
-		{"the object in upper case", tuple.KeyInput{"usr", bea, "viewer", "doc", "01890A5D-0C1E-7000-A000-0000000000D1"}, ""},
+		{"the subject as a UUID", keyOf("usr", user, "viewer", "doc", doc), ""},
+		{"the subject as digits", keyOf("usr", bea[4:], "viewer", "doc", doc), ""},
+		{"the object as digits", keyOf("usr", bea, "viewer", "doc", "01890a5d0c1e7000a0000000000000d1"), ""},
+		{"the object as typed", keyOf("usr", bea, "viewer", "doc", "doc_01890a5d0c1e7000a0000000000000d1"), ""},
+		{"the object in upper case", keyOf("usr", bea, "viewer", "doc", "01890A5D-0C1E-7000-A000-0000000000D1"), ""},
 		{"relation of one letter", input(bea, "v", doc), fault.InvalidFormat},
 		{"relation of 33 letters", input(bea, "abcdefghijklmnopqrstuvwxyzabcdefg", doc), fault.InvalidFormat},
 		{"relation of 32 letters", input(bea, "abcdefghijklmnopqrstuvwxyz_bcdef", doc), ""},
 		{"relation with a digit", input(bea, "viewer2", doc), fault.InvalidFormat},
 		{"relation in upper case", input(bea, "Viewer", doc), fault.InvalidFormat},
 		{"relation with a newline", input(bea, "viewer\n", doc), fault.InvalidFormat},
-		{"object type of seven letters", tuple.KeyInput{"usr", bea, "viewer", "folders", doc}, fault.InvalidFormat},
-		{"object type of one letter", tuple.KeyInput{"usr", bea, "viewer", "d", doc}, fault.InvalidFormat},
-		{"object type with a digit", tuple.KeyInput{"usr", bea, "viewer", "doc1", doc}, fault.InvalidFormat},
-		{"object type with an underscore", tuple.KeyInput{"usr", bea, "viewer", "do_c", doc}, fault.InvalidFormat},
-		{"subject type in upper case", tuple.KeyInput{"USR", bea, "viewer", "doc", doc}, fault.InvalidFormat},
-		{"subject of another type", tuple.KeyInput{"svc", bea, "viewer", "doc", doc}, fault.InvalidFormat},
-		{"object of another type", tuple.KeyInput{"usr", bea, "viewer", "doc", "map_01890a5d0c1e7000a0000000000000d1"}, fault.InvalidFormat},
-		{"the UUID of zeros", tuple.KeyInput{"usr", bea, "viewer", "doc", "00000000-0000-0000-0000-000000000000"}, fault.InvalidID},
-		{"the UUID of ones", tuple.KeyInput{"usr", bea, "viewer", "doc", "ffffffff-ffff-ffff-ffff-ffffffffffff"}, fault.InvalidID},
-		{"the object too short", tuple.KeyInput{"usr", bea, "viewer", "doc", "01890a5d"}, fault.InvalidID},
-		{"a subject with a name of its own", tuple.KeyInput{"usr", zed, "viewer", "doc", doc}, fault.InvalidID},
+		{"object type of seven letters", keyOf("usr", bea, "viewer", "folders", doc), fault.InvalidFormat},
+		{"object type of one letter", keyOf("usr", bea, "viewer", "d", doc), fault.InvalidFormat},
+		{"object type with a digit", keyOf("usr", bea, "viewer", "doc1", doc), fault.InvalidFormat},
+		{"object type with an underscore", keyOf("usr", bea, "viewer", "do_c", doc), fault.InvalidFormat},
+		{"subject type in upper case", keyOf("USR", bea, "viewer", "doc", doc), fault.InvalidFormat},
+		{"subject of another type", keyOf("svc", bea, "viewer", "doc", doc), fault.InvalidFormat},
+		{"object of another type", keyOf("usr", bea, "viewer", "doc", "map_01890a5d0c1e7000a0000000000000d1"), fault.InvalidFormat},
+		{"the UUID of zeros", keyOf("usr", bea, "viewer", "doc", "00000000-0000-0000-0000-000000000000"), fault.InvalidID},
+		{"the UUID of ones", keyOf("usr", bea, "viewer", "doc", "ffffffff-ffff-ffff-ffff-ffffffffffff"), fault.InvalidID},
+		{"the object too short", keyOf("usr", bea, "viewer", "doc", "01890a5d"), fault.InvalidID},
+		{"a subject with a name of its own", keyOf("usr", zed, "viewer", "doc", doc), fault.InvalidID},
 		{"a subject that is not there", input(gone, "viewer", doc), fault.NotFound},
 		{"an object that is not there", input(bea, "viewer", "obj_01890a5d0c1e7000a0000000000000d1"), fault.NotFound},
 		{"an organization that is not there", input(bea, "auditor", "org_01890a5d0c1e7000a0000000000000d1"), fault.NotFound},
 		{"a kind of Weir's of which there is none", input(bea, "viewer", "mem_01890a5d0c1e7000a0000000000000d1"), fault.NotFound},
-		{"a subject that an application knows", tuple.KeyInput{"team", "01890a5d-0c1e-7000-a000-0000000000f1", "viewer", "doc", doc}, ""},
+		{"a subject that an application knows", keyOf("team", "01890a5d-0c1e-7000-a000-0000000000f1", "viewer", "doc", doc), ""},
 	}
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
@@ -376,4 +376,8 @@ func TestMembershipsBehindTuples(t *testing.T) {
 	if got := s.list(bea, tuple.ListInput{SubjectType: "usr", SubjectID: bea}); len(got) != 1 || got[0].Relation != "member" {
 		t.Errorf("listed are %+v", got)
 	}
+}
+
+func keyOf(subjectType string, subject urn.ID, relation, objectType string, object urn.ID) tuple.KeyInput {
+	return tuple.KeyInput{SubjectType: subjectType, SubjectID: subject, Relation: relation, ObjectType: objectType, ObjectID: object}
 }
