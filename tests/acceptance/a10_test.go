@@ -59,8 +59,6 @@ func TestA10_01DatabaseCommands(t *testing.T) {
 		{"cluster join", 2, "--node-id: is missing"},
 		{"db seed " + file + " -o json", 0, `"already_done":false`},
 		{"db seed " + file + " -o json", 0, `"already_done":true`},
-		{"db wait --for revision=99999999 --timeout 300ms", 6, "index-not-reached"},
-		{"db wait --for index=99999999 --timeout 300ms", 6, "index-not-reached"},
 		{"object create --type note --data {}", 0, ", idempotency key "},
 		{"object list --server nowhere", 2, "must be a URL"},
 		{"health check -o yaml", 0, `status: "ok"`},
@@ -76,6 +74,18 @@ func TestA10_01DatabaseCommands(t *testing.T) {
 			out, status := shell(t, node, program, strings.Fields(row.line)...)
 			if status != row.status || !strings.Contains(out, row.says) {
 				t.Errorf("weir %s at node %d: status %d, want %d and %q\n%s", row.line, node, status, row.status, row.says, out)
+			}
+		}
+	}
+}
+
+// The deadline is short, so this test runs alone.
+func TestA10_01WaitTimesOut(t *testing.T) {
+	for _, condition := range []string{"revision=99999999", "index=99999999"} {
+		for node := range 3 {
+			out, status := shell(t, node, filepath.Join(dir, "weir"), "db", "wait", "--for", condition, "--timeout", "300ms")
+			if status != 6 || !strings.Contains(out, "index-not-reached") {
+				t.Errorf("weir db wait --for %s at node %d: status %d, want 6 and index-not-reached\n%s", condition, node, status, out)
 			}
 		}
 	}

@@ -296,8 +296,11 @@ func (s *partnerSite) senderErrors(t *testing.T) {
 	}
 	for i, e := range []*partner.Error{{Status: 409, Code: "stale-epoch", Epoch: 7}, {Status: 409, Code: "gap", Epoch: 8, Expected: 1}} {
 		l.Misbehave().Set(refusing("data", e))
-		compared := len(l.received("compare"))
+		compared, sent := len(l.received("compare")), len(l.received("data"))
 		id := l.weir.share(t, "invoice")
+		l.await(t, "the refusal", func() bool { // a request of the previous comparison can arrive before it
+			return slices.ContainsFunc(l.received("data")[sent:], func(x partner.Exchange) bool { return x.Status == e.Status })
+		})
 		l.await(t, "a comparison in a new epoch", func() bool { return len(l.received("compare")) > compared })
 		l.Misbehave().Set(partner.Faults{})
 		if got := l.awaitCopy(t, id, 1); got.Epoch < int64(8+i) {
