@@ -98,6 +98,10 @@ func TestLeaderKilledUnderForm(t *testing.T) {
 	}
 	p.click("Create the object") // an impatient user
 	p.proxy.route(s.root.node)
+	// The band and the notice move the buttons, so a click before these changes could miss.
+	p.waitText("main", "Add the user")
+	p.waitGone(connectionBand)
+	p.wait(`/2 of 3 nodes healthy.*is the leader/.test(document.body.innerText)`)
 	p.finishFirstSteps("Minutes")
 	checkOneObject(t, s.root, "Minutes")
 	p.waitGone(connectionBand)
