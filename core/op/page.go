@@ -107,7 +107,7 @@ func (p Page[T]) Signed(sign func(Cursor) Cursor) any {
 	return p
 }
 
-// PageScan is the maximum number of rows that one page of a list reads. A page that reaches it is
+// PageScan is the maximum number of rows that one page of a list reads. A page that needs more is
 // shorter and has a cursor.
 const PageScan = 1000
 
@@ -126,25 +126,44 @@ func idField(row reflect.Type) []int {
 	return f.Index
 }
 
-// PageBy is PageOf for rows in any order; cursor returns the position after a row. It reads one item
-// beyond a full page, so that the last page has no cursor.
+// PageBy is PageOf for rows in any order; cursor returns the position after a row.
 func PageBy[R, T any](rows iter.Seq[*R], p Paging, show func(*R) (T, bool), cursor func(*R) Cursor) Page[T] {
-	var items []T
-	var last *R
-	seen := 0
+	page := PageBuilder[T]{Paging: p}
 	for row := range rows {
-		item, ok := show(row)
-		if ok && len(items) == p.Size() {
-			return NewPage(items, cursor(last))
-		}
-		if last = row; ok {
-			items = append(items, item)
-		}
-		if seen++; seen == PageScan {
-			return NewPage(items, cursor(last))
+		if item, ok := show(row); !page.Add(item, ok, cursor(row)) {
+			break
 		}
 	}
-	return NewPage(items, "")
+	return page.Page()
+}
+
+// PageBuilder builds a page from the rows of several scans. It needs one row beyond a full page, so that the last page has no cursor.
+type PageBuilder[T any] struct {
+	Paging Paging
+	items  []T
+	read   int
+	next   Cursor
+	full   bool
+}
+
+// Add counts a row, adds its item unless shown is false, and reports whether the scan must go on. after is the position after the row.
+func (b *PageBuilder[T]) Add(item T, shown bool, after Cursor) bool {
+	if b.full = b.full || b.read == PageScan || shown && len(b.items) == b.Paging.Size(); b.full {
+		return false
+	}
+	b.read++
+	if b.next = after; shown {
+		b.items = append(b.items, item)
+	}
+	return true
+}
+
+// Page returns the page, with a cursor if Add has refused a row.
+func (b *PageBuilder[T]) Page() Page[T] {
+	if !b.full {
+		return NewPage(b.items, "")
+	}
+	return NewPage(b.items, b.next)
 }
 
 // Whole is the show function of a page that contains all rows as they are.

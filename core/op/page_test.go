@@ -24,6 +24,7 @@ func TestPageOf(t *testing.T) {
 		"more":                 {3, 2, op.Whole[row], "2"},
 		"only skipped follow":  {9, 2, only("1", "2"), ""},
 		"cursor after skipped": {9, 2, only("1", "2", "7"), "6"},
+		"end at scan limit":    {op.PageScan, 1, only("1"), ""},
 		"scan limit":           {op.PageScan + 1, 1, only("1"), op.Cursor(strconv.Itoa(op.PageScan))},
 	} {
 		var rows []*row

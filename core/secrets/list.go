@@ -51,21 +51,21 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[StoredSecret]]{
 	Result:  op.NewPage([]StoredSecret{example}, ""),
 	Cursor:  []string{Prefix},
 }, func(v *op.View, in ListInput) (op.Page[StoredSecret], error) {
-	var items []StoredSecret
-	ids := candidates(v, &in)
-	for i, id := range ids {
+	page := op.PageBuilder[StoredSecret]{Paging: in.Paging}
+	for _, id := range candidates(v, &in) {
 		s, existed := Find(v, id)
 		now, _ := Find(v.Now, id)
 		matches := existed && in.matches(s) && now.Visible(v) && (in.Name == "" || in.findsByName(v, now)) &&
 			(!in.Accepted || VisibleByAccepted(v, now))
-		if matches && len(items) == in.Size() || i == op.PageScan {
-			return op.NewPage(items, op.Cursor(ids[i-1])), nil
-		}
+		var item StoredSecret
 		if matches {
-			items = append(items, s.showWithRotation(v))
+			item = s.showWithRotation(v)
+		}
+		if !page.Add(item, matches, op.Cursor(id)) {
+			break
 		}
 	}
-	return op.NewPage(items, ""), nil
+	return page.Page(), nil
 })
 
 // candidates returns in order the first IDs after the cursor of secrets that the caller may be able to

@@ -1,8 +1,6 @@
 package secrets
 
 import (
-	"iter"
-
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/secrets/reference"
@@ -25,7 +23,7 @@ var Refs = op.NewQuery(Ops, op.Spec[PageInput, op.Page[ReferenceStatus]]{
 		return op.Page[ReferenceStatus]{}, err
 	}
 	rows := reference.OfSecret(v, in.ID, urn.ID(in.Cursor))
-	return pageOfRefs(rows, in.Size(), func(r *reference.Row) (ReferenceStatus, bool) { return showRef(v, r, Of(v, r)), true }), nil
+	return op.PageOf(rows, in.Paging, func(r *reference.Row) (ReferenceStatus, bool) { return showRef(v, r, Of(v, r)), true }), nil
 })
 
 // HeldReference is a reference of the caller with the name and the active version of its secret.
@@ -59,26 +57,9 @@ var Held = op.NewQuery(Ops, op.Spec[HeldInput, op.Page[HeldReference]]{
 		return op.Page[HeldReference]{}, op.ForeignCursor()
 	}
 	h := newHolder(v)
-	return pageOfRefs(reference.OfHolder(v, v.Caller.ID, last), in.Size(), func(r *reference.Row) (HeldReference, bool) {
+	return op.PageOf(reference.OfHolder(v, v.Caller.ID, last), in.Paging, func(r *reference.Row) (HeldReference, bool) {
 		s := Of(v, r)
 		now, _ := reference.Find(v.Now, r.ID)
 		return HeldReference{showRef(v, r, s), s.Name, s.OwnerID, s.ActiveVersion}, s.inOrg(v) && h.live(now, Of(v.Now, r))
 	}), nil
 })
-
-// pageOfRefs returns a page of the references for which show reports true.
-func pageOfRefs[T any](rows iter.Seq[*reference.Row], size int, show func(r *reference.Row) (T, bool)) op.Page[T] {
-	var items []T
-	var last urn.ID
-	read := 0
-	for r := range rows {
-		item, listed := show(r)
-		if listed && len(items) == size || read == op.PageScan {
-			return op.NewPage(items, op.Cursor(last))
-		}
-		if last, read = r.ID, read+1; listed {
-			items = append(items, item)
-		}
-	}
-	return op.NewPage(items, "")
-}

@@ -2,7 +2,6 @@ package tenancy
 
 import (
 	"cmp"
-	"iter"
 	"slices"
 
 	"github.com/weir-store/weir/core/fault"
@@ -49,59 +48,20 @@ var OfPrincipal = op.NewQuery(Ops, op.Spec[OfPrincipalInput, op.Page[Membership]
 		}
 		r.After = state.Key(key.Membership, string(last.PrincipalID), last.ScopeID, last.ID)
 	}
-	fill := filler[Membership]{size: in.Size()}
+	page := op.PageBuilder[Membership]{Paging: in.Paging}
 	for _, g := range list[from:] {
 		r.Prefix = state.Key(key.Membership, string(cmp.Or(g.ID, in.ID)))
 		for m := range memberships.Scan(v, r) {
 			scope, _ := Find(v, m.ScopeID)
 			x := new(s.heldBy(m, g)).shown(v, scope, v.At)
-			if !fill.add(x, (g.ID == "" || m.Extends) && (x.Status == StatusActive || (in.ActiveOnly != nil && !*in.ActiveOnly)) && v.InOrg(op.Scope(m.ScopeID)), m.cursor()) {
+			if !page.Add(x, (g.ID == "" || m.Extends) && (x.Status == StatusActive || (in.ActiveOnly != nil && !*in.ActiveOnly)) && v.InOrg(op.Scope(m.ScopeID)), m.cursor()) {
 				break
 			}
 		}
 		r.After = nil
 	}
-	return fill.page(), nil
+	return page.Page(), nil
 })
-
-// FillPage is op.PageOf, except that a list that ends exactly at the scan limit has no cursor.
-func FillPage[T any](rows iter.Seq[*Membership], p op.Paging, show func(m *Membership) (T, bool)) op.Page[T] {
-	fill := filler[T]{size: p.Size()}
-	rows(func(m *Membership) bool {
-		item, matches := show(m)
-		return fill.add(item, matches, m.cursor())
-	})
-	return fill.page()
-}
-
-// filler fills a page from several lists, like FillPage from one.
-type filler[T any] struct {
-	size, seen int
-	items      []T
-	next       op.Cursor
-	full       bool
-}
-
-// add adds an item if it matches, and reports whether there is room for more. cursor is the position
-// after the item.
-func (f *filler[T]) add(item T, matches bool, cursor op.Cursor) bool {
-	f.seen++
-	f.full = f.full || f.seen > op.PageScan || matches && len(f.items) == f.size
-	if f.full {
-		return false
-	}
-	if f.next = cursor; matches {
-		f.items = append(f.items, item)
-	}
-	return true
-}
-
-func (f *filler[T]) page() op.Page[T] {
-	if !f.full {
-		f.next = ""
-	}
-	return op.NewPage(f.items, f.next)
-}
 
 // StandingInput is the input of IsMember.
 type StandingInput struct {

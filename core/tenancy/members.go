@@ -59,7 +59,7 @@ var Members = op.NewQuery(Ops, op.Spec[MembersInput, op.Page[Membership]]{
 // expand returns a page with the members of each group after the group. A cursor
 // within a group contains its membership and the position among its members.
 func (in *MembersInput) expand(v *op.View, show func(m *Membership) (Membership, bool)) op.Page[Membership] {
-	fill := filler[Membership]{size: in.Size()}
+	page := op.PageBuilder[Membership]{Paging: in.Paging}
 	within := func(m *Membership, after relation.Position) bool {
 		x, matches := show(m)
 		if !m.Extends || x.Status != StatusActive || !matches || !m.IsAccepted(v, v.At) && !v.Caller.Holds(op.Administer) {
@@ -67,7 +67,7 @@ func (in *MembersInput) expand(v *op.View, show func(m *Membership) (Membership,
 		}
 		for position, member := range relation.Members(v, m.PrincipalID, after) {
 			x.PrincipalID, x.GroupID = member, m.PrincipalID
-			if !fill.add(x, member != "", m.cursor()+" "+position.Cursor()) {
+			if !page.Add(x, member != "", m.cursor()+" "+position.Cursor()) {
 				return false
 			}
 		}
@@ -76,7 +76,7 @@ func (in *MembersInput) expand(v *op.View, show func(m *Membership) (Membership,
 	last, after, inside := strings.Cut(in.Cursor, " ")
 	if inside {
 		if m, ok := FindMembership(v, urn.ID(last)); ok && m.ScopeID == in.ID && !within(m, relation.ParsePosition(after)) {
-			return fill.page()
+			return page.Page()
 		}
 	}
 	for m := range MembersAfter(v, in.ID, urn.ID(last)) {
@@ -85,11 +85,11 @@ func (in *MembersInput) expand(v *op.View, show func(m *Membership) (Membership,
 		if m.Extends {
 			cursor += " "
 		}
-		if !fill.add(x, matches, cursor) || !within(m, nil) {
+		if !page.Add(x, matches, cursor) || !within(m, nil) {
 			break
 		}
 	}
-	return fill.page()
+	return page.Page()
 }
 
 // CheckList returns an error if the caller cannot list the members of the scope. Members can,

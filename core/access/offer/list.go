@@ -34,9 +34,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[consent.Offer]]{
 }, func(v *op.View, in ListInput) (op.Page[consent.Offer], error) {
 	lastReceiver, lastID, _ := strings.Cut(in.Cursor, " ")
 	lastPrefix, _, _ := strings.Cut(lastID, "_")
-	var items []consent.Offer
-	var next op.Cursor
-	read := 0
+	page := op.PageBuilder[consent.Offer]{Paging: in.Paging}
 	for _, receiver := range receivers(v) {
 		for _, s := range consent.Sources() {
 			var after urn.ID
@@ -47,18 +45,13 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[consent.Offer]]{
 				after = urn.ID(lastID)
 			}
 			for id := range s.Candidates(v, receiver, after) {
-				o, ok := find(v, &s, id)
-				ok = ok && !o.Accepted
-				if read++; read > op.PageScan || ok && len(items) == in.Size() {
-					return op.NewPage(items, next), nil
-				}
-				if next = op.Cursor(receiver + " " + id); ok {
-					items = append(items, o)
+				if o, ok := find(v, &s, id); !page.Add(o, ok && !o.Accepted, op.Cursor(receiver+" "+id)) {
+					return page.Page(), nil
 				}
 			}
 		}
 	}
-	return op.NewPage(items, ""), nil
+	return page.Page(), nil
 })
 
 // receivers returns the caller and the groups that it administers, sorted.

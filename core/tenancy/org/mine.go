@@ -19,9 +19,7 @@ func (in *ListInput) mine(v *op.View) op.Page[Org] {
 	}
 	slices.Sort(members)
 	lastMember, lastID, _ := strings.Cut(in.Cursor, " ")
-	var items []Org
-	var next op.Cursor
-	read := 0
+	page := op.PageBuilder[Org]{Paging: in.Paging}
 	for _, member := range members {
 		var after urn.ID
 		switch {
@@ -31,17 +29,12 @@ func (in *ListInput) mine(v *op.View) op.Page[Org] {
 			after = urn.ID(lastID)
 		}
 		for m := range tenancy.InOrgs(v, member, after) {
-			o, ok := showOwn(v, &s, m)
-			ok = ok && in.matches(&o)
-			if read++; read > op.PageScan || ok && len(items) == in.Size() {
-				return op.NewPage(items, next)
-			}
-			if next = op.Cursor(member + " " + m.ID); ok {
-				items = append(items, o)
+			if o, ok := showOwn(v, &s, m); !page.Add(o, ok && in.matches(&o), op.Cursor(member+" "+m.ID)) {
+				return page.Page()
 			}
 		}
 	}
-	return op.NewPage(items, "")
+	return page.Page()
 }
 
 // showOwn returns the organization of a membership with the caller's role. Of several active memberships in one

@@ -32,5 +32,5 @@ var OfUser = op.NewQuery(account.Ops, op.Spec[OfUserInput, op.Page[Membership]]{
 	show := func(row *tenancy.Membership) (Membership, bool) {
 		return Shown(v, row, v.At), v.InOrg(op.Scope(row.ScopeID))
 	}
-	return tenancy.FillPage(tenancy.InOrgs(v, in.ID, urn.ID(in.Cursor)), in.Paging, show), nil
+	return op.PageOf(tenancy.InOrgs(v, in.ID, urn.ID(in.Cursor)), in.Paging, show), nil
 })

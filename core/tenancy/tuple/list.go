@@ -64,8 +64,7 @@ func (in *ListInput) validate() *fault.Fault {
 	return in.CheckCursor(urn.PrefixTuple)
 }
 
-// fill merges stored relationships with those that follow from memberships. It reads at most
-// op.PageScan of both, and looks beyond a full page, so that the last page has no cursor.
+// fill merges stored relationships with the relationships that follow from memberships.
 func (in *ListInput) fill(v *op.View) op.Page[Tuple] {
 	walks := in.walks(v)
 	defer func() {
@@ -73,26 +72,14 @@ func (in *ListInput) fill(v *op.View) op.Page[Tuple] {
 			w.close()
 		}
 	}()
-	var items []Tuple
-	var next op.Cursor
-	for seen := 0; ; seen++ {
-		w := lowest(walks)
-		if w == nil {
-			return op.NewPage(items, "")
-		}
-		if seen == op.PageScan {
-			return op.NewPage(items, next)
-		}
-		t, ok := w.show()
-		ok = ok && in.fits(&t)
-		if ok && len(items) == in.Size() {
-			return op.NewPage(items, next)
-		}
-		if next = op.Cursor(w.id); ok {
-			items = append(items, t)
+	page := op.PageBuilder[Tuple]{Paging: in.Paging}
+	for w := lowest(walks); w != nil; w = lowest(walks) {
+		if t, ok := w.show(); !page.Add(t, ok && in.fits(&t), op.Cursor(w.id)) {
+			break
 		}
 		w.step()
 	}
+	return page.Page()
 }
 
 func (in *ListInput) fits(t *Tuple) bool {
