@@ -1,8 +1,6 @@
 package record
 
 import (
-	"cmp"
-
 	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
@@ -87,15 +85,8 @@ func (k *Info) checkOpen(v state.View, f Fields) error {
 	case k.Released != nil:
 		return nil
 	}
-	if frozen := cmp.Or(checkScope(v, f.ScopeID), checkScope(v, f.OrgID)); frozen != nil {
+	if frozen := tenancy.CheckAllOpen(v, f.ScopeID, f.OrgID); frozen != nil {
 		return frozen
-	}
-	return nil
-}
-
-func checkScope(v state.View, id urn.ID) *fault.Fault {
-	if scope, ok := tenancy.Find(v, id); ok {
-		return scope.CheckOpen()
 	}
 	return nil
 }

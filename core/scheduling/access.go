@@ -5,7 +5,6 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/scheduling/job"
 	"github.com/weir-store/weir/core/tenancy"
-	"github.com/weir-store/weir/core/urn"
 )
 
 func (s *Row) denied(action, detail string) error {
@@ -17,10 +16,8 @@ func (s *Row) obstacle(v *op.View) string {
 	if origin := s.origin(0); !job.MayRun(v, &origin) {
 		return SkipAccessRevoked
 	}
-	for _, id := range [...]urn.ID{s.ScopeID, s.OrgID} {
-		if h, ok := tenancy.Find(v.Now, id); ok && h.CheckOpen() != nil {
-			return SkipScopeFrozen
-		}
+	if tenancy.CheckAllOpen(v.Now, s.ScopeID, s.OrgID) != nil {
+		return SkipScopeFrozen
 	}
 	return ""
 }

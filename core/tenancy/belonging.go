@@ -52,10 +52,8 @@ var _ = op.NewGuard(Ops, objects.Transfer, func(tx *op.Tx, in objects.TransferIn
 
 // CheckObjectOpen returns an error if an object belongs to an organization that accepts no changes.
 func CheckObjectOpen(v state.View, object urn.ID) *fault.Fault {
-	if h, ok := objects.Find(v, object); ok && h.OrgID != "" {
-		if org, ok := Find(v, h.OrgID); ok {
-			return org.CheckOpen()
-		}
+	if h, ok := objects.Find(v, object); ok {
+		return CheckAllOpen(v, h.OrgID)
 	}
 	return nil
 }

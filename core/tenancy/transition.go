@@ -3,6 +3,8 @@ package tenancy
 import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
 )
 
 // The state of a scope consists of three flags. A plain scope can be frozen or archived; only a
@@ -19,6 +21,16 @@ func (h *Header) CheckOpen() *fault.Fault {
 		return fault.New(fault.OrgNotActive, orgNotActive, h.Status()).With("status", h.Status())
 	case h.Frozen || h.Archived:
 		return frozenError(h.Status())
+	}
+	return nil
+}
+
+// CheckAllOpen returns the first error of CheckOpen for scopes and organizations. It ignores empty and unknown IDs.
+func CheckAllOpen(v state.View, ids ...urn.ID) *fault.Fault {
+	for _, id := range ids {
+		if h, ok := Find(v, id); ok && h.CheckOpen() != nil {
+			return h.CheckOpen()
+		}
 	}
 	return nil
 }

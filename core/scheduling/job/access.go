@@ -31,10 +31,8 @@ func OriginOf(tx *op.Tx, d *Definition, scope urn.ID) (Origin, error) {
 	if err != nil {
 		return o, err
 	}
-	for _, id := range [...]urn.ID{scope, o.OrgID} {
-		if h, ok := tenancy.Find(tx, id); ok && h.CheckOpen() != nil {
-			return o, h.CheckOpen()
-		}
+	if f := tenancy.CheckAllOpen(tx, scope, o.OrgID); f != nil {
+		return o, f
 	}
 	if len(d.Grant) == 0 {
 		return o, nil
