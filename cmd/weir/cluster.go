@@ -19,6 +19,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/internal/bytesize"
 	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/server"
 )
@@ -72,7 +73,7 @@ func awaitScrub(ctx context.Context, runner op.Runner, in system.ScrubInput) (sy
 		if running == 0 {
 			return now, nil
 		}
-		bar.show(read, whole, fmt.Sprintf("%d nodes, %d MiB", running, read>>20))
+		bar.show(read, whole, fmt.Sprintf("%d nodes, %s", running, bytesize.Format(read)))
 		if !sleep.For(ctx, scrubPollInterval) {
 			return now, ctx.Err()
 		}

@@ -82,18 +82,12 @@ func Find(v state.View, id string) (*DataKey, bool) {
 }
 
 // InSlot returns the data key for new writes to a slot. It skips keys whose epoch was lost.
-func InSlot(v state.View, s Slot) (found *DataKey, ok bool) {
+func InSlot(v state.View, s Slot) (*DataKey, bool) {
 	epochs := Load(v)
 	if epochs.Current.Number == 0 {
 		return nil, false
 	}
-	bySlot.Open(v, state.Range{Prefix: s.key()}).Each(func(k *DataKey) bool {
-		if epochs.InUse(k.Epoch) {
-			found = k
-		}
-		return found == nil
-	})
-	return found, found != nil
+	return state.First(state.Where(bySlot.Scan(v, state.Range{Prefix: s.key()}), func(k *DataKey) bool { return epochs.InUse(k.Epoch) }))
 }
 
 // Wrapped is a key that is encrypted under a data key: the ID of the data key, a dot, and the

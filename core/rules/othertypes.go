@@ -48,12 +48,11 @@ var _ = op.NewGuard(Ops, system.RaiseLevel, func(tx *op.Tx, _ system.RaiseLevelI
 		return nil
 	}
 	others := uint64(0)
-	bindings.Open(tx, state.Range{Prefix: state.Key(key.RuleBinding)}).Each(func(b *Binding) bool {
+	for b := range bindings.Under(tx) {
 		if r, ok := find(tx, b.RuleID); ok && b.Lifecycle == Active && !controlsAccess(r.Type) {
 			others++
 		}
-		return true
-	})
+	}
 	updateCounts(tx, func(t *counts) { t.Others = others })
 	return nil
 })
