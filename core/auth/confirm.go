@@ -131,7 +131,7 @@ func checkConfirm(v *op.View, in *ConfirmInput) error {
 
 // requiredField returns the error for a missing field that this type of factor requires.
 func requiredField(field string) *fault.Fault {
-	return fault.New(fault.ValidationFailed, "%s: is required", field).At(fault.Item{Pointer: "/" + field, Code: "required", Detail: "is required"})
+	return fault.InvalidField("/"+field, "required", "is required")
 }
 
 func wrongCode() *fault.Fault {

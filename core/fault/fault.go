@@ -59,6 +59,11 @@ func InvalidAs(pointer, code, detail string) *Fault {
 	return New(ValidationFailed, "%s %s", pointer[1:], detail).At(Item{Pointer: pointer, Code: code, Detail: detail})
 }
 
+// InvalidField is InvalidAs for a detail that follows the name of the member after a colon.
+func InvalidField(pointer, code, detail string) *Fault {
+	return New(ValidationFailed, "%s: %s", pointer[1:], detail).At(Item{Pointer: pointer, Code: code, Detail: detail})
+}
+
 // InvalidInput is InvalidAs for a detail that is a whole sentence.
 func InvalidInput(pointer, code, sentence string) *Fault {
 	return New(ValidationFailed, "%s", sentence).At(Item{Pointer: pointer, Code: code, Detail: sentence})

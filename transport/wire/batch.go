@@ -61,7 +61,7 @@ func UnknownInBatch(index int) *fault.Fault {
 }
 
 func invalid(at, why string) *fault.Fault {
-	return fault.New(fault.ValidationFailed, "%s", why).At(fault.Item{Pointer: at, Code: string(fault.ValidationFailed), Detail: why})
+	return fault.InvalidInput(at, string(fault.ValidationFailed), why)
 }
 
 // checkMembers checks that a value is an object without other members than the given names.

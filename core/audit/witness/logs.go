@@ -95,10 +95,10 @@ var AddLog = op.NewCommand(Logs, op.Spec[AddLogInput, Log]{
 	},
 	Validate: func(in *AddLogInput) *fault.Fault {
 		if _, err := chain.NameOf(in.VerifierKey); err != nil {
-			return invalid("verifier_key", "must be name+hash+key with an Ed25519 key (type 1), as audit.keys of the other cluster shows it")
+			return fault.InvalidField("/verifier_key", "invalid", "must be name+hash+key with an Ed25519 key (type 1), as audit.keys of the other cluster shows it")
 		}
 		if strings.ContainsFunc(in.Origin, unicode.IsControl) {
-			return invalid("origin", "must be one line without control characters")
+			return fault.InvalidField("/origin", "invalid", "must be one line without control characters")
 		}
 		return nil
 	},

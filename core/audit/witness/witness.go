@@ -120,12 +120,12 @@ var Add = op.NewCommand(Ops, op.Spec[AddInput, Witness]{
 	Validate: func(in *AddInput) *fault.Fault {
 		switch {
 		case !chain.IsWord(string(in.Name)) || strings.ContainsAny(string(in.Name), ":@/"):
-			return invalid("name", "can contain only letters, digits, . _ and -")
+			return fault.InvalidField("/name", "invalid", "can contain only letters, digits, . _ and -")
 		case !isPrefix(in.URL):
-			return invalid("url", "must start with https:// or http://, without user, query or fragment")
+			return fault.InvalidField("/url", "invalid", "must start with https:// or http://, without user, query or fragment")
 		}
 		if _, err := chain.ParseWitness(in.VerifierKey); err != nil {
-			return invalid("verifier_key", "must be name+hash+key with a key of type 4 (Ed25519) or 6 (ML-DSA-44)")
+			return fault.InvalidField("/verifier_key", "invalid", "must be name+hash+key with a key of type 4 (Ed25519) or 6 (ML-DSA-44)")
 		}
 		return nil
 	},
@@ -161,10 +161,6 @@ func supported(v state.View, verifierKey string) error {
 		return f
 	}
 	return nil
-}
-
-func invalid(field, detail string) *fault.Fault {
-	return fault.New(fault.ValidationFailed, "%s: %s", field, detail).At(fault.Item{Pointer: "/" + field, Code: "invalid", Detail: detail})
 }
 
 // isPrefix reports whether a text is a URL to which a path can be appended.

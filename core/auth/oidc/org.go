@@ -61,7 +61,7 @@ var SetOf = op.NewCommand(Ops, op.Spec[SetOfInput, Provider]{
 		p.Role = tenancy.Member
 	}
 	if !org.CanAssign(tx.View(), tx.Caller.ID, p.Role) {
-		return Provider{}, invalid("role", "must not be higher than your own role")
+		return Provider{}, fault.InvalidField("/role", "invalid", "must not be higher than your own role")
 	}
 	for i, g := range p.Roles {
 		if !org.CanAssign(tx.View(), tx.Caller.ID, tenancy.Role(g.Role)) {
@@ -77,7 +77,7 @@ var SetOf = op.NewCommand(Ops, op.Spec[SetOfInput, Provider]{
 
 func (in *SetOfInput) check() *fault.Fault {
 	if in.Role == tenancy.Owner {
-		return invalid("role", "must be admin, editor, member, viewer or guest; use org.transfer_ownership or membership.change_role for owners")
+		return fault.InvalidField("/role", "invalid", "must be admin, editor, member, viewer or guest; use org.transfer_ownership or membership.change_role for owners")
 	}
 	for i, g := range in.Roles {
 		var role tenancy.Role
@@ -158,7 +158,7 @@ var Trust = op.NewCommand(Ops, op.Spec[TrustInput, Provider]{
 	Undo:    op.Final(fault.Reason("say it anew without them", "set the trusted values again, without the ones that were added")),
 	Validate: func(in *TrustInput) *fault.Fault {
 		if !each(in.Domains, isDomain) {
-			return invalid("authoritative_for", mustBeDomains)
+			return fault.InvalidField("/authoritative_for", "invalid", mustBeDomains)
 		}
 		return nil
 	},

@@ -128,7 +128,7 @@ func (p *Provider) redirectTo(to string) (string, *fault.Fault) {
 		return p.Redirects[0], nil
 	}
 	if !slices.Contains(p.Redirects, to) {
-		return "", invalid("redirect_uri", "is not a configured redirect URI of the provider")
+		return "", fault.InvalidField("/redirect_uri", "invalid", "is not a configured redirect URI of the provider")
 	}
 	return to, nil
 }
@@ -137,10 +137,6 @@ func (p *Provider) redirectTo(to string) (string, *fault.Fault) {
 func (p *Provider) isAuthoritative(address string) bool {
 	_, domain, _ := strings.Cut(canon.NormalizeIdentifier(address), "@")
 	return slices.ContainsFunc(p.Domains, func(d string) bool { return canon.NormalizeIdentifier("@"+d) == "@"+domain })
-}
-
-func invalid(field, detail string) *fault.Fault {
-	return fault.New(fault.ValidationFailed, "%s: %s", field, detail).At(fault.Item{Pointer: "/" + field, Code: "invalid", Detail: detail})
 }
 
 // save stores a provider as changed by the caller and adds an audit record.

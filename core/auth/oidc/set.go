@@ -118,9 +118,9 @@ func invalidRole(i int, detail string) *fault.Fault {
 func (in *SetInput) check() *fault.Fault {
 	switch {
 	case strings.Trim(string(in.Name), word) != "":
-		return invalid("name", "must contain only lower-case letters, digits, - and _")
+		return fault.InvalidField("/name", "invalid", "must contain only lower-case letters, digits, - and _")
 	case !each(in.Domains, isDomain):
-		return invalid("authoritative_for", mustBeDomains)
+		return fault.InvalidField("/authoritative_for", "invalid", mustBeDomains)
 	}
 	return in.Settings.check()
 }
@@ -133,13 +133,13 @@ func (in *Settings) check() *fault.Fault {
 	scope := func(s string) bool { return s != "" && len(s) <= 255 && !strings.ContainsAny(s, " \t\"\\") }
 	switch {
 	case !isSecure(in.Issuer) || strings.Contains(in.Issuer, "?"):
-		return invalid("issuer", "must be an https:// URL without user, query or fragment; http:// is allowed for loopback addresses")
+		return fault.InvalidField("/issuer", "invalid", "must be an https:// URL without user, query or fragment; http:// is allowed for loopback addresses")
 	case slices.ContainsFunc(in.Redirects, func(to string) bool { return !isSecure(to) }):
-		return invalid("redirect_uris", "must be https:// URLs without user or fragment; http:// is allowed for loopback addresses")
+		return fault.InvalidField("/redirect_uris", "invalid", "must be https:// URLs without user or fragment; http:// is allowed for loopback addresses")
 	case !each(in.Scopes, scope):
-		return invalid("scopes", "must be names without spaces")
+		return fault.InvalidField("/scopes", "invalid", "must be names without spaces")
 	case len(in.Roles) > 0 && in.Claim == "":
-		return invalid("role_claim", "is required with roles")
+		return fault.InvalidField("/role_claim", "invalid", "is required with roles")
 	}
 	return nil
 }

@@ -59,8 +59,7 @@ var Start = op.NewCommand(Ops, op.Spec[StartInput, op.Impersonation]{
 		if utf8.RuneCountInString(strings.TrimSpace(in.Reason)) >= minReason {
 			return nil
 		}
-		const detail = "must have at least 10 characters"
-		return fault.New(fault.ValidationFailed, "reason: %s", detail).At(fault.Item{Pointer: "/reason", Code: "too-short", Detail: detail})
+		return fault.InvalidField("/reason", "too-short", "must have at least 10 characters")
 	},
 	Prepare: func(env op.Env, in *StartInput) (string, error) {
 		address, agent := env.Origin()

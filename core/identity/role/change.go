@@ -39,8 +39,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Role]{
 	Undo:    op.Reversible("role.archive"),
 	Validate: func(in *CreateInput) *fault.Fault {
 		if in.Name[0] < 'a' || strings.Trim(in.Name, "abcdefghijklmnopqrstuvwxyz0123456789_-") != "" {
-			const detail = "can contain only a-z, 0-9, _ and -, and must start with a letter"
-			return fault.New(fault.ValidationFailed, "name: %s", detail).At(fault.Item{Pointer: "/name", Code: "bad-name", Detail: detail})
+			return fault.InvalidField("/name", "bad-name", "can contain only a-z, 0-9, _ and -, and must start with a letter")
 		}
 		return check(in.Permissions)
 	},
@@ -77,8 +76,7 @@ func check(permissions []op.Permission) *fault.Fault {
 	if !slices.Contains(permissions, op.Administer) {
 		return nil
 	}
-	const detail = "cluster.admin is only available through the role admin; assign that role instead"
-	return fault.New(fault.ValidationFailed, "permissions: %s", detail).At(fault.Item{Pointer: "/permissions", Code: "reserved", Detail: detail})
+	return fault.InvalidField("/permissions", "reserved", "cluster.admin is only available through the role admin; assign that role instead")
 }
 
 // CheckSupported returns a fault for permissions that some nodes may not support yet.

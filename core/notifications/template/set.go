@@ -204,7 +204,7 @@ func validate(org urn.ID, name string, p Parts) *fault.Fault {
 // tooLong returns the fault for a field of which only the given beginning fits.
 func tooLong(field, fits, limit string) *fault.Fault {
 	detail := fmt.Sprintf("%s: the template exceeds %s here; shorten it", mail.Position(fits), limit)
-	return fault.New(fault.ValidationFailed, "%s: %s", field, detail).At(fault.Item{Pointer: "/" + field, Code: "too-long", Detail: detail})
+	return fault.InvalidField("/"+field, "too-long", detail)
 }
 
 func (c *Content) check(env op.Env, name string) error {

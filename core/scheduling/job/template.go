@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -139,8 +140,7 @@ func checkNoToken(at string, text []byte) *fault.Fault {
 
 // invalid returns the fault for the member at a JSON Pointer.
 func invalid(at, format string, args ...any) *fault.Fault {
-	detail := fault.New(fault.ValidationFailed, format, args...).Detail
-	return fault.New(fault.ValidationFailed, "%s: %s", at[1:], detail).At(fault.Item{Pointer: at, Code: string(fault.ValidationFailed), Detail: detail})
+	return fault.InvalidField(at, string(fault.ValidationFailed), fmt.Sprintf(format, args...))
 }
 
 // pause returns the pause after a failed attempt; the first attempt is 1. It varies by up to 10 % in both directions, so
