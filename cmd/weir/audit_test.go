@@ -18,6 +18,12 @@ import (
 	"github.com/weir-store/weir/internal/testkit"
 )
 
+// result is how a command ended.
+type result struct {
+	out, err string
+	status   int
+}
+
 // command runs a command line in this process.
 func command(t *testing.T, stdin string, args ...string) result {
 	t.Helper()

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package main
 
 import (
@@ -25,12 +27,6 @@ type program struct {
 	t    *testing.T
 	home string
 	env  []string
-}
-
-// result is how the program ended.
-type result struct {
-	out, err string
-	status   int
 }
 
 func newProgram(t *testing.T, env ...string) *program {
