@@ -60,15 +60,15 @@ func startsNodes(t *testing.T) {
 	occupy(t, clusterSlots)
 }
 
-// ranInChild runs a test that stops nodes in a new process, which has its own cluster, mail server and final checks. It returns
-// false in that process.
+// ranInChild runs a test that stops nodes in a new process, which has its own cluster, mail server and final checks. The
+// compliance checks follow it there. ranInChild returns false in that process.
 func ranInChild(t *testing.T) bool {
 	t.Helper()
 	if *child {
 		return false
 	}
 	startsNodes(t)
-	args := []string{"-child", "-test.v", "-test.run=^" + t.Name() + "$"}
+	args := []string{"-child", "-test.v", "-test.run=^(" + t.Name() + "|TestB16AllChecksRun)$"}
 	flag.Visit(func(f *flag.Flag) {
 		if !strings.HasPrefix(f.Name, "test.") || f.Name == "test.timeout" {
 			args = append(args, "-"+f.Name+"="+f.Value.String())
