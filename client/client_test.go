@@ -22,6 +22,7 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/secrets"
+	"github.com/weir-store/weir/tests/loopback/weirclient"
 	"github.com/weir-store/weir/transport/wire"
 )
 
@@ -104,7 +105,7 @@ var three = []string{"http://a:1", "http://b:2/", "http://c:3"}
 
 func open(t *testing.T, s *servers, urls []string, options ...client.Option) *client.Client {
 	t.Helper()
-	c, err := client.New(urls, token, append(options, client.RoundTripper(s))...)
+	c, err := weirclient.New(urls, token, append(options, client.RoundTripper(s))...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -353,7 +354,7 @@ func TestNewRefuses(t *testing.T) {
 		{"a CA file without a certificate", three, client.CAFile("client_test.go")},
 	} {
 		t.Run(row.name, func(t *testing.T) {
-			if _, err := client.New(row.servers, token, row.option); err == nil {
+			if _, err := weirclient.New(row.servers, token, row.option); err == nil {
 				t.Error("it was taken")
 			}
 		})

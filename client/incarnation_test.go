@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/tests/loopback/weirclient"
 	"github.com/weir-store/weir/transport/wire"
 )
 
@@ -30,7 +31,7 @@ func TestVersionsBelongToAnIncarnation(t *testing.T) {
 		_, _ = w.Write([]byte(`{}`))
 	}))
 	defer server.Close()
-	c, err := client.New([]string{server.URL}, "", client.Attempts(1))
+	c, err := weirclient.New([]string{server.URL}, "", client.Attempts(1))
 	if err != nil {
 		t.Fatal(err)
 	}

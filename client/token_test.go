@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weir-store/weir/client"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/tests/loopback/weirclient"
 )
 
 // withCallToken gives each call a token of its own.
@@ -65,7 +65,7 @@ func TestHeadersThatCannotBeSent(t *testing.T) {
 
 // TestClientsHideTheirToken prints a client with each verb that programs use.
 func TestClientsHideTheirToken(t *testing.T) {
-	c, err := client.New(three, token)
+	c, err := weirclient.New(three, token)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -9,10 +9,10 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/weir-store/weir/client"
 	"github.com/weir-store/weir/core"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/tests/loopback/weirclient"
 	"github.com/weir-store/weir/transport"
 )
 
@@ -38,7 +38,7 @@ func BenchmarkCall(b *testing.B) {
 	}
 	server := httptest.NewServer(s.Handler)
 	defer server.Close()
-	c, err := client.New([]string{server.URL}, "token")
+	c, err := weirclient.New([]string{server.URL}, "token")
 	if err != nil {
 		b.Fatal(err)
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/storage/memdb"
+	"github.com/weir-store/weir/tests/loopback/weirclient"
 	"github.com/weir-store/weir/transport"
 )
 
@@ -53,7 +54,7 @@ func TestQueriesEndWithTheClient(t *testing.T) {
 	}
 	server := httptest.NewServer(s.Handler)
 	defer server.Close()
-	c, err := client.New([]string{server.URL}, solo.Root, client.Attempts(1))
+	c, err := weirclient.New([]string{server.URL}, solo.Root, client.Attempts(1))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -22,6 +22,7 @@ import (
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/tests/loopback"
+	"github.com/weir-store/weir/tests/loopback/weirclient"
 	"github.com/weir-store/weir/transport"
 	"github.com/weir-store/weir/transport/wire"
 )
@@ -64,7 +65,7 @@ func mirrored(t *testing.T, start func(*httptest.Server)) (*mirror, *httptest.Se
 // output must arrive unchanged.
 func TestEveryExampleTravels(t *testing.T) {
 	m, server := mirrored(t, (*httptest.Server).Start)
-	c, err := client.New([]string{server.URL}, "token", client.Attempts(1))
+	c, err := weirclient.New([]string{server.URL}, "token", client.Attempts(1))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -27,6 +27,7 @@ import (
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/tests/loopback"
+	"github.com/weir-store/weir/tests/loopback/weirclient"
 	"github.com/weir-store/weir/transport"
 	"github.com/weir-store/weir/transport/wire"
 )
@@ -56,7 +57,7 @@ func serve(t *testing.T) *store {
 // as returns a client with a token.
 func (s *store) as(token string) *client.Client {
 	s.t.Helper()
-	c, err := client.New([]string{s.url}, token)
+	c, err := weirclient.New([]string{s.url}, token)
 	if err != nil {
 		s.t.Fatal(err)
 	}

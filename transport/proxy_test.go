@@ -22,13 +22,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weir-store/weir/client"
 	"github.com/weir-store/weir/core"
 	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/tests/loopback"
+	"github.com/weir-store/weir/tests/loopback/weirclient"
 	"github.com/weir-store/weir/transport"
 	"github.com/weir-store/weir/transport/middleware"
 	"github.com/weir-store/weir/transport/wire"
@@ -163,7 +163,7 @@ func TestFeedBehindAProxy(t *testing.T) {
 	host, token := behindNginx(t)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	c, err := client.New([]string{host + "/weir"}, token)
+	c, err := weirclient.New([]string{host + "/weir"}, token)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -22,6 +22,7 @@ import (
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/server/gateway"
+	"github.com/weir-store/weir/tests/loopback/weirclient"
 	"github.com/weir-store/weir/transport"
 )
 
@@ -72,7 +73,7 @@ func streaming(t *testing.T, timeout time.Duration, f *flow) (*testkit.Solo, *cl
 	}
 	server := httptest.NewServer(s.Handler)
 	t.Cleanup(server.Close)
-	c, err := client.New([]string{server.URL}, solo.Root, client.Attempts(1))
+	c, err := weirclient.New([]string{server.URL}, solo.Root, client.Attempts(1))
 	if err != nil {
 		t.Fatal(err)
 	}

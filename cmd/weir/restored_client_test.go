@@ -16,6 +16,7 @@ import (
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/tests/loopback"
+	"github.com/weir-store/weir/tests/loopback/weirclient"
 )
 
 // currentServer sends requests to wherever the store is now, as a name in DNS does.
@@ -45,7 +46,7 @@ func newStaleClient(t *testing.T, url, token, note string) *staleClient {
 	t.Helper()
 	b := &staleClient{server: &currentServer{url}}
 	var err error
-	if b.Client, err = client.New([]string{"http://store"}, token, client.RoundTripper(b.server), client.ReadYourWrites()); err != nil {
+	if b.Client, err = weirclient.New([]string{"http://store"}, token, client.RoundTripper(b.server), client.ReadYourWrites()); err != nil {
 		t.Fatal(err)
 	}
 	if b.note, err = objects.Get.Call(t.Context(), b, objects.GetInput{ID: urn.ID(note)}); err != nil {

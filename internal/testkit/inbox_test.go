@@ -13,7 +13,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weir-store/weir/client"
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/events/inbox"
@@ -23,6 +22,7 @@ import (
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/tests/loopback"
+	"github.com/weir-store/weir/tests/loopback/weirclient"
 	"github.com/weir-store/weir/transport"
 )
 
@@ -139,7 +139,7 @@ func TestInboundRefusals(t *testing.T) {
 
 func TestInboundStandardWebhooks(t *testing.T) {
 	s := newSender(t, `alice inbox.create {"name":"billing","scope_id":"$team"} source=id secret=secret`)
-	store, err := client.New([]string{s.server.URL}, "")
+	store, err := weirclient.New([]string{s.server.URL}, "")
 	k, malformed := signature.Key(s.names["secret"])
 	if err != nil || malformed != nil {
 		t.Fatal(err, malformed)

@@ -29,6 +29,7 @@ import (
 	"github.com/weir-store/weir/jepsen/nemesis"
 	"github.com/weir-store/weir/server/keyring"
 	"github.com/weir-store/weir/tests/loopback"
+	"github.com/weir-store/weir/tests/loopback/weirclient"
 )
 
 var epochSecrets = flag.Int("epoch-secrets", 50, "secrets, each with its own data key, during the rotation of the keyring; the target is 100000")
@@ -110,7 +111,7 @@ func TestEpochRotation(t *testing.T) {
 	}
 	failures := &keyFailures{Transport: loopback.Transport(nil)}
 	defer failures.CloseIdleConnections()
-	c, err := client.New(r.Nodes(), r.Root, client.Attempts(1000), client.RoundTripper(failures))
+	c, err := weirclient.New(r.Nodes(), r.Root, client.Attempts(1000), client.RoundTripper(failures))
 	noError(t, err)
 	ids := storeSecrets(t, c, *epochSecrets)
 
@@ -167,7 +168,7 @@ func TestEpochRotation(t *testing.T) {
 	stop()
 	resolvers.Wait()
 
-	restarted, err := client.New(r.Nodes()[leader:leader+1], r.Root, client.Attempts(1000), client.RoundTripper(failures))
+	restarted, err := weirclient.New(r.Nodes()[leader:leader+1], r.Root, client.Attempts(1000), client.RoundTripper(failures))
 	noError(t, err)
 	for i := 0; i < len(ids); i += 1 + len(ids)/1000 {
 		noError(t, resolve(ctx, restarted, i))

@@ -22,7 +22,7 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/tests/loopback"
+	"github.com/weir-store/weir/tests/loopback/weirclient"
 )
 
 var (
@@ -40,7 +40,7 @@ type audience struct {
 
 func patientClient(t *testing.T, token string) *client.Client {
 	t.Helper()
-	c, err := client.New(cluster.Nodes(), token, client.RoundTripper(loopback.Transport(nil)), client.Attempts(100), client.AttemptTimeout(5*time.Second))
+	c, err := weirclient.New(cluster.Nodes(), token, client.Attempts(100), client.AttemptTimeout(5*time.Second))
 	if err != nil {
 		t.Fatal(err)
 	}

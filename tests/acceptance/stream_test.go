@@ -21,6 +21,7 @@ import (
 	"github.com/weir-store/weir/jepsen/lan"
 	"github.com/weir-store/weir/jepsen/nemesis"
 	"github.com/weir-store/weir/tests/loopback"
+	"github.com/weir-store/weir/tests/loopback/weirclient"
 )
 
 var cutStream = flag.Bool("cut-stream", false, "cut off a node that serves a stream; needs network namespaces and 15 s")
@@ -33,8 +34,8 @@ type follower struct {
 
 func newFollower(t *testing.T, nodes []string, token string, transport http.RoundTripper) *follower {
 	t.Helper()
-	reader, err := client.New(nodes, token, client.RoundTripper(transport))
-	writer, other := client.New(nodes[1:], token, client.RoundTripper(transport), client.Attempts(100), client.AttemptTimeout(3*time.Second))
+	reader, err := weirclient.New(nodes, token, client.RoundTripper(transport))
+	writer, other := weirclient.New(nodes[1:], token, client.RoundTripper(transport), client.Attempts(100), client.AttemptTimeout(3*time.Second))
 	if err := errors.Join(err, other); err != nil {
 		t.Fatal(err)
 	}

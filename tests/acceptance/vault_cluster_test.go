@@ -16,7 +16,7 @@ import (
 	"github.com/weir-store/weir/jepsen/nemesis"
 	"github.com/weir-store/weir/jepsen/vault"
 	"github.com/weir-store/weir/jepsen/workload"
-	"github.com/weir-store/weir/tests/loopback"
+	"github.com/weir-store/weir/tests/loopback/weirclient"
 )
 
 var revocations = flag.Int("revocations", 1, "how often each kind of revocation races 100 resolvers")
@@ -35,7 +35,7 @@ func TestVault(t *testing.T) {
 func (s *side) raceRevocations(t *testing.T) {
 	clients := map[string]*client.Client{}
 	for _, node := range s.Nodes() {
-		c, err := client.New([]string{node}, "", client.RoundTripper(loopback.Transport(nil)), client.Attempts(1))
+		c, err := weirclient.New([]string{node}, "", client.Attempts(1))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -12,19 +12,19 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weir-store/weir/client"
 	"github.com/weir-store/weir/client/weirtest"
 	"github.com/weir-store/weir/cmd/weir/bench"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/tests/loopback/weirclient"
 )
 
 func config(s *weirtest.Store) *bench.Config {
 	return &bench.Config{
 		Clients: []int{3}, Duration: 100 * time.Millisecond, Size: 256, Objects: 7, Seed: 1,
 		Token: s.Root.Token, Servers: []string{s.URL}, Timeout: time.Minute,
-		Connect: func(token string) (op.Runner, error) { return client.New([]string{s.URL}, token) },
+		Connect: func(token string) (op.Runner, error) { return weirclient.New([]string{s.URL}, token) },
 	}
 }
 
