@@ -183,14 +183,19 @@ func (k *keyed) material(now time.Time) (*tls.Certificate, *x509.CertPool, error
 	return k.leaf, k.roots, nil
 }
 
-func (k *keyed) roster() [][]byte {
+func (k *keyed) current() []*authority {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	roster := make([][]byte, len(k.authorities))
-	for i, a := range k.authorities {
-		roster[i] = a.cert.Raw
+	return k.authorities
+}
+
+func (k *keyed) roster() [][]byte { return certificatesOf(k.current()) }
+
+func certificatesOf(authorities []*authority) (all [][]byte) {
+	for _, a := range authorities {
+		all = append(all, a.cert.Raw)
 	}
-	return roster
+	return all
 }
 
 // Certify grants a certificate to a node that has no cluster key. Only a node with a cluster
@@ -203,12 +208,10 @@ func (i *Identity) Certify(name Name, public crypto.PublicKey) (*Grant, error) {
 	if err := CheckNode(name.Node); err != nil {
 		return nil, err
 	}
-	k.mu.Lock()
-	signer := k.authorities[0]
-	k.mu.Unlock()
-	leaf, err := signer.certify(name, public, i.now())
+	authorities := k.current() // only once, since the keys can be replaced meanwhile
+	leaf, err := authorities[0].certify(name, public, i.now())
 	if err != nil {
 		return nil, err
 	}
-	return &Grant{Leaf: leaf.Raw, Authorities: k.roster()}, nil
+	return &Grant{Leaf: leaf.Raw, Authorities: certificatesOf(authorities)}, nil
 }

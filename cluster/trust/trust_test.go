@@ -304,3 +304,32 @@ func TestVerdictsEnd(t *testing.T) {
 		trusted(false)
 	})
 }
+
+// With a certificate of the former key and the new order of the keys, a node would see no reason to renew it, and be locked out
+// when that key is dropped.
+func TestGrantDuringRotation(t *testing.T) {
+	t.Parallel()
+	signer := identity(t, "a", keyA+"\n"+keyB)
+	own, err := signer.Certificate()
+	if err != nil {
+		t.Fatal(err)
+	}
+	signer.Clock = func() time.Time { // Certify reads the clock before it signs
+		rotated, err := ParseKeys([]byte(keyB + "\n" + keyA))
+		if err := errors.Join(err, signer.Replace(rotated)); err != nil {
+			t.Fatal(err)
+		}
+		return time.Now()
+	}
+	grant, err := signer.Certify(Name{Node: "d", Grant: "token"}, own.PublicKey)
+	if err != nil {
+		t.Fatal(err)
+	}
+	chain, err := x509.ParseCertificates(append(grant.Leaf, grant.Authorities[0]...))
+	if err == nil {
+		err = chain[0].CheckSignatureFrom(chain[1])
+	}
+	if err != nil {
+		t.Errorf("the first authority did not sign the certificate: %v", err)
+	}
+}
