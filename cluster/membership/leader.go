@@ -59,15 +59,18 @@ type LeaderOptions struct {
 // leads.
 type Leader struct {
 	LeaderOptions
-	joins   sync.Mutex // held while a node joins
-	silence silence
+	joins    sync.Mutex    // held while a node joins
+	changing chan struct{} // full while the members change
+	silence  silence
 
 	mu           sync.Mutex
 	transferring time.Time // when the current transfer of the leadership began
 }
 
 // NewLeader returns the membership of a cluster as its leader changes it.
-func NewLeader(o LeaderOptions) *Leader { return &Leader{LeaderOptions: o} }
+func NewLeader(o LeaderOptions) *Leader {
+	return &Leader{LeaderOptions: o, changing: make(chan struct{}, 1)}
+}
 
 // JoinRequest asks the leader to make a server a member, or to update its address.
 type JoinRequest struct {
@@ -142,24 +145,53 @@ func (l *Leader) CheckJoining(node, cluster string, level uint64) error {
 	return nil
 }
 
+// change lets decide submit a change of the members, and waits until it is committed. decide returns no future to change nothing.
+//
+// Changes run one at a time, so that each is decided on the newest members: Raft would add a removed server again to promote or move
+// it. Raft's parameter prevIndex cannot prevent that, since GetConfiguration always reports the index 0, which turns the check off.
+func (l *Leader) change(ctx context.Context, decide func(servers []raft.Server) (raft.Future, error)) error {
+	select {
+	case l.changing <- struct{}{}:
+	case <-ctx.Done():
+		return changeError(ctx.Err())
+	}
+	future, err := decide(l.Group.Servers())
+	if future == nil {
+		<-l.changing
+		return err
+	}
+	done := make(chan error, 1)
+	go func() { // not raftgroup.Await: the next change must wait for this one even if the caller does not
+		done <- future.Error()
+		<-l.changing
+	}()
+	select {
+	case err := <-done:
+		return changeError(err)
+	case <-ctx.Done():
+		return changeError(ctx.Err())
+	}
+}
+
 // add makes a server a member, or updates its address.
 func (l *Leader) add(ctx context.Context, id raft.ServerID, addr raft.ServerAddress) error {
-	future := l.Group.Raft.GetConfiguration()
-	for _, s := range future.Configuration().Servers {
-		switch {
-		case s.ID == id && s.Address == addr:
-			return nil
-		case s.ID == id:
-			return l.move(ctx, s, addr, future.Index())
-		case raftgroup.NodeOf(s.ID) == raftgroup.NodeOf(id):
-			return ErrorOtherDirectory(raftgroup.NodeOf(id))
-		case s.Address == addr:
-			return fault.New(fault.AlreadyExists, "node %s is a member at that address", raftgroup.NodeOf(s.ID))
+	return l.change(ctx, func(servers []raft.Server) (raft.Future, error) {
+		for _, s := range servers {
+			switch {
+			case s.ID == id && s.Address == addr:
+				return nil, nil
+			case s.ID == id:
+				return l.move(s, addr), nil
+			case raftgroup.NodeOf(s.ID) == raftgroup.NodeOf(id):
+				return nil, ErrorOtherDirectory(raftgroup.NodeOf(id))
+			case s.Address == addr:
+				return nil, fault.New(fault.AlreadyExists, "node %s is a member at that address", raftgroup.NodeOf(s.ID))
+			}
 		}
-	}
-	// Not with a vote: an empty server would count for the quorum at once.
-	l.Log.Info("adding a node", "server", id, "address", addr)
-	return changeError(raftgroup.Await(ctx, l.Group.Raft.AddNonvoter(id, addr, future.Index(), changeTimeout)))
+		// Not with a vote: an empty server would count for the quorum at once.
+		l.Log.Info("adding a node", "server", id, "address", addr)
+		return l.Group.Raft.AddNonvoter(id, addr, 0, changeTimeout), nil
+	})
 }
 
 // ErrorOtherDirectory returns the fault for a node that lost the votes of a member.
@@ -167,17 +199,27 @@ func ErrorOtherDirectory(node string) error {
 	return fault.New(fault.AlreadyExists, "node %s is a member with another data directory, whose votes are missing here; run weir cluster remove %s first and, if it joined by a token, give it a new one and an empty directory; or start it under another node-id", node, node)
 }
 
-// move changes the address of a member.
-func (l *Leader) move(ctx context.Context, s raft.Server, addr raft.ServerAddress, index uint64) error {
+// move submits a change of the address of a member.
+func (l *Leader) move(s raft.Server, addr raft.ServerAddress) raft.Future {
 	l.Log.Info("changing the address of a node", "server", s.ID, "from", s.Address, "to", addr)
 	if s.Suffrage == raft.Voter {
-		return changeError(raftgroup.Await(ctx, l.Group.Raft.AddVoter(s.ID, addr, index, changeTimeout)))
+		return l.Group.Raft.AddVoter(s.ID, addr, 0, changeTimeout)
 	}
-	return changeError(raftgroup.Await(ctx, l.Group.Raft.AddNonvoter(s.ID, addr, index, changeTimeout)))
+	return l.Group.Raft.AddNonvoter(s.ID, addr, 0, changeTimeout)
 }
 
-// changeError returns the fault for a change of the members that Raft rejected. Each change
-// names the configuration that it starts from, so that one of two simultaneous ones fails.
+// promote gives a server a vote, unless it was removed or changed since the caller read it.
+func (l *Leader) promote(ctx context.Context, s raft.Server) error {
+	return l.change(ctx, func(servers []raft.Server) (raft.Future, error) {
+		if !slices.Contains(servers, s) {
+			return nil, nil
+		}
+		l.Log.Info("promoting a node to a voter", "server", s.ID)
+		return l.Group.Raft.AddVoter(s.ID, s.Address, 0, changeTimeout), nil
+	})
+}
+
+// changeError returns the fault for a change of the members that was not committed in time.
 func changeError(err error) error {
 	if err != nil {
 		return fault.New(fault.NoLeader, "another change of the members is in progress").Wrap(err)
@@ -200,11 +242,16 @@ func (l *Leader) Maintain(ctx context.Context) {
 }
 
 func (l *Leader) maintainOnce(ctx context.Context, keepingUp map[raft.ServerID]time.Time) error {
-	future := l.Group.Raft.GetConfiguration()
-	if s, addr := relocation(future.Configuration().Servers, l.Peers()); addr != "" {
-		return l.move(ctx, s, addr, future.Index())
+	err := l.change(ctx, func(servers []raft.Server) (raft.Future, error) {
+		if s, addr := relocation(servers, l.Peers()); addr != "" {
+			return l.move(s, addr), nil
+		}
+		return nil, nil
+	})
+	if err != nil {
+		return err
 	}
-	for _, s := range future.Configuration().Servers {
+	for _, s := range l.Group.Servers() {
 		if s.Suffrage == raft.Voter {
 			continue
 		}
@@ -219,8 +266,7 @@ func (l *Leader) maintainOnce(ctx context.Context, keepingUp map[raft.ServerID]t
 		}
 		if time.Since(since) >= l.Settled {
 			delete(keepingUp, s.ID)
-			l.Log.Info("promoting a node to a voter", "server", s.ID)
-			return changeError(raftgroup.Await(ctx, l.Group.Raft.AddVoter(s.ID, s.Address, future.Index(), changeTimeout)))
+			return l.promote(ctx, s)
 		}
 	}
 	return nil

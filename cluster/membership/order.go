@@ -81,8 +81,14 @@ func (l *Leader) Execute(ctx context.Context, o Order) ([]byte, error) {
 }
 
 func (l *Leader) remove(ctx context.Context, o Order) (raft.ServerID, error) {
-	future := l.Group.Raft.GetConfiguration()
-	s, err := removable(future.Configuration().Servers, o, l.Alive)
+	var s raft.Server
+	err := l.change(ctx, func(servers []raft.Server) (_ raft.Future, err error) {
+		if s, err = removable(servers, o, l.Alive); err != nil || o.Dry || s.ID == l.Group.Self {
+			return nil, err
+		}
+		l.Log.Info("removing a node", "server", s.ID)
+		return l.Group.Raft.RemoveServer(s.ID, 0, changeTimeout), nil
+	})
 	if err != nil || o.Dry {
 		return s.ID, err
 	}
@@ -92,10 +98,6 @@ func (l *Leader) remove(ctx context.Context, o Order) (raft.ServerID, error) {
 			return "", err
 		}
 		return "", fault.New(fault.NoLeader, "the leadership was transferred before the node is removed")
-	}
-	l.Log.Info("removing a node", "server", s.ID)
-	if err := changeError(raftgroup.Await(ctx, l.Group.Raft.RemoveServer(s.ID, future.Index(), changeTimeout))); err != nil {
-		return "", err
 	}
 	l.Review()
 	return s.ID, nil
