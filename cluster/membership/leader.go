@@ -155,6 +155,10 @@ func (l *Leader) change(ctx context.Context, decide func(servers []raft.Server) 
 	case <-ctx.Done():
 		return changeError(ctx.Err())
 	}
+	if l.Group.Raft.State() != raft.Leader { // the members can contain a change that the next leader discards
+		<-l.changing
+		return changeError(raft.ErrNotLeader)
+	}
 	future, err := decide(l.Group.Servers())
 	if future == nil {
 		<-l.changing
@@ -208,18 +212,17 @@ func (l *Leader) move(s raft.Server, addr raft.ServerAddress) raft.Future {
 	return l.Group.Raft.AddNonvoter(s.ID, addr, 0, changeTimeout)
 }
 
-// promote gives a server a vote, unless it was removed or changed since the caller read it.
-func (l *Leader) promote(ctx context.Context, s raft.Server) error {
+// changeServer submits a change of a member, unless it was removed or changed since the caller read it.
+func (l *Leader) changeServer(ctx context.Context, s raft.Server, submit func() raft.Future) error {
 	return l.change(ctx, func(servers []raft.Server) (raft.Future, error) {
 		if !slices.Contains(servers, s) {
 			return nil, nil
 		}
-		l.Log.Info("promoting a node to a voter", "server", s.ID)
-		return l.Group.Raft.AddVoter(s.ID, s.Address, 0, changeTimeout), nil
+		return submit(), nil
 	})
 }
 
-// changeError returns the fault for a change of the members that was not committed in time.
+// changeError returns the fault for a change of the members that failed or timed out.
 func changeError(err error) error {
 	if err != nil {
 		return fault.New(fault.NoLeader, "another change of the members is in progress").Wrap(err)
@@ -242,16 +245,11 @@ func (l *Leader) Maintain(ctx context.Context) {
 }
 
 func (l *Leader) maintainOnce(ctx context.Context, keepingUp map[raft.ServerID]time.Time) error {
-	err := l.change(ctx, func(servers []raft.Server) (raft.Future, error) {
-		if s, addr := relocation(servers, l.Peers()); addr != "" {
-			return l.move(s, addr), nil
-		}
-		return nil, nil
-	})
-	if err != nil {
-		return err
+	servers := l.Group.Servers()
+	if s, addr := relocation(servers, l.Peers()); addr != "" {
+		return l.changeServer(ctx, s, func() raft.Future { return l.move(s, addr) })
 	}
-	for _, s := range l.Group.Servers() {
+	for _, s := range servers {
 		if s.Suffrage == raft.Voter {
 			continue
 		}
@@ -266,7 +264,10 @@ func (l *Leader) maintainOnce(ctx context.Context, keepingUp map[raft.ServerID]t
 		}
 		if time.Since(since) >= l.Settled {
 			delete(keepingUp, s.ID)
-			return l.promote(ctx, s)
+			return l.changeServer(ctx, s, func() raft.Future {
+				l.Log.Info("promoting a node to a voter", "server", s.ID)
+				return l.Group.Raft.AddVoter(s.ID, s.Address, 0, changeTimeout)
+			})
 		}
 	}
 	return nil

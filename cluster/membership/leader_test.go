@@ -13,6 +13,7 @@ import (
 	"github.com/weir-store/weir/cluster/gossip"
 	"github.com/weir-store/weir/cluster/hclogger"
 	"github.com/weir-store/weir/cluster/raftgroup"
+	"github.com/weir-store/weir/core/fault"
 )
 
 // newSoleLeader returns the leader of a cluster whose only voter it is.
@@ -59,6 +60,21 @@ func TestPromotionDoesNotUndoRemoval(t *testing.T) {
 		err := l.maintainOnce(t.Context(), map[raft.ServerID]time.Time{"d.1": time.Now()})
 		if servers := l.Group.Servers(); err != nil || len(servers) != 1 {
 			t.Errorf("the members are %v: %v", servers, err)
+		}
+	})
+}
+
+// Callers repeat an order only after no-leader, and take not-found for a finished removal.
+func TestFormerLeaderDecidesNothing(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		l := newSoleLeader(t)
+		if err := l.Group.Raft.AddVoter("b.1", "b", 0, 0).Error(); err != nil {
+			t.Fatal(err)
+		}
+		<-l.Group.Raft.LeaderCh() // b does not answer
+		if _, err := l.remove(t.Context(), Order{Node: "d"}); !fault.Is(err, fault.NoLeader) {
+			t.Errorf("got %v, want no-leader", err)
 		}
 	})
 }
