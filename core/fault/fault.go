@@ -59,7 +59,7 @@ func InvalidAs(pointer, code, detail string) *Fault {
 	return New(ValidationFailed, "%s %s", pointer[1:], detail).At(Item{Pointer: pointer, Code: code, Detail: detail})
 }
 
-// InvalidField is InvalidAs for a detail that follows the name of the member after a colon.
+// InvalidField is InvalidAs with a colon between the name and the detail, as in "reason: is too short".
 func InvalidField(pointer, code, detail string) *Fault {
 	return New(ValidationFailed, "%s: %s", pointer[1:], detail).At(Item{Pointer: pointer, Code: code, Detail: detail})
 }

@@ -107,7 +107,7 @@ func (p Page[T]) Signed(sign func(Cursor) Cursor) any {
 	return p
 }
 
-// PageScan is the maximum number of rows that one page of a list reads. A page that needs more is
+// PageScan is the maximum number of rows that one page of a list covers. A page that needs more is
 // shorter and has a cursor.
 const PageScan = 1000
 
