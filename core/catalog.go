@@ -33,6 +33,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/outbox"
 	"github.com/weir-store/weir/core/registry"
+	"github.com/weir-store/weir/core/registry/contract"
 	"github.com/weir-store/weir/core/registry/naming"
 	"github.com/weir-store/weir/core/rules"
 	"github.com/weir-store/weir/core/rules/quota"
@@ -73,6 +74,7 @@ func Sets() []*op.Set {
 		objects.Ops,
 		tenancy.Ops,
 		tenancy.Memberships,
+		contract.Ops,
 		tuple.Ops,
 		tuple.RuleOps,
 		org.Ops,

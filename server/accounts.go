@@ -11,7 +11,9 @@ import (
 	"github.com/weir-store/weir/core/notifications"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/outbox"
+	"github.com/weir-store/weir/core/registry/contract"
 	"github.com/weir-store/weir/server/password"
+	"github.com/weir-store/weir/server/schema"
 	"github.com/weir-store/weir/server/template"
 	"github.com/weir-store/weir/server/webauthn"
 	"github.com/weir-store/weir/worker/job/cron"
@@ -43,5 +45,6 @@ func (p People) services(providers identity.IdentityProviders, destinations outb
 	op.Provide(all, seeds)
 	op.Provide(all, network)
 	op.Provide[calendar.Calendar](all, cron.New())
+	op.Provide[contract.Validator](all, schema.New())
 	return all
 }

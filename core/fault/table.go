@@ -140,7 +140,7 @@ var table = []Info{
 	{OrgSlugFormat, 422, 0, ExitUsage, "Invalid slug", false, "Use 1 to 63 characters: a-z, 0-9 and hyphens, but no hyphen at the start or end."},
 	{PastExpiration, 422, 0, ExitUsage, "Expiration in the past", false, "Choose a time in the future."},
 	{ShareLifetime, 422, 0, ExitUsage, "Share link lifetime out of range", false, "Choose a lifetime within the limits in the detail."},
-	{EvaluationLimit, 422, 0, ExitUsage, "Evaluation limit", false, "Reduce the nesting of the relation's rules."},
+	{EvaluationLimit, 422, 0, ExitUsage, "Evaluation limit", false, "Reduce the nesting of the relation's rules, or simplify the schema or the data."},
 	{PasswordPolicy, 422, 0, ExitUsage, "Password too weak", false, "Choose another password; reasons lists everything that is wrong with this one."},
 	{InvitationDamaged, 422, 0, ExitUsage, "Invitation damaged", false, "Ask the partner to send the file again, as an attachment."},
 	{StatementInvalid, 422, 0, ExitFailure, "Invalid statement", false, "Run weir connector doctor on both sides; step names the check that failed."},

@@ -35,6 +35,7 @@ import (
 	"github.com/weir-store/weir/core/notifications"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/outbox"
+	"github.com/weir-store/weir/core/registry/contract"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
@@ -46,6 +47,7 @@ import (
 	"github.com/weir-store/weir/server/gateway"
 	"github.com/weir-store/weir/server/password"
 	"github.com/weir-store/weir/server/replica"
+	"github.com/weir-store/weir/server/schema"
 	"github.com/weir-store/weir/server/template"
 	"github.com/weir-store/weir/storage"
 	"github.com/weir-store/weir/storage/key"
@@ -181,6 +183,7 @@ func services(tb testing.TB) op.Services {
 	op.Provide(all, notifications.Application{URL: "https://app.example"})
 	op.Provide[witness.Seeds](all, Seeds{})
 	op.Provide[calendar.Calendar](all, cron.New())
+	op.Provide[contract.Validator](all, schema.New())
 	op.Provide[connector.Network](all, connector.Offline{})
 	return all
 }

@@ -60,6 +60,10 @@ var (
 	RegistryChange    = Declare(Space{ID: 0x17, Layer: "registry", Name: "registry_change"})
 	RegistryCustom    = Declare(Space{ID: 0x18, Layer: "registry", Name: "registry_custom"})
 
+	Contract        = Declare(Space{ID: 0xE141, Layer: "registry", Name: "contract", Hot: true})
+	ContractVersion = Declare(Space{ID: 0xE142, Layer: "registry", Name: "contract_version"})
+	ContractActive  = Declare(Space{ID: 0xE143, Layer: "registry", Name: "contract_active"})
+
 	Issuer              = Declare(Space{ID: 0x19, Layer: "identity", Name: "issuer"})
 	IssuerLink          = Declare(Space{ID: 0x1A, Layer: "identity", Name: "issuer_link"})
 	IssuerLinkOwner     = Declare(Space{ID: 0x1B, Layer: "identity", Name: "issuer_link_owner"})

@@ -1,0 +1,151 @@
+package contract
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"reflect"
+
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/storage/key"
+)
+
+// SetInput is the next version of a contract.
+type SetInput struct {
+	Type        string   `json:"type" op:"path,compared=object_type,min=1,max=128" doc:"the object type; it does not need to have objects yet"`
+	Schema      op.Value `json:"schema" op:"required,max=64KiB" doc:"a JSON Schema of the dialect 2020-12, or draft-07 if $schema names it"`
+	Mode        string   `json:"mode,omitempty" op:"enum=enforce|warn" doc:"enforce (default) refuses invalid data; warn stores it and returns a warning"`
+	Formats     string   `json:"formats,omitempty" op:"enum=assert|annotate" doc:"assert (default) checks the keyword format; annotate ignores it"`
+	Description string   `json:"description,omitempty" op:"max=1024" doc:"description of the contract for people"`
+	Reason      string   `json:"reason,omitempty" op:"max=1024" doc:"reason for the change, kept in the audit trail"`
+	Version     uint64   `json:"version,omitempty" doc:"the current version; the call fails if it is another one"`
+}
+
+// Set creates a contract or appends a version.
+var Set = op.NewCommand(Ops, op.Spec[SetInput, Contract]{
+	Name:    "set",
+	Since:   Since,
+	Summary: "Set the JSON Schema that the data of a type must satisfy.",
+	Doc: "The call replaces all settings, and reactivates an archived contract. Existing objects stay as they are; their next change must " +
+		"satisfy the schema. The contract of an organization applies to its objects in addition to the contract of the cluster.",
+	Route:     "PUT /v1/contracts/{type}",
+	Access:    Managed("update"),
+	Faults:    []fault.Code{fault.ValidationFailed, fault.VersionConflict, fault.LimitExceeded},
+	Example:   SetInput{Type: example.Type, Schema: example.Schema},
+	Result:    example,
+	Undo:      op.Reversible("set the previous schema with contract.set"),
+	Versioned: true,
+	Alone:     true,
+	Validate:  func(in *SetInput) *fault.Fault { return CheckType(in.Type) },
+	Needs:     Needs,
+	Prepare: func(env op.Env, in *SetInput) (string, error) {
+		if f := op.Use[Validator](env).Compile(NewSchema(in.Schema, in.Formats)); f != nil {
+			return "", f
+		}
+		return "", nil
+	},
+}, set)
+
+func set(tx *op.Tx, in SetInput) (Contract, error) {
+	org, err := RequireManager(tx.View(), "update")
+	if err != nil {
+		return Contract{}, err
+	}
+	c, exists := contracts.Get(tx, keyOf(org, in.Type))
+	if !exists {
+		c = &Contract{Type: in.Type, OrgID: org, CreatedAt: tx.Time()}
+	}
+	if f := tx.CheckVersion(c.Version, in.Version); f != nil {
+		return Contract{}, f
+	}
+	if c.Status != Active && isFull(tx, org) {
+		return Contract{}, fault.New(fault.LimitExceeded, "an organization can have at most %d contracts; archive one first", maxPerOrg)
+	}
+	action := "update"
+	if !exists {
+		action, c.ID = "create", tx.NewID(prefix)
+	}
+	tx.SetReason(in.Reason)
+	return c.change(tx, action, Content{
+		Schema: in.Schema, Mode: cmp.Or(in.Mode, ModeEnforce), Formats: cmp.Or(in.Formats, FormatsAssert), Description: in.Description, Status: Active,
+	}), nil
+}
+
+// ArchiveInput names a contract to archive.
+type ArchiveInput struct {
+	Type   string `json:"type" op:"path,compared=object_type,min=1,max=128" doc:"the object type"`
+	Reason string `json:"reason,omitempty" op:"max=1024" doc:"reason for the change, kept in the audit trail"`
+}
+
+// Archive ends the checks of a contract.
+var Archive = op.NewCommand(Ops, op.Spec[ArchiveInput, Contract]{
+	Name:      "archive",
+	Since:     Since,
+	Summary:   "Stop checking the data of a type; the versions of its contract stay readable.",
+	Route:     "POST /v1/contracts/{type}/archive",
+	Access:    Managed("archive"),
+	Faults:    []fault.Code{fault.NotFound, fault.VersionConflict},
+	Example:   ArchiveInput{Type: example.Type},
+	Result:    example,
+	Undo:      op.Reversible("contract.set"),
+	Versioned: true,
+}, func(tx *op.Tx, in ArchiveInput) (Contract, error) {
+	org, err := RequireManager(tx.View(), "archive")
+	if err != nil {
+		return Contract{}, err
+	}
+	c, ok := contracts.Get(tx, keyOf(org, in.Type))
+	if !ok {
+		return Contract{}, missing()
+	}
+	if f := tx.CheckVersion(c.Version, 0); f != nil {
+		return Contract{}, f
+	}
+	tx.SetReason(in.Reason)
+	return c.change(tx, "archive", c.archived()), nil
+})
+
+func (c Content) archived() Content {
+	c.Status = Archived
+	return c
+}
+
+// change appends a version with its audit entry, unless the contract has this content.
+func (c *Contract) change(tx *op.Tx, action string, content Content) Contract {
+	if reflect.DeepEqual(c.Content, content) {
+		return *c
+	}
+	next := c.appendVersion(tx, content)
+	r := op.Record{Action: action, Entity: Entity, TargetID: c.ID, ScopeID: c.OrgID, After: next}
+	if c.Version > 0 {
+		r.Before = c
+	}
+	r.Metadata = []fault.Member{{Name: "type", Value: c.Type}, {Name: "version", Value: next.Version}}
+	tx.Record(r)
+	return *next
+}
+
+func (c *Contract) appendVersion(tx *op.Tx, content Content) *Contract {
+	next := *c
+	next.Content, next.Digest = content, sha256.Sum256(content.Schema)
+	next.Version, next.UpdatedAt, next.UpdatedBy = c.Version+1, tx.Time(), tx.Caller.ID
+	contracts.Put(tx.Tx, &next)
+	versions.Insert(tx.Tx, &next)
+	return &next
+}
+
+// isFull reports whether an organization has the most active contracts. It does not read their schemas.
+func isFull(v state.View, org urn.ID) bool {
+	if org == "" {
+		return false
+	}
+	rows := active.Open(v, state.After("", key.ContractActive, string(org)))
+	defer rows.Close()
+	n := 0
+	for rows.Next() {
+		n++
+	}
+	return n >= maxPerOrg
+}

@@ -1,0 +1,108 @@
+package contract
+
+import (
+	"slices"
+
+	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/op"
+)
+
+// Trial selects the schemas that a query validates against.
+type Trial struct {
+	Type    string   `json:"type" op:"path,compared=object_type,min=1,max=128" doc:"the object type"`
+	Schema  op.Value `json:"schema,omitempty" op:"max=64KiB" doc:"a JSON Schema to use instead of the stored contracts"`
+	Formats string   `json:"formats,omitempty" op:"enum=assert|annotate" doc:"whether the keyword format is checked; by default as in the stored contract, or assert"`
+}
+
+// schemas returns the schema of the input, or else those of the contracts of the cluster and of the call's organization.
+func (in *Trial) schemas(v *op.View) ([]Schema, *fault.Fault) {
+	if len(in.Schema) > 0 {
+		s := NewSchema(in.Schema, in.Formats)
+		return []Schema{s}, op.UseIn[Validator](v).Compile(s)
+	}
+	var all []Schema
+	for _, c := range Applying(v, in.Type, OrgOfCall(v)) {
+		s := c.schema()
+		if in.Formats != "" {
+			s.AssertFormats = in.Formats == FormatsAssert
+		}
+		all = append(all, s)
+	}
+	if all == nil {
+		return nil, fault.New(fault.NotFound, "this type has no active contract; send a schema, or name the organization of the contract in the header Weir-Org")
+	}
+	return all, nil
+}
+
+// violations returns the first MaxErrors distinct violations of all schemas.
+func violations(v *op.View, schemas []Schema, data []byte, budget *Budget) ([]fault.Item, *fault.Fault) {
+	parsed, f := canon.Parse(data)
+	if f != nil {
+		return nil, f
+	}
+	all := []fault.Item{}
+	for _, s := range schemas {
+		errors, f := op.UseIn[Validator](v).Validate(s, parsed, budget)
+		if f != nil {
+			return nil, f
+		}
+		for _, e := range errors {
+			if len(all) < MaxErrors && !slices.Contains(all, e) {
+				all = append(all, e)
+			}
+		}
+	}
+	return all, nil
+}
+
+// ValidateInput is a value to validate.
+type ValidateInput struct {
+	Trial
+	Data op.Value `json:"data" op:"required,max=256KiB" doc:"any JSON value"`
+}
+
+// Violation is one way in which data does not satisfy a schema.
+type Violation struct {
+	Pointer string `json:"pointer" doc:"JSON Pointer to the value, beginning with /data"`
+	Code    string `json:"code" doc:"the keyword of the schema"`
+	Detail  string `json:"detail" doc:"what the schema expects"`
+}
+
+func shown(errors []fault.Item) []Violation {
+	out := make([]Violation, len(errors))
+	for i, e := range errors {
+		out[i] = Violation{e.Pointer, e.Code, e.Detail}
+	}
+	return out
+}
+
+// Validation is the verdict on a value.
+type Validation struct {
+	Valid  bool        `json:"valid" doc:"whether the data satisfies the schemas, whatever their mode"`
+	Errors []Violation `json:"errors" doc:"at most 50 violations"`
+}
+
+var exampleErrors = []Violation{{"/data/total", "type", "must be of type integer"}}
+
+// Validate validates a value without storing it.
+var Validate = op.NewQuery(Ops, op.Spec[ValidateInput, Validation]{
+	Name:    "validate",
+	Summary: "Validate data against the contracts of a type, or against a schema, without storing it.",
+	Route:   "POST /v1/contracts/{type}/validate",
+	Access:  Readable("read"),
+	Faults:  []fault.Code{fault.NotFound, fault.ValidationFailed, fault.EvaluationLimit},
+	Example: ValidateInput{Trial{Type: example.Type}, op.Value(`{"total":"12"}`)},
+	Result:  Validation{Errors: exampleErrors},
+	Needs:   Needs,
+}, func(v *op.View, in ValidateInput) (Validation, error) {
+	schemas, f := in.schemas(v)
+	if f != nil {
+		return Validation{}, f
+	}
+	errors, f := violations(v, schemas, in.Data, &Budget{})
+	if f != nil {
+		return Validation{}, f
+	}
+	return Validation{Valid: len(errors) == 0, Errors: shown(errors)}, nil
+})

@@ -1,0 +1,109 @@
+package contract
+
+import (
+	"crypto/sha256"
+	"fmt"
+
+	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/op"
+)
+
+// Validator is the service of the node that evaluates schemas. Handlers of commands must not use it, so that its
+// verdicts can change without changing a replay.
+type Validator interface {
+	// Compile returns a fault that points to /schema unless the schema is valid and within the limits.
+	Compile(s Schema) *fault.Fault
+	// Validate returns at most MaxErrors violations, with pointers that begin with /data and the keyword as their code.
+	// It returns a fault if the schema does not compile, or evaluation-limit if the budget ends before the verdict.
+	Validate(s Schema, data canon.Value, budget *Budget) ([]fault.Item, *fault.Fault)
+}
+
+// Needs is the Spec.Needs of operations that use the Validator.
+var Needs = []op.Service{op.ServiceOf[Validator]()}
+
+// MaxErrors limits the violations that are reported for one object.
+const MaxErrors = 50
+
+// Schema is a JSON Schema in canonical form, with its SHA-256.
+type Schema struct {
+	Text          []byte
+	Digest        [sha256.Size]byte
+	AssertFormats bool
+}
+
+// NewSchema returns the schema with a canonical text. Empty formats are asserted.
+func NewSchema(text []byte, formats string) Schema {
+	return Schema{Text: text, Digest: sha256.Sum256(text), AssertFormats: formats != FormatsAnnotate}
+}
+
+func (c *Contract) schema() Schema {
+	return Schema{Text: c.Schema, Digest: c.Digest, AssertFormats: c.Formats != FormatsAnnotate}
+}
+
+// Steps is the budget of one validation, and sharedSteps that of all validations of a call. A step takes at most 50 ns.
+const (
+	Steps       = 2_000_000
+	sharedSteps = 5 * Steps
+)
+
+// Budget counts the steps of all validations of one call. The zero value is a full budget.
+type Budget struct {
+	spent    int
+	compiled map[[sha256.Size]byte]bool
+}
+
+// Available returns the steps that the next validation may take.
+func (b *Budget) Available() int { return min(Steps, sharedSteps-b.spent) }
+
+// Spend counts steps.
+func (b *Budget) Spend(steps int) { b.spent += steps }
+
+// SpendOnce counts the steps of compiling a schema, unless the budget has counted them. They count also if the node has
+// cached the schema, so that all nodes answer alike.
+func (b *Budget) SpendOnce(s Schema, steps int) {
+	if b.compiled[s.Digest] {
+		return
+	}
+	if b.compiled == nil {
+		b.compiled = map[[sha256.Size]byte]bool{}
+	}
+	b.compiled[s.Digest] = true
+	b.Spend(steps)
+}
+
+// Enforce validates the data of an object. It returns the fault for the first contract in mode enforce that the data does not
+// satisfy, or else a warning about the first one in mode warn.
+func Enforce(val Validator, all []*Contract, data op.JSON, budget *Budget) (warning string, _ *fault.Fault) {
+	if len(all) == 0 {
+		return "", nil
+	}
+	parsed, f := canon.Parse(data)
+	if f != nil {
+		return "", f
+	}
+	for _, c := range all {
+		errors, f := val.Validate(c.schema(), parsed, budget)
+		if f == nil && len(errors) > 0 {
+			f = c.violated(errors)
+		}
+		switch {
+		case f == nil:
+		case c.Mode == ModeEnforce:
+			return "", f.With("contract_id", string(c.ID)).With("contract_version", c.Version)
+		case warning == "":
+			warning = f.Detail
+		}
+	}
+	return warning, nil
+}
+
+func (c *Contract) violated(errors []fault.Item) *fault.Fault {
+	more := ""
+	if len(errors) > 1 {
+		more = fmt.Sprintf(" (and %d more)", len(errors)-1)
+	}
+	f := fault.New(fault.ValidationFailed, "the data does not satisfy version %d of the contract of its type: %s %s%s", c.Version, errors[0].Pointer, errors[0].Detail, more)
+	f.Items = errors
+	return f
+}
