@@ -1,0 +1,119 @@
+package search
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/fault"
+)
+
+// Path names a member of an object: Data followed by names, or one of Properties.
+type Path []string
+
+// Data is the first name of a path into the data.
+const Data = "data"
+
+// Properties are the paths outside of the data.
+var Properties = []string{"id", "type", "owner_id", "version", "created_at", "updated_at", "created_by"}
+
+// maxNames is the maximum number of names in a path.
+const maxNames = 8
+
+// ParsePath parses a path. pointer is its location in the input, for the fault.
+func ParsePath(text, pointer string) (Path, *fault.Fault) {
+	s := newScanner(text, pointer)
+	p := s.path()
+	s.end("write one path, such as data.status; put a name with other characters than letters, digits and _ in backquotes")
+	return p, s.fault
+}
+
+// path scans a path.
+func (s *scanner) path() Path {
+	start := s.skipSpace()
+	p := Path{s.name()}
+	for s.fault == nil && s.peek() == '.' {
+		s.at++
+		p = append(p, s.name())
+	}
+	switch {
+	case s.fault != nil, len(p) == 1 && slices.Contains(Properties, p[0]):
+	case len(p) > maxNames:
+		s.fail(start, "a path has at most 8 names")
+	case len(p) == 1 && p[0] == Data:
+		s.fail(start, "name a member of the data, such as data.status")
+	case p[0] != Data:
+		s.fail(start, "a path is one of "+strings.Join(Properties, ", ")+", or begins with data; write "+p.suggestion())
+	}
+	return p
+}
+
+// suggestion returns the path that was probably meant.
+func (p Path) suggestion() string {
+	const longest = 64
+	if first := strings.ToLower(p[0]); first == Data && len(p) > 1 || len(p) == 1 && slices.Contains(Properties, first) {
+		p = append(Path{first}, p[1:]...)
+	} else {
+		p = append(Path{Data}, p...)
+	}
+	if text := p.String(); len(text) <= longest {
+		return text
+	}
+	return "data.NAME"
+}
+
+// name scans a name, which may be in backquotes.
+func (s *scanner) name() string {
+	if s.peek() == '`' {
+		return s.quoted("the name has no closing backquote; add `")
+	}
+	name := s.word()
+	if name == "" {
+		s.fail(s.at, "expected a path, such as data.status; put a name with other characters than letters, digits and _ in backquotes")
+	}
+	return name
+}
+
+// String returns the path in the form that ParsePath reads.
+func (p Path) String() string {
+	names := slices.Clone(p)
+	for i, name := range names {
+		if name == "" || strings.ContainsFunc(name, func(r rune) bool { return !inName(r) }) {
+			names[i] = "`" + strings.ReplaceAll(name, "`", "``") + "`"
+		}
+	}
+	return strings.Join(names, ".")
+}
+
+// InData reports whether the path leads into the data.
+func (p Path) InData() bool { return p[0] == Data }
+
+// Lookup returns the value at a path that leads into data. If the path meets a list, the value is the list of the values in its elements.
+func (p Path) Lookup(data canon.Value) Value {
+	for i, name := range p[1:] {
+		if data.Kind == canon.Array {
+			return listOf(appendElements(nil, data, p[1+i:]))
+		}
+		data, _ = data.Get(name)
+	}
+	if data.Kind == canon.Array {
+		return listOf(appendElements(nil, data, nil))
+	}
+	return ValueOf(data)
+}
+
+func appendElements(all []Value, v canon.Value, names []string) []Value {
+	switch {
+	case v.Kind == canon.Array && len(v.Elems) == 0:
+		return append(all, nil)
+	case v.Kind == canon.Array:
+		for _, e := range v.Elems {
+			all = appendElements(all, e, names)
+		}
+		return all
+	case len(names) == 0:
+		return append(all, ValueOf(v))
+	}
+	member, _ := v.Get(names[0])
+	return appendElements(all, member, names[1:])
+}

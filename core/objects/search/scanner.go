@@ -1,0 +1,99 @@
+package search
+
+import (
+	"fmt"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/weir-store/weir/core/fault"
+)
+
+// scanner reads a filter, an order or a path. It keeps the first error, and is at the end of the text from then on.
+type scanner struct {
+	text    string
+	at      int
+	pointer string
+	fault   *fault.Fault
+}
+
+func newScanner(text, pointer string) *scanner { return &scanner{text: text, pointer: pointer} }
+
+// fail records an error at a byte of the text. The fault counts characters, from 1.
+func (s *scanner) fail(at int, problem string) {
+	if s.fault == nil {
+		position := utf8.RuneCountInString(s.text[:at]) + 1
+		detail := fmt.Sprintf("at position %d: %s", position, problem)
+		s.fault = fault.New(fault.ValidationFailed, "%s is invalid %s", strings.TrimPrefix(s.pointer, "/"), detail).
+			At(fault.Item{Pointer: s.pointer, Code: "syntax", Detail: detail}).With("position", int64(position))
+	}
+	s.at = len(s.text)
+}
+
+// peek returns the next byte, or 0 at the end.
+func (s *scanner) peek() byte {
+	if s.at == len(s.text) {
+		return 0
+	}
+	return s.text[s.at]
+}
+
+// skipSpace returns the position after any white space.
+func (s *scanner) skipSpace() int {
+	s.run(unicode.IsSpace)
+	return s.at
+}
+
+// run scans the characters for which in returns true.
+func (s *scanner) run(in func(rune) bool) string {
+	rest := s.text[s.at:]
+	run := rest[:len(rest)-len(strings.TrimLeftFunc(rest, in))]
+	s.at += len(run)
+	return run
+}
+
+func inName(r rune) bool {
+	return r == '_' || unicode.IsLetter(r) || unicode.IsDigit(r) || unicode.IsMark(r)
+}
+
+func (s *scanner) word() string { return s.run(inName) }
+
+// take scans a symbol if it is next.
+func (s *scanner) take(symbol string) bool {
+	found := strings.HasPrefix(s.text[s.skipSpace():], symbol)
+	if found {
+		s.at += len(symbol)
+	}
+	return found
+}
+
+// keyword scans a word in any case if it is next.
+func (s *scanner) keyword(word string) bool {
+	start := s.skipSpace()
+	found := strings.EqualFold(s.word(), word) && s.peek() != '.'
+	if !found {
+		s.at = start
+	}
+	return found
+}
+
+// quoted scans a text between two of the next character, in which that character is doubled.
+func (s *scanner) quoted(unclosed string) string {
+	start, quote := s.at, s.text[s.at:s.at+1]
+	for s.peek() == quote[0] {
+		n := strings.Index(s.text[s.at+1:], quote)
+		if n < 0 {
+			s.fail(start, unclosed)
+			return ""
+		}
+		s.at += n + 2
+	}
+	return strings.ReplaceAll(s.text[start+1:s.at-1], quote+quote, quote)
+}
+
+// end fails unless the text has ended.
+func (s *scanner) end(problem string) {
+	if s.skipSpace() < len(s.text) {
+		s.fail(s.at, problem)
+	}
+}
