@@ -4,6 +4,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -99,7 +100,8 @@ func (m *Machine) storeResult(tx *state.Tx, c *entry.Command, out *entry.Outcome
 	put := results.Put
 	if tx.Head().Format >= sinceDaily {
 		put = dailyResults.Insert
-		if known && o.Rebuild != nil {
+		// A warning from the basis cannot be rebuilt.
+		if known && o.Rebuild != nil && (len(c.Basis) == 0 || canon.Peek(out.Outputs[0], "warning") == nil) {
 			first.Entity = op.OutputID(out.Outputs[0])
 			m.fresh[out.Revision] = out.Outputs
 			put(tx, first)

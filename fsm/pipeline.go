@@ -35,8 +35,7 @@ func (m *Machine) run(b *state.Batch, c *entry.Command) (out entry.Outcome, err 
 		r.action, r.target, r.denied = claim.DeniedAction()
 		return m.reject(b, c, caller, r)
 	}
-	otx := op.NewTx(tx, caller, m.sight, c.Trace, c.IfMatch)
-	otx.Catalog = m.catalog.At(tx.Head().Format)
+	otx := m.newTx(tx, c, caller)
 	if out, done, err := m.replayed(b, otx, c); done || err != nil {
 		tx.Drop()
 		return out, err
@@ -81,6 +80,13 @@ func (m *Machine) run(b *state.Batch, c *entry.Command) (out entry.Outcome, err 
 	return out, nil
 }
 
+// newTx returns the context in which the items of a command run.
+func (m *Machine) newTx(tx *state.Tx, c *entry.Command, caller op.Caller) *op.Tx {
+	otx := op.NewTx(tx, caller, m.sight, c.Trace, c.IfMatch)
+	otx.Catalog, otx.Basis = m.catalog.At(tx.Head().Format), c.Basis
+	return otx
+}
+
 // caller authenticates the sender of a command as of its position in the log. A single public
 // command may have no principal.
 func (m *Machine) caller(tx *state.Tx, c *entry.Command, claim impersonation.Claim) (op.Caller, *fault.Fault) {
@@ -120,6 +126,9 @@ func (m *Machine) runItems(tx *op.Tx, c *entry.Command) ([][]byte, *rejection, e
 	outputs := make([][]byte, 0, len(c.Items))
 	for i := range c.Items {
 		out, refused, err := m.runItem(tx, &c.Items[i], outputs)
+		if tx.Outdated {
+			return nil, &rejection{fault: op.OutdatedBasis()}, nil
+		}
 		if err != nil {
 			return nil, nil, err
 		}

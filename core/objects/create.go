@@ -1,6 +1,8 @@
 package objects
 
 import (
+	"slices"
+
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/registry"
@@ -22,13 +24,14 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Object]{
 	Summary: "Create an object that only you can see.",
 	Doc: "The object belongs to the organization in the header Weir-Org, or to the organization of your API key. Without either, it belongs to your only " +
 		"organization if that has owns_objects, else to none.",
-	Route:   "POST /v1/objects",
-	Status:  201,
-	Access:  op.On(op.Anyone("create"), func(in CreateInput) op.Target { return op.NewObject(in.Type) }).Impersonable(),
-	Faults:  createFaults,
-	Example: CreateInput{Type: "note", Data: op.JSON(`{"title":"draft"}`)},
-	Result:  example,
-	Undo:    op.Reversible("delete the object with object.delete"),
+	Route:      "POST /v1/objects",
+	Status:     201,
+	Access:     op.On(op.Anyone("create"), func(in CreateInput) op.Target { return op.NewObject(in.Type) }).Impersonable(),
+	Faults:     createFaults,
+	Example:    CreateInput{Type: "note", Data: op.JSON(`{"title":"draft"}`)},
+	Result:     example,
+	Undo:       op.Reversible("delete the object with object.delete"),
+	NeedsBasis: func(v *op.View, in any) bool { return CheckedNew(v)(in.(CreateInput).Type) },
 	Rebuild: func(v *op.View, id urn.ID) Object {
 		o := rebuild(v, id)
 		if t, ok := FindType(v, o.Type); ok {
@@ -39,7 +42,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Object]{
 }, func(tx *op.Tx, in CreateInput) (Object, error) { return create(tx, in, &typeLimit{}) })
 
 // createFaults are the faults of new objects.
-var createFaults = []fault.Code{fault.PreconditionFailed, fault.TenantContextMissing, fault.OrgNotActive, fault.ScopeFrozen}
+var createFaults = []fault.Code{fault.PreconditionFailed, fault.TenantContextMissing, fault.OrgNotActive, fault.ScopeFrozen, fault.AlreadyExists}
 
 func create(tx *op.Tx, in CreateInput, n *typeLimit) (Object, error) {
 	org, err := tx.OrgOfNew()
@@ -68,9 +71,7 @@ func create(tx *op.Tx, in CreateInput, n *typeLimit) (Object, error) {
 	x := h.append(tx, in.Data, reason, OriginWrite)
 	headers.Insert(tx.Tx, h)
 	record(tx, "create", h, nil, newAuditState(h, x))
-	out := newObject(tx.View(), h, x)
-	out.Warning = warning
-	return out, nil
+	return h.written(tx, x, warning)
 }
 
 // CreateManyInput lists the objects to create.
@@ -96,6 +97,10 @@ var CreateMany = op.NewCommand(Ops, op.Spec[CreateManyInput, CreateManyOutput]{
 	Example: CreateManyInput{Items: []CreateInput{{Type: "note", Data: op.JSON(`{"title":"draft"}`)}}},
 	Result:  CreateManyOutput{Items: []Object{example}},
 	Undo:    op.Reversible("delete the objects with object.delete"),
+	NeedsBasis: func(v *op.View, in any) bool {
+		checked := CheckedNew(v)
+		return slices.ContainsFunc(in.(CreateManyInput).Items, func(item CreateInput) bool { return checked(item.Type) })
+	},
 }, func(tx *op.Tx, in CreateManyInput) (CreateManyOutput, error) {
 	out := CreateManyOutput{Items: make([]Object, len(in.Items))}
 	n := &typeLimit{}

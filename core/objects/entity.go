@@ -107,7 +107,13 @@ func revert(tx *op.Tx, id urn.ID, past state.View, owner bool) error {
 	if moves {
 		h.OwnerID, h.OfferedBy = was.OwnerID, consent.Reoffered(tx, was.OwnerID, h.OrgID)
 	}
+	changes := changed || was.Lifecycle != h.Lifecycle
 	h.returnTo(tx, was.Lifecycle, data, changed)
+	if changes {
+		if err := h.checkAgain(tx, data); err != nil {
+			return err
+		}
+	}
 	if moves {
 		return tx.Guarded(Transfer.Operation, TransferInput{ID: h.ID, OwnerID: h.OwnerID})
 	}

@@ -28,13 +28,14 @@ var Patch = op.NewCommand(Ops, op.Spec[PatchInput, Object]{
 		"It cannot set a member to null; use object.update for that.",
 	Route:           "PATCH /v1/objects/{id}",
 	Access:          op.May("update", op.Write, func(in PatchInput) op.Target { return op.Object(in.ID) }).Impersonable(),
-	Faults:          []fault.Code{fault.NotFound, fault.PermissionDenied, fault.IsolationViolation, fault.VersionConflict, fault.PreconditionRequired, fault.PayloadTooLarge, fault.LimitExceeded, fault.ImportedObject},
+	Faults:          []fault.Code{fault.NotFound, fault.PermissionDenied, fault.IsolationViolation, fault.VersionConflict, fault.PreconditionRequired, fault.PayloadTooLarge, fault.LimitExceeded, fault.ImportedObject, fault.AlreadyExists},
 	Example:         PatchInput{ID: sample.Object, Version: 1, Patch: op.JSON(`{"title":"final"}`)},
 	Result:          example,
 	Undo:            op.Reversible("update the object with the data of the previous version"),
 	Versioned:       true,
 	ReplacesContent: true,
 	Rebuild:         rebuild,
+	NeedsBasis:      func(v *op.View, in any) bool { return Checked(v, in.(PatchInput).ID) },
 }, func(tx *op.Tx, in PatchInput) (Object, error) {
 	return change(tx, UpdateInput{ID: in.ID, Reason: in.Reason, Version: in.Version}, func(content op.JSON) (op.JSON, error) {
 		patch, f := canon.Parse(in.Patch)

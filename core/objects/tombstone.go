@@ -180,13 +180,14 @@ var Restore = op.NewCommand(Ops, op.Spec[RestoreInput, Object]{
 	Summary: "Restore a deleted object.",
 	Doc: "For the owner, the owners of the object's organization, and the principal that deleted the object if it still has the admin level. " +
 		"If the owner is archived, also for cluster administrators. The response has content only for callers that can read the object.",
-	Route:     "POST /v1/objects/{id}/restore",
-	Access:    op.May("restore", op.Admin, func(in RestoreInput) op.Target { return op.Object(in.ID) }).Impersonable(),
-	Faults:    []fault.Code{fault.NotFound, fault.IsolationViolation, fault.VersionConflict, fault.PreconditionRequired, fault.ImportedObject},
-	Example:   RestoreInput{ID: sample.Object},
-	Result:    example,
-	Undo:      op.Reversible("object.delete"),
-	Versioned: true,
+	Route:      "POST /v1/objects/{id}/restore",
+	Access:     op.May("restore", op.Admin, func(in RestoreInput) op.Target { return op.Object(in.ID) }).Impersonable(),
+	Faults:     []fault.Code{fault.NotFound, fault.IsolationViolation, fault.VersionConflict, fault.PreconditionRequired, fault.ImportedObject, fault.AlreadyExists},
+	Example:    RestoreInput{ID: sample.Object},
+	Result:     example,
+	Undo:       op.Reversible("object.delete"),
+	NeedsBasis: func(v *op.View, in any) bool { return Checked(v, in.(RestoreInput).ID) },
+	Versioned:  true,
 }, func(tx *op.Tx, in RestoreInput) (Object, error) {
 	h, ok := Find(tx, in.ID)
 	if !ok {
@@ -208,6 +209,9 @@ var Restore = op.NewCommand(Ops, op.Spec[RestoreInput, Object]{
 	before := newAuditState(h, last)
 	x := h.restore(tx, last.Body.Bytes, in.Reason)
 	record(tx, "rollback", h, before, newAuditState(h, x))
+	if err := h.checkAgain(tx, x.Body.Bytes); err != nil {
+		return Object{}, err
+	}
 	out := newObject(tx.View(), h, x)
 	if !tx.Decide("read", op.Read, op.Object(h.ID)).Allowed {
 		out.Data = nil

@@ -85,9 +85,12 @@ func (h *Header) SetOwner(tx *op.Tx, owner urn.ID) {
 	h.give(tx, func() { h.OwnerID, h.OfferedBy = owner, consent.OfferedBy(tx, owner, h.OrgID) })
 }
 
-// SetOrg gives an object to an organization, to which it then belongs permanently.
-func (h *Header) SetOrg(tx *op.Tx, org urn.ID) {
-	h.give(tx, func() { h.OrgID = org })
+// SetOrg gives an object to an organization, to which it then belongs permanently. After an error nothing is written.
+func (h *Header) SetOrg(tx *op.Tx, org urn.ID) error {
+	return tx.Attempt(func() error {
+		h.give(tx, func() { h.OrgID = org })
+		return h.checkAgain(tx, current(tx, h).Body.Bytes)
+	})
 }
 
 // give stores a change of the rights to an object, and records it.

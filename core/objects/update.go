@@ -21,13 +21,14 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Object]{
 	Summary:         "Replace the content of an object with a new version.",
 	Route:           "PUT /v1/objects/{id}",
 	Access:          op.May("update", op.Write, func(in UpdateInput) op.Target { return op.Object(in.ID) }).Impersonable(),
-	Faults:          []fault.Code{fault.NotFound, fault.IsolationViolation, fault.VersionConflict, fault.PreconditionRequired, fault.ImportedObject},
+	Faults:          []fault.Code{fault.NotFound, fault.IsolationViolation, fault.VersionConflict, fault.PreconditionRequired, fault.ImportedObject, fault.AlreadyExists},
 	Example:         UpdateInput{ID: sample.Object, Version: 1, Data: op.JSON(`{"title":"final"}`)},
 	Result:          example,
 	Undo:            op.Reversible("update the object with the data of the previous version"),
 	Versioned:       true,
 	ReplacesContent: true,
 	Rebuild:         rebuild,
+	NeedsBasis:      func(v *op.View, in any) bool { return Checked(v, in.(UpdateInput).ID) },
 }, func(tx *op.Tx, in UpdateInput) (Object, error) {
 	return change(tx, in, nil)
 })
@@ -60,5 +61,16 @@ func change(tx *op.Tx, in UpdateInput, patch func(content op.JSON) (op.JSON, err
 	x := h.append(tx, in.Data, in.Reason, OriginWrite)
 	headers.Put(tx.Tx, h)
 	record(tx, "update", h, before, newAuditState(h, x))
-	return newObject(tx.View(), h, x), nil
+	return h.written(tx, x, "")
+}
+
+// written checks a version with new content, and returns the object for the response.
+func (h *Header) written(tx *op.Tx, x *Version, warning string) (Object, error) {
+	c := Changed{Header: h, Content: x.Body.Bytes, Written: true, Warning: warning}
+	if err := c.check(tx); err != nil {
+		return Object{}, err
+	}
+	out := newObject(tx.View(), h, x)
+	out.Warning = c.Warning
+	return out, nil
 }

@@ -136,6 +136,10 @@ type Tx struct {
 	// Offer is the member offer of the input: the grants of the command need the consent of their receivers, even if a
 	// host or a cluster administrator makes them.
 	Offer bool
+	// Basis has the answers for Ask. Rehearsal is nil when the log is applied. Outdated reports that an answer was missing.
+	Basis     Basis
+	Rehearsal *Rehearsal
+	Outdated  bool
 	// ifMatch is the version in the caller's If-Match header; 0 if absent.
 	ifMatch   uint64
 	operation string

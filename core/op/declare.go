@@ -101,6 +101,12 @@ type Spec[In, Out any] struct {
 	Prepare func(env Env, in *In) (secret string, err error)
 	// Needs lists the services of the node that Prepare, Disclosure or the handler of a query uses.
 	Needs []Service
+	// NeedsBasis predicts whether the handler will call Tx.Ask for an input of type In, so that the receiving node rehearses
+	// the command at once. Without it, or if it is wrong, the log rejects the first attempt.
+	NeedsBasis func(v *View, in any) bool
+	// SeparateItems marks a command whose member items has parts that fail separately. The receiving node removes invalid items
+	// and those with a secret, and lists them in the prepared member refused, a []RefusedItem.
+	SeparateItems bool
 	// Screen checks a command on the receiving node against a confirmed state, with the input in
 	// the form in which it would be logged. Calls without a credential that it rejects never enter
 	// the log, so that unauthenticated callers cannot fill it. The same holds for authenticated
@@ -187,6 +193,9 @@ type Operation struct {
 	// Templates, OneClick, ReplacesContent and Inbound are as in Set and Spec.
 	Templates, OneClick, ReplacesContent bool
 	Inbound                              func(v *View, in any) (owner urn.ID, message JSON)
+	// NeedsBasis and SeparateItems are as in Spec.
+	NeedsBasis    func(v *View, in any) bool
+	SeparateItems bool
 	// Prepares reports whether the operation has a Prepare function.
 	Prepares bool
 	// Needs lists the services of the node that Prepare or the handler of a query uses.
@@ -383,6 +392,7 @@ func declare(set *Set, kind Kind, typed typedSpec) *Operation {
 		Cacheable: s.Cacheable, Cost: cmp.Or(s.Cost, 1), Deprecated: s.Deprecated, Signed: s.Signed, ShortKeys: s.ShortKeys, Needs: s.Needs,
 		IgnoresImpersonation: set.IgnoresImpersonation, credentials: set.Credentials, inOrgs: set.InOrgs,
 		Templates: set.Templates, OneClick: s.OneClick, ReplacesContent: s.ReplacesContent, Inbound: s.Inbound,
+		NeedsBasis: s.NeedsBasis, SeparateItems: s.SeparateItems,
 		Prepares: s.Prepare != nil, Secret: s.Assemble != nil, Screen: s.Screen, spec: s, typed: typed,
 	}
 	setAccess(o, s.Access)

@@ -3,6 +3,7 @@ package op
 import (
 	"reflect"
 	"strconv"
+	"strings"
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
@@ -59,15 +60,19 @@ func CheckReferences(o *Operation, in canon.Value, position int) (canon.Value, *
 // placeholderID returns a well-formed id that does not exist. A field without prefixes accepts the
 // digits alone.
 func placeholderID(f *Field) string {
-	const digits = "00000000000070008000000000000000"
 	switch {
 	case len(f.Prefixes) == 0:
-		return digits
+		return placeholderDigits
 	case f.Prefixes[0] == "principal":
-		return "usr_" + digits
+		return "usr_" + placeholderDigits
 	}
-	return f.Prefixes[0] + "_" + digits
+	return f.Prefixes[0] + "_" + placeholderDigits
 }
+
+const placeholderDigits = "00000000000070008000000000000000"
+
+// IsPlaceholder reports whether CheckReferences has put an id in the place of a reference.
+func IsPlaceholder(id urn.ID) bool { return strings.HasSuffix(string(id), placeholderDigits) }
 
 func badReference(at, why string) *fault.Fault {
 	return fault.New(fault.ValidationFailed, "a $result reference %s", why).

@@ -1,6 +1,7 @@
 package entry
 
 import (
+	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -17,6 +18,9 @@ func (c *Command) size() int {
 	}
 	for i := range c.Items {
 		n += 32 + len(c.Items[i].Op) + len(c.Items[i].Input)
+	}
+	for i := range c.Basis {
+		n += 48 + len(c.Basis[i].Value)
 	}
 	return n
 }
@@ -66,7 +70,26 @@ func (c *Command) append(b []byte) []byte {
 	if c.Unscanned != 0 {
 		w.Uint(15, c.Unscanned)
 	}
+	c.appendBasis(&w)
 	return w.Encoded
+}
+
+func (c *Command) appendBasis(w *state.MemberWriter) {
+	if len(c.Basis) == 0 {
+		return
+	}
+	w.Array(16, len(c.Basis))
+	for i := range c.Basis {
+		a, answer := &c.Basis[i], state.NewMemberWriter(w.Encoded)
+		answer.Bytes(1, a.Question[:])
+		if len(a.Value) > 0 {
+			answer.Bytes(2, a.Value)
+		}
+		if a.Refused {
+			answer.True(3)
+		}
+		w.Encoded = answer.Encoded
+	}
 }
 
 func (c *Command) appendItems(w *state.MemberWriter) {
@@ -156,9 +179,29 @@ func (c *Command) readLater(number uint64, r *state.MemberReader) {
 		c.Impersonation = urn.ID(r.Text())
 	case 15:
 		c.Unscanned = r.Uint()
+	case 16:
+		c.Basis = make(op.Basis, r.Array())
+		for i := range c.Basis {
+			readAnswer(r, &c.Basis[i])
+		}
 	default:
 		r.Fail()
 	}
+}
+
+func readAnswer(r *state.MemberReader, a *op.Answer) {
+	r.Fields(func(number uint64) {
+		switch number {
+		case 1:
+			a.Question = r.Hash()
+		case 2:
+			a.Value = r.Bytes()
+		case 3:
+			a.Refused = r.True()
+		default:
+			r.Fail()
+		}
+	})
 }
 
 func (c *Command) readTrace(r *state.MemberReader) {

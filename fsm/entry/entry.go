@@ -54,6 +54,8 @@ type Command struct {
 	// Unscanned is the number of the first fingerprint of a secret that the receiving node did not look for. The leader does
 	// not propose the command if that fingerprint exists. It is 0 if no check is needed, and does not affect the state.
 	Unscanned uint64 `cbor:"15,keyasint,omitempty"`
+	// Basis has the results that the receiving node computed for the command. It needs feature level 11.
+	Basis op.Basis `cbor:"16,keyasint,omitempty"`
 }
 
 // Operation returns the name of the operation.

@@ -53,10 +53,15 @@ func (n *environment) published(ctx context.Context, call *op.Call, caller *op.C
 		return err
 	}
 	defer s.close()
+	fn(n.view(s, call, caller))
+	return nil
+}
+
+// view returns a state as a caller sees it, with the services of this node.
+func (n *environment) view(s *openState, call *op.Call, caller *op.Caller) *op.View {
 	v := s.viewFor(*caller, call.Trace)
 	v.AuditIndex, v.Sealer, v.Services = n.index, n, n.services
-	fn(op.NewView(v, nil))
-	return nil
+	return op.NewView(v, nil)
 }
 
 // Context implements op.Env.

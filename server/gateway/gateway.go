@@ -4,6 +4,7 @@
 //	authenticate  find the caller by the credentials of the call
 //	charge        take the cost of the call from the rate limits of the caller
 //	validate      check the input; for a command, refuse secrets (leaks.go) and build the log entry
+//	rehearse      compute what the state machine must not, such as the verdict of a schema
 //	authorize     reject what the caller may not do
 //	propose       have the Raft log apply the command
 //	reply         turn the outcome into what the caller sees
@@ -32,6 +33,7 @@ import (
 	"github.com/weir-store/weir/core/secrets/fingerprint"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/server/ratelimit"
 	"github.com/weir-store/weir/server/seal"
 	"github.com/weir-store/weir/server/secretscan"
@@ -148,6 +150,7 @@ type Gateway struct {
 	authenticator *authenticator
 	limiter       *rateLimiter
 	validator     *validator
+	rehearser     *rehearser
 	authorizer    *authorizer
 	proposer      *proposer
 	lease         *lease
@@ -194,6 +197,7 @@ func New(c Config) *Gateway {
 		before: c.Before, externalActions: c.ExternalActions, clock: c.Clock,
 	})
 	g.validator = newValidator(c.Catalog, available, environment, newLeakScanner(scanner, environment, g.traces, g.authorizer))
+	g.rehearser = &rehearser{environment: environment, turns: &turns{queues: map[urn.ID]*turnQueue{}}}
 	g.replies = newReplyBuilder(c.Log, g.states, g.sealer)
 	g.discloser = newDiscloser(environment, g.traces, c.Logger)
 	g.queries = newQueryRunner(queryConfig{
@@ -274,20 +278,38 @@ func (g *Gateway) runCommand(ctx context.Context, call *op.Call) (*op.Reply, err
 	if err != nil {
 		return nil, err
 	}
+	rehearsals := rehearsals{rehearser: g.rehearser, call: call, caller: caller}
+	defer rehearsals.end()
+	var c *command
 	for attempt := 1; ; attempt++ {
-		c, err := g.validator.command(ctx, call, caller)
+		if c == nil {
+			if c, err = g.validator.command(ctx, call, caller); err != nil {
+				return nil, g.wrongSecrets.charge(err, call.Address)
+			}
+			if c.ops[0].Waiting != nil && !c.entry.Batch {
+				return g.LongPolls.run(ctx, call, caller, c)
+			}
+			if attempt == 1 { // later ones follow a read round
+				c.entry.Unscanned = c.unscanned
+			}
+		}
+		changed, err := rehearsals.setBasis(ctx, c)
 		if err != nil {
-			return nil, g.wrongSecrets.charge(err, call.Address)
-		}
-		if c.ops[0].Waiting != nil && !c.entry.Batch {
-			return g.LongPolls.run(ctx, call, caller, c)
-		}
-		if attempt == 1 { // later ones follow a read round
-			c.entry.Unscanned = c.unscanned
+			return nil, err
 		}
 		reply, err := g.commit(ctx, call, caller, c)
-		if !keys.IsOutdated(err) || attempt == maxAttempts {
+		switch {
+		case op.IsOutdatedBasis(err):
+			if rehearsals.outdated = true; changed {
+				attempt = 1 // another command has made progress, so only the deadline ends the attempts
+			}
+		case keys.IsOutdated(err):
+			c = nil
+		default:
 			return reply, err
+		}
+		if attempt == maxAttempts {
+			return nil, err
 		}
 		if err := g.config.Log.Confirm(ctx); err != nil {
 			return nil, err
@@ -295,7 +317,8 @@ func (g *Gateway) runCommand(ctx context.Context, call *op.Call) (*op.Reply, err
 	}
 }
 
-// maxAttempts bounds how often a command is prepared, if another node stored a data key or a secret first.
+// maxAttempts bounds how often a command is prepared, if another node stored a data key or a secret first, and how often the
+// same basis is proposed.
 const maxAttempts = 8
 
 // commit takes a validated command through the remaining stages.

@@ -23,6 +23,8 @@ type command struct {
 	ops   []*op.Operation
 	// inputs are the inputs as the caller sent them, and logged those in entry.
 	inputs, logged []canon.Value
+	// prepared are the typed inputs, with placeholders for references.
+	prepared []any
 	// oneTime are the one-time secrets for the reply, one for each operation; "" if it
 	// has none.
 	oneTime []string
@@ -55,7 +57,7 @@ func (v *validator) command(ctx context.Context, call *op.Call, caller op.Caller
 			Actor: caller.Actor(), Impersonator: caller.Host, Credential: caller.Credential, Rotation: caller.Rotation,
 			IfMatch: call.IfMatch, Batch: batch, Items: make([]entry.Item, n),
 		},
-		ops: make([]*op.Operation, n), inputs: make([]canon.Value, n), logged: make([]canon.Value, n), oneTime: make([]string, n),
+		ops: make([]*op.Operation, n), inputs: make([]canon.Value, n), logged: make([]canon.Value, n), prepared: make([]any, n), oneTime: make([]string, n),
 	}
 	if caller.Impersonation != nil {
 		c.entry.Impersonation = caller.Impersonation.ID
@@ -143,7 +145,7 @@ func (v *validator) operation(ctx context.Context, call *op.Call, caller *op.Cal
 	if err != nil {
 		return err
 	}
-	c.ops[i], c.inputs[i], c.logged[i], c.oneTime[i] = o, input, logged, oneTime
+	c.ops[i], c.inputs[i], c.logged[i], c.prepared[i], c.oneTime[i] = o, input, logged, prepared, oneTime
 	if newest := o.Input.Newest(logged); newest != nil {
 		return v.available.checkLevel(ctx, newest.Name+" of "+o.Name, newest.Since)
 	}

@@ -34,6 +34,7 @@ var Adopt = op.NewCommand(Ops, op.Spec[AdoptInput, op.Page[ObjectOutcome]]{
 	Access: op.May(actionTransfer, op.Read, func(in AdoptInput) op.Target { return op.Scope(in.ID) }),
 	Faults: []fault.Code{
 		fault.NotFound, fault.PermissionDenied, fault.OrgMismatch, fault.OrgNotActive, fault.ScopeFrozen, fault.InvalidCursor, fault.ValidationFailed, fault.ImportedObject,
+		fault.AlreadyExists,
 	},
 	Example:  AdoptInput{ID: sample.Org, ObjectIDs: []urn.ID{sample.Object}},
 	Result:   op.NewPage([]ObjectOutcome{{ObjectID: sample.Object, Changed: true}}, ""),
@@ -158,8 +159,7 @@ func (a *adoption) adopt(object *objects.Header) error {
 	if err := a.tx.CheckRules(actionTransfer, op.Object(object.ID)); err != nil {
 		return err
 	}
-	object.SetOrg(a.tx, a.org.ID)
-	return nil
+	return object.SetOrg(a.tx, a.org.ID)
 }
 
 // checkShares returns an error if an object is shared into a scope outside the organization, whose

@@ -1,0 +1,93 @@
+package objects
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// Check is a condition that a higher layer adds to the changes of objects, such as a contract.
+type Check struct {
+	// Order is the position among the checks, lowest first. Results of commands depend on it, so it must not change.
+	Order int
+	// Applies reports whether the check concerns the objects of a type in an organization, or personal ones if org is
+	// empty. It is called for every write, so it should read one or two cached rows.
+	Applies func(v state.View, typ string, org urn.ID) bool
+	// Run checks a change, with op.Tx.Ask for whatever replicas must not compute. It may write rows. An error undoes the
+	// change.
+	Run func(tx *op.Tx, c *Changed) error
+}
+
+// Changed describes an active object that was just created, updated, restored, rolled back or given to an organization.
+// Deletions are reported by OnDelete. The copies of connectors are not checked.
+type Changed struct {
+	Header *Header
+	// Content is the stored content of the newest version.
+	Content op.JSON
+	// Written reports that the content is new, rather than that of an earlier version.
+	Written bool
+	// Warning is returned to the caller.
+	Warning string
+}
+
+// Warn adds a sentence to the warning.
+func (c *Changed) Warn(text string) {
+	if c.Warning != "" && text != "" {
+		c.Warning += "; "
+	}
+	c.Warning += text
+}
+
+var checks []Check
+
+// OnChange registers a check. Call it only to initialize package variables.
+func OnChange(c Check) Check {
+	checks = append(checks, c)
+	slices.SortFunc(checks, func(a, b Check) int { return cmp.Compare(a.Order, b.Order) })
+	return c
+}
+
+// check runs the checks that apply to a change.
+func (c *Changed) check(tx *op.Tx) error {
+	for i := range checks {
+		if checks[i].Applies(tx, c.Header.Type, c.Header.OrgID) {
+			if err := checks[i].Run(tx, c); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// checkAgain runs the checks for content that the object has had before.
+func (h *Header) checkAgain(tx *op.Tx, content op.JSON) error {
+	if h.Lifecycle != Active || h.IsImport() {
+		return nil
+	}
+	return (&Changed{Header: h, Content: content}).check(tx)
+}
+
+func checked(v state.View, typ string, org urn.ID) bool {
+	return slices.ContainsFunc(checks, func(c Check) bool { return c.Applies(v, typ, org) })
+}
+
+// Checked reports whether a check applies to an object. It is meant for op.Spec.NeedsBasis.
+func Checked(v *op.View, id urn.ID) bool {
+	h, ok := Find(v, id)
+	return ok && checked(v, h.Type, h.OrgID)
+}
+
+// CheckedNew returns a function that reports whether a check applies to an object of a type that the caller creates.
+func CheckedNew(v *op.View) func(typ string) bool {
+	org := v.OrgID()
+	if known, ok := v.Authorizer.(op.Organizations); ok && org == "" {
+		org, _ = known.OrgOfNew(v, v.Caller.ID, "", v.Time)
+	}
+	if org == op.Personal {
+		org = ""
+	}
+	return func(typ string) bool { return checked(v, typ, org) }
+}

@@ -1,0 +1,122 @@
+package op
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"encoding/binary"
+	"errors"
+	"slices"
+
+	"github.com/weir-store/weir/core/fault"
+)
+
+// Basis contains the results that a command needs and that replicas must not compute, such as the verdict of a schema
+// or a keyed digest. The receiving node computes them in a Rehearsal, and the log entry carries them, ordered by question.
+type Basis []Answer
+
+// Answer is one result in a Basis.
+type Answer struct {
+	Question Question `cbor:"1,keyasint"`
+	// Value is the result, or a fault in JSON if Refused is set.
+	Value   []byte `cbor:"2,keyasint,omitempty"`
+	Refused bool   `cbor:"3,keyasint,omitempty"`
+}
+
+// Question is the digest of everything that an answer depends on.
+type Question [32]byte
+
+// QuestionAbout returns the question about stored content. The first part names the layer that asks. The others name the
+// remaining inputs of the answer, which must not include the time or an ID that the command creates.
+func QuestionAbout(content []byte, parts ...string) Question {
+	sum := sha256.Sum256(content)
+	b := append(make([]byte, 0, 256), sum[:]...)
+	for _, part := range parts {
+		b = append(binary.AppendUvarint(b, uint64(len(part))), part...)
+	}
+	return sha256.Sum256(b)
+}
+
+// search returns the position of a question, and whether the basis answers it.
+func (b Basis) search(q Question) (int, bool) {
+	return slices.BinarySearchFunc(b, q, func(a Answer, q Question) int { return bytes.Compare(a.Question[:], q[:]) })
+}
+
+// Rehearsal is a run of a command on the receiving node, whose writes are discarded. It collects the basis.
+type Rehearsal struct {
+	// View is the state before the command, with the services of the node.
+	View *View
+	// Earlier is the basis of the previous rehearsal of the call. Its answers are not computed again.
+	Earlier Basis
+	// Steps counts the work for all answers, so that they can share a budget.
+	Steps int64
+	// Size is the number of bytes in the values of all answers.
+	Size int
+	// Err is the first error that prevented an answer.
+	Err error
+	// Refusal is the last fault that Ask returned for a Refusal.
+	Refusal *fault.Fault
+}
+
+// Refusal is the error by which the function of Ask makes a fault the answer.
+type Refusal struct{ Fault *fault.Fault } //nolint:errname // it is an outcome
+
+func (r Refusal) Error() string { return r.Fault.Error() }
+
+// Ask returns the answer to a question from the basis of the command; a Refusal is returned as its fault. Only a
+// rehearsal calls compute. If a log entry lacks the answer, the state has changed since the rehearsal: the pipeline then
+// rejects the whole command with OutdatedBasis, whatever the handler does with the error.
+func (tx *Tx) Ask(q Question, compute func(r *Rehearsal) ([]byte, error)) ([]byte, error) {
+	i, known := tx.Basis.search(q)
+	if !known {
+		a, ok := tx.Rehearsal.answer(q, compute)
+		if !ok {
+			tx.Outdated = true
+			return nil, OutdatedBasis()
+		}
+		tx.Basis = slices.Insert(tx.Basis, i, a)
+	}
+	a := &tx.Basis[i]
+	if !a.Refused {
+		return a.Value, nil
+	}
+	f := &fault.Fault{}
+	if err := f.UnmarshalJSON(a.Value); err != nil {
+		return nil, err
+	}
+	if tx.Rehearsal != nil {
+		tx.Rehearsal.Refusal = f
+	}
+	return nil, f
+}
+
+// answer returns false if r is nil or has failed.
+func (r *Rehearsal) answer(q Question, compute func(r *Rehearsal) ([]byte, error)) (a Answer, ok bool) {
+	if r == nil || r.Err != nil {
+		return a, false
+	}
+	if i, known := r.Earlier.search(q); known {
+		a = r.Earlier[i]
+	} else {
+		a.Question = q
+		a.Value, r.Err = compute(r)
+		if refusal, refused := errors.AsType[Refusal](r.Err); refused {
+			a.Refused = true
+			a.Value, r.Err = refusal.Fault.MarshalJSON()
+		}
+	}
+	r.Size += len(a.Value)
+	return a, r.Err == nil
+}
+
+const outdatedDetail = "an object or the rules for its data changed while the request was processed; nothing was changed, try again"
+
+// OutdatedBasis returns the fault of a command whose basis lacks an answer.
+func OutdatedBasis() *fault.Fault {
+	return fault.New(fault.DependencyUnavailable, outdatedDetail).With("retry_after", int64(1))
+}
+
+// IsOutdatedBasis reports whether err is OutdatedBasis.
+func IsOutdatedBasis(err error) bool {
+	f, ok := fault.Of(err)
+	return ok && f.Code == fault.DependencyUnavailable && f.Detail == outdatedDetail
+}

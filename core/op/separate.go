@@ -1,0 +1,32 @@
+package op
+
+import "github.com/weir-store/weir/core/fault"
+
+// ItemError is the reason why one item of a command with Spec.SeparateItems failed.
+type ItemError struct {
+	Code   string        `json:"code" doc:"the error code that a call with only this item would return"`
+	Detail string        `json:"detail" doc:"the problem and its fix"`
+	Errors []ItemProblem `json:"errors,omitempty" doc:"the members of the item that caused it"`
+}
+
+// ItemProblem is the problem with one member of an item.
+type ItemProblem struct {
+	Pointer string `json:"pointer" doc:"JSON Pointer into the item"`
+	Code    string `json:"code" doc:"the kind of problem; for a contract, the keyword of the schema"`
+	Detail  string `json:"detail" doc:"what is expected"`
+}
+
+// ItemErrorOf returns the error of an item for a fault whose pointers are relative to the item.
+func ItemErrorOf(f *fault.Fault) ItemError {
+	e := ItemError{Code: string(f.Code), Detail: f.Detail}
+	for _, item := range f.Items {
+		e.Errors = append(e.Errors, ItemProblem{Pointer: item.Pointer, Code: item.Code, Detail: item.Detail})
+	}
+	return e
+}
+
+// RefusedItem is an item that the receiving node removed from an input, because it is invalid or contains a secret.
+type RefusedItem struct {
+	Index uint64    `json:"index,omitempty" doc:"the position of the item in the request"`
+	Error ItemError `json:"error" doc:"why it was removed"`
+}

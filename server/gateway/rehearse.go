@@ -1,0 +1,104 @@
+package gateway
+
+import (
+	"context"
+	"slices"
+
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/fsm"
+)
+
+// rehearser computes the basis of commands; see op.Basis.
+type rehearser struct {
+	environment *environment
+	turns       *turns
+}
+
+// rehearsals are the rehearsals of one call.
+type rehearsals struct {
+	*rehearser
+	call   *op.Call
+	caller op.Caller
+	// outdated reports that the log has rejected a basis of the call.
+	outdated bool
+	// basis is the result of the last rehearsal.
+	basis op.Basis
+	// leave ends the turn of the call; nil unless it has one.
+	leave func()
+}
+
+// setBasis rehearses a command if it is expected to need a basis, or if the log has asked for one. It reports whether the basis
+// differs from the previous one.
+func (r *rehearsals) setBasis(ctx context.Context, c *command) (changed bool, err error) {
+	if !r.outdated {
+		if needed, err := r.expected(ctx, c); !needed || err != nil {
+			return false, err
+		}
+	}
+	previous := r.basis
+	refusal, err := r.rehearse(ctx, c)
+	if err != nil {
+		return false, err
+	}
+	again := refusal != nil // only a confirmed state may refuse a command
+	if r.leave == nil && refusal == nil && len(r.basis) > 0 {
+		if r.leave, err = r.turns.take(ctx, c.object(), r.outdated); err != nil {
+			return false, err
+		}
+		again = r.leave != nil
+	}
+	if again {
+		if err = r.environment.log.Confirm(ctx); err == nil {
+			refusal, err = r.rehearse(ctx, c)
+		}
+	}
+	if refusal != nil {
+		return false, refusal
+	}
+	return !slices.EqualFunc(previous, r.basis, func(a, b op.Answer) bool { return a.Question == b.Question }), err
+}
+
+// end must be called when the call ends.
+func (r *rehearsals) end() {
+	if r.leave != nil {
+		r.leave()
+	}
+}
+
+// expected reports whether an operation of the command declares that it needs a basis in the published state.
+func (r *rehearsals) expected(ctx context.Context, c *command) (needed bool, err error) {
+	for i, o := range c.ops {
+		if o.NeedsBasis != nil && !needed && err == nil {
+			err = r.environment.published(ctx, r.call, &r.caller, func(v *op.View) { needed = o.NeedsBasis(v, c.prepared[i]) })
+		}
+	}
+	return needed, err
+}
+
+// rehearse runs a command on the published state, and sets its basis.
+func (r *rehearsals) rehearse(ctx context.Context, c *command) (refusal *fault.Fault, err error) {
+	n := r.environment
+	s, err := n.states.open(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer s.close()
+	b := state.NewBatch(s.snapshot, s.head).WithPast(n.states.engine.Snapshot)
+	defer b.Close()
+	refusal, err = fsm.Rehearse(b, &c.entry, &op.Rehearsal{View: n.view(s, r.call, &r.caller), Earlier: r.basis})
+	r.basis = c.entry.Basis
+	return refusal, err
+}
+
+// object returns the first object that an operation of the command has as its target; empty if there is none.
+func (c *command) object() urn.ID {
+	for i, o := range c.ops {
+		if t := op.TargetOf(o, c.prepared[i]); t.Entity == op.EntityObject && t.ID != "" && !op.IsPlaceholder(t.ID) {
+			return t.ID
+		}
+	}
+	return ""
+}
