@@ -29,7 +29,10 @@ func Rehearse(b *state.Batch, c *entry.Command, r *op.Rehearsal) (refusal *fault
 	switch {
 	case r.Err != nil:
 		return nil, r.Err
-	case rejected != nil && rejected.fault == r.Refusal && !Happened(r.View, c, r.View.Time):
+	case rejected == nil || rejected.fault != r.Refusal:
+	case Happened(r.View, c, r.View.Time):
+		return nil, nil
+	default:
 		refusal = r.Refusal
 	}
 	c.Basis = otx.Basis

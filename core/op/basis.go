@@ -47,8 +47,8 @@ type Rehearsal struct {
 	View *View
 	// Earlier is the basis of the previous rehearsal of the call. Its answers are not computed again.
 	Earlier Basis
-	// Steps counts the work for all answers, so that they can share a budget.
-	Steps int64
+	// Budget limits the work for all answers together. The layer that evaluates schemas sets it.
+	Budget any
 	// Size is the number of bytes in the values of all answers.
 	Size int
 	// Err is the first error that prevented an answer.

@@ -1,0 +1,70 @@
+package contract
+
+import (
+	"strconv"
+	"strings"
+
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
+)
+
+var _ = objects.OnChange(objects.Check{
+	Order:   10,
+	Applies: func(v state.View, typ string, org urn.ID) bool { return len(Applying(v, typ, org)) > 0 },
+	Run:     checkWrite,
+})
+
+// checkWrite asks the basis for the verdict of the current contracts on new content.
+func checkWrite(tx *op.Tx, change *objects.Changed) error {
+	if !change.Written {
+		return nil
+	}
+	all := Applying(tx, change.Header.Type, change.Header.OrgID)
+	about := append(make([]string, 0, 5), Entity)
+	for _, c := range all {
+		about = append(about, string(c.ID), strconv.FormatUint(c.Version, 10))
+	}
+	warning, err := tx.Ask(op.QuestionAbout(change.Content, about...), func(r *op.Rehearsal) ([]byte, error) {
+		budget, ok := r.Budget.(*Budget)
+		if !ok {
+			budget = &Budget{}
+			r.Budget = budget
+		}
+		warning, f := Enforce(op.UseIn[Validator](r.View), all, change.Content, budget)
+		if f != nil {
+			return nil, op.Refusal{Fault: fit(f, fullVerdicts-r.Size)}
+		}
+		if r.Size+len(warning) > fullVerdicts {
+			warning = cut(warning)
+		}
+		return []byte(warning), nil
+	})
+	change.Warn(string(warning))
+	return err
+}
+
+// The verdicts on all objects of a command must fit into its log entry. After fullVerdicts bytes, each has only its
+// first violation, with texts of at most briefText bytes.
+const (
+	fullVerdicts = 64 << 10
+	briefText    = 128
+)
+
+// fit shortens a fault whose texts need more than room bytes.
+func fit(f *fault.Fault, room int) *fault.Fault {
+	room -= len(f.Detail)
+	for _, item := range f.Items {
+		room -= len(item.Pointer) + len(item.Detail)
+	}
+	if room < 0 && len(f.Items) > 0 {
+		first := f.Items[0]
+		f.Detail = "the data does not satisfy the contract of its type"
+		f.Items = []fault.Item{{Pointer: cut(first.Pointer), Code: first.Code, Detail: cut(first.Detail)}}
+	}
+	return f
+}
+
+func cut(text string) string { return strings.ToValidUTF8(text[:min(len(text), briefText)], "") }
