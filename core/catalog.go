@@ -30,6 +30,7 @@ import (
 	"github.com/weir-store/weir/core/notifications/rule"
 	"github.com/weir-store/weir/core/notifications/template"
 	"github.com/weir-store/weir/core/objects"
+	_ "github.com/weir-store/weir/core/objects/portable" // adds to objects.Ops
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/outbox"
 	"github.com/weir-store/weir/core/registry"

@@ -3,6 +3,7 @@ package fsm
 import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/fsm/entry"
 	"github.com/weir-store/weir/storage"
 )
 
@@ -16,14 +17,25 @@ const (
 	maxEntryBytes = 7 << 20
 )
 
+// maxKeysOfItems replaces maxKeys where each of 500 objects may also write a share and the rows of unique fields.
+const maxKeysOfItems = 15_000
+
+// keyLimit returns the number of keys that a command may write.
+func (m *Machine) keyLimit(c *entry.Command) int {
+	if o, ok := m.catalog.Lookup(c.Operation()); len(c.Basis) > 0 || ok && o.SeparateItems {
+		return maxKeysOfItems
+	}
+	return maxKeys
+}
+
 // checkSize ensures that the engine can write a log entry as one commit. Whether a command is
 // allowed does not depend on others in its entry: if the entry has no room left, the command
 // can be retried.
-func checkSize(b *state.Batch, tx *state.Tx) *fault.Fault {
+func checkSize(b *state.Batch, tx *state.Tx, limit int) *fault.Fault {
 	k, n := tx.Writes()
-	if k > maxKeys || n > maxBytes {
+	if k > limit || n > maxBytes {
 		return fault.New(fault.LimitExceeded, "the call changes too much data; split it").
-			With("max_keys", int64(maxKeys)).With("max_bytes", int64(maxBytes))
+			With("max_keys", int64(limit)).With("max_bytes", int64(maxBytes))
 	}
 	if key, value := tx.Largest(); key > storage.MaxKey || value > storage.MaxValue {
 		return fault.New(fault.LimitExceeded, "a string or list in this call is too large; shorten it").

@@ -62,7 +62,7 @@ func (m *Machine) run(b *state.Batch, c *entry.Command) (out entry.Outcome, err 
 		return entry.Reject(b.Head().Revision, f)
 	}
 	m.storeResult(tx, c, &out)
-	if f := checkSize(b, tx); f != nil {
+	if f := checkSize(b, tx, m.keyLimit(c)); f != nil {
 		tx.Drop()
 		return entry.Reject(b.Head().Revision, f)
 	}

@@ -103,9 +103,9 @@ var CreateMany = op.NewCommand(Ops, op.Spec[CreateManyInput, CreateManyOutput]{
 	},
 }, func(tx *op.Tx, in CreateManyInput) (CreateManyOutput, error) {
 	out := CreateManyOutput{Items: make([]Object, len(in.Items))}
-	n := &typeLimit{}
+	var c Creator
 	for i, item := range in.Items {
-		o, err := createOne(tx, item, n)
+		o, err := c.Create(tx, item)
 		if err != nil {
 			return CreateManyOutput{}, op.AtItem(err, "items", i)
 		}
@@ -114,12 +114,15 @@ var CreateMany = op.NewCommand(Ops, op.Spec[CreateManyInput, CreateManyOutput]{
 	return out, nil
 })
 
-// createOne creates one object like Create, including rules and guards.
-func createOne(tx *op.Tx, in CreateInput, n *typeLimit) (Object, error) {
+// Creator creates the objects of one command. The zero value is ready for use.
+type Creator struct{ types typeLimit }
+
+// Create creates one object like the command Create, including rules and guards.
+func (c *Creator) Create(tx *op.Tx, in CreateInput) (Object, error) {
 	if err := tx.CheckRules("create", op.NewObject(in.Type)); err != nil {
 		return Object{}, err
 	}
-	o, err := create(tx, in, n)
+	o, err := create(tx, in, &c.types)
 	if err != nil {
 		return Object{}, err
 	}

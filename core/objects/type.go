@@ -67,6 +67,8 @@ type typeLimit struct {
 	holding holding
 	counted bool
 	types   int
+	// last is the type that was counted last. It is new again if its object was undone.
+	last string
 }
 
 // check returns a fault if no new objects of the type may be created, and a warning if the
@@ -74,7 +76,7 @@ type typeLimit struct {
 func (n *typeLimit) check(tx *op.Tx, name string) (warning string, f *fault.Fault) {
 	t, known := FindType(tx, name)
 	if !known {
-		if f := n.add(tx); f != nil {
+		if f := n.add(tx, name); f != nil {
 			return "", f
 		}
 		if t, f = findOrCreateType(tx, name); f != nil {
@@ -86,7 +88,10 @@ func (n *typeLimit) check(tx *op.Tx, name string) (warning string, f *fault.Faul
 
 // add counts one more type. The types of the owner are counted only once, since that costs
 // a seek for each.
-func (n *typeLimit) add(tx *op.Tx) *fault.Fault {
+func (n *typeLimit) add(tx *op.Tx, name string) *fault.Fault {
+	if n.counted && name == n.last {
+		return nil
+	}
 	if !n.counted {
 		n.counted, n.types = true, len(n.holding.types(tx))
 	}
@@ -94,7 +99,7 @@ func (n *typeLimit) add(tx *op.Tx) *fault.Fault {
 		return fault.New(fault.LimitExceeded, "you have objects of %d types, which is the maximum; use an existing type", maxTypes).
 			With("max_types", int64(maxTypes))
 	}
-	n.types++
+	n.types, n.last = n.types+1, name
 	return nil
 }
 

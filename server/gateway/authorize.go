@@ -70,11 +70,7 @@ func (a *authorizer) checkPermissions(ctx context.Context, call *op.Call, c *com
 		return err
 	}
 	defer s.close()
-	o := c.ops[0]
-	in, f := op.Decode(o, c.inputs[0])
-	if f != nil {
-		return f
-	}
+	o, in := c.ops[0], c.prepared[0]
 	decision, err := decide(s, caller, o, in, call.Trace)
 	if err != nil {
 		return err

@@ -137,8 +137,9 @@ func idempotencyKey(c *command, call *op.Call, caller op.Caller, digest [32]byte
 	return sha256.Sum256(name)
 }
 
+// hasSecretInput reports whether the log may lack a secret that the input has.
 func hasSecretInput(o *op.Operation) bool {
-	return slices.ContainsFunc(o.Input.Fields, func(f *op.Field) bool { return f.Secret })
+	return o.SeparateItems || slices.ContainsFunc(o.Input.Fields, func(f *op.Field) bool { return f.Secret })
 }
 
 // sealSecrets encrypts the one-time secrets of a reply under the caller's

@@ -182,6 +182,21 @@ func (s *leakSearch) checkInput(o *op.Operation, input canon.Value, first bool) 
 	return clean, nil
 }
 
+// checkItem returns the refusal of one of the separate items of the operation. alone is an input with only this item.
+func (s *leakSearch) checkItem(alone, item canon.Value) error {
+	if s.unscanned == 0 {
+		return nil
+	}
+	s.object = ""
+	if id, ok := item.Get("id"); ok {
+		s.object, _ = urn.Normalize(urn.PrefixObject, id.Text)
+	}
+	if _, pointer, found := leak.Check(s.operation, alone, s.leaks); found {
+		return s.refuse(fault.Item{Pointer: pointer})
+	}
+	return nil
+}
+
 // checkInbound returns the refusal of the message of Spec.Inbound. It is checked after its signature, like a text of its owner.
 func (s *leakSearch) checkInbound(o *op.Operation, prepared any) error {
 	if o.Inbound == nil || s.unscanned == 0 {

@@ -116,11 +116,19 @@ func (v *validator) operation(ctx context.Context, call *op.Call, caller *op.Cal
 	if c.entry.Batch {
 		parse = call.Items[i].ParseInput
 	}
-	input, f := parse()
+	sent, f := parse()
 	if f != nil {
 		return f
 	}
-	input, err := search.checkInput(o, input, i == 0)
+	var input canon.Value
+	var refused []op.RefusedItem
+	var err error
+	if o.SeparateItems {
+		input, refused, err = v.separate(ctx, search, o, sent, i == 0)
+	} else {
+		input, err = search.checkInput(o, sent, i == 0)
+		sent = input
+	}
 	if err != nil {
 		return err
 	}
@@ -142,10 +150,13 @@ func (v *validator) operation(ctx context.Context, call *op.Call, caller *op.Cal
 		return err
 	}
 	logged, err := op.Logged(o, input, prepared)
+	if err == nil && len(refused) > 0 {
+		logged, err = withRefused(logged, refused)
+	}
 	if err != nil {
 		return err
 	}
-	c.ops[i], c.inputs[i], c.logged[i], c.prepared[i], c.oneTime[i] = o, input, logged, prepared, oneTime
+	c.ops[i], c.inputs[i], c.logged[i], c.prepared[i], c.oneTime[i] = o, sent, logged, prepared, oneTime
 	if newest := o.Input.Newest(logged); newest != nil {
 		return v.available.checkLevel(ctx, newest.Name+" of "+o.Name, newest.Since)
 	}

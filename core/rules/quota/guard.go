@@ -93,9 +93,13 @@ func Guard(tx *op.Tx) error {
 		case slices.Contains(r.Soft, s.metric):
 			tx.Exceed(op.Excess{Metric: s.metric, Limit: limit})
 		default:
-			return fault.New(fault.QuotaExceeded, "the organization can have at most %d %s; remove one or ask for a higher quota", limit, s.metric).
-				With("metric", s.metric).With("limit", limit).With("used", used(tx, s.org, s.metric, tx.Time(), Most)-added[s]).With("retry_after", int64(retryAfter))
+			return exceeded(s.metric, limit).With("used", used(tx, s.org, s.metric, tx.Time(), Most)-added[s]).With("retry_after", int64(retryAfter))
 		}
 	}
 	return nil
+}
+
+func exceeded(metric string, limit int64) *fault.Fault {
+	return fault.New(fault.QuotaExceeded, "the organization can have at most %d %s; remove one or ask for a higher quota", limit, metric).
+		With("metric", metric).With("limit", limit)
 }

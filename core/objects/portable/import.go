@@ -1,0 +1,84 @@
+// Package portable imports and exports objects in bulk. The command line handles the files.
+package portable
+
+import (
+	"slices"
+
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// ImportItem is the data of a new or an existing object.
+type ImportItem struct {
+	Type   string  `json:"type" op:"required,compared=object_type,segment,min=1,max=128" doc:"the type of the object"`
+	Data   op.JSON `json:"data" op:"required,max=256KiB" doc:"the content, a JSON object"`
+	ID     urn.ID  `json:"id,omitempty" op:"id=obj" doc:"an existing object, whose content is replaced"`
+	Reason string  `json:"reason,omitempty" op:"max=1024" doc:"reason for the change, kept in the history"`
+}
+
+// ImportInput is the input of Import.
+type ImportInput struct {
+	Items   []ImportItem     `json:"items" op:"required,max=500" doc:"the objects, at most 500; they are written in order"`
+	Key     string           `json:"key,omitempty" op:"max=128" doc:"a unique constraint of the type; an item is merged into the object that has its values"`
+	ScopeID urn.ID           `json:"scope_id,omitempty" op:"id=scp|org" doc:"a scope into which each new object is shared"`
+	Level   string           `json:"level,omitempty" op:"enum=read|write|admin" doc:"highest level for the members of the scope; read if absent"`
+	DryRun  bool             `json:"dry_run,omitempty" doc:"report the results without changing anything"`
+	Refused []op.RefusedItem `json:"refused,omitempty" op:"prepared" doc:"the items that the receiving node removed"`
+}
+
+// The values of ImportResult.Status.
+const (
+	Created   = "created"
+	Updated   = "updated"
+	Unchanged = "unchanged"
+	Failed    = "failed"
+)
+
+// ItemError is the reason why an item failed.
+type ItemError = op.ItemError
+
+// ImportResult is the result of one item.
+type ImportResult struct {
+	Status  string     `json:"status" doc:"created, updated, unchanged or failed"`
+	ID      urn.ID     `json:"id,omitempty" doc:"the object; absent if the item failed, and for new objects in a dry run"`
+	Warning string     `json:"warning,omitempty" doc:"a warning about the item, for example from a contract in the mode warn"`
+	Error   *ItemError `json:"error,omitempty" doc:"why the item failed"`
+}
+
+// ImportOutput is the output of Import.
+type ImportOutput struct {
+	Items  []ImportResult `json:"items" doc:"the results, in the order of the request"`
+	DryRun bool           `json:"dry_run" doc:"whether this was a dry run, which changes nothing"`
+}
+
+// Import creates and updates objects. Unlike in objects.CreateMany, each item succeeds or fails by itself.
+var Import = op.NewCommand(objects.Ops, op.Spec[ImportInput, ImportOutput]{
+	Name:    "import",
+	Since:   11,
+	Summary: "Create or update up to 500 objects, each with its own result.",
+	Doc: "A failed item changes nothing and does not stop the others. An item with id replaces the content of that object. With key, an item is merged " +
+		"(RFC 7396) into the object that has its values, and equal data create no version. That object must be your own, or shared into scope_id with " +
+		"the level write or admin; otherwise the item fails with already-exists. All other items create objects.",
+	Route:         "POST /v1/objects/import",
+	Access:        op.Anyone("create").RulesInHandler().Impersonable(),
+	Faults:        []fault.Code{fault.NotFound, fault.PermissionDenied},
+	Example:       ImportInput{Items: []ImportItem{{Type: "note", Data: op.JSON(`{"title":"draft"}`)}}},
+	Result:        ImportOutput{Items: []ImportResult{{Status: Created, ID: sample.Object}}},
+	Undo:          op.Reversible("rollback.create with the ID of the request"),
+	SeparateItems: true,
+	Validate: func(in *ImportInput) *fault.Fault {
+		if in.Level != "" && in.ScopeID == "" {
+			return fault.Invalid("/level", "requires scope_id")
+		}
+		return nil
+	},
+	NeedsBasis: func(v *op.View, in any) bool {
+		checked := objects.CheckedNew(v)
+		return slices.ContainsFunc(in.(ImportInput).Items, func(item ImportItem) bool {
+			return item.ID == "" && checked(item.Type) || item.ID != "" && objects.Checked(v, item.ID)
+		})
+	},
+}, runImport)

@@ -1,0 +1,198 @@
+package portable
+
+import (
+	"bytes"
+	"errors"
+	"slices"
+	"strconv"
+
+	"github.com/weir-store/weir/core/audit"
+	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/rules/quota"
+	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// importer is one call of Import.
+type importer struct {
+	tx      *op.Tx
+	in      ImportInput
+	creator objects.Creator
+	// room is the part of the scope's quota that is left.
+	room    quota.Room
+	results []ImportResult
+	denials []*op.AccessDenied
+}
+
+var errDryRun = errors.New("portable: dry run")
+
+func runImport(tx *op.Tx, in ImportInput) (ImportOutput, error) {
+	m := &importer{tx: tx, in: in, results: make([]ImportResult, 0, len(in.Items)+len(in.Refused))}
+	if in.ScopeID != "" {
+		d := op.Authorize(tenancy.Project.Operation, *tx.View(), tenancy.ProjectInput{ID: in.ScopeID})
+		if f := d.Fault(tenancy.Project.Need); f != nil {
+			return ImportOutput{}, &op.AccessDenied{Fault: f, Action: tenancy.Project.Action, Target: op.Scope(in.ScopeID), Decision: *d}
+		}
+		m.room = quota.RoomForObjects(tx, in.ScopeID)
+	}
+	if err := tx.Attempt(m.run); err != nil && !errors.Is(err, errDryRun) {
+		return ImportOutput{}, err
+	}
+	for _, r := range in.Refused {
+		m.results = slices.Insert(m.results, int(r.Index), ImportResult{Status: Failed, Error: &r.Error}) //nolint:gosec // at most 500
+	}
+	return ImportOutput{Items: m.results, DryRun: in.DryRun}, nil
+}
+
+func (m *importer) run() error {
+	for i, item := range m.in.Items {
+		var r ImportResult
+		err := m.tx.Attempt(func() (err error) { r, err = m.write(item); return err })
+		if err != nil {
+			r = ImportResult{Status: Failed}
+			if r.Error, err = m.itemError(i, err); err != nil {
+				return err
+			}
+		}
+		if m.in.DryRun && m.tx.CreatedID(r.ID) {
+			r.ID = ""
+		}
+		m.results = append(m.results, r)
+	}
+	if f := m.unknownKey(); f != nil {
+		return f
+	}
+	if m.in.DryRun {
+		return errDryRun
+	}
+	for _, d := range m.denials {
+		m.tx.Record(audit.DeniedRecord(d.Action, "", d.Target, &d.Decision))
+	}
+	return nil
+}
+
+// unknownKey returns a fault for the whole call if the key is not a constraint of any item.
+func (m *importer) unknownKey() *fault.Fault {
+	var first *op.ItemError
+	for _, r := range m.results {
+		if r.Error == nil || len(r.Error.Errors) == 0 || r.Error.Errors[0].Pointer != "/key" {
+			return nil
+		}
+		first = r.Error
+	}
+	if first == nil {
+		return nil
+	}
+	return fault.New(fault.Code(first.Code), "%s", first.Detail).At(fault.Item{Pointer: "/key", Code: first.Errors[0].Code, Detail: first.Errors[0].Detail})
+}
+
+// itemError returns the error of a failed item, or the error that ends the command. The output is stored for repeated calls,
+// so the texts come from the basis: replicas of different releases may word a fault differently.
+func (m *importer) itemError(index int, err error) (*op.ItemError, error) {
+	f, ok := fault.Of(err)
+	if !ok || m.tx.Outdated {
+		return nil, err
+	}
+	if denied, ok := errors.AsType[*op.AccessDenied](err); ok {
+		m.denials = append(m.denials, denied)
+	}
+	if !slices.ContainsFunc(f.Members, func(m fault.Member) bool { return m.Name == "contract_id" }) { // a verdict is in the basis already
+		_, err = m.tx.Ask(op.QuestionAbout(m.in.Items[index].Data, "item-error", strconv.Itoa(index), string(f.Code)), func(*op.Rehearsal) ([]byte, error) {
+			return nil, op.Refusal{Fault: f.Explained()}
+		})
+		if f, ok = fault.Of(err); !ok || m.tx.Outdated {
+			return nil, err
+		}
+	}
+	return new(op.ItemErrorOf(f)), nil
+}
+
+// write writes one item.
+func (m *importer) write(item ImportItem) (ImportResult, error) {
+	if item.ID != "" {
+		return m.replace(item)
+	}
+	if m.in.Key != "" {
+		holder, err := m.holder(item)
+		if err != nil {
+			return ImportResult{}, err
+		}
+		if h, ok := objects.Find(m.tx, holder); ok {
+			return m.merge(h, item)
+		}
+	}
+	return m.create(item)
+}
+
+func (m *importer) holder(item ImportItem) (urn.ID, error) {
+	return "", fault.Invalid("/key", "is not an active unique constraint of the type")
+}
+
+func (m *importer) create(item ImportItem) (ImportResult, error) {
+	o, err := m.creator.Create(m.tx, objects.CreateInput{Type: item.Type, Data: item.Data, Reason: item.Reason})
+	if err == nil && m.in.ScopeID != "" {
+		if _, err = op.Execute(tenancy.Project.Operation, m.tx, tenancy.ProjectInput{ID: m.in.ScopeID, ObjectID: o.ID, Level: m.in.Level}); err == nil {
+			err = m.room.Take()
+		}
+	}
+	return ImportResult{Status: Created, ID: o.ID, Warning: o.Warning}, err
+}
+
+func (m *importer) replace(item ImportItem) (ImportResult, error) {
+	if err := m.mayUpdate(item.ID); err != nil {
+		return ImportResult{}, err
+	}
+	if h, ok := objects.Find(m.tx, item.ID); ok && h.Type != item.Type {
+		return ImportResult{}, fault.Invalid("/type", "is not the type of the object, which cannot change")
+	}
+	return m.update(objects.Update.Operation, objects.UpdateInput{ID: item.ID, Data: item.Data, Reason: item.Reason})
+}
+
+// merge merges an item into the object that has its key.
+func (m *importer) merge(h *objects.Header, item ImportItem) (ImportResult, error) {
+	if !m.trusts(h) {
+		return ImportResult{}, fault.New(fault.AlreadyExists, "another object has this key, and it is neither your own nor shared into scope_id with the level write")
+	}
+	if err := m.mayUpdate(h.ID); err != nil {
+		return ImportResult{}, err
+	}
+	if x, ok := objects.FindVersion(m.tx, h.ID, h.Version); ok && contains(m.tx.View().Redact(h.ID, x.Body.Bytes), item.Data) {
+		return ImportResult{Status: Unchanged, ID: h.ID}, nil
+	}
+	return m.update(objects.Patch.Operation, objects.PatchInput{ID: h.ID, Patch: item.Data, Reason: item.Reason})
+}
+
+// trusts reports whether imported data may go into an object that was found by its key. Another principal could otherwise
+// collect the data by taking the key first, and sharing or offering the object to the caller.
+func (m *importer) trusts(h *objects.Header) bool {
+	trusted := h.OwnerID == m.tx.Caller.ID && h.Accepted(m.tx, m.tx.Time())
+	if !trusted && m.in.ScopeID != "" {
+		p, ok := tenancy.Projected(m.tx, m.in.ScopeID, h.ID)
+		trusted = ok && p.Live() && p.Level >= op.Write
+	}
+	return trusted && m.tx.Decide(objects.Update.Action, op.Write, op.Object(h.ID)).Visible
+}
+
+// contains reports whether content is equal to data, or would not be changed by data as a merge patch.
+func contains(content, data op.JSON) bool {
+	if bytes.Equal(content, data) {
+		return true
+	}
+	before, f := canon.Parse(content)
+	patch, g := canon.Parse(data)
+	return f == nil && g == nil && canon.Merge(before, patch).Equal(before)
+}
+
+func (m *importer) mayUpdate(id urn.ID) error {
+	return m.tx.RequireLevel(objects.Update.Action, objects.Update.Need, op.Object(id))
+}
+
+// update runs the handler of an update or a patch.
+func (m *importer) update(o *op.Operation, in any) (ImportResult, error) {
+	out, err := op.Execute(o, m.tx, in)
+	object, _ := out.(objects.Object)
+	return ImportResult{Status: Updated, ID: object.ID, Warning: object.Warning}, err
+}
