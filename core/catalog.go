@@ -31,6 +31,7 @@ import (
 	"github.com/weir-store/weir/core/notifications/template"
 	"github.com/weir-store/weir/core/objects"
 	_ "github.com/weir-store/weir/core/objects/portable" // adds to objects.Ops
+	"github.com/weir-store/weir/core/objects/unique"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/outbox"
 	"github.com/weir-store/weir/core/registry"
@@ -76,6 +77,7 @@ func Sets() []*op.Set {
 		tenancy.Ops,
 		tenancy.Memberships,
 		contract.Ops,
+		unique.Ops,
 		tuple.Ops,
 		tuple.RuleOps,
 		org.Ops,

@@ -18,6 +18,7 @@ import (
 	"github.com/weir-store/weir/worker/outbound"
 	"github.com/weir-store/weir/worker/runner"
 	"github.com/weir-store/weir/worker/secretscan"
+	"github.com/weir-store/weir/worker/unique"
 	"github.com/weir-store/weir/worker/webhook"
 	"github.com/weir-store/weir/worker/witness"
 )
@@ -53,6 +54,7 @@ func (l *leaderTasks) tasks(store *gateway.Gateway, catalog *op.Catalog) []runne
 		webhook.Task(webhook.Config{Store: store, Outbound: l.outbound, Log: c.Log}),
 		notify.Task(store, &l.notified, c.Log),
 		secretscan.Task(store),
+		unique.Task(store),
 		worker.ForgetVisitors(store),
 		removeDeadNodes(store, l.backend.cluster, c.Log),
 		mail.Task(store, c.People.Mail, c.People.Template, c.Log),

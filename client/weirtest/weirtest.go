@@ -29,6 +29,8 @@ import (
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/transport"
+	"github.com/weir-store/weir/worker/runner"
+	"github.com/weir-store/weir/worker/unique"
 )
 
 // Store is a running store.
@@ -55,6 +57,9 @@ func Start(tb testing.TB) *Store {
 	if err != nil {
 		tb.Fatalf("weirtest: %v", err)
 	}
+	var tasks sync.WaitGroup
+	tasks.Go(func() { runner.New(solo.Gateway, solo.Config.Logger, unique.Task(solo.Gateway)).Run(tb.Context()) })
+	tb.Cleanup(tasks.Wait)
 	listening := httptest.NewServer(server.Handler)
 	tb.Cleanup(listening.Close)
 	s := &Store{URL: listening.URL, tb: tb, solo: solo}

@@ -18,6 +18,7 @@ import (
 	"github.com/weir-store/weir/core/events/webhook"
 	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/objects/unique"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/scheduling/job"
 	"github.com/weir-store/weir/core/secrets"
@@ -35,6 +36,7 @@ func handWritten(target *remote.Target) map[*op.Set][]*cobra.Command {
 		objects.Ops:    append(verbs.Sharing(target), editor.Command(target)),
 		secrets.Ops:    secretenv.Commands(target),
 		system.Ops:     {newScrub(target), newSeries(target), newHeal(target), launch.Join(), newRecover(target), newRotateKeys(target)},
+		unique.Ops:     {newCreateUnique(target)},
 		webhook.Ops:    {listen.Command(&target.Output)},
 	}
 }

@@ -60,6 +60,7 @@ var checks = []*check{
 	{"rule_words", "the conditions of rules contain only known terms; a condition with an unknown term never matches and causes a warning", "rules", checkRuleTerms},
 	{"tuple_rules", "tuple rules for organizations, scopes and objects do not imply roles; such a rule has no effect and causes a warning", "tenancy/tuple", forRows(checkTupleRule, key.TupleRule)},
 	{"job_consistency", "every job is in the indexes of its status, and the counts of queues, groups and concurrency keys match the leases", "scheduling/job", checkJobs},
+	{"unique_integrity", "every active object has the row of its current values under each unique constraint, and no other object has one", "objects", forRows(checkUnique, key.Object)},
 	{"decision_agreement", "access decisions and lists of visible objects match an independent computation, for a sample", "access", forRows(checkDecision, key.Principal, key.Object, key.Membership, key.Tuple)},
 }
 

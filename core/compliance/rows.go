@@ -11,6 +11,7 @@ import (
 	"github.com/weir-store/weir/core/identity/identifier"
 	"github.com/weir-store/weir/core/identity/role"
 	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/objects/unique"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/registry"
 	"github.com/weir-store/weir/core/rules"
@@ -151,6 +152,14 @@ func checkTombstones(c *checkRun, row any) {
 		case (x.ReversedAt == 0) != (x.ReversedBy == ""):
 			c.violation(x.ID, "only one of reversed_at and reversed_by is set")
 		}
+	}
+}
+
+// checkUnique checks the rows of an object under unique constraints. A row has one object, so no two objects pass with equal values.
+func checkUnique(c *checkRun, row any) {
+	id := row.(*objects.Header).ID
+	for _, problem := range unique.Verify(c.v, id) {
+		c.violation(id, "%s", problem)
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/identity/relation"
+	"github.com/weir-store/weir/core/objects/unique"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/record"
 	"github.com/weir-store/weir/core/secrets"
@@ -68,6 +69,7 @@ var sources = []source{
 	{"share", "A share link", "share.get", "created used revoked restored"},
 	{"tuple", "A relationship tuple", "", "created updated deleted restored"},
 	{"tuple_rules", "The set of relation rules of a type", "tuple_rule.get", "updated restored"},
+	{unique.Entity, "A unique constraint", "", "created activated failed updated deleted"},
 	{"witness", "A witness of the audit trail", "", "created updated revoked restored"},
 	{"witnessed_log", "A witnessed log", "", "created updated revoked restored"},
 }
@@ -81,6 +83,7 @@ const actionLeaseLost = "connector_lease_lost"
 // verbs lists the actions of audit entries that give each word.
 var verbs = map[string][]string{
 	"accepted":        {"invitation_accept"},
+	"activated":       {unique.ActionActivate},
 	"approved":        {"approve"},
 	"archived":        {"archive", "scope_dissolve", secrets.ActionRevoke},
 	"cancelled":       {"job_cancel"},
@@ -92,6 +95,7 @@ var verbs = map[string][]string{
 	"deleted":         {"delete", "tuple_delete"},
 	"disabled":        {"disable"},
 	"expired":         {"invitation_expire", "expire"},
+	"failed":          {unique.ActionFail},
 	"finished":        {"finish"},
 	"leak_detected":   {leak.Action},
 	lifecycleChanged:  {"lifecycle_change", "connector_notice", actionLeaseLost, "connector_lease_regained"},

@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects/unique"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
@@ -46,6 +47,8 @@ type step struct {
 	base          uint64
 	before, after op.EntityState
 	keptOwner     bool
+	// taken is the last fault of a step whose unique values another object has.
+	taken error
 }
 
 // errDryRun undoes the changes of a dry run.
@@ -100,11 +103,15 @@ func (r *rollback) run() error {
 func (r *rollback) applySteps() error {
 	left := r.steps
 	for {
-		var failed []*step
+		var failed, taken []*step
 		var errs []error
 		for _, s := range left {
 			err := r.apply(s)
 			if err == nil {
+				continue
+			}
+			if unique.IsTaken(err) {
+				s.taken, taken = err, append(taken, s)
 				continue
 			}
 			if r.level < sinceSelections {
@@ -114,6 +121,9 @@ func (r *rollback) applySteps() error {
 				continue
 			}
 			failed, errs = append(failed, s), append(errs, err)
+		}
+		if err := r.exchange(taken); err != nil {
+			return err
 		}
 		if len(failed) == len(left) {
 			for i, s := range failed {

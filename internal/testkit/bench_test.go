@@ -2,10 +2,12 @@ package testkit_test
 
 import (
 	"context"
+	"fmt"
 	"strings"
 	"testing"
 
 	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/objects/unique"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/storage/key"
@@ -29,6 +31,27 @@ func BenchmarkObjectCreate(b *testing.B) {
 		if _, err := objects.Create.Call(ctx, alice, objects.CreateInput{Type: "note", Data: note}); err != nil {
 			b.Fatal(err)
 		}
+	}
+}
+
+// BenchmarkObjectCreateUnique creates objects with distinct values, without a unique constraint and under one.
+func BenchmarkObjectCreateUnique(b *testing.B) {
+	for _, typ := range []string{"free", "constrained"} {
+		b.Run(typ, func(b *testing.B) {
+			s := store(b)
+			in := unique.CreateInput{Paths: []string{"data.email"}, Per: unique.PerCluster, IgnoreCase: true}
+			in.Type, in.Name = "constrained", "email"
+			if _, err := unique.Create.Call(b.Context(), s.Admin(), in); err != nil {
+				b.Fatal(err)
+			}
+			alice := s.User("alice")
+			for i := 0; b.Loop(); i++ {
+				data := fmt.Appendf(nil, `{"email":"user%d@example.org",%s`, i, note[1:])
+				if _, err := objects.Create.Call(b.Context(), alice, objects.CreateInput{Type: typ, Data: data}); err != nil {
+					b.Fatal(err)
+				}
+			}
+		})
 	}
 }
 

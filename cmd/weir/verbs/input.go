@@ -124,7 +124,7 @@ func (in *input) Set(text string) error {
 // not free texts.
 func splitsAtCommas(f *op.Field) bool {
 	return f.Elem.Form == op.FormInteger ||
-		f.Elem.Form == op.FormString && (f.Elem.Name != "string" || len(f.Enum) > 0 || slices.Contains([]string{"event_types", "target_types", "channels", "names"}, f.Name) || listsTerms(f))
+		f.Elem.Form == op.FormString && (f.Elem.Name != "string" || len(f.Enum) > 0 || slices.Contains([]string{"event_types", "target_types", "channels", "names", "paths"}, f.Name) || listsTerms(f))
 }
 
 // items returns the content of a JSON array without its brackets, and any other value unchanged.

@@ -36,9 +36,14 @@ var Adopt = op.NewCommand(Ops, op.Spec[AdoptInput, op.Page[ObjectOutcome]]{
 		fault.NotFound, fault.PermissionDenied, fault.OrgMismatch, fault.OrgNotActive, fault.ScopeFrozen, fault.InvalidCursor, fault.ValidationFailed, fault.ImportedObject,
 		fault.AlreadyExists,
 	},
-	Example:  AdoptInput{ID: sample.Org, ObjectIDs: []urn.ID{sample.Object}},
-	Result:   op.NewPage([]ObjectOutcome{{ObjectID: sample.Object, Changed: true}}, ""),
-	Undo:     op.Final("the organization of an object never changes"),
+	Example: AdoptInput{ID: sample.Org, ObjectIDs: []urn.ID{sample.Object}},
+	Result:  op.NewPage([]ObjectOutcome{{ObjectID: sample.Object, Changed: true}}, ""),
+	Undo:    op.Final("the organization of an object never changes"),
+	Explain: func(out *op.Page[ObjectOutcome]) {
+		for i := range out.Items {
+			out.Items[i].Reason = fault.Explain(out.Items[i].Reason)
+		}
+	},
 	Validate: func(in *AdoptInput) *fault.Fault { return in.validate() },
 }, func(tx *op.Tx, in AdoptInput) (op.Page[ObjectOutcome], error) {
 	none := op.Page[ObjectOutcome]{}

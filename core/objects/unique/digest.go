@@ -1,0 +1,91 @@
+package unique
+
+import (
+	"cmp"
+	"encoding/hex"
+	"fmt"
+	"strconv"
+
+	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/objects/search"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// digest stands for a build, a range and values. It is zero for an object that takes no part in a constraint.
+type digest [16]byte
+
+// rangeOf returns the range of an object. The creator is its first owner, so a transfer changes no range.
+func (c *Constraint) rangeOf(h *objects.Header) urn.ID {
+	switch {
+	case c.Per == PerCluster:
+		return ""
+	case c.Per == PerOrganization && h.OrgID != "":
+		return "/" + h.OrgID // differs from every principal
+	}
+	return cmp.Or(h.OnBehalfOf, h.CreatedBy)
+}
+
+// values returns an encoding of the values in content that is equal for equal values; nil if a path has no single value.
+func (c *Constraint) values(content op.JSON) (b []byte) {
+	data, _ := canon.Parse(content) // stored content is valid
+	for _, names := range c.Members {
+		v := append(search.Path{search.Data}, names...).Lookup(data)
+		if !v.Scalar() {
+			return nil
+		}
+		b = v.AppendKey(b, c.IgnoreCase)
+	}
+	return b
+}
+
+// digest returns the digest of content in the range of an object. It must not run when the log is applied.
+func (c *Constraint) digest(keys op.Sealer, h *objects.Header, content op.JSON) (digest, error) {
+	values := c.values(content)
+	if values == nil {
+		return digest{}, nil
+	}
+	return keyed(keys, strconv.FormatUint(c.Build, 10)+"\x00"+string(c.rangeOf(h))+"\x00"+string(values))
+}
+
+// ask returns digest to a command, from its basis.
+func (c *Constraint) ask(tx *op.Tx, h *objects.Header, content op.JSON) (d digest, err error) {
+	question := op.QuestionAbout(content, "unique", strconv.FormatUint(c.Build, 10), string(c.rangeOf(h)))
+	answer, err := tx.Ask(question, func(r *op.Rehearsal) ([]byte, error) {
+		d, err := c.digest(r.View.Sealer, h, content)
+		return d[:], err
+	})
+	copy(d[:], answer)
+	return d, err
+}
+
+// keyed returns a digest under the permanent secret of the keyring, which a rotation does not change. The prefix separates
+// these texts from identifiers, which use the same key and contain no control characters.
+func keyed(keys op.Sealer, text string) (digest, error) {
+	sum, err := keys.Login("\x00weir/unique/1\x00" + text)
+	if err != nil {
+		return digest{}, fmt.Errorf("unique: compute a digest: %w", err)
+	}
+	return digest(sum[:]), nil
+}
+
+// keyCheck returns a text that changes with the key of the digests.
+func keyCheck(keys op.Sealer) (string, error) {
+	d, err := keyed(keys, "")
+	return hex.EncodeToString(d[:8]), err
+}
+
+// MarshalText implements encoding.TextMarshaler.
+func (d digest) MarshalText() ([]byte, error) { return hex.AppendEncode(nil, d[:]), nil }
+
+// UnmarshalText implements encoding.TextUnmarshaler.
+func (d *digest) UnmarshalText(text []byte) error {
+	b, err := hex.AppendDecode(nil, text)
+	if err != nil || len(b) != len(d) {
+		return fault.New(fault.ValidationFailed, "must be %d hex digits", 2*len(d))
+	}
+	*d = digest(b)
+	return nil
+}

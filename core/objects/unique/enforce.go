@@ -1,0 +1,118 @@
+package unique
+
+import (
+	"strings"
+
+	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/slicesx"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
+)
+
+var (
+	_ = objects.OnChange(objects.Check{Order: 20, Applies: applies, Run: enforce})
+	_ = objects.OnDelete(Release)
+)
+
+var (
+	valuesTaken = fault.Reason("unique-values-taken",
+		"another object has these values, and a unique constraint allows only one; use other values, or change or delete that object")
+	privateValues = fault.Reason("unique-values-private",
+		"a unique constraint of the organization would reveal earlier content of this object, which you cannot read; ask its owner to do this")
+)
+
+// enforce gives a stored object its values under each constraint.
+func enforce(tx *op.Tx, change *objects.Changed) error {
+	h := change.Header
+	for _, c := range applying(tx, h.Type, h.OrgID) {
+		skip, err := c.protect(tx, change)
+		if err != nil {
+			return err
+		}
+		if skip {
+			continue
+		}
+		d, err := c.ask(tx, h, change.Content)
+		if err != nil {
+			return err
+		}
+		if c.take(tx, h.ID, d, change.Written && h.Version == 1) != "" {
+			return c.taken()
+		}
+	}
+	return nil
+}
+
+// protect keeps content that the creator of an organization's constraint could not read out of the constraint, where a
+// refusal would confirm a guess. An active object with such content is skipped, since it makes the build fail. A deleted one
+// can be restored only by a caller that reads it.
+func (c *Constraint) protect(tx *op.Tx, change *objects.Changed) (skip bool, err error) {
+	h := change.Header
+	if c.OrgID == "" || h.CreatedAt > c.CreatedAt {
+		return false, nil
+	}
+	blind := !change.Written && !tx.Decide("read", op.Read, op.Object(h.ID)).Allowed
+	if !blind && c.Status == Active {
+		return false, nil
+	}
+	past := tx.Past(c.Revision)
+	switch was, existed := objects.Find(past, h.ID); {
+	case !existed || was.OrgID != c.OrgID || c.creatorReads(tx.View(), past, h.ID):
+	case was.Lifecycle == objects.Active:
+		return c.Status == Building, nil
+	case blind:
+		return false, fault.New(fault.PermissionDenied, "%s", privateValues).With("constraint", c.Name)
+	}
+	return false, nil
+}
+
+// asCreator returns v for the creator of the constraint.
+func (c *Constraint) asCreator(v *op.View) *op.View {
+	creator := *v
+	creator.Caller, creator.Trace = op.Caller{ID: c.CreatedBy}, op.Trace{OrgID: c.OrgID}
+	return &creator
+}
+
+// creatorReads reports whether the creator of the constraint could read an object in a past state.
+func (c *Constraint) creatorReads(v *op.View, past state.View, object urn.ID) bool {
+	return c.asCreator(v).DecideAt(past, c.CreatedAt, "read", op.Read, op.Object(object)).Allowed
+}
+
+// taken returns the fault for values that another object has. It names neither that object nor the values.
+func (c *Constraint) taken() *fault.Fault {
+	f := fault.New(fault.AlreadyExists, "%s", valuesTaken).With("constraint", c.Name).With("paths", c.Paths)
+	for _, names := range c.Members {
+		f = f.At(fault.Item{Pointer: "/data/" + strings.Join(slicesx.Map(names, canon.Pointer), "/"), Code: "unique", Detail: "is taken under the unique constraint " + c.Name})
+	}
+	return f
+}
+
+// IsTaken reports whether an error is that for values that another object has.
+func IsTaken(err error) bool {
+	f, ok := fault.Of(err)
+	return ok && f.Detail == valuesTaken
+}
+
+// Release frees the values of an object under all constraints.
+func Release(tx *op.Tx, object urn.ID) {
+	if h, ok := objects.Find(tx, object); ok {
+		for _, c := range applying(tx, h.Type, h.OrgID) {
+			c.release(tx, object)
+		}
+	}
+}
+
+// Holder returns the object that has the values of data under the active constraint with a name, in the range of a new
+// object of creator in org. It is empty if there is none. A constraint of the organization precedes that of the cluster.
+func Holder(tx *op.Tx, name, typ string, org, creator urn.ID, data op.JSON) (urn.ID, error) {
+	for _, c := range applying(tx, typ, org) {
+		if c.Name == name && c.Status == Active {
+			d, err := c.ask(tx, &objects.Header{OrgID: org, CreatedBy: creator}, data)
+			return c.holder(tx, d), err
+		}
+	}
+	return "", fault.Invalid("/key", "must name an active unique constraint of the type; see unique.list")
+}

@@ -1,0 +1,213 @@
+package unique
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/objects/search"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/registry/contract"
+	"github.com/weir-store/weir/core/sample"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// The numbers of constraints that an organization, or the cluster, can have.
+const (
+	maxPerType = 4
+	maxPerOrg  = 1000
+)
+
+// maxPath is the maximum length of a path in bytes.
+const maxPath = 256
+
+var notReversible = fault.Reason("unique-not-reversible", "use unique.create and unique.delete, since a constraint has to be built from the current objects")
+
+// TypeInput names a type.
+type TypeInput struct {
+	Type string `json:"type" op:"path,compared=object_type,min=1,max=128" doc:"the type of the objects; it does not need to have objects yet"`
+}
+
+// NameInput names a constraint.
+type NameInput struct {
+	TypeInput
+	Name string `json:"name" op:"path,compared,segment,min=1,max=64" doc:"the name of the constraint"`
+}
+
+// CreateInput is a new constraint.
+type CreateInput struct {
+	NameInput
+	Paths      []string   `json:"paths" op:"required,min=1,max=4" doc:"1 to 4 paths below data, such as data.email; their values are unique together"`
+	Per        string     `json:"per" op:"required,enum=creator|organization|cluster" doc:"the range within which the values are unique, and within which a refusal reveals that a value exists"`
+	IgnoreCase bool       `json:"ignore_case,omitempty" doc:"texts that differ only in case are equal"`
+	Members    [][]string `json:"members,omitempty" op:"prepared" doc:"the parsed paths"`
+	KeyCheck   string     `json:"key_check,omitempty" op:"prepared" doc:"identifies the key of the digests"`
+}
+
+// Info is the representation of a constraint in responses.
+type Info struct {
+	Constraint
+	ObjectIDs []urn.ID `json:"object_ids,omitempty" doc:"with the cause duplicate: some of the objects with equal values, as far as you can read them"`
+}
+
+// Columns implements op.Tabular.
+func (Info) Columns() []string {
+	return []string{"name", "paths", "per", "ignore_case", "org_id", "status", "cause", "object_ids"}
+}
+
+var (
+	exampleName = NameInput{TypeInput{"customer"}, "email"}
+	example     = Info{Constraint: Constraint{
+		Type: "customer", Name: "email", Paths: []string{"data.email"}, Per: PerOrganization, IgnoreCase: true, Status: Building,
+		CreatedAt: sample.Time, CreatedBy: "alice",
+	}}
+)
+
+// Create creates a constraint and starts its build.
+var Create = op.NewCommand(Ops, op.Spec[CreateInput, Info]{
+	Name:    "create",
+	Since:   since,
+	Summary: "Require that fields of an object type are unique.",
+	Doc: "Writes are checked at once. Existing objects are added in the background, until the status is active or failed; the command line waits for that. " +
+		"The constraint belongs to the organization that the call names, or else to the cluster. With per organization, personal objects count per creator. " +
+		"Only cluster administrators can choose per cluster. A failed constraint of the same name is replaced.",
+	Route:     "POST /v1/object-types/{type}/unique/{name}",
+	Status:    201,
+	Access:    contract.Managed("create"),
+	Faults:    []fault.Code{fault.AlreadyExists, fault.LimitExceeded},
+	Example:   CreateInput{NameInput: exampleName, Paths: example.Paths, Per: example.Per, IgnoreCase: true},
+	Result:    example,
+	Undo:      op.Final(notReversible),
+	Alone:     true, // its revision identifies the build
+	Normalize: (*CreateInput).normalize,
+	Prepare:   func(env op.Env, in *CreateInput) (string, error) { return "", in.prepare(env) },
+}, func(tx *op.Tx, in CreateInput) (Info, error) {
+	org, err := contract.RequireManager(tx.View(), "create")
+	if err != nil {
+		return Info{}, err
+	}
+	if in.Per == PerCluster && !tx.Caller.Holds(op.Administer) {
+		return Info{}, fault.New(fault.PermissionDenied, "only cluster administrators can choose per cluster; use organization or creator").
+			With("missing_permissions", []string{string(op.Administer)})
+	}
+	before, _ := listed.Find(tx, string(org), in.Type, in.Name)
+	if f := checkRoom(tx, org, in.Type, before); f != nil {
+		return Info{}, f
+	}
+	c := Constraint{
+		Type: in.Type, Name: in.Name, OrgID: org, Paths: in.Paths, Members: in.Members, Per: in.Per, IgnoreCase: in.IgnoreCase,
+		CreatedAt: tx.Time(), CreatedBy: tx.Caller.ID, Revision: tx.Revision(),
+	}
+	c.begin(tx, in.KeyCheck)
+	c.save(tx, "create", before)
+	return Info{Constraint: c}, nil
+})
+
+func (in *CreateInput) normalize() *fault.Fault {
+	if f := contract.CheckType(in.Type); f != nil {
+		return f
+	}
+	if strings.Contains(in.Name, "/") {
+		return fault.Invalid("/name", "must not contain a slash")
+	}
+	for i, text := range in.Paths {
+		pointer := fmt.Sprintf("/paths/%d", i)
+		if len(text) > maxPath {
+			return fault.Invalid(pointer, "must have at most 256 bytes")
+		}
+		path, f := search.ParsePath(text, pointer)
+		if f != nil {
+			return f
+		}
+		if in.Paths[i] = path.String(); !path.InData() {
+			return fault.Invalid(pointer, "must be a path below data, such as data.email")
+		}
+		if slices.Contains(in.Paths[:i], in.Paths[i]) {
+			return fault.Invalid(pointer, "must differ from the other paths")
+		}
+	}
+	return nil
+}
+
+func (in *CreateInput) prepare(env op.Env) (err error) {
+	in.Members = nil
+	for _, text := range in.Paths {
+		path, f := search.ParsePath(text, "/paths")
+		if f != nil {
+			return f
+		}
+		in.Members = append(in.Members, path[1:])
+	}
+	in.KeyCheck, err = keyCheck(env)
+	return err
+}
+
+// checkRoom returns a fault unless a constraint can be created. before is the one that has its name, or nil.
+func checkRoom(v state.View, org urn.ID, typ string, before *Constraint) *fault.Fault {
+	switch {
+	case before != nil && before.Status == Failed:
+	case before != nil:
+		return fault.New(fault.AlreadyExists, "the type has a unique constraint with this name; delete it first, or choose another name")
+	case len(state.Take(listed.Under(v, string(org), typ), maxPerType)) == maxPerType:
+		return fault.New(fault.LimitExceeded, "the type has %d unique constraints, which is the maximum; delete one", maxPerType)
+	case len(state.Take(listed.Under(v, string(org)), maxPerOrg)) == maxPerOrg:
+		return fault.New(fault.LimitExceeded, "there are %d unique constraints, which is the maximum; delete one", maxPerOrg)
+	}
+	return nil
+}
+
+// List returns the constraints of a type.
+var List = op.NewQuery(Ops, op.Spec[TypeInput, op.Page[Info]]{
+	Name:    "list",
+	Summary: "List the unique constraints of an object type.",
+	Doc:     "The list has the constraints of the organization that the call names, and then those of the cluster.",
+	Route:   "GET /v1/object-types/{type}/unique",
+	Access:  contract.Readable("list"),
+	Example: exampleName.TypeInput,
+	Result:  op.NewPage([]Info{example}, ""),
+}, func(v *op.View, in TypeInput) (op.Page[Info], error) {
+	var items []Info
+	for _, owner := range slices.Compact([]urn.ID{contract.OrgOfCall(v), ""}) {
+		for c := range listed.Under(v, string(owner), in.Type) {
+			items = append(items, Info{*c, slices.DeleteFunc(slices.Clone(c.Duplicates), func(id urn.ID) bool { return !c.shows(v, id) })})
+		}
+	}
+	return op.NewPage(items, ""), nil
+})
+
+// shows reports whether the caller can read an object and its current values at the paths.
+func (c *Constraint) shows(v *op.View, object urn.ID) bool {
+	h, ok := objects.Find(v.Now, object)
+	return ok && v.Decide("read", op.Read, op.Object(object)).Allowed && !c.masked(v, object, contentOf(v.Now, h))
+}
+
+// Delete deletes a constraint.
+var Delete = op.NewCommand(Ops, op.Spec[NameInput, op.Nothing]{
+	Name:    "delete",
+	Since:   since,
+	Summary: "Delete a unique constraint.",
+	Doc:     "It ends at once, and its name can be used again.",
+	Route:   "DELETE /v1/object-types/{type}/unique/{name}",
+	Access:  contract.Managed("delete"),
+	Faults:  []fault.Code{fault.NotFound},
+	Example: exampleName,
+	Undo:    op.Final(notReversible),
+	Relief:  true,
+}, func(tx *op.Tx, in NameInput) (op.Nothing, error) {
+	org, err := contract.RequireManager(tx.View(), "delete")
+	if err != nil {
+		return op.Nothing{}, err
+	}
+	before, ok := listed.Find(tx, string(org), in.Type, in.Name)
+	if !ok {
+		return op.Nothing{}, op.NotFound()
+	}
+	c := *before
+	c.Status = deleted
+	c.discard(tx)
+	c.save(tx, "delete", before)
+	return op.Nothing{}, nil
+})

@@ -1,0 +1,34 @@
+package unique
+
+import (
+	"fmt"
+
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// Verify compares the current values of an object with its rows under each constraint, and returns the differences. It needs
+// the keyring to compare the values of an active object.
+func Verify(v *op.View, object urn.ID) (problems []string) {
+	h, ok := objects.Find(v.Now, object)
+	if !ok {
+		return nil
+	}
+	for _, c := range applying(v.Now, h.Type, h.OrgID) {
+		var stored, want digest
+		if x, ok := byHolder.Find(v.Now, c.Build, h.ID); ok {
+			stored = x.Digest
+		}
+		if h.Lifecycle == objects.Active && !h.IsImport() {
+			if v.Sealer == nil || c.Status == Building && stored == want {
+				continue
+			}
+			want, _ = c.digest(v.Sealer, h, contentOf(v.Now, h)) // an error shows as a difference
+		}
+		if stored != want {
+			problems = append(problems, fmt.Sprintf("its values differ from its row under the unique constraint %s", c.ID()))
+		}
+	}
+	return problems
+}
