@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/objects/unique"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules/quota"
 	"github.com/weir-store/weir/core/tenancy"
@@ -127,8 +128,13 @@ func (m *importer) write(item ImportItem) (ImportResult, error) {
 	return m.create(item)
 }
 
+// holder returns the object that has the key of an item; empty if there is none.
 func (m *importer) holder(item ImportItem) (urn.ID, error) {
-	return "", fault.Invalid("/key", "is not an active unique constraint of the type")
+	org, err := m.tx.OrgOfNew()
+	if err != nil {
+		return "", err
+	}
+	return unique.Holder(m.tx, m.in.Key, item.Type, org, m.tx.Caller.ID, item.Data)
 }
 
 func (m *importer) create(item ImportItem) (ImportResult, error) {
