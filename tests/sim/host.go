@@ -20,9 +20,11 @@ import (
 	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/registry/contract"
 	"github.com/weir-store/weir/fsm"
 	"github.com/weir-store/weir/server/gateway"
 	"github.com/weir-store/weir/server/replica"
+	"github.com/weir-store/weir/server/schema"
 	"github.com/weir-store/weir/storage"
 	"github.com/weir-store/weir/storage/key"
 	"github.com/weir-store/weir/storage/rowcache"
@@ -159,9 +161,11 @@ func (h *host) start() error {
 		net.Crash()
 		return fmt.Errorf("sim: start %s: %w", h.name, err)
 	}
+	services := op.Services{}
+	op.Provide[contract.Validator](services, schema.New())
 	l.edge = gateway.New(gateway.Config{
 		Catalog: w.catalog, Authorizer: access.Authorizer{}, Engine: w.defect.read(rows, &w.working), Log: w.defect.log(l.node), Keys: keys{},
-		Clock: h.wall, Random: w.entropy, ReadDelay: time.Second, Logger: w.log.With("node", h.name),
+		Clock: h.wall, Random: w.entropy, Services: services, ReadDelay: time.Second, Logger: w.log.With("node", h.name),
 	})
 	h.live(l)
 	return nil
