@@ -26,6 +26,7 @@ var day = []step{
 	{name: "log in", run: logIn},
 	{name: "create", admin: true, script: `
 		object.create_many {"items":[{"type":"note","data":{"text":"$content"}}]}
+		object.import {"items":[{"type":"note","data":{"text":"$content"}}]}
 		object.create {"type":"note","data":{"text":"$content"}}
 		scope.create {"name":"Team"}
 		scope.project {"id":"$scp","object_id":"$obj"}
