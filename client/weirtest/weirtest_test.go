@@ -6,7 +6,9 @@ import (
 	"time"
 
 	"github.com/weir-store/weir/client/weirtest"
+	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/objects/unique"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
@@ -118,3 +120,24 @@ func TestAssertionsFail(t *testing.T) {
 }
 
 var _ op.Runner = (*weirtest.Actor)(nil)
+
+func TestUniqueConstraintsAreBuilt(t *testing.T) {
+	s := weirtest.Start(t)
+	alice := s.Principal("alice")
+	alice.Object("note", `{"title":"draft"}`)
+	in := unique.CreateInput{Paths: []string{"data.title"}, Per: unique.PerCreator}
+	in.Type, in.Name = "note", "title"
+	info, err := unique.Create.Call(t.Context(), s.Root, in)
+	for err == nil && info.Status == unique.Building {
+		var page op.Page[unique.Info]
+		if page, err = unique.List.Call(t.Context(), alice, in.TypeInput); err == nil {
+			info = page.Items[0]
+		}
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := objects.Create.Call(t.Context(), alice, objects.CreateInput{Type: "note", Data: op.JSON(`{"title":"draft"}`)}); !fault.Is(err, fault.AlreadyExists) {
+		t.Errorf("a second draft: %v", err)
+	}
+}

@@ -33,6 +33,7 @@ var day = []step{
 		schedule.create {"name":"nightly","cron":"0 3 * * *","job":{"queue":"nightly","name":"render"}}
 		key.issue {"name":"laptop","scopes":["object.read"]}`, then: `
 		object.get {"id":"$sam_obj"}
+		unique.list {"type":"note"}
 		org.adopt {"id":"$org","object_ids":["$sam_obj"]}
 		org.adopt {"id":"$org","scope_id":"$org"}
 		scope.project {"id":"$scp","object_id":"$sam_obj"}`},
@@ -41,6 +42,7 @@ var day = []step{
 		notification_rule.create {"event_types":["custom.*"],"recipients":{"principals":["$me"]},"channels":["in_app","email"]}`},
 	{name: "list own objects", admin: true, script: `
 		object.list {"owned_only":true}
+		unique.list {"type":"note"}
 		object.count {"owned_only":true}`},
 	{name: "import a secret", admin: true, run: importSecret, then: `
 		secret.resolve {"secret_id":"$sec"}

@@ -44,6 +44,11 @@ var moves = []move{
 		mail_template.remove_of {"org_id":"$org","name":"notification"}
 		mail_template.set_of {"org_id":"$org","name":"notification","subject":"$text","text":"$text"}
 		notification_rule.create {"event_types":["custom.*"],"scope_id":"$org","recipients":{"roles":["admin"]},"channels":["in_app","email"]}`},
+	{"unique constraint", inOrg + newObject + `
+		unique.create {"type":"note","name":"by","paths":["data.by"],"per":"creator"}
+		unique.delete {"type":"note","name":"by"}
+		! unique.create {"type":"note","name":"text","paths":["data.text"],"per":"cluster"}
+		unique.create {"type":"note","name":"text","paths":["data.text"],"per":"organization"}`},
 	{"rule in an organization", inOrg + `
 		rule.create {"name":"$text","rule_type":"access","effect":"deny","scope_id":"$org","conditions":{"role":"admin"}}
 		! rule.bind {"id":"$rul","target_type":"principal","target_id":"$to"}

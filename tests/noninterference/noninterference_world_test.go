@@ -29,6 +29,7 @@ import (
 	"github.com/weir-store/weir/worker/mail"
 	"github.com/weir-store/weir/worker/notify"
 	"github.com/weir-store/weir/worker/secretscan"
+	"github.com/weir-store/weir/worker/unique"
 )
 
 const (
@@ -139,7 +140,7 @@ func newWorld(t *testing.T, s setting, errorf func(string, ...any)) *world {
 	w := &world{Solo: newStore(t, s.level), setting: s, t: t, errorf: errorf, strangers: map[string]bool{}}
 	w.result = result{answers{}, answers{}, map[string]bool{}}
 	log := slog.New(slog.DiscardHandler)
-	w.Lead(notify.Task(w.Gateway, new(notify.Totals), log), secretscan.Task(w.Gateway),
+	w.Lead(notify.Task(w.Gateway, new(notify.Totals), log), secretscan.Task(w.Gateway), unique.Task(w.Gateway),
 		mail.Task(w.Gateway, w, mail.Template{From: "weir@example.com", PublicURL: "https://app.example/"}, log))
 	root := w.actor(w.Root)
 	if w.sam = w.actor(w.Root); !s.admin {
@@ -313,9 +314,16 @@ func (a *actor) expand(input string) (expanded string, complete bool) {
 	return expanded, complete
 }
 
+// ofNamedOrg are the nouns whose calls name the organization $org, if the actor has one.
+var ofNamedOrg = []string{"unique"}
+
 // try runs an operation without a record of its answer.
 func (a *actor) try(name, input string) (any, error) {
-	reply, err := a.w.As(a.token).Run(a.w.t.Context(), &op.Call{Op: name, Input: op.JSON(input)})
+	call := &op.Call{Op: name, Input: op.JSON(input)}
+	if noun, _, _ := strings.Cut(name, "."); slices.Contains(ofNamedOrg, noun) {
+		call.Trace.OrgID = urn.ID(a.vars["org"])
+	}
+	reply, err := a.w.As(a.token).Run(a.w.t.Context(), call)
 	if a.w.sleep != nil {
 		synctest.Wait() // the tasks run between the calls, so that a seed repeats a day
 	}

@@ -1,0 +1,84 @@
+//go:build e2e
+
+package acceptance_test
+
+import (
+	"fmt"
+	"path/filepath"
+	"sync"
+	"sync/atomic"
+	"testing"
+
+	"github.com/weir-store/weir/jepsen/nemesis"
+)
+
+func TestUniqueFieldsGuide(t *testing.T) {
+	shareCluster(t)
+	expect(t, runCommands(t, "unique-fields.md"),
+		"active", "already-exists", "taken\n", "already-exists", "taken again\n", "equal values at data.name", "obj_", "obj_", "failed\n", "active", "duplicate")
+}
+
+func TestUniqueFields(t *testing.T) {
+	startsNodes(t)
+	r := newRig(t, nemesis.Options{Binary: filepath.Join(dir, "weir"), Env: []string{"WEIR_RESERVE_BYTES=1048576"}})
+	s := &side{Processes: r.Processes, dir: r.dir}
+	s.unstable.Store(true)
+	root, ann := s.root(), s.user(t)
+	customer := func(email string) object { return object{"type": "customer", "data": object{"email": email}} }
+	taken := func(email string) { ann.ask(t, "POST", "/v1/objects", customer(email)).is(t, 409, "already-exists") }
+	const route = "/v1/object-types/customer/unique"
+	awaitActive := func() {
+		settle(t, func() string { return difference(root.ask(t, "GET", route, nil).items(t)[0], object{"status": "active"}) })
+	}
+	for batch := range 6 {
+		var items []object
+		for i := range 500 {
+			items = append(items, customer(fmt.Sprint("earlier", batch*500+i)))
+		}
+		ann.must(t, "POST", "/v1/objects/bulk", object{"items": items})
+	}
+
+	// The leader dies during the build and the race.
+	leader := r.leader(t)
+	root.must(t, "POST", route+"/email", object{"paths": []string{"data.email"}, "per": "organization"})
+	var racers sync.WaitGroup
+	var started, created atomic.Int32
+	for range 100 {
+		racers.Go(func() {
+			if started.Add(1) == 50 {
+				if err := r.Kill(leader); err != nil {
+					t.Error(err)
+				}
+			}
+			switch a, err := ann.try(t.Context(), "POST", "/v1/objects", customer("race")); {
+			case err == nil && a.status == 201:
+				created.Add(1)
+			case err != nil || a.status != 409:
+				t.Errorf("%v: %v", a, err)
+			}
+		})
+	}
+	racers.Wait()
+	noError(t, r.Restart(t.Context(), leader))
+	awaitActive()
+	all := ann.all(t, "/v1/objects?type=customer")
+	if len(all) != 3001 || created.Load() != 1 {
+		t.Fatalf("%d objects after %d successful creates", len(all), created.Load())
+	}
+	winner := "/v1/objects/" + all[3000]["id"].(string)
+	ann.ask(t, "DELETE", winner, nil).is(t, 204, "")
+	ann.must(t, "POST", "/v1/objects", customer("race"))
+	ann.ask(t, "POST", winner+"/restore", object{}).is(t, 409, "already-exists")
+
+	s.weir(t, "keyring", "rotate", "--without-backup-keys", "--yes")
+	taken("earlier0")
+	place := s.backup(t)
+	s.restore(t, place)
+	taken("earlier2999")
+	s.restore(t, place, "--new-keyring")
+	settle(t, func() string { // the leader builds the constraint again
+		return difference(root.ask(t, "GET", "/v1/compliance/run?checks=unique_integrity", nil).items(t)[0], object{"outcome": "passed"})
+	})
+	awaitActive()
+	taken("race")
+}
