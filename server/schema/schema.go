@@ -1,55 +1,94 @@
-// Package schema evaluates JSON Schemas for core/registry/contract.
+// Package schema compiles and evaluates JSON Schemas for core/registry/contract. All work is counted in steps, in an order that
+// depends only on the schema and the data, so every node gives the same answer.
 package schema
 
 import (
-	"bytes"
-	"errors"
-	"strings"
+	"crypto/sha256"
+	"sync"
 
-	"github.com/santhosh-tekuri/jsonschema/v6"
+	"github.com/hashicorp/golang-lru/v2/simplelru"
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/registry/contract"
 )
 
-// Validator implements contract.Validator.
-type Validator struct{}
+// cacheBytes limits the compiled schemas of a node. A compiled schema keeps at most bytesPerStep for each step of its compilation.
+const (
+	cacheBytes   = 64 << 20
+	bytesPerStep = 8
+)
 
-// New returns a Validator.
-func New() *Validator { return &Validator{} }
+// Validator implements contract.Validator. It is safe for concurrent use.
+type Validator struct {
+	mu    sync.Mutex // guards what follows
+	cache *simplelru.LRU[[sha256.Size]byte, compiled]
+	bytes int
+}
 
-func compile(s contract.Schema) (*jsonschema.Schema, *fault.Fault) {
-	c := jsonschema.NewCompiler()
-	c.UseLoader(nil)
-	doc, _ := jsonschema.UnmarshalJSON(bytes.NewReader(s.Text))
-	_ = c.AddResource("weir:///schema", doc)
-	compiled, err := c.Compile("weir:///schema")
-	if err != nil {
-		return nil, fault.Invalid("/schema", "is not a valid JSON Schema")
-	}
-	return compiled, nil
+// compiled is a schema, and the steps that its compilation took. It is never changed.
+type compiled struct {
+	root  *node
+	steps int
+}
+
+// New returns a Validator with an empty cache.
+func New() *Validator {
+	v := &Validator{}
+	// NewLRU fails only for sizes below 1.
+	v.cache, _ = simplelru.NewLRU(1<<30, func(_ [sha256.Size]byte, c compiled) { v.bytes -= c.steps * bytesPerStep })
+	return v
 }
 
 // Compile implements contract.Validator.
-func (*Validator) Compile(s contract.Schema) *fault.Fault {
-	_, f := compile(s)
+func (v *Validator) Compile(s contract.Schema) *fault.Fault {
+	_, f := v.load(s)
 	return f
 }
 
 // Validate implements contract.Validator.
-func (*Validator) Validate(s contract.Schema, data canon.Value, _ *contract.Budget) (items []fault.Item, _ *fault.Fault) {
-	compiled, f := compile(s)
+func (v *Validator) Validate(s contract.Schema, data canon.Value, budget *contract.Budget) ([]fault.Item, *fault.Fault) {
+	if budget.Available() <= 0 {
+		return nil, exhausted(0)
+	}
+	c, f := v.load(s)
 	if f != nil {
 		return nil, f
 	}
-	doc, _ := jsonschema.UnmarshalJSON(bytes.NewReader(data.Append(nil)))
-	var failed *jsonschema.ValidationError
-	if errors.As(compiled.Validate(doc), &failed) {
-		for _, e := range failed.Causes {
-			pointer := strings.Join(append([]string{"/data"}, e.InstanceLocation...), "/")
-			items = append(items, fault.Item{Pointer: pointer, Code: strings.Join(e.ErrorKind.KeywordPath(), "/"), Detail: "is invalid"})
+	budget.SpendOnce(s, c.steps)
+	available := budget.Available()
+	errors, steps := evaluate(c.root, &data, "/data", s.AssertFormats, available)
+	if budget.Spend(steps); steps > available && len(errors) == 0 {
+		return nil, exhausted(available)
+	}
+	return errors, nil
+}
+
+func exhausted(available int) *fault.Fault {
+	if available < contract.Steps {
+		return fault.New(fault.EvaluationLimit, "validating all objects of this call takes too many steps; send fewer objects in one call")
+	}
+	return fault.New(fault.EvaluationLimit, "validating the data against the schema takes too many steps; simplify the schema, or send less data")
+}
+
+func (v *Validator) load(s contract.Schema) (compiled, *fault.Fault) {
+	v.mu.Lock()
+	c, ok := v.cache.Get(s.Digest)
+	v.mu.Unlock()
+	if ok {
+		return c, nil
+	}
+	c, f := compile(s.Text)
+	if f != nil {
+		return c, f
+	}
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	if !v.cache.Contains(s.Digest) {
+		v.cache.Add(s.Digest, c)
+		for v.bytes += c.steps * bytesPerStep; v.bytes > cacheBytes; {
+			v.cache.RemoveOldest()
 		}
 	}
-	return items, nil
+	return c, nil
 }

@@ -1,0 +1,151 @@
+package schema
+
+import (
+	"encoding/binary"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/weir-store/weir/core/canon"
+)
+
+var typeNames = [...]string{canon.Null: "null", canon.Bool: "boolean", canon.Number: "number", canon.String: "string", canon.Array: "array", canon.Object: "object"}
+
+// hasType reports whether a value has one of the types.
+func (e *evaluation) hasType(v *canon.Value, types []string) bool {
+	if slices.Contains(types, typeNames[v.Kind]) {
+		return true
+	}
+	return v.Kind == canon.Number && slices.Contains(types, "integer") && e.decimal(v).exponent >= 0
+}
+
+func expectType(types []string) string { return "must be of type " + strings.Join(types, " or ") }
+
+// values compiles the keywords for values of all types.
+func (s *subschema) values() {
+	if v := s.keyword("type"); v != nil {
+		types := []string{v.Text}
+		if v.Kind == canon.Array {
+			types = textsOf(v)
+		}
+		s.types = types
+		s.require("type", expectType(types), func(e *evaluation, v *canon.Value) bool { return e.hasType(v, types) })
+	}
+	if v := s.keyword("const"); v != nil {
+		s.oneOfValues("const", "must be "+excerpt(v), []canon.Value{*v})
+	}
+	if v := s.keyword("enum"); v != nil {
+		s.oneOfValues("enum", "must be one of "+excerpt(v), v.Elems)
+	}
+}
+
+func textsOf(list *canon.Value) []string {
+	texts := make([]string, len(list.Elems))
+	for i := range list.Elems {
+		texts[i] = list.Elems[i].Text
+	}
+	return texts
+}
+
+func (s *subschema) oneOfValues(keyword, expectation string, allowed []canon.Value) {
+	keys, kinds, e := map[string]struct{}{}, [len(typeNames)]bool{}, evaluation{left: math.MaxInt}
+	for i := range allowed {
+		keys[string(e.keyOf(&allowed[i]))], kinds[allowed[i].Kind] = struct{}{}, true
+	}
+	s.spend(60 + 8*len(allowed) + math.MaxInt - e.left)
+	s.require(keyword, expectation, func(e *evaluation, v *canon.Value) bool {
+		if !kinds[v.Kind] {
+			return false
+		}
+		_, ok := keys[string(e.keyOf(v))]
+		return ok
+	})
+}
+
+// keyOf returns bytes that are equal for equal values. They are valid until the next call.
+func (e *evaluation) keyOf(v *canon.Value) []byte {
+	e.key = e.appendKey(e.key[:0], v)
+	return e.key
+}
+
+func (e *evaluation) appendKey(b []byte, v *canon.Value) []byte {
+	e.spend(1)
+	switch b = append(b, byte(v.Kind)); v.Kind {
+	case canon.Null:
+	case canon.Bool:
+		return v.Append(b)
+	case canon.Number:
+		d := e.decimal(v)
+		b = binary.AppendVarint(append(b, byte(d.sign), byte(d.length)), int64(d.exponent)) //nolint:gosec // the bytes only tell values apart
+		return append(b, d.digits[:d.length]...)
+	case canon.String:
+		return e.appendText(b, v.Text)
+	case canon.Array:
+		b = binary.AppendUvarint(b, uint64(len(v.Elems)))
+		for i := range v.Elems {
+			b = e.appendKey(b, &v.Elems[i])
+		}
+	case canon.Object:
+		b = binary.AppendUvarint(b, uint64(len(v.Members)))
+		for i := range v.Members {
+			b = e.appendKey(e.appendText(b, v.Members[i].Name), &v.Members[i].Value)
+		}
+	}
+	return b
+}
+
+func (e *evaluation) appendText(b []byte, text string) []byte {
+	e.spend(len(text) / 64)
+	return append(binary.AppendUvarint(b, uint64(len(text))), text...)
+}
+
+// count returns the value of a keyword that counts something, or absent.
+func count(v *canon.Value, absent int) int {
+	if v == nil {
+		return absent
+	}
+	if n, ok := parseDecimal(v.Text).scaled(0); ok {
+		return int(min(n, math.MaxInt32))
+	}
+	return math.MaxInt32
+}
+
+// sizes compiles the keywords that begin with min and max, and limit the size of one kind of values.
+func (s *subschema) sizes(suffix, unit string, kind canon.Kind, size func(e *evaluation, v *canon.Value) int) {
+	if low := count(s.keyword("min"+suffix), 0); low > 0 {
+		s.require("min"+suffix, fmt.Sprintf("must have at least %d %s", low, unit), func(e *evaluation, v *canon.Value) bool { return v.Kind != kind || size(e, v) >= low })
+	}
+	if high := count(s.keyword("max"+suffix), -1); high >= 0 {
+		s.require("max"+suffix, fmt.Sprintf("must have at most %d %s", high, unit), func(e *evaluation, v *canon.Value) bool { return v.Kind != kind || size(e, v) <= high })
+	}
+}
+
+// texts compiles the keywords for strings.
+func (s *subschema) texts() {
+	s.sizes("Length", "characters", canon.String, func(e *evaluation, v *canon.Value) int {
+		e.spend(len(v.Text) / 16)
+		return utf8.RuneCountInString(v.Text)
+	})
+	if v := s.keyword("pattern"); v != nil {
+		program := s.pattern(s.at+"/pattern", v.Text)
+		s.require("pattern", "must match the pattern "+excerpt(v), func(e *evaluation, v *canon.Value) bool { return v.Kind != canon.String || e.match(program, v.Text) })
+	}
+	v := s.keyword("format")
+	if v == nil {
+		return
+	}
+	if name, valid := v.Text, formats()[v.Text]; valid != nil || name == "regex" {
+		s.require("format", "must have the format "+name, func(e *evaluation, v *canon.Value) bool {
+			if v.Kind != canon.String || !e.formats {
+				return true
+			}
+			if valid == nil {
+				return e.isPattern(v.Text)
+			}
+			e.spend(16 + len(v.Text))
+			return valid(v.Text) == nil
+		})
+	}
+}
