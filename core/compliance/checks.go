@@ -44,7 +44,7 @@ var checks = []*check{
 	{"notification_rule_consistency", "every notification rule has a recipient", "notifications", forRows(checkNotificationRule, key.NotificationRule)},
 	{"schedule_consistency", "every schedule has an action", "scheduling", forRows(checkSchedule, key.Schedule)},
 	{"trace_coverage", "every change recorded in a row has an audit entry, and audit entries refer to existing records", "audit", forRows(checkTrace, key.Principal, key.Credential, key.ObjectVersion, key.Tombstone, key.Scope, key.Membership, key.Projection, key.Audit, key.Tuple)},
-	{"contract_integrity", "every contract has its versions", "registry/contract", nil},
+	{"contract_integrity", "every contract has its versions", "registry/contract", forRows(checkContract, key.Contract, key.ContractVersion)},
 	{"template_integrity", "every template has its versions", "registry/template", nil},
 
 	{"row_integrity", "every row can be decoded, has the right key, is in its indexes, and refers to existing rows", "audit", checkAllRows},

@@ -32,7 +32,7 @@ var sources = []source{
 	{"cluster", "The cluster", "", "updated restored"},
 	{"connector", "A connector", "connector.get", "created updated lifecycle_changed approved rejected suspended resumed revoked expired repinned retried restored"},
 	{"connector_policy", "The connector policy of an organization", "connector.policy", "updated restored"},
-	{"contract", "A contract", "contract.get", "created updated archived restored"},
+	{"contract", "A contract", "", "created updated archived restored"},
 	{"credential", "An API key", "key.get", "created updated revoked archived restored"},
 	{"hold", "A legal hold", "", "created updated"},
 	{"identifier", "An identifier of a user", "", "created updated revoked restored"},

@@ -90,6 +90,7 @@ var Archive = op.NewCommand(Ops, op.Spec[ArchiveInput, Contract]{
 	Example:   ArchiveInput{Type: example.Type},
 	Result:    example,
 	Undo:      op.Reversible("contract.set"),
+	Relief:    true,
 	Versioned: true,
 }, func(tx *op.Tx, in ArchiveInput) (Contract, error) {
 	org, err := RequireManager(tx.View(), "archive")

@@ -1,0 +1,71 @@
+package verbs
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/weir-store/weir/cmd/weir/failure"
+	"github.com/weir-store/weir/cmd/weir/output"
+	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/registry/contract"
+)
+
+// shownFailures limits the objects whose errors a table shows.
+const shownFailures = 20
+
+func (v *verb) checkAllPages() { v.perform = v.checkObjects }
+
+// checkObjects runs contract.check to its last page. The timeout applies to each page.
+func (v *verb) checkObjects(c *cobra.Command, runner op.Runner, call *op.Call) error {
+	whole, failed := contract.CheckPage{Items: []contract.FailingObject{}}, 0
+	input, _ := canon.Parse(call.Input) // the flags were valid JSON
+	for next := *call; ; {
+		ctx, cancel := v.target.Context(c.Context())
+		reply, err := runner.Run(ctx, &next)
+		if cancel(); err != nil {
+			return err
+		}
+		var page contract.CheckPage
+		if err := json.Unmarshal(reply.Output, &page); err != nil {
+			return fmt.Errorf("the response is not a page: %w", err)
+		}
+		whole.Checked, whole.Revision, whole.Items = whole.Checked+page.Checked, page.Revision, append(whole.Items, page.Items...)
+		if failed += len(page.Items); v.target.Output == output.Table {
+			whole.Items = whole.Items[:min(len(whole.Items), shownFailures)]
+		}
+		if !page.HasMore {
+			return v.showCheck(c, whole, failed)
+		}
+		next.Input = input.With("cursor", canon.Value{Kind: canon.String, Text: string(page.NextCursor)}).Append(nil)
+	}
+}
+
+func (v *verb) showCheck(c *cobra.Command, whole contract.CheckPage, failed int) (err error) {
+	totals := fmt.Sprintf("%d of %d objects would fail\n", failed, whole.Checked)
+	if v.target.Output.ForPeople() {
+		var text strings.Builder
+		for _, o := range whole.Items {
+			for _, e := range o.Errors {
+				fmt.Fprintf(&text, "%s  %s\n", output.Clean(string(o.ID)), output.Clean(e.Pointer+" "+e.Detail))
+			}
+		}
+		if more := failed - len(whole.Items); more > 0 {
+			fmt.Fprintf(&text, "and %d more; -o wide shows all\n", more)
+		}
+		_, err = fmt.Fprint(c.OutOrStdout(), text.String(), totals)
+	} else {
+		c.PrintErr(totals)
+		err = output.Print(c.OutOrStdout(), v.target.Output, struct {
+			contract.CheckPage
+			Failed int `json:"failed"`
+		}{whole, failed})
+	}
+	if err == nil && failed > 0 {
+		return &failure.ExitError{Status: 1}
+	}
+	return err
+}

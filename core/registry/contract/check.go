@@ -1,0 +1,136 @@
+package contract
+
+import (
+	"strconv"
+	"strings"
+
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// listsPerPage is the number of pages of object.list that one page of a check covers.
+const listsPerPage = op.PageScan / op.MaxLimit
+
+// CheckInput selects a page of the objects of a type.
+type CheckInput struct {
+	Trial
+	Cursor string `json:"cursor,omitempty" op:"max=128" doc:"next_cursor of the previous page"`
+}
+
+// FailingObject is an object that does not satisfy a schema.
+type FailingObject struct {
+	ID      urn.ID      `json:"id" doc:"ID of the object"`
+	Version uint64      `json:"version" doc:"the version that was checked"`
+	Errors  []Violation `json:"errors" doc:"at most 50 violations"`
+}
+
+// CheckPage is the result for some objects of a type.
+type CheckPage struct {
+	Checked    int             `json:"checked" doc:"the number of objects that this page covers"`
+	Items      []FailingObject `json:"items" doc:"those of them that fail"`
+	Revision   uint64          `json:"revision" doc:"the revision of the objects and the contracts, which is that of the first page"`
+	NextCursor op.Cursor       `json:"next_cursor" doc:"pass it as cursor to get the next page; null on the last page"`
+	HasMore    bool            `json:"has_more" doc:"whether there may be more objects"`
+}
+
+// Check validates the stored objects of a type.
+var Check = op.NewQuery(Ops, op.Spec[CheckInput, CheckPage]{
+	Name:    "check",
+	Summary: "Find the objects of a type that do not satisfy its contracts, or a schema.",
+	Doc: "It checks the objects that object.list returns to you, and counts as a read of each. A page covers at most 1,000 objects, " +
+		"or about a second of work. The command line continues to the last page, and exits with 1 if an object fails.",
+	Route:   "POST /v1/contracts/{type}/check",
+	Access:  Readable("read"),
+	Faults:  []fault.Code{fault.NotFound, fault.PermissionDenied, fault.ValidationFailed, fault.EvaluationLimit, fault.InvalidCursor},
+	Example: CheckInput{Trial: Trial{Type: example.Type}},
+	Result:  CheckPage{Checked: 12, Items: []FailingObject{{sample.Object, 1, exampleErrors}}, Revision: 42},
+	Cost:    listsPerPage,
+	Needs:   Needs,
+}, func(v *op.View, in CheckInput) (page CheckPage, err error) {
+	list := objects.ListInput{Type: in.Type, Paging: op.Paging{Limit: op.MaxLimit}}
+	if d := op.Authorize(objects.List.Operation, *v, list); !d.Allowed { // verdicts reveal content
+		return page, &op.AccessDenied{Fault: d.Fault(op.None), Action: "list", Decision: *d}
+	}
+	if in.Cursor == "" {
+		return in.page(v, list)
+	}
+	number, after, _ := strings.Cut(in.Cursor, ":")
+	revision, err := strconv.ParseUint(number, 10, 64)
+	if err != nil || revision == 0 || revision > v.Now.Revision() || !urn.IsValid(urn.ID(after), urn.PrefixObject) {
+		return page, op.ForeignCursor()
+	}
+	list.Cursor = after
+	v.AtRevision(revision, func(past state.View) {
+		then := *v
+		then.View = past
+		page, err = in.page(&then, list)
+	})
+	return page, err
+})
+
+// page checks the objects from the cursor of a list on.
+func (in *CheckInput) page(v *op.View, list objects.ListInput) (CheckPage, error) {
+	schemas, f := in.schemas(v)
+	if f != nil {
+		return CheckPage{}, f
+	}
+	c := checker{view: v, schemas: schemas, page: CheckPage{Items: []FailingObject{}, Revision: v.Revision()}}
+	for range listsPerPage {
+		out, err := objects.List.Answer(v, list)
+		if err != nil {
+			return CheckPage{}, err
+		}
+		listed := out.(op.Page[objects.Object]) //nolint:forcetypeassert // the output of the operation
+		for i := range listed.Items {
+			if c.check(&listed.Items[i]); c.isFull() {
+				return c.page.continuedAfter(string(listed.Items[i].ID)), nil
+			}
+		}
+		if !listed.HasMore {
+			return c.page, nil
+		}
+		list.Cursor = string(listed.NextCursor)
+	}
+	return c.page.continuedAfter(list.Cursor), nil
+}
+
+func (p CheckPage) continuedAfter(id string) CheckPage {
+	p.NextCursor, p.HasMore = op.Cursor(strconv.FormatUint(p.Revision, 10)+":"+id), true
+	return p
+}
+
+// checker fills a page of a check.
+type checker struct {
+	view    *op.View
+	schemas []Schema
+	budget  Budget
+	page    CheckPage
+	// size is the length of the errors in the page.
+	size int
+}
+
+func (c *checker) check(o *objects.Object) {
+	if len(o.Data) == 0 { // its key was destroyed
+		return
+	}
+	c.page.Checked++
+	errors, f := violations(c.view, c.schemas, o.Data, &c.budget)
+	if c.budget.Spend(len(o.Data) / 2); f != nil { // reading and parsing
+		errors = []fault.Item{{Pointer: "/data", Code: string(f.Code), Detail: f.Detail}}
+	}
+	for _, e := range errors {
+		c.size += 64 + len(e.Pointer) + len(e.Detail)
+	}
+	if len(errors) > 0 {
+		c.page.Items = append(c.page.Items, FailingObject{o.ID, o.Version, shown(errors)})
+	}
+}
+
+// isFull reports whether the next object might get fewer steps than a write of it would.
+func (c *checker) isFull() bool {
+	return c.size > pageBytes || c.budget.spent+len(c.schemas)*Steps > sharedSteps
+}
