@@ -18,8 +18,10 @@ func (s *subschema) objects() {
 	s.properties()
 	if n := s.nodes[s.keyword("propertyNames")]; n != nil {
 		s.require("propertyNames", "must have only member names that satisfy "+excerpt(s.keyword("propertyNames")), func(e *evaluation, v *canon.Value) bool {
+			e.spend(2)
+			name := &canon.Value{Kind: canon.String}
 			for i := range v.Members {
-				if e.spend(2); !e.matches(n, &canon.Value{Kind: canon.String, Text: v.Members[i].Name}, nil) {
+				if name.Text = v.Members[i].Name; !e.matches(n, name, nil) {
 					return false
 				}
 			}
@@ -125,7 +127,7 @@ func (s *subschema) arrays() {
 }
 
 func (e *evaluation) distinct(v *canon.Value) bool {
-	e.spend(6 * len(v.Elems))
+	e.spend(8 * len(v.Elems))
 	keys := make(map[string]struct{}, len(v.Elems))
 	for i := range v.Elems {
 		if keys[string(e.keyOf(&v.Elems[i]))] = struct{}{}; len(keys) <= i {

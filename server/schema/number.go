@@ -96,7 +96,7 @@ func (e *evaluation) isMultiple(d decimal, of *decimal) bool {
 		return a%b == 0
 	}
 	zeros := min(d.exponent-of.exponent, 4*of.length) // the divisor has fewer factors 2 and 5
-	e.spend(20 + (d.length+zeros)/3)
+	e.spend(30 + (d.length+zeros)/2)
 	x, _ := new(big.Int).SetString(string(d.digits[:d.length])+strings.Repeat("0", zeros), 10)
 	y, _ := new(big.Int).SetString(string(of.digits[:of.length]), 10)
 	return x.Mod(x, y).Sign() == 0

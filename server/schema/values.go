@@ -144,7 +144,7 @@ func (s *subschema) texts() {
 			if valid == nil {
 				return e.isPattern(v.Text)
 			}
-			e.spend(16 + len(v.Text))
+			e.spend(16 + 2*len(v.Text))
 			return valid(v.Text) == nil
 		})
 	}

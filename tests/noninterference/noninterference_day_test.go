@@ -34,6 +34,7 @@ var day = []step{
 		key.issue {"name":"laptop","scopes":["object.read"]}`, then: `
 		object.get {"id":"$sam_obj"}
 		unique.list {"type":"note"}
+		contract.check {"type":"note","schema":{"properties":{"text":false}}}
 		org.adopt {"id":"$org","object_ids":["$sam_obj"]}
 		org.adopt {"id":"$org","scope_id":"$org"}
 		scope.project {"id":"$scp","object_id":"$sam_obj"}`},
@@ -43,6 +44,7 @@ var day = []step{
 	{name: "list own objects", admin: true, script: `
 		object.list {"owned_only":true}
 		unique.list {"type":"note"}
+		contract.list {}
 		object.count {"owned_only":true}`},
 	{name: "import a secret", admin: true, run: importSecret, then: `
 		secret.resolve {"secret_id":"$sec"}

@@ -44,6 +44,10 @@ var moves = []move{
 		mail_template.remove_of {"org_id":"$org","name":"notification"}
 		mail_template.set_of {"org_id":"$org","name":"notification","subject":"$text","text":"$text"}
 		notification_rule.create {"event_types":["custom.*"],"scope_id":"$org","recipients":{"roles":["admin"]},"channels":["in_app","email"]}`},
+	{"contract", inOrg + `
+		contract.set {"type":"note","schema":true}
+		contract.archive {"type":"note"}
+		contract.set {"type":"note","schema":false,"description":"$text"}`},
 	{"unique constraint", inOrg + newObject + `
 		unique.create {"type":"note","name":"by","paths":["data.by"],"per":"creator"}
 		unique.delete {"type":"note","name":"by"}

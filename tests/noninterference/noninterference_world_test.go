@@ -315,7 +315,7 @@ func (a *actor) expand(input string) (expanded string, complete bool) {
 }
 
 // ofNamedOrg are the nouns whose calls name the organization $org, if the actor has one.
-var ofNamedOrg = []string{"unique"}
+var ofNamedOrg = []string{"contract", "unique"}
 
 // try runs an operation without a record of its answer.
 func (a *actor) try(name, input string) (any, error) {

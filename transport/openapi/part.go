@@ -11,7 +11,7 @@ import (
 var parts = map[string][]string{
 	"auth":    {"auth", "session", "key", "principal", "user", "identifier", "mail", "mail_template", "mfa"},
 	"tenancy": {"org", "membership", "invitation", "scope", "share", "tuple", "tuple_rule", "relationship", "resolve"},
-	"objects": {"object", "object_type", "unique", "registry", "id", "temporal", "rollback", "batch"},
+	"objects": {"object", "object_type", "contract", "unique", "registry", "id", "temporal", "rollback", "batch"},
 	"rules":   {"rule", "access"},
 	"audit":   {"audit", "read", "witness", "hold", "compliance"},
 	"usage":   {"limit", "quota"},

@@ -13,7 +13,12 @@ import (
 )
 
 // adjustments change the derived commands of a noun or of one operation.
-var adjustments = map[string]func(*verb){"object.create": (*verb).shareFlags, "org.members": (*verb).hideEnded, "secret": (*verb).keepLineEnds}
+var adjustments = map[string]func(*verb){
+	"contract.check": (*verb).checkAllPages,
+	"object.create":  (*verb).shareFlags,
+	"org.members":    (*verb).hideEnded,
+	"secret":         (*verb).keepLineEnds,
+}
 
 // hideEnded limits a list to active members, unless a flag asks for others. Existing scripts expect all of them in JSON and YAML.
 func (v *verb) hideEnded() {

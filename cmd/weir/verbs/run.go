@@ -65,6 +65,8 @@ func (v *verb) run(c *cobra.Command, args []string) error {
 		err = v.tail(c, feeds, call)
 	case v.watch:
 		err = v.poll(c, runner, feeds, endpoint, call)
+	case v.perform != nil:
+		err = v.perform(c, v.target.Patient(runner), call)
 	default:
 		ctx, cancel := v.target.Context(c.Context())
 		defer cancel()

@@ -79,6 +79,8 @@ type verb struct {
 	path    []*op.Field
 	inputs  []*input
 	printer Printer
+	// perform makes the call and prints its result, if that is not done in the usual way.
+	perform func(c *cobra.Command, runner op.Runner, call *op.Call) error
 
 	at, consistency, key, ifMatch, file string
 	shares                              []string
