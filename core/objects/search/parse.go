@@ -1,0 +1,213 @@
+package search
+
+import (
+	"bytes"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/fault"
+)
+
+// The limits of a filter and an order.
+const (
+	maxFilter     = 8 << 10
+	maxConditions = 32
+	maxValues     = 200
+	maxLevels     = 8
+	maxOrder      = 3
+)
+
+// parser parses a filter by recursive descent.
+type parser struct {
+	*scanner
+	query                      *Query
+	conditions, values, levels int
+}
+
+// Where adds a filter, in the syntax of an SQL WHERE clause.
+func (q *Query) Where(filter string) *fault.Fault {
+	p := parser{scanner: newScanner(filter, "/filter"), query: q}
+	if len(filter) > maxFilter {
+		p.fail(maxFilter, "a filter has at most 8 KiB; shorten it")
+	}
+	c := p.anyOf()
+	if p.peek() == ')' {
+		p.fail(p.at, "the parenthesis was not opened; remove it")
+	}
+	p.end("expected AND, OR or the end of the filter")
+	q.filter.operands = append(q.filter.operands, c)
+	return p.fault
+}
+
+func (p *parser) anyOf() condition {
+	return p.joined("OR", or, func() condition { return p.joined("AND", and, p.negation) })
+}
+
+func (p *parser) joined(keyword string, op operator, operand func() condition) condition {
+	c := condition{op: op, operands: []condition{operand()}}
+	for p.keyword(keyword) {
+		c.operands = append(c.operands, operand())
+	}
+	if len(c.operands) == 1 {
+		return c.operands[0]
+	}
+	return c
+}
+
+func (p *parser) negation() (c condition) {
+	negated := false
+	for p.keyword("NOT") {
+		negated = !negated
+	}
+	if start := p.skipSpace(); p.take("(") {
+		p.count(&p.levels, maxLevels, start, "a filter has at most 8 levels of parentheses; remove some")
+		c = p.anyOf()
+		p.levels--
+		if !p.take(")") {
+			p.fail(p.at, "expected AND, OR or a closing parenthesis")
+		}
+	} else {
+		c = p.comparison()
+	}
+	c.negated = c.negated != negated
+	return c
+}
+
+func (p *parser) count(n *int, limit, at int, problem string) {
+	if *n++; *n > limit {
+		p.fail(at, problem)
+	}
+}
+
+// comparisons are the symbols between a path and a value, the longer ones first.
+var comparisons = []struct {
+	symbol  string
+	op      operator
+	negated bool
+}{
+	{"!=", equal, true}, {"<>", equal, true}, {"<=", less | equal, false}, {">=", greater | equal, false},
+	{"=", equal, false}, {"<", less, false}, {">", greater, false},
+}
+
+func (p *parser) comparison() condition {
+	p.count(&p.conditions, maxConditions, p.skipSpace(), "a filter has at most 32 conditions; use IN for several values of one path")
+	c := condition{path: p.query.use(p.path()), op: equal}
+	start := p.skipSpace()
+	if p.take("==") {
+		p.fail(start, "write = instead of ==")
+	}
+	for _, known := range comparisons {
+		if p.take(known.symbol) {
+			c.op, c.negated, c.values = known.op, known.negated, []Value{p.value()}
+			return c
+		}
+	}
+	if p.keyword("IS") {
+		if c.negated, c.values = p.keyword("NOT"), []Value{nil}; !p.keyword("NULL") {
+			p.fail(p.at, "write IS NULL or IS NOT NULL, or compare with =")
+		}
+		return c
+	}
+	switch c.negated = p.keyword("NOT"); {
+	case p.keyword("IN"):
+		c.op, c.values = in, p.list()
+	case p.keyword("LIKE"):
+		c.op, c.values = like, p.pattern()
+	default:
+		p.fail(p.at, "expected =, !=, <, <=, >, >=, IN, LIKE or IS NULL; put a name with other characters than letters, digits and _ in backquotes")
+	}
+	return c
+}
+
+// list returns the values after IN, sorted.
+func (p *parser) list() (values []Value) {
+	const problem = "IN takes values in parentheses, with commas between them, such as IN ('a', 'b')"
+	if !p.take("(") {
+		p.fail(p.at, problem)
+	}
+	for more := true; more; more = p.take(",") {
+		values = append(values, p.value())
+	}
+	if !p.take(")") {
+		p.fail(p.at, problem)
+	}
+	slices.SortFunc(values, compare)
+	return values
+}
+
+// pattern returns the folded parts of a pattern between its wildcards.
+func (p *parser) pattern() []Value {
+	start := p.skipSpace()
+	v := p.value()
+	if v.tag() != tagText {
+		p.fail(start, "LIKE takes a text in quotes, such as 'print%'")
+		return nil
+	}
+	var parts []Value
+	escaped := false
+	for part := range bytes.SplitSeq(appendFolded(nil, v[1:]), []byte("%")) {
+		if last := len(parts) - 1; escaped {
+			parts[last] = slices.Concat(parts[last][:len(parts[last])-1], []byte("%"), part)
+		} else {
+			parts = append(parts, part)
+		}
+		escaped = bytes.HasSuffix(part, []byte(`\`))
+	}
+	return parts
+}
+
+func (p *parser) value() Value {
+	start := p.skipSpace()
+	p.count(&p.values, maxValues, start, "a filter has at most 200 values; split the query")
+	switch p.peek() {
+	case '\'':
+		return Text(p.quoted("the text has no closing quote; add ', and write '' for a quote inside a text"))
+	case '"':
+		return p.jsonString()
+	}
+	word := p.run(func(r rune) bool { return inName(r) || strings.ContainsRune("+-.", r) })
+	v, f := canon.Parse([]byte(strings.ToLower(word)))
+	switch {
+	case f == nil:
+	case f.Code == fault.LimitExceeded:
+		p.fail(start, "a number has at most 64 characters")
+	case word != "" && !unicode.IsLetter(rune(word[0])):
+		p.fail(start, "write a number as in JSON, such as -0.5; put a date or another text in quotes, such as '2027-03-01'")
+	default:
+		p.fail(start, "expected a number, true, false, null or a text; put a text in straight quotes, such as 'open'")
+	}
+	return ValueOf(v)
+}
+
+func (p *parser) jsonString() Value {
+	start := p.at
+	for p.at++; p.at < len(p.text) && p.peek() != '"'; p.at++ {
+		if p.peek() == '\\' {
+			p.at++
+		}
+	}
+	if p.at++; p.at > len(p.text) {
+		p.fail(start, `the text has no closing quote; add "`)
+	}
+	v, f := canon.Parse([]byte(p.text[start:p.at]))
+	if f != nil {
+		p.fail(start, `a text in double quotes must be a JSON string; write \\ for a backslash, or use single quotes`)
+	}
+	return ValueOf(v)
+}
+
+// OrderBy sets the order: paths with commas between them, each with an optional minus.
+func (q *Query) OrderBy(order string) *fault.Fault {
+	s := newScanner(order, "/order")
+	for more := true; more; more = s.take(",") {
+		if len(q.order) == maxOrder {
+			s.fail(s.skipSpace(), "an order has at most 3 paths")
+		}
+		descending := s.take("-")
+		q.order = append(q.order, orderTerm{q.use(s.path()), descending})
+	}
+	s.end("put commas between paths, and a minus before one to reverse it, such as -data.due,data.title")
+	return s.fault
+}

@@ -1,0 +1,140 @@
+package search
+
+import (
+	"slices"
+
+	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/fault"
+)
+
+// Query is a filter, a search, an order and a grouping. The zero value selects all objects in the order of their IDs.
+type Query struct {
+	// Descending reverses the order of the IDs, which breaks ties.
+	Descending bool
+	// Ranked orders by the rank of the search, before Descending.
+	Ranked bool
+
+	paths    []Path
+	filter   condition
+	order    []orderTerm
+	terms    []term
+	searches bool
+	// groupBy has the index of the path, if there is one.
+	groupBy []int
+}
+
+type orderTerm struct {
+	path       int
+	descending bool
+}
+
+// use returns the index of a path in q.paths.
+func (q *Query) use(p Path) int {
+	i := slices.IndexFunc(q.paths, func(known Path) bool { return slices.Equal(known, p) })
+	if i < 0 {
+		i, q.paths = len(q.paths), append(q.paths, p)
+	}
+	return i
+}
+
+// Between adds the condition that a property is above one value and below another one. A nil value is no limit.
+func (q *Query) Between(property string, above, below Value) {
+	if above != nil {
+		q.filter.operands = append(q.filter.operands, condition{op: greater, path: q.use(Path{property}), values: []Value{above}})
+	}
+	if below != nil {
+		q.filter.operands = append(q.filter.operands, condition{op: less, path: q.use(Path{property}), values: []Value{below}})
+	}
+}
+
+// GroupBy makes a count also count the values at a path.
+func (q *Query) GroupBy(path string) *fault.Fault {
+	p, f := ParsePath(path, "/group_by")
+	q.groupBy = []int{q.use(p)}
+	return f
+}
+
+// InIDOrder reports whether the IDs alone decide the order.
+func (q *Query) InIDOrder() bool { return len(q.order) == 0 && !q.Ranked }
+
+// Needs are the parts of a table that a query reads.
+type Needs struct {
+	Paths []Path `json:"paths"`
+	Words bool   `json:"words,omitempty"`
+}
+
+// Needs returns what the query needs, with further properties.
+func (q *Query) Needs(properties ...string) Needs {
+	with := Query{paths: slices.Clone(q.paths)}
+	for _, name := range properties {
+		with.use(Path{name})
+	}
+	return Needs{Paths: with.paths, Words: len(q.terms) > 0}
+}
+
+// Document is one object as a query sees it.
+type Document struct {
+	// Property returns the value of a path outside of the data.
+	Property func(name string) Value
+	// Data is the content in JSON; nil if it cannot be read.
+	Data   []byte
+	parsed canon.Value
+}
+
+func (d *Document) data() canon.Value {
+	if d.parsed.Kind == canon.Null && d.Data != nil {
+		d.parsed, _ = canon.Parse(d.Data) // the store has parsed it before; anything else has no members
+	}
+	return d.parsed
+}
+
+func (d *Document) at(p Path) Value {
+	if p.InData() {
+		return p.Lookup(d.data())
+	}
+	return d.Property(p[0])
+}
+
+// sortBytes is the number of bytes of a text that decide its order.
+const sortBytes = 256
+
+// appendKey appends the position of an object in the order of the query. It returns false if a value is not known.
+func (q *Query) appendKey(b []byte, row *cells, rank int, id ID) (key []byte, known bool) {
+	for _, t := range q.order {
+		v := row.at(t.path)
+		if v.tag() == tagCut {
+			if v = v[1:]; len(v) == 0 {
+				return b, false
+			}
+		}
+		if !v.Scalar() {
+			b = append(b, 0xFF)
+			continue
+		}
+		start := len(b)
+		for _, c := range v[:min(len(v), 1+sortBytes)] { // escaped, so that a text precedes all that begin with it
+			if b = append(b, c); c == 0 {
+				b = append(b, 1)
+			}
+		}
+		if b = append(b, 0, 0); t.descending {
+			invert(b[start:])
+		}
+	}
+	if q.Ranked {
+		b = append(b, byte(rank>>8), byte(rank))
+	}
+	if b = append(b, id[:]...); q.Descending {
+		invert(b[len(b)-len(id):])
+	}
+	return b, true
+}
+
+// idOf returns the ID in a result of appendKey.
+func (q *Query) idOf(key []byte) ID {
+	id := ID(key[len(key)-len(ID{}):])
+	if q.Descending {
+		invert(id[:])
+	}
+	return id
+}

@@ -1,0 +1,285 @@
+package search
+
+import (
+	"bytes"
+	"slices"
+)
+
+const (
+	// MaxReads is the number of objects that one run reads from the state.
+	MaxReads = 20_000
+	// maxWork bounds the bytes that a run parses and searches, and workPerRow raises the bound for each row of a table.
+	maxWork    = 96 << 20
+	workPerRow = 512
+)
+
+// Run evaluates a query on tables and on single objects. An object may occur in several of them.
+type Run struct {
+	*Query
+	Options
+	row   cells
+	words splitter
+	key   []byte
+	// found has the keys of the best matches. unread has those of objects that may match.
+	found, unread best
+	tally         tally
+	// visited has the objects that Read was called for, and reads counts those that it returned.
+	visited serialSet
+	reads   int
+	// exhausted reports that an object was not evaluated because of a limit.
+	exhausted bool
+	// ranks, hits and lengths describe the rows of the current segment.
+	ranks         []int
+	hits          []verdict
+	lengths, some []byte
+}
+
+// Options select the result of a Run.
+type Options struct {
+	// Limit is the number of objects to return; 0 for none. They follow the position After, if it is set.
+	Limit int
+	After []byte
+	// Count counts all objects that match.
+	Count bool
+	// Revision is the revision of the answer.
+	Revision uint64
+	// Read returns an object from the state, or nil if the caller does not get it.
+	Read func(ID) *Document
+}
+
+// Start returns a run without objects.
+func (q *Query) Start(o Options) *Run {
+	r := &Run{Query: q, Options: o, found: best{n: o.Limit + 1}, unread: best{n: MaxReads}, tally: tally{position: map[string]int{}}}
+	r.row.work = -maxWork
+	return r
+}
+
+// Admission is how a run treats a row of a table.
+type Admission uint8
+
+// The admissions.
+const (
+	// Skip omits the object.
+	Skip Admission = iota
+	// Cached uses the row.
+	Cached
+	// Single reads the object from the state.
+	Single
+)
+
+// Scan adds the objects of a table that has all that the query needs.
+func (r *Run) Scan(t *Table, admit func(row int) Admission) {
+	r.row.columns = r.row.columns[:0]
+	for _, p := range r.paths {
+		r.row.columns = append(r.row.columns, t.column(p))
+	}
+	if !r.searches {
+		r.scan(t, 0, len(t.rows), admit)
+		return
+	}
+	for i, end := len(t.segments)-1, len(t.rows); i >= 0 && len(r.terms) > 0; i-- {
+		r.search(t.segments[i])
+		r.scan(t, end-t.segments[i].rows, end, admit)
+		end -= t.segments[i].rows
+	}
+}
+
+// search sets the hits and ranks of the rows of a segment.
+func (r *Run) search(s *segment) {
+	r.ranks, r.hits, r.lengths, r.some = zeros(r.ranks, s.rows), zeros(r.hits, s.rows), zeros(r.lengths, s.rows), zeros(r.some, s.rows)
+	for row := range r.hits {
+		r.hits[row] = yes
+	}
+	for _, t := range r.terms {
+		clear(r.some) // marks the rows that lack a word
+		for i := range t.words {
+			s.find(&t.words[i], r.lengths)
+			for row, n := range r.lengths {
+				if n == 0 {
+					r.some[row] = 1
+				} else if !t.excluded {
+					r.ranks[row] += int(n)
+				}
+			}
+		}
+		with, without := max(verdictOf(len(t.words) == 1), unknown), no
+		if t.excluded {
+			with, without = yes-with, yes
+		}
+		for row, lacks := range r.some {
+			r.hits[row] = min(r.hits[row], [...]verdict{with, without}[lacks&1])
+		}
+	}
+	s.find(&word{}, r.lengths)
+}
+
+func zeros[T any](s []T, n int) []T { return append(s[:0], make([]T, n)...) }
+
+// scan adds a range of rows. With a search, they are those of the current segment.
+func (r *Run) scan(t *Table, first, end int, admit func(row int) Admission) {
+	// Values tend to grow with the IDs, and most rows are rejected cheaply if the best come first.
+	backwards := r.Descending || len(r.order) > 0 && r.order[0].descending
+	for i := first; i < end && !r.exhausted; i++ {
+		n := i
+		if backwards {
+			n = end - 1 - (i - first)
+		}
+		row, how := &t.rows[n], Single
+		switch {
+		case t.isReplaced(n):
+			continue
+		case row.changed&^removed > r.Revision:
+		case row.changed >= removed:
+			continue
+		default:
+			how = admit(n)
+		}
+		switch {
+		case how == Skip:
+		case how == Single, r.searches && r.lengths[n-first] != 0:
+			r.Add(row.id)
+		case !r.searches:
+			r.addRow(n, row.id, yes, 0)
+		case r.hits[n-first] != no:
+			r.addRow(n, row.id, r.hits[n-first], r.ranks[n-first])
+		}
+	}
+}
+
+// addRow adds a row with the result of the search.
+func (r *Run) addRow(n int, id ID, holds verdict, rank int) {
+	r.row.row, r.row.values = n, nil
+	holds = min(holds, r.filter.eval(&r.row))
+	if r.row.work -= workPerRow; r.row.work > 0 {
+		r.exhausted = true
+		return
+	}
+	if holds == no {
+		return
+	}
+	if len(r.groupBy) > 0 && r.row.at(r.groupBy[0]).tag() == tagCut {
+		holds = unknown
+	}
+	known := true
+	if r.Limit > 0 {
+		r.key, known = r.appendKey(r.key[:0], &r.row, rank, id)
+	}
+	switch {
+	case !known, holds == unknown && r.Count:
+		r.read(id)
+	case holds == unknown:
+		r.postpone()
+	default:
+		r.match(id)
+	}
+}
+
+// Add adds an object that must be read from the state. It returns false if later objects, in the direction of the IDs, cannot matter.
+func (r *Run) Add(id ID) bool {
+	if r.Count || !r.InIDOrder() {
+		return r.read(id)
+	}
+	r.key, _ = r.appendKey(r.key[:0], nil, 0, id)
+	return r.postpone()
+}
+
+// postpone notes the current key. Finish reads such objects in order, and only until the result is full.
+func (r *Run) postpone() bool {
+	return bytes.Compare(r.key, r.After) <= 0 || r.found.accepts(r.key) && r.unread.add(r.key)
+}
+
+// read evaluates an object from the state. It returns false if a limit prevents that.
+func (r *Run) read(id ID) bool {
+	if r.exhausted || r.searches && len(r.terms) == 0 {
+		return false
+	}
+	if !r.visited.add(id.Serial()) {
+		return true
+	}
+	d := r.Read(id)
+	if d == nil {
+		return true
+	}
+	if r.exhausted = r.reads == MaxReads || r.row.work > 0; r.exhausted {
+		return false
+	}
+	r.reads++
+	r.row.values = make([]Value, len(r.paths))
+	for i, p := range r.paths {
+		r.row.values[i] = d.at(p)
+		r.row.work += len(r.row.values[i])
+	}
+	r.row.work += len(d.Data)
+	rank, ok := 0, r.filter.eval(&r.row) == yes
+	if ok && r.searches {
+		rank, ok = r.rank(&r.words, d.data())
+		r.row.work += len(d.Data) * (costOf(d.Data) + len(r.terms))
+	}
+	if ok {
+		r.key, _ = r.appendKey(r.key[:0], &r.row, rank, id)
+		r.match(id)
+	}
+	return true
+}
+
+// match adds the current object to the result.
+func (r *Run) match(id ID) {
+	if r.Count && r.tally.objects.add(id.Serial()) && len(r.groupBy) > 0 {
+		r.tally.addValue(r.row.at(r.groupBy[0]))
+	}
+	if r.Limit > 0 && bytes.Compare(r.key, r.After) > 0 {
+		r.found.add(r.key)
+	}
+}
+
+// Hit is an object in a result. Position is the value of Options.After that continues after it.
+type Hit struct {
+	ID       ID
+	Position []byte
+}
+
+// Result is the result of a run.
+type Result struct {
+	Hits []Hit
+	// Next is the position at which the list continues; nil at its end.
+	Next   []byte
+	Count  uint64
+	Groups []Group
+	// Incomplete reports that a limit was reached, so that objects can be missing.
+	Incomplete bool
+}
+
+// Finish returns the result.
+func (r *Run) Finish() Result {
+	out := Result{Incomplete: r.exhausted}
+	// If not all postponed objects can be read, the result is known up to the last one that was.
+	var reached []byte
+	short := false
+	for i, key := range r.unread.sort() {
+		if i%r.found.n == 0 {
+			r.found.sort()
+		}
+		if !r.found.accepts(key) {
+			short = false
+			break
+		}
+		if short = !r.read(r.idOf(key)); short {
+			break
+		}
+		reached, short = key, r.unread.dropped
+	}
+	keys := r.found.sort()
+	if short {
+		n, _ := slices.BinarySearchFunc(keys, append(slices.Clip(reached), 0), bytes.Compare)
+		keys, out.Next = keys[:n], reached
+		out.Incomplete = out.Incomplete || reached == nil || n < r.Limit && !r.InIDOrder()
+	}
+	if len(keys) > r.Limit && r.Limit > 0 {
+		keys, out.Next = keys[:r.Limit], keys[r.Limit-1]
+	}
+	for _, key := range keys {
+		out.Hits = append(out.Hits, Hit{r.idOf(key), key})
+	}
+	out.Count, out.Groups = uint64(r.tally.objects.len), r.tally.top() //nolint:gosec // not negative
+	return out
+}

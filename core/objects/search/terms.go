@@ -1,0 +1,125 @@
+package search
+
+import (
+	"bytes"
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/weir-store/weir/core/canon"
+)
+
+// maxTokens is the number of words of a search that count.
+const maxTokens = 16
+
+// quotes are the characters that begin and end a phrase, as keyboards and word processors write them.
+const quotes = `"“”„`
+
+// term is a word or a phrase of a search.
+type term struct {
+	// phrase must occur in one field.
+	phrase []word
+	// words are the entries of the index that the phrase implies. A single one also implies the phrase.
+	words    []word
+	excluded bool
+}
+
+type word struct {
+	letters []byte
+	// prefix also accepts longer words, and joined is token.joined.
+	prefix, joined bool
+}
+
+func (w *word) accepts(letters []byte) bool {
+	return bytes.HasPrefix(letters, w.letters) && (w.prefix || len(letters) == len(w.letters))
+}
+
+// Search sets the words that objects must contain. Every text is valid.
+func (q *Query) Search(text string) {
+	q.searches = true
+	var s splitter
+	for room := maxTokens; room > 0 && text != ""; {
+		var t term
+		text, t.excluded = strings.CutPrefix(strings.TrimLeftFunc(text, unicode.IsSpace), "-")
+		var phrase string
+		phrase, text = cutPhrase(text)
+		tokens := s.split(phrase)
+		for i := range min(len(tokens), room) {
+			after := strings.TrimLeft(phrase[tokens[i].end:], quotes)
+			w := word{letters: slices.Clone(s.word(i)), prefix: i+1 == len(tokens) && strings.HasPrefix(after, "*"), joined: tokens[i].joined}
+			t.phrase, room = append(t.phrase, w), room-1
+			if w.joined {
+				if !tokens[i-1].joined {
+					t.words = t.words[:len(t.words)-1]
+				}
+				w = word{letters: slices.Clone(s.pair(i))}
+			}
+			t.words = append(t.words, w)
+		}
+		if len(t.phrase) > 0 {
+			q.terms = append(q.terms, t)
+		}
+	}
+}
+
+// cutPhrase returns the text up to the next space or quote. If it begins with a quote, it ends with the next one.
+func cutPhrase(text string) (phrase, rest string) {
+	first, size := utf8.DecodeRuneInString(text)
+	quoted := strings.ContainsRune(quotes, first)
+	end := strings.IndexFunc(text[size:], func(r rune) bool { return strings.ContainsRune(quotes, r) || !quoted && unicode.IsSpace(r) })
+	switch {
+	case unicode.IsSpace(first):
+		return "", text
+	case end < 0:
+		return text, ""
+	case quoted:
+		_, closing := utf8.DecodeRuneInString(text[size+end:])
+		if end += closing; strings.HasPrefix(text[size+end:], "*") {
+			end++
+		}
+	}
+	return text[:size+end], text[size+end:]
+}
+
+// occursAt reports whether the phrase begins at a token of the text that was split last.
+func (t *term) occursAt(s *splitter, at int) bool {
+	for i := range t.phrase {
+		if at+i == len(s.tokens) || !t.phrase[i].accepts(s.word(at+i)) || t.phrase[i].joined && !s.tokens[at+i].joined {
+			return false
+		}
+	}
+	return true
+}
+
+// rank reports whether data match the search. The rank is the sum of the lengths of the shortest field with each word.
+func (q *Query) rank(s *splitter, data canon.Value) (rank int, ok bool) {
+	var occurs [maxTokens]bool
+	var shortest [maxTokens][maxTokens]int
+	eachField(data, dataPath(), func(_ Path, text string) {
+		length := min(len(s.split(text)), maxLength)
+		for i := range q.terms {
+			for at := 0; at < len(s.tokens) && !occurs[i]; at++ {
+				occurs[i] = q.terms[i].occursAt(s, at)
+			}
+			for j := range q.terms[i].words {
+				for letters := range s.words() {
+					if n := &shortest[i][j]; *n != 0 && *n <= length {
+						break
+					} else if q.terms[i].words[j].accepts(letters) {
+						*n = length
+					}
+				}
+			}
+		}
+	})
+	for i, t := range q.terms {
+		if occurs[i] == t.excluded {
+			return 0, false
+		}
+		for j := 0; j < len(t.words) && !t.excluded; j++ {
+			rank += shortest[i][j]
+		}
+	}
+	return rank, true
+}
