@@ -44,6 +44,8 @@ type Config struct {
 	// RootKey and HostKey are the tokens of the first administrator and of the first
 	// host; generated if empty.
 	RootKey, HostKey string
+	// SearchMemory limits the cache of queries, in bytes; 0 means 256 MiB.
+	SearchMemory int64
 	Report
 	Web
 	People People

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"sync/atomic"
@@ -22,17 +23,18 @@ const (
 // healthChecks answers the probes of supervisors and load balancers, and the health checks
 // of operators.
 type healthChecks struct {
-	nodeID  string
-	backend *backend
-	keys    *epochKeys
+	nodeID    string
+	backend   *backend
+	keys      *epochKeys
+	preloader *preloader
 	// draining is true once the node is stopping and wants no more clients.
 	draining atomic.Bool
 	// started is true once the node has been ready.
 	started atomic.Bool
 }
 
-func newHealthChecks(nodeID string, b *backend, keys *epochKeys) *healthChecks {
-	return &healthChecks{nodeID: nodeID, backend: b, keys: keys}
+func newHealthChecks(nodeID string, b *backend, keys *epochKeys, p *preloader) *healthChecks {
+	return &healthChecks{nodeID: nodeID, backend: b, keys: keys, preloader: p}
 }
 
 // check runs all health checks. To add one, call run for it. The status is failing if a critical
@@ -102,7 +104,7 @@ func (h *healthChecks) ready() error {
 		}
 	}
 	if !h.started.Load() { // a node that serves stays ready while the feature level is raised
-		if err := h.keys.checkFirst(); err != nil {
+		if err := cmp.Or(h.keys.checkFirst(), h.preloader.check()); err != nil {
 			return err
 		}
 	}

@@ -22,6 +22,7 @@ import (
 	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/connector"
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules/ratelimit"
 	"github.com/weir-store/weir/core/system"
@@ -50,6 +51,7 @@ type Node struct {
 	limits      *limitGossip
 	credentials *credentials
 	store       *store
+	preloader   *preloader
 	keys        *keyring.Store
 	epochs      *epochKeys
 	index       *trailIndex
@@ -98,7 +100,8 @@ func Open(config Config) (_ *Node, err error) {
 	}
 	n.admission = newAdmission(n.backend)
 	n.limits = newLimitGossip(n.backend)
-	n.store = newStore(n.catalog, n.metrics.ObserveApply, c.Log)
+	n.store = newStore(n.catalog, c, n.metrics)
+	n.preloader = &preloader{backend: n.backend, store: n.store, log: c.Log}
 	if n.credentials, err = openCredentials(c); err != nil {
 		return nil, err
 	}
@@ -123,7 +126,7 @@ func Open(config Config) (_ *Node, err error) {
 		nodeID: c.NodeID, file: filepath.Join(c.Data, backupFile), engine: n.store.engine, keys: n.keys,
 		sign: n.leader.signer.Sign, clock: raft.Now, log: c.Log,
 	})
-	n.health = newHealthChecks(c.NodeID, n.backend, n.epochs)
+	n.health = newHealthChecks(c.NodeID, n.backend, n.epochs, n.preloader)
 	if err := n.openGateway(); err != nil {
 		return nil, err
 	}
@@ -172,7 +175,7 @@ func (n *Node) openCluster() (*cluster.Node, error) {
 		Engine: n.store.openEngine, Machine: n.store.openMachine,
 		Proposals: cluster.Proposals{Weigh: gateway.DiskUse(n.catalog), Check: n.backend.checkScanned},
 		Measures:  cluster.Measures{Took: n.metrics.ObserveStep, Tracer: n.tracing.tracer},
-		Exchange:  cluster.Exchange{Tell: n.reports.encoded, Answer: n.series.answerPeer(n.federation.answerPeer)},
+		Exchange:  cluster.Exchange{Tell: n.reports.encoded, Answer: n.preloader.answerPeer(n.series.answerPeer(n.federation.answerPeer))},
 		Keyring:   n.keys,
 		Scrub:     []scrub.Part{scrubIndex(n.backend, func() *trailIndex { return n.index })},
 		Door:      n.admission.callbacks(),
@@ -195,6 +198,8 @@ var ErrIncomplete = errors.New("the node is incomplete")
 func (n *Node) openGateway() error {
 	c, b := n.config, n.backend
 	level, scrubs, snapshots, members := newLogLevel(c.NodeID, c.LogLevel), newScrubs(b.cluster), newSnapshots(c.NodeID, b.cluster), newMemberActions(b.cluster)
+	services := c.People.services(oidc.New(n.outbound.clients, c.Log), n.outbound.clients, n.keys, n.federation)
+	op.Provide[objects.Cache](services, n.store.search)
 	g := gateway.New(gateway.Config{
 		Catalog: n.catalog, Authorizer: access.Authorizer{}, Engine: n.store.engine, Log: b.cluster, Keys: n.keys, AuditIndex: n.index,
 		Local: map[string]gateway.Local{
@@ -221,7 +226,7 @@ func (n *Node) openGateway() error {
 		},
 		Streams:         map[*op.Operation]gateway.Stream{system.Backup.Operation: n.backups.prepare},
 		ExternalActions: members.actions(),
-		Services:        c.People.services(oidc.New(n.outbound.clients, c.Log), n.outbound.clients, n.keys, n.federation),
+		Services:        services,
 		Meter:           n.limits.meter,
 		Members:         n.epochs.members,
 		LeadingTerm:     func() uint64 { return cluster.LeadingTerm(b.cluster) },
@@ -238,7 +243,7 @@ func (n *Node) openGateway() error {
 
 func (n *Node) metricSources() *metrics.Sources {
 	return &metrics.Sources{
-		Cluster: n.backend.cluster, Gateway: n.backend.gateway, Tasks: n.backend.tasks, Engine: n.store.disk, Cache: n.store.engine, Keys: n.keys,
+		Cluster: n.backend.cluster, Gateway: n.backend.gateway, Tasks: n.backend.tasks, Engine: n.store.disk, Cache: n.store.engine, Search: n.store.search, Keys: n.keys,
 		Calls: n.calls, Circuits: &n.outbound.circuits, Notified: &n.leader.notified, Witnesses: n.leader.witnesses,
 		BackupEnded: &n.backups.ended, BackupsFailed: &n.backups.failed, Certificates: n.credentials.certificates,
 		Network: n.federation, PeerTimeout: peerTimeout,
@@ -284,6 +289,7 @@ func (n *Node) startBackground() {
 	n.background.Go(func() { n.epochs.member.Run(ctx) })
 	n.background.Go(func() { n.federation.run(ctx, n.fail) })
 	n.background.Go(func() { n.series.recorder.Run(ctx) })
+	n.background.Go(func() { n.preloader.run(ctx) })
 	if n.config.GossipListen != "" {
 		n.background.Go(func() { n.limits.run(ctx) })
 	}
@@ -337,6 +343,7 @@ func (n *Node) Close(ctx context.Context) error {
 	n.backups.close()
 	err := n.http.shutdown(ctx, n.calls)
 	n.background.Wait()
+	n.store.search.Close()
 	n.backend.gateway.Close()
 	err = errors.Join(err, n.index.Close(), n.backend.cluster.Close())
 	n.tracing.close()

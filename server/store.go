@@ -1,53 +1,60 @@
 package server
 
 import (
-	"log/slog"
-	"time"
+	"cmp"
 
 	"github.com/weir-store/weir/cluster"
 	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/fsm"
+	"github.com/weir-store/weir/server/metrics"
 	"github.com/weir-store/weir/server/replica"
+	"github.com/weir-store/weir/server/search"
 	"github.com/weir-store/weir/storage"
 	"github.com/weir-store/weir/storage/badgerdb"
 	"github.com/weir-store/weir/storage/key"
 	"github.com/weir-store/weir/storage/rowcache"
 )
 
-// cachedRows is roughly how many bytes of rows a node keeps in memory.
-const cachedRows = 64 << 20
+const (
+	// cachedRows is roughly how many bytes of rows a node keeps in memory.
+	cachedRows = 64 << 20
+	// searchMemory is the default of Config.SearchMemory.
+	searchMemory = 256 << 20
+)
 
 // store opens the storage engine and the state machine on behalf of the cluster.
 type store struct {
 	catalog *op.Catalog
-	// applied is called with the time that it took to apply an entry.
-	applied func(operation string, took time.Duration)
-	log     *slog.Logger
+	config  *Config
+	metrics *metrics.Registry
 
 	disk   *badgerdb.DB
+	search *search.Cache
 	engine *rowcache.Engine // over disk
 }
 
-func newStore(catalog *op.Catalog, applied func(string, time.Duration), log *slog.Logger) *store {
-	return &store{catalog: catalog, applied: applied, log: log}
+func newStore(catalog *op.Catalog, c *Config, m *metrics.Registry) *store {
+	return &store{catalog: catalog, config: c, metrics: m}
 }
 
 func (s *store) openEngine(dir string) (engine storage.Engine, err error) {
-	s.disk, err = badgerdb.Open(dir, badgerdb.Options{Serving: true, Logger: s.log})
+	s.disk, err = badgerdb.Open(dir, badgerdb.Options{Serving: true, Logger: s.config.Log})
 	return s.disk, err
 }
 
 func (s *store) openMachine(e storage.Engine) (cluster.Machine, error) {
+	s.search, e = search.New(e, cmp.Or(s.config.SearchMemory, searchMemory))
+	s.search.Loaded = s.metrics.ObserveLoad
 	s.engine = rowcache.New(e, cachedRows, key.Hot)
 	machine, err := fsm.New(s.engine, s.catalog, access.Authorizer{})
 	if err != nil {
 		return nil, err
 	}
 	machine.Defects = func(d *fsm.Defect) {
-		s.log.Error("rejected a command because of a defect in this program", "operation", d.Operation, "error", d.Cause)
+		s.config.Log.Error("rejected a command because of a defect in this program", "operation", d.Operation, "error", d.Cause)
 	}
 	r := replica.New(machine, s.engine)
-	r.Took = s.applied
+	r.Took = s.metrics.ObserveApply
 	return r, nil
 }

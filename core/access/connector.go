@@ -155,11 +155,7 @@ func (w *objectIterator) addOutgoing() {
 
 // addImports adds the sources for the imports that the memberships in an incoming scope can read.
 func (w *objectIterator) addImports(scope *tenancy.Header) {
-	if !w.selects(scope.ParentID) || w.orgCut(scope.ParentID) != "" {
-		return
-	}
-	g := w.query
-	why := incomingReasons(w.view, op.Request{Time: g.Time, Past: g.Past}, scope, w.subject.Held(w.view, scope.ID), "")
+	g, why := w.query, w.importReasons(scope)
 	if len(why) == 0 {
 		return
 	}

@@ -3,10 +3,7 @@ package access
 import (
 	"cmp"
 	"container/heap"
-	"slices"
 
-	"github.com/weir-store/weir/core/access/consent"
-	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -27,14 +24,11 @@ func (Authorizer) Visible(v state.View, g op.ObjectQuery) op.ObjectIterator {
 		g.After = ""
 	}
 	g.ByType = g.ByType && g.Type == "" // objects of one type are ordered by ID
-	w := &objectIterator{view: v, query: g, sources: sources{query: g}, cuts: map[urn.ID]string{}}
-	p, ok := identity.Find(v, g.Principal)
-	if !ok || p.Lifecycle != identity.Active {
+	w := &objectIterator{reader: newReader(v, g), sources: sources{query: g}}
+	if w.judge == nil {
 		return w
 	}
-	w.judge = newEvaluator(v, p, g.Time, g.Environment)
-	w.subject, w.types = tenancy.SubjectOf(v, g.Principal), storedTypes(v, g.Type)
-	if p.IsConnector() {
+	if w.judge.principal.IsConnector() {
 		w.addOutgoing()
 	} else {
 		w.addSources()
@@ -67,50 +61,10 @@ func (w *objectIterator) addSources() {
 	w.addOwnedAndTuples(orgs)
 }
 
-// storedTypes returns the stored spellings of an object type, or "" for all types.
-func storedTypes(v state.View, name string) []string {
-	if name == "" {
-		return []string{""}
-	}
-	return objects.Types(v, name)
-}
-
-// orgsOfSubject returns the organizations in which the query can find objects of the principal,
-// without reading its memberships in other scopes.
-func (w *objectIterator) orgsOfSubject() (orgs []urn.ID) {
-	switch w.query.OrgID {
-	case op.Personal:
-	case "":
-		w.subject.EachOrg(w.view, w.query.Time, func(org *tenancy.Header, _ tenancy.Role) bool {
-			orgs = append(orgs, org.ID)
-			return true
-		})
-	default:
-		orgs = append(orgs, w.query.OrgID)
-	}
-	return orgs
-}
-
-// orgCut returns orgCut for the principal of the query.
-func (w *objectIterator) orgCut(org urn.ID) string {
-	cut, known := w.cuts[org]
-	if !known {
-		cut = orgCut(w.view, org, w.query.Principal, w.query.Time)
-		w.cuts[org] = cut
-	}
-	return cut
-}
-
 // addOwnedAndTuples adds the sources for the objects that the principal owns, in the organizations
 // and without one, and for the objects of its tuples.
 func (w *objectIterator) addOwnedAndTuples(orgs []urn.ID) {
-	orgs = append(orgs, "")
-	slices.Sort(orgs)
-	orgs = slices.DeleteFunc(slices.Compact(orgs), func(org urn.ID) bool { return !w.selects(org) || w.orgCut(org) != "" })
-	g := w.query
-	if w.selects("") && (!g.Owned || consent.TrustsAll(w.view)) && consent.Enabled(w.view) {
-		orgs = append(orgs, objects.OfferedOrg)
-	}
+	orgs, g := w.holdings(orgs), w.query
 	for _, g.Type = range w.types {
 		for _, g.OrgID = range orgs {
 			for _, rows := range objects.Owned(w.view, g) {
@@ -173,17 +127,10 @@ func (w *objectIterator) scanShares() []reachedShare {
 
 // objectIterator implements op.ObjectIterator.
 type objectIterator struct {
-	view    state.View
-	judge   *evaluator
-	query   op.ObjectQuery
-	subject tenancy.Subject
-	// types are the stored spellings of the type of the query.
-	types   []string
+	reader
 	sources sources
 	// scan is nil if sources contains the scopes.
-	scan *shareScan
-	// cuts contains the results of orgCut by organization.
-	cuts   map[urn.ID]string
+	scan   *shareScan
 	seen   int
 	id     urn.ID
 	header *objects.Header
@@ -225,10 +172,7 @@ func (w *objectIterator) nextObject(shares []reachedShare) op.Decision {
 	} else {
 		w.id = w.sources.list[0].id
 	}
-	r := op.Request{
-		Principal: w.query.Principal, Action: "read", Target: op.Object(w.id), Need: op.Read,
-		Time: w.query.Time, Past: w.query.Past, Environment: w.query.Environment, Brief: true,
-	}
+	r := w.request(op.Object(w.id))
 	owned := w.sources.Len() > 0 && w.sources.list[0].id == w.id && w.sources.list[0].owned()
 	var why []op.Reason
 	if owned && (!w.query.Owned || w.Header().Accepted(w.view, w.query.Time)) {
@@ -262,11 +206,6 @@ func (w *objectIterator) nextObject(shares []reachedShare) op.Decision {
 		return w.judge.decide(&r, w.judge.reasons(r))
 	}
 	return d
-}
-
-// selects reports whether the query includes objects of an organization; "" stands for none.
-func (w *objectIterator) selects(org urn.ID) bool {
-	return w.query.OrgID == "" || w.query.OrgID == org || w.query.OrgID == op.Personal && org == ""
 }
 
 // Header implements objects.Walk.

@@ -1,6 +1,9 @@
 package objects
 
-import "github.com/weir-store/weir/core/op"
+import (
+	"github.com/weir-store/weir/core/objects/search"
+	"github.com/weir-store/weir/core/op"
+)
 
 // maxWalks is the number of walks that a count takes. Each walk has its own limit.
 const maxWalks = 10
@@ -10,26 +13,39 @@ type CountInput struct {
 	Type      string `json:"type,omitempty" op:"query,max=128" doc:"count only objects of this type"`
 	OwnedOnly bool   `json:"owned_only,omitempty" op:"query" doc:"count only objects that you own"`
 	Include   string `json:"include,omitempty" op:"query,enum=tombstoned" doc:"tombstoned: also count your deleted objects"`
+	GroupBy   string `json:"group_by,omitempty" op:"query,max=4096" doc:"a path, such as data.status: also count its 100 most frequent values"`
+	Where
 }
 
 // Counted is the result of a count, which may be incomplete.
 type Counted struct {
-	Count    uint64 `json:"count" doc:"number of objects"`
-	Complete bool   `json:"complete" doc:"false if the count stopped early, after about 10,000 objects: there may be more"`
+	Count    uint64  `json:"count" doc:"number of objects"`
+	Complete bool    `json:"complete" doc:"false if the count stopped early, so that there may be more"`
+	Groups   []Group `json:"groups,omitzero" doc:"with group_by: the most frequent values, in descending order"`
 }
 
-// Count counts the objects that the caller can see, up to about 10,000.
+// Group is a value and the number of objects that have it.
+type Group struct {
+	Value op.Value `json:"value" doc:"the value, or an element of a list; null stands for objects without one"`
+	Count uint64   `json:"count" doc:"number of objects"`
+}
+
+// Count counts the objects that the caller can see.
 var Count = op.NewQuery(Ops, op.Spec[CountInput, Counted]{
 	Name:    "count",
-	Summary: "Count the objects that you can see, up to about 10,000.",
+	Summary: "Count the objects that you can see, also by their data.",
+	Doc:     "Without filter, search, scope_id and group_by, the count stops after about 10,000 objects.",
+	Schema:  2,
 	Route:   "GET /v1/objects/count",
 	Access:  op.Anyone("list"),
 	Example: CountInput{Type: "note"},
 	Result:  Counted{Count: 42, Complete: true},
 }, func(v *op.View, in CountInput) (Counted, error) {
-	query := op.ObjectQuery{
-		Principal: v.Caller.ID, Time: v.Time, Environment: v.Trace.EnvironmentID, OrgID: v.OrgID(), Type: in.Type, Owned: in.OwnedOnly,
+	list := ListInput{Type: in.Type, OwnedOnly: in.OwnedOnly, Include: in.Include, Where: in.Where}
+	if in.Where != (Where{}) || in.GroupBy != "" {
+		return countByData(v, &list, in.GroupBy)
 	}
+	query := list.visibleTo(v)
 	var out Counted
 	for range maxWalks {
 		walk := v.Authorizer.Visible(v.Now, query)
@@ -46,3 +62,22 @@ var Count = op.NewQuery(Ops, op.Spec[CountInput, Counted]{
 	}
 	return out, nil
 })
+
+func countByData(v *op.View, in *ListInput, groupBy string) (Counted, error) {
+	q, f := newQuery(v, in)
+	if f == nil && groupBy != "" {
+		f = q.GroupBy(groupBy)
+	}
+	if f != nil {
+		return Counted{}, f
+	}
+	found, err := q.run(search.Options{Count: true})
+	out := Counted{Count: found.Count, Complete: !found.Incomplete}
+	if groupBy != "" {
+		out.Groups = make([]Group, len(found.Groups))
+		for i, g := range found.Groups {
+			out.Groups[i] = Group{g.Value.JSON().Append(nil), g.Count}
+		}
+	}
+	return out, err
+}

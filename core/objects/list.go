@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -14,13 +15,19 @@ type ListInput struct {
 	Type      string `json:"type,omitempty" op:"query,max=128" doc:"list only objects of this type"`
 	OwnedOnly bool   `json:"owned_only,omitempty" op:"query" doc:"list only objects that you own, without offers"`
 	Include   string `json:"include,omitempty" op:"query,enum=tombstoned" doc:"tombstoned: also list your deleted objects"`
-	Order     string `json:"order,omitempty" op:"query,enum=created_at|-created_at|type|-type" doc:"sort order; a minus reverses it; the default is created_at, oldest first; objects of one type are sorted by creation"`
+	Order     string `json:"order,omitempty" op:"query,max=4096" doc:"up to three paths, such as -data.due,data.title; a minus reverses one; the default is created_at, oldest first, or with search the best hit first"`
 
 	CreatedAfter  state.Time `json:"created_after,omitzero" op:"query" doc:"list only objects created after this time"`
 	CreatedBefore state.Time `json:"created_before,omitzero" op:"query" doc:"list only objects created before this time"`
 	UpdatedAfter  state.Time `json:"updated_after,omitzero" op:"query" doc:"list only objects whose newest version was written after this time"`
 	UpdatedBefore state.Time `json:"updated_before,omitzero" op:"query" doc:"list only objects whose newest version was written before this time"`
 	op.Paging
+	Where
+}
+
+// visibleTo returns the query for the objects that the caller can see.
+func (in *ListInput) visibleTo(v *op.View) op.ObjectQuery {
+	return op.ObjectQuery{Principal: v.Caller.ID, Time: v.Time, Environment: v.Trace.EnvironmentID, OrgID: v.OrgID(), Type: in.Type, Owned: in.OwnedOnly}
 }
 
 // matches reports whether an object is within the requested times.
@@ -62,21 +69,28 @@ func Ordered(g op.ObjectQuery, order string) op.ObjectQuery {
 	return g
 }
 
-// List lists the objects that the caller can see. Its cost depends on the page size, not on
-// the number of objects.
+// List lists the objects that the caller can see. Unless it asks for their data, its cost depends on the page
+// size, not on the number of objects.
 var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Object]]{
 	Name:    "list",
-	Summary: "List the objects that you can see.",
-	Schema:  3,
+	Summary: "List the objects that you can see, and filter, sort or search them by their data.",
+	Schema:  4,
+	Faults:  []fault.Code{fault.LimitExceeded},
 	Route:   "GET /v1/objects",
 	Access:  op.Anyone("list"),
 	Example: ListInput{Type: "note", Order: "-created_at"},
 	Result:  op.NewPage([]Object{example}, ""),
 }, func(v *op.View, in ListInput) (op.Page[Object], error) {
-	walk := v.Authorizer.Visible(v.Now, Ordered(op.ObjectQuery{
-		Principal: v.Caller.ID, Time: v.Time, Environment: v.Trace.EnvironmentID, OrgID: v.OrgID(),
-		Type: in.Type, Owned: in.OwnedOnly, After: in.start(),
-	}, in.Order))
+	if in.Where != (Where{}) || !slices.Contains(keyOrders, in.Order) {
+		q, f := newQuery(v, &in)
+		if f != nil {
+			return op.Page[Object]{}, f
+		}
+		return q.list()
+	}
+	g := Ordered(in.visibleTo(v), in.Order)
+	g.After = in.start()
+	walk := v.Authorizer.Visible(v.Now, g)
 	defer walk.Close()
 	var items []Object
 	size := 0

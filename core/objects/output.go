@@ -7,6 +7,7 @@ import (
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects/search"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
@@ -33,7 +34,8 @@ type Object struct {
 	OrgID      urn.ID      `json:"org_id,omitempty" doc:"the organization that the object belongs to; absent for a personal object"`
 	Origin     *OriginInfo `json:"origin,omitempty" doc:"the original of an import, which is a read-only copy that a connector received; absent for other objects"`
 	// Accepted is omitted if it is true, which keeps the replies of gets and creates as they are.
-	Accepted *bool `json:"accepted,omitempty" doc:"false while the ownership is an offer; absent otherwise"`
+	Accepted *bool         `json:"accepted,omitempty" doc:"false while the ownership is an offer; absent otherwise"`
+	Match    *search.Match `json:"match,omitempty" doc:"in a list with search: where the words were found"`
 }
 
 // newObject returns the representation of an object, with the content that the caller may
@@ -105,6 +107,9 @@ func (o Object) AppendJSON(b []byte) []byte {
 	}
 	if o.Accepted != nil {
 		b = strconv.AppendBool(append(b, `,"accepted":`...), *o.Accepted)
+	}
+	if o.Match != nil {
+		b = o.Match.AppendJSON(append(b, `,"match":`...))
 	}
 	return append(b, '}')
 }

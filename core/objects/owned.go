@@ -73,7 +73,7 @@ func Owned(v state.View, g op.ObjectQuery) []*state.Rows[Header] {
 	}
 	types := []string{g.Type}
 	if g.Type == "" {
-		types = o.types(v)
+		types = TypesUnder(v, o.key())
 	}
 	walks := make([]*state.Rows[Header], len(types))
 	for i, typ := range types {
@@ -130,24 +130,6 @@ func TypeOfLast(v state.View, g op.ObjectQuery) string {
 		return ""
 	}
 	return h.Type
-}
-
-// types returns the types of the objects. It costs one seek for each type, regardless of the number
-// of objects.
-func (o holding) types(v state.View) []string {
-	var types []string
-	r := state.Range{Prefix: o.key()}
-	for {
-		rows := o.scan(v, r)
-		if !rows.Next() {
-			rows.Close()
-			return types
-		}
-		typ := OwnedType(rows.Key())
-		rows.Close()
-		types = append(types, typ)
-		r.After = append(o.key(typ), lastID[:]...)
-	}
 }
 
 // lastID sorts after every id.

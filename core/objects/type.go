@@ -93,7 +93,7 @@ func (n *typeLimit) add(tx *op.Tx, name string) *fault.Fault {
 		return nil
 	}
 	if !n.counted {
-		n.counted, n.types = true, len(n.holding.types(tx))
+		n.counted, n.types = true, len(TypesUnder(tx, n.holding.key()))
 	}
 	if n.types >= maxTypes {
 		return fault.New(fault.LimitExceeded, "you have objects of %d types, which is the maximum; use an existing type", maxTypes).

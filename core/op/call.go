@@ -3,6 +3,7 @@ package op
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"io"
 	"math"
 	"slices"
@@ -93,11 +94,18 @@ type View struct {
 	Sealer Sealer
 	// Services are the services of the node; nil when the log is applied.
 	Services Services
+	// Context ends with the call. Only services use it; it is nil without them.
+	Context context.Context //nolint:containedctx // both live as long as the call
+	// Count is Call.Count. A list that can count its items faster than by reading all pages sets Page.Total then.
+	Count bool
 	// AllReasons makes decisions about the caller contain every reason; see Request.Brief.
 	AllReasons bool
 	// reads are the audit entries to commit before the reply.
 	reads *[]Record
 }
+
+// ErrNewerState is returned by a service that can answer a query only in a newer state. The node runs the query again in one.
+var ErrNewerState = errors.New("op: the query needs a newer state")
 
 // NewView returns v with its audit entries collected in reads.
 func NewView(v View, reads *[]Record) *View {

@@ -36,6 +36,9 @@ func (p Page[T]) Counted(total int64) any {
 	return p
 }
 
+// IsCounted reports whether the page has the length of the whole list.
+func (p Page[T]) IsCounted() bool { return p.Total != nil }
+
 // Length returns the number of items on the page and the cursor of the next page.
 func (p Page[T]) Length() (items int, next Cursor) { return len(p.Items), p.NextCursor }
 

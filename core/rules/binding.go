@@ -109,6 +109,19 @@ func loadTargetRules(v state.View, t target) *targetRules {
 	return &targetRules{TargetType: t.kind, TargetID: t.id}
 }
 
+// HasBound reports whether an access rule is bound to an object.
+func HasBound(v state.View, object urn.ID) bool {
+	return targetRuleTable.Has(v, state.Key(key.RuleRoster, TargetObject, string(object)))
+}
+
+// BoundObject returns the object whose HasBound depends on a key of the space key.RuleRoster, or "".
+func BoundObject(k key.Key) urn.ID {
+	if _, d := key.Decode(k); d.String() == TargetObject {
+		return urn.ID(d.String())
+	}
+	return ""
+}
+
 // counts is a single row with the number of rules and bindings. It allows access decisions to skip
 // lookups.
 type counts struct {

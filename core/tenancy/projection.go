@@ -105,6 +105,9 @@ func Listed(v state.View, scope urn.ID, g op.ObjectQuery) *state.Rows[Projection
 	return byType.Open(v, r)
 }
 
+// SharedPrefix returns the beginning of the keys of the active projections into a scope. The type and the ID of an object follow.
+func SharedPrefix(scope urn.ID) key.Key { return state.Key(key.ProjectionType, scope) }
+
 // SharesAfter returns the same as Shares, after a given scope.
 func SharesAfter(v state.View, object, after urn.ID) iter.Seq[*Projection] {
 	return byObject.After(v, after, object)

@@ -33,6 +33,7 @@ import (
 	"github.com/weir-store/weir/core/identity/mfa"
 	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/notifications"
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/outbox"
 	"github.com/weir-store/weir/core/registry/contract"
@@ -48,6 +49,7 @@ import (
 	"github.com/weir-store/weir/server/password"
 	"github.com/weir-store/weir/server/replica"
 	"github.com/weir-store/weir/server/schema"
+	"github.com/weir-store/weir/server/search"
 	"github.com/weir-store/weir/server/template"
 	"github.com/weir-store/weir/storage"
 	"github.com/weir-store/weir/storage/key"
@@ -140,6 +142,8 @@ func empty(tb testing.TB, engine storage.Engine, more ...*op.Set) *Solo {
 
 func raise(tb testing.TB, engine storage.Engine, more ...*op.Set) *Solo {
 	tb.Helper()
+	cache, engine := search.New(engine, 64<<20)
+	tb.Cleanup(cache.Close)
 	s := &Solo{Engine: engine, Clock: &Clock{now: Start}, Catalog: op.NewCatalog(append(core.Sets(), more...)...), tb: tb, random: NewRandom(1)}
 	machine, err := fsm.New(engine, s.Catalog, access.Authorizer{})
 	if err != nil {
@@ -153,6 +157,7 @@ func raise(tb testing.TB, engine storage.Engine, more ...*op.Set) *Solo {
 		Clock: s.Clock.Now, Random: NewRandom(2), ReadDelay: neverFlush, Logger: slog.New(slog.DiscardHandler),
 		Services: services(tb), Members: func() []string { return []string{Server} },
 	}
+	op.Provide[objects.Cache](s.Config.Services, cache)
 	s.Gateway = gateway.New(s.Config)
 	if err := s.MissingService(); err != nil {
 		tb.Fatal(err)

@@ -18,6 +18,9 @@ const (
 // count returns a page with the length of the whole list in the same state. Only the
 // page itself is recorded in the audit trail.
 func (r *queryRunner) count(ctx context.Context, s *openState, q *query, page any) (any, error) {
+	if list, ok := page.(interface{ IsCounted() bool }); ok && list.IsCounted() {
+		return page, nil
+	}
 	input := filtersOf(q.input).With("limit", canon.Value{Kind: canon.Number, Text: "200"})
 	total := int64(0)
 	for range maxCountedPages {

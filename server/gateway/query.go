@@ -37,21 +37,33 @@ func (g *Gateway) runQuery(ctx context.Context, call *op.Call, o *op.Operation) 
 	if err := g.queries.decode(s, q); err != nil {
 		return nil, err
 	}
-	if before := g.config.Before[o.Name]; before != nil && call.At == "" && !call.Stale {
-		changed, err := before(ctx, q.in)
-		if err != nil {
-			return nil, err
-		}
-		if changed {
-			newer, again, err := g.authenticator.reader(ctx, call, o)
-			if err != nil {
-				return nil, err
-			}
+	reopen := func() error {
+		newer, again, err := g.authenticator.reader(ctx, call, o)
+		if err == nil {
 			s.close()
 			s, q.caller = newer, again
 		}
+		return err
 	}
-	return g.queries.run(ctx, s, q)
+	if before := g.config.Before[o.Name]; before != nil && call.At == "" && !call.Stale {
+		changed, err := before(ctx, q.in)
+		if err == nil && changed {
+			err = reopen()
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	for range maxAttempts {
+		reply, err := g.queries.run(ctx, s, q)
+		if !errors.Is(err, op.ErrNewerState) {
+			return reply, err
+		}
+		if err := reopen(); err != nil {
+			return nil, err
+		}
+	}
+	return nil, fault.New(fault.IndexNotReached, "this node's cache changes too fast to answer the query; try again").With("retry_after", int64(1))
 }
 
 // query is a query that passed validation.
@@ -153,6 +165,7 @@ func (r *queryRunner) answer(ctx context.Context, s *openState, q *query, in any
 	o := q.operation
 	v := s.viewFor(q.caller, q.call.Trace)
 	v.AuditIndex, v.Sealer, v.Services = r.index, r.environment, r.environment.services
+	v.Context, v.Count = ctx, q.call.Count
 	if q.call.At != "" {
 		past, at, err := r.openPast(s, q.call.At)
 		if err != nil {

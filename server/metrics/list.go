@@ -34,6 +34,10 @@ var metricList = []metric{
 		add(float64(r.answers.Misses), "answers")
 	}},
 
+	gauge("search_cache_bytes", "Memory of the values and words that are cached for queries.", func(r *reading) float64 { return float64(r.node.Search.Stats().Bytes) }),
+	counter("search_loads_total", "Loads of a shard, a column or words into the cache of queries.", func(r *reading) uint64 { return r.node.Search.Stats().Loads }),
+	counter("search_evictions_total", "Shards that the cache of queries dropped to stay within its limit.", func(r *reading) uint64 { return r.node.Search.Stats().Evictions }),
+
 	{"weir_cluster_info", "Always 1; the label has the ID of the node's cluster.", "cluster_id", prometheus.GaugeValue, func(r *reading, add func(float64, ...string)) {
 		if r.ClusterID != "" {
 			add(1, r.ClusterID)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+	"github.com/weir-store/weir/server/search"
 
 	"github.com/weir-store/weir/cluster"
 	"github.com/weir-store/weir/core/audit"
@@ -34,6 +35,7 @@ type Sources struct {
 	Tasks     *runner.Runner
 	Engine    *badgerdb.DB
 	Cache     *rowcache.Engine
+	Search    *search.Cache
 	Keys      *keyring.Store
 	Calls     *Calls
 	Circuits  *circuit.Board

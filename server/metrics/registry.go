@@ -20,6 +20,7 @@ type Registry struct {
 	All, Requests     *prometheus.Registry
 	steps             map[cluster.Step]prometheus.Histogram
 	applied           *prometheus.HistogramVec
+	loads             prometheus.Histogram
 	answers, refusals *prometheus.CounterVec
 }
 
@@ -33,6 +34,9 @@ func New() *Registry {
 		applied: prometheus.NewHistogramVec(prometheus.HistogramOpts{
 			Name: "raft_apply_duration_seconds", Help: "Time to apply a log entry, by the operation that all its commands call, or several.", Buckets: durations,
 		}, []string{"command"}),
+		loads: prometheus.NewHistogram(prometheus.HistogramOpts{
+			Name: "search_load_seconds", Help: "Time to load a shard, a column or words into the cache of queries.", Buckets: prometheus.ExponentialBuckets(0.001, 4, 9),
+		}),
 		answers: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "weir_federation_requests_total", Help: "Requests of partners, by their name and the code of the answer.",
 		}, []string{"name", "code"}),
@@ -52,7 +56,7 @@ func New() *Registry {
 	m.answers.WithLabelValues(wire.CallHeartbeat, "ok")
 	m.refusals.WithLabelValues("unknown-key")
 	m.All.MustRegister(
-		collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}), m.applied, m.answers, m.refusals, m.Requests,
+		collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}), m.applied, m.loads, m.answers, m.refusals, m.Requests,
 	)
 	return m
 }
@@ -66,6 +70,9 @@ func (m *Registry) ObserveStep(step cluster.Step, took time.Duration) {
 func (m *Registry) ObserveApply(operation string, took time.Duration) {
 	m.applied.WithLabelValues(operation).Observe(took.Seconds())
 }
+
+// ObserveLoad records the time of a load into the cache of queries.
+func (m *Registry) ObserveLoad(took time.Duration) { m.loads.Observe(took.Seconds()) }
 
 // CountAnswer counts a request of a partner.
 func (m *Registry) CountAnswer(name string, code fault.Code) {

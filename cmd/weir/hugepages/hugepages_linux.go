@@ -8,8 +8,9 @@ import (
 	"time"
 	"unsafe"
 
-	"github.com/KimMachineGun/automemlimit/memlimit"
 	"golang.org/x/sys/unix"
+
+	"github.com/weir-store/weir/cmd/weir/gctuner"
 )
 
 const (
@@ -28,12 +29,7 @@ func Enable(always bool) error {
 		return ErrUnsupported
 	}
 	if !always {
-		for _, limit := range []func() (uint64, error){memlimit.FromCgroup, memlimit.FromSystem} {
-			if n, err := limit(); err == nil && n < MinLimit {
-				return ErrLimit
-			}
-		}
-		if debug.SetMemoryLimit(-1) < MinLimit {
+		if gctuner.MemoryLimit() < MinLimit {
 			return ErrLimit
 		}
 		small, huge, err := measure()

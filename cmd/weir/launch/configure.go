@@ -1,6 +1,7 @@
 package launch
 
 import (
+	"cmp"
 	"crypto/tls"
 	"errors"
 	"io"
@@ -10,6 +11,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/weir-store/weir/cmd/weir/gctuner"
 
 	"github.com/weir-store/weir/cluster"
 	"github.com/weir-store/weir/cluster/membership"
@@ -63,7 +65,8 @@ func configure(s *setting.Server, logs io.Writer) (server.Config, error) {
 		NodeID: s.NodeID, Data: s.Data, Listen: s.Listen, ClusterListen: s.ClusterListen, GossipListen: s.GossipListen,
 		Advertise: s.Advertise, Join: s.Join, BootstrapExpect: s.BootstrapExpect, KeyFile: s.ClusterKeyFile,
 		TLSCert: s.TLSCert, TLSKey: s.TLSKey, RootKey: s.RootKey, HostKey: s.HostKey, LogLevel: new(slog.LevelVar),
-		Report: server.Report{OpsListen: s.OpsListen, ProfileListen: s.ProfileListen, TraceEndpoint: s.TraceEndpoint},
+		SearchMemory: cmp.Or(s.SearchMemory, gctuner.MemoryLimit()/4),
+		Report:       server.Report{OpsListen: s.OpsListen, ProfileListen: s.ProfileListen, TraceEndpoint: s.TraceEndpoint},
 		Web: server.Web{
 			Origins: middleware.Origins{Allowed: s.Origins, Credentials: s.Credentials}, Proxies: s.Proxies, StrictTransport: middleware.StrictTransport{HostOnly: !s.HSTSSubdomains},
 			RequestTimeout: s.RequestTimeout, BodyTimeout: s.BodyTimeout, ClientTimeout: s.ClientTimeout, IdleTimeout: s.IdleTimeout, OutboundAllow: s.OutboundAllow,

@@ -28,6 +28,8 @@ type Server struct {
 	ClusterTLSKey   string
 	ClusterTLSCA    string
 	TLSCert, TLSKey string
+	// SearchMemory is 0 for a quarter of the memory limit.
+	SearchMemory int64
 	Keyring
 	Tokens
 	Report
@@ -435,6 +437,10 @@ var all = []*Setting{
 	{
 		Name: "log-store", Value: "bolt|wal", set: field(choice("bolt", "wal"), func(s *Server) *string { return (*string)(&s.LogStore) }),
 		Doc: "The storage of the Raft log: one file (bolt), or append-only segments (wal). The node converts an existing log at startup. By default it keeps the existing format; new nodes use bolt.",
+	},
+	{
+		Name: "search-memory", Value: "SIZE", Default: "0", set: field(size, func(s *Server) *int64 { return &s.SearchMemory }),
+		Doc: "The memory for the values and words of queried objects. 0 is a quarter of the lowest of GOMEMLIMIT, the container's limit and the machine's memory.",
 	},
 	{
 		Name: "log-bytes", Value: "SIZE", Default: "256MiB", set: field(size, func(s *Server) *int64 { return &s.LogBytes }),

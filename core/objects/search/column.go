@@ -29,7 +29,7 @@ func (c *column) add(v Value, known map[string]uint32) {
 	}
 	at, ok := known[string(v)]
 	if !ok {
-		at = uint32(len(c.values))                                                     //nolint:gosec // see MaxBytes
+		at = uint32(len(c.values))                                                       //nolint:gosec // see MaxBytes
 		c.values = append(binary.BigEndian.AppendUint16(c.values, uint16(len(v))), v...) //nolint:gosec // at most maxCell
 		known[string(v)] = at
 	}

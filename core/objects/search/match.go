@@ -1,10 +1,14 @@
 package search
 
 import (
+	"bytes"
 	"cmp"
+	"fmt"
 	"math/bits"
 	"slices"
 	"unicode/utf8"
+
+	"github.com/weir-store/weir/core/canon"
 )
 
 // Match shows why a search has found an object.
@@ -12,6 +16,16 @@ type Match struct {
 	Path    string  `json:"path" doc:"the field that matches best"`
 	Snippet string  `json:"snippet" doc:"at most 160 characters of the field, as plain text"`
 	Ranges  [][]int `json:"ranges" doc:"the found words in the snippet: pairs of the first code point, from 0, and the one after the last"`
+}
+
+// AppendJSON appends the JSON encoding.
+func (m *Match) AppendJSON(b []byte) []byte {
+	b = canon.AppendText(append(b, `{"path":`...), m.Path)
+	b = append(canon.AppendText(append(b, `,"snippet":`...), m.Snippet), `,"ranges":[`...)
+	for _, r := range m.Ranges {
+		b = fmt.Appendf(b, "[%d,%d],", r[0], r[1])
+	}
+	return append(bytes.TrimSuffix(b, []byte(",")), "]}"...)
 }
 
 const (

@@ -54,6 +54,11 @@ func (q *Query) GroupBy(path string) *fault.Fault {
 	return f
 }
 
+// Uses reports whether the query reads a property.
+func (q *Query) Uses(property string) bool {
+	return slices.ContainsFunc(q.paths, func(p Path) bool { return p[0] == property })
+}
+
 // InIDOrder reports whether the IDs alone decide the order.
 func (q *Query) InIDOrder() bool { return len(q.order) == 0 && !q.Ranked }
 
@@ -130,8 +135,8 @@ func (q *Query) appendKey(b []byte, row *cells, rank int, id ID) (key []byte, kn
 	return b, true
 }
 
-// idOf returns the ID in a result of appendKey.
-func (q *Query) idOf(key []byte) ID {
+// IDAt returns the object at a position.
+func (q *Query) IDAt(key []byte) ID {
 	id := ID(key[len(key)-len(ID{}):])
 	if q.Descending {
 		invert(id[:])

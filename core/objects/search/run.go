@@ -263,7 +263,7 @@ func (r *Run) Finish() Result {
 			short = false
 			break
 		}
-		if short = !r.read(r.idOf(key)); short {
+		if short = !r.read(r.IDAt(key)); short {
 			break
 		}
 		reached, short = key, r.unread.dropped
@@ -278,7 +278,7 @@ func (r *Run) Finish() Result {
 		keys, out.Next = keys[:r.Limit], keys[r.Limit-1]
 	}
 	for _, key := range keys {
-		out.Hits = append(out.Hits, Hit{r.idOf(key), key})
+		out.Hits = append(out.Hits, Hit{r.IDAt(key), key})
 	}
 	out.Count, out.Groups = uint64(r.tally.objects.len), r.tally.top() //nolint:gosec // not negative
 	return out

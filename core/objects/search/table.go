@@ -273,3 +273,8 @@ func (d *Document) cell(p Path) Value {
 
 // Property returns a function that reads the column of a property.
 func (t *Table) Property(name string) func(row int) Value { return t.column(Path{name}).at }
+
+// Covers reports whether the table has begun to fill all that is needed.
+func (t *Table) Covers(n Needs) bool {
+	return !slices.ContainsFunc(n.Paths, func(p Path) bool { return t.column(p) == nil }) && (!n.Words || len(t.segments) > 0 || len(t.rows) == 0)
+}

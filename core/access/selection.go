@@ -1,0 +1,201 @@
+package access
+
+import (
+	"iter"
+	"slices"
+
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/objects/search"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/rules"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/tenancy/tuple"
+	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/storage/key"
+)
+
+// The flags in the class of an object.
+const (
+	classDeleted byte = 1 << iota
+	classOffered
+	classRuled
+)
+
+// ClassOf returns the property objects.Class: flags, the length of the organization's ID, that ID, and the owner. It changes only
+// with the header and with the key for which rules.BoundObject returns the object.
+func ClassOf(v state.View, h *objects.Header) search.Value {
+	var flags byte
+	if h.Lifecycle == objects.Tombstoned {
+		flags |= classDeleted
+	}
+	if h.OfferedBy != "" {
+		flags |= classOffered
+	}
+	if rules.HasBound(v, h.ID) {
+		flags |= classRuled
+	}
+	return append(append(search.Value{flags, byte(len(h.OrgID))}, h.OrgID...), h.OwnerID...) //nolint:gosec // IDs are short
+}
+
+// selection implements objects.Selection. It decides once for each source what objectIterator decides for each object.
+type selection struct {
+	reader
+	scope     urn.ID
+	deleted   search.Admission
+	cacheable bool
+	sources   []objects.Source
+	// owned is the number of sources, at the beginning, with the principal's own objects.
+	owned int
+	// reached is how the principal reaches scope, and importer is the owner of the imports in it.
+	reached  *reachedScope
+	importer urn.ID
+	// org is the organization that Admit has seen last, and open its result.
+	org  urn.ID
+	open bool
+}
+
+// Select implements objects.Selector.
+func (a Authorizer) Select(v state.View, g op.ObjectQuery, scope urn.ID, deleted search.Admission) objects.Selection {
+	s := &selection{reader: newReader(v, g), scope: scope, deleted: deleted, cacheable: len(a.Redactions) == 0}
+	s.open = s.selects("")
+	switch {
+	case s.judge == nil:
+	case s.judge.principal.IsConnector():
+		s.cacheable = false // the rights of each owner count
+		if out, ok := tenancy.OutgoingOf(v, g.Principal); ok && (scope == "" || tenancy.SameScope(scope, out.ID)) {
+			s.add(tenancy.SharedPrefix(out.ID), objects.Source{}, []op.Reason{{Via: op.ViaConnector, ScopeID: out.ID, Level: op.Read}})
+		}
+	case scope != "":
+		held, _ := s.subject.Reaching(v, slices.Values([]urn.ID{scope}), nil)
+		s.addShared(held)
+	default:
+		for _, org := range s.holdings(s.orgsOfSubject()) {
+			tenant := org
+			if org == "" || org == objects.OfferedOrg {
+				tenant = g.Principal
+			}
+			s.add(objects.OwnedPrefix(g.Principal, org), objects.Source{Tenant: tenant}, []op.Reason{{Via: op.ViaOwnership, Level: op.Own}})
+		}
+		if s.owned = len(s.sources); !g.Owned {
+			s.addShared(s.subject.AllHeld(v))
+		}
+	}
+	return s
+}
+
+// addShared adds the scopes that memberships reach, and the imports in them.
+func (s *selection) addShared(held []tenancy.Holding) {
+	all := reachableScopes(s.view, s.query.Time, false, held)
+	for i := range all.reached {
+		r := &all.reached[i]
+		if s.scope != "" && !tenancy.SameScope(r.scope, s.scope) {
+			continue
+		}
+		chain := all.chain(r.scope)
+		tenant := chain[len(chain)-1].OwnerID
+		if root := chain[len(chain)-1]; root.Kind == tenancy.KindOrg {
+			tenant = root.ID
+		}
+		s.reached = r
+		s.add(tenancy.SharedPrefix(r.scope), objects.Source{Tenant: tenant}, r.addReasons(nil, &objects.Header{}, &anyShare, false))
+	}
+	var added []urn.ID
+	for i := range held {
+		scope := all.scopes[held[i].ScopeID]
+		if scope == nil || !scope.IsIncoming() || slices.Contains(added, scope.ID) || s.scope != "" && !tenancy.SameScope(scope.ID, s.scope) {
+			continue
+		}
+		added, s.importer = append(added, scope.ID), scope.SourceID
+		if why := s.importReasons(scope); len(why) > 0 {
+			s.add(objects.OwnedPrefix(scope.SourceID, scope.ParentID), objects.Source{Tenant: scope.ParentID, Sealed: true}, why)
+		}
+	}
+}
+
+// anyShare stands for the shares in a source, which are all active and grant at least the read level.
+var anyShare = tenancy.Projection{Level: op.Read, Status: tenancy.StatusActive}
+
+// add adds a source for each type under a prefix, unless the rules deny all of the reasons for it.
+func (s *selection) add(prefix key.Key, source objects.Source, why []op.Reason) {
+	types := s.types
+	if s.query.Type == "" {
+		types = objects.TypesUnder(s.view, prefix)
+	}
+	for _, typ := range types {
+		if r := s.request(op.NewObject(typ)); s.judge.decide(&r, slices.Clone(why)).Allowed {
+			source.Prefix = slices.Clip(prefix).String(typ)
+			s.sources = append(s.sources, source)
+		}
+	}
+}
+
+func (s *selection) Sources() []objects.Source { return s.sources }
+
+func (s *selection) Cacheable() bool { return s.cacheable }
+
+func (s *selection) Admit(source int, class search.Value) search.Admission {
+	flags, org, owner := class[0], class[2:2+class[1]], class[2+class[1]:]
+	if string(org) != string(s.org) {
+		s.org = urn.ID(org)
+		s.open = s.selects(s.org) && s.orgCut(s.org) == ""
+	}
+	switch {
+	case !s.open, s.query.Owned && string(owner) != string(s.query.Principal):
+		return search.Skip
+	case flags == 0:
+		return search.Cached
+	case flags&classDeleted != 0 && (source >= s.owned || s.deleted == search.Skip):
+		return search.Skip
+	case flags&classRuled != 0 && s.judge.denials != nil, flags&classOffered != 0 && s.query.Owned:
+		return search.Single
+	case flags&classDeleted != 0:
+		return s.deleted
+	}
+	return search.Cached
+}
+
+// Others returns the objects of the tuples of the principal and its groups.
+func (s *selection) Others() iter.Seq[urn.ID] {
+	return func(yield func(urn.ID) bool) {
+		if s.judge == nil || s.judge.principal.IsConnector() || s.query.Owned || s.scope != "" {
+			return
+		}
+		subjects := []urn.ID{s.query.Principal}
+		for _, group := range s.subject.Groups {
+			subjects = append(subjects, group.ID)
+		}
+		g := s.query
+		for _, g.Type = range s.types {
+			for _, g.Principal = range subjects {
+				if rows := tuple.Listed(s.view, g); rows != nil && !yieldObjects(rows, g, yield) {
+					return
+				}
+			}
+		}
+	}
+}
+
+func yieldObjects(rows *state.Rows[tuple.Row], g op.ObjectQuery, yield func(urn.ID) bool) bool {
+	defer rows.Close()
+	for rows.Next() {
+		if id, _ := tuple.ObjectAt(rows.Key(), g); !yield(id) {
+			return false
+		}
+	}
+	return true
+}
+
+func (s *selection) Reads(h *objects.Header) bool {
+	g := &s.query
+	if !s.selects(h.OrgID) || g.Owned && (h.OwnerID != g.Principal || !h.Accepted(s.view, g.Time)) {
+		return false
+	}
+	r := s.request(op.Object(h.ID))
+	r.Target.Type = h.Type
+	if s.scope == "" || s.judge.principal.IsConnector() || h.OwnerID == s.importer {
+		return s.judge.decide(&r, s.judge.reasons(r)).Allowed
+	}
+	share, ok := tenancy.Projected(s.view, s.scope, h.ID)
+	return ok && s.reached != nil && s.judge.decide(&r, applyCut(s.reached.addReasons(nil, h, share, false), s.orgCut(h.OrgID), false)).Allowed
+}

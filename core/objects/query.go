@@ -1,0 +1,232 @@
+package objects
+
+import (
+	"bytes"
+	"encoding/base64"
+	"slices"
+
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects/search"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// Where selects objects by their data and their scope. Inputs embed it.
+type Where struct {
+	Filter  string `json:"filter,omitempty" op:"query" doc:"a condition in the syntax of an SQL WHERE clause, such as data.status = 'open' AND data.due < '2027-04'"`
+	Search  string `json:"search,omitempty" op:"query" doc:"words that the data must contain; also \"a phrase\", prefix* and -excluded"`
+	ScopeID urn.ID `json:"scope_id,omitempty" op:"query,id=scp|org" doc:"only objects that you can read because they are shared into this scope"`
+}
+
+// query is a list or a count that looks at the data of objects.
+type query struct {
+	search.Query
+	v  *op.View
+	in *ListInput
+	// selection has the objects that the caller reads.
+	selection Selection
+	// uncached reports that a source did not fit into the cache.
+	uncached bool
+}
+
+// keyOrders are the orders that the indexes have.
+var keyOrders = []string{"", "created_at", "-created_at", "type", "-type"}
+
+// newQuery parses the parameters of a list.
+func newQuery(v *op.View, in *ListInput) (*query, *fault.Fault) {
+	q := &query{v: v, in: in}
+	if in.Filter != "" {
+		if f := q.Where(in.Filter); f != nil {
+			return nil, f
+		}
+	}
+	if in.Search != "" {
+		q.Search(in.Search)
+	}
+	q.Between("created_at", timeValue(in.CreatedAfter), timeValue(in.CreatedBefore))
+	q.Between("updated_at", timeValue(in.UpdatedAfter), timeValue(in.UpdatedBefore))
+	q.Ranked = in.Search != "" && in.Order == ""
+	q.Descending = q.Ranked || in.Order == "-created_at" || in.Order == "-type"
+	if !slices.Contains(keyOrders[:3], in.Order) {
+		return q, q.OrderBy(in.Order)
+	}
+	return q, nil
+}
+
+// run evaluates the query on the tables of the cache, and on the objects that these do not cover.
+func (q *query) run(o search.Options) (search.Result, error) {
+	v, deleted := q.v, search.Skip
+	if q.in.Include != "" {
+		deleted = search.Cached
+	} else if v.Past() {
+		deleted = search.Single
+	}
+	q.selection = v.Authorizer.(Selector).Select(v.Now, q.in.visibleTo(v), q.in.ScopeID, deleted) //nolint:forcetypeassert // see Selector
+	sources := q.selection.Sources()
+	tables := make([]*search.Table, len(sources))
+	if cache, ok := v.Services[op.ServiceOf[Cache]()].(Cache); ok && q.selection.Cacheable() {
+		needs := q.Needs(Class)
+		if v.Past() {
+			needs = q.Needs(Class, "created_at", "updated_at")
+		}
+		cached, done, err := cache.Tables(v, sources, needs)
+		if err != nil {
+			return search.Result{}, err
+		}
+		defer done()
+		tables, q.uncached = cached, slices.Contains(cached, nil)
+	}
+	o.Revision, o.Read = v.Now.Revision(), q.read
+	run := q.Start(o)
+	for i, t := range tables {
+		if t != nil {
+			run.Scan(t, q.admission(i, t))
+		} else {
+			q.addAll(run, &sources[i])
+		}
+	}
+	for id := range q.selection.Others() {
+		b, _ := id.Bytes()
+		run.Add(b)
+	}
+	return run.Finish(), nil
+}
+
+// addAll adds the objects of a source without a table.
+func (q *query) addAll(run *search.Run, s *Source) {
+	var after urn.ID
+	if run.After != nil && q.InIDOrder() && !run.Count {
+		after = objectID(q.IDAt(run.After))
+	}
+	for id := range s.IDs(q.v.Now, after, q.Descending) {
+		if !run.Add(id) {
+			return
+		}
+	}
+}
+
+// admission returns the function that decides for the rows of a source. The table has the current data, so a query about
+// the past reads the objects that have changed since.
+func (q *query) admission(source int, t *search.Table) func(row int) search.Admission {
+	class := t.Property(Class)
+	if !q.v.Past() {
+		return func(row int) search.Admission { return q.selection.Admit(source, class(row)) }
+	}
+	created, updated, at := t.Property("created_at"), t.Property("updated_at"), timeValue(q.v.At)
+	return func(row int) search.Admission {
+		how := q.selection.Admit(source, class(row))
+		switch {
+		case how == search.Skip, bytes.Compare(created(row), at) > 0:
+			return search.Skip
+		case bytes.Compare(updated(row), at) >= 0:
+			return search.Single
+		case q.Uses("owner_id"): // a transfer writes no version
+			if was, ok := Find(q.v, objectID(t.ID(row))); !ok || !bytes.Equal(was.Property("owner_id"), t.Property("owner_id")(row)) {
+				return search.Single
+			}
+		}
+		return how
+	}
+}
+
+func objectID(id search.ID) urn.ID { return urn.FromBytes(urn.PrefixObject, id) }
+
+// read returns an object as the list would return it, or nil if the list omits it.
+func (q *query) read(id search.ID) *search.Document {
+	h, ok := q.header(id)
+	if !ok {
+		return nil
+	}
+	return &search.Document{Property: h.Property, Data: current(q.v, h).visibleContent(q.v)}
+}
+
+// header returns the header of an object at the revision of the answer, if the caller reads the object now.
+func (q *query) header(id search.ID) (*Header, bool) {
+	h, ok := Find(q.v.Now, objectID(id))
+	if !ok || !q.selection.Reads(h) {
+		return nil, false
+	}
+	if q.v.Past() {
+		return findIncluded(q.v, h.ID, q.in.Include != "")
+	}
+	return h, included(h, q.in.Include != "")
+}
+
+// tooMuch returns the fault of a query that has reached a limit of search.Run.
+func (q *query) tooMuch() *fault.Fault {
+	const detail = "the query must read more than 20,000 objects one by one, or too much text; narrow it with type, scope_id, owned_only or a " +
+		"further condition, use fewer phrases and LIKE conditions, or list in the order created_at"
+	if q.uncached {
+		return fault.New(fault.LimitExceeded, "%s; the objects do not fit into the node's cache, which --search-memory limits", detail)
+	}
+	return fault.New(fault.LimitExceeded, "%s", detail)
+}
+
+// list returns a page.
+func (q *query) list() (page op.Page[Object], err error) {
+	after, err := base64.RawURLEncoding.DecodeString(q.in.Cursor)
+	if err != nil || len(after) > 0 && len(after) < len(search.ID{}) {
+		return page, op.ForeignCursor()
+	}
+	o := search.Options{Limit: q.in.Size(), Count: q.v.Count}
+	if len(after) > 0 {
+		o.After = after
+	}
+	found, err := q.run(o)
+	if err != nil {
+		return page, err
+	}
+	if found.Incomplete {
+		return page, q.tooMuch()
+	}
+	items, size := make([]Object, 0, len(found.Hits)), 0
+	for i, hit := range found.Hits {
+		h, ok := q.header(hit.ID)
+		if !ok {
+			continue
+		}
+		item := newObject(q.v, h, current(q.v, h))
+		item.Match = q.Match(item.Data)
+		items = append(items, item)
+		if size += len(item.Data); size > pageBytes && i+1 < len(found.Hits) {
+			found.Next = hit.Position
+			break
+		}
+	}
+	recordListReads(q.v, items)
+	page = op.NewPage(items, op.Cursor(base64.RawURLEncoding.EncodeToString(found.Next)))
+	if o.Count {
+		page.Total = new(int64(found.Count)) //nolint:gosec // far below 2^63
+	}
+	return page, nil
+}
+
+// Matching returns up to limit objects that a list selects, in the order of their IDs, and the ID to continue after if there may be
+// more. It ignores the order and the paging of the list, and records no read. In a view of the past, v.At must be set.
+func Matching(v *op.View, in ListInput, after urn.ID, limit int) (all []*Header, next urn.ID, err error) {
+	in.Order = "created_at"
+	q, f := newQuery(v, &in)
+	if f != nil {
+		return nil, "", f
+	}
+	o := search.Options{Limit: limit}
+	if id, ok := after.Bytes(); ok {
+		o.After = id[:]
+	}
+	found, err := q.run(o)
+	if err != nil {
+		return nil, "", err
+	}
+	if found.Incomplete {
+		return nil, "", q.tooMuch()
+	}
+	for _, hit := range found.Hits {
+		if h, ok := q.header(hit.ID); ok {
+			all = append(all, h)
+		}
+	}
+	if found.Next != nil {
+		next = objectID(q.IDAt(found.Next))
+	}
+	return all, next, nil
+}

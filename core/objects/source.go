@@ -1,0 +1,115 @@
+package objects
+
+import (
+	"iter"
+	"slices"
+	"strconv"
+
+	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/objects/search"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/storage/key"
+)
+
+// Source is a range of an index with the objects of one type that one grant makes readable: those of an owner, or those shared into a scope.
+type Source struct {
+	// Prefix is followed by the ID of an object in each key.
+	Prefix key.Key `json:"prefix"`
+	// Tenant is the organization or principal for which the cache counts its memory.
+	Tenant urn.ID `json:"tenant"`
+	// Sealed reports that the content needs a key.
+	Sealed bool `json:"sealed,omitempty"`
+}
+
+// IDs returns the objects of the source after one, which may be empty.
+func (s *Source) IDs(v state.View, after urn.ID, reverse bool) iter.Seq[search.ID] {
+	return func(yield func(search.ID) bool) {
+		r := state.Range{Prefix: s.Prefix, Reverse: reverse}
+		if id, ok := after.Bytes(); ok {
+			r.After = slices.Clip(s.Prefix).Fixed16(id)
+		}
+		rows := byOwner.Open(v, r) // any index can read keys
+		defer rows.Close()
+		for rows.Next() {
+			if k := rows.Key(); !yield(search.ID(k[len(s.Prefix):])) {
+				return
+			}
+		}
+	}
+}
+
+// OwnedPrefix returns the beginning of the keys of a principal's objects in an organization, or without one. The type and the ID follow.
+func OwnedPrefix(owner, org urn.ID) key.Key { return holding{owner, org}.key() }
+
+// TypesUnder returns the types in the index keys that consist of a prefix, a type and an ID. It costs one seek for each type.
+func TypesUnder(v state.View, prefix key.Key) (types []string) {
+	for r := (state.Range{Prefix: prefix}); ; {
+		rows := byOwner.Open(v, r)
+		if !rows.Next() {
+			rows.Close()
+			return types
+		}
+		k := rows.Key()
+		rows.Close()
+		types = append(types, key.DecodeParts(k[len(prefix):]).String())
+		r.After = append(k[:len(k)-len(lastID)], lastID[:]...)
+	}
+}
+
+// Selector is implemented by the op.Authorizer of a store.
+type Selector interface {
+	// Select returns the objects that op.Authorizer.Visible returns. With a scope, only those that are readable as its shares
+	// count. deleted is the admission of the principal's deleted objects.
+	Select(v state.View, g op.ObjectQuery, scope urn.ID, deleted search.Admission) Selection
+}
+
+// Selection is the set of objects that a principal reads. Its parts can overlap.
+type Selection interface {
+	Sources() []Source
+	// Cacheable reports whether Admit can decide for the objects, and the principal sees all of their content.
+	Cacheable() bool
+	// Admit decides for an object of a source, by the value of its property Class.
+	Admit(source int, class search.Value) search.Admission
+	// Others returns the objects outside of the sources that the principal may read.
+	Others() iter.Seq[urn.ID]
+	// Reads decides for one object.
+	Reads(h *Header) bool
+}
+
+// Class is the property of an object that has all that Selection.Admit needs.
+const Class = "class"
+
+// Cache is the service of a node that keeps the values and words of sources in memory. Queries also work without it, within search.MaxReads.
+type Cache interface {
+	// Tables returns a table for each source that is valid at v.Now, or nil for one that does not fit. done must be called after their use.
+	Tables(v *op.View, sources []Source, needs search.Needs) (tables []*search.Table, done func(), err error)
+}
+
+// Property returns the value of one of search.Properties.
+func (h *Header) Property(name string) search.Value {
+	switch name {
+	case "id":
+		return search.Text(string(h.ID))
+	case "type":
+		return search.Text(h.Type)
+	case "owner_id":
+		return search.Text(string(h.OwnerID))
+	case "version":
+		return search.ValueOf(canon.Value{Kind: canon.Number, Text: strconv.FormatUint(h.Version, 10)})
+	case "created_at":
+		return timeValue(h.CreatedAt)
+	case "updated_at":
+		return timeValue(h.UpdatedAt)
+	}
+	return search.Text(string(h.CreatedBy))
+}
+
+// timeValue returns the value of a time; nil for none.
+func timeValue(t state.Time) search.Value {
+	if t == 0 {
+		return nil
+	}
+	return search.Text(t.String())
+}
