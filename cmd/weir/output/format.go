@@ -17,17 +17,18 @@ const (
 	Name  Format = "name"
 	JSON  Format = "json"
 	YAML  Format = "yaml"
+	CSV   Format = "csv"
 )
 
 // Usage is the help of flags for the format.
-const Usage = "output format: table, wide, name, json, yaml or jsonpath=TEMPLATE"
+const Usage = "output format: table, wide, name, json, yaml, csv or jsonpath=TEMPLATE"
 
 // pathPrefix begins a format with a JSONPath template.
 const pathPrefix = "jsonpath="
 
 // Formats returns the names of all formats.
 func Formats() []string {
-	return []string{string(Table), string(Wide), string(Name), string(JSON), string(YAML), pathPrefix}
+	return []string{string(Table), string(Wide), string(Name), string(JSON), string(YAML), string(CSV), pathPrefix}
 }
 
 // String implements pflag.Value.
@@ -55,4 +56,4 @@ func (f *Format) Type() string { return "format" }
 func (f Format) ForPeople() bool { return f == Table || f == Wide }
 
 // Selects reports whether the format prints only a part of the response, such as the ids.
-func (f Format) Selects() bool { return f == Name || strings.HasPrefix(string(f), pathPrefix) }
+func (f Format) Selects() bool { return f == Name || f == CSV || strings.HasPrefix(string(f), pathPrefix) }

@@ -1,4 +1,4 @@
-// Package output prints responses of a store as tables, JSON or YAML, whatever their type.
+// Package output prints responses of a store as tables, JSON, YAML or CSV, whatever their type.
 package output
 
 import (
@@ -50,6 +50,8 @@ func Show(w io.Writer, f Format, raw []byte, columns ...string) error {
 	switch f {
 	case YAML:
 		v.yaml(&b.Buffer, "", "")
+	case CSV:
+		err = v.csv(&b.Buffer, columns, b.width > 0)
 	case Name:
 		err = v.ids(&b.Buffer)
 	case Wide:

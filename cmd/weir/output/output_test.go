@@ -44,6 +44,11 @@ func TestShow(t *testing.T) {
 			`{"id":"a: <b>","size":1.10,"no":null,"data":{"A":true,"list":[1,{"x":"1","y":[]},[2,3]]},"none":{}}`,
 			"id: \"a: <b>\"\nsize: 1.10\n\"no\": null\ndata:\n  \"A\": true\n  list:\n    - 1\n    - x: \"1\"\n      \"y\": []\n    - - 2\n      - 3\nnone: {}\n",
 		},
+		{
+			"CSV has a column for each nested member", output.CSV, `{"items":[{"id":"a","data":{"n":-5,"t":"=1"}},{"id":"007","data":{"l":[1,2],"n":null}}],"has_more":false}`,
+			"\uFEFFid,data.n,data.t,data.l\r\na,-5,'=1,\r\n'007,,,\"[1,2]\"\r\n",
+		},
+		{"CSV of an object is one row", output.CSV, `{"id":"a","on":true}`, "\uFEFFid,on\r\na,true\r\n"},
 		{"names of a page", output.Name, `{"items":[{"at":1,"id":"a"},{"id":"b"}],"next_cursor":"c1"}`, "a\nb\n"},
 		{"names of an empty page", output.Name, `{"items":[],"next_cursor":null}`, ""},
 		{"the name of an object", output.Name, `{"name":"n","id":"a","nodes":[{"id":"b"}]}`, "a\n"},

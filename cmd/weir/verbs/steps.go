@@ -22,7 +22,11 @@ func (v *verb) stepwise() bool {
 
 // steps runs all steps of a command and prints their results as one. The timeout applies to each step.
 func (v *verb) steps(c *cobra.Command, runner op.Runner, call *op.Call) error {
-	return v.once(c.Context(), c, stepper{v.target.Patient(runner), v.op.Output, c}, call)
+	runner = v.target.Patient(runner)
+	if all, _ := c.Flags().GetBool("all"); all { // the flag exists
+		runner = stepper{runner, v.op.Output, c}
+	}
+	return v.once(c.Context(), c, runner, call)
 }
 
 // stepper repeats a command with the cursor of its last output until it is complete.

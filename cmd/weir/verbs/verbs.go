@@ -157,6 +157,8 @@ func (v *verb) commonFlags() {
 	}
 	if o.Paged {
 		f.BoolVar(&v.all, "all", false, "fetch all pages")
+	} else if v.stepwise() {
+		f.Bool("all", true, "follow the cursor until all steps are done; --all=false runs one step")
 	}
 }
 

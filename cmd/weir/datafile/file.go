@@ -1,0 +1,172 @@
+// Package datafile reads CSV, JSON, JSON Lines and packages of versions as people and spreadsheets save them, and writes CSV and
+// packages. It keeps one record in memory at a time.
+package datafile
+
+import (
+	"bufio"
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"unicode/utf8"
+)
+
+// Formats of a file.
+const (
+	CSV     = "csv"
+	JSON    = "json"
+	Package = "package"
+)
+
+// maxRecord is the size in bytes at which a row or a JSON value is refused, so that an open quote cannot fill the memory.
+const maxRecord = 16 << 20
+
+// Options state what the content of a file does not determine. They are flags of weir import, and errors name them so.
+type Options struct {
+	Encoding, Separator, Decimal string
+	// HeaderLine is the line of the header; 0 detects it.
+	HeaderLine int
+	// Columns have the form NAME=PATH:KIND.
+	Columns []string
+	// Raw keeps the apostrophes that mark texts, and NoVerify ignores the checksums of a package.
+	Raw, NoVerify bool
+}
+
+// Record is a row of a table, a JSON object, or a version in a package.
+type Record struct {
+	Line int
+	// Data is a canonical JSON object.
+	Data []byte
+	// Err is the reason why the record cannot be imported. It does not affect other records.
+	Err error
+
+	// The other fields are set only in packages. The versions of an object follow each other, oldest first.
+	ID, Type, Reason string
+	Deleted          bool
+}
+
+// File is a file that was parsed completely.
+type File struct {
+	Format, Encoding string
+	// Digest is the SHA-256 of the uncompressed content.
+	Digest [32]byte
+	// Count is the number of records.
+	Count int
+	// History reports whether a package has earlier versions or deleted objects.
+	History bool
+	// Columns are the named columns of a table.
+	Columns []*Column
+
+	options Options
+	text    *text
+	table   *table
+	notes   []string
+}
+
+// Scan parses a whole file. The error states the line, the cause and the fix.
+func Scan(content *io.SectionReader, o Options) (*File, error) {
+	f := &File{options: o}
+	if err := f.detectEncoding(content); err != nil {
+		return nil, err
+	}
+	r, err := f.text.open()
+	if err != nil {
+		return nil, err
+	}
+	if !startsJSON(r) || o.HeaderLine != 0 {
+		f.Format = CSV
+		return f, f.scanTable()
+	}
+	if f.text.guess != nil {
+		return nil, fmt.Errorf("line %d: JSON must be UTF-8; save the file so, or name its encoding with --encoding", f.text.guess.line)
+	}
+	if len(o.Columns) > 0 || o.Decimal != "" || o.Separator != "" {
+		return nil, errors.New("--column, --decimal and --separator apply only to CSV, and this is JSON; omit them")
+	}
+	f.Format = JSON
+	return f, f.scanJSON()
+}
+
+// Each calls fn with each record, until it returns an error.
+func (f *File) Each(fn func(Record) error) error {
+	r, err := f.text.open()
+	if err != nil {
+		return err
+	}
+	if f.Format == CSV {
+		return f.table.each(r, fn)
+	}
+	return (&document{options: f.options, emit: fn}).read(r)
+}
+
+// Notes returns what was guessed or skipped, for the user to check.
+func (f *File) Notes() []string {
+	notes := f.notes
+	for _, c := range f.Columns {
+		if note := c.note(); note != "" {
+			notes = append(notes, note)
+		}
+	}
+	return notes
+}
+
+func (f *File) notef(format string, args ...any) {
+	f.notes = append(f.notes, fmt.Sprintf(format, args...))
+}
+
+// lines reads a text and counts its lines, which end in LF, CRLF or CR.
+type lines struct {
+	*bufio.Reader
+	// ended is the number of line ends that were read.
+	ended int
+	last  byte
+	// err is the first error other than the end of the text.
+	err error
+}
+
+// next returns the next byte, or false at the end.
+func (l *lines) next() (byte, bool) {
+	b, err := l.ReadByte()
+	if err != nil {
+		l.fail(err)
+		return 0, false
+	}
+	if b == '\r' || b == '\n' && l.last != '\r' {
+		l.ended++
+	}
+	l.last = b
+	return b, true
+}
+
+// skip reads a prefix if the text continues with it.
+func (l *lines) skip(prefix string) bool {
+	ahead, err := l.Peek(len(prefix))
+	if string(ahead) != prefix {
+		l.fail(err)
+		return false
+	}
+	for range len(prefix) {
+		l.next()
+	}
+	return true
+}
+
+func (l *lines) fail(err error) {
+	if !errors.Is(err, io.EOF) {
+		l.err = cmp.Or(l.err, err)
+	}
+}
+
+// line returns the number of the line of the next byte.
+func (l *lines) line() int { return l.ended + 1 }
+
+// cut returns at most n bytes of a text, without a partial character.
+func cut(text string, n int) string {
+	if len(text) <= n {
+		return text
+	}
+	for n > 0 && !utf8.RuneStart(text[n]) {
+		n--
+	}
+	return text[:n]
+}

@@ -1,0 +1,125 @@
+package datafile
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+	"strings"
+	"unicode"
+)
+
+// row is a row of a table that is not blank.
+type row struct {
+	line  int
+	cells []string
+	// values is the number of cells that are not blank, and width the position of the last of them.
+	values, width int
+	// gap reports whether a blank row precedes it, and quoted whether its first cell is in quotes.
+	gap, quoted bool
+}
+
+// rowReader splits a text into cells. Unlike encoding/csv, it accepts CR as a line end, and accepts a quote inside an unquoted cell
+// without also accepting a quoted cell that never ends.
+type rowReader struct {
+	*lines
+	separator byte
+	// trim removes the spaces around unquoted cells.
+	trim bool
+	// endsInCR reports whether the last row ended in CR alone.
+	endsInCR bool
+	text     []byte
+	ends     []int
+}
+
+// read returns the next row that is not blank, or io.EOF.
+func (r *rowReader) read() (row, error) {
+	for gap := false; ; gap = true {
+		r.skip(byteOrderMark) // files were concatenated
+		first, _ := r.Peek(1) // cell reports the error
+		x := row{line: r.line(), gap: gap, quoted: string(first) == `"`}
+		r.text, r.ends = r.text[:0], r.ends[:0]
+		end := r.separator
+		for end == r.separator {
+			var err error
+			if end, err = r.cell(x.line); err != nil {
+				return x, err
+			}
+			r.ends = append(r.ends, len(r.text))
+		}
+		r.endsInCR = end == '\r' && !r.skip("\n")
+		if r.err != nil {
+			return x, r.err
+		}
+		text, from := string(r.text), 0
+		x.cells = make([]string, len(r.ends))
+		for i, to := range r.ends {
+			if x.cells[i], from = text[from:to], to; trimmed(x.cells[i]) != "" {
+				x.values, x.width = x.values+1, i+1
+			}
+		}
+		if x.values > 0 {
+			return x, nil
+		}
+		if end == 0 {
+			return x, io.EOF
+		}
+	}
+}
+
+// maxColumns is the number of columns that spreadsheets have.
+const maxColumns = 16384
+
+// cell appends the next cell to the text, and returns the byte that ends it; 0 at the end of the file.
+func (r *rowReader) cell(line int) (byte, error) {
+	start, opening := len(r.text), true
+	for len(r.text) <= maxRecord && len(r.ends) < maxColumns {
+		b, _ := r.next()
+		switch {
+		case r.endsCell(b):
+			if r.trim {
+				r.text = append(r.text[:start], bytes.Trim(r.text[start:], " ")...)
+			}
+			return b, nil
+		case b == '"' && opening:
+			r.text = r.text[:start]
+			return r.quoted()
+		}
+		r.text, opening = append(r.text, b), opening && b == ' '
+	}
+	return 0, fmt.Errorf("line %d: the row has more than %d columns or %d MiB; check that this is a CSV file", line, maxColumns, maxRecord>>20)
+}
+
+func (r *rowReader) endsCell(b byte) bool {
+	return b == r.separator || b == '\n' || b == '\r' || b == 0
+}
+
+// quoted is cell after an opening quote. Line breaks become LF, so that the line ends of the file do not change the data.
+func (r *rowReader) quoted() (byte, error) {
+	const fix = `write a quote inside a quoted cell twice, as in "5"" disk"`
+	line := r.line()
+	for b, ok := r.next(); b != '"' || r.skip(`"`); b, ok = r.next() {
+		if !ok || len(r.text) > maxRecord {
+			return 0, fmt.Errorf("line %d: a quote is opened and never closed; close it, and %s", line, fix)
+		}
+		if b == '\r' && (r.skip("\n") || r.endsInCR) {
+			b = '\n'
+		}
+		r.text = append(r.text, b)
+	}
+	for {
+		switch b, _ := r.next(); {
+		case r.endsCell(b):
+			return b, nil
+		case b != ' ' && b != endOfFile:
+			return 0, fmt.Errorf("line %d: a quoted cell continues after its closing quote in line %d; %s, or check the separator", line, r.line(), fix)
+		}
+	}
+}
+
+// endOfFile is the character with which DOS programs end a text.
+const endOfFile = 0x1A
+
+// trimmed returns a text without the spaces and invisible characters around it.
+func trimmed(text string) string {
+	return strings.TrimFunc(text, func(c rune) bool { return unicode.IsSpace(c) || c == '\uFEFF' || c == '\u200B' || c == endOfFile })
+}
