@@ -13,7 +13,7 @@ import (
 
 var (
 	// firstCommands are the commands that a new user needs, in the order of use.
-	firstCommands = []string{"tour", "dev", "login", "object create", "object list", "scope create", "object share", "audit verify", "serve", "docs"}
+	firstCommands = []string{"tour", "dev", "login", "object create", "object list", "import", "scope create", "object share", "audit verify", "serve", "docs"}
 	// commonGroups are the groups that weir --help lists. All others appear only in weir help all.
 	commonGroups = []string{"Data", "Identity", "Access", "Events", "Jobs", "Cluster"}
 )

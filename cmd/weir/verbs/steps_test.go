@@ -18,6 +18,8 @@ func TestSteps(t *testing.T) {
 		want, input, key string
 	}{
 		{"--content-only=false", []string{last}, last, `"content_only":false`, "key"},
+		{"--all", []string{first, last}, both, `"cursor":"9-5"`, "key-2"},
+		{"--all=false", []string{first}, first, `"request_id"`, "key"},
 		{"--partial", []string{first, last}, both, `"content_only":true,"cursor":"9-5"`, "key-2"},
 	} {
 		s := &shell{replies: row.replies}

@@ -1,0 +1,84 @@
+// Package bulk contains the commands weir import and weir export.
+package bulk
+
+import (
+	"context"
+	"errors"
+	"os"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/weir-store/weir/cmd/weir/names"
+	"github.com/weir-store/weir/cmd/weir/remote"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/sleep"
+	"github.com/weir-store/weir/transport/wire"
+)
+
+// Progress draws a progress bar. A whole of 0 is unknown.
+type Progress struct {
+	Show  func(done, whole int64, text string)
+	Clear func()
+}
+
+// Commands returns weir import and weir export.
+func Commands(target *remote.Target, progress Progress) []*cobra.Command {
+	commands := []*cobra.Command{importCommand(target, progress), exportCommand(target, progress)}
+	for _, c := range commands {
+		c.Flags().SortFlags = false
+		target.Register(c)
+		_ = c.RegisterFlagCompletionFunc("scope-id", target.CompleteID(urn.PrefixScope, urn.PrefixOrg)) // both have the flag
+	}
+	return commands
+}
+
+// connect returns a runner for a long series of calls, and replaces the name of a scope by its ID.
+func connect(ctx context.Context, target *remote.Target, scope *urn.ID) (op.Runner, error) {
+	runner, endpoint, err := target.Connect(false)
+	if err != nil {
+		return nil, err
+	}
+	if *scope != "" {
+		*scope, err = target.ID(ctx, endpoint, names.Reference{Place: "--scope-id", Text: string(*scope), Prefixes: []string{urn.PrefixScope, urn.PrefixOrg}})
+	}
+	return throttled{target.Renewing(target.Patient(runner), endpoint)}, err
+}
+
+// throttled waits for a rate limit as long as it takes. The client retries other failures, such as a change of the leader, until the timeout.
+type throttled struct{ op.Runner }
+
+// Run implements op.Runner.
+func (t throttled) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
+	for {
+		reply, err := t.Runner.Run(ctx, call)
+		f, ok := fault.Of(err)
+		if !ok || f.Code != fault.RateLimited {
+			return reply, err
+		}
+		seconds, _ := wire.RetryAfter(f) // 0 if it is absent
+		if sleep.For(ctx, time.Duration(max(seconds, 1))*time.Second); ctx.Err() != nil {
+			return nil, ctx.Err()
+		}
+	}
+}
+
+// scratchFile returns a temporary file without a name, which disappears even if the process is killed.
+func scratchFile(dir string) (*os.File, error) {
+	f, err := os.CreateTemp(dir, ".weir-*")
+	if err != nil {
+		return nil, err
+	}
+	if err := os.Remove(f.Name()); err != nil {
+		return nil, errors.Join(err, f.Close())
+	}
+	return f, nil
+}
+
+// flagNames maps the members of the operations to flags.
+var flagNames = map[string]string{
+	"type": "--type", "key": "--key", "scope_id": "--scope-id", "level": "--level", "filter": "--filter", "search": "--search",
+	"include": "--include", "ids": "--ids", "at": "--at",
+}

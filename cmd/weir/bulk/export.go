@@ -1,0 +1,243 @@
+package bulk
+
+import (
+	"compress/gzip"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/weir-store/weir/cmd/weir/datafile"
+	"github.com/weir-store/weir/cmd/weir/failure"
+	"github.com/weir-store/weir/cmd/weir/remote"
+	"github.com/weir-store/weir/cmd/weir/verbs"
+	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/identity"
+	"github.com/weir-store/weir/core/objects/portable"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/internal/atomicfile"
+)
+
+// export is one run of weir export.
+type export struct {
+	input portable.ExportInput
+	// fields are the columns of --fields; nil without it.
+	fields   *fieldWriter
+	at       string
+	raw      bool
+	runner   op.Runner
+	progress Progress
+	totals   exportTotals
+}
+
+// exportTotals are the output of weir export.
+type exportTotals struct {
+	Revision uint64 `json:"revision"`
+	Objects  int    `json:"objects"`
+	Versions int    `json:"versions"`
+	Redacted int    `json:"redacted"`
+	Erased   int    `json:"erased"`
+}
+
+// versionWriter writes the items of object.export.
+type versionWriter interface {
+	Write(version []byte) error
+	Close() error
+}
+
+func exportCommand(target *remote.Target, progress Progress) *cobra.Command {
+	e := &export{progress: progress}
+	var fields []string
+	c := &cobra.Command{
+		Use: "export FILE", Short: "Write objects to a CSV or JSON file",
+		Long: "Export writes the objects that you can read, as of one revision. The name of the file selects the format: .csv for a\n" +
+			"table, .jsonl for a package with a checksum, and either with .gz; - prints a package. The file appears only when it\n" +
+			"is complete. See weir docs show import-export.",
+		Example: "  weir export customers.csv --type customer --fields id,data.email\n  weir export history.jsonl.gz --versions",
+		RunE:    func(c *cobra.Command, args []string) error { return e.run(c, args[0], fields, target) },
+	}
+	f := c.Flags()
+	f.StringVar(&e.input.Type, "type", "", "only objects of this type")
+	f.StringVar(&e.input.Filter, "filter", "", "only objects that satisfy this condition, as for weir object list")
+	f.StringVar(&e.input.Search, "search", "", "only objects that contain these words")
+	f.StringVar((*string)(&e.input.ScopeID), "scope-id", "", "only objects that you read because they are shared into this scope")
+	f.BoolVar(&e.input.OwnedOnly, "owned-only", false, "only objects that you own")
+	f.StringVar(&e.input.Include, "include", "", "tombstoned: also export your deleted objects")
+	f.StringVar(&e.input.IDs, "ids", "", "only these objects: at most 200 IDs, separated by commas")
+	f.BoolVar(&e.input.Versions, "versions", false, "write all versions into the package, instead of the newest ones")
+	f.StringVar(&e.at, "at", "", "export an earlier state: a revision, or a time such as 2026-03-01T00:00:00Z")
+	f.StringArrayVar(&fields, "fields", nil, "paths of the CSV columns, such as id,data.name (default: all paths in data)")
+	f.BoolVar(&e.raw, "raw", false, "do not put apostrophes before texts that a spreadsheet would read as formulas or numbers")
+	return c
+}
+
+func (e *export) run(c *cobra.Command, path string, fields []string, target *remote.Target) (err error) {
+	name, zipped := strings.CutSuffix(strings.ToLower(path), ".gz")
+	table := strings.HasSuffix(name, ".csv")
+	switch {
+	case !table && !strings.HasSuffix(name, ".jsonl") && path != "-":
+		return &failure.UsageError{Key: path, Problem: "has no known format", Fix: "use a name that ends in .csv, .jsonl, .csv.gz or .jsonl.gz"}
+	case table && e.input.Versions:
+		return &failure.UsageError{Key: "--versions", Problem: "does not apply to CSV, which has the newest versions", Fix: "export a .jsonl file"}
+	case !table && fields != nil:
+		return &failure.UsageError{Key: "--fields", Problem: "applies only to CSV", Fix: "export a .csv file"}
+	case fields != nil:
+		if e.fields, err = parseFields(strings.Join(fields, ",")); err != nil {
+			return err
+		}
+		e.input.Versions = e.fields.needsFirst()
+	}
+	if e.runner, err = connect(c.Context(), target, &e.input.ScopeID); err != nil {
+		return err
+	}
+	if path == "-" {
+		return e.write(c.Context(), c.OutOrStdout(), "")
+	}
+	dir := ""
+	if table {
+		dir = filepath.Dir(path)
+	}
+	err = atomicfile.WriteFrom(path, 0o600, func(w io.Writer) error {
+		if !zipped {
+			return e.write(c.Context(), w, dir)
+		}
+		z := gzip.NewWriter(w)
+		if err := e.write(c.Context(), z, dir); err != nil {
+			return err
+		}
+		return z.Close()
+	})
+	if err != nil {
+		return err
+	}
+	t := e.totals
+	if table && t.Redacted+t.Erased > 0 {
+		c.PrintErrf("warning: CSV cannot mark that %d versions have members hidden from you and %d are erased; do not import this file\n", t.Redacted, t.Erased)
+	}
+	return target.Report(c, t, fmt.Sprintf("%d objects, %d versions, as of revision %d\n", t.Objects, t.Versions, t.Revision))
+}
+
+// page is a page of object.export with its items unparsed.
+type page struct {
+	Items      []json.RawMessage `json:"items"`
+	NextCursor string            `json:"next_cursor"`
+	revision   uint64
+}
+
+// write writes a package, or CSV if tableDir names the directory for its temporary file. It fetches a page while it writes the one before.
+func (e *export) write(ctx context.Context, out io.Writer, tableDir string) error {
+	defer e.progress.Clear()
+	first, err := e.fetch(ctx, "")
+	if err != nil {
+		return err
+	}
+	e.totals.Revision = first.revision
+	w, err := e.writer(ctx, out, tableDir)
+	if err != nil {
+		return err
+	}
+	group, ctx := errgroup.WithContext(ctx)
+	pages := make(chan page, 2)
+	group.Go(func() (err error) {
+		defer close(pages)
+		for p := first; err == nil; p, err = e.fetch(ctx, p.NextCursor) {
+			select {
+			case pages <- p:
+			case <-ctx.Done():
+				return ctx.Err()
+			}
+			if p.NextCursor == "" {
+				break
+			}
+		}
+		return err
+	})
+	group.Go(func() error { return e.copy(w, pages) })
+	if err := group.Wait(); err != nil {
+		return err
+	}
+	return w.Close()
+}
+
+func (e *export) fetch(ctx context.Context, cursor string) (p page, err error) {
+	in := e.input
+	in.Paging = op.Paging{Limit: op.MaxLimit, Cursor: cursor}
+	call := &op.Call{Op: portable.Export.Name, Operation: portable.Export.Operation, RequestID: verbs.Random()}
+	if cursor == "" {
+		call.At = e.at
+	}
+	if call.Input, err = op.Marshal(in); err != nil {
+		return p, err
+	}
+	reply, err := e.runner.Run(ctx, call)
+	if err != nil {
+		return p, &failure.CallError{RequestID: call.RequestID, Flags: flagNames, Err: err}
+	}
+	p.revision = reply.Revision
+	return p, op.Unmarshal(reply.Output, &p)
+}
+
+func (e *export) writer(ctx context.Context, out io.Writer, tableDir string) (versionWriter, error) {
+	if e.fields != nil {
+		return e.fields, e.fields.start(out, e.raw)
+	}
+	if tableDir != "" {
+		spool, err := scratchFile(tableDir)
+		if err != nil {
+			return nil, err
+		}
+		return dataWriter{datafile.NewTableWriter(out, spool, e.raw), spool}, nil
+	}
+	me, err := identity.Me.Call(ctx, e.runner, identity.MeInput{})
+	if err != nil && !fault.Is(err, fault.InsufficientScope) { // a key may be limited to objects
+		return nil, &failure.CallError{Err: err}
+	}
+	now := state.Time(time.Now().UnixMicro())
+	return datafile.NewPackageWriter(out, datafile.Manifest{Revision: e.totals.Revision, ExportedAt: now.String(), ExportedBy: string(me.ID)})
+}
+
+// copy writes and counts the versions of all pages.
+func (e *export) copy(w versionWriter, pages <-chan page) error {
+	t, last := &e.totals, ""
+	for p := range pages {
+		for _, version := range p.Items {
+			if id := canon.Peek(version, "id"); string(id) != last {
+				t.Objects, last = t.Objects+1, string(id)
+			}
+			if t.Versions++; canon.Peek(version, "redacted") != nil {
+				t.Redacted++
+			} else if canon.Peek(version, "data") == nil {
+				t.Erased++
+			}
+			if err := w.Write(version); err != nil {
+				return err
+			}
+		}
+		e.progress.Show(0, 0, fmt.Sprintf("%d objects", t.Objects))
+	}
+	return nil
+}
+
+// dataWriter writes the data of versions as a table.
+type dataWriter struct {
+	table *datafile.TableWriter
+	spool io.Closer
+}
+
+func (w dataWriter) Write(version []byte) error {
+	if data := canon.Peek(version, "data"); data != nil {
+		return w.table.Write(data)
+	}
+	return nil
+}
+
+func (w dataWriter) Close() error { return errors.Join(w.table.Close(), w.spool.Close()) }

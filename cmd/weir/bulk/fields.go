@@ -1,0 +1,115 @@
+package bulk
+
+import (
+	"io"
+	"regexp"
+	"slices"
+
+	"github.com/weir-store/weir/cmd/weir/datafile"
+	"github.com/weir-store/weir/cmd/weir/failure"
+	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/objects/search"
+)
+
+// fieldWriter writes the paths of --fields as a table, with one row for each object.
+type fieldWriter struct {
+	paths []search.Path
+	table *datafile.CSVWriter
+	// first and newest are versions of the object whose row is not written yet.
+	first, newest []byte
+}
+
+// listedPath matches the text between commas that are not in backquotes.
+var listedPath = regexp.MustCompile("(`[^`]*`|[^,])+")
+
+func parseFields(list string) (*fieldWriter, error) {
+	w := &fieldWriter{}
+	for _, text := range listedPath.FindAllString(list, -1) {
+		path, f := search.ParsePath(text, "/fields")
+		if f != nil {
+			return nil, &failure.CallError{Flags: map[string]string{"fields": "--fields"}, Err: f}
+		}
+		w.paths = append(w.paths, path)
+	}
+	if w.paths == nil {
+		return nil, &failure.UsageError{Key: "--fields", Problem: "is empty", Fix: "list paths, such as id,data.name"}
+	}
+	return w, nil
+}
+
+func (w *fieldWriter) has(property string) bool {
+	return slices.ContainsFunc(w.paths, func(p search.Path) bool { return !p.InData() && p[0] == property })
+}
+
+// needsFirst reports whether a column comes from the first version of an object.
+func (w *fieldWriter) needsFirst() bool { return w.has("created_at") || w.has("created_by") }
+
+// start writes the header. A path into the data has the name that imports it again, unless a property has that name.
+func (w *fieldWriter) start(out io.Writer, raw bool) (err error) {
+	var names []string
+	for _, p := range w.paths {
+		if p.InData() && !w.has(p[1]) {
+			p = p[1:]
+		}
+		names = append(names, datafile.Name(p))
+	}
+	w.table, err = datafile.NewCSVWriter(out, names, raw)
+	return err
+}
+
+func (w *fieldWriter) Write(version []byte) (err error) {
+	if w.first == nil || !slices.Equal(canon.Peek(version, "id"), canon.Peek(w.first, "id")) {
+		err = w.flush()
+		w.first = version
+	}
+	w.newest = version
+	return err
+}
+
+// flush writes the row of the current object.
+func (w *fieldWriter) flush() error {
+	if w.first == nil {
+		return nil
+	}
+	member := func(version []byte, name string) canon.Value {
+		v, _ := canon.Parse(canon.Peek(version, name)) // null for erased data
+		return v
+	}
+	data, cells := member(w.newest, search.Data), make([]canon.Value, len(w.paths))
+	for i, p := range w.paths {
+		switch p[0] {
+		case search.Data:
+			cells[i] = lookup(data, p[1:])
+		case "created_at", "created_by":
+			cells[i] = member(w.first, p[0])
+		case "updated_at":
+			cells[i] = member(w.newest, "created_at")
+		default:
+			cells[i] = member(w.newest, p[0])
+		}
+	}
+	return w.table.Write(cells)
+}
+
+// lookup returns the value at a path as it is stored. Where the path meets a list, it returns the list of the values in its elements.
+func lookup(v canon.Value, path []string) canon.Value {
+	switch {
+	case len(path) == 0:
+		return v
+	case v.Kind == canon.Array:
+		list := canon.Value{Kind: canon.Array}
+		for _, e := range v.Elems {
+			list.Elems = append(list.Elems, lookup(e, path))
+		}
+		return list
+	}
+	member, _ := v.Get(path[0]) // null if it is absent
+	return lookup(member, path[1:])
+}
+
+func (w *fieldWriter) Close() error {
+	if err := w.flush(); err != nil {
+		return err
+	}
+	return w.table.Close()
+}

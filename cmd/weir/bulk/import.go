@@ -1,0 +1,219 @@
+package bulk
+
+import (
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/weir-store/weir/cmd/weir/datafile"
+	"github.com/weir-store/weir/cmd/weir/failure"
+	"github.com/weir-store/weir/cmd/weir/output"
+	"github.com/weir-store/weir/cmd/weir/remote"
+	"github.com/weir-store/weir/cmd/weir/verbs"
+	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects/portable"
+)
+
+// importOptions are the flags of weir import.
+type importOptions struct {
+	read datafile.Options
+	// input has the members that all calls share.
+	input                      portable.ImportInput
+	objectType, resume, report string
+	parallel                   int
+}
+
+// maxParallel limits the batches in memory.
+const maxParallel = 16
+
+func importCommand(target *remote.Target, progress Progress) *cobra.Command {
+	var o importOptions
+	c := &cobra.Command{
+		Use: "import FILE", Short: "Create objects from a CSV or JSON file",
+		Long: "Import creates an object from each row of a CSV file, or from each object of a JSON or JSON Lines file. It also reads\n" +
+			"the packages of weir export, with their versions. The format follows from the content; - reads the standard input.\n\n" +
+			"A file that cannot be parsed is refused before anything is written. A row that the store refuses does not stop the\n" +
+			"others, and the exit status is then 1. See weir docs show import-export.",
+		Example: "  weir import customers.csv --type customer --dry-run\n  weir import customers.csv --type customer --key email --column 'Postal code=zip:text'",
+		RunE:    func(c *cobra.Command, args []string) error { return o.run(c, args[0], target, progress) },
+	}
+	f := c.Flags()
+	f.StringVar(&o.objectType, "type", "", "type of the objects; for a package, the only type to import")
+	f.BoolVar(&o.input.DryRun, "dry-run", false, "print the columns, counts and errors without changing anything")
+	f.StringVar(&o.input.Key, "key", "", "unique constraint of the type; a row is merged into the object that has its values")
+	f.StringVar((*string)(&o.input.ScopeID), "scope-id", "", "scope into which each new object is shared")
+	f.StringVar(&o.input.Level, "level", "", "level of that share: read (default), write or admin")
+	f.StringArrayVar(&o.read.Columns, "column", nil, "NAME=PATH:KIND sets the member and the kind of a column: text, number, boolean, json or skip")
+	f.StringVar(&o.read.Separator, "separator", "", "separator of the cells, such as ';' or tab (default: detected)")
+	f.StringVar(&o.read.Decimal, "decimal", "", "decimal separator of the numbers: , or .")
+	f.StringVar(&o.read.Encoding, "encoding", "", "encoding of a file without a byte-order mark (default: UTF-8, else Windows-1252)")
+	f.IntVar(&o.read.HeaderLine, "header-line", 0, "line with the names of the columns; earlier lines are skipped (default: detected)")
+	f.BoolVar(&o.read.Raw, "raw", false, "keep the apostrophes with which weir export marks texts")
+	f.BoolVar(&o.read.NoVerify, "no-verify", false, "import a package although it was changed or is incomplete")
+	f.StringVar(&o.report, "report", "", "CSV or .jsonl file for the line, former ID, new ID and error of each row")
+	f.StringVar(&o.resume, "resume", "", "ID of an import of the last 24 hours to continue, with the same file and options")
+	f.IntVar(&o.parallel, "parallel", 4, "batches in flight; 1 creates the objects in the order of the file, as --key does")
+	return c
+}
+
+func (o *importOptions) run(c *cobra.Command, path string, target *remote.Target, progress Progress) (err error) {
+	source, err := openSource(c, path)
+	if err != nil {
+		return &failure.UsageError{Key: path, Problem: "can't be read: " + err.Error(), Fix: "name a CSV or JSON file"}
+	}
+	defer func() { _ = source.Close() }() // it was only read
+	info, err := source.Stat()
+	if err != nil {
+		return err
+	}
+	if report, err := os.Stat(o.report); err == nil && os.SameFile(report, info) {
+		return &failure.UsageError{Key: "--report", Problem: "is the file to import", Fix: "name another file"}
+	}
+	progress.Show(0, 0, "reading the file")
+	file, err := datafile.Scan(io.NewSectionReader(interruptible{source, c}, 0, info.Size()), o.read)
+	if progress.Clear(); c.Context().Err() != nil {
+		return c.Context().Err()
+	}
+	if err != nil {
+		return &failure.UsageError{Key: path, Problem: output.Clean(err.Error())}
+	}
+	if err := o.check(file); err != nil {
+		return err
+	}
+	runner, err := connect(c.Context(), target, &o.input.ScopeID)
+	if err != nil {
+		return err
+	}
+	r := &results{command: c, progress: progress, file: file, summary: summary{DryRun: o.input.DryRun, Columns: file.Columns, Errors: []outcome{}}}
+	if err := r.expectKinds(runner, o.objectType); err != nil {
+		return &failure.CallError{Flags: flagNames, Err: err}
+	}
+	for _, note := range file.Notes() {
+		r.note(note)
+	}
+	s := &sender{runner: runner, options: o, digest: o.digest(file)}
+	if err := s.identify(time.Now()); err != nil {
+		return err
+	}
+	if err := r.open(o.report); err != nil {
+		return &failure.UsageError{Key: "--report", Problem: "can't be written: " + err.Error()}
+	}
+	if !o.input.DryRun {
+		r.ID = s.id
+		c.PrintErrln("import ID:", s.id)
+	}
+	err = s.send(c.Context(), file, r.add)
+	if progress.Clear(); err == nil && o.input.DryRun && o.input.Key != "" {
+		err = r.findRepeatedKeys(runner, o)
+	}
+	if err = errors.Join(err, r.close()); err != nil {
+		if !o.input.DryRun {
+			c.PrintErrf("stopped after %d of %d rows; to continue, repeat the command with --resume %s\n", r.done, file.Count, s.id)
+		}
+		return &failure.CallError{RequestID: s.id, Flags: flagNames, Err: err}
+	}
+	if err := target.Report(c, r.summary, r.text()); err != nil || r.Failed == 0 {
+		return err
+	}
+	return &failure.ExitError{Status: fault.ExitFailure}
+}
+
+// check returns an error for options that do not fit the file.
+func (o *importOptions) check(file *datafile.File) error {
+	o.objectType = canon.NormalizeText(o.objectType)
+	switch {
+	case o.objectType == "" && file.Format != datafile.Package:
+		return &failure.UsageError{Key: "--type", Problem: "is missing", Fix: "name the type of the objects, such as customer"}
+	case o.input.Key != "" && file.History:
+		return &failure.UsageError{Key: "--key", Problem: "cannot merge earlier versions or deleted objects", Fix: "export without --versions and --include"}
+	case o.parallel < 1 || o.parallel > maxParallel:
+		return &failure.UsageError{Key: "--parallel", Problem: fmt.Sprintf("must be between 1 and %d", maxParallel)}
+	case o.resume != "" && o.input.DryRun:
+		return &failure.UsageError{Key: "--resume", Problem: "does not apply to a dry run", Fix: "omit one of them"}
+	}
+	return nil
+}
+
+// digest covers everything that determines the batches.
+func (o *importOptions) digest(file *datafile.File) [32]byte {
+	read := o.read
+	read.NoVerify = false
+	text := fmt.Appendf(nil, "%x %#v %q %q %q %q", file.Digest, read, o.objectType, o.input.Key, o.input.ScopeID, o.input.Level)
+	for _, c := range file.Columns {
+		text = fmt.Appendf(text, " %q %s", c.Path, c.Kind)
+	}
+	return sha256.Sum256(text)
+}
+
+// resumable is how long the store keeps the results of commands with an idempotency key.
+const resumable = 24 * time.Hour
+
+var errExpired = &failure.UsageError{
+	Key: "--resume", Problem: "the import began more than 24 hours ago, so the store no longer knows its batches",
+	Fix: "undo it with weir rollback create --request-id ID --all and start again, or import with --key",
+}
+
+// identify sets the ID of the import. It contains the time of the start and a part of the digest, since the store keeps no record of either.
+func (s *sender) identify(now time.Time) error {
+	const format = "import-%08x%08x%16s"
+	if s.id = s.options.resume; s.id == "" {
+		s.id = fmt.Sprintf(format, now.Unix(), s.digest[:4], verbs.Random()[:16])
+		return nil
+	}
+	var start int64
+	var digest []byte
+	var random string
+	if _, err := fmt.Sscanf(s.id, format, &start, &digest, &random); err != nil || len(random) != 16 || fmt.Sprintf(format, start, digest, random) != s.id {
+		return &failure.UsageError{Key: "--resume", Problem: "is not the ID of an import", Fix: "copy the ID that weir import printed"}
+	}
+	if s.expires = time.Unix(start, 0).Add(resumable); now.After(s.expires) {
+		return errExpired
+	}
+	if string(digest) != string(s.digest[:4]) {
+		return &failure.UsageError{Key: "--resume", Problem: "the file, the options or the kinds of the columns have changed", Fix: "repeat the command as it was"}
+	}
+	return nil
+}
+
+// openSource opens a file so that it can be read repeatedly. It copies the standard input and pipes into a temporary file.
+func openSource(c *cobra.Command, path string) (*os.File, error) {
+	stream := c.InOrStdin()
+	if path != "-" {
+		f, err := os.Open(path)
+		if err != nil {
+			return nil, err
+		}
+		if info, err := f.Stat(); err == nil && info.Mode().IsRegular() {
+			return f, nil
+		}
+		defer func() { _ = f.Close() }() // it was only read
+		stream = f
+	}
+	f, err := scratchFile("")
+	if err != nil {
+		return nil, err
+	}
+	if _, err := io.Copy(f, stream); err != nil {
+		return nil, errors.Join(err, f.Close())
+	}
+	return f, nil
+}
+
+// interruptible is a file whose reads fail once the command is interrupted.
+type interruptible struct {
+	file    *os.File
+	command *cobra.Command
+}
+
+func (i interruptible) ReadAt(b []byte, offset int64) (int, error) {
+	if err := i.command.Context().Err(); err != nil {
+		return 0, err
+	}
+	return i.file.ReadAt(b, offset)
+}

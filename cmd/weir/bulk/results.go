@@ -1,0 +1,188 @@
+package bulk
+
+import (
+	"bufio"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/weir-store/weir/cmd/weir/datafile"
+	"github.com/weir-store/weir/cmd/weir/output"
+	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/objects/portable"
+)
+
+// maxPrinted is the number of errors, and of warnings of each sort, that are printed. Of maxLaterLines further errors, only the lines are.
+const maxPrinted, maxLaterLines = 20, 50
+
+// summary is the output of weir import. In a package, the counts are those of versions.
+type summary struct {
+	ID        string `json:"id,omitempty"`
+	DryRun    bool   `json:"dry_run"`
+	Created   int    `json:"created"`
+	Updated   int    `json:"updated"`
+	Unchanged int    `json:"unchanged"`
+	Deleted   int    `json:"deleted"`
+	Failed    int    `json:"failed"`
+	// RepeatedKeys is the number of rows whose key occurs in an earlier row. Only a dry run counts them.
+	RepeatedKeys int                `json:"repeated_keys,omitempty"`
+	Errors       []outcome          `json:"errors"`
+	Columns      []*datafile.Column `json:"columns,omitempty"`
+}
+
+// outcome is a line of the report.
+type outcome struct {
+	Line     int    `json:"line"`
+	FormerID string `json:"former_id,omitempty"`
+	ID       string `json:"id,omitempty"`
+	Error    string `json:"error,omitempty"`
+	Status   string `json:"status"`
+}
+
+// results counts, prints and reports the rows of an import.
+type results struct {
+	summary
+	command      *cobra.Command
+	progress     Progress
+	file         *datafile.File
+	done, warned int
+	// laterLines are the lines of the errors that were not printed.
+	laterLines []string
+	// report writes an outcome, and close completes the report.
+	report func(outcome) error
+	close  func() error
+}
+
+// open starts the report, if a path is given.
+func (r *results) open(path string) error {
+	r.report, r.close = func(outcome) error { return nil }, func() error { return nil }
+	if path == "" {
+		return nil
+	}
+	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	if err != nil {
+		return err
+	}
+	if strings.HasSuffix(path, ".jsonl") {
+		w := bufio.NewWriter(f)
+		r.report, r.close = func(o outcome) error { return json.NewEncoder(w).Encode(o) }, func() error { return errors.Join(w.Flush(), f.Close()) }
+		return nil
+	}
+	w, err := datafile.NewCSVWriter(f, []string{"line", "former_id", "id", "error", "status"}, false)
+	r.close = func() error { return errors.Join(w.Close(), f.Close()) }
+	r.report = func(o outcome) error {
+		cells := []canon.Value{{Kind: canon.Number, Text: strconv.Itoa(o.Line)}}
+		for _, text := range []string{o.FormerID, o.ID, o.Error, o.Status} {
+			cells = append(cells, canon.Value{Kind: canon.String, Text: text})
+		}
+		return w.Write(cells)
+	}
+	return err
+}
+
+func (r *results) note(text string) { r.print("note: " + text) }
+
+func (r *results) print(text string) {
+	r.progress.Clear()
+	r.command.PrintErrln(output.Clean(text))
+}
+
+func (r *results) add(x *row) error {
+	o := outcome{Line: x.Line, FormerID: x.Record.ID, ID: string(x.ImportResult.ID), Status: x.Status}
+	switch x.Status {
+	case portable.Created:
+		r.Created++
+	case portable.Updated:
+		r.Updated++
+	case portable.Unchanged:
+		r.Unchanged++
+	default:
+		o.Error = r.cause(x.Error)
+		if r.Failed++; r.Failed <= maxPrinted {
+			r.Errors = append(r.Errors, o)
+			r.print(fmt.Sprintf("line %d: %s", x.Line, o.Error))
+		} else if len(r.laterLines) < maxLaterLines {
+			r.laterLines = append(r.laterLines, strconv.Itoa(x.Line))
+		}
+	}
+	if x.deleted {
+		r.Deleted++
+	}
+	if x.Warning != "" {
+		if r.warned++; r.warned <= maxPrinted {
+			r.print(fmt.Sprintf("warning: line %d: %s", x.Line, x.Warning))
+		}
+	}
+	if r.done++; r.done%100 == 0 {
+		r.progress.Show(int64(r.done), int64(r.file.Count), fmt.Sprintf("%d of %d rows", r.done, r.file.Count))
+	}
+	return r.report(o)
+}
+
+// cause returns the error of a row, with columns in place of JSON Pointers.
+func (r *results) cause(e *portable.ItemError) string {
+	if e == nil {
+		return "the store returned an unknown result; upgrade this program"
+	}
+	var causes []string
+	for _, p := range e.Errors {
+		place := p.Pointer
+		if at := slices.IndexFunc(r.file.Columns, func(c *datafile.Column) bool { return leadsInto(p.Pointer, c) }); at >= 0 {
+			place = fmt.Sprintf("column %q", r.file.Columns[at].Name)
+		}
+		causes = append(causes, strings.TrimPrefix(place+": "+p.Detail, ": "))
+	}
+	if causes == nil {
+		causes = []string{e.Detail}
+	}
+	return strings.TrimSuffix(strings.Join(causes, "; ")+" ("+e.Code+")", " ()")
+}
+
+// leadsInto reports whether a JSON Pointer into an item names the value of a column or a part of it.
+func leadsInto(pointer string, c *datafile.Column) bool {
+	own := "/data"
+	for _, name := range c.Path {
+		own += "/" + canon.Pointer(name)
+	}
+	return c.Kind != datafile.Skip && strings.HasPrefix(pointer+"/", own+"/")
+}
+
+// text returns the summary for people.
+func (r *results) text() string {
+	var text strings.Builder
+	words := []string{"created", "updated", "unchanged", "deleted", "failed"}
+	if r.DryRun {
+		words = []string{"to create", "to update", "unchanged", "to delete", "would fail"}
+	}
+	if r.DryRun && r.Columns != nil {
+		rows := [][]string{{"COLUMN", "PATH", "KIND", "FROM", "EXAMPLE"}}
+		for _, c := range r.Columns {
+			rows = append(rows, []string{output.Clean(c.Name), output.Clean(datafile.Name(c.Path)), string(c.Kind), c.Source, output.Clean(c.Example)})
+		}
+		text.WriteString(output.Columns(rows) + "\n")
+	}
+	var counts []string
+	for i, n := range []int{r.Created, r.Updated, r.Unchanged, r.Deleted, r.Failed} {
+		if n > 0 || i == 0 {
+			counts = append(counts, fmt.Sprintf("%d %s", n, words[i]))
+		}
+	}
+	text.WriteString(strings.Join(counts, ", ") + "\n")
+	if r.RepeatedKeys > 0 {
+		fmt.Fprintf(&text, "rows with the key of an earlier row: %d\n", r.RepeatedKeys)
+	}
+	if more := r.laterLines; len(more) > 0 {
+		fmt.Fprintf(&text, "the next errors are in the lines %s\n", strings.Join(more, ", "))
+		fmt.Fprintf(&text, "the first %d errors are printed; --report FILE lists all\n", maxPrinted)
+	}
+	if !r.DryRun && r.Created+r.Updated > 0 {
+		fmt.Fprintf(&text, "to undo: weir rollback create --request-id %s --all\n", r.ID)
+	}
+	return text.String()
+}

@@ -1,0 +1,259 @@
+package bulk
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/weir-store/weir/cmd/weir/datafile"
+	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/objects/portable"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// Limits of a batch. Its log entry also holds the errors of the items, and its JSON has few enough names for the store's parser.
+const (
+	batchItems = 500
+	batchBytes = 512 << 10
+	batchNames = canon.MaxKeys - 10
+)
+
+// sender sends the records of a file in batches. The batches and their idempotency keys depend only on the file, the options and the
+// results of earlier calls, so a resumed import repeats the same calls, and the store answers those that it has run from its records.
+type sender struct {
+	runner  op.Runner
+	options *importOptions
+	id      string
+	digest  [32]byte
+	// expires is when the store may forget the calls of a resumed import; zero for a new one.
+	expires time.Time
+	// fresh counts the calls that the store had not run before.
+	fresh atomic.Int64
+}
+
+// row is a record with its result. The status is empty while it has none.
+type row struct {
+	datafile.Record
+	portable.ImportResult
+	object *object
+	// last reports whether it is the last record of its object, and deleted whether the object was then deleted.
+	last, deleted bool
+}
+
+// object is shared by the versions of an object.
+type object struct {
+	id      urn.ID
+	created bool
+}
+
+type batch struct {
+	number       int
+	rows         []*row
+	bytes, names int
+	// previous is closed when the batch with the earlier versions of the first object is done; nil if there are none.
+	previous chan struct{}
+	done     chan struct{}
+}
+
+// add adds a row if it fits.
+func (b *batch) add(r *row) bool {
+	size, names := b.bytes+len(r.Data)+len(r.Reason)+len(r.Type)+100, b.names+bytes.Count(r.Data, []byte(`":`))+4
+	if len(b.rows) > 0 && (len(b.rows) == batchItems || size > batchBytes || names > batchNames) {
+		return false
+	}
+	b.rows, b.bytes, b.names = append(b.rows, r), size, names
+	return true
+}
+
+// send imports a file, and calls report with each row in the order of the file.
+func (s *sender) send(ctx context.Context, file *datafile.File, report func(*row) error) error {
+	parallel := s.options.parallel
+	if s.options.input.Key != "" {
+		parallel = 1 // of two rows with one key, the later one must win
+	}
+	group, ctx := errgroup.WithContext(ctx)
+	slots, started := make(chan struct{}, parallel), make(chan *batch, parallel)
+	group.Go(func() error {
+		defer close(started)
+		return s.batches(file, func(b *batch) error {
+			if err := await(ctx, b.previous); err != nil {
+				return err
+			}
+			select {
+			case slots <- struct{}{}:
+			case <-ctx.Done():
+				return ctx.Err()
+			}
+			started <- b
+			group.Go(func() error { return s.run(ctx, b) })
+			return nil
+		})
+	})
+	group.Go(func() error {
+		for b := range started {
+			if err := await(ctx, b.done); err != nil {
+				return err
+			}
+			for _, r := range b.rows {
+				if err := report(r); err != nil {
+					return err
+				}
+			}
+			<-slots
+		}
+		return nil
+	})
+	return group.Wait()
+}
+
+// await waits until a channel is closed, unless it is nil.
+func await(ctx context.Context, closed chan struct{}) error {
+	if closed == nil {
+		return nil
+	}
+	select {
+	case <-closed:
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// batches calls start with each batch of a file.
+func (s *sender) batches(file *datafile.File, start func(*batch) error) error {
+	b, before := &batch{done: make(chan struct{})}, &row{}
+	err := file.Each(func(record datafile.Record) error {
+		if only := s.options.objectType; record.Type == "" {
+			record.Type = only
+		} else if only != "" && canon.NormalizeText(record.Type) != only {
+			return nil
+		}
+		r := &row{Record: record, object: before.object}
+		if before.last = record.ID == "" || record.ID != before.Record.ID; before.last {
+			r.object = &object{}
+		}
+		if record.Err != nil {
+			r.Status, r.Error = portable.Failed, &portable.ItemError{Detail: record.Err.Error()}
+		}
+		if before = r; b.add(r) {
+			return nil
+		}
+		full := b
+		if b = (&batch{number: full.number + 1, done: make(chan struct{})}); !full.rows[len(full.rows)-1].last {
+			b.previous = full.done
+		}
+		b.add(r)
+		return start(full)
+	})
+	if before.last = true; err != nil || len(b.rows) == 0 {
+		return err
+	}
+	return start(b)
+}
+
+// run imports a batch. The later versions of an object need its new ID, so they follow in another round.
+func (s *sender) run(ctx context.Context, b *batch) error {
+	for round := 0; ; round++ {
+		var ready []*row
+		for _, r := range b.rows {
+			if r.Status == "" && (r.object.id != "" || len(ready) == 0 || ready[len(ready)-1].object != r.object) {
+				ready = append(ready, r)
+			}
+		}
+		if len(ready) == 0 {
+			break
+		}
+		if err := s.importRows(ctx, ready, fmt.Sprint(b.number, round), 0); err != nil {
+			return err
+		}
+	}
+	for i, r := range b.rows {
+		if r.last && r.Deleted && r.object.created {
+			if err := s.delete(ctx, r, fmt.Sprint(b.number, "delete", i)); err != nil {
+				return err
+			}
+		}
+	}
+	close(b.done)
+	return nil
+}
+
+// importRows sets the results of rows. If the store refuses the call for its size, it sends the halves. The first half keeps the
+// idempotency key, so that a resumed import cannot run the whole after a half, or a half after the whole.
+func (s *sender) importRows(ctx context.Context, rows []*row, name string, offset int) error {
+	in := s.options.input
+	for _, r := range rows {
+		in.Items = append(in.Items, portable.ImportItem{Type: r.Type, Data: r.Data, ID: r.object.id, Reason: r.Reason})
+	}
+	out, err := portable.Import.Call(ctx, keyed{s, fmt.Sprint(name, " ", offset)}, in)
+	f, _ := fault.Of(err)
+	tooLarge := f != nil && slices.Contains([]fault.Code{fault.PayloadTooLarge, fault.LimitExceeded, fault.EvaluationLimit}, f.Code)
+	switch half := len(rows) / 2; {
+	case half > 0 && (tooLarge || fault.Is(err, fault.IdempotencyKeyReused)):
+		if err := s.importRows(ctx, rows[:half], name, offset); err != nil {
+			return err
+		}
+		return s.importRows(ctx, rows[half:], name, offset+half)
+	case tooLarge:
+		rows[0].Status, rows[0].Error = portable.Failed, new(op.ItemErrorOf(f))
+		return nil
+	case err != nil:
+		return err
+	case len(out.Items) != len(rows):
+		return errors.New("the response does not have one result for each item")
+	}
+	for i, r := range rows {
+		if r.ImportResult = out.Items[i]; r.Status == portable.Failed {
+			continue
+		}
+		if r.object.created { // a dry run has no ID to update, and sends each version as a new object
+			r.Status = portable.Updated
+		}
+		*r.object = object{r.ImportResult.ID, true}
+	}
+	return nil
+}
+
+// delete deletes the object of a row that was deleted in the package.
+func (s *sender) delete(ctx context.Context, r *row, name string) (err error) {
+	if !s.options.input.DryRun {
+		_, err = objects.Delete.Call(ctx, keyed{s, name}, objects.DeleteInput{ID: r.object.id, Reason: "imported: deleted before the export"})
+	}
+	f, ok := fault.Of(err)
+	if ok && slices.Contains([]fault.Code{fault.PermissionDenied, fault.InsufficientScope, fault.PreconditionRequired, fault.NotFound}, f.Code) {
+		r.Status, r.Error = portable.Failed, &portable.ItemError{Code: string(f.Code), Detail: "the object was imported, but not deleted again: " + f.Detail}
+		return nil
+	}
+	r.deleted = err == nil
+	return err
+}
+
+// keyed runs the call of an import that has a name.
+type keyed struct {
+	*sender
+	name string
+}
+
+// Run implements op.Runner.
+func (k keyed) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
+	// After more new calls than can be in flight, a resumed import has passed all calls of its earlier runs.
+	if !k.expires.IsZero() && k.fresh.Load() <= maxParallel && time.Now().After(k.expires) {
+		return nil, errExpired
+	}
+	call.RequestID, call.IdempotencyKey = k.id, fmt.Sprintf("%x", sha256.Sum256(fmt.Appendf(nil, "%s %x %s", k.id, k.digest, k.name)))
+	reply, err := k.runner.Run(ctx, call)
+	if err == nil && !reply.Replayed {
+		k.fresh.Add(1)
+	}
+	return reply, err
+}

@@ -1,0 +1,202 @@
+package portable
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/weir-store/weir/core/audit"
+	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// ExportInput selects the objects to export.
+type ExportInput struct {
+	Type      string `json:"type,omitempty" op:"query,max=128" doc:"only objects of this type"`
+	Filter    string `json:"filter,omitempty" op:"query" doc:"only objects that satisfy this condition, as for object.list"`
+	Search    string `json:"search,omitempty" op:"query" doc:"only objects that contain these words, as for object.list"`
+	ScopeID   urn.ID `json:"scope_id,omitempty" op:"query,id=scp|org" doc:"only objects that you read because they are shared into this scope"`
+	OwnedOnly bool   `json:"owned_only,omitempty" op:"query" doc:"only objects that you own, without offers"`
+	Include   string `json:"include,omitempty" op:"query,enum=tombstoned" doc:"tombstoned: also export your deleted objects"`
+	IDs       string `json:"ids,omitempty" op:"query" doc:"only these objects: at most 200 IDs, separated by commas"`
+	Versions  bool   `json:"versions,omitempty" op:"query" doc:"export all versions of each object, instead of the newest one"`
+	op.Paging
+}
+
+// ids returns the IDs of the input in order.
+func (in *ExportInput) ids() (ids []urn.ID) {
+	for id := range strings.SplitSeq(in.IDs, ",") {
+		ids = append(ids, urn.ID(strings.TrimSpace(id)))
+	}
+	slices.Sort(ids)
+	return slices.Compact(ids)
+}
+
+// ExportedVersion is one version of an object.
+type ExportedVersion struct {
+	ID        urn.ID     `json:"id" doc:"the object"`
+	Type      string     `json:"type" doc:"the type of the object"`
+	OwnerID   urn.ID     `json:"owner_id" doc:"the owner of the object"`
+	OrgID     urn.ID     `json:"org_id,omitempty" doc:"the organization of the object; absent for a personal object"`
+	Lifecycle string     `json:"lifecycle" doc:"the state of the object: active or tombstoned"`
+	Version   uint64     `json:"version" doc:"number of the version"`
+	CreatedAt state.Time `json:"created_at" doc:"time at which the version was written"`
+	CreatedBy urn.ID     `json:"created_by" doc:"the principal that wrote the version"`
+	Reason    string     `json:"reason,omitempty" doc:"reason that the writer stated"`
+	Data      op.JSON    `json:"data,omitempty" doc:"the content; absent if it was erased"`
+	Redacted  bool       `json:"redacted,omitempty" doc:"whether members of the content are hidden from you"`
+	Erased    bool       `json:"erased,omitempty" doc:"whether the content was erased"`
+}
+
+// Export returns the objects that the caller can read, as of one revision.
+var Export = op.NewQuery(objects.Ops, op.Spec[ExportInput, op.Page[ExportedVersion]]{
+	Name:    "export",
+	Summary: "List versions of the objects that you can see, as of one revision.",
+	Doc: "The versions are in order of ID and number. All pages have the data of the first page's revision, but the rights of the moment: " +
+		"an object that you can no longer read is left out. To write a file, use weir export.",
+	Route:   "GET /v1/objects/export",
+	Access:  op.Anyone("list"),
+	Faults:  []fault.Code{fault.InvalidCursor},
+	Example: ExportInput{Type: "note", Versions: true},
+	Result: op.NewPage([]ExportedVersion{{
+		ID: sample.Object, Type: "note", OwnerID: "alice", Lifecycle: objects.Active, Version: 1, CreatedAt: sample.Time, CreatedBy: "alice",
+		Reason: "created", Data: op.JSON(`{"title":"draft"}`),
+	}}, ""),
+	Validate: func(in *ExportInput) *fault.Fault {
+		if ids := in.ids(); in.IDs != "" && (len(ids) > op.MaxLimit || slices.ContainsFunc(ids, func(id urn.ID) bool { return !urn.IsValid(id, urn.PrefixObject) })) {
+			return fault.Invalid("/ids", "must be at most 200 IDs of objects, separated by commas")
+		}
+		return nil
+	},
+}, func(v *op.View, in ExportInput) (page op.Page[ExportedVersion], err error) {
+	if in.Cursor == "" {
+		return exportPage(v, &in, position{revision: v.Revision()})
+	}
+	at, ok := parsePosition(in.Cursor)
+	if !ok || at.revision == 0 || at.revision > v.Now.Revision() {
+		return page, op.ForeignCursor()
+	}
+	v.AtRevision(at.revision, func(past state.View) {
+		then := *v
+		then.View, then.At = past, audit.TimeAt(v.Now, at.revision)
+		page, err = exportPage(&then, &in, at)
+	})
+	return page, err
+})
+
+// position is where an export continues: after an object, and in the object next after a version.
+type position struct {
+	revision, version uint64
+	after, next       urn.ID
+}
+
+const positionFormat = "%d %d %q %q"
+
+func (p position) cursor() op.Cursor {
+	return op.Cursor(fmt.Sprintf(positionFormat, p.revision, p.version, string(p.after), string(p.next)))
+}
+
+func parsePosition(cursor string) (p position, ok bool) {
+	_, err := fmt.Sscanf(cursor, positionFormat, &p.revision, &p.version, &p.after, &p.next)
+	return p, err == nil
+}
+
+// pageBytes is the size of the contents at which a page ends.
+const pageBytes = 1 << 20
+
+func exportPage(v *op.View, in *ExportInput, at position) (op.Page[ExportedVersion], error) {
+	headers, last, err := in.selected(v, at.after)
+	if err != nil {
+		return op.Page[ExportedVersion]{}, err
+	}
+	var items []ExportedVersion
+	defer func() { recordReads(v, items) }()
+	size := 0
+	for _, h := range headers {
+		n := h.Version
+		if at.next == h.ID {
+			n = at.version + 1
+		} else if in.Versions {
+			n = 1
+		}
+		for ; n <= h.Version; n++ {
+			if len(items) == in.Size() || size > pageBytes {
+				return op.NewPage(items, at.cursor()), nil
+			}
+			if x, ok := objects.FindVersion(v, h.ID, n); ok {
+				items, size = append(items, exported(v, h, x)), size+int(x.Size) //nolint:gosec // at most 256 KiB
+			}
+			at.next, at.version = h.ID, n
+		}
+		at = position{revision: at.revision, after: h.ID}
+	}
+	if at.after = last; last == "" {
+		return op.NewPage(items, ""), nil
+	}
+	return op.NewPage(items, at.cursor()), nil
+}
+
+// selected returns the next objects of the export, and the ID after which it continues; empty at its end.
+func (in *ExportInput) selected(v *op.View, after urn.ID) (headers []*objects.Header, last urn.ID, _ error) {
+	if in.Filter != "" || in.Search != "" || in.ScopeID != "" {
+		return nil, "", fault.Invalid("/filter", "is not supported yet")
+	}
+	walk := v.Authorizer.Visible(v.Now, op.ObjectQuery{
+		Principal: v.Caller.ID, Time: v.Time, Environment: v.Trace.EnvironmentID, OrgID: v.OrgID(), Type: in.Type, Owned: in.OwnedOnly, After: after,
+	})
+	defer walk.Close()
+	ids := in.ids()
+	for walk.Next() {
+		if h, ok := objects.Find(v, walk.ID()); ok && (in.Include != "" || h.Lifecycle == objects.Active) && (in.IDs == "" || slices.Contains(ids, h.ID)) {
+			if headers = append(headers, h); len(headers) == in.Size() {
+				return headers, h.ID, nil
+			}
+		}
+	}
+	if walk.More() {
+		last = walk.Last()
+	}
+	return headers, last, nil
+}
+
+// exported returns a version with the content that the caller may see.
+func exported(v *op.View, h *objects.Header, x *objects.Version) ExportedVersion {
+	e := ExportedVersion{
+		ID: h.ID, Type: h.Type, OwnerID: h.OwnerID, OrgID: h.OrgID, Lifecycle: h.Lifecycle,
+		Version: x.Number, CreatedAt: x.CreatedAt, CreatedBy: x.CreatedBy, Reason: x.Reason,
+	}
+	content, _, ok := x.Content(v)
+	if ok && x.Sealed() { // a partner wrote it
+		canonical, f := canon.Canonical(content)
+		content, ok = canonical, f == nil
+	}
+	if e.Erased = !ok; ok {
+		e.Data = v.Redact(h.ID, content)
+		e.Redacted = !bytes.Equal(e.Data, content)
+	}
+	return e
+}
+
+// recordReads records one read for each type, with the objects, as a list does.
+func recordReads(v *op.View, items []ExportedVersion) {
+	var reads []op.Record
+	for i := range items {
+		if i > 0 && items[i].ID == items[i-1].ID {
+			continue
+		}
+		n := slices.IndexFunc(reads, func(r op.Record) bool { return r.TargetType == items[i].Type })
+		if n < 0 {
+			n, reads = len(reads), append(reads, op.Record{Action: "read", Entity: op.EntityObject, TargetType: items[i].Type})
+		}
+		reads[n].Items, reads[n].IDs = reads[n].Items+1, append(reads[n].IDs, items[i].ID)
+	}
+	for _, r := range reads {
+		v.AuditContentRead(r)
+	}
+}
