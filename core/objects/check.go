@@ -29,6 +29,8 @@ type Changed struct {
 	Content op.JSON
 	// Written reports that the content is new, rather than that of an earlier version.
 	Written bool
+	// Draft reports that the object was not stored: a check only has to ask its questions. See op.Spec.Draft.
+	Draft bool
 	// Warning is returned to the caller.
 	Warning string
 }
@@ -68,6 +70,15 @@ func (h *Header) checkAgain(tx *op.Tx, content op.JSON) error {
 		return nil
 	}
 	return (&Changed{Header: h, Content: content}).check(tx)
+}
+
+// draft asks the questions of the checks for new objects.
+func draft(tx *op.Tx, items ...CreateInput) error {
+	org, err := tx.OrgOfNew()
+	for i := 0; i < len(items) && err == nil; i++ {
+		err = (&Changed{Header: newHeader(tx, "", items[i].Type, org), Content: items[i].Data, Written: true, Draft: true}).check(tx)
+	}
+	return err
 }
 
 func checked(v state.View, typ string, org urn.ID) bool {

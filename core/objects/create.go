@@ -32,6 +32,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Object]{
 	Result:     example,
 	Undo:       op.Reversible("delete the object with object.delete"),
 	NeedsBasis: func(v *op.View, in any) bool { return CheckedNew(v)(in.(CreateInput).Type) },
+	Draft:      func(tx *op.Tx, in any) error { return draft(tx, in.(CreateInput)) },
 	Rebuild: func(v *op.View, id urn.ID) Object {
 		o := rebuild(v, id)
 		if t, ok := FindType(v, o.Type); ok {
@@ -60,10 +61,7 @@ func create(tx *op.Tx, in CreateInput, n *typeLimit) (Object, error) {
 	if f != nil {
 		return Object{}, f
 	}
-	h := &Header{
-		ID: tx.NewID(urn.PrefixObject), Type: in.Type, OwnerID: tx.Caller.ID, Lifecycle: Active,
-		CreatedAt: tx.Time(), CreatedBy: tx.Caller.Actor(), OnBehalfOf: tx.Caller.OnBehalfOf(), OrgID: org,
-	}
+	h := newHeader(tx, tx.NewID(urn.PrefixObject), in.Type, org)
 	reason := in.Reason
 	if reason == "" {
 		reason = "created"
@@ -72,6 +70,14 @@ func create(tx *op.Tx, in CreateInput, n *typeLimit) (Object, error) {
 	headers.Insert(tx.Tx, h)
 	record(tx, "create", h, nil, newAuditState(h, x))
 	return h.written(tx, x, warning)
+}
+
+// newHeader returns the header of an object that the caller creates.
+func newHeader(tx *op.Tx, id urn.ID, typ string, org urn.ID) *Header {
+	return &Header{
+		ID: id, Type: typ, OwnerID: tx.Caller.ID, Lifecycle: Active,
+		CreatedAt: tx.Time(), CreatedBy: tx.Caller.Actor(), OnBehalfOf: tx.Caller.OnBehalfOf(), OrgID: org,
+	}
 }
 
 // CreateManyInput lists the objects to create.
@@ -101,6 +107,7 @@ var CreateMany = op.NewCommand(Ops, op.Spec[CreateManyInput, CreateManyOutput]{
 		checked := CheckedNew(v)
 		return slices.ContainsFunc(in.(CreateManyInput).Items, func(item CreateInput) bool { return checked(item.Type) })
 	},
+	Draft: func(tx *op.Tx, in any) error { return draft(tx, in.(CreateManyInput).Items...) },
 }, func(tx *op.Tx, in CreateManyInput) (CreateManyOutput, error) {
 	out := CreateManyOutput{Items: make([]Object, len(in.Items))}
 	var c Creator

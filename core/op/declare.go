@@ -104,6 +104,8 @@ type Spec[In, Out any] struct {
 	// NeedsBasis predicts whether the handler will call Tx.Ask for an input of type In, so that the receiving node rehearses
 	// the command at once. Without it, or if it is wrong, the log rejects the first attempt.
 	NeedsBasis func(v *View, in any) bool
+	// Draft asks the questions of the handler at a lower cost. It replaces the first rehearsal of a call with one operation.
+	Draft func(tx *Tx, in any) error
 	// SeparateItems marks a command whose member items has parts that fail separately. The receiving node removes invalid items
 	// and those with a secret, and lists them in the prepared member refused, a []RefusedItem.
 	SeparateItems bool
@@ -193,7 +195,8 @@ type Operation struct {
 	// Templates, OneClick, ReplacesContent and Inbound are as in Set and Spec.
 	Templates, OneClick, ReplacesContent bool
 	Inbound                              func(v *View, in any) (owner urn.ID, message JSON)
-	// NeedsBasis and SeparateItems are as in Spec.
+	// NeedsBasis, Draft and SeparateItems are as in Spec.
+	Draft         func(tx *Tx, in any) error
 	NeedsBasis    func(v *View, in any) bool
 	SeparateItems bool
 	// Prepares reports whether the operation has a Prepare function.
@@ -392,7 +395,7 @@ func declare(set *Set, kind Kind, typed typedSpec) *Operation {
 		Cacheable: s.Cacheable, Cost: cmp.Or(s.Cost, 1), Deprecated: s.Deprecated, Signed: s.Signed, ShortKeys: s.ShortKeys, Needs: s.Needs,
 		IgnoresImpersonation: set.IgnoresImpersonation, credentials: set.Credentials, inOrgs: set.InOrgs,
 		Templates: set.Templates, OneClick: s.OneClick, ReplacesContent: s.ReplacesContent, Inbound: s.Inbound,
-		NeedsBasis: s.NeedsBasis, SeparateItems: s.SeparateItems,
+		NeedsBasis: s.NeedsBasis, Draft: s.Draft, SeparateItems: s.SeparateItems,
 		Prepares: s.Prepare != nil, Secret: s.Assemble != nil, Screen: s.Screen, spec: s, typed: typed,
 	}
 	setAccess(o, s.Access)

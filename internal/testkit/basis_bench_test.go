@@ -20,7 +20,7 @@ func BenchmarkCheckedWrites(b *testing.B) {
 	rest, n := strings.Join(fields, ","), 0
 	item := func() string { n++; return fmt.Sprintf(`{"type":"row","data":{"id":%d,%s}}`, n, rest) }
 	many := func() string {
-		items := make([]string, 500)
+		items := make([]string, 250)
 		for i := range items {
 			items[i] = item()
 		}

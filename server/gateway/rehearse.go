@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/fsm"
+	"github.com/weir-store/weir/fsm/entry"
 )
 
 // rehearser computes the basis of commands; see op.Basis.
@@ -39,7 +40,11 @@ func (r *rehearsals) setBasis(ctx context.Context, c *command) (changed bool, er
 		}
 	}
 	previous := r.basis
-	refusal, err := r.rehearse(ctx, c)
+	run := fsm.Rehearse
+	if c.ops[0].Draft != nil && !c.entry.Batch && !r.outdated {
+		run = c.draft
+	}
+	refusal, err := r.rehearse(ctx, c, run)
 	if err != nil {
 		return false, err
 	}
@@ -52,7 +57,7 @@ func (r *rehearsals) setBasis(ctx context.Context, c *command) (changed bool, er
 	}
 	if again {
 		if err = r.environment.log.Confirm(ctx); err == nil {
-			refusal, err = r.rehearse(ctx, c)
+			refusal, err = r.rehearse(ctx, c, fsm.Rehearse)
 		}
 	}
 	if refusal != nil {
@@ -78,8 +83,22 @@ func (r *rehearsals) expected(ctx context.Context, c *command) (needed bool, err
 	return needed, err
 }
 
+type rehearseFunc = func(b *state.Batch, c *entry.Command, r *op.Rehearsal) (refusal *fault.Fault, err error)
+
+// draft is fsm.Rehearse for an operation with op.Spec.Draft.
+func (c *command) draft(b *state.Batch, e *entry.Command, r *op.Rehearsal) (refusal *fault.Fault, err error) {
+	v := r.View
+	tx := op.NewTx(b.Begin(v.Time, nil), v.Caller, v.Authorizer, v.Trace, 0)
+	tx.Catalog, tx.Rehearsal = v.Catalog, r
+	if op.Authorize(c.ops[0], *v, c.prepared[0]).Allowed {
+		_ = c.ops[0].Draft(tx, c.prepared[0]) // r has the errors that matter, and the log finds the others again
+	}
+	e.Basis = tx.Basis
+	return r.Refusal, r.Err
+}
+
 // rehearse runs a command on the published state, and sets its basis.
-func (r *rehearsals) rehearse(ctx context.Context, c *command) (refusal *fault.Fault, err error) {
+func (r *rehearsals) rehearse(ctx context.Context, c *command, run rehearseFunc) (refusal *fault.Fault, err error) {
 	n := r.environment
 	s, err := n.states.open(ctx)
 	if err != nil {
@@ -88,7 +107,7 @@ func (r *rehearsals) rehearse(ctx context.Context, c *command) (refusal *fault.F
 	defer s.close()
 	b := state.NewBatch(s.snapshot, s.head).WithPast(n.states.engine.Snapshot)
 	defer b.Close()
-	refusal, err = fsm.Rehearse(b, &c.entry, &op.Rehearsal{View: n.view(s, r.call, &r.caller), Earlier: r.basis})
+	refusal, err = run(b, &c.entry, &op.Rehearsal{View: n.view(s, r.call, &r.caller), Earlier: r.basis})
 	r.basis = c.entry.Basis
 	return refusal, err
 }

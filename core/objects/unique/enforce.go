@@ -39,7 +39,7 @@ func enforce(tx *op.Tx, change *objects.Changed) error {
 		if err != nil {
 			return err
 		}
-		if c.take(tx, h.ID, d, change.Written && h.Version == 1) != "" {
+		if !change.Draft && c.take(tx, h.ID, d, change.Written && h.Version == 1) != "" {
 			return c.taken()
 		}
 	}
