@@ -30,7 +30,7 @@ import (
 	"github.com/weir-store/weir/core/notifications/rule"
 	"github.com/weir-store/weir/core/notifications/template"
 	"github.com/weir-store/weir/core/objects"
-	_ "github.com/weir-store/weir/core/objects/portable" // adds to objects.Ops
+	"github.com/weir-store/weir/core/objects/portable"
 	"github.com/weir-store/weir/core/objects/unique"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/outbox"
@@ -73,7 +73,7 @@ func Sets() []*op.Set {
 		apikey.Ops,
 		impersonation.Ops,
 		objects.TypeOps,
-		objects.Ops,
+		portable.Ops,
 		tenancy.Ops,
 		tenancy.Memberships,
 		contract.Ops,

@@ -27,7 +27,7 @@ type Changed struct {
 	Header *Header
 	// Content is the stored content of the newest version.
 	Content op.JSON
-	// Written reports that the content is new, rather than that of an earlier version.
+	// Written reports that the content is new, and not copied from an earlier version.
 	Written bool
 	// Draft reports that the object was not stored: a check only has to ask its questions. See op.Spec.Draft.
 	Draft bool

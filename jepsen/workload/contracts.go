@@ -19,25 +19,20 @@ import (
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/jepsen/history"
+	"github.com/weir-store/weir/jepsen/model"
 )
 
 // Contracts creates, updates and patches objects while their contract changes. Version n of the contract requires the member
 // rule to be n, and forbids an object to have both a and b. So a write that is checked against another version of the
 // contract, or merged with another version of the object, can store invalid data.
 type Contracts struct {
-	recorded[contractWrite, uint64]
+	recorded[model.ContractWrite, uint64]
 	// Clients is the number of writers, and Interval the pause between two versions of the contract; 6 and 2 s if zero.
 	Clients  int
 	Interval time.Duration
 	token    string
 	// shared is the object that all clients patch; empty if the cluster has no contracts.
 	shared urn.ID
-}
-
-// contractWrite is a call of the workload. Its output is the version that a patch created.
-type contractWrite struct {
-	Object urn.ID `json:"object,omitempty"`
-	Patch  string `json:"patch,omitempty"`
 }
 
 const contractType = "contracted"
@@ -79,7 +74,7 @@ func (w *Contracts) Run(ctx context.Context, seed uint64) {
 	}
 	r := rand.New(rand.NewPCG(seed, 0))
 	for sleep.For(ctx, cmp.Or(w.Interval, 2*time.Second)) {
-		w.record(ctx, 0, contractWrite{}, func(ctx context.Context) (uint64, error) {
+		w.record(ctx, 0, model.ContractWrite{}, func(ctx context.Context) (uint64, error) {
 			root := w.cluster.onRandomNode(r, w.cluster.Root)
 			now, err := contract.Get.Call(ctx, root, contract.GetInput{Type: contractType})
 			if err == nil {
@@ -97,10 +92,10 @@ func (w *Contracts) write(ctx context.Context, r *rand.Rand, client int) {
 	rule := uint64(1)
 	for n := 0; ctx.Err() == nil; n++ {
 		data := op.JSON(fmt.Sprintf(`{"rule":%d,"c%d":%d}`, rule, client, n))
-		in := contractWrite{}
+		in := model.ContractWrite{}
 		choice := r.IntN(10)
 		if choice >= 5 {
-			in = contractWrite{w.shared, fmt.Sprintf(`{%s%s`, [...]string{`"a":1,`, `"b":1,`, `"a":null,`, `"b":null,`, ""}[choice-5], data[1:])}
+			in = model.ContractWrite{Object: w.shared, Patch: fmt.Sprintf(`{%s%s`, [...]string{`"a":1,`, `"b":1,`, `"a":null,`, `"b":null,`, ""}[choice-5], data[1:])}
 		}
 		outcome := w.record(ctx, client, in, func(ctx context.Context) (_ uint64, err error) {
 			var o objects.Object
@@ -164,10 +159,10 @@ func (w *Contracts) Judge(ctx context.Context, end *End) (Result, error) {
 			shared = stored
 		}
 		slices.Sort(revisions)
-		wrong = append(wrong, invalidVersions(id, stored, revisions, changes)...)
+		wrong = append(wrong, model.InvalidVersions(id, stored, revisions, changes)...)
 	}
-	return checkExact(w.Name(), end, w.history.Operations(), func(ops []history.Operation[contractWrite, uint64]) []string {
-		return append(wrong, lostPatches(ops, shared)...)
+	return checkExact(w.Name(), end, w.history.Operations(), func(ops []history.Operation[model.ContractWrite, uint64]) []string {
+		return append(wrong, model.LostPatches(ops, shared)...)
 	})
 }
 
@@ -187,34 +182,4 @@ func (w *Contracts) versions(ctx context.Context, id urn.ID) (all []canon.Value,
 			return all, nil
 		}
 	}
-}
-
-// invalidVersions checks versions against the contract at their revisions. changes are the revisions of the contract's versions.
-func invalidVersions(id urn.ID, stored []canon.Value, revisions, changes []uint64) (wrong []string) {
-	if len(stored) < len(revisions) {
-		return []string{fmt.Sprintf("%s has %d versions, but %d writes in the trail", id, len(stored), len(revisions))}
-	}
-	for i, revision := range revisions {
-		want, _ := slices.BinarySearch(changes, revision)
-		rule, _ := stored[i].Get("rule")
-		_, a := stored[i].Get("a")
-		_, b := stored[i].Get("b")
-		if rule.Text != fmt.Sprint(want) || a && b {
-			wrong = append(wrong, fmt.Sprintf("version %d of %s is invalid under version %d of the contract: %s", i+1, id, want, stored[i].Append(nil)))
-		}
-	}
-	return wrong
-}
-
-// lostPatches checks that the version of each acknowledged patch is its merge into the version before.
-func lostPatches(ops []history.Operation[contractWrite, uint64], stored []canon.Value) (wrong []string) {
-	for _, o := range ops {
-		if n := o.Output; o.Input.Patch != "" && n > 0 {
-			patch, _ := canon.Parse([]byte(o.Input.Patch))
-			if n < 2 || n > uint64(len(stored)) || !canon.Merge(stored[n-2], patch).Equal(stored[n-1]) {
-				wrong = append(wrong, fmt.Sprintf("version %d of %s is not the result of the patch %s", n, o.Input.Object, o.Input.Patch))
-			}
-		}
-	}
-	return wrong
 }

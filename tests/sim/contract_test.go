@@ -17,6 +17,7 @@ import (
 	"github.com/weir-store/weir/core/registry/contract"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/jepsen/workload"
 )
 
@@ -73,13 +74,13 @@ func TestVersionsAreValidWhileContractsChangeAndLeadersDie(t *testing.T) {
 		var faults sync.WaitGroup
 		faults.Go(func() {
 			for range 2 {
-				time.Sleep(3 * time.Second)
+				sleep.For(ctx, 3*time.Second)
 				w.runFault(Fault{Kind: Crash, Hosts: []string{leading}, For: 2 * time.Second})
 			}
 		})
 		load.Run(ctx, *first)
 		faults.Wait()
-		time.Sleep(5 * time.Second)
+		sleep.For(t.Context(), 5*time.Second) // in virtual time, until all nodes have the same leader
 		trail, err := workload.ReadTrail(t.Context(), c)
 		noError(t, err)
 		r, err := load.Judge(t.Context(), &workload.End{Trail: trail})

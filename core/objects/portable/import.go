@@ -11,6 +11,9 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
+// Ops are the operations on objects, to which this package adds its own.
+var Ops = objects.Ops
+
 // ImportItem is the data of a new or an existing object.
 type ImportItem struct {
 	Type   string  `json:"type" op:"required,compared=object_type,segment,min=1,max=128" doc:"the type of the object"`
@@ -22,7 +25,7 @@ type ImportItem struct {
 // ImportInput is the input of Import.
 type ImportInput struct {
 	Items   []ImportItem     `json:"items" op:"required,max=500" doc:"the objects, at most 500; they are written in order"`
-	Key     string           `json:"key,omitempty" op:"max=128" doc:"a unique constraint of the type; an item is merged into the object that has its values"`
+	Key     string           `json:"key,omitempty" op:"compared,max=64" doc:"a unique constraint of the type; an item is merged into the object that has its values"`
 	ScopeID urn.ID           `json:"scope_id,omitempty" op:"id=scp|org" doc:"a scope into which each new object is shared"`
 	Level   string           `json:"level,omitempty" op:"enum=read|write|admin" doc:"highest level for the members of the scope; read if absent"`
 	DryRun  bool             `json:"dry_run,omitempty" doc:"report the results without changing anything"`
@@ -55,7 +58,7 @@ type ImportOutput struct {
 }
 
 // Import creates and updates objects. Unlike in objects.CreateMany, each item succeeds or fails by itself.
-var Import = op.NewCommand(objects.Ops, op.Spec[ImportInput, ImportOutput]{
+var Import = op.NewCommand(Ops, op.Spec[ImportInput, ImportOutput]{
 	Name:    "import",
 	Since:   11,
 	Summary: "Create or update up to 500 objects, each with its own result.",
