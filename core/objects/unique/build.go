@@ -11,7 +11,7 @@ import (
 	"github.com/weir-store/weir/storage/key"
 )
 
-// batchSize is the number of objects or rows in one step, and maxDuplicates that of the IDs that a failed constraint keeps.
+// batchSize is the number of objects or rows in one step. A failed constraint keeps maxDuplicates IDs.
 const (
 	batchSize     = 500
 	maxDuplicates = 20

@@ -14,7 +14,7 @@ import (
 
 // Ops are the operations on unique constraints.
 var Ops = &op.Set{Noun: "unique", Group: "Data model", Short: "Keep fields of objects unique", InOrgs: true, Doc: "A unique constraint refuses an " +
-	"object whose values at some paths are those of another object of its type."}
+	"object that has the same values at some paths as another object of its type."}
 
 // Entity is the name of constraints in audit entries and event types.
 const Entity = "unique_constraint"
@@ -104,7 +104,7 @@ func applies(v state.View, typ string, org urn.ID) bool {
 	return enforced.Has(v, enforcedKey(typ, "")) || org != "" && enforced.Has(v, enforcedKey(typ, org))
 }
 
-// applying returns the constraints that check such objects, those of the organization first. They must not be changed.
+// applying returns the constraints that check such objects, the organization's first. They must not be changed.
 func applying(v state.View, typ string, org urn.ID) (all []*Constraint) {
 	for {
 		if s, ok := enforced.Get(v, enforcedKey(typ, org)); ok {

@@ -106,7 +106,7 @@ func Release(tx *op.Tx, object urn.ID) {
 }
 
 // Holder returns the object that has the values of data under the active constraint with a name, in the range of a new
-// object of creator in org. It is empty if there is none. A constraint of the organization precedes that of the cluster.
+// object of creator in org. It is empty if there is none. A constraint of the organization precedes one of the cluster.
 func Holder(tx *op.Tx, name, typ string, org, creator urn.ID, data op.JSON) (urn.ID, error) {
 	for _, c := range applying(tx, typ, org) {
 		if c.Name == name && c.Status == Active {

@@ -75,7 +75,7 @@ func TestRanges(t *testing.T) {
 
 	w.ann.must("object.transfer", `{"id":%q,"owner_id":%q}`, own, w.bob.id)
 	w.bob.set(own, "x")
-	w.ann.taken("x") // the range is still that of the first owner
+	w.ann.taken("x") // the first owner still defines the range
 
 	w.root.unconstrain()
 	annAtWork.constrain("creator")

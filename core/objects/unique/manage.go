@@ -163,7 +163,7 @@ func checkRoom(v state.View, org urn.ID, typ string, before *Constraint) *fault.
 var List = op.NewQuery(Ops, op.Spec[TypeInput, op.Page[Info]]{
 	Name:    "list",
 	Summary: "List the unique constraints of an object type.",
-	Doc:     "The list has the constraints of the organization that the call names, and then those of the cluster.",
+	Doc:     "The list has the constraints of the organization that the call names, and then the constraints of the cluster.",
 	Route:   "GET /v1/object-types/{type}/unique",
 	Access:  contract.Readable("list"),
 	Example: exampleName.TypeInput,
