@@ -69,7 +69,7 @@ var sources = []source{
 	{"share", "A share link", "share.get", "created used revoked restored"},
 	{"tuple", "A relationship tuple", "", "created updated deleted restored"},
 	{"tuple_rules", "The set of relation rules of a type", "tuple_rule.get", "updated restored"},
-	{unique.Entity, "A unique constraint", "", "created activated failed updated deleted"},
+	{unique.Entity, "A unique constraint", "", "created activated failed updated deleted restored"},
 	{"witness", "A witness of the audit trail", "", "created updated revoked restored"},
 	{"witnessed_log", "A witnessed log", "", "created updated revoked restored"},
 }

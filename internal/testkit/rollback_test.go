@@ -12,6 +12,7 @@ import (
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/identity/identifier"
 	"github.com/weir-store/weir/core/identity/impersonation"
+	"github.com/weir-store/weir/core/objects/unique"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/secrets"
 	"github.com/weir-store/weir/core/state"
@@ -71,9 +72,11 @@ func TestRollbackTakesEachCommandBack(t *testing.T) {
 
 // final reports whether a rollback cannot be rolled back. Revoked keys, share links, join
 // tokens, invitations and references to secrets stay revoked, an abandoned identifier may have a new owner, and
-// impersonations do not restart.
+// impersonations and unique constraints do not restart.
 func final(e *chain.Entry) bool {
-	return slices.Contains([]string{op.EntityCredential, share.EntityShare, invitation.Entity, identifier.Entity, system.EntityJoinToken, impersonation.Entity, secrets.EntityRef}, e.Entity)
+	return slices.Contains([]string{
+		op.EntityCredential, share.EntityShare, invitation.Entity, identifier.Entity, system.EntityJoinToken, impersonation.Entity, secrets.EntityRef, unique.Entity,
+	}, e.Entity)
 }
 
 // compare compares the current content of all entities with that at a revision.

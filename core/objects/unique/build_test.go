@@ -276,3 +276,22 @@ func TestRestoreWithNewKeyring(t *testing.T) {
 	owner.taken("a")
 	w.verify()
 }
+
+func TestRollbackOfAConstraint(t *testing.T) {
+	w := newWorld(t)
+	owner, member := w.company(w.ann, w.bob)
+	owner.create("a")
+	owner.request = "constrain"
+	owner.constrain("organization")
+	owner.request = ""
+	w.finish()
+	active := w.Published()
+	member.refused(fault.NotFound, "rollback.create", `{"request_id":"constrain"}`)
+	owner.must("rollback.create", `{"request_id":"constrain"}`)
+	owner.create("a")
+	owner.refused(fault.PreconditionFailed, "rollback.create", `{"entity":"unique_constraint","target":"%s/user/email","at":"%d"}`, owner.org, active)
+	if w.finish(); w.rows() != 0 {
+		t.Errorf("%d rows are left", w.rows())
+	}
+	w.Verify()
+}

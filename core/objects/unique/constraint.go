@@ -119,8 +119,8 @@ func applying(v state.View, typ string, org urn.ID) (all []*Constraint) {
 	}
 }
 
-// save stores a constraint and records the action. before is nil if the name is new.
-func (c *Constraint) save(tx *op.Tx, action string, before *Constraint) {
+// store writes a constraint.
+func (c *Constraint) store(tx *op.Tx) {
 	constraints.Put(tx.Tx, c)
 	set := enforcedSet{OrgID: c.OrgID, Type: c.Type}
 	for other := range state.Where(listed.Under(tx, string(c.OrgID), c.Type), (*Constraint).enforcing) {
@@ -131,6 +131,11 @@ func (c *Constraint) save(tx *op.Tx, action string, before *Constraint) {
 	} else {
 		enforced.Put(tx.Tx, &set)
 	}
+}
+
+// save stores a constraint and records the action. before is nil if the name is new.
+func (c *Constraint) save(tx *op.Tx, action string, before *Constraint) {
+	c.store(tx)
 	r := op.Record{Action: action, Entity: Entity, TargetID: c.ID(), ScopeID: c.OrgID, After: c}
 	if before != nil {
 		r.Before = before
@@ -155,20 +160,3 @@ func find(v state.View, id urn.ID) (*Constraint, bool) {
 	}
 	return constraints.Find(v, org, rest[:slash], rest[slash+1:])
 }
-
-var _ = op.NewRowEntity(Ops, op.RowEntity[Constraint]{
-	Name: Entity, Since: since, Find: find,
-	State: func(_ state.View, c *Constraint) op.EntityState {
-		return op.EntityState{ScopeID: c.OrgID, Ended: c.Status == deleted, State: c, Content: c}
-	},
-	RowRights: func(_ state.View, c *Constraint) (see, revert []op.Right) {
-		manage := op.Right{Permission: op.Administer}
-		see = []op.Right{{Permission: op.ReadAudit}, manage}
-		if c.OrgID != "" {
-			manage = op.Right{Target: op.Scope(c.OrgID), Level: op.Admin}
-			see = append(see, manage)
-		}
-		return see, []op.Right{manage}
-	},
-	Revert: func(*op.Tx, *Constraint, *Constraint) error { return op.NothingToRevert(notReversible) },
-})

@@ -24,8 +24,6 @@ const (
 // maxPath is the maximum length of a path in bytes.
 const maxPath = 256
 
-var notReversible = fault.Reason("unique-not-reversible", "use unique.create and unique.delete, since a constraint has to be built from the current objects")
-
 // TypeInput names a type.
 type TypeInput struct {
 	Type string `json:"type" op:"path,compared=object_type,min=1,max=128" doc:"the type of the objects; it does not need to have objects yet"`
@@ -80,7 +78,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Info]{
 	Faults:    []fault.Code{fault.AlreadyExists, fault.LimitExceeded},
 	Example:   CreateInput{NameInput: exampleName, Paths: example.Paths, Per: example.Per, IgnoreCase: true},
 	Result:    example,
-	Undo:      op.Final(notReversible),
+	Undo:      op.Reversible("unique.delete"),
 	Alone:     true, // its revision identifies the build
 	Normalize: (*CreateInput).normalize,
 	Prepare:   func(env op.Env, in *CreateInput) (string, error) { return "", in.prepare(env) },
@@ -206,8 +204,13 @@ var Delete = op.NewCommand(Ops, op.Spec[NameInput, op.Nothing]{
 		return op.Nothing{}, op.NotFound()
 	}
 	c := *before
-	c.Status = deleted
-	c.discard(tx)
+	c.end(tx)
 	c.save(tx, "delete", before)
 	return op.Nothing{}, nil
 })
+
+// end marks a constraint as deleted.
+func (c *Constraint) end(tx *op.Tx) {
+	c.Status = deleted
+	c.discard(tx)
+}

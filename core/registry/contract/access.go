@@ -15,7 +15,7 @@ func Managed(action string) op.Access {
 
 // Readable is the Access of an operation that shows what belongs to the cluster or to OrgOfCall.
 func Readable(action string) op.Access {
-	return op.Anyone(action).InHandler("members of the organization that the call names; without one, every active principal")
+	return op.Anyone(action).InHandler("every active principal; if the call names an organization, its members")
 }
 
 // OrgOfCall returns the organization that the key or the header Weir-Org names, or "" for the cluster. A membership never
