@@ -1,6 +1,7 @@
 package objects
 
 import (
+	"iter"
 	"bytes"
 	"encoding/base64"
 	"slices"
@@ -23,6 +24,8 @@ type query struct {
 	search.Query
 	v  *op.View
 	in *ListInput
+	// only restricts the query to some objects, unless it is nil.
+	only []urn.ID
 	// selection has the objects that the caller reads.
 	selection Selection
 	// uncached reports that a source did not fit into the cache.
@@ -62,6 +65,12 @@ func (q *query) run(o search.Options) (search.Result, error) {
 		deleted = search.Single
 	}
 	q.selection = v.Authorizer.(Selector).Select(v.Now, q.in.visibleTo(v), q.in.ScopeID, deleted) //nolint:forcetypeassert // see Selector
+	o.Revision, o.Read = v.Now.Revision(), q.read
+	run := q.Start(o)
+	if q.only != nil {
+		addEach(run, slices.Values(q.only))
+		return run.Finish(), nil
+	}
 	sources := q.selection.Sources()
 	tables := make([]*search.Table, len(sources))
 	if cache, ok := v.Services[op.ServiceOf[Cache]()].(Cache); ok && q.selection.Cacheable() {
@@ -76,8 +85,6 @@ func (q *query) run(o search.Options) (search.Result, error) {
 		defer done()
 		tables, q.uncached = cached, slices.Contains(cached, nil)
 	}
-	o.Revision, o.Read = v.Now.Revision(), q.read
-	run := q.Start(o)
 	for i, t := range tables {
 		if t != nil {
 			run.Scan(t, q.admission(i, t))
@@ -85,11 +92,16 @@ func (q *query) run(o search.Options) (search.Result, error) {
 			q.addAll(run, &sources[i])
 		}
 	}
-	for id := range q.selection.Others() {
-		b, _ := id.Bytes()
-		run.Add(b)
-	}
+	addEach(run, q.selection.Others())
 	return run.Finish(), nil
+}
+
+func addEach(run *search.Run, ids iter.Seq[urn.ID]) {
+	for id := range ids {
+		if b, ok := id.Bytes(); ok {
+			run.Add(b)
+		}
+	}
 }
 
 // addAll adds the objects of a source without a table.
@@ -202,13 +214,15 @@ func (q *query) list() (page op.Page[Object], err error) {
 }
 
 // Matching returns up to limit objects that a list selects, in the order of their IDs, and the ID to continue after if there may be
-// more. It ignores the order and the paging of the list, and records no read. In a view of the past, v.At must be set.
-func Matching(v *op.View, in ListInput, after urn.ID, limit int) (all []*Header, next urn.ID, err error) {
+// more. If IDs are given, it looks only at these. It ignores the order and the paging of the list, and records no read. In a view of
+// the past, v.At must be set.
+func Matching(v *op.View, in ListInput, after urn.ID, limit int, only ...urn.ID) (all []*Header, next urn.ID, err error) {
 	in.Order = "created_at"
 	q, f := newQuery(v, &in)
 	if f != nil {
 		return nil, "", f
 	}
+	q.only = only
 	o := search.Options{Limit: limit}
 	if id, ok := after.Bytes(); ok {
 		o.After = id[:]

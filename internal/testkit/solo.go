@@ -74,7 +74,9 @@ type Solo struct {
 	Engine  storage.Engine
 	Replica *replica.Replica
 	// Index is the node's index of the audit trail. Tests update it explicitly.
-	Index   *auditindex.Index
+	Index *auditindex.Index
+	// Search is the cache of queries.
+	Search  *search.Cache
 	Clock   *Clock
 	Catalog *op.Catalog
 	// Root is the token of the first administrator.
@@ -144,7 +146,7 @@ func raise(tb testing.TB, engine storage.Engine, more ...*op.Set) *Solo {
 	tb.Helper()
 	cache, engine := search.New(engine, 64<<20)
 	tb.Cleanup(cache.Close)
-	s := &Solo{Engine: engine, Clock: &Clock{now: Start}, Catalog: op.NewCatalog(append(core.Sets(), more...)...), tb: tb, random: NewRandom(1)}
+	s := &Solo{Engine: engine, Search: cache, Clock: &Clock{now: Start}, Catalog: op.NewCatalog(append(core.Sets(), more...)...), tb: tb, random: NewRandom(1)}
 	machine, err := fsm.New(engine, s.Catalog, access.Authorizer{})
 	if err != nil {
 		tb.Fatalf("open the machine: %v", err)

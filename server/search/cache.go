@@ -30,8 +30,9 @@ const (
 // Cache implements objects.Cache.
 type Cache struct {
 	engine storage.Engine
-	limit  int64
-	// Loaded is called with the duration of each load of a shard, a column or words. Set it before the first query.
+	// Limit is the size in bytes. Loaded is called with the duration of each load of a shard, a column or words. Both can be
+	// set before the first query.
+	Limit  int64
 	Loaded func(time.Duration)
 
 	// turn is held for one step of a large load, and scans by each large scan.
@@ -68,7 +69,7 @@ type tenant struct {
 // New returns a cache of about limit bytes, and the engine through which all writes must go from now on.
 func New(engine storage.Engine, limit int64) (*Cache, storage.Engine) {
 	c := &Cache{
-		engine: engine, limit: limit, Loaded: func(time.Duration) {}, revision: engine.Published(),
+		engine: engine, Limit: limit, Loaded: func(time.Duration) {}, revision: engine.Published(),
 		turn: make(chan struct{}, 1), scans: make(chan struct{}, runtime.GOMAXPROCS(0)), stopped: make(chan struct{}),
 		shards: map[string]*shard{}, tenants: map[urn.ID]*tenant{}, loads: map[urn.ID]*load{}, refused: map[refusal]time.Time{},
 	}
@@ -190,10 +191,10 @@ func (c *Cache) resize(s *shard, bytes int64, rows int, l *load) {
 		return
 	}
 	c.stats.Bytes, s.tenant.bytes = c.stats.Bytes+bytes-s.bytes, s.tenant.bytes+bytes-s.bytes
-	if s.bytes, s.rows = bytes, rows; bytes > min(c.limit, search.MaxBytes) {
+	if s.bytes, s.rows = bytes, rows; bytes > min(c.Limit, search.MaxBytes) {
 		c.evict(s, l)
 	}
-	for c.stats.Bytes > c.limit {
+	for c.stats.Bytes > c.Limit {
 		largest := &tenant{}
 		for _, t := range c.tenants {
 			if t.bytes > largest.bytes {

@@ -28,7 +28,7 @@ type parser struct {
 
 // Where adds a filter, in the syntax of an SQL WHERE clause.
 func (q *Query) Where(filter string) *fault.Fault {
-	p := parser{scanner: newScanner(filter, "/filter"), query: q}
+	p := parser{scanner: newScanner(filter, "filter"), query: q}
 	if len(filter) > maxFilter {
 		p.fail(maxFilter, "a filter has at most 8 KiB; shorten it")
 	}
@@ -200,7 +200,7 @@ func (p *parser) jsonString() Value {
 
 // OrderBy sets the order: paths with commas between them, each with an optional minus.
 func (q *Query) OrderBy(order string) *fault.Fault {
-	s := newScanner(order, "/order")
+	s := newScanner(order, "/order") // an invalid order has always been a malformed request
 	for more := true; more; more = s.take(",") {
 		if len(q.order) == maxOrder {
 			s.fail(s.skipSpace(), "an order has at most 3 paths")

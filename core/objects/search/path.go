@@ -20,9 +20,9 @@ var Properties = []string{"id", "type", "owner_id", "version", "created_at", "up
 // maxNames is the maximum number of names in a path.
 const maxNames = 8
 
-// ParsePath parses a path. pointer is its location in the input, for the fault.
-func ParsePath(text, pointer string) (Path, *fault.Fault) {
-	s := newScanner(text, pointer)
+// ParsePath parses a path. place is its JSON Pointer or the name of its parameter, for the fault.
+func ParsePath(text, place string) (Path, *fault.Fault) {
+	s := newScanner(text, place)
 	p := s.path()
 	s.end("write one path, such as data.status; put a name with other characters than letters, digits and _ in backquotes")
 	return p, s.fault
@@ -43,7 +43,7 @@ func (s *scanner) path() Path {
 	case len(p) == 1 && p[0] == Data:
 		s.fail(start, "name a member of the data, such as data.status")
 	case p[0] != Data:
-		s.fail(start, "a path is one of "+strings.Join(Properties, ", ")+", or begins with data; write "+p.suggestion())
+		s.fail(start, "write "+p.suggestion()+"; a path begins with data, or is one of "+strings.Join(Properties, ", "))
 	}
 	return p
 }

@@ -49,7 +49,7 @@ func (q *Query) Between(property string, above, below Value) {
 
 // GroupBy makes a count also count the values at a path.
 func (q *Query) GroupBy(path string) *fault.Fault {
-	p, f := ParsePath(path, "/group_by")
+	p, f := ParsePath(path, "group_by")
 	q.groupBy = []int{q.use(p)}
 	return f
 }

@@ -176,6 +176,9 @@ func (r *Run) addRow(n int, id ID, holds verdict, rank int) {
 
 // Add adds an object that must be read from the state. It returns false if later objects, in the direction of the IDs, cannot matter.
 func (r *Run) Add(id ID) bool {
+	if r.searches && len(r.terms) == 0 {
+		return false
+	}
 	if r.Count || !r.InIDOrder() {
 		return r.read(id)
 	}
@@ -190,7 +193,7 @@ func (r *Run) postpone() bool {
 
 // read evaluates an object from the state. It returns false if a limit prevents that.
 func (r *Run) read(id ID) bool {
-	if r.exhausted || r.searches && len(r.terms) == 0 {
+	if r.exhausted {
 		return false
 	}
 	if !r.visited.add(id.Serial()) {

@@ -11,21 +11,26 @@ import (
 
 // scanner reads a filter, an order or a path. It keeps the first error, and is at the end of the text from then on.
 type scanner struct {
-	text    string
-	at      int
-	pointer string
-	fault   *fault.Fault
+	text string
+	at   int
+	// place is a JSON Pointer or the name of a parameter. Over HTTP, a pointer to a parameter gives the status 400 instead of 422.
+	place string
+	fault *fault.Fault
 }
 
-func newScanner(text, pointer string) *scanner { return &scanner{text: text, pointer: pointer} }
+func newScanner(text, place string) *scanner { return &scanner{text: text, place: place} }
 
 // fail records an error at a byte of the text. The fault counts characters, from 1.
 func (s *scanner) fail(at int, problem string) {
 	if s.fault == nil {
 		position := utf8.RuneCountInString(s.text[:at]) + 1
 		detail := fmt.Sprintf("at position %d: %s", position, problem)
-		s.fault = fault.New(fault.ValidationFailed, "%s is invalid %s", strings.TrimPrefix(s.pointer, "/"), detail).
-			At(fault.Item{Pointer: s.pointer, Code: "syntax", Detail: detail}).With("position", int64(position))
+		item := fault.Item{Parameter: s.place, Code: "syntax", Detail: detail}
+		name, inInput := strings.CutPrefix(s.place, "/")
+		if inInput {
+			item.Pointer, item.Parameter = s.place, ""
+		}
+		s.fault = fault.New(fault.ValidationFailed, "%s is invalid %s", name, detail).At(item).With("position", int64(position))
 	}
 	s.at = len(s.text)
 }
