@@ -59,10 +59,27 @@ func parseDocuments(name string, raw []byte) ([]*document, error) {
 		return parseYAML(text)
 	}
 	found, err := parseJSON(text)
-	if err != nil && (ext == ".yaml" || ext == ".yml") {
+	if err != nil && isYAMLName(name) {
 		return parseYAML(text)
 	}
 	return found, err
+}
+
+func isYAMLName(name string) bool {
+	ext := strings.ToLower(filepath.Ext(name))
+	return ext == ".yaml" || ext == ".yml"
+}
+
+// onlyDocument returns the one document in a file as JSON.
+func onlyDocument(name string, raw []byte) ([]byte, error) {
+	found, err := parseDocuments(name, raw)
+	if err != nil {
+		return nil, err
+	}
+	if len(found) != 1 {
+		return nil, fmt.Errorf("has %d documents; keep one", len(found))
+	}
+	return found[0].value.Append(nil), nil
 }
 
 // jsonReader reads values with their lines.

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"io"
+	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -192,10 +193,17 @@ func (in *input) document(text string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if _, f := canon.Parse([]byte(plain)); f != nil {
-		return nil, errors.New(describeFault(f, plain))
+	_, f := canon.Parse([]byte(plain))
+	if f == nil {
+		return []byte(plain), nil
 	}
-	return []byte(plain), nil
+	if name, ok := strings.CutPrefix(text, "@"); ok && isYAMLName(name) {
+		return onlyDocument(name, raw)
+	}
+	if _, err := os.Stat(text); err == nil {
+		return nil, errors.New("is the name of a file; put @ before it to read the file")
+	}
+	return nil, errors.New(describeFault(f, plain))
 }
 
 func (in *input) content(text string) ([]byte, error) {

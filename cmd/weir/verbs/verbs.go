@@ -149,7 +149,7 @@ func (v *verb) commonFlags() {
 	if needsConfirmation(o) {
 		f.BoolVarP(&v.yes, "yes", "y", false, "do not ask for confirmation")
 	}
-	if o.Kind != op.KindCommand && o.Feed == nil && o.Output.Form == op.FormObject {
+	if _, continued := o.Input.Field("cursor"); o.Kind != op.KindCommand && o.Feed == nil && o.Output.Form == op.FormObject && continued == o.Paged {
 		f.BoolVarP(&v.watch, "watch", "w", false, "print the result and then its changes, until the command is interrupted")
 	}
 	if o.Versioned {
