@@ -210,7 +210,7 @@ func FuzzPattern(f *testing.F) {
 func BenchmarkThirtyFields(b *testing.B) {
 	schema := `{"type":"object","additionalProperties":false,"required":[` + list(10, `"amount%d","name%d"`) + `],"properties":{` +
 		list(10, `"amount%d":{"type":"integer","minimum":0},"name%d":{"type":"string","maxLength":80},"state%d":{"enum":["open","paid"]}`) + `}}`
-	data := []byte("{" + list(10, `"amount%d":1200,"name%d":"Ann Example","state%d":"paid"`) + "}")
+	data := parse(b, "{"+list(10, `"amount%d":1200,"name%d":"Ann Example","state%d":"paid"`)+"}").Append(nil)
 	b.Run("validate", func(b *testing.B) {
 		v, s := New(), contract.NewSchema([]byte(schema), "")
 		for b.Loop() {

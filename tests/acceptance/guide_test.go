@@ -135,6 +135,12 @@ func TestSecretsGuide(t *testing.T) {
 	expect(t, runCommands(t, "secrets.md"), "DB_PASSWORD", "correct-horse-battery-staple\n", "another-long-password-2", "secret-access-denied", "status 4\n", "denied")
 }
 
+func TestContractsGuide(t *testing.T) {
+	shareCluster(t)
+	expect(t, runCommands(t, "contracts.md"), "ctr_", `{"total":12}`, "/data/total must be of type integer", "refused\n", "1 of 1 objects would fail\nstatus 1\n",
+		"warning", "/data/currency is required", `must be one of ["EUR","USD"]`, `{"added":["currency"],"removed":[],"changed":[]}`, "archived")
+}
+
 func TestConsentGuide(t *testing.T) {
 	shareCluster(t)
 	out := runCommands(t, "consent.md")

@@ -14,7 +14,7 @@ import (
 
 // SetInput is the next version of a contract.
 type SetInput struct {
-	Type        string   `json:"type" op:"path,compared=object_type,min=1,max=128" doc:"the object type; it does not need to have objects yet"`
+	Type        string   `json:"type" op:"path,compared=object_type,segment,min=1,max=128" doc:"the object type; it does not need to have objects yet"`
 	Schema      op.Value `json:"schema" op:"required,max=64KiB" doc:"a JSON Schema of the dialect 2020-12, or draft-07 if $schema names it"`
 	Mode        string   `json:"mode,omitempty" op:"enum=enforce|warn" doc:"enforce (default) refuses invalid data; warn stores it and returns a warning"`
 	Formats     string   `json:"formats,omitempty" op:"enum=assert|annotate" doc:"assert (default) checks the keyword format; annotate ignores it"`
