@@ -18,6 +18,7 @@ import (
 	"github.com/weir-store/weir/core/notifications/rule"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/registry/contract"
 	"github.com/weir-store/weir/core/rules"
 	"github.com/weir-store/weir/core/scheduling"
 	"github.com/weir-store/weir/core/scheduling/job"
@@ -68,6 +69,7 @@ func newStore(t *testing.T) *store {
 	must(t, bob, objects.Update, objects.UpdateInput{ID: s.note, Data: op.JSON(`{"n":3}`)})
 	s.rule(rules.Allow)
 	must(t, s.Admin(), tuple.Put, tuple.PutInput{ObjectType: "doc", Rules: map[string][]tuple.Node{"viewer": {{Type: "this"}}}})
+	must(t, s.Admin(), contract.Set, contract.SetInput{Type: "invoice", Schema: op.Value(`true`)})
 	s.organization()
 	s.connect()
 	must(t, alice, webhook.Create, webhook.CreateInput{URL: "https://app.example/hooks"})
@@ -336,7 +338,7 @@ func TestReport(t *testing.T) {
 		t.Fatalf("%+v, %v", r, err)
 	}
 	for _, l := range r.Layers {
-		if want := l.Number <= 7 && l.Name != "contracts" && l.Name != "templates" || l.Number == 11 || l.Number >= 13; l.Present != want || (l.Operations > 0) != want {
+		if want := l.Number <= 7 && l.Name != "templates" || l.Number == 11 || l.Number >= 13; l.Present != want || (l.Operations > 0) != want {
 			t.Errorf("%+v", l)
 		}
 	}

@@ -14,10 +14,13 @@ import (
 func TestDamagedContractsAreFound(t *testing.T) {
 	t.Parallel()
 	for name, damage := range map[string]func(s *store, second *contract.Contract){
-		"a gap":                 func(s *store, c *contract.Contract) { s.put(state.Key(key.ContractVersion, c.ID, uint64(2)), nil) },
-		"a missing version":     func(s *store, c *contract.Contract) { s.put(state.Key(key.ContractVersion, c.ID, uint64(3)), nil) },
-		"an outdated contract":  func(s *store, c *contract.Contract) { s.put(state.Key(key.Contract, "", c.Type), c) },
-		"a schema that changed": func(s *store, c *contract.Contract) { c.Schema = op.Value(`{}`); s.put(state.Key(key.ContractVersion, c.ID, c.Version), c) },
+		"a gap":                func(s *store, c *contract.Contract) { s.put(state.Key(key.ContractVersion, c.ID, uint64(2)), nil) },
+		"a missing version":    func(s *store, c *contract.Contract) { s.put(state.Key(key.ContractVersion, c.ID, uint64(3)), nil) },
+		"an outdated contract": func(s *store, c *contract.Contract) { s.put(state.Key(key.Contract, "", c.Type), c) },
+		"a schema that changed": func(s *store, c *contract.Contract) {
+			c.Schema = op.Value(`{}`)
+			s.put(state.Key(key.ContractVersion, c.ID, c.Version), c)
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := &store{Solo: testkit.New(t), t: t}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/output"
+	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/registry/contract"
@@ -17,10 +18,13 @@ import (
 // shownFailures limits the objects whose errors a table shows.
 const shownFailures = 20
 
-func (v *verb) checkAllPages() { v.perform = v.checkObjects }
+// contractCheck is the command of contract.check.
+type contractCheck struct{ target *remote.Target }
 
-// checkObjects runs contract.check to its last page. The timeout applies to each page.
-func (v *verb) checkObjects(c *cobra.Command, runner op.Runner, call *op.Call) error {
+func checkAllPages(v *verb) { v.perform = contractCheck{v.target}.run }
+
+// run follows the cursor to the last page. The timeout applies to each page.
+func (v contractCheck) run(c *cobra.Command, runner op.Runner, call *op.Call) error {
 	whole, failed := contract.CheckPage{Items: []contract.FailingObject{}}, 0
 	input, _ := canon.Parse(call.Input) // the flags were valid JSON
 	for next := *call; ; {
@@ -38,13 +42,13 @@ func (v *verb) checkObjects(c *cobra.Command, runner op.Runner, call *op.Call) e
 			whole.Items = whole.Items[:min(len(whole.Items), shownFailures)]
 		}
 		if !page.HasMore {
-			return v.showCheck(c, whole, failed)
+			return v.show(c, whole, failed)
 		}
 		next.Input = input.With("cursor", canon.Value{Kind: canon.String, Text: string(page.NextCursor)}).Append(nil)
 	}
 }
 
-func (v *verb) showCheck(c *cobra.Command, whole contract.CheckPage, failed int) (err error) {
+func (v contractCheck) show(c *cobra.Command, whole contract.CheckPage, failed int) (err error) {
 	totals := fmt.Sprintf("%d of %d objects would fail\n", failed, whole.Checked)
 	if v.target.Output.ForPeople() {
 		var text strings.Builder

@@ -14,7 +14,7 @@ import (
 
 // adjustments change the derived commands of a noun or of one operation.
 var adjustments = map[string]func(*verb){
-	"contract.check": (*verb).checkAllPages,
+	"contract.check": checkAllPages,
 	"object.create":  (*verb).shareFlags,
 	"org.members":    (*verb).hideEnded,
 	"secret":         (*verb).keepLineEnds,

@@ -35,7 +35,7 @@ var Set = op.NewCommand(Ops, op.Spec[SetInput, Contract]{
 	Faults:    []fault.Code{fault.ValidationFailed, fault.VersionConflict, fault.LimitExceeded},
 	Example:   SetInput{Type: example.Type, Schema: example.Schema},
 	Result:    example,
-	Undo:      op.Reversible("set the previous schema with contract.set"),
+	Undo:      op.Reversible("contract.set"),
 	Versioned: true,
 	Alone:     true,
 	Validate:  func(in *SetInput) *fault.Fault { return CheckType(in.Type) },
