@@ -9,7 +9,7 @@ set -euo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 
 rounds=3 duration=4s warmup=1s clients=1,16,64,256 out=. ways=leader,three objects=1000
-workloads=object-create,object-update,object-get,check,list,mixed
+workloads=object-create,object-update,object-get,check,list,query,search,mixed
 # shellcheck source=flags.sh
 source "$here/flags.sh"
 flags "rounds duration warmup clients out ways workloads objects" "$@"

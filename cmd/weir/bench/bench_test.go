@@ -72,6 +72,20 @@ func TestData(t *testing.T) {
 	}
 }
 
+// TestTickets: all tickets are created, also if they need several calls.
+func TestTickets(t *testing.T) {
+	s := weirtest.Start(t)
+	cfg := config(s)
+	cfg.Workload, cfg.Objects = "query", 501
+	if _, err := bench.Prepare(t.Context(), cfg); err != nil {
+		t.Fatal(err)
+	}
+	counted, err := objects.Count.Call(t.Context(), s.Root, objects.CountInput{Type: "bench-ticket", GroupBy: "data.project"})
+	if err != nil || counted.Count != 501 || len(counted.Groups) != 4 {
+		t.Errorf("%+v, %v", counted, err)
+	}
+}
+
 // refusing answers every other request with a problem of its own.
 func refusing(url string) http.Handler {
 	n := 0

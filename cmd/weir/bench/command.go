@@ -61,7 +61,7 @@ func Command(target *remote.Target, show func(done, whole int64, text string), h
 	f.DurationVar(&cfg.Warmup, "warmup", 2*time.Second, "time before the measurement starts")
 	f.Float64Var(&cfg.Rate, "rate", 0, "calls per second of all clients together; 0 sends the next call when the last one returns")
 	f.IntVar(&cfg.Size, "size", 256, "size of an object's data in bytes")
-	f.IntVar(&cfg.Objects, "objects", 1000, "objects to create before reads and updates")
+	f.IntVar(&cfg.Objects, "objects", 1000, "objects to create before reads, updates and queries")
 	f.Uint64Var(&cfg.Seed, "seed", 1, "seed of the random data and order of calls")
 	f.StringVar(&as, "as", as, "call as owner of the objects, or as member of a scope into which they are shared")
 	f.StringVar(&picture, "svg", "", "write a chart of throughput and latencies to this SVG file")

@@ -37,6 +37,9 @@ func (cfg *Config) createFixture(ctx context.Context, work *Workload) (fixture, 
 		}
 		f.actAs = ""
 	}
+	if work.question != nil {
+		return f, cfg.createTickets(ctx, owner, scope)
+	}
 	if !work.existing {
 		return f, nil
 	}

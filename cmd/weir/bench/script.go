@@ -36,6 +36,7 @@ type script struct {
 	number uint64
 
 	create, update, get, check, list request
+	questions                        []request
 }
 
 // serial is the offset of the command's number in the key.
@@ -81,6 +82,14 @@ func (s *script) compile(c caller, size int) error {
 		r.to.id = part(r.to.bytes, string(some))
 		r.to.data = part(r.to.bytes, placeholderText(size))
 		r.to.key = part(r.to.bytes, string(s.key))
+	}
+	if s.work.question != nil {
+		s.questions = make([]request, questions)
+	}
+	for i := range s.questions {
+		if err := s.write(&s.questions[i], c, objects.List.Operation, s.work.question(s.random)); err != nil {
+			return err
+		}
 	}
 	return nil
 }

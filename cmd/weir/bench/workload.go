@@ -1,9 +1,11 @@
 package bench
 
 import (
+	"math/rand/v2"
 	"strings"
 
 	"github.com/weir-store/weir/cmd/weir/failure"
+	"github.com/weir-store/weir/core/objects"
 )
 
 // Workload is a kind of call, or a mix of calls.
@@ -13,6 +15,8 @@ type Workload struct {
 	existing bool
 	// pick selects the next request.
 	pick func(*script) *request
+	// question returns a random query. Workloads that have it run on tickets.
+	question func(*rand.Rand) objects.ListInput
 	// must is a text that each response must contain.
 	must string
 }
@@ -23,6 +27,8 @@ var workloads = []*Workload{
 	{Name: "object-get", Doc: "read single objects", existing: true, pick: func(s *script) *request { return &s.get }},
 	{Name: "check", Doc: "check whether the caller may read an object; a denial counts as an error", existing: true, pick: func(s *script) *request { return &s.check }, must: `"allowed":true`},
 	{Name: "list", Doc: "list a page of objects", existing: true, pick: func(s *script) *request { return &s.list }},
+	{Name: "query", Doc: "filter tickets by two fields and sort them by a third", question: openTickets, pick: anyQuestion},
+	{Name: "search", Doc: "search tickets for two words", question: twoWords, pick: anyQuestion},
 	{Name: "mixed", Doc: "80% reads, 10% updates, 10% creates", existing: true, pick: mixed},
 }
 
@@ -47,7 +53,7 @@ func find(name string) (*Workload, error) {
 	return nil, &failure.UsageError{Key: "--workload", Problem: "is not a workload", Fix: "use " + strings.Join(Names(), ", ")}
 }
 
-// objectType is the type of all created objects.
+// objectType is the type of the created objects, except for tickets.
 const objectType = "bench"
 
 func mixed(s *script) *request {
