@@ -5,11 +5,16 @@ package acceptance_test
 import (
 	"fmt"
 	"path/filepath"
+	"runtime"
 	"sync"
 	"sync/atomic"
 	"testing"
 
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/objects/unique"
 	"github.com/weir-store/weir/jepsen/nemesis"
+	"github.com/weir-store/weir/tests/loopback/weirclient"
 )
 
 func TestUniqueFieldsGuide(t *testing.T) {
@@ -81,4 +86,32 @@ func TestUniqueFields(t *testing.T) {
 	})
 	awaitActive()
 	taken("race")
+}
+
+// BenchmarkUniqueCreates compares the creates of 64 clients on three nodes, without a unique constraint and under one.
+func BenchmarkUniqueCreates(b *testing.B) {
+	c, err := weirclient.New(cluster.Nodes(), cluster.Root)
+	if err != nil {
+		b.Fatal(err)
+	}
+	b.Cleanup(c.Close)
+	in := unique.CreateInput{Paths: []string{"data.email"}, Per: unique.PerCluster, IgnoreCase: true}
+	in.Type, in.Name = "constrained", "email"
+	if _, err := unique.Create.Call(b.Context(), c, in); err != nil && !fault.Is(err, fault.AlreadyExists) {
+		b.Fatal(err)
+	}
+	for _, typ := range []string{"free", "constrained"} {
+		b.Run(typ, func(b *testing.B) {
+			b.SetParallelism(max(64/runtime.GOMAXPROCS(0), 1))
+			b.RunParallel(func(pb *testing.PB) {
+				for pb.Next() {
+					data := fmt.Appendf(nil, `{"email":"%s@example.org","text":"%0200d"}`, random(), 0)
+					if _, err := objects.Create.Call(b.Context(), c, objects.CreateInput{Type: typ, Data: data}); err != nil {
+						b.Error(err)
+						return
+					}
+				}
+			})
+		})
+	}
 }
