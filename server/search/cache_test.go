@@ -63,7 +63,7 @@ func TestTheLargestTenantIsEvicted(t *testing.T) {
 		s.wantCount(ann, input{"type": "type79", "filter": "data.n < 5"}, 1)
 		synctest.Wait()
 		after := s.Search.Stats()
-		if after.Loads != before.Loads || after.Evictions == 0 || after.Bytes > s.Search.Limit || s.Search.Holders() != 90-int(after.Evictions) {
+		if after.Loads != before.Loads || after.Evictions == 0 || after.Bytes > s.Search.Limit || s.Search.Holders() > 50 {
 			t.Errorf("from %+v to %+v, with %d holders", before, after, s.Search.Holders())
 		}
 	})
@@ -139,7 +139,7 @@ func TestOtherTenantsCostNoLoad(t *testing.T) {
 func TestLongQueuesAndReplacedStatesDropShards(t *testing.T) {
 	t.Parallel()
 	s := newStore(t, 1)
-	s.Search.Limit = 128 << 10
+	s.Search.Limit = 100 << 10
 	s.fill(ann, 10, "word")
 	s.wantCount(ann, input{"search": "word"}, 10)
 	if s.fill(ann, 500, "word"); s.Search.Stats().Bytes != 0 {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io/fs"
+	"net/url"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -29,6 +30,11 @@ func TestMainJob(t *testing.T) {
 	alice.project(t, scope, note, "read")
 	reads(bob, 0, 1, 2)
 	bob.everywhere(t, "PUT", route, object{"data": object{}}, 403, "permission-denied")
+
+	query := "/v1/objects?" + url.Values{"scope_id": {scope}, "filter": {"data.title LIKE 'dr%'"}}.Encode()
+	if found := bob.ask(t, "GET", query, nil).items(t); len(found) != 1 {
+		t.Errorf("the query finds %v", found)
+	}
 
 	var victim int
 	until(t, "a leader", func(ctx context.Context) (ok bool) { victim, ok = leader(ctx); return ok })

@@ -33,7 +33,9 @@ func TestUniqueFields(t *testing.T) {
 	taken := func(email string) { ann.ask(t, "POST", "/v1/objects", customer(email)).is(t, 409, "already-exists") }
 	const route = "/v1/object-types/customer/unique"
 	awaitActive := func() {
-		settle(t, func() string { return difference(root.ask(t, "GET", route, nil).items(t)[0], object{"status": "active"}) })
+		settle(t, func() string {
+			return difference(root.ask(t, "GET", route, nil).items(t)[0], object{"status": "active"})
+		})
 	}
 	for batch := range 6 {
 		var items []object

@@ -29,6 +29,7 @@ func Print(w io.Writer, f Format, v any, columns ...string) error {
 
 // Show prints a response in a format. A table has a row for each item of a list or member of an
 // object. If columns are given, a list shows only these members, unless the format is Wide.
+// The last one can be NAME.* for all members of a member.
 func Show(w io.Writer, f Format, raw []byte, columns ...string) error {
 	if path, ok := strings.CutPrefix(string(f), pathPrefix); ok {
 		return showPath(w, path, raw)
@@ -139,11 +140,15 @@ func (v *value) list(b *textTable) {
 	if len(names) == 0 {
 		names = v.columns()
 	}
+	declared := len(b.columns) > 0
+	if last := len(names) - 1; declared && strings.HasSuffix(names[last], ".*") {
+		names, declared = slices.Concat(names[:last], v.innerColumns(strings.TrimSuffix(names[last], ".*"))), false
+	}
 	rows := [][]string{titles(names)}
 	for _, e := range v.elems {
 		rows = append(rows, e.row(names, b.wide))
 	}
-	rows = fit(rows, b.width, len(b.columns) > 0)
+	rows = fit(rows, b.width, declared)
 	b.WriteString(Columns(rows))
 	if left := len(rows[0]); left < len(names) {
 		fmt.Fprintf(&b.Buffer, "\ncolumns omitted: %d; use --output wide to see them\n", len(names)-left)
@@ -192,6 +197,20 @@ func (v *value) columns() []string {
 				names = append(names, n)
 			}
 		}
+	}
+	return names
+}
+
+// innerColumns returns the columns for the members of one member of all items.
+func (v *value) innerColumns(outer string) (names []string) {
+	var inner value
+	for _, e := range v.elems {
+		if m := e.members[outer]; m != nil {
+			inner.elems = append(inner.elems, m)
+		}
+	}
+	for _, name := range inner.columns() {
+		names = append(names, outer+"."+name)
 	}
 	return names
 }

@@ -60,7 +60,7 @@ func fit(rows [][]string, width int, declared bool) [][]string {
 }
 
 // identifying contains the columns by which people recognize an item, the most important first.
-var identifying = []string{"NAME", "DISPLAY_NAME", "SLUG", "PRINCIPAL_ID", "USR_ID", "OBJECT_ID", "ROLE", "LEVEL", "TYPE", "FROM", "UNTIL"}
+var identifying = []string{"NAME", "DISPLAY_NAME", "DATA.NAME", "DATA.TITLE", "SLUG", "PRINCIPAL_ID", "USR_ID", "OBJECT_ID", "ROLE", "LEVEL", "TYPE", "FROM", "UNTIL"}
 
 // byImportance returns the indexes of the columns that have values: the identifying ones, then the
 // others. An identifying column loses its rank if it repeats one id, that in the query.

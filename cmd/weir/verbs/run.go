@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/weir-store/weir/core/objects"
 
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/output"
@@ -141,6 +142,14 @@ func Warn(c *cobra.Command, reply *op.Reply) {
 func (v *verb) columns() []string {
 	if jobs, ok := v.op.Output.Field("jobs"); ok && jobs.Form == op.FormArray {
 		return jobs.Elem.Columns
+	}
+	if given := v.command.Flags().Changed; v.op == objects.List.Operation && v.target.Output == output.Table && !v.watch {
+		switch order, _ := v.command.Flags().GetString("order"); { // a query shows the data that it is about
+		case given("search"):
+			return []string{"id", "type", "match.path", "match.snippet"}
+		case given("filter"), strings.Contains(order, "data."):
+			return []string{"id", "data.*"}
+		}
 	}
 	return v.op.Output.Row().Columns
 }
