@@ -43,6 +43,7 @@ var day = []step{
 		notification_rule.create {"event_types":["custom.*"],"recipients":{"principals":["$me"]},"channels":["in_app","email"]}`},
 	{name: "list own objects", admin: true, script: `
 		object.list {"owned_only":true}
+		object.export {"owned_only":true,"versions":true}
 		unique.list {"type":"note"}
 		contract.list {}
 		object.count {"owned_only":true}`},
