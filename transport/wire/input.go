@@ -1,6 +1,7 @@
 package wire
 
 import (
+	"bytes"
 	"maps"
 	"net/url"
 	"slices"
@@ -194,6 +195,12 @@ func (in *Input) outside(name string) bool {
 // and the body, which is nil if there is none.
 func (r *Route) Encode(input op.JSON) (target string, body []byte, f *fault.Fault) {
 	v := canon.Value{Kind: canon.Object}
+	if len(r.Query) == 0 && len(r.Body) > 0 && r.Whole == nil && !r.Operation.Signed && bytes.HasPrefix(input, []byte(`{"`)) {
+		if target, f = r.expand(v); f == nil { // all members are in the body, so a canonical input needs no tree
+			body, f = canon.Canonical(input)
+			return target, body, f
+		}
+	}
 	if len(input) > 0 {
 		if v, f = canon.Parse(input); f != nil {
 			return "", nil, f

@@ -186,7 +186,7 @@ func TestErasedContent(t *testing.T) {
 	}
 	partner := script.NewImporter(created.Org.ID, testkit.OrgOwner)
 	partner.Lease(1e12)
-	partner.Receive(testkit.OriginID, "item", 1, "{\"n\":\n1}")
+	partner.Receive("", "item", 1, "{\"n\":\n1}")
 	equal(t, w.ann.data("item"), `{"n":1}`)
 	script.Change(func(tx *op.Tx) { objects.DestroyContentKey(tx, string(partner.ID)) })
 	if all := w.ann.export(portable.ExportInput{}); len(all) != 1 || !all[0].Erased || all[0].Data != nil {

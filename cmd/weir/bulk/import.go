@@ -1,6 +1,7 @@
 package bulk
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"errors"
 	"fmt"
@@ -112,8 +113,8 @@ func (o *importOptions) run(c *cobra.Command, path string, target *remote.Target
 	if progress.Clear(); err == nil && o.input.DryRun && o.input.Key != "" {
 		err = r.findRepeatedKeys(runner, o)
 	}
-	if err = errors.Join(err, r.close()); err != nil {
-		if !o.input.DryRun {
+	if err = cmp.Or(err, r.close()); err != nil {
+		if !o.input.DryRun && (r.done > 0 || failure.Status(err) != fault.ExitUsage) {
 			c.PrintErrf("stopped after %d of %d rows; to continue, repeat the command with --resume %s\n", r.done, file.Count, s.id)
 		}
 		return &failure.CallError{RequestID: s.id, Flags: flagNames, Err: err}

@@ -191,11 +191,11 @@ func (s *sender) run(ctx context.Context, b *batch) error {
 // importRows sets the results of rows. If the store refuses the call for its size, it sends the halves. The first half keeps the
 // idempotency key, so that a resumed import cannot run the whole after a half, or a half after the whole.
 func (s *sender) importRows(ctx context.Context, rows []*row, name string, offset int) error {
-	in := s.options.input
-	for _, r := range rows {
-		in.Items = append(in.Items, portable.ImportItem{Type: r.Type, Data: r.Data, ID: r.object.id, Reason: r.Reason})
+	var out portable.ImportOutput
+	reply, err := keyed{s, fmt.Sprint(name, " ", offset)}.Run(ctx, &op.Call{Op: portable.Import.Name, Operation: portable.Import.Operation, Input: s.input(rows)})
+	if err == nil {
+		err = op.Unmarshal(reply.Output, &out)
 	}
-	out, err := portable.Import.Call(ctx, keyed{s, fmt.Sprint(name, " ", offset)}, in)
 	f, _ := fault.Of(err)
 	tooLarge := f != nil && slices.Contains([]fault.Code{fault.PayloadTooLarge, fault.LimitExceeded, fault.EvaluationLimit}, f.Code)
 	switch half := len(rows) / 2; {
@@ -222,6 +222,29 @@ func (s *sender) importRows(ctx context.Context, rows []*row, name string, offse
 		*r.object = object{r.ImportResult.ID, true}
 	}
 	return nil
+}
+
+// input returns a portable.ImportInput in canonical form, which the client sends without parsing it.
+func (s *sender) input(rows []*row) op.JSON {
+	in := &s.options.input
+	b := fmt.Appendf(make([]byte, 0, len(rows)*(len(rows[0].Data)+64)), `{"dry_run":%t,"items":[`, in.DryRun)
+	text := func(name, value string) {
+		if value != "" {
+			b = canon.AppendString(append(b, name...), value)
+		}
+	}
+	for _, r := range rows {
+		b = append(append(b, `{"data":`...), r.Data...)
+		text(`,"id":`, string(r.object.id))
+		text(`,"reason":`, r.Reason)
+		text(`,"type":`, r.Type)
+		b = append(b, "},"...)
+	}
+	b[len(b)-1] = ']'
+	text(`,"key":`, in.Key)
+	text(`,"level":`, in.Level)
+	text(`,"scope_id":`, string(in.ScopeID))
+	return append(b, '}')
 }
 
 // delete deletes the object of a row that was deleted in the package.

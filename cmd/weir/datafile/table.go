@@ -39,7 +39,8 @@ func (m *member) child(name string) *member {
 			m.byName = map[string]*member{}
 		}
 		m.byName[name] = &member{name: name}
-		m.members = append(m.members, m.byName[name])
+		at, _ := slices.BinarySearchFunc(m.members, name, func(m *member, name string) int { return strings.Compare(m.name, name) })
+		m.members = slices.Insert(m.members, at, m.byName[name]) // objects in canonical order need not be parsed
 	}
 	return m.byName[name]
 }
