@@ -3,7 +3,6 @@ package main
 import (
 	"errors"
 	"fmt"
-	"os"
 	"regexp"
 	"slices"
 	"strconv"
@@ -11,7 +10,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/weir-store/weir/cmd/weir/bulk"
 	"github.com/weir-store/weir/cmd/weir/database"
 	"github.com/weir-store/weir/cmd/weir/dx"
 	"github.com/weir-store/weir/cmd/weir/failure"
@@ -52,8 +50,7 @@ func newRoot() *cobra.Command {
 		noun, _, _ := root.Find([]string{sample.Word(set.Noun)}) // each set has a derived verb
 		verbs.Replace(noun, commands...)
 	}
-	line := newBar(os.Stderr)
-	addToGroup(root, "Files", bulk.Commands(target, bulk.Progress{Show: line.show, Clear: line.clear})...)
+	addToGroup(root, "Files", newBulk(target)...)
 	addToGroup(root, "Cluster", newBackup(target), newDB(target), database.Health(target))
 	addToGroup(root, "Running nodes", launch.Serve(), launch.Dev(), newTour(), launch.Config(&target.Output), obs.Command(target), newBench(target))
 	addToGroup(root, "Client", login.Command(target), login.Logout(target), login.Contexts(target), newBatch(target), newVersion(target))

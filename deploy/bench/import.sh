@@ -58,7 +58,7 @@ sed -n '2,501s/.*"data":\({[^}]*}\).*/{"type":"customer","data":\1}/p' "$DATA/ou
 for ((n = 0; n < batches; n++)); do
 	((n == 0)) || echo next
 	printf 'url = %s/v1/objects/bulk\nfail\noutput = /dev/null\ndata-binary = @%s\n' "${weir_urls[0]}" "$DATA/batch.json"
-	printf 'header = "%s"\n' "Authorization: Bearer $WEIR_TOKEN" "Content-Type: application/json" "Idempotency-Key: batch-$n" "Expect:"
+	printf 'header = "%s"\n' "Authorization: Bearer $WEIR_TOKEN" "Content-Type: application/json" "Idempotency-Key: baseline-of-import-$n" "Expect:"
 done >"$DATA/calls"
 measure "object.create_many" curl --no-progress-meter --fail-early --parallel --parallel-immediate --parallel-max "$parallel" --config "$DATA/calls"
 awk -v a="$imported" -v b="$rate" 'BEGIN { printf "import / object.create_many: %.2f\n", a / b }'

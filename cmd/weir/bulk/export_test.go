@@ -133,14 +133,14 @@ func TestSelections(t *testing.T) {
 	w.bob.call("scope.project", `{"id":%q,"object_id":%q}`, scope, shared)
 	ids := fmt.Sprint(hidden, ",", shared, ", ", b, ",", b)
 	for in, want := range map[portable.ExportInput]string{
-		{OwnedOnly: true}:                  `{"t":"a"} {"t":"b"}`,
-		{Type: "note"}:                     ``,
-		{IDs: ids}:                         `{"t":"b"} {"t":"a c"}`,
-		{IDs: ids, OwnedOnly: true}:        `{"t":"b"}`,
-		{IDs: ids, Filter: `data.t < 'b'`}: `{"t":"a c"}`,
-		{Filter: `data.t != 'b'`}:          `{"t":"a"} {"t":"a c"}`,
-		{Search: "a"}:                      `{"t":"a"} {"t":"a c"}`,
-		{ScopeID: scope}:                   `{"t":"a c"}`,
+		{OwnedOnly: true}:           `{"t":"a"} {"t":"b"}`,
+		{Type: "note"}:              ``,
+		{IDs: ids}:                  `{"t":"b"} {"t":"a c"}`,
+		{IDs: ids, OwnedOnly: true}: `{"t":"b"}`,
+		{IDs: ids, Where: objects.Where{Filter: `data.t < 'b'`}}: `{"t":"a c"}`,
+		{Where: objects.Where{Filter: `data.t != 'b'`}}:          `{"t":"a"} {"t":"a c"}`,
+		{Where: objects.Where{Search: "a"}}:                      `{"t":"a"} {"t":"a c"}`,
+		{Where: objects.Where{ScopeID: scope}}:                   `{"t":"a c"}`,
 	} {
 		for in.Limit = 1; in.Limit < 4; in.Limit++ {
 			if got := dataOf(w.ann.export(in)); got != want {
@@ -152,7 +152,7 @@ func TestSelections(t *testing.T) {
 	contains(t, w.ann.weir(2, "export", "-", "--filter", "t = 1"), "--filter: ")
 
 	// Later pages filter the data of the first page's revision.
-	in := portable.ExportInput{Filter: `data.t < 'c'`, OwnedOnly: true, Paging: op.Paging{Limit: 1}}
+	in := portable.ExportInput{Where: objects.Where{Filter: `data.t < 'c'`}, OwnedOnly: true, Paging: op.Paging{Limit: 1}}
 	page, _ := portable.Export.Call(t.Context(), w.ann, in) // as above
 	in.Cursor = string(page.NextCursor)
 	w.ann.update(b, `{"t":"z"}`)

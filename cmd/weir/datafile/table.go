@@ -251,4 +251,3 @@ func (t *table) appendMembers(b []byte, parent *member, cells []string) (_ []byt
 	}
 	return b, nil
 }
-

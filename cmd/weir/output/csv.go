@@ -3,7 +3,6 @@ package output
 import (
 	"io"
 	"slices"
-	"strings"
 
 	"github.com/weir-store/weir/cmd/weir/datafile"
 	"github.com/weir-store/weir/core/canon"
@@ -55,15 +54,8 @@ func (v *value) leaves(path []string, fn func(name string, cell canon.Value)) {
 	if len(v.names) > 0 {
 		return
 	}
-	cell := canon.Value{Kind: canon.Number, Text: v.raw} // the writer copies the text of a number
-	switch {
-	case v.null:
-		cell = canon.Value{}
-	case strings.HasPrefix(v.raw, `"`):
-		cell = canon.Value{Kind: canon.String, Text: v.text}
-	}
 	if path == nil {
 		path = []string{"value"}
 	}
-	fn(datafile.Name(path), cell)
+	fn(datafile.Name(path), datafile.Cell(v.raw))
 }

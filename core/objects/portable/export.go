@@ -19,18 +19,19 @@ import (
 // ExportInput selects the objects to export.
 type ExportInput struct {
 	Type      string `json:"type,omitempty" op:"query,max=128" doc:"only objects of this type"`
-	Filter    string `json:"filter,omitempty" op:"query" doc:"only objects that satisfy this condition, as for object.list"`
-	Search    string `json:"search,omitempty" op:"query" doc:"only objects that contain these words, as for object.list"`
-	ScopeID   urn.ID `json:"scope_id,omitempty" op:"query,id=scp|org" doc:"only objects that you read because they are shared into this scope"`
 	OwnedOnly bool   `json:"owned_only,omitempty" op:"query" doc:"only objects that you own, without offers"`
 	Include   string `json:"include,omitempty" op:"query,enum=tombstoned" doc:"tombstoned: also export your deleted objects"`
 	IDs       string `json:"ids,omitempty" op:"query" doc:"only these objects: at most 200 IDs, separated by commas"`
 	Versions  bool   `json:"versions,omitempty" op:"query" doc:"export all versions of each object, instead of the newest one"`
+	objects.Where
 	op.Paging
 }
 
 // ids returns the IDs of the input in order.
 func (in *ExportInput) ids() (ids []urn.ID) {
+	if in.IDs == "" {
+		return nil
+	}
 	for id := range strings.SplitSeq(in.IDs, ",") {
 		ids = append(ids, urn.ID(strings.TrimSpace(id)))
 	}
@@ -38,20 +39,20 @@ func (in *ExportInput) ids() (ids []urn.ID) {
 	return slices.Compact(ids)
 }
 
-// ExportedVersion is one version of an object.
+// ExportedVersion is one version of an object. The fields are in canonical order, which makes the digest of a package cheap.
 type ExportedVersion struct {
-	ID        urn.ID     `json:"id" doc:"the object"`
-	Type      string     `json:"type" doc:"the type of the object"`
-	OwnerID   urn.ID     `json:"owner_id" doc:"the owner of the object"`
-	OrgID     urn.ID     `json:"org_id,omitempty" doc:"the organization of the object; absent for a personal object"`
-	Lifecycle string     `json:"lifecycle" doc:"the state of the object: active or tombstoned"`
-	Version   uint64     `json:"version" doc:"number of the version"`
 	CreatedAt state.Time `json:"created_at" doc:"time at which the version was written"`
 	CreatedBy urn.ID     `json:"created_by" doc:"the principal that wrote the version"`
-	Reason    string     `json:"reason,omitempty" doc:"reason that the writer stated"`
 	Data      op.JSON    `json:"data,omitempty" doc:"the content; absent if it was erased"`
-	Redacted  bool       `json:"redacted,omitempty" doc:"whether members of the content are hidden from you"`
 	Erased    bool       `json:"erased,omitempty" doc:"whether the content was erased"`
+	ID        urn.ID     `json:"id" doc:"the object"`
+	Lifecycle string     `json:"lifecycle" doc:"the state of the object: active or tombstoned"`
+	OrgID     urn.ID     `json:"org_id,omitempty" doc:"the organization of the object; absent for a personal object"`
+	OwnerID   urn.ID     `json:"owner_id" doc:"the owner of the object"`
+	Reason    string     `json:"reason,omitempty" doc:"reason that the writer stated"`
+	Redacted  bool       `json:"redacted,omitempty" doc:"whether members of the content are hidden from you"`
+	Type      string     `json:"type" doc:"the type of the object"`
+	Version   uint64     `json:"version" doc:"number of the version"`
 }
 
 // Export returns the objects that the caller can read, as of one revision.
@@ -62,14 +63,14 @@ var Export = op.NewQuery(objects.Ops, op.Spec[ExportInput, op.Page[ExportedVersi
 		"an object that you can no longer read is left out. To write a file, use weir export.",
 	Route:   "GET /v1/objects/export",
 	Access:  op.Anyone("list"),
-	Faults:  []fault.Code{fault.InvalidCursor},
+	Faults:  []fault.Code{fault.InvalidCursor, fault.LimitExceeded},
 	Example: ExportInput{Type: "note", Versions: true},
 	Result: op.NewPage([]ExportedVersion{{
 		ID: sample.Object, Type: "note", OwnerID: "alice", Lifecycle: objects.Active, Version: 1, CreatedAt: sample.Time, CreatedBy: "alice",
 		Reason: "created", Data: op.JSON(`{"title":"draft"}`),
 	}}, ""),
 	Validate: func(in *ExportInput) *fault.Fault {
-		if ids := in.ids(); in.IDs != "" && (len(ids) > op.MaxLimit || slices.ContainsFunc(ids, func(id urn.ID) bool { return !urn.IsValid(id, urn.PrefixObject) })) {
+		if ids := in.ids(); len(ids) > op.MaxLimit || slices.ContainsFunc(ids, func(id urn.ID) bool { return !urn.IsValid(id, urn.PrefixObject) }) {
 			return fault.Invalid("/ids", "must be at most 200 IDs of objects, separated by commas")
 		}
 		return nil
@@ -144,16 +145,16 @@ func exportPage(v *op.View, in *ExportInput, at position) (op.Page[ExportedVersi
 
 // selected returns the next objects of the export, and the ID after which it continues; empty at its end.
 func (in *ExportInput) selected(v *op.View, after urn.ID) (headers []*objects.Header, last urn.ID, _ error) {
-	if in.Filter != "" || in.Search != "" || in.ScopeID != "" {
-		return nil, "", fault.Invalid("/filter", "is not supported yet")
+	if in.Where != (objects.Where{}) || in.IDs != "" {
+		return objects.Matching(v, objects.ListInput{Type: in.Type, OwnedOnly: in.OwnedOnly, Include: in.Include, Where: in.Where}, after, in.Size(), in.ids()...)
 	}
+	// The cost of this walk depends only on the size of the page, and it leaves the cache of queries alone.
 	walk := v.Authorizer.Visible(v.Now, op.ObjectQuery{
 		Principal: v.Caller.ID, Time: v.Time, Environment: v.Trace.EnvironmentID, OrgID: v.OrgID(), Type: in.Type, Owned: in.OwnedOnly, After: after,
 	})
 	defer walk.Close()
-	ids := in.ids()
 	for walk.Next() {
-		if h, ok := objects.Find(v, walk.ID()); ok && (in.Include != "" || h.Lifecycle == objects.Active) && (in.IDs == "" || slices.Contains(ids, h.ID)) {
+		if h, ok := objects.Find(v, walk.ID()); ok && (in.Include != "" || h.Lifecycle != objects.Tombstoned) {
 			if headers = append(headers, h); len(headers) == in.Size() {
 				return headers, h.ID, nil
 			}
