@@ -58,8 +58,8 @@ func (s *subschema) alternatives(keyword, expectation string) {
 	})
 }
 
-// explain reports that a value satisfies none of the branches. It adds the types if no branch has that of the value, and
-// the violations of a branch if no other one has it.
+// explain reports that a value satisfies none of the branches. It adds the types if no branch accepts the value's type, and
+// the violations of a branch if no other one accepts it.
 func (e *evaluation) explain(keyword, expectation string, branches []*node, v *canon.Value) bool {
 	var fitting []*node
 	var types []string

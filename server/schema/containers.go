@@ -188,7 +188,7 @@ func (s *subschema) contains() {
 	})
 }
 
-// unevaluated compiles the keywords for what no other keyword evaluates, so its check must be the last.
+// unevaluated compiles the keywords for unevaluated members and items, so its check must be the last.
 func (s *subschema) unevaluated() {
 	properties, items := s.nodes[s.since2020("unevaluatedProperties")], s.nodes[s.since2020("unevaluatedItems")]
 	if s.tracks = properties != nil || items != nil; !s.tracks {

@@ -198,7 +198,7 @@ func (e *evaluation) pointer() string {
 	return b.String()
 }
 
-// isFieldName reports whether a name looks like that of a field. Other names, such as addresses, IDs and tokens, are data.
+// isFieldName reports whether a text looks like the name of a field. Other names, such as addresses, IDs and tokens, are data.
 func isFieldName(name string) bool {
 	if name == "" || len(name) > 32 {
 		return false

@@ -80,8 +80,8 @@ func (e *evaluation) isPattern(text string) bool {
 	return err == nil
 }
 
-// matcher has the memory for running programs. Package regexp cannot count its work, and the upper limit, the size of the
-// program times that of the text, would refuse ordinary patterns such as ^.{1,255}$.
+// matcher has the memory for running programs. Package regexp cannot count its work, and the upper limit, the program's
+// size times the text's length, would refuse ordinary patterns such as ^.{1,255}$.
 type matcher struct {
 	// visited has for each instruction the last position at which it ran. Positions continue from one text to the next.
 	visited       []uint64

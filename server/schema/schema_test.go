@@ -160,7 +160,7 @@ func byLibrary(schema, data []byte) (valid, ok bool) {
 // keywords of other dialects and those beside a $ref of draft-07.
 var libraryDiffers = regexp.MustCompile(`\d[eE]|\d{10}|\$recursive|draft-07.*\$ref|\$ref.*draft-07`)
 
-// FuzzValidate compares the verdicts with those of the library.
+// FuzzValidate requires the same verdicts as the library.
 func FuzzValidate(f *testing.F) {
 	for _, c := range examples {
 		if len(c.schema)+len(c.data) < 500 {
@@ -185,7 +185,7 @@ func FuzzValidate(f *testing.F) {
 	})
 }
 
-// FuzzPattern compares matches with those of package regexp.
+// FuzzPattern requires the same matches as package regexp.
 func FuzzPattern(f *testing.F) {
 	for _, pattern := range []string{``, `^a*$`, `^a|b`, `\bb\b`, `(?m)^b$`, `(?i)É{2}`, `(?s)a.b`, `a.b`, `[^\x00-\x{10FFFF}]`, `(a*)*$`, `(^a)+b`} {
 		for _, text := range []string{"", "aa", "a b", "a\nb", "céé", "ab"} {

@@ -31,8 +31,8 @@ type FailingObject struct {
 // CheckPage is the result for some objects of a type.
 type CheckPage struct {
 	Checked    int             `json:"checked" doc:"the number of objects that this page covers"`
-	Items      []FailingObject `json:"items" doc:"those of them that fail"`
-	Revision   uint64          `json:"revision" doc:"the revision of the objects and the contracts, which is that of the first page"`
+	Items      []FailingObject `json:"items" doc:"the objects that fail"`
+	Revision   uint64          `json:"revision" doc:"the revision of the objects and the contracts; the same for all pages"`
 	NextCursor op.Cursor       `json:"next_cursor" doc:"pass it as cursor to get the next page; null on the last page"`
 	HasMore    bool            `json:"has_more" doc:"whether there may be more objects"`
 }

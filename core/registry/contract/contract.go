@@ -96,8 +96,8 @@ func keyOf(org urn.ID, typ string) key.Key {
 	return key.New(key.Contract).String(string(org)).String(typ)
 }
 
-// Applying returns the active contracts for an object of a type: that of the cluster, then that of the object's organization,
-// which may be empty. Callers must not change their schemas.
+// Applying returns the active contracts for an object of a type: the cluster's first, then the organization's.
+// org may be empty. Callers must not change their schemas.
 func Applying(v state.View, typ string, org urn.ID) (found []*Contract) {
 	if c, ok := contracts.Get(v, keyOf("", typ)); ok && c.Status == Active {
 		found = append(found, c)

@@ -23,7 +23,7 @@ type ListInput struct {
 	op.Paging
 }
 
-// List lists contracts by type: those of the cluster, then those of the organization of the call.
+// List lists contracts by type: first for the cluster, then for the organization of the call.
 var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Contract]]{
 	Name:    "list",
 	Summary: "List the contracts of the cluster, and of the organization that the call names.",

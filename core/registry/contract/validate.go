@@ -15,7 +15,7 @@ type Trial struct {
 	Formats string   `json:"formats,omitempty" op:"enum=assert|annotate" doc:"whether the keyword format is checked; by default as in the stored contract, or assert"`
 }
 
-// schemas returns the schema of the input, or else those of the contracts of the cluster and of the call's organization.
+// schemas returns the schema of the input, or else the stored schemas of the cluster and of the call's organization.
 func (in *Trial) schemas(v *op.View) ([]Schema, *fault.Fault) {
 	if len(in.Schema) > 0 {
 		s := NewSchema(in.Schema, in.Formats)

@@ -41,7 +41,7 @@ func (c *Contract) schema() Schema {
 	return Schema{Text: c.Schema, Digest: c.Digest, AssertFormats: c.Formats != FormatsAnnotate}
 }
 
-// Steps is the budget of one validation, and sharedSteps that of all validations of a call. A step takes at most 50 ns.
+// Steps is the budget of one validation, and sharedSteps is shared by all validations of a call. A step takes at most 50 ns.
 const (
 	Steps       = 2_000_000
 	sharedSteps = 5 * Steps
