@@ -70,7 +70,7 @@ func TestSeeds(t *testing.T) {
 	}
 }
 
-// TestRequests: what is written is HTTP, with a body of the length that it says.
+// TestRequests: each request is valid HTTP, with a body of the declared length.
 func TestRequests(t *testing.T) {
 	count := map[string]int{}
 	for _, w := range Workloads() {

@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -152,28 +150,20 @@ func (c *cluster) cpuSeconds(ctx context.Context) (sum float64, _ error) {
 
 // metrics returns the metrics of a node, without the prefix weir_.
 func (c *cluster) metrics(ctx context.Context, node int) (map[string]float64, error) {
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, c.nodes[node].URL+"/metrics", http.NoBody)
+	s, err := c.connect(node, c.RootKey, "/metrics", nil)
 	if err != nil {
 		return nil, err
 	}
-	request.Header.Set("Authorization", "Bearer "+c.RootKey)
-	response, err := http.DefaultClient.Do(request)
-	if err != nil {
-		return nil, err
+	defer s.Close()
+	if err := s.Call(ctx); err != nil {
+		return nil, fmt.Errorf("metrics: %w", err)
 	}
-	text, err := io.ReadAll(response.Body)
-	if err := errors.Join(err, response.Body.Close()); err != nil {
-		return nil, err
-	}
-	if response.StatusCode != http.StatusOK {
-		return nil, fmt.Errorf("metrics: status %d", response.StatusCode)
-	}
-	all := map[string]float64{}
-	for line := range strings.Lines(string(text)) {
+	values := map[string]float64{}
+	for line := range strings.Lines(string(s.body)) {
 		name, value, _ := strings.Cut(strings.TrimSpace(line), " ")
-		all[strings.TrimPrefix(name, "weir_")], _ = strconv.ParseFloat(value, 64) // 0 for comments
+		values[strings.TrimPrefix(name, "weir_")], _ = strconv.ParseFloat(value, 64) // 0 for comments
 	}
-	return all, nil
+	return values, nil
 }
 
 // memory describes the memory of the measured node.

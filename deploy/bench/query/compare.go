@@ -3,7 +3,7 @@ package main
 import (
 	"bufio"
 	"context"
-	_ "embed"
+	"embed"
 	"errors"
 	"fmt"
 	"io"
@@ -16,7 +16,7 @@ import (
 )
 
 //go:embed schema.sql
-var schema string
+var files embed.FS
 
 // indexes are built after the load, in two sessions.
 var indexes = []string{
@@ -27,7 +27,7 @@ var indexes = []string{
 	CREATE INDEX by_scope_and_status ON tickets (scope_id, status);`,
 }
 
-// plan is a policy with settings of the planner. The planner cannot know how many scopes a caller has, so each question gets the
+// plan is a policy with settings of the planner. The planner has no statistics about the scopes of a caller, so each question gets the
 // fastest plan of a trial.
 type plan struct{ name, options string }
 
@@ -116,7 +116,8 @@ func (p *postgres) fastest(ctx context.Context, q question) (best plan, trials s
 
 // load copies the memberships and the tickets of a cluster. The IDs have the same order as there.
 func (p *postgres) load(ctx context.Context, c *cluster) error {
-	began, statements := time.Now(), schema
+	schema, _ := files.ReadFile("schema.sql") // it is embedded
+	began, statements := time.Now(), string(schema)
 	var order []int
 	if err := readJSON(filepath.Join(c.dir, orderFile), &order); err != nil {
 		return err
