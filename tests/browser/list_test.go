@@ -6,6 +6,7 @@ import (
 	"flag"
 	"fmt"
 	"net/http"
+	"net/url"
 	"slices"
 	"strconv"
 	"sync"
@@ -238,4 +239,18 @@ func TestFilterWithResponsesOutOfOrder(t *testing.T) {
 	if got := fmt.Sprint(slices.Compact(p.texts("td:nth-child(2)")), p.location()); got != "[contract]/objects?type=contract" {
 		t.Errorf("types and address are %s", got)
 	}
+}
+
+func TestObjectsByTheirData(t *testing.T) {
+	w := sharedWorld(t)
+	p := newPage(t, w.store)
+	p.signInWithKey(w.owner, "/objects?filter="+url.QueryEscape("type = 'contract'"))
+	p.waitText("header.heading", "43 objects")
+	enter := func(placeholder, text string) {
+		eval[bool](p, `Object.assign(document.querySelector(".filters input[placeholder^='" + $1 + "']"), { value: $2 }).dispatchEvent(new Event("input"))`, placeholder, text)
+	}
+	enter("Any words", "nowhere")
+	p.waitText("main", "No object matches")
+	enter("data.", "status = 1")
+	p.waitText("main", "write data.status")
 }

@@ -15,9 +15,13 @@ export default function objects(screen) {
     total.reload();
   };
   const filters = new Filters(reload);
-  const counted = () => ({ type: param("type"), owned_only: param("owner") === "me" || undefined, include: param("include") });
+  const counted = () => ({
+    type: param("type"), search: param("search"), filter: param("filter"), owned_only: param("owner") === "me" || undefined, include: param("include"),
+  });
   const bar = filterBar(
     filters.text("Type", "type", "Any type"),
+    filters.text("Words", "search", "Any words"),
+    filters.text("Condition", "filter", "data.status = 'open'"),
     filters.choice("Owner", "owner", { "": "Any owner", me: "Only mine" }),
     filters.day("Created from", "created_after", "start"),
     filters.day("Created until", "created_before", "end"),
