@@ -168,7 +168,7 @@ func (s *selection) Others() iter.Seq[urn.ID] {
 		g := s.query
 		for _, g.Type = range s.types {
 			for _, g.Principal = range subjects {
-				if rows := tuple.Listed(s.view, g); rows != nil && !yieldObjects(rows, g, yield) {
+				if rows := tuple.Listed(s.view, g); rows != nil && !s.yieldObjects(rows, g, yield) {
 					return
 				}
 			}
@@ -176,10 +176,10 @@ func (s *selection) Others() iter.Seq[urn.ID] {
 	}
 }
 
-func yieldObjects(rows *state.Rows[tuple.Row], g op.ObjectQuery, yield func(urn.ID) bool) bool {
+func (s *selection) yieldObjects(rows *state.Rows[tuple.Row], g op.ObjectQuery, yield func(urn.ID) bool) bool {
 	defer rows.Close()
 	for rows.Next() {
-		if id, _ := tuple.ObjectAt(rows.Key(), g); !yield(id) {
+		if id, _ := tuple.ObjectAt(rows.Key(), g); inOrg(s.view, op.Object(id), g.OrgID) && !yield(id) {
 			return false
 		}
 	}

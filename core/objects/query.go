@@ -166,7 +166,7 @@ func (q *query) header(id search.ID) (*Header, bool) {
 
 // tooMuch returns the fault of a query that has reached a limit of search.Run.
 func (q *query) tooMuch() *fault.Fault {
-	const detail = "the query must read more than 20,000 objects one by one, or too much text; narrow it with type, scope_id, owned_only or a " +
+	const detail = "the query must read more than 20,000 objects one by one, or search too much text or too many values; narrow it with type, scope_id, owned_only or a " +
 		"further condition, use fewer phrases and LIKE conditions, or list in the order created_at"
 	if q.uncached {
 		return fault.New(fault.LimitExceeded, "%s; the objects do not fit into the node's cache, which --search-memory limits", detail)

@@ -5,8 +5,8 @@ import (
 	"container/list"
 	"context"
 	"fmt"
+	"maps"
 	"runtime"
-	"slices"
 	"sync"
 	"time"
 
@@ -209,19 +209,16 @@ func (c *Cache) resize(s *shard, bytes int64, rows int, l *load) {
 func (c *Cache) evict(s *shard, l *load) {
 	c.drop(s)
 	c.stats.Evictions++
-	i := slices.IndexFunc(l.parts, func(p Part) bool { return string(p.Prefix) == string(s.source.Prefix) })
-	if i < 0 {
-		return
-	}
 	now := time.Now()
-	if !l.refusing {
-		for r, until := range c.refused {
-			if now.After(until) {
-				delete(c.refused, r)
-			}
+	if !l.evicting {
+		maps.DeleteFunc(c.refused, func(_ refusal, until time.Time) bool { return now.After(until) })
+	}
+	l.evicting = true
+	for i := range l.parts {
+		if string(l.parts[i].Prefix) == string(s.source.Prefix) {
+			c.refused[refusalOf(l.caller, &l.parts[i])] = now.Add(refusalTime)
 		}
 	}
-	l.refusing, c.refused[refusalOf(l.caller, &l.parts[i])] = true, now.Add(refusalTime)
 }
 
 // drop removes a shard. The caller holds c.mu.

@@ -14,6 +14,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit"
+	cache "github.com/weir-store/weir/server/search"
 	"github.com/weir-store/weir/storage"
 	"github.com/weir-store/weir/tests/size"
 )
@@ -208,6 +209,49 @@ func TestPropertiesAndTimes(t *testing.T) {
 	for parameter, want := range map[string]int{"created_before": 1, "created_after": 0, "updated_before": 0, "updated_after": 1} {
 		if found, err := s.pages(bob, op.Call{}, input{"filter": filter, parameter: between}, nil); err != nil || len(found) != want {
 			t.Errorf("%s: %d objects, %v", parameter, len(found), err)
+		}
+	}
+}
+
+func TestLoadsThatDisplaceEachOtherEnd(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := newStore(t, 1)
+		s.fill(ann, 1500, "word")
+		s.wantCount(ann, input{"filter": "data.n = 1"}, 1)
+		part := s.Search.InUse()[0]
+		release := s.Search.TakeTurn()
+		var loads sync.WaitGroup
+		for caller := range 3 {
+			part.Paths = nil
+			for i := range 32 {
+				part.Paths = append(part.Paths, search.Path{search.Data, fmt.Sprint(caller, i)})
+			}
+			wait := s.Search.Load(user(caller), part)
+			loads.Go(func() {
+				if err := wait(t.Context()); err != nil {
+					t.Error(err)
+				}
+			})
+		}
+		synctest.Wait()
+		release()
+		loads.Wait()
+	})
+}
+
+func TestPreloadFillsTheCacheOrGivesUp(t *testing.T) {
+	t.Parallel()
+	s := newStore(t, 1)
+	s.fill(ann, 500, "word")
+	s.wantCount(ann, input{"filter": "data.n = 1", "search": "word"}, 1)
+	parts := s.Search.InUse()
+	parts = append(parts, parts[0])
+	parts[1].Words = false
+	for limit, want := range map[int64]int64{1 << 20: s.Search.Stats().Bytes, 20 << 10: 0} {
+		starting, _ := cache.New(s.Engine, limit)
+		if err := starting.Preload(t.Context(), parts); err != nil || starting.Stats().Bytes != want {
+			t.Errorf("with %d bytes, the cache has %+v, want %d: %v", limit, starting.Stats(), want, err)
 		}
 	}
 }

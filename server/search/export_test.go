@@ -1,5 +1,17 @@
 package search
 
+import (
+	"context"
+
+	"github.com/weir-store/weir/core/urn"
+)
+
+// Load starts a large load.
+func (c *Cache) Load(caller urn.ID, parts ...Part) (wait func(context.Context) error) {
+	l := c.start(&load{cache: c, caller: caller, parts: parts})
+	return func(ctx context.Context) error { return l.wait(ctx, nil) }
+}
+
 // TakeTurn keeps large loads waiting until release is called.
 func (c *Cache) TakeTurn() (release func()) {
 	c.turn <- struct{}{}

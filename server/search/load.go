@@ -18,8 +18,8 @@ type load struct {
 	caller urn.ID
 	sealer op.Sealer
 	parts  []Part
-	// refusing reports that a part did not fit. Cache.mu guards it.
-	refusing bool
+	// evicting reports that the load has evicted a shard. Cache.mu guards it.
+	evicting bool
 
 	// done is closed when a large load has ended with err. percent estimates its progress.
 	done    chan struct{}
@@ -85,10 +85,13 @@ func (c *Cache) start(l *load) *load {
 
 func stopping() error { return fault.New(fault.Draining, "the node is stopping") }
 
+// maxSetbacks is how often a load starts a part again after others have displaced it. Then only a new query continues it.
+const maxSetbacks = 4
+
 // large loads the parts in steps. A channel serves its senders in order, so the callers take turns.
 func (l *load) large() error {
 	c := l.cache
-	for i := 0; i < len(l.parts); {
+	for i, filled, setbacks := 0, 0, 0; i < len(l.parts); {
 		select {
 		case <-c.stopped:
 			return stopping()
@@ -104,8 +107,11 @@ func (l *load) large() error {
 			return err
 		}
 		l.percent.Store(int64((100*i + 100*p.filled/max(p.rows, 1)) / len(l.parts)))
-		if s == nil || p.table != nil {
-			i++
+		if p.cost == 0 || p.filled > 0 && p.filled <= filled {
+			setbacks++
+		}
+		if filled = p.filled; s == nil || p.table != nil || setbacks == maxSetbacks {
+			i, filled, setbacks = i+1, 0, 0
 		}
 	}
 	return nil

@@ -64,7 +64,7 @@ func (l *load) step(s *shard, needs search.Needs, room int) (p progress, err err
 	}
 	current := s.newest != 0 && c.update(s)
 	if current {
-		s.table.Use(needs)
+		s.table.Use(needs, string(l.caller))
 		if missing := s.table.Len() - s.table.Filled(needs); missing > 0 && missing <= room {
 			p.cost += l.fill(s, needs)
 		}

@@ -8,6 +8,8 @@ const maxCell = 2 << 10
 // column has the values at one path for the first rows of a table. It only grows, so copies of it stay valid.
 type column struct {
 	path Path
+	// user has queried the column last.
+	user string
 	// cells are positions in values. There, each value follows its length in two bytes.
 	cells  []uint32
 	values []byte

@@ -49,7 +49,7 @@ type cells struct {
 	columns []*column
 	row     int
 	values  []Value
-	// work counts the bytes of lists and texts that conditions have searched.
+	// work is above 0 when the run has exceeded its limit.
 	work int
 	// folded is the text that LIKE has matched last, and unfolded is its source.
 	folded, unfolded []byte
@@ -85,7 +85,7 @@ func (c *condition) eval(row *cells) (result verdict) {
 func (c *condition) evalValue(v Value, row *cells) verdict {
 	switch v.tag() {
 	case tagList:
-		row.work += len(v)
+		row.work += workPerByte * len(v)
 		for e := range v.elements() {
 			if c.holds(e, row) {
 				return yes
@@ -111,6 +111,7 @@ func (c *condition) holds(v Value, row *cells) bool {
 		_, found := slices.BinarySearchFunc(c.values, v, compare)
 		return found
 	case like:
+		row.work += workPerElement * min(len(c.values), len(v))
 		return v.tag() == tagText && matches(row.fold(v[1:]), c.values)
 	}
 	return v.tag() == c.values[0].tag() && c.op&(less<<(1+compare(v, c.values[0]))) != 0
@@ -120,7 +121,7 @@ func (c *condition) holds(v Value, row *cells) bool {
 func (c *cells) fold(text []byte) []byte {
 	if !bytes.Equal(text, c.unfolded) {
 		c.folded, c.unfolded = appendFolded(c.folded[:0], text), text
-		c.work += len(text) * costOf(text)
+		c.work += foldingWork(text)
 	}
 	c.work += len(text)
 	return c.folded

@@ -150,6 +150,8 @@ func (p *parser) pattern() []Value {
 	for part := range bytes.SplitSeq(appendFolded(nil, v[1:]), []byte("%")) {
 		if last := len(parts) - 1; escaped {
 			parts[last] = slices.Concat(parts[last][:len(parts[last])-1], []byte("%"), part)
+		} else if last > 0 && len(parts[last]) == 0 { // %% is %
+			parts[last] = part
 		} else {
 			parts = append(parts, part)
 		}

@@ -90,30 +90,45 @@ func (p Path) InData() bool { return p[0] == Data }
 
 // Lookup returns the value at a path that leads into data. If the path meets a list, the value is the list of the values in its elements.
 func (p Path) Lookup(data canon.Value) Value {
-	for i, name := range p[1:] {
-		if data.Kind == canon.Array {
-			return listOf(appendElements(nil, data, p[1+i:]))
-		}
-		data, _ = data.Get(name)
-	}
-	if data.Kind == canon.Array {
-		return listOf(appendElements(nil, data, nil))
-	}
-	return ValueOf(data)
+	v, _ := p.lookup(data)
+	return v
 }
 
-func appendElements(all []Value, v canon.Value, names []string) []Value {
-	switch {
-	case v.Kind == canon.Array && len(v.Elems) == 0:
-		return append(all, nil)
-	case v.Kind == canon.Array:
-		for _, e := range v.Elems {
-			all = appendElements(all, e, names)
-		}
-		return all
-	case len(names) == 0:
-		return append(all, ValueOf(v))
+func (p Path) lookup(data canon.Value) (v Value, work int) {
+	names := p[1:]
+	for ; len(names) > 0 && data.Kind != canon.Array; names = names[1:] {
+		data, _ = data.Get(names[0])
 	}
-	member, _ := v.Get(names[0])
-	return appendElements(all, member, names[1:])
+	if data.Kind != canon.Array {
+		return ValueOf(data), len(data.Text) * workPerByte
+	}
+	var list elementList
+	list.add(&data, names)
+	if list.hasNull {
+		list.values = append(list.values, nil)
+	}
+	return listOf(list.values), list.work
+}
+
+// elementList collects the values at a path in the elements of a list.
+type elementList struct {
+	values  []Value
+	hasNull bool
+	work    int
+}
+
+func (l *elementList) add(v *canon.Value, names []string) {
+	switch l.work += workPerElement; {
+	case len(v.Elems) > 0:
+		for i := range v.Elems {
+			l.add(&v.Elems[i], names)
+		}
+	case v.Kind == canon.Null, v.Kind == canon.Array, len(names) > 0 && len(v.Members) == 0:
+		l.hasNull = true
+	case len(names) == 0:
+		l.values, l.work = append(l.values, ValueOf(*v)), l.work+workPerValue
+	default:
+		member, _ := v.Get(names[0])
+		l.add(&member, names[1:])
+	}
 }

@@ -84,20 +84,25 @@ type Document struct {
 	// Data is the content in JSON; nil if it cannot be read.
 	Data   []byte
 	parsed canon.Value
+	// work is the work that was done on the data.
+	work int
 }
 
 func (d *Document) data() canon.Value {
 	if d.parsed.Kind == canon.Null && d.Data != nil {
 		d.parsed, _ = canon.Parse(d.Data) // the store has parsed it before; anything else has no members
+		d.work += workPerByte * len(d.Data)
 	}
 	return d.parsed
 }
 
 func (d *Document) at(p Path) Value {
-	if p.InData() {
-		return p.Lookup(d.data())
+	if !p.InData() {
+		return d.Property(p[0])
 	}
-	return d.Property(p[0])
+	v, work := p.lookup(d.data())
+	d.work += work
+	return v
 }
 
 // sortBytes is the number of bytes of a text that decide its order.

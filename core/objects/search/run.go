@@ -5,13 +5,8 @@ import (
 	"slices"
 )
 
-const (
-	// MaxReads is the number of objects that one run reads from the state.
-	MaxReads = 20_000
-	// maxWork bounds the bytes that a run parses and searches, and workPerRow raises the bound for each row of a table.
-	maxWork    = 96 << 20
-	workPerRow = 512
-)
+// MaxReads is the number of objects that one run reads from the state.
+const MaxReads = 20_000
 
 // Run evaluates a query on tables and on single objects. An object may occur in several of them.
 type Run struct {
@@ -149,12 +144,20 @@ func (r *Run) scan(t *Table, first, end int, admit func(row int) Admission) {
 // addRow adds a row with the result of the search.
 func (r *Run) addRow(n int, id ID, holds verdict, rank int) {
 	r.row.row, r.row.values = n, nil
-	holds = min(holds, r.filter.eval(&r.row))
-	if r.row.work -= workPerRow; r.row.work > 0 {
-		r.exhausted = true
+	r.row.work -= workPerRow
+	if r.pagesByID() {
+		if r.key, _ = r.appendKey(r.key[:0], nil, 0, id); bytes.Compare(r.key, r.After) <= 0 || !r.found.accepts(r.key) {
+			return
+		}
+		if r.row.work > 0 { // the page ends early
+			r.postpone()
+			return
+		}
+	}
+	if r.exhausted = r.row.work > 0; r.exhausted {
 		return
 	}
-	if holds == no {
+	if holds = min(holds, r.filter.eval(&r.row)); holds == no {
 		return
 	}
 	if len(r.groupBy) > 0 && r.row.at(r.groupBy[0]).tag() == tagCut {
@@ -174,12 +177,15 @@ func (r *Run) addRow(n int, id ID, holds verdict, rank int) {
 	}
 }
 
+// pagesByID reports whether the position of an object is known without its data, and only one page is needed.
+func (r *Run) pagesByID() bool { return !r.Count && r.InIDOrder() }
+
 // Add adds an object that must be read from the state. It returns false if later objects, in the direction of the IDs, cannot matter.
 func (r *Run) Add(id ID) bool {
 	if r.searches && len(r.terms) == 0 {
 		return false
 	}
-	if r.Count || !r.InIDOrder() {
+	if !r.pagesByID() {
 		return r.read(id)
 	}
 	r.key, _ = r.appendKey(r.key[:0], nil, 0, id)
@@ -210,14 +216,12 @@ func (r *Run) read(id ID) bool {
 	r.row.values = make([]Value, len(r.paths))
 	for i, p := range r.paths {
 		r.row.values[i] = d.at(p)
-		r.row.work += len(r.row.values[i])
 	}
-	r.row.work += len(d.Data)
 	rank, ok := 0, r.filter.eval(&r.row) == yes
 	if ok && r.searches {
 		rank, ok = r.rank(&r.words, d.data())
-		r.row.work += len(d.Data) * (costOf(d.Data) + len(r.terms))
 	}
+	r.row.work, r.words.work = r.row.work+len(d.Data)+d.work+r.words.work-workPerRead, 0
 	if ok {
 		r.key, _ = r.appendKey(r.key[:0], &r.row, rank, id)
 		r.match(id)
@@ -228,7 +232,7 @@ func (r *Run) read(id ID) bool {
 // match adds the current object to the result.
 func (r *Run) match(id ID) {
 	if r.Count && r.tally.objects.add(id.Serial()) && len(r.groupBy) > 0 {
-		r.tally.addValue(r.row.at(r.groupBy[0]))
+		r.row.work += r.tally.addValue(r.row.at(r.groupBy[0]))
 	}
 	if r.Limit > 0 && bytes.Compare(r.key, r.After) > 0 {
 		r.found.add(r.key)
@@ -255,6 +259,9 @@ type Result struct {
 // Finish returns the result.
 func (r *Run) Finish() Result {
 	out := Result{Incomplete: r.exhausted}
+	if r.pagesByID() { // a page covers at least one object
+		r.row.work = min(r.row.work, -maxWork/4)
+	}
 	// If not all postponed objects can be read, the result is known up to the last one that was.
 	var reached []byte
 	short := false

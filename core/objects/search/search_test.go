@@ -31,7 +31,7 @@ func tableOf(q *Query, docs []string) *Table {
 	for i := range docs {
 		t.Add(idOf(i))
 	}
-	for t.Use(q.Needs()); t.Filled(q.Needs()) < t.Len(); {
+	for t.Use(q.Needs(), ""); t.Filled(q.Needs()) < t.Len(); {
 		t.Fill(q.Needs(), reader(docs))
 	}
 	return &t
@@ -104,6 +104,8 @@ func TestFilters(t *testing.T) {
 		{`data.a LIKE '100\%'`, `"100%"`, true},
 		{`data.a LIKE '100\%'`, `"1000"`, false},
 		{`data.a LIKE '%\%\%%'`, `"a%%b"`, true},
+		{`data.a LIKE '%%\%%%b'`, `"a%b"`, true},
+		{`data.a LIKE 'a%%'`, `"ab"`, true},
 		{`data.a NOT LIKE '%'`, `1`, true},
 		{`data.a = 1 OR data.a = 2 AND data.a = 3`, `1`, true},
 		{`(data.a = 1 OR data.a = 2) AND data.a = 3`, `1`, false},
@@ -307,31 +309,120 @@ func TestReadsAreLimited(t *testing.T) {
 	}
 }
 
-func TestWorkIsLimited(t *testing.T) {
-	docs := slices.Repeat([]string{`{"a":"` + strings.Repeat("a", 250<<10) + `"}`}, 1000)
-	var q Query
-	if f := q.Where(strings.Repeat(`data.a LIKE '%b%' OR `, 31) + `data.a = 1`); f != nil {
-		t.Fatal(f)
+// hostile returns queries with the slowest known data for each kind of work.
+func hostile(tb testing.TB) map[string]func() (*Query, []string) {
+	list := func(n int, element func(i int) string) string {
+		elements := make([]string, n)
+		for i := range elements {
+			elements[i] = element(i)
+		}
+		return "[" + strings.Join(elements, ",") + "]"
 	}
-	reads := 0
-	run := q.Start(Options{Count: true, Read: func(id ID) *Document { reads++; return reader(docs)(id) }})
-	for i := range docs {
-		run.Add(idOf(i))
+	texts := func(first, n int) string { return list(n, func(i int) string { return fmt.Sprintf(`"%x"`, first+i) }) }
+	with := func(n int, a, condition, words string) func() (*Query, []string) {
+		return func() (*Query, []string) {
+			q := &Query{Ranked: true}
+			for i := 0; i < maxConditions && condition != ""; i++ {
+				if f := q.Where(strings.ReplaceAll(condition, "#", fmt.Sprint(i))); f != nil {
+					tb.Fatal(f)
+				}
+			}
+			if words != "" {
+				q.Search(words)
+			}
+			return q, slices.Repeat([]string{`{"a":` + a + `}`}, n)
+		}
 	}
-	if !run.Finish().Incomplete || reads > 20 {
-		t.Errorf("the run has read %d large objects", reads)
+	text := func(s string, bytes int) string { return `"` + strings.Repeat(s, bytes/len(s)) + `"` }
+	return map[string]func() (*Query, []string){
+		"long text":    with(30, text("a", 250<<10), `data.a NOT LIKE '%aaaaaaaab#%'`, ""),
+		"folding":      with(30, text("ẞ", 250<<10), `data.a NOT LIKE '%b#%'`, ""),
+		"wildcards":    with(1500, text("a", 2000), `data.a NOT LIKE '`+strings.Repeat("%a%", 2000)+`b'`, ""),
+		"short texts":  with(1500, texts(0, 350), `data.a NOT LIKE '%x#%'`, ""),
+		"many paths":   with(8, list(120_000, func(int) string { return "0" }), `data.a.x# IS NULL`, ""),
+		"many numbers": with(16, list(40_000, func(i int) string { return fmt.Sprint(i * 7919 % 40_000) }), `data.a != -#`, ""),
+		"phrases":      with(12, text("㌖", 240<<10), "", "-"+strings.Repeat("キロメートル", 2)+"キロ"),
+		"groups": func() (*Query, []string) {
+			q, docs := &Query{}, make([]string, 1500)
+			for i := range docs {
+				docs[i] = `{"a":` + texts(i*250, 250) + `}`
+			}
+			if f := q.GroupBy("data.a"); f != nil {
+				tb.Fatal(f)
+			}
+			return q, docs
+		},
 	}
 }
 
-func TestTablesKeepTheRecentColumns(t *testing.T) {
+// countSingly counts without a table, and countCached with one.
+func countSingly(q *Query, docs []string) Result {
+	run := q.Start(Options{Count: true, Read: reader(docs)})
+	for i := range docs {
+		run.Add(idOf(i))
+	}
+	return run.Finish()
+}
+
+func countCached(q *Query, docs []string, t *Table) Result {
+	run := q.Start(Options{Count: true, Read: reader(docs)})
+	run.Scan(t, allCached)
+	return run.Finish()
+}
+
+func TestWorkIsLimited(t *testing.T) {
+	for name, create := range hostile(t) {
+		if q, docs := create(); !countSingly(q, docs).Incomplete {
+			t.Errorf("%s: the count is complete", name)
+		}
+	}
+}
+
+func BenchmarkHostile(b *testing.B) {
+	for name, create := range hostile(b) {
+		q, docs := create()
+		table := tableOf(q, docs)
+		b.Run(name+"/cached", func(b *testing.B) {
+			for b.Loop() {
+				countCached(q, docs, table)
+			}
+		})
+		b.Run(name+"/singly", func(b *testing.B) {
+			for b.Loop() {
+				countSingly(q, docs)
+			}
+		})
+	}
+}
+
+func TestPagesByIDEndEarlyAfterMuchWork(t *testing.T) {
+	q, docs := hostile(t)["short texts"]()
+	if q.Ranked = false; q.Where("data.b = 1") != nil {
+		t.Fatal("the filter is refused")
+	}
+	run := q.Start(Options{Limit: 5, Read: reader(docs)})
+	run.Scan(tableOf(q, docs), allCached)
+	if page := run.Finish(); page.Incomplete || page.Next == nil || len(page.Hits) > 0 {
+		t.Errorf("the page is %v", page)
+	}
+}
+
+func TestOneUserDisplacesOnlyItsOwnColumns(t *testing.T) {
 	var table Table
-	often := Needs{Paths: []Path{{Data, "often"}}}
+	once, often := Needs{Paths: []Path{{Data, "once"}}}, Needs{Paths: []Path{{Data, "often"}}}
+	table.Use(once, "ann")
 	for i := range 100 {
-		table.Use(Needs{Paths: []Path{{Data, fmt.Sprint(i)}}})
-		if i > 0 && !table.Covers(often) || len(table.columns) > maxColumns {
+		table.Use(often, "bob")
+		table.Use(Needs{Paths: []Path{{Data, fmt.Sprint(i)}}}, "bob")
+		if !table.Covers(once) || !table.Covers(often) || len(table.columns) > maxColumns+1 {
 			t.Fatalf("after %d paths, the table has %v", i, table.Has())
 		}
-		table.Use(often)
+	}
+	for i := range 100 {
+		table.Use(Needs{Paths: []Path{{Data, "by", fmt.Sprint(i)}}}, fmt.Sprint(i))
+	}
+	if len(table.columns) != 2*maxColumns {
+		t.Errorf("the table has %d columns", len(table.columns))
 	}
 }
 

@@ -12,7 +12,7 @@ type ID [16]byte
 func (id ID) Serial() uint64 { return binary.BigEndian.Uint64(id[:8]) }
 
 const (
-	// maxColumns is the number of paths into the data for which a table keeps columns. One query can need a few more.
+	// maxColumns is the number of columns that a table keeps for one user. One query can need a few more.
 	maxColumns = 32
 	// MaxBytes is the size of a table above which it must not be filled further.
 	MaxBytes = 3 << 30
@@ -142,7 +142,7 @@ func (t *Table) Compact() bool {
 		}
 	}
 	for _, old := range t.columns {
-		c, known := column{path: old.path}, map[string]uint32{}
+		c, known := column{path: old.path, user: old.user}, map[string]uint32{}
 		for n := range old.cells {
 			if t.isLive(n) {
 				c.add(old.at(n), known)
@@ -180,22 +180,32 @@ func (t *Table) column(p Path) *column {
 	return nil
 }
 
-// Use adds the missing columns without values, and removes those that were not used for the longest time.
-func (t *Table) Use(n Needs) {
+// Use adds the missing columns without values. Beyond maxColumns, it removes those that the same user has not used for the longest
+// time, so one reader cannot displace the columns of the others. Beyond twice as many, it removes any.
+func (t *Table) Use(n Needs, user string) {
 	unused := len(t.columns) - len(n.Paths)
-	if unused >= 0 && slices.EqualFunc(t.columns[unused:], n.Paths, func(c column, p Path) bool { return slices.Equal(c.path, p) }) {
+	if unused >= 0 && slices.EqualFunc(t.columns[unused:], n.Paths, func(c column, p Path) bool { return c.user == user && slices.Equal(c.path, p) }) {
 		return
 	}
 	columns := slices.DeleteFunc(slices.Clone(t.columns), func(c column) bool {
 		return slices.ContainsFunc(n.Paths, func(p Path) bool { return slices.Equal(c.path, p) })
 	})
-	columns = slices.Delete(columns, 0, max(len(columns)-max(maxColumns-len(n.Paths), 0), 0))
-	for _, p := range n.Paths {
-		if c := t.column(p); c != nil {
-			columns = append(columns, *c)
-		} else {
-			columns = append(columns, column{path: p})
+	own := len(n.Paths)
+	for i := len(columns) - 1; i >= 0; i-- {
+		if columns[i].user == user {
+			if own++; own > maxColumns {
+				columns = slices.Delete(columns, i, i+1)
+			}
 		}
+	}
+	columns = slices.Delete(columns, 0, max(len(columns)+len(n.Paths)-2*maxColumns, 0))
+	for _, p := range n.Paths {
+		c := column{path: p}
+		if known := t.column(p); known != nil {
+			c = *known
+		}
+		c.user = user
+		columns = append(columns, c)
 	}
 	t.columns = columns
 }
@@ -224,11 +234,8 @@ func (t *Table) Filled(n Needs) int {
 	return rows
 }
 
-const (
-	// maxFill is the highest cost of one call of Fill. An object costs 1, and 1 for each bytesPerCost of its data.
-	maxFill      = 1024
-	bytesPerCost = 2 << 10
-)
+// maxFill is the cost at which Fill returns. An ordinary object costs 1.
+const maxFill = 1024
 
 // Fill reads the next objects that lack something that is needed, and returns their cost. Use must have been called.
 func (t *Table) Fill(n Needs, read func(ID) *Document) (cost int) {
@@ -243,7 +250,6 @@ func (t *Table) Fill(n Needs, read func(ID) *Document) (cost int) {
 		var d *Document
 		if cost++; t.isLive(row) {
 			d = read(t.rows[row].id)
-			cost += len(d.Data) / bytesPerCost
 		}
 		for i, c := range columns {
 			if len(c.cells) == row {
@@ -252,6 +258,9 @@ func (t *Table) Fill(n Needs, read func(ID) *Document) (cost int) {
 		}
 		if n.Words && row >= indexed {
 			words.addRow(d)
+		}
+		if d != nil {
+			cost, words.work = cost+(len(d.Data)+d.work+words.work)/workPerObject, 0
 		}
 	}
 	if words.rows > 0 {

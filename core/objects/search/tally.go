@@ -60,8 +60,9 @@ type group struct {
 }
 
 // addValue counts a value or the elements of a list, except for maps.
-func (t *tally) addValue(v Value) {
+func (t *tally) addValue(v Value) (work int) {
 	for e := range v.elements() {
+		work += workPerLookup
 		i, known := t.position[string(e)]
 		switch {
 		case known:
@@ -69,8 +70,10 @@ func (t *tally) addValue(v Value) {
 		case e.tag() != tagMap:
 			t.groups = append(t.groups, group{string(e), 1})
 			t.position[t.groups[len(t.groups)-1].value] = len(t.groups) - 1
+			work += workPerGroup + len(e)
 		}
 	}
+	return work
 }
 
 // top returns the most frequent values. Equal counts are in the order of the values, with null last.

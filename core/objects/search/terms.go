@@ -99,6 +99,7 @@ func (q *Query) rank(s *splitter, data canon.Value) (rank int, ok bool) {
 	eachField(data, dataPath(), func(_ Path, text string) {
 		length := min(len(s.split(text)), maxLength)
 		for i := range q.terms {
+			s.work += workPerElement * (1 + len(s.tokens)) * (len(q.terms[i].phrase) + len(q.terms[i].words))
 			for at := 0; at < len(s.tokens) && !occurs[i]; at++ {
 				occurs[i] = q.terms[i].occursAt(s, at)
 			}

@@ -2,7 +2,6 @@ package search
 
 import (
 	"iter"
-	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -36,6 +35,8 @@ type splitter struct {
 	last class
 	// normal caches the results of normalize.
 	normal map[string][]character
+	// work is the work of all calls.
+	work int
 }
 
 type class uint8
@@ -67,8 +68,9 @@ func (s *splitter) split(text string) []token {
 		for _, c := range s.normalize(text[i:end]) {
 			s.add(c, i, end)
 		}
-		i = end
+		i, s.work = end, s.work+workPerCharacter
 	}
+	s.work += len(text) + workPerElement*(1+len(s.tokens))
 	return s.tokens
 }
 
@@ -96,6 +98,7 @@ func (s *splitter) normalize(text string) []character {
 		return normal
 	}
 	latin := false
+	s.work += workPerNewCharacter
 	plain := strings.Map(func(r rune) rune {
 		if !unicode.IsMark(r) {
 			latin = unicode.Is(unicode.Latin, r)
@@ -156,11 +159,3 @@ func eachField(v canon.Value, path Path, fn func(path Path, text string)) {
 
 // dataPath returns the path of the data, with room for eachField.
 func dataPath() Path { return append(make(Path, 0, maxNames), Data) }
-
-// costOf returns the relative cost of normalizing a byte of a text.
-func costOf(text []byte) int {
-	if slices.ContainsFunc(text, func(c byte) bool { return c >= utf8.RuneSelf }) {
-		return 4
-	}
-	return 1
-}
