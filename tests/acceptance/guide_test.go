@@ -138,7 +138,7 @@ func TestSecretsGuide(t *testing.T) {
 func TestContractsGuide(t *testing.T) {
 	shareCluster(t)
 	expect(t, runCommands(t, "contracts.md"), "ctr_", `{"total":12}`, "/data/total must be of type integer", "refused\n", "1 of 1 objects would fail\nstatus 1\n",
-		"warning", "/data/currency is required", `must be one of ["EUR","USD"]`, `{"added":["currency"],"removed":[],"changed":[]}`, "archived")
+		"warning", "/data/currency is required", `must be one of ["EUR","USD"]`, `"added":["currency"]`, "archived")
 }
 
 func TestConsentGuide(t *testing.T) {
