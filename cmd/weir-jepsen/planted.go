@@ -91,6 +91,18 @@ func cached(v op.View, o *op.Operation, in any) *op.Decision {
 		faults: "kill-leader", workloads: "access",
 	},
 	{
+		name: "stale-values", says: "the cache of queries misses updates of objects",
+		file:   "server/search/changes.go",
+		edits:  []edit{{"c.changed(search.ID(w.Key[tail:]), revision)", ""}},
+		faults: "kill-leader", workloads: "lists",
+	},
+	{
+		name: "stale-shares", says: "the cache of queries misses the end of a share",
+		file:   "server/search/changes.go",
+		edits:  []edit{{"c.shards[string(w.Key[:tail])]; s != nil {", "c.shards[string(w.Key[:tail])]; s != nil && !w.Delete {"}},
+		faults: "kill-leader", workloads: "access",
+	},
+	{
 		name: "late-revocation", says: "a revocation takes effect one entry late",
 		file:  "fsm/pipeline.go",
 		edits: []edit{{"return impersonation.Authenticate(tx, claim,", "return impersonation.Authenticate(tx.Past(m.head.Revision), claim,"}},

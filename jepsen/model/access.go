@@ -27,12 +27,14 @@ const (
 	FreezeScope   AccessStep = "freeze-scope"
 	UnfreezeScope AccessStep = "unfreeze-scope"
 	ArchiveScope  AccessStep = "archive-scope"
-	// The reader reads, updates or lists the object. For CheckAccess another principal checks the
-	// access of the reader.
-	ReadObject  AccessStep = "read"
-	WriteObject AccessStep = "write"
-	ListObjects AccessStep = "list"
-	CheckAccess AccessStep = "check"
+	// The reader reads, updates or lists the object, or finds or counts it by a query. For CheckAccess
+	// another principal checks the access of the reader.
+	ReadObject   AccessStep = "read"
+	WriteObject  AccessStep = "write"
+	ListObjects  AccessStep = "list"
+	QueryObjects AccessStep = "query"
+	CountObjects AccessStep = "count"
+	CheckAccess  AccessStep = "check"
 )
 
 // AccessInput is a call that concerns one reader and one object.
@@ -88,7 +90,7 @@ func (g grants) answers(step AccessStep, r result[AccessOutput]) (legal, asked b
 	switch step {
 	case CheckAccess:
 		return r.Outcome == history.Unknown || r.Outcome == history.OK && r.Out.Allowed == allowed, true
-	case ReadObject, ListObjects:
+	case ReadObject, ListObjects, QueryObjects, CountObjects:
 	case WriteObject:
 		allowed = allowed && !g.Frozen
 	default:

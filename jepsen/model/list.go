@@ -9,7 +9,7 @@ import (
 // ListStep is the kind of call in a history of lists.
 type ListStep string
 
-// Calls that concern the items of a list.
+// Calls that concern the items of a list. In the result of a query, an update can also create or delete an item.
 const (
 	Create ListStep = "create"
 	Delete ListStep = "delete"

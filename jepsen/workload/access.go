@@ -23,10 +23,11 @@ import (
 var accessSchedule = schedule{places: 4, calls: 150, slowly: true}
 
 // Access shares objects with readers and revokes the access in every possible way, while the
-// readers read, write and list on all nodes.
+// readers read, write, list, query and count on all nodes.
 type Access struct {
 	recorded[model.AccessInput, model.AccessOutput]
 	owner   string
+	queries bool
 	readers atomic.Uint64
 }
 
@@ -39,6 +40,8 @@ type accessCase struct {
 	scope  urn.ID
 	object urn.ID
 	rule   urn.ID
+	// sharing restricts the calls to shares and queries. Among all changes, a share is too rarely the only one that matters.
+	sharing bool
 }
 
 // Name implements Workload.
@@ -47,7 +50,9 @@ func (*Access) Name() string { return "access" }
 // Prepare implements Workload.
 func (w *Access) Prepare(ctx context.Context, c *Cluster) (err error) {
 	w.open(c, w.Name())
-	w.owner, err = c.User(ctx, "access-owner")
+	if w.queries, err = c.hasQueries(ctx); err == nil {
+		w.owner, err = c.User(ctx, "access-owner")
+	}
 	return err
 }
 
@@ -56,8 +61,8 @@ func (w *Access) Run(ctx context.Context, seed uint64) {
 	play(ctx, w.cluster, accessSchedule, seed, w.begin, w.turn)
 }
 
-func (w *Access) begin(ctx context.Context, r *rand.Rand, _ int) (accessCase, error) {
-	a := accessCase{reader: urn.ID(fmt.Sprintf("access-reader-%d", w.readers.Add(1)))}
+func (w *Access) begin(ctx context.Context, r *rand.Rand, place int) (accessCase, error) {
+	a := accessCase{reader: urn.ID(fmt.Sprintf("access-reader-%d", w.readers.Add(1))), sharing: w.queries && place == 0}
 	admin, owner := w.cluster.onRandomNode(r, w.cluster.Root), w.cluster.onRandomNode(r, w.owner)
 	if _, err := identity.Create.Call(ctx, admin, identity.CreateInput{ID: a.reader, Kind: identity.KindUser}); err != nil {
 		return a, err
@@ -83,6 +88,10 @@ func (w *Access) turn(ctx context.Context, r *rand.Rand, client int, a accessCas
 	in := model.AccessInput{Pair: string(a.reader), Step: model.ReadObject}
 	switch n := r.IntN(10); {
 	// One client of each affair changes the access, and the others use it on other nodes.
+	case a.sharing && client%clientsToPart == 0:
+		in.Step = []model.AccessStep{model.AddMember, model.Project, model.Unproject}[n%3]
+	case a.sharing:
+		in.Step = []model.AccessStep{model.QueryObjects, model.CountObjects}[n%2]
 	case client%clientsToPart == 0:
 		in.Step = changes[r.IntN(len(changes))]
 		if r.IntN(40) == 0 {
@@ -94,11 +103,15 @@ func (w *Access) turn(ctx context.Context, r *rand.Rand, client int, a accessCas
 		in.Step = model.ListObjects
 	case n < 4:
 		in.Step = model.CheckAccess
+	case n < 5 && w.queries:
+		in.Step = model.QueryObjects
+	case n < 6 && w.queries:
+		in.Step = model.CountObjects
 	}
 	return w.record(ctx, client, in, func(ctx context.Context) (model.AccessOutput, error) {
 		switch in.Step {
-		case model.ReadObject, model.WriteObject, model.ListObjects:
-			return use(ctx, w.cluster.onRandomNode(r, a.token), a, in.Step)
+		case model.ReadObject, model.WriteObject, model.ListObjects, model.QueryObjects, model.CountObjects:
+			return use(ctx, r, w.cluster.onRandomNode(r, a.token), a, in.Step)
 		case model.CheckAccess:
 			got, err := access.Check.Call(ctx, w.cluster.onRandomNode(r, w.owner), access.Question{PrincipalID: a.reader, Action: "read", ObjectID: a.object})
 			return model.AccessOutput{Allowed: got.Allowed}, err
@@ -119,24 +132,38 @@ var (
 )
 
 // use makes a call as the reader. A denial is a valid result.
-func use(ctx context.Context, reader op.Runner, a accessCase, step model.AccessStep) (out model.AccessOutput, err error) {
+func use(ctx context.Context, r *rand.Rand, reader op.Runner, a accessCase, step model.AccessStep) (out model.AccessOutput, err error) {
 	switch step {
 	case model.ReadObject:
 		_, err = objects.Get.Call(ctx, reader, objects.GetInput{ID: a.object})
 		out.Allowed = err == nil
 	case model.WriteObject:
-		_, err = objects.Update.Call(ctx, reader, objects.UpdateInput{ID: a.object, Data: encode("changed")})
+		_, err = objects.Update.Call(ctx, reader, objects.UpdateInput{ID: a.object, Data: encode("secret, changed")})
 		out.Allowed = err == nil
 	case model.ListObjects:
 		var page op.Page[objects.Object]
 		page, err = objects.List.Call(ctx, reader, objects.ListInput{Type: "shared", Paging: op.Paging{Limit: 200}})
 		out.Allowed = len(page.Items) > 0
+	case model.QueryObjects:
+		var page op.Page[objects.Object]
+		page, err = objects.List.Call(ctx, reader, objects.ListInput{Type: "shared", Where: a.where(r)})
+		out.Allowed = len(page.Items) > 0
+	case model.CountObjects:
+		var counted objects.Counted
+		counted, err = objects.Count.Call(ctx, reader, objects.CountInput{Type: "shared", Where: a.where(r)})
+		out.Allowed = counted.Count > 0
 	}
 	if history.Classify(err) != history.Refused {
 		return out, err
 	}
 	f, _ := fault.Of(err)
 	return model.AccessOutput{Why: f.Code}, nil
+}
+
+// where returns a random condition that every version of the object satisfies.
+func (a accessCase) where(r *rand.Rand) objects.Where {
+	all := []objects.Where{{Filter: "data.value LIKE 'secret%'"}, {Search: "secret"}, {ScopeID: a.scope}}
+	return all[r.IntN(len(all))]
 }
 
 func change(ctx context.Context, admin, owner op.Runner, a accessCase, step model.AccessStep) (err error) {

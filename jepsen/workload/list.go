@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"strings"
 	"sync"
 	"sync/atomic"
 
@@ -18,18 +19,33 @@ import (
 // listSchedule are lists of a few pages.
 var listSchedule = schedule{places: 4, calls: 100, slowly: true}
 
-// Lists creates and deletes objects while others list them page by page.
+// Lists creates and deletes objects while others list them page by page. Half of the lists are queries, which objects
+// also enter and leave by updates.
 type Lists struct {
 	recorded[model.ListInput, model.ListOutput]
-	owner string
-	names atomic.Uint64
+	owner   string
+	queries bool
+	names   atomic.Uint64
 }
 
-// catalog contains the objects of one type, with the ids of those that can be deleted.
+// catalog contains the objects of one type.
 type catalog struct {
-	kind string
-	mu   sync.Mutex // guards live
-	live []listing
+	kind    string
+	queried bool
+	// live are the objects that can leave the list, and spare those that an update has removed from it.
+	live, spare pool
+}
+
+// unlisted is the value of objects that do not match the queries. All other values begin with v.
+const unlisted = "unlisted"
+
+// listed are the conditions of the queries. They are equivalent.
+var listed = []objects.Where{{Filter: "data.value LIKE 'v%'"}, {Filter: "data.value != '" + unlisted + "'"}, {Search: "v*"}}
+
+// pool contains objects that no client is changing.
+type pool struct {
+	mu  sync.Mutex // guards all
+	all []listing
 }
 
 type listing struct {
@@ -43,7 +59,9 @@ func (*Lists) Name() string { return "lists" }
 // Prepare implements Workload.
 func (w *Lists) Prepare(ctx context.Context, c *Cluster) (err error) {
 	w.open(c, w.Name())
-	w.owner, err = c.User(ctx, "lists-owner")
+	if w.queries, err = c.hasQueries(ctx); err == nil {
+		w.owner, err = c.User(ctx, "lists-owner")
+	}
 	return err
 }
 
@@ -52,8 +70,8 @@ func (w *Lists) Run(ctx context.Context, seed uint64) {
 	play(ctx, w.cluster, listSchedule, seed, w.begin, w.turn)
 }
 
-func (w *Lists) begin(context.Context, *rand.Rand, int) (*catalog, error) {
-	return &catalog{kind: fmt.Sprintf("list-%d", w.names.Add(1))}, nil
+func (w *Lists) begin(_ context.Context, r *rand.Rand, _ int) (*catalog, error) {
+	return &catalog{kind: fmt.Sprintf("list-%d", w.names.Add(1)), queried: w.queries && r.IntN(2) == 0}, nil
 }
 
 func (w *Lists) turn(ctx context.Context, r *rand.Rand, client int, c *catalog) history.Outcome {
@@ -63,33 +81,75 @@ func (w *Lists) turn(ctx context.Context, r *rand.Rand, client int, c *catalog) 
 	case n < 5:
 		in.Step, in.Value = model.Create, fmt.Sprintf("v%d", w.names.Add(1))
 	case n < 7:
-		if found, ok := c.pop(r); ok {
+		if found, ok := c.live.pop(r); ok {
 			doomed = found
 			in.Step, in.Value = model.Delete, found.value
 		}
 	}
 	return w.record(ctx, client, in, func(ctx context.Context) (out model.ListOutput, err error) {
 		runner := w.cluster.onRandomNode(r, w.owner)
-		switch in.Step {
-		case model.Create:
-			var o objects.Object
-			if o, err = objects.Create.Call(ctx, runner, objects.CreateInput{Type: c.kind, Data: encode(in.Value)}); err == nil {
-				c.push(listing{o.ID, in.Value})
-			}
-		case model.Delete:
-			_, err = objects.Delete.Call(ctx, runner, objects.DeleteInput{ID: doomed.id})
+		switch {
+		case in.Step == model.Create:
+			err = c.add(ctx, r, runner, in.Value)
+		case in.Step == model.Delete:
+			err = c.remove(ctx, r, runner, doomed)
+		case c.queried && r.IntN(3) == 0:
+			out.Values, err = c.count(ctx, r, runner)
 		default:
-			out.Values, err = w.list(ctx, r, c.kind)
+			out.Values, err = w.list(ctx, r, c)
 		}
 		return out, err
 	})
 }
 
+// add adds a value to the list, by an update of a spare object if there is one.
+func (c *catalog) add(ctx context.Context, r *rand.Rand, runner op.Runner, value string) (err error) {
+	var o objects.Object
+	if spare, ok := c.spare.pop(r); ok {
+		o, err = objects.Update.Call(ctx, runner, objects.UpdateInput{ID: spare.id, Data: encode(value)})
+	} else {
+		o, err = objects.Create.Call(ctx, runner, objects.CreateInput{Type: c.kind, Data: encode(value)})
+	}
+	if err == nil {
+		c.live.push(listing{o.ID, value})
+	}
+	return err
+}
+
+// remove removes an object from the list, by a deletion or an update.
+func (c *catalog) remove(ctx context.Context, r *rand.Rand, runner op.Runner, l listing) error {
+	if !c.queried || r.IntN(3) == 0 {
+		_, err := objects.Delete.Call(ctx, runner, objects.DeleteInput{ID: l.id})
+		return err
+	}
+	_, err := objects.Update.Call(ctx, runner, objects.UpdateInput{ID: l.id, Data: encode(unlisted)})
+	if err == nil {
+		c.spare.push(l)
+	}
+	return err
+}
+
+// count returns each value as often as it is counted. The calls of listSchedule add fewer values than a count has groups.
+func (c *catalog) count(ctx context.Context, r *rand.Rand, runner op.Runner) (values []string, err error) {
+	counted, err := objects.Count.Call(ctx, runner, objects.CountInput{Type: c.kind, GroupBy: "data.value", Where: listed[r.IntN(len(listed))]})
+	for _, g := range counted.Groups {
+		for range g.Count {
+			values = append(values, strings.Trim(string(g.Value), `"`))
+		}
+	}
+	return values, err
+}
+
 // list fetches all pages, each from a random node.
-func (w *Lists) list(ctx context.Context, r *rand.Rand, kind string) (values []string, err error) {
-	in := objects.ListInput{Type: kind, OwnedOnly: r.IntN(2) == 0, Paging: op.Paging{Limit: 1 + r.IntN(12)}}
+func (w *Lists) list(ctx context.Context, r *rand.Rand, c *catalog) (values []string, err error) {
+	in := objects.ListInput{Type: c.kind, OwnedOnly: r.IntN(2) == 0, Paging: op.Paging{Limit: 1 + r.IntN(12)}}
 	if r.IntN(3) == 0 {
 		in.Order = "-created_at"
+	}
+	if c.queried {
+		if in.Where = listed[r.IntN(len(listed))]; r.IntN(3) == 0 {
+			in.Order = "-data.value"
+		}
 	}
 	for o, err := range client.Pages(ctx, randomNodeRunner{w.cluster, r, w.owner}, objects.List, in) {
 		if err != nil {
@@ -111,23 +171,23 @@ func (s randomNodeRunner) Run(ctx context.Context, call *op.Call) (*op.Reply, er
 	return s.cluster.onRandomNode(s.r, s.token).Run(ctx, call)
 }
 
-func (c *catalog) push(l listing) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.live = append(c.live, l)
+func (p *pool) push(l listing) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.all = append(p.all, l)
 }
 
-// pop returns an object that no other client deletes.
-func (c *catalog) pop(r *rand.Rand) (l listing, ok bool) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if len(c.live) == 0 {
+// pop returns an object that no other client changes.
+func (p *pool) pop(r *rand.Rand) (l listing, ok bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if len(p.all) == 0 {
 		return l, false
 	}
-	i := r.IntN(len(c.live))
-	l = c.live[i]
-	c.live[i] = c.live[len(c.live)-1]
-	c.live = c.live[:len(c.live)-1]
+	i := r.IntN(len(p.all))
+	l = p.all[i]
+	p.all[i] = p.all[len(p.all)-1]
+	p.all = p.all[:len(p.all)-1]
 	return l, true
 }
 
