@@ -26,7 +26,7 @@ var day = []step{
 	{name: "log in", run: logIn},
 	{name: "create", admin: true, script: `
 		object.create_many {"items":[{"type":"note","data":{"text":"$content"}}]}
-		object.import {"items":[{"type":"note","data":{"text":"$content"}}]}
+		? object.import {"items":[{"type":"note","data":{"text":"$content"}}]}
 		object.create {"type":"note","data":{"text":"$content"}}
 		scope.create {"name":"Team"}
 		scope.project {"id":"$scp","object_id":"$obj"}
@@ -47,6 +47,10 @@ var day = []step{
 		unique.list {"type":"note"}
 		contract.list {}
 		object.count {"owned_only":true}`},
+	{name: "query", admin: true, script: queries(`"owned_only":true`) + queries(`"scope_id":"$scp"`), then: `
+		object.list {"search":"longer"}
+		object.count {"filter":"data.text LIKE '%plan%'","group_by":"data.text"}
+		object.count {"scope_id":"$sam_scp","group_by":"data.text"}`},
 	{name: "import a secret", admin: true, run: importSecret, then: `
 		secret.resolve {"secret_id":"$sec"}
 		secret.resolve {"name":"DB_PASSWORD","owner_id":"$sam"}
@@ -106,13 +110,28 @@ var day = []step{
 		schedule.get {"id":"$sch"}`},
 	{name: "found an organization", script: `
 		org.create {"name":"Acme","owns_objects":true}
-		object.create {"type":"note","data":{}}
-		org.revoke {"id":"$org"}`},
+		object.create {"type":"note","data":{"text":"$content"}}`, then: `
+		scope.project {"id":"$sam_org","object_id":"$obj"}`},
+	{name: "query the organization", run: func(w *world) {
+		sam := *w.sam
+		sam.namesOrg = true
+		sam.play(queries(`"type":"note"`))
+		w.sam.play(`org.revoke {"id":"$org"}`)
+	}},
 	{name: "leave", again: true, script: `scope.archive {"id":"$scp"}`, run: leave},
 	{name: "close the account", run: func(w *world) {
 		logIn(w)
 		w.sam.play(`user.disable {}`)
 	}},
+}
+
+// queries returns a script of queries with further parameters. Dan's objects match each of them, and would be on the first page.
+func queries(parameters string) string {
+	return strings.ReplaceAll(`
+		object.list {%,"filter":"data.text != ''","order":"data.by,-data.text","limit":1}
+		object.list {%,"search":"plan","limit":1}
+		object.count {%,"search":"plan"}
+		object.count {%,"group_by":"data.by"}`, "%", parameters)
 }
 
 // logIn starts a new session, and continues with it. After a failure Sam keeps the earlier session, so that the other

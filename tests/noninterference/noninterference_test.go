@@ -110,6 +110,31 @@ func TestNonInterferenceOfSingleMoves(t *testing.T) {
 	}
 }
 
+// Without scope_id, owned_only and an organization, each of Sam's queries returns objects of Dan. So the walks would detect them.
+func TestUnrestrictedQueriesFindObjectsOfStrangers(t *testing.T) {
+	t.Parallel()
+	live(t, setting{level: system.Level}, func(w *world, step string) {
+		if step != "query" {
+			return
+		}
+		ask := func() (all []string) {
+			for _, l := range parse(queries(`"type":"note"`)) {
+				all = append(all, encode(w.sam.play(l.op+" "+l.input)))
+			}
+			return all
+		}
+		before := ask()
+		dan := w.stranger(w.sam.vars["me"])
+		dan.vars["to_type"] = "usr"
+		dan.play(matchingObjects)
+		for i, answer := range ask() {
+			if answer == before[i] {
+				t.Errorf("query %d still returns %s", i, answer)
+			}
+		}
+	})
+}
+
 // privileged are the commands that take a principal and need a cluster permission.
 var privileged = strings.Fields(`
 	auth.unlock hold.place impersonation.start limit.set mfa.remove_of mfa.require oidc.remove oidc.set principal.forbid

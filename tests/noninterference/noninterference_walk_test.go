@@ -29,6 +29,15 @@ const (
 		secret.grant {"id":"$sec","holder_id":"$me"}`
 )
 
+// matchingObjects gives objects that match Sam's queries: by a share, by a relationship, and by an offer.
+const matchingObjects = inScope + `
+	object.create {"type":"note","data":{"by":"$text","text":"plan"}}
+	scope.project {"id":"$scp","object_id":"$obj"}
+	object.create {"type":"note","data":{"by":"$text","text":"plan"}}
+	tuple.create {"subject_type":"$to_type","subject_id":"$to","relation":"viewer","object_type":"obj","object_id":"$obj"}
+	object.create {"type":"note","data":{"by":"$text","text":"plan"}}
+	object.transfer {"id":"$obj","owner_id":"$to"}`
+
 // moves is Dan's walk. A new layer adds its commands here.
 var moves = []move{
 	{"organization", inOrg + newObject},
@@ -98,6 +107,7 @@ var moves = []move{
 		? object.transfer_all {"previous_owner_id":"$me","owner_id":"$to"}`},
 	{"relationship", newObject + `
 		tuple.create {"subject_type":"$to_type","subject_id":"$to","relation":"owner","object_type":"obj","object_id":"$obj"}`},
+	{"results of queries", matchingObjects},
 	{"group", `
 		! relationship.add {"parent_id":"$me","child_id":"$to"}
 		! relationship.add {"parent_id":"$to","child_id":"$me"}

@@ -228,6 +228,8 @@ type actor struct {
 	log answers
 	// strict makes an unexpected outcome of a line fail the test.
 	strict bool
+	// namesOrg makes all calls name the organization $org.
+	namesOrg bool
 }
 
 func (w *world) actor(token string) *actor {
@@ -320,7 +322,7 @@ var ofNamedOrg = []string{"contract", "unique"}
 // try runs an operation without a record of its answer.
 func (a *actor) try(name, input string) (any, error) {
 	call := &op.Call{Op: name, Input: op.JSON(input)}
-	if noun, _, _ := strings.Cut(name, "."); slices.Contains(ofNamedOrg, noun) {
+	if noun, _, _ := strings.Cut(name, "."); a.namesOrg || slices.Contains(ofNamedOrg, noun) {
 		call.Trace.OrgID = urn.ID(a.vars["org"])
 	}
 	reply, err := a.w.As(a.token).Run(a.w.t.Context(), call)
