@@ -44,6 +44,7 @@ func TestSecretsStaySecret(t *testing.T) {
 		}
 	}
 	useWebhookSecrets(t, alice)
+	useQuerySecrets(t, alice)
 	root().must(t, "GET", "/v1/audit/verify", nil)
 	traced.settled(t) // its spans are in a file too
 }
@@ -88,6 +89,39 @@ func useWebhookSecrets(t *testing.T, p person) {
 		if a := p.ask(t, "GET", path, nil); a.status != 200 || len(planted.in(a.body)) > 0 {
 			t.Errorf("%v contains %v", a, planted.in(a.body))
 		}
+	}
+}
+
+// useQuerySecrets puts a secret into valid and invalid queries, whose reads are recorded before the response.
+func useQuerySecrets(t *testing.T, p person) {
+	t.Helper()
+	word, kind := "w"+random(), "strict-"+random()
+	root().must(t, "PUT", "/v1/audit/read-policies", object{"type": kind, "mode": "strict"})
+	id := text(p.must(t, "POST", "/v1/objects", object{"type": kind, "data": object{"title": "found"}})["id"])
+	for _, route := range []string{"/v1/objects", "/v1/objects/count", "/v1/objects/export"} {
+		for _, c := range []struct {
+			parameter, value string
+			status           int
+			code             string
+		}{
+			{"filter", "data.title != '" + word + "'", 200, ""},
+			{"filter", "data." + word + " IS NULL", 200, ""},
+			{"search", "found -" + word, 200, ""},
+			{"filter", "data.title = " + word, 422, "validation-failed"},
+			{"filter", word + " = 1", 422, "validation-failed"},
+			{"search", word + "\xff", 400, "malformed-request"},
+		} {
+			_, parent := traced.begin()
+			p.ask(t, "GET", route+query("type", kind, c.parameter, c.value), nil, "traceparent", parent).is(t, c.status, c.code)
+		}
+		person{token: p.token + "x"}.ask(t, "GET", route+query("search", word), nil).is(t, 401, "api-key-invalid")
+	}
+	planted.add("word of a query", word) // only now, because the problem for an invalid path repeats it to the caller
+	if a := p.ask(t, "GET", "/v1/audit/entries?action=read&target_id="+id, nil); len(a.items(t)) == 0 || len(planted.in(a.body)) > 0 {
+		t.Errorf("%v is empty, or contains %v", a, planted.in(a.body))
+	}
+	if a := p.ask(t, "GET", "/v1/audit/entries?limit=200&actor_id="+p.id, nil); a.status != 200 || len(planted.in(a.body)) > 0 {
+		t.Errorf("%v contains %v", a, planted.in(a.body))
 	}
 }
 
