@@ -123,8 +123,11 @@ func TestBuildUnderWrites(t *testing.T) {
 				return
 			}
 			call := [][2]string{
-				{"object.update", `{"id":%q,"data":` + data + `}`}, {"object.patch", `{"id":%q,"patch":{"n":1}}`}, {"object.delete", `{"id":%q}`},
-				{"object.restore", `{"id":%q}`}, {"org.adopt", `{"id":"` + string(owner.org) + `","object_ids":[%q]}`},
+				{"object.update", `{"id":%q,"data":` + data + `}`},
+				{"object.patch", `{"id":%q,"patch":{"n":1}}`},
+				{"object.delete", `{"id":%q}`},
+				{"object.restore", `{"id":%q}`},
+				{"org.adopt", `{"id":"` + string(owner.org) + `","object_ids":[%q]}`},
 			}[random.IntN(5)]
 			_, _ = w.ann.call(call[0], call[1], ids[random.IntN(len(ids))]) // refusals are expected
 		}

@@ -1,6 +1,7 @@
 package unique_test
 
 import (
+	"encoding/json"
 	"fmt"
 	"strings"
 	"sync"
@@ -51,7 +52,8 @@ func TestRefusalNamesOnlyTheConstraint(t *testing.T) {
 	w := newWorld(t)
 	w.root.constrain("cluster")
 	first := w.ann.create("ann@example.org")
-	text, _ := w.bob.taken("ann@example.org").MarshalJSON()
+	_, err := w.bob.call("object.create", createUser, "ann@example.org")
+	text, _ := json.Marshal(err)
 	for part, want := range map[string]bool{
 		`"constraint"`: true, `"email"`: true, `["data.email"]`: true, "/data/email": true, "another object": true, string(first): false, "example.org": false,
 	} {

@@ -126,14 +126,11 @@ func (a actor) decode(out any, name, format string, args ...any) {
 	}
 }
 
-func (a actor) refused(code fault.Code, name, format string, args ...any) *fault.Fault {
+func (a actor) refused(code fault.Code, name, format string, args ...any) {
 	a.w.t.Helper()
-	_, err := a.call(name, format, args...)
-	f, ok := fault.Of(err)
-	if !ok || f.Code != code {
+	if _, err := a.call(name, format, args...); !fault.Is(err, code) {
 		a.w.t.Fatalf("%s %s: %v, want %s", name, fmt.Sprintf(format, args...), err, code)
 	}
-	return f
 }
 
 const createUser = `{"type":"user","data":{"email":%q}}`
@@ -146,9 +143,9 @@ func (a actor) create(email string) urn.ID {
 	return out.ID
 }
 
-func (a actor) taken(email string) *fault.Fault {
+func (a actor) taken(email string) {
 	a.w.t.Helper()
-	return a.refused(fault.AlreadyExists, "object.create", createUser, email)
+	a.refused(fault.AlreadyExists, "object.create", createUser, email)
 }
 
 func (a actor) set(id urn.ID, email string) {
