@@ -116,17 +116,17 @@ func (p *postgres) fastest(ctx context.Context, q question) (best plan, trials s
 
 // load copies the memberships and the tickets of a cluster. The IDs have the same order as there.
 func (p *postgres) load(ctx context.Context, c *cluster) error {
-	schema, _ := files.ReadFile("schema.sql") // it is embedded
-	began, statements := time.Now(), string(schema)
+	statements, _ := files.ReadFile("schema.sql") // it is embedded
+	began := time.Now()
 	var order []int
 	if err := readJSON(filepath.Join(c.dir, orderFile), &order); err != nil {
 		return err
 	}
 	for _, caller := range callers {
 		from, to := c.scopesOf(caller)
-		statements += fmt.Sprintf("INSERT INTO memberships SELECT '%s', generate_series(%d, %d);\n", caller, from, to-1)
+		statements = fmt.Appendf(statements, "INSERT INTO memberships SELECT '%s', generate_series(%d, %d);\n", caller, from, to-1)
 	}
-	if _, err := p.sql(ctx, "", statements); err != nil {
+	if _, err := p.sql(ctx, "", string(statements)); err != nil {
 		return err
 	}
 	n := runtime.GOMAXPROCS(0)
