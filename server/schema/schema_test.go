@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"unicode/utf8"
 
 	"github.com/santhosh-tekuri/jsonschema/v6"
 
@@ -196,7 +197,7 @@ func FuzzPattern(f *testing.F) {
 		quote := func(text string) []byte { return canon.AppendString(nil, text) }
 		c, refused := compile(fmt.Appendf(nil, `{"pattern":%s}`, quote(pattern)))
 		value, invalid := canon.Parse(quote(text))
-		if refused != nil || invalid != nil || string(quote(pattern)) != string(quote(strings.ToValidUTF8(pattern, ""))) {
+		if refused != nil || invalid != nil || !utf8.ValidString(pattern) {
 			return
 		}
 		errors, steps := evaluate(c.root, &value, "", true, contract.Steps)

@@ -42,7 +42,7 @@ func TestExactValues(t *testing.T) {
 	in := invoices(`{"properties":{"n":{"type":"integer","maximum":9007199254740992},"day":{"format":"date"}}}`)
 	succeed(t, root, contract.Set.Call, in)
 	for _, data := range []string{`{"n":true}`, `{"day":"2026-13-01"}`, `{"n":9007199254740993}`, `{"n":1e999999999}`} {
-		testkit.Fails(t, fault.ValidationFailed, root, objects.Create.Call, invoiceWith(data))
+		answers(t, fault.ValidationFailed, root, objects.Create.Call, invoiceWith(data))
 		if got := succeed(t, root, contract.Validate.Call, trying("", data)); got.Valid || len(got.Errors) != 1 {
 			t.Errorf("%s: %+v", data, got)
 		}
@@ -72,7 +72,7 @@ func TestCheckCoversOnlyReadableObjects(t *testing.T) {
 		t.Errorf("the administrator of the cluster gets %+v", page)
 	}
 	key := succeed(t, c.editor.(naming).Runner, apikey.Issue.Call, apikey.IssueInput{Name: "schemas", Scopes: []keyscope.Scope{"contract.check"}})
-	testkit.Fails(t, fault.InsufficientScope, c.As(*key.Token), contract.Check.Call, guess)
+	answers(t, fault.InsufficientScope, c.As(*key.Token), contract.Check.Call, guess)
 }
 
 func TestPagesOfACheckHaveOneRevision(t *testing.T) {
@@ -91,7 +91,7 @@ func TestPagesOfACheckHaveOneRevision(t *testing.T) {
 		t.Errorf("the pages are %+v and %+v", first, second)
 	}
 	for _, in.Cursor = range []string{"1", "0:" + string(last.ID), "99999999:" + string(last.ID), "1:x"} {
-		testkit.Fails(t, fault.InvalidCursor, root, contract.Check.Call, in)
+		answers(t, fault.InvalidCursor, root, contract.Check.Call, in)
 	}
 }
 

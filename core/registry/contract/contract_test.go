@@ -57,13 +57,19 @@ func newCompany(t *testing.T) *company {
 	return c
 }
 
-func succeed[In, Out any](t testing.TB, as op.Runner, call func(context.Context, op.Runner, In) (Out, error), in In) Out {
-	t.Helper()
-	out, err := call(t.Context(), as, in)
+func succeed[In, Out any](tb testing.TB, as op.Runner, call func(context.Context, op.Runner, In) (Out, error), in In) Out {
+	tb.Helper()
+	out, err := call(tb.Context(), as, in)
 	if err != nil {
-		t.Fatalf("%T: %v", in, err)
+		tb.Fatalf("%T: %v", in, err)
 	}
 	return out
+}
+
+// answers fails the test unless a call returns a fault with the code, or succeeds if that is empty.
+func answers[In, Out any](t *testing.T, code fault.Code, as op.Runner, call func(context.Context, op.Runner, In) (Out, error), in In) {
+	t.Helper()
+	_ = testkit.Fails(t, code, as, call, in)
 }
 
 func invoices(schema string) contract.SetInput {
@@ -89,7 +95,7 @@ func TestVersionsOfAContract(t *testing.T) {
 	}
 	second := invoices(`{"properties":{"a":{},"b":{"type":"null"},"c":{}},"required":["c","e"]}`)
 	second.Version = 2
-	testkit.Fails(t, fault.VersionConflict, root, contract.Set.Call, second)
+	answers(t, fault.VersionConflict, root, contract.Set.Call, second)
 	second.Version = 1
 	succeed(t, root, contract.Set.Call, second)
 	want := contract.PropertyChanges{Added: []string{"e"}, Removed: []string{"d"}, Changed: []string{"b", "c"}}
@@ -99,14 +105,14 @@ func TestVersionsOfAContract(t *testing.T) {
 	if got := succeed(t, root, contract.Get.Call, contract.GetInput{Type: "invoice", Version: 1}); !reflect.DeepEqual(got.Contract, created) || len(got.Changes.Added) != 4 {
 		t.Errorf("version 1 is %+v", got)
 	}
-	testkit.Fails(t, fault.NotFound, root, contract.Get.Call, contract.GetInput{Type: "invoice", Version: 3})
+	answers(t, fault.NotFound, root, contract.Get.Call, contract.GetInput{Type: "invoice", Version: 3})
 
 	for range 2 {
 		if got := succeed(t, root, contract.Archive.Call, archiveInvoices); got.Status != contract.Archived || got.Version != 3 {
 			t.Errorf("archived is %+v", got)
 		}
 	}
-	testkit.Fails(t, fault.NotFound, root, contract.Validate.Call, trying("", `{}`))
+	answers(t, fault.NotFound, root, contract.Validate.Call, trying("", `{}`))
 	for status, want := range map[string]int{"": 0, contract.Archived: 1} {
 		if got := succeed(t, root, contract.List.Call, contract.ListInput{Status: status}).Items; len(got) != want {
 			t.Errorf("the list for status %q has %+v", status, got)
@@ -146,8 +152,8 @@ func TestManagersAndReaders(t *testing.T) {
 		{naming{unnamed, op.Personal}, fault.PermissionDenied},
 		{naming{stranger, c.id}, fault.NotFound},
 	} {
-		testkit.Fails(t, row.want, row.as, contract.Set.Call, invoices(`true`))
-		testkit.Fails(t, row.want, row.as, contract.Archive.Call, archiveInvoices)
+		answers(t, row.want, row.as, contract.Set.Call, invoices(`true`))
+		answers(t, row.want, row.as, contract.Archive.Call, archiveInvoices)
 	}
 	succeed(t, c.admin, contract.Set.Call, invoices(`{"required":["currency","total"]}`))
 	for _, row := range []struct {
@@ -166,9 +172,9 @@ func TestManagersAndReaders(t *testing.T) {
 			t.Errorf("want %v: listed %v, shown %+v, verdict %+v", row.orgs, listed, shown, verdict)
 		}
 	}
-	testkit.Fails(t, fault.NotFound, naming{stranger, c.id}, contract.Get.Call, getInvoices)
+	answers(t, fault.NotFound, naming{stranger, c.id}, contract.Get.Call, getInvoices)
 	for _, reserved := range []string{"secret", "weir.flag"} {
-		testkit.Fails(t, fault.ValidationFailed, c.Admin(), contract.Set.Call, contract.SetInput{Type: reserved, Schema: op.Value(`true`)})
+		answers(t, fault.ValidationFailed, c.Admin(), contract.Set.Call, contract.SetInput{Type: reserved, Schema: op.Value(`true`)})
 	}
 }
 
@@ -182,7 +188,7 @@ func TestRollbackOfAContract(t *testing.T) {
 	succeed(t, c.admin, contract.Set.Call, invoices(`false`))
 	for _, step := range []struct{ at, want string }{{first, "3 true active"}, {absent, "4 true archived"}, {first, "5 true active"}} {
 		in := temporal.CreateInput{Target: string(id), At: step.at}
-		testkit.Fails(t, fault.NotFound, stranger, temporal.Create.Call, in)
+		answers(t, fault.NotFound, stranger, temporal.Create.Call, in)
 		succeed(t, c.admin, temporal.Create.Call, in)
 		if got := succeed(t, c.editor, contract.Get.Call, getInvoices); fmt.Sprintf("%d %s %s", got.Version, got.Schema, got.Status) != step.want {
 			t.Errorf("got %+v, want %s", got, step.want)
@@ -198,11 +204,11 @@ func TestContractsOfAnOrganizationAreLimited(t *testing.T) {
 	}
 	succeed(t, c.admin, contract.Set.Call, invoices(`true`))
 	another := contract.SetInput{Type: "another", Schema: op.Value(`true`)}
-	testkit.Fails(t, fault.LimitExceeded, c.admin, contract.Set.Call, another)
+	answers(t, fault.LimitExceeded, c.admin, contract.Set.Call, another)
 	succeed(t, c.admin, contract.Set.Call, invoices(`false`))
 	succeed(t, c.admin, contract.Archive.Call, archiveInvoices)
 	succeed(t, c.admin, contract.Set.Call, another)
-	testkit.Fails(t, fault.LimitExceeded, c.admin, contract.Set.Call, invoices(`false`))
+	answers(t, fault.LimitExceeded, c.admin, contract.Set.Call, invoices(`false`))
 }
 
 func TestReferencesLoadNothing(t *testing.T) {
@@ -226,8 +232,8 @@ func TestReferencesLoadNothing(t *testing.T) {
 	for _, uri := range []string{"https://" + listener.Addr().String(), "http://" + listener.Addr().String(), "file://" + file, file} {
 		for _, keyword := range []string{"$ref", "$dynamicRef", "$schema"} {
 			schema := fmt.Sprintf(`{%q:%q}`, keyword, uri)
-			testkit.Fails(t, fault.ValidationFailed, root, contract.Set.Call, invoices(schema))
-			testkit.Fails(t, fault.ValidationFailed, root, contract.Validate.Call, trying(schema, `1`))
+			answers(t, fault.ValidationFailed, root, contract.Set.Call, invoices(schema))
+			answers(t, fault.ValidationFailed, root, contract.Validate.Call, trying(schema, `1`))
 		}
 	}
 	if _ = listener.Close(); <-connected {
