@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"path/filepath"
 	"strings"
 	"time"
@@ -116,6 +117,9 @@ func (e *export) run(c *cobra.Command, path string, fields []string, target *rem
 		}
 		return z.Close()
 	})
+	if file, ok := errors.AsType[*fs.PathError](err); ok && file.Op == "open" {
+		return &failure.UsageError{Key: path, Problem: "can't be written: " + file.Err.Error(), Fix: "name a file in a folder that you can write to"}
+	}
 	if err != nil {
 		return err
 	}

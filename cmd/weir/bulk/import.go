@@ -190,10 +190,14 @@ func openSource(c *cobra.Command, path string) (*os.File, error) {
 		if err != nil {
 			return nil, err
 		}
-		if info, err := f.Stat(); err == nil && info.Mode().IsRegular() {
+		info, err := f.Stat()
+		if err == nil && info.Mode().IsRegular() {
 			return f, nil
 		}
 		defer func() { _ = f.Close() }() // it was only read
+		if err != nil || info.IsDir() {
+			return nil, cmp.Or(err, errors.New("it is a directory"))
+		}
 		stream = f
 	}
 	f, err := scratchFile("")

@@ -113,6 +113,8 @@ func (f *File) findHeader() (byte, row, error) {
 	}
 	if len(rows) < len(best.rows) {
 		f.notef("skipped the title above the header in line %d; if that is wrong, use --header-line", rows[0].line)
+	} else if mayBeTitle(rows) {
+		f.notef("line %d is read as the header; if it is a title, use --header-line %d", rows[0].line, rows[1].line)
 	}
 	return best.separator, rows[0], checkHeader(rows[0], rows[1:])
 }
@@ -127,6 +129,12 @@ func withoutTitle(rows []row) []row {
 		return rows[at:]
 	}
 	return rows
+}
+
+// mayBeTitle reports whether the second row would be as good a header as the first.
+func mayBeTitle(rows []row) bool {
+	return len(rows) > 2 && rows[1].couldBeHeader() &&
+		(rows[1].gap && !rows[2].gap || !rows[0].couldBeHeader() || strings.HasSuffix(rows[0].cells[0], ":"))
 }
 
 // couldBeHeader reports whether no cell of a row looks like data.

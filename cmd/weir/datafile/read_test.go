@@ -102,6 +102,8 @@ var readable = []struct {
 	{" a ,,b,\n\n1,,\n,,\n2,,x,,,\n\x1A", none, `{"a":1} {"a":2,"b":"x"}`, ""},
 	{"a,b\nx,y,z\nu,v\n", none, `line 2: column 3: has a value, but no name in the header {"a":"u","b":"v"}`, ""},
 	{"a,b\n1,\"x\ny\"\n2,y,z\n3,y", none, `{"a":1,"b":"x\ny"} line 4: column 3: has a value, but no name in the header {"a":3,"b":"y"}`, ""},
+	{"Title\n\nname\nAnn", none, `{"Title":"name"} {"Title":"Ann"}`, "if it is a title, use --header-line 3"},
+	{"By:,Ann\na,b\nx,y", none, `{"Ann":"b","By:":"a"} {"Ann":"y","By:":"x"}`, "if it is a title, use --header-line 2"},
 	{"name\nAnn\nBob", none, `{"name":"Ann"} {"name":"Bob"}`, ""},
 	{"name\nSmith, J\nDoe, K", datafile.Options{Separator: ";"}, `{"name":"Smith, J"} {"name":"Doe, K"}`, ""},
 	{"a,b\r\r\nx,y\r\r\n1,2\r\r\n", none, `{"a":"x","b":"y"} {"a":"1","b":"2"}`, ""},
