@@ -124,6 +124,26 @@ func TestLostScopeDuringAnExport(t *testing.T) {
 	equal(t, dataOf(w.ann.export(in)), `{"of":"ann"}`)
 }
 
+func TestOrganizationOfTheCall(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.ann.token = w.Token(testkit.OrgOwner)
+	w.ann.create(`{"of":"ann"}`)
+	acme, err := org.Create.Call(t.Context(), w.ann, org.CreateInput{Name: new("Acme")})
+	if err != nil {
+		t.Fatal(err)
+	}
+	w.ann.intercept = func(call *op.Call, run func() (*op.Reply, error)) (*op.Reply, error) {
+		call.Trace.OrgID = acme.Org.ID
+		return run()
+	}
+	w.ann.weir(0, "import", w.write("a.csv", "of\nacme"), "--type", "item")
+	for _, selection := range []string{"--type=item", "--filter=data.of != ''"} {
+		w.ann.weir(0, "export", w.path("b.csv"), selection)
+		equal(t, w.read("b.csv"), "\uFEFFof\r\nacme\r\n")
+	}
+}
+
 func TestSelections(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)

@@ -114,7 +114,7 @@ func (o *importOptions) run(c *cobra.Command, path string, target *remote.Target
 		err = r.findRepeatedKeys(runner, o)
 	}
 	if err = cmp.Or(err, r.close()); err != nil {
-		if !o.input.DryRun && (r.done > 0 || failure.Status(err) != fault.ExitUsage) {
+		if status := failure.Status(err); !o.input.DryRun && (r.done > 0 || status == fault.ExitUnavailable || status == fault.ExitFailure) {
 			c.PrintErrf("stopped after %d of %d rows; to continue, repeat the command with --resume %s\n", r.done, file.Count, s.id)
 		}
 		return &failure.CallError{RequestID: s.id, Flags: flagNames, Err: err}
