@@ -191,6 +191,9 @@ func (b *bench) creates(ctx context.Context) (err error) {
 		if err := c.emptyCaches(ctx); err != nil {
 			return err
 		}
+		if _, err := b.createRate(ctx); err != nil { // new processes are slower, which would raise the ratios
+			return err
+		}
 		base, err := b.createRate(ctx)
 		if err != nil {
 			return err
