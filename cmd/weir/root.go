@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"fmt"
+	"os"
 	"regexp"
 	"slices"
 	"strconv"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/weir-store/weir/cmd/weir/bulk"
 	"github.com/weir-store/weir/cmd/weir/database"
 	"github.com/weir-store/weir/cmd/weir/dx"
 	"github.com/weir-store/weir/cmd/weir/failure"
@@ -50,7 +52,8 @@ func newRoot() *cobra.Command {
 		noun, _, _ := root.Find([]string{sample.Word(set.Noun)}) // each set has a derived verb
 		verbs.Replace(noun, commands...)
 	}
-	addToGroup(root, "Files", newBulk(target)...)
+	line := newBar(os.Stderr)
+	addToGroup(root, "Files", bulk.Commands(target, bulk.Progress{Show: line.show, Clear: line.clear})...)
 	addToGroup(root, "Cluster", newBackup(target), newDB(target), database.Health(target))
 	addToGroup(root, "Running nodes", launch.Serve(), launch.Dev(), newTour(), launch.Config(&target.Output), obs.Command(target), newBench(target))
 	addToGroup(root, "Client", login.Command(target), login.Logout(target), login.Contexts(target), newBatch(target), newVersion(target))

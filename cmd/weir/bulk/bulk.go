@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"os"
+	"runtime/debug"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -28,11 +29,18 @@ type Progress struct {
 func Commands(target *remote.Target, progress Progress) []*cobra.Command {
 	commands := []*cobra.Command{importCommand(target, progress), exportCommand(target, progress)}
 	for _, c := range commands {
-		c.Flags().SortFlags = false
+		c.Flags().SortFlags, c.PreRun = false, limitGarbage
 		target.Register(c)
 		_ = c.RegisterFlagCompletionFunc("scope-id", target.CompleteID(urn.PrefixScope, urn.PrefixOrg)) // both have the flag
 	}
 	return commands
+}
+
+// limitGarbage makes the collector run earlier. Most of the heap is the tables of the program, and by default as much garbage would join them.
+func limitGarbage(*cobra.Command, []string) {
+	if os.Getenv("GOGC") == "" {
+		debug.SetGCPercent(35)
+	}
 }
 
 // connect returns a runner for a long series of calls, and replaces the name of a scope by its ID.

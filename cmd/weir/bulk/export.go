@@ -187,7 +187,8 @@ func (e *export) fetch(ctx context.Context, cursor string) (p page, err error) {
 		return p, &failure.CallError{RequestID: call.RequestID, Flags: flagNames, Err: err}
 	}
 	p.revision = reply.Revision
-	return p, op.Unmarshal(reply.Output, &p)
+	err = op.Unmarshal(reply.Output, &p)
+	return p, err
 }
 
 func (e *export) writer(ctx context.Context, out io.Writer, tableDir string) (versionWriter, error) {

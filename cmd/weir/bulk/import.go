@@ -1,6 +1,7 @@
 package bulk
 
 import (
+	"bytes"
 	"cmp"
 	"crypto/sha256"
 	"errors"
@@ -176,7 +177,7 @@ func (s *sender) identify(now time.Time) error {
 	if s.expires = time.Unix(start, 0).Add(resumable); now.After(s.expires) {
 		return errExpired
 	}
-	if string(digest) != string(s.digest[:4]) {
+	if !bytes.Equal(digest, s.digest[:4]) {
 		return &failure.UsageError{Key: "--resume", Problem: "the file, the options or the kinds of the columns have changed", Fix: "repeat the command as it was"}
 	}
 	return nil

@@ -146,11 +146,11 @@ func (r *results) cause(e *portable.ItemError) string {
 
 // leadsInto reports whether a JSON Pointer into an item names the value of a column or a part of it.
 func leadsInto(pointer string, c *datafile.Column) bool {
-	own := "/data"
+	own := []string{"/data"}
 	for _, name := range c.Path {
-		own += "/" + canon.Pointer(name)
+		own = append(own, canon.Pointer(name))
 	}
-	return c.Kind != datafile.Skip && strings.HasPrefix(pointer+"/", own+"/")
+	return c.Kind != datafile.Skip && strings.HasPrefix(pointer+"/", strings.Join(own, "/")+"/")
 }
 
 // text returns the summary for people.

@@ -88,6 +88,9 @@ func (u *user) weir(status int, args ...string) string {
 	target.Register(rollback)
 	rollback.Use = "rollback"
 	root.AddCommand(append(bulk.Commands(target, bulk.Progress{Show: func(int64, int64, string) {}, Clear: func() {}}), rollback)...)
+	for _, c := range root.Commands() {
+		c.PreRun = nil // it would tune the collector of all tests
+	}
 	var out strings.Builder
 	root.SetOut(&out)
 	root.SetErr(&out)

@@ -44,7 +44,8 @@ func NewCSVWriter(out io.Writer, names []string, raw bool) (*CSVWriter, error) {
 	for i, name := range names {
 		header[i] = canon.Value{Kind: canon.String, Text: name}
 	}
-	return w, w.Write(header)
+	err := w.Write(header)
+	return w, err
 }
 
 // Write writes a row. Null is an empty cell, and lists and objects are JSON.

@@ -73,18 +73,19 @@ func Scan(content *io.SectionReader, o Options) (*File, error) {
 	if err != nil {
 		return nil, err
 	}
-	if !startsJSON(r) || o.HeaderLine != 0 {
+	switch {
+	case !startsJSON(r) || o.HeaderLine != 0:
 		f.Format = CSV
-		return f, f.scanTable()
+		err = f.scanTable()
+	case f.text.guess != nil:
+		err = fmt.Errorf("line %d: JSON must be UTF-8; save the file so, or name its encoding with --encoding", f.text.guess.line)
+	case len(o.Columns) > 0 || o.Decimal != "" || o.Separator != "":
+		err = errors.New("--column, --decimal and --separator apply only to CSV, and this is JSON; omit them")
+	default:
+		f.Format = JSON
+		err = f.scanJSON()
 	}
-	if f.text.guess != nil {
-		return nil, fmt.Errorf("line %d: JSON must be UTF-8; save the file so, or name its encoding with --encoding", f.text.guess.line)
-	}
-	if len(o.Columns) > 0 || o.Decimal != "" || o.Separator != "" {
-		return nil, errors.New("--column, --decimal and --separator apply only to CSV, and this is JSON; omit them")
-	}
-	f.Format = JSON
-	return f, f.scanJSON()
+	return f, err
 }
 
 // Each calls fn with each record, until it returns an error.

@@ -83,7 +83,7 @@ func (f *File) findHeader() (byte, row, error) {
 	// In a tie the first one wins: commas are the most likely to be part of a text.
 	candidates, from := "\t;,", f.options.HeaderLine
 	start, _ := l.Peek(1024) // a file may be shorter
-	if m := separatorLine.FindSubmatch(start); m != nil && len(m[1]) == 1 {
+	if m := separatorLine.FindSubmatch(start); len(m) > 1 && len(m[1]) == 1 {
 		candidates, from = string(m[1]), max(from, 2)
 	} else if given := f.options.Separator; given == "tab" || given == `\t` {
 		candidates = "\t"

@@ -64,11 +64,12 @@ func (d *document) read(l *lines) error {
 	d.lines = l
 	for d.peek() != 0 {
 		var err error
-		if d.skip("[") {
+		switch {
+		case d.skip("["):
 			err = d.items()
-		} else if d.decode == nil && d.startsPyscoped() {
+		case d.decode == nil && d.startsPyscoped():
 			err = d.pyscopedDocument()
-		} else {
+		default:
 			err = d.object()
 		}
 		if err != nil {

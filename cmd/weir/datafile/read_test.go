@@ -97,8 +97,10 @@ var readable = []struct {
 	options    datafile.Options
 	want, note string
 }{
-	{"a,b,c,d,e\n01067,+4930123,1E5,TRUE,1234567890123456\n1,2,3,false,4", none,
-		`{"a":"01067","b":"+4930123","c":"1E5","d":true,"e":"1234567890123456"} {"a":"1","b":"2","c":"3","d":false,"e":"4"}`, `line 2 has "01067"`},
+	{
+		"a,b,c,d,e\n01067,+4930123,1E5,TRUE,1234567890123456\n1,2,3,false,4", none,
+		`{"a":"01067","b":"+4930123","c":"1E5","d":true,"e":"1234567890123456"} {"a":"1","b":"2","c":"3","d":false,"e":"4"}`, `line 2 has "01067"`,
+	},
 	{" a ,,b,\n\n1,,\n,,\n2,,x,,,\n\x1A", none, `{"a":1} {"a":2,"b":"x"}`, ""},
 	{"a,b\nx,y,z\nu,v\n", none, `line 2: column 3: has a value, but no name in the header {"a":"u","b":"v"}`, ""},
 	{"a,b\n1,\"x\ny\"\n2,y,z\n3,y", none, `{"a":1,"b":"x\ny"} line 4: column 3: has a value, but no name in the header {"a":3,"b":"y"}`, ""},
@@ -118,8 +120,10 @@ var readable = []struct {
 	{"a,b\n1.000,x", none, `{"a":1.000,"b":"x"}`, ""},
 	{"a;b;c\n1.000;-1.234,50;2.5", datafile.Options{Decimal: ","}, `{"a":1000,"b":-1234.50,"c":"2.5"}`, ""},
 	{"a;b;c\n1.000;1,5;1,234.5", datafile.Options{Decimal: "."}, `{"a":1.000,"b":"1,5","c":1234.5}`, ""},
-	{"a;b\n1.000;x\n007;x\n 1e3 ;x", columns("a=a:number"),
-		`line 2: column "a": is an ambiguous number line 3: column "a": is not a number {"a":1e3,"b":"x"}`, ""},
+	{
+		"a;b\n1.000;x\n007;x\n 1e3 ;x", columns("a=a:number"),
+		`line 2: column "a": is an ambiguous number line 3: column "a": is not a number {"a":1e3,"b":"x"}`, "",
+	},
 	{"Postal code,x,y,z\n10115,1,\"[1, 2]\",yes", columns("Postal code=at.zip:text", "x=skip", "y=:json", "z:skip"), `{"at":{"zip":"10115"},"y":[1,2]}`, ""},
 	{"a,b\n\"1,\"\"c\"\":2\",x\n", columns("a:json"), `line 2: column "a": invalid JSON at byte 1: unexpected data after the value`, ""},
 	{",a,a\n0,x,y\n1,u,v", columns("#1=:skip", "#3=b"), `{"a":"x","b":"y"} {"a":"u","b":"v"}`, ""},

@@ -110,7 +110,7 @@ func (w *TableWriter) Close() error {
 		names, w.columns[key] = append(names, Name(path)), i
 	}
 	table, err := NewCSVWriter(w.out, names, w.raw)
-	if err = errors.Join(err, w.kept.Flush()); err != nil {
+	if err := errors.Join(err, w.kept.Flush()); err != nil {
 		return err
 	}
 	if _, err := w.spool.Seek(0, io.SeekStart); err != nil {

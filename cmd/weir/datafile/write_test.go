@@ -99,12 +99,13 @@ func TestLibreOffice(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%v: %s", failed, out)
 		}
-		return string(sheet)
+		_, body, _ := strings.Cut(string(sheet), "<office:body>")
+		return body
 	}
 	const formula = "table:formula="
 	if sheet := open(false); strings.Contains(sheet, formula) || strings.Count(sheet, `office:value-type="string"`) != len(texts)+1 ||
 		!strings.Contains(sheet, `office:value="-5"`) || !strings.Contains(sheet, "Grüße") {
-		t.Errorf("the sheet does not have the texts and one number:\n%s", sheet[strings.Index(sheet, "<office:body>"):])
+		t.Errorf("the sheet does not have the texts and one number:\n%s", sheet)
 	}
 	if !strings.Contains(open(true), formula) {
 		t.Error("LibreOffice evaluates no formula even without the apostrophes")

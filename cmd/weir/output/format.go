@@ -56,4 +56,6 @@ func (f *Format) Type() string { return "format" }
 func (f Format) ForPeople() bool { return f == Table || f == Wide }
 
 // Selects reports whether the format prints only a part of the response, such as the ids.
-func (f Format) Selects() bool { return f == Name || f == CSV || strings.HasPrefix(string(f), pathPrefix) }
+func (f Format) Selects() bool {
+	return f == Name || f == CSV || strings.HasPrefix(string(f), pathPrefix)
+}
