@@ -21,7 +21,7 @@ import (
 // maxPrinted is the number of errors, and of warnings of each sort, that are printed. Of maxLaterLines further errors, only the lines are.
 const maxPrinted, maxLaterLines = 20, 50
 
-// summary is the output of weir import. In a package, the counts are those of versions.
+// summary is the output of weir import. In a package, it counts versions.
 type summary struct {
 	ID        string `json:"id,omitempty"`
 	DryRun    bool   `json:"dry_run"`

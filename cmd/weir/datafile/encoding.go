@@ -25,7 +25,7 @@ const (
 	bufferSize    = 64 << 10
 )
 
-// marks are the byte-order marks. That of UTF-16 is a prefix of that of UTF-32.
+// marks are the byte-order marks. UTF-32 comes first, because its mark begins like the mark of UTF-16.
 var marks = []struct {
 	prefix, name string
 	encoding     encoding.Encoding
