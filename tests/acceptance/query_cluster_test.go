@@ -14,10 +14,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weir-store/weir/client"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/jepsen/nemesis"
+	"github.com/weir-store/weir/tests/loopback/weirclient"
 )
 
 // invoices is a cluster with the invoices of one user. The unchanged ones have the state "fixed", and the others "draft".
@@ -166,7 +166,7 @@ func (c *invoices) rollingRestart(t *testing.T) {
 	}
 
 	// The client stays with a node until that fails. So it leaves each node that stops, and loads nothing into it after the start.
-	ann, err := client.New(c.Nodes(), c.owner.token)
+	ann, err := weirclient.New(c.Nodes(), c.owner.token)
 	noError(t, err)
 	defer ann.Close()
 	ctx, stop := context.WithCancel(t.Context())
