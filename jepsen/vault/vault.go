@@ -189,7 +189,7 @@ func (x *round) do(ctx context.Context, client int, revoke bool, call func(ctx c
 }
 
 func (w *Workload) onRandomNode(r *rand.Rand, token string) op.Runner {
-	return workload.Traced(unopened{w.cluster.Connect(w.cluster.Nodes[r.IntN(len(w.cluster.Nodes))], token)})
+	return history.Traced(unopened{w.cluster.Connect(w.cluster.Nodes[r.IntN(len(w.cluster.Nodes))], token)})
 }
 
 // unopened reports an unknown outcome if a node may have committed a resolve that it could not decrypt.

@@ -136,7 +136,7 @@ func (w *Contracts) Judge(ctx context.Context, end *End) (Result, error) {
 		return Result{Name: w.Name(), Verdict: Skipped}, nil
 	}
 	changes, written := []uint64{0}, map[urn.ID][]uint64{w.shared: {1}}
-	for _, entries := range end.Trail.byRequest {
+	for _, entries := range end.Trail.ByRequest {
 		for _, e := range entries {
 			switch {
 			case e.Outcome != chain.OK || !strings.Contains(e.RequestID, w.Name()): // not a recorded call

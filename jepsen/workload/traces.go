@@ -103,19 +103,19 @@ func (w *Traces) look(ctx context.Context, runner op.Runner, id urn.ID) (out mod
 // Judge implements Workload.
 func (w *Traces) Judge(_ context.Context, end *End) (Result, error) {
 	left := func(ops []history.Operation[model.TraceInput, model.TraceOutput]) []string {
-		return end.Trail.left(ops)
+		return left(end.Trail, ops)
 	}
 	return checkExact(w.Name(), end, w.history.Operations(), left, model.OneTrail, model.Traced)
 }
 
 // left returns the commands with unexpected entries.
-func (t *Trail) left(ops []history.Operation[model.TraceInput, model.TraceOutput]) (wrong []string) {
+func left(t *history.Trail, ops []history.Operation[model.TraceInput, model.TraceOutput]) (wrong []string) {
 	for _, o := range ops {
 		if o.Request == "" {
 			continue
 		}
 		var found, want []string
-		for _, e := range t.byRequest[o.Request] {
+		for _, e := range t.ByRequest[o.Request] {
 			found = append(found, entry(e, len(o.Input.Leaves)))
 		}
 		switch {

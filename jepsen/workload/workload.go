@@ -103,7 +103,7 @@ type End struct {
 	// Keep is the folder for failing histories; empty for none.
 	Keep string
 	// Trail is the final audit trail. If it is nil, unknown outcomes remain unknown.
-	Trail *Trail
+	Trail *history.Trail
 }
 
 // Judge checks a history with a model. It saves a failing history with a visualization.
@@ -138,7 +138,7 @@ func checkExact[In, Out any](name string, end *End, ops []history.Operation[In, 
 func settle[In, Out any](name string, end *End, ops []history.Operation[In, Out], rules ...func([]history.Operation[In, Out]) []string) Result {
 	r := count(name, ops)
 	if end.Trail != nil {
-		r.Wrong = account(end.Trail, ops)
+		r.Wrong = history.Account(end.Trail, ops, maxWrong)
 		r.Settled = history.Settle(ops, end.Trail.Effect)
 	}
 	for _, rule := range rules {
@@ -245,7 +245,7 @@ func (c *Cluster) onRandomNode(r *rand.Rand, token string) op.Runner {
 
 // at returns a runner for a node that records request ids.
 func (c *Cluster) at(node int, token string) op.Runner {
-	return traced{c.Connect(c.Nodes[node], token)}
+	return history.Traced(c.Connect(c.Nodes[node], token))
 }
 
 // recorded is the part of a workload that makes calls and keeps their history.
