@@ -31,7 +31,13 @@ func underContract(t *testing.T, script string) *scenarioStore {
 }
 
 // failsWith runs a line of a script that must fail with a code.
-func (p *scenarioStore) failsWith(code fault.Code, line string) *fault.Fault {
+func (p *scenarioStore) failsWith(code fault.Code, line string) {
+	p.t.Helper()
+	_ = p.faultOfLine(code, line)
+}
+
+// faultOfLine is failsWith, and returns the fault.
+func (p *scenarioStore) faultOfLine(code fault.Code, line string) *fault.Fault {
 	p.t.Helper()
 	_, err := p.run(parse(line), "")
 	f, ok := fault.Of(err)
@@ -118,7 +124,7 @@ alice object.patch {"id":"$inv","patch":{"paid":"stored-value"}}`)
 		`alice object.create {"type":"typed","data":{"day":"2026-13-01"}}`:                                                "/data/day",
 		`alice object.create {"type":"typed","data":{"big":9007199254740993}}`:                                            "/data/big",
 	} {
-		f := p.failsWith(fault.ValidationFailed, line)
+		f := p.faultOfLine(fault.ValidationFailed, line)
 		shown, _ := f.MarshalJSON()
 		if len(f.Items) != 1 || f.Items[0].Pointer != pointer || testkit.Member(f, "contract_version") != uint64(1) || testkit.Member(f, "contract_id") == nil ||
 			strings.Contains(string(shown), "-value") {
@@ -243,8 +249,8 @@ func TestContractIsNotEvaluatedWithoutTheRightToWrite(t *testing.T) {
 	p := underContract(t, `alice scope.project {"id":"$team","object_id":"$inv"}`)
 	v := countValidations(p.Solo)
 	for _, call := range []string{`object.update {"id":"%s","data":{}}`, `object.patch {"id":"%s","patch":{"total":null}}`} {
-		hidden, _ := p.failsWith(fault.NotFound, "zoe "+fmt.Sprintf(call, "$inv")).MarshalJSON()
-		unknown, _ := p.failsWith(fault.NotFound, "zoe "+fmt.Sprintf(call, "obj_01890a5d0c1e7000a00000000000ffff")).MarshalJSON()
+		hidden, _ := p.faultOfLine(fault.NotFound, "zoe "+fmt.Sprintf(call, "$inv")).MarshalJSON()
+		unknown, _ := p.faultOfLine(fault.NotFound, "zoe "+fmt.Sprintf(call, "obj_01890a5d0c1e7000a00000000000ffff")).MarshalJSON()
 		if !slices.Equal(hidden, unknown) {
 			t.Errorf("a hidden object answers %s, an unknown one %s", hidden, unknown)
 		}

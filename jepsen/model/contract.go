@@ -3,6 +3,7 @@ package model
 import (
 	"fmt"
 	"slices"
+	"strconv"
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/urn"
@@ -25,7 +26,7 @@ func InvalidVersions(id urn.ID, stored []canon.Value, revisions, changes []uint6
 		rule, _ := stored[i].Get("rule")
 		_, a := stored[i].Get("a")
 		_, b := stored[i].Get("b")
-		if rule.Text != fmt.Sprint(want) || a && b {
+		if rule.Text != strconv.Itoa(want) || a && b {
 			wrong = append(wrong, fmt.Sprintf("version %d of %s is invalid under version %d of the contract: %s", i+1, id, want, stored[i].Append(nil)))
 		}
 	}

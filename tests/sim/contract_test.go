@@ -50,7 +50,9 @@ func onThreeNodes(t *testing.T, test func(t *testing.T, w *simulation, c *worklo
 			_, err := apikey.Found.Call(ctx, w.hosts[0].current().edge.System(), in)
 			return err
 		}))
-		w.helpers.Go(func() { w.runFault(Fault{Kind: Delay, Hosts: []string{all}, Amount: 2 * time.Millisecond, For: 20 * time.Second}) })
+		w.helpers.Go(func() {
+			w.runFault(Fault{Kind: Delay, Hosts: []string{all}, Amount: 2 * time.Millisecond, For: 20 * time.Second})
+		})
 		test(t, w, c)
 		if len(w.violations) > 0 {
 			t.Error(w.violations)
