@@ -39,8 +39,6 @@ type Config struct {
 	// Keys if empty.
 	Certificates trust.Files
 	Keyring      keyring.Settings
-	// TLSCert and TLSKey are files. The node serves plain HTTP without them.
-	TLSCert, TLSKey string
 	// RootKey and HostKey are the tokens of the first administrator and of the first
 	// host; generated if empty.
 	RootKey, HostKey string
@@ -67,6 +65,8 @@ type Report struct {
 
 // Web configures HTTP; see transport.Config.
 type Web struct {
+	// TLSCert and TLSKey are files. The node serves plain HTTP without them.
+	TLSCert, TLSKey string
 	Origins         middleware.Origins
 	Proxies         middleware.Proxies
 	StrictTransport middleware.StrictTransport

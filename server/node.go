@@ -51,7 +51,6 @@ type Node struct {
 	limits      *limitGossip
 	credentials *credentials
 	store       *store
-	preloader   *preloader
 	keys        *keyring.Store
 	epochs      *epochKeys
 	index       *trailIndex
@@ -100,8 +99,7 @@ func Open(config Config) (_ *Node, err error) {
 	}
 	n.admission = newAdmission(n.backend)
 	n.limits = newLimitGossip(n.backend)
-	n.store = newStore(n.catalog, c, n.metrics)
-	n.preloader = &preloader{backend: n.backend, store: n.store, log: c.Log}
+	n.store = newStore(n.catalog, c, n.metrics, n.backend)
 	if n.credentials, err = openCredentials(c); err != nil {
 		return nil, err
 	}
@@ -126,7 +124,7 @@ func Open(config Config) (_ *Node, err error) {
 		nodeID: c.NodeID, file: filepath.Join(c.Data, backupFile), engine: n.store.engine, keys: n.keys,
 		sign: n.leader.signer.Sign, clock: raft.Now, log: c.Log,
 	})
-	n.health = newHealthChecks(c.NodeID, n.backend, n.epochs, n.preloader)
+	n.health = newHealthChecks(c.NodeID, n.backend, n.epochs, n.store.preloader)
 	if err := n.openGateway(); err != nil {
 		return nil, err
 	}
@@ -175,7 +173,7 @@ func (n *Node) openCluster() (*cluster.Node, error) {
 		Engine: n.store.openEngine, Machine: n.store.openMachine,
 		Proposals: cluster.Proposals{Weigh: gateway.DiskUse(n.catalog), Check: n.backend.checkScanned},
 		Measures:  cluster.Measures{Took: n.metrics.ObserveStep, Tracer: n.tracing.tracer},
-		Exchange:  cluster.Exchange{Tell: n.reports.encoded, Answer: n.preloader.answerPeer(n.series.answerPeer(n.federation.answerPeer))},
+		Exchange:  cluster.Exchange{Tell: n.reports.encoded, Answer: n.store.preloader.answerPeer(n.series.answerPeer(n.federation.answerPeer))},
 		Keyring:   n.keys,
 		Scrub:     []scrub.Part{scrubIndex(n.backend, func() *trailIndex { return n.index })},
 		Door:      n.admission.callbacks(),
@@ -289,7 +287,7 @@ func (n *Node) startBackground() {
 	n.background.Go(func() { n.epochs.member.Run(ctx) })
 	n.background.Go(func() { n.federation.run(ctx, n.fail) })
 	n.background.Go(func() { n.series.recorder.Run(ctx) })
-	n.background.Go(func() { n.preloader.run(ctx) })
+	n.background.Go(func() { n.store.preloader.run(ctx) })
 	if n.config.GossipListen != "" {
 		n.background.Go(func() { n.limits.run(ctx) })
 	}

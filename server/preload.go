@@ -20,7 +20,7 @@ const (
 	preloadPoll = 10 * time.Millisecond
 )
 
-// preloader fills the cache of queries of a starting node with what the other members use. The node is not ready
+// preloader fills the cache of queries of a starting node with the parts that the other members use. The node is not ready
 // meanwhile, so a rolling restart always leaves nodes that answer at once.
 type preloader struct {
 	backend *backend

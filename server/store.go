@@ -25,17 +25,20 @@ const (
 
 // store opens the storage engine and the state machine on behalf of the cluster.
 type store struct {
-	catalog *op.Catalog
-	config  *Config
-	metrics *metrics.Registry
+	catalog   *op.Catalog
+	config    *Config
+	metrics   *metrics.Registry
+	preloader *preloader
 
 	disk   *badgerdb.DB
 	search *search.Cache
 	engine *rowcache.Engine // over disk
 }
 
-func newStore(catalog *op.Catalog, c *Config, m *metrics.Registry) *store {
-	return &store{catalog: catalog, config: c, metrics: m}
+func newStore(catalog *op.Catalog, c *Config, m *metrics.Registry, b *backend) *store {
+	s := &store{catalog: catalog, config: c, metrics: m}
+	s.preloader = &preloader{backend: b, store: s, log: c.Log}
+	return s
 }
 
 func (s *store) openEngine(dir string) (engine storage.Engine, err error) {

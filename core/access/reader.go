@@ -12,7 +12,7 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
-// reader has what the lists of one principal share.
+// reader has the state that lists and queries of one principal share.
 type reader struct {
 	view  state.View
 	query op.ObjectQuery

@@ -192,10 +192,10 @@ func (s *selection) Reads(h *objects.Header) bool {
 		return false
 	}
 	r := s.request(op.Object(h.ID))
-	r.Target.Type = h.Type
-	if s.scope == "" || s.judge.principal.IsConnector() || h.OwnerID == s.importer {
-		return s.judge.decide(&r, s.judge.reasons(r)).Allowed
+	if s.scope == "" || s.judge == nil || s.judge.principal.IsConnector() || h.OwnerID == s.importer {
+		return Authorizer{}.Decide(s.view, r).Allowed
 	}
+	r.Target.Type = h.Type
 	share, ok := tenancy.Projected(s.view, s.scope, h.ID)
 	return ok && s.reached != nil && s.judge.decide(&r, applyCut(s.reached.addReasons(nil, h, share, false), s.orgCut(h.OrgID), false)).Allowed
 }

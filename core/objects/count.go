@@ -1,6 +1,7 @@
 package objects
 
 import (
+	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects/search"
 	"github.com/weir-store/weir/core/op"
 )
@@ -19,9 +20,10 @@ type CountInput struct {
 
 // Counted is the result of a count, which may be incomplete.
 type Counted struct {
-	Count    uint64  `json:"count" doc:"number of objects"`
-	Complete bool    `json:"complete" doc:"false if the count stopped early, so that there may be more"`
-	Groups   []Group `json:"groups,omitzero" doc:"with group_by: the most frequent values, in descending order"`
+	Count    uint64 `json:"count" doc:"number of objects"`
+	Complete bool   `json:"complete" doc:"false if the count stopped early, so that there may be more"`
+	// Groups is a pointer, so that programs can compare two results.
+	Groups *[]Group `json:"groups,omitempty" doc:"with group_by: the most frequent values, in descending order"`
 }
 
 // Group is a value and the number of objects that have it.
@@ -36,6 +38,7 @@ var Count = op.NewQuery(Ops, op.Spec[CountInput, Counted]{
 	Summary: "Count the objects that you can see, also by their data.",
 	Doc:     "Without filter, search, scope_id and group_by, the count stops after about 10,000 objects.",
 	Schema:  2,
+	Faults:  []fault.Code{fault.ValidationFailed},
 	Route:   "GET /v1/objects/count",
 	Access:  op.Anyone("list"),
 	Example: CountInput{Type: "note"},
@@ -74,9 +77,9 @@ func countByData(v *op.View, in *ListInput, groupBy string) (Counted, error) {
 	found, err := q.run(search.Options{Count: true})
 	out := Counted{Count: found.Count, Complete: !found.Incomplete}
 	if groupBy != "" {
-		out.Groups = make([]Group, len(found.Groups))
+		out.Groups = new(make([]Group, len(found.Groups)))
 		for i, g := range found.Groups {
-			out.Groups[i] = Group{g.Value.JSON().Append(nil), g.Count}
+			(*out.Groups)[i] = Group{g.Value.JSON().Append(nil), g.Count}
 		}
 	}
 	return out, err

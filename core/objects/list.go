@@ -73,9 +73,9 @@ func Ordered(g op.ObjectQuery, order string) op.ObjectQuery {
 // size, not on the number of objects.
 var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Object]]{
 	Name:    "list",
-	Summary: "List the objects that you can see, and filter, sort or search them by their data.",
+	Summary: "List, filter, sort and search the objects that you can see.",
 	Schema:  4,
-	Faults:  []fault.Code{fault.LimitExceeded},
+	Faults:  []fault.Code{fault.ValidationFailed, fault.LimitExceeded},
 	Route:   "GET /v1/objects",
 	Access:  op.Anyone("list"),
 	Example: ListInput{Type: "note", Order: "-created_at"},

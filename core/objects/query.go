@@ -1,9 +1,9 @@
 package objects
 
 import (
-	"iter"
 	"bytes"
 	"encoding/base64"
+	"iter"
 	"slices"
 
 	"github.com/weir-store/weir/core/fault"

@@ -13,7 +13,7 @@ import (
 	"github.com/weir-store/weir/storage/key"
 )
 
-// Source is a range of an index with the objects of one type that one grant makes readable: those of an owner, or those shared into a scope.
+// Source is a range of an index with the objects of one type that one grant makes readable: an ownership, or the shares into a scope.
 type Source struct {
 	// Prefix is followed by the ID of an object in each key.
 	Prefix key.Key `json:"prefix"`

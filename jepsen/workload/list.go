@@ -132,12 +132,15 @@ func (c *catalog) remove(ctx context.Context, r *rand.Rand, runner op.Runner, l 
 // count returns each value as often as it is counted. The calls of listSchedule add fewer values than a count has groups.
 func (c *catalog) count(ctx context.Context, r *rand.Rand, runner op.Runner) (values []string, err error) {
 	counted, err := objects.Count.Call(ctx, runner, objects.CountInput{Type: c.kind, GroupBy: "data.value", Where: listed[r.IntN(len(listed))]})
-	for _, g := range counted.Groups {
+	if err != nil {
+		return nil, err
+	}
+	for _, g := range *counted.Groups {
 		for range g.Count {
 			values = append(values, strings.Trim(string(g.Value), `"`))
 		}
 	}
-	return values, err
+	return values, nil
 }
 
 // list fetches all pages, each from a random node.

@@ -42,7 +42,7 @@ type Cache struct {
 	// applying is held from before a batch is published until its changes are queued.
 	applying sync.Mutex
 
-	mu sync.Mutex // guards what follows, and the fields of shards that say so
+	mu sync.Mutex // guards the following fields, and some fields of each shard
 	// revision is the last one whose changes were queued; queued is the number of changes in all queues.
 	revision uint64
 	queued   int64

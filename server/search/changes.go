@@ -123,7 +123,7 @@ func (h *holders) enroll(s *shard) uint32 {
 	return h.last
 }
 
-// find returns the position of a shard among those of an object, or else the first free one.
+// find returns the position of a shard among the shards of an object, or else the first free one.
 func (h *holders) find(at holder, number uint32) holder {
 	for n := h.numbers[at]; n != 0 && n != number; n = h.numbers[at] {
 		at.position++

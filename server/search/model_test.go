@@ -187,13 +187,15 @@ func (h *history) compare() {
 	delete(q.in, "order")
 	q.in["group_by"], call.Op, call.Count = q.groupsOf, objects.Count.Name, false
 	var counted objects.Counted
-	err = h.try(h.t.Context(), as, call, q.in, &counted)
+	if err := h.try(h.t.Context(), as, call, q.in, &counted); err != nil {
+		h.t.Fatal(err)
+	}
 	groups := map[string]uint64{}
-	for _, g := range counted.Groups {
+	for _, g := range *counted.Groups {
 		groups[string(g.Value)] = g.Count
 	}
-	if err != nil || !counted.Complete || counted.Count != uint64(len(want)) || !maps.Equal(groups, q.groups(want)) {
-		h.t.Fatalf("%s, %+v, %.300v: counted %d in %.20v, %v; want %d in %.20v", as, call, q.in, counted.Count, groups, err, len(want), q.groups(want))
+	if !counted.Complete || counted.Count != uint64(len(want)) || !maps.Equal(groups, q.groups(want)) {
+		h.t.Fatalf("%s, %+v, %.300v: counted %d in %.20v; want %d in %.20v", as, call, q.in, counted.Count, groups, len(want), q.groups(want))
 	}
 }
 

@@ -81,7 +81,7 @@ func TestTickets(t *testing.T) {
 		t.Fatal(err)
 	}
 	counted, err := objects.Count.Call(t.Context(), s.Root, objects.CountInput{Type: "bench-ticket", GroupBy: "data.project"})
-	if err != nil || counted.Count != 501 || len(counted.Groups) != 4 {
+	if err != nil || counted.Count != 501 || len(*counted.Groups) != 4 {
 		t.Errorf("%+v, %v", counted, err)
 	}
 }

@@ -64,13 +64,13 @@ func configure(s *setting.Server, logs io.Writer) (server.Config, error) {
 	c := server.Config{
 		NodeID: s.NodeID, Data: s.Data, Listen: s.Listen, ClusterListen: s.ClusterListen, GossipListen: s.GossipListen,
 		Advertise: s.Advertise, Join: s.Join, BootstrapExpect: s.BootstrapExpect, KeyFile: s.ClusterKeyFile,
-		TLSCert: s.TLSCert, TLSKey: s.TLSKey, RootKey: s.RootKey, HostKey: s.HostKey, LogLevel: new(slog.LevelVar),
+		RootKey: s.RootKey, HostKey: s.HostKey, LogLevel: new(slog.LevelVar),
 		SearchMemory: cmp.Or(s.SearchMemory, gctuner.MemoryLimit()/4),
 		Report:       server.Report{OpsListen: s.OpsListen, ProfileListen: s.ProfileListen, TraceEndpoint: s.TraceEndpoint},
 		Web: server.Web{
 			Origins: middleware.Origins{Allowed: s.Origins, Credentials: s.Credentials}, Proxies: s.Proxies, StrictTransport: middleware.StrictTransport{HostOnly: !s.HSTSSubdomains},
 			RequestTimeout: s.RequestTimeout, BodyTimeout: s.BodyTimeout, ClientTimeout: s.ClientTimeout, IdleTimeout: s.IdleTimeout, OutboundAllow: s.OutboundAllow,
-			FederationListen: s.FederationListen, FederationAdvertise: s.FederationAdvertise, Console: s.Console,
+			FederationListen: s.FederationListen, FederationAdvertise: s.FederationAdvertise, Console: s.Console, TLSCert: s.TLSCert, TLSKey: s.TLSKey,
 		},
 		Tuning: cluster.Tuning{
 			LogStore: s.LogStore, LogBytes: s.LogBytes, TrailingLogs: uint64(s.LogEntries),

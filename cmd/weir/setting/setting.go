@@ -28,8 +28,6 @@ type Server struct {
 	ClusterTLSKey   string
 	ClusterTLSCA    string
 	TLSCert, TLSKey string
-	// SearchMemory is 0 for a quarter of the memory limit.
-	SearchMemory int64
 	Keyring
 	Tokens
 	Report
@@ -90,6 +88,8 @@ type Web struct {
 
 // Limits configures the use of disk, clock and memory.
 type Limits struct {
+	// SearchMemory is 0 for a quarter of the memory limit.
+	SearchMemory int64
 	// LogStore is the format of the Raft log; LogBytes and LogEntries limit its size.
 	LogStore             raftlog.Kind
 	LogBytes, LogEntries int64

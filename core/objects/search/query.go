@@ -37,7 +37,7 @@ func (q *Query) use(p Path) int {
 	return i
 }
 
-// Between adds the condition that a property is above one value and below another one. A nil value is no limit.
+// Between adds the condition that a property is above one value and below another one. A nil value sets no limit.
 func (q *Query) Between(property string, above, below Value) {
 	if above != nil {
 		q.filter.operands = append(q.filter.operands, condition{op: greater, path: q.use(Path{property}), values: []Value{above}})

@@ -15,7 +15,7 @@ type Run struct {
 	row   cells
 	words splitter
 	key   []byte
-	// found has the keys of the best matches. unread has those of objects that may match.
+	// found has the keys of the best matches. unread has the keys of objects that may match.
 	found, unread best
 	tally         tally
 	// visited has the objects that Read was called for, and reads counts those that it returned.
@@ -110,7 +110,7 @@ func (r *Run) search(s *segment) {
 
 func zeros[T any](s []T, n int) []T { return append(s[:0], make([]T, n)...) }
 
-// scan adds a range of rows. With a search, they are those of the current segment.
+// scan adds a range of rows. With a search, they are the rows of the current segment.
 func (r *Run) scan(t *Table, first, end int, admit func(row int) Admission) {
 	// Values tend to grow with the IDs, and most rows are rejected cheaply if the best come first.
 	backwards := r.Descending || len(r.order) > 0 && r.order[0].descending

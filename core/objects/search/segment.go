@@ -79,7 +79,7 @@ func appendMoved(b, postings []byte, to func(row int) int) []byte {
 	return b
 }
 
-// merge returns a segment with the rows of a, followed by those of b.
+// merge returns a segment with the rows of a, followed by the rows of b.
 func merge(a, b *segment) *segment {
 	both := segment{rows: a.rows + b.rows, entries: make([]byte, 0, len(a.entries)+len(b.entries))}
 	var postings []byte

@@ -17,7 +17,7 @@ import (
 	"github.com/weir-store/weir/core/canon"
 )
 
-// Value is what an object has at a path, encoded so that equal values have equal bytes, and the order of the bytes is the
+// Value is the value of an object at a path, encoded so that equal values have equal bytes, and the order of the bytes is the
 // order of the values. Null is empty.
 type Value []byte
 

@@ -130,7 +130,7 @@ func classOf(r rune) class {
 // word returns the letters of a token.
 func (s *splitter) word(i int) []byte { return s.letters[s.tokens[i].from:s.tokens[i].to] }
 
-// pair returns the letters of a joined token after those of the previous one.
+// pair returns the letters of the previous token and of a joined one.
 func (s *splitter) pair(i int) []byte { return s.letters[s.tokens[i-1].from:s.tokens[i].to] }
 
 // words returns the words and pairs of the text that was split last.
