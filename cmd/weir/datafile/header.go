@@ -121,8 +121,9 @@ func (f *File) findHeader() (byte, row, error) {
 
 // withoutTitle skips rows with one value above a header, if a blank row or separators set them apart from a table of one column.
 func withoutTitle(rows []row) []row {
-	at := slices.IndexFunc(rows, func(x row) bool { return x.values > 1 })
-	if at <= 0 || !rows[at].couldBeHeader() || !continues(rows[at], rows[at+1:]) {
+	several := func(x row) bool { return x.values > 1 }
+	at := slices.IndexFunc(rows, several)
+	if at <= 0 || !rows[at].couldBeHeader() || !continues(rows[at], rows[at+1:]) || !slices.ContainsFunc(rows[at+1:], several) {
 		return rows
 	}
 	if padded := len(rows[0].cells) >= rows[at].width; rows[at].gap || padded && at == 1 || strings.HasPrefix(rows[at-1].cells[0], "#") {
@@ -134,12 +135,26 @@ func withoutTitle(rows []row) []row {
 // mayBeTitle reports whether the second row would be as good a header as the first.
 func mayBeTitle(rows []row) bool {
 	return len(rows) > 2 && rows[1].couldBeHeader() &&
-		(rows[1].gap && !rows[2].gap || !rows[0].couldBeHeader() || strings.HasSuffix(rows[0].cells[0], ":"))
+		(rows[0].values == 1 || rows[1].gap && !rows[2].gap || !rows[0].couldBeHeader() || strings.HasSuffix(rows[0].cells[0], ":"))
 }
 
 // couldBeHeader reports whether no cell of a row looks like data.
 func (x row) couldBeHeader() bool {
 	return !slices.ContainsFunc(x.cells, func(cell string) bool { return shape(cell) != "" })
+}
+
+// word matches a name, and absent the words that stand for a missing value.
+var word, absent = regexp.MustCompile(`^\pL`), regexp.MustCompile(`(?i)^(n/?a|nan|null|nil|none|unknown|tbd|true|false)$`)
+
+// names reports whether a row could be the header of rows, and has a word above a column of numbers, dates or addresses.
+func (x row) names(rows []row) bool {
+	for i, cell := range x.cells {
+		shaped := count(rows, func(y row) bool { return i < len(y.cells) && shape(y.cells[i]) != "" })
+		if cell = trimmed(cell); shaped == len(rows) && word.MatchString(cell) && !absent.MatchString(cell) {
+			return x.couldBeHeader()
+		}
+	}
+	return false
 }
 
 // continues reports whether at least half of the rows have as many cells as a header has names.
@@ -176,7 +191,9 @@ func checkHeader(header row, rows []row) error {
 	switch n := count(rows, wider); {
 	case n > 1 && n > len(rows)/2:
 	case at >= 0 && rows[at].couldBeHeader() && continues(rows[at], rows[at+1:]) && (at == 0 || rows[at].gap || header.values == 1):
-	case rows[0].gap && rows[0].couldBeHeader() && len(rows) > 1 && !rows[1].gap && count(rows[1:], row.couldBeHeader) == 0:
+	case at == 0 && n > 1 && header.values == 1 && rows[0].couldBeHeader():
+	case rows[0].gap && rows[0].couldBeHeader() && len(rows) > 1 && !rows[1].gap && count(rows[1:], row.couldBeHeader) == 0,
+		len(rows) > 2 && rows[0].values >= header.values && rows[0].names(rows[1:]):
 		at = 0
 	default:
 		for i, name := range header.cells[:min(len(header.cells), len(rows[0].cells))] {
@@ -203,6 +220,10 @@ func checkFormat(rows []row, header row) error {
 	}
 	if len(header.cells) == 1 && otherForm.MatchString(header.cells[0]) {
 		return fmt.Errorf("line %d: has no comma, semicolon or tab; save the file as CSV or JSON, or use --separator, or --header-line %[1]d for one column", header.line)
+	}
+	whole := func(x row) bool { return x.quoted && x.width == 1 && strings.ContainsAny(x.cells[0], ",;\t") }
+	if len(rows) > 1 && count(rows, whole) == len(rows) {
+		return fmt.Errorf("line %d: each row is one quoted cell with separators in it; split it into columns and save it again, or use --header-line %[1]d for one column", header.line)
 	}
 	return nil
 }

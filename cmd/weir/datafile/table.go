@@ -89,6 +89,9 @@ func (f *File) scanTable() (err error) {
 	if f.text.guess != nil {
 		f.notef("read as Windows-1252: line %d has %q; if that is wrong, use --encoding", f.text.guess.line, guessed.text)
 	}
+	if f.Count == 0 {
+		f.notef("line %d is read as the header, and no rows follow", t.header.line)
+	}
 	if repeated != 0 {
 		f.notef("skipped the repetitions of the header, from line %d on", repeated)
 	}
