@@ -10,9 +10,11 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/names"
 	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/sleep"
@@ -43,16 +45,25 @@ func limitGarbage(*cobra.Command, []string) {
 	}
 }
 
-// connect returns a runner for a long series of calls, and replaces the name of a scope by its ID.
-func connect(ctx context.Context, target *remote.Target, scope *urn.ID) (op.Runner, error) {
+// connect returns a runner for a long series of calls, with their organization, and replaces the name of a scope by its ID.
+func connect(ctx context.Context, target *remote.Target, scope *urn.ID) (op.Runner, urn.ID, error) {
 	runner, endpoint, err := target.Connect(false)
 	if err != nil {
-		return nil, err
+		return nil, "", err
 	}
 	if *scope != "" {
 		*scope, err = target.ID(ctx, endpoint, names.Reference{Place: "--scope-id", Text: string(*scope), Prefixes: []string{urn.PrefixScope, urn.PrefixOrg}})
 	}
-	return throttled{target.Renewing(target.Patient(runner), endpoint)}, err
+	return throttled{target.Renewing(target.Patient(runner), endpoint)}, endpoint.Org, err
+}
+
+// caller returns the principal of the calls; nothing if it may not read itself.
+func caller(ctx context.Context, runner op.Runner) (urn.ID, error) {
+	me, err := identity.Me.Call(ctx, runner, identity.MeInput{})
+	if err != nil && !fault.Is(err, fault.InsufficientScope) && !fault.Is(err, fault.PermissionDenied) {
+		return "", &failure.CallError{Err: err}
+	}
+	return me.ID, nil
 }
 
 // throttled waits for a rate limit as long as it takes. The client retries other failures, such as a change of the leader, until the timeout.

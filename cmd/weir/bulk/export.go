@@ -8,8 +8,11 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"os"
+	"os/signal"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -20,8 +23,6 @@ import (
 	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/cmd/weir/verbs"
 	"github.com/weir-store/weir/core/canon"
-	"github.com/weir-store/weir/core/fault"
-	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/objects/portable"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -97,22 +98,30 @@ func (e *export) run(c *cobra.Command, path string, fields []string, target *rem
 		}
 		e.input.Versions = e.fields.needsFirst()
 	}
-	if e.runner, err = connect(c.Context(), target, &e.input.ScopeID); err != nil {
+	if e.runner, _, err = connect(c.Context(), target, &e.input.ScopeID); err != nil {
 		return err
 	}
 	if path == "-" {
 		return e.write(c.Context(), c.OutOrStdout(), "")
 	}
-	dir := ""
+	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
+		return &failure.UsageError{Key: path, Problem: "is not a regular file", Fix: "use another name"}
+	}
+	ctx, dir := c.Context(), ""
+	if !signal.Ignored(syscall.SIGHUP) { // a closed terminal must not leave the temporary file
+		var stop func()
+		ctx, stop = signal.NotifyContext(ctx, syscall.SIGHUP)
+		defer stop()
+	}
 	if table {
 		dir = filepath.Dir(path)
 	}
 	err = atomicfile.WriteFrom(path, 0o600, func(w io.Writer) error {
 		if !zipped {
-			return e.write(c.Context(), w, dir)
+			return e.write(ctx, w, dir)
 		}
 		z := gzip.NewWriter(w)
-		if err := e.write(c.Context(), z, dir); err != nil {
+		if err := e.write(ctx, z, dir); err != nil {
 			return err
 		}
 		return z.Close()
@@ -202,12 +211,12 @@ func (e *export) writer(ctx context.Context, out io.Writer, tableDir string) (ve
 		}
 		return dataWriter{datafile.NewTableWriter(out, spool, e.raw), spool}, nil
 	}
-	me, err := identity.Me.Call(ctx, e.runner, identity.MeInput{})
-	if err != nil && !fault.Is(err, fault.InsufficientScope) { // a key may be limited to objects
-		return nil, &failure.CallError{Err: err}
+	me, err := caller(ctx, e.runner)
+	if err != nil {
+		return nil, err
 	}
 	now := state.Time(time.Now().UnixMicro())
-	return datafile.NewPackageWriter(out, datafile.Manifest{Revision: e.totals.Revision, ExportedAt: now.String(), ExportedBy: string(me.ID)})
+	return datafile.NewPackageWriter(out, datafile.Manifest{Revision: e.totals.Revision, ExportedAt: now.String(), ExportedBy: string(me)})
 }
 
 // copy writes and counts the versions of all pages.

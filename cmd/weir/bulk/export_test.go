@@ -85,10 +85,12 @@ func TestPackageOfOneRevision(t *testing.T) {
 
 	args := []string{"import", w.path("a.jsonl"), "--parallel", "1"}
 	contains(t, empty.bob.weir(0, append(args, "--dry-run", "--type", "note")...), "1 to create\n")
+	contains(t, empty.bob.weir(2, append(args, "--type", "notes")...), "is not a type in the package")
 	contains(t, empty.bob.weir(2, append(args, "--key", "n")...), "cannot merge")
 	out := empty.bob.weir(0, append(args, "--report", w.path("report.jsonl"))...)
 	contains(t, out, "4 created, 520 updated, 1 deleted")
 	contains(t, empty.bob.weir(0, append(args, "--resume", importID.FindString(out))...), "4 created, 520 updated, 1 deleted")
+	contains(t, empty.ann.weir(2, append(args, "--resume", importID.FindString(out))...), "the principal")
 	equal(t, empty.bob.history(), want)
 	imported := empty.bob.export(portable.ExportInput{})[0]
 	contains(t, imported.Reason, "version 1 by ann at 2026-")
@@ -241,4 +243,8 @@ func TestFailedExportKeepsTheOldFile(t *testing.T) {
 	if files, _ := os.ReadDir(w.dir); len(files) != 2 { // with the token
 		t.Errorf("the folder has %v", files)
 	}
+	if err := os.Mkdir(w.path("b.csv"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	contains(t, w.ann.weir(2, "export", w.path("b.csv")), "is not a regular file")
 }

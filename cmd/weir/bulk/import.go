@@ -20,6 +20,7 @@ import (
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects/portable"
+	"github.com/weir-store/weir/core/urn"
 )
 
 // importOptions are the flags of weir import.
@@ -88,7 +89,7 @@ func (o *importOptions) run(c *cobra.Command, path string, target *remote.Target
 	if err := o.check(file); err != nil {
 		return err
 	}
-	runner, err := connect(c.Context(), target, &o.input.ScopeID)
+	runner, org, err := connect(c.Context(), target, &o.input.ScopeID)
 	if err != nil {
 		return err
 	}
@@ -99,7 +100,11 @@ func (o *importOptions) run(c *cobra.Command, path string, target *remote.Target
 	for _, note := range file.Notes() {
 		r.note(note)
 	}
-	s := &sender{runner: runner, options: o, digest: o.digest(file)}
+	me, err := caller(c.Context(), runner)
+	if err != nil {
+		return err
+	}
+	s := &sender{runner: runner, options: o, digest: o.digest(file, me, org)}
 	if err := s.identify(time.Now()); err != nil {
 		return err
 	}
@@ -119,6 +124,9 @@ func (o *importOptions) run(c *cobra.Command, path string, target *remote.Target
 			c.PrintErrf("stopped after %d of %d rows; to continue, repeat the command with --resume %s\n", r.done, file.Count, s.id)
 		}
 		return &failure.CallError{RequestID: s.id, Flags: flagNames, Err: err}
+	}
+	if r.done == 0 && file.Count > 0 {
+		return &failure.UsageError{Key: "--type", Problem: "is not a type in the package", Fix: "correct it, or omit it to import all types"}
 	}
 	if err := target.Report(c, r.summary, r.text()); err != nil || r.Failed == 0 {
 		return err
@@ -142,11 +150,11 @@ func (o *importOptions) check(file *datafile.File) error {
 	return nil
 }
 
-// digest covers everything that determines the batches.
-func (o *importOptions) digest(file *datafile.File) [32]byte {
+// digest covers everything that determines the batches, and the principal, since the store keeps the idempotency keys of each one apart.
+func (o *importOptions) digest(file *datafile.File, principal, org urn.ID) [32]byte {
 	read := o.read
 	read.NoVerify = false
-	text := fmt.Appendf(nil, "%x %#v %q %q %q %q", file.Digest, read, o.objectType, o.input.Key, o.input.ScopeID, o.input.Level)
+	text := fmt.Appendf(nil, "%x %#v %q %q %q %q %q %q", file.Digest, read, principal, org, o.objectType, o.input.Key, o.input.ScopeID, o.input.Level)
 	for _, c := range file.Columns {
 		text = fmt.Appendf(text, " %q %s", c.Path, c.Kind)
 	}
@@ -178,7 +186,7 @@ func (s *sender) identify(now time.Time) error {
 		return errExpired
 	}
 	if !bytes.Equal(digest, s.digest[:4]) {
-		return &failure.UsageError{Key: "--resume", Problem: "the file, the options or the kinds of the columns have changed", Fix: "repeat the command as it was"}
+		return &failure.UsageError{Key: "--resume", Problem: "the file, the options, the principal or the kinds of the columns have changed", Fix: "repeat the command as it was"}
 	}
 	return nil
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/weir-store/weir/core/objects/portable"
 	"github.com/weir-store/weir/core/objects/unique"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/tests/size"
 	builder "github.com/weir-store/weir/worker/unique"
 )
@@ -103,6 +104,7 @@ func TestResume(t *testing.T) {
 	equal(t, len(slices.Compact(data)), rows)
 
 	contains(t, w.ann.weir(2, append(args, "--resume", id, "--column", "n=m")...), "have changed")
+	contains(t, w.ann.weir(2, append(args, "--resume", id, "--org", string(sample.Org))...), "have changed")
 	contains(t, w.ann.weir(2, append(args, "--resume", "import-60000000"+id[15:])...), "more than 24 hours")
 	contains(t, w.ann.weir(2, append(args, "--resume", id[:30])...), "is not the ID")
 	w.write("a.csv", numbered(rows+1))
