@@ -33,6 +33,15 @@ type Changed struct {
 	Draft bool
 	// Warning is returned to the caller.
 	Warning string
+	subject op.Subject
+}
+
+// Subject returns the digest of Content, which all checks share.
+func (c *Changed) Subject() op.Subject {
+	if c.subject == (op.Subject{}) {
+		c.subject = op.SubjectOf(c.Content)
+	}
+	return c.subject
 }
 
 // Warn adds a sentence to the warning.

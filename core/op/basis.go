@@ -14,6 +14,15 @@ import (
 // or a keyed digest. The receiving node computes them in a Rehearsal, and the log entry carries them, ordered by question.
 type Basis []Answer
 
+const (
+	// MaxBasis bounds an encoded basis, in bytes. A command has this room in addition to that for its inputs.
+	MaxBasis = 1 << 20
+	// maxAnswers bounds the work of a rehearsal. One operation has at most 500 objects with 11 questions each.
+	maxAnswers = 6000
+	// maxValues bounds the bytes of all values. The rest of MaxBasis is for questions and framing.
+	maxValues = MaxBasis - 48*maxAnswers
+)
+
 // Answer is one result in a Basis.
 type Answer struct {
 	Question Question `cbor:"1,keyasint"`
@@ -25,11 +34,16 @@ type Answer struct {
 // Question is the digest of everything that an answer depends on.
 type Question [32]byte
 
-// QuestionAbout returns the question about stored content. The first part names the layer that asks. The others name the
+// Subject is the digest of the stored content that questions are about.
+type Subject [32]byte
+
+// SubjectOf hashes content, once for all questions about it.
+func SubjectOf(content []byte) Subject { return sha256.Sum256(content) }
+
+// Question returns a question about the content. The first part names the layer that asks. The others name the
 // remaining inputs of the answer, which must not include the time or an ID that the command creates.
-func QuestionAbout(content []byte, parts ...string) Question {
-	sum := sha256.Sum256(content)
-	b := append(make([]byte, 0, 256), sum[:]...)
+func (s Subject) Question(parts ...string) Question {
+	b := append(make([]byte, 0, 256), s[:]...)
 	for _, part := range parts {
 		b = append(binary.AppendUvarint(b, uint64(len(part))), part...)
 	}
@@ -50,7 +64,8 @@ type Rehearsal struct {
 	// Budget limits the work for all answers together. The layer that evaluates schemas sets it.
 	Budget any
 	// Size is the number of bytes in the values of all answers.
-	Size int
+	Size    int
+	answers int
 	// Err is the first error that prevented an answer.
 	Err error
 	// Refusal is the last fault that Ask returned for a Refusal.
@@ -105,6 +120,9 @@ func (r *Rehearsal) answer(q Question, compute func(r *Rehearsal) ([]byte, error
 		}
 	}
 	r.Size += len(a.Value)
+	if r.answers++; r.answers > maxAnswers || r.Size > maxValues {
+		r.Err = fault.New(fault.PayloadTooLarge, "the call has too many objects to check, or too many errors; split it")
+	}
 	return a, r.Err == nil
 }
 

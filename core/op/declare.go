@@ -146,7 +146,7 @@ type Spec[In, Out any] struct {
 	Inbound func(v *View, in In) (owner urn.ID, message JSON)
 	// Signed marks a command whose sender signs the HTTP request. Its input embeds SignedRequest.
 	Signed bool
-	// Alone excludes a command from batches, where one call could test many secrets.
+	// Alone excludes a command from batches, for example if one call could otherwise test many secrets.
 	Alone bool
 	// Entry marks login commands, which are accepted during maintenance: administrators must be
 	// able to log in to end it.

@@ -7,6 +7,11 @@ type ItemError struct {
 	Code   string        `json:"code" doc:"the error code that a call with only this item would return"`
 	Detail string        `json:"detail" doc:"the problem and its fix"`
 	Errors []ItemProblem `json:"errors,omitempty" doc:"the members of the item that caused it"`
+
+	ContractID      string   `json:"contract_id,omitempty" doc:"the contract that refused the item"`
+	ContractVersion uint64   `json:"contract_version,omitempty" doc:"the version of that contract"`
+	Constraint      string   `json:"constraint,omitempty" doc:"the unique constraint that refused the item"`
+	Paths           []string `json:"paths,omitempty" doc:"the paths of that constraint"`
 }
 
 // ItemProblem is the problem with one member of an item.
@@ -21,6 +26,18 @@ func ItemErrorOf(f *fault.Fault) ItemError {
 	e := ItemError{Code: string(f.Code), Detail: f.Detail}
 	for _, item := range f.Items {
 		e.Errors = append(e.Errors, ItemProblem{Pointer: item.Pointer, Code: item.Code, Detail: item.Detail})
+	}
+	for _, m := range f.Members {
+		switch m.Name {
+		case "contract_id":
+			e.ContractID, _ = m.Value.(string)
+		case "contract_version":
+			e.ContractVersion, _ = m.Value.(uint64)
+		case "constraint":
+			e.Constraint, _ = m.Value.(string)
+		case "paths":
+			e.Paths, _ = m.Value.([]string)
+		}
 	}
 	return e
 }

@@ -177,6 +177,80 @@ zoe object.transfer {"id":"$offered","owner_id":"alice"}`)
 	p.hasData("zoe", urn.ID(p.names["shared"]), `{"email":"shared"}`)
 	p.imports("alice", rows(`"scope_id":"$trap",`, taken[0]), "updated")
 
-	p.imports("alice", `{"items":[{"type":"customer","data":{"email":"ann"}}]}`, "already-exists/data/email")
+	failed := p.imports("alice", `{"items":[{"type":"customer","data":{"email":"ann"}},{"type":"invoice","data":{"total":-1}}]}`,
+		"already-exists/data/email validation-failed/data/total")
+	if e := failed[0].Error; e.Constraint != "email" || fmt.Sprint(e.Paths) != "[data.email]" {
+		t.Errorf("got %+v, want the constraint", e)
+	}
+	if e := failed[1].Error; e.ContractID != p.names["ctr"] || e.ContractVersion != 1 {
+		t.Errorf("got %+v, want the contract", e)
+	}
 	p.failsWith(fault.ValidationFailed, `alice object.import {"key":"phone","items":[{"type":"customer","data":{}}]}`)
+}
+
+// numberedItems returns the member items with 500 items, whose numbers begin at first.
+func numberedItems(format string, first int) string {
+	items := make([]string, 500)
+	for i := range items {
+		items[i] = fmt.Sprintf(format, first+i)
+	}
+	return `"items":[` + strings.Join(items, ",") + `]`
+}
+
+func TestImportIsNotPartOfBatches(t *testing.T) {
+	p := underContract(t, "")
+	if _, err := p.batchOf("alice", `object.import {"dry_run":true,"items":[{"type":"note","data":{}}]}`); !fault.Is(err, fault.ValidationFailed) {
+		t.Errorf("got %v, want a refusal", err)
+	}
+}
+
+func TestImportRecordsOneDenial(t *testing.T) {
+	p := underContract(t, "")
+	const item = `{"type":"note","id":"$note","data":{}}`
+	for _, dry := range []string{"true", "false"} {
+		input := p.expand(`{"dry_run":` + dry + `,"items":[` + item + `,` + item + `,` + item + `]}`)
+		if _, err := p.runner("zoe").Run(t.Context(), &op.Call{Op: "object.import", Input: op.JSON(input), RequestID: "dry-" + dry}); err != nil {
+			t.Fatal(err)
+		}
+		trail := string(p.must(step{as: "root", op: "audit.admin_entries", input: `{"request_id":"dry-` + dry + `"}`}))
+		if strings.Count(trail, `"access_check"`) != 1 || !strings.Contains(trail, `"denied_items":3`) {
+			t.Errorf("dry_run %s: %s", dry, trail)
+		}
+	}
+	p.Verify()
+}
+
+func TestBasisHasRoomBesideTheInput(t *testing.T) {
+	p := underContract(t, "")
+	wrong := numberedItems(`{"type":"invoice","data":{"total":"%d","text":"`+strings.Repeat("x ", 1000)+`"}}`, 0)
+	p.imports("alice", "{"+wrong+"}", strings.Repeat("validation-failed/data/total ", 500))
+	if size := len(p.Entries[p.Length()-1]); size <= 1<<20 {
+		t.Errorf("the entry has only %d bytes", size)
+	}
+
+	// A command without a basis has at most 1 MiB, which this input alone fills.
+	item := func(n int) string { return `{"data":{"a":"` + strings.Repeat(" ", n) + `"},"type":"note"}` }
+	input := `{"items":[` + strings.Repeat(item(250_000)+",", 4)
+	input += item(1<<20-len(input)-len(item(0))-2) + "]}"
+	if _, err := p.run(step{as: "alice", op: "object.create_many", input: input}, ""); !fault.Is(err, fault.PayloadTooLarge) {
+		t.Errorf("got %v, want a refusal", err)
+	}
+}
+
+func TestRehearsalIsBounded(t *testing.T) {
+	p := underContract(t, "")
+	for _, name := range []string{"a", "b", "c", "d"} {
+		p.script(`root unique.create {"type":"invoice","name":"` + name + `","paths":["data.` + name + `"],"per":"cluster"}`)
+	}
+	var lines []string
+	for i := range 3 {
+		lines = append(lines, "object.create_many {"+numberedItems(`{"type":"invoice","data":{"total":%d}}`, 500*i)+"}")
+	}
+	entries := p.Length()
+	if _, err := p.batchOf("alice", lines...); !fault.Is(err, fault.PayloadTooLarge) || p.Length() != entries {
+		t.Errorf("got %v and %d entries, want a refusal before the log", err, p.Length()-entries)
+	}
+	if _, err := p.batchOf("alice", lines[0]); err != nil {
+		t.Error(err)
+	}
 }

@@ -21,6 +21,13 @@ func (p *proposer) propose(ctx context.Context, c *entry.Command) (out *entry.Ou
 	if err != nil {
 		return nil, nil, fmt.Errorf("gateway: encode a command: %w", err)
 	}
+	limit := maxCommand
+	if len(c.Basis) > 0 {
+		limit += op.MaxBasis
+	}
+	if len(encoded) > limit {
+		return nil, nil, fault.New(fault.PayloadTooLarge, "the command is longer than %d bytes", limit)
+	}
 	reply, err := p.log.Propose(ctx, encoded)
 	if err != nil {
 		return nil, nil, err

@@ -12,7 +12,7 @@ import (
 const (
 	// maxItems bounds the operations of one call.
 	maxItems = 100
-	// maxCommand bounds the encoded inputs of one command, in bytes.
+	// maxCommand bounds one encoded command without a basis, and the inputs of any command, in bytes.
 	maxCommand = 1 << 20
 )
 

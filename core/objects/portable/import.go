@@ -64,7 +64,8 @@ var Import = op.NewCommand(Ops, op.Spec[ImportInput, ImportOutput]{
 	Summary: "Create or update up to 500 objects, each with its own result.",
 	Doc: "A failed item changes nothing and does not stop the others. An item with id replaces the content of that object. With key, an item is merged " +
 		"(RFC 7396) into the object that has its values, and equal data create no version. That object must be your own, or shared into scope_id with " +
-		"the level write or admin; otherwise the item fails with already-exists. All other items create objects.",
+		"the level write or admin; otherwise the item fails with already-exists. All other items create objects. " +
+		"The audit trail records the first denied item of a call, also in a dry run. The operation can't be part of a batch.",
 	Route:         "POST /v1/objects/import",
 	Access:        op.Anyone("create").RulesInHandler().Impersonable(),
 	Faults:        []fault.Code{fault.NotFound, fault.PermissionDenied},
@@ -72,6 +73,7 @@ var Import = op.NewCommand(Ops, op.Spec[ImportInput, ImportOutput]{
 	Result:        ImportOutput{Items: []ImportResult{{Status: Created, ID: sample.Object}}},
 	Undo:          op.Reversible("rollback.create with the ID of the request"),
 	SeparateItems: true,
+	Alone:         true, // undone items do not count towards the size of a command, so nothing would bound a batch
 	Validate: func(in *ImportInput) *fault.Fault {
 		if in.Level != "" && in.ScopeID == "" {
 			return fault.Invalid("/level", "requires scope_id")

@@ -2,6 +2,7 @@ package portable
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"slices"
 	"strconv"
@@ -25,7 +26,9 @@ type importer struct {
 	// room is the part of the scope's quota that is left.
 	room    quota.Room
 	results []ImportResult
-	denials []*op.AccessDenied
+	// denial is the first of denials. Only it is recorded, so that a caller cannot fill the audit trail.
+	denial  *op.AccessDenied
+	denials uint64
 }
 
 var errDryRun = errors.New("portable: dry run")
@@ -41,6 +44,11 @@ func runImport(tx *op.Tx, in ImportInput) (ImportOutput, error) {
 	}
 	if err := tx.Attempt(m.run); err != nil && !errors.Is(err, errDryRun) {
 		return ImportOutput{}, err
+	}
+	if d := m.denial; d != nil {
+		r := audit.DeniedRecord(d.Action, "", d.Target, &d.Decision)
+		r.Metadata = append(r.Metadata, fault.Member{Name: "denied_items", Value: m.denials})
+		tx.Record(r)
 	}
 	for _, r := range in.Refused {
 		m.results = slices.Insert(m.results, int(r.Index), ImportResult{Status: Failed, Error: &r.Error}) //nolint:gosec // at most 500
@@ -69,9 +77,6 @@ func (m *importer) run() error {
 	if m.in.DryRun {
 		return errDryRun
 	}
-	for _, d := range m.denials {
-		m.tx.Record(audit.DeniedRecord(d.Action, "", d.Target, &d.Decision))
-	}
 	return nil
 }
 
@@ -98,15 +103,16 @@ func (m *importer) itemError(index int, err error) (*op.ItemError, error) {
 		return nil, err
 	}
 	if denied, ok := errors.AsType[*op.AccessDenied](err); ok {
-		m.denials = append(m.denials, denied)
+		m.denial, m.denials = cmp.Or(m.denial, denied), m.denials+1
 	}
-	if !slices.ContainsFunc(f.Members, func(m fault.Member) bool { return m.Name == "contract_id" }) { // a verdict is in the basis already
-		_, err = m.tx.Ask(op.QuestionAbout(m.in.Items[index].Data, "item-error", strconv.Itoa(index), string(f.Code)), func(*op.Rehearsal) ([]byte, error) {
-			return nil, op.Refusal{Fault: f.Explained()}
-		})
-		if f, ok = fault.Of(err); !ok || m.tx.Outdated {
-			return nil, err
-		}
+	e := op.ItemErrorOf(f)
+	if e.ContractID != "" { // a verdict is in the basis already
+		return &e, nil
+	}
+	question := op.SubjectOf(m.in.Items[index].Data).Question("item-error", strconv.Itoa(index), e.Code, e.Constraint)
+	_, err = m.tx.Ask(question, func(*op.Rehearsal) ([]byte, error) { return nil, op.Refusal{Fault: f.Explained()} })
+	if f, ok = fault.Of(err); !ok || m.tx.Outdated {
+		return nil, err
 	}
 	return new(op.ItemErrorOf(f)), nil
 }

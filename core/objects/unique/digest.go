@@ -2,6 +2,7 @@ package unique
 
 import (
 	"cmp"
+	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
 	"strconv"
@@ -43,22 +44,37 @@ func (c *Constraint) values(content op.JSON) (b []byte) {
 
 // digest returns the digest of content in the range of an object. It must not run when the log is applied.
 func (c *Constraint) digest(keys op.Sealer, h *objects.Header, content op.JSON) (digest, error) {
+	d, err := c.valuesDigest(keys, content)
+	return d.in(c.rangeOf(h)), err
+}
+
+// valuesDigest returns the keyed digest of the build and the values in content, without a range.
+func (c *Constraint) valuesDigest(keys op.Sealer, content op.JSON) (digest, error) {
 	values := c.values(content)
 	if values == nil {
 		return digest{}, nil
 	}
-	return keyed(keys, strconv.FormatUint(c.Build, 10)+"\x00"+string(c.rangeOf(h))+"\x00"+string(values))
+	return keyed(keys, strconv.FormatUint(c.Build, 10)+"\x00"+string(values))
 }
 
-// ask returns digest to a command, from its basis.
-func (c *Constraint) ask(tx *op.Tx, h *objects.Header, content op.JSON) (d digest, err error) {
-	question := op.QuestionAbout(content, "unique", strconv.FormatUint(c.Build, 10), string(c.rangeOf(h)))
+// in adds a range to the result of valuesDigest.
+func (d digest) in(within urn.ID) digest {
+	if d == (digest{}) {
+		return d
+	}
+	sum := sha256.Sum256(append(d[:], within...))
+	return digest(sum[:])
+}
+
+// ask returns digest to a command, from its basis. The question omits the range, which may be an organization that the command creates.
+func (c *Constraint) ask(tx *op.Tx, h *objects.Header, subject op.Subject, content op.JSON) (d digest, err error) {
+	question := subject.Question("unique", strconv.FormatUint(c.Build, 10))
 	answer, err := tx.Ask(question, func(r *op.Rehearsal) ([]byte, error) {
-		d, err := c.digest(r.View.Sealer, h, content)
+		d, err := c.valuesDigest(r.View.Sealer, content)
 		return d[:], err
 	})
 	copy(d[:], answer)
-	return d, err
+	return d.in(c.rangeOf(h)), err
 }
 
 // keyed returns a digest under the permanent secret of the keyring, which a rotation does not change. The prefix separates

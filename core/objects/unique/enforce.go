@@ -35,7 +35,7 @@ func enforce(tx *op.Tx, change *objects.Changed) error {
 		if skip {
 			continue
 		}
-		d, err := c.ask(tx, h, change.Content)
+		d, err := c.ask(tx, h, change.Subject(), change.Content)
 		if err != nil {
 			return err
 		}
@@ -110,7 +110,7 @@ func Release(tx *op.Tx, object urn.ID) {
 func Holder(tx *op.Tx, name, typ string, org, creator urn.ID, data op.JSON) (urn.ID, error) {
 	for _, c := range applying(tx, typ, org) {
 		if c.Name == name && c.Status == Active {
-			d, err := c.ask(tx, &objects.Header{OrgID: org, CreatedBy: creator}, data)
+			d, err := c.ask(tx, &objects.Header{OrgID: org, CreatedBy: creator}, op.SubjectOf(data), data)
 			return c.holder(tx, d), err
 		}
 	}

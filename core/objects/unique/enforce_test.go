@@ -235,3 +235,20 @@ func TestManagement(t *testing.T) {
 	}
 	w.Verify()
 }
+
+func TestBatchCreatesItsOwnRange(t *testing.T) {
+	w := newWorld(t)
+	w.root.constrain(unique.PerOrganization)
+	w.finish()
+	org, user := op.Item{Op: "org.create", Input: op.JSON(`{"owns_objects":true}`)}, op.Item{Op: "object.create", Input: fmt.Appendf(nil, createUser, "a")}
+	if _, err := w.ann.run(&op.Call{Items: []op.Item{org, user, user}}); !fault.Is(err, fault.AlreadyExists) {
+		t.Errorf("got %v, want a refusal of the duplicate", err)
+	}
+	for _, a := range []actor{w.ann, w.bob} {
+		if _, err := a.run(&op.Call{Items: []op.Item{org, user}}); err != nil {
+			t.Fatal(err)
+		}
+		a.taken("a")
+	}
+	w.verify()
+}

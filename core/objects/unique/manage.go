@@ -79,6 +79,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Info]{
 	Example:   CreateInput{NameInput: exampleName, Paths: example.Paths, Per: example.Per, IgnoreCase: true},
 	Result:    example,
 	Undo:      op.Reversible("unique.delete"),
+	Cost:      10,   // the build reads every object of the type
 	Alone:     true, // its revision identifies the build
 	Normalize: (*CreateInput).normalize,
 	Prepare:   func(env op.Env, in *CreateInput) (string, error) { return "", in.prepare(env) },

@@ -27,7 +27,7 @@ func checkWrite(tx *op.Tx, change *objects.Changed) error {
 	for _, c := range all {
 		about = append(about, string(c.ID), strconv.FormatUint(c.Version, 10))
 	}
-	warning, err := tx.Ask(op.QuestionAbout(change.Content, about...), func(r *op.Rehearsal) ([]byte, error) {
+	warning, err := tx.Ask(change.Subject().Question(about...), func(r *op.Rehearsal) ([]byte, error) {
 		budget, ok := r.Budget.(*Budget)
 		if !ok {
 			budget = &Budget{}

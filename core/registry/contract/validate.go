@@ -94,6 +94,7 @@ var Validate = op.NewQuery(Ops, op.Spec[ValidateInput, Validation]{
 	Faults:  []fault.Code{fault.NotFound, fault.ValidationFailed, fault.EvaluationLimit},
 	Example: ValidateInput{Trial{Type: example.Type}, op.Value(`{"total":"12"}`)},
 	Result:  Validation{Errors: exampleErrors},
+	Cost:    5,
 	Needs:   Needs,
 }, func(v *op.View, in ValidateInput) (Validation, error) {
 	schemas, f := in.schemas(v)
