@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/objects/search"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -23,6 +24,7 @@ func TestObjectAppendJSON(t *testing.T) {
 			o := objects.Object{Version: uint64(i) << 60, CreatedAt: 1, UpdatedAt: 1767225600000001, Data: data}
 			if i%2 == 1 {
 				o.Accepted = new(i%4 == 1)
+				o.Match = &search.Match{Path: text, Snippet: text, Ranges: [][]int{{0, i}, {7, 9}}[:i%3]}
 				o.Origin = &objects.OriginInfo{ObjectID: text, Version: uint64(i), ConnectorID: urn.ID(text)}
 			}
 			v := reflect.ValueOf(&o).Elem()
@@ -31,15 +33,22 @@ func TestObjectAppendJSON(t *testing.T) {
 					v.Field(field).SetString(text)
 				}
 			}
-			var want bytes.Buffer
-			e := json.NewEncoder(&want)
-			e.SetEscapeHTML(false)
-			if err := e.Encode(o); err != nil {
-				t.Fatal(err)
+			page := op.NewPage([]objects.Object{o, o}[:i%3], op.Cursor(text))
+			type extended struct {
+				op.Page[objects.Object]
+				More bool
 			}
-			got, err := op.Marshal(o)
-			if err != nil || string(got)+"\n" != want.String() {
-				t.Errorf("%s, want %s (%v)", got, want.String(), err)
+			for _, out := range []any{o, page, page.Counted(7), extended{Page: page}} {
+				var want bytes.Buffer
+				e := json.NewEncoder(&want)
+				e.SetEscapeHTML(false)
+				if err := e.Encode(out); err != nil {
+					t.Fatal(err)
+				}
+				got, err := op.Marshal(out)
+				if err != nil || string(got)+"\n" != want.String() {
+					t.Errorf("%s, want %s (%v)", got, want.String(), err)
+				}
 			}
 		}
 	}
@@ -47,7 +56,7 @@ func TestObjectAppendJSON(t *testing.T) {
 
 // A new field must also be encoded.
 func TestObjectAppendJSONWritesAllFields(t *testing.T) {
-	if n := reflect.TypeFor[objects.Object]().NumField(); n != 15 {
-		t.Errorf("an object has %d members, and AppendJSON writes 15", n)
+	if n := reflect.TypeFor[objects.Object]().NumField(); n != 16 {
+		t.Errorf("an object has %d members, and AppendJSON writes 16", n)
 	}
 }

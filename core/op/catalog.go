@@ -92,6 +92,13 @@ func Marshal(v any) (JSON, error) {
 	if a, ok := v.(JSONAppender); ok {
 		return a.AppendJSON(make([]byte, 0, 1<<10)), nil
 	}
+	if page, ok := v.(interface {
+		appenders(whole any) ([]JSONAppender, Page[Nothing])
+	}); ok {
+		if items, rest := page.appenders(v); len(items) > 0 {
+			return marshalPage(items, rest)
+		}
+	}
 	var b bytes.Buffer
 	e := json.NewEncoder(&b)
 	e.SetEscapeHTML(false)

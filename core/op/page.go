@@ -1,6 +1,7 @@
 package op
 
 import (
+	"bytes"
 	"encoding/json"
 	"iter"
 	"reflect"
@@ -41,6 +42,28 @@ func (p Page[T]) IsCounted() bool { return p.Total != nil }
 
 // Length returns the number of items on the page and the cursor of the next page.
 func (p Page[T]) Length() (items int, next Cursor) { return len(p.Items), p.NextCursor }
+
+// appenders returns the items if they encode themselves, and the page without them. whole is the output, which may only embed the page.
+func (p Page[T]) appenders(whole any) (items []JSONAppender, rest Page[Nothing]) {
+	_, exact := whole.(Page[T])
+	if _, fast := any((*T)(nil)).(JSONAppender); exact && fast {
+		for i := range p.Items {
+			items = append(items, any(&p.Items[i]).(JSONAppender)) //nolint:forcetypeassert // checked above
+		}
+	}
+	return items, Page[Nothing]{[]Nothing{}, p.NextCursor, p.HasMore, p.Total}
+}
+
+// marshalPage encodes a page whose items encode themselves.
+func marshalPage(items []JSONAppender, rest Page[Nothing]) (JSON, error) {
+	const begin, itemSize = `{"items":[`, 1 << 10
+	b := append(make([]byte, 0, len(items)*itemSize), begin...)
+	for _, item := range items {
+		b = append(item.AppendJSON(b), ',')
+	}
+	end, err := Marshal(rest)
+	return append(b[:len(b)-1], bytes.TrimPrefix(end, []byte(begin))...), err
+}
 
 // NewPage returns a page. next is empty for the last page.
 func NewPage[T any](items []T, next Cursor) Page[T] {

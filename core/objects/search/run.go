@@ -231,8 +231,11 @@ func (r *Run) read(id ID) bool {
 
 // match adds the current object to the result.
 func (r *Run) match(id ID) {
-	if r.Count && r.tally.objects.add(id.Serial()) && len(r.groupBy) > 0 {
-		r.row.work += r.tally.addValue(r.row.at(r.groupBy[0]))
+	switch {
+	case len(r.groupBy) > 0:
+		r.row.work += r.tally.add(id, r.row.at(r.groupBy[0]))
+	case r.Count:
+		r.tally.add(id, nil)
 	}
 	if r.Limit > 0 && bytes.Compare(r.key, r.After) > 0 {
 		r.found.add(r.key)
@@ -290,6 +293,7 @@ func (r *Run) Finish() Result {
 	for _, key := range keys {
 		out.Hits = append(out.Hits, Hit{r.IDAt(key), key})
 	}
+	r.tally.flush()
 	out.Count, out.Groups = uint64(r.tally.objects.len), r.tally.top() //nolint:gosec // not negative
 	return out
 }

@@ -7,8 +7,11 @@ import (
 	"strings"
 )
 
-// maxGroups is the number of values that a count returns.
-const maxGroups = 100
+const (
+	// maxGroups is the number of values that a count returns.
+	maxGroups = 100
+	fewGroups = 8
+)
 
 // serialSet is a hash table of serials, which are never 0. It is several times as fast as a map.
 type serialSet struct {
@@ -27,9 +30,7 @@ func (s *serialSet) add(serial uint64) bool {
 			}
 		}
 	}
-	const golden = 0x9E3779B97F4A7C15
-	mask := uint64(len(s.slots) - 1) //nolint:gosec // not empty
-	for i := serial * golden >> bits.LeadingZeros64(mask); ; i = (i + 1) & mask {
+	for i := s.home(serial); ; i = (i + 1) & (len(s.slots) - 1) {
 		switch s.slots[i] {
 		case serial:
 			return false
@@ -39,6 +40,12 @@ func (s *serialSet) add(serial uint64) bool {
 			return true
 		}
 	}
+}
+
+// home returns the first slot to look at.
+func (s *serialSet) home(serial uint64) int {
+	const golden = 0x9E3779B97F4A7C15
+	return int(serial * golden >> bits.LeadingZeros64(uint64(len(s.slots)-1))) //nolint:gosec // less than the length
 }
 
 // Group is a value with the number of objects that have it.
@@ -52,6 +59,38 @@ type tally struct {
 	objects  serialSet
 	position map[string]int
 	groups   []group
+	// waiting has the objects that flush has not counted yet.
+	waiting []counted
+	// touched keeps the compiler from removing the first loop of flush.
+	touched uint64
+}
+
+type counted struct {
+	serial uint64
+	value  Value
+}
+
+// add counts an object with its value, which must stay valid. It returns the work of the objects that it has flushed.
+func (t *tally) add(id ID, v Value) (work int) {
+	const batch = 128
+	if t.waiting = append(t.waiting, counted{id.Serial(), v}); len(t.waiting) < batch && len(v) <= maxCell {
+		return 0
+	}
+	return t.flush()
+}
+
+// flush counts the waiting objects. It first touches their slots, so that the processor waits for all of that memory at once.
+func (t *tally) flush() (work int) {
+	for i := 0; i < len(t.waiting) && len(t.objects.slots) > 0; i++ {
+		t.touched += t.objects.slots[t.objects.home(t.waiting[i].serial)]
+	}
+	for _, c := range t.waiting {
+		if t.objects.add(c.serial) {
+			work += t.addValue(c.value)
+		}
+	}
+	t.waiting = t.waiting[:0]
+	return work
 }
 
 type group struct {
@@ -61,6 +100,14 @@ type group struct {
 
 // addValue counts a value or the elements of a list, except for maps.
 func (t *tally) addValue(v Value) (work int) {
+	if len(t.groups) <= fewGroups { // comparing is faster than hashing
+		for i := range t.groups {
+			if t.groups[i].value == string(v) {
+				t.groups[i].count++
+				return 0
+			}
+		}
+	}
 	for e := range v.elements() {
 		work += workPerLookup
 		i, known := t.position[string(e)]

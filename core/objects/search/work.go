@@ -8,15 +8,15 @@ import (
 // Work is counted in units of about 3 ns. A run has maxWork, and gains some for each object that its caller reads, so ordinary
 // queries never reach the limit. BenchmarkHostile has the slowest known input for each kind of work.
 const (
-	maxWork     = 48 << 20
+	maxWork     = 32 << 20
 	workPerRow  = 512
-	workPerRead = 16 << 10
+	workPerRead = 24 << 10
 
 	// workPerByte is for parsing JSON and for searching a list, workPerElement for visiting an element of a list or a word.
 	workPerByte    = 4
-	workPerElement = 4
+	workPerElement = 12
 	// workPerValue is for encoding and sorting an element, and workPerGroup also bounds the memory of a count.
-	workPerValue = 128
+	workPerValue = 160
 	workPerGroup = 256
 	// workPerLookup is for finding a group.
 	workPerLookup = 16
