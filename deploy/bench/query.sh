@@ -14,7 +14,7 @@
 #   alone     the caller small, in turn with a cluster that has only the 100 tickets of this caller
 #   rolling   failed queries of the Go client while each node restarts
 #   paths     the caller small, while the caller all queries new paths in a loop
-#   creates   creates per second with an empty cache, and under ten queries per second; no caller above reads the new tickets
+#   creates   creates per second without queries, and under ten queries per second; no caller above reads the new tickets
 #   hold      keeps the nodes running until an interrupt; the tokens are in weir.json
 # --questions selects from small, medium, all, count, search, search-rare and search-common for start, latency and postgres.
 # --seconds is the length of a measurement, and --rounds their number where two things are compared. --through is leader or follower.

@@ -180,43 +180,38 @@ func (c *cluster) restartInTurn(ctx context.Context) error {
 	return nil
 }
 
-// creates compares the rates of creates. Each round has a new creator, who also reads the tickets of the caller medium, so its queries
-// follow all creates. The last round also has queries of the caller all.
+// creates compares the rates of creates without and with queries, in turn, because flushes and compactions change both. The creator also reads
+// the tickets of the caller medium, so its queries follow all creates.
 func (b *bench) creates(ctx context.Context) (err error) {
 	c := b.weir
-	for round := 1; round <= b.rounds; round++ {
-		if c.Tokens["creator"], err = c.addUser(ctx, "medium"); err != nil {
-			return err
-		}
-		if err := c.emptyCaches(ctx); err != nil {
-			return err
-		}
-		if _, err := b.createRate(ctx); err != nil { // new processes are slower, which would raise the ratios
-			return err
-		}
+	if c.Tokens["creator"], err = c.addUser(ctx, "medium"); err != nil {
+		return err
+	}
+	if _, err := b.createRate(ctx); err != nil { // new processes are slower
+		return err
+	}
+	var ratios []float64
+	for range b.rounds {
 		base, err := b.createRate(ctx)
 		if err != nil {
 			return err
 		}
-		fmt.Printf("empty cache: %.0f creates/s\n", base)
-		queries := []question{openTickets("creator")}
-		if round == b.rounds {
-			queries = append(queries, all)
+		ratio, err := b.createsUnder(ctx, openTickets("creator"), base)
+		if err != nil {
+			return err
 		}
-		for _, q := range queries {
-			if err := b.createsUnder(ctx, q, base); err != nil {
-				return err
-			}
-		}
+		ratios = append(ratios, ratio)
 	}
+	slices.Sort(ratios)
+	fmt.Printf("median ratio %.2f\n", ratios[len(ratios)/2])
 	return nil
 }
 
 // createsUnder prints the rate of creates while a question is asked up to ten times per second.
-func (b *bench) createsUnder(ctx context.Context, q question, base float64) error {
+func (b *bench) createsUnder(ctx context.Context, q question, base float64) (ratio float64, _ error) {
 	c := b.weir
 	if _, err := c.warm(ctx, q); err != nil {
-		return err
+		return 0, err
 	}
 	tick := time.NewTicker(100 * time.Millisecond)
 	defer tick.Stop()
@@ -230,13 +225,13 @@ func (b *bench) createsUnder(ctx context.Context, q question, base float64) erro
 	began := time.Now()
 	rate, err := b.createRate(ctx)
 	if err := errors.Join(err, stop()); err != nil {
-		return err
+		return 0, err
 	}
 	if len(queries) == 0 {
-		return fmt.Errorf("%s: no query was answered during the creates", q.name)
+		return 0, fmt.Errorf("%s: no query was answered during the creates", q.name)
 	}
 	fmt.Printf("%.1f queries/s of %s: %.0f creates/s, ratio %.2f; queries %v\n", float64(len(queries))/time.Since(began).Seconds(), q.caller, rate, rate/base, queries)
-	return nil
+	return rate / base, nil
 }
 
 // createRate returns the creates per second of 64 clients on all nodes.
