@@ -2,6 +2,7 @@ package search
 
 import (
 	"bytes"
+	"encoding/binary"
 	"slices"
 )
 
@@ -114,6 +115,7 @@ func zeros[T any](s []T, n int) []T { return append(s[:0], make([]T, n)...) }
 func (r *Run) scan(t *Table, first, end int, admit func(row int) Admission) {
 	// Values tend to grow with the IDs, and most rows are rejected cheaply if the best come first.
 	backwards := r.Descending || len(r.order) > 0 && r.order[0].descending
+	byID := r.pagesByID()
 	for i := first; i < end && !r.exhausted; i++ {
 		n := i
 		if backwards {
@@ -121,7 +123,7 @@ func (r *Run) scan(t *Table, first, end int, admit func(row int) Admission) {
 		}
 		row, how := &t.rows[n], Single
 		switch {
-		case t.isReplaced(n):
+		case byID && !r.mayBeOnPage(row.id), t.isReplaced(n):
 			continue
 		case row.changed&^removed > r.Revision:
 		case row.changed >= removed:
@@ -145,14 +147,9 @@ func (r *Run) scan(t *Table, first, end int, admit func(row int) Admission) {
 func (r *Run) addRow(n int, id ID, holds verdict, rank int) {
 	r.row.row, r.row.values = n, nil
 	r.row.work -= workPerRow
-	if r.pagesByID() {
-		if r.key, _ = r.appendKey(r.key[:0], nil, 0, id); bytes.Compare(r.key, r.After) <= 0 || !r.found.accepts(r.key) {
-			return
-		}
-		if r.row.work > 0 { // the page ends early
-			r.postpone()
-			return
-		}
+	if r.row.work > 0 && r.pagesByID() { // the page ends early
+		r.Add(id)
+		return
 	}
 	if r.exhausted = r.row.work > 0; r.exhausted {
 		return
@@ -179,6 +176,15 @@ func (r *Run) addRow(n int, id ID, holds verdict, rank int) {
 
 // pagesByID reports whether the position of an object is known without its data, and only one page is needed.
 func (r *Run) pagesByID() bool { return !r.Count && r.InIDOrder() }
+
+// mayBeOnPage compares only serials, so that a page in the order of IDs passes quickly over a large table.
+func (r *Run) mayBeOnPage(id ID) bool {
+	position := id.Serial()
+	if r.Descending {
+		position = ^position
+	}
+	return (r.After == nil || position >= binary.BigEndian.Uint64(r.After)) && (r.found.limit == nil || position <= binary.BigEndian.Uint64(r.found.limit))
+}
 
 // Add adds an object that must be read from the state. It returns false if later objects, in the direction of the IDs, cannot matter.
 func (r *Run) Add(id ID) bool {
