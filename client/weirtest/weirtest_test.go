@@ -129,7 +129,7 @@ func TestUniqueConstraintsAreBuilt(t *testing.T) {
 	in.Type, in.Name = "note", "title"
 	info, err := unique.Create.Call(t.Context(), s.Root, in)
 	for err == nil && info.Status == unique.Building {
-		var page op.Page[unique.Info]
+		var page unique.Listed
 		if page, err = unique.List.Call(t.Context(), alice, in.TypeInput); err == nil {
 			info = page.Items[0]
 		}

@@ -112,8 +112,10 @@ func checkTrace(c *checkRun, row any) {
 	}
 }
 
-// mutates reports whether an entry records a change.
-func mutates(e *chain.Entry) bool { return e.AfterDigest != "" }
+// mutates reports whether an entry records a change. The entry of a list has no target, and its digest covers the listed IDs.
+func mutates(e *chain.Entry) bool {
+	return e.AfterDigest != "" && (e.TargetID != "" || e.Action != "read")
+}
 
 // hasAuditEntry reports whether the audit trail has an entry for a change. Changes whose entries
 // were pruned count as recorded.

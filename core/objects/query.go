@@ -50,10 +50,11 @@ func newQuery(v *op.View, in *ListInput) (*query, *fault.Fault) {
 	q.Between("updated_at", timeValue(in.UpdatedAfter), timeValue(in.UpdatedBefore))
 	q.Ranked = in.Search != "" && in.Order == ""
 	q.Descending = q.Ranked || in.Order == "-created_at" || in.Order == "-type"
+	var f *fault.Fault
 	if !slices.Contains(keyOrders[:3], in.Order) {
-		return q, q.OrderBy(in.Order)
+		f = q.OrderBy(in.Order)
 	}
-	return q, nil
+	return q, f
 }
 
 // run evaluates the query on the tables of the cache, and on the objects that these do not cover.

@@ -54,7 +54,7 @@ func TypesUnder(v state.View, prefix key.Key) (types []string) {
 		k := rows.Key()
 		rows.Close()
 		types = append(types, key.DecodeParts(k[len(prefix):]).String())
-		r.After = append(k[:len(k)-len(lastID)], lastID[:]...)
+		r.After = k[:len(k)-len(lastID)].Fixed16(lastID)
 	}
 }
 

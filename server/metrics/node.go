@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
-	"github.com/weir-store/weir/server/search"
 
 	"github.com/weir-store/weir/cluster"
 	"github.com/weir-store/weir/core/audit"
@@ -20,6 +19,7 @@ import (
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/server/gateway"
 	"github.com/weir-store/weir/server/keyring"
+	"github.com/weir-store/weir/server/search"
 	"github.com/weir-store/weir/storage/badgerdb"
 	"github.com/weir-store/weir/storage/rowcache"
 	"github.com/weir-store/weir/worker/circuit"

@@ -69,7 +69,7 @@ func takes(s *openapi3.Schema, text string) bool {
 func spoil(s *openapi3.Schema, value any, at string, visit func(at string, spoilt any)) {
 	part := func(s *openapi3.Schema, value any, at string, optional bool, visit func(at string, spoilt any)) {
 		wrong := slices.DeleteFunc(slices.Clone(things), func(thing any) bool {
-			return s.VisitJSON(thing) == nil || thing == nil && optional // null is as good as nothing
+			return s.VisitJSON(thing) == nil || thing == nil && (optional || s.Type == nil) // null is as good as nothing, and is a JSON value
 		})
 		for _, thing := range some(wrong, at) {
 			visit(at, thing)
@@ -238,7 +238,16 @@ func (p prober) bodies(t *testing.T) {
 		}
 		refuses(t, p.ask(t, p.chief, path, body), "")
 	}
-	spoil(p.schema, p.body, "", func(at string, body any) { p.refuse(t, p.ask(t, p.chief, path, body), at) })
+	spoil(p.schema, p.body, "", func(at string, body any) {
+		a := p.ask(t, p.chief, path, body)
+		if p.Extensions["x-operation"] == "object.import" && a.status == 200 && strings.HasPrefix(at, "/items") {
+			if item := a.items(t)[0]; item["status"] != "failed" { // its items fail one by one
+				t.Errorf("%v; want the item refused, at %s", a, at)
+			}
+			return
+		}
+		p.refuse(t, a, at)
+	})
 }
 
 // complete checks that all parameters and members were tested.

@@ -11,12 +11,12 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	"github.com/weir-store/weir/cmd/weir/gctuner"
 
 	"github.com/weir-store/weir/cluster"
 	"github.com/weir-store/weir/cluster/membership"
 	"github.com/weir-store/weir/cluster/trust"
 	"github.com/weir-store/weir/cmd/weir/failure"
+	"github.com/weir-store/weir/cmd/weir/gctuner"
 	"github.com/weir-store/weir/cmd/weir/hugepages"
 	"github.com/weir-store/weir/cmd/weir/keyrings"
 	"github.com/weir-store/weir/cmd/weir/setting"

@@ -12,10 +12,10 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	"github.com/weir-store/weir/core/objects"
 
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/output"
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 )
 

@@ -87,8 +87,13 @@ var comparisons = []struct {
 	op      operator
 	negated bool
 }{
-	{"!=", equal, true}, {"<>", equal, true}, {"<=", less | equal, false}, {">=", greater | equal, false},
-	{"=", equal, false}, {"<", less, false}, {">", greater, false},
+	{"!=", equal, true},
+	{"<>", equal, true},
+	{"<=", less | equal, false},
+	{">=", greater | equal, false},
+	{"=", equal, false},
+	{"<", less, false},
+	{">", greater, false},
 }
 
 func (p *parser) comparison() condition {

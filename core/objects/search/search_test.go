@@ -170,7 +170,7 @@ func TestOrder(t *testing.T) {
 	descending := slices.Clone(ascending)
 	slices.Reverse(descending[:len(values)])
 	slices.Reverse(descending[1:3]) // equal in their first 256 bytes
-	for order, want := range map[string][]int{"data.a": ascending, " -data.a, data.b": descending} {
+	for order, want := range map[string][]int{"data.a": ascending, "-data.a, data.b": descending} {
 		var q Query
 		if f := q.OrderBy(order); f != nil {
 			t.Fatal(f)
@@ -311,6 +311,7 @@ func TestReadsAreLimited(t *testing.T) {
 
 // hostile returns queries with the slowest known data for each kind of work.
 func hostile(tb testing.TB) map[string]func() (*Query, []string) {
+	tb.Helper()
 	list := func(n int, element func(i int) string) string {
 		elements := make([]string, n)
 		for i := range elements {

@@ -145,7 +145,7 @@ func TestBuildUnderWrites(t *testing.T) {
 			w.System(unique.Build.Operation, step)
 		}
 		w.finish()
-		var page op.Page[unique.Info]
+		var page unique.Listed
 		w.root.decode(&page, "unique.list", `{"type":%q}`, typ)
 		if ended[page.Items[0].Status]++; page.Items[0].Status == unique.Active && w.ann.hasDuplicates(typ) {
 			t.Fatalf("seed %d: active with duplicates", seed)

@@ -218,7 +218,7 @@ func TestManagement(t *testing.T) {
 	owner.must("unique.delete", `{"type":"user","name":"a"}`)
 	stranger.refused(fault.NotFound, "unique.list", `{"type":"user"}`)
 	for a, want := range map[actor]int{member: 4, w.bob: 1} {
-		var page op.Page[unique.Info]
+		var page unique.Listed
 		if a.decode(&page, "unique.list", `{"type":"user"}`); len(page.Items) != want {
 			t.Errorf("want %d constraints: %+v", want, page.Items)
 		}

@@ -158,23 +158,28 @@ func checkRoom(v state.View, org urn.ID, typ string, before *Constraint) *fault.
 	return nil
 }
 
+// Listed has the constraints of a type.
+type Listed struct {
+	Items []Info `json:"items" op:"max=8" doc:"the constraints"`
+}
+
 // List returns the constraints of a type.
-var List = op.NewQuery(Ops, op.Spec[TypeInput, op.Page[Info]]{
+var List = op.NewQuery(Ops, op.Spec[TypeInput, Listed]{
 	Name:    "list",
 	Summary: "List the unique constraints of an object type.",
 	Doc:     "The list has the constraints of the organization that the call names, and then the constraints of the cluster.",
 	Route:   "GET /v1/object-types/{type}/unique",
 	Access:  contract.Readable("list"),
 	Example: exampleName.TypeInput,
-	Result:  op.NewPage([]Info{example}, ""),
-}, func(v *op.View, in TypeInput) (op.Page[Info], error) {
-	var items []Info
+	Result:  Listed{[]Info{example}},
+}, func(v *op.View, in TypeInput) (Listed, error) {
+	items := []Info{}
 	for _, owner := range slices.Compact([]urn.ID{contract.OrgOfCall(v), ""}) {
 		for c := range listed.Under(v, string(owner), in.Type) {
 			items = append(items, Info{*c, slices.DeleteFunc(slices.Clone(c.Duplicates), func(id urn.ID) bool { return !c.shows(v, id) })})
 		}
 	}
-	return op.NewPage(items, ""), nil
+	return Listed{items}, nil
 })
 
 // shows reports whether the caller can read an object and its current values at the paths.

@@ -179,7 +179,7 @@ func (a actor) unconstrain() {
 // constraint returns the first constraint that the actor lists.
 func (a actor) constraint() unique.Info {
 	a.w.t.Helper()
-	var page op.Page[unique.Info]
+	var page unique.Listed
 	a.decode(&page, "unique.list", `{"type":"user"}`)
 	return page.Items[0]
 }
