@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -13,6 +14,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/unique"
+	"github.com/weir-store/weir/core/registry/contract"
 	"github.com/weir-store/weir/jepsen/nemesis"
 	"github.com/weir-store/weir/tests/loopback/weirclient"
 )
@@ -90,8 +92,9 @@ func TestUniqueFields(t *testing.T) {
 	taken("race")
 }
 
-// BenchmarkUniqueCreates compares the creates of 64 clients on three nodes, without a unique constraint and under one.
-func BenchmarkUniqueCreates(b *testing.B) {
+// BenchmarkCheckedCreates compares creates of 30 fields by 64 clients on three nodes, in turn: without checks, under a contract, and under
+// a unique constraint.
+func BenchmarkCheckedCreates(b *testing.B) {
 	c, err := weirclient.New(cluster.Nodes(), cluster.Root)
 	if err != nil {
 		b.Fatal(err)
@@ -102,12 +105,22 @@ func BenchmarkUniqueCreates(b *testing.B) {
 	if _, err := unique.Create.Call(b.Context(), c, in); err != nil && !fault.Is(err, fault.AlreadyExists) {
 		b.Fatal(err)
 	}
-	for _, typ := range []string{"free", "constrained"} {
+	var properties, fields []byte
+	for i := range 29 {
+		properties = fmt.Appendf(properties, `,"f%d":%s`, i, [...]string{`{"type":"string","maxLength":40}`, `{"type":"integer","minimum":0}`}[i%2])
+		fields = fmt.Appendf(fields, `,"f%d":%s`, i, [...]string{`"some text"`, `1234`}[i%2])
+	}
+	var set contract.SetInput
+	set.Type, set.Schema = "contracted", fmt.Appendf(nil, `{"required":["email"],"properties":{"email":{"format":"email"}%s}}`, properties)
+	if _, err := contract.Set.Call(b.Context(), c, set); err != nil {
+		b.Fatal(err)
+	}
+	for _, typ := range slices.Repeat([]string{"free", "contracted", "constrained"}, 9) {
 		b.Run(typ, func(b *testing.B) {
 			b.SetParallelism(max(64/runtime.GOMAXPROCS(0), 1))
 			b.RunParallel(func(pb *testing.PB) {
 				for pb.Next() {
-					data := fmt.Appendf(nil, `{"email":"%s@example.org","text":"%0200d"}`, random(), 0)
+					data := fmt.Appendf(nil, `{"email":"%s@example.org"%s}`, random(), fields)
 					if _, err := objects.Create.Call(b.Context(), c, objects.CreateInput{Type: typ, Data: data}); err != nil {
 						b.Error(err)
 						return
