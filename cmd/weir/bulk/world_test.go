@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -95,6 +96,7 @@ func (u *user) weir(status int, args ...string) string {
 	root.SetOut(&out)
 	root.SetErr(&out)
 	root.SetIn(strings.NewReader(u.stdin))
+	target.Timeout = time.Hour // only tests that set --timeout depend on the speed of the machine
 	root.SetArgs(append(args, "--server", "http://node", "--token-file", u.w.write("token", u.token)))
 	err := root.ExecuteContext(u.w.t.Context())
 	if err != nil {
