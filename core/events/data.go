@@ -37,7 +37,7 @@ var dataExpiry = op.NewDeadline(Ops, op.Deadline{Kind: "event_data", Handle: fun
 // Add records an event with data of its own and returns its ID. r has the action, the scope and the target; name is the
 // second part of the type.
 func Add(tx *op.Tx, r op.Record, name string, data op.JSON) urn.ID {
-	r.Entity, r.Metadata = Entity, []fault.Member{{Name: factName, Value: name}}
+	r.Entity, r.Metadata = Entity, append(r.Metadata, fault.Member{Name: factName, Value: name})
 	id := IDOf(tx.RecordWithID(r))
 	stored.Insert(tx.Tx, &dataRow{ID: id, Data: data})
 	deadline.Set(tx, dataExpiry.Kind, string(id), tx.Time()+retention)

@@ -1,6 +1,10 @@
 package inbox
 
 import (
+	"strconv"
+	"strings"
+
+	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/fault"
@@ -18,6 +22,7 @@ type ReceiveInput struct {
 	op.SignedRequest
 	Message op.Digest `json:"message,omitzero" op:"prepared" doc:"digest of the ID of the message"`
 	Data    op.JSON   `json:"data,omitempty" op:"prepared" doc:"the verified body"`
+	Hops    *uint64   `json:"hops,omitempty" op:"prepared,schema=2,since=11" doc:"the header Weir-Hops"`
 }
 
 // Receipt is the result of Receive.
@@ -29,6 +34,7 @@ type Receipt struct {
 // Receive turns a signed request into an event.
 var Receive = op.NewCommand(Ops, op.Spec[ReceiveInput, Receipt]{
 	Name:    "receive",
+	Schema:  2,
 	Since:   events.Since,
 	Summary: "Receive a signed webhook from another system.",
 	Doc: "The HTTP body is the message itself: a JSON object of up to 64 KiB, signed as the scheme of the source requires. Credentials and " +
@@ -38,7 +44,7 @@ var Receive = op.NewCommand(Ops, op.Spec[ReceiveInput, Receipt]{
 	Access: op.Open("create"),
 	Faults: []fault.Code{
 		fault.NotFound, fault.Unauthenticated, fault.UnsupportedMediaType, fault.PayloadTooLarge, fault.ScopeFrozen, fault.OrgNotActive,
-		fault.DependencyUnavailable,
+		fault.DependencyUnavailable, fault.LimitExceeded,
 	},
 	Example: ReceiveInput{ID: example.ID, SignedRequest: op.SignedRequest{Body: `{"action":"opened"}`}},
 	Result:  Receipt{EventID: events.Example.ID},
@@ -62,10 +68,14 @@ var Receive = op.NewCommand(Ops, op.Spec[ReceiveInput, Receipt]{
 		return Receipt{}, err
 	}
 	return once(tx, s.ID, in.Message, func() urn.ID {
-		return events.Add(tx, op.Record{
+		r := op.Record{
 			Action: events.ActionReceive, Operation: "inbox.receive", TargetType: Entity, TargetID: s.ID, ScopeID: s.ScopeID,
 			By: &op.Actor{Caller: op.Caller{ID: s.OwnerID}},
-		}, s.Name, in.Data)
+		}
+		if in.Hops != nil {
+			r.Metadata = []fault.Member{{Name: events.FactHops, Value: *in.Hops}}
+		}
+		return events.Add(tx, r, s.Name, in.Data)
 	}), nil
 })
 
@@ -81,6 +91,12 @@ func (in *ReceiveInput) prepare(v *op.View, sealer op.Sealer) error {
 	}
 	if in.Message, err = verify(s, secret, in.SignedRequest, v.Time); err != nil {
 		return &op.WrongSecret{Fault: fault.New(fault.Unauthenticated, "%s", err.Error())}
+	}
+	// ParseUint returns 0 for an invalid number, and the maximum for one that is too large.
+	if hops, _ := strconv.ParseUint(strings.TrimSpace(in.Headers[strings.ToLower(events.HeaderHops)]), 10, 64); hops > 0 && consent.Enabled(v) {
+		if in.Hops = &hops; hops > events.MaxHops {
+			return fault.New(fault.LimitExceeded, "the message has passed more than %d webhooks; remove the loop of webhooks and sources", events.MaxHops)
+		}
 	}
 	in.Data, err = parseBody(in.Body)
 	in.SignedRequest = op.SignedRequest{}
