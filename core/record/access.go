@@ -1,6 +1,7 @@
 package record
 
 import (
+	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
@@ -22,6 +23,15 @@ func (k *Info) Changed(action string) op.Access {
 		return k.access(action, k.Manage, k.Released.ArchivedCode)
 	}
 	return k.access(action, k.Manage, fault.InvalidTransition, fault.ScopeFrozen, fault.OrgNotActive)
+}
+
+// Stopped is the Access of an operation whose handler calls FindStoppable, and has these further faults.
+func (k *Info) Stopped(action string, more ...fault.Code) op.Access {
+	faults := append([]fault.Code{fault.NotFound}, more...)
+	if !k.ignoresRules() {
+		faults = append(faults, fault.PermissionDenied)
+	}
+	return op.Anyone(action).InHandler(k.Manage.String()+"; without its content, cluster administrators", faults...)
 }
 
 // Created is the Access of an operation whose handler calls Create.
@@ -118,6 +128,24 @@ func (s *Store[R]) Get(v *op.View, id urn.ID) (none R, _ error) {
 func (s *Store[R]) FindManaged(v *op.View, action string, id urn.ID) (*R, error) {
 	return s.findFor(v, s.Manage, action, id)
 }
+
+// FindStoppable is FindManaged for pausing, resuming and archiving, which cluster administrators can do for all records of a
+// Stoppable kind. If manages is false, the answer must not contain the content.
+func (s *Store[R]) FindStoppable(v *op.View, action string, id urn.ID) (r *R, manages bool, err error) {
+	if r, ok := s.Find(v.Now, id); ok && s.stopsAll(v) && !s.Manages(v, r) {
+		return r, false, nil
+	}
+	r, err = s.FindManaged(v, action, id)
+	return r, true, err
+}
+
+// stopsAll reports whether the caller can list and stop the records of all tenants.
+func (s *Store[R]) stopsAll(v *op.View) bool {
+	return s.kind.Stoppable && consent.Enabled(v.Now) && v.OrgID() == "" && v.Caller.Holds(op.Administer)
+}
+
+// CheckOpen returns an error if a record is archived, or cannot be changed for another reason.
+func (s *Store[R]) CheckOpen(v state.View, r *R) error { return s.checkOpen(v, s.kind.Fields(r)) }
 
 // FindOpen is FindManaged for a record that can still be changed.
 func (s *Store[R]) FindOpen(tx *op.Tx, action string, id urn.ID) (*R, error) {

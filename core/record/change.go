@@ -1,6 +1,7 @@
 package record
 
 import (
+	"cmp"
 	"iter"
 	"reflect"
 	"slices"
@@ -10,6 +11,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/tenancy/growth"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -142,9 +144,23 @@ func (s *Store[R]) put(tx *op.Tx, r, before *R) {
 	if f.Revision != nil {
 		*f.Revision = tx.Revision()
 	}
+	if s.kind.Limit != nil && f.Indexed {
+		if is, was := s.account(r), s.account(before); is != was {
+			s.kind.Limit.Add(tx, was, -1)
+			s.kind.Limit.Add(tx, is, 1)
+		}
+	}
 	if s.Table.Put(tx.Tx, r); s.onWrite != nil {
 		s.onWrite(tx, r, before)
 	}
+}
+
+// account returns the owner and the organization for which a record counts; none if it is nil or archived.
+func (s *Store[R]) account(r *R) growth.Account {
+	if r == nil || s.kind.Fields(r).archived() {
+		return growth.Account{}
+	}
+	return growth.Account{Owner: s.kind.Fields(r).OwnerID, Org: s.kind.Fields(r).OrgID}
 }
 
 // ActiveIn returns the records of a scope that are not archived. For an empty ID, it returns the records without a scope.
@@ -159,12 +175,26 @@ func (s *Store[R]) CheckRoom(tx *op.Tx, r, before *R) *fault.Fault {
 		was = s.kind.Fields(before).Record
 	}
 	of := func(r *R) owned.Record { return s.kind.Fields(r).Record }
+	perOwner := s.PerOwner
+	if s.kind.Limit != nil && perOwner > 0 {
+		perOwner = cmp.Or(int(s.kind.Limit.OfOwner(tx)), perOwner)
+	}
 	switch {
 	case is.archived():
-	case s.PerOwner > 0 && is.OwnerID != was.OwnerID && owned.Full(tx.View(), s.active.Under(tx, activeOf(is.OwnerID)...), s.PerOwner, of):
-		return fault.New(fault.LimitExceeded, "a principal can have at most %d %s; archive one first", s.PerOwner, s.Plural)
+		return nil
+	case perOwner > 0 && is.OwnerID != was.OwnerID && owned.Full(tx.View(), s.active.Under(tx, activeOf(is.OwnerID)...), perOwner, of):
+		return fault.New(fault.LimitExceeded, "a principal can have at most %d %s; archive one first", perOwner, s.Plural)
 	case s.PerScope > 0 && is.ScopeID != "" && is.ScopeID != was.ScopeID && len(slices.Collect(s.ActiveIn(tx, is.ScopeID))) >= s.PerScope:
 		return fault.New(fault.LimitExceeded, "a scope can have at most %d %s; archive one first", s.PerScope, s.Plural)
+	case s.kind.Limit == nil:
+		return nil
 	}
-	return nil
+	var toOwner, toOrg int64
+	if perOwner == 0 && is.OwnerID != was.OwnerID {
+		toOwner = 1
+	}
+	if is.OrgID != was.OrgID {
+		toOrg = 1
+	}
+	return s.kind.Limit.CheckEach(tx, tx.Time(), s.account(r), toOwner, toOrg)
 }

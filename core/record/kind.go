@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/tenancy/growth"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
 )
@@ -32,6 +33,11 @@ type Kind[R any] struct {
 	Manage, See, Rollback owned.Roles
 	// PerOwner and PerScope limit the records that are not archived; 0 means no limit. PerOwner is at most op.PageScan.
 	PerOwner, PerScope int
+	// Limit counts the records that are not archived for their owners and organizations, and limits them. With PerOwner, the
+	// owner's records are counted as for that, and the configured limit replaces the number.
+	Limit *growth.Count
+	// Stoppable lets cluster administrators list and stop all records. The kind hides the content from callers that fail Manages.
+	Stoppable bool
 	// Events are the words of the event types, by default "created updated archived restored".
 	Events string
 	// State returns what the history and the audit trail show of a row, by default all of its JSON form.

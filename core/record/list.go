@@ -42,6 +42,7 @@ func HasStatus(status, filter string) bool {
 // Selection selects a page from the caller's own records and others.
 type Selection struct {
 	// Scopes adds the records that the caller sees through these scopes, and All the records of the organizations that it owns.
+	// For a cluster administrator, All adds all records of a Stoppable kind.
 	Scopes []urn.ID
 	All    bool
 	// ScopeID replaces Scopes and omits the records of other scopes, unless it is empty.
@@ -51,8 +52,9 @@ type Selection struct {
 
 // PageOf returns the selected records that the caller can see, in the order of their IDs. show converts or skips a record.
 func PageOf[R, T any](v *op.View, s *Store[R], in Selection, show func(*R) (T, bool)) op.Page[T] {
-	return op.PageOf(s.selected(v, &in), in.Paging, func(r *R) (none T, _ bool) {
-		if f := s.kind.Fields(r); in.ScopeID != "" && (f.ScopeID == "" || !tenancy.SameScope(f.ScopeID, in.ScopeID)) || !f.Allows(v, s.See) {
+	all := in.All && s.stopsAll(v)
+	return op.PageOf(s.selected(v, &in, all), in.Paging, func(r *R) (none T, _ bool) {
+		if f := s.kind.Fields(r); in.ScopeID != "" && (f.ScopeID == "" || !tenancy.SameScope(f.ScopeID, in.ScopeID)) || !all && !f.Allows(v, s.See) {
 			return none, false
 		}
 		return show(r)
@@ -60,8 +62,14 @@ func PageOf[R, T any](v *op.View, s *Store[R], in Selection, show func(*R) (T, b
 }
 
 // selected returns the rows of the indexes that the caller may read, so that the records of other tenants cannot fill a page's scan.
-func (s *Store[R]) selected(v *op.View, in *Selection) iter.Seq[*R] {
+func (s *Store[R]) selected(v *op.View, in *Selection, all bool) iter.Seq[*R] {
 	after, scopes := urn.ID(in.Cursor), in.Scopes
+	switch {
+	case all && in.ScopeID != "":
+		return s.byScope.After(v, after, in.ScopeID)
+	case all:
+		return s.Table.After(v, after)
+	}
 	seesAll := func(scope urn.ID) bool { return owned.Record{ScopeID: scope}.Allows(v, s.See&^owned.Owner) }
 	if in.ScopeID != "" {
 		scopes = []urn.ID{in.ScopeID}

@@ -13,6 +13,7 @@ import (
 	"github.com/weir-store/weir/core/record"
 	"github.com/weir-store/weir/core/scheduling/job"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/tenancy/growth"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
 )
@@ -103,6 +104,7 @@ var schedules = record.Declare(Ops, record.Kind[Row]{
 	Indexes: []*state.Index[Row]{openByOwner},
 	Content: func(s *Row) []any { return []any{&s.Content} },
 	Manage:  owned.Managers, Rollback: owned.Owner,
+	Limit:  growth.Schedules,
 	Events: "created updated transferred paused resumed skipped finished archived restored",
 	State:  func(s *Row) any { return s.summary() },
 	Fields: (*Row).fields,

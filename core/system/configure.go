@@ -20,6 +20,7 @@ type ConfigureInput struct {
 	RequireOrg      *bool  `json:"require_org,omitempty" op:"schema=3,since=7" doc:"reject new objects that belong to no organization; requires cluster.admin; unchanged when absent"`
 	SecretReveal    string `json:"secret_reveal,omitempty" op:"schema=4,since=10,enum=on|off" doc:"off disables secret.reveal; requires cluster.admin; unchanged when absent"`
 	TrustAllUsers   *bool  `json:"trust_all_users,omitempty" op:"schema=5,since=11" doc:"accept every grant without an offer, for clusters whose users all trust each other; requires cluster.admin; unchanged when absent"`
+	TenantLimits
 }
 
 // minRemoveDead is the minimum of RemoveDeadAfter, in seconds. Nodes under load can be unresponsive
@@ -75,6 +76,7 @@ var Configure = op.NewCommand(Ops, op.Spec[ConfigureInput, Limits]{
 	} else if in.SecretReveal != "" {
 		s.Limits.SecretReveal = ""
 	}
+	s.Limits.TenantLimits = in.or(s.Limits.TenantLimits)
 	if s.Limits != before.Limits {
 		s.put(tx)
 		tx.Record(op.Record{Action: "update", Entity: Entity, TargetID: Entity, Before: &before, After: s})

@@ -20,13 +20,17 @@ type Limits struct {
 	SecretReveal string `cbor:"5,keyasint,omitempty" json:"secret_reveal,omitempty" doc:"off if the owners of secrets can't reveal their values"`
 	// TrustAllUsers accepts every grant, as releases before feature level 11 did.
 	TrustAllUsers bool `cbor:"6,keyasint,omitempty" json:"trust_all_users,omitempty" doc:"whether every grant counts as accepted, without an offer"`
+	// TenantLimits are 0 below SinceTenantLimits.
+	TenantLimits `cbor:"7,keyasint,omitzero"`
 }
 
 // LimitsOf returns the limits of a view, including defaults.
 func LimitsOf(v state.View) Limits {
 	var l Limits
 	if s, founded := Load(v); founded {
-		l = s.Limits
+		if l = s.Limits; s.Level >= SinceTenantLimits {
+			l.TenantLimits = l.or(defaultTenantLimits)
+		}
 	}
 	l.TupleDepth, l.TupleFanOut = cmp.Or(l.TupleDepth, 8), cmp.Or(l.TupleFanOut, 1024)
 	return l

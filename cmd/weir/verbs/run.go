@@ -1,6 +1,7 @@
 package verbs
 
 import (
+	"bytes"
 	"context"
 	"crypto/rand"
 	"encoding/hex"
@@ -131,8 +132,16 @@ func hasMore(reply *op.Reply) bool {
 	return json.Unmarshal(reply.Output, &p) == nil && p.HasMore
 }
 
-// Warn prints a warning for each soft quota that a call exceeded.
+// Warn prints the member warnings of an answer, and a warning for each soft quota that the call exceeded.
 func Warn(c *cobra.Command, reply *op.Reply) {
+	var answer struct {
+		Warnings []string `json:"warnings"`
+	}
+	if bytes.Contains(reply.Output, []byte(`"warnings"`)) && json.Unmarshal(reply.Output, &answer) == nil {
+		for _, text := range answer.Warnings {
+			c.PrintErrln("warning:", output.Clean(text))
+		}
+	}
 	for _, e := range reply.Exceeded {
 		c.PrintErrf("warning: the organization uses more %s than its soft quota of %d; reduce them, or request a higher quota\n", e.Metric, e.Limit)
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/weir-store/weir/core/record"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/tenancy/growth"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
 )
@@ -99,7 +100,7 @@ var rules = record.Declare(Ops, record.Kind[Rule]{
 	},
 	Content:  func(r *Rule) []any { return []any{&r.Settings} },
 	Manage:   owned.Managers,
-	PerOwner: maxActive, PerScope: maxActive,
+	PerOwner: maxActive, PerScope: maxActive, Limit: growth.Rules,
 	Events: "created updated transferred archived restored",
 	Fields: func(r *Rule) record.Fields {
 		return record.Fields{

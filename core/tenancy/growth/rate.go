@@ -1,0 +1,129 @@
+package growth
+
+import (
+	"math/bits"
+
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/identity"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/urn"
+)
+
+const (
+	second = state.Time(1e6)
+	hour   = 3600 * second
+	// burst is the part of an hour whose budget can be spent at once.
+	burst = hour / 4
+	// maxDebt bounds the wait after one large item under a small limit.
+	maxDebt = 24 * hour
+)
+
+// Rate limits the units in an hour, with the generic cell rate algorithm. Work is checked before and charged after it is done,
+// so an item of any size passes, and the account then waits longer.
+type Rate struct{ metric }
+
+// Until returns the time from which an account can spend again, or 0 if it can now.
+func (r *Rate) Until(v state.View, now state.Time, a Account) state.Time {
+	until, _ := r.exhausted(v, now, a)
+	return until
+}
+
+// Check returns the fault rate-limited if an account cannot spend now.
+func (r *Rate) Check(v state.View, now state.Time, a Account) *fault.Fault {
+	until, s := r.exhausted(v, now, a)
+	if until == 0 {
+		return nil
+	}
+	wait := int64((until - now + second - 1) / second)
+	return fault.New(fault.RateLimited, "%s is limited to %d %s in an hour, and to a quarter of that at once; try again in %d s, or ask a cluster administrator to raise %s",
+		s.noun(), s.limit, r.noun, wait, r.setting(s.org)).With("policy", r.setting(s.org)).With("limit", s.limit).With("retry_after", wait)
+}
+
+// exhausted returns the part of an account that has to wait longest, and the end of its wait.
+func (r *Rate) exhausted(v state.View, now state.Time, a Account) (until state.Time, longest subject) {
+	for _, s := range r.subjects(v, Account{payer(v, now, a.Owner), a.Org}) {
+		if at := r.usageOf(v, s.id).until(now, s.limit); at > until {
+			until, longest = at, s
+		}
+	}
+	if until == 0 || !r.applies(v, now, a.Owner) {
+		return 0, subject{}
+	}
+	return until, longest
+}
+
+// Spend charges units to an account.
+func (r *Rate) Spend(tx *op.Tx, a Account, units int64) { r.spend(tx.Tx, a, units) }
+
+func (r *Rate) spend(tx *state.Tx, a Account, units int64) {
+	if units <= 0 {
+		return
+	}
+	now := tx.Time()
+	limited := r.applies(tx, now, a.Owner)
+	for _, s := range r.subjects(tx, Account{payer(tx, now, a.Owner), a.Org}) {
+		u := r.usageOf(tx, s.id)
+		u.advance(now)
+		if u.Used += units; limited {
+			u.RepaidAt, u.Limit = now+min(u.debt(now, s.limit)+scale(hour, units, s.limit), maxDebt), s.limit
+		}
+		table.Put(tx, u)
+	}
+}
+
+// payer returns the owner whose budget a principal uses. The service accounts of an organization use the budget of its creator while
+// that user owns it, so that more service accounts give no larger budget. Afterwards they share one.
+func payer(v state.View, now state.Time, principal urn.ID) urn.ID {
+	p, ok := identity.Find(v, principal)
+	if !ok || p.OrgID == "" {
+		return principal
+	}
+	org, ok := tenancy.Find(v, p.OrgID)
+	if ok && state.Any(tenancy.Owners(v, org.ID), func(m *tenancy.Membership) bool { return m.PrincipalID == org.OwnerID && m.Live(now) }) {
+		return org.OwnerID
+	}
+	return p.OrgID + servicesSuffix
+}
+
+// servicesSuffix follows the ID of an organization in the subject for its service accounts.
+const servicesSuffix = "/services"
+
+// debt returns the time after which the whole budget is available again under a limit.
+func (u *usage) debt(now state.Time, limit int64) state.Time {
+	return scale(max(u.RepaidAt-now, 0), u.Limit, limit)
+}
+
+func (u *usage) until(now state.Time, limit int64) state.Time {
+	if debt := u.debt(now, limit); debt >= burst {
+		return now + debt - burst + 1
+	}
+	return 0
+}
+
+// advance makes Used the use in the hour that contains now.
+func (u *usage) advance(now state.Time) {
+	switch h := int64(now / hour); {
+	case h == u.Hour+1:
+		u.Hour, u.Before, u.Used = h, u.Used, 0
+	case h > u.Hour:
+		u.Hour, u.Before, u.Used = h, 0, 0
+	}
+}
+
+// lastHour estimates the use in the hour before now.
+func (u *usage) lastHour(now state.Time) int64 {
+	u.advance(now)
+	return u.Used + u.Before*int64((hour-now%hour)/second)/3600
+}
+
+// scale returns d × n / of, and at most maxDebt.
+func scale(d state.Time, n, of int64) state.Time {
+	high, low := bits.Mul64(uint64(d), uint64(n))
+	if high >= uint64(of) {
+		return maxDebt
+	}
+	quotient, _ := bits.Div64(high, low, uint64(of))
+	return state.Time(min(quotient, uint64(maxDebt)))
+}
