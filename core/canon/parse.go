@@ -29,8 +29,13 @@ const (
 // Parse parses one JSON value. It rejects duplicate names, invalid UTF-8, unpaired surrogates and
 // trailing data. Syntax errors return the code malformed-request, exceeded limits limit-exceeded;
 // the item of the fault contains the location.
-func Parse(b []byte) (Value, *fault.Fault) {
-	p := parser{src: string(b), path: make([]step, 0, 8)}
+func Parse(b []byte) (Value, *fault.Fault) { return parse(b, MaxKeys) }
+
+// ParseLarge is Parse for the documents of other systems, which can have as many names as array items.
+func ParseLarge(b []byte) (Value, *fault.Fault) { return parse(b, MaxItems) }
+
+func parse(b []byte, maxNames int) (Value, *fault.Fault) {
+	p := parser{src: string(b), maxNames: maxNames, path: make([]step, 0, 8)}
 	v, ok := p.document()
 	if !ok {
 		return Value{}, p.bad
@@ -60,6 +65,8 @@ type parser struct {
 	items int
 	path  []step
 	bad   *fault.Fault
+
+	maxNames int
 }
 
 // step is one element of the pointer to the current position.
@@ -221,8 +228,8 @@ func (p *parser) object(depth int) (Value, bool) {
 			return Value{}, false
 		}
 		p.path = append(p.path, step{name: name, named: true})
-		if p.names++; p.names > MaxKeys {
-			return p.exceeds(MaxKeys, "names")
+		if p.names++; p.names > p.maxNames {
+			return p.exceeds(p.maxNames, "names")
 		}
 		if !p.skip(':') {
 			return p.malformed("expected a colon")

@@ -248,6 +248,9 @@ var (
 	InboxScope   = Declare(Space{ID: 0xE042, Layer: "events", Name: "inbox_scope"})
 	InboxMessage = Declare(Space{ID: 0xE043, Layer: "events", Name: "inbox_message", Volatile: true})
 
+	EventDataPart = Declare(Space{ID: 0xE190, Layer: "events", Name: "event_data_part", Volatile: true})
+	InboxFailures = Declare(Space{ID: 0xE191, Layer: "events", Name: "inbox_failures", Volatile: true})
+
 	NotificationRule        = Declare(Space{ID: 0xE0A0, Layer: "notifications", Name: "notification_rule", Hot: true})
 	NotificationRuleOwner   = Declare(Space{ID: 0xE0A1, Layer: "notifications", Name: "notification_rule_owner"})
 	NotificationRuleScope   = Declare(Space{ID: 0xE0A2, Layer: "notifications", Name: "notification_rule_scope"})
