@@ -13,6 +13,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/core/tenancy/growth"
 	"github.com/weir-store/weir/fsm/entry"
 )
 
@@ -56,6 +57,12 @@ func (m *Machine) run(b *state.Batch, c *entry.Command) (out entry.Outcome, err 
 		tx.Drop()
 		return m.reject(b, c, caller, refused)
 	}
+	if len(otx.Records()) == 0 {
+		if f := growth.CheckOverdraft(tx, tx.Time(), caller.Actor()); f != nil {
+			tx.Drop()
+			return entry.Reject(b.Head().Revision, f)
+		}
+	}
 	out = entry.Outcome{Revision: tx.Revision(), Outputs: outputs}
 	if _, f := audit.Append(tx, caller, c.RequestID, c.Trace, otx.Records()); f != nil {
 		tx.Drop()
@@ -75,9 +82,18 @@ func (m *Machine) run(b *state.Batch, c *entry.Command) (out entry.Outcome, err 
 			return m.rejectDefect(b, c, err)
 		}
 	}
-	tx.Keep()
+	keep(tx, &caller)
 	out.Exceeded = otx.Exceeded()
 	return out, nil
+}
+
+// keep charges the writes of a transaction to its caller, and keeps them.
+func keep(tx *state.Tx, caller *op.Caller) {
+	if growth.SelfRegistered(tx, caller.Actor()) {
+		_, written := tx.Writes()
+		growth.Writes.Charge(tx, caller.Actor(), written)
+	}
+	tx.Keep()
 }
 
 // newTx returns the context in which the items of a command run.
@@ -158,6 +174,9 @@ func (m *Machine) runItem(tx *op.Tx, item *entry.Item, earlier [][]byte) ([]byte
 	if f := system.CheckMaintenance(tx, o, &tx.Caller, tx.Time()); f != nil {
 		return nil, &rejection{fault: f}, nil
 	}
+	if f := growth.CheckCall(tx, tx.Time(), tx.Caller.Actor(), o); f != nil {
+		return nil, &rejection{fault: f}, nil
+	}
 	v, f := canon.Parse(item.Input)
 	if f != nil && f.Code == fault.LimitExceeded {
 		return nil, &rejection{fault: f}, nil // the input exceeded the limits when the node added its own members
@@ -216,6 +235,10 @@ func (m *Machine) reject(b *state.Batch, c *entry.Command, caller op.Caller, r *
 		return entry.Reject(b.Head().Revision, r.fault)
 	}
 	tx := b.Begin(c.Time, c.Entropy)
+	if f := growth.CheckOverdraft(tx, tx.Time(), caller.Actor()); f != nil {
+		tx.Drop()
+		return entry.Reject(b.Head().Revision, f) // in place of the denial, so that the trail still has each denial that a caller saw
+	}
 	record := audit.DeniedRecord(r.action, r.operation, r.target, r.denied)
 	record.Metadata = append(record.Metadata, r.metadata...)
 	if _, f := audit.Append(tx, caller, c.RequestID, c.Trace, []op.Record{record}); f != nil {
@@ -223,7 +246,7 @@ func (m *Machine) reject(b *state.Batch, c *entry.Command, caller op.Caller, r *
 		return entry.Reject(b.Head().Revision, f)
 	}
 	revision := tx.Revision()
-	tx.Keep()
+	keep(tx, &caller)
 	return entry.Reject(revision, r.fault)
 }
 

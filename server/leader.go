@@ -76,5 +76,5 @@ func (l *leaderTasks) signBefore(ctx context.Context, in any) (changed bool, err
 	if c, ok := in.(audit.CheckpointInput); !ok || !c.Fresh {
 		return false, nil
 	}
-	return true, l.signer.Sign(ctx)
+	return true, l.signer.SignFresh(ctx)
 }

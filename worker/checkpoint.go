@@ -2,12 +2,14 @@ package worker
 
 import (
 	"context"
+	"sync"
 	"time"
 
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/worker/runner"
 )
 
@@ -16,6 +18,10 @@ type Signer struct {
 	Store runner.Store
 	// Seed returns the seed of a log's signing key from the keyring of the cluster.
 	Seed func(origin string) ([32]byte, error)
+
+	mu sync.Mutex // held by SignFresh; guards fresh
+	// fresh is the time at which the last successful signing of SignFresh began.
+	fresh time.Time
 }
 
 // signEvery is the shortest time between two checkpoints.
@@ -25,6 +31,28 @@ const signEvery = 10 * time.Second
 func (s *Signer) Task() runner.Task {
 	step := func(ctx context.Context) (time.Time, error) { return time.Time{}, s.Sign(ctx) }
 	return runner.Task{Name: "signer", Run: runner.OnChange(s.Store, signEvery, step), Position: audit.LastSigned}
+}
+
+// freshEvery is the shortest time between two checkpoints that the callers of one node request.
+const freshEvery = 200 * time.Millisecond
+
+// SignFresh is Sign for a caller. Concurrent calls share a checkpoint.
+func (s *Signer) SignFresh(ctx context.Context) error {
+	asked := time.Now()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.fresh.After(asked) {
+		return nil
+	}
+	if !sleep.For(ctx, freshEvery-time.Since(s.fresh)) {
+		return ctx.Err()
+	}
+	began := time.Now()
+	err := s.Sign(ctx)
+	if err == nil {
+		s.fresh = began
+	}
+	return err
 }
 
 // Sign signs a checkpoint if one is due. It registers the public key first if necessary.

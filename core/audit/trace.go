@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/tenancy/growth"
 	"github.com/weir-store/weir/core/tenancy/share"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -148,7 +149,9 @@ var Commit = op.NewCommand(Ops, op.Spec[TraceInput, Traced]{
 		if f := share.Use(tx, &r); f != nil {
 			return Traced{}, f
 		}
-		if ids := listed.Listed(i); len(ids) > 0 {
+		ids := listed.Listed(i)
+		growth.Reads.Charge(tx.Tx, t.ActorID, growth.EntryBytes+len(ids)*growth.IDBytes)
+		if len(ids) > 0 {
 			after, err := reads.Store(tx, reads.Batch{Sequence: sequence}, t.body(tx.Time(), ids))
 			if err != nil {
 				return Traced{}, err

@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/identifier"
+	"github.com/weir-store/weir/core/identity/relation"
 	"github.com/weir-store/weir/core/identity/role"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/unique"
@@ -282,4 +283,11 @@ func checkSecrets(c *checkRun) bool {
 		}
 	}
 	return true
+}
+
+// checkGroupDepth warns of a group whose members belong to groups that do not count.
+func checkGroupDepth(c *checkRun, row any) {
+	if problem := relation.Unreached(c.v, row.(*identity.Principal).ID); problem != "" {
+		c.result.warning(problem)
+	}
 }

@@ -3,6 +3,7 @@ package connector
 import (
 	"cmp"
 	"encoding/hex"
+	"slices"
 	"strings"
 	"unicode"
 
@@ -14,6 +15,7 @@ import (
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/tenancy/growth"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -21,6 +23,8 @@ import (
 const (
 	maxConnectors = 100
 	maxOpen       = 1000
+	// The organizations of a self-registered user can have this part of them.
+	selfRegisteredPart = 10
 )
 
 // Prepared contains the values that the receiving node adds to an invitation or an acceptance. It is absent if the caller may not do either.
@@ -36,25 +40,36 @@ var createFaults = []fault.Code{
 }
 
 // checkRoom returns the organization if it can have another connector.
-func checkRoom(v state.View, id urn.ID) (*tenancy.Header, *fault.Fault) {
+func checkRoom(v state.View, now state.Time, id urn.ID) (*tenancy.Header, *fault.Fault) {
 	org, ok := tenancy.Find(v, id)
 	if !ok || org.Kind != tenancy.KindOrg {
 		return nil, op.NotFound()
 	}
-	open, live := Open(v), 0
-	for _, c := range open {
-		if !c.Ended() {
-			live++
-		}
+	open := Open(v)
+	var own []*Row
+	if growth.Restricted(v, now, org.OwnerID) {
+		own = slices.DeleteFunc(slices.Clone(open), func(c *Row) bool { return growth.Creator(v, c.OrgID) != org.OwnerID })
 	}
 	switch {
-	case live >= maxConnectors:
+	case countLive(own) >= maxConnectors/selfRegisteredPart, len(own) >= maxOpen/selfRegisteredPart:
+		return nil, fault.New(fault.LimitExceeded, "the organizations of a self-registered user can have at most %d connectors, and %d in 30 days; reject or revoke one, or try again later",
+			maxConnectors/selfRegisteredPart, maxOpen/selfRegisteredPart)
+	case countLive(open) >= maxConnectors:
 		return nil, fault.New(fault.LimitExceeded, "a cluster can have at most %d connectors; reject or revoke one", maxConnectors)
 	case len(open) >= maxOpen:
 		return nil, fault.New(fault.LimitExceeded, "a cluster can have at most %d connectors that were in use in the last 30 days; try again later", maxOpen)
 	}
 	f := org.CheckOpen()
 	return org, f
+}
+
+func countLive(connectors []*Row) (n int) {
+	for _, c := range connectors {
+		if !c.Ended() {
+			n++
+		}
+	}
+	return n
 }
 
 // local is this side of a pairing.
@@ -66,7 +81,7 @@ type local struct {
 
 // localSide returns this side of a pairing, or a fault if it cannot pair now.
 func localSide(v *op.View, keys Keys, orgID urn.ID) (*local, error) {
-	org, f := checkRoom(v, orgID)
+	org, f := checkRoom(v, v.Time, orgID)
 	if f != nil {
 		return nil, f
 	}
@@ -95,7 +110,7 @@ func notPrepared() *fault.Fault {
 
 // create completes a new connector with its principal, scopes, key and first agreement. The caller saves it.
 func create(tx *op.Tx, c *Row, p *Prepared, a *wire.Agreement) *fault.Fault {
-	if _, f := checkRoom(tx, c.OrgID); f != nil {
+	if _, f := checkRoom(tx, tx.Time(), c.OrgID); f != nil {
 		return f
 	}
 	if _, taken := FindLink(tx, a.Link); taken {

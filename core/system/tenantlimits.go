@@ -24,10 +24,12 @@ type TenantLimits struct {
 	OrgRecipients       int64 `cbor:"14,keyasint,omitempty" json:"max_org_recipients_per_hour,omitempty" op:"schema=5,since=11,min=1,max=1000000000000000" doc:"notifications that the rules of an organization can create in an hour; default 800,000"`
 	FailedDeliveries    int64 `cbor:"15,keyasint,omitempty" json:"max_failed_deliveries_per_hour,omitempty" op:"schema=5,since=11,min=1,max=1000000000000000" doc:"failed attempts of an owner's webhooks in an hour; default 100,000"`
 	OrgFailedDeliveries int64 `cbor:"16,keyasint,omitempty" json:"max_org_failed_deliveries_per_hour,omitempty" op:"schema=5,since=11,min=1,max=1000000000000000" doc:"failed attempts of an organization's webhooks in an hour; default 400,000"`
+	ReadBytes           int64 `cbor:"17,keyasint,omitempty" json:"max_read_audit_bytes_per_hour,omitempty" op:"schema=5,since=11,min=1,max=1000000000000000" doc:"bytes that the queries of a self-registered user can add to the audit trail in an hour; default 256 MiB"`
+	LinkBytes           int64 `cbor:"18,keyasint,omitempty" json:"max_link_audit_bytes_per_hour,omitempty" op:"schema=5,since=11,min=1,max=1000000000000000" doc:"bytes that the share links of a self-registered user can add to the audit trail in an hour; default 128 MiB"`
 }
 
 var defaultTenantLimits = TenantLimits{
-	Orgs: 20, WriteBytes: 512 << 20,
+	Orgs: 20, WriteBytes: 512 << 20, ReadBytes: 256 << 20, LinkBytes: 128 << 20,
 	Schedules: 10_000, OrgSchedules: 50_000,
 	ScheduleBytes: 128 << 20, OrgScheduleBytes: 512 << 20,
 	WaitingJobs: 1_000_000, OrgWaitingJobs: 5_000_000,
@@ -37,10 +39,11 @@ var defaultTenantLimits = TenantLimits{
 	FailedDeliveries: 100_000, OrgFailedDeliveries: 400_000,
 }
 
-func (l *TenantLimits) fields() [16]*int64 {
+func (l *TenantLimits) fields() [18]*int64 {
 	return [...]*int64{
 		&l.Orgs, &l.WriteBytes, &l.Schedules, &l.OrgSchedules, &l.ScheduleBytes, &l.OrgScheduleBytes, &l.WaitingJobs, &l.OrgWaitingJobs,
 		&l.WaitingBytes, &l.OrgWaitingBytes, &l.Rules, &l.OrgRules, &l.Recipients, &l.OrgRecipients, &l.FailedDeliveries, &l.OrgFailedDeliveries,
+		&l.ReadBytes, &l.LinkBytes,
 	}
 }
 

@@ -264,7 +264,7 @@ func seal(v *op.View, s side, a *exchange.Arrival, in *wire.DataRequest) (*excha
 		return nonce
 	})
 	if terms := s.Terms(v); f == nil {
-		f = exchange.Charge(&s.flow.In, &terms.Receive, v.Time, contents)
+		f = cmp.Or(exchange.CheckBudget(v, v.Time, s.OrgID), exchange.Charge(&s.flow.In, &terms.Receive, v.Time, contents))
 	}
 	if f != nil {
 		return nil, f

@@ -3,6 +3,7 @@ package gateway
 import (
 	"context"
 	"net/netip"
+	"slices"
 	"strconv"
 	"sync/atomic"
 	"time"
@@ -11,6 +12,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules/ratelimit"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/tenancy/growth"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/sleep"
 	meter "github.com/weir-store/weir/server/ratelimit"
@@ -41,6 +43,9 @@ type payment struct {
 // call without charging it. It needs an authenticated caller, because an invalid key
 // names no principal.
 func (r *rateLimiter) charge(s *openState, caller *op.Caller, call *op.Call) error {
+	if err := checkGrowth(r.catalog, s, caller, call); err != nil {
+		return err
+	}
 	limits := r.limits(s)
 	if len(limits) == 0 || call.Address == "" || call.Free {
 		return nil
@@ -55,7 +60,7 @@ func (r *rateLimiter) charge(s *openState, caller *op.Caller, call *op.Call) err
 			continue
 		}
 		subject, counts := l.Subject(s.view, caller, call.Trace.OrgID, s.time)
-		if !counts {
+		if !counts && (l.Version > 0 || !r.countsAsAnonymous(s, caller, call)) {
 			continue
 		}
 		if subject == "" {
@@ -85,6 +90,12 @@ func (r *rateLimiter) charge(s *openState, caller *op.Caller, call *op.Call) err
 	}
 	return fault.New(fault.RateLimited, "the rate limit of %d calls in %d s is exceeded; try again in %d s", exceeded.Limit, exceeded.Window, exceeded.Reset).
 		With("policy", exceeded.Name).With("limit", exceeded.Limit).With("retry_after", exceeded.Reset)
+}
+
+// countsAsAnonymous reports whether the default limits apply to a caller with a credential. Otherwise a self-registered user could
+// send any number of registration e-mails.
+func (r *rateLimiter) countsAsAnonymous(s *openState, caller *op.Caller, call *op.Call) bool {
+	return caller.Host == "" && slices.ContainsFunc(operationsOf(r.catalog, call), func(o *op.Operation) bool { return o.Open }) && growth.Restricted(s.view, s.time, caller.ID)
 }
 
 // limitsAt are the limits of one revision.

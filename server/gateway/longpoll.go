@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -24,6 +25,7 @@ const (
 type longPoll struct {
 	op.Wait
 	call          op.Call // a copy, because the wait list reads it concurrently
+	tenant        urn.ID
 	command       *command
 	in            any
 	authenticator *authenticator
@@ -87,6 +89,9 @@ func newLongPolls(log Log, states *stateReader, a *authenticator, waits *waitLis
 // run proposes a command when it would take items, until it has some or its time is over.
 func (l *LongPolls) run(ctx context.Context, call *op.Call, caller op.Caller, c *command) (*op.Reply, error) {
 	p, err := newLongPoll(call, c, l.authenticator)
+	if err == nil {
+		p.tenant, err = l.tenantOf(ctx, call, &caller)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -162,3 +167,16 @@ func (l *LongPolls) findItems(ctx context.Context, p *longPoll) (finding, error)
 
 // Close ends the calls that wait for items and rejects new ones, so that their clients use another node.
 func (l *LongPolls) Close() { l.waits.close() }
+
+// tenantOf returns the principal for which a waiting call counts.
+func (l *LongPolls) tenantOf(ctx context.Context, call *op.Call, caller *op.Caller) (urn.ID, error) {
+	if caller.Kind == identity.KindUser {
+		return call.Principal, nil
+	}
+	s, err := l.states.open(ctx)
+	if err != nil {
+		return "", err
+	}
+	defer s.close()
+	return tenantOf(s, caller)
+}

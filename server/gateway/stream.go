@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/core/urn"
 )
 
 // runStream opens a reply of unlimited length. The caller is authorized in a confirmed
@@ -49,6 +50,9 @@ func (g *Gateway) runStream(ctx context.Context, call *op.Call, o *op.Operation)
 	}
 	claim.Ongoing = o.Feed == nil // a download cannot be resumed with a new token
 	st := newStream(query{call: call, operation: o, caller: caller, in: in}, claim)
+	if st.tenant, err = tenantOf(s, &caller); err != nil {
+		return nil, err
+	}
 	if err := g.streams.add(st); err != nil {
 		return nil, err
 	}
@@ -72,6 +76,7 @@ func (g *Gateway) EndStreams() { g.streams.close() }
 
 // stream is the call of an open stream, of bytes or of items.
 type stream struct {
+	tenant urn.ID
 	query
 	claim impersonation.Claim
 	// ended is canceled by end, with the reason as its cause.

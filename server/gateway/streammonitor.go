@@ -18,6 +18,7 @@ const (
 	// Limits of one node. Streams of bytes do not count, so that feeds cannot block a backup.
 	maxFeeds             = 1000
 	maxFeedsPerPrincipal = 20
+	maxFeedsPerTenant    = 100
 
 	checkInterval      = time.Second
 	checksPerHeartbeat = 15
@@ -48,18 +49,19 @@ type streamMonitor struct {
 	stop               context.CancelFunc
 	running            sync.WaitGroup
 
-	mu      sync.Mutex // guards the fields below
-	streams map[*stream]struct{}
-	feeds   int
-	feedsOf map[urn.ID]int
-	closed  bool
+	mu                     sync.Mutex // guards the fields below
+	streams                map[*stream]struct{}
+	feeds                  int
+	feedsOf, feedsOfTenant map[urn.ID]int
+	closed                 bool
 }
 
 func newStreamMonitor(log Log, states *stateReader, waitChange func(context.Context, uint64) error) *streamMonitor {
 	ctx, stop := context.WithCancel(context.Background())
 	m := &streamMonitor{
 		log: log, states: states, waitChange: waitChange, rounds: newBroadcast(), heartbeats: newBroadcast(), stop: stop,
-		requested: make(chan struct{}, 1), added: make(chan struct{}, 1), streams: map[*stream]struct{}{}, feedsOf: map[urn.ID]int{},
+		requested: make(chan struct{}, 1), added: make(chan struct{}, 1), streams: map[*stream]struct{}{},
+		feedsOf: map[urn.ID]int{}, feedsOfTenant: map[urn.ID]int{},
 	}
 	m.running.Go(func() {
 		for {
@@ -84,11 +86,14 @@ func (m *streamMonitor) add(st *stream) error {
 	case st.operation.Feed == nil:
 	case m.feedsOf[actor] == maxFeedsPerPrincipal:
 		return fault.New(fault.RateLimited, "a principal can have %d open streams on a node; close one", maxFeedsPerPrincipal).With("retry_after", int64(1))
+	case m.feedsOfTenant[st.tenant] == maxFeedsPerTenant:
+		return fault.New(fault.RateLimited, "a self-registered user and its service accounts can have %d open streams on a node; close one", maxFeedsPerTenant).With("retry_after", int64(1))
 	case m.feeds == maxFeeds:
 		return fault.New(fault.RateLimited, "this node has %d open streams; use another node", maxFeeds).With("retry_after", int64(1))
 	default:
 		m.feeds++
 		m.feedsOf[actor]++
+		m.feedsOfTenant[st.tenant]++
 	}
 	m.streams[st] = struct{}{}
 	signal(m.added)
@@ -104,11 +109,10 @@ func (m *streamMonitor) remove(st *stream) bool {
 		return false
 	}
 	delete(m.streams, st)
-	if actor := st.caller.Actor(); st.operation.Feed != nil {
+	if st.operation.Feed != nil {
 		m.feeds--
-		if m.feedsOf[actor]--; m.feedsOf[actor] == 0 {
-			delete(m.feedsOf, actor)
-		}
+		decrement(m.feedsOf, st.caller.Actor())
+		decrement(m.feedsOfTenant, st.tenant)
 	}
 	return true
 }

@@ -142,7 +142,7 @@ func (l *waitList) add(w *waiter) (promised int, first bool, err error) {
 	switch {
 	case l.closed:
 		return 0, false, draining()
-	case l.waitersOf[w.call.Principal] == maxWaitersPerPrincipal:
+	case l.waitersOf[w.tenant] == maxWaitersPerPrincipal:
 		return 0, false, fault.New(fault.RateLimited, "a principal can have %d waiting calls on a node; reserve several jobs with each", maxWaitersPerPrincipal).With("retry_after", int64(1))
 	case l.waiters == maxWaiters:
 		return 0, false, fault.New(fault.RateLimited, "this node has %d waiting calls; use another node", maxWaiters).With("retry_after", int64(1))
@@ -150,7 +150,7 @@ func (l *waitList) add(w *waiter) (promised int, first bool, err error) {
 	earlier := l.topics[w.Topic]
 	l.topics[w.Topic] = append(earlier, w)
 	l.waiters++
-	l.waitersOf[w.call.Principal]++
+	l.waitersOf[w.tenant]++
 	for _, e := range earlier {
 		if e.sleeps() {
 			return 0, false, nil
@@ -182,9 +182,7 @@ func (l *waitList) remove(w *waiter) {
 	if l.waiters--; len(listed) == 1 {
 		delete(l.topics, w.Topic)
 	}
-	if l.waitersOf[w.call.Principal]--; l.waitersOf[w.call.Principal] == 0 {
-		delete(l.waitersOf, w.call.Principal)
-	}
+	decrement(l.waitersOf, w.tenant)
 }
 
 // all returns a copy of the waiters, topic by topic.

@@ -1,6 +1,8 @@
 package secretscan
 
 import (
+	"cmp"
+
 	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/objects"
@@ -10,7 +12,6 @@ import (
 	"github.com/weir-store/weir/core/secrets/leak"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/storage/key"
 )
 
 // group is a set of requests with the same reader and the same progress, which share one pass over the objects.
@@ -20,10 +21,27 @@ type group struct {
 	wanted        map[urn.ID]bool
 }
 
-// firstGroup returns the group of the oldest request; nil if there is none.
-func firstGroup(v state.View) (g *group) {
+// nextGroup returns the group of the first request of another reader after a secret, or else of the oldest one; nil if there is none.
+func nextGroup(v state.View, last *group) *group {
+	var from urn.ID
+	if last != nil {
+		for r := range fingerprint.Requests.After(v, last.secrets[0]) {
+			if r.ReaderID != last.reader {
+				break
+			}
+			from = r.SecretID
+		}
+		if g := groupAfter(v, cmp.Or(from, last.secrets[0])); g != nil {
+			return g
+		}
+	}
+	return groupAfter(v, "")
+}
+
+// groupAfter returns the group of the first request after a secret; nil if there is none.
+func groupAfter(v state.View, secret urn.ID) (g *group) {
 	read := 0
-	for r := range fingerprint.Requests.Scan(v, state.After("", key.SecretScanRequest)) {
+	for r := range fingerprint.Requests.After(v, secret) {
 		if g == nil {
 			g = &group{reader: r.ReaderID, after: r.After, wanted: map[urn.ID]bool{}}
 		}
@@ -37,10 +55,10 @@ func firstGroup(v state.View) (g *group) {
 	return g
 }
 
-// searchAll continues the oldest search in all objects that its reader can read.
-func searchAll(b *batch) (more bool) {
-	g := firstGroup(b.view)
-	if g == nil {
+// searchAll continues a search in all objects that its reader can read. The readers take turns.
+func (s *searcher) searchAll(b *batch) (more bool) {
+	g := nextGroup(b.view, s.last)
+	if s.last = g; g == nil {
 		return false
 	}
 	v := b.as(g.reader)
@@ -51,8 +69,8 @@ func searchAll(b *batch) (more bool) {
 		h, _ := objects.Find(v, visible.ID())
 		newest, _ := objects.FindVersion(v, h.ID, h.Version)
 		if content, _, ok := newest.Content(v); ok {
-			b.search(h.ID, h.Version, v.Redact(h.ID, content), func(s *secrets.Row, f *fingerprint.Row) bool {
-				return g.wanted[s.ID] && (!consent.Enabled(v) || access.Accepted(v, op.Read, op.Object(h.ID)) && leak.MayFind(v, s, f.Version, h))
+			b.search(h.ID, h.Version, v.Redact(h.ID, content), func(secret *secrets.Row, f *fingerprint.Row) bool {
+				return g.wanted[secret.ID] && (!consent.Enabled(v) || access.Accepted(v, op.Read, op.Object(h.ID)) && leak.MayFind(v, secret, f.Version, h))
 			})
 		}
 		if b.full() {

@@ -37,6 +37,8 @@ func Task(store runner.Store) runner.Task {
 type searcher struct {
 	store  runner.Store
 	recent *recent
+	// last is the group whose turn it was.
+	last *group
 }
 
 // step does all work that is due. Without secrets, it reads one row.
@@ -45,7 +47,7 @@ func (s *searcher) step(ctx context.Context) (due time.Time, err error) {
 	for more && err == nil && ctx.Err() == nil {
 		var inRecent, inAll bool
 		if inRecent, err = s.run(ctx, s.searchRecent); err == nil {
-			inAll, err = s.run(ctx, searchAll)
+			inAll, err = s.run(ctx, s.searchAll)
 		}
 		more = inRecent || inAll
 	}

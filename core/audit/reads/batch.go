@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/tenancy/growth"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
 )
@@ -25,6 +26,9 @@ const (
 	Max    = 512
 	MaxIDs = 8192
 )
+
+// groupBytes is the estimated size of a Reads without its targets.
+const groupBytes = 256
 
 // SinceLists is the feature level from which the audit trail names the objects in lists.
 const SinceLists = 7
@@ -120,8 +124,11 @@ var Commit = op.NewCommand(Ops, op.Spec[CommitInput, Committed]{
 	if kinds > Max {
 		return Committed{}, fault.New(fault.LimitExceeded, "the batch has more than %d different reads", Max)
 	}
-	sequence := tx.Head().Sequence + 1
-	body, err := Store(tx, Batch{Sequence: sequence, ID: in.Batch}, Body{in.Reads, in.Lists})
+	sequence, content := tx.Head().Sequence+1, Body{in.Reads, in.Lists}
+	for i := range in.Reads {
+		growth.Reads.Charge(tx.Tx, in.Reads[i].ActorID, groupBytes+(len(in.Reads[i].Targets)+len(content.Listed(i)))*growth.IDBytes)
+	}
+	body, err := Store(tx, Batch{Sequence: sequence, ID: in.Batch}, content)
 	if err != nil {
 		return Committed{}, err
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/tenancy/growth"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -145,5 +146,19 @@ var Receive = op.NewCommand(Ops, op.Spec[ReceiveInput, Reception]{
 		c.KeepEvidence(tx, e)
 		return Reception{Revision: tx.Revision()}, nil
 	}
-	return Reception{Receipt: r.receive(a, in.Contents), Revision: tx.Revision()}, nil
+	receipt := r.receive(a, in.Contents)
+	if growth.SelfRegistered(tx, growth.Creator(tx, c.OrgID)) {
+		_, written := tx.Writes()
+		growth.Writes.Spend(tx, growth.Account{Owner: c.OrgID}, int64(written+len(tx.Records())*growth.EntryBytes))
+	}
+	return Reception{Receipt: receipt, Revision: tx.Revision()}, nil
 })
+
+// CheckBudget returns a fault if the organization of a connector has used up its budget of writes.
+func CheckBudget(v state.View, now state.Time, org urn.ID) *fault.Fault {
+	until := growth.Writes.Until(v, now, growth.Account{Owner: org})
+	if until == 0 {
+		return nil
+	}
+	return fault.New(fault.RateLimited, "the batch exceeds the limit of the receiving organization").With(MemberWait, uint64((until-now)*60/minute)+1)
+}

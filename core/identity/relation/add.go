@@ -85,5 +85,5 @@ var Add = op.NewCommand(Ops, op.Spec[AddInput, Relationship]{
 	case !bytes.Equal(before.Metadata, r.Metadata):
 		r.change(tx, "update", before)
 	}
-	return r.shown(tx, tx.Time()), nil
+	return r.shown(tx, tx.Time()).withWarnings(tx), nil
 })

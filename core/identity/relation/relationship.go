@@ -61,6 +61,8 @@ type Relationship struct {
 	Stay urn.ID `cbor:"14,keyasint,omitempty" json:"-"`
 	// Accepted is set in replies only.
 	Accepted *bool `cbor:"-" json:"accepted,omitempty" doc:"false for an offer, which gives access and nothing else; absent below feature level 11"`
+	// Warnings are set in the reply of Add only.
+	Warnings []string `cbor:"-" json:"warnings,omitempty" doc:"reasons why the relationship may not have the expected effect"`
 }
 
 // The rows are sorted by parent, so the children of a principal are adjacent.

@@ -154,8 +154,23 @@ func checkRoom(v state.View, org urn.ID, typ string, before *Constraint) *fault.
 		return fault.New(fault.LimitExceeded, "the type has %d unique constraints, which is the maximum; delete one", maxPerType)
 	case len(state.Take(listed.Under(v, string(org)), maxPerOrg)) == maxPerOrg:
 		return fault.New(fault.LimitExceeded, "there are %d unique constraints, which is the maximum; delete one", maxPerOrg)
+	case removals(v, org) >= maxRemovals:
+		return fault.New(fault.LimitExceeded, "the rows of %d deleted constraints are still being removed; try again later", maxRemovals)
 	}
 	return nil
+}
+
+// maxRemovals bounds the work that an organization causes by creating and deleting constraints.
+const maxRemovals = 16
+
+// removals returns the number of unfinished removals of an organization.
+func removals(v state.View, org urn.ID) (n int) {
+	for w := range work.Under(v, string(org)) {
+		if w.ConstraintID == "" {
+			n++
+		}
+	}
+	return n
 }
 
 // Listed has the constraints of a type.

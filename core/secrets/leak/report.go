@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/secrets"
 	"github.com/weir-store/weir/core/secrets/fingerprint"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/tenancy/growth"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
 )
@@ -82,8 +83,9 @@ var Report = op.NewCommand(secrets.Ops, op.Spec[ReportInput, op.Nothing]{
 func addFindings(tx *op.Tx, all []Found) {
 	var added []urn.ID
 	for _, f := range all {
-		_, isSecret := secrets.Find(tx, f.SecretID)
-		if _, isObject := objects.Find(tx, f.ObjectID); isSecret && isObject && !Reported(tx, f.SecretID, f.ObjectID) {
+		s, isSecret := secrets.Find(tx, f.SecretID)
+		if _, isObject := objects.Find(tx, f.ObjectID); isSecret && isObject && !Reported(tx, f.SecretID, f.ObjectID) && hasRoom(tx, s) {
+			growth.Writes.Charge(tx.Tx, s.OwnerID, findingBytes)
 			findings.Insert(tx.Tx, &Occurrence{Found: f, FoundAt: tx.Time()})
 			added = append(added, f.SecretID)
 		}
@@ -98,4 +100,16 @@ func addFindings(tx *op.Tx, all []Found) {
 		tx.Record(s.Record(Action, kindFact("finding"), fault.Member{Name: "findings", Value: uint64(n)}))
 		added = added[n:]
 	}
+}
+
+// findingBytes is the estimated size of a finding.
+const findingBytes = 256
+
+// hasRoom reports whether a secret can have another finding. The first one is always stored, so that each leak is reported.
+func hasRoom(tx *op.Tx, s *secrets.Row) bool {
+	if growth.Writes.Until(tx, tx.Time(), growth.Account{Owner: s.OwnerID}) == 0 {
+		return true
+	}
+	_, reported := state.First(findings.Under(tx, s.ID))
+	return !reported
 }

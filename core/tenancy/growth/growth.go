@@ -31,23 +31,25 @@ type limits = system.TenantLimits
 
 // The rates.
 var (
-	Writes           = &Rate{metric{"write_bytes_per_hour", "bytes of writes", func(l limits) (_, _ int64) { return l.WriteBytes, 0 }, true}}
+	Writes = &Rate{metric{"write_bytes_per_hour", "bytes of writes", func(l limits) (_, _ int64) { return l.WriteBytes, 0 }, true}}
+	Reads  = &Rate{metric{"read_audit_bytes_per_hour", "bytes of audit records for reads", func(l limits) (_, _ int64) { return l.ReadBytes, 0 }, true}}
+	// Links is separate from Reads, so that the bearer of a share link cannot stop the queries of its creator.
+	Links            = &Rate{metric{"link_audit_bytes_per_hour", "bytes of audit records for share links", func(l limits) (_, _ int64) { return l.LinkBytes, 0 }, true}}
 	ScheduleBytes    = &Rate{metric{"schedule_bytes_per_hour", "bytes of scheduled jobs", func(l limits) (_, _ int64) { return l.ScheduleBytes, l.OrgScheduleBytes }, false}}
 	Recipients       = &Rate{metric{"recipients_per_hour", "notifications", func(l limits) (_, _ int64) { return l.Recipients, l.OrgRecipients }, false}}
 	FailedDeliveries = &Rate{metric{"failed_deliveries_per_hour", "failed deliveries", func(l limits) (_, _ int64) { return l.FailedDeliveries, l.OrgFailedDeliveries }, false}}
 
-	rates = []*Rate{Writes, ScheduleBytes, Recipients, FailedDeliveries}
+	rates = []*Rate{Writes, Reads, Links, ScheduleBytes, Recipients, FailedDeliveries}
 )
 
 // The counts.
 var (
-	Orgs         = &Count{metric{"orgs_per_user", "organizations", func(l limits) (_, _ int64) { return l.Orgs, 0 }, true}}
 	Schedules    = &Count{metric{"schedules", "schedules", func(l limits) (_, _ int64) { return l.Schedules, l.OrgSchedules }, false}}
 	Rules        = &Count{metric{"notification_rules", "notification rules", func(l limits) (_, _ int64) { return l.Rules, l.OrgRules }, false}}
 	WaitingJobs  = &Count{metric{"waiting_jobs", "waiting jobs", func(l limits) (_, _ int64) { return l.WaitingJobs, l.OrgWaitingJobs }, false}}
 	WaitingBytes = &Count{metric{"waiting_bytes", "bytes in waiting jobs", func(l limits) (_, _ int64) { return l.WaitingBytes, l.OrgWaitingBytes }, false}}
 
-	counts = []*Count{Orgs, Schedules, Rules, WaitingJobs, WaitingBytes}
+	counts = []*Count{Schedules, Rules, WaitingJobs, WaitingBytes}
 )
 
 // usage is the use of one metric by one owner or organization.
@@ -113,13 +115,32 @@ func (s subject) noun() string {
 
 // applies reports whether the metric limits an owner.
 func (m *metric) applies(v state.View, now state.Time, owner urn.ID) bool {
+	if urn.IsValid(owner, urn.PrefixOrg) {
+		owner = Creator(v, owner)
+	}
 	p, ok := identity.Find(v, owner)
 	return ok && (!m.selfRegistered || selfRegistered(v, p)) && !p.Holds(v, now, op.ActAsHost, op.Administer)
+}
+
+// Restricted reports whether the limits for self-registered users apply to a principal.
+func Restricted(v state.View, now state.Time, principal urn.ID) bool {
+	return system.LevelOf(v) >= system.SinceTenantLimits && Writes.applies(v, now, principal)
+}
+
+// Creator returns the user that created an organization.
+func Creator(v state.View, org urn.ID) urn.ID {
+	if h, ok := tenancy.Find(v, org); ok {
+		return h.OwnerID
+	}
+	return ""
 }
 
 // SelfRegistered reports whether a principal is a user that no other principal created, or a service account of an organization
 // that such a user created.
 func SelfRegistered(v state.View, principal urn.ID) bool {
+	if principal == "" || principal == op.System {
+		return false
+	}
 	p, ok := identity.Find(v, principal)
 	return ok && selfRegistered(v, p)
 }
@@ -128,6 +149,5 @@ func selfRegistered(v state.View, p *identity.Principal) bool {
 	if p.OrgID == "" {
 		return p.CreatedBy == ""
 	}
-	org, ok := tenancy.Find(v, p.OrgID)
-	return ok && SelfRegistered(v, org.OwnerID)
+	return SelfRegistered(v, Creator(v, p.OrgID))
 }

@@ -43,7 +43,7 @@ func (r *Rate) Check(v state.View, now state.Time, a Account) *fault.Fault {
 
 // exhausted returns the part of an account that has to wait longest, and the end of its wait.
 func (r *Rate) exhausted(v state.View, now state.Time, a Account) (until state.Time, longest subject) {
-	for _, s := range r.subjects(v, Account{payer(v, now, a.Owner), a.Org}) {
+	for _, s := range r.subjects(v, Account{Payer(v, now, a.Owner), a.Org}) {
 		if at := r.usageOf(v, s.id).until(now, s.limit); at > until {
 			until, longest = at, s
 		}
@@ -63,7 +63,7 @@ func (r *Rate) spend(tx *state.Tx, a Account, units int64) {
 	}
 	now := tx.Time()
 	limited := r.applies(tx, now, a.Owner)
-	for _, s := range r.subjects(tx, Account{payer(tx, now, a.Owner), a.Org}) {
+	for _, s := range r.subjects(tx, Account{Payer(tx, now, a.Owner), a.Org}) {
 		u := r.usageOf(tx, s.id)
 		u.advance(now)
 		if u.Used += units; limited {
@@ -73,18 +73,21 @@ func (r *Rate) spend(tx *state.Tx, a Account, units int64) {
 	}
 }
 
-// payer returns the owner whose budget a principal uses. The service accounts of an organization use the budget of its creator while
-// that user owns it, so that more service accounts give no larger budget. Afterwards they share one.
-func payer(v state.View, now state.Time, principal urn.ID) urn.ID {
-	p, ok := identity.Find(v, principal)
-	if !ok || p.OrgID == "" {
-		return principal
+// Payer returns the owner whose budget a principal uses. The service accounts of an organization use the budget of its creator while
+// that user owns it, so that more service accounts give no larger budget. Afterwards they share one. The ID of an organization stands for
+// its connectors, which count like service accounts.
+func Payer(v state.View, now state.Time, principal urn.ID) urn.ID {
+	org := principal
+	if !urn.IsValid(principal, urn.PrefixOrg) {
+		if org = identity.OrgOf(v, principal); org == "" {
+			return principal
+		}
 	}
-	org, ok := tenancy.Find(v, p.OrgID)
-	if ok && state.Any(tenancy.Owners(v, org.ID), func(m *tenancy.Membership) bool { return m.PrincipalID == org.OwnerID && m.Live(now) }) {
-		return org.OwnerID
+	creator := Creator(v, org)
+	if state.Any(tenancy.Owners(v, org), func(m *tenancy.Membership) bool { return m.PrincipalID == creator && m.Live(now) }) {
+		return creator
 	}
-	return p.OrgID + servicesSuffix
+	return org + servicesSuffix
 }
 
 // servicesSuffix follows the ID of an organization in the subject for its service accounts.

@@ -6,7 +6,9 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/tenancy/growth"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -31,7 +33,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Created]{
 	Route:    "POST /v1/orgs",
 	Status:   201,
 	Access:   op.Anyone("scope_create"),
-	Faults:   []fault.Code{fault.PermissionDenied, fault.OrgSlugFormat, fault.OrgSlugConflict},
+	Faults:   []fault.Code{fault.PermissionDenied, fault.OrgSlugFormat, fault.OrgSlugConflict, fault.LimitExceeded},
 	Example:  CreateInput{Name: text("Example"), Slug: text("example")},
 	Result:   Created{example, exampleMember},
 	Undo:     op.Reversible("org.revoke"),
@@ -43,6 +45,9 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Created]{
 	if _, f := urn.Normalize(urn.PrefixUser, string(tx.Caller.ID)); f != nil || tx.Caller.Kind != identity.KindUser {
 		return Created{}, fault.New(fault.PermissionDenied, "only a user can create an organization and become its owner; hosts must set X-Act-As%s", tenancy.CustomIDHint(tx, tx.Caller.ID))
 	}
+	if f := checkRoom(tx); f != nil {
+		return Created{}, f
+	}
 	h := &tenancy.Header{Name: value(in.Name), Slug: value(in.Slug), OwnsObjects: in.OwnsObjects}
 	m, f := h.CreateOrg(tx)
 	if f != nil {
@@ -50,6 +55,25 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Created]{
 	}
 	return Created{show(h), Shown(tx, m, tx.Time())}, nil
 })
+
+// checkRoom returns a fault if a self-registered caller cannot create another organization.
+func checkRoom(tx *op.Tx) *fault.Fault {
+	if !growth.Restricted(tx, tx.Time(), tx.Caller.ID) {
+		return nil
+	}
+	limit, created := system.LimitsOf(tx).Orgs, int64(0)
+	tenancy.EachHeld(tx, tx.Caller.ID, func(m *tenancy.Membership) bool {
+		if h, ok := tenancy.Find(tx, m.ScopeID); ok && h.Kind == tenancy.KindOrg && h.OwnerID == tx.Caller.ID && !h.Archived && m.Live(tx.Time()) {
+			created++
+		}
+		return created < limit
+	})
+	if created < limit {
+		return nil
+	}
+	return fault.New(fault.LimitExceeded, "a self-registered user can create at most %d organizations; revoke one, or ask a cluster administrator to raise max_orgs_per_user", limit).
+		With("limit", limit)
+}
 
 func value(s *string) string {
 	if s == nil {

@@ -5,6 +5,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/tenancy/growth"
 	"github.com/weir-store/weir/core/tenancy/tuple"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -32,6 +33,9 @@ var Read = op.NewQuery(Ops, op.Spec[VerifyInput, objects.Object]{
 	now.At = v.Time // the parameter at can name an earlier time in the newest revision
 	r, f := findUsable(&now, in.Digest)
 	if f != nil {
+		return objects.Object{}, f
+	}
+	if f := r.checkBudget(v); f != nil {
 		return objects.Object{}, f
 	}
 	now.Caller = op.Caller{ID: r.CreatedBy}
@@ -65,14 +69,25 @@ func (r *row) checkRead(v *op.View) error {
 	return nil
 }
 
-// Use consumes a single-use link if the record is the one of Read, and adds the states to it. Its fault withholds the
+// checkBudget returns a fault if the links of the creator were used too often. Single-use links always pass.
+func (r *row) checkBudget(v *op.View) *fault.Fault {
+	if r.SingleUse {
+		return nil
+	}
+	return growth.Links.Check(v.Now, v.Time, growth.Account{Owner: r.CreatedBy})
+}
+
+// Use charges the creator of a link if the record is the one of Read. It consumes a single-use link, and adds the states to it. Its fault withholds the
 // reply, so only one of several concurrent reads succeeds.
 func Use(tx *op.Tx, record *op.Record) *fault.Fault {
 	if record.Operation != Read.Name || record.Entity != EntityShare || !consent.Enabled(tx) {
 		return nil
 	}
 	r, ok := find(tx, record.TargetID)
-	if !ok || !r.SingleUse {
+	if !ok {
+		return nil
+	}
+	if growth.Links.Charge(tx.Tx, r.CreatedBy, 2*growth.EntryBytes); !r.SingleUse {
 		return nil
 	}
 	if f := r.checkUsable(tx.View()); f != nil {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/tenancy/growth"
 	"github.com/weir-store/weir/core/tenancy/tuple"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -38,7 +39,11 @@ var Verify = op.NewCommand(Ops, op.Spec[VerifyInput, Handle]{
 	Undo:    op.Final(fault.Reason("what was learned by it stays known; revoke the share", "the caller has already received the result; revoke the share link")),
 	Prepare: hashToken,
 	Screen: func(v *op.View, in VerifyInput) error {
-		if _, f := findUsable(v, in.Digest); f != nil {
+		r, f := findUsable(v, in.Digest)
+		if f == nil {
+			f = r.checkBudget(v)
+		}
+		if f != nil {
 			return f
 		}
 		return nil
@@ -48,6 +53,7 @@ var Verify = op.NewCommand(Ops, op.Spec[VerifyInput, Handle]{
 	if f != nil {
 		return Handle{}, f
 	}
+	growth.Links.Charge(tx.Tx, r.CreatedBy, 2*growth.EntryBytes)
 	before := *r
 	if r.SingleUse {
 		r.consume(tx)

@@ -1,0 +1,51 @@
+package gateway
+
+import (
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/tenancy/growth"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// checkGrowth rejects a call whose caller has used up its budget of writes or of recorded reads, before the call reaches the log.
+func checkGrowth(catalog *op.Catalog, s *openState, caller *op.Caller, call *op.Call) error {
+	if !growth.SelfRegistered(s.view, caller.Actor()) {
+		return nil
+	}
+	for _, o := range operationsOf(catalog, call) {
+		if f := growth.CheckCall(s.view, s.time, caller.Actor(), o); f != nil {
+			return f
+		}
+	}
+	return nil
+}
+
+// operationsOf returns the known operations of a call or a batch.
+func operationsOf(catalog *op.Catalog, call *op.Call) (ops []*op.Operation) {
+	if o, ok := catalog.Lookup(call.Op); ok {
+		ops = append(ops, o)
+	}
+	for i := range call.Items {
+		if o, ok := catalog.Lookup(call.Items[i].Op); ok {
+			ops = append(ops, o)
+		}
+	}
+	return ops
+}
+
+// tenantOf returns the principal for which the streams and long polls of a caller count. A self-registered user cannot get more of
+// them by creating service accounts.
+func tenantOf(s *openState, caller *op.Caller) (_ urn.ID, err error) {
+	defer state.Guard(&err)
+	if !growth.SelfRegistered(s.view, caller.Actor()) {
+		return caller.Actor(), nil
+	}
+	return growth.Payer(s.view, s.time, caller.Actor()), nil
+}
+
+// decrement lowers a count, and deletes it at 0.
+func decrement(counts map[urn.ID]int, id urn.ID) {
+	if counts[id]--; counts[id] == 0 {
+		delete(counts, id)
+	}
+}
