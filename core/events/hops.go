@@ -17,7 +17,7 @@ const (
 )
 
 func hopsOf(entry *chain.Entry) (hops uint64) {
-	if entry.Action == ActionReceive && entry.Entity == Entity {
+	if entry.Action == ActionReceive && entry.Entity == Entity || entry.Entity == "webhook" {
 		hops, _ = strconv.ParseUint(fact(entry, FactHops), 10, 64) // 0 if the entry has none
 	}
 	return hops

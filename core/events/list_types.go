@@ -27,6 +27,7 @@ var phrases = map[string]string{
 	lifecycleChanged:  "changed its status; data.lifecycle is the new one",
 	"restored":        "was restored to an earlier state",
 	"test":            "was sent a test message",
+	"delivery_dead":   "has deliveries that are not retried any more; data.count is their number",
 	"repinned":        "accepted a new log key of its partner",
 	"rotation_due":    "is due for a rotation",
 	"rotation_failed": "could not be rotated",

@@ -93,6 +93,7 @@ var verbs = map[string][]string{
 	"dead":            {"job_die"},
 	"declined":        {"invitation_decline"},
 	"deleted":         {"delete", "tuple_delete"},
+	"delivery_dead":   {"delivery_die"},
 	"disabled":        {"disable"},
 	"expired":         {"invitation_expire", "expire"},
 	"failed":          {unique.ActionFail},
@@ -140,7 +141,7 @@ func Silent(entry *chain.Entry) bool {
 	switch entry.Action {
 	case "read", "list", "access_check", "export", "backup", leak.ActionDismiss: // nothing changed
 		return true
-	case "login", "refresh", "notify", "replay", "redeliver", secrets.ActionResolve, secrets.ActionRead: // a record was only used
+	case "login", "refresh", "notify", "replay", "cancel_replay", "redeliver", secrets.ActionResolve, secrets.ActionRead: // a record was only used
 		return true
 	}
 	return entry.Outcome != chain.OK

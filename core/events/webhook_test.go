@@ -117,7 +117,15 @@ func TestReports(t *testing.T) {
 	}
 }
 
-func TestArchiveWithManyRetries(t *testing.T) {
+func TestManyRetriesCanEnd(t *testing.T) {
+	for _, verb := range []string{`webhook.archive {"id":%q}`, `webhook.resume {"id":%q,"from":"now"}`} {
+		name, input, _ := strings.Cut(verb, " ")
+		t.Run(name, func(t *testing.T) { endManyRetries(t, name, input) })
+	}
+}
+
+func endManyRetries(t *testing.T, name, input string) {
+	t.Helper()
 	s := testkit.New(t)
 	h, err := webhook.Create.Call(t.Context(), s.Admin(), webhook.CreateInput{URL: url})
 	if err != nil {
@@ -143,7 +151,7 @@ func TestArchiveWithManyRetries(t *testing.T) {
 		s.System(webhook.Report.Operation, webhook.ReportInput{Parts: []webhook.Part{part}})
 	}
 	_, before := count()
-	if _, err := webhook.Archive.Call(t.Context(), s.Admin(), webhook.GetInput{ID: h.ID}); err != nil {
+	if _, err := s.Admin().Run(t.Context(), &op.Call{Op: name, Input: fmt.Appendf(nil, input, h.ID)}); err != nil {
 		t.Fatal(err)
 	}
 	for range 8 {

@@ -79,7 +79,7 @@ func Settle(tx *op.Tx, o Outcome) (*Row, bool) {
 	case r.Status == Dead, o.Result == Down && o.DueAt <= r.DueAt:
 		return nil, false
 	default:
-		update(tx, r, func() { fail(r, o, tx.Time()) })
+		update(tx, r, func() { fail(r, o, tx.Time(), system.LevelOf(tx)) })
 	}
 	if r.Kind == Mail && system.LevelOf(tx) >= SinceOutcomes {
 		countOutcome(tx, o.Result)
@@ -88,7 +88,7 @@ func Settle(tx *op.Tx, o Outcome) (*Row, bool) {
 }
 
 // fail changes a waiting row after an outcome other than Sent.
-func fail(r *Row, o Outcome, now state.Time) {
+func fail(r *Row, o Outcome, now state.Time, level uint64) {
 	if o.Code == "" && o.Detail == "" && r.Error != nil {
 		// The last failure explains why a row expired.
 		o.Detail, o.Reply.Code, o.Reply.Status = r.Error.Detail, r.Error.SMTPCode, r.Error.EnhancedStatus
@@ -96,22 +96,38 @@ func fail(r *Row, o Outcome, now state.Time) {
 	if o.Result == Failed || o.Result == Refused {
 		r.Attempt++
 	}
-	switch p := PolicyOf(r.Kind); {
-	case o.Result == Down:
+	switch o.Result {
+	case Down:
 		r.DueAt = o.DueAt
-	case o.Result != Failed:
-		r.Status, r.Reason, r.DueAt = Dead, o.Result, 0
-	case p.Attempts > 0 && r.Attempt >= p.Attempts:
-		r.Status, r.Reason, r.DueAt = Dead, Exhausted, 0
-	case o.RetryAfter > 0:
-		r.DueAt = later(now, time.Duration(min(o.RetryAfter, maxRetryAfter))*time.Second)
+	case Failed:
+		if r.DueAt = r.nextAttempt(o.RetryAfter, now, level); r.DueAt == 0 {
+			r.Status, r.Reason = Dead, Exhausted
+		}
 	default:
-		r.DueAt = later(now, p.Pause(r.ID, r.Attempt))
+		r.Status, r.Reason, r.DueAt = Dead, o.Result, 0
 	}
 	r.Error = &Failure{Code: cmp.Or(o.Code, r.Reason, o.Result), Detail: o.Detail, At: now, SMTPCode: o.Reply.Code, EnhancedStatus: o.Reply.Status}
 	if r.final() {
 		r.Body = nil
 	}
+}
+
+// nextAttempt returns the time of the attempt after a failure; 0 if the attempts are exhausted.
+func (r Row) nextAttempt(retryAfter int, now state.Time, level uint64) state.Time {
+	p := PolicyOf(r.Kind)
+	backoff, asked := p.Pause(r.ID, r.Attempt), time.Duration(min(retryAfter, maxRetryAfter))*time.Second
+	exhausted := p.Attempts > 0 && r.Attempt >= p.Attempts
+	next := later(now, max(backoff, asked))
+	switch {
+	case level < sincePeriod && asked > 0:
+		next = later(now, asked)
+	case level >= sincePeriod && p.Period > 0:
+		exhausted = exhausted && now >= later(r.CreatedAt, p.Period) || r.Expired(next)
+	}
+	if exhausted {
+		return 0
+	}
+	return next
 }
 
 // final reports whether a row must never be sent.

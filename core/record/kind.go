@@ -42,6 +42,8 @@ type Kind[R any] struct {
 	Events string
 	// State returns what the history and the audit trail show of a row, by default all of its JSON form.
 	State func(*R) any
+	// Redact returns the part of a past state that the caller may see in the history of a record. It must not change its arguments.
+	Redact func(v *op.View, current *R, state any) any
 
 	// Fields and Released are for kinds whose rows and answers were released without Header.
 	Fields   func(*R) Fields
@@ -126,7 +128,7 @@ func Declare[R any](set *op.Set, k Kind[R]) *Store[R] {
 		PerOwner: k.PerOwner, PerScope: k.PerScope, Released: k.Released,
 	}}
 	s.declareTable()
-	op.NewEntity(set, op.Entity{Name: k.Entity, Since: k.Since, Prefixes: []string{k.Prefix}, Load: s.load, Rights: s.rights, Revert: s.revert})
+	op.NewEntity(set, op.Entity{Name: k.Entity, Since: k.Since, Prefixes: []string{k.Prefix}, Load: s.load, Redact: s.redact, Rights: s.rights, Revert: s.revert})
 	kinds = append(kinds, s.Info)
 	return s
 }

@@ -28,6 +28,14 @@ func (s *Store[R]) load(v state.View, id urn.ID) (op.EntityState, bool) {
 	return op.EntityState{Type: s.Entity, ScopeID: f.ScopeID, OrgID: f.OrgID, Version: *f.Version, Ended: f.archived(), State: s.stateOf(r), Content: s.content(r)}, true
 }
 
+func (s *Store[R]) redact(v *op.View, id urn.ID, past any) any {
+	if s.kind.Redact == nil {
+		return past
+	}
+	current, _ := s.Find(v.Now, id)
+	return s.kind.Redact(v, current, past)
+}
+
 func (s *Store[R]) rights(v state.View, id urn.ID) (see, revert []op.Right) {
 	r, ok := s.Find(v, id)
 	if !ok {

@@ -68,7 +68,6 @@ func TestA5_02RetryUntilSuccess(t *testing.T) {
 	failing := alice.subscribe(t, nil, func(_ context.Context, w http.ResponseWriter, m message) {
 		if m.header.Get("Webhook-Attempt") == "1" {
 			<-released.Done()
-			w.Header().Set("Retry-After", "1") // instead of 10 s
 			w.WriteHeader(http.StatusInternalServerError)
 		}
 	})

@@ -19,9 +19,11 @@ import (
 	"github.com/weir-store/weir/worker/circuit"
 )
 
-// Default limits of a call.
+// DefaultTimeout is the default of Config.Timeout.
+const DefaultTimeout = 10 * time.Second
+
+// Other limits of a call.
 const (
-	callTimeout = 10 * time.Second
 	dialTimeout = 3 * time.Second
 	tlsTimeout  = 5 * time.Second
 	maxAnswer   = 64 << 10
@@ -71,7 +73,7 @@ type Destination struct {
 // New returns a client with its own connections for a kind of destination. It follows no redirects
 // and stores no cookies.
 func New(c Config, d Destination) *http.Client {
-	timeout := cmp.Or(c.Timeout, callTimeout)
+	timeout := cmp.Or(c.Timeout, DefaultTimeout)
 	t := &transport{guard: newGuard(c, d), limit: cmp.Or(d.MaxAnswer, maxAnswer)}
 	base := &http.Transport{
 		DialContext: t.guard.dialer(c).DialContext, TLSClientConfig: d.TLS, TLSHandshakeTimeout: min(timeout, tlsTimeout),
@@ -103,7 +105,7 @@ func Dial(ctx context.Context, c Config, d Destination, address string) (net.Con
 // dialer returns a dialer that checks each address after name resolution.
 func (g *guard) dialer(c Config) *net.Dialer {
 	dialer := c.Dialer
-	dialer.Timeout = min(cmp.Or(c.Timeout, callTimeout), dialTimeout)
+	dialer.Timeout = min(cmp.Or(c.Timeout, DefaultTimeout), dialTimeout)
 	dialer.ControlContext = func(ctx context.Context, network, address string, raw syscall.RawConn) error {
 		if err := g.dial(ctx, address); err != nil || c.Dialer.Control == nil {
 			return err

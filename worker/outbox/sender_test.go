@@ -97,15 +97,17 @@ func TestSilentDestinationDelaysNoOther(t *testing.T) {
 func TestPauses(t *testing.T) {
 	for retryAfter, seconds := range map[int][]float64{
 		0:       {10, 40, 160, 640, 2560, 10240, 21600},
-		30:      {30, 30, 30, 30, 30, 30, 30},
-		1 << 30: {3600, 3600, 3600, 3600, 3600, 3600, 3600},
+		30:      {30, 40, 160, 640, 2560, 10240, 21600},
+		1 << 30: {3600, 3600, 3600, 3600, 3600, 10240, 21600},
 	} {
 		simulate(t, func(t *testing.T, s *store) {
 			s.add(addInput{})
 			s.lead(s.Gateway, outbox.Outcome{Result: outbox.Failed, RetryAfter: retryAfter, Detail: strings.Repeat("€", 200)})
-			pass(24 * time.Hour)
+			pass(72*time.Hour - time.Minute)
+			s.expect(1, 0, "")
+			pass(7 * time.Hour)
 			r := s.expect(0, 1, outbox.Exhausted)[0]
-			if s.attempts() != 8 || r.Attempt != 8 || len(r.Error.Detail) != 498 {
+			if s.attempts() < 18 || r.Attempt != s.attempts() || len(r.Error.Detail) != 498 {
 				t.Fatalf("after %d attempts: %+v", s.attempts(), r)
 			}
 			for i, want := range seconds {

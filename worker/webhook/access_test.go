@@ -125,7 +125,22 @@ func TestTemporaryCredentials(t *testing.T) {
 	for _, h := range hooks {
 		h.owner = w.alice
 		w.await(func() bool { return len(h.list(webhook.Suppressed)) == 1 })
+		w.equal([]any{h.get().Status, h.get().Reason, len(h.events("webhook.disabled"))}, "[disabled credential-ended 1]")
 	}
+}
+
+func TestExpiryIsReportedWithoutEvents(t *testing.T) {
+	w := newWorld(t)
+	h := w.hook(w.key(apikey.CreateInput{ExpiresAt: timeOf(w.Now().Add(time.Hour))}), webhook.CreateInput{})
+	h.drained()
+	h.owner = w.alice
+	w.Clock.Advance(time.Hour)
+	w.await(func() bool { return len(h.events("webhook.disabled")) == 1 })
+	w.start()
+	w.equal(must(w, w.alice, webhook.Update.Call, webhook.UpdateInput{ID: h.ID, URL: h.URL}).Status, webhook.Active)
+	h.drained()
+	w.equal(len(h.events("webhook.disabled")), 1)
+	w.Verify()
 }
 
 func TestAdministratorOfScope(t *testing.T) {

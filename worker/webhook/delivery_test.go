@@ -60,12 +60,12 @@ func TestRetry(t *testing.T) {
 	h.await(first.answer(500), webhook.Waiting, 1)
 	h.drained()
 	w.Clock.Advance(11 * time.Second)
-	again := h.next().answer(429)
+	again := h.next().answer(503)
 	w.equal([]any{again.ID, again.header.Get("Webhook-Attempt")}, []any{first.ID, 2})
 	h.await(first, webhook.Waiting, 2)
-	w.Clock.Advance(29 * time.Second)
+	w.Clock.Advance(35 * time.Second)
 	h.drained()
-	w.Clock.Advance(time.Second)
+	w.Clock.Advance(10 * time.Second)
 	h.await(h.next().answer(200), webhook.Delivered, 3)
 	w.Clock.Advance(24 * time.Hour)
 	h.drained()
@@ -96,20 +96,19 @@ func TestDeadDelivery(t *testing.T) {
 	w := newWorld(t)
 	h, from := w.hook(w.alice, webhook.CreateInput{}), timeOf(w.Now())
 	w.create(w.alice)
-	for n := 1; n < 8; n++ {
-		h.await(h.next().answer(400), webhook.Waiting, n)
-		w.Clock.Advance(7 * time.Hour)
-	}
-	m := h.next().answer(400)
-	last := h.await(m, webhook.Dead, 8).Attempts[7]
-	w.equal([]any{last.Attempt, last.Status, last.Error, last.Answer, h.get().Status}, "[8 400 status Bad Request active]")
+	m := h.exhaust()
+	last := h.list(webhook.Dead)[0].Attempts[9]
+	w.equal([]any{last.Attempt, last.Status, last.Error, last.Answer}, "[10 400 status Bad Request]")
+	w.equal([]any{h.get().Status, h.get().DeadDeliveries, h.get().LastDeadAt != 0, len(h.events(webhook.DeadType))}, "[active 1 true 1]")
 	h.drained()
 
 	must(w, w.alice, webhook.Redeliver.Call, webhook.RedeliverInput{ID: h.ID, EventID: m.ID})
-	h.await(h.next().answer(410), webhook.Dead, 9)
+	h.await(h.next().answer(410), webhook.Dead, 11)
 	must(w, w.alice, webhook.Replay.Call, webhook.ReplayInput{ID: h.ID, From: from, Only: "failed"})
-	h.await(h.next().answer(204), webhook.Delivered, 10)
+	h.await(h.next().answer(204), webhook.Delivered, 12)
 	h.drained()
+	w.equal(h.get().DeadDeliveries, 0)
+	w.Verify()
 }
 
 func TestGone(t *testing.T) {
@@ -249,14 +248,14 @@ func TestOrderAndLimitOfRows(t *testing.T) {
 	h.next().answer(500)
 	h.drained() // other targets continue
 	w.stop()
-	const versions = maxRows + 20
+	const versions = webhook.MaxRetries + 20
 	for range versions - 2 {
 		w.update(note)
 	}
 	w.start()
-	w.await(func() bool { return h.rows() >= maxRows })
+	w.await(func() bool { return h.rows() >= webhook.MaxRetries })
 	h.silent()
-	w.equal(h.rows(), maxRows)
+	w.equal([]any{h.rows(), h.get().Reason}, []any{webhook.MaxRetries, webhook.TooManyRetries})
 	w.config.ReportEvery = 50 * time.Millisecond
 	w.start()
 	w.Clock.Advance(time.Minute)

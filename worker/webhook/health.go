@@ -23,40 +23,51 @@ type health struct {
 	rejectedProbes int
 	// disable is the reason to disable the endpoint, until that is reported.
 	disable string
+	pace    pace
 }
 
 func (h *health) unreachable() bool { return h.UnreachableSince != 0 }
 
-// record counts a request.
+// record counts a request. Answers with 4xx, except 408 and 410, show that the receiver is reachable.
 func (h *health) record(a *attempt, now state.Time) {
+	asked := state.Time(a.outcome.RetryAfter) * second
 	switch status := a.outcome.Attempt.Status; {
 	case a.outcome.Result == webhook.Delivered:
-		*h = health{Health: webhook.Health{LastSuccessAt: now}, disable: h.disable}
-		return
+		h.LastSuccessAt = now
+		h.pace.accept(now)
+		h.reach()
 	case a.delivery.requested:
 		return
+	case a.outcome.Attempt.Rejected():
+		h.reach()
+	case status == http.StatusTooManyRequests:
+		h.pace.throttle(now, asked)
+		h.reach()
 	case status == http.StatusGone:
 		h.disable = webhook.Gone
 	case !h.unreachable():
-		h.count(a, now)
+		h.FailingSince = cmp.Or(h.FailingSince, now)
+		if h.Failures++; h.Failures >= unreachableAfter {
+			h.UnreachableSince = now
+		}
 	case now-h.UnreachableSince >= disableAfter:
 		h.disable = webhook.Failing
 	case a.probe && status != 0:
 		h.rejectedProbes++
 	}
 	if h.unreachable() {
-		h.probeAt = max(h.NextProbe(now), now+state.Time(a.outcome.RetryAfter)*second)
+		h.probeAt = max(h.NextProbe(now), now+asked)
 	}
 }
 
-// count counts a failure, unless the receiver only rejected the same event again.
-func (h *health) count(a *attempt, now state.Time) {
-	status := a.outcome.Attempt.Status
-	if a.number > 1 && status/100 == 4 && status != http.StatusRequestTimeout && status != http.StatusTooManyRequests {
-		return
-	}
-	h.FailingSince = cmp.Or(h.FailingSince, now)
-	if h.Failures++; h.Failures >= unreachableAfter {
-		h.UnreachableSince = now
-	}
+// reach clears the failures.
+func (h *health) reach() {
+	h.Health, h.probeAt, h.rejectedProbes = webhook.Health{LastSuccessAt: h.LastSuccessAt}, 0, 0
+}
+
+// wasTooEarly reports whether a recorded request failed only because of the pace, so that it is repeated after the pause
+// without counting as an attempt. That requires a short pause and a recent success; otherwise one event could block the others.
+func (h *health) wasTooEarly(a *attempt, now state.Time) bool {
+	return a.outcome.Attempt.Status == http.StatusTooManyRequests && h.pace.pause <= 2*firstPause &&
+		h.pace.pausedUntil-now < longestPause && now-h.LastSuccessAt < longestPause
 }

@@ -166,6 +166,8 @@ type hook struct {
 	messages chan *message
 	// always is the status for all requests, if it is not 0.
 	always atomic.Int32
+	// retryAfter is the header Retry-After of all answers, if it is set.
+	retryAfter atomic.Value
 }
 
 // hook creates an endpoint for events about notes.
@@ -192,8 +194,8 @@ func (h *hook) ServeHTTP(out http.ResponseWriter, r *http.Request) {
 	h.messages <- m
 	select {
 	case status := <-m.status:
-		if status == http.StatusTooManyRequests {
-			out.Header().Set("Retry-After", "30")
+		if value, ok := h.retryAfter.Load().(string); ok {
+			out.Header().Set("Retry-After", value)
 		}
 		out.WriteHeader(status)
 		_, _ = io.WriteString(out, http.StatusText(status))

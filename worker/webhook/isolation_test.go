@@ -13,7 +13,7 @@ func TestSlowOwnersLeaveRoom(t *testing.T) {
 	w := newWorld(t)
 	w.stop()
 	var slow *hook
-	for _, owner := range []op.Runner{w.User("bob"), w.User("carol")} {
+	for _, owner := range []op.Runner{w.User("bob"), w.User("carol"), w.User("dave"), w.User("erin"), w.User("frank")} {
 		slow = w.hook(owner, webhook.CreateInput{Name: "h2"})
 		for range maxRequests / maxPerEndpoint {
 			must(w, owner, webhook.Create.Call, webhook.CreateInput{URL: slow.URL, TargetTypes: slow.TargetTypes})
@@ -24,7 +24,7 @@ func TestSlowOwnersLeaveRoom(t *testing.T) {
 	}
 	h := w.hook(w.alice, webhook.CreateInput{})
 	w.start()
-	slow.next()
+	slow.next() // the others have taken all shared requests before
 	h.drained()
 }
 

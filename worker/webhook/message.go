@@ -98,6 +98,7 @@ func (a *attempt) signedHeader(d *decision, now time.Time) http.Header {
 	h.Set(signature.HeaderTimestamp, strconv.FormatInt(now.Unix(), 10))
 	h.Set(signature.HeaderSignature, signature.Sign(keys, id, now, d.body))
 	h.Set("Webhook-Attempt", strconv.Itoa(a.number))
+	h.Set(events.HeaderHops, strconv.FormatUint(d.cause.Hops+1, 10))
 	h.Set("Weir-Revision", strconv.FormatUint(d.revision, 10))
 	return h
 }

@@ -27,18 +27,25 @@ func (q *queue) loadMessages(v *op.View) {
 		if slices.ContainsFunc(started, func(d *delivery) bool { return d.row.ID == id }) {
 			return true
 		}
-		if row, ok := outbox.Load(v, id); ok {
+		if row, ok := outbox.Load(v, id); ok && row.Revision >= q.stored.Dropped {
 			q.messages = append(q.messages, &delivery{event: &events.Event{ID: urn.ID(row.Reference)}, row: row, message: true})
 		}
 		return len(q.messages) < maxMessages
 	})
 }
 
-// messageBody returns the body for the row of a notification; nil if it must not be sent.
-func messageBody(owner *op.View, id urn.ID) ([]byte, error) {
+// messageBody returns the body for the row of a notification, and its event. The body is nil if it must not be sent.
+func messageBody(owner *op.View, id urn.ID) (body []byte, cause *events.Event, err error) {
 	row, ok := outbox.Load(owner, id)
 	if !ok || row.Status != outbox.Waiting || row.Skipped(owner) || row.Expired(owner.Time) {
-		return nil, nil
+		return nil, nil, nil
 	}
-	return notifications.WebhookBody(owner, urn.ID(row.Reference))
+	n, ok := notifications.Find(owner.Now, urn.ID(row.Reference))
+	if ok {
+		cause, ok = events.Find(owner, n.EventID)
+	}
+	if ok && cause.Hops < events.MaxHops {
+		body, err = notifications.WebhookBody(owner, n.ID)
+	}
+	return body, cause, err
 }

@@ -8,9 +8,6 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
-// maxRows limits the waiting outbox rows of an endpoint.
-const maxRows = 1000
-
 // next starts the next attempt. If there is none, it returns nil and sets due to a later time.
 func (q *queue) next(now state.Time) *attempt {
 	q.due = state.MaxTime
@@ -20,6 +17,9 @@ func (q *queue) next(now state.Time) *attempt {
 	case i >= 0 && q.requests[i].phase == ready:
 		d = q.requests[i]
 	case !q.sending():
+	case now < q.health.pace.next:
+		q.due = q.health.pace.next
+	case q.running >= q.health.pace.concurrency(now), q.blocked():
 	case q.health.unreachable():
 		d = q.nextProbe(now)
 	default:
@@ -93,7 +93,7 @@ func (q *queue) startable(yield func(*delivery) bool) {
 // eligible yields the deliveries that the ordering and the limit of rows allow to start. On its way, it defers those that
 // wait behind a failed delivery of their target to the outbox.
 func (q *queue) eligible(yield func(*delivery) bool) {
-	room := maxRows - q.rows()
+	room := webhook.MaxRetries - q.rows()
 	// failedAhead has the targets with an undelivered event, and whether that has failed.
 	failedAhead := map[urn.ID]bool{}
 	for _, source := range [...][]*delivery{q.retries, q.live.deliveries, q.replay.deliveries} {
@@ -130,6 +130,20 @@ func (q *queue) rows() int {
 		}
 	}
 	return n
+}
+
+// blocked reports whether the endpoint waits with a failure that its owner has no budget for.
+func (q *queue) blocked() bool {
+	if q.limitedUntil == 0 {
+		return false
+	}
+	sources := q.sources()
+	return slices.ContainsFunc(sources[:], func(source *[]*delivery) bool { return slices.ContainsFunc(*source, q.withholds) })
+}
+
+// withholds reports whether the outcome of a delivery stays in memory, so that the position does not pass it.
+func (q *queue) withholds(d *delivery) bool {
+	return q.limitedUntil != 0 && d.phase == finished && !d.requested && (d.needsRow() || d.outcome.Result == webhook.Suppressed)
 }
 
 func (d *delivery) needsRow() bool {

@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/outbox"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/tenancy/growth"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/worker/feed"
 )
@@ -19,6 +20,10 @@ const (
 	day    = 24 * 3600 * second
 	// reportSkipped is the number of skipped entries that are worth a report.
 	reportSkipped = 10_000
+	// farBehindBy is the number of entries from which an endpoint catches up in turns with the others of its owner.
+	farBehindBy = 16_000
+	// checkHostEvery is the time between two checks of the host that has set the URL.
+	checkHostEvery = 5 * second
 )
 
 // phase is the progress of a delivery in memory.
@@ -39,6 +44,8 @@ type delivery struct {
 	requested bool
 	// message is set for a notification. Its event has only an ID.
 	message bool
+	// hops is webhook.ReportInput.Hops for its last attempt.
+	hops    uint64
 	phase   phase
 	outcome webhook.Outcome
 }
@@ -63,6 +70,11 @@ type queue struct {
 	// due is the time from which next may find something.
 	due    state.Time
 	health health
+	// limitedUntil is the time at which the budget for failures is checked again; 0 while it is not exhausted.
+	limitedUntil state.Time
+	// credentialDue is the time at which the credential is checked again.
+	credentialDue     state.Time
+	credentialChanged bool
 
 	// news reports that the queue needs a report, and reporting that it is part of one.
 	news, reporting bool
@@ -106,11 +118,41 @@ func (q *queue) refresh(v *op.View) bool {
 		q.live.rewind(q.started)
 		q.news = q.stored != nil // the next leader must not apply new filters to skipped entries
 	}
-	q.active, q.stale, q.due, q.loadedAt = e.StatusIn(v) == webhook.Active, false, 0, v.Time
+	q.active, q.stale, q.due, q.credentialDue, q.loadedAt = e.StatusIn(v) == webhook.Active, false, 0, 0, v.Time
+	q.checkBudget(v)
 	q.loadProgress(v, p)
 	q.loadRetries(v)
 	q.loadMessages(v)
 	return true
+}
+
+// checkBudget reads whether the owner and its organization can have more failures. The limit can be raised at any time.
+func (q *queue) checkBudget(v *op.View) {
+	until := min(growth.FailedDeliveries.Until(v, v.Time, q.endpoint.Account()), v.Time+second)
+	if until == 0 && q.blocked() {
+		q.news, q.due = true, 0
+	}
+	q.limitedUntil = until
+}
+
+// watch notices the changes that come with time, and returns the time of the next one.
+func (q *queue) watch(v *op.View) state.Time {
+	if q.limitedUntil != 0 && q.limitedUntil <= v.Time {
+		q.checkBudget(v)
+	}
+	if q.credentialDue <= v.Time {
+		q.credentialChanged = q.endpoint.HasEndedCredential(v, v.Time) != q.stored.CredentialEnded
+		q.news = q.news || q.credentialChanged && !q.reporting
+		switch r := q.endpoint.Restrictions; {
+		case r.HostID != "":
+			q.credentialDue = v.Time + checkHostEvery
+		case r.ExpiresAt > v.Time:
+			q.credentialDue = r.ExpiresAt
+		default:
+			q.credentialDue = state.MaxTime
+		}
+	}
+	return min(cmp.Or(q.limitedUntil, state.MaxTime), q.credentialDue)
 }
 
 func (q *queue) loadProgress(v *op.View, p *webhook.Progress) {
@@ -124,13 +166,23 @@ func (q *queue) loadProgress(v *op.View, p *webhook.Progress) {
 	if q.stored == nil || q.stored.Reset != p.Reset {
 		q.health = health{Health: p.Health}
 	}
-	if p.Replay != nil && (q.stored == nil || q.stored.Replay == nil) {
-		q.replay = cursor{read: p.Replay.Position}
-	}
+	q.health.pace.wait(p.ThrottledUntil)
+	q.loadReplay(p.Replay)
 	for _, id := range p.Requests[len(q.requests):] {
 		q.requests = append(q.requests, q.find(v, id, true))
 	}
 	q.stored = p
+}
+
+// loadReplay starts and ends replays. The started deliveries of a cancelled one continue among the retries.
+func (q *queue) loadReplay(r *webhook.Range) {
+	if r != nil && q.stored != nil && q.stored.Replay != nil && q.stored.Replay.Reset == r.Reset {
+		return
+	}
+	q.retries, q.replay = append(q.retries, q.replay.deliveries...), cursor{}
+	if r != nil {
+		q.replay.read = r.Position
+	}
 }
 
 // loadRetries loads the waiting rows. Deliveries that have started stay, even if their row has ended.
@@ -141,6 +193,9 @@ func (q *queue) loadRetries(v *op.View) {
 		return d.phase == ready
 	})
 	outbox.Each(v, outbox.Webhook, string(q.id), outbox.Waiting, func(r *outbox.Row) bool {
+		if r.Revision < q.stored.Dropped {
+			return true
+		}
 		d := known[urn.ID(r.Reference)]
 		if d == nil {
 			d = q.find(v, urn.ID(r.Reference), false)
@@ -174,18 +229,25 @@ func (q *queue) conclude(d *delivery, o webhook.Outcome) {
 	d.phase, d.outcome, q.news = finished, o, true
 }
 
-// fill reads events from the trail. It reports whether it could read more.
-func (q *queue) fill(v *op.View, t *feed.Feed) (more bool) {
+// fill reads events from the trail. It reports whether it could read more. catchingUp contains the owners for which an
+// endpoint has read old entries in this round; their other endpoints wait, so that 100 replays get the turn of one.
+func (q *queue) fill(v *op.View, t *feed.Feed, catchingUp map[urn.ID]bool) (more bool) {
 	if !q.sending() {
 		return false
 	}
-	if end := t.End.Sequence; q.live.behind(end) {
+	end := t.End.Sequence
+	farBehind := q.live.behind(end) && end-q.live.read > farBehindBy
+	waits := false
+	if farBehind || q.stored.Replay != nil && q.replay.behind(q.stored.Replay.End) {
+		waits, catchingUp[q.endpoint.OwnerID] = catchingUp[q.endpoint.OwnerID], true
+	}
+	if more = waits; q.live.behind(end) && (!waits || !farBehind) {
 		q.live.fill(v, t, end, q.admit(v, nil))
 		skipped := q.live.position() - min(q.live.position(), q.stored.Position.Sequence)
 		q.news = q.news || skipped >= reportSkipped || skipped > 0 && v.Time-q.loadedAt >= day
-		more = q.live.behind(end)
+		more = more || q.live.behind(end)
 	}
-	if r := q.stored.Replay; r != nil {
+	if r := q.stored.Replay; r != nil && !waits {
 		q.replay.fill(v, t, r.End, q.admit(v, r))
 		q.news = q.news || !q.reporting && q.replay.position() >= min(r.End, r.Position+reportSkipped)
 		more = more || q.replay.behind(r.End)
@@ -233,12 +295,13 @@ func (q *queue) finish(a *attempt, now state.Time) {
 	if o.Attempt != nil && a.reset == q.stored.Reset {
 		q.health.record(a, now)
 	}
-	if o.Result == webhook.Failed && !a.delivery.requested {
-		if q.health.disable != "" {
-			o.Result = webhook.Deferred
-		} else if a.probe {
-			return // it is not reported, so an outage adds nothing to the log
-		}
+	switch {
+	case o.Result != webhook.Failed || a.delivery.requested:
+	case q.health.disable != "":
+		o.Result = webhook.Deferred
+	case a.probe && q.health.unreachable(), q.health.wasTooEarly(a, now):
+		return // it is not reported, so outages and pauses add nothing to the log
 	}
+	a.delivery.hops = a.hops
 	q.conclude(a.delivery, o)
 }

@@ -18,6 +18,8 @@ const (
 	// keeps it below canon.MaxKeys.
 	maxReport = 512 << 10
 	itemSize  = 768
+	// eventSize is added for a part that can cause an audit entry, because the writes of a command are limited too.
+	eventSize = 3 * itemSize
 	// maxSuccesses is the number of successful first attempts that the endpoints of a report share. For the others,
 	// only the position is stored.
 	maxSuccesses = 256
@@ -107,7 +109,7 @@ func (r *reporter) flush(queues []*queue) {
 func newReport(queues []*queue) *report {
 	queues = slices.DeleteFunc(slices.Clone(queues), func(q *queue) bool { return !q.reportable() })
 	slices.SortFunc(queues, func(a, b *queue) int { return cmp.Compare(a.stored.Reported, b.stored.Reported) })
-	r := &report{}
+	r := &report{in: webhook.ReportInput{Hops: map[string]uint64{}}}
 	for room := maxReport; room > 0 && len(r.queues) < len(queues); {
 		q := queues[len(r.queues)]
 		part, size := q.part(r, room/(len(queues)-len(r.queues)), max(maxSuccesses/len(queues), 1))
@@ -123,7 +125,12 @@ func (q *queue) reportable() bool { return q.news && !q.reporting }
 func (q *queue) part(r *report, room, successes int) (p webhook.Part, size int) {
 	p = webhook.Part{ID: q.id, Reported: q.stored.Reported, Reset: q.stored.Reset, Health: q.health.Health, Disable: q.health.disable}
 	q.news, q.reporting = false, true
-	for _, d := range slices.Backward(q.live.deliveries) {
+	causesEvent := q.credentialChanged
+	sampled := q.live.deliveries
+	if q.stored.Undelivered == 0 { // otherwise a replayed event can have a row to remove
+		sampled = slices.Concat(q.replay.deliveries, sampled)
+	}
+	for _, d := range slices.Backward(sampled) {
 		if d.outcome.Result == webhook.Delivered {
 			if successes--; successes < 0 {
 				d.phase = reported
@@ -132,8 +139,11 @@ func (q *queue) part(r *report, room, successes int) (p webhook.Part, size int) 
 	}
 	for _, source := range q.sources() {
 		for _, d := range *source {
+			if q.withholds(d) {
+				continue
+			}
 			if d.phase == finished && size <= room {
-				d.phase = reported
+				d.phase, causesEvent = reported, causesEvent || d.outcome.Result == webhook.Failed
 				size += r.addOutcome(&p, d)
 			}
 			q.news = q.news || d.phase == finished
@@ -143,6 +153,9 @@ func (q *queue) part(r *report, room, successes int) (p webhook.Part, size int) 
 	if q.stored.Replay != nil {
 		replayed := q.replay.position()
 		p.Replayed = &replayed
+	}
+	if causesEvent {
+		size += eventSize
 	}
 	return p, size + itemSize
 }
@@ -155,6 +168,9 @@ func (r *report) addOutcome(p *webhook.Part, d *delivery) int {
 		r.in.Messages, size = append(r.in.Messages, m), 2*itemSize // the limit on the writes of a command comes first
 	} else {
 		p.Outcomes = append(p.Outcomes, o)
+	}
+	if o.Result == webhook.Failed && d.hops > 0 {
+		r.in.Hops[string(d.event.ID)] = d.hops
 	}
 	if o.Attempt != nil {
 		size += len(o.Attempt.Answer)

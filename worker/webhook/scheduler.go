@@ -32,8 +32,9 @@ type scheduler struct {
 	// lag is the number of entries by which the slowest reachable endpoint is behind.
 	lag *atomic.Uint64
 
-	running    int
-	perOwner   map[urn.ID]int
+	running int
+	// perTenant counts the running requests of each owner and each organization.
+	perTenant  map[urn.ID]int
 	ended      chan *attempt
 	goroutines sync.WaitGroup
 }
@@ -41,7 +42,7 @@ type scheduler struct {
 func newScheduler(c Config, s *sender, lag *atomic.Uint64) *scheduler {
 	return &scheduler{
 		Config: c, sender: s, reporter: newReporter(c.Store, c.ReportEvery), trail: feed.New(), lag: lag,
-		byID: map[urn.ID]*queue{}, perOwner: map[urn.ID]int{}, ended: make(chan *attempt, maxRequests),
+		byID: map[urn.ID]*queue{}, perTenant: map[urn.ID]int{}, ended: make(chan *attempt, maxOpen),
 	}
 }
 
@@ -134,7 +135,7 @@ const never = time.Duration(math.MaxInt64)
 func (s *scheduler) advance(ctx context.Context, v *op.View) time.Duration {
 	var served []*queue
 	var problem error
-	due, lag := state.MaxTime, uint64(0)
+	due, lag, catchingUp := state.MaxTime, uint64(0), map[urn.ID]bool{}
 	s.queues = slices.DeleteFunc(s.queues, func(q *queue) bool {
 		if !q.refresh(v) {
 			delete(s.byID, q.id)
@@ -147,7 +148,7 @@ func (s *scheduler) advance(ctx context.Context, v *op.View) time.Duration {
 			return false
 		}
 		before := s.running
-		due, lag = min(due, s.serve(ctx, v, q)), max(lag, q.lag(s.trail.End.Sequence))
+		due, lag = min(due, q.watch(v), s.serve(ctx, v, q, catchingUp)), max(lag, q.lag(s.trail.End.Sequence))
 		if s.running > before {
 			served = append(served, q)
 		}
@@ -163,15 +164,14 @@ func (s *scheduler) advance(ctx context.Context, v *op.View) time.Duration {
 }
 
 // serve reads events for a queue and starts its requests. It returns the time at which it needs another turn.
-func (s *scheduler) serve(ctx context.Context, v *op.View, q *queue) state.Time {
+func (s *scheduler) serve(ctx context.Context, v *op.View, q *queue, catchingUp map[urn.ID]bool) state.Time {
 	if q.sending() && q.live.read < s.trail.Pruned {
 		s.Log.Warn("audit entries were pruned before a webhook read them", "webhook", q.id, "entries", s.trail.Pruned-q.live.read)
 	}
-	more, owner := q.fill(v, s.trail), q.endpoint.OwnerID
-	for q.due <= v.Time && q.running < maxPerEndpoint && s.perOwner[owner] < ownerShare*(maxRequests-s.running) {
+	more := q.fill(v, s.trail, catchingUp)
+	for q.due <= v.Time && q.running < maxPerEndpoint && s.hasRoom(q.endpoint) {
 		if a := q.next(v.Time); a != nil {
-			s.running++
-			s.perOwner[owner]++
+			s.count(a.endpoint, 1)
 			s.goroutines.Go(func() {
 				a.err = runner.Recover(func() error { return s.sender.send(ctx, a) })
 				s.ended <- a
@@ -187,6 +187,20 @@ func (s *scheduler) serve(ctx context.Context, v *op.View, q *queue) state.Time 
 	return q.due
 }
 
+// hasRoom reports whether the owner of an endpoint can start another request.
+func (s *scheduler) hasRoom(e *endpoint) bool {
+	own := s.perTenant[e.OwnerID]
+	return own < ownerShare*(maxRequests-s.running) || own < maxPerEndpoint && s.perTenant[e.OrgID] < orgReserve && s.running < maxOpen
+}
+
+// count adds a running request (n is 1), or removes it (-1).
+func (s *scheduler) count(e *endpoint, n int) {
+	s.running += n
+	if s.perTenant[e.OwnerID] += n; e.OrgID != "" {
+		s.perTenant[e.OrgID] += n
+	}
+}
+
 // collect finishes the attempts that have ended.
 func (s *scheduler) collect() (err error) {
 	for range len(s.ended) {
@@ -196,8 +210,7 @@ func (s *scheduler) collect() (err error) {
 }
 
 func (s *scheduler) finish(a *attempt) error {
-	s.running--
-	s.perOwner[a.endpoint.OwnerID]--
+	s.count(a.endpoint, -1)
 	a.queue.finish(a, timeOf(s.Store.Now()))
 	if errors.Is(a.err, errChanged) {
 		return nil

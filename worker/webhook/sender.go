@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/events/webhook"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/worker/outbound"
@@ -39,14 +40,18 @@ type attempt struct {
 	probe bool
 
 	outcome webhook.Outcome
+	// hops is webhook.ReportInput.Hops.
+	hops uint64
 	// err is a failure of this node, not of the receiver.
 	err error
 }
 
 // decision is the result of an access check: a body to send, or else the result of the delivery.
 type decision struct {
-	body     []byte
-	result   string
+	body   []byte
+	result string
+	// cause is the event of the delivery, or the event that its notification is about.
+	cause    *events.Event
 	revision uint64
 	at       time.Time
 	sealer   op.Sealer
@@ -66,6 +71,9 @@ func (s *sender) send(ctx context.Context, a *attempt) error {
 	if err != nil || d.body == nil {
 		a.outcome.Result = d.result
 		return err
+	}
+	if a.hops = d.cause.Hops; d.cause.Type == webhook.DeadType {
+		a.hops = events.MaxHops
 	}
 	ctx, abort := context.WithCancelCause(ctx)
 	defer abort(nil)
@@ -93,7 +101,7 @@ func (s *sender) send(ctx context.Context, a *attempt) error {
 
 // decide checks the endpoint and the access of its owner on the newest state.
 func (s *sender) decide(ctx context.Context, a *attempt) (*decision, error) {
-	d := &decision{result: webhook.Suppressed, at: time.Now()}
+	d := &decision{result: webhook.Suppressed, cause: a.delivery.event, at: time.Now()}
 	return d, s.store.Leading(ctx, func(v *op.View) (err error) {
 		e, event := a.endpoint, a.delivery.event
 		d.revision, d.sealer = v.Revision(), v.Sealer
@@ -104,14 +112,14 @@ func (s *sender) decide(ctx context.Context, a *attempt) (*decision, error) {
 		case e.StatusIn(v) == webhook.Archived:
 		case a.delivery.message:
 			if allowed {
-				d.body, err = messageBody(owner, a.delivery.row.ID)
+				d.body, d.cause, err = messageBody(owner, a.delivery.row.ID)
 			}
 		case !a.delivery.requested && !e.Matches(v, event):
 			d.result = webhook.Skipped
 		case !allowed || !webhook.Sees(owner, e.ID, event):
 		case !a.delivery.requested && !e.Matches(owner, event): // the scope filter must not reveal a share
 			d.result = webhook.Skipped
-		case !a.delivery.requested && !e.Wants(owner, event):
+		case !a.delivery.requested && !e.Wants(owner, event), event.Hops >= events.MaxHops:
 		default:
 			var reads []op.Record
 			if d.body, err = e.body(owner, event, &reads); len(reads) > 0 {
@@ -180,9 +188,12 @@ func (s *sender) post(ctx context.Context, a *attempt, d *decision) (kept []byte
 
 // retryAfter returns the seconds that a Retry-After header asks for; 0 if it is absent or invalid.
 func retryAfter(value string, now time.Time) int {
-	seconds, _ := strconv.Atoi(value)
+	seconds, _ := strconv.ParseFloat(value, 64) // some receivers send fractions
 	if at, err := http.ParseTime(value); err == nil {
-		seconds = int(math.Ceil(at.Sub(now).Seconds()))
+		seconds = at.Sub(now).Seconds()
 	}
-	return min(max(seconds, 0), maxRetryAfter)
+	if seconds > 0 { // false for NaN
+		return int(math.Ceil(min(seconds, maxRetryAfter)))
+	}
+	return 0
 }

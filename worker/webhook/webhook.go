@@ -18,11 +18,17 @@ import (
 )
 
 const (
-	// maxRequests limits all running requests.
+	// maxRequests is the number of running requests that all owners share.
 	maxRequests    = 64
 	maxPerEndpoint = 4
 	// ownerShare limits the requests of an owner to a multiple of the free ones, so that slow receivers leave room for others.
 	ownerShare = 3
+	// Beyond its share, an owner can run the requests of one endpoint, unless its organization has orgReserve or the node maxOpen.
+	orgReserve = 16
+	maxOpen    = 1024
+
+	// answerTimeout replaces the default of outbound calls, as Standard Webhooks advises at least 15 s.
+	answerTimeout = 15 * time.Second
 
 	reportEvery = 250 * time.Millisecond
 )
@@ -48,6 +54,9 @@ type Config struct {
 // Task returns the leader task that delivers events.
 func Task(c Config) runner.Task {
 	c.ReportEvery = cmp.Or(c.ReportEvery, reportEvery)
+	if c.Outbound.Timeout == 0 || c.Outbound.Timeout == outbound.DefaultTimeout {
+		c.Outbound.Timeout = answerTimeout
+	}
 	client := outbound.New(c.Outbound, outbound.Destination{User: true, TLS: c.TLS, IdlePerHost: maxRequests})
 	sender := &sender{store: c.Store, client: client}
 	var lag atomic.Uint64

@@ -288,7 +288,7 @@ var all = []*Setting{
 	},
 	{
 		Name: "client-timeout", Also: "http.client_timeout", Value: "DURATION", Default: "10s", set: field(duration, func(s *Server) *time.Duration { return &s.ClientTimeout }),
-		Doc: "The time limit of requests from the node to other services, such as witnesses of the audit trail.",
+		Doc: "The time limit of requests from the node to other services, such as witnesses of the audit trail. With the default, webhooks get 15s.",
 	},
 	{
 		Name: "outbound-allow", Value: "CIDR,...", set: field(list(network), func(s *Server) *[]netip.Prefix { return &s.OutboundAllow }),

@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
@@ -66,6 +68,15 @@ func (e *Endpoint) OwnerView(v *op.View) (*op.View, bool) {
 	owner := *v
 	owner.Caller, owner.Trace = caller, op.Trace{OrgID: e.OnlyOrg}
 	return &owner, ok && owned.Counts(v, e.OwnerID, e.OrgID) && mayListEvents(&owner).Allowed
+}
+
+// HasEndedCredential reports whether the key that set the URL has expired, or its host cannot act for users any more.
+func (e *Endpoint) HasEndedCredential(v state.View, now state.Time) bool {
+	if r := e.Restrictions; r.HostID == "" && (r.ExpiresAt == 0 || now < r.ExpiresAt) || !consent.Enabled(v) {
+		return false
+	}
+	_, valid := e.Restrictions.Caller(v, e.OwnerID, now)
+	return !valid && identity.IsActive(v, e.OwnerID)
 }
 
 // Matches reports whether an event passes the filters. Tests and the creation of the endpoint itself never do.

@@ -28,6 +28,18 @@ type Attempt struct {
 	Answer string `cbor:"6,keyasint,omitempty" json:"answer,omitempty" doc:"the first 4 KiB of the answer to a failed attempt or a test; only for the owner"`
 }
 
+// The statuses of answers that do not reject an event.
+const (
+	statusTimeout   = 408
+	statusGone      = 410
+	statusThrottled = 429
+)
+
+// Rejected reports whether the receiver works, and refused only this event.
+func (a *Attempt) Rejected() bool {
+	return a.Status/100 == 4 && a.Status != statusTimeout && a.Status != statusGone && a.Status != statusThrottled
+}
+
 // batch contains the attempts of one report. The slots of an endpoint form a ring.
 type batch struct {
 	Endpoint urn.ID    `cbor:"1,keyasint"`
@@ -43,6 +55,8 @@ type undeliveredEvent struct {
 	Row        urn.ID   `cbor:"3,keyasint,omitempty"`
 	Suppressed bool     `cbor:"4,keyasint,omitempty"`
 	Last       *Attempt `cbor:"5,keyasint,omitempty"`
+	// Dead is set while it counts for Progress.Dead.
+	Dead bool `cbor:"6,keyasint,omitempty"`
 }
 
 var (
@@ -84,6 +98,17 @@ func (p *Progress) remove(tx *op.Tx, u *undeliveredEvent) {
 	u.deleteRow(tx)
 	undelivered.Delete(tx.Tx, u.key())
 	p.Undelivered--
+	p.setDead(u, false)
+}
+
+func (p *Progress) setDead(u *undeliveredEvent, dead bool) {
+	switch {
+	case dead && !u.Dead:
+		p.Dead++
+	case u.Dead && !dead:
+		p.Dead = max(p.Dead-1, 0) // a restored endpoint can have rows that it has not counted
+	}
+	u.Dead = dead
 }
 
 // trim deletes the oldest dead and suppressed deliveries if there are too many. It makes room for a tenth, so that few

@@ -22,18 +22,22 @@ const (
 	Suppressed = "suppressed"
 )
 
+// TooManyHops is the reason of a delivery that was suppressed to end a loop.
+const TooManyHops = "too-many-hops"
+
 // Delivery is one event for one endpoint.
 type Delivery struct {
 	EventID       urn.ID     `json:"event_id" doc:"the event or the notification, which is also the header webhook-id"`
 	EventType     string     `json:"event_type" doc:"its type"`
-	Status        string     `json:"status" doc:"delivered, waiting, dead, or suppressed if the owner had no access"`
+	Status        string     `json:"status" doc:"delivered, waiting, dead, or suppressed if the owner had no access or the event has too many hops"`
+	Reason        string     `json:"reason,omitempty" doc:"too-many-hops if it is suppressed because its event has passed four webhooks"`
 	NextAttemptAt state.Time `json:"next_attempt_at,omitempty" doc:"the earliest time of the next retry"`
 	Attempts      []Attempt  `json:"attempts" doc:"the recent attempts, oldest first"`
 }
 
 // Columns implements op.Tabular.
 func (Delivery) Columns() []string {
-	return []string{"event_id", "event_type", "status", "next_attempt_at"}
+	return []string{"event_id", "event_type", "status", "reason", "next_attempt_at"}
 }
 
 // DeliveriesInput is the input of Deliveries.
@@ -56,7 +60,7 @@ var Deliveries = op.NewQuery(Ops, op.Spec[DeliveriesInput, op.Page[Delivery]]{
 	Access:  endpoints.Managed("list"),
 	Faults:  []fault.Code{fault.InvalidCursor},
 	Example: DeliveriesInput{ID: exampleID},
-	Result:  op.NewPage([]Delivery{{exampleEvent, "object.updated", Delivered, 0, []Attempt{{Attempt: 1, StartedAt: sample.Time, DurationMS: 12, Status: 204}}}}, ""),
+	Result:  op.NewPage([]Delivery{{EventID: exampleEvent, EventType: "object.updated", Status: Delivered, Attempts: []Attempt{{Attempt: 1, StartedAt: sample.Time, DurationMS: 12, Status: 204}}}}, ""),
 	Validate: func(in *DeliveriesInput) *fault.Fault {
 		event, _ := urn.ID(in.Cursor).CutNumber()
 		return op.Paging{Cursor: string(event)}.CheckCursor(events.Prefix, urn.PrefixNotification)
@@ -160,6 +164,9 @@ func (d *Delivery) show(v *op.View, e *Endpoint) bool {
 	if event, ok := events.Find(v, d.EventID); ok {
 		d.EventType, receiver = event.Type, receiver && (event.Time > e.TransferredAt || Sees(v, e.ID, event))
 		visible = receiver && len(d.Attempts) > 0 || Sees(v, e.ID, event) || receiver && sawThen(v, event)
+		if d.Status == Suppressed && event.Hops >= events.MaxHops {
+			d.Reason = TooManyHops
+		}
 	}
 	slices.SortStableFunc(d.Attempts, func(a, b Attempt) int { return cmp.Compare(a.StartedAt, b.StartedAt) })
 	for i, a := range d.Attempts {

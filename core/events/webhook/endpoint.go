@@ -5,6 +5,7 @@ package webhook
 import (
 	"slices"
 
+	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/events"
@@ -14,6 +15,7 @@ import (
 	"github.com/weir-store/weir/core/record"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/tenancy/growth"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
 )
@@ -40,10 +42,18 @@ const (
 	Archived    = "archived"
 )
 
-// The reasons why an endpoint is disabled.
+// The reasons why an endpoint is disabled. CredentialEnded is stored as Active, since the credential of a host can return.
 const (
-	Failing = "failing"
-	Gone    = "gone"
+	Failing         = "failing"
+	Gone            = "gone"
+	CredentialEnded = "credential-ended"
+)
+
+// The reasons why the events of an active endpoint wait. They are not stored.
+const (
+	Throttled       = "throttled"
+	TooManyFailures = "too-many-failures"
+	TooManyRetries  = "too-many-retries"
 )
 
 // The payload and the ordering that are not the default.
@@ -55,7 +65,7 @@ const (
 // Settings are the part of an endpoint that a rollback restores.
 type Settings struct {
 	Name        string   `cbor:"10,keyasint,omitempty" json:"name" doc:"display name"`
-	URL         string   `cbor:"11,keyasint" json:"url" doc:"the URL that receives the requests"`
+	URL         string   `cbor:"11,keyasint" json:"url" doc:"the URL that receives the requests; only its owner sees the path and the query"`
 	EventTypes  []string `cbor:"12,keyasint,omitempty" json:"event_types,omitempty" doc:"the event types to send; all if absent"`
 	TargetTypes []string `cbor:"13,keyasint,omitempty" json:"target_types,omitempty" doc:"the target types to send events about; all if absent"`
 	ScopeID     urn.ID   `cbor:"14,keyasint,omitempty" json:"scope_id,omitempty" doc:"the scope to send events about; all if absent"`
@@ -63,7 +73,7 @@ type Settings struct {
 	Ordering    string   `cbor:"16,keyasint" json:"ordering" doc:"none, or per_target to send the events of a target one after another"`
 	Headers     []Header `cbor:"17,keyasint,omitempty" json:"headers,omitempty" doc:"the additional headers, without their values"`
 	Status      string   `cbor:"18,keyasint" json:"status" doc:"active, unreachable, paused, disabled or archived"`
-	Reason      string   `cbor:"19,keyasint,omitempty" json:"reason,omitempty" doc:"why it is disabled: failing or gone"`
+	Reason      string   `cbor:"19,keyasint,omitempty" json:"reason,omitempty" doc:"why it is disabled: failing, gone or credential-ended; or why it is active but waits: throttled, too-many-failures or too-many-retries"`
 	OnlyOrg     urn.ID   `cbor:"20,keyasint,omitempty" json:"only_org,omitempty" doc:"the organization to send events about, from the key or the header Weir-Org; none for personal records"`
 
 	Restrictions apikey.Restrictions `cbor:"21,keyasint" json:"restrictions" doc:"the restrictions of the credential that set the URL; they apply to all deliveries"`
@@ -92,8 +102,8 @@ var endpoints = record.Declare(Ops, record.Kind[Endpoint]{
 	Entity: Entity, Prefix: prefix, Noun: "webhook endpoint", Since: since,
 	Spaces:  record.Spaces{Rows: key.Webhook, ByOwner: key.WebhookOwner, ByScope: key.WebhookScope, ByOrg: key.WebhookOrg},
 	Content: func(e *Endpoint) []any { return []any{&e.Settings} },
-	Manage:  owned.Managers, Rollback: owned.Owner,
-	Events: "created updated transferred paused resumed disabled archived restored test",
+	Manage:  owned.Managers, Rollback: owned.Owner, Stoppable: true, Redact: redactHistory,
+	Events: "created updated transferred paused resumed disabled archived restored test delivery_dead",
 	Fields: (*Endpoint).fields,
 	Released: &record.Released{
 		ArchivedCode: fault.PreconditionFailed, ArchivedDetail: archivedDetail,
@@ -102,6 +112,9 @@ var endpoints = record.Declare(Ops, record.Kind[Endpoint]{
 })
 
 var _ = endpoints.OnWrite(updateProgress).OnRollback(func(tx *op.Tx, e, before *Endpoint) error {
+	if consent.Enabled(tx) && !sameOrigin(e.URL, before.URL) {
+		e.Headers = without(e.Headers, before.Headers) // an update below that feature level kept them for another origin
+	}
 	if e.Status == Archived {
 		e.Reason = ""
 	} else if before.Status == Archived && checkRoom(tx, e.OwnerID) != nil {
@@ -116,6 +129,9 @@ func (e *Endpoint) fields() record.Fields {
 		Name: &e.Name, Status: &e.Status, Version: &e.Version, UpdatedAt: &e.UpdatedAt,
 	}
 }
+
+// Account returns the owner and the organization whose limits apply.
+func (e *Endpoint) Account() growth.Account { return growth.Account{Owner: e.OwnerID, Org: e.OrgID} }
 
 // Find returns an endpoint.
 func Find(v state.View, id urn.ID) (*Endpoint, bool) { return endpoints.Find(v, id) }

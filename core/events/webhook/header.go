@@ -76,6 +76,16 @@ func headerProblem(name, value string) string {
 	return ""
 }
 
+// without returns the headers that are not in others.
+func without(headers, others []Header) (rest []Header) {
+	for _, h := range headers {
+		if !slices.Contains(others, h) {
+			rest = append(rest, h)
+		}
+	}
+	return rest
+}
+
 // or returns the headers to store: the new headers if the input has any, or else the current ones.
 func (in *HeadersInput) or(current []Header, now state.Time) (headers []Header) {
 	if in.SealedHeaders == nil {

@@ -1,10 +1,8 @@
 package webhook
 
 import (
-	"strconv"
 	"strings"
 
-	"github.com/weir-store/weir/core/deadline"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/outbox"
 	"github.com/weir-store/weir/core/state"
@@ -18,10 +16,6 @@ const (
 	// MessageType is the type of all messages.
 	MessageType   = "notification.created"
 	messageSuffix = "/notifications"
-
-	// dropDeadline continues dropMessages. Its ID is the endpoint and the revision.
-	dropDeadline = "webhook_messages"
-	dropBatch    = 200
 )
 
 // Enqueue adds a message. The reference of its row is the header webhook-id.
@@ -55,7 +49,7 @@ type MessageOutcome struct {
 }
 
 // settleMessages applies the outcomes for the endpoint of a batch, and adds their attempts to it.
-func settleMessages(tx *op.Tx, b *batch, outcomes []MessageOutcome) {
+func settleMessages(tx *op.Tx, b *batch, f *failures, outcomes []MessageOutcome) {
 	for _, o := range outcomes {
 		if o.WebhookID != b.Endpoint {
 			continue
@@ -70,35 +64,13 @@ func settleMessages(tx *op.Tx, b *batch, outcomes []MessageOutcome) {
 			outbox.Delete(tx, row.ID)
 		case o.Result == Suppressed:
 			outbox.Settle(tx, outbox.Outcome{Result: outbox.AccessRevoked}.Of(row))
+			f.count++
 		case o.Result == Failed && o.Attempt != nil:
-			outbox.Settle(tx, o.Attempt.failure(o.RetryAfter).Of(row))
+			f.settle(tx, row, o.Attempt, o.Attempt.failure(o.RetryAfter))
+			f.count++
 		}
 	}
 	if len(outcomes) > 0 {
 		Messages(tx, b.Endpoint).Advance(tx)
 	}
 }
-
-// dropMessages deletes the waiting messages from before a revision, in batches.
-func dropMessages(tx *op.Tx, endpoint urn.ID, revision uint64) {
-	var old []urn.ID
-	outbox.Each(tx, outbox.Webhook, string(endpoint)+messageSuffix, outbox.Waiting, func(r *outbox.Row) bool {
-		if r.Revision < revision {
-			old = append(old, r.ID)
-		}
-		return len(old) < dropBatch
-	})
-	for _, id := range old {
-		outbox.Delete(tx, id)
-	}
-	if len(old) == dropBatch {
-		deadline.Set(tx, dropDeadline, string(endpoint)+" "+strconv.FormatUint(revision, 10), tx.Time())
-	}
-}
-
-var _ = op.NewDeadline(Ops, op.Deadline{Kind: dropDeadline, Handle: func(tx *op.Tx, id string) error {
-	endpoint, digits, _ := strings.Cut(id, " ")
-	revision, err := strconv.ParseUint(digits, 10, 64)
-	dropMessages(tx, urn.ID(endpoint), revision)
-	return err
-}})

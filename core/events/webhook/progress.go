@@ -23,7 +23,7 @@ type Progress struct {
 	Health   Health         `cbor:"4,keyasint"`
 	// Reported is the revision of the last report. A report that names another one is ignored.
 	Reported uint64 `cbor:"5,keyasint"`
-	// Reset is the revision at which a command last cleared Health. Failures of earlier attempts do not count.
+	// Reset is the revision at which a command last cleared Health or cancelled the replay. Failures of earlier attempts do not count.
 	Reset  uint64 `cbor:"6,keyasint"`
 	Replay *Range `cbor:"7,keyasint,omitempty"`
 	// Requests are the events to send once, for tests and redeliveries.
@@ -31,6 +31,22 @@ type Progress struct {
 	// Batches counts the batches of attempts that were ever stored, and Undelivered the current rows of that table.
 	Batches     uint64 `cbor:"9,keyasint,omitempty"`
 	Undelivered int    `cbor:"10,keyasint,omitempty"`
+	// Dead counts the undelivered events whose retries have all failed. LastDeadAt also covers messages.
+	Dead       int        `cbor:"11,keyasint,omitempty"`
+	LastDeadAt state.Time `cbor:"12,keyasint,omitempty"`
+	// ThrottledUntil is the end of the pause that the receiver asked for with status 429.
+	ThrottledUntil state.Time `cbor:"13,keyasint,omitempty"`
+	// CredentialEnded is set once the event about that is recorded.
+	CredentialEnded bool `cbor:"14,keyasint,omitempty"`
+	// Dropped is the revision at which the owner last skipped the backlog. Older outbox rows are being deleted, and must not be sent.
+	Dropped uint64 `cbor:"15,keyasint,omitempty"`
+}
+
+// MaxRetries limits the waiting outbox rows for the events of an endpoint.
+const MaxRetries = 1000
+
+func (p *Progress) retries(v state.View) int {
+	return outbox.QueueOf(v, outbox.Webhook, string(p.ID)).Waiting
 }
 
 // Health describes the recent attempts of an endpoint.
@@ -72,8 +88,13 @@ func All(v state.View) []*Progress { return slices.Collect(progress.Under(v)) }
 
 // reset clears the failures and stores the progress.
 func (p *Progress) reset(tx *op.Tx) {
-	p.Health, p.Reset = Health{LastSuccessAt: p.Health.LastSuccessAt}, tx.Revision()
+	p.Health, p.ThrottledUntil, p.Reset = Health{LastSuccessAt: p.Health.LastSuccessAt}, 0, tx.Revision()
 	progress.Put(tx.Tx, p)
+}
+
+// skip moves the position to the end of the trail and ends the replay. The outcomes of running attempts are ignored.
+func (p *Progress) skip(tx *op.Tx) {
+	p.Position, p.Replay, p.Reported = audit.End(tx), nil, tx.Revision()
 }
 
 // later returns the later of two positions.
@@ -98,7 +119,7 @@ func (p *Progress) oldestNeeded(v state.View) uint64 {
 	if p.Replay != nil {
 		oldest = min(oldest, p.Replay.Position)
 	}
-	if outbox.QueueOf(v, outbox.Webhook, string(p.ID)).Waiting == 0 {
+	if p.retries(v) == 0 {
 		return oldest
 	}
 	for u := range undeliveredOf(v, p.ID) {
@@ -115,7 +136,8 @@ func (p *Progress) oldestNeeded(v state.View) uint64 {
 var _ = op.NewGuard(Ops, system.Resume, func(tx *op.Tx, _ system.PauseInput) error {
 	if system.Skips(tx) {
 		for _, p := range All(tx) {
-			p.Position, p.Replay, p.Requests, p.Reported = audit.End(tx), nil, nil, tx.Revision()
+			p.skip(tx)
+			p.Requests = nil
 			p.reset(tx)
 		}
 	}
@@ -129,7 +151,7 @@ func forget(tx *op.Tx, id urn.ID) {
 		return
 	}
 	dropUndelivered(tx, id)
-	dropMessages(tx, id, tx.Revision())
+	messageBacklog.drop(tx, id, tx.Revision())
 	for slot := range min(p.Batches, keptBatches) {
 		batches.Delete(tx.Tx, batches.Key(id, slot))
 	}

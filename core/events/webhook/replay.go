@@ -3,6 +3,7 @@ package webhook
 import (
 	"cmp"
 
+	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
@@ -19,6 +20,8 @@ type Range struct {
 	// The entries after Position and up to End remain.
 	Position uint64 `cbor:"4,keyasint" json:"-"`
 	End      uint64 `cbor:"5,keyasint" json:"-"`
+	// Reset is Progress.Reset at the start. A report that names an earlier one is about a cancelled replay.
+	Reset uint64 `cbor:"6,keyasint,omitempty" json:"-"`
 }
 
 // Includes reports whether the replay sends an event of its range to an endpoint.
@@ -59,11 +62,38 @@ var Replay = op.NewCommand(Ops, op.Spec[ReplayInput, Webhook]{
 	case r.From > r.To:
 		return Webhook{}, fault.InvalidAs("/from", "range", "must not be later than to, which is now by default")
 	case p.Replay != nil:
-		return Webhook{}, fault.New(fault.PreconditionFailed, "a replay of this webhook is running; wait until it has ended")
+		return Webhook{}, fault.New(fault.PreconditionFailed, "a replay of this webhook is running; wait until it has ended, or cancel it")
+	case consent.Enabled(tx):
+		r.Reset = p.Reset
 	}
 	r.Position, r.End = audit.Before(tx, r.From), audit.Before(tx, min(r.To, tx.Time())+1)
 	p.Replay = r
 	progress.Put(tx.Tx, p)
 	tx.Record(endpoints.Entry("replay", e, fault.Member{Name: "from", Value: r.From.String()}, fault.Member{Name: "to", Value: r.To.String()}))
+	return e.shown(tx.View()), nil
+})
+
+// CancelReplay ends a replay.
+var CancelReplay = op.NewCommand(Ops, op.Spec[GetInput, Webhook]{
+	Name:    "cancel_replay",
+	Since:   consent.Since,
+	Summary: "Stop the replay of a webhook, if one is running.",
+	Doc:     "New events are still sent, and replayed events that have failed are still retried.",
+	Route:   "DELETE /v1/webhooks/{id}/replay",
+	Access:  endpoints.Changed("cancel_replay"),
+	Example: GetInput{ID: exampleID},
+	Result:  example,
+	Undo:    op.Final(fault.Reason("replay-cancelled", "a cancelled replay cannot continue; start another one")),
+	Relief:  true,
+}, func(tx *op.Tx, in GetInput) (Webhook, error) {
+	e, err := endpoints.FindOpen(tx, "cancel_replay", in.ID)
+	if err != nil {
+		return Webhook{}, err
+	}
+	if p, _ := ProgressOf(tx, e.ID); p.Replay != nil {
+		p.Replay, p.Reset = nil, tx.Revision()
+		progress.Put(tx.Tx, p)
+		tx.Record(endpoints.Entry("cancel_replay", e))
+	}
 	return e.shown(tx.View()), nil
 })

@@ -3,8 +3,8 @@ package webhook
 import (
 	"cmp"
 	"slices"
-	"strconv"
 
+	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/identity/mail"
 	"github.com/weir-store/weir/core/op"
@@ -47,6 +47,8 @@ type Part struct {
 type ReportInput struct {
 	Parts    []Part           `json:"parts" op:"required" doc:"one part for each endpoint with news"`
 	Messages []MessageOutcome `json:"messages,omitempty" op:"schema=2,since=9" doc:"the outcomes of the notifications of these endpoints"`
+	// Hops is part of the input, since apply derives no events.
+	Hops map[string]uint64 `json:"hops,omitempty" op:"schema=3,since=11" doc:"the hops of the events and notifications that failed, if any; the maximum if they are about a dead delivery"`
 }
 
 // ReportOutput is the output of Report.
@@ -54,10 +56,10 @@ type ReportOutput struct {
 	Revision uint64 `json:"revision" doc:"the revision of the report"`
 }
 
-// Report stores what the sender did. It leaves an audit entry only if it disables an endpoint.
+// Report stores what the sender did. It leaves an audit entry only if an endpoint becomes disabled or has dead deliveries.
 var Report = op.NewCommand(Ops, op.Spec[ReportInput, ReportOutput]{
 	Name:    "report",
-	Schema:  2,
+	Schema:  3,
 	Since:   since,
 	Summary: "Store the positions and attempts of webhooks.",
 	Access:  op.Internal("report"),
@@ -66,15 +68,16 @@ var Report = op.NewCommand(Ops, op.Spec[ReportInput, ReportOutput]{
 }, func(tx *op.Tx, in ReportInput) (ReportOutput, error) {
 	for _, part := range in.Parts {
 		if p, ok := ProgressOf(tx, part.ID); ok && p.Reported == part.Reported {
-			p.apply(tx, part, in.Messages)
+			p.apply(tx, part, &in)
 		}
 	}
 	return ReportOutput{tx.Revision()}, nil
 })
 
-func (p *Progress) apply(tx *op.Tx, part Part, messages []MessageOutcome) {
+func (p *Progress) apply(tx *op.Tx, part Part, in *ReportInput) {
 	e, _ := Find(tx, p.ID)
 	b := &batch{Endpoint: p.ID, Slot: p.Batches % keptBatches}
+	var f failures
 	for _, o := range part.Outcomes {
 		if o.Attempt != nil {
 			b.Events, b.Attempts = append(b.Events, o.EventID), append(b.Attempts, *o.Attempt)
@@ -82,14 +85,14 @@ func (p *Progress) apply(tx *op.Tx, part Part, messages []MessageOutcome) {
 		if i := slices.Index(p.Requests, o.EventID); o.Requested && i >= 0 {
 			p.Requests = slices.Concat(p.Requests[:i], p.Requests[i+1:])
 		}
-		p.settle(tx, e, o)
+		p.settle(tx, e, &f, o)
 	}
-	settleMessages(tx, b, messages)
+	settleMessages(tx, b, &f, in.Messages)
 	if len(b.Events) > 0 {
 		batches.PutWithoutHistory(tx.Tx, batches.Key(p.ID, b.Slot), b)
 		p.Batches++
 	}
-	if p.Replay != nil && part.Replayed != nil {
+	if p.Replay != nil && part.Replayed != nil && part.Reset >= p.Replay.Reset {
 		r := *p.Replay
 		if r.Position, p.Replay = *part.Replayed, &r; r.Position >= r.End {
 			p.Replay = nil
@@ -97,6 +100,11 @@ func (p *Progress) apply(tx *op.Tx, part Part, messages []MessageOutcome) {
 	}
 	if part.Reset == p.Reset {
 		p.Health = part.Health
+	} else {
+		f.throttledUntil = 0
+	}
+	if consent.Enabled(tx) {
+		p.recordFailures(tx, e, &f, in.Hops)
 	}
 	p.Position, p.Reported = later(p.Position, part.Position), tx.Revision()
 	p.trim(tx)
@@ -108,7 +116,7 @@ func (p *Progress) apply(tx *op.Tx, part Part, messages []MessageOutcome) {
 }
 
 // settle updates the stored delivery of an event and its outbox row.
-func (p *Progress) settle(tx *op.Tx, e *Endpoint, o Outcome) {
+func (p *Progress) settle(tx *op.Tx, e *Endpoint, f *failures, o Outcome) {
 	var u *undeliveredEvent
 	if p.Undelivered > 0 {
 		u, _ = undelivered.Get(tx, undeliveredKey(p.ID, o.EventID))
@@ -119,7 +127,7 @@ func (p *Progress) settle(tx *op.Tx, e *Endpoint, o Outcome) {
 		}
 		return
 	}
-	if u == nil {
+	if f.count++; u == nil {
 		u = &undeliveredEvent{Endpoint: p.ID, Event: o.EventID}
 		p.Undelivered++
 	}
@@ -129,21 +137,17 @@ func (p *Progress) settle(tx *op.Tx, e *Endpoint, o Outcome) {
 		u.deleteRow(tx)
 		row = outbox.Add(tx, outbox.Row{Kind: outbox.Webhook, Destination: string(e.ID), OwnerID: e.OwnerID, OrgID: e.OrgID, Reference: string(o.EventID)})
 		u.Row = row.ID
+		p.setDead(u, false)
 	}
 	switch {
 	case u.Suppressed && waits:
 		outbox.Settle(tx, outbox.Outcome{Result: outbox.AccessRevoked}.Of(row))
 	case o.Result == Failed && !o.Requested && o.Attempt != nil:
-		outbox.Settle(tx, o.Attempt.failure(o.RetryAfter).Of(row))
+		failure := o.Attempt.failure(o.RetryAfter)
+		if p.givesUp(tx, row, o.Attempt) {
+			failure.Result = outbox.Refused
+		}
+		p.setDead(u, f.settle(tx, row, o.Attempt, failure) && consent.Enabled(tx))
 	}
 	undelivered.Put(tx.Tx, u)
-}
-
-// failure returns the outcome of a failed attempt.
-func (a *Attempt) failure(retryAfter int) outbox.Outcome {
-	failure := outbox.Outcome{Result: outbox.Failed, Code: a.Error, RetryAfter: retryAfter}
-	if a.Status != 0 {
-		failure.Detail = "the receiver answered with status " + strconv.Itoa(a.Status)
-	}
-	return failure
 }

@@ -3,6 +3,7 @@ package webhook
 import (
 	"cmp"
 
+	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
@@ -27,7 +28,7 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Webhook]{
 	Since:   since,
 	Summary: "Change a webhook, also for the events that are not delivered yet.",
 	Doc: "A new URL makes an unreachable or disabled webhook active. If you send url, even the current one, the webhook inherits " +
-		"the restrictions of the credential that you use now.",
+		"the restrictions of the credential that you use now. A URL with another scheme, host or port removes the headers, unless you send them again.",
 	Route:     "PATCH /v1/webhooks/{id}",
 	Access:    forOwner("update"),
 	Faults:    []fault.Code{fault.InsufficientScope, fault.OrgMismatch, fault.VersionConflict},
@@ -56,6 +57,9 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Webhook]{
 	}
 	if err := cmp.Or(err, e.setScope(tx, in.ScopeID.Or(e.ScopeID))); err != nil {
 		return Webhook{}, err
+	}
+	if consent.Enabled(tx) && !sameOrigin(e.URL, before.URL) {
+		e.Headers = nil
 	}
 	e.Name, e.Headers = in.Name.Or(e.Name), in.or(e.Headers, tx.Time())
 	e.EventTypes, e.TargetTypes = set(in.EventTypes.Or(e.EventTypes)), set(in.TargetTypes.Or(e.TargetTypes))

@@ -1,0 +1,72 @@
+package webhook
+
+import (
+	"strconv"
+
+	"github.com/weir-store/weir/core/access/consent"
+	"github.com/weir-store/weir/core/events"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/outbox"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/tenancy/growth"
+)
+
+// DeadType is the type of the event about dead deliveries.
+const DeadType = Entity + ".delivery_dead"
+
+// failures sums up the deliveries of one endpoint that did not succeed in a report.
+type failures struct {
+	// count is the number of outcomes that wrote a row.
+	count int64
+	// dead contains the events and notifications whose retries have ended.
+	dead           []string
+	throttledUntil state.Time
+}
+
+// failure returns the outcome of a failed attempt.
+func (a *Attempt) failure(retryAfter int) outbox.Outcome {
+	failure := outbox.Outcome{Result: outbox.Failed, Code: a.Error, RetryAfter: retryAfter}
+	if a.Status != 0 {
+		failure.Detail = "the receiver answered with status " + strconv.Itoa(a.Status)
+	}
+	return failure
+}
+
+// settle applies the outcome of a failed attempt to its row, and reports whether the row is now dead.
+func (f *failures) settle(tx *op.Tx, row *outbox.Row, a *Attempt, failure outbox.Outcome) bool {
+	if a.Status == statusThrottled && failure.RetryAfter > 0 {
+		f.throttledUntil = max(f.throttledUntil, a.StartedAt+state.Time(a.DurationMS)*second/1000+state.Time(failure.RetryAfter)*second)
+	}
+	row, changed := outbox.Settle(tx, failure.Of(row))
+	if !changed || row.Status != outbox.Dead {
+		return false
+	}
+	f.dead = append(f.dead, row.Reference)
+	return true
+}
+
+// givesUp reports whether a rejected event gets no further retries, because they would soon stop the events that the receiver
+// accepts. If it rejects all events, they wait instead.
+func (p *Progress) givesUp(v state.View, row *outbox.Row, a *Attempt) bool {
+	return a.Rejected() && p.Health.LastSuccessAt > row.CreatedAt && consent.Enabled(v) && p.retries(v) > MaxRetries/2
+}
+
+// recordFailures charges the failures of a report, and records the events about them. An event about dead deliveries has the
+// fewest hops among them, so that a loop through an inbound source still ends.
+func (p *Progress) recordFailures(tx *op.Tx, e *Endpoint, f *failures, hops map[string]uint64) {
+	growth.FailedDeliveries.Spend(tx, e.Account(), f.count)
+	p.ThrottledUntil = max(p.ThrottledUntil, f.throttledUntil)
+	fewest := uint64(events.MaxHops)
+	for _, id := range f.dead {
+		fewest, p.LastDeadAt = min(fewest, hops[id]), tx.Time()
+	}
+	if fewest < events.MaxHops {
+		tx.Record(endpoints.Entry("delivery_die", e, fault.Member{Name: "count", Value: int64(len(f.dead))}, fault.Member{Name: events.FactHops, Value: fewest}))
+	}
+	ended := e.HasEndedCredential(tx, tx.Time())
+	if ended && !p.CredentialEnded {
+		tx.Record(endpoints.Entry("disable", e, fault.Member{Name: "reason", Value: CredentialEnded}))
+	}
+	p.CredentialEnded = ended
+}

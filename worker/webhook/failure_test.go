@@ -1,0 +1,196 @@
+package webhook
+
+import (
+	"net/http"
+	"strconv"
+	"testing"
+	"time"
+
+	"github.com/weir-store/weir/core/events"
+	"github.com/weir-store/weir/core/events/webhook"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/testkit"
+	"github.com/weir-store/weir/storage/memdb"
+)
+
+// events returns the events of a type about the endpoint.
+func (h *hook) events(name string) []events.Event {
+	return must(h.w, h.owner, events.List.Call, events.ListInput{Filter: events.Filter{Type: name, TargetID: h.ID}}).Items
+}
+
+// exhaust rejects a delivery every eight hours until it is dead, which is after three days.
+func (h *hook) exhaust() *message {
+	for n := 1; n < 10; n++ {
+		h.await(h.next().answer(400), webhook.Waiting, n)
+		h.w.Clock.Advance(8 * time.Hour)
+	}
+	m := h.next().answer(400)
+	h.await(m, webhook.Dead, 10)
+	return m
+}
+
+func TestRejectedEventsLeaveEndpointActive(t *testing.T) {
+	w := newWorld(t)
+	h := w.hook(w.alice, webhook.CreateInput{})
+	for _, status := range []int{400, 401, 403, 404, 413, 422} {
+		w.create(w.alice)
+		h.await(h.next().answer(status), webhook.Waiting, 1)
+	}
+	w.equal([]any{h.get().Status, h.get().FailingSince == 0}, "[active true]")
+	h.drained()
+}
+
+func TestRejectedProbeEndsOutage(t *testing.T) {
+	w := newWorld(t)
+	h := w.hook(w.alice, webhook.CreateInput{})
+	h.unreachable()
+	h.await(h.probe().answer(400), webhook.Waiting, 2)
+	w.equal(h.get().Status, webhook.Active)
+}
+
+func TestManyRejectedEventsMakeRoom(t *testing.T) {
+	w := newWorld(t)
+	h := w.hook(w.alice, webhook.CreateInput{})
+	const rejected = webhook.MaxRetries/2 + 10
+	h.always.Store(400)
+	w.stop()
+	for range rejected {
+		w.create(w.alice)
+	}
+	w.config.ReportEvery = 50 * time.Millisecond
+	w.start()
+	for range rejected {
+		h.next()
+	}
+	w.await(func() bool { return h.rows() == rejected })
+	w.Clock.Advance(time.Second)
+	h.drained()
+	h.always.Store(400)
+	w.Clock.Advance(11 * time.Second)
+	w.await(func() bool { return h.rows() == webhook.MaxRetries/2 })
+	w.equal(h.get().DeadDeliveries, 10)
+}
+
+func TestEventAboutDeadDeliveryCausesNoOther(t *testing.T) {
+	w := newWorld(t)
+	h := w.hook(w.alice, webhook.CreateInput{EventTypes: []string{"object.created", webhook.DeadType}})
+	must(w, w.alice, webhook.Update.Call, webhook.UpdateInput{ID: h.ID, TargetTypes: op.Put([]string{})})
+	w.create(w.alice)
+	w.equal([]string{h.exhaust().Type, h.exhaust().Type}, []string{"object.created", webhook.DeadType})
+	w.equal([]int{len(h.events(webhook.DeadType)), h.get().DeadDeliveries}, "[1 2]")
+}
+
+func TestReportOfManyDeadDeliveriesFits(t *testing.T) {
+	t.Parallel()
+	w := worldOver(t, testkit.Bare(t, memdb.New()))
+	var queues []*queue
+	for n := range 300 {
+		h := must(w, w.User(urn.ID("user"+strconv.Itoa(n))), webhook.Create.Call, webhook.CreateInput{URL: "https://app.example"})
+		queues = append(queues, &queue{id: h.ID})
+	}
+	for range 8 {
+		w.equal(w.Look(func(v state.View) error {
+			for _, q := range queues {
+				*q = queue{id: q.id, live: cursor{deliveries: []*delivery{{event: &events.Example}}}}
+				q.stored, _ = webhook.ProgressOf(v, q.id)
+				q.conclude(q.live.deliveries[0], webhook.Outcome{Result: webhook.Failed, Attempt: &webhook.Attempt{StartedAt: 1}})
+			}
+			return nil
+		}), nil)
+		r := newReport(queues)
+		queues = r.queues
+		w.System(webhook.Report.Operation, r.in)
+		w.Clock.Advance(12 * time.Hour)
+	}
+	all := must(w, w.Admin(), webhook.List.Call, webhook.ListInput{All: true})
+	w.equal(all.Items[0].DeadDeliveries, 1)
+}
+
+func TestDeadNotificationCausesEvent(t *testing.T) {
+	w := newWorld(t)
+	h, _, _, emit := w.notifying()
+	emit()
+	m := h.next().answer(400)
+	h.await(m, webhook.Waiting, 1)
+	w.Clock.Advance(72*time.Hour - time.Second)
+	h.await(h.next().answer(400), webhook.Dead, 2)
+	w.equal([]any{m.header.Get(events.HeaderHops), len(h.events(webhook.DeadType)), h.get().LastDeadAt != 0}, "[1 1 true]")
+}
+
+func TestFailuresBeyondBudgetWait(t *testing.T) {
+	w := newWorld(t)
+	limit := func(n int64) {
+		must(w, w.Admin(), system.Configure.Call, system.ConfigureInput{TenantLimits: system.TenantLimits{FailedDeliveries: n}})
+	}
+	limit(6) // two at once
+	h, healthy := w.hook(w.alice, webhook.CreateInput{}), w.hook(w.alice, webhook.CreateInput{})
+	healthy.always.Store(204)
+	for range 2 {
+		w.create(w.alice)
+		h.await(h.next().answer(400), webhook.Waiting, 1)
+	}
+	w.equal([]any{h.get().Reason, h.get().NextAttemptAt != 0}, []any{webhook.TooManyFailures, true})
+	h.always.Store(400)
+	for range 21 {
+		w.create(w.alice)
+	}
+	for range 23 {
+		healthy.next()
+	}
+	w.stop()
+	w.equal([]any{h.rows(), len(h.messages) <= maxPerEndpoint}, "[2 true]")
+	for len(h.messages) > 0 {
+		h.next()
+	}
+
+	w.start()
+	h.next()
+	limit(1000)
+	w.Clock.Advance(time.Second)
+	w.await(func() bool { return h.rows() == 23 })
+}
+
+func TestSkipBacklogOfActiveWebhook(t *testing.T) {
+	w := newWorld(t)
+	h := w.hook(w.alice, webhook.CreateInput{Ordering: webhook.PerTarget})
+	w.create(w.alice)
+	h.await(h.next().answer(500), webhook.Waiting, 1)
+	w.stop()
+	w.create(w.alice)
+	must(w, w.alice, webhook.Replay.Call, webhook.ReplayInput{ID: h.ID, From: h.CreatedAt})
+	w.equal(must(w, w.alice, webhook.Resume.Call, webhook.ResumeInput{ID: h.ID, From: "now"}).Replay == nil, true)
+	w.start()
+	w.Clock.Advance(time.Hour)
+	h.drained()
+}
+
+func TestSkipEndsRunningAttempt(t *testing.T) {
+	w := newWorld(t)
+	h := w.hook(w.alice, webhook.CreateInput{})
+	w.create(w.alice)
+	running := h.next()
+	must(w, w.alice, webhook.Resume.Call, webhook.ResumeInput{ID: h.ID, From: "now"})
+	running.answer(http.StatusInternalServerError)
+	h.drained()
+	w.equal(h.rows(), 0)
+}
+
+func TestCancelReplay(t *testing.T) {
+	w := newWorld(t)
+	note, from := w.create(w.alice), timeOf(w.Now())
+	w.update(note)
+	w.update(note)
+	w.Clock.Advance(time.Second)
+	other := w.create(w.alice)
+	h := w.hook(w.alice, webhook.CreateInput{Ordering: webhook.PerTarget})
+	must(w, w.alice, webhook.Replay.Call, webhook.ReplayInput{ID: h.ID, From: from - second, To: from + second/2})
+	running := h.next()
+	w.equal(must(w, w.alice, webhook.CancelReplay.Call, h.id()).Replay == nil, true)
+	must(w, w.alice, webhook.Replay.Call, webhook.ReplayInput{ID: h.ID, From: from + second/2})
+	w.equal(h.next().answer(204).TargetID, other)
+	h.await(running.answer(204), webhook.Delivered, 1)
+	h.drained()
+}
