@@ -31,7 +31,7 @@ const (
 	maxBatch      = 256
 	maxBatchBytes = 256 << 10
 	// maxCommand bounds one command with its basis. The gateway has a limit for each of the two.
-	maxCommand = 2 << 20
+	maxCommand = 3 << 20
 	// maxWaiting bounds the commands that wait for a place in an entry.
 	maxWaiting = 16 << 10
 	// enqueueTimeout bounds the wait for Raft to accept an entry.

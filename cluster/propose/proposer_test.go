@@ -12,7 +12,7 @@ func TestLargestCommandHasRoomForItsBasis(t *testing.T) {
 	t.Parallel()
 	errAdmitted := errors.New("the size was accepted")
 	p := New(Options{Admit: func([]byte) error { return errAdmitted }})
-	largest := make([]byte, 1<<20+op.MaxBasis)
+	largest := make([]byte, 2<<20+op.MaxBasis)
 	if _, err := p.Propose(t.Context(), largest); !errors.Is(err, errAdmitted) {
 		t.Errorf("the largest command: %v", err)
 	}

@@ -228,10 +228,10 @@ func TestBasisHasRoomBesideTheInput(t *testing.T) {
 		t.Errorf("the entry has only %d bytes", size)
 	}
 
-	// A command without a basis has at most 1 MiB, which this input alone fills.
+	// A command without a basis has at most 2 MiB, which this input alone fills.
 	item := func(n int) string { return `{"data":{"a":"` + strings.Repeat(" ", n) + `"},"type":"note"}` }
-	input := `{"items":[` + strings.Repeat(item(250_000)+",", 4)
-	input += item(1<<20-len(input)-len(item(0))-2) + "]}"
+	input := `{"items":[` + strings.Repeat(item(250_000)+",", 8)
+	input += item(2<<20-len(input)-len(item(0))-2) + "]}"
 	if _, err := p.run(step{as: "alice", op: "object.create_many", input: input}, ""); !fault.Is(err, fault.PayloadTooLarge) {
 		t.Errorf("got %v, want a refusal", err)
 	}

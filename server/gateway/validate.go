@@ -12,8 +12,9 @@ import (
 const (
 	// maxItems bounds the operations of one call.
 	maxItems = 100
-	// maxCommand bounds one encoded command without a basis, and the inputs of any command, in bytes.
-	maxCommand = 1 << 20
+	// maxCommand bounds one encoded command without a basis, and the logged inputs of any command, in bytes. It is twice the
+	// limit of a request, because sealed texts are a third longer and the node adds members.
+	maxCommand = 2 << 20
 )
 
 // command is a validated command. Only entry leaves this node.
@@ -86,7 +87,7 @@ func (v *validator) command(ctx context.Context, call *op.Call, caller op.Caller
 		c.entry.Items[i] = entry.Item{Op: o.Name, Schema: op.SchemaOf(o, c.logged[i]), Input: input}
 	}
 	if size > maxCommand {
-		return nil, fault.New(fault.PayloadTooLarge, "the operations of one call may have %d bytes in total; split it", maxCommand)
+		return nil, fault.New(fault.PayloadTooLarge, "the operations of one call may have %d bytes in total after encryption; split it", maxCommand)
 	}
 	c.entry.RequestID, c.entry.Trace = call.RequestID, call.Trace // the leak scan may have cleared them
 	return c, v.setIdempotency(c, call, caller)

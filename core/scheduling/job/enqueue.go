@@ -80,7 +80,7 @@ func (b *Batch) enqueue(in *EnqueueInput, o Origin) (j *row, created bool, _ err
 
 // EnqueueManyInput lists new jobs.
 type EnqueueManyInput struct {
-	Items []EnqueueInput `json:"items" op:"required,min=1,max=100" doc:"1 to 100 jobs, with at most 700 KiB of payloads together"`
+	Items []EnqueueInput `json:"items" op:"required,min=1,max=100" doc:"1 to 100 jobs"`
 }
 
 // BulkJob is a NewJob without its payload, so that the reply need not be decrypted.
