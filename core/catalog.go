@@ -42,6 +42,7 @@ import (
 	"github.com/weir-store/weir/core/rules/ratelimit"
 	"github.com/weir-store/weir/core/scheduling"
 	"github.com/weir-store/weir/core/scheduling/job"
+	_ "github.com/weir-store/weir/core/scheduling/job/bulk" // adds to job.Ops and job.Queues
 	"github.com/weir-store/weir/core/secrets/history"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/temporal"

@@ -37,7 +37,11 @@ func (m *Machine) replayed(b *state.Batch, tx *op.Tx, c *entry.Command) (entry.O
 // revision.
 func (m *Machine) outputs(tx *op.Tx, c *entry.Command, d *storedResult) ([][]byte, error) {
 	if d.Entity == "" {
-		return d.outputs(tx)
+		outputs, err := d.outputs(tx)
+		if err != nil {
+			return nil, err
+		}
+		return m.restoreOmitted(tx, c, d, outputs), nil
 	}
 	if outputs, ok := m.fresh[d.Revision]; ok {
 		return outputs, nil
@@ -84,10 +88,11 @@ func Repeats(v state.View, id *entry.Idempotency, now state.Time) bool {
 }
 
 // storeResult stores the result of a successful command.
-func (m *Machine) storeResult(tx *state.Tx, c *entry.Command, out *entry.Outcome) {
+func (m *Machine) storeResult(otx *op.Tx, c *entry.Command, out *entry.Outcome) {
 	if c.Idempotency == nil {
 		return
 	}
+	tx := otx.Tx
 	o, known := m.catalog.Lookup(c.Operation())
 	if known && o.Waiting != nil && string(out.Outputs[0]) == op.NoItems {
 		return
@@ -108,10 +113,12 @@ func (m *Machine) storeResult(tx *state.Tx, c *entry.Command, out *entry.Outcome
 			return
 		}
 	}
-	rows := first.splitOutputs(out.Outputs)
+	var outputs [][]byte
+	outputs, first.Omitted = m.omitCopies(otx, c, out.Outputs)
+	rows := first.splitOutputs(outputs)
 	if slices.ContainsFunc(rows, oversized) {
 		first.Outputs, first.Parts = nil, 0
-		rows = first.splitEncoded(out.Outputs)
+		rows = first.splitEncoded(outputs)
 	}
 	for _, row := range rows[1:] {
 		put(tx, row)

@@ -68,7 +68,7 @@ func (m *Machine) run(b *state.Batch, c *entry.Command) (out entry.Outcome, err 
 		tx.Drop()
 		return entry.Reject(b.Head().Revision, f)
 	}
-	m.storeResult(tx, c, &out)
+	m.storeResult(otx, c, &out)
 	if f := checkSize(b, tx, m.keyLimit(c)); f != nil {
 		tx.Drop()
 		return entry.Reject(b.Head().Revision, f)

@@ -32,6 +32,8 @@ type storedResult struct {
 	Part  uint64 `cbor:"8,keyasint,omitempty"`
 	// Entity replaces Outputs if the output can be rebuilt from this id (op.Spec.Rebuild).
 	Entity urn.ID `cbor:"9,keyasint,omitempty"`
+	// Omitted are the members that were cut from the outputs, in their order.
+	Omitted []omission `cbor:"10,keyasint,omitempty"`
 }
 
 func (d *storedResult) key() key.Key {

@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -66,6 +67,12 @@ func MayRun(v *op.View, o *Origin) bool {
 	}
 	orgs, ok := v.Authorizer.(op.Organizations)
 	return o.OrgID == "" || ok && orgs.Belongs(v.Now, o.OwnerID, o.OrgID, v.Time)
+}
+
+// OwnerArchived reports whether a principal is archived.
+func OwnerArchived(v state.View, owner urn.ID) bool {
+	p, ok := identity.Find(v, owner)
+	return ok && p.Lifecycle == identity.Archived
 }
 
 // Visible reports whether the caller may see a job: as its manager, or with the permission job.work.

@@ -19,6 +19,8 @@ const (
 	actionDie      = "job_die"
 	actionCancel   = "job_cancel"
 	actionRedrive  = "job_redrive"
+	actionRetry    = "job_retry"
+	actionDiscard  = "job_discard"
 )
 
 // The values of audit.JobChange.Outcome, in addition to Completed, Dead and Cancelled.
@@ -29,6 +31,8 @@ const (
 	Released        = "released"
 	Redriven        = "redriven"
 	CancelRequested = "cancel_requested"
+	Expedited       = "expedited"
+	Discarded       = "discarded"
 )
 
 // eventActions contains the outcomes that are events.
@@ -87,11 +91,14 @@ func (b *Batch) Add(t *Template, o Origin, availableAt state.Time) (id urn.ID, c
 
 func (b *Batch) checkRoom(j *row) *fault.Fault {
 	limit := settingsOf(b.tx, j.Queue).maxWaiting()
-	if b.store.index.Counts(j.Queue, j.group()).Queued < limit {
+	if b.store.index.Counts(j.Queue, j.group()).Queued >= limit {
+		return fault.New(fault.QuotaExceeded, "%d jobs of this scope or owner wait in the queue already; wait for the workers, or ask an operator to raise max_waiting_per_group", limit).
+			With("metric", "max_waiting_per_group").With("limit", int64(limit))
+	}
+	if !j.Indexed || builtIns[j.Name] != nil {
 		return nil
 	}
-	return fault.New(fault.QuotaExceeded, "%d jobs of this scope or owner wait in the queue already; wait for the workers, or ask an operator to raise max_waiting_per_group", limit).
-		With("metric", "max_waiting_per_group").With("limit", int64(limit))
+	return b.store.waiting.Check(b.tx, j.account(), j.PayloadSize)
 }
 
 // OfSchedule is like the function OfSchedule, but includes the jobs of the batch.
@@ -107,7 +114,7 @@ func (b *Batch) rows() int { return b.store.size() + 3*len(b.dead) + endRows*len
 
 // Commit writes the jobs and records their audit entries.
 func (b *Batch) Commit() {
-	b.store.flush(b.tx.Tx)
+	b.store.flush(b.tx)
 	if len(b.listed) == 1 {
 		b.tx.Record(audit.JobRecord(cmp.Or(b.listed[0].Action, b.action), b.listed))
 	} else if len(b.listed) > 1 {

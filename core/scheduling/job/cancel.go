@@ -30,7 +30,7 @@ var Cancel = op.NewCommand(Ops, op.Spec[Input, Job]{
 		f := fault.New(fault.PermissionDenied, "only the owner of the job and the administrators of its scope can cancel it")
 		return Job{}, &op.AccessDenied{Fault: f, Action: "update", Target: op.Target{Entity: Entity, ID: j.ID}, Decision: op.Decision{Visible: true}}
 	case j.ended():
-		return Job{}, fault.New(fault.InvalidTransition, "the job is %s, so it cannot be cancelled", j.Status).With("status", j.Status)
+		return Job{}, j.inWrongStatus("the job is %s, so it cannot be cancelled", j.Status)
 	}
 	b.cancel(j)
 	b.Commit()

@@ -87,32 +87,45 @@ const (
 )
 
 func list(v *op.View, in ListInput) (op.Page[Job], error) {
-	s := newStore(v.Now)
+	var items []Job
+	size := 0
+	next := in.scan(v, newStore(v.Now), false, func(j *row) bool {
+		if !j.visible(v) {
+			return true
+		}
+		if len(items) == in.Size() || size >= maxPageBytes {
+			return false
+		}
+		shown := j.show(v)
+		items, size = append(items, shown), size+len(shown.Payload)+len(shown.Result)
+		return true
+	})
+	return op.NewPage(items, op.Cursor(next)), nil
+}
+
+// scan passes the jobs that match the filters to take, which must check access, until it refuses one or a limit is reached. It
+// searches where the caller can have jobs, or everywhere. It returns the cursor that continues the scan; empty at the end.
+func (in *ListInput) scan(v *op.View, s *store, everywhere bool, take func(j *row) bool) urn.ID {
 	var orgs []urn.ID
-	if in.All {
+	if in.All && !everywhere {
 		orgs = owned.Orgs(v)
 	}
 	// Jobs that are not in the index of their organization come first, and are searched among the jobs of all principals.
 	unindexed := len(orgs) > 0
-	sources := in.sources(v, s.index, orgs, unindexed)
-	var items []Job
-	last, size, read := urn.ID(in.Cursor), 0, 0
+	sources := in.sources(v, s.index, orgs, everywhere || unindexed)
+	last, read := urn.ID(in.Cursor), 0
 	for range maxPageSteps {
 		id, inAll := index.Next(last, sources...)
 		if id == "" {
-			return op.NewPage(items, ""), nil
+			return ""
 		}
 		if unindexed && s.job(id).Indexed {
 			sources, unindexed = in.sources(v, s.index, orgs, false), false
 			continue
 		}
 		if inAll {
-			if j := s.job(id); (in.Name == "" || j.Name == in.Name) && j.visible(v) {
-				if len(items) == in.Size() || size >= maxPageBytes {
-					break
-				}
-				shown := j.show(v)
-				items, size = append(items, shown), size+len(shown.Payload)+len(shown.Result)
+			if j := s.job(id); (in.Name == "" || j.Name == in.Name) && !take(j) {
+				break
 			}
 			read++
 		}
@@ -120,11 +133,11 @@ func list(v *op.View, in ListInput) (op.Page[Job], error) {
 			break
 		}
 	}
-	return op.NewPage(items, op.Cursor(last)), nil
+	return last
 }
 
 // sources returns the lists that apply the filters, except for the name.
-func (in *ListInput) sources(v *op.View, x *index.Index, orgs []urn.ID, unindexed bool) (all []index.List) {
+func (in *ListInput) sources(v *op.View, x *index.Index, orgs []urn.ID, everywhere bool) (all []index.List) {
 	if in.Queue != "" {
 		all = append(all, x.InQueue(in.Queue, in.Status))
 	}
@@ -134,7 +147,7 @@ func (in *ListInput) sources(v *op.View, x *index.Index, orgs []urn.ID, unindexe
 	if in.ScopeID != "" {
 		all = append(all, x.InScope(in.ScopeID, in.Status))
 	}
-	if unindexed || v.Caller.HoldsAny(op.WorkJobs, op.ActAsHost) {
+	if everywhere || v.Caller.HoldsAny(op.WorkJobs, op.ActAsHost) {
 		return append(all, x.All(in.Status))
 	}
 	scopes := []urn.ID{in.ScopeID}

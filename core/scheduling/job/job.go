@@ -118,7 +118,8 @@ type row struct {
 	// Lease is the token of the last lease, and LeaseSeconds its visibility timeout.
 	Lease        uint64 `cbor:"8,keyasint,omitempty"`
 	LeaseSeconds int    `cbor:"9,keyasint,omitempty"`
-	// Indexed is false for jobs from before the feature level consent.Since, which are not in the index by organization.
+	// Indexed is false for jobs from before the feature level consent.Since, which are not in the index by organization
+	// and do not count as waiting.
 	Indexed bool `cbor:"10,keyasint,omitempty"`
 }
 
@@ -178,13 +179,27 @@ func (j *row) show(v *op.View) Job {
 	if j.Status == Completed || j.Status == Cancelled || j.OwnerID != v.Caller.ID && !j.leasedBy(v.Caller.ID, v.Time) {
 		return shown
 	}
-	sealed := j.Payload
-	if j.PayloadSize > maxInline {
-		p, _ := payloads.Get(v.Now, payloadKey(j.ID))
-		sealed = p.Payload
-	}
-	shown.Payload = showPayload(sealed)
+	shown.Payload = j.payload(v.Now)
 	return shown
+}
+
+func (j *row) payload(v state.View) op.SealedValue {
+	if j.PayloadSize > maxInline {
+		p, _ := payloads.Get(v, payloadKey(j.ID))
+		return showPayload(p.Payload)
+	}
+	return showPayload(j.Payload)
+}
+
+// Member returns the payload or the result of a job as outputs contain it, or nil if it is deleted. It does not check access.
+func Member(v state.View, id urn.ID, name string) []byte {
+	switch j, ok := jobs.Get(v, jobKey(id)); {
+	case ok && name == "result":
+		return j.Result
+	case ok && name == "payload" && j.PayloadSize > 0:
+		return j.payload(v)
+	}
+	return nil
 }
 
 var exampleTemplate = Template{Definition: Definition{Queue: "reports", Name: "report.render"}, Payload: op.Value(`{"month":"2026-01"}`)}

@@ -1,6 +1,7 @@
 package job
 
 import (
+	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
@@ -23,22 +24,64 @@ var Redrive = op.NewCommand(Ops, op.Spec[Input, Job]{
 	if err != nil {
 		return Job{}, err
 	}
-	if j.Status != Dead {
-		return Job{}, fault.New(fault.InvalidTransition, "the job is %s; only a dead job can be redriven", j.Status).With("status", j.Status)
-	}
-	if builtIns[j.Name] != nil {
-		return Job{}, fault.New(fault.InvalidTransition, "the job %s cannot be redriven; %s", j.Name, builtIns[j.Name].Restart).With("status", j.Status)
-	}
-	if other := b.store.duplicate(j); other != nil {
-		return Job{}, fault.New(fault.AlreadyExists, "the job %s has the same unique key; cancel it, or wait until it has ended", other.ID)
-	}
-	if f := b.checkRoom(j); f != nil {
+	if f := b.redrive(j); f != nil {
 		return Job{}, f
 	}
+	b.Commit()
+	return j.show(v), nil
+})
+
+// redrive queues a dead job. A fault changes nothing.
+func (b *Batch) redrive(j *row) *fault.Fault {
+	switch {
+	case j.Status != Dead:
+		return j.inWrongStatus("the job is %s; only a dead job can be redriven, and job.retry runs a waiting one now", j.Status)
+	case builtIns[j.Name] != nil:
+		return j.inWrongStatus("the job %s cannot be redriven; %s", j.Name, builtIns[j.Name].Restart)
+	case consent.Enabled(b.tx) && OwnerArchived(b.tx, j.OwnerID):
+		return j.inWrongStatus("the owner of the job is archived; roll that back first, or discard the job")
+	}
+	if other := b.store.duplicate(j); other != nil {
+		return fault.New(fault.AlreadyExists, "the job %s has the same unique key; cancel it, or wait until it has ended", other.ID)
+	}
+	if f := b.checkRoom(j); f != nil {
+		return f
+	}
 	b.store.update(j, func() {
-		j.Revision, j.Progress = tx.Revision(), Progress{Status: Queued, AvailableAt: tx.Time(), CreatedAt: j.CreatedAt, KeyID: j.KeyID}
+		j.Revision, j.Progress = b.tx.Revision(), Progress{Status: Queued, AvailableAt: b.tx.Time(), CreatedAt: j.CreatedAt, KeyID: j.KeyID}
 	})
 	b.list(j, audit.JobChange{Outcome: Redriven})
-	b.Commit()
+	return nil
+}
+
+func (j *row) inWrongStatus(format string, args ...any) *fault.Fault {
+	return fault.New(fault.InvalidTransition, format, args...).With("status", j.Status)
+}
+
+// Retry ends the backoff or the delay of a job.
+var Retry = op.NewCommand(Ops, op.Spec[Input, Job]{
+	Name:    "retry",
+	Since:   consent.Since,
+	Summary: "Make a job that waits for its next attempt, or for its delay, available now.",
+	Doc:     "The job keeps its number of attempts. A job that is available already stays as it is.",
+	Route:   "POST /v1/jobs/{id}/retry",
+	Access:  op.Anyone("update"),
+	Faults:  []fault.Code{fault.NotFound, fault.InvalidTransition},
+	Example: Input{ID: exampleID},
+	Result:  example(Queued),
+	Undo:    op.Final("cancel the job; a worker may have run it already"),
+}, func(tx *op.Tx, in Input) (Job, error) {
+	v, b := tx.View(), newBatch(tx, actionRetry)
+	j, err := findVisible(v, b.store, "update", in.ID)
+	switch {
+	case err != nil:
+		return Job{}, err
+	case j.Status != Queued:
+		return Job{}, j.inWrongStatus("the job is %s; only a queued job can be retried now, and job.redrive queues a dead one again", j.Status)
+	case j.AvailableAt > v.Time:
+		b.store.update(j, func() { j.AvailableAt = v.Time })
+		b.list(j, audit.JobChange{Outcome: Expedited})
+		b.Commit()
+	}
 	return j.show(v), nil
 })

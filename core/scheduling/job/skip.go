@@ -39,7 +39,7 @@ func restored() *Failure {
 // skip sets aside the skipped jobs of one batch, and schedules the next batch.
 func skip(tx *op.Tx, after urn.ID, rows int) {
 	b := newBatch(tx, actionCancel)
-	open := append(b.store.index.All(Queued), b.store.index.All(Running)...)
+	open := b.store.index.All(index.Pending)
 	for read := 1; ; read++ {
 		if after, _ = index.Next(after, open); after == "" {
 			break

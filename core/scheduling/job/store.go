@@ -3,8 +3,11 @@ package job
 import (
 	"crypto/sha256"
 
+	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/scheduling/job/index"
+	"github.com/weir-store/weir/core/scheduling/job/waiting"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/tenancy/growth"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
 )
@@ -33,6 +36,7 @@ type store struct {
 	jobs    *state.Buffer[row]
 	uniques *state.Buffer[uniqueRow]
 	index   *index.Index
+	waiting waiting.Tally
 }
 
 func newStore(v state.View) *store {
@@ -55,6 +59,7 @@ func (s *store) duplicate(j *row) *row {
 
 func (s *store) insert(j *row) {
 	s.index.Add(j.item())
+	s.count(j, 1)
 	s.jobs.Put(jobKey(j.ID), j)
 	if j.UniqueKey != "" && !j.ended() {
 		s.uniques.Put(j.unique().key(), j.unique())
@@ -63,11 +68,20 @@ func (s *store) insert(j *row) {
 
 func (s *store) remove(j *row) {
 	s.index.Remove(j.item())
+	s.count(j, -1)
 	s.jobs.Put(jobKey(j.ID), nil)
 	if j.UniqueKey != "" && !j.ended() {
 		s.uniques.Put(j.unique().key(), nil)
 	}
 }
+
+func (s *store) count(j *row, n int) {
+	if j.Indexed && !j.ended() {
+		s.waiting.Add(j.account(), n, j.PayloadSize)
+	}
+}
+
+func (o *Origin) account() growth.Account { return growth.Account{Owner: o.OwnerID, Org: o.OrgID} }
 
 // update calls change, which changes the status or the lease of a job.
 func (s *store) update(j *row, change func()) {
@@ -77,12 +91,15 @@ func (s *store) update(j *row, change func()) {
 }
 
 // size estimates the number of rows that flush writes.
-func (s *store) size() int { return s.jobs.Changed() + s.uniques.Changed() + s.index.Size() }
+func (s *store) size() int {
+	return s.jobs.Changed() + s.uniques.Changed() + s.index.Size() + s.waiting.Size()
+}
 
-func (s *store) flush(tx *state.Tx) {
-	s.index.Flush(tx)
-	s.uniques.Flush(tx)
-	s.jobs.Flush(tx)
+func (s *store) flush(tx *op.Tx) {
+	s.index.Flush(tx.Tx)
+	s.uniques.Flush(tx.Tx)
+	s.jobs.Flush(tx.Tx)
+	s.waiting.Flush(tx)
 }
 
 func (j *row) item() *index.Item {

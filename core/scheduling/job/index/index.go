@@ -16,6 +16,9 @@ const (
 	Cancelled = "cancelled"
 )
 
+// Pending selects the queued and the running jobs in a List.
+const Pending = "pending"
+
 var statuses = []string{Queued, Running, Completed, Dead, Cancelled}
 
 // Item is the indexed part of a job.

@@ -31,7 +31,8 @@ func (x *Index) InOrg(org urn.ID, status string) List { return x.list(status, tr
 
 func (x *Index) list(only string, name ...string) (l List) {
 	for _, status := range statuses {
-		if t := x.trees.Tree(tuple(append(name, status)...)); (only == "" || only == status) && t.Seek(nil) != nil {
+		selected := only == "" || only == status || only == Pending && (status == Queued || status == Running)
+		if t := x.trees.Tree(tuple(append(name, status)...)); selected && t.Seek(nil) != nil {
 			l = append(l, t)
 		}
 	}

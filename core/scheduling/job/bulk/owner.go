@@ -1,0 +1,43 @@
+package bulk
+
+import (
+	"github.com/weir-store/weir/core/access/consent"
+	"github.com/weir-store/weir/core/deadline"
+	"github.com/weir-store/weir/core/identity"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/scheduling/job"
+	"github.com/weir-store/weir/core/scheduling/job/index"
+	"github.com/weir-store/weir/core/urn"
+)
+
+const (
+	ownerDeadline = "job_owner"
+	// firstStep is the number of jobs that end in the command that archives their owner.
+	firstStep = 50
+)
+
+var (
+	_ = op.NewGuard(job.Ops, identity.Archive, func(tx *op.Tx, in identity.ArchiveInput) error {
+		endOwned(tx, in.ID, firstStep)
+		return nil
+	})
+	_ = op.NewDeadline(job.Ops, op.Deadline{Kind: ownerDeadline, Handle: func(tx *op.Tx, owner string) error {
+		endOwned(tx, urn.ID(owner), maxStep)
+		return nil
+	}})
+)
+
+// endOwned ends some jobs of an archived principal, and leaves the others to a deadline. They are dead and not cancelled, so
+// that they can be redriven if a rollback restores the principal.
+func endOwned(tx *op.Tx, owner urn.ID, limit int) {
+	if !consent.Enabled(tx) || !job.OwnerArchived(tx, owner) {
+		return
+	}
+	in := job.ListInput{Status: index.Pending, Filter: job.Filter{OwnerID: owner}}
+	next := job.Sweep(tx, in, true, limit, func(j job.Swept) {
+		j.Kill(&job.Failure{Code: job.CodeAccessRevoked, Text: "the owner of the job was archived"})
+	})
+	if next != "" {
+		deadline.Set(tx, ownerDeadline, string(owner), tx.Time()+1)
+	}
+}
