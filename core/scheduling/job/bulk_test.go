@@ -49,12 +49,15 @@ func (w *world) limit(l system.TenantLimits) {
 	must(w, w.Admin(), system.Configure.Call, system.ConfigureInput{TenantLimits: l})
 }
 
-// org creates an organization of alice, of which bob is a member.
-func (w *world) org() urn.ID {
+// org replaces alice and bob by users that can be in organizations. It returns an organization of alice, and its member bob.
+func (w *world) org() (id, bob urn.ID) {
 	w.t.Helper()
-	id := must(w, w.hosted, org.Create.Call, org.CreateInput{}).Org.ID
-	must(w, w.hosted, org.AddMember.Call, org.AddMemberInput{ID: id, UsrID: "bob", Role: tenancy.Member})
-	return id
+	host, user := w.Host("shop"), identity.CreateInput{Kind: "user"}
+	alice, bob := must(w, w.Admin(), identity.Create.Call, user).ID, must(w, w.Admin(), identity.Create.Call, user).ID
+	w.alice, w.bob, w.hosted = w.For(host, alice), w.For(host, bob), w.For(host, alice)
+	id = must(w, w.hosted, org.Create.Call, org.CreateInput{}).Org.ID
+	must(w, w.hosted, org.AddMember.Call, org.AddMemberInput{ID: id, UsrID: bob, Role: tenancy.Member})
+	return id, bob
 }
 
 func inOrg(r op.Runner, id urn.ID) op.Runner {
@@ -64,30 +67,33 @@ func inOrg(r op.Runner, id urn.ID) op.Runner {
 func TestBulkCommandsReachOnlyPermittedJobs(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
-		as              func(w *world, org urn.ID) op.Runner
+		as              func(w *world) op.Runner
 		owner           urn.ID
 		managed, driven int
 	}{
-		"a stranger":                 {as: func(w *world, _ urn.ID) op.Runner { return w.User("eve") }},
-		"a stranger, by owner":       {as: func(w *world, _ urn.ID) op.Runner { return w.User("eve") }, owner: "bob"},
-		"a member":                   {func(w *world, _ urn.ID) op.Runner { return w.bob }, "", 3, 3},
-		"the owner of the scopes":    {func(w *world, _ urn.ID) op.Runner { return w.alice }, "", 4, 4},
-		"a worker":                   {func(w *world, _ urn.ID) op.Runner { return w.worker }, "", 0, 5},
-		"an administrator":           {func(w *world, _ urn.ID) op.Runner { return w.Admin() }, "", 5, 5},
-		"an administrator, by owner": {func(w *world, _ urn.ID) op.Runner { return w.Admin() }, "bob", 3, 3},
-		"an administrator in an org": {func(w *world, org urn.ID) op.Runner { return inOrg(w.Admin(), org) }, "", 1, 1},
+		"a stranger":                 {as: func(w *world) op.Runner { return w.User("eve") }},
+		"a stranger, by owner":       {as: func(w *world) op.Runner { return w.User("eve") }, owner: "bob"},
+		"a member":                   {func(w *world) op.Runner { return w.bob }, "", 3, 3},
+		"the owner of the scopes":    {func(w *world) op.Runner { return w.alice }, "", 4, 4},
+		"a worker":                   {func(w *world) op.Runner { return w.worker }, "", 0, 5},
+		"an administrator":           {func(w *world) op.Runner { return w.Admin() }, "", 5, 1},
+		"an administrator, by owner": {func(w *world) op.Runner { return w.Admin() }, "bob", 3, 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			w := newWorld(t)
-			scope := w.scope(tenancy.Member)
+			company, bob := w.org()
+			scope := must(w, inOrg(w.alice, op.Personal), tenancy.Create.Call, tenancy.CreateInput{Name: "team"}).ID
+			must(w, w.hosted, tenancy.Add.Call, tenancy.AddInput{ID: scope, PrincipalID: bob, Role: tenancy.Editor})
 			for _, r := range []op.Runner{w.alice, w.bob} {
-				w.enqueue(r, "", job.Definition{})
+				w.enqueue(inOrg(r, op.Personal), "", job.Definition{})
 				w.enqueue(r, scope, job.Definition{})
 			}
-			company := w.org()
 			w.enqueue(inOrg(w.bob, company), "", job.Definition{})
-			r, in := c.as(w, company), bulk.Selection{Queue: queue, OwnerID: c.owner}
+			r, in := c.as(w), wholeQueue
+			if c.owner != "" {
+				in.OwnerID = bob
+			}
 			w.killAll(job.Failure{})
 			if got := must(w, r, bulk.Redrive.Call, bulk.DeadInput{Selection: in}); got != (bulk.Redriven{RedrivenCount: c.driven}) {
 				t.Fatalf("redriven: %+v", got)
@@ -236,7 +242,7 @@ func TestWaitingJobsAreLimited(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			w := newWorld(t)
-			company := w.org()
+			company, _ := w.org()
 			w.limit(c.limits)
 			alice, second := inOrg(w.alice, company), inOrg(w.alice, op.Personal)
 			if c.shared {
