@@ -30,7 +30,7 @@ const minRemoveDead = 600
 // Configure sets limits for the whole cluster. All nodes apply them from the same log position on.
 var Configure = op.NewCommand(Ops, op.Spec[ConfigureInput, Limits]{
 	Name:    "configure",
-	Schema:  5,
+	Schema:  6,
 	Summary: "Set limits for the whole cluster.",
 	Route:   "PATCH /v1/cluster/limits",
 	Aliases: []string{"PATCH /v1/admin/config"},

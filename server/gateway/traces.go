@@ -20,7 +20,7 @@ const (
 	// traceDelay is how long denials are collected. Equal denials of that time share one
 	// audit entry with a count.
 	traceDelay = 250 * time.Millisecond
-	// maxTraces is how many different denials are kept while the log accepts none.
+	// maxTraces is how many different denials are kept with their target while the log accepts none. As many more are kept without it.
 	maxTraces = 512
 	// maxStreamEnds is how many ends of streams are kept before they share entries, too.
 	maxStreamEnds = 2 * maxFeeds
@@ -130,11 +130,14 @@ func (t *traceWriter) keep(trace audit.Trace) {
 		t.waiting = append(t.waiting, trace) // each has its own number of items
 		return
 	}
+	if _, known := t.at[k]; !known && len(t.at) >= maxTraces { // so that a caller that tries many targets does not displace the denials of others
+		k.target, trace.TargetID, trace.ScopeID = "", "", ""
+	}
 	if i, ok := t.at[k]; ok {
 		t.waiting[i].Count += trace.Count
 		return
 	}
-	if len(t.at) == maxTraces {
+	if len(t.at) == 2*maxTraces {
 		t.lost += trace.Count
 		return
 	}

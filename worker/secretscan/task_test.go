@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/connector"
 	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/fault"
@@ -196,7 +197,7 @@ func TestScanOfAllObjects(t *testing.T) {
 		w.after(time.Hour)
 		db, second := w.secret(w.alice, "db", value, true), w.secret(w.alice, "second", "second-Vz81-Kq55", true)
 		unscanned := w.secret(w.alice, "copy", value, false)
-		_, err := w.searcher.run(w.t.Context(), searchAll)
+		_, err := w.searcher.run(w.t.Context(), w.searcher.searchAll)
 		w.equal(err, nil)
 		w.equal([]any{w.found(w.alice, db), w.findings(w.alice, db).Scanning}, []any{[]urn.ID{first}, true})
 		w.elect()
@@ -206,6 +207,36 @@ func TestScanOfAllObjects(t *testing.T) {
 		w.equal([]any{w.found(w.alice, db), w.findings(w.alice, db).Scanning}, []any{[]urn.ID{first, last}, false})
 		w.equal(w.found(w.alice, second), []urn.ID{last})
 		w.equal(len(w.found(w.alice, unscanned)), 0)
+	})
+}
+
+func TestReadersTakeTurns(t *testing.T) {
+	inBubble(t, func(w *world) {
+		for range 3 * (batchWork/250 + 1) {
+			w.note(w.alice, `{"a":"`+strings.Repeat("x", 250<<10)+`"}`)
+		}
+		note := w.note(w.bob, leaking)
+		w.after(time.Hour)
+		long, short := w.secret(w.alice, "db", value, true), w.secret(w.bob, "db", value, true)
+		for range 2 {
+			_, err := w.searcher.run(w.t.Context(), w.searcher.searchAll)
+			w.equal(err, nil)
+		}
+		w.equal([]any{w.findings(w.alice, long).Scanning, w.found(w.bob, short)}, []any{true, []urn.ID{note}})
+	})
+}
+
+func TestFindingsBeyondTheBudgetOfWrites(t *testing.T) {
+	inBubble(t, func(w *world) {
+		_, token := w.Register("ann@example.com")
+		ann := w.As(token)
+		first := w.note(ann, leaking)
+		w.note(ann, leaking)
+		w.after(time.Hour)
+		db := w.secret(ann, "db", value, true)
+		must(w, w.Admin(), system.Configure.Call, system.ConfigureInput{TenantLimits: system.TenantLimits{WriteBytes: 1000}})
+		w.after(0)
+		w.equal(w.found(ann, db), []urn.ID{first})
 	})
 }
 

@@ -298,3 +298,16 @@ func TestRollbackOfAConstraint(t *testing.T) {
 	}
 	w.Verify()
 }
+
+func TestUnfinishedRemovalsAreLimited(t *testing.T) {
+	w := newWorld(t)
+	owner, _ := w.company(w.ann, w.bob)
+	for n := range 16 {
+		owner.constrain("organization")
+		owner.create(fmt.Sprint(n, "@example.com"))
+		owner.unconstrain()
+	}
+	owner.refused(fault.LimitExceeded, "unique.create", `{"type":"user","name":"email","paths":["data.email"]}`)
+	w.finish()
+	owner.constrain("organization")
+}
