@@ -1,6 +1,7 @@
 package jobs
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -31,20 +32,24 @@ type attempt struct {
 	lease  job.LeaseInput
 	// visibility is the duration of a lease. It is computed from times of the cluster, so the clock of this machine may differ.
 	visibility time.Duration
+	// longest is the time after which the lease cannot be extended.
+	longest time.Duration
 }
 
-func newAttempt(w *worker, j *job.Lease) *attempt {
+func newAttempt(w *worker, j *job.Lease, stopSeconds int) *attempt {
 	return &attempt{
 		worker: w, job: j, lease: job.LeaseInput{ID: j.ID, LeaseToken: j.LeaseToken},
-		visibility: time.Duration(j.LeaseUntil-j.StartedAt) * time.Microsecond,
+		visibility: time.Duration(j.LeaseUntil-j.StartedAt) * time.Microsecond, longest: seconds(j.TimeoutSeconds + stopSeconds),
 	}
 }
 
-// run calls the handler and reports the outcome. ctx is the worker's context.
+// run calls the handler and reports the outcome. ctx ends when the worker interrupts its handlers.
 func (a *attempt) run(ctx context.Context) {
 	leased, lose := context.WithCancelCause(context.WithoutCancel(ctx))
 	handling, interrupt := context.WithCancelCause(ctx)
 	defer interrupt(nil)
+	handling, cancelTimeout := context.WithTimeoutCause(handling, seconds(a.job.TimeoutSeconds), ErrTimeout)
+	defer cancelTimeout()
 	var keeper sync.WaitGroup
 	defer keeper.Wait()
 	defer lose(nil)
@@ -58,7 +63,7 @@ func (a *attempt) run(ctx context.Context) {
 	result, err := a.handle(handling)
 	reporting, cancel := sleep.Outlast(ctx, reportGrace)
 	defer cancel()
-	report := a.reporter(result, err, handling.Err() != nil)
+	report := a.reporter(result, err, context.Cause(handling))
 	for leased.Err() == nil {
 		finished, err := withTimeout(reporting, callTimeout, report)
 		if err == nil {
@@ -88,7 +93,7 @@ func (a *attempt) handle(ctx context.Context) (result any, err error) {
 
 // keep extends the lease until the context ends. It returns an error once the lease has ended or is about to expire.
 func (a *attempt) keep(ctx context.Context, interrupt context.CancelCauseFunc) error {
-	ctx, cancel := context.WithTimeout(ctx, seconds(a.job.TimeoutSeconds))
+	ctx, cancel := context.WithTimeout(ctx, a.longest)
 	defer cancel()
 	for expiry := time.Now().Add(a.visibility); sleep.For(ctx, min(a.visibility/3, time.Until(expiry)/3)); {
 		sent := time.Now()
@@ -105,7 +110,7 @@ func (a *attempt) keep(ctx context.Context, interrupt context.CancelCauseFunc) e
 		}
 	}
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
-		return errors.New("the attempt ran longer than timeout_seconds")
+		return ErrTimeout
 	}
 	return nil
 }
@@ -118,8 +123,11 @@ func withTimeout(ctx context.Context, d time.Duration, c call) (job.Job, error) 
 	return c(ctx)
 }
 
-// reporter returns the call that reports what the handler returned.
-func (a *attempt) reporter(result any, err error, interrupted bool) call {
+// reporter returns the call that reports what the handler returned. cause is why its context had ended, or nil.
+func (a *attempt) reporter(result any, err, cause error) call {
+	if errors.Is(cause, ErrTimeout) {
+		err, cause = &Error{Code: job.CodeTimeout, Err: cmp.Or(err, ErrTimeout)}, nil
+	}
 	if err == nil {
 		return func(ctx context.Context) (job.Job, error) { return a.ack(ctx, result) }
 	}
@@ -127,7 +135,7 @@ func (a *attempt) reporter(result any, err error, interrupted bool) call {
 	if !ok {
 		options = &Error{}
 	}
-	if interrupted && !options.Permanent {
+	if cause != nil && !options.Permanent {
 		return func(ctx context.Context) (job.Job, error) {
 			return job.Release.Call(ctx, a.worker.runner, job.ReleaseInput{LeaseInput: a.lease})
 		}

@@ -15,19 +15,25 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/scheduling/job"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/internal/testkit"
 )
 
 // store runs in virtual time. As a runner it is the worker's connection, which can be down.
 type store struct {
-	t     *testing.T
-	owner op.Runner
-	down  atomic.Bool
+	t            *testing.T
+	owner, admin op.Runner
+	down         atomic.Bool
+	// old rejects the members of feature level 11.
+	old bool
 }
 
 func (s *store) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
 	if s.down.Load() {
 		return nil, fault.New(fault.NoLeader, "the test has cut the connection")
+	}
+	if s.old && strings.Contains(string(call.Input), "stop_seconds") {
+		return nil, fault.New(fault.FeatureLevel, "the feature level is too low")
 	}
 	return s.owner.Run(ctx, call)
 }
@@ -37,7 +43,7 @@ func simulate(t *testing.T, test func(t *testing.T, s *store)) {
 	synctest.Test(t, func(t *testing.T) {
 		solo := testkit.New(t)
 		solo.Clock.Follow()
-		test(t, &store{t: t, owner: solo.User("alice")})
+		test(t, &store{t: t, owner: solo.User("alice"), admin: solo.Admin()})
 	})
 }
 
@@ -154,7 +160,7 @@ func TestInterruptions(t *testing.T) {
 			}
 		}, jobs.ErrCancelled, 10 * time.Second, job.Cancelled, 0},
 		"outage":  {func(s *store, _ urn.ID, _ func()) { s.down.Store(true) }, jobs.ErrLeaseLost, 30 * time.Second, job.Running, 1},
-		"timeout": {func(*store, urn.ID, func()) {}, jobs.ErrLeaseLost, 100 * time.Second, job.Running, 1},
+		"timeout": {func(*store, urn.ID, func()) {}, jobs.ErrLeaseLost, 100 * time.Second, job.Queued, 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			simulate(t, func(t *testing.T, s *store) {
@@ -176,6 +182,76 @@ func TestInterruptions(t *testing.T) {
 			})
 		})
 	}
+}
+
+// The handler needs 20 s to stop, during which the next job with its concurrency key must wait.
+func TestTimeout(t *testing.T) {
+	t.Parallel()
+	for text, returned := range map[string]error{"page 7": jobs.Permanent(errors.New("page 7")), jobs.ErrTimeout.Error(): nil} {
+		simulate(t, func(t *testing.T, s *store) {
+			if _, err := job.Configure.Call(t.Context(), s.admin, job.ConfigureInput{Queue: "q", Limits: job.Limits{ConcurrencyPerKey: 1}}); err != nil {
+				t.Fatal(err)
+			}
+			d := job.Definition{VisibilitySeconds: 6, TimeoutSeconds: 10, ConcurrencyKey: "k"}
+			ids := []urn.ID{s.enqueue(d), s.enqueue(d)}
+			var running atomic.Int32
+			s.work(t.Context(), func(ctx context.Context, _ *job.Lease) (any, error) {
+				defer running.Add(-1)
+				others := running.Add(1) - 1
+				if <-ctx.Done(); others > 0 || !errors.Is(context.Cause(ctx), jobs.ErrTimeout) {
+					t.Errorf("%v beside %d other jobs", context.Cause(ctx), others)
+				}
+				return <-time.After(20 * time.Second), returned
+			}, jobs.Concurrency(2), jobs.Max(2))
+			for _, id := range ids {
+				j := s.get(id)
+				if j.Status != job.Queued || j.Error == nil || *j.Error != (job.Failure{Code: job.CodeTimeout, Text: text}) || j.AvailableAt-j.StartedAt < 84e6 {
+					t.Errorf("%+v with the error %+v", j.Progress, j.Error)
+				}
+			}
+		})
+	}
+}
+
+func TestGracePeriod(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		work, interrupt, took time.Duration
+		status                string
+	}{
+		"finished":    {50 * time.Second, time.Hour, 50 * time.Second, job.Completed},
+		"too slow":    {time.Hour, time.Hour, time.Minute, job.Queued},
+		"interrupted": {50 * time.Second, 5 * time.Second, 5 * time.Second, job.Queued},
+	} {
+		t.Run(name, func(t *testing.T) {
+			simulate(t, func(t *testing.T, s *store) {
+				id, waiting := s.enqueue(job.Definition{VisibilitySeconds: 30}), s.enqueue(job.Definition{})
+				ctx, stop := context.WithCancel(t.Context())
+				defer stop()
+				interrupt, cancel := context.WithTimeout(t.Context(), c.interrupt)
+				defer cancel()
+				began := time.Now()
+				s.work(ctx, func(ctx context.Context, _ *job.Lease) (any, error) {
+					stop()
+					return sleep.For(ctx, c.work), ctx.Err()
+				}, jobs.GracePeriod(time.Minute), jobs.Interrupt(interrupt.Done()))
+				if j, took := s.get(id), time.Since(began).Round(time.Second); j.Status != c.status || j.Error != nil || took != c.took || s.get(waiting).StartedAt != 0 {
+					t.Errorf("%+v after %v", j.Progress, took)
+				}
+			})
+		})
+	}
+}
+
+func TestClusterWithoutStopSeconds(t *testing.T) {
+	t.Parallel()
+	simulate(t, func(t *testing.T, s *store) {
+		id := s.enqueue(job.Definition{})
+		s.old = true
+		if s.work(t.Context(), func(context.Context, *job.Lease) (any, error) { return 1, nil }, jobs.Max(1)); s.get(id).Status != job.Completed {
+			t.Error("the job did not run")
+		}
+	})
 }
 
 func TestRejectedWorker(t *testing.T) {

@@ -17,6 +17,8 @@ const (
 	// The limits of queue.reserve.
 	maxReserved = 50
 	waitSeconds = 20
+	// stopSeconds is how long a lease outlasts the timeout of its job, while the handler returns and its outcome is reported.
+	stopSeconds = 30
 	// callTimeout limits a call, in addition to the time that it waits for jobs.
 	callTimeout = 10 * time.Second
 	// retryPause follows a call that failed temporarily.
@@ -31,11 +33,15 @@ type worker struct {
 	handler          Handler
 	reserve          job.ReserveInput
 	concurrency, max int
+	grace            time.Duration
+	interrupt        <-chan struct{}
 	log              *slog.Logger
 	onFinish         func(job.Job)
 }
 
 func (w *worker) run(ctx context.Context) error {
+	working, stop := w.outlast(ctx)
+	defer stop()
 	var running sync.WaitGroup
 	defer running.Wait()
 	busy := make(chan struct{}, w.concurrency)
@@ -55,6 +61,8 @@ func (w *worker) run(ctx context.Context) error {
 		leases, err := w.take(ctx, in)
 		switch in.WaitSeconds = waitSeconds; {
 		case err == nil, ctx.Err() != nil:
+		case in.StopSeconds != 0 && unsupported(err):
+			in.StopSeconds, in.WaitSeconds = 0, 0
 		case !temporary(err):
 			return err
 		default:
@@ -65,13 +73,30 @@ func (w *worker) run(ctx context.Context) error {
 		for i := range leases {
 			busy <- struct{}{}
 			started++
+			a, within := newAttempt(w, &leases[i], in.StopSeconds), working
+			if ctx.Err() != nil {
+				within = ctx // the job has not started, so it is released at once
+			}
 			running.Go(func() {
 				defer func() { <-busy }()
-				newAttempt(w, &leases[i]).run(ctx)
+				a.run(within)
 			})
 		}
 	}
 	return nil
+}
+
+// outlast returns the context of the handlers, which ends with the grace period.
+func (w *worker) outlast(ctx context.Context) (context.Context, context.CancelFunc) {
+	if w.grace <= 0 {
+		return context.WithCancel(ctx)
+	}
+	working, stop := sleep.Outlast(ctx, w.grace)
+	context.AfterFunc(ctx, func() {
+		sleep.Until(working, w.interrupt)
+		stop()
+	})
+	return working, stop
 }
 
 func (w *worker) take(ctx context.Context, in job.ReserveInput) ([]job.Lease, error) {
@@ -81,6 +106,11 @@ func (w *worker) take(ctx context.Context, in job.ReserveInput) ([]job.Lease, er
 	defer cancel()
 	out, err := job.Reserve.Call(ctx, w.runner, in)
 	return out.Jobs, err
+}
+
+// unsupported reports whether a call may have failed because the cluster does not know one of its members yet.
+func unsupported(err error) bool {
+	return fault.Is(err, fault.FeatureLevel) || fault.Is(err, fault.ValidationFailed) || fault.Is(err, fault.MalformedRequest)
 }
 
 // temporary reports whether a call may succeed if it is repeated.

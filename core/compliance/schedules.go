@@ -11,7 +11,8 @@ func checkSchedule(c *checkRun, row any) {
 		c.violation(s.ID, "it must have either a cron expression or an interval")
 	}
 	// The progress has no history.
-	due := scheduling.ProgressOf(c.v.Now, s.ID).DueAt != 0
+	p := scheduling.ProgressOf(c.v.Now, s.ID)
+	due := p.DueAt != 0 || p.Waits
 	if now, ok := scheduling.Find(c.v.Now, s.ID); ok && due != (now.Status == scheduling.Active) {
 		c.violation(s.ID, "it is %s, but a schedule must have a due time exactly while it is active", now.Status)
 	}

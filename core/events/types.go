@@ -101,6 +101,7 @@ var verbs = map[string][]string{
 	"leak_detected":   {leak.Action},
 	lifecycleChanged:  {"lifecycle_change", "connector_notice", actionLeaseLost, "connector_lease_regained"},
 	"paused":          {"pause"},
+	"postponed":       {"postpone"},
 	"rejected":        {"reject"},
 	"repinned":        {"repin"},
 	"restored":        {"rollback", "restore"},

@@ -32,34 +32,42 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Schedule]{
 	Route:     "POST /v1/schedules",
 	Status:    201,
 	Access:    op.Anyone("create"),
-	Faults:    append(job.OriginFaults(), fault.PayloadTooLarge, fault.TenantContextMissing),
+	Faults:    append(job.OriginFaults(), fault.PayloadTooLarge, fault.TenantContextMissing, fault.LimitExceeded),
 	Example:   CreateInput{Settings: Settings{Name: example.Name, Timing: example.Timing}, Job: exampleJob},
 	Result:    example,
 	Undo:      op.Reversible("schedule.archive"),
-	Normalize: func(in *CreateInput) *fault.Fault { return cmp.Or(in.check(), in.Job.Validate("/job")) },
+	Normalize: (*CreateInput).validate,
+	Explain:   (*Schedule).warn,
 	Needs:     needs,
-	Prepare: func(env op.Env, in *CreateInput) (_ string, err error) {
-		var now state.Time
-		if err := env.Glance(func(v *op.View) { now = v.Time }); err != nil {
-			return "", err
-		}
-		if in.Forecast, err = newForecast(env, in.Timing, now); err != nil {
-			return "", err
-		}
-		return "", in.Job.Seal(env)
-	},
+	Prepare:   func(env op.Env, in *CreateInput) (string, error) { return "", in.prepare(env) },
 }, func(tx *op.Tx, in CreateInput) (Schedule, error) {
 	origin, err := job.OriginOf(tx, &in.Job.Definition, in.ScopeID)
 	if err != nil {
 		return Schedule{}, err
 	}
+	return in.create(tx, origin)
+})
+
+func (in *CreateInput) validate() *fault.Fault { return cmp.Or(in.check(), in.Job.Validate("/job")) }
+
+func (in *CreateInput) prepare(env op.Env) (err error) {
+	var now state.Time
+	if err := env.Glance(func(v *op.View) { now = v.Time }); err != nil {
+		return err
+	}
+	if in.Forecast, err = newForecast(env, in.Timing, now); err != nil {
+		return err
+	}
+	return in.Job.Seal(env)
+}
+
+func (in *CreateInput) create(tx *op.Tx, origin job.Origin) (Schedule, error) {
 	s := &Row{
 		ID: tx.NewID(prefix), OwnerID: origin.OwnerID, OrgID: origin.OrgID, CreatedAt: tx.Time(), Indexed: consent.Enabled(tx),
 		Content: Content{Settings: in.withDefaults(), Job: in.Job, Restrictions: origin.Restrictions, Status: Active},
 	}
-	s.save(tx, "create", nil, in.Forecast)
-	return s.show(tx.View()), nil
-})
+	return s.commit(tx, "create", nil, in.Forecast)
+}
 
 func (s Settings) withDefaults() Settings {
 	s.Misfire, s.MaxCatchUp, s.Overlap = cmp.Or(s.Misfire, MisfireOnce), cmp.Or(s.MaxCatchUp, maxCatchUp), cmp.Or(s.Overlap, OverlapAllow)

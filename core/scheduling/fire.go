@@ -4,12 +4,14 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/scheduling/job"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/core/tenancy/growth"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -29,6 +31,8 @@ const (
 	// A call leaves the remaining schedules to the next one after this number of audit entries or of bytes in finished schedules.
 	maxRecords   = 200
 	maxRewritten = 1 << 20
+	// maxKeys does the same for the keys of schedules and their accounts. The rest of a command is for jobs and audit entries.
+	maxKeys = 2100
 
 	// misfireGrace is how late an occurrence can be with MisfireSkip.
 	misfireGrace = 60 * second
@@ -69,13 +73,17 @@ var Fire = op.NewCommand(Ops, op.Spec[FireInput, FireResult]{
 	if _, paused := system.Paused(tx); paused {
 		return out, nil
 	}
-	r := &firingRun{tx: tx, view: tx.View(), jobs: job.NewBatch(tx), droppedUntil: droppedUntil(tx), obstacles: map[[3]urn.ID]string{}}
+	r := &firingRun{
+		tx: tx, view: tx.View(), jobs: job.NewBatch(tx), meter: meter{tx: tx, byAccount: map[growth.Account]*usage{}},
+		droppedUntil: droppedUntil(tx), obstacles: map[[3]urn.ID]string{},
+	}
 	for i := 0; i < len(in.Items) && !r.full(); i++ {
 		if r.fire(&in.Items[i]) {
 			out.Advanced++
 		}
 	}
 	r.jobs.Commit()
+	r.meter.commit()
 	return out, nil
 })
 
@@ -84,6 +92,7 @@ type firingRun struct {
 	tx           *op.Tx
 	view         *op.View
 	jobs         *job.Batch
+	meter        meter
 	droppedUntil state.Time
 	// rewritten is the size of the payloads of the schedules that have finished.
 	rewritten int
@@ -92,6 +101,9 @@ type firingRun struct {
 }
 
 func (r *firingRun) full() bool {
+	if keys, _ := r.tx.Writes(); keys+2*len(r.meter.inOrder) >= maxKeys && consent.Enabled(r.tx) {
+		return true
+	}
 	return r.jobs.Full() || r.rewritten >= maxRewritten || len(r.tx.Records()) >= maxRecords
 }
 
@@ -111,11 +123,20 @@ func (r *firingRun) fire(f *Firing) bool {
 		return false // the clock of the leader is ahead of the log
 	}
 	times, done := slices.Concat(f.Due, []state.Time{f.Next, f.Then}), 0
+	if p.Prepaid > 0 && len(f.Due) > 0 && f.Due[0] > p.Next && p.Next != 0 {
+		p.LastSkippedAt, p.LastSkipReason = p.Next, ReasonQuota // newer occurrences have replaced the one that was postponed
+	}
 	for ; done < len(f.Due) && !r.jobs.Full(); done++ {
-		r.occur(s, p, s.RunAt(times[done], times[done+1]))
+		used := r.meter.of(s.account())
+		if !used.room && p.Prepaid < s.jobBytes() {
+			postpone(r.tx, s, p)
+			break
+		}
+		used.add(p, r.occur(s, p, s.RunAt(times[done], times[done+1])))
 		p.After = times[done]
 	}
 	if p.Next, p.Then = times[done], times[done+1]; p.Next == 0 || s.endsBefore(p.Next) {
+		p.Waits = false
 		schedules.SetStatus(r.tx, "finish", s, Finished)
 		r.rewritten += len(s.Job.Sealed)
 	}
@@ -123,14 +144,15 @@ func (r *firingRun) fire(f *Firing) bool {
 	return true
 }
 
-// occur creates the job for an occurrence, or skips it. Only the first of consecutive skips with one reason is recorded.
-func (r *firingRun) occur(s *Row, p *Progress, at state.Time) {
+// occur creates the job for an occurrence, or skips it, and returns the bytes to charge. Only the first of consecutive skips with one
+// reason is recorded.
+func (r *firingRun) occur(s *Row, p *Progress, at state.Time) (bytes int64) {
 	reason := r.reasonToSkip(s, at)
 	if reason == "" {
 		switch id, created, f := r.jobs.Add(&s.Job, s.origin(at), at); {
 		case created:
 			p.LastRunAt, p.LastJobID = at, id
-			return
+			return s.jobBytes()
 		case f != nil:
 			reason = string(f.Code)
 		default:
@@ -139,8 +161,10 @@ func (r *firingRun) occur(s *Row, p *Progress, at state.Time) {
 	}
 	if reason != p.LastSkipReason || p.LastRunAt > p.LastSkippedAt {
 		r.tx.Record(schedules.Entry("skip", s, fault.Member{Name: "reason", Value: reason}))
+		bytes = entryBytes
 	}
 	p.LastSkippedAt, p.LastSkipReason = at, reason
+	return bytes + skipBytes
 }
 
 func (r *firingRun) reasonToSkip(s *Row, at state.Time) string {

@@ -21,9 +21,12 @@ type Schedule struct {
 	Status    string            `json:"status" doc:"active, paused, finished or archived"`
 	NextRunAt state.Time        `json:"next_run_at,omitzero" doc:"the next occurrence, while the schedule is active"`
 	LastRun
-	Version   uint64     `json:"version" doc:"increases with each change"`
-	CreatedAt state.Time `json:"created_at" doc:"time of the creation"`
-	UpdatedAt state.Time `json:"updated_at" doc:"time of the last change"`
+	PostponedAt     state.Time `json:"postponed_at,omitzero" doc:"the time since which the next occurrence waits; it runs when its turn comes"`
+	PostponedReason string     `json:"postponed_reason,omitempty" doc:"why it waits: quota-exceeded, if the schedules of the owner or the organization have created too many bytes in the last hour"`
+	Version         uint64     `json:"version" doc:"increases with each change"`
+	CreatedAt       state.Time `json:"created_at" doc:"time of the creation"`
+	UpdatedAt       state.Time `json:"updated_at" doc:"time of the last change"`
+	Warnings        []string   `json:"warnings,omitempty" doc:"after create, update and apply: where other dialects of cron give the expression other days"`
 }
 
 // Columns implements op.Tabular.
@@ -47,8 +50,18 @@ func (s *Row) listed(v *op.View) Schedule {
 	shown := s.summary()
 	if p := ProgressOf(v.Now, s.ID); p.Revision <= v.Revision() {
 		shown.NextRunAt, shown.LastRun = p.nextRun(s), p.LastRun
+		if p.Waits {
+			shown.PostponedAt, shown.PostponedReason = p.PostponedAt, ReasonQuota
+			shown.noteDropped(s, p, v.At)
+		}
 	}
 	return shown
+}
+
+// withoutContent returns the schedule as a cluster administrator sees it that does not manage it.
+func (s Schedule) withoutContent() Schedule {
+	s.Job.Payload, s.Job.UniqueKey, s.Job.ConcurrencyKey, s.Job.Grant = nil, "", "", nil
+	return s
 }
 
 func (s *Row) show(v *op.View) Schedule {
@@ -83,7 +96,7 @@ var Get = op.NewQuery(Ops, op.Spec[Input, Schedule]{
 type ListInput struct {
 	ScopeID  urn.ID `json:"scope_id,omitempty" op:"query,id=scp|org" doc:"only the schedules of this scope"`
 	Status   string `json:"status,omitempty" op:"query,enum=active|paused|finished|archived" doc:"only those with this status; default: all but archived"`
-	All      bool   `json:"all,omitempty" op:"query,schema=2" doc:"also the schedules of other principals in the organizations that you own"`
+	All      bool   `json:"all,omitempty" op:"query,schema=2" doc:"also the schedules of other principals in the organizations that you own; for cluster administrators, all schedules without their content"`
 	Accepted bool   `json:"accepted,omitempty" op:"query,schema=2" doc:"omit those that you see only by a membership that you have not accepted"`
 	op.Paging
 }
@@ -106,7 +119,11 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Schedule]]{
 		v = access.OnlyAccepted(v)
 	}
 	return record.PageOf(v, schedules, from, func(s *Row) (Schedule, bool) {
-		return s.listed(v), record.HasStatus(s.Status, in.Status)
+		shown := s.listed(v)
+		if in.All && !schedules.Manages(v, s) {
+			shown = shown.withoutContent()
+		}
+		return shown, record.HasStatus(s.Status, in.Status)
 	}), nil
 })
 

@@ -20,6 +20,7 @@ type NextInput struct {
 type Upcoming struct {
 	Timezone string   `json:"timezone" doc:"the time zone of the schedule"`
 	Items    []string `json:"items" op:"max=100" doc:"the times in RFC 3339, with the offset of that zone"`
+	Warnings []string `json:"warnings,omitempty" doc:"where other dialects of cron give the expression other days"`
 }
 
 // Next returns the next occurrences of a schedule.
@@ -46,7 +47,7 @@ var Next = op.NewQuery(Ops, op.Spec[NextInput, Upcoming]{
 	if err != nil {
 		return Upcoming{}, err
 	}
-	out := Upcoming{Timezone: zone.String(), Items: []string{}}
+	out := Upcoming{Timezone: zone.String(), Items: []string{}, Warnings: cronWarnings(s.Cron)}
 	after := cmp.Or(in.After, v.Time)
 	at := series.After(max(after-state.Time(s.JitterSeconds)*second, s.StartAt-1, 1))
 	for at != 0 && !s.endsBefore(at) && s.Status != Archived && len(out.Items) < cmp.Or(in.N, 10) {

@@ -1,6 +1,7 @@
 package scheduling
 
 import (
+	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -30,6 +31,14 @@ type Progress struct {
 	// DueAt is when the leader must propose a Firing; 0 unless the schedule is active. It is never before the time of its write.
 	DueAt   state.Time `cbor:"7,keyasint,omitempty"`
 	LastRun `cbor:"8,keyasint"`
+	// OwnerID and OrgID repeat the schedule's, from the feature level consent.Since on.
+	OwnerID urn.ID `cbor:"9,keyasint,omitempty"`
+	OrgID   urn.ID `cbor:"10,keyasint,omitempty"`
+	// Waits is set instead of DueAt while the schedule is in a backlog. PostponedAt is when it last joined one.
+	Waits       bool       `cbor:"11,keyasint,omitempty"`
+	PostponedAt state.Time `cbor:"12,keyasint,omitempty"`
+	// Prepaid is the number of bytes that were charged for occurrences that have yet to run.
+	Prepaid int64 `cbor:"13,keyasint,omitempty"`
 }
 
 var (
@@ -37,7 +46,7 @@ var (
 	progress  = state.NewTable(state.Spec[Progress]{
 		Space:      key.ScheduleProgress,
 		Parts:      func(p *Progress) []any { return []any{p.ID} },
-		Indexes:    []*state.Index[Progress]{byDueTime},
+		Indexes:    []*state.Index[Progress]{byDueTime, inBacklog},
 		References: func(p *Progress, to func(key.Key)) { to(state.Key(key.Schedule, p.ID)) },
 	})
 )
@@ -97,7 +106,10 @@ func (p *Progress) nextRun(s *Row) state.Time {
 }
 
 func (p *Progress) put(tx *op.Tx, s *Row) {
-	if p.Revision, p.DueAt = tx.Revision(), 0; s.Status == Active {
+	if consent.Enabled(tx) {
+		p.OwnerID, p.OrgID = s.OwnerID, s.OrgID
+	}
+	if p.Revision, p.DueAt = tx.Revision(), 0; s.Status == Active && !p.Waits {
 		p.DueAt = max(p.nextRun(s), tx.Time())
 	}
 	progress.Put(tx.Tx, p)

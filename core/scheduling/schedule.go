@@ -104,8 +104,8 @@ var schedules = record.Declare(Ops, record.Kind[Row]{
 	Indexes: []*state.Index[Row]{openByOwner},
 	Content: func(s *Row) []any { return []any{&s.Content} },
 	Manage:  owned.Managers, Rollback: owned.Owner,
-	Limit:  growth.Schedules,
-	Events: "created updated transferred paused resumed skipped finished archived restored",
+	Limit: growth.Schedules, Stoppable: true,
+	Events: "created updated transferred paused resumed skipped postponed finished archived restored",
 	State:  func(s *Row) any { return s.summary() },
 	Fields: (*Row).fields,
 	Released: &record.Released{
@@ -139,6 +139,7 @@ func (s *Row) origin(at state.Time) job.Origin {
 func (s *Row) updateProgress(tx *op.Tx, before *Row, forecast *Forecast) {
 	p := ProgressOf(tx, s.ID)
 	if p.follow(s, before, tx.Time(), forecast); !reflect.DeepEqual(s, before) {
+		p.Waits = false // the next firing decides again
 		p.put(tx, s)
 	}
 }
@@ -147,6 +148,15 @@ func (s *Row) updateProgress(tx *op.Tx, before *Row, forecast *Forecast) {
 func (s *Row) save(tx *op.Tx, action string, before *Row, forecast *Forecast) {
 	s.updateProgress(tx, cmp.Or(before, &Row{}), forecast)
 	schedules.Save(tx, action, s, before)
+}
+
+// commit is save for a change that can exceed the limit on schedules.
+func (s *Row) commit(tx *op.Tx, action string, before *Row, forecast *Forecast) (Schedule, error) {
+	if f := schedules.CheckRoom(tx, s, before); f != nil {
+		return Schedule{}, f
+	}
+	s.save(tx, action, before, forecast)
+	return s.show(tx.View()), nil
 }
 
 func (s *Row) setStatus(tx *op.Tx, action, status string, forecast *Forecast) {

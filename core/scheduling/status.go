@@ -16,18 +16,13 @@ var Archive = op.NewCommand(Ops, op.Spec[Input, Schedule]{
 	Since:   job.Since,
 	Summary: "Archive a schedule; its existing jobs stay.",
 	Route:   "DELETE /v1/schedules/{id}",
-	Access:  schedules.Managed("archive"),
+	Access:  schedules.Stopped("archive"),
 	Example: Input{ID: exampleID},
 	Result:  exampleWith(Archived),
 	Undo:    op.Reversible("a rollback"),
 	Relief:  true,
 }, func(tx *op.Tx, in Input) (Schedule, error) {
-	s, err := schedules.FindManaged(tx.View(), "archive", in.ID)
-	if err != nil {
-		return Schedule{}, err
-	}
-	s.setStatus(tx, "archive", Archived, nil)
-	return s.show(tx.View()), nil
+	return move(tx, "archive", in.ID, Archived, nil)
 })
 
 // Pause stops a schedule until Resume.
@@ -36,7 +31,7 @@ var Pause = op.NewCommand(Ops, op.Spec[Input, Schedule]{
 	Since:   job.Since,
 	Summary: "Pause a schedule; its occurrences are dropped until it is resumed.",
 	Route:   "POST /v1/schedules/{id}/pause",
-	Access:  schedules.Changed("pause"),
+	Access:  schedules.Stopped("pause", fault.InvalidTransition),
 	Example: Input{ID: exampleID},
 	Result:  exampleWith(Paused),
 	Undo:    op.Reversible("schedule.resume"),
@@ -55,7 +50,7 @@ var Resume = op.NewCommand(Ops, op.Spec[ResumeInput, Schedule]{
 	Since:   job.Since,
 	Summary: "Resume a paused schedule with its next occurrence from now.",
 	Route:   "POST /v1/schedules/{id}/resume",
-	Access:  schedules.Changed("resume"),
+	Access:  schedules.Stopped("resume", fault.InvalidTransition),
 	Example: ResumeInput{Input: Input{ID: exampleID}},
 	Result:  example,
 	Undo:    op.Reversible("schedule.pause"),
@@ -69,16 +64,21 @@ var Resume = op.NewCommand(Ops, op.Spec[ResumeInput, Schedule]{
 	return move(tx, "resume", in.ID, Active, in.Forecast)
 })
 
-// move pauses or resumes a schedule.
+// move pauses, resumes or archives a schedule.
 func move(tx *op.Tx, action string, id urn.ID, status string, forecast *Forecast) (Schedule, error) {
-	s, err := schedules.FindOpen(tx, action, id)
+	s, manages, err := schedules.FindStoppable(tx.View(), action, id)
+	if err == nil && status != Archived {
+		err = schedules.CheckOpen(tx, s)
+	}
 	if err != nil {
 		return Schedule{}, err
 	}
-	if s.Status == Finished {
+	if s.Status == Finished && status != Archived {
 		return Schedule{}, fault.New(fault.InvalidTransition, "the schedule is finished; set a later end_at to continue it")
 	}
-	s.setStatus(tx, action, status, forecast)
+	if s.setStatus(tx, action, status, forecast); !manages {
+		return s.listed(tx.View()).withoutContent(), nil
+	}
 	return s.show(tx.View()), nil
 }
 

@@ -21,7 +21,7 @@ var Transfer = op.NewCommand(Ops, op.Spec[TransferInput, Schedule]{
 	Doc:     "Later jobs belong to the new owner, who needs the write level on the scope. A schedule whose job has a grant loses it and is paused.",
 	Route:   "POST /v1/schedules/{id}/transfer",
 	Access:  op.Anyone(owned.ActionTransfer),
-	Faults:  owned.TransferFaults(fault.InvalidTransition),
+	Faults:  owned.TransferFaults(fault.InvalidTransition, fault.LimitExceeded),
 	Example: TransferInput{Input: Input{ID: exampleID}},
 	Result:  example,
 	Undo:    owned.TransferUndo,
@@ -38,6 +38,5 @@ var Transfer = op.NewCommand(Ops, op.Spec[TransferInput, Schedule]{
 		s.Status = Paused
 	}
 	s.Job.Grant, s.Restrictions = nil, nil
-	s.save(tx, owned.ActionTransfer, &before, nil)
-	return s.show(tx.View()), nil
+	return s.commit(tx, owned.ActionTransfer, &before, nil)
 })

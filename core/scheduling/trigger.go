@@ -4,6 +4,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/scheduling/job"
+	"github.com/weir-store/weir/core/tenancy/growth"
 )
 
 // Trigger creates a job of a schedule now.
@@ -15,7 +16,7 @@ var Trigger = op.NewCommand(Ops, op.Spec[Input, job.NewJob]{
 	Route:   "POST /v1/schedules/{id}/trigger",
 	Status:  201,
 	Access:  schedules.Changed("trigger"),
-	Faults:  []fault.Code{fault.PermissionDenied, fault.ScopeFrozen, fault.QuotaExceeded},
+	Faults:  []fault.Code{fault.PermissionDenied, fault.ScopeFrozen, fault.QuotaExceeded, fault.RateLimited},
 	Example: Input{ID: exampleID},
 	Result:  job.Enqueue.Result.(job.NewJob),
 	Undo:    op.Final("cancel the job; a worker may have run it already"),
@@ -33,12 +34,17 @@ var Trigger = op.NewCommand(Ops, op.Spec[Input, job.NewJob]{
 	case SkipScopeFrozen:
 		return job.NewJob{}, fault.New(fault.ScopeFrozen, "the scope or organization of the schedule is frozen; unfreeze it first")
 	}
+	if f := growth.ScheduleBytes.Check(tx, tx.Time(), s.account()); f != nil {
+		return job.NewJob{}, f
+	}
 	jobs := job.NewBatch(tx)
 	id, created, f := jobs.Add(&s.Job, s.origin(tx.Time()), 0)
 	if f != nil {
 		return job.NewJob{}, f
 	}
-	jobs.Commit()
+	if jobs.Commit(); created {
+		growth.ScheduleBytes.Spend(tx, s.account(), s.jobBytes())
+	}
 	shown, err := job.Get.Answer(tx.View(), job.Input{ID: id})
 	if err != nil {
 		return job.NewJob{}, err

@@ -50,6 +50,7 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Schedule]{
 		}
 		return in.Job.Validate("/job")
 	},
+	Explain: (*Schedule).warn,
 	Needs:   needs,
 	Prepare: func(env op.Env, in *UpdateInput) (string, error) { return "", in.prepare(env) },
 }, func(tx *op.Tx, in UpdateInput) (Schedule, error) {

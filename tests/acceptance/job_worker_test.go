@@ -10,6 +10,7 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/weir-store/weir/internal/process"
@@ -78,6 +79,36 @@ func TestA10_02WorkerOnTheCommandLine(t *testing.T) {
 		matches(t, alice.must(t, "GET", granted, nil), object{"result": object{"title": "draft"}})
 		expect(t, alice.must(t, "GET", plain, nil)["error"].(object)["text"].(string), "no token was given")
 	})
+	t.Run("saved login", func(t *testing.T) {
+		t.Parallel()
+		alice, queue := newcomer(t, "alice"), "q"+random()
+		schedule := alice.must(t, "POST", "/v1/schedules", object{"cron": "@yearly", "job": object{"queue": queue, "name": "tick"}})
+		j := alice.must(t, "POST", "/v1/schedules/"+schedule["id"].(string)+"/trigger", nil)
+		succeeds(t, alice.startWorker(t, "sh", "-c", `echo "$WEIR_TOKEN" > key && "$0" login --token-file key && export COPY="$WEIR_TOKEN" && unset WEIR_TOKEN &&
+			"$0" job work --queue "$1" --max 1 --exec "echo \"for \$WEIR_JOB_SCHEDULED_FOR.\$COPY.\" >&2; $0 job list"`, filepath.Join(dir, "weir"), queue).Wait())
+		failure := alice.must(t, "GET", "/v1/jobs/"+j["id"].(string), nil)["error"].(object)
+		expect(t, failure["text"].(string), "for "+j["scheduled_for"].(string)+"..", "no token was given")
+	})
+	t.Run("timeout", func(t *testing.T) {
+		t.Parallel()
+		alice, queue := newcomer(t, "alice"), "q"+random()
+		route := alice.enqueue(t, queue, object{"timeout_seconds": 2})
+		succeeds(t, alice.work(t, queue, `trap 'exit 0' TERM; echo page 7 >&2; sleep 600 & wait`, "--max", "1").Wait())
+		matches(t, alice.must(t, "GET", route, nil), object{"status": "queued", "attempts": 1, "error": object{"code": "timeout", "text": "page 7"}})
+	})
+	t.Run("grace period", func(t *testing.T) {
+		t.Parallel()
+		alice, queue, file := newcomer(t, "alice"), "q"+random(), filepath.Join(t.TempDir(), "done")
+		quick, slow := alice.enqueue(t, queue, object{"payload": 1}), alice.enqueue(t, queue, object{"payload": 2})
+		w := alice.work(t, queue, `trap '' TERM; echo started >&2; n=$(cat); until [ -e "`+file+`$n" ]; do sleep 0.1; done`, "--concurrency", "2", "--grace-seconds", "600")
+		until(t, "the start of the commands", func(context.Context) bool { return strings.Count(w.Tail(), "started") == 2 })
+		succeeds(t, w.Signal(syscall.SIGTERM))
+		until(t, "the grace period", func(context.Context) bool { return strings.Contains(w.Tail(), "stopping") })
+		succeeds(t, os.WriteFile(file+"1", nil, 0o600))
+		alice.awaitJob(t, quick, object{"status": "completed"})
+		succeeds(t, w.Stop())
+		matches(t, alice.must(t, "GET", slow, nil), object{"status": "queued", "attempts": 0})
+	})
 	for name, c := range map[string]struct {
 		end  func(*process.Node) error
 		want object
@@ -89,7 +120,7 @@ func TestA10_02WorkerOnTheCommandLine(t *testing.T) {
 			t.Parallel()
 			alice, queue, pid := newcomer(t, "alice"), "q"+random(), 0
 			route := alice.enqueue(t, queue, object{"visibility_seconds": map[string]int{"SIGTERM": 60, "SIGKILL": 3}[name]})
-			w := alice.work(t, queue, "echo $$ >&2; exec sleep 600")
+			w := alice.work(t, queue, "echo $$ >&2; exec sleep 600", "--grace-seconds", "0")
 			until(t, "the start of the command", func(context.Context) bool {
 				pid, _ = strconv.Atoi(strings.TrimSpace(w.Tail()))
 				return pid > 0

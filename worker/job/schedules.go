@@ -63,10 +63,14 @@ func (s *scheduler) step(ctx context.Context) (time.Time, error) {
 	return time.Time{}, nil
 }
 
-// pass proposes each schedule that is due at one time.
+// pass proposes each schedule that is due at one time. Owners take turns, and an owner whose schedule becomes due meanwhile
+// joins them, so that the schedules of one owner do not delay others.
 type pass struct {
 	*scheduler
 	now state.Time
+	due turns
+	// left is the number of schedules in due that were due at now.
+	left int
 	// at and last are the due time and the ID of the last schedule that was read.
 	at   state.Time
 	last urn.ID
@@ -103,33 +107,52 @@ func (p *pass) run(ctx context.Context) (bool, error) {
 
 // read returns the firings for the next command.
 func (p *pass) read(ctx context.Context, v state.View) (firings []scheduling.Firing, err error) {
-	first := p.last == ""
-	if first {
-		head, err := state.LoadHead(v)
-		if err != nil {
-			return nil, err
-		}
-		p.from = head.Time
+	if err := p.scan(v); err != nil {
+		return nil, err
 	}
-	occurrences := 0
-	for progress := range scheduling.ByDueTime(v, p.at, p.last).Each {
-		if first {
-			p.from = min(p.from, progress.DueAt)
-		}
-		if progress.DueAt > p.now {
-			p.next = time.UnixMicro(int64(progress.DueAt))
-			break
+	for occurrences := 0; p.left > 0 && len(firings) < scheduling.MaxFirings && occurrences < maxOccurrences; {
+		progress := p.due.pop()
+		if progress.DueAt <= p.now {
+			p.left--
 		}
 		s, _ := scheduling.Find(v, progress.ID)
-		f, err := plan(p.calendar, s, progress, p.now)
+		f, err := plan(p.calendar, s, progress, max(p.now, progress.DueAt))
 		if err != nil {
 			p.log.Warn("failed to compute the times of a schedule; trying again in one minute", "schedule", s.ID, "error", err)
 			runner.Report(ctx, fmt.Errorf("schedule %s: %w", s.ID, err))
 		}
 		firings, occurrences = append(firings, f), occurrences+len(f.Due)
-		if p.at, p.last = progress.DueAt, progress.ID; len(firings) >= scheduling.MaxFirings || occurrences >= maxOccurrences {
+	}
+	return firings, nil
+}
+
+// scan adds schedules to due. The first call reads enough for one command, so that the later ones run while it is applied.
+func (p *pass) scan(v state.View) error {
+	first, now := p.last == "", state.Time(p.store.Now().UnixMicro())
+	if first {
+		head, err := state.LoadHead(v)
+		if err != nil {
+			return err
+		}
+		p.from = head.Time
+	}
+	for progress := range scheduling.ByDueTime(v, p.at, p.last).Each {
+		if first {
+			p.from = min(p.from, progress.DueAt)
+		}
+		switch {
+		case progress.DueAt <= p.now:
+			p.due.push(progress)
+			p.left++
+		case progress.DueAt > now || p.left == 0:
+			p.next = time.UnixMicro(int64(progress.DueAt))
+			return nil
+		case !p.due.has(progress.OwnerID):
+			p.due.push(progress)
+		}
+		if p.at, p.last = progress.DueAt, progress.ID; first && p.left == scheduling.MaxFirings {
 			break
 		}
 	}
-	return firings, nil
+	return nil
 }

@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 
 	"golang.org/x/sys/unix"
@@ -21,7 +22,11 @@ import (
 )
 
 // Contexts is a file with the endpoints that a user has logged in to. Only the user can read it.
-type Contexts struct{ Path string }
+type Contexts struct {
+	Path string
+	// off is set if the environment has disabled contexts. Path is then empty.
+	off bool
+}
 
 type contextFile struct {
 	Current  string              `json:"current"`
@@ -29,13 +34,16 @@ type contextFile struct {
 }
 
 // DefaultContexts returns the file in the user's configuration directory. Without such a directory
-// no contexts can be saved.
+// no contexts can be saved, and neither with WEIR_CONTEXTS=false.
 func DefaultContexts() Contexts {
+	if on, err := strconv.ParseBool(os.Getenv("WEIR_CONTEXTS")); err == nil && !on {
+		return Contexts{off: true}
+	}
 	dir, err := os.UserConfigDir()
 	if err != nil {
 		return Contexts{}
 	}
-	return Contexts{filepath.Join(dir, "weir", "contexts.json")}
+	return Contexts{Path: filepath.Join(dir, "weir", "contexts.json")}
 }
 
 func (c Contexts) read() (contextFile, error) {
@@ -86,6 +94,9 @@ func (c Contexts) Selected(name string) (string, Endpoint, error) {
 	}
 	name = cmp.Or(name, f.Current)
 	e, ok := f.Contexts[name]
+	if c.off && name != "" {
+		return "", e, errOff()
+	}
 	if !ok && name != "" {
 		return "", e, unknown(name)
 	}
@@ -127,6 +138,9 @@ func (c Contexts) Remove(name string) error {
 
 // update changes the file while no other process does.
 func (c Contexts) update(change func(*contextFile) error) (err error) {
+	if c.off {
+		return errOff()
+	}
 	if c.Path == "" {
 		return &failure.UsageError{Problem: "the folder for contexts is unknown", Fix: "set HOME"}
 	}
@@ -176,6 +190,10 @@ func (c Contexts) List() ([]Named, error) {
 		list = append(list, Named{name, name == f.Current, f.Contexts[name].Servers})
 	}
 	return list, nil
+}
+
+func errOff() error {
+	return &failure.UsageError{Key: "WEIR_CONTEXTS", Problem: "disables saved logins", Fix: "use WEIR_TOKEN or --token-file instead"}
 }
 
 func unknown(name string) error {

@@ -8,7 +8,9 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strconv"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -76,7 +78,7 @@ func (t *Target) Register(c *cobra.Command) {
 	f.StringVar(&t.actAs, "act-as", "", "user to act for; requires the token of a host (WEIR_ACT_AS)")
 	f.StringVar(&t.impersonation, "impersonation", "", "id of the impersonation to call under (WEIR_IMPERSONATION); see weir impersonation start")
 	f.StringVar(&t.org, "org", "", "organization that the command is about, or none for objects without one (WEIR_ORG)")
-	f.StringVar(&t.caFile, "ca-file", "", "CA certificates in PEM to trust instead of the system's certificates")
+	f.StringVar(&t.caFile, "ca-file", "", "CA certificates in PEM to trust instead of the system's certificates (WEIR_CA_FILE)")
 	f.StringVar(&t.context, "context", "", "context to use (default: the current one); see weir login")
 	f.VarP(&t.Output, "output", "o", output.Usage)
 	f.DurationVar(&t.Timeout, "timeout", 30*time.Second, "time limit of a call, including retries")
@@ -131,7 +133,7 @@ func (t *Target) Endpoint() (Endpoint, error) {
 	if len(e.Servers) == 0 {
 		e.Servers = []string{DefaultServer}
 	}
-	e.CAFile = cmp.Or(t.caFile, e.CAFile)
+	e.CAFile = cmp.Or(t.caFile, os.Getenv("WEIR_CA_FILE"), e.CAFile)
 	e.ActAs = urn.ID(cmp.Or(t.actAs, os.Getenv("WEIR_ACT_AS")))
 	e.Impersonation = urn.ID(cmp.Or(t.impersonation, os.Getenv("WEIR_IMPERSONATION")))
 	e.Org = urn.ID(cmp.Or(t.org, os.Getenv("WEIR_ORG")))
@@ -145,6 +147,9 @@ func (t *Target) Endpoint() (Endpoint, error) {
 func (t *Target) token() (string, error) {
 	if t.tokenFile == "" {
 		return strings.TrimSpace(os.Getenv("WEIR_TOKEN")), nil
+	}
+	if fd, err := strconv.Atoi(strings.TrimPrefix(strings.Replace(t.tokenFile, "/proc/self/", "/dev/", 1), "/dev/fd/")); err == nil && fd > 2 {
+		syscall.CloseOnExec(fd) // child processes would inherit it
 	}
 	text, err := os.ReadFile(t.tokenFile)
 	if err != nil {
@@ -184,7 +189,11 @@ func (t *Target) Connect(open bool) (op.Runner, Endpoint, error) {
 		return nil, e, err
 	}
 	if e.Token == "" && !open {
-		return nil, e, &failure.UsageError{Problem: "no token was given", Fix: "set WEIR_TOKEN, use --token-file, or run weir login"}
+		fix := "set WEIR_TOKEN, use --token-file, or run weir login"
+		if t.Contexts.off {
+			fix = "set WEIR_TOKEN or use --token-file; under weir job work, enqueue the job with a grant"
+		}
+		return nil, e, &failure.UsageError{Problem: "no token was given", Fix: fix}
 	}
 	if e.ActAs == "" && slices.ContainsFunc(t.registered, hasActAs) {
 		t.command.PrintErrln("warning: --act-as is empty, so the command runs with the rights of the token; name a user, or omit the flag")

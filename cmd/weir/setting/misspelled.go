@@ -10,7 +10,7 @@ import (
 
 // otherVariables matches variables with the prefix WEIR_ that are not settings: the variables of other commands,
 // containers and tests, and those that Kubernetes sets for each service.
-var otherVariables = regexp.MustCompile(`^WEIR_(CONFIG|SERVER|TOKEN|ACT_AS|IMPERSONATION|ORG|NAMES|DOCS|IMAGE|OBS|PORT_[123]|SERVE_FLAGS|S3_.+|FAILPOINTS.*|ACCEPTANCE_.+` +
+var otherVariables = regexp.MustCompile(`^WEIR_(CONFIG|CONTEXTS|CA_FILE|SERVER|TOKEN|ACT_AS|IMPERSONATION|ORG|NAMES|DOCS|IMAGE|OBS|PORT_[123]|SERVE_FLAGS|S3_.+|FAILPOINTS.*|ACCEPTANCE_.+` +
 	`|(.+_)?SERVICE_(HOST|PORT(_.+)?)|(.+_)?PORT_\d+_(TCP|UDP|SCTP)(_.+)?)=|^WEIR_(.+_)?PORT=(tcp|udp|sctp)://`)
 
 // misspelled returns an error for each variable with the prefix WEIR_ that is unknown.

@@ -4,9 +4,11 @@ import (
 	"context"
 	"encoding/json"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
@@ -17,7 +19,25 @@ var adjustments = map[string]func(*verb){
 	"contract.check": checkAllPages,
 	"object.create":  (*verb).shareFlags,
 	"org.members":    (*verb).hideEnded,
+	"schedule.apply": (*verb).nameArgument,
 	"secret":         (*verb).keepLineEnds,
+}
+
+// nameArgument accepts the value of --name as an argument.
+func (v *verb) nameArgument() {
+	c := v.command
+	c.Use += " NAME"
+	c.Example = strings.Replace(c.Example, "--name ", "", 1)
+	c.Args = func(c *cobra.Command, args []string) error {
+		switch {
+		case len(args) == 0:
+			return nil
+		case len(args) > 1 || c.Flags().Changed("name"):
+			return &failure.UsageError{Key: v.noun(c) + " " + c.Name(), Problem: "takes one NAME", Fix: "put a name with spaces in quotes, and omit --name"}
+		}
+		return c.Flags().Set("name", args[0])
+	}
+	c.RunE = func(c *cobra.Command, _ []string) error { return v.run(c, nil) }
 }
 
 // hideEnded limits a list to active members, unless a flag asks for others. Existing scripts expect all of them in JSON and YAML.

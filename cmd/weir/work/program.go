@@ -10,7 +10,6 @@ import (
 	"io"
 	"os"
 	"os/exec"
-	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -18,6 +17,7 @@ import (
 	"github.com/weir-store/weir/client/jobs"
 	"github.com/weir-store/weir/cmd/weir/child"
 	"github.com/weir-store/weir/core/scheduling/job"
+	"github.com/weir-store/weir/internal/sleep"
 )
 
 const (
@@ -46,33 +46,32 @@ func commandLine(text string) ([]string, error) {
 
 // program runs a process for each job.
 type program struct {
-	arguments, environment []string
+	arguments   []string
+	environment environment
 	// notes receives the output of the processes that is not a result.
 	notes io.Writer
-}
-
-func newProgram(arguments, servers []string, notes io.Writer) *program {
-	environment := slices.DeleteFunc(os.Environ(), func(variable string) bool {
-		name, _, _ := strings.Cut(variable, "=")
-		return slices.Contains([]string{"WEIR_TOKEN", "WEIR_ACT_AS", "WEIR_IMPERSONATION", "WEIR_ORG"}, name) // the worker's identity
-	})
-	return &program{arguments: arguments, environment: append(environment, "WEIR_SERVER="+strings.Join(servers, ",")), notes: notes}
+	// kill is closed when interrupted processes get no more time to stop.
+	kill <-chan struct{}
 }
 
 // run implements jobs.Handler.
 func (p *program) run(ctx context.Context, j *job.Lease) (any, error) {
 	c := exec.CommandContext(ctx, p.arguments[0], p.arguments[1:]...) //nolint:gosec // the user chose the program
-	c.Env = slices.Concat(p.environment, []string{
-		"WEIR_JOB_ID=" + string(j.ID), "WEIR_JOB_NAME=" + j.Name, "WEIR_JOB_ATTEMPT=" + strconv.Itoa(j.Attempts), "WEIR_LEASE_TOKEN=" + j.LeaseToken,
-	})
-	if j.Token != "" {
-		c.Env = append(c.Env, "WEIR_TOKEN="+j.Token)
-	}
+	c.Env = p.environment.of(j)
 	stdout, stderr := &tail{limit: maxOutput}, &tail{limit: maxErrorText}
 	c.Stdin, c.Stdout, c.Stderr = bytes.NewReader(j.Payload), stdout, io.MultiWriter(stderr, p.notes)
 	c.SysProcAttr, c.WaitDelay = child.Attributes(true), child.KillDelay // if the worker dies, another one runs the job
-	c.Cancel = func() error { return syscall.Kill(-c.Process.Pid, syscall.SIGTERM) }
+	running, ended := context.WithCancel(context.WithoutCancel(ctx))
+	c.Cancel = func() error {
+		go func() {
+			if sleep.Until(running, p.kill) {
+				_ = syscall.Kill(-c.Process.Pid, syscall.SIGKILL) // it fails only if the group has ended
+			}
+		}()
+		return syscall.Kill(-c.Process.Pid, syscall.SIGTERM)
+	}
 	err := c.Run()
+	ended()
 	if c.ProcessState == nil {
 		return nil, &jobs.Error{Code: "start-failed", Err: err}
 	}
@@ -80,13 +79,14 @@ func (p *program) run(ctx context.Context, j *job.Lease) (any, error) {
 		_ = syscall.Kill(-c.Process.Pid, syscall.SIGKILL) // usually no process of the group is left
 	}
 	result := bytes.TrimSpace(bytes.TrimPrefix(stdout.bytes(), []byte("\uFEFF")))
-	if c.ProcessState.Success() && !stdout.truncated && json.Valid(result) {
+	succeeded := c.ProcessState.Success() && !errors.Is(context.Cause(ctx), jobs.ErrTimeout)
+	if succeeded && !stdout.truncated && json.Valid(result) {
 		return json.RawMessage(result), nil
 	}
 	if len(result) > 0 {
 		_, _ = fmt.Fprintf(p.notes, "%s\n", result) // the outcome of the job does not depend on it
 	}
-	if c.ProcessState.Success() {
+	if succeeded {
 		return nil, nil
 	}
 	return nil, failureOf(c.ProcessState, stderr.bytes())

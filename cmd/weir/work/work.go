@@ -2,27 +2,37 @@
 package work
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"log/slog"
+	"os"
+	"os/signal"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/weir-store/weir/client/jobs"
+	"github.com/weir-store/weir/cmd/weir/child"
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/core/scheduling/job"
+	"github.com/weir-store/weir/internal/sleep"
 )
 
-const maxConcurrency = 1000
+const (
+	maxConcurrency = 1000
+	// maxGrace is the longest timeout of a job, in seconds.
+	maxGrace = 7 * 24 * 3600
+)
 
 type flags struct {
-	queue, exec                  string
-	names                        []string
-	max, concurrency, visibility int
+	queue, exec                         string
+	names                               []string
+	max, concurrency, visibility, grace int
 }
 
 // Command returns the command.
@@ -34,10 +44,14 @@ func Command(target *remote.Target) *cobra.Command {
 			"command runs, and prints a line for each outcome.\n\n" +
 			"Exit status 0 completes the job, and JSON on standard output is its result. Status 100 makes the job dead. Any other\n" +
 			"status retries it. The last 4 KiB of standard error are the error text.\n\n" +
-			"The command gets WEIR_JOB_ID, WEIR_JOB_NAME, WEIR_JOB_ATTEMPT, WEIR_LEASE_TOKEN and WEIR_SERVER. WEIR_TOKEN is the token\n" +
-			"of the job's grant, if it has one; the command never gets the worker's token.\n\n" +
-			"After SIGTERM or Ctrl-C the commands get SIGTERM, and 10 s later SIGKILL. Unfinished jobs return to the queue without\n" +
-			"losing an attempt. A command is stopped in the same way if its job is cancelled or its lease is lost.",
+			"The command gets WEIR_JOB_ID, WEIR_JOB_NAME, WEIR_JOB_ATTEMPT, WEIR_LEASE_TOKEN and WEIR_SERVER, and for the job of a\n" +
+			"schedule WEIR_JOB_SCHEDULE_ID and WEIR_JOB_SCHEDULED_FOR. WEIR_TOKEN is the token of the job's grant, if it has one.\n" +
+			"The command never gets the worker's token, and WEIR_CONTEXTS=false makes weir ignore saved logins. It can still read\n" +
+			"the files of the worker's user.\n\n" +
+			"A command gets SIGTERM, and 10 s later SIGKILL, if its job is cancelled, loses its lease, or exceeds timeout_seconds.\n" +
+			"After a timeout, the attempt fails with the code timeout.\n\n" +
+			"After SIGTERM or Ctrl-C the worker takes no more jobs, and stops the commands that outlast --grace-seconds. A second\n" +
+			"signal kills them at once. Unfinished jobs return to the queue without losing an attempt.",
 		Example: "  weir job work --queue reports --exec ./render.sh --concurrency 4\n" +
 			"  weir job work --queue mail --name mail.welcome --exec 'python3 send.py' --max 10",
 	}
@@ -47,6 +61,7 @@ func Command(target *remote.Target) *cobra.Command {
 	c.Flags().IntVar(&f.max, "max", 0, "exit after this many jobs; by default the worker runs until it is stopped")
 	c.Flags().IntVar(&f.concurrency, "concurrency", 1, "number of jobs that run at a time")
 	c.Flags().IntVar(&f.visibility, "visibility-seconds", 0, "how soon the jobs run again if this worker dies; by default as the jobs define")
+	c.Flags().IntVar(&f.grace, "grace-seconds", 20, "how long running jobs can continue after SIGTERM or Ctrl-C")
 	c.RunE = func(c *cobra.Command, _ []string) error { return run(c, target, &f) }
 	return c
 }
@@ -57,6 +72,8 @@ func (f *flags) check() error {
 		return &failure.UsageError{Key: "--queue", Problem: "is required", Fix: "name the queue; weir queue list shows those with jobs"}
 	case f.max < 0:
 		return &failure.UsageError{Key: "--max", Problem: "is negative", Fix: "use a number of jobs, or omit it"}
+	case f.grace < 0 || f.grace > maxGrace:
+		return &failure.UsageError{Key: "--grace-seconds", Problem: "is out of range", Fix: fmt.Sprintf("use a number from 0 to %d", maxGrace)}
 	case f.concurrency < 1 || f.concurrency > maxConcurrency:
 		return &failure.UsageError{Key: "--concurrency", Problem: "is out of range", Fix: fmt.Sprintf("use a number from 1 to %d", maxConcurrency)}
 	}
@@ -75,9 +92,23 @@ func run(c *cobra.Command, target *remote.Target, f *flags) error {
 	if err != nil {
 		return err
 	}
+	environment, err := newEnvironment(endpoint)
+	if err != nil {
+		return err
+	}
 	out, notes := &lockedWriter{w: c.OutOrStdout()}, &lockedWriter{w: c.ErrOrStderr()}
 	log := slog.New(slog.NewTextHandler(notes, nil))
-	err = jobs.Work(c.Context(), target.Renewing(runner, endpoint), f.queue, newProgram(arguments, endpoint.Servers, notes).run,
+	if err := child.HideProcess(); err != nil {
+		log.Warn("failed to hide the memory and the environment of the worker from its commands", "error", err)
+	}
+	second, stop := secondSignal()
+	defer stop()
+	defer context.AfterFunc(c.Context(), func() {
+		_, _ = fmt.Fprintf(notes, "stopping; running jobs have %d s to finish, and a second signal kills them\n", f.grace) // only a hint
+	})()
+	p := &program{arguments: arguments, environment: environment, notes: notes, kill: second}
+	err = jobs.Work(c.Context(), target.Renewing(runner, endpoint), f.queue, p.run,
+		jobs.GracePeriod(time.Duration(f.grace)*time.Second), jobs.Interrupt(second),
 		jobs.Names(f.names...), jobs.Max(f.max), jobs.Concurrency(f.concurrency), jobs.Visibility(f.visibility), jobs.Logger(log),
 		jobs.OnFinish(func(j job.Job) {
 			if err := show(out, target.Output, &j); err != nil {
@@ -88,6 +119,21 @@ func run(c *cobra.Command, target *remote.Target, f *flags) error {
 		return &failure.CallError{Err: err, Flags: map[string]string{"queue": "--queue", "names": "--name", "visibility_seconds": "--visibility-seconds"}}
 	}
 	return nil
+}
+
+// secondSignal returns a channel that is closed at the second SIGTERM or Ctrl-C. The third one ends the program.
+func secondSignal() (<-chan struct{}, context.CancelFunc) {
+	signals := make(chan os.Signal, 2)
+	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
+	ctx, cancel := context.WithCancel(context.Background())
+	go func() {
+		defer cancel()
+		defer signal.Stop(signals)
+		for range 2 {
+			sleep.Until(ctx, signals)
+		}
+	}()
+	return ctx.Done(), cancel
 }
 
 // show prints a job after an attempt.

@@ -198,8 +198,12 @@ func (b *Batch) fail(j *row, why *Failure, pause state.Time) {
 
 func (b *Batch) kill(j *row, why *Failure) { b.apply(j, transition{outcome: Dead, failure: why}) }
 
-// expire ends an attempt whose lease has expired. The visibility timeout replaces the backoff.
+// expire ends an attempt whose lease has expired. The visibility timeout replaces the backoff, unless the attempt has timed out.
 func (b *Batch) expire(j *row) {
+	if j.LeaseUntil >= j.StartedAt+seconds(j.TimeoutSeconds) && consent.Enabled(b.tx) {
+		b.endAttempt(j, &FinishItem{Outcome: OutcomeFail, Error: Failure{CodeTimeout, "the attempt ran longer than timeout_seconds"}})
+		return
+	}
 	if j.ExpiredLeases++; j.ExpiredLeases >= maxExpired {
 		b.kill(j, &Failure{CodeWorkerLost, "three leases in a row expired; the job may crash its worker"})
 		return

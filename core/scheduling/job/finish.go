@@ -91,9 +91,9 @@ func (f *Failure) normalize(at string) *fault.Fault {
 
 func (j *row) leaseToken() string { return strconv.FormatUint(j.Lease, 10) }
 
-// leaseEnd returns the end of a lease of some seconds, within the timeout of the attempt.
+// leaseEnd returns the end of a lease of some seconds, within the timeout of the attempt and the time to stop it.
 func (j *row) leaseEnd(now state.Time, n int) state.Time {
-	return min(now+seconds(n), j.StartedAt+seconds(j.TimeoutSeconds))
+	return min(now+seconds(n), j.StartedAt+seconds(j.TimeoutSeconds+j.StopSeconds))
 }
 
 // finish applies an outcome. A fault changes nothing.
@@ -210,7 +210,7 @@ var Extend = op.NewCommand(Ops, op.Spec[ExtendInput, Job]{
 	Name:    "extend",
 	Since:   Since,
 	Summary: "Extend the lease of a job that you are running.",
-	Doc:     "A lease never lasts beyond the timeout of the attempt. Stop and release the job if the reply has cancel_requested.",
+	Doc:     "A lease never lasts beyond the timeout of the attempt and the stop_seconds of queue.reserve. Stop and release the job if the reply has cancel_requested.",
 	Route:   "POST /v1/jobs/{id}/extend",
 	Access:  op.Anyone("update"),
 	Faults:  leaseFaults,

@@ -42,6 +42,7 @@ type Counts = index.Counts
 // The error codes that the cluster gives to jobs.
 const (
 	CodeFailed        = "failed"
+	CodeTimeout       = "timeout"
 	CodeLeaseExpired  = "lease-expired"
 	CodeWorkerLost    = "worker-lost"
 	CodeAccessRevoked = "access-revoked"
@@ -118,6 +119,8 @@ type row struct {
 	// Lease is the token of the last lease, and LeaseSeconds its visibility timeout.
 	Lease        uint64 `cbor:"8,keyasint,omitempty"`
 	LeaseSeconds int    `cbor:"9,keyasint,omitempty"`
+	// StopSeconds is how long the last lease can outlast the timeout.
+	StopSeconds int `cbor:"15,keyasint,omitempty"`
 	// Indexed is false for jobs from before the feature level consent.Since, which are not in the index by organization
 	// and do not count as waiting.
 	Indexed bool `cbor:"10,keyasint,omitempty"`

@@ -129,9 +129,43 @@ func TestLeasesExpire(t *testing.T) {
 		must(w, w.worker, job.Extend.Call, job.ExtendInput{LeaseInput: lease})
 	}
 	w.pass(time.Second)
-	w.expect(slow, job.Dead, job.CodeLeaseExpired)
+	w.expect(slow, job.Dead, job.CodeTimeout)
 	equal(t, w.actions(slow), "create", "job_reserve", "job_die")
 	w.verify()
+}
+
+func TestTimeoutWithoutAReport(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	id := w.enqueue(w.alice, "", job.Definition{TimeoutSeconds: 5})
+	for _, pause := range []time.Duration{60, 120, 240, 480} {
+		w.one(id)
+		w.pass(5 * time.Second)
+		w.expect(id, job.Queued, job.CodeTimeout)
+		w.pass(pause * 899 * time.Millisecond)
+		w.take(w.worker, 1)
+		w.pass(pause * 202 * time.Millisecond)
+	}
+	w.one(id)
+	w.pass(5 * time.Second)
+	if j := w.expect(id, job.Dead, job.CodeTimeout); j.Attempts != 5 || j.ExpiredLeases != 0 {
+		t.Errorf("dead after %d attempts and %d expired leases", j.Attempts, j.ExpiredLeases)
+	}
+	w.verify()
+}
+
+func TestStopSecondsKeepTheConcurrencyKey(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.configure(job.Limits{ConcurrencyPerKey: 1})
+	d := job.Definition{TimeoutSeconds: 5, ConcurrencyKey: "k"}
+	first, second := w.enqueue(w.alice, "", d), w.enqueue(w.alice, "", d)
+	must(w, w.worker, job.Reserve.Call, job.ReserveInput{Queue: queue, StopSeconds: 10})
+	w.pass(14 * time.Second)
+	w.take(w.worker, 1)
+	w.pass(time.Second)
+	w.expect(first, job.Queued, job.CodeTimeout)
+	w.one(second)
 }
 
 func TestEndedJobsAreDeletedAfter90Days(t *testing.T) {

@@ -24,6 +24,7 @@ type ReserveInput struct {
 	Max               int      `json:"max,omitempty" op:"min=1,max=50" doc:"the most jobs to return; default 1. There are fewer if their payloads exceed 768 KiB"`
 	WaitSeconds       int      `json:"wait_seconds,omitempty" op:"min=0,max=20" doc:"how long to wait for a job; default 0"`
 	VisibilitySeconds int      `json:"visibility_seconds,omitempty" op:"min=1,max=43200" doc:"how long the leases last unless they are extended; by default as the jobs define"`
+	StopSeconds       int      `json:"stop_seconds,omitempty" op:"schema=2,since=11,min=0,max=3600" doc:"how long the leases can outlast timeout_seconds, so that the worker can stop a job and report it before the next one starts; default 0"`
 	Digests           string   `json:"digests,omitempty" op:"prepared" doc:"digests of the secrets for job tokens"`
 }
 
@@ -63,6 +64,7 @@ type Reservation struct {
 // Reserve gives leases to a worker.
 var Reserve = op.NewCommand(Queues, op.Spec[ReserveInput, Reservation]{
 	Name:    "reserve",
+	Schema:  2,
 	Since:   Since,
 	Summary: "Take jobs from a queue to run them.",
 	Doc: "With the permission job.work you receive the jobs of all principals; without it, your own and the jobs of the scopes that you administer. " +

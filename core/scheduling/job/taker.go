@@ -127,7 +127,7 @@ func (t *taker) refusal(j *row) *Failure {
 func (t *taker) start(j *row) {
 	t.store.update(j, func() {
 		j.Status, j.Attempts, j.StartedAt, j.WorkerID = Running, j.Attempts+1, t.v.Time, t.v.Caller.ID
-		j.Lease, j.LeaseSeconds = t.v.Revision(), cmp.Or(t.in.VisibilitySeconds, j.VisibilitySeconds)
+		j.Lease, j.LeaseSeconds, j.StopSeconds = t.v.Revision(), cmp.Or(t.in.VisibilitySeconds, j.VisibilitySeconds), t.in.StopSeconds
 		j.LeaseUntil = j.leaseEnd(t.v.Time, j.LeaseSeconds)
 	})
 }

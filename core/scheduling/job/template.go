@@ -46,7 +46,7 @@ type Definition struct {
 	MaxAttempts       int              `cbor:"4,keyasint,omitempty" json:"max_attempts,omitempty" op:"min=1,max=100" doc:"the number of attempts after which the job is dead; default 5"`
 	Backoff           Backoff          `cbor:"5,keyasint,omitempty" json:"backoff,omitzero" doc:"the pause after a failed attempt"`
 	VisibilitySeconds int              `cbor:"6,keyasint,omitempty" json:"visibility_seconds,omitempty" op:"min=1,max=43200" doc:"how long a lease lasts unless it is extended; default 60"`
-	TimeoutSeconds    int              `cbor:"7,keyasint,omitempty" json:"timeout_seconds,omitempty" op:"min=1,max=604800" doc:"the longest run of one attempt; default 86400"`
+	TimeoutSeconds    int              `cbor:"7,keyasint,omitempty" json:"timeout_seconds,omitempty" op:"min=1,max=604800" doc:"the longest run of one attempt, which then fails with the code timeout; default 86400"`
 	UniqueKey         string           `cbor:"8,keyasint,omitempty" json:"unique_key,omitempty" op:"compared" doc:"up to 128 bytes; no job is created while one with the same key, owner, scope and queue is queued or running"`
 	ConcurrencyKey    string           `cbor:"9,keyasint,omitempty" json:"concurrency_key,omitempty" op:"compared" doc:"up to 128 bytes; concurrency_per_key of the queue limits the running jobs of a group that have the same key"`
 	Grant             []keyscope.Scope `cbor:"10,keyasint,omitempty" json:"grant,omitempty" op:"max=32" doc:"permission scopes, such as object.read; each worker of the job receives an API key of the owner with these scopes, valid during its lease"`
