@@ -307,7 +307,7 @@ func TestUnfinishedRemovalsAreLimited(t *testing.T) {
 		owner.create(fmt.Sprint(n, "@example.com"))
 		owner.unconstrain()
 	}
-	owner.refused(fault.LimitExceeded, "unique.create", `{"type":"user","name":"email","paths":["data.email"]}`)
+	owner.refused(fault.LimitExceeded, "unique.create", `{"type":"user","name":"email","paths":["data.email"],"per":"organization"}`)
 	w.finish()
 	owner.constrain("organization")
 }
