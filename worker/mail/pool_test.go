@@ -123,7 +123,7 @@ func TestRepliesToRecipients(t *testing.T) {
 		reason   string
 	}{
 		"a": {550, smtp.EnhancedCode{5, 1, 1}, "5.1.1", outbox.Refused},
-		"b": {551, smtp.NoEnhancedCode, "", outbox.Refused},
+		"b": {551, smtp.NoEnhancedCode, "", ""},
 		"c": {553, smtp.EnhancedCode{5, 1, 3}, "5.1.3", outbox.Refused},
 		"d": {550, smtp.EnhancedCode{5, 7, 1}, "5.7.1", ""},
 		"e": {552, smtp.EnhancedCode{5, 2, 2}, "5.2.2", ""},
@@ -138,23 +138,23 @@ func TestRepliesToRecipients(t *testing.T) {
 	w.lead((&relay{rcpt: func(to string) error {
 		return &smtp.SMTPError{Code: replies[to[:1]].code, EnhancedCode: replies[to[:1]].enhanced, Message: "not for " + to}
 	}}).start(t))
-	await(t, func() bool { totals := w.totals(); return totals.Refused == 3 && totals.Failed >= 3 })
+	await(t, func() bool { totals := w.totals(); return totals.Refused == 2 && totals.Failed >= 4 })
 	for _, m := range w.mails(queue.ListInput{Kind: queue.Notification}) {
 		want := replies[names[string(m.RecipientID)]]
 		if m.Reason != want.reason || m.Error.SMTPCode != want.code || m.Error.EnhancedStatus != want.status || strings.Contains(m.Error.Detail, "not for") {
 			t.Errorf("got %+v, %+v; want %+v", m, m.Error, want)
 		}
 	}
-	if got := w.call(w.Admin(), "mail.suppressions", `{}`)["items"].([]any); len(got) != 3 || w.totals().Sent != 0 {
+	if got := w.call(w.Admin(), "mail.suppressions", `{}`)["items"].([]any); len(got) != 1 || w.totals().Sent != 0 {
 		t.Errorf("suppressed %v; %+v", got, w.totals())
 	}
 }
 
-// A message without a reply to DATA is sent again with its Message-ID. So is one that is rejected there, even with 550.
+// A message without a reply to DATA is sent again with its Message-ID. So is one that is deferred there.
 func TestFailureAfterData(t *testing.T) {
 	for _, fail := range []func(c *smtp.Conn) error{
 		func(c *smtp.Conn) error { return c.Conn().Close() },
-		func(*smtp.Conn) error { return &smtp.SMTPError{Code: 550, EnhancedCode: smtp.EnhancedCode{5, 1, 1}} },
+		func(*smtp.Conn) error { return &smtp.SMTPError{Code: 451, EnhancedCode: smtp.EnhancedCode{4, 3, 0}} },
 	} {
 		w, r := newWorld(t), &relay{}
 		var once sync.Once
@@ -173,6 +173,20 @@ func TestFailureAfterData(t *testing.T) {
 			t.Errorf("the server got %v", r.ids)
 		}
 		r.mu.Unlock()
+	}
+}
+
+// The status 5.1.1 does not suppress the address here, since it can concern any address in the message.
+func TestRejectionAfterDataIsFinal(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	register(t, w.Solo, "ann@example.com")
+	w.lead((&relay{data: func(*smtp.Conn, int) error {
+		return &smtp.SMTPError{Code: 554, EnhancedCode: smtp.EnhancedCode{5, 1, 1}}
+	}}).start(t))
+	await(t, func() bool { totals := w.totals(); return totals.Refused+totals.Failed > 0 })
+	if m := w.dead(outbox.Refused); m.Error.SMTPCode != 554 || len(w.call(w.Admin(), "mail.suppressions", `{}`)["items"].([]any)) != 0 {
+		t.Errorf("got %+v, or a suppression", m.Error)
 	}
 }
 

@@ -57,10 +57,8 @@ func (s *session) transfer(ctx context.Context, e envelope, message []byte) erro
 		return Undeliverable{errors.New("mail: the server does not support addresses with characters beyond ASCII")}
 	}
 	return s.within(ctx, func() error {
-		if err := withoutText("RCPT", s.client.Rcpt(e.to)); unknownMailbox(err) {
-			return Undeliverable{err}
-		} else if err != nil {
-			return err
+		if err := withoutText("RCPT", s.client.Rcpt(e.to)); err != nil {
+			return final(err)
 		}
 		w, err := s.client.Data()
 		if err == nil {
@@ -69,7 +67,7 @@ func (s *session) transfer(ctx context.Context, e envelope, message []byte) erro
 		if err == nil {
 			err = w.Close()
 		}
-		return withoutText("DATA", err)
+		return final(withoutText("DATA", err))
 	})
 }
 
