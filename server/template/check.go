@@ -19,8 +19,8 @@ type tag struct {
 	// sigil is the first character, or 0 for a variable.
 	sigil byte
 	name  string
-	// offset is the position of the first brace in the template.
-	offset int
+	// offset is the position of the first brace in the template, and end the position after the last one.
+	offset, end int
 }
 
 // checker finds the constructs that the library would accept but must not run. The library reports no columns, and does
@@ -30,11 +30,13 @@ type checker struct {
 	// names is nil if all names are allowed.
 	names []string
 	open  []tag
+	// data contains the tags that name the data of the event.
+	data []tag
 }
 
-// check returns the first mistake in a template.
-func check(template string, names []string) error {
-	c := checker{template: template, names: names}
+// check returns the first mistake in the template.
+func (c *checker) check() error {
+	template := c.template
 	for at := 0; ; {
 		start := strings.Index(template[at:], "{{")
 		if start < 0 {
@@ -45,12 +47,16 @@ func check(template string, names []string) error {
 		if !closed {
 			return c.errorAt(t, "the tag is not closed; add }}")
 		}
-		at = t.offset + len(text) + 4
+		t.end = t.offset + len(text) + 4
+		at = t.end
 		if t.name = strings.TrimSpace(text); t.name != "" && strings.ContainsRune("#^/!{&>=<$", rune(t.name[0])) {
 			t.sigil, t.name = t.name[0], strings.TrimSpace(t.name[1:])
 		}
 		if problem := c.add(t); problem != "" {
 			return c.errorAt(t, problem)
+		}
+		if t.isData() {
+			c.data = append(c.data, t)
 		}
 	}
 	if len(c.open) > 0 {
@@ -79,8 +85,12 @@ func (c *checker) add(t tag) string {
 		return "the tag has no name"
 	case t.sigil == 0 && t.name == "." && c.inValue():
 		return ""
-	case t.name == "." || c.names != nil && !slices.Contains(c.names, t.name):
+	case t.name == "." || c.names != nil && !slices.Contains(c.names, t.root()):
 		return fmt.Sprintf("unknown name %.64q; use %s", t.name, strings.Join(c.names, ", "))
+	case t.isData() && !dataPath.MatchString(t.name):
+		return "write data and up to 8 names or indexes, separated by dots, as in {{data.items.0.name}}"
+	case t.isData() && c.countDataTags() == maxDataTags:
+		return fmt.Sprintf("a template can use the data at most %d times", maxDataTags)
 	case t.sigil != 0:
 		return c.openSection(t)
 	case t.name == listName:
@@ -117,6 +127,25 @@ func (c *checker) inValue() bool {
 	last := len(c.open) - 1
 	return last >= 0 && c.open[last].sigil == '#' && !c.open[last].isList()
 }
+
+func (c *checker) countDataTags() (n int) {
+	for _, t := range c.data {
+		if t.sigil != '/' {
+			n++
+		}
+	}
+	return n
+}
+
+// root returns the name without the path into the data.
+func (t tag) root() string {
+	if t.isData() {
+		return mail.DataName
+	}
+	return t.name
+}
+
+func (t tag) isData() bool { return t.sigil != '!' && strings.HasPrefix(t.name+".", mail.DataName+".") }
 
 func (t tag) isList() bool { return t.sigil == '#' && t.name == listName }
 

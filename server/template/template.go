@@ -21,7 +21,7 @@ type Renderer struct{}
 
 // Check implements mail.Renderer.
 func (Renderer) Check(field, template string, names []string) *fault.Fault {
-	err := check(template, names)
+	err := (&checker{template: template, names: names}).check()
 	if err == nil {
 		return nil
 	}
@@ -54,15 +54,17 @@ func (Renderer) Part(template string, values *mail.Values, html bool, limit int)
 // render stops as soon as the result is longer than limit bytes.
 func render(template string, values *mail.Values, html bool, limit int) (string, error) {
 	template = strings.TrimPrefix(template, "\uFEFF") // the byte-order mark of the file that it was read from
-	if err := check(template, nil); err != nil {
+	c := checker{template: template}
+	if err := c.check(); err != nil {
 		return "", fmt.Errorf("template: %w", err)
 	}
-	parsed, err := mustache.ParseStringPartialsRaw(template, &mustache.StaticProvider{}, !html)
+	context := contextOf(values)
+	parsed, err := mustache.ParseStringPartialsRaw(bindData(template, c.data, values.Data, context), &mustache.StaticProvider{}, !html)
 	if err != nil {
 		return "", fmt.Errorf("template: %w", err)
 	}
 	out := &limitedBuffer{limit: limit}
-	if err := parsed.FRender(out, contextOf(values)); err != nil && !errors.Is(err, errFull) {
+	if err := parsed.FRender(out, context); err != nil && !errors.Is(err, errFull) {
 		return "", fmt.Errorf("template: %w", err)
 	}
 	return out.text.String(), nil

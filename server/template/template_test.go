@@ -13,27 +13,31 @@ import (
 
 var (
 	renderer mail.Renderer = template.Renderer{}
-	names                  = append(mail.EventNames(), "title", "body", "items")
+	names                  = append(mail.EventNames(), "title", "body", "items", mail.DataName)
 )
 
 var mistakes = map[string]string{
-	"{{nope}}":                    `line 1, column 1: unknown name "nope"; use event_type`,
-	"ä\r\nöü {{ Title }}":         `line 2, column 4: unknown name "Title"`,
-	"{{title.length}}":            "unknown name",
-	"{{#nope}}{{/nope}}":          "unknown name",
-	"{{.}}":                       "unknown name",
-	"{{#items}}{{.}}{{/items}}":   "column 11: unknown name",
-	"a {{{title}}}":               "column 3: unescaped",
-	"{{ {title} }}":               "unescaped",
-	"{{& title}}":                 "unescaped",
-	"{{> footer}}":                "partials",
-	"{{=<% %>=}}<%& title%>":      "delimiters",
-	"{{}}":                        "no name",
-	"{{title":                     "the tag is not closed",
-	"\n {{#more}}x":               `line 2, column 2: the section "more" is not closed`,
-	"{{/more}}":                   "is not open",
-	"{{#more}}{{#link}}{{/more}}": `column 19: the section "link" must be closed first`,
-	"{{items}}":                   "is a list",
+	"{{nope}}":                       `line 1, column 1: unknown name "nope"; use event_type`,
+	"ä\r\nöü {{ Title }}":            `line 2, column 4: unknown name "Title"`,
+	"{{title.length}}":               "unknown name",
+	"{{#nope}}{{/nope}}":             "unknown name",
+	"{{.}}":                          "unknown name",
+	"{{#items}}{{.}}{{/items}}":      "column 11: unknown name",
+	"a {{{title}}}":                  "column 3: unescaped",
+	"{{ {title} }}":                  "unescaped",
+	"{{& title}}":                    "unescaped",
+	"{{> footer}}":                   "partials",
+	"{{=<% %>=}}<%& title%>":         "delimiters",
+	"{{}}":                           "no name",
+	"{{title":                        "the tag is not closed",
+	"\n {{#more}}x":                  `line 2, column 2: the section "more" is not closed`,
+	"{{/more}}":                      "is not open",
+	"{{#more}}{{#link}}{{/more}}":    `column 19: the section "link" must be closed first`,
+	"{{data.}}":                      "separated by dots",
+	"{{data..a}}":                    "separated by dots",
+	"{{database}}":                   "unknown name",
+	strings.Repeat("{{data.a}}", 33): "at most 32 times",
+	"{{items}}":                      "is a list",
 
 	"{{#items}}{{#more}}{{#items}}{{/items}}{{/more}}{{/items}}": "column 20: a section of items",
 	strings.Repeat("{{#more}}", 17):                              "more than 16 levels",
@@ -75,6 +79,31 @@ func TestRender(t *testing.T) {
 	}
 }
 
+const data = `{"0":"zero","String":"s","a b":1,"big":12345678901234567890,"customer":{"name":"<Zoë>\n{{time}}"},"items":[{"sku":"x"},{"sku":"y"}],` +
+	`"none":null,"off":false,"price":1.10,"tags":[],"zero":0}`
+
+func TestRenderData(t *testing.T) {
+	t.Parallel()
+	for text, want := range map[string]string{
+		"{{data.big}} {{ data.price }} {{data.zero}} {{data.off}}":                                           "12345678901234567890 1.10 0 false",
+		"{{data.customer.name}}":                                                                             "<Zoë>\n{{time}}",
+		"{{data.items.1.sku}} {{data.0}} {{data.a b}} {{data.String}}":                                       "y zero 1 s",
+		"{{data.none}}{{data.x.y}}{{data.items.2}}{{data.items.-1}}{{data.big.Int64}}":                       "",
+		"{{#data.items}}{{.}}{{/data.items}}":                                                                `[{"sku":"x"},{"sku":"y"}]`,
+		"{{#data.off}}a{{/data.off}}{{#data.zero}}b{{/data.zero}}{{^data.tags}}c{{/data.tags}}{{! data.x }}": "c",
+	} {
+		if f := renderer.Check("body", text, names); f != nil {
+			t.Errorf("%q: %v", text, f)
+		}
+		if got, err := renderer.Text(text, &mail.Values{Data: []byte(data)}, 100); got != want || err != nil {
+			t.Errorf("%q: got %q, %v; want %q", text, got, err, want)
+		}
+	}
+	if f := renderer.Check("text", "{{data.price}}", mail.EventNames()); f == nil {
+		t.Error("a template without the name data can use it")
+	}
+}
+
 // The complete result would have 1.6 GB.
 func TestRenderingStopsAtTheLimit(t *testing.T) {
 	values := &mail.Values{Items: slices.Repeat([]mail.Values{{Body: strings.Repeat("x", mail.MaxBody)}}, mail.MaxItems)}
@@ -95,8 +124,9 @@ func FuzzRender(f *testing.F) {
 		f.Add(text)
 	}
 	f.Add("{{#items}}\n {{title}}{{^more}}{{body}}{{/more}}\n{{/items}}{{! x }}{{#title}}{{.}}{{/title}}")
+	f.Add("{{#data.items}}{{data.items.0.sku}}{{.}}{{/data.items}}{{data}}")
 	const markup = "<\x00>"
-	values := &mail.Values{Title: markup, Link: markup, Items: []mail.Values{{Title: markup, Body: markup}, {More: 1}}}
+	values := &mail.Values{Data: []byte(data), Title: markup, Link: markup, Items: []mail.Values{{Title: markup, Body: markup}, {More: 1}}}
 	f.Fuzz(func(t *testing.T, text string) {
 		if !utf8.ValidString(text) || strings.Contains(text, "\x00") || renderer.Check("body", text, names) != nil {
 			return

@@ -35,12 +35,17 @@ type Values struct {
 	ActorName, ScopeName            string
 	Time, Link                      string
 	More                            int
+	// Data is the data of the event as canonical JSON; nil if the reader may not see it. Only titles and bodies use it.
+	Data []byte
 
 	// Only templates of messages use the following values.
 	Title, Body            string
 	Items                  []Values
 	Token, UnsubscribeLink string
 }
+
+// DataName is the name of Values.Data. A template continues it with the path of a member, as in data.customer.name.
+const DataName = "data"
 
 var eventNames = []string{"event_type", "target_type", "target_id", "actor_name", "scope_name", "time", "link", "more"}
 
