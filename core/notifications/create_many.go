@@ -7,10 +7,12 @@ import (
 	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/events/webhook"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/notifications/backlog"
 	"github.com/weir-store/weir/core/notifications/rule"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/outbox"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/tenancy/growth"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -38,16 +40,26 @@ type Match struct {
 	Recipients []Recipient `json:"recipients" op:"required,max=500" doc:"the principals to notify"`
 }
 
+// Deferred is an event that waits for the rules of one account.
+type Deferred struct {
+	Queue    backlog.QueueID  `json:"queue" doc:"its queue"`
+	EventID  urn.ID           `json:"event_id" op:"required,id=evt" doc:"the event"`
+	Sequence uint64           `json:"sequence" op:"required" doc:"its audit entry"`
+	Done     backlog.Progress `json:"done,omitzero" doc:"the part that is among the matches"`
+}
+
 // CreateManyInput is the input of CreateMany.
 type CreateManyInput struct {
 	From    Position `json:"from" doc:"the stored position; the command has no effect if it differs"`
 	To      Position `json:"to" doc:"the new position"`
 	Matches []Match  `json:"matches,omitempty" op:"max=500" doc:"the events between both, with at most 500 recipients in total"`
+
+	Deferred []Deferred `json:"deferred,omitempty" op:"max=500,schema=2,since=11" doc:"the events between both that go into a backlog"`
 }
 
-func (in *CreateManyInput) validate() *fault.Fault {
+func checkMatches(matches []Match) *fault.Fault {
 	n := 0
-	for _, m := range in.Matches {
+	for _, m := range matches {
 		n += len(m.Recipients)
 	}
 	if n > MaxCreate {
@@ -60,35 +72,33 @@ func (in *CreateManyInput) validate() *fault.Fault {
 type CreateManyOutput struct {
 	Created int `json:"created" doc:"the number of new notifications"`
 	Folded  int `json:"folded" doc:"the number of events that were folded into existing ones"`
+	Dropped int `json:"dropped,omitempty" doc:"the number of events that did not fit into their backlog"`
 }
 
 // CreateMany creates notifications with their outbox rows, and moves the position.
 var CreateMany = op.NewCommand(Ops, op.Spec[CreateManyInput, CreateManyOutput]{
 	Name:     "create_many",
 	Since:    Since,
+	Schema:   2,
 	Summary:  "Create the notifications for a part of the audit trail.",
 	Access:   op.Internal("notify"),
 	Undo:     noHistory,
-	Validate: (*CreateManyInput).validate,
+	Validate: func(in *CreateManyInput) *fault.Fault { return checkMatches(in.Matches) },
 }, func(tx *op.Tx, in CreateManyInput) (CreateManyOutput, error) {
 	c := creator{tx: tx}
 	if stored, reading := PositionOf(tx); !reading || stored != in.From {
 		return c.out, nil
 	}
-	var known map[urn.ID]*events.Event
-	for _, m := range in.Matches {
-		if known[m.EventID] == nil {
-			known = events.Untyped(tx, m.Sequence)
-		}
-		if e := known[m.EventID]; e != nil {
-			c.match(m, e)
+	c.matchAll(in.Matches)
+	c.spend()
+	for _, d := range in.Deferred {
+		if !backlog.Add(tx, d.Queue, d.EventID, d.Sequence, d.Done) {
+			c.out.Dropped++
 		}
 	}
 	position.Put(tx.Tx, &in.To)
-	if len(in.Matches) > 0 {
-		tx.Record(op.Record{Action: "notify", Entity: Entity, TargetID: Entity, Metadata: []fault.Member{
-			{Name: "created", Value: int64(c.out.Created)}, {Name: "folded", Value: int64(c.out.Folded)},
-		}})
+	if len(in.Matches) > 0 || c.out.Dropped > 0 {
+		c.record()
 	}
 	return c.out, nil
 })
@@ -100,6 +110,48 @@ func BuiltInChannels() []string { return []string{rule.Email, rule.InApp} }
 type creator struct {
 	tx  *op.Tx
 	out CreateManyOutput
+	// charges are the recipients of each account.
+	charges []charge
+}
+
+type charge struct {
+	account    growth.Account
+	recipients int
+}
+
+func (c *creator) charge(a growth.Account, recipients int) {
+	if i := slices.IndexFunc(c.charges, func(x charge) bool { return x.account == a }); i >= 0 {
+		c.charges[i].recipients += recipients
+	} else {
+		c.charges = append(c.charges, charge{a, recipients})
+	}
+}
+
+// spend counts the charges towards the limits. Built-in notifications have the empty account, which has none.
+func (c *creator) spend() {
+	for _, x := range c.charges {
+		growth.Recipients.Spend(c.tx, x.account, int64(x.recipients))
+	}
+}
+
+func (c *creator) record() {
+	facts := []fault.Member{{Name: "created", Value: int64(c.out.Created)}, {Name: "folded", Value: int64(c.out.Folded)}}
+	if c.out.Dropped > 0 {
+		facts = append(facts, fault.Member{Name: "dropped", Value: int64(c.out.Dropped)})
+	}
+	c.tx.Record(op.Record{Action: "notify", Entity: Entity, TargetID: Entity, Metadata: facts})
+}
+
+func (c *creator) matchAll(matches []Match) {
+	var known map[urn.ID]*events.Event
+	for _, m := range matches {
+		if known[m.EventID] == nil {
+			known = events.Untyped(c.tx, m.Sequence)
+		}
+		if e := known[m.EventID]; e != nil {
+			c.match(m, e)
+		}
+	}
 }
 
 func (c *creator) match(m Match, e *events.Event) {
@@ -107,6 +159,7 @@ func (c *creator) match(m Match, e *events.Event) {
 	row := Row{Header: Header{EventID: e.ID, OrgID: events.OrgOf(v, e), CreatedAt: v.Time, Status: StatusUnread}, Sequence: e.Sequence, BuiltIn: m.BuiltIn}
 	s := rule.Settings{Topic: m.Topic, Channels: BuiltInChannels()}
 	var r *rule.Rule
+	var account growth.Account
 	if m.RuleID != "" {
 		var ok bool
 		if r, ok = rule.Find(v, m.RuleID); ok {
@@ -115,20 +168,22 @@ func (c *creator) match(m Match, e *events.Event) {
 		if !ok {
 			return
 		}
-		row.RuleID, s = &r.ID, r.Settings
+		row.RuleID, s, account = &r.ID, r.Settings, r.Account()
 	}
 	row.Topic, row.ScopeID = s.Topic, cmp.Or(s.ScopeID, e.ScopeID)
 	endpoint := endpointFor(v, r, e)
 	onlyOwner := endpoint != nil && !knowsRecipients(v, endpoint.OwnerID, row.ScopeID, e)
+	before, tenant := c.out.Created, outbox.TenantOf(v, cmp.Or(account.Org, account.Owner))
 	for _, to := range m.Recipients {
 		switch recipient, active := rule.ViewOf(v, to.ID); {
 		case !active || !Reaches(recipient, r, e):
 		case onlyOwner && to.ID != endpoint.OwnerID:
-			c.create(row, to, s.Channels, nil)
+			c.create(row, to, s.Channels, nil, tenant)
 		default:
-			c.create(row, to, s.Channels, endpoint)
+			c.create(row, to, s.Channels, endpoint, tenant)
 		}
 	}
+	c.charge(account, c.out.Created-before)
 }
 
 // endpointFor returns the endpoint of a rule, if they have the same owner and it can see an event; otherwise nil.
@@ -147,7 +202,7 @@ func endpointFor(v *op.View, r *rule.Rule, e *events.Event) *webhook.Endpoint {
 }
 
 // create stores a row for a recipient, if one of the channels needs it.
-func (c *creator) create(r Row, to Recipient, channels []string, endpoint *webhook.Endpoint) {
+func (c *creator) create(r Row, to Recipient, channels []string, endpoint *webhook.Endpoint, tenant urn.ID) {
 	tx, p := c.tx, PreferencesOf(c.tx, to.ID)
 	wants := func(channel, setting string) bool {
 		return slices.Contains(channels, channel) && p.Setting(r.Topic, channel) == setting
@@ -173,7 +228,7 @@ func (c *creator) create(r Row, to Recipient, channels []string, endpoint *webho
 		endpoint.Enqueue(tx, message)
 	}
 	if email {
-		message.Kind, message.Destination, message.OwnerID, message.Bulk = outbox.Mail, outbox.Mail, to.ID, true
+		message.Kind, message.Destination, message.OwnerID, message.Bulk, message.Tenant = outbox.Mail, outbox.Mail, to.ID, true, tenant
 		outbox.Add(tx, message)
 	}
 	if r.Daily {

@@ -124,10 +124,12 @@ type reader struct {
 	*inbox
 	view        *op.View
 	preferences *Preferences
+	// dataRead counts the bytes of event data that its texts have needed.
+	dataRead int
 }
 
 func newReader(v *op.View) *reader {
-	return &reader{inboxOf(v.Now, v.Caller.ID), v, PreferencesOf(v.Now, v.Caller.ID)}
+	return &reader{inbox: inboxOf(v.Now, v.Caller.ID), view: v, preferences: PreferencesOf(v.Now, v.Caller.ID)}
 }
 
 // shows reports whether the caller sees a group.

@@ -8,7 +8,6 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/notifications/rule"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
@@ -105,6 +104,9 @@ func (p InboxPage) Signed(sign func(op.Cursor) op.Cursor) any {
 	return p
 }
 
+// maxPageData is the number of bytes of event data after which a page ends.
+const maxPageData = 16 << 20
+
 // List returns the inbox of the caller.
 var List = op.NewQuery(Ops, op.Spec[ListInput, InboxPage]{
 	Name:     "list",
@@ -119,10 +121,17 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, InboxPage]{
 	Needs:    renderNeeds,
 }, func(v *op.View, in ListInput) (InboxPage, error) {
 	r := newReader(v)
-	found := op.PageBy(in.scan(v), in.Paging,
-		func(row *Row) (*Row, bool) { return row, r.lists(row) && in.matches(r.current(row)) },
-		func(row *Row) op.Cursor { return op.Cursor(strconv.FormatUint(row.Number, 10)) })
-	return InboxPage{r.unread(""), op.NewPage(slicesx.Map(found.Items, r.show), found.NextCursor)}, nil
+	cursor := func(row *Row) op.Cursor { return op.Cursor(strconv.FormatUint(row.Number, 10)) }
+	found := op.PageBy(in.scan(v), in.Paging, func(row *Row) (*Row, bool) { return row, r.lists(row) && in.matches(r.current(row)) }, cursor)
+	items := make([]Notification, 0, len(found.Items))
+	for i, row := range found.Items {
+		if r.dataRead > maxPageData {
+			found.NextCursor = cursor(found.Items[i-1])
+			break
+		}
+		items = append(items, r.show(row))
+	}
+	return InboxPage{r.unread(""), op.NewPage(items, found.NextCursor)}, nil
 })
 
 var (

@@ -26,6 +26,7 @@ func (r *Row) message(v *op.View, channel string, others ...*op.View) (*Message,
 		return nil, false
 	}
 	values, visible := r.render(append([]*op.View{recipient}, others...)...)
+	values.Data = nil // a digest would keep the data of all its events
 	return &Message{r.Header, values}, visible
 }
 

@@ -15,7 +15,7 @@ import (
 type Position struct {
 	audit.Position
 	Event     uint64 `cbor:"3,keyasint,omitempty" json:"event,omitempty" doc:"the number of the event in the next entry"`
-	Source    string `cbor:"4,keyasint,omitempty" json:"source,omitempty" doc:"the rule or the built-in notification; absent if the next entry is not begun"`
+	Source    string `cbor:"4,keyasint,omitempty" json:"source,omitempty" doc:"the rule or the built-in notification, or from feature level 11 the next owner and organization; absent if the next entry is not begun"`
 	Recipient string `cbor:"5,keyasint,omitempty" json:"recipient,omitempty" doc:"its last recipient, with the membership and the groups that lead to it"`
 }
 

@@ -18,7 +18,7 @@ func Reaches(v *op.View, r *rule.Rule, e *events.Event) bool {
 		member := *v
 		member.Caller.Permissions = nil // otherwise any principal could notify an auditor by offering it a role
 		return events.Accepted(&member, e)
-	case !owned.Counts(v, r.OwnerID, r.OrgID):
+	case r.ExcludeActor && e.ActorID == v.Caller.ID, !owned.Counts(v, r.OwnerID, r.OrgID):
 		return false
 	case r.OwnerID != v.Caller.ID:
 		return rule.AcceptsTexts(v, r.ScopeID) && events.Visible(v, e)

@@ -53,6 +53,7 @@ func (Notification) Columns() []string {
 
 func (r *reader) show(row *Row) Notification {
 	values, visible := row.render(r.view)
+	r.dataRead += len(values.Data)
 	return Notification{Header: r.current(row), Hidden: !visible, Texts: textsOf(values)}
 }
 
@@ -102,8 +103,23 @@ func (r *Row) render(views ...*op.View) (mail.Values, bool) {
 		return text
 	}
 	title, body := r.templates(v)
+	if strings.Contains(title, mail.DataName) || strings.Contains(body, mail.DataName) {
+		values.Data = dataOf(e, views)
+	}
 	values.Title, values.Body = text(strings.TrimSpace(title), rule.DefaultTitle, mail.MaxTitle), text(body, rule.DefaultBody, mail.MaxBody)
 	return values, true
+}
+
+// dataOf returns the data of an event, if the callers of all views may read it.
+func dataOf(e *events.Event, views []*op.View) (data []byte) {
+	for _, v := range views {
+		shown := events.Show(v, e)
+		if shown.Data == nil {
+			return nil
+		}
+		data = *shown.Data
+	}
+	return data
 }
 
 // templates returns the current templates; empty ones stand for the defaults.

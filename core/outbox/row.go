@@ -58,12 +58,25 @@ type Row struct {
 	RecipientID urn.ID `cbor:"17,keyasint,omitempty" json:"-"`
 	// Bulk is set for notifications, digests and invitations. They have a queue of their own, so that they never delay security mail.
 	Bulk bool `cbor:"18,keyasint,omitempty" json:"-"`
+	// Tenant divides the bulk queue, so that the tenants take turns. It is the result of TenantOf.
+	Tenant urn.ID `cbor:"19,keyasint,omitempty" json:"-"`
 }
 
 const bulkSuffix = " bulk"
 
+// TenantOf returns the Tenant for the rows that an organization or a principal causes; empty below the feature level of tenants.
+func TenantOf(v state.View, id urn.ID) urn.ID {
+	if system.LevelOf(v) < system.SinceTenantLimits {
+		return ""
+	}
+	return id
+}
+
 // queue returns the Destination of the row's Queue.
 func (r Row) queue() string {
+	if r.Tenant != "" {
+		return r.Destination + " " + string(r.Tenant) + bulkSuffix
+	}
 	if r.Bulk {
 		return r.Destination + bulkSuffix
 	}
@@ -128,7 +141,7 @@ func update(tx *op.Tx, r *Row, change func()) {
 // Each calls fn with the rows of a destination that have a status, oldest first, until it returns false. It omits
 // waiting rows that cluster.resume skipped.
 func Each(v state.View, kind, destination, status string, fn func(r *Row) bool) {
-	if status == Waiting && QueueOf(v, kind, destination).Waiting == 0 && kind != Mail { // e-mails have two queues
+	if status == Waiting && QueueOf(v, kind, destination).Waiting == 0 && kind != Mail { // e-mails have several queues
 		return
 	}
 	for r := range byDestination.Under(v, kind, destination, status) {

@@ -12,6 +12,7 @@ import (
 	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/notifications"
+	"github.com/weir-store/weir/core/notifications/backlog"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit"
@@ -20,17 +21,28 @@ import (
 )
 
 // prepareNotification sets the request to the input with which the leader notifies a caller of the event $evt, by the rule $nrl.
-func (p *scenarioStore) prepareNotification(recipient string) error {
+// If waiting is set, it defers the event, and the request is the input for its turn.
+func (p *scenarioStore) prepareNotification(recipient string, waiting bool) error {
 	to := []notifications.Recipient{{ID: urn.ID(p.principal(recipient)), HasAddress: true}}
-	return p.Confirmed(p.t.Context(), func(v *op.View) (err error) {
+	var in notifications.CreateManyInput
+	err := p.Confirmed(p.t.Context(), func(v *op.View) (err error) {
 		e, _ := events.Find(v, urn.ID(p.names["evt"]))
-		from, _ := notifications.PositionOf(v)
-		p.request, err = op.Marshal(notifications.CreateManyInput{
-			From: from, To: notifications.Position{Position: audit.End(v)},
-			Matches: []notifications.Match{{EventID: e.ID, Sequence: e.Sequence, RuleID: urn.ID(p.names["nrl"]), Recipients: to}},
-		})
+		in.From, _ = notifications.PositionOf(v)
+		in.To.Position = audit.End(v)
+		in.Matches = []notifications.Match{{EventID: e.ID, Sequence: e.Sequence, RuleID: urn.ID(p.names["nrl"]), Recipients: to}}
+		p.request, err = op.Marshal(in)
 		return err
 	})
+	if err != nil || !waiting {
+		return err
+	}
+	m, queue := in.Matches[0], backlog.QueueID{Owner: to[0].ID, Actor: to[0].ID}
+	if p.request, err = op.Marshal(notifications.CreateWaitingInput{Queue: queue, EventID: m.EventID, Done: 1, Matches: in.Matches}); err != nil {
+		return err
+	}
+	in.Matches, in.Deferred = nil, []notifications.Deferred{{Queue: queue, EventID: m.EventID, Sequence: m.Sequence}}
+	_, err = notifications.CreateMany.Call(p.t.Context(), p.Gateway.System(), in)
+	return err
 }
 
 // trustAll is the step after which new grants are accepted.

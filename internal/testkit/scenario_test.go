@@ -161,7 +161,7 @@ func (p *scenarioStore) must(x step) op.JSON {
 func (p *scenarioStore) run(x step, key string) (*op.Reply, error) {
 	p.t.Helper()
 	if x.as == "notify" {
-		return &op.Reply{}, p.prepareNotification(x.op)
+		return &op.Reply{}, p.prepareNotification(x.op, strings.Contains(x.input, "waiting"))
 	}
 	if x.as == "smtp" {
 		return &op.Reply{}, p.deliver(x.op)

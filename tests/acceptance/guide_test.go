@@ -3,13 +3,16 @@
 package acceptance_test
 
 import (
+	"context"
 	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
+	"syscall"
 	"testing"
+	"time"
 )
 
 var (
@@ -32,6 +35,13 @@ func guide(t *testing.T, page string) string {
 // runCommands runs the commands of a page in one shell, with free ports, and returns what they print.
 func runCommands(t *testing.T, page string, environment ...string) string {
 	t.Helper()
+	return runAndCheck(t, page, "", environment...)
+}
+
+// runAndCheck is runCommands with further commands that show the effects of the page, while its node still runs. They can call
+// "await TEXT COMMAND...", which repeats a command until its output contains the text.
+func runAndCheck(t *testing.T, page, checks string, environment ...string) string {
+	t.Helper()
 	used := map[string]bool{}
 	script := "set -eo pipefail -m\n"
 	for _, block := range commands.FindAllStringSubmatch(guide(t, page), -1) {
@@ -40,6 +50,7 @@ func runCommands(t *testing.T, page string, environment ...string) string {
 			used[port] = true
 		}
 	}
+	script += `await() { until "${@:2}" | grep -F -- "$1"; do sleep 0.2; done; }` + "\n" + checks
 	addresses := free(t, len(used))
 	replaced := map[string]string{}
 	script = ports.ReplaceAllStringFunc(script, func(port string) string {
@@ -49,8 +60,10 @@ func runCommands(t *testing.T, page string, environment ...string) string {
 		return replaced[port]
 	})
 	home := t.TempDir()
-	c := exec.CommandContext(t.Context(), "bash", "-c", "trap 'kill -9 $(jobs -p) 2> /dev/null || true' EXIT\n"+script)
-	c.Dir = home
+	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute) // a loop waits for an effect that never comes
+	defer cancel()
+	c := exec.CommandContext(ctx, "bash", "-c", "trap 'kill -9 $(jobs -p) 2> /dev/null || true' EXIT\n"+script)
+	c.Dir, c.Cancel = home, func() error { return c.Process.Signal(syscall.SIGTERM) } // the trap must run
 	c.Env = append([]string{"HOME=" + home, "XDG_CONFIG_HOME=" + home, "TMPDIR=" + home, "PATH=" + dir + string(filepath.ListSeparator) + os.Getenv("PATH")}, environment...)
 	out, err := c.CombinedOutput()
 	if err != nil {

@@ -192,6 +192,7 @@ func TestNotificationFigures(t *testing.T) {
 		until(t, "the creates", func(context.Context) bool { return count.Load() >= 8000 })
 	}
 	without, _ := (&audience{writer: patientClient(t, newcomer(t, "alice").token)}).createRate(t, idle)
+	root().must(t, "PATCH", "/v1/cluster/limits", object{"max_recipients_per_hour": 100 * *recipients})
 	a := newAudience(t, *recipients)
 	start := time.Now()
 	expectNotification(t, a.last, a.emit(t), 1)
@@ -205,5 +206,7 @@ func TestNotificationFigures(t *testing.T) {
 
 func TestNotificationsGuide(t *testing.T) {
 	shareCluster(t)
-	expect(t, runCommands(t, "notifications.md"), "Invoice paid in Shop", "Europe/Berlin")
+	out := runAndCheck(t, "notifications.md", `weir notification list --status read; grep -rh '^To: ' data/mail`)
+	expect(t, out, "Invoice 1041 paid in Shop", "Subject: Invoice 1042 paid in Shop", "Europe/Berlin", "notification.created", "Invoice 1043 paid in Shop",
+		"Invoice 1041 paid in Shop", "To: ann@example.com")
 }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
-	"sync/atomic"
 	"testing"
 
 	"github.com/weir-store/weir/core/auth"
@@ -85,7 +84,7 @@ func (w *world) view(fn func(v *op.View)) {
 
 // elect forgets the memory of the task, like a change of the leader.
 func (w *world) elect() {
-	w.reader = &reader{store: w.Gateway, totals: &Totals{}, log: slog.New(slog.DiscardHandler), shown: new(atomic.Uint64), rules: newRuleCache()}
+	w.reader = newReader(w.Gateway, &Totals{}, slog.New(slog.DiscardHandler))
 }
 
 // process reads the trail to its end.
@@ -93,6 +92,19 @@ func (w *world) process() {
 	w.t.Helper()
 	_, err := w.reader.step(w.t.Context())
 	w.equal(err, nil)
+}
+
+// command commits one batch of the trail, or one turn. It reports whether the task has more to do.
+func (w *world) command(fromTrail bool) (more bool) {
+	w.t.Helper()
+	var err error
+	if fromTrail {
+		more, err = w.reader.batch(w.t.Context())
+	} else {
+		_, err = w.reader.turn(w.t.Context())
+	}
+	w.equal(err, nil)
+	return more || w.reader.turnIsDue()
 }
 
 func (w *world) person(id urn.ID) person { return person{w.User(id), id} }

@@ -96,9 +96,7 @@ func TestLeadersContinueWithinAnEvent(t *testing.T) {
 	for more := true; more; leaders++ {
 		w.elect()
 		w.reader.store = interposed{w.Gateway, func() error { return nil }}
-		var err error
-		more, err = w.reader.batch(t.Context())
-		w.equal(err, nil)
+		more = w.command(leaders == 0)
 		created += w.reader.totals.Created.Load()
 	}
 	w.equal([]any{leaders > 3, created, len(w.inbox(w.bob)), len(w.mails())}, []any{true, 2 * len(all), 2, 1})

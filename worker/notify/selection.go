@@ -2,14 +2,18 @@ package notify
 
 import (
 	"log/slog"
+	"math"
 	"slices"
 
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/identity/mail"
 	"github.com/weir-store/weir/core/notifications"
+	"github.com/weir-store/weir/core/notifications/backlog"
 	"github.com/weir-store/weir/core/notifications/rule"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/core/tenancy/growth"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -22,6 +26,8 @@ const (
 	maxWrites     = 4900
 	rowWrites     = 7
 	channelWrites = 8
+	// accountWrites are the keys of an account's limits and of one event in its backlog.
+	accountWrites = 5
 )
 
 // selection finds the notifications of one command, on one confirmed state.
@@ -33,6 +39,12 @@ type selection struct {
 
 	position notifications.Position
 	matches  []notifications.Match
+	deferred []notifications.Deferred
+	// used counts the candidates of each owner since the reader last reached the end of the trail.
+	used map[urn.ID]int
+	// rooms and queued cache the limits and the queues, including the effects of this command.
+	rooms  map[growth.Account]int64
+	queued map[backlog.QueueID]bool
 	// matched reports whether an event passed the filters of a rule, with or without recipients.
 	matched                        bool
 	candidates, recipients, writes int
@@ -40,7 +52,10 @@ type selection struct {
 
 func newSelection(v *op.View, rules *ruleCache, from notifications.Position, log *slog.Logger) *selection {
 	rules.refresh(v)
-	return &selection{view: v, rules: rules, quiet: newQuietHours(v, log), log: log, position: from}
+	return &selection{
+		view: v, rules: rules, quiet: newQuietHours(v, log), log: log, position: from,
+		used: map[urn.ID]int{}, rooms: map[growth.Account]int64{}, queued: map[backlog.QueueID]bool{},
+	}
 }
 
 // fill moves the position until the command is full. It reports whether the trail has more.
@@ -69,23 +84,58 @@ func (s *selection) fill() (more bool) {
 
 // event selects the recipients of an event that follow the position. It returns false if the command is full.
 func (s *selection) event(e *events.Event) bool {
-	at := &s.position
-	for _, src := range s.rules.sources(s.view, e) {
-		switch {
-		case e.Number > at.Event || src.name > at.Source:
-			at.Event, at.Source, at.Recipient = e.Number, src.name, ""
-		case src.name < at.Source:
+	sources, at := s.rules.sources(s.view, e), &s.position
+	if len(sources) == 0 {
+		return true
+	}
+	if s.matched = true; e.Number > at.Event {
+		at.Event, at.Source, at.Recipient = e.Number, "", ""
+	}
+	if system.LevelOf(s.view) >= backlog.Since && (at.Source == "" || isAccountKey(at.Source)) {
+		return s.byAccount(sources, e)
+	}
+	// An event that was begun below that level is completed in the same order, and without limits.
+	for _, src := range sources {
+		s.rooms[src.account] = math.MaxInt64
+	}
+	done := backlog.Progress{Source: at.Source, Recipient: at.Recipient}
+	complete := s.continueAt(&done, sources, e, maxCandidates)
+	at.Source, at.Recipient = done.Source, done.Recipient
+	return complete
+}
+
+// continueAt selects the recipients that follow done, and moves it. It returns false if the command is full or has until candidates,
+// or if the account of a source has no room. A source that is begun needs no room, so an event of any size completes.
+func (s *selection) continueAt(done *backlog.Progress, sources []source, e *events.Event, until int) (complete bool) {
+	for _, src := range sources {
+		if src.name < done.Source {
 			continue
 		}
-		if s.matched = true; !s.source(src, e) {
+		if src.name > done.Source {
+			*done = backlog.Progress{Source: src.name}
+		}
+		room, before := s.room(src.account), s.recipients
+		if room <= 0 && done.Recipient == "" {
+			return false
+		}
+		complete = s.source(src, e, &done.Recipient, min(until, maxCandidates))
+		if s.rooms[src.account] = room - int64(s.recipients-before); !complete {
 			return false
 		}
 	}
 	return true
 }
 
-// source is event for one source.
-func (s *selection) source(src source, e *events.Event) (complete bool) {
+// room returns the number of recipients that are left for an account.
+func (s *selection) room(a growth.Account) int64 {
+	if _, known := s.rooms[a]; !known {
+		s.rooms[a] = growth.Recipients.Room(s.view, s.view.Time, a)
+	}
+	return s.rooms[a]
+}
+
+// source is continueAt for one source.
+func (s *selection) source(src source, e *events.Event, after *string, until int) (complete bool) {
 	m, writes := src.match, rowWrites
 	for _, channel := range src.channels {
 		if channel != rule.InApp {
@@ -93,12 +143,12 @@ func (s *selection) source(src source, e *events.Event) (complete bool) {
 		}
 	}
 	complete = true
-	for cursor, id := range src.candidates(s.position.Recipient) {
-		if s.candidates == maxCandidates || s.recipients == notifications.MaxCreate || s.writes+writes > maxWrites {
+	for cursor, id := range src.candidates(*after) {
+		if s.candidates >= until || s.recipients == notifications.MaxCreate || s.writes+writes > maxWrites {
 			complete = false
 			break
 		}
-		s.position.Recipient = cursor
+		*after = cursor
 		if s.candidates++; id == "" {
 			continue
 		}

@@ -12,12 +12,15 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/tenancy/growth"
 	"github.com/weir-store/weir/core/urn"
 )
 
 // source is a rule or a built-in notification that matches an event.
 type source struct {
 	name string
+	// account is empty for a built-in notification.
+	account growth.Account
 	// rule is nil for a built-in notification.
 	rule     *rule.Rule
 	match    notifications.Match
@@ -106,7 +109,7 @@ func scopesOf(v state.View, e *events.Event) []urn.ID {
 
 func ruleSource(v *op.View, r *rule.Rule, e *events.Event) source {
 	return source{
-		name: string(r.ID), rule: r, match: notifications.Match{RuleID: r.ID}, channels: r.Channels,
+		name: string(r.ID), account: r.Account(), rule: r, match: notifications.Match{RuleID: r.ID}, channels: r.Channels,
 		candidates: func(after string) iter.Seq2[string, urn.ID] { return candidates(v, r.ScopeID, r.Recipients, after) },
 		scope:      r.ScopeID, guests: slices.Contains(r.Recipients.Roles, tenancy.Guest),
 	}

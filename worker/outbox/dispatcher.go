@@ -55,8 +55,9 @@ func (d *dispatcher) run(ctx context.Context, changed <-chan struct{}) (err erro
 	sending, abort := WithGrace(ctx)
 	defer abort()
 	for err == nil && ctx.Err() == nil {
-		d.start(ctx, sending, false)
-		d.start(ctx, sending, true)
+		d.start(ctx, sending, false, d.policy.Concurrency)
+		d.start(ctx, sending, true, 1) // a tenant without a running attempt comes first
+		d.start(ctx, sending, true, d.policy.Concurrency)
 		select {
 		case <-ctx.Done():
 		case <-changed:
@@ -117,9 +118,9 @@ func (d *dispatcher) load() error {
 	return err
 }
 
-// start begins as many attempts as the policy allows, from the bulk queues or the others. The random order of the map gives
-// each destination its turn.
-func (d *dispatcher) start(ctx, sending context.Context, bulk bool) {
+// start begins as many attempts as the policy allows, from the bulk queues or the others, until a queue has limit
+// running ones. The random order of the map gives each queue its turn.
+func (d *dispatcher) start(ctx, sending context.Context, bulk bool, limit int) {
 	for destination, ids := range d.ready {
 		if d.total == d.policy.Concurrency {
 			return
@@ -127,7 +128,7 @@ func (d *dispatcher) start(ctx, sending context.Context, bulk bool) {
 		if outbox.IsBulk(destination) != bulk {
 			continue
 		}
-		for ; len(ids) > 0 && d.running[destination] < d.policy.Limit(destination) && d.total < d.policy.Concurrency; ids = ids[1:] {
+		for ; len(ids) > 0 && d.running[destination] < min(limit, d.policy.Limit(destination)) && d.total < d.policy.Concurrency; ids = ids[1:] {
 			r := result{id: ids[0], destination: destination}
 			d.taken[r.id] = true
 			d.running[destination]++

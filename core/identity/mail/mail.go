@@ -126,6 +126,6 @@ func Invite(tx *op.Tx, id, org urn.ID, to op.Identifier, token op.Sealed, until 
 	recipient, _ := identifier.Holder(tx, to)
 	outbox.Add(tx, outbox.Row{
 		Kind: outbox.Mail, Destination: outbox.Mail, OrgID: org, RecipientID: recipient, Reference: Invitation + " " + string(id),
-		ExpiresAt: min(until, tx.Time()+noticeLifetime), Body: []op.Sealed{token, to.Sealed}, Bulk: true,
+		ExpiresAt: min(until, tx.Time()+noticeLifetime), Body: []op.Sealed{token, to.Sealed}, Bulk: true, Tenant: outbox.TenantOf(tx, org),
 	})
 }

@@ -59,7 +59,7 @@ func checkWords(topic string, channels []string) *fault.Fault {
 var needs = []op.Service{op.ServiceOf[mail.Renderer]()}
 
 func checkTemplates(env op.Env, title, body string) error {
-	r, names := op.Use[mail.Renderer](env), mail.EventNames()
+	r, names := op.Use[mail.Renderer](env), append(mail.EventNames(), mail.DataName)
 	if f := cmp.Or(r.Check("title", title, names), r.Check("body", body, names)); f != nil {
 		return f
 	}
@@ -117,7 +117,7 @@ func (r *Rule) checkScope(tx *op.Tx, before *Rule) error {
 
 // checkAuthority returns an error if the rule notifies others than the caller, and the caller does not administer its scope.
 func (r *Rule) checkAuthority(tx *op.Tx, action string) error {
-	if r.OwnerID == tx.Caller.ID && r.onlyForOwner() || owned.Administers(tx.View(), r.ScopeID) {
+	if r.OwnerID == tx.Caller.ID && r.OnlyForOwner() || owned.Administers(tx.View(), r.ScopeID) {
 		return nil
 	}
 	target := op.Scope(r.ScopeID)
@@ -130,7 +130,8 @@ func (r *Rule) checkAuthority(tx *op.Tx, action string) error {
 	}
 }
 
-func (r *Rule) onlyForOwner() bool {
+// OnlyForOwner reports whether the owner is the only recipient.
+func (r *Rule) OnlyForOwner() bool {
 	return len(r.Recipients.Roles) == 0 && slices.Equal(r.Recipients.Principals, []urn.ID{r.OwnerID})
 }
 

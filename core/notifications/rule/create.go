@@ -22,6 +22,8 @@ type CreateInput struct {
 	Topic       string     `json:"topic,omitempty" op:"compared" doc:"a word that preferences refer to, such as billing; default general"`
 	Title       string     `json:"title,omitempty" op:"max=256" doc:"mustache template of the title; by default the event type"`
 	Body        string     `json:"body,omitempty" op:"max=4096" doc:"mustache template of the body; by default the type and the ID of the target"`
+
+	ExcludeActor bool `json:"exclude_actor,omitempty" op:"schema=2,since=11" doc:"do not notify the principal that caused the event"`
 }
 
 var changeFaults = []fault.Code{fault.NotFound, fault.PermissionDenied, fault.LimitExceeded, fault.PreconditionFailed, fault.OrgMismatch}
@@ -30,9 +32,10 @@ var changeFaults = []fault.Code{fault.NotFound, fault.PermissionDenied, fault.Li
 var Create = op.NewCommand(Ops, op.Spec[CreateInput, Rule]{
 	Name:    "create",
 	Since:   Since,
+	Schema:  2,
 	Summary: "Create a rule that notifies principals of later events.",
 	Doc: "A recipient is notified only of the events that it can see. Templates can use event_type, target_type, target_id, actor_name, " +
-		"scope_name, time, link and more. A principal and a scope can each have 100 rules.",
+		"scope_name, time, link, more, and the data of the event, such as data.number. A principal and a scope can each have 100 rules.",
 	Route:   "POST /v1/notification-rules",
 	Status:  201,
 	Access:  op.Anyone("create"),
@@ -49,6 +52,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Rule]{
 	r := &Rule{ID: tx.NewID(prefix), OwnerID: tx.Caller.ID, CreatedAt: tx.Time(), Indexed: consent.Enabled(tx), Settings: Settings{
 		Name: in.Name, EventTypes: in.EventTypes, TargetTypes: in.TargetTypes, ScopeID: in.ScopeID, Recipients: in.Recipients,
 		Channels: in.Channels, WebhookID: in.WebhookID, Topic: in.Topic, Title: in.Title, Body: in.Body, Status: Active,
+		ExcludeActor: in.ExcludeActor,
 	}}
 	if org := tx.View().OrgID(); org != op.Personal {
 		r.OrgID = org

@@ -21,13 +21,19 @@ var Get = op.NewQuery(Ops, op.Spec[GetInput, Rule]{
 	Access:  rules.Seen("read"),
 	Example: GetInput{ID: exampleID},
 	Result:  example,
-}, func(v *op.View, in GetInput) (Rule, error) { return rules.Get(v, in.ID) })
+}, func(v *op.View, in GetInput) (Rule, error) {
+	r, err := rules.Get(v, in.ID)
+	if err != nil || v.Revision() != v.Now.Revision() {
+		return r, err
+	}
+	return r.withBacklog(v), nil
+})
 
 // ListInput is the input of List.
 type ListInput struct {
 	ScopeID urn.ID `json:"scope_id,omitempty" op:"query,id=scp|org" doc:"only the rules of this scope; its administrators also see the rules of other principals"`
-	Status  string `json:"status,omitempty" op:"query,enum=active|archived" doc:"only those with this status; default active"`
-	All     bool   `json:"all,omitempty" op:"query,schema=2" doc:"also the rules of other principals in the organizations that you own"`
+	Status  string `json:"status,omitempty" op:"query,enum=active|paused|archived" doc:"only the rules with this status; default: all but archived"`
+	All     bool   `json:"all,omitempty" op:"query,schema=2" doc:"also the rules of other principals in the organizations that you own; for cluster administrators all rules, without their content"`
 	op.Paging
 }
 
@@ -42,7 +48,13 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Rule]]{
 	Cursor:  []string{prefix},
 }, func(v *op.View, in ListInput) (op.Page[Rule], error) {
 	from := record.Selection{All: in.All, ScopeID: in.ScopeID, Paging: in.Paging}
-	return record.PageOf(v, rules, from, func(r *Rule) (Rule, bool) { return *r, record.HasStatus(r.Status, in.Status) }), nil
+	return record.PageOf(v, rules, from, func(r *Rule) (Rule, bool) {
+		shown := r.withBacklog(v)
+		if in.All && !rules.Manages(v, r) {
+			shown = shown.withoutContent()
+		}
+		return shown, record.HasStatus(r.Status, in.Status)
+	}), nil
 })
 
 const exampleID = "nrl_01890a5d0c1e7000a000000000000090"

@@ -32,6 +32,7 @@ const (
 // The statuses of a rule.
 const (
 	Active   = record.Active
+	Paused   = "paused"
 	Archived = record.Archived
 )
 
@@ -67,7 +68,9 @@ type Settings struct {
 	Topic       string     `cbor:"18,keyasint" json:"topic" doc:"the topic that preferences refer to"`
 	Title       string     `cbor:"19,keyasint" json:"title" doc:"the template of the title"`
 	Body        string     `cbor:"20,keyasint" json:"body" doc:"the template of the body"`
-	Status      string     `cbor:"21,keyasint" json:"status" doc:"active or archived"`
+	Status      string     `cbor:"21,keyasint" json:"status" doc:"active, paused or archived"`
+
+	ExcludeActor bool `cbor:"22,keyasint,omitempty" json:"exclude_actor,omitempty" doc:"whether it leaves out the principal that caused the event"`
 }
 
 // Rule is a notification rule.
@@ -82,6 +85,8 @@ type Rule struct {
 	Revision uint64 `cbor:"6,keyasint" json:"-"`
 	// Indexed is record.Fields.Indexed.
 	Indexed bool `cbor:"7,keyasint,omitempty" json:"-"`
+	// Backlog is set only by Get and List.
+	Backlog *Backlog `cbor:"-" json:"backlog,omitempty" doc:"present while events wait for the rules of its owner in its organization"`
 }
 
 // Columns implements op.Tabular.
@@ -101,7 +106,7 @@ var rules = record.Declare(Ops, record.Kind[Rule]{
 	Content:  func(r *Rule) []any { return []any{&r.Settings} },
 	Manage:   owned.Managers,
 	PerOwner: maxActive, PerScope: maxActive, Limit: growth.Rules,
-	Events: "created updated transferred archived restored",
+	Events: "created updated paused resumed transferred archived restored", Stoppable: true,
 	Fields: func(r *Rule) record.Fields {
 		return record.Fields{
 			Record: owned.Record{ID: r.ID, OwnerID: r.OwnerID, ScopeID: r.ScopeID, OrgID: r.OrgID}, Indexed: r.Indexed,
@@ -119,7 +124,7 @@ var _ = rules.OnWrite(updateTotals).OnRollback(checkRollback)
 // Find returns a rule.
 func Find(v state.View, id urn.ID) (*Rule, bool) { return rules.Find(v, id) }
 
-// ActiveIn returns the active rules of a scope. For an empty ID, it returns the rules without a scope.
+// ActiveIn returns the active and paused rules of a scope. For an empty ID, it returns the rules without a scope.
 func ActiveIn(v state.View, scope urn.ID) []*Rule { return slices.Collect(rules.ActiveIn(v, scope)) }
 
 // Before returns the rule as it was before a revision, and whether it was active then and is now. A change therefore never

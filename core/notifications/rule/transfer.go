@@ -28,7 +28,7 @@ var Transfer = op.NewCommand(Ops, op.Spec[TransferInput, Rule]{
 	Undo:    owned.TransferUndo,
 }, func(tx *op.Tx, in TransferInput) (Rule, error) {
 	return rules.Transfer(tx, in.ID, in.TransferInput, func(r *Rule, owner urn.ID) error {
-		if r.onlyForOwner() {
+		if r.OnlyForOwner() {
 			r.Recipients.Principals = []urn.ID{owner}
 		}
 		r.OwnerID = owner

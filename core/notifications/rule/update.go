@@ -22,12 +22,15 @@ type UpdateInput struct {
 	Topic       op.Patch[string]   `json:"topic,omitzero" op:"compared" doc:"a word that preferences refer to; null for general"`
 	Title       op.Patch[string]   `json:"title,omitzero" op:"max=256" doc:"mustache template of the title; null for the default"`
 	Body        op.Patch[string]   `json:"body,omitzero" op:"max=4096" doc:"mustache template of the body; null for the default"`
+
+	ExcludeActor *bool `json:"exclude_actor,omitempty" op:"schema=2,since=11" doc:"do not notify the principal that caused the event"`
 }
 
 // Update changes the settings of a rule.
 var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Rule]{
 	Name:      "update",
 	Since:     Since,
+	Schema:    2,
 	Summary:   "Change a notification rule.",
 	Doc:       "New templates also apply to existing notifications; all else only to later events.",
 	Route:     "PATCH /v1/notification-rules/{id}",
@@ -61,21 +64,10 @@ func (in *UpdateInput) apply(s *Settings) {
 	if len(in.Channels) > 0 {
 		s.Channels = in.Channels
 	}
+	if in.ExcludeActor != nil {
+		s.ExcludeActor = *in.ExcludeActor
+	}
 	if in.Recipients != nil {
 		s.Recipients = *in.Recipients
 	}
 }
-
-// Archive ends a rule.
-var Archive = op.NewCommand(Ops, op.Spec[GetInput, Rule]{
-	Name:    "archive",
-	Since:   Since,
-	Summary: "Archive a notification rule; its notifications stay.",
-	Doc:     "After a rollback, it matches new events again.",
-	Route:   "DELETE /v1/notification-rules/{id}",
-	Access:  rules.Managed("archive"),
-	Example: GetInput{ID: exampleID},
-	Result:  example,
-	Undo:    op.Reversible("a rollback"),
-	Relief:  true,
-}, func(tx *op.Tx, in GetInput) (Rule, error) { return rules.Archive(tx, in.ID) })

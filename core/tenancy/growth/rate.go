@@ -1,6 +1,7 @@
 package growth
 
 import (
+	"math"
 	"math/bits"
 
 	"github.com/weir-store/weir/core/fault"
@@ -28,6 +29,22 @@ type Rate struct{ metric }
 func (r *Rate) Until(v state.View, now state.Time, a Account) state.Time {
 	until, _ := r.exhausted(v, now, a)
 	return until
+}
+
+// Room returns the number of units that an account can spend before it has to wait.
+func (r *Rate) Room(v state.View, now state.Time, a Account) int64 {
+	room := int64(math.MaxInt64)
+	if !r.applies(v, now, a.Owner) {
+		return room
+	}
+	for _, s := range r.subjects(v, Account{Payer(v, now, a.Owner), a.Org}) {
+		left := burst - r.usageOf(v, s.id).debt(now, s.limit)
+		if left <= 0 {
+			return 0
+		}
+		room = min(room, int64(scale(left-1, s.limit, int64(hour)))+1)
+	}
+	return room
 }
 
 // Check returns the fault rate-limited if an account cannot spend now.
