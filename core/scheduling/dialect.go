@@ -2,17 +2,12 @@ package scheduling
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 )
 
-var (
-	// everyDay matches a day field that does not restrict the days.
-	everyDay = regexp.MustCompile(`(^|,)[*?](/0*1)?(,|$)`)
-	weekdays = []string{"SUN", "MON", "TUE", "WED", "THU", "FRI", "SAT"}
-)
+var weekdays = []string{"SUN", "MON", "TUE", "WED", "THU", "FRI", "SAT"}
 
 // cronWarnings describes where other dialects of cron give a valid expression other days. The node that replies adds them, so they
 // are never stored.
@@ -22,7 +17,7 @@ func cronWarnings(expression string) (warnings []string) {
 		return nil
 	}
 	day, weekday := fields[2], fields[4]
-	switch both, bothInVixie := everyDay.MatchString(day) || everyDay.MatchString(weekday), day[0] == '*' || weekday[0] == '*'; {
+	switch both, bothInVixie := everyDay(day) || everyDay(weekday), day[0] == '*' || weekday[0] == '*'; {
 	case bothInVixie && !both:
 		warnings = append(warnings, fmt.Sprintf("cron runs on each day that matches the day of month %s or the weekday %s, whereas Vixie cron "+
 			"requires both if one begins with *; to require both, restrict one field and let the job check the other", day, weekday))
@@ -34,6 +29,14 @@ func cronWarnings(expression string) (warnings []string) {
 			"for a week of seven days, as in other dialects, write %s", eight, weekday, seven))
 	}
 	return warnings
+}
+
+// everyDay reports whether a day field does not restrict the days.
+func everyDay(field string) bool {
+	return slices.ContainsFunc(strings.Split(field, ","), func(element string) bool {
+		days, step, stepped := strings.Cut(element, "/")
+		return (days == "*" || days == "?") && (!stepped || strings.TrimLeft(step, "0") == "1")
+	})
 }
 
 // weekdaysOf lists the days of a weekday field, if the numbers of a week begin again at length.

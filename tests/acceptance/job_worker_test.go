@@ -89,6 +89,10 @@ func TestA10_02WorkerOnTheCommandLine(t *testing.T) {
 		failure := alice.must(t, "GET", "/v1/jobs/"+j["id"].(string), nil)["error"].(object)
 		expect(t, failure["text"].(string), "for "+j["scheduled_for"].(string)+"..", "no token was given")
 	})
+}
+
+func TestWorkerStopsItsCommands(t *testing.T) {
+	shareCluster(t)
 	t.Run("timeout", func(t *testing.T) {
 		t.Parallel()
 		alice, queue := newcomer(t, "alice"), "q"+random()
