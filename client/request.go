@@ -73,7 +73,7 @@ func (c *Client) request(call *op.Call) (*request, error) {
 func (c *Client) headers(q *request, call *op.Call) *fault.Fault {
 	set := func(name, value string) { q.header[name] = []string{value} }
 	set("Accept", "*/*")
-	if len(q.body) > 0 {
+	if len(q.body) > 0 && q.header["Content-Type"] == nil { // a signed request can have its own
 		set("Content-Type", wire.JSONType)
 	}
 	token, f := bearer(call.Token)

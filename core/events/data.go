@@ -1,6 +1,8 @@
 package events
 
 import (
+	"slices"
+
 	"github.com/weir-store/weir/core/deadline"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
@@ -25,11 +27,40 @@ const retention state.Time = 90 * 24 * 3600 * 1_000_000
 type dataRow struct {
 	ID   urn.ID  `cbor:"1,keyasint"`
 	Data op.JSON `cbor:"2,keyasint"`
+	// Parts is the number of partRows in which Data continues.
+	Parts uint64 `cbor:"3,keyasint,omitempty"`
+}
+
+// partSize is the most data in one row, whose size the engine limits. Only inbound events of feature level 11 have more.
+const partSize = 256 << 10
+
+type partRow struct {
+	ID     urn.ID `cbor:"1,keyasint"`
+	Number uint64 `cbor:"2,keyasint"`
+	Data   []byte `cbor:"3,keyasint"`
+}
+
+var parts = state.TableOn(key.EventDataPart, func(r *partRow) []any { return []any{r.ID, r.Number} })
+
+// whole returns the data with all its parts.
+func (r *dataRow) whole(v state.View) *op.JSON {
+	data := slices.Clip(r.Data)
+	for n := range r.Parts {
+		if part, ok := parts.Find(v, r.ID, n+1); ok {
+			data = append(data, part.Data...)
+		}
+	}
+	return &data
 }
 
 var stored = state.TableOn(key.EventData, func(r *dataRow) []any { return []any{r.ID} })
 
 var dataExpiry = op.NewDeadline(Ops, op.Deadline{Kind: "event_data", Handle: func(tx *op.Tx, id string) error {
+	if row, ok := stored.Find(tx, urn.ID(id)); ok {
+		for n := range row.Parts {
+			parts.Delete(tx.Tx, parts.Key(row.ID, n+1))
+		}
+	}
 	stored.Delete(tx.Tx, stored.Key(urn.ID(id)))
 	return nil
 }})
@@ -39,7 +70,12 @@ var dataExpiry = op.NewDeadline(Ops, op.Deadline{Kind: "event_data", Handle: fun
 func Add(tx *op.Tx, r op.Record, name string, data op.JSON) urn.ID {
 	r.Entity, r.Metadata = Entity, append(r.Metadata, fault.Member{Name: factName, Value: name})
 	id := IDOf(tx.RecordWithID(r))
-	stored.Insert(tx.Tx, &dataRow{ID: id, Data: data})
+	row := &dataRow{ID: id, Data: data[:min(len(data), partSize)]}
+	for part := range slices.Chunk(data[len(row.Data):], partSize) {
+		row.Parts++
+		parts.Insert(tx.Tx, &partRow{ID: id, Number: row.Parts, Data: part})
+	}
+	stored.Insert(tx.Tx, row)
 	deadline.Set(tx, dataExpiry.Kind, string(id), tx.Time()+retention)
 	return id
 }

@@ -41,6 +41,7 @@ type Event struct {
 	Version     uint64     `json:"version,omitempty" doc:"the version of an object after the change"`
 	Data        *op.JSON   `json:"data" doc:"IDs and details of the change, or the data of a custom or inbound event; null if that has expired or you may not read it"`
 	DataExpired bool       `json:"data_expired,omitempty" doc:"whether the data was deleted, which happens after 90 days"`
+	DataOmitted bool       `json:"data_omitted,omitempty" doc:"only in a stream: whether the data is null because the event has 1 MiB or more; event.get returns it"`
 	Hops        uint64     `json:"hops,omitempty" doc:"for an inbound event or a dead delivery, the number of webhooks of Weir that led to it; at 4, no webhook delivers it"`
 
 	// Entry is the audit entry of the event. It is not part of replies.

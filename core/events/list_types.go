@@ -46,7 +46,7 @@ var Types = op.NewQuery(Ops, op.Spec[op.Nothing, EventTypes]{
 }, func(*op.View, op.Nothing) (EventTypes, error) {
 	all := []EventType{
 		{custom + ".*", custom, "An application sent an event with event.emit."},
-		{inbound + ".*", inbound, "Another system sent a webhook to the source with this name."},
+		{inbound + ".*", inbound, "Another system sent a webhook to the source with this name. The type of the message can follow the name."},
 	}
 	entities := slices.Concat(sources, slicesx.Map(record.Kinds(), sourceOfKind))
 	slices.SortFunc(entities, func(a, b source) int { return cmp.Compare(a.entity, b.entity) })

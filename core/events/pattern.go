@@ -22,6 +22,19 @@ func IsName(text string) bool {
 	return text != "" && len(text) <= maxName && strings.Trim(text, "abcdefghijklmnopqrstuvwxyz0123456789_.") == ""
 }
 
+// InboundName returns the part after "inbound." in the type of a message. It converts the sender's type, which may be empty, to
+// a name that patterns can match: orders/create becomes orders.create.
+func InboundName(source, messageType string) string {
+	words := strings.FieldsFunc(strings.ToLower(messageType), func(r rune) bool { return r == '.' || r == '/' || r == ':' })
+	name := strings.Map(func(r rune) rune {
+		if IsName(string(r)) {
+			return r
+		}
+		return '_'
+	}, source+"."+strings.Join(words, "."))
+	return strings.TrimSuffix(name[:min(len(name), maxName)], ".")
+}
+
 // CheckType reports whether a pattern can match an event. A pattern is a type, or its first parts and a wildcard:
 // object.*, custom.order.* or *.
 func CheckType(pattern string) bool {

@@ -30,7 +30,7 @@ func Show(v *op.View, e *Event) Event {
 	case !ok || v.Time >= e.Time+retention:
 		shown.DataExpired = true
 	case hasAccess(v, e): // audit.read shows the event, but no content
-		shown.Data = &row.Data
+		shown.Data = row.whole(v.Now)
 	}
 	return shown
 }

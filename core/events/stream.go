@@ -17,6 +17,8 @@ const (
 	partEntries = 500
 	// commitTime is how long after its timestamp an entry is still expected, in microseconds.
 	commitTime = 10_000_000
+	// maxItem is the maximum size of an event in a stream. Released clients cannot read past a line of more than 1 MiB.
+	maxItem = 1<<20 - len("data: \r\n")
 )
 
 // StreamInput selects events, and the position at which their stream starts.
@@ -68,7 +70,7 @@ func (in *StreamInput) fill(v *op.View, part *op.Part, at streamPosition, entrie
 			if at.covers(e) || !in.Selects(v, e) {
 				continue
 			}
-			data, err := op.Marshal(Show(v, e))
+			data, err := encodeItem(Show(v, e))
 			if err != nil {
 				return at, err
 			}
@@ -84,6 +86,16 @@ func (in *StreamInput) fill(v *op.View, part *op.Part, at streamPosition, entrie
 		part.Scanned += max(len(all), 1)
 	}
 	return at, nil
+}
+
+// encodeItem returns an event as JSON, without its data if that is too large for a stream.
+func encodeItem(e Event) (op.JSON, error) {
+	item, err := op.Marshal(e)
+	if len(item) <= maxItem {
+		return item, err
+	}
+	e.Data, e.DataOmitted = nil, true
+	return op.Marshal(e)
 }
 
 // start returns the position after which the next part begins.

@@ -27,6 +27,7 @@ import (
 )
 
 const (
+	formType     = "application/x-www-form-urlencoded"
 	inboxSecret  = "a shared secret"
 	githubSource = `alice inbox.create {"name":"github","scope_id":"$team","scheme":"hmac_sha256_hex","secret":"` + inboxSecret +
 		`","signature_header":"X-Hub-Signature-256","id_header":"X-GitHub-Delivery"} source=id`
@@ -40,10 +41,12 @@ type sender struct {
 
 func newSender(t *testing.T, script string) sender {
 	t.Helper()
-	seed, _ := scenarios(t)
-	p := play(t, testkit.New(t), seed, scenario{})
-	p.script(script)
-	s, err := transport.NewServer(transport.Config{Sets: []*op.Set{inbox.Ops}, Runner: p.Gateway, Logger: slog.New(slog.DiscardHandler)})
+	return serve(t, seeded(t, script))
+}
+
+func serve(t *testing.T, p *scenarioStore) sender {
+	t.Helper()
+	s, err := transport.NewServer(transport.Config{Sets: []*op.Set{inbox.Ops, events.Ops}, Runner: p.Gateway, Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -53,7 +56,7 @@ func newSender(t *testing.T, script string) sender {
 }
 
 // post sends a body with a valid signature and further headers, and returns the response. A rejected request must not
-// enter the log.
+// enter the log, except as a failure of its source.
 func (s sender) post(want int, body string, headers ...string) op.JSON {
 	s.t.Helper()
 	r, err := http.NewRequestWithContext(s.t.Context(), http.MethodPost, s.server.URL+"/v1/inbox/"+s.names["source"]+"?from=github", strings.NewReader(body))
@@ -72,10 +75,20 @@ func (s sender) post(want int, body string, headers ...string) op.JSON {
 	}
 	defer func() { _ = answer.Body.Close() }() // it is only read
 	out, err := io.ReadAll(answer.Body)
-	if err != nil || answer.StatusCode != want || want >= 400 && s.Length() != length {
+	if err != nil || answer.StatusCode != want || want >= 400 && s.logged(length, "inbox.receive") > 0 {
 		s.t.Errorf("status %d, want %d; %d log entries; %s %v", answer.StatusCode, want, s.Length()-length, out, err)
 	}
 	return out
+}
+
+// logged returns the number of log entries from an index on that contain a text.
+func (s sender) logged(from int, text string) (n int) {
+	for _, e := range testkit.EntriesFrom(s.Solo, from) {
+		if bytes.Contains(e, []byte(text)) {
+			n++
+		}
+	}
+	return n
 }
 
 func TestInboundMessageArrivesOnce(t *testing.T) {
@@ -104,29 +117,60 @@ func TestInboundMessageArrivesOnce(t *testing.T) {
 		t.Errorf("an outsider sees %+v", got)
 	}
 	for _, text := range []string{inboxSecret, "sha256=", "Basic"} {
-		if bytes.Contains(bytes.Join(s.Entries, nil), []byte(text)) {
+		if s.logged(0, text) > 0 {
 			t.Errorf("the log contains %q", text)
 		}
 	}
 	s.Verify()
 }
 
-func TestInboundRefusals(t *testing.T) {
-	s := newSender(t, githubSource)
-	sized := func(n int) string { return `{"a":"` + strings.Repeat("x", n-len(`{"a":""}`)) + `"}` }
-	nested := func(n int) string { return strings.Repeat(`{"a":`, n) + "1" + strings.Repeat("}", n) }
-	members := func(n int) string {
-		fifty := strings.ReplaceAll(nested(50), "a", "") + ","
-		return `{"a":[` + strings.Repeat(fifty, (n-1)/50) + nested((n-1)%50) + "]}"
-	}
+// sized returns an object of n bytes.
+func sized(n int) string { return `{"a":"` + strings.Repeat("x", n-len(`{"a":""}`)) + `"}` }
+
+func nested(n int) string { return strings.Repeat(`{"a":`, n) + "1" + strings.Repeat("}", n) }
+
+// members returns an object with n names.
+func members(n int) string {
+	fifty := strings.ReplaceAll(nested(50), "a", "") + ","
+	return `{"a":[` + strings.Repeat(fifty, (n-1)/50) + nested((n-1)%50) + "]}"
+}
+
+// Nodes of earlier releases must be able to apply each message.
+func TestInboundBelowLevel11(t *testing.T) {
+	t.Parallel()
+	p := play(t, testkit.At(t, 10), nil, scenario{})
+	p.tokens["alice"] = p.Token("alice")
+	p.script(`alice scope.create {"name":"Team"} team=id` + "\n" + githubSource)
+	s := serve(t, p)
 	for body, status := range map[string]int{
 		members(canon.MaxKeys - 3): 202, members(canon.MaxKeys - 2): 422,
-		sized(64 << 10): 202, sized(64<<10 + 1): 413, nested(63): 202, nested(64): 422, "\uFEFF{}": 202, `{"$result":[0,"id"]}`: 202,
-		"": 415, "a=1": 415, "{\"a\":\"\xff\"}": 415, "[]": 422, `{"a":"` + s.Root + `"}`: 422,
+		sized(64 << 10): 202, sized(64<<10 + 1): 413, nested(63): 202, nested(64): 422, "[]": 422,
 	} {
 		s.post(status, body)
 	}
-	s.post(415, "{}", "Content-Type", "application/x-www-form-urlencoded")
+	for _, option := range []string{`"scheme":"github"`, `"type_header":"X-Event"`} {
+		if _, err := s.run(parse(`alice inbox.create {"name":"a","scope_id":"$team",`+option+`}`), ""); !fault.Is(err, fault.FeatureLevel) {
+			t.Errorf("%s: %v", option, err)
+		}
+	}
+	if got := s.failures(); got != "" || s.logged(0, "inbox.report")+s.logged(0, `"content"`) > 0 {
+		t.Errorf("the log has entries of level 11; failures: %s", got)
+	}
+}
+
+func TestInboundRefusals(t *testing.T) {
+	s := newSender(t, githubSource)
+	for body, status := range map[string]int{
+		members(3 * canon.MaxKeys): 202, sized(1<<20 + 1): 413, nested(64): 202, nested(65): 422, "\uFEFF{}": 202, `{"$result":[0,"id"]}`: 202,
+		"": 415, "a=1": 415, "{\"a\":\"\xff\"}": 415, "1": 422, `{"a":"` + s.Root + `"}`: 422,
+	} {
+		s.post(status, body)
+	}
+	s.post(415, "{}", "Content-Type", "text/plain")
+	s.post(415, "a=%ff", "Content-Type", formType)
+	s.post(422, "a="+strings.ReplaceAll(s.Root, "_", "%5F"), "Content-Type", formType)
+	s.post(413, "a="+strings.Repeat(`"`, 1<<20-2), "Content-Type", formType)
+	s.post(422, "{}", events.HeaderHops, "5")
 	s.post(401, "{}", "X-Hub-Signature-256", "")
 	s.post(401, "{}", "X-Hub-Signature-256", strings.Repeat("0", 64))
 	s.script(`alice scope.freeze {"id":"$team"}`)
@@ -174,6 +218,8 @@ func TestSourceRefusals(t *testing.T) {
 		"alice" + create + `"a","secret":"not base64"}`:        fault.ValidationFailed,
 		"alice" + create + `"a","scheme":"hmac_sha256_hex"}`:   fault.ValidationFailed,
 		`alice inbox.update {"id":"$source","id_header":"a:"}`: fault.ValidationFailed,
+		"alice" + create + `"a","type_header":"Cookie"}`:       fault.ValidationFailed,
+		"alice" + create + `"a","scheme":"svix","secret":"!"}`: fault.ValidationFailed,
 		`bob inbox.get {"id":"$source"}`:                       fault.NotFound,
 		`bob inbox.archive {"id":"$source"}`:                   fault.NotFound,
 	} {

@@ -226,13 +226,15 @@ func network(address string) string {
 	return half.String()
 }
 
-// chargeSender returns the caller of a command after charging the call.
-func (r *rateLimiter) chargeSender(ctx context.Context, a *authenticator, call *op.Call) (op.Caller, error) {
+// chargeSender returns the caller of a command after charging the call, unless it is an inbound message.
+func (r *rateLimiter) chargeSender(ctx context.Context, a *authenticator, call *op.Call, inbound bool) (op.Caller, error) {
 	s, caller, err := a.sender(ctx, call)
 	if err != nil {
 		return op.Caller{}, err
 	}
 	defer s.close()
-	err = r.charge(s, &caller, call)
+	if !inbound {
+		err = r.charge(s, &caller, call)
+	}
 	return caller, err
 }

@@ -3,6 +3,7 @@ package gateway
 import (
 	"context"
 	"io"
+	"slices"
 
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/fault"
@@ -34,6 +35,8 @@ type feed struct {
 	heartbeat           <-chan struct{}
 	skipped, heartbeats int
 	items               uint64
+	// last is the cursor after the last part.
+	last op.Cursor
 }
 
 // openFeed reads the first part of a feed. The first message is the position, so that a
@@ -156,12 +159,22 @@ func (f *feed) read(s *openState) (err error) {
 			return err
 		}
 	}
+	if part.Last {
+		if f.last, err = f.queries.cursors.seal(s.view, &f.query, string(part.Next)); err != nil {
+			return err
+		}
+	}
 	f.part, f.revision = part, s.view.Revision()
 	return nil
 }
 
 func positionMessage(at op.Cursor) op.Message {
 	return op.Message{Kind: op.MessagePosition, Cursor: at, Data: op.JSON("{}")}
+}
+
+// Finished reports whether the feed has no messages left except positions, and returns the cursor of its end.
+func (f *feed) Finished() (op.Cursor, bool) {
+	return f.last, f.part.Last && !slices.ContainsFunc(f.part.Messages, func(m op.Message) bool { return m.Kind != op.MessagePosition })
 }
 
 // Ended returns a context that is canceled when the gateway ends the feed.

@@ -12,6 +12,7 @@
 // Commands pass all of them (Gateway.runCommand). Queries are answered from one
 // confirmed state (query.go), and operations of the node itself by handlers
 // (local.go). Streams stay open as long as their caller has access (stream.go).
+// Messages of other systems are charged to their source, not to their caller (inbound.go).
 // A long poll waits after validate until it has items to take (longpoll.go).
 //
 // Everything that needs a clock, randomness, the network or a secret happens here,
@@ -27,6 +28,7 @@ import (
 
 	"github.com/weir-store/weir/cluster"
 	"github.com/weir-store/weir/core/auth"
+	"github.com/weir-store/weir/core/events/inbox"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/op"
@@ -161,6 +163,7 @@ type Gateway struct {
 	traces        *traceWriter
 	reads         *readLog
 	wrongSecrets  *wrongSecrets
+	refusals      *refusalLog
 	internal      *internalRunner
 }
 
@@ -192,6 +195,9 @@ func New(c Config) *Gateway {
 	op.Provide[fingerprint.Scanner](services, scanner)
 	environment := newEnvironment(g.sealer, c.Log, g.states, c.AuditIndex, services)
 	g.wrongSecrets = newWrongSecrets(g.limiter, g.internal)
+	g.refusals = newRefusalLog(g.internal, c.Logger)
+	g.config.Before = map[string]Before{inbox.Get.Name: g.refusals.beforeGet}
+	maps.Copy(g.config.Before, c.Before)
 	g.authorizer = newAuthorizer(authorizerConfig{
 		log: c.Log, states: g.states, authenticator: g.authenticator, traces: g.traces, wrongSecrets: g.wrongSecrets,
 		before: c.Before, externalActions: c.ExternalActions, clock: c.Clock,
@@ -213,6 +219,7 @@ func (g *Gateway) Close() {
 	g.streams.close()
 	g.LongPolls.Close()
 	g.wrongSecrets.close()
+	g.refusals.close()
 	g.reads.close()
 	g.traces.close()
 }
@@ -237,7 +244,7 @@ func (g *Gateway) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
 			err = readable
 		}
 	}
-	if isAuthFailure(err) {
+	if isAuthFailure(err) && !g.isInbound(call) {
 		if limited := g.limiter.chargeAuthFailure(ctx, call); limited != nil {
 			return nil, limited
 		}
@@ -257,6 +264,9 @@ func (g *Gateway) run(ctx context.Context, call *op.Call) (reply *op.Reply, err 
 	}
 	switch o.Kind {
 	case op.KindCommand:
+		if o.Inbound != nil {
+			return g.runInbound(ctx, call)
+		}
 		return g.runCommand(ctx, call)
 	case op.KindLocal:
 		return g.runLocal(ctx, call, o)
@@ -274,7 +284,7 @@ func (g *Gateway) runCommand(ctx context.Context, call *op.Call) (*op.Reply, err
 	if call.At != "" || call.Stale {
 		return nil, fault.New(fault.MalformedRequest, "at and consistency are for reads; omit them in a command")
 	}
-	caller, err := g.limiter.chargeSender(ctx, g.authenticator, call)
+	caller, err := g.limiter.chargeSender(ctx, g.authenticator, call, g.isInbound(call))
 	if err != nil {
 		return nil, err
 	}
@@ -284,7 +294,7 @@ func (g *Gateway) runCommand(ctx context.Context, call *op.Call) (*op.Reply, err
 	for attempt := 1; ; attempt++ {
 		if c == nil {
 			if c, err = g.validator.command(ctx, call, caller); err != nil {
-				return nil, g.wrongSecrets.charge(err, call.Address)
+				return nil, err
 			}
 			if c.ops[0].Waiting != nil && !c.entry.Batch {
 				return g.LongPolls.run(ctx, call, caller, c)

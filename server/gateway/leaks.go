@@ -207,7 +207,7 @@ func (s *leakSearch) checkInbound(o *op.Operation, prepared any) error {
 	if err := s.environment.published(s.ctx, s.call, s.caller, func(v *op.View) { owner, message = o.Inbound(v, prepared) }); err != nil {
 		return err
 	}
-	data, f := canon.Parse(message)
+	data, f := canon.ParseLarge(message)
 	if f != nil {
 		return f
 	}

@@ -2,7 +2,6 @@ package gateway
 
 import (
 	"context"
-	"errors"
 	"sync"
 	"time"
 
@@ -61,17 +60,6 @@ func (w *wrongSecrets) count(ctx context.Context, wrong *op.WrongSecret, address
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-}
-
-// charge returns the error of a Prepare function. If it is a wrong secret, such as an invalid signature, it counts against
-// the network of the caller, without a log entry.
-func (w *wrongSecrets) charge(err error, address string) error {
-	var wrong *op.WrongSecret
-	if !errors.As(err, &wrong) {
-		return err
-	}
-	w.limiter.chargeWrongPasswords(address, 1)
-	return wrong.Fault
 }
 
 func (w *wrongSecrets) add(under []op.Digest) *wrongSecretBatch {

@@ -30,7 +30,7 @@ func TestEventsGuide(t *testing.T) {
 		language(t, "curl")
 		expect(t, runCommands(t, "events.md"), "object.created", "custom.order.paid")
 		expect(t, runCommands(t, webhooksPage), "paused", "active")
-		expect(t, runCommands(t, "inbound-webhooks.md"), `"data":{"action":"opened"}`)
+		expect(t, runCommands(t, "inbound-webhooks.md"), `"type":"inbound.github.pull_request"`, `"data":{"action":"opened"}`, `"recent_failures":[`)
 	})
 	t.Run("listen", func(t *testing.T) {
 		listener := tryReceiver(t, func(port, secret string) *exec.Cmd {

@@ -47,6 +47,15 @@ func ReadPatch(w http.ResponseWriter, r *http.Request, limit time.Duration) ([]b
 	return readJSON(w, r, limit, MaxBody, wire.PatchType, wire.JSONType)
 }
 
+// ReadMessage reads the body of a webhook: a form, JSON, or JSON of a more specific type such as application/cloudevents+json.
+func ReadMessage(w http.ResponseWriter, r *http.Request, limit time.Duration) ([]byte, *fault.Fault) {
+	name, _, _ := mime.ParseMediaType(r.Header.Get("Content-Type")) // readJSON refuses an invalid one
+	if !strings.HasSuffix(name, "+json") || !isJSON(r.Header.Get("Content-Type"), []string{name}) {
+		name = wire.FormType // the fault must not repeat the header
+	}
+	return readJSON(w, r, limit, MaxBody, wire.JSONType, name)
+}
+
 func readJSON(w http.ResponseWriter, r *http.Request, limit time.Duration, size int64, types ...string) ([]byte, *fault.Fault) {
 	if r.ContentLength == 0 || r.Body == nil || r.Body == http.NoBody {
 		return nil, nil

@@ -241,6 +241,9 @@ func (b *builder) responses(o *op.Operation) object {
 		all["204"] = object{"description": "Done.", "headers": answerHeaders(o, false)}
 	case op.Raw:
 		all["200"] = object{"description": o.Summary, "headers": answerHeaders(o, false), "content": raw(result)}
+		if o.Feed != nil {
+			all["204"] = object{"description": "The stream is finished; only for Accept: text/event-stream."}
+		}
 	default:
 		status := "200"
 		switch o.Status {
@@ -256,7 +259,7 @@ func (b *builder) responses(o *op.Operation) object {
 	}
 	if o.Signed && !op.IsText(o) {
 		repeated := maps.Clone(all[strconv.Itoa(o.Status)].(object))
-		repeated["description"] = "The message was received before."
+		repeated["description"] = "The message was received before, or it is a challenge or a form of Slack."
 		all["200"] = repeated
 	}
 	if op.MayExist(o) {

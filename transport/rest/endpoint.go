@@ -58,7 +58,12 @@ func (e *endpoint) answer(w http.ResponseWriter, r *http.Request) error {
 	if oneClick {
 		return e.answerOneClick(w, r, call)
 	}
-	return e.answerCall(w, r, call)
+	err := e.answerCall(w, r, call)
+	if f, ok := fault.Of(err); ok && e.operation.Feed != nil && isEventSource(r) && isTemporary(f) {
+		e.postpone(w, r, f)
+		return nil
+	}
+	return err
 }
 
 // answerCall completes a call from its request, and runs it.

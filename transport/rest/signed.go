@@ -1,6 +1,7 @@
 package rest
 
 import (
+	"cmp"
 	"fmt"
 	"net/http"
 	"slices"
@@ -15,16 +16,17 @@ import (
 // answerSigned answers a request that another system has signed. That system chooses its headers and its query string, so
 // the parameters of this API, such as Authorization and Idempotency-Key, have no meaning.
 func (e *endpoint) answerSigned(w http.ResponseWriter, r *http.Request, call *op.Call) error {
-	read := middleware.ReadBody
+	read := middleware.ReadMessage
 	if op.IsText(e.operation) {
 		read = middleware.ReadText
 	}
-	body, f := read(w, r, e.server.BodyTimeout)
-	if f != nil {
-		return f
-	}
+	body, unreadable := read(w, r, e.server.BodyTimeout)
 	input, f := e.route.Decode(wire.Parts{Path: r.PathValue})
-	if f != nil {
+	if unreadable != nil && f == nil && e.operation.Inbound != nil {
+		call.Parsed, call.Unreadable = input.Value, unreadable
+		_, _ = e.server.Runner.Run(r.Context(), call) // it only records the fault for the owner
+	}
+	if f := cmp.Or(unreadable, f); f != nil {
 		return f
 	}
 	call.RequestID, call.Parsed = middleware.ExchangeOf(r.Context()).RequestID, wire.WithSigned(input.Value, r.Header, body)
@@ -42,8 +44,12 @@ func (e *endpoint) answerSigned(w http.ResponseWriter, r *http.Request, call *op
 	if reply.Raw != nil {
 		return e.reply(w, r, reply)
 	}
+	if canon.Peek(reply.Output, "silent") != nil {
+		w.WriteHeader(http.StatusOK)
+		return nil
+	}
 	status := e.status
-	if canon.Peek(reply.Output, "duplicate") != nil {
+	if canon.Peek(reply.Output, "duplicate") != nil || canon.Peek(reply.Output, "challenge") != nil {
 		status = http.StatusOK
 	}
 	e.server.write(w, r, status, wire.JSONType, reply.Output)

@@ -13,7 +13,7 @@ import (
 )
 
 // maxBody is well above the largest message of a store.
-const maxBody = 1 << 20
+const maxBody = 2 << 20
 
 // receiver verifies and prints messages.
 type receiver struct {

@@ -20,6 +20,9 @@ var Archive = op.NewCommand(Ops, op.Spec[Input, op.Nothing]{
 	s, err := sources.FindManaged(tx.View(), "revoke", in.ID)
 	if err == nil {
 		sources.SetStatus(tx, "archive", s, Archived)
+		if _, ok := failures.Find(tx, s.ID); ok {
+			failures.Delete(tx.Tx, failures.Key(s.ID))
+		}
 	}
 	return op.Nothing{}, err
 })

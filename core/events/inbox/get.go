@@ -13,9 +13,17 @@ type Input struct {
 // Get returns a source.
 var Get = op.NewQuery(Ops, op.Spec[Input, Source]{
 	Name:    "get",
-	Summary: "Show a source, without its secret.",
+	Summary: "Show a source, with its recent failures and without its secret.",
 	Route:   "GET /v1/inbox-sources/{id}",
 	Access:  sources.Seen("read"),
 	Example: Input{ID: example.ID},
 	Result:  example,
-}, func(v *op.View, in Input) (Source, error) { return sources.Get(v, in.ID) })
+}, func(v *op.View, in Input) (Source, error) {
+	s, err := sources.Get(v, in.ID)
+	if err == nil && v.Revision() == v.Now.Revision() {
+		if recent := failuresOf(v.Now, v.Time, s.ID).Recent; len(recent) > 0 {
+			s.RecentFailures = &recent
+		}
+	}
+	return s, err
+})

@@ -25,7 +25,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Source]]{
 	Faults:  []fault.Code{fault.NotFound, fault.PermissionDenied},
 	Example: ListInput{ScopeID: example.ScopeID},
 	Result:  op.NewPage([]Source{example}, ""),
-	Cursor:  []string{prefix},
+	Cursor:  []string{Prefix},
 }, func(v *op.View, in ListInput) (op.Page[Source], error) {
 	show := func(s *Source) (Source, bool) {
 		return *s, s.Status == Active && (owned.Administers(v, s.ScopeID) || in.All && owned.OwnsOrg(v, s.OrgID))

@@ -28,11 +28,23 @@ var messageExpiry = op.NewDeadline(Ops, op.Deadline{Kind: "inbox_message", Handl
 	return nil
 }})
 
+func messageID(source urn.ID, digest op.Digest) string {
+	return string(source) + "/" + hex.EncodeToString(digest[:16])
+}
+
+// received returns the event of a message that was received recently.
+func received(v state.View, now state.Time, id string) (event urn.ID, ok bool) {
+	if m, ok := messages.Find(v, id); ok && now < m.ExpiresAt {
+		return m.EventID, true
+	}
+	return "", false
+}
+
 // once returns the event of a message. It calls add only if the source has not received the message recently.
 func once(tx *op.Tx, source urn.ID, digest op.Digest, add func() urn.ID) Receipt {
-	id := string(source) + "/" + hex.EncodeToString(digest[:16])
-	if m, ok := messages.Find(tx, id); ok && tx.Time() < m.ExpiresAt {
-		return Receipt{EventID: m.EventID, Duplicate: true}
+	id := messageID(source, digest)
+	if event, ok := received(tx, tx.Time(), id); ok {
+		return Receipt{EventID: event, Duplicate: true}
 	}
 	m := &message{ID: id, EventID: add(), ExpiresAt: tx.Time() + remembered}
 	messages.Put(tx.Tx, m)

@@ -1,20 +1,16 @@
 package inbox
 
 import (
-	"strconv"
-	"strings"
+	"encoding/base64"
 
-	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/tenancy/growth"
 	"github.com/weir-store/weir/core/urn"
 )
-
-// maxBody is the maximum size of a request body in bytes.
-const maxBody = 64 << 10
 
 // ReceiveInput is a request of another system.
 type ReceiveInput struct {
@@ -22,13 +18,31 @@ type ReceiveInput struct {
 	op.SignedRequest
 	Message op.Digest `json:"message,omitzero" op:"prepared" doc:"digest of the ID of the message"`
 	Data    op.JSON   `json:"data,omitempty" op:"prepared" doc:"the verified body"`
-	Hops    *uint64   `json:"hops,omitempty" op:"prepared,schema=2,since=11" doc:"the header Weir-Hops"`
+	Content *content  `json:"content,omitempty" op:"prepared,schema=2,since=11" doc:"the verified message; it replaces data"`
+}
+
+// content is a verified message. Its data is a text, so that the limits for the JSON of inputs do not apply.
+type content struct {
+	Data   string `json:"data" doc:"the canonical JSON of the body, in base64"`
+	Name   string `json:"name" doc:"the type of the event, without inbound."`
+	Hops   uint64 `json:"hops,omitempty" doc:"the header Weir-Hops"`
+	Silent bool   `json:"silent,omitempty" doc:"whether the response must be empty"`
+}
+
+func (in *ReceiveInput) data() op.JSON {
+	if in.Content == nil {
+		return in.Data
+	}
+	data, _ := base64.StdEncoding.DecodeString(in.Content.Data) // a node has encoded it
+	return data
 }
 
 // Receipt is the result of Receive.
 type Receipt struct {
-	EventID   urn.ID `json:"event_id" doc:"the event of the message"`
+	EventID   urn.ID `json:"event_id" doc:"the event of the message; empty for a challenge"`
 	Duplicate bool   `json:"duplicate,omitempty" doc:"whether the message was received before; the status is then 200"`
+	Challenge string `json:"challenge,omitempty" doc:"the challenge with which Slack verifies the URL; the status is then 200"`
+	Silent    bool   `json:"silent,omitempty" doc:"set for the forms of Slack; their HTTP response has the status 200 and no body"`
 }
 
 // Receive turns a signed request into an event.
@@ -37,14 +51,14 @@ var Receive = op.NewCommand(Ops, op.Spec[ReceiveInput, Receipt]{
 	Schema:  2,
 	Since:   events.Since,
 	Summary: "Receive a signed webhook from another system.",
-	Doc: "The HTTP body is the message itself: a JSON object of up to 64 KiB, signed as the scheme of the source requires. Credentials and " +
-		"the query string are ignored. A message that is repeated within 24 hours creates no second event.",
+	Doc: "The HTTP body is the message itself: a JSON object, a JSON array or a form of up to 1 MiB, signed as the scheme of the source " +
+		"requires. Credentials and the query string are ignored. A message that is repeated within 24 hours creates no second event.",
 	Route:  "POST /v1/inbox/{id}",
 	Status: 202,
 	Access: op.Open("create"),
 	Faults: []fault.Code{
 		fault.NotFound, fault.Unauthenticated, fault.UnsupportedMediaType, fault.PayloadTooLarge, fault.ScopeFrozen, fault.OrgNotActive,
-		fault.DependencyUnavailable, fault.LimitExceeded,
+		fault.DependencyUnavailable, fault.LimitExceeded, fault.RateLimited,
 	},
 	Example: ReceiveInput{ID: example.ID, SignedRequest: op.SignedRequest{Body: `{"action":"opened"}`}},
 	Result:  Receipt{EventID: events.Example.ID},
@@ -52,12 +66,9 @@ var Receive = op.NewCommand(Ops, op.Spec[ReceiveInput, Receipt]{
 	Signed:  true,
 	Alone:   true,
 	Prepare: func(env op.Env, in *ReceiveInput) (string, error) {
-		if len(in.Body) > maxBody {
-			return "", fault.New(fault.PayloadTooLarge, "the body can have at most %d bytes", maxBody)
-		}
 		return "", op.Inspect(env, func(v *op.View) error { return in.prepare(v, env) })
 	},
-	Inbound: func(v *op.View, in ReceiveInput) (urn.ID, op.JSON) { return OwnerOf(v, in.ID), in.Data },
+	Inbound: func(v *op.View, in ReceiveInput) (urn.ID, op.JSON) { return OwnerOf(v, in.ID), in.data() },
 	Screen: func(v *op.View, in ReceiveInput) error {
 		_, err := findOpen(v, in.ID)
 		return err
@@ -67,41 +78,31 @@ var Receive = op.NewCommand(Ops, op.Spec[ReceiveInput, Receipt]{
 	if err != nil {
 		return Receipt{}, err
 	}
-	return once(tx, s.ID, in.Message, func() urn.ID {
-		r := op.Record{
-			Action: events.ActionReceive, Operation: "inbox.receive", TargetType: Entity, TargetID: s.ID, ScopeID: s.ScopeID,
-			By: &op.Actor{Caller: op.Caller{ID: s.OwnerID}},
-		}
-		if in.Hops != nil {
-			r.Metadata = []fault.Member{{Name: events.FactHops, Value: *in.Hops}}
-		}
-		return events.Add(tx, r, s.Name, in.Data)
-	}), nil
+	receipt := once(tx, s.ID, in.Message, func() urn.ID { return in.add(tx, s) })
+	receipt.Silent = in.Content != nil && in.Content.Silent
+	return receipt, nil
 })
 
-// prepare replaces the request by its message, if the signature is valid.
-func (in *ReceiveInput) prepare(v *op.View, sealer op.Sealer) error {
-	s, err := findActive(v, in.ID)
-	if err != nil {
-		return err
+// eventOverhead estimates the bytes of an event besides its data: the audit entry, the message and two deadlines.
+const eventOverhead = 1 << 10
+
+// add records the event of a message.
+func (in *ReceiveInput) add(tx *op.Tx, s *Source) urn.ID {
+	name, data := s.Name, in.data()
+	r := op.Record{
+		Action: events.ActionReceive, Operation: "inbox.receive", TargetType: Entity, TargetID: s.ID, ScopeID: s.ScopeID,
+		By: &op.Actor{Caller: op.Caller{ID: s.OwnerID}},
 	}
-	secret, ok := sealer.Unseal(s.Sealed)
-	if !ok {
-		return fault.New(fault.DependencyUnavailable, "this node cannot decrypt the secret of the source; try again, or set a new secret")
-	}
-	if in.Message, err = verify(s, secret, in.SignedRequest, v.Time); err != nil {
-		return &op.WrongSecret{Fault: fault.New(fault.Unauthenticated, "%s", err.Error())}
-	}
-	// ParseUint returns 0 for an invalid number, and the maximum for one that is too large.
-	if hops, _ := strconv.ParseUint(strings.TrimSpace(in.Headers[strings.ToLower(events.HeaderHops)]), 10, 64); hops > 0 && consent.Enabled(v) {
-		if in.Hops = &hops; hops > events.MaxHops {
-			return fault.New(fault.LimitExceeded, "the message has passed more than %d webhooks; remove the loop of webhooks and sources", events.MaxHops)
+	if c := in.Content; c != nil {
+		if name = c.Name; c.Hops > 0 {
+			r.Metadata = []fault.Member{{Name: events.FactHops, Value: c.Hops}}
 		}
 	}
-	in.Data, err = parseBody(in.Body)
-	in.SignedRequest = op.SignedRequest{}
-	return err
+	growth.Writes.Spend(tx, s.account(), int64(len(data))+eventOverhead)
+	return events.Add(tx, r, name, data)
 }
+
+func (s *Source) account() growth.Account { return growth.Account{Owner: s.OwnerID, Org: s.OrgID} }
 
 // findActive returns a source unless it or its scope is archived, or its owner, who knows the secret, has left the organization.
 func findActive(v *op.View, id urn.ID) (*Source, error) {
@@ -113,13 +114,16 @@ func findActive(v *op.View, id urn.ID) (*Source, error) {
 	return nil, op.NotFound()
 }
 
-// findOpen returns a source whose scope accepts new events.
+// findOpen returns a source whose scope accepts new events, and whose owner can store more.
 func findOpen(v *op.View, id urn.ID) (*Source, error) {
 	s, err := findActive(v, id)
 	if err != nil {
 		return nil, err
 	}
 	if f := events.CheckOpen(v, s.ScopeID); f != nil {
+		return nil, f
+	}
+	if f := growth.Writes.Check(v, v.Time, s.account()); f != nil {
 		return nil, f
 	}
 	return s, nil

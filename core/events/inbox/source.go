@@ -25,15 +25,10 @@ var Ops = &op.Set{
 const (
 	// Entity is the name of sources in audit entries.
 	Entity = "inbox_source"
-	prefix = "inb"
+	// Prefix is the prefix of the IDs of sources.
+	Prefix = "inb"
 	// maxSources is the maximum number of active sources in a scope.
 	maxSources = 100
-)
-
-// The signature schemes.
-const (
-	Standard = "standard"
-	HexHMAC  = "hmac_sha256_hex"
 )
 
 // The statuses of a source.
@@ -45,17 +40,20 @@ const (
 // Source accepts signed requests from another system.
 type Source struct {
 	ID              urn.ID     `cbor:"1,keyasint" json:"id" doc:"ID of the source; the other system sends its requests to /v1/inbox/{id}"`
-	Name            string     `cbor:"2,keyasint" json:"name" doc:"the events have the type inbound.<name>"`
+	Name            string     `cbor:"2,keyasint" json:"name" doc:"the events have the type inbound.<name>, or inbound.<name>.<type> if the message has a type"`
 	ScopeID         urn.ID     `cbor:"3,keyasint" json:"scope_id" doc:"the scope whose readers see the events"`
 	OrgID           urn.ID     `cbor:"4,keyasint,omitempty" json:"org_id,omitempty" doc:"the organization of the scope"`
 	OwnerID         urn.ID     `cbor:"5,keyasint" json:"owner_id" doc:"the principal that created the source or took it over; it is the actor of the events"`
-	Scheme          string     `cbor:"6,keyasint" json:"scheme" doc:"standard or hmac_sha256_hex"`
+	Scheme          string     `cbor:"6,keyasint" json:"scheme" doc:"standard, hmac_sha256_hex, github, stripe, slack, shopify or svix"`
 	SignatureHeader string     `cbor:"7,keyasint,omitempty" json:"signature_header,omitempty" doc:"the header with the signature"`
 	IDHeader        string     `cbor:"8,keyasint,omitempty" json:"id_header,omitempty" doc:"the header with the ID of a message"`
 	Status          string     `cbor:"9,keyasint" json:"status" doc:"active or archived"`
 	Version         uint64     `cbor:"10,keyasint" json:"version" doc:"increases with every change"`
 	CreatedAt       state.Time `cbor:"11,keyasint" json:"created_at" doc:"when the source was created"`
 	Sealed          op.Sealed  `cbor:"12,keyasint" json:"-"`
+	TypeHeader      string     `cbor:"13,keyasint,omitempty" json:"type_header,omitempty" doc:"the header with the type of a message"`
+	// RecentFailures is a pointer, so that sources stay comparable.
+	RecentFailures *[]Failure `cbor:"-" json:"recent_failures,omitempty" doc:"only from inbox.get: the last 20 reasons for which requests were refused within 7 days, the newest first"`
 }
 
 // ETagVersion returns the version for the ETag header.
@@ -69,9 +67,9 @@ var byScope = state.IndexOn(key.InboxScope, func(s *Source) []any { return state
 
 // A rollback does not restore the secret, which may have been replaced because it leaked.
 var sources = record.Declare(Ops, record.Kind[Source]{
-	Entity: Entity, Prefix: prefix, Noun: "source of inbound webhooks", Since: events.Since,
+	Entity: Entity, Prefix: Prefix, Noun: "source of inbound webhooks", Since: events.Since,
 	Spaces: record.Spaces{Rows: key.InboxSource}, Indexes: []*state.Index[Source]{byScope},
-	Content: func(s *Source) []any { return []any{&s.SignatureHeader, &s.IDHeader} },
+	Content: func(s *Source) []any { return []any{&s.SignatureHeader, &s.IDHeader, &s.TypeHeader} },
 	Manage:  owned.ScopeAdmin | owned.OrgOwner,
 	Events:  "created updated transferred archived restored",
 	Fields: func(s *Source) record.Fields {
@@ -111,14 +109,24 @@ func check(s *Source) *fault.Fault {
 	switch {
 	case !events.IsName(s.Name) || strings.Contains(s.Name, "."):
 		return events.Invalid("name", "must have 1 to 32 characters from a-z, 0-9 and _")
-	case s.Scheme == Standard && s.SignatureHeader+s.IDHeader != "":
-		return events.Invalid("scheme", "standard has fixed headers; omit signature_header and id_header, or use hmac_sha256_hex")
+	case s.Scheme != HexHMAC && s.SignatureHeader+s.IDHeader != "":
+		return events.Invalid("scheme", s.Scheme+" has fixed headers; omit signature_header and id_header, or use hmac_sha256_hex")
 	case s.Scheme == HexHMAC && !isHeader(s.SignatureHeader):
 		return events.Invalid("signature_header", "must be the name of a header, such as X-Hub-Signature-256")
 	case s.IDHeader != "" && !isHeader(s.IDHeader):
 		return events.Invalid("id_header", "must be the name of a header, such as X-GitHub-Delivery")
+	case s.TypeHeader != "" && !isHeader(s.TypeHeader):
+		return events.Invalid("type_header", "must be the name of a header, such as X-GitHub-Event")
+	case s.TypeHeader != "" && (strings.EqualFold(s.TypeHeader, s.SignatureHeader) || hasCredential(s.TypeHeader)):
+		return events.Invalid("type_header", "must not be a header with a signature or a credential, since events show its value")
 	}
 	return nil
+}
+
+func hasCredential(header string) bool {
+	return slices.ContainsFunc([]string{"authorization", "cookie", "signature", "hmac", "secret", "token"}, func(word string) bool {
+		return strings.Contains(strings.ToLower(header), word)
+	})
 }
 
 func isHeader(name string) bool {

@@ -15,6 +15,7 @@ type UpdateInput struct {
 	Name            string           `json:"name,omitempty" op:"min=1,max=32" doc:"the name in the type of later events"`
 	SignatureHeader string           `json:"signature_header,omitempty" op:"compared,min=1,max=64" doc:"the header with the signature"`
 	IDHeader        op.Patch[string] `json:"id_header,omitzero" op:"compared,max=64" doc:"the header with the ID of a message; null removes it"`
+	TypeHeader      op.Patch[string] `json:"type_header,omitzero" op:"compared,max=64,schema=2,since=11" doc:"the header with the type of a message; null removes it"`
 	Secret          string           `json:"secret,omitempty" op:"secret,min=8,max=256" doc:"a new secret; the old one ends immediately, and a rollback does not restore it"`
 	Sealed          op.Sealed        `json:"sealed,omitempty" op:"prepared" doc:"the new secret, encrypted"`
 }
@@ -22,6 +23,7 @@ type UpdateInput struct {
 // Update changes a source.
 var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Source]{
 	Name:      "update",
+	Schema:    2,
 	Since:     events.Since,
 	Summary:   "Change the name, the headers or the secret of a source.",
 	Route:     "PATCH /v1/inbox-sources/{id}",
@@ -49,6 +51,7 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Source]{
 	return sources.Change(tx, "update", in.ID, func(s *Source) error {
 		s.Name, s.SignatureHeader = cmp.Or(in.Name, s.Name), cmp.Or(in.SignatureHeader, s.SignatureHeader)
 		s.IDHeader, s.Sealed = in.IDHeader.Or(s.IDHeader), cmp.Or(in.Sealed, s.Sealed)
+		s.TypeHeader = in.TypeHeader.Or(s.TypeHeader)
 		if f := check(s); f != nil {
 			return f
 		}

@@ -35,9 +35,9 @@ var (
 // Secret returns a key in the form that users see.
 func Secret(key []byte) string { return secretPrefix + base64.StdEncoding.EncodeToString(key) }
 
-// Key decodes a secret. It ignores surrounding white space, and the prefix is optional.
+// Key decodes a secret. It ignores surrounding white space, and the prefix and the padding are optional.
 func Key(secret string) ([]byte, error) {
-	key, err := base64.StdEncoding.DecodeString(strings.TrimPrefix(strings.TrimSpace(secret), secretPrefix))
+	key, err := base64.RawStdEncoding.DecodeString(strings.TrimRight(strings.TrimPrefix(strings.TrimSpace(secret), secretPrefix), "=\r\n"))
 	if err != nil || len(key) == 0 {
 		return nil, ErrSecret
 	}
@@ -66,13 +66,18 @@ func Check(keys [][]byte, id, timestamp, signatures string, body []byte, now tim
 			if !hmac.Equal([]byte(got), want) {
 				continue
 			}
-			if seconds < now.Add(-Tolerance).Unix() || seconds > now.Add(Tolerance).Unix() {
+			if !Recent(seconds, now) {
 				return ErrTimestamp
 			}
 			return nil
 		}
 	}
 	return ErrMismatch
+}
+
+// Recent reports whether a Unix time is within [Tolerance] of now.
+func Recent(seconds int64, now time.Time) bool {
+	return now.Add(-Tolerance).Unix() <= seconds && seconds <= now.Add(Tolerance).Unix()
 }
 
 func sign(key []byte, id string, seconds int64, body []byte) string {
