@@ -13,12 +13,13 @@ import (
 
 // lasting matches the verbs of commands that end, remove or give away something. Other commands that
 // a rollback cannot undo, such as a login, are harmless.
-var lasting = regexp.MustCompile(`(^|_)(adopt|archive|compact|compromise|decline|destroy|disable|discard|prune|purge|raise|recovery|reject|release|remove|retention|revoke|rotate)(_|$)`)
+var lasting = regexp.MustCompile(`(^|_)(adopt|archive|compact|compromise|decline|destroy|disable|prune|purge|raise|recovery|reject|release|remove|retention|revoke|rotate)(_|$)`)
 
 // needsConfirmation reports whether a command asks for confirmation on a terminal: those with a
 // permanent effect, and those that archive an entity.
 func needsConfirmation(o *op.Operation) bool {
-	return o.Kind == op.KindCommand && lasting.MatchString(o.Verb) && (!o.Undo.Reversible() || strings.Contains(o.Verb, "archive"))
+	ends := lasting.MatchString(o.Verb) || o.Name == "queue.discard" // outbox.discard deletes one message, and was released without asking
+	return o.Kind == op.KindCommand && ends && (!o.Undo.Reversible() || strings.Contains(o.Verb, "archive"))
 }
 
 // confirm asks whether to run a command that a user typed. Scripts are not asked.
