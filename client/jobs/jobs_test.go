@@ -261,3 +261,47 @@ func TestRejectedWorker(t *testing.T) {
 		}
 	})
 }
+
+// late delivers the first reservation only after its job is completed, as the repeat of a call whose reply was lost.
+type late struct {
+	op.Runner
+	meanwhile func(first *op.Reply)
+}
+
+func (l *late) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
+	if l.meanwhile != nil {
+		call.IdempotencyKey = "the-reply-is-lost"
+		first, err := l.Runner.Run(ctx, new(*call))
+		if err != nil {
+			return nil, err
+		}
+		l.meanwhile(first)
+		l.meanwhile = nil
+	}
+	return l.Runner.Run(ctx, call)
+}
+
+func TestJobThatEndedBeforeItsLeaseArrivedIsNotRun(t *testing.T) {
+	simulate(t, func(t *testing.T, s *store) {
+		large := job.Template{Definition: job.Definition{Queue: "q", Name: "work"}, Payload: op.Value(`"` + strings.Repeat("x", 1000) + `"`)}
+		if _, err := job.Enqueue.Call(t.Context(), s.owner, job.EnqueueInput{Template: large}); err != nil {
+			t.Fatal(err)
+		}
+		next, direct := s.enqueue(job.Definition{}), s.owner
+		s.owner = &late{direct, func(first *op.Reply) {
+			var r job.Reservation
+			if err := op.Unmarshal(first.Output, &r); err != nil {
+				t.Fatal(err)
+			}
+			if _, err := job.Ack.Call(t.Context(), direct, job.AckInput{LeaseInput: job.LeaseInput{ID: r.Jobs[0].ID, LeaseToken: r.Jobs[0].LeaseToken}}); err != nil {
+				t.Fatal(err)
+			}
+		}}
+		s.work(t.Context(), func(_ context.Context, j *job.Lease) (any, error) {
+			if j.ID != next {
+				t.Errorf("the completed job runs with the payload %q", j.Payload)
+			}
+			return nil, nil
+		}, jobs.Max(1))
+	})
+}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"slices"
 	"sync"
 	"time"
 
@@ -105,7 +106,8 @@ func (w *worker) take(ctx context.Context, in job.ReserveInput) ([]job.Lease, er
 	ctx, cancel := context.WithTimeout(ctx, callTimeout+seconds(in.WaitSeconds))
 	defer cancel()
 	out, err := job.Reserve.Call(ctx, w.runner, in)
-	return out.Jobs, err
+	// If the reply is that of a repeat, a job may have ended since the first call, and lack its payload.
+	return slices.DeleteFunc(out.Jobs, func(l job.Lease) bool { return len(l.Payload) == 0 }), err
 }
 
 // unsupported reports whether a call may have failed because the cluster does not know one of its members yet.

@@ -70,7 +70,7 @@ var Reserve = op.NewCommand(Queues, op.Spec[ReserveInput, Reservation]{
 	Doc: "With the permission job.work you receive the jobs of all principals; without it, your own and the jobs of the scopes that you administer. " +
 		"A role that you have not accepted counts only with scope_id. " +
 		"Scopes take turns, and so do the owners of jobs without a scope. The status is 204 if no job is available within wait_seconds. " +
-		"A repeat with the same idempotency key returns the same jobs.",
+		"A repeat with the same idempotency key returns the same jobs; skip those without a payload, which have ended since.",
 	Route:     "POST /v1/queues/{queue}/reserve",
 	Status:    204,
 	Access:    op.Anyone("update"),
