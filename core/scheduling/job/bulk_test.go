@@ -9,9 +9,12 @@ import (
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
+	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/scheduling/job"
 	"github.com/weir-store/weir/core/scheduling/job/bulk"
+	"github.com/weir-store/weir/core/secrets"
+	"github.com/weir-store/weir/core/secrets/rotation"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/temporal"
 	"github.com/weir-store/weir/core/tenancy"
@@ -108,6 +111,31 @@ func TestBulkCommandsReachOnlyPermittedJobs(t *testing.T) {
 			w.verify()
 		})
 	}
+}
+
+func TestAdministratorStaysInNamedOrganization(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	company, _ := w.org()
+	other := must(w, w.hosted, org.Create.Call, org.CreateInput{}).Org.ID
+	user := must(w, w.Admin(), identity.Create.Call, identity.CreateInput{Kind: "user"}).ID
+	must(w, w.hosted, org.AddMember.Call, org.AddMemberInput{ID: company, UsrID: user, Role: tenancy.Member})
+	must(w, w.Admin(), identity.Permit.Call, identity.PermitInput{ID: user, Permission: op.Administer})
+	admin := w.As(must(w, w.Admin(), apikey.Create.Call, apikey.CreateInput{PrincipalID: user, Name: "test"}).Token)
+	enqueue := func() {
+		for _, id := range []urn.ID{company, other, op.Personal} {
+			w.enqueue(inOrg(w.alice, id), "", job.Definition{})
+		}
+	}
+	enqueue()
+	w.killAll(job.Failure{})
+	enqueue()
+	for i, id := range []urn.ID{company, op.Personal} {
+		must(w, inOrg(admin, id), bulk.Purge.Call, bulk.PurgeInput{Selection: wholeQueue})
+		must(w, inOrg(admin, id), bulk.Discard.Call, allDead)
+		w.expectCounts(job.Counts{Queued: 2 - i, Dead: 2 - i, Cancelled: 1 + i})
+	}
+	equal(t, []urn.ID{w.reserve(w.worker, 1)[0].OrgID}, other)
 }
 
 func TestBulkCommandsTakeSteps(t *testing.T) {
@@ -224,6 +252,61 @@ func TestJobsOfArchivedOwnerEnd(t *testing.T) {
 		equal(t, []int{must(w, w.bob, bulk.Redrive.Call, allDead).RedrivenCount}, 60)
 		w.verify()
 	}
+}
+
+func TestAdministratorDiscardsJobsOfArchivedOwner(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.enqueue(w.alice, "", job.Definition{})
+	w.killAll(job.Failure{})
+	id := w.enqueue(w.bob, "", job.Definition{})
+	must(w, w.Admin(), identity.Archive.Call, identity.ArchiveInput{ID: "bob"})
+	must(w, w.Admin(), bulk.Discard.Call, bulk.DeadInput{Selection: bulk.Selection{Queue: queue, OwnerID: "bob"}})
+	refused(w, fault.NotFound, w.worker, job.Get.Call, job.Input{ID: id})
+	w.expectCounts(job.Counts{Dead: 1})
+	w.verify()
+}
+
+func TestBatchArchivesManyOwnersOfJobs(t *testing.T) {
+	t.Parallel()
+	const owners, each = 30, 50
+	w := newWorld(t)
+	var calls []op.Call
+	for i := range owners {
+		id := urn.ID(fmt.Sprint("user", i))
+		w.fill(w.User(id), each, func(int) job.EnqueueInput { return input(job.Definition{}) })
+		calls = append(calls, callOf("principal.archive", `{"id":%q}`, id))
+	}
+	w.keyed(w.Admin(), batchOf(calls...))
+	w.pass(time.Second)
+	w.expectCounts(job.Counts{Dead: owners * each})
+}
+
+func TestRedriveKeepsTheLimitOnBytes(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	in := input(job.Definition{})
+	in.Payload = op.Value(text(240_000)) // about 320,000 bytes when it is sealed
+	for range 17 {
+		must(w, w.alice, job.Enqueue.Call, in)
+	}
+	w.killAll(job.Failure{})
+	w.limit(system.TenantLimits{WaitingBytes: 5_000_000})
+	equal(t, []bulk.Redriven{must(w, w.alice, bulk.Redrive.Call, allDead)}, bulk.Redriven{RedrivenCount: 15, OverLimitCount: 2})
+}
+
+func TestBuiltInJobsPassFullLimit(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.limit(system.TenantLimits{WaitingJobs: 1})
+	w.enqueue(w.alice, "", job.Definition{})
+	refused(w, fault.QuotaExceeded, w.alice, job.Enqueue.Call, input(job.Definition{}))
+	secret := must(w, w.alice, secrets.Create.Call, secrets.CreateInput{Name: "db", Value: "first", Rotation: &secrets.Rotation{Queue: queue}})
+	must(w, w.alice, rotation.Start.Call, secrets.Input{ID: secret.ID})
+	w.expectCounts(job.Counts{Queued: 2})
+	must(w, w.alice, bulk.Purge.Call, bulk.PurgeInput{Selection: wholeQueue})
+	w.enqueue(w.alice, "", job.Definition{})
+	refused(w, fault.QuotaExceeded, w.alice, job.Enqueue.Call, input(job.Definition{}))
 }
 
 func TestWaitingJobsAreLimited(t *testing.T) {

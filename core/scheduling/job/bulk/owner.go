@@ -12,13 +12,14 @@ import (
 
 const (
 	ownerDeadline = "job_owner"
-	// firstStep is the number of jobs that end in the command that archives their owner.
+	// firstStep is the number of jobs that end in the command that archives their owner. Each audit entry of the command
+	// lowers it, so that a batch or a rollback can archive many owners.
 	firstStep = 50
 )
 
 var (
 	_ = op.NewGuard(job.Ops, identity.Archive, func(tx *op.Tx, in identity.ArchiveInput) error {
-		endOwned(tx, in.ID, firstStep)
+		endOwned(tx, in.ID, firstStep-len(tx.Records()))
 		return nil
 	})
 	_ = op.NewDeadline(job.Ops, op.Deadline{Kind: ownerDeadline, Handle: func(tx *op.Tx, owner string) error {
@@ -34,10 +35,10 @@ func endOwned(tx *op.Tx, owner urn.ID, limit int) {
 		return
 	}
 	in := job.ListInput{Status: index.Pending, Filter: job.Filter{OwnerID: owner}}
-	next := job.Sweep(tx, in, true, limit, func(j job.Swept) {
+	kill := func(j job.Swept) {
 		j.Kill(&job.Failure{Code: job.CodeAccessRevoked, Text: "the owner of the job was archived"})
-	})
-	if next != "" {
+	}
+	if limit <= 0 || job.Sweep(tx, in, true, limit, kill) != "" {
 		deadline.Set(tx, ownerDeadline, string(owner), tx.Time()+1)
 	}
 }

@@ -14,19 +14,23 @@ type amount struct{ jobs, bytes int64 }
 
 func (a amount) plus(b amount) amount { return amount{a.jobs + b.jobs, a.bytes + b.bytes} }
 
-// mostOfCommand is the most that the limits on the writes of one command allow.
-var mostOfCommand = amount{jobs: 15_000, bytes: 4 << 20}
+// margin is more than a command can enqueue. A redrive can exceed it, because it writes no payloads.
+var margin = amount{jobs: 15_000, bytes: 4 << 20}
 
 // change is the sum for one account.
 type change struct {
 	growth.Account
 	amount
-	// roomy is set if the command cannot reach the limits of the account, so that its jobs need no further check.
+	// roomy is set if the account has room for the margin, so that the jobs within it need no further check.
 	roomy bool
 }
 
 // Tally sums up the changes of a command, so that each row is written once. The zero value is ready for use.
-type Tally struct{ changes []*change }
+type Tally struct {
+	changes []*change
+	// checked is the sum of the jobs that Check has seen.
+	checked amount
+}
 
 func (t *Tally) of(a growth.Account) *change {
 	i := slices.IndexFunc(t.changes, func(c *change) bool { return c.Account == a })
@@ -44,11 +48,12 @@ func (t *Tally) Add(a growth.Account, n, size int) {
 
 // Check returns the fault quota-exceeded if an account has no room for a job with a payload of a size.
 func (t *Tally) Check(tx *op.Tx, a growth.Account, size int) *fault.Fault {
-	c := t.of(a)
-	if c.roomy = c.roomy || check(tx, a, mostOfCommand, mostOfCommand) == nil; c.roomy {
-		return nil
+	c, owner := t.of(a), amount{1, int64(size)}
+	if t.checked = t.checked.plus(owner); t.checked.jobs <= margin.jobs && t.checked.bytes <= margin.bytes {
+		if c.roomy = c.roomy || check(tx, a, margin, margin) == nil; c.roomy {
+			return nil
+		}
 	}
-	owner := amount{1, int64(size)}
 	org := owner
 	for _, other := range t.changes {
 		if other.Owner == a.Owner {
@@ -82,5 +87,5 @@ func (t *Tally) Flush(tx *op.Tx) {
 		growth.WaitingJobs.Add(tx, c.Account, c.jobs)
 		growth.WaitingBytes.Add(tx, c.Account, c.bytes)
 	}
-	t.changes = nil
+	*t = Tally{}
 }
