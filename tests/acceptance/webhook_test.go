@@ -76,6 +76,7 @@ func TestA5_02RetryUntilSuccess(t *testing.T) {
 	event := healthy.await(t, id, alice.change(t, id)).id() // while the other receiver does not respond
 	release()
 
+	until(t, "the retry", func(context.Context) bool { return len(failing.received()) > 1 }) // takes 10 s, so it does not poll the cluster
 	alice.listedAs(t, failing.route, event, "delivered")
 	attempts := failing.received()
 	if rows := alice.outboxRows(t); len(attempts) != 2 || rows != 0 {

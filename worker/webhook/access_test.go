@@ -143,6 +143,39 @@ func TestExpiryIsReportedWithoutEvents(t *testing.T) {
 	w.Verify()
 }
 
+func TestSuspensionIsReportedWithoutEvents(t *testing.T) {
+	w := newWorld(t)
+	h := w.hook(w.User("bob"), webhook.CreateInput{})
+	h.drained()
+	must(w, w.Admin(), identity.Suspend.Call, identity.LifecycleInput{ID: "bob"})
+	w.await(h.lapsed)
+	shown := must(w, w.Admin(), webhook.List.Call, webhook.ListInput{All: true}).Items[0]
+	w.equal([]string{shown.Status, shown.Reason}, "[disabled credential-ended]")
+	must(w, w.Admin(), identity.Resume.Call, identity.LifecycleInput{ID: "bob"})
+	w.await(func() bool { return !h.lapsed() })
+	w.equal([]any{h.get().Status, len(h.events("webhook.disabled"))}, "[active 1]")
+	w.Verify()
+}
+
+func TestRemovalFromOrganizationIsReported(t *testing.T) {
+	w := newWorld(t)
+	const bobID = "usr_01890a5d0c1e7000a0000000000000bb"
+	bob := w.User(bobID)
+	acme := must(w, w.alice, org.Create.Call, org.CreateInput{}).Org.ID
+	must(w, w.Admin(), tenancy.Add.Call, tenancy.AddInput{ID: acme, PrincipalID: bobID})
+	h := w.hook(bob, webhook.CreateInput{ScopeID: acme})
+	h.silent()
+	must(w, bob, tenancy.Leave.Call, tenancy.ScopeInput{ID: acme})
+	w.await(h.lapsed)
+	h.owner = w.alice
+	w.equal([]any{h.get().Status, h.get().Reason, len(h.events("webhook.disabled"))}, "[disabled access-ended 1]")
+}
+
+func (h *hook) lapsed() bool {
+	p, _ := h.progress()
+	return p.Lapsed
+}
+
 func TestAdministratorOfScope(t *testing.T) {
 	w := newWorld(t)
 	bob := w.User("bob")

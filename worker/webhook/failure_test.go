@@ -1,7 +1,9 @@
 package webhook
 
 import (
+	"fmt"
 	"net/http"
+	"slices"
 	"strconv"
 	"testing"
 	"time"
@@ -51,27 +53,72 @@ func TestRejectedProbeEndsOutage(t *testing.T) {
 	w.equal(h.get().Status, webhook.Active)
 }
 
+func TestRefusedURLIsDisabledAfterFiveDays(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		statuses []int
+		want     string
+	}{
+		"only refusals":   {[]int{404, 404, 401, 403, 405, 404}, webhook.Failing},
+		"too few events":  {[]int{404, 404, 404, 404}, ""},
+		"with a success":  {[]int{404, 204, 404, 404, 404, 404, 404}, ""},
+		"rejected events": {[]int{400, 400, 400, 400, 400, 400}, ""},
+	} {
+		var h health
+		for i, status := range c.statuses {
+			a := &attempt{delivery: &delivery{}, number: 1, outcome: webhook.Outcome{Attempt: &webhook.Attempt{Status: status}}}
+			if status == 204 {
+				a.outcome.Result = webhook.Delivered
+			}
+			if h.record(a, day+disableAfter*state.Time(i)/state.Time(len(c.statuses)-1)); h.unreachable() {
+				t.Errorf("%s: unreachable after request %d", name, i)
+			}
+		}
+		if h.disable != c.want {
+			t.Errorf("%s: disabled as %q, want %q", name, h.disable, c.want)
+		}
+	}
+}
+
 func TestManyRejectedEventsMakeRoom(t *testing.T) {
-	w := newWorld(t)
-	h := w.hook(w.alice, webhook.CreateInput{})
-	const rejected = webhook.MaxRetries/2 + 10
-	h.always.Store(400)
-	w.stop()
-	for range rejected {
-		w.create(w.alice)
+	t.Parallel()
+	const room = webhook.MaxRetries - webhook.CrowdedRetries
+	for name, c := range map[string]struct {
+		status, attempts int
+		succeeded        bool
+		dead             int
+	}{
+		"first attempts":               {400, 1, false, 0},
+		"second attempts":              {400, 2, false, room},
+		"beside a success":             {400, 1, true, room},
+		"refused URL":                  {404, 2, false, 0},
+		"refused URL beside successes": {404, 1, true, room},
+		"failures":                     {500, 2, true, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			w := worldOver(t, testkit.Bare(t, memdb.New()))
+			h := &hook{w: w, owner: w.alice, WithSecret: must(w, w.alice, webhook.Create.Call, webhook.CreateInput{URL: "https://app.example"})}
+			report := func(outcomes []webhook.Outcome) {
+				p, _ := h.progress()
+				if c.succeeded {
+					p.Health.LastSuccessAt = timeOf(w.Now())
+				}
+				part := webhook.Part{ID: h.ID, Reported: p.Reported, Reset: p.Reset, Health: p.Health, Outcomes: outcomes}
+				w.System(webhook.Report.Operation, webhook.ReportInput{Parts: []webhook.Part{part}})
+			}
+			report(nil)
+			var all []webhook.Outcome
+			for n := range webhook.MaxRetries {
+				id := urn.ID(fmt.Sprintf("evt_01890a5d0c1e7000a%015d", n))
+				all = append(all, webhook.Outcome{EventID: id, Result: webhook.Failed, Attempt: &webhook.Attempt{StartedAt: 1, Status: c.status}})
+			}
+			for some := range slices.Chunk(slices.Concat(all, all[:(c.attempts-1)*2*room]), 2*room) {
+				report(some)
+			}
+			w.equal([]int{h.get().DeadDeliveries, h.rows()}, []int{c.dead, webhook.MaxRetries - c.dead})
+		})
 	}
-	w.config.ReportEvery = 50 * time.Millisecond
-	w.start()
-	for range rejected {
-		h.next()
-	}
-	w.await(func() bool { return h.rows() == rejected })
-	w.Clock.Advance(time.Second)
-	h.drained()
-	h.always.Store(400)
-	w.Clock.Advance(11 * time.Second)
-	w.await(func() bool { return h.rows() == webhook.MaxRetries/2 })
-	w.equal(h.get().DeadDeliveries, 10)
 }
 
 func TestEventAboutDeadDeliveryCausesNoOther(t *testing.T) {

@@ -21,6 +21,8 @@ type health struct {
 	probeAt state.Time
 	// rejectedProbes counts the failed probes that had an HTTP answer.
 	rejectedProbes int
+	// refusedEvents counts the events in a row for which the receiver refused the URL. A new leader starts at 0.
+	refusedEvents int
 	// disable is the reason to disable the endpoint, until that is reported.
 	disable string
 	pace    pace
@@ -38,6 +40,8 @@ func (h *health) record(a *attempt, now state.Time) {
 		h.reach()
 	case a.delivery.requested:
 		return
+	case a.outcome.Attempt.RefusedURL():
+		h.refuse(a, now)
 	case a.outcome.Attempt.Rejected():
 		h.reach()
 	case status == http.StatusTooManyRequests:
@@ -60,9 +64,22 @@ func (h *health) record(a *attempt, now state.Time) {
 	}
 }
 
+// refuse counts a refusal of the URL. It delays no other event, but disables an endpoint that has accepted nothing for days.
+func (h *health) refuse(a *attempt, now state.Time) {
+	since, events := cmp.Or(h.FailingSince, now), h.refusedEvents
+	if a.number == 1 {
+		events++
+	}
+	h.reach()
+	h.FailingSince, h.refusedEvents = since, events
+	if events >= unreachableAfter && now-since >= disableAfter {
+		h.disable = webhook.Failing
+	}
+}
+
 // reach clears the failures.
 func (h *health) reach() {
-	h.Health, h.probeAt, h.rejectedProbes = webhook.Health{LastSuccessAt: h.LastSuccessAt}, 0, 0
+	h.Health, h.probeAt, h.rejectedProbes, h.refusedEvents = webhook.Health{LastSuccessAt: h.LastSuccessAt}, 0, 0, 0
 }
 
 // wasTooEarly reports whether a recorded request failed only because of the pace, so that it is repeated after the pause

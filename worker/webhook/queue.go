@@ -72,7 +72,7 @@ type queue struct {
 	health health
 	// limitedUntil is the time at which the budget for failures is checked again; 0 while it is not exhausted.
 	limitedUntil state.Time
-	// credentialDue is the time at which the credential is checked again.
+	// credentialDue is the time at which the credential and the access of the owner are checked again.
 	credentialDue     state.Time
 	credentialChanged bool
 
@@ -141,7 +141,7 @@ func (q *queue) watch(v *op.View) state.Time {
 		q.checkBudget(v)
 	}
 	if q.credentialDue <= v.Time {
-		q.credentialChanged = q.endpoint.HasEndedCredential(v, v.Time) != q.stored.CredentialEnded
+		q.credentialChanged = (q.endpoint.Lapse(v) != "") != q.stored.Lapsed
 		q.news = q.news || q.credentialChanged && !q.reporting
 		switch r := q.endpoint.Restrictions; {
 		case r.HostID != "":

@@ -15,6 +15,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/worker/feed"
 	"github.com/weir-store/weir/worker/runner"
@@ -94,13 +95,19 @@ func (s *scheduler) follow(v *op.View) {
 		return
 	}
 	all, notified := from.Sequence <= s.trail.Pruned, false
+	var changed []urn.ID
 	for sequence := from.Sequence + 1; sequence <= end.Sequence && !all; sequence++ {
 		switch entry := s.trail.At(v, sequence).Entry; entry.Entity {
 		case webhook.Entity:
 			s.invalidate(entry.TargetID)
 		case notifications.Entity:
 			notified = notified || entry.Operation == notifications.CreateMany.Name
+		case op.EntityPrincipal:
+			changed = append(changed, entry.TargetID)
+		case tenancy.EntityMembership:
+			changed = append(changed, entry.ScopeID)
 		case op.EntityScope:
+			changed = append(changed, entry.TargetID)
 			for _, q := range s.queues {
 				q.stale = q.stale || q.endpoint != nil && q.endpoint.ScopeID == entry.TargetID
 			}
@@ -108,6 +115,7 @@ func (s *scheduler) follow(v *op.View) {
 			all = entry.Operation == "outbox.retry" || entry.Operation == "outbox.discard" || entry.Operation == system.Resume.Name
 		}
 	}
+	s.recheck(changed)
 	if notified {
 		for _, id := range webhook.WithMessages(v) {
 			s.invalidate(id)
@@ -116,6 +124,23 @@ func (s *scheduler) follow(v *op.View) {
 	if all {
 		for _, p := range webhook.All(v) {
 			s.invalidate(p.ID)
+		}
+	}
+}
+
+// recheck makes the queues of some owners and organizations check their access.
+func (s *scheduler) recheck(tenants []urn.ID) {
+	if len(tenants) == 0 {
+		return
+	}
+	slices.Sort(tenants)
+	has := func(id urn.ID) bool {
+		_, found := slices.BinarySearch(tenants, id)
+		return found
+	}
+	for _, q := range s.queues {
+		if e := q.endpoint; e != nil && (has(e.OwnerID) || has(e.OrgID) || has(e.OnlyOrg)) {
+			q.credentialDue = 0
 		}
 	}
 }

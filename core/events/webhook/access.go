@@ -8,7 +8,6 @@ import (
 	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/fault"
-	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
@@ -70,13 +69,18 @@ func (e *Endpoint) OwnerView(v *op.View) (*op.View, bool) {
 	return &owner, ok && owned.Counts(v, e.OwnerID, e.OrgID) && mayListEvents(&owner).Allowed
 }
 
-// HasEndedCredential reports whether the key that set the URL has expired, or its host cannot act for users any more.
-func (e *Endpoint) HasEndedCredential(v state.View, now state.Time) bool {
-	if r := e.Restrictions; r.HostID == "" && (r.ExpiresAt == 0 || now < r.ExpiresAt) || !consent.Enabled(v) {
-		return false
+// Lapse returns why the owner can receive no events at all: CredentialEnded or AccessEnded. It is empty while the owner can.
+func (e *Endpoint) Lapse(v *op.View) string {
+	if !consent.Enabled(v.Now) || e.StatusIn(v) == Archived {
+		return ""
 	}
-	_, valid := e.Restrictions.Caller(v, e.OwnerID, now)
-	return !valid && identity.IsActive(v, e.OwnerID)
+	switch owner, allowed := e.OwnerView(v); {
+	case allowed:
+		return ""
+	case owner.Caller.ID == "":
+		return CredentialEnded
+	}
+	return AccessEnded
 }
 
 // Matches reports whether an event passes the filters. Tests and the creation of the endpoint itself never do.

@@ -2,6 +2,7 @@ package webhook
 
 import (
 	"iter"
+	"slices"
 
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/outbox"
@@ -39,6 +40,9 @@ const (
 func (a *Attempt) Rejected() bool {
 	return a.Status/100 == 4 && a.Status != statusTimeout && a.Status != statusGone && a.Status != statusThrottled
 }
+
+// RefusedURL reports whether a rejection is typical of a wrong URL or credential, which concerns all events.
+func (a *Attempt) RefusedURL() bool { return slices.Contains([]int{401, 403, 404, 405}, a.Status) }
 
 // batch contains the attempts of one report. The slots of an endpoint form a ring.
 type batch struct {

@@ -42,11 +42,12 @@ const (
 	Archived    = "archived"
 )
 
-// The reasons why an endpoint is disabled. CredentialEnded is stored as Active, since the credential of a host can return.
+// The reasons why an endpoint is disabled. CredentialEnded and AccessEnded are stored as Active, since access can return.
 const (
 	Failing         = "failing"
 	Gone            = "gone"
 	CredentialEnded = "credential-ended"
+	AccessEnded     = "access-ended"
 )
 
 // The reasons why the events of an active endpoint wait. They are not stored.
@@ -73,7 +74,7 @@ type Settings struct {
 	Ordering    string   `cbor:"16,keyasint" json:"ordering" doc:"none, or per_target to send the events of a target one after another"`
 	Headers     []Header `cbor:"17,keyasint,omitempty" json:"headers,omitempty" doc:"the additional headers, without their values"`
 	Status      string   `cbor:"18,keyasint" json:"status" doc:"active, unreachable, paused, disabled or archived"`
-	Reason      string   `cbor:"19,keyasint,omitempty" json:"reason,omitempty" doc:"why it is disabled: failing, gone or credential-ended; or why it is active but waits: throttled, too-many-failures or too-many-retries"`
+	Reason      string   `cbor:"19,keyasint,omitempty" json:"reason,omitempty" doc:"why it is disabled: failing, gone, credential-ended or access-ended; or why it is active but waits: throttled, too-many-failures or too-many-retries"`
 	OnlyOrg     urn.ID   `cbor:"20,keyasint,omitempty" json:"only_org,omitempty" doc:"the organization to send events about, from the key or the header Weir-Org; none for personal records"`
 
 	Restrictions apikey.Restrictions `cbor:"21,keyasint" json:"restrictions" doc:"the restrictions of the credential that set the URL; they apply to all deliveries"`

@@ -15,6 +15,12 @@ import (
 // DeadType is the type of the event about dead deliveries.
 const DeadType = Entity + ".delivery_dead"
 
+const (
+	// CrowdedRetries is the number of waiting retries above which rejected events make room for others.
+	CrowdedRetries = MaxRetries * 9 / 10
+	recentSuccess  = 10 * second
+)
+
 // failures sums up the deliveries of one endpoint that did not succeed in a report.
 type failures struct {
 	// count is the number of outcomes that wrote a row.
@@ -47,9 +53,12 @@ func (f *failures) settle(tx *op.Tx, row *outbox.Row, a *Attempt, failure outbox
 }
 
 // givesUp reports whether a rejected event gets no further retries, because they would soon stop the events that the receiver
-// accepts. If it rejects all events, they wait instead.
+// accepts. Without a recent success, an event gets a second attempt, and all of them if the receiver refuses the URL.
 func (p *Progress) givesUp(v state.View, row *outbox.Row, a *Attempt) bool {
-	return a.Rejected() && p.Health.LastSuccessAt > row.CreatedAt && consent.Enabled(v) && p.retries(v) > MaxRetries/2
+	if !a.Rejected() || !consent.Enabled(v) || p.retries(v) <= CrowdedRetries {
+		return false
+	}
+	return p.Health.LastSuccessAt+recentSuccess > row.CreatedAt || row.Attempt > 0 && !a.RefusedURL()
 }
 
 // recordFailures charges the failures of a report, and records the events about them. An event about dead deliveries has the
@@ -64,9 +73,9 @@ func (p *Progress) recordFailures(tx *op.Tx, e *Endpoint, f *failures, hops map[
 	if fewest < events.MaxHops {
 		tx.Record(endpoints.Entry("delivery_die", e, fault.Member{Name: "count", Value: int64(len(f.dead))}, fault.Member{Name: events.FactHops, Value: fewest}))
 	}
-	ended := e.HasEndedCredential(tx, tx.Time())
-	if ended && !p.CredentialEnded {
-		tx.Record(endpoints.Entry("disable", e, fault.Member{Name: "reason", Value: CredentialEnded}))
+	reason := e.Lapse(tx.View())
+	if reason != "" && !p.Lapsed {
+		tx.Record(endpoints.Entry("disable", e, fault.Member{Name: "reason", Value: reason}))
 	}
-	p.CredentialEnded = ended
+	p.Lapsed = reason != ""
 }

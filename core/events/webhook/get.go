@@ -51,10 +51,12 @@ func (e *Endpoint) withStatus(v *op.View) Webhook {
 	}
 	w.FailingSince, w.LastSuccessAt, w.Replay = p.Health.FailingSince, p.Health.LastSuccessAt, p.Replay
 	w.DeadDeliveries, w.LastDeadAt = p.Dead, p.LastDeadAt
-	switch {
-	case w.Status != Active:
-	case e.HasEndedCredential(v.Now, v.Time):
-		w.Status, w.Reason = Disabled, CredentialEnded
+	if w.Status != Active {
+		return w
+	}
+	switch w.Reason = e.Lapse(v); {
+	case w.Reason != "":
+		w.Status = Disabled
 	case p.Health.UnreachableSince != 0:
 		w.Status, w.NextAttemptAt = Unreachable, p.Health.NextProbe(v.Time)
 	case consent.Enabled(v.Now):

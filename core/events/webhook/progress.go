@@ -36,8 +36,8 @@ type Progress struct {
 	LastDeadAt state.Time `cbor:"12,keyasint,omitempty"`
 	// ThrottledUntil is the end of the pause that the receiver asked for with status 429.
 	ThrottledUntil state.Time `cbor:"13,keyasint,omitempty"`
-	// CredentialEnded is set once the event about that is recorded.
-	CredentialEnded bool `cbor:"14,keyasint,omitempty"`
+	// Lapsed is set once the event about Endpoint.Lapse is recorded.
+	Lapsed bool `cbor:"14,keyasint,omitempty"`
 	// Dropped is the revision at which the owner last skipped the backlog. Older outbox rows are being deleted, and must not be sent.
 	Dropped uint64 `cbor:"15,keyasint,omitempty"`
 }

@@ -30,7 +30,12 @@ func must[In, Out any](t *testing.T, as op.Runner, call func(context.Context, op
 
 func TestHeadersStayWithTheirOrigin(t *testing.T) {
 	t.Parallel()
-	s := testkit.New(t)
+	t.Run("released", func(t *testing.T) { changeOrigins(t, testkit.At(t, 10)) })
+	t.Run("newest", func(t *testing.T) { changeOrigins(t, testkit.New(t)) })
+}
+
+func changeOrigins(t *testing.T, s *testkit.Solo) {
+	t.Helper()
 	for url, want := range map[string]int{
 		"https://app.example/other": 1, "HTTPS://App.Example:443?a=b": 1,
 		"https://app.example:8443/hooks": 0, "https://app.example.net/hooks": 0, "https://b.example?https://app.example/": 0,

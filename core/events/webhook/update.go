@@ -41,7 +41,7 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Webhook]{
 	},
 	Needs: needs,
 	Prepare: func(env op.Env, in *UpdateInput) (string, error) {
-		return "", cmp.Or(checkURL(env, in.URL), in.seal(env))
+		return "", cmp.Or(checkURL(env, in.URL), in.seal(env), in.dropHeaders(env))
 	},
 }, func(tx *op.Tx, in UpdateInput) (Webhook, error) {
 	e, err := findOwned(tx, "update", in.ID)
@@ -70,3 +70,15 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Webhook]{
 	e.save(tx, "update", &before)
 	return e.shown(tx.View()), nil
 })
+
+// dropHeaders asks for no headers if the URL gets another origin, at the feature levels at which apply would keep them.
+func (in *UpdateInput) dropHeaders(env op.Env) error {
+	if in.URL == "" || in.SealedHeaders != nil {
+		return nil
+	}
+	return env.Look(func(v *op.View) {
+		if e, ok := Find(v, in.ID); ok && !consent.Enabled(v) && !sameOrigin(e.URL, in.URL) {
+			in.SealedHeaders = &map[string]op.Sealed{}
+		}
+	})
+}
