@@ -27,6 +27,7 @@ var (
 		"schedule.pause":          "it stops new jobs",
 		"secret.compromise":       "it stops reads of a version",
 		"webhook.pause":           "it stops deliveries",
+		"webhook.cancel_replay":   "it stops deliveries",
 		"notification_rule.pause": "it stops notifications",
 		"connector.reject":        "it ends a pairing",
 		"rule.bind":               "a bound rule can only deny",
