@@ -106,7 +106,7 @@ func (w *worker) take(ctx context.Context, in job.ReserveInput) ([]job.Lease, er
 	ctx, cancel := context.WithTimeout(ctx, callTimeout+seconds(in.WaitSeconds))
 	defer cancel()
 	out, err := job.Reserve.Call(ctx, w.runner, in)
-	// If the reply is that of a repeat, a job may have ended since the first call, and lack its payload.
+	// The reply to a repeat lacks the payloads of jobs that have ended since the first call.
 	return slices.DeleteFunc(out.Jobs, func(l job.Lease) bool { return len(l.Payload) == 0 }), err
 }
 

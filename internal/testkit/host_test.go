@@ -21,6 +21,7 @@ import (
 func TestAHostIsTheUser(t *testing.T) {
 	t.Parallel()
 	users := map[string]bool{"alice": true, "bob": true, "zoe": true, "una": true, "otto": true, "ida": true}
+	findNoJobs := []string{"job.finish_many", "queue.reserve", "queue.purge", "queue.redrive", "queue.discard"} // of a stranger
 	each(t, func(t *testing.T, o *op.Operation, seed []step, sc scenario) {
 		kept := slices.Contains([]string{"key.create", "key.issue", "key.rotate"}, o.Name) // the key contains the host
 		for _, as := range []string{sc.call.as, "zoe"} {
@@ -56,7 +57,7 @@ func TestAHostIsTheUser(t *testing.T) {
 				} else {
 					output = string(reply.Output)
 				}
-				unrecorded := o.Name == "job.extend" || as == "zoe" && (o.Name == "job.finish_many" || o.Name == "queue.reserve")
+				unrecorded := o.Name == "job.extend" || as == "zoe" && slices.Contains(findNoJobs, o.Name)
 				return output, p.lines(as, hosted, !unrecorded && err == nil && o.Kind == op.KindCommand)
 			}
 			own, ownTrail := ask(false)

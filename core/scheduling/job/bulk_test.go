@@ -102,7 +102,7 @@ func TestBulkCommandsReachOnlyPermittedJobs(t *testing.T) {
 				t.Fatalf("redriven: %+v", got)
 			}
 			must(w, w.worker, bulk.Redrive.Call, allDead)
-			if got := must(w, r, bulk.Purge.Call, bulk.PurgeInput{Selection: in}); got != (bulk.Purged{CancelledCount: c.managed}) {
+			if got := must(w, r, bulk.Purge.Call, bulk.PurgeInput{Selection: in}); got != (bulk.PurgeResult{CancelledCount: c.managed}) {
 				t.Fatalf("purged: %+v", got)
 			}
 			w.killAll(job.Failure{})
@@ -185,7 +185,7 @@ func TestPurgeStopsRunningJobs(t *testing.T) {
 	w.enqueue(w.alice, "", job.Definition{})
 	queued := must(w, w.alice, bulk.Purge.Call, bulk.PurgeInput{Selection: wholeQueue, Status: job.Queued})
 	rest := must(w, w.alice, bulk.Purge.Call, bulk.PurgeInput{Selection: wholeQueue})
-	equal(t, []bulk.Purged{queued, rest}, bulk.Purged{CancelledCount: 1}, bulk.Purged{RunningCount: 1})
+	equal(t, []bulk.PurgeResult{queued, rest}, bulk.PurgeResult{CancelledCount: 1}, bulk.PurgeResult{RunningCount: 1})
 	must(w, w.worker, job.Fail.Call, job.FailInput{LeaseInput: lease})
 	w.expectCounts(job.Counts{Cancelled: 2})
 	for _, filter := range []string{"owner_id", "scope_id", "name", "status"} {

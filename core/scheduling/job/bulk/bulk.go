@@ -68,15 +68,15 @@ type PurgeInput struct {
 	Status string `json:"status,omitempty" op:"enum=queued|running" doc:"only jobs with this status; by default both"`
 }
 
-// Purged is the result of Purge.
-type Purged struct {
+// PurgeResult is the result of Purge.
+type PurgeResult struct {
 	CancelledCount int `json:"cancelled_count" doc:"the number of queued jobs that were cancelled"`
 	RunningCount   int `json:"running_count" doc:"the number of running jobs, whose workers are asked to stop"`
 	Step
 }
 
 // Purge empties a queue.
-var Purge = op.NewCommand(job.Queues, op.Spec[PurgeInput, Purged]{
+var Purge = op.NewCommand(job.Queues, op.Spec[PurgeInput, PurgeResult]{
 	Name:     "purge",
 	Since:    consent.Since,
 	Summary:  "Empty a queue: cancel its queued and running jobs, and delete their payloads.",
@@ -85,11 +85,11 @@ var Purge = op.NewCommand(job.Queues, op.Spec[PurgeInput, Purged]{
 	Access:   op.Anyone("update"),
 	Faults:   []fault.Code{fault.StepUpRequired},
 	Example:  PurgeInput{Selection: Selection{Queue: "reports"}},
-	Result:   Purged{CancelledCount: 12, RunningCount: 4},
+	Result:   PurgeResult{CancelledCount: 12, RunningCount: 4},
 	Undo:     op.Final("enqueue the jobs again"),
 	Relief:   true,
 	Validate: (*PurgeInput).validate,
-}, func(tx *op.Tx, in PurgeInput) (out Purged, err error) {
+}, func(tx *op.Tx, in PurgeInput) (out PurgeResult, err error) {
 	out.Step, err = in.sweepManaged(tx, cmp.Or(in.Status, index.Pending), func(j job.Swept) {
 		if j.Cancel(); j.Status == job.Queued {
 			out.CancelledCount++
