@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/scheduling/job"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/fsm/entry"
+	"github.com/weir-store/weir/fsm/members"
 )
 
 const (
@@ -45,18 +46,18 @@ func (m *Machine) omitCopies(tx *op.Tx, c *entry.Command, outputs [][]byte) (sto
 	stored = slices.Clone(outputs)
 	for i, output := range outputs {
 		o, _ := m.catalog.Lookup(c.Items[i].Op)
-		copies := largeMembers(o.Output, output, minOmitted)
+		copies := members.Large(o.Output, output, minOmitted)
 		if len(copies) == 0 {
 			continue
 		}
-		inputs, from := largeMembers(o.Input, c.Items[i].Input, minOmitted), 0
+		inputs, from := members.Large(o.Input, c.Items[i].Input, minOmitted), 0
 		var kept []byte
 		for _, member := range copies {
-			found, ok := member.findSource(tx.View(), inputs)
-			if !ok || output[member.start-1] != ',' || len(omitted) == maxOmissions {
+			found, ok := findSource(tx.View(), &member, inputs)
+			if !ok || output[member.Start-1] != ',' || len(omitted) == maxOmissions {
 				continue
 			}
-			kept, from = append(kept, output[from:member.start-1]...), member.end
+			kept, from = append(kept, output[from:member.Start-1]...), member.End
 			found.Output, found.At = i, len(kept)
 			omitted = append(omitted, found)
 		}
@@ -66,14 +67,14 @@ func (m *Machine) omitCopies(tx *op.Tx, c *entry.Command, outputs [][]byte) (sto
 }
 
 // findSource returns the place in the input or in the state that has the value of a member of an output.
-func (m *member) findSource(v *op.View, inputs []member) (omission, bool) {
+func findSource(v *op.View, m *members.Member, inputs []members.Member) (omission, bool) {
 	for _, in := range inputs {
 		// The node prepares other values for a repeat. Only a payload is the same after it is decrypted.
-		if (!in.prepared || m.name == "payload") && bytes.Equal(in.value, m.value) {
-			return omission{Name: m.name, Input: in.path}, true
+		if (!in.Prepared || m.Name == "payload") && bytes.Equal(in.Value, m.Value) {
+			return omission{Name: m.Name, Input: in.Path}, true
 		}
 	}
-	return omission{Name: m.name, ID: m.id}, bytes.Equal(content(v, m.id, m.name), m.value)
+	return omission{Name: m.Name, ID: m.ID}, bytes.Equal(content(v, m.ID, m.Name), m.Value)
 }
 
 // content returns a member of an entity as outputs contain it, or nil. Jobs have no history, so they are read as they are now.
@@ -105,8 +106,8 @@ func (m *Machine) restoreOmitted(tx *op.Tx, c *entry.Command, d *storedResult, s
 		inputs, from := map[string][]byte{}, 0
 		// A repeat has the items of the first call. The length of a sealed text depends on the name of its key.
 		if o, ok := m.catalog.Lookup(c.Items[i].Op); ok {
-			for _, in := range largeMembers(o.Input, c.Items[i].Input, minOmitted/2) {
-				inputs[in.path] = in.value
+			for _, in := range members.Large(o.Input, c.Items[i].Input, minOmitted/2) {
+				inputs[in.Path] = in.Value
 			}
 		}
 		for ; len(omitted) > 0 && omitted[0].Output == i; omitted = omitted[1:] {

@@ -1,4 +1,4 @@
-package fsm
+package members_test
 
 import (
 	"bytes"
@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/weir-store/weir/core/scheduling/job"
+	"github.com/weir-store/weir/fsm/members"
 )
 
 const reservation = `{"jobs":[{},{"id":"a","backoff":{"policy":"a\"long\\"},"grant":["x","y",""],"unknown":{"name":"0123456789"},` +
@@ -15,8 +16,8 @@ const reservation = `{"jobs":[{},{"id":"a","backoff":{"policy":"a\"long\\"},"gra
 func TestLargeMembers(t *testing.T) {
 	t.Parallel()
 	var got []string
-	for _, m := range largeMembers(job.Reserve.Output, []byte(reservation), 10) {
-		got = append(got, fmt.Sprint(m.id, " ", m.path, " ", reservation[m.start:m.end]))
+	for _, m := range members.Large(job.Reserve.Output, []byte(reservation), 10) {
+		got = append(got, fmt.Sprint(m.ID, " ", m.Path, " ", reservation[m.Start:m.End]))
 	}
 	want := []string{
 		`a /jobs/1/backoff/policy "policy":"a\"long\\"`,
@@ -33,11 +34,11 @@ func FuzzLargeMembers(f *testing.F) {
 	f.Add([]byte(`{"jobs":[{"payload":"\`))
 	f.Fuzz(func(t *testing.T, doc []byte) {
 		end := 0
-		for _, m := range largeMembers(job.Reserve.Output, doc, 1) {
-			if m.start <= end || !bytes.HasSuffix(doc[m.start:m.end], m.value) {
+		for _, m := range members.Large(job.Reserve.Output, doc, 1) {
+			if m.Start <= end || !bytes.HasSuffix(doc[m.Start:m.End], m.Value) {
 				t.Fatalf("%+v overlaps the member before it, or does not end with its value", m)
 			}
-			end = m.end
+			end = m.End
 		}
 	})
 }

@@ -1,4 +1,5 @@
-package fsm
+// Package members finds the large members of an encoded input or output, without decoding it.
+package members
 
 import (
 	"bytes"
@@ -9,21 +10,21 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
-// member is a member of an encoded input or output.
-type member struct {
-	name, path string
-	value      []byte
-	// start and end enclose the name and the value.
-	start, end int
-	// id is the nearest member "id" before it, in its own object or in one around it.
-	id urn.ID
-	// prepared is set for the members of an input that the receiving node has added.
-	prepared bool
+// Member is a member of an encoded input or output.
+type Member struct {
+	Name, Path string
+	Value      []byte
+	// Start and End enclose the name and the value.
+	Start, End int
+	// ID is the nearest member "id" before it, in its own object or in one around it.
+	ID urn.ID
+	// Prepared is set for the members of an input that the receiving node has added.
+	Prepared bool
 }
 
-// largeMembers returns the members of a document whose values have at least a size and are not divided further by its shape.
+// Large returns the members of a document whose values have at least a size and are not divided further by its shape.
 // The document must be JSON without white space; for other text the result is undefined.
-func largeMembers(s *op.Shape, doc []byte, size int) []member {
+func Large(s *op.Shape, doc []byte, size int) []Member {
 	if len(doc) < size {
 		return nil
 	}
@@ -37,7 +38,7 @@ type walker struct {
 	doc      []byte
 	at, size int
 	path     []step
-	found    []member
+	found    []Member
 }
 
 // step is a field, or else an index in an array.
@@ -101,7 +102,7 @@ func (w *walker) member(s *op.Shape, id []byte, prepared bool) []byte {
 	}
 	w.path, prepared = append(w.path, step{field: f}), prepared || f.Prepared
 	if !w.value(f.Shape, id, prepared) && w.at-from >= w.size {
-		w.found = append(w.found, member{f.Name, w.pointer(), w.doc[from:w.at], start, w.at, urn.ID(bytes.Trim(id, `"`)), prepared})
+		w.found = append(w.found, Member{f.Name, w.pointer(), w.doc[from:w.at], start, w.at, urn.ID(bytes.Trim(id, `"`)), prepared})
 	}
 	w.path = w.path[:len(w.path)-1]
 	return id
