@@ -42,7 +42,7 @@ import (
 	"github.com/weir-store/weir/core/rules/ratelimit"
 	"github.com/weir-store/weir/core/scheduling"
 	"github.com/weir-store/weir/core/scheduling/job"
-	_ "github.com/weir-store/weir/core/scheduling/job/bulk" // adds to job.Ops and job.Queues
+	"github.com/weir-store/weir/core/scheduling/job/bulk"
 	"github.com/weir-store/weir/core/secrets/history"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/temporal"
@@ -100,7 +100,7 @@ func Sets() []*op.Set {
 		temporal.Ops,
 		temporal.Rollbacks,
 		job.Ops,
-		job.Queues,
+		bulk.Queues,
 		scheduling.Ops,
 		history.Ops,
 		exchange.Ops,

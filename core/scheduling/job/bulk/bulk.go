@@ -17,6 +17,11 @@ import (
 // maxStep is the number of jobs that one command changes. Its audit entry lists them all.
 const maxStep = 500
 
+// Queues are the operations on queues, including the commands of this package.
+var Queues = job.Queues
+
+var enqueueAgain = fault.Reason("jobs-removed", "enqueue the jobs again")
+
 // Selection selects jobs of a queue.
 type Selection struct {
 	Queue   string `json:"queue" op:"path,compared" doc:"the queue"`
@@ -76,7 +81,7 @@ type PurgeResult struct {
 }
 
 // Purge empties a queue.
-var Purge = op.NewCommand(job.Queues, op.Spec[PurgeInput, PurgeResult]{
+var Purge = op.NewCommand(Queues, op.Spec[PurgeInput, PurgeResult]{
 	Name:     "purge",
 	Since:    consent.Since,
 	Summary:  "Empty a queue: cancel its queued and running jobs, and delete their payloads.",
@@ -86,7 +91,7 @@ var Purge = op.NewCommand(job.Queues, op.Spec[PurgeInput, PurgeResult]{
 	Faults:   []fault.Code{fault.StepUpRequired},
 	Example:  PurgeInput{Selection: Selection{Queue: "reports"}},
 	Result:   PurgeResult{CancelledCount: 12, RunningCount: 4},
-	Undo:     op.Final("enqueue the jobs again"),
+	Undo:     op.Final(enqueueAgain),
 	Relief:   true,
 	Validate: (*PurgeInput).validate,
 }, func(tx *op.Tx, in PurgeInput) (out PurgeResult, err error) {

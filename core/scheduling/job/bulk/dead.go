@@ -31,7 +31,7 @@ type Redriven struct {
 }
 
 // Redrive queues the dead jobs of a queue again.
-var Redrive = op.NewCommand(job.Queues, op.Spec[DeadInput, Redriven]{
+var Redrive = op.NewCommand(Queues, op.Spec[DeadInput, Redriven]{
 	Name:     "redrive",
 	Since:    consent.Since,
 	Summary:  "Queue the dead jobs of a queue again, with all their attempts.",
@@ -67,7 +67,7 @@ type Discarded struct {
 }
 
 // Discard deletes the dead jobs of a queue.
-var Discard = op.NewCommand(job.Queues, op.Spec[DeadInput, Discarded]{
+var Discard = op.NewCommand(Queues, op.Spec[DeadInput, Discarded]{
 	Name:     "discard",
 	Since:    consent.Since,
 	Summary:  "Delete the dead jobs of a queue, with their payloads.",
@@ -77,7 +77,7 @@ var Discard = op.NewCommand(job.Queues, op.Spec[DeadInput, Discarded]{
 	Faults:   []fault.Code{fault.StepUpRequired},
 	Example:  exampleDead,
 	Result:   Discarded{DiscardedCount: 12},
-	Undo:     op.Final("enqueue the jobs again"),
+	Undo:     op.Final(enqueueAgain),
 	Relief:   true,
 	Validate: (*DeadInput).validate,
 }, func(tx *op.Tx, in DeadInput) (out Discarded, err error) {
