@@ -244,7 +244,7 @@ func (g *Gateway) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
 			err = readable
 		}
 	}
-	if isAuthFailure(err) && !g.isInbound(call) {
+	if isAuthFailure(err) && !isInbound(g.config.Catalog, call) {
 		if limited := g.limiter.chargeAuthFailure(ctx, call); limited != nil {
 			return nil, limited
 		}
@@ -265,7 +265,7 @@ func (g *Gateway) run(ctx context.Context, call *op.Call) (reply *op.Reply, err 
 	switch o.Kind {
 	case op.KindCommand:
 		if o.Inbound != nil {
-			return g.runInbound(ctx, call)
+			return runInbound(ctx, g, call)
 		}
 		return g.runCommand(ctx, call)
 	case op.KindLocal:
@@ -284,7 +284,7 @@ func (g *Gateway) runCommand(ctx context.Context, call *op.Call) (*op.Reply, err
 	if call.At != "" || call.Stale {
 		return nil, fault.New(fault.MalformedRequest, "at and consistency are for reads; omit them in a command")
 	}
-	caller, err := g.limiter.chargeSender(ctx, g.authenticator, call, g.isInbound(call))
+	caller, err := g.limiter.chargeSender(ctx, g.authenticator, call, isInbound(g.config.Catalog, call))
 	if err != nil {
 		return nil, err
 	}
