@@ -140,7 +140,8 @@ func TestWorkerStopsItsCommands(t *testing.T) {
 
 func TestJobsGuide(t *testing.T) {
 	shareCluster(t)
-	expect(t, runCommands(t, jobsPage), "completed", `{"month":"2026-01"}`, "dead", "exit-1", "queued", "cancelled")
+	out := runAndCheck(t, jobsPage, "weir queue get reports -o json")
+	expect(t, out, "completed", `{"month":"2026-01"}`, "dead", "exit-1", "queued", "cancelled", `"concurrency_per_key":1`)
 	source := func(language string) string {
 		return regexp.MustCompile("(?s)```" + language + "\n(.*?)```").FindStringSubmatch(guide(t, jobsPage))[1]
 	}

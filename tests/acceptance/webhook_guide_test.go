@@ -28,8 +28,11 @@ func TestEventsGuide(t *testing.T) {
 	t.Run("command line", func(t *testing.T) {
 		language(t, "openssl")
 		language(t, "curl")
-		expect(t, runCommands(t, "events.md"), "object.created", "custom.order.paid")
-		expect(t, runCommands(t, webhooksPage), "paused", "active")
+		expect(t, runAndCheck(t, "events.md", `weir event list --type 'custom.*' -o json`), "object.created", `"type":"custom.order.paid"`, `"data":{"order":42}`)
+		out := runAndCheck(t, webhooksPage, `await '"object.updated","status":"delivered"' weir webhook deliveries notes -o json
+			last=$(weir webhook test notes -o jsonpath=.event_id)
+			await "$last"'","event_type":"webhook.test","status":"delivered"' weir webhook deliveries notes -o json`)
+		expect(t, out, "paused", "active", `"status":"delivered"`)
 		expect(t, runCommands(t, "inbound-webhooks.md"), `"type":"inbound.github.pull_request"`, `"data":{"action":"opened"}`, `"recent_failures":[`)
 	})
 	t.Run("listen", func(t *testing.T) {
