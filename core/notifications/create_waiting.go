@@ -29,6 +29,7 @@ var CreateWaiting = op.NewCommand(Ops, op.Spec[CreateWaitingInput, CreateManyOut
 	Since:    backlog.Since,
 	Summary:  "Create the notifications for the first events of a backlog.",
 	Access:   op.Internal("notify"),
+	Example:  CreateWaitingInput{Queue: backlog.QueueID{Owner: "alice", Actor: "bob"}, EventID: example.EventID, Done: 1},
 	Undo:     noHistory,
 	Validate: func(in *CreateWaitingInput) *fault.Fault { return checkMatches(in.Matches) },
 }, func(tx *op.Tx, in CreateWaitingInput) (CreateManyOutput, error) {
