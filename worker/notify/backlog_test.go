@@ -152,6 +152,19 @@ func TestBacklogIsBounded(t *testing.T) {
 	w.equal([]any{b.Events, b.Dropped}, []any{backlog.MaxPerActor, 2})
 }
 
+func TestBacklogCountsAsWritesOfASelfRegisteredOwner(t *testing.T) {
+	w := newWorld(t)
+	w.rule(rule.CreateInput{})
+	must(w, w.Admin(), system.Configure.Call, system.ConfigureInput{TenantLimits: system.TenantLimits{WriteBytes: 40 << 10}})
+	w.notify(1)
+	at := w.reader.stored
+	for owner, limited := range map[urn.ID]bool{w.bob.id: true, w.alice.id: false, "": false} {
+		d := notifications.Deferred{Queue: backlog.QueueID{Owner: owner}, EventID: w.emit(), Sequence: 1}
+		out := must(w, w.Gateway.System(), notifications.CreateMany.Call, notifications.CreateManyInput{From: at, To: at, Deferred: slices.Repeat([]notifications.Deferred{d}, 100)})
+		w.equal([]any{owner, out.Dropped >= 60}, []any{owner, limited})
+	}
+}
+
 func TestBacklogEndsWithoutNotifications(t *testing.T) {
 	for name, end := range map[string]func(w *world, r rule.Rule){
 		"paused":   func(w *world, r rule.Rule) { must(w, w.Admin(), rule.Pause.Call, rule.GetInput{ID: r.ID}) },

@@ -27,7 +27,7 @@ const (
 	rowWrites     = 7
 	channelWrites = 8
 	// accountWrites are the keys of an account's limits and of one event in its backlog.
-	accountWrites = 5
+	accountWrites = 6
 )
 
 // selection finds the notifications of one command, on one confirmed state.

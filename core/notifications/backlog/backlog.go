@@ -20,6 +20,9 @@ const (
 	MaxPerAccount = 100_000
 )
 
+// eventBytes is the estimated size of a waiting event.
+const eventBytes = 256
+
 // QueueID identifies the events that one actor has caused for the rules of one account.
 type QueueID struct {
 	Owner urn.ID `cbor:"1,keyasint,omitempty" json:"owner_id,omitempty" doc:"the owner of the rules; absent for built-in notifications"`
@@ -107,6 +110,7 @@ func (q *Queue) Event(v state.View, offset int) (*Event, bool) {
 }
 
 // Add appends an event to a queue, and returns false if the queue is full. done counts only for the first event of a queue.
+// The event counts as a write of the owner. Without budget for that, only an empty backlog takes it, and then counts the dropped ones.
 func Add(tx *op.Tx, id QueueID, event urn.ID, sequence uint64, done Progress) (added bool) {
 	b, ok := Of(tx, id.Account())
 	if !ok {
@@ -117,7 +121,9 @@ func Add(tx *op.Tx, id QueueID, event urn.ID, sequence uint64, done Progress) (a
 		q = &Queue{ID: id, Progress: done}
 	}
 	full := ok && (q.Tail-q.Head >= MaxPerActor || b.Events >= MaxPerAccount)
-	if added = !full || growth.Recipients.Until(tx, tx.Time(), id.Account()) == 0; added {
+	unpaid := b.Events > 0 && growth.Writes.Until(tx, tx.Time(), growth.Account{Owner: id.Owner}) != 0
+	growth.Writes.Charge(tx.Tx, id.Owner, eventBytes)
+	if added = !unpaid && (!full || growth.Recipients.Until(tx, tx.Time(), id.Account()) == 0); added {
 		waiting.Insert(tx.Tx, &Event{Queue: id, Index: q.Tail, ID: event, Sequence: sequence})
 		q.Tail++
 		b.Events++
