@@ -54,7 +54,8 @@ func (d document) find(path string) []byte {
 		if !known && json.Unmarshal(parent, &items) == nil {
 			d.arrays[path[:dot]] = items
 		}
-		if i, err := strconv.Atoi(name); err == nil && i >= 0 && i < len(items) {
+		// An index has one spelling, since each further one would parse the item again.
+		if i, err := strconv.Atoi(name); err == nil && i >= 0 && i < len(items) && strconv.Itoa(i) == name {
 			value = items[i]
 		}
 	}
