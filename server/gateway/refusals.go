@@ -3,6 +3,8 @@ package gateway
 import (
 	"context"
 	"log/slog"
+	"maps"
+	"slices"
 	"sync"
 	"time"
 
@@ -14,7 +16,8 @@ import (
 )
 
 const (
-	// A node collects refusals for refusalDelay, and pauses for refusalPause after each log entry with them.
+	// A node collects refusals for refusalDelay, and pauses for refusalPause after each log entry with them. A query that
+	// waits for them ends the pause.
 	refusalDelay = 200 * time.Millisecond
 	refusalPause = 2 * time.Second
 	// maxRefusals bounds the different failures in one log entry; further ones are dropped.
@@ -28,21 +31,39 @@ type refusalLog struct {
 	system op.Runner
 	logger *slog.Logger
 	wake   chan struct{}
+	asked  chan struct{}
+	closed <-chan struct{}
 	cancel context.CancelFunc
 	ended  sync.WaitGroup
 
-	mu      sync.Mutex // guards the fields below
-	waiting map[urn.ID]inbox.Failures
+	mu               sync.Mutex // guards the fields below
+	waiting, storing refusalBatch
+}
+
+// refusalBatch contains the failures for one log entry.
+type refusalBatch struct {
+	sources map[urn.ID]inbox.Failures
 	size    int
+	// done is closed after the attempt to store them.
+	done chan struct{}
+}
+
+func newRefusalBatch() refusalBatch {
+	return refusalBatch{sources: map[urn.ID]inbox.Failures{}, done: make(chan struct{})}
 }
 
 func newRefusalLog(system op.Runner, logger *slog.Logger) *refusalLog {
 	ctx, cancel := context.WithCancel(context.Background())
-	l := &refusalLog{system: system, logger: logger, wake: make(chan struct{}, 1), cancel: cancel, waiting: map[urn.ID]inbox.Failures{}}
+	l := &refusalLog{
+		system: system, logger: logger, wake: make(chan struct{}, 1), asked: make(chan struct{}, 1),
+		closed: ctx.Done(), cancel: cancel, waiting: newRefusalBatch(),
+	}
 	l.ended.Go(func() {
 		for sleep.Until(ctx, l.wake) && sleep.For(ctx, refusalDelay) {
-			l.flush(ctx, "")
-			sleep.For(ctx, refusalPause)
+			l.flush(ctx)
+			pause, end := context.WithTimeout(ctx, refusalPause)
+			sleep.Until(pause, l.asked)
+			end()
 		}
 	})
 	return l
@@ -51,45 +72,65 @@ func newRefusalLog(system op.Runner, logger *slog.Logger) *refusalLog {
 func (l *refusalLog) close() {
 	l.cancel()
 	l.ended.Wait()
-	l.flush(context.Background(), "")
+	l.flush(context.Background())
 }
 
 func (l *refusalLog) add(source urn.ID, f inbox.Failure) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	failures := l.waiting[source]
+	failures := l.waiting.sources[source]
 	before := len(failures.Recent)
 	failures.ID = source
 	failures.Add(f)
-	if size := l.size + len(failures.Recent) - before; size <= maxRefusals {
-		l.waiting[source], l.size = failures, size
+	if size := l.waiting.size + len(failures.Recent) - before; size <= maxRefusals {
+		l.waiting.sources[source], l.waiting.size = failures, size
 		signal(l.wake)
 	}
 }
 
-// beforeGet implements Before, so that a source shows the failures on this node at once.
+// beforeGet implements Before, so that a source shows its failures on this node. It precedes authorization, so it only waits for
+// the next log entry.
 func (l *refusalLog) beforeGet(ctx context.Context, in any) (changed bool, _ error) {
-	return l.flush(ctx, in.(inbox.Input).ID), nil
-}
-
-// flush commits the failures of one source, or of all if the ID is empty. It reports whether there were any.
-func (l *refusalLog) flush(ctx context.Context, only urn.ID) bool {
-	var in inbox.ReportInput
+	id := in.(inbox.Input).ID
+	var done chan struct{}
 	l.mu.Lock()
-	for id, failures := range l.waiting {
-		if only == "" || only == id {
-			in.Sources, l.size = append(in.Sources, failures), l.size-len(failures.Recent)
-			delete(l.waiting, id)
-		}
+	if _, ok := l.waiting.sources[id]; ok {
+		done = l.waiting.done
+		signal(l.asked)
+	} else if _, ok := l.storing.sources[id]; ok {
+		done = l.storing.done
 	}
 	l.mu.Unlock()
-	if len(in.Sources) == 0 {
-		return false
+	if done == nil {
+		return false, nil
 	}
+	select {
+	case <-done:
+	case <-l.closed:
+	case <-ctx.Done():
+	}
+	return true, nil
+}
+
+// flush commits the waiting failures. Its calls must not overlap.
+func (l *refusalLog) flush(ctx context.Context) {
+	l.mu.Lock()
+	batch := l.waiting
+	l.waiting, l.storing = newRefusalBatch(), batch
+	l.mu.Unlock()
+	defer func() {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		l.storing = refusalBatch{}
+		close(batch.done)
+	}()
+	if len(batch.sources) == 0 {
+		return
+	}
+	in := inbox.ReportInput{Sources: slices.Collect(maps.Values(batch.sources))}
 	ctx, cancel := context.WithTimeout(ctx, refusalTimeout)
 	defer cancel()
 	if _, err := inbox.Report.Call(ctx, l.system, in); err != nil && !fault.Is(err, fault.FeatureLevel) {
 		l.logger.Warn("failed to store the failures of inbound sources", "error", err)
 	}
-	return true
 }
