@@ -72,7 +72,7 @@ func (r *reader) part(at streamPosition) (part op.Part, err error) {
 			send(&n)
 		}
 		part.Scanned++
-		if part.More = part.Scanned == batch || size > op.MaxPartBytes/2; err != nil || part.More {
+		if part.More = part.Scanned == batch || size > op.MaxPartBytes/2 || r.dataRead > maxPageData; err != nil || part.More {
 			break
 		}
 	}

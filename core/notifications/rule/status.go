@@ -11,7 +11,7 @@ var Pause = op.NewCommand(Ops, op.Spec[GetInput, Rule]{
 	Name:    "pause",
 	Since:   backlog.Since,
 	Summary: "Pause a notification rule.",
-	Doc:     "It skips the events that wait for it, and all events until it is resumed.",
+	Doc:     "It skips all events until it is resumed. An event that already waits for it is skipped only if its turn comes during the pause.",
 	Route:   "POST /v1/notification-rules/{id}/pause",
 	Access:  rules.Stopped("pause", fault.PreconditionFailed),
 	Example: GetInput{ID: exampleID},
