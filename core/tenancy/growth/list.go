@@ -91,4 +91,5 @@ func (r *ranking) add(m *metric, used func(*usage) int64) {
 	}
 }
 
-func (u Use) share() float64 { return float64(u.Used) / float64(u.Limit) }
+// share returns the used part of the limit, as the time in which an hourly limit allows that much.
+func (u Use) share() state.Time { return scale(hour, u.Used, u.Limit) }
