@@ -123,7 +123,7 @@ func withTimeout(ctx context.Context, d time.Duration, c call) (job.Job, error) 
 	return c(ctx)
 }
 
-// reporter returns the call that reports what the handler returned. cause is why its context had ended, or nil.
+// reporter returns the call that reports the outcome of the handler. cause is why its context had ended, or nil.
 func (a *attempt) reporter(result any, err, cause error) call {
 	if errors.Is(cause, ErrTimeout) {
 		err, cause = &Error{Code: job.CodeTimeout, Err: cmp.Or(err, ErrTimeout)}, nil

@@ -66,7 +66,7 @@ func (k *Info) require(v *op.View, roles owned.Roles, action string, r owned.Rec
 	case roles != k.See && r.Allows(v, k.See):
 		return k.Denied(action, r.ID, fault.New(fault.PermissionDenied, "only %s can change this %s; ask one of them", roles, k.Noun))
 	}
-	return k.missing(v, action, r.ID)
+	return missing(k, v, action, r.ID)
 }
 
 // requireScope returns an error if the caller has lost access to the scope of a record, or a rule on the scope denies the action.
@@ -81,7 +81,7 @@ func requireScope(k *Info, v *op.View, action string, r owned.Record) error {
 	return k.Denied(action, r.ID, fault.New(fault.PermissionDenied, "you have no access to the scope of this %s; you can only read or archive it", k.Noun))
 }
 
-func (k *Info) missing(v *op.View, action string, id urn.ID) error {
+func missing(k *Info, v *op.View, action string, id urn.ID) error {
 	return system.MissingTarget(v, action, op.Target{Entity: k.Entity, ID: id})
 }
 
@@ -107,7 +107,7 @@ func (s *Store[R]) Manages(v *op.View, r *R) bool { return s.kind.Fields(r).Allo
 func (s *Store[R]) findFor(v *op.View, roles owned.Roles, action string, id urn.ID) (*R, error) {
 	r, ok := s.Find(v.Now, id)
 	if !ok {
-		return nil, s.missing(v, action, id)
+		return nil, missing(s.Info, v, action, id)
 	}
 	return r, s.require(v, roles, action, s.kind.Fields(r).Record)
 }
@@ -132,7 +132,7 @@ func (s *Store[R]) FindManaged(v *op.View, action string, id urn.ID) (*R, error)
 // FindStoppable is FindManaged for pausing, resuming and archiving, which cluster administrators can do for all records of a
 // Stoppable kind. If manages is false, the answer must not contain the content.
 func (s *Store[R]) FindStoppable(v *op.View, action string, id urn.ID) (r *R, manages bool, err error) {
-	if r, ok := s.Find(v.Now, id); ok && s.stopsAll(v) && !s.Manages(v, r) {
+	if r, ok := s.Find(v.Now, id); ok && s.kind.stopsAll(v) && !s.Manages(v, r) {
 		return r, false, nil
 	}
 	r, err = s.FindManaged(v, action, id)
@@ -140,8 +140,8 @@ func (s *Store[R]) FindStoppable(v *op.View, action string, id urn.ID) (r *R, ma
 }
 
 // stopsAll reports whether the caller can list and stop the records of all tenants.
-func (s *Store[R]) stopsAll(v *op.View) bool {
-	return s.kind.Stoppable && consent.Enabled(v.Now) && v.OrgID() == "" && v.Caller.Holds(op.Administer)
+func (k *Kind[R]) stopsAll(v *op.View) bool {
+	return k.Stoppable && consent.Enabled(v.Now) && v.OrgID() == "" && v.Caller.Holds(op.Administer)
 }
 
 // CheckOpen returns an error if a record is archived, or cannot be changed for another reason.

@@ -17,14 +17,14 @@ import (
 
 // Create stores a new record of the caller. Of its Header, only Name and ScopeID must be set.
 func (s *Store[R]) Create(tx *op.Tx, r R) (none R, _ error) {
-	if err := s.begin(tx, any(&r).(hasHeader).header()); err != nil {
+	if err := begin(s.Info, tx, any(&r).(hasHeader).header()); err != nil {
 		return none, err
 	}
 	return s.Commit(tx, "create", &r, nil)
 }
 
 // begin completes and checks the header of a new record.
-func (k *Info) begin(tx *op.Tx, h *Header) (err error) {
+func begin(k *Info, tx *op.Tx, h *Header) (err error) {
 	switch {
 	case h.ScopeID != "":
 		if err := tx.RequireLevel("create", op.Admin, op.Scope(h.ScopeID)); err != nil {
@@ -114,8 +114,8 @@ func (s *Store[R]) Save(tx *op.Tx, action string, r, before *R, facts ...fault.M
 	}
 	s.put(tx, r, before)
 	entry := s.Entry(action, r, facts...)
-	if entry.After = s.stateOf(r); before != nil {
-		entry.Before = s.stateOf(before)
+	if entry.After = s.kind.stateOf(r); before != nil {
+		entry.Before = s.kind.stateOf(before)
 	}
 	tx.Record(entry)
 }
@@ -129,9 +129,9 @@ func (s *Store[R]) Entry(action string, r *R, facts ...fault.Member) op.Record {
 	return op.Record{Action: action, Entity: s.Entity, TargetID: f.ID, ScopeID: f.ScopeID, Metadata: facts}
 }
 
-func (s *Store[R]) stateOf(r *R) any {
-	if s.kind.State != nil {
-		return s.kind.State(r)
+func (k *Kind[R]) stateOf(r *R) any {
+	if k.State != nil {
+		return k.State(r)
 	}
 	return new(*r)
 }
@@ -145,7 +145,7 @@ func (s *Store[R]) put(tx *op.Tx, r, before *R) {
 		*f.Revision = tx.Revision()
 	}
 	if s.kind.Limit != nil && f.Indexed {
-		if is, was := s.account(r), s.account(before); is != was {
+		if is, was := s.kind.account(r), s.kind.account(before); is != was {
 			s.kind.Limit.Add(tx, was, -1)
 			s.kind.Limit.Add(tx, is, 1)
 		}
@@ -156,11 +156,11 @@ func (s *Store[R]) put(tx *op.Tx, r, before *R) {
 }
 
 // account returns the owner and the organization for which a record counts; none if it is nil or archived.
-func (s *Store[R]) account(r *R) growth.Account {
-	if r == nil || s.kind.Fields(r).archived() {
+func (k *Kind[R]) account(r *R) growth.Account {
+	if r == nil || k.Fields(r).archived() {
 		return growth.Account{}
 	}
-	return growth.Account{Owner: s.kind.Fields(r).OwnerID, Org: s.kind.Fields(r).OrgID}
+	return growth.Account{Owner: k.Fields(r).OwnerID, Org: k.Fields(r).OrgID}
 }
 
 // ActiveIn returns the records of a scope that are not archived. For an empty ID, it returns the records without a scope.
@@ -196,5 +196,5 @@ func (s *Store[R]) CheckRoom(tx *op.Tx, r, before *R) *fault.Fault {
 	if is.OrgID != was.OrgID {
 		toOrg = 1
 	}
-	return s.kind.Limit.CheckEach(tx, tx.Time(), s.account(r), toOwner, toOrg)
+	return s.kind.Limit.CheckEach(tx, tx.Time(), s.kind.account(r), toOwner, toOrg)
 }

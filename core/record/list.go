@@ -52,7 +52,7 @@ type Selection struct {
 
 // PageOf returns the selected records that the caller can see, in the order of their IDs. show converts or skips a record.
 func PageOf[R, T any](v *op.View, s *Store[R], in Selection, show func(*R) (T, bool)) op.Page[T] {
-	all := in.All && s.stopsAll(v)
+	all := in.All && s.kind.stopsAll(v)
 	return op.PageOf(s.selected(v, &in, all), in.Paging, func(r *R) (none T, _ bool) {
 		if f := s.kind.Fields(r); in.ScopeID != "" && (f.ScopeID == "" || !tenancy.SameScope(f.ScopeID, in.ScopeID)) || !all && !f.Allows(v, s.See) {
 			return none, false

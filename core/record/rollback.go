@@ -11,12 +11,12 @@ import (
 )
 
 // content returns pointers to the fields that a rollback restores.
-func (s *Store[R]) content(r *R) []any {
-	f := s.kind.Fields(r)
-	if s.kind.Content == nil {
+func (k *Kind[R]) content(r *R) []any {
+	f := k.Fields(r)
+	if k.Content == nil {
 		return []any{f.Name, f.Status}
 	}
-	return append(s.kind.Content(r), f.Name, f.Status)
+	return append(k.Content(r), f.Name, f.Status)
 }
 
 func (s *Store[R]) load(v state.View, id urn.ID) (op.EntityState, bool) {
@@ -25,7 +25,7 @@ func (s *Store[R]) load(v state.View, id urn.ID) (op.EntityState, bool) {
 		return op.EntityState{}, false
 	}
 	f := s.kind.Fields(r)
-	return op.EntityState{Type: s.Entity, ScopeID: f.ScopeID, OrgID: f.OrgID, Version: *f.Version, Ended: f.archived(), State: s.stateOf(r), Content: s.content(r)}, true
+	return op.EntityState{Type: s.Entity, ScopeID: f.ScopeID, OrgID: f.OrgID, Version: *f.Version, Ended: f.archived(), State: s.kind.stateOf(r), Content: s.kind.content(r)}, true
 }
 
 func (s *Store[R]) redact(v *op.View, id urn.ID, past any) any {
@@ -57,7 +57,7 @@ func (s *Store[R]) revert(tx *op.Tx, id urn.ID, past state.View) error {
 	} else if s.Manage&owned.Owner != 0 && s.kind.Fields(was).OwnerID != s.kind.Fields(r).OwnerID { // the content can have its credentials
 		return fault.New(fault.PreconditionFailed, "it had another owner then, whose settings cannot be restored; update it instead")
 	} else {
-		copyFields(s.content(r), s.content(was))
+		copyFields(s.kind.content(r), s.kind.content(was))
 	}
 	if s.onRollback != nil {
 		if err := s.onRollback(tx, r, &before); err != nil {

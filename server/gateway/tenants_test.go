@@ -14,7 +14,7 @@ import (
 
 func TestServiceAccountsShareTheStreamsOfASelfRegisteredUser(t *testing.T) {
 	withStreams(t, func(t *testing.T, s *streamStore) {
-		_, token := s.Register("ann@example.com")
+		_, token := testkit.Register(s.Solo, "ann@example.com")
 		ann := s.As(token)
 		created, err := org.Create.Call(t.Context(), ann, org.CreateInput{})
 		s.ok(created, err)
@@ -39,7 +39,7 @@ func TestServiceAccountsShareTheStreamsOfASelfRegisteredUser(t *testing.T) {
 func TestDefaultLimitsApplyToOpenCallsOfSelfRegisteredUsers(t *testing.T) {
 	t.Parallel()
 	s := testkit.New(t)
-	_, registered := s.Register("ann@example.com")
+	_, registered := testkit.Register(s, "ann@example.com")
 	for _, row := range []struct {
 		token, operation, input string
 		budgets                 int
