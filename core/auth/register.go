@@ -270,7 +270,7 @@ var Verify = op.NewCommand(Ops, op.Spec[VerifyInput, Verified]{
 func (p *pendingRegistration) createUser(tx *op.Tx) (urn.ID, error) {
 	in := invitation.AcceptInput{ID: p.Invitation, Digest: p.Proof}
 	if p.Invitation == "" || tx.Caller.ID != "" || invitation.Accept.Screen(tx.View(), in) != nil {
-		user, f := identity.Add(tx, identity.Principal{ID: tx.NewID(urn.PrefixUser), Kind: identity.KindUser, DisplayName: p.Name})
+		user, f := identity.AddRegistered(tx, p.Name)
 		if f != nil {
 			return "", f
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
 )
@@ -145,7 +146,9 @@ func (p *Principal) Holds(v state.View, at state.Time, some ...op.Permission) bo
 
 // Add creates a principal with its registry entry and records it. If the id is empty, one
 // is generated.
-func Add(tx *op.Tx, p Principal) (*Principal, *fault.Fault) {
+func Add(tx *op.Tx, p Principal) (*Principal, *fault.Fault) { return add(tx, p, tx.Caller.ID) }
+
+func add(tx *op.Tx, p Principal, creator urn.ID) (*Principal, *fault.Fault) {
 	if p.ID == "" {
 		p.ID = tx.NewID(prefixOf(p.Kind))
 	}
@@ -155,8 +158,19 @@ func Add(tx *op.Tx, p Principal) (*Principal, *fault.Fault) {
 	if _, taken := Find(tx, p.ID); taken {
 		return nil, fault.New(fault.AlreadyExists, "a principal with this ID exists; choose another ID, or omit it to generate one")
 	}
-	p.Lifecycle, p.CreatedAt, p.CreatedBy, p.Version = Active, tx.Time(), tx.Caller.ID, 1
+	p.Lifecycle, p.CreatedAt, p.CreatedBy, p.Version = Active, tx.Time(), creator, 1
 	return &p, insert(tx, &p)
+}
+
+// AddRegistered is Add for a user that has registered itself. From feature level 11 on, the credential of another user in that call
+// does not make it the creator, which would lift the limits for self-registered users.
+func AddRegistered(tx *op.Tx, name string) (*Principal, *fault.Fault) {
+	p := Principal{ID: tx.NewID(urn.PrefixUser), Kind: KindUser, DisplayName: name}
+	var creator urn.ID
+	if system.LevelOf(tx) < system.SinceTenantLimits || tx.Caller.HoldsAny(op.Administer, op.ActAsHost) {
+		creator = tx.Caller.ID
+	}
+	return add(tx, p, creator)
 }
 
 func prefixOf(kind string) string {

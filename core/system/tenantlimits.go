@@ -20,30 +20,32 @@ type TenantLimits struct {
 	OrgWaitingBytes     int64 `cbor:"10,keyasint,omitempty" json:"max_org_waiting_bytes,omitempty" op:"schema=6,since=11,min=1,max=1000000000000000" doc:"bytes in the payloads of an organization's jobs that have not ended; default 4 GiB"`
 	Rules               int64 `cbor:"11,keyasint,omitempty" json:"max_notification_rules,omitempty" op:"schema=6,since=11,min=1,max=1000" doc:"notification rules of an owner; default 100"`
 	OrgRules            int64 `cbor:"12,keyasint,omitempty" json:"max_org_notification_rules,omitempty" op:"schema=6,since=11,min=1,max=1000000000000000" doc:"notification rules of an organization; default 1,000"`
-	Recipients          int64 `cbor:"13,keyasint,omitempty" json:"max_recipients_per_hour,omitempty" op:"schema=6,since=11,min=1,max=1000000000000000" doc:"notifications that the rules of an owner can create in an hour; default 200,000"`
-	OrgRecipients       int64 `cbor:"14,keyasint,omitempty" json:"max_org_recipients_per_hour,omitempty" op:"schema=6,since=11,min=1,max=1000000000000000" doc:"notifications that the rules of an organization can create in an hour; default 800,000"`
+	Recipients          int64 `cbor:"13,keyasint,omitempty" json:"max_recipients_per_hour,omitempty" op:"schema=6,since=11,min=1,max=1000000000000000" doc:"notifications that the rules of an owner can create in an hour; default 500,000"`
+	OrgRecipients       int64 `cbor:"14,keyasint,omitempty" json:"max_org_recipients_per_hour,omitempty" op:"schema=6,since=11,min=1,max=1000000000000000" doc:"notifications that the rules of an organization can create in an hour; default 2,000,000"`
 	FailedDeliveries    int64 `cbor:"15,keyasint,omitempty" json:"max_failed_deliveries_per_hour,omitempty" op:"schema=6,since=11,min=1,max=1000000000000000" doc:"failed attempts of an owner's webhooks in an hour; default 100,000"`
 	OrgFailedDeliveries int64 `cbor:"16,keyasint,omitempty" json:"max_org_failed_deliveries_per_hour,omitempty" op:"schema=6,since=11,min=1,max=1000000000000000" doc:"failed attempts of an organization's webhooks in an hour; default 400,000"`
 	ReadBytes           int64 `cbor:"17,keyasint,omitempty" json:"max_read_audit_bytes_per_hour,omitempty" op:"schema=6,since=11,min=1,max=1000000000000000" doc:"bytes that the queries of a self-registered user can add to the audit trail in an hour; default 256 MiB"`
 	LinkBytes           int64 `cbor:"18,keyasint,omitempty" json:"max_link_audit_bytes_per_hour,omitempty" op:"schema=6,since=11,min=1,max=1000000000000000" doc:"bytes that the share links of a self-registered user can add to the audit trail in an hour; default 128 MiB"`
+	InboundBytes        int64 `cbor:"19,keyasint,omitempty" json:"max_inbound_bytes_per_hour,omitempty" op:"schema=6,since=11,min=1,max=1000000000000000" doc:"bytes that the sources of inbound webhooks of an owner can store in an hour; default 4 GiB"`
 }
 
 var defaultTenantLimits = TenantLimits{
 	Orgs: 20, WriteBytes: 512 << 20, ReadBytes: 256 << 20, LinkBytes: 128 << 20,
-	Schedules: 10_000, OrgSchedules: 50_000,
+	InboundBytes: 4 << 30,
+	Schedules:    10_000, OrgSchedules: 50_000,
 	ScheduleBytes: 128 << 20, OrgScheduleBytes: 512 << 20,
 	WaitingJobs: 2_000_000, OrgWaitingJobs: 8_000_000,
 	WaitingBytes: 1 << 30, OrgWaitingBytes: 4 << 30,
 	Rules: 100, OrgRules: 1000,
-	Recipients: 200_000, OrgRecipients: 800_000,
+	Recipients: 500_000, OrgRecipients: 2_000_000,
 	FailedDeliveries: 100_000, OrgFailedDeliveries: 400_000,
 }
 
-func (l *TenantLimits) fields() [18]*int64 {
+func (l *TenantLimits) fields() [19]*int64 {
 	return [...]*int64{
 		&l.Orgs, &l.WriteBytes, &l.Schedules, &l.OrgSchedules, &l.ScheduleBytes, &l.OrgScheduleBytes, &l.WaitingJobs, &l.OrgWaitingJobs,
 		&l.WaitingBytes, &l.OrgWaitingBytes, &l.Rules, &l.OrgRules, &l.Recipients, &l.OrgRecipients, &l.FailedDeliveries, &l.OrgFailedDeliveries,
-		&l.ReadBytes, &l.LinkBytes,
+		&l.ReadBytes, &l.LinkBytes, &l.InboundBytes,
 	}
 }
 

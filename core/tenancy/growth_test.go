@@ -142,18 +142,45 @@ func TestServiceAccountsAddNoBudget(t *testing.T) {
 	first, second := w.newService(w.newOrg(w.token)), w.newService(w.newOrg(w.token))
 	w.exhaust(first, "object.create", "%s", largeNote)
 	w.refused(fault.RateLimited, second, "object.create", "%s", largeNote)
-	w.refused(fault.RateLimited, w.token, "object.create", "%s", largeNote)
+	w.must(w.token, "object.create", "%s", largeNote)
 }
 
-func TestFormerOrganizationsDoNotUseTheBudgetOfTheirCreator(t *testing.T) {
+func TestServiceAccountsFollowTheOwnerOfTheirOrganization(t *testing.T) {
 	w := newGrowthWorld(t, `{"max_write_bytes_per_hour":4000000,"trust_all_users":true}`)
 	org := w.newOrg(w.token)
 	service := w.newService(org)
-	bob, _ := testkit.Register(w.Solo, "bob@example.com")
+	bob, bobs := testkit.Register(w.Solo, "bob@example.com")
 	w.must(w.token, "org.add_member", `{"id":%q,"usr_id":%q,"role":"owner"}`, org, bob)
 	w.must(w.token, "scope.leave", `{"id":%q}`, org)
 	w.exhaust(service, "object.create", "%s", largeNote)
-	w.must(w.token, "object.create", "%s", largeNote)
+	w.must(w.newService(w.newOrg(w.token)), "object.create", "%s", largeNote)
+	w.token = bobs
+	w.refused(fault.RateLimited, w.newService(w.newOrg(bobs)), "object.create", "%s", largeNote)
+}
+
+func TestACredentialInTheVerificationLiftsNoLimit(t *testing.T) {
+	w := newGrowthWorld(t, `{"max_orgs_per_user":1}`)
+	token := w.must("", "auth.register", `{"email":"bob@example.com","password":"Correct-Horse-7"}`)["verification_token"]
+	w.must(w.token, "auth.verify", `{"token":%q}`, token)
+	bob := w.must("", "auth.login", `{"identifier":"bob@example.com","password":"Correct-Horse-7"}`)["access_token"].(string)
+	w.newOrg(bob)
+	w.refused(fault.LimitExceeded, bob, "org.create", `{}`)
+}
+
+func TestRefreshesAreLimitedButNotTheRecoveryOfAnAccount(t *testing.T) {
+	const login = `{"identifier":"ann@example.com","password":"Correct-Horse-7"}`
+	w := newGrowthWorld(t, `{"max_write_bytes_per_hour":40000,"max_read_audit_bytes_per_hour":20000}`)
+	tokens, err := w.call("", "auth.login", login)
+	for n := 0; err == nil && n < 100; n++ {
+		tokens, err = w.call("", "session.refresh", `{"refresh_token":%q}`, tokens["refresh_token"])
+	}
+	if !fault.Is(err, fault.RateLimited) {
+		t.Fatalf("refresh: %v", err)
+	}
+	w.exhaust(w.token, "audit.entries", `{}`)
+	session := w.must(w.token, "auth.login", login)["access_token"].(string)
+	w.must(session, "session.list", `{}`)
+	w.must(session, "key.revoke", `{"id":%q}`, w.must(session, "key.mine", `{}`)["items"].([]any)[0].(map[string]any)["id"])
 }
 
 func TestRecordedReadsAreLimited(t *testing.T) {

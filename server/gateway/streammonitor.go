@@ -87,7 +87,7 @@ func (m *streamMonitor) add(st *stream) error {
 	case m.feedsOf[actor] == maxFeedsPerPrincipal:
 		return fault.New(fault.RateLimited, "a principal can have %d open streams on a node; close one", maxFeedsPerPrincipal).With("retry_after", int64(1))
 	case m.feedsOfTenant[st.tenant] == maxFeedsPerTenant:
-		return fault.New(fault.RateLimited, "a self-registered user and its service accounts can have %d open streams on a node; close one", maxFeedsPerTenant).With("retry_after", int64(1))
+		return fault.New(fault.RateLimited, "the service accounts of a self-registered user can have %d open streams on a node; close one", maxFeedsPerTenant).With("retry_after", int64(1))
 	case m.feeds == maxFeeds:
 		return fault.New(fault.RateLimited, "this node has %d open streams; use another node", maxFeeds).With("retry_after", int64(1))
 	default:

@@ -12,26 +12,28 @@ import (
 	"github.com/weir-store/weir/internal/testkit"
 )
 
-func TestServiceAccountsShareTheStreamsOfASelfRegisteredUser(t *testing.T) {
+func TestServiceAccountsOfASelfRegisteredUserShareTheirStreams(t *testing.T) {
 	withStreams(t, func(t *testing.T, s *streamStore) {
 		_, token := testkit.Register(s.Solo, "ann@example.com")
 		ann := s.As(token)
 		created, err := org.Create.Call(t.Context(), ann, org.CreateInput{})
 		s.ok(created, err)
-		for range 5 {
+		var last op.Runner
+		for n := range 6 {
 			service, err := identity.Create.Call(t.Context(), ann, identity.CreateInput{Kind: "service", OrgID: created.Org.ID})
 			s.ok(service, err)
 			key, err := apikey.Create.Call(t.Context(), ann, apikey.CreateInput{PrincipalID: service.ID, Name: "test"})
 			s.ok(key, err)
-			for range 20 {
-				f := s.open(s.As(key.Token))
+			last = s.As(key.Token)
+			for range min(20, 100-20*n) {
+				f := s.open(last)
 				t.Cleanup(func() { s.ok(nil, f.Close()) })
 			}
 		}
-		if _, err := s.try(ann); !fault.Is(err, fault.RateLimited) {
+		if _, err := s.try(last); !fault.Is(err, fault.RateLimited) {
 			t.Fatalf("a feed above the limit: %v", err)
 		}
-		s.ok(nil, s.open(s.User("bob")).Close())
+		s.ok(nil, s.open(ann).Close())
 	})
 }
 

@@ -264,7 +264,7 @@ func (a *login) join(tx *op.Tx, c *ExternalUser) error {
 	}
 	address, proved := a.verifiedAddress(c)
 	if a.user == "" {
-		user, f := identity.Add(tx, identity.Principal{ID: tx.NewID(urn.PrefixUser), Kind: identity.KindUser, DisplayName: c.Name})
+		user, f := identity.AddRegistered(tx, c.Name)
 		if f != nil {
 			return f
 		}

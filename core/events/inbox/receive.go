@@ -1,6 +1,7 @@
 package inbox
 
 import (
+	"cmp"
 	"encoding/base64"
 
 	"github.com/weir-store/weir/core/access/owned"
@@ -98,7 +99,8 @@ func (in *ReceiveInput) add(tx *op.Tx, s *Source) urn.ID {
 			r.Metadata = []fault.Member{{Name: events.FactHops, Value: c.Hops}}
 		}
 	}
-	growth.Writes.Spend(tx, s.account(), int64(len(data))+eventOverhead)
+	growth.InboundBytes.Spend(tx, s.account(), int64(len(data))+eventOverhead)
+	growth.Writes.Charge(tx.Tx, s.OwnerID, len(data)+eventOverhead)
 	return events.Add(tx, r, name, data)
 }
 
@@ -123,7 +125,7 @@ func findOpen(v *op.View, id urn.ID) (*Source, error) {
 	if f := events.CheckOpen(v, s.ScopeID); f != nil {
 		return nil, f
 	}
-	if f := growth.Writes.Check(v, v.Time, s.account()); f != nil {
+	if f := cmp.Or(growth.Writes.Check(v, v.Time, s.account()), growth.InboundBytes.Check(v, v.Time, s.account())); f != nil {
 		return nil, f
 	}
 	return s, nil

@@ -1,9 +1,13 @@
 package growth
 
 import (
+	"slices"
+
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -20,10 +24,27 @@ func (r *Rate) Charge(tx *state.Tx, principal urn.ID, units int) {
 	}
 }
 
+// recovery lists the operations with which a user regains an account whose budget a thief has used up.
+var recovery = []string{"auth.login", "auth.me", "auth.change_password", "mfa.verify", "key.mine", "session.list", "session.refresh"}
+
+// A refresh has no caller, so it is charged to the user of the session. The reuse of a token always ends the session.
+var _ = op.NewGuard(system.Ops, session.Refresh, func(tx *op.Tx, in session.RefreshInput) error {
+	records := tx.Records()
+	s, ok := records[len(records)-1].After.(*session.Session)
+	if !ok || s.Secrets != in.Next {
+		return nil
+	}
+	if f := CheckOverdraft(tx, tx.Time(), s.PrincipalID); f != nil {
+		return f
+	}
+	Writes.Charge(tx.Tx, s.PrincipalID, 2*EntryBytes)
+	return nil
+})
+
 // CheckCall returns a fault if a principal has used up the budget for a call. Operations that revoke or remove something pass.
 func CheckCall(v state.View, now state.Time, principal urn.ID, o *op.Operation) *fault.Fault {
 	switch {
-	case o.Relief || !SelfRegistered(v, principal):
+	case o.Relief || slices.Contains(recovery, o.Name) || !SelfRegistered(v, principal):
 		return nil
 	case o.Kind == op.KindCommand:
 		return Writes.Check(v, now, Account{Owner: principal})

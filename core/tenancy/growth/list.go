@@ -13,7 +13,8 @@ import (
 
 // Use is the use of one limit by one owner or organization.
 type Use struct {
-	OwnerID      urn.ID     `json:"owner_id,omitempty" doc:"the principal; absent for an organization, and for the service accounts that share a budget in it"`
+	OwnerID      urn.ID     `json:"owner_id,omitempty" doc:"the principal; absent for an organization"`
+	Services     bool       `json:"services,omitempty" doc:"true for the budget that the service accounts and connectors in the organizations of the principal share"`
 	OrgID        urn.ID     `json:"org_id,omitempty" doc:"the organization"`
 	Setting      string     `json:"setting" doc:"the name of the limit in cluster.configure"`
 	Used         int64      `json:"used" doc:"the current number, or for a limit per hour an estimate for the last 60 minutes"`
@@ -24,7 +25,7 @@ type Use struct {
 
 // Columns implements op.Tabular.
 func (Use) Columns() []string {
-	return []string{"owner_id", "org_id", "setting", "used", "limit", "limited_until"}
+	return []string{"owner_id", "services", "org_id", "setting", "used", "limit", "limited_until"}
 }
 
 // ListInput is the input of List.
@@ -71,19 +72,17 @@ func (r *ranking) add(m *metric, used func(*usage) int64) {
 	for u := range table.Under(r.v, m.name) {
 		org := urn.IsValid(u.Subject, urn.PrefixOrg)
 		use := Use{Setting: m.setting(org), Used: used(u), Limit: ofOwner}
-		switch id, services := strings.CutSuffix(string(u.Subject), servicesSuffix); {
-		case org:
+		if org {
 			use.OrgID, use.Limit = u.Subject, ofOrg
-		case services && urn.IsValid(urn.ID(id), urn.PrefixOrg):
-			use.OrgID = urn.ID(id)
-		default:
-			use.OwnerID = u.Subject
+		} else {
+			id, services := strings.CutSuffix(string(u.Subject), servicesSuffix)
+			use.OwnerID, use.Services = urn.ID(id), services
 		}
 		at, _ := slices.BinarySearchFunc(r.uses, use, func(a, b Use) int { return cmp.Compare(b.share(), a.share()) })
 		if at == r.top || use.Used == 0 || !strings.Contains(use.Setting, r.setting) {
 			continue
 		}
-		if use.Exempt = use.OwnerID != "" && !m.applies(r.v, r.v.Time, use.OwnerID); !use.Exempt {
+		if use.Exempt = !org && !use.Services && !m.applies(r.v, r.v.Time, use.OwnerID); !use.Exempt {
 			use.LimitedUntil = u.until(r.v.Time, use.Limit)
 		}
 		r.uses = slices.Insert(r.uses, at, use)

@@ -90,9 +90,9 @@ func (r *Rate) spend(tx *state.Tx, a Account, units int64) {
 	}
 }
 
-// Payer returns the owner whose budget a principal uses. The service accounts of an organization use the budget of its creator while
-// that user owns it, so that more service accounts give no larger budget. Afterwards they share one. The ID of an organization stands for
-// its connectors, which count like service accounts.
+// Payer returns the name of the budget that a principal uses; the ID of an organization stands for its connectors. The service
+// accounts and connectors of all organizations of one owner share a budget, so that more of them give no larger one. It is apart
+// from the owner's own, which they must not use up.
 func Payer(v state.View, now state.Time, principal urn.ID) urn.ID {
 	org := principal
 	if !urn.IsValid(principal, urn.PrefixOrg) {
@@ -100,14 +100,16 @@ func Payer(v state.View, now state.Time, principal urn.ID) urn.ID {
 			return principal
 		}
 	}
-	creator := Creator(v, org)
-	if state.Any(tenancy.Owners(v, org), func(m *tenancy.Membership) bool { return m.PrincipalID == creator && m.Live(now) }) {
-		return creator
+	payer, creator := org, Creator(v, org)
+	for m := range tenancy.Owners(v, org) {
+		if m.Live(now) && m.IsAccepted(v, now) && (payer == org || m.PrincipalID == creator) {
+			payer = m.PrincipalID
+		}
 	}
-	return org + servicesSuffix
+	return payer + servicesSuffix
 }
 
-// servicesSuffix follows the ID of an organization in the subject for its service accounts.
+// servicesSuffix follows the ID of an owner in the name of the budget of its service accounts.
 const servicesSuffix = "/services"
 
 // debt returns the time after which the whole budget is available again under a limit.

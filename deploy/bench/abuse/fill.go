@@ -62,7 +62,7 @@ func fill(ctx context.Context, urls []string) error {
 // also has 20 large schedules that are due each second.
 func prepare(ctx context.Context, s *session, receiver string) (org string) {
 	const password = `"password":"Correct-Horse-7"`
-	token := text(s.must(ctx, "POST /v1/auth/register", `{"email":"eve@example.com",`+password+`}`), "token")
+	token := text(s.must(ctx, "POST /v1/auth/register", `{"email":"eve@example.com",`+password+`}`), "verification_token")
 	s.must(ctx, "POST /v1/auth/verify", `{"token":"`+token+`"}`)
 	s.token = text(s.must(ctx, "POST /v1/auth/login", `{"identifier":"eve@example.com",`+password+`}`), "access_token")
 	org = text(s.must(ctx, "POST /v1/orgs", `{"name":"Eve"}`), "id")
