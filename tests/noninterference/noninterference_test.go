@@ -147,6 +147,9 @@ var exempt = map[string]string{
 	"auth.resend":          "needs no account, and sends a fixed text",
 	"auth.forgot_password": "needs no account, and sends a fixed text",
 	"event.emit":           "its target must be readable; Dan emits events in each scope during Sam's day",
+	"queue.discard":        "owner_id only narrows the jobs that the caller manages",
+	"queue.purge":          "owner_id only narrows the jobs that the caller manages",
+	"queue.redrive":        "owner_id only narrows the jobs that the caller can see",
 	"rule.unbind":          "only ends a binding, and Dan cannot bind a rule to a principal",
 }
 

@@ -155,7 +155,8 @@ func TestBacklogIsBounded(t *testing.T) {
 func TestBacklogCountsAsWritesOfASelfRegisteredOwner(t *testing.T) {
 	w := newWorld(t)
 	w.rule(rule.CreateInput{})
-	must(w, w.Admin(), system.Configure.Call, system.ConfigureInput{TenantLimits: system.TenantLimits{WriteBytes: 40 << 10}})
+	must(w, w.bob, rule.Create.Call, rule.CreateInput{EventTypes: []string{"custom.*"}, Recipients: rule.Recipients{Principals: []urn.ID{w.bob.id}}})
+	must(w, w.Admin(), system.Configure.Call, system.ConfigureInput{TenantLimits: system.TenantLimits{WriteBytes: 40 << 10, Recipients: 3}})
 	w.notify(1)
 	at := w.reader.stored
 	for owner, limited := range map[urn.ID]bool{w.bob.id: true, w.alice.id: false, "": false} {

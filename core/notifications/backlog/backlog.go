@@ -110,7 +110,7 @@ func (q *Queue) Event(v state.View, offset int) (*Event, bool) {
 }
 
 // Add appends an event to a queue, and returns false if the queue is full. done counts only for the first event of a queue.
-// The event counts as a write of the owner. Without budget for that, only an empty backlog takes it, and then counts the dropped ones.
+// A stored event counts as a write of the owner. Without budget for that and for recipients, only an empty backlog takes it.
 func Add(tx *op.Tx, id QueueID, event urn.ID, sequence uint64, done Progress) (added bool) {
 	b, ok := Of(tx, id.Account())
 	if !ok {
@@ -122,8 +122,8 @@ func Add(tx *op.Tx, id QueueID, event urn.ID, sequence uint64, done Progress) (a
 	}
 	full := ok && (q.Tail-q.Head >= MaxPerActor || b.Events >= MaxPerAccount)
 	unpaid := b.Events > 0 && growth.Writes.Until(tx, tx.Time(), growth.Account{Owner: id.Owner}) != 0
-	growth.Writes.Charge(tx.Tx, id.Owner, eventBytes)
-	if added = !unpaid && (!full || growth.Recipients.Until(tx, tx.Time(), id.Account()) == 0); added {
+	if added = !full && !unpaid || growth.Recipients.Until(tx, tx.Time(), id.Account()) == 0; added {
+		growth.Writes.Charge(tx.Tx, id.Owner, eventBytes)
 		waiting.Insert(tx.Tx, &Event{Queue: id, Index: q.Tail, ID: event, Sequence: sequence})
 		q.Tail++
 		b.Events++

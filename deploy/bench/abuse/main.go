@@ -39,7 +39,7 @@ func report(ctx context.Context, urls []string, root, data string, duration time
 	admin.must(ctx, "POST /v1/principals", `{"id":"tenant","kind":"user"}`)
 	token := text(admin.must(ctx, "POST /v1/principals/tenant/keys", `{"name":"bench"}`), "token")
 	measure := func(label string, d time.Duration) error {
-		config := load.Config{Clients: 8, Warmup: duration / 60, Duration: d, Rate: tenantRate}
+		config := load.Config{Clients: 8, Duration: d, Rate: tenantRate}
 		r, err := load.Run(ctx, config, func(n int) (load.Caller, error) { return &tenant{session{url: urls[n%len(urls)], token: token}}, nil })
 		if err != nil {
 			return err
@@ -49,7 +49,7 @@ func report(ctx context.Context, urls []string, root, data string, duration time
 			label, r.Milliseconds(50), r.Milliseconds(99), r.Failed(), size>>20)
 		return err
 	}
-	if err := errors.Join(admin.err, measure("alone", duration/10)); err != nil {
+	if err := errors.Join(admin.err, measure("start", duration/60), measure("alone", duration/15)); err != nil {
 		return err
 	}
 	abuse, stop := context.WithCancel(ctx)
@@ -58,7 +58,8 @@ func report(ctx context.Context, urls []string, root, data string, duration time
 	g.Go(func() error { return fill(abuse, urls) })
 	g.Go(func() error {
 		defer stop()
-		return measure("abused", duration)
+		// The user spends the first quarter of its limits at once, and then the hourly rate.
+		return errors.Join(measure("burst", duration/5), measure("limited", duration*4/5))
 	})
 	if err := g.Wait(); err != nil {
 		return err
