@@ -133,6 +133,7 @@ var everybodys = []string{
 	"POST /v1/webhooks", "GET /v1/events/types", "GET /v1/events/stream", "GET /v1/connectors/identity",
 	"POST /v1/jobs", "POST /v1/jobs/bulk", "POST /v1/jobs/finish", "GET /v1/notifications/preferences", "PUT /v1/notifications/preferences",
 	"POST /v1/notifications/read-all", "GET /v1/notifications/stream", "POST /v1/queues/{queue}/reserve", "POST /v1/schedules",
+	"POST /v1/schedules/apply", "POST /v1/queues/{queue}/purge", "POST /v1/queues/{queue}/redrive", "POST /v1/queues/{queue}/discard",
 	"POST /v1/secrets", "GET /v1/secret-policies/{classification}",
 	"POST /v1/ids/encode", "POST /v1/ids/decode", "POST /v1/ids/validate",
 	"POST /v1/access/check", "POST /v1/access/explain", "POST /v1/authz/check", "POST /v1/authz/explain", "POST /v1/rules/evaluate", "POST /v1/rules/explain", "GET /v1/registry/kinds",
