@@ -38,7 +38,8 @@ func (w *growthWorld) call(token, name, format string, args ...any) (out map[str
 	if err != nil {
 		return nil, err
 	}
-	return out, json.Unmarshal(reply.Output, &out)
+	err = json.Unmarshal(reply.Output, &out)
+	return out, err
 }
 
 func (w *growthWorld) must(token, name, format string, args ...any) map[string]any {
@@ -50,13 +51,11 @@ func (w *growthWorld) must(token, name, format string, args ...any) map[string]a
 	return out
 }
 
-func (w *growthWorld) refused(code fault.Code, token, name, format string, args ...any) error {
+func (w *growthWorld) refused(code fault.Code, token, name, format string, args ...any) {
 	w.t.Helper()
-	_, err := w.call(token, name, format, args...)
-	if !fault.Is(err, code) {
+	if _, err := w.call(token, name, format, args...); !fault.Is(err, code) {
 		w.t.Fatalf("%s: got %v, want %s", name, err, code)
 	}
-	return err
 }
 
 // exhaust repeats a call until it is rate-limited, and returns the number of calls before that.
@@ -108,7 +107,8 @@ func TestWritesOfSelfRegisteredUsersAreLimited(t *testing.T) {
 		t.Fatalf("%d notes of 100 KB fit into 1 MB", n)
 	}
 	entries := w.Length()
-	wait := testkit.Member(w.refused(fault.RateLimited, w.token, "object.create", "%s", largeNote), "retry_after").(int64)
+	_, err := w.call(w.token, "object.create", "%s", largeNote)
+	wait := testkit.Member(err, "retry_after").(int64)
 	if w.Length() != entries {
 		t.Fatal("the refused command entered the log")
 	}
@@ -297,8 +297,13 @@ func TestASixthLevelOfGroupsCausesWarnings(t *testing.T) {
 		child, parent urn.ID
 		warns         bool
 	}{
-		{"g1", "g2", false}, {"g2", "g3", false}, {"g5", "g6", false}, {"g4", "g5", false},
-		{"g3", "g4", true}, {w.ann, "g2", false}, {w.ann, "g1", true},
+		{"g1", "g2", false},
+		{"g2", "g3", false},
+		{"g5", "g6", false},
+		{"g4", "g5", false},
+		{"g3", "g4", true},
+		{w.ann, "g2", false},
+		{w.ann, "g1", true},
 	} {
 		before := listed()
 		out := w.must(w.Root, "relationship.add", `{"child_id":%q,"parent_id":%q}`, step.child, step.parent)

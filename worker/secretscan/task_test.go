@@ -8,7 +8,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/connector"
 	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/fault"
@@ -16,6 +15,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/secrets"
 	"github.com/weir-store/weir/core/secrets/leak"
+	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/fsm/entry"
 	"github.com/weir-store/weir/internal/testkit"

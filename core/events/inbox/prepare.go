@@ -41,7 +41,7 @@ func (in *ReceiveInput) prepare(v *op.View, sealer op.Sealer) error {
 	if s.Scheme == Slack && text(data, "type") == "url_verification" && text(data, "challenge") != "" {
 		return &AnsweredError{Receipt{Challenge: text(data, "challenge")}}
 	}
-	messageType := ""
+	var messageType string
 	in.Message, messageType = r.identify(data)
 	if id, ok := received(v, v.Time, messageID(s.ID, in.Message)); ok && events.CheckOpen(v, s.ScopeID) == nil {
 		return &AnsweredError{Receipt{EventID: id, Duplicate: true, Silent: silent}}

@@ -34,7 +34,7 @@ func normalOrigin(url string) string {
 
 // readsURL reports whether the caller sees the whole URL of a state of an endpoint, which can be a past one.
 func readsURL(v *op.View, current, shown *Endpoint) bool {
-	return v.Caller.ID == current.OwnerID && v.Caller.ID == shown.OwnerID
+	return v.Caller.ID == current.OwnerID && shown.OwnerID == current.OwnerID
 }
 
 // redacted returns the webhook without the parts that the caller may not see.

@@ -101,7 +101,8 @@ func (in *ResumeInput) find(tx *op.Tx) (*Endpoint, error) {
 	case in.From == "now":
 		return nil, endpoints.Denied("resume", e.ID, fault.New(fault.PermissionDenied, "only the owner of the webhook can skip its events; omit from"))
 	}
-	return e, e.checkOpen(tx)
+	err = e.checkOpen(tx)
+	return e, err
 }
 
 // dropBacklog skips all events and messages that wait.
