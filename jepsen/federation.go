@@ -39,7 +39,11 @@ func Federate(ctx context.Context, c *Config) (report *Report, err error) {
 	err = f.run(ctx)
 	report = &Report{Seed: c.Seed, Nodes: c.Nodes, Duration: time.Since(f.begin).Round(time.Second).String(), Faults: f.events}
 	if err != nil {
-		return report, err
+		f.say("%v; checking the recorded histories", err)
+		var unjudged error
+		report.Failure = err.Error()
+		report.Results, unjudged = f.load.Judge(ctx, &workload.End{Keep: c.Dir, Broken: true})
+		return report, errors.Join(err, unjudged)
 	}
 	f.say("injected %d faults; checking the histories", len(f.events))
 	return report, f.judge(ctx, report)
@@ -125,7 +129,7 @@ func (f *federation) run(ctx context.Context) error {
 func (f *federation) judge(ctx context.Context, report *Report) (err error) {
 	settle, cancel := context.WithTimeout(ctx, f.config.Settle)
 	defer cancel()
-	if report.Results, err = f.load.Judge(settle, f.config.Dir); err != nil {
+	if report.Results, err = f.load.Judge(settle, &workload.End{Keep: f.config.Dir}); err != nil {
 		return err
 	}
 	report.Chain.Valid = true

@@ -15,6 +15,7 @@ import (
 
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/internal/process"
+	"github.com/weir-store/weir/jepsen/history"
 	"github.com/weir-store/weir/jepsen/nemesis"
 	"github.com/weir-store/weir/jepsen/queue"
 	"github.com/weir-store/weir/jepsen/vault"
@@ -71,6 +72,8 @@ type Report struct {
 	Faults   []nemesis.Event   `json:"faults"`
 	Results  []workload.Result `json:"results"`
 	Chain    Chain             `json:"chain"`
+	// Failure is set if the cluster did not recover from a fault. The results then cover the recorded histories, and Chain is empty.
+	Failure string `json:"failure,omitempty"`
 }
 
 // Chain is the audit trail of all nodes at the end.
@@ -101,10 +104,11 @@ func (r *Report) Missing(c *Config) (missing []nemesis.Fault) {
 
 // Violated reports whether a history is invalid, or the audit trails of the nodes differ.
 func (r *Report) Violated() bool {
-	return !r.Chain.Valid || slices.ContainsFunc(r.Results, func(w workload.Result) bool { return w.Violated() })
+	return !r.Chain.Valid && r.Failure == "" || slices.ContainsFunc(r.Results, func(w workload.Result) bool { return w.Violated() })
 }
 
-// Run starts a cluster, injects faults for the configured time, and checks the histories.
+// Run starts a cluster, injects faults for the configured time, and checks the histories. If the cluster does not recover
+// from a fault, it returns that error together with the verdicts on the histories so far.
 func Run(ctx context.Context, c *Config) (report *Report, err error) {
 	say := func(format string, args ...any) { _, _ = fmt.Fprintf(c.Log, format+"\n", args...) }
 	loads, err := c.loads()
@@ -128,31 +132,42 @@ func Run(ctx context.Context, c *Config) (report *Report, err error) {
 	}
 	say("running %d workloads for %s under %v, seed %d", len(loads), c.Duration, c.Faults, c.Seed)
 	report = &Report{Seed: c.Seed, Nodes: c.Nodes, Duration: c.Duration.String()}
-	if report.Faults, err = rage(ctx, c, nodes, cluster, loads); err != nil {
-		return report, err
+	end := &workload.End{Keep: c.Dir}
+	if report.Faults, err = rage(ctx, c, nodes, cluster, loads); err == nil {
+		say("injected %d faults; checking the histories", len(report.Faults))
+		report.Chain, err = chain(ctx, nodes, cluster)
 	}
-	say("injected %d faults; checking the histories", len(report.Faults))
-	if report.Chain, err = chain(ctx, nodes, cluster); err != nil {
-		return report, err
+	if err == nil {
+		end.Trail, err = workload.ReadTrail(ctx, cluster)
 	}
-	err = report.judge(ctx, c, cluster, loads)
+	if ctx.Err() != nil {
+		return report, errors.Join(err, ctx.Err())
+	}
+	if err != nil {
+		say("%v; checking the recorded histories", err)
+		report.Failure, report.Chain, end.Broken = err.Error(), Chain{}, true
+		end.Trail = remainingTrail(ctx, cluster, say)
+	}
+	for _, w := range loads {
+		result, unjudged := w.Judge(ctx, end)
+		if err = errors.Join(err, unjudged); unjudged == nil {
+			report.Results = append(report.Results, result)
+		}
+	}
 	return report, err
 }
 
-// judge checks the histories after all nodes have recovered.
-func (r *Report) judge(ctx context.Context, c *Config, cluster *workload.Cluster, loads []workload.Workload) error {
-	trail, err := workload.ReadTrail(ctx, cluster)
+// remainingTrail returns the audit trail of a cluster that has not recovered, or nil if no node serves it.
+func remainingTrail(ctx context.Context, c *workload.Cluster, say func(format string, args ...any)) *history.Trail {
+	var trail *history.Trail
+	_, err := leader(ctx, c)
+	if err == nil {
+		trail, err = workload.ReadTrail(ctx, c)
+	}
 	if err != nil {
-		return err
+		say("unknown outcomes stay unknown: %v", err)
 	}
-	for _, w := range loads {
-		result, err := w.Judge(ctx, &workload.End{Keep: c.Dir, Trail: trail})
-		if err != nil {
-			return err
-		}
-		r.Results = append(r.Results, result)
-	}
-	return nil
+	return trail
 }
 
 // Workloads returns all workloads.
@@ -209,7 +224,7 @@ func chain(ctx context.Context, nodes nemesis.Cluster, c *workload.Cluster) (Cha
 	defer cancel()
 	for i := range c.Nodes {
 		if err := nodes.Ready(ctx, i); err != nil {
-			return Chain{Valid: true}, err
+			return Chain{}, err
 		}
 	}
 	return verifyNew(ctx, nodes, c, Chain{})

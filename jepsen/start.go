@@ -28,8 +28,9 @@ const (
 // Places returns all kinds of nodes.
 func Places() []string { return []string{OnProcesses, OnContainers, OnLoopback} }
 
-// smallDisk is large enough for a short run and quick to fill.
-const smallDisk = 512 << 20
+// smallDisk returns the size of a disk that is quick to fill and large enough for a run. The state grows by up to 1 MiB a second,
+// and a node that copies it keeps its old state meanwhile.
+func smallDisk(run time.Duration) int64 { return 512<<20 + int64(run/time.Second)*2<<20 }
 
 // ErrImpossible is returned if none of the faults is possible on this machine.
 var ErrImpossible = errors.New("jepsen: none of the faults is possible on this machine")
@@ -55,7 +56,7 @@ func launch(ctx context.Context, c *Config, root string, say func(format string,
 		Hosts:      slices.ContainsFunc(c.Faults, nemesis.Fault.Hosts) && os.Getuid() == 0 && runtime.GOOS == "linux",
 	}
 	if slices.ContainsFunc(c.Faults, nemesis.Fault.Disk) && os.Getuid() == 0 {
-		o.Disk = smallDisk
+		o.Disk = smallDisk(c.Duration)
 	}
 	if o.Network {
 		if err := lan.Possible(); err != nil {

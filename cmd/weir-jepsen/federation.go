@@ -98,10 +98,7 @@ func federate(ctx context.Context, c *jepsen.Config, o options, runs int) error 
 		one := *c
 		one.Seed, one.Dir = c.Seed+uint64(n), filepath.Join(c.Dir, fmt.Sprintf("run-%d", n+1))
 		report, err := jepsen.Federate(ctx, &one)
-		if err != nil {
-			return fmt.Errorf("%w\nthe nodes' logs are in %s; repeat the run with --seed %d", err, one.Dir, one.Seed)
-		}
-		if err := errors.Join(report.Save(one.Dir), show(report, o.output)); err != nil {
+		if err := publish(report, err, &one, o); err != nil {
 			return err
 		}
 		if o.mutant != "" && report.Violated() {

@@ -5,6 +5,7 @@ package main
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"os/signal"
@@ -106,13 +107,7 @@ func run(ctx context.Context, c *jepsen.Config, o options) (err error) {
 	}
 	defer func() { err = finish(err) }()
 	report, err := jepsen.Run(ctx, c)
-	if err != nil {
-		return fmt.Errorf("%w\nthe nodes' logs are in %s", err, c.Dir)
-	}
-	if err := report.Save(c.Dir); err != nil {
-		return err
-	}
-	if err := show(report, o.output); err != nil {
+	if err := publish(report, err, c, o); err != nil {
 		return err
 	}
 	if o.mutant != "" {
@@ -129,6 +124,17 @@ func run(ctx context.Context, c *jepsen.Config, o options) (err error) {
 		return fmt.Errorf("the run failed; data, logs and histories are in %s; repeat it with --seed %d", c.Dir, c.Seed)
 	}
 	return nil
+}
+
+// publish saves and prints the verdicts of a run, also of one that ended with an error, and returns that error.
+func publish(r *jepsen.Report, failed error, c *jepsen.Config, o options) error {
+	if failed != nil {
+		failed = fmt.Errorf("%w\nthe nodes' logs are in %s; repeat the run with --seed %d", failed, c.Dir, c.Seed)
+	}
+	if r == nil || len(r.Results) == 0 {
+		return failed
+	}
+	return errors.Join(failed, r.Save(c.Dir), show(r, o.output))
 }
 
 func show(r *jepsen.Report, output string) error {
@@ -150,6 +156,10 @@ func show(r *jepsen.Report, output string) error {
 	}
 	fmt.Println()
 	showFaults(os.Stdout, r.Faults)
+	if r.Failure != "" {
+		fmt.Printf("the cluster did not recover, so the verdicts cover the recorded histories only (seed %d)\n", r.Seed)
+		return nil
+	}
 	fmt.Printf("audit trail: %d entries, valid and equal on all nodes: %v (seed %d)\n", r.Chain.Entries, r.Chain.Valid, r.Seed)
 	return nil
 }

@@ -202,10 +202,10 @@ func (m *mutant) try(ctx context.Context, c *jepsen.Config) (noticed bool, err e
 	if errors.Is(err, nemesis.ErrDisagree) {
 		return true, nil // the store itself detected the defect
 	}
-	if err != nil {
+	if err != nil && (report == nil || report.Failure == "") {
 		return false, err
 	}
-	return report.Violated(), nil
+	return report.Violated(), err
 }
 
 // fails reports whether the test of the package fails with the defect. A build failure is an error.

@@ -16,21 +16,23 @@ import (
 )
 
 // Judge returns a result for each direction. It waits until the copies equal their originals, which
-// must happen before the context ends, and checks the histories. It saves failing ones in a folder.
-func (w *Workload) Judge(ctx context.Context, keep string) (results []workload.Result, err error) {
+// must happen before the context ends, and checks the histories.
+func (w *Workload) Judge(ctx context.Context, end *workload.End) (results []workload.Result, err error) {
 	for _, d := range w.directions {
-		differences, err := d.settle(ctx)
-		if err != nil {
-			return nil, err
+		var differences []string
+		if !end.Broken {
+			if differences, err = d.settle(ctx); err != nil {
+				return nil, err
+			}
 		}
 		converged := func([]model.ExchangeOperation) []string { return differences }
 		const lease = Lease + Lease/100
-		r, err := workload.Judge(d.sender.name+"-to-"+d.receiver.name, &workload.End{Keep: keep}, model.Exchange(lease), d.history.Operations(),
+		r, err := workload.Judge(d.sender.name+"-to-"+d.receiver.name, end, model.Exchange(lease), d.history.Operations(),
 			model.OnlyWritten, model.VersionsGrow, model.HiddenWhileSuspended(lease), converged)
 		if err != nil {
 			return nil, err
 		}
-		if len(d.imports) == 0 && !r.Violated() {
+		if len(d.imports) == 0 && !r.Violated() && !end.Broken {
 			return nil, fmt.Errorf("exchange: the run is inconclusive: no client at %s has seen a copy", d.receiver.name)
 		}
 		results = append(results, r)

@@ -181,16 +181,20 @@ func (w *Workload) Judge(ctx context.Context, end *workload.End) (workload.Resul
 	if w.absent {
 		return workload.Result{Name: w.Name(), Verdict: workload.Skipped}, nil
 	}
-	// These calls have no request IDs, since the audit trail was read before them.
-	runner := w.cluster.Connect(w.cluster.Nodes[0], w.token)
-	c := &client{Workload: w, node: func() op.Runner { return runner }}
-	c.drain(ctx)
-	if err := c.listAll(ctx); err != nil {
-		return workload.Result{}, err
+	rules := []func([]model.QueueOperation) []string{model.EarlyRejections}
+	if !end.Broken {
+		// These calls have no request IDs, since the audit trail was read before them.
+		runner := w.cluster.Connect(w.cluster.Nodes[0], w.token)
+		c := &client{Workload: w, node: func() op.Runner { return runner }}
+		c.drain(ctx)
+		if err := c.listAll(ctx); err != nil {
+			return workload.Result{}, err
+		}
+		rules = append(rules, model.LostJobs)
 	}
 	ops := w.history.Operations()
 	check := func(limit time.Duration) model.Verdict { return model.Check(model.Queue(), model.PerJob(ops), limit) }
-	r, err := workload.JudgeBy(w.Name(), end, check, ops, model.LostJobs, model.EarlyRejections)
+	r, err := workload.JudgeBy(w.Name(), end, check, ops, rules...)
 	for _, o := range ops {
 		if o.Input.Call == model.Reserve {
 			r.Leases += len(o.Output)

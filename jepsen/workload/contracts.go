@@ -135,6 +135,9 @@ func (w *Contracts) Judge(ctx context.Context, end *End) (Result, error) {
 	if w.shared == "" || end.Trail == nil {
 		return Result{Name: w.Name(), Verdict: Skipped}, nil
 	}
+	if end.Broken { // the rules need the stored versions
+		return checkExact(w.Name(), end, w.history.Operations())
+	}
 	changes, written := []uint64{0}, map[urn.ID][]uint64{w.shared: {1}}
 	for _, entries := range end.Trail.ByRequest {
 		for _, e := range entries {

@@ -161,6 +161,9 @@ func (q *request) reuse(ctx context.Context) {
 // requests that took effect.
 func (w *Retries) Judge(ctx context.Context, end *End) (Result, error) {
 	for i, id := range w.objects {
+		if end.Broken {
+			break
+		}
 		w.record(ctx, 0, model.RevisionInput{Object: string(id)}, func(ctx context.Context) (model.RevisionOutput, error) {
 			o, err := objects.Get.Call(ctx, w.cluster.at(i%len(w.cluster.Nodes), w.token), objects.GetInput{ID: id})
 			return model.RevisionOutput{Version: o.Version}, err

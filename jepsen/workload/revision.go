@@ -268,7 +268,7 @@ func (e *sharedObject) call(ctx context.Context, runner op.Runner, ask string, h
 
 // Judge implements Workload. It repeats the queries on every node.
 func (w *Past) Judge(ctx context.Context, end *End) (Result, error) {
-	for node := range w.cluster.Nodes {
+	for node := 0; node < len(w.cluster.Nodes) && !end.Broken; node++ {
 		for _, q := range w.asked {
 			w.ask(ctx, node, 0, q.share, q.in, 0)
 		}

@@ -111,7 +111,7 @@ func (w *Traces) Judge(_ context.Context, end *End) (Result, error) {
 // left returns the commands with unexpected entries.
 func left(t *history.Trail, ops []history.Operation[model.TraceInput, model.TraceOutput]) (wrong []string) {
 	for _, o := range ops {
-		if o.Request == "" {
+		if o.Request == "" || t == nil {
 			continue
 		}
 		var found, want []string

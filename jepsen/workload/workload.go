@@ -104,6 +104,8 @@ type End struct {
 	Keep string
 	// Trail is the final audit trail. If it is nil, unknown outcomes remain unknown.
 	Trail *history.Trail
+	// Broken reports that the cluster has not recovered. Checks then make no calls, and judge only the recorded histories.
+	Broken bool
 }
 
 // Judge checks a history with a model. It saves a failing history with a visualization.
