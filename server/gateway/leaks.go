@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"bytes"
 	"context"
 	"math/rand/v2"
 	"slices"
@@ -137,6 +138,8 @@ type operationSearch struct {
 	operation *op.Operation
 	// object is the object whose content the operation replaces, if any.
 	object urn.ID
+	// before is that content as the caller can read it; nil until a token is found.
+	before *op.JSON
 	// harmless are the fingerprints that were looked up without a match; lookups is the number that remain.
 	harmless map[lookup]bool
 	lookups  int
@@ -187,7 +190,7 @@ func (s *leakSearch) checkItem(alone, item canon.Value) error {
 	if s.unscanned == 0 {
 		return nil
 	}
-	s.object = ""
+	s.object, s.before = "", nil
 	if id, ok := item.Get("id"); ok {
 		s.object, _ = urn.Normalize(urn.PrefixObject, id.Text)
 	}
@@ -241,7 +244,7 @@ func (s *leakSearch) leaks(text string, content bool) bool {
 	err := s.environment.published(s.ctx, s.call, s.caller, find)
 	if err == nil && !s.confirmed && (match != nil || len(tokens) > 0) {
 		// This node may not have applied a dismissal yet, or the creation of a token.
-		s.confirmed = true
+		s.confirmed, s.before = true, nil
 		err = s.environment.confirmed(s.ctx, s.call, s.caller, func(v *op.View) {
 			find(v)
 			s.repeated = s.repeats(v, s.call)
@@ -271,11 +274,25 @@ func (s *leakSearch) firstMatch(v *op.View, numbers []uint64, tokens []string, o
 	}
 	for _, token := range tokens[:min(len(tokens), minLookups)] {
 		s.lookups--
-		if m := leak.MatchToken(v, token); m != nil {
+		if m := leak.MatchToken(v, token, func(token string, ended bool) bool { return s.allows(v, token, ended, object) }); m != nil {
 			return m
 		}
 	}
 	return nil
+}
+
+// allows reports whether a text may contain a token: if it has ended, or if the object whose content the text becomes has it already.
+func (s *leakSearch) allows(v *op.View, token string, ended bool, object urn.ID) bool {
+	if ended {
+		return !s.operation.Relief // the audit trail refuses all tokens, so a reason must still be redacted
+	}
+	if object == "" {
+		return false
+	}
+	if s.before == nil {
+		s.before = new(leak.Readable(v, object))
+	}
+	return bytes.Contains(*s.before, []byte(token))
 }
 
 // refuse records the match and returns the error of the call.
