@@ -49,8 +49,10 @@ type Event struct {
 	DataExpired bool `json:"data_expired,omitempty"`
 	// Target is the state of the target after the change, for endpoints with full payloads.
 	Target json.RawMessage `json:"target,omitempty"`
-	// Truncated reports that Target was left out because of its size.
+	// Truncated reports that Target was left out because of its size, or because it contains a leaked secret.
 	Truncated bool `json:"truncated,omitempty"`
+	// Withheld reports that Target or Data was left out because of a leaked secret, if the owner of the endpoint may see the finding.
+	Withheld bool `json:"withheld,omitempty"`
 }
 
 // Verify returns the event in a request if one of the secrets signed it within 5 minutes of now.

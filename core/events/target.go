@@ -4,6 +4,7 @@ import (
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/secrets/leak"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/org"
@@ -35,6 +36,22 @@ func Target(v *op.View, e *Event) (op.JSON, error) {
 		return nil, err
 	}
 	return op.Unseal(o, raw, func(op.Sealed) (string, bool) { return "", false })
+}
+
+// KnownLeak is leak.Known for the target or the data of an event.
+func KnownLeak(v *op.View, e *Event, document op.JSON) (*leak.Occurrence, bool) {
+	if len(document) == 0 {
+		return nil, false
+	}
+	return leak.Known(v, e.TargetID, document)
+}
+
+// KnownLeakInData is KnownLeak for the data of a result of Show. Only custom and inbound events have data that users wrote.
+func KnownLeakInData(v *op.View, shown *Event) (*leak.Occurrence, bool) {
+	if shown.Entry.Entity != Entity || shown.Data == nil {
+		return nil, false
+	}
+	return KnownLeak(v, shown, *shown.Data)
 }
 
 // getter returns the query that shows the target of an event, and its input; nil if there is none.

@@ -11,6 +11,7 @@ import (
 	"github.com/weir-store/weir/core/identity/mail"
 	"github.com/weir-store/weir/core/notifications/rule"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/secrets/fingerprint"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -29,7 +30,7 @@ func (a Application) link(id urn.ID) string {
 	return strings.TrimRight(a.URL, "/") + "/notifications/" + string(id)
 }
 
-var renderNeeds = []op.Service{op.ServiceOf[mail.Renderer](), op.ServiceOf[Application]()}
+var renderNeeds = []op.Service{op.ServiceOf[mail.Renderer](), op.ServiceOf[Application](), fingerprint.Service}
 
 // Texts are the members of a notification that require access to its event.
 type Texts struct {
@@ -110,11 +111,11 @@ func (r *Row) render(views ...*op.View) (mail.Values, bool) {
 	return values, true
 }
 
-// dataOf returns the data of an event, if the callers of all views may read it.
+// dataOf returns the data of an event, if the callers of all views may read it and it has no known leak.
 func dataOf(e *events.Event, views []*op.View) (data []byte) {
 	for _, v := range views {
 		shown := events.Show(v, e)
-		if shown.Data == nil {
+		if _, known := events.KnownLeakInData(v, &shown); known || shown.Data == nil {
 			return nil
 		}
 		data = *shown.Data

@@ -123,7 +123,7 @@ func (d *dataLane) commit(ctx context.Context, c *call, q *queue) (more bool, er
 	if len(in.Changes) == 0 && in.Comparison == nil && !settles && next.through < out.Position+reportEvery {
 		return out.Comparing, nil
 	}
-	done, err := exchange.Commit.Call(ctx, d.config.Store.System(), in)
+	done, err := d.commitUnheld(ctx, c, in)
 	if err != nil {
 		return false, err
 	}

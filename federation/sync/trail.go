@@ -11,6 +11,8 @@ import (
 	"github.com/weir-store/weir/core/identity/relation"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules"
+	"github.com/weir-store/weir/core/secrets"
+	"github.com/weir-store/weir/core/secrets/leak"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
@@ -113,9 +115,7 @@ func (p *pass) look(sequence uint64, entry []byte) {
 	switch entity {
 	case op.EntityObject:
 		if urn.IsValid(target, urn.PrefixObject) && (chain.Text(entry, "after_digest") != "" || chain.Text(entry, "before_digest") != "") {
-			for scope := range tenancy.SharedInto(p.view, target) {
-				p.add(scope, target, sequence, entry)
-			}
+			p.addShared(target, sequence, entry)
 			if action == "ownership_transfer" || action == "rollback" { // only a comparison shortens the partner's lease for these
 				p.compare(sequence, entry, func(c *connector.Row) bool { return exchange.LostOwner(p.view, c, target, timestamp(entry)) })
 			}
@@ -139,6 +139,12 @@ func (p *pass) look(sequence uint64, entry []byte) {
 			p.compare(sequence, entry, func(c *connector.Row) bool {
 				return slices.ContainsFunc(bindings, func(b *rules.Binding) bool { return exchange.Concerns(p.view, c, b) })
 			})
+		}
+	case secrets.Entity:
+		if action == leak.ActionDismiss { // the object may have been held back
+			for f := range leak.Dismissed(p.view, target, timestamp(entry)) {
+				p.addShared(f.ObjectID, sequence, entry)
+			}
 		}
 	case connector.Entity, connector.EntityStatement:
 		if sequence > p.noticed {
@@ -174,6 +180,12 @@ func (p *pass) notice(action string, target urn.ID) {
 	case wire.ActionBatch, exchange.ActionAcknowledge:
 	default:
 		p.kicked[target] = true
+	}
+}
+
+func (p *pass) addShared(object urn.ID, sequence uint64, entry []byte) {
+	for scope := range tenancy.SharedInto(p.view, object) {
+		p.add(scope, object, sequence, entry)
 	}
 }
 

@@ -78,6 +78,19 @@ func (s *Scanner) Search(text string) (numbers []uint64) {
 	return numbers
 }
 
+// Only implements fingerprint.Scanner.
+func (s *Scanner) Only(fingerprints [][]byte) (search func(text string) []uint64, err error) {
+	h, err := s.hasher()
+	if err != nil {
+		return nil, err
+	}
+	x := newIndex(h)
+	for _, f := range fingerprints {
+		x.add(x.size, f)
+	}
+	return x.search, nil
+}
+
 // Load implements fingerprint.Scanner. Calls wait for each other only while new rows are read. If a read fails, the next call
 // repeats the work.
 func (s *Scanner) Load(v *op.View) error {

@@ -60,7 +60,8 @@ func (e *endpoint) mask(answer string) string {
 	return answer
 }
 
-// body returns the body of a request, as the owner sees the event, and collects its reads of content.
+// body returns the body of a request, as the owner sees the event, and collects its reads of content. It omits the parts
+// with a known leak.
 func (e *endpoint) body(owner *op.View, event *events.Event, reads *[]op.Record) (_ []byte, err error) {
 	var m struct {
 		Type      string     `json:"type"`
@@ -69,6 +70,8 @@ func (e *endpoint) body(owner *op.View, event *events.Event, reads *[]op.Record)
 			events.Event
 			Target    op.JSON `json:"target,omitempty"`
 			Truncated bool    `json:"truncated,omitempty"`
+			// Withheld is only for an owner that may see the finding.
+			Withheld bool `json:"withheld,omitempty"`
 		} `json:"data"`
 	}
 	m.Type, m.Timestamp, m.Data.Event = event.Type, event.Time, events.Show(owner, event)
@@ -76,6 +79,12 @@ func (e *endpoint) body(owner *op.View, event *events.Event, reads *[]op.Record)
 		if m.Data.Target, err = events.Target(op.NewView(*owner, reads), event); err != nil {
 			return nil, err
 		}
+	}
+	if f, known := events.KnownLeakInData(owner, &m.Data.Event); known {
+		m.Data.Data, m.Data.DataOmitted, m.Data.Withheld = nil, true, f.Visible(owner)
+	}
+	if f, known := events.KnownLeak(owner, event, m.Data.Target); known {
+		m.Data.Target, m.Data.Truncated, m.Data.Withheld, *reads = nil, true, f.Visible(owner), nil
 	}
 	body, err := op.Marshal(&m)
 	if len(body) <= maxFull || m.Data.Target == nil {

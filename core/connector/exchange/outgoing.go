@@ -11,6 +11,7 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules"
+	"github.com/weir-store/weir/core/secrets/leak"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
@@ -68,6 +69,20 @@ func (s *Selection) judgeType(name string) string {
 	return ""
 }
 
+// Leaks returns the finding that holds back the newest version of an object which could otherwise leave. Commands cannot call it, so
+// the leader omits such objects from Commit.
+func (s *Selection) Leaks(id urn.ID) (*leak.Occurrence, bool) {
+	if !leak.HasOpen(s.view.Now, id) {
+		return nil, false
+	}
+	h, reason := s.judge(id)
+	if reason != "" {
+		return nil, false
+	}
+	x, _ := objects.FindVersion(s.view, id, h.Version)
+	return leak.Known(s.view, id, x.Body.Bytes)
+}
+
 // Concerns reports whether a rule with a binding can decide what a connector sends or accepts.
 func Concerns(v state.View, c *connector.Row, b *rules.Binding) bool {
 	target := urn.ID(b.TargetID)
@@ -87,7 +102,7 @@ func Concerns(v state.View, c *connector.Row, b *rules.Binding) bool {
 	return target == c.ID || target == c.PrincipalID() || target == c.OutgoingScopeID()
 }
 
-// Contents returns the contents of a batch. It omits objects that may no longer leave.
+// Contents returns the contents of a batch. It omits objects that may no longer leave, and versions with a known leak.
 func (s *Selection) Contents(b *wire.Batch) []wire.Content {
 	contents := make([]wire.Content, 0, len(b.Items))
 	for i := range b.Items {
@@ -98,7 +113,9 @@ func (s *Selection) Contents(b *wire.Batch) []wire.Content {
 		content := wire.Content{Number: item.Number, Absent: true}
 		if _, reason := s.judge(urn.ID(item.ObjectID)); reason == "" {
 			if x, ok := objects.FindVersion(s.view, urn.ID(item.ObjectID), item.Version); ok {
-				content = wire.Content{Number: item.Number, Salt: hex.EncodeToString(x.Body.Salt[:]), Data: string(x.Body.Bytes)}
+				if _, known := leak.Known(s.view, x.ObjectID, x.Body.Bytes); !known {
+					content = wire.Content{Number: item.Number, Salt: hex.EncodeToString(x.Body.Salt[:]), Data: string(x.Body.Bytes)}
+				}
 			}
 		}
 		contents = append(contents, content)

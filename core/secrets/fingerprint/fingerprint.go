@@ -51,6 +51,11 @@ func TotalsOf(v state.View) Totals {
 	return Totals{}
 }
 
+// Find returns the fingerprint of a version, also if nodes do not look for it any more.
+func Find(v state.View, secret urn.ID, version uint64) (*Row, bool) {
+	return rows.Get(v, primary(secret, version))
+}
+
 // Numbered returns the fingerprint with a number.
 func Numbered(v state.View, number uint64) (*Row, bool) {
 	return byNumber.Find(v, number)
@@ -95,14 +100,14 @@ func Put(tx *op.Tx, secret urn.ID, version uint64, sealed op.Sealed) {
 
 // Copy gives the newest version of a secret the fingerprint of an earlier one, if that has one.
 func Copy(tx *op.Tx, secret urn.ID, from, to uint64) {
-	if r, ok := rows.Get(tx, primary(secret, from)); ok {
+	if r, ok := Find(tx, secret, from); ok {
 		Put(tx, secret, to, r.Sealed)
 	}
 }
 
 // Delete deletes the fingerprint of a version, if it has one.
 func Delete(tx *op.Tx, secret urn.ID, version uint64) {
-	if r, ok := rows.Get(tx, primary(secret, version)); ok && r.Number != 0 {
+	if r, ok := Find(tx, secret, version); ok && r.Number != 0 {
 		t := TotalsOf(tx)
 		t.Watched--
 		totals.Put(tx.Tx, &t)

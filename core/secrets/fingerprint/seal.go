@@ -10,6 +10,8 @@ type Scanner interface {
 	Load(v *op.View) error
 	// Search returns the numbers of the fingerprints whose values a text contains. Some may be repeated or deleted.
 	Search(text string) []uint64
+	// Only returns a search for some results of Fingerprint, which numbers them from 0. It needs no Load.
+	Only(fingerprints [][]byte) (search func(text string) []uint64, err error)
 }
 
 // Service must be in the Needs of an operation that calls Seal.

@@ -26,6 +26,8 @@ type Occurrence struct {
 	FoundAt     state.Time `cbor:"2,keyasint" json:"found_at" doc:"time at which it was found"`
 	DismissedAt state.Time `cbor:"3,keyasint,omitempty" json:"dismissed_at,omitzero" doc:"time at which the finding was dismissed"`
 	DismissedBy urn.ID     `cbor:"4,keyasint,omitempty" json:"dismissed_by,omitempty" doc:"the principal that dismissed it"`
+	// Indexed is set in rows that were written from the feature level sinceHeld on.
+	Indexed bool `cbor:"5,keyasint,omitempty" json:"-"`
 }
 
 // Columns implements op.Tabular.
@@ -34,13 +36,25 @@ func (Occurrence) Columns() []string {
 }
 
 var findings = state.NewTable(state.Spec[Occurrence]{
-	Space: key.SecretFinding,
-	Parts: func(f *Occurrence) []any { return []any{f.SecretID, f.ObjectID} },
+	Space:   key.SecretFinding,
+	Parts:   func(f *Occurrence) []any { return []any{f.SecretID, f.ObjectID} },
+	Indexes: []*state.Index[Occurrence]{openByObject, byDismissal},
 	References: func(f *Occurrence, to func(key.Key)) {
 		to(state.Key(key.Secret, f.SecretID))
 		to(state.Key(key.Object, f.ObjectID))
 	},
 })
+
+func (f *Occurrence) put(tx *op.Tx) {
+	f.Indexed = system.LevelOf(tx) >= sinceHeld
+	findings.Put(tx.Tx, f)
+}
+
+// Visible reports whether the caller may learn that the object of a finding has it, and dismiss it.
+func (f *Occurrence) Visible(v *op.View) bool {
+	s, _ := secrets.Find(v.Now, f.SecretID)
+	return owns(v, f.ObjectID) || s.Manageable(v) && reads(v, f.ObjectID)
+}
 
 func find(v state.View, secret, object urn.ID) (*Occurrence, bool) {
 	if !urn.IsValid(object, urn.PrefixObject) {
@@ -146,13 +160,13 @@ var Dismiss = op.NewCommand(secrets.Ops, op.Spec[DismissInput, Occurrence]{
 }, func(tx *op.Tx, in DismissInput) (Occurrence, error) {
 	v := tx.View()
 	f, ok := find(tx, in.ID, in.ObjectID)
-	s, _ := secrets.Find(tx, in.ID)
-	if !ok || !owns(v, f.ObjectID) && (!s.Manageable(v) || !reads(v, f.ObjectID)) {
+	if !ok || !f.Visible(v) {
 		return Occurrence{}, system.MissingTarget(v, ActionDismiss, secrets.Target(in.ID))
 	}
 	if f.DismissedAt == 0 {
 		f.DismissedAt, f.DismissedBy = tx.Time(), tx.Caller.ID
-		findings.Put(tx.Tx, f)
+		f.put(tx)
+		s, _ := secrets.Find(tx, in.ID)
 		tx.Record(s.Record(ActionDismiss)) // without the object, which managers may not be able to read
 	}
 	return *f, nil

@@ -86,7 +86,7 @@ func addFindings(tx *op.Tx, all []Found) {
 		s, isSecret := secrets.Find(tx, f.SecretID)
 		if _, isObject := objects.Find(tx, f.ObjectID); isSecret && isObject && !Reported(tx, f.SecretID, f.ObjectID) && hasRoom(tx, s) {
 			growth.Writes.Charge(tx.Tx, s.OwnerID, findingBytes)
-			findings.Insert(tx.Tx, &Occurrence{Found: f, FoundAt: tx.Time()})
+			(&Occurrence{Found: f, FoundAt: tx.Time()}).put(tx)
 			added = append(added, f.SecretID)
 		}
 	}
