@@ -6,8 +6,19 @@ import (
 	"github.com/weir-store/weir/storage/key"
 )
 
+// kind is the subject of a check.
+type kind int
+
+const (
+	// integrity checks compare hashes, indexes and rows that belong together. No input can make them fail.
+	integrity kind = iota
+	// policy checks judge what users wrote and configured, and the access that results from it.
+	policy
+)
+
 // check verifies one invariant of the whole store.
 type check struct {
+	kind      kind
 	name, doc string
 	// needs is the package of the layer that the check is about. Without this layer, the check does
 	// not apply.
@@ -27,42 +38,42 @@ type checkRun struct {
 
 // checks lists all checks in the order in which they run.
 var checks = []*check{
-	{"registry_completeness", "every principal, role, scope and other registered entity has a registry entry, and every entry refers to an existing record", "registry", forRows(checkRegistryEntry, key.Registry, key.Principal, key.Role, key.Scope, key.Secret)},
-	{"trace_integrity", "the hash chain, the Merkle tree and the signed checkpoints of the audit trail are valid", "audit", checkTrail},
-	{"isolation_integrity", "every object has an owner, memberships list the scopes above theirs, and shares have a valid level", "tenancy", forRows(checkIsolation, key.Object, key.Membership, key.Projection)},
-	{"rule_consistency", "no two rules of the same type and priority contradict each other for the same target; a contradiction causes a warning, because deny takes precedence", "rules", forRows(checkRuleConflict, key.RuleBinding)},
-	{"scope_boundaries", "the scope hierarchy has no cycles, and archived scopes grant no access", "tenancy", forRows(checkScopeBoundary, key.Scope)},
-	{"secret_hygiene", "no stored row contains a bearer token, except for object data written by users", "identity/apikey", checkSecrets},
-	{"tombstone_integrity", "every deleted object has exactly one open tombstone, and others have none", "objects", forRows(checkTombstones, key.Object, key.Tombstone)},
-	{"environment_integrity", "environments and their objects are consistent", "environments", nil},
-	{"pipeline_integrity", "pipelines and their stages are consistent", "flow", nil},
-	{"deployment_gate_consistency", "deployments passed their gates", "deployments", nil},
-	{"secret_ref_validity", "every secret has one active version and no gaps, only destroyed versions lack their value, and no reference exceeds its uses", "secrets", forRows(checkSecret, key.Secret, key.SecretVersion, key.SecretRef)},
-	{"plugin_integrity", "plugins have only the permissions that were granted to them", "integrations", nil},
-	{"connector_integrity", "both sides have approved the agreement of a connector, its scopes and its principal match its state, and every import has a receipt", "connector", forRows(checkConnector, key.Connector, key.ConnectorImport)},
-	{"event_subscription_validity", "every event subscription has a subscriber and a destination", "events", forRows(checkWebhook, key.Webhook)},
-	{"notification_rule_consistency", "every notification rule has a recipient", "notifications", forRows(checkNotificationRule, key.NotificationRule)},
-	{"schedule_consistency", "every schedule has an action", "scheduling", forRows(checkSchedule, key.Schedule)},
-	{"trace_coverage", "every change recorded in a row has an audit entry, and audit entries refer to existing records", "audit", forRows(checkTrace, key.Principal, key.Credential, key.ObjectVersion, key.Tombstone, key.Scope, key.Membership, key.Projection, key.Audit, key.Tuple)},
-	{"contract_integrity", "every contract has its versions", "registry/contract", forRows(checkContract, key.Contract, key.ContractVersion)},
-	{"template_integrity", "every template has its versions", "registry/template", nil},
+	{integrity, "registry_completeness", "every principal, role, scope and other registered entity has a registry entry, and every entry refers to an existing record", "registry", forRows(checkRegistryEntry, key.Registry, key.Principal, key.Role, key.Scope, key.Secret)},
+	{integrity, "trace_integrity", "the hash chain, the Merkle tree and the signed checkpoints of the audit trail are valid", "audit", checkTrail},
+	{integrity, "isolation_integrity", "every object has an owner, memberships list the scopes above theirs, and shares have a valid level", "tenancy", forRows(checkIsolation, key.Object, key.Membership, key.Projection)},
+	{policy, "rule_consistency", "no two rules of the same type and priority contradict each other for the same target; a contradiction causes a warning, because deny takes precedence", "rules", forRows(checkRuleConflict, key.RuleBinding)},
+	{integrity, "scope_boundaries", "the scope hierarchy has no cycles, and archived scopes grant no access", "tenancy", forRows(checkScopeBoundary, key.Scope)},
+	{policy, "secret_hygiene", "no stored row contains a bearer token; one in objects or jobs, and a private key in any text, causes a warning", "identity/apikey", checkSecrets},
+	{integrity, "tombstone_integrity", "every deleted object has exactly one open tombstone, and others have none", "objects", forRows(checkTombstones, key.Object, key.Tombstone)},
+	{integrity, "environment_integrity", "environments and their objects are consistent", "environments", nil},
+	{integrity, "pipeline_integrity", "pipelines and their stages are consistent", "flow", nil},
+	{integrity, "deployment_gate_consistency", "deployments passed their gates", "deployments", nil},
+	{integrity, "secret_ref_validity", "every secret has one active version and no gaps, only destroyed versions lack their value, and no reference exceeds its uses", "secrets", forRows(checkSecret, key.Secret, key.SecretVersion, key.SecretRef)},
+	{integrity, "plugin_integrity", "plugins have only the permissions that were granted to them", "integrations", nil},
+	{integrity, "connector_integrity", "both sides have approved the agreement of a connector, its scopes and its principal match its state, and every import has a receipt", "connector", forRows(checkConnector, key.Connector, key.ConnectorImport)},
+	{policy, "event_subscription_validity", "every event subscription has a subscriber and a destination", "events", forRows(checkWebhook, key.Webhook)},
+	{policy, "notification_rule_consistency", "every notification rule has a recipient", "notifications", forRows(checkNotificationRule, key.NotificationRule)},
+	{policy, "schedule_consistency", "every schedule has an action", "scheduling", forRows(checkSchedule, key.Schedule)},
+	{integrity, "trace_coverage", "every change recorded in a row has an audit entry, and audit entries refer to existing records", "audit", forRows(checkTrace, key.Principal, key.Credential, key.ObjectVersion, key.Tombstone, key.Scope, key.Membership, key.Projection, key.Audit, key.Tuple)},
+	{integrity, "contract_integrity", "every contract has its versions", "registry/contract", forRows(checkContract, key.Contract, key.ContractVersion)},
+	{integrity, "template_integrity", "every template has its versions", "registry/template", nil},
 
-	{"row_integrity", "every row can be decoded, has the right key, is in its indexes, and refers to existing rows", "audit", checkAllRows},
-	{"version_integrity", "the versions of each object are numbered without gaps and match their commitments", "objects", forRows(checkVersions, key.Object, key.ObjectVersion)},
-	{"ownership", "every active scope has an owner, and the cluster has an administrator", "tenancy", checkOwners},
-	{"membership_lockstep", "every active membership corresponds to exactly one tuple, and such tuples are not written directly", "tenancy/tuple", checkMembershipTuples},
-	{"membership_chains", "in an organization, a principal has at most one live membership, and the successive memberships of one stay follow each other in time", "tenancy/org", forRows(checkStay, key.Membership)},
-	{"org_integrity", "every organization that is not revoked has an active owner and its slug; revoked ones record when and by whom they were revoked, and grant no access", "tenancy/org", forRows(checkOrganization, key.Scope)},
-	{"earlier_consent", "organizations with owns_objects have no members that were added without their consent before feature level 11; each one causes a warning", "tenancy/org", forRows(checkEarlierConsent, key.Membership)},
-	{"derived_grants", "grants that were part of an invitation end with the membership", "tenancy/tuple", forRows(checkDerivedGrant, key.Tuple)},
-	{"invitation_integrity", "pending invitations have no end time, all others have one, and there is at most one pending invitation per organization and identifier", "tenancy", forRows(checkInvitation, key.Invitation)},
-	{"identifier_spelling", "no two users have the same e-mail address in different spellings; this causes a warning, and each user logs in with their own spelling", "identity", forRows(checkIdentifier, key.Identifier)},
-	{"group_depth", "all groups above a group count for its members; a sixth level, or more than 1,000 groups, causes a warning, because their deny rules do not apply", "identity", forRows(checkGroupDepth, key.Principal)},
-	{"rule_words", "the conditions of rules contain only known terms; a condition with an unknown term never matches and causes a warning", "rules", checkRuleTerms},
-	{"tuple_rules", "tuple rules for organizations, scopes and objects do not imply roles; such a rule has no effect and causes a warning", "tenancy/tuple", forRows(checkTupleRule, key.TupleRule)},
-	{"job_consistency", "every job is in the indexes of its status, and the counts of queues, groups and concurrency keys match the leases", "scheduling/job", checkJobs},
-	{"unique_integrity", "every active object has the row of its current values under each unique constraint, and no other object has one", "objects", forRows(checkUnique, key.Object)},
-	{"decision_agreement", "access decisions and lists of visible objects match an independent computation, for a sample", "access", forRows(checkDecision, key.Principal, key.Object, key.Membership, key.Tuple)},
+	{integrity, "row_integrity", "every row can be decoded, has the right key, is in its indexes, and refers to existing rows", "audit", checkAllRows},
+	{integrity, "version_integrity", "the versions of each object are numbered without gaps and match their commitments", "objects", forRows(checkVersions, key.Object, key.ObjectVersion)},
+	{policy, "ownership", "every active scope has an owner, and the cluster has an administrator", "tenancy", checkOwners},
+	{integrity, "membership_lockstep", "every active membership corresponds to exactly one tuple, and such tuples are not written directly", "tenancy/tuple", checkMembershipTuples},
+	{integrity, "membership_chains", "in an organization, a principal has at most one live membership, and the successive memberships of one stay follow each other in time", "tenancy/org", forRows(checkStay, key.Membership)},
+	{policy, "org_integrity", "every organization that is not revoked has an active owner and its slug; revoked ones record when and by whom they were revoked, and grant no access", "tenancy/org", forRows(checkOrganization, key.Scope)},
+	{policy, "earlier_consent", "organizations with owns_objects have no members that were added without their consent before feature level 11; each one causes a warning", "tenancy/org", forRows(checkEarlierConsent, key.Membership)},
+	{integrity, "derived_grants", "grants that were part of an invitation end with the membership", "tenancy/tuple", forRows(checkDerivedGrant, key.Tuple)},
+	{integrity, "invitation_integrity", "pending invitations have no end time, all others have one, and there is at most one pending invitation per organization and identifier", "tenancy", forRows(checkInvitation, key.Invitation)},
+	{policy, "identifier_spelling", "no two users have the same e-mail address in different spellings; this causes a warning, and each user logs in with their own spelling", "identity", forRows(checkIdentifier, key.Identifier)},
+	{policy, "group_depth", "all groups above a group count for its members; a sixth level, or more than 1,000 groups, causes a warning, because their deny rules do not apply", "identity", forRows(checkGroupDepth, key.Principal)},
+	{policy, "rule_words", "the conditions of rules contain only known terms; a condition with an unknown term never matches and causes a warning", "rules", checkRuleTerms},
+	{policy, "tuple_rules", "tuple rules for organizations, scopes and objects do not imply roles; such a rule has no effect and causes a warning", "tenancy/tuple", forRows(checkTupleRule, key.TupleRule)},
+	{integrity, "job_consistency", "every job is in the indexes of its status, and the counts of queues, groups and concurrency keys match the leases", "scheduling/job", checkJobs},
+	{integrity, "unique_integrity", "every active object has the row of its current values under each unique constraint, and no other object has one", "objects", forRows(checkUnique, key.Object)},
+	{policy, "decision_agreement", "access decisions and lists of visible objects match an independent computation, for a sample", "access", forRows(checkDecision, key.Principal, key.Object, key.Membership, key.Tuple)},
 }
 
 // forRows returns a check function that calls look for all rows of some key spaces, which must be

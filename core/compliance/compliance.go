@@ -80,6 +80,12 @@ func (r *Result) settle() {
 // Names returns the names of all checks, in the order in which they run.
 func Names() []string { return slicesx.Map(checks, func(c *check) string { return c.name }) }
 
+// IsIntegrityCheck reports whether a violation of the named check means that stored data is damaged. The other checks
+// judge content, configuration and policy, which an intact copy has in common with its original.
+func IsIntegrityCheck(name string) bool {
+	return slices.ContainsFunc(checks, func(c *check) bool { return c.name == name && c.kind == integrity })
+}
+
 // selectChecks returns the checks in a comma-separated list of names, or all checks for an empty
 // list, in the order in which they run.
 func selectChecks(list string) ([]*check, *fault.Fault) {

@@ -1,7 +1,6 @@
 package compliance
 
 import (
-	"bytes"
 	"fmt"
 	"iter"
 	"slices"
@@ -260,29 +259,6 @@ func checkIdentifier(c *checkRun, row any) {
 			c.result.warning(fmt.Sprintf("the users %s and %s have the same identifier in different spellings; archive one of them if both belong to the same person", user, other))
 		}
 	}
-}
-
-// checkSecrets checks invariant 10. Object data written by users may contain anything, so findings
-// there are only warnings.
-func checkSecrets(c *checkRun) bool {
-	for _, t := range state.Tables() {
-		space := t.Space()
-		done := c.Walk(c.viewOf(space), space, func(k key.Key, raw []byte, _ any) {
-			c.result.Checked++
-			if !urn.ContainsToken(raw) && !bytes.Contains(raw, []byte("-----BEGIN PRIVATE KEY-----")) {
-				return
-			}
-			if where := fmt.Sprintf("%s %x contains what looks like a secret", space.Name, []byte(k)); space.ID == key.ObjectVersion.ID {
-				c.result.warning(where + ", in object data written by a user")
-			} else {
-				c.result.violation(where)
-			}
-		}, c.inconsistent)
-		if !done {
-			return false
-		}
-	}
-	return true
 }
 
 // checkGroupDepth warns of a group whose members belong to groups that do not count.

@@ -102,7 +102,8 @@ func checkTrace(c *checkRun, row any) {
 		c.result.violation(err.Error())
 		return
 	}
-	if e.Outcome != chain.OK || !mutates(e) {
+	// The entry has only the digest of a target whose name is free text, such as an object type with a space.
+	if e.Outcome != chain.OK || !mutates(e) || strings.HasPrefix(string(e.TargetID), audit.DigestPrefix) {
 		return
 	}
 	if entity, declared := c.v.Catalog.Entity(e.Entity); declared {

@@ -1,0 +1,47 @@
+package compliance
+
+import (
+	"bytes"
+	"fmt"
+	"reflect"
+
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/storage/key"
+)
+
+// checkSecrets checks invariant 10. A token is a violation only where commands reject it, so that no user can cause one.
+func checkSecrets(c *checkRun) bool {
+	for _, t := range state.Tables() {
+		space := t.Space()
+		unguarded := space.Volatile || space.ID == key.Object.ID || space.ID == key.ObjectVersion.ID
+		done := c.Walk(c.viewOf(space), space, func(k key.Key, raw []byte, row any) {
+			c.result.Checked++
+			token := urn.ContainsToken(raw)
+			if !token && !bytes.Contains(raw, []byte("-----BEGIN PRIVATE KEY-----")) {
+				return
+			}
+			if text := space.Name + " " + rowName(k, row) + " contains what looks like a secret"; token && !unguarded {
+				c.result.violation(text)
+			} else {
+				c.result.warning(text + "; if it is a real one, revoke it")
+			}
+		}, c.inconsistent)
+		if !done {
+			return false
+		}
+	}
+	return true
+}
+
+// rowName returns the ID of the record that a row belongs to, or else its key.
+func rowName(k key.Key, row any) string {
+	if v := reflect.Indirect(reflect.ValueOf(row)); v.Kind() == reflect.Struct {
+		for _, name := range []string{"ID", "ObjectID"} {
+			if f := v.FieldByName(name); f.IsValid() && f.Type() == reflect.TypeFor[urn.ID]() {
+				return f.String()
+			}
+		}
+	}
+	return fmt.Sprintf("%x", []byte(k))
+}
