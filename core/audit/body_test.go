@@ -128,7 +128,8 @@ func TestPruningOfBodies(t *testing.T) {
 		t.Fatal(err)
 	}
 	l.later = 2 * day
-	in := PruneInput{To: to, Head: l.hash(to)}
+	l.states(1, "alice")
+	in := PruneInput{To: l.head.Sequence, Head: l.hash(l.head.Sequence)} // more is true until the last entry that can be removed
 	for more := true; more; {
 		if f := l.do(op.System, func(tx *op.Tx) {
 			out, err := op.Execute(Prune.Operation, tx, in)

@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
 )
@@ -96,6 +97,9 @@ func pruneWindow(v state.View, from uint64) uint64 {
 	return end
 }
 
+// sinceMore is the feature level from which a result has More also if later calls will stop before the requested entry.
+const sinceMore = 11
+
 // consumerDays is the age up to which entries are kept for consumers that have not processed them.
 const consumerDays = 7
 
@@ -129,7 +133,7 @@ var Prune = op.NewCommand(Ops, op.Spec[PruneInput, PruneResult]{
 		out.Stopped = stopTile
 		return out, nil
 	}
-	cut, stopped := prunable(tx, before.Size, in.To)
+	cut, bound, stopped := prunable(tx, before.Size, in.To)
 	if cut == before.Size {
 		return out, refusePrune(stopped)
 	}
@@ -144,7 +148,10 @@ var Prune = op.NewCommand(Ops, op.Spec[PruneInput, PruneResult]{
 		Sequence: tx.Head().Sequence + 1,
 	})
 	out.Removed, out.Base, out.Stopped = cut-before.Size, cut, stopped
-	out.More = stopped == "" && in.To > cut
+	if cut < bound && system.LevelOf(tx) >= sinceMore {
+		out.Stopped = ""
+	}
+	out.More = out.Stopped == "" && in.To > cut
 	tx.Record(op.Record{
 		Action: "audit_prune", Entity: EntityAudit, TargetID: EntityAudit,
 		Metadata: []fault.Member{{Name: "first", Value: before.Size + 1}, {Name: "last", Value: cut}, {Name: "head", Value: chain.Hex(chain.Hash(last.Entry))}},
@@ -191,9 +198,9 @@ func refusePrune(stopped string) *fault.Fault {
 // can be read without the entries.
 func wholeTiles(n uint64) uint64 { return n - n%tileWidth }
 
-// prunable returns the last entry that one call can remove, and the reason why the rest of
-// the range is kept.
-func prunable(tx *op.Tx, from, to uint64) (cut uint64, stopped string) {
+// prunable returns the last entry that one call can remove, the last one that further calls
+// may remove, and the reason why the rest of the range is kept.
+func prunable(tx *op.Tx, from, to uint64) (cut, bound uint64, stopped string) {
 	limit := func(n uint64, why string) {
 		if n < to {
 			to, stopped = max(n, from), why
@@ -201,7 +208,7 @@ func prunable(tx *op.Tx, from, to uint64) (cut uint64, stopped string) {
 	}
 	policy := retention(tx)
 	if policy.PruneAfterDays == 0 {
-		return from, stopPolicy
+		return from, from, stopPolicy
 	}
 	limit(olderThan(tx, tx.Time(), policy.PruneAfterDays), stopAge)
 	signed := uint64(0)
@@ -243,7 +250,7 @@ func prunable(tx *op.Tx, from, to uint64) (cut uint64, stopped string) {
 			limit(end, stopParent)
 		}
 	}
-	return max(end, from), stopped
+	return max(end, from), to, stopped
 }
 
 // maxLinks is the maximum number of links that one call reads.
