@@ -79,11 +79,17 @@ func (r *Restoration) Run(ctx context.Context) (*Restored, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := r.Chain.CheckSizes(ctx); err != nil {
+		return nil, err
+	}
 	heir, err := datadir.BeginRestore(r.Data, r.NodeID)
 	if err != nil {
 		return nil, err
 	}
 	u, err := Unpack(ctx, r.Chain, heir.EngineDir(), r.Progress)
+	if _, damaged := errors.AsType[*backup.Damage](err); damaged { // the attempt with another backup needs an empty directory
+		return nil, cmp.Or(heir.Abort(), err)
+	}
 	if err != nil {
 		return nil, err
 	}

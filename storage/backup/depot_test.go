@@ -247,3 +247,46 @@ func TestDamageIsNamed(t *testing.T) {
 		t.Errorf("after all that the backup is not what it was: %v", err)
 	}
 }
+
+// Each way to break a chain is named by the check of its newest backup and by the list.
+func TestBrokenChains(t *testing.T) {
+	t.Parallel()
+	cut := func(file string) error { return os.Truncate(file, 5) }
+	for name, row := range map[string]struct {
+		backup       int
+		file, reason string
+		damage       func(string) error
+	}{
+		"base removed":      {0, backup.ManifestName, "is missing", func(file string) error { return os.RemoveAll(filepath.Dir(file)) }},
+		"base manifest cut": {0, backup.ManifestName, "is not a backup manifest", cut},
+		"base file removed": {0, "000002.zst", "is missing", os.Remove},
+		"base file cut":     {0, "000001.zst", "has 5 of the", cut},
+		"base file longer":  {0, "000001.zst", "is larger", func(file string) error { return os.Truncate(file, 1<<20) }},
+		"own file cut":      {1, "000001.zst", "has 5 of the", cut},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			d, e, ids := two(t)
+			intact := keep(t, d, e, nil).ID
+			if err := row.damage(filepath.Join(d.Path, ids[row.backup], row.file)); err != nil {
+				t.Fatal(err)
+			}
+			want := ids[row.backup] + "/" + row.file + " " + row.reason
+			chain, err := backup.Find(t.Context(), d, ids[1])
+			if err == nil {
+				err = chain.CheckSizes(t.Context())
+			}
+			if err == nil || !strings.HasPrefix(err.Error(), want) {
+				t.Errorf("got %v, want %s", err, want)
+			}
+			all, err := backup.List(t.Context(), d)
+			if err != nil {
+				t.Fatal(err)
+			}
+			broken, err := backup.Broken(t.Context(), d, all)
+			if err != nil || broken[ids[1]] == nil || !strings.HasPrefix(broken[ids[1]].Error(), want) || broken[intact] != nil {
+				t.Errorf("listed as broken: %v, %v", broken, err)
+			}
+		})
+	}
+}

@@ -46,6 +46,15 @@ func (f Folder) Get(_ context.Context, name string) (io.ReadCloser, error) {
 	return file, nil
 }
 
+// Size implements Depot.
+func (f Folder) Size(_ context.Context, name string) (int64, error) {
+	info, err := os.Stat(filepath.Join(f.Path, filepath.FromSlash(name)))
+	if err != nil {
+		return 0, fmt.Errorf("backup: %w", err)
+	}
+	return info.Size(), nil
+}
+
 // List implements Depot.
 func (f Folder) List(context.Context) ([]string, error) {
 	entries, err := os.ReadDir(f.Path)

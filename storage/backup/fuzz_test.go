@@ -30,6 +30,8 @@ func (d depot) Get(_ context.Context, name string) (io.ReadCloser, error) {
 	return nil, fs.ErrNotExist
 }
 
+func (d depot) Size(_ context.Context, name string) (int64, error) { return int64(len(d[name])), nil }
+
 func (d depot) List(context.Context) ([]string, error) { return nil, nil }
 func (d depot) String() string                         { return "memory" }
 

@@ -135,6 +135,8 @@ type Depot interface {
 	Put(ctx context.Context, name string, content []byte) error
 	// Get reads a file. It returns fs.ErrNotExist if there is none.
 	Get(ctx context.Context, name string) (io.ReadCloser, error)
+	// Size returns the length of a file without reading it, or fs.ErrNotExist if there is none.
+	Size(ctx context.Context, name string) (int64, error)
 	// List returns the first path elements of all names, sorted.
 	List(ctx context.Context) ([]string, error)
 	// String returns the location for messages.
@@ -272,7 +274,7 @@ func Find(ctx context.Context, d Depot, id string) (*Chain, error) {
 		name := path.Join(m.Base.ID, ManifestName)
 		base, err := Load(ctx, d, m.Base.ID)
 		if errors.Is(err, fs.ErrNotExist) {
-			return nil, &Damage{name, "is missing, but " + m.ID + " depends on it"}
+			return nil, m.missingBase()
 		}
 		if err != nil {
 			return nil, err
@@ -288,6 +290,10 @@ func Find(ctx context.Context, d Depot, id string) (*Chain, error) {
 	}
 	slices.Reverse(c.Manifests)
 	return c, nil
+}
+
+func (m *Manifest) missingBase() *Damage {
+	return &Damage{path.Join(m.Base.ID, ManifestName), "is missing, but " + m.ID + " depends on it"}
 }
 
 // baseMismatch returns the reason why another backup is not the base of this one, or "".

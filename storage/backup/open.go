@@ -9,7 +9,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"path"
 
 	"github.com/klauspost/compress/zstd"
@@ -41,16 +40,12 @@ func (c *Chain) Check(ctx context.Context, progress func(bytes int64)) (found []
 func fetch(ctx context.Context, d Depot, m *Manifest, f *File) ([]byte, error) {
 	name := path.Join(m.ID, f.Name)
 	content, err := get(ctx, d, name, max(f.Bytes, 0))
-	var larger *Damage
-	switch {
-	case errors.Is(err, fs.ErrNotExist):
-		return nil, &Damage{name, "is missing"}
-	case errors.As(err, &larger):
-		return nil, &Damage{name, fmt.Sprintf("is larger than the %d bytes that were written", f.Bytes)}
-	case err != nil:
+	size := int64(len(content))
+	if _, larger := errors.AsType[*Damage](err); larger {
+		size, err = f.Bytes+1, nil
+	}
+	if err := f.checkSize(name, size, err); err != nil {
 		return nil, err
-	case int64(len(content)) < f.Bytes:
-		return nil, &Damage{name, fmt.Sprintf("has %d of the %d bytes that were written", len(content), f.Bytes)}
 	}
 	if sum := sha256.Sum256(content); hex.EncodeToString(sum[:]) != f.SHA256 {
 		return nil, &Damage{name, "is damaged: its SHA-256 is " + hex.EncodeToString(sum[:]) + " instead of " + f.SHA256}

@@ -111,12 +111,26 @@ func (b *Bucket) Get(ctx context.Context, name string) (io.ReadCloser, error) {
 		_, err = object.Stat()
 	}
 	if err != nil {
-		if answer, ok := errors.AsType[minio.ErrorResponse](err); ok && (answer.Code == minio.NoSuchKey || answer.StatusCode == http.StatusNotFound) && answer.Code != minio.NoSuchBucket {
-			return nil, fmt.Errorf("backup: %s in %s: %w", name, b, fs.ErrNotExist)
-		}
-		return nil, fmt.Errorf("backup: get %s from %s: %w", name, b, err)
+		return nil, b.readError(name, err)
 	}
 	return object, nil
+}
+
+// Size implements backup.Depot. It needs the same permission as Get.
+func (b *Bucket) Size(ctx context.Context, name string) (int64, error) {
+	info, err := b.client.StatObject(ctx, b.bucket, b.key(name), minio.StatObjectOptions{})
+	if err != nil {
+		return 0, b.readError(name, err)
+	}
+	return info.Size, nil
+}
+
+// readError returns fs.ErrNotExist for a missing object, but not for a missing bucket.
+func (b *Bucket) readError(name string, err error) error {
+	if answer, ok := errors.AsType[minio.ErrorResponse](err); ok && (answer.Code == minio.NoSuchKey || answer.StatusCode == http.StatusNotFound) && answer.Code != minio.NoSuchBucket {
+		return fmt.Errorf("backup: %s in %s: %w", name, b, fs.ErrNotExist)
+	}
+	return fmt.Errorf("backup: get %s from %s: %w", name, b, err)
 }
 
 // List implements backup.Depot.

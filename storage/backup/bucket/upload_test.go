@@ -1,6 +1,8 @@
 package bucket_test
 
 import (
+	"errors"
+	"io/fs"
 	"testing"
 
 	"github.com/weir-store/weir/storage/backup/bucket"
@@ -33,6 +35,18 @@ func TestUploadToALockedBucket(t *testing.T) {
 				t.Errorf("stored is %q", stored)
 			}
 		})
+	}
+}
+
+func TestSizeOfAnObject(t *testing.T) {
+	l := startLocked(t)
+	l.objects["/weir/prod/file"] = []byte("content")
+	b := open(t, l.URL, "weir/prod")
+	if size, err := b.Size(t.Context(), "file"); size != 7 || err != nil {
+		t.Errorf("%d bytes, %v", size, err)
+	}
+	if _, err := b.Size(t.Context(), "other"); !errors.Is(err, fs.ErrNotExist) {
+		t.Errorf("a missing object: %v", err)
 	}
 }
 
