@@ -15,6 +15,7 @@ import (
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/names"
 	"github.com/weir-store/weir/cmd/weir/remote"
+	"github.com/weir-store/weir/cmd/weir/terminal"
 	"github.com/weir-store/weir/cmd/weir/trail"
 	"github.com/weir-store/weir/core"
 	"github.com/weir-store/weir/core/audit"
@@ -76,7 +77,7 @@ func newVerify(target *remote.Target) *cobra.Command {
 			case file != "" && (data != "" || in.Bodies || in.From > 0):
 				return chain.Report{}, &failure.UsageError{Key: "--file", Problem: "cannot be combined with --data, --bodies or --from", Fix: "omit one of them"}
 			case file != "":
-				return verifyFile(c, file, chain.Export{VerifierKey: key, To: in.To})
+				return trail.VerifyFile("--file", file, c.InOrStdin(), chain.Export{VerifierKey: key, To: in.To})
 			case data != "":
 				return verifyStopped(c.Context(), data, audit.Check{From: in.From, To: in.To, Bodies: in.Bodies})
 			}
@@ -152,10 +153,10 @@ func verifyStopped(ctx context.Context, data string, check audit.Check) (report 
 		if err != nil {
 			return err
 		}
-		bar := newBar(os.Stderr)
-		defer bar.clear()
+		bar := terminal.NewBar(os.Stderr)
+		defer bar.Clear()
 		check.Progress = func(sequence uint64) {
-			bar.show(int64(sequence), int64(head.Sequence), fmt.Sprintf("%d entries", sequence))
+			bar.Show(int64(sequence), int64(head.Sequence), fmt.Sprintf("%d entries", sequence))
 		}
 		check.Catalog, check.Look = op.NewCatalog(core.Sets()...), look
 		report, err = check.Run(v)
@@ -203,18 +204,18 @@ func newExport(target *remote.Target) *cobra.Command {
 		}
 		export := func(out io.Writer) error {
 			buffered := bufio.NewWriter(out)
-			bar := newBar(os.Stderr)
-			progress := func(sequence uint64) { bar.show(0, 0, fmt.Sprintf("exported up to entry %d", sequence)) }
+			bar := terminal.NewBar(os.Stderr)
+			progress := func(sequence uint64) { bar.Show(0, 0, fmt.Sprintf("exported up to entry %d", sequence)) }
 			// The export takes many calls; the timeout applies to each.
 			in.From = max(in.From, 1)
 			err := trail.Pick(c.Context(), target.Patient(runner), in, buffered, progress)
-			bar.clear()
+			bar.Clear()
 			return errors.Join(err, buffered.Flush())
 		}
 		if file == "-" {
 			return export(c.OutOrStdout())
 		}
-		return writeNew(file, export)
+		return trail.WriteNew("--file", file, export)
 	}
 	return c
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/cmd/weir/remote"
+	"github.com/weir-store/weir/cmd/weir/terminal"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/system"
@@ -42,7 +43,7 @@ func newBackup(target *remote.Target) *cobra.Command {
 
 // transfer is a progress bar that shows an amount of data and its rate.
 type transfer struct {
-	*bar
+	*terminal.Bar
 	verb  string
 	whole int64
 	begun time.Time
@@ -50,13 +51,13 @@ type transfer struct {
 }
 
 func newTransfer(verb string, whole int64) *transfer {
-	return &transfer{newBar(os.Stderr), verb, whole, time.Now(), 0}
+	return &transfer{terminal.NewBar(os.Stderr), verb, whole, time.Now(), 0}
 }
 
 // at sets the number of bytes done, by adds to it.
 func (p *transfer) at(done int64) {
 	p.done = done
-	p.show(done, p.whole, p.verb+" "+bytesize.Format(done)+rest(p.whole)+", "+p.rate())
+	p.Show(done, p.whole, p.verb+" "+bytesize.Format(done)+rest(p.whole)+", "+p.rate())
 }
 
 func (p *transfer) by(more int64) { p.at(p.done + more) }
@@ -99,6 +100,7 @@ type backupSummary struct {
 	Size        string `json:"size,omitempty"`
 	Bytes       int64  `json:"bytes,omitempty"`
 	Cluster     string `json:"cluster_id,omitempty"`
+	Problem     string `json:"problem,omitempty"`
 }
 
 const (
@@ -106,6 +108,7 @@ const (
 	incremental = "incremental"
 	finished    = "finished"
 	unfinished  = "unfinished"
+	broken      = "broken"
 )
 
 func summaryOf(m *backup.Manifest) backupSummary {
@@ -129,7 +132,8 @@ func newBackupCreate(target *remote.Target) *cobra.Command {
 			"writes the manifest last. An interrupted backup has no manifest and is ignored: run create again. The audit\n" +
 			"trail records the backup before the first byte is sent.\n\n" +
 			"With --incremental the backup contains the changes since the newest backup of this store in PLACE. Restoring\n" +
-			"it requires all backups that it builds on, so create a full backup from time to time.\n\n" +
+			"it requires all backups that it builds on, so create a full backup from time to time. Create first checks that\n" +
+			"their files exist with the right sizes, and exits with status 1 if not; only weir backup verify reads them.\n\n" +
 			"The command requires the permission cluster.admin. To create an API key for backups only:\n" +
 			"  weir key create ID --name backups --scopes cluster.backup --scopes cluster.status\n\n" + placesHelp,
 		Example: "  weir backup create /backups/weir\n  weir backup create /backups/weir --incremental\n" +
@@ -154,7 +158,11 @@ func newBackupCreate(target *remote.Target) *cobra.Command {
 		}
 		var on *backup.Manifest
 		if increment {
-			if on, err = findBase(c.Context(), target, runner, depot, base); err != nil {
+			on, err = findBase(c.Context(), target, runner, depot, base)
+			if d, ok := errors.AsType[*backup.Damage](err); ok {
+				return fault.New(fault.BackupDamaged, "%s: %s; an incremental backup could not be restored, so create a full one: omit --incremental", depot, d)
+			}
+			if err != nil {
 				return err
 			}
 		}
@@ -172,30 +180,35 @@ func newBackupCreate(target *remote.Target) *cobra.Command {
 }
 
 // findBase returns the backup that an incremental backup builds on: the given one, or the newest of
-// this store.
+// this store. The error is a *backup.Damage if its chain is incomplete.
 func findBase(ctx context.Context, target *remote.Target, runner op.Runner, depot backup.Depot, id string) (*backup.Manifest, error) {
 	status, err := system.StatusQuery.Call(ctx, target.Patient(runner), system.StatusInput{})
 	if err != nil {
 		return nil, &failure.CallError{Err: err}
 	}
-	if id != "" {
-		chain, err := findBackup(ctx, depot, id)
-		if err != nil {
+	if id == "" {
+		all, err := backup.List(ctx, depot)
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return nil, err
 		}
-		return chain.Last(), nil
+		m := backup.Newest(all, func(m *backup.Manifest) bool {
+			return m.ClusterID == status.ClusterID && m.Incarnation == max(status.Incarnation, 1)
+		})
+		for _, l := range all {
+			if l.Err != nil && m == nil {
+				return nil, l.Err // it may be the only one
+			}
+		}
+		if m == nil {
+			return nil, &failure.UsageError{Key: "--incremental", Problem: fmt.Sprintf("%s has no finished backup of this incarnation of the store", depot), Fix: "create a full backup first: omit --incremental"}
+		}
+		id = m.ID
 	}
-	all, err := backup.List(ctx, depot)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+	chain, err := findBackup(ctx, depot, id)
+	if err != nil {
 		return nil, err
 	}
-	m := backup.Newest(all, func(m *backup.Manifest) bool {
-		return m.ClusterID == status.ClusterID && m.Incarnation == max(status.Incarnation, 1)
-	})
-	if m == nil {
-		return nil, &failure.UsageError{Key: "--incremental", Problem: fmt.Sprintf("%s has no finished backup of this incarnation of the store", depot), Fix: "create a full backup first: omit --incremental"}
-	}
-	return m, nil
+	return chain.Last(), chain.CheckSizes(ctx)
 }
 
 // createBackup streams the state from a node into a depot.
@@ -223,7 +236,7 @@ func createBackup(ctx context.Context, target *remote.Target, runner op.Runner, 
 	bar := newTransfer("copied", 0)
 	creation := backup.Creation{Depot: depot, Base: on, Now: time.Now, Progress: bar.at}
 	m, err := creation.Run(ctx, stream)
-	bar.clear()
+	bar.Clear()
 	if err = errors.Join(err, stream.Close()); err != nil {
 		if errors.Is(err, backup.ErrFormat) {
 			err = errors.New("the node ended the stream before the backup was complete; run the command again")
@@ -238,7 +251,8 @@ func newBackupList(target *remote.Target) *cobra.Command {
 	c := &cobra.Command{
 		Use: "list PLACE", Short: "List the backups in a place", Args: exactArguments("PLACE"),
 		Long: "List shows the backups in PLACE, oldest first, including unfinished backups and backups with a damaged\n" +
-			"manifest. It reads only the manifests; weir backup verify reads all files.\n\n" + placesHelp,
+			"manifest. A backup is broken if one of its files, or of the backups that it builds on, is missing or has the\n" +
+			"wrong size. List reads only the manifests; weir backup verify reads all files.\n\n" + placesHelp,
 		Example: "  weir backup list /backups/weir\n  weir backup list s3://weir-backups/prod --output json",
 	}
 	registerOutput(c, target)
@@ -255,6 +269,10 @@ func newBackupList(target *remote.Target) *cobra.Command {
 		if err != nil {
 			return err
 		}
+		damage, err := backup.Broken(c.Context(), depot, all)
+		if err != nil {
+			return err
+		}
 		lines := struct {
 			Items []backupSummary `json:"items"`
 		}{[]backupSummary{}}
@@ -265,7 +283,11 @@ func newBackupList(target *remote.Target) *cobra.Command {
 			case l.Manifest == nil:
 				lines.Items = append(lines.Items, backupSummary{ID: l.ID, State: unfinished})
 			default:
-				lines.Items = append(lines.Items, summaryOf(l.Manifest))
+				s := summaryOf(l.Manifest)
+				if d := damage[l.ID]; d != nil {
+					s.State, s.Problem = broken, d.Error()
+				}
+				lines.Items = append(lines.Items, s)
 			}
 		}
 		return target.Print(c, lines)
@@ -307,7 +329,8 @@ func selectBackup(ctx context.Context, depot backup.Depot, id string, revision u
 		}
 		id = m.ID
 	}
-	return findBackup(ctx, depot, id)
+	chain, err := findBackup(ctx, depot, id)
+	return chain, damaged(err)
 }
 
 // findBackup returns a backup with all backups that it builds on.
@@ -315,8 +338,7 @@ func findBackup(ctx context.Context, depot backup.Depot, id string) (*backup.Cha
 	if _, err := backup.Load(ctx, depot, id); errors.Is(err, fs.ErrNotExist) {
 		return nil, &failure.UsageError{Problem: fmt.Sprintf("%s has no finished backup with this id", depot), Fix: "run weir backup list"}
 	}
-	chain, err := backup.Find(ctx, depot, id)
-	return chain, damaged(err)
+	return backup.Find(ctx, depot, id)
 }
 
 // discard removes a temporary folder.

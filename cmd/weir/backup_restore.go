@@ -75,7 +75,7 @@ func newBackupRestore(target *remote.Target) *cobra.Command {
 		bar := newTransfer("restored", size)
 		r.Progress = bar.by
 		restored, err := r.Run(c.Context())
-		bar.clear()
+		bar.Clear()
 		switch {
 		case errors.Is(err, datadir.ErrOccupied):
 			return &failure.UsageError{Key: "--data", Problem: err.Error(), Fix: "name another directory"}

@@ -15,8 +15,10 @@ import (
 	"github.com/weir-store/weir/cmd/weir/keyrings"
 	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/cmd/weir/remote"
+	"github.com/weir-store/weir/cmd/weir/terminal"
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/audit/chain"
+	"github.com/weir-store/weir/core/compliance"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/server/keyring"
 	"github.com/weir-store/weir/server/offline"
@@ -32,12 +34,15 @@ type backupReport struct {
 	Digest     string         `json:"state_digest"`
 	Keyring    string         `json:"keyring_fingerprint"`
 	Damage     []string       `json:"damage"`
+	Findings   []string       `json:"findings"`
 	Trail      *chain.Report  `json:"trail,omitempty"`
 	Compliance *checkReport   `json:"compliance,omitempty"`
 	Tables     []backup.Table `json:"tables"`
 	// Opens reports whether --keyring opens the sealed content. Otherwise unopened is the cause.
 	Opens    *bool `json:"keyring_opens,omitempty"`
 	unopened error
+	// identical reports whether the restored state is the one in the manifest.
+	identical bool
 }
 
 func newBackupVerify(target *remote.Target) *cobra.Command {
@@ -51,6 +56,8 @@ func newBackupVerify(target *remote.Target) *cobra.Command {
 			"folder, and compares it with the manifest. Then it recomputes the hash chain and the Merkle tree of the audit\n" +
 			"trail up to the signed checkpoint, and checks all invariants like weir compliance run. It calls no store and\n" +
 			"removes the temporary folder, which needs as much space as the store.\n\n" +
+			"Findings are about the content and configuration of the store, such as a description that looks like a key.\n" +
+			"They are listed separately and are not damage.\n\n" +
 			"The exit status is 0 if the backup is intact, 1 if it is damaged (the report names each file and the problem)\n" +
 			"or --keyring lacks one of its epoch keys, and 2 for a usage error.\n\n" + placesHelp,
 		Example: "  weir backup verify /backups/weir\n  weir backup verify /backups/weir --id 20260101T000000Z-r97-5e8848 --scratch /big/disk",
@@ -98,7 +105,7 @@ func verifyBackup(ctx context.Context, c *backup.Chain, scratchIn string, rings 
 	}
 	report = &backupReport{
 		Backup: summaryOf(m), Damage: []string{}, Digest: m.State.Digest, Tables: m.State.Tables, Keyring: m.Keyring,
-		BuildsOn: []string{},
+		BuildsOn: []string{}, Findings: []string{},
 	}
 	bytes := int64(0)
 	for i, x := range c.Manifests {
@@ -110,7 +117,7 @@ func verifyBackup(ctx context.Context, c *backup.Chain, scratchIn string, rings 
 	}
 	bar := newTransfer("read", bytes)
 	found, err := c.Check(ctx, bar.at)
-	bar.clear()
+	bar.Clear()
 	if err != nil {
 		return nil, err
 	}
@@ -127,7 +134,7 @@ func verifyBackup(ctx context.Context, c *backup.Chain, scratchIn string, rings 
 	defer discard(scratch, &err)
 	bar = newTransfer("restored", bytes)
 	unpacked, err := offline.Unpack(ctx, c, filepath.Join(scratch, "state"), bar.by)
-	bar.clear()
+	bar.Clear()
 	if damage, ok := errors.AsType[*backup.Damage](err); ok {
 		report.Damage = append(report.Damage, damage.Error())
 		return report, nil
@@ -150,12 +157,12 @@ func (r *backupReport) look(ctx context.Context, u *offline.Unpacked) error {
 	if err != nil {
 		return err
 	}
-	r.Damage = append(r.Damage, different...)
-	bar := newBar(os.Stderr)
+	r.Damage, r.identical = append(r.Damage, different...), len(different) == 0
+	bar := terminal.NewBar(os.Stderr)
 	trail, err := u.Trail(ctx, audit.Check{Progress: func(sequence uint64) {
-		bar.show(int64(sequence), int64(u.Manifest.Sequence), fmt.Sprintf("%d entries of the trail", sequence))
+		bar.Show(int64(sequence), int64(u.Manifest.Sequence), fmt.Sprintf("%d entries of the trail", sequence))
 	}})
-	bar.clear()
+	bar.Clear()
 	if err != nil {
 		return err
 	}
@@ -163,9 +170,23 @@ func (r *backupReport) look(ctx context.Context, u *offline.Unpacked) error {
 	if err != nil {
 		return err
 	}
-	r.Trail, r.Compliance = &trail, &held
-	r.Valid = len(r.Damage) == 0 && trail.Verdict != chain.Broken && held.Passed
+	r.add(&trail, &held)
 	return nil
+}
+
+// add sorts the results of the checks into damage and findings.
+func (r *backupReport) add(trail *chain.Report, checks *checkReport) {
+	if trail.Verdict == chain.Broken {
+		r.Damage = append(r.Damage, fmt.Sprintf("entry %d of the audit trail: %s", trail.BrokenAt, trail.Reason))
+	}
+	for _, x := range checks.Checks {
+		violations, warnings := problems(x)
+		if compliance.IsIntegrityCheck(x.Check) {
+			r.Damage, violations = append(r.Damage, violations...), nil
+		}
+		r.Findings = append(append(r.Findings, violations...), warnings...)
+	}
+	r.Trail, r.Compliance, r.Valid = trail, checks, len(r.Damage) == 0
 }
 
 // text returns the report as text.
@@ -182,25 +203,22 @@ func (r *backupReport) text() string {
 	if r.Trail != nil {
 		rows = append(rows, []string{"STATE", "restored; identical to the state in the manifest"},
 			[]string{"TRAIL", fmt.Sprintf("%s: %d entries, %d of them covered by a signed checkpoint", r.Trail.Verdict, r.Trail.Checked, r.Trail.Signed)})
-		if len(r.Damage) > 0 {
+		if !r.identical {
 			rows[len(rows)-2][1] = "restored; NOT identical to the state in the manifest"
 		}
 	}
 	b.WriteString(output.Columns(rows))
-	for _, text := range r.Damage {
-		fmt.Fprintf(&b, "\ndamage: %s", output.Clean(text))
-	}
-	if len(r.Damage) > 0 {
-		b.WriteString("\n")
-	}
 	if r.Compliance != nil {
-		b.WriteString("\n" + r.Compliance.text())
+		b.WriteString("\n" + r.Compliance.table())
 	}
+	b.WriteString(labeled("damage: ", r.Damage) + labeled("finding: ", r.Findings))
 	verdict := "the backup can be restored"
 	if !r.Valid {
 		verdict = "the backup is DAMAGED"
 	} else if r.unopened != nil {
 		verdict = "the backup is intact, but this keyring does NOT open its sealed content"
+	} else if len(r.Findings) > 0 {
+		verdict += "; the findings are about the content of the store and do not affect a restore"
 	}
 	return b.String() + "\n" + verdict + "\n"
 }

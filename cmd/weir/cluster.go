@@ -16,6 +16,7 @@ import (
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/cmd/weir/remote"
+	"github.com/weir-store/weir/cmd/weir/terminal"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/system"
@@ -58,8 +59,8 @@ func newScrub(target *remote.Target) *cobra.Command {
 
 // awaitScrub starts a scrub on the nodes and shows the progress until all have finished.
 func awaitScrub(ctx context.Context, runner op.Runner, in system.ScrubInput) (system.Scrubs, error) {
-	bar := newBar(os.Stderr)
-	defer bar.clear()
+	bar := terminal.NewBar(os.Stderr)
+	defer bar.Clear()
 	now, err := system.StartScrub.Call(ctx, runner, in)
 	for err == nil {
 		var read, whole int64
@@ -73,7 +74,7 @@ func awaitScrub(ctx context.Context, runner op.Runner, in system.ScrubInput) (sy
 		if running == 0 {
 			return now, nil
 		}
-		bar.show(read, whole, fmt.Sprintf("%d nodes, %s", running, bytesize.Format(read)))
+		bar.Show(read, whole, fmt.Sprintf("%d nodes, %s", running, bytesize.Format(read)))
 		if !sleep.For(ctx, scrubPollInterval) {
 			return now, ctx.Err()
 		}

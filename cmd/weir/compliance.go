@@ -12,10 +12,12 @@ import (
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/cmd/weir/remote"
+	"github.com/weir-store/weir/cmd/weir/terminal"
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/compliance"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/internal/fuzz"
 	"github.com/weir-store/weir/server/offline"
@@ -66,8 +68,8 @@ func newCheck(target *remote.Target) *cobra.Command {
 // runChecks fetches all pages of a run, which refer to the same revision.
 func runChecks(ctx context.Context, runner op.Runner, names string) (report checkReport, err error) {
 	report.Passed = true
-	bar := newBar(os.Stderr)
-	defer bar.clear()
+	bar := terminal.NewBar(os.Stderr)
+	defer bar.Clear()
 	in, at := compliance.RunInput{Checks: names}, ""
 	for {
 		input, err := op.Marshal(in)
@@ -84,7 +86,7 @@ func runChecks(ctx context.Context, runner op.Runner, names string) (report chec
 		}
 		for _, r := range page.Items {
 			report.add(r)
-			bar.show(int64(len(report.Checks)), int64(len(compliance.Names())), fmt.Sprintf("%s: %d", r.Check, report.Checks[len(report.Checks)-1].Checked))
+			bar.Show(int64(len(report.Checks)), int64(len(compliance.Names())), fmt.Sprintf("%s: %d", r.Check, report.Checks[len(report.Checks)-1].Checked))
 		}
 		report.Revision = reply.Revision
 		if !page.HasMore {
@@ -163,29 +165,43 @@ func compareNodes(ctx context.Context, runner op.Runner, endpoint remote.Endpoin
 
 // text returns the report as text.
 func (r *checkReport) text() string {
+	text := r.table()
+	for _, x := range r.Checks {
+		violations, warnings := problems(x)
+		text += labeled("violation, ", violations) + labeled("warning, ", warnings)
+	}
+	if !r.Passed {
+		return text + "\ninvariants are violated\n"
+	}
+	return text + "\nall invariants hold\n"
+}
+
+// table returns a line for each check.
+func (r *checkReport) table() string {
 	marks := map[string]string{compliance.Passed: "ok", compliance.Failed: "FAILED", compliance.NotApplicable: "-", compliance.Unfinished: "unfinished"}
 	rows := [][]string{{"CHECK", "RESULT", "CHECKED", "DETAILS"}}
 	for _, x := range r.Checks {
 		rows = append(rows, []string{x.Check, marks[x.Outcome], strconv.FormatUint(x.Checked, 10), x.Details})
 	}
-	var b strings.Builder
-	b.WriteString(output.Columns(rows))
-	for _, x := range r.Checks {
-		for _, text := range x.Violations {
-			fmt.Fprintf(&b, "\nviolation, %s: %s", x.Check, output.Clean(text))
-		}
-		if hidden := x.Found - uint64(len(x.Violations)); hidden > 0 {
-			fmt.Fprintf(&b, "\nviolation, %s: and %d more", x.Check, hidden)
-		}
-		for _, text := range x.Warnings {
-			fmt.Fprintf(&b, "\nwarning, %s: %s", x.Check, output.Clean(text))
-		}
+	return output.Columns(rows)
+}
+
+// problems returns the violations and warnings of a check, each after its name.
+func problems(x compliance.Result) (violations, warnings []string) {
+	named := func(text string) string { return x.Check + ": " + text }
+	violations = slicesx.Map(x.Violations, named)
+	if hidden := x.Found - uint64(len(violations)); hidden > 0 {
+		violations = append(violations, named(fmt.Sprintf("and %d more", hidden)))
 	}
-	verdict := "all invariants hold"
-	if !r.Passed {
-		verdict = "invariants are violated"
+	return violations, slicesx.Map(x.Warnings, named)
+}
+
+// labeled returns a line for each text, after an empty line.
+func labeled(label string, texts []string) string {
+	if len(texts) == 0 {
+		return ""
 	}
-	return b.String() + "\n" + verdict + "\n"
+	return "\n" + label + strings.Join(slicesx.Map(texts, output.Clean), "\n"+label) + "\n"
 }
 
 // newFuzz returns the hidden command weir compliance fuzz.
@@ -208,12 +224,12 @@ func newFuzz(target *remote.Target) *cobra.Command {
 		if config.Graphs < 1 || config.Mutations < 0 || config.First < 0 || config.Workers < 0 {
 			return &failure.UsageError{Problem: "--graphs must be at least 1, and no number may be negative", Fix: "see weir compliance fuzz --help"}
 		}
-		bar := newBar(os.Stderr)
+		bar := terminal.NewBar(os.Stderr)
 		config.Progress = func(done int) {
-			bar.show(int64(done), int64(config.Graphs), fmt.Sprintf("%d of %d graphs", done, config.Graphs))
+			bar.Show(int64(done), int64(config.Graphs), fmt.Sprintf("%d of %d graphs", done, config.Graphs))
 		}
 		result, err := fuzz.Run(c.Context(), config)
-		bar.clear()
+		bar.Clear()
 		if err != nil {
 			return err
 		}

@@ -4,10 +4,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/weir-store/weir/cmd/weir/connectors"
+	"github.com/weir-store/weir/cmd/weir/database"
 	"github.com/weir-store/weir/cmd/weir/editor"
 	"github.com/weir-store/weir/cmd/weir/keyrings"
 	"github.com/weir-store/weir/cmd/weir/launch"
 	"github.com/weir-store/weir/cmd/weir/listen"
+	"github.com/weir-store/weir/cmd/weir/prune"
 	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/cmd/weir/secretenv"
 	"github.com/weir-store/weir/cmd/weir/verbs"
@@ -28,14 +30,14 @@ import (
 // handWritten returns the verbs that are not derived from an operation, by noun. They replace derived verbs with the same names.
 func handWritten(target *remote.Target) map[*op.Set][]*cobra.Command {
 	return map[*op.Set][]*cobra.Command{
-		audit.Ops:      {keyrings.CheckData(newVerify(target)), newExport(target)},
+		audit.Ops:      {keyrings.CheckData(newVerify(target)), newExport(target), prune.Command(target)},
 		compliance.Ops: {keyrings.CheckData(newCheck(target)), newFuzz(target)},
 		connector.Ops:  connectors.Commands(target),
 		job.Ops:        {work.Command(target)},
 		keys.Ops:       {keyrings.Recover(&target.Output)},
 		objects.Ops:    append(verbs.Sharing(target), editor.Command(target)),
 		secrets.Ops:    secretenv.Commands(target),
-		system.Ops:     {newScrub(target), newSeries(target), newHeal(target), launch.Join(), newRecover(target), newRotateKeys(target)},
+		system.Ops:     {newScrub(target), newSeries(target), newHeal(target), launch.Join(), newRecover(target), newRotateKeys(target), database.RaiseLevel(target)},
 		unique.Ops:     {newCreateUnique(target)},
 		webhook.Ops:    {listen.Command(&target.Output)},
 	}

@@ -23,6 +23,7 @@ import (
 	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/cmd/weir/sdk"
 	"github.com/weir-store/weir/cmd/weir/team"
+	"github.com/weir-store/weir/cmd/weir/terminal"
 	"github.com/weir-store/weir/cmd/weir/verbs"
 	"github.com/weir-store/weir/core"
 	"github.com/weir-store/weir/core/system"
@@ -52,8 +53,8 @@ func newRoot() *cobra.Command {
 		noun, _, _ := root.Find([]string{sample.Word(set.Noun)}) // each set has a derived verb
 		verbs.Replace(noun, commands...)
 	}
-	line := newBar(os.Stderr)
-	addToGroup(root, "Files", bulk.Commands(target, bulk.Progress{Show: line.show, Clear: line.clear})...)
+	line := terminal.NewBar(os.Stderr)
+	addToGroup(root, "Files", bulk.Commands(target, bulk.Progress{Show: line.Show, Clear: line.Clear})...)
 	addToGroup(root, "Cluster", newBackup(target), newDB(target), database.Health(target))
 	addToGroup(root, "Running nodes", launch.Serve(), launch.Dev(), newTour(), launch.Config(&target.Output), obs.Command(target), newBench(target))
 	addToGroup(root, "Client", login.Command(target), login.Logout(target), login.Contexts(target), newBatch(target), newVersion(target))

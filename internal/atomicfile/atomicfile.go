@@ -37,7 +37,23 @@ func Write(path string, content []byte, mode fs.FileMode, points ...failpoint.Po
 // WriteFrom is Write for content of any length that a function writes. If the function returns
 // an error, the old content remains.
 func WriteFrom(path string, mode fs.FileMode, content func(io.Writer) error, points ...failpoint.Point) error {
-	return write(path, func(next *os.File) error { return next.Chmod(mode) }, content, points...)
+	return write(path, func(next *os.File) error { return next.Chmod(mode) }, content, os.Rename, points...)
+}
+
+// Create is WriteFrom for a new file. It returns fs.ErrExist if the name is taken, also by a writer that began later.
+func Create(path string, mode fs.FileMode, content func(io.Writer) error) error {
+	return write(path, func(next *os.File) error { return next.Chmod(mode) }, content, renameNew)
+}
+
+// renameNew is os.Rename that replaces no file.
+func renameNew(from, to string) error {
+	if os.Link(from, to) == nil {
+		return os.Remove(from)
+	}
+	if _, err := os.Lstat(to); err == nil {
+		return fs.ErrExist
+	}
+	return os.Rename(from, to) // the file system has no hard links
 }
 
 // Replace is Write for an existing file. It keeps permissions, owner and group.
@@ -57,12 +73,12 @@ func Replace(path string, content []byte) error {
 	return write(path, admit, func(w io.Writer) error {
 		_, err := w.Write(content)
 		return err
-	})
+	}, os.Rename)
 }
 
 // write performs the steps of Write. The function admit sets owner and permissions of the new
 // file.
-func write(path string, admit func(next *os.File) error, content func(io.Writer) error, points ...failpoint.Point) (err error) {
+func write(path string, admit func(next *os.File) error, content func(io.Writer) error, rename func(from, to string) error, points ...failpoint.Point) (err error) {
 	dir, name := filepath.Split(path)
 	if dir == "" {
 		dir = "."
@@ -82,7 +98,7 @@ func write(path string, admit func(next *os.File) error, content func(io.Writer)
 		err = errors.Join(err, p.Hit())
 	}
 	if err == nil {
-		err = os.Rename(next.Name(), path)
+		err = rename(next.Name(), path)
 	}
 	if err != nil {
 		return errors.Join(err, os.Remove(next.Name()))

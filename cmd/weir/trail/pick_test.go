@@ -8,6 +8,7 @@ import (
 
 	"github.com/weir-store/weir/cmd/weir/trail"
 	"github.com/weir-store/weir/core/audit"
+	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/internal/testkit"
 )
@@ -50,5 +51,17 @@ func TestATableHasItsNamesOnce(t *testing.T) {
 		if row[0] == "sequence" {
 			t.Errorf("row %d is names again", i)
 		}
+	}
+}
+
+func TestFilterThatMatchesNothing(t *testing.T) {
+	t.Parallel()
+	var b bytes.Buffer
+	in := audit.ExportInput{From: 1, Filter: audit.Filter{Action: "unknown"}}
+	if err := trail.Pick(t.Context(), testkit.New(t).Admin(), in, &b, nil); err != nil {
+		t.Fatal(err)
+	}
+	if r, err := trail.Verify("--file", &b, chain.Export{}); err != nil || r.Verdict != chain.Empty {
+		t.Errorf("%+v %v", r, err)
 	}
 }

@@ -72,8 +72,8 @@ func fetch(ctx context.Context, runner op.Runner, in audit.ExportInput) (*op.Raw
 func follow(part []byte, to uint64) ([]byte, uint64, error) {
 	lines := bytes.TrimRight(part, "\n")
 	at := bytes.LastIndexByte(lines, '\n') + 1
-	var end chain.End
-	if err := json.Unmarshal(lines[at:], &end); err != nil || end.Head == "" && end.Next == 0 {
+	var end chain.End // its head is empty if a filter has selected no entry yet
+	if err := json.Unmarshal(lines[at:], &end); err != nil || !bytes.HasPrefix(lines[at:], []byte(`{"weir_export_end":`)) {
 		return nil, 0, errors.Join(errors.New("a part of the export is incomplete"), err)
 	}
 	if to == 0 || end.Next <= to {

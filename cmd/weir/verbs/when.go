@@ -72,6 +72,19 @@ func parseTime(text string, past bool, now time.Time) (string, error) {
 	return at.Format(time.RFC3339Nano), nil
 }
 
+// ParsePast returns the time that a text names. A duration counts back from now.
+func ParsePast(text string, now time.Time) (time.Time, error) {
+	text, err := parseTime(text, true, now)
+	if err != nil {
+		return time.Time{}, err
+	}
+	at, f := state.ParseTime(text)
+	if f != nil {
+		return time.Time{}, f
+	}
+	return time.UnixMicro(int64(at)).UTC(), nil
+}
+
 // isPoint reports whether a field contains points in the history: revisions or times.
 func isPoint(f *op.Field) bool { return f.Name == "at" || f.Name == "times" }
 

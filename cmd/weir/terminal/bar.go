@@ -1,16 +1,14 @@
-package main
+package terminal
 
 import (
 	"fmt"
 	"os"
 	"strings"
 	"time"
-
-	"github.com/weir-store/weir/cmd/weir/terminal"
 )
 
-// bar is a progress bar. It prints nothing unless its output is a terminal.
-type bar struct {
+// Bar is a progress bar. It prints nothing unless its output is a terminal.
+type Bar struct {
 	out  *os.File
 	next time.Time
 }
@@ -20,15 +18,16 @@ const (
 	barEvery = 100 * time.Millisecond
 )
 
-func newBar(out *os.File) *bar {
-	if !terminal.Is(out) {
-		return &bar{}
+// NewBar returns a progress bar that writes to a file.
+func NewBar(out *os.File) *Bar {
+	if !Is(out) {
+		return &Bar{}
 	}
-	return &bar{out: out}
+	return &Bar{out: out}
 }
 
-// show redraws the bar, at most every barEvery. A whole of 0 is unknown.
-func (b *bar) show(done, whole int64, text string) {
+// Show redraws the bar, at most every barEvery. A whole of 0 is unknown.
+func (b *Bar) Show(done, whole int64, text string) {
 	now := time.Now()
 	if b.out == nil || now.Before(b.next) {
 		return
@@ -42,8 +41,8 @@ func (b *bar) show(done, whole int64, text string) {
 	_, _ = fmt.Fprint(b.out, "\r\x1b[K"+line) // progress is optional
 }
 
-// clear removes the bar.
-func (b *bar) clear() {
+// Clear removes the bar.
+func (b *Bar) Clear() {
 	if b.out != nil && !b.next.IsZero() {
 		_, _ = fmt.Fprint(b.out, "\r\x1b[K") // as above
 	}
