@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"syscall"
 
 	"github.com/weir-store/weir/cluster/datadir"
 	"github.com/weir-store/weir/core/state"
@@ -22,14 +23,11 @@ func Stopped(ctx context.Context, data string, fn func(v state.View, look func(r
 	if err := datadir.CheckComplete(data); err != nil {
 		return err
 	}
-	dir, err := tempDirBeside(data)
+	dir, err := clone(data)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-	if err := badgerdb.Clone(datadir.Engine(data), dir); err != nil {
-		return fmt.Errorf("clone the data directory; stop the node first: %w", err)
-	}
 	engine, err := badgerdb.Open(dir, badgerdb.Options{Still: true})
 	if err != nil {
 		return err
@@ -38,15 +36,24 @@ func Stopped(ctx context.Context, data string, fn func(v state.View, look func(r
 	return view(ctx, engine, func(v state.View) error { return fn(v, revisionsOf(engine, gateway.NewCancellation(ctx))) })
 }
 
-// tempDirBeside creates a temporary directory next to another one: that disk has room for
-// a clone, and may share its blocks. Without permission it uses the system's directory.
-func tempDirBeside(data string) (string, error) {
+// clone clones the engine of a data directory to a temporary directory next to it, since that disk
+// may share the blocks. Without permission or room there, it uses the system's directory.
+func clone(data string) (string, error) {
 	absolute, err := filepath.Abs(data)
 	if err != nil {
 		return "", err
 	}
-	if dir, err := os.MkdirTemp(filepath.Dir(absolute), ".weir-clone-"); err == nil {
-		return dir, nil
+	for _, parent := range []string{filepath.Dir(absolute), os.TempDir()} {
+		var dir string
+		if dir, err = os.MkdirTemp(parent, ".weir-clone-"); err != nil {
+			continue
+		}
+		if err = badgerdb.Clone(datadir.Engine(data), dir); err == nil {
+			return dir, nil
+		}
+		if err = errors.Join(err, os.RemoveAll(dir)); !errors.Is(err, syscall.ENOSPC) {
+			return "", fmt.Errorf("clone the data directory; stop the node first: %w", err)
+		}
 	}
-	return os.MkdirTemp("", "weir-clone-")
+	return "", fmt.Errorf("clone the data directory; set TMPDIR to a directory with room for the state: %w", err)
 }

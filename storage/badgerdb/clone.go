@@ -56,6 +56,13 @@ func duplicate(from, to string) (err error) {
 		return fmt.Errorf("badgerdb: clone: %w", err)
 	}
 	defer func() { err = errors.Join(err, in.Close()) }()
+	info, err := in.Stat()
+	if err == nil {
+		err = checkRoom(filepath.Dir(to), info.Size())
+	}
+	if err != nil {
+		return err
+	}
 	out, err := os.OpenFile(to, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
 	if err != nil {
 		return fmt.Errorf("badgerdb: clone: %w", err)

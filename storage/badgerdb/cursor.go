@@ -23,8 +23,10 @@ type cursor struct {
 
 	txn *badger.Txn
 	it  *badger.Iterator // nil before the first step and after a drop
-	err error
-	end bool
+	// oneKey is true if it returns only the remaining versions of the key at the position.
+	oneKey bool
+	err    error
+	end    bool
 
 	// The position; valid if started is true.
 	started bool
@@ -73,17 +75,40 @@ func (c *cursor) next() bool {
 
 // move advances the iterator. If there is none, it opens one and seeks the position.
 func (c *cursor) move() bool {
-	if c.it != nil {
-		c.it.Next()
-		return c.inside()
-	}
-	c.openIterator()
 	switch {
-	case c.started:
+	case c.it != nil:
+		c.it.Next()
+	case c.started && c.every:
+		// A key can have millions of versions, and only the timestamp of an iterator seeks among them.
+		c.txn = c.gen.db.NewTransactionAt(c.version-1, false)
+		c.use(c.txn.NewKeyIterator(bytes.Clone(c.key), badger.IteratorOptions{}), true)
 		c.it.Seek(c.key)
-		for c.inside() && c.alreadyVisited(c.it.Item()) {
+	default:
+		c.seek()
+	}
+	if c.oneKey && !c.it.Valid() {
+		c.drop()
+		c.seek()
+	}
+	return c.inside()
+}
+
+// seek opens an iterator at the first key after the position.
+func (c *cursor) seek() {
+	c.txn = c.gen.db.NewTransactionAt(c.revision, false)
+	c.use(c.txn.NewIterator(badger.IteratorOptions{
+		Reverse:     c.reverse,
+		AllVersions: c.every,
+		Prefix:      commonPrefix(c.low, c.high), // skips tables
+	}), false)
+	switch {
+	case c.started && c.reverse:
+		c.it.Seek(c.key)
+		if c.it.Valid() && bytes.Equal(c.it.Item().Key(), c.key) {
 			c.it.Next()
 		}
+	case c.started:
+		c.it.Seek(append(bytes.Clone(c.key), 0))
 	case c.reverse:
 		c.it.Seek(c.high)
 		if c.it.Valid() && bytes.Equal(c.it.Item().Key(), c.high) {
@@ -92,12 +117,6 @@ func (c *cursor) move() bool {
 	default:
 		c.it.Seek(c.low)
 	}
-	return c.inside()
-}
-
-// alreadyVisited reports whether an item is at or before the position.
-func (c *cursor) alreadyVisited(item *badger.Item) bool {
-	return bytes.Equal(item.Key(), c.key) && (!c.every || item.Version() >= c.version)
 }
 
 func (c *cursor) inside() bool {
@@ -108,13 +127,8 @@ func (c *cursor) inside() bool {
 	return bytes.Compare(k, c.low) >= 0 && bytes.Compare(k, c.high) < 0
 }
 
-func (c *cursor) openIterator() {
-	c.txn = c.gen.db.NewTransactionAt(c.revision, false)
-	c.it = c.txn.NewIterator(badger.IteratorOptions{
-		Reverse:     c.reverse,
-		AllVersions: c.every,
-		Prefix:      commonPrefix(c.low, c.high), // skips tables
-	})
+func (c *cursor) use(it *badger.Iterator, oneKey bool) {
+	c.it, c.oneKey = it, oneKey
 	c.gen.cursorMu.Lock()
 	c.gen.cursors[c] = struct{}{}
 	c.gen.cursorMu.Unlock()
@@ -150,6 +164,11 @@ func (c *cursor) load() error {
 
 func (c *cursor) close() {
 	c.end = true
+	c.pause()
+}
+
+// pause releases the tables until the next step.
+func (c *cursor) pause() {
 	c.gen.mu.RLock()
 	defer c.gen.mu.RUnlock()
 	c.gen.cursorMu.Lock()

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/weir-store/weir/storage"
 )
@@ -18,29 +19,63 @@ func (d *DB) Dump(ctx context.Context, revision uint64, start []byte, fn func(st
 	c := newCursor(d, g, revision, start, nil)
 	c.every = true
 	defer c.close()
-	var done []byte // a volatile key, whose older versions are skipped
-	for c.next() {
+	var page dumpPage
+	for more := true; more; {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		if bytes.Equal(c.key, done) {
-			continue
-		}
-		if c.deleted || c.kind == kindVolatile {
-			done = append(done[:0], c.key...)
-		}
-		if c.deleted {
-			continue
-		}
-		v := storage.Version{
-			Key: c.key[1:], Value: c.value, Revision: c.version,
-			Delete: c.kind == kindTombstone, Volatile: c.kind == kindVolatile,
-		}
-		if err := fn(v); err != nil {
-			return err
+		more = page.read(c)
+		c.pause()
+		for _, v := range page.versions {
+			if err := ctx.Err(); err != nil {
+				return err
+			}
+			if err := fn(v); err != nil {
+				return err
+			}
 		}
 	}
 	return c.err
+}
+
+// pageBytes is how much Dump reads with one iterator. An iterator keeps all tables on disk, also
+// those that compactions have replaced, so none may be open while a slow caller works.
+const pageBytes = 1 << 20
+
+// dumpPage contains the next versions of a dump.
+type dumpPage struct {
+	versions []storage.Version
+	arena    []byte // their keys and values
+	done     []byte // a volatile key, whose older versions are skipped
+}
+
+// read fills the page and reports whether the cursor may have more.
+func (p *dumpPage) read(c *cursor) bool {
+	p.versions, p.arena = p.versions[:0], p.arena[:0]
+	for size := 0; size < pageBytes; size += len(c.key) + len(c.value) {
+		if !c.next() {
+			return false
+		}
+		if bytes.Equal(c.key, p.done) {
+			continue
+		}
+		if c.deleted || c.kind == kindVolatile {
+			p.done = append(p.done[:0], c.key...)
+		}
+		if !c.deleted {
+			p.versions = append(p.versions, storage.Version{
+				Key: p.keep(c.key[1:]), Value: p.keep(c.value), Revision: c.version,
+				Delete: c.kind == kindTombstone, Volatile: c.kind == kindVolatile,
+			})
+		}
+	}
+	return true
+}
+
+func (p *dumpPage) keep(b []byte) []byte {
+	start := len(p.arena)
+	p.arena = append(p.arena, b...)
+	return slices.Clip(p.arena[start:])
 }
 
 // Scrub implements storage.Engine. It verifies the checksums of all tables, then the frames of
@@ -67,7 +102,11 @@ func (d *DB) Scrub(ctx context.Context, read func(bytes int) error) error {
 	c := newCursor(d, g, d.Published(), nil, nil)
 	c.every = true
 	defer c.close()
-	for c.next() {
+	for size := 0; c.next(); {
+		if size += len(c.key) + len(c.frame); size >= pageBytes {
+			size = 0
+			c.pause()
+		}
 		if err := going(len(c.key) + len(c.frame)); err != nil {
 			return err
 		}

@@ -19,7 +19,8 @@ import (
 var ErrOrder = errors.New("badgerdb: versions are not in the order of a dump")
 
 // Replace implements storage.Engine. It fills a new generation and then switches the pointer
-// to it. The old generation is removed with its last snapshot.
+// to it. The old generation is removed with its last snapshot. Replace returns ENOSPC before the
+// disk is full.
 func (d *DB) Replace(revision uint64, fill func(add func(storage.Version) error) error) error {
 	if revision == 0 {
 		return storage.ErrRevision
@@ -66,6 +67,7 @@ func (g *generation) loading() badger.Options {
 // load fills an empty generation and makes it durable.
 func (g *generation) load(revision uint64, fill func(add func(storage.Version) error) error) error {
 	w := tableWriter{to: g.db.NewStreamWriter(), revision: revision, limit: g.db.Opts().ValueThreshold}
+	w.budget = loadBudget{gen: g, sent: []loadTotal{{}}}
 	err := w.begin()
 	if err == nil {
 		err = fill(w.add)
@@ -105,8 +107,10 @@ type tableWriter struct {
 	to       *badger.StreamWriter
 	revision uint64
 	limit    int64
+	budget   loadBudget
 
 	waiting *z.Buffer
+	count   int64  // of the versions that are waiting
 	key     []byte // of the last version, in its stored form
 	last    uint64 // its revision
 	frame   []byte
@@ -150,6 +154,7 @@ func (w *tableWriter) add(v storage.Version) error {
 // put adds the version to the buffer.
 func (w *tableWriter) put(meta byte) error {
 	badger.KVToBuffer(&pb.KV{Key: w.key, Value: w.frame, Version: w.last, Meta: []byte{meta}}, w.waiting)
+	w.count++
 	if w.waiting.LenNoPadding() < writeSize {
 		return nil
 	}
@@ -157,8 +162,13 @@ func (w *tableWriter) put(meta byte) error {
 }
 
 func (w *tableWriter) flush() error {
+	// The buffer has about as many bytes for each version as a table.
+	if err := w.budget.spend(w.count, int64(w.waiting.LenNoPadding())); err != nil {
+		return err
+	}
 	err := w.to.Write(w.waiting)
 	w.waiting.Reset()
+	w.count = 0
 	if err != nil {
 		return fmt.Errorf("badgerdb: load: %w", err)
 	}

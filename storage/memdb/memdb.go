@@ -127,31 +127,37 @@ func (c *content) upTo(k string, revision uint64) []storage.Version {
 
 // Dump implements storage.Engine.
 func (d *DB) Dump(ctx context.Context, revision uint64, start []byte, fn func(storage.Version) error) error {
+	versions, err := d.versions(revision, start)
+	for i := 0; err == nil && i < len(versions); i++ {
+		if err = ctx.Err(); err == nil {
+			err = fn(versions[i])
+		}
+	}
+	return err
+}
+
+// versions returns the content of a dump, so that a slow caller does not block writes.
+func (d *DB) versions(revision uint64, start []byte) (all []storage.Version, err error) {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
 	if d.closed {
-		return storage.ErrClosed
+		return nil, storage.ErrClosed
 	}
 	if revision == 0 || revision > d.published {
-		return storage.ErrRevision
+		return nil, storage.ErrRevision
 	}
 	first, _ := slices.BinarySearch(d.content.keys, string(start))
 	for _, k := range d.content.keys[first:] {
-		if err := ctx.Err(); err != nil {
-			return err
-		}
 		for _, v := range slices.Backward(d.content.upTo(k, revision)) {
 			if !v.Volatile || !v.Delete {
-				if err := fn(v); err != nil {
-					return err
-				}
+				all = append(all, v)
 			}
 			if v.Volatile {
 				break
 			}
 		}
 	}
-	return nil
+	return all, nil
 }
 
 // Replace implements storage.Engine.
