@@ -2,6 +2,8 @@ package cluster
 
 import (
 	"context"
+	"fmt"
+	"strings"
 
 	"github.com/hashicorp/raft"
 
@@ -9,6 +11,7 @@ import (
 	"github.com/weir-store/weir/cluster/bootstrap"
 	"github.com/weir-store/weir/cluster/catchup"
 	"github.com/weir-store/weir/cluster/consistency"
+	"github.com/weir-store/weir/cluster/damage"
 	"github.com/weir-store/weir/cluster/forward"
 	"github.com/weir-store/weir/cluster/integrity"
 	"github.com/weir-store/weir/cluster/membership"
@@ -16,7 +19,7 @@ import (
 )
 
 // compose makes the components of a node.
-func (n *Node) compose() (err error) {
+func (n *Node) compose() {
 	n.removal = membership.NewRemoval(n.group, n.machine)
 	n.router = &router{group: n.group, client: n.client, removal: n.removal, traffic: &n.traffic, seek: n.tuning.Seek, ctx: n.ctx}
 	n.readers = readindex.Share(func() (uint64, error) {
@@ -37,39 +40,29 @@ func (n *Node) compose() (err error) {
 		Identity: n.config.Identity, Group: n.group, Removal: n.removal, Peers: n.peers, Mux: n.mux, Gossip: n.gossip, ClusterID: n.ClusterID,
 		Redeem: n.config.Redeem, Granted: n.config.Granted, Holds: n.config.Holds, Log: n.log, Go: n.running.Go,
 	})
-	if err := n.composeCopies(); err != nil {
-		return err
-	}
+	n.composeCopies()
 	n.composeChecks()
 	n.server = forward.NewServer(n.handlers(), n.log)
 	n.server.Tracer = n.config.Tracer
-	return nil
 }
 
 // composeCopies makes what brings a node up to date before Raft starts.
-func (n *Node) composeCopies() (err error) {
+func (n *Node) composeCopies() {
 	n.holder = &catchup.Member{
-		Group: n.group, Log: n.raftLog, Pins: &n.pins, Holds: n.holds, Watermark: &n.watermark,
+		Group: n.group, Log: n.raftLog, Pins: &n.pins, Holds: n.holds, Failures: &catchup.Failures{}, Watermark: &n.watermark,
 		Check: n.members.CheckJoining, OtherDirectory: membership.ErrorOtherDirectory,
 	}
-	out, _ := catchup.Path(n.config.Dir)
-	n.source, err = catchup.NewSource(catchup.SourceOptions{
-		Dir: out, State: apply.SnapshotState(n.machine), Room: n.disk.MeasureAndCheck, Allow: n.holder.Allow, Log: n.log,
-	})
-	if err != nil {
-		return err
-	}
+	n.source = catchup.NewSource(catchup.SourceOptions{State: apply.SnapshotState(n.machine, n.engine), Allow: n.holder.Allow, Log: n.log})
 	n.copyServer = forward.NewServer(n.source.Handlers(), n.log)
-	filter := catchup.NewFilter(n.group, n.raftLog, func(ctx context.Context, id raft.ServerID) (uint64, bool, error) {
-		s, err := n.StatusOf(ctx, Member{Server: string(id)})
-		return s.Index, s.Preparing, err
-	})
 	n.trans.TransferTimeout = n.tuning.Election
-	n.trans.Needless = func(id raft.ServerID) (bool, error) { return filter.Needless(n.ctx, id) }
+	n.trans.Filter = catchup.NewFilter(n.ctx, n.group, n.raftLog, n.holder.Failures, func(ctx context.Context, id raft.ServerID) (catchup.Peer, error) {
+		s, err := n.StatusOf(ctx, Member{Server: string(id)})
+		return catchup.Peer{Index: s.Index, Copying: s.Preparing, Disk: s.Disk}, err
+	})
 	n.puller = catchup.NewPuller(catchup.PullerOptions{
-		Dir: n.config.Dir, Group: n.group, Machine: n.machine, RaftLog: n.raftLog, Watermark: &n.watermark, Clock: n.clock,
+		Group: n.group, Machine: n.machine, RaftLog: n.raftLog, Watermark: &n.watermark, Clock: n.clock,
 		Client: n.client, Copier: n.copier, Members: func() []string { return n.bootstrap.Members() }, Vouch: n.admission.Vouch,
-		ClusterID: n.dir.ClusterID, Level: n.config.Level, Room: n.disk.MeasureAndCheck, Election: n.tuning.Election, Log: n.log,
+		ClusterID: n.dir.ClusterID, Level: n.config.Level, Room: n.roomForCopy, Election: n.tuning.Election, Log: n.log,
 	})
 	n.bootstrap = bootstrap.New(bootstrap.Options{
 		Dir: n.dir, Group: n.group, Machine: n.machine, RaftLog: n.raftLog, Peers: n.peers, Client: n.client, Puller: n.puller, Gossip: n.gossip,
@@ -77,7 +70,24 @@ func (n *Node) composeCopies() (err error) {
 		Token:  func() string { return n.config.Identity.Granted().Token() },
 		Expect: n.config.Expect, Level: n.config.Level, Fatal: n.fail, Log: n.log,
 	})
-	return nil
+}
+
+// roomForCopy returns disk.ErrNoRoom unless that many bytes of a state fit on the disk.
+func (n *Node) roomForCopy(bytes int64) error {
+	if err := n.disk.Measure(); err != nil {
+		return err
+	}
+	err := n.disk.Space().CheckCopy(n.config.Node, bytes)
+	if err == nil {
+		return nil
+	}
+	if aside := damage.SetAside(n.config.Dir); len(aside) > 0 {
+		return fmt.Errorf("%w; delete the damaged files in %s, or move them to another disk", err, strings.Join(aside, " and "))
+	}
+	if n.watermark.Index() > 0 {
+		return fmt.Errorf("%w; free space, or stop the node and give up its old state with `weir cluster heal --force`", err)
+	}
+	return fmt.Errorf("%w; free space or use a larger disk", err)
 }
 
 // composeChecks makes what watches this node and the others.

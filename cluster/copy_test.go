@@ -7,7 +7,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -15,7 +14,6 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
-	"github.com/weir-store/weir/cluster/catchup"
 	"github.com/weir-store/weir/cluster/mux"
 	"github.com/weir-store/weir/cluster/raftlog"
 	"github.com/weir-store/weir/cluster/trust"
@@ -149,24 +147,21 @@ func TestAbsentNodeAmongNewMembers(t *testing.T) {
 	w.same("x")
 }
 
-// A copy that a crash damaged is discarded.
-func TestDamagedSpoolIsDiscarded(t *testing.T) {
+// The files of a copy that an earlier release did not complete take no space after an upgrade.
+func TestFilesOfEarlierCopiesAreRemoved(t *testing.T) {
 	t.Parallel()
 	w := newTestCluster(t)
-	w.form("a", "b", "c")
-	away := w.follower()
-	w.stop(away)
-	_, in := catchup.Path(away.dir)
-	writeFiles(t, in, map[string]string{
-		"manifest.json": `{"index":3,"term":1,"size":5,"chunk_bytes":4194304,"chunks":["` + strings.Repeat("A", 43) + `="]}`,
-		"state":         "wrong",
-	})
-	w.cut()
-	away = w.restart(away)
-	away.awaitReady()
-	w.same("k3")
-	if copied, installed, _ := w.transfers(); copied != 1 || installed != 0 {
-		t.Errorf("%d states were copied, %d sent by Raft", copied, installed)
+	r := w.start("a", 1)
+	w.stop(r)
+	left := []string{filepath.Join(r.dir, "copy", "in"), filepath.Join(r.dir, "spool")}
+	for _, dir := range left {
+		writeFiles(t, dir, map[string]string{"state": "half"})
+	}
+	w.restart(r)
+	for _, dir := range left {
+		if _, err := os.Stat(dir); !errors.Is(err, os.ErrNotExist) {
+			t.Errorf("%s: %v", dir, err)
+		}
 	}
 }
 

@@ -12,7 +12,6 @@ import (
 	"github.com/weir-store/weir/cluster/bootstrap"
 	"github.com/weir-store/weir/cluster/clock"
 	"github.com/weir-store/weir/cluster/consistency"
-	"github.com/weir-store/weir/cluster/datadir"
 	"github.com/weir-store/weir/cluster/disk"
 	"github.com/weir-store/weir/cluster/hclogger"
 	"github.com/weir-store/weir/cluster/membership"
@@ -42,16 +41,14 @@ func (n *Node) startRaft() error {
 	return nil
 }
 
-func (n *Node) openRaft(notify chan bool) error {
-	snapshots, err := snapshot.Open(snapshot.Options{
-		Dir: n.dir.File(datadir.SpoolDir), State: apply.SnapshotState(n.machine), Pins: &n.pins, Room: n.disk.MeasureAndCheck,
-	})
-	if err != nil {
-		return err
-	}
+func (n *Node) openRaft(notify chan bool) (err error) {
 	machine := apply.NewFSM(apply.Options{
 		Machine: n.machine, Watermark: &n.watermark, Clock: n.clock, Repeats: &n.repeats, Applies: &n.applies, Installed: &n.installed,
 		Applied: n.trans.Wake, Fatal: n.fail,
+	})
+	snapshots := snapshot.New(n.ctx, snapshot.Options{
+		State: apply.SnapshotState(n.machine, n.engine), Pins: &n.pins, Install: machine.Install,
+		Room: func() error { return n.roomForCopy(0) }, // the sink does not know the size
 	})
 	config := n.tuning.raftConfig(n.group.Self, notify, hclogger.New(n.log, "raft"))
 	n.group.Raft, err = raft.NewRaft(config, machine, n.trans.Log(n.raftLog), n.raftLog, snapshots, n.trans)

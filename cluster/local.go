@@ -52,6 +52,9 @@ func (l *local) open(ctx context.Context, config Config, tuning *Tuning, fail fu
 	if l.dir, err = datadir.Open(config.Dir, config.Node); err != nil {
 		return err
 	}
+	if err := l.dir.RemoveTransfers(); err != nil {
+		return err
+	}
 	if err := l.openDisk(config, tuning); err != nil {
 		return err
 	}

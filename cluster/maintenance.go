@@ -109,7 +109,8 @@ func (m *maintenance) limitLog(ctx context.Context) {
 	if size <= m.tuning.LogBytes {
 		return
 	}
-	if size > hugeLog*m.tuning.LogBytes {
+	// A copy for another node must not make this one degraded.
+	if space := m.disk.Space(); size > hugeLog*m.tuning.LogBytes || space.Free < space.Needed+m.tuning.LogBytes/2 {
 		m.pins.Drop()
 	}
 	trailing, err := m.trailing(size)

@@ -92,9 +92,7 @@ func (n *Node) open() error {
 	if err := n.network.open(n.ctx, n.config, &n.local, n.group); err != nil {
 		return err
 	}
-	if err := n.compose(); err != nil {
-		return err
-	}
+	n.compose()
 	n.serve()
 	return nil
 }
@@ -176,7 +174,7 @@ func (n *Node) Close() error {
 		n.copyServer.Close()
 	}
 	if n.source != nil {
-		errs = append(errs, n.source.Close())
+		n.source.Close()
 	}
 	n.running.Wait()
 	if n.raftLog != nil {

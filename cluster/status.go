@@ -46,8 +46,10 @@ type Status struct {
 	// the state that it waits for.
 	Preparing bool              `json:"preparing,omitempty"`
 	Copying   *catchup.Progress `json:"copying,omitempty"`
+	// CopyFailures are the reasons why other nodes fail to get a state, by node-id.
+	CopyFailures map[string]string `json:"copy_failures,omitempty"`
 	// Copied and Installed count the states that this node received since it started,
-	// before Raft ran and from Raft; Exported counts those that it wrote for others.
+	// before Raft ran and from Raft; Exported counts those that it offered to others.
 	Copied    uint64 `json:"copied"`
 	Installed uint64 `json:"installed"`
 	Exported  uint64 `json:"exported"`
@@ -97,6 +99,7 @@ type Member struct {
 
 // Status describes the node at this moment.
 func (n *Node) Status() Status {
+	preparing := !n.group.Started() // first: a node that has started must not report the index before its copy
 	index, revision := n.watermark.Published()
 	_, leader := n.group.Leader()
 	s := Status{
@@ -107,7 +110,7 @@ func (n *Node) Status() Status {
 		Reasons:   n.health.Reasons(),
 		Applying:  n.applies.Pending(),
 		Level:     n.config.Level,
-		Preparing: !n.group.Started(), Copying: n.puller.Progress(),
+		Preparing: preparing, Copying: n.puller.Progress(), CopyFailures: n.holder.Failures.List(),
 		Copied: n.puller.Copied(), Installed: n.installed.Load(), Exported: n.source.Made(),
 		Traffic: n.traffic.counted(), Elections: n.elections.list(),
 	}
@@ -153,6 +156,8 @@ func (n *Node) Ready() error {
 		return fault.New(fault.Draining, "the node stops").Wrap(failed)
 	case n.consistency.Diverged():
 		return n.consistency.CheckRead()
+	case copying != nil && copying.Failure != "":
+		return fault.New(fault.NoLeader, "the node failed to copy the state and will try again: %s", copying.Failure)
 	case copying != nil:
 		return fault.New(fault.NoLeader, "the node copies the state: %s", describeCopy(copying))
 	case n.ClusterID() == "":
@@ -175,7 +180,7 @@ func (n *Node) Ready() error {
 func describeCopy(p *catchup.Progress) string {
 	from := raftgroup.NodeOf(raft.ServerID(p.From))
 	if p.Size == 0 {
-		return from + " writes it"
+		return "a member prepares it"
 	}
 	return fmt.Sprintf("%d of %d MiB from %s", p.Bytes>>20, p.Size>>20, from)
 }

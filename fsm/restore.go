@@ -21,7 +21,11 @@ type Position struct {
 
 // Export streams the newest published state and returns its head.
 func (m *Machine) Export(ctx context.Context, w io.Writer) (state.Head, error) {
-	revision := m.engine.Published()
+	return m.ExportAt(ctx, w, m.engine.Published())
+}
+
+// ExportAt is Export for a revision at which a snapshot of the engine is open.
+func (m *Machine) ExportAt(ctx context.Context, w io.Writer, revision uint64) (state.Head, error) {
 	head, err := HeadAt(m.engine, revision)
 	if err != nil {
 		return head, err

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -14,6 +15,7 @@ import (
 	"github.com/weir-store/weir/cluster/health"
 	"github.com/weir-store/weir/cluster/snapshot"
 	"github.com/weir-store/weir/internal/failpoint"
+	"github.com/weir-store/weir/storage"
 )
 
 // The steps from a committed entry to its publication.
@@ -40,11 +42,18 @@ type Options struct {
 	Fatal func(error)
 }
 
-// FSM is the machine as Raft sees it. Raft calls it from one goroutine.
+// FSM is the machine as Raft sees it. Raft calls it from one goroutine, and Install from another.
 type FSM struct {
 	Options
+
+	mu      sync.Mutex // held while the machine changes; guards what follows
 	stopped error
+	// ahead is true from a successful Install until Restore. Entries that arrive meanwhile were queued
+	// before the install, which would have overwritten their effects.
+	ahead bool
 }
+
+var errReplaced = errors.New("cluster: the state was replaced before the entry was applied")
 
 // NewFSM returns an FSM that drives a machine.
 func NewFSM(o Options) *FSM { return &FSM{Options: o} }
@@ -55,23 +64,27 @@ var (
 )
 
 // ApplyBatch applies entries and publishes them. The response of a command entry is Replies, or
-// the error that stopped the node: then its outcome is unknown.
+// an error: then its outcome is unknown.
 func (a *FSM) ApplyBatch(logs []*raft.Log) []any {
-	responses := make([]any, len(logs))
+	a.mu.Lock()
+	defer a.mu.Unlock()
 	var replies []Replies
-	if a.stopped == nil {
-		var err error
+	err := a.stopped
+	if err == nil && a.ahead {
+		err = errReplaced
+	}
+	if err == nil {
 		if replies, err = a.apply(logs); err != nil {
-			a.stopped = fmt.Errorf("cluster: apply entries %d to %d: %w", logs[0].Index, logs[len(logs)-1].Index, err)
-			a.Fatal(a.stopped)
+			err = fmt.Errorf("cluster: apply entries %d to %d: %w", logs[0].Index, logs[len(logs)-1].Index, err)
+			a.stopped = err
+			a.Fatal(err)
 		}
 	}
+	responses := make([]any, len(logs))
 	for i := range responses {
-		if a.stopped != nil {
-			responses[i] = a.stopped
-			continue
+		if responses[i] = err; err == nil {
+			responses[i] = replies[i]
 		}
-		responses[i] = replies[i]
 	}
 	return responses
 }
@@ -115,24 +128,34 @@ func (a *FSM) Apply(l *raft.Log) any { return a.ApplyBatch([]*raft.Log{l})[0] }
 // Snapshot does nothing: the state on disk is the snapshot.
 func (a *FSM) Snapshot() (raft.FSMSnapshot, error) { return free{}, nil }
 
-// Restore replaces the state by one from another node. An error leaves the old state in place,
-// and Raft reports it to the sender.
-func (a *FSM) Restore(rc io.ReadCloser) error {
+// Install replaces the state by one from another node while that arrives. Raft calls Restore only
+// after the last byte, so the state would have to be stored once more until then. An error leaves
+// the old state in place, and Raft reports it to the sender.
+func (a *FSM) Install(state io.Reader, meta *raft.SnapshotMeta) error {
+	a.mu.Lock()
+	defer a.mu.Unlock()
 	if a.stopped != nil {
 		return a.stopped
 	}
-	in, err := snapshot.FromRestore(rc)
-	if err != nil {
-		return err
-	}
 	at := Position{
-		Index: in.Meta.Index, Term: in.Meta.Term,
-		Configuration:      raft.EncodeConfiguration(in.Meta.Configuration),
-		ConfigurationIndex: in.Meta.ConfigurationIndex,
+		Index: meta.Index, Term: meta.Term,
+		Configuration: raft.EncodeConfiguration(meta.Configuration), ConfigurationIndex: meta.ConfigurationIndex,
 	}
-	if err := a.Machine.Restore(in, at); err != nil {
+	if err := a.Machine.Restore(state, at); err != nil {
 		return fmt.Errorf("cluster: restore the state at index %d: %w", at.Index, err)
 	}
+	a.ahead = true
+	return nil
+}
+
+// Restore completes an Install.
+func (a *FSM) Restore(io.ReadCloser) error {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if !a.ahead {
+		return errors.New("cluster: no state was installed")
+	}
+	a.ahead = false
 	a.Watermark.Set(a.Machine.Position())
 	a.Installed.Add(1)
 	if err := a.Repeats.Installed(time.Now()); err != nil {
@@ -148,15 +171,32 @@ type free struct{}
 func (free) Persist(sink raft.SnapshotSink) error { return sink.Close() }
 func (free) Release()                             {}
 
-// SnapshotState returns a machine as the snapshot store sees it.
-func SnapshotState(m Machine) snapshot.State { return describer{m} }
+// SnapshotState returns a machine and its engine as the snapshot store sees them.
+func SnapshotState(m Machine, e storage.Engine) snapshot.State { return describer{m, e} }
 
-type describer struct{ machine Machine }
+type describer struct {
+	machine Machine
+	engine  storage.Engine
+}
 
 func (d describer) Describe() (*raft.SnapshotMeta, error) { return describe(d.machine.Position()) }
 
-func (d describer) Export(ctx context.Context, w io.Writer) (*raft.SnapshotMeta, error) {
-	p, err := d.machine.Export(ctx, w)
+func (d describer) Pin() (snapshot.Pinned, error) {
+	s, err := d.engine.Snapshot(d.engine.Published())
+	if err != nil {
+		return nil, err
+	}
+	return pinned{s, d.machine}, nil
+}
+
+// pinned keeps the engine from dropping the volatile rows of a revision.
+type pinned struct {
+	storage.Snapshot
+	machine Machine
+}
+
+func (s pinned) Export(ctx context.Context, w io.Writer) (*raft.SnapshotMeta, error) {
+	p, err := s.machine.Export(ctx, w, s.Revision())
 	if err != nil {
 		return nil, err
 	}

@@ -12,7 +12,7 @@ import (
 // node read from the machine's own store, after the node confirmed that the required index is
 // published.
 //
-// Apply and Restore are called from one goroutine. Every other method may be called from any
+// Apply and Restore are called one at a time. Every other method may be called from any
 // goroutine, also while Apply or Restore runs.
 type Machine interface {
 	// Apply applies committed entries in order. Entries at or below Position().Index were
@@ -37,13 +37,14 @@ type Machine interface {
 	// is too long ago, or before the start of this process.
 	PositionOf(index uint64) (Position, bool)
 
-	// Export writes the whole published state, every kept version of it, and
-	// returns the position it describes. Both come from one read of the engine.
-	Export(ctx context.Context, w io.Writer) (Position, error)
+	// Export writes the whole state as of a revision that the engine has published, every kept
+	// version of it, and returns its position. While a snapshot of the engine is open at that
+	// revision, it writes the same bytes each time.
+	Export(ctx context.Context, w io.Writer, revision uint64) (Position, error)
 
 	// Restore replaces the whole state by an exported one. The position at takes precedence over
 	// that in the stream. A crash at any moment leaves the old state or the new one. An error
-	// leaves the old one.
+	// leaves the old one. Restore reads the whole stream before it replaces anything.
 	Restore(r io.Reader, at Position) error
 
 	// Pack encodes stamped commands as the data of one entry. The replies of that entry have the

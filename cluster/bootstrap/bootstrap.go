@@ -96,37 +96,26 @@ func (b *Bootstrapper) Run(ctx context.Context) {
 	tick := time.NewTicker(retryEvery)
 	defer tick.Stop()
 	var last string
-	var pause time.Duration
 	for !b.complete() {
 		err := b.step(ctx)
 		switch {
 		case errors.Is(err, ErrSettings) || errors.Is(err, ErrStart) || errors.Is(err, catchup.ErrInstall) && fault.Is(err, fault.FeatureLevel):
 			b.Fatal(err)
 			return
+		case b.Puller.Progress() != nil && !errors.Is(err, catchup.ErrNoLeader): // the puller has logged the failure
 		case err != nil && err.Error() != last && ctx.Err() == nil:
 			last = err.Error() // logged once, not four times a second
 			b.Log.Warn("not part of a cluster yet", "error", err)
 		}
-		tries, changed := tick.C, b.Peers.Changed()
-		if errors.Is(err, catchup.ErrInstall) {
-			pause = nextPause(pause)
-			tries, changed = time.After(pause), nil
-		}
 		select {
-		case <-tries:
-		case <-changed:
+		case <-tick.C:
+		case <-b.Peers.Changed():
 		case <-ctx.Done():
 			return
 		}
 	}
 	b.announce()
 	b.Log.Info("this node is part of a cluster", "cluster", b.ClusterID(), "server", b.Group.Self)
-}
-
-// nextPause returns the pause before the next attempt to install a state, given the one
-// before: each attempt reads a whole state.
-func nextPause(before time.Duration) time.Duration {
-	return min(max(2*before, time.Second), time.Minute)
 }
 
 // complete reports whether this node is a member with everything it needs. Only the

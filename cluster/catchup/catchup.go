@@ -2,11 +2,10 @@
 // continued, before Raft starts there: Raft's own transfer occupies the main loop of the
 // receiver until it is complete.
 //
-// The receiver pulls. A source writes its state once, as of one index, into a file that it
-// serves to all receivers; a manifest contains the digest of each chunk. The receiver stores
-// the chunks in a spool on disk, accepts them from any source with the same manifest, and
-// after a restart continues with the chunks that match their digests. Nothing is used before
-// all of it was verified. Meanwhile the members hold their logs at that index.
+// The receiver pulls. A source pins its state at one index and offers a manifest with the digest
+// of each chunk. It reads a chunk from its engine when it is requested, and the receiver writes it
+// to its own, which switches to the new state after all of it was verified. Meanwhile the members
+// hold their logs at that index. Earlier releases use the same calls, with a file on each side.
 package catchup
 
 import (
@@ -15,6 +14,8 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+
+	"github.com/weir-store/weir/cluster/snapshot"
 )
 
 // Protocol is the protocol of the connections that carry only copies, so that chunks do not
@@ -27,13 +28,8 @@ const (
 	methodChunk = "chunk"
 )
 
-const (
-	// ChunkBytes is the size of a chunk; the last one of a state may be shorter. A chunk fits
-	// into one frame of a call.
-	ChunkBytes = 4 << 20
-	// maxChunks bounds the memory that a manifest can make this node allocate: 4 TiB of state.
-	maxChunks = 1 << 20
-)
+// maxChunks bounds the memory that a manifest can make this node allocate: 4 TiB of state.
+const maxChunks = 1 << 20
 
 // ErrManifest reports that a manifest contradicts itself.
 var ErrManifest = errors.New("catchup: the manifest of a state is wrong")
@@ -71,7 +67,7 @@ func (m *Manifest) matches(n int, b []byte) bool {
 }
 
 func (m *Manifest) check() error {
-	if m.Index == 0 || m.Size <= 0 || m.ChunkBytes <= 0 || m.ChunkBytes > ChunkBytes || len(m.Chunks) > maxChunks {
+	if m.Index == 0 || m.Size <= 0 || m.ChunkBytes <= 0 || m.ChunkBytes > snapshot.ChunkBytes || len(m.Chunks) > maxChunks {
 		return fmt.Errorf("%w: index %d, %d bytes in %d chunks", ErrManifest, m.Index, m.Size, len(m.Chunks))
 	}
 	if n := (m.Size + m.ChunkBytes - 1) / m.ChunkBytes; n != int64(len(m.Chunks)) {
@@ -93,8 +89,6 @@ type offerRequest struct {
 // offer contains a manifest, or the reason why there is none yet.
 type offer struct {
 	Manifest *Manifest `json:"manifest,omitempty"`
-	// Written is the number of bytes that are in the file already.
-	Written int64 `json:"written,omitempty"`
 	// Behind reports that this node has not applied the requested index itself.
 	Behind bool `json:"behind,omitempty"`
 }

@@ -9,15 +9,17 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"os"
-	"path/filepath"
 	"slices"
+	"strings"
+	"sync/atomic"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/raft"
 
+	"github.com/weir-store/weir/cluster/disk"
 	"github.com/weir-store/weir/cluster/forward"
 	"github.com/weir-store/weir/cluster/raftlog"
 	"github.com/weir-store/weir/cluster/snapshot"
@@ -28,16 +30,31 @@ import (
 type state struct {
 	index   uint64
 	content []byte
+	pins    atomic.Int64 // that are open
 }
 
 func (s *state) Describe() (*raft.SnapshotMeta, error) {
 	return &raft.SnapshotMeta{Index: s.index, Term: 1}, nil
 }
 
-func (s *state) Export(_ context.Context, w io.Writer) (*raft.SnapshotMeta, error) {
-	_, err := w.Write(s.content)
-	return &raft.SnapshotMeta{Index: s.index, Term: 1}, err
+func (s *state) Pin() (snapshot.Pinned, error) {
+	s.pins.Add(1)
+	return pinned{s, s.index}, nil
 }
+
+type pinned struct {
+	*state
+	index uint64
+}
+
+func (p pinned) Export(_ context.Context, w io.Writer) (*raft.SnapshotMeta, error) {
+	_, err := w.Write(p.content)
+	return &raft.SnapshotMeta{Index: p.index, Term: 1}, err
+}
+
+func (p pinned) Close() { p.pins.Add(-1) }
+
+func stateAt(index uint64) *state { return &state{index: index, content: content(fmt.Sprint(index))} }
 
 const chunk = 1 << 10
 
@@ -51,48 +68,37 @@ func content(seed string) []byte {
 	return b
 }
 
-func room() error { return nil }
-
 // network contains sources by address, and the faults on the way to them.
 type network struct {
 	t        *testing.T
 	handlers map[string]map[string]forward.Handler
 	// before is called with each call; an error is the call's.
 	before func(addr, method string, n int) error
-	chunks int // that were asked for
+	chunks int // that were sent
 	change func([]byte) []byte
+	room   func(bytes int64) error
 }
 
 func newNetwork(t *testing.T) *network {
-	return &network{t: t, handlers: map[string]map[string]forward.Handler{}}
+	return &network{t: t, handlers: map[string]map[string]forward.Handler{}, room: func(int64) error { return nil }}
 }
 
 func (w *network) source(addr string, s *state) *Source {
 	w.t.Helper()
-	source, err := NewSource(SourceOptions{
-		Dir: filepath.Join(w.t.TempDir(), "out"), State: s, Room: room, Allow: func(string) error { return nil },
-		ChunkBytes: chunk, Log: slog.New(slog.DiscardHandler),
-	})
-	if err != nil {
-		w.t.Fatal(err)
-	}
-	w.t.Cleanup(func() {
-		if err := source.Close(); err != nil {
-			w.t.Error(err)
-		}
-	})
+	source := NewSource(SourceOptions{State: s, Allow: func(string) error { return nil }, ChunkBytes: chunk, Log: slog.New(slog.DiscardHandler)})
+	w.t.Cleanup(source.Close)
 	w.handlers[addr] = source.Handlers()
 	return source
 }
 
 func (w *network) call(ctx context.Context, addr, method string, payload []byte) ([]byte, error) {
-	if method == methodChunk {
-		w.chunks++
-	}
 	if w.before != nil {
 		if err := w.before(addr, method, w.chunks); err != nil {
 			return nil, err
 		}
+	}
+	if method == methodChunk {
+		w.chunks++
 	}
 	b, err := w.handlers[addr][method](ctx, "receiver", payload)
 	if method == methodChunk && w.change != nil {
@@ -101,261 +107,174 @@ func (w *network) call(ctx context.Context, addr, method string, payload []byte)
 	return b, err
 }
 
-func (w *network) receive(dir string, after uint64, sources ...string) (*Spool, error) {
+// receive returns the state that a receiver restores; nil if there is none.
+func (w *network) receive(after uint64, sources ...string) (got *state, err error) {
+	r := Receiver{Call: w.call, Room: w.room, Log: slog.New(slog.DiscardHandler), Restore: func(m *Manifest, in io.Reader) error {
+		b, err := io.ReadAll(in)
+		if err == nil {
+			got = &state{index: m.Index, content: b}
+		}
+		return err
+	}}
+	err = r.Receive(w.t.Context(), after, sources)
+	return got, err
+}
+
+func (w *network) mustReceive(want *state, after uint64, sources ...string) {
 	w.t.Helper()
-	spool, err := OpenSpool(dir, room)
+	got, err := w.receive(after, sources...)
 	if err != nil {
 		w.t.Fatal(err)
 	}
-	w.t.Cleanup(func() { _ = spool.Close() }) // some tests have closed it
-	r := Receiver{Call: w.call, Spool: spool, Log: slog.New(slog.DiscardHandler)}
-	return spool, r.Receive(w.t.Context(), after, sources)
+	if got.index != want.index || !bytes.Equal(got.content, want.content) {
+		w.t.Errorf("received %d bytes at index %d that are not the state at %d", len(got.content), got.index, want.index)
+	}
 }
 
-func whole(t *testing.T, s *Spool) []byte {
-	t.Helper()
-	r, err := s.State()
-	if err != nil {
-		t.Fatal(err)
-	}
-	b, err := io.ReadAll(r)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return b
-}
-
-func TestCopy(t *testing.T) {
-	w := newNetwork(t)
-	live := &state{7, content("live")}
-	source := w.source("a", live)
-	for range 2 { // the second receiver is served from the same file
-		spool, err := w.receive(t.TempDir(), 5, "a")
-		if err != nil {
-			t.Fatal(err)
-		}
-		if m := spool.Manifest(); m.Index != 7 || !spool.Complete() || !bytes.Equal(whole(t, spool), live.content) {
-			t.Errorf("received %+v, complete: %v", m.Index, spool.Complete())
-		}
+func TestReceiversShareOneState(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		w, live := newNetwork(t), stateAt(7)
+		source := w.source("a", live)
+		w.mustReceive(live, 5, "a")
 		live.index = 8
-	}
-	if n := source.Made(); n != 1 {
-		t.Errorf("the state was written %d times for two receivers", n)
-	}
-	if _, err := w.receive(t.TempDir(), 8, "a"); err != nil || source.Made() != 2 {
-		t.Errorf("a receiver that needs a newer one: %v, %d were written", err, source.Made())
-	}
+		w.mustReceive(stateAt(7), 5, "a")
+		if n := source.Made(); n != 1 {
+			t.Errorf("%d states were pinned for two receivers", n)
+		}
+		w.mustReceive(live, 8, "a")
+		if n := live.pins.Load(); n != 1 {
+			t.Errorf("%d states are pinned", n)
+		}
+		time.Sleep(2 * keptIdle)
+		if live.pins.Load() != 0 {
+			t.Error("a state without receivers stays pinned")
+		}
+	})
 }
 
-var errCut = fmt.Errorf("%w: the cable", forward.ErrLost)
-
-// Received chunks are kept when the connection, the source or the receiver fails.
-func TestCopyGoesOn(t *testing.T) {
-	const third = 7
+// A copy continues after an interruption, and starts again if the source is gone.
+func TestInterruptedCopy(t *testing.T) {
+	t.Parallel()
+	const sent, all = 7, 21 // chunks
+	lost := fmt.Errorf("%w: %w", forward.ErrLost, io.EOF)
+	refused := fmt.Errorf("%w: %w", forward.ErrUnreached, syscall.ECONNREFUSED)
 	for _, row := range []struct {
-		name    string
-		sources []string
-		cut     func(addr string, n int) error
-		restart bool
+		name   string
+		err    error
+		lasts  time.Duration
+		index  uint64
+		chunks int
 	}{
-		{"connection lost", []string{"a"}, func(_ string, n int) error {
-			if n == third {
-				return errCut
-			}
-			return nil
-		}, false},
-		{"source dead", []string{"a", "b"}, func(addr string, n int) error {
-			if addr == "a" && n >= third {
-				return errCut
-			}
-			return nil
-		}, false},
-		{"receiver restarted", []string{"a"}, func(_ string, n int) error {
-			if n == third {
-				return errors.New("here it ends")
-			}
-			return nil
-		}, true},
+		{"connection lost", lost, time.Millisecond, 7, all},
+		{"partition", lost, 40 * time.Second, 7, all},
+		{"machine lost", lost, time.Hour, 9, sent + all},
+		{"process ended", refused, 20 * time.Second, 9, sent + all},
+		{"process restarted", fault.New(fault.NotFound, "no such chunk"), time.Hour, 9, sent + all},
 	} {
 		t.Run(row.name, func(t *testing.T) {
-			w := newNetwork(t)
-			live := &state{7, content("live")}
-			w.source("a", live)
-			w.source("b", live)
-			w.before = func(addr, method string, n int) error {
-				if method == methodChunk {
-					return row.cut(addr, n)
+			synctest.Test(t, func(t *testing.T) {
+				w := newNetwork(t)
+				w.source("a", stateAt(7))
+				w.source("b", stateAt(9))
+				end := time.Now().Add(askAgain + row.lasts)
+				w.before = func(addr, _ string, n int) error {
+					if addr == "a" && n == sent && time.Now().Before(end) {
+						return row.err
+					}
+					return nil
 				}
-				return nil
-			}
-			dir := t.TempDir()
-			spool, err := w.receive(dir, 7, row.sources...)
-			if row.restart {
-				if err == nil {
-					t.Fatal("it did not end")
+				w.mustReceive(stateAt(row.index), 7, "a", "b")
+				if w.chunks != row.chunks {
+					t.Errorf("%d chunks were sent, want %d", w.chunks, row.chunks)
 				}
-				if err := spool.Close(); err != nil {
-					t.Fatal(err)
-				}
-				spool, err = w.receive(dir, 7, row.sources...)
-			}
-			if err != nil {
-				t.Fatal(err)
-			}
-			if !bytes.Equal(whole(t, spool), live.content) {
-				t.Error("the state is not what the source has")
-			}
-			if lost := w.chunks - len(spool.Manifest().Chunks); lost > tries {
-				t.Errorf("%d chunks were asked for, %d there are", w.chunks, len(spool.Manifest().Chunks))
-			}
+			})
 		})
-	}
-}
-
-// A source at another position offers another state. Only the chunks that are the same in both may
-// be kept.
-func TestAnotherStateIsNotMixed(t *testing.T) {
-	w := newNetwork(t)
-	old := content("live")
-	changed := slices.Clone(old)
-	changed[3*chunk+5] ^= 1                  // within
-	changed = append(changed, "and more"...) // at the end
-	w.source("a", &state{7, old})
-	w.source("b", &state{9, changed})
-	w.before = func(addr, method string, n int) error {
-		if addr == "a" && method == methodChunk && n > 10 {
-			return errCut
-		}
-		return nil
-	}
-	spool, err := w.receive(t.TempDir(), 7, "a", "b")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if got := whole(t, spool); !bytes.Equal(got, changed) || spool.Manifest().Index != 9 {
-		t.Errorf("received a state at %d that is not the second", spool.Manifest().Index)
-	}
-	if extra := w.chunks - len(spool.Manifest().Chunks); extra > tries+3 {
-		t.Errorf("%d chunks more than needed were asked for: what is the same was not kept", extra)
 	}
 }
 
 func TestDamagedChunksAreRefused(t *testing.T) {
 	w := newNetwork(t)
-	live := &state{7, content("live")}
-	w.source("a", live)
+	w.source("a", stateAt(7))
 	for name, change := range map[string]func([]byte) []byte{
-		"flipped": func(b []byte) []byte { b[5] ^= 1; return b },
+		"flipped": func(b []byte) []byte { b = slices.Clone(b); b[5] ^= 1; return b },
 		"short":   func(b []byte) []byte { return b[1:] },
 		"long":    func(b []byte) []byte { return append(b, 0) },
 		"empty":   func([]byte) []byte { return nil },
 	} {
 		w.change = change
-		if spool, err := w.receive(t.TempDir(), 7, "a"); err == nil || spool.Complete() {
+		if got, err := w.receive(7, "a"); err == nil || got != nil {
 			t.Errorf("a chunk that is %s was taken", name)
 		}
-	}
-}
-
-// Chunks that were damaged in the spool between two processes are fetched again.
-func TestDamagedSpoolIsFetchedAgain(t *testing.T) {
-	w := newNetwork(t)
-	live := &state{7, content("live")}
-	w.source("a", live)
-	dir := t.TempDir()
-	for name, damage := range map[string]func() error{
-		"nothing": func() error { return nil },
-		"a bit": func() error {
-			b, err := os.ReadFile(filepath.Join(dir, stateName))
-			if err == nil {
-				b[2*chunk] ^= 1
-				err = os.WriteFile(filepath.Join(dir, stateName), b, 0o600)
-			}
-			return err
-		},
-		"the end":      func() error { return os.Truncate(filepath.Join(dir, stateName), 3*chunk/2) },
-		"the manifest": func() error { return os.Truncate(filepath.Join(dir, manifestName), 100) },
-		"the place in the log": func() error {
-			b, err := os.ReadFile(filepath.Join(dir, manifestName))
-			if err == nil {
-				b = bytes.Replace(b, []byte(`"index":7,`), []byte(`"index":9,`), 1)
-				err = os.WriteFile(filepath.Join(dir, manifestName), b, 0o600)
-			}
-			return err
-		},
-	} {
-		if _, err := w.receive(dir, 7, "a"); err != nil {
-			t.Fatal(err)
-		}
-		if err := damage(); err != nil {
-			t.Fatal(err)
-		}
-		spool, err := w.receive(dir, 7, "a")
-		if err != nil || !bytes.Equal(whole(t, spool), live.content) || spool.Manifest().Index != live.index {
-			t.Errorf("%s was lost: %v, at index %d", name, err, spool.Manifest().Index)
-		}
-	}
-}
-
-// The digest of the whole stream decides, even if the manifest is wrong.
-func TestWholeIsVerified(t *testing.T) {
-	dir := t.TempDir()
-	spool, err := OpenSpool(dir, room)
-	if err != nil {
-		t.Fatal(err)
-	}
-	b := content("no stream at all")[:chunk]
-	digest := sha256.Sum256(b)
-	if err := spool.expect(&Manifest{Index: 1, Size: chunk, ChunkBytes: chunk, Chunks: [][]byte{digest[:]}}); err != nil {
-		t.Fatal(err)
-	}
-	if err := spool.put(0, b); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := spool.State(); !errors.Is(err, snapshot.ErrDamaged) {
-		t.Errorf("the whole was taken: %v", err)
-	}
-	if err := spool.Remove(); err != nil {
-		t.Fatal(err)
 	}
 }
 
 func TestSourceThatIsBehindIsLeft(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newNetwork(t)
-		w.source("a", &state{5, content("old")})
-		w.source("b", &state{9, content("new")})
-		spool, err := w.receive(t.TempDir(), 7, "a", "b")
-		if err != nil || spool.Manifest().Index != 9 {
-			t.Errorf("received %+v, %v", spool.Manifest(), err)
-		}
-		if _, err := w.receive(t.TempDir(), 10, "a", "b"); !errors.Is(err, errBehind) {
-			t.Errorf("nobody has come so far: %v", err)
+		w.source("a", stateAt(5))
+		w.source("b", stateAt(9))
+		w.mustReceive(stateAt(9), 7, "a", "b")
+		if _, err := w.receive(10, "a", "b"); !errors.Is(err, errBehind) {
+			t.Errorf("no source has come so far: %v", err)
 		}
 	})
 }
 
-func TestStateThatNobodyAsksForGoes(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+func TestReceiverWithoutRoomAsksNoOtherSource(t *testing.T) {
+	t.Parallel()
+	for _, fullAfter := range []int{0, 7} { // chunks
 		w := newNetwork(t)
-		source := w.source("a", &state{5, content("old")})
-		if _, err := w.receive(t.TempDir(), 5, "a"); err != nil {
-			t.Fatal(err)
+		w.source("a", stateAt(7))
+		other := w.source("b", stateAt(7))
+		w.room = func(int64) error {
+			if w.chunks >= fullAfter {
+				return disk.ErrNoRoom
+			}
+			return nil
 		}
-		time.Sleep(2 * keptIdle)
-		synctest.Wait()
-		if left, err := os.ReadDir(source.options.Dir); err != nil || len(left) != 0 {
-			t.Errorf("%d files are left, %v", len(left), err)
+		if got, err := w.receive(7, "a", "b"); !errors.Is(err, disk.ErrNoRoom) || got != nil || w.chunks != fullAfter || other.Made() != 0 {
+			t.Errorf("full after %d chunks: %v after %d; the other source offered %d states", fullAfter, err, w.chunks, other.Made())
+		}
+	}
+}
+
+// Earlier releases write a file, so they are asked last, and named if it does not fit.
+func TestSourcesOfEarlierReleases(t *testing.T) {
+	t.Parallel()
+	survey := Survey{{Server: "old"}, {Server: "leader", Leads: true, Streams: true}, {Server: "follower", Streams: true}}
+	if got := survey.sources(); !slices.Equal(got, []string{"follower", "leader", "old"}) {
+		t.Errorf("the sources are %v", got)
+	}
+	w := newNetwork(t)
+	w.before = func(string, string, int) error {
+		return fault.New(fault.StorageFull, "this node could not write its state")
+	}
+	if _, err := w.receive(7, "n2.0123abcd"); err == nil || !strings.Contains(err.Error(), "node n2 lacks disk space") {
+		t.Errorf("got %v", err)
+	}
+}
+
+func TestFailedCopiesBackOff(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		var b backoff
+		var attempts []int
+		for second := range 200 {
+			if b.check() == nil {
+				attempts, b = append(attempts, second), b.after(errBehind)
+			}
+			time.Sleep(time.Second)
+		}
+		if !slices.Equal(attempts, []int{0, 1, 3, 7, 15, 31, 63, 123, 183}) || b.after(nil) != (backoff{}) {
+			t.Errorf("attempts at the seconds %v", attempts)
 		}
 	})
 }
 
 func TestStrangersAreGivenNothing(t *testing.T) {
 	refused := fault.New(fault.PermissionDenied, "no")
-	source, err := NewSource(SourceOptions{Dir: t.TempDir(), State: &state{5, nil}, Allow: func(string) error { return refused }})
-	if err != nil {
-		t.Fatal(err)
-	}
+	source := NewSource(SourceOptions{State: stateAt(5), Allow: func(string) error { return refused }})
 	for method, answer := range source.Handlers() {
 		if _, err := answer(t.Context(), "stranger", []byte(`{}`)); !errors.Is(err, refused) {
 			t.Errorf("%s: %v", method, err)
@@ -408,7 +327,7 @@ func FuzzManifest(f *testing.F) {
 		}
 		var sum int64
 		for n := range m.Chunks {
-			if l := m.length(n); l <= 0 || l > ChunkBytes {
+			if l := m.length(n); l <= 0 || l > snapshot.ChunkBytes {
 				t.Fatalf("chunk %d has %d bytes", n, l)
 			}
 			sum += m.length(n)

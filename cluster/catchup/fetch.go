@@ -5,86 +5,135 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
+	"sync/atomic"
+	"syscall"
 	"time"
 
+	"github.com/hashicorp/raft"
+
+	"github.com/weir-store/weir/cluster/disk"
 	"github.com/weir-store/weir/cluster/forward"
+	"github.com/weir-store/weir/cluster/raftgroup"
+	"github.com/weir-store/weir/cluster/snapshot"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/internal/failpoint"
 	"github.com/weir-store/weir/internal/sleep"
 )
 
 const (
 	// callTimeout bounds one call of a source.
 	callTimeout = 15 * time.Second
-	// askAgain is the pause between two questions whether the state is complete.
+	// askAgain is the pause before a call is repeated.
 	askAgain = 100 * time.Millisecond
-	// tries is the number of failed calls after which another source is used.
-	tries = 5
-	// patience is how long a source may be behind the requested index.
+	// patience is how long a source may be behind the requested index, or unreachable before its
+	// first chunk.
 	patience = 3 * time.Second
+	// resumeWithin is how long a copy waits for its source to become reachable again. The holds on
+	// the logs last a little longer. If the port is closed, the process has probably ended.
+	resumeWithin       = 45 * time.Second
+	resumeClosedWithin = 10 * time.Second
+)
+
+// The steps of a receiver.
+var (
+	pointManifest = failpoint.New("copy.manifest")
+	pointReceive  = failpoint.New("copy.receive")
 )
 
 // errBehind reports that a source has not applied the requested index itself.
 var errBehind = errors.New("catchup: the source is behind")
 
-// Receiver pulls a state into a spool.
-type Receiver struct {
-	// Call calls a method of the protocol at the node with an address.
-	Call  func(ctx context.Context, addr, method string, payload []byte) ([]byte, error)
-	Spool *Spool
-	Log   *slog.Logger
+// Progress is the progress of a copy.
+type Progress struct {
+	// From is the server id of the source, Index the position of its state.
+	From  string `json:"from,omitempty"`
+	Index uint64 `json:"index"`
+	// Bytes were received of Size; both are 0 while the source prepares the manifest.
+	Bytes int64 `json:"bytes"`
+	Size  int64 `json:"size"`
+	// Failure is why the last attempt failed, until the next one begins.
+	Failure string `json:"failure,omitempty"`
 }
 
-// Receive completes the spool with a state as of after or later, from the first source that has
-// one. It keeps the chunks that are already in the spool.
+// Receiver pulls a state.
+type Receiver struct {
+	// Call calls a method of the protocol at a server.
+	Call func(ctx context.Context, server, method string, payload []byte) ([]byte, error)
+	// Room returns disk.ErrNoRoom if that many bytes of a state do not fit.
+	Room func(bytes int64) error
+	// Restore stores a state while it arrives. Its errors are ErrInstall.
+	Restore func(m *Manifest, state io.Reader) error
+	Log     *slog.Logger
+
+	progress atomic.Pointer[Progress] // nil before the first attempt
+}
+
+// Receive restores a state as of after or later, from the first source that sends all of one.
 func (r *Receiver) Receive(ctx context.Context, after uint64, sources []string) error {
-	if m := r.Spool.Manifest(); m != nil && m.Index >= after && r.Spool.Complete() {
-		return nil
-	}
 	err := errors.New("catchup: no member offers its state")
-	for _, source := range sources {
-		if err = r.receiveFrom(ctx, source, after); err == nil || ctx.Err() != nil {
-			return err
+	for i, source := range sources {
+		failed := r.receiveFrom(ctx, source, after)
+		if failed == nil || ctx.Err() != nil || errors.Is(failed, ErrInstall) || errors.Is(failed, disk.ErrNoRoom) {
+			return failed // another source would not help
 		}
-		r.Log.Warn("failed to copy the state; trying another member", "address", source, "error", err)
+		node := raftgroup.NodeOf(raft.ServerID(source))
+		if fault.Is(failed, fault.StorageFull) {
+			failed = fmt.Errorf("node %s lacks disk space for the file that its release writes for a copy; upgrade it or free space", node)
+		} else {
+			failed = fmt.Errorf("node %s did not send its state: %w", node, failed)
+		}
+		if i > 0 {
+			failed = fmt.Errorf("%w; %w", err, failed)
+		}
+		if err = failed; i < len(sources)-1 {
+			r.Log.Warn("failed to copy the state; trying another member", "error", err)
+		}
 	}
 	return err
 }
 
 func (r *Receiver) receiveFrom(ctx context.Context, source string, after uint64) error {
-	r.Spool.from(source)
+	r.progress.Store(&Progress{From: source})
 	m, err := r.awaitOffer(ctx, source, after)
 	if err != nil {
 		return err
 	}
-	if err := r.Spool.expect(m); err != nil {
+	r.progress.Store(&Progress{From: source, Index: m.Index, Size: m.Size})
+	if err := errors.Join(r.Room(m.Size), pointManifest.Hit()); err != nil {
 		return err
 	}
-	p := r.Spool.Progress()
-	r.Log.Info("copying the state", "from", source, "index", m.Index, "bytes", p.Size, "here", p.Bytes)
+	r.Log.Info("copying the state", "from", source, "index", m.Index, "bytes", m.Size)
 	id, begin, told := m.ID(), time.Now(), time.Now()
-	for n, more := r.Spool.missing(); more; n, more = r.Spool.missing() {
-		b, err := r.call(ctx, source, methodChunk, chunkRequest{ID: id, Number: n})
-		if err == nil {
-			err = r.Spool.put(n, b)
-		}
+	stream := snapshot.Concat(len(m.Chunks), func(n int) ([]byte, error) {
+		b, err := r.call(ctx, source, methodChunk, chunkRequest{ID: id, Number: n}, resumeWithin)
 		if err != nil {
-			return err
+			return nil, err
 		}
+		if !m.matches(n, b) {
+			return nil, fmt.Errorf("catchup: chunk %d does not match its digest", n)
+		}
+		before := int64(n) * m.ChunkBytes
+		r.progress.Store(&Progress{From: source, Index: m.Index, Bytes: before + int64(len(b)), Size: m.Size})
 		if time.Since(told) > 5*time.Second {
 			told = time.Now()
-			p := r.Spool.Progress()
-			r.Log.Info("copying the state", "from", source, "bytes", p.Bytes, "of", p.Size)
+			r.Log.Info("copying the state", "from", source, "bytes", before, "of", m.Size)
 		}
+		return b, errors.Join(r.Room(m.Size-before), pointReceive.Hit())
+	})
+	if err := snapshot.Decode(stream, func(state io.Reader) error { return r.Restore(m, state) }); err != nil {
+		return err
 	}
 	r.Log.Info("copied the state", "from", source, "index", m.Index, "bytes", m.Size, "took", time.Since(begin))
 	return nil
 }
 
-// awaitOffer asks the source until its state is complete.
+// awaitOffer asks the source until it has a manifest.
 func (r *Receiver) awaitOffer(ctx context.Context, source string, after uint64) (*Manifest, error) {
 	begin := time.Now()
 	for {
-		b, err := r.call(ctx, source, methodOffer, offerRequest{After: after})
+		b, err := r.call(ctx, source, methodOffer, offerRequest{After: after}, patience)
 		if err != nil {
 			return nil, err
 		}
@@ -106,18 +155,21 @@ func (r *Receiver) awaitOffer(ctx context.Context, source string, after uint64) 
 	}
 }
 
-// call repeats a call whose answer was lost; all calls can be repeated.
-func (r *Receiver) call(ctx context.Context, source, method string, request any) ([]byte, error) {
+// call repeats a call whose answer was lost, for a limited time; all calls can be repeated.
+func (r *Receiver) call(ctx context.Context, source, method string, request any, limit time.Duration) ([]byte, error) {
 	payload, err := json.Marshal(request)
 	if err != nil {
 		return nil, fmt.Errorf("catchup: encode a call: %w", err)
 	}
-	for n := 1; ; n++ {
+	for begin := time.Now(); ; {
 		try, cancel := context.WithTimeout(ctx, callTimeout)
 		b, err := r.Call(try, source, method, payload)
 		cancel()
 		lost := errors.Is(err, forward.ErrLost) || errors.Is(err, forward.ErrUnreached)
-		if !lost || n == tries {
+		if errors.Is(err, syscall.ECONNREFUSED) {
+			limit = min(limit, resumeClosedWithin)
+		}
+		if !lost || time.Since(begin) > limit {
 			return b, err
 		}
 		if !sleep.For(ctx, askAgain) {

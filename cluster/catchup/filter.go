@@ -7,6 +7,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/weir-store/weir/cluster/disk"
 	"github.com/weir-store/weir/cluster/raftgroup"
 	"github.com/weir-store/weir/cluster/raftlog"
 	"github.com/weir-store/weir/internal/sleep"
@@ -19,32 +20,69 @@ const (
 	statusEvery   = 100 * time.Millisecond
 )
 
-// Filter keeps the leader from sending a state to a server that the log can bring up to
-// date: Raft remembers how far the server was before it was away, not that it has copied a
-// state since.
+// Peer describes a server to which Raft wants to send a state.
+type Peer struct {
+	// Index is its newest applied entry.
+	Index uint64
+	// Copying reports that Raft does not run there yet.
+	Copying bool
+	Disk    disk.Space
+}
+
+// Filter keeps the leader from sending states in vain: to a server without room, too soon after a
+// failure, or to a server that the log can bring up to date. Raft remembers how far the server was
+// before it was away, not that it has copied a state since. Filter implements raftnet.Filter.
 type Filter struct {
-	group *raftgroup.Group
-	log   *raftlog.Log
-	// progress returns the newest applied entry of a server, and whether it still copies.
-	progress func(ctx context.Context, id raft.ServerID) (index uint64, copying bool, err error)
+	ctx      context.Context
+	group    *raftgroup.Group
+	log      *raftlog.Log
+	failures *Failures
+	ask      func(ctx context.Context, id raft.ServerID) (Peer, error)
 
 	mu sync.Mutex
 	// spared is how far servers were when no state was sent to them.
-	spared map[raft.ServerID]uint64
+	spared   map[raft.ServerID]uint64
+	backoffs map[raft.ServerID]backoff
 }
 
-// NewFilter returns a filter.
-func NewFilter(group *raftgroup.Group, log *raftlog.Log, progress func(context.Context, raft.ServerID) (uint64, bool, error)) *Filter {
-	return &Filter{group: group, log: log, progress: progress, spared: map[raft.ServerID]uint64{}}
+// NewFilter returns a filter whose questions end with ctx.
+func NewFilter(ctx context.Context, group *raftgroup.Group, log *raftlog.Log, failures *Failures, ask func(context.Context, raft.ServerID) (Peer, error)) *Filter {
+	return &Filter{
+		ctx: ctx, group: group, log: log, failures: failures, ask: ask,
+		spared: map[raft.ServerID]uint64{}, backoffs: map[raft.ServerID]backoff{},
+	}
 }
 
-// Needless reports whether the log can bring a server up to date. It believes a server once
-// at each index: if the log did not help, the server gets the state that Raft wants to send.
-func (f *Filter) Needless(ctx context.Context, id raft.ServerID) (bool, error) {
-	index, err := f.awaitCopied(ctx, id)
+// Send calls send unless that is needless or too early. send must pass the size of the state to fits.
+func (f *Filter) Send(id raft.ServerID, send func(fits func(bytes int64) error) error) (needless bool, err error) {
+	peer, err := f.awaitCopied(f.ctx, id)
 	if err != nil {
 		return false, err
 	}
+	node := raftgroup.NodeOf(id)
+	if needless, err := f.needless(id, peer.Index); needless || err != nil {
+		return needless, err
+	}
+	f.mu.Lock()
+	b := f.backoffs[id]
+	f.mu.Unlock()
+	if b.check() == nil {
+		b = b.after(send(func(bytes int64) error { return peer.Disk.CheckCopy(node, bytes) }))
+		f.mu.Lock()
+		f.backoffs[id] = b
+		f.mu.Unlock()
+	}
+	failure := ""
+	if b.err != nil {
+		failure = b.err.Error()
+	}
+	f.failures.Note(node, failure)
+	return false, b.err
+}
+
+// needless reports whether the log can bring a server up to date. It believes a server once
+// at each index: if the log did not help, the server gets the state that Raft wants to send.
+func (f *Filter) needless(id raft.ServerID, index uint64) (bool, error) {
 	first, err := f.log.FirstIndex()
 	if err != nil {
 		return false, err
@@ -55,25 +93,26 @@ func (f *Filter) Needless(ctx context.Context, id raft.ServerID) (bool, error) {
 		return false, nil
 	}
 	f.spared[id] = index
+	delete(f.backoffs, id)
 	return true, nil
 }
 
 // awaitCopied waits while a server copies a state by itself. Raft has nothing else to send
 // to it, and would try again up to ten seconds too late.
-func (f *Filter) awaitCopied(ctx context.Context, id raft.ServerID) (index uint64, err error) {
+func (f *Filter) awaitCopied(ctx context.Context, id raft.ServerID) (Peer, error) {
 	tick := time.Tick(statusEvery)
 	for {
 		asking, cancel := context.WithTimeout(ctx, statusTimeout)
-		index, copying, err := f.progress(asking, id)
+		peer, err := f.ask(asking, id)
 		cancel()
-		if err != nil || !copying {
-			return index, err
+		if err != nil || !peer.Copying {
+			return peer, err
 		}
 		if f.group.Raft.State() != raft.Leader {
-			return index, ErrNoLeader
+			return peer, ErrNoLeader
 		}
 		if !sleep.Until(ctx, tick) {
-			return index, ctx.Err()
+			return peer, ctx.Err()
 		}
 	}
 }

@@ -25,6 +25,8 @@ type HoldRequest struct {
 	Index uint64 `json:"index"`
 	// Level is the newest feature level that the node knows.
 	Level uint64 `json:"level"`
+	// Failure is why the node's last copy failed, while it waits for the next attempt.
+	Failure string `json:"failure,omitempty"`
 }
 
 // HoldReply describes the log of a member.
@@ -37,6 +39,8 @@ type HoldReply struct {
 	Held  uint64 `json:"held"`
 	// Members are the servers of the newest configuration.
 	Members []raft.ServerID `json:"members"`
+	// Streams is false for earlier releases, which write a state to their disk before they send it.
+	Streams bool `json:"streams,omitempty"`
 }
 
 // Member answers nodes that want to catch up.
@@ -45,6 +49,7 @@ type Member struct {
 	Log       *raftlog.Log
 	Pins      *raftlog.Pins
 	Holds     *Holds
+	Failures  *Failures
 	Watermark *apply.Watermark
 	// Check rejects nodes that cannot become members.
 	Check func(node, cluster string, level uint64) error
@@ -65,13 +70,14 @@ func (m *Member) HandleHold(_ context.Context, node string, payload []byte) ([]b
 	if err := m.Check(node, request.Cluster, request.Level); err != nil {
 		return nil, err
 	}
-	reply := HoldReply{Server: string(m.Group.Self), Leads: m.Group.Leads()}
+	reply := HoldReply{Server: string(m.Group.Self), Leads: m.Group.Leads(), Streams: true}
 	for _, s := range m.Group.Servers() {
 		if raftgroup.NodeOf(s.ID) == node && s.ID != server {
 			return nil, m.OtherDirectory(node)
 		}
 		reply.Members = append(reply.Members, s.ID)
 	}
+	m.Failures.Note(node, request.Failure)
 	var err error
 	reply.Held, reply.First, err = m.hold(node, request.Index)
 	if err != nil {
@@ -98,7 +104,7 @@ func (m *Member) hold(node string, index uint64) (held, first uint64, err error)
 		}
 		held = newest
 		if pinned, ok := m.Pins.Oldest(); ok && pinned >= first {
-			held = min(held, pinned) // the state that was written for another receiver will do
+			held = min(held, pinned) // the state that was pinned for another receiver will do
 		}
 		return held, first, nil
 	}

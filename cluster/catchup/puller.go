@@ -1,11 +1,14 @@
 package catchup
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -14,6 +17,7 @@ import (
 
 	"github.com/weir-store/weir/cluster/apply"
 	"github.com/weir-store/weir/cluster/clock"
+	"github.com/weir-store/weir/cluster/disk"
 	"github.com/weir-store/weir/cluster/forward"
 	"github.com/weir-store/weir/cluster/mux"
 	"github.com/weir-store/weir/cluster/raftgroup"
@@ -23,16 +27,19 @@ import (
 	"github.com/weir-store/weir/internal/sleep"
 )
 
-// holdEvery is how often the members are asked to keep holding their logs.
-const holdEvery = 5 * time.Second
+const (
+	// holdEvery is how often the members are asked to keep holding their logs.
+	holdEvery = 5 * time.Second
+	// measureEvery is how often a node without room has a member read its state to learn the size.
+	measureEvery = 10 * time.Minute
+)
 
 // The steps by which a copied state replaces the old one.
 var (
-	pointInstall   = failpoint.New("install.begin")
-	pointRestored  = failpoint.New("install.restored")
-	pointWiped     = failpoint.New("install.log-wiped")
-	pointInstalled = failpoint.New("install.spool-removed")
-	pointFirst     = failpoint.New("install.first-start")
+	pointInstall  = failpoint.New("install.begin")
+	pointRestored = failpoint.New("install.restored")
+	pointWiped    = failpoint.New("install.log-wiped")
+	pointFirst    = failpoint.New("install.first-start")
 )
 
 // ErrNoLeader reports that no known member knows a leader, so that this node cannot become
@@ -48,8 +55,6 @@ var errMoved = errors.New("cluster: the log was cut past the state that is being
 
 // PullerOptions configure a Puller.
 type PullerOptions struct {
-	// Dir is the data directory.
-	Dir       string
 	Group     *raftgroup.Group
 	Machine   apply.Machine
 	RaftLog   *raftlog.Log
@@ -66,8 +71,8 @@ type PullerOptions struct {
 	// feature level that this binary knows.
 	ClusterID func() string
 	Level     uint64
-	// Room returns an error while the disk is full.
-	Room     func() error
+	// Room returns disk.ErrNoRoom if that many bytes of a state do not fit.
+	Room     func(bytes int64) error
 	Election time.Duration
 	Log      *slog.Logger
 }
@@ -76,23 +81,30 @@ type PullerOptions struct {
 // Raft starts.
 type Puller struct {
 	PullerOptions
-	spool  atomic.Pointer[Spool] // the state that is being received; nil if none is
-	copied atomic.Uint64
-	// alone is since when no member knows a leader. Only one goroutine uses it.
-	alone time.Time
+	receiver Receiver
+	copied   atomic.Uint64
+
+	// Only one goroutine uses the rest.
+	alone   time.Time // since when no member knows a leader
+	backoff backoff
+	// tooLarge is the size of the last state that did not fit, as of measured.
+	tooLarge int64
+	measured time.Time
 }
 
 // NewPuller returns a puller.
-func NewPuller(o PullerOptions) *Puller { return &Puller{PullerOptions: o} }
+func NewPuller(o PullerOptions) *Puller {
+	p := &Puller{PullerOptions: o}
+	p.receiver = Receiver{Call: o.Copier.Call, Room: o.Room, Restore: p.restore, Log: o.Log}
+	return p
+}
 
-// Progress returns how much of a state was received; nil if none is being copied.
+// Progress returns how much of a state was received, or why not; nil if the node waits for none.
 func (p *Puller) Progress() *Progress {
-	spool := p.spool.Load()
-	if spool == nil {
+	if p.Group.Started() {
 		return nil
 	}
-	progress := spool.Progress()
-	return &progress
+	return p.receiver.progress.Load()
 }
 
 // Copied returns the number of states that were copied.
@@ -111,17 +123,22 @@ func (s Survey) Leader() *HoldReply {
 	return nil
 }
 
-// sources returns the members to copy from: followers first, which have less to do.
-func (s Survey) sources() []string {
-	var followers, leader []string
-	for _, r := range s {
-		if r.Leads {
-			leader = append(leader, r.Server)
-		} else {
-			followers = append(followers, r.Server)
+// sources returns the members to copy from. Those that need no disk space for it come first, and
+// followers before the leader, which has more to do.
+func (s Survey) sources() (servers []string) {
+	cost := func(r HoldReply) (n int) {
+		if !r.Streams {
+			n += 2
 		}
+		if r.Leads {
+			n++
+		}
+		return n
 	}
-	return append(followers, leader...)
+	for _, r := range slices.SortedStableFunc(slices.Values(s), func(a, b HoldReply) int { return cmp.Compare(cost(a), cost(b)) }) {
+		servers = append(servers, r.Server)
+	}
+	return servers
 }
 
 // Guide returns the member whose log decides which state is new enough: the leader or,
@@ -152,7 +169,11 @@ func (p *Puller) Waited() bool {
 // unless that is 0. It waits for all answers, or for an election time.
 func (p *Puller) Ask(ctx context.Context, index uint64) (Survey, error) {
 	members := p.Members()
-	payload, err := json.Marshal(HoldRequest{Server: string(p.Group.Self), Cluster: p.ClusterID(), Index: index, Level: p.Level})
+	request := HoldRequest{Server: string(p.Group.Self), Cluster: p.ClusterID(), Index: index, Level: p.Level}
+	if progress := p.Progress(); progress != nil {
+		request.Failure = progress.Failure
+	}
+	payload, err := json.Marshal(request)
 	if err != nil {
 		return nil, fmt.Errorf("cluster: encode a call: %w", err)
 	}
@@ -192,49 +213,59 @@ func (p *Puller) Ask(ctx context.Context, index uint64) (Survey, error) {
 	return survey, errors.Join(err, unread)
 }
 
-// Copy replaces the state and the log of this node, which end at last, by a copy of a
-// member's state.
-func (p *Puller) Copy(ctx context.Context, last uint64, survey Survey) (err error) {
-	_, in := Path(p.Dir)
-	spool, err := OpenSpool(in, p.Room)
+// Copy replaces the state and the log of this node, which end at last, by a copy of a member's
+// state. After a failure it returns the same error until the next attempt is due. It does not wait
+// for that, since the vote of this node may be needed meanwhile.
+func (p *Puller) Copy(ctx context.Context, last uint64, survey Survey) error {
+	if err := p.backoff.check(); err != nil {
+		return err
+	}
+	err := p.attempt(ctx, last, survey)
+	if err == nil || errors.Is(err, ErrNoLeader) || ctx.Err() != nil {
+		p.receiver.progress.Store(nil)
+		return err
+	}
+	p.backoff = p.backoff.after(err)
+	p.receiver.progress.Store(&Progress{Failure: err.Error()})
+	p.Log.Warn("failed to copy the state", "error", err, "retry_in", p.backoff.pause)
+	return err
+}
+
+func (p *Puller) attempt(ctx context.Context, last uint64, survey Survey) error {
+	if time.Since(p.measured) < measureEvery {
+		if err := p.Room(p.tooLarge); err != nil {
+			return err
+		}
+	}
+	p.receiver.progress.Store(&Progress{})
+	after, err := p.hold(ctx, survey)
 	if err != nil {
 		return err
 	}
-	p.spool.Store(spool)
-	defer p.spool.Store(nil)
-	after, err := p.holdFor(ctx, spool, survey)
-	if err != nil {
-		return errors.Join(err, spool.Close())
-	}
 	after = max(after, last+1) // the new state must contain what this node acknowledged
-	receiver := Receiver{Spool: spool, Log: p.Log, Call: p.Copier.Call}
 	receiving, cancel := context.WithCancelCause(ctx)
 	var holding sync.WaitGroup
-	holding.Go(func() { p.keepHolding(receiving, spool, after, cancel) })
-	err = receiver.Receive(receiving, after, survey.sources())
-	if err != nil && errors.Is(context.Cause(receiving), errMoved) {
-		err = errMoved
+	defer holding.Wait()
+	defer cancel(nil)
+	holding.Go(func() { p.keepHolding(receiving, after, cancel) })
+	switch err := p.receiver.Receive(receiving, after, survey.sources()); {
+	case err == nil:
+		return p.finish()
+	case errors.Is(context.Cause(receiving), errMoved):
+		return errMoved
+	case errors.Is(err, disk.ErrNoRoom):
+		p.tooLarge, p.measured = p.receiver.progress.Load().Size, time.Now()
+		return err
+	default:
+		return err
 	}
-	if err == nil {
-		err = p.install(spool)
-	}
-	cancel(nil)
-	holding.Wait()
-	if err != nil {
-		return errors.Join(err, spool.Close())
-	}
-	return pointFirst.Hit()
 }
 
-// holdFor has the members hold their logs, if possible from the state on that an earlier
-// process began to copy, and returns the index that the state must have reached.
-func (p *Puller) holdFor(ctx context.Context, spool *Spool, survey Survey) (uint64, error) {
+// hold has the members hold their logs, and returns the index that the state must have reached.
+func (p *Puller) hold(ctx context.Context, survey Survey) (uint64, error) {
 	var index uint64
 	if guide := p.Guide(survey); guide != nil {
 		index = guide.Held
-	}
-	if m := spool.Manifest(); m != nil {
-		index = m.Index
 	}
 	survey, err := p.Ask(ctx, index)
 	guide := p.Guide(survey)
@@ -246,11 +277,11 @@ func (p *Puller) holdFor(ctx context.Context, spool *Spool, survey Survey) (uint
 
 // keepHolding renews the holds until the context ends. It cancels the context when the
 // leader's log was cut past the state.
-func (p *Puller) keepHolding(ctx context.Context, spool *Spool, after uint64, cancel context.CancelCauseFunc) {
+func (p *Puller) keepHolding(ctx context.Context, after uint64, cancel context.CancelCauseFunc) {
 	tick := time.Tick(holdEvery)
 	for sleep.Until(ctx, tick) {
-		index := max(spool.Progress().Index, after) // the spool may still contain an older state
-		survey, _ := p.Ask(ctx, index)              // a member that does not answer is asked again
+		index := max(p.receiver.progress.Load().Index, after)
+		survey, _ := p.Ask(ctx, index) // a member that does not answer is asked again
 		if leader := survey.Leader(); leader != nil && leader.Held != index {
 			cancel(errMoved)
 			return
@@ -258,23 +289,22 @@ func (p *Puller) keepHolding(ctx context.Context, spool *Spool, after uint64, ca
 	}
 }
 
-// install makes a received state the state of this node, followed by an empty log. A crash
-// at any step leaves the old state with the old log, or the new one with a log that
-// Reconcile wipes at the next start.
-func (p *Puller) install(spool *Spool) error {
-	payload, err := spool.State()
-	if err != nil {
-		// It is not what the source wrote; no part of it can be used.
-		return errors.Join(err, spool.Remove())
-	}
-	m := spool.Manifest()
+// restore makes an arriving state the state of this node. A crash leaves the old state with the
+// old log, or the new one with a log that Reconcile wipes at the next start.
+func (p *Puller) restore(m *Manifest, state io.Reader) error {
 	at := apply.Position{Index: m.Index, Term: m.Term, Configuration: m.Configuration, ConfigurationIndex: m.ConfigurationIndex}
-	if err := pointInstall.Hit(); err != nil {
-		return err
+	err := pointInstall.Hit()
+	if err == nil {
+		err = p.Machine.Restore(state, at)
 	}
-	if err := p.Machine.Restore(payload, at); err != nil {
+	if err != nil {
 		return fmt.Errorf("%w at index %d: %w", ErrInstall, at.Index, err)
 	}
+	return nil
+}
+
+// finish publishes the restored state and wipes the log.
+func (p *Puller) finish() error {
 	position := p.Machine.Position()
 	p.Watermark.Set(position)
 	p.Clock.Observe(position.Time)
@@ -282,12 +312,9 @@ func (p *Puller) install(spool *Spool) error {
 	if err := pointRestored.Hit(); err != nil {
 		return err
 	}
-	if err := errors.Join(p.RaftLog.Reconcile(at.Index, at.Term), pointWiped.Hit()); err != nil {
+	if err := errors.Join(p.RaftLog.Reconcile(position.Index, position.Term), pointWiped.Hit()); err != nil {
 		return err
 	}
-	if err := spool.Remove(); err != nil {
-		return err
-	}
-	p.Log.Info("installed the copied state", "index", at.Index, "revision", position.Revision)
-	return pointInstalled.Hit()
+	p.Log.Info("installed the copied state", "index", position.Index, "revision", position.Revision)
+	return pointFirst.Hit()
 }

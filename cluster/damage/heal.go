@@ -3,6 +3,7 @@ package damage
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"time"
@@ -35,6 +36,14 @@ type Healed struct {
 	Node string
 }
 
+const asidePrefix = "damaged-"
+
+// SetAside returns the names of the directories in data to which Heal has moved files.
+func SetAside(data string) []string {
+	names, _ := fs.Glob(os.DirFS(data), asidePrefix+"*") // the pattern is valid
+	return names
+}
+
 // Heal sets the damaged files of a stopped node aside. Without a note it needs force. A crash
 // in the middle leaves the note in place, so that the node does not start, and Heal can
 // continue.
@@ -51,7 +60,7 @@ func Heal(data string, layout Layout, force bool) (*Healed, error) {
 	if note == nil && !force {
 		return nil, ErrWhole
 	}
-	h := &Healed{Aside: filepath.Join(data, "damaged-"+time.Now().UTC().Format("20060102T150405Z"))}
+	h := &Healed{Aside: filepath.Join(data, asidePrefix+time.Now().UTC().Format("20060102T150405Z"))}
 	serverErr := layout.CheckServer(data)
 	if errors.Is(serverErr, os.ErrPermission) {
 		return nil, serverErr

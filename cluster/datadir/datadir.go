@@ -28,7 +28,6 @@ import (
 const (
 	ServerFile  = "server.json"
 	SeedsFile   = "seeds.json" // gossip addresses of the other nodes
-	SpoolDir    = "spool"
 	EngineDir   = "state"
 	keyringFile = "keyring"
 	// RootKeyFile and HostKeyFile have the tokens of the first administrator and the first host.
@@ -282,4 +281,9 @@ func newServerID(node string) raft.ServerID {
 	var id [4]byte
 	_, _ = rand.Read(id[:]) // never fails: see crypto/rand
 	return raft.ServerID(node + "." + hex.EncodeToString(id[:]))
+}
+
+// RemoveTransfers deletes the files in which earlier releases kept states on their way between nodes.
+func (d *Dir) RemoveTransfers() error {
+	return errors.Join(os.RemoveAll(d.File("copy")), os.RemoveAll(d.File("spool")))
 }

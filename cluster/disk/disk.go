@@ -183,12 +183,18 @@ func (g *Guard) CheckWeight(w Weight) error {
 	return fault.New(fault.StorageFull, "the disk of this node is nearly full: %s", s)
 }
 
-// MeasureAndCheck measures, and returns an error if a command that needs space would be rejected.
-func (g *Guard) MeasureAndCheck() error {
-	if err := g.Measure(); err != nil {
-		return err
+// ErrNoRoom reports that a node cannot receive a state.
+var ErrNoRoom = errors.New("lacks disk space for a copy of the state")
+
+// CheckCopy returns ErrNoRoom unless the disk of a node has room for that many bytes of the stream of
+// a state, and a margin. The engine's tables can be a little larger than the stream. The margin is
+// less than Needed, so that a node of a cluster with full disks can be replaced by an equal one.
+func (s Space) CheckCopy(node string, bytes int64) error {
+	needed := bytes + bytes/16 + 4*s.spare()
+	if s.Free >= needed || s.Total == 0 {
+		return nil
 	}
-	return g.CheckWeight(Growth)
+	return fmt.Errorf("node %s %w: %s are needed, and %s are free", node, ErrNoRoom, bytesize.Whole(needed), bytesize.Whole(s.Free))
 }
 
 // CheckWrite measures before a write that must succeed. If there is no room for it, it releases

@@ -99,7 +99,7 @@ func TestDiskThatFillsAndIsEmptied(t *testing.T) {
 
 func TestGuardThatIsOff(t *testing.T) {
 	g := Watch(t.TempDir(), Limits{MinBytes: -1, MinShare: -1, Reserve: 1 << 20})
-	if err := errors.Join(g.Keep(), g.CheckWeight(Growth), g.CheckWrite(), g.MeasureAndCheck()); err != nil || g.Space().Reserve != 0 {
+	if err := errors.Join(g.Keep(), g.CheckWeight(Growth), g.CheckWrite()); err != nil || g.Space().Reserve != 0 {
 		t.Errorf("%v, %+v", err, g.Space())
 	}
 }
@@ -109,7 +109,7 @@ func TestGuardWithoutRoomForAReserve(t *testing.T) {
 	if err := g.Keep(); err != nil || g.Space().Reserve != 0 {
 		t.Errorf("%v, %+v", err, g.Space())
 	}
-	if !fault.Is(g.MeasureAndCheck(), fault.StorageFull) || g.Check() != nil {
+	if g.Measure() != nil || !fault.Is(g.CheckWeight(Growth), fault.StorageFull) || g.Check() != nil {
 		t.Error("a full disk takes growth, or no relief")
 	}
 }

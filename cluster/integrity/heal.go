@@ -4,9 +4,7 @@ package integrity
 
 import (
 	"log/slog"
-	"path/filepath"
 
-	"github.com/weir-store/weir/cluster/catchup"
 	"github.com/weir-store/weir/cluster/damage"
 	"github.com/weir-store/weir/cluster/datadir"
 )
@@ -46,9 +44,8 @@ func Heal(dir string, derived []string, force bool) (*damage.Healed, error) {
 		return nil, err
 	}
 	node, _ := datadir.NodeIn(dir) // empty if that file is damaged
-	copies, _ := catchup.Path(".")
 	layout := damage.Layout{
-		State:       append([]string{datadir.EngineDir, filepath.Dir(copies), scrubFile}, derived...),
+		State:       append([]string{datadir.EngineDir, scrubFile}, derived...),
 		Server:      datadir.ServerFiles(),
 		CheckServer: datadir.CheckServer,
 	}

@@ -26,13 +26,19 @@ type Inner interface {
 type Transport struct {
 	Inner
 	acks *Acks
-	// Needless, if set, reports whether a server does not need the state that Raft is about
-	// to send. It returns an error if the server cannot receive one now.
-	Needless func(id raft.ServerID) (bool, error)
+	// Filter, if set, decides about the states that Raft wants to send.
+	Filter Filter
 	// TransferTimeout bounds the wait for the answer of a successor. Raft accepts no entries meanwhile.
 	TransferTimeout time.Duration
 
 	activity activity
+}
+
+// Filter decides whether a state is sent to a server.
+type Filter interface {
+	// Send calls send, reports that the server does not need the state, or returns why the server
+	// cannot receive one now. fits returns an error if the server has no room for a state of that size.
+	Send(id raft.ServerID, send func(fits func(bytes int64) error) error) (needless bool, err error)
 }
 
 var errDeposed = errors.New("raftnet: the state has a later term than this leader")
@@ -104,30 +110,43 @@ func (t *Transport) TimeoutNow(id raft.ServerID, target raft.ServerAddress, req 
 // InstallSnapshot sends a state, unless the server does not need it: Raft only remembers how
 // far the server was, not that it has copied a state since.
 func (t *Transport) InstallSnapshot(id raft.ServerID, target raft.ServerAddress, req *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
-	if t.Needless != nil {
-		needless, err := t.Needless(id)
-		if err != nil {
+	send := func(fits func(int64) error) error {
+		if err := prepare(req, data); err != nil {
 			return err
 		}
-		if needless {
-			resp.Term, resp.Success = req.Term, true
-			return nil
-		}
-	}
-	if state, ok := data.(prepared); ok {
-		meta, err := state.Prepare()
-		if err != nil {
+		if err := fits(req.Size); err != nil {
 			return err
 		}
-		// Another node leads now, and still has the old view of the server. A server whose
-		// log begins after what that leader would send could never be brought up to date.
-		if meta.Term > req.Term {
-			return errDeposed
-		}
-		req.Size, req.LastLogIndex, req.LastLogTerm = meta.Size, meta.Index, meta.Term
-		req.Configuration, req.ConfigurationIndex = raft.EncodeConfiguration(meta.Configuration), meta.ConfigurationIndex
+		return t.Inner.InstallSnapshot(id, target, req, resp, data)
 	}
-	return t.Inner.InstallSnapshot(id, target, req, resp, data)
+	if t.Filter == nil {
+		return send(func(int64) error { return nil })
+	}
+	needless, err := t.Filter.Send(id, send)
+	if needless {
+		resp.Term, resp.Success = req.Term, true
+	}
+	return err
+}
+
+// prepare makes a request describe the state that will be read from data.
+func prepare(req *raft.InstallSnapshotRequest, data io.Reader) error {
+	state, ok := data.(prepared)
+	if !ok {
+		return nil
+	}
+	meta, err := state.Prepare()
+	if err != nil {
+		return err
+	}
+	// Another node leads now, and still has the old view of the server. A server whose
+	// log begins after what that leader would send could never be brought up to date.
+	if meta.Term > req.Term {
+		return errDeposed
+	}
+	req.Size, req.LastLogIndex, req.LastLogTerm = meta.Size, meta.Index, meta.Term
+	req.Configuration, req.ConfigurationIndex = raft.EncodeConfiguration(meta.Configuration), meta.ConfigurationIndex
+	return nil
 }
 
 // AppendEntriesPipeline opens a pipeline whose acknowledgements are recorded

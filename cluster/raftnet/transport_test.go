@@ -224,26 +224,39 @@ func (r *receiver) InstallSnapshot(_ raft.ServerID, _ raft.ServerAddress, req *r
 	return nil
 }
 
+// filter gives fixed answers.
+type filter struct {
+	needless    bool
+	err, noRoom error
+}
+
+func (f filter) Send(_ raft.ServerID, send func(func(int64) error) error) (bool, error) {
+	if f.needless || f.err != nil {
+		return f.needless, f.err
+	}
+	return false, send(func(int64) error { return f.noRoom })
+}
+
 func TestStateIsSentToThoseWhoNeedIt(t *testing.T) {
-	gone := errors.New("nobody is there")
+	gone, full := errors.New("unreachable"), errors.New("no room")
 	for _, row := range []struct {
 		name     string
 		term     uint64
-		needless bool
-		err      error
+		filter   filter
 		want     error
 		prepared int
 		sent     uint64
 	}{
-		{"needed", 3, false, nil, nil, 1, 9},
-		{"of this leader's term", 2, false, nil, nil, 1, 9},
-		{"of a later leader", 1, false, nil, errDeposed, 1, 0},
-		{"not needed", 3, true, nil, nil, 0, 0},
-		{"not reached", 3, false, gone, gone, 0, 0},
+		{"needed", 3, filter{}, nil, 1, 9},
+		{"of this leader's term", 2, filter{}, nil, 1, 9},
+		{"of a later leader", 1, filter{}, errDeposed, 1, 0},
+		{"not needed", 3, filter{needless: true}, nil, 0, 0},
+		{"not reached", 3, filter{err: gone}, gone, 0, 0},
+		{"no room", 3, filter{noRoom: full}, full, 1, 0},
 	} {
 		inner, from := &receiver{}, &state{}
 		trans := Wrap(inner, &Acks{})
-		trans.Needless = func(raft.ServerID) (bool, error) { return row.needless, row.err }
+		trans.Filter = row.filter
 		var resp raft.InstallSnapshotResponse
 		err := trans.InstallSnapshot("b", "b", &raft.InstallSnapshotRequest{Term: row.term, LastLogIndex: 7}, &resp, from)
 		if !errors.Is(err, row.want) || resp.Success != (row.want == nil) {

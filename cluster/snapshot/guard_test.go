@@ -38,18 +38,7 @@ func (m *machine) Persist(sink raft.SnapshotSink) error {
 
 func (m *machine) Release() {}
 
-func (m *machine) Restore(rc io.ReadCloser) error {
-	in, err := FromRestore(rc)
-	if err != nil {
-		return err
-	}
-	content, err := io.ReadAll(in)
-	m.set(in.Meta.Index, string(content))
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.meta.Term = in.Meta.Term
-	return err
-}
+func (m *machine) Restore(io.ReadCloser) error { return nil }
 
 // A snapshot that begins before an install and ends after it must not replace Raft's record of
 // the newest snapshot: it could then no longer describe the entry before its log, and would
@@ -148,7 +137,7 @@ func sent(t *testing.T, leader raft.Transport, after, last position, commit uint
 func install(t *testing.T, leader raft.Transport, content string, index, term uint64) {
 	t.Helper()
 	var stream bytes.Buffer
-	if _, err := Encode(&stream, func(w io.Writer) error { _, err := io.WriteString(w, content); return err }); err != nil {
+	if err := Encode(&stream, func(w io.Writer) error { _, err := io.WriteString(w, content); return err }); err != nil {
 		t.Fatal(err)
 	}
 	conf := raft.EncodeConfiguration(raft.Configuration{Servers: []raft.Server{{ID: "f", Address: "f"}, {ID: "l", Address: "l"}}})

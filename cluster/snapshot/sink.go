@@ -1,27 +1,37 @@
 package snapshot
 
 import (
-	"errors"
 	"fmt"
 	"io"
-	"os"
 
 	"github.com/hashicorp/raft"
 )
+
+// roomEvery is the number of received bytes between two checks of the disk.
+const roomEvery = 4 << 20
 
 // sink receives what Raft writes. For a local snapshot that is nothing.
 type sink struct {
 	store *Store
 	meta  *raft.SnapshotMeta
-	file  *os.File
-	out   guarded
+	// out leads to Options.Install, and done receives its result. Both are nil before the first byte.
+	out  *io.PipeWriter
+	done chan error
+	// checked is the number of bytes that may be written before the disk is checked again.
+	checked int
 }
 
 func (s *sink) ID() string { return s.meta.ID }
 
-// Write spools a state from another node.
+// Write passes on a state from another node.
 func (s *sink) Write(b []byte) (int, error) {
-	if s.file == nil {
+	if s.checked -= len(b); s.checked < 0 {
+		s.checked = roomEvery
+		if err := s.store.options.Room(); err != nil {
+			return 0, err
+		}
+	}
+	if s.out == nil {
 		if err := s.begin(); err != nil {
 			return 0, err
 		}
@@ -31,46 +41,38 @@ func (s *sink) Write(b []byte) (int, error) {
 
 func (s *sink) begin() error {
 	s.store.mu.Lock()
-	defer s.store.mu.Unlock()
 	// From here on, a local snapshot that began earlier must not complete.
 	s.store.floor = max(s.store.floor, s.meta.Index)
-	if err := s.store.discard(); err != nil {
-		return err
-	}
-	file, err := os.OpenFile(s.store.path(s.meta.ID), os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
-	if err != nil {
-		return fmt.Errorf("snapshot: create the spool file: %w", err)
-	}
-	s.file, s.out = file, guarded{w: file, room: s.store.options.Room}
+	s.store.mu.Unlock()
+	in, out := io.Pipe()
+	s.out, s.done = out, make(chan error, 1)
+	go func() {
+		err := Decode(in, func(payload io.Reader) error { return s.store.options.Install(payload, s.meta) })
+		in.CloseWithError(err)
+		s.done <- err
+	}()
 	return pointReceive.Hit()
 }
 
-// Close ends a local snapshot, or verifies the received stream and keeps it for Open.
+// Close ends a local snapshot, or completes the install of a received state.
 func (s *sink) Close() error {
-	if s.file == nil {
+	if s.out == nil {
 		return s.store.stillNewest(s.meta.Index)
 	}
-	payload, err := Verify(s.file)
-	if err = errors.Join(err, pointReceived.Hit()); err != nil {
-		return errors.Join(err, s.Cancel())
+	if err := s.end(pointReceived.Hit()); err != nil {
+		return err
 	}
 	s.store.mu.Lock()
 	defer s.store.mu.Unlock()
-	s.store.spools[s.meta.ID] = &spool{file: s.file, payload: payload, meta: s.meta}
-	s.file = nil
+	s.store.installed = s.meta
 	return nil
 }
 
-// discard removes received streams that were never restored; Raft accepts one at a time. The lock
-// is held.
-func (s *Store) discard() error {
-	for id, left := range s.spools {
-		delete(s.spools, id)
-		if err := left.remove(); err != nil {
-			return err
-		}
-	}
-	return nil
+// end ends the stream, with an error unless it is complete, and returns the result of the install.
+func (s *sink) end(cause error) error {
+	s.out.CloseWithError(cause)
+	s.out = nil
+	return <-s.done
 }
 
 // stillNewest returns an error if a state was received after a local snapshot began.
@@ -83,71 +85,10 @@ func (s *Store) stillNewest(index uint64) error {
 	return nil
 }
 
-// Cancel removes what was written.
+// Cancel ends an install and leaves the old state.
 func (s *sink) Cancel() error {
-	if s.file == nil {
-		return nil
+	if s.out != nil {
+		_ = s.end(io.ErrUnexpectedEOF) // it fails for that reason
 	}
-	file := s.file
-	s.file = nil
-	return errors.Join(file.Close(), os.Remove(file.Name()))
-}
-
-// spool is a verified stream that is not restored yet.
-type spool struct {
-	file    *os.File
-	payload *io.SectionReader
-	meta    *raft.SnapshotMeta
-}
-
-func (s *spool) remove() error {
-	return errors.Join(s.file.Close(), os.Remove(s.file.Name()))
-}
-
-// Incoming is a state from another node, verified as a whole. Reading it returns what Export wrote
-// there. Close removes it.
-type Incoming struct {
-	io.Reader
-	// Meta is the description that the sender passed to Raft. Where it differs from the description in the
-	// state, Meta is right.
-	Meta  *raft.SnapshotMeta
-	spool *spool
-}
-
-// Close removes the spooled file.
-func (i *Incoming) Close() error { return i.spool.remove() }
-
-// FromRestore returns the state behind the reader that Raft passes to an FSM.
-func FromRestore(rc io.ReadCloser) (*Incoming, error) {
-	for {
-		switch r := rc.(type) {
-		case *Incoming:
-			return r, nil
-		case raft.ReadCloserWrapper:
-			rc = r.WrappedReadCloser()
-		default:
-			return nil, errors.New("snapshot: the stream was not received through this store")
-		}
-	}
-}
-
-// Guard returns a writer that calls room every few megabytes.
-func Guard(w io.Writer, room func() error) io.Writer { return &guarded{w: w, room: room} }
-
-type guarded struct {
-	w     io.Writer
-	room  func() error
-	since int
-}
-
-const roomEvery = 8 << 20
-
-func (g *guarded) Write(b []byte) (int, error) {
-	if g.since += len(b); g.since >= roomEvery {
-		g.since = 0
-		if err := g.room(); err != nil {
-			return 0, err
-		}
-	}
-	return g.w.Write(b)
+	return nil
 }

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"strings"
 	"sync"
 	"testing"
@@ -23,6 +22,7 @@ type state struct {
 	mu      sync.Mutex
 	meta    raft.SnapshotMeta
 	content string
+	pins    int // that are open
 }
 
 func (s *state) Describe() (*raft.SnapshotMeta, error) {
@@ -32,12 +32,40 @@ func (s *state) Describe() (*raft.SnapshotMeta, error) {
 	return &meta, nil
 }
 
-func (s *state) Export(_ context.Context, w io.Writer) (*raft.SnapshotMeta, error) {
+func (s *state) Pin() (Pinned, error) {
 	s.mu.Lock()
-	meta, content := s.meta, s.content
-	s.mu.Unlock()
-	_, err := io.WriteString(w, content)
+	defer s.mu.Unlock()
+	s.pins++
+	return &pinned{s, s.meta, s.content}, nil
+}
+
+type pinned struct {
+	of      *state
+	meta    raft.SnapshotMeta
+	content string
+}
+
+func (p *pinned) Export(_ context.Context, w io.Writer) (*raft.SnapshotMeta, error) {
+	_, err := io.WriteString(w, p.content)
+	meta := p.meta
 	return &meta, err
+}
+
+func (p *pinned) Close() {
+	p.of.mu.Lock()
+	defer p.of.mu.Unlock()
+	p.of.pins--
+}
+
+func (s *state) install(r io.Reader, meta *raft.SnapshotMeta) error {
+	content, err := io.ReadAll(r)
+	if err != nil {
+		return err
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.meta, s.content = *meta, string(content)
+	return nil
 }
 
 func (s *state) set(index uint64, content string) {
@@ -49,11 +77,7 @@ func (s *state) set(index uint64, content string) {
 func openStore(t *testing.T, s *state) (*Store, *raftlog.Pins) {
 	t.Helper()
 	pins := &raftlog.Pins{}
-	store, err := Open(Options{Dir: t.TempDir(), State: s, Pins: pins, Room: func() error { return nil }})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return store, pins
+	return New(t.Context(), Options{State: s, Pins: pins, Install: s.install, Room: func() error { return nil }}), pins
 }
 
 // transfer returns the stream of a store's live state and its description.
@@ -68,15 +92,6 @@ func transfer(t *testing.T, s *Store) ([]byte, *raft.SnapshotMeta) {
 		t.Fatal(err)
 	}
 	return stream, meta
-}
-
-func inTransit(t *testing.T, s *Store) int {
-	t.Helper()
-	entries, err := os.ReadDir(s.options.Dir)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return len(entries)
 }
 
 func TestEmptyStateIsNoSnapshot(t *testing.T) {
@@ -115,8 +130,8 @@ func TestListAndOpenFollowTheLiveState(t *testing.T) {
 	if _, ok := pins.Oldest(); !ok {
 		t.Error("the pin ended with the transfer: the receiver is left without the next entries")
 	}
-	if n := inTransit(t, store); n != 0 {
-		t.Errorf("%d files are left in transit", n)
+	if live.pins != 0 {
+		t.Error("the state is still pinned")
 	}
 }
 
@@ -132,48 +147,67 @@ func receive(store *Store, stream []byte, index uint64) (id string, err error) {
 	return sink.ID(), sink.Close()
 }
 
-// wrapped hides a reader as Raft does before it calls Restore.
-type wrapped struct{ io.ReadCloser }
-
-func (w wrapped) WrappedReadCloser() io.ReadCloser { return w.ReadCloser }
-
 func TestIncomingStateHasTheDescriptionOfItsSink(t *testing.T) {
-	sender := &state{}
-	sender.set(9, strings.Repeat("nine", 1000))
+	sender, receiver := &state{}, &state{}
+	sender.set(9, strings.Repeat("nine", ChunkBytes/3))
 	from, _ := openStore(t, sender)
 	stream, _ := transfer(t, from)
 
-	to, _ := openStore(t, &state{})
+	to, _ := openStore(t, receiver)
 	id, err := receive(to, stream, 42)
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, rc, err := to.Open(id)
-	if err != nil {
-		t.Fatal(err)
-	}
-	in, err := FromRestore(wrapped{rc})
-	if err != nil {
-		t.Fatal(err)
-	}
-	want := &raft.SnapshotMeta{Version: 1, ID: id, Index: 42, Term: 3, ConfigurationIndex: 5}
-	if diff := cmp.Diff(want, in.Meta); diff != "" {
+	want := raft.SnapshotMeta{Version: 1, ID: id, Index: 42, Term: 3, ConfigurationIndex: 5}
+	if diff := cmp.Diff(want, receiver.meta); diff != "" {
 		t.Errorf("description (-want +got):\n%s", diff)
 	}
-	if content, err := io.ReadAll(in); string(content) != sender.content || err != nil {
-		t.Errorf("content of %d bytes, %v; want %d", len(content), err, len(sender.content))
-	}
-	if err := in.Close(); err != nil {
-		t.Fatal(err)
-	}
-	if n := inTransit(t, to); n != 0 {
-		t.Errorf("%d files are left in transit", n)
+	if receiver.content != sender.content {
+		t.Errorf("content of %d bytes; want %d", len(receiver.content), len(sender.content))
 	}
 }
 
-func TestForeignReaderIsNotRestored(t *testing.T) {
-	if _, err := FromRestore(io.NopCloser(strings.NewReader("x"))); err == nil {
-		t.Error("a reader of unknown origin was accepted")
+// Readers get the pinned state in any order of chunks, or an error if the engine no longer has it.
+func TestExportReadsChunksAgain(t *testing.T) {
+	t.Parallel()
+	live := &state{}
+	live.set(9, strings.Repeat("0123456789", 10))
+	from, _ := openStore(t, live)
+	want, _ := transfer(t, from)
+	e, err := NewExport(t.Context(), live, 16)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer e.Close()
+	live.set(10, "later")
+	for i, n := range []int{0, 0, 1, 5, 5, 5, 2, 9, 9, 9, 0, 3} {
+		got, err := e.Chunk(fmt.Sprint(i%2), n)
+		if err != nil || !bytes.Equal(got, want[16*n:min(16*n+16, len(want))]) {
+			t.Fatalf("chunk %d is %q, %v", n, got, err)
+		}
+	}
+	e.state.(*pinned).content = strings.Repeat("9876543210", 10)
+	if _, err := e.Chunk("another", 3); !errors.Is(err, errChanged) || !e.Ended() {
+		t.Errorf("a chunk of a replaced state: %v", err)
+	}
+}
+
+// The machine stops reading at the end of its own format, and must not get there in a damaged stream.
+func TestLastByteIsWithheld(t *testing.T) {
+	t.Parallel()
+	for _, size := range []int{1, readBytes - 1, readBytes, readBytes + 1, 2 * readBytes} {
+		var stream bytes.Buffer
+		if err := Encode(&stream, func(w io.Writer) error { _, err := w.Write(make([]byte, size)); return err }); err != nil {
+			t.Fatal(err)
+		}
+		read := func(r io.Reader) error { _, err := io.ReadFull(r, make([]byte, size)); return err }
+		if err := Decode(bytes.NewReader(stream.Bytes()), read); err != nil {
+			t.Errorf("%d bytes: %v", size, err)
+		}
+		stream.Bytes()[len(magic)] ^= 1
+		if err := Decode(&stream, read); !errors.Is(err, ErrDamaged) {
+			t.Errorf("%d damaged bytes: %v", size, err)
+		}
 	}
 }
 
@@ -191,73 +225,48 @@ func TestDamagedStreamIsRefused(t *testing.T) {
 			damage[fmt.Sprintf("cut after %d", i)] = whole[:i]
 		}
 	}
-	to, _ := openStore(t, &state{})
+	old := &state{content: "old"}
+	to, _ := openStore(t, old)
 	for name, stream := range damage {
 		if _, err := receive(to, stream, 9); !errors.Is(err, ErrDamaged) {
 			t.Errorf("%s: %v, want ErrDamaged", name, err)
 		}
 	}
-	if n := inTransit(t, to); n != 0 {
-		t.Errorf("%d files are left in transit", n)
+	if old.content != "old" {
+		t.Errorf("the state was replaced by %q", old.content)
 	}
 	if _, err := receive(to, whole, 9); err != nil {
 		t.Errorf("the whole stream: %v", err)
 	}
 }
 
-func FuzzVerify(f *testing.F) {
+func FuzzDecode(f *testing.F) {
 	var whole bytes.Buffer
-	if _, err := Encode(&whole, func(w io.Writer) error { _, err := w.Write([]byte("payload")); return err }); err != nil {
+	if err := Encode(&whole, func(w io.Writer) error { _, err := w.Write([]byte("payload")); return err }); err != nil {
 		f.Fatal(err)
 	}
 	f.Add(whole.Bytes())
 	f.Add([]byte{})
 	f.Fuzz(func(t *testing.T, stream []byte) {
-		file, err := os.CreateTemp(t.TempDir(), "")
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer func() { _ = file.Close() }() // nothing was written that could be lost
-		if _, err := file.Write(stream); err != nil {
-			t.Fatal(err)
-		}
-		payload, err := Verify(file)
-		if err != nil {
-			return
-		}
 		var again bytes.Buffer
-		if _, err := Encode(&again, func(w io.Writer) error { _, err := io.Copy(w, payload); return err }); err != nil {
-			t.Fatal(err)
-		}
-		if !bytes.Equal(again.Bytes(), stream) {
+		err := Decode(bytes.NewReader(stream), func(payload io.Reader) error {
+			return Encode(&again, func(w io.Writer) error { _, err := io.Copy(w, payload); return err })
+		})
+		if err == nil && !bytes.Equal(again.Bytes(), stream) {
 			t.Error("a stream that verifies is not the one that its payload makes")
 		}
 	})
 }
 
+// A full disk does not keep a node from sending its state, only from receiving one.
 func TestFullDiskEndsTheTransfer(t *testing.T) {
 	full := errors.New("no room")
 	live := &state{}
-	live.set(9, strings.Repeat("x", 2*roomEvery))
-	store, err := Open(Options{Dir: t.TempDir(), State: live, Pins: &raftlog.Pins{}, Room: func() error { return full }})
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, out, err := store.Open("live")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, err := io.ReadAll(out); !errors.Is(err, full) {
-		t.Errorf("export: %v, want the lack of room", err)
-	}
-	if err := out.Close(); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := receive(store, make([]byte, 2*roomEvery), 9); !errors.Is(err, full) {
+	live.set(9, "nine")
+	store := New(t.Context(), Options{State: live, Pins: &raftlog.Pins{}, Install: live.install, Room: func() error { return full }})
+	stream, _ := transfer(t, store)
+	if _, err := receive(store, stream, 10); !errors.Is(err, full) || live.meta.Index != 9 {
 		t.Errorf("import: %v, want the lack of room", err)
-	}
-	if n := inTransit(t, store); n != 0 {
-		t.Errorf("%d files are left in transit", n)
 	}
 }
 

@@ -154,5 +154,6 @@ func describeHealed(h *damage.Healed) string {
 		text += "\nThe Raft log or the vote is damaged, so the node must join as a new server. Run on another node:\n" +
 			"  weir cluster remove " + h.Node + "\nthen start this node: it joins, copies the state and becomes a voter.\n"
 	}
-	return text + "Delete " + h.Aside + " when the node is ready and you no longer need the damaged files.\n"
+	return text + "Delete " + h.Aside + " when the node is ready and you no longer need the damaged files.\n" +
+		"If the disk has no room for a second state, delete it or move it to another disk before you start the node.\n"
 }

@@ -142,7 +142,7 @@ func TestScanFollowsAnInstalledSnapshot(t *testing.T) {
 	do(t, secrets.Rotate.Call, leader.Admin(), secrets.RotateInput{Input: first, Value: leaked})
 	do(t, secrets.Destroy.Call, leader.Admin(), secrets.DestroyInput{Input: first, Versions: []uint64{1}})
 	var snapshot bytes.Buffer
-	if _, err := leader.Replica.Export(t.Context(), &snapshot); err != nil {
+	if _, err := leader.Replica.Export(t.Context(), &snapshot, leader.Replica.Position().Revision); err != nil {
 		t.Fatal(err)
 	}
 	if err := node.Replica.Restore(&snapshot, node.Replica.Position()); err != nil {

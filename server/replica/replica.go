@@ -197,8 +197,8 @@ func (r *Replica) WaitRevision(ctx context.Context, revision uint64) error {
 }
 
 // Export implements cluster.Machine.
-func (r *Replica) Export(ctx context.Context, w io.Writer) (cluster.Position, error) {
-	h, err := r.machine.Export(ctx, w)
+func (r *Replica) Export(ctx context.Context, w io.Writer, revision uint64) (cluster.Position, error) {
+	h, err := r.machine.ExportAt(ctx, w, revision)
 	return cluster.Position{
 		Index: h.Index, Term: h.Term, Configuration: h.Configuration, ConfigurationIndex: h.ConfigurationIndex,
 		Revision: h.Revision, Time: time.UnixMicro(int64(h.Time)).UTC(),

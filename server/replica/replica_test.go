@@ -87,7 +87,7 @@ func TestRestorePosition(t *testing.T) {
 	from, to := open(t, memdb.New()), open(t, memdb.New())
 	configure(t, from, 7)
 	var stream bytes.Buffer
-	was, err := from.Export(context.Background(), &stream)
+	was, err := from.Export(context.Background(), &stream, from.Position().Revision)
 	if err != nil || was.Index != 7 {
 		t.Fatalf("%+v %v", was, err)
 	}

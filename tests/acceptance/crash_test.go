@@ -51,14 +51,14 @@ var points = map[string]string{
 	"propose.reply": whenWriting, "engine.flush": whenWriting, "engine.reopen": whenWriting, "engine.flushed": whenWriting,
 	"log.cut": whenWriting, "log.cut-done": whenWriting,
 
-	"copy.manifest": whenAbsent, "copy.receive": whenAbsent, "copy.kept": whenAbsent, "copy.verify": whenAbsent,
-	"copy.verified": whenAbsent, "install.begin": whenAbsent, "engine.replace": whenAbsent, "engine.loaded": whenAbsent,
+	"copy.manifest": whenAbsent, "copy.receive": whenAbsent,
+	"install.begin": whenAbsent, "engine.replace": whenAbsent, "engine.loaded": whenAbsent,
 	"engine.pointer": whenAbsent, "engine.pointer-written": whenAbsent, "engine.pointed": whenAbsent, "engine.remove": whenAbsent,
 	"install.restored": whenAbsent, "log.term": whenAbsent, "log.wipe": whenAbsent, "install.log-wiped": whenAbsent,
-	"install.spool-removed": whenAbsent, "install.first-start": whenAbsent,
+	"install.first-start": whenAbsent,
 
 	"copy.export": whenAsked, "copy.exported": whenAsked, "copy.send": whenAsked,
-	"snapshot.spool": whenSending, "snapshot.send": whenSending,
+	"snapshot.export": whenSending, "snapshot.send": whenSending,
 	"snapshot.receive": whenReceiving, "snapshot.received": whenReceiving,
 }
 

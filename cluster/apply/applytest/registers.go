@@ -131,8 +131,7 @@ func (m *Registers) Apply(entries []apply.Entry) ([]apply.Replies, error) {
 }
 
 // Export implements apply.Machine.
-func (m *Registers) Export(ctx context.Context, w io.Writer) (apply.Position, error) {
-	revision := m.Engine.Published()
+func (m *Registers) Export(ctx context.Context, w io.Writer, revision uint64) (apply.Position, error) {
 	p, err := m.PositionAt(revision)
 	if err != nil {
 		return p, err
