@@ -46,13 +46,7 @@ type Status struct {
 	// the state that it waits for.
 	Preparing bool              `json:"preparing,omitempty"`
 	Copying   *catchup.Progress `json:"copying,omitempty"`
-	// CopyFailures are the reasons why other nodes fail to get a state, by node-id.
-	CopyFailures map[string]string `json:"copy_failures,omitempty"`
-	// Copied and Installed count the states that this node received since it started,
-	// before Raft ran and from Raft; Exported counts those that it offered to others.
-	Copied    uint64 `json:"copied"`
-	Installed uint64 `json:"installed"`
-	Exported  uint64 `json:"exported"`
+	Transfers
 	// Traffic contains counters since the node started.
 	Traffic Traffic `json:"traffic"`
 	// Elections are the last leader changes that this node observed since it started, oldest first.
@@ -62,6 +56,17 @@ type Status struct {
 	Told json.RawMessage `json:"told,omitempty"`
 	// Level is the newest feature level that the node's binary knows.
 	Level uint64 `json:"level"`
+}
+
+// Transfers describes the states that a node has sent and received since it started.
+type Transfers struct {
+	// Copied and Installed count the states that this node received, before Raft ran and from
+	// Raft; Exported counts those that it offered to others.
+	Copied    uint64 `json:"copied"`
+	Installed uint64 `json:"installed"`
+	Exported  uint64 `json:"exported"`
+	// CopyFailures are the reasons why other nodes currently fail to get a state, by node-id.
+	CopyFailures map[string]string `json:"copy_failures,omitempty"`
 }
 
 // RoleOf returns the role of a member: leader, follower or learner.
@@ -110,9 +115,9 @@ func (n *Node) Status() Status {
 		Reasons:   n.health.Reasons(),
 		Applying:  n.applies.Pending(),
 		Level:     n.config.Level,
-		Preparing: preparing, Copying: n.puller.Progress(), CopyFailures: n.holder.Failures.List(),
-		Copied: n.puller.Copied(), Installed: n.installed.Load(), Exported: n.source.Made(),
-		Traffic: n.traffic.counted(), Elections: n.elections.list(),
+		Preparing: preparing, Copying: n.puller.Progress(),
+		Transfers: Transfers{Copied: n.puller.Copied(), Installed: n.installed.Load(), Exported: n.source.Made(), CopyFailures: n.holder.Failures.List()},
+		Traffic:   n.traffic.counted(), Elections: n.elections.list(),
 	}
 	if n.group.Started() {
 		s.Committed = n.group.Raft.CommitIndex()

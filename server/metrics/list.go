@@ -61,7 +61,7 @@ var metricList = []metric{
 	}),
 	counter("snapshot_copied_total", "Snapshots that the node copied from others before Raft started.", func(r *reading) uint64 { return r.Copied }),
 	counter("snapshot_installed_total", "Snapshots that the node received through Raft.", func(r *reading) uint64 { return r.Installed }),
-	counter("snapshot_exported_total", "Snapshots that the node wrote for others.", func(r *reading) uint64 { return r.Exported }),
+	counter("snapshot_exported_total", "Snapshots that the node offered to others.", func(r *reading) uint64 { return r.Exported }),
 
 	{"secret_rotations", "Secrets by the state of their rotation; idle counts only those with a queue.", "state", prometheus.GaugeValue, func(r *reading, add func(float64, ...string)) {
 		add(float64(r.rotations.Idle), rotation.Idle)
