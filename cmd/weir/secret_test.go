@@ -4,7 +4,13 @@ package main
 
 import (
 	"bufio"
+	"errors"
 	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -56,7 +62,7 @@ func TestSecretImport(t *testing.T) {
 	plain := "# database\r\nexport DB='" + plantedValue + "' # rotate in May\r\nPORT=80\r\nEMPTY=\r\nKEY=\"a\\nb\"\r\n"
 	v.write(t, "app.env", plain)
 	v.write(t, "broken.env", "A=1\n"+plantedValue)
-	v.write(t, "expands.env", "A=1\nB=${A}"+plantedValue)
+	v.write(t, "expands.env", "A=1\nB=${C}"+plantedValue)
 	v.write(t, "large.env", "A="+strings.Repeat("x", 64<<10+1))
 	v.write(t, "long.env", "FIRST=1\n"+strings.Repeat("N", 129)+"=2\n")
 	v.write(t, "half.env", "FIRST=1\nGUARDED=2\n")
@@ -81,6 +87,7 @@ func TestSecretImport(t *testing.T) {
 		{v.owner, "import app.env --holder unknown", 2, "--holder"},
 		{v.owner, "import app.env --holder api --plain PORT", 0, "KEY"},
 		{v.owner, "import app.env --holder api --plain PORT", 0, "no values to import"},
+		{v.owner, "import app.env", 0, "no values to import"},
 		{v.owner, "import long.env", 2, "the name on line 2: must have at most 128"},
 		{v.owner, "import half.env --overwrite", 5, "failed to import GUARDED"},
 		{v.api, "run --env-file app.env printenv DB PORT EMPTY KEY", 0, plantedValue + "\n80\n\na\nb\n"},
@@ -102,7 +109,8 @@ func TestSecretImport(t *testing.T) {
 			t.Errorf("%s: status %d, want %d and %q\n%s%s", row.line, r.status, row.status, row.says, r.out, r.err)
 		}
 	}
-	v.expectFile(t, "app.env", "# database\r\nexport DB=secret:ann/DB # rotate in May\r\nPORT=80\r\nEMPTY=\r\nKEY=secret:ann/KEY\r\n")
+	v.expectFile(t, "app.env", "# database\r\nexport DB=secret:ann/DB # rotate in May\r\nPORT=80\r\nEMPTY=\r\nKEY=secret:ann/KEY\r\n"+
+		"# weir secret import --plain PORT\r\n")
 	v.expectFile(t, "half.env", "FIRST=secret:ann/FIRST\nGUARDED=2\n")
 	if got := v.owner.ok("secret", "reveal", strings.TrimSpace(planted.out)) + " " + v.owner.ok("secret", "reveal", "DB"); got != "planted other" {
 		t.Errorf("the offered secret and the own one have the values %q", got)
@@ -119,6 +127,67 @@ func TestSecretImport(t *testing.T) {
 			t.Errorf("%q was stored as %q", row.file, got)
 		}
 	}
+}
+
+// TestSecretFiles runs each file before and after its import. The cluster refuses reveal, so that values are read back by a reference.
+func TestSecretFiles(t *testing.T) {
+	t.Parallel()
+	v := startVault(t)
+	newProgram(t, "WEIR_SERVER="+v.node.URL, "WEIR_TOKEN="+v.node.token(t)).ok("cluster", "configure", "--secret-reveal", "off")
+	for _, row := range []struct{ file, variable, value, imported, warning string }{
+		{"API_KEY=`k3y #and the rest`\n", "API_KEY", "k3y #and the rest", "API_KEY=secret:ann/API_KEY\n", "line 1: API_KEY: Weir reads backticks"},
+		{"CERT_DIR=$HOME/certs\n", "CERT_DIR", "$HOME/certs", "CERT_DIR=secret:ann/CERT_DIR\n", "line 1: CERT_DIR: Weir keeps $"},
+		{`GREETING='it\'s fine'`, "GREETING", "it's fine", "GREETING=secret:ann/GREETING", "line 1: GREETING"},
+		{"PW=example-1\nURL=pg://app:${PW}@db\n", "URL", "pg://app:example-1@db", "PW=secret:ann/PW\nURL=pg://app:${PW}@db\n", "line 2: URL: the value stays"},
+	} {
+		v.write(t, "app.env", row.file)
+		before := v.api.ok("secret", "run", "--env-file", "app.env", "printenv", row.variable)
+		if r := v.owner.run("", "secret", "import", "app.env"); r.status != 0 || !strings.Contains(r.err, row.warning) {
+			t.Errorf("%s: status %d, want the warning %q\n%s", row.variable, r.status, row.warning, r.err)
+		}
+		v.owner.ok("secret", "import", "app.env", "--holder", "api")
+		v.expectFile(t, "app.env", row.imported)
+		if after := v.api.ok("secret", "run", "--env-file", "app.env", "printenv", row.variable); before != row.value+"\n" || after != before {
+			t.Errorf("%s is %q before the import and %q after it, want %q", row.variable, before, after, row.value)
+		}
+	}
+	if refs := v.owner.ok("secret", "refs", "PW", "-o", "json"); strings.Count(refs, `"active"`) != 2 || strings.Count(refs, `"revoked"`) != 1 {
+		t.Errorf("want references of ann and api, and a revoked temporary one; got %s", refs)
+	}
+
+	v.write(t, "base.env", "A=base\nB=base\nC=secret:ann/missing\nPW=secret:ann/PW")
+	v.write(t, "a,b.env", "B=${B}+local\nC=local\nPW=<${PW}>")
+	if got := v.api.ok("secret", "run", "--env-file", "base.env", "--env-file", "a,b.env", "printenv", "A", "B", "C", "PW"); got != "base\nbase+local\nlocal\n<example-1>\n" {
+		t.Errorf("two files give %q", got)
+	}
+}
+
+// The proxy changes a value on its way back from the store.
+func TestSecretImportReadsValuesBack(t *testing.T) {
+	t.Parallel()
+	v := startVault(t)
+	node, err := url.Parse(v.node.URL)
+	if err != nil {
+		t.Fatal(err)
+	}
+	proxy := httputil.NewSingleHostReverseProxy(node)
+	proxy.ModifyResponse = func(r *http.Response) error {
+		body, err := io.ReadAll(r.Body)
+		err, r.Body = errors.Join(err, r.Body.Close()), io.NopCloser(strings.NewReader(strings.ReplaceAll(string(body), "value-two", "value-2wo")))
+		return err
+	}
+	server := httptest.NewServer(proxy)
+	defer server.Close()
+	v.write(t, "real.env", "A=value-one\nB=value-two\nPORT=80")
+	if err := os.Symlink("real.env", filepath.Join(v.owner.home, "app.env")); err != nil {
+		t.Fatal(err)
+	}
+	if r := v.owner.run("", "secret", "import", "app.env", "--plain", "PORT", "--server", server.URL); r.status == 0 || !strings.Contains(r.err, "another value") {
+		t.Errorf("status %d: %s", r.status, r.err)
+	}
+	v.expectFile(t, "real.env", "A=secret:ann/A\nB=value-two\nPORT=80\n# weir secret import --plain PORT\n")
+	v.owner.ok("secret", "import", "app.env")
+	v.expectFile(t, "real.env", "A=secret:ann/A\nB=secret:ann/B\nPORT=80\n# weir secret import --plain PORT\n")
 }
 
 // supervised is a running weir secret run, with its output and the output of its child.
@@ -194,6 +263,12 @@ func TestSecretRun(t *testing.T) {
 	for _, s := range []*supervised{restarted, signalled} {
 		s.next(t, "references have ended") // no second restart or signal comes before it
 	}
+	v.write(t, "again.env", "DB=third")
+	v.owner.ok("secret", "import", "again.env", "--holder", "api")
+	restarted.next(t, "stopped")
+	restarted.next(t, " third")
+	signalled.next(t, "hangup")
+
 	if err := v.node.Kill(); err != nil {
 		t.Fatal(err)
 	}

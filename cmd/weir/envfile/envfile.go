@@ -1,9 +1,8 @@
-// Package envfile reads and changes files of environment variables, in the syntax that shells, dotenv and Docker Compose
-// share. It expands no variables. Errors name a line and never quote it, because values are secret.
+// Package envfile reads and changes files of environment variables, in the syntax that dotenv for Node.js, python-dotenv, godotenv
+// and Docker Compose share. Errors and warnings never quote a value, because values are secret.
 package envfile
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"regexp"
@@ -16,37 +15,29 @@ import (
 // MaxSize is the size of the largest file, in bytes. Linux limits the environment of a process to about twice as much.
 const MaxSize = 1 << 20
 
-// Variable is an assignment in a file.
-type Variable struct {
-	Name, Value string
-	// Line is the line on which the assignment begins.
-	Line int
-	// Expands reports whether the value refers to a variable: as ${NAME}, or as $NAME if an earlier line sets it. Any other $ is
-	// probably part of a password.
-	Expands bool
-	// start and end are the offsets of the value, including its quotes.
-	start, end int
-}
+// plainComment begins the comment that lists File.Plain.
+const plainComment = "# weir secret import --plain "
 
 // File is a parsed file.
 type File struct {
 	// Variables are in the order of the file. Each name occurs once.
 	Variables []Variable
-	text      string
-	crlf      bool
+	// Plain are the names that an earlier import has left in the file.
+	Plain []string
+	// raw is the content as it was read. All offsets refer to text, which has no byte-order mark and no CRLF.
+	raw, text string
+	// plainEnd is the end of the last comment that lists Plain, or 0.
+	plainEnd int
 }
 
 var (
-	assignment = regexp.MustCompile(`^(?:export[ \t]+)?([A-Za-z_][A-Za-z0-9_.-]*)[ \t]*=`)
-	comment    = regexp.MustCompile(`[ \t]#`)
-	expansion  = regexp.MustCompile(`(?:^|[^\\])\$(\{?)([A-Za-z_]\w*)`)
-	escapes    = strings.NewReplacer(`\n`, "\n", `\r`, "\r", `\t`, "\t", `\"`, `"`, `\\`, `\`, `\$`, `$`)
-	bare       = regexp.MustCompile(`^[A-Za-z0-9_.:/@+,=-]*$`)
-	quoting    = strings.NewReplacer("\n", `\n`, "\r", `\r`, `"`, `\"`, `\`, `\\`, `$`, `\$`)
+	bare    = regexp.MustCompile(`^[A-Za-z0-9_.:/@+,=-]*$`)
+	quoting = strings.NewReplacer("\n", `\n`, "\r", `\r`, `"`, `\"`, `\`, `\\`, `$`, `\$`)
 )
 
-// Parse decodes a file. The error completes a sentence that begins with its name.
-func Parse(content []byte) (*File, error) {
+// Parse decodes a file, whose values can also use the variables of earlier files. The error completes a sentence that begins with
+// the name of the file.
+func Parse(content []byte, earlier ...string) (*File, error) {
 	if len(content) > MaxSize {
 		return nil, errors.New("is larger than 1 MiB")
 	}
@@ -57,76 +48,30 @@ func Parse(content []byte) (*File, error) {
 	if strings.Contains(text, "\r") && !strings.Contains(text, "\n") {
 		return nil, errors.New("has lines that end in CR; save it with LF or CRLF")
 	}
-	f := &File{text: text, crlf: bytes.Contains(content, []byte("\r\n"))}
-	lines := map[string]int{}
+	f, lines, defined := &File{raw: string(content), text: text}, map[string]int{}, map[string]bool{}
+	for _, name := range earlier {
+		defined[name] = true
+	}
 	for at, line := 0, 1; at < len(text); {
 		start := skipBlanks(text, at)
 		end := lineEnd(text, start)
-		if start < end && text[start] != '#' {
-			v, err := parseVariable(text, start)
+		if names, ok := strings.CutPrefix(text[start:end], plainComment); ok {
+			f.Plain, f.plainEnd = append(f.Plain, strings.Fields(strings.ReplaceAll(names, ",", " "))...), end
+		} else if start < end && text[start] != '#' {
+			v, err := parseVariable(text, start, defined)
 			if err != nil {
 				return nil, fmt.Errorf("line %d: %w", line, err)
 			}
 			if first, ok := lines[v.Name]; ok {
 				return nil, fmt.Errorf("line %d: %s is already set on line %d; remove one of them", line, v.Name, first)
 			}
-			v.Expands = refersTo(lines, text[v.start:v.end])
-			v.Line, lines[v.Name] = line, line
+			v.Line, lines[v.Name], defined[v.Name] = line, line, true
 			f.Variables, end = append(f.Variables, v), lineEnd(text, v.end)
 		}
 		line += 1 + strings.Count(text[at:end], "\n")
 		at = end + 1
 	}
 	return f, nil
-}
-
-func parseVariable(text string, at int) (Variable, error) {
-	end := lineEnd(text, at)
-	match := assignment.FindStringSubmatch(text[at:end])
-	if match == nil {
-		return Variable{}, errors.New("is not of the form NAME=value; put a value of several lines in quotes, and # before a comment")
-	}
-	at += len(match[0])
-	v := Variable{Name: match[1], start: skipBlanks(text, at)}
-	if v.start == end || text[v.start] != '"' && text[v.start] != '\'' {
-		if found := comment.FindStringIndex(text[at:end]); found != nil {
-			end = at + found[0]
-		}
-		v.Value = strings.Trim(text[at:end], " \t")
-		v.start = min(v.start, end)
-		v.end = v.start + len(v.Value)
-		return v, nil
-	}
-	if v.end = quoteEnd(text, v.start); v.end < 0 {
-		return v, errors.New("the value has no closing quote")
-	}
-	if next := skipBlanks(text, v.end); next < lineEnd(text, next) && text[next] != '#' {
-		return v, errors.New(`text follows the closing quote; write a quote within double quotes as \"`)
-	}
-	if v.Value = text[v.start+1 : v.end-1]; text[v.start] == '"' {
-		v.Value = escapes.Replace(v.Value)
-	}
-	return v, nil
-}
-
-// refersTo computes Variable.Expands for a value with its quotes.
-func refersTo(defined map[string]int, value string) bool {
-	return !strings.HasPrefix(value, "'") && slices.ContainsFunc(expansion.FindAllStringSubmatch(value, -1), func(match []string) bool {
-		return match[1] != "" || defined[match[2]] > 0
-	})
-}
-
-// quoteEnd returns the offset after the quote that closes the one at start, or -1.
-func quoteEnd(text string, start int) int {
-	for at := start + 1; at < len(text); at++ {
-		switch {
-		case text[at] == text[start]:
-			return at + 1
-		case text[at] == '\\' && text[start] == '"':
-			at++
-		}
-	}
-	return -1
 }
 
 func skipBlanks(text string, at int) int { return len(text) - len(strings.TrimLeft(text[at:], " \t")) }
@@ -138,10 +83,18 @@ func lineEnd(text string, at int) int {
 	return len(text)
 }
 
-// Replace returns the file with new values for some variables. Comments and all other lines remain.
-func (f *File) Replace(values map[string]string) []byte {
-	var b strings.Builder
-	at := 0
+// Content returns the file as it was read.
+func (f *File) Content() []byte { return []byte(f.raw) }
+
+// edit replaces the text between two offsets.
+type edit struct {
+	start, end int
+	text       string
+}
+
+// Replace returns the file with new values for some variables, and with further names in Plain. All other bytes remain.
+func (f *File) Replace(values map[string]string, plain ...string) []byte {
+	var edits []edit
 	for _, v := range f.Variables {
 		value, ok := values[v.Name]
 		if !ok {
@@ -150,14 +103,46 @@ func (f *File) Replace(values map[string]string) []byte {
 		if !bare.MatchString(value) {
 			value = `"` + quoting.Replace(value) + `"`
 		}
-		b.WriteString(f.text[at:v.start] + value)
-		if at = v.end; strings.HasPrefix(f.text[at:], "#") { // a comment after a quote needs no space, but one after a bare value does
-			b.WriteByte(' ')
+		if strings.HasPrefix(f.text[v.end:], "#") { // a comment after a quote needs no space, but one after a bare value does
+			value += " "
 		}
+		edits = append(edits, edit{v.start, v.end, value})
 	}
-	b.WriteString(f.text[at:])
-	if f.crlf {
-		return []byte(strings.ReplaceAll(b.String(), "\n", "\r\n"))
+	if len(plain) > 0 {
+		edits = append(edits, f.addPlain(strings.Join(plain, ",")))
 	}
-	return []byte(b.String())
+	slices.SortStableFunc(edits, func(a, b edit) int { return a.start - b.start })
+	rest, at := strings.TrimPrefix(f.raw, "\uFEFF"), 0
+	content := []byte(f.raw[:len(f.raw)-len(rest)])
+	for _, e := range edits {
+		content = append(append(content, rest[:rawLength(rest, e.start-at)]...), e.text...)
+		rest, at = rest[rawLength(rest, e.end-at):], e.end
+	}
+	return append(content, rest...)
+}
+
+func (f *File) addPlain(names string) edit {
+	if f.plainEnd > 0 {
+		return edit{f.plainEnd, f.plainEnd, "," + names}
+	}
+	newline := "\n"
+	if strings.Contains(f.raw, "\r\n") {
+		newline = "\r\n"
+	}
+	line := plainComment + names + newline
+	if !strings.HasSuffix(f.text, "\n") {
+		line = newline + line
+	}
+	return edit{len(f.text), len(f.text), line}
+}
+
+// rawLength returns the length of the beginning of raw that has n bytes once CRLF is replaced by LF.
+func rawLength(raw string, n int) (length int) {
+	for range n {
+		if strings.HasPrefix(raw[length:], "\r\n") {
+			length++
+		}
+		length++
+	}
+	return length
 }

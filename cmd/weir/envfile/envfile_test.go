@@ -30,6 +30,8 @@ var valid = []struct {
 	{"comments", "# A=1\nB=x #y\nC=x#y\nD=#x\nE= #x\nF='#x'#y", values{"B": "x", "C": "x#y", "D": "#x", "E": "", "F": "#x"}},
 	{"single quotes", `A='a\n"$B\'`, values{"A": `a\n"$B\`}},
 	{"double quotes", `A="a\n\"\\n\$B\q'"`, values{"A": "a\n\"\\n$B\\q'"}},
+	{"escaped single quotes", "A='it\\'s'\nB='it\\'#1'\nC='C:\\' # Ann's\nD='1\\'2\n3'", values{"A": "it's", "B": "it'#1", "C": `C:\`, "D": "1'2\n3"}},
+	{"backticks", "A=`k3y #and the rest`\nB=`1\n2` # x\nC=`a`b\nD=`a", values{"A": "k3y #and the rest", "B": "1\n2", "C": "`a`b", "D": "`a"}},
 	{"inner quotes", `A={"b": 'c'}`, values{"A": `{"b": 'c'}`}},
 	{"several lines", "A=\"1\nB=2\n\"\nC=3", values{"A": "1\nB=2\n", "C": "3"}},
 }
@@ -63,22 +65,71 @@ func TestErrorsNameTheLineWithoutItsValue(t *testing.T) {
 	}
 }
 
-func TestExpands(t *testing.T) {
-	for text, want := range map[string]bool{`A=${C}`: true, `A="x$B"`: true, `A=pa$sword`: false, `A='$B'`: false, `A="\$B"`: false, `A=5$`: false} {
-		if f, err := envfile.Parse([]byte("B=1\n" + text)); err != nil || f.Variables[1].Expands != want {
-			t.Errorf("%s: got %+v, %v", text, f, err)
+func TestVariablesAndWarnings(t *testing.T) {
+	t.Parallel()
+	for _, row := range []struct {
+		text, want, warning string
+		unexpanded          bool
+	}{
+		{text: `x${B}y${EARLIER}`, want: "x${B}y2"},
+		{text: `"\n${EARLIER}"`, want: "\n2"},
+		{text: `'${EARLIER} #\n'`, want: `${EARLIER} #\n`},
+		{text: `5$ a\b`, want: `5$ a\b`},
+		{`${C}`, "${C}", "keeps $", true},
+		{`${A}`, "${A}", "keeps $", true},
+		{`${B:-x}`, "${B:-x}", "keeps $", true},
+		{`"x$B"`, "x$B", "keeps $", true},
+		{`$HOME/certs`, "$HOME/certs", "keeps $", false},
+		{`$2a$10$x`, "$2a$10$x", "keeps $", false},
+		{`$${EARLIER}`, "$${EARLIER}", "keeps $", false},
+		{`\${EARLIER}`, `\${EARLIER}`, "keeps $", false},
+		{`$(date)`, "$(date)", "keeps $", false},
+		{`"\${EARLIER}"`, "${EARLIER}", "replaces", false},
+		{`"C:\temp"`, "C:\temp", "replaces", false},
+		{`'a\\b'`, `a\\b`, "keeps the backslashes", false},
+		{`'it\'s'`, "it's", "as a quote", false},
+		{"`a`", "a", "backticks", false},
+		{`a#b`, "a#b", "keeps #", false},
+		{"a\u00a0", "a\u00a0", "space", false},
+		{"a\rC=b", "a\rC=b", "carriage return", false},
+	} {
+		f, err := envfile.Parse([]byte("B=1\nA="+row.text), "EARLIER")
+		if err != nil {
+			t.Fatal(row.text, err)
+		}
+		v := f.Variables[1]
+		got, err := v.Expand(values{"B": "${B}", "EARLIER": "2"})
+		if err != nil || got != row.want || v.Unexpanded != row.unexpanded || !strings.Contains(v.Warning, row.warning) || row.warning == "" && v.Warning != "" {
+			t.Errorf("%s: got %q, %v, %+v", row.text, got, err, v)
 		}
 	}
 }
 
-func TestReplaceKeepsTheRest(t *testing.T) {
-	f, err := envfile.Parse([]byte("# database\r\nexport A = \"1\r\n2\"# old\r\nB=2 # port\r\n\r\nC=3"))
+func TestExpandLimitsTheSize(t *testing.T) {
+	t.Parallel()
+	f, err := envfile.Parse([]byte("B=${A}${A}"), "A")
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := "# database\r\nexport A = secret:a # old\r\nB=2 # port\r\n\r\nC=\"secret:c d\""
-	if got := string(f.Replace(values{"A": "secret:a", "C": "secret:c d"})); got != want {
-		t.Errorf("got %q, want %q", got, want)
+	if _, err := f.Variables[0].Expand(values{"A": strings.Repeat("x", envfile.MaxSize)}); err == nil {
+		t.Error("a value of 2 MiB was accepted")
+	}
+}
+
+func TestReplaceKeepsTheRest(t *testing.T) {
+	t.Parallel()
+	const plain = "# weir secret import --plain "
+	for text, want := range map[string]string{
+		"\uFEFF# database\r\nexport A = \"1\r\n2\"# old\nB=2 # port\r\n\r\nC=3": "\uFEFF# database\r\nexport A = secret:a # old\nB=2 # port\r\n\r\nC=\"secret:c d\"\r\n" + plain + "B\r\n",
+		"D=1\r\n" + plain + "D\r\nA=1\r\nB=2\r\n":                               "D=1\r\n" + plain + "D,B\r\nA=secret:a\r\nB=2\r\n",
+	} {
+		f, err := envfile.Parse([]byte(text))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := string(f.Replace(values{"A": "secret:a", "C": "secret:c d"}, "B")); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
 	}
 }
 

@@ -1,6 +1,7 @@
 package secretenv
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -16,44 +17,55 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
-// resolver replaces the references in an environment file by their values.
+// variable is an assignment with the name of its file.
+type variable struct {
+	envfile.Variable
+	path string
+}
+
+// resolver replaces the references in environment files by their values.
 type resolver struct {
 	runner    op.Runner
-	variables []envfile.Variable
+	variables []variable
 	scope     urn.ID
 }
 
-// environment is the result of resolving a file.
+// environment is the result of resolving the files.
 type environment struct {
-	// assignments have the form NAME=value.
+	// assignments have the form NAME=value. The last one of a name counts.
 	assignments []string
-	// served are the versions in use, without their values.
-	served []secrets.Value
+	// served are the versions in use.
+	served map[secretName]version
+}
+
+type version struct {
+	secret urn.ID
+	number uint64
 }
 
 // resolve reads each secret once, so that a value and its slot belong to the same version.
 func (r *resolver) resolve(ctx context.Context) (*environment, error) {
-	e, values := &environment{}, map[secretName]secrets.Value{}
+	e, read, values := &environment{served: map[secretName]version{}}, map[secretName]secrets.Value{}, map[string]string{}
 	for _, v := range r.variables {
-		if name, slot, ok := parseReference(v.Value); ok {
-			value, known := values[name]
-			var err error
-			if !known {
-				value, err = secrets.Resolve.Call(ctx, r.runner, secrets.ResolveInput{Name: name.name, OwnerID: name.owner, ScopeID: r.scope})
-				values[name], e.served = value, append(e.served, secrets.Value{SecretID: value.SecretID, Name: value.Name, Version: value.Version})
-			}
-			if err == nil {
-				v.Value, err = partOf(value, slot)
-			}
-			if err != nil {
-				failed := &failure.CallError{Err: err}
-				if name.owner == "" && fault.Is(err, fault.SecretAccessDenied) {
-					failed.Hint = "if weir offer list shows the reference, accept it, or write secret:OWNER/NAME"
-				}
-				return nil, errors.Join(fmt.Errorf("failed to resolve %s on line %d", v.Name, v.Line), failed)
-			}
+		var err error
+		name, slot, isReference := parseReference(v.Value)
+		if _, known := read[name]; isReference && !known {
+			read[name], err = secrets.Resolve.Call(ctx, r.runner, secrets.ResolveInput{Name: name.name, OwnerID: name.owner, ScopeID: r.scope})
+			e.served[name] = version{read[name].SecretID, read[name].Version}
 		}
-		e.assignments = append(e.assignments, v.Name+"="+v.Value)
+		if !isReference {
+			values[v.Name], err = v.Expand(values)
+		} else if err == nil {
+			values[v.Name], err = partOf(read[name], slot)
+		}
+		if err != nil {
+			failed := &failure.CallError{Err: err}
+			if name.owner == "" && fault.Is(err, fault.SecretAccessDenied) {
+				failed.Hint = "if weir offer list shows the reference, accept it, or write secret:OWNER/NAME"
+			}
+			return nil, errors.Join(fmt.Errorf("failed to resolve %s on line %d of %s", v.Name, v.Line, v.path), failed)
+		}
+		e.assignments = append(e.assignments, v.Name+"="+values[v.Name])
 	}
 	return e, nil
 }
@@ -70,33 +82,31 @@ func partOf(v secrets.Value, slot bool) (string, error) {
 	return v.Value, nil
 }
 
-// changes returns the secrets of an environment that have another active version, and the names of those to which the
-// caller has no live reference any more.
-func (r *resolver) changes(ctx context.Context, e *environment) (rotated []secrets.Value, ended []string, err error) {
-	active := map[urn.ID]uint64{}
+// changes returns the names of an environment that have another version or another secret, and those without a live reference.
+// Set resolves if the caller then resolves the names, so that the store decides which secret has a name.
+func (r *resolver) changes(ctx context.Context, e *environment, resolves bool) (rotated map[secretName]version, ended []string, err error) {
+	active, named := map[urn.ID]version{}, map[secretName]version{}
 	for held, err := range client.Pages(ctx, r.runner, secrets.Held, secrets.HeldInput{}) {
 		if err != nil {
 			return nil, nil, err
 		}
-		active[held.SecretID] = held.ActiveVersion
-	}
-	for _, s := range e.served {
-		switch version, ok := active[s.SecretID]; {
-		case !ok:
-			ended = append(ended, s.Name)
-		case version != s.Version:
-			s.Version = version
-			rotated = append(rotated, s)
+		v, accepted := version{held.SecretID, held.ActiveVersion}, held.Accepted == nil || *held.Accepted
+		if active[v.secret] = v; accepted {
+			named[secretName{name: held.Name}] = v
+		}
+		// A stranger can offer the owner a secret with the same name, and must not cause a signal by that.
+		if accepted || resolves || held.GrantedBy == held.OwnerID {
+			named[secretName{held.OwnerID, held.Name}] = v
 		}
 	}
+	rotated = map[secretName]version{}
+	for name, served := range e.served {
+		if now := cmp.Or(active[served.secret], named[name]); now.secret == "" {
+			ended = append(ended, name.name)
+		} else if now != served {
+			rotated[name] = now
+		}
+	}
+	slices.Sort(ended)
 	return rotated, ended, nil
-}
-
-// note records that the process has learned of new versions.
-func (e *environment) note(rotated []secrets.Value) {
-	for i, s := range e.served {
-		if at := slices.IndexFunc(rotated, func(r secrets.Value) bool { return r.SecretID == s.SecretID }); at >= 0 {
-			e.served[i] = rotated[at]
-		}
-	}
 }

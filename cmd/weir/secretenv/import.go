@@ -1,6 +1,7 @@
 package secretenv
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"golang.org/x/sys/unix"
 
 	"github.com/weir-store/weir/cmd/weir/envfile"
 	"github.com/weir-store/weir/cmd/weir/failure"
@@ -32,10 +34,12 @@ func newImport(target *remote.Target) *cobra.Command {
 	var f importFlags
 	c := &cobra.Command{
 		Use: "import FILE", Short: "Move the values of an environment file into secrets",
-		Long: "Import stores each value of the file as a secret that you own, gives the holder a reference to it, and replaces the value\n" +
-			"in the file by secret:OWNER/NAME. Start the application with weir secret run.\n\n" +
-			"Comments, empty values and references remain, so you can add lines and import the file again. The store refuses commands\n" +
-			"that contain the value of a secret, so name the variables that are not secret with --plain.",
+		Long: "Import stores each value of the file as a secret that you own, and gives the holder a reference to it. After it has read\n" +
+			"the value back, it replaces it in the file by secret:OWNER/NAME. Start the application with weir secret run.\n\n" +
+			"Comments, empty values, references and values with ${NAME} remain, so you can add lines and import the file again.\n" +
+			"With --holder, that principal also gets the references that are already in the file.\n\n" +
+			"The store refuses commands that contain the value of a secret, so name the variables that are not secret with --plain.\n" +
+			"A comment in the file lists them for later imports.",
 		Example: "  weir secret import app.env --holder api --plain PORT,PUBLIC_URL\n  weir secret import staging.env --prefix staging/",
 	}
 	c.Flags().StringVar(&f.holder, "holder", "", "principal that runs the application (default: you)")
@@ -46,43 +50,69 @@ func newImport(target *remote.Target) *cobra.Command {
 	return c
 }
 
-// selected returns the variables to import.
-func (f *importFlags) selected(path string, file *envfile.File) (variables []envfile.Variable, err error) {
-	plain := map[string]bool{}
+// newPlain returns the names of --plain that the file does not list yet.
+func (f *importFlags) newPlain(file *envfile.File) (plain []string, err error) {
 	for _, name := range f.plain {
 		name = strings.TrimSpace(name)
-		if plain[name] = true; !slices.ContainsFunc(file.Variables, func(v envfile.Variable) bool { return v.Name == name }) {
+		if !slices.ContainsFunc(file.Variables, func(v envfile.Variable) bool { return v.Name == name }) {
 			return nil, &failure.UsageError{Key: "--plain", Problem: fmt.Sprintf("the file has no variable %.64q", name), Fix: "use the names as they are in the file"}
 		}
+		if !slices.Contains(file.Plain, name) && !slices.Contains(plain, name) {
+			plain = append(plain, name)
+		}
 	}
-	for _, v := range file.Variables {
-		if _, _, ok := parseReference(v.Value); ok || v.Value == "" || plain[v.Name] {
-			continue
+	return plain, nil
+}
+
+// selected returns the variables to import.
+func selected(c *cobra.Command, path string, all []envfile.Variable, plain []string) (variables []envfile.Variable, err error) {
+	for _, v := range all {
+		_, _, isReference := parseReference(v.Value)
+		invalid := secrets.CheckValue(v.Value)
+		switch {
+		case isReference || v.Value == "" || slices.Contains(plain, v.Name):
+		case v.Unexpanded:
+			return nil, &failure.UsageError{
+				Key: path, Problem: fmt.Sprintf("line %d: the value refers to a variable, but Weir expands only the ${NAME} of an earlier line", v.Line),
+				Fix: "write it in that form, write the final value in single quotes, or keep it with --plain " + v.Name,
+			}
+		case len(v.Uses) > 0:
+			warn(c, path, &v, "the value stays in the file, because it uses "+v.Uses[0].Name+"; check that its other parts are not secret")
+		case invalid != nil:
+			return nil, &failure.UsageError{Key: path, Problem: fmt.Sprintf("line %d: %s", v.Line, invalid.Detail), Fix: "keep it with --plain " + v.Name}
+		default:
+			warn(c, path, &v, v.Warning)
+			variables = append(variables, v)
 		}
-		problem := &failure.UsageError{Key: path}
-		if invalid := secrets.CheckValue(v.Value); invalid != nil {
-			problem.Problem, problem.Fix = fmt.Sprintf("line %d: %s", v.Line, invalid.Detail), "keep it with --plain "+v.Name
-			return nil, problem
-		}
-		if v.Expands {
-			problem.Problem, problem.Fix = fmt.Sprintf("line %d: the value refers to a variable, which Weir does not expand", v.Line), "write the final value in single quotes"
-			return nil, problem
-		}
-		variables = append(variables, v)
 	}
 	return variables, nil
 }
 
-// rewrite replaces a file, or the one that its link points to.
-func rewrite(path string, content []byte) error {
+// replaceable returns the file that a path or its link names, or an error if its folder is not writable.
+func replaceable(path string) (string, error) {
 	target, err := filepath.EvalSymlinks(path)
+	if err != nil {
+		return "", err
+	}
+	if info, err := os.Stat(target); err != nil || !info.Mode().IsRegular() {
+		return "", cmp.Or(err, errors.New("not a regular file"))
+	}
+	return target, unix.Access(filepath.Dir(target), unix.W_OK)
+}
+
+// rewrite replaces the content of a file, unless another program has changed it.
+func rewrite(path string, before, after []byte) error {
+	if bytes.Equal(before, after) {
+		return nil
+	}
+	target, err := replaceable(path)
 	if err != nil {
 		return err
 	}
-	if info, err := os.Stat(target); err != nil || !info.Mode().IsRegular() {
-		return cmp.Or(err, errors.New("not a regular file"))
+	if now, err := os.ReadFile(target); err != nil || !bytes.Equal(now, before) { //nolint:gosec // the user chose the file
+		return cmp.Or(err, errors.New("it was changed during the import"))
 	}
-	return atomicfile.Replace(target, content)
+	return atomicfile.Replace(target, after)
 }
 
 func importFile(c *cobra.Command, target *remote.Target, f *importFlags, path string) error {
@@ -90,9 +120,18 @@ func importFile(c *cobra.Command, target *remote.Target, f *importFlags, path st
 	if err != nil {
 		return err
 	}
-	variables, err := f.selected(path, file)
+	plain, err := f.newPlain(file)
 	if err != nil {
 		return err
+	}
+	variables, err := selected(c, path, file.Variables, slices.Concat(file.Plain, plain))
+	if err != nil {
+		return err
+	}
+	if _, err := replaceable(path); err != nil && len(variables) > 0 {
+		return &failure.UsageError{Key: path, Problem: "can't be replaced: " + err.Error(), Fix: "import a copy in a folder that you can write to"}
+	} else if err != nil {
+		plain = nil // a read-only file without values needs no comment
 	}
 	m, err := connect(c, target, f)
 	if err != nil {
@@ -102,17 +141,21 @@ func importFile(c *cobra.Command, target *remote.Target, f *importFlags, path st
 	if err != nil {
 		return err
 	}
-	if len(items) > 0 {
-		if err := rewrite(path, file.Replace(nil)); err != nil {
-			return &failure.UsageError{Key: path, Problem: "can't be replaced: " + err.Error(), Fix: "import a copy in a folder that you can write to"}
-		}
-		stored, failed := m.store(c.Context(), items)
-		if err := rewrite(path, file.Replace(stored)); err != nil { // also after a failure, so that the next import continues
+	stored, failed := m.store(c.Context(), items)
+	if len(stored) > 0 || failed == nil { // also after a failure, so that the next import continues
+		if err := rewrite(path, file.Content(), file.Replace(stored, plain...)); err != nil {
 			failed = errors.Join(failed, fmt.Errorf("the file still contains the values: %w; import it again with --overwrite", err))
 		}
-		if failed != nil {
-			return failed
+	}
+	if failed != nil {
+		return failed
+	}
+	if f.holder != "" {
+		granted, err := m.share(c.Context(), file.Variables, func(v *envfile.Variable, text string) { warn(c, path, v, text) })
+		if err != nil {
+			return err
 		}
+		items = append(items, granted...)
 	}
 	if target.Output.ForPeople() && len(items) == 0 {
 		c.PrintErrf("%s contains no values to import\n", path)

@@ -72,7 +72,7 @@ func parseReference(value string) (n secretName, slot, ok bool) {
 	return secretName{name: strings.TrimSpace(text)}, slot, true
 }
 
-func readFile(path string) (*envfile.File, error) {
+func readFile(path string, earlier ...string) (*envfile.File, error) {
 	f, err := os.Open(path) //nolint:gosec // the user chose the file
 	if err != nil {
 		return nil, &failure.UsageError{Problem: err.Error(), Fix: "name a file with lines NAME=value"}
@@ -82,9 +82,16 @@ func readFile(path string) (*envfile.File, error) {
 	if err != nil {
 		return nil, &failure.UsageError{Problem: err.Error(), Fix: "name a file with lines NAME=value"}
 	}
-	file, err := envfile.Parse(content)
+	file, err := envfile.Parse(content, earlier...)
 	if err != nil {
 		return nil, &failure.UsageError{Key: path, Problem: err.Error()}
 	}
 	return file, nil
+}
+
+// warn prints a warning about a variable, unless the text is empty.
+func warn(c *cobra.Command, path string, v *envfile.Variable, text string) {
+	if text != "" {
+		c.PrintErrf("warning: %s: line %d: %s: %s\n", path, v.Line, v.Name, output.Clean(text))
+	}
 }

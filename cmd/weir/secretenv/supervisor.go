@@ -3,6 +3,7 @@ package secretenv
 import (
 	"context"
 	"log/slog"
+	"maps"
 	"os"
 	"os/exec"
 	"os/signal"
@@ -21,7 +22,7 @@ var forwarded = map[string]syscall.Signal{
 	"USR1": syscall.SIGUSR1, "USR2": syscall.SIGUSR2, "WINCH": syscall.SIGWINCH,
 }
 
-// fromTerminal are the signals that a terminal sends to the whole process group.
+// fromTerminal are the signals that a terminal sends to the whole process group in its foreground.
 var fromTerminal = []os.Signal{syscall.SIGINT, syscall.SIGQUIT, syscall.SIGWINCH}
 
 // reaction describes how the supervisor handles a rotation.
@@ -38,63 +39,84 @@ type supervisor struct {
 	resolver  *resolver
 	reaction  reaction
 	log       *slog.Logger
-	// interactive is set if the process shares the terminal and the process group of this program.
-	interactive bool
 }
 
-func newSupervisor(arguments []string, r *resolver, on reaction, log *slog.Logger) *supervisor {
-	return &supervisor{arguments: arguments, resolver: r, reaction: on, log: log, interactive: terminal.Is(os.Stdin)}
-}
-
-// run returns the exit status of the process. It does not restart the process after ctx is cancelled.
+// run returns the exit status of the process. Once the process has started, signals control it instead of ctx.
 func (s *supervisor) run(ctx context.Context, e *environment) (int, error) {
 	signals := make(chan os.Signal, len(forwarded))
 	for _, one := range forwarded {
-		signal.Notify(signals, one)
+		if !signal.Ignored(one) { // the process inherits an ignored signal, as under nohup, only if it has no handler here
+			signal.Notify(signals, one)
+		}
 	}
 	defer signal.Stop(signals)
 	if err := ctx.Err(); err != nil {
 		return 0, err
 	}
+	attached, _ := terminal.Controlling()
 	for {
+		restore := terminal.SaveModes()
 		c := exec.Command(s.arguments[0], s.arguments[1:]...) //nolint:gosec,noctx // the user chose the program, which gets the signal that ends ctx
 		c.Env, c.Stdin, c.Stdout, c.Stderr = append(os.Environ(), e.assignments...), os.Stdin, os.Stdout, os.Stderr
-		p, err := child.Start(c, !s.interactive)
+		p, err := child.Start(c, !attached)
 		if err != nil {
 			return 0, err
 		}
-		if e = s.attend(ctx, p, e, signals); e == nil || ctx.Err() != nil {
+		if e = s.attend(context.WithoutCancel(ctx), p, e, signals); e == nil {
 			return p.Status(), nil
 		}
+		restore()
 	}
 }
 
 // attend forwards signals until the process has ended. It returns the next environment if the process was stopped for that.
 func (s *supervisor) attend(ctx context.Context, p *child.Process, e *environment, signals <-chan os.Signal) *environment {
 	ctx, cancel := context.WithCancel(ctx)
-	next := make(chan *environment, 1)
-	go func() { next <- s.watch(ctx, p, e) }()
-	for {
+	defer cancel()
+	rotated, ended := make(chan *environment), make(chan struct{})
+	go s.watch(ctx, p, e, rotated)
+	var (
+		next     *environment
+		stopping bool
+		// resume is set after Ctrl-C. A process that outlives it, such as a prompt, is restarted after rotations again.
+		resume <-chan time.Time
+	)
+	for done, restarts := p.Done(), rotated; ; {
 		select {
 		case one := <-signals:
-			if !s.interactive || !slices.Contains(fromTerminal, one) {
-				p.Signal(one)
+			_, foreground := terminal.Controlling()
+			typed := foreground && slices.Contains(fromTerminal, one)
+			if !typed {
+				p.Signal(one.(syscall.Signal))
 			}
-		case <-p.Done():
-			cancel()
-			return <-next
+			if one == syscall.SIGINT && typed {
+				next, restarts, resume = nil, nil, time.After(child.KillDelay)
+			} else if one == syscall.SIGINT || one == syscall.SIGTERM {
+				next, restarts, stopping = nil, nil, stopping || one == syscall.SIGTERM
+				cancel()
+			}
+		case <-resume:
+			restarts = rotated
+		case next = <-restarts:
+			p.Signal(syscall.SIGTERM)
+			done = nil
+			go func() { p.Wait(); close(ended) }()
+		case <-done:
+			if stopping { // a shell ends before the program that it started
+				p.Wait()
+			}
+			return nil
+		case <-ended:
+			return next
 		}
 	}
 }
 
-// watch reacts to rotations until ctx ends. For a restart it stops the process, but only once it has the new values.
-func (s *supervisor) watch(ctx context.Context, p *child.Process, e *environment) *environment {
+// watch reacts to rotations until ctx ends. For a restart it sends the next environment, so the process runs until the new values are known.
+func (s *supervisor) watch(ctx context.Context, p *child.Process, e *environment, restarts chan<- *environment) {
 	var reported []string
-	for len(e.served) > 0 {
-		if !sleep.For(ctx, s.reaction.interval) {
-			return nil
-		}
-		rotated, ended, err := s.resolver.changes(ctx, e)
+	for len(e.served) > 0 && sleep.For(ctx, s.reaction.interval) {
+		rotated, ended, err := s.resolver.changes(ctx, e, s.reaction.restart)
 		if err != nil {
 			s.warn(ctx, "failed to check secrets for new versions", err)
 			continue
@@ -105,23 +127,25 @@ func (s *supervisor) watch(ctx context.Context, p *child.Process, e *environment
 		if reported = ended; len(rotated) == 0 {
 			continue
 		}
-		for _, r := range rotated {
-			s.log.Info("secret was rotated", "secret", r.Name, "version", r.Version, "restart", s.reaction.restart)
+		for name, v := range rotated {
+			s.log.Info("secret was rotated", "secret", name.name, "version", v.number, "restart", s.reaction.restart)
 		}
 		if !s.reaction.restart {
-			if e.note(rotated); s.reaction.signal != 0 {
+			if maps.Copy(e.served, rotated); s.reaction.signal != 0 {
 				p.Signal(s.reaction.signal)
 			}
 			continue
 		}
 		next, err := s.resolver.resolve(ctx)
-		if err == nil && ctx.Err() == nil {
-			p.Stop()
-			return next
+		if err == nil {
+			select {
+			case restarts <- next:
+			case <-ctx.Done():
+			}
+			return
 		}
 		s.warn(ctx, "failed to read new values; the process keeps running", err)
 	}
-	return nil
 }
 
 func (s *supervisor) warn(ctx context.Context, message string, err error) {

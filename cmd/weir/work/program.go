@@ -60,15 +60,19 @@ func (p *program) run(ctx context.Context, j *job.Lease) (any, error) {
 	c.Env = p.environment.of(j)
 	stdout, stderr := &tail{limit: maxOutput}, &tail{limit: maxErrorText}
 	c.Stdin, c.Stdout, c.Stderr = bytes.NewReader(j.Payload), stdout, io.MultiWriter(stderr, p.notes)
-	c.SysProcAttr, c.WaitDelay = child.Attributes(true), child.KillDelay // if the worker dies, another one runs the job
+	c.SysProcAttr, c.WaitDelay = child.Attributes(), child.KillDelay // if the worker dies, another one runs the job
+	c.SysProcAttr.Setsid = true                                      // without a terminal, a prompt fails instead of stopping the process for good
 	running, ended := context.WithCancel(context.WithoutCancel(ctx))
+	var cancelled child.Tree
 	c.Cancel = func() error {
+		cancelled = child.TreeOf(c.Process.Pid)
 		go func() {
 			if sleep.Until(running, p.kill) {
-				_ = syscall.Kill(-c.Process.Pid, syscall.SIGKILL) // it fails only if the group has ended
+				cancelled.Signal(syscall.SIGKILL)
 			}
 		}()
-		return syscall.Kill(-c.Process.Pid, syscall.SIGTERM)
+		cancelled.Signal(syscall.SIGTERM)
+		return nil
 	}
 	err := c.Run()
 	ended()
@@ -76,7 +80,7 @@ func (p *program) run(ctx context.Context, j *job.Lease) (any, error) {
 		return nil, &jobs.Error{Code: "start-failed", Err: err}
 	}
 	if ctx.Err() != nil {
-		_ = syscall.Kill(-c.Process.Pid, syscall.SIGKILL) // usually no process of the group is left
+		append(child.Tree{-c.Process.Pid}, cancelled...).Signal(syscall.SIGKILL) // usually no process is left
 	}
 	result := bytes.TrimSpace(bytes.TrimPrefix(stdout.bytes(), []byte("\uFEFF")))
 	succeeded := c.ProcessState.Success() && !errors.Is(context.Cause(ctx), jobs.ErrTimeout)

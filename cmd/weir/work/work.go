@@ -50,7 +50,7 @@ func Command(target *remote.Target) *cobra.Command {
 			"the files of the worker's user.\n\n" +
 			"A command gets SIGTERM, and 10 s later SIGKILL, if its job is cancelled, loses its lease, or exceeds timeout_seconds.\n" +
 			"After a timeout, the attempt fails with the code timeout.\n\n" +
-			"After SIGTERM or Ctrl-C the worker takes no more jobs, and stops the commands that outlast --grace-seconds. A second\n" +
+			"After SIGTERM, SIGHUP or Ctrl-C the worker takes no more jobs, and stops the commands that outlast --grace-seconds. A second\n" +
 			"signal kills them at once. Unfinished jobs return to the queue without losing an attempt.",
 		Example: "  weir job work --queue reports --exec ./render.sh --concurrency 4\n" +
 			"  weir job work --queue mail --name mail.welcome --exec 'python3 send.py' --max 10",
@@ -103,11 +103,16 @@ func run(c *cobra.Command, target *remote.Target, f *flags) error {
 	}
 	second, stop := secondSignal()
 	defer stop()
-	defer context.AfterFunc(c.Context(), func() {
+	ctx := c.Context()
+	if !signal.Ignored(syscall.SIGHUP) { // a closed terminal must not leave commands running without their leases
+		ctx, stop = signal.NotifyContext(ctx, syscall.SIGHUP)
+		defer stop()
+	}
+	defer context.AfterFunc(ctx, func() {
 		_, _ = fmt.Fprintf(notes, "stopping; running jobs have %d s to finish, and a second signal kills them\n", f.grace) // only a hint
 	})()
 	p := &program{arguments: arguments, environment: environment, notes: notes, kill: second}
-	err = jobs.Work(c.Context(), target.Renewing(runner, endpoint), f.queue, p.run,
+	err = jobs.Work(ctx, target.Renewing(runner, endpoint), f.queue, p.run,
 		jobs.GracePeriod(time.Duration(f.grace)*time.Second), jobs.Interrupt(second),
 		jobs.Names(f.names...), jobs.Max(f.max), jobs.Concurrency(f.concurrency), jobs.Visibility(f.visibility), jobs.Logger(log),
 		jobs.OnFinish(func(j job.Job) {
