@@ -59,13 +59,11 @@ func runAndCheck(t *testing.T, page, checks string, environment ...string) strin
 		}
 		return replaced[port]
 	})
-	home := t.TempDir()
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute) // a loop waits for an effect that never comes
 	defer cancel()
 	c := exec.CommandContext(ctx, "bash", "-c", "trap 'kill -9 $(jobs -p) 2> /dev/null || true' EXIT\n"+script)
-	c.Dir, c.Cancel = home, func() error { return c.Process.Signal(syscall.SIGTERM) } // the trap must run
-	c.Env = append([]string{"HOME=" + home, "XDG_CONFIG_HOME=" + home, "TMPDIR=" + home, "PATH=" + dir + string(filepath.ListSeparator) + os.Getenv("PATH")}, environment...)
-	out, err := c.CombinedOutput()
+	c.Cancel = func() error { return c.Process.Signal(syscall.SIGTERM) } // the trap must run
+	out, err := asReader(t, page, c, environment...).CombinedOutput()
 	if err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
@@ -79,9 +77,7 @@ func runProgram(t *testing.T, page string) string {
 	if source == nil {
 		t.Fatal("the page has no program")
 	}
-	c := exec.CommandContext(t.Context(), "go", "run", save(t, "main.go", source[1]))
-	c.Env = append(os.Environ(), "WEIR_SERVER="+cluster.Nodes()[0], "WEIR_TOKEN="+cluster.Root)
-	out, err := c.CombinedOutput()
+	out, err := asReader(t, page, compile(t, save(t, "main.go", source[1])), "WEIR_SERVER="+cluster.Nodes()[0], "WEIR_TOKEN="+cluster.Root).CombinedOutput()
 	if err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}

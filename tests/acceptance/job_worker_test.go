@@ -148,21 +148,16 @@ func TestJobsGuide(t *testing.T) {
 	if n := strings.Count(source("python"), "\n"); n > 30 {
 		t.Errorf("the Python worker has %d lines, want at most 30", n)
 	}
-	for name, start := range map[string]func(*testing.T, person){
-		"Python": func(t *testing.T, p person) {
-			p.startWorker(t, language(t, "python3"), save(t, "main.py", source("python")))
+	for name, command := range map[string]func(*testing.T) *exec.Cmd{
+		"Python": func(t *testing.T) *exec.Cmd {
+			return exec.Command(language(t, "python3"), save(t, "main.py", source("python")))
 		},
-		"Go": func(t *testing.T, p person) {
-			program := filepath.Join(t.TempDir(), "worker")
-			if out, err := exec.Command("go", "build", "-o", program, save(t, "main.go", source("go"))).CombinedOutput(); err != nil {
-				t.Fatalf("%v\n%s", err, out)
-			}
-			p.startWorker(t, program)
-		},
+		"Go": func(t *testing.T) *exec.Cmd { return compile(t, save(t, "main.go", source("go"))) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			alice := newcomer(t, "alice")
-			start(t, alice)
+			alice, w := newcomer(t, "alice"), process.New("worker", "", filepath.Join(t.TempDir(), "output"))
+			succeeds(t, w.Start(asReader(t, jobsPage, command(t), "WEIR_SERVER="+cluster.Nodes()[1], "WEIR_TOKEN="+alice.token)))
+			t.Cleanup(func() { succeeds(t, w.Kill()) })
 			alice.awaitJob(t, alice.enqueue(t, "reports", object{}), object{"status": "completed", "result": object{"pages": 12}})
 		})
 	}

@@ -21,7 +21,8 @@ import (
 
 var withPostgres = flag.Bool("postgres", false, "also rotate passwords in a PostgreSQL server from the Debian package postgresql")
 
-// postgres is a server on the loopback interface that checks passwords and logs every statement.
+// postgres is a server on the loopback interface that checks passwords and logs every statement. Its user rotator may create
+// roles, and has no database and no other privilege.
 type postgres struct {
 	*process.Node
 	bin, dir, port, password string
@@ -57,6 +58,7 @@ func startPostgres(t *testing.T) *postgres {
 		succeeds(t, p.Wait())
 	})
 	p.start(t)
+	succeeds(t, p.run(t.Context(), "postgres", p.password, "CREATE ROLE rotator LOGIN CREATEROLE PASSWORD 'rotator'"))
 	return p
 }
 
@@ -100,12 +102,12 @@ func (p *postgres) start(t *testing.T) {
 
 // environment returns the variables with which psql logs in.
 func (p *postgres) environment(role, password string) []string {
-	return []string{"PGHOST=127.0.0.1", "PGPORT=" + p.port, "PGDATABASE=postgres", "PGUSER=" + role, "PGPASSWORD=" + password}
+	return []string{"PGHOST=127.0.0.1", "PGPORT=" + p.port, "PGUSER=" + role, "PGPASSWORD=" + password}
 }
 
 // run logs in and runs statements.
 func (p *postgres) run(ctx context.Context, role, password, statements string) error {
-	c := exec.CommandContext(ctx, filepath.Join(p.bin, "psql"), "-Xwq", "-v", "ON_ERROR_STOP=1")
+	c := exec.CommandContext(ctx, filepath.Join(p.bin, "psql"), "-Xwq", "-d", "postgres", "-v", "ON_ERROR_STOP=1")
 	c.Env, c.Stdin = p.environment(role, password), strings.NewReader(statements)
 	if out, err := c.CombinedOutput(); err != nil {
 		return fmt.Errorf("psql as %s: %w: %s", role, err, out)

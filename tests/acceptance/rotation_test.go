@@ -32,7 +32,7 @@ func TestPostgresGuide(t *testing.T) {
 	t.Parallel()
 	db := startPostgres(t)
 	language(t, "jq")
-	expect(t, runCommands(t, rotationPage, db.environment("postgres", db.password)...), "running", "weir.rotate_secret  completed")
+	expect(t, runCommands(t, rotationPage, db.environment("rotator", "rotator")...), "running", "weir.rotate_secret  completed", "app_b as app\n")
 }
 
 // TestPostgresRotation runs the script of the guide while an application logs in all the time.
@@ -114,8 +114,8 @@ func newRotationRig(t *testing.T) *rotationRig {
 	} {
 		succeeds(t, os.WriteFile(filepath.Join(r.home, name), []byte(text), 0o700))
 	}
-	succeeds(t, r.db.run(t.Context(), "postgres", r.db.password, part("SQL")+"CREATE ROLE rotator LOGIN CREATEROLE PASSWORD 'rotator'; ALTER ROLE app_a PASSWORD 'first';"))
-	r.secret = r.until(t, 201, 0, "POST", "/v1/secrets", `{"name":"db","value":"first","rotation":{"queue":"postgres","every_days":30,"slots":["app_a","app_b"]}}`)["id"].(string)
+	succeeds(t, r.db.run(t.Context(), "rotator", "rotator", part("SQL")))
+	r.secret = r.until(t, 201, 0, "POST", "/v1/secrets", `{"name":"db","value":"unset","rotation":{"queue":"postgres","every_days":30,"slots":["app_a","app_b"]}}`)["id"].(string)
 	r.until(t, 201, 0, "POST", r.route("/refs"), `{"holder_id":"root"}`)
 	r.startWorker(t)
 	t.Cleanup(func() {
@@ -123,6 +123,8 @@ func newRotationRig(t *testing.T) *rotationRig {
 			t.Logf("the worker:\n%s\nthe database:\n%s", r.worker.Tail(), r.db.Tail())
 		}
 	})
+	first := r.begin(t) // it replaces the placeholder
+	r.await(t, func() bool { return r.job(t, first)["status"] == "completed" }, r.worker.Tail)
 	return r
 }
 
@@ -131,9 +133,9 @@ func (r *rotationRig) route(suffix string) string { return "/v1/secrets/" + r.se
 func (r *rotationRig) startWorker(t *testing.T) {
 	t.Helper()
 	c := exec.Command(filepath.Join(dir, "weir"), "job", "work", "--queue", "postgres", "--name", "weir.rotate_secret", "--exec", "./rotate.sh", "--visibility-seconds", "3")
-	c.Dir = r.home
-	c.Env = append(r.db.environment("rotator", "rotator"), "HOME="+r.home, "PATH="+r.home+":"+os.Getenv("PATH"),
-		"WEIR_SERVER="+strings.Join(r.Nodes(), ","), "WEIR_TOKEN="+r.Root, "SECRET_ID="+r.secret)
+	asReader(t, rotationPage, c, append(r.db.environment("rotator", "rotator"), "SECRET_ID="+r.secret)...)
+	// The wrappers come first in the path, and the cluster of the test replaces the node that the page logs in to.
+	c.Dir, c.Env = r.home, append(c.Env, "HOME="+r.home, "PATH="+r.home+":"+os.Getenv("PATH"), "WEIR_SERVER="+strings.Join(r.Nodes(), ","), "WEIR_TOKEN="+r.Root)
 	succeeds(t, r.worker.Start(c))
 }
 
@@ -269,7 +271,6 @@ func (r *rotationRig) checkUnknown(t *testing.T, step string, candidate float64)
 // checkLogs searches the output of the database and the worker, and the arguments of programs, for the passwords.
 func (r *rotationRig) checkLogs(t *testing.T) {
 	t.Helper()
-	r.values.Delete("first") // the test has set it by SQL
 	for _, file := range []string{r.db.Log, r.worker.Log, filepath.Join(r.home, "arguments")} {
 		text, err := os.ReadFile(file)
 		succeeds(t, err)

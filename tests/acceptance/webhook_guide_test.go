@@ -44,13 +44,7 @@ func TestEventsGuide(t *testing.T) {
 		}
 	})
 	t.Run("Go", func(t *testing.T) {
-		tryReceiver(t, func(port, _ string) *exec.Cmd {
-			program := filepath.Join(t.TempDir(), "receiver")
-			if out, err := exec.Command("go", "build", "-o", program, saveReceiver(t, "go", port)).CombinedOutput(); err != nil {
-				t.Fatalf("%v\n%s", err, out)
-			}
-			return exec.Command(program)
-		})
+		tryReceiver(t, func(port, _ string) *exec.Cmd { return compile(t, saveReceiver(t, "go", port)) })
 	})
 	t.Run("Python", func(t *testing.T) {
 		python := language(t, "python3")
@@ -94,9 +88,7 @@ func tryReceiver(t *testing.T, command func(port, secret string) *exec.Cmd) *pro
 	}
 	t.Cleanup(proxy.Close)
 	route, secret := alice.webhook(t, proxy.URL, nil)
-	c := command(port, secret)
-	c.Env = append(os.Environ(), "WEBHOOK_SECRET="+secret)
-	if err := program.Start(c); err != nil {
+	if err := program.Start(asReader(t, webhooksPage, command(port, secret), "WEBHOOK_SECRET="+secret)); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = program.Kill() })
