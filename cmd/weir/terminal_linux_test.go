@@ -38,7 +38,7 @@ func (p *program) console(t *testing.T) *console {
 		t.Fatal(err)
 	}
 	weir, shell := p.command(""), exec.Command("bash", "--norc", "--noediting", "-i")
-	shell.Dir, shell.Env = weir.Dir, append(weir.Env, "PS1=prompt>", "HISTFILE=", "WEIR="+cmp.Or(os.Getenv("TEST_WEIR_BINARY"), weir.Path))
+	shell.Dir, shell.Env = weir.Dir, append([]string{"PS1=prompt>", "HISTFILE=", "WEIR=" + cmp.Or(os.Getenv("TEST_WEIR_BINARY"), weir.Path)}, weir.Env...)
 	shell.Stdin, shell.Stdout, shell.Stderr, shell.SysProcAttr = tty, tty, tty, &syscall.SysProcAttr{Setsid: true, Setctty: true}
 	if err := cmp.Or(shell.Start(), tty.Close()); err != nil {
 		t.Fatal(err)

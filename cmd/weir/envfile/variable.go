@@ -17,7 +17,7 @@ type Variable struct {
 	// Unexpanded reports whether the value refers to a variable in another way: with ${ or with the $NAME of an earlier variable.
 	// Any other $ is probably part of a password.
 	Unexpanded bool
-	// Warning is set if other programs read another value from the line.
+	// Warning is set if other programs read another value from the line. It has the form "difference; fix".
 	Warning string
 	// start and end are the offsets of the value, including its quotes.
 	start, end int

@@ -81,7 +81,9 @@ func selected(c *cobra.Command, path string, all []envfile.Variable, plain []str
 		case invalid != nil:
 			return nil, &failure.UsageError{Key: path, Problem: fmt.Sprintf("line %d: %s", v.Line, invalid.Detail), Fix: "keep it with --plain " + v.Name}
 		default:
-			warn(c, path, &v, v.Warning)
+			if difference, _, ok := strings.Cut(v.Warning, "; "); ok { // the line is replaced, so its own fix comes too late
+				warn(c, path, &v, difference+"; check the value with weir secret reveal, and correct it with weir secret rotate")
+			}
 			variables = append(variables, v)
 		}
 	}
