@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -9,6 +10,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"golang.org/x/sys/unix"
 )
@@ -174,6 +176,15 @@ func TestRaftSendsTheStateWithFullDisks(t *testing.T) {
 	leaveFree(t, behind.dir, 0.5)
 	eventually(t, "Raft installs the state", func() bool { return behind.Status().Installed == 1 })
 	w.nodes[behind.name] = behind
+	// The node has applied no entry since the install, so it answers for the installed state.
+	installed := time.Now()
+	eventually(t, "the installed state is compared with the others", func() bool {
+		if err := errors.Join(behind.consistency.CheckRead(), w.leader().consistency.Compare(t.Context(), true)); err != nil {
+			t.Fatal(err)
+		}
+		at, _ := behind.consistency.Compared()
+		return at.After(installed)
+	})
 	w.leader().write(t, "x", "newest")
 	w.same("x")
 	w.same("large7")

@@ -34,7 +34,7 @@ type Machine interface {
 	PositionAt(revision uint64) (Position, error)
 
 	// PositionOf describes the state after the newest entry at or below an index; false if that
-	// is too long ago, or before the start of this process.
+	// is too long ago, or before the start of this process or the last Restore.
 	PositionOf(index uint64) (Position, bool)
 
 	// Export writes the whole state as of a revision that the engine has published, every kept

@@ -105,3 +105,25 @@ func TestRestorePosition(t *testing.T) {
 		t.Errorf("goes on at %+v", next)
 	}
 }
+
+// The nodes compare these positions. One from before a Restore would stop a healthy node.
+func TestPositionOfAfterRestore(t *testing.T) {
+	from, to := open(t, memdb.New()), open(t, memdb.New())
+	configure(t, to, 1)
+	configure(t, from, 1)
+	configure(t, from, 4)
+	want := configure(t, from, 7)
+	var stream bytes.Buffer
+	if _, err := from.Export(t.Context(), &stream, want.Revision); err != nil {
+		t.Fatal(err)
+	}
+	if err := to.Restore(&stream, want); err != nil {
+		t.Fatal(err)
+	}
+	if p, known := to.PositionOf(4); known {
+		t.Errorf("an entry that it never applied is at %+v", p)
+	}
+	if p, _ := to.PositionOf(7); p.Revision != want.Revision || p.Digest != want.Digest {
+		t.Errorf("the restored state is at %+v, want %+v", p, want)
+	}
+}

@@ -194,7 +194,7 @@ func copiedBytes(t *testing.T) (found transfer) {
 			Bytes   int64         `json:"bytes"`
 			Took    time.Duration `json:"took"`
 		}
-		if json.Unmarshal(line, &said) == nil && said.Message == "the state is copied" {
+		if json.Unmarshal(line, &said) == nil && said.Message == "copied the state" {
 			found = transfer{said.Bytes, said.Took}
 		}
 		if err == io.EOF {

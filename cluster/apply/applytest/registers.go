@@ -155,7 +155,7 @@ func (m *Registers) Restore(r io.Reader, at apply.Position) error {
 	if err != nil {
 		return err
 	}
-	return m.Engine.Replace(from.Revision, func(add func(storage.Version) error) error {
+	err = m.Engine.Replace(from.Revision, func(add func(storage.Version) error) error {
 		for {
 			var v storage.Version
 			if err := in.Decode(&v); errors.Is(err, io.EOF) {
@@ -171,6 +171,13 @@ func (m *Registers) Restore(r io.Reader, at apply.Position) error {
 			}
 		}
 	})
+	if err != nil {
+		return err
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.recent = []apply.Position{at}
+	return nil
 }
 
 // Pack implements apply.Machine.
