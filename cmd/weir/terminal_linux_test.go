@@ -37,7 +37,8 @@ func (p *program) console(t *testing.T) *console {
 	if err != nil {
 		t.Fatal(err)
 	}
-	weir, shell := p.command(""), exec.Command("bash", "--norc", "--noediting", "-i")
+	// A shell cannot reset the signals that its parent ignores, as under nohup or in a background job.
+	weir, shell := p.command(""), exec.Command("env", "--default-signal", "bash", "--norc", "--noediting", "-i")
 	shell.Dir, shell.Env = weir.Dir, append([]string{"PS1=prompt>", "HISTFILE=", "WEIR=" + cmp.Or(os.Getenv("TEST_WEIR_BINARY"), weir.Path)}, weir.Env...)
 	shell.Stdin, shell.Stdout, shell.Stderr, shell.SysProcAttr = tty, tty, tty, &syscall.SysProcAttr{Setsid: true, Setctty: true}
 	if err := cmp.Or(shell.Start(), tty.Close()); err != nil {
@@ -80,7 +81,9 @@ func TestCommandsInATerminal(t *testing.T) {
 		// Each server holds a lock. The second one is an orphan in a session of its own.
 		"start.sh":  "(setsid sh server.sh daemon &); until test -e daemon.up; do sleep 0.1; done; rm daemon.up; sh server.sh main; true",
 		"server.sh": `exec 9> $1.lock; flock -n 9 || echo "$1 still runs"; trap 'sleep 0.3; exit' TERM; touch $1.up; echo "$1 has $DB"; while :; do sleep 0.1; done`,
-		"ask.sh":    `trap 'echo interrupted' INT; echo question; until read -r a < /dev/tty; do :; done; echo "answer=$a input=$(test -t 0 || cat)"`,
+		// The script reads only after the signals. A read can miss a signal that arrives just before it, and take input before it stops.
+		"ask.sh": `trap 'echo continued' CONT; trap 'echo interrupted; seen=1' INT; echo started; until test "$seen"; do sleep 0.1; done
+			until read -r a < /dev/tty; do :; done; echo "answer=$a input=$(test -t 0 || cat)"`,
 		"hidden.sh": `stty -a | grep -o -- '-\?echo '; stty -echo; echo "hidden $DB"; read -r a`,
 		"hangup.sh": `kill -HUP $PPID $$; echo survived`,
 	} {
@@ -119,12 +122,11 @@ func TestCommandsInATerminal(t *testing.T) {
 		t.Run("prompt", func(t *testing.T) {
 			t.Parallel()
 			c := v.api.console(t)
-			c.send(line+"\n", "question")
+			c.send(line+"\n", "started")
 			c.send("\x1a", "Stopped", "prompt>")
-			c.send("fg\nyes\n", "answer=yes input="+input, "prompt>")
-			c.send(line+"\n", "question")
+			c.send("fg\n", "continued")
 			c.send("\x03", "interrupted")
-			if out := c.send("no\n", "answer=no", "prompt>"); strings.Contains(out, "interrupted") {
+			if out := c.send("sure\n", "answer=sure input="+input, "prompt>"); strings.Contains(out, "interrupted") {
 				t.Errorf("Ctrl-C arrived twice:\n%s", out)
 			}
 		})
