@@ -145,6 +145,46 @@ func TestWrappedKeyring(t *testing.T) {
 	u.resolves()
 }
 
+func TestRotationInTheKMS(t *testing.T) {
+	t.Parallel()
+	kms := kmstest.Start(t, "weir", "next")
+	u := &keyringUser{program: newProgram(t, kms.Environ()...)}
+	transit, aws := "--keyring-wrap="+kms.Transit("weir"), "--keyring-wrap="+kms.Alias("weir", "weir")
+	u.serve(transit, aws)
+	place := filepath.Join(u.home, "backups")
+	u.admin.ok("backup", "create", place)
+	u.stop()
+	u.copyKeyring("data", "copy")
+	u.copyKeyring("data", "forgotten")
+	u.ok("keyring", "check", "--keyring", "copy", transit, aws)
+
+	kms.Rotate("weir")
+	kms.Alias("weir", "next")
+	u.fails(1, "copy is outdated", "keyring", "check", "--keyring", "copy", aws)
+	u.fails(0, "copy is outdated", "backup", "verify", place, "--keyring", "copy", transit)
+	u.fails(2, "is the keyring of a node", "keyring", "rewrap", "--keyring", "data/keyring", transit)
+	u.ok("keyring", "rewrap", "--keyring", "copy", transit)
+	u.fails(1, "copy is outdated", "keyring", "check", "--keyring", "copy", transit, aws)
+	u.ok("keyring", "rewrap", "--keyring", "copy", aws)
+	u.serve(aws, transit)
+	u.rotate()
+	for limit := time.After(time.Minute); !strings.Contains(u.admin.run("", "keyring", "status").out, "v2"); {
+		select {
+		case <-limit:
+			t.Fatal("the status does not show the new version")
+		case <-time.After(100 * time.Millisecond):
+		}
+	}
+	u.stop()
+
+	kms.SetMinDecryptionVersion("weir", 2)
+	u.ok("keyring", "check", "--data", "data", transit, aws)
+	u.ok("backup", "verify", place, "--keyring", "copy", transit)
+	u.fails(2, "below min_decryption_version; lower that to 1", "backup", "verify", place, "--keyring", "forgotten", transit)
+	u.serve(transit)
+	u.resolves()
+}
+
 // serveWithFile starts a cluster of one node with --keyring-file, and returns its command line.
 func (u *keyringUser) serveWithFile(file string) []string {
 	u.t.Helper()

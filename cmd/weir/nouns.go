@@ -34,7 +34,7 @@ func handWritten(target *remote.Target) map[*op.Set][]*cobra.Command {
 		compliance.Ops: {keyrings.CheckData(newCheck(target)), newFuzz(target)},
 		connector.Ops:  connectors.Commands(target),
 		job.Ops:        {work.Command(target)},
-		keys.Ops:       {keyrings.Recover(&target.Output)},
+		keys.Ops:       {keyrings.Check(&target.Output), keyrings.Rewrap(&target.Output), keyrings.Recover(&target.Output)},
 		objects.Ops:    append(verbs.Sharing(target), editor.Command(target)),
 		secrets.Ops:    secretenv.Commands(target),
 		system.Ops:     {newScrub(target), newSeries(target), newHeal(target), launch.Join(), newRecover(target), newRotateKeys(target), database.RaiseLevel(target)},

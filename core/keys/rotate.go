@@ -184,6 +184,7 @@ func OfEpoch(v state.View, epoch uint64, after string) []*DataKey {
 // Acknowledge stores what a member reports about its keyring.
 var Acknowledge = op.NewCommand(Steps, op.Spec[Copy, op.Nothing]{
 	Name:    "acknowledge",
+	Schema:  2,
 	Since:   Since,
 	Summary: "Record the epoch keys and wrappers of a member, after it has stored or deleted a key.",
 	Access:  op.Internal("update"),

@@ -55,6 +55,8 @@ type MemberKeyring struct {
 type MemberWrapper struct {
 	NodeID string `json:"node_id" doc:"the node"`
 	Wrapper
+	KeyVersion string     `json:"key_version,omitempty" doc:"the version in Transit, or the ARN of the key in AWS KMS, under which the keyring is wrapped; from feature level 11"`
+	WrappedAt  state.Time `json:"wrapped_at,omitzero" doc:"when the node wrapped it under that version"`
 }
 
 // Status shows the epochs and the keyrings of the members.
@@ -68,7 +70,7 @@ var Status = op.NewQuery(Ops, op.Spec[op.Nothing, KeyringStatus]{
 		State: Idle, Epoch: 2, Fingerprint: "9f86d081884c7d659a2feaa0c55ad015", Progress: RotationProgress{DataKeys: 12, Rewrapped: 12}, WaitingFor: []string{},
 		Epochs:   []EpochStatus{{Epoch: 2, State: "current", Members: []string{"n1"}}},
 		Members:  []MemberKeyring{{NodeID: "n1", Fingerprint: "9f86d081884c7d659a2feaa0c55ad015"}},
-		Wrappers: []MemberWrapper{{NodeID: "n1", Wrapper: Wrapper{Name: "transit:https://bao.example:8200/v1/transit/weir", KMS: true}}},
+		Wrappers: []MemberWrapper{{NodeID: "n1", Wrapper: Wrapper{Name: "transit:https://bao.example:8200/v1/transit/weir", KMS: true}, KeyVersion: "v3"}},
 	},
 }, func(v *op.View, _ op.Nothing) (KeyringStatus, error) {
 	return Describe(v.Now, op.UseIn[Service](v).Members()), nil
@@ -79,7 +81,7 @@ func Describe(v state.View, members []string) KeyringStatus {
 	e := Load(v)
 	out := KeyringStatus{
 		Epoch: e.Current.Number, ActivatedAt: e.ActivatedAt, Progress: RotationProgress{DataKeys: e.DataKeys, Rewrapped: e.DataKeys - e.Remaining},
-		WaitingFor: []string{}, Epochs: []EpochStatus{}, Members: []MemberKeyring{}, Wrappers: []MemberWrapper{},
+		WaitingFor: []string{}, Epochs: []EpochStatus{}, Members: []MemberKeyring{}, Wrappers: describeWrappers(v, members),
 	}
 	needed, holders, retiring := e.Needed(), map[uint64][]string{}, false
 	for _, x := range needed {
@@ -100,9 +102,6 @@ func Describe(v state.View, members []string) KeyringStatus {
 		} else if out.Fingerprint == "" {
 			out.Fingerprint = c.Fingerprint
 		}
-		for _, w := range c.Wrappers {
-			out.Wrappers = append(out.Wrappers, MemberWrapper{m.NodeID, w})
-		}
 		out.Members = append(out.Members, m)
 	}
 	for _, number := range slices.Sorted(maps.Keys(holders)) {
@@ -121,6 +120,32 @@ func Describe(v state.View, members []string) KeyringStatus {
 		out.State = Idle
 	}
 	return out
+}
+
+// describeWrappers returns the wrappers of the members. A stopped member cannot notice a new key version,
+// so it is also outdated if the member that wrapped last has used another version.
+func describeWrappers(v state.View, members []string) []MemberWrapper {
+	all, last := []MemberWrapper{}, map[string]KeyVersion{}
+	for _, server := range slices.Sorted(slices.Values(members)) {
+		c := CopyOf(v, server)
+		for _, w := range c.Wrappers {
+			var k KeyVersion
+			if i := slices.IndexFunc(c.Versions, func(k KeyVersion) bool { return k.Wrapper == w.Name }); i >= 0 {
+				k = c.Versions[i]
+			}
+			if k.WrappedAt > last[w.Name].WrappedAt {
+				last[w.Name] = k
+			}
+			w.Outdated = w.Outdated || k.Superseded
+			all = append(all, MemberWrapper{NodeID: nodeOf(server), Wrapper: w, KeyVersion: k.Version, WrappedAt: k.WrappedAt})
+		}
+	}
+	for i, w := range all {
+		if newest, ok := last[w.Name]; ok && w.KeyVersion != "" && w.KeyVersion != newest.Version {
+			all[i].Outdated = true
+		}
+	}
+	return all
 }
 
 func (e *Epochs) stateOf(number uint64) string {

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 )
 
 // File is a keyring as stored. In format 2 the keyring is encrypted under a random file key.
@@ -31,6 +32,14 @@ type File struct {
 type Copy struct {
 	Name    string `json:"name"`
 	Wrapped []byte `json:"wrapped"`
+	// KeyVersion identifies the key that encrypted it: v2 in Transit, the ARN of the key in AWS KMS. WrappedAt
+	// is the time of that, if there is a version. Earlier releases ignore both, and omit them when they write.
+	KeyVersion string    `json:"key_version,omitempty"`
+	WrappedAt  time.Time `json:"wrapped_at,omitzero"`
+}
+
+func (c Copy) equal(other Copy) bool {
+	return c.Name == other.Name && bytes.Equal(c.Wrapped, other.Wrapped) && c.KeyVersion == other.KeyVersion
 }
 
 var errPayload = errors.New("keyring: the file is damaged: its payload does not match its key, cluster id or fingerprint")
@@ -104,12 +113,12 @@ func (f *File) envelope(key []byte) envelope {
 	return envelope{cluster: f.ClusterID, key: key, copies: f.Wrappers, recovery: f.Recovery, recipient: f.Recipient}
 }
 
-// copyOf returns the copy of the wrapper with this name; nil if there is none.
-func (e envelope) copyOf(name string) []byte {
+// copyOf returns the copy of the wrapper with this name. Its Wrapped is nil if there is none.
+func (e envelope) copyOf(name string) Copy {
 	if i := slices.IndexFunc(e.copies, func(c Copy) bool { return c.Name == name }); i >= 0 {
-		return e.copies[i].Wrapped
+		return e.copies[i]
 	}
-	return nil
+	return Copy{}
 }
 
 // seal returns the file for a keyring. Without wrappers and epochs it has format 1.

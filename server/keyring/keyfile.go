@@ -78,23 +78,25 @@ func (l *localKey) aead() (cipher.AEAD, error) {
 func (l *localKey) Name() string { return "file:" + l.path }
 
 // Wrap implements Wrapper.
-func (l *localKey) Wrap(_ context.Context, cluster string, key []byte) ([]byte, error) {
+func (l *localKey) Wrap(_ context.Context, cluster string, key []byte) (wrapped []byte, version string, err error) {
 	aead, err := l.aead()
 	if err != nil {
-		return nil, err
+		return nil, "", err
 	}
-	return aead.Seal(nil, nil, key, []byte(cluster)), nil
+	return aead.Seal(nil, nil, key, []byte(cluster)), "", nil
 }
 
 // Unwrap implements Wrapper.
-func (l *localKey) Unwrap(_ context.Context, cluster string, wrapped []byte) ([]byte, error) {
+func (l *localKey) Unwrap(_ context.Context, cluster string, c Copy) (key []byte, version string, err error) {
 	aead, err := l.aead()
 	if err != nil {
-		return nil, err
+		return nil, "", err
 	}
-	key, err := aead.Open(nil, nil, wrapped, []byte(cluster))
-	if err != nil {
-		return nil, Refuse("the key file contains another key")
+	if key, err = aead.Open(nil, nil, c.Wrapped, []byte(cluster)); err != nil {
+		return nil, "", Refuse("the key file contains another key")
 	}
-	return key, nil
+	return key, "", nil
 }
+
+// Superseded implements Wrapper. A key file has no versions.
+func (*localKey) Superseded(context.Context, string, Copy) (bool, error) { return false, nil }

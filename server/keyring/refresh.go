@@ -1,13 +1,10 @@
 package keyring
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"slices"
 	"time"
-
-	"github.com/weir-store/weir/internal/sleep"
 )
 
 const (
@@ -21,8 +18,8 @@ const (
 
 var errNotJoined = errors.New("the node has not joined a cluster yet")
 
-// Run unlocks the keyring, and then checks the wrappers and keeps a copy of the file key for each, until
-// the context ends. After each attempt it passes the result of Locked to report.
+// Run unlocks the keyring, and then checks the wrappers and keeps a copy of the file key under the newest key of each,
+// until the context ends. After each attempt it passes the result of Locked to report.
 func (s *Store) Run(ctx context.Context, report func(locked error)) {
 	var retry backoff
 	for len(s.options.Wrappers) > 0 && ctx.Err() == nil {
@@ -44,7 +41,11 @@ func (s *Store) Run(ctx context.Context, report func(locked error)) {
 		default:
 			retry = backoff{}
 		}
-		sleep.For(ctx, pause)
+		select {
+		case <-time.After(pause):
+		case <-s.updated:
+		case <-ctx.Done():
+		}
 	}
 }
 
@@ -100,8 +101,7 @@ func (s *Store) rewrap(ctx context.Context) error {
 	old := s.envelope
 	s.writing.Unlock()
 	e, err := s.renew(ctx, old)
-	same := func(a, b Copy) bool { return a.Name == b.Name && bytes.Equal(a.Wrapped, b.Wrapped) }
-	if err != nil || slices.EqualFunc(e.copies, old.copies, same) {
+	if err != nil || slices.EqualFunc(e.copies, old.copies, Copy.equal) {
 		return err
 	}
 	s.writing.Lock()

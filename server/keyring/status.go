@@ -1,6 +1,7 @@
 package keyring
 
 import (
+	"bytes"
 	"log/slog"
 	"slices"
 	"strings"
@@ -16,6 +17,12 @@ type WrapperStatus struct {
 	Error string
 	// Stale reports that the file has no copy of its current key for this wrapper.
 	Stale bool
+	// Copy is that copy. Superseded reports that the wrapper has a newer key, under which the node failed to store one.
+	Copy       Copy
+	Superseded bool
+	// superseded and unchecked keep the fields of outcome between checks.
+	superseded []byte
+	unchecked  bool
 }
 
 // wrapperBoard keeps the state of the wrappers, and logs its changes.
@@ -37,7 +44,11 @@ func newWrapperBoard(wrappers []Wrapper, log *slog.Logger) *wrapperBoard {
 func (b *wrapperBoard) list() []WrapperStatus {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return slices.Clone(b.all)
+	all := slices.Clone(b.all)
+	for i, w := range all {
+		all[i].Superseded = w.superseded != nil && bytes.Equal(w.superseded, w.Copy.Wrapped)
+	}
+	return all
 }
 
 // record notes the results of calls.
@@ -49,26 +60,36 @@ func (b *wrapperBoard) record(outcomes []outcome) {
 		if i < 0 {
 			continue
 		}
-		w, before := &b.all[i], b.all[i].Error
-		if w.Up, w.Error = o.err == nil, ""; !w.Up {
-			w.Error = o.err.Error()
+		w, before := &b.all[i], b.all[i]
+		w.Up, w.Error, w.unchecked = o.err == nil, publicText(o.err), o.unchecked != nil
+		if o.superseded != nil || w.Up && !w.unchecked {
+			w.superseded = o.superseded
 		}
 		switch {
-		case w.Error == before:
+		case w.Error == before.Error:
 		case w.Up:
 			b.log.Info("keyring wrapper available", "wrapper", w.Name)
+		case o.superseded != nil:
+			b.log.Warn("failed to wrap the keyring under the new key version", "wrapper", w.Name, "error", o.err.Error())
 		default:
-			b.log.Warn("keyring wrapper unavailable", "wrapper", w.Name, "error", w.Error)
+			b.log.Warn("keyring wrapper unavailable", "wrapper", w.Name, "error", o.err.Error())
+		}
+		if w.unchecked && !before.unchecked {
+			b.log.Warn("failed to check the keyring wrapper for a new key version", "wrapper", w.Name, "error", o.unchecked.Error())
 		}
 	}
 }
 
-// stored notes which wrappers have a copy in the file.
+// stored notes the copies in the file.
 func (b *wrapperBoard) stored(e envelope) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for i := range b.all {
-		b.all[i].Stale = e.copyOf(b.all[i].Name) == nil
+		w, c := &b.all[i], e.copyOf(b.all[i].Name)
+		if before := w.Copy.KeyVersion; before != "" && c.KeyVersion != "" && c.KeyVersion != before {
+			b.log.Warn("keyring wrapped under a new key version, copies of it are outdated", "wrapper", w.Name, "from", before, "to", c.KeyVersion)
+		}
+		w.Copy, w.Stale = c, c.Wrapped == nil
 	}
 }
 

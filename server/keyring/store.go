@@ -51,6 +51,7 @@ type Store struct {
 	ring    atomic.Pointer[Keyring]
 	missing atomic.Bool
 	status  *wrapperBoard
+	updated chan struct{} // makes Run check the wrappers now, because operators copy the file after a rotation
 
 	calling *semaphore.Weighted // held while wrappers are called; guards file and retry
 	file    *File               // the file to unlock; nil if there is none
@@ -62,7 +63,7 @@ type Store struct {
 
 // NewStore returns the store of a node. It writes nothing. With wrappers, Run unlocks the keyring.
 func NewStore(o Options) (*Store, error) {
-	s := &Store{options: o, calling: semaphore.NewWeighted(1), status: newWrapperBoard(o.Wrappers, o.Log)}
+	s := &Store{options: o, calling: semaphore.NewWeighted(1), status: newWrapperBoard(o.Wrappers, o.Log), updated: make(chan struct{}, 1)}
 	if o.ExternalPath != "" && !o.External.Wrapped() {
 		s.local = []Wrapper{o.External.plain.asKeyFile(o.ExternalPath)}
 	}
@@ -159,6 +160,10 @@ func (s *Store) Update(change func(*Keyring) (*Keyring, error)) error {
 		if e, err = s.newEnvelope(context.Background()); err != nil {
 			return err
 		}
+	}
+	select {
+	case s.updated <- struct{}{}:
+	default:
 	}
 	return s.save(next, e)
 }

@@ -6,6 +6,7 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"log/slog"
 	"slices"
 	"strings"
@@ -23,8 +24,8 @@ const cluster = "0123456789abcdef0123456789abcdef"
 // remote is a wrapper that can fail, or hang like a server that does not answer.
 type remote struct {
 	keyring.Wrapper
-	name string
-	mode atomic.Int32
+	name            string
+	mode, rotations atomic.Int32
 }
 
 const (
@@ -46,23 +47,31 @@ func (r *remote) reach(ctx context.Context) error {
 		<-ctx.Done()
 		return errors.New("no answer")
 	case denies:
-		return keyring.Refuse("access denied")
+		return &keyring.RefusedError{Reason: "access denied", Detail: "to account 42"}
 	}
 	return nil
 }
 
-func (r *remote) Wrap(ctx context.Context, cluster string, key []byte) ([]byte, error) {
+func (r *remote) version() string { return fmt.Sprint("v", 1+r.rotations.Load()) }
+
+func (r *remote) Wrap(ctx context.Context, cluster string, key []byte) ([]byte, string, error) {
 	if err := r.reach(ctx); err != nil {
-		return nil, err
+		return nil, "", err
 	}
-	return r.Wrapper.Wrap(ctx, cluster, key)
+	wrapped, _, err := r.Wrapper.Wrap(ctx, cluster, key)
+	return wrapped, r.version(), err
 }
 
-func (r *remote) Unwrap(ctx context.Context, cluster string, wrapped []byte) ([]byte, error) {
+func (r *remote) Unwrap(ctx context.Context, cluster string, c keyring.Copy) ([]byte, string, error) {
 	if err := r.reach(ctx); err != nil {
-		return nil, err
+		return nil, "", err
 	}
-	return r.Wrapper.Unwrap(ctx, cluster, wrapped)
+	key, _, err := r.Wrapper.Unwrap(ctx, cluster, c)
+	return key, c.KeyVersion, err
+}
+
+func (r *remote) Superseded(_ context.Context, _ string, c keyring.Copy) (bool, error) {
+	return c.KeyVersion != r.version(), nil
 }
 
 // node runs a store in virtual time, with its file in memory.
@@ -253,9 +262,48 @@ func TestStartStopsOnlyIfAllWrappersRefuse(t *testing.T) {
 				if (n.Check() == nil) != row.open || keyring.IsRefused(n.failure()) != row.fatal {
 					t.Errorf("check: %v; fatal: %v", n.Check(), n.failure())
 				}
+				if strings.Contains(fmt.Sprint(n.Locked()), "account") || row.fatal && !strings.Contains(n.failure().Error(), "account") {
+					t.Errorf("the text of the server is public, or lost: %v; %v", n.Locked(), n.failure())
+				}
 			})
 		})
 	}
+}
+
+func TestRunningNodeFollowsKeyVersions(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		kms := newRemote(t, "transit:a")
+		n := found(t, wrappedBy(newRemote(t, "awskms:b"), kms))
+		expect := func(version string, superseded bool, writes int32) {
+			t.Helper()
+			stored, status := parseFile(t, n.stored()).Wrappers[1], n.Wrappers()[1]
+			if stored.KeyVersion != version || status.Copy.KeyVersion != version || status.Superseded != superseded || n.writes.Load() != writes {
+				t.Errorf("%s is stored after %d writes, status %+v; want %s", stored.KeyVersion, n.writes.Load(), status, version)
+			}
+		}
+		pass(time.Hour)
+		expect("v1", false, 1)
+		kms.rotations.Add(1)
+		pass(30 * time.Second)
+		expect("v2", false, 2)
+
+		kms.rotations.Add(1)
+		want := n.rotate(1)
+		synctest.Wait()
+		expect("v3", false, 4)
+
+		kms.rotations.Add(1)
+		n.full.Store(true)
+		pass(time.Minute)
+		kms.mode.Store(hangs)
+		pass(time.Minute)
+		expect("v3", true, 4)
+		kms.mode.Store(answers)
+		n.full.Store(false)
+		pass(time.Minute)
+		expect("v4", false, 5)
+		n.restart(wrappedBy(kms)).wantFingerprint(want)
+	})
 }
 
 func TestMoveToAnotherWrapper(t *testing.T) {

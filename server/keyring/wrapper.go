@@ -1,7 +1,6 @@
 package keyring
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -12,21 +11,46 @@ import (
 )
 
 // Wrapper encrypts the file key under a key that is kept elsewhere, bound to the id of the cluster. Its
-// errors are shown without authentication, so they contain neither credentials nor addresses.
+// errors are shown without authentication, so they contain neither credentials nor addresses, except in
+// RefusedError.Detail.
 type Wrapper interface {
 	// Name is the value of the setting: the kind, a colon, and the key.
 	Name() string
-	Wrap(ctx context.Context, cluster string, key []byte) ([]byte, error)
-	Unwrap(ctx context.Context, cluster string, wrapped []byte) ([]byte, error)
+	// Wrap uses the newest version of the key. Both methods return the version for Copy.KeyVersion.
+	Wrap(ctx context.Context, cluster string, key []byte) (wrapped []byte, version string, err error)
+	Unwrap(ctx context.Context, cluster string, c Copy) (key []byte, version string, err error)
+	// Superseded reports whether there is a newer key than the one of a copy. Call it only after Unwrap has opened the copy.
+	Superseded(ctx context.Context, cluster string, c Copy) (bool, error)
 }
 
 // RefusedError reports that access is denied or that a key is unknown or wrong. Waiting does not help.
-type RefusedError struct{ Reason string }
+type RefusedError struct {
+	Reason string
+	// Detail is the text of the server. It may name accounts and addresses, so only logs and commands show it.
+	Detail string
+}
 
-func (r *RefusedError) Error() string { return r.Reason }
+func (r *RefusedError) Error() string {
+	if r.Detail == "" {
+		return r.Reason
+	}
+	return r.Reason + " (the server answered: " + r.Detail + ")"
+}
+
+// publicText returns the text of a wrapper's error for callers that are not authenticated; empty for nil.
+func publicText(err error) string {
+	if r, ok := errors.AsType[*RefusedError](err); ok {
+		return r.Reason
+	} else if err != nil {
+		return err.Error()
+	}
+	return ""
+}
 
 // Refuse returns a RefusedError.
-func Refuse(format string, args ...any) error { return &RefusedError{fmt.Sprintf(format, args...)} }
+func Refuse(format string, args ...any) error {
+	return &RefusedError{Reason: fmt.Sprintf(format, args...)}
+}
 
 // IsRefused reports whether err is a RefusedError.
 func IsRefused(err error) bool {
@@ -55,6 +79,10 @@ type Protection struct {
 type outcome struct {
 	name string
 	err  error
+	// superseded is the ciphertext of a copy for which the wrapper has a newer key.
+	superseded []byte
+	// unchecked is the cause if the wrapper works, but did not report whether it has a newer key.
+	unchecked error
 }
 
 var errUnavailable = errors.New("no wrapper of the keyring is available")
@@ -98,8 +126,8 @@ func (f *File) unlock(ctx context.Context, wrappers []Wrapper) (*Unlocked, []out
 	}
 	var outcomes []outcome
 	for _, w := range wrappers {
-		key, err := f.unwrap(ctx, w)
-		if outcomes = append(outcomes, outcome{w.Name(), err}); err == nil {
+		key, _, err := f.unwrap(ctx, w)
+		if outcomes = append(outcomes, outcome{name: w.Name(), err: err}); err == nil {
 			ring, err := f.open(key)
 			return &Unlocked{Keyring: ring, envelope: f.envelope(key)}, outcomes, err
 		}
@@ -115,21 +143,23 @@ func (f *File) unlock(ctx context.Context, wrappers []Wrapper) (*Unlocked, []out
 	return nil, outcomes, err
 }
 
-// unwrap returns the file key. A wrapper without a copy under its own name tries the copies of its kind,
-// because the path or the URL of a key may change.
-func (f *File) unwrap(ctx context.Context, w Wrapper) (key []byte, err error) {
+// unwrap returns the file key, and the copy that contains it. A wrapper without a copy under its own name
+// tries the copies of its kind, because the path or the URL of a key may change.
+func (f *File) unwrap(ctx context.Context, w Wrapper) (key []byte, opened Copy, err error) {
 	ctx, cancel := context.WithTimeout(ctx, wrapperTimeout)
 	defer cancel()
-	if own := f.envelope(nil).copyOf(w.Name()); own != nil {
-		return w.Unwrap(ctx, f.ClusterID, own)
+	candidates := f.Wrappers
+	if own := f.envelope(nil).copyOf(w.Name()); own.Wrapped != nil {
+		candidates = []Copy{own}
 	}
 	err = Refuse("the keyring has no copy of its key for this wrapper")
-	for _, c := range f.Wrappers {
+	for _, c := range candidates {
 		if Kind(c.Name) == Kind(w.Name()) && IsRefused(err) {
-			key, err = w.Unwrap(ctx, f.ClusterID, c.Wrapped)
+			opened = c
+			key, opened.KeyVersion, err = w.Unwrap(ctx, f.ClusterID, c)
 		}
 	}
-	return key, err
+	return key, opened, err
 }
 
 // Protect gives the keyring a new file key. Unlike a node, it needs an answer from each wrapper.
@@ -160,10 +190,7 @@ func (e envelope) renew(ctx context.Context, cluster string, p Protection) (enve
 	copies, outcomes := make([]Copy, len(p.Wrappers)), make([]outcome, len(p.Wrappers))
 	var calls sync.WaitGroup
 	for i, w := range p.Wrappers {
-		calls.Go(func() {
-			wrapped, err := e.verifiedCopy(ctx, w)
-			copies[i], outcomes[i] = Copy{w.Name(), wrapped}, outcome{w.Name(), err}
-		})
+		calls.Go(func() { copies[i], outcomes[i] = e.currentCopy(ctx, w) })
 	}
 	calls.Wait()
 	e.copies = slices.DeleteFunc(copies, func(c Copy) bool { return c.Wrapped == nil })
@@ -171,32 +198,4 @@ func (e envelope) renew(ctx context.Context, cluster string, p Protection) (enve
 		return envelope{}, outcomes, noWrapper(outcomes)
 	}
 	return e, outcomes, nil
-}
-
-// verifiedCopy returns a copy of the key that the wrapper has just decrypted. With an error it returns
-// the present copy, which may work again later.
-func (e envelope) verifiedCopy(ctx context.Context, w Wrapper) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, wrapperTimeout)
-	defer cancel()
-	verify := func(wrapped []byte) error {
-		key, err := w.Unwrap(ctx, e.cluster, wrapped)
-		if err == nil && !bytes.Equal(key, e.key) {
-			return Refuse("decryption returns another key")
-		}
-		return err
-	}
-	present := e.copyOf(w.Name())
-	if present != nil {
-		if err := verify(present); !IsRefused(err) {
-			return present, err
-		}
-	}
-	wrapped, err := w.Wrap(ctx, e.cluster, e.key)
-	if err == nil {
-		err = verify(wrapped)
-	}
-	if err != nil {
-		return present, err
-	}
-	return wrapped, nil
 }

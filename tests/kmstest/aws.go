@@ -1,6 +1,7 @@
 package kmstest
 
 import (
+	"bytes"
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/hex"
@@ -11,9 +12,12 @@ import (
 	"strings"
 )
 
-// aws answers Encrypt and Decrypt. It requires the encryption context weir-cluster.
+// aws answers Encrypt and Decrypt. It requires the encryption context weir-cluster. Like in KMS, a ciphertext
+// names its key, so KeyId is optional for Decrypt, and replies contain the ARN of the key, also for an alias.
 func (s *Server) aws(r *http.Request, body []byte) (int, object) {
-	fail := func(kind string) (int, object) { return http.StatusBadRequest, object{"__type": kind} }
+	fail := func(kind, text string) (int, object) {
+		return http.StatusBadRequest, object{"__type": kind, "message": text}
+	}
 	var in struct {
 		KeyID      string            `json:"KeyId"`
 		Plaintext  []byte            `json:"Plaintext"`
@@ -21,23 +25,35 @@ func (s *Server) aws(r *http.Request, body []byte) (int, object) {
 		Context    map[string]string `json:"EncryptionContext"`
 	}
 	if !signed(r, body) {
-		return fail("com.amazon.coral.service#InvalidSignatureException")
+		return fail("com.amazon.coral.service#InvalidSignatureException", "The request signature we calculated does not match the signature you provided.")
 	}
-	if json.Unmarshal(body, &in) != nil || in.Context["weir-cluster"] == "" {
-		return fail("AccessDeniedException")
+	if json.Unmarshal(body, &in) != nil {
+		return fail("SerializationException", "")
 	}
-	key, context := s.keys[strings.TrimPrefix(in.KeyID, arnPrefix)], []byte(in.Context["weir-cluster"])
-	if key == nil {
-		return fail("NotFoundException")
+	action := strings.ToLower(strings.TrimPrefix(r.Header.Get("X-Amz-Target"), "TrentService."))
+	used, sealed, _ := bytes.Cut(in.Ciphertext, []byte{0})
+	request, context := Request{Action: action, Key: strings.TrimPrefix(in.KeyID, arnPrefix)}, []byte(in.Context["weir-cluster"])
+	if alias, ok := strings.CutPrefix(in.KeyID, account+"alias/"); ok {
+		request.Key, request.Alias = s.aliases[alias], alias
+	} else if in.KeyID == "" {
+		request.Key = string(used)
 	}
-	if r.Header.Get("X-Amz-Target") == "TrentService.Encrypt" {
-		return http.StatusOK, object{"KeyId": in.KeyID, "CiphertextBlob": key.Seal(nil, nil, in.Plaintext, context)}
+	key, arn := s.keys[request.Key], arnPrefix+request.Key
+	switch {
+	case key == nil:
+		return fail("NotFoundException", in.KeyID+" is not found.")
+	case len(context) == 0 || !s.policy(request):
+		return fail("AccessDeniedException", "User: arn:aws:iam::111122223333:user/weir is not authorized to perform: kms:"+action+" on resource: "+arn)
+	case action == "encrypt":
+		return http.StatusOK, object{"KeyId": arn, "CiphertextBlob": key.versions[0].Seal([]byte(request.Key+"\x00"), nil, in.Plaintext, context)}
+	case request.Key != string(used):
+		return fail("IncorrectKeyException", "The key ID in the request does not identify a CMK that can perform this operation.")
 	}
-	plain, err := key.Open(nil, nil, in.Ciphertext, context)
+	plain, err := key.versions[0].Open(nil, nil, sealed, context)
 	if err != nil {
-		return fail("InvalidCiphertextException")
+		return fail("InvalidCiphertextException", "")
 	}
-	return http.StatusOK, object{"KeyId": in.KeyID, "Plaintext": plain}
+	return http.StatusOK, object{"KeyId": arn, "Plaintext": plain}
 }
 
 var authorization = regexp.MustCompile(`^AWS4-HMAC-SHA256 Credential=` + AccessKey + `/(\d{8}/` + region + `/kms/aws4_request), ?SignedHeaders=([^,]+), ?Signature=(\w+)$`)

@@ -17,6 +17,7 @@ import (
 	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/server/keyring"
 	"github.com/weir-store/weir/server/seal"
@@ -206,8 +207,17 @@ func (m *Member) report(ctx context.Context) error {
 	}
 	for _, w := range m.Keyring.Wrappers() {
 		own.Wrappers = append(own.Wrappers, keys.Wrapper{Name: w.Name, KMS: w.Kind != "file", Outdated: w.Stale})
+		if w.Copy.KeyVersion != "" {
+			at := state.Time(max(w.Copy.WrappedAt.UnixMicro(), 0))
+			own.Versions = append(own.Versions, keys.KeyVersion{Wrapper: w.Name, Version: w.Copy.KeyVersion, WrappedAt: at, Superseded: w.Superseded})
+		}
 	}
-	changed, err := runner.Read(m.Store, func(v state.View) bool { return !keys.CopyOf(v, own.ServerID).Equal(&own) })
+	changed, err := runner.Read(m.Store, func(v state.View) bool {
+		if system.LevelOf(v) < keys.SinceKeyVersions {
+			own.Versions = nil
+		}
+		return !keys.CopyOf(v, own.ServerID).Equal(&own)
+	})
 	if err != nil || !changed {
 		return err
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/secrets"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/server/keyring"
 	"github.com/weir-store/weir/server/seal"
@@ -202,6 +203,40 @@ func TestMembersWithoutKMS(t *testing.T) {
 	if s := c.status(); !slices.Equal(without, []string{"n2", "n3"}) || len(s.Wrappers) != 4 || !s.Wrappers[3].Outdated {
 		t.Errorf("without a KMS: %v; wrappers: %+v", without, s.Wrappers)
 	}
+}
+
+func TestOutdatedKeyVersions(t *testing.T) {
+	c := newCluster(t)
+	wrap := func(i int, version string, at int64, superseded bool) {
+		stored := keyring.Copy{KeyVersion: version, WrappedAt: time.Unix(at, 0)}
+		c.node(i).wrapped = []keyring.WrapperStatus{{Name: "transit:x", Kind: "transit", Copy: stored, Superseded: superseded}}
+	}
+	expect := func(want string) {
+		t.Helper()
+		c.settle(c.node(0))
+		got := ""
+		for _, w := range c.status().Wrappers {
+			got += fmt.Sprintf("%s:%v ", w.KeyVersion, w.Outdated)
+		}
+		var without []string
+		if err := c.Look(func(v state.View) error { without = keys.WithoutKMS(v, c.members()); return nil }); err != nil || got != want || without != nil {
+			t.Errorf("got %q, want %q; without a KMS: %v, %v", got, want, without, err)
+		}
+	}
+	for i := range 3 {
+		wrap(i, "v1", int64(i), false)
+	}
+	expect(":false :false :false ")
+	if _, err := system.RaiseLevel.Call(t.Context(), c.Admin(), system.RaiseLevelInput{Level: keys.SinceKeyVersions}); err != nil {
+		t.Fatal(err)
+	}
+	expect("v1:false v1:false v1:false ")
+	c.node(2).down = true
+	wrap(1, "v1", 1, true)
+	expect("v1:false v1:true v1:false ")
+	wrap(0, "v2", 10, false)
+	wrap(1, "v2", 11, false)
+	expect("v2:false v2:false v1:true ")
 }
 
 // Any node acts as the leader at any time, and commands, replies and writes of keyrings get lost.

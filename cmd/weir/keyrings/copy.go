@@ -19,10 +19,14 @@ import (
 )
 
 // Copies are the keyring files that a command takes by --keyring, with the wrappers of --keyring-wrap.
-type Copies struct{ Paths, wrap []string }
+type Copies struct {
+	Paths, wrap []string
+	command     *cobra.Command
+}
 
 // Register declares both flags.
 func (k *Copies) Register(c *cobra.Command, keyringUsage, wrapUsage string) {
+	k.command = c
 	c.Flags().StringArrayVar(&k.Paths, "keyring", nil, keyringUsage)
 	c.Flags().StringSliceVar(&k.wrap, "keyring-wrap", nil, wrapUsage+", as for weir serve (WEIR_KEYRING_WRAP)")
 }
@@ -52,26 +56,39 @@ func (k *Copies) Open(ctx context.Context) (copies []*keyring.Unlocked, err erro
 	return copies, nil
 }
 
-// open unlocks one file. Without wrappers it tries the key files that the keyring names, but no
-// server: a file must not decide where credentials are sent.
+// open unlocks one file, and warns if it is outdated.
 func (k *Copies) open(ctx context.Context, path string) (*keyring.Unlocked, error) {
-	wrappers, err := k.Wrappers()
+	file, wrappers, err := k.read("--keyring", path)
 	if err != nil {
 		return nil, err
-	}
-	file, err := Read("--keyring", path)
-	if err != nil {
-		return nil, err
-	}
-	if wrappers == nil {
-		for _, name := range file.WrapperNames() {
-			if path, ok := strings.CutPrefix(name, "file:"); ok {
-				wrappers = append(wrappers, keyring.NewKeyFile(path))
-			}
-		}
 	}
 	unlocked, err := file.Unlock(ctx, wrappers)
-	return unlocked, Explain(err)
+	if err != nil {
+		return nil, Explain(err)
+	}
+	if r := check(ctx, path, file, wrappers); r.Outdated {
+		_, err = fmt.Fprintf(k.command.ErrOrStderr(), "warning: %v\n", r.problem())
+	}
+	return unlocked, err
+}
+
+// read returns a file and the wrappers for it. Without any, these are the key files that the keyring
+// names, but no server: a file must not decide where credentials are sent.
+func (k *Copies) read(flag, path string) (*keyring.File, []keyring.Wrapper, error) {
+	wrappers, err := k.Wrappers()
+	if err != nil {
+		return nil, nil, err
+	}
+	file, err := Read(flag, path)
+	if err != nil || wrappers != nil {
+		return file, wrappers, err
+	}
+	for _, name := range file.WrapperNames() {
+		if path, ok := strings.CutPrefix(name, "file:"); ok {
+			wrappers = append(wrappers, keyring.NewKeyFile(path))
+		}
+	}
+	return file, wrappers, nil
 }
 
 // Read returns the keyring file that a flag names.

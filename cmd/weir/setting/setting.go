@@ -236,7 +236,8 @@ var all = []*Setting{
 	},
 	{
 		Name: "keyring-wrap", Value: "WRAPPER,...", Repeatable: true, set: keyringWrap,
-		Doc: "The keys that encrypt the keyring on disk: file:PATH, transit:URL/KEY (OpenBao, Vault) or awskms:ARN. A node needs one of them to start.",
+		Doc: "The keys that encrypt the keyring on disk: file:PATH, transit:URL/KEY (OpenBao, Vault) or awskms:ARN. A node needs one of them to start. " +
+			"Transit reads VAULT_TOKEN or VAULT_TOKEN_FILE, VAULT_NAMESPACE, VAULT_CACERT, VAULT_TLS_SERVER_NAME, VAULT_CLIENT_CERT and VAULT_CLIENT_KEY.",
 	},
 	{
 		Name: "keyring-recovery", Value: "RECIPIENT", set: keyringRecovery,

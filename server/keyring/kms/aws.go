@@ -3,7 +3,9 @@ package kms
 import (
 	"cmp"
 	"context"
+	"encoding/base64"
 	"errors"
+	"fmt"
 	"net/http"
 	"net/url"
 	"regexp"
@@ -21,8 +23,10 @@ import (
 // aws is the wrapper awskms:ARN.
 type aws struct {
 	arn, region, endpoint string
-	client                *http.Client
-	credentials           *credentials.Credentials
+	// keys is the ARN prefix of the keys in the account and region of an alias. It is empty if arn is a key.
+	keys        string
+	client      *http.Client
+	credentials *credentials.Credentials
 }
 
 var keyARN = regexp.MustCompile(`^arn:(aws[a-z-]*):kms:([a-z0-9-]+):\d+:(?:key|alias)/[\w/-]+$`)
@@ -41,8 +45,15 @@ func newAWS(arn string, env func(string) string) (*aws, error) {
 	if u, err := url.Parse(endpoint); err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Host == "" {
 		return nil, errors.New("needs an HTTP or HTTPS URL in AWS_ENDPOINT_URL_KMS")
 	}
-	return &aws{arn: arn, region: region, endpoint: strings.TrimSuffix(endpoint, "/") + "/", client: newClient(nil), credentials: awsCredentials(region, env)}, nil
+	a := &aws{arn: arn, region: region, endpoint: strings.TrimSuffix(endpoint, "/") + "/", client: newClient(nil), credentials: awsCredentials(region, env)}
+	if account, _, ok := strings.Cut(arn, ":alias/"); ok {
+		a.keys = account + ":key/"
+	}
+	return a, nil
 }
+
+// maxARN is the maximum length of the ARN of a key in a reply.
+const maxARN = 2048
 
 // roleTimeout limits one request for the credentials of a role, which no context ends.
 const roleTimeout = 2 * time.Second
@@ -63,13 +74,19 @@ func awsCredentials(region string, env func(string) string) *credentials.Credent
 
 // awsData is the input and the output of Encrypt and Decrypt.
 type awsData struct {
-	KeyID      string            `json:"KeyId"`
+	KeyID      string            `json:"KeyId,omitempty"`
 	Plaintext  []byte            `json:"Plaintext,omitempty"`
 	Ciphertext []byte            `json:"CiphertextBlob,omitempty"`
 	Context    map[string]string `json:"EncryptionContext,omitempty"`
 	// Error is the type of an error, which may begin with a namespace and #.
-	Error string `json:"__type,omitempty"`
+	Error   string `json:"__type,omitempty"`
+	Message string `json:"message,omitempty"`
 }
+
+const otherKey = "the keyring was wrapped by another key"
+
+// errorName matches the types of errors. Other text of the server is not shown without authentication.
+var errorName = regexp.MustCompile(`^[A-Za-z]{1,50}Exception$`)
 
 // awsRefusals describes the errors that do not end by themselves.
 var awsRefusals = map[string]string{
@@ -80,7 +97,7 @@ var awsRefusals = map[string]string{
 	"DisabledException":           "the key is disabled",
 	"KMSInvalidStateException":    "the key is not usable in its state",
 	"InvalidKeyUsageException":    "the key is not for encryption",
-	"IncorrectKeyException":       "the keyring was wrapped by another key",
+	"IncorrectKeyException":       otherKey,
 	"InvalidCiphertextException":  "the key cannot decrypt the keyring",
 }
 
@@ -88,25 +105,55 @@ var awsRefusals = map[string]string{
 func (a *aws) Name() string { return "awskms:" + a.arn }
 
 // Wrap implements keyring.Wrapper.
-func (a *aws) Wrap(ctx context.Context, cluster string, key []byte) ([]byte, error) {
-	out, err := a.call(ctx, "Encrypt", cluster, awsData{Plaintext: key})
+func (a *aws) Wrap(ctx context.Context, cluster string, key []byte) (wrapped []byte, version string, err error) {
+	out, err := a.call(ctx, "Encrypt", cluster, awsData{KeyID: a.arn, Plaintext: key})
 	if err == nil && len(out.Ciphertext) == 0 {
 		err = errResponse
 	}
-	return out.Ciphertext, err
+	return out.Ciphertext, out.KeyID, err
 }
 
-// Unwrap implements keyring.Wrapper.
-func (a *aws) Unwrap(ctx context.Context, cluster string, wrapped []byte) ([]byte, error) {
-	out, err := a.call(ctx, "Decrypt", cluster, awsData{Ciphertext: wrapped})
+// Unwrap implements keyring.Wrapper. It names the alias first, which a policy may require (kms:RequestAlias), and
+// then the key to which the alias referred. For a copy of an earlier release, KMS finds that key in the ciphertext.
+func (a *aws) Unwrap(ctx context.Context, cluster string, c keyring.Copy) (key []byte, version string, err error) {
+	out, err := a.decrypt(ctx, cluster, a.arn, c)
+	byAlias, refused := errors.AsType[*keyring.RefusedError](err)
+	if !refused || a.keys == "" || c.Name != a.Name() || c.KeyVersion != "" && !strings.HasPrefix(c.KeyVersion, a.keys) {
+		return out.Plaintext, out.KeyID, err
+	}
+	out, err = a.decrypt(ctx, cluster, c.KeyVersion, c)
+	if err == nil && !strings.HasPrefix(out.KeyID, a.keys) {
+		return nil, "", byAlias
+	}
+	if r, ok := errors.AsType[*keyring.RefusedError](err); ok && byAlias.Reason == otherKey {
+		r.Reason = "the alias refers to a new key, and its former key does not open the keyring: " + r.Reason + "; enable the former key and allow " +
+			"kms:Decrypt on it until the node has started or weir keyring rewrap has renewed the copy"
+	}
+	return out.Plaintext, out.KeyID, err
+}
+
+// Superseded implements keyring.Wrapper. A key keeps its ARN and its old material when KMS rotates it, so only an alias can move on.
+func (a *aws) Superseded(ctx context.Context, cluster string, c keyring.Copy) (bool, error) {
+	if a.keys == "" {
+		return false, nil
+	}
+	_, err := a.decrypt(ctx, cluster, a.arn, c)
+	if keyring.IsRefused(err) {
+		return true, nil
+	}
+	return false, err
+}
+
+func (a *aws) decrypt(ctx context.Context, cluster, keyID string, c keyring.Copy) (awsData, error) {
+	out, err := a.call(ctx, "Decrypt", cluster, awsData{KeyID: keyID, Ciphertext: c.Wrapped})
 	if err == nil && len(out.Plaintext) != keyring.KeySize {
 		err = errResponse
 	}
-	return out.Plaintext, err
+	return out, err
 }
 
 func (a *aws) call(ctx context.Context, action, cluster string, in awsData) (out awsData, err error) {
-	in.KeyID, in.Context = a.arn, map[string]string{"weir-cluster": cluster}
+	in.Context = map[string]string{"weir-cluster": cluster}
 	r, err := newRequest(ctx, a.endpoint, in)
 	if err != nil {
 		return out, err
@@ -116,15 +163,20 @@ func (a *aws) call(ctx context.Context, action, cluster string, in awsData) (out
 	if err := a.sign(r); err != nil {
 		return out, err
 	}
-	status, err := send(a.client, r, &out)
-	reason, refused := awsRefusals[out.Error[strings.LastIndex(out.Error, "#")+1:]]
+	status, _, err := send(a.client, r, &out)
+	if err == nil && status == http.StatusOK && (len(out.KeyID) > maxARN || !keyARN.MatchString(out.KeyID)) {
+		out.KeyID = ""
+	}
+	name := out.Error[strings.LastIndex(out.Error, "#")+1:]
+	reason, refused := awsRefusals[name]
 	switch {
 	case err != nil || status == http.StatusOK:
 		return out, err
-	case refused:
-		return out, keyring.Refuse("%s", reason)
-	case status == http.StatusForbidden:
-		return out, keyring.Refuse("access denied")
+	case refused || status == http.StatusForbidden:
+		encode := base64.StdEncoding.EncodeToString
+		return out, refusal(cmp.Or(reason, "access denied"), name+" "+out.Message, r.Header.Get("X-Amz-Security-Token"), encode(in.Plaintext), encode(in.Ciphertext))
+	case errorName.MatchString(name):
+		return out, fmt.Errorf("%w (%s)", statusError(status), name)
 	}
 	return out, statusError(status)
 }

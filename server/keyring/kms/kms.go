@@ -11,8 +11,10 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"regexp"
 	"slices"
 	"strings"
+	"unicode"
 
 	"github.com/weir-store/weir/server/keyring"
 	"github.com/weir-store/weir/worker/outbound"
@@ -68,6 +70,7 @@ func newRequest(ctx context.Context, url string, input any) (*http.Request, erro
 		return nil, err
 	}
 	r.Body, r.ContentLength = seekableBody{bytes.NewReader(body)}, int64(len(body))
+	r.GetBody = func() (io.ReadCloser, error) { return seekableBody{bytes.NewReader(body)}, nil }
 	r.Close = true // a connection would be idle until the next check
 	return r, nil
 }
@@ -77,24 +80,56 @@ type seekableBody struct{ *bytes.Reader }
 
 func (seekableBody) Close() error { return nil }
 
-// send returns the status of the response, and decodes its body into output if it is JSON.
-func send(client *http.Client, r *http.Request, output any) (int, error) {
-	var body []byte
+// clientError is an error of this package within an HTTP client. Its text contains no address.
+type clientError struct{ error }
+
+// tlsError describes a failed handshake.
+type tlsError struct{ error }
+
+// send returns the status and the body of the response, and decodes the body into output if it is JSON.
+func send(client *http.Client, r *http.Request, output any) (status int, body []byte, err error) {
 	response, err := client.Do(r)
 	if err == nil {
 		body, err = io.ReadAll(response.Body)
 		err = errors.Join(err, response.Body.Close())
 	}
-	if err != nil {
-		_, detail := outbound.Explain(err)
-		return 0, errors.New(detail)
+	if own, ok := errors.AsType[clientError](err); ok {
+		return 0, nil, own
+	} else if err != nil {
+		code, detail := outbound.Explain(err)
+		if err = errors.New(detail); code == "tls" {
+			err = tlsError{err}
+		}
+		return 0, nil, err
 	}
 	if json.Unmarshal(body, output) != nil && response.StatusCode == http.StatusOK {
-		return 0, errResponse
+		return 0, nil, errResponse
 	}
-	return response.StatusCode, nil
+	return response.StatusCode, body, nil
 }
 
 var errResponse = errors.New("the response has an unknown format")
 
 func statusError(status int) error { return fmt.Errorf("the server answered with status %d", status) }
+
+// maxDetail is the number of characters that an error keeps of the text of a server.
+const maxDetail = 400
+
+// tokenLike matches Vault tokens, and words that are too long for a name, such as the credentials that a proxy adds.
+var tokenLike = regexp.MustCompile(`\b(?:hv)?[sbr]\.[\w.-]{20,}|[\w+=-]{40,}`)
+
+// refusal returns an error with the text of the server as one short line. A server may repeat the
+// request, so the secrets in it are removed.
+func refusal(reason, text string, secrets ...string) error {
+	for _, secret := range secrets {
+		if secret != "" {
+			text = strings.ReplaceAll(text, secret, "***")
+		}
+	}
+	words := strings.FieldsFunc(tokenLike.ReplaceAllString(text, "***"), func(r rune) bool { return r == ' ' || !unicode.IsPrint(r) })
+	detail := []rune(strings.Join(words, " "))
+	if len(detail) > maxDetail {
+		detail = append(detail[:maxDetail], '…')
+	}
+	return &keyring.RefusedError{Reason: reason, Detail: string(detail)}
+}

@@ -3,14 +3,14 @@ package kms
 import (
 	"cmp"
 	"context"
-	"crypto/tls"
-	"crypto/x509"
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
 	"os"
 	"path"
+	"strconv"
 	"strings"
 
 	"github.com/weir-store/weir/internal/textfile"
@@ -47,15 +47,31 @@ func newTransit(text string, env func(string) string) (*transit, error) {
 		mount: &url.URL{Scheme: u.Scheme, Host: u.Host, Path: "/v1/" + cmp.Or(strings.Trim(mount, "/"), "transit")},
 		env:   func(name string) string { return strings.TrimSpace(cmp.Or(env("BAO_"+name), env("VAULT_"+name))) },
 	}
-	config := &tls.Config{MinVersion: tls.VersionTLS12}
-	if file := t.env("CACERT"); file != "" {
-		pem, err := os.ReadFile(file)
-		if config.RootCAs = x509.NewCertPool(); err != nil || !config.RootCAs.AppendCertsFromPEM(pem) {
-			return nil, errors.New("needs a readable file with certificates in PEM in VAULT_CACERT")
-		}
+	config, err := t.tlsConfig()
+	if err != nil {
+		return nil, err
 	}
 	t.client = newClient(config)
+	t.client.CheckRedirect = followStandby
 	return t, nil
+}
+
+// maxRedirects allows for a change of the active server during a call.
+const maxRedirects = 3
+
+// followStandby follows the redirect by which a standby names the active server. The request
+// contains the token and may contain the file key, so it keeps its path and never loses TLS.
+func followStandby(r *http.Request, via []*http.Request) error {
+	switch from := via[len(via)-1].URL; {
+	case r.Method != http.MethodPost || r.URL.Path != from.Path:
+		return http.ErrUseLastResponse
+	case from.Scheme == "https" && r.URL.Scheme != "https":
+		return clientError{errors.New("the server redirects from HTTPS to plain HTTP; set api_addr of the active server to an HTTPS URL")}
+	case len(via) > maxRedirects:
+		return clientError{fmt.Errorf("the server redirects more than %d times; check api_addr of the active server", maxRedirects)}
+	}
+	r.Close = true
+	return nil
 }
 
 // transitData is the input and the output of encrypt and decrypt.
@@ -65,58 +81,104 @@ type transitData struct {
 	AssociatedData []byte `json:"associated_data,omitempty"`
 }
 
-var errInvalid = keyring.Refuse("the key cannot decrypt the keyring, or has the wrong type")
+// version returns the number in a ciphertext, which begins with vault:vN:, or 0.
+func (d transitData) version() (n int) {
+	_, _ = fmt.Sscanf(d.Ciphertext, "vault:v%d:", &n) // n stays 0
+	return n
+}
+
+func (d transitData) versionName() string { return "v" + strconv.Itoa(d.version()) }
 
 // Name implements keyring.Wrapper.
 func (t *transit) Name() string { return t.name }
 
 // Wrap implements keyring.Wrapper. Transit creates an unknown key on encrypt if the token may. Decrypt
 // never does and needs no further permission, so a call with an invalid ciphertext checks the key first.
-func (t *transit) Wrap(ctx context.Context, cluster string, key []byte) ([]byte, error) {
-	if _, err := t.Unwrap(ctx, cluster, []byte("vault:v1:"+strings.Repeat("A", 80))); !errors.Is(err, errInvalid) {
-		return nil, cmp.Or(err, errResponse)
+func (t *transit) Wrap(ctx context.Context, cluster string, key []byte) (wrapped []byte, version string, err error) {
+	if _, invalid, err := t.call(ctx, "decrypt", cluster, transitData{Ciphertext: "vault:v1:" + strings.Repeat("A", 80)}); !invalid {
+		return nil, "", cmp.Or(err, errResponse)
 	}
-	out, err := t.call(ctx, "encrypt", transitData{Plaintext: key, AssociatedData: []byte(cluster)})
-	if err == nil && out.Ciphertext == "" {
-		err = errResponse
-	}
-	return []byte(out.Ciphertext), err
+	out, err := t.encrypt(ctx, cluster, key)
+	return []byte(out.Ciphertext), out.versionName(), err
 }
 
 // Unwrap implements keyring.Wrapper.
-func (t *transit) Unwrap(ctx context.Context, cluster string, wrapped []byte) ([]byte, error) {
-	out, err := t.call(ctx, "decrypt", transitData{Ciphertext: string(wrapped), AssociatedData: []byte(cluster)})
+func (t *transit) Unwrap(ctx context.Context, cluster string, c keyring.Copy) (key []byte, version string, err error) {
+	in := transitData{Ciphertext: string(c.Wrapped)}
+	out, _, err := t.call(ctx, "decrypt", cluster, in)
 	if err == nil && len(out.Plaintext) != keyring.KeySize {
 		err = errResponse
 	}
-	return out.Plaintext, err
+	return out.Plaintext, in.versionName(), err
 }
 
-func (t *transit) call(ctx context.Context, action string, in transitData) (transitData, error) {
+// Superseded implements keyring.Wrapper. It encrypts one byte, because reading the key needs a further
+// permission. So does the endpoint rewrap, which also lacks associated data.
+func (t *transit) Superseded(ctx context.Context, cluster string, c keyring.Copy) (bool, error) {
+	newest, err := t.encrypt(ctx, cluster, make([]byte, 1))
+	return err == nil && newest.version() > transitData{Ciphertext: string(c.Wrapped)}.version(), err
+}
+
+func (t *transit) encrypt(ctx context.Context, cluster string, plaintext []byte) (transitData, error) {
+	out, _, err := t.call(ctx, "encrypt", cluster, transitData{Plaintext: plaintext})
+	if err == nil && out.Ciphertext == "" {
+		err = errResponse
+	}
+	return out, err
+}
+
+// call also reports whether the key exists, but the server has rejected the input.
+func (t *transit) call(ctx context.Context, action, cluster string, in transitData) (_ transitData, invalid bool, err error) {
+	in.AssociatedData = []byte(cluster)
 	r, err := newRequest(ctx, t.mount.JoinPath(action, t.key).String(), in)
 	if err == nil {
 		err = t.authorize(r)
 	}
 	if err != nil {
-		return transitData{}, err
+		return transitData{}, false, err
 	}
 	var out struct {
 		Data   transitData `json:"data"`
 		Errors []string    `json:"errors"`
 	}
-	status, err := send(t.client, r, &out)
-	switch {
-	case err != nil || status == http.StatusOK:
-	case status == http.StatusUnauthorized || status == http.StatusForbidden:
-		err = keyring.Refuse("access denied; check the token in VAULT_TOKEN or VAULT_TOKEN_FILE, and its policy")
-	case status == http.StatusNotFound || status == http.StatusBadRequest && strings.Contains(strings.Join(out.Errors, " "), "not found"):
-		err = keyring.Refuse("unknown key or mount")
-	case status == http.StatusBadRequest:
-		err = errInvalid
-	default:
-		err = statusError(status)
+	status, body, err := send(t.client, r, &out)
+	if _, ok := errors.AsType[tlsError](err); ok {
+		err = fmt.Errorf("%w; check VAULT_CACERT, VAULT_TLS_SERVER_NAME and VAULT_CLIENT_CERT", err)
 	}
-	return out.Data, err
+	if err != nil || status == http.StatusOK {
+		return out.Data, false, err
+	}
+	text, reason := strings.Join(out.Errors, "; "), ""
+	if out.Errors == nil { // from a proxy, or from a TLS listener that was called without TLS
+		text = string(body)
+	}
+	switch {
+	case status == http.StatusUnauthorized || status == http.StatusForbidden:
+		reason = "access denied to " + action + "; check the token in VAULT_TOKEN or VAULT_TOKEN_FILE, and its policy"
+	case status == http.StatusNotFound || status == http.StatusBadRequest && strings.Contains(text, "not found"):
+		reason = "unknown key or mount"
+	case status == http.StatusBadRequest:
+		reason, invalid = explainInvalid(text, action, in.version()), true
+	case strings.Contains(text, " is sealed"):
+		return transitData{}, false, errors.New("the server is sealed")
+	default:
+		return transitData{}, false, statusError(status)
+	}
+	return transitData{}, invalid, refusal(reason, text, r.Header.Get("X-Vault-Token"), base64.StdEncoding.EncodeToString(in.Plaintext), in.Ciphertext)
+}
+
+// explainInvalid returns the reason for a 400. Transit has no error codes, so it compares the text.
+func explainInvalid(text, action string, version int) string {
+	switch {
+	case strings.Contains(text, "(too old)"):
+		return fmt.Sprintf("the keyring is wrapped under version %d of the key, which is below min_decryption_version; lower that to %[1]d "+
+			"until the node has started or weir keyring rewrap has renewed the copy, or, while another member runs, move the file keyring of the node away", version)
+	case strings.Contains(text, "version is too new"):
+		return fmt.Sprintf("the key has no version %d, so it is another key, or was restored from an earlier snapshot", version)
+	case strings.Contains(text, "message authentication failed"):
+		return "the key cannot decrypt the keyring"
+	}
+	return "the request to " + action + " was rejected"
 }
 
 // authorize adds the token, if there is one: a proxy may add its own. An agent may renew the file at any time.
