@@ -3,6 +3,7 @@ package server
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 	"sync"
 
@@ -32,6 +33,7 @@ func (b *backend) status(ctx context.Context, _ any) (any, error) {
 	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
 	defer cancel()
 	var requests sync.WaitGroup
+	reports := make([]cluster.Status, len(s.Members))
 	for i, m := range s.Members {
 		out.Nodes[i] = system.Node{ID: m.Node, Role: s.RoleOf(m), Health: "alive", Reasons: []system.Reason{}, URL: m.HTTP, Address: m.Address}
 		if m.Node == s.Node {
@@ -44,10 +46,12 @@ func (b *backend) status(ctx context.Context, _ any) (any, error) {
 				out.Nodes[i].Health = "silent"
 				return
 			}
+			reports[i] = other
 			setNodeStatus(&out.Nodes[i], other)
 		})
 	}
 	requests.Wait()
+	out.CopyFailures = copyFailures(append(reports, s))
 	newest := s.Index
 	for _, x := range out.Nodes {
 		newest = max(newest, x.Index)
@@ -59,6 +63,18 @@ func (b *backend) status(ctx context.Context, _ any) (any, error) {
 	}
 	slices.SortFunc(out.Nodes, func(a, b system.Node) int { return cmp.Compare(a.ID, b.ID) })
 	return out, nil
+}
+
+// copyFailures merges the reports of the members: only the leader knows of Raft's own transfers.
+func copyFailures(reports []cluster.Status) (list []system.CopyFailure) {
+	all := map[string]string{}
+	for _, r := range reports {
+		maps.Copy(all, r.CopyFailures)
+	}
+	for _, node := range slices.Sorted(maps.Keys(all)) {
+		list = append(list, system.CopyFailure{NodeID: node, Detail: all[node]})
+	}
+	return list
 }
 
 // adminStatus is status with the last changes of the leader.

@@ -272,6 +272,49 @@ func TestFailedCopiesBackOff(t *testing.T) {
 	})
 }
 
+// The leader reads its whole state for each transfer, also if the follower then has no room.
+func TestFollowerWithoutRoomCostsFewReads(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		var a attempts
+		reads, space := 0, disk.Space{Free: 1 << 30, Total: 4 << 30}
+		try := func() error {
+			return a.try(
+				func(fits func(int64) error) error { reads++; return fits(2 << 30) },
+				func(bytes int64) error { return space.CheckCopy("n2", bytes) },
+			)
+		}
+		for range 15 * 60 {
+			if err := try(); !errors.Is(err, disk.ErrNoRoom) {
+				t.Fatal(err)
+			}
+			time.Sleep(time.Second)
+		}
+		if reads != 2 {
+			t.Errorf("the state was read %d times in 15 minutes", reads)
+		}
+		space.Free = 3 << 30
+		time.Sleep(time.Minute)
+		if err := try(); err != nil {
+			t.Errorf("a minute after space was freed: %v", err)
+		}
+	})
+}
+
+// A receiver that never finishes must not keep the engine from freeing space.
+func TestPinEndsAfterAnHour(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		w, live := newNetwork(t), stateAt(7)
+		w.source("a", live)
+		w.change = func(b []byte) []byte { time.Sleep(keptIdle - time.Second); return b }
+		live.content = bytes.Repeat(live.content, 2) // more chunks than an hour allows
+		if got, err := w.receive(7, "a"); got != nil || err == nil || live.pins.Load() != 0 {
+			t.Errorf("%d states are pinned after %d chunks: %v", live.pins.Load(), w.chunks, err)
+		}
+	})
+}
+
 func TestStrangersAreGivenNothing(t *testing.T) {
 	refused := fault.New(fault.PermissionDenied, "no")
 	source := NewSource(SourceOptions{State: stateAt(5), Allow: func(string) error { return refused }})

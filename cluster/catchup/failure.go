@@ -31,6 +31,23 @@ func (b backoff) check() error {
 	return nil
 }
 
+// measureEvery is how often a whole state is read only to learn that it still does not fit.
+const measureEvery = 10 * time.Minute
+
+// misfit is the size of the last state that did not fit on a disk.
+type misfit struct {
+	bytes    int64
+	measured time.Time
+}
+
+// check returns the error of room for that size, unless the size is outdated.
+func (m misfit) check(room func(bytes int64) error) error {
+	if time.Since(m.measured) >= measureEvery {
+		return nil
+	}
+	return room(m.bytes)
+}
+
 const (
 	// failureLifetime is how long a failure is listed unless it is noted again. Raft repeats an
 	// attempt after ten seconds at the latest.

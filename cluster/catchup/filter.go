@@ -42,14 +42,39 @@ type Filter struct {
 	mu sync.Mutex
 	// spared is how far servers were when no state was sent to them.
 	spared   map[raft.ServerID]uint64
-	backoffs map[raft.ServerID]backoff
+	attempts map[raft.ServerID]attempts
+}
+
+// attempts describes the failed transfers to a server.
+type attempts struct {
+	backoff backoff
+	misfit  misfit
+}
+
+// try calls send unless that is too early, or the state is known not to fit.
+func (a *attempts) try(send func(fits func(int64) error) error, room func(bytes int64) error) error {
+	if err := a.backoff.check(); err != nil {
+		return err
+	}
+	err := a.misfit.check(room)
+	if err == nil {
+		err = send(func(bytes int64) error {
+			err := room(bytes)
+			if err != nil {
+				a.misfit = misfit{bytes, time.Now()}
+			}
+			return err
+		})
+	}
+	a.backoff = a.backoff.after(err)
+	return err
 }
 
 // NewFilter returns a filter whose questions end with ctx.
 func NewFilter(ctx context.Context, group *raftgroup.Group, log *raftlog.Log, failures *Failures, ask func(context.Context, raft.ServerID) (Peer, error)) *Filter {
 	return &Filter{
 		ctx: ctx, group: group, log: log, failures: failures, ask: ask,
-		spared: map[raft.ServerID]uint64{}, backoffs: map[raft.ServerID]backoff{},
+		spared: map[raft.ServerID]uint64{}, attempts: map[raft.ServerID]attempts{},
 	}
 }
 
@@ -64,20 +89,18 @@ func (f *Filter) Send(id raft.ServerID, send func(fits func(bytes int64) error) 
 		return needless, err
 	}
 	f.mu.Lock()
-	b := f.backoffs[id]
+	a := f.attempts[id]
 	f.mu.Unlock()
-	if b.check() == nil {
-		b = b.after(send(func(bytes int64) error { return peer.Disk.CheckCopy(node, bytes) }))
-		f.mu.Lock()
-		f.backoffs[id] = b
-		f.mu.Unlock()
-	}
+	err = a.try(send, func(bytes int64) error { return peer.Disk.CheckCopy(node, bytes) })
+	f.mu.Lock()
+	f.attempts[id] = a
+	f.mu.Unlock()
 	failure := ""
-	if b.err != nil {
-		failure = b.err.Error()
+	if err != nil {
+		failure = err.Error()
 	}
 	f.failures.Note(node, failure)
-	return false, b.err
+	return false, err
 }
 
 // needless reports whether the log can bring a server up to date. It believes a server once
@@ -93,7 +116,7 @@ func (f *Filter) needless(id raft.ServerID, index uint64) (bool, error) {
 		return false, nil
 	}
 	f.spared[id] = index
-	delete(f.backoffs, id)
+	delete(f.attempts, id)
 	return true, nil
 }
 

@@ -27,12 +27,8 @@ import (
 	"github.com/weir-store/weir/internal/sleep"
 )
 
-const (
-	// holdEvery is how often the members are asked to keep holding their logs.
-	holdEvery = 5 * time.Second
-	// measureEvery is how often a node without room has a member read its state to learn the size.
-	measureEvery = 10 * time.Minute
-)
+// holdEvery is how often the members are asked to keep holding their logs.
+const holdEvery = 5 * time.Second
 
 // The steps by which a copied state replaces the old one.
 var (
@@ -87,9 +83,7 @@ type Puller struct {
 	// Only one goroutine uses the rest.
 	alone   time.Time // since when no member knows a leader
 	backoff backoff
-	// tooLarge is the size of the last state that did not fit, as of measured.
-	tooLarge int64
-	measured time.Time
+	misfit  misfit
 }
 
 // NewPuller returns a puller.
@@ -232,10 +226,8 @@ func (p *Puller) Copy(ctx context.Context, last uint64, survey Survey) error {
 }
 
 func (p *Puller) attempt(ctx context.Context, last uint64, survey Survey) error {
-	if time.Since(p.measured) < measureEvery {
-		if err := p.Room(p.tooLarge); err != nil {
-			return err
-		}
+	if err := p.misfit.check(p.Room); err != nil {
+		return err
 	}
 	p.receiver.progress.Store(&Progress{})
 	after, err := p.hold(ctx, survey)
@@ -254,7 +246,7 @@ func (p *Puller) attempt(ctx context.Context, last uint64, survey Survey) error 
 	case errors.Is(context.Cause(receiving), errMoved):
 		return errMoved
 	case errors.Is(err, disk.ErrNoRoom):
-		p.tooLarge, p.measured = p.receiver.progress.Load().Size, time.Now()
+		p.misfit = misfit{p.receiver.progress.Load().Size, time.Now()}
 		return err
 	default:
 		return err

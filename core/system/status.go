@@ -23,10 +23,18 @@ type Status struct {
 	Level       uint64 `json:"level" doc:"the active feature level, as far as this node knows"`
 	Paused      bool   `json:"paused" doc:"whether external side effects are disabled, by cluster.pause or after a restore"`
 	Nodes       []Node `json:"nodes" doc:"the members, ordered by ID"`
+	// CopyFailures also lists new nodes, which become members only after their copy.
+	CopyFailures []CopyFailure `json:"copy_failures,omitempty" doc:"the nodes that currently fail to get a copy of the state, ordered by ID"`
 	// Waiting is nil unless the cluster is paused.
 	Waiting *int `json:"waiting,omitempty" doc:"the number of messages that wait in the outbox; only while the cluster is paused"`
 	// Elections is set by AdminStatus only.
 	Elections []Election `json:"elections,omitzero" doc:"the last 100 leader changes that the node observed since it started, oldest first; only in GET /v1/admin/nodes"`
+}
+
+// CopyFailure is the last failed attempt of a node to get the state.
+type CopyFailure struct {
+	NodeID string `json:"node_id" doc:"the node that needs the state"`
+	Detail string `json:"detail" doc:"the cause, such as the node that lacks disk space"`
 }
 
 // Election is a change of the leader.

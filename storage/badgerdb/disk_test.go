@@ -1,9 +1,11 @@
 package badgerdb
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"golang.org/x/sys/unix"
@@ -72,6 +74,55 @@ func TestDumpOfSeveralPages(t *testing.T) {
 		if err != nil || n != 3*versions {
 			t.Errorf("%d of %d versions: %v", n, 3*versions, err)
 		}
+	}
+}
+
+// A copy reads its revision twice, while the rows are overwritten and compacted between its pages.
+func TestPinnedDumpRepeats(t *testing.T) {
+	t.Parallel()
+	d := openDB(t, t.TempDir(), small)
+	defer closeDB(t, d)
+	write := func(round int) {
+		for first := 0; first < 600; first += 10 {
+			c := storage.Commit{Revision: d.Published() + discardWindow}
+			for i := first; i < first+10; i++ {
+				c.Writes = append(c.Writes, storage.Write{
+					Key: fmt.Append(nil, i), Value: fmt.Appendf(nil, "%2000d", round), Volatile: i%2 == 0, Delete: (i+round)%5 == 0,
+				})
+			}
+			if err := d.Apply(&storage.Batch{Commits: []storage.Commit{c}}); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	for round := range 3 {
+		write(round)
+	}
+	s, err := d.Snapshot(d.Published())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer s.Close()
+	dump := func(between func(n int)) (all []string) {
+		err := d.Dump(t.Context(), s.Revision(), nil, func(v storage.Version) error {
+			all = append(all, fmt.Sprintf("%s %d %t %s", v.Key, v.Revision, v.Delete, bytes.TrimSpace(v.Value)))
+			between(len(all))
+			return nil
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return all
+	}
+	want := dump(func(int) {})
+	got := dump(func(n int) {
+		if n%400 == 1 {
+			write(n)
+			compact(t, d)
+		}
+	})
+	if again := dump(func(int) {}); len(want) != 3*300+240 || !slices.Equal(got, want) || !slices.Equal(again, want) {
+		t.Errorf("the dumps differ, with %d, %d and %d versions", len(want), len(got), len(again))
 	}
 }
 
