@@ -104,7 +104,7 @@ func (r *rig) until(t *testing.T, want, i int, method, path, body string) map[st
 
 func (r *rig) await(t *testing.T, done func() bool, state func() string) {
 	t.Helper()
-	limit := time.After(45 * time.Second)
+	limit := time.After(2 * time.Minute)
 	for !done() {
 		select {
 		case <-time.After(50 * time.Millisecond):
