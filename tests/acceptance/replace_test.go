@@ -3,14 +3,14 @@
 package acceptance_test
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
+	"syscall"
 	"testing"
-
-	"golang.org/x/sys/unix"
 
 	"github.com/weir-store/weir/jepsen/nemesis"
 )
@@ -20,14 +20,11 @@ const replacedDisk = 384 << 20
 // leaveFree fills the disk of a node up to a number of free bytes, or frees space.
 func (r *rig) leaveFree(t *testing.T, i int, free int64) {
 	t.Helper()
-	f, err := os.Create(filepath.Join(r.Means().Data(i), "filler"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = f.Close() }() // nothing was written
-	var disk unix.Statfs_t
-	if err = unix.Statfs(f.Name(), &disk); err == nil {
-		err = unix.Fallocate(int(f.Fd()), 0, 0, int64(disk.Bavail)*disk.Bsize-free)
+	filler := filepath.Join(r.Means().Data(i), "filler")
+	var disk syscall.Statfs_t
+	err := errors.Join(os.RemoveAll(filler), syscall.Statfs(r.Means().Data(i), &disk))
+	if err == nil {
+		err = os.WriteFile(filler, make([]byte, int64(disk.Bavail)*disk.Bsize-free), 0o600)
 	}
 	if err != nil {
 		t.Fatal(err)
