@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/connector/wire"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
 )
@@ -125,6 +126,40 @@ func (a *Agreement) own() wire.Terms {
 		return a.Terms
 	}
 	return a.Terms.Intersect(&a.LocalRestriction.Terms)
+}
+
+// keptRestriction returns the terms of a proposal of the partner without what this side has taken out of the agreement in force, and
+// whether that narrows them. The partner proposes without regard to that restriction, so approving must not lift it.
+func (c *Row) keptRestriction(v state.View, proposal *Agreement) (wire.Terms, bool) {
+	current, agreed := c.Agreement(v, c.InForce)
+	if !agreed || proposal.Local != 0 || proposal.Remote == nil || system.LevelOf(v) < SinceNotices {
+		return wire.Terms{}, false
+	}
+	// A number that the proposal raises above the agreement is its subject.
+	number := func(agreed, own, next uint64) uint64 {
+		if own < agreed && next <= agreed {
+			return min(own, next)
+		}
+		return next
+	}
+	direction := func(agreed, own, next *wire.Direction) wire.Direction {
+		return wire.Direction{
+			BytesPerMinute:   number(agreed.BytesPerMinute, own.BytesPerMinute, next.BytesPerMinute),
+			ObjectsPerMinute: number(agreed.ObjectsPerMinute, own.ObjectsPerMinute, next.ObjectsPerMinute),
+			Types: slices.DeleteFunc(append([]wire.Type{}, next.Types...), func(t wire.Type) bool {
+				_, was := agreed.Find(t.Type)
+				_, is := own.Find(t.Type)
+				return was && !is
+			}),
+		}
+	}
+	was, own, next := &current.Terms, current.own(), &proposal.Terms
+	kept := wire.Terms{
+		AcceptorSends: direction(&was.AcceptorSends, &own.AcceptorSends, &next.AcceptorSends),
+		InviterSends:  direction(&was.InviterSends, &own.InviterSends, &next.InviterSends),
+		LeaseSeconds:  number(was.LeaseSeconds, own.LeaseSeconds, next.LeaseSeconds),
+	}
+	return kept, !kept.Equal(next)
 }
 
 // Terms are terms as one side sees them.

@@ -45,7 +45,10 @@ var Approve = op.NewCommand(Ops, op.Spec[ApproveInput, Connector]{
 	case a.AuthorID == tx.Caller.ID && policyOf(tx, c.OrgID).SecondPerson:
 		return Connector{}, fault.New(fault.SecondPersonRequired, "the organization requires that another administrator approves what you have set up")
 	}
-	approve(tx, c, "approve", a)
+	kept, restricted := c.keptRestriction(tx, a)
+	if approve(tx, c, "approve", a); restricted {
+		stateRestriction(tx, c, kept)
+	}
 	return reply(tx, c), nil
 })
 

@@ -27,6 +27,8 @@ var Ops = &op.Set{
 const (
 	// Since is the feature level of connectors.
 	Since = 8
+	// SinceNotices is the feature level from which connectors warn and notify, keep restrictions, and confirm withdrawals ahead of a backlog.
+	SinceNotices = 11
 	// Entity is the name of connectors in audit entries.
 	Entity = "connector"
 

@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -54,11 +55,24 @@ var Renew = op.NewCommand(Ops, op.Spec[RenewInput, op.Nothing]{
 		case r.AskedAt != 0:
 			renew(tx, c, r)
 		case tenancy.LeaseOf(tx, c.IncomingScopeID) <= r.Expired:
-			tenancy.SetHidden(tx, c.IncomingScopeID, true)
+			hide(tx, c)
 		}
 	}
 	return op.Nothing{}, nil
 })
+
+// ActionHide is the action of the entry that reports the beginning of an outage which hides imports.
+const ActionHide = "hide"
+
+func hide(tx *op.Tx, c *Row) {
+	if scope, ok := tenancy.Find(tx, c.IncomingScopeID); !ok || scope.Hidden {
+		return
+	}
+	tenancy.SetHidden(tx, c.IncomingScopeID, true)
+	if system.LevelOf(tx) >= SinceNotices && FlowOf(tx, c.ID).In.Imports > 0 {
+		c.save(tx, ActionHide)
+	}
+}
 
 func renew(tx *op.Tx, c *Row, r *Renewal) {
 	updateFlow(tx, c.ID, func(f *Flow) {

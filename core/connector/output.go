@@ -68,7 +68,7 @@ type Sides struct {
 
 // RestrictedTerms contains the restriction of each side.
 type RestrictedTerms struct {
-	Local  *ShownTerms `json:"local,omitempty" doc:"the restriction of this side"`
+	Local  *ShownTerms `json:"local,omitempty" doc:"the restriction of this side; for a proposal, the one that stays after your approval"`
 	Remote *ShownTerms `json:"remote,omitempty" doc:"the restriction of the partner"`
 }
 
@@ -96,6 +96,9 @@ func describeAgreement(v state.View, c *Row, digest string) *ShownAgreement {
 	s := &ShownAgreement{Version: a.Version, Digest: a.Digest, ShownTerms: *c.oriented(a.Terms).shown(), Approved: Sides{a.Local != 0, a.Remote != nil}, Text: a.Text}
 	if a.LocalRestriction.narrows(a.Local) {
 		s.Restriction.Local = c.oriented(a.LocalRestriction.Terms).shown()
+	}
+	if kept, restricted := c.keptRestriction(v, a); restricted {
+		s.Restriction.Local = c.oriented(kept).shown()
 	}
 	if a.RemoteRestriction.narrows(a.RemoteEntry) {
 		s.Restriction.Remote = c.oriented(a.RemoteRestriction.Terms).shown()

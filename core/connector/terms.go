@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/slicesx"
+	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -82,9 +83,15 @@ var SetTerms = op.NewCommand(Ops, op.Spec[SetTermsInput, Connector]{
 		return Connector{}, c.inactive("both sides must approve it first")
 	}
 	own := current.own()
+	// A proposal that waits for a second person is based on the earlier terms, and would bring them back.
+	offered, waits := c.Agreement(tx, c.Offered)
+	waits = waits && offered.Remote == nil && system.LevelOf(tx) >= SinceNotices
 	switch wanted := in.applyTo(c.Role, own); {
-	case wanted.Equal(&own) && c.Proposed == "":
+	case wanted.Equal(&own) && c.Proposed == "" && !waits:
 	case wanted.Within(&current.Terms):
+		if waits {
+			c.Offered = ""
+		}
 		c.Proposed = "" // the restriction takes its effect away, even if the partner still approves it
 		c.save(tx, "update")
 		stateRestriction(tx, c, wanted)

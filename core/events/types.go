@@ -30,7 +30,7 @@ type source struct {
 var sources = []source{
 	{"auditor", "An auditor of an organization", "", "created revoked restored"},
 	{"cluster", "The cluster", "", "updated restored"},
-	{"connector", "A connector", "connector.get", "created updated lifecycle_changed approved rejected suspended resumed revoked expired repinned retried restored"},
+	{"connector", "A connector", "connector.get", "created updated lifecycle_changed approved rejected suspended resumed revoked expired hidden repinned retried restored"},
 	{"connector_policy", "The connector policy of an organization", "connector.policy", "updated restored"},
 	{"contract", "A contract", "", "created updated archived restored"},
 	{"credential", "An API key", "key.get", "created updated revoked archived restored"},
@@ -98,6 +98,7 @@ var verbs = map[string][]string{
 	"expired":         {"invitation_expire", "expire"},
 	"failed":          {unique.ActionFail},
 	"finished":        {"finish"},
+	"hidden":          {"hide"},
 	"leak_detected":   {leak.Action},
 	lifecycleChanged:  {"lifecycle_change", "connector_notice", actionLeaseLost, "connector_lease_regained"},
 	"paused":          {"pause"},

@@ -48,7 +48,7 @@ func PositionOf(v state.View) (p Position, reading bool) {
 // must have been appended.
 func Guard(tx *op.Tx) error {
 	causes := func(r op.Record) bool {
-		return slices.ContainsFunc(builtIns, func(b *BuiltIn) bool { return r.Entity == b.Entity && r.Action == b.Action })
+		return slices.ContainsFunc(builtIns, func(b *BuiltIn) bool { return r.Entity == b.Entity && r.Action == b.Action && b.inEffect(tx) })
 	}
 	if !slices.ContainsFunc(tx.Records(), causes) {
 		return nil

@@ -78,6 +78,30 @@ func notifyWithdrawal(tx *op.Tx, outgoing urn.ID) {
 	}
 }
 
+// ShareListener is called when an object is shared into the outgoing scope of a connector. It can return a warning, as a fault.Reason.
+type ShareListener func(tx *op.Tx, p *Projection) (warning string)
+
+var shareListeners []ShareListener
+
+// OnOutgoingShare registers a listener. Call it only to initialize package variables.
+func OnOutgoingShare(f ShareListener) ShareListener {
+	shareListeners = append(shareListeners, f)
+	return f
+}
+
+// withWarnings returns the projection with the warnings of the listeners.
+func (p Projection) withWarnings(tx *op.Tx) Projection {
+	if !p.Outgoing {
+		return p
+	}
+	for _, f := range shareListeners {
+		if warning := f(tx, &p); warning != "" {
+			p.Warnings = append(p.Warnings, warning)
+		}
+	}
+	return p
+}
+
 // byOutgoing lists the active projections of an object into outgoing scopes, so that a deletion does
 // not read its other projections.
 var byOutgoing = &state.Index[Projection]{

@@ -27,6 +27,11 @@ var Project = op.NewCommand(Ops, op.Spec[ProjectInput, Projection]{
 	Example: ProjectInput{ID: sample.Scope, ObjectID: sample.Object, Level: "read"},
 	Result:  exampleProjection,
 	Undo:    op.Reversible("scope.unproject"),
+	Explain: func(out *Projection) {
+		for i, code := range out.Warnings {
+			out.Warnings[i] = fault.Explain(code)
+		}
+	},
 }, func(tx *op.Tx, in ProjectInput) (Projection, error) {
 	if err := tx.RequireLevel("projection", op.Own, op.Object(in.ObjectID)); err != nil {
 		return Projection{}, err
@@ -51,7 +56,7 @@ var Project = op.NewCommand(Ops, op.Spec[ProjectInput, Projection]{
 			return Projection{}, err
 		}
 	}
-	return *share(tx, scope, object, level), nil
+	return share(tx, scope, object, level).withWarnings(tx), nil
 })
 
 // share creates or updates the projection of an object into a scope.

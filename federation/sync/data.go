@@ -12,6 +12,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/federation/protocol"
 	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/worker/runner"
@@ -20,6 +21,8 @@ import (
 const (
 	// batchEvery is the shortest time between two batches that are not full. Each costs three log entries and several signatures.
 	batchEvery = 25 * time.Millisecond
+	// ratePause is the time between two batches, or two attempts, while a rate limits them.
+	ratePause = 250 * time.Millisecond
 	// comparePause precedes each request for intervals, so that a partner with endless ones cannot keep the leader busy.
 	comparePause = 10 * time.Millisecond
 	// witnessEvery is the shortest time between two stored cosignatures of one partner.
@@ -33,12 +36,13 @@ type dataLane struct {
 	comparison *comparison
 	// compareNext gives the comparison every second turn while changes wait.
 	compareNext bool
-	// rules is the last change of a rule for which a comparison was started.
-	rules                            uint64
+	// rules is the last change of a rule for which a comparison was started, and withdrawn the last reported CommitInput.Withdrawn.
+	rules, withdrawn                 uint64
 	committed, diverged, witnessedAt time.Time
-	// due is the time at which the committed items have drained at rate, the objects for each minute.
-	due  time.Time
-	rate uint64
+	sweep                            *sweep
+	nextSweep                        time.Time
+	terms                            wire.Direction
+	used                             usage
 }
 
 func newDataLane(l *link, scanning chan struct{}) *dataLane {
@@ -53,7 +57,11 @@ func (d *dataLane) step(ctx context.Context) (*call, bool, error) {
 	c, err := d.open(ctx, func(v *op.View, c *call) error {
 		// The partner judges a batch by the terms that it knows, so control statements go first.
 		ready = c.State == connector.Active && c.flow.Problem == nil && len(connector.Undelivered(v, c.flow)) == 0
-		if d.rate = c.Terms(v).Send.ObjectsPerMinute; !ready || c.flow.Out.InFlight == nil {
+		d.terms = c.Terms(v).Send
+		if last := c.flow.Out.ReceiptAt; d.used.at.IsZero() && last != 0 { // an earlier leader has sent an unknown amount
+			d.used = exhausted(&d.terms, time.Now().Add(time.Duration(last-v.Time)*time.Microsecond))
+		}
+		if !ready || c.flow.Out.InFlight == nil {
 			return nil
 		}
 		p, err := d.config.Keys.Prover(v)
@@ -109,44 +117,99 @@ func (d *dataLane) commit(ctx context.Context, c *call, q *queue) (more bool, er
 		return true, d.restart(ctx, c, exchange.Overflow, 0)
 	case next.rules > max(d.rules, out.Position):
 		return true, nil // the position must not pass it before the next step has handled it
-	case d.overRate(ctx):
-		return true, nil
 	}
 	in := exchange.CommitInput{Step: exchange.StepOf(c.flow), Changes: next.changes, Position: next.through}
-	if in.Comparison, err = d.compare(ctx, c, len(next.changes) > 0); err != nil {
+	if w := out.Withdrawal; w != nil && !w.Skipped && c.reportsWithdrawals && next.withdrawn > d.withdrawn {
+		in.Withdrawn = next.withdrawn
+	}
+	turn := d.compareNext
+	source, withdrawals, err := d.addDifferences(ctx, c, &in, next.withdrawals)
+	if err != nil {
 		return false, err
 	}
-	if in.Comparison != nil && d.compareNext {
-		in.Changes, in.Position = nil, out.Position // changes can fill every batch
+	limited, err := d.limit(ctx, c, &in, withdrawals)
+	if err != nil {
+		return false, err
 	}
-	settles := out.Withdrawal != nil && !out.Withdrawal.Skipped && next.through > out.Position
-	if len(in.Changes) == 0 && in.Comparison == nil && !settles && next.through < out.Position+reportEvery {
+	empty, confirms := len(in.Changes) == 0 && in.Comparison == nil, in.Swept != nil || in.Withdrawn > out.Position
+	settles := out.Withdrawal != nil && !out.Withdrawal.Skipped && in.Position > out.Position
+	switch {
+	case limited && in.Swept == nil && (empty && (!confirms || withdrawals > 0) || time.Since(d.committed) < ratePause && !confirms && withdrawals == 0):
+		if d.compareNext = turn; d.sweep == nil || withdrawals > 0 {
+			sleep.For(ctx, ratePause)
+		}
+		return true, nil
+	case empty && !confirms && !settles && in.Position < out.Position+reportEvery:
 		return out.Comparing, nil
 	}
 	done, err := d.commitUnheld(ctx, c, in)
 	if err != nil {
 		return false, err
 	}
-	d.committed = time.Now()
-	if d.due.Before(d.committed) {
-		d.due = d.committed
-	}
-	d.due = d.due.Add(time.Duration(done.Changes+done.Differences) * time.Minute / time.Duration(max(d.rate, 1)))
+	d.committed, d.withdrawn = time.Now(), max(d.withdrawn, in.Withdrawn)
 	q.drop(in.Changes[:done.Changes])
 	if in.Comparison != nil && done.Changes == len(in.Changes) {
-		d.comparison.committed(in.Comparison, done.Differences)
+		source.committed(in.Comparison, done.Differences)
+	}
+	if in.Swept != nil {
+		d.swept()
 	}
 	return true, nil
 }
 
-// overRate waits a moment if more than a minute of the agreed rate is used. The partner enforces the rate too, but a hostile one could ask
-// for withdrawals without end.
-func (d *dataLane) overRate(ctx context.Context) bool {
-	wait := time.Until(d.due.Add(-time.Minute))
-	if wait > 0 {
-		sleep.For(ctx, min(wait, firstPause))
+// addDifferences adds the results of the sweep or else of the comparison to a command that begins with a number of withdrawals. It
+// returns their source, and the number of withdrawals with which the command then begins.
+func (d *dataLane) addDifferences(ctx context.Context, c *call, in *exchange.CommitInput, withdrawals int) (*comparison, int, error) {
+	out := &c.flow.Out
+	sweeping, err := d.findWithdrawals(ctx, c)
+	switch {
+	case err != nil:
+		return nil, 0, err
+	case !sweeping:
+		if in.Comparison, err = d.compare(ctx, c, len(in.Changes) > 0); in.Comparison != nil && d.compareNext {
+			in.Changes, in.Position = in.Changes[:withdrawals], out.Position // changes can fill every batch
+		}
+		return d.comparison, withdrawals, err
+	case len(d.sweep.differences) > 0:
+		found := d.sweep.differences[:min(len(d.sweep.differences), wire.MaxItems)]
+		in.Changes, in.Position, in.Comparison = in.Changes[:withdrawals], out.Position, &exchange.Comparison{Differences: found, Upto: out.Upto}
+		withdrawals += len(found)
+	case d.sweep.done:
+		in.Swept = &d.sweep.basis
 	}
-	return wait > 0
+	return d.sweep.comparison, withdrawals, nil
+}
+
+// limit shortens a command to the batch that the partner accepts now, and reports whether a rate has shortened it.
+func (d *dataLane) limit(ctx context.Context, c *call, in *exchange.CommitInput, withdrawals int) (limited bool, err error) {
+	var ids []urn.ID
+	for _, change := range in.Changes {
+		ids = append(ids, change.ObjectID)
+	}
+	if in.Comparison != nil {
+		for _, id := range in.Comparison.Differences {
+			ids = append(ids, urn.ID(id))
+		}
+	}
+	if len(ids) == 0 {
+		return false, nil
+	}
+	n := 0
+	err = d.config.Store.Leading(ctx, func(v *op.View) error {
+		selection := exchange.Select(v, c.Row)
+		n, limited = d.used.drained(&d.terms, time.Now()).fit(&d.terms, withdrawals, len(ids), func(i int) uint64 { return selection.Size(ids[i]) })
+		return nil
+	})
+	switch {
+	case n == len(ids):
+	case n < len(in.Changes):
+		in.Changes, in.Position, in.Comparison = in.Changes[:n], in.Changes[n].Sequence-1, nil
+	case n == len(in.Changes):
+		in.Comparison = nil
+	default:
+		in.Comparison = &exchange.Comparison{Differences: in.Comparison.Differences[:n-len(in.Changes)], Upto: c.flow.Out.Upto}
+	}
+	return limited, err
 }
 
 // compare advances the comparison, if one runs, and returns what it has to commit.
@@ -161,18 +224,21 @@ func (d *dataLane) compare(ctx context.Context, c *call, changesWait bool) (*exc
 	}
 	d.compareNext = !d.compareNext
 	if d.comparison.due() == nil && (d.compareNext || !changesWait) {
-		ask := func(in wire.CompareRequest) (answer wire.CompareAnswer, err error) {
-			if !in.Items {
-				sleep.For(ctx, comparePause)
-			}
-			err = c.client.Call(ctx, wire.CallCompare, in, &answer)
-			return answer, err
-		}
-		if err := d.comparison.advance(ask, func(below, above string) (exchange.Part, error) { return d.scan(ctx, below, above) }); err != nil {
+		if err := d.comparison.advance(d.asker(ctx, c), func(below, above string) (exchange.Part, error) { return d.scan(ctx, below, above) }); err != nil {
 			return nil, err
 		}
 	}
 	return d.comparison.due(), nil
+}
+
+func (d *dataLane) asker(ctx context.Context, c *call) askFunc {
+	return func(in wire.CompareRequest) (answer wire.CompareAnswer, err error) {
+		if !in.Items {
+			sleep.For(ctx, comparePause)
+		}
+		err = c.client.Call(ctx, wire.CallCompare, in, &answer)
+		return answer, err
+	}
 }
 
 // scan reads the next own objects for the comparison.
@@ -201,9 +267,13 @@ func (d *dataLane) send(ctx context.Context, c *call, request *wire.DataRequest,
 		// All earlier batches have their receipt, so the partner has lost history, or this side has.
 		return d.diverge(ctx, c, p.Epoch)
 	}
+	if p, ok := errors.AsType[*protocol.Problem](err); ok && p.Code == fault.RateLimited {
+		d.used = exhausted(&d.terms, time.Now().Add(p.RetryAfter))
+	}
 	if err != nil {
 		return err
 	}
+	d.used.add(&d.terms, time.Now(), c.flow.Out.InFlight.Items, request.Contents)
 	d.seen.Store(head.Size)
 	in := exchange.AcknowledgeInput{ID: d.id, Growth: answer.Growth, Statement: answer.Statement}
 	now := c.side

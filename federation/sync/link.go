@@ -15,6 +15,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/federation/protocol"
 	"github.com/weir-store/weir/worker/runner"
@@ -97,6 +98,10 @@ func (l *link) reached() {
 type call struct {
 	side
 	client *protocol.Client
+	// at is the time of the view.
+	at state.Time
+	// reportsWithdrawals reports whether the feature level lets a commit confirm withdrawals ahead of the backlog.
+	reportsWithdrawals bool
 }
 
 // open calls fn in a state in which this node may act outside the cluster.
@@ -107,7 +112,7 @@ func (l *link) open(ctx context.Context, fn func(v *op.View, c *call) error) (*c
 		if !ok {
 			return op.NotFound()
 		}
-		c.side = sideOf(v, row)
+		c.side, c.at, c.reportsWithdrawals = sideOf(v, row), v.Time, system.LevelOf(v) >= connector.SinceNotices
 		key, err := l.config.Keys.Client(connector.OwnIdentity(v), c.flow)
 		if err != nil {
 			return err

@@ -1,6 +1,8 @@
 package sync
 
 import (
+	"cmp"
+	"slices"
 	"sync"
 
 	"github.com/weir-store/weir/core/connector"
@@ -33,23 +35,29 @@ type change struct {
 	object      urn.ID
 	first, last uint64
 	at          state.Time
+	// withdrawal is the first of these entries after which the object had left the scope; 0 if there is none.
+	withdrawal uint64
+	// released reports that peek has returned it, so it gets no further entries.
+	released bool
 }
 
 func newQueue(position uint64) *queue { return &queue{read: position, waiting: map[urn.ID]*change{}} }
 
 // add records the change of an object by an entry.
-func (q *queue) add(object urn.ID, sequence uint64, at state.Time) {
+func (q *queue) add(object urn.ID, sequence uint64, at state.Time, left bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if sequence <= q.read {
 		return
 	}
-	if c, ok := q.waiting[object]; ok {
-		c.last = sequence
-		return
+	c, ok := q.waiting[object]
+	if !ok {
+		c = &change{object: object, first: sequence, at: at}
+		q.changes, q.waiting[object] = append(q.changes, c), c
 	}
-	c := &change{object: object, first: sequence, last: sequence, at: at}
-	q.changes, q.waiting[object] = append(q.changes, c), c
+	if c.last = sequence; left {
+		c.withdrawal = cmp.Or(c.withdrawal, sequence)
+	}
 	if len(q.changes) > maxBacklog {
 		if q.forgotten == 0 {
 			q.skippedSince = q.changes[0].at
@@ -101,12 +109,16 @@ func (q *queue) position() uint64 {
 
 // front is the beginning of a queue.
 type front struct {
-	changes []exchange.Change
+	// changes begins with this number of withdrawals.
+	changes     []exchange.Change
+	withdrawals int
+	// withdrawn is the entry up to which the queue has no withdrawal.
+	withdrawn uint64
 	// through is the entry up to which there are no other changes, unless skipped is after the stored position.
 	through, skipped, rules uint64
 }
 
-// peek returns the changes for the next batch, after it has dropped those that the stored position covers.
+// peek returns the changes for the next batch, withdrawals first, after it has dropped those that the stored position covers.
 func (q *queue) peek(stored uint64) front {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -116,27 +128,39 @@ func (q *queue) peek(stored uint64) front {
 	if q.skipped <= stored {
 		q.forgotten = 0
 	}
-	f := front{through: q.read, skipped: q.skipped, rules: q.rules.sequence}
-	for i, c := range q.changes {
-		if i == wire.MaxItems {
-			f.through = min(f.through, c.first-1)
-			break
+	f := front{through: q.read, withdrawn: q.read, skipped: q.skipped, rules: q.rules.sequence}
+	take := func(c *change, sequence uint64) {
+		if len(f.changes) == wire.MaxItems {
+			f.through = min(f.through, sequence-1)
+			return
 		}
 		q.release(c)
-		f.changes = append(f.changes, exchange.Change{ObjectID: c.object, Sequence: c.first})
+		f.changes = append(f.changes, exchange.Change{ObjectID: c.object, Sequence: sequence})
+	}
+	for _, c := range q.changes {
+		if c.withdrawal != 0 {
+			f.withdrawn = min(f.withdrawn, c.withdrawal-1)
+			take(c, q.changes[0].first) // a batch that ends before it must not move the position past the changes that it overtakes
+		}
+	}
+	f.withdrawals = len(f.changes)
+	for _, c := range q.changes {
+		if c.withdrawal == 0 {
+			take(c, c.first)
+		}
 	}
 	return f
 }
 
-// drop removes changes from peek that are in a batch.
+// drop removes changes from peek that are in a batch. The batch has the newest state, so it covers all released changes of an object.
 func (q *queue) drop(committed []exchange.Change) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
+	objects := map[urn.ID]bool{}
 	for _, c := range committed {
-		if len(q.changes) > 0 && q.changes[0].first == c.Sequence {
-			q.pop()
-		}
+		objects[c.ObjectID] = true
 	}
+	q.changes = slices.DeleteFunc(q.changes, func(c *change) bool { return c.released && objects[c.object] })
 }
 
 func (q *queue) pop() {
@@ -145,7 +169,7 @@ func (q *queue) pop() {
 }
 
 func (q *queue) release(c *change) {
-	if q.waiting[c.object] == c {
+	if c.released = true; q.waiting[c.object] == c {
 		delete(q.waiting, c.object)
 	}
 }

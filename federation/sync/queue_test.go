@@ -19,7 +19,7 @@ func TestQueueLosesNoChange(t *testing.T) {
 			for range r.IntN(most) {
 				id := urn.ID(objectID(r.IntN(objects)))
 				sequence++
-				q.add(id, sequence, 1)
+				q.add(id, sequence, 1, seed%2 == 0 && r.IntN(10) == 0)
 				if q.advance(sequence); unsent[id] == 0 {
 					unsent[id] = sequence
 				}
@@ -62,9 +62,9 @@ func TestQueueLosesNoChange(t *testing.T) {
 
 func TestQueueLeavesALongBacklogToAComparison(t *testing.T) {
 	q := newQueue(5)
-	q.add("old", 5, 1)
+	q.add("old", 5, 1, false)
 	for i := range maxBacklog + 2 {
-		q.add(urn.ID(objectID(i)), uint64(6+i), 7)
+		q.add(urn.ID(objectID(i)), uint64(6+i), 7, false)
 	}
 	q.advance(maxBacklog + 7)
 	if next, p := q.peek(5), q.progress(); next.skipped != maxBacklog+6 || len(next.changes) != 1 || p.Waiting != maxBacklog+2 || p.Since != 7 {

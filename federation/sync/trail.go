@@ -195,7 +195,7 @@ func (p *pass) add(scope, object urn.ID, sequence uint64, entry []byte) {
 		return
 	}
 	if q := l.queue.Load(); q != nil {
-		q.add(object, sequence, timestamp(entry))
+		q.add(object, sequence, timestamp(entry), exchange.Left(p.view, scope, object))
 		p.changed[l] = true
 	}
 }

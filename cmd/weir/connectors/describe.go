@@ -21,7 +21,7 @@ func describe(c *connector.Connector) string {
 		rows = append(rows, agreementRows("agreement", a, cmp.Or(c.Terms, &a.ShownTerms))...)
 		rows = append(rows, []string{"expires", when(c.ExpiresAt)}, []string{"outgoing scope", string(c.OutgoingScopeID)}, []string{"incoming scope", string(c.IncomingScopeID)})
 		if p := c.Proposal; p != nil {
-			rows = append(rows, agreementRows("proposal", p, &p.ShownTerms)...)
+			rows = append(rows, agreementRows("proposal", p, cmp.Or(p.Restriction.Local, &p.ShownTerms))...)
 		}
 	}
 	return table(rows) + nextStep(c)

@@ -172,10 +172,13 @@ func confirmApproval(c *cobra.Command, shown *connector.Connector, yes bool) err
 	case shown.Partner == nil || shown.Ended != nil || a.Approved.Local:
 		return nil // the store refuses the approval, or has it already
 	}
-	text := table(append(partyRows(shown), agreementRows("agreement", a, &a.ShownTerms)...))
+	text := table(append(partyRows(shown), agreementRows("agreement", a, cmp.Or(a.Restriction.Local, &a.ShownTerms))...))
 	question := "Are the partner's words those that its administrator told you, and do you approve the terms?"
 	if shown.Proposal != nil {
 		text += "\nIt replaces:\n" + table(agreementRows("agreement", shown.Agreement, cmp.Or(shown.Terms, &shown.Agreement.ShownTerms)))
+		if a.Restriction.Local != nil {
+			text += "\nYour restriction stays. Without it, which weir connector set-terms can lift, the proposal is:\n" + table(agreementRows("proposal", a, &a.ShownTerms)[3:])
+		}
 		question = "Do you approve the new terms?"
 	}
 	c.PrintErrln(text)

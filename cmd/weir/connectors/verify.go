@@ -113,11 +113,22 @@ func download(c *cobra.Command, target *remote.Target, spool *os.File) (reconcil
 	return source, buffered.Flush()
 }
 
-func describeReport(r *reconcile.Report) string {
-	verdict := "the trails agree"
-	if !r.Valid {
-		verdict = "the trails do NOT agree"
+// verdictOf states agreement only for signed entries, since anyone with the file can change the others.
+func verdictOf(r *reconcile.Report) string {
+	const remedy = "; a trail is signed every 10 s, so export it again"
+	switch unsigned := count(r.Local.Unsigned+r.Remote.Unsigned, "entry", "entries"); {
+	case !r.Valid:
+		return "the trails do NOT agree"
+	case r.Local.Unsigned+r.Remote.Unsigned == 0:
+		return "the trails agree"
+	case r.Local.Unsigned == r.Local.Entries || r.Remote.Unsigned == r.Remote.Entries:
+		return "unproven: no difference found, but no signature covers " + unsigned + remedy
+	default:
+		return "partly proven: no difference found, but no signature covers the newest " + unsigned + remedy
 	}
+}
+
+func describeReport(r *reconcile.Report) string {
 	traffic := func(t reconcile.Traffic) string {
 		return fmt.Sprintf("%s in %s, with receipt and acknowledgement", count(t.Items, "item", "items"), count(t.Batches, "batch", "batches"))
 	}
@@ -128,7 +139,7 @@ func describeReport(r *reconcile.Report) string {
 		}
 	}
 	text := table([][]string{
-		{"verdict", verdict},
+		{"verdict", verdictOf(r)},
 		{"link", r.Link},
 		{"your trail", describeExport(r.Local)},
 		{"partner's trail", describeExport(r.Remote)},

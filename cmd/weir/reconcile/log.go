@@ -34,6 +34,9 @@ type Export struct {
 	Last     uint64 `json:"last"`
 	Signed   uint64 `json:"signed"`
 	Filtered bool   `json:"filtered"`
+	// Entries counts the entries about the connector, and Unsigned those after Signed.
+	Entries  uint64 `json:"entries"`
+	Unsigned uint64 `json:"unsigned"`
 }
 
 // entry is an audit entry about the connector.
@@ -131,6 +134,11 @@ func read(s Source, side, name string, other *log) (_ *log, err error) {
 	}
 	report, err := trail.Verify(s.Flag, in, chain.Export{VerifierKey: s.Key, OnSegment: l.open, OnEntry: add})
 	l.Signed = min(report.Signed, l.Last)
+	for _, e := range l.entries {
+		if l.Entries++; e.Sequence > l.Signed {
+			l.Unsigned++
+		}
+	}
 	switch origin, _ := chain.NameOf(l.LogKey); {
 	case err != nil:
 		return nil, err

@@ -53,7 +53,7 @@ func (v *verb) run(c *cobra.Command, args []string) error {
 	if _, err := r.call(c.Context(), call); err != nil {
 		return err
 	}
-	if runner, err = v.withShares(c.Context(), runner, r.finder); err != nil {
+	if runner, err = v.withShares(c, runner, r.finder); err != nil {
 		return err
 	}
 	if r.postponed {
@@ -132,14 +132,24 @@ func hasMore(reply *op.Reply) bool {
 	return json.Unmarshal(reply.Output, &p) == nil && p.HasMore
 }
 
-// Warn prints the member warnings of an answer, and a warning for each soft quota that the call exceeded.
+// Warn prints the member warnings of an answer or of the results of a batch, each once, and a warning for each soft quota that the call exceeded.
 func Warn(c *cobra.Command, reply *op.Reply) {
-	var answer struct {
+	type result struct {
 		Warnings []string `json:"warnings"`
 	}
+	var answer struct {
+		result
+		Results []result `json:"results"`
+	}
 	if bytes.Contains(reply.Output, []byte(`"warnings"`)) && json.Unmarshal(reply.Output, &answer) == nil {
-		for _, text := range answer.Warnings {
-			c.PrintErrln("warning:", output.Clean(text))
+		printed := map[string]bool{}
+		for _, r := range append(answer.Results, answer.result) {
+			for _, text := range r.Warnings {
+				if !printed[text] {
+					c.PrintErrln("warning:", output.Clean(text))
+				}
+				printed[text] = true
+			}
 		}
 	}
 	for _, e := range reply.Exceeded {

@@ -41,16 +41,16 @@ func (v *verb) shareFlags() {
 }
 
 // withShares returns a runner that shares the objects that a call creates into the scopes of --share.
-func (v *verb) withShares(ctx context.Context, r op.Runner, finder *names.Finder) (op.Runner, error) {
+func (v *verb) withShares(c *cobra.Command, r op.Runner, finder *names.Finder) (op.Runner, error) {
 	if v.shareLevel != "" && (v.shares == nil || !slices.Contains(shareLevels, v.shareLevel)) {
 		return nil, &failure.UsageError{Key: "--share-level", Problem: "requires --share and one of read, write and admin"}
 	}
 	if v.shares == nil {
 		return r, nil
 	}
-	ctx, cancel := v.target.Context(ctx)
+	ctx, cancel := v.target.Context(c.Context())
 	defer cancel()
-	s := sharer{Runner: r, level: v.shareLevel}
+	s := sharer{Runner: r, command: c, level: v.shareLevel}
 	for _, text := range v.shares {
 		id, err := finder.ID(ctx, names.Reference{Place: "--share", Text: text, Prefixes: scopePrefixes})
 		if err != nil {
@@ -63,8 +63,9 @@ func (v *verb) withShares(ctx context.Context, r op.Runner, finder *names.Finder
 
 type sharer struct {
 	op.Runner
-	scopes []urn.ID
-	level  string
+	command *cobra.Command
+	scopes  []urn.ID
+	level   string
 }
 
 // Run implements op.Runner. It sends one batch, and returns what the call alone would have returned.
@@ -95,6 +96,7 @@ func (s sharer) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
 	if json.Unmarshal(reply.Output, &out) != nil || len(out.Results) < created {
 		return nil, errors.New("the response is not a batch response")
 	}
+	Warn(s.command, &op.Reply{Output: reply.Output}) // the results of the shares are not returned
 	if out.Results, reply.Output = out.Results[:created], out.Results[0]; call.Items != nil {
 		reply.Output, err = op.Marshal(out)
 	}

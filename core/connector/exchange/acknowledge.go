@@ -81,7 +81,7 @@ var Acknowledge = op.NewCommand(Ops, op.Spec[AcknowledgeInput, op.Nothing]{
 		f.Out.Outcomes = f.Out.Outcomes.Plus(outcomes(sent, &r.Receipt))
 	}
 	f.Log, f.Out.InFlight, f.Out.ReceiptAt = r.statement.Head, nil, tx.Time()
-	settle(tx, &f.Out)
+	settle(tx, &f.Out, f.Out.Position)
 	f.Save(tx)
 	return op.Nothing{}, nil
 })

@@ -64,6 +64,28 @@ type CommitInput struct {
 	Changes    []Change    `json:"changes,omitempty" op:"max=256" doc:"the changes, oldest first"`
 	Position   uint64      `json:"position" doc:"the entry up to which there are no other changes"`
 	Comparison *Comparison `json:"comparison,omitempty" doc:"the progress of the comparison"`
+	Withdrawn  uint64      `json:"withdrawn,omitempty" op:"schema=2,since=11" doc:"the entry up to which all withdrawals are in earlier batches"`
+	Swept      *Sweep      `json:"swept,omitempty" op:"schema=2,since=11" doc:"a search for withdrawals whose results are all in earlier batches"`
+}
+
+// Sweep is a search of the partner's objects for those that must be withdrawn.
+type Sweep struct {
+	Revision uint64     `json:"revision" doc:"the revision of the newest withdrawal before it"`
+	At       state.Time `json:"at" doc:"when it began"`
+}
+
+// confirm updates the unconfirmed withdrawals by those that went ahead of the backlog.
+func (in *CommitInput) confirm(tx *op.Tx, o *connector.Outgoing) {
+	switch w := o.Withdrawal; {
+	case w == nil || in.Swept == nil:
+	case w.Revision == in.Swept.Revision:
+		o.Withdrawal = nil
+	default:
+		o.Withdrawal = &connector.Withdrawal{Since: max(w.Since, in.Swept.At), Revision: w.Revision, Skipped: w.Skipped}
+	}
+	if in.Withdrawn > o.Position {
+		settle(tx, o, min(in.Withdrawn, audit.Size(tx)))
+	}
 }
 
 // Committed reports how many objects were handled before the batch was full.
@@ -75,6 +97,7 @@ type Committed struct {
 // Commit assigns numbers to the newest versions of objects, and to withdrawals. If none remain, it only moves the positions.
 var Commit = op.NewCommand(Ops, op.Spec[CommitInput, Committed]{
 	Name:    "commit_batch",
+	Schema:  2,
 	Since:   connector.Since,
 	Summary: "Write the statement of the next batch.",
 	Access:  op.Internal(wire.ActionBatch),
@@ -89,6 +112,7 @@ var Commit = op.NewCommand(Ops, op.Spec[CommitInput, Committed]{
 	if f.Out.InFlight != nil {
 		return done, moved()
 	}
+	in.confirm(tx, &f.Out)
 	b := newBuilder(Select(tx.View(), c), f.Out.Last)
 	position := min(in.Position, audit.Size(tx))
 	for _, change := range in.Changes {
@@ -115,7 +139,7 @@ var Commit = op.NewCommand(Ops, op.Spec[CommitInput, Committed]{
 		f.Out.Compare()
 	}
 	if len(b.Items) == 0 {
-		settle(tx, &f.Out)
+		settle(tx, &f.Out, f.Out.Position)
 	} else {
 		row := &batch{ConnectorID: c.ID, Direction: Sent, Epoch: b.Epoch, First: b.First(), Last: b.Last(), At: tx.Time()}
 		row.Sequence = c.Record(tx, op.System, wire.ActionBatch, &op.Body{Text: op.JSON(wire.Encode(b.Batch))}, row.facts()...)
@@ -172,13 +196,13 @@ func (b *builder) add(id string, held bool) bool {
 	return true
 }
 
-// settle updates the unconfirmed withdrawals when no batch is in flight.
-func settle(v state.View, o *connector.Outgoing) {
+// settle updates the unconfirmed withdrawals when no batch is in flight, and those up to an entry were in batches.
+func settle(v state.View, o *connector.Outgoing, position uint64) {
 	w := o.Withdrawal
 	if w == nil || w.Skipped {
 		return
 	}
-	next := audit.After(v, audit.Position{Incarnation: audit.End(v).Incarnation, Sequence: o.Position}, 1)
+	next := audit.After(v, audit.Position{Incarnation: audit.End(v).Incarnation, Sequence: position}, 1)
 	switch {
 	case next.Gap != "":
 	case len(next.Entries) == 0 || next.Entries[0].Revision > w.Revision:

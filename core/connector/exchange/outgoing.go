@@ -59,6 +59,32 @@ func (s *Selection) judge(id urn.ID) (*objects.Header, string) {
 	return h, ""
 }
 
+// Allows reports whether an object may leave.
+func (s *Selection) Allows(id urn.ID) bool {
+	_, reason := s.judge(id)
+	return reason == ""
+}
+
+// Left reports whether an object of the outgoing scope is deleted, or not shared any more.
+func Left(v state.View, outgoing, object urn.ID) bool {
+	p, shared := tenancy.Projected(v, outgoing, object)
+	h, ok := objects.Find(v, object)
+	return !shared || !p.Live() || !ok || h.Lifecycle != objects.Active
+}
+
+// Size returns the bytes that an object adds to a batch.
+func (s *Selection) Size(id urn.ID) uint64 {
+	if !wire.IsObjectID(string(id)) {
+		return 0
+	}
+	h, reason := s.judge(id)
+	if reason != "" {
+		return 0
+	}
+	x, _ := objects.FindVersion(s.view, id, h.Version)
+	return uint64(len(x.Body.Bytes))
+}
+
 func (s *Selection) judgeType(name string) string {
 	if wire.IsReserved(name) {
 		return reasonReserved

@@ -26,13 +26,13 @@ type TrafficInput struct {
 	ID        urn.ID `json:"id" op:"path,id=con" doc:"ID of the connector"`
 	Direction string `json:"direction,omitempty" op:"query,enum=sent|received" doc:"only the items of this direction"`
 	ObjectID  string `json:"object_id,omitempty" op:"query,max=64" doc:"only the items about this object: your own, an import, or its origin"`
-	Outcome   string `json:"outcome,omitempty" op:"query,enum=pending|applied|unchanged|withdrawn|unsupported|rejected" doc:"only the items with this outcome"`
+	Outcome   string `json:"outcome,omitempty" op:"query,enum=pending|applied|unchanged|withdrawn|unsupported|rejected|withheld" doc:"only the items with this outcome"`
 	op.Paging
 }
 
 // Item is an item of a batch with its outcome.
 type Item struct {
-	At        state.Time `json:"at" doc:"when the batch was committed or received"`
+	At        state.Time `json:"at" doc:"when the batch was committed or received, or a withheld object was shared"`
 	Direction string     `json:"direction" doc:"sent or received"`
 	Epoch     uint64     `json:"epoch" doc:"the epoch"`
 	Number    uint64     `json:"number" doc:"the number in the epoch"`
@@ -41,7 +41,7 @@ type Item struct {
 	ImportID  urn.ID     `json:"import_id,omitempty" doc:"its copy in this cluster"`
 	Type      string     `json:"type,omitempty" doc:"its type at the sender"`
 	Version   uint64     `json:"version,omitempty" doc:"its version at the sender"`
-	Outcome   string     `json:"outcome" doc:"applied, unchanged, withdrawn, unsupported or rejected; pending without a receipt"`
+	Outcome   string     `json:"outcome" doc:"applied, unchanged, withdrawn, unsupported or rejected; pending without a receipt; withheld, with zeros as numbers, for an object that may not leave"`
 	Code      string     `json:"code,omitempty" doc:"the reason for the outcome"`
 	Sequence  uint64     `json:"sequence" doc:"the audit entry of the batch or the receipt in this cluster"`
 }
@@ -84,7 +84,8 @@ func (in *TrafficInput) selects(i *Item) bool {
 	return (in.Outcome == "" || i.Outcome == in.Outcome) && (in.ObjectID == "" || i.ObjectID == in.ObjectID || string(i.ImportID) == in.ObjectID)
 }
 
-// position returns the entry and the number of the last item that the previous page has read.
+// position returns the entry and the number of the last item that the previous page has read. With the entry 0, the number counts
+// withheld objects.
 func (in *TrafficInput) position() (sequence, number uint64, ok bool) {
 	if in.Cursor == "" {
 		return 0, 0, true
@@ -101,6 +102,7 @@ func (in *TrafficInput) position() (sequence, number uint64, ok bool) {
 var Traffic = op.NewQuery(Ops, op.Spec[TrafficInput, op.Page[Item]]{
 	Name:    "traffic",
 	Summary: "List what a connector has sent and received, with the outcomes, newest first.",
+	Doc:     "The list begins with up to 20 objects that are withheld because of their type. The outcome withheld selects all of them, and those that a rule denies.",
 	Route:   "GET /v1/connectors/{id}/traffic",
 	Access:  op.Anyone("read"),
 	Faults:  []fault.Code{fault.NotFound, fault.PermissionDenied, fault.InvalidCursor},
@@ -110,20 +112,32 @@ var Traffic = op.NewQuery(Ops, op.Spec[TrafficInput, op.Page[Item]]{
 		Type: "invoice", Version: 4, Outcome: wire.Rejected, Code: wire.CodeDeniedByRule, Sequence: 42,
 	}}, ""),
 }, func(v *op.View, in TrafficInput) (op.Page[Item], error) {
+	all := in.Outcome == Withheld && in.ObjectID == "" && in.Direction != Received
 	sequence, number, ok := in.position()
-	if !ok {
+	if !ok && !all {
 		return op.Page[Item]{}, op.ForeignCursor()
 	}
 	c, err := connector.FindManaged(v, "read", in.ID)
 	if err != nil {
 		return op.Page[Item]{}, err
 	}
-	before := sequence
-	if sequence != 0 {
-		before++
+	if all {
+		return Select(v, c).allWithheld(in.Paging)
 	}
 	var page []Item
 	cursor := func() op.Cursor { return connector.CursorOf(sequence) + "." + connector.CursorOf(number) }
+	before := sequence + 1
+	if sequence == 0 {
+		withheld := Select(v, c).someWithheld(&in)
+		withheld = withheld[min(number, uint64(len(withheld))):]
+		page = withheld[:min(len(withheld), in.Size())]
+		if before, number = 0, number+uint64(len(page)); len(page) < len(withheld) {
+			return op.NewPage(page, cursor()), nil
+		}
+	}
+	if in.Outcome == Withheld {
+		return op.NewPage(page, ""), nil
+	}
 	read := 0
 	for b := range newestFirst(v.Now, c.ID, before) {
 		if read >= pageItems {

@@ -1,0 +1,35 @@
+package connector
+
+import (
+	"cmp"
+
+	"github.com/weir-store/weir/core/connector/wire"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/core/tenancy"
+)
+
+var outsideTerms = fault.Reason("connector-type-not-allowed",
+	"the object is not sent, because its type is outside the terms of the connector; an administrator can add the type with weir connector set-terms --send")
+
+var neverSent = fault.Reason("connector-reserved-type", "the object is not sent, because objects of a reserved type never leave the cluster")
+
+// A share outside the terms is valid, since the object leaves as soon as the terms allow it.
+var _ = tenancy.OnOutgoingShare(func(tx *op.Tx, p *tenancy.Projection) (warning string) {
+	c, ok := Find(tx, OfOutgoing(p.ScopeID))
+	if !ok || system.LevelOf(tx) < SinceNotices {
+		return ""
+	}
+	terms := c.Terms(tx)
+	if a, known := c.Agreement(tx, cmp.Or(c.InForce, c.awaited())); known && c.InForce == "" {
+		terms = c.oriented(a.Terms)
+	}
+	switch _, allowed := terms.Send.Find(p.ObjectType); {
+	case allowed:
+		return ""
+	case wire.IsReserved(p.ObjectType):
+		return neverSent
+	}
+	return outsideTerms
+})
