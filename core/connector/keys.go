@@ -133,8 +133,9 @@ func originOf(v state.View, incarnation uint64) string {
 // Prover turns entries into statements, under one checkpoint that is signed but not stored. It is valid as long as its view.
 type Prover struct {
 	view state.View
-	// Head is the checkpoint.
-	Head wire.Head
+	// Head is the checkpoint, and LogKey its signer.
+	Head   wire.Head
+	LogKey string
 }
 
 // Prover signs a checkpoint of a view of the newest state.
@@ -145,7 +146,7 @@ func (k Keys) Prover(v state.View) (*Prover, error) {
 		return nil, fmt.Errorf("connector: derive the log key: %w", err)
 	}
 	note, err := log.Sign(c)
-	return &Prover{view: v, Head: wire.Head{Size: c.Size, Root: c.Root, Note: string(note)}}, err
+	return &Prover{view: v, LogKey: log.VerifierKey(), Head: wire.Head{Size: c.Size, Root: c.Root, Note: string(note)}}, err
 }
 
 // Statement returns the statement of an entry; false if the entry was pruned or compacted.

@@ -112,6 +112,29 @@ func (c *Row) Revocation(v state.View, p *Prover) (found *wire.Statement) {
 	return found
 }
 
+// SignerOf returns the log key of the partner that has signed a stored statement: the pinned one, or one from before a restore.
+func (c *Row) SignerOf(v state.View, s *wire.Statement) string {
+	signed := func(logKey string) bool { _, f := s.VerifyEntry(logKey); return f == nil }
+	if signed(c.Partner.LogKey) {
+		return c.Partner.LogKey
+	}
+	var first wire.Agreement
+	if a, ok := c.Agreement(v, c.InForce); ok && wire.Decode(a.Text, &first) { // later versions keep the keys of the pairing
+		for _, party := range []wire.Party{first.Inviter, first.Acceptor} {
+			if signed(party.LogKey) {
+				return party.LogKey
+			}
+		}
+	}
+	for stated := range controlsAfter(v, c.ID, Remote, 0) {
+		var i wire.Identity
+		if stated.Action == wire.ActionIdentity && wire.Decode(stated.Partner.Body, &i) && signed(i.LogKey) {
+			return i.LogKey
+		}
+	}
+	return ""
+}
+
 // PartnerStatement is a control statement of the partner.
 type PartnerStatement struct {
 	Sequence  uint64         `json:"sequence" doc:"the audit entry of this cluster that recorded it"`

@@ -50,7 +50,7 @@ var Diff = op.NewQuery(Ops, op.Spec[DiffInput, DiffOutput]{
 	if !ok || !found {
 		return DiffOutput{}, op.NotFound()
 	}
-	v.AuditContentRead(readRecord(h))
+	v.AuditContentRead(ReadRecord(h))
 	before, after := from.visibleContent(v), to.visibleContent(v)
 	if before == nil || after == nil {
 		return DiffOutput{}, op.NotFound()

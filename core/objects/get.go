@@ -33,11 +33,11 @@ var Get = op.NewQuery(Ops, op.Spec[GetInput, Object]{
 	} else if x, ok = FindVersion(v, h.ID, in.Version); !ok {
 		return Object{}, op.NotFound()
 	}
-	v.AuditContentRead(readRecord(h))
+	v.AuditContentRead(ReadRecord(h))
 	return newObject(v, h, x), nil
 })
 
-// readRecord returns the audit record for a read of an object's content.
-func readRecord(h *Header) op.Record {
+// ReadRecord returns the audit record for a read of an object's content.
+func ReadRecord(h *Header) op.Record {
 	return h.record("read")
 }

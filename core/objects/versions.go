@@ -58,7 +58,7 @@ var Versions = op.NewQuery(Ops, op.Spec[VersionsInput, op.Page[VersionInfo]]{
 	if !ok {
 		return op.Page[VersionInfo]{}, op.NotFound()
 	}
-	v.AuditContentRead(readRecord(h))
+	v.AuditContentRead(ReadRecord(h))
 	r := state.Range{Prefix: state.Key(key.ObjectVersion, in.ID), Reverse: in.Order == "-version"}
 	if n, err := strconv.ParseUint(in.Cursor, 10, 64); err == nil {
 		r.After = state.Key(key.ObjectVersion, in.ID, n)
@@ -135,6 +135,6 @@ func getVersion(v *op.View, id urn.ID, number uint64) (VersionInfo, error) {
 	if !ok {
 		return VersionInfo{}, op.NotFound()
 	}
-	v.AuditContentRead(readRecord(h))
+	v.AuditContentRead(ReadRecord(h))
 	return info(v, x), nil
 }

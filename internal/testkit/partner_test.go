@@ -21,8 +21,10 @@ var partnerSteps = map[string]func(p *scenarioStore, here, there *testkit.Side) 
 		there.Send(there.Share("order", `{"n":1}`))
 		return nil
 	},
-	"sent": func(_ *scenarioStore, here, _ *testkit.Side) any {
-		here.Send(here.Share("invoice", `{"n":1}`))
+	"sent": func(p *scenarioStore, here, _ *testkit.Side) any {
+		id := here.Share("invoice", `{"n":1}`)
+		here.Send(id)
+		p.names["sent"] = string(id)
 		return nil
 	},
 	"changes": func(_ *scenarioStore, here, _ *testkit.Side) any {

@@ -136,7 +136,7 @@ func TestFederationGuide(t *testing.T) {
 	expect(t, runCommands(t, "federation.md"),
 		"your words", "weir connector accept FILE", "partner's words", "you receive", "the partner must approve too",
 		`{"total":1.10}`, "imported-object", "status 4\n", "flowing", "verdict  healthy", "received items 1 of epoch 1",
-		"1 item in 1 batch", "proposal", "It replaces", "suspended by", "revoked", "status 3\n")
+		"this content was sent and received", "1 item in 1 batch", "proposal", "It replaces", "suspended by", "revoked", "status 3\n")
 }
 
 func TestSecretsGuide(t *testing.T) {

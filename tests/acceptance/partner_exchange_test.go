@@ -33,6 +33,8 @@ func (s *partnerSite) lifecycle(invites bool) func(*testing.T) {
 			t.Errorf("Weir has %s and the partner %s, want %s", here, there, exactContent)
 		}
 		l.checkReceiptFile(t, invoice)
+		l.checkEvidence(t, invoice, l.Status().Remote.LogKey, l.Status().Identity.LogKey)
+		l.checkEvidence(t, l.weir.all(t, l.weir.path+"/traffic?object_id="+order)[0]["import_id"].(string), l.Status().Identity.LogKey, l.Status().Remote.LogKey)
 		l.apply(t, partnerOrder(order, 2))
 		l.weir.must(t, "PUT", "/v1/objects/"+invoice, object{"data": object{"paid": true}})
 		if here, there := l.imported(t, order), l.awaitCopy(t, invoice, 2).Content.Data; here != `{"version":2}` || there != `{"paid":true}` {
@@ -121,6 +123,18 @@ func (l *partnerLink) checkReceiptFile(t *testing.T, id string) {
 	succeeds(t, v.Decode("connector_receipt", l.Status().Link, &receipt))
 	if receipt.Batch != partner.Digest(sent.Statement.Entry) || !strings.Contains(sent.Statement.Body, id) {
 		t.Errorf("the receipt %+v is not for the batch %s", receipt, sent.Statement.Body)
+	}
+}
+
+// checkEvidence verifies the evidence for an object without code of Weir.
+func (l *partnerLink) checkEvidence(t *testing.T, id, senderKey, receiverKey string) {
+	t.Helper()
+	file := l.weir.ask(t, "GET", "/v1/objects/"+id+"/evidence", nil).body
+	if data, err := partner.VerifyEvidence(file, senderKey, receiverKey); err != nil || data != exactContent {
+		t.Errorf("the evidence %s proves %s: %v", file, data, err)
+	}
+	if _, err := partner.VerifyEvidence(bytes.Replace(file, []byte("1.10"), []byte("1.11"), 1), senderKey, receiverKey); err == nil {
+		t.Error("the evidence also proves another content")
 	}
 }
 

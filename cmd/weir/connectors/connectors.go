@@ -28,7 +28,7 @@ func Commands(target *remote.Target) []*cobra.Command {
 		verbs.Printing(connector.GetStatus.Operation, target, printer(target, func(s *connector.Status) string { return table(statusRows(s)) })),
 		verbs.Printing(connector.ShowIdentity.Operation, target, printer(target, describeIdentity)),
 		verbs.Printing(connector.RotateKey.Operation, target, printer(target, describeIdentity)),
-		asFile(exchange.GetReceipt.Operation, target), asFile(connector.ListEvidence.Operation, target),
+		asFile(exchange.GetReceipt.Operation, target), asFile(exchange.ObjectEvidence.Operation, target), newEvidence(target), newVerifyEvidence(target),
 	}
 }
 

@@ -23,6 +23,7 @@ type document struct {
 	wire.Statement
 	Inner      *wire.Statement  `json:"statement"`
 	Items      []document       `json:"items"`
+	Format     string           `json:"format"`
 	Kind       string           `json:"kind"`
 	Notes      []string         `json:"notes"`
 	Growth     *wire.Growth     `json:"growth"`
@@ -68,6 +69,9 @@ func VerifyStatement(c *cobra.Command, format output.Format, file, key string) e
 	var d document
 	if json.Unmarshal([]byte(text), &d) != nil {
 		return &failure.UsageError{Key: "--statement", Problem: "is incomplete, or is not a JSON object with a statement", Fix: fix}
+	}
+	if d.Format == wire.ObjectEvidenceFormat {
+		return &failure.UsageError{Key: "--statement", Problem: "is the evidence for an object, which has two keys", Fix: "use weir connector verify-evidence"}
 	}
 	v := verdict{Valid: true, LogKey: key, Words: wire.Words(key)}
 	if v.Proofs, err = d.verify(key); err != nil {

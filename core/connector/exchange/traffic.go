@@ -51,17 +51,26 @@ func (Item) Columns() []string {
 	return []string{"at", "direction", "epoch", "number", "object_id", "version", "outcome", "code"}
 }
 
+// text returns the body of the batch statement; false if it was compacted.
+func (b *batch) text(v state.View) (op.JSON, bool) {
+	body, ok := audit.BodyOf(v, b.Sequence)
+	switch {
+	case !ok:
+		return nil, false
+	case b.Direction == Sent:
+		return body.Text, true
+	}
+	s, _ := attached(v, b.Sequence)
+	return op.JSON(s.Body), true
+}
+
 // items returns the items of a batch with their outcomes.
 func (b *batch) items(v state.View) []Item {
 	body, ok := audit.BodyOf(v, b.Sequence)
 	if !ok {
 		return nil
 	}
-	text := body.Text
-	if b.Direction == Received {
-		s, _ := attached(v, b.Sequence)
-		text = op.JSON(s.Body)
-	}
+	text, _ := b.text(v)
 	listed := parse[wire.Batch](text).Items
 	receipt, confirmed := b.receipt(v)
 	items := make([]Item, len(listed))
