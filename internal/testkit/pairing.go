@@ -78,13 +78,16 @@ func checkInvariants(s *Side) {
 	}
 	machine, err := fsm.New(memdb.New(), s.Store.Catalog, s.Store.Config.Authorizer)
 	s.check(err)
-	for i, data := range s.Store.Entries {
+	s.Store.mu.Lock() // the gateway records denials in the background
+	entries, digest := s.Store.Entries, s.Store.Replica.Position().Digest
+	s.Store.mu.Unlock()
+	for i, data := range entries {
 		e, err := entry.Decode(data)
 		s.check(err)
 		_, err = machine.Apply(uint64(i+1), 1, e)
 		s.check(err)
 	}
-	if machine.Head().Digest != s.Store.Replica.Position().Digest {
+	if machine.Head().Digest != digest {
 		s.tb.Error("a second replica reaches another state")
 	}
 }
