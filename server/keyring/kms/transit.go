@@ -148,7 +148,8 @@ func (t *transit) call(ctx context.Context, action, cluster string, in transitDa
 	if err != nil || status == http.StatusOK {
 		return out.Data, false, err
 	}
-	text, reason := strings.Join(out.Errors, "; "), ""
+	var reason string
+	text := strings.Join(out.Errors, "; ")
 	if out.Errors == nil { // from a proxy, or from a TLS listener that was called without TLS
 		text = string(body)
 	}
