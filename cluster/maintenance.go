@@ -111,6 +111,9 @@ func (m *maintenance) limitLog(ctx context.Context) {
 	}
 	// A copy for another node must not make this one degraded.
 	if space := m.disk.Space(); size > hugeLog*m.tuning.LogBytes || space.Free < space.Needed+m.tuning.LogBytes/2 {
+		if _, held := m.pins.Oldest(); held {
+			m.log.Warn("no room to keep the log for a copy of the state", "log_bytes", size, "free_bytes", space.Free)
+		}
 		m.pins.Drop()
 	}
 	trailing, err := m.trailing(size)

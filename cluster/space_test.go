@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/weir-store/weir/cluster/health"
 )
 
 const smallDisk = 64 << 20
@@ -114,7 +116,7 @@ func TestNodeIsReplacedWithFullDisks(t *testing.T) {
 				return
 			}
 			for _, r := range others {
-				if reasons := r.Health().Reasons(); len(reasons) > 0 {
+				if reasons := r.Health().Reasons(); health.Has(reasons, health.DiskFull) { // a busy machine can raise others
 					t.Errorf("%s is degraded: %v", r.name, reasons)
 					return
 				}

@@ -352,6 +352,12 @@ func TestHolds(t *testing.T) {
 			time.Sleep(lease / 2)
 		}
 		oldest(0) // it asked for too long
+		for refused := time.Now(); !h.Keep("a", 20); time.Sleep(time.Second) {
+			if time.Since(refused) > lease {
+				t.Fatal("a node that keeps asking can never start another copy")
+			}
+		}
+		oldest(20)
 	})
 }
 

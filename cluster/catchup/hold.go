@@ -39,7 +39,7 @@ func (h *Holds) Has(node string) bool {
 }
 
 // Keep holds the entry at an index, and all later ones, for a node. It returns false for a node
-// that has held the log for too long.
+// that has held the log for too long, until its last lease has ended.
 func (h *Holds) Keep(node string, index uint64) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -54,14 +54,12 @@ func (h *Holds) Keep(node string, index uint64) bool {
 		x = &held{since: now}
 		h.by[node] = x
 	}
-	next := h.pins.Add(index, lease)
 	if x.pin != nil {
-		x.pin.ReleaseAfter(0)
+		defer x.pin.ReleaseAfter(0) // after the next one is added
 	}
-	x.pin, x.asked = next, now
 	if now.Sub(x.since) > longest {
-		next.ReleaseAfter(0)
 		return false
 	}
+	x.pin, x.asked = h.pins.Add(index, lease), now
 	return true
 }

@@ -244,7 +244,7 @@ func (p *Puller) attempt(ctx context.Context, last uint64, survey Survey) error 
 	case err == nil:
 		return p.finish()
 	case errors.Is(context.Cause(receiving), errMoved):
-		return errMoved
+		return context.Cause(receiving)
 	case errors.Is(err, disk.ErrNoRoom):
 		p.misfit = misfit{p.receiver.progress.Load().Size, time.Now()}
 		return err
@@ -275,7 +275,7 @@ func (p *Puller) keepHolding(ctx context.Context, after uint64, cancel context.C
 		index := max(p.receiver.progress.Load().Index, after)
 		survey, _ := p.Ask(ctx, index) // a member that does not answer is asked again
 		if leader := survey.Leader(); leader != nil && leader.Held != index {
-			cancel(errMoved)
+			cancel(fmt.Errorf("%w: node %s lacks the disk space or the --log-bytes to keep it", errMoved, raftgroup.NodeOf(raft.ServerID(leader.Server))))
 			return
 		}
 	}
