@@ -163,7 +163,7 @@ func TestRotationInTheKMS(t *testing.T) {
 	u.fails(1, "copy is outdated", "keyring", "check", "--keyring", "copy", aws)
 	u.fails(0, "copy is outdated", "backup", "verify", place, "--keyring", "copy", transit)
 	u.fails(2, "is the keyring of a node", "keyring", "rewrap", "--keyring", "data/keyring", transit)
-	u.ok("keyring", "rewrap", "--keyring", "copy", transit)
+	u.fails(0, "was not asked and may be outdated", "keyring", "rewrap", "--keyring", "copy", transit)
 	u.fails(1, "copy is outdated", "keyring", "check", "--keyring", "copy", transit, aws)
 	u.ok("keyring", "rewrap", "--keyring", "copy", aws)
 	u.serve(aws, transit)

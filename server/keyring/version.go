@@ -12,13 +12,13 @@ import (
 // currentCopy returns a copy of the file key that the wrapper has just decrypted, under the newest version
 // of its key. After an error it returns the present copy, which may still work, or work again later.
 func (e envelope) currentCopy(ctx context.Context, w Wrapper) (Copy, outcome) {
-	ctx, cancel := context.WithTimeout(ctx, wrapperTimeout)
+	checking, cancel := context.WithTimeout(ctx, wrapperTimeout)
 	defer cancel()
 	present, o := e.copyOf(w.Name()), outcome{name: w.Name()}
 	if present.Wrapped != nil {
-		if o.err = e.verify(ctx, w, &present); o.err == nil {
+		if o.err = e.verify(checking, w, &present); o.err == nil {
 			var superseded bool
-			if superseded, o.unchecked = w.Superseded(ctx, e.cluster, present); !superseded {
+			if superseded, o.unchecked = w.Superseded(checking, e.cluster, present); !superseded {
 				return present, o
 			}
 			o.superseded = present.Wrapped
@@ -26,6 +26,8 @@ func (e envelope) currentCopy(ctx context.Context, w Wrapper) (Copy, outcome) {
 			return present, o
 		}
 	}
+	ctx, cancel = context.WithTimeout(ctx, wrapperTimeout) // a slow server has used up the first one
+	defer cancel()
 	next := Copy{Name: w.Name()}
 	if next.Wrapped, next.KeyVersion, o.err = w.Wrap(ctx, e.cluster, e.key); o.err == nil {
 		o.err = e.verify(ctx, w, &next)

@@ -1,6 +1,7 @@
 package keyrings
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -54,11 +55,7 @@ func Check(format *output.Format) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		r := check(c.Context(), path, file, wrappers)
-		if err := output.Print(c.OutOrStdout(), *format, r); err != nil {
-			return err
-		}
-		return r.problem()
+		return check(c.Context(), path, file, wrappers).report(c, *format)
 	}
 	return c
 }
@@ -95,6 +92,16 @@ func check(ctx context.Context, path string, file *keyring.File, wrappers []keyr
 		r.Wrappers = append(r.Wrappers, checkedWrapper{c.Name, "unchecked", c.KeyVersion, c.WrappedAt})
 	}
 	return r
+}
+
+// report prints the result and returns its problem.
+func (r checked) report(c *cobra.Command, format output.Format) error {
+	for _, w := range r.Wrappers {
+		if w.State == "unchecked" {
+			c.PrintErrf("warning: %s was not asked and may be outdated; name it with --keyring-wrap\n", output.Clean(w.Name))
+		}
+	}
+	return cmp.Or(output.Print(c.OutOrStdout(), format, r), r.problem())
 }
 
 func (r checked) problem() error {

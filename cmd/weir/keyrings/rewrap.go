@@ -54,8 +54,7 @@ func Rewrap(format *output.Format) *cobra.Command {
 		if file, err = Read("--keyring", path); err != nil {
 			return err
 		}
-		r := check(c.Context(), path, file, wrappers)
-		return cmp.Or(output.Print(c.OutOrStdout(), *format, r), r.problem())
+		return check(c.Context(), path, file, wrappers).report(c, *format)
 	}
 	return c
 }
