@@ -45,7 +45,7 @@ var Approve = op.NewCommand(Ops, op.Spec[ApproveInput, Connector]{
 	case a.AuthorID == tx.Caller.ID && policyOf(tx, c.OrgID).SecondPerson:
 		return Connector{}, fault.New(fault.SecondPersonRequired, "the organization requires that another administrator approves what you have set up")
 	}
-	kept, restricted := c.keptRestriction(tx, a)
+	kept, restricted := keptRestriction(tx, c, a)
 	if approve(tx, c, "approve", a); restricted {
 		stateRestriction(tx, c, kept)
 	}

@@ -97,7 +97,7 @@ func describeAgreement(v state.View, c *Row, digest string) *ShownAgreement {
 	if a.LocalRestriction.narrows(a.Local) {
 		s.Restriction.Local = c.oriented(a.LocalRestriction.Terms).shown()
 	}
-	if kept, restricted := c.keptRestriction(v, a); restricted {
+	if kept, restricted := keptRestriction(v, c, a); restricted {
 		s.Restriction.Local = c.oriented(kept).shown()
 	}
 	if a.RemoteRestriction.narrows(a.RemoteEntry) {

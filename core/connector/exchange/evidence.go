@@ -172,7 +172,7 @@ func (b *batch) sign(v *op.View, c *connector.Row, e *wire.ObjectEvidence) error
 	if !proven || !stored {
 		return fault.New(fault.NotFound, "the audit trail was compacted after this version was delivered")
 	}
-	e.Batch, e.SenderKey, e.Receipt, e.ReceiverKey = *own, p.LogKey, *theirs, c.SignerOf(v.Now, theirs)
+	e.Batch, e.SenderKey, e.Receipt, e.ReceiverKey = *own, p.LogKey, *theirs, connector.SignerOf(v.Now, c, theirs)
 	if b.Direction == Received {
 		e.Batch, e.SenderKey, e.Receipt, e.ReceiverKey = e.Receipt, e.ReceiverKey, e.Batch, e.SenderKey
 	}
