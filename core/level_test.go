@@ -24,7 +24,7 @@ func TestNewCommandsSayTheirLevel(t *testing.T) {
 	}
 	first := strings.Fields(string(b))
 	// Those that are proposed only where every member is known to know them.
-	careful := []string{system.RaiseLevel.Name, audit.Begin.Name, auth.RevokeAll.Name}
+	careful := []string{system.RaiseLevel.Name, audit.Begin.Name, audit.BeginCopy.Name, auth.RevokeAll.Name}
 	for _, o := range op.NewCatalog(core.Sets()...).Operations() {
 		early := o.Kind != op.KindCommand || slices.Contains(first, o.Name) || slices.Contains(careful, o.Name)
 		switch {

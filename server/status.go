@@ -20,7 +20,7 @@ func (b *backend) status(ctx context.Context, _ any) (any, error) {
 	id, incarnation := cluster.SplitName(s.ClusterID)
 	out := system.Status{ClusterID: id, Incarnation: incarnation, NodeID: s.Node, LeaderID: s.Leader, Term: s.Term, Revision: s.Revision}
 	err := b.look(func(v state.View) {
-		out.Level = system.LevelOf(v)
+		out.Level, out.CopyOf = system.LevelOf(v), system.CopyOf(v).Of
 		if _, out.Paused = system.Paused(v); out.Paused {
 			waiting := outbox.CountWaiting(v) + mail.CountPending(v)
 			out.Waiting = &waiting

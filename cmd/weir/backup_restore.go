@@ -27,6 +27,11 @@ func newBackupRestore(target *remote.Target) *cobra.Command {
 			"new incarnation. Revisions and the audit trail continue from the backup; the trail gets a new name and key, and\n" +
 			"its first entry refers to the last signed checkpoint. Further nodes join with empty directories. Stop all nodes\n" +
 			"of the old cluster, and use a new cluster key.\n\n" +
+			"Such a restore replaces the old cluster: partners of connectors follow it, and webhooks get its events. For staging\n" +
+			"or a test beside the running cluster, use --as-copy. The copy has a new cluster ID and new keys for its trail and\n" +
+			"for partners. Its connectors end without notice to the partners. Webhooks, e-mail, witnesses, rotations of secrets\n" +
+			"and identity providers are off until you configure them again; weir cluster inherited lists them. Pending messages\n" +
+			"and jobs are skipped.\n\n" +
 			"Everything after the backup is lost: data, API keys and revocations. A restore ends all sessions, but API keys\n" +
 			"and passwords that were valid at the time of the backup are valid again. If any was revoked since, or if you are\n" +
 			"unsure, use --revoke-all: only a new administrator key in DATA/root.key is valid then. Users reset their\n" +
@@ -36,7 +41,8 @@ func newBackupRestore(target *remote.Target) *cobra.Command {
 			"Run weir backup verify first. After an interrupted restore the directory contains a folder named restoring and\n" +
 			"no node starts there: empty the directory and restore again.\n\n" + placesHelp,
 		Example: "  weir backup restore /backups/weir --data /var/lib/weir --node-id n1 --keyring /safe/keyring\n" +
-			"  weir serve --node-id n1 --data /var/lib/weir --bootstrap-expect 1 ...",
+			"  weir serve --node-id n1 --data /var/lib/weir --bootstrap-expect 1 ...\n" +
+			"  weir backup restore /backups/weir --data /var/lib/staging --node-id s1 --keyring /safe/keyring --as-copy",
 	}
 	registerOutput(c, target)
 	f := c.Flags()
@@ -50,6 +56,7 @@ func newBackupRestore(target *remote.Target) *cobra.Command {
 	f.BoolVar(&without, "new-keyring", false, "create a new keyring because the old one is lost; sealed identifiers and invitations no longer match then")
 	f.BoolVar(&r.WithoutEpochKeys, "without-epoch-keys", false, "accept a keyring that lacks the epoch keys of the backup; secrets and other sealed content are lost then")
 	f.BoolVar(&r.RevokeAll, "revoke-all", false, "revoke all API keys and passwords in the backup, and write a new administrator key to DATA/root.key")
+	f.BoolVar(&r.AsCopy, "as-copy", false, "create another cluster that can run beside the original, and calls none of its partners, webhooks and other services")
 	place.register(c)
 	c.RunE = func(c *cobra.Command, args []string) error {
 		if err := restoreUsage(r.Data, r.NodeID, len(copies.Paths) > 0, without); err != nil {
@@ -85,11 +92,21 @@ func newBackupRestore(target *remote.Target) *cobra.Command {
 		if err := target.Print(c, restored); err != nil || !target.Output.ForPeople() {
 			return err
 		}
-		_, err = fmt.Fprintf(c.ErrOrStderr(), "next: weir serve --node-id %s --data %s --bootstrap-expect 1 ..., with a new cluster key\n"+
-			"then: review the restored data (weir audit entries --order=-sequence), and run weir cluster resume\n", r.NodeID, r.Data)
+		_, err = fmt.Fprint(c.ErrOrStderr(), afterRestore(&r))
 		return err
 	}
 	return c
+}
+
+// afterRestore returns the next steps of the operator.
+func afterRestore(r *offline.Restoration) string {
+	serve := fmt.Sprintf("next: weir serve --node-id %s --data %s --bootstrap-expect 1 ..., with a new cluster key\n", r.NodeID, r.Data)
+	if r.AsCopy {
+		return serve + "then: run weir cluster resume; weir cluster inherited lists what stays off in this copy\n"
+	}
+	return "note: this cluster replaces the original, and takes over its partners and webhooks when it is resumed;\n" +
+		"      if the original keeps running, empty the directory and restore with --as-copy\n" +
+		serve + "then: review the restored data (weir audit entries --order=-sequence), and run weir cluster resume\n"
 }
 
 func restoreUsage(data, id string, given, without bool) error {

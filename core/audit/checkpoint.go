@@ -1,6 +1,8 @@
 package audit
 
 import (
+	"cmp"
+	"slices"
 	"strconv"
 
 	"github.com/weir-store/weir/core/audit/witness"
@@ -163,5 +165,6 @@ var Keys = op.NewQuery(Ops, op.Spec[KeysInput, KeyList]{
 	for k := range keys.Under(v) {
 		list.Keys = append(list.Keys, *k)
 	}
+	slices.SortFunc(list.Keys, func(a, b Key) int { return cmp.Compare(a.Sequence, b.Sequence) }) // the rows are in the order of their names
 	return list, nil
 })

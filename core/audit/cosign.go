@@ -95,7 +95,7 @@ func Uncosigned(v state.View) (size uint64, note []byte, missing []*witness.Witn
 		return 0, nil, nil
 	}
 	for _, w := range witness.All(v) {
-		if _, ok := witness.By(v, w.Name, c.Size); !ok {
+		if _, ok := witness.By(v, w.Name, c.Size); !ok && !w.Inherited(v) {
 			missing = append(missing, w)
 		}
 	}

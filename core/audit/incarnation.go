@@ -24,6 +24,8 @@ type Began struct {
 	LastCheckpoint uint64 `json:"last_checkpoint,omitempty" doc:"size of the newest signed checkpoint in the restored part of the old log"`
 }
 
+var restoreUndo = op.Final(fault.Reason("what was restored goes on", "the cluster continues from the restored backup"))
+
 // Begin writes the first entry of a new incarnation. It names the old log and its newest
 // checkpoint in the backup. A later checkpoint of the old log therefore proves that the
 // restore lost entries.
@@ -32,17 +34,42 @@ var Begin = op.NewCommand(Ops, op.Spec[BeginInput, Began]{
 	Summary: "Begin a new incarnation of the cluster after a restore.",
 	Access:  op.Internal("restore"),
 	Faults:  []fault.Code{fault.PreconditionFailed},
-	Example: BeginInput{
-		Incarnation: 2, Backup: "20260101T000000Z-r97-5e8848", Revision: 97,
-		Digest: "5e884898da28047151d0e56f8dc6292773603d0d6aabbdd62a11ef721d1542d8",
-	},
-	Result: Began{Origin: chain.Origin(exampleCluster, 2), OldOrigin: chain.Origin(exampleCluster, 1), LastCheckpoint: 41},
-	Undo:   op.Final(fault.Reason("what was restored goes on", "the cluster continues from the restored backup")),
+	Example: exampleBegin,
+	Result:  Began{Origin: chain.Origin(exampleCluster, 2), OldOrigin: chain.Origin(exampleCluster, 1), LastCheckpoint: 41},
+	Undo:    restoreUndo,
 }, func(tx *op.Tx, in BeginInput) (Began, error) {
 	before, after, f := system.BeginIncarnation(tx, in.Incarnation)
 	if f != nil {
 		return Began{}, f
 	}
+	return recordRestore(tx, &in, before, after), nil
+})
+
+// BeginCopyInput describes the backup that a copy was restored from.
+type BeginCopyInput struct {
+	BeginInput
+	ClusterID string `json:"cluster_id" op:"required,min=32,max=32" doc:"ID of the copy: 32 random hex digits"`
+}
+
+// BeginCopy is Begin for a copy of the cluster, whose log has the name of another cluster.
+var BeginCopy = op.NewCommand(Ops, op.Spec[BeginCopyInput, Began]{
+	Name:    "begin_copy",
+	Summary: "Begin a copy of the cluster, with another ID, after a restore.",
+	Access:  op.Internal("restore"),
+	Faults:  []fault.Code{fault.PreconditionFailed},
+	Example: BeginCopyInput{BeginInput: exampleBegin, ClusterID: exampleCopy},
+	Result:  Began{Origin: chain.Origin(exampleCopy, 2), OldOrigin: chain.Origin(exampleCluster, 1), LastCheckpoint: 41},
+	Undo:    restoreUndo,
+}, func(tx *op.Tx, in BeginCopyInput) (Began, error) {
+	before, after, f := system.BeginCopy(tx, in.Incarnation, in.ClusterID)
+	if f != nil {
+		return Began{}, f
+	}
+	out := recordRestore(tx, &in.BeginInput, before, after)
+	return out, tx.Guarded(system.Resume.Operation, system.PauseInput{}) // these guards skip the pending work
+})
+
+func recordRestore(tx *op.Tx, in *BeginInput, before, after *system.Settings) Began {
 	if after.Level >= sinceFeed {
 		restores.Insert(tx.Tx, &restore{Incarnation: before.Incarnation, Size: tx.Head().Sequence})
 	}
@@ -64,8 +91,8 @@ var Begin = op.NewCommand(Ops, op.Spec[BeginInput, Began]{
 			fault.Member{Name: "last_root", Value: chain.HexBytes(root[:])})
 	}
 	tx.Record(r)
-	return out, nil
-})
+	return out
+}
 
 // sinceFeed is the feature level from which readers keep positions in the trail.
 const sinceFeed = 7
@@ -91,4 +118,12 @@ func RestoredSize(v state.View, incarnation uint64) uint64 {
 	return SizeAt(v, max(restoredAt, 1)-1)
 }
 
-const exampleCluster = "01890a5d0c1e4000a000000000000000"
+const (
+	exampleCluster = "01890a5d0c1e4000a000000000000000"
+	exampleCopy    = "01890a5d0c1e4000a0000000000000c0"
+)
+
+var exampleBegin = BeginInput{
+	Incarnation: 2, Backup: "20260101T000000Z-r97-5e8848", Revision: 97,
+	Digest: "5e884898da28047151d0e56f8dc6292773603d0d6aabbdd62a11ef721d1542d8",
+}

@@ -68,6 +68,24 @@ func TestRevokeAllRemovesProviders(t *testing.T) {
 	wants(t, "who sets out", err, fault.NotFound)
 }
 
+func TestCopyDoesNotUseTheProvidersOfItsOriginal(t *testing.T) {
+	s := configured(t, asIs)
+	away := start(t, s)
+	s.Restore(true)
+	_, err := finish(t, s, away, ann)
+	wants(t, "a login from before the copy", err, fault.InvalidToken)
+	_, err = oidc.Start.Call(t.Context(), s.As(""), oidc.StartInput{Provider: "acme"})
+	wants(t, "a new login", err, fault.NotFound)
+	offered, err := oidc.ListLoginProviders.Call(t.Context(), s.As(""), oidc.ListLoginProvidersInput{})
+	if err != nil || len(offered.Providers) > 0 || s.Inherited()[0] != "identity-provider" {
+		t.Errorf("got %v, %v, and %v are off", offered, err, s.Inherited())
+	}
+	set(t, s, asIs)
+	if _, err := finish(t, s, start(t, s), ann); err != nil {
+		t.Error(err)
+	}
+}
+
 // A login returns from the provider once, before it expires, with its secret, and only if the
 // configuration has not changed. Otherwise, nothing is added to the log.
 func TestFinishIsChecked(t *testing.T) {

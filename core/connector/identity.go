@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/storage/key"
 )
 
@@ -29,6 +30,8 @@ type Own struct {
 	RotatedAt uint64 `cbor:"6,keyasint,omitempty"`
 	// Digest is the digest of the statement's body.
 	Digest string `cbor:"7,keyasint"`
+	// CopyID gives a copy of a cluster other TLS keys than its original, which has the same keyring.
+	CopyID string `cbor:"-"`
 }
 
 // Node is a member with its --federation-advertise.
@@ -41,10 +44,12 @@ var owns = state.SingleRow[Own](key.ConnectorIdentity)
 
 // OwnIdentity returns the identity of this cluster.
 func OwnIdentity(v state.View) *Own {
-	if own, ok := owns.Find(v); ok {
-		return own
+	own := Own{Oldest: 1, Newest: 1}
+	if stored, ok := owns.Find(v); ok {
+		own = *stored
 	}
-	return &Own{Oldest: 1, Newest: 1}
+	own.CopyID = system.CopyID(v)
+	return &own
 }
 
 // Endpoints returns the different addresses of the nodes.

@@ -50,15 +50,19 @@ func (k Keys) Cosign(v state.View, c *Row, checkpoint *wire.Head, at state.Time)
 // Secret returns the secret of an invitation.
 func (k Keys) Secret(link string) ([32]byte, error) { return k.seeds.Seed("invitation/" + link) }
 
-func (k Keys) tls(generation uint64) (ed25519.PrivateKey, error) {
-	seed, err := k.seeds.Seed("tls/" + strconv.FormatUint(generation, 10))
+func (k Keys) tls(own *Own, generation uint64) (ed25519.PrivateKey, error) {
+	label := "tls/" + strconv.FormatUint(generation, 10)
+	if own.CopyID != "" {
+		label += "/" + own.CopyID
+	}
+	seed, err := k.seeds.Seed(label)
 	return ed25519.NewKeyFromSeed(seed[:]), err
 }
 
 // Served returns the TLS keys that the cluster serves, oldest first.
 func (k Keys) Served(own *Own) (keys []ed25519.PrivateKey, err error) {
 	for generation := own.Oldest; generation <= own.Newest; generation++ {
-		key, err := k.tls(generation)
+		key, err := k.tls(own, generation)
 		if err != nil {
 			return nil, err
 		}
@@ -70,9 +74,9 @@ func (k Keys) Served(own *Own) (keys []ed25519.PrivateKey, err error) {
 // Client returns the TLS key to present to a partner: the newest that it knows.
 func (k Keys) Client(own *Own, f *Flow) (ed25519.PrivateKey, error) {
 	if f.Delivered >= own.RotatedAt {
-		return k.tls(own.Newest)
+		return k.tls(own, own.Newest)
 	}
-	return k.tls(own.Oldest)
+	return k.tls(own, own.Oldest)
 }
 
 // Identity returns the body of the identity statement for a record.

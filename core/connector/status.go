@@ -64,7 +64,7 @@ type Direction struct {
 type Ending struct {
 	At     state.Time `json:"at" doc:"when it ended here"`
 	Side   string     `json:"side" doc:"the side that ended it: local or remote"`
-	Reason string     `json:"reason" doc:"operator, policy, organization or restored"`
+	Reason string     `json:"reason" doc:"operator, policy, organization, restored, or copied in a copy of the cluster"`
 }
 
 // Status returns the status of the connector. The progress is volatile, so it is absent for the past.

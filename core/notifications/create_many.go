@@ -192,7 +192,7 @@ func endpointFor(v *op.View, r *rule.Rule, e *events.Event) *webhook.Endpoint {
 		return nil
 	}
 	endpoint, ok := webhook.Find(v, r.WebhookID)
-	if !ok || endpoint.OwnerID != r.OwnerID || endpoint.StatusIn(v) == webhook.Archived {
+	if !ok || endpoint.OwnerID != r.OwnerID || endpoint.StatusIn(v) == webhook.Archived || endpoint.Inherited(v) {
 		return nil
 	}
 	if owner, allowed := endpoint.OwnerView(v); !allowed || !events.Visible(owner, e) {

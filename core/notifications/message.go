@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/notifications/rule"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
@@ -86,6 +87,7 @@ func WebhookBody(owner *op.View, id urn.ID) ([]byte, error) {
 // to a background task, unless limit is 0.
 func Digest(v *op.View, recipient urn.ID, from, to uint64, limit int) (items []*Message, further int) {
 	b, preferences := inboxOf(v.Now, recipient), PreferencesOf(v.Now, recipient)
+	from = max(from, system.CopyOf(v.Now).Revision<<numberBits) // a copy omits the notifications of its original
 	newest := after(key.Notification, recipient, to+1)
 	newest.Reverse = true
 	rows.Scan(v.Now, newest)(func(r *Row) bool {

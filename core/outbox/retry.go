@@ -30,6 +30,8 @@ func Requeue(tx *op.Tx, id urn.ID) (Row, error) {
 		return Row{}, err
 	case r.Status == Waiting:
 		return Row{}, fault.New(fault.PreconditionFailed, "the message is still waiting; only dead messages can be retried")
+	case r.Revision < system.CopyOf(tx).Revision:
+		return Row{}, fault.New(fault.PreconditionFailed, "this cluster is a copy, and the message belongs to its original; it can only be discarded")
 	case r.final() || r.Expired(tx.Time()):
 		return Row{}, fault.New(fault.PreconditionFailed, "the message has expired or its owner lost access; it can only be discarded")
 	}

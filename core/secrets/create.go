@@ -11,6 +11,7 @@ import (
 	"github.com/weir-store/weir/core/registry"
 	"github.com/weir-store/weir/core/secrets/fingerprint"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -68,7 +69,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, StoredSecret]{
 }, func(tx *op.Tx, in CreateInput) (StoredSecret, error) {
 	s := &Row{
 		ID: tx.NewID(Prefix), Name: in.Name, ScopeID: in.ScopeID, CreatedAt: tx.Time(),
-		Content: Content{Description: in.Description, Classification: classification(in.Classification), ExpiresAt: in.ExpiresAt, Rotation: in.Rotation},
+		Content: Content{Description: in.Description, Classification: classification(in.Classification), ExpiresAt: in.ExpiresAt, Rotation: in.Rotation, RotationIn: system.CopyID(tx)},
 	}
 	if err := place(tx, s); err != nil {
 		return StoredSecret{}, err

@@ -65,6 +65,8 @@ type Content struct {
 	Rotation       *Rotation  `cbor:"4,keyasint,omitempty"`
 	Policy         Policy     `cbor:"5,keyasint,omitzero"`
 	Archived       bool       `cbor:"6,keyasint,omitempty"`
+	// RotationIn is the system.CopyID with which Rotation was set.
+	RotationIn string `cbor:"7,keyasint,omitempty" json:",omitempty"`
 }
 
 // Row is a stored secret.

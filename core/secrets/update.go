@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/secrets/reference"
 	"github.com/weir-store/weir/core/secrets/values"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
 )
 
 // UpdateInput contains the metadata to change.
@@ -46,7 +47,7 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, StoredSecret]{
 		s.Classification = classification(in.Classification)
 	}
 	if in.Rotation.Given {
-		s.Rotation = in.Rotation.Value
+		s.Rotation, s.RotationIn = in.Rotation.Value, system.CopyID(tx)
 	}
 	if !reflect.DeepEqual(s.Content, before) {
 		s.Save(tx, ActionUpdate)

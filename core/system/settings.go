@@ -39,6 +39,8 @@ type Settings struct {
 	OffersSince state.Time `cbor:"13,keyasint,omitempty" json:"offers_since,omitempty"`
 	// OffersOrder is the order of the state.Moment at OffersSince; 0 if the cluster was founded then.
 	OffersOrder uint64 `cbor:"14,keyasint,omitempty" json:"-"`
+	// Copy is zero unless the cluster was restored as a copy. Later restores keep it.
+	Copy Copy `cbor:"15,keyasint,omitzero" json:"copy,omitzero"`
 }
 
 var settings = state.TableOn(key.Setting, func(*Settings) []any { return []any{"cluster"} })

@@ -16,6 +16,7 @@ type Status struct {
 	ClusterID string `json:"cluster_id" doc:"the cluster ID"`
 	// Incarnation is 0 until the node knows its cluster.
 	Incarnation uint64 `json:"incarnation,omitempty" doc:"the incarnation of the cluster: 1, increased with each restore from a backup"`
+	CopyOf      string `json:"copy_of,omitempty" doc:"the ID of the original, if the cluster was restored as a copy; cluster.inherited lists what is off"`
 	NodeID      string `json:"node_id" doc:"the node that replies"`
 	LeaderID    string `json:"leader_id" doc:"the leader; empty if there is none"`
 	Term        uint64 `json:"term" doc:"the current Raft term"`

@@ -76,8 +76,11 @@ func Granted(v state.View, id urn.ID, node string) bool {
 // A node that used the token may use it again with the same key. The fault is shown to the operator
 // of the node.
 func CheckJoinToken(v state.View, in RedeemInput, at state.Time) *fault.Fault {
-	if t, ok := findToken(v, in.ID); ok && t.NodeID == "" {
+	switch t, ok := findToken(v, in.ID); {
+	case ok && t.NodeID == "":
 		return fault.New(fault.PermissionDenied, "the join token was created without a node ID by an earlier release; create another one")
+	case ok && t.CreatedAt < CopyOf(v).At:
+		return fault.New(fault.PermissionDenied, "this cluster is a copy, and the join token belongs to its original; check --join, or create another one")
 	}
 	return checkLoggedToken(v, in, at)
 }

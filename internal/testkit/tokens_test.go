@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
@@ -40,6 +41,35 @@ func (w memberStore) token(key string) urn.ID {
 		w.t.Fatal(err)
 	}
 	return made.JoinToken.ID
+}
+
+func TestCopyRefusesTheJoinTokensOfItsOriginal(t *testing.T) {
+	t.Parallel()
+	s := testkit.New(t)
+	create := func() system.RedeemInput {
+		made, err := system.CreateJoinToken.Call(t.Context(), s.Admin(), system.JoinTokenInput{NodeID: "n4"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, secret, _ := strings.Cut(made.Token, ".")
+		digest := sha256.Sum256([]byte(secret))
+		return system.RedeemInput{ID: made.JoinToken.ID, Digest: hex.EncodeToString(digest[:]), NodeID: "n4"}
+	}
+	check := func(in system.RedeemInput) (f *fault.Fault) {
+		if err := s.Confirmed(t.Context(), func(v *op.View) error { f = system.CheckJoinToken(v, in, v.Time); return nil }); err != nil {
+			t.Fatal(err)
+		}
+		return f
+	}
+	old := create()
+	s.Clock.Advance(time.Second)
+	s.Restore(true)
+	if check(old) == nil {
+		t.Error("the token of the original is valid")
+	}
+	if f := check(create()); f != nil {
+		t.Error(f)
+	}
 }
 
 func (w memberStore) admit(server string, token urn.ID) error {

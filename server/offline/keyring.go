@@ -65,7 +65,7 @@ func (u *Unpacked) CompleteKeyring(copies []*keyring.Unlocked) (_ *keyring.Keyri
 }
 
 // chooseKeyring returns the keyring for the restored node. It calls the wrappers before anything is written.
-func (r *Restoration) chooseKeyring(ctx context.Context) (*keyring.Unlocked, error) {
+func (r *Restoration) chooseKeyring(ctx context.Context, clusterID string) (*keyring.Unlocked, error) {
 	m, ring := r.Chain.Last(), keyring.Unlocked{Keyring: keyring.Generate()}
 	if err := MatchKeyrings(m, r.Keyrings); err != nil {
 		return nil, err
@@ -73,10 +73,10 @@ func (r *Restoration) chooseKeyring(ctx context.Context) (*keyring.Unlocked, err
 	if len(r.Keyrings) > 0 {
 		ring = *r.Keyrings[0]
 	}
-	if ring.Wrapped() {
+	if ring.Wrapped() && (!r.AsCopy || len(r.Wrappers) == 0) { // wrappers bind the file to the ID of the cluster
 		return &ring, nil
 	}
-	err := ring.Protect(ctx, m.ClusterID, keyring.Protection{Wrappers: r.Wrappers})
+	err := ring.Protect(ctx, clusterID, keyring.Protection{Wrappers: r.Wrappers})
 	return &ring, err
 }
 

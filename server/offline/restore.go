@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"path/filepath"
@@ -16,6 +17,7 @@ import (
 	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/auth"
+	"github.com/weir-store/weir/core/connector"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/fsm"
@@ -41,6 +43,8 @@ type Restoration struct {
 	// RevokeAll revokes all API keys and passwords in the backup. The token of a new
 	// administrator key is written to a file; see Restored.RootKey.
 	RevokeAll bool
+	// AsCopy gives the cluster a new ID, and turns off the settings of the original that reach other systems.
+	AsCopy bool
 	// Now is the wall clock.
 	Now func() time.Time
 	// Progress is called with the number of bytes read since the last call; nil for none.
@@ -54,6 +58,7 @@ type Restored struct {
 	Data           string `json:"data"`
 	NodeID         string `json:"node_id"`
 	ClusterID      string `json:"cluster_id"`
+	CopyOf         string `json:"copy_of,omitempty"`
 	Incarnation    uint64 `json:"incarnation"`
 	Revision       uint64 `json:"revision"`
 	Origin         string `json:"origin"`
@@ -75,7 +80,11 @@ var pointBegun = failpoint.New("restore.begun")
 
 // Run restores the backup. After an error, a node does not start with the directory.
 func (r *Restoration) Run(ctx context.Context) (*Restored, error) {
-	ring, err := r.chooseKeyring(ctx)
+	clusterID := r.Chain.Last().ClusterID
+	if r.AsCopy {
+		clusterID = hex.EncodeToString(random(16))
+	}
+	ring, err := r.chooseKeyring(ctx, clusterID)
 	if err != nil {
 		return nil, err
 	}
@@ -93,7 +102,7 @@ func (r *Restoration) Run(ctx context.Context) (*Restored, error) {
 	if err != nil {
 		return nil, err
 	}
-	out, term, err := r.begin(u, heir, ring)
+	out, term, err := r.begin(u, heir, ring, clusterID)
 	if errors.Is(err, ErrEpochKeys) { // the next attempt needs an empty directory
 		return nil, cmp.Or(u.Close(), heir.Abort(), err)
 	}
@@ -116,7 +125,7 @@ func (r *Restoration) Run(ctx context.Context) (*Restored, error) {
 // begin applies the first entries of the new incarnation as a Raft log would: its
 // configuration, and the origin of its state. They have a new term, so that no entry of the
 // old log can be taken for one of the new log.
-func (r *Restoration) begin(u *Unpacked, heir *datadir.Restore, ring *keyring.Unlocked) (*Restored, uint64, error) {
+func (r *Restoration) begin(u *Unpacked, heir *datadir.Restore, ring *keyring.Unlocked, clusterID string) (*Restored, uint64, error) {
 	m := u.Manifest
 	catalog := op.NewCatalog(core.Sets()...)
 	machine, err := fsm.New(u.engine, catalog, access.Authorizer{})
@@ -129,13 +138,16 @@ func (r *Restoration) begin(u *Unpacked, heir *datadir.Restore, ring *keyring.Un
 		return nil, 0, err
 	}
 	log := &initialLog{machine: machine, catalog: catalog, index: index, term: term, request: "restore-" + m.ID, now: r.Now}
-	began, err := audit.Begin.Call(context.Background(), log, audit.BeginInput{Incarnation: m.Incarnation + 1, Backup: m.ID, Digest: m.Digest, Revision: m.Revision})
+	began, err := r.beginLog(log, audit.BeginInput{Incarnation: m.Incarnation + 1, Backup: m.ID, Digest: m.Digest, Revision: m.Revision}, clusterID)
 	if err != nil {
 		return nil, 0, fmt.Errorf("begin the new incarnation: %w", err)
 	}
 	out := &Restored{
-		Backup: m.ID, BackupRevision: m.Revision, Data: r.Data, NodeID: r.NodeID, ClusterID: m.ClusterID, Incarnation: m.Incarnation + 1,
+		Backup: m.ID, BackupRevision: m.Revision, Data: r.Data, NodeID: r.NodeID, ClusterID: clusterID, Incarnation: m.Incarnation + 1,
 		Origin: began.Origin, OldOrigin: began.OldOrigin, LastCheckpoint: began.LastCheckpoint,
+	}
+	if r.AsCopy {
+		out.CopyOf = m.ClusterID
 	}
 	if err := r.restoreEpochs(u, log, ring); err != nil {
 		return nil, 0, err
@@ -147,6 +159,25 @@ func (r *Restoration) begin(u *Unpacked, heir *datadir.Restore, ring *keyring.Un
 	}
 	out.Revision = machine.Head().Revision
 	return out, term, nil
+}
+
+// beginLog writes the first audit entry. In a copy, it also closes the connectors of the original.
+func (r *Restoration) beginLog(log *initialLog, in audit.BeginInput, clusterID string) (audit.Began, error) {
+	ctx := context.Background()
+	if !r.AsCopy {
+		return audit.Begin.Call(ctx, log, in)
+	}
+	began, err := audit.BeginCopy.Call(ctx, log, audit.BeginCopyInput{BeginInput: in, ClusterID: clusterID})
+	for left := (connector.Detached{More: log.machine.Head().Format >= connector.Since}); left.More && err == nil; {
+		left, err = connector.Detach.Call(ctx, log, op.Nothing{})
+	}
+	return began, err
+}
+
+func random(n int) []byte {
+	b := make([]byte, n)
+	_, _ = rand.Read(b) // never fails: see crypto/rand
+	return b
 }
 
 // revokeAll revokes all API keys and passwords, and creates a new administrator key.
@@ -185,11 +216,9 @@ func (l *initialLog) Run(_ context.Context, call *op.Call) (*op.Reply, error) {
 	if !known {
 		return nil, fmt.Errorf("offline: unknown operation %s", call.Op)
 	}
-	entropy := make([]byte, 32)
-	_, _ = rand.Read(entropy) // never fails: see crypto/rand
 	l.index++
 	outcomes, err := l.machine.Apply(l.index, l.term, &entry.Entry{Format: entry.Format, Commands: []entry.Command{{
-		Actor: op.System, RequestID: l.request, Time: state.Time(l.now().UnixMicro()), Entropy: entropy,
+		Actor: op.System, RequestID: l.request, Time: state.Time(l.now().UnixMicro()), Entropy: random(32),
 		Items: []entry.Item{{Op: call.Op, Schema: o.Schema, Input: call.Input}},
 	}}})
 	if err != nil {

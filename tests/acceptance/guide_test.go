@@ -18,14 +18,15 @@ import (
 var (
 	commands = regexp.MustCompile("(?s)```sh\n(.*?\n)```")
 	programs = regexp.MustCompile("(?s)```go\n(package main\n.*?\n)```")
-	ports    = regexp.MustCompile(`\b(84[234][0-3]|9000)\b`)
+	ports    = regexp.MustCompile(`\b(84[234][0-3]|900[01])\b`)
 )
 
-// guide returns the text of a page of the folders start and tasks.
+// guide returns the text of a page of the folders start, tasks and operating.
 func guide(t *testing.T, page string) string {
 	t.Helper()
 	files, _ := filepath.Glob("../../docs/tasks/*/" + page) // the pattern is valid
-	text, err := os.ReadFile(append(files, "../../docs/start/"+page)[0])
+	others, _ := filepath.Glob("../../docs/*/" + page)
+	text, err := os.ReadFile(append(append(files, others...), page)[0])
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -137,6 +138,40 @@ func TestFederationGuide(t *testing.T) {
 		"your words", "weir connector accept FILE", "partner's words", "you receive", "the partner must approve too",
 		`{"total":1.10}`, "imported-object", "status 4\n", "flowing", "verdict  healthy", "received items 1 of epoch 1",
 		"this content was sent and received", "1 item in 1 batch", "proposal", "It replaces", "suspended by", "revoked", "status 3\n")
+}
+
+// After the page, the copy is restarted: the partner, which does not know its key, must refuse no further connection. Then another
+// plain restore also resumes the connector and sends a change, which the original must replace.
+func TestStagingGuide(t *testing.T) {
+	startsNodes(t)
+	language(t, "curl")
+	const checks = `
+refused() { curl -s 127.0.0.1:8430/metrics | grep ^weir_federation_refused || true; }
+before=$(refused)
+serve staging
+staging connector doctor Beta || true
+staging object update $invoice --data '{"total":998}' -o name
+await 2 grep -c object.updated tests.log
+[ "$before" = "$(refused)" ]
+kill $node; wait $node
+await 2 grep -c object.updated production.log
+echo "updates: $(grep object.updated production.log | cut -d' ' -f3 | sort -u | wc -l)"
+
+weir backup restore backups --data again --node-id s1 --keyring Acme/keyring
+serve again
+staging cluster resume
+staging connector resume Beta
+staging object update $invoice --data '{"total":777}' -o name
+await '"total":777' beta object get $imported
+kill $node; wait $node
+acme connector identity -o json > identity.json
+beta connector repin Acme identity.json --words "$(acme connector identity -o jsonpath=.words)"
+acme connector reclaim Beta
+await '"total":3' beta object get $imported
+await 'verdict  healthy' acme connector doctor Beta
+`
+	expect(t, runAndCheck(t, "staging.md", checks), "copy_of", "weir cluster inherited", "connector invite", "weir mail enable", "weir webhook update",
+		`"total":2`, "valid    true", "restore with --as-copy", "the partner (restored)", `"total":3`, "revoked (copied)", "updates: 2\n", `"total":777`, `"total":3`)
 }
 
 func TestSecretsGuide(t *testing.T) {

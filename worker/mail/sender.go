@@ -16,6 +16,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/outbox"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 	mustache "github.com/weir-store/weir/server/template"
 	"github.com/weir-store/weir/worker/notify"
@@ -76,7 +77,23 @@ func Task(store runner.Store, transport Transport, t Template, log *slog.Logger)
 			return rows.Run(ctx)
 		}
 	}
-	return runner.Task{Name: "mail", Outward: true, Run: runner.Together(run, s.runLegacy)}
+	return runner.Task{Name: "mail", Outward: true, Run: func(ctx context.Context) error {
+		if err := s.awaitEnabled(ctx); !errors.Is(err, runner.ErrDone) {
+			return err
+		}
+		return runner.Together(run, s.runLegacy)(ctx)
+	}}
+}
+
+// awaitEnabled returns runner.ErrDone as soon as the cluster may send e-mail, which is final.
+func (s *Sender) awaitEnabled(ctx context.Context) error {
+	return runner.OnChange(s.store, time.Second, func(context.Context) (time.Time, error) {
+		off, err := runner.Read(s.store, system.MailOff)
+		if err != nil || off {
+			return time.Time{}, err
+		}
+		return time.Time{}, runner.ErrDone
+	})(ctx)
 }
 
 // warn waits for the first message, and reports that it cannot be sent.

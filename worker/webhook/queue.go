@@ -118,7 +118,7 @@ func (q *queue) refresh(v *op.View) bool {
 		q.live.rewind(q.started)
 		q.news = q.stored != nil // the next leader must not apply new filters to skipped entries
 	}
-	q.active, q.stale, q.due, q.credentialDue, q.loadedAt = e.StatusIn(v) == webhook.Active, false, 0, 0, v.Time
+	q.active, q.stale, q.due, q.credentialDue, q.loadedAt = e.StatusIn(v) == webhook.Active && !e.Inherited(v), false, 0, 0, v.Time
 	q.checkBudget(v)
 	q.loadProgress(v, p)
 	q.loadRetries(v)

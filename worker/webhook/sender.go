@@ -109,7 +109,7 @@ func (s *sender) decide(ctx context.Context, a *attempt) (*decision, error) {
 		switch current, _ := webhook.Find(v, e.ID); {
 		case current.Version != e.Version:
 			return errChanged
-		case e.StatusIn(v) == webhook.Archived:
+		case e.StatusIn(v) == webhook.Archived, e.Inherited(v):
 		case a.delivery.message:
 			if allowed {
 				d.body, d.cause, err = messageBody(owner, a.delivery.row.ID)

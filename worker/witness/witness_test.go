@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -18,6 +19,7 @@ import (
 	"github.com/weir-store/weir/core/audit/chain"
 	core "github.com/weir-store/weir/core/audit/witness"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/temporal"
 	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/worker"
 	"github.com/weir-store/weir/worker/circuit"
@@ -168,6 +170,29 @@ func (s *scene) collect() (calls []int, cosigned bool) {
 		s.t.Fatal(err)
 	}
 	return s.outsider.calls, len(n.Sigs) == 2 && len(n.UnverifiedSigs) == 0
+}
+
+func TestCopyDoesNotCallTheWitnessesOfItsOriginal(t *testing.T) {
+	s := newScene(t)
+	s.add(true)
+	before := strconv.FormatUint(s.Published(), 10)
+	s.Restore(true)
+	called := func(want bool) {
+		t.Helper()
+		s.sign()
+		s.lead()
+		s.outsider.calls = nil
+		if _, err := s.collector.Collect(t.Context()); err != nil || len(s.outsider.calls) > 0 != want || slices.Contains(s.Inherited(), "witness") == want {
+			t.Fatalf("got the calls %v, %v, and %v are off", s.outsider.calls, err, s.Inherited())
+		}
+	}
+	called(false)
+	s.add(true)
+	called(true)
+	if _, err := temporal.Create.Call(t.Context(), s.Admin(), temporal.CreateInput{Target: "w1", Entity: core.Entity, At: before}); err != nil {
+		t.Fatal(err)
+	}
+	called(false)
 }
 
 func (s *scene) expect(what string, cosigned bool, calls ...int) {

@@ -22,7 +22,7 @@ import (
 func Commands(target *remote.Target) []*cobra.Command {
 	whole := func(o *op.Operation) *cobra.Command { return verbs.Printing(o, target, printer(target, describe)) }
 	return []*cobra.Command{
-		newInvite(target), newAccept(target), newApprove(target), newRepin(target), newDoctor(target), newVerify(target),
+		newInvite(target), newAccept(target), newApprove(target), newRepin(target), newReclaim(target), newDoctor(target), newVerify(target),
 		whole(connector.Get.Operation), whole(connector.SetTerms.Operation), whole(connector.Reject.Operation),
 		whole(connector.Suspend.Operation), whole(connector.Resume.Operation), whole(connector.Revoke.Operation), whole(connector.Retry.Operation),
 		verbs.Printing(connector.GetStatus.Operation, target, printer(target, func(s *connector.Status) string { return table(statusRows(s)) })),

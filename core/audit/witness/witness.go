@@ -35,7 +35,19 @@ type Witness struct {
 	Removed   bool       `cbor:"5,keyasint,omitempty" json:"-"`
 	ChangedAt state.Time `cbor:"6,keyasint" json:"changed_at" doc:"time of the last change"`
 	ChangedBy urn.ID     `cbor:"7,keyasint" json:"changed_by" doc:"the principal that made the last change"`
+	// ConfiguredIn is system.CopyID.
+	ConfiguredIn string `cbor:"8,keyasint,omitempty" json:"configured_in,omitempty" doc:"in a copy of a cluster, the copy in which it was added; it is called only there"`
 }
+
+// Inherited reports whether the cluster is a copy and the witness comes from its original. It is not called then.
+func (w *Witness) Inherited(v state.View) bool { return system.Inherited(v, w.ConfiguredIn) }
+
+var _ = system.NewInheritable(system.Inheritable{
+	Kind: Entity, Remedy: "weir witness add --name NAME --url URL --verifier-key KEY",
+	Scan: func(v state.View, after urn.ID, add func(urn.ID, bool) bool) {
+		slices.Values(All(v))(func(w *Witness) bool { return w.Name <= after || add(w.Name, w.Inherited(v)) })
+	},
+})
 
 var witnesses = state.TableOn(key.AuditWitness, func(w *Witness) []any { return []any{string(w.Name)} })
 
@@ -137,7 +149,7 @@ var Add = op.NewCommand(Ops, op.Spec[AddInput, Witness]{
 		return Witness{}, err
 	}
 	before, known := witnesses.Find(tx, string(in.Name))
-	w := Witness{Name: in.Name, URL: strings.TrimRight(in.URL, "/"), VerifierKey: in.VerifierKey, Internal: in.AllowInternal}
+	w := Witness{Name: in.Name, URL: strings.TrimRight(in.URL, "/"), VerifierKey: in.VerifierKey, Internal: in.AllowInternal, ConfiguredIn: system.CopyID(tx)}
 	if known && before.content() == w.content() {
 		return *before, nil
 	}
@@ -213,14 +225,15 @@ func (w *Witness) save(tx *op.Tx, before *Witness) {
 
 // witnessContent is the part of a witness that a rollback restores.
 type witnessContent struct {
-	URL         string `json:"url"`
-	VerifierKey string `json:"verifier_key"`
-	Internal    bool   `json:"allow_internal"`
-	Removed     bool   `json:"removed"`
+	URL          string `json:"url"`
+	VerifierKey  string `json:"verifier_key"`
+	Internal     bool   `json:"allow_internal"`
+	Removed      bool   `json:"removed"`
+	ConfiguredIn string `json:"configured_in,omitempty"`
 }
 
 func (w *Witness) content() witnessContent {
-	return witnessContent{w.URL, w.VerifierKey, w.Internal, w.Removed}
+	return witnessContent{w.URL, w.VerifierKey, w.Internal, w.Removed, w.ConfiguredIn}
 }
 
 var _ = op.NewRowEntity(Ops, op.RowEntity[Witness]{

@@ -61,6 +61,8 @@ type Provider struct {
 	// Role and Private apply to the providers of organizations only.
 	Role    tenancy.Role `cbor:"17,keyasint,omitempty" json:"role,omitempty" doc:"role of new members of the organization"`
 	Private bool         `cbor:"18,keyasint,omitempty" json:"private,omitempty" doc:"whether nodes may call an organization's provider at private network addresses"`
+	// ConfiguredIn is system.CopyID.
+	ConfiguredIn string `cbor:"19,keyasint,omitempty" json:"configured_in,omitempty" doc:"in a copy of a cluster, the copy in which it was set; it is called only there"`
 }
 
 // ETagVersion returns the version for the ETag header.
@@ -109,7 +111,7 @@ func find(v state.View, name urn.ID) (*Provider, bool) {
 		org, known := tenancy.Find(v, name)
 		ok = known && org.Shares()
 	}
-	return p, ok && !p.Removed
+	return p, ok && !p.Removed && !p.inherited(v)
 }
 
 // allEnabled returns the providers of the cluster, ordered by name.

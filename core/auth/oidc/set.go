@@ -51,7 +51,7 @@ func (in *Settings) prepare(env op.Env) error {
 func (in *Settings) provider(tx *op.Tx, name urn.ID, before *Provider) (*Provider, *fault.Fault) {
 	p := &Provider{
 		Name: name, Title: cmp.Or(in.Title, string(name)), Issuer: in.Issuer, ClientID: in.ClientID, Secret: op.Sealed(in.Sealed), Redirects: in.Redirects,
-		Scopes: in.Scopes, JIT: cmp.Or(in.JIT, jitOff), Form: in.Form, Claim: in.Claim, Roles: in.Roles,
+		Scopes: in.Scopes, JIT: cmp.Or(in.JIT, jitOff), Form: in.Form, Claim: in.Claim, Roles: in.Roles, ConfiguredIn: system.CopyID(tx),
 	}
 	if in.Scopes == nil {
 		p.Scopes = []string{"email", "profile"}
@@ -259,7 +259,8 @@ var ListLoginProviders = op.NewQuery(Ops, op.Spec[ListLoginProvidersInput, Login
 		}
 		return out, nil
 	}
-	return LoginProviders{Providers: slicesx.Map(allEnabled(v), (*Provider).loginProvider)}, nil
+	usable := slices.DeleteFunc(allEnabled(v), func(p *Provider) bool { return p.inherited(v) })
+	return LoginProviders{Providers: slicesx.Map(usable, (*Provider).loginProvider)}, nil
 })
 
 func (p *Provider) loginProvider() LoginProvider {

@@ -12,6 +12,7 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -53,6 +54,7 @@ func (e *Endpoint) setURL(tx *op.Tx, action, url string) error {
 		return err
 	}
 	e.URL, e.Restrictions, e.OnlyOrg = url, apikey.RestrictionsOf(tx), cmp.Or(tx.View().OrgID(), e.OnlyOrg)
+	e.ConfiguredIn = system.CopyID(tx)
 	return nil
 }
 

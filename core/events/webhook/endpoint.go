@@ -48,6 +48,8 @@ const (
 	Gone            = "gone"
 	CredentialEnded = "credential-ended"
 	AccessEnded     = "access-ended"
+	// Copied is not stored either; see Endpoint.Inherited.
+	Copied = "copied"
 )
 
 // The reasons why the events of an active endpoint wait. They are not stored.
@@ -74,10 +76,12 @@ type Settings struct {
 	Ordering    string   `cbor:"16,keyasint" json:"ordering" doc:"none, or per_target to send the events of a target one after another"`
 	Headers     []Header `cbor:"17,keyasint,omitempty" json:"headers,omitempty" doc:"the additional headers, without their values"`
 	Status      string   `cbor:"18,keyasint" json:"status" doc:"active, unreachable, paused, disabled or archived"`
-	Reason      string   `cbor:"19,keyasint,omitempty" json:"reason,omitempty" doc:"why it is disabled: failing, gone, credential-ended or access-ended; or why it is active but waits: throttled, too-many-failures or too-many-retries"`
+	Reason      string   `cbor:"19,keyasint,omitempty" json:"reason,omitempty" doc:"why it is disabled: failing, gone, credential-ended, access-ended or copied; or why it is active but waits: throttled, too-many-failures or too-many-retries"`
 	OnlyOrg     urn.ID   `cbor:"20,keyasint,omitempty" json:"only_org,omitempty" doc:"the organization to send events about, from the key or the header Weir-Org; none for personal records"`
 
 	Restrictions apikey.Restrictions `cbor:"21,keyasint" json:"restrictions" doc:"the restrictions of the credential that set the URL; they apply to all deliveries"`
+	// ConfiguredIn is system.CopyID.
+	ConfiguredIn string `cbor:"22,keyasint,omitempty" json:"configured_in,omitempty" doc:"in a copy of a cluster, the copy in which the URL was set; requests are sent only from there"`
 }
 
 // Endpoint is the stored form of a webhook. Its JSON form contains nothing sealed.
@@ -154,6 +158,9 @@ func updateProgress(tx *op.Tx, e, before *Endpoint) {
 	case !open:
 		left := len(slices.Collect(undeliveredOf(tx, e.ID))) // if a rollback comes before dropUndelivered has finished
 		progress.Insert(tx.Tx, &Progress{ID: e.ID, OwnerID: e.OwnerID, Position: audit.End(tx), Reported: tx.Revision(), Reset: tx.Revision(), Undelivered: left})
+	case e.ConfiguredIn != before.ConfiguredIn: // the events so far were meant for the receiver of another cluster
+		p.dropBacklog(tx)
+		p.reset(tx)
 	case e.URL != before.URL, e.Status == Active && before.Status != Active:
 		p.reset(tx)
 	}

@@ -51,6 +51,9 @@ func (e *Endpoint) withStatus(v *op.View) Webhook {
 	}
 	w.FailingSince, w.LastSuccessAt, w.Replay = p.Health.FailingSince, p.Health.LastSuccessAt, p.Replay
 	w.DeadDeliveries, w.LastDeadAt = p.Dead, p.LastDeadAt
+	if w.Status != Archived && e.Inherited(v) {
+		w.Status, w.Reason = Disabled, Copied
+	}
 	if w.Status != Active {
 		return w
 	}

@@ -52,7 +52,7 @@ var Replay = op.NewCommand(Ops, op.Spec[ReplayInput, Webhook]{
 	Result:  example,
 	Undo:    sent,
 }, func(tx *op.Tx, in ReplayInput) (Webhook, error) {
-	e, err := findOwned(tx, "replay", in.ID)
+	e, err := findSending(tx, "replay", in.ID)
 	if err != nil {
 		return Webhook{}, err
 	}

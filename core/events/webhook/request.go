@@ -35,7 +35,7 @@ var Test = op.NewCommand(Ops, op.Spec[GetInput, Queued]{
 	Result:  Queued{exampleEvent},
 	Undo:    sent,
 }, func(tx *op.Tx, in GetInput) (Queued, error) {
-	e, err := findOwned(tx, "test", in.ID)
+	e, err := findSending(tx, "test", in.ID)
 	if err != nil {
 		return Queued{}, err
 	}
@@ -80,7 +80,7 @@ var Redeliver = op.NewCommand(Ops, op.Spec[RedeliverInput, Queued]{
 	if in.unknownAtLevel(tx) {
 		return Queued{}, op.NotFound()
 	}
-	e, err := findOwned(tx, "redeliver", in.ID)
+	e, err := findSending(tx, "redeliver", in.ID)
 	if err != nil {
 		return Queued{}, err
 	}

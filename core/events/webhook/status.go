@@ -72,6 +72,9 @@ var Resume = op.NewCommand(Ops, op.Spec[ResumeInput, Webhook]{
 	Undo:    op.Reversible("webhook.pause"),
 }, func(tx *op.Tx, in ResumeInput) (Webhook, error) {
 	e, err := in.find(tx)
+	if err == nil {
+		err = e.checkConfigured(tx)
+	}
 	if err != nil {
 		return Webhook{}, err
 	}

@@ -44,7 +44,7 @@ func revertSecret(tx *op.Tx, now, was *secrets.Row) error {
 	content.Archived = true
 	if was != nil {
 		if content = was.Content; was.Acceptances != s.Acceptances {
-			content.Rotation = s.Rotation // the earlier one is the giver's
+			content.Rotation, content.RotationIn = s.Rotation, s.RotationIn // the earlier one is the giver's
 		}
 	}
 	if reflect.DeepEqual(content, s.Content) {

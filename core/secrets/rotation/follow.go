@@ -39,7 +39,7 @@ func follow(tx *op.Tx, before, after *secrets.Row) error {
 		r.save()
 	case candidate == nil && r.Version <= current.NewestVersion:
 		r.fail(Unknown, "candidate_compromised")
-	case !after.Archived && before.OwnerID == after.OwnerID && was.Queue == is.Queue && !otherSlots:
+	case !after.Archived && before.OwnerID == after.OwnerID && was.Queue == is.Queue && before.RotationIn == after.RotationIn && !otherSlots:
 		r.save()
 	case candidate != nil || r.Probe:
 		r.fail(Unknown, "secret_changed")

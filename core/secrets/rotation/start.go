@@ -66,6 +66,8 @@ func (r *rotation) start() *fault.Fault {
 	switch _, paused := system.Paused(r.tx); {
 	case queue == "":
 		return fault.New(fault.PreconditionFailed, "the secret has no queue for rotations; set rotation.queue with secret.update, or use secret.rotate")
+	case inherited(r.tx, s):
+		return inheritedFault()
 	case !s.Accepted(r.tx):
 		return fault.New(fault.PreconditionFailed, "the owner has not accepted the secret; it must call offer.accept, and then set the rotation again")
 	case paused:

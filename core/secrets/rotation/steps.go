@@ -86,6 +86,9 @@ var Candidate = op.NewCommand(secrets.Ops, op.Spec[CandidateInput, secrets.Value
 	if _, paused := system.Paused(tx); paused {
 		return none, pausedFault()
 	}
+	if inherited(tx, r.secret) {
+		return none, inheritedFault()
+	}
 	v := r.candidate()
 	if v == nil {
 		if v, err = r.secret.AddCandidate(tx, in.Sealed, r.Slot, ""); err != nil {

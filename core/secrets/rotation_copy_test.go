@@ -1,0 +1,35 @@
+package secrets_test
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/secrets"
+	"github.com/weir-store/weir/core/secrets/rotation"
+	"github.com/weir-store/weir/core/temporal"
+)
+
+func TestCopyRotatesOnlyAfterTheRotationIsSetAgain(t *testing.T) {
+	w := newRotationWorld(t, &pair)
+	running, before := w.create("running", &pair), fmt.Sprint(w.Published())
+	must(w, w.alice, rotation.Start.Call, running)
+	w.Restore(true)
+	isOff := func() {
+		t.Helper()
+		w.pass(31 * day)
+		refused(w, fault.PreconditionFailed, w.alice, rotation.Start.Call, w.secret)
+		w.equal([]any{w.reserve(), w.Inherited()}, "[<nil> [mail rotation rotation]]")
+	}
+	must(w, w.alice, secrets.Update.Call, secrets.UpdateInput{Input: w.secret, Classification: "sensitive"})
+	isOff()
+
+	must(w, w.alice, secrets.Update.Call, secrets.UpdateInput{Input: w.secret, Rotation: op.Patch[secrets.Rotation]{Given: true, Value: &pair}})
+	w.pass(day)
+	w.complete(w.reserve())
+	w.start()
+	must(w, w.alice, temporal.Create.Call, temporal.CreateInput{Target: string(w.secret.ID), At: before})
+	isOff()
+	w.verify()
+}
