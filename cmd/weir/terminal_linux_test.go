@@ -108,7 +108,7 @@ func TestCommandsInATerminal(t *testing.T) {
 		}
 		c.send("\x1a", "Stopped", "prompt>")
 		c.send("bg; kill $(cat weir.pid); wait $(cat weir.pid); echo status=$?\n", "status=143")
-		c.send("for s in main daemon sidecar; do flock -n $s.lock echo $s-ended || echo $s-runs; done; kill $(cat sidecar.pid)\n", "main-ended", "daemon-ended", "sidecar-runs")
+		c.send("for s in main daemon sidecar; do flock -n $s.lock echo $s-ended || echo $s-runs; done; kill $(cat sidecar.pid)\n", "main-ended", "daemon-ended", "sidecar-runs", "prompt>")
 	})
 	t.Run("restart at a prompt", func(t *testing.T) {
 		c := v.api.console(t)

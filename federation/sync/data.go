@@ -1,8 +1,10 @@
 package sync
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/weir-store/weir/core/audit"
@@ -182,32 +184,36 @@ func (d *dataLane) addDifferences(ctx context.Context, c *call, in *exchange.Com
 
 // limit shortens a command to the batch that the partner accepts now, and reports whether a rate has shortened it.
 func (d *dataLane) limit(ctx context.Context, c *call, in *exchange.CommitInput, withdrawals int) (limited bool, err error) {
-	var ids []urn.ID
-	for _, change := range in.Changes {
-		ids = append(ids, change.ObjectID)
-	}
+	var differences []string
 	if in.Comparison != nil {
-		for _, id := range in.Comparison.Differences {
-			ids = append(ids, urn.ID(id))
-		}
+		differences = in.Comparison.Differences
 	}
-	if len(ids) == 0 {
+	n, items := 0, len(in.Changes)+len(differences)
+	if items == 0 {
 		return false, nil
 	}
-	n := 0
 	err = d.config.Store.Leading(ctx, func(v *op.View) error {
 		selection := exchange.Select(v, c.Row)
-		n, limited = d.used.drained(&d.terms, time.Now()).fit(&d.terms, withdrawals, len(ids), func(i int) uint64 { return selection.Size(ids[i]) })
+		// An object that was shared again has content, for which true withdrawals must not wait.
+		slices.SortStableFunc(in.Changes[:min(withdrawals, len(in.Changes))], func(a, b exchange.Change) int {
+			return cmp.Compare(selection.Size(a.ObjectID), selection.Size(b.ObjectID))
+		})
+		n, limited = d.used.drained(&d.terms, time.Now()).fit(&d.terms, withdrawals, items, func(i int) uint64 {
+			if i < len(in.Changes) {
+				return selection.Size(in.Changes[i].ObjectID)
+			}
+			return selection.Size(urn.ID(differences[i-len(in.Changes)]))
+		})
 		return nil
 	})
 	switch {
-	case n == len(ids):
+	case n == items:
 	case n < len(in.Changes):
 		in.Changes, in.Position, in.Comparison = in.Changes[:n], in.Changes[n].Sequence-1, nil
 	case n == len(in.Changes):
 		in.Comparison = nil
 	default:
-		in.Comparison = &exchange.Comparison{Differences: in.Comparison.Differences[:n-len(in.Changes)], Upto: c.flow.Out.Upto}
+		in.Comparison = &exchange.Comparison{Differences: differences[:n-len(in.Changes)], Upto: c.flow.Out.Upto}
 	}
 	return limited, err
 }

@@ -183,9 +183,15 @@ func (p *pass) notice(action string, target urn.ID) {
 	}
 }
 
+// addShared ignores ended shares. Each change of such an object would be another withdrawal, ahead of the backlog.
 func (p *pass) addShared(object urn.ID, sequence uint64, entry []byte) {
 	for scope := range tenancy.SharedInto(p.view, object) {
-		p.add(scope, object, sequence, entry)
+		if p.links[connector.OfOutgoing(scope)] == nil {
+			continue
+		}
+		if share, ok := tenancy.Projected(p.view, scope, object); ok && share.Live() {
+			p.add(scope, object, sequence, entry)
+		}
 	}
 }
 

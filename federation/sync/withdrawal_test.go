@@ -101,6 +101,13 @@ func TestWithdrawalsOvertakeABacklog(t *testing.T) {
 			if _, held := b.Imports()[quote]; held || len(b.Imports()) != 8 {
 				t.Fatalf("the partner reads %d copies, and the withdrawn one: %t", len(b.Imports()), held)
 			}
+			if name == "unshare" {
+				waiting := l.queue.Load().progress().Waiting
+				testkit.Must(a, objects.Update.Call, objects.UpdateInput{ID: quote, Data: op.JSON(`{"private":true}`)})
+				if a.View(func(v *op.View) { reader.read(v) }); l.queue.Load().progress().Waiting != waiting {
+					t.Error("a change of the unshared object is another withdrawal")
+				}
+			}
 			for i := 0; i < 20 && len(a.Differences()) > 0; i++ {
 				b.Store.Clock.Advance(time.Minute)
 				d.used, d.committed = usage{}, time.Time{}

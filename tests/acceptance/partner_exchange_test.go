@@ -136,6 +136,9 @@ func (l *partnerLink) checkEvidence(t *testing.T, id, senderKey, receiverKey str
 	if _, err := partner.VerifyEvidence(bytes.Replace(file, []byte("1.10"), []byte("1.11"), 1), senderKey, receiverKey); err == nil {
 		t.Error("the evidence also proves another content")
 	}
+	if _, err := partner.VerifyEvidence(append([]byte(`{"data":"{}",`), file[1:]...), senderKey, receiverKey); err == nil {
+		t.Error("the evidence can have a second content")
+	}
 }
 
 // revocationByHeartbeat shows that Weir learns of a revocation from the answer to its own request.

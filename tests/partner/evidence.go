@@ -1,6 +1,7 @@
 package partner
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"slices"
@@ -16,7 +17,7 @@ func VerifyEvidence(file []byte, senderKey, receiverKey string) (data string, _ 
 		Number, Version                            int64
 		Batch, Receipt                             Statement
 	}
-	if json.Unmarshal(file, &e) != nil || e.Format != "weir-object-evidence/1" {
+	if json.Unmarshal(file, &e) != nil || countMembers(file) != 13 || e.Format != "weir-object-evidence/1" {
 		return "", errors.New("the file has another format")
 	}
 	if e.SenderKey != senderKey || e.ReceiverKey != receiverKey || senderKey == receiverKey {
@@ -48,4 +49,18 @@ func VerifyEvidence(file []byte, senderKey, receiverKey string) (data string, _ 
 		return "", errors.New("the content does not match the commitment")
 	}
 	return e.Data, nil
+}
+
+// countMembers counts the members of a JSON object, including repeated ones.
+func countMembers(object []byte) (n int) {
+	d := json.NewDecoder(bytes.NewReader(object))
+	if _, err := d.Token(); err != nil {
+		return 0
+	}
+	for ; d.More(); n++ {
+		if _, err := d.Token(); err != nil || d.Decode(new(json.RawMessage)) != nil {
+			return 0
+		}
+	}
+	return n
 }

@@ -3,6 +3,7 @@ package connectors
 import (
 	"cmp"
 	"fmt"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -55,15 +56,17 @@ type signer struct {
 
 // delivery is the output of verify-evidence.
 type delivery struct {
-	Valid    bool   `json:"valid"`
-	Link     string `json:"link"`
-	ObjectID string `json:"object_id"`
-	Type     string `json:"type"`
-	Version  uint64 `json:"version"`
-	Redacted bool   `json:"redacted,omitempty"`
-	Data     string `json:"data"`
-	Sender   signer `json:"sender"`
-	Receiver signer `json:"receiver"`
+	Valid bool   `json:"valid"`
+	Link  string `json:"link"`
+	// LinkPinned reports that the caller has named the link.
+	LinkPinned bool   `json:"link_pinned"`
+	ObjectID   string `json:"object_id"`
+	Type       string `json:"type"`
+	Version    uint64 `json:"version"`
+	Redacted   bool   `json:"redacted,omitempty"`
+	Data       string `json:"data"`
+	Sender     signer `json:"sender"`
+	Receiver   signer `json:"receiver"`
 }
 
 func newVerifyEvidence(target *remote.Target) *cobra.Command {
@@ -71,8 +74,9 @@ func newVerifyEvidence(target *remote.Target) *cobra.Command {
 		Use: "verify-evidence FILE", Short: "Verify the proof that an object was sent and received, without a cluster.",
 		Long: "Verify-evidence checks a file of weir connector evidence OBJECT, and prints the content; - reads the standard input.\n\n" +
 			"The file names the log keys of both sides. Anyone can make a valid file with other keys, so get each key, or its six words,\n" +
-			"from its owner, who runs weir connector identity. The exit status is 1 if the file is invalid or has another key than a flag.",
-		Example: "  weir connector verify-evidence invoice.evidence.json --sender-key acme.key --receiver-key beta.key",
+			"from its owner, who runs weir connector identity. A key stands for a whole cluster, so also ask for the link of the\n" +
+			"connector (weir connector get). The exit status is 1 if the file is invalid or differs from a flag.",
+		Example: "  weir connector verify-evidence invoice.evidence.json --sender-key acme.key --receiver-key beta.key --link 7d1f...",
 		Args: func(c *cobra.Command, args []string) error {
 			if len(args) != 1 {
 				return &failure.UsageError{Key: "connector " + c.Name(), Problem: "takes FILE", Fix: "see " + c.CommandPath() + " --help"}
@@ -83,6 +87,7 @@ func newVerifyEvidence(target *remote.Target) *cobra.Command {
 	for _, role := range []string{"sender", "receiver"} {
 		c.Flags().String(role+"-key", "", "the trusted log key of the "+role+", or a file with it")
 	}
+	link := c.Flags().String("link", "", "the trusted link of the connector between the two organizations")
 	c.RunE = func(c *cobra.Command, args []string) error {
 		text, err := readText(c, "FILE", args[0])
 		if err != nil {
@@ -96,7 +101,10 @@ func newVerifyEvidence(target *remote.Target) *cobra.Command {
 		if err != nil {
 			return fmt.Errorf("the evidence is invalid: %w", err)
 		}
-		d := delivery{Valid: true, Link: e.Link, ObjectID: e.ObjectID, Type: e.Type, Version: e.Version, Redacted: item.Redacted, Data: e.Data}
+		if *link != "" && !strings.EqualFold(strings.TrimSpace(*link), e.Link) {
+			return fmt.Errorf("the evidence belongs to another connector than --link: its link is %q", e.Link)
+		}
+		d := delivery{Valid: true, Link: e.Link, LinkPinned: *link != "", ObjectID: e.ObjectID, Type: e.Type, Version: e.Version, Redacted: item.Redacted, Data: e.Data}
 		if d.Sender, err = checkSigner(c, "sender", e.SenderKey, &e.Batch); err != nil {
 			return err
 		}
@@ -126,7 +134,9 @@ func checkSigner(c *cobra.Command, role, key string, s *wire.Statement) (signer,
 func (d *delivery) describe() string {
 	verdict, object := "valid: this content was sent and received", fmt.Sprintf("%s, type %s, version %d", d.ObjectID, d.Type, d.Version)
 	if !d.Sender.Pinned || !d.Receiver.Pinned {
-		verdict = "valid only if you trust the keys below"
+		verdict = "valid only if you trust the keys and the link below"
+	} else if !d.LinkPinned {
+		verdict = "valid only if the link below is the connector between the two organizations; use --link"
 	}
 	if d.Redacted {
 		object += ", of which the sender has sent a part"

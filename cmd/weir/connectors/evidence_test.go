@@ -68,8 +68,10 @@ func TestVerifyEvidence(t *testing.T) {
 			t.Errorf("got %s%v", out, err)
 		}
 	}
-	if out, err := verifyEvidence(file, "--sender-key", good.SenderKey, "--receiver-key", good.ReceiverKey); err != nil || strings.Contains(out, "only if") {
-		t.Errorf("with both keys: %s%v", out, err)
+	for link, want := range map[string]string{"": "only if the link", good.Link: "valid: this content", "8e2f": "another connector"} {
+		if out, err := verifyEvidence(file, "--sender-key", good.SenderKey, "--receiver-key", good.ReceiverKey, "--link", link); !strings.Contains(fmt.Sprint(out, err), want) {
+			t.Errorf("with both keys and the link %q: %s%v", link, out, err)
+		}
 	}
 	if _, err := verifyEvidence(file, "--receiver-key", good.SenderKey); !strings.Contains(fmt.Sprint(err), "not signed by --receiver-key") {
 		t.Errorf("with another key: %v", err)
@@ -111,6 +113,9 @@ func TestVerifyEvidence(t *testing.T) {
 		{otherReceipt(2, func(r *wire.Receipt) { r.Batch = wire.Digest("") }), "another batch"},
 		{otherReceipt(2, func(r *wire.Receipt) {
 			r.Exceptions = []wire.Exception{{Number: 7, Outcome: wire.Unchanged, Code: wire.CodeAbsent}}
+		}), "unchanged absent"},
+		{otherReceipt(2, func(r *wire.Receipt) {
+			r.Exceptions = []wire.Exception{{Number: 7, Outcome: wire.Applied}, {Number: 7, Outcome: wire.Unchanged, Code: wire.CodeAbsent}}
 		}), "unchanged absent"},
 	} {
 		if out, err := verifyEvidence(c[0]); out != "" || !strings.Contains(fmt.Sprint(err), c[1]) {

@@ -21,8 +21,11 @@ import (
 	"github.com/weir-store/weir/storage/key"
 )
 
-// maxSearched is the number of batches that one search for a version reads.
-const maxSearched = 4096
+// maxSearched and maxSearchedItems limit the batches that one search for a version reads.
+const (
+	maxSearched      = 4096
+	maxSearchedItems = 50_000
+)
 
 // EvidenceInput selects a version of an object.
 type EvidenceInput struct {
@@ -121,9 +124,13 @@ func (in *EvidenceInput) find(v state.View, c *connector.Row, h *objects.Header,
 	}
 	commitment := hex.EncodeToString(x.Commitment[:])
 	for _, start := range starts {
+		var items uint64
 		for _, b := range state.Take(oldestFirst(v, c.ID, start), maxSearched) {
 			if b.Direction != direction {
 				continue
+			}
+			if items += b.Last - b.First + 1; items > maxSearchedItems {
+				break
 			}
 			text, ok := b.text(v)
 			if !ok || !bytes.Contains(text, []byte(commitment)) {

@@ -94,6 +94,8 @@ func (e *ObjectEvidence) Verify() (*Item, error) {
 		return nil, errors.New("number is not an item of the batch")
 	}
 	item := &batch.Items[e.Number-batch.First()]
+	// A receipt can list a number twice. One refusal is enough.
+	receipt.Exceptions = slices.DeleteFunc(receipt.Exceptions, func(x Exception) bool { return x.Outcome == Applied })
 	switch outcome, code := receipt.Outcome(item); {
 	case item.Kind != KindObject || item.ObjectID != e.ObjectID || item.Type != e.Type || item.Version != e.Version:
 		return nil, errors.New("number, object_id, type and version do not match the item of the batch")
