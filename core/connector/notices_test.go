@@ -27,7 +27,7 @@ func TestShareOutsideTheTerms(t *testing.T) {
 		ids[typ] = b.Share(typ, `{}`)
 		p := testkit.Must(b, tenancy.Project.Call, tenancy.ProjectInput{ID: b.Row().OutgoingScopeID(), ObjectID: ids[typ]})
 		if warned := strings.Contains(fmt.Sprint(p.Warnings), "outside the terms"); warned != (typ == "memo" || typ == "zone") {
-			t.Errorf("sharing the type %s warns %q", typ, p.Warnings)
+			t.Errorf("sharing the type %s warns %v", typ, p.Warnings)
 		}
 	}
 	b.Send(ids["order"])

@@ -94,9 +94,11 @@ func (p Projection) withWarnings(tx *op.Tx) Projection {
 	if !p.Outgoing {
 		return p
 	}
+	var warnings []string
 	for _, f := range shareListeners {
 		if warning := f(tx, &p); warning != "" {
-			p.Warnings = append(p.Warnings, warning)
+			warnings = append(warnings, warning)
+			p.Warnings = &warnings
 		}
 	}
 	return p

@@ -5,6 +5,7 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -28,8 +29,8 @@ var Project = op.NewCommand(Ops, op.Spec[ProjectInput, Projection]{
 	Result:  exampleProjection,
 	Undo:    op.Reversible("scope.unproject"),
 	Explain: func(out *Projection) {
-		for i, code := range out.Warnings {
-			out.Warnings[i] = fault.Explain(code)
+		if out.Warnings != nil {
+			*out.Warnings = slicesx.Map(*out.Warnings, fault.Explain)
 		}
 	},
 }, func(tx *op.Tx, in ProjectInput) (Projection, error) {

@@ -28,8 +28,8 @@ type Projection struct {
 	ObjectType  string     `cbor:"11,keyasint" json:"object_type" doc:"type of the object"`
 	// Outgoing is set if the scope is the outgoing scope of a connector.
 	Outgoing bool `cbor:"12,keyasint,omitempty" json:"-"`
-	// Warnings are set in the reply of Project only.
-	Warnings []string `cbor:"-" json:"warnings,omitempty" doc:"after scope.project: why a connector does not send the object"`
+	// Warnings are set in the reply of Project only. The pointer keeps projections comparable.
+	Warnings *[]string `cbor:"-" json:"warnings,omitempty" doc:"after scope.project: why a connector does not send the object"`
 }
 
 // Live reports whether the row is active. It does not check the scope and the object.
