@@ -14,6 +14,24 @@ import (
 	"github.com/weir-store/weir/server/offline"
 )
 
+const restoreHelp = "Restore writes the backup into an empty directory. The node that starts there forms a new cluster of one in a\n" +
+	"new incarnation. Revisions and the audit trail continue from the backup; the trail gets a new name and key, and\n" +
+	"its first entry refers to the last signed checkpoint. Further nodes join with empty directories. Stop all nodes\n" +
+	"of the old cluster, and use a new cluster key.\n\n" +
+	"Such a restore replaces the old cluster: partners of connectors follow it, and webhooks get its events. For staging\n" +
+	"or a test beside the running cluster, use --as-copy. The copy has a new cluster ID and new keys for its trail and\n" +
+	"for partners. Its connectors end without notice to the partners. Webhooks, e-mail, witnesses, rotations of secrets\n" +
+	"and identity providers are off until you configure them again; weir cluster inherited lists them. Pending messages\n" +
+	"and jobs are skipped.\n\n" +
+	"Everything after the backup is lost: data, API keys and revocations. A restore ends all sessions, but API keys\n" +
+	"and passwords that were valid at the time of the backup are valid again. If any was revoked since, or if you are\n" +
+	"unsure, use --revoke-all: only a new administrator key in DATA/root.key is valid then. Users reset their\n" +
+	"passwords by e-mail, and services need new keys.\n\n" +
+	"The restored cluster sends no e-mails and calls no external services until weir cluster resume, because the old\n" +
+	"cluster may have sent the same before.\n\n" +
+	"Run weir backup verify first. After an interrupted restore the directory contains a folder named restoring and\n" +
+	"no node starts there: empty the directory and restore again.\n\n"
+
 func newBackupRestore(target *remote.Target) *cobra.Command {
 	var id string
 	var copies keyrings.Copies
@@ -23,23 +41,7 @@ func newBackupRestore(target *remote.Target) *cobra.Command {
 	r := offline.Restoration{Now: time.Now}
 	c := &cobra.Command{
 		Use: "restore PLACE", Short: "Create the data directory of a first node from a backup", Args: exactArguments("PLACE"),
-		Long: "Restore writes the backup into an empty directory. The node that starts there forms a new cluster of one in a\n" +
-			"new incarnation. Revisions and the audit trail continue from the backup; the trail gets a new name and key, and\n" +
-			"its first entry refers to the last signed checkpoint. Further nodes join with empty directories. Stop all nodes\n" +
-			"of the old cluster, and use a new cluster key.\n\n" +
-			"Such a restore replaces the old cluster: partners of connectors follow it, and webhooks get its events. For staging\n" +
-			"or a test beside the running cluster, use --as-copy. The copy has a new cluster ID and new keys for its trail and\n" +
-			"for partners. Its connectors end without notice to the partners. Webhooks, e-mail, witnesses, rotations of secrets\n" +
-			"and identity providers are off until you configure them again; weir cluster inherited lists them. Pending messages\n" +
-			"and jobs are skipped.\n\n" +
-			"Everything after the backup is lost: data, API keys and revocations. A restore ends all sessions, but API keys\n" +
-			"and passwords that were valid at the time of the backup are valid again. If any was revoked since, or if you are\n" +
-			"unsure, use --revoke-all: only a new administrator key in DATA/root.key is valid then. Users reset their\n" +
-			"passwords by e-mail, and services need new keys.\n\n" +
-			"The restored cluster sends no e-mails and calls no external services until weir cluster resume, because the old\n" +
-			"cluster may have sent the same before.\n\n" +
-			"Run weir backup verify first. After an interrupted restore the directory contains a folder named restoring and\n" +
-			"no node starts there: empty the directory and restore again.\n\n" + placesHelp,
+		Long: restoreHelp + placesHelp,
 		Example: "  weir backup restore /backups/weir --data /var/lib/weir --node-id n1 --keyring /safe/keyring\n" +
 			"  weir serve --node-id n1 --data /var/lib/weir --bootstrap-expect 1 ...\n" +
 			"  weir backup restore /backups/weir --data /var/lib/staging --node-id s1 --keyring /safe/keyring --as-copy",

@@ -20,7 +20,7 @@ var Enable = op.NewCommand(Ops, op.Spec[op.Nothing, op.Nothing]{
 	Access: op.Holding("update", op.Administer),
 	Faults: []fault.Code{fault.PreconditionFailed},
 	Undo:   op.Final(fault.Reason("mail-enabled", "e-mail may have been sent; start the nodes without a mail server to stop it")),
-	// Only the log of a copy may contain this command: other clusters can have nodes of releases that do not know it.
+	// Only the log of a copy may contain this command: it would stop nodes of earlier releases in other clusters.
 	Prepare: func(env op.Env, _ *op.Nothing) (string, error) {
 		return "", op.Inspect(env, func(v *op.View) error {
 			if system.CopyID(v) == "" {
