@@ -140,22 +140,29 @@ func TestFederationGuide(t *testing.T) {
 		"this content was sent and received", "1 item in 1 batch", "proposal", "It replaces", "suspended by", "revoked", "status 3\n")
 }
 
-// After the page, the copy is restarted: the partner, which does not know its key, must refuse no further connection. Then another
-// plain restore also resumes the connector and sends a change, which the original must replace.
+// After the page, a second copy is resumed and the first restarted: the partner, which does not know their keys, must refuse no further
+// connection. Then another plain restore also resumes the connector and sends a change, which the original must replace.
 func TestStagingGuide(t *testing.T) {
 	startsNodes(t)
 	language(t, "curl")
 	const checks = `
-refused() { curl -s 127.0.0.1:8430/metrics | grep ^weir_federation_refused || true; }
+refused() { curl -sf 127.0.0.1:8430/metrics | sed -n /^weir_federation_refused/p; }
+updates() { grep object.updated $1 | cut -d' ' -f3 | sort -u | wc -l; }
 before=$(refused)
+weir backup restore backups --data second --node-id s1 --keyring Acme/keyring --as-copy
+serve second
+staging cluster resume
+staging object update $invoice --data '{"total":997}' -o name
+kill $node; wait $node
 serve staging
 staging connector doctor Beta || true
 staging object update $invoice --data '{"total":998}' -o name
-await 2 grep -c object.updated tests.log
-[ "$before" = "$(refused)" ]
+await 2 updates tests.log
+after=$(refused)
+[ "$before" = "$after" ]
 kill $node; wait $node
-await 2 grep -c object.updated production.log
-echo "updates: $(grep object.updated production.log | cut -d' ' -f3 | sort -u | wc -l)"
+until [ $(updates production.log) -ge 2 ]; do sleep 0.2; done
+echo "updates: $(updates production.log)"
 
 weir backup restore backups --data again --node-id s1 --keyring Acme/keyring
 serve again

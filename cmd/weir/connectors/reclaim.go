@@ -38,7 +38,10 @@ func newReclaim(target *remote.Target) *cobra.Command {
 			ctx, cancel := target.Context(c.Context())
 			defer cancel()
 			id := shown.ID
-			if shown.SuspendedBy == nil || !shown.SuspendedBy.Local {
+			// More callers can suspend than resume. Retry needs the right to resume, so it fails for them before anything has changed.
+			if _, err = connector.Retry.Call(ctx, runner, connector.RetryInput{ID: id}); err == nil && shown.SuspendedBy != nil && shown.SuspendedBy.Local {
+				c.PrintErrf("warning: this side has suspended the connector; run weir connector resume %s\n", id)
+			} else if err == nil {
 				if _, err = connector.Suspend.Call(ctx, runner, connector.Input{ID: id}); err == nil {
 					_, err = connector.Resume.Call(ctx, runner, connector.ResumeInput{ID: id})
 				}

@@ -160,6 +160,8 @@ func updateProgress(tx *op.Tx, e, before *Endpoint) {
 		progress.Insert(tx.Tx, &Progress{ID: e.ID, OwnerID: e.OwnerID, Position: audit.End(tx), Reported: tx.Revision(), Reset: tx.Revision(), Undelivered: left})
 	case e.ConfiguredIn != before.ConfiguredIn: // the events so far were meant for the receiver of another cluster
 		p.dropBacklog(tx)
+		p.skip(tx)
+		p.Requests = nil
 		p.reset(tx)
 	case e.URL != before.URL, e.Status == Active && before.Status != Active:
 		p.reset(tx)

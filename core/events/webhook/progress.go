@@ -134,7 +134,8 @@ func (p *Progress) oldestNeeded(v state.View) uint64 {
 }
 
 var _ = op.NewGuard(Ops, system.Resume, func(tx *op.Tx, _ system.PauseInput) error {
-	if system.Skips(tx) {
+	// A new copy can have more webhooks than one command can change. They are off, and skip their events when they get a URL.
+	if system.Skips(tx) && system.CopyOf(tx).Revision != tx.Revision() {
 		for _, p := range All(tx) {
 			p.skip(tx)
 			p.Requests = nil
