@@ -183,6 +183,10 @@ func TestRotationInTheKMS(t *testing.T) {
 	u.fails(2, "below min_decryption_version; lower that to 1", "backup", "verify", place, "--keyring", "forgotten", transit)
 	u.serve(transit)
 	u.resolves()
+
+	u.ok("backup", "restore", place, "--as-copy", "--data", "staging", "--node-id", "dev", "--keyring", "copy", transit)
+	u.serve("--data", "staging", transit)
+	u.resolves()
 }
 
 // serveWithFile starts a cluster of one node with --keyring-file, and returns its command line.

@@ -70,6 +70,9 @@ func releasedBackup(t *testing.T, at func(string) string) {
 	p.ok("backup", "restore", at("backup"), "--data", at("restored"), "--node-id", "dev", "--keyring", at("killed/keyring"))
 	d := startDev(t, "--data", at("restored"))
 	recorded(t, at("killed.json"), d.URL).unchanged()
+
+	p.ok("backup", "restore", at("backup"), "--data", at("copy"), "--node-id", "dev", "--keyring", at("killed/keyring"), "--as-copy")
+	recorded(t, at("killed.json"), startDev(t, "--data", at("copy")).URL).unchanged()
 }
 
 func releasedExport(t *testing.T, at func(string) string) {
