@@ -170,14 +170,14 @@ func firstSince(v state.View, id urn.ID, at state.Time) uint64 {
 
 // sign adds the statements of both sides about a batch, with their keys.
 func (b *batch) sign(v *op.View, c *connector.Row, e *wire.ObjectEvidence) error {
-	p, err := connector.NewKeys(op.UseIn[witness.Seeds](v)).Prover(v.Now)
+	p, err := connector.NewKeys(op.UseIn[witness.Seeds](v)).Prover(v)
 	if err != nil {
 		return err
 	}
 	own, proven := p.Statement(b.Sequence)
 	theirs, stored := attached(v.Now, cmp.Or(b.Acknowledged, b.Sequence))
 	if !proven || !stored {
-		return fault.New(fault.NotFound, "the audit trail was compacted after this version was delivered")
+		return fault.New(fault.NotFound, "the audit trail does not contain the delivery: it was compacted, or the revision is earlier")
 	}
 	e.Batch, e.SenderKey, e.Receipt, e.ReceiverKey = *own, p.LogKey, *theirs, connector.SignerOf(v.Now, c, theirs)
 	if b.Direction == Received {
