@@ -213,11 +213,12 @@ func (r *backupReport) text() string {
 	}
 	b.WriteString(labeled("damage: ", r.Damage) + labeled("finding: ", r.Findings))
 	verdict := "the backup can be restored"
-	if !r.Valid {
+	switch {
+	case !r.Valid:
 		verdict = "the backup is DAMAGED"
-	} else if r.unopened != nil {
+	case r.unopened != nil:
 		verdict = "the backup is intact, but this keyring does NOT open its sealed content"
-	} else if len(r.Findings) > 0 {
+	case len(r.Findings) > 0:
 		verdict += "; the findings are about the content of the store and do not affect a restore"
 	}
 	return b.String() + "\n" + verdict + "\n"

@@ -165,11 +165,10 @@ func compareNodes(ctx context.Context, runner op.Runner, endpoint remote.Endpoin
 
 // text returns the report as text.
 func (r *checkReport) text() string {
-	text := r.table()
-	for _, x := range r.Checks {
+	text := r.table() + strings.Join(slicesx.Map(r.Checks, func(x compliance.Result) string {
 		violations, warnings := problems(x)
-		text += labeled("violation, ", violations) + labeled("warning, ", warnings)
-	}
+		return labeled("violation, ", violations) + labeled("warning, ", warnings)
+	}), "")
 	if !r.Passed {
 		return text + "\ninvariants are violated\n"
 	}

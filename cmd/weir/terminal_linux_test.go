@@ -61,11 +61,13 @@ func (c *console) send(keys string, texts ...string) (out string) {
 	_, err := c.master.WriteString(keys)
 	err = cmp.Or(err, c.master.SetReadDeadline(time.Now().Add(time.Minute)))
 	for _, text := range texts {
-		for buffer, n := make([]byte, 4096), 0; !strings.Contains(c.unread, text); c.unread += string(buffer[:n]) {
+		for buffer := make([]byte, 4096); !strings.Contains(c.unread, text); {
 			if err != nil {
 				c.t.Fatalf("%v before %q:\n%s%s", err, text, out, c.unread)
 			}
+			var n int
 			n, err = c.master.Read(buffer)
+			c.unread += string(buffer[:n])
 		}
 		end := strings.Index(c.unread, text) + len(text)
 		out, c.unread = out+c.unread[:end], c.unread[end:]

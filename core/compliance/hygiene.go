@@ -2,7 +2,7 @@ package compliance
 
 import (
 	"bytes"
-	"fmt"
+	"encoding/hex"
 	"reflect"
 
 	"github.com/weir-store/weir/core/state"
@@ -43,5 +43,5 @@ func rowName(k key.Key, row any) string {
 			}
 		}
 	}
-	return fmt.Sprintf("%x", []byte(k))
+	return hex.EncodeToString(k)
 }

@@ -12,7 +12,7 @@ import (
 // version or the dismissal of the finding puts them in the queue again.
 func (d *dataLane) commitUnheld(ctx context.Context, c *call, in exchange.CommitInput) (done exchange.Committed, err error) {
 	var changes, differences []int
-	if err = d.config.Store.Leading(ctx, func(v *op.View) error {
+	if err := d.config.Store.Leading(ctx, func(v *op.View) error {
 		selection := exchange.Select(v, c.Row)
 		held := func(id urn.ID) bool { _, known := selection.Leaks(id); return known }
 		in.Changes, changes = without(in.Changes, func(change exchange.Change) bool { return held(change.ObjectID) })

@@ -83,7 +83,8 @@ func TestWithdrawalsOvertakeABacklog(t *testing.T) {
 					c.side, c.at, d.terms = sideOf(v, a.Row()), v.Time, a.Row().Terms(v).Send
 				})
 				d.used, d.committed = usage{objects: b.Flow().In.Objects, at: time.Now().Add(time.Hour)}, time.Time{} // no time passes
-				if _, err := d.commit(t.Context(), c, l.queue.Load()); errors.Join(err, a.SendBatch()) != nil {
+				_, err := d.commit(t.Context(), c, l.queue.Load())
+				if err := errors.Join(err, a.SendBatch()); err != nil {
 					t.Fatal("the batch was not committed, or exceeds the rate:", err)
 				}
 			}
@@ -112,7 +113,8 @@ func TestWithdrawalsOvertakeABacklog(t *testing.T) {
 				b.Store.Clock.Advance(time.Minute)
 				d.used, d.committed = usage{}, time.Time{}
 				c := &call{client: client, side: side{a.Row(), a.Flow()}}
-				if _, err := d.commit(t.Context(), c, l.queue.Load()); errors.Join(err, a.SendBatch()) != nil {
+				_, err := d.commit(t.Context(), c, l.queue.Load())
+				if err := errors.Join(err, a.SendBatch()); err != nil {
 					t.Fatal("the backlog was not sent:", err)
 				}
 			}

@@ -18,7 +18,7 @@ import (
 // known returns the secret that holds a document back; "" if there is none.
 func (w *world) known(object urn.ID, document string) (secret urn.ID) {
 	w.t.Helper()
-	w.equal(w.Gateway.Leading(w.t.Context(), func(v *op.View) error {
+	w.equal(w.Leading(w.t.Context(), func(v *op.View) error {
 		if f, ok := leak.Known(v, object, op.JSON(document)); ok {
 			secret = f.SecretID
 		}

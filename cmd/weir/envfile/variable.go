@@ -71,7 +71,7 @@ func parseVariable(text string, at int, defined map[string]bool) (Variable, erro
 	}
 	at += len(match[0])
 	v := Variable{Name: match[1], start: skipBlanks(text, at)}
-	if v.start < end && strings.Contains("\"'`", text[v.start:v.start+1]) {
+	if v.start < end && strings.ContainsAny(text[v.start:v.start+1], "\"'`") {
 		length, err := quotedLength(text[v.start:])
 		if err == nil {
 			v.end = v.start + length

@@ -21,10 +21,10 @@ func (e *Endpoint) checkConfigured(v state.View) error {
 // findSending is findOwned for operations that cause requests.
 func findSending(tx *op.Tx, action string, id urn.ID) (*Endpoint, error) {
 	e, err := findOwned(tx, action, id)
-	if err != nil {
-		return nil, err
+	if err == nil {
+		err = e.checkConfigured(tx)
 	}
-	return e, e.checkConfigured(tx)
+	return e, err
 }
 
 var _ = system.NewInheritable(system.Inheritable{
