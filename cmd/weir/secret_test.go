@@ -13,6 +13,7 @@ import (
 	"net/url"
 	"os"
 	"os/exec"
+	"os/signal"
 	"path/filepath"
 	"runtime"
 	"strings"
@@ -202,6 +203,11 @@ func (v *vault) supervise(t *testing.T, flags ...string) *supervised {
 	const script = `trap 'echo hangup' HUP; trap 'echo stopped; exit 7' TERM; echo "started $$ $DB"; while :; do sleep 1 & wait; done`
 	c := v.api.command("", append(append([]string{"secret", "run", "--env-file", "app.env", "--interval", "100ms", "--timeout", "2s"}, flags...), "--", "sh", "-c", script)...)
 	c.Stdin = nil
+	signal.Notify(make(chan os.Signal, 1), syscall.SIGHUP) // otherwise the program ignores it if the test runs under nohup
+	if flags[0] == "--signal" {                            // that must also work under nohup
+		wrapped := exec.Command("nohup", c.Path)
+		c.Path, c.Args = wrapped.Path, append(wrapped.Args, c.Args[1:]...)
+	}
 	out, err := c.StdoutPipe()
 	if c.Stderr = c.Stdout; err == nil {
 		err = c.Start()
@@ -228,9 +234,9 @@ func (s *supervised) next(t *testing.T, want string) string {
 	return ""
 }
 
-func (s *supervised) signal(t *testing.T, signal os.Signal, want string) {
+func (s *supervised) signal(t *testing.T, sent os.Signal, want string) {
 	t.Helper()
-	if err := s.Process.Signal(signal); err != nil {
+	if err := s.Process.Signal(sent); err != nil {
 		t.Fatal(err)
 	}
 	s.next(t, want)

@@ -45,7 +45,8 @@ type supervisor struct {
 func (s *supervisor) run(ctx context.Context, e *environment) (int, error) {
 	signals := make(chan os.Signal, len(forwarded))
 	for _, one := range forwarded {
-		if !signal.Ignored(one) { // the process inherits an ignored signal, as under nohup, only if it has no handler here
+		// The process inherits an ignored signal, as under nohup, only if it has no handler here. A shell could not trap it then.
+		if !signal.Ignored(one) || one == s.reaction.signal {
 			signal.Notify(signals, one)
 		}
 	}
