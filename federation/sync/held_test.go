@@ -64,6 +64,10 @@ func TestKnownLeakIsHeldBack(t *testing.T) {
 		t.Errorf("the batch has %d items, want the clean object and a withdrawal", n)
 	}
 	expect("an open finding", shared, "")
+	listed := testkit.Must(a, exchange.Traffic.Call, exchange.TrafficInput{ID: a.ID, Outcome: exchange.Withheld}).Items
+	if len(listed) != 2 || listed[0].ObjectID != string(shared) || listed[0].Code != "secret-leak-detected" {
+		t.Errorf("the traffic withholds %+v", listed)
+	}
 	expect("another object", clean, `{"n":1}`)
 
 	before := a.Store.Published()

@@ -11,6 +11,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
+	"github.com/weir-store/weir/core/secrets/fingerprint"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -111,7 +112,8 @@ func (in *TrafficInput) position() (sequence, number uint64, ok bool) {
 var Traffic = op.NewQuery(Ops, op.Spec[TrafficInput, op.Page[Item]]{
 	Name:    "traffic",
 	Summary: "List what a connector has sent and received, with the outcomes, newest first.",
-	Doc:     "The list begins with up to 20 objects that are withheld because of their type. The outcome withheld selects all of them, and those that a rule denies.",
+	Doc:     "The list begins with up to 20 objects that are withheld because of their type. The outcome withheld selects all of them, and those that a rule or a leaked secret holds back.",
+	Needs:   []op.Service{fingerprint.Service},
 	Route:   "GET /v1/connectors/{id}/traffic",
 	Access:  op.Anyone("read"),
 	Faults:  []fault.Code{fault.NotFound, fault.PermissionDenied, fault.InvalidCursor},

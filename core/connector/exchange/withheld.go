@@ -4,13 +4,14 @@ import (
 	"iter"
 
 	"github.com/weir-store/weir/core/connector/wire"
+	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
 
-// Withheld is the outcome of an object in the outgoing scope that the terms or a rule keep from leaving.
+// Withheld is the outcome of an object in the outgoing scope that the terms, a rule or a leaked secret keep from leaving.
 const Withheld = "withheld"
 
 // maxWithheld is the number of withheld objects that precede the batches in the traffic.
@@ -19,6 +20,9 @@ const maxWithheld = 20
 // withheld returns the item of a share whose object may not leave.
 func (s *Selection) withheld(p *tenancy.Projection) (Item, bool) {
 	h, reason := s.judge(p.ObjectID)
+	if f, known := s.Leaks(p.ObjectID); known && f.Visible(s.view) {
+		reason = string(fault.SecretLeakDetected)
+	}
 	if reason == "" || reason == reasonGone || s.connector.InForce == "" || s.connector.Ended() {
 		return Item{}, false
 	}
