@@ -28,7 +28,7 @@ func findSending(tx *op.Tx, action string, id urn.ID) (*Endpoint, error) {
 }
 
 var _ = system.NewInheritable(system.Inheritable{
-	Kind: Entity, Prefix: prefix, Remedy: "as its owner: weir webhook rotate-secret ID --overlap-seconds 0, then weir webhook update ID --url URL",
+	Kind: Entity, Prefix: prefix, Remedy: "weir webhook rotate-secret, then weir webhook update --url",
 	Scan: func(v state.View, after urn.ID, add func(urn.ID, bool) bool) {
 		progress.After(v, after)(func(p *Progress) bool {
 			e, _ := Find(v, p.ID)
