@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync/atomic"
 
+	"github.com/weir-store/weir/client"
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/objects"
@@ -53,7 +54,7 @@ func (w *Traces) begin(ctx context.Context, r *rand.Rand, _ int) (urn.ID, error)
 	return o.ID, err
 }
 
-func (w *Traces) turn(ctx context.Context, r *rand.Rand, client int, id urn.ID) history.Outcome {
+func (w *Traces) turn(ctx context.Context, r *rand.Rand, number int, id urn.ID) history.Outcome {
 	in := model.TraceInput{Object: string(id)}
 	update := []string{"update " + string(id)}
 	runner, root := w.cluster.onRandomNode(r, w.owner), w.cluster.onRandomNode(r, w.cluster.Root)
@@ -87,17 +88,20 @@ func (w *Traces) turn(ctx context.Context, r *rand.Rand, client int, id urn.ID) 
 			return model.TraceOutput{Digest: digest(raw.Body)}, err
 		}
 	}
-	return w.record(ctx, client, in, call)
+	return w.record(ctx, number, in, call)
 }
 
-// look lists the entries about an object except the first.
-func (w *Traces) look(ctx context.Context, runner op.Runner, id urn.ID) (out model.TraceOutput, err error) {
-	page, err := audit.Entries.Call(ctx, runner, audit.EntriesInput{Filter: audit.Filter{TargetID: id, Action: "update,access_check"}, Paging: op.Paging{Limit: 200}})
-	for _, e := range page.Items {
+// look lists the entries about an object except the first. Pages are short while a new node builds its index.
+func (w *Traces) look(ctx context.Context, runner op.Runner, id urn.ID) (out model.TraceOutput, _ error) {
+	in := audit.EntriesInput{Filter: audit.Filter{TargetID: id, Action: "update,access_check"}, Paging: op.Paging{Limit: 200}}
+	for e, err := range client.Pages(ctx, runner, audit.Entries, in) {
+		if err != nil {
+			return out, err
+		}
 		out.Entries = append(out.Entries, string(e.ID))
 		w.newest.Store(max(w.newest.Load(), e.Sequence))
 	}
-	return out, err
+	return out, nil
 }
 
 // Judge implements Workload.
