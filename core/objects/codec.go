@@ -26,6 +26,7 @@ func (h *Header) EncodeRow() []byte {
 		w.Encoded = origin.Encoded
 	}
 	optional(&w, 12, h.OfferedBy)
+	optional(&w, 13, h.HomeID)
 	return w.Encoded
 }
 

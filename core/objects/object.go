@@ -48,6 +48,8 @@ type Header struct {
 	Origin *Origin `cbor:"11,keyasint,omitempty"`
 	// OfferedBy is consent.Grant.OfferedBy of the ownership.
 	OfferedBy urn.ID `cbor:"12,keyasint,omitempty"`
+	// HomeID is the scope of the environment that the object was created in; empty outside of one, and after a promotion.
+	HomeID urn.ID `cbor:"13,keyasint,omitempty"`
 }
 
 // Version is one immutable state of an object's data.

@@ -20,10 +20,11 @@ var Ops = &op.Set{Noun: "scope", Group: "Data", Short: "Group members and the ob
 // to the root is bounded.
 const MaxDepth = 20
 
-// Kinds of scopes. An organization is always a root scope.
+// Kinds of scopes. An organization is always a root scope. The scope of an environment has the same digits as the environment.
 const (
-	KindPlain = "plain"
-	KindOrg   = "org"
+	KindPlain       = "plain"
+	KindOrg         = "org"
+	KindEnvironment = "environment"
 )
 
 // Statuses of scopes, memberships and projections.
