@@ -128,6 +128,14 @@ const (
 	Paused               Code = "paused"
 )
 
+// Codes for pipelines, channels and deployments.
+const (
+	FlowBlocked           Code = "flow-blocked"
+	StageTransitionDenied Code = "stage-transition-denied"
+	DeploymentGateFailed  Code = "deployment-gate-failed"
+	TargetBusy            Code = "target-busy"
+)
+
 // Codes for secrets.
 const (
 	SecretAccessDenied Code = "secret-access-denied"

@@ -124,6 +124,10 @@ var table = []Info{
 	{StaleEpoch, 409, 0, ExitConflict, "Stale epoch", false, "Start an epoch that is higher than the one in epoch."},
 	{NotActive, 409, 0, ExitConflict, "Partner not active", false, "Continue the heartbeats, and send data when the partner is active."},
 	{Superseded, 409, 0, ExitConflict, "Log key superseded", false, "Ask the partner to compare the six words and to run weir connector repin."},
+	{FlowBlocked, 409, 0, ExitConflict, "Blocked by channels", false, "Read the channels of the scope with weir channel get, and bring the object to a scope or a stage that one of them accepts."},
+	{StageTransitionDenied, 409, 0, ExitConflict, "Stage transition denied", false, "Move the object to one of the stages in allowed."},
+	{DeploymentGateFailed, 409, 0, ExitConflict, "Deployment gate failed", false, "Resolve each item of blocked_by, then start the deployment again."},
+	{TargetBusy, 409, 0, ExitConflict, "Target busy", false, "Wait until the running deployment has ended, or cancel it."},
 
 	{Erased, 410, 0, ExitNotFound, "Erased", false, "The content was permanently erased; the reply names the proof of erasure."},
 	{StateCompacted, 410, 0, ExitNotFound, "State compacted", false, "This state is no longer stored; only its digest is."},
