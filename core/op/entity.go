@@ -84,6 +84,9 @@ type Right struct {
 	Permission Permission
 	// OrgID is set for the right of an owner that counts only for the members of this organization.
 	OrgID urn.ID
+	// Member requires a role other than guest in the scope Target itself. Read access by a scope above or by a cluster
+	// permission is not sufficient.
+	Member bool
 }
 
 // Holders returns the Entity.Rights of an entity that belongs to the cluster: only permissions give access.

@@ -65,7 +65,7 @@ func archivedOwner(w *world) {
 func reader(w *world) {
 	id := w.create(w.otto, "a")
 	w.join(w.una, w.org, w.ida, "viewer")
-	if w.kind.See&owned.ScopeReader == 0 {
+	if w.kind.See&(owned.ScopeReader|owned.ScopeMember) == 0 {
 		w.hidden(w.ida, id)
 		return
 	}

@@ -102,7 +102,7 @@ func (t target) decide(v *op.View, action string, ways []op.Right) op.Decision {
 			continue
 		}
 		if w.Target != (op.Target{}) {
-			d = v.Decide(action, w.Level, w.Target)
+			d = owned.Decide(v, action, w)
 		} else if d = (op.Decision{Allowed: v.Caller.Holds(w.Permission)}); d.Allowed {
 			d.ByPermission = !slices.ContainsFunc(ways, func(own op.Right) bool {
 				return own.Target != (op.Target{}) && v.Decide(action, own.Level, own.Target).Allowed

@@ -2,11 +2,13 @@ package owned
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/tenancy"
 )
 
 // Roles is a set of roles that principals have for a record.
@@ -19,6 +21,9 @@ const (
 	ScopeReader
 	ScopeAdmin
 	OrgOwner
+	// ScopeMember has a role other than guest in the scope itself, or administers it. Read access by a scope above or by
+	// cluster.admin is not sufficient.
+	ScopeMember
 
 	Managers = Owner | ScopeAdmin | OrgOwner
 )
@@ -26,8 +31,8 @@ const (
 // String describes the principals, for the reference and for faults.
 func (roles Roles) String() string {
 	var names []string
-	for i, name := range [...]string{"its owner", "the readers of its scope", "the administrators of its scope", "the owners of its organization"} {
-		if bit := Roles(1) << i; roles&bit != 0 && (bit != ScopeAdmin || roles&ScopeReader == 0) {
+	for i, name := range [...]string{"its owner", "the readers of its scope", "the administrators of its scope", "the owners of its organization", "the members of its scope, except guests"} {
+		if bit := Roles(1) << i; roles&bit != 0 && (bit != ScopeAdmin || roles&(ScopeReader|ScopeMember) == 0) {
 			names = append(names, name)
 		}
 	}
@@ -40,10 +45,24 @@ func (roles Roles) String() string {
 // scopeRight returns the right on the scope that gives one of the roles, if there is one.
 func (r Record) scopeRight(roles Roles) (op.Right, bool) {
 	right := op.Right{Target: op.Scope(r.ScopeID), Level: op.Admin}
-	if roles&ScopeReader != 0 {
-		right.Level = op.Read
+	if roles&(ScopeReader|ScopeMember) != 0 {
+		right.Level, right.Member = op.Read, roles&ScopeReader == 0
 	}
-	return right, r.ScopeID != "" && roles&(ScopeReader|ScopeAdmin) != 0
+	return right, r.ScopeID != "" && roles&(ScopeReader|ScopeMember|ScopeAdmin) != 0
+}
+
+// Decide evaluates a right on a target for the caller.
+func Decide(v *op.View, action string, right op.Right) op.Decision {
+	d := v.Decide(action, right.Level, right.Target)
+	if d.Allowed && right.Member && !slices.ContainsFunc(d.Reasons, byMember) {
+		return op.Decision{Visible: true}
+	}
+	return d
+}
+
+// byMember reports whether a reason for access to a scope gives the role ScopeMember.
+func byMember(way op.Reason) bool {
+	return way.Level > op.Read || way.Level == op.Read && way.Via == op.ViaMembership && way.Role != string(tenancy.Guest)
 }
 
 // Right reports whether the caller has one of the roles, and returns the right on a scope that gives it; none for the owner.
@@ -60,7 +79,7 @@ func (r Record) Right(v *op.View, roles Roles) (op.Right, bool) {
 		return op.Right{Target: op.Scope(r.OrgID), Level: op.Own}, true
 	}
 	right, ok := r.scopeRight(roles)
-	return right, ok && v.Decide("read", right.Level, right.Target).Allowed
+	return right, ok && Decide(v, "read", right).Allowed
 }
 
 // Allows reports whether the caller has one of the roles.
