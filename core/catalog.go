@@ -15,6 +15,7 @@ import (
 	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/events/inbox"
 	"github.com/weir-store/weir/core/events/webhook"
+	"github.com/weir-store/weir/core/flow"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/account"
 	"github.com/weir-store/weir/core/identity/apikey"
@@ -102,6 +103,7 @@ func Sets() []*op.Set {
 		job.Ops,
 		bulk.Queues,
 		scheduling.Ops,
+		flow.Pipelines,
 		history.Ops,
 		exchange.Ops,
 		events.Ops,
