@@ -25,6 +25,7 @@ type RequestInput struct {
 	ScopeIDs      []urn.ID `json:"scope_ids,omitempty" op:"max=20,id=scp|org" doc:"the scopes that give access to the object; when absent, those that the principal uses"`
 	EnvironmentID urn.ID   `json:"environment_id,omitempty" op:"id=env" doc:"the environment named in the request"`
 	ConnectorID   urn.ID   `json:"connector_id,omitempty" op:"id=con" doc:"the connector that makes the request"`
+	Stage         string   `json:"stage,omitempty" op:"compared,max=64" doc:"for the action stage_transition, the stage that the object is moved to"`
 }
 
 // Evaluation is the result of evaluating all rules for a request.
@@ -144,7 +145,7 @@ func (in *RequestInput) judge(v *op.View) ([]rules.Judged, error) {
 		return nil, fault.InvalidAs("/action", "unknown-action", why)
 	}
 	action, _ := rules.AuditActions(in.Action)
-	return evaluateRules(v, p, op.Request{Principal: p.ID, Action: action, Target: in.asTarget(), Time: v.At, Past: v.Past(), Environment: in.EnvironmentID}, in.ConnectorID, in.ScopeIDs), nil
+	return evaluateRules(v, p, op.Request{Principal: p.ID, Action: action, Target: in.asTarget(), Time: v.At, Past: v.Past(), Environment: in.EnvironmentID, Stage: in.Stage}, in.ConnectorID, in.ScopeIDs), nil
 }
 
 func (in *RequestInput) asTarget() op.Target {

@@ -84,7 +84,7 @@ func (j *evaluator) ruleRequest(r *op.Request) rules.Request {
 	if q.Action == RollbackContent {
 		q.Action = "rollback"
 	}
-	q.ObjectType = r.Target.Type
+	q.ObjectType, q.Object, q.Stage = r.Target.Type, r.Moved, r.Stage
 	if r.Target.Entity == op.EntityObject {
 		q.Object = r.Target.ID
 		if q.ObjectType == "" {

@@ -96,6 +96,9 @@ type Request struct {
 	// Brief lets the decision omit reasons ViaHierarchy that change nothing else in it. An object
 	// has one of them for each membership below the scope that it is shared into.
 	Brief bool
+	// Stage and Moved are the target stage and the object of a move in a pipeline, for rules. Target is the pipeline's scope.
+	Stage string
+	Moved urn.ID
 }
 
 // Values of Reason.Via: the sources of access.

@@ -116,6 +116,19 @@ func (v *View) CheckRules(action string, target Target) error {
 	return r.forbidden(v.Authorizer.DeniedByRule(v.Now, r))
 }
 
+// RequireForStage is RequireLevel on a scope for moving an object to a stage. Rules also apply to the object, its type and the stage.
+// The target of a denial is the scope.
+func (v *View) RequireForStage(action string, need Level, scope urn.ID, object Target, stage string) error {
+	r := v.request(action, need, Target{Entity: EntityScope, ID: scope, Type: object.Type})
+	r.Stage, r.Moved = stage, object.ID
+	if err := r.demand(v.Authorizer.Decide(v.Now, r)); err != nil {
+		return err
+	}
+	onObject := r
+	onObject.Target, r.Need = object, None
+	return r.forbidden(v.Authorizer.DeniedByRule(v.Now, onObject))
+}
+
 func (v *View) request(action string, need Level, target Target) Request {
 	return Request{
 		Principal: v.Caller.ID, Action: action, Target: target, Need: need,

@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy/tuple"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -85,6 +86,10 @@ func known(v *op.View, conditions canon.Value) *fault.Fault {
 				why = UnknownAction(v, e.Text)
 			case attributeNames[attrPrincipalKind]:
 				why = unknownKind(v, e.Text)
+			case attributeNames[attrStage]:
+				if system.LevelOf(v) < sinceStage { // nodes of earlier releases would reject the log entry in another way
+					why = "requires feature level 11; upgrade all nodes, then run weir db migrate"
+				}
 			}
 			if why == "" {
 				continue

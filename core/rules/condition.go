@@ -22,10 +22,14 @@ const (
 	attrObjectType    attribute = 3
 	attrScopeID       attribute = 4
 	attrRole          attribute = 5
-	attributes                  = 6
+	attrStage         attribute = 6
+	attributes                  = 7
 )
 
-var attributeNames = [attributes]string{"", "action", "principal_kind", "object_type", "scope_id", "role"}
+// sinceStage is the feature level of the condition stage.
+const sinceStage = 11
+
+var attributeNames = [attributes]string{"", "action", "principal_kind", "object_type", "scope_id", "role", "stage"}
 
 // facts contains the values of a request's attributes. A condition on an attribute without values
 // never matches.
@@ -72,7 +76,7 @@ const (
 
 // parse parses and validates the conditions of an access rule: an object with attributes as
 // members, each with one value or a list of values.
-func parse(raw []byte) (conditions, *fault.Fault) {
+func parse(raw []byte, level uint64) (conditions, *fault.Fault) {
 	if len(raw) == 0 {
 		return nil, nil
 	}
@@ -83,11 +87,15 @@ func parse(raw []byte) (conditions, *fault.Fault) {
 	if v.Kind != canon.Object {
 		return nil, invalidCondition("", "must be an object")
 	}
+	names := attributeNames[1:]
+	if level < sinceStage {
+		names = attributeNames[1:attrStage]
+	}
 	var cs conditions
 	for _, m := range v.Members {
-		a := slices.Index(attributeNames[1:], m.Name) + 1
+		a := slices.Index(names, m.Name) + 1
 		if a == 0 {
-			return nil, invalidCondition("/"+canon.Pointer(m.Name), "unknown condition; use one of "+strings.Join(attributeNames[1:], ", "))
+			return nil, invalidCondition("/"+canon.Pointer(m.Name), "unknown condition; use one of "+strings.Join(names, ", "))
 		}
 		c := condition{Attribute: attribute(a)}
 		if c.AnyOf, f = c.Attribute.values(m.Value, "/"+m.Name); f != nil {

@@ -22,12 +22,12 @@ func FuzzConditions(f *testing.F) {
 		f.Add([]byte(s))
 	}
 	f.Fuzz(func(t *testing.T, raw []byte) {
-		cs, bad := parse(raw)
+		cs, bad := parse(raw, sinceStage)
 		if bad != nil {
 			return
 		}
 		form := cs.json()
-		again, bad := parse(form)
+		again, bad := parse(form, sinceStage)
 		if bad != nil || !bytes.Equal(again.json(), form) {
 			t.Errorf("%q has the form %s, which reads as %s, %v", raw, form, again.json(), bad)
 		}
@@ -72,7 +72,7 @@ func TestOrderNeverMatters(t *testing.T) {
 		var form string
 		var holds bool
 		for try := range 4 {
-			cs, bad := parse([]byte(written(t, given, random)))
+			cs, bad := parse([]byte(written(t, given, random)), sinceStage)
 			if bad != nil {
 				t.Fatal(bad)
 			}

@@ -4,6 +4,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/registry"
+	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -14,7 +15,7 @@ type CreateInput struct {
 	Type        string  `json:"rule_type" op:"required,enum=access|sharing|visibility|ownership|constraint|redaction|rate_limit|quota|feature_flag" doc:"the type, which can't be changed later; the first five types control access in the same way"`
 	Effect      string  `json:"effect" op:"required,enum=allow|deny" doc:"deny restricts access; allow grants none and only appears in evaluations"`
 	Priority    int64   `json:"priority,omitempty" op:"min=-1000000,max=1000000" doc:"the position in lists and reports, highest first"`
-	Conditions  op.JSON `json:"conditions,omitempty" op:"compared=object_type,max=16KiB" doc:"for access rules, any of action, principal_kind, object_type, scope_id and role, each with a string or a list of alternatives. All conditions must match; without conditions the rule always matches"`
+	Conditions  op.JSON `json:"conditions,omitempty" op:"compared=object_type,max=16KiB" doc:"for access rules, any of action, principal_kind, object_type, scope_id, role and stage, each with a string or a list of alternatives. All conditions must match; without conditions the rule always matches"`
 	ScopeID     urn.ID  `json:"scope_id,omitempty" op:"id=scp|org" doc:"restrict the rule to this scope and those below it, whose administrators can then create and change it"`
 	ObjectID    urn.ID  `json:"object_id,omitempty" op:"id=obj" doc:"restrict the rule to this object, whose owner can then create and change it"`
 }
@@ -35,14 +36,14 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Rule]{
 		if in.ScopeID != "" && in.ObjectID != "" {
 			return fault.InvalidInput("/object_id", "one-of", "specify either scope_id or object_id, but not both")
 		}
-		_, f := compose(in.Type, in.Effect, in.Priority, in.Conditions)
+		_, f := compose(in.Type, in.Effect, in.Priority, in.Conditions, sinceStage)
 		return f
 	},
 	Prepare: func(env op.Env, in *CreateInput) (string, error) {
 		return "", prepareConditions(env, &in.Conditions, func(*op.View) string { return in.Type })
 	},
 }, func(tx *op.Tx, in CreateInput) (Rule, error) {
-	content, f := compose(in.Type, in.Effect, in.Priority, in.Conditions)
+	content, f := compose(in.Type, in.Effect, in.Priority, in.Conditions, system.LevelOf(tx))
 	if f != nil {
 		return Rule{}, f
 	}
@@ -83,8 +84,8 @@ func (r *row) checkHome(tx *op.Tx) error {
 	return tx.RequireLevel("rule_change", right.Level, right.Target)
 }
 
-// compose validates the content of a new version.
-func compose(kind, effect string, priority int64, raw op.JSON) (body, *fault.Fault) {
+// compose validates the content of a new version at a feature level.
+func compose(kind, effect string, priority int64, raw op.JSON, level uint64) (body, *fault.Fault) {
 	b := body{Effect: effect, Priority: priority}
 	if !controlsAccess(kind) {
 		b.Other = raw
@@ -94,6 +95,6 @@ func compose(kind, effect string, priority int64, raw op.JSON) (body, *fault.Fau
 		return b, nil
 	}
 	var f *fault.Fault
-	b.When, f = parse(raw)
+	b.When, f = parse(raw, level)
 	return b, f
 }

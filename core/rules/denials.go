@@ -21,12 +21,14 @@ type Request struct {
 	Connector     urn.ID
 	// Group is the group by which the principal has access, if any. The rules of groups that it has not accepted apply only then.
 	Group urn.ID
+	// Stage is the target of a move in a pipeline.
+	Stage string
 }
 
 // facts returns the attributes of the request without a scope.
 func (r *Request) facts() facts {
 	return facts{
-		attrAction: one(r.Action), attrPrincipalKind: one(r.PrincipalKind), attrObjectType: one(r.ObjectType),
+		attrAction: one(r.Action), attrPrincipalKind: one(r.PrincipalKind), attrObjectType: one(r.ObjectType), attrStage: one(r.Stage),
 	}
 }
 

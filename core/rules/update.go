@@ -5,6 +5,7 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -49,7 +50,7 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Rule]{
 		return Rule{}, f
 	}
 	before := *r
-	content, f := in.over(r)
+	content, f := in.over(r, system.LevelOf(tx))
 	if f != nil {
 		return Rule{}, f
 	}
@@ -64,7 +65,7 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Rule]{
 })
 
 // over returns the content of the rule after the update.
-func (in *UpdateInput) over(r *row) (body, *fault.Fault) {
+func (in *UpdateInput) over(r *row, level uint64) (body, *fault.Fault) {
 	effect, priority, conditions := cmp.Or(in.Effect, r.Body.Effect), r.Body.Priority, r.Body.conditions()
 	if in.Priority != nil {
 		priority = *in.Priority
@@ -72,7 +73,7 @@ func (in *UpdateInput) over(r *row) (body, *fault.Fault) {
 	if len(in.Conditions) > 0 {
 		conditions = in.Conditions
 	}
-	return compose(r.Type, effect, priority, conditions)
+	return compose(r.Type, effect, priority, conditions, level)
 }
 
 var archivedRule = fault.Reason("the rule is archived; roll its archiving back first", "the rule is archived; restore it with a rollback first")
