@@ -104,6 +104,7 @@ func Sets() []*op.Set {
 		bulk.Queues,
 		scheduling.Ops,
 		flow.Pipelines,
+		flow.Channels,
 		history.Ops,
 		exchange.Ops,
 		events.Ops,

@@ -139,16 +139,19 @@ func Walk(v *op.View, f Filter, after uint64, descending bool, fn func(e *chain.
 }
 
 // Search is like Walk for entries that also have one term of each list. The field of a term is a member of the entry. A
-// target in the filter selects only the entries about the target itself. Statements are returned as they are,
+// target in the filter selects only the entries about the target itself, and the moves of an object. Statements are returned as they are,
 // and can be returned although neither they nor their listed changes match.
 func Search(v *op.View, f Filter, terms [][]op.Term, after uint64, descending bool, fn func(e *chain.Entry) (on bool)) (done uint64, more bool) {
 	m := newMatch(v.Now, &f)
+	if m.object != "" {
+		m.conditions[0] = append(m.conditions[0], op.Term{Field: fieldObject, Text: string(m.object)})
+	}
 	for _, c := range terms {
 		m.conditions = append(m.conditions, c)
 	}
 	return open(v).list(m, &f, after, descending).each(func(r *row) (on, outside bool) {
 		passes, outside := m.matches(r, descending)
-		passes = passes || !outside && listsChanges(r.Entry)
+		passes = passes && !isShareOf(r.Entry, m.object) || !outside && listsChanges(r.Entry)
 		return !passes || fn(parse(r)), outside
 	})
 }

@@ -10,6 +10,9 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
+// EntityStage is the entity of moves in pipelines. Their entries name an object as shares do, but its owner does not see them.
+const EntityStage = "object_stage"
+
 // maxSharedScopes is the maximum number of scopes whose memberships are part of an object's history.
 const maxSharedScopes = 1000
 
@@ -56,3 +59,9 @@ func (t *trail) match(f *Filter) *match {
 
 // sharedObject returns the object of an entry about a share, if it is one.
 func sharedObject(e *chain.Entry) urn.ID { return factOf(e, FactObject) }
+
+// isShareOf reports whether an entry is about a share of an object, which may be empty.
+func isShareOf(entry []byte, object urn.ID) bool {
+	return object != "" && chain.Text(entry, fieldObject) == string(object) && chain.Text(entry, fieldTarget) != string(object) &&
+		chain.Text(entry, fieldEntity) != EntityStage
+}

@@ -116,7 +116,7 @@ func (t *trail) concerns(e *chain.Entry) bool {
 		return true
 	}
 	object := sharedObject(e)
-	return object != "" && system.LevelOf(t.v.Now) >= sinceSharing && cached(t.owned, object, t.ownsObject)
+	return object != "" && e.Entity != EntityStage && system.LevelOf(t.v.Now) >= sinceSharing && cached(t.owned, object, t.ownsObject)
 }
 
 // onBehalfOf returns the user who was impersonated for an action, if any.

@@ -1,6 +1,7 @@
 package compliance
 
 import (
+	"github.com/weir-store/weir/core/flow"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/storage/key"
@@ -46,7 +47,7 @@ var checks = []*check{
 	{policy, "secret_hygiene", "no stored row contains a bearer token; one in objects or jobs, and a private key in any text, causes a warning", "identity/apikey", checkSecrets},
 	{integrity, "tombstone_integrity", "every deleted object has exactly one open tombstone, and others have none", "objects", forRows(checkTombstones, key.Object, key.Tombstone)},
 	{integrity, "environment_integrity", "environments and their objects are consistent", "environments", nil},
-	{integrity, "pipeline_integrity", "pipelines and their stages are consistent", "flow", nil},
+	{integrity, "pipeline_integrity", "pipelines and channels are valid, and the moves of each object follow each other without gaps up to its stage", "flow", forRows(checkFlow, flow.Spaces()...)},
 	{integrity, "deployment_gate_consistency", "deployments passed their gates", "deployments", nil},
 	{integrity, "secret_ref_validity", "every secret has one active version and no gaps, only destroyed versions lack their value, and no reference exceeds its uses", "secrets", forRows(checkSecret, key.Secret, key.SecretVersion, key.SecretRef)},
 	{integrity, "plugin_integrity", "plugins have only the permissions that were granted to them", "integrations", nil},

@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/flow"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
@@ -66,9 +67,13 @@ func Of(entry *chain.Entry) (*Event, bool) {
 
 func newEvent(entry *chain.Entry, name string) (*Event, bool) {
 	at, f := state.ParseLoggedTime(entry.Timestamp)
+	target := entry.TargetID
+	if entry.Entity == flow.EntityStage {
+		target = urn.ID(fact(entry, audit.FactObject))
+	}
 	return &Event{
 		Hops: hopsOf(entry), ID: IDOf(entry.ID), Type: name, Time: at, Sequence: entry.Sequence, Revision: entry.Revision, ActorID: entry.ActorID,
-		TargetType: entry.TargetType, TargetID: entry.TargetID, ScopeID: entry.ScopeID, OrgID: urn.ID(fact(entry, factOrg)), Entry: entry,
+		TargetType: entry.TargetType, TargetID: target, ScopeID: entry.ScopeID, OrgID: urn.ID(fact(entry, factOrg)), Entry: entry,
 	}, f == nil
 }
 
@@ -157,6 +162,8 @@ func fact(entry *chain.Entry, name string) string {
 // target returns the record that the event is about.
 func (e *Event) target() op.Target {
 	switch {
+	case e.Entry.Entity == flow.EntityStage:
+		return op.Object(e.TargetID)
 	case e.Entry.Entity != Entity:
 		return op.Target{Entity: e.Entry.Entity, ID: e.TargetID}
 	case e.Entry.Action == ActionReceive:

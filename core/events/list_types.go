@@ -33,6 +33,7 @@ var phrases = map[string]string{
 	"rotation_failed": "could not be rotated",
 	"compromised":     "has a version that was marked as compromised",
 	"leak_detected":   "was found in other data",
+	stageChanged:      "was moved to a stage of a pipeline; data has pipeline_id, from and to",
 	"expired":         "has expired",
 }
 

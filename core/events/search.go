@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/weir-store/weir/core/audit"
+	"github.com/weir-store/weir/core/flow"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
@@ -46,6 +47,9 @@ func typeTerms(patterns []string) [][]op.Term {
 		some := actionsOf(entity, word)
 		actions, anyAction = append(actions, some...), anyAction || some == nil
 		entities = append(entities, cmp.Or(sourceOf(entity).entity, Entity))
+		if MatchType([]string{pattern}, op.EntityObject+"."+stageChanged) {
+			entities = append(entities, flow.EntityStage)
+		}
 	}
 	if anyAction {
 		return [][]op.Term{termsOf("entity", entities)}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/flow"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
@@ -47,6 +48,9 @@ func details(v *op.View, e *Event) op.JSON {
 	if strings.HasSuffix(e.Type, lifecycleChanged) && fact(e.Entry, factLifecycle) == "" {
 		facts = facts.With(factLifecycle, canon.Value{Kind: canon.String, Text: lifecycleOf(v, e)})
 	}
+	if e.Entry.Entity == flow.EntityStage && e.Entry.Action != flow.ActionMove {
+		facts = withMove(v, e, facts)
+	}
 	return facts.Append(nil)
 }
 
@@ -80,7 +84,7 @@ func lifecycleOf(v *op.View, e *Event) string {
 
 func stateAfter(v *op.View, e *Event) (known op.EntityState) {
 	if entity, declared := v.Catalog.Entity(e.Entry.Entity); declared {
-		v.AtRevision(e.Revision, func(past state.View) { known, _ = entity.Load(past, e.TargetID) })
+		v.AtRevision(e.Revision, func(past state.View) { known, _ = entity.Load(past, e.Entry.TargetID) })
 	}
 	return known
 }

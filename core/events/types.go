@@ -6,6 +6,7 @@ import (
 
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/audit/chain"
+	"github.com/weir-store/weir/core/flow"
 	"github.com/weir-store/weir/core/identity/relation"
 	"github.com/weir-store/weir/core/objects/unique"
 	"github.com/weir-store/weir/core/op"
@@ -29,6 +30,7 @@ type source struct {
 // sources lists the event types of the entities that are not kinds of core/record. A new action goes into verbs or Silent.
 var sources = []source{
 	{"auditor", "An auditor of an organization", "", "created revoked restored"},
+	{"channel", "The list of channels of a scope", "channel.get", "updated restored"},
 	{"cluster", "The cluster", "", "updated restored"},
 	{"connector", "A connector", "connector.get", "created updated lifecycle_changed approved rejected suspended resumed revoked expired hidden repinned retried restored"},
 	{"connector_policy", "The connector policy of an organization", "connector.policy", "updated restored"},
@@ -46,7 +48,7 @@ var sources = []source{
 	{"mfa_policy", "A policy for multi-factor authentication", "", "updated"},
 	{"node", "A member of the cluster", "", "created updated revoked"},
 	{"notification_preferences", "The set of notification preferences of a principal", "", "updated restored"},
-	{"object", "An object", "object.get", "created updated deleted transferred restored"},
+	{"object", "An object", "object.get", "created updated deleted transferred restored " + stageChanged},
 	{"object_type", "An object type", "object_type.get", "updated restored"},
 	{"oidc_provider", "An identity provider", "", "created updated revoked restored"},
 	{"principal", "A principal", "principal.get", "created updated lifecycle_changed unlocked restored"},
@@ -112,6 +114,7 @@ var verbs = map[string][]string{
 	"rotation_due":    {rotation.ActionDue},
 	"rotation_failed": {rotation.ActionFail},
 	"skipped":         {"skip"},
+	stageChanged:      {flow.ActionMove, "rollback"},
 	"started":         {"admin.impersonation.started"},
 	"stopped":         {"admin.impersonation.stopped"},
 	"suspended":       {"suspend"},
@@ -173,6 +176,8 @@ func typeOf(entry *chain.Entry) string {
 	switch {
 	case Silent(entry):
 		return ""
+	case entry.Entity == flow.EntityStage:
+		return op.EntityObject + "." + stageChanged
 	case entry.Entity == Entity && entry.Action == actionEmit:
 		return custom + "." + fact(entry, factName)
 	case entry.Entity == Entity && entry.Action == ActionReceive:

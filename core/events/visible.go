@@ -3,6 +3,7 @@ package events
 import (
 	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/audit"
+	"github.com/weir-store/weir/core/flow"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/scheduling/job"
@@ -36,6 +37,8 @@ func hasAccess(v *op.View, e *Event) bool {
 	case tenancy.EntityProjection:
 		p, ok := tenancy.FindProjection(v.Now, e.TargetID)
 		return ok && seesProjection(v, p)
+	case flow.EntityStage:
+		return seesMove(v, e)
 	case job.Entity:
 		return job.Visible(v, urn.ID(fact(e.Entry, audit.FactOwner)), e.ScopeID, e.OrgID)
 	case job.EntityQueue:

@@ -45,10 +45,12 @@ type Stage struct {
 	Next *[]string `cbor:"4,keyasint" json:"next,omitempty" op:"compared,max=50" doc:"the stages that may follow; all if absent"`
 }
 
+var pipelineSpace = hotSpace(0xE210, "pipeline")
+
 var pipelines = record.Declare(Pipelines, record.Kind[Pipeline]{
 	Entity: "pipeline", Prefix: "pip", Noun: "pipeline", Since: since,
 	Spaces: record.Spaces{
-		Rows: hotSpace(0xE210, "pipeline"), ByOwner: space(0xE211, "pipeline_owner"), ByScope: space(0xE212, "pipeline_scope"),
+		Rows: pipelineSpace, ByOwner: space(0xE211, "pipeline_owner"), ByScope: space(0xE212, "pipeline_scope"),
 		ByOrg: space(0xE213, "pipeline_org"), Active: space(0xE214, "pipeline_active"),
 	},
 	Content:  func(p *Pipeline) []any { return []any{&p.Description, &p.Stages} },

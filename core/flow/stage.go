@@ -1,40 +1,141 @@
 package flow
 
 import (
+	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/record"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/storage/key"
+)
+
+const (
+	// EntityStage is the entity in the audit entries of moves.
+	EntityStage = audit.EntityStage
+	// ActionMove is the action of a move, for the audit trail and for rules.
+	ActionMove = "stage_transition"
+
+	prefixStage = "stg"
 )
 
 // ObjectStage is the stage of an object in a pipeline after a move.
 type ObjectStage struct {
-	PipelineID    urn.ID `cbor:"2,keyasint" json:"pipeline_id" doc:"ID of the pipeline"`
-	ObjectID      urn.ID `cbor:"3,keyasint" json:"object_id" doc:"ID of the object"`
-	Stage         string `cbor:"4,keyasint,omitempty" json:"stage" doc:"name of the stage"`
-	ObjectVersion uint64 `cbor:"5,keyasint,omitempty" json:"object_version" doc:"the version of the object for which the stage holds"`
+	ID            urn.ID     `cbor:"1,keyasint" json:"id" doc:"ID of the object's record in this pipeline; the target of its audit entries"`
+	PipelineID    urn.ID     `cbor:"2,keyasint" json:"pipeline_id" doc:"ID of the pipeline"`
+	ObjectID      urn.ID     `cbor:"3,keyasint" json:"object_id" doc:"ID of the object"`
+	Stage         string     `cbor:"4,keyasint,omitempty" json:"stage" doc:"name of the stage; empty after the rollback of the first move"`
+	ObjectVersion uint64     `cbor:"5,keyasint,omitempty" json:"object_version" doc:"the version of the object for which the stage holds"`
+	From          string     `cbor:"6,keyasint,omitempty" json:"from,omitempty" doc:"the stage before the move; absent if it had none"`
+	Number        uint64     `cbor:"7,keyasint" json:"number" doc:"counts the moves of the object in this pipeline from 1, including rollbacks"`
+	MovedAt       state.Time `cbor:"8,keyasint" json:"moved_at" doc:"time of the move"`
+	MovedBy       urn.ID     `cbor:"9,keyasint" json:"moved_by" doc:"the principal that made the move"`
+	Reason        string     `cbor:"10,keyasint,omitempty" json:"reason,omitempty" doc:"the reason for the move"`
+	// Position is a new ID for each move. IDs sort by time, so it orders the objects of all stages.
+	Position urn.ID `cbor:"11,keyasint" json:"-"`
 }
 
-var stages = state.TableOn(hotSpace(0xE215, "object_stage"), func(s *ObjectStage) []any { return []any{s.PipelineID, s.ObjectID} })
+var (
+	stageSpace = hotSpace(0xE215, "object_stage")
+	moveSpace  = space(0xE218, "object_move")
 
-// takesPart reports whether an object takes part in the pipelines of a scope.
-func takesPart(v state.View, scope urn.ID, object *objects.Header) bool {
-	share, ok := tenancy.Projected(v, scope, object.ID)
-	return object.Lifecycle == objects.Active && ok && share.Live()
+	byID    = state.IndexOn(space(0xE216, "object_stage_id"), func(s *ObjectStage) []any { return []any{s.ID} })
+	byStage = state.IndexOn(space(0xE217, "object_stage_order"), func(s *ObjectStage) []any {
+		return state.If(s.Stage != "", s.PipelineID, s.Stage, s.Position)
+	})
+	stages = state.NewTable(state.Spec[ObjectStage]{
+		Space: stageSpace,
+		Key:   func(s *ObjectStage) key.Key { return state.Key(stageSpace, s.PipelineID, s.ObjectID) },
+		References: func(s *ObjectStage, to func(key.Key)) {
+			to(pipelines.Table.Key(s.PipelineID))
+			to(state.Key(key.Object, s.ObjectID))
+		},
+		Indexes: []*state.Index[ObjectStage]{byID, byStage},
+	})
+	// moves contains a copy of each row that stages has had.
+	moves = state.TableOn(moveSpace, func(s *ObjectStage) []any { return []any{s.ID, s.Number} })
+)
+
+// stageIn returns the row of an object, or a row without an ID and a stage if it was never moved.
+func (p *Pipeline) stageIn(v state.View, object urn.ID) *ObjectStage {
+	if s, ok := stages.Find(v, p.ID, object); ok {
+		return s
+	}
+	return &ObjectStage{PipelineID: p.ID, ObjectID: object}
+}
+
+// advance stores the row that follows s, and returns it.
+func (s *ObjectStage) advance(tx *op.Tx, stage string, version uint64, reason string) *ObjectStage {
+	next := &ObjectStage{
+		ID: s.ID, PipelineID: s.PipelineID, ObjectID: s.ObjectID, Stage: stage, ObjectVersion: version, From: s.Stage, Number: s.Number + 1,
+		MovedAt: tx.Time(), MovedBy: tx.Caller.ID, Reason: reason, Position: tx.NewID(prefixStage),
+	}
+	if next.ID == "" {
+		next.ID = next.Position
+	}
+	stages.Put(tx.Tx, next)
+	moves.Insert(tx.Tx, next)
+	return next
+}
+
+// participant returns an object if it takes part in the pipeline.
+func (p *Pipeline) participant(v state.View, id urn.ID) (*objects.Header, bool) {
+	h, ok := objects.Find(v, id)
+	return h, ok && h.Lifecycle == objects.Active && (h.HomeID == p.ScopeID || isShared(v, p.ScopeID, id))
+}
+
+func isShared(v state.View, scope, object urn.ID) bool {
+	share, ok := tenancy.Projected(v, scope, object)
+	return ok && share.Live()
+}
+
+// readable is participant for an object that the caller can read.
+func (p *Pipeline) readable(v *op.View, id urn.ID) (*objects.Header, bool) {
+	h, ok := p.participant(v, id)
+	return h, ok && v.Decide("read", op.Read, op.Object(id)).Allowed
 }
 
 // StageOf returns the stage of an object in a pipeline, and the version of the object for which it holds. ok is false if the
-// object does not take part or has no stage, if the stage was removed, or if the pipeline is archived.
+// object does not take part or has no stage, if the stage was removed, or if the pipeline or its scope is archived.
 func StageOf(v state.View, pipeline, object urn.ID) (stage string, version uint64, ok bool) {
-	p, known := FindPipeline(v, pipeline)
-	h, exists := objects.Find(v, object)
-	if !known || !exists || p.Status == record.Archived {
+	p, ok := FindPipeline(v, pipeline)
+	if !ok || p.Status == record.Archived || !isInEffect(v, p.ScopeID) {
 		return "", 0, false
 	}
-	s, ok := stages.Find(v, p.ID, h.ID)
-	if !ok || !p.HasStage(s.Stage) || !takesPart(v, p.ScopeID, h) {
+	if _, ok := p.participant(v, object); !ok {
 		return "", 0, false
 	}
-	return s.Stage, s.ObjectVersion, true
+	if s := p.stageIn(v, object); p.HasStage(s.Stage) {
+		return s.Stage, s.ObjectVersion, true
+	}
+	return "", 0, false
 }
+
+// isInEffect reports whether the shares into a scope are in effect.
+func isInEffect(v state.View, scope urn.ID) bool {
+	h, ok := tenancy.Find(v, scope)
+	return ok && h.Shares()
+}
+
+// StagedObject is an ObjectStage in replies.
+type StagedObject struct {
+	ObjectStage
+	To      string `json:"to" doc:"the same as stage"`
+	Changed bool   `json:"changed" doc:"whether the object has another version than object_version now"`
+}
+
+// Columns implements op.Tabular.
+func (StagedObject) Columns() []string {
+	return []string{"object_id", "stage", "object_version", "changed", "moved_by", "moved_at"}
+}
+
+func (s *ObjectStage) shown(object *objects.Header) StagedObject {
+	return StagedObject{*s, s.Stage, s.Stage != "" && s.ObjectVersion != object.Version}
+}
+
+var exampleStage = StagedObject{To: "approved", ObjectStage: ObjectStage{
+	ID: "stg_01890a5d0c1e7000a000000000000002", PipelineID: examplePipeline.ID, ObjectID: sample.Object, Stage: "approved", ObjectVersion: 1,
+	From: "draft", Number: 2, MovedAt: sample.Time, MovedBy: "alice",
+}}

@@ -250,6 +250,9 @@ func revertProjection(tx *op.Tx, p, was *Projection) error {
 		if f := checkSameOrg(tx, p.ScopeID, object); f != nil {
 			return f
 		}
+		if err := checkShare(tx, p.ScopeID, object); err != nil {
+			return err
+		}
 	}
 	if was.Live() && !p.Live() {
 		p.ProjectedAt, p.ProjectedBy = tx.Time(), tx.Caller.ID

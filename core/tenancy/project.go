@@ -24,7 +24,7 @@ var Project = op.NewCommand(Ops, op.Spec[ProjectInput, Projection]{
 	Route:   "POST /v1/scopes/{id}/projections",
 	Status:  201,
 	Access:  op.May("projection", op.Write, func(in ProjectInput) op.Target { return op.Scope(in.ID) }),
-	Faults:  []fault.Code{fault.NotFound, fault.PermissionDenied, fault.ScopeFrozen, fault.OrgNotActive, fault.IsolationViolation, fault.OrgMismatch, fault.ValidationFailed, fault.PreconditionFailed, fault.ImportedObject},
+	Faults:  []fault.Code{fault.NotFound, fault.PermissionDenied, fault.ScopeFrozen, fault.OrgNotActive, fault.IsolationViolation, fault.OrgMismatch, fault.ValidationFailed, fault.PreconditionFailed, fault.ImportedObject, fault.FlowBlocked},
 	Example: ProjectInput{ID: sample.Scope, ObjectID: sample.Object, Level: "read"},
 	Result:  exampleProjection,
 	Undo:    op.Reversible("scope.unproject"),
@@ -33,7 +33,21 @@ var Project = op.NewCommand(Ops, op.Spec[ProjectInput, Projection]{
 			*out.Warnings = slicesx.Map(*out.Warnings, fault.Explain)
 		}
 	},
-}, func(tx *op.Tx, in ProjectInput) (Projection, error) {
+}, func(tx *op.Tx, in ProjectInput) (Projection, error) { return ProjectWith(tx, in, checkShare) })
+
+// ShareCheck returns an error unless a scope accepts a new share of an object, or a higher level. It runs after all other checks.
+type ShareCheck func(tx *op.Tx, scope urn.ID, object *objects.Header) error
+
+var checkShare ShareCheck = func(*op.Tx, urn.ID, *objects.Header) error { return nil }
+
+// RegisterShareCheck sets the check of Project and of rollbacks. Call it only to initialize a package variable.
+func RegisterShareCheck(check ShareCheck) bool {
+	checkShare = check
+	return true
+}
+
+// ProjectWith is the handler of Project with another ShareCheck. It does not check the caller's level on the scope.
+func ProjectWith(tx *op.Tx, in ProjectInput, check ShareCheck) (Projection, error) {
 	if err := tx.RequireLevel("projection", op.Own, op.Object(in.ObjectID)); err != nil {
 		return Projection{}, err
 	}
@@ -57,8 +71,13 @@ var Project = op.NewCommand(Ops, op.Spec[ProjectInput, Projection]{
 			return Projection{}, err
 		}
 	}
+	if p, known := Projected(tx, scope.ID, object.ID); !known || !p.Live() || level > p.Level {
+		if err := check(tx, scope.ID, object); err != nil {
+			return Projection{}, err
+		}
+	}
 	return share(tx, scope, object, level).withWarnings(tx), nil
-})
+}
 
 // share creates or updates the projection of an object into a scope.
 func share(tx *op.Tx, scope *Header, object *objects.Header, level op.Level) *Projection {

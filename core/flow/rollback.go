@@ -1,0 +1,117 @@
+package flow
+
+import (
+	"reflect"
+
+	"github.com/weir-store/weir/core/access/owned"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
+)
+
+var (
+	_ = op.NewEntity(Pipelines, op.Entity{Name: EntityStage, Since: since, Prefixes: []string{prefixStage}, Load: loadStage, Rights: stageRights, Revert: revertStage})
+	_ = op.NewRowEntity(Channels, op.RowEntity[ChannelList]{
+		Name: entityChannel, Since: since, Prefixes: []string{urn.PrefixScope, urn.PrefixOrg},
+		Find: findChannels, State: channelState, Rights: channelRights, Revert: revertChannels,
+	})
+)
+
+var (
+	sameStage       = op.NothingToRevert(fault.Reason("stage-unchanged", "the object already has this stage"))
+	sameChannels    = op.NothingToRevert(fault.Reason("channels-unchanged", "the scope already has these channels"))
+	pipelineNotOpen = fault.Reason("pipeline-not-active", "the pipeline is archived, or its scope is not active; restore it first")
+	scopeNotOpen    = fault.Reason("channels-scope-not-active", "the scope or its organization is not active; restore it first")
+)
+
+func findStage(v state.View, id urn.ID) (*ObjectStage, *Pipeline, bool) {
+	if !urn.IsValid(id, prefixStage) {
+		return nil, nil, false
+	}
+	s, ok := byID.Find(v, id)
+	if !ok {
+		return nil, nil, false
+	}
+	p, ok := FindPipeline(v, s.PipelineID)
+	return s, p, ok
+}
+
+func loadStage(v state.View, id urn.ID) (op.EntityState, bool) {
+	s, p, ok := findStage(v, id)
+	if !ok {
+		return op.EntityState{}, false
+	}
+	object, ok := objects.Find(v, s.ObjectID)
+	if !ok {
+		return op.EntityState{}, false
+	}
+	return op.EntityState{
+		Type: object.Type, ScopeID: p.ScopeID, ObjectID: s.ObjectID, Version: s.Number, Ended: s.Stage == "",
+		State: s, Content: []any{s.Stage, s.ObjectVersion},
+	}, true
+}
+
+// stageRights returns no rights for an object that does not take part any more.
+func stageRights(v state.View, id urn.ID) (see, revert []op.Right) {
+	s, p, ok := findStage(v, id)
+	if !ok {
+		return nil, nil
+	}
+	if _, ok := p.participant(v, s.ObjectID); !ok {
+		return nil, nil
+	}
+	return owned.Record{ScopeID: p.ScopeID}.Rights(v, owned.ScopeMember), []op.Right{{Target: op.Scope(p.ScopeID), Level: op.Write}}
+}
+
+// revertStage is a move to the former stage and version. It ignores entry and next, and also needs the role of the current stage.
+func revertStage(tx *op.Tx, id urn.ID, past state.View) error {
+	s, _, ok := findStage(tx, id)
+	if !ok {
+		return op.NotFound()
+	}
+	v := tx.View()
+	p, object, err := ObjectInput{s.PipelineID, s.ObjectID}.find(v, "rollback")
+	if err != nil {
+		return err
+	}
+	was := p.stageIn(past, s.ObjectID)
+	if was.Stage == s.Stage && was.ObjectVersion == s.ObjectVersion {
+		return sameStage
+	}
+	if err := v.RequireLevel(ActionMove, p.levelOf(s.Stage), op.Scope(p.ScopeID)); err != nil {
+		return err
+	}
+	if err := p.requireEntry(v, object, was.Stage); err != nil {
+		return err
+	}
+	if pipelines.CheckOpen(tx, p) != nil {
+		return fault.New(fault.PreconditionFailed, "%s", pipelineNotOpen)
+	}
+	s.advance(tx, was.Stage, was.ObjectVersion, "")
+	return nil
+}
+
+func channelState(_ state.View, l *ChannelList) op.EntityState {
+	return op.EntityState{ScopeID: l.ScopeID, Version: l.Version, State: l, Content: l.Channels}
+}
+
+func channelRights(v state.View, scope urn.ID) (see, revert []op.Right) {
+	r := owned.Record{ScopeID: scope}
+	return r.Rights(v, owned.ScopeMember), r.Rights(v, owned.ScopeAdmin)
+}
+
+func revertChannels(tx *op.Tx, l, was *ChannelList) error {
+	if was == nil {
+		was = &ChannelList{}
+	}
+	if reflect.DeepEqual(l.Channels, was.Channels) {
+		return sameChannels
+	}
+	if checkOpen(tx, l.ScopeID) != nil {
+		return fault.New(fault.PreconditionFailed, "%s", scopeNotOpen)
+	}
+	l.replace(tx, was.Channels)
+	return nil
+}
