@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/flow"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules/quota"
 	"github.com/weir-store/weir/core/secrets"
@@ -23,6 +24,8 @@ type Calls struct {
 	exceeded, warned [len(quotas)]atomic.Uint64
 	// resolves counts calls of secret.resolve, in the order of resolveOutcomes.
 	resolves [len(resolveOutcomes)]atomic.Uint64
+	// moved and unmoved count the calls of pipeline.move that succeeded and failed.
+	moved, unmoved atomic.Uint64
 }
 
 // CountCalls returns a runner that counts the calls of another one.
@@ -40,6 +43,7 @@ const (
 	rateLimited         // a rate limit is exceeded
 	idempotencyConflict // the idempotency key was used for another command
 	lockedOut           // too many wrong passwords
+	flowBlocked         // no channel accepts a share
 	outcomes
 )
 
@@ -71,6 +75,11 @@ func (c *Calls) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
 	c.outcomes[outcomeOf(err)].Add(1)
 	if call.Op == secrets.Resolve.Name {
 		c.resolves[slices.Index(resolveOutcomes[:], resolveOutcomeOf(err))].Add(1)
+	}
+	if call.Op == flow.Move.Name && err != nil {
+		c.unmoved.Add(1)
+	} else if call.Op == flow.Move.Name && !reply.Replayed {
+		c.moved.Add(1)
 	}
 	if f, ok := fault.Of(err); ok && f.Code == fault.QuotaExceeded {
 		for i, metric := range quotas {
@@ -111,6 +120,8 @@ func outcomeOf(err error) int {
 		return idempotencyConflict
 	case fault.AccountLocked:
 		return lockedOut
+	case fault.FlowBlocked:
+		return flowBlocked
 	}
 	return failed
 }

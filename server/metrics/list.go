@@ -108,6 +108,11 @@ var metricList = []metric{
 			add(float64(r.node.Calls.resolves[i].Load()), outcome)
 		}
 	}},
+	{"weir_stage_moves_total", "Calls of pipeline.move: ok or failed.", "outcome", prometheus.CounterValue, func(r *reading, add func(float64, ...string)) {
+		add(float64(r.node.Calls.moved.Load()), "ok")
+		add(float64(r.node.Calls.unmoved.Load()), "failed")
+	}},
+	counter("weir_flow_blocked_total", "Calls that the channels of a scope refused.", func(r *reading) uint64 { return r.node.Calls.outcomes[flowBlocked].Load() }),
 	counter("idempotency_replays_total", "Commands that returned the stored result of their idempotency key.", func(r *reading) uint64 { return r.node.Calls.replayed.Load() }),
 	counter("idempotency_conflicts_total", "Commands whose idempotency key was used for another command.", func(r *reading) uint64 { return r.node.Calls.outcomes[idempotencyConflict].Load() }),
 

@@ -57,6 +57,11 @@ var moves = []move{
 		contract.set {"type":"note","schema":true}
 		contract.archive {"type":"note"}
 		contract.set {"type":"note","schema":false,"description":"$text"}`},
+	{"pipeline", inScope + newObject + `
+		scope.project {"id":"$scp","object_id":"$obj"}
+		pipeline.create {"name":"review","scope_id":"$scp","stages":[{"name":"draft"}]}
+		pipeline.move {"id":"$pip","object_id":"$obj","to":"draft","reason":"$text"}
+		channel.set {"id":"$scp","channels":[]}`},
 	{"unique constraint", inOrg + newObject + `
 		unique.create {"type":"note","name":"by","paths":["data.by"],"per":"creator"}
 		unique.delete {"type":"note","name":"by"}

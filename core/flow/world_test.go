@@ -1,0 +1,156 @@
+package flow_test
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"strconv"
+	"testing"
+
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/testkit"
+)
+
+type object = map[string]any
+
+// world is the scope Docs of alice with the pipeline review. bob is an editor there, and has shared the invoice doc into it. dan is a stranger.
+type world struct {
+	*testkit.Solo
+	t                 testing.TB
+	alice, bob, dan   op.Runner
+	docs, review, doc string
+}
+
+func newWorld(t *testing.T) *world {
+	t.Parallel()
+	w := worldIn(t, testkit.New(t))
+	t.Cleanup(func() {
+		w.equal(w.column(w.Admin(), "compliance.run", object{"checks": "pipeline_integrity,row_integrity,trace_coverage"}, "outcome"), "[passed passed passed]")
+	})
+	return w
+}
+
+func worldIn(tb testing.TB, s *testkit.Solo) *world {
+	tb.Helper()
+	w := &world{Solo: s, t: tb, alice: s.User("alice"), bob: s.User("bob"), dan: s.User("dan")}
+	w.docs = w.scope(w.alice)
+	w.join(w.docs, "bob", "editor")
+	w.review = w.pipeline(w.alice, w.docs, `[{"name":"draft"},{"name":"approved","role":"admin"}]`)
+	w.doc = w.shared("invoice")
+	return w
+}
+
+func (w *world) run(as op.Runner, call *op.Call, in object) (out object, err error) {
+	if call.Input, err = json.Marshal(in); err != nil {
+		return nil, err
+	}
+	reply, err := as.Run(context.WithoutCancel(w.t.Context()), call)
+	if err == nil && len(reply.Output) > 0 {
+		err = json.Unmarshal(reply.Output, &out)
+	}
+	return out, err
+}
+
+func (w *world) callAt(as op.Runner, at, name string, in object) object {
+	w.t.Helper()
+	out, err := w.run(as, &op.Call{Op: name, At: at}, in)
+	if err != nil {
+		w.t.Fatalf("%s %v: %v", name, in, err)
+	}
+	return out
+}
+
+func (w *world) call(as op.Runner, name string, in object) object {
+	w.t.Helper()
+	return w.callAt(as, "", name, in)
+}
+
+// refused checks that a call fails with a code, and returns the members of the fault and its first pointer.
+func (w *world) refused(code fault.Code, as op.Runner, name string, in object) object {
+	w.t.Helper()
+	_, err := w.run(as, &op.Call{Op: name}, in)
+	f, ok := fault.Of(err)
+	if !ok || f.Code != code {
+		w.t.Fatalf("%s %v: got %v, want %s", name, in, err, code)
+	}
+	members := object{"detail": f.Detail}
+	for _, m := range f.Members {
+		members[m.Name] = m.Value
+	}
+	if len(f.Items) > 0 {
+		members["pointer"] = f.Items[0].Pointer
+	}
+	return members
+}
+
+func (w *world) equal(got, want any) {
+	w.t.Helper()
+	if fmt.Sprint(got) != fmt.Sprint(want) {
+		w.t.Fatalf("got %v, want %v", got, want)
+	}
+}
+
+func (w *world) column(as op.Runner, name string, in object, member string) []any {
+	w.t.Helper()
+	return column(w.call(as, name, in), member)
+}
+
+func column(page object, member string) (values []any) {
+	for _, item := range page["items"].([]any) {
+		values = append(values, item.(object)[member])
+	}
+	return values
+}
+
+func (w *world) now() string { return strconv.FormatUint(w.Published(), 10) }
+
+func (w *world) scope(as op.Runner) string {
+	return w.call(as, "scope.create", object{"name": "scope"})["id"].(string)
+}
+
+func (w *world) join(scope string, principal urn.ID, role string) op.Runner {
+	as := map[urn.ID]op.Runner{"bob": w.bob, "dan": w.dan}[principal]
+	if as == nil {
+		as = w.User(principal)
+	}
+	w.call(w.alice, "scope.add_member", object{"id": scope, "principal_id": principal, "role": role})
+	return as
+}
+
+func (w *world) pipeline(as op.Runner, scope, stages string) string {
+	return w.call(as, "pipeline.create", object{"name": "review", "scope_id": scope, "stages": op.JSON(stages)})["id"].(string)
+}
+
+// shared returns a new object of bob that is shared into Docs.
+func (w *world) shared(typ string) string {
+	id := w.call(w.bob, "object.create", object{"type": typ, "data": object{}})["id"].(string)
+	w.call(w.bob, "scope.project", object{"id": w.docs, "object_id": id})
+	return id
+}
+
+func (w *world) edit(id string) {
+	w.call(w.bob, "object.update", object{"id": id, "data": object{"at": w.now()}})
+}
+
+// to returns the input of a move in review, with further members as names and values.
+func (w *world) to(id, stage string, more ...any) object {
+	in := object{"id": w.review, "object_id": id, "to": stage}
+	for i := 0; i < len(more); i += 2 {
+		in[more[i].(string)] = more[i+1]
+	}
+	return in
+}
+
+// listed returns one member of the objects in review.
+func (w *world) listed(member string) []any {
+	w.t.Helper()
+	return w.column(w.alice, "pipeline.objects", object{"id": w.review}, member)
+}
+
+// undo returns the input of the rollback of the newest entry of an operation.
+func (w *world) undo(operation string) object {
+	w.t.Helper()
+	return object{"entry_id": w.column(w.Admin(), "audit.list", object{"operation": operation, "outcome": "ok", "order": "-sequence"}, "id")[0]}
+}
