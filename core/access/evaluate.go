@@ -25,7 +25,7 @@ type RequestInput struct {
 	ScopeIDs      []urn.ID `json:"scope_ids,omitempty" op:"max=20,id=scp|org" doc:"the scopes that give access to the object; when absent, those that the principal uses"`
 	EnvironmentID urn.ID   `json:"environment_id,omitempty" op:"id=env" doc:"the environment named in the request"`
 	ConnectorID   urn.ID   `json:"connector_id,omitempty" op:"id=con" doc:"the connector that makes the request"`
-	Stage         string   `json:"stage,omitempty" op:"compared,max=64" doc:"for the action stage_transition, the stage that the object is moved to"`
+	Stage         string   `json:"stage,omitempty" op:"compared,max=64,schema=2" doc:"for the action stage_transition, the stage that the object is moved to"`
 }
 
 // Evaluation is the result of evaluating all rules for a request.
@@ -49,6 +49,7 @@ type Explanation struct {
 // entry.
 var Evaluate = op.NewQuery(rules.Ops, op.Spec[RequestInput, Evaluation]{
 	Name:     "evaluate",
+	Schema:   2,
 	Summary:  "Evaluate the rules for a request. The verdict is deny, allow or none.",
 	Doc:      "You can always ask about yourself; only cluster administrators can ask about others. Access rights are not considered.",
 	Route:    "POST /v1/rules/evaluate",
@@ -89,6 +90,7 @@ var Evaluate = op.NewQuery(rules.Ops, op.Spec[RequestInput, Evaluation]{
 // ExplainRules returns all rules that apply to a request, and why each of them matches or does not.
 var ExplainRules = op.NewQuery(rules.Ops, op.Spec[RequestInput, Explanation]{
 	Name:     "explain",
+	Schema:   2,
 	Summary:  "Explain for each rule that applies to a request why it matches or does not.",
 	Doc:      "You can always ask about yourself; only cluster administrators can ask about others.",
 	Route:    "POST /v1/rules/explain",

@@ -45,7 +45,7 @@ func TestRollbackOfTheFirstMove(t *testing.T) {
 
 // traces returns the events and the audit entries about an object that its owner sees.
 func (w *world) traces(id string) string {
-	return fmt.Sprint(w.column(w.bob, "event.list", object{"target_id": id}, "id"), w.column(w.bob, "audit.list", object{"target_id": id}, "id"))
+	return fmt.Sprint(w.column(w.bob, "event.list", object{"target_id": id}, "id"), w.column(w.bob, "audit.entries", object{"target_id": id}, "id"))
 }
 
 func TestReaderCannotMoveAnObjectInItsOwnScope(t *testing.T) {
@@ -89,7 +89,7 @@ func TestRulesDenyMovesToAStage(t *testing.T) {
 			w := newWorld(t)
 			w.call(w.Admin(), "principal.create", object{"id": "robot", "kind": "service"})
 			w.call(w.alice, "scope.add_member", object{"id": w.docs, "principal_id": "robot", "role": "admin"})
-			robot := w.As(w.call(w.Admin(), "key.issue", object{"principal_id": "robot", "name": "robot"})["token"].(string))
+			robot := w.As(w.call(w.Admin(), "key.create", object{"id": "robot", "name": "robot"})["token"].(string))
 			conditions := object{"action": "stage_transition", "stage": "approved", "principal_kind": "service", "object_type": "invoice", "scope_id": w.docs}
 			rule := w.call(w.Admin(), "rule.create", object{"name": "people", "rule_type": "access", "effect": "deny", "conditions": conditions})["id"]
 			id := map[string]string{"scope": w.docs, "object": w.doc, "object_type": "invoice", "principal": "robot"}[target]

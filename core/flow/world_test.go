@@ -152,5 +152,5 @@ func (w *world) listed(member string) []any {
 // undo returns the input of the rollback of the newest entry of an operation.
 func (w *world) undo(operation string) object {
 	w.t.Helper()
-	return object{"entry_id": w.column(w.Admin(), "audit.list", object{"operation": operation, "outcome": "ok", "order": "-sequence"}, "id")[0]}
+	return object{"entry_id": w.column(w.Admin(), "audit.entries", object{"operation": operation, "outcome": "ok", "order": "-sequence"}, "id")[0]}
 }
