@@ -14,6 +14,7 @@ import (
 	"github.com/weir-store/weir/core/compliance"
 	"github.com/weir-store/weir/core/events/webhook"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/flow"
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/notifications/rule"
 	"github.com/weir-store/weir/core/objects"
@@ -70,6 +71,8 @@ func newStore(t *testing.T) *store {
 	s.rule(rules.Allow)
 	must(t, s.Admin(), tuple.Put, tuple.PutInput{ObjectType: "doc", Rules: map[string][]tuple.Node{"viewer": {{Type: "this"}}}})
 	must(t, s.Admin(), contract.Set, contract.SetInput{Type: "invoice", Schema: op.Value(`true`)})
+	review := must(t, alice, flow.Create, flow.CreateInput{Name: "review", ScopeID: s.child, Stages: []flow.Stage{{Name: "draft"}}})
+	must(t, alice, flow.Move, flow.MoveInput{ObjectInput: flow.ObjectInput{ID: review.ID, ObjectID: s.note}, To: "draft"})
 	s.organization()
 	s.connect()
 	must(t, alice, webhook.Create, webhook.CreateInput{URL: "https://app.example/hooks"})
@@ -338,7 +341,7 @@ func TestReport(t *testing.T) {
 		t.Fatalf("%+v, %v", r, err)
 	}
 	for _, l := range r.Layers {
-		if want := l.Number <= 7 && l.Name != "templates" || l.Number == 11 || l.Number >= 13; l.Present != want || (l.Operations > 0) != want {
+		if want := l.Number <= 7 && l.Name != "templates" || l.Number == 9 || l.Number == 11 || l.Number >= 13; l.Present != want || (l.Operations > 0) != want {
 			t.Errorf("%+v", l)
 		}
 	}

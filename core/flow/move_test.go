@@ -6,7 +6,10 @@ import (
 	"testing"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/flow"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/testkit"
 )
 
 func TestOwningAnObjectGivesNoRightToApproveIt(t *testing.T) {
@@ -162,4 +165,23 @@ func TestListOfObjects(t *testing.T) {
 	w.refused(fault.NotFound, w.bob, "pipeline.move", w.to(second, "draft"))
 	w.call(w.bob, "object.delete", object{"id": w.doc})
 	w.equal(w.column(w.bob, "pipeline.objects", object{"id": w.review}, "object_id"), "[]")
+}
+
+func TestVerifyFindsAStageWithoutItsMove(t *testing.T) {
+	w := newWorld(t)
+	moved, err := flow.Move.Call(t.Context(), w.bob, flow.MoveInput{ObjectInput: flow.ObjectInput{ID: urn.ID(w.review), ObjectID: urn.ID(w.doc)}, To: "draft"})
+	w.equal(err, nil)
+	moved.Stage = "approved"
+	w.equal(w.Confirmed(t.Context(), func(v *op.View) error {
+		_, problem := flow.Verify(v, &moved.ObjectStage)
+		w.equal(problem, "its stage differs from its newest move")
+		return nil
+	}), nil)
+}
+
+func TestConditionStageNeedsItsFeatureLevel(t *testing.T) {
+	t.Parallel()
+	w := &world{Solo: testkit.At(t, 10), t: t}
+	rule := object{"name": "people", "rule_type": "access", "effect": "deny", "conditions": object{"stage": "approved"}}
+	w.equal(w.refused(fault.ValidationFailed, w.Admin(), "rule.create", rule)["pointer"], "/conditions/stage")
 }

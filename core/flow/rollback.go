@@ -94,7 +94,7 @@ func revertStage(tx *op.Tx, id urn.ID, past state.View) error {
 }
 
 func channelState(_ state.View, l *ChannelList) op.EntityState {
-	return op.EntityState{ScopeID: l.ScopeID, Version: l.Version, State: l, Content: l.Channels}
+	return op.EntityState{ScopeID: l.ScopeID, Version: l.Version, Ended: l.Channels == nil, State: l, Content: l.Channels}
 }
 
 func channelRights(v state.View, scope urn.ID) (see, revert []op.Right) {

@@ -34,7 +34,7 @@ var SetChannels = op.NewCommand(Channels, op.Spec[SetChannelsInput, ChannelList]
 		"not affected. You must be able to see each scope, environment and pipeline in the list.",
 	Access: op.May("scope_modify", op.Admin, func(in SetChannelsInput) op.Target { return op.Scope(in.ID) }),
 	Faults: []fault.Code{fault.NotFound, fault.ValidationFailed, fault.VersionConflict, fault.ScopeFrozen, fault.OrgNotActive},
-	Undo:   op.Reversible("channel.set with the previous list"), Versioned: true,
+	Undo:   op.Reversible("channel.set"), Versioned: true,
 	Validate: func(in *SetChannelsInput) *fault.Fault { return validateChannels(in.Channels.Or(nil)) },
 	Example:  SetChannelsInput{ScopeInput{sample.Scope}, op.Put([]Channel{{Name: "notes", From: fromAny, Types: []string{"note"}}})}, Result: exampleChannels,
 }, func(tx *op.Tx, in SetChannelsInput) (none ChannelList, _ error) {

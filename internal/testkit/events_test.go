@@ -12,6 +12,7 @@ import (
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/flow"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -43,7 +44,7 @@ func TestEntriesHaveEventTypes(t *testing.T) {
 		}
 	})
 	for _, entity := range catalog.Entities() {
-		if !events.CheckType(entity.Name + ".restored") {
+		if entity.Name != flow.EntityStage && !events.CheckType(entity.Name+".restored") { // the rollback of a move is object.stage_changed
 			t.Errorf("the rollback of a %s has no event type", entity.Name)
 		}
 	}
