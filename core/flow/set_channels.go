@@ -111,7 +111,7 @@ func validateChannels(channels []Channel) *fault.Fault {
 	return nil
 }
 
-// problem returns the pointer of an invalid member and what is wrong with it, or empty texts.
+// problem returns the pointer of an invalid member and its problem, or empty texts.
 func (c *Channel) problem() (member, problem string) {
 	switch {
 	case c.From == fromScope && !urn.IsValid(c.ID, urn.PrefixScope, urn.PrefixOrg):

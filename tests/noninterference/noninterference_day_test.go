@@ -39,12 +39,12 @@ var day = []step{
 		org.adopt {"id":"$org","scope_id":"$org"}
 		scope.project {"id":"$scp","object_id":"$sam_obj"}`},
 	{name: "review", script: `
-		pipeline.create {"name":"review","scope_id":"$scp","stages":[{"name":"draft"}]}
-		pipeline.move {"id":"$pip","object_id":"$obj","to":"draft"}
+		? pipeline.create {"name":"review","scope_id":"$scp","stages":[{"name":"draft"}]}
+		? pipeline.move {"id":"$pip","object_id":"$obj","to":"draft"}
 		pipeline.list {"name":"review"}
-		pipeline.objects {"id":"$pip"}`, then: `
+		? pipeline.objects {"id":"$pip"}`, then: `
 		pipeline.move {"id":"$sam_pip","object_id":"$sam_obj","to":"draft"}
-		channel.get {"id":"$sam_scp"}`},
+		channel.set {"id":"$sam_scp","channels":[]}`},
 	{name: "subscribe", script: `
 		webhook.create {"url":"https://sam.example/hook"}
 		notification_rule.create {"event_types":["custom.*"],"recipients":{"principals":["$me"]},"channels":["in_app","email"]}`},
