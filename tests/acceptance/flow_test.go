@@ -64,7 +64,7 @@ func TestConcurrentMoves(t *testing.T) {
 		}
 	}
 
-	history := ann.all(t, route+"?limit=3")
+	history := ann.all(t, route)
 	if len(history) != steps+1 {
 		t.Fatalf("%d moves after %d steps: %v", len(history), steps, history)
 	}
