@@ -52,17 +52,28 @@ func (in ObjectInput) find(v *op.View, action string) (*Pipeline, *objects.Heade
 	return &p, object, nil
 }
 
+// authorize is find for a caller that may move the object to the stage.
+func (in *MoveInput) authorize(v *op.View) (*Pipeline, *objects.Header, error) {
+	// The role of a stage implies membership, so only a refusal needs the decisions of find, which select its error.
+	if p, ok := FindPipeline(v, in.ID); ok && p.HasStage(in.To) {
+		if object, ok := p.readable(v, in.ObjectID); ok && p.requireEntry(v, object, in.To) == nil {
+			return p, object, nil
+		}
+	}
+	p, object, err := in.find(v, ActionMove)
+	switch {
+	case err != nil:
+		return nil, nil, err
+	case !p.HasStage(in.To):
+		return nil, nil, fault.Invalid("/to", "must be the name of a stage of this pipeline")
+	}
+	return p, object, p.requireEntry(v, object, in.To)
+}
+
 // move makes all checks of a move, and stores it with its audit entry.
 func move(tx *op.Tx, in MoveInput) (none StagedObject, _ error) {
-	v := tx.View()
-	p, object, err := in.find(v, ActionMove)
+	p, object, err := in.authorize(tx.View())
 	if err != nil {
-		return none, err
-	}
-	if !p.HasStage(in.To) {
-		return none, fault.Invalid("/to", "must be the name of a stage of this pipeline")
-	}
-	if err := p.requireEntry(v, object, in.To); err != nil {
 		return none, err
 	}
 	if err := pipelines.CheckOpen(tx, p); err != nil {

@@ -64,7 +64,7 @@ func TestConcurrentMoves(t *testing.T) {
 		}
 	}
 
-	history := ann.all(t, route)
+	history := ann.ask(t, "GET", route, nil).items(t)
 	if len(history) != steps+1 {
 		t.Fatalf("%d moves after %d steps: %v", len(history), steps, history)
 	}
