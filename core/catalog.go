@@ -12,6 +12,7 @@ import (
 	"github.com/weir-store/weir/core/compliance"
 	"github.com/weir-store/weir/core/connector/exchange"
 	"github.com/weir-store/weir/core/deadline"
+	"github.com/weir-store/weir/core/deployments"
 	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/events/inbox"
 	"github.com/weir-store/weir/core/events/webhook"
@@ -105,6 +106,8 @@ func Sets() []*op.Set {
 		scheduling.Ops,
 		flow.Pipelines,
 		flow.Channels,
+		deployments.Targets,
+		deployments.Ops,
 		history.Ops,
 		exchange.Ops,
 		events.Ops,

@@ -17,6 +17,7 @@ import (
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/compliance"
 	"github.com/weir-store/weir/core/connector"
+	"github.com/weir-store/weir/core/deployments"
 	"github.com/weir-store/weir/core/events/webhook"
 	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/objects"
@@ -30,15 +31,16 @@ import (
 // handWritten returns the verbs that are not derived from an operation, by noun. They replace derived verbs with the same names.
 func handWritten(target *remote.Target) map[*op.Set][]*cobra.Command {
 	return map[*op.Set][]*cobra.Command{
-		audit.Ops:      {keyrings.CheckData(newVerify(target)), newExport(target), prune.Command(target)},
-		compliance.Ops: {keyrings.CheckData(newCheck(target)), newFuzz(target)},
-		connector.Ops:  connectors.Commands(target),
-		job.Ops:        {work.Command(target)},
-		keys.Ops:       {keyrings.Check(&target.Output), keyrings.Rewrap(&target.Output), keyrings.Recover(&target.Output)},
-		objects.Ops:    append(verbs.Sharing(target), editor.Command(target)),
-		secrets.Ops:    secretenv.Commands(target),
-		system.Ops:     {newScrub(target), newSeries(target), newHeal(target), launch.Join(), newRecover(target), newRotateKeys(target), database.RaiseLevel(target)},
-		unique.Ops:     {newCreateUnique(target)},
-		webhook.Ops:    {listen.Command(&target.Output)},
+		audit.Ops:       {keyrings.CheckData(newVerify(target)), newExport(target), prune.Command(target)},
+		compliance.Ops:  {keyrings.CheckData(newCheck(target)), newFuzz(target)},
+		connector.Ops:   connectors.Commands(target),
+		deployments.Ops: {work.Deployments(target)},
+		job.Ops:         {work.Command(target)},
+		keys.Ops:        {keyrings.Check(&target.Output), keyrings.Rewrap(&target.Output), keyrings.Recover(&target.Output)},
+		objects.Ops:     append(verbs.Sharing(target), editor.Command(target)),
+		secrets.Ops:     secretenv.Commands(target),
+		system.Ops:      {newScrub(target), newSeries(target), newHeal(target), launch.Join(), newRecover(target), newRotateKeys(target), database.RaiseLevel(target)},
+		unique.Ops:      {newCreateUnique(target)},
+		webhook.Ops:     {listen.Command(&target.Output)},
 	}
 }

@@ -1,6 +1,7 @@
 package compliance
 
 import (
+	"github.com/weir-store/weir/core/deployments"
 	"github.com/weir-store/weir/core/flow"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -48,7 +49,7 @@ var checks = []*check{
 	{integrity, "tombstone_integrity", "every deleted object has exactly one open tombstone, and others have none", "objects", forRows(checkTombstones, key.Object, key.Tombstone)},
 	{integrity, "environment_integrity", "environments and their objects are consistent", "environments", nil},
 	{integrity, "pipeline_integrity", "pipelines and channels are valid, and the moves of each object follow each other without gaps up to its stage", "flow", forRows(checkFlow, flow.Spaces()...)},
-	{integrity, "deployment_gate_consistency", "deployments passed their gates", "deployments", nil},
+	{integrity, "deployment_gate_consistency", "every deployment that has started passed its gates, none was approved by its deployer, and each one matches its target and its job", "deployments", forRows(checkDeployment, deployments.Space)},
 	{integrity, "secret_ref_validity", "every secret has one active version and no gaps, only destroyed versions lack their value, and no reference exceeds its uses", "secrets", forRows(checkSecret, key.Secret, key.SecretVersion, key.SecretRef)},
 	{integrity, "plugin_integrity", "plugins have only the permissions that were granted to them", "integrations", nil},
 	{integrity, "connector_integrity", "both sides have approved the agreement of a connector, its scopes and its principal match its state, and every import has a receipt", "connector", forRows(checkConnector, key.Connector, key.ConnectorImport)},

@@ -39,7 +39,7 @@ var layers = []layer{
 	{7, "temporal", "temporal", []uint64{4, 5, 8, 9}},
 	{8, "environments", "environments", nil},
 	{9, "flow", "flow", []uint64{3, 4, 5, 8, 9}},
-	{10, "deployments", "deployments", nil},
+	{10, "deployments", "deployments", []uint64{3, 4, 5, 7, 8, 9}},
 	{11, "secrets", "secrets", []uint64{1, 3, 4, 5, 7, 8, 9, 10}},
 	{12, "integrations", "integrations", nil},
 	{13, "connector", "connectors", []uint64{3, 4, 5, 7, 8, 9, 10}},

@@ -6,6 +6,7 @@ import (
 
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/audit/chain"
+	"github.com/weir-store/weir/core/deployments"
 	"github.com/weir-store/weir/core/flow"
 	"github.com/weir-store/weir/core/identity/relation"
 	"github.com/weir-store/weir/core/objects/unique"
@@ -36,6 +37,7 @@ var sources = []source{
 	{"connector_policy", "The connector policy of an organization", "connector.policy", "updated restored"},
 	{"contract", "A contract", "", "created updated archived restored"},
 	{"credential", "An API key", "key.get", "created updated revoked archived restored"},
+	{deployments.Entity, "A deployment", "deployment.get", "created approved rejected started deployed failed cancelled"},
 	{"hold", "A legal hold", "", "created updated"},
 	{"identifier", "An identifier of a user", "", "created updated revoked restored"},
 	{"impersonation", "An impersonation", "impersonation.get", "started stopped restored"},
@@ -86,26 +88,27 @@ const actionLeaseLost = "connector_lease_lost"
 var verbs = map[string][]string{
 	"accepted":        {"invitation_accept"},
 	"activated":       {unique.ActionActivate},
-	"approved":        {"approve"},
+	"approved":        {"approve", deployments.ActionCheck},
 	"archived":        {"archive", "scope_dissolve", secrets.ActionRevoke},
-	"cancelled":       {"job_cancel"},
+	"cancelled":       {"job_cancel", deployments.ActionCancel},
 	"completed":       {"job_complete"},
 	"compromised":     {secrets.ActionCompromise},
-	"created":         {"create", "register", "projection", "scope_create", "invitation_create", "share_create", "tuple_create", "connector_invite", "connector_accept", secrets.ActionCreate, secrets.ActionGrant},
+	"created":         {"create", "register", "projection", "scope_create", "invitation_create", "share_create", "tuple_create", "connector_invite", "connector_accept", secrets.ActionCreate, secrets.ActionGrant, deployments.ActionDeploy, deployments.ActionRollback},
 	"dead":            {"job_die"},
 	"declined":        {"invitation_decline"},
 	"deleted":         {"delete", "tuple_delete"},
 	"delivery_dead":   {"delivery_die"},
+	"deployed":        {deployments.ActionComplete},
 	"disabled":        {"disable"},
 	"expired":         {"invitation_expire", "expire"},
-	"failed":          {unique.ActionFail},
+	"failed":          {unique.ActionFail, deployments.ActionFail},
 	"finished":        {"finish"},
 	"hidden":          {"hide"},
 	"leak_detected":   {leak.Action},
 	lifecycleChanged:  {"lifecycle_change", "connector_notice", actionLeaseLost, "connector_lease_regained"},
 	"paused":          {"pause"},
 	"postponed":       {"postpone"},
-	"rejected":        {"reject"},
+	"rejected":        {"reject", deployments.ActionCheck},
 	"repinned":        {"repin"},
 	"restored":        {"rollback", "restore"},
 	"resumed":         {"resume"},
@@ -115,7 +118,7 @@ var verbs = map[string][]string{
 	"rotation_failed": {rotation.ActionFail},
 	"skipped":         {"skip"},
 	stageChanged:      {flow.ActionMove, "rollback"},
-	"started":         {"admin.impersonation.started"},
+	"started":         {"admin.impersonation.started", deployments.ActionStart},
 	"stopped":         {"admin.impersonation.stopped"},
 	"suspended":       {"suspend"},
 	"test":            {"test"},
@@ -140,6 +143,8 @@ func Silent(entry *chain.Entry) bool {
 		return true
 	case audit.EntityJob: // All returns the changes that the body lists
 		return entry.AfterDigest != "" || entry.Outcome != chain.OK
+	case deployments.Entity: // the rollback that has undone a deployment has the event
+		return entry.Outcome != chain.OK || entry.Action == "read" || entry.Action == deployments.ActionRollback && entry.BeforeDigest != ""
 	case "operation": // an attempt that has no target
 		return true
 	}
@@ -197,6 +202,8 @@ func plainAction(entry *chain.Entry) string {
 	switch {
 	case changesLogin(entry):
 		return "update"
+	case entry.Action == deployments.ActionCheck && fact(entry, deployments.FactRejected) == "true":
+		return "reject"
 	case !slices.Contains(changes, entry.Action):
 		return entry.Action
 	case entry.BeforeDigest == "" || entry.Entity == relation.EntityRelationship: // only additions to a group have this action

@@ -91,7 +91,7 @@ func NewInheritable(k Inheritable) *Inheritable {
 
 // InheritedRecord is a record of the original that is off in a copy.
 type InheritedRecord struct {
-	Kind   string `json:"kind" doc:"connector, identity-provider, mail, org-identity-provider, rotation, webhook or witness"`
+	Kind   string `json:"kind" doc:"connector, identity-provider, mail, org-identity-provider, rotation, target, webhook or witness"`
 	ID     urn.ID `json:"id" doc:"the ID or the name of the record"`
 	Remedy string `json:"remedy" doc:"how to turn it on"`
 }

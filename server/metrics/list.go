@@ -8,6 +8,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/weir-store/weir/cluster/health"
+	"github.com/weir-store/weir/core/deployments"
 	"github.com/weir-store/weir/core/identity/impersonation"
 	"github.com/weir-store/weir/core/outbox"
 	"github.com/weir-store/weir/core/secrets/rotation"
@@ -67,6 +68,11 @@ var metricList = []metric{
 		add(float64(r.rotations.Idle), rotation.Idle)
 		add(float64(r.rotations.Running), rotation.Running)
 		add(float64(r.rotations.Unknown), rotation.Unknown)
+	}},
+	{"deployments", "Deployments by their status.", "status", prometheus.GaugeValue, func(r *reading, add func(float64, ...string)) {
+		for i, status := range deployments.Statuses {
+			add(float64(r.deployments.ByStatus[i]), status)
+		}
 	}},
 
 	gauge("backup_ended_seconds", "When the last complete backup from this node ended, in seconds since 1970; 0 if there was none.", func(r *reading) float64 {

@@ -11,6 +11,7 @@ import (
 	"github.com/weir-store/weir/cluster"
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/connector"
+	"github.com/weir-store/weir/core/deployments"
 	"github.com/weir-store/weir/core/identity/impersonation"
 	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/outbox"
@@ -69,6 +70,7 @@ type reading struct {
 	outbox               []*outbox.Totals
 	checkpointValid      bool
 	rotations            rotation.Totals
+	deployments          deployments.Totals
 	epoch                uint64
 	impersonations       struct{ active, most, reads, writes uint64 }
 }
@@ -84,7 +86,7 @@ func (c collector) read() (*reading, error) {
 	return r, c.Gateway.Look(func(v state.View) error {
 		r.opened, r.closed, r.free = c.Gateway.OpenStates() // including this one
 		r.checkpointValid, r.rotations = audit.CheckpointValid(v), rotation.TotalsOf(v)
-		r.epoch = keys.Load(v).Current.Number
+		r.deployments, r.epoch = deployments.TotalsOf(v), keys.Load(v).Current.Number
 		for _, p := range outbox.Policies() {
 			r.outbox = append(r.outbox, outbox.TotalsOf(v, p.Kind))
 		}

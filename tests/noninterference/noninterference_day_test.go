@@ -45,6 +45,14 @@ var day = []step{
 		? pipeline.objects {"id":"$pip"}`, then: `
 		pipeline.move {"id":"$sam_pip","object_id":"$sam_obj","to":"draft"}
 		channel.set {"id":"$sam_scp","channels":[]}`},
+	{name: "deploy", script: `
+		? target.create {"name":"web","scope_id":"$scp","locked":true}
+		? deployment.create {"id":"$tgt"}
+		target.list {"name":"web"}
+		? deployment.list {"id":"$tgt"}`, then: `
+		deployment.create {"id":"$sam_tgt"}
+		deployment.approve {"id":"$sam_dep"}
+		deployment.cancel {"id":"$sam_dep"}`},
 	{name: "subscribe", script: `
 		webhook.create {"url":"https://sam.example/hook"}
 		notification_rule.create {"event_types":["custom.*"],"recipients":{"principals":["$me"]},"channels":["in_app","email"]}`},

@@ -62,6 +62,14 @@ var moves = []move{
 		pipeline.create {"name":"review","scope_id":"$scp","stages":[{"name":"draft"}]}
 		pipeline.move {"id":"$pip","object_id":"$obj","to":"draft","reason":"$text"}
 		channel.set {"id":"$scp","channels":[]}`},
+	{"target", inScope + newObject + `
+		scope.project {"id":"$scp","object_id":"$obj"}
+		! target.create {"name":"web","scope_id":"$scp","runner_id":"$to"}
+		target.create {"name":"web","scope_id":"$scp","gates":[{"name":"review","principal_ids":["$to"]}]}
+		! target.update {"id":"$tgt","runner_id":"$to"}
+		deployment.create {"id":"$tgt","reason":"$text"}
+		target.update {"id":"$tgt","gates":[]}
+		deployment.create {"id":"$tgt","reason":"$text"}`},
 	{"unique constraint", inOrg + newObject + `
 		unique.create {"type":"note","name":"by","paths":["data.by"],"per":"creator"}
 		unique.delete {"type":"note","name":"by"}

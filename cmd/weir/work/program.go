@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"os"
 	"os/exec"
 	"strconv"
@@ -52,20 +53,32 @@ type program struct {
 	notes io.Writer
 	// kill is closed when interrupted processes get no more time to stop.
 	kill <-chan struct{}
+	// exclusive processes must not outlast their lease or the worker, since the next job changes the same system.
+	exclusive bool
+	log       *slog.Logger
 }
 
 // run implements jobs.Handler.
 func (p *program) run(ctx context.Context, j *job.Lease) (any, error) {
+	return p.runWith(ctx, j, j.Payload)
+}
+
+// runWith runs the process of a job with a standard input.
+func (p *program) runWith(ctx context.Context, j *job.Lease, input []byte) (any, error) {
 	c := exec.CommandContext(ctx, p.arguments[0], p.arguments[1:]...) //nolint:gosec // the user chose the program
 	c.Env = p.environment.of(j)
 	stdout, stderr := &tail{limit: maxOutput}, &tail{limit: maxErrorText}
-	c.Stdin, c.Stdout, c.Stderr = bytes.NewReader(j.Payload), stdout, io.MultiWriter(stderr, p.notes)
+	c.Stdin, c.Stdout, c.Stderr = bytes.NewReader(input), stdout, io.MultiWriter(stderr, p.notes)
 	c.SysProcAttr, c.WaitDelay = child.Attributes(), child.KillDelay // if the worker dies, another one runs the job
 	c.SysProcAttr.Setsid = true                                      // without a terminal, a prompt fails instead of stopping the process for good
 	running, ended := context.WithCancel(context.WithoutCancel(ctx))
 	var cancelled child.Tree
 	c.Cancel = func() error {
 		cancelled = child.TreeOf(c.Process.Pid)
+		if p.exclusive && errors.Is(context.Cause(ctx), jobs.ErrLeaseLost) {
+			cancelled.Signal(syscall.SIGKILL)
+			return nil
+		}
 		go func() {
 			if sleep.Until(running, p.kill) {
 				cancelled.Signal(syscall.SIGKILL)
@@ -74,7 +87,7 @@ func (p *program) run(ctx context.Context, j *job.Lease) (any, error) {
 		cancelled.Signal(syscall.SIGTERM)
 		return nil
 	}
-	err := c.Run()
+	err := p.execute(c)
 	ended()
 	if c.ProcessState == nil {
 		return nil, &jobs.Error{Code: "start-failed", Err: err}
@@ -94,6 +107,21 @@ func (p *program) run(ctx context.Context, j *job.Lease) (any, error) {
 		return nil, nil
 	}
 	return nil, failureOf(c.ProcessState, stderr.bytes())
+}
+
+// execute starts a process and waits for it.
+func (p *program) execute(c *exec.Cmd) error {
+	if err := c.Start(); err != nil {
+		return err
+	}
+	if p.exclusive {
+		if release, err := child.GuardGroup(c.Process.Pid); err != nil {
+			p.log.Warn("failed to guard the processes of a command; they can outlast the worker", "error", err)
+		} else {
+			defer release()
+		}
+	}
+	return c.Wait()
 }
 
 func failureOf(ended *os.ProcessState, stderr []byte) error {

@@ -1,4 +1,4 @@
-// Package work is the command weir job work: a worker that runs a program for each job.
+// Package work contains the commands weir job work and weir deployment work: workers that run a program for each job.
 package work
 
 import (
@@ -19,6 +19,7 @@ import (
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/cmd/weir/remote"
+	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/scheduling/job"
 	"github.com/weir-store/weir/internal/sleep"
 )
@@ -56,20 +57,30 @@ func Command(target *remote.Target) *cobra.Command {
 			"  weir job work --queue mail --name mail.welcome --exec 'python3 send.py' --max 10",
 	}
 	c.Flags().StringVar(&f.queue, "queue", "", "queue to take jobs from (required)")
-	c.Flags().StringVar(&f.exec, "exec", "", "program to run, or a command line for /bin/sh (required)")
 	c.Flags().StringSliceVar(&f.names, "name", nil, "only jobs with one of these names, separated by commas")
-	c.Flags().IntVar(&f.max, "max", 0, "exit after this many jobs; by default the worker runs until it is stopped")
 	c.Flags().IntVar(&f.concurrency, "concurrency", 1, "number of jobs that run at a time")
+	f.addShared(c)
+	c.RunE = func(c *cobra.Command, _ []string) error {
+		if f.queue == "" {
+			return &failure.UsageError{Key: "--queue", Problem: "is required", Fix: "name the queue; weir queue list shows those with jobs"}
+		}
+		return run(c, target, &f, func(_ op.Runner, _ remote.Endpoint, p *program) (string, jobs.Handler, error) {
+			return f.queue, p.run, nil
+		})
+	}
+	return c
+}
+
+// addShared adds the flags of both commands.
+func (f *flags) addShared(c *cobra.Command) {
+	c.Flags().StringVar(&f.exec, "exec", "", "program to run, or a command line for /bin/sh (required)")
+	c.Flags().IntVar(&f.max, "max", 0, "exit after this many jobs; by default the worker runs until it is stopped")
 	c.Flags().IntVar(&f.visibility, "visibility-seconds", 0, "how soon the jobs run again if this worker dies; by default as the jobs define")
 	c.Flags().IntVar(&f.grace, "grace-seconds", 20, "how long running jobs can continue after SIGTERM or Ctrl-C")
-	c.RunE = func(c *cobra.Command, _ []string) error { return run(c, target, &f) }
-	return c
 }
 
 func (f *flags) check() error {
 	switch {
-	case f.queue == "":
-		return &failure.UsageError{Key: "--queue", Problem: "is required", Fix: "name the queue; weir queue list shows those with jobs"}
 	case f.max < 0:
 		return &failure.UsageError{Key: "--max", Problem: "is negative", Fix: "use a number of jobs, or omit it"}
 	case f.grace < 0 || f.grace > maxGrace:
@@ -80,7 +91,10 @@ func (f *flags) check() error {
 	return nil
 }
 
-func run(c *cobra.Command, target *remote.Target, f *flags) error {
+// selector returns the queue of a worker, and the handler that runs the program for one of its jobs.
+type selector func(r op.Runner, e remote.Endpoint, p *program) (queue string, h jobs.Handler, err error)
+
+func run(c *cobra.Command, target *remote.Target, f *flags, choose selector) error {
 	if err := f.check(); err != nil {
 		return err
 	}
@@ -103,6 +117,12 @@ func run(c *cobra.Command, target *remote.Target, f *flags) error {
 	}
 	second, stop := secondSignal()
 	defer stop()
+	p := &program{arguments: arguments, environment: environment, notes: notes, log: log, kill: second}
+	renewing := target.Renewing(runner, endpoint)
+	queue, handler, err := choose(renewing, endpoint, p)
+	if err != nil {
+		return err
+	}
 	ctx := c.Context()
 	if !signal.Ignored(syscall.SIGHUP) { // a closed terminal must not leave commands running without their leases
 		ctx, stop = signal.NotifyContext(ctx, syscall.SIGHUP)
@@ -111,8 +131,7 @@ func run(c *cobra.Command, target *remote.Target, f *flags) error {
 	defer context.AfterFunc(ctx, func() {
 		_, _ = fmt.Fprintf(notes, "stopping; running jobs have %d s to finish, and a second signal kills them\n", f.grace) // only a hint
 	})()
-	p := &program{arguments: arguments, environment: environment, notes: notes, kill: second}
-	err = jobs.Work(ctx, target.Renewing(runner, endpoint), f.queue, p.run,
+	err = jobs.Work(ctx, renewing, queue, handler,
 		jobs.GracePeriod(time.Duration(f.grace)*time.Second), jobs.Interrupt(second),
 		jobs.Names(f.names...), jobs.Max(f.max), jobs.Concurrency(f.concurrency), jobs.Visibility(f.visibility), jobs.Logger(log),
 		jobs.OnFinish(func(j job.Job) {

@@ -4,6 +4,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -45,6 +46,17 @@ func Stop(tx *op.Tx, id urn.ID) {
 		b.cancel(j)
 		b.Commit()
 	}
+}
+
+// Find returns a job without its payload. It does not check access. The view must be of the newest state.
+func Find(v state.View, id urn.ID) (Job, bool) {
+	if !urn.IsValid(id, urn.PrefixJob) {
+		return Job{}, false
+	}
+	if j, ok := jobs.Get(v, jobKey(id)); ok {
+		return j.summary(), true
+	}
+	return Job{}, false
 }
 
 // OfCaller returns the job whose token the caller uses; empty for any other credential.

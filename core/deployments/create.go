@@ -1,0 +1,163 @@
+package deployments
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/urn"
+)
+
+const (
+	maxObjects = 500
+	// maxShares bounds the shares that a deployment without a list of objects reads, including those of deleted objects.
+	maxShares  = 5000
+	maxPending = 20
+)
+
+// writers is the access to Create and Rollback. A rule that denies the action blocks the start, and not the creation.
+var writers = op.Anyone(ActionDeploy).RulesInHandler().InHandler("principals with the write level on the scope of the target",
+	changeFaults(fault.ValidationFailed, fault.LimitExceeded)...)
+
+// CreateInput describes a new deployment.
+type CreateInput struct {
+	TargetInput
+	Objects []Object `json:"objects,omitempty" op:"min=1,max=500" doc:"1 to 500 objects; by default all that are shared into the scope of the target"`
+	Reason  string   `json:"reason,omitempty" op:"max=1024" doc:"the reason for the deployment"`
+}
+
+// Create creates a deployment, and starts it if it can.
+var Create = op.NewCommand(Ops, op.Spec[CreateInput, Deployment]{
+	Name: "create", Since: since, Summary: "Deploy fixed versions of objects to a target.", Route: "POST /v1/targets/{id}/deployments", Status: 201,
+	Doc:    "If the deployment cannot start, it is pending, and blocked_by lists the reasons. A target has at most 20 pending ones.",
+	Access: writers, Undo: op.Final(isFinal), Example: CreateInput{TargetInput: exampleTargetInput, Reason: example.Reason}, Result: example,
+}, func(tx *op.Tx, in CreateInput) (none Deployment, _ error) {
+	t, err := findWritable(tx, in.ID)
+	if err != nil {
+		return none, err
+	}
+	var f *fault.Fault
+	if len(in.Objects) == 0 {
+		in.Objects, f = allShared(tx.View(), t.ScopeID)
+	} else {
+		in.Objects, f = fixVersions(tx.View(), t.ScopeID, in.Objects)
+	}
+	if f != nil {
+		return none, f
+	}
+	return create(tx, ActionDeploy, t, &Summary{Reason: in.Reason}, in.Objects)
+})
+
+// RollbackInput selects the deployment to return to.
+type RollbackInput struct {
+	TargetInput
+	To     urn.ID `json:"to,omitempty" op:"id=dep" doc:"a deployment of the target that has succeeded; by default the current one if the target is dirty, and else the last success before it"`
+	Reason string `json:"reason,omitempty" op:"max=1024" doc:"the reason for the rollback"`
+}
+
+// Rollback creates a deployment with the objects of an earlier one.
+var Rollback = op.NewCommand(Ops, op.Spec[RollbackInput, Deployment]{
+	Name: "rollback", Since: since, Summary: "Deploy the versions of an earlier deployment again.", Route: "POST /v1/targets/{id}/rollback", Status: 201,
+	Doc:    "It is like deployment.create, but skips stage gates, and approval gates with skip_on_rollback.",
+	Access: writers, Faults: []fault.Code{fault.PreconditionFailed}, Undo: op.Final(isFinal),
+	Example: RollbackInput{TargetInput: exampleTargetInput}, Result: example,
+}, func(tx *op.Tx, in RollbackInput) (none Deployment, _ error) {
+	t, err := findWritable(tx, in.ID)
+	if err != nil {
+		return none, err
+	}
+	p := progressOf(tx, t.ID)
+	byDefault := p.PreviousID
+	if p.FailedID != "" {
+		byDefault = p.CurrentID
+	}
+	to, ok := find(tx, cmp.Or(in.To, byDefault))
+	switch {
+	case !ok && in.To == "":
+		return none, fault.New(fault.PreconditionFailed, "the target has no earlier deployment that succeeded; create a deployment instead")
+	case !ok || to.TargetID != t.ID || to.DeployedAt == 0:
+		return none, fault.Invalid("/to", "must be a deployment of this target that has succeeded")
+	}
+	return create(tx, ActionRollback, t, &Summary{Reason: in.Reason, RollbackTo: to.ID, RollbackOf: p.undoneBy(to.ID)}, to.content(tx).Objects)
+})
+
+// undoneBy returns the deployment that a rollback to another one undoes.
+func (p *progress) undoneBy(to urn.ID) urn.ID {
+	if to == p.CurrentID {
+		return cmp.Or(p.FailedID, p.CurrentID)
+	}
+	return p.CurrentID
+}
+
+func findWritable(tx *op.Tx, id urn.ID) (*TargetRow, error) {
+	t, err := targets.Get(tx.View(), id)
+	if err == nil {
+		err = tx.RequireLevel("create", op.Write, op.Scope(t.ScopeID))
+	}
+	if err == nil {
+		err = targets.CheckOpen(tx, &t)
+	}
+	return &t, err
+}
+
+// create completes and stores a new deployment, and tries to start it.
+func create(tx *op.Tx, action string, t *TargetRow, d *Summary, all []Object) (none Deployment, _ error) {
+	p := progressOf(tx, t.ID)
+	d.ID, d.TargetID, d.ScopeID, d.OrgID, d.Number = tx.NewID(prefix), t.ID, t.ScopeID, t.OrgID, p.Number+1
+	d.Status, d.DeployerID, d.CreatedAt, d.ObjectCount, d.Digest = Pending, tx.Caller.ID, tx.Time(), len(all), digestOf(all)
+	d.save(tx, action)
+	blockedBy, err := d.start(tx, t, &content{ID: d.ID, Config: t.Config, Objects: all})
+	switch {
+	case err != nil:
+		return none, err
+	case len(blockedBy) > 0 && len(p.PendingIDs) >= maxPending:
+		return none, fault.New(fault.LimitExceeded, "a target can have at most %d pending deployments; start or cancel one first", maxPending)
+	}
+	return d.show(tx.View(), blockedBy), nil
+}
+
+// fixVersions checks the objects of an input, and returns them with their versions.
+func fixVersions(v *op.View, scope urn.ID, named []Object) ([]Object, *fault.Fault) {
+	all, seen := make([]Object, len(named)), map[urn.ID]bool{}
+	for i, o := range named {
+		at := "/objects/" + strconv.Itoa(i)
+		h, ok := deployable(v, scope, o.ID)
+		switch {
+		case !ok:
+			return nil, fault.Invalid(at+"/id", "must be an object that you can read, and that is shared into the scope of the target")
+		case seen[h.ID]:
+			return nil, fault.Invalid(at+"/id", "must occur only once")
+		case o.Version > h.Version:
+			return nil, fault.Invalid(at+"/version", "must be a version of the object")
+		}
+		all[i], seen[h.ID] = Object{h.ID, cmp.Or(o.Version, h.Version)}, true
+	}
+	return all, nil
+}
+
+// allShared returns the newest versions of the objects that are shared into a scope, ordered by ID. It does not omit those that
+// the caller cannot read, since the worker would then remove them from the external system.
+func allShared(v *op.View, scope urn.ID) (all []Object, _ *fault.Fault) {
+	shares := tenancy.Listed(v, scope, op.ObjectQuery{ByType: true})
+	defer shares.Close()
+	for read := 0; shares.Next(); read++ {
+		h, ok := shared(v, scope, shares.Row().ObjectID)
+		switch {
+		case read == maxShares || ok && len(all) == maxObjects:
+			return nil, fault.Invalid("/objects", "is required, because more than 500 objects are shared into the scope")
+		case !ok:
+		case !v.Decide("read", op.Read, op.Object(h.ID)).Allowed:
+			return nil, fault.Invalid("/objects", "is required, because you cannot read all objects that are shared into the scope")
+		default:
+			all = append(all, Object{h.ID, h.Version})
+		}
+	}
+	if len(all) == 0 {
+		return nil, fault.Invalid("/objects", "would be empty; share an object into the scope of the target first")
+	}
+	slices.SortFunc(all, func(a, b Object) int { return cmp.Compare(a.ID, b.ID) })
+	return all, nil
+}

@@ -1,0 +1,157 @@
+package deployments
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/flow"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/record"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// Gate is a condition for the start of a deployment: a stage gate if it has PipelineID, and otherwise an approval gate.
+type Gate struct {
+	Name           string   `cbor:"1,keyasint" json:"name" op:"required,compared,min=1,max=64" doc:"identifies the gate in blocked_by and in approvals"`
+	PipelineID     urn.ID   `cbor:"2,keyasint,omitempty" json:"pipeline_id,omitempty" op:"id=pip" doc:"for a stage gate: a pipeline of the same scope"`
+	Stage          string   `cbor:"3,keyasint,omitempty" json:"stage,omitempty" op:"compared,min=1,max=128" doc:"for a stage gate: the stage at which each object must be with the version that is deployed"`
+	Count          int      `cbor:"4,keyasint,omitempty" json:"count,omitempty" op:"min=1,max=10" doc:"for an approval gate: the number of approvals, 1 (default) to 10"`
+	Role           string   `cbor:"5,keyasint,omitempty" json:"role,omitempty" op:"enum=viewer|member|editor|admin|owner" doc:"for an approval gate: the lowest role of the approvers"`
+	PrincipalIDs   []urn.ID `cbor:"6,keyasint,omitempty" json:"principal_ids,omitempty" op:"id=principal,max=100" doc:"instead of role: the users and services that can approve while they are members"`
+	SkipOnRollback bool     `cbor:"7,keyasint,omitempty" json:"skip_on_rollback,omitempty" doc:"for an approval gate: whether deployment.rollback needs no approval"`
+}
+
+func (g Gate) isStage() bool { return g.PipelineID != "" || g.Stage != "" }
+
+func (g Gate) equal(h Gate) bool {
+	return g.Name == h.Name && g.PipelineID == h.PipelineID && g.Stage == h.Stage && g.Count == h.Count && g.Role == h.Role &&
+		slices.Equal(g.PrincipalIDs, h.PrincipalIDs) && g.SkipOnRollback == h.SkipOnRollback
+}
+
+// withDefaults returns the gates as they are stored, and as they are when they are read again.
+func withDefaults(gates []Gate) []Gate {
+	all := []Gate{}
+	for _, g := range gates {
+		if g.PrincipalIDs = append([]urn.ID(nil), g.PrincipalIDs...); !g.isStage() {
+			g.Count = cmp.Or(g.Count, 1)
+		}
+		all = append(all, g)
+	}
+	return all
+}
+
+func invalidGate(i int, member, detail string) *fault.Fault {
+	return fault.Invalid("/gates/"+strconv.Itoa(i)+"/"+member, detail)
+}
+
+// checkGates makes the checks that need no state.
+func checkGates(gates []Gate) *fault.Fault {
+	for i, g := range gates {
+		named := len(slices.Compact(slices.Sorted(slices.Values(g.PrincipalIDs))))
+		switch {
+		case slices.ContainsFunc(gates[:i], func(h Gate) bool { return h.Name == g.Name }):
+			return invalidGate(i, "name", "must differ from the names of the other gates")
+		case slices.Contains(conditions, g.Name):
+			return invalidGate(i, "name", "is reserved for blocked_by; choose another one")
+		case g.isStage() && g.PipelineID == "":
+			return invalidGate(i, "pipeline_id", "is required with stage")
+		case g.isStage() && g.Stage == "":
+			return invalidGate(i, "stage", "is required with pipeline_id")
+		case g.isStage() && (g.Count != 0 || g.Role != "" || named > 0 || g.SkipOnRollback):
+			return invalidGate(i, "stage", "must not be combined with count, role, principal_ids or skip_on_rollback; use two gates")
+		case g.isStage():
+		case g.Role == "" && named == 0:
+			return invalidGate(i, "role", "is required, unless the gate has principal_ids, or pipeline_id and stage")
+		case g.Role != "" && named > 0:
+			return invalidGate(i, "principal_ids", "must not be combined with role; omit one of them")
+		case g.Role == "" && g.Count > named:
+			return invalidGate(i, "count", "must not exceed the number of different principal_ids")
+		}
+	}
+	return nil
+}
+
+// checkPipelines returns a fault unless each stage gate names a stage of a pipeline in the scope.
+func checkPipelines(v state.View, scope urn.ID, gates []Gate) *fault.Fault {
+	for i, g := range gates {
+		switch p, ok := flow.FindPipeline(v, g.PipelineID); {
+		case !g.isStage():
+		case !ok || !tenancy.SameScope(p.ScopeID, scope) || p.Status == record.Archived:
+			return invalidGate(i, "pipeline_id", "must be an active pipeline in the scope of the target")
+		case !p.HasStage(g.Stage):
+			return invalidGate(i, "stage", "must be a stage of the pipeline")
+		}
+	}
+	return nil
+}
+
+// ranks are the roles that can approve, lowest first.
+var ranks = []tenancy.Role{tenancy.Viewer, tenancy.Member, tenancy.Editor, tenancy.Admin, tenancy.Owner}
+
+// qualifies reports whether the approval of a principal counts for the gate now.
+func (g Gate) qualifies(v *op.View, scope, principal urn.ID) bool {
+	if g.isStage() || g.Role == "" && !slices.Contains(g.PrincipalIDs, principal) {
+		return false
+	}
+	lowest := max(slices.Index(ranks, tenancy.Role(g.Role)), 0)
+	d := viewOf(v, principal).Decide(ActionCheck, op.Read, op.Scope(scope))
+	return d.Allowed && slices.ContainsFunc(d.Reasons, func(way op.Reason) bool {
+		return way.Via == op.ViaMembership && way.Level > op.None && slices.Index(ranks, tenancy.Role(way.Role)) >= lowest
+	})
+}
+
+// skipped reports whether the gate does not apply to a deployment.
+func (g Gate) skipped(d *Summary) bool {
+	return d.RollbackOf != "" && (g.isStage() || g.SkipOnRollback)
+}
+
+// Verdict is the result of a gate for one deployment.
+type Verdict struct {
+	Name       string `cbor:"1,keyasint" json:"name" doc:"name of the gate"`
+	Passed     bool   `cbor:"2,keyasint,omitempty" json:"passed" doc:"whether the gate lets the deployment start"`
+	Skipped    bool   `cbor:"3,keyasint,omitempty" json:"skipped,omitempty" doc:"whether it passes because the deployment is a rollback"`
+	Count      int    `cbor:"4,keyasint,omitempty" json:"count,omitempty" doc:"the number of approvals that it needs"`
+	Approvals  int    `cbor:"5,keyasint,omitempty" json:"approvals,omitempty" doc:"the number of approvers that qualify"`
+	Rejections int    `cbor:"6,keyasint,omitempty" json:"rejections,omitempty" doc:"the number of rejections by principals that qualify"`
+	NotAtStage int    `cbor:"7,keyasint,omitempty" json:"not_at_stage,omitempty" doc:"the number of objects that are not at the stage with the version that is deployed"`
+}
+
+func (g Gate) evaluate(v *op.View, d *Summary, c *content) Verdict {
+	r := Verdict{Name: g.Name, Skipped: g.skipped(d)}
+	switch {
+	case r.Skipped:
+	case g.isStage():
+		for _, o := range c.Objects {
+			if stage, version, ok := flow.StageOf(v, g.PipelineID, o.ID); !ok || stage != g.Stage || version != o.Version {
+				r.NotAtStage++
+			}
+		}
+	default:
+		r.Count = g.Count
+		for _, a := range c.Approvals {
+			switch {
+			case a.Gate != g.Name || !g.qualifies(v, d.ScopeID, a.By):
+			case a.Rejected:
+				r.Rejections++
+			default:
+				r.Approvals++
+			}
+		}
+	}
+	r.Passed = r.NotAtStage == 0 && r.Rejections == 0 && r.Approvals >= r.Count
+	return r
+}
+
+func (r Verdict) word() string {
+	switch {
+	case r.Skipped:
+		return "skipped"
+	case r.Passed:
+		return "passed"
+	}
+	return "failed"
+}

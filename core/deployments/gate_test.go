@@ -1,0 +1,290 @@
+package deployments_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/urn"
+)
+
+func TestSecondApprovalStarts(t *testing.T) {
+	scenario(t, func(w *world) {
+		pipeline, staged := w.pipeline()
+		target := w.target(staged, admins(2))
+		created := w.call("ed", "deployment.create", object{"id": target})
+		id := created["id"].(string)
+		w.contains(created, object{"number": 1, "status": "pending", "blocked_by": list{"staged", "review"}, "objects": list{object{"id": w.page, "version": 1}}})
+		w.move(pipeline, w.page)
+		for range 2 { // the second call replaces the first
+			w.contains(w.call("ann", "deployment.approve", object{"id": id}), object{"status": "pending", "blocked_by": list{"review"}})
+		}
+		w.contains(w.refused(fault.DeploymentGateFailed, "ed", "deployment.start", object{"id": id}), object{"blocked_by": list{"review"}})
+		w.contains(w.call("abe", "deployment.approve", object{"id": id}), object{"status": "deploying", "blocked_by": nil})
+		w.succeed(target)
+		w.has(id, object{"status": "deployed", "result": object{"files": 1}, "gates": list{
+			object{"name": "staged", "passed": true}, object{"name": "review", "passed": true, "count": 2, "approvals": 2},
+		}})
+		w.has(target, object{"current_deployment_id": id, "dirty": false, "version": 1})
+		w.refused(fault.InvalidTransition, "alice", "deployment.approve", object{"id": id})
+
+		w.equal(column(w.call("vi", "event.list", object{"target_id": id}), "type"), list{
+			"deployment.created", "deployment.approved", "deployment.approved", "deployment.approved", "deployment.started", "deployment.deployed",
+		})
+		start := w.call("alice", "audit.entries", object{"action": "deploy_start"})["items"].(list)[0].(object)
+		w.contains(start["metadata"].(object), object{"gate_1": "staged", "gate_1_verdict": "passed", "gate_2": "review", "gate_2_verdict": "passed"})
+		w.refused(fault.RollbackFailed, "alice", "rollback.create", object{"entry_id": start["id"]})
+		w.refused(fault.PreconditionFailed, "alice", "rollback.create", object{"target": id, "at": "1"})
+	})
+}
+
+// Each case happens between the first and the second approval.
+func TestBlocked(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		blockedBy string
+		change    func(w *world, target, id string)
+	}{
+		"approver removed":    {"review", func(w *world, _, _ string) { w.remove("ann") }},
+		"approver demoted":    {"review", func(w *world, _, _ string) { w.remove("ann"); w.join("ann", "editor") }},
+		"rejection":           {"review", func(w *world, _, id string) { w.call("alice", "deployment.approve", object{"id": id, "reject": true}) }},
+		"deployer lost write": {"deployer-denied", func(w *world, _, _ string) { w.remove("ed"); w.join("ed", "viewer") }},
+		"runner removed":      {"runner-denied", func(w *world, _, _ string) { w.remove("runner") }},
+		"lock":                {"target-locked", func(w *world, target, _ string) { w.call("ann", "target.update", object{"id": target, "locked": true}) }},
+		"unshared": {"object-unavailable", func(w *world, _, _ string) {
+			w.call("alice", "scope.unproject", object{"id": w.site, "object_id": w.page})
+		}},
+		"deleted":          {"object-unavailable", func(w *world, _, _ string) { w.call("alice", "object.delete", object{"id": w.page}) }},
+		"rule on deployer": {"rule-denied", func(w *world, _, _ string) { w.deny(object{"action": "deploy"}, "principal", "ed") }},
+		"rule on scope":    {"rule-denied", func(w *world, _, _ string) { w.deny(object{"action": "deploy"}, "scope", w.site) }},
+		"rule on object":   {"rule-denied", func(w *world, _, _ string) { w.deny(object{"action": "deploy"}, "object", w.page) }},
+	} {
+		t.Run(name, func(t *testing.T) {
+			scenario(t, func(w *world) {
+				target := w.target(admins(2))
+				id := w.deploy(target)
+				w.call("ann", "deployment.approve", object{"id": id})
+				c.change(w, target, id)
+				blocked := object{"blocked_by": list{c.blockedBy}}
+				w.contains(w.call("abe", "deployment.approve", object{"id": id}), blocked)
+				w.contains(w.refused(fault.DeploymentGateFailed, "abe", "deployment.start", object{"id": id}), blocked)
+				w.has(id, with(blocked, "status", "pending"))
+				w.equal(w.reserve("alice", target), nil)
+			})
+		})
+	}
+}
+
+func TestEditAfterStageBlocks(t *testing.T) {
+	scenario(t, func(w *world) {
+		pipeline, staged := w.pipeline()
+		target := w.target(staged)
+		w.move(pipeline, w.page)
+		w.edit("two")
+		first := w.deploy(target)
+		w.has(first, object{"blocked_by": list{"staged"}})
+		w.contains(w.call("ed", "deployment.create", object{"id": target, "objects": list{object{"id": w.page, "version": 1}}}), object{"status": "deploying"})
+		w.has(first, object{"status": "cancelled", "end_reason": "superseded"})
+	})
+}
+
+func TestRuleOnScopeBindsOwnerOfObject(t *testing.T) {
+	scenario(t, func(w *world) {
+		target := w.target()
+		w.deny(object{"action": "deploy", "object_type": "page"}, "scope", w.site)
+		w.contains(w.call("alice", "deployment.create", object{"id": target}), object{"status": "pending", "blocked_by": list{"rule-denied"}})
+	})
+}
+
+func TestWhoApproves(t *testing.T) {
+	scenario(t, func(w *world) {
+		w.tokens["bot"] = w.call("root", "key.create", object{"id": w.id("root", "principal.create", object{"id": "bot", "kind": "agent", "display_name": "Bot"}), "name": "k"})["token"].(string)
+		w.tokens["host"] = w.Host("host")
+		w.join("bot", "admin")
+		w.join("host", "editor")
+		target := w.target(admins(1), object{"name": "tests", "principal_ids": list{"vi", "ann", "dan"}})
+		id := w.id("abe", "deployment.create", object{"id": target})
+		w.refused(fault.SecondPersonRequired, "abe", "deployment.approve", object{"id": id})
+		w.refused(fault.SecondPersonRequired, "bot", "deployment.approve", object{"id": id})
+		w.refused(fault.PermissionDenied, "ed", "deployment.approve", object{"id": id})
+		w.refused(fault.PermissionDenied, "vi", "deployment.approve", object{"id": id, "gate": "review"})
+		w.refused(fault.NotFound, "dan", "deployment.approve", object{"id": id})
+		w.invalid("/gate", "ann", "deployment.approve", object{"id": id})
+		w.invalid("/gate", "ann", "deployment.approve", object{"id": id, "gate": "other"})
+		w.call("vi", "deployment.approve", object{"id": id, "reject": true})
+		w.equal(column(w.call("vi", "event.list", object{"target_id": id}), "type"), list{"deployment.created", "deployment.rejected"})
+		w.contains(w.call("ann", "deployment.approve", object{"id": id, "gate": "review"}), object{"blocked_by": list{"tests"}})
+		w.contains(w.call("vi", "deployment.approve", object{"id": id}), object{"status": "deploying"})
+
+		id = w.id("host", "deployment.create", object{"id": target})
+		if _, err := w.try(w.For(w.tokens["host"], "abe"), op.Call{Op: "deployment.approve"}, object{"id": id}); !fault.Is(err, fault.SecondPersonRequired) {
+			t.Fatalf("the deployer approves as a host: %v", err)
+		}
+
+		imp := w.id("root", "impersonation.start", object{"user_id": "ann", "reason": "she is on holiday", "ticket": "SUP-1", "mode": "write"})
+		if _, err := w.try(w.Admin(), op.Call{Op: "deployment.approve", Impersonation: urn.ID(imp)}, object{"id": id, "gate": "review"}); fault.InternalOf(err).Status() != 403 {
+			t.Fatalf("an impersonation approves: %v", err)
+		}
+
+		w.call("alice", "job.enqueue", object{"queue": "chores", "name": "chore", "scope_id": w.site, "grant": list{"deployment.approve"}})
+		w.tokens["job"] = w.call("abe", "queue.reserve", object{"queue": "chores"})["jobs"].(list)[0].(object)["token"].(string)
+		w.refused(fault.SecondPersonRequired, "job", "deployment.approve", object{"id": w.id("abe", "deployment.create", object{"id": target})})
+	})
+}
+
+func TestChangesOfTargetCancel(t *testing.T) {
+	scenario(t, func(w *world) {
+		target := w.target(admins(1))
+		for _, change := range []object{{"config": object{"host": "other"}}, {"gates": list{admins(2)}}, {"runner_id": "ann"}} {
+			id, before := w.deploy(target), fmt.Sprint(w.Published())
+			w.call("ann", "target.update", object{"id": target, "timeout_seconds": 5, "name": "www", "gates": list{admins(1)}})
+			w.has(id, object{"status": "pending"})
+			w.call("ann", "target.update", with(change, "id", target))
+			w.has(id, object{"status": "cancelled", "end_reason": "target_changed"})
+
+			id = w.deploy(target)
+			w.call("ann", "rollback.create", object{"target": target, "at": before, "dry_run": true})
+			w.has(id, object{"status": "pending"})
+			w.call("ann", "rollback.create", object{"target": target, "at": before})
+			w.has(id, object{"status": "cancelled"})
+		}
+		before := fmt.Sprint(w.Published())
+		w.call("ann", "target.update", object{"id": target, "runner_id": "ann"})
+		w.remove("runner")
+		w.refused(fault.PreconditionFailed, "ann", "rollback.create", object{"target": target, "at": before})
+		w.refused(fault.RollbackDenied, "ed", "rollback.create", object{"target": target, "at": before})
+
+		id := w.deploy(target)
+		w.call("ann", "target.archive", object{"id": target})
+		w.has(id, object{"status": "cancelled"})
+		w.refused(fault.InvalidTransition, "ed", "deployment.create", object{"id": target})
+	})
+}
+
+func TestInvalidInput(t *testing.T) {
+	scenario(t, func(w *world) {
+		pipeline, _ := w.pipeline()
+		foreign := w.id("alice", "pipeline.create", object{"name": "p", "scope_id": w.id("alice", "scope.create", object{"name": "Other"}), "stages": list{object{"name": "approved"}}})
+		target := w.target()
+		for pointer, gates := range map[string]list{
+			"/gates/0/count":         {admins(0)},
+			"/gates/1/count":         {admins(1), object{"name": "g", "count": 2, "principal_ids": list{"vi", "vi"}}},
+			"/gates/1/name":          {admins(1), admins(2)},
+			"/gates/0/name":          {object{"name": "target-busy", "role": "admin"}},
+			"/gates/0/role":          {object{"name": "g", "count": 1}},
+			"/gates/0/principal_ids": {with(admins(1), "principal_ids", list{"vi"})},
+			"/gates/0/pipeline_id":   {object{"name": "g", "pipeline_id": foreign, "stage": "approved"}},
+			"/gates/0/stage":         {object{"name": "g", "pipeline_id": pipeline, "stage": "other"}},
+			"/gates":                 slices.Repeat(list{admins(1)}, 21),
+		} {
+			w.invalid(pointer, "alice", "target.create", object{"name": "bad", "scope_id": w.site, "gates": gates})
+			w.invalid(pointer, "alice", "target.update", object{"id": target, "gates": gates})
+		}
+		w.invalid("/runner_id", "alice", "target.update", object{"id": target, "runner_id": "vi"})
+		w.equal(column(w.call("vi", "target.list", object{}), "version"), list{1})
+
+		private := w.id("ed", "object.create", object{"type": "page", "data": object{}})
+		for pointer, objects := range map[string]list{
+			"/objects":           slices.Repeat(list{object{"id": w.page}}, 501),
+			"/objects/0/id":      {object{"id": private}},
+			"/objects/1/id":      {object{"id": w.page}, object{"id": w.page}},
+			"/objects/0/version": {object{"id": w.page, "version": 2}},
+		} {
+			w.invalid(pointer, "ed", "deployment.create", object{"id": target, "objects": objects})
+		}
+		w.invalid("/objects", "ed", "deployment.create", object{"id": target, "objects": list{}})
+		w.equal(column(w.call("vi", "deployment.list", object{"id": target}), "id"), list{})
+	})
+}
+
+// shareMany shares further objects into the scope, and returns them.
+func (w *world) shareMany(n int) (ids []string) {
+	w.t.Helper()
+	for items := range slices.Chunk(slices.Repeat(list{object{"type": "page", "data": object{}}}, n), 100) {
+		var shares []op.Item
+		for _, id := range column(w.call("alice", "object.create_many", object{"items": items}), "id") {
+			ids, shares = append(ids, id.(string)), append(shares, op.Item{Op: "scope.project", Input: op.JSON(text(object{"id": w.site, "object_id": id}))})
+		}
+		if _, err := w.As(w.tokens["alice"]).Run(w.t.Context(), &op.Call{Op: op.Batch, Items: shares}); err != nil {
+			w.t.Fatal(err)
+		}
+	}
+	return ids
+}
+
+func TestLimits(t *testing.T) {
+	scenario(t, func(w *world) {
+		target := w.target(admins(1))
+		ids := w.shareMany(500)
+		w.invalid("/objects", "ed", "deployment.create", object{"id": target})
+		w.call("alice", "object.delete", object{"id": ids[0]})
+		w.has(w.deploy(target), object{"object_count": 500})
+		one := object{"id": target, "objects": list{object{"id": w.page}}}
+		for range 19 {
+			w.call("ed", "deployment.create", one)
+		}
+		w.refused(fault.LimitExceeded, "ed", "deployment.create", one)
+		page := w.call("vi", "deployment.list", object{"id": target, "limit": 2})
+		w.equal(column(page, "number"), list{20, 19})
+		w.equal(column(w.call("vi", "deployment.list", object{"id": target, "limit": 2, "cursor": page["next_cursor"]}), "number"), list{18, 17})
+
+		for range 20 {
+			w.call("alice", "target.create", object{"name": "large", "scope_id": w.site, "config": object{"text": strings.Repeat("a ", 32000)}})
+		}
+		page = w.call("vi", "target.list", object{})
+		rest := w.call("vi", "target.list", object{"cursor": page["next_cursor"]})
+		w.equal(list{len(column(page, "id")), len(column(rest, "id"))}, list{18, 3})
+	})
+}
+
+func TestVisibility(t *testing.T) {
+	scenario(t, func(w *world) {
+		target := w.target(admins(1))
+		id := w.deploy(target)
+		w.join("dan", "guest")
+		w.tokens["auditor"] = w.Token("auditor")
+		w.call("root", "principal.permit", object{"id": "auditor", "permission": "audit.read"})
+		for _, as := range []string{"dan", "root"} {
+			w.refused(fault.NotFound, as, "target.get", object{"id": target})
+			w.refused(fault.NotFound, as, "deployment.get", object{"id": id})
+			w.refused(fault.NotFound, as, "deployment.list", object{"id": target})
+		}
+		w.equal(column(w.call("dan", "event.list", object{"target_id": id}), "id"), list{})
+		w.refused(fault.PermissionDenied, "vi", "deployment.create", object{"id": target})
+		w.refused(fault.PermissionDenied, "runner", "deployment.cancel", object{"id": id})
+		w.refused(fault.PermissionDenied, "runner", "deployment.start", object{"id": id})
+
+		w.deny(object{"action": "read", "object_type": "page"}, "principal", "vi")
+		w.contains(w.call("vi", "deployment.get", object{"id": id}), object{"objects": list{}, "object_count": 1, "redacted": true})
+
+		for _, out := range []object{
+			w.call("root", "target.list", object{"all": true}),
+			w.call("auditor", "temporal.reconstruct", object{"entity": "target", "id": target}),
+			w.call("auditor", "temporal.history", object{"entity": "target", "id": target}),
+			w.call("auditor", "temporal.reconstruct", object{"entity": "deployment", "id": id}),
+			w.call("root", "target.archive", object{"id": target}),
+		} {
+			if shown := text(out); !strings.Contains(shown, target) || strings.Contains(shown, "internal-name") {
+				t.Errorf("want the target without its config: %s", shown)
+			}
+		}
+	})
+}
+
+func BenchmarkCreate(b *testing.B) {
+	w := newWorld(b)
+	pipeline, staged := w.pipeline()
+	for _, id := range append(w.shareMany(499), w.page) {
+		w.move(pipeline, id)
+	}
+	target := w.target(staged)
+	for b.Loop() {
+		w.contains(w.call("ed", "deployment.create", object{"id": target}), object{"status": "deploying", "object_count": 500})
+		b.StopTimer()
+		w.succeed(target)
+		b.StartTimer()
+	}
+}

@@ -1,0 +1,192 @@
+package deployments_test
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/weir-store/weir/core/audit"
+	"github.com/weir-store/weir/core/connector/wire"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/internal/testkit"
+)
+
+func TestRollback(t *testing.T) {
+	scenario(t, func(w *world) {
+		target := w.target()
+		version := func(n int) list { return list{object{"id": w.page, "version": n}} }
+		rollback := func() string { return w.id("ed", "deployment.rollback", object{"id": target}) }
+		first := w.deploy(target)
+		w.succeed(target)
+		w.refused(fault.PreconditionFailed, "ed", "deployment.rollback", object{"id": target})
+		w.edit("two")
+		second := w.deploy(target)
+		w.succeed(target)
+
+		failed := rollback()
+		w.fail(target)
+		w.has(failed, object{"status": "failed", "rollback_of": second, "objects": version(1), "error": object{"code": "exit-100"}})
+		w.has(target, object{"dirty": true, "current_deployment_id": second})
+		w.invalid("/to", "ed", "deployment.rollback", object{"id": target, "to": failed})
+		w.invalid("/to", "ed", "deployment.rollback", object{"id": w.target(), "to": first})
+
+		repair := rollback()
+		w.succeed(target)
+		w.has(repair, object{"status": "deployed", "rollback_of": failed, "objects": version(2)})
+		w.has(failed, object{"status": "rolled_back"})
+		w.has(target, object{"dirty": false, "current_deployment_id": repair})
+
+		back := w.id("ed", "deployment.rollback", object{"id": target, "to": first})
+		w.succeed(target)
+		w.has(back, object{"rollback_of": repair, "objects": version(1)})
+		again := rollback()
+		w.succeed(target)
+		w.has(again, object{"status": "deployed", "rollback_of": back, "objects": version(2), "number": 6})
+		w.has(back, object{"status": "rolled_back"})
+	})
+}
+
+func TestRollbackSkipsOnlySomeGates(t *testing.T) {
+	scenario(t, func(w *world) {
+		target := w.target()
+		first := w.deploy(target)
+		w.succeed(target)
+		_, staged := w.pipeline()
+		w.call("ann", "target.update", object{"id": target, "gates": list{staged, object{"name": "tests", "role": "editor", "skip_on_rollback": true}, admins(1)}})
+		id := w.id("ed", "deployment.rollback", object{"id": target, "to": first})
+		w.has(id, object{"blocked_by": list{"review"}})
+		w.contains(w.call("ann", "deployment.approve", object{"id": id}), object{"status": "deploying"})
+	})
+}
+
+func TestOneRunAtATime(t *testing.T) {
+	scenario(t, func(w *world) {
+		target := w.target()
+		running, lower, higher := w.deploy(target), w.deploy(target), w.deploy(target)
+		w.has(lower, object{"blocked_by": list{"target-busy"}})
+		w.refused(fault.TargetBusy, "ed", "deployment.start", object{"id": lower})
+		w.refused(fault.TargetBusy, "ed", "deployment.start", object{"id": running})
+		w.refused(fault.TargetBusy, "ann", "target.archive", object{"id": target})
+		w.refused(fault.PreconditionFailed, "ann", "rollback.create", object{"target": target, "at": "1"})
+		w.succeed(target)
+		w.call("ed", "deployment.start", object{"id": higher})
+		w.refused(fault.TargetBusy, "ed", "deployment.start", object{"id": lower})
+		w.call("ann", "target.update", object{"id": target, "config": object{}})
+		w.has(higher, object{"status": "deploying", "config": object{"host": "internal-name"}})
+		w.succeed(target)
+		w.refused(fault.InvalidTransition, "ed", "deployment.start", object{"id": lower})
+	})
+}
+
+func TestOnlyRunnerGetsJobs(t *testing.T) {
+	scenario(t, func(w *world) {
+		own := w.id("dan", "scope.create", object{"name": "Dan"})
+		w.call("dan", "scope.add_member", object{"id": own, "principal_id": "runner", "role": "admin"})
+		w.invalid("/runner_id", "dan", "target.create", object{"name": "web", "scope_id": own, "runner_id": "runner"})
+
+		target := w.target()
+		w.call("dan", "job.enqueue", object{"queue": "deploy." + target, "name": "deploy", "scope_id": own})
+		w.invalid("/name", "dan", "job.enqueue", object{"queue": "deploy." + target, "name": "weir.deploy", "scope_id": own})
+		w.equal(w.reserve("runner", target), nil)
+
+		id := w.deploy(target)
+		w.equal(w.reserve("ed", target), nil)
+		lease := w.reserve("runner", target)
+		w.contains(w.call("runner", "job.get", object{"id": lease["id"]}), object{
+			"owner_id": "runner", "scope_id": w.site, "max_attempts": 3, "timeout_seconds": 900, "grant": nil, "payload": object{"deployment_id": id},
+		})
+		w.refused(fault.LeaseLost, "ed", "job.ack", lease)
+		w.has(id, object{"status": "deploying"})
+	})
+}
+
+// Each case ends a run in another way than by its worker.
+func TestTargetDoesNotStayBusy(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		reason string
+		end    func(w *world, target, id string, job any)
+	}{
+		"cancel":          {"cancelled", func(w *world, _, id string, _ any) { w.call("ed", "deployment.cancel", object{"id": id}) }},
+		"job.cancel":      {"job_cancelled", func(w *world, _, _ string, job any) { w.call("ann", "job.cancel", object{"id": job}) }},
+		"runner archived": {"job_dead", func(w *world, _, _ string, _ any) { w.call("root", "principal.archive", object{"id": "runner"}) }},
+		"runner removed":  {"job_dead", func(w *world, target, _ string, _ any) { w.remove("runner"); w.equal(w.reserve("ann", target), nil) }},
+		"no worker": {"expired", func(w *world, _, _ string, _ any) {
+			w.Clock.Advance(104 * time.Minute)
+			w.equal(w.RunDeadlines("deployment"), 0)
+			w.Clock.Advance(2 * time.Minute)
+			w.RunDeadlines("deployment")
+		}},
+		"lost leases": {"job_dead", func(w *world, target, _ string, _ any) {
+			for range 3 {
+				w.reserve("runner", target)
+				w.Clock.Advance(time.Minute)
+				w.RunDeadlines("job_lease")
+			}
+		}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			scenario(t, func(w *world) {
+				target := w.target()
+				d := w.call("ed", "deployment.create", object{"id": target})
+				id, job := d["id"].(string), d["job_id"]
+				c.end(w, target, id, job)
+				w.has(id, object{"status": "failed", "end_reason": c.reason})
+				w.has(target, object{"dirty": true, "running_deployment_id": nil, "current_deployment_id": nil})
+				w.refused(fault.InvalidTransition, "ann", "job.redrive", object{"id": job})
+				w.refused(fault.InvalidTransition, "ann", "job.retry", object{"id": job})
+				w.call("ann", "queue.redrive", object{"queue": "deploy." + target})
+				w.equal(w.reserve("ann", target), nil)
+				w.call("ann", "target.archive", object{"id": target})
+			})
+		})
+	}
+}
+
+func TestLateSuccessOfCancelledRunIsIgnored(t *testing.T) {
+	scenario(t, func(w *world) {
+		target := w.target()
+		old := w.deploy(target)
+		lease := w.reserve("runner", target)
+		w.contains(w.call("ann", "deployment.cancel", object{"id": old}), object{"status": "failed"})
+		w.contains(w.call("runner", "job.extend", lease), object{"cancel_requested": true})
+		next := w.deploy(target)
+		w.call("runner", "job.ack", lease)
+		w.has(old, object{"status": "failed"})
+		w.has(target, object{"dirty": true, "running_deployment_id": next, "current_deployment_id": nil})
+	})
+}
+
+func TestNoRunBeforeResume(t *testing.T) {
+	scenario(t, func(w *world) {
+		target := w.target()
+		id := w.deploy(target)
+		w.System(audit.Begin.Operation, audit.BeginInput{Backup: "daily", Digest: wire.Digest(""), Revision: w.Published(), Incarnation: 2})
+		w.refused(fault.Maintenance, "runner", "queue.reserve", object{"queue": "deploy." + target})
+		w.Clock.Advance(2 * time.Hour)
+		w.RunDeadlines("deployment")
+		w.call("root", "cluster.resume", object{})
+		w.succeed(target)
+		w.has(id, object{"status": "deployed"})
+	})
+}
+
+func TestTargetIsOffInCopy(t *testing.T) {
+	scenario(t, func(w *world) {
+		target := w.target()
+		old, original := w.deploy(target), fmt.Sprint(w.Published())
+		testkit.Restore(w.Solo, true)
+		w.equal(w.reserve("runner", target), nil)
+		w.has(old, object{"status": "failed"})
+		w.has(w.deploy(target), object{"blocked_by": list{"target-inherited"}})
+		w.equal(slices.Contains(testkit.Inherited(w.Solo), "target"), true)
+
+		w.call("ann", "target.update", object{"id": target, "config": object{"host": "staging"}})
+		w.equal(slices.Contains(testkit.Inherited(w.Solo), "target"), false)
+		w.deploy(target)
+		w.succeed(target)
+		w.call("ann", "rollback.create", object{"target": target, "at": original})
+		w.has(w.deploy(target), object{"blocked_by": list{"target-inherited"}})
+	})
+}
