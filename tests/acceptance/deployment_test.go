@@ -1,0 +1,310 @@
+//go:build e2e
+
+package acceptance_test
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/weir-store/weir/internal/process"
+	"github.com/weir-store/weir/jepsen/nemesis"
+)
+
+var (
+	withNginx      = flag.Bool("nginx", false, "run the deployments to a real nginx; needs nginx, jq and curl")
+	deploymentRuns = flag.Int("deployments", 6, "the number of deployments during which a worker, the leader or both are killed")
+)
+
+func needNginx(t *testing.T) {
+	t.Helper()
+	if !*withNginx {
+		t.Skip("run with -nginx")
+	}
+	startsNodes(t)
+}
+
+func TestNginxGuideOfDeployments(t *testing.T) {
+	needNginx(t)
+	const checks = `cat index.html
+weir deployment create web -o name
+await deployment.created weir notification list --token-file ann.key -o json
+echo '{"number":3,"objects":[{"data":{"html":"late"}}]}' | ./deploy.sh || echo "status $?"
+cat site/current/index.html
+secret=$(head -c 18 /dev/urandom | base64)
+printf %s "$secret" | weir secret create --name upload --value-file - -o name
+weir target update web --config "{\"password\":\"$secret\"}" || echo refused
+curl -sf 127.0.0.1:8420/metrics | grep '^weir_deployments.*rolled_back.* 1$'
+`
+	expect(t, runAndCheck(t, "deployments.md", checks), "weir.deploy  completed", "deployed", "second\n", `["review"]`, "second-person-required", "status 4\n",
+		"deploying", "third\n", "second\n", "rolled_back", "hello\n", "deployment.created", "status 100\nsecond\n", "/config/password", "refused\n", "weir_deployments")
+}
+
+// website is a target whose workers run the script of the guide, and an nginx that serves its files.
+type website struct {
+	*rig
+	t                         *testing.T
+	folder, url, page, target string
+	// steps is the number of places at which the script can be held.
+	steps int
+	// node is a node that runs.
+	node int
+}
+
+func newWebsite(t *testing.T) *website {
+	t.Helper()
+	s := &website{rig: newRig(t, nemesis.Options{Binary: filepath.Join(dir, "weir"), Env: []string{"WEIR_RESERVE_BYTES=1048576"}}), t: t, folder: t.TempDir()}
+	scope := s.post(201, "/v1/scopes", `{"name":"Site"}`)
+	s.page = s.post(201, "/v1/objects", `{"type":"page","data":{"html":"version 1"}}`)
+	s.post(201, "/v1/scopes/"+scope+"/projections", `{"object_id":"`+s.page+`"}`)
+	s.target = s.post(201, "/v1/targets", `{"name":"web","scope_id":"`+scope+`"}`)
+
+	// After each line, the first process that finds the file holdN writes its ID to it and waits until it is removed.
+	script := `#!/bin/sh
+hold() { if mv "` + s.folder + `/hold$1" "` + s.folder + `/held" 2> /dev/null; then sh -c 'echo $$ > "$0"; while [ -e "$0" ]; do sleep 0.05; done' "` + s.folder + `/held"; fi; }
+`
+	for line := range strings.Lines(regexp.MustCompile(`(?s)#!/bin/sh\n(.*?)SCRIPT`).FindStringSubmatch(guide(t, "deployments.md"))[1]) {
+		script += fmt.Sprintf("%shold %d\n", line, s.steps)
+		s.steps++
+	}
+	s.write("deploy.sh", script)
+
+	address := free(t, 1)[0]
+	s.url = "http://" + address
+	s.write("nginx.conf", "daemon off; master_process off; pid nginx.pid; events {}\nhttp { access_log off; client_body_temp_path tmp; proxy_temp_path tmp; "+
+		"fastcgi_temp_path tmp; uwsgi_temp_path tmp; scgi_temp_path tmp; server { listen "+address+"; root site/current; } }\n")
+	s.run(exec.Command(language(t, "nginx"), "-p", s.folder, "-e", "stderr", "-c", "nginx.conf"))
+	return s
+}
+
+func (s *website) write(name, text string) {
+	s.t.Helper()
+	succeeds(s.t, os.WriteFile(filepath.Join(s.folder, name), []byte(text), 0o700))
+}
+
+func (s *website) run(c *exec.Cmd) *process.Node {
+	s.t.Helper()
+	p := process.New(filepath.Base(c.Path), "", filepath.Join(s.t.TempDir(), "output"))
+	c.Dir = s.folder
+	succeeds(s.t, p.Start(c))
+	s.t.Cleanup(func() { succeeds(s.t, p.Kill()) })
+	return p
+}
+
+func (s *website) work(program string, leaseSeconds int) *process.Node {
+	s.t.Helper()
+	c := exec.Command(filepath.Join(dir, "weir"), "deployment", "work", s.target, "--exec", program, "--visibility-seconds", strconv.Itoa(leaseSeconds))
+	c.Env = append(os.Environ(), "XDG_CONFIG_HOME="+s.folder, "WEIR_SERVER="+strings.Join(s.Nodes(), ","), "WEIR_TOKEN="+s.Root)
+	return s.run(c)
+}
+
+func (s *website) post(status int, path, body string) string {
+	s.t.Helper()
+	return s.until(s.t, status, s.node, "POST", path, body)["id"].(string)
+}
+
+func (s *website) get(path string) object {
+	s.t.Helper()
+	return s.until(s.t, 200, s.node, "GET", path, "")
+}
+
+// deploy changes the page and creates a deployment.
+func (s *website) deploy() string {
+	s.t.Helper()
+	version := s.get("/v1/objects/" + s.page)["version"].(float64) + 1
+	s.until(s.t, 200, s.node, "PUT", "/v1/objects/"+s.page, fmt.Sprintf(`{"data":{"html":"version %v"}}`, version))
+	return s.post(201, "/v1/targets/"+s.target+"/deployments", `{}`)
+}
+
+// hold makes the script wait after a step.
+func (s *website) hold(step int) { s.write("hold"+strconv.Itoa(step), "") }
+
+// held waits until the script is held, and returns the process that it has started for that.
+func (s *website) held() (pid int) {
+	s.t.Helper()
+	until(s.t, "the step of the script", func(context.Context) bool {
+		text, _ := os.ReadFile(filepath.Join(s.folder, "held")) // missing until then
+		pid, _ = strconv.Atoi(strings.TrimSpace(string(text)))
+		return pid > 0
+	})
+	return pid
+}
+
+func (s *website) release() {
+	s.t.Helper()
+	succeeds(s.t, os.Remove(filepath.Join(s.folder, "held")))
+}
+
+func (s *website) awaitEnd(pid int) {
+	s.t.Helper()
+	until(s.t, "the end of the script", func(context.Context) bool {
+		status, err := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/status")
+		return err != nil || strings.Contains(string(status), "zombie")
+	})
+}
+
+// settle waits until the target is not busy. Unless it is dirty, nginx must serve its current deployment.
+func (s *website) settle() (clean bool) {
+	s.t.Helper()
+	var target object
+	s.await(s.t, func() bool {
+		target = s.get("/v1/targets/" + s.target)
+		return target["running_deployment_id"] == nil
+	}, func() string { return fmt.Sprint("the target stays busy: ", target) })
+	if target["dirty"] == true {
+		return false
+	}
+	fixed := s.get("/v1/deployments/" + target["current_deployment_id"].(string))["objects"].([]any)[0].(object)
+	want := s.get(fmt.Sprint("/v1/objects/", s.page, "?version=", fixed["version"]))["data"].(object)["html"]
+	resp, err := web.Get(s.url)
+	succeeds(s.t, err)
+	page, err := io.ReadAll(resp.Body)
+	succeeds(s.t, err)
+	succeeds(s.t, resp.Body.Close())
+	if strings.TrimSpace(string(page)) != want {
+		s.t.Fatalf("nginx serves %q, but the current deployment has %q", page, want)
+	}
+	return true
+}
+
+func TestNginxServesTheCurrentDeployment(t *testing.T) {
+	needNginx(t)
+	const lease = 2
+	s := newWebsite(t)
+	worker := s.work("./deploy.sh", lease)
+	for range 2 {
+		s.deploy()
+		s.settle()
+	}
+	clean := 0
+	for i := range *deploymentRuns {
+		// The number of steps is not a multiple of 3, so 3 passes over them combine each step with each victim.
+		step, killsWorker, killsLeader := s.steps-1-2*i%s.steps, i%3 != 1, i%3 != 0
+		s.settle()
+		if s.hold(step); i%5 == 4 {
+			s.post(201, "/v1/targets/"+s.target+"/rollback", `{}`)
+		} else {
+			s.deploy()
+		}
+		pid, leader := s.held(), s.leader(t)
+		if killsLeader {
+			succeeds(t, s.Kill(leader))
+			s.node = (leader + 1) % 3
+		}
+		if killsWorker {
+			succeeds(t, worker.Kill())
+			s.awaitEnd(pid)
+			worker = s.work("./deploy.sh", lease)
+		}
+		if s.release(); s.settle() {
+			clean++
+		}
+		if killsLeader {
+			succeeds(t, s.Start(leader))
+			succeeds(t, s.Ready(t.Context(), leader))
+		}
+	}
+	if t.Logf("%d of %d deployments succeeded and were compared with the page", clean, *deploymentRuns); 2*clean < *deploymentRuns {
+		t.Error("most deployments failed")
+	}
+}
+
+func TestNginxWithOneRunAtATime(t *testing.T) {
+	needNginx(t)
+	s := newWebsite(t)
+
+	// Two starts at once on two nodes.
+	s.until(t, 200, 0, "PATCH", "/v1/targets/"+s.target, `{"locked":true}`)
+	ids := []string{s.deploy(), s.deploy()}
+	s.until(t, 200, 0, "PATCH", "/v1/targets/"+s.target, `{"locked":false}`)
+	outcomes := make([]string, len(ids))
+	var starts sync.WaitGroup
+	for i, id := range ids {
+		starts.Go(func() {
+			status, out := s.ask(i, "POST", "/v1/deployments/"+id+"/start", "")
+			outcomes[i] = fmt.Sprint(status, " ", out["code"])
+		})
+	}
+	starts.Wait()
+	if slices.Sort(outcomes); !slices.Equal(outcomes, []string{"200 <nil>", "409 target-busy"}) {
+		t.Fatalf("the starts have the outcomes %q", outcomes)
+	}
+
+	// A worker hangs, and its script continues after a later deployment.
+	s.hold(2)
+	stale := s.work("./deploy.sh; echo $? > status", 2)
+	s.held()
+	succeeds(t, stale.Signal(syscall.SIGSTOP))
+	s.post(200, "/v1/deployments/"+s.get("/v1/targets/" + s.target)["running_deployment_id"].(string)+"/cancel", "")
+	worker := s.work("./deploy.sh", 2)
+	s.deploy()
+	s.settle()
+	s.release()
+	until(t, "the refusal of the old number", func(context.Context) bool {
+		status, _ := os.ReadFile(filepath.Join(s.folder, "status")) // missing until then
+		return string(status) == "100\n"
+	})
+	if !s.settle() {
+		t.Fatal("the target is dirty")
+	}
+
+	// A worker that has lost its lease kills its script.
+	s.hold(s.steps - 2)
+	id := s.deploy()
+	pid := s.held()
+	succeeds(t, worker.Signal(syscall.SIGSTOP))
+	job := "/v1/jobs/" + s.get("/v1/deployments/" + id)["job_id"].(string)
+	until(t, "the end of the lease", func(context.Context) bool { return s.get(job)["status"] == "queued" })
+	succeeds(t, worker.Signal(syscall.SIGCONT))
+	s.awaitEnd(pid)
+	s.release()
+	s.settle()
+
+	// A failed rollback leaves the target dirty, and the next one brings the current page back.
+	succeeds(t, worker.Kill())
+	failing := s.work("./deploy.sh; exit 100", 20)
+	if s.post(201, "/v1/targets/"+s.target+"/rollback", `{}`); s.settle() {
+		t.Fatal("the target is not dirty")
+	}
+	succeeds(t, failing.Stop())
+	s.work("./deploy.sh", 20)
+	if s.post(201, "/v1/targets/"+s.target+"/rollback", `{}`); !s.settle() {
+		t.Fatal("the target is dirty")
+	}
+}
+
+// With -v, it prints the time from a rollback of 10 objects to the start of the program.
+func TestNginxRollbackLatency(t *testing.T) {
+	needNginx(t)
+	s := newWebsite(t)
+	scope := s.get("/v1/targets/" + s.target)["scope_id"].(string)
+	for range 9 {
+		s.post(201, "/v1/scopes/"+scope+"/projections", `{"object_id":"`+s.post(201, "/v1/objects", `{"type":"page","data":{}}`)+`"}`)
+	}
+	s.work("date +%s%6N; ./deploy.sh", 20)
+	for range 2 {
+		s.deploy()
+		s.settle()
+	}
+	var times []time.Duration
+	for range 11 {
+		sent := time.Now()
+		id := s.post(201, "/v1/targets/"+s.target+"/rollback", `{}`)
+		s.settle()
+		times = append(times, time.UnixMicro(int64(s.get("/v1/deployments/" + id)["result"].(float64))).Sub(sent))
+	}
+	slices.Sort(times)
+	t.Logf("from rollback to the start of the program: median %v, longest %v", times[len(times)/2], times[len(times)-1])
+}
