@@ -12,6 +12,7 @@ import (
 
 	"github.com/weir-store/weir/core/auth"
 	"github.com/weir-store/weir/core/compliance"
+	"github.com/weir-store/weir/core/deployments"
 	"github.com/weir-store/weir/core/events/webhook"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/flow"
@@ -73,6 +74,10 @@ func newStore(t *testing.T) *store {
 	must(t, s.Admin(), contract.Set, contract.SetInput{Type: "invoice", Schema: op.Value(`true`)})
 	review := must(t, alice, flow.Create, flow.CreateInput{Name: "review", ScopeID: s.child, Stages: []flow.Stage{{Name: "draft"}}})
 	must(t, alice, flow.Move, flow.MoveInput{ObjectInput: flow.ObjectInput{ID: review.ID, ObjectID: s.note}, To: "draft"})
+	web := must(t, alice, deployments.CreateTarget, deployments.CreateTargetInput{
+		Name: "web", ScopeID: s.child, Gates: []deployments.Gate{{Name: "staged", PipelineID: review.ID, Stage: "draft"}},
+	})
+	must(t, alice, deployments.Create, deployments.CreateInput{TargetInput: deployments.TargetInput{ID: web.ID}})
 	s.organization()
 	s.connect()
 	must(t, alice, webhook.Create, webhook.CreateInput{URL: "https://app.example/hooks"})
@@ -341,7 +346,7 @@ func TestReport(t *testing.T) {
 		t.Fatalf("%+v, %v", r, err)
 	}
 	for _, l := range r.Layers {
-		if want := l.Number <= 7 && l.Name != "templates" || l.Number == 9 || l.Number == 11 || l.Number >= 13; l.Present != want || (l.Operations > 0) != want {
+		if want := l.Number <= 7 && l.Name != "templates" || l.Number == 9 || l.Number == 10 || l.Number == 11 || l.Number >= 13; l.Present != want || (l.Operations > 0) != want {
 			t.Errorf("%+v", l)
 		}
 	}

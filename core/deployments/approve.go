@@ -18,7 +18,7 @@ const (
 type ApproveInput struct {
 	Input
 	Gate    string `json:"gate,omitempty" op:"compared,min=1,max=64" doc:"name of the gate; required if you can approve several"`
-	Reject  bool   `json:"reject,omitempty" doc:"reject the deployment instead; that blocks it until you approve it or stop to qualify"`
+	Reject  bool   `json:"reject,omitempty" doc:"reject the deployment instead; that blocks it until you approve it or lose the role"`
 	Comment string `json:"comment,omitempty" op:"max=512" doc:"a comment for the members of the scope"`
 }
 

@@ -13,7 +13,7 @@ import (
 
 const (
 	maxObjects = 500
-	// maxShares bounds the shares that a deployment without a list of objects reads, including those of deleted objects.
+	// maxShares bounds the shares that allShared reads. Deleted objects keep their shares.
 	maxShares  = 5000
 	maxPending = 20
 )

@@ -98,7 +98,7 @@ type Approval struct {
 // content is the large part of a deployment. It does not change after the start.
 type content struct {
 	ID urn.ID `cbor:"1,keyasint"`
-	// Config is that of the target at the creation, so a later update does not reach a running deployment without its gates.
+	// Config is copied from the target at the creation, so a later update does not reach a running deployment without its gates.
 	Config    op.JSON    `cbor:"2,keyasint"`
 	Objects   []Object   `cbor:"3,keyasint"`
 	Approvals []Approval `cbor:"4,keyasint,omitempty"`
@@ -110,7 +110,7 @@ type content struct {
 // version or conflict with its rollbacks.
 type progress struct {
 	TargetID urn.ID `cbor:"1,keyasint"`
-	// Number is that of the newest deployment.
+	// Number counts the deployments.
 	Number     uint64   `cbor:"2,keyasint"`
 	PendingIDs []urn.ID `cbor:"3,keyasint,omitempty"`
 	RunningID  urn.ID   `cbor:"4,keyasint,omitempty"`

@@ -11,7 +11,7 @@ import (
 // notCompared are text members that are never used for lookups: names and reasons, and texts
 // that must match external data exactly. All others have the option compared, or a format
 // without white space and accents.
-const notCompared = " display_name name title body description reason ticket device identifier accepting_identifier email" +
+const notCompared = " display_name name title body description reason comment ticket device identifier accepting_identifier email" +
 	" subject text html" +
 	" issuer client_id redirect_uris redirect_uri role_claim value target at words "
 

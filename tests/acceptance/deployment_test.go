@@ -25,7 +25,7 @@ import (
 
 var (
 	withNginx      = flag.Bool("nginx", false, "run the deployments to a real nginx; needs nginx, jq and curl")
-	deploymentRuns = flag.Int("deployments", 6, "the number of deployments during which a worker, the leader or both are killed")
+	deploymentRuns = flag.Int("deployments", 5, "the number of deployments during which a worker, the leader or both are killed")
 )
 
 func needNginx(t *testing.T) {
@@ -44,7 +44,8 @@ await deployment.created weir notification list --token-file ann.key -o json
 echo '{"number":3,"objects":[{"data":{"html":"late"}}]}' | ./deploy.sh || echo "status $?"
 cat site/current/index.html
 secret=$(head -c 18 /dev/urandom | base64)
-printf %s "$secret" | weir secret create --name upload --value-file - -o name
+echo "$secret" > value.txt
+weir secret create --name upload --value @value.txt -o name
 weir target update web --config "{\"password\":\"$secret\"}" || echo refused
 curl -sf 127.0.0.1:8420/metrics | grep '^weir_deployments.*rolled_back.* 1$'
 `

@@ -391,7 +391,7 @@ var (
 // volatile are the members that contain random values, positions in the log, or digests of IDs.
 var volatile = []string{
 	"access_token", "refresh_token", "device_token", "token", "lease_token", "secret", "key", "key_prefix",
-	"next_cursor", "revision", "sequence", "from_sequence", "to_sequence", "checksum",
+	"next_cursor", "revision", "sequence", "from_sequence", "to_sequence", "checksum", "objects_digest",
 }
 
 func (a *actor) record(name string, answer any) {

@@ -30,7 +30,7 @@ func Deployments(target *remote.Target) *cobra.Command {
 			"of its scope, and reads the fixed versions of the objects with it.\n\n" +
 			"The command gets {deployment_id, number, config, objects: [{id, type, version, data}]} on standard input. Exit status 0\n" +
 			"makes the deployment current, and JSON on standard output is its result. Status 100 fails it. Any other status retries\n" +
-			"it, up to three attempts. The variables and signals are those of weir job work, but the command and the processes in its\n" +
+			"it, up to three attempts. Variables and signals are as for weir job work, but the command and the processes in its\n" +
 			"group are killed at once if the worker dies or loses its lease.\n\n" +
 			"The command can run twice for one deployment, and late. It must make the external system equal to its input, and refuse\n" +
 			"a lower number than it has seen; see weir docs deployments.",
