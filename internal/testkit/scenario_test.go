@@ -210,7 +210,10 @@ func secretIn(t *testing.T, raw op.JSON) string {
 		}
 		return all[0]
 	}
-	if canon.Peek(raw, "jobs") != nil {
+	if jobs := canon.Peek(raw, "jobs"); jobs != nil {
+		if !strings.Contains(string(jobs), `"token"`) {
+			return "" // the job has no grant
+		}
 		return member(t, raw, "jobs.0.token")
 	}
 	if file := canon.Peek(raw, "invitation"); file != nil {

@@ -68,8 +68,14 @@ var moves = []move{
 		target.create {"name":"web","scope_id":"$scp","gates":[{"name":"review","principal_ids":["$to"]}]}
 		! target.update {"id":"$tgt","runner_id":"$to"}
 		deployment.create {"id":"$tgt","reason":"$text"}
-		target.update {"id":"$tgt","gates":[]}
-		deployment.create {"id":"$tgt","reason":"$text"}`},
+		target.update {"id":"$tgt","gates":[],"locked":true}
+		deployment.create {"id":"$tgt","reason":"$text"}
+		target.update {"id":"$tgt","locked":false}
+		deployment.start {"id":"$dep"}
+		deployment.cancel {"id":"$dep"}
+		deployment.create {"id":"$tgt","reason":"$text"}
+		target.create {"name":"web","scope_id":"$scp"}
+		target.archive {"id":"$tgt"}`},
 	{"unique constraint", inOrg + newObject + `
 		unique.create {"type":"note","name":"by","paths":["data.by"],"per":"creator"}
 		unique.delete {"type":"note","name":"by"}
