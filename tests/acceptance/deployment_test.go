@@ -47,10 +47,10 @@ secret=$(head -c 18 /dev/urandom | base64)
 echo "$secret" > value.txt
 weir secret create --name upload --value @value.txt -o name
 weir target update web --config "{\"password\":\"$secret\"}" || echo refused
-curl -sf 127.0.0.1:8420/metrics | grep '^weir_deployments.*rolled_back.* 1$'
+curl -s 127.0.0.1:8420/metrics | grep deployments
 `
 	expect(t, runAndCheck(t, "deployments.md", checks), "weir.deploy  completed", "deployed", "second\n", `["review"]`, "second-person-required", "status 4\n",
-		"deploying", "third\n", "second\n", "rolled_back", "hello\n", "deployment.created", "status 100\nsecond\n", "/config/password", "refused\n", "weir_deployments")
+		"deploying", "third\n", "second\n", "rolled_back", "hello\n", "deployment.created", "status 100\nsecond\n", "secret-leak-detected", "refused\n", `status="rolled_back"} 1`)
 }
 
 // website is a target whose workers run the script of the guide, and an nginx that serves its files.
