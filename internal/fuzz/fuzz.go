@@ -165,7 +165,7 @@ type script struct {
 }
 
 const (
-	growthSteps = 50
+	growthSteps = 60
 	// periods is the number of periods whose readers are compared at the end of a graph.
 	periods = 2
 )

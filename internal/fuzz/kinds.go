@@ -28,6 +28,8 @@ var growth = []kind{
 	{"create organization", 1, createOrg},
 	{"add to organization", 4, onOrg(addMember)},
 	{"answer offer", 3, answerOffer},
+	{"create pipeline", 1, createPipeline},
+	{"create target", 1, createTarget},
 }
 
 // mutations are all later changes.
@@ -63,6 +65,12 @@ var mutations = []kind{
 	{"suspend organization", 3, onOrg(suspendOrg)},
 	{"adopt", 3, onOrg(adopt)},
 	{"answer offer", 7, answerOffer},
+	{"create pipeline", 2, createPipeline},
+	{"move object", 4, moveObject},
+	{"set channels", 3, setChannels},
+	{"create target", 2, createTarget},
+	{"deploy", 3, deploy},
+	{"approve", 4, approve},
 }
 
 var (
@@ -87,7 +95,7 @@ func createObject(w *comparedStore, s step) error {
 	typ := types[s.b%2]
 	o, ok, err := try(w, who, true, objects.Create, objects.CreateInput{Type: typ, Data: op.JSON(`{}`)})
 	if ok {
-		w.objects = append(w.objects, object{id: o.ID, typ: typ, owner: who, org: orgOfNew(&w.model, who, w.Now)})
+		w.objects = append(w.objects, object{id: o.ID, typ: typ, owner: who, home: none, org: orgOfNew(&w.model, who, w.Now)})
 	}
 	return err
 }
@@ -265,7 +273,8 @@ func project(w *comparedStore, s step) error {
 	o, in := w.shareFor(s)
 	who, level := w.actor(s.a, w.objects[o].owner), levels[s.d%3]
 	may := mayChange(w, who, o, "projection", op.Own) && w.scopeLevel(who, in, w.next()) >= op.Write
-	_, ok, err := try(w, who, may, tenancy.Project, tenancy.ProjectInput{ID: w.scopes[in].id, ObjectID: w.objects[o].id, Level: level.String()})
+	ok, err := tryShare(w, who, may, share{scope: in, object: o, level: level}, tenancy.Project,
+		tenancy.ProjectInput{ID: w.scopes[in].id, ObjectID: w.objects[o].id, Level: level.String()})
 	if ok {
 		w.project(in, o, level)
 	}

@@ -42,6 +42,8 @@ type object struct {
 	offered bool
 	// deleter is the principal that deleted it last, and org its organization, or none.
 	deleter, org int
+	// home is the scope of its environment, or none.
+	home int
 }
 
 // none is the parent of a root scope, and the organization of personal objects and scopes.

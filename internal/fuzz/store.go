@@ -24,6 +24,13 @@ type comparedStore struct {
 	// did describes the steps.
 	did               []string
 	checks, rollbacks uint64
+	// refusal is the code of the last command of try, or empty after a success.
+	refusal fault.Code
+	// The records of flow and deployments are not in the model, since they must not change access to objects.
+	pipelines   []pipeline
+	channels    [maxScopes]*channel
+	targets     []target
+	deployments []deployment
 }
 
 // modelVersion is the model as of a revision, valid until the next one.
@@ -135,6 +142,9 @@ func try[In, Out any](w *comparedStore, actor int, may bool, c op.Command[In, Ou
 		return out, false, err
 	}
 	w.tell(who.id, c.Operation, in, f)
+	if w.refusal = ""; f != nil {
+		w.refusal = f.Code
+	}
 	may = may && who.active
 	switch refused := lacksRight(f); {
 	case f == nil && !may:

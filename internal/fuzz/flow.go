@@ -1,0 +1,196 @@
+package fuzz
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/flow"
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// maxRecords is the number of pipelines of a graph, and of its targets.
+const maxRecords = 2
+
+// stages are the stages of each pipeline, named for the role that they need.
+var stages = []flow.Stage{{Name: "editor"}, {Name: "admin", Role: "admin"}, {Name: "owner", Role: "owner"}}
+
+// pipeline is a pipeline with the last move of each object.
+type pipeline struct {
+	id    urn.ID
+	scope int
+	moves map[int]staged
+}
+
+// staged is a stage with the version of the object for which it holds.
+type staged struct {
+	stage   string
+	version uint64
+}
+
+// channel is a channel with the position of its scope or pipeline, or none.
+type channel struct {
+	flow.Channel
+	source int
+}
+
+// isMemberOf reports whether a principal has a role other than guest in a scope, or administers it.
+func isMemberOf(w *comparedStore, p, in int) bool {
+	level := w.scopeLevel(p, in, w.next())
+	return level > op.Read || level == op.Read && hasRole(w, p, in, op.Read)
+}
+
+// hasRole reports whether a principal has a role other than guest in the scope itself, with at least a level on it.
+func hasRole(w *comparedStore, p, in int, least op.Level) bool {
+	return slices.ContainsFunc(w.members, func(x member) bool {
+		return x.scope == in && x.role != tenancy.Guest && onScope(x.role) >= least && hasAccess(&w.model, p, x) && effective(&w.model, x, w.next())
+	})
+}
+
+// membersOf returns the members of a scope, except guests.
+func membersOf(w *comparedStore, in int) (found []int) {
+	for p := range w.principals {
+		if isMemberOf(w, p, in) {
+			found = append(found, p)
+		}
+	}
+	return found
+}
+
+// takesPart reports whether an object is shared into a scope, or has its home there.
+func takesPart(m *model, in, o int) bool {
+	return !m.objects[o].deleted && (m.objects[o].home == in || m.shared(in, o) > op.None)
+}
+
+// objectIn returns any object, but mostly one that takes part in a scope.
+func objectIn(w *comparedStore, in int, n uint32) (int, bool) {
+	var found []int
+	for o := range w.objects {
+		if n%8 == 0 || takesPart(&w.model, in, o) {
+			found = append(found, o)
+		}
+	}
+	i, ok := of(n/8, len(found))
+	if !ok {
+		return 0, false
+	}
+	return found[i], true
+}
+
+// usedScope returns any scope, but mostly one into which an object was shared.
+func usedScope(w *comparedStore, n uint32) (int, bool) {
+	if i, ok := of(n/4, len(w.shares)); ok && n%4 > 0 {
+		return w.shares[i].scope, true
+	}
+	return of(n/4, len(w.scopes))
+}
+
+func createPipeline(w *comparedStore, s step) error {
+	in, ok := usedScope(w, s.b)
+	if !ok || len(w.pipelines) == maxRecords {
+		return nil
+	}
+	who := w.actor(s.a, membersOf(w, in)...)
+	made, ok, err := try(w, who, w.scopeLevel(who, in, w.next()) >= op.Admin, flow.Create, flow.CreateInput{Name: "p", ScopeID: w.scopes[in].id, Stages: stages})
+	if ok {
+		w.pipelines = append(w.pipelines, pipeline{made.ID, in, map[int]staged{}})
+	}
+	return err
+}
+
+func moveObject(w *comparedStore, s step) error {
+	n, ok := of(s.b, len(w.pipelines))
+	if !ok {
+		return nil
+	}
+	p, to := w.pipelines[n], stages[s.d%3].Name
+	o, ok := objectIn(w, p.scope, s.c)
+	if !ok {
+		return nil
+	}
+	who := w.actor(s.a, membersOf(w, p.scope)...)
+	may := takesPart(&w.model, p.scope, o) && w.level(question{"read", who, o, w.next()}) >= op.Read &&
+		w.scopeLevel(who, p.scope, w.next()) >= onScope(tenancy.Role(to))
+	made, ok, err := try(w, who, may, flow.Move, flow.MoveInput{ObjectInput: flow.ObjectInput{ID: p.id, ObjectID: w.objects[o].id}, To: to})
+	if ok {
+		p.moves[o] = staged{to, made.ObjectVersion}
+	}
+	return err
+}
+
+// setChannels gives a scope a list of one channel, or removes its list.
+func setChannels(w *comparedStore, s step) error {
+	in, ok := usedScope(w, s.b)
+	if !ok {
+		return nil
+	}
+	who := w.actor(s.a, w.owners(in, w.next())...)
+	c, visible := drawChannel(w, who, s)
+	input := flow.SetChannelsInput{ScopeInput: flow.ScopeInput{ID: w.scopes[in].id}, Channels: op.Put([]flow.Channel{c.Channel})}
+	removes := w.channels[in] != nil && s.d/8%2 == 0
+	if removes {
+		input.Channels.Value, c, visible = nil, nil, true
+	}
+	_, ok, err := try(w, who, visible && w.scopeLevel(who, in, w.next()) >= op.Admin, flow.SetChannels, input)
+	if ok {
+		w.channels[in] = c
+	}
+	return err
+}
+
+// drawChannel returns a random channel, and whether a principal can see its source.
+func drawChannel(w *comparedStore, who int, s step) (c *channel, visible bool) {
+	c = &channel{flow.Channel{Name: "c", From: "any"}, none}
+	if s.d%2 == 0 {
+		c.Types = []string{types[s.d/2%2]}
+	}
+	n, hasPipeline := of(s.c/4, len(w.pipelines))
+	switch {
+	case s.c%4 == 0:
+		c.source, _ = usedScope(w, s.c/4)
+		c.From, c.ID = "scope", w.scopes[c.source].id
+		return c, w.scopeLevel(who, c.source, w.next()) >= op.Read
+	case s.c%4 == 1 && hasPipeline:
+		c.From, c.ID, c.Stage, c.source = "stage", w.pipelines[n].id, stages[s.d/16%2].Name, n
+		return c, isMemberOf(w, who, w.pipelines[n].scope)
+	case s.c%4 == 2:
+		c.From = "environment"
+	}
+	return c, true
+}
+
+// blocks reports whether the channel of a scope refuses to share an object at a level. version is that of the object.
+func blocks(w *comparedStore, in, o int, level op.Level, version uint64) bool {
+	c := w.channels[in]
+	switch {
+	case c == nil || level <= w.shared(in, o):
+		return false
+	case len(c.Types) > 0 && !slices.Contains(c.Types, w.objects[o].typ):
+		return true
+	case c.From == "scope":
+		return w.shared(c.source, o) == op.None || !w.scopes[c.source].grants()
+	case c.From == "stage":
+		p := w.pipelines[c.source]
+		return !takesPart(&w.model, p.scope, o) || !w.scopes[p.scope].grants() || p.moves[o] != staged{c.Stage, version}
+	}
+	return c.From == "environment" && w.objects[o].home == none
+}
+
+// tryShare is try for a command that shares an object. It also compares the verdict of the channels.
+func tryShare[In, Out any](w *comparedStore, actor int, may bool, s share, c op.Command[In, Out], in In) (bool, error) {
+	now, err := w.Look(w.Revision())
+	if err != nil {
+		return false, err
+	}
+	h, _ := objects.Find(now, w.objects[s.object].id)
+	blocked := blocks(w, s.scope, s.object, s.level, h.Version)
+	_, ok, err := try(w, actor, may, c, in)
+	if ok && blocked || w.refusal == fault.FlowBlocked && !blocked {
+		err = cmp.Or(err, error(difference(fmt.Sprintf("the model and %s differ about the channels; blocked in the model: %t", c.Name, blocked))))
+	}
+	return ok, err
+}
