@@ -51,7 +51,7 @@ func decide(v state.View, r op.Request) op.Decision {
 	if d.Allowed && isFrozen(v, &r) {
 		d.Allowed, d.Frozen = false, true
 	} else if !d.Allowed && d.Visible {
-		d.Imported = importOf(v, &r)
+		d.Imported, d.InEnvironment = importOf(v, &r), r.Need == op.Own && hasHome(v, r.Target)
 	}
 	return d
 }

@@ -84,15 +84,17 @@ func (j *evaluator) ruleRequest(r *op.Request) rules.Request {
 	if q.Action == RollbackContent {
 		q.Action = "rollback"
 	}
-	q.ObjectType, q.Object, q.Stage = r.Target.Type, r.Moved, r.Stage
+	q.Object, q.Stage = r.Moved, r.Stage
 	if r.Target.Entity == op.EntityObject {
 		q.Object = r.Target.ID
-		if q.ObjectType == "" {
-			if h, ok := objects.Find(j.view, q.Object); ok {
-				q.ObjectType = h.Type
-			}
+	}
+	h := &objects.Header{Type: r.Target.Type, HomeID: r.Target.HomeID}
+	if q.Object != "" && (h.Type == "" || r.Moved != "") {
+		if stored, ok := objects.Find(j.view, q.Object); ok {
+			h = stored
 		}
 	}
+	q.ObjectType, q.Home = h.Type, h.EnvironmentID()
 	return q
 }
 

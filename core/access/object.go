@@ -25,6 +25,9 @@ func objectReasons(v state.View, r op.Request, enough func(why []op.Reason) bool
 	if r.Action == RollbackContent {
 		return managerReasons(v, r, h)
 	}
+	if h.HomeID != "" {
+		return homeReasons(v, r, h)
+	}
 	if h.IsImport() {
 		return importReasons(v, r, h)
 	}

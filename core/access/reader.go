@@ -81,6 +81,11 @@ func (w *reader) selects(org urn.ID) bool {
 	return w.query.OrgID == "" || w.query.OrgID == org || w.query.OrgID == op.Personal && org == ""
 }
 
+// owns reports whether the principal is the owner of an object, and has accepted that.
+func (w *reader) owns(h *objects.Header) bool {
+	return h.OwnerID == w.query.Principal && h.Accepted(w.view, w.query.Time)
+}
+
 // holdings returns the parts of the index of owners in which the principal can have objects, given its organizations.
 func (w *reader) holdings(orgs []urn.ID) []urn.ID {
 	orgs = append(orgs, "")

@@ -18,12 +18,12 @@ import (
 // other reason counts for it, and rules see it as rollback. The action rollback would also restore shares.
 const RollbackContent = "rollback_content"
 
-// managerReasons returns the access that the owners of an organization have to all of its objects.
+// managerReasons returns the access that the owners of an organization have to all of its objects outside of environments.
 func managerReasons(v state.View, r op.Request, h *objects.Header) []op.Reason {
 	if r.Action != "delete" && r.Action != "restore" && r.Action != RollbackContent {
 		return nil
 	}
-	if h.OrgID == "" || h.IsImport() || !consent.Enabled(v) || !org.IsOwner(v, h.OrgID, r.Principal, r.Time) {
+	if h.OrgID == "" || h.IsImport() || h.HomeID != "" || !consent.Enabled(v) || !org.IsOwner(v, h.OrgID, r.Principal, r.Time) {
 		return nil
 	}
 	return []op.Reason{{Via: op.ViaMembership, ScopeID: h.OrgID, Role: string(tenancy.Owner), Level: op.Admin}}

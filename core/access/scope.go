@@ -12,7 +12,8 @@ import (
 
 // scopeReasons returns the reasons for access to a scope: a role in it, or read access by a role in
 // a scope above. Members can still read an archived scope; the handlers reject changes to it. Only
-// the administrators and owners of a suspended organization have access to it.
+// the administrators and owners of a suspended organization have access to it. Only the members of an environment
+// see its scope, and after a discard only its owners.
 func scopeReasons(v state.View, r op.Request) []op.Reason {
 	s := reachability{view: v, at: r.Time, scopes: map[urn.ID]*tenancy.Header{}}
 	chain := s.chain(r.Target.ID)
@@ -29,9 +30,14 @@ func scopeReasons(v state.View, r op.Request) []op.Reason {
 				way.Via, way.Level, way.Cut = op.ViaHierarchy, min(op.Read, m.Role.Cap()), cutInherited
 				if h.Kind == tenancy.KindOrg && m.Role == tenancy.Owner && lacksOwner(v, chain[0], r.Time) {
 					way.Level, way.Cut = op.Own, ""
+				} else if chain[0].Kind == tenancy.KindEnvironment {
+					continue
 				}
 			}
 			reason := endedReason(m.Membership, r.Time)
+			if reason == "" && h.Kind == tenancy.KindEnvironment && h.Archived && m.Role != tenancy.Owner {
+				reason = cutArchived
+			}
 			if reason == "" {
 				reason = s.endedInOrg(&m, h, chain[len(chain)-1])
 			}

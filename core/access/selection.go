@@ -61,6 +61,10 @@ func (a Authorizer) Select(v state.View, g op.ObjectQuery, scope urn.ID, deleted
 	s.open = s.selects("")
 	switch {
 	case s.judge == nil:
+	case g.HomeID != "":
+		if s.scope = g.HomeID; scope == "" || scope == g.HomeID {
+			s.addShared(s.subject.Held(v, g.HomeID))
+		}
 	case s.judge.principal.IsConnector():
 		s.cacheable = false // the rights of each owner count
 		if out, ok := tenancy.OutgoingOf(v, g.Principal); ok && (scope == "" || tenancy.SameScope(scope, out.ID)) {
@@ -99,6 +103,9 @@ func (s *selection) addShared(held []tenancy.Holding) {
 		}
 		s.reached = r
 		s.add(tenancy.SharedPrefix(r.scope), objects.Source{Tenant: tenant}, r.addReasons(nil, &objects.Header{}, &anyShare, false))
+		if s.query.HomeID != "" {
+			s.addHome(objects.Source{Tenant: tenant})
+		}
 	}
 	var added []urn.ID
 	for i := range held {
@@ -118,12 +125,22 @@ var anyShare = tenancy.Projection{Level: op.Read, Status: tenancy.StatusActive}
 
 // add adds a source for each type under a prefix, unless the rules deny all of the reasons for it.
 func (s *selection) add(prefix key.Key, source objects.Source, why []op.Reason) {
+	s.addIn("", prefix, source, why)
+}
+
+// addHome adds the objects in the environment of the query.
+func (s *selection) addHome(source objects.Source) {
+	home := s.query.HomeID
+	s.addIn(home, objects.OwnedPrefix(home, ""), source, s.reached.addReasons(nil, &objects.Header{}, &anyShare, false))
+}
+
+func (s *selection) addIn(home urn.ID, prefix key.Key, source objects.Source, why []op.Reason) {
 	types := s.types
 	if s.query.Type == "" {
 		types = objects.TypesUnder(s.view, prefix)
 	}
 	for _, typ := range types {
-		if r := s.request(op.NewObject(typ)); s.judge.decide(&r, slices.Clone(why)).Allowed {
+		if r := s.request((&objects.Header{Type: typ, HomeID: home}).Target()); s.judge.decide(&r, slices.Clone(why)).Allowed {
 			source.Prefix = slices.Clip(prefix).String(typ)
 			s.sources = append(s.sources, source)
 		}
@@ -188,11 +205,11 @@ func (s *selection) yieldObjects(rows *state.Rows[tuple.Row], g op.ObjectQuery, 
 
 func (s *selection) Reads(h *objects.Header) bool {
 	g := &s.query
-	if !s.selects(h.OrgID) || g.Owned && (h.OwnerID != g.Principal || !h.Accepted(s.view, g.Time)) {
+	if !s.selects(h.OrgID) || g.Owned && !s.owns(h) || h.HomeID != "" && (h.HomeID != g.HomeID || s.reached == nil) {
 		return false
 	}
 	r := s.request(op.Object(h.ID))
-	if s.scope == "" || s.judge == nil || s.judge.principal.IsConnector() || h.OwnerID == s.importer {
+	if s.scope == "" || s.judge == nil || s.judge.principal.IsConnector() && g.HomeID == "" || h.OwnerID == s.importer || h.HomeID != "" {
 		return Authorizer{}.Decide(s.view, r).Allowed
 	}
 	r.Target.Type = h.Type

@@ -15,7 +15,7 @@ import (
 )
 
 // source iterates over object IDs in order: objects that the principal owns, objects shared into
-// one scope, imports of one connector, or objects of the principal's tuples.
+// one scope or created in one environment, imports of one connector, or objects of the principal's tuples.
 type source struct {
 	rows interface {
 		Next() bool
@@ -23,7 +23,7 @@ type source struct {
 		Close()
 	}
 	// reached and shared are set for shared objects, shared alone for those that a connector sends,
-	// tuples for objects reached by tuples, and imports to the reasons for imports. For owned objects all are nil.
+	// reached alone for the objects of an environment, tuples for objects reached by tuples, and imports to the reasons for imports. For owned objects all are nil.
 	imports []op.Reason
 	reached *reachedScope
 	shared  *state.Rows[tenancy.Projection]
@@ -56,7 +56,9 @@ func (s *source) next(g op.ObjectQuery) bool {
 	return true
 }
 
-func (s *source) owned() bool { return s.shared == nil && s.tuples == nil && s.imports == nil }
+func (s *source) owned() bool {
+	return s.shared == nil && s.tuples == nil && s.imports == nil && s.reached == nil
+}
 
 // addReasons appends the access that the current row grants to its object.
 func (s *source) addReasons(why []op.Reason, h *objects.Header, v state.View, g *op.ObjectQuery) []op.Reason {
@@ -69,6 +71,10 @@ func (s *source) addReasons(why []op.Reason, h *objects.Header, v state.View, g 
 		return why
 	case s.imports != nil:
 		return append(why, s.imports...)
+	case s.shared == nil && h.Lifecycle == objects.Tombstoned:
+		return why
+	case s.shared == nil:
+		return s.reached.addHomeReasons(why, h, g.Principal, false)
 	case s.reached == nil:
 		return addOutgoingReason(why, ownerCut(v, h, s.shared.Row(), g.Time), h, s.shared.Row(), false)
 	}

@@ -28,10 +28,15 @@ func (Authorizer) Visible(v state.View, g op.ObjectQuery) op.ObjectIterator {
 	if w.judge == nil {
 		return w
 	}
-	if w.judge.principal.IsConnector() {
+	switch {
+	case g.HomeID != "":
+		w.addEnvironment()
+	case w.judge.principal.IsConnector():
 		w.addOutgoing()
-	} else {
-		w.addSources()
+	default:
+		if w.addSources(); g.Homed != op.OmitHomed {
+			w.addHomes(w.subject.AllHeld(v))
+		}
 	}
 	heap.Init(&w.sources)
 	return w
@@ -193,12 +198,12 @@ func (w *objectIterator) nextObject(shares []reachedShare) op.Decision {
 		for _, s := range shares {
 			why = s.reached.addReasons(why, w.header, s.shared, false)
 		}
-		if why = applyCut(why, w.orgCut(w.header.OrgID), false); !w.selects(w.header.OrgID) {
+		if why = applyCut(why, w.orgCut(w.header.OrgID), false); !w.selects(w.header.OrgID) || w.query.Owned && !w.owns(w.header) {
 			why = nil
 		}
 	}
 	if w.judge.denials != nil && w.Header() != nil {
-		r.Target.Type = w.header.Type
+		r.Target = w.header.Target()
 	}
 	d := w.judge.decide(&r, why)
 	if !d.Allowed && len(shares) > 0 && len(why) > 0 {

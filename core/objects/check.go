@@ -82,10 +82,10 @@ func (h *Header) checkAgain(tx *op.Tx, content op.JSON) error {
 }
 
 // draft asks the questions of the checks for new objects.
-func draft(tx *op.Tx, items ...CreateInput) error {
-	org, err := tx.OrgOfNew()
+func draft(tx *op.Tx, environment urn.ID, items ...CreateInput) error {
+	org, err := orgOfNew(tx, environment)
 	for i := 0; i < len(items) && err == nil; i++ {
-		err = (&Changed{Header: newHeader(tx, "", items[i].Type, org), Content: items[i].Data, Written: true, Draft: true}).check(tx)
+		err = (&Changed{Header: newHeader(tx, "", items[i].Type, org, HomeOf(environment)), Content: items[i].Data, Written: true, Draft: true}).check(tx)
 	}
 	return err
 }
@@ -100,10 +100,13 @@ func Checked(v *op.View, id urn.ID) bool {
 	return ok && checked(v, h.Type, h.OrgID)
 }
 
-// CheckedNew returns a function that reports whether a check applies to an object of a type that the caller creates.
-func CheckedNew(v *op.View) func(typ string) bool {
+// CheckedNew returns a function that reports whether a check applies to an object of a type that the caller creates in an
+// environment, which may be empty.
+func CheckedNew(v *op.View, environment urn.ID) func(typ string) bool {
 	org := v.OrgID()
-	if known, ok := v.Authorizer.(op.Organizations); ok && org == "" {
+	if environment != "" {
+		org, _ = OrgOfEnvironment(v, environment) // the handler returns the error
+	} else if known, ok := v.Authorizer.(op.Organizations); ok && org == "" {
 		org, _ = known.OrgOfNew(v, v.Caller.ID, "", v.Time)
 	}
 	if org == op.Personal {

@@ -36,19 +36,22 @@ type Group struct {
 var Count = op.NewQuery(Ops, op.Spec[CountInput, Counted]{
 	Name:    "count",
 	Summary: "Count the objects that you can see, also by their data.",
-	Doc:     "Without filter, search, scope_id and group_by, the count stops after about 10,000 objects.",
-	Schema:  2,
-	Faults:  []fault.Code{fault.ValidationFailed},
+	Doc:     "Without filter, search, scope_id, environment_id and group_by, the count stops after about 10,000 objects.",
+	Schema:  3,
+	Faults:  []fault.Code{fault.ValidationFailed, fault.NotFound},
 	Route:   "GET /v1/objects/count",
 	Access:  op.Anyone("list"),
 	Example: CountInput{Type: "note"},
 	Result:  Counted{Count: 42, Complete: true},
 }, func(v *op.View, in CountInput) (Counted, error) {
+	if err := in.Check(v); err != nil {
+		return Counted{}, err
+	}
 	list := ListInput{Type: in.Type, OwnedOnly: in.OwnedOnly, Include: in.Include, Where: in.Where}
 	if in.Where != (Where{}) || in.GroupBy != "" {
 		return countByData(v, &list, in.GroupBy)
 	}
-	query := list.visibleTo(v)
+	query := list.VisibleTo(v)
 	var out Counted
 	for range maxWalks {
 		walk := v.Authorizer.Visible(v.Now, query)

@@ -15,24 +15,28 @@ type CreateInput struct {
 	Data   op.JSON `json:"data" op:"required,max=256KiB" doc:"the content, a JSON object"`
 	Reason string  `json:"reason,omitempty" op:"max=1024" doc:"reason for the change, kept in the history"`
 	OrgID  urn.ID  `json:"org_id,omitempty" op:"id=org,schema=2,since=7" doc:"the organization that the call creates objects in; a call for another one fails. To choose it, send the header Weir-Org"`
+	// EnvironmentID is not a member of the items of CreateMany.
+	EnvironmentID urn.ID `json:"environment_id,omitempty" op:"id=env,schema=3,since=11" doc:"the environment to create the object in; only its members see it"`
 }
 
 // Create creates an object that only its owner, the caller, can see.
 var Create = op.NewCommand(Ops, op.Spec[CreateInput, Object]{
 	Name:    "create",
-	Schema:  2,
+	Schema:  3,
 	Summary: "Create an object that only you can see.",
 	Doc: "The object belongs to the organization in the header Weir-Org, or to the organization of your API key. Without either, it belongs to your only " +
-		"organization if that has owns_objects, else to none.",
-	Route:      "POST /v1/objects",
-	Status:     201,
-	Access:     op.On(op.Anyone("create"), func(in CreateInput) op.Target { return op.NewObject(in.Type) }).Impersonable(),
-	Faults:     createFaults,
-	Example:    CreateInput{Type: "note", Data: op.JSON(`{"title":"draft"}`)},
-	Result:     example,
-	Undo:       op.Reversible("delete the object with object.delete"),
-	NeedsBasis: func(v *op.View, in any) bool { return CheckedNew(v)(in.(CreateInput).Type) },
-	Draft:      func(tx *op.Tx, in any) error { return draft(tx, in.(CreateInput)) },
+		"organization if that has owns_objects, else to none. With environment_id, it belongs to the organization of the environment, in which you need the level write.",
+	Route:   "POST /v1/objects",
+	Status:  201,
+	Access:  op.On(op.Anyone("create"), func(in CreateInput) op.Target { return op.NewObject(in.Type) }).Impersonable(),
+	Faults:  createFaults,
+	Example: CreateInput{Type: "note", Data: op.JSON(`{"title":"draft"}`)},
+	Result:  example,
+	Undo:    op.Reversible("delete the object with object.delete"),
+	NeedsBasis: func(v *op.View, in any) bool {
+		return CheckedNew(v, in.(CreateInput).EnvironmentID)(in.(CreateInput).Type)
+	},
+	Draft: func(tx *op.Tx, in any) error { return draft(tx, in.(CreateInput).EnvironmentID, in.(CreateInput)) },
 	Rebuild: func(v *op.View, id urn.ID) Object {
 		o := rebuild(v, id)
 		if t, ok := FindType(v, o.Type); ok {
@@ -43,17 +47,23 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Object]{
 }, func(tx *op.Tx, in CreateInput) (Object, error) { return create(tx, in, &typeLimit{}) })
 
 // createFaults are the faults of new objects.
-var createFaults = []fault.Code{fault.PreconditionFailed, fault.TenantContextMissing, fault.OrgNotActive, fault.ScopeFrozen, fault.AlreadyExists}
+var createFaults = []fault.Code{fault.NotFound, fault.PermissionDenied, fault.PreconditionFailed, fault.TenantContextMissing, fault.OrgNotActive, fault.ScopeFrozen, fault.AlreadyExists}
 
 func create(tx *op.Tx, in CreateInput, n *typeLimit) (Object, error) {
-	org, err := tx.OrgOfNew()
+	org, err := orgOfNew(tx, in.EnvironmentID)
 	if err != nil {
 		return Object{}, err
 	}
 	if in.OrgID != "" && in.OrgID != org {
 		return Object{}, fault.InvalidAs("/org_id", string(fault.OrgMismatch), "is not the organization of the call; send it in the header Weir-Org")
 	}
-	n.holding = holding{tx.Caller.ID, org}
+	home := HomeOf(in.EnvironmentID)
+	if n.holding = (holding{tx.Caller.ID, org}); home != "" {
+		n.holding = holding{owner: home}
+		if err := tx.CheckRules("create", (&Header{Type: in.Type, HomeID: home}).Target()); err != nil {
+			return Object{}, err
+		}
+	}
 	if f := unreserved(tx, in.Type, "/type"); f != nil {
 		return Object{}, f
 	}
@@ -61,7 +71,7 @@ func create(tx *op.Tx, in CreateInput, n *typeLimit) (Object, error) {
 	if f != nil {
 		return Object{}, f
 	}
-	h := newHeader(tx, tx.NewID(urn.PrefixObject), in.Type, org)
+	h := newHeader(tx, tx.NewID(urn.PrefixObject), in.Type, org, home)
 	reason := in.Reason
 	if reason == "" {
 		reason = "created"
@@ -73,16 +83,17 @@ func create(tx *op.Tx, in CreateInput, n *typeLimit) (Object, error) {
 }
 
 // newHeader returns the header of an object that the caller creates.
-func newHeader(tx *op.Tx, id urn.ID, typ string, org urn.ID) *Header {
+func newHeader(tx *op.Tx, id urn.ID, typ string, org, home urn.ID) *Header {
 	return &Header{
 		ID: id, Type: typ, OwnerID: tx.Caller.ID, Lifecycle: Active,
-		CreatedAt: tx.Time(), CreatedBy: tx.Caller.Actor(), OnBehalfOf: tx.Caller.OnBehalfOf(), OrgID: org,
+		CreatedAt: tx.Time(), CreatedBy: tx.Caller.Actor(), OnBehalfOf: tx.Caller.OnBehalfOf(), OrgID: org, HomeID: home,
 	}
 }
 
 // CreateManyInput lists the objects to create.
 type CreateManyInput struct {
-	Items []CreateInput `json:"items" op:"required,max=500" doc:"the objects, at most 500; if one is invalid, none is created"`
+	Items         []CreateInput `json:"items" op:"required,max=500" doc:"the objects, at most 500; if one is invalid, none is created"`
+	EnvironmentID urn.ID        `json:"environment_id,omitempty" op:"id=env,schema=2,since=11" doc:"the environment to create the objects in; only its members see them"`
 }
 
 // CreateManyOutput lists the created objects.
@@ -94,6 +105,7 @@ type CreateManyOutput struct {
 // first entry is the parent of the others.
 var CreateMany = op.NewCommand(Ops, op.Spec[CreateManyInput, CreateManyOutput]{
 	Name:    "create_many",
+	Schema:  2,
 	Summary: "Create several objects in one step; if one fails, none is created.",
 	Doc:     "An error names the item that caused it by its index.",
 	Route:   "POST /v1/objects/bulk",
@@ -104,14 +116,22 @@ var CreateMany = op.NewCommand(Ops, op.Spec[CreateManyInput, CreateManyOutput]{
 	Result:  CreateManyOutput{Items: []Object{example}},
 	Undo:    op.Reversible("delete the objects with object.delete"),
 	NeedsBasis: func(v *op.View, in any) bool {
-		checked := CheckedNew(v)
+		checked := CheckedNew(v, in.(CreateManyInput).EnvironmentID)
 		return slices.ContainsFunc(in.(CreateManyInput).Items, func(item CreateInput) bool { return checked(item.Type) })
 	},
-	Draft: func(tx *op.Tx, in any) error { return draft(tx, in.(CreateManyInput).Items...) },
+	Draft: func(tx *op.Tx, in any) error {
+		return draft(tx, in.(CreateManyInput).EnvironmentID, in.(CreateManyInput).Items...)
+	},
 }, func(tx *op.Tx, in CreateManyInput) (CreateManyOutput, error) {
 	out := CreateManyOutput{Items: make([]Object, len(in.Items))}
+	if in.EnvironmentID != "" { // its errors are not about an item
+		if _, err := OrgOfEnvironment(tx.View(), in.EnvironmentID); err != nil {
+			return CreateManyOutput{}, err
+		}
+	}
 	var c Creator
 	for i, item := range in.Items {
+		item.EnvironmentID = in.EnvironmentID
 		o, err := c.Create(tx, item)
 		if err != nil {
 			return CreateManyOutput{}, op.AtItem(err, "items", i)

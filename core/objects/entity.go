@@ -27,8 +27,8 @@ var Past = op.NewEntity(Ops, op.Entity{
 			o.Data = x.Body.Bytes
 		}
 		return op.EntityState{
-			Type: h.Type, OwnerID: h.OwnerID, OrgID: h.OrgID, Version: h.Version, Ended: h.Lifecycle == Tombstoned, State: o, Audited: storedAuditState(h, x),
-			Content: content{h.Type, h.OwnerID, h.Lifecycle, o.Data},
+			Type: h.Type, ScopeID: h.HomeID, OwnerID: h.OwnerID, OrgID: h.OrgID, Version: h.Version, Ended: h.Lifecycle == Tombstoned, State: o, Audited: storedAuditState(h, x),
+			Content: content{h.Type, h.OwnerID, h.Lifecycle, o.Data, h.HomeID},
 		}, true
 	},
 	Redact: func(v *op.View, id urn.ID, known any) any {
@@ -69,6 +69,7 @@ type content struct {
 	OwnerID   urn.ID  `json:"owner_id"`
 	Lifecycle string  `json:"lifecycle"`
 	Data      op.JSON `json:"data"`
+	HomeID    urn.ID  `json:"home_id,omitempty"`
 }
 
 // byRollback is the reason recorded in versions and tombstones that a rollback creates.
@@ -76,7 +77,7 @@ const byRollback = "rollback"
 
 // revert implements op.Entity. Old data becomes a new version; an object that did not exist
 // at the target revision is deleted; a deleted object is restored. If owner is false, the current
-// owner remains.
+// owner and home remain.
 func revert(tx *op.Tx, id urn.ID, past state.View, owner bool) error {
 	h, ok := Find(tx, id)
 	if !ok {
@@ -93,12 +94,17 @@ func revert(tx *op.Tx, id urn.ID, past state.View, owner bool) error {
 	data := current(past, was).Body.Bytes
 	if !owner {
 		kept := *was
-		kept.OwnerID = h.OwnerID
+		kept.OwnerID, kept.HomeID = h.OwnerID, h.HomeID
 		was = &kept
 	}
 	changed := !bytes.Equal(data, current(tx, h).Body.Bytes)
-	if !changed && was.OwnerID == h.OwnerID && was.Lifecycle == h.Lifecycle {
+	if !changed && was.OwnerID == h.OwnerID && was.Lifecycle == h.Lifecycle && was.HomeID == h.HomeID {
 		return op.NothingToRevert("the object has this content already")
+	}
+	if was.HomeID != h.HomeID {
+		if err := h.returnHome(tx, was); err != nil {
+			return err
+		}
 	}
 	if err := h.mayReturn(tx, was); err != nil {
 		return err
@@ -148,7 +154,7 @@ func (h *Header) mayReturn(tx *op.Tx, was *Header) error {
 		}
 	}
 	returns := h.Lifecycle == Tombstoned && was.Lifecycle == Active
-	if (moves || returns) && !identity.IsActive(tx, was.OwnerID) {
+	if (moves || returns) && h.HomeID == "" && !identity.IsActive(tx, was.OwnerID) {
 		return fault.New(fault.PreconditionFailed, "%s", inactiveOwner)
 	}
 	return nil

@@ -25,9 +25,13 @@ type ListInput struct {
 	Where
 }
 
-// visibleTo returns the query for the objects that the caller can see.
-func (in *ListInput) visibleTo(v *op.View) op.ObjectQuery {
-	return op.ObjectQuery{Principal: v.Caller.ID, Time: v.Time, Environment: v.Trace.EnvironmentID, OrgID: v.OrgID(), Type: in.Type, Owned: in.OwnedOnly}
+// VisibleTo returns the query for the objects that the caller can see.
+func (in *ListInput) VisibleTo(v *op.View) op.ObjectQuery {
+	g := op.ObjectQuery{Principal: v.Caller.ID, Time: v.Time, Environment: v.Trace.EnvironmentID, OrgID: v.OrgID(), Type: in.Type, Owned: in.OwnedOnly}
+	if in.EnvironmentID != "" {
+		g.HomeID, g.Homed = HomeOf(in.EnvironmentID), op.IncludeHomed
+	}
+	return g
 }
 
 // matches reports whether an object is within the requested times.
@@ -74,21 +78,24 @@ func Ordered(g op.ObjectQuery, order string) op.ObjectQuery {
 var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Object]]{
 	Name:    "list",
 	Summary: "List, filter, sort and search the objects that you can see.",
-	Schema:  4,
-	Faults:  []fault.Code{fault.ValidationFailed, fault.LimitExceeded},
+	Schema:  5,
+	Faults:  []fault.Code{fault.ValidationFailed, fault.LimitExceeded, fault.NotFound},
 	Route:   "GET /v1/objects",
 	Access:  op.Anyone("list"),
 	Example: ListInput{Type: "note", Order: "-created_at"},
 	Result:  op.NewPage([]Object{example}, ""),
 }, func(v *op.View, in ListInput) (op.Page[Object], error) {
-	if in.Where != (Where{}) || !slices.Contains(keyOrders, in.Order) {
+	if err := in.Check(v); err != nil {
+		return op.Page[Object]{}, err
+	}
+	if !in.Indexed() || !slices.Contains(keyOrders, in.Order) {
 		q, f := newQuery(v, &in)
 		if f != nil {
 			return op.Page[Object]{}, f
 		}
 		return q.list()
 	}
-	g := Ordered(in.visibleTo(v), in.Order)
+	g := Ordered(in.VisibleTo(v), in.Order)
 	g.After = in.start()
 	walk := v.Authorizer.Visible(v.Now, g)
 	defer walk.Close()

@@ -14,6 +14,9 @@ const OfferedOrg urn.ID = "org_00000000000070008000000000000000"
 
 // Position returns the place of the object among the objects of its owner.
 func (h *Header) Position() Position {
+	if h.HomeID != "" {
+		return Position{Type: h.Type, ID: h.ID}
+	}
 	if h.OrgID == "" && h.OfferedBy != "" {
 		return Position{OfferedOrg, h.Type, h.ID}
 	}

@@ -29,10 +29,11 @@ type Object struct {
 	Warning   string     `json:"warning,omitempty" doc:"a warning about the request, for example that the type is deprecated"`
 	// CreatedBy and OnBehalfOf are set only if the object was created under an
 	// impersonation.
-	CreatedBy  urn.ID      `json:"created_by,omitempty" doc:"the principal that created the object on behalf of another; absent if the first owner created it"`
-	OnBehalfOf urn.ID      `json:"on_behalf_of,omitempty" doc:"the impersonated user on whose behalf it was created"`
-	OrgID      urn.ID      `json:"org_id,omitempty" doc:"the organization that the object belongs to; absent for a personal object"`
-	Origin     *OriginInfo `json:"origin,omitempty" doc:"the original of an import, which is a read-only copy that a connector received; absent for other objects"`
+	CreatedBy     urn.ID      `json:"created_by,omitempty" doc:"the principal that created the object on behalf of another; absent if the first owner created it"`
+	OnBehalfOf    urn.ID      `json:"on_behalf_of,omitempty" doc:"the impersonated user on whose behalf it was created"`
+	OrgID         urn.ID      `json:"org_id,omitempty" doc:"the organization that the object belongs to; absent for a personal object"`
+	EnvironmentID urn.ID      `json:"environment_id,omitempty" doc:"the environment that the object is in; absent outside of one"`
+	Origin        *OriginInfo `json:"origin,omitempty" doc:"the original of an import, which is a read-only copy that a connector received; absent for other objects"`
 	// Accepted is omitted if it is true, which keeps the replies of gets and creates as they are.
 	Accepted *bool         `json:"accepted,omitempty" doc:"false while the ownership is an offer; absent otherwise"`
 	Match    *search.Match `json:"match,omitempty" doc:"in a list with search: where the words were found"`
@@ -62,7 +63,7 @@ func rebuild(v *op.View, id urn.ID) Object {
 func describe(h *Header, x *Version) Object {
 	o := Object{
 		ID: h.ID, Type: h.Type, OwnerID: h.OwnerID, Version: x.Number, Lifecycle: h.Lifecycle,
-		CreatedAt: h.CreatedAt, UpdatedAt: x.CreatedAt, Checksum: hex.EncodeToString(x.Commitment[:]), OrgID: h.OrgID,
+		CreatedAt: h.CreatedAt, UpdatedAt: x.CreatedAt, Checksum: hex.EncodeToString(x.Commitment[:]), OrgID: h.OrgID, EnvironmentID: h.EnvironmentID(),
 	}
 	if h.IsImport() {
 		o.Origin = &OriginInfo{ObjectID: string(h.Origin.ObjectID), Version: x.OriginVersion, ConnectorID: h.ConnectorID()}
@@ -99,6 +100,9 @@ func (o Object) AppendJSON(b []byte) []byte {
 	if o.OrgID != "" {
 		text(`,"org_id":`, string(o.OrgID))
 	}
+	if o.EnvironmentID != "" {
+		text(`,"environment_id":`, string(o.EnvironmentID))
+	}
 	if o.Origin != nil {
 		text(`,"origin":{"object_id":`, o.Origin.ObjectID)
 		b = strconv.AppendUint(append(b, `,"version":`...), o.Origin.Version, 10)
@@ -122,6 +126,7 @@ func (o Object) ETagVersion() uint64 { return o.Version }
 // makes encoding cheap.
 type auditState struct {
 	Commitment string `json:"commitment"`
+	HomeID     urn.ID `json:"home_id,omitempty"`
 	Lifecycle  string `json:"lifecycle"`
 	OfferedBy  urn.ID `json:"offered_by,omitempty"`
 	OrgID      urn.ID `json:"org_id,omitempty"`
@@ -133,6 +138,9 @@ type auditState struct {
 // AppendJSON implements op.JSONAppender.
 func (s *auditState) AppendJSON(b []byte) []byte {
 	b = canon.AppendText(append(b, `{"commitment":`...), s.Commitment)
+	if s.HomeID != "" {
+		b = canon.AppendText(append(b, `,"home_id":`...), string(s.HomeID))
+	}
 	b = canon.AppendText(append(b, `,"lifecycle":`...), s.Lifecycle)
 	if s.OfferedBy != "" {
 		b = canon.AppendText(append(b, `,"offered_by":`...), string(s.OfferedBy))
@@ -147,7 +155,7 @@ func (s *auditState) AppendJSON(b []byte) []byte {
 }
 
 func newAuditState(h *Header, x *Version) *auditState {
-	return &auditState{hex.EncodeToString(x.Commitment[:]), h.Lifecycle, h.OfferedBy, h.OrgID, h.OwnerID, h.Type, x.Number}
+	return &auditState{hex.EncodeToString(x.Commitment[:]), h.HomeID, h.Lifecycle, h.OfferedBy, h.OrgID, h.OwnerID, h.Type, x.Number}
 }
 
 // Returned reports whether a record describes the restore of a deleted object.
@@ -157,9 +165,9 @@ func Returned(r *op.Record) bool {
 	return had && has && before.Lifecycle == Tombstoned && after.Lifecycle == Active
 }
 
-// record returns an audit record about the object, with the organization that it belongs to.
+// record returns an audit record about the object, with its home and the organization that it belongs to.
 func (h *Header) record(action string) op.Record {
-	r := op.Record{Action: action, Entity: op.EntityObject, TargetType: h.Type, TargetID: h.ID}
+	r := op.Record{Action: action, Entity: op.EntityObject, TargetType: h.Type, TargetID: h.ID, ScopeID: h.HomeID}
 	if h.OrgID != "" {
 		r.Metadata = []fault.Member{{Name: "org_id", Value: string(h.OrgID)}}
 	}

@@ -2,6 +2,7 @@ package objects
 
 import (
 	"bytes"
+	"cmp"
 
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -12,13 +13,13 @@ import (
 // Each object is in one of two indexes: byOwner, or byOrg if it belongs to an organization. Their
 // keys begin with the owner and end with type and id, so the objects of one type are found directly; a list in order
 // of id merges one walk for each type. A principal that leaves an organization loses the objects
-// there without a change of their rows.
+// there without a change of their rows. The objects of an environment are in byOwner, with their home in the place of the owner.
 var (
 	byOwner = &state.Index[Header]{
 		Space: key.ObjectOwner,
 		Keys: func(h *Header, add func(key.Key)) {
 			if h.Position().OrgID == "" {
-				add(state.Key(key.ObjectOwner, string(h.OwnerID), h.Type, h.ID))
+				add(state.Key(key.ObjectOwner, string(cmp.Or(h.HomeID, h.OwnerID)), h.Type, h.ID))
 			}
 		},
 	}

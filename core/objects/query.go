@@ -14,10 +14,26 @@ import (
 
 // Where selects objects by their data and their scope. Inputs embed it.
 type Where struct {
-	Filter  string `json:"filter,omitempty" op:"query" doc:"a condition in the syntax of an SQL WHERE clause, such as data.status = 'open' AND data.due < '2027-04'"`
-	Search  string `json:"search,omitempty" op:"query" doc:"words that the data must contain; also \"a phrase\", prefix* and -excluded"`
-	ScopeID urn.ID `json:"scope_id,omitempty" op:"query,id=scp|org" doc:"only objects that you can read because they are shared into this scope"`
+	Filter        string `json:"filter,omitempty" op:"query" doc:"a condition in the syntax of an SQL WHERE clause, such as data.status = 'open' AND data.due < '2027-04'"`
+	Search        string `json:"search,omitempty" op:"query" doc:"words that the data must contain; also \"a phrase\", prefix* and -excluded"`
+	ScopeID       urn.ID `json:"scope_id,omitempty" op:"query,id=scp|org" doc:"only objects that you can read because they are shared into this scope"`
+	EnvironmentID urn.ID `json:"environment_id,omitempty" op:"query,id=env" doc:"only the objects in this environment, and those shared into it; without it, objects in environments are omitted"`
 }
+
+// Check returns an error unless the caller can see the environment, if there is one.
+func (w Where) Check(v *op.View) error {
+	if w.EnvironmentID == "" {
+		return nil
+	}
+	homes, ok := v.Authorizer.(Homes)
+	if !ok {
+		return op.NotFound()
+	}
+	return homes.CheckHome(v, HomeOf(w.EnvironmentID))
+}
+
+// Indexed reports whether a walk of the indexes selects the objects, without looking at their data.
+func (w Where) Indexed() bool { return w == Where{EnvironmentID: w.EnvironmentID} }
 
 // query is a list or a count that looks at the data of objects.
 type query struct {
@@ -65,7 +81,7 @@ func (q *query) run(o search.Options) (search.Result, error) {
 	} else if v.Past() {
 		deleted = search.Single
 	}
-	q.selection = v.Authorizer.(Selector).Select(v.Now, q.in.visibleTo(v), q.in.ScopeID, deleted) //nolint:forcetypeassert // see Selector
+	q.selection = v.Authorizer.(Selector).Select(v.Now, q.in.VisibleTo(v), q.in.ScopeID, deleted) //nolint:forcetypeassert // see Selector
 	o.Revision, o.Read = v.Now.Revision(), q.read
 	run := q.Start(o)
 	if q.only != nil {

@@ -52,6 +52,9 @@ var Transfer = op.NewCommand(Ops, op.Spec[TransferInput, Ownership]{
 	if h.IsImport() { // the cluster permission does not apply, and no principal has the level
 		return Ownership{}, tx.RequireLevel("ownership_transfer", op.Own, op.Object(h.ID))
 	}
+	if h.HomeID != "" {
+		return Ownership{}, op.InEnvironment()
+	}
 	if h.Lifecycle == Tombstoned {
 		return Ownership{}, fault.New(fault.IsolationViolation, "the object is deleted; restore it first")
 	}

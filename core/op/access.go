@@ -56,6 +56,8 @@ type Target struct {
 	ID     urn.ID
 	// Type is the object type; set only for an object that does not exist yet, or for a secret that is used in a scope.
 	Type string
+	// HomeID is the scope of the object's environment. It counts only together with Type.
+	HomeID urn.ID
 }
 
 // Object returns the target for an existing object.
@@ -172,6 +174,8 @@ type Decision struct {
 	// Frozen reports that the action would be allowed if the organization of the object were not
 	// frozen.
 	Frozen bool
+	// InEnvironment reports that the action needs the owner of an object in an environment, which has none.
+	InEnvironment bool
 	// Imported is set if the action would change an import that the principal can see.
 	Imported *Imported
 	// AuditAction is the action under which the audit trail records the denial; access_check if
@@ -213,6 +217,9 @@ func (d *Decision) Fault(need Level) *fault.Fault {
 		return fault.New(fault.ImportedObject, "the object is a read-only copy from a partner, so it cannot be changed or shared; ask the partner to change the original").
 			With("partner", i.Partner).With("connector_id", string(i.ConnectorID)).With("origin_id", string(i.OriginID))
 	}
+	if d.InEnvironment {
+		return InEnvironment()
+	}
 	if d.Frozen {
 		return fault.New(fault.ScopeFrozen, "the organization of the object is frozen, so the object cannot be changed").With("status", "frozen")
 	}
@@ -241,6 +248,11 @@ func (d *Decision) Fault(need Level) *fault.Fault {
 func NotFound() *fault.Fault {
 	return fault.New(fault.NotFound, "there is nothing here that you can see; check the id and the key you use")
 }
+
+var inEnvironment = fault.Reason("object-in-environment", "the object is in an environment, so it cannot be shared or transferred; promote it with environment.promote")
+
+// InEnvironment returns the fault for sharing or transferring an object that has a home.
+func InEnvironment() *fault.Fault { return fault.New(fault.PreconditionFailed, "%s", inEnvironment) }
 
 // Authorizer decides access. It lets every layer check access without importing the package that
 // implements the decision.
@@ -271,11 +283,24 @@ type ObjectQuery struct {
 	// Type selects the objects of one type, Owned those that the principal owns.
 	Type  string
 	Owned bool
+	// HomeID selects the objects that are readable by a role in the scope of this environment.
+	HomeID urn.ID
+	Homed  Homed
 	// ByType orders by type, then by id. Reverse reverses the order.
 	ByType, Reverse bool
 	// After is the last object of the previous page; empty for the first page.
 	After urn.ID
 }
+
+// Homed selects objects by whether they were created in an environment and are still there.
+type Homed uint8
+
+// The values of Homed.
+const (
+	OmitHomed Homed = iota
+	IncludeHomed
+	OnlyHomed
+)
 
 // ObjectIterator iterates over the results of an ObjectQuery and must be closed. Next also returns
 // false when the limit of work for one page is reached; More is then true, and a new query can

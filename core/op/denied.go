@@ -150,6 +150,15 @@ func (r Request) forbidden(rule urn.ID, denied bool) error {
 	return r.demand(Decision{Visible: true, DeniedBy: rule})
 }
 
+// Require returns an *AccessDenied unless the caller may call an operation. It is for commands that have the effect of another one.
+func Require(o *Operation, v *View, in any) error {
+	d := Authorize(o, *v, in)
+	if f := d.Fault(o.Need); f != nil {
+		return &AccessDenied{Fault: f, Action: o.Action, Target: TargetOf(o, in), Decision: *d}
+	}
+	return nil
+}
+
 // AtItem adds the position in an input list to err: it prefixes the pointers of its items and sets
 // the member index.
 func AtItem(err error, list string, index int) error {

@@ -91,9 +91,11 @@ func (k *Info) checkOpen(v state.View, f Fields) error {
 	case k.Released != nil && f.archived():
 		return fault.New(k.Released.ArchivedCode, "%s", k.Released.ArchivedDetail)
 	case f.archived():
-		return fault.New(fault.InvalidTransition, "the %s is archived; create a new one, or roll back its archiving", k.Noun)
+		return fault.New(fault.InvalidTransition, "the %s is %s; create a new one, or roll back that change", k.Noun, *f.Status)
 	case k.Released != nil:
 		return nil
+	case k.Ended != "":
+		f.ScopeID = ""
 	}
 	if frozen := tenancy.CheckAllOpen(v, f.ScopeID, f.OrgID); frozen != nil {
 		return frozen

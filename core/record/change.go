@@ -183,7 +183,7 @@ func (s *Store[R]) CheckRoom(tx *op.Tx, r, before *R) *fault.Fault {
 	case is.archived():
 		return nil
 	case perOwner > 0 && is.OwnerID != was.OwnerID && owned.Full(tx.View(), s.active.Under(tx, activeOf(is.OwnerID)...), perOwner, of):
-		return fault.New(fault.LimitExceeded, "a principal can have at most %d %s; archive one first", perOwner, s.Plural)
+		return fault.New(fault.LimitExceeded, "a principal can have at most %d %s that are not %s", perOwner, s.Plural, cmp.Or(s.Ended, Archived))
 	case s.PerScope > 0 && is.ScopeID != "" && is.ScopeID != was.ScopeID && len(slices.Collect(s.ActiveIn(tx, is.ScopeID))) >= s.PerScope:
 		return fault.New(fault.LimitExceeded, "a scope can have at most %d %s; archive one first", s.PerScope, s.Plural)
 	case s.kind.Limit == nil:

@@ -1,6 +1,8 @@
 package record
 
 import (
+	"cmp"
+
 	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
@@ -55,9 +57,11 @@ type Fields struct {
 	// UpdatedAt and Revision describe the last change; each is nil if the row has no such field.
 	UpdatedAt *state.Time
 	Revision  *uint64
+	// ended is Kind.Ended.
+	ended string
 }
 
-func (f Fields) archived() bool { return *f.Status == Archived }
+func (f Fields) archived() bool { return *f.Status == cmp.Or(f.ended, Archived) }
 
 // The keys of each index are these parts and the ID. Callers can choose the ID of an owner, so it is a text.
 

@@ -38,6 +38,8 @@ type Kind[R any] struct {
 	Limit *growth.Count
 	// Stoppable lets cluster administrators list and stop all records. The kind hides the content from callers that fail Manages.
 	Stoppable bool
+	// Ended replaces the status Archived. It is for a kind whose records each have a scope of their own, which follows their status.
+	Ended string
 	// Events are the words of the event types, by default "created updated archived restored".
 	Events string
 	// State returns what the history and the audit trail show of a row, by default all of its JSON form.
@@ -79,7 +81,7 @@ type Info struct {
 	// Set contains the operations of the kind.
 	Set                          *op.Set
 	Entity, Prefix, Noun, Plural string
-	Events                       string
+	Events, Ended                string
 	Manage, See, Rollback        owned.Roles
 	PerOwner, PerScope           int
 	Released                     *Released
@@ -119,11 +121,15 @@ func Declare[R any](set *op.Set, k Kind[R]) *Store[R] {
 		panic("record: " + k.Entity + " must set Manage, and either embed Header or set Fields and Released")
 	}
 	if k.Fields == nil {
-		k.Fields = func(r *R) Fields { return any(r).(hasHeader).header().fields() }
+		k.Fields = func(r *R) Fields {
+			f := any(r).(hasHeader).header().fields()
+			f.ended = k.Ended
+			return f
+		}
 	}
 	s := &Store[R]{kind: k, Info: &Info{
 		Set: set, Entity: k.Entity, Prefix: k.Prefix, Noun: k.Noun, Plural: cmp.Or(k.Plural, k.Noun+"s"),
-		Events: cmp.Or(k.Events, "created updated archived restored"),
+		Events: cmp.Or(k.Events, "created updated archived restored"), Ended: k.Ended,
 		Manage: k.Manage, See: k.See | k.Manage, Rollback: cmp.Or(k.Rollback, k.Manage),
 		PerOwner: k.PerOwner, PerScope: k.PerScope, Released: k.Released,
 	}}

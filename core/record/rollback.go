@@ -1,6 +1,7 @@
 package record
 
 import (
+	"cmp"
 	"reflect"
 
 	"github.com/weir-store/weir/core/access/owned"
@@ -53,7 +54,7 @@ func (s *Store[R]) revert(tx *op.Tx, id urn.ID, past state.View) error {
 	}
 	before := *r
 	if was, existed := s.Find(past, id); !existed {
-		*s.kind.Fields(r).Status = Archived
+		*s.kind.Fields(r).Status = cmp.Or(s.Ended, Archived)
 	} else if s.Manage&owned.Owner != 0 && s.kind.Fields(was).OwnerID != s.kind.Fields(r).OwnerID { // the content can have its credentials
 		return fault.New(fault.PreconditionFailed, "it had another owner then, whose settings cannot be restored; update it instead")
 	} else {

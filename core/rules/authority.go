@@ -16,7 +16,7 @@ import (
 // A rule without a home belongs to the cluster: only cluster administrators can change and bind it.
 // A rule whose home is a scope or an object can also be changed by the administrators of the scope
 // or the owner of the object, and can only be bound there. A rule of an organization can also be
-// bound to its connectors.
+// bound to its connectors and environments.
 
 // homeRight returns the access right that, besides cluster.admin, allows changes to the rule. It
 // returns false if the rule has no home.
@@ -103,6 +103,7 @@ func (r *row) checkTarget(v *op.View, t target) *fault.Fault {
 	// The home is checked first, so that the answer reveals nothing about entities outside of it.
 	switch {
 	case r.ScopeID != "" && t.kind == TargetConnector && hasConnector(v, r.ScopeID, urn.ID(t.id)):
+	case r.ScopeID != "" && t.kind == TargetEnvironment && hasEnvironment(v, r.ScopeID, urn.ID(t.id)):
 	case r.ScopeID != "" && (t.kind != TargetScope || !within(v, urn.ID(t.id), r.ScopeID)):
 		return fault.New(fault.ValidationFailed, "the rule belongs to a scope and can only be bound to that scope or one below it").With("scope_id", string(r.ScopeID))
 	case r.ObjectID != "" && t != target{TargetObject, string(r.ObjectID)}:
@@ -162,6 +163,12 @@ func within(v state.View, id, top urn.ID) bool {
 		id = h.ParentID
 	}
 	return true
+}
+
+// hasEnvironment reports whether the scope of an environment equals top or is below it.
+func hasEnvironment(v state.View, top, environment urn.ID) bool {
+	h, ok := tenancy.Find(v, objects.HomeOf(environment))
+	return ok && h.Kind == tenancy.KindEnvironment && within(v, h.ID, top)
 }
 
 // hasConnector reports whether a connector belongs to an organization.

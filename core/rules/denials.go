@@ -19,6 +19,8 @@ type Request struct {
 	ObjectType    string
 	Environment   urn.ID
 	Connector     urn.ID
+	// Home is the environment that the object is in.
+	Home urn.ID
 	// Group is the group by which the principal has access, if any. The rules of groups that it has not accepted apply only then.
 	Group urn.ID
 	// Stage is the target of a move in a pipeline.
@@ -33,13 +35,18 @@ func (r *Request) facts() facts {
 }
 
 // targets returns the targets of the request other than scopes.
-func (r *Request) targets() [5]target {
-	return [5]target{
+func (r *Request) targets() [6]target {
+	home := r.Home
+	if home == r.Environment {
+		home = ""
+	}
+	return [6]target{
 		{TargetPrincipal, string(r.Principal)},
 		{TargetObjectType, r.ObjectType},
 		{TargetObject, string(r.Object)},
 		{TargetEnvironment, string(r.Environment)},
 		{TargetConnector, string(r.Connector)},
+		{TargetEnvironment, string(home)},
 	}
 }
 

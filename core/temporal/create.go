@@ -112,12 +112,7 @@ var Create = op.NewCommand(Rollbacks, op.Spec[CreateInput, Outcome]{
 	Prepare:  func(env op.Env, in *CreateInput) (string, error) { return "", in.prepare(env) },
 	Explain:  (*Outcome).explain,
 }, func(tx *op.Tx, in CreateInput) (Outcome, error) {
-	r := newRollback(tx, in)
-	err := tx.Attempt(r.run)
-	if err != nil && err != errDryRun { //nolint:errorlint // it is a mark of this package
-		return Outcome{}, err
-	}
-	return r.outcome(), nil
+	return newRollback(tx, in).execute()
 })
 
 func (in *CreateInput) validate() *fault.Fault {

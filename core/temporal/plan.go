@@ -6,6 +6,7 @@ import (
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
@@ -81,6 +82,14 @@ func (r *rollback) planEntries() error {
 // actionTransfer is the action of audit entries that change nothing but the owner.
 const actionTransfer = "ownership_transfer"
 
+// changesHolder reports whether the entries of an action change nothing but the owner and the home of an object.
+func changesHolder(action string) bool {
+	return action == actionTransfer || action == objects.ActionPromote
+}
+
+// sameHolder reports whether two states of an object have the same owner and the same home.
+func sameHolder(a, b *op.EntityState) bool { return a.OwnerID == b.OwnerID && a.ScopeID == b.ScopeID }
+
 // changedContent reports whether an entry is about an entity with content, and did not change its
 // owner.
 func (r *rollback) changedContent(sequence uint64) bool {
@@ -93,17 +102,17 @@ func (r *rollback) changedContent(sequence uint64) bool {
 		return false
 	}
 	if e.Action != "rollback" {
-		return e.Action != actionTransfer
+		return !changesHolder(e.Action)
 	}
 	before, _ := t.entity.Load(r.tx.Past(e.Revision-1), t.id)
 	after, _ := t.entity.Load(r.tx.Past(e.Revision), t.id)
-	return before.OwnerID == after.OwnerID
+	return sameHolder(&before, &after)
 }
 
 // planSelection plans to roll back the entries that the receiving node selected.
 func (r *rollback) planSelection() error {
 	s := r.in.Selected
-	if s == nil || len(s.Sequences) == 0 && s.NextCursor == "" && r.in.Cursor == "" {
+	if s == nil || len(s.Sequences) == 0 && s.NextCursor == "" && r.in.Cursor == "" && r.home == nil {
 		return fault.New(fault.NotFound, "there is no change that you can see of this request, or of this principal in this period; check the ID and the times")
 	}
 	for _, n := range s.Sequences {
@@ -131,7 +140,7 @@ func (r *rollback) planEntry(sequence uint64) error {
 	}
 	t, f := find(r.tx.Catalog, e.Entity, string(e.TargetID))
 	declared := f == nil
-	if r.in.selects() && !r.in.selected(e) {
+	if r.in.selects() && !r.in.selected(e) || r.home != nil && !r.home.selected(r.tx, e) {
 		return nil
 	}
 	if !r.visible(e) && (!declared || !t.maySelect(r.view, r.contentOnly)) {
@@ -145,7 +154,7 @@ func (r *rollback) planEntry(sequence uint64) error {
 	}
 	if change, why := r.irreversible(e, declared); why != nil {
 		switch {
-		case r.in.selects():
+		case r.selects():
 			f, _ := fault.Of(why)
 			r.skip(f.Detail, e)
 			return nil
@@ -155,7 +164,7 @@ func (r *rollback) planEntry(sequence uint64) error {
 		}
 		return r.deny(why, e)
 	}
-	if r.contentOnly && (!t.holdsContent() || e.Action == actionTransfer) {
+	if r.contentOnly && (!t.holdsContent() || changesHolder(e.Action)) {
 		r.skip("it changed access rights or settings, which content_only keeps", e)
 		return nil
 	}
@@ -187,7 +196,9 @@ func (r *rollback) addToStep(t target, e *chain.Entry) error {
 		s = &step{target: t}
 		r.byID[t], r.steps = s, append(r.steps, s)
 	}
-	s.entries, s.base = append(s.entries, e), e.Revision-1
+	if s.entries, s.base = append(s.entries, e), e.Revision-1; r.home != nil {
+		s.base = r.home.Revision // so an object gets one version, even if its changes are in several steps
+	}
 	return nil
 }
 

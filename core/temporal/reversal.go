@@ -98,7 +98,7 @@ func (l *lookback) undoneBy(v state.View, sequence uint64, action string) (*reve
 			l.upto = l.at.From
 		}
 	}
-	if l.at == nil || l.at.Sequence <= sequence || l.at.KeptOwner && action == actionTransfer {
+	if l.at == nil || l.at.Sequence <= sequence || l.at.KeptOwner && changesHolder(action) {
 		return nil, nil
 	}
 	return l.at, nil

@@ -18,6 +18,8 @@ type rollback struct {
 	tx   *op.Tx
 	in   CreateInput
 	view *op.View
+	// home is set for the restore of an environment.
+	home *HomeRestore
 	// root is the audit entry that the call selects; 0 if it selects a time.
 	root uint64
 	// level is the feature level of the cluster.
@@ -66,10 +68,20 @@ func newRollback(tx *op.Tx, in CreateInput) *rollback {
 	}
 }
 
+func (r *rollback) execute() (Outcome, error) {
+	if err := r.tx.Attempt(r.run); err != nil && !errors.Is(err, errDryRun) {
+		return Outcome{}, err
+	}
+	return r.outcome(), nil
+}
+
+// selects reports whether the receiving node has selected the entries.
+func (r *rollback) selects() bool { return r.in.selects() || r.home != nil }
+
 func (r *rollback) run() error {
 	plan := r.planRestore
 	switch {
-	case r.in.selects():
+	case r.selects():
 		plan = r.planSelection
 	case r.in.EntryID != "":
 		plan = r.planEntries
@@ -172,7 +184,7 @@ func (r *rollback) apply(s *step) error {
 		return asRollbackDenied(err)
 	}
 	s.after, _ = s.entity.Load(r.tx, s.id)
-	s.keptOwner = r.contentOnly && existed && was.OwnerID != s.after.OwnerID
+	s.keptOwner = r.contentOnly && existed && !sameHolder(&was, &s.after)
 	for _, e := range s.entries {
 		r.rolledBack = append(r.rolledBack, e.ID)
 	}

@@ -52,7 +52,7 @@ func (in *CreateInput) prepare(env op.Env) error {
 		if f != nil {
 			return f
 		}
-		s := &selector{view: v, in: in, visible: audit.Visible(v), readable: map[target]bool{}, newest: map[target]*changes{}}
+		s := newSelector(v, in, nil)
 		// The result must not reveal what is shared into a scope that the caller cannot see.
 		if scope, f := find(v.Catalog, op.EntityScope, string(in.ScopeID)); in.ScopeID == "" || f == nil && s.mayRead(scope) {
 			s.read(at.before)
@@ -81,8 +81,10 @@ func parsePosition(cursor string) (p position, f *fault.Fault) {
 
 // selector finds the selected audit entries.
 type selector struct {
-	view    *op.View
-	in      *CreateInput
+	view *op.View
+	in   *CreateInput
+	// home is set for the restore of an environment.
+	home    *HomeRestore
 	visible func(e *chain.Entry) bool
 	// readable caches whether the caller may see the history of an entity.
 	readable map[target]bool
@@ -93,6 +95,10 @@ type selector struct {
 	count  int
 	// rest is the last entry that was read; 0 if no others are left.
 	rest uint64
+}
+
+func newSelector(v *op.View, in *CreateInput, home *HomeRestore) *selector {
+	return &selector{view: v, in: in, home: home, visible: audit.Visible(v), readable: map[target]bool{}, newest: map[target]*changes{}}
 }
 
 // changes are the selected entries about one entity, newest first.
@@ -106,6 +112,9 @@ type changes struct {
 // read reads the selected entries before a sequence; 0 starts at the newest one.
 func (s *selector) read(before uint64) {
 	f := audit.Filter{RequestID: s.in.RequestID, ActorID: s.in.ActorID, Outcome: chain.OK, Since: s.in.Since, Until: s.in.Until}
+	if s.home != nil {
+		f.ScopeID, f.Entity, f.Since = s.home.HomeID, op.EntityObject, audit.TimeAt(s.view.Now, s.home.Revision)
+	}
 	s.rest = before
 	for more, pages := true, 0; more && s.count < maxSelected && pages < maxPages; pages++ {
 		s.rest, more = audit.Walk(s.view, f, s.rest, true, func(e *chain.Entry) bool {
@@ -117,7 +126,7 @@ func (s *selector) read(before uint64) {
 
 // add adds an entry if it is selected and the caller may see it.
 func (s *selector) add(e *chain.Entry) {
-	if !s.in.selected(e) || !isChange(s.view.Catalog, e) || !s.inScope(e) {
+	if s.home == nil && !s.in.selected(e) || s.home != nil && !s.home.selected(s.view.Now, e) || !isChange(s.view.Catalog, e) || !s.inScope(e) {
 		return
 	}
 	t, f := find(s.view.Catalog, e.Entity, string(e.TargetID))
@@ -140,7 +149,9 @@ func (s *selector) add(e *chain.Entry) {
 		c = &changes{target: t}
 		s.newest[t], s.found = c, append(s.found, c)
 	}
-	c.sequences, c.base = append(c.sequences, e.Sequence), e.Revision-1
+	if c.sequences, c.base = append(c.sequences, e.Sequence), e.Revision-1; s.home != nil {
+		c.base = s.home.Revision
+	}
 	s.count++
 }
 
@@ -204,13 +215,16 @@ func (s *selector) next(at position) *Selection {
 		left = left[1:]
 	}
 	out, content := &Selection{Sequences: []uint64{}}, 0
-	for entities := 0; len(left) > 0 && entities < maxEntries; entities++ {
+	for entities := 0; len(left) > 0 && entities < maxEntries; left = left[1:] {
 		c := left[0]
+		if s.home != nil && s.home.restored(s.view, c.target) {
+			continue
+		}
 		content += s.size(c)
 		if n := len(out.Sequences); n > 0 && (n+len(c.sequences) > maxLooked || content > maxContent) {
 			break
 		}
-		out.Sequences, left = append(out.Sequences, c.sequences...), left[1:]
+		out.Sequences, entities = append(out.Sequences, c.sequences...), entities+1
 	}
 	for _, c := range left {
 		out.Remaining += uint64(len(c.sequences))

@@ -1,6 +1,8 @@
 package tenancy
 
 import (
+	"cmp"
+
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/objects"
@@ -50,10 +52,10 @@ var _ = op.NewGuard(Ops, objects.Transfer, func(tx *op.Tx, in objects.TransferIn
 	return nil
 })
 
-// CheckObjectOpen returns an error if an object belongs to an organization that accepts no changes.
+// CheckObjectOpen returns an error if an object is in an environment, or belongs to an organization that accepts no changes.
 func CheckObjectOpen(v state.View, object urn.ID) *fault.Fault {
 	if h, ok := objects.Find(v, object); ok {
-		return CheckAllOpen(v, h.OrgID)
+		return cmp.Or(objects.CheckOutside(v, object), CheckAllOpen(v, h.OrgID))
 	}
 	return nil
 }

@@ -46,6 +46,9 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Scope]{
 		if parent.ConnectorID() != "" {
 			return Scope{}, connectorError(parent, "the scopes of a connector cannot have child scopes; add members or groups to the scope itself")
 		}
+		if f := parent.environmentError("it cannot have child scopes"); f != nil {
+			return Scope{}, f
+		}
 		if h.Depth = parent.Depth + 1; h.Depth > MaxDepth {
 			return Scope{}, fault.New(fault.LimitExceeded, "scopes can be nested at most %d levels deep; choose a parent further up", MaxDepth).With("max_depth", int64(MaxDepth))
 		}

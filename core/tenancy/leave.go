@@ -74,6 +74,10 @@ func abandon(tx *op.Tx, h *Header, giver urn.ID) error {
 	if owned || h.Archived || checkOrdinary(h) != nil {
 		return nil
 	}
+	if h.Kind == KindEnvironment {
+		discardAbandoned(tx, h.ID.WithPrefix(urn.PrefixEnvironment))
+		return nil
+	}
 	if h.Kind == KindOrg {
 		if m, ok := Current(tx, h, giver, tx.Time()); ok && m.Status == StatusActive && checkOwnable(Owner, giver) == nil && identity.IsActive(tx, giver) {
 			m.replaceRole(tx, actionTransfer, Owner, 0)

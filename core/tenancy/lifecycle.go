@@ -14,7 +14,7 @@ var Freeze = op.NewCommand(Ops, op.Spec[ScopeInput, Scope]{
 	Summary:   "Make a scope read-only.",
 	Route:     "POST /v1/scopes/{id}/freeze",
 	Access:    op.May("lifecycle_change", op.Own, target),
-	Faults:    []fault.Code{fault.NotFound, fault.ScopeFrozen, fault.AlreadyTerminal, fault.VersionConflict},
+	Faults:    []fault.Code{fault.PreconditionFailed, fault.NotFound, fault.ScopeFrozen, fault.AlreadyTerminal, fault.VersionConflict},
 	Example:   ScopeInput{ID: sample.Scope},
 	Result:    example,
 	Undo:      op.Reversible("scope.unfreeze"),
@@ -28,7 +28,7 @@ var Unfreeze = op.NewCommand(Ops, op.Spec[ScopeInput, Scope]{
 	Summary:   "Make a frozen scope active again.",
 	Route:     "POST /v1/scopes/{id}/unfreeze",
 	Access:    op.May("lifecycle_change", op.Own, target),
-	Faults:    []fault.Code{fault.NotFound, fault.ScopeFrozen, fault.AlreadyTerminal, fault.InvalidTransition, fault.VersionConflict},
+	Faults:    []fault.Code{fault.PreconditionFailed, fault.NotFound, fault.ScopeFrozen, fault.AlreadyTerminal, fault.InvalidTransition, fault.VersionConflict},
 	Example:   ScopeInput{ID: sample.Scope},
 	Result:    example,
 	Undo:      op.Reversible("scope.freeze"),
@@ -56,6 +56,9 @@ func transition(tx *op.Tx, in ScopeInput, to func(*Header, *op.Tx) *fault.Fault)
 	h, ok := Find(tx, in.ID)
 	if !ok {
 		return Scope{}, op.NotFound()
+	}
+	if f := h.environmentError("suspend or resume it with environment.update, or end it with environment.discard"); f != nil {
+		return Scope{}, f
 	}
 	if f := to(h, tx); f != nil {
 		return Scope{}, f

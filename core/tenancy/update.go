@@ -24,7 +24,7 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Scope]{
 	Summary:   "Change the name, description or metadata of a scope.",
 	Route:     "PATCH /v1/scopes/{id}",
 	Access:    op.May("scope_modify", op.Admin, func(in UpdateInput) op.Target { return op.Scope(in.ID) }).Impersonable(),
-	Faults:    []fault.Code{fault.NotFound, fault.ScopeFrozen, fault.AlreadyTerminal, fault.VersionConflict, fault.PayloadTooLarge},
+	Faults:    []fault.Code{fault.PreconditionFailed, fault.NotFound, fault.ScopeFrozen, fault.AlreadyTerminal, fault.VersionConflict, fault.PayloadTooLarge},
 	Example:   UpdateInput{ID: sample.Scope, Metadata: op.JSON(`{"color":"blue"}`)},
 	Result:    example,
 	Undo:      op.Reversible("scope.update with the previous values"),
@@ -33,6 +33,9 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Scope]{
 	h, ok := Find(tx, in.ID)
 	if !ok {
 		return Scope{}, op.NotFound()
+	}
+	if f := h.environmentError("change it with environment.update"); f != nil {
+		return Scope{}, f
 	}
 	f := h.Amend(tx, in.Version, func() (f *fault.Fault) {
 		if in.Name != nil {

@@ -63,7 +63,7 @@ func (s *searcher) searchAll(b *batch) (more bool) {
 	}
 	v := b.as(g.reader)
 	b.progress = &leak.ReportInput{Scanned: g.secrets}
-	visible := v.Authorizer.Visible(v.Now, op.ObjectQuery{Principal: g.reader, Time: v.Time, After: g.after})
+	visible := v.Authorizer.Visible(v.Now, op.ObjectQuery{Principal: g.reader, Time: v.Time, After: g.after, Homed: op.IncludeHomed})
 	defer visible.Close()
 	for visible.Next() {
 		h, _ := objects.Find(v, visible.ID())

@@ -147,9 +147,19 @@ func reachedBy(v state.View, principal urn.ID) map[urn.ID][]*tenancy.Membership 
 func (d *dependencies) membership(m *tenancy.Membership) {
 	d.add(m.ScopeID)
 	d.add(m.Above...)
+	d.environment(m.ScopeID)
 	d.rules(rules.TargetScope, string(m.ScopeID))
 	if len(m.Above) > 0 {
 		d.member(m.Above[len(m.Above)-1], m.PrincipalID)
+	}
+}
+
+// environment adds the environment of a scope, if it has one. Its entries record the changes of the scope.
+func (d *dependencies) environment(scope urn.ID) {
+	if h, ok := tenancy.Find(d.view, scope); ok && h.Kind == tenancy.KindEnvironment {
+		id := scope.WithPrefix(urn.PrefixEnvironment)
+		d.add(id)
+		d.rules(rules.TargetEnvironment, string(id))
 	}
 }
 
@@ -165,6 +175,7 @@ func (d *dependencies) member(scope, principal urn.ID) {
 // scope adds a scope, those above it and the memberships of the subject in them. If the subject was
 // an owner of the organization above, it acts for a scope without owners, so those count as well.
 func (d *dependencies) scope(id urn.ID) {
+	d.environment(id)
 	root := urn.ID("")
 	for h, ok := tenancy.Find(d.view, id); ok; h, ok = tenancy.Find(d.view, h.ParentID) {
 		root = h.ID
@@ -213,6 +224,12 @@ func (d *dependencies) update(past state.View, id urn.ID) (expires []expiry) {
 	case urn.IsValid(id, urn.PrefixObject):
 		if h, ok := objects.Find(past, id); ok {
 			d.add(h.OwnerID)
+			if h.HomeID != "" { // a promotion clears it
+				for _, m := range reachedBy(d.view, d.subject)[h.HomeID] {
+					d.add(m.ID)
+					d.membership(m)
+				}
+			}
 			for _, scope := range d.outgoing {
 				d.member(scope, h.OwnerID)
 			}

@@ -208,10 +208,14 @@ func (s *sources) shares(p path) {
 }
 
 // eachShare calls fn with the projections of an object after a scope, until it returns false. For an
-// import, it calls fn with a projection into the incoming scope that has no ID.
+// import, it calls fn with a projection into the incoming scope that has no ID. The same holds for the home of an object.
 func eachShare(v state.View, object, after urn.ID, fn func(p *tenancy.Projection) bool) {
 	h, ok := objects.Find(v, object)
-	if !ok || !h.IsImport() {
+	if ok && h.HomeID != "" {
+		if after == "" {
+			fn(&tenancy.Projection{ScopeID: h.HomeID, ObjectID: object, Status: tenancy.StatusActive})
+		}
+	} else if !ok || !h.IsImport() {
 		tenancy.SharesAfter(v, object, after)(fn)
 	} else if scope, ok := tenancy.IncomingOf(v, h.OwnerID); ok && after == "" {
 		fn(&tenancy.Projection{ScopeID: scope.ID, ObjectID: object, Status: tenancy.StatusActive})
@@ -239,7 +243,7 @@ func (s *sources) scope(at path, into urn.ID, h *tenancy.Header, p path) bool {
 		return false
 	}
 	for below := range tenancy.Below(s.view, h.ID, last).Each {
-		if !s.visit(at.then(below.ID), candidate{}) || !s.scope(at.then(below.ID), into, below, nil) {
+		if !s.visit(at.then(below.ID), candidate{}) || below.Kind != tenancy.KindEnvironment && !s.scope(at.then(below.ID), into, below, nil) {
 			return false
 		}
 	}

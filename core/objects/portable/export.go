@@ -63,7 +63,7 @@ var Export = op.NewQuery(objects.Ops, op.Spec[ExportInput, op.Page[ExportedVersi
 		"an object that you can no longer read is left out. To write a file, use weir export.",
 	Route:   "GET /v1/objects/export",
 	Access:  op.Anyone("list"),
-	Faults:  []fault.Code{fault.ValidationFailed, fault.InvalidCursor, fault.LimitExceeded},
+	Faults:  []fault.Code{fault.ValidationFailed, fault.InvalidCursor, fault.LimitExceeded, fault.NotFound},
 	Example: ExportInput{Type: "note", Versions: true},
 	Result: op.NewPage([]ExportedVersion{{
 		ID: sample.Object, Type: "note", OwnerID: "alice", Lifecycle: objects.Active, Version: 1, CreatedAt: sample.Time, CreatedBy: "alice",
@@ -76,6 +76,9 @@ var Export = op.NewQuery(objects.Ops, op.Spec[ExportInput, op.Page[ExportedVersi
 		return nil
 	},
 }, func(v *op.View, in ExportInput) (page op.Page[ExportedVersion], err error) {
+	if err := in.Check(v); err != nil {
+		return page, err
+	}
 	if in.Cursor == "" {
 		return exportPage(v, &in, position{revision: v.Revision()})
 	}
@@ -145,13 +148,14 @@ func exportPage(v *op.View, in *ExportInput, at position) (op.Page[ExportedVersi
 
 // selected returns the next objects of the export, and the ID after which it continues; empty at its end.
 func (in *ExportInput) selected(v *op.View, after urn.ID) (headers []*objects.Header, last urn.ID, _ error) {
-	if in.Where != (objects.Where{}) || in.IDs != "" {
-		return objects.Matching(v, objects.ListInput{Type: in.Type, OwnedOnly: in.OwnedOnly, Include: in.Include, Where: in.Where}, after, in.Size(), in.ids()...)
+	list := objects.ListInput{Type: in.Type, OwnedOnly: in.OwnedOnly, Include: in.Include, Where: in.Where}
+	if !in.Indexed() || in.IDs != "" {
+		return objects.Matching(v, list, after, in.Size(), in.ids()...)
 	}
 	// The cost of this walk depends only on the size of the page, and it leaves the cache of queries alone.
-	walk := v.Authorizer.Visible(v.Now, op.ObjectQuery{
-		Principal: v.Caller.ID, Time: v.Time, Environment: v.Trace.EnvironmentID, OrgID: v.OrgID(), Type: in.Type, Owned: in.OwnedOnly, After: after,
-	})
+	g := list.VisibleTo(v)
+	g.After = after
+	walk := v.Authorizer.Visible(v.Now, g)
 	defer walk.Close()
 	for walk.Next() {
 		if h, ok := objects.Find(v, walk.ID()); ok && (in.Include != "" || h.Lifecycle != objects.Tombstoned) {

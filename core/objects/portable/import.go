@@ -24,12 +24,13 @@ type ImportItem struct {
 
 // ImportInput is the input of Import.
 type ImportInput struct {
-	Items   []ImportItem     `json:"items" op:"required,max=500" doc:"the objects, at most 500; they are written in order"`
-	Key     string           `json:"key,omitempty" op:"compared,max=64" doc:"a unique constraint of the type; an item is merged into the object that has its values"`
-	ScopeID urn.ID           `json:"scope_id,omitempty" op:"id=scp|org" doc:"a scope into which each new object is shared"`
-	Level   string           `json:"level,omitempty" op:"enum=read|write|admin" doc:"highest level for the members of the scope; read if absent"`
-	DryRun  bool             `json:"dry_run,omitempty" doc:"report the results without changing anything"`
-	Refused []op.RefusedItem `json:"refused,omitempty" op:"prepared" doc:"the items that the receiving node removed"`
+	Items         []ImportItem     `json:"items" op:"required,max=500" doc:"the objects, at most 500; they are written in order"`
+	Key           string           `json:"key,omitempty" op:"compared,max=64" doc:"a unique constraint of the type; an item is merged into the object that has its values"`
+	ScopeID       urn.ID           `json:"scope_id,omitempty" op:"id=scp|org" doc:"a scope into which each new object is shared"`
+	Level         string           `json:"level,omitempty" op:"enum=read|write|admin" doc:"highest level for the members of the scope; read if absent"`
+	EnvironmentID urn.ID           `json:"environment_id,omitempty" op:"id=env" doc:"the environment to create the objects in; items with id must be in it"`
+	DryRun        bool             `json:"dry_run,omitempty" doc:"report the results without changing anything"`
+	Refused       []op.RefusedItem `json:"refused,omitempty" op:"prepared" doc:"the items that the receiving node removed"`
 }
 
 // The values of ImportResult.Status.
@@ -68,20 +69,25 @@ var Import = op.NewCommand(Ops, op.Spec[ImportInput, ImportOutput]{
 		"The audit trail records the first denied item of a call, also in a dry run. The operation can't be part of a batch.",
 	Route:         "POST /v1/objects/import",
 	Access:        op.Anyone("create").RulesInHandler().Impersonable(),
-	Faults:        []fault.Code{fault.NotFound, fault.PermissionDenied},
+	Faults:        []fault.Code{fault.NotFound, fault.PermissionDenied, fault.ScopeFrozen, fault.OrgNotActive},
 	Example:       ImportInput{Items: []ImportItem{{Type: "note", Data: op.JSON(`{"title":"draft"}`)}}},
 	Result:        ImportOutput{Items: []ImportResult{{Status: Created, ID: sample.Object}}},
 	Undo:          op.Reversible("rollback.create with the ID of the request"),
 	SeparateItems: true,
 	Alone:         true, // undone items do not count towards the size of a command, so nothing would bound a batch
 	Validate: func(in *ImportInput) *fault.Fault {
-		if in.Level != "" && in.ScopeID == "" {
+		switch {
+		case in.Level != "" && in.ScopeID == "":
 			return fault.Invalid("/level", "requires scope_id")
+		case in.EnvironmentID != "" && in.ScopeID != "":
+			return fault.Invalid("/scope_id", "cannot be combined with environment_id; share the objects with environment.promote")
+		case in.EnvironmentID != "" && in.Key != "":
+			return fault.Invalid("/key", "cannot be combined with environment_id, since unique constraints apply only from the promotion on")
 		}
 		return nil
 	},
 	NeedsBasis: func(v *op.View, in any) bool {
-		checked := objects.CheckedNew(v)
+		checked := objects.CheckedNew(v, in.(ImportInput).EnvironmentID)
 		return slices.ContainsFunc(in.(ImportInput).Items, func(item ImportItem) bool {
 			return item.ID == "" && checked(item.Type) || item.ID != "" && objects.Checked(v, item.ID)
 		})

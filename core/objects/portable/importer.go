@@ -36,11 +36,15 @@ var errDryRun = errors.New("portable: dry run")
 func runImport(tx *op.Tx, in ImportInput) (ImportOutput, error) {
 	m := &importer{tx: tx, in: in, results: make([]ImportResult, 0, len(in.Items)+len(in.Refused))}
 	if in.ScopeID != "" {
-		d := op.Authorize(tenancy.Project.Operation, *tx.View(), tenancy.ProjectInput{ID: in.ScopeID})
-		if f := d.Fault(tenancy.Project.Need); f != nil {
-			return ImportOutput{}, &op.AccessDenied{Fault: f, Action: tenancy.Project.Action, Target: op.Scope(in.ScopeID), Decision: *d}
+		if err := op.Require(tenancy.Project.Operation, tx.View(), tenancy.ProjectInput{ID: in.ScopeID}); err != nil {
+			return ImportOutput{}, err
 		}
 		m.room = quota.RoomForObjects(tx, in.ScopeID)
+	}
+	if in.EnvironmentID != "" {
+		if _, err := objects.OrgOfEnvironment(tx.View(), in.EnvironmentID); err != nil {
+			return ImportOutput{}, err
+		}
 	}
 	if err := tx.Attempt(m.run); err != nil && !errors.Is(err, errDryRun) {
 		return ImportOutput{}, err
@@ -144,7 +148,7 @@ func (m *importer) holder(item ImportItem) (urn.ID, error) {
 }
 
 func (m *importer) create(item ImportItem) (ImportResult, error) {
-	o, err := m.creator.Create(m.tx, objects.CreateInput{Type: item.Type, Data: item.Data, Reason: item.Reason})
+	o, err := m.creator.Create(m.tx, objects.CreateInput{Type: item.Type, Data: item.Data, Reason: item.Reason, EnvironmentID: m.in.EnvironmentID})
 	if err == nil && m.in.ScopeID != "" {
 		if _, err = op.Execute(tenancy.Project.Operation, m.tx, tenancy.ProjectInput{ID: m.in.ScopeID, ObjectID: o.ID, Level: m.in.Level}); err == nil {
 			err = m.room.Take()
@@ -159,6 +163,8 @@ func (m *importer) replace(item ImportItem) (ImportResult, error) {
 	}
 	if h, ok := objects.Find(m.tx, item.ID); ok && h.Type != item.Type {
 		return ImportResult{}, fault.Invalid("/type", "is not the type of the object, which cannot change")
+	} else if ok && m.in.EnvironmentID != "" && h.EnvironmentID() != m.in.EnvironmentID {
+		return ImportResult{}, fault.Invalid("/id", "is not an object in the environment; omit it to create one")
 	}
 	return m.update(objects.Update.Operation, objects.UpdateInput{ID: item.ID, Data: item.Data, Reason: item.Reason})
 }

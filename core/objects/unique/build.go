@@ -131,7 +131,7 @@ const (
 // add gives an existing object its values, unless a write has done so or has changed them since.
 func (c *Constraint) add(tx *op.Tx, item BuildItem) {
 	h, ok := objects.Find(tx, item.ID)
-	if !ok || h.Version != item.Version || h.Lifecycle != objects.Active {
+	if !ok || h.Version != item.Version || h.Lifecycle != objects.Active || h.HomeID != "" {
 		return
 	}
 	if _, adopted := byHolder.Find(tx, c.Build, h.ID); adopted { // an adoption changes the range, but not the version

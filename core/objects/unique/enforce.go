@@ -15,6 +15,7 @@ import (
 var (
 	_ = objects.OnChange(objects.Check{Order: 20, Applies: applies, Run: enforce})
 	_ = objects.OnDelete(Release)
+	_ = objects.OnReturn(func(tx *op.Tx, h *objects.Header, _ urn.ID) error { Release(tx, h.ID); return nil })
 )
 
 var (
@@ -24,9 +25,12 @@ var (
 		"a unique constraint of the organization would reveal earlier content of this object, which you cannot read; ask its owner to do this")
 )
 
-// enforce gives a stored object its values under each constraint.
+// enforce gives a stored object its values under each constraint, unless it is in an environment.
 func enforce(tx *op.Tx, change *objects.Changed) error {
 	h := change.Header
+	if h.HomeID != "" {
+		return nil
+	}
 	for _, c := range applying(tx, h.Type, h.OrgID) {
 		skip, err := c.protect(tx, change)
 		if err != nil {
@@ -60,7 +64,7 @@ func (c *Constraint) protect(tx *op.Tx, change *objects.Changed) (skip bool, err
 	}
 	past := tx.Past(c.Revision)
 	switch was, existed := objects.Find(past, h.ID); {
-	case !existed || was.OrgID != c.OrgID || c.creatorReads(tx.View(), past, h.ID):
+	case !existed || was.OrgID != c.OrgID || was.HomeID != "" || c.creatorReads(tx.View(), past, h.ID):
 	case was.Lifecycle == objects.Active:
 		return c.Status == Building, nil
 	case blind:

@@ -68,7 +68,7 @@ type planner struct {
 
 func (p *planner) plan(w *Work, in *BuildInput) error {
 	for position, h := range objects.OfType(p.began, p.c.Type, p.c.OrgID, w.position()) {
-		if h != nil && !h.IsImport() {
+		if h != nil && !h.IsImport() && h.HomeID == "" {
 			if p.c.OrgID != "" && p.private(h.ID) {
 				in.Items, in.Unreadable = nil, true
 				return nil
@@ -105,7 +105,7 @@ func (p *planner) private(id urn.ID) (private bool) {
 	c := p.c
 	h, ok := objects.Find(p.created, id)
 	switch {
-	case !ok || h.OrgID != c.OrgID:
+	case !ok || h.OrgID != c.OrgID || h.HomeID != "":
 		return false
 	case h.Lifecycle == objects.Active:
 		return !c.creatorReads(p.v, p.created, id) || c.masked(c.asCreator(p.v), id, contentOf(p.created, h))

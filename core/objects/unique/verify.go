@@ -20,7 +20,7 @@ func Verify(v *op.View, object urn.ID) (problems []string) {
 		if x, ok := byHolder.Find(v.Now, c.Build, h.ID); ok {
 			stored = x.Digest
 		}
-		if h.Lifecycle == objects.Active && !h.IsImport() {
+		if h.Lifecycle == objects.Active && !h.IsImport() && h.HomeID == "" {
 			if v.Sealer == nil || c.Status == Building && stored == want {
 				continue
 			}

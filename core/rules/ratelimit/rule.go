@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules"
 	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/core/urn"
 )
 
 // kind is the type of rules that limit the number of changes.
@@ -134,7 +135,9 @@ func Guard(tx *op.Tx) error {
 		}
 		request := rules.Request{Principal: tx.Caller.ID, ObjectType: r.TargetType, Environment: tx.Trace.EnvironmentID}
 		if r.Entity == op.EntityObject {
-			request.Object = r.TargetID
+			if request.Object = r.TargetID; r.ScopeID != "" { // its home
+				request.Home = r.ScopeID.WithPrefix(urn.PrefixEnvironment)
+			}
 		}
 		for _, rule := range rules.TermsFor(tx, kind, &request, r.ScopeID) {
 			at := slices.IndexFunc(sums, func(s sum) bool { return s.rule.RuleID == rule.RuleID })

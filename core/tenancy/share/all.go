@@ -16,6 +16,11 @@ func RevokeAllOf(tx *op.Tx, object urn.ID, limit int) (done bool) {
 	return len(live) <= limit
 }
 
+// Any reports whether an object has a share link that has not ended.
+func Any(v state.View, object urn.ID, at state.Time) bool {
+	return state.Any(byObject.Under(v, typeOf(object), object), func(r *row) bool { return !r.hasEnded(at) })
+}
+
 // hasEnded reports whether the share link had ended permanently at a time.
 func (r *row) hasEnded(at state.Time) bool {
 	return r.RevokedAt != 0 && at >= r.RevokedAt || r.ConsumedAt != 0 && at >= r.ConsumedAt || at >= r.ExpiresAt

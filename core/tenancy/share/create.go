@@ -46,7 +46,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, CreateOutput]{
 	Route:    "POST /v1/shares",
 	Status:   201,
 	Access:   op.Anyone(ActionCreate),
-	Faults:   []fault.Code{fault.NotFound, fault.PermissionDenied, fault.RoleHierarchy, fault.ShareLifetime, fault.InvalidFormat, fault.InvalidID, fault.OrgNotActive, fault.ScopeFrozen, fault.IsolationViolation, fault.ImportedObject},
+	Faults:   []fault.Code{fault.NotFound, fault.PermissionDenied, fault.RoleHierarchy, fault.ShareLifetime, fault.InvalidFormat, fault.InvalidID, fault.OrgNotActive, fault.ScopeFrozen, fault.IsolationViolation, fault.ImportedObject, fault.PreconditionFailed},
 	Example:  CreateInput{ObjectType: example.ObjectType, ObjectID: example.ObjectID, Relation: example.Relation, ExpiresIn: 3600, SingleUse: true},
 	Result:   CreateOutput{Share: example, Token: exampleToken},
 	Undo:     op.Reversible("share.revoke"),
@@ -60,6 +60,9 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, CreateOutput]{
 }, func(tx *op.Tx, in CreateInput) (CreateOutput, error) {
 	k, f := in.key()
 	if f != nil {
+		return CreateOutput{}, f
+	}
+	if f := tuple.CheckOutside(tx.View(), k.Object); f != nil {
 		return CreateOutput{}, f
 	}
 	if err := checkCreate(tx.View(), tx.Caller.ID, k.Object, in.Relation); err != nil {

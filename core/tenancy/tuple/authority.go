@@ -44,6 +44,9 @@ func (p *party) checkCreate(k Key) error {
 	if k.managed() {
 		return errManaged()
 	}
+	if f := CheckOutside(p.v, k.Object); f != nil {
+		return f
+	}
 	if err := p.checkWrite("tuple_create", k.Object); err != nil {
 		return err
 	}

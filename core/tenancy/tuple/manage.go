@@ -2,9 +2,18 @@ package tuple
 
 import (
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
 )
+
+// CheckOutside returns a fault for an object in an environment that the caller can read, whatever its level is.
+func CheckOutside(v *op.View, object urn.ID) *fault.Fault {
+	if f := objects.CheckOutside(v.Now, object); f != nil && v.Decide("read", op.Read, op.Object(object)).Allowed {
+		return f
+	}
+	return nil
+}
 
 // CheckManage returns an error if a principal cannot grant access to an object now. It must be
 // active, and owner or admin of the object or hold tuples.write or org.host, and no rule may

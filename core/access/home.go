@@ -1,0 +1,98 @@
+package access
+
+import (
+	"slices"
+
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// homeReasons returns the reasons for access to an object in an environment. Only the roles in its home count.
+func homeReasons(v state.View, r op.Request, h *objects.Header) (why []op.Reason) {
+	subject := tenancy.SubjectOf(v, r.Principal)
+	s := reachableScopes(v, r.Time, r.Explain, subject.Held(v, h.HomeID))
+	for i := range s.reached {
+		why = s.reached[i].addHomeReasons(why, h, r.Principal, r.Explain)
+	}
+	if h.Lifecycle == objects.Tombstoned { // the object has no owner that could undo a deletion, so all that can delete it can
+		undoes := r.Action == "delete" || r.Action == "restore" || r.Action == "rollback"
+		for i := range why {
+			if why[i].Level > op.None && (!undoes || why[i].Level < op.Admin) {
+				why[i].Level, why[i].Cut = op.None, cutTombstoned
+			}
+		}
+		why = slices.DeleteFunc(why, func(way op.Reason) bool { return way.Level == op.None && !r.Explain })
+	}
+	return applyCut(why, orgCut(v, h.OrgID, r.Principal, r.Time), r.Explain)
+}
+
+// addHomeReasons appends the access of the memberships in this scope to an active object whose home it is.
+func (p *reachedScope) addHomeReasons(why []op.Reason, h *objects.Header, principal urn.ID, closed bool) []op.Reason {
+	for i := range p.paths {
+		way := p.paths[i].reason(p, &homeShare)
+		if way.Level == op.Write && h.OwnerID == principal {
+			way.Level, way.Cut = op.Admin, ""
+		}
+		if closed || way.Level > op.None {
+			why = append(why, way)
+		}
+	}
+	return why
+}
+
+// homeShare is the share that a home counts as.
+var homeShare = tenancy.Projection{Level: op.Admin, Status: tenancy.StatusActive}
+
+// hasHome reports whether a target is an object in an environment.
+func hasHome(v state.View, target op.Target) bool {
+	return target.Entity == op.EntityObject && objects.CheckOutside(v, target.ID) != nil
+}
+
+// OrgOfHome implements objects.Homes.
+func (Authorizer) OrgOfHome(v *op.View, home urn.ID) (urn.ID, error) {
+	scope, err := tenancy.FindEnvironment(v, "create", op.Write, home)
+	if err != nil {
+		return "", err
+	}
+	if f := tenancy.CheckAllOpen(v.Now, scope.ID, scope.ParentID); f != nil {
+		return "", f
+	}
+	return scope.ParentID, nil
+}
+
+// CheckHome implements objects.Homes.
+func (Authorizer) CheckHome(v *op.View, home urn.ID) error {
+	_, err := tenancy.FindEnvironment(v, "list", op.Read, home)
+	return err
+}
+
+// addHomes adds a source for each type of the objects in the environments that the memberships reach.
+func (w *objectIterator) addHomes(held []tenancy.Holding) {
+	s := reachableScopes(w.view, w.query.Time, false, held)
+	g := w.query
+	g.OrgID = ""
+	for i := range s.reached {
+		if g.Principal = s.reached[i].scope; s.scopes[g.Principal].Kind != tenancy.KindEnvironment {
+			continue
+		}
+		for _, g.Type = range w.types {
+			for _, rows := range objects.Owned(w.view, g) {
+				w.add(&source{rows: rows, reached: &s.reached[i]})
+			}
+		}
+	}
+}
+
+// addEnvironment adds the sources of a query for one environment.
+func (w *objectIterator) addEnvironment() {
+	held := w.subject.Held(w.view, w.query.HomeID)
+	if w.query.Homed != op.OnlyHomed {
+		w.addScopes(held)
+	}
+	if w.query.Homed != op.OmitHomed {
+		w.addHomes(held)
+	}
+}

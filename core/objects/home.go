@@ -1,0 +1,107 @@
+package objects
+
+import (
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// ActionPromote is the action of the audit entry with which an object leaves its environment.
+const ActionPromote = "promotion"
+
+// HomeOf returns the scope of an environment; empty for an empty ID.
+func HomeOf(environment urn.ID) urn.ID {
+	if environment == "" {
+		return ""
+	}
+	return environment.WithPrefix(urn.PrefixScope)
+}
+
+// EnvironmentID returns the environment of the object; empty if it has no home.
+func (h *Header) EnvironmentID() urn.ID {
+	if h.HomeID == "" {
+		return ""
+	}
+	return h.HomeID.WithPrefix(urn.PrefixEnvironment)
+}
+
+// Target returns the object as a target that saves the decision about rules a read.
+func (h *Header) Target() op.Target {
+	return op.Target{Entity: op.EntityObject, ID: h.ID, Type: h.Type, HomeID: h.HomeID}
+}
+
+// Homes is implemented by the op.Authorizer of a store.
+type Homes interface {
+	// OrgOfHome returns the organization of the scope of an environment, or an error unless the caller can create objects in it.
+	OrgOfHome(v *op.View, home urn.ID) (urn.ID, error)
+	// CheckHome returns an error unless the scope is that of an environment which the caller can see.
+	CheckHome(v *op.View, home urn.ID) error
+}
+
+// orgOfNew returns the organization of an object that the caller creates in an environment, which may be empty.
+func orgOfNew(tx *op.Tx, environment urn.ID) (urn.ID, error) {
+	if environment == "" {
+		return tx.OrgOfNew()
+	}
+	return OrgOfEnvironment(tx.View(), environment)
+}
+
+// OrgOfEnvironment is Homes.OrgOfHome for the ID of an environment.
+func OrgOfEnvironment(v *op.View, environment urn.ID) (urn.ID, error) {
+	homes, ok := v.Authorizer.(Homes)
+	if !ok {
+		return "", op.NotFound()
+	}
+	return homes.OrgOfHome(v, HomeOf(environment))
+}
+
+// CheckOutside returns a fault if an object has a home, so that it can be neither shared nor transferred.
+func CheckOutside(v state.View, id urn.ID) *fault.Fault {
+	if h, ok := Find(v, id); ok && h.ID == id && h.HomeID != "" {
+		return op.InEnvironment()
+	}
+	return nil
+}
+
+// Promote clears the home of an object and makes the caller its owner. The caller checks the right to it. scope is only recorded.
+func (h *Header) Promote(tx *op.Tx, scope urn.ID) error {
+	x, r := current(tx, h), h.record(ActionPromote)
+	r.Before = newAuditState(h, x)
+	r.Metadata = append(r.Metadata, fault.Member{Name: "environment_id", Value: string(h.EnvironmentID())}, fault.Member{Name: "after_version", Value: x.Number})
+	if scope != "" {
+		r.Metadata = append(r.Metadata, fault.Member{Name: "scope_id", Value: string(scope)})
+	}
+	h.HomeID, h.OwnerID = "", tx.Caller.ID
+	headers.Put(tx.Tx, h)
+	r.After = newAuditState(h, x)
+	tx.Record(r)
+	return h.checkAgain(tx, x.Body.Bytes)
+}
+
+// ReturnListener is called before a rollback returns a promoted object to its home. An error refuses the rollback.
+type ReturnListener func(tx *op.Tx, h *Header, home urn.ID) error
+
+var returnListeners []ReturnListener
+
+// OnReturn registers a listener. Call it only to initialize package variables.
+func OnReturn(f ReturnListener) ReturnListener {
+	returnListeners = append(returnListeners, f)
+	return f
+}
+
+var promotesAgain = fault.Reason("object-needs-promotion", "the object would leave its environment, which requires environment.promote")
+
+// returnHome gives the object the home and the owner that it had before its promotion. It does not store the header.
+func (h *Header) returnHome(tx *op.Tx, was *Header) error {
+	if was.HomeID == "" {
+		return fault.New(fault.PreconditionFailed, "%s", promotesAgain)
+	}
+	for _, f := range returnListeners {
+		if err := f(tx, h, was.HomeID); err != nil {
+			return err
+		}
+	}
+	h.HomeID, h.OwnerID, h.OfferedBy = was.HomeID, was.OwnerID, ""
+	return nil
+}

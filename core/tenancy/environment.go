@@ -1,0 +1,62 @@
+package tenancy
+
+import (
+	"bytes"
+
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// CreateEnvironmentScope stores the scope of a new environment, with the caller as its owner. ID, ParentID and the attributes must be set.
+func CreateEnvironmentScope(tx *op.Tx, h Header) *fault.Fault {
+	h.Kind, h.OwnerID, h.CreatedAt, h.Version = KindEnvironment, tx.Caller.ID, tx.Time(), 1
+	if h.ParentID != "" {
+		h.Depth = 1
+	}
+	if f := h.create(tx); f != nil {
+		return f
+	}
+	grant(tx, h.ID, tx.Caller.ID, Owner, 0)
+	return nil
+}
+
+// SetEnvironmentScope gives the scope of an environment the attributes and flags of to. The audit entry is about the environment.
+func SetEnvironmentScope(tx *op.Tx, to Header) {
+	h, ok := Find(tx, to.ID)
+	if !ok || h.Name == to.Name && h.Description == to.Description && bytes.Equal(h.Metadata, to.Metadata) && h.Frozen == to.Frozen && h.Archived == to.Archived {
+		return
+	}
+	h.Name, h.Description, h.Metadata, h.Frozen, h.Archived = to.Name, to.Description, to.Metadata, to.Frozen, to.Archived
+	h.put(tx)
+}
+
+// FindEnvironment returns the scope of an environment on which the caller has a level. Any other scope is not found.
+func FindEnvironment(v *op.View, action string, need op.Level, scope urn.ID) (*Header, error) {
+	h, ok := Find(v.Now, scope)
+	if !ok || h.Kind != KindEnvironment {
+		return nil, system.MissingTarget(v, action, op.Scope(scope))
+	}
+	return h, v.RequireLevel(action, need, op.Scope(scope))
+}
+
+// environmentError returns the error for something that the scope of an environment does not allow; nil for other scopes.
+func (h *Header) environmentError(detail string) *fault.Fault {
+	if h.Kind != KindEnvironment {
+		return nil
+	}
+	return fault.New(fault.PreconditionFailed, "the scope belongs to an environment; %s", detail).
+		With("environment_id", string(h.ID.WithPrefix(urn.PrefixEnvironment)))
+}
+
+var followsEnvironment = op.NothingToRevert(fault.Reason("scope-follows-environment", "the scope follows its environment; roll back the change of the environment"))
+
+// discardAbandoned discards the environment of a scope whose last owner has declined it.
+var discardAbandoned func(tx *op.Tx, environment urn.ID)
+
+// RegisterDiscard sets the function that discards an abandoned environment. Call it only to initialize a package variable.
+func RegisterDiscard(discard func(tx *op.Tx, environment urn.ID)) bool {
+	discardAbandoned = discard
+	return true
+}
