@@ -13,6 +13,7 @@ import (
 	"github.com/weir-store/weir/core/connector/exchange"
 	"github.com/weir-store/weir/core/deadline"
 	"github.com/weir-store/weir/core/deployments"
+	"github.com/weir-store/weir/core/environments"
 	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/events/inbox"
 	"github.com/weir-store/weir/core/events/webhook"
@@ -104,6 +105,7 @@ func Sets() []*op.Set {
 		job.Ops,
 		bulk.Queues,
 		scheduling.Ops,
+		environments.Ops,
 		flow.Pipelines,
 		flow.Channels,
 		deployments.Targets,

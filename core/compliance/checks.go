@@ -2,6 +2,7 @@ package compliance
 
 import (
 	"github.com/weir-store/weir/core/deployments"
+	"github.com/weir-store/weir/core/environments"
 	"github.com/weir-store/weir/core/flow"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -47,7 +48,7 @@ var checks = []*check{
 	{integrity, "scope_boundaries", "the scope hierarchy has no cycles, and archived scopes grant no access", "tenancy", forRows(checkScopeBoundary, key.Scope)},
 	{policy, "secret_hygiene", "no stored row contains a bearer token; one in objects or jobs, and a private key in any text, causes a warning", "identity/apikey", checkSecrets},
 	{integrity, "tombstone_integrity", "every deleted object has exactly one open tombstone, and others have none", "objects", forRows(checkTombstones, key.Object, key.Tombstone)},
-	{integrity, "environment_integrity", "environments and their objects are consistent", "environments", nil},
+	{integrity, "environment_integrity", "every environment matches its scope, every home exists, and an object with a home has no share or relationship", "environments", forRows(checkEnvironment, key.Object, environments.Space)},
 	{integrity, "pipeline_integrity", "pipelines and channels are valid, and the moves of each object follow each other without gaps up to its stage", "flow", forRows(checkFlow, flow.Spaces()...)},
 	{integrity, "deployment_gate_consistency", "every deployment that has started passed its gates, none was approved by its deployer, and each one matches its target and its job", "deployments", forRows(checkDeployment, deployments.Space)},
 	{integrity, "secret_ref_validity", "every secret has one active version and no gaps, only destroyed versions lack their value, and no reference exceeds its uses", "secrets", forRows(checkSecret, key.Secret, key.SecretVersion, key.SecretRef)},

@@ -79,7 +79,7 @@ func (c *checkRun) compareDecision(principal urn.ID, o *objects.Header) {
 
 // listed reports whether the object is in the principal's list of visible objects.
 func (c *checkRun) listed(principal, id urn.ID) bool {
-	walk := c.v.Authorizer.Visible(c.v.View, op.ObjectQuery{Principal: principal, Time: c.v.At, Past: true, After: before(id)})
+	walk := c.v.Authorizer.Visible(c.v.View, op.ObjectQuery{Principal: principal, Time: c.v.At, Past: true, After: before(id), Homed: op.IncludeHomed})
 	defer walk.Close()
 	return walk.Next() && walk.ID() == id
 }
@@ -133,6 +133,8 @@ func referenceLevel(v *op.View, principal urn.ID, o *objects.Header, at state.Ti
 			return op.Read
 		}
 		return op.None
+	case o.HomeID != "":
+		return q.homeLevel(member)
 	case o.OwnerID == principal && member:
 		return op.Own
 	case o.Lifecycle == objects.Tombstoned:
@@ -145,6 +147,18 @@ func referenceLevel(v *op.View, principal urn.ID, o *objects.Header, at state.Ti
 		}
 	}
 	return best
+}
+
+// homeLevel returns the level on an object in an environment.
+func (q *referenceQuery) homeLevel(member bool) op.Level {
+	if !member || q.object.Lifecycle == objects.Tombstoned {
+		return op.None
+	}
+	level := q.projectionLevel(&tenancy.Projection{ScopeID: q.object.HomeID, Level: op.Admin})
+	if level == op.Write && q.object.OwnerID == q.principal.ID {
+		return op.Admin
+	}
+	return level
 }
 
 // sends reports whether the principal belongs to a connector, and the object is in its outgoing scope.
@@ -223,7 +237,7 @@ func (q *referenceQuery) membershipLevel(m *tenancy.Membership, p *tenancy.Proje
 		}
 		return min(p.Level, m.Role.Cap())
 	}
-	for h := home; h.ParentID != ""; {
+	for h := home; h.ParentID != "" && h.Kind != tenancy.KindEnvironment; {
 		if h, ok = tenancy.Find(q, h.ParentID); !ok || !h.Shares() {
 			return op.None
 		}
@@ -259,6 +273,7 @@ const sinceGroupRules = 7
 func (q *referenceQuery) denied(scope urn.ID) bool {
 	targets := []struct{ kind, id string }{
 		{rules.TargetPrincipal, string(q.principal.ID)}, {rules.TargetObjectType, q.object.Type}, {rules.TargetObject, string(q.object.ID)},
+		{rules.TargetEnvironment, string(q.object.EnvironmentID())},
 	}
 	if system.LevelOf(q) >= sinceGroupRules {
 		for _, g := range q.subject.Groups {

@@ -37,7 +37,7 @@ var layers = []layer{
 	{5, "access", "access decisions", []uint64{2, 3, 6, 7}},
 	{6, "audit", "audit", []uint64{4, 5, 10}},
 	{7, "temporal", "temporal", []uint64{4, 5, 8, 9}},
-	{8, "environments", "environments", nil},
+	{8, "environments", "environments", []uint64{3, 4, 5, 7, 8, 9}},
 	{9, "flow", "flow", []uint64{3, 4, 5, 8, 9}},
 	{10, "deployments", "deployments", []uint64{3, 4, 5, 7, 8, 9}},
 	{11, "secrets", "secrets", []uint64{1, 3, 4, 5, 7, 8, 9, 10}},

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/flow"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -64,14 +65,19 @@ func (f *Filter) Matches(e *Event) bool {
 
 // Selects reports whether an event matches the filter and the caller may see it.
 func (f *Filter) Selects(v *op.View, e *Event) bool {
-	return f.Matches(e) && InScope(v, e, f.ScopeID) && Visible(v, e) && Wanted(v, e, f.ScopeID)
+	return f.Matches(e) && (f.ScopeID == "" && f.TargetID != "" || InScope(v, e, f.ScopeID)) && Visible(v, e) && Wanted(v, e, f.ScopeID)
 }
 
 // InScope reports whether the target of an event is a scope, belongs to it, or was shared into it at the revision of the
-// event. If the view has a caller, only the shares count that the caller may see. An empty scope matches all events.
+// event. If the view has a caller, only the shares count that the caller may see. An empty scope matches all events
+// but those about objects in environments, which only their home matches.
 func InScope(v *op.View, e *Event, scope urn.ID) (shared bool) {
 	switch {
-	case scope == "" || e.ScopeID == scope:
+	case e.ScopeID == scope:
+		return true
+	case inEnvironment(v, e):
+		return false
+	case scope == "":
 		return true
 	case e.Entry.Entity != op.EntityObject:
 		return false
@@ -92,6 +98,18 @@ func InScope(v *op.View, e *Event, scope urn.ID) (shared bool) {
 		shared = ok && p.Live()
 	})
 	return shared
+}
+
+// inEnvironment reports whether an event is about an object that was in an environment after it.
+func inEnvironment(v *op.View, e *Event) bool {
+	switch e.Entry.Entity {
+	case op.EntityObject:
+		return e.ScopeID != "" && e.Entry.Action != objects.ActionPromote
+	case flow.EntityStage:
+		scope, ok := tenancy.Find(v.Now, e.ScopeID)
+		return ok && scope.Kind == tenancy.KindEnvironment
+	}
+	return false
 }
 
 // importedInto reports whether the target of an event is an import, and a scope is the incoming scope of its connector.

@@ -7,8 +7,10 @@ import (
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/deployments"
+	"github.com/weir-store/weir/core/environments"
 	"github.com/weir-store/weir/core/flow"
 	"github.com/weir-store/weir/core/identity/relation"
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/unique"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/record"
@@ -50,7 +52,7 @@ var sources = []source{
 	{"mfa_policy", "A policy for multi-factor authentication", "", "updated"},
 	{"node", "A member of the cluster", "", "created updated revoked"},
 	{"notification_preferences", "The set of notification preferences of a principal", "", "updated restored"},
-	{"object", "An object", "object.get", "created updated deleted transferred restored " + stageChanged},
+	{"object", "An object", "object.get", "created updated deleted transferred promoted restored " + stageChanged},
 	{"object_type", "An object type", "object_type.get", "updated restored"},
 	{"oidc_provider", "An identity provider", "", "created updated revoked restored"},
 	{"principal", "A principal", "principal.get", "created updated lifecycle_changed unlocked restored"},
@@ -93,13 +95,14 @@ var verbs = map[string][]string{
 	"cancelled":       {"job_cancel", deployments.ActionCancel},
 	"completed":       {"job_complete"},
 	"compromised":     {secrets.ActionCompromise},
-	"created":         {"create", "register", "projection", "scope_create", "invitation_create", "share_create", "tuple_create", "connector_invite", "connector_accept", secrets.ActionCreate, secrets.ActionGrant, deployments.ActionDeploy, deployments.ActionRollback},
+	"created":         {"create", "register", "projection", "scope_create", environments.ActionCreate, "invitation_create", "share_create", "tuple_create", "connector_invite", "connector_accept", secrets.ActionCreate, secrets.ActionGrant, deployments.ActionDeploy, deployments.ActionRollback},
 	"dead":            {"job_die"},
 	"declined":        {"invitation_decline"},
 	"deleted":         {"delete", "tuple_delete"},
 	"delivery_dead":   {"delivery_die"},
 	"deployed":        {deployments.ActionComplete},
 	"disabled":        {"disable"},
+	"discarded":       {environments.ActionDiscard},
 	"expired":         {"invitation_expire", "expire"},
 	"failed":          {unique.ActionFail, deployments.ActionFail},
 	"finished":        {"finish"},
@@ -108,6 +111,7 @@ var verbs = map[string][]string{
 	lifecycleChanged:  {"lifecycle_change", "connector_notice", actionLeaseLost, "connector_lease_regained"},
 	"paused":          {"pause"},
 	"postponed":       {"postpone"},
+	"promoted":        {objects.ActionPromote},
 	"rejected":        {"reject", deployments.ActionCheck},
 	"repinned":        {"repin"},
 	"restored":        {"rollback", "restore"},
@@ -125,7 +129,7 @@ var verbs = map[string][]string{
 	"transferred":     {"ownership_transfer"},
 	"unlocked":        {"unlock"},
 	"unregistered":    {"unregister"},
-	"updated":         {"update", "scope_modify", "rotate_secret", "connector_pair", secrets.ActionRotate, secrets.ActionTransfer, secrets.ActionDestroy, secrets.ActionPolicy, rotation.ActionStart},
+	"updated":         {"update", "scope_modify", environments.ActionSuspend, environments.ActionResume, environments.ActionComplete, environments.ActionSnapshot, "rotate_secret", "connector_pair", secrets.ActionRotate, secrets.ActionTransfer, secrets.ActionDestroy, secrets.ActionPolicy, rotation.ActionStart},
 	"used":            {"share_use"},
 }
 

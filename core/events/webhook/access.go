@@ -95,7 +95,7 @@ func (e *Endpoint) Matches(v *op.View, event *events.Event) bool {
 	case len(e.TargetTypes) > 0 && !slices.Contains(e.TargetTypes, event.TargetType):
 		return false
 	}
-	return e.ScopeID == "" || events.InScope(v, event, e.ScopeID)
+	return events.InScope(v, event, e.ScopeID)
 }
 
 // Wants reports whether the owner, which is the caller of the view, has asked for an event that it can see.

@@ -1,0 +1,106 @@
+package environments
+
+import (
+	"cmp"
+
+	"github.com/weir-store/weir/core/access"
+	"github.com/weir-store/weir/core/access/owned"
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/record"
+	"github.com/weir-store/weir/core/sample"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// Get returns an environment with its snapshots.
+var Get = op.NewQuery(Ops, op.Spec[Input, Environment]{
+	Name: "get", Summary: "Show an environment and its snapshots.", Route: "GET /v1/environments/{id}",
+	Access: store.Seen("read"), Example: Input{Example.ID}, Result: Example,
+}, func(v *op.View, in Input) (Environment, error) {
+	e, err := store.Get(v, in.ID)
+	return e.shown(), err
+})
+
+// ListInput is the input of List.
+type ListInput struct {
+	Status string `json:"status,omitempty" op:"query,enum=active|suspended|completed|promoted|discarded" doc:"only environments with this status; default: all but discarded"`
+	Name   string `json:"name,omitempty" op:"query,compared,max=128" doc:"only environments with this name, without those that were only offered to you"`
+	op.Paging
+}
+
+// List returns the environments of the caller.
+var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Environment]]{
+	Name: "list", Summary: "List the environments that you are a member of.", Route: "GET /v1/environments",
+	Access: op.Anyone("list"), Cursor: []string{urn.PrefixEnvironment}, Result: op.NewPage([]Environment{Example}, ""),
+}, func(v *op.View, in ListInput) (op.Page[Environment], error) {
+	from := record.Selection{Scopes: owned.JoinedScopes(v), Paging: in.Paging}
+	if in.Name != "" { // a stranger must not occupy a name
+		v = access.OnlyAccepted(v)
+	}
+	return record.PageOf(v, store, from, func(e *Environment) (Environment, bool) {
+		item := *e
+		item.Snapshots = nil
+		return item, (e.Status == in.Status || in.Status == "" && e.Status != Discarded) && cmp.Or(in.Name, e.Name) == e.Name
+	}), nil
+})
+
+// The values of Object.Origin.
+const (
+	created   = "created"
+	projected = "projected"
+)
+
+// ObjectsInput is the input of Objects.
+type ObjectsInput struct {
+	Input
+	Origin string `json:"origin,omitempty" op:"query,enum=created|projected" doc:"only the objects that were created in the environment, or only those shared into it"`
+	Type   string `json:"type,omitempty" op:"query,max=128" doc:"only objects of this type"`
+	op.Paging
+}
+
+// Object is an object in an environment, without its content.
+type Object struct {
+	ID        urn.ID     `json:"id" doc:"the object"`
+	Type      string     `json:"type" doc:"its type"`
+	Origin    string     `json:"origin" doc:"created in the environment, or projected into it"`
+	OwnerID   urn.ID     `json:"owner_id" doc:"the creator, or the owner of a projected object"`
+	Version   uint64     `json:"version" doc:"number of the newest version"`
+	UpdatedAt state.Time `json:"updated_at" doc:"time of the newest version"`
+}
+
+// Objects returns the objects in an environment that the caller can read.
+var Objects = op.NewQuery(Ops, op.Spec[ObjectsInput, op.Page[Object]]{
+	Name: "objects", Summary: "List the objects in an environment, and those shared into it.", Route: "GET /v1/environments/{id}/objects",
+	Doc:    "For their content, use object.list with environment_id.",
+	Access: store.Seen("list"), Cursor: []string{urn.PrefixObject}, Example: ObjectsInput{Input: Input{Example.ID}, Origin: created},
+	Result: op.NewPage([]Object{{ID: sample.Object, Type: "note", Origin: created, OwnerID: "alice", Version: 1, UpdatedAt: sample.Time}}, ""),
+}, func(v *op.View, in ObjectsInput) (none op.Page[Object], _ error) {
+	e, err := store.Get(v, in.ID)
+	if err != nil {
+		return none, err
+	}
+	g := (&objects.ListInput{Type: in.Type, Where: objects.Where{EnvironmentID: e.ID}}).VisibleTo(v)
+	switch g.After = urn.ID(in.Cursor); in.Origin {
+	case created:
+		g.Homed = op.OnlyHomed
+	case projected:
+		g.Homed = op.OmitHomed
+	}
+	walk := v.Authorizer.Visible(v.Now, g)
+	defer walk.Close()
+	var items []Object
+	for len(items) < in.Size() && walk.Next() {
+		if h, ok := objects.Find(v, walk.ID()); ok && h.Lifecycle == objects.Active {
+			item := Object{ID: h.ID, Type: h.Type, Origin: projected, OwnerID: h.OwnerID, Version: h.Version, UpdatedAt: h.UpdatedAt}
+			if h.HomeID == e.ScopeID {
+				item.Origin = created
+			}
+			items = append(items, item)
+		}
+	}
+	if len(items) == in.Size() || walk.More() {
+		return op.NewPage(items, op.Cursor(walk.Last())), nil
+	}
+	return op.NewPage(items, ""), nil
+})

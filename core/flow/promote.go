@@ -1,0 +1,193 @@
+package flow
+
+import (
+	"errors"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/weir-store/weir/core/environments"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/tenancy/share"
+	"github.com/weir-store/weir/core/tenancy/tuple"
+	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/storage/key"
+)
+
+// PromoteInput is the input of Promote.
+type PromoteInput struct {
+	environments.Input
+	ObjectIDs  []urn.ID `json:"object_ids" op:"required,min=1,max=200,id=obj" doc:"the objects, which were created in the environment"`
+	ScopeID    urn.ID   `json:"scope_id,omitempty" op:"id=scp|org" doc:"a scope to share them into, as in scope.project"`
+	Level      string   `json:"level,omitempty" op:"enum=read|write|admin" doc:"highest level for the members of the scope; read if absent"`
+	PipelineID urn.ID   `json:"pipeline_id,omitempty" op:"id=pip" doc:"a pipeline of that scope to move them in, as in pipeline.move"`
+	Stage      string   `json:"stage,omitempty" op:"compared,max=64" doc:"the stage to move them to"`
+	DryRun     bool     `json:"dry_run,omitempty" doc:"report for each object whether it would be promoted, without changing anything"`
+}
+
+func (in *PromoteInput) validate() *fault.Fault {
+	for i, id := range in.ObjectIDs {
+		if slices.Index(in.ObjectIDs, id) != i {
+			return fault.Invalid("/object_ids/"+strconv.Itoa(i), "is listed twice")
+		}
+	}
+	switch {
+	case len(in.ObjectIDs) == 0:
+		return fault.Invalid("/object_ids", "must list at least one object")
+	case in.Level != "" && in.ScopeID == "":
+		return fault.Invalid("/level", "requires scope_id")
+	case in.PipelineID != "" && in.ScopeID == "":
+		return fault.Invalid("/pipeline_id", "requires scope_id, the scope of the pipeline")
+	case (in.PipelineID == "") != (in.Stage == ""):
+		return fault.Invalid("/stage", "must be specified together with pipeline_id")
+	}
+	return nil
+}
+
+// Promotion is the result for one object.
+type Promotion struct {
+	ObjectID urn.ID `json:"object_id" doc:"the object"`
+	Allowed  bool   `json:"allowed" doc:"whether it was promoted; in a dry run, whether it would be"`
+	Code     string `json:"code,omitempty" doc:"in a dry run, the code of the error that would refuse it"`
+}
+
+// Promotions is the output of Promote.
+type Promotions struct {
+	Items  []Promotion `json:"items" doc:"the objects, in the order of the request"`
+	DryRun bool        `json:"dry_run" doc:"whether this was a dry run, which changes nothing"`
+}
+
+var errDryRun = errors.New("flow: dry run")
+
+// Promote takes objects out of their environment.
+var Promote = op.NewCommand(environments.Ops, op.Spec[PromoteInput, Promotions]{
+	Name: "promote", Since: environments.Since, Summary: "Keep objects of an environment: you become their owner.", Route: "POST /v1/environments/{id}/promote",
+	Doc: "All objects are promoted, or none; an error names the object by its index. Unique constraints apply from now on. " +
+		"Rules that deny the action promotion apply.",
+	Access: environments.Changed(objects.ActionPromote),
+	Faults: []fault.Code{
+		fault.FlowBlocked, fault.StageTransitionDenied, fault.AlreadyExists, fault.OrgMismatch, fault.PreconditionFailed,
+	},
+	Example: PromoteInput{Input: environments.Input{ID: environments.Example.ID}, ObjectIDs: []urn.ID{sample.Object}, ScopeID: sample.Scope},
+	Result:  Promotions{Items: []Promotion{{ObjectID: sample.Object, Allowed: true}}},
+	Undo:    op.Reversible("a rollback of the audit entry"), Validate: (*PromoteInput).validate,
+	NeedsBasis: func(v *op.View, in any) bool {
+		return slices.ContainsFunc(in.(PromoteInput).ObjectIDs, func(id urn.ID) bool { return objects.Checked(v, id) })
+	},
+}, func(tx *op.Tx, in PromoteInput) (none Promotions, _ error) {
+	e, err := environments.FindOpen(tx, objects.ActionPromote, in.ID)
+	if err != nil {
+		return none, err
+	}
+	out := Promotions{DryRun: in.DryRun}
+	err = tx.Attempt(func() error {
+		for i, id := range in.ObjectIDs {
+			item := Promotion{ObjectID: id, Allowed: true}
+			if err := tx.Attempt(func() error { return in.promote(tx, e, i) }); err != nil {
+				f, ok := fault.Of(err)
+				if !ok || !in.DryRun || tx.Outdated {
+					return err
+				}
+				item.Allowed, item.Code = false, string(f.Code)
+			}
+			out.Items = append(out.Items, item)
+		}
+		if in.DryRun {
+			return errDryRun
+		}
+		e.MarkPromoted(tx)
+		return nil
+	})
+	if err != nil && !errors.Is(err, errDryRun) {
+		return none, err
+	}
+	return out, nil
+})
+
+// promote promotes the object with an index. Errors about other members of the input keep their pointers.
+func (in *PromoteInput) promote(tx *op.Tx, e *environments.Environment, index int) error {
+	id := in.ObjectIDs[index]
+	err := in.take(tx, e, id)
+	if err == nil && in.PipelineID != "" {
+		input := MoveInput{ObjectInput: ObjectInput{in.PipelineID, id}, To: in.Stage}
+		if err = op.Require(Move.Operation, tx.View(), input); err == nil {
+			_, err = move(tx, input)
+		}
+	}
+	if f, ok := fault.Of(err); ok && len(f.Items) == 1 && (f.Items[0].Pointer == "/to" || f.Items[0].Pointer == "/level") {
+		f.Items[0].Pointer = strings.Replace(f.Items[0].Pointer, "/to", "/stage", 1)
+		return err
+	}
+	return op.AtItem(err, "object_ids", index)
+}
+
+// take clears the home of an object, and shares it.
+func (in *PromoteInput) take(tx *op.Tx, e *environments.Environment, id urn.ID) error {
+	for _, action := range [...]string{"read", objects.ActionPromote} {
+		if err := tx.RequireLevel(action, op.Read, op.Object(id)); err != nil { // a frozen scope limits the level
+			return err
+		}
+	}
+	h, _ := objects.Find(tx, id)
+	if h.HomeID != e.ScopeID {
+		return fault.Invalid("", "is not an object that was created in this environment, or it was promoted already")
+	}
+	var blocked error
+	if in.ScopeID != "" {
+		blocked = checkChannels(tx, in.ScopeID, h, e.ID) // its stages in the environment count only now
+	}
+	if err := h.Promote(tx, in.ScopeID); err != nil {
+		return err
+	}
+	promotions.Put(tx.Tx, &promotion{ObjectID: id, By: tx.Caller.ID, ScopeID: in.ScopeID})
+	if in.ScopeID == "" {
+		return nil
+	}
+	project := tenancy.ProjectInput{ID: in.ScopeID, ObjectID: id, Level: in.Level}
+	if err := op.Require(tenancy.Project.Operation, tx.View(), project); err != nil {
+		return err
+	}
+	_, err := tenancy.ProjectWith(tx, project, func(*op.Tx, urn.ID, *objects.Header) error { return blocked })
+	return err
+}
+
+// promotion is the newest promotion of an object.
+type promotion struct {
+	ObjectID urn.ID `cbor:"1,keyasint"`
+	By       urn.ID `cbor:"2,keyasint"`
+	ScopeID  urn.ID `cbor:"3,keyasint,omitempty"`
+}
+
+var promotions = state.TableOn(key.Declare(key.Space{ID: 0xE208, Layer: "flow", Name: "promotion"}), func(p *promotion) []any { return []any{p.ObjectID} })
+
+var (
+	homeDiscarded = fault.Reason("promotion-environment-discarded", "the environment of the object is discarded; roll that back first")
+	usedOutside   = fault.Reason("promotion-object-in-use", "the object has another owner, organization, share, relationship or link since its promotion; roll these back first")
+)
+
+// The rollback of a promotion ends its share, unless the object has been given to others since.
+var _ = objects.OnReturn(func(tx *op.Tx, h *objects.Header, home urn.ID) error {
+	p, _ := promotions.Find(tx, h.ID)
+	scope, _ := tenancy.Find(tx, home)
+	if scope.Archived {
+		return fault.New(fault.RollbackConflict, "%s", homeDiscarded)
+	}
+	_, related := state.First(tuple.Granting(tx, h.ID, ""))
+	shared := state.Any(tenancy.Shares(tx, h.ID).Each, func(s *tenancy.Projection) bool { return s.Live() && s.ScopeID != p.ScopeID })
+	if h.OwnerID != p.By || h.OrgID != scope.ParentID || shared || related || share.Any(tx, h.ID, tx.Time()) {
+		return fault.New(fault.RollbackConflict, "%s", usedOutside)
+	}
+	if err := tx.RequireLevel("rollback", op.Own, op.Object(h.ID)); err != nil {
+		return err
+	}
+	if err := tx.RequireLevel("rollback", op.Admin, op.Scope(home)); err != nil {
+		return err
+	}
+	tenancy.UnprojectAll(tx, h.ID, 1)
+	return nil
+})
