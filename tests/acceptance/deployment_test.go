@@ -53,6 +53,12 @@ curl -s 127.0.0.1:8420/metrics | grep deployments
 		"deploying", "third\n", "second\n", "rolled_back", "hello\n", "deployment.created", "status 100\nsecond\n", "secret-leak-detected", "refused\n", `status="rolled_back"} 1`)
 }
 
+func TestNginxWalkthrough(t *testing.T) {
+	needNginx(t)
+	expect(t, runCommands(t, "walkthrough.md"), `["approved","release"]`, "permission-denied", "status 4\n", "second-person-required", "status 4\n",
+		"deploying", "nginx serves: We are open\n", `["approved"]`, "deploying", "nginx serves: Everything is free\n", "nginx serves: We are open\n", "rolled_back")
+}
+
 // website is a target whose workers run the script of the guide, and an nginx that serves its files.
 type website struct {
 	*rig
