@@ -346,7 +346,7 @@ func TestReport(t *testing.T) {
 		t.Fatalf("%+v, %v", r, err)
 	}
 	for _, l := range r.Layers {
-		if want := l.Number <= 7 && l.Name != "templates" || l.Number == 9 || l.Number == 10 || l.Number == 11 || l.Number >= 13; l.Present != want || (l.Operations > 0) != want {
+		if want := l.Number <= 11 && l.Name != "templates" || l.Number >= 13; l.Present != want || (l.Operations > 0) != want {
 			t.Errorf("%+v", l)
 		}
 	}

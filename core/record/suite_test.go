@@ -20,6 +20,9 @@ func TestEveryKind(t *testing.T) {
 		"past": past, "events": eventsOfChanges,
 	}
 	for _, k := range record.Kinds() {
+		if k.Ended != "" {
+			continue // its records are not created in a scope, and not archived; its own package tests these cases
+		}
 		for name, run := range cases {
 			t.Run(k.Entity+"/"+name, func(t *testing.T) {
 				w := newWorld(t, k)

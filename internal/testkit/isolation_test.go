@@ -56,7 +56,11 @@ func (p *scenarioStore) tenant() map[string]string {
 		ids[p.names[name][:3]] = p.names[name]
 	}
 	for _, k := range record.Kinds() {
-		in := testkit.RecordInput(p.t, k, "create", map[string]any{"name": "a", "scope_id": "$scp"})
+		members := map[string]any{"name": "a", "scope_id": "$scp"}
+		if k.Ended != "" { // it gets a scope of its own
+			delete(members, "scope_id")
+		}
+		in := testkit.RecordInput(p.t, k, "create", members)
 		ids[k.Prefix] = member(p.t, p.must(step{as: "una", op: k.Set.Noun + ".create", input: in}), "id")
 	}
 	return ids

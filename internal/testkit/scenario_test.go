@@ -69,7 +69,9 @@ func scenarios(t *testing.T) (seed []step, all map[string]scenario) {
 	}
 	var script strings.Builder
 	for _, k := range record.Kinds() {
-		script.WriteString(recordScenarios(t, k))
+		if k.Ended == "" { // other kinds have a file
+			script.WriteString(recordScenarios(t, k))
+		}
 	}
 	for _, f := range files {
 		text, err := os.ReadFile(f)

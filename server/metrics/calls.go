@@ -26,6 +26,8 @@ type Calls struct {
 	resolves [len(resolveOutcomes)]atomic.Uint64
 	// moved and unmoved count the calls of pipeline.move that succeeded and failed.
 	moved, unmoved atomic.Uint64
+	// environments counts the successful calls of environmentCommands.
+	environments [len(environmentCommands)]atomic.Uint64
 }
 
 // CountCalls returns a runner that counts the calls of another one.
@@ -49,6 +51,9 @@ const (
 
 // quotas are the metrics of the quotas that are counted.
 var quotas = [...]string{quota.Members, quota.Invitations, quota.Keys, quota.Objects}
+
+// environmentCommands are the values of the label operation of weir_environment_commands_total.
+var environmentCommands = [...]string{"environment.create", "environment.restore", "environment.promote", "environment.discard"}
 
 // resolveOutcomes are the values of the label outcome of secret_resolves_total.
 var resolveOutcomes = [...]string{"ok", "denied", "expired", "unavailable", "failed"}
@@ -75,6 +80,9 @@ func (c *Calls) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
 	c.outcomes[outcomeOf(err)].Add(1)
 	if call.Op == secrets.Resolve.Name {
 		c.resolves[slices.Index(resolveOutcomes[:], resolveOutcomeOf(err))].Add(1)
+	}
+	if i := slices.Index(environmentCommands[:], call.Op); i >= 0 && err == nil && !reply.Replayed {
+		c.environments[i].Add(1)
 	}
 	if call.Op == flow.Move.Name && err != nil {
 		c.unmoved.Add(1)

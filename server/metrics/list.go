@@ -114,6 +114,11 @@ var metricList = []metric{
 			add(float64(r.node.Calls.resolves[i].Load()), outcome)
 		}
 	}},
+	{"weir_environment_commands_total", "Successful calls that create, restore, promote from or discard an environment.", "operation", prometheus.CounterValue, func(r *reading, add func(float64, ...string)) {
+		for i, name := range environmentCommands {
+			add(float64(r.node.Calls.environments[i].Load()), name)
+		}
+	}},
 	{"weir_stage_moves_total", "Calls of pipeline.move: ok or failed.", "outcome", prometheus.CounterValue, func(r *reading, add func(float64, ...string)) {
 		add(float64(r.node.Calls.moved.Load()), "ok")
 		add(float64(r.node.Calls.unmoved.Load()), "failed")

@@ -28,7 +28,7 @@ type ImportInput struct {
 	Key           string           `json:"key,omitempty" op:"compared,max=64" doc:"a unique constraint of the type; an item is merged into the object that has its values"`
 	ScopeID       urn.ID           `json:"scope_id,omitempty" op:"id=scp|org" doc:"a scope into which each new object is shared"`
 	Level         string           `json:"level,omitempty" op:"enum=read|write|admin" doc:"highest level for the members of the scope; read if absent"`
-	EnvironmentID urn.ID           `json:"environment_id,omitempty" op:"id=env" doc:"the environment to create the objects in; items with id must be in it"`
+	EnvironmentID urn.ID           `json:"environment_id,omitempty" op:"id=env,schema=2" doc:"the environment to create the objects in; items with id must be in it"`
 	DryRun        bool             `json:"dry_run,omitempty" doc:"report the results without changing anything"`
 	Refused       []op.RefusedItem `json:"refused,omitempty" op:"prepared" doc:"the items that the receiving node removed"`
 }
@@ -61,6 +61,7 @@ type ImportOutput struct {
 // Import creates and updates objects. Unlike in objects.CreateMany, each item succeeds or fails by itself.
 var Import = op.NewCommand(Ops, op.Spec[ImportInput, ImportOutput]{
 	Name:    "import",
+	Schema:  2,
 	Since:   11,
 	Summary: "Create or update up to 500 objects, each with its own result.",
 	Doc: "A failed item changes nothing and does not stop the others. An item with id replaces the content of that object. With key, an item is merged " +
