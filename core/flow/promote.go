@@ -135,7 +135,7 @@ func (in *PromoteInput) take(tx *op.Tx, e *environments.Environment, id urn.ID) 
 	}
 	h, _ := objects.Find(tx, id)
 	if h.HomeID != e.ScopeID {
-		return fault.Invalid("", "is not an object that was created in this environment, or it was promoted already")
+		return fault.InvalidInput("", "invalid", "the object was not created in this environment, or it was promoted already")
 	}
 	var blocked error
 	if in.ScopeID != "" {
