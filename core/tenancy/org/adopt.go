@@ -93,6 +93,9 @@ func (a *adoption) own(id urn.ID) (changed bool, err error) {
 	if changed = ok && object.OrgID == ""; changed {
 		v.Trace.OrgID = "" // the header would hide every object that can be adopted
 	}
+	if ok && object.HomeID != "" { // it keeps the organization of its environment
+		return false, v.RequireLevel("read", op.Read, op.Object(id))
+	}
 	if err := v.RequireLevel(actionTransfer, op.Own, op.Object(id)); err != nil {
 		return false, err
 	}
