@@ -33,7 +33,8 @@ func Commands(target *remote.Target, progress Progress) []*cobra.Command {
 	for _, c := range commands {
 		c.Flags().SortFlags, c.PreRun = false, limitGarbage
 		target.Register(c)
-		_ = c.RegisterFlagCompletionFunc("scope-id", target.CompleteID(urn.PrefixScope, urn.PrefixOrg)) // both have the flag
+		_ = c.RegisterFlagCompletionFunc("scope-id", target.CompleteID(urn.PrefixScope, urn.PrefixOrg)) // both have the flags
+		_ = c.RegisterFlagCompletionFunc("environment-id", target.CompleteID(urn.PrefixEnvironment))
 	}
 	return commands
 }
@@ -45,14 +46,17 @@ func limitGarbage(*cobra.Command, []string) {
 	}
 }
 
-// connect returns a runner for a long series of calls, with their organization, and replaces the name of a scope by its ID.
-func connect(ctx context.Context, target *remote.Target, scope *urn.ID) (op.Runner, urn.ID, error) {
+// connect returns a runner for a long series of calls, with their organization, and replaces the names of a scope and an environment by their IDs.
+func connect(ctx context.Context, target *remote.Target, scope, environment *urn.ID) (op.Runner, urn.ID, error) {
 	runner, endpoint, err := target.Connect(false)
 	if err != nil {
 		return nil, "", err
 	}
 	if *scope != "" {
 		*scope, err = target.ID(ctx, endpoint, names.Reference{Place: "--scope-id", Text: string(*scope), Prefixes: []string{urn.PrefixScope, urn.PrefixOrg}})
+	}
+	if err == nil && *environment != "" {
+		*environment, err = target.ID(ctx, endpoint, names.Reference{Place: "--environment-id", Text: string(*environment), Prefixes: []string{urn.PrefixEnvironment}})
 	}
 	return throttled{target.Renewing(target.Patient(runner), endpoint)}, endpoint.Org, err
 }
@@ -99,5 +103,5 @@ func scratchFile(dir string) (*os.File, error) {
 // flagNames maps the members of the operations to flags.
 var flagNames = map[string]string{
 	"type": "--type", "key": "--key", "scope_id": "--scope-id", "level": "--level", "filter": "--filter", "search": "--search",
-	"include": "--include", "ids": "--ids", "at": "--at",
+	"include": "--include", "ids": "--ids", "at": "--at", "environment_id": "--environment-id",
 }

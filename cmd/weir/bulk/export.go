@@ -72,6 +72,7 @@ func exportCommand(target *remote.Target, progress Progress) *cobra.Command {
 	f.StringVar(&e.input.Filter, "filter", "", "only objects that satisfy this condition, as for weir object list")
 	f.StringVar(&e.input.Search, "search", "", "only objects that contain these words")
 	f.StringVar((*string)(&e.input.ScopeID), "scope-id", "", "only objects that you read because they are shared into this scope")
+	f.StringVar((*string)(&e.input.EnvironmentID), "environment-id", "", "only objects in this environment, and those shared into it")
 	f.BoolVar(&e.input.OwnedOnly, "owned-only", false, "only objects that you own")
 	f.StringVar(&e.input.Include, "include", "", "tombstoned: also export your deleted objects")
 	f.StringVar(&e.input.IDs, "ids", "", "only these objects: at most 200 IDs, separated by commas")
@@ -98,7 +99,7 @@ func (e *export) run(c *cobra.Command, path string, fields []string, target *rem
 		}
 		e.input.Versions = e.fields.needsFirst()
 	}
-	if e.runner, _, err = connect(c.Context(), target, &e.input.ScopeID); err != nil {
+	if e.runner, _, err = connect(c.Context(), target, &e.input.ScopeID, &e.input.EnvironmentID); err != nil {
 		return err
 	}
 	if path == "-" {

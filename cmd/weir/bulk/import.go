@@ -52,6 +52,7 @@ func importCommand(target *remote.Target, progress Progress) *cobra.Command {
 	f.StringVar(&o.input.Key, "key", "", "unique constraint of the type; a row is merged into the object that has its values")
 	f.StringVar((*string)(&o.input.ScopeID), "scope-id", "", "scope into which each new object is shared")
 	f.StringVar(&o.input.Level, "level", "", "level of that share: read (default), write or admin")
+	f.StringVar((*string)(&o.input.EnvironmentID), "environment-id", "", "environment in which the objects are created")
 	f.StringArrayVar(&o.read.Columns, "column", nil, "NAME=PATH:KIND sets the member and the kind of a column: text, number, boolean, json or skip")
 	f.StringVar(&o.read.Separator, "separator", "", "separator of the cells, such as ';' or tab (default: detected)")
 	f.StringVar(&o.read.Decimal, "decimal", "", "decimal separator of the numbers: , or .")
@@ -89,7 +90,7 @@ func (o *importOptions) run(c *cobra.Command, path string, target *remote.Target
 	if err := o.check(file); err != nil {
 		return err
 	}
-	runner, org, err := connect(c.Context(), target, &o.input.ScopeID)
+	runner, org, err := connect(c.Context(), target, &o.input.ScopeID, &o.input.EnvironmentID)
 	if err != nil {
 		return err
 	}
@@ -155,6 +156,7 @@ func (o *importOptions) digest(file *datafile.File, principal, org urn.ID) [32]b
 	read := o.read
 	read.NoVerify = false
 	text := fmt.Appendf(nil, "%x %#v %q %q %q %q %q %q", file.Digest, read, principal, org, o.objectType, o.input.Key, o.input.ScopeID, o.input.Level)
+	text = append(text, o.input.EnvironmentID...) // without one, the imports of earlier releases keep their digest
 	for _, c := range file.Columns {
 		text = fmt.Appendf(text, " %q %s", c.Path, c.Kind)
 	}

@@ -227,12 +227,14 @@ func (s *sender) importRows(ctx context.Context, rows []*row, name string, offse
 // input returns a portable.ImportInput in canonical form, which the client sends without parsing it.
 func (s *sender) input(rows []*row) op.JSON {
 	in := &s.options.input
-	b := fmt.Appendf(make([]byte, 0, len(rows)*(len(rows[0].Data)+64)), `{"dry_run":%t,"items":[`, in.DryRun)
+	b := fmt.Appendf(make([]byte, 0, len(rows)*(len(rows[0].Data)+64)), `{"dry_run":%t`, in.DryRun)
 	text := func(name, value string) {
 		if value != "" {
 			b = canon.AppendString(append(b, name...), value)
 		}
 	}
+	text(`,"environment_id":`, string(in.EnvironmentID))
+	b = append(b, `,"items":[`...)
 	for _, r := range rows {
 		b = append(append(b, `{"data":`...), r.Data...)
 		text(`,"id":`, string(r.object.id))

@@ -67,12 +67,14 @@ func has(s *op.Shape, field string) bool {
 	return ok
 }
 
-// listersOf returns the lister of a query, and another for archived entities if the query can select them.
+// listersOf returns the lister of a query, and another for archived or discarded entities if the query can select them.
 func listersOf(list *op.Operation) []lister {
-	listers := []lister{listerOf(list, "")}
+	listers := []lister{listerOf(list, "", "")}
 	for _, name := range []string{"status", "lifecycle"} {
-		if f, ok := list.Input.Field(name); ok && slices.Contains(f.Enum, archived) {
-			listers = append(listers, listerOf(list, name))
+		for _, status := range []string{archived, discarded} {
+			if f, ok := list.Input.Field(name); ok && slices.Contains(f.Enum, status) {
+				listers = append(listers, listerOf(list, name, status))
+			}
 		}
 	}
 	return listers
@@ -83,14 +85,14 @@ const maxSearched = 10_000
 
 var errTooMany = errors.New("there are too many records to search them by name; use the ID")
 
-// listerOf returns the lister of a query. If statusField is set, it lists archived entities, and only for a name.
-func listerOf(list *op.Operation, statusField string) lister {
+// listerOf returns the lister of a query. If statusField is set, it lists the entities with that status, and only for a name.
+func listerOf(list *op.Operation, statusField, status string) lister {
 	query := op.Query[map[string]any, op.Page[map[string]any]]{Operation: list}
 	return func(ctx context.Context, r op.Runner, name string) iter.Seq2[Entry, error] {
 		return func(yield func(Entry, error) bool) {
 			in := map[string]any{"limit": op.MaxLimit}
 			if statusField != "" {
-				in[statusField] = archived
+				in[statusField] = status
 			}
 			byName, ok := list.Input.Field("name")
 			if ok && name != "" {

@@ -51,7 +51,7 @@ func listOf[In, T any](list op.Query[In, op.Page[T]], input func(name string) (I
 	}
 }
 
-const maxSlug, archived = 63, "archived"
+const maxSlug, archived, discarded = 63, "archived", "discarded"
 
 var (
 	full = op.Paging{Limit: op.MaxLimit}
@@ -124,7 +124,7 @@ func factors(ctx context.Context, r op.Runner, _ string) iter.Seq2[Entry, error]
 }
 
 func ended(status string) bool {
-	return slices.Contains([]string{archived, "revoked", "expired", "rejected"}, status)
+	return slices.Contains([]string{archived, discarded, "revoked", "expired", "rejected"}, status)
 }
 
 // Principal is the prefix option of fields that accept every form of principal id.
