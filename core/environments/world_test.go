@@ -1,0 +1,224 @@
+package environments_test
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strconv"
+	"testing"
+
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/testkit"
+)
+
+type object = map[string]any
+
+// The principals have generated IDs, because organizations accept no others.
+const (
+	alice   = "usr_01890a5d0c1e7000a0000000000000a1"
+	bob     = "usr_01890a5d0c1e7000a0000000000000a2"
+	carol   = "usr_01890a5d0c1e7000a0000000000000a3"
+	dan     = "usr_01890a5d0c1e7000a0000000000000a4"
+	unknown = "_01890a5d0c1e7000a0000000000000ff"
+)
+
+// world is the environment env of alice, with its scope home. bob is an editor there, and has created the note doc in it.
+// alice also owns the scope team, in which dan is a viewer. carol is a stranger.
+type world struct {
+	*testkit.Solo
+	t                      testing.TB
+	alice, bob, carol, dan op.Runner
+	env, home, team, doc   string
+}
+
+func newWorld(t *testing.T) *world {
+	t.Parallel()
+	w := worldIn(t, testkit.New(t))
+	t.Cleanup(func() {
+		checks := object{"checks": "environment_integrity,row_integrity,trace_coverage"}
+		w.equal(w.column(w.Admin(), "compliance.run", checks, "outcome"), "[passed passed passed]")
+		w.Verify()
+	})
+	return w
+}
+
+func worldIn(tb testing.TB, s *testkit.Solo) *world {
+	tb.Helper()
+	w := &world{Solo: s, t: tb, alice: s.User(alice), bob: s.User(bob), carol: s.User(carol), dan: s.User(dan)}
+	w.team = w.id(w.alice, "scope.create", object{"name": "Team"})
+	w.join(w.team, dan, "viewer")
+	env := w.call(w.alice, "environment.create", object{"name": "try", "members": []object{{"principal_id": bob, "role": "editor"}}})
+	w.env, w.home = env["id"].(string), env["scope_id"].(string)
+	w.doc = w.inside(w.bob, "doc")
+	return w
+}
+
+// traced sends the headers Weir-Org and Weir-Environment.
+type traced struct {
+	op.Runner
+	trace op.Trace
+}
+
+func (r traced) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
+	call.Trace = r.trace
+	return r.Runner.Run(ctx, call)
+}
+
+// past reads an earlier revision.
+type past struct {
+	op.Runner
+	at string
+}
+
+func (r past) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
+	call.At = r.at
+	return r.Runner.Run(ctx, call)
+}
+
+func (w *world) run(as op.Runner, name string, in object) (out object, err error) {
+	call := &op.Call{Op: name}
+	if call.Input, err = json.Marshal(in); err != nil {
+		return nil, err
+	}
+	reply, err := as.Run(context.WithoutCancel(w.t.Context()), call)
+	if err == nil && len(reply.Output) > 0 {
+		err = json.Unmarshal(reply.Output, &out)
+	}
+	return out, err
+}
+
+func (w *world) call(as op.Runner, name string, in object) object {
+	w.t.Helper()
+	out, err := w.run(as, name, in)
+	if err != nil {
+		w.t.Fatalf("%s %v: %v", name, in, err)
+	}
+	return out
+}
+
+func (w *world) id(as op.Runner, name string, in object) string {
+	w.t.Helper()
+	return w.call(as, name, in)["id"].(string)
+}
+
+// refused checks that a call fails with a code, and returns the members of the fault and its first pointer.
+func (w *world) refused(code fault.Code, as op.Runner, name string, in object) object {
+	w.t.Helper()
+	_, err := w.run(as, name, in)
+	f, ok := fault.Of(err)
+	if !ok || f.Code != code {
+		w.t.Errorf("%s %v: got %v, want %s", name, in, err, code)
+		return object{}
+	}
+	members := object{"detail": f.Detail}
+	for _, m := range f.Members {
+		members[m.Name] = m.Value
+	}
+	if len(f.Items) > 0 {
+		members["pointer"] = f.Items[0].Pointer
+	}
+	return members
+}
+
+func (w *world) equal(got, want any) {
+	w.t.Helper()
+	if fmt.Sprint(got) != fmt.Sprint(want) {
+		w.t.Errorf("got %v, want %v", got, want)
+	}
+}
+
+// column returns one member of each item of a page.
+func (w *world) column(as op.Runner, name string, in object, member string) (values []string) {
+	w.t.Helper()
+	for _, item := range w.call(as, name, in)["items"].([]any) {
+		values = append(values, fmt.Sprint(item.(object)[member]))
+	}
+	return values
+}
+
+// lists checks the IDs on a page, in any order.
+func (w *world) lists(as op.Runner, name string, in object, ids ...string) {
+	w.t.Helper()
+	w.equal(slices.Sorted(slices.Values(w.column(as, name, in, "id"))), slices.Sorted(slices.Values(ids)))
+}
+
+func (w *world) now() string { return strconv.FormatUint(w.Published(), 10) }
+
+func (w *world) join(scope, principal, role string) {
+	w.t.Helper()
+	w.call(w.alice, "scope.add_member", object{"id": scope, "principal_id": principal, "role": role})
+}
+
+// with adds names and values to an input.
+func with(in object, more ...any) object {
+	for i := 0; i+1 < len(more); i += 2 {
+		in[more[i].(string)] = more[i+1]
+	}
+	return in
+}
+
+func note(title string, more ...any) object {
+	return with(object{"type": "note", "data": object{"title": title}}, more...)
+}
+
+// it returns an input with the ID of the environment.
+func (w *world) it(more ...any) object { return with(object{"id": w.env}, more...) }
+
+func (w *world) inside(as op.Runner, title string) string {
+	w.t.Helper()
+	return w.id(as, "object.create", note(title, "environment_id", w.env))
+}
+
+// sharedIn returns a new object of alice that is shared into the environment.
+func (w *world) sharedIn(title string) string {
+	w.t.Helper()
+	id := w.id(w.alice, "object.create", note(title))
+	w.call(w.alice, "scope.project", object{"id": w.home, "object_id": id})
+	return id
+}
+
+func edit(id, title string) object { return object{"id": id, "data": object{"title": title}} }
+
+func (w *world) get(as op.Runner, id string) object {
+	w.t.Helper()
+	return w.call(as, "object.get", object{"id": id})
+}
+
+func (w *world) hidden(as op.Runner, id string) {
+	w.t.Helper()
+	w.equal(w.refused(fault.NotFound, as, "object.get", object{"id": id}), w.refused(fault.NotFound, as, "object.get", object{"id": "obj" + unknown}))
+}
+
+func (w *world) status() any {
+	w.t.Helper()
+	return w.call(w.alice, "environment.get", w.it())["status"]
+}
+
+// entries returns one member of the audit entries with an action, newest first.
+func (w *world) entries(action, member string) []string {
+	w.t.Helper()
+	return w.column(w.Admin(), "audit.entries", object{"action": action, "outcome": "ok", "order": "-sequence"}, member)
+}
+
+// undo returns the input of the rollback of the newest entry with an action.
+func (w *world) undo(action string) object {
+	w.t.Helper()
+	return object{"entry_id": w.entries(action, "id")[0]}
+}
+
+// organization returns a new organization of alice in which bob is a member, and the trace of calls in it.
+func (w *world) organization() (string, op.Trace) {
+	w.t.Helper()
+	id := w.call(w.alice, "org.create", object{"name": "Acme"})["org"].(object)["id"].(string)
+	w.call(w.bob, "offer.accept", object{"id": w.id(w.alice, "org.add_member", object{"id": id, "usr_id": bob, "role": "member"})})
+	return id, op.Trace{OrgID: urn.ID(id)}
+}
+
+// deny returns a new rule of the cluster that denies an action.
+func (w *world) deny(action string) string {
+	w.t.Helper()
+	return w.id(w.Admin(), "rule.create", object{"name": action, "rule_type": "access", "effect": "deny", "conditions": object{"action": action}})
+}
