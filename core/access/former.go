@@ -17,7 +17,18 @@ import (
 // gave the access, and the current rules apply.
 func ReadBefore(v *op.View, object urn.ID, revision uint64, at state.Time) bool {
 	h, ok := objects.Find(v.Now, object)
-	if !ok || !mayBeWithdrawn(v.Now, h) || !inOrg(v.Now, op.Object(object), v.OrgID()) {
+	return ok && mayBeWithdrawn(v.Now, h) && readBefore(v, h, revision, at)
+}
+
+// ReadInHome is ReadBefore for a revision at which the object was in an environment, which a promotion ends without a withdrawn share.
+func ReadInHome(v *op.View, object urn.ID, revision uint64, at state.Time) bool {
+	h, ok := objects.Find(v.Now, object)
+	return ok && readBefore(v, h, revision, at)
+}
+
+func readBefore(v *op.View, h *objects.Header, revision uint64, at state.Time) bool {
+	object := h.ID
+	if !inOrg(v.Now, op.Object(object), v.OrgID()) {
 		return false
 	}
 	p, ok := identity.Find(v.Now, v.Caller.ID)

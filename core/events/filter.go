@@ -105,6 +105,8 @@ func inEnvironment(v *op.View, e *Event) bool {
 	switch e.Entry.Entity {
 	case op.EntityObject:
 		return e.ScopeID != "" && e.Entry.Action != objects.ActionPromote
+	case Entity:
+		return objects.CheckOutside(v.Now, e.TargetID) != nil
 	case flow.EntityStage:
 		scope, ok := tenancy.Find(v.Now, e.ScopeID)
 		return ok && scope.Kind == tenancy.KindEnvironment

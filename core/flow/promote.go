@@ -11,12 +11,8 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
-	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
-	"github.com/weir-store/weir/core/tenancy/share"
-	"github.com/weir-store/weir/core/tenancy/tuple"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/storage/key"
 )
 
 // PromoteInput is the input of Promote.
@@ -152,42 +148,9 @@ func (in *PromoteInput) take(tx *op.Tx, e *environments.Environment, id urn.ID) 
 	if err := op.Require(tenancy.Project.Operation, tx.View(), project); err != nil {
 		return err
 	}
+	if err := tx.CheckRules(objects.ActionPromote, op.Target{Entity: op.EntityScope, ID: in.ScopeID, Type: h.Type}); err != nil {
+		return err
+	}
 	_, err := tenancy.ProjectWith(tx, project, func(*op.Tx, urn.ID, *objects.Header) error { return blocked })
 	return err
 }
-
-// promotion is the newest promotion of an object.
-type promotion struct {
-	ObjectID urn.ID `cbor:"1,keyasint"`
-	By       urn.ID `cbor:"2,keyasint"`
-	ScopeID  urn.ID `cbor:"3,keyasint,omitempty"`
-}
-
-var promotions = state.TableOn(key.Declare(key.Space{ID: 0xE208, Layer: "flow", Name: "promotion"}), func(p *promotion) []any { return []any{p.ObjectID} })
-
-var (
-	homeDiscarded = fault.Reason("promotion-environment-discarded", "the environment of the object is discarded; roll that back first")
-	usedOutside   = fault.Reason("promotion-object-in-use", "the object has another owner, organization, share, relationship or link since its promotion; roll these back first")
-)
-
-// The rollback of a promotion ends its share, unless the object has been given to others since.
-var _ = objects.OnReturn(func(tx *op.Tx, h *objects.Header, home urn.ID) error {
-	p, _ := promotions.Find(tx, h.ID)
-	scope, _ := tenancy.Find(tx, home)
-	if scope.Archived {
-		return fault.New(fault.RollbackConflict, "%s", homeDiscarded)
-	}
-	_, related := state.First(tuple.Granting(tx, h.ID, ""))
-	shared := state.Any(tenancy.Shares(tx, h.ID).Each, func(s *tenancy.Projection) bool { return s.Live() && s.ScopeID != p.ScopeID })
-	if h.OwnerID != p.By || h.OrgID != scope.ParentID || shared || related || share.Any(tx, h.ID, tx.Time()) {
-		return fault.New(fault.RollbackConflict, "%s", usedOutside)
-	}
-	if err := tx.RequireLevel("rollback", op.Own, op.Object(h.ID)); err != nil {
-		return err
-	}
-	if err := tx.RequireLevel("rollback", op.Admin, op.Scope(home)); err != nil {
-		return err
-	}
-	tenancy.UnprojectAll(tx, h.ID, 1)
-	return nil
-})

@@ -60,7 +60,7 @@ func create(tx *op.Tx, in CreateInput, n *typeLimit) (Object, error) {
 	home := HomeOf(in.EnvironmentID)
 	if n.holding = (holding{tx.Caller.ID, org}); home != "" {
 		n.holding = holding{owner: home}
-		if err := tx.CheckRules("create", (&Header{Type: in.Type, HomeID: home}).Target()); err != nil {
+		if err := tx.CheckRules("create", op.Target{Entity: op.EntityScope, ID: home, Type: in.Type, HomeID: home}); err != nil {
 			return Object{}, err
 		}
 	}

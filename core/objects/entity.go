@@ -101,8 +101,9 @@ func revert(tx *op.Tx, id urn.ID, past state.View, owner bool) error {
 	if !changed && was.OwnerID == h.OwnerID && was.Lifecycle == h.Lifecycle && was.HomeID == h.HomeID {
 		return op.NothingToRevert("the object has this content already")
 	}
+	promotes := was.HomeID == "" && h.HomeID != ""
 	if was.HomeID != h.HomeID {
-		if err := h.returnHome(tx, was); err != nil {
+		if err := h.moveBack(tx, was); err != nil {
 			return err
 		}
 	}
@@ -115,7 +116,7 @@ func revert(tx *op.Tx, id urn.ID, past state.View, owner bool) error {
 	}
 	changes := changed || was.Lifecycle != h.Lifecycle
 	h.returnTo(tx, was.Lifecycle, data, changed)
-	if changes {
+	if changes || promotes {
 		if err := h.checkAgain(tx, data); err != nil {
 			return err
 		}

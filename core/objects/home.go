@@ -79,26 +79,22 @@ func (h *Header) Promote(tx *op.Tx, scope urn.ID) error {
 	return h.checkAgain(tx, x.Body.Bytes)
 }
 
-// ReturnListener is called before a rollback returns a promoted object to its home. An error refuses the rollback.
-type ReturnListener func(tx *op.Tx, h *Header, home urn.ID) error
+// MoveListener is called before a rollback returns a promoted object to its home, or promotes it again. was is the header that it restores.
+// An error refuses the rollback.
+type MoveListener func(tx *op.Tx, h, was *Header) error
 
-var returnListeners []ReturnListener
+var moveListeners []MoveListener
 
-// OnReturn registers a listener. Call it only to initialize package variables.
-func OnReturn(f ReturnListener) ReturnListener {
-	returnListeners = append(returnListeners, f)
+// OnMove registers a listener. Call it only to initialize package variables.
+func OnMove(f MoveListener) MoveListener {
+	moveListeners = append(moveListeners, f)
 	return f
 }
 
-var promotesAgain = fault.Reason("object-needs-promotion", "the object would leave its environment, which requires environment.promote")
-
-// returnHome gives the object the home and the owner that it had before its promotion. It does not store the header.
-func (h *Header) returnHome(tx *op.Tx, was *Header) error {
-	if was.HomeID == "" {
-		return fault.New(fault.PreconditionFailed, "%s", promotesAgain)
-	}
-	for _, f := range returnListeners {
-		if err := f(tx, h, was.HomeID); err != nil {
+// moveBack gives the object an earlier home and owner. It does not store the header.
+func (h *Header) moveBack(tx *op.Tx, was *Header) error {
+	for _, f := range moveListeners {
+		if err := f(tx, h, was); err != nil {
 			return err
 		}
 	}

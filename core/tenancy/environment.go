@@ -2,6 +2,7 @@ package tenancy
 
 import (
 	"bytes"
+	"slices"
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
@@ -32,10 +33,11 @@ func SetEnvironmentScope(tx *op.Tx, to Header) {
 	h.put(tx)
 }
 
-// FindEnvironment returns the scope of an environment on which the caller has a level. Any other scope is not found.
+// FindEnvironment returns the scope of an environment on which the caller has a level by a role. Any other scope is not found.
 func FindEnvironment(v *op.View, action string, need op.Level, scope urn.ID) (*Header, error) {
 	h, ok := Find(v.Now, scope)
-	if !ok || h.Kind != KindEnvironment {
+	byRole := func(way op.Reason) bool { return way.Via != op.ViaPermission }
+	if !ok || h.Kind != KindEnvironment || !slices.ContainsFunc(v.Decide("read", op.Read, op.Scope(scope)).Reasons, byRole) {
 		return nil, system.MissingTarget(v, action, op.Scope(scope))
 	}
 	return h, v.RequireLevel(action, need, op.Scope(scope))

@@ -28,7 +28,7 @@ type ImportInput struct {
 	Key           string           `json:"key,omitempty" op:"compared,max=64" doc:"a unique constraint of the type; an item is merged into the object that has its values"`
 	ScopeID       urn.ID           `json:"scope_id,omitempty" op:"id=scp|org" doc:"a scope into which each new object is shared"`
 	Level         string           `json:"level,omitempty" op:"enum=read|write|admin" doc:"highest level for the members of the scope; read if absent"`
-	EnvironmentID urn.ID           `json:"environment_id,omitempty" op:"id=env,schema=2" doc:"the environment to create the objects in; items with id must be in it"`
+	EnvironmentID urn.ID           `json:"environment_id,omitempty" op:"id=env,schema=2,since=11" doc:"the environment to create the objects in; items with id must be in it"`
 	DryRun        bool             `json:"dry_run,omitempty" doc:"report the results without changing anything"`
 	Refused       []op.RefusedItem `json:"refused,omitempty" op:"prepared" doc:"the items that the receiving node removed"`
 }

@@ -15,7 +15,7 @@ import (
 var (
 	_ = objects.OnChange(objects.Check{Order: 20, Applies: applies, Run: enforce})
 	_ = objects.OnDelete(Release)
-	_ = objects.OnReturn(func(tx *op.Tx, h *objects.Header, _ urn.ID) error { Release(tx, h.ID); return nil })
+	_ = objects.OnMove(func(tx *op.Tx, h, _ *objects.Header) error { Release(tx, h.ID); return nil })
 )
 
 var (

@@ -1,0 +1,78 @@
+package flow
+
+import (
+	"slices"
+
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/rules"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/tenancy/share"
+	"github.com/weir-store/weir/core/tenancy/tuple"
+	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/storage/key"
+)
+
+// promotion is the newest promotion of an object.
+type promotion struct {
+	ObjectID urn.ID `cbor:"1,keyasint"`
+	By       urn.ID `cbor:"2,keyasint"`
+	ScopeID  urn.ID `cbor:"3,keyasint,omitempty"`
+}
+
+var promotions = state.TableOn(key.Declare(key.Space{ID: 0xE208, Layer: "flow", Name: "promotion"}), func(p *promotion) []any { return []any{p.ObjectID} })
+
+var (
+	homeDiscarded = fault.Reason("promotion-environment-discarded", "the environment of the object is discarded; roll that back first")
+	otherOwner    = fault.Reason("promotion-by-other", "the object would leave its environment with another owner than you; use environment.promote")
+	usedOutside   = fault.Reason("promotion-object-in-use", "the object has another owner, organization, share, relationship, link or rule since its promotion; roll these back first")
+)
+
+var _ = objects.OnMove(func(tx *op.Tx, h, was *objects.Header) error {
+	if was.HomeID == "" {
+		return promoteAgain(tx, h, was)
+	}
+	return demote(tx, h, was.HomeID)
+})
+
+// promoteAgain checks a rollback that takes an object out of its environment. Like a promotion, it makes only the caller the owner.
+func promoteAgain(tx *op.Tx, h, was *objects.Header) error {
+	if was.OwnerID != tx.Caller.ID {
+		return fault.New(fault.PreconditionFailed, "%s", otherOwner)
+	}
+	if err := tx.RequireLevel(objects.ActionPromote, op.Admin, op.Scope(h.HomeID)); err != nil {
+		return err
+	}
+	if err := op.Require(Promote.Operation, tx.View(), PromoteInput{}); err != nil {
+		return err
+	}
+	p, _ := promotions.Find(tx, h.ID)
+	p.By = tx.Caller.ID
+	promotions.Put(tx.Tx, p)
+	return tx.CheckRules(objects.ActionPromote, op.Object(h.ID))
+}
+
+// demote ends the share of a promotion, unless the object has been given to others since.
+func demote(tx *op.Tx, h *objects.Header, home urn.ID) error {
+	p, _ := promotions.Find(tx, h.ID)
+	scope, _ := tenancy.Find(tx, home)
+	if scope.Archived {
+		return fault.New(fault.RollbackConflict, "%s", homeDiscarded)
+	}
+	_, related := state.First(tuple.Granting(tx, h.ID, ""))
+	shared := state.Any(tenancy.Shares(tx, h.ID).Each, func(s *tenancy.Projection) bool { return s.Live() && s.ScopeID != p.ScopeID })
+	ruled := slices.ContainsFunc(rules.BoundRules(tx, rules.TargetObject, string(h.ID)), func(r rules.Rule) bool { return r.ObjectID != nil }) // only an owner can end it
+	if h.OwnerID != p.By || ruled || h.OrgID != scope.ParentID || shared || related || share.Any(tx, h.ID, tx.Time()) {
+		return fault.New(fault.RollbackConflict, "%s", usedOutside)
+	}
+	if err := tx.RequireLevel("rollback", op.Own, op.Object(h.ID)); err != nil {
+		return err
+	}
+	if err := tx.RequireLevel("rollback", op.Admin, op.Scope(home)); err != nil {
+		return err
+	}
+	tenancy.UnprojectAll(tx, h.ID, 1)
+	return nil
+}
