@@ -85,5 +85,5 @@ func neverReached(v *op.View, q *access.Question, p period) bool {
 		return false
 	}
 	s.findOwners()
-	return !slices.Contains(s.owners, v.Caller.ID)
+	return !slices.Contains(s.owners, v.Caller.ID) && (s.home == "" || s.first(v.Caller.ID) == way{})
 }

@@ -1,6 +1,7 @@
 package review
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -24,19 +25,21 @@ type pastSources struct {
 	object urn.ID
 	period period
 	owners []urn.ID
+	// home is the scope of the environment that the object was in during the period, if any.
+	home urn.ID
 	// own is timeline.own.
 	own bool
 }
 
-// findOwners sets the owners in the period, sorted.
+// findOwners sets the owners in the period, sorted, and the home.
 func (s *pastSources) findOwners() {
 	add := func(past state.View) {
 		if h, ok := objects.Find(past, s.object); ok {
-			s.owners = append(s.owners, h.OwnerID)
+			s.owners, s.home = append(s.owners, h.OwnerID), cmp.Or(h.HomeID, s.home)
 		}
 	}
 	s.v.AtRevision(s.period.start.revision, add)
-	changes := audit.Filter{Entity: op.EntityObject, Since: s.period.start.at, Action: "create,ownership_transfer,rollback"}
+	changes := audit.Filter{Entity: op.EntityObject, Since: s.period.start.at, Action: "create,ownership_transfer,rollback," + objects.ActionPromote}
 	s.entries(changes, func(e *chain.Entry) bool {
 		s.v.AtRevision(e.Revision, add)
 		return true
@@ -110,7 +113,7 @@ func (s *pastSources) first(principal urn.ID) way {
 		return first
 	}
 	reached := reachedBy(s.v.Now, principal)
-	eachShare(s.v.Now, s.object, "", func(p *tenancy.Projection) bool {
+	eachShare(s.v.Now, s.object, s.home, "", func(p *tenancy.Projection) bool {
 		if sends(principal, p) {
 			consider(way{stage: stageMember, scope: p.ScopeID})
 		}

@@ -194,7 +194,11 @@ func (s *sources) shares(p path) {
 			return
 		}
 	}
-	eachShare(s.view, s.object, last, func(into *tenancy.Projection) bool {
+	var home urn.ID
+	if s.past != nil {
+		home = s.past.home
+	}
+	eachShare(s.view, s.object, home, last, func(into *tenancy.Projection) bool {
 		at, c := start.then(into.ScopeID), candidate{}
 		if into.Outgoing {
 			c = candidate{into.ScopeID.WithPrefix(urn.PrefixService), way{stage: stageMember, scope: into.ScopeID}}
@@ -208,18 +212,32 @@ func (s *sources) shares(p path) {
 }
 
 // eachShare calls fn with the projections of an object after a scope, until it returns false. For an
-// import, it calls fn with a projection into the incoming scope that has no ID. The same holds for the home of an object.
-func eachShare(v state.View, object, after urn.ID, fn func(p *tenancy.Projection) bool) {
+// import, it calls fn with a projection into the incoming scope that has no ID. The home of an object counts as
+// its first projection. home is the one that it had before a promotion, or empty.
+func eachShare(v state.View, object, home, after urn.ID, fn func(p *tenancy.Projection) bool) {
 	h, ok := objects.Find(v, object)
-	if ok && h.HomeID != "" {
-		if after == "" {
-			fn(&tenancy.Projection{ScopeID: h.HomeID, ObjectID: object, Status: tenancy.StatusActive})
+	if ok && h.IsImport() {
+		if scope, ok := tenancy.IncomingOf(v, h.OwnerID); ok && after == "" {
+			fn(&tenancy.Projection{ScopeID: scope.ID, ObjectID: object, Status: tenancy.StatusActive})
 		}
-	} else if !ok || !h.IsImport() {
-		tenancy.SharesAfter(v, object, after)(fn)
-	} else if scope, ok := tenancy.IncomingOf(v, h.OwnerID); ok && after == "" {
-		fn(&tenancy.Projection{ScopeID: scope.ID, ObjectID: object, Status: tenancy.StatusActive})
+		return
 	}
+	if ok {
+		home = cmp.Or(h.HomeID, home)
+	}
+	if home != "" && after == "" {
+		first := tenancy.Projection{ScopeID: home, ObjectID: object, Status: tenancy.StatusActive}
+		if p, ok := tenancy.Projected(v, home, object); ok { // it was shared there after a promotion
+			first.ID = p.ID
+		}
+		if !fn(&first) {
+			return
+		}
+	}
+	if after == home {
+		after = ""
+	}
+	tenancy.SharesAfter(v, object, after)(func(p *tenancy.Projection) bool { return p.ScopeID == home || fn(p) })
 }
 
 // sends reports whether a projection is into the outgoing scope of a connector's principal.
