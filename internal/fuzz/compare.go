@@ -152,7 +152,7 @@ func (c *comparison) checkVisible() error {
 }
 
 // checkLists checks the principal's own list and count. Lists of the past contain the objects
-// that are accessible now.
+// that are accessible now, in the environment that they are in now.
 func (c *comparison) checkLists() error {
 	if !c.principals[c.p].active {
 		return nil
@@ -164,9 +164,13 @@ func (c *comparison) checkLists() error {
 	if c.r.IntN(3) == 0 {
 		in.Type = types[c.r.IntN(len(types))]
 	}
+	home := c.listedIn()
+	if home != none {
+		in.EnvironmentID, in.OwnedOnly = c.scopes[home].environmentID(), false
+	}
 	var want []urn.ID
 	if !c.denied(question{"list", c.p, none, c.Now}, none) {
-		want = c.listing(in)
+		want = c.listing(in, home)
 	}
 	got, err := pages(c, c.self(), objects.List, func(cursor string) objects.ListInput {
 		in.Paging = c.paging(cursor)
@@ -182,7 +186,9 @@ func (c *comparison) checkLists() error {
 	if !slices.Equal(ids, want) {
 		return c.differencef("lists with %+v %v, object.list gave %v", in, want, ids)
 	}
-	count, f, err := machine.Ask(c.Machine, c.self(), objects.Count, objects.CountInput{Type: in.Type, OwnedOnly: in.OwnedOnly, Include: in.Include}, c.then, c.now, c.at)
+	counted := objects.CountInput{Type: in.Type, OwnedOnly: in.OwnedOnly, Include: in.Include}
+	counted.EnvironmentID = in.EnvironmentID
+	count, f, err := machine.Ask(c.Machine, c.self(), objects.Count, counted, c.then, c.now, c.at)
 	if err != nil {
 		return err
 	}
@@ -198,14 +204,16 @@ func (c *comparison) self() op.Caller {
 	return op.Caller{ID: c.principals[c.p].id, Kind: c.principals[c.p].kind}
 }
 
-// listing returns the expected list: sorted by creation or by type, ascending or descending.
-func (c *comparison) listing(in objects.ListInput) []urn.ID {
+// listing returns the expected list: sorted by creation or by type, ascending or descending. home is the
+// environment that the input names, or none.
+func (c *comparison) listing(in objects.ListInput, home int) []urn.ID {
 	past := c.moment.model
 	var found []object
 	for o, x := range past.objects {
 		level := c.allowed(question{"read", c.p, o, c.Now})
 		owned := !in.OwnedOnly || level == op.Own && ownsAccepted(&c.model, o, c.Now)
-		if level >= op.Read && owned && (in.Include != "" || !x.deleted) && (in.Type == "" || x.typ == in.Type) {
+		inPlace := home == none && c.objects[o].home == none || home != none && c.readsThrough(home, o)
+		if level >= op.Read && inPlace && owned && (in.Include != "" || !x.deleted) && (in.Type == "" || x.typ == in.Type) {
 			found = append(found, x)
 		}
 	}

@@ -2,6 +2,7 @@ package fuzz
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/weir-store/weir/core/deployments"
 	"github.com/weir-store/weir/core/op"
@@ -23,12 +24,9 @@ type deployment struct {
 	deployer int
 }
 
-func createTarget(w *comparedStore, s step) error {
-	in, ok := usedScope(w, s.b)
-	if !ok || len(w.targets) == maxRecords {
-		return nil
-	}
-	who, role := w.actor(s.a, membersOf(w, in)...), []tenancy.Role{tenancy.Viewer, tenancy.Editor, tenancy.Admin}[s.c%3]
+func createTarget(w *comparedStore, in int, s step) error {
+	who := w.actor(s.d/4, append(membersOf(w, in), w.owners(in, w.next())...)...)
+	role := []tenancy.Role{tenancy.Viewer, tenancy.Editor, tenancy.Admin}[s.d%3]
 	made, ok, err := try(w, who, w.scopeLevel(who, in, w.next()) >= op.Admin, deployments.CreateTarget, deployments.CreateTargetInput{
 		Name: "t", ScopeID: w.scopes[in].id, Locked: true, Gates: []deployments.Gate{{Name: "review", Role: string(role)}},
 	})
@@ -38,10 +36,18 @@ func createTarget(w *comparedStore, s step) error {
 	return err
 }
 
+// deploy deploys an object to the target of a scope, which it creates first if there is none.
 func deploy(w *comparedStore, s step) error {
-	n, ok := of(s.b, len(w.targets))
+	in, ok := usedScope(w, s.b, isShared)
 	if !ok {
 		return nil
+	}
+	n := slices.IndexFunc(w.targets, func(t target) bool { return t.scope == in })
+	if n < 0 {
+		n = len(w.targets)
+		if err := createTarget(w, in, s); err != nil || n == len(w.targets) {
+			return err
+		}
 	}
 	t := w.targets[n]
 	o, ok := objectIn(w, t.scope, s.c)
@@ -68,8 +74,9 @@ func approve(w *comparedStore, s step) error {
 		return nil
 	}
 	d := w.deployments[n]
-	in, who := d.target.scope, w.actor(s.a, membersOf(w, d.target.scope)...)
-	may := isMemberOf(w, who, in) && hasRole(w, who, in, onScope(d.target.role)) && who != d.deployer && w.principals[who].kind != "agent"
+	in := d.target.scope
+	who := w.actor(s.a, slices.DeleteFunc(membersOf(w, in), func(p int) bool { return p == d.deployer })...)
+	may := isMemberOf(w, who, in) && hasRole(&w.model, who, in, onScope(d.target.role), w.next()) && who != d.deployer && w.principals[who].kind != "agent"
 	_, _, err := try(w, who, may, deployments.Approve, deployments.ApproveInput{Input: deployments.Input{ID: d.id}, Reject: s.c%4 == 0})
 	return err
 }

@@ -9,12 +9,10 @@ import (
 	"github.com/weir-store/weir/core/flow"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
-
-// maxRecords is the number of pipelines of a graph, and of its targets.
-const maxRecords = 2
 
 // stages are the stages of each pipeline, named for the role that they need.
 var stages = []flow.Stage{{Name: "editor"}, {Name: "admin", Role: "admin"}, {Name: "owner", Role: "owner"}}
@@ -41,13 +39,13 @@ type channel struct {
 // isMemberOf reports whether a principal has a role other than guest in a scope, or administers it.
 func isMemberOf(w *comparedStore, p, in int) bool {
 	level := w.scopeLevel(p, in, w.next())
-	return level > op.Read || level == op.Read && hasRole(w, p, in, op.Read)
+	return level > op.Read || level == op.Read && hasRole(&w.model, p, in, op.Read, w.next())
 }
 
 // hasRole reports whether a principal has a role other than guest in the scope itself, with at least a level on it.
-func hasRole(w *comparedStore, p, in int, least op.Level) bool {
-	return slices.ContainsFunc(w.members, func(x member) bool {
-		return x.scope == in && x.role != tenancy.Guest && onScope(x.role) >= least && hasAccess(&w.model, p, x) && effective(&w.model, x, w.next())
+func hasRole(m *model, p, in int, least op.Level, at state.Time) bool {
+	return slices.ContainsFunc(m.members, func(x member) bool {
+		return x.scope == in && x.role != tenancy.Guest && onScope(x.role) >= least && hasAccess(m, p, x) && effective(m, x, at)
 	})
 }
 
@@ -61,9 +59,12 @@ func membersOf(w *comparedStore, in int) (found []int) {
 	return found
 }
 
+// isShared reports whether an object is shared into a scope, and not deleted.
+func isShared(m *model, in, o int) bool { return !m.objects[o].deleted && m.shared(in, o) > op.None }
+
 // takesPart reports whether an object is shared into a scope, or has its home there.
 func takesPart(m *model, in, o int) bool {
-	return !m.objects[o].deleted && (m.objects[o].home == in || m.shared(in, o) > op.None)
+	return isShared(m, in, o) || !m.objects[o].deleted && m.objects[o].home == in
 }
 
 // objectIn returns any object, but mostly one that takes part in a scope.
@@ -81,20 +82,25 @@ func objectIn(w *comparedStore, in int, n uint32) (int, bool) {
 	return found[i], true
 }
 
-// usedScope returns any scope, but mostly one into which an object was shared.
-func usedScope(w *comparedStore, n uint32) (int, bool) {
-	if i, ok := of(n/4, len(w.shares)); ok && n%4 > 0 {
-		return w.shares[i].scope, true
+// usedScope returns a scope that has an object.
+func usedScope(w *comparedStore, n uint32, has func(m *model, in, o int) bool) (int, bool) {
+	var found []int
+	for in := range w.scopes {
+		for o := range w.objects {
+			if has(&w.model, in, o) {
+				found = append(found, in)
+			}
+		}
 	}
-	return of(n/4, len(w.scopes))
+	i, ok := of(n, len(found))
+	if !ok {
+		return 0, false
+	}
+	return found[i], true
 }
 
-func createPipeline(w *comparedStore, s step) error {
-	in, ok := usedScope(w, s.b)
-	if !ok || len(w.pipelines) == maxRecords {
-		return nil
-	}
-	who := w.actor(s.a, membersOf(w, in)...)
+func createPipeline(w *comparedStore, in int, s step) error {
+	who := w.actor(s.d/4, append(membersOf(w, in), w.owners(in, w.next())...)...)
 	made, ok, err := try(w, who, w.scopeLevel(who, in, w.next()) >= op.Admin, flow.Create, flow.CreateInput{Name: "p", ScopeID: w.scopes[in].id, Stages: stages})
 	if ok {
 		w.pipelines = append(w.pipelines, pipeline{made.ID, in, map[int]staged{}})
@@ -102,10 +108,18 @@ func createPipeline(w *comparedStore, s step) error {
 	return err
 }
 
+// moveObject moves an object in the pipeline of a scope, which it creates first if there is none.
 func moveObject(w *comparedStore, s step) error {
-	n, ok := of(s.b, len(w.pipelines))
+	in, ok := usedScope(w, s.b, takesPart)
 	if !ok {
 		return nil
+	}
+	n := slices.IndexFunc(w.pipelines, func(p pipeline) bool { return p.scope == in })
+	if n < 0 {
+		n = len(w.pipelines)
+		if err := createPipeline(w, in, s); err != nil || n == len(w.pipelines) {
+			return err
+		}
 	}
 	p, to := w.pipelines[n], stages[s.d%3].Name
 	o, ok := objectIn(w, p.scope, s.c)
@@ -122,13 +136,14 @@ func moveObject(w *comparedStore, s step) error {
 	return err
 }
 
-// setChannels gives a scope a list of one channel, or removes its list.
+// setChannels gives a scope a list of one channel, or removes its list. Then it tries to share an object there.
 func setChannels(w *comparedStore, s step) error {
-	in, ok := usedScope(w, s.b)
-	if !ok {
+	if len(w.objects) == 0 || len(w.scopes) == 0 {
 		return nil
 	}
+	o, in := w.shareFor(s)
 	who := w.actor(s.a, w.owners(in, w.next())...)
+	s.c /= 8 // independent of the choice of the scope
 	c, visible := drawChannel(w, who, s)
 	input := flow.SetChannelsInput{ScopeInput: flow.ScopeInput{ID: w.scopes[in].id}, Channels: op.Put([]flow.Channel{c.Channel})}
 	removes := w.channels[in] != nil && s.d/8%2 == 0
@@ -136,10 +151,11 @@ func setChannels(w *comparedStore, s step) error {
 		input.Channels.Value, c, visible = nil, nil, true
 	}
 	_, ok, err := try(w, who, visible && w.scopeLevel(who, in, w.next()) >= op.Admin, flow.SetChannels, input)
-	if ok {
-		w.channels[in] = c
+	if !ok || err != nil {
+		return err
 	}
-	return err
+	w.channels[in] = c
+	return projectInto(w, w.objects[o].owner, share{scope: in, object: o, level: op.Read})
 }
 
 // drawChannel returns a random channel, and whether a principal can see its source.
@@ -151,7 +167,7 @@ func drawChannel(w *comparedStore, who int, s step) (c *channel, visible bool) {
 	n, hasPipeline := of(s.c/4, len(w.pipelines))
 	switch {
 	case s.c%4 == 0:
-		c.source, _ = usedScope(w, s.c/4)
+		c.source, _ = usedScope(w, s.c/4, isShared)
 		c.From, c.ID = "scope", w.scopes[c.source].id
 		return c, w.scopeLevel(who, c.source, w.next()) >= op.Read
 	case s.c%4 == 1 && hasPipeline:

@@ -1,5 +1,5 @@
 // Package fuzz compares the store with a model. It creates random principals, groups, organizations,
-// scopes, memberships, shares and rules, changes them with the real commands, and after each change
+// scopes, environments, memberships, shares, rules, pipelines and targets, changes them with the real commands, and after each change
 // compares the store's access decisions with the model, now and at earlier times.
 package fuzz
 
@@ -165,7 +165,7 @@ type script struct {
 }
 
 const (
-	growthSteps = 60
+	growthSteps = 70
 	// periods is the number of periods whose readers are compared at the end of a graph.
 	periods = 2
 )

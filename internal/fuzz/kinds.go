@@ -28,8 +28,11 @@ var growth = []kind{
 	{"create organization", 1, createOrg},
 	{"add to organization", 4, onOrg(addMember)},
 	{"answer offer", 3, answerOffer},
-	{"create pipeline", 1, createPipeline},
-	{"create target", 1, createTarget},
+	{"move object", 1, moveObject},
+	{"deploy", 2, deploy},
+	{"create environment", 2, createEnvironment},
+	{"add to environment", 3, onEnvironment(addMember)},
+	{"create in environment", 3, onEnvironment(createInEnvironment)},
 }
 
 // mutations are all later changes.
@@ -65,12 +68,19 @@ var mutations = []kind{
 	{"suspend organization", 3, onOrg(suspendOrg)},
 	{"adopt", 3, onOrg(adopt)},
 	{"answer offer", 7, answerOffer},
-	{"create pipeline", 2, createPipeline},
-	{"move object", 4, moveObject},
-	{"set channels", 3, setChannels},
-	{"create target", 2, createTarget},
-	{"deploy", 3, deploy},
-	{"approve", 4, approve},
+	{"move object", 6, moveObject},
+	{"set channels", 4, setChannels},
+	{"deploy", 6, deploy},
+	{"approve", 5, approve},
+	{"create environment", 2, createEnvironment},
+	{"add to environment", 5, onEnvironment(addMember)},
+	{"remove from environment", 2, onEnvironment(removeMember)},
+	{"create in environment", 4, onEnvironment(createInEnvironment)},
+	{"share into environment", 3, onEnvironment(shareIntoEnvironment)},
+	{"change status", 4, onEnvironment(changeStatus)},
+	{"discard", 4, onEnvironment(discard)},
+	{"promote", 4, promote},
+	{"undo promotion", 2, undoPromotion},
 }
 
 var (
@@ -85,10 +95,14 @@ const hour = state.Time(3600 * 1e6)
 const (
 	maxObjects = 10
 	maxScopes  = 8
+	allScopes  = maxScopes + maxEnvironments
 )
 
+// isFull reports whether a graph has all its scopes, except those of environments.
+func isFull(m *model) bool { return len(m.scopes)-len(environmentsOf(m)) == maxScopes }
+
 func createObject(w *comparedStore, s step) error {
-	if len(w.objects) == maxObjects {
+	if len(w.objects)-len(homed(&w.model)) >= maxObjects {
 		return nil
 	}
 	who := w.actor(s.a)
@@ -179,7 +193,7 @@ func resume(w *comparedStore, s step) error {
 }
 
 func createScope(w *comparedStore, s step) error {
-	if len(w.scopes) == maxScopes {
+	if isFull(&w.model) {
 		return nil
 	}
 	parent, org, who, may := none, none, w.actor(s.a), true
@@ -271,10 +285,17 @@ func project(w *comparedStore, s step) error {
 		return nil
 	}
 	o, in := w.shareFor(s)
-	who, level := w.actor(s.a, w.objects[o].owner), levels[s.d%3]
+	return projectInto(w, w.actor(s.a, w.objects[o].owner), share{scope: in, object: o, level: levels[s.d%3]})
+}
+
+func projectInto(w *comparedStore, who int, s share) error {
+	in, o, level := s.scope, s.object, s.level
 	may := mayChange(w, who, o, "projection", op.Own) && w.scopeLevel(who, in, w.next()) >= op.Write
-	ok, err := tryShare(w, who, may, share{scope: in, object: o, level: level}, tenancy.Project,
+	ok, err := tryShare(w, who, may, s, tenancy.Project,
 		tenancy.ProjectInput{ID: w.scopes[in].id, ObjectID: w.objects[o].id, Level: level.String()})
+	if ok && (w.objects[o].home != none || w.scopes[in].isEnvironment() && level > op.Read) {
+		return difference("an object was shared out of an environment, or into one above the level read")
+	}
 	if ok {
 		w.project(in, o, level)
 	}
@@ -287,7 +308,8 @@ func (w *comparedStore) shareFor(s step) (object, scope int) {
 	for o, x := range w.objects {
 		for in := range w.scopes {
 			fresh := w.shared(in, o) == op.None || s.b%4 == 1
-			if fresh && (x.org == none || x.org == w.scopes[in].org) && w.scopeLevel(x.owner, in, w.next()) >= op.Write {
+			outside := x.home == none && !w.scopes[in].isEnvironment()
+			if fresh && outside && (x.org == none || x.org == w.scopes[in].org) && w.scopeLevel(x.owner, in, w.next()) >= op.Write {
 				possible = append(possible, share{object: o, scope: in})
 			}
 		}

@@ -29,8 +29,8 @@ type principal struct {
 	kind   string
 	active bool
 	// inOrg is whether it was a member of each organization after the last step, and departed when it last ceased to be one.
-	inOrg    [maxScopes]bool
-	departed [maxScopes]state.Time
+	inOrg    [allScopes]bool
+	departed [allScopes]state.Time
 }
 
 type object struct {
@@ -44,6 +44,8 @@ type object struct {
 	deleter, org int
 	// home is the scope of its environment, or none.
 	home int
+	// promoted is its last promotion, unless that was rolled back.
+	promoted promotion
 }
 
 // none is the parent of a root scope, and the organization of personal objects and scopes.
@@ -55,6 +57,9 @@ type scope struct {
 	// org is the organization that the scope is or is below.
 	org                                      int
 	frozen, archived, suspended, ownsObjects bool
+	// status is set for the scope of an environment, and discardID is the audit entry of its discard.
+	status    string
+	discardID urn.ID
 }
 
 // grants reports whether the scope gives access to objects.
@@ -154,6 +159,9 @@ func (m *model) through(x member, o int) []grant {
 		direct = min(direct, op.Read)
 	}
 	grants := []grant{{x.scope, x.scope, direct}}
+	if m.scopes[x.scope].isEnvironment() {
+		return grants
+	}
 	for s := m.scopes[x.scope].parent; s != none && !m.scopes[s].archived; s = m.scopes[s].parent {
 		grants = append(grants, grant{x.scope, s, min(m.shared(s, o), op.Read)})
 	}
@@ -171,6 +179,9 @@ func (m *model) scopeLevel(p, s int, at state.Time) op.Level {
 		if !hasAccess(m, p, x) || !effective(m, x, at) || m.scopes[x.scope].suspended && onScope(x.role) < op.Admin {
 			continue
 		}
+		if m.scopes[s].isEnvironment() && m.scopes[s].archived && x.role != tenancy.Owner {
+			continue
+		}
 		if x.scope == s {
 			best = max(best, onScope(x.role))
 			continue
@@ -182,7 +193,9 @@ func (m *model) scopeLevel(p, s int, at state.Time) op.Level {
 			if above == m.scopes[s].org && x.role == tenancy.Owner && !m.scopes[s].archived && len(m.owners(s, at)) == 0 {
 				return op.Own
 			}
-			best = max(best, min(op.Read, mostOf(x.role)))
+			if !m.scopes[s].isEnvironment() {
+				best = max(best, min(op.Read, mostOf(x.role)))
+			}
 		}
 	}
 	return best

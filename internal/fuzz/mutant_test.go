@@ -16,9 +16,11 @@ import (
 // mutant is an access decision with a defect.
 type mutant struct {
 	access.Authorizer
-	decide  func(d *op.Decision, r op.Request)
-	time    func(t state.Time) state.Time
-	visible func(w op.ObjectIterator) op.ObjectIterator
+	decide   func(d *op.Decision, r op.Request)
+	decideIn func(v state.View, d *op.Decision, r op.Request)
+	query    func(g *op.ObjectQuery)
+	time     func(t state.Time) state.Time
+	visible  func(w op.ObjectIterator) op.ObjectIterator
 }
 
 func (m mutant) Decide(v state.View, r op.Request) op.Decision {
@@ -29,12 +31,18 @@ func (m mutant) Decide(v state.View, r op.Request) op.Decision {
 	if m.decide != nil {
 		m.decide(&d, r)
 	}
+	if m.decideIn != nil {
+		m.decideIn(v, &d, r)
+	}
 	return d
 }
 
 func (m mutant) Visible(v state.View, g op.ObjectQuery) op.ObjectIterator {
 	if m.time != nil {
 		g.Time = m.time(g.Time)
+	}
+	if m.query != nil {
+		m.query(&g)
 	}
 	w := m.Authorizer.Visible(v, g)
 	if m.visible != nil {
@@ -112,6 +120,21 @@ func TestMutants(t *testing.T) {
 		}}},
 		{"readers by groups are not listed", mutant{decide: func(d *op.Decision, _ op.Request) {
 			d.Reasons = slices.DeleteFunc(slices.Clone(d.Reasons), func(w op.Reason) bool { return w.GroupID != "" })
+		}}},
+		{"the creator keeps an object of an environment", mutant{decideIn: func(v state.View, d *op.Decision, r op.Request) {
+			if h, ok := objects.Find(v, r.Target.ID); ok && h.HomeID != "" && h.OwnerID == r.Principal && len(d.Reasons) == 0 {
+				d.Level = op.Read
+			}
+		}}},
+		{"an editor administers all objects of an environment", mutant{decideIn: func(v state.View, d *op.Decision, r op.Request) {
+			if h, ok := objects.Find(v, r.Target.ID); ok && h.HomeID != "" && d.Level == op.Write {
+				d.Level = op.Admin
+			}
+		}}},
+		{"plain lists contain the objects of environments", mutant{query: func(g *op.ObjectQuery) {
+			if g.HomeID == "" {
+				g.Homed = op.IncludeHomed
+			}
 		}}},
 		{"lists end after two", mutant{visible: func(w op.ObjectIterator) op.ObjectIterator { return &early{ObjectIterator: w} }}},
 	} {

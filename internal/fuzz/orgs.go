@@ -83,7 +83,7 @@ func mayLeave(w *comparedStore, p, s int, role tenancy.Role) bool {
 }
 
 func createOrg(w *comparedStore, s step) error {
-	if len(w.scopes) == maxScopes || len(orgs(&w.model)) == maxOrgs {
+	if isFull(&w.model) || len(orgs(&w.model)) == maxOrgs {
 		return nil
 	}
 	who, in := w.actor(s.a, 0, 1), org.CreateInput{OwnsObjects: s.b%4 > 0}
@@ -97,8 +97,12 @@ func createOrg(w *comparedStore, s step) error {
 
 // onOrg returns a change of a scope that selects an organization, which it passes in step.b.
 func onOrg(run func(w *comparedStore, s step) error) func(w *comparedStore, s step) error {
+	return onOneOf(orgs, run)
+}
+
+func onOneOf(scopes func(m *model) []int, run func(w *comparedStore, s step) error) func(w *comparedStore, s step) error {
 	return func(w *comparedStore, s step) error {
-		all := orgs(&w.model)
+		all := scopes(&w.model)
 		n, ok := of(s.b, len(all))
 		if !ok {
 			return nil
@@ -123,7 +127,7 @@ func suspendOrg(w *comparedStore, s step) error {
 
 func adopt(w *comparedStore, s step) error {
 	o, ok := of(s.c, len(w.objects))
-	if !ok || w.objects[o].org != none {
+	if !ok || w.objects[o].org != none || w.objects[o].home != none {
 		return nil
 	}
 	who, in := w.actor(s.a, w.objects[o].owner), int(s.b)

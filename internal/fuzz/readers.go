@@ -24,13 +24,17 @@ func checkReaders(c *comparison) error {
 	return compareReaders(c, review.WhoInput{ID: c.objects[o].id}, want)
 }
 
-// checkPeriod checks the readers of a random shared object from a random step until now.
+// checkPeriod checks the readers of a random shared or promoted object from a random step until now.
 func checkPeriod(c *comparison) error {
-	n, ok := of(c.r.Uint32(), len(c.shares))
+	all := promotedObjects(&c.model)
+	for _, s := range c.shares {
+		all = append(all, s.object)
+	}
+	n, ok := of(c.r.Uint32(), len(all))
 	if !ok {
 		return nil
 	}
-	o, since := c.shares[n].object, c.past[c.r.IntN(len(c.past)/2+1)].at
+	o, since := all[n], c.past[c.r.IntN(len(c.past)/2+1)].at
 	times := slices.DeleteFunc(c.past.times(), func(t state.Time) bool { return t < since || t > c.at })
 	var want []review.Reader
 	for p, x := range c.principals {

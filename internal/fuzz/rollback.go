@@ -6,7 +6,9 @@ import (
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/environments"
 	"github.com/weir-store/weir/core/identity/apikey"
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/temporal"
@@ -154,7 +156,8 @@ func (w *comparedStore) checkContents(things []entityRef, e *chain.Entry, before
 				continue
 			}
 		}
-		if got != want {
+		follows := e.Entity == environments.Entity && t.id == objects.HomeOf(e.TargetID) // checkCompliance compares the two
+		if got != want && !follows {
 			return difference(fmt.Sprintf("after the rollback of entry %d (%s of %s %s) the %s %s is %s and should be %s",
 				e.Sequence, e.Operation, e.Entity, e.TargetID, t.entity.Name, t.id, got, want))
 		}

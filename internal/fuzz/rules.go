@@ -63,6 +63,10 @@ func (m *model) allowed(q question) op.Level {
 	switch {
 	case o.org != none && !m.scopes[o.org].grants():
 		return op.None
+	case o.home != none && !inside:
+		return op.None
+	case o.home != none:
+		return homeLevel(m, q)
 	case o.owner == q.principal && inside, recovers(m, q):
 		return op.Own
 	case manages(m, q) && !m.denied(q, o.org):

@@ -28,7 +28,7 @@ type comparedStore struct {
 	refusal fault.Code
 	// The records of flow and deployments are not in the model, since they must not change access to objects.
 	pipelines   []pipeline
-	channels    [maxScopes]*channel
+	channels    [allScopes]*channel
 	targets     []target
 	deployments []deployment
 }
