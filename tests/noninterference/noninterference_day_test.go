@@ -53,6 +53,22 @@ var day = []step{
 		deployment.create {"id":"$sam_tgt"}
 		deployment.approve {"id":"$sam_dep"}
 		deployment.cancel {"id":"$sam_dep"}`},
+	{name: "start a task", run: func(w *world) { inEnvironment(w, startTask) }, then: `
+		environment.list {}
+		environment.get {"id":"$sam_env"}
+		environment.objects {"id":"$sam_env"}
+		environment.get {"id":"$env"}
+		environment.objects {"id":"$env"}
+		object.get {"id":"$sam_draft"}
+		object.list {"environment_id":"$sam_env"}
+		object.count {"environment_id":"$env","search":"longer"}
+		object.create {"type":"note","data":{},"environment_id":"$sam_env"}
+		environment.create {"name":"try","object_ids":["$sam_obj"]}
+		environment.update {"id":"$sam_env","status":"suspended"}
+		environment.promote {"id":"$sam_env","object_ids":["$sam_draft"]}
+		environment.promote {"id":"$env","object_ids":["$sam_draft"]}
+		environment.discard {"id":"$sam_env"}`},
+	{name: "end the task", run: func(w *world) { inEnvironment(w, endTask) }},
 	{name: "subscribe", script: `
 		webhook.create {"url":"https://sam.example/hook"}
 		notification_rule.create {"event_types":["custom.*"],"recipients":{"principals":["$me"]},"channels":["in_app","email"]}`},
@@ -138,6 +154,33 @@ var day = []step{
 		logIn(w)
 		w.sam.play(`user.disable {}`)
 	}},
+}
+
+const (
+	startTask = `
+		environment.create {"name":"try","object_ids":["$obj"]}
+		environment.snapshot {"id":"$env","name":"start"}
+		object.create {"type":"note","data":{"text":"$content"},"environment_id":"$env"}`
+	endTask = `
+		environment.objects {"id":"$env"}
+		object.list {"environment_id":"$env"}
+		object.count {"environment_id":"$env","search":"plan"}
+		environment.promote {"id":"$env","object_ids":["$draft"],"scope_id":"$scp"}
+		object.create {"type":"note","data":{"text":"$content"},"environment_id":"$env"}
+		environment.restore {"id":"$env","snapshot":"start"}
+		environment.discard {"id":"$env"}
+		object.get {"id":"$draft"}`
+)
+
+// inEnvironment runs a script of Sam if the feature level has environments. Its last new object becomes $draft, and $obj stays.
+func inEnvironment(w *world, script string) {
+	if w.level == lastUnprotected {
+		return
+	}
+	vars := w.sam.vars
+	outside := vars["obj"]
+	w.sam.play(script)
+	vars["draft"], vars["obj"] = vars["obj"], outside
 }
 
 // queries returns a script of queries with further parameters. Dan's objects match each of them, and would be on the first page.

@@ -76,6 +76,22 @@ var moves = []move{
 		deployment.create {"id":"$tgt","reason":"$text"}
 		target.create {"name":"web","scope_id":"$scp"}
 		target.archive {"id":"$tgt"}`},
+	{"environment", newObject + `
+		environment.create {"name":"try","members":[{"principal_id":"$to","role":"admin"}],"object_ids":["$obj"]}
+		environment.snapshot {"id":"$env","name":"start"}
+		object.create {"type":"note","data":{"by":"$text","text":"plan"},"environment_id":"$env"}
+		! object.transfer {"id":"$obj","owner_id":"$to"}
+		environment.restore {"id":"$env","snapshot":"start"}
+		object.create_many {"items":[{"type":"note","data":{"by":"$text","text":"plan"}}],"environment_id":"$env"}`},
+	{"promotion", inOrg + `
+		environment.create {"name":"try","members":[{"principal_id":"$to","role":"admin"}]}
+		object.create {"type":"note","data":{"by":"$text","text":"plan"},"environment_id":"$env"}
+		environment.update {"id":"$env","status":"completed"}
+		environment.promote {"id":"$env","object_ids":["$obj"],"scope_id":"$org"}`},
+	{"discarded environment", `
+		environment.create {"name":"try","members":[{"principal_id":"$to","role":"owner"}]}
+		object.create {"type":"note","data":{"by":"$text","text":"plan"},"environment_id":"$env"}
+		environment.discard {"id":"$env","reason":"$text"}`},
 	{"unique constraint", inOrg + newObject + `
 		unique.create {"type":"note","name":"by","paths":["data.by"],"per":"creator"}
 		unique.delete {"type":"note","name":"by"}
