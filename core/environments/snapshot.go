@@ -47,7 +47,7 @@ type SnapshotInput struct {
 
 // TakeSnapshot stores the current revision under a name.
 var TakeSnapshot = op.NewCommand(Ops, op.Spec[SnapshotInput, Snapshot]{
-	Name: "snapshot", Since: Since, Summary: "Name the current state of an environment, to restore it later.", Route: "POST /v1/environments/{id}/snapshots", Status: 201,
+	Name: "snapshot", Since: Since, Summary: "Name the current state of an environment, to restore it later.", Route: "POST /v1/environments/{id}/snapshots",
 	Doc:     "A snapshot copies nothing. An environment keeps the newest 100. The operation can't be part of a batch.",
 	Access:  op.Anyone(ActionSnapshot).InHandler("the editors and administrators of its scope", fault.NotFound, fault.PermissionDenied),
 	Faults:  []fault.Code{fault.AlreadyExists, fault.InvalidTransition, fault.ScopeFrozen, fault.OrgNotActive},
