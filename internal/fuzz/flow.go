@@ -179,7 +179,7 @@ func drawChannel(w *comparedStore, who int, s step) (c *channel, visible bool) {
 	return c, true
 }
 
-// blocks reports whether the channel of a scope refuses to share an object at a level. version is that of the object.
+// blocks reports whether the channel of a scope refuses to share an object at a level. The object has the given version.
 func blocks(w *comparedStore, in, o int, level op.Level, version uint64) bool {
 	c := w.channels[in]
 	switch {

@@ -98,7 +98,7 @@ const (
 	allScopes  = maxScopes + maxEnvironments
 )
 
-// isFull reports whether a graph has all its scopes, except those of environments.
+// isFull reports whether a graph has all its scopes. Environments do not count.
 func isFull(m *model) bool { return len(m.scopes)-len(environmentsOf(m)) == maxScopes }
 
 func createObject(w *comparedStore, s step) error {

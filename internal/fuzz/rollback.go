@@ -12,6 +12,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/temporal"
+	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/fuzz/machine"
 )
@@ -156,13 +157,21 @@ func (w *comparedStore) checkContents(things []entityRef, e *chain.Entry, before
 				continue
 			}
 		}
-		follows := e.Entity == environments.Entity && t.id == objects.HomeOf(e.TargetID) // checkCompliance compares the two
-		if got != want && !follows {
+		if got != want && !t.follows(now, e) {
 			return difference(fmt.Sprintf("after the rollback of entry %d (%s of %s %s) the %s %s is %s and should be %s",
 				e.Sequence, e.Operation, e.Entity, e.TargetID, t.entity.Name, t.id, got, want))
 		}
 	}
 	return nil
+}
+
+// follows reports whether the rollback of an entry also changes this entity: the scope of an environment, or the share of a
+// promoted object. checkCompliance checks both.
+func (t entityRef) follows(v state.View, e *chain.Entry) bool {
+	if e.Action == objects.ActionPromote {
+		return state.Any(tenancy.Shares(v, e.TargetID).Each, func(p *tenancy.Projection) bool { return p.ID == t.id })
+	}
+	return e.Entity == environments.Entity && t.id == objects.HomeOf(e.TargetID)
 }
 
 func (w *comparedStore) ids() []urn.ID {
