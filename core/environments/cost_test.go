@@ -7,7 +7,9 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/storage"
+	"github.com/weir-store/weir/storage/key"
 	"github.com/weir-store/weir/storage/memdb"
+	"github.com/weir-store/weir/storage/rowcache"
 )
 
 // fill creates n objects in the environment; n is a multiple of 100.
@@ -58,7 +60,7 @@ func TestWrittenKeys(t *testing.T) {
 func BenchmarkCreate(b *testing.B) {
 	for _, place := range []string{"outside", "inside"} {
 		b.Run(place, func(b *testing.B) {
-			w, in := worldIn(b, testkit.Bare(b, memdb.New())), note("benchmark")
+			w, in := worldIn(b, testkit.Bare(b, rowcache.New(memdb.New(), 64<<20, key.Hot))), note("benchmark")
 			if place == "inside" {
 				in["environment_id"] = w.env
 			}

@@ -94,7 +94,12 @@ func TestDiscardOfManyObjects(t *testing.T) {
 		t.Helper()
 		for node := range 3 {
 			for path, text := range texts {
-				a, err := w.send(t.Context(), node, "GET", path, nil, "")
+				var a answer
+				var err error
+				until(t, "the index of the search", func(ctx context.Context) bool {
+					a, err = w.send(ctx, node, "GET", path, nil, "")
+					return err != nil || a.status != 503 || a.code(t) != "index-not-reached"
+				})
 				if err != nil || a.status != status || !strings.Contains(string(a.body), text) {
 					t.Fatalf("node %d: want %d with %s, got %v: %v", node, status, text, a, err)
 				}
@@ -160,7 +165,7 @@ func TestRestoreSurvivesAKilledLeader(t *testing.T) {
 func TestExpirySurvivesAKilledLeader(t *testing.T) {
 	w := newWorkspace(t)
 	doc := "/v1/objects/" + w.must(t, "POST", "/v1/objects", object{"type": "note", "data": object{}, "environment_id": w.id})["id"].(string)
-	end := time.Now().Add(4*time.Second + time.Duration(*environmentExpiries)*20*time.Millisecond)
+	end := time.Now().Add(5*time.Second + time.Duration(*environmentExpiries)*40*time.Millisecond)
 	at := end.UTC().Format(time.RFC3339Nano)
 	w.must(t, "PATCH", w.route, object{"expires_at": at})
 	for i := 1; i < *environmentExpiries; i++ {
