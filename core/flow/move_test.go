@@ -185,3 +185,29 @@ func TestConditionStageNeedsItsFeatureLevel(t *testing.T) {
 	rule := object{"name": "people", "rule_type": "access", "effect": "deny", "conditions": object{"stage": "approved"}}
 	w.equal(w.refused(fault.ValidationFailed, w.Admin(), "rule.create", rule)["pointer"], "/conditions/stage")
 }
+
+// Each case keeps alice a member of the scope, and takes away the right to read the object.
+func TestHistoryOfAStageNeedsTheObject(t *testing.T) {
+	t.Parallel()
+	for name, hide := range map[string]func(w *world){
+		"rule": func(w *world) {
+			rule := w.call(w.Admin(), "rule.create", object{"name": "hide", "rule_type": "access", "effect": "deny", "conditions": object{"action": "read"}})
+			w.call(w.Admin(), "rule.bind", object{"id": rule["id"], "target_type": "object", "target_id": w.doc})
+		},
+		"archived scope": func(w *world) { w.call(w.alice, "scope.archive", object{"id": w.docs}) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t)
+			w.call(w.bob, "pipeline.move", w.to(w.doc, "draft"))
+			stage := object{"entity": flow.EntityStage, "id": w.column(w.Admin(), "audit.entries", object{"operation": "pipeline.move"}, "target_id")[0]}
+			w.call(w.alice, "temporal.history", stage)
+			hide(w)
+			w.refused(fault.NotFound, w.alice, "pipeline.history", object{"id": w.review, "object_id": w.doc})
+			w.refused(fault.NotFound, w.alice, "temporal.history", stage)
+			w.refused(fault.NotFound, w.alice, "temporal.reconstruct", stage)
+			if name != "rule" {
+				w.call(w.Admin(), "temporal.history", stage)
+			}
+		})
+	}
+}

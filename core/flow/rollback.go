@@ -12,7 +12,9 @@ import (
 )
 
 var (
-	_ = op.NewEntity(Pipelines, op.Entity{Name: EntityStage, Since: since, Prefixes: []string{prefixStage}, Load: loadStage, Rights: stageRights, Revert: revertStage})
+	_ = op.NewEntity(Pipelines, op.Entity{
+		Name: EntityStage, Since: since, Prefixes: []string{prefixStage}, NeedsObject: true, Load: loadStage, Rights: stageRights, Revert: revertStage,
+	})
 	_ = op.NewRowEntity(Channels, op.RowEntity[ChannelList]{
 		Name: entityChannel, Since: since, Prefixes: []string{urn.PrefixScope, urn.PrefixOrg},
 		Find: findChannels, State: channelState, Rights: channelRights, Revert: revertChannels,

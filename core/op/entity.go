@@ -109,6 +109,8 @@ type Entity struct {
 	// Credentials is copied from the Set: the history of credentials is as protected as the
 	// credentials.
 	Credentials bool
+	// NeedsObject is set if Rights shows the history only to a caller that can also read EntityState.ObjectID.
+	NeedsObject bool
 	// Load returns the state of the entity with the given id, and whether it exists.
 	Load func(v state.View, id urn.ID) (EntityState, bool)
 	// RollbackID is set if ended rows are never restored but followed by new rows. It returns the

@@ -132,8 +132,11 @@ func (t target) mayRead(v *op.View) op.Decision {
 	}
 	ways, _ := t.entity.Rights(v.Now, t.id)
 	d := t.decide(v, "read", append(ways, op.Right{Permission: op.ReadAudit}))
-	if k, _ := t.entity.Load(v.Now, t.id); d.Allowed && k.ObjectID != "" && v.Decide("read", op.Read, op.Object(k.ObjectID)).DeniedBy != "" {
-		return op.Decision{} // a rule hides the object, and therefore its shares
+	if k, _ := t.entity.Load(v.Now, t.id); d.Allowed && k.ObjectID != "" {
+		object := v.Decide("read", op.Read, op.Object(k.ObjectID))
+		if object.DeniedBy != "" || t.entity.NeedsObject && !object.Allowed && !v.Caller.Holds(op.ReadAudit) {
+			return op.Decision{} // a rule that hides the object also hides its shares
+		}
 	}
 	return d
 }
