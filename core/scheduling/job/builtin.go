@@ -1,9 +1,12 @@
 package job
 
 import (
+	"slices"
+
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/scheduling/job/index"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -17,6 +20,8 @@ type BuiltIn struct {
 	Name string
 	// Restart is the advice for a caller that tries to redrive such a job.
 	Restart string
+	// Exclusive limits the leases of such jobs to one in each queue and group. The jobs must have a concurrency key.
+	Exclusive bool
 	// Ended runs in the command in which a job is completed, dies or is cancelled.
 	Ended func(tx *op.Tx, j Job)
 }
@@ -37,6 +42,23 @@ func (k *BuiltIn) Enqueue(tx *op.Tx, d Definition, o Origin, payload op.JSON) (u
 	id, _, f := b.Add(&Template{Definition: d, Sealed: op.Sealed(payload)}, o, 0)
 	b.Commit()
 	return id, f
+}
+
+// indexedKey returns the concurrency key under which the index counts the job.
+func (j *row) indexedKey() string {
+	if j.ConcurrencyKey == "" {
+		return ""
+	}
+	if k := builtIns[j.Name]; k != nil && k.Exclusive {
+		return index.ExclusiveKey
+	}
+	return j.ConcurrencyKey
+}
+
+// IsPaused reports whether a queue is paused, as a whole or for a scope.
+func IsPaused(v state.View, queue string, scope urn.ID) bool {
+	s := settingsOf(v, queue)
+	return s.Paused || slices.Contains(s.PausedScopes, scope)
 }
 
 // Stop has the effect of Cancel, without its checks: the job is not handed out again. It ignores a job that has ended.

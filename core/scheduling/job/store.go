@@ -109,6 +109,6 @@ func (j *row) item() *index.Item {
 	}
 	return &index.Item{
 		ID: j.ID, OwnerID: j.OwnerID, ScopeID: j.ScopeID, OrgID: j.OrgID, ScheduleID: j.ScheduleID, Queue: j.Queue, Group: j.group(), Name: j.Name,
-		Status: j.Status, ConcurrencyKey: j.ConcurrencyKey, Priority: j.Priority, AvailableAt: j.AvailableAt, Until: until, Indexed: j.Indexed,
+		Status: j.Status, ConcurrencyKey: j.indexedKey(), Priority: j.Priority, AvailableAt: j.AvailableAt, Until: until, Indexed: j.Indexed,
 	}
 }

@@ -2,6 +2,7 @@ package index
 
 import (
 	"crypto/sha256"
+	"strings"
 
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/state/btree"
@@ -42,6 +43,11 @@ type counter struct {
 
 // digest identifies a concurrency key.
 type digest [16]byte
+
+// ExclusiveKey is the concurrency key whose limit is 1 in every queue. It is longer than the keys that callers can choose.
+var ExclusiveKey = strings.Repeat("x", 256)
+
+var exclusiveDigest = digestOf(ExclusiveKey)
 
 func digestOf(concurrencyKey string) digest {
 	sum := sha256.Sum256([]byte(concurrencyKey))

@@ -232,5 +232,8 @@ func (p *picker) head(c *candidate, i int) readyKey {
 
 func (p *picker) keyAtLimit(c *candidate, k readyKey) bool {
 	limit := p.PerKey
+	if k.keyed() && digest(k[readySize:]) == exclusiveDigest {
+		limit = 1
+	}
 	return limit > 0 && k.keyed() && p.index.counts.of(counter{Queue: p.Queue, Group: c.group, Key: digest(k[readySize:])}).Running >= limit
 }
