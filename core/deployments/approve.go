@@ -49,7 +49,12 @@ var Approve = op.NewCommand(Ops, op.Spec[ApproveInput, Deployment]{
 	c := d.content(tx)
 	others := slices.DeleteFunc(slices.Clone(c.Approvals), func(a Approval) bool { return a.Gate == gate && a.By == tx.Caller.ID })
 	if len(others) >= maxApprovals {
-		return none, fault.New(fault.LimitExceeded, "a deployment can have at most %d approvals; create another one", maxApprovals)
+		if !in.Reject {
+			return none, fault.New(fault.LimitExceeded, "a deployment can have at most %d approvals; create another one", maxApprovals)
+		}
+		// A rejection replaces the oldest approval, or the oldest rejection if there are only rejections.
+		i := max(slices.IndexFunc(others, func(a Approval) bool { return !a.Rejected }), 0)
+		others = slices.Delete(others, i, i+1)
 	}
 	others = append(others, Approval{gate, tx.Caller.ID, tx.Time(), in.Reject, in.Comment})
 	c.Approvals = others

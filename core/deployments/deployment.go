@@ -118,6 +118,10 @@ type progress struct {
 	CurrentID  urn.ID `cbor:"5,keyasint,omitempty"`
 	PreviousID urn.ID `cbor:"6,keyasint,omitempty"`
 	FailedID   urn.ID `cbor:"7,keyasint,omitempty"`
+	// RunnerID is the last principal that named itself as the runner without an accepted grant, and RunnerGrantIDs are the offers
+	// that it had then. They are here so that a rollback cannot restore this consent.
+	RunnerID       urn.ID   `cbor:"8,keyasint,omitempty"`
+	RunnerGrantIDs []urn.ID `cbor:"9,keyasint,omitempty"`
 }
 
 // Totals contains the numbers of deployments by status.

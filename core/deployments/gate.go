@@ -7,6 +7,8 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/flow"
+	"github.com/weir-store/weir/core/identity"
+	"github.com/weir-store/weir/core/identity/relation"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/record"
 	"github.com/weir-store/weir/core/state"
@@ -14,9 +16,16 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
+// The types of gates.
+const (
+	GateStage    = "stage"
+	GateApproval = "approval"
+)
+
 // Gate is a condition for the start of a deployment: a stage gate if it has PipelineID, and otherwise an approval gate.
 type Gate struct {
 	Name           string   `cbor:"1,keyasint" json:"name" op:"required,compared,min=1,max=64" doc:"identifies the gate in blocked_by and in approvals"`
+	Type           string   `cbor:"8,keyasint" json:"type,omitempty" op:"enum=stage|approval" doc:"stage or approval; by default it follows from the other members, and answers always have it"`
 	PipelineID     urn.ID   `cbor:"2,keyasint,omitempty" json:"pipeline_id,omitempty" op:"id=pip" doc:"for a stage gate: a pipeline of the same scope"`
 	Stage          string   `cbor:"3,keyasint,omitempty" json:"stage,omitempty" op:"compared,min=1,max=128" doc:"for a stage gate: the stage at which each object must be with the version that is deployed"`
 	Count          int      `cbor:"4,keyasint,omitempty" json:"count,omitempty" op:"min=1,max=10" doc:"for an approval gate: the number of approvals, 1 (default) to 10"`
@@ -25,7 +34,11 @@ type Gate struct {
 	SkipOnRollback bool     `cbor:"7,keyasint,omitempty" json:"skip_on_rollback,omitempty" doc:"for an approval gate: whether deployment.rollback needs no approval"`
 }
 
-func (g Gate) isStage() bool { return g.PipelineID != "" || g.Stage != "" }
+func (g Gate) isStage() bool { return g.Type == GateStage || g.PipelineID != "" || g.Stage != "" }
+
+func (g Gate) hasApprovalMembers() bool {
+	return g.Count != 0 || g.Role != "" || len(g.PrincipalIDs) > 0 || g.SkipOnRollback
+}
 
 func (g Gate) equal(h Gate) bool {
 	return g.Name == h.Name && g.PipelineID == h.PipelineID && g.Stage == h.Stage && g.Count == h.Count && g.Role == h.Role &&
@@ -36,8 +49,10 @@ func (g Gate) equal(h Gate) bool {
 func withDefaults(gates []Gate) []Gate {
 	all := []Gate{}
 	for _, g := range gates {
-		if g.PrincipalIDs = append([]urn.ID(nil), g.PrincipalIDs...); !g.isStage() {
-			g.Count = cmp.Or(g.Count, 1)
+		if g.PrincipalIDs = append([]urn.ID(nil), g.PrincipalIDs...); g.isStage() {
+			g.Type = GateStage
+		} else {
+			g.Type, g.Count = GateApproval, cmp.Or(g.Count, 1)
 		}
 		all = append(all, g)
 	}
@@ -57,11 +72,13 @@ func checkGates(gates []Gate) *fault.Fault {
 			return invalidGate(i, "name", "must differ from the names of the other gates")
 		case slices.Contains(conditions, g.Name):
 			return invalidGate(i, "name", "is reserved for blocked_by; choose another one")
+		case g.Type == GateApproval && g.isStage() || g.Type == GateStage && g.hasApprovalMembers():
+			return invalidGate(i, "type", "must match the other members: only a stage gate has pipeline_id and stage, and it has no others")
 		case g.isStage() && g.PipelineID == "":
-			return invalidGate(i, "pipeline_id", "is required with stage")
+			return invalidGate(i, "pipeline_id", "is required for a stage gate")
 		case g.isStage() && g.Stage == "":
 			return invalidGate(i, "stage", "is required with pipeline_id")
-		case g.isStage() && (g.Count != 0 || g.Role != "" || named > 0 || g.SkipOnRollback):
+		case g.isStage() && g.hasApprovalMembers():
 			return invalidGate(i, "stage", "must not be combined with count, role, principal_ids or skip_on_rollback; use two gates")
 		case g.isStage():
 		case g.Role == "" && named == 0:
@@ -84,6 +101,16 @@ func checkPipelines(v state.View, scope urn.ID, gates []Gate) *fault.Fault {
 			return invalidGate(i, "pipeline_id", "must be an active pipeline in the scope of the target")
 		case !p.HasStage(g.Stage):
 			return invalidGate(i, "stage", "must be a stage of the pipeline")
+		}
+	}
+	return nil
+}
+
+// checkApprovers returns a fault if a gate names a group. One that the caller cannot see is accepted, like an unknown ID.
+func checkApprovers(v *op.View, gates []Gate) *fault.Fault {
+	for i, g := range gates {
+		if j := slices.IndexFunc(g.PrincipalIDs, func(id urn.ID) bool { return relation.IsGroup(v, id) && identity.CanSee(v, id) }); j >= 0 {
+			return invalidGate(i, "principal_ids/"+strconv.Itoa(j), "must be a user or service; list the members of the team, or use role")
 		}
 	}
 	return nil
@@ -112,6 +139,7 @@ func (g Gate) skipped(d *Summary) bool {
 // Verdict is the result of a gate for one deployment.
 type Verdict struct {
 	Name       string `cbor:"1,keyasint" json:"name" doc:"name of the gate"`
+	Type       string `cbor:"8,keyasint" json:"type" doc:"stage or approval"`
 	Passed     bool   `cbor:"2,keyasint,omitempty" json:"passed" doc:"whether the gate lets the deployment start"`
 	Skipped    bool   `cbor:"3,keyasint,omitempty" json:"skipped,omitempty" doc:"whether it passes because the deployment is a rollback"`
 	Count      int    `cbor:"4,keyasint,omitempty" json:"count,omitempty" doc:"the number of approvals that it needs"`
@@ -121,7 +149,7 @@ type Verdict struct {
 }
 
 func (g Gate) evaluate(v *op.View, d *Summary, c *content) Verdict {
-	r := Verdict{Name: g.Name, Skipped: g.skipped(d)}
+	r := Verdict{Name: g.Name, Type: g.Type, Skipped: g.skipped(d)}
 	switch {
 	case r.Skipped:
 	case g.isStage():

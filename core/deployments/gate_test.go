@@ -2,6 +2,7 @@ package deployments_test
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -26,7 +27,7 @@ func TestSecondApprovalStarts(t *testing.T) {
 		w.contains(w.call("abe", "deployment.approve", object{"id": id}), object{"status": "deploying", "blocked_by": nil})
 		w.succeed(target)
 		w.has(id, object{"status": "deployed", "result": object{"files": 1}, "gates": list{
-			object{"name": "staged", "passed": true}, object{"name": "review", "passed": true, "count": 2, "approvals": 2},
+			object{"name": "staged", "type": "stage", "passed": true}, object{"name": "review", "type": "approval", "passed": true, "count": 2, "approvals": 2},
 		}})
 		w.has(target, object{"current_deployment_id": id, "dirty": false, "version": 1})
 		w.refused(fault.InvalidTransition, "alice", "deployment.approve", object{"id": id})
@@ -197,6 +198,68 @@ func TestInvalidInput(t *testing.T) {
 		}
 		w.invalid("/objects", "ed", "deployment.create", object{"id": target, "objects": list{}})
 		w.equal(column(w.call("vi", "deployment.list", object{"id": target}), "id"), list{})
+	})
+}
+
+func TestTypeOfGate(t *testing.T) {
+	scenario(t, func(w *world) {
+		_, staged := w.pipeline()
+		target := w.target(staged, admins(1))
+		stored := list{with(maps.Clone(staged), "type", "stage"), with(admins(1), "type", "approval")}
+		w.has(target, object{"gates": stored})
+		id := w.deploy(target)
+		w.call("ann", "target.update", object{"id": target, "gates": stored})
+		w.has(id, object{"status": "pending"})
+		for _, gate := range []object{with(staged, "type", "approval"), with(admins(1), "type", "stage"), with(admins(1), "type", "other")} {
+			w.invalid("/gates/0/type", "ann", "target.update", object{"id": target, "gates": list{gate}})
+		}
+		w.invalid("/gates/0/pipeline_id", "ann", "target.update", object{"id": target, "gates": list{object{"name": "g", "type": "stage"}}})
+	})
+}
+
+func TestGateNamesNoTeam(t *testing.T) {
+	scenario(t, func(w *world) {
+		w.call("root", "principal.create", object{"id": "crew", "kind": "team"})
+		gate := object{"name": "team", "principal_ids": list{"vi", "crew"}}
+		w.target(admins(1), gate) // alice cannot see the team yet
+		target := w.target()
+		w.call("root", "principal.permit", object{"id": "alice", "permission": op.ReadUsers})
+		w.invalid("/gates/1/principal_ids/1", "alice", "target.create", object{"name": "web", "scope_id": w.site, "gates": list{admins(1), gate}})
+		w.invalid("/gates/0/principal_ids/1", "alice", "target.update", object{"id": target, "gates": list{gate}})
+	})
+}
+
+func TestRejectionAtTheLimit(t *testing.T) {
+	scenario(t, func(w *world) {
+		var gates list
+		for i := range 20 {
+			gates = append(gates, object{"name": fmt.Sprint(i), "count": 10, "role": "viewer"})
+		}
+		w.join("dan", "viewer")
+		id := w.deploy(w.target(gates...))
+		for _, as := range strings.Fields("alice ann abe runner vi") {
+			for i := range gates {
+				w.call(as, "deployment.approve", object{"id": id, "gate": fmt.Sprint(i), "reject": as == "alice" && i == 0})
+			}
+		}
+		w.refused(fault.LimitExceeded, "dan", "deployment.approve", object{"id": id, "gate": "5"})
+		all := w.call("dan", "deployment.approve", object{"id": id, "gate": "5", "reject": true})["approvals"].(list)
+		w.equal(len(all), 100)
+		w.contains(all[0].(object), object{"by": "alice", "gate": "0", "rejected": true})
+		w.contains(all[1].(object), object{"by": "alice", "gate": "2"})
+		w.contains(all[99].(object), object{"by": "dan", "rejected": true})
+	})
+}
+
+func TestObjectWithHomeIsNotDeployed(t *testing.T) {
+	scenario(t, func(w *world) {
+		env := w.call("alice", "environment.create", object{"name": "draft"})
+		draft := w.id("alice", "object.create", object{"type": "page", "data": object{}, "environment_id": env["id"]})
+		target := w.id("alice", "target.create", object{"name": "web", "scope_id": env["scope_id"]})
+		w.invalid("/objects/0/id", "alice", "deployment.create", object{"id": target, "objects": list{object{"id": draft}}})
+		w.invalid("/objects", "alice", "deployment.create", object{"id": target})
+		w.call("alice", "scope.project", object{"id": env["scope_id"], "object_id": w.page})
+		w.has(w.id("alice", "deployment.create", object{"id": target}), object{"status": "deploying", "objects": list{object{"id": w.page, "version": 1}}})
 	})
 }
 

@@ -89,7 +89,7 @@ func (d *Summary) denied(action string, code fault.Code, detail string) error {
 var Get = op.NewQuery(Ops, op.Spec[Input, Details]{
 	Name: "get", Summary: "Show a deployment with its gates, and the result or the error of its job.", Route: "GET /v1/deployments/{id}",
 	Access: op.Anyone("read").InHandler(owned.ScopeMember.String(), fault.NotFound), Example: Input{example.ID},
-	Result: Details{Deployment: example, Config: exampleTarget.Config, Gates: []Verdict{{Name: "review", Passed: true, Count: 1, Approvals: 1}}},
+	Result: Details{Deployment: example, Config: exampleTarget.Config, Gates: []Verdict{{Name: "review", Type: GateApproval, Passed: true, Count: 1, Approvals: 1}}},
 }, func(v *op.View, in Input) (none Details, _ error) {
 	if _, err := findVisible(v, "read", in.ID); err != nil {
 		return none, err

@@ -16,7 +16,7 @@ import (
 const defaultTimeout = 900
 
 var exampleTarget = Target{TargetRow: TargetRow{exampleHeader(), Settings{
-	Type: "nginx", Config: op.JSON(`{"site":"www"}`), RunnerID: "alice", Gates: []Gate{{Name: "review", Count: 1, Role: "admin"}}, TimeoutSeconds: defaultTimeout,
+	Type: "nginx", Config: op.JSON(`{"site":"www"}`), RunnerID: "alice", Gates: []Gate{{Name: "review", Type: GateApproval, Count: 1, Role: "admin"}}, TimeoutSeconds: defaultTimeout,
 }}}
 
 func exampleHeader() record.Header {
@@ -31,7 +31,7 @@ type CreateTargetInput struct {
 	ScopeID        urn.ID  `json:"scope_id" op:"required,id=scp|org" doc:"the scope whose objects are deployed"`
 	Type           string  `json:"type,omitempty" op:"compared,max=64" doc:"a free label, such as nginx"`
 	Config         op.JSON `json:"config,omitempty" op:"max=64KiB" doc:"the settings for the program of the worker, up to 64 KiB; all members of the scope can read them"`
-	RunnerID       urn.ID  `json:"runner_id,omitempty" op:"id=principal" doc:"the principal of the worker, which has accepted a role with the write level on the scope; by default you"`
+	RunnerID       urn.ID  `json:"runner_id,omitempty" op:"id=principal" doc:"the principal of the worker: you (default), or one that has accepted a role with the write level on the scope"`
 	Gates          []Gate  `json:"gates,omitempty" op:"max=20" doc:"up to 20 conditions for the start of a deployment"`
 	Locked         bool    `json:"locked,omitempty" doc:"keep deployments from starting"`
 	TimeoutSeconds int     `json:"timeout_seconds,omitempty" op:"min=1,max=604800" doc:"the longest run of one attempt; default 900"`
@@ -57,7 +57,7 @@ var CreateTarget = op.NewCommand(Targets, op.Spec[CreateTargetInput, Target]{
 	if err != nil {
 		return none, err
 	}
-	if f := t.check(tx.View(), nil); f != nil { // after the check of access, since it reveals members and pipelines
+	if f := t.check(tx, nil); f != nil { // after the check of access, since it reveals members and pipelines
 		return none, f
 	}
 	return t.show(tx.View()), nil
@@ -121,7 +121,7 @@ type UpdateTargetInput struct {
 	Name           string           `json:"name,omitempty" op:"compared,min=1,max=128" doc:"its name"`
 	Type           *string          `json:"type,omitempty" op:"compared,max=64" doc:"a free label, such as nginx"`
 	Config         op.JSON          `json:"config,omitempty" op:"max=64KiB" doc:"replaces the settings for the program of the worker"`
-	RunnerID       urn.ID           `json:"runner_id,omitempty" op:"id=principal" doc:"the principal of the worker, which has accepted a role with the write level on the scope"`
+	RunnerID       urn.ID           `json:"runner_id,omitempty" op:"id=principal" doc:"the principal of the worker: you, or one that has accepted a role with the write level on the scope"`
 	Gates          op.Patch[[]Gate] `json:"gates,omitzero" op:"max=20" doc:"replaces the gates"`
 	Locked         *bool            `json:"locked,omitempty" doc:"whether to keep deployments from starting"`
 	TimeoutSeconds int              `json:"timeout_seconds,omitempty" op:"min=1,max=604800" doc:"the longest run of one attempt"`
@@ -146,7 +146,7 @@ var UpdateTarget = op.NewCommand(Targets, op.Spec[UpdateTargetInput, Target]{
 		if in.Gates.Given {
 			t.Gates = withDefaults(in.Gates.Or(nil))
 		}
-		if f := t.check(tx.View(), &before); f != nil {
+		if f := t.check(tx, &before); f != nil {
 			return f
 		}
 		return nil

@@ -43,6 +43,8 @@ func (t *TargetRow) definition() job.Definition {
 var jobs = job.NewBuiltIn(job.BuiltIn{
 	Name:    "deploy",
 	Restart: "create another deployment instead",
+	// The program of a cancelled deployment can run until its lease ends.
+	Exclusive: true,
 	Ended: func(tx *op.Tx, j job.Job) {
 		switch d, ok := find(tx, progressOf(tx, urn.ID(j.ConcurrencyKey)).RunningID); {
 		case !ok || d.JobID != j.ID: // the deployment was cancelled before
@@ -58,15 +60,22 @@ var jobs = job.NewBuiltIn(job.BuiltIn{
 
 var _ = op.NewDeadline(Ops, op.Deadline{Kind: expiry, Handle: func(tx *op.Tx, id string) error {
 	d, ok := find(tx, urn.ID(id))
-	switch _, paused := system.Paused(tx); {
+	switch {
 	case !ok || d.Status != Deploying:
-	case paused: // workers get no jobs
+	case d.canWait(tx):
 		deadline.Set(tx, expiry, id, tx.Time()+patience)
 	default:
 		d.abort(tx, EndExpired)
 	}
 	return nil
 }})
+
+// canWait reports whether the job runs, or a pause keeps workers from reserving it.
+func (d *Summary) canWait(v state.View) bool {
+	j, _ := job.Find(v, d.JobID)
+	_, paused := system.Paused(v)
+	return j.Status == job.Running || paused || job.IsPaused(v, QueueOf(d.TargetID), d.ScopeID)
+}
 
 func (d *Summary) complete(tx *op.Tx) {
 	d.Status, d.DeployedAt = Deployed, tx.Time()

@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/connector/wire"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/scheduling/job/index"
 	"github.com/weir-store/weir/internal/testkit"
 )
 
@@ -155,6 +156,78 @@ func TestLateSuccessOfCancelledRunIsIgnored(t *testing.T) {
 		w.call("runner", "job.ack", lease)
 		w.has(old, object{"status": "failed"})
 		w.has(target, object{"dirty": true, "running_deployment_id": next, "current_deployment_id": nil})
+	})
+}
+
+func TestRunnerWithOfferNamesItself(t *testing.T) {
+	scenario(t, func(w *world) {
+		offer := object{"id": w.site, "principal_id": "dan", "role": "admin"}
+		w.call("alice", "scope.add_member", offer)
+		target := w.id("dan", "target.create", object{"name": "web", "scope_id": w.site})
+		before, id := fmt.Sprint(w.Published()), w.deploy(target)
+		w.call("dan", "job.ack", w.reserve("dan", target))
+		w.has(id, object{"status": "deployed"})
+
+		w.call("ann", "target.update", object{"id": target, "runner_id": "runner"})
+		w.invalid("/runner_id", "ann", "target.update", object{"id": target, "runner_id": "dan"})
+		w.refused(fault.PreconditionFailed, "ann", "rollback.create", object{"target": target, "at": before})
+		w.call("dan", "rollback.create", object{"target": target, "at": before})
+		w.deploy(target)
+		w.call("dan", "job.ack", w.reserve("dan", target))
+
+		w.call("dan", "scope.leave", object{"id": w.site})
+		w.call("alice", "scope.add_member", offer)
+		w.has(w.deploy(target), object{"blocked_by": list{"runner-denied"}})
+	})
+}
+
+func TestNextJobWaitsForCancelledLease(t *testing.T) {
+	t.Parallel()
+	for name, end := range map[string]func(w *world, lease object){
+		"released": func(w *world, lease object) { w.call("runner", "job.release", lease) },
+		"expired":  func(w *world, _ object) { w.Clock.Advance(time.Minute); w.RunDeadlines("job_lease") },
+	} {
+		t.Run(name, func(t *testing.T) {
+			scenario(t, func(w *world) {
+				target := w.target()
+				// A job of a caller with the same key delays no deployment.
+				queue := "deploy." + target
+				w.call("ed", "job.enqueue", object{"queue": queue, "name": "other", "scope_id": w.site, "concurrency_key": target})
+				w.equal(len(w.call("ed", "queue.reserve", object{"queue": queue, "visibility_seconds": 600})["jobs"].(list)), 1)
+				w.invalid("/concurrency_key", "ed", "job.enqueue", object{"queue": queue, "name": "other", "concurrency_key": index.ExclusiveKey})
+
+				old := w.deploy(target)
+				lease := w.reserve("runner", target)
+				w.call("ed", "deployment.cancel", object{"id": old})
+				next := w.deploy(target)
+				w.equal(w.reserve("runner", target), nil)
+				end(w, lease)
+				w.succeed(target)
+				w.has(next, object{"status": "deployed"})
+			})
+		})
+	}
+}
+
+func TestDeadlineWaitsForPauseAndWorker(t *testing.T) {
+	scenario(t, func(w *world) {
+		target := w.target()
+		id, queue := w.deploy(target), "deploy."+target
+		for _, in := range []object{{"queue": queue}, {"queue": queue, "scope_id": w.site}} {
+			w.call("root", "queue.pause", in)
+			w.Clock.Advance(2 * time.Hour)
+			w.equal(w.RunDeadlines("deployment"), 1)
+			w.call("root", "queue.resume", in)
+		}
+		w.Clock.Advance(2 * time.Hour)
+		lease := w.reserve("runner", target)
+		w.equal(w.RunDeadlines("deployment"), 1)
+		w.has(id, object{"status": "deploying"})
+
+		w.call("runner", "job.release", lease)
+		w.Clock.Advance(2 * time.Hour)
+		w.RunDeadlines("deployment")
+		w.has(id, object{"status": "failed", "end_reason": "expired"})
 	})
 }
 

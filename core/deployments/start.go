@@ -53,7 +53,7 @@ func evaluate(v *op.View, t *TargetRow, d *Summary, c *content) (verdicts []Verd
 		return !ok || isRedacted(deployer, o)
 	}), BlockedByObject)
 	blockIf(deniedByRule(deployer, t.ScopeID, c.Objects), BlockedByRule)
-	blockIf(!job.MayRun(v, new(t.origin())) || !access.Accepted(viewOf(v, t.RunnerID), op.Write, scope), BlockedByRunner)
+	blockIf(!job.MayRun(v, new(t.origin())) || !t.runnerAgrees(v), BlockedByRunner)
 	blockIf(t.Locked, BlockedByLock)
 	blockIf(system.Inherited(v, t.ConfiguredIn), BlockedByCopy)
 	blockIf(progressOf(v, t.ID).RunningID != "", BlockedByRun)

@@ -15,6 +15,7 @@ import (
 	"github.com/weir-store/weir/core/record"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -125,34 +126,62 @@ func checkRollback(tx *op.Tx, t, before *TargetRow) error {
 	switch {
 	case archived && progressOf(tx, t.ID).RunningID != "":
 		return fault.New(fault.PreconditionFailed, "%s", busyTarget)
-	case !archived && t.check(tx.View(), before) != nil:
+	case !archived && t.check(tx, before) != nil:
 		return fault.New(fault.PreconditionFailed, "%s", invalidSettings)
 	}
 	return nil
 }
 
 // check returns a fault if the runner or the gates are invalid. It skips those that an active target had before, which can be nil.
-func (t *TargetRow) check(v *op.View, before *TargetRow) (f *fault.Fault) {
+func (t *TargetRow) check(tx *op.Tx, before *TargetRow) (f *fault.Fault) {
 	all := before == nil || before.Status == record.Archived
 	if all || t.RunnerID != before.RunnerID {
-		f = t.checkRunner(v)
+		f = t.checkRunner(tx)
 	}
 	if all || !slices.EqualFunc(t.Gates, before.Gates, Gate.equal) {
-		f = cmp.Or(f, checkPipelines(v, t.ScopeID, t.Gates))
+		f = cmp.Or(f, checkPipelines(tx, t.ScopeID, t.Gates), checkApprovers(tx.View(), t.Gates))
 	}
 	return f
 }
 
-// checkRunner accepts a cluster permission only from the runner itself, since hosts have access to the organizations of strangers.
-func (t *TargetRow) checkRunner(v *op.View) *fault.Fault {
-	has := access.Chosen
-	if t.RunnerID == v.Caller.ID {
-		has = access.Accepted
+// checkRunner requires the write level from a caller that names itself, and an accepted grant from any other runner. A cluster
+// permission does not count for that one, since hosts have access to the organizations of strangers.
+func (t *TargetRow) checkRunner(tx *op.Tx) *fault.Fault {
+	runner, scope := viewOf(tx.View(), t.RunnerID), op.Scope(t.ScopeID)
+	switch {
+	case relation.IsGroup(tx, t.RunnerID):
+	case access.Chosen(runner, op.Write, scope):
+		return nil
+	case t.RunnerID == tx.Caller.ID && runner.Decide("read", op.Write, scope).Allowed:
+		p := progressOf(tx, t.ID)
+		p.RunnerID, p.RunnerGrantIDs = t.RunnerID, t.writeGrants(runner)
+		progresses.Put(tx.Tx, p)
+		return nil
 	}
-	if relation.IsGroup(v, t.RunnerID) || !has(viewOf(v, t.RunnerID), op.Write, op.Scope(t.ScopeID)) {
-		return fault.Invalid("/runner_id", "must be a user or service that has accepted a role with the write level on the scope")
+	return fault.Invalid("/runner_id", "must be you, or a user or service that has accepted a role with the write level on the scope")
+}
+
+// writeGrants returns the tuples of the memberships that give the caller the write level on the scope. A member that leaves and is
+// added again keeps the ID of its membership, but gets another tuple.
+func (t *TargetRow) writeGrants(v *op.View) (ids []urn.ID) {
+	all := *v
+	all.AllReasons = true
+	for _, way := range all.Decide("read", op.Write, op.Scope(t.ScopeID)).Reasons {
+		if way.Level < op.Write || way.MembershipID == "" {
+			continue
+		}
+		if m, ok := tenancy.FindMembership(v.Now, way.MembershipID); ok {
+			ids = append(ids, m.TupleID)
+		}
 	}
-	return nil
+	return ids
+}
+
+// runnerAgrees reports whether the runner has the write level by an accepted grant, or by an offer with which it named itself.
+func (t *TargetRow) runnerAgrees(v *op.View) bool {
+	runner, p := viewOf(v, t.RunnerID), progressOf(v, t.ID)
+	return access.Accepted(runner, op.Write, op.Scope(t.ScopeID)) ||
+		p.RunnerID == t.RunnerID && slices.ContainsFunc(t.writeGrants(runner), func(id urn.ID) bool { return slices.Contains(p.RunnerGrantIDs, id) })
 }
 
 // viewOf returns the view of a principal that is independent of the credential and the headers of the call.
