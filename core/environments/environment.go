@@ -47,7 +47,7 @@ const (
 )
 
 // lifetime is the default time until an environment expires.
-const lifetime state.Time = 7 * 24 * 3600 * 1e6
+const lifetime state.Time = 7 * 24 * 3600 * 1_000_000
 
 // Environment is a workspace. Its scope has the same digits, and follows its name, description, metadata and status.
 type Environment struct {
@@ -108,7 +108,7 @@ func (e *Environment) scope() tenancy.Header {
 	}
 }
 
-// Matches reports whether a scope is that of the environment, and has its state.
+// Matches reports whether a scope has the kind, the parent and the state that the environment requires.
 func (e *Environment) Matches(h *tenancy.Header) bool {
 	want := e.scope()
 	return h.Kind == tenancy.KindEnvironment && h.ParentID == want.ParentID && h.Name == want.Name && h.Frozen == want.Frozen && h.Archived == want.Archived

@@ -35,7 +35,7 @@ func (h *Header) Target() op.Target {
 type Homes interface {
 	// OrgOfHome returns the organization of the scope of an environment, or an error unless the caller can create objects in it.
 	OrgOfHome(v *op.View, home urn.ID) (urn.ID, error)
-	// CheckHome returns an error unless the scope is that of an environment which the caller can see.
+	// CheckHome returns an error unless the scope belongs to an environment which the caller can see.
 	CheckHome(v *op.View, home urn.ID) error
 }
 

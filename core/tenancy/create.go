@@ -46,7 +46,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Scope]{
 		if parent.ConnectorID() != "" {
 			return Scope{}, connectorError(parent, "the scopes of a connector cannot have child scopes; add members or groups to the scope itself")
 		}
-		if f := parent.environmentError("it cannot have child scopes"); f != nil {
+		if f := environmentError(parent, "it cannot have child scopes"); f != nil {
 			return Scope{}, f
 		}
 		if h.Depth = parent.Depth + 1; h.Depth > MaxDepth {

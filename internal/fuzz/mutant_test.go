@@ -62,16 +62,12 @@ func (e *early) Next() bool {
 	return e.given <= 2 && e.ObjectIterator.Next()
 }
 
+func hasCut(d *op.Decision, cut string) bool {
+	return slices.ContainsFunc(d.Reasons, func(w op.Reason) bool { return w.Cut == cut })
+}
+
 // TestMutants injects defects into access decisions. Each must be detected.
 func TestMutants(t *testing.T) {
-	hasCut := func(d *op.Decision, cut string) bool {
-		for _, w := range d.Reasons {
-			if w.Cut == cut {
-				return true
-			}
-		}
-		return false
-	}
 	for _, m := range []struct {
 		name string
 		mutant
