@@ -1,6 +1,7 @@
 package access
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/weir-store/weir/core/objects"
@@ -57,7 +58,7 @@ func (Authorizer) OrgOfHome(v *op.View, home urn.ID) (urn.ID, error) {
 	if err != nil {
 		return "", err
 	}
-	if f := tenancy.CheckAllOpen(v.Now, scope.ID, scope.ParentID); f != nil {
+	if f := cmp.Or(scope.CheckOpen(), tenancy.CheckAllOpen(v.Now, scope.ParentID)); f != nil {
 		return "", f
 	}
 	return scope.ParentID, nil

@@ -272,7 +272,9 @@ const sinceGroupRules = 7
 // empty, in general.
 func (q *referenceQuery) denied(scope urn.ID) bool {
 	targets := []struct{ kind, id string }{
-		{rules.TargetPrincipal, string(q.principal.ID)}, {rules.TargetObjectType, q.object.Type}, {rules.TargetObject, string(q.object.ID)},
+		{rules.TargetPrincipal, string(q.principal.ID)},
+		{rules.TargetObjectType, q.object.Type},
+		{rules.TargetObject, string(q.object.ID)},
 		{rules.TargetEnvironment, string(q.object.EnvironmentID())},
 	}
 	if system.LevelOf(q) >= sinceGroupRules {

@@ -74,3 +74,19 @@ func BenchmarkCreate(b *testing.B) {
 		})
 	}
 }
+
+func BenchmarkRestore(b *testing.B) {
+	const objects = 5000
+	w := worldIn(b, testkit.Bare(b, rowcache.New(memdb.New(), 64<<20, key.Hot)))
+	states := []string{w.now(), ""}
+	w.fill(objects)
+	states[1] = w.now()
+	for i := 0; b.Loop(); i++ {
+		in := w.it("at", states[i%2])
+		for step, more := 0, true; more && step < objects; step++ {
+			out := w.call(w.alice, "environment.restore", in)
+			in["cursor"], more = out["next_cursor"], out["has_more"] == true
+		}
+	}
+	b.ReportMetric(float64(b.N*objects)/b.Elapsed().Seconds(), "objects/s")
+}

@@ -67,7 +67,8 @@ func (in *MoveInput) authorize(v *op.View) (*Pipeline, *objects.Header, error) {
 	case !p.HasStage(in.To):
 		return nil, nil, fault.Invalid("/to", "must be the name of a stage of this pipeline")
 	}
-	return p, object, p.requireEntry(v, object, in.To)
+	err = p.requireEntry(v, object, in.To)
+	return p, object, err
 }
 
 // move makes all checks of a move, and stores it with its audit entry.

@@ -22,8 +22,8 @@ var (
 )
 
 var (
-	sameStage       = op.NothingToRevert(fault.Reason("stage-unchanged", "the object already has this stage"))
-	sameChannels    = op.NothingToRevert(fault.Reason("channels-unchanged", "the scope already has these channels"))
+	errSameStage    = op.NothingToRevert(fault.Reason("stage-unchanged", "the object already has this stage"))
+	errSameChannels = op.NothingToRevert(fault.Reason("channels-unchanged", "the scope already has these channels"))
 	pipelineNotOpen = fault.Reason("pipeline-not-active", "the pipeline is archived, or its scope is not active; restore it first")
 	scopeNotOpen    = fault.Reason("channels-scope-not-active", "the scope or its organization is not active; restore it first")
 )
@@ -80,7 +80,7 @@ func revertStage(tx *op.Tx, id urn.ID, past state.View) error {
 	}
 	was := p.stageIn(past, s.ObjectID)
 	if was.Stage == s.Stage && was.ObjectVersion == s.ObjectVersion {
-		return sameStage
+		return errSameStage
 	}
 	if err := v.RequireLevel(ActionMove, p.levelOf(s.Stage), op.Scope(p.ScopeID)); err != nil {
 		return err
@@ -109,7 +109,7 @@ func revertChannels(tx *op.Tx, l, was *ChannelList) error {
 		was = &ChannelList{}
 	}
 	if reflect.DeepEqual(l.Channels, was.Channels) {
-		return sameChannels
+		return errSameChannels
 	}
 	if checkOpen(tx, l.ScopeID) != nil {
 		return fault.New(fault.PreconditionFailed, "%s", scopeNotOpen)

@@ -230,6 +230,8 @@ func (s *selector) next(at position) *Selection {
 		out.Remaining += uint64(len(c.sequences))
 	}
 	switch {
+	case len(left) > 0 && s.home != nil && !s.in.DryRun: // the next call skips restored objects, so it need not read their entries again
+		at = position{before: left[0].sequences[0] + 1, upto: left[0].sequences[0]}
 	case len(left) > 0:
 		at = position{before: at.before, upto: left[0].sequences[0]}
 		if at.before == 0 {

@@ -44,7 +44,7 @@ func scopeRights(_ state.View, id urn.ID) (see, revert []op.Right) {
 
 func revertScope(tx *op.Tx, h, was *Header) error {
 	if h.Kind == KindEnvironment {
-		return followsEnvironment
+		return errFollowsEnvironment
 	}
 	if f := checkOrdinary(h); f != nil && (was == nil || h.Archived != was.Archived || h.Suspended != was.Suspended) {
 		return f

@@ -37,8 +37,12 @@ func SetEnvironmentScope(tx *op.Tx, to Header) {
 func FindEnvironment(v *op.View, action string, need op.Level, scope urn.ID) (*Header, error) {
 	h, ok := Find(v.Now, scope)
 	byRole := func(way op.Reason) bool { return way.Via != op.ViaPermission }
-	if !ok || h.Kind != KindEnvironment || !slices.ContainsFunc(v.Decide("read", op.Read, op.Scope(scope)).Reasons, byRole) {
+	d := v.Decide(action, need, op.Scope(scope))
+	switch {
+	case !ok || h.Kind != KindEnvironment || !slices.ContainsFunc(d.Reasons, byRole):
 		return nil, system.MissingTarget(v, action, op.Scope(scope))
+	case d.Allowed:
+		return h, nil
 	}
 	return h, v.RequireLevel(action, need, op.Scope(scope))
 }
@@ -52,7 +56,7 @@ func environmentError(h *Header, detail string) *fault.Fault {
 		With("environment_id", string(h.ID.WithPrefix(urn.PrefixEnvironment)))
 }
 
-var followsEnvironment = op.NothingToRevert(fault.Reason("scope-follows-environment", "the scope follows its environment; roll back the change of the environment"))
+var errFollowsEnvironment = op.NothingToRevert(fault.Reason("scope-follows-environment", "the scope follows its environment; roll back the change of the environment"))
 
 // discardAbandoned discards the environment of a scope whose last owner has declined it.
 var discardAbandoned func(tx *op.Tx, environment urn.ID)
