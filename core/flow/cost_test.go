@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit"
+	"github.com/weir-store/weir/storage/badgerdb"
 	"github.com/weir-store/weir/storage/memdb"
 )
 
@@ -59,7 +60,12 @@ func BenchmarkMove(b *testing.B) {
 }
 
 func BenchmarkPageOf100000(b *testing.B) {
-	w := worldIn(b, testkit.Bare(b, memdb.New()))
+	engine, err := badgerdb.Open(b.TempDir(), badgerdb.Options{})
+	if err != nil {
+		b.Fatal(err)
+	}
+	b.Cleanup(func() { _ = engine.Close() }) // the data are removed
+	w := worldIn(b, testkit.Bare(b, engine))
 	w.fill(100_000)
 	for b.Loop() {
 		if _, err := flow.Objects.Call(b.Context(), w.alice, flow.ObjectsInput{Input: flow.Input{ID: urn.ID(w.review)}, Stage: "draft"}); err != nil {

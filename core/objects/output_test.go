@@ -56,7 +56,7 @@ func TestObjectAppendJSON(t *testing.T) {
 
 // A new field must also be encoded.
 func TestObjectAppendJSONWritesAllFields(t *testing.T) {
-	if n := reflect.TypeFor[objects.Object]().NumField(); n != 16 {
-		t.Errorf("an object has %d members, and AppendJSON writes 16", n)
+	if n := reflect.TypeFor[objects.Object]().NumField(); n != 17 {
+		t.Errorf("an object has %d members, and AppendJSON writes 17", n)
 	}
 }

@@ -171,7 +171,9 @@ func TestExpirySurvivesAKilledLeader(t *testing.T) {
 	for i := 1; i < *environmentExpiries; i++ {
 		w.must(t, "POST", "/v1/environments", object{"name": fmt.Sprint("task ", i), "expires_at": at})
 	}
-	until(t, "the moment of the kill, shortly before the expiry", func(context.Context) bool { return time.Until(end) < 200*time.Millisecond })
+	kill, cancel := context.WithDeadline(t.Context(), end.Add(-200*time.Millisecond)) // the time of the fault, not a wait for an effect
+	defer cancel()
+	<-kill.Done()
 	noError(t, w.rig.Kill(w.rig.leader(t)))
 	until(t, "the expiry of all environments", func(context.Context) bool {
 		return len(w.ask(t, "GET", "/v1/environments?status=active&limit=1", nil).items(t)) == 0
