@@ -3,6 +3,7 @@
 package browser_test
 
 import (
+	"github.com/chromedp/cdproto/cdp"
 	"github.com/chromedp/cdproto/input"
 	cdppage "github.com/chromedp/cdproto/page"
 	"github.com/chromedp/chromedp"
@@ -14,6 +15,13 @@ func (p *page) open(path string) {
 	p.t.Helper()
 	p.startLoading(path)
 	p.settle()
+}
+
+// back presses the browser's back button. The result of a script that calls history.back could be lost with its page.
+func (p *page) back() {
+	p.t.Helper()
+	history := devtools(p, cdppage.GetNavigationHistory, cdp.Empty{})
+	devtools(p, cdppage.NavigateToHistoryEntry, cdppage.NavigateToHistoryEntryParams{EntryID: history.Entries[history.CurrentIndex-1].ID})
 }
 
 // startLoading loads a path below the console, and waits only until the old page is gone.

@@ -243,7 +243,7 @@ func TestSignOutEmptiesAllTabs(t *testing.T) {
 	if status, _ := session.ask(t, "GET", "/v1/auth/me", nil); status != http.StatusUnauthorized || p.cookies()[accessCookie] != "" {
 		t.Errorf("after the sign-out the token gets status %d, and the cookies are %v", status, p.cookies())
 	}
-	eval[bool](tab, "(history.back(), true)")
+	tab.back()
 	tab.wait(`location.search.includes($1) && document.querySelector(".sign-in")`, w.invoice)
 }
 
