@@ -2,7 +2,6 @@ package environments_test
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"slices"
 	"strconv"
@@ -78,25 +77,13 @@ func (r past) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
 	return r.Runner.Run(ctx, call)
 }
 
-func (w *world) run(as op.Runner, name string, in object) (out object, err error) {
-	call := &op.Call{Op: name}
-	if call.Input, err = json.Marshal(in); err != nil {
-		return nil, err
-	}
-	reply, err := as.Run(context.WithoutCancel(w.t.Context()), call)
-	if err == nil && len(reply.Output) > 0 {
-		err = json.Unmarshal(reply.Output, &out)
-	}
-	return out, err
+func (w *world) run(as op.Runner, name string, in object) (object, error) {
+	return testkit.Try(w.t, as, op.Call{Op: name}, in)
 }
 
 func (w *world) call(as op.Runner, name string, in object) object {
 	w.t.Helper()
-	out, err := w.run(as, name, in)
-	if err != nil {
-		w.t.Fatalf("%s %v: %v", name, in, err)
-	}
-	return out
+	return testkit.Call(w.t, as, op.Call{Op: name}, in)
 }
 
 func (w *world) id(as op.Runner, name string, in object) string {
@@ -104,30 +91,14 @@ func (w *world) id(as op.Runner, name string, in object) string {
 	return w.call(as, name, in)["id"].(string)
 }
 
-// refused checks that a call fails with a code, and returns the members of the fault and its first pointer.
 func (w *world) refused(code fault.Code, as op.Runner, name string, in object) object {
 	w.t.Helper()
-	_, err := w.run(as, name, in)
-	f, ok := fault.Of(err)
-	if !ok || f.Code != code {
-		w.t.Errorf("%s %v: got %v, want %s", name, in, err, code)
-		return object{}
-	}
-	members := object{"detail": f.Detail}
-	for _, m := range f.Members {
-		members[m.Name] = m.Value
-	}
-	if len(f.Items) > 0 {
-		members["pointer"] = f.Items[0].Pointer
-	}
-	return members
+	return testkit.Refused(w.t, code, as, name, in)
 }
 
 func (w *world) equal(got, want any) {
 	w.t.Helper()
-	if fmt.Sprint(got) != fmt.Sprint(want) {
-		w.t.Errorf("got %v, want %v", got, want)
-	}
+	testkit.EqualText(w.t, got, want)
 }
 
 // column returns one member of each item of a page.

@@ -1,9 +1,6 @@
 package flow_test
 
 import (
-	"context"
-	"encoding/json"
-	"fmt"
 	"strconv"
 	"testing"
 
@@ -42,24 +39,9 @@ func worldIn(tb testing.TB, s *testkit.Solo) *world {
 	return w
 }
 
-func (w *world) run(as op.Runner, call *op.Call, in object) (out object, err error) {
-	if call.Input, err = json.Marshal(in); err != nil {
-		return nil, err
-	}
-	reply, err := as.Run(context.WithoutCancel(w.t.Context()), call)
-	if err == nil && len(reply.Output) > 0 {
-		err = json.Unmarshal(reply.Output, &out)
-	}
-	return out, err
-}
-
 func (w *world) callAt(as op.Runner, at, name string, in object) object {
 	w.t.Helper()
-	out, err := w.run(as, &op.Call{Op: name, At: at}, in)
-	if err != nil {
-		w.t.Fatalf("%s %v: %v", name, in, err)
-	}
-	return out
+	return testkit.Call(w.t, as, op.Call{Op: name, At: at}, in)
 }
 
 func (w *world) call(as op.Runner, name string, in object) object {
@@ -67,29 +49,14 @@ func (w *world) call(as op.Runner, name string, in object) object {
 	return w.callAt(as, "", name, in)
 }
 
-// refused checks that a call fails with a code, and returns the members of the fault and its first pointer.
 func (w *world) refused(code fault.Code, as op.Runner, name string, in object) object {
 	w.t.Helper()
-	_, err := w.run(as, &op.Call{Op: name}, in)
-	f, ok := fault.Of(err)
-	if !ok || f.Code != code {
-		w.t.Fatalf("%s %v: got %v, want %s", name, in, err, code)
-	}
-	members := object{"detail": f.Detail}
-	for _, m := range f.Members {
-		members[m.Name] = m.Value
-	}
-	if len(f.Items) > 0 {
-		members["pointer"] = f.Items[0].Pointer
-	}
-	return members
+	return testkit.Refused(w.t, code, as, name, in)
 }
 
 func (w *world) equal(got, want any) {
 	w.t.Helper()
-	if fmt.Sprint(got) != fmt.Sprint(want) {
-		w.t.Fatalf("got %v, want %v", got, want)
-	}
+	testkit.EqualText(w.t, got, want)
 }
 
 func (w *world) column(as op.Runner, name string, in object, member string) []any {
