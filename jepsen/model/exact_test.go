@@ -52,6 +52,25 @@ func TestRevisionRules(t *testing.T) {
 	}
 }
 
+// Without an audit trail, a write with unknown outcome may or may not have taken effect.
+func TestCountedWithAnUnresolvedWrite(t *testing.T) {
+	write := asked{Call: 10, Return: history.Never, Input: model.RevisionInput{Object: "o", Write: true}, Outcome: history.Unknown}
+	for _, row := range []struct {
+		object  string
+		at      int64
+		version uint64
+		valid   bool
+	}{{"o", 20, 1, true}, {"o", 20, 2, true}, {"o", 20, 3, false}, {"o", 5, 2, false}, {"other", 20, 2, false}} {
+		read := asked{
+			Call: row.at, Return: row.at + 1, Input: model.RevisionInput{Object: row.object}, Outcome: history.OK,
+			Output: model.RevisionOutput{Version: row.version}, Sent: history.Sent{Revision: 7},
+		}
+		if wrong := model.Counted([]asked{write, read}); (len(wrong) == 0) != row.valid {
+			t.Errorf("%+v: got the violations %v", row, wrong)
+		}
+	}
+}
+
 func TestComplete(t *testing.T) {
 	call := func(step model.ListStep, value string, from, to int64, outcome history.Outcome) listed {
 		return listed{Call: from, Return: to, Input: model.ListInput{List: "l", Step: step, Value: value}, Outcome: outcome}

@@ -40,12 +40,14 @@ func effected(o *revised) bool {
 
 // Counted returns responses whose version is not one more than the number of writes up to their
 // revision. This detects lost, duplicated, early and late writes. The history must contain all
-// writes of an object, without unknown outcomes.
+// writes of an object. A write that the audit trail has not resolved may count for each response after its call.
 func Counted(ops []revised) (wrong []string) {
-	writes := map[string][]uint64{}
+	writes, unresolved := map[string][]uint64{}, map[string][]int64{} // revisions, and call times
 	for i := range ops {
 		if o := &ops[i]; effected(o) {
 			writes[o.Input.Object] = append(writes[o.Input.Object], o.Revision)
+		} else if o.Input.Write && o.Outcome == history.Unknown {
+			unresolved[o.Input.Object] = append(unresolved[o.Input.Object], o.Call)
 		}
 	}
 	for _, revisions := range writes {
@@ -57,7 +59,13 @@ func Counted(ops []revised) (wrong []string) {
 		}
 		revisions := writes[o.Input.Object]
 		want := uint64(1 + sort.Search(len(revisions), func(i int) bool { return revisions[i] > o.Revision }))
-		if o.Output.Version != want {
+		most := want
+		for _, call := range unresolved[o.Input.Object] {
+			if call < o.Return {
+				most++
+			}
+		}
+		if o.Output.Version < want || o.Output.Version > most {
 			wrong = append(wrong, fmt.Sprintf("%s at revision %d is version %d, but %d writes came before", o.Input.Object, o.Revision, o.Output.Version, want-1))
 		}
 	}
