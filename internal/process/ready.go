@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"sync"
 	"time"
 )
 
@@ -72,16 +73,20 @@ func FreeAddresses(n int) (addresses []string, err error) {
 	return addresses, nil
 }
 
-// reserve leaves a connection of a listener in TIME_WAIT. For a minute, Linux then gives the port only to a program that names it.
-// Otherwise another process could get it before the node has started.
+// reservations contains the connections of reserve, which the garbage collector would close.
+var reservations sync.Map
+
+// reserve keeps a connection to a listener open until this process ends. Linux then gives the port only to a program that names it.
+// Otherwise another process could get it before a node has started, or between two starts.
 func reserve(l net.Listener) error {
 	client, err := net.Dial("tcp", l.Addr().String())
 	if err != nil {
 		return err
 	}
 	server, err := l.Accept()
-	if err == nil {
-		err = server.Close() // the side that closes first waits
+	if err != nil {
+		return errors.Join(err, client.Close())
 	}
-	return errors.Join(err, client.Close())
+	reservations.Store(client, server)
+	return nil
 }

@@ -1,7 +1,12 @@
 package process_test
 
 import (
+	"fmt"
 	"net"
+	"net/netip"
+	"os"
+	"regexp"
+	"runtime"
 	"testing"
 
 	"github.com/weir-store/weir/internal/process"
@@ -22,5 +27,22 @@ func TestFreeAddressesAreReserved(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+	}
+}
+
+// A closed connection would reserve its port for only a minute.
+func TestReservationsDoNotExpire(t *testing.T) {
+	addresses, err := process.FreeAddresses(1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	runtime.GC()
+	sockets, err := os.ReadFile("/proc/net/tcp")
+	if err != nil {
+		t.Fatal(err)
+	}
+	established := fmt.Sprintf(`: \w+:%04X \S+ 01 `, netip.MustParseAddrPort(addresses[0]).Port())
+	if !regexp.MustCompile(established).Match(sockets) {
+		t.Errorf("%s has no open connection", addresses[0])
 	}
 }
