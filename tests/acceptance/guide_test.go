@@ -66,9 +66,25 @@ func runAndCheck(t *testing.T, page, checks string, environment ...string) strin
 	c.Cancel = func() error { return c.Process.Signal(syscall.SIGTERM) } // the trap must run
 	out, err := asReader(t, page, c, environment...).CombinedOutput()
 	if err != nil {
-		t.Fatalf("%v\n%s", err, out)
+		t.Fatalf("%v\n%s\nthe whole output:\n%s", err, lastLines(out, c.Dir), out)
 	}
 	return string(out)
+}
+
+// lastLines returns the ends of a failed page's output and of the logs in its folder. They come first, because CI truncates long reports.
+func lastLines(out []byte, folder string) string {
+	tail := func(name string, text []byte) string {
+		lines := strings.SplitAfter(string(text), "\n")
+		return "the end of " + name + ":\n" + strings.Join(lines[max(0, len(lines)-6):], "")
+	}
+	ends := tail("the output", out)
+	logs, _ := filepath.Glob(filepath.Join(folder, "*.log")) // the pattern is valid
+	for _, log := range logs {
+		if text, err := os.ReadFile(log); err == nil {
+			ends += tail(filepath.Base(log), text)
+		}
+	}
+	return ends
 }
 
 // runProgram runs the Go program of a page as the first administrator, and returns what it prints.
