@@ -75,7 +75,8 @@ func (p *program) runWith(ctx context.Context, j *job.Lease, input []byte) (any,
 	var cancelled child.Tree
 	c.Cancel = func() error {
 		cancelled = child.TreeOf(c.Process.Pid)
-		if p.exclusive && errors.Is(context.Cause(ctx), jobs.ErrLeaseLost) {
+		// ErrTimeout matches ErrLeaseLost, but the lease outlasts the timeout by more than child.KillDelay.
+		if cause := context.Cause(ctx); p.exclusive && errors.Is(cause, jobs.ErrLeaseLost) && !errors.Is(cause, jobs.ErrTimeout) {
 			cancelled.Signal(syscall.SIGKILL)
 			return nil
 		}
