@@ -92,11 +92,9 @@ var Restore = op.NewCommand(Ops, op.Spec[RestoreInput, temporal.Outcome]{
 		"One request restores at most 500 objects; the response contains a cursor for the rest.",
 	Access: store.Changed("rollback"), Faults: []fault.Code{fault.RollbackDenied, fault.PreconditionFailed, fault.InvalidCursor, fault.LimitExceeded},
 	Example: RestoreInput{Input: Input{Example.ID}, Snapshot: "before-cleanup"}, Result: temporal.Create.Result.(temporal.Outcome),
-	Undo: op.Reversible("roll back the rollback"), Explain: temporal.Explain,
+	Undo: op.Reversible("roll back the rollback"), Explain: (*temporal.Outcome).Explain,
 	Normalize: func(in *RestoreInput) *fault.Fault {
-		if t, f := state.ParseTime(in.At); f == nil {
-			in.At = t.String()
-		}
+		in.At = temporal.NormalizeAt(in.At)
 		return nil
 	},
 	Validate: func(in *RestoreInput) *fault.Fault {

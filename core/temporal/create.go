@@ -102,15 +102,12 @@ var Create = op.NewCommand(Rollbacks, op.Spec[CreateInput, Outcome]{
 	},
 	Undo: op.Reversible("roll back the rollback"),
 	Normalize: func(in *CreateInput) *fault.Fault {
-		if t, f := state.ParseTime(in.At); f == nil {
-			in.At = t.String()
-		}
-		in.RequestID = strings.TrimSpace(in.RequestID)
+		in.At, in.RequestID = NormalizeAt(in.At), strings.TrimSpace(in.RequestID)
 		return nil
 	},
 	Validate: func(in *CreateInput) *fault.Fault { return in.validate() },
 	Prepare:  func(env op.Env, in *CreateInput) (string, error) { return "", in.prepare(env) },
-	Explain:  (*Outcome).explain,
+	Explain:  (*Outcome).Explain,
 }, func(tx *op.Tx, in CreateInput) (Outcome, error) {
 	return newRollback(tx, in).execute()
 })

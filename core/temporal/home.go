@@ -64,12 +64,3 @@ func (h *HomeRestore) restored(v *op.View, t target) (same bool) {
 	})
 	return same
 }
-
-// ParseAt returns the revision that the member at of a logged input names.
-func ParseAt(v *op.View, at string) (uint64, *fault.Fault) {
-	revision, f := parseRevision(v, at, "/at", state.ParseLoggedTime)
-	return max(revision, 1), f
-}
-
-// Explain is Spec.Explain for commands that return an Outcome.
-func Explain(o *Outcome) { o.explain() }

@@ -27,8 +27,8 @@ var (
 	_ = fault.Reason("the %s are as they were", "the %s already have these values")
 )
 
-// explain replaces the stored reasons by the sentences that callers see.
-func (o *Outcome) explain() {
+// Explain replaces the stored reasons by the sentences that callers see.
+func (o *Outcome) Explain() {
 	for i, r := range o.Reasons {
 		o.Reasons[i].Detail = fault.Explain(r.Detail)
 	}

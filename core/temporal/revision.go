@@ -9,6 +9,20 @@ import (
 	"github.com/weir-store/weir/core/state"
 )
 
+// NormalizeAt returns the member at of an input in the form in which it is logged.
+func NormalizeAt(at string) string {
+	if t, f := state.ParseTime(at); f == nil {
+		return t.String()
+	}
+	return at
+}
+
+// ParseAt returns the revision that the member at of a logged input names.
+func ParseAt(v *op.View, at string) (uint64, *fault.Fault) {
+	revision, f := parseRevision(v, at, "/at", state.ParseLoggedTime)
+	return max(revision, 1), f
+}
+
 // parseRevision parses a revision or a time and returns the revision that it refers to; 0 is the
 // state before the first change.
 func parseRevision(v *op.View, text, pointer string, parse func(string) (state.Time, *fault.Fault)) (uint64, *fault.Fault) {
