@@ -109,7 +109,7 @@ var Create = op.NewCommand(Rollbacks, op.Spec[CreateInput, Outcome]{
 	Prepare:  func(env op.Env, in *CreateInput) (string, error) { return "", in.prepare(env) },
 	Explain:  (*Outcome).Explain,
 }, func(tx *op.Tx, in CreateInput) (Outcome, error) {
-	return newRollback(tx, in).execute()
+	return execute(tx, request{CreateInput: in})
 })
 
 func (in *CreateInput) validate() *fault.Fault {

@@ -20,45 +20,36 @@ type HomeRestore struct {
 	DryRun   bool
 }
 
-func (h HomeRestore) input(selected *Selection) CreateInput {
-	return CreateInput{ScopeID: h.HomeID, Cursor: h.Cursor, DryRun: h.DryRun, Mode: Overwrite, ContentOnly: true, Selected: selected}
+func (h HomeRestore) request(selected *Selection) request {
+	return request{CreateInput{ScopeID: h.HomeID, Cursor: h.Cursor, DryRun: h.DryRun, Mode: Overwrite, ContentOnly: true, Selected: selected}, h.Revision}
 }
 
 // Select returns the changes that the next step rolls back. It runs on the node that receives the call.
 func (h HomeRestore) Select(v *op.View) (*Selection, error) {
-	in := h.input(nil)
-	at, f := parsePosition(h.Cursor)
-	if f != nil {
-		return nil, f
-	}
 	if pruned := audit.Pruned(v.Now); pruned > 0 && audit.SizeAt(v.Now, h.Revision) == pruned {
 		return nil, fault.New(fault.PreconditionFailed, "the audit trail was pruned after this state, so its changes cannot be found; restore a later one")
 	}
-	s := newSelector(v, &in, &h)
-	s.read(at.before)
-	return s.next(at), nil
+	return h.request(nil).find(v)
 }
 
 // Run rolls back the selected changes.
 func (h HomeRestore) Run(tx *op.Tx, selected *Selection) (Outcome, error) {
-	r := newRollback(tx, h.input(selected))
-	r.home = &h
-	return r.execute()
+	return execute(tx, h.request(selected))
 }
 
-// selected reports whether an entry is a later change of an object that has the home now.
-func (h *HomeRestore) selected(v state.View, e *chain.Entry) bool {
-	if e.Revision <= h.Revision || e.Entity != op.EntityObject || e.ScopeID != h.HomeID {
+// inHome reports whether an entry is a later change of an object that has the home now.
+func (in *request) inHome(v state.View, e *chain.Entry) bool {
+	if e.Revision <= in.restores || e.Entity != op.EntityObject || e.ScopeID != in.ScopeID {
 		return false
 	}
 	object, ok := objects.Find(v, e.TargetID)
-	return ok && object.HomeID == h.HomeID
+	return ok && object.HomeID == in.ScopeID
 }
 
 // restored reports whether an object has the content of the revision. A repeated restore skips it.
-func (h *HomeRestore) restored(v *op.View, t target) (same bool) {
+func (in *request) restored(v *op.View, t target) (same bool) {
 	now, _ := t.entity.Load(v.Now, t.id)
-	v.AtRevision(h.Revision, func(past state.View) {
+	v.AtRevision(in.restores, func(past state.View) {
 		was, existed := t.entity.Load(past, t.id)
 		same = !existed && now.Ended || existed && bytes.Equal(contentOf(&was), contentOf(&now))
 	})

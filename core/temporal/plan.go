@@ -112,7 +112,7 @@ func (r *rollback) changedContent(sequence uint64) bool {
 // planSelection plans to roll back the entries that the receiving node selected.
 func (r *rollback) planSelection() error {
 	s := r.in.Selected
-	if s == nil || len(s.Sequences) == 0 && s.NextCursor == "" && r.in.Cursor == "" && r.home == nil {
+	if s == nil || len(s.Sequences) == 0 && s.NextCursor == "" && r.in.Cursor == "" && r.in.restores == 0 {
 		return fault.New(fault.NotFound, "there is no change that you can see of this request, or of this principal in this period; check the ID and the times")
 	}
 	for _, n := range s.Sequences {
@@ -140,7 +140,7 @@ func (r *rollback) planEntry(sequence uint64) error {
 	}
 	t, f := find(r.tx.Catalog, e.Entity, string(e.TargetID))
 	declared := f == nil
-	if r.in.selects() && !r.in.selected(e) || r.home != nil && !r.home.selected(r.tx, e) {
+	if r.in.selects() && !r.in.selected(r.tx, e) {
 		return nil
 	}
 	if !r.visible(e) && (!declared || !t.maySelect(r.view, r.contentOnly)) {
@@ -154,7 +154,7 @@ func (r *rollback) planEntry(sequence uint64) error {
 	}
 	if change, why := r.irreversible(e, declared); why != nil {
 		switch {
-		case r.selects():
+		case r.in.selects():
 			f, _ := fault.Of(why)
 			r.skip(f.Detail, e)
 			return nil
@@ -196,9 +196,7 @@ func (r *rollback) addToStep(t target, e *chain.Entry) error {
 		s = &step{target: t}
 		r.byID[t], r.steps = s, append(r.steps, s)
 	}
-	if s.entries, s.base = append(s.entries, e), e.Revision-1; r.home != nil {
-		s.base = r.home.Revision // so an object gets one version, even if its changes are in several steps
-	}
+	s.entries, s.base = append(s.entries, e), r.in.base(e)
 	return nil
 }
 

@@ -16,10 +16,8 @@ import (
 // rollback is the state of one call of Create.
 type rollback struct {
 	tx   *op.Tx
-	in   CreateInput
+	in   request
 	view *op.View
-	// home is set for the restore of an environment.
-	home *HomeRestore
 	// root is the audit entry that the call selects; 0 if it selects a time.
 	root uint64
 	// level is the feature level of the cluster.
@@ -61,27 +59,21 @@ var errDryRun = errors.New("temporal: dry run")
 // rolled back in any order.
 const sinceSelections = 7
 
-func newRollback(tx *op.Tx, in CreateInput) *rollback {
+func execute(tx *op.Tx, in request) (Outcome, error) {
 	v := tx.View()
-	return &rollback{
+	r := &rollback{
 		tx: tx, in: in, view: v, level: system.LevelOf(tx), contentOnly: in.ContentOnly, visible: audit.Visible(v), byID: map[target]*step{}, looks: map[target]*lookback{},
 	}
-}
-
-func (r *rollback) execute() (Outcome, error) {
-	if err := r.tx.Attempt(r.run); err != nil && !errors.Is(err, errDryRun) {
+	if err := tx.Attempt(r.run); err != nil && !errors.Is(err, errDryRun) {
 		return Outcome{}, err
 	}
 	return r.outcome(), nil
 }
 
-// selects reports whether the receiving node has selected the entries.
-func (r *rollback) selects() bool { return r.in.selects() || r.home != nil }
-
 func (r *rollback) run() error {
 	plan := r.planRestore
 	switch {
-	case r.selects():
+	case r.in.selects():
 		plan = r.planSelection
 	case r.in.EntryID != "":
 		plan = r.planEntries

@@ -1,6 +1,7 @@
 package temporal
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -47,19 +48,38 @@ func (in *CreateInput) prepare(env op.Env) error {
 	if !in.selects() {
 		return nil
 	}
-	return op.Inspect(env, func(v *op.View) error {
-		at, f := parsePosition(in.Cursor)
-		if f != nil {
-			return f
-		}
-		s := newSelector(v, in, nil)
-		// The result must not reveal what is shared into a scope that the caller cannot see.
-		if scope, f := find(v.Catalog, op.EntityScope, string(in.ScopeID)); in.ScopeID == "" || f == nil && s.mayRead(scope) {
-			s.read(at.before)
-		}
-		in.Selected = s.next(at)
-		return nil
+	return op.Inspect(env, func(v *op.View) (err error) {
+		in.Selected, err = request{CreateInput: *in}.find(v)
+		return err
 	})
+}
+
+// request is the input of a rollback, or of the restore of an environment.
+type request struct {
+	CreateInput
+	// restores is the revision to which the objects with the home ScopeID return; 0 for other rollbacks.
+	restores uint64
+}
+
+// selects reports whether the receiving node selects the entries.
+func (in *request) selects() bool { return in.CreateInput.selects() || in.restores != 0 }
+
+// base returns the revision that the rollback of an entry restores. A restore has only one, so that an object gets one
+// version even if its changes are in several steps.
+func (in *request) base(e *chain.Entry) uint64 { return cmp.Or(in.restores, e.Revision-1) }
+
+// find returns the entries that the next step rolls back.
+func (in request) find(v *op.View) (*Selection, error) {
+	at, f := parsePosition(in.Cursor)
+	if f != nil {
+		return nil, f
+	}
+	s := &selector{view: v, in: &in, visible: audit.Visible(v), readable: map[target]bool{}, newest: map[target]*changes{}}
+	// The result must not reveal what is shared into a scope that the caller cannot see.
+	if scope, f := find(v.Catalog, op.EntityScope, string(in.ScopeID)); in.ScopeID == "" || f == nil && s.mayRead(scope) {
+		s.read(at.before)
+	}
+	return s.next(at), nil
 }
 
 // position is the position between two calls. The next call continues with the entities whose newest
@@ -81,10 +101,8 @@ func parsePosition(cursor string) (p position, f *fault.Fault) {
 
 // selector finds the selected audit entries.
 type selector struct {
-	view *op.View
-	in   *CreateInput
-	// home is set for the restore of an environment.
-	home    *HomeRestore
+	view    *op.View
+	in      *request
 	visible func(e *chain.Entry) bool
 	// readable caches whether the caller may see the history of an entity.
 	readable map[target]bool
@@ -95,10 +113,6 @@ type selector struct {
 	count  int
 	// rest is the last entry that was read; 0 if no others are left.
 	rest uint64
-}
-
-func newSelector(v *op.View, in *CreateInput, home *HomeRestore) *selector {
-	return &selector{view: v, in: in, home: home, visible: audit.Visible(v), readable: map[target]bool{}, newest: map[target]*changes{}}
 }
 
 // changes are the selected entries about one entity, newest first.
@@ -112,8 +126,8 @@ type changes struct {
 // read reads the selected entries before a sequence; 0 starts at the newest one.
 func (s *selector) read(before uint64) {
 	f := audit.Filter{RequestID: s.in.RequestID, ActorID: s.in.ActorID, Outcome: chain.OK, Since: s.in.Since, Until: s.in.Until}
-	if s.home != nil {
-		f.ScopeID, f.Entity, f.Since = s.home.HomeID, op.EntityObject, audit.TimeAt(s.view.Now, s.home.Revision)
+	if s.in.restores != 0 {
+		f.ScopeID, f.Entity, f.Since = s.in.ScopeID, op.EntityObject, audit.TimeAt(s.view.Now, s.in.restores)
 	}
 	s.rest = before
 	for more, pages := true, 0; more && s.count < maxSelected && pages < maxPages; pages++ {
@@ -126,7 +140,7 @@ func (s *selector) read(before uint64) {
 
 // add adds an entry if it is selected and the caller may see it.
 func (s *selector) add(e *chain.Entry) {
-	if s.home == nil && !s.in.selected(e) || s.home != nil && !s.home.selected(s.view.Now, e) || !isChange(s.view.Catalog, e) || !s.inScope(e) {
+	if !s.in.selected(s.view.Now, e) || !isChange(s.view.Catalog, e) || !s.inScope(e) {
 		return
 	}
 	t, f := find(s.view.Catalog, e.Entity, string(e.TargetID))
@@ -149,9 +163,7 @@ func (s *selector) add(e *chain.Entry) {
 		c = &changes{target: t}
 		s.newest[t], s.found = c, append(s.found, c)
 	}
-	if c.sequences, c.base = append(c.sequences, e.Sequence), e.Revision-1; s.home != nil {
-		c.base = s.home.Revision
-	}
+	c.sequences, c.base = append(c.sequences, e.Sequence), s.in.base(e)
 	s.count++
 }
 
@@ -168,10 +180,13 @@ func (s *selector) mayRead(t target) bool {
 	return may
 }
 
-// selected reports whether the request or actor of the input made the change. Rollbacks of the same
-// selection are not part of it, so that repeating one does not undo it.
-func (in *CreateInput) selected(e *chain.Entry) bool {
-	if in.RequestID != "" {
+// selected reports whether a change belongs to the environment, request or actor of the input. Rollbacks of the same
+// request or actor are not part of it, so that repeating one does not undo it.
+func (in *request) selected(v state.View, e *chain.Entry) bool {
+	switch {
+	case in.restores != 0:
+		return in.inHome(v, e)
+	case in.RequestID != "":
 		return e.RequestID == in.RequestID && fact(e, factRequest) != in.RequestID
 	}
 	return e.ActorID == in.ActorID && fact(e, factActor) != string(in.ActorID)
@@ -217,7 +232,7 @@ func (s *selector) next(at position) *Selection {
 	out, content := &Selection{Sequences: []uint64{}}, 0
 	for entities := 0; len(left) > 0 && entities < maxEntries; left = left[1:] {
 		c := left[0]
-		if s.home != nil && s.home.restored(s.view, c.target) {
+		if s.in.restores != 0 && s.in.restored(s.view, c.target) {
 			continue
 		}
 		content += s.size(c)
@@ -230,7 +245,7 @@ func (s *selector) next(at position) *Selection {
 		out.Remaining += uint64(len(c.sequences))
 	}
 	switch {
-	case len(left) > 0 && s.home != nil && !s.in.DryRun: // the next call skips restored objects, so it need not read their entries again
+	case len(left) > 0 && s.in.restores != 0 && !s.in.DryRun: // the next call skips restored objects, so it need not read their entries again
 		at = position{before: left[0].sequences[0] + 1, upto: left[0].sequences[0]}
 	case len(left) > 0:
 		at = position{before: at.before, upto: left[0].sequences[0]}
