@@ -57,8 +57,8 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Environment]{
 	if len(e.Metadata) == 0 {
 		e.Metadata = op.JSON("{}")
 	}
-	if f := e.setExpiry(tx, &in.Keep, in.ExpiresAt); f != nil {
-		return none, f
+	if err := e.setExpiry(tx, &in.Keep, in.ExpiresAt); err != nil {
+		return none, err
 	}
 	if _, err := store.Commit(tx, ActionCreate, e, nil); err != nil {
 		return none, err

@@ -39,33 +39,25 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Environment]{
 	Access: store.Changed("update"), Faults: []fault.Code{fault.VersionConflict, fault.PayloadTooLarge}, Versioned: true,
 	Example: UpdateInput{Input: Input{Example.ID}, Keep: new(true)}, Result: Example, Undo: op.Reversible("environment.update"),
 	Validate: func(in *UpdateInput) *fault.Fault { return checkKeep(in.Keep != nil && *in.Keep, in.ExpiresAt) },
-}, func(tx *op.Tx, in UpdateInput) (none Environment, _ error) {
-	e, err := store.FindOpen(tx, "update", in.ID)
-	if err != nil {
-		return none, err
-	}
-	if f := tx.CheckVersion(e.Version, 0); f != nil {
-		return none, f
-	}
-	before, action := *e, "update"
-	if e.Status = cmp.Or(in.Status, e.Status); e.Status != before.Status {
-		if action = transitions[[2]string{before.Status, e.Status}]; action == "" {
-			return none, fault.New(fault.InvalidTransition, "an update cannot change the status from %s to %s; it suspends or completes an active "+
-				"environment, and resumes a suspended one", before.Status, e.Status).With("status", before.Status)
+}, func(tx *op.Tx, in UpdateInput) (Environment, error) {
+	e, err := store.ChangeAs(tx, "update", in.ID, func(e *Environment) (string, error) {
+		action, status := "update", cmp.Or(in.Status, e.Status)
+		if status != e.Status {
+			if action = transitions[[2]string{e.Status, status}]; action == "" {
+				return "", fault.New(fault.InvalidTransition, "an update cannot change the status from %s to %s; it suspends or completes an active "+
+					"environment, and resumes a suspended one", e.Status, status).With("status", e.Status)
+			}
 		}
-	}
-	if e.Name = cmp.Or(in.Name, e.Name); in.Description != nil {
-		e.Description = *in.Description
-	}
-	var f *fault.Fault
-	if e.Metadata, f = op.Merge(e.Metadata, in.Metadata); f == nil {
-		f = e.setExpiry(tx, in.Keep, in.ExpiresAt)
-	}
-	if f != nil {
-		return none, f
-	}
-	store.Save(tx, action, e, &before)
-	return e.shown(), nil
+		if e.Name, e.Status = cmp.Or(in.Name, e.Name), status; in.Description != nil {
+			e.Description = *in.Description
+		}
+		var f *fault.Fault
+		if e.Metadata, f = op.Merge(e.Metadata, in.Metadata); f != nil {
+			return "", f
+		}
+		return action, e.setExpiry(tx, in.Keep, in.ExpiresAt)
+	})
+	return e.shown(), err
 })
 
 func checkKeep(keep bool, expiresAt state.Time) *fault.Fault {
@@ -75,7 +67,7 @@ func checkKeep(keep bool, expiresAt state.Time) *fault.Fault {
 	return nil
 }
 
-func (e *Environment) setExpiry(tx *op.Tx, keep *bool, at state.Time) *fault.Fault {
+func (e *Environment) setExpiry(tx *op.Tx, keep *bool, at state.Time) error {
 	switch {
 	case at != 0 && at <= tx.Time():
 		return fault.Invalid("/expires_at", "must be in the future")
