@@ -18,6 +18,7 @@ import (
 	"github.com/weir-store/weir/jepsen/history"
 	"github.com/weir-store/weir/jepsen/nemesis"
 	"github.com/weir-store/weir/jepsen/queue"
+	"github.com/weir-store/weir/jepsen/release"
 	"github.com/weir-store/weir/jepsen/vault"
 	"github.com/weir-store/weir/jepsen/workload"
 )
@@ -175,7 +176,7 @@ func Workloads() []workload.Workload {
 	return []workload.Workload{
 		&workload.Register{}, &workload.Access{}, workload.Owners(), workload.Pairs(), &workload.Grants{},
 		&workload.Shares{}, &workload.Slugs{}, &workload.Invitations{}, &workload.Lists{}, &workload.Past{}, &workload.Sessions{},
-		&workload.Retries{}, &workload.Traces{}, &workload.Contracts{}, &queue.Workload{}, vault.New(12),
+		&workload.Retries{}, &workload.Traces{}, &workload.Contracts{}, &queue.Workload{}, vault.New(12), &release.Workload{},
 	}
 }
 

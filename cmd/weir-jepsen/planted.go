@@ -130,6 +130,12 @@ func early(v state.View) state.View {
 		faults: "kill-follower", workloads: "secrets",
 	},
 	{
+		name: "moved-twice", says: "an unchanged object can be moved to its own stage again",
+		file:   "core/flow/move.go",
+		edits:  []edit{{"ok = s.ObjectVersion != object.Version", "ok = true"}},
+		faults: "kill-follower", workloads: "release",
+	},
+	{
 		name: "applied-twice", says: "an entry applied before a restart is applied again",
 		file:  "fsm/machine.go",
 		edits: []edit{{"if index <= m.head.Index {\n\t\treturn make(", "if index < m.head.Index {\n\t\treturn make("}},

@@ -102,7 +102,7 @@ func (t *Trail) contradicts(sent Sent) string {
 var mayChangeNothing = map[string]bool{
 	"scope.add_member": true, "scope.remove_member": true, "scope.project": true, "scope.unproject": true,
 	"membership.change_role": true, "share.revoke": true, "org.update": true, "key.revoke": true, "rule.bind": true, "rule.unbind": true,
-	"relationship.add": true, "relationship.remove": true, "queue.reserve": true, "job.extend": true, "job.ack": true,
+	"relationship.add": true, "relationship.remove": true, "queue.reserve": true, "job.extend": true, "job.ack": true, "environment.discard": true,
 }
 
 // Traced returns a runner that gives commands the request IDs of their operations.

@@ -65,7 +65,7 @@ func (w *Workload) Run(ctx context.Context, seed uint64) {
 	for n := range clients {
 		r := rand.New(rand.NewPCG(seed, uint64(n)))
 		c := &client{Workload: w, number: n, node: func() op.Runner {
-			return history.Traced(w.cluster.Connect(w.cluster.Nodes[r.IntN(len(w.cluster.Nodes))], w.token))
+			return w.cluster.OnRandomNode(r, w.token)
 		}}
 		group.Go(func() {
 			for ctx.Err() == nil && !w.absent {

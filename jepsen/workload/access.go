@@ -20,7 +20,7 @@ import (
 )
 
 // accessSchedule are shorter than seasons, because many of their changes are final.
-var accessSchedule = schedule{places: 4, calls: 150, slowly: true}
+var accessSchedule = Schedule{Places: 4, Calls: 150, Slowly: true}
 
 // Access shares objects with readers and revokes the access in every possible way, while the
 // readers read, write, list, query and count on all nodes.
@@ -58,12 +58,12 @@ func (w *Access) Prepare(ctx context.Context, c *Cluster) (err error) {
 
 // Run implements Workload.
 func (w *Access) Run(ctx context.Context, seed uint64) {
-	play(ctx, w.cluster, accessSchedule, seed, w.begin, w.turn)
+	Play(ctx, w.cluster, accessSchedule, seed, w.begin, w.turn)
 }
 
 func (w *Access) begin(ctx context.Context, r *rand.Rand, place int) (accessCase, error) {
 	a := accessCase{reader: urn.ID(fmt.Sprintf("access-reader-%d", w.readers.Add(1))), sharing: w.queries && place == 0}
-	admin, owner := w.cluster.onRandomNode(r, w.cluster.Root), w.cluster.onRandomNode(r, w.owner)
+	admin, owner := w.cluster.OnRandomNode(r, w.cluster.Root), w.cluster.OnRandomNode(r, w.owner)
 	if _, err := identity.Create.Call(ctx, admin, identity.CreateInput{ID: a.reader, Kind: identity.KindUser}); err != nil {
 		return a, err
 	}
@@ -111,12 +111,12 @@ func (w *Access) turn(ctx context.Context, r *rand.Rand, client int, a accessCas
 	return w.record(ctx, client, in, func(ctx context.Context) (model.AccessOutput, error) {
 		switch in.Step {
 		case model.ReadObject, model.WriteObject, model.ListObjects, model.QueryObjects, model.CountObjects:
-			return use(ctx, r, w.cluster.onRandomNode(r, a.token), a, in.Step)
+			return use(ctx, r, w.cluster.OnRandomNode(r, a.token), a, in.Step)
 		case model.CheckAccess:
-			got, err := access.Check.Call(ctx, w.cluster.onRandomNode(r, w.owner), access.Question{PrincipalID: a.reader, Action: "read", ObjectID: a.object})
+			got, err := access.Check.Call(ctx, w.cluster.OnRandomNode(r, w.owner), access.Question{PrincipalID: a.reader, Action: "read", ObjectID: a.object})
 			return model.AccessOutput{Allowed: got.Allowed}, err
 		}
-		return model.AccessOutput{}, change(ctx, w.cluster.onRandomNode(r, w.cluster.Root), w.cluster.onRandomNode(r, w.owner), a, in.Step)
+		return model.AccessOutput{}, change(ctx, w.cluster.OnRandomNode(r, w.cluster.Root), w.cluster.OnRandomNode(r, w.owner), a, in.Step)
 	})
 }
 

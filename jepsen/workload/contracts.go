@@ -75,7 +75,7 @@ func (w *Contracts) Run(ctx context.Context, seed uint64) {
 	r := rand.New(rand.NewPCG(seed, 0))
 	for sleep.For(ctx, cmp.Or(w.Interval, 2*time.Second)) {
 		w.record(ctx, 0, model.ContractWrite{}, func(ctx context.Context) (uint64, error) {
-			root := w.cluster.onRandomNode(r, w.cluster.Root)
+			root := w.cluster.OnRandomNode(r, w.cluster.Root)
 			now, err := contract.Get.Call(ctx, root, contract.GetInput{Type: contractType})
 			if err == nil {
 				_, err = contract.Set.Call(ctx, root, contractVersion(now.Version+1))
@@ -99,7 +99,7 @@ func (w *Contracts) write(ctx context.Context, r *rand.Rand, client int) {
 		}
 		outcome := w.record(ctx, client, in, func(ctx context.Context) (_ uint64, err error) {
 			var o objects.Object
-			switch node := w.cluster.onRandomNode(r, w.token); {
+			switch node := w.cluster.OnRandomNode(r, w.token); {
 			case in.Patch != "":
 				o, err = objects.Patch.Call(ctx, node, objects.PatchInput{ID: in.Object, Patch: op.JSON(in.Patch)})
 			case own == "" || choice == 0:

@@ -37,17 +37,17 @@ func (w *Grants) Prepare(ctx context.Context, c *Cluster) (err error) {
 	if w.app, err = c.application(ctx, "grants-host"); err != nil {
 		return err
 	}
-	w.users, err = c.users(ctx, orgSchedule.places+1)
+	w.users, err = c.users(ctx, orgSchedule.Places+1)
 	return err
 }
 
 // Run implements Workload.
 func (w *Grants) Run(ctx context.Context, seed uint64) {
-	play(ctx, w.cluster, orgSchedule, seed, w.begin, w.turn)
+	Play(ctx, w.cluster, orgSchedule, seed, w.begin, w.turn)
 }
 
 func (w *Grants) begin(ctx context.Context, r *rand.Rand, place int) (grant, error) {
-	made, err := org.Create.Call(ctx, w.app.as(r, w.users[orgSchedule.places]), org.CreateInput{})
+	made, err := org.Create.Call(ctx, w.app.as(r, w.users[orgSchedule.Places]), org.CreateInput{})
 	if err != nil {
 		return grant{}, err
 	}
@@ -72,7 +72,7 @@ func (w *Grants) begin(ctx context.Context, r *rand.Rand, place int) (grant, err
 
 // asAdmin returns a runner of the cluster administrator on a random node.
 func (w *Grants) asAdmin(r *rand.Rand) op.Runner {
-	return w.cluster.onRandomNode(r, w.cluster.Root)
+	return w.cluster.OnRandomNode(r, w.cluster.Root)
 }
 
 func (w *Grants) turn(ctx context.Context, r *rand.Rand, client int, g grant) history.Outcome {

@@ -52,13 +52,13 @@ func (c *Cluster) users(ctx context.Context, n int) (ids []urn.ID, err error) {
 }
 
 // asHost returns a runner of the host on a random node.
-func (a *application) asHost(r *rand.Rand) op.Runner { return a.cluster.onRandomNode(r, a.token) }
+func (a *application) asHost(r *rand.Rand) op.Runner { return a.cluster.OnRandomNode(r, a.token) }
 
 // as returns a runner of the host acting for a user, on a random node.
 func (a *application) as(r *rand.Rand, user urn.ID) op.Runner { return acting{a.asHost(r), user} }
 
 // anonymous returns a runner without an API key, on a random node.
-func (a *application) anonymous(r *rand.Rand) op.Runner { return a.cluster.onRandomNode(r, "") }
+func (a *application) anonymous(r *rand.Rand) op.Runner { return a.cluster.OnRandomNode(r, "") }
 
 type acting struct {
 	op.Runner
@@ -76,24 +76,24 @@ func document(r *rand.Rand) urn.ID {
 	return urn.ID(fmt.Sprintf("%08x-0000-4000-8000-%012x", r.Uint32(), r.Uint64N(1<<48)))
 }
 
-// schedule configures how a workload creates items over time. The calls that concern one item are a
+// Schedule configures how a workload creates items over time. The calls that concern one item are a
 // separate history, so that runs of any length can be checked.
-type schedule struct {
-	// places is the number of concurrent items, and calls the number of calls per item.
-	places, calls int
-	// slowly distributes the calls over time, so that faults affect them. Otherwise they are
+type Schedule struct {
+	// Places is the number of concurrent items, and Calls the number of calls per item.
+	Places, Calls int
+	// Slowly distributes the calls over time, so that faults affect them. Otherwise they are
 	// concurrent.
-	slowly bool
+	Slowly bool
 }
 
 // backoff is the pause after a failed call.
 const backoff = 250 * time.Millisecond
 
-// play creates items until the context ends. For each it calls begin, and then lets clientsToPart
+// Play creates items until the context ends. For each it calls begin, and then lets clientsToPart
 // clients make calls. It abandons an item after too many unknown outcomes.
-func play[T any](ctx context.Context, c *Cluster, g schedule, seed uint64, begin func(ctx context.Context, r *rand.Rand, place int) (T, error), turn func(ctx context.Context, r *rand.Rand, client int, thing T) history.Outcome) {
+func Play[T any](ctx context.Context, c *Cluster, g Schedule, seed uint64, begin func(ctx context.Context, r *rand.Rand, place int) (T, error), turn func(ctx context.Context, r *rand.Rand, client int, thing T) history.Outcome) {
 	var group sync.WaitGroup
-	for place := range g.places {
+	for place := range g.Places {
 		group.Go(func() {
 			r := rand.New(rand.NewPCG(seed, uint64(place)))
 			for ctx.Err() == nil {
@@ -104,18 +104,18 @@ func play[T any](ctx context.Context, c *Cluster, g schedule, seed uint64, begin
 				if err != nil {
 					continue // because of a fault: abandon the item
 				}
-				left := newBudget(g.calls)
+				left := newBudget(g.Calls)
 				var clients sync.WaitGroup
 				for k := range clientsToPart {
 					own := rand.New(rand.NewPCG(r.Uint64(), uint64(k)))
 					clients.Go(func() {
-						for (ctx.Err() == nil || !g.slowly) && left.take() {
+						for (ctx.Err() == nil || !g.Slowly) && left.take() {
 							outcome := turn(ctx, own, place*clientsToPart+k, thing)
 							left.spend(outcome)
 							if outcome == history.Nothing {
 								sleep.For(ctx, backoff) // a node that is down fails faster than others respond
 							}
-							if g.slowly {
+							if g.Slowly {
 								c.pause(ctx, own)
 							}
 						}

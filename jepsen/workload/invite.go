@@ -48,7 +48,7 @@ func (w *Invitations) Prepare(ctx context.Context, c *Cluster) error {
 
 // Run implements Workload.
 func (w *Invitations) Run(ctx context.Context, seed uint64) {
-	play(ctx, w.cluster, onceSchedule, seed, w.begin, w.turn)
+	Play(ctx, w.cluster, onceSchedule, seed, w.begin, w.turn)
 }
 
 func (w *Invitations) begin(ctx context.Context, r *rand.Rand, _ int) (*letter, error) {

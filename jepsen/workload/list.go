@@ -17,7 +17,7 @@ import (
 )
 
 // listSchedule are lists of a few pages.
-var listSchedule = schedule{places: 4, calls: 100, slowly: true}
+var listSchedule = Schedule{Places: 4, Calls: 100, Slowly: true}
 
 // Lists creates and deletes objects while others list them page by page. Half of the lists are queries, which objects
 // also enter and leave by updates.
@@ -67,7 +67,7 @@ func (w *Lists) Prepare(ctx context.Context, c *Cluster) (err error) {
 
 // Run implements Workload.
 func (w *Lists) Run(ctx context.Context, seed uint64) {
-	play(ctx, w.cluster, listSchedule, seed, w.begin, w.turn)
+	Play(ctx, w.cluster, listSchedule, seed, w.begin, w.turn)
 }
 
 func (w *Lists) begin(_ context.Context, r *rand.Rand, _ int) (*catalog, error) {
@@ -87,7 +87,7 @@ func (w *Lists) turn(ctx context.Context, r *rand.Rand, client int, c *catalog) 
 		}
 	}
 	return w.record(ctx, client, in, func(ctx context.Context) (out model.ListOutput, err error) {
-		runner := w.cluster.onRandomNode(r, w.owner)
+		runner := w.cluster.OnRandomNode(r, w.owner)
 		switch {
 		case in.Step == model.Create:
 			err = c.add(ctx, r, runner, in.Value)
@@ -171,7 +171,7 @@ type randomNodeRunner struct {
 }
 
 func (s randomNodeRunner) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
-	return s.cluster.onRandomNode(s.r, s.token).Run(ctx, call)
+	return s.cluster.OnRandomNode(s.r, s.token).Run(ctx, call)
 }
 
 func (p *pool) push(l listing) {

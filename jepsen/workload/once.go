@@ -16,7 +16,7 @@ import (
 )
 
 // onceSchedule are short and frequent: each decides about one item.
-var onceSchedule = schedule{places: 3, calls: 12}
+var onceSchedule = Schedule{Places: 3, Calls: 12}
 
 // oneWinner is the common part of workloads about items that only one caller can win.
 type oneWinner struct {
@@ -50,7 +50,7 @@ func (w *Shares) Prepare(ctx context.Context, c *Cluster) error { return w.prepa
 
 // Run implements Workload.
 func (w *Shares) Run(ctx context.Context, seed uint64) {
-	play(ctx, w.cluster, onceSchedule, seed, w.begin, w.turn)
+	Play(ctx, w.cluster, onceSchedule, seed, w.begin, w.turn)
 }
 
 func (w *Shares) begin(ctx context.Context, r *rand.Rand, _ int) (share.CreateOutput, error) {
@@ -116,7 +116,7 @@ func (w *Slugs) Prepare(ctx context.Context, c *Cluster) (err error) {
 
 // Run implements Workload.
 func (w *Slugs) Run(ctx context.Context, seed uint64) {
-	play(ctx, w.cluster, onceSchedule, seed, w.begin, w.turn)
+	Play(ctx, w.cluster, onceSchedule, seed, w.begin, w.turn)
 }
 
 func (w *Slugs) begin(ctx context.Context, r *rand.Rand, _ int) (*name, error) {

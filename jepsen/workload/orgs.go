@@ -17,7 +17,7 @@ import (
 )
 
 // orgSchedule are long: many changes of one organization.
-var orgSchedule = schedule{places: 4, calls: maxPerPart, slowly: true}
+var orgSchedule = Schedule{Places: 4, Calls: maxPerPart, Slowly: true}
 
 // Orgs changes the memberships and roles of an organization, as members and as the host. All
 // clients share what they know about the current state.
@@ -73,7 +73,7 @@ func (w *Orgs) Prepare(ctx context.Context, c *Cluster) (err error) {
 	if w.app, err = c.application(ctx, w.name+"-host"); err != nil {
 		return err
 	}
-	for range orgSchedule.places {
+	for range orgSchedule.Places {
 		users, err := c.users(ctx, model.Users)
 		if err != nil {
 			return err
@@ -85,7 +85,7 @@ func (w *Orgs) Prepare(ctx context.Context, c *Cluster) (err error) {
 
 // Run implements Workload.
 func (w *Orgs) Run(ctx context.Context, seed uint64) {
-	play(ctx, w.cluster, orgSchedule, seed, w.begin, w.turn)
+	Play(ctx, w.cluster, orgSchedule, seed, w.begin, w.turn)
 }
 
 func (w *Orgs) begin(ctx context.Context, r *rand.Rand, place int) (*sharedOrg, error) {

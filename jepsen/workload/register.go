@@ -48,11 +48,11 @@ func (w *Register) Prepare(ctx context.Context, c *Cluster) (err error) {
 
 // Run implements Workload.
 func (w *Register) Run(ctx context.Context, seed uint64) {
-	play(ctx, w.cluster, orgSchedule, seed, w.begin, w.turn)
+	Play(ctx, w.cluster, orgSchedule, seed, w.begin, w.turn)
 }
 
 func (w *Register) begin(ctx context.Context, r *rand.Rand, _ int) (*register, error) {
-	o, err := objects.Create.Call(ctx, w.cluster.onRandomNode(r, w.token), objects.CreateInput{Type: "register", Data: encode(firstVersion.Value)})
+	o, err := objects.Create.Call(ctx, w.cluster.OnRandomNode(r, w.token), objects.CreateInput{Type: "register", Data: encode(firstVersion.Value)})
 	x := &register{id: o.ID}
 	x.seen.Store(1)
 	return x, err
@@ -69,7 +69,7 @@ func (w *Register) turn(ctx context.Context, r *rand.Rand, client int, x *regist
 	case n < 13:
 		in.Version = 1 + r.Uint64N(x.seen.Load()+1)
 	}
-	runner := w.cluster.onRandomNode(r, w.token)
+	runner := w.cluster.OnRandomNode(r, w.token)
 	return w.record(ctx, client, in, func(ctx context.Context) (model.RegisterOutput, error) {
 		return x.call(ctx, runner, in)
 	})

@@ -41,11 +41,11 @@ func (w *Retries) Prepare(ctx context.Context, c *Cluster) (err error) {
 
 // Run implements Workload.
 func (w *Retries) Run(ctx context.Context, seed uint64) {
-	play(ctx, w.cluster, orgSchedule, seed, w.begin, w.turn)
+	Play(ctx, w.cluster, orgSchedule, seed, w.begin, w.turn)
 }
 
 func (w *Retries) begin(ctx context.Context, r *rand.Rand, _ int) (urn.ID, error) {
-	o, err := objects.Create.Call(ctx, w.cluster.onRandomNode(r, w.token), objects.CreateInput{Type: "retried", Data: encode("first")})
+	o, err := objects.Create.Call(ctx, w.cluster.OnRandomNode(r, w.token), objects.CreateInput{Type: "retried", Data: encode("first")})
 	if err != nil {
 		return "", err
 	}

@@ -75,11 +75,11 @@ func (w *Sessions) Prepare(_ context.Context, c *Cluster) error {
 
 // Run implements Workload.
 func (w *Sessions) Run(ctx context.Context, seed uint64) {
-	play(ctx, w.cluster, orgSchedule, seed, w.begin, w.turn)
+	Play(ctx, w.cluster, orgSchedule, seed, w.begin, w.turn)
 }
 
 func (w *Sessions) begin(ctx context.Context, r *rand.Rand, _ int) (*session, error) {
-	runner := &recordingRunner{Runner: w.cluster.onRandomNode(r, w.cluster.Root), change: func(*op.Call) {}}
+	runner := &recordingRunner{Runner: w.cluster.OnRandomNode(r, w.cluster.Root), change: func(*op.Call) {}}
 	o, err := objects.Create.Call(ctx, runner, objects.CreateInput{Type: "session", Data: encode("first")})
 	s := &session{id: o.ID}
 	for i := range s.seen {
@@ -93,7 +93,7 @@ func (w *Sessions) begin(ctx context.Context, r *rand.Rand, _ int) (*session, er
 func (w *Sessions) turn(ctx context.Context, r *rand.Rand, client int, s *session) history.Outcome {
 	seen := &s.seen[client%clientsToPart]
 	in := model.RevisionInput{Object: string(s.id), Write: r.IntN(4) == 0, Least: seen.Load()}
-	runner := &recordingRunner{Runner: w.cluster.onRandomNode(r, w.cluster.Root), change: func(c *op.Call) {
+	runner := &recordingRunner{Runner: w.cluster.OnRandomNode(r, w.cluster.Root), change: func(c *op.Call) {
 		c.MinRevision, c.Stale = in.Least, !in.Write
 	}}
 	return w.record(ctx, client, in, func(ctx context.Context) (out model.RevisionOutput, err error) {
@@ -158,12 +158,12 @@ func (w *Past) Prepare(ctx context.Context, c *Cluster) (err error) {
 
 // Run implements Workload.
 func (w *Past) Run(ctx context.Context, seed uint64) {
-	play(ctx, w.cluster, orgSchedule, seed, w.begin, w.turn)
+	Play(ctx, w.cluster, orgSchedule, seed, w.begin, w.turn)
 }
 
 func (w *Past) begin(ctx context.Context, r *rand.Rand, _ int) (*sharedObject, error) {
 	e := &sharedObject{kind: fmt.Sprintf("past-%d", w.values.Add(1))}
-	runner := &recordingRunner{Runner: w.cluster.onRandomNode(r, w.owner), change: func(*op.Call) {}}
+	runner := &recordingRunner{Runner: w.cluster.OnRandomNode(r, w.owner), change: func(*op.Call) {}}
 	scope, err := tenancy.Create.Call(ctx, runner, tenancy.CreateInput{Name: e.kind})
 	if err != nil {
 		return nil, err

@@ -28,7 +28,7 @@ type Traces struct {
 }
 
 // traceSchedule are short, so that the entries about an object fit on one page.
-var traceSchedule = schedule{places: 4, calls: 120, slowly: true}
+var traceSchedule = Schedule{Places: 4, Calls: 120, Slowly: true}
 
 // Name implements Workload.
 func (*Traces) Name() string { return "traces" }
@@ -46,18 +46,18 @@ func (w *Traces) Prepare(ctx context.Context, c *Cluster) (err error) {
 
 // Run implements Workload.
 func (w *Traces) Run(ctx context.Context, seed uint64) {
-	play(ctx, w.cluster, traceSchedule, seed, w.begin, w.turn)
+	Play(ctx, w.cluster, traceSchedule, seed, w.begin, w.turn)
 }
 
 func (w *Traces) begin(ctx context.Context, r *rand.Rand, _ int) (urn.ID, error) {
-	o, err := objects.Create.Call(ctx, w.cluster.onRandomNode(r, w.owner), objects.CreateInput{Type: "traced", Data: encode("first")})
+	o, err := objects.Create.Call(ctx, w.cluster.OnRandomNode(r, w.owner), objects.CreateInput{Type: "traced", Data: encode("first")})
 	return o.ID, err
 }
 
 func (w *Traces) turn(ctx context.Context, r *rand.Rand, number int, id urn.ID) history.Outcome {
 	in := model.TraceInput{Object: string(id)}
 	update := []string{"update " + string(id)}
-	runner, root := w.cluster.onRandomNode(r, w.owner), w.cluster.onRandomNode(r, w.cluster.Root)
+	runner, root := w.cluster.OnRandomNode(r, w.owner), w.cluster.OnRandomNode(r, w.cluster.Root)
 	change := objects.UpdateInput{ID: id, Data: encode(fmt.Sprintf("v%d", w.values.Add(1)))}
 	call := func(ctx context.Context) (out model.TraceOutput, err error) {
 		_, err = objects.Update.Call(ctx, runner, change)
@@ -70,7 +70,7 @@ func (w *Traces) turn(ctx context.Context, r *rand.Rand, number int, id urn.ID) 
 		change.Version = 1 << 40
 	case n < 5: // denied: one entry
 		in.Denied = "access_check " + string(id)
-		runner = w.cluster.onRandomNode(r, w.stranger)
+		runner = w.cluster.OnRandomNode(r, w.stranger)
 	case n < 6: // one entry for each of several objects
 		in.Object, in.Leaves = "", []string{"create", "create"}
 		call = func(ctx context.Context) (out model.TraceOutput, err error) {

@@ -240,8 +240,8 @@ func (c *Cluster) User(ctx context.Context, id urn.ID) (string, error) {
 	return key.Token, nil
 }
 
-// onRandomNode returns a runner for a random node.
-func (c *Cluster) onRandomNode(r *rand.Rand, token string) op.Runner {
+// OnRandomNode returns a runner for a random node.
+func (c *Cluster) OnRandomNode(r *rand.Rand, token string) op.Runner {
 	return c.at(r.IntN(len(c.Nodes)), token)
 }
 
