@@ -1,7 +1,9 @@
 package flow_test
 
 import (
+	"slices"
 	"testing"
+	"time"
 
 	"github.com/weir-store/weir/core/flow"
 	"github.com/weir-store/weir/core/objects"
@@ -9,7 +11,9 @@ import (
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/storage/badgerdb"
+	"github.com/weir-store/weir/storage/key"
 	"github.com/weir-store/weir/storage/memdb"
+	"github.com/weir-store/weir/storage/rowcache"
 )
 
 // fill moves n new objects to the stage draft.
@@ -36,36 +40,67 @@ func TestPageReadsTheSameRowsAtAnySize(t *testing.T) {
 	}
 }
 
-func BenchmarkMove(b *testing.B) {
-	w := worldIn(b, testkit.Bare(b, memdb.New()))
-	names, n := [...]string{"draft", "approved"}, 0
-	b.Run("pipeline.move", func(b *testing.B) {
-		in := flow.MoveInput{ObjectInput: flow.ObjectInput{ID: urn.ID(w.review), ObjectID: urn.ID(w.doc)}}
-		for b.Loop() {
-			in.To, n = names[n%2], n+1
-			if _, err := flow.Move.Call(b.Context(), w.alice, in); err != nil {
-				b.Fatal(err)
-			}
-		}
-	})
-	b.Run("object.update", func(b *testing.B) {
-		for b.Loop() {
-			n++
-			in := objects.UpdateInput{ID: urn.ID(w.doc), Data: op.JSON(`{"title":"` + names[n%2] + `"}`)}
-			if _, err := objects.Update.Call(b.Context(), w.bob, in); err != nil {
-				b.Fatal(err)
-			}
-		}
-	})
-}
-
-func BenchmarkPageOf100000(b *testing.B) {
+// worldOnDisk has the engine and the row cache of a node. In memdb, a new key costs more as the store grows.
+func worldOnDisk(b *testing.B) *world {
+	b.Helper()
 	engine, err := badgerdb.Open(b.TempDir(), badgerdb.Options{})
 	if err != nil {
 		b.Fatal(err)
 	}
 	b.Cleanup(func() { _ = engine.Close() }) // the data are removed
-	w := worldIn(b, testkit.Bare(b, engine))
+	return worldIn(b, testkit.Bare(b, rowcache.New(engine, 64<<20, key.Hot)))
+}
+
+// BenchmarkMove compares the moves and the updates of one caller, since access costs less for the owner of an object than for a member.
+func BenchmarkMove(b *testing.B) {
+	for _, caller := range []string{"owner", "member"} {
+		b.Run(caller, func(b *testing.B) {
+			w := worldOnDisk(b)
+			w.compareMoves(b, map[string]op.Runner{"owner": w.bob, "member": w.alice}[caller])
+		})
+	}
+}
+
+// compareMoves reports the rate of moves relative to updates, as the median of all rounds. Each round has both, so that the size of the
+// store and the load of the machine affect them equally.
+func (w *world) compareMoves(b *testing.B, as op.Runner) {
+	b.Helper()
+	w.review = w.pipeline(w.alice, w.docs, `[{"name":"draft"},{"name":"ready"}]`)
+	ids := make([]urn.ID, 100)
+	for i := range ids {
+		ids[i] = urn.ID(w.shared("note"))
+		w.call(w.bob, "scope.project", object{"id": w.docs, "object_id": ids[i], "level": "write"})
+	}
+	timed := func(call func(id urn.ID) error) float64 {
+		start := time.Now()
+		for _, id := range ids {
+			if err := call(id); err != nil {
+				b.Fatal(err)
+			}
+		}
+		return time.Since(start).Seconds()
+	}
+	var ratios []float64
+	for b.Loop() {
+		name := [...]string{"draft", "ready"}[len(ratios)%2]
+		data := op.JSON(`{"title":"` + name + `"}`)
+		updates := timed(func(id urn.ID) error {
+			_, err := objects.Update.Call(b.Context(), as, objects.UpdateInput{ID: id, Data: data})
+			return err
+		})
+		moves := timed(func(id urn.ID) error {
+			_, err := flow.Move.Call(b.Context(), as, flow.MoveInput{ObjectInput: flow.ObjectInput{ID: urn.ID(w.review), ObjectID: id}, To: name})
+			return err
+		})
+		ratios = append(ratios, updates/moves)
+	}
+	slices.Sort(ratios)
+	b.ReportMetric(0, "ns/op")
+	b.ReportMetric(ratios[len(ratios)/2], "moves/update")
+}
+
+func BenchmarkPageOf100000(b *testing.B) {
+	w := worldOnDisk(b)
 	w.fill(100_000)
 	for b.Loop() {
 		if _, err := flow.Objects.Call(b.Context(), w.alice, flow.ObjectsInput{Input: flow.Input{ID: urn.ID(w.review)}, Stage: "draft"}); err != nil {
