@@ -40,7 +40,7 @@ type ChannelList struct {
 	ScopeID urn.ID `cbor:"1,keyasint" json:"scope_id" doc:"ID of the scope"`
 	// Channels is a pointer, since an empty list differs from none.
 	Channels *[]Channel `cbor:"2,keyasint" json:"channels" doc:"null if the scope accepts each share; an empty list accepts none"`
-	Version  uint64     `cbor:"3,keyasint" json:"version" doc:"increases with each change; 0 before the first"`
+	Version  uint64     `cbor:"3,keyasint" json:"version" doc:"increases with each change; 1 before the first"`
 }
 
 // ETagVersion returns the version for the ETag header.
@@ -54,14 +54,14 @@ var channelLists = state.NewTable(state.Spec[ChannelList]{
 	References: func(l *ChannelList, to func(key.Key)) { to(state.Key(key.Scope, l.ScopeID)) },
 })
 
-// findChannels returns the row of a scope, or a row without a list.
+// findChannels returns the row of a scope, or a row without a list. That row has a version too, so the first PUT is not a creation.
 func findChannels(v state.View, scope urn.ID) (*ChannelList, bool) {
 	if urn.IsValid(scope, urn.PrefixScope, urn.PrefixOrg) {
 		if l, ok := channelLists.Find(v, scope); ok {
 			return l, true
 		}
 	}
-	return &ChannelList{ScopeID: scope}, false
+	return &ChannelList{ScopeID: scope, Version: 1}, false
 }
 
 func (l *ChannelList) replace(tx *op.Tx, channels *[]Channel) {

@@ -91,3 +91,18 @@ func TestInvalidChannels(t *testing.T) {
 		w.equal(w.refused(fault.NotFound, w.dan, "channel.set", object{"id": own, "channels": []object{c}}), hidden)
 	}
 }
+
+// A scope has its list from the start, so the first PUT answers 200, and can be conditional like later ones.
+func TestFirstListIsAChange(t *testing.T) {
+	w := newWorld(t)
+	read, err := w.alice.Run(t.Context(), &op.Call{Op: "channel.get", Input: op.JSON(`{"id":"` + w.docs + `"}`)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	set, err := w.alice.Run(t.Context(), &op.Call{Op: "channel.set", IfMatch: read.Version, Input: op.JSON(`{"id":"` + w.docs + `","channels":[]}`)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	w.equal([]any{read.Version, set.Version, set.Created}, "[1 2 false]")
+	w.Verify()
+}

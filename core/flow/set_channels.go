@@ -25,7 +25,7 @@ type SetChannelsInput struct {
 	Channels op.Patch[[]Channel] `json:"channels,omitzero" op:"required,max=100" doc:"the complete list; null accepts each share, and an empty list accepts none"`
 }
 
-var exampleChannels = ChannelList{sample.Scope, &[]Channel{{Name: "released", From: fromStage, ID: examplePipeline.ID, Stage: "approved"}}, 1}
+var exampleChannels = ChannelList{sample.Scope, &[]Channel{{Name: "released", From: fromStage, ID: examplePipeline.ID, Stage: "approved"}}, 2}
 
 // SetChannels replaces the channels of a scope.
 var SetChannels = op.NewCommand(Channels, op.Spec[SetChannelsInput, ChannelList]{
