@@ -68,12 +68,17 @@ func (w workspace) fill(t *testing.T, n int) (groups [][]string) {
 	return groups
 }
 
-// timed logs how long a command takes.
-func (w workspace) timed(t *testing.T, verb string, body object) {
+// timed sends a command with each body, and logs the median time.
+func (w workspace) timed(t *testing.T, verb string, bodies ...object) {
 	t.Helper()
-	start := time.Now()
-	w.must(t, "POST", w.route+"/"+verb, body)
-	t.Logf("%s with %d objects: %v", verb, *environmentObjects, time.Since(start))
+	var times []time.Duration
+	for _, body := range bodies {
+		start := time.Now()
+		w.must(t, "POST", w.route+"/"+verb, body)
+		times = append(times, time.Since(start))
+	}
+	slices.Sort(times)
+	t.Logf("%s with %d objects: median %v of %v", verb, *environmentObjects, times[len(times)/2], times)
 }
 
 func (w workspace) undoDiscard(t *testing.T) {
@@ -111,7 +116,11 @@ func TestDiscardOfManyObjects(t *testing.T) {
 		last: "needle", last + "/versions/1": "first", list: "first", list + "&search=needle": "needle", count: fmt.Sprintf(`"count":%d`, *environmentObjects),
 	}
 	onEachNode(200, all)
-	w.timed(t, "snapshots", object{"name": "full"})
+	var snapshots []object
+	for i := range 9 {
+		snapshots = append(snapshots, object{"name": fmt.Sprint("full-", i)})
+	}
+	w.timed(t, "snapshots", snapshots...)
 	w.timed(t, "discard", object{})
 	onEachNode(404, map[string]string{last: "", last + "/versions/1": ""})
 	onEachNode(200, map[string]string{"/v1/objects": `"items":[]`, "/v1/objects?type=note&search=needle": `"items":[]`, "/v1/objects/count": `"count":0`})
