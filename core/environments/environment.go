@@ -80,7 +80,7 @@ var store = record.Declare(Ops, record.Kind[Environment]{
 	Content: func(e *Environment) []any {
 		return []any{&e.Description, &e.Metadata, &e.ExpiresAt, &e.EndReason, &e.Snapshots}
 	},
-	Manage: owned.ScopeAdmin, See: owned.ScopeMember, PerOwner: 1000,
+	Manage: owned.ScopeAdmin, See: owned.ScopeRole, PerOwner: 1000,
 	Ended: Discarded, Events: "created updated discarded restored",
 }).OnWrite(func(tx *op.Tx, e, before *Environment) {
 	if before != nil {

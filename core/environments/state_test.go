@@ -118,6 +118,17 @@ func TestLevelsOfOperations(t *testing.T) {
 	w.lists(w.dan, "environment.list", object{}, w.env)
 }
 
+func TestGuestSeesTheEnvironmentWithoutItsObjects(t *testing.T) {
+	w := newWorld(t)
+	w.join(w.home, carol, "guest")
+	w.call(w.carol, "environment.get", w.it())
+	w.lists(w.carol, "environment.list", object{}, w.env)
+	w.lists(w.carol, "environment.objects", w.it())
+	w.hidden(w.carol, w.doc)
+	w.refused(fault.PermissionDenied, w.carol, "environment.snapshot", w.it("name", "a"))
+	w.refused(fault.PermissionDenied, w.carol, "environment.discard", w.it())
+}
+
 func TestRoleGivesNoAccessToTheOrganization(t *testing.T) {
 	w := newWorld(t)
 	org, trace := w.organization()

@@ -85,8 +85,8 @@ type Right struct {
 	// OrgID is set for the right of an owner that counts only for the members of this organization.
 	OrgID urn.ID
 	// Member requires a role other than guest in the scope Target itself. Read access by a scope above or by a cluster
-	// permission is not sufficient.
-	Member bool
+	// permission is not sufficient. With Guests, the role guest is sufficient.
+	Member, Guests bool
 }
 
 // Holders returns the Entity.Rights of an entity that belongs to the cluster: only permissions give access.

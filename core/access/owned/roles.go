@@ -24,15 +24,21 @@ const (
 	// ScopeMember has a role other than guest in the scope itself, or administers it. Read access by a scope above or by
 	// cluster.admin is not sufficient.
 	ScopeMember
+	// ScopeRole is ScopeMember including guests.
+	ScopeRole
 
 	Managers = Owner | ScopeAdmin | OrgOwner
+	readers  = ScopeReader | ScopeMember | ScopeRole
 )
 
 // String describes the principals, for the reference and for faults.
 func (roles Roles) String() string {
 	var names []string
-	for i, name := range [...]string{"its owner", "the readers of its scope", "the administrators of its scope", "the owners of its organization", "the members of its scope, except guests"} {
-		if bit := Roles(1) << i; roles&bit != 0 && (bit != ScopeAdmin || roles&(ScopeReader|ScopeMember) == 0) {
+	for i, name := range [...]string{
+		"its owner", "the readers of its scope", "the administrators of its scope", "the owners of its organization",
+		"the members of its scope, except guests", "the members of its scope",
+	} {
+		if bit := Roles(1) << i; roles&bit != 0 && (bit != ScopeAdmin || roles&readers == 0) {
 			names = append(names, name)
 		}
 	}
@@ -45,24 +51,22 @@ func (roles Roles) String() string {
 // scopeRight returns the right on the scope that gives one of the roles, if there is one.
 func (r Record) scopeRight(roles Roles) (op.Right, bool) {
 	right := op.Right{Target: op.Scope(r.ScopeID), Level: op.Admin}
-	if roles&(ScopeReader|ScopeMember) != 0 {
-		right.Level, right.Member = op.Read, roles&ScopeReader == 0
+	if roles&readers != 0 {
+		right.Level, right.Member, right.Guests = op.Read, roles&ScopeReader == 0, roles&ScopeRole != 0
 	}
-	return right, r.ScopeID != "" && roles&(ScopeReader|ScopeMember|ScopeAdmin) != 0
+	return right, r.ScopeID != "" && roles&(readers|ScopeAdmin) != 0
 }
 
 // Decide evaluates a right on a target for the caller.
 func Decide(v *op.View, action string, right op.Right) op.Decision {
 	d := v.Decide(action, right.Level, right.Target)
+	byMember := func(way op.Reason) bool {
+		return way.Level > op.Read || way.Level == op.Read && way.Via == op.ViaMembership && (right.Guests || way.Role != string(tenancy.Guest))
+	}
 	if d.Allowed && right.Member && !slices.ContainsFunc(d.Reasons, byMember) {
 		return op.Decision{Visible: true}
 	}
 	return d
-}
-
-// byMember reports whether a reason for access to a scope gives the role ScopeMember.
-func byMember(way op.Reason) bool {
-	return way.Level > op.Read || way.Level == op.Read && way.Via == op.ViaMembership && way.Role != string(tenancy.Guest)
 }
 
 // Right reports whether the caller has one of the roles, and returns the right on a scope that gives it; none for the owner.
