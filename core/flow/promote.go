@@ -4,7 +4,6 @@ import (
 	"errors"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/weir-store/weir/core/environments"
 	"github.com/weir-store/weir/core/fault"
@@ -115,9 +114,13 @@ func (in *PromoteInput) promote(tx *op.Tx, e *environments.Environment, index in
 			_, err = move(tx, input)
 		}
 	}
-	if f, ok := fault.Of(err); ok && len(f.Items) == 1 && (f.Items[0].Pointer == "/to" || f.Items[0].Pointer == "/level") {
-		f.Items[0].Pointer = strings.Replace(f.Items[0].Pointer, "/to", "/stage", 1)
-		return err
+	if f, ok := fault.Of(err); ok && len(f.Items) == 1 {
+		switch f.Items[0].Pointer {
+		case "/to":
+			return fault.Invalid("/stage", f.Items[0].Detail)
+		case "/level":
+			return err
+		}
 	}
 	return op.AtItem(err, "object_ids", index)
 }
