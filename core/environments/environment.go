@@ -81,7 +81,7 @@ var store = record.Declare(Ops, record.Kind[Environment]{
 		return []any{&e.Description, &e.Metadata, &e.ExpiresAt, &e.EndReason, &e.Snapshots}
 	},
 	Manage: owned.ScopeAdmin, See: owned.ScopeRole, PerOwner: 1000,
-	Ended: Discarded, Events: "created updated discarded restored",
+	Ended: Discarded, Transitions: transitions, Events: "created updated discarded restored",
 }).OnWrite(func(tx *op.Tx, e, before *Environment) {
 	if before != nil {
 		tenancy.SetEnvironmentScope(tx, e.scope())

@@ -40,22 +40,20 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Environment]{
 	Example: UpdateInput{Input: Input{Example.ID}, Keep: new(true)}, Result: Example, Undo: op.Reversible("environment.update"),
 	Validate: func(in *UpdateInput) *fault.Fault { return checkKeep(in.Keep != nil && *in.Keep, in.ExpiresAt) },
 }, func(tx *op.Tx, in UpdateInput) (Environment, error) {
-	e, err := store.ChangeAs(tx, "update", in.ID, func(e *Environment) (string, error) {
-		action, status := "update", cmp.Or(in.Status, e.Status)
-		if status != e.Status {
-			if action = transitions[[2]string{e.Status, status}]; action == "" {
-				return "", fault.New(fault.InvalidTransition, "an update cannot change the status from %s to %s; it suspends or completes an active "+
-					"environment, and resumes a suspended one", e.Status, status).With("status", e.Status)
-			}
+	e, err := store.Change(tx, "update", in.ID, func(e *Environment) error {
+		status := cmp.Or(in.Status, e.Status)
+		if status != e.Status && transitions[[2]string{e.Status, status}] == "" {
+			return fault.New(fault.InvalidTransition, "an update cannot change the status from %s to %s; it suspends or completes an active "+
+				"environment, and resumes a suspended one", e.Status, status).With("status", e.Status)
 		}
 		if e.Name, e.Status = cmp.Or(in.Name, e.Name), status; in.Description != nil {
 			e.Description = *in.Description
 		}
 		var f *fault.Fault
 		if e.Metadata, f = op.Merge(e.Metadata, in.Metadata); f != nil {
-			return "", f
+			return f
 		}
-		return action, e.setExpiry(tx, in.Keep, in.ExpiresAt)
+		return e.setExpiry(tx, in.Keep, in.ExpiresAt)
 	})
 	return e.shown(), err
 })

@@ -46,12 +46,7 @@ func begin(k *Info, tx *op.Tx, h *Header) (err error) {
 
 // Change applies a function to a record that the caller manages, if it is open and has the version in If-Match. The function must
 // replace slices and maps instead of changing their elements, which the stored row shares.
-func (s *Store[R]) Change(tx *op.Tx, action string, id urn.ID, change func(*R) error) (R, error) {
-	return s.ChangeAs(tx, action, id, func(r *R) (string, error) { return action, change(r) })
-}
-
-// ChangeAs is Change with a function that returns the action of the audit entry. Rules see the action in the arguments.
-func (s *Store[R]) ChangeAs(tx *op.Tx, action string, id urn.ID, change func(*R) (string, error)) (none R, _ error) {
+func (s *Store[R]) Change(tx *op.Tx, action string, id urn.ID, change func(*R) error) (none R, _ error) {
 	r, err := s.FindOpen(tx, action, id)
 	if err != nil {
 		return none, err
@@ -60,10 +55,11 @@ func (s *Store[R]) ChangeAs(tx *op.Tx, action string, id urn.ID, change func(*R)
 		return none, f
 	}
 	before := *r
-	if action, err = change(r); err != nil {
+	if err := change(r); err != nil {
 		return none, err
 	}
-	return s.Commit(tx, action, r, &before)
+	transition := [2]string{*s.kind.Fields(&before).Status, *s.kind.Fields(r).Status}
+	return s.Commit(tx, cmp.Or(s.kind.Transitions[transition], action), r, &before)
 }
 
 // Transfer gives a record of an organization another owner. change sets the owner, and removes the credentials of the former one.

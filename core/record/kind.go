@@ -40,6 +40,8 @@ type Kind[R any] struct {
 	Stoppable bool
 	// Ended replaces the status Archived. It is for a kind whose records each have a scope of their own, which follows their status.
 	Ended string
+	// Transitions are the audit actions of a Change from one status to another. They replace its action, except for rules.
+	Transitions map[[2]string]string
 	// Events are the words of the event types, by default "created updated archived restored".
 	Events string
 	// State returns what the history and the audit trail show of a row, by default all of its JSON form.
