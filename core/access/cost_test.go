@@ -11,6 +11,7 @@ import (
 	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/audit/reads"
+	"github.com/weir-store/weir/core/environments"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/relation"
 	"github.com/weir-store/weir/core/objects"
@@ -155,6 +156,8 @@ func (s *manyScopes) requests() []request {
 		s.request("get-principal", s.leo, identity.Get.Name, map[string]urn.ID{"id": kim}),
 		s.check(),
 		s.request("list", s.kim, objects.List.Name, objects.ListInput{Paging: page}),
+		s.request("visible", s.kim, access.Visible.Name, access.VisibleInput{Paging: page}),
+		s.request("environments", s.kim, environments.List.Name, environments.ListInput{}),
 		s.request("audit", s.kim, audit.Entries.Name, audit.EntriesInput{Paging: page}),
 	}
 	if s.withOrg != "" {

@@ -35,7 +35,7 @@ func (Authorizer) Visible(v state.View, g op.ObjectQuery) op.ObjectIterator {
 		w.addOutgoing()
 	default:
 		if w.addSources(); g.Homed != op.OmitHomed {
-			w.addHomes(w.subject.AllHeld(v))
+			w.addHomes(w.subject.InEnvironments(v))
 		}
 	}
 	heap.Init(&w.sources)

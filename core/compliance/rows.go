@@ -69,6 +69,9 @@ func checkIsolation(c *checkRun, row any) {
 		if chain := above(c.v, x.ScopeID); !slices.Equal(chain, x.Above) {
 			c.violation(x.ID, "it records %v as the scopes above its own, but they are %v", x.Above, chain)
 		}
+		if x.InEnvironment != tenancy.IsEnvironment(c.v, x.ScopeID) {
+			c.violation(x.ID, "it does not record correctly whether its scope belongs to an environment")
+		}
 		if x.Role.OnScope() == op.None {
 			c.violation(x.ID, "%q is not a valid role", x.Role)
 		}

@@ -4,12 +4,12 @@ import (
 	"cmp"
 
 	"github.com/weir-store/weir/core/access"
-	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/record"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -34,7 +34,10 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Environment]]{
 	Name: "list", Summary: "List the environments that you are a member of.", Route: "GET /v1/environments",
 	Access: op.Anyone("list"), Cursor: []string{urn.PrefixEnvironment}, Result: op.NewPage([]Environment{Example}, ""),
 }, func(v *op.View, in ListInput) (op.Page[Environment], error) {
-	from := record.Selection{Scopes: owned.JoinedScopes(v), Paging: in.Paging}
+	from, subject := record.Selection{Paging: in.Paging}, tenancy.SubjectOf(v.Now, v.Caller.ID)
+	for _, m := range subject.InEnvironments(v.Now) {
+		from.Scopes = append(from.Scopes, m.ScopeID)
+	}
 	if in.Name != "" { // a stranger must not occupy a name
 		v = access.OnlyAccepted(v)
 	}

@@ -171,3 +171,21 @@ func TestEventsNeedTheScope(t *testing.T) {
 	w.call(w.bob, "object.update", edit(w.doc, "again"))
 	w.equal(w.await(w.alice, "notification.list", object{}, "target_id", atLeast(2)), []string{w.doc, outside})
 }
+
+func TestListsFollowMembershipsByGroups(t *testing.T) {
+	w := newWorld(t)
+	group := w.id(w.Admin(), "principal.create", object{"kind": "team"})
+	w.call(w.Admin(), "relationship.add", object{"parent_id": group, "child_id": carol})
+	w.join(w.home, group, "viewer")
+	w.join(w.home, carol, "guest")
+	w.lists(w.carol, "environment.list", object{}, w.env)
+	w.equal(w.column(w.carol, "access.visible", object{}, "object_id"), []string{w.doc})
+
+	before := w.now()
+	w.call(w.carol, "scope.leave", object{"id": w.home})
+	w.lists(w.carol, "environment.list", object{}, w.env)
+	w.call(w.alice, "scope.remove_member", object{"id": w.home, "principal_id": group})
+	w.lists(w.carol, "environment.list", object{})
+	w.equal(w.column(w.carol, "access.visible", object{}, "object_id"), []string{})
+	w.equal(w.column(past{w.Admin(), before}, "access.visible", object{"principal_id": carol}, "object_id"), []string{w.doc})
+}

@@ -108,8 +108,7 @@ func inEnvironment(v *op.View, e *Event) bool {
 	case Entity:
 		return objects.CheckOutside(v.Now, e.TargetID) != nil
 	case flow.EntityStage:
-		scope, ok := tenancy.Find(v.Now, e.ScopeID)
-		return ok && scope.Kind == tenancy.KindEnvironment
+		return tenancy.IsEnvironment(v.Now, e.ScopeID)
 	}
 	return false
 }

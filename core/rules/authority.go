@@ -167,8 +167,8 @@ func within(v state.View, id, top urn.ID) bool {
 
 // hasEnvironment reports whether the scope of an environment equals top or is below it.
 func hasEnvironment(v state.View, top, environment urn.ID) bool {
-	h, ok := tenancy.Find(v, objects.HomeOf(environment))
-	return ok && h.Kind == tenancy.KindEnvironment && within(v, h.ID, top)
+	home := objects.HomeOf(environment)
+	return tenancy.IsEnvironment(v, home) && within(v, home, top)
 }
 
 // hasConnector reports whether a connector belongs to an organization.

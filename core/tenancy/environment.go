@@ -6,9 +6,37 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/storage/key"
 )
+
+// byEnvironment lists the memberships of a principal in environments, so that a search for them skips all other scopes.
+var byEnvironment = state.IndexOn(key.Declare(key.Space{ID: 0xE205, Layer: "environments", Name: "environment_member"}), func(m *Membership) []any {
+	return state.If(m.InEnvironment && m.Status != StatusRevoked, string(m.PrincipalID), m.ScopeID, m.ID)
+})
+
+// IsEnvironment reports whether a scope belongs to an environment.
+func IsEnvironment(v state.View, scope urn.ID) bool {
+	h, ok := Find(v, scope)
+	return ok && h.Kind == KindEnvironment
+}
+
+// InEnvironments returns the memberships of the subject in environments, without revoked ones.
+func (s *Subject) InEnvironments(v state.View) (held []Holding) {
+	for m := range byEnvironment.After(v, "", string(s.ID)) {
+		held = append(held, Holding{Membership: m, SubjectID: s.ID})
+	}
+	for _, g := range s.Groups {
+		for m := range byEnvironment.After(v, "", string(g.ID)) {
+			if m.Extends {
+				held = append(held, s.heldBy(m, g))
+			}
+		}
+	}
+	return held
+}
 
 // CreateEnvironmentScope stores the scope of a new environment, with the caller as its owner. ID, ParentID and the attributes must be set.
 func CreateEnvironmentScope(tx *op.Tx, h Header) *fault.Fault {

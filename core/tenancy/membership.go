@@ -150,10 +150,20 @@ type Membership struct {
 	Extends bool `cbor:"21,keyasint,omitempty" json:"extends,omitempty" doc:"whether the member is a group whose members have the same access"`
 	// OfferedBy is consent.Grant.OfferedBy.
 	OfferedBy urn.ID `cbor:"22,keyasint,omitempty" json:"offered_by,omitempty" doc:"the principal that offered the membership; absent once it is accepted"`
-	StayEnd
+	MembershipMarks
 	// Accepted and GroupID are set in replies only.
 	Accepted *bool  `cbor:"-" json:"accepted,omitempty" doc:"false for an offer, which gives access and nothing else; absent below feature level 11"`
 	GroupID  urn.ID `cbor:"-" json:"group_id,omitempty" doc:"ID of the group by which the principal is a member; absent for a membership of its own"`
+}
+
+// MembershipMarks contains further stored members of a Membership, which replies omit.
+type MembershipMarks struct {
+	// LeftSuspended is set if a suspended member left, and remains a member by groups. The suspension then continues.
+	LeftSuspended bool `cbor:"23,keyasint,omitempty" json:"-"`
+	// EndOrder is the order of the state.Moment at which a stay ended, from feature level 11 on.
+	EndOrder uint64 `cbor:"24,keyasint,omitempty" json:"-"`
+	// InEnvironment is set if the scope belongs to an environment.
+	InEnvironment bool `cbor:"25,keyasint,omitempty" json:"-"`
 }
 
 // Reaches reports whether the membership is in the given scope or in one below it.
@@ -182,7 +192,7 @@ var memberships = state.NewTable(state.Spec[Membership]{
 			to(state.Key(key.Scope, above))
 		}
 	},
-	Indexes: []*state.Index[Membership]{byScope, byOwner, byMembership, byPrincipal, byExpiry, byTuple, byTupleSubject, byTupleObject, byOffer, byOrgOffer},
+	Indexes: []*state.Index[Membership]{byScope, byOwner, byMembership, byPrincipal, byExpiry, byTuple, byTupleSubject, byTupleObject, byOffer, byOrgOffer, byEnvironment},
 })
 
 // byMembership finds a membership by ID.
@@ -323,7 +333,7 @@ func grant(tx *op.Tx, scope, principal urn.ID, role Role, expires state.Time) *M
 	m := &Membership{
 		ID: tx.NewID(urn.PrefixMembership), ScopeID: scope, PrincipalID: principal, Role: role, Status: StatusActive,
 		GrantedBy: tx.Caller.ID, GrantedAt: tx.Time(), ExpiresAt: expires, CreatedAt: tx.Time(), Above: above(tx, scope),
-		Extends: extends(tx, role, principal),
+		Extends: extends(tx, role, principal), MembershipMarks: MembershipMarks{InEnvironment: IsEnvironment(tx, scope)},
 	}
 	m.OfferedBy = giverOf(tx, m)
 	m.save(tx, "membership_change", nil)

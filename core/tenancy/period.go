@@ -11,14 +11,6 @@ import (
 	"github.com/weir-store/weir/storage/key"
 )
 
-// StayEnd contains the members of the row with which a stay has ended.
-type StayEnd struct {
-	// LeftSuspended is set if a suspended member left, and remains a member by groups. The suspension then continues.
-	LeftSuspended bool `cbor:"23,keyasint,omitempty" json:"-"`
-	// EndOrder is the order of the state.Moment at which a stay ended, from feature level 11 on.
-	EndOrder uint64 `cbor:"24,keyasint,omitempty" json:"-"`
-}
-
 // Stays returns the last row of each stay of a principal in an organization, newest first.
 func Stays(v state.View, org, principal urn.ID) iter.Seq[*Membership] {
 	return func(yield func(*Membership) bool) {
