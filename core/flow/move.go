@@ -146,7 +146,7 @@ func (p *Pipeline) allowed(s *ObjectStage, object *objects.Header) []string {
 
 // entry returns the audit entry of a move.
 func (p *Pipeline) entry(was, is *ObjectStage, object *objects.Header) op.Record {
-	r := op.Record{Action: ActionMove, Entity: EntityStage, TargetType: object.Type, TargetID: is.ID, ScopeID: p.ScopeID, After: is, Metadata: []fault.Member{
+	r := op.Record{Action: ActionMove, Entity: EntityStage, TargetType: object.Type, TargetID: is.ID, ScopeID: p.ScopeID, After: is.audited(), Metadata: []fault.Member{
 		{Name: audit.FactObject, Value: string(is.ObjectID)},
 		{Name: "pipeline_id", Value: string(p.ID)},
 		{Name: "from", Value: is.From},
@@ -154,7 +154,7 @@ func (p *Pipeline) entry(was, is *ObjectStage, object *objects.Header) op.Record
 		{Name: "object_version", Value: is.ObjectVersion},
 	}}
 	if was.ID != "" {
-		r.Before = was
+		r.Before = was.audited()
 	}
 	if is.Reason != "" {
 		r.Metadata = append(r.Metadata, fault.Member{Name: "reason", Value: is.Reason})

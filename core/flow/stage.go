@@ -37,6 +37,24 @@ type ObjectStage struct {
 	Position urn.ID `cbor:"11,keyasint" json:"-"`
 }
 
+// auditedStage has the members of ObjectStage in canonical order, so that the audit trail need not sort them.
+type auditedStage struct {
+	From          string     `json:"from,omitempty"`
+	ID            urn.ID     `json:"id"`
+	MovedAt       state.Time `json:"moved_at"`
+	MovedBy       urn.ID     `json:"moved_by"`
+	Number        uint64     `json:"number"`
+	ObjectID      urn.ID     `json:"object_id"`
+	ObjectVersion uint64     `json:"object_version"`
+	PipelineID    urn.ID     `json:"pipeline_id"`
+	Reason        string     `json:"reason,omitempty"`
+	Stage         string     `json:"stage"`
+}
+
+func (s *ObjectStage) audited() *auditedStage {
+	return &auditedStage{s.From, s.ID, s.MovedAt, s.MovedBy, s.Number, s.ObjectID, s.ObjectVersion, s.PipelineID, s.Reason, s.Stage}
+}
+
 var (
 	stageSpace = hotSpace(0xE215, "object_stage")
 	moveSpace  = space(0xE218, "object_move")
