@@ -211,3 +211,9 @@ func TestHistoryOfAStageNeedsTheObject(t *testing.T) {
 		})
 	}
 }
+
+func TestMoveKeepsItsReason(t *testing.T) {
+	w := newWorld(t)
+	w.call(w.bob, "pipeline.move", object{"id": w.review, "object_id": w.doc, "to": "draft", "reason": "first look"})
+	w.equal(w.column(w.alice, "pipeline.history", object{"id": w.review, "object_id": w.doc}, "reason"), "[first look]")
+}

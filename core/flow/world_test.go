@@ -25,6 +25,7 @@ func newWorld(t *testing.T) *world {
 	w := worldIn(t, testkit.New(t))
 	t.Cleanup(func() {
 		w.equal(w.column(w.Admin(), "compliance.run", object{"checks": "pipeline_integrity,row_integrity,trace_coverage"}, "outcome"), "[passed passed passed]")
+		w.Verify()
 	})
 	return w
 }
