@@ -12,6 +12,7 @@ import (
 
 // Try runs a call with an input, and returns its decoded output. It also works in the cleanup of a test.
 func Try(tb testing.TB, as op.Runner, call op.Call, in map[string]any) (out map[string]any, err error) {
+	tb.Helper()
 	if call.Input, err = json.Marshal(in); err != nil {
 		return nil, err
 	}
