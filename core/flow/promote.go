@@ -1,7 +1,6 @@
 package flow
 
 import (
-	"errors"
 	"slices"
 	"strconv"
 
@@ -57,8 +56,6 @@ type Promotions struct {
 	DryRun bool        `json:"dry_run" doc:"whether this was a dry run, which changes nothing"`
 }
 
-var errDryRun = errors.New("flow: dry run")
-
 // Promote takes objects out of their environment.
 var Promote = op.NewCommand(environments.Ops, op.Spec[PromoteInput, Promotions]{
 	Name: "promote", Since: environments.Since, Summary: "Keep objects of an environment: you become their owner.", Route: "POST /v1/environments/{id}/promote",
@@ -80,7 +77,7 @@ var Promote = op.NewCommand(environments.Ops, op.Spec[PromoteInput, Promotions]{
 		return none, err
 	}
 	out := Promotions{DryRun: in.DryRun}
-	err = tx.Attempt(func() error {
+	err = tx.AttemptOrPreview(in.DryRun, func() error {
 		for i, id := range in.ObjectIDs {
 			item := Promotion{ObjectID: id, Allowed: true}
 			if err := tx.Attempt(func() error { return in.promote(tx, e, i) }); err != nil {
@@ -92,13 +89,12 @@ var Promote = op.NewCommand(environments.Ops, op.Spec[PromoteInput, Promotions]{
 			}
 			out.Items = append(out.Items, item)
 		}
-		if in.DryRun {
-			return errDryRun
+		if !in.DryRun {
+			e.MarkPromoted(tx)
 		}
-		e.MarkPromoted(tx)
 		return nil
 	})
-	if err != nil && !errors.Is(err, errDryRun) {
+	if err != nil {
 		return none, err
 	}
 	return out, nil

@@ -273,6 +273,22 @@ func (tx *Tx) Attempt(part func() error) error {
 	return err
 }
 
+var errDryRun = errors.New("op: dry run")
+
+// AttemptOrPreview is Attempt. In a dry run, it also undoes a part that succeeds.
+func (tx *Tx) AttemptOrPreview(dryRun bool, part func() error) error {
+	err := tx.Attempt(func() error {
+		if err := part(); err != nil || !dryRun {
+			return err
+		}
+		return errDryRun
+	})
+	if errors.Is(err, errDryRun) {
+		return nil
+	}
+	return err
+}
+
 // AfterHandler schedules part to run after the handler and before the guards, for effects that
 // depend on everything the command did. Parts run in the order in which they were added; an error
 // undoes the whole command.

@@ -51,9 +51,6 @@ type step struct {
 	taken error
 }
 
-// errDryRun undoes the changes of a dry run.
-var errDryRun = errors.New("temporal: dry run")
-
 // sinceSelections is the feature level from which the changes of a request or an actor can be rolled
 // back, a cascade contains the whole command of the entry, and entities that depend on each other are
 // rolled back in any order.
@@ -64,7 +61,7 @@ func execute(tx *op.Tx, in request) (Outcome, error) {
 	r := &rollback{
 		tx: tx, in: in, view: v, level: system.LevelOf(tx), contentOnly: in.ContentOnly, visible: audit.Visible(v), byID: map[target]*step{}, looks: map[target]*lookback{},
 	}
-	if err := tx.Attempt(r.run); err != nil && !errors.Is(err, errDryRun) {
+	if err := tx.AttemptOrPreview(in.DryRun, r.run); err != nil {
 		return Outcome{}, err
 	}
 	return r.outcome(), nil
@@ -92,13 +89,7 @@ func (r *rollback) run() error {
 		return r.first
 	}
 	r.record()
-	if err := r.checkPreview(); err != nil {
-		return err
-	}
-	if r.in.DryRun {
-		return errDryRun
-	}
-	return nil
+	return r.checkPreview()
 }
 
 // applySteps restores the entities. One can depend on others: a scope can only end after its members,

@@ -31,8 +31,6 @@ type importer struct {
 	denials uint64
 }
 
-var errDryRun = errors.New("portable: dry run")
-
 func runImport(tx *op.Tx, in ImportInput) (ImportOutput, error) {
 	m := &importer{tx: tx, in: in, results: make([]ImportResult, 0, len(in.Items)+len(in.Refused))}
 	if in.ScopeID != "" {
@@ -46,7 +44,7 @@ func runImport(tx *op.Tx, in ImportInput) (ImportOutput, error) {
 			return ImportOutput{}, err
 		}
 	}
-	if err := tx.Attempt(m.run); err != nil && !errors.Is(err, errDryRun) {
+	if err := tx.AttemptOrPreview(in.DryRun, m.run); err != nil {
 		return ImportOutput{}, err
 	}
 	if d := m.denial; d != nil {
@@ -77,9 +75,6 @@ func (m *importer) run() error {
 	}
 	if f := m.unknownKey(); f != nil {
 		return f
-	}
-	if m.in.DryRun {
-		return errDryRun
 	}
 	return nil
 }
