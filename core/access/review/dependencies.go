@@ -156,7 +156,7 @@ func (d *dependencies) membership(m *tenancy.Membership) {
 
 // environment adds the environment of a scope, if it has one. Its entries record the changes of the scope.
 func (d *dependencies) environment(scope urn.ID) {
-	if h, ok := tenancy.Find(d.view, scope); ok && h.Kind == tenancy.KindEnvironment {
+	if tenancy.IsEnvironment(d.view, scope) {
 		id := scope.WithPrefix(urn.PrefixEnvironment)
 		d.add(id)
 		d.rules(rules.TargetEnvironment, string(id))
