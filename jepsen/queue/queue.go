@@ -89,7 +89,7 @@ type client struct {
 
 func (c *client) do(ctx context.Context, in model.QueueInput, call func(ctx context.Context) ([]model.Job, error)) history.Outcome {
 	outcome := c.history.Do(ctx, c.number, in, func(ctx context.Context) ([]model.Job, error) {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), c.cluster.Patience)
+		ctx, cancel := c.cluster.Within(ctx)
 		defer cancel()
 		jobs, err := call(ctx)
 		if err != nil {

@@ -94,7 +94,7 @@ func (w *Workload) begin(ctx context.Context, r *rand.Rand, _ int) (*draft, erro
 }
 
 func (w *Workload) turn(ctx context.Context, r *rand.Rand, client int, d *draft) history.Outcome {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), w.cluster.Patience)
+	ctx, cancel := w.cluster.Within(ctx)
 	defer cancel()
 	in := model.OnceInput{Thing: string(d.object), Step: steps[r.IntN(len(steps))]}
 	return w.history.Do(ctx, client, in, func(ctx context.Context) (model.ReleaseOutput, error) {

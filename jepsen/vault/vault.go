@@ -183,7 +183,7 @@ func (x *round) revoke(ctx context.Context, r *rand.Rand) history.Outcome {
 }
 
 func (x *round) do(ctx context.Context, client int, revoke bool, call func(ctx context.Context) (string, error)) history.Outcome {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), x.cluster.Patience)
+	ctx, cancel := x.cluster.Within(ctx)
 	defer cancel()
 	return x.history.Do(ctx, client, model.ReferenceInput{Reference: x.reference, Revoke: revoke}, call)
 }

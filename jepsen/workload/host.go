@@ -97,7 +97,7 @@ func Play[T any](ctx context.Context, c *Cluster, g Schedule, seed uint64, begin
 		group.Go(func() {
 			r := rand.New(rand.NewPCG(seed, uint64(place)))
 			for ctx.Err() == nil {
-				limited, cancel := c.within(ctx)
+				limited, cancel := c.Within(ctx)
 				thing, err := begin(limited, r, place)
 				cancel()
 				c.pause(ctx, r)

@@ -262,12 +262,12 @@ func (w *recorded[In, Out]) open(c *Cluster, name string) {
 
 // record makes a call within its time limit, and adds it to the history.
 func (w *recorded[In, Out]) record(ctx context.Context, client int, in In, call func(ctx context.Context) (Out, error)) history.Outcome {
-	ctx, cancel := w.cluster.within(ctx)
+	ctx, cancel := w.cluster.Within(ctx)
 	defer cancel()
 	return w.history.Do(ctx, client, in, call)
 }
 
-// within returns a context with the time limit of a call.
-func (c *Cluster) within(ctx context.Context) (context.Context, context.CancelFunc) {
+// Within returns a context with the time limit of a call.
+func (c *Cluster) Within(ctx context.Context) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(context.WithoutCancel(ctx), c.Patience)
 }
