@@ -120,6 +120,7 @@ func TestLargestInputsStopNoReplica(t *testing.T) {
 		if awkward(t, p, o, sc.call, r) {
 			accepted++
 		}
+		p.Close() // the waiting denials and failures are replayed too
 		second, third := machine(t, memdb.New()), machine(t, memdb.New())
 		for i, data := range p.Entries {
 			if i%3 == 0 {

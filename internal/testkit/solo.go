@@ -62,8 +62,8 @@ import (
 // Start is the initial time of a Solo's clock.
 var Start = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 
-// neverFlush disables the periodic write of read records, so that entries get into the log
-// only when a test calls Flush.
+// neverFlush keeps the gateway from appending to the log between the calls of a test. Flush commits the waiting reads, and Close
+// also the denials.
 const neverFlush = 24 * time.Hour
 
 // Solo is a store with one node.
@@ -156,7 +156,7 @@ func raise(tb testing.TB, engine storage.Engine, more ...*op.Set) *Solo {
 	s.Index = auditindex.New(engine, memdb.New(), slog.New(slog.DiscardHandler))
 	s.Config = gateway.Config{
 		Catalog: s.Catalog, Authorizer: access.Authorizer{}, Engine: engine, Log: s, Keys: Keyring{}, AuditIndex: s.Index,
-		Clock: s.Clock.Now, Random: NewRandom(2), ReadDelay: neverFlush, Logger: slog.New(slog.DiscardHandler),
+		Clock: s.Clock.Now, Random: NewRandom(2), ReadDelay: neverFlush, Hold: neverFlush, Logger: slog.New(slog.DiscardHandler),
 		Services: services(tb), Members: func() []string { return []string{Server} },
 	}
 	op.Provide[objects.Cache](s.Config.Services, cache)

@@ -5,6 +5,8 @@ import (
 	"runtime/debug"
 	"strconv"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/fault"
@@ -12,12 +14,41 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/internal/testkit"
+	"github.com/weir-store/weir/server/gateway"
 )
 
 // TestMain makes garbage collections rare. The tests create thousands of small stores, and keep few at a time.
 func TestMain(m *testing.M) {
 	debug.SetGCPercent(400)
 	m.Run()
+}
+
+// A node logs denials and the failures of inbound sources soon after the call. A Solo holds them, so that tests can count and replay its log.
+func TestLogGrowsBetweenCallsOnlyWithoutHold(t *testing.T) {
+	t.Parallel()
+	for hold, want := range map[bool]int{true: 0, false: 2} {
+		synctest.Test(t, func(t *testing.T) {
+			p := seeded(t, githubSource)
+			if !hold {
+				p.Configure(func(c *gateway.Config) { c.Hold = 0 })
+			}
+			stranger := p.Token("mallory")
+			before := p.Length()
+			for _, call := range []*op.Call{
+				{Op: "principal.me", Token: stranger, ActAs: "alice"},
+				{Op: "inbox.receive", Input: op.JSON(p.expand(`{"id":"$source","body":"{}"}`))},
+			} {
+				if _, err := p.Run(t.Context(), call); err == nil {
+					t.Fatalf("%s succeeded", call.Op)
+				}
+			}
+			time.Sleep(time.Hour)
+			meanwhile := p.Length() - before
+			if p.Close(); meanwhile != want || p.Length()-before != 2 {
+				t.Errorf("hold %t: %d entries after an hour and %d after Close, want %d and 2", hold, meanwhile, p.Length()-before, want)
+			}
+		})
+	}
 }
 
 func TestMainJob(t *testing.T) {

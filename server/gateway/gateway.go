@@ -136,6 +136,9 @@ type Config struct {
 	// ReadDelay is how long a batch of ordinary reads is collected before it is
 	// committed to the audit trail; 250 ms if 0.
 	ReadDelay time.Duration
+	// Hold is added to the time for which denials, ends of streams and failures of inbound sources are collected. With a long Hold
+	// and ReadDelay, the log grows only during calls.
+	Hold time.Duration
 	// Meter counts the use of rate limits; the gateway creates one if it is nil.
 	Meter  *ratelimit.Meter
 	Logger *slog.Logger
@@ -186,7 +189,7 @@ func New(c Config) *Gateway {
 	g.lease = newLease(c.Log, c.LeadingTerm)
 	g.proposer = newProposer(c.Log)
 	g.internal = newInternalRunner(c.Catalog, available, g.proposer)
-	g.traces = newTraceWriter(c.Catalog, g.internal, c.Logger)
+	g.traces = newTraceWriter(c.Catalog, g.internal, c.Hold, c.Logger)
 	g.reads = newReadLog(readLogConfig{system: g.internal, states: g.states, random: g.sealer.Random, clock: c.Clock, delay: c.ReadDelay, logger: c.Logger})
 	g.authenticator = newAuthenticator(c.Catalog, c.Log, g.states, g.traces)
 	g.limiter = newRateLimiter(c.Catalog, c.Meter, c.Clock, g.states)
@@ -195,7 +198,7 @@ func New(c Config) *Gateway {
 	op.Provide[fingerprint.Scanner](services, scanner)
 	environment := newEnvironment(g.sealer, c.Log, g.states, c.AuditIndex, services)
 	g.wrongSecrets = newWrongSecrets(g.limiter, g.internal)
-	g.refusals = newRefusalLog(g.internal, c.Logger)
+	g.refusals = newRefusalLog(g.internal, c.Hold, c.Logger)
 	g.config.Before = map[string]Before{inbox.Get.Name: g.refusals.beforeGet}
 	maps.Copy(g.config.Before, c.Before)
 	g.authorizer = newAuthorizer(authorizerConfig{

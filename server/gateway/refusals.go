@@ -52,21 +52,27 @@ func newRefusalBatch() refusalBatch {
 	return refusalBatch{sources: map[urn.ID]inbox.Failures{}, done: make(chan struct{})}
 }
 
-func newRefusalLog(system op.Runner, logger *slog.Logger) *refusalLog {
+func newRefusalLog(system op.Runner, hold time.Duration, logger *slog.Logger) *refusalLog {
 	ctx, cancel := context.WithCancel(context.Background())
 	l := &refusalLog{
 		system: system, logger: logger, wake: make(chan struct{}, 1), asked: make(chan struct{}, 1),
 		closed: ctx.Done(), cancel: cancel, waiting: newRefusalBatch(),
 	}
 	l.ended.Go(func() {
+		l.pause(ctx, hold)
 		for sleep.Until(ctx, l.wake) && sleep.For(ctx, refusalDelay) {
 			l.flush(ctx)
-			pause, end := context.WithTimeout(ctx, refusalPause)
-			sleep.Until(pause, l.asked)
-			end()
+			l.pause(ctx, hold+refusalPause)
 		}
 	})
 	return l
+}
+
+// pause returns after d, or when a query waits.
+func (l *refusalLog) pause(ctx context.Context, d time.Duration) {
+	ctx, cancel := context.WithTimeout(ctx, d)
+	defer cancel()
+	sleep.Until(ctx, l.asked)
 }
 
 func (l *refusalLog) close() {

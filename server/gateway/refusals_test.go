@@ -24,7 +24,7 @@ func TestQueriesWaitForTheNextEntryWithRefusals(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		var reports countedReports
-		l := newRefusalLog(&reports, slog.New(slog.DiscardHandler))
+		l := newRefusalLog(&reports, 0, slog.New(slog.DiscardHandler))
 		defer l.close()
 		for i := range int64(5) {
 			start := time.Now()

@@ -39,7 +39,7 @@ func withStreams(t *testing.T, test func(t *testing.T, s *streamStore)) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &streamStore{Solo: testkit.New(t), t: t}
 		s.Clock.Follow()
-		s.Configure(func(c *gateway.Config) { c.Log = s })
+		s.Configure(func(c *gateway.Config) { c.Log, c.Hold = s, 0 })
 		test(t, s)
 	})
 }

@@ -53,10 +53,10 @@ type denial struct {
 	action, operation           string
 }
 
-func newTraceWriter(catalog *op.Catalog, system op.Runner, logger *slog.Logger) *traceWriter {
+func newTraceWriter(catalog *op.Catalog, system op.Runner, hold time.Duration, logger *slog.Logger) *traceWriter {
 	t := &traceWriter{catalog: catalog, system: system, logger: logger, at: map[denial]int{}, wake: make(chan struct{}, 1)}
 	t.ctx, t.cancel = context.WithCancel(context.Background())
-	t.ended.Go(t.run)
+	t.ended.Go(func() { t.run(hold + traceDelay) })
 	return t
 }
 
@@ -157,11 +157,8 @@ func (t *traceWriter) take() []audit.Trace {
 	return taken
 }
 
-func (t *traceWriter) run() {
-	for sleep.Until(t.ctx, t.wake) {
-		if !sleep.For(t.ctx, traceDelay) {
-			return
-		}
+func (t *traceWriter) run(delay time.Duration) {
+	for sleep.Until(t.ctx, t.wake) && sleep.For(t.ctx, delay) {
 		t.flush(t.ctx)
 	}
 }
