@@ -70,19 +70,17 @@ func (Authorizer) CheckHome(v *op.View, home urn.ID) error {
 	return err
 }
 
-// addHomes adds a source for each type of the objects in the environments that the memberships reach.
+// addHomes adds a source for each environment that the memberships reach.
 func (w *objectIterator) addHomes(held []tenancy.Holding) {
 	s := reachableScopes(w.view, w.query.Time, false, held)
 	g := w.query
-	g.OrgID = ""
 	for i := range s.reached {
-		if g.Principal = s.reached[i].scope; s.scopes[g.Principal].Kind != tenancy.KindEnvironment {
+		home := s.reached[i].scope
+		if s.scopes[home].Kind != tenancy.KindEnvironment {
 			continue
 		}
 		for _, g.Type = range w.types {
-			for _, rows := range objects.Owned(w.view, g) {
-				w.add(&source{rows: rows, reached: &s.reached[i]})
-			}
+			w.add(&source{rows: objects.InHome(w.view, home, g), reached: &s.reached[i]})
 		}
 	}
 }

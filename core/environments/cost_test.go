@@ -1,10 +1,10 @@
 package environments_test
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 
-	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/storage"
 	"github.com/weir-store/weir/storage/key"
@@ -43,7 +43,7 @@ func TestWrittenKeys(t *testing.T) {
 		return writes.n - before
 	}
 	w.call(w.alice, "object.create", note("first"))
-	w.equal(cost("object.create", note("inside", "environment_id", w.env)), cost("object.create", note("outside")))
+	w.equal(cost("object.create", note("inside", "environment_id", w.env)), cost("object.create", note("outside"))+1)
 
 	snapshot, discard := cost("environment.snapshot", w.it("name", "small")), cost("environment.discard", w.it())
 	w.call(w.alice, "rollback.create", w.undo("env_discard"))
@@ -57,21 +57,52 @@ func TestWrittenKeys(t *testing.T) {
 	}
 }
 
-func BenchmarkCreate(b *testing.B) {
-	for _, place := range []string{"outside", "inside"} {
-		b.Run(place, func(b *testing.B) {
-			w, in := worldIn(b, testkit.Bare(b, rowcache.New(memdb.New(), 64<<20, key.Hot))), note("benchmark")
-			if place == "inside" {
-				in["environment_id"] = w.env
+// Anyone can offer an environment, so the number of its types must not decide the cost of a page.
+func TestRowsReadAmongManyTypes(t *testing.T) {
+	t.Parallel()
+	reads := &testkit.Reads{Engine: memdb.New()}
+	w := worldIn(t, testkit.Bare(t, reads))
+	w.join(w.home, carol, "viewer")
+	types := 0
+	rows := func(order string) int64 {
+		items := make([]object, 100)
+		for i := range items {
+			types++
+			items[i] = object{"type": fmt.Sprint("type", types), "data": object{}}
+		}
+		w.call(w.bob, "object.create_many", object{"items": items, "environment_id": w.env})
+		reads.N.Store(0)
+		w.equal(len(w.column(w.carol, "access.visible", object{"limit": 10, "order": order}, "object_id")), 10)
+		return reads.N.Load()
+	}
+	for _, order := range []string{"created_at", "-created_at", "type"} {
+		if some, more := rows(order), rows(order); more > some {
+			t.Errorf("order %s: a page reads %d rows, and %d after 100 further types", order, some, more)
+		}
+	}
+}
+
+func TestPagesOfSeveralTypes(t *testing.T) {
+	w := newWorld(t)
+	w.join(w.home, carol, "viewer")
+	want := []string{w.doc}
+	for _, typ := range []string{"z", "a", "m", "a", "z"} {
+		want = append(want, w.id(w.bob, "object.create", object{"type": typ, "data": object{}, "environment_id": w.env}))
+	}
+	w.call(w.alice, "environment.promote", w.it("object_ids", want[2:3]))
+	want = slices.Delete(want, 2, 3)
+	for _, order := range []string{"created_at", "-created_at"} {
+		var got []string
+		in := object{"limit": 2, "order": order}
+		for range 3 {
+			page := w.call(w.carol, "access.visible", in)
+			for _, item := range page["items"].([]any) {
+				got = append(got, item.(object)["object_id"].(string))
 			}
-			input, err := op.Marshal(in)
-			for err == nil && b.Loop() {
-				_, err = w.bob.Run(b.Context(), &op.Call{Op: "object.create", Input: input})
-			}
-			if err != nil {
-				b.Fatal(err)
-			}
-		})
+			in["cursor"] = page["next_cursor"]
+		}
+		w.equal(got, want)
+		slices.Reverse(want)
 	}
 }
 

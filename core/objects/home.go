@@ -5,10 +5,33 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/storage/key"
 )
 
 // ActionPromote is the action of the audit entry with which an object leaves its environment.
 const ActionPromote = "promotion"
+
+// byHome lists the objects of an environment by ID. Without it a page would cost a seek for each type, and a stranger that offers
+// an environment chooses the number of its types.
+var byHome = state.IndexOn(key.Declare(key.Space{ID: 0xE206, Layer: "environments", Name: "environment_object"}), func(h *Header) []any {
+	if h.HomeID == "" {
+		return nil
+	}
+	return []any{h.HomeID, h.ID}
+})
+
+// InHome returns the objects of an environment in the order of a query.
+func InHome(v state.View, home urn.ID, g op.ObjectQuery) *state.Rows[Header] {
+	if g.Type != "" || g.ByType {
+		g.Principal, g.OrgID = home, ""
+		return Owned(v, g)[0]
+	}
+	r := state.Range{Prefix: state.Key(byHome.Space, home), Reverse: g.Reverse}
+	if g.After != "" {
+		r.After = state.Key(byHome.Space, home, g.After)
+	}
+	return byHome.Open(v, r)
+}
 
 // HomeOf returns the scope of an environment; empty for an empty ID.
 func HomeOf(environment urn.ID) urn.ID {

@@ -90,7 +90,7 @@ var headers = state.NewTable(state.Spec[Header]{
 		to(state.Key(key.Principal, string(h.OwnerID)))
 		to(state.Key(key.ObjectVersion, h.ID, h.Version))
 	},
-	Indexes: []*state.Index[Header]{byOwner, byOrg, byOffer},
+	Indexes: []*state.Index[Header]{byOwner, byOrg, byOffer, byHome},
 })
 
 var versions = state.NewTable(state.Spec[Version]{
