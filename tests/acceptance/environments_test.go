@@ -54,6 +54,15 @@ func newWorkspace(t *testing.T) workspace {
 	return workspace{ann, r, id, "/v1/environments/" + id}
 }
 
+func TestRateOfCreatesInAnEnvironment(t *testing.T) {
+	w := newWorkspace(t)
+	create := func(in object) func(int, int) (answer, error) {
+		return func(int, int) (answer, error) { return w.try(t.Context(), "POST", "/v1/objects", in) }
+	}
+	compareRates(t, "creates inside relative to outside",
+		create(object{"type": "note", "data": object{}}), create(object{"type": "note", "data": object{}, "environment_id": w.id}))
+}
+
 // fill creates objects, and returns their IDs in groups of 500.
 func (w workspace) fill(t *testing.T, n int) (groups [][]string) {
 	t.Helper()

@@ -3,19 +3,14 @@
 package acceptance_test
 
 import (
-	"flag"
 	"fmt"
 	"path/filepath"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/weir-store/weir/jepsen/nemesis"
 )
-
-var moveRounds = flag.Int("move-rounds", 1, "rounds in which the rate of moves is compared with updates")
 
 func TestPipelinesGuide(t *testing.T) {
 	shareCluster(t)
@@ -80,39 +75,20 @@ func TestConcurrentMoves(t *testing.T) {
 	}
 }
 
-// In each round, 32 clients update their own objects, and then move them as often.
+// In each round, the clients update their own objects, and then move them as often.
 func TestRateOfMoves(t *testing.T) {
-	const clients, calls = 32, 20
 	w := newWorkspace(t)
 	scope := w.must(t, "POST", "/v1/scopes", object{"name": "Docs"})["id"].(string)
 	stages := []object{{"name": "draft"}, {"name": "ready"}}
 	route := "/v1/pipelines/" + w.must(t, "POST", "/v1/pipelines", object{"name": "review", "scope_id": scope, "stages": stages})["id"].(string)
-	docs := make([]string, clients)
+	docs := make([]string, rateClients)
 	for i := range docs {
 		docs[i] = w.must(t, "POST", "/v1/objects", object{"type": "doc", "data": object{}})["id"].(string)
 		w.must(t, "POST", "/v1/scopes/"+scope+"/projections", object{"object_id": docs[i]})
 	}
-	timed := func(method, prefix, member string, values ...any) float64 {
-		var group sync.WaitGroup
-		start := time.Now()
-		for _, doc := range docs {
-			group.Go(func() {
-				for n := range calls {
-					if a, err := w.try(t.Context(), method, prefix+"/objects/"+doc, object{member: values[n%2]}); err != nil || a.status != 200 {
-						t.Errorf("%v: %v", a, err)
-						return
-					}
-				}
-			})
-		}
-		group.Wait()
-		return time.Since(start).Seconds()
-	}
-	ratios := make([]float64, *moveRounds)
-	for i := range ratios {
-		ratios[i] = timed("PUT", "/v1", "data", stages[0], stages[1]) / timed("POST", route, "to", "draft", "ready")
-	}
-	slices.Sort(ratios)
-	n := len(ratios)
-	t.Logf("moves relative to updates: median %.2f, quartiles %.2f to %.2f", ratios[n/2], ratios[n/4], ratios[3*n/4])
+	compareRates(t, "moves relative to updates", func(client, n int) (answer, error) {
+		return w.try(t.Context(), "PUT", "/v1/objects/"+docs[client], object{"data": stages[n%2]})
+	}, func(client, n int) (answer, error) {
+		return w.try(t.Context(), "POST", route+"/objects/"+docs[client], object{"to": stages[n%2]["name"]})
+	})
 }
