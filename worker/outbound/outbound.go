@@ -48,7 +48,7 @@ type Config struct {
 	// the proxy variables of the environment.
 	Proxy func(*http.Request) (*url.URL, error)
 	// Dialer makes the connections. Its Control runs after the guard has accepted an
-	// address.
+	// address. Its Timeout replaces the limits for connecting and for the TLS handshake.
 	Dialer net.Dialer
 }
 
@@ -76,7 +76,7 @@ func New(c Config, d Destination) *http.Client {
 	timeout := cmp.Or(c.Timeout, DefaultTimeout)
 	t := &transport{guard: newGuard(c, d), limit: cmp.Or(d.MaxAnswer, maxAnswer)}
 	base := &http.Transport{
-		DialContext: t.guard.dialer(c).DialContext, TLSClientConfig: d.TLS, TLSHandshakeTimeout: min(timeout, tlsTimeout),
+		DialContext: t.guard.dialer(c).DialContext, TLSClientConfig: d.TLS, TLSHandshakeTimeout: min(timeout, cmp.Or(c.Dialer.Timeout, tlsTimeout)),
 		ForceAttemptHTTP2: !d.HTTP1, MaxIdleConns: 100, MaxIdleConnsPerHost: d.IdlePerHost, IdleConnTimeout: time.Minute,
 		MaxResponseHeaderBytes: maxAnswer,
 	}
@@ -105,7 +105,7 @@ func Dial(ctx context.Context, c Config, d Destination, address string) (net.Con
 // dialer returns a dialer that checks each address after name resolution.
 func (g *guard) dialer(c Config) *net.Dialer {
 	dialer := c.Dialer
-	dialer.Timeout = min(cmp.Or(c.Timeout, DefaultTimeout), dialTimeout)
+	dialer.Timeout = min(cmp.Or(c.Timeout, DefaultTimeout), cmp.Or(c.Dialer.Timeout, dialTimeout))
 	dialer.ControlContext = func(ctx context.Context, network, address string, raw syscall.RawConn) error {
 		if err := g.dial(ctx, address); err != nil || c.Dialer.Control == nil {
 			return err

@@ -26,6 +26,7 @@ import (
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/temporal"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/storage/key"
 	"github.com/weir-store/weir/storage/memdb"
@@ -207,9 +208,9 @@ func TestOutageOfADay(t *testing.T) {
 	w.await(func() bool { return h.rows() == 0 && h.get().Status == webhook.Active })
 }
 
-// probe moves the clock until the next request arrives.
+// probe moves the clock until the next request arrives. It slows down, so that days do not pass on a busy machine.
 func (h *hook) probe() *message {
-	for ticks := time.Tick(time.Millisecond); len(h.messages) == 0 && h.w.ctx.Err() == nil; <-ticks {
+	for step := 0; len(h.messages) == 0 && sleep.For(h.w.ctx, time.Millisecond<<(step/64)); step++ {
 		h.w.Clock.Advance(time.Minute)
 	}
 	return h.next()

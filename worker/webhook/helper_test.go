@@ -58,12 +58,15 @@ func newWorld(t *testing.T) *world {
 
 func worldOver(tb testing.TB, s *testkit.Solo) *world {
 	tb.Helper()
-	ctx, cancel := context.WithTimeout(tb.Context(), time.Minute)
+	const patience = 10 * time.Minute // with the race detector on a busy machine
+	ctx, cancel := context.WithTimeout(tb.Context(), patience)
 	tb.Cleanup(cancel)
-	return &world{Solo: s, t: tb, ctx: ctx, alice: s.User(alice), stop: func() {}, config: Config{
+	w := &world{Solo: s, t: tb, ctx: ctx, alice: s.User(alice), stop: func() {}, config: Config{
 		ReportEvery: time.Millisecond, Log: slog.New(slog.DiscardHandler),
-		Outbound: outbound.Config{Allow: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}, Timeout: time.Minute},
+		Outbound: outbound.Config{Allow: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}, Timeout: patience},
 	}}
+	w.config.Outbound.Dialer.Timeout = patience
+	return w
 }
 
 // mortal is a store that commits nothing after its context has ended, like a leader that was killed.
