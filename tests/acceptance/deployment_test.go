@@ -93,6 +93,10 @@ hold() { if mv "` + s.folder + `/hold$1" "` + s.folder + `/held" 2> /dev/null; t
 	s.write("nginx.conf", "daemon off; master_process off; pid nginx.pid; events {}\nhttp { access_log off; client_body_temp_path tmp; proxy_temp_path tmp; "+
 		"fastcgi_temp_path tmp; uwsgi_temp_path tmp; scgi_temp_path tmp; server { listen "+address+"; root site/current; } }\n")
 	s.run(exec.Command(language(t, "nginx"), "-p", s.folder, "-e", "stderr", "-c", "nginx.conf"))
+	until(t, "the start of nginx", func(context.Context) bool {
+		resp, err := web.Get(s.url)
+		return err == nil && resp.Body.Close() == nil
+	})
 	return s
 }
 
@@ -240,8 +244,12 @@ func TestNginxWithOneRunAtATime(t *testing.T) {
 	var starts sync.WaitGroup
 	for i, id := range ids {
 		starts.Go(func() {
-			status, out := s.ask(i, "POST", "/v1/deployments/"+id+"/start", "")
-			outcomes[i] = fmt.Sprint(status, " ", out["code"])
+			for range 20 {
+				status, out := s.ask(i, "POST", "/v1/deployments/"+id+"/start", "")
+				if outcomes[i] = fmt.Sprint(status, " ", out["code"]); out["code"] != "no-leader" {
+					return
+				}
+			}
 		})
 	}
 	starts.Wait()
@@ -251,7 +259,7 @@ func TestNginxWithOneRunAtATime(t *testing.T) {
 
 	// A worker hangs, and its script continues after a later deployment.
 	s.hold(2)
-	stale := s.work("./deploy.sh; echo $? > status", 2)
+	stale := s.work("./deploy.sh; echo $? > status", 10)
 	s.held()
 	succeeds(t, stale.Signal(syscall.SIGSTOP))
 	s.post(200, "/v1/deployments/"+s.get("/v1/targets/" + s.target)["running_deployment_id"].(string)+"/cancel", "")

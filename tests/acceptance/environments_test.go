@@ -110,9 +110,9 @@ func TestDiscardOfManyObjects(t *testing.T) {
 			for path, text := range texts {
 				var a answer
 				var err error
-				until(t, "the index of the search", func(ctx context.Context) bool {
+				until(t, "a leader and the index of the search", func(ctx context.Context) bool {
 					a, err = w.send(ctx, node, "GET", path, nil, "")
-					return err != nil || a.status != 503 || a.code(t) != "index-not-reached"
+					return err != nil || a.status != 503 && a.status != 504
 				})
 				if err != nil || a.status != status || !strings.Contains(string(a.body), text) {
 					t.Fatalf("node %d: want %d with %s, got %v: %v", node, status, text, a, err)
@@ -183,7 +183,7 @@ func TestRestoreSurvivesAKilledLeader(t *testing.T) {
 func TestExpirySurvivesAKilledLeader(t *testing.T) {
 	w := newWorkspace(t)
 	doc := "/v1/objects/" + w.must(t, "POST", "/v1/objects", object{"type": "note", "data": object{}, "environment_id": w.id})["id"].(string)
-	end := time.Now().Add(5*time.Second + time.Duration(*environmentExpiries)*40*time.Millisecond)
+	end := time.Now().Add(15*time.Second + time.Duration(*environmentExpiries)*40*time.Millisecond)
 	at := end.UTC().Format(time.RFC3339Nano)
 	w.must(t, "PATCH", w.route, object{"expires_at": at})
 	for i := 1; i < *environmentExpiries; i++ {

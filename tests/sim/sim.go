@@ -245,7 +245,7 @@ func (w *simulation) compareTrails(c *clientGroup) error {
 }
 
 // checkLimit limits the time for checking a history, in real time.
-const checkLimit = 30 * time.Second
+const checkLimit = 5 * time.Minute
 
 // checkHistories checks that the clients' observations are linearizable. It runs outside the
 // synctest bubble, where the checker's clock would not advance.

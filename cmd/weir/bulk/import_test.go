@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects/portable"
@@ -113,15 +114,17 @@ func TestResume(t *testing.T) {
 
 func TestImportWaitsForARateLimit(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	var limited atomic.Bool
-	w.ann.intercept = func(call *op.Call, run func() (*op.Reply, error)) (*op.Reply, error) {
-		if call.Op == "object.import" && !limited.Swap(true) {
-			return nil, fault.New(fault.RateLimited, "wait")
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		var limited atomic.Bool
+		w.ann.intercept = func(call *op.Call, run func() (*op.Reply, error)) (*op.Reply, error) {
+			if call.Op == "object.import" && !limited.Swap(true) {
+				return nil, fault.New(fault.RateLimited, "wait")
+			}
+			return run()
 		}
-		return run()
-	}
-	contains(t, w.ann.weir(0, "import", w.write("a.csv", "n\n1"), "--type", "item", "--timeout", "900ms"), "1 created")
+		contains(t, w.ann.weir(0, "import", w.write("a.csv", "n\n1"), "--type", "item", "--timeout", "900ms"), "1 created")
+	})
 }
 
 // Rows that exceed the limits of a whole call fail singly, also when the import is resumed.
