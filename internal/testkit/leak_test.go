@@ -71,6 +71,7 @@ func (p *scenarioStore) stores(as, text string) {
 
 func (p *scenarioStore) neverLogged(texts ...string) {
 	p.t.Helper()
+	p.Configure(func(*gateway.Config) {}) // commits the waiting denials
 	log := bytes.Join(p.Entries, nil)
 	for _, text := range texts {
 		if bytes.Contains(log, []byte(text)) {

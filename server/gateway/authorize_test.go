@@ -30,7 +30,7 @@ func TestDenialsDoNotFillTheLog(t *testing.T) {
 	for range 100 {
 		attack()
 	}
-	if took := s.Length() - before; took > 12 { // ten, and at most two batches of traces
+	if took := s.Length() - before; took > 10 {
 		t.Errorf("100 denials within a second took %d log entries", took)
 	}
 	own, err := objects.Create.Call(ctx, bob, objects.CreateInput{Type: "note", Data: op.JSON(`{}`)})
@@ -51,5 +51,9 @@ func TestDenialsDoNotFillTheLog(t *testing.T) {
 	attack()
 	if s.Length() == before {
 		t.Error("a denial after the clock was set back has no log entry")
+	}
+	before = s.Length()
+	if s.Close(); s.Length() != before+1 {
+		t.Errorf("the other denials took %d log entries", s.Length()-before)
 	}
 }

@@ -137,7 +137,7 @@ type Config struct {
 	// committed to the audit trail; 250 ms if 0.
 	ReadDelay time.Duration
 	// Hold is added to the time for which denials, ends of streams and failures of inbound sources are collected. With a long Hold
-	// and ReadDelay, the log grows only during calls.
+	// and ReadDelay, the log grows only during calls, and when a batch of reads is full.
 	Hold time.Duration
 	// Meter counts the use of rate limits; the gateway creates one if it is nil.
 	Meter  *ratelimit.Meter
