@@ -2,6 +2,7 @@
 package launch
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -74,6 +75,7 @@ func Dev() *cobra.Command {
 		Example: "  weir dev --data /tmp/weir",
 	}
 	settingFlags(c, func(s *setting.Setting) bool { return !s.Node }, devDefaults)
+	untilEOF := c.Flags().Bool("until-eof", false, "stop when standard input closes, so that the node ends with the program that started it")
 	c.RunE = func(c *cobra.Command, _ []string) (err error) {
 		s, err := read(c, "", devDefaults, setting.Load)
 		if err != nil {
@@ -102,12 +104,21 @@ func Dev() *cobra.Command {
 			return err
 		}
 		warn(config.Log, s)
-		return serve(c.Context(), config, s, func(n *server.Node) error { return printInstructions(c.OutOrStdout(), n, s) })
+		ctx, stop := context.WithCancel(c.Context())
+		defer stop()
+		if *untilEOF {
+			go func() {
+				_, _ = io.Copy(io.Discard, c.InOrStdin()) // a failed read also ends the input
+				stop()
+			}()
+		}
+		return serve(ctx, config, s, func(n *server.Node) error { return printInstructions(c.OutOrStdout(), n, s) })
 	}
 	return c
 }
 
-// printInstructions prints how to call a development node.
+// printInstructions prints how to call a development node. The Python module weir.testing reads the
+// line that begins with export.
 func printInstructions(w io.Writer, n *server.Node, s *setting.Server) error {
 	token, place := "$(cat "+n.RootFile()+")", n.RootFile()
 	if s.RootKey != "" {
