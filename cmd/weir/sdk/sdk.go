@@ -21,6 +21,9 @@ type generator struct {
 	root string
 	// write returns the generated files by path. Its output is deterministic.
 	write func(*document) (map[string]string, error)
+	// With the flag packageFlag, writePackage replaces write, and the printed path is the folder.
+	packageFlag, packageUsage string
+	writePackage              func(d *document, dir string) (map[string]string, error)
 }
 
 var generators = []generator{
@@ -37,6 +40,7 @@ var generators = []generator{
 			"browsers, Node, Deno and Bun without a build step.",
 		example: "  weir sdk typescript --dir src\n  # import { Client } from \"./weir.ts\"",
 		root:    "weir.ts", write: typescript,
+		packageFlag: "package", packageUsage: "add package.json and weir.js, so that npm can install the folder", writePackage: typescriptPackage,
 	},
 	{
 		name: "go", alias: "golang", short: "Generate a Go client that uses only the standard library",
@@ -84,6 +88,10 @@ func (k *generator) command() *cobra.Command {
 		c.Aliases = []string{k.alias}
 	}
 	c.Flags().StringVar(&dir, "dir", "", "folder to write into")
+	var asPackage bool
+	if k.packageFlag != "" {
+		c.Flags().BoolVar(&asPackage, k.packageFlag, false, k.packageUsage)
+	}
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		if dir == "" {
 			return &failure.UsageError{Key: "--dir", Problem: "is missing", Fix: "name the folder to write into"}
@@ -96,7 +104,11 @@ func (k *generator) command() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		files, err := k.write(d)
+		root, generate := k.root, k.write
+		if asPackage {
+			root, generate = "", func(d *document) (map[string]string, error) { return k.writePackage(d, dir) }
+		}
+		files, err := generate(d)
 		if err != nil {
 			return err
 		}
@@ -105,7 +117,7 @@ func (k *generator) command() *cobra.Command {
 				return &failure.UsageError{Key: "--dir", Problem: err.Error(), Fix: "name a writable folder"}
 			}
 		}
-		_, err = fmt.Fprintln(c.OutOrStdout(), filepath.Join(dir, k.root))
+		_, err = fmt.Fprintln(c.OutOrStdout(), filepath.Join(dir, root))
 		return err
 	}
 	return c

@@ -2,8 +2,18 @@ package sdk
 
 import (
 	"embed"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"net/http"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
 	"text/template"
+
+	"github.com/weir-store/weir/cmd/weir/failure"
 )
 
 //go:embed typescript
@@ -24,6 +34,7 @@ var typescriptTemplates = template.Must(template.New("typescript").Funcs(templat
 	"doc": func(indent, text string) string {
 		return indent + "/**\n" + comment(indent+" * ", strings.ReplaceAll(text, "*/", "* /")) + "\n" + indent + " */"
 	},
+	"feeds":   typescriptFeeds,
 	"notes":   func(o *operation) string { return notes(o, typescriptName) },
 	"returns": typescriptTypes("schema.").returns,
 	"target": func(o *operation) string {
@@ -42,11 +53,69 @@ var typescriptTemplates = template.Must(template.New("typescript").Funcs(templat
 	},
 }).ParseFS(typescriptFiles, "typescript/*"))
 
+// The templates enclose in « and » what only TypeScript has, so that they yield JavaScript too.
+var (
+	typeMarks = strings.NewReplacer("«", "", "»", "")
+	typesOnly = regexp.MustCompile(`(?m)^ *«[^»]*»\n\n|«[^»]*»`)
+)
+
 // typescript generates one file that uses only fetch. Its types can be stripped without a compiler.
 func typescript(d *document) (map[string]string, error) {
+	source, err := typescriptSource(d)
+	return map[string]string{"weir.ts": typeMarks.Replace(source)}, err
+}
+
+func typescriptSource(d *document) (string, error) {
 	var b strings.Builder
 	err := typescriptTemplates.ExecuteTemplate(&b, "weir.ts.tmpl", d)
-	return map[string]string{"weir.ts": b.String()}, err
+	return b.String(), err
+}
+
+const manifest = `{
+  "name": "weir",
+  "version": %q,
+  "description": "A client of Weir, written by weir sdk typescript",
+  "private": true,
+  "type": "module",
+  "main": "./weir.js",
+  "types": "./weir.ts",
+  "exports": { ".": { "types": "./weir.ts", "default": "./weir.js" } },
+  "files": ["weir.js", "weir.ts"],
+  "sideEffects": false,
+  "engines": { "node": ">=18" }
+}
+`
+
+var semanticVersion = regexp.MustCompile(`^\d+\.\d+\.\d+(-[0-9A-Za-z.-]+)?`)
+
+// typescriptPackage generates a package for npm in dir. It includes JavaScript, because Node does not strip the types of
+// installed packages.
+func typescriptPackage(d *document, dir string) (map[string]string, error) {
+	if old, err := os.ReadFile(filepath.Join(dir, "package.json")); err == nil {
+		var other struct{ Name string }
+		if json.Unmarshal(old, &other) != nil || other.Name != "weir" {
+			return nil, &failure.UsageError{Key: "--dir", Problem: "contains the package.json of another package", Fix: "name a folder of its own, such as vendor/weir"}
+		}
+	}
+	version := semanticVersion.FindString(strings.TrimPrefix(d.Info.Version, "v"))
+	if version == "" {
+		version = "0.0.0"
+	}
+	source, err := typescriptSource(d)
+	return map[string]string{
+		"weir.ts": typeMarks.Replace(source), "weir.js": typesOnly.ReplaceAllString(source, ""), "package.json": fmt.Sprintf(manifest, version),
+	}, err
+}
+
+// typescriptFeeds returns the feeds of a noun.
+func typescriptFeeds(d *document, noun string) (feeds []*operation) {
+	for _, path := range slices.Sorted(maps.Keys(d.Paths)) {
+		if o := d.Paths[path]["get"]; o != nil && o.Item != nil && o.Name == o.ID && strings.HasPrefix(o.Name, noun+".") {
+			o.Method, o.Path = http.MethodGet, path
+			feeds = append(feeds, o)
+		}
+	}
+	return feeds
 }
 
 // typescriptName returns the argument name for a parameter: If-Match becomes if_match.
