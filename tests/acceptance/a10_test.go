@@ -162,7 +162,7 @@ func TestA10_03PythonClient(t *testing.T) {
 	for _, folder := range []string{first, second} {
 		mustWeir(t, "sdk", "python", "--dir", folder)
 	}
-	files, err := filepath.Glob(filepath.Join(first, "weir", "*"))
+	files, err := filepath.Glob(filepath.Join(first, "weir", "*.py"))
 	if err != nil || len(files) < 4 {
 		t.Fatal(files, err)
 	}

@@ -19,7 +19,8 @@ type document struct {
 // noun is a tag with its operations.
 type noun struct {
 	Name, Description string
-	Operations        []*operation `json:"-"`
+	// Feeds are the operations that respond with server-sent events, Operations the others.
+	Operations, Feeds []*operation `json:"-"`
 }
 
 type operation struct {
@@ -84,7 +85,7 @@ func read(raw []byte) (*document, error) {
 		return nil, fmt.Errorf("sdk: the document: %w", err)
 	}
 	for i := range d.Tags {
-		d.Tags[i].Operations = d.operations(d.Tags[i].Name)
+		d.Tags[i].Operations, d.Tags[i].Feeds = d.operations(d.Tags[i].Name, false), d.operations(d.Tags[i].Name, true)
 	}
 	return d, nil
 }
@@ -94,14 +95,14 @@ func (d *document) Nouns() []noun {
 	return slices.DeleteFunc(slices.Clone(d.Tags), func(n noun) bool { return len(n.Operations) == 0 })
 }
 
-// operations returns the operations of a noun, sorted by name and without aliases. It omits
-// feeds, because the clients read each response to its end, and calls whose body is not JSON.
-func (d *document) operations(noun string) []*operation {
+// operations returns the feeds or the other operations of a noun, sorted by name and without aliases.
+// It omits calls whose body is not JSON.
+func (d *document) operations(noun string, feeds bool) []*operation {
 	var all []*operation
 	for path, item := range d.Paths {
 		for method, o := range item {
 			inJSON := o.Body == nil || o.Body.Content["application/json"].Schema != nil
-			if o.Name == o.ID && o.Item == nil && inJSON && strings.HasPrefix(o.Name, noun+".") {
+			if o.Name == o.ID && (o.Item != nil) == feeds && inJSON && strings.HasPrefix(o.Name, noun+".") {
 				o.Method, o.Path = strings.ToUpper(method), path
 				all = append(all, o)
 			}

@@ -1,54 +1,76 @@
 package sdk
 
 import (
+	"bytes"
 	"embed"
+	"io/fs"
 	"slices"
 	"strings"
 	"text/template"
 )
 
-//go:embed python
+// pythonFiles is the package weir. Files that end with .tmpl are templates.
+//
+//go:embed all:python
 var pythonFiles embed.FS
 
+// flavor selects Client or AsyncClient.
+type flavor struct {
+	*document
+	Async bool
+}
+
 var pythonTemplates = template.Must(template.New("python").Funcs(template.FuncMap{
-	"class": class, "identifier": identifier, "local": local, "doc": doc, "dict": dict, "returns": pythonTypes("schema.").returns,
+	"class": class, "identifier": identifier, "local": local, "doc": doc, "dict": dict, "returns": pythonTypes("", "schema.").returns,
 	"notes": func(o *operation) string { return notes(o, local) },
 	"target": func(o *operation) string {
 		return target(o, func(p parameter) string { return "quote(" + local(p) + ")" })
 	},
-	"type":   pythonTypes("schema.").of,
-	"member": member,
-}).ParseFS(pythonFiles, "python/*"))
+	"type":   pythonTypes("", "schema.").of,
+	"member": member, "shapes": shapes, "comment": comment,
+	"flavor": func(d *document, async bool) flavor { return flavor{d, async} },
+}).ParseFS(pythonFiles, "python/*.tmpl"))
 
-// python generates a Python package that uses only the standard library, as a map from paths to
-// content.
+// python generates the Python package, as a map from paths to content. Only its adapters import
+// more than the standard library.
 func python(d *document) (map[string]string, error) {
 	files := map[string]string{"weir/py.typed": ""}
-	for path, name := range map[string]string{
-		"weir/__init__.py": "init.py.tmpl", "weir/api.py": "api.py.tmpl", "weir/schema.py": "schema.py.tmpl", "weir/runtime.py": "runtime.py",
-	} {
-		var b strings.Builder
-		if err := pythonTemplates.ExecuteTemplate(&b, name, d); err != nil {
-			return nil, err
+	err := fs.WalkDir(pythonFiles, "python", func(path string, entry fs.DirEntry, err error) error {
+		if err != nil {
+			return err
 		}
-		files[path] = b.String()
-	}
-	return files, nil
+		name, generated := strings.CutSuffix("weir"+strings.TrimPrefix(path, "python"), ".tmpl")
+		var text []byte
+		switch {
+		case !strings.HasSuffix(name, ".py"): // a folder, or the cache of a tool
+			return nil
+		case generated:
+			var b bytes.Buffer
+			err = pythonTemplates.ExecuteTemplate(&b, entry.Name(), d)
+			text = b.Bytes()
+		default:
+			text, err = pythonFiles.ReadFile(path)
+		}
+		files[name] = string(text)
+		return err
+	})
+	return files, err
 }
 
-// pythonTypes returns the types of Python, with a prefix for named ones.
-func pythonTypes(module string) typeSyntax {
+// pythonTypes returns the types of Python, with prefixes for those of typing and for named ones.
+func pythonTypes(typing, module string) typeSyntax {
 	return typeSyntax{
-		anything: "Any", list: "List[%s]", dict: "Dict[str, %s]", orNull: "Optional[%s]", object: "Dict[str, Any]", none: "None", bytes: "bytes",
+		anything: typing + "Any", list: typing + "List[%s]", dict: typing + "Dict[str, %s]", orNull: typing + "Optional[%s]",
+		object: typing + "Dict[str, " + typing + "Any]", none: "None", bytes: "bytes",
 		scalars: map[string]string{"string": "str", "integer": "int", "number": "float", "boolean": "bool"},
 		named:   func(name string) string { return module + name },
 	}
 }
 
-// member returns the type of a member of a response, which may be optional.
-func member(s *schema, name string) string {
-	t := pythonTypes("").of(s.Properties[name])
-	if s.Requires(name) {
+// member returns the type of a member of a shape, which may be optional.
+func member(p parameter) string {
+	t := pythonTypes("t.", "").of(p.Schema)
+	if p.Required {
 		return t
 	}
 	return "NotRequired[" + t + "]"

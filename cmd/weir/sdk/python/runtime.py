@@ -1,133 +1,131 @@
-"""The part of the client that is the same for all operations: HTTP, problems,
-idempotency keys and repetition. It needs the standard library only."""
+"""The part of the client that is the same for all operations: options, derived clients and the
+encoding of calls."""
 
 from __future__ import annotations
 
+import copy
+import datetime
 import json
-import random
-import time
-import urllib.error
+import os
 import urllib.parse
-import urllib.request
 import uuid
-from typing import Any, Callable, Iterator, Mapping, Optional
+from typing import Any, Callable, Dict, Iterator, Mapping, Optional, Type, TypeVar, Union
+
+from .errors import Problem, Unreachable
+from .pool import Pool, split_servers
+from .request import Request
+from .stream import Stream
+
+__all__ = ["OMIT", "Base", "Connection", "Members", "Problem", "Unreachable", "pages", "quote", "result"]
 
 #: Stands for a value that is not given; None is sent as null.
 OMIT: Any = type("Omit", (), {"__repr__": lambda self: "OMIT", "__bool__": lambda self: False})()
 
-
-class Problem(Exception):
-    """A refusal of the store (RFC 9457). Match on code; retryable says whether the
-    same call may succeed later."""
-
-    def __init__(self, status: int, body: Mapping[str, Any], idempotency_key: Optional[str] = None):
-        self.status = status
-        self.code: str = body.get("code", "")
-        self.title: str = body.get("title", "")
-        self.detail: str = body.get("detail", "")
-        self.retryable: bool = body.get("retryable") is True
-        self.request_id: str = body.get("request_id", "")
-        self.errors: list = body.get("errors", [])
-        self.members = dict(body)
-        #: Give it back with the same call to have it happen once.
-        self.idempotency_key = idempotency_key
-        super().__init__(f"{status} {self.code}: {self.detail}")
+Self = TypeVar("Self", bound="Base")
+Members = Optional[Mapping[str, Any]]
 
 
-class Unreachable(Exception):
-    """No answer came. Whether a command happened is unknown: repeat it with
-    idempotency_key, and it happens once."""
+class Base:
+    """The options of a client.
 
-    def __init__(self, reason: object, idempotency_key: Optional[str] = None):
-        self.idempotency_key = idempotency_key
-        super().__init__(str(reason))
-
-
-class _NoRedirect(urllib.request.HTTPRedirectHandler):
-    """A redirect would carry the token elsewhere."""
-
-    def redirect_request(self, *args: Any, **kwargs: Any) -> None:
-        return None
-
-
-class Connection:
-    """A way to one node. Each call is tried up to attempts times, but only while the
-    store says that the same call may succeed later, and within the timeout.
-
-    act_as is the user for whom a host calls. org is the ID of the organization that all
-    calls are about, or "none" for things without one."""
+    server is the URL of a node, or several separated by commas. Only without it are WEIR_SERVER
+    and WEIR_TOKEN read. act_as is the user for whom a host calls. org is the ID of the
+    organization that all calls are about, or "none" for things without one. timeout limits each
+    attempt, in seconds. A call has 10 attempts by default, or 5 with one server."""
 
     def __init__(
         self,
-        server: str,
-        token: Optional[str] = None,
+        server: Optional[str] = None,
+        token: Optional[str] = OMIT,
         *,
         act_as: Optional[str] = None,
         org: Optional[str] = None,
         timeout: float = 35.0,
-        attempts: int = 5,
+        attempts: Optional[int] = None,
         ssl_context: Any = None,
     ):
-        self.server = server.rstrip("/")
-        self.token = token
+        if server is None:
+            server = os.environ.get("WEIR_SERVER")
+            if not server:
+                raise ValueError("no server was given; pass its URL, or set WEIR_SERVER")
+            if token is OMIT:
+                token = os.environ.get("WEIR_TOKEN")
+        servers = split_servers(server)
+        self.server = ",".join(servers)
+        self.token = None if token is OMIT else token
         self.act_as = act_as
         #: The option org; the attribute org has the operations on organizations.
         self.org_id = org
         self._context()
         self.timeout = timeout
-        self.attempts = max(1, attempts)
-        #: The newest revision that an answer spoke of.
-        self.revision = 0
-        #: The incarnation of the cluster in which versions were read. After a restore from
-        #: a backup the next change that names a version is refused, and the new one counts.
-        self.incarnation: Optional[str] = None
-        handlers: list = [_NoRedirect()]
-        if ssl_context is not None:
-            handlers.append(urllib.request.HTTPSHandler(context=ssl_context))
-        self._opener = urllib.request.build_opener(*handlers)
+        self.attempts = (10 if len(servers) > 1 else 5) if attempts is None else max(1, attempts)
+        self._at: Optional[str] = None
+        self._pool = Pool(ssl_context)
+        self._bind()
 
-    def call(
-        self,
-        method: str,
-        path: str,
-        query: Optional[Mapping[str, Any]] = None,
-        body: Optional[Mapping[str, Any]] = None,
-        headers: Optional[Mapping[str, Any]] = None,
-        key: Any = None,
-    ) -> Any:
-        """Make a call and give what the answer holds: JSON, bytes, or None. Members
-        that are OMIT are left out. key is an idempotency key, or OMIT to have one
-        made; all attempts share it."""
-        given = {k: _text(v) for k, v in (query or {}).items() if v is not OMIT and v is not None}
-        target = self.server + path + ("?" + urllib.parse.urlencode(given) if given else "")
-        sent = {k: str(v) for k, v in (headers or {}).items() if v is not OMIT and v is not None}
-        data = None
-        if body is not None:
-            data = json.dumps({k: v for k, v in body.items() if v is not OMIT}).encode()
-            sent["Content-Type"] = "application/json"
-        if key is OMIT:
-            key = str(uuid.uuid4())
-        if key is not None:
-            sent["Idempotency-Key"] = key
-        if self.token and self.token.strip():
-            sent["Authorization"] = "Bearer " + self.token.strip()
-        sent.update(self._context())
-        versioned = any(isinstance((body or {}).get(name), int) for name in ("version", "entry_version"))
-        if self.incarnation and (versioned or "If-Match" in sent):
-            sent["Weir-Incarnation"] = self.incarnation
-        _check(sent)
-        attempt = 1
-        while True:
-            try:
-                return self._once(urllib.request.Request(target, data, sent, method=method), key)
-            except Problem as problem:
-                wait = problem.members.get("retry_after") or min(2.0, 0.05 * 2**attempt)
-                if not problem.retryable or attempt >= self.attempts or wait > self.timeout:
-                    raise
-                time.sleep(wait * random.uniform(0.5, 1.0) if wait < 1 else wait)
-                attempt += 1
+    @classmethod
+    def from_client(cls: Type[Self], client: Base) -> Self:
+        """Return a client of this class with the options and connections of another:
+        AsyncClient.from_client(store)."""
+        new = cls.__new__(cls)
+        vars(new).update(vars(client))
+        new._bind()
+        return new
 
-    def _context(self) -> dict:
+    def acting_as(self: Self, user: str) -> Self:
+        """Return a client that acts for a user. The token must belong to a host."""
+        return self._derive(act_as=_required("user", user))
+
+    def with_token(self: Self, token: str) -> Self:
+        """Return a client with another token, which acts for no user."""
+        return self._derive(token=_required("token", token), act_as=None)
+
+    def in_org(self: Self, org: str) -> Self:
+        """Return a client whose calls are about one organization, or "none" for things without one."""
+        return self._derive(org_id=_required("org", org))
+
+    def at(self: Self, revision_or_time: Union[int, str, datetime.datetime]) -> Self:
+        """Return a client that reads an earlier state, with current permissions. Its commands fail."""
+        at: object = revision_or_time
+        if isinstance(at, datetime.datetime):
+            at = at.astimezone(datetime.timezone.utc).strftime("%Y-%m-%dT%H:%M:%S.%fZ")
+        elif type(at) is int and at > 0:
+            at = str(at)
+        return self._derive(_at=_required("the revision or time", at))
+
+    @property
+    def revision(self) -> int:
+        """The newest revision in any response."""
+        return self._pool.revision
+
+    @revision.setter
+    def revision(self, value: int) -> None:
+        self._pool.revision = value
+
+    @property
+    def incarnation(self) -> Optional[str]:
+        """The incarnation of the cluster in which versions were read. After a restore from a
+        backup, the next change that names a version is rejected, and the new one is used."""
+        return self._pool.incarnation
+
+    @incarnation.setter
+    def incarnation(self, value: Optional[str]) -> None:
+        self._pool.incarnation = value
+
+    def close(self) -> None:
+        """Close the idle connections. A later call opens a new one."""
+        self._pool.close()
+
+    def _bind(self) -> None:
+        """Create the attributes that have the operations."""
+
+    def _derive(self: Self, **changes: Optional[str]) -> Self:
+        derived = copy.copy(self)
+        vars(derived).update(changes)
+        derived._bind()
+        return derived
+
+    def _context(self) -> Dict[str, str]:
         """Return the headers for act_as and org. To ignore an empty value would give the
         call more rights than intended."""
         headers = {}
@@ -139,31 +137,66 @@ class Connection:
             headers[name] = value
         return headers
 
-    def _once(self, request: urllib.request.Request, key: Optional[str]) -> Any:
-        try:
-            with self._opener.open(request, timeout=self.timeout) as answer:
-                content, headers = answer.read(), answer.headers
-        except urllib.error.HTTPError as refusal:
-            with refusal:
-                self._learn(request, refusal.headers)
-                raise Problem(refusal.code, _problem(refusal), key) from None
-        except OSError as error:
-            raise Unreachable(error, key) from error
-        self._learn(request, headers)
-        self.revision = max(self.revision, int(headers.get("Weir-Revision") or 0))
-        if not content:
-            return None
-        if headers.get_content_type() == "application/json":
-            return json.loads(content)
-        return content
+    def _request(self, method: str, path: str, query: Members, body: Members = None, headers: Members = None, key: Any = None) -> Request:
+        given = {k: _text(v) for k, v in (query or {}).items() if v is not OMIT and v is not None}
+        if self._at and path.startswith("/v1/"):
+            given.setdefault("at", self._at)
+        target = path + ("?" + urllib.parse.urlencode(given) if given else "")
+        sent = {k: str(v) for k, v in (headers or {}).items() if v is not OMIT and v is not None}
+        data = None
+        if body is not None:
+            data = json.dumps({k: v for k, v in body.items() if v is not OMIT}).encode()
+            sent["Content-Type"] = "application/json"
+        if key is OMIT or key is None and method not in ("GET", "HEAD"):
+            key = next((v for k, v in sent.items() if k.lower() == "idempotency-key"), None) or str(uuid.uuid4())
+        if key is not None:
+            sent = {k: v for k, v in sent.items() if k.lower() != "idempotency-key"}
+            sent["Idempotency-Key"] = key
+        if self.token and self.token.strip():
+            sent["Authorization"] = "Bearer " + self.token.strip()
+        sent.update(self._context())
+        versioned = any(isinstance((body or {}).get(name), int) for name in ("version", "entry_version"))
+        if self.incarnation and (versioned or "If-Match" in sent):
+            sent["Weir-Incarnation"] = self.incarnation
+        _check(sent)
+        return Request(self._pool, split_servers(self.server), max(1, self.attempts), self.timeout, method, target, sent, data, key)
 
-    def _learn(self, request: urllib.request.Request, headers: Mapping[str, str]) -> None:
-        if self.incarnation is None or request.has_header("Weir-incarnation"):
-            self.incarnation = headers.get("Weir-Incarnation") or self.incarnation
+
+class Connection(Base):
+    """Calls the nodes of one cluster. It is safe for threads and after a fork."""
+
+    def call(self, method: str, path: str, query: Members = None, body: Members = None, headers: Members = None, key: Any = None) -> Any:
+        """Make a call and return the content of the response: JSON, bytes, or None. Members that
+        are OMIT are left out. key is an idempotency key, by default a random one."""
+        return result(self._request(method, path, query, body, headers, key))
+
+    def follow(self, path: str, query: Members = None) -> Stream[Any]:
+        """Open a stream of server-sent events."""
+        return Stream[Any](self._request("GET", path, query)).open()
+
+    def __enter__(self: Self) -> Self:
+        return self
+
+    def __exit__(self, *error: object) -> None:
+        self.close()
+
+
+def result(request: Request) -> Any:
+    """Send a request and decode the response."""
+    response, content = request.fetch()
+    if not content:
+        return None
+    return json.loads(content) if response.headers.get_content_type() == "application/json" else content
+
+
+def _required(name: str, value: object) -> str:
+    if not isinstance(value, str) or not value.strip():
+        raise ValueError(f"{name} is empty or has the wrong type; a derived client needs a value")
+    return value
 
 
 def _check(headers: Mapping[str, str]) -> None:
-    """Refuse what HTTP cannot carry. The errors of the standard library contain the
+    """Reject values that HTTP cannot carry. The errors of the standard library contain the
     value, which may be a token."""
     for name, value in headers.items():
         if name == "Authorization" and not all("!" <= c <= "~" for c in value[len("Bearer ") :]):
@@ -174,30 +207,17 @@ def _check(headers: Mapping[str, str]) -> None:
             raise Problem(400, {"code": "malformed-request", "detail": detail})
 
 
-def _problem(refusal: urllib.error.HTTPError) -> Mapping[str, Any]:
-    try:
-        body = json.loads(refusal.read())
-    except (OSError, ValueError):
-        body = None
-    if not isinstance(body, dict):
-        return {"detail": "the answer holds no problem document; something between client and store gave it"}
-    wait = refusal.headers.get("Retry-After", "")
-    if wait.isdigit():
-        body.setdefault("retry_after", int(wait))
-    return body
-
-
 def _text(value: Any) -> str:
     return str(value).lower() if isinstance(value, bool) else str(value)
 
 
 def quote(value: Any) -> str:
-    """A value as one segment of a path."""
+    """Return a value as one segment of a path."""
     return urllib.parse.quote(str(value), safe="")
 
 
 def pages(call: Callable[..., Any], *args: Any, **arguments: Any) -> Iterator[Any]:
-    """Go through all items of a list, page by page:
+    """Iterate over all items of a list, page by page:
     for note in pages(store.object.list, type="note"): ..."""
     while True:
         page = call(*args, **arguments)

@@ -1,0 +1,139 @@
+"""Sends one call, with retries on all servers. client/DESIGN.md in the source of Weir has the rules."""
+
+from __future__ import annotations
+
+import dataclasses
+import http.client
+import random
+import socket
+import ssl
+import time
+from typing import Callable, Dict, Optional, Tuple, TypeVar
+
+from .errors import Problem, Unreachable, read_problem
+from .pool import Endpoint, Pool
+
+T = TypeVar("T")
+
+#: The errors of a connection.
+LOST = (OSError, http.client.HTTPException)
+
+MIN_PAUSE, MAX_PAUSE, MAX_RETRY_AFTER = 0.025, 2.0, 60.0
+
+
+@dataclasses.dataclass(repr=False)  # the headers contain the token
+class Request:
+    """A call as an HTTP request for any server. All attempts share its idempotency key."""
+
+    pool: Pool
+    servers: Tuple[str, ...]
+    attempts: int
+    timeout: float
+    method: str
+    target: str
+    headers: Dict[str, str]
+    body: Optional[bytes]
+    key: Optional[str]
+    #: Whether an attempt may have taken effect.
+    unknown: bool = False
+
+    def fetch(self) -> Tuple[http.client.HTTPResponse, bytes]:
+        """Return the successful response and its body."""
+        return self._retry(self._fetch)
+
+    def open(self) -> Tuple[http.client.HTTPResponse, socket.socket]:
+        """Return the successful response unread, on its own connection. Close both."""
+        return self._retry(self._open)
+
+    def _retry(self, attempt: Callable[[Endpoint], T]) -> T:
+        count, first = len(self.servers), self.pool.current
+        problem: Optional[Problem] = None  # the last response
+        untrusted = 0
+        for done in range(1, self.attempts + 1):
+            index = (first + done - 1) % count
+            try:
+                result = attempt(self.pool.endpoint(self.servers[index]))
+                self.pool.current = index
+                return result
+            except Problem as error:
+                if not self._may_succeed(error):
+                    self.pool.current = index
+                    if self.unknown and self.key:
+                        error.members["earlier_attempt"] = "unknown"
+                    raise
+                self.unknown = self.unknown or _may_have_taken_effect(error)
+                last: Exception = error
+                problem = error
+                wait = error.retry_after if done % count == 0 or error.status == 429 else 0
+            except LOST as error:
+                last, wait = error, 0
+            untrusted = untrusted + 1 if isinstance(last, ssl.SSLCertVerificationError) else 0
+            if done == self.attempts or untrusted == count or wait > min(self.timeout or MAX_RETRY_AFTER, MAX_RETRY_AFTER):
+                break
+            if done >= count:
+                wait += jitter(min(MAX_PAUSE, MIN_PAUSE * 2 ** min(done // count - 1, 16)))
+            time.sleep(wait)
+        # A response such as no-leader would report that a command had no effect.
+        if problem and (not (self.unknown and self.key) or _may_have_taken_effect(problem)):
+            raise problem
+        raise Unreachable(last, self.key) from last
+
+    def _may_succeed(self, problem: Problem) -> bool:
+        if problem.code or problem.retryable:
+            return problem.retryable and "endpoints" not in problem.members  # the node has tried those of a connector
+        return problem.status in (429, 502, 504) or problem.status >= 500 and len(self.servers) > 1
+
+    def _fetch(self, endpoint: Endpoint) -> Tuple[http.client.HTTPResponse, bytes]:
+        idle = endpoint.take()
+        if idle:
+            try:
+                return self._fetch_on(endpoint, idle)
+            except (ConnectionError, ssl.SSLEOFError, ssl.SSLZeroReturnError):
+                endpoint.close()  # the server has closed its connections, which does not count as an attempt
+        return self._fetch_on(endpoint, endpoint.connect(self.timeout))
+
+    def _fetch_on(self, endpoint: Endpoint, connection: http.client.HTTPConnection) -> Tuple[http.client.HTTPResponse, bytes]:
+        try:
+            with self._send(endpoint, connection) as response:
+                content = response.read()
+        except BaseException:
+            self.unknown = True
+            connection.close()
+            raise
+        endpoint.keep(connection)
+        if response.status >= 300:  # a redirect would send the token to another server
+            raise read_problem(response.status, content, response.headers.get("Retry-After", ""), self.key)
+        return response, content
+
+    def _open(self, endpoint: Endpoint) -> Tuple[http.client.HTTPResponse, socket.socket]:
+        connection = endpoint.connect(self.timeout)
+        sock = connection.sock
+        try:
+            response = self._send(endpoint, connection)
+            if response.status >= 300:
+                with response:
+                    raise read_problem(response.status, response.read(), response.headers.get("Retry-After", ""))
+        except BaseException:
+            connection.close()
+            raise
+        return response, sock
+
+    def _send(self, endpoint: Endpoint, connection: http.client.HTTPConnection) -> http.client.HTTPResponse:
+        connection.sock.settimeout(self.timeout)
+        connection.request(self.method, endpoint.prefix + self.target, self.body, {**self.headers, **endpoint.headers})
+        response = connection.getresponse()
+        pool, revision = self.pool, response.headers.get("Weir-Revision", "")
+        if pool.incarnation is None or "Weir-Incarnation" in self.headers:
+            pool.incarnation = response.headers.get("Weir-Incarnation") or pool.incarnation
+        if revision.isdecimal() and response.status < 300:
+            pool.revision = max(int(revision), pool.revision)
+        return response
+
+
+def _may_have_taken_effect(problem: Problem) -> bool:
+    return problem.status == 504 or problem.code == "dependency-unavailable" or not problem.code and problem.status >= 500
+
+
+def jitter(seconds: float) -> float:
+    """Shorten a pause by up to half, so that clients do not retry at the same time."""
+    return seconds * random.uniform(0.5, 1.0)
