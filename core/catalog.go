@@ -20,6 +20,7 @@ import (
 	"github.com/weir-store/weir/core/flow"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/account"
+	"github.com/weir-store/weir/core/identity/agent"
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/identity/identifier"
 	"github.com/weir-store/weir/core/identity/impersonation"
@@ -76,6 +77,7 @@ func Sets() []*op.Set {
 		session.Ops,
 		apikey.Ops,
 		impersonation.Ops,
+		agent.Ops,
 		objects.TypeOps,
 		portable.Ops,
 		tenancy.Ops,

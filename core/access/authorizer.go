@@ -46,9 +46,11 @@ func decide(v state.View, r op.Request) op.Decision {
 	if !inOrg(v, r.Target, r.OrgID) {
 		return op.Decision{}
 	}
-	j := newEvaluator(v, p, r.Time, r.Environment)
+	j := newEvaluator(v, p, r.Agent, r.Time, r.Environment)
 	d := j.decide(&r, j.reasons(r))
-	if d.Allowed && isFrozen(v, &r) {
+	if d.Allowed && leavesEnvironment(v, &r) {
+		d.Allowed, d.Confined = false, true
+	} else if d.Allowed && isFrozen(v, &r) {
 		d.Allowed, d.Frozen = false, true
 	} else if !d.Allowed && d.Visible {
 		d.Imported, d.InEnvironment = importOf(v, &r), r.Need == op.Own && hasHome(v, r.Target)
@@ -74,7 +76,7 @@ func (Authorizer) DeniedByRule(v state.View, r op.Request) (rule urn.ID, denied 
 	if !ok {
 		return "", false
 	}
-	j := &evaluator{view: v, at: r.Time, principal: p, environment: r.Environment, denials: denials}
+	j := &evaluator{view: v, at: r.Time, principal: p, agent: r.Agent, environment: r.Environment, denials: denials}
 	q := j.ruleRequest(&r)
 	return j.deniedByRule(&q, r.Target)
 }

@@ -147,7 +147,10 @@ func (in *RequestInput) judge(v *op.View) ([]rules.Judged, error) {
 		return nil, fault.InvalidAs("/action", "unknown-action", why)
 	}
 	action, _ := rules.AuditActions(in.Action)
-	return evaluateRules(v, p, op.Request{Principal: p.ID, Action: action, Target: in.asTarget(), Time: v.At, Past: v.Past(), Environment: in.EnvironmentID, Stage: in.Stage}, in.ConnectorID, in.ScopeIDs), nil
+	r := op.Request{
+		Principal: p.ID, Agent: v.Caller.AgentOf(p.ID), Action: action, Target: in.asTarget(), Time: v.At, Past: v.Past(), Environment: in.EnvironmentID, Stage: in.Stage,
+	}
+	return evaluateRules(v, p, r, in.ConnectorID, in.ScopeIDs), nil
 }
 
 func (in *RequestInput) asTarget() op.Target {
@@ -181,7 +184,7 @@ func (in *RequestInput) known(v *op.View) bool {
 // evaluateRules evaluates the rules for a request of a principal. scopes are the scopes that give
 // access to the target; if empty, evaluateRules determines them.
 func evaluateRules(v *op.View, p *identity.Principal, r op.Request, connector urn.ID, scopes []urn.ID) []rules.Judged {
-	j := &evaluator{view: v, at: r.Time, principal: p, environment: r.Environment}
+	j := &evaluator{view: v, at: r.Time, principal: p, agent: r.Agent, environment: r.Environment}
 	q := j.ruleRequest(&r)
 	q.Connector = cmp.Or(connector, q.Connector)
 	if len(scopes) == 0 {

@@ -18,12 +18,17 @@ type evaluator struct {
 	view        state.View
 	at          state.Time
 	principal   *identity.Principal
+	agent       urn.ID
 	environment urn.ID
 	denials     *rules.Denials
 }
 
-func newEvaluator(v state.View, p *identity.Principal, at state.Time, environment urn.ID) *evaluator {
-	return &evaluator{view: v, at: at, principal: p, environment: environment, denials: rules.LoadDenials(v)}
+// newEvaluator returns the evaluator for a principal, or for an agent of it if agent is not empty.
+func newEvaluator(v state.View, p *identity.Principal, agent urn.ID, at state.Time, environment urn.ID) *evaluator {
+	if agent != "" {
+		p = p.WithoutPermissions()
+	}
+	return &evaluator{view: v, at: at, principal: p, agent: agent, environment: environment, denials: rules.LoadDenials(v)}
 }
 
 // reasons returns the reasons for access that the request asks for.
@@ -80,7 +85,7 @@ func (j *evaluator) canRead(q rules.Request, target op.Target, ways []op.Reason)
 
 // ruleRequest converts a request to the form that rules evaluate.
 func (j *evaluator) ruleRequest(r *op.Request) rules.Request {
-	q := rules.Request{Action: r.Action, Principal: j.principal.ID, PrincipalKind: j.principal.Kind, Environment: j.environment, Connector: j.principal.ConnectorID}
+	q := rules.Request{Action: r.Action, Principal: j.principal.ID, PrincipalKind: j.principal.Kind, Agent: j.agent, Environment: j.environment, Connector: j.principal.ConnectorID}
 	if q.Action == RollbackContent {
 		q.Action = "rollback"
 	}

@@ -36,7 +36,7 @@ func readBefore(v *op.View, h *objects.Header, revision uint64, at state.Time) b
 		return false
 	}
 	// With Explain, the decision for a former owner has the other reasons too.
-	r := op.Request{Principal: p.ID, Action: "read", Target: op.Object(object), Need: op.Read, Time: at, Past: true, Environment: v.Trace.EnvironmentID, Explain: true}
+	r := op.Request{Principal: p.ID, Agent: v.Caller.AgentOf(p.ID), Action: "read", Target: op.Object(object), Need: op.Read, Time: at, Past: true, Environment: v.Trace.EnvironmentID, Explain: true}
 	var then op.Decision
 	v.AtRevision(revision, func(past state.View) { then = decide(past, r) })
 	if !then.Allowed {
@@ -51,7 +51,7 @@ func readBefore(v *op.View, h *objects.Header, revision uint64, at state.Time) b
 		why = slices.DeleteFunc(then.Reasons, func(way op.Reason) bool { return way.Level == op.None || !stillHeld(v, &way, object) })
 	}
 	why = applyCut(why, orgCut(v.Now, h.OrgID, p.ID, v.Time), false)
-	d := newEvaluator(v.Now, p, v.Time, r.Environment).decide(&r, why)
+	d := newEvaluator(v.Now, p, r.Agent, v.Time, r.Environment).decide(&r, why)
 	if only, ok := v.Authorizer.(acceptedOnly); ok {
 		return allowedByAccepted(only.view, &d, r.Need, r.Target, true)
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -50,6 +51,23 @@ var homeShare = tenancy.Projection{Level: op.Admin, Status: tenancy.StatusActive
 // hasHome reports whether a target is an object in an environment.
 func hasHome(v state.View, target op.Target) bool {
 	return target.Entity == op.EntityObject && objects.CheckOutside(v, target.ID) != nil
+}
+
+// leavesEnvironment reports whether an agent that is confined to an environment would change an object outside it.
+func leavesEnvironment(v state.View, r *op.Request) bool {
+	object := r.Moved
+	if r.Target.Entity == op.EntityObject && r.Need > op.Read && r.Action != "read" && r.Action != "access_check" {
+		object = r.Target.ID
+	}
+	if r.Agent == "" || object == "" {
+		return false
+	}
+	agent, ok := identity.Find(v, r.Agent)
+	if !ok || agent.EnvironmentID == "" {
+		return false
+	}
+	h, ok := objects.Find(v, object)
+	return !ok || h.EnvironmentID() != agent.EnvironmentID
 }
 
 // OrgOfHome implements objects.Homes.

@@ -51,7 +51,7 @@ var Visible = op.NewQuery(Ops, op.Spec[VisibleInput, op.Page[Seen]]{
 	}
 	walk := v.Authorizer.Visible(v.View, objects.Ordered(op.ObjectQuery{
 		Principal: about, Time: v.At, Past: v.Past(), Environment: v.Trace.EnvironmentID, OrgID: v.OrgID(), Type: in.Type, After: urn.ID(in.Cursor),
-		Homed: op.IncludeHomed,
+		Homed: op.IncludeHomed, Agent: v.Caller.AgentOf(about),
 	}, in.Order))
 	defer walk.Close()
 	var items []Seen

@@ -12,7 +12,7 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
-// principalReasons returns the reasons for access to a principal: being the same principal, a
+// principalReasons returns the reasons for access to a principal: being the same principal or its user, a
 // relationship, a common scope, administrator rights, or being a host of the user.
 func principalReasons(v state.View, p *identity.Principal, r op.Request) []op.Reason {
 	to := r.Target.ID
@@ -20,6 +20,9 @@ func principalReasons(v state.View, p *identity.Principal, r op.Request) []op.Re
 		return append([]op.Reason{{Via: op.ViaSelf, Level: op.Own}}, adminReasons(v, p, r)...)
 	}
 	other, known := identity.Find(v, to)
+	if known && other.UserID == p.ID {
+		return []op.Reason{{Via: op.ViaOwnership, Level: op.Read}}
+	}
 	if known && other.OrgID != "" {
 		return orgPrincipalReasons(v, p, other, r)
 	}
@@ -59,14 +62,14 @@ func orgPrincipalReasons(v state.View, p, other *identity.Principal, r op.Reques
 	return slices.Concat(why, adminReasons(v, p, r), userManagerReasons(v, p, other, r))
 }
 
-// credentialReasons returns the reasons for access to an API key: being its principal, managing that for an organization, or
+// credentialReasons returns the reasons for access to an API key: being its principal or its user, managing that for an organization, or
 // administrator rights.
 func credentialReasons(v state.View, p *identity.Principal, r op.Request) []op.Reason {
 	c, known := apikey.FindAny(v, r.Target.ID)
 	switch {
 	case !known || r.OrgKey && c.OrgID != r.OrgID:
 		return nil
-	case c.PrincipalID == p.ID:
+	case c.PrincipalID == p.ID, c.UserID == p.ID:
 		return []op.Reason{{Via: op.ViaSelf, Level: op.Own}}
 	case c.OrgID == "" || identity.OrgOf(v, c.PrincipalID) == "":
 		return adminReasons(v, p, r)

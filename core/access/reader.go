@@ -28,7 +28,7 @@ type reader struct {
 func newReader(v state.View, g op.ObjectQuery) reader {
 	w := reader{view: v, query: g, cuts: map[urn.ID]string{}}
 	if p, ok := identity.Find(v, g.Principal); ok && p.Lifecycle == identity.Active {
-		w.judge = newEvaluator(v, p, g.Time, g.Environment)
+		w.judge = newEvaluator(v, p, g.Agent, g.Time, g.Environment)
 		w.subject, w.types = tenancy.SubjectOf(v, g.Principal), storedTypes(v, g.Type)
 	}
 	return w
@@ -37,7 +37,7 @@ func newReader(v state.View, g op.ObjectQuery) reader {
 // request returns the request to read a target.
 func (w *reader) request(target op.Target) op.Request {
 	return op.Request{
-		Principal: w.query.Principal, Action: "read", Target: target, Need: op.Read,
+		Principal: w.query.Principal, Agent: w.query.Agent, Action: "read", Target: target, Need: op.Read,
 		Time: w.query.Time, Past: w.query.Past, Environment: w.query.Environment, Brief: true,
 	}
 }

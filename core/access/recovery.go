@@ -63,7 +63,7 @@ func maySucceedArchived(v state.View, r op.Request, h *objects.Header) bool {
 		return false
 	}
 	p, ok := identity.Find(v, r.Principal)
-	return ok && p.Holds(v, r.Time, op.Administer)
+	return ok && r.Agent == "" && p.Holds(v, r.Time, op.Administer)
 }
 
 // undoesDeletion reports whether the principal wants to undo its own deletion of the object. Its

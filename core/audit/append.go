@@ -157,15 +157,17 @@ func (w *writer) entry() *chain.Entry {
 	return e
 }
 
-// impersonationFacts returns the facts of an action under an impersonation. They are
+// impersonationFacts returns the facts of an action of an agent or under an impersonation. They are
 // metadata and not new members of the entry, so existing verifiers keep working.
 func impersonationFacts(c *op.Caller) []fault.Member {
 	if c.OnBehalfOf() == "" {
 		return nil
 	}
-	return []fault.Member{
-		{Name: op.FactOnBehalfOf, Value: string(c.OnBehalfOf())}, {Name: op.FactImpersonation, Value: string(c.Impersonation.ID)},
+	facts := []fault.Member{{Name: op.FactOnBehalfOf, Value: string(c.OnBehalfOf())}}
+	if c.Impersonation != nil {
+		facts = append(facts, fault.Member{Name: op.FactImpersonation, Value: string(c.Impersonation.ID)})
 	}
+	return facts
 }
 
 // state returns the digest of a state, or "" for no state.

@@ -37,7 +37,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Environment]{
 	Name: "create", Since: Since, Summary: "Create an environment; you become its owner.", Route: "POST /v1/environments", Status: 201,
 	Doc: "It belongs to the organization that a new object would belong to. If a member, an object or a rule is refused, nothing is created. " +
 		"Manage its members later with the operations on its scope.",
-	Access: op.Anyone(ActionCreate).InHandler("every active principal, except guests of the organization", fault.NotFound, fault.PermissionDenied),
+	Access: op.Anyone(ActionCreate).Delegable().InHandler("every active principal, except guests of the organization", fault.NotFound, fault.PermissionDenied),
 	Faults: []fault.Code{
 		fault.LimitExceeded, fault.ScopeFrozen, fault.OrgNotActive, fault.TenantContextMissing, fault.PrincipalInactive, fault.InvalidRole,
 		fault.PreconditionFailed, fault.IsolationViolation, fault.OrgMismatch, fault.ImportedObject,

@@ -36,7 +36,7 @@ var transitions = map[[2]string]string{
 var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Environment]{
 	Name: "update", Since: Since, Summary: "Change an environment, or suspend, resume or complete it.", Route: "PATCH /v1/environments/{id}",
 	Doc:    "Unless an environment is active, its objects and members cannot be changed.",
-	Access: store.Changed("update"), Faults: []fault.Code{fault.VersionConflict, fault.PayloadTooLarge}, Versioned: true,
+	Access: store.Changed("update").Delegable(), Faults: []fault.Code{fault.VersionConflict, fault.PayloadTooLarge}, Versioned: true,
 	Example: UpdateInput{Input: Input{Example.ID}, Keep: new(true)}, Result: Example, Undo: op.Reversible("environment.update"),
 	Validate: func(in *UpdateInput) *fault.Fault { return checkKeep(in.Keep != nil && *in.Keep, in.ExpiresAt) },
 }, func(tx *op.Tx, in UpdateInput) (Environment, error) {
@@ -89,7 +89,7 @@ type DiscardInput struct {
 var Discard = op.NewCommand(Ops, op.Spec[DiscardInput, Environment]{
 	Name: "discard", Since: Since, Summary: "End an environment; its objects immediately become inaccessible.", Route: "POST /v1/environments/{id}/discard",
 	Doc:    "Afterwards only its owners see the environment, and can roll the discard back.",
-	Access: store.Managed(ActionDiscard), Relief: true, Undo: op.Reversible("a rollback of the audit entry"),
+	Access: store.Managed(ActionDiscard).Delegable(), Relief: true, Undo: op.Reversible("a rollback of the audit entry"),
 	Example: DiscardInput{Input: Input{Example.ID}, Reason: "done"}, Result: Example,
 }, func(tx *op.Tx, in DiscardInput) (Environment, error) {
 	e, err := store.FindManaged(tx.View(), ActionDiscard, in.ID)

@@ -49,7 +49,7 @@ type SnapshotInput struct {
 var TakeSnapshot = op.NewCommand(Ops, op.Spec[SnapshotInput, Snapshot]{
 	Name: "snapshot", Since: Since, Summary: "Name the current state of an environment, to restore it later.", Route: "POST /v1/environments/{id}/snapshots",
 	Doc:     "A snapshot copies nothing. An environment keeps the newest 100. The operation can't be part of a batch.",
-	Access:  op.Anyone(ActionSnapshot).InHandler("the editors and administrators of its scope", fault.NotFound, fault.PermissionDenied),
+	Access:  op.Anyone(ActionSnapshot).Delegable().InHandler("the editors and administrators of its scope", fault.NotFound, fault.PermissionDenied),
 	Faults:  []fault.Code{fault.AlreadyExists, fault.InvalidTransition, fault.ScopeFrozen, fault.OrgNotActive},
 	Example: SnapshotInput{Input{Example.ID}, "before-cleanup"}, Result: Snapshot{"before-cleanup", 42, sample.Time},
 	Undo:  op.Reversible("a rollback of the audit entry"),
@@ -90,7 +90,7 @@ var Restore = op.NewCommand(Ops, op.Spec[RestoreInput, temporal.Outcome]{
 	Name: "restore", Since: Since, Summary: "Restore the contents of the objects in an environment to a snapshot or a time.", Route: "POST /v1/environments/{id}/restore",
 	Doc: "Changed objects get a new version, deleted ones return, and newer ones are deleted. Objects that were shared in or promoted stay as they are. " +
 		"One request restores at most 500 objects; the response contains a cursor for the rest.",
-	Access: store.Changed("rollback"), Faults: []fault.Code{fault.RollbackDenied, fault.PreconditionFailed, fault.InvalidCursor, fault.LimitExceeded},
+	Access: store.Changed("rollback").Confinable(), Faults: []fault.Code{fault.RollbackDenied, fault.PreconditionFailed, fault.InvalidCursor, fault.LimitExceeded},
 	Example: RestoreInput{Input: Input{Example.ID}, Snapshot: "before-cleanup"}, Result: temporal.Create.Result.(temporal.Outcome),
 	Undo: op.Reversible("roll back the rollback"), Explain: (*temporal.Outcome).Explain,
 	Normalize: func(in *RestoreInput) *fault.Fault {

@@ -32,7 +32,7 @@ var Move = op.NewCommand(Pipelines, op.Spec[MoveInput, StagedObject]{
 	Name: "move", Since: since, Summary: "Move an object to a stage.", Route: "POST /v1/pipelines/{id}/objects/{object_id}",
 	Doc: "The object must be shared into the pipeline's scope, or belong to its environment. The stage holds for the current version of the object. " +
 		"A move changes neither the object nor access to it.",
-	Access: op.Anyone(ActionMove).RulesInHandler().InHandler("the members of the scope that have the role of the stage, and can read the object",
+	Access: op.Anyone(ActionMove).RulesInHandler().Confinable().InHandler("the members of the scope that have the role of the stage, and can read the object",
 		fault.NotFound, fault.PermissionDenied, fault.InvalidTransition, fault.ScopeFrozen, fault.OrgNotActive),
 	Faults:  []fault.Code{fault.ValidationFailed, fault.VersionConflict, fault.StageTransitionDenied},
 	Undo:    op.Reversible("a rollback"),

@@ -61,7 +61,7 @@ var Promote = op.NewCommand(environments.Ops, op.Spec[PromoteInput, Promotions]{
 	Name: "promote", Since: environments.Since, Summary: "Keep objects of an environment: you become their owner.", Route: "POST /v1/environments/{id}/promote",
 	Doc: "All objects are promoted, or none; an error names the object by its index. Unique constraints apply from now on. " +
 		"Rules that deny the action promotion apply.",
-	Access: environments.Changed(objects.ActionPromote),
+	Access: environments.Changed(objects.ActionPromote).Delegable(),
 	Faults: []fault.Code{
 		fault.FlowBlocked, fault.StageTransitionDenied, fault.AlreadyExists, fault.OrgMismatch, fault.PreconditionFailed,
 	},

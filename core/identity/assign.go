@@ -107,7 +107,7 @@ var GiveRole = op.NewCommand(Ops, op.Spec[GiveRoleInput, Entitlement]{
 	switch {
 	case err != nil:
 		return Entitlement{}, err
-	case p.IsConnector():
+	case p.CheckOrdinary() != nil:
 		return Entitlement{}, p.CheckOrdinary()
 	case p.OrgID != "":
 		return Entitlement{}, CheckGrantee(tx.View(), p.ID, "", unknownAssignable())

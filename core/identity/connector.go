@@ -10,6 +10,8 @@ import (
 // KindConnector is the kind of the principals that represent connectors.
 const KindConnector = "connector"
 
+var isAgent = fault.Reason("principal-is-agent", "the principal is an agent, so it cannot be changed or given credentials or rights; it has those of its user, and agent.revoke ends it")
+
 // AddConnector creates the suspended principal of a connector. The two have the same UUID.
 func AddConnector(tx *op.Tx, id urn.ID, name string) *fault.Fault {
 	if _, taken := Find(tx, id); taken {
@@ -43,9 +45,12 @@ func SetConnector(tx *op.Tx, id urn.ID, name string, active bool) {
 // IsConnector reports whether the principal represents a connector.
 func (p *Principal) IsConnector() bool { return p.ConnectorID != "" }
 
-// CheckOrdinary returns a fault if the principal represents a connector. Only its connector changes such a
-// principal, and nothing can be granted to it.
+// CheckOrdinary returns a fault if the principal represents a connector or is an agent. The operations on principals do
+// not change such a principal, and nothing can be granted to it.
 func (p *Principal) CheckOrdinary() *fault.Fault {
+	if p.IsAgent() {
+		return fault.New(fault.PreconditionFailed, "%s", isAgent)
+	}
 	if !p.IsConnector() {
 		return nil
 	}

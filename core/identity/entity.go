@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"slices"
 
+	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity/role"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -35,15 +36,24 @@ var _ = op.NewRowEntity(Ops, op.RowEntity[Principal]{
 		if org := OrgOf(v, id); org != "" {
 			revert = []op.Right{{Target: op.Scope(org), Level: op.Admin}}
 		}
-		return []op.Right{{Target: op.Principal(id), Level: op.Own}, administer}, append(revert, administer)
+		self := op.Right{Target: op.Principal(UserOf(v, id)), Level: op.Own}
+		if self.Target.ID != id {
+			revert = []op.Right{self}
+		}
+		return []op.Right{self, administer}, append(revert, administer)
 	},
 	Revert: revert,
 })
+
+var errEndsWithKey = op.NothingToRevert(fault.Reason("agent-ends-with-key", "an agent ends with its API key; roll back the creation of the key"))
 
 // revert restores the earlier state of a principal, or archives it if it did not exist. The
 // last cluster administrator cannot be removed this way, and the guards of other packages
 // run as for the corresponding operations.
 func revert(tx *op.Tx, now, was *Principal) error {
+	if now.IsAgent() {
+		return errEndsWithKey
+	}
 	if f := now.CheckOrdinary(); f != nil {
 		return f
 	}

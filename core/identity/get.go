@@ -1,6 +1,8 @@
 package identity
 
 import (
+	"cmp"
+
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -47,11 +49,12 @@ type MeInput struct{}
 var Me = op.NewQuery(Ops, op.Spec[MeInput, Principal]{
 	Name:    "me",
 	Summary: "Show the principal that you are authenticated as.",
+	Doc:     "For an agent this is its own principal, whose user_id names its user.",
 	Route:   "GET /v1/me",
 	Access:  op.Anyone("read"),
 	Result:  Example,
 }, func(v *op.View, _ MeInput) (Principal, error) {
-	p, ok := Find(v, v.Caller.ID)
+	p, ok := Find(v, cmp.Or(v.Caller.AgentOf(v.Caller.ID), v.Caller.ID))
 	if !ok {
 		return Principal{}, op.NotFound()
 	}

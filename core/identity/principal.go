@@ -51,6 +51,9 @@ type Principal struct {
 	// ConnectorID is empty for principals of the kind connector from before the kind was reserved.
 	ConnectorID urn.ID `cbor:"13,keyasint,omitempty" json:"connector_id,omitempty" doc:"the connector that this principal represents; absent for all others"`
 	OrgID       urn.ID `cbor:"14,keyasint,omitempty" json:"org_id,omitempty" doc:"the organization that this team or service account belongs to; absent for all others"`
+	// UserID and EnvironmentID are set only by agent.create.
+	UserID        urn.ID `cbor:"15,keyasint,omitempty" json:"user_id,omitempty" doc:"the principal with whose rights this agent acts; absent for all others"`
+	EnvironmentID urn.ID `cbor:"16,keyasint,omitempty" json:"environment_id,omitempty" doc:"the environment that this agent is confined to; absent for all others"`
 }
 
 // Example is the principal in the API documentation.
@@ -101,9 +104,9 @@ func IsActive(v state.View, id urn.ID) bool {
 	return ok && p.IsActive(v)
 }
 
-// IsActive reports whether the principal is active, and so is the organization that it belongs to.
+// IsActive reports whether the principal is active, and so is the organization that it belongs to, or the user of an agent.
 func (p *Principal) IsActive(v state.View) bool {
-	return p.Lifecycle == Active && (p.OrgID == "" || orgs.IsActive(v, p.OrgID))
+	return p.Lifecycle == Active && (p.OrgID == "" || orgs.IsActive(v, p.OrgID)) && (!p.IsAgent() || IsActive(v, p.UserID))
 }
 
 // ArchivedSince returns the first time at or after from at which the principal was

@@ -83,6 +83,7 @@ func (h *Header) checkAgain(tx *op.Tx, content op.JSON) error {
 
 // draft asks the questions of the checks for new objects.
 func draft(tx *op.Tx, environment urn.ID, items ...CreateInput) error {
+	environment = cmp.Or(environment, tx.Caller.Confinement())
 	org, err := orgOfNew(tx, environment)
 	for i := 0; i < len(items) && err == nil; i++ {
 		err = (&Changed{Header: newHeader(tx, "", items[i].Type, org, HomeOf(environment)), Content: items[i].Data, Written: true, Draft: true}).check(tx)
@@ -104,7 +105,7 @@ func Checked(v *op.View, id urn.ID) bool {
 // environment, which may be empty.
 func CheckedNew(v *op.View, environment urn.ID) func(typ string) bool {
 	org := v.OrgID()
-	if environment != "" {
+	if environment = cmp.Or(environment, v.Caller.Confinement()); environment != "" {
 		org, _ = OrgOfEnvironment(v, environment) // the handler returns the error
 	} else if known, ok := v.Authorizer.(op.Organizations); ok && org == "" {
 		org, _ = known.OrgOfNew(v, v.Caller.ID, "", v.Time)

@@ -1,6 +1,7 @@
 package objects
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/weir-store/weir/core/fault"
@@ -28,7 +29,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Object]{
 		"organization if that has owns_objects, else to none. With environment_id, it belongs to the organization of the environment, in which you need the level write.",
 	Route:   "POST /v1/objects",
 	Status:  201,
-	Access:  op.On(op.Anyone("create"), func(in CreateInput) op.Target { return op.NewObject(in.Type) }).Impersonable(),
+	Access:  op.On(op.Anyone("create"), func(in CreateInput) op.Target { return op.NewObject(in.Type) }).Impersonable().Confinable(),
 	Faults:  createFaults,
 	Example: CreateInput{Type: "note", Data: op.JSON(`{"title":"draft"}`)},
 	Result:  example,
@@ -50,6 +51,11 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Object]{
 var createFaults = []fault.Code{fault.NotFound, fault.PermissionDenied, fault.PreconditionFailed, fault.TenantContextMissing, fault.OrgNotActive, fault.ScopeFrozen, fault.AlreadyExists}
 
 func create(tx *op.Tx, in CreateInput, n *typeLimit) (Object, error) {
+	if only := tx.Caller.Confinement(); only != "" {
+		if in.EnvironmentID = cmp.Or(in.EnvironmentID, only); in.EnvironmentID != only {
+			return Object{}, op.Confined("create", op.NewObject(in.Type))
+		}
+	}
 	org, err := orgOfNew(tx, in.EnvironmentID)
 	if err != nil {
 		return Object{}, err
@@ -110,7 +116,7 @@ var CreateMany = op.NewCommand(Ops, op.Spec[CreateManyInput, CreateManyOutput]{
 	Doc:     "An error names the item that caused it by its index.",
 	Route:   "POST /v1/objects/bulk",
 	Status:  201,
-	Access:  op.Anyone("create").Impersonable(),
+	Access:  op.Anyone("create").Impersonable().Confinable(),
 	Faults:  createFaults,
 	Example: CreateManyInput{Items: []CreateInput{{Type: "note", Data: op.JSON(`{"title":"draft"}`)}}},
 	Result:  CreateManyOutput{Items: []Object{example}},

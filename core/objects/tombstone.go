@@ -133,7 +133,7 @@ var Delete = op.NewCommand(Ops, op.Spec[DeleteInput, op.Nothing]{
 	Summary:   "Delete an object. Its history is kept and it can be restored.",
 	Doc:       "The owners of an organization can delete all of its objects.",
 	Route:     "DELETE /v1/objects/{id}",
-	Access:    op.May("delete", op.Admin, func(in DeleteInput) op.Target { return op.Object(in.ID) }).Impersonable(),
+	Access:    op.May("delete", op.Admin, func(in DeleteInput) op.Target { return op.Object(in.ID) }).Impersonable().Confinable(),
 	Faults:    []fault.Code{fault.NotFound, fault.VersionConflict, fault.PreconditionRequired, fault.ImportedObject},
 	Example:   DeleteInput{ID: sample.Object, Reason: "obsolete"},
 	Undo:      op.Reversible("object.restore"),
@@ -181,7 +181,7 @@ var Restore = op.NewCommand(Ops, op.Spec[RestoreInput, Object]{
 	Doc: "For the owner, the owners of the object's organization, and the principal that deleted the object if it still has the admin level. " +
 		"If the owner is archived, also for cluster administrators. The response has content only for callers that can read the object.",
 	Route:      "POST /v1/objects/{id}/restore",
-	Access:     op.May("restore", op.Admin, func(in RestoreInput) op.Target { return op.Object(in.ID) }).Impersonable(),
+	Access:     op.May("restore", op.Admin, func(in RestoreInput) op.Target { return op.Object(in.ID) }).Impersonable().Confinable(),
 	Faults:     []fault.Code{fault.NotFound, fault.IsolationViolation, fault.VersionConflict, fault.PreconditionRequired, fault.ImportedObject, fault.AlreadyExists},
 	Example:    RestoreInput{ID: sample.Object},
 	Result:     example,

@@ -78,9 +78,11 @@ func Credential(id urn.ID) Target { return Target{Entity: EntityCredential, ID: 
 // Request asks whether a principal may perform an action on a target.
 type Request struct {
 	Principal urn.ID
-	Action    string
-	Target    Target
-	Need      Level
+	// Agent is the agent that acts for Principal, if any. Cluster permissions then do not count, and rules apply to both.
+	Agent  urn.ID
+	Action string
+	Target Target
+	Need   Level
 	// Time decides which memberships, shares and other grants have expired.
 	Time state.Time
 	// Past must be set for a decision in an earlier revision. Leases have no history, so it uses
@@ -166,6 +168,8 @@ type Decision struct {
 	// DeniedByImpersonation reports whether the action is denied because of the caller's
 	// impersonation.
 	DeniedByImpersonation bool
+	// NotDelegable reports that agents cannot run the operation, Confined that the action is outside the environment of the agent.
+	NotDelegable, Confined bool
 	// OrgConflict reports that the credential, the path and the header name different
 	// organizations.
 	OrgConflict bool
@@ -202,6 +206,12 @@ func (d *Decision) Fault(need Level) *fault.Fault {
 	}
 	if d.DeniedByImpersonation {
 		return fault.New(fault.PermissionDenied, "this is not allowed during an impersonation; end the impersonation or omit it from the request")
+	}
+	if d.NotDelegable {
+		return fault.New(fault.PermissionDenied, "agents cannot run this operation; ask the agent's user to do it")
+	}
+	if d.Confined {
+		return fault.New(fault.PermissionDenied, "%s", confined)
 	}
 	if d.ClusterWide {
 		return fault.New(fault.InsufficientScope, "the key that you use is restricted to an organization, and this concerns more than that; use another key, or log in")
@@ -272,6 +282,8 @@ type Authorizer interface {
 // selects all of them, ordered by id, which is the order of creation.
 type ObjectQuery struct {
 	Principal urn.ID
+	// Agent is Request.Agent.
+	Agent urn.ID
 	// Time decides which grants have expired.
 	Time state.Time
 	// Past is Request.Past.
@@ -337,6 +349,8 @@ type Access struct {
 	auditAction string
 	// impersonable commands are allowed during an impersonation.
 	impersonable bool
+	// delegable commands are allowed to agents, confinable ones also to those in an environment.
+	delegable, confinable bool
 	// special is the function of Or, and specialFor describes the callers that it allows.
 	special    func(v View, in any) *Decision
 	specialFor string

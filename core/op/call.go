@@ -47,6 +47,8 @@ type Caller struct {
 	// Impersonation is the impersonation under which the call was made, or nil. ID is then the
 	// impersonated user, except for operations of a Set that is marked IgnoresImpersonation.
 	Impersonation *Impersonation
+	// Agent is the agent that makes the call, or nil. ID is then its user.
+	Agent *Agent
 }
 
 // System is the ID of the cluster itself as a caller.

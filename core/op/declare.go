@@ -333,6 +333,8 @@ func authorize(o *Operation, v View, in any) *Decision {
 		return granted()
 	case v.Caller.deniedByImpersonation(o):
 		return &Decision{Visible: true, DeniedByImpersonation: true, AuditAction: ImpersonationDenied}
+	case v.Caller.deniedToAgent(o) != nil:
+		return v.Caller.deniedToAgent(o)
 	case !v.Caller.keyPermits(o):
 		return &Decision{Visible: true, MissingScope: keyscope.Scope(o.Name)}
 	case r.kind == ruleSystem:

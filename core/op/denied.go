@@ -49,7 +49,12 @@ func (tx *Tx) CheckRules(action string, target Target) error {
 
 // RequirePermission returns an *AccessDenied unless the caller has at least one of the permissions.
 func (tx *Tx) RequirePermission(action string, target Target, some ...Permission) error {
-	if tx.Caller.HoldsAny(some...) {
+	return tx.View().RequirePermission(action, target, some...)
+}
+
+// RequirePermission returns an *AccessDenied unless the caller has at least one of the permissions.
+func (v *View) RequirePermission(action string, target Target, some ...Permission) error {
+	if v.Caller.HoldsAny(some...) {
 		return nil
 	}
 	return missingPermission(action, target, some[:1])
@@ -131,7 +136,7 @@ func (v *View) RequireForStage(action string, need Level, scope urn.ID, object T
 
 func (v *View) request(action string, need Level, target Target) Request {
 	return Request{
-		Principal: v.Caller.ID, Action: action, Target: target, Need: need,
+		Principal: v.Caller.ID, Agent: v.Caller.AgentOf(v.Caller.ID), Action: action, Target: target, Need: need,
 		Time: v.Time, Environment: v.Trace.EnvironmentID, OrgID: v.OrgID(), OrgKey: v.Caller.OrgID != "", Brief: !v.AllReasons,
 	}
 }

@@ -28,15 +28,18 @@ type Impersonation struct {
 }
 
 // Actor returns the principal that makes the call. During an impersonation this is the
-// impersonating principal, not the user.
+// impersonating principal, not the user; likewise for an agent.
 func (c *Caller) Actor() urn.ID {
-	if c.Impersonation != nil {
+	switch {
+	case c.Impersonation != nil:
 		return c.Impersonation.ActorID
+	case c.Agent != nil:
+		return c.Agent.ID
 	}
 	return c.ID
 }
 
-// OnBehalfOf returns the impersonated user; empty if the caller acts as itself.
+// OnBehalfOf returns the impersonated user or the user of an agent; empty if the caller acts as itself.
 func (c *Caller) OnBehalfOf() urn.ID {
 	if c.Actor() == c.ID {
 		return ""
@@ -60,5 +63,5 @@ func Impersonable(o *Operation) bool {
 
 // deniedByImpersonation reports whether the caller's impersonation excludes the operation.
 func (c *Caller) deniedByImpersonation(o *Operation) bool {
-	return c.OnBehalfOf() != "" && (!Impersonable(o) || o.Kind == KindCommand && !c.Impersonation.Writes)
+	return c.Impersonation != nil && c.OnBehalfOf() != "" && (!Impersonable(o) || o.Kind == KindCommand && !c.Impersonation.Writes)
 }

@@ -15,5 +15,8 @@ func (c *Caller) Covers(scopes []keyscope.Scope) bool { return keyscope.Cover(c.
 // POST operations on a node, which trigger work. They must be named explicitly.
 func (c *Caller) keyPermits(o *Operation) bool {
 	reads := o.Kind == KindQuery || o.Feed != nil || o.Kind == KindLocal && o.Method != "POST" //nolint:usestdlibvars // core knows no net/http
-	return len(c.Scopes) == 0 || slices.ContainsFunc(c.Scopes, func(s keyscope.Scope) bool { return s.Admits(o.Noun, o.Verb, reads) })
+	admit := func(scopes []keyscope.Scope) bool {
+		return len(scopes) == 0 || slices.ContainsFunc(scopes, func(s keyscope.Scope) bool { return s.Admits(o.Noun, o.Verb, reads) })
+	}
+	return admit(c.Scopes) && (c.Agent == nil || admit(c.Agent.CreatorScopes))
 }

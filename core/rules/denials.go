@@ -3,6 +3,7 @@ package rules
 import (
 	"slices"
 
+	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/relation"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
@@ -15,10 +16,12 @@ type Request struct {
 	Action        string
 	Principal     urn.ID
 	PrincipalKind string
-	Object        urn.ID
-	ObjectType    string
-	Environment   urn.ID
-	Connector     urn.ID
+	// Agent is the agent that acts for the principal, if any. Rules that match either of them apply.
+	Agent       urn.ID
+	Object      urn.ID
+	ObjectType  string
+	Environment urn.ID
+	Connector   urn.ID
 	// Home is the environment that the object is in.
 	Home urn.ID
 	// Group is the group by which the principal has access, if any. The rules of groups that it has not accepted apply only then.
@@ -29,24 +32,29 @@ type Request struct {
 
 // facts returns the attributes of the request without a scope.
 func (r *Request) facts() facts {
-	return facts{
+	f := facts{
 		attrAction: one(r.Action), attrPrincipalKind: one(r.PrincipalKind), attrObjectType: one(r.ObjectType), attrStage: one(r.Stage),
 	}
+	if r.Agent != "" {
+		f[attrPrincipalKind] = []string{r.PrincipalKind, identity.KindAgent}
+	}
+	return f
 }
 
 // targets returns the targets of the request other than scopes.
-func (r *Request) targets() [6]target {
+func (r *Request) targets() [7]target {
 	home := r.Home
 	if home == r.Environment {
 		home = ""
 	}
-	return [6]target{
+	return [7]target{
 		{TargetPrincipal, string(r.Principal)},
 		{TargetObjectType, r.ObjectType},
 		{TargetObject, string(r.Object)},
 		{TargetEnvironment, string(r.Environment)},
 		{TargetConnector, string(r.Connector)},
 		{TargetEnvironment, string(home)},
+		{TargetPrincipal, string(r.Agent)},
 	}
 }
 

@@ -24,7 +24,7 @@ func (r *rollback) planRestore() error {
 	if d := t.mayRead(r.view); !d.Allowed && !t.maySelect(r.view, r.contentOnly) {
 		return t.hidden("rollback", d)
 	}
-	if err := r.checkRights(t); err != nil {
+	if err := r.checkRights(t, nil); err != nil {
 		return err
 	}
 	base, f := parseRevision(r.view, r.in.At, "/at", state.ParseLoggedTime)
@@ -168,7 +168,10 @@ func (r *rollback) planEntry(sequence uint64) error {
 		r.skip("it changed access rights or settings, which content_only keeps", e)
 		return nil
 	}
-	if err := r.checkRights(t); err != nil {
+	if r.isForeign(e) {
+		return r.deny(deniedToAgent(t.opTarget()), e)
+	}
+	if err := r.checkRights(t, e); err != nil {
 		return r.deny(err, e)
 	}
 	return r.addToStep(t.rollbackTarget(r.tx), e)

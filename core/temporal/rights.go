@@ -36,14 +36,19 @@ func (r *rollback) irreversible(e *chain.Entry, declared bool) (change bool, why
 	return true, nil
 }
 
-// checkRights returns an error unless the caller may roll back changes of an entity. Rules on its
+// checkRights returns an error unless the caller may roll back an entry, or with nil any change of an entity. Rules on its
 // scope, and on the object that it shares, apply regardless of the reason for access.
-func (r *rollback) checkRights(t target) error {
+func (r *rollback) checkRights(t target, e *chain.Entry) error {
 	_, ways := t.entity.Rights(r.tx, t.id)
 	d := t.decide(r.view, "rollback", ways)
 	if !d.Allowed && r.contentOnly {
 		if owner := t.asOrgOwner(r.view); owner.Visible {
 			d = owner
+		}
+	}
+	if !d.Allowed && d.DeniedBy == "" {
+		if author := r.decideAsAuthor(t, e); author.Allowed {
+			d = author
 		}
 	}
 	k, _ := t.entity.Load(r.tx, t.id)

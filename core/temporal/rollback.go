@@ -68,6 +68,9 @@ func execute(tx *op.Tx, in request) (Outcome, error) {
 }
 
 func (r *rollback) run() error {
+	if err := r.checkAgent(); err != nil {
+		return err
+	}
 	plan := r.planRestore
 	switch {
 	case r.in.selects():

@@ -22,7 +22,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Scope]{
 	Summary: "Create a scope; you become its owner.",
 	Route:   "POST /v1/scopes",
 	Status:  201,
-	Access:  op.Anyone("scope_create").Impersonable(),
+	Access:  op.Anyone("scope_create").Impersonable().Delegable(),
 	Faults:  []fault.Code{fault.NotFound, fault.PermissionDenied, fault.ScopeFrozen, fault.OrgNotActive, fault.LimitExceeded, fault.PreconditionFailed},
 	Example: CreateInput{Name: "Team", Description: "Shared files of the team", Metadata: op.JSON(`{"color":"blue"}`)},
 	Result:  example,

@@ -23,7 +23,7 @@ var Project = op.NewCommand(Ops, op.Spec[ProjectInput, Projection]{
 	Summary: "Share an object into a scope.",
 	Route:   "POST /v1/scopes/{id}/projections",
 	Status:  201,
-	Access:  op.May("projection", op.Write, func(in ProjectInput) op.Target { return op.Scope(in.ID) }),
+	Access:  op.May("projection", op.Write, func(in ProjectInput) op.Target { return op.Scope(in.ID) }).Delegable(),
 	Faults:  []fault.Code{fault.NotFound, fault.PermissionDenied, fault.ScopeFrozen, fault.OrgNotActive, fault.IsolationViolation, fault.OrgMismatch, fault.ValidationFailed, fault.PreconditionFailed, fault.ImportedObject, fault.FlowBlocked},
 	Example: ProjectInput{ID: sample.Scope, ObjectID: sample.Object, Level: "read"},
 	Result:  exampleProjection,

@@ -45,7 +45,7 @@ func (a *authorizer) authorize(ctx context.Context, call *op.Call, caller op.Cal
 			return nil, err
 		}
 	}
-	if caller.ID != "" && !c.entry.Batch && a.exceeded(caller.Actor()) {
+	if caller.ID != "" && !c.entry.Batch && a.exceeded(caller.Accountable()) {
 		if err := a.checkPermissions(ctx, call, c); err != nil {
 			return nil, err
 		}
@@ -209,7 +209,7 @@ func (a *authorizer) externalAction(ctx context.Context, call *op.Call, c *comma
 // Only the code shows that, because a caller may not learn more.
 func (a *authorizer) countDenied(caller op.Caller, f *fault.Fault) {
 	if f.Code == fault.PermissionDenied || f.Code == fault.InsufficientScope || f.Code == fault.NotFound {
-		a.spendDenials(caller.Actor(), 1)
+		a.spendDenials(caller.Accountable(), 1)
 	}
 }
 

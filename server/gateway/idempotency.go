@@ -126,7 +126,10 @@ func idempotencyKey(c *command, call *op.Call, caller op.Caller, digest [32]byte
 	for _, part := range [...]string{keyLabel, string(caller.ID), operation, paths, call.IdempotencyKey} {
 		name = appendPart(name, part)
 	}
-	if caller.OnBehalfOf() != "" {
+	if caller.Agent != nil {
+		// An agent must get neither the results of its user nor those of other agents.
+		name = append(name, caller.Agent.ID...)
+	} else if caller.OnBehalfOf() != "" {
 		// An impersonator must not get the result of a call that the user sent.
 		name = append(name, caller.Impersonation.ID...)
 	}

@@ -312,7 +312,7 @@ func (s *leakSearch) record() {
 	}
 	r := s.match.Record
 	r.Operation = s.operation.Name
-	if s.denials.spendDenials(s.caller.Actor(), 1) > 0 && !s.operation.Relief {
+	if s.denials.spendDenials(s.caller.Accountable(), 1) > 0 && !s.operation.Relief {
 		err := s.traces.commit(s.ctx, *s.caller, s.call, s.operation, []op.Record{r})
 		if err == nil {
 			return

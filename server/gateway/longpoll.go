@@ -171,7 +171,7 @@ func (l *LongPolls) Close() { l.waits.close() }
 // tenantOf returns the principal for which a waiting call counts.
 func (l *LongPolls) tenantOf(ctx context.Context, call *op.Call, caller *op.Caller) (urn.ID, error) {
 	if caller.Kind == identity.KindUser {
-		return call.Principal, nil
+		return caller.Accountable(), nil
 	}
 	s, err := l.states.open(ctx)
 	if err != nil {

@@ -80,7 +80,7 @@ func newStreamMonitor(log Log, states *stateReader, waitChange func(context.Cont
 func (m *streamMonitor) add(st *stream) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	switch actor := st.caller.Actor(); {
+	switch actor := st.caller.Accountable(); {
 	case m.closed:
 		return draining()
 	case st.operation.Feed == nil:
@@ -111,7 +111,7 @@ func (m *streamMonitor) remove(st *stream) bool {
 	delete(m.streams, st)
 	if st.operation.Feed != nil {
 		m.feeds--
-		decrement(m.feedsOf, st.caller.Actor())
+		decrement(m.feedsOf, st.caller.Accountable())
 		decrement(m.feedsOfTenant, st.tenant)
 	}
 	return true

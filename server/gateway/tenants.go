@@ -9,11 +9,11 @@ import (
 
 // checkGrowth rejects a call whose caller has used up its budget of writes or of recorded reads, before the call reaches the log.
 func checkGrowth(catalog *op.Catalog, s *openState, caller *op.Caller, call *op.Call) error {
-	if !growth.SelfRegistered(s.view, caller.Actor()) {
+	if !growth.SelfRegistered(s.view, caller.Accountable()) {
 		return nil
 	}
 	for _, o := range operationsOf(catalog, call) {
-		if f := growth.CheckCall(s.view, s.time, caller.Actor(), o); f != nil {
+		if f := growth.CheckCall(s.view, s.time, caller.Accountable(), o); f != nil {
 			return f
 		}
 	}
@@ -37,10 +37,10 @@ func operationsOf(catalog *op.Catalog, call *op.Call) (ops []*op.Operation) {
 // them by creating service accounts.
 func tenantOf(s *openState, caller *op.Caller) (_ urn.ID, err error) {
 	defer state.Guard(&err)
-	if !growth.SelfRegistered(s.view, caller.Actor()) {
-		return caller.Actor(), nil
+	if !growth.SelfRegistered(s.view, caller.Accountable()) {
+		return caller.Accountable(), nil
 	}
-	return growth.Payer(s.view, s.time, caller.Actor()), nil
+	return growth.Payer(s.view, s.time, caller.Accountable()), nil
 }
 
 // decrement lowers a count, and deletes it at 0.

@@ -34,7 +34,7 @@ var Archive = op.NewCommand(Ops, op.Spec[ArchiveInput, op.Nothing]{
 		if !in.Force && !c.Pending {
 			return op.Nothing{}, fault.New(fault.PreconditionFailed, "the key is still active; revoke it first, or set force=true")
 		}
-		c.revoke(tx)
+		c.Revoke(tx)
 	}
 	if c.ArchivedAt != 0 {
 		return op.Nothing{}, nil

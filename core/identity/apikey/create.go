@@ -54,7 +54,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, CreateOutput]{
 	Result:  CreateOutput{Key: Key{example, StatusActive}, Token: exampleToken},
 	Undo:    op.Reversible("key.revoke"),
 	Prepare: func(env op.Env, in *CreateInput) (secret string, err error) {
-		secret, in.Digest = newSecret(env)
+		secret, in.Digest = NewSecret(env)
 		return secret, nil
 	},
 	Assemble: assemble,
@@ -146,8 +146,8 @@ func checkScopes(tx *op.Tx, action string, target op.Target, scopes []keyscope.S
 	}
 }
 
-// newSecret returns a random secret and its digest in hex.
-func newSecret(env op.Env) (secret, digest string) {
+// NewSecret returns a random secret and its digest in hex.
+func NewSecret(env op.Env) (secret, digest string) {
 	secret = base64.RawURLEncoding.EncodeToString(env.Random(secretSize))
 	sum := urn.Token{Secret: secret}.Digest()
 	return secret, hex.EncodeToString(sum[:])

@@ -49,6 +49,9 @@ type Credential struct {
 	Pending bool `cbor:"17,keyasint,omitempty" json:"pending,omitempty" doc:"whether the owner still has to accept this key, which another principal created"`
 	// OrgID restricts the key to one organization.
 	OrgID urn.ID `cbor:"18,keyasint,omitempty" json:"org_id,omitempty" doc:"the organization that the key is restricted to"`
+	// UserID and CreatorScopes are set only for the key of an agent.
+	UserID        urn.ID           `cbor:"19,keyasint,omitempty" json:"user_id,omitempty" doc:"for the key of an agent, the agent's user"`
+	CreatorScopes []keyscope.Scope `cbor:"20,keyasint,omitempty" json:"creator_scopes,omitempty" doc:"for the key of an agent, the permission scopes of the key that created it"`
 }
 
 // The statuses of a key.
@@ -68,18 +71,22 @@ type Key struct {
 
 // withStatus returns the key with its status at a time.
 func (c *Credential) withStatus(v state.View, t state.Time) Key {
-	k := Key{*c, StatusActive}
+	return Key{*c, c.Status(v, t)}
+}
+
+// Status returns the status of the key at a time.
+func (c *Credential) Status(v state.View, t state.Time) string {
 	switch {
 	case c.RevokedAt != 0:
-		k.Status = StatusRevoked
+		return StatusRevoked
 	case !c.live(t):
-		k.Status = StatusExpired
+		return StatusExpired
 	case !identity.IsActive(v, c.PrincipalID) || !c.hostAllowed(v, t):
-		k.Status = StatusSuspended
+		return StatusSuspended
 	case c.Pending:
-		k.Status = StatusPending
+		return StatusPending
 	}
-	return k
+	return StatusActive
 }
 
 var byPrincipal = state.IndexOn(key.CredentialPrincipal, func(c *Credential) []any { return []any{string(c.PrincipalID), c.ID} })
@@ -88,7 +95,7 @@ var credentials = state.NewTable(state.Spec[Credential]{
 	Space:      key.Credential,
 	Key:        func(c *Credential) key.Key { return state.Key(key.Credential, c.ID) },
 	References: func(c *Credential, to func(key.Key)) { to(state.Key(key.Principal, string(c.PrincipalID))) },
-	Indexes:    []*state.Index[Credential]{byPrincipal},
+	Indexes:    []*state.Index[Credential]{byPrincipal, agentsByUser, agentsByExpiry},
 })
 
 // Find returns a key by its id.
@@ -205,6 +212,9 @@ func Authenticate(v state.View, claim Claim, t state.Time) (op.Caller, *fault.Fa
 	p, ok := identity.Find(v, owner)
 	if !ok || !p.IsActive(v) {
 		return op.Caller{}, unauthenticated()
+	}
+	if p.IsAgent() {
+		return asAgent(v, p, claim, t)
 	}
 	caller := op.Caller{ID: p.ID, Kind: p.Kind, Credential: claim.Credential, Rotation: claim.Rotation, Scopes: scopes, Permissions: p.PermissionsAt(v, t), Temporary: p.TemporaryPermissions(v, t)}
 	if claim.Host != "" {

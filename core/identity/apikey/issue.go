@@ -84,7 +84,7 @@ var Issue = op.NewCommand(Ops, op.Spec[IssueInput, Issued]{
 	Result:  exampleIssued,
 	Undo:    op.Reversible("key.revoke"),
 	Prepare: func(env op.Env, in *IssueInput) (secret string, err error) {
-		secret, in.Digest = newSecret(env)
+		secret, in.Digest = NewSecret(env)
 		return secret, nil
 	},
 	Assemble: func(out *Issued, secret string) {
@@ -105,7 +105,7 @@ var Issue = op.NewCommand(Ops, op.Spec[IssueInput, Issued]{
 	switch {
 	case !ok:
 		return Issued{}, op.NotFound()
-	case p.IsConnector():
+	case p.CheckOrdinary() != nil:
 		return Issued{}, p.CheckOrdinary()
 	case !p.IsActive(tx):
 		return Issued{}, fault.New(fault.PrincipalInactive, "the principal is not active; resume it before you create a key")

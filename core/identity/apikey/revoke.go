@@ -2,6 +2,7 @@ package apikey
 
 import (
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -34,7 +35,7 @@ var Revoke = op.NewCommand(Ops, op.Spec[RevokeInput, op.Nothing]{
 	}
 	if c.RevokedAt == 0 {
 		tx.SetReason(in.Reason)
-		c.revoke(tx)
+		c.Revoke(tx)
 	}
 	return op.Nothing{}, nil
 })
@@ -42,8 +43,8 @@ var Revoke = op.NewCommand(Ops, op.Spec[RevokeInput, op.Nothing]{
 // AdminRevoke revokes the key of another principal.
 var AdminRevoke = op.AdminCommand(Ops, Revoke, 4, "DELETE /v1/admin/api-keys/{id}", op.ManageKeys, op.Administer)
 
-// revoke revokes the key and records it.
-func (c *Credential) revoke(tx *op.Tx) {
+// Revoke revokes the key and records it.
+func (c *Credential) Revoke(tx *op.Tx) {
 	r := op.Record{Action: "revoke"}
 	if IsLeased(tx, c.ID) { // it has no history, so the entry has no states
 		c.RevokedAt, c.RevokedBy = tx.Time(), tx.Caller.ID
@@ -53,11 +54,14 @@ func (c *Credential) revoke(tx *op.Tx) {
 		c.end(tx)
 	}
 	c.record(tx, r)
+	if c.UserID != "" {
+		session.End(tx, c.PrincipalID, "", session.ByUser)
+	}
 }
 
-// RevokeAll revokes the active keys of a principal except one, and the grants of its jobs. It returns the number of keys.
+// RevokeAll revokes the active keys of a principal except one, its agents, and the grants of its jobs. It returns the number of keys.
 func RevokeAll(tx *op.Tx, principal, except urn.ID) (n int64) {
-	var live []*Credential
+	live := OfLiveAgents(tx, principal, tx.Time())
 	EachLive(tx, principal, tx.Time(), func(c *Credential) bool {
 		if c.ID != except {
 			live = append(live, c)
@@ -65,7 +69,7 @@ func RevokeAll(tx *op.Tx, principal, except urn.ID) (n int64) {
 		return true
 	})
 	for _, c := range live {
-		c.revoke(tx)
+		c.Revoke(tx)
 	}
 	revokeGrants(tx, principal)
 	return int64(len(live))

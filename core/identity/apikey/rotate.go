@@ -35,7 +35,7 @@ var Rotate = op.NewCommand(Ops, op.Spec[RotateInput, CreateOutput]{
 	Result:  CreateOutput{Key: Key{example, StatusActive}, Token: exampleToken},
 	Undo:    op.Final(fault.Reason("an old secret that others may know does not come back; rotate again, or revoke the key", "the previous secret may be known to others; rotate again, or revoke the key")),
 	Prepare: func(env op.Env, in *RotateInput) (secret string, err error) {
-		secret, in.Digest = newSecret(env)
+		secret, in.Digest = NewSecret(env)
 		return secret, nil
 	},
 	Assemble: assemble,
@@ -52,6 +52,9 @@ var Rotate = op.NewCommand(Ops, op.Spec[RotateInput, CreateOutput]{
 			"rotated; create a new one")
 	}
 	p, _ := identity.Find(tx, c.PrincipalID) // exists as long as its keys
+	if f := p.CheckOrdinary(); f != nil {
+		return CreateOutput{}, f
+	}
 	if !p.IsActive(tx) {
 		return CreateOutput{}, fault.New(fault.PrincipalInactive, "the principal is not active; resume it before you rotate its keys")
 	}

@@ -70,8 +70,8 @@ func (l *Limit) Subject(v state.View, caller *op.Caller, named urn.ID, at state.
 		return l.OrgID, caller.ID != "" && tenancy.IsMemberOf(v, l.OrgID, caller.ID, at)
 	case l.OrgID != "":
 		return l.OrgID, caller.ID != "" && tenancy.Joined(v, l.OrgID, caller.ID, at)
-	case caller.Host != "":
-		return caller.ID, true // the host's key belongs to a whole application
+	case caller.Host != "", caller.Agent != nil:
+		return caller.ID, true // the host's key belongs to a whole application, and all agents of a user share one budget
 	case caller.Credential != "":
 		return caller.Credential, true
 	}

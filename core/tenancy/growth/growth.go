@@ -120,6 +120,9 @@ func (m *metric) applies(v state.View, now state.Time, owner urn.ID) bool {
 		owner = Creator(v, owner)
 	}
 	p, ok := identity.Find(v, owner)
+	if ok && p.IsAgent() {
+		return m.applies(v, now, p.UserID)
+	}
 	return ok && (!m.selfRegistered || selfRegistered(v, p)) && !p.Holds(v, now, op.ActAsHost, op.Administer)
 }
 
@@ -137,7 +140,7 @@ func Creator(v state.View, org urn.ID) urn.ID {
 }
 
 // SelfRegistered reports whether a principal is a user that no other principal created, or a service account of an organization
-// that such a user created.
+// that such a user created, or an agent of either.
 func SelfRegistered(v state.View, principal urn.ID) bool {
 	if principal == "" || principal == op.System {
 		return false
@@ -147,6 +150,9 @@ func SelfRegistered(v state.View, principal urn.ID) bool {
 }
 
 func selfRegistered(v state.View, p *identity.Principal) bool {
+	if p.IsAgent() {
+		return SelfRegistered(v, p.UserID)
+	}
 	if p.OrgID == "" {
 		return p.CreatedBy == ""
 	}

@@ -92,10 +92,11 @@ func (r *Rate) spend(tx *state.Tx, a Account, units int64) {
 
 // Payer returns the name of the budget that a principal uses; the ID of an organization stands for its connectors. The service
 // accounts and connectors of all organizations of one owner share a budget, so that more of them give no larger one. It is apart
-// from the owner's own, which they must not use up.
+// from the owner's own, which they must not use up. An agent uses the budget of its user.
 func Payer(v state.View, now state.Time, principal urn.ID) urn.ID {
 	org := principal
 	if !urn.IsValid(principal, urn.PrefixOrg) {
+		principal = identity.UserOf(v, principal)
 		if org = identity.OrgOf(v, principal); org == "" {
 			return principal
 		}

@@ -1,0 +1,108 @@
+package agent
+
+import (
+	"cmp"
+	"strings"
+
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/identity"
+	"github.com/weir-store/weir/core/identity/apikey"
+	"github.com/weir-store/weir/core/identity/session"
+	"github.com/weir-store/weir/core/keyscope"
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// The limits of agents. maxLive is for each user.
+const (
+	day      = state.Time(24 * 3600 * 1e6)
+	lifetime = 7 * day
+	maxDays  = 90
+	maxLive  = 50
+)
+
+// The usual permission scopes. They exclude sharing, because stored text can mislead an agent.
+var (
+	ReadScopes    = []keyscope.Scope{"*.read"}
+	DefaultScopes = []keyscope.Scope{"*.read", "object.*", "rollback.create", "scope.create"}
+)
+
+// CreateInput describes a new agent.
+type CreateInput struct {
+	Name          string           `json:"name" op:"required,compared,min=1,max=128" doc:"display name; need not be unique"`
+	Scopes        []keyscope.Scope `json:"scopes,omitempty" op:"min=1,max=32" doc:"permission scopes in the form NOUN.VERB; by default *.read, object.*, scope.create and rollback.create, which allow no sharing"`
+	ExpiresAt     state.Time       `json:"expires_at,omitzero" doc:"when it expires; by default in 7 days, at most in 90"`
+	EnvironmentID urn.ID           `json:"environment_id,omitempty" op:"id=env" doc:"confine it to this environment: it creates its objects there, and can change no others"`
+	Digest        string           `json:"digest,omitempty" op:"prepared" doc:"digest of the secret"`
+}
+
+// Created is a new agent with its token, which is returned only once.
+type Created struct {
+	Agent
+	Token string `json:"token,omitempty" doc:"the bearer token; it is not stored and cannot be shown again"`
+}
+
+// Create creates an agent of the caller.
+var Create = op.NewCommand(Ops, op.Spec[CreateInput, Created]{
+	Name: "create", Since: Since, Summary: "Create an agent that acts with a part of your rights. The token is shown only once.",
+	Doc: "It has no cluster permissions, and the restrictions of the key that you use apply to it too. You can have 50 live agents. " +
+		"If you use a session, it must have started within the last 30 minutes.",
+	Route: "POST /v1/agents", Status: 201,
+	Access:  op.Anyone("create").InHandler("principals that can create an API key for themselves", fault.PermissionDenied, fault.StepUpRequired),
+	Faults:  []fault.Code{fault.ValidationFailed, fault.LimitExceeded, fault.NotFound, fault.ScopeFrozen, fault.OrgNotActive},
+	Example: CreateInput{Name: example.Name},
+	Result:  Created{example, urn.Token{KeyID: example.KeyID, Secret: strings.Repeat("x", 43)}.Reveal()},
+	Undo:    op.Reversible("agent.revoke"),
+	Prepare: func(env op.Env, in *CreateInput) (secret string, err error) {
+		secret, in.Digest = apikey.NewSecret(env)
+		return secret, nil
+	},
+	Assemble: func(out *Created, secret string) { out.Token = urn.Token{KeyID: out.KeyID, Secret: secret}.Reveal() },
+}, func(tx *op.Tx, in CreateInput) (Created, error) {
+	a, err := Add(tx, in)
+	return Created{Agent: a}, err
+})
+
+// CheckCreator returns an error unless the caller may create a key for itself.
+func CheckCreator(tx *op.Tx) error {
+	self := op.Principal(tx.Caller.ID)
+	return cmp.Or(tx.RequireLevel("create", op.Own, self), apikey.RefuseLeased(tx, "create", self), session.StepUp(tx))
+}
+
+// Add creates an agent of the caller. Without a digest it has no token, and acts only through sessions.
+func Add(tx *op.Tx, in CreateInput) (Agent, error) {
+	if err := cmp.Or(CheckCreator(tx), in.check(tx)); err != nil {
+		return Agent{}, err
+	}
+	if len(in.Scopes) == 0 {
+		in.Scopes = DefaultScopes
+	}
+	p, f := identity.Add(tx, identity.Principal{Kind: identity.KindAgent, DisplayName: in.Name, UserID: tx.Caller.ID, EnvironmentID: in.EnvironmentID})
+	if f != nil {
+		return Agent{}, f
+	}
+	c, f := apikey.AddOfAgent(tx, p, in.Scopes, cmp.Or(in.ExpiresAt, tx.Time()+lifetime), in.Digest)
+	if f != nil {
+		return Agent{}, f
+	}
+	return describe(tx, c, tx.Time()), nil
+}
+
+func (in *CreateInput) check(tx *op.Tx) error {
+	switch {
+	case in.Scopes != nil && len(in.Scopes) == 0:
+		return fault.Invalid("/scopes", "must not be empty; omit it for the default scopes")
+	case in.ExpiresAt != 0 && in.ExpiresAt <= tx.Time():
+		return fault.Invalid("/expires_at", "must be in the future")
+	case in.ExpiresAt > tx.Time()+maxDays*day:
+		return fault.Invalid("/expires_at", "must be within 90 days")
+	case len(apikey.OfLiveAgents(tx, tx.Caller.ID, tx.Time())) >= maxLive:
+		return fault.New(fault.LimitExceeded, "a principal can have at most %d live agents; revoke one", maxLive).With("limit", int64(maxLive))
+	case in.EnvironmentID != "":
+		_, err := objects.OrgOfEnvironment(tx.View(), in.EnvironmentID)
+		return err
+	}
+	return nil
+}
