@@ -1,0 +1,72 @@
+package httpauth
+
+import (
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"net/url"
+	"os"
+	"strings"
+
+	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/textfile"
+)
+
+// Option configures an Auth.
+type Option func(*Auth) error
+
+// OpenPaths names paths that need no principal and get no client. An entry matches exactly; one that ends with a slash also
+// matches the paths below it.
+func OpenPaths(paths ...string) Option {
+	return func(a *Auth) error {
+		for _, path := range paths {
+			if !strings.HasPrefix(path, "/") {
+				return fmt.Errorf("httpauth: the open path %q must start with /", path)
+			}
+			a.open = append(a.open, (&url.URL{Path: path}).EscapedPath())
+		}
+		return nil
+	}
+}
+
+// PrincipalFunc selects host mode, in which the application logs its users in itself. The function returns the ID of the Weir
+// user that is logged in. The response is 401 for an empty ID, and 500 for an error. The key of the host is that of
+// HostKeyFile, or else the token of the client.
+func PrincipalFunc(user func(*http.Request) (urn.ID, error)) Option {
+	return func(a *Auth) error {
+		if user == nil {
+			return errors.New("httpauth: the function of PrincipalFunc is nil")
+		}
+		a.user = user
+		return nil
+	}
+}
+
+// HostKeyFile reads an API key with the permission org.host from a file, once. It needs PrincipalFunc.
+func HostKeyFile(path string) Option {
+	return func(a *Auth) error {
+		content, err := os.ReadFile(path)
+		if err != nil {
+			return fmt.Errorf("httpauth: read the host key: %w", err)
+		}
+		text, err := textfile.Decode(content)
+		if err != nil {
+			return fmt.Errorf("httpauth: %s %w", path, err)
+		}
+		words := strings.Fields(text)
+		if len(words) != 1 {
+			return fmt.Errorf("httpauth: %s must contain one API key", path)
+		}
+		a.client, a.hasHostKey = a.client.WithToken(words[0]), true
+		return nil
+	}
+}
+
+// Logger sets the logger for the causes of responses with status 500 or 503. The default is slog.Default.
+func Logger(logger *slog.Logger) Option {
+	return func(a *Auth) error {
+		a.logger = logger
+		return nil
+	}
+}
