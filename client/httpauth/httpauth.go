@@ -192,7 +192,7 @@ func (a *Auth) refusal(err error) error {
 func (a *Auth) refuse(w http.ResponseWriter, r *http.Request, err error) {
 	f, ok := fault.Of(err)
 	if !ok {
-		f = fault.InternalOf(err)
+		f = fault.New(fault.Internal, "the application failed to check the request; its log has the details").Wrap(err)
 	}
 	if f.Status() >= http.StatusInternalServerError && r.Context().Err() == nil {
 		a.logger.ErrorContext(r.Context(), "failed to check a request with the store", "error", errors.Unwrap(f))
