@@ -1,0 +1,1 @@
+"""The migrations of weir.django."""
