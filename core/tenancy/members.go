@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/relation"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
@@ -17,13 +18,14 @@ type MembersInput struct {
 	Role       Role   `json:"role,omitempty" op:"query" doc:"only members with this role"`
 	ActiveOnly *bool  `json:"active_only,omitempty" op:"query" doc:"false includes ended memberships; true if absent"`
 	Expand     bool   `json:"expand,omitempty" op:"query" doc:"after each group that has accepted its membership, also list the principals that are members by it, with group_id"`
+	Names      bool   `json:"names,omitempty" op:"query" doc:"add the display_name of each member, also of former members that had accepted their membership"`
 	op.Paging
 }
 
 // Members returns the members of a scope, ordered by when they first joined.
 var Members = op.NewQuery(Ops, op.Spec[MembersInput, op.Page[Membership]]{
 	Name:    "members",
-	Schema:  2,
+	Schema:  3,
 	Summary: "List the members of a scope.",
 	Route:   "GET /v1/scopes/{id}/members",
 	Access:  op.May("list", op.Read, func(in MembersInput) op.Target { return op.Scope(in.ID) }),
@@ -51,10 +53,25 @@ var Members = op.NewQuery(Ops, op.Spec[MembersInput, op.Page[Membership]]{
 		return s, (in.Role == "" || s.Role == in.Role) && (s.Status == StatusActive || (in.ActiveOnly != nil && !*in.ActiveOnly))
 	}
 	if in.Expand {
-		return in.expand(v, show), nil
+		return in.named(v, in.expand(v, show)), nil
 	}
-	return op.PageOf(MembersAfter(v, in.ID, urn.ID(in.Cursor)), in.Paging, show), nil
+	return in.named(v, op.PageOf(MembersAfter(v, in.ID, urn.ID(in.Cursor)), in.Paging, show)), nil
 })
+
+// named adds the display names, if the caller asked for them. A principal that never accepted its
+// membership is named only if the caller can see it.
+func (in *MembersInput) named(v *op.View, page op.Page[Membership]) op.Page[Membership] {
+	if !in.Names {
+		return page
+	}
+	for i, m := range page.Items {
+		d := v.Decide("read", op.Read, op.Principal(m.PrincipalID))
+		if p, ok := identity.Find(v, m.PrincipalID); ok && (d.Allowed || d.DeniedBy == "" && m.OfferedBy == "") {
+			page.Items[i].DisplayName = p.DisplayName
+		}
+	}
+	return page
+}
 
 // expand returns a page with the members of each group after the group. A cursor
 // within a group contains its membership and the position among its members.

@@ -156,7 +156,7 @@ type Membership struct {
 	GroupID  urn.ID `cbor:"-" json:"group_id,omitempty" doc:"ID of the group by which the principal is a member; absent for a membership of its own"`
 }
 
-// MembershipMarks contains further stored members of a Membership, which replies omit.
+// MembershipMarks contains further members of a Membership. Replies omit the stored ones.
 type MembershipMarks struct {
 	// LeftSuspended is set if a suspended member left, and remains a member by groups. The suspension then continues.
 	LeftSuspended bool `cbor:"23,keyasint,omitempty" json:"-"`
@@ -164,6 +164,8 @@ type MembershipMarks struct {
 	EndOrder uint64 `cbor:"24,keyasint,omitempty" json:"-"`
 	// InEnvironment is set if the scope belongs to an environment.
 	InEnvironment bool `cbor:"25,keyasint,omitempty" json:"-"`
+	// DisplayName is set in replies only.
+	DisplayName string `cbor:"-" json:"display_name,omitempty" doc:"display name of the member; only in scope.members with names"`
 }
 
 // Reaches reports whether the membership is in the given scope or in one below it.
