@@ -5,6 +5,16 @@ import (
 	"github.com/weir-store/weir/core/state"
 )
 
+// RequestAt returns the ID of the request that made a revision; empty if the revision has no entry.
+func RequestAt(v state.View, revision uint64) string {
+	if n := SizeAt(v, revision); n > base(v).Size {
+		if r := load(v, n); r.Revision == revision {
+			return chain.Text(r.Entry, "request_id")
+		}
+	}
+	return ""
+}
+
 // Created reports whether an operation created its target at a revision, rather than
 // changed it: its audit entry then has no state before. An empty request matches any.
 func Created(v state.View, revision uint64, operation, request string) bool {
