@@ -13,6 +13,7 @@ import (
 
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/transport/console"
+	"github.com/weir-store/weir/transport/mcp"
 	"github.com/weir-store/weir/transport/middleware"
 	"github.com/weir-store/weir/transport/openapi"
 	"github.com/weir-store/weir/transport/rest"
@@ -74,6 +75,10 @@ type Config struct {
 	StrictTransport middleware.StrictTransport
 	// Console serves the web console.
 	Console bool
+	// Gateway enables the MCP server at /mcp. Optional.
+	Gateway mcp.Gateway
+	// APIURL is the public address of the cluster. Optional.
+	APIURL string
 }
 
 // NewServer returns a server without a listener. The caller sets TLS, serves and shuts it
@@ -91,10 +96,20 @@ func NewServer(c Config) (*http.Server, error) {
 			return nil, err
 		}
 	}
+	var tools rest.MCP
+	if c.Gateway != nil {
+		var err error
+		tools, err = mcp.New(mcp.Config{
+			Catalog: catalog, Runner: c.Runner, Gateway: c.Gateway, Logger: c.Logger, Metrics: c.Metrics, Version: c.Version, Ready: c.Ready, Degraded: c.Degraded,
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
 	handler, err := rest.New(rest.Config{
 		Catalog: catalog, Runner: c.Runner, Logger: c.Logger, Metrics: c.Metrics, Document: document, Version: c.Version,
 		Live: c.Live, Ready: c.Ready, Started: c.Started, Degraded: c.Degraded, Checks: c.Checks, Timeout: c.Timeout, BodyTimeout: c.BodyTimeout, Tracer: c.Tracer, Term: c.Term, Ops: c.Ops, Incarnation: c.Incarnation,
-		Origins: c.Origins, Proxies: c.Proxies, StrictTransport: c.StrictTransport, Console: pages,
+		Origins: c.Origins, Proxies: c.Proxies, StrictTransport: c.StrictTransport, Console: pages, MCP: tools, APIURL: c.APIURL,
 	})
 	if err != nil {
 		return nil, err

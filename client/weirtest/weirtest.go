@@ -52,7 +52,7 @@ func Start(tb testing.TB) *Store {
 	tb.Helper()
 	solo := testkit.New(tb)
 	server, err := transport.NewServer(transport.Config{
-		Sets: core.Sets(), Runner: solo.Gateway, Version: "test", Logger: slog.New(slog.DiscardHandler), Timeout: time.Minute,
+		Sets: core.Sets(), Runner: solo.Gateway, Gateway: solo.Gateway, Version: "test", Logger: slog.New(slog.DiscardHandler), Timeout: time.Minute,
 	})
 	if err != nil {
 		tb.Fatalf("weirtest: %v", err)

@@ -33,6 +33,15 @@ func (o *Origins) Admit(r *http.Request) *fault.Fault {
 	return nil
 }
 
+// Require rejects a request with an Origin that is not allowed, even that of this server: a page can
+// resolve its own host name to the address of a node.
+func (o *Origins) Require(r *http.Request) *fault.Fault {
+	if origins := r.Header["Origin"]; len(origins) > 0 && o.allows(origins[0]) == "" {
+		return fault.New(fault.CSRF, "requests from this origin are not allowed; add it to --cors-origins")
+	}
+	return nil
+}
+
 // allows returns the value of Access-Control-Allow-Origin for an origin; "" means none.
 func (o *Origins) allows(origin string) string {
 	if origin != "" && slices.ContainsFunc(o.Allowed, func(allowed string) bool { return matches(allowed, origin) }) {
@@ -61,10 +70,11 @@ var (
 	corsHeaders = []string{strings.Join([]string{
 		"Authorization", wire.HeaderAPIKey, "Content-Type", "If-Match", "If-None-Match", wire.HeaderRequestID, wire.HeaderTraceparent, wire.HeaderActAs, wire.HeaderImpersonation, wire.HeaderIdempotencyKey,
 		wire.HeaderMinRevision, wire.HeaderIncarnation, wire.HeaderParentTrace, wire.HeaderTraceScope, wire.HeaderEnvironment, wire.HeaderOrg, wire.HeaderLastEventID,
+		wire.HeaderMCPVersion, wire.HeaderMCPMethod, wire.HeaderMCPName,
 	}, ", ")}
 	corsExposed = []string{strings.Join([]string{
 		"ETag", "Location", "Link", wire.HeaderLimit, wire.HeaderLimitPolicy, "X-Ratelimit-Limit", "X-Ratelimit-Remaining", "X-Ratelimit-Reset", "Retry-After", wire.HeaderRequestID, wire.HeaderRevision, wire.HeaderIncarnation, wire.HeaderReplayed,
-		wire.HeaderConsistency, wire.HeaderImpersonation, wire.HeaderNext, wire.HeaderQuotaWarning, "Deprecation", "Sunset",
+		wire.HeaderConsistency, wire.HeaderImpersonation, wire.HeaderNext, wire.HeaderQuotaWarning, "Deprecation", "Sunset", "WWW-Authenticate",
 	}, ", ")}
 	corsAge = []string{"600"}
 	yes     = []string{"true"}

@@ -28,6 +28,7 @@ func (s *server) otherRoutes() {
 		s.probes(s.operatorChecks, operators)
 	}
 	s.browserRoutes()
+	addMCP(s)
 	addUnsubscribePage(s)
 	gathered := promhttp.HandlerFor(s.Metrics, promhttp.HandlerOpts{})
 	operators("GET /metrics", middleware.ClassOps, handler(func(w http.ResponseWriter, r *http.Request) error {

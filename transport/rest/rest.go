@@ -71,6 +71,10 @@ type Config struct {
 	StrictTransport middleware.StrictTransport
 	// Console is the web console. Optional.
 	Console *console.Console
+	// MCP answers the messages of the Model Context Protocol. Optional.
+	MCP MCP
+	// APIURL is the public address of the cluster. Optional.
+	APIURL string
 }
 
 // Ops is a separate listener for operators, with probes and metrics. It requires no

@@ -217,16 +217,25 @@ func WriteProblem(w http.ResponseWriter, f *fault.Fault, requestID string) error
 	return err
 }
 
+// ResourceMetadata is the member of a fault with status 401 that contains the URL at which a client finds out
+// how to log in (RFC 9728, section 5.1).
+const ResourceMetadata = "resource_metadata"
+
 // challenge sets WWW-Authenticate (RFC 6750, section 3): without an error if the request had
 // no token.
 func challenge(h http.Header, f *fault.Fault) {
+	value := `Bearer realm="weir"`
 	switch f.Code {
 	case fault.Unauthenticated:
-		h.Set("WWW-Authenticate", `Bearer realm="weir"`)
-		return
 	case fault.StepUpRequired: // RFC 9470
-		h.Set("WWW-Authenticate", `Bearer realm="weir", error="insufficient_user_authentication", max_age=1800`)
-		return
+		value += `, error="insufficient_user_authentication", max_age=1800`
+	default:
+		value += `, error="invalid_token"`
 	}
-	h.Set("WWW-Authenticate", `Bearer realm="weir", error="invalid_token"`)
+	for _, m := range f.Members {
+		if url, ok := m.Value.(string); ok && m.Name == ResourceMetadata {
+			value += ", " + ResourceMetadata + "=" + strconv.Quote(url)
+		}
+	}
+	h.Set("WWW-Authenticate", value)
 }

@@ -1,0 +1,62 @@
+package mcp
+
+import (
+	"strconv"
+	"strings"
+
+	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/fault"
+)
+
+// getObject returns an object, or the part of its content at a pointer.
+func getObject(r *request, in invocation) (object, error) {
+	pointer := textOf(in.extra, "pointer")
+	if pointer != "" && pointer[0] != '/' {
+		return nil, fault.Invalid("/pointer", "must begin with a slash, such as /title")
+	}
+	out, err := r.run(in.tool.op, in.input, "")
+	if err != nil || pointer == "" {
+		return out, err
+	}
+	content, f := canon.ParseLarge(out["data"])
+	part, exists := resolve(content, pointer)
+	if f != nil || !exists {
+		return nil, refuse(fault.NotFound, "pointer", "the content has nothing at this pointer",
+			"Call get_object with a shorter pointer, or without one, to see the names. A pointer begins inside data.")
+	}
+	out["data"] = part.Append(nil)
+	if part.Kind == canon.String {
+		offset, _ := strconv.Atoi(textOf(in.extra, "offset")) // 0 if absent, and the largest int if out of range
+		cutText(out, []rune(part.Text), offset)
+	}
+	return out, nil
+}
+
+var unescape = strings.NewReplacer("~1", "/", "~0", "~")
+
+// resolve returns the value at a JSON Pointer (RFC 6901).
+func resolve(v canon.Value, pointer string) (_ canon.Value, exists bool) {
+	for token := range strings.SplitSeq(pointer[1:], "/") {
+		if i, err := strconv.Atoi(token); err == nil && i >= 0 && i < len(v.Elems) {
+			v = v.Elems[i]
+		} else if v, exists = v.Get(unescape.Replace(token)); !exists {
+			return v, false
+		}
+	}
+	return v, true
+}
+
+// cutText sets data to the characters of a text from an offset on, as far as they fit.
+func cutText(out object, characters []rune, offset int) {
+	offset = min(offset, len(characters))
+	end := min(len(characters), offset+maxResult)
+	for {
+		if out["data"] = encode(string(characters[offset:end])); len(out["data"]) <= maxResult-reserve {
+			break
+		}
+		end -= (end-offset)/10 + 1
+	}
+	if end < len(characters) {
+		out["truncated"], out["length"], out["next_offset"] = encode(true), encode(len(characters)), encode(end)
+	}
+}

@@ -1,0 +1,145 @@
+package mcp
+
+import (
+	"encoding/json"
+	"maps"
+	"slices"
+	"strconv"
+
+	sdk "github.com/modelcontextprotocol/go-sdk/mcp"
+
+	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/op"
+)
+
+const (
+	// maxResult is the maximum size of a result in bytes. reserve is the part of it that is kept for members beside
+	// the content, such as a cursor.
+	maxResult = 16_000
+	reserve   = 2_000
+)
+
+// object is a JSON object whose members stay encoded, so that numbers keep their digits.
+type object map[string]json.RawMessage
+
+// encode returns the JSON of a value of this package or of a declaration, which cannot fail.
+func encode(v any) json.RawMessage {
+	b, err := op.Marshal(v)
+	if err != nil {
+		panic("mcp: " + err.Error())
+	}
+	return json.RawMessage(b)
+}
+
+// decoded returns JSON as a T; the zero value if it has another type.
+func decoded[T any](b []byte) (v T) {
+	if json.Unmarshal(b, &v) != nil {
+		var zero T
+		return zero
+	}
+	return v
+}
+
+func toolResult(b json.RawMessage, isError bool) *sdk.CallToolResult {
+	return &sdk.CallToolResult{Content: []sdk.Content{&sdk.TextContent{Text: string(b)}}, StructuredContent: b, IsError: isError}
+}
+
+// outputOf returns the output of an operation as an object.
+func outputOf(reply *op.Reply) object {
+	if reply.Raw != nil {
+		return object{"content_type": encode(reply.Raw.ContentType), "text": encode(string(reply.Raw.Body))}
+	}
+	if out := decoded[object](reply.Output); out != nil {
+		return out
+	}
+	if len(reply.Output) == 0 {
+		return object{}
+	}
+	return object{"result": json.RawMessage(reply.Output)}
+}
+
+// page runs an operation. If a page of a list is too large, it asks again for as many items as fit, since only the
+// gateway can make the cursor. Items lose the members in omit, and the excerpt of a search, which is not under data.
+func (r *request) page(o *op.Operation, in invocation, omit []string) (object, error) {
+	for {
+		out, err := r.run(o, in.input, in.key)
+		items := decoded[[]object](out["items"])
+		if err != nil || !o.Paged || len(items) == 0 {
+			return out, err
+		}
+		fitting, size := 0, 0
+		for _, item := range items {
+			maps.DeleteFunc(item, func(name string, _ json.RawMessage) bool { return name == "match" || slices.Contains(omit, name) })
+			if len(item["data"]) > maxResult-2*reserve {
+				outline(item, reserve)
+			}
+			if size += len(encode(item)) + 1; size <= maxResult-reserve {
+				fitting++
+			}
+		}
+		limit := canon.Value{Kind: canon.Number, Text: strconv.Itoa(max(fitting, 1))}
+		_, limits := o.Input.Field("limit")
+		if fitting == len(items) || !limits || textOf(in.input, "limit") == limit.Text {
+			if len(items) == 1 {
+				out["items"] = encode([]json.RawMessage{fitTo(items[0], maxResult-reserve)})
+			} else {
+				out["items"] = encode(items)
+			}
+			return out, nil
+		}
+		in.input = in.input.With("limit", limit)
+	}
+}
+
+// outline replaces the content of a stored object by its size and by as many top-level names as fit into room bytes.
+func outline(stored object, room int) {
+	data := stored["data"]
+	if data == nil || stored["truncated"] != nil {
+		return
+	}
+	shape := object{}
+	if members := decoded[object](data); members != nil {
+		names := []string{}
+		for _, name := range slices.Sorted(maps.Keys(members)) {
+			if room -= len(encode(name)) + 1; room >= 0 {
+				names = append(names, name)
+			}
+		}
+		shape["names"], shape["name_count"] = encode(names), encode(len(members))
+	} else {
+		shape["length"] = encode(len(decoded[[]json.RawMessage](data)))
+	}
+	stored["data"], stored["size"], stored["truncated"] = encode(shape), encode(len(data)), encode(true)
+	stored["hint"] = encode("data only describes the content, which is too large; read parts with get_object and pointer")
+}
+
+// fit encodes a result within maxResult.
+func fit(out object) json.RawMessage { return fitTo(out, maxResult) }
+
+// fitTo encodes an object within a size. It outlines the content first, and then shortens or removes the largest members
+// and counts in omitted what they lost. It never fails, since the caller of a write must learn the outcome.
+func fitTo(out object, size int) json.RawMessage {
+	b := encode(out)
+	if len(b) > size {
+		outline(out, size-2*reserve)
+		b = encode(out)
+	}
+	omitted := map[string]int{}
+	for len(b) > size {
+		delete(out, "omitted")
+		largest := slices.MaxFunc(slices.Sorted(maps.Keys(out)), func(a, b string) int { return len(out[a]) - len(out[b]) })
+		if elements := decoded[[]json.RawMessage](out[largest]); len(elements) > 0 {
+			keep := min(len(elements)*size/len(b), len(elements)*9/10)
+			out[largest], omitted[largest] = encode(elements[:keep]), omitted[largest]+len(elements)-keep
+		} else {
+			delete(out, largest)
+			omitted[largest]++
+		}
+		if largest == "items" {
+			delete(out, "next_cursor") // it would skip the omitted items
+		}
+		out["omitted"] = encode(omitted)
+		b = encode(out)
+	}
+	return b
+}

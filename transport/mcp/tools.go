@@ -1,0 +1,127 @@
+package mcp
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	sdk "github.com/modelcontextprotocol/go-sdk/mcp"
+
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/transport/wire"
+)
+
+// tool declares an MCP tool. With an operation, its description, arguments and hints derive from that.
+type tool struct {
+	name, operation string
+	// doc follows the summary of the operation.
+	doc string
+	// only selects members of the operation's input; empty means all. extra are further arguments.
+	only  []string
+	extra []*op.Field
+	// writes marks a tool that runs commands.
+	writes bool
+	// call replaces the plain call of the operation.
+	call func(r *request, in invocation) (object, error)
+
+	// op and arguments are set by bind.
+	op        *op.Operation
+	arguments []*op.Field
+}
+
+// Names of arguments.
+const (
+	// KeyArgument is the idempotency key of a tool that writes.
+	KeyArgument       = "idempotency_key"
+	operationArgument = "operation"
+	inputArgument     = "input"
+)
+
+func tools() []*tool {
+	generic := []*op.Field{
+		{Name: operationArgument, Shape: &op.Shape{Form: op.FormString}, Required: true, Doc: "a name from find_operations"},
+		{Name: inputArgument, Shape: &op.Shape{Form: op.FormJSON}, Doc: "an object that matches its input_schema"},
+	}
+	return []*tool{
+		{name: "create_object", operation: "object.create", writes: true, only: []string{"type", "data", "reason", "environment_id"}},
+		{name: "get_object", operation: "object.get", call: getObject, doc: "For a large one, it returns the size and the names in data; read these with pointer.", extra: []*op.Field{
+			{Name: "pointer", Shape: &op.Shape{Form: op.FormString}, Doc: "a JSON Pointer to the part of data to return, such as /lines/0"},
+			{Name: "offset", Shape: &op.Shape{Form: op.FormInteger, Unsigned: true}, Doc: "continues a long text: next_offset of the previous result"},
+		}},
+		{name: "update_object", operation: "object.patch", writes: true},
+		{name: "delete_object", operation: "object.delete", writes: true},
+		{name: "list_objects", operation: "object.list", only: []string{"type", "filter", "search", "order", "owned_only", "include", "scope_id", "environment_id", "limit", "cursor"}},
+		{name: "create_principal", operation: "principal.create", writes: true},
+		{name: "create_scope", operation: "scope.create", writes: true, doc: "A scope is a group of principals with which objects are shared."},
+		{name: "list_audit", operation: "audit.entries", call: listAudit, only: []string{
+			"target_id", "actor_id", "action", "operation", "scope_id", "request_id", "outcome", "since", "until", "order", "limit", "cursor",
+		}},
+		{name: "health_check", call: healthCheck, doc: "Check whether the node that answers is ready for requests."},
+		{
+			name: "undo", operation: rollback, writes: true, call: undo, only: []string{"request_id", "since", "dry_run", "reason", "cursor"},
+			doc: "Only your own changes: pass the request_id that a write returned, or since. What others have changed later stays, and is listed in reasons.",
+		},
+		{name: "find_operations", call: findOperations, doc: "Find up to 10 operations for read_operation and write_operation, each with its input schema and an example.", extra: []*op.Field{
+			{Name: "query", Shape: &op.Shape{Form: op.FormString}, Required: true, Max: maxQuery, Doc: "some words, such as: versions of an object"},
+		}},
+		{name: "read_operation", call: callOperation, extra: generic, doc: "Run a query that has no tool of its own, such as object.versions or access.who."},
+		{name: "write_operation", call: callOperation, extra: generic, writes: true, doc: "Run a command that has no tool of its own, such as object.create_many or object.restore."},
+	}
+}
+
+// Writes reports whether a tool runs commands, and so accepts KeyArgument.
+func Writes(name string) bool {
+	return slices.ContainsFunc(tools(), func(t *tool) bool { return t.name == name && t.writes })
+}
+
+// bind finds the operation and the arguments of the tool.
+func (t *tool) bind(catalog *op.Catalog) error {
+	if t.operation != "" {
+		o, known := catalog.Lookup(t.operation)
+		if !known || !callable(o) || t.writes != (o.Kind == op.KindCommand) {
+			return fmt.Errorf("mcp: the tool %s cannot call %s", t.name, t.operation)
+		}
+		t.op = o
+		t.arguments = slices.DeleteFunc(slices.Clone(o.Input.Fields), func(f *op.Field) bool {
+			return f.Prepared || t.only != nil && !slices.Contains(t.only, f.Name)
+		})
+	}
+	t.arguments = append(t.arguments, t.extra...)
+	if t.writes {
+		t.arguments = append(t.arguments, &op.Field{
+			Name: KeyArgument, Shape: &op.Shape{Form: op.FormString}, Min: wire.MinKey, Doc: "a new UUID; a repeated call with it takes effect once",
+		})
+	}
+	return nil
+}
+
+// describe returns the entry of tools/list. Commands count as destructive unless they only create.
+func (t *tool) describe() *sdk.Tool {
+	description, creates := t.doc, false
+	if t.op != nil {
+		description, creates = strings.TrimSpace(t.op.Summary+" "+t.doc), t.op.Status == 201
+	}
+	return &sdk.Tool{
+		Name: t.name, Description: description, InputSchema: encode(objectSchema(t.arguments)),
+		Annotations: &sdk.ToolAnnotations{ReadOnlyHint: !t.writes, IdempotentHint: !t.writes, DestructiveHint: new(t.writes && !creates), OpenWorldHint: new(false)},
+	}
+}
+
+// usable reports whether tools/list shows the tool. It shows an operation for holders of a cluster permission only to them,
+// although others may have an exception.
+func (t *tool) usable(r *request) bool {
+	listed := func(o *op.Operation) bool {
+		return r.available(o) && (o.By != op.ByPermission || r.caller.HoldsAny(o.Permissions...))
+	}
+	if t.op != nil {
+		return listed(t.op)
+	}
+	return !t.isGeneric() || slices.ContainsFunc(r.server.config.Catalog.Operations(), func(o *op.Operation) bool {
+		return t.writes == (o.Kind == op.KindCommand) && listed(o)
+	})
+}
+
+// isGeneric reports whether the caller names the operation.
+func (t *tool) isGeneric() bool {
+	return t.op == nil && len(t.extra) > 0 && t.extra[0].Name == operationArgument
+}
