@@ -31,6 +31,8 @@ type request struct {
 	command, stream, feed bool
 	// disclosure reports that the command reads a secret.
 	disclosure bool
+	// decode replaces the decoding of responses, for a route without an operation.
+	decode func(answer *http.Response, body []byte) (*op.Reply, error)
 }
 
 // request encodes a call once for all attempts, which share the idempotency key and request id.
@@ -174,6 +176,9 @@ func (c *Client) send(ctx context.Context, server string, q *request) (*op.Reply
 	}
 	if len(body) > maxResponse {
 		return nil, fault.New(fault.LimitExceeded, "the response has more than %d bytes; request less at once", maxResponse)
+	}
+	if q.decode != nil {
+		return q.decode(answer, body)
 	}
 	if answer.StatusCode < 200 || answer.StatusCode > 299 {
 		return nil, wire.ReadProblem(answer.StatusCode, answer.Header, body)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/weir-store/weir/cmd/weir/bridge"
 	"github.com/weir-store/weir/cmd/weir/bulk"
 	"github.com/weir-store/weir/cmd/weir/database"
 	"github.com/weir-store/weir/cmd/weir/dx"
@@ -57,7 +58,7 @@ func newRoot() *cobra.Command {
 	addToGroup(root, "Files", bulk.Commands(target, bulk.Progress{Show: line.Show, Clear: line.Clear})...)
 	addToGroup(root, "Cluster", newBackup(target), newDB(target), database.Health(target))
 	addToGroup(root, "Running nodes", launch.Serve(), launch.Dev(), newTour(), launch.Config(&target.Output), obs.Command(target), newBench(target))
-	addToGroup(root, "Client", login.Command(target), login.Logout(target), login.Contexts(target), newBatch(target), newVersion(target))
+	addToGroup(root, "Client", login.Command(target), login.Logout(target), login.Contexts(target), newBatch(target), bridge.Command(target), newVersion(target))
 	addToGroup(root, "Reference", handbook.Command(&target.Output), newOps(target), sdk.Command(), dx.Command(target))
 	root.SetHelpCommandGroupID("Reference")
 	root.SetCompletionCommandGroupID("Client")
