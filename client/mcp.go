@@ -7,15 +7,17 @@ import (
 	"maps"
 	"net/http"
 	"strings"
+	"time"
 
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/transport/wire"
 )
 
 // MCP sends a message of the Model Context Protocol with the headers of its revision. It returns the JSON-RPC
-// messages of the response, one in each line. Like Run, it tries other nodes, also if a tool reports a temporary fault, so a
-// message that writes must contain an idempotency key.
-func (c *Client) MCP(ctx context.Context, header http.Header, message []byte, writes bool) ([]byte, error) {
+// messages of the response, one in each line. Like Client.Run, it tries other nodes, also if a tool reports a temporary fault, so a
+// message that writes must contain an idempotency key. With several nodes, each attempt gets at most a third of the time of the
+// context, so that a node that hangs is left.
+func MCP(ctx context.Context, c *Client, header http.Header, message []byte, writes bool) ([]byte, error) {
 	call, f := c.complete(&op.Call{})
 	if f != nil {
 		return nil, f
@@ -26,7 +28,11 @@ func (c *Client) MCP(ctx context.Context, header http.Header, message []byte, wr
 		return nil, f
 	}
 	q.header.Set("Accept", wire.MCPAccept)
-	reply, err := c.attempt(ctx, q)
+	limited := *c
+	if deadline, ok := ctx.Deadline(); ok && len(c.servers) > 1 {
+		limited.perAttempt = min(c.perAttempt, time.Until(deadline)/3)
+	}
+	reply, err := limited.attempt(ctx, q)
 	if err != nil {
 		return nil, err
 	}

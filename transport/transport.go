@@ -75,8 +75,8 @@ type Config struct {
 	StrictTransport middleware.StrictTransport
 	// Console serves the web console.
 	Console bool
-	// Gateway enables the MCP server at /mcp. Optional.
-	Gateway mcp.Gateway
+	// Inspector enables the MCP server at /mcp. Optional.
+	Inspector mcp.Inspector
 	// APIURL is the public address of the cluster. Optional.
 	APIURL string
 }
@@ -97,10 +97,10 @@ func NewServer(c Config) (*http.Server, error) {
 		}
 	}
 	var tools rest.MCP
-	if c.Gateway != nil {
+	if c.Inspector != nil {
 		var err error
 		tools, err = mcp.New(mcp.Config{
-			Catalog: catalog, Runner: c.Runner, Gateway: c.Gateway, Logger: c.Logger, Metrics: c.Metrics, Version: c.Version, Ready: c.Ready, Degraded: c.Degraded,
+			Catalog: catalog, Runner: c.Runner, Inspector: c.Inspector, Logger: c.Logger, Metrics: c.Metrics, Version: c.Version, Ready: c.Ready, Degraded: c.Degraded,
 		})
 		if err != nil {
 			return nil, err

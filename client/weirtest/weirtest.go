@@ -28,6 +28,7 @@ import (
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit"
+	"github.com/weir-store/weir/server/gateway"
 	"github.com/weir-store/weir/transport"
 	"github.com/weir-store/weir/worker/runner"
 	"github.com/weir-store/weir/worker/unique"
@@ -52,7 +53,7 @@ func Start(tb testing.TB) *Store {
 	tb.Helper()
 	solo := testkit.New(tb)
 	server, err := transport.NewServer(transport.Config{
-		Sets: core.Sets(), Runner: solo.Gateway, Gateway: solo.Gateway, Version: "test", Logger: slog.New(slog.DiscardHandler), Timeout: time.Minute,
+		Sets: core.Sets(), Runner: solo.Gateway, Inspector: gateway.NewInspector(solo.Gateway), Version: "test", Logger: slog.New(slog.DiscardHandler), Timeout: time.Minute,
 	})
 	if err != nil {
 		tb.Fatalf("weirtest: %v", err)

@@ -8,13 +8,19 @@ import (
 	"github.com/weir-store/weir/core/state"
 )
 
+// Inspector gives a transport the caller of a call and the request of a revision.
+type Inspector struct{ gateway *Gateway }
+
+// NewInspector returns the inspector of a gateway.
+func NewInspector(g *Gateway) Inspector { return Inspector{g} }
+
 // Identify returns the caller of a call without running it, and charges the call to the rate limits. It
 // confirms the state like an operation about the node. With call.Stale, it accepts credentials that are
 // valid in the state of this node.
-func (g *Gateway) Identify(ctx context.Context, call *op.Call) (op.Caller, error) {
-	caller, err := g.identify(ctx, call)
+func (i Inspector) Identify(ctx context.Context, call *op.Call) (op.Caller, error) {
+	caller, err := i.identify(ctx, call)
 	if isAuthFailure(err) {
-		if limited := g.limiter.chargeAuthFailure(ctx, call); limited != nil {
+		if limited := i.gateway.limiter.chargeAuthFailure(ctx, call); limited != nil {
 			err = limited
 		}
 	}
@@ -24,28 +30,28 @@ func (g *Gateway) Identify(ctx context.Context, call *op.Call) (op.Caller, error
 	return caller, nil
 }
 
-func (g *Gateway) identify(ctx context.Context, call *op.Call) (caller op.Caller, err error) {
+func (i Inspector) identify(ctx context.Context, call *op.Call) (caller op.Caller, err error) {
 	defer state.Guard(&err)
 	var s *openState
 	if call.Stale {
-		s, caller, err = g.authenticator.authenticate(ctx, call, false)
+		s, caller, err = i.gateway.authenticator.authenticate(ctx, call, false)
 	} else {
-		s, caller, err = g.authenticator.operator(ctx, call)
+		s, caller, err = i.gateway.authenticator.operator(ctx, call)
 	}
 	if err != nil {
 		return caller, err
 	}
 	defer s.close()
-	return caller, g.limiter.charge(s, &caller, call)
+	return caller, i.gateway.limiter.charge(s, &caller, call)
 }
 
 // RequestAt returns the ID of the request that made a revision; empty if the revision has no audit entry.
-func (g *Gateway) RequestAt(ctx context.Context, revision uint64) (id string, err error) {
+func (i Inspector) RequestAt(ctx context.Context, revision uint64) (id string, err error) {
 	defer state.Guard(&err)
-	if err := g.config.Log.WaitRevision(ctx, revision); err != nil {
+	if err := i.gateway.config.Log.WaitRevision(ctx, revision); err != nil {
 		return "", err
 	}
-	s, err := g.states.open(ctx)
+	s, err := i.gateway.states.open(ctx)
 	if err != nil {
 		return "", err
 	}

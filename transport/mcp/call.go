@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"net/http"
 	"slices"
+	"strconv"
 	"strings"
 
 	sdk "github.com/modelcontextprotocol/go-sdk/mcp"
@@ -24,7 +25,7 @@ const (
 // invocation is a call of a tool with checked arguments.
 type invocation struct {
 	tool *tool
-	// input has the arguments for the operation, and extra those of the tool itself.
+	// input has the arguments for the operation, and extra has the arguments for the tool.
 	input, extra canon.Value
 	key          string
 }
@@ -40,7 +41,7 @@ func (s *Server) callTool(r *request, t *tool, arguments []byte) *sdk.CallToolRe
 		outcome = outcomeFailed
 	}
 	s.calls.WithLabelValues(t.name, outcome).Inc()
-	return ErrorResult(f)
+	return toolResult(problem(f), true)
 }
 
 func (t *tool) invoke(r *request, arguments []byte) (object, error) {
@@ -179,6 +180,8 @@ func healthCheck(r *request, _ invocation) (object, error) {
 var emptyObject = canon.Value{Kind: canon.Object}
 
 func text(s string) canon.Value { return canon.Value{Kind: canon.String, Text: s} }
+
+func number(n int) canon.Value { return canon.Value{Kind: canon.Number, Text: strconv.Itoa(n)} }
 
 // textOf returns a string or number in an object; empty if it has none of this name.
 func textOf(v canon.Value, name string) string {

@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/modelcontextprotocol/go-sdk/jsonrpc"
-	sdk "github.com/modelcontextprotocol/go-sdk/mcp"
 
 	"github.com/weir-store/weir/core/fault"
 )
@@ -55,8 +54,13 @@ func problem(f *fault.Fault) json.RawMessage {
 	return fit(out)
 }
 
-// ErrorResult returns the result of a tool call that failed.
-func ErrorResult(f *fault.Fault) *sdk.CallToolResult { return toolResult(problem(f), true) }
+// ErrorResult returns the response to a tool call that did not reach a server. Revision 2026-07-28 requires its
+// resultType, which earlier ones ignore.
+func ErrorResult(id json.RawMessage, f *fault.Fault) Response {
+	result := decoded[object](encode(toolResult(problem(f), true)))
+	result["resultType"] = encode("complete")
+	return Response{Version: "2.0", ID: id, Result: result}
+}
 
 // codeRefused is the JSON-RPC code of a fault. It is outside of the range that JSON-RPC and MCP reserve.
 const codeRefused = -31000

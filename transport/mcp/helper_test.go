@@ -14,6 +14,7 @@ import (
 	"github.com/weir-store/weir/core"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/internal/testkit"
+	"github.com/weir-store/weir/server/gateway"
 	"github.com/weir-store/weir/transport"
 )
 
@@ -29,7 +30,7 @@ type node struct {
 func start(tb testing.TB, changes ...func(*transport.Config)) *node {
 	tb.Helper()
 	solo := testkit.New(tb)
-	c := transport.Config{Sets: core.Sets(), Runner: solo.Gateway, Gateway: solo.Gateway, Version: "test", Logger: slog.New(slog.DiscardHandler), Timeout: time.Hour}
+	c := transport.Config{Sets: core.Sets(), Runner: solo.Gateway, Inspector: gateway.NewInspector(solo.Gateway), Version: "test", Logger: slog.New(slog.DiscardHandler), Timeout: time.Hour}
 	for _, change := range changes {
 		change(&c)
 	}

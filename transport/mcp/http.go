@@ -94,7 +94,7 @@ func isID(id json.RawMessage) bool {
 	return len(id) > 0 && strings.ContainsRune(`"-0123456789`, rune(id[0]))
 }
 
-// Response is a JSON-RPC response. Its ID is null if that of the request is unknown.
+// Response is a JSON-RPC response. Its ID is null if the request has no valid ID.
 type Response struct {
 	Version string          `json:"jsonrpc"`
 	ID      json.RawMessage `json:"id"`

@@ -15,6 +15,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/transport"
+	"github.com/weir-store/weir/transport/mcp"
 	"github.com/weir-store/weir/transport/wire"
 )
 
@@ -82,7 +83,7 @@ func TestCredentials(t *testing.T) {
 
 // lagging is the gateway of a node that has not yet applied a revocation.
 type lagging struct {
-	*testkit.Solo
+	mcp.Inspector
 	valid string
 }
 
@@ -90,18 +91,34 @@ func (l *lagging) Identify(ctx context.Context, call *op.Call) (op.Caller, error
 	if call.Stale {
 		call.Token = l.valid
 	}
-	return l.Solo.Identify(ctx, call)
+	return l.Inspector.Identify(ctx, call)
 }
 
 func TestRevocationOnLaggingNode(t *testing.T) {
 	t.Parallel()
-	gateway := &lagging{}
-	n := start(t, func(c *transport.Config) { c.Gateway = gateway })
-	gateway.Solo, gateway.valid = n.Solo, n.Root
+	late := &lagging{}
+	n := start(t, func(c *transport.Config) { late.Inspector, c.Inspector = c.Inspector, late })
+	late.valid = n.Root
 	for _, tool := range []string{"health_check", "find_operations", "list_objects", "get_object"} {
 		if w := n.send("weir_revoked", "tools/call", tool, `"name":"`+tool+`",`); w.Code != http.StatusUnauthorized {
 			t.Errorf("%s: %d %s", tool, w.Code, w.Body)
 		}
+	}
+}
+
+// Messages that run no operation count for rate limits too.
+func TestRateLimits(t *testing.T) {
+	t.Parallel()
+	n := start(t)
+	alice := n.Token("alice")
+	testkit.Call(t, n.Admin(), op.Call{Op: "limit.set"}, object{"name": "slow", "limit": 2, "window_seconds": 3600, "principal_id": "alice"})
+	n.call(alice, "health_check", `{}`)
+	n.call(alice, "list_objects", `{}`)
+	if out := n.refused(alice, "list_objects", `{}`, "rate-limited", ""); out["retry_after"] == nil {
+		t.Errorf("%v", out)
+	}
+	if w := n.post(alice, listTools); w.Code != http.StatusTooManyRequests || w.Header().Get("Ratelimit") == "" {
+		t.Errorf("%d %v", w.Code, w.Header())
 	}
 }
 

@@ -16,8 +16,8 @@ import (
 	"github.com/weir-store/weir/core/op"
 )
 
-// Gateway has the methods of a node's gateway that the server needs in addition to op.Runner.
-type Gateway interface {
+// Inspector has the methods of a node's gateway that the server needs in addition to op.Runner.
+type Inspector interface {
 	// Identify authenticates and charges a call without running it. With call.Stale, it may accept credentials
 	// that another node has just revoked.
 	Identify(ctx context.Context, call *op.Call) (op.Caller, error)
@@ -27,11 +27,11 @@ type Gateway interface {
 
 // Config configures a Server.
 type Config struct {
-	Catalog *op.Catalog
-	Runner  op.Runner
-	Gateway Gateway
-	Logger  *slog.Logger
-	Metrics prometheus.Registerer
+	Catalog   *op.Catalog
+	Runner    op.Runner
+	Inspector Inspector
+	Logger    *slog.Logger
+	Metrics   prometheus.Registerer
 	// Version is the version of the program.
 	Version string
 	// Ready returns the reason why the node is not ready, and Degraded the problems of a node that is. Both are optional.

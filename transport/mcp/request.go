@@ -42,7 +42,7 @@ func requestOf(ctx context.Context) *request {
 func (r *request) identify(confirmed bool) (err error) {
 	call := r.base
 	call.Op, call.Stale, call.Free = "principal.me", !confirmed, !confirmed
-	r.caller, err = r.server.config.Gateway.Identify(r.ctx, &call)
+	r.caller, err = r.server.config.Inspector.Identify(r.ctx, &call)
 	r.last.Principal, r.last.Budgets = call.Principal, call.Budgets
 	return err
 }
@@ -104,7 +104,7 @@ func (r *request) run(o *op.Operation, input canon.Value, key string) (object, e
 		return out, nil
 	}
 	if reply.Replayed {
-		first, err := r.server.config.Gateway.RequestAt(r.ctx, reply.Revision)
+		first, err := r.server.config.Inspector.RequestAt(r.ctx, reply.Revision)
 		if err != nil {
 			return nil, fault.New(fault.OutcomeUnknown, "the change was applied earlier, but this node cannot read its request ID yet").Wrap(err)
 		}

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"maps"
 	"slices"
-	"strconv"
 
 	sdk "github.com/modelcontextprotocol/go-sdk/mcp"
 
@@ -18,7 +17,7 @@ type resource struct {
 	sdk.Resource
 	operation string
 	input     canon.Value
-	// members are those of the items that the resource shows.
+	// members lists the members that the resource shows of each item.
 	members []string
 }
 
@@ -67,7 +66,7 @@ func (res *resource) content(r *request) (object, error) {
 	}
 	items, input := []object{}, res.input
 	for range maxPages {
-		out, err := r.query(res.operation, input.With("limit", canon.Value{Kind: canon.Number, Text: strconv.Itoa(resourceItems - len(items))}))
+		out, err := r.query(res.operation, input.With("limit", number(resourceItems-len(items))))
 		if err != nil {
 			return nil, err
 		}

@@ -3,12 +3,11 @@ package mcp
 import (
 	"encoding/json"
 	"maps"
+	"math"
 	"slices"
-	"strconv"
 
 	sdk "github.com/modelcontextprotocol/go-sdk/mcp"
 
-	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/op"
 )
 
@@ -61,7 +60,8 @@ func outputOf(reply *op.Reply) object {
 // page runs an operation. If a page of a list is too large, it asks again for as many items as fit, since only the
 // gateway can make the cursor. Items lose the members in omit, and the excerpt of a search, which is not under data.
 func (r *request) page(o *op.Operation, in invocation, omit []string) (object, error) {
-	for {
+	_, limits := o.Input.Field("limit")
+	for limit := math.MaxInt; ; {
 		out, err := r.run(o, in.input, in.key)
 		items := decoded[[]object](out["items"])
 		if err != nil || !o.Paged || len(items) == 0 {
@@ -77,17 +77,15 @@ func (r *request) page(o *op.Operation, in invocation, omit []string) (object, e
 				fitting++
 			}
 		}
-		limit := canon.Value{Kind: canon.Number, Text: strconv.Itoa(max(fitting, 1))}
-		_, limits := o.Input.Field("limit")
-		if fitting == len(items) || !limits || textOf(in.input, "limit") == limit.Text {
-			if len(items) == 1 {
-				out["items"] = encode([]json.RawMessage{fitTo(items[0], maxResult-reserve)})
-			} else {
-				out["items"] = encode(items)
-			}
+		switch fitting = max(fitting, 1); {
+		case len(items) == 1:
+			out["items"] = encode([]json.RawMessage{fitTo(items[0], maxResult-reserve)})
+			return out, nil
+		case fitting == len(items) || !limits || fitting >= limit:
+			out["items"] = encode(items)
 			return out, nil
 		}
-		in.input = in.input.With("limit", limit)
+		limit, in.input = fitting, in.input.With("limit", number(fitting))
 	}
 }
 

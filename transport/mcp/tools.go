@@ -1,7 +1,9 @@
 package mcp
 
 import (
+	"cmp"
 	"fmt"
+	"net/http"
 	"slices"
 	"strings"
 
@@ -14,9 +16,9 @@ import (
 // tool declares an MCP tool. With an operation, its description, arguments and hints derive from that.
 type tool struct {
 	name, operation string
-	// doc follows the summary of the operation.
-	doc string
-	// only selects members of the operation's input; empty means all. extra are further arguments.
+	// summary replaces the summary of the operation, and doc follows it.
+	summary, doc string
+	// only selects members of the operation's input; empty means all. extra are the arguments of the tool itself.
 	only  []string
 	extra []*op.Field
 	// writes marks a tool that runs commands.
@@ -48,7 +50,7 @@ func tools() []*tool {
 			{Name: "pointer", Shape: &op.Shape{Form: op.FormString}, Doc: "a JSON Pointer to the part of data to return, such as /lines/0"},
 			{Name: "offset", Shape: &op.Shape{Form: op.FormInteger, Unsigned: true}, Doc: "continues a long text: next_offset of the previous result"},
 		}},
-		{name: "update_object", operation: "object.patch", writes: true},
+		{name: "update_object", operation: "object.patch", writes: true, doc: "The patch applies to data."},
 		{name: "delete_object", operation: "object.delete", writes: true},
 		{name: "list_objects", operation: "object.list", only: []string{"type", "filter", "search", "order", "owned_only", "include", "scope_id", "environment_id", "limit", "cursor"}},
 		{name: "create_principal", operation: "principal.create", writes: true},
@@ -58,8 +60,10 @@ func tools() []*tool {
 		}},
 		{name: "health_check", call: healthCheck, doc: "Check whether the node that answers is ready for requests."},
 		{
-			name: "undo", operation: rollback, writes: true, call: undo, only: []string{"request_id", "since", "dry_run", "reason", "cursor"},
-			doc: "Only your own changes: pass the request_id that a write returned, or since. What others have changed later stays, and is listed in reasons.",
+			name: "undo", operation: rollback, writes: true, call: undo, only: []string{"request_id", "dry_run", "reason", "cursor"},
+			summary: "Roll back one of your writes by the request_id that it returned, or all your changes since a time.",
+			doc:     "Objects that were changed again later stay, and are listed in reasons.",
+			extra:   []*op.Field{{Name: "since", Shape: &op.Shape{Form: op.FormString, Format: "time"}, Doc: "roll back all your changes from this time on"}},
 		},
 		{name: "find_operations", call: findOperations, doc: "Find up to 10 operations for read_operation and write_operation, each with its input schema and an example.", extra: []*op.Field{
 			{Name: "query", Shape: &op.Shape{Form: op.FormString}, Required: true, Max: maxQuery, Doc: "some words, such as: versions of an object"},
@@ -99,7 +103,7 @@ func (t *tool) bind(catalog *op.Catalog) error {
 func (t *tool) describe() *sdk.Tool {
 	description, creates := t.doc, false
 	if t.op != nil {
-		description, creates = strings.TrimSpace(t.op.Summary+" "+t.doc), t.op.Status == 201
+		description, creates = strings.TrimSpace(cmp.Or(t.summary, t.op.Summary)+" "+t.doc), t.op.Status == http.StatusCreated
 	}
 	return &sdk.Tool{
 		Name: t.name, Description: description, InputSchema: encode(objectSchema(t.arguments)),

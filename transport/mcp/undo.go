@@ -12,6 +12,9 @@ const rollback = "rollback.create"
 
 // undo rolls back one request of the caller, or its changes since a time, as far as that is possible.
 func undo(r *request, in invocation) (object, error) {
+	if since, given := in.extra.Get("since"); given {
+		in.input = in.input.With("since", since)
+	}
 	if !has(in.input, "request_id") {
 		if !has(in.input, "since") {
 			return nil, refuse(fault.ValidationFailed, "request_id", "request_id or since is required", "Pass the request_id that the write returned, or a time as since.")

@@ -33,7 +33,7 @@ func (o *Origins) Admit(r *http.Request) *fault.Fault {
 	return nil
 }
 
-// Require rejects a request with an Origin that is not allowed, even that of this server: a page can
+// Require rejects a request with an Origin that is not allowed, even the origin of this server: a page can
 // resolve its own host name to the address of a node.
 func (o *Origins) Require(r *http.Request) *fault.Fault {
 	if origins := r.Header["Origin"]; len(origins) > 0 && o.allows(origins[0]) == "" {

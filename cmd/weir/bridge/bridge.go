@@ -8,11 +8,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net/http"
 	"sync"
 
 	"github.com/spf13/cobra"
 
+	"github.com/weir-store/weir/client"
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/core/fault"
@@ -25,7 +25,7 @@ import (
 func Command(target *remote.Target) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "mcp",
-		Short: "Serve an MCP client on standard input and output",
+		Short: "Connect an MCP client through standard input",
 		Long: "Reads messages of the Model Context Protocol from standard input, one in each line, and sends them to /mcp of the cluster.\n" +
 			"Each write gets an idempotency key, so that it can be repeated on the next node if one fails.\n" +
 			"At the end of the input, all calls are answered before the command exits.",
@@ -160,11 +160,6 @@ func (b *bridge) relay(ctx context.Context, m *message) {
 	}
 }
 
-// sender is the method of client.Client that the bridge uses.
-type sender interface {
-	MCP(ctx context.Context, header http.Header, message []byte, writes bool) ([]byte, error)
-}
-
 // send renews the session of the context if it has one, and sends a call.
 func (b *bridge) send(ctx context.Context, m *message) (response []byte, err error) {
 	b.mu.Lock()
@@ -178,7 +173,7 @@ func (b *bridge) send(ctx context.Context, m *message) (response []byte, err err
 	if err != nil {
 		return nil, err
 	}
-	cluster, ok := runner.(sender)
+	cluster, ok := runner.(*client.Client)
 	if !ok {
 		return nil, errors.New("the connection does not support MCP")
 	}
@@ -186,7 +181,7 @@ func (b *bridge) send(ctx context.Context, m *message) (response []byte, err err
 	if err != nil {
 		return nil, err
 	}
-	return cluster.MCP(ctx, header, body, m.writes)
+	return client.MCP(ctx, cluster, header, body, m.writes)
 }
 
 // fail answers a call that was not delivered. A model sees only results, so a tool call gets one, with the idempotency key
@@ -207,7 +202,7 @@ func (b *bridge) fail(m *message, err error) {
 	if m.key != "" && f.Code == fault.OutcomeUnknown {
 		shown.With(mcp.KeyArgument, m.key)
 	}
-	b.respond(mcp.Response{Version: "2.0", ID: m.ID, Result: mcp.ErrorResult(&shown)})
+	b.respond(mcp.ErrorResult(m.ID, &shown))
 }
 
 func (b *bridge) respond(r mcp.Response) {

@@ -21,6 +21,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/internal/testkit"
+	"github.com/weir-store/weir/server/gateway"
 	"github.com/weir-store/weir/transport"
 )
 
@@ -29,7 +30,7 @@ const createNote = `{"jsonrpc":"2.0","id":%d,"method":"tools/call","params":{"na
 // handler returns the HTTP handler of a node of the store, with a runner of its own.
 func handler(tb testing.TB, solo *testkit.Solo, runner op.Runner) http.Handler {
 	tb.Helper()
-	server, err := transport.NewServer(transport.Config{Sets: core.Sets(), Runner: runner, Gateway: solo.Gateway, Logger: slog.New(slog.DiscardHandler), Timeout: time.Hour})
+	server, err := transport.NewServer(transport.Config{Sets: core.Sets(), Runner: runner, Inspector: gateway.NewInspector(solo.Gateway), Logger: slog.New(slog.DiscardHandler), Timeout: time.Hour})
 	if err != nil {
 		tb.Fatal(err)
 	}
@@ -118,7 +119,7 @@ func TestSingleMessages(t *testing.T) {
 		}
 	}
 	t.Setenv("WEIR_TOKEN", testkit.New(t).Token("stranger"))
-	if lines, err := pipe(t, fmt.Sprintf(createNote, 1), url); err == nil || len(lines) != 1 || !strings.Contains(lines[0], "api-key-invalid") {
+	if lines, err := pipe(t, fmt.Sprintf(createNote, 1), url); err == nil || len(lines) != 1 || !strings.Contains(lines[0], "api-key-invalid") || !strings.Contains(lines[0], `"resultType":"complete"`) {
 		t.Errorf("with an unknown key: %v, %v", err, lines)
 	}
 }
