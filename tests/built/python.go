@@ -1,0 +1,33 @@
+package built
+
+import (
+	"os"
+	"os/exec"
+	"sync"
+	"testing"
+)
+
+// python is the interpreter that Debian's packages are installed for. The python3 in the path may be another one.
+const python = "/usr/bin/python3"
+
+const findModules = `
+import importlib.util, sys
+names = "django flask fastapi httpx uvicorn pytest ensurepip multipart jinja2".split()
+sys.exit(", ".join(name for name in names if not importlib.util.find_spec(name)) or None)
+`
+
+var missingModules = sync.OnceValues(func() ([]byte, error) { return exec.Command(python, "-c", findModules).CombinedOutput() })
+
+// Python returns the path of a Python with Django, Flask, FastAPI, httpx, uvicorn and pytest. Without one, the test fails in CI and is
+// skipped elsewhere.
+func Python(t testing.TB) string {
+	t.Helper()
+	if out, err := missingModules(); err != nil {
+		end := t.Skipf
+		if os.Getenv("CI") != "" {
+			end = t.Fatalf
+		}
+		end("%s or its modules are missing; install the Debian packages in .ci/run: %v: %s", python, err, out)
+	}
+	return python
+}
