@@ -21,9 +21,10 @@ type generator struct {
 	root string
 	// write returns the generated files by path. Its output is deterministic.
 	write func(*document) (map[string]string, error)
-	// With the flag packageFlag, writePackage replaces write, and the printed path is the folder.
-	packageFlag, packageUsage string
-	writePackage              func(d *document, dir string) (map[string]string, error)
+	// With the flag packageFlag, writePackage replaces write, and packageDir is the default of --dir. The printed path is the folder,
+	// or the file if there is only one.
+	packageFlag, packageUsage, packageDir string
+	writePackage                          func(d *document, dir string) (map[string]string, error)
 }
 
 var generators = []generator{
@@ -33,6 +34,7 @@ var generators = []generator{
 			"idempotency keys, and retries calls only if that is safe.",
 		example: "  weir sdk python --dir client\n  PYTHONPATH=client python3 -c 'import weir; print(weir.Client(\"http://127.0.0.1:8420\").ping())'",
 		root:    "weir", write: python,
+		packageFlag: "wheel", packageUsage: "write a wheel that pip installs, by default into the current folder", writePackage: wheel, packageDir: ".",
 	},
 	{
 		name: "typescript", alias: "ts", short: "Generate a TypeScript client in one file, without dependencies",
@@ -93,6 +95,9 @@ func (k *generator) command() *cobra.Command {
 		c.Flags().BoolVar(&asPackage, k.packageFlag, false, k.packageUsage)
 	}
 	c.RunE = func(c *cobra.Command, _ []string) error {
+		if dir == "" && asPackage {
+			dir = k.packageDir
+		}
 		if dir == "" {
 			return &failure.UsageError{Key: "--dir", Problem: "is missing", Fix: "name the folder to write into"}
 		}
@@ -113,6 +118,9 @@ func (k *generator) command() *cobra.Command {
 			return err
 		}
 		for path, text := range files {
+			if len(files) == 1 {
+				root = path
+			}
 			if err := write(filepath.Join(dir, path), text); err != nil {
 				return &failure.UsageError{Key: "--dir", Problem: err.Error(), Fix: "name a writable folder"}
 			}
