@@ -3,6 +3,7 @@ package main
 import (
 	"github.com/spf13/cobra"
 
+	"github.com/weir-store/weir/cmd/weir/agents"
 	"github.com/weir-store/weir/cmd/weir/connectors"
 	"github.com/weir-store/weir/cmd/weir/database"
 	"github.com/weir-store/weir/cmd/weir/editor"
@@ -19,6 +20,7 @@ import (
 	"github.com/weir-store/weir/core/connector"
 	"github.com/weir-store/weir/core/deployments"
 	"github.com/weir-store/weir/core/events/webhook"
+	"github.com/weir-store/weir/core/identity/agent"
 	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/unique"
@@ -31,6 +33,7 @@ import (
 // handWritten returns the verbs that are not derived from an operation, by noun. They replace derived verbs with the same names.
 func handWritten(target *remote.Target) map[*op.Set][]*cobra.Command {
 	return map[*op.Set][]*cobra.Command{
+		agent.Ops:       agents.Commands(target),
 		audit.Ops:       {keyrings.CheckData(newVerify(target)), newExport(target), prune.Command(target)},
 		compliance.Ops:  {keyrings.CheckData(newCheck(target)), newFuzz(target)},
 		connector.Ops:   connectors.Commands(target),

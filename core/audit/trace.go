@@ -76,7 +76,7 @@ func NewTrace(d op.Actor, r op.Record) Trace {
 	return t
 }
 
-// OnBehalfOf returns the user whom the actor impersonated, if any.
+// OnBehalfOf returns the user for whom the actor acted, as an agent or in an impersonation.
 func (t *Trace) OnBehalfOf() urn.ID {
 	i := slices.IndexFunc(t.Facts, func(f Fact) bool { return f.Name == op.FactOnBehalfOf })
 	if i < 0 {

@@ -10,7 +10,7 @@ import (
 // KindConnector is the kind of the principals that represent connectors.
 const KindConnector = "connector"
 
-var isAgent = fault.Reason("principal-is-agent", "the principal is an agent, so it cannot be changed or given credentials or rights; it has those of its user, and agent.revoke ends it")
+var isAgent = fault.Reason("principal-is-agent", "the principal is an agent, so it cannot be changed or given credentials or rights; it uses the rights of its user, and agent.revoke ends it")
 
 // AddConnector creates the suspended principal of a connector. The two have the same UUID.
 func AddConnector(tx *op.Tx, id urn.ID, name string) *fault.Fault {

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"slices"
 
-	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity/role"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -45,16 +44,11 @@ var _ = op.NewRowEntity(Ops, op.RowEntity[Principal]{
 	Revert: revert,
 })
 
-var errEndsWithKey = op.NothingToRevert(fault.Reason("agent-ends-with-key", "an agent ends with its API key; roll back the creation of the key"))
-
 // revert restores the earlier state of a principal, or archives it if it did not exist. The
 // last cluster administrator cannot be removed this way, and the guards of other packages
 // run as for the corresponding operations.
 func revert(tx *op.Tx, now, was *Principal) error {
-	if now.IsAgent() {
-		return errEndsWithKey
-	}
-	if f := now.CheckOrdinary(); f != nil {
+	if f := now.CheckOrdinary(); f != nil && (was != nil || !now.IsAgent()) { // an agent can only end
 		return f
 	}
 	next := *now

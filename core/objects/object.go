@@ -40,7 +40,7 @@ type Header struct {
 	CreatedAt state.Time `cbor:"6,keyasint"`
 	CreatedBy urn.ID     `cbor:"7,keyasint"`
 	UpdatedAt state.Time `cbor:"8,keyasint"`
-	// OnBehalfOf is the user whom CreatedBy impersonated, if any.
+	// OnBehalfOf is the user for whom CreatedBy acted, as an agent or in an impersonation.
 	OnBehalfOf urn.ID `cbor:"9,keyasint,omitempty"`
 	// OrgID is the organization that the object belongs to; empty for a personal object. Once set, it never changes.
 	OrgID urn.ID `cbor:"10,keyasint,omitempty"`
@@ -63,7 +63,7 @@ type Version struct {
 	Size       uint64     `cbor:"7,keyasint"`
 	Commitment [32]byte   `cbor:"8,keyasint"`
 	Body       Body       `cbor:"9,keyasint"`
-	// OnBehalfOf is the user whom CreatedBy impersonated, if any.
+	// OnBehalfOf is the user for whom CreatedBy acted, as an agent or in an impersonation.
 	OnBehalfOf urn.ID `cbor:"10,keyasint,omitempty"`
 	// OriginVersion is the number that this version of an import has at the partner.
 	OriginVersion uint64 `cbor:"11,keyasint,omitempty"`

@@ -27,10 +27,9 @@ type Object struct {
 	Checksum  string     `json:"checksum" doc:"commitment to the data: HMAC-SHA256 of its canonical form under a random salt"`
 	Data      op.JSON    `json:"data,omitempty" doc:"the content"`
 	Warning   string     `json:"warning,omitempty" doc:"a warning about the request, for example that the type is deprecated"`
-	// CreatedBy and OnBehalfOf are set only if the object was created under an
-	// impersonation.
+	// CreatedBy and OnBehalfOf are set only if the object was created by an agent or in an impersonation.
 	CreatedBy     urn.ID      `json:"created_by,omitempty" doc:"the principal that created the object on behalf of another; absent if the first owner created it"`
-	OnBehalfOf    urn.ID      `json:"on_behalf_of,omitempty" doc:"the impersonated user on whose behalf it was created"`
+	OnBehalfOf    urn.ID      `json:"on_behalf_of,omitempty" doc:"the user for whom an agent or an impersonator created it"`
 	OrgID         urn.ID      `json:"org_id,omitempty" doc:"the organization that the object belongs to; absent for a personal object"`
 	EnvironmentID urn.ID      `json:"environment_id,omitempty" doc:"the environment that the object is in; absent outside of one"`
 	Origin        *OriginInfo `json:"origin,omitempty" doc:"the original of an import, which is a read-only copy that a connector received; absent for other objects"`

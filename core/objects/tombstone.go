@@ -26,7 +26,7 @@ type Tombstone struct {
 	LastVersion  uint64     `cbor:"6,keyasint"`
 	ReversedAt   state.Time `cbor:"7,keyasint,omitempty"`
 	ReversedBy   urn.ID     `cbor:"8,keyasint,omitempty"`
-	// OnBehalfOf is the user whom TombstonedBy impersonated, if any. Rows from before feature level 7
+	// OnBehalfOf is the user for whom TombstonedBy acted, if any. Rows from before feature level 7
 	// do not have it.
 	OnBehalfOf urn.ID `cbor:"9,keyasint,omitempty"`
 }

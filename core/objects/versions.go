@@ -26,8 +26,8 @@ type VersionInfo struct {
 	Version   uint64     `json:"version" doc:"number of the version, from 1 without gaps"`
 	CreatedAt state.Time `json:"created_at" doc:"time at which the version was written"`
 	CreatedBy urn.ID     `json:"created_by" doc:"the principal that wrote it"`
-	// OnBehalfOf is set only for versions written under an impersonation.
-	OnBehalfOf    urn.ID  `json:"on_behalf_of,omitempty" doc:"the impersonated user on whose behalf it was written, if any"`
+	// OnBehalfOf is set only for versions written by an agent or in an impersonation.
+	OnBehalfOf    urn.ID  `json:"on_behalf_of,omitempty" doc:"the user for whom an agent or an impersonator wrote it, if any"`
 	Reason        string  `json:"change_reason" doc:"reason that the writer stated"`
 	Origin        string  `json:"origin" doc:"how the version was created: write, restore, rollback or import"`
 	Checksum      string  `json:"checksum" doc:"commitment to the data"`

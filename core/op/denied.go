@@ -49,12 +49,7 @@ func (tx *Tx) CheckRules(action string, target Target) error {
 
 // RequirePermission returns an *AccessDenied unless the caller has at least one of the permissions.
 func (tx *Tx) RequirePermission(action string, target Target, some ...Permission) error {
-	return tx.View().RequirePermission(action, target, some...)
-}
-
-// RequirePermission returns an *AccessDenied unless the caller has at least one of the permissions.
-func (v *View) RequirePermission(action string, target Target, some ...Permission) error {
-	if v.Caller.HoldsAny(some...) {
+	if tx.Caller.HoldsAny(some...) {
 		return nil
 	}
 	return missingPermission(action, target, some[:1])

@@ -3,10 +3,14 @@ package temporal
 import (
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
+
+// sinceAgents is the feature level from which agents exist, and reasons name the entity of a denied entry.
+const sinceAgents = 11
 
 var onlyOwn = fault.Reason("agent-own-changes", "an agent can roll back only its own changes, and not with target or the mode overwrite")
 
@@ -22,6 +26,13 @@ func (r *rollback) checkAgent() error {
 		return nil
 	}
 	return deniedToAgent(op.Target{})
+}
+
+// undoesAgent reports whether the rollback selects the changes of one of the caller's agents. It then returns its lists even if nothing
+// can be rolled back.
+func (r *rollback) undoesAgent() bool {
+	p, ok := identity.Find(r.tx, r.in.ActorID)
+	return ok && p.UserID == r.tx.Caller.ID
 }
 
 // isForeign reports whether the caller is an agent that may not roll back an entry, because another principal has made it.

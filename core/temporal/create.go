@@ -76,6 +76,9 @@ type Reason struct {
 	TraceID urn.ID `json:"trace_id" doc:"the audit entry"`
 	Code    string `json:"code" doc:"skipped, or the error code that a rollback of only this entry would return"`
 	Detail  string `json:"detail" doc:"the reason as text"`
+
+	Entity   string `json:"entity,omitempty" doc:"for a denied entry, the type of its entity"`
+	TargetID urn.ID `json:"target_id,omitempty" doc:"for a denied entry, the ID of its entity"`
 }
 
 // Create rolls back changes, all in one log entry.

@@ -88,7 +88,7 @@ func (r *rollback) run() error {
 	if err := apply(); err != nil {
 		return err
 	}
-	if len(r.rolledBack)+len(r.skipped) == 0 && len(r.denied) > 0 && !r.in.DryRun && !r.in.isStep() {
+	if len(r.rolledBack)+len(r.skipped) == 0 && len(r.denied) > 0 && !r.in.DryRun && !r.in.isStep() && !r.undoesAgent() {
 		return r.first
 	}
 	r.record()
@@ -226,7 +226,11 @@ func (r *rollback) deny(err error, entries ...*chain.Entry) error {
 	}
 	for _, e := range entries {
 		r.denied = append(r.denied, e.ID)
-		r.reasons = append(r.reasons, Reason{TraceID: e.ID, Code: string(f.Code), Detail: f.Detail})
+		why := Reason{TraceID: e.ID, Code: string(f.Code), Detail: f.Detail}
+		if r.level >= sinceAgents {
+			why.Entity, why.TargetID = e.Entity, e.TargetID
+		}
+		r.reasons = append(r.reasons, why)
 	}
 	return nil
 }

@@ -16,8 +16,13 @@ import (
 )
 
 // TestConsent runs the stories of testdata/consent.txt, whose head explains the syntax.
-func TestConsent(t *testing.T) {
-	text, err := os.ReadFile("testdata/consent.txt")
+func TestConsent(t *testing.T) { runStories(t, "testdata/consent.txt") }
+
+func TestAgents(t *testing.T) { runStories(t, "testdata/agents.txt") }
+
+func runStories(t *testing.T, file string) {
+	t.Helper()
+	text, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -127,7 +127,7 @@ func idempotencyKey(c *command, call *op.Call, caller op.Caller, digest [32]byte
 		name = appendPart(name, part)
 	}
 	if caller.Agent != nil {
-		// An agent must get neither the results of its user nor those of other agents.
+		// An agent must not get the results of its user or of other agents.
 		name = append(name, caller.Agent.ID...)
 	} else if caller.OnBehalfOf() != "" {
 		// An impersonator must not get the result of a call that the user sent.

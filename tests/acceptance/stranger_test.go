@@ -43,6 +43,7 @@ func estate(t *testing.T) (owner person, things map[string]string) {
 	things["org"], things["mem"] = owner.found(t)
 	things["inv"] = id(owner.must(t, "POST", "/v1/orgs/"+things["org"]+"/invitations", object{"identifier": address(), "role": "member", "expires_at": in(time.Hour)}))
 	things["pat"] = id(root().must(t, "POST", "/v1/principals/"+owner.id+"/keys", object{"name": "test"}))
+	things["svc"] = id(owner.must(t, "POST", "/v1/agents", object{"name": "assistant"}))
 	things["mfa"] = id(owner.must(t, "POST", "/v1/auth/mfa/totp", nil))
 	things["ses"] = first("/v1/admin/users/" + owner.id + "/sessions")
 	things["aud"] = first("/v1/audit/entries?actor_id=" + owner.id)
@@ -130,7 +131,7 @@ var everybodys = []string{
 	"PATCH /v1/auth/me", "POST /v1/auth/password/change", "POST /v1/auth/logout", "POST /v1/auth/account/disable", "DELETE /v1/auth/sessions",
 	"GET /v1/auth/api-keys", "POST /v1/auth/api-keys", "POST /v1/auth/api-keys/introspect", "GET /v1/auth/mfa", "POST /v1/auth/mfa/totp", "POST /v1/auth/mfa/recovery",
 	"GET /v1/auth/oidc/links", "POST /v1/auth/oidc/{provider}/link", "DELETE /v1/auth/oidc/{provider}/link",
-	"POST /v1/webhooks", "GET /v1/events/types", "GET /v1/events/stream", "GET /v1/connectors/identity",
+	"POST /v1/agents", "GET /v1/agents", "POST /v1/webhooks", "GET /v1/events/types", "GET /v1/events/stream", "GET /v1/connectors/identity",
 	"POST /v1/jobs", "POST /v1/jobs/bulk", "POST /v1/jobs/finish", "GET /v1/notifications/preferences", "PUT /v1/notifications/preferences",
 	"POST /v1/notifications/read-all", "GET /v1/notifications/stream", "POST /v1/queues/{queue}/reserve", "POST /v1/schedules",
 	"POST /v1/schedules/apply", "POST /v1/queues/{queue}/purge", "POST /v1/queues/{queue}/redrive", "POST /v1/queues/{queue}/discard",

@@ -69,6 +69,12 @@ var day = []step{
 		environment.promote {"id":"$env","object_ids":["$sam_draft"]}
 		environment.discard {"id":"$sam_env"}`},
 	{name: "end the task", run: func(w *world) { inEnvironment(w, endTask) }},
+	{name: "delegate", script: `
+		? agent.create {"name":"assistant"}
+		agent.list {"name":"assistant"}`, then: `
+		agent.revoke {"id":"$sam_svc"}
+		scope.add_member {"id":"$scp","principal_id":"$sam_svc"}
+		rollback.create {"actor_id":"$sam_svc","since":"2026-01-01T00:00:00Z"}`},
 	{name: "subscribe", script: `
 		webhook.create {"url":"https://sam.example/hook"}
 		notification_rule.create {"event_types":["custom.*"],"recipients":{"principals":["$me"]},"channels":["in_app","email"]}`},

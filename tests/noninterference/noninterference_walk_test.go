@@ -153,6 +153,12 @@ var moves = []move{
 		! key.issue {"name":"laptop","scopes":["object.read"],"owner":"$to","org_id":"$org"}
 		? rollback.create {"actor_id":"$to","since":"2026-01-01T00:00:00Z"}
 		key.issue {"name":"laptop","scopes":["object.read"]}`},
+	{"agent", inOrg + `
+		agent.create {"name":"assistant"}
+		agent.list {"user_id":"$to"}
+		! agent.revoke {"id":"$to"}
+		agent.revoke {"id":"$svc"}
+		agent.create {"name":"assistant"}`},
 	{"secret for another owner", newScope + `
 		secret.create {"name":"DB_PASSWORD","value":"$value","owner_id":"$to","scope_id":"$scp","scan":true}
 		? secret.grant {"id":"$sec","holder_id":"$me"}`},

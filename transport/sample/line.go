@@ -41,7 +41,7 @@ func Line(o *op.Operation) string {
 		switch {
 		case !given || field.Prepared:
 		case field.Path:
-			words = append(words, quote(plain(value)))
+			words = append(words, Quote(plain(value)))
 		case field.Patch && value.Kind == canon.Null:
 			flags = append(flags, "--clear-"+Word(field.Name))
 		case field.Secret && !field.Personal:
@@ -52,10 +52,10 @@ func Line(o *op.Operation) string {
 			}
 		case field.Form == op.FormArray:
 			for _, e := range value.Elems {
-				flags = append(flags, "--"+Word(field.Name), quote(plain(e)))
+				flags = append(flags, "--"+Word(field.Name), Quote(plain(e)))
 			}
 		default:
-			flags = append(flags, "--"+Word(field.Name), quote(plain(value)))
+			flags = append(flags, "--"+Word(field.Name), Quote(plain(value)))
 		}
 	}
 	return strings.Join(append(words, flags...), " ")
@@ -68,8 +68,8 @@ func plain(v canon.Value) string {
 	return string(v.Append(nil))
 }
 
-// quote quotes a text as one word of a POSIX shell.
-func quote(text string) string {
+// Quote quotes a text as one word of a POSIX shell.
+func Quote(text string) string {
 	safe := func(r rune) bool {
 		return r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune("_-.:/@,+=", r)
 	}

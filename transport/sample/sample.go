@@ -45,12 +45,12 @@ func Curl(method, target, body string, open bool) string {
 	if method != "GET" {
 		words = append(words, "-X", method)
 	}
-	words = append(words, `"$WEIR_SERVER"`+quote(target))
+	words = append(words, `"$WEIR_SERVER"`+Quote(target))
 	if !open {
 		words = append(words, `-H "Authorization: Bearer $WEIR_TOKEN"`)
 	}
 	if body != "" {
-		words = append(words, "-H 'Content-Type: application/json' -d", quote(body))
+		words = append(words, "-H 'Content-Type: application/json' -d", Quote(body))
 	}
 	return strings.Join(words, " ")
 }

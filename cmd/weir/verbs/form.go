@@ -18,6 +18,8 @@ type Form struct {
 	Args []string
 	// Words are the names of arguments and flags by field, if they differ from the names of the fields.
 	Words map[string]string
+	// Printer prints the output; nil for the usual formats.
+	Printer Printer
 }
 
 // Command returns the command of an operation in this form.

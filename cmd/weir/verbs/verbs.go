@@ -50,9 +50,7 @@ type Printer func(c *cobra.Command, output op.JSON) error
 
 // Printing returns the command of one operation with its own printer.
 func Printing(o *op.Operation, target *remote.Target, printer Printer) *cobra.Command {
-	v := Form{}.newVerb(o, target)
-	v.printer = printer
-	return v.command
+	return Form{Printer: printer}.Command(o, target)
 }
 
 // Replace adds commands to a noun, in place of the derived ones with the same names.
@@ -89,7 +87,7 @@ type verb struct {
 }
 
 func (form Form) newVerb(o *op.Operation, target *remote.Target) *verb {
-	v := &verb{form: form, op: o, target: target}
+	v := &verb{form: form, op: o, target: target, printer: form.Printer}
 	use := []string{cmp.Or(form.Name, sample.Verb(o))}
 	for _, f := range o.Input.Fields {
 		if form.isArgument(f) {

@@ -14,7 +14,7 @@ import (
 )
 
 // Ops are the operations on agents.
-var Ops = &op.Set{Noun: "agent", Group: "Identity", Short: "Delegate a part of your rights to AI agents", InOrgs: true, Credentials: true, Doc: "An agent " +
+var Ops = &op.Set{Noun: "agent", Group: "Access", Short: "AI agents that act with your rights", InOrgs: true, Credentials: true, Doc: "An agent " +
 	"acts with a part of its user's rights. The audit trail names both, and a rollback undoes its changes."}
 
 // Since is the feature level of agents.

@@ -17,7 +17,7 @@ import (
 
 // The limits of agents. maxLive is for each user.
 const (
-	day      = state.Time(24 * 3600 * 1e6)
+	day      = state.Time(24 * 3600 * 1_000_000)
 	lifetime = 7 * day
 	maxDays  = 90
 	maxLive  = 50
@@ -38,31 +38,31 @@ type CreateInput struct {
 	Digest        string           `json:"digest,omitempty" op:"prepared" doc:"digest of the secret"`
 }
 
-// Created is a new agent with its token, which is returned only once.
-type Created struct {
+// CreatedAgent is a new agent with its token, which is returned only once.
+type CreatedAgent struct {
 	Agent
 	Token string `json:"token,omitempty" doc:"the bearer token; it is not stored and cannot be shown again"`
 }
 
 // Create creates an agent of the caller.
-var Create = op.NewCommand(Ops, op.Spec[CreateInput, Created]{
+var Create = op.NewCommand(Ops, op.Spec[CreateInput, CreatedAgent]{
 	Name: "create", Since: Since, Summary: "Create an agent that acts with a part of your rights. The token is shown only once.",
 	Doc: "It has no cluster permissions, and the restrictions of the key that you use apply to it too. You can have 50 live agents. " +
 		"If you use a session, it must have started within the last 30 minutes.",
 	Route: "POST /v1/agents", Status: 201,
-	Access:  op.Anyone("create").InHandler("principals that can create an API key for themselves", fault.PermissionDenied, fault.StepUpRequired),
+	Access:  op.Anyone("create").InHandler("every active principal that can create an API key for itself", fault.PermissionDenied, fault.StepUpRequired),
 	Faults:  []fault.Code{fault.ValidationFailed, fault.LimitExceeded, fault.NotFound, fault.ScopeFrozen, fault.OrgNotActive},
 	Example: CreateInput{Name: example.Name},
-	Result:  Created{example, urn.Token{KeyID: example.KeyID, Secret: strings.Repeat("x", 43)}.Reveal()},
+	Result:  CreatedAgent{example, urn.Token{KeyID: example.KeyID, Secret: strings.Repeat("x", 43)}.Reveal()},
 	Undo:    op.Reversible("agent.revoke"),
 	Prepare: func(env op.Env, in *CreateInput) (secret string, err error) {
 		secret, in.Digest = apikey.NewSecret(env)
 		return secret, nil
 	},
-	Assemble: func(out *Created, secret string) { out.Token = urn.Token{KeyID: out.KeyID, Secret: secret}.Reveal() },
-}, func(tx *op.Tx, in CreateInput) (Created, error) {
+	Assemble: func(out *CreatedAgent, secret string) { out.Token = urn.Token{KeyID: out.KeyID, Secret: secret}.Reveal() },
+}, func(tx *op.Tx, in CreateInput) (CreatedAgent, error) {
 	a, err := Add(tx, in)
-	return Created{Agent: a}, err
+	return CreatedAgent{Agent: a}, err
 })
 
 // CheckCreator returns an error unless the caller may create a key for itself.

@@ -1,9 +1,10 @@
 package agent
 
 import (
+	"strings"
+
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/audit/chain"
-	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/op"
@@ -13,32 +14,33 @@ import (
 
 // ListInput selects a page of agents.
 type ListInput struct {
-	Name   string `json:"name,omitempty" op:"query,compared,max=128" doc:"only agents with this name"`
+	Name   string `json:"name,omitempty" op:"query,compared,max=128" doc:"only agents with this name, in any letter case"`
 	Status string `json:"status,omitempty" op:"query,enum=active|suspended|expired|revoked" doc:"only agents with this status"`
-	All    bool   `json:"all,omitempty" op:"query" doc:"list the agents of all users; requires the permission apikey.manage"`
+	UserID urn.ID `json:"user_id,omitempty" op:"query,id=principal" doc:"only the agents of this principal"`
 	op.Paging
 }
 
 // List lists agents in the order of their creation.
 var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Agent]]{
 	Name: "list", Summary: "List your agents, with their last use.", Route: "GET /v1/agents",
-	Access: op.Anyone("list").InHandler("every active principal; with all, holders of apikey.manage", fault.PermissionDenied),
+	Doc: "With the permission apikey.manage, you see the agents of all users.", Access: op.Anyone("list"),
 	Result: op.NewPage([]Agent{example}, ""), Cursor: []string{urn.PrefixService},
 }, func(v *op.View, in ListInput) (op.Page[Agent], error) {
 	show := func(c *apikey.Credential) (Agent, bool) {
 		a := describe(v, c, v.At)
-		if in.Name != "" && a.Name != in.Name || in.Status != "" && a.Status != in.Status || !v.InOrg(op.Credential(c.ID)) {
+		if !in.matches(&a) || !v.InOrg(op.Credential(c.ID)) {
 			return a, false
 		}
 		a.LastUsedAt = lastUse(*v, &a)
 		return a, true
 	}
-	if !in.All {
-		keys := apikey.OfAgents(v, v.Caller.ID, urn.ID(in.Cursor))
-		return op.PageBy(keys, in.Paging, show, func(c *apikey.Credential) op.Cursor { return op.Cursor(c.PrincipalID) }), nil
+	user := in.UserID
+	if !v.Caller.HoldsAny(managesAll...) {
+		user = v.Caller.ID
 	}
-	if err := v.RequirePermission("list", op.Target{Entity: op.EntityCredential}, managesAll...); err != nil {
-		return op.Page[Agent]{}, err
+	if user != "" {
+		keys := apikey.OfAgents(v, user, urn.ID(in.Cursor))
+		return op.PageBy(keys, in.Paging, show, func(c *apikey.Credential) op.Cursor { return op.Cursor(c.PrincipalID) }), nil
 	}
 	return op.PageOf(identity.Walk(v, identity.KindAgent, "", urn.ID(in.Cursor)), in.Paging, func(p *identity.Principal) (Agent, bool) {
 		if c, ok := apikey.OfAgent(v, p.ID); ok {
@@ -47,6 +49,10 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Agent]]{
 		return Agent{}, false
 	}), nil
 })
+
+func (in *ListInput) matches(a *Agent) bool {
+	return (in.Name == "" || strings.EqualFold(a.Name, in.Name)) && (in.Status == "" || a.Status == in.Status) && (in.UserID == "" || a.UserID == in.UserID)
+}
 
 // lastUse returns the time of an agent's newest audit entry. Each of its calls has one, so its use needs no write of its own.
 func lastUse(v op.View, a *Agent) (at state.Time) {
