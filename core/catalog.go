@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/audit/reads"
 	"github.com/weir-store/weir/core/audit/witness"
 	"github.com/weir-store/weir/core/auth"
+	"github.com/weir-store/weir/core/auth/oauth"
 	"github.com/weir-store/weir/core/auth/oidc"
 	"github.com/weir-store/weir/core/compliance"
 	"github.com/weir-store/weir/core/connector/exchange"
@@ -92,6 +93,7 @@ func Sets() []*op.Set {
 		auth.Ops,
 		mfa.Ops,
 		oidc.Ops,
+		oauth.Ops,
 		rules.Ops,
 		ratelimit.Ops,
 		quota.Ops,

@@ -1,8 +1,11 @@
 package server
 
 import (
+	"strings"
+
 	"github.com/weir-store/weir/core/audit/witness"
 	"github.com/weir-store/weir/core/auth"
+	"github.com/weir-store/weir/core/auth/oauth"
 	identity "github.com/weir-store/weir/core/auth/oidc"
 	"github.com/weir-store/weir/core/calendar"
 	"github.com/weir-store/weir/core/connector"
@@ -40,6 +43,7 @@ func (p People) services(providers identity.IdentityProviders, destinations outb
 	op.Provide[mfa.CredentialVerifier](all, p.Authenticators)
 	op.Provide[messages.Renderer](all, template.Renderer{})
 	op.Provide(all, notifications.Application{URL: p.Template.PublicURL})
+	op.Provide(all, oauth.Issuer(strings.TrimRight(p.Template.APIURL, "/")))
 	op.Provide(all, providers)
 	op.Provide(all, destinations)
 	op.Provide(all, seeds)

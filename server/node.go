@@ -21,6 +21,7 @@ import (
 	"github.com/weir-store/weir/core"
 	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/audit"
+	"github.com/weir-store/weir/core/auth/oauth"
 	"github.com/weir-store/weir/core/connector"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
@@ -30,6 +31,7 @@ import (
 	"github.com/weir-store/weir/server/gateway"
 	"github.com/weir-store/weir/server/keyring"
 	"github.com/weir-store/weir/server/metrics"
+	documents "github.com/weir-store/weir/server/oauth"
 	"github.com/weir-store/weir/server/oidc"
 	"github.com/weir-store/weir/transport"
 	"github.com/weir-store/weir/worker/runner"
@@ -198,6 +200,7 @@ func (n *Node) openGateway() error {
 	level, scrubs, snapshots, members := newLogLevel(c.NodeID, c.LogLevel), newScrubs(b.cluster), newSnapshots(c.NodeID, b.cluster), newMemberActions(b.cluster)
 	services := c.People.services(oidc.New(n.outbound.clients, c.Log), n.outbound.clients, n.keys, n.federation)
 	op.Provide[objects.Cache](services, n.store.search)
+	op.Provide[oauth.Documents](services, documents.NewDocuments(n.outbound.clients))
 	g := gateway.New(gateway.Config{
 		Catalog: n.catalog, Authorizer: access.Authorizer{}, Engine: n.store.engine, Log: b.cluster, Keys: n.keys, AuditIndex: n.index,
 		Local: map[string]gateway.Local{

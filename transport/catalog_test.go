@@ -51,6 +51,7 @@ func mirrored(t *testing.T, start func(*httptest.Server)) (*mirror, *httptest.Se
 	m := &mirror{catalog: op.NewCatalog(core.Sets()...)}
 	s, err := transport.NewServer(transport.Config{
 		Sets: core.Sets(), Runner: m, Version: "test", Logger: slog.New(slog.DiscardHandler), Metrics: prometheus.NewRegistry(),
+		APIURL: "https://weir.example.com",
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -77,7 +77,7 @@ type Config struct {
 	Console bool
 	// Inspector enables the MCP server at /mcp. Optional.
 	Inspector mcp.Inspector
-	// APIURL is the public address of the cluster. Optional.
+	// APIURL is the public address of the cluster. Without it, OAuth is off.
 	APIURL string
 }
 

@@ -34,7 +34,10 @@ type Set struct {
 	// impersonation.
 	IgnoresImpersonation bool
 	// Templates marks operations with templates in their inputs. Their request bodies may be twice as large.
-	Templates  bool
+	Templates bool
+	// OAuth marks operations that have routes only if the cluster has a public URL. The open ones follow the rules of OAuth for
+	// requests and errors.
+	OAuth      bool
 	operations []*Operation
 	entities   []*Entity
 	guards     []*Guard
@@ -192,9 +195,9 @@ type Operation struct {
 	Entry           bool
 	Form, Signed    bool
 	Cacheable       bool
-	// Templates, OneClick, ReplacesContent and Inbound are as in Set and Spec.
-	Templates, OneClick, ReplacesContent bool
-	Inbound                              func(v *View, in any) (owner urn.ID, message JSON)
+	// Templates, OAuth, OneClick, ReplacesContent and Inbound are as in Set and Spec.
+	Templates, OAuth, OneClick, ReplacesContent bool
+	Inbound                                     func(v *View, in any) (owner urn.ID, message JSON)
 	// NeedsBasis, Draft and SeparateItems are as in Spec.
 	Draft         func(tx *Tx, in any) error
 	NeedsBasis    func(v *View, in any) bool
@@ -396,7 +399,7 @@ func declare(set *Set, kind Kind, typed typedSpec) *Operation {
 		Example: s.Example, Result: s.Result, Relief: s.Relief, Growth: s.Growth, Alone: s.Alone, Entry: s.Entry, Form: s.Form,
 		Cacheable: s.Cacheable, Cost: cmp.Or(s.Cost, 1), Deprecated: s.Deprecated, Signed: s.Signed, ShortKeys: s.ShortKeys, Needs: s.Needs,
 		IgnoresImpersonation: set.IgnoresImpersonation, credentials: set.Credentials, inOrgs: set.InOrgs,
-		Templates: set.Templates, OneClick: s.OneClick, ReplacesContent: s.ReplacesContent, Inbound: s.Inbound,
+		Templates: set.Templates, OAuth: set.OAuth, OneClick: s.OneClick, ReplacesContent: s.ReplacesContent, Inbound: s.Inbound,
 		NeedsBasis: s.NeedsBasis, Draft: s.Draft, SeparateItems: s.SeparateItems,
 		Prepares: s.Prepare != nil, Secret: s.Assemble != nil, Screen: s.Screen, spec: s, typed: typed,
 	}

@@ -36,6 +36,9 @@ func TestEachQueryKnowsThePast(t *testing.T) {
 		if o.Kind != op.KindQuery || o.Name == "share.read" { // a bearer must not read at a time before a revocation
 			return
 		}
+		if o.Name == "oauth.register" { // it reads no state, and each result has a new salt
+			return
+		}
 		p := play(t, testkit.New(t), seed, sc)
 		for _, name := range []string{"alice", "bob", "zoe"} {
 			if p.tokens[name] == "" {

@@ -2,6 +2,7 @@ package testkit
 
 import (
 	"context"
+	"encoding/json"
 	"net/url"
 
 	"github.com/weir-store/weir/core/auth/oidc"
@@ -29,4 +30,12 @@ func (testProviders) Exchange(_ context.Context, c oidc.Client, _ oidc.AuthReque
 		return oidc.Claims{}, fault.New(fault.Unauthenticated, "the authorization code is invalid")
 	}
 	return oidc.Claims{Subject: said.Get("subject"), Email: said.Get("email"), Verified: said.Get("verified") == "true", Name: said.Get("name"), Values: said[c.Claim]}, nil
+}
+
+// testDocuments has a metadata document of an OAuth client at every URL.
+type testDocuments struct{}
+
+// Fetch implements oauth.Documents.
+func (testDocuments) Fetch(_ context.Context, address string) ([]byte, error) {
+	return json.Marshal(map[string]any{"client_id": address, "client_name": "Example Chat", "redirect_uris": []string{"https://chat.example.com/callback"}})
 }

@@ -23,6 +23,7 @@ import (
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/audit/witness"
 	"github.com/weir-store/weir/core/auth"
+	"github.com/weir-store/weir/core/auth/oauth"
 	"github.com/weir-store/weir/core/auth/oidc"
 	"github.com/weir-store/weir/core/calendar"
 	"github.com/weir-store/weir/core/connector"
@@ -185,6 +186,8 @@ func services(tb testing.TB) op.Services {
 	op.Provide[mfa.CodeVerifier](all, passwords)
 	op.Provide[mfa.CredentialVerifier](all, authenticators(tb))
 	op.Provide[oidc.IdentityProviders](all, testProviders{})
+	op.Provide(all, oauth.Issuer("https://weir.example.com"))
+	op.Provide[oauth.Documents](all, testDocuments{})
 	op.Provide[outbox.Destinations](all, outbound.Config{Allow: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}})
 	op.Provide[mail.Renderer](all, template.Renderer{})
 	op.Provide(all, notifications.Application{URL: "https://app.example"})

@@ -257,6 +257,12 @@ func (b *builder) responses(o *op.Operation) object {
 			wire.JSONType: object{"schema": b.schema(o.Output, nil, o.Noun, false), "example": o.Result},
 		}}
 	}
+	if o.OAuth && o.Open {
+		all["400"] = object{"description": "A problem document with the members error and error_description (RFC 6749, section 5.2).", "content": object{
+			wire.JSONType: object{"schema": object{"$ref": "#/components/schemas/Problem"}},
+		}}
+		delete(all, "422")
+	}
 	if o.Signed && !op.IsText(o) {
 		repeated := maps.Clone(all[strconv.Itoa(o.Status)].(object))
 		repeated["description"] = "The message was received before, or it is a challenge or a form of Slack."

@@ -55,6 +55,9 @@ func (e *endpoint) answer(w http.ResponseWriter, r *http.Request) error {
 	if e.operation.Signed {
 		return e.answerSigned(w, r, call)
 	}
+	if e.operation.OAuth && e.operation.Open {
+		return e.answerOAuth(w, r, call)
+	}
 	if oneClick {
 		return e.answerOneClick(w, r, call)
 	}

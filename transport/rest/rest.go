@@ -73,7 +73,7 @@ type Config struct {
 	Console *console.Console
 	// MCP answers the messages of the Model Context Protocol. Optional.
 	MCP MCP
-	// APIURL is the public address of the cluster. Optional.
+	// APIURL is the public address of the cluster. Without it, OAuth is off.
 	APIURL string
 }
 
@@ -119,6 +119,7 @@ func New(c Config) (http.Handler, error) {
 	}
 	c.Timeout = cmp.Or(c.Timeout, HandlerTimeout)
 	c.BodyTimeout = cmp.Or(c.BodyTimeout, middleware.BodyTime)
+	c.APIURL = strings.TrimRight(c.APIURL, "/")
 	c.Document = sync.OnceValues(c.Document)
 	metrics, err := middleware.NewMetrics(c.Metrics)
 	if err != nil {
@@ -129,6 +130,9 @@ func New(c Config) (http.Handler, error) {
 		return nil, err
 	}
 	for _, o := range c.Catalog.Operations() {
+		if o.OAuth && c.APIURL == "" {
+			continue
+		}
 		for _, route := range wire.Routes(o) {
 			s.handle(route.Pattern(), middleware.ClassOf(route.Path), newEndpoint(s, route))
 		}

@@ -36,8 +36,8 @@ func BeforeLogin(o *op.Operation) bool {
 	return o.Entry || o.OneClick || o.Open && strings.HasPrefix(o.Name, "auth.")
 }
 
-// IssuesSession reports whether the response of an operation may contain session tokens.
+// IssuesSession reports whether the response of an operation may contain session tokens that a browser can store in cookies.
 func IssuesSession(o *op.Operation) bool {
 	_, enters := o.Output.Field("access_token")
-	return enters
+	return enters && !o.OAuth
 }

@@ -115,7 +115,7 @@ type Checks struct {
 type People struct {
 	// Registration is open, invite or closed; PublicURL is the base of links in e-mails.
 	Registration, PublicURL string
-	// APIURL is the base of the links to unsubscribe.
+	// APIURL is the issuer of OAuth, and the base of the links to unsubscribe.
 	APIURL string
 	// KeyDomain and KeyOrigins are the WebAuthn relying party ID and its allowed origins.
 	KeyDomain              string
@@ -365,7 +365,7 @@ var all = []*Setting{
 	},
 	{
 		Name: "api-url", Value: "URL", set: field(site, func(s *Server) *string { return &s.APIURL }),
-		Doc: "The URL at which the recipients of e-mails reach the cluster, for links to unsubscribe. The default is public-url, which must then forward /v1/notifications/unsubscribe to the nodes, or else the address of the leader.",
+		Doc: "The public URL of the cluster. It turns on OAuth for hosted MCP clients, and is the base of links to unsubscribe. For these links, the default is public-url, which must then forward /v1/notifications/unsubscribe to the nodes, or else the address of the leader.",
 	},
 	{
 		Name: "webauthn-origins", Value: "ORIGIN,...", set: field(list(origin(isAppOrigin)), func(s *Server) *[]string { return &s.KeyOrigins }),

@@ -55,7 +55,7 @@ const (
 type Session struct {
 	ID          urn.ID     `cbor:"1,keyasint" json:"id" doc:"ID of the session"`
 	PrincipalID urn.ID     `cbor:"2,keyasint" json:"principal_id" doc:"the principal that logged in"`
-	Method      string     `cbor:"3,keyasint" json:"auth_method" doc:"login method: password, passkey or oidc"`
+	Method      string     `cbor:"3,keyasint" json:"auth_method" doc:"login method: password, passkey, oidc or oauth"`
 	Device      string     `cbor:"4,keyasint,omitempty" json:"device,omitempty" doc:"name of the device, as sent at login"`
 	CreatedAt   state.Time `cbor:"5,keyasint" json:"created_at" doc:"time of the login"`
 	LastSeenAt  state.Time `cbor:"6,keyasint" json:"last_seen_at" doc:"time of the last refresh, or of the login"`
@@ -145,6 +145,15 @@ func (s *Session) live(t state.Time) bool { return s.RevokedAt == 0 && t < s.unt
 func IsLive(v state.View, id urn.ID, t state.Time) bool {
 	s, ok := find(v, id)
 	return ok && s.checkOpen(v, t, s.until()) == nil
+}
+
+// ValidUntil returns the time at which a session expires unless it is refreshed; 0 if it was ended or does not exist.
+func ValidUntil(v state.View, id urn.ID) state.Time {
+	s, ok := find(v, id)
+	if !ok || s.checkOpen(v, s.CreatedAt, s.until()) != nil {
+		return 0
+	}
+	return s.until()
 }
 
 // checkOpen returns a fault if the session is no longer valid, and nil otherwise.

@@ -48,10 +48,11 @@ var defaultLimits = []Limit{
 	{Name: "oidc", Units: 3000, Window: 60, Operation: "oidc.*", ChangedBy: op.System},
 }
 
-// AppliesTo reports whether the limit applies to an operation.
+// AppliesTo reports whether the limit applies to an operation. auth.* includes the open operations of OAuth.
 func (l *Limit) AppliesTo(o *op.Operation) bool {
 	noun, all := strings.CutSuffix(l.Operation, ".*")
-	return (l.Operation == "" || l.Operation == o.Name || all && noun == o.Noun) && (l.Class == "" || l.Class == o.Class)
+	ofNoun := noun == o.Noun || noun == "auth" && o.OAuth && o.Open
+	return (l.Operation == "" || l.Operation == o.Name || all && ofNoun) && (l.Class == "" || l.Class == o.Class)
 }
 
 // ETagVersion returns the version for the ETag header.

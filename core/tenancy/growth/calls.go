@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -34,10 +35,11 @@ var _ = op.NewGuard(system.Ops, session.Refresh, func(tx *op.Tx, in session.Refr
 	if !ok || s.Secrets != in.Next {
 		return nil
 	}
-	if f := CheckOverdraft(tx, tx.Time(), s.PrincipalID); f != nil {
+	user := identity.UserOf(tx, s.PrincipalID)
+	if f := CheckOverdraft(tx, tx.Time(), user); f != nil {
 		return f
 	}
-	Writes.Charge(tx.Tx, s.PrincipalID, 2*EntryBytes)
+	Writes.Charge(tx.Tx, user, 2*EntryBytes)
 	return nil
 })
 

@@ -9,7 +9,7 @@ import { listenForKeys } from "./ui/keys.js";
 import { shell } from "./ui/shell.js";
 import { failure, region } from "./ui/states.js";
 import { keepTimesCurrent } from "./ui/text.js";
-import { base, currentPath, go, invitationID, param } from "./url.js";
+import { base, currentPath, go, invitationID, param, root } from "./url.js";
 
 /** @typedef {() => Promise<{default: (screen: Screen) => Child | Promise<Child>}>} Module */
 
@@ -19,6 +19,7 @@ const screens = {
   "/access": () => import("./screens/access.js"),
   "/audit": () => import("./screens/audit.js"),
   "/audit/*": () => import("./screens/entry.js"),
+  "/authorize": () => import("./screens/authorize.js"),
   "/cluster": () => import("./screens/cluster.js"),
   "/connectors": () => import("./screens/connectors.js"),
   "/connectors/*": () => import("./screens/connector.js"),
@@ -42,6 +43,7 @@ let load;
 /** @param {import("./start.js").Load} loader */
 export async function start(loader) {
   load = loader;
+  if (location.pathname === root + "/oauth/authorize") history.replaceState(null, "", `${base}/authorize${location.search}`);
   document.documentElement.dataset.theme = localStorage.getItem("weir.theme") ?? "";
   document.body.append(bands);
   watchConnection();
@@ -78,7 +80,7 @@ async function signIn() {
   /** @type {HTMLDialogElement | undefined} */
   let dialog;
   const id = await new Promise((done) => {
-    dialog = openDialog("Sign in again", h("p", { class: "secondary" }, "Your session has ended. This screen continues after you sign in."), signInForm(done));
+    dialog = openDialog("Sign in again", h("p", { class: "secondary" }, "Your session has ended, or is too old for this step. This screen continues after you sign in."), signInForm(done));
     dialog.addEventListener("close", () => done(""));
     otherTabs.addEventListener("signed-in", () => done(me.id), { once: true });
   });
