@@ -32,7 +32,8 @@ _PATIENCE = 120  # seconds for a node to start or stop
 class Actor(Client):
     """The client of a user with an API key."""
 
-    id: str
+    #: The ID of the user. It hides the operations id.encode and id.decode.
+    id: str  # type: ignore[assignment]
     token: str
 
 

@@ -1,0 +1,213 @@
+"""Client and AsyncClient."""
+
+import asyncio
+import contextlib
+import datetime
+import inspect
+import multiprocessing
+import socket
+import threading
+import urllib.parse
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+
+import weir
+
+
+class Relay:
+    """Forwards connections to the node."""
+
+    def __init__(self, node):
+        self._target = "127.0.0.1", urllib.parse.urlsplit(node.url).port
+        self._listener = socket.create_server(("127.0.0.1", 0))
+        self.url = "http://127.0.0.1:%d" % self._listener.getsockname()[1]
+        self.connections = []
+        #: The number of responses at which the connection is closed instead.
+        self.lose = 0
+        threading.Thread(target=self._accept, daemon=True).start()
+
+    def _accept(self):
+        while True:
+            client, server = self._listener.accept()[0], socket.create_connection(self._target)
+            self.connections.append(client)
+            for ends in (client, server, False), (server, client, True):
+                threading.Thread(target=self._copy, args=ends, daemon=True).start()
+
+    def _copy(self, source, target, response):
+        with contextlib.suppress(OSError):
+            while data := source.recv(65536):
+                if response and self.lose:
+                    self.lose -= 1
+                    break
+                target.sendall(data)
+            target.shutdown(socket.SHUT_RDWR)
+
+    def cut(self):
+        for connection in self.connections:
+            with contextlib.suppress(OSError):
+                connection.shutdown(socket.SHUT_RDWR)
+
+
+@pytest.fixture
+def relay(node):
+    return Relay(node)
+
+
+def test_environment_is_read_only_without_a_server(node, alice, monkeypatch):
+    monkeypatch.setenv("WEIR_SERVER", node.url)
+    monkeypatch.setenv("WEIR_TOKEN", alice.token)
+    assert weir.Client().principal.me()["id"] == alice.id
+    for client in weir.Client(node.url), weir.Client(token=None), weir.Client(token=""):
+        with pytest.raises(weir.Problem, match="401"):
+            client.principal.me()
+    monkeypatch.delenv("WEIR_SERVER")
+    for server in None, "", alice.token:
+        with pytest.raises(ValueError) as error:
+            weir.Client(server)
+        assert alice.token not in str(error.value)
+
+
+def test_next_server(node, stopped, alice):
+    assert weir.Client(f"{stopped}, {node.url}/", alice.token).principal.me()["id"] == alice.id
+    with pytest.raises(weir.Unreachable):
+        weir.Client(stopped, alice.token, attempts=2).principal.me()
+
+
+def test_lost_response_has_one_effect(relay, alice):
+    relay.lose = 2
+    weir.Client(relay.url, alice.token).object.create(type="note", data={})
+    assert relay.lose == 0 and alice.object.count()["count"] == 1
+
+    relay.lose = 1
+    with pytest.raises(weir.Unreachable) as lost:
+        weir.Client(relay.url, alice.token, attempts=1).object.create(type="note", data={})
+    alice.object.create(type="note", data={}, idempotency_key=lost.value.idempotency_key)
+    assert alice.object.count()["count"] == 2
+
+
+def test_derived_clients_share_a_connection(relay, host, alice, bob, note):
+    base = weir.Client(relay.url, host.token)
+    acting = base.acting_as(alice.id)
+    assert acting.principal.me()["id"] == alice.id
+    assert acting.with_token(bob.token).principal.me()["id"] == bob.id
+    assert base.principal.me() == host.principal.me()
+
+    created = acting.object.get(note)
+    revision = acting.revision
+    acting.object.update(note, data={"title": "final"})
+    for at in revision, created["created_at"], datetime.datetime.fromisoformat(created["created_at"]):
+        assert acting.at(at).object.get(note)["data"] == {"title": "draft"}
+    with pytest.raises(weir.Problem):
+        acting.at(revision).object.update(note, data={})
+
+    org = acting.org.create(name="Acme", owns_objects=True)["org"]["id"]
+    acting.in_org(org).object.create(type="plan", data={})
+    for where, types in (org, ["plan"]), ("none", ["note"]):
+        assert [item["type"] for item in weir.pages(acting.in_org(where).object.list)] == types
+    assert len(relay.connections) == 1
+
+    relay.cut()
+    acting.attempts = 1  # a connection that was closed while idle does not count
+    assert acting.object.get(note)["version"] == 2
+
+
+@pytest.mark.parametrize("kind", [weir.Client, weir.AsyncClient])
+@pytest.mark.parametrize("empty", ["", " ", None, 0, False, weir.OMIT])
+def test_empty_values_are_errors(stopped, kind, empty):
+    client = kind(stopped, "token")
+    for derive in client.acting_as, client.with_token, client.in_org, client.at:
+        with pytest.raises(ValueError):
+            derive(empty)
+    if empty is not None:
+        with pytest.raises(ValueError):
+            kind(stopped, "token", act_as=empty)
+
+
+def test_threads_and_forks(alice):
+    notes = [alice.object.create(type="note", data={})["id"] for _ in range(4)]
+    concurrent = weir.AsyncClient.from_client(alice)
+
+    def read(id):
+        assert asyncio.run(concurrent.object.get(id))["id"] == id
+        assert all(alice.object.get(id)["id"] == id for _ in range(25))
+
+    read(notes[0])  # the children inherit an idle connection, and a pool without its threads
+    children = [multiprocessing.get_context("fork").Process(target=read, args=(id,), daemon=True) for id in notes]
+    for child in children:
+        child.start()
+    with ThreadPoolExecutor(8) as pool:
+        list(pool.map(read, notes * 2))
+    for child in children:
+        child.join(120)
+        assert child.exitcode == 0
+
+
+def test_async_client_has_the_same_methods(alice):
+    other = weir.AsyncClient.from_client(alice)
+    nouns = [name for name, value in vars(alice).items() if type(value).__module__ == "weir.api"]
+    assert len(nouns) > 20
+    for noun in nouns:
+        for name, method in inspect.getmembers(getattr(alice, noun), inspect.ismethod):
+            twin = getattr(getattr(other, noun), name)
+            if not name.startswith("_"):
+                assert inspect.signature(twin).parameters == inspect.signature(method).parameters
+                assert inspect.iscoroutinefunction(twin) != ("Stream" in twin.__annotations__["return"])
+
+
+def test_async_client_makes_64_calls_at_once():
+    async def main():
+        together = asyncio.Barrier(64)
+
+        async def respond(reader, writer):
+            await reader.readuntil(b"\r\n\r\n")
+            await together.wait()
+            writer.write(b"HTTP/1.1 200 OK\r\nConnection: close\r\n\r\nok")
+            writer.close()
+
+        async with await asyncio.start_server(respond, "127.0.0.1", 0) as server:
+            client = weir.AsyncClient("http://127.0.0.1:%d" % server.sockets[0].getsockname()[1], attempts=1)
+            return await asyncio.gather(*(client.ping() for _ in range(64)))
+
+    assert asyncio.run(main()) == [b"ok"] * 64
+
+
+def test_stream_continues_until_access_ends(node, relay, alice):
+    def create():
+        return alice.object.create(type="note", data={})["id"]
+
+    with weir.Client(relay.url, alice.token).event.stream(type="object.created") as events:
+        for _ in range(2):  # also before the first event
+            relay.cut()
+            created = [create(), create()]
+            assert [next(events)["target_id"] for _ in created] == created
+        later = create()
+        with alice.event.stream(type="object.created", cursor=events.cursor) as resumed:
+            assert next(resumed)["target_id"] == next(events)["target_id"] == later
+        node.root.key.revoke(node.root.key.list(alice.id)["items"][0]["id"])
+        with pytest.raises(weir.Problem, match="401"):
+            next(events)
+
+
+def test_cancelled_wait_loses_no_event(alice):
+    async def main():
+        client = weir.AsyncClient.from_client(alice)
+        async with client.event.stream(type="object.created") as events:
+            with pytest.raises(asyncio.TimeoutError):
+                await asyncio.wait_for(anext(events), 0.01)
+            note = await client.object.create(type="note", data={})
+            assert (await anext(events))["target_id"] == note["id"]
+        assert [event async for event in events] == []
+        assert [item async for item in weir.async_pages(client.object.list)] == [note]
+
+    asyncio.run(main())
+
+
+def test_use(alice, bob):
+    with weir.use(alice):
+        with pytest.raises(KeyError), weir.use(bob):
+            assert weir.current() is bob
+            raise KeyError
+        assert weir.current() is alice
+    with pytest.raises(weir.NoClient):
+        weir.current()

@@ -1,0 +1,110 @@
+"""The user table and the commands of weir.django."""
+
+import io
+import json
+import threading
+import uuid
+from concurrent.futures import ThreadPoolExecutor
+
+import django.contrib.auth
+import django.test
+import pytest
+from django.core.management import CommandError, call_command
+
+import weir
+import weir.django
+
+
+@pytest.fixture(autouse=True)
+def host_mode(node, project, monkeypatch):
+    monkeypatch.delenv("WEIR_TOKEN", raising=False)
+    with django.test.override_settings(WEIR={"server": node.url, "host_key_file": node.host_key_file}):
+        yield
+
+
+@pytest.fixture
+def account():
+    return django.contrib.auth.get_user_model().objects.create_user(uuid.uuid4().hex)
+
+
+def logged_in(account):
+    web = django.test.Client()
+    web.force_login(account)
+    return web
+
+
+def manage(*arguments):
+    output = io.StringIO()
+    call_command(*arguments, stdout=output)
+    return output.getvalue()
+
+
+def users_named(node, account):
+    return [user["id"] for user in weir.pages(node.root.principal.admin_list) if user.get("display_name") == account.username]
+
+
+def test_concurrent_first_requests_get_one_user(node, account):
+    browsers, together = [logged_in(account) for _ in range(16)], threading.Barrier(16)
+
+    def first(web):
+        together.wait()
+        return web.get("/user").content.decode()
+
+    with ThreadPoolExecutor(16) as pool:
+        seen = set(pool.map(first, browsers))
+    assert list(seen) == users_named(node, account) == [weir.django.user_id(account)]
+
+
+def test_user_is_created_once_after_a_crash(node, account):
+    from weir.django.models import WeirUser
+
+    id = weir.django.user_id(account)
+    WeirUser.objects.filter(user=account).update(weir_id=None)  # the state before the response of user.create
+    assert logged_in(account).get("/user").content.decode() == id
+    assert users_named(node, account) == [id]
+
+
+def test_only_active_users_are_let_in(node, account):
+    assert django.test.Client().get("/user").status_code == 401
+    web = logged_in(account)
+    assert web.get("/user").status_code == 200
+    node.root.principal.suspend(weir.django.user_id(account))
+    assert web.get("/user").status_code == 401
+
+
+def test_migration_matches_the_model():
+    assert "No changes" in manage("makemigrations", "weir", "--check", "--dry-run")
+
+
+def test_health(node, stopped, tmp_path):
+    assert manage("weir_health") == "ok\n"
+    (tmp_path / "key").write_text("unknown")
+    for settings, error in ({"server": stopped}, "unreachable"), ({"server": node.url, "host_key_file": tmp_path / "key"}, "401"):
+        with django.test.override_settings(WEIR=settings), pytest.raises(CommandError, match=error):
+            manage("weir_health")
+
+
+def test_audit(node, alice, bob, note, monkeypatch, tmp_path):
+    alice.object.update(note, data={})
+    (tmp_path / "key").write_text(alice.token + "\n")
+    monkeypatch.setenv("WEIR_TOKEN", bob.token)
+
+    def actions(*flags):
+        return [json.loads(line)["action"] for line in manage("weir_audit", "--target-id", note, *flags).splitlines()]
+
+    assert actions() == []
+    assert actions("--token-file", str(tmp_path / "key")) == ["update", "create"]
+    monkeypatch.setenv("WEIR_TOKEN", alice.token)
+    assert actions("--limit", "1") == ["update"]
+    assert actions("--limit", "1000") == ["update", "create"]
+    monkeypatch.delenv("WEIR_TOKEN")
+    with django.test.override_settings(WEIR={"server": node.url}), pytest.raises(CommandError, match="no API key"):
+        actions()
+
+
+def test_compliance(node, alice, monkeypatch):
+    monkeypatch.setenv("WEIR_TOKEN", node.root.token)
+    assert "PASS" in manage("weir_compliance").upper()
+    monkeypatch.setenv("WEIR_TOKEN", alice.token)
+    with pytest.raises(CommandError, match="permission-denied"):
+        manage("weir_compliance")
