@@ -1,0 +1,108 @@
+// Tests the package of weir sdk typescript against three nodes. The last test kills one of them.
+import assert from "node:assert/strict";
+import { createServer } from "node:http";
+import test from "node:test";
+import { inspect } from "node:util";
+import { Client, Problem, Unreachable, middleware, pages } from "weir";
+
+const root = new Client();
+const servers = root.server.split(",");
+const user = async () => root.actingAs((await root.user.create()).id);
+
+/** Serve responses in turn, and record the requests. null closes the connection. */
+async function scripted(t, ...responses) {
+    const requests = [];
+    const server = createServer((request, response) => {
+        const next = responses[Math.min(requests.push(request.headers), responses.length) - 1];
+        if (next === null) return request.socket.destroy();
+        response.writeHead(next.status ?? 200, { "Content-Type": "application/json", Connection: "close" }).end(JSON.stringify(next));
+    });
+    await new Promise((resolve) => server.listen(0, "127.0.0.1", resolve));
+    t.after(() => server.close());
+    return { url: `http://127.0.0.1:${server.address().port}`, requests };
+}
+
+test("a client with a server reads no token from the environment", async () => {
+    assert.equal((await root.principal.me()).id, "root");
+    await assert.rejects(new Client(servers[0]).principal.me(), { status: 401 });
+    assert.ok(!inspect(root, { depth: 5 }).includes(process.env.WEIR_TOKEN));
+});
+
+test("an empty or missing value derives no client", () => {
+    for (const method of ["actingAs", "withToken", "inOrg", "at"]) {
+        for (const value of ["", " ", undefined, null, 0, NaN, new Date(NaN), {}]) assert.throws(() => root[method](value), TypeError);
+    }
+});
+
+test("derived clients leave their origin unchanged", async () => {
+    const alice = await user();
+    const note = await alice.object.create({ type: "note", data: { v: 1 } });
+    const { revision } = (await alice.audit.entries({ target_id: note.id })).items[0];
+    const time = new Date(Date.parse(note.created_at) + 1);
+    const { org } = await alice.org.create({ name: "Acme", slug: "acme" });
+    await alice.object.update(note.id, { data: { v: 2 } });
+    for (const moment of [revision, String(revision), time]) assert.deepEqual((await alice.at(moment).object.get(note.id)).data, { v: 1 });
+    await assert.rejects(alice.at(revision).object.create({ type: "note", data: {} }), { status: 400 });
+    await assert.rejects(alice.inOrg(org.id).object.get(note.id), { status: 404 });
+    assert.equal((await alice.withToken(root.token).principal.me()).id, "root");
+    assert.deepEqual((await alice.object.get(note.id)).data, { v: 2 });
+    await assert.rejects(root.object.get(note.id), { status: 404 });
+});
+
+test("all attempts have one idempotency key, and the next call starts at the server that responded", async (t) => {
+    const [lost, draining, good] = [await scripted(t, null), await scripted(t, { status: 503, code: "draining", retryable: true }), await scripted(t, { id: "x" })];
+    const client = new Client([lost.url, draining.url, good.url].join(", "), "k");
+    await client.object.create({ type: "a", data: {} });
+    await client.actingAs("bob").object.get("x");
+    assert.deepEqual([lost, draining, good].map(({ requests }) => requests.length), [1, 1, 2]);
+    assert.equal(new Set([lost, draining, good].map(({ requests }) => requests[0]["idempotency-key"])).size, 1);
+});
+
+test("an error reports that an attempt may have taken effect", async (t) => {
+    const create = async (...responses) => new Client((await scripted(t, ...responses)).url, "k").object.create({ type: "a", data: {} });
+    await assert.rejects(create(null, { status: 503, code: "no-leader", retryable: true }), (e) => e instanceof Unreachable && e.idempotencyKey.length >= 32);
+    await assert.rejects(create(null, { status: 409, code: "already-exists" }), (e) => e instanceof Problem && e.members.earlier_attempt === "unknown");
+    await assert.rejects(create({ status: 429, code: "rate-limited", retryable: true, retry_after: 86400 }, { id: "x" }), { status: 429 });
+});
+
+test("the middleware rejects settings that would select the wrong mode", () => {
+    for (const options of [{ principal: () => "alice" }, { hostKeyFile: "host.key" }, { hostKey: "k" }, { openPaths: "/health" }, { server: "" }]) {
+        assert.throws(() => middleware(options), TypeError);
+    }
+});
+
+test("a stream ends when it is closed, and throws when its access ends", async () => {
+    const { key, token } = await root.key.create((await root.user.create()).id, { name: "test" });
+    const [closed, revoked] = await Promise.all([1, 2].map(() => root.withToken(token).event.stream({ type: "object.created" }).open()));
+    const waiting = closed.next();
+    closed.close();
+    assert.ok((await waiting).done);
+    await root.key.revoke(key.id);
+    await assert.rejects(revoked.next(), { status: 401 });
+});
+
+test("a stream and a writer survive the death of their node", async () => {
+    const { options } = await user();
+    const [reader, writer] = [1, 2].map(() => new Client(root.server, root.token, options)); // both start at the first server, the leader
+    const events = await reader.event.stream({ type: "object.created" }).open();
+    const created = [];
+    const writing = (async () => {
+        for (let n = 0; n < 100; n++) {
+            const note = writer.object.create({ type: "note", data: { n } });
+            if (n === 50) process.kill(Number(process.env.LEADER_PID), "SIGKILL");
+            created.push((await note).id);
+        }
+        await writer.object.create({ type: "last", data: {} });
+    })();
+    const received = [];
+    for await (const event of events) {
+        if (event.target_type === "last") break;
+        received.push(event.target_id);
+    }
+    await writing;
+    await assert.rejects(new Client(servers[0]).ping(), Unreachable);
+    assert.deepEqual(received, created);
+    const stored = [];
+    for await (const note of pages((cursor) => reader.object.list({ type: "note", cursor }))) stored.push(note.id);
+    assert.deepEqual(stored, created);
+});
