@@ -125,6 +125,7 @@ func TestDev(t *testing.T) {
 	t.Run("names", func(t *testing.T) { named(t, admin, d) })
 	t.Run("offers", func(t *testing.T) { offered(t, admin, d) })
 	t.Run("sharing", func(t *testing.T) { shared(t, admin, d) })
+	t.Run("agents", func(t *testing.T) { delegating(t, admin, d) })
 	t.Run("teams", func(t *testing.T) { teams(t, admin, d) })
 	t.Run("confirmation", func(t *testing.T) { confirmed(t, admin) })
 	t.Run("watch", func(t *testing.T) { watched(t, admin, "object", "list", "--watch", "-o", "name", "--type", "watched") })

@@ -234,6 +234,9 @@ func TestPlantedDefects(t *testing.T) {
 		{"a deleted object without its tombstone", "tombstone_integrity", "has 0 open tombstones", func(s *store) {
 			edit(s, objectKey(s.note), s.header(s.note), func(h *objects.Header) { h.Lifecycle = objects.Tombstoned })
 		}},
+		{"an agent without a key", "agent_integrity", "exactly one key", func(s *store) {
+			edit(s, state.Key(key.Principal, "bob"), func(v state.View) (*principal, bool) { return findPrincipal(v, "bob") }, func(p *principal) { p.UserID = "alice" })
+		}},
 		{"a change without a trace", "trace_coverage", "the audit trail has no entry for it", func(s *store) {
 			edit(s, state.Key(key.ObjectVersion, s.note, uint64(2)), s.version(s.note, 2), func(x *objects.Version) { x.CreatedAt++ })
 		}},

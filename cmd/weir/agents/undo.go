@@ -98,7 +98,7 @@ func printOutcome(c *cobra.Command, format output.Format, raw op.JSON) error {
 	if o.DryRun {
 		verb = "would be undone"
 	}
-	text := fmt.Sprintf("%s: %d objects, %d shares and other entities\n", verb, len(objects), len(others))
+	text := fmt.Sprintf("%s: %s, and %s\n", verb, count(len(objects), "object"), count(len(others), "other change"))
 	if rows := kept(o.Reasons); len(rows) > 0 {
 		text += fmt.Sprintf("kept: %d\n\n", len(rows)) + output.Columns(append([][]string{{"TYPE", "ID", "REASON"}}, rows...))
 	}
@@ -121,4 +121,11 @@ func kept(reasons []temporal.Reason) (rows [][]string) {
 		rows = append(rows, []string{output.Clean(r.Entity), output.Clean(string(r.TargetID)), output.Clean(r.Detail)})
 	}
 	return rows
+}
+
+func count(n int, noun string) string {
+	if n != 1 {
+		noun += "s"
+	}
+	return fmt.Sprint(n, " ", noun)
 }

@@ -17,6 +17,7 @@ type ListInput struct {
 	Name   string `json:"name,omitempty" op:"query,compared,max=128" doc:"only agents with this name, in any letter case"`
 	Status string `json:"status,omitempty" op:"query,enum=active|suspended|expired|revoked" doc:"only agents with this status"`
 	UserID urn.ID `json:"user_id,omitempty" op:"query,id=principal" doc:"only the agents of this principal"`
+	All    bool   `json:"all,omitempty" op:"query" doc:"accepted as in other lists; the result always has all agents that you can see"`
 	op.Paging
 }
 

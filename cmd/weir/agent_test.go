@@ -1,0 +1,56 @@
+//go:build e2e
+
+package main
+
+import (
+	"strings"
+	"testing"
+)
+
+// delegating runs the commands for agents.
+func delegating(t *testing.T, admin *program, d *dev) {
+	id, ann := user(admin, d, "Agnes")
+	_, stranger := user(admin, d, "Sten")
+	made := ann.run("", "agent", "create", "--name", "Writer", "-o", "jsonpath=.token")
+	token := strings.TrimSpace(made.out)
+	for _, want := range []string{"claude mcp add weir -- weir mcp --server " + d.URL, "Claude Desktop", "Cursor", "VS Code"} {
+		if !strings.Contains(made.err, want) || strings.Contains(made.err, token) {
+			t.Fatalf("want %q, and no token:\n%s", want, made.err)
+		}
+	}
+	bot := newProgram(t, "WEIR_SERVER="+d.URL, "WEIR_TOKEN="+token)
+	first := bot.field("id", "principal", "me")
+	kept := bot.field("id", "object", "create", "--type", "draft", "--data", "{}")
+	gone := bot.field("id", "object", "create", "--type", "draft", "--data", "{}")
+	for _, row := range []struct {
+		as           *program
+		args         string
+		status       int
+		want, absent string
+	}{
+		{ann, "object update " + kept + ` --data {"by":"agnes"}`, 0, "", ""},
+		{ann, "agent undo writer --dry-run -o table", 0, "would be undone: 1 object", gone},
+		{ann, "object list --type draft", 0, gone, ""},
+		{stranger, "agent undo Writer", 2, "none of your agents", ""},
+		{stranger, "agent undo " + first, 3, "", kept},
+		{stranger, "agent revoke " + first, 3, "", ""},
+		{admin, "agent revoke Writer", 2, "none of your agents", ""},
+		{ann, "agent undo " + id, 2, "none of your agents", ""},
+		{ann, "agent undo " + token, 2, "none of your agents", token},
+		{ann, "agent undo Writer --since soon", 2, "--since", ""},
+		{ann, "agent undo", 2, "NAME", ""},
+		{ann, "agent revoke Writer", 0, "", ""},
+		{ann, "agent undo Writer -o table", 0, kept, gone},
+		{ann, "object list --type draft", 0, kept, gone},
+		{ann, "agent undo " + first + " -o json", 0, kept, ""},
+		{ann, "agent create --name Writer", 0, "", ""},
+		{ann, "agent undo Writer", 2, first, ""},
+		{ann, "agent revoke Writer", 0, "", ""},
+		{ann, "agent list --status active", 0, "", "Writer"},
+	} {
+		r := row.as.run("", strings.Fields(row.args)...)
+		if out := r.out + r.err; r.status != row.status || !strings.Contains(out, row.want) || row.absent != "" && strings.Contains(out, row.absent) {
+			t.Errorf("%s: status %d, want %d with %q and without %q:\n%s", row.args, r.status, row.status, row.want, row.absent, out)
+		}
+	}
+}
