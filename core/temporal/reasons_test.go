@@ -32,6 +32,8 @@ func TestReasonsForDenials(t *testing.T) {
 		{TraceID: revoked, Code: "rollback-failed", Detail: "what key.revoke does cannot be taken back: a revoked key stays dead; make a new one"},
 		{TraceID: changed, Code: "rollback-conflict", Detail: "the object was changed since; roll the later change back first, or ask for mode overwrite"},
 	}
+	stored[0].Entity, stored[0].TargetID = op.EntityCredential, key.Key.ID
+	stored[1].Entity, stored[1].TargetID = op.EntityObject, other.ID
 	shown := slices.Clone(stored)
 	shown[0].Detail = "key.revoke cannot be rolled back: a revoked key cannot be restored; create a new one"
 	shown[1].Detail = "the object was changed later; roll back the later change first, or use the mode overwrite"
