@@ -23,7 +23,7 @@ func TestAHostIsTheUser(t *testing.T) {
 	users := map[string]bool{"alice": true, "bob": true, "zoe": true, "una": true, "otto": true, "ida": true}
 	findNoJobs := []string{"job.finish_many", "queue.reserve", "queue.purge", "queue.redrive", "queue.discard"} // of a stranger
 	each(t, func(t *testing.T, o *op.Operation, seed []step, sc scenario) {
-		kept := slices.Contains([]string{"key.create", "key.issue", "key.rotate", "agent.create"}, o.Name) // the key contains the host
+		kept := slices.Contains([]string{"key.create", "key.issue", "key.rotate", "agent.create", "oauth.approve"}, o.Name) // the key contains the host
 		for _, as := range []string{sc.call.as, "zoe"} {
 			if !users[as] || o.Internal || o.Signed || kept {
 				continue

@@ -31,7 +31,7 @@ type app struct {
 	// callback is its redirect URI, and answers receives the parameters of each request to it.
 	callback string
 	answers  chan url.Values
-	// config and tokenCtx are those of the last authorization.
+	// config and tokenCtx belong to the last authorization.
 	config   *oauth2.Config
 	tokenCtx context.Context
 }
