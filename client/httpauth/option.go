@@ -31,8 +31,8 @@ func OpenPaths(paths ...string) Option {
 }
 
 // PrincipalFunc selects host mode, in which the application logs its users in itself. The function returns the ID of the Weir
-// user that is logged in. The response is 401 for an empty ID, and 500 for an error. The key of the host is that of
-// HostKeyFile, or else the token of the client.
+// user that is logged in. The response is 401 for an empty ID, and 500 for an error. The host key comes from
+// HostKeyFile, or else is the token of the client.
 func PrincipalFunc(user func(*http.Request) (urn.ID, error)) Option {
 	return func(a *Auth) error {
 		if user == nil {

@@ -115,7 +115,7 @@ func with(a, b headers) headers {
 	return both
 }
 
-// world has what the cases need. Alice owns the note, Bob can read it, and Eve cannot.
+// world has the users and records of the cases. Alice owns the note, Bob can read it, and Eve cannot.
 type world struct {
 	root            *client.Client
 	rootToken       string
@@ -246,7 +246,7 @@ func (w *world) revoke(t *testing.T, a app) {
 	a.expect(t, exchange{"after the revocation", "/me", a.as(leaver), 401, ""})
 }
 
-// addedLatency compares the median of a request that the middleware checks with that of an open path. Neither has a view that calls the store.
+// addedLatency returns the difference between the median latencies of a checked and an open path. Neither has a view that calls the store.
 func (a app) addedLatency(t *testing.T, h headers) time.Duration {
 	t.Helper()
 	median := func(path string) time.Duration {
