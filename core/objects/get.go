@@ -34,7 +34,7 @@ var Get = op.NewQuery(Ops, op.Spec[GetInput, Object]{
 		return Object{}, op.NotFound()
 	}
 	v.AuditContentRead(ReadRecord(h))
-	return newObject(v, h, x), nil
+	return queried(v, h, x), nil
 })
 
 // ReadRecord returns the audit record for a read of an object's content.

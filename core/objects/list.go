@@ -115,7 +115,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Object]]{
 			continue
 		}
 		x := current(v, h)
-		items = append(items, newObject(v, h, x))
+		items = append(items, queried(v, h, x))
 		if size += int(x.Size); len(items) == in.Size() || size > pageBytes {
 			return op.NewPage(items, op.Cursor(h.ID)), nil
 		}

@@ -1,6 +1,7 @@
 package objects
 
 import (
+	"cmp"
 	"encoding/hex"
 	"fmt"
 	"strconv"
@@ -36,6 +37,8 @@ type Object struct {
 	// Accepted is omitted if it is true, which keeps the replies of gets and creates as they are.
 	Accepted *bool         `json:"accepted,omitempty" doc:"false while the ownership is an offer; absent otherwise"`
 	Match    *search.Match `json:"match,omitempty" doc:"in a list with search: where the words were found"`
+	// FirstOwnerID is not set in the results of commands, which are stored.
+	FirstOwnerID urn.ID `json:"first_owner_id,omitempty" doc:"in gets and lists: the principal for which the object was created; absent while that is its owner"`
 }
 
 // newObject returns the representation of an object, with the content that the caller may
@@ -45,6 +48,15 @@ func newObject(v *op.View, h *Header, x *Version) Object {
 	o.Data = x.visibleContent(v)
 	if h.OfferedBy != "" && !h.Accepted(v, v.At) {
 		o.Accepted = new(false)
+	}
+	return o
+}
+
+// queried is newObject for the reply of a query.
+func queried(v *op.View, h *Header, x *Version) Object {
+	o := newObject(v, h, x)
+	if first := cmp.Or(h.OnBehalfOf, h.CreatedBy); first != h.OwnerID {
+		o.FirstOwnerID = first
 	}
 	return o
 }
@@ -113,6 +125,9 @@ func (o Object) AppendJSON(b []byte) []byte {
 	}
 	if o.Match != nil {
 		b = o.Match.AppendJSON(append(b, `,"match":`...))
+	}
+	if o.FirstOwnerID != "" {
+		text(`,"first_owner_id":`, string(o.FirstOwnerID))
 	}
 	return append(b, '}')
 }

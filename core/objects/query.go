@@ -214,7 +214,7 @@ func (q *query) list() (page op.Page[Object], err error) {
 		if !ok {
 			continue
 		}
-		item := newObject(q.v, h, current(q.v, h))
+		item := queried(q.v, h, current(q.v, h))
 		item.Match = q.Match(item.Data)
 		items = append(items, item)
 		if size += len(item.Data); size > pageBytes && i+1 < len(found.Hits) {

@@ -295,6 +295,19 @@ func TestTransfer(t *testing.T) {
 	}
 }
 
+func TestFirstOwner(t *testing.T) {
+	s := newShelf(t)
+	s.share(tenancy.Viewer, "read")
+	for _, step := range []struct{ from, to, want urn.ID }{{"alice", "alice", ""}, {"alice", "carl", "alice"}, {"root", "bob", "alice"}, {"root", "alice", ""}} {
+		must(s, step.from, objects.Transfer.Call, objects.TransferInput{ID: s.id, OwnerID: step.to})
+		got := must(s, "bob", objects.Get.Call, objects.GetInput{ID: s.id})
+		listed := must(s, "bob", objects.List.Call, objects.ListInput{Type: "note"}).Items[0]
+		if got.FirstOwnerID != step.want || listed.FirstOwnerID != step.want {
+			t.Errorf("owned by %s: get has the first owner %q and list %q, want %q", step.to, got.FirstOwnerID, listed.FirstOwnerID, step.want)
+		}
+	}
+}
+
 // The shares of an object stay in effect, lists change with the owner, and a rollback
 // restores the previous owner if that principal is active.
 func TestTransferMovesTheObject(t *testing.T) {

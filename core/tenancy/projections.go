@@ -55,12 +55,14 @@ func hiddenByRule(v *op.View, object urn.ID) bool {
 type OfObjectInput struct {
 	ObjectID   urn.ID `json:"object_id" op:"path,id=obj" doc:"ID of the object"`
 	ActiveOnly *bool  `json:"active_only,omitempty" op:"query" doc:"false includes revoked shares; true if absent"`
+	Mine       bool   `json:"mine,omitempty" op:"query" doc:"only the scopes whose shares you can list; without it, you must own the object"`
 	op.Paging
 }
 
-// OfObject returns the scopes that an object is shared into, to its owner.
+// OfObject returns the scopes that an object is shared into: all to its owner, and their own to its readers.
 var OfObject = op.NewQuery(Ops, op.Spec[OfObjectInput, op.Page[Projection]]{
 	Name:    "of_object",
+	Schema:  2,
 	Summary: "List the scopes that an object is shared into.",
 	Route:   "GET /v1/objects/{object_id}/projections",
 	Access:  op.May("list", op.Read, func(in OfObjectInput) op.Target { return op.Object(in.ObjectID) }),
@@ -72,11 +74,14 @@ var OfObject = op.NewQuery(Ops, op.Spec[OfObjectInput, op.Page[Projection]]{
 	if hiddenByRule(v, in.ObjectID) {
 		return op.Page[Projection]{}, op.NotFound()
 	}
-	if h, ok := objects.Find(v.Now, in.ObjectID); !ok || h.OwnerID != v.Caller.ID {
+	if h, ok := objects.Find(v.Now, in.ObjectID); !ok || h.OwnerID != v.Caller.ID && !in.Mine {
 		return op.Page[Projection]{}, fault.New(fault.PermissionDenied, "only the owner of the object can see this")
 	}
 	r := state.After(urn.ID(in.Cursor), key.ProjectionObject, in.ObjectID)
 	show := func(p *Projection) (Projection, bool) {
+		if in.Mine && checkMember(v, p.ScopeID, op.Read) != nil {
+			return Projection{}, false
+		}
 		scope, _ := Find(v, p.ScopeID)
 		s := p.shown(v, scope)
 		return s, s.Live() || (in.ActiveOnly != nil && !*in.ActiveOnly)
