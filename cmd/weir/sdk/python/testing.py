@@ -17,7 +17,7 @@ import subprocess
 import tempfile
 import threading
 from pathlib import Path
-from typing import Any, Callable, Iterator, Mapping, Sequence, Union
+from typing import Any, Callable, Iterator, Mapping, Optional, Sequence, Union
 
 from .api import Client
 from .runtime import Problem, pages
@@ -35,6 +35,12 @@ class Actor(Client):
     #: The ID of the user. It hides the operations id.encode and id.decode.
     id: str  # type: ignore[assignment]
     token: str
+
+    def _derive(self, **changes: Optional[str]) -> Actor:
+        derived = super()._derive(**changes)
+        if "token" not in changes:
+            derived.id = changes.get("act_as") or self.id
+        return derived
 
 
 class Store:

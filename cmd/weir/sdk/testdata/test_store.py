@@ -38,6 +38,7 @@ def test_assertions_follow_access(store: Store, monkeypatch: pytest.MonkeyPatch)
     with pytest.raises(AssertionError, match=bob.id):
         store.isolated(note, carl, bob)
     assert alice.object.get(note["id"])["version"] == 1
+    assert store.can_read(note, alice.in_org("none")) and store.cannot_read(note, store.root.acting_as(carl.id))
 
     store.audited(note, "create")
     with pytest.raises(AssertionError, match="no entry for update"):
