@@ -1,0 +1,216 @@
+"""An issue tracker. It has no key of its own: each call to Weir carries the session of the user."""
+
+import hashlib
+import json
+from pathlib import Path
+from typing import Any, AsyncIterator, Dict, List, Optional
+from urllib.parse import urlsplit
+
+import jinja2
+import weir
+import weir.fastapi
+from fastapi import Cookie, Depends, FastAPI, Form, Request
+from fastapi.responses import HTMLResponse, RedirectResponse, Response, StreamingResponse
+from fastapi.staticfiles import StaticFiles
+from starlette.datastructures import MutableHeaders
+from starlette.middleware.base import RequestResponseEndpoint
+
+HERE = Path(__file__).parent
+STORE, ALL = Depends(weir.fastapi.store), weir.OMIT
+templates = jinja2.Environment(loader=jinja2.FileSystemLoader(HERE / "templates"), autoescape=True)
+anonymous = weir.AsyncClient(token=None)  # it and the middleware read WEIR_SERVER
+app = FastAPI(openapi_url=None)
+app.mount("/static", StaticFiles(directory=HERE / "static"))
+app.add_middleware(weir.fastapi.Middleware, open_paths=["/login", "/static/"])
+
+
+def render(template: str, status: int = 200, **values: Any) -> Response:
+    return HTMLResponse(templates.get_template(template).render(values), status)
+
+
+def redirect(path: str) -> Response:
+    return RedirectResponse(path, 303)
+
+
+def set_cookie(request: Request, response: Response, name: str, value: str, seconds: int = 7 * 86400) -> None:
+    response.set_cookie(name, value, seconds, secure=request.url.scheme == "https", httponly=True, samesite="lax")
+
+
+async def every(call: Any, *args: Any, **arguments: Any) -> List[Any]:
+    return [item async for item in weir.async_pages(call, *args, limit=200, **arguments)]
+
+
+async def page(store: weir.AsyncClient, template: str, scope: Optional[str] = None, **values: Any) -> Response:
+    """Render a page with the navigation. If it belongs to a company or project, add that and its members."""
+    if scope:
+        members = await every(store.scope.members, scope, names=True, active_only=False)
+        values["scope"], values["access"] = await store.scope.get(scope), await store.access.check(action="read", scope_id=scope)
+        values["members"] = [member for member in members if member["status"] == "active"]
+        values["names"] = {member["principal_id"]: member.get("display_name", "") for member in members}
+    return render(template, me=await store.principal.me(), scopes=await every(store.scope.list, accepted=True, order="name"), **values)
+
+
+async def publish(store: weir.AsyncClient, project: str, type: str, level: str, **data: str) -> str:
+    """Create an object of the project's company and share it into the project, both or neither."""
+    company = (await store.scope.get(project))["parent_id"] or project
+    share = {"id": project, "object_id": {"$result": [0, "id"]}, "level": level}
+    done = await store.in_org(company).batch([{"op": "object.create", "input": {"type": type, "data": data}}, {"op": "scope.project", "input": share}])
+    return str(done["results"][0]["id"])
+
+
+async def project_of(store: weir.AsyncClient, issue: str) -> str:
+    for share in await every(store.scope.of_object, issue, mine=True):
+        return str(share["scope_id"])
+    raise weir.Problem(404, {"code": "not-found"})
+
+
+@app.middleware("http")
+async def browser(request: Request, call_next: RequestResponseEndpoint) -> Response:
+    """Reject posts from other sites, and keep the user's session in cookies."""
+    if request.method == "POST" and urlsplit(request.headers.get("origin", "")).netloc != request.url.netloc:
+        return render("error.html", 403, detail="this form was sent from another site")
+    access, refresh, renewed = request.cookies.get("access", ""), request.cookies.get("refresh"), None
+    try:
+        if refresh and not access and request.url.path != "/login":  # concurrent requests use one key, so they get the same tokens
+            renewed = await anonymous.session.refresh(refresh_token=refresh, idempotency_key=hashlib.sha256(refresh.encode()).hexdigest())
+    except (weir.Problem, weir.Unreachable):
+        return redirect("/login")
+    MutableHeaders(scope=request.scope)["authorization"] = "Bearer " + (renewed["access_token"] if renewed else access)
+    response = await call_next(request)
+    if response.status_code == 401 and request.url.path != "/login":
+        response = redirect("/login")
+    elif response.status_code == 503:
+        response = render("error.html", 503, detail="the store is unavailable; try again in a moment")
+    if renewed and request.url.path != "/logout":
+        keep_session(request, response, renewed)
+    response.headers.update({"Content-Security-Policy": "default-src 'self'; form-action 'self'; frame-ancestors 'none'", "Cache-Control": "no-store"})
+    return response
+
+
+def keep_session(request: Request, response: Response, tokens: Any) -> None:
+    set_cookie(request, response, "access", tokens["access_token"], tokens["expires_in"] - 60)
+    set_cookie(request, response, "refresh", tokens["refresh_token"])
+
+
+@app.exception_handler(weir.Problem)
+async def refused(request: Request, problem: weir.Problem) -> Response:
+    return render("error.html", problem.status, code=problem.code, detail=problem.detail, errors=problem.errors)
+
+
+@app.get("/login")
+async def login_form() -> Response:
+    return render("login.html")
+
+
+@app.post("/login")
+async def login(request: Request, email: str = Form(""), password: str = Form(""), device: str = Cookie("")) -> Response:
+    try:
+        tokens = await anonymous.auth.login(identifier=email, password=password, device="tracker", device_token=device or weir.OMIT)
+    except weir.Problem as problem:
+        return render("login.html", problem.status, email=email, detail=problem.detail)
+    if "access_token" not in tokens:
+        return render("login.html", 401, email=email, detail="this example does not support a second factor")
+    response = redirect("/")
+    keep_session(request, response, tokens)
+    set_cookie(request, response, "device", tokens.get("device_token", ""), 365 * 86400)  # others cannot lock this browser out
+    return response
+
+
+@app.post("/logout")
+async def logout(request: Request, store: weir.AsyncClient = STORE) -> Response:
+    await store.session.logout()
+    response = redirect("/login")
+    keep_session(request, response, {"access_token": "", "refresh_token": "", "expires_in": 0})
+    return response
+
+
+@app.get("/")
+async def home(store: weir.AsyncClient = STORE) -> Response:
+    return await page(store, "home.html", issues=await store.object.list(type="issue", filter="data.status = 'open'", order="-updated_at"))
+
+
+@app.get("/events")
+async def events(store: weir.AsyncClient = STORE) -> Response:
+    """Tell the page to load itself again whenever something changes that the user can see."""
+    stream = await store.event.stream(type="object.*,projection.*,membership.*,scope.*")
+
+    async def changes() -> AsyncIterator[str]:
+        async with stream:
+            yield "data: connected\n\n"  # the page may have missed a change
+            try:
+                async for _ in stream:
+                    yield "data: changed\n\n"
+            except (weir.Problem, weir.Gap):
+                yield "data: ended\n\n"  # the browser connects again, with a renewed session
+
+    return StreamingResponse(changes(), media_type="text/event-stream")
+
+
+@app.get("/companies/{id}")
+async def company(id: str, store: weir.AsyncClient = STORE) -> Response:
+    return await page(store, "company.html", id)
+
+
+@app.post("/companies/{id}/projects")
+async def add_project(id: str, name: str = Form(""), store: weir.AsyncClient = STORE) -> Response:
+    return redirect("/projects/" + (await store.scope.create(name=name, parent_id=id))["id"])
+
+
+@app.post("/companies/{id}/remove")
+async def remove_member(id: str, membership: str = Form(), store: weir.AsyncClient = STORE) -> Response:
+    await store.membership.admin_remove(membership)
+    return redirect(f"/companies/{id}")
+
+
+@app.get("/projects/{id}")
+async def project(id: str, q: str = "", status: str = "open", assignee: str = "", cursor: str = "", store: weir.AsyncClient = STORE) -> Response:
+    query = {"status": status, "assignee": assignee}
+    filter = " AND ".join(f"data.{field} = {json.dumps(value)}" for field, value in query.items() if value)
+    issues = await store.object.list(type="issue", scope_id=id, filter=filter or ALL, search=q or ALL, order="-updated_at", cursor=cursor or ALL)
+    company, staff = (await store.scope.get(id))["parent_id"] or id, []
+    if (await store.access.check(action="membership_change", scope_id=id))["allowed"]:
+        staff = await every(store.scope.members, company, names=True)
+    return await page(store, "project.html", id, issues=issues, query={**query, "q": q}, staff=staff)
+
+
+@app.post("/projects/{id}/members")
+async def add_member(id: str, user: str = Form(), role: str = Form(), store: weir.AsyncClient = STORE) -> Response:
+    await store.scope.add_member(id, principal_id=user, role=role)
+    return redirect(f"/projects/{id}")
+
+
+async def fields(title: str = Form(""), text: str = Form(""), status: str = Form("open"), assignee: str = Form("")) -> Dict[str, str]:
+    return {"title": title.strip(), "text": text.replace("\r\n", "\n"), "status": status, "assignee": assignee}  # a contract checks them
+
+
+@app.post("/projects/{id}/issues")
+async def add_issue(id: str, data: Dict[str, str] = Depends(fields), store: weir.AsyncClient = STORE) -> Response:
+    return redirect("/issues/" + await publish(store, id, "issue", "admin", **data))
+
+
+@app.get("/issues/{id}")
+async def issue(id: str, store: weir.AsyncClient = STORE) -> Response:
+    found, project = await store.object.get(id), await project_of(store, id)
+    level = (await store.access.check(action="read", object_id=id))["level"]  # selects the buttons; Weir checks each call anyway
+    readers = await every(store.access.who, id) if level in ("admin", "owner") else []
+    comments = await every(store.object.list, type="comment", scope_id=project, filter=f"data.issue = {json.dumps(id)}")
+    history = await every(store.temporal.history, "object", id, order="-sequence")
+    return await page(store, "issue.html", project, issue=found, level=level, readers=readers, comments=comments, history=history)
+
+
+@app.post("/issues/{id}")
+async def edit(id: str, version: int = Form(), data: Dict[str, str] = Depends(fields), store: weir.AsyncClient = STORE) -> Response:
+    await store.object.patch(id, patch=data, version=version)
+    return redirect(f"/issues/{id}")
+
+
+@app.post("/issues/{id}/comments")
+async def comment(id: str, text: str = Form(""), store: weir.AsyncClient = STORE) -> Response:
+    await publish(store, await project_of(store, id), "comment", "read", issue=id, text=text.strip())
+    return redirect(f"/issues/{id}")
+
+
+@app.post("/issues/{id}/undo")
+async def undo(id: str, entry: str = Form(), store: weir.AsyncClient = STORE) -> Response:
+    await store.rollback.create(entry_id=entry, content_only=True)
+    return redirect(f"/issues/{id}")

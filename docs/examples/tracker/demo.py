@@ -1,0 +1,58 @@
+"""Starts a temporary Weir node with sample data, and serves the tracker on a port of this machine."""
+
+import os
+import socket
+import sys
+
+import uvicorn  # type: ignore[import]
+import weir
+import weir.testing
+
+PASSWORD = "Correct-Horse-7"
+TEXT: dict[str, object] = {"type": "string", "maxLength": 10000}
+ISSUE = {"title": {**TEXT, "minLength": 1, "maxLength": 200}, "text": TEXT, "status": {"enum": ["open", "closed"]}, "assignee": TEXT}
+
+
+def seed(store: weir.testing.Store) -> None:
+    for type, fields in {"issue": ISSUE, "comment": {"issue": TEXT, "text": {**TEXT, "minLength": 1}}}.items():
+        store.root.contract.set(type, schema={"properties": fields, "required": list(fields)})
+
+    def register(name: str, email: str) -> str:
+        anonymous = weir.Client(store.url)
+        anonymous.auth.verify(token=anonymous.auth.register(email=email, password=PASSWORD, display_name=name)["verification_token"])
+        print(f"  {email:25}{name}")
+        return anonymous.with_token(anonymous.auth.login(identifier=email, password=PASSWORD)["access_token"]).principal.me()["id"]
+
+    def project(owner: str, company: str, name: str, members: dict[str, str]) -> str:
+        id = store.root.acting_as(owner).scope.create(name=name, parent_id=company)["id"]
+        store.root.acting_as(owner).scope.add_members(id, members=[{"principal_id": user, "role": role} for user, role in members.items()])
+        return id
+
+    def write(user: str, project: str, type: str, **data: str) -> str:
+        client = store.root.acting_as(user).in_org(store.root.scope.get(project)["parent_id"] or "")
+        id = client.object.create(type=type, data=data if type == "comment" else {"status": "open", "assignee": "", **data})["id"]
+        client.scope.project(project, object_id=id, level="read" if type == "comment" else "admin")
+        return id
+
+    ann, bob = register("Ann Archer", "ann@acme.example"), register("Bob Baker", "bob@acme.example")
+    gina, carl = register("Gina Green", "gina@globex.example"), register("Carl Cole", "carl@contractor.example")
+    acme, globex = (store.root.acting_as(user).org.create(name=name)["org"]["id"] for user, name in ((ann, "Acme"), (gina, "Globex")))
+    for owner, company, user, role in (ann, acme, bob, "member"), (ann, acme, carl, "guest"), (gina, globex, carl, "guest"):
+        store.root.acting_as(owner).org.add_member(company, usr_id=user, role=role)
+    shop, payroll = project(ann, acme, "Web shop", {bob: "admin", carl: "editor"}), project(ann, acme, "Payroll", {bob: "viewer"})
+    write(gina, project(gina, globex, "Mobile app", {carl: "editor"}), "issue", title="Crash at start", text="Only in flight mode.", assignee=carl)
+    write(ann, payroll, "issue", title="Bonus is paid twice", text="It affects three people in sales.", assignee=ann)
+    write(ann, shop, "issue", title="Logo is blurred", text="We need an SVG file.", status="closed", assignee=bob)
+    write(carl, shop, "issue", title="Search ignores accents", text="A search for cafe does not find Café Crème.")
+    checkout = write(bob, shop, "issue", title="Checkout fails with a voucher", text="Enter SPRING10 and press Pay. The page stays empty.")
+    store.root.acting_as(ann).object.patch(checkout, patch={"assignee": carl})
+    write(carl, shop, "comment", issue=checkout, text="The total becomes negative. I will fix it today.")
+
+
+with socket.create_server(("127.0.0.1", int(sys.argv[1]))) as listener, weir.testing.Store(flags=["--dev-expose-tokens"]) as store:
+    seed(store)
+    os.environ["WEIR_SERVER"] = store.url
+    print(f"Open http://127.0.0.1:{listener.getsockname()[1]} and log in as one of these users, with the password {PASSWORD}", flush=True)
+    server = uvicorn.Server(uvicorn.Config("app:app", log_level="warning", lifespan="off"))
+    server.force_exit = True  # Ctrl-C does not wait for the streams of open pages
+    server.run([listener])
