@@ -159,7 +159,7 @@ func writeAcrossKill(t *testing.T, urls []string, token string, victim int) (wri
 
 func postNote(t *testing.T, browser *http.Client, url, token string) (string, error) {
 	t.Helper()
-	r, err := http.NewRequestWithContext(t.Context(), "POST", url+"/notes", nil)
+	r, err := http.NewRequestWithContext(t.Context(), http.MethodPost, url+"/notes", nil)
 	if err != nil {
 		return "", err
 	}
@@ -169,9 +169,10 @@ func postNote(t *testing.T, browser *http.Client, url, token string) (string, er
 	if err != nil {
 		return "", err
 	}
-	defer response.Body.Close()
+	body, err := io.ReadAll(response.Body)
+	_ = response.Body.Close() // it was read
 	var note struct{ ID string }
-	if body, err := io.ReadAll(response.Body); err != nil || response.StatusCode != http.StatusOK || json.Unmarshal(body, &note) != nil {
+	if err != nil || response.StatusCode != http.StatusOK || json.Unmarshal(body, &note) != nil {
 		return "", fmt.Errorf("%s: %s %.300s", url, response.Status, body)
 	}
 	return note.ID, nil

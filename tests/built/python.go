@@ -20,12 +20,12 @@ var missingModules = sync.OnceValues(func() ([]byte, error) { return exec.Comman
 
 // Python returns the path of a Python with Django, Flask, FastAPI, httpx, uvicorn and pytest. Without one, the test fails in CI and is
 // skipped elsewhere.
-func Python(t testing.TB) string {
-	t.Helper()
+func Python(tb testing.TB) string {
+	tb.Helper()
 	if out, err := missingModules(); err != nil {
-		end := t.Skipf
+		end := tb.Skipf
 		if os.Getenv("CI") != "" {
-			end = t.Fatalf
+			end = tb.Fatalf
 		}
 		end("%s or its modules are missing; install the Debian packages in .ci/run: %v: %s", python, err, out)
 	}

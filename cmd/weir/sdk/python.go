@@ -57,7 +57,7 @@ func python(d *document) (map[string]string, error) {
 	return files, err
 }
 
-// pythonTypes returns the types of Python, with prefixes for those of typing and for named ones.
+// pythonTypes returns the types of Python, with a prefix for the module typing and one for named types.
 func pythonTypes(typing, module string) typeSyntax {
 	return typeSyntax{
 		anything: typing + "Any", list: typing + "List[%s]", dict: typing + "Dict[str, %s]", orNull: typing + "Optional[%s]",
