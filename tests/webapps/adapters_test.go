@@ -54,13 +54,13 @@ func goApp(t *testing.T, root *client.Client, hostKeyFile ...string) string {
 	var calls atomic.Int64
 	report := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if httpauth.Client(r.Context()) == nil && httpauth.Principal(r.Context()) == nil {
-			fmt.Fprint(w, calls.Load(), " calls")
+			_, _ = fmt.Fprint(w, calls.Load(), " calls") // the test checks the body
 		}
 	})
 	view := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		calls.Add(1)
 		if me, err := identity.Me.Call(r.Context(), httpauth.Client(r.Context()), identity.MeInput{}); err == nil && me.ID == httpauth.Principal(r.Context()).ID {
-			fmt.Fprint(w, me.ID)
+			_, _ = fmt.Fprint(w, me.ID) // the test checks the body
 		}
 	})
 	mux := http.NewServeMux()

@@ -41,7 +41,7 @@ func newProject(t *testing.T, nodes int) *project {
 	p.env = append(os.Environ(), "WEIR_SERVER="+strings.Join(p.Nodes(), ","), "WEIR_TOKEN="+p.Root, "NODE_PATH="+filepath.Dir(express))
 	p.run(t, binary, "sdk", "python", "--dir", ".")
 	p.run(t, binary, "sdk", "typescript", "--package", "--dir", "node_modules/weir")
-	check(t, os.Symlink(express, filepath.Join(p.dir, "node_modules/express")))
+	check(t, os.Symlink(express, filepath.Join(p.dir, "node_modules", "express")))
 	check(t, os.CopyFS(p.dir, os.DirFS("testdata")))
 	p.write(t, "host.key", "\uFEFF"+p.Host+"\r\n") // as Notepad saves it
 	return p
@@ -117,8 +117,8 @@ func send(t *testing.T, url string, h headers, body string) response {
 	}
 	got, err := loopback.Client.Do(r)
 	check(t, err)
-	defer got.Body.Close()
 	content, err := io.ReadAll(got.Body)
 	check(t, err)
+	check(t, got.Body.Close())
 	return response{got.StatusCode, got.Header, string(content)}
 }
