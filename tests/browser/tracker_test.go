@@ -28,6 +28,7 @@ const (
 	trackerDir      = "../../docs/examples/tracker"
 	trackerPassword = "Correct-Horse-7"
 	checkout        = "Checkout fails with a voucher"
+	navigation      = "nav h2, nav > a[aria-current]"
 )
 
 // tracker contains a browser for each user of the example. Ann and Bob work at Acme, Gina at Globex, and Carl for both.
@@ -94,10 +95,10 @@ func startTracker(t *testing.T) string {
 			t.Errorf("the tracker left the files %v, and reported:\n%s", left, problems.String())
 		}
 	})
-	address := regexp.MustCompile(`http://[\d.:]+`)
+	address := regexp.MustCompile(`Open (http://[\d.:]+)`)
 	for lines := bufio.NewScanner(out); lines.Scan(); {
-		if url := address.FindString(lines.Text()); url != "" {
-			return url
+		if m := address.FindStringSubmatch(lines.Text()); m != nil {
+			return m[1]
 		}
 	}
 	t.Fatal("the tracker ended before it was ready")
@@ -149,9 +150,9 @@ func (k tracker) logIn() {
 		p.submitPassword(user{email: email, password: trackerPassword})
 		p.expect("h1", "Open issues")
 	}
-	k.ann.expect("nav a", "Tracker", "Acme", "Payroll", "Web shop")
-	k.gina.expect("nav a", "Tracker", "Globex", "Mobile app")
-	k.carl.expect("nav a", "Tracker", "Acme", "Web shop", "Globex", "Mobile app")
+	k.ann.expect(navigation, "Acme\nsettings", "Payroll", "Web shop")
+	k.gina.expect(navigation, "Globex\nsettings", "Mobile app")
+	k.carl.expect(navigation, "Acme", "Web shop", "Globex", "Mobile app")
 	k.gina.expect("#issues a", "Crash at start")
 	k.carl.expect("#issues a", checkout, "Search ignores accents", "Crash at start")
 	k.carl.keepPicture("tracker-home")
@@ -166,7 +167,7 @@ func (k tracker) search() {
 		words, status, assignee string
 		want                    []string
 	}{
-		{"creme", "open", "any assignee", []string{"Search ignores accents"}},
+		{"cafe crem", "open", "any assignee", []string{"Search ignores accents"}},
 		{"", "closed", "any assignee", []string{"Logo is blurred"}},
 		{"", "any status", "Carl Cole", []string{checkout}},
 		{"bonus", "any status", "any assignee", nil}, // it is in another project
@@ -180,7 +181,7 @@ func (k tracker) search() {
 	}
 }
 
-// workTogether checks live updates, which keep what a user is typing, and conflicts, the history and undo.
+// workTogether checks live updates, which keep what a user is typing, concurrent changes, the history and undo.
 func (k tracker) workTogether() {
 	for _, p := range []*page{k.bob, k.carl} {
 		p.follow(checkout)
@@ -188,7 +189,7 @@ func (k tracker) workTogether() {
 	k.bob.expect("#readers bdi", "Bob Baker", "Ann Archer", "Carl Cole")
 	k.bob.fill("Your comment", "Thank you")
 	k.bob.click("Edit")
-	k.bob.fill("Description", "An outdated text")
+	k.bob.fill("Description", "Any voucher will do.")
 
 	k.carl.click("Edit")
 	k.carl.fill("Title", "Vouchers make the total negative")
@@ -200,27 +201,30 @@ func (k tracker) workTogether() {
 	k.ann.waitText("#issues", "Vouchers make the total negative closed")
 	k.bob.expect("#comments article p", "The total becomes negative. I will fix it today.", "Fixed.")
 	k.bob.expect("#history ins", "closed", "Vouchers make the total negative", "Carl Cole")
-	if typed := k.bob.value("#edit textarea") + ", " + k.bob.value("main > form textarea"); typed != "An outdated text, Thank you" {
+	if typed := k.bob.value("#edit textarea") + ", " + k.bob.value("main > form textarea"); typed != "Any voucher will do., Thank you" {
 		k.bob.t.Errorf("after a live update, the forms contain %q", typed)
 	}
 	k.bob.follow("Save")
-	k.bob.waitText("[role=alert]", "has changed meanwhile")
-	k.bob.keepPicture("tracker-conflict")
+	k.carl.expect("#issue h1, #issue .tag, #issue article p", "Vouchers make the total negative", "closed", "Any voucher will do.")
 
 	k.ann.follow("Vouchers make the total negative")
 	k.carl.post(k.ann.location()+"/undo", "entry="+k.ann.value("[name=entry]"), http.StatusForbidden)
 	k.ann.follow("Undo")
-	k.carl.expect("h1", checkout)
+	k.carl.waitText("#issue", "SPRING10")
 	k.ann.keepPicture("tracker-issue")
 	k.ann.follow("Undo")
-	k.carl.expect("#issue > p", "open unassigned")
+	k.carl.expect("#issue h1, #issue .tag", checkout, "open")
 	k.carl.expect("#history .tag", "undone", "undone")
+	k.carl.follow("Close issue")
+	k.ann.expect("#issue .tag", "closed")
+	k.ann.follow("Reopen issue")
+	k.carl.expect("#issue .tag", "open")
 }
 
 func (k tracker) separateCompanies() {
 	issue := k.ann.location()
 	shop := eval[string](k.carl, `document.querySelector("[aria-current=true]").pathname`)
-	acme := eval[string](k.carl, `document.querySelector("nav h2 a").pathname`)
+	acme := eval[string](k.ann, `document.querySelector("nav h2 a").pathname`)
 	for _, path := range []string{issue, shop, acme, "/issues/obj_01890a5d0c1e7000a000000000000003"} {
 		k.gina.open(path)
 		k.gina.expect("h1", "Not found")
@@ -288,7 +292,7 @@ func (k tracker) removeContractor() {
 	k.bob.open(issue)
 	k.bob.waitText("#readers", "Carl Cole")
 
-	k.ann.follow("Acme")
+	k.ann.follow("Settings of Acme")
 	k.ann.keepPicture("tracker-company")
 	k.bob.post(k.ann.location()+"/remove", "membership="+eval[string](k.ann, `document.querySelector("[aria-label='Remove Carl Cole']").value`), http.StatusForbidden)
 	eval[bool](k.ann, "Boolean(window.confirm = () => true)")
@@ -298,7 +302,7 @@ func (k tracker) removeContractor() {
 	k.carl.expect("h1", "Not found")
 	k.carl.keepPicture("tracker-removed")
 	k.carl.post(issue+"/comments", "text=Hello", http.StatusNotFound)
-	list.expect("nav a", "Tracker", "Globex", "Mobile app")
+	list.expect(navigation, "Globex", "Mobile app")
 	list.expect("#issues a", hostileName, "Crash at start")
 	k.bob.expect("#readers bdi", "Ann Archer", "Bob Baker")
 	k.bob.expect("#issue article bdi", "Carl Cole")
@@ -311,7 +315,7 @@ func (k tracker) addProject() {
 	k.ann.choose("user", "Bob Baker")
 	k.ann.follow("Add")
 	k.ann.expect("#members li", "Ann Archer owner", "Bob Baker editor")
-	k.bob.expect("nav a", "Tracker", "Acme", "Intranet", "Payroll", "Web shop")
+	k.bob.expect(navigation, "Acme", "Intranet", "Payroll", "Web shop")
 }
 
 // endSession checks that concurrent requests renew an expired session, and that a logout reaches other tabs.
@@ -323,4 +327,6 @@ func (k tracker) endSession() {
 	tab.open("/")
 	tab.follow("Log out")
 	p.expect("h1", "Log in to Tracker")
+	p.submitPassword(user{email: "gina@globex.example", password: trackerPassword})
+	p.expect("nav bdi", "Gina Green")
 }

@@ -1,10 +1,11 @@
 """An issue tracker. It has no key of its own: each call to Weir carries the session of the user."""
 
+import contextlib
+import functools
 import hashlib
 import json
 from pathlib import Path
 from typing import Any, AsyncIterator, Dict, List, Optional
-from urllib.parse import urlsplit
 
 import jinja2
 import weir
@@ -18,6 +19,7 @@ from starlette.middleware.base import RequestResponseEndpoint
 HERE = Path(__file__).parent
 STORE, ALL = Depends(weir.fastapi.store), weir.OMIT
 templates = jinja2.Environment(loader=jinja2.FileSystemLoader(HERE / "templates"), autoescape=True)
+redirect = functools.partial(RedirectResponse, status_code=303)
 anonymous = weir.AsyncClient(token=None)  # it and the middleware read WEIR_SERVER
 app = FastAPI(openapi_url=None)
 app.mount("/static", StaticFiles(directory=HERE / "static"))
@@ -26,10 +28,6 @@ app.add_middleware(weir.fastapi.Middleware, open_paths=["/login", "/static/"])
 
 def render(template: str, status: int = 200, **values: Any) -> Response:
     return HTMLResponse(templates.get_template(template).render(values), status)
-
-
-def redirect(path: str) -> Response:
-    return RedirectResponse(path, 303)
 
 
 def set_cookie(request: Request, response: Response, name: str, value: str, seconds: int = 7 * 86400) -> None:
@@ -47,6 +45,7 @@ async def page(store: weir.AsyncClient, template: str, scope: Optional[str] = No
         values["scope"], values["access"] = await store.scope.get(scope), await store.access.check(action="read", scope_id=scope)
         values["members"] = [member for member in members if member["status"] == "active"]
         values["names"] = {member["principal_id"]: member.get("display_name", "") for member in members}
+    values["roles"] = {company["id"]: company.get("role") for company in await every(store.org.list, mine=True)}
     return render(template, me=await store.principal.me(), scopes=await every(store.scope.list, accepted=True, order="name"), **values)
 
 
@@ -67,14 +66,12 @@ async def project_of(store: weir.AsyncClient, issue: str) -> str:
 @app.middleware("http")
 async def browser(request: Request, call_next: RequestResponseEndpoint) -> Response:
     """Reject posts from other sites, and keep the user's session in cookies."""
-    if request.method == "POST" and urlsplit(request.headers.get("origin", "")).netloc != request.url.netloc:
+    if request.method == "POST" and request.headers.get("origin") != f"{request.url.scheme}://{request.url.netloc}":
         return render("error.html", 403, detail="this form was sent from another site")
     access, refresh, renewed = request.cookies.get("access", ""), request.cookies.get("refresh"), None
-    try:
+    with contextlib.suppress(weir.Problem, weir.Unreachable):
         if refresh and not access and request.url.path != "/login":  # concurrent requests use one key, so they get the same tokens
             renewed = await anonymous.session.refresh(refresh_token=refresh, idempotency_key=hashlib.sha256(refresh.encode()).hexdigest())
-    except (weir.Problem, weir.Unreachable):
-        return redirect("/login")
     MutableHeaders(scope=request.scope)["authorization"] = "Bearer " + (renewed["access_token"] if renewed else access)
     response = await call_next(request)
     if response.status_code == 401 and request.url.path != "/login":
@@ -94,7 +91,7 @@ def keep_session(request: Request, response: Response, tokens: Any) -> None:
 
 @app.exception_handler(weir.Problem)
 async def refused(request: Request, problem: weir.Problem) -> Response:
-    return render("error.html", problem.status, code=problem.code, detail=problem.detail, errors=problem.errors)
+    return render("error.html", problem.status, code=problem.code, detail=problem.detail)
 
 
 @app.get("/login")
@@ -126,7 +123,10 @@ async def logout(request: Request, store: weir.AsyncClient = STORE) -> Response:
 
 @app.get("/")
 async def home(store: weir.AsyncClient = STORE) -> Response:
-    return await page(store, "home.html", issues=await store.object.list(type="issue", filter="data.status = 'open'", order="-updated_at"))
+    """List the issues by company, so that objects which strangers share with the user do not appear."""
+    companies = [scope["id"] for scope in await every(store.scope.list, accepted=True) if scope["id"].startswith("org_")]
+    issues = {id: await store.in_org(id).object.list(type="issue", filter="data.status = 'open'", order="-updated_at") for id in companies}
+    return await page(store, "home.html", issues=issues)
 
 
 @app.get("/events")
@@ -166,10 +166,11 @@ async def remove_member(id: str, membership: str = Form(), store: weir.AsyncClie
 async def project(id: str, q: str = "", status: str = "open", assignee: str = "", cursor: str = "", store: weir.AsyncClient = STORE) -> Response:
     query = {"status": status, "assignee": assignee}
     filter = " AND ".join(f"data.{field} = {json.dumps(value)}" for field, value in query.items() if value)
-    issues = await store.object.list(type="issue", scope_id=id, filter=filter or ALL, search=q or ALL, order="-updated_at", cursor=cursor or ALL)
-    company, staff = (await store.scope.get(id))["parent_id"] or id, []
-    if (await store.access.check(action="membership_change", scope_id=id))["allowed"]:
-        staff = await every(store.scope.members, company, names=True)
+    words = q + "*" if q[-1:].isalnum() else q  # the last word may be incomplete
+    issues = await store.object.list(type="issue", scope_id=id, filter=filter or ALL, search=words or ALL, order="-updated_at", cursor=cursor or ALL)
+    staff = []
+    with contextlib.suppress(weir.Problem):  # a guest cannot list them
+        staff = await every(store.scope.members, (await store.scope.get(id))["parent_id"], names=True)
     return await page(store, "project.html", id, issues=issues, query={**query, "q": q}, staff=staff)
 
 
@@ -179,8 +180,9 @@ async def add_member(id: str, user: str = Form(), role: str = Form(), store: wei
     return redirect(f"/projects/{id}")
 
 
-async def fields(title: str = Form(""), text: str = Form(""), status: str = Form("open"), assignee: str = Form("")) -> Dict[str, str]:
-    return {"title": title.strip(), "text": text.replace("\r\n", "\n"), "status": status, "assignee": assignee}  # a contract checks them
+async def fields(request: Request) -> Dict[str, str]:
+    """Return the fields of an issue that a form contains. A contract checks them."""
+    return {k: str(v).strip().replace("\r", "") for k, v in (await request.form()).items() if k in ("title", "text", "status", "assignee")}
 
 
 @app.post("/projects/{id}/issues")
@@ -200,7 +202,9 @@ async def issue(id: str, store: weir.AsyncClient = STORE) -> Response:
 
 @app.post("/issues/{id}")
 async def edit(id: str, version: int = Form(), data: Dict[str, str] = Depends(fields), store: weir.AsyncClient = STORE) -> Response:
-    await store.object.patch(id, patch=data, version=version)
+    seen = (await store.object.get(id, version=version))["data"]
+    if changed := {name: value for name, value in data.items() if value != seen.get(name)}:  # keeps what others have changed meanwhile
+        await store.object.patch(id, patch=changed)
     return redirect(f"/issues/{id}")
 
 

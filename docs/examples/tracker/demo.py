@@ -9,12 +9,13 @@ import weir
 import weir.testing
 
 PASSWORD = "Correct-Horse-7"
-TEXT: dict[str, object] = {"type": "string", "maxLength": 10000}
-ISSUE = {"title": {**TEXT, "minLength": 1, "maxLength": 200}, "text": TEXT, "status": {"enum": ["open", "closed"]}, "assignee": TEXT}
+TEXT, TITLE = {"type": "string", "maxLength": 10000}, {"type": "string", "minLength": 1, "maxLength": 200}
+ISSUE: dict[str, object] = {"title": TITLE, "text": TEXT, "status": {"enum": ["open", "closed"]}, "assignee": TEXT}
+COMMENT: dict[str, object] = {"issue": TEXT, "text": TEXT | {"minLength": 1}}
 
 
 def seed(store: weir.testing.Store) -> None:
-    for type, fields in {"issue": ISSUE, "comment": {"issue": TEXT, "text": {**TEXT, "minLength": 1}}}.items():
+    for type, fields in ("issue", ISSUE), ("comment", COMMENT):
         store.root.contract.set(type, schema={"properties": fields, "required": list(fields)})
 
     def register(name: str, email: str) -> str:
@@ -52,7 +53,8 @@ def seed(store: weir.testing.Store) -> None:
 with socket.create_server(("127.0.0.1", int(sys.argv[1]))) as listener, weir.testing.Store(flags=["--dev-expose-tokens"]) as store:
     seed(store)
     os.environ["WEIR_SERVER"] = store.url
-    print(f"Open http://127.0.0.1:{listener.getsockname()[1]} and log in as one of these users, with the password {PASSWORD}", flush=True)
+    print(f"Weir's console is at {store.url}/console, and its key in {store.data}/root.key")
+    print(f"Open http://127.0.0.1:{listener.getsockname()[1]} and log in as one of the users above, with the password {PASSWORD}", flush=True)
     server = uvicorn.Server(uvicorn.Config("app:app", log_level="warning", lifespan="off"))
     server.force_exit = True  # Ctrl-C does not wait for the streams of open pages
     server.run([listener])
