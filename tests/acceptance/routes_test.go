@@ -29,6 +29,9 @@ func routes(t *testing.T) []route {
 	t.Helper()
 	var all []route
 	described(func(method, path string, o *openapi3.Operation) {
+		if slices.Contains(o.Tags, "oauth") {
+			return // the cluster has no --api-url, with which it would fetch the client of an example
+		}
 		r := route{method: method, path: path, Operation: o}
 		if o.RequestBody != nil {
 			content := o.RequestBody.Value.Content
