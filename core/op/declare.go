@@ -35,7 +35,7 @@ type Set struct {
 	IgnoresImpersonation bool
 	// Templates marks operations with templates in their inputs. Their request bodies may be twice as large.
 	Templates bool
-	// OAuth marks operations that have routes only if the cluster has a public URL. The open ones follow the rules of OAuth for
+	// OAuth marks operations that exist only if the cluster has a public URL. The open ones follow the rules of OAuth for
 	// requests and errors.
 	OAuth      bool
 	operations []*Operation

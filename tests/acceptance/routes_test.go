@@ -30,7 +30,7 @@ func routes(t *testing.T) []route {
 	var all []route
 	described(func(method, path string, o *openapi3.Operation) {
 		if slices.Contains(o.Tags, "oauth") {
-			return // the cluster has no --api-url, with which it would fetch the client of an example
+			return // they need --api-url, with which the nodes would fetch the client of an example
 		}
 		r := route{method: method, path: path, Operation: o}
 		if o.RequestBody != nil {

@@ -258,9 +258,7 @@ func (b *builder) responses(o *op.Operation) object {
 		}}
 	}
 	if o.OAuth && o.Open {
-		all["400"] = object{"description": "A problem document with the members error and error_description (RFC 6749, section 5.2).", "content": object{
-			wire.JSONType: object{"schema": object{"$ref": "#/components/schemas/Problem"}},
-		}}
+		all["400"] = oauthError()
 		delete(all, "422")
 	}
 	if o.Signed && !op.IsText(o) {

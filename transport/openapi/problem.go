@@ -154,6 +154,17 @@ func example(info fault.Info) object {
 	}
 }
 
+// oauthError returns the response to an invalid request of an OAuth client.
+func oauthError() object {
+	info, _ := fault.Lookup(fault.MalformedRequest)
+	problem := example(info)
+	problem["error"], problem["error_description"] = "invalid_request", problem["detail"]
+	return object{
+		"description": "A problem document with the members error and error_description (RFC 6749, section 5.2).",
+		"content":     media(wire.JSONType, object{"$ref": "#/components/schemas/Problem"}, problem),
+	}
+}
+
 func problemSchema() object {
 	text := func(doc string) object { return object{"type": "string", "description": doc} }
 	known := []string{}

@@ -3,6 +3,7 @@ package openapi
 import (
 	"fmt"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -29,7 +30,7 @@ func (b *builder) service() {
 	search := textParameter("query", "q", "words to search for", "revoke")
 	html := media("text/html", object{"type": "string"}, "<!doctype html>")
 	document := media(wire.JSONType, object{"type": "object"}, object{"openapi": "3.1.0"})
-	for _, r := range append(probes(), []serviceRoute{
+	for _, r := range slices.Concat(probes(), oauthRoutes(html), []serviceRoute{
 		{"/metrics", "metrics", "Return the metrics of this node for Prometheus.", media("text/plain", object{"type": "string"}, "http_server_inflight_requests{route=\"/metrics\"} 1\n"), nil, nil},
 		{"/openapi.json", "openapi", "Return this document.", document, nil, nil},
 		{"/v1/openapi.json", "openapi.alias1", "Return this document.", document, nil, nil},
@@ -41,8 +42,23 @@ func (b *builder) service() {
 		{"/docs/{page}", "docs.page", "Return a page of the documentation.", html, []object{page}, []fault.Code{fault.NotFound}},
 		{"/console", "console", "Return the web console, unless it is switched off.", html, nil, []fault.Code{fault.NotFound}},
 		{"/console/{path}", "console.screen", "Return a screen or a file of the web console.", html, []object{screen}, []fault.Code{fault.NotFound}},
-	}...) {
+	}) {
 		b.add(http.MethodGet, r.path, b.serviceOperation(r))
+	}
+}
+
+// oauthRoutes returns the routes that need --api-url.
+func oauthRoutes(html object) []serviceRoute {
+	const site = "https://weir.example.com"
+	document := func(name, url string) object {
+		return media(wire.JSONType, object{"type": "object"}, object{name: url})
+	}
+	off := []fault.Code{fault.NotFound}
+	return []serviceRoute{
+		{wire.AuthorizePath, "oauth.authorize", "Return the consent screen of OAuth.", html, nil, off},
+		{wire.ServerMetadataPath, "oauth.server", "Return the metadata of the OAuth server (RFC 8414).", document("issuer", site), nil, off},
+		{wire.ResourceMetadataPath, "oauth.resource", "Return the OAuth metadata of the API (RFC 9728).", document("resource", site), nil, off},
+		{wire.ResourceMetadataPath + wire.MCPPath, "oauth.resource.mcp", "Return the OAuth metadata of the MCP server.", document("resource", site+wire.MCPPath), nil, off},
 	}
 }
 

@@ -55,7 +55,7 @@ func (e *endpoint) answer(w http.ResponseWriter, r *http.Request) error {
 	if e.operation.Signed {
 		return e.answerSigned(w, r, call)
 	}
-	if e.operation.OAuth && e.operation.Open {
+	if e.operation.OAuth {
 		return e.answerOAuth(w, r, call)
 	}
 	if oneClick {

@@ -24,7 +24,7 @@ func addMCP(s *server) {
 	s.handle("POST "+wire.MCPPath, middleware.ClassPublic, handler(func(w http.ResponseWriter, r *http.Request) error {
 		err := answerMCP(s, w, r)
 		if f, ok := fault.Of(err); ok && f.Status() == http.StatusUnauthorized && s.APIURL != "" {
-			return f.With(wire.ResourceMetadata, s.APIURL+resourceMetadataPath+wire.MCPPath)
+			return f.With(wire.ResourceMetadata, s.APIURL+wire.ResourceMetadataPath+wire.MCPPath)
 		}
 		return timeoutFault(r.Context(), err, false)
 	}))

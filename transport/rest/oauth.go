@@ -14,31 +14,37 @@ import (
 	"github.com/weir-store/weir/transport/wire"
 )
 
-// The routes of OAuth that belong to no operation.
-const (
-	authorizePath        = "/oauth/authorize"
-	serverMetadataPath   = "/.well-known/oauth-authorization-server"
-	resourceMetadataPath = "/.well-known/oauth-protected-resource"
-)
+// oauthOff returns the fault for the routes of OAuth on a node without a public URL, and nil on other nodes.
+func oauthOff(s *server) error {
+	if s.APIURL != "" {
+		return nil
+	}
+	return fault.New(fault.NotFound, "OAuth is off; start the nodes with --api-url")
+}
 
 // addOAuth adds the documents by which clients find the authorization server (RFC 8414 and RFC 9728), and the consent screen.
 func addOAuth(s *server) {
-	if s.APIURL == "" {
-		return
+	get := func(path string, h handler) {
+		s.handle("GET "+path, middleware.ClassPublic, handler(func(w http.ResponseWriter, r *http.Request) error {
+			if err := oauthOff(s); err != nil {
+				return err
+			}
+			return h(w, r)
+		}))
 	}
 	serve := func(path string, document map[string]any) {
 		document["scopes_supported"] = []string{"read", "write"}
-		s.handle("GET "+path, middleware.ClassPublic, handler(func(w http.ResponseWriter, r *http.Request) error {
+		get(path, func(w http.ResponseWriter, r *http.Request) error {
 			body, err := op.Marshal(document)
 			if err == nil {
 				s.write(w, r, http.StatusOK, wire.JSONType, body)
 			}
 			return err
-		}))
+		})
 	}
-	serve(serverMetadataPath, map[string]any{
+	serve(wire.ServerMetadataPath, map[string]any{
 		"issuer":                                s.APIURL,
-		"authorization_endpoint":                s.APIURL + authorizePath,
+		"authorization_endpoint":                s.APIURL + wire.AuthorizePath,
 		"token_endpoint":                        s.APIURL + "/oauth/token",
 		"registration_endpoint":                 s.APIURL + "/oauth/register",
 		"response_types_supported":              []string{"code"},
@@ -51,21 +57,27 @@ func addOAuth(s *server) {
 		"authorization_response_iss_parameter_supported": true,
 	})
 	for _, path := range []string{"", wire.MCPPath} {
-		serve(resourceMetadataPath+path, map[string]any{
+		serve(wire.ResourceMetadataPath+path, map[string]any{
 			"resource": s.APIURL + path, "resource_name": "Weir", "authorization_servers": []string{s.APIURL}, "bearer_methods_supported": []string{"header"},
 		})
 	}
-	s.handle("GET "+authorizePath, middleware.ClassPublic, handler(func(w http.ResponseWriter, r *http.Request) error {
+	get(wire.AuthorizePath, func(w http.ResponseWriter, r *http.Request) error {
 		if s.Console == nil {
 			return fault.New(fault.NotFound, "the consent screen is a part of the console; start the node with the console")
 		}
 		w.Header().Set("Cross-Origin-Opener-Policy", "unsafe-none") // a client that opens a popup waits for its message
 		return s.Console.Serve(w, r)
-	}))
+	})
 }
 
-// answerOAuth answers an endpoint for OAuth clients. Its errors are problem documents with the members of RFC 6749, section 5.2.
+// answerOAuth answers an operation of OAuth. The errors of open ones are problem documents with the members of RFC 6749, section 5.2.
 func (e *endpoint) answerOAuth(w http.ResponseWriter, r *http.Request, call *op.Call) error {
+	if err := oauthOff(e.server); err != nil {
+		return err
+	}
+	if !e.operation.Open {
+		return e.answerCall(w, r, call)
+	}
 	call.RequestID = middleware.ExchangeOf(r.Context()).RequestID
 	reply, err := e.runOAuth(w, r, call)
 	if err == nil {

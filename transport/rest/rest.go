@@ -130,9 +130,6 @@ func New(c Config) (http.Handler, error) {
 		return nil, err
 	}
 	for _, o := range c.Catalog.Operations() {
-		if o.OAuth && c.APIURL == "" {
-			continue
-		}
 		for _, route := range wire.Routes(o) {
 			s.handle(route.Pattern(), middleware.ClassOf(route.Path), newEndpoint(s, route))
 		}
