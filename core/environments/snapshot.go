@@ -112,6 +112,9 @@ var Restore = op.NewCommand(Ops, op.Spec[RestoreInput, temporal.Outcome]{
 	if err != nil {
 		return none, err
 	}
+	if only := tx.Caller.Confinement(); only != "" && only != e.ID {
+		return none, op.Confined("rollback", op.Scope(e.ScopeID))
+	}
 	restore, f := in.resolve(tx.View(), e)
 	if f != nil {
 		return none, f

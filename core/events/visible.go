@@ -82,7 +82,7 @@ func seesProjection(v *op.View, p *tenancy.Projection) bool {
 // and the key needs no permission scope for it.
 func succeeds[In, Out any](v *op.View, q op.Query[In, Out], in In) bool {
 	now := op.NewView(*v, nil)
-	now.View, now.At, now.Caller.Scopes = v.Now, v.Time, nil
+	now.View, now.At, now.Caller = v.Now, v.Time, v.Caller.WithoutScopes()
 	_, ok := answer(now, q.Operation, in)
 	return ok
 }

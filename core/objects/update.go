@@ -43,6 +43,11 @@ func change(tx *op.Tx, in UpdateInput, patch func(content op.JSON) (op.JSON, err
 	if h.Lifecycle == Tombstoned {
 		return Object{}, fault.New(fault.IsolationViolation, "the object is deleted; restore it first")
 	}
+	if tx.Caller.Agent != nil { // the response has the content, which a rule may hide from agents
+		if err := tx.RequireLevel("read", op.Read, op.Object(in.ID)); err != nil {
+			return Object{}, err
+		}
+	}
 	if f := tx.CheckVersion(h.Version, in.Version); f != nil {
 		return Object{}, f
 	}

@@ -10,6 +10,15 @@ import (
 // scopes would.
 func (c *Caller) Covers(scopes []keyscope.Scope) bool { return keyscope.Cover(c.Scopes, scopes) }
 
+// WithoutScopes returns the caller as if its credential had no permission scopes.
+func (c *Caller) WithoutScopes() Caller {
+	free := *c
+	if free.Scopes = nil; c.Agent != nil {
+		free.Agent = &Agent{ID: c.Agent.ID, EnvironmentID: c.Agent.EnvironmentID}
+	}
+	return free
+}
+
 // keyPermits reports whether the permission scopes of the caller's key include an operation. The
 // scope for reading does not include byte streams, which return more than such a key is meant for, nor
 // POST operations on a node, which trigger work. They must be named explicitly.

@@ -59,7 +59,9 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, CreatedAgent]{
 		secret, in.Digest = apikey.NewSecret(env)
 		return secret, nil
 	},
-	Assemble: func(out *CreatedAgent, secret string) { out.Token = urn.Token{KeyID: out.KeyID, Secret: secret}.Reveal() },
+	Assemble: func(out *CreatedAgent, secret string) {
+		out.Token = urn.Token{KeyID: out.KeyID, Secret: secret}.Reveal()
+	},
 }, func(tx *op.Tx, in CreateInput) (CreatedAgent, error) {
 	a, err := Add(tx, in)
 	return CreatedAgent{Agent: a}, err

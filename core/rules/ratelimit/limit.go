@@ -66,7 +66,7 @@ func (l *Limit) Subject(v state.View, caller *op.Caller, named urn.ID, at state.
 	case l.Version == 0:
 		return "", caller.ID == ""
 	case l.PrincipalID != "":
-		return l.PrincipalID, l.PrincipalID == caller.ID
+		return l.PrincipalID, l.PrincipalID == caller.ID || l.PrincipalID == caller.AgentOf(caller.ID)
 	case l.OrgID != "" && (l.OrgID == caller.OrgID || l.OrgID == named):
 		return l.OrgID, caller.ID != "" && tenancy.IsMemberOf(v, l.OrgID, caller.ID, at)
 	case l.OrgID != "":

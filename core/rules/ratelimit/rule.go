@@ -133,7 +133,7 @@ func Guard(tx *op.Tx) error {
 		if o, ok := tx.Catalog.Lookup(r.Operation); !ok || o.Cost == 0 || r.By != nil || r.Denied {
 			continue
 		}
-		request := rules.Request{Principal: tx.Caller.ID, ObjectType: r.TargetType, Environment: tx.Trace.EnvironmentID}
+		request := rules.Request{Principal: tx.Caller.ID, Agent: tx.Caller.AgentOf(tx.Caller.ID), ObjectType: r.TargetType, Environment: tx.Trace.EnvironmentID}
 		if r.Entity == op.EntityObject {
 			if request.Object = r.TargetID; r.ScopeID != "" { // its home
 				request.Home = r.ScopeID.WithPrefix(urn.PrefixEnvironment)

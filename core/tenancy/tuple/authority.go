@@ -30,8 +30,11 @@ type party struct {
 
 func callerOf(v *op.View) *party { return &party{v: v, id: v.Caller.ID, holds: v.Caller.Holds} }
 
-// partyOf returns an active principal.
+// partyOf returns an active principal. If its agent makes the call, it has no cluster permissions.
 func partyOf(v *op.View, id urn.ID) (*party, bool) {
+	if v.Caller.AgentOf(id) != "" {
+		return callerOf(v), true
+	}
 	p, ok := identity.Find(v.Now, id)
 	if !ok || p.Lifecycle != identity.Active {
 		return nil, false
@@ -97,7 +100,7 @@ func (p *party) checkWrite(action string, object urn.ID) error {
 func (p *party) checkManage(action string, object urn.ID, permissions []op.Permission) error {
 	t := ruleTarget(object)
 	r := op.Request{Principal: p.id, Action: action, Target: t, Need: op.Admin, Time: p.v.Time, Environment: p.v.Trace.EnvironmentID}
-	r.OrgID, r.OrgKey = p.v.OrgID(), p.v.Caller.OrgID != ""
+	r.Agent, r.OrgID, r.OrgKey = p.v.Caller.AgentOf(p.id), p.v.OrgID(), p.v.Caller.OrgID != ""
 	d := op.Decision{Visible: true}
 	var f *fault.Fault
 	if (slices.ContainsFunc(permissions, p.holds) || p.isManager(object)) && !isImport(p.v.Now, object) {
@@ -173,7 +176,10 @@ func checkQuery(v *op.View, action string, subject, object urn.ID) error {
 	case object != "":
 		return p.checkManage(action, object, nil)
 	}
-	d := v.Authorizer.Decide(v.Now, op.Request{Principal: p.id, Action: "read", Target: ruleTarget(subject), Need: op.Read, Time: v.Time, OrgID: v.OrgID(), OrgKey: v.Caller.OrgID != ""})
+	d := v.Authorizer.Decide(v.Now, op.Request{
+		Principal: p.id, Agent: v.Caller.AgentOf(p.id), Action: "read", Target: ruleTarget(subject), Need: op.Read,
+		Time: v.Time, OrgID: v.OrgID(), OrgKey: v.Caller.OrgID != "",
+	})
 	if _, ok := target(subject); ok && !d.Visible {
 		return &op.AccessDenied{Fault: op.NotFound(), Action: action, Target: ruleTarget(subject), Decision: d}
 	}
