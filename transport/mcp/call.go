@@ -132,9 +132,12 @@ func callOperation(r *request, in invocation) (object, error) {
 		in.input = input
 	}
 	var out object
-	if o.Name == rollback {
+	switch o.Name {
+	case rollback:
 		out, err = r.rollBack(o, in)
-	} else {
+	case "object.versions", "object.get_version", "object.current_version", diff:
+		out, err = r.readHistory(o, in)
+	default:
 		out, err = r.page(o, in, nil)
 	}
 	if f, ok := fault.Of(err); ok {
@@ -157,7 +160,11 @@ func genericTool(o *op.Operation) string {
 
 // listAudit omits the members that are only needed to verify the trail.
 func listAudit(r *request, in invocation) (object, error) {
-	return r.page(in.tool.op, in, []string{"salt", "previous", "hash", "opening", "before_digest", "after_digest"})
+	return r.page(in.tool.op, in, func(entry object) {
+		for _, name := range [...]string{"salt", "previous", "hash", "opening", "before_digest", "after_digest"} {
+			delete(entry, name)
+		}
+	})
 }
 
 // healthCheck reports what the readiness probe shows.

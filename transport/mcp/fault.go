@@ -23,6 +23,8 @@ var fixes = map[fault.Code]string{
 	fault.ValidationFailed:     "Correct the argument in field, and call the tool again.",
 	fault.MalformedRequest:     "Correct the arguments, and call the tool again.",
 	fault.InsufficientScope:    "Your credential does not include this operation. Ask your user to do it, or to give you the permission scope.",
+	fault.PermissionDenied:     "Do not try another way. Tell your user what was refused, with the detail.",
+	fault.RollbackConflict:     "Undo your later changes of the target first, or undo with since. Changes of others stay; ask your user about them.",
 	fault.IdempotencyKeyReused: "Use a new idempotency_key for a new change.",
 	fault.OutcomeUnknown:       "Repeat the call with the same idempotency_key. If it had none, check first whether the change was applied.",
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/transport"
 	"github.com/weir-store/weir/transport/mcp"
@@ -119,6 +120,17 @@ func TestRateLimits(t *testing.T) {
 	}
 	if w := n.post(alice, listTools); w.Code != http.StatusTooManyRequests || w.Header().Get("Ratelimit") == "" {
 		t.Errorf("%d %v", w.Code, w.Header())
+	}
+}
+
+func TestRateLimitOfAgentAndOfItsUser(t *testing.T) {
+	t.Parallel()
+	n := start(t)
+	for user, subject := range map[urn.ID]string{"alice": "id", "bob": "user_id"} {
+		made := testkit.Call(t, n.User(user), op.Call{Op: "agent.create"}, object{"name": "assistant"})
+		testkit.Call(t, n.Admin(), op.Call{Op: "limit.set"}, object{"name": user, "principal_id": made[subject], "limit": 1, "window_seconds": 3600})
+		n.call(made["token"].(string), "list_objects", object{})
+		n.refused(made["token"].(string), "list_objects", object{}, "rate-limited", "")
 	}
 }
 

@@ -1,11 +1,14 @@
 package mcp
 
 import (
+	"encoding/json"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/op"
 )
 
 // getObject returns an object, or the part of its content at a pointer.
@@ -29,6 +32,31 @@ func getObject(r *request, in invocation) (object, error) {
 		offset, _ := strconv.Atoi(textOf(in.extra, "offset")) // 0 if absent, and the largest int if out of range
 		cutText(out, []rune(part.Text), offset)
 	}
+	return out, nil
+}
+
+const diff = "object.diff"
+
+// readHistory runs a query for versions of an object, and returns their content like that of the object: under data,
+// beside the owner. The owner is absent if the credential does not include object.get.
+func (r *request) readHistory(o *op.Operation, in invocation) (object, error) {
+	owner := sync.OnceValue(func() json.RawMessage {
+		current, _ := r.query("object.get", emptyObject.With("id", text(textOf(in.input, "id"))).With("include", text("tombstoned")))
+		return current["owner_id"]
+	})
+	addOwner := func(version object) {
+		if owner() != nil {
+			version["owner_id"] = owner()
+		}
+	}
+	out, err := r.page(o, in, addOwner)
+	if err != nil || o.Paged {
+		return out, err
+	}
+	if o.Name == diff {
+		out = object{"data": encode(out)}
+	}
+	addOwner(out)
 	return out, nil
 }
 

@@ -58,8 +58,8 @@ func outputOf(reply *op.Reply) object {
 }
 
 // page runs an operation. If a page of a list is too large, it asks again for as many items as fit, since only the
-// gateway can make the cursor. Items lose the members in omit, and the excerpt of a search, which is not under data.
-func (r *request) page(o *op.Operation, in invocation, omit []string) (object, error) {
+// gateway can make the cursor. Items lose the excerpt of a search, which is not under data. edit may be nil; it changes each item.
+func (r *request) page(o *op.Operation, in invocation, edit func(item object)) (object, error) {
 	_, limits := o.Input.Field("limit")
 	for limit := math.MaxInt; ; {
 		out, err := r.run(o, in.input, in.key)
@@ -69,7 +69,9 @@ func (r *request) page(o *op.Operation, in invocation, omit []string) (object, e
 		}
 		fitting, size := 0, 0
 		for _, item := range items {
-			maps.DeleteFunc(item, func(name string, _ json.RawMessage) bool { return name == "match" || slices.Contains(omit, name) })
+			if delete(item, "match"); edit != nil {
+				edit(item)
+			}
 			if len(item["data"]) > maxResult-2*reserve {
 				outline(item, reserve)
 			}

@@ -74,3 +74,28 @@ func TestLongLists(t *testing.T) {
 	}
 	testkit.EqualText(t, n.call(n.Root, "undo", object{"request_id": made["request_id"]})["entry_count"], len(items))
 }
+
+func TestHistoryHasContentUnderDataWithOwner(t *testing.T) {
+	t.Parallel()
+	n := start(t)
+	alice := n.Token("alice")
+	made := n.note(alice, object{"title": "draft"})
+	id := made["id"]
+	n.call(alice, "update_object", object{"id": id, "patch": object{"title": "final"}})
+	read := func(operation string, input object) object {
+		input["id"] = id
+		return n.call(alice, "read_operation", object{"operation": operation, "input": input})
+	}
+	for i, out := range []object{
+		list(read("object.versions", object{})["items"])[1], read("object.get_version", object{"version": 2}),
+		read("object.current_version", object{}), read("object.diff", object{"from": 1, "to": 2}),
+	} {
+		if out["owner_id"] != "alice" || !strings.Contains(marshal(t, out["data"]), "final") || strings.Count(marshal(t, out), "final") != 1 {
+			t.Errorf("result %d: %v", i, out)
+		}
+	}
+	conflict := n.refused(alice, "undo", object{"request_id": made["request_id"]}, "rollback-conflict", "")
+	if fix := marshal(t, conflict["fix"]); strings.Contains(fix, "overwrite") {
+		t.Errorf("the fix names a mode that MCP rejects: %s", fix)
+	}
+}
