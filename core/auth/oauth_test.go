@@ -141,7 +141,7 @@ func TestOAuthRedirects(t *testing.T) {
 func TestOAuthDryRunAndInvalidRequestsCreateNothing(t *testing.T) {
 	t.Parallel()
 	s := newOAuth(t)
-	for name, want := range map[string]string{"<b>Chat</b>": "<b>Chat</b>", " a\n\u202eb ": "a b", "": "chat.example.com", strings.Repeat("é", 200): strings.Repeat("é", 128)} {
+	for name, want := range map[string]string{"<b>Chat</b>": "<b>Chat</b>", "a \n\u202eb": "a b", "": "chat.example.com", strings.Repeat("é", 200): strings.Repeat("é", 128)} {
 		testkit.EqualText(t, s.call(s.alice, "oauth.approve", s.request(params{"client_id": s.register(name, callback), "dry_run": true, "state": "s"})), params{
 			"client_name": want, "redirect_host": "chat.example.com", "scope": "read", "deny_url": callback + "?error=access_denied&iss=https%3A%2F%2Fweir.example.com&state=s",
 		})

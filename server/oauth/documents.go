@@ -33,7 +33,7 @@ func (d Documents) Fetch(ctx context.Context, url string) ([]byte, error) {
 	if err != nil {
 		return nil, explain(err)
 	}
-	defer response.Body.Close()
+	defer func() { _ = response.Body.Close() }()
 	if response.StatusCode != http.StatusOK {
 		return nil, fmt.Errorf("the server answered with status %d", response.StatusCode)
 	}

@@ -96,9 +96,9 @@ func (e *endpoint) answerOAuth(w http.ResponseWriter, r *http.Request, call *op.
 		code = "invalid_client_metadata"
 	}
 	if !slices.ContainsFunc(f.Members, func(m fault.Member) bool { return m.Name == "error" }) {
-		f.With("error", code)
+		f = f.With("error", code)
 	}
-	if f.With("error_description", f.Detail); f.Status() == http.StatusUnprocessableEntity {
+	if f = f.With("error_description", f.Detail); f.Status() == http.StatusUnprocessableEntity {
 		f.Code = fault.MalformedRequest
 	}
 	if f.Status() != http.StatusBadRequest {

@@ -104,7 +104,7 @@ func (in *ApproveInput) prepare(env op.Env) (secret string, err error) {
 		in.State = ""
 	}
 	issuer, err := issuerOf(env)
-	if err = cmp.Or(err, in.checkFlow(), issuer.checkResource(in.Resource)); err != nil {
+	if err := cmp.Or(err, in.checkFlow(), issuer.checkResource(in.Resource)); err != nil {
 		return "", err
 	}
 	if ok, err := mayApprove(env); !ok {

@@ -93,7 +93,7 @@ var Token = op.NewCommand(Ops, op.Spec[TokenInput, Granted]{
 // prepare replaces the secrets of the request by their digests, and returns the secrets of the new tokens.
 func (in *TokenInput) prepare(env op.Env) (secret string, err error) {
 	issuer, err := issuerOf(env)
-	if err = cmp.Or(err, in.checkGrant(), issuer.checkResource(in.Resource)); err != nil {
+	if err := cmp.Or(err, in.checkGrant(), issuer.checkResource(in.Resource)); err != nil {
 		return "", err
 	}
 	if in.Grant == grantCode {
