@@ -222,7 +222,7 @@ func TestFailuresOfNode(t *testing.T) {
 
 func FuzzMessage(f *testing.F) {
 	for _, seed := range []string{
-		listTools, `[{"jsonrpc":"2.0","id":"a","method":"ping"}]`, `{"jsonrpc":"2.0","method":"notifications/cancelled","params":{"requestId":1}}`, //nolint:misspell // a name of the protocol
+		listTools, `[{"jsonrpc":"2.0","id":"a","method":"ping"}]`, `{"jsonrpc":"2.0","method":"notifications/cancelled","params":{"requestId":1}}`,
 		`{"jsonrpc":"2.0","id":1,"method":"initialize","params":{"protocolVersion":"2025-06-18"}}`,
 		`{"jsonrpc":"2.0","id":1,"method":"resources/read","params":{"uri":"weir://health"}}`,
 		`{"jsonrpc":"2.0","id":1,"method":"subscriptions/listen","params":{"notifications":{"toolsListChanged":true}}}`,

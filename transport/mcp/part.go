@@ -37,7 +37,7 @@ func getObject(r *request, in invocation) (object, error) {
 
 const diff = "object.diff"
 
-// readHistory runs a query for versions of an object, and returns their content like that of the object: under data,
+// readHistory runs a query for versions of an object. It returns their content under data,
 // beside the owner. The owner is absent if the credential does not include object.get.
 func (r *request) readHistory(o *op.Operation, in invocation) (object, error) {
 	owner := sync.OnceValue(func() json.RawMessage {

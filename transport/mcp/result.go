@@ -27,7 +27,7 @@ func encode(v any) json.RawMessage {
 	if err != nil {
 		panic("mcp: " + err.Error())
 	}
-	return json.RawMessage(b)
+	return b
 }
 
 // decoded returns JSON as a T; the zero value if it has another type.
@@ -54,7 +54,7 @@ func outputOf(reply *op.Reply) object {
 	if len(reply.Output) == 0 {
 		return object{}
 	}
-	return object{"result": json.RawMessage(reply.Output)}
+	return object{"result": reply.Output}
 }
 
 // page runs an operation. If a page of a list is too large, it asks again for as many items as fit, since only the
