@@ -35,6 +35,18 @@ func (r *rollback) undoesAgent() bool {
 	return ok && p.UserID == r.tx.Caller.ID
 }
 
+// checkBlocked checks the rights for the blocked entries of a step again.
+func (r *rollback) checkBlocked(s *step) error {
+	for _, e := range s.entries {
+		if t, ok := r.blocked[e]; ok {
+			if err := r.checkRights(t, e); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
 // isForeign reports whether the caller is an agent that may not roll back an entry, because another principal has made it.
 func (r *rollback) isForeign(e *chain.Entry) bool {
 	a := r.tx.Caller.Agent

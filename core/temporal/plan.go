@@ -172,7 +172,10 @@ func (r *rollback) planEntry(sequence uint64) error {
 		return r.deny(deniedToAgent(t.opTarget()), e)
 	}
 	if err := r.checkRights(t, e); err != nil {
-		return r.deny(err, e)
+		if !r.undoesAgent() {
+			return r.deny(err, e)
+		}
+		r.blocked[e] = t
 	}
 	return r.addToStep(t.rollbackTarget(r.tx), e)
 }

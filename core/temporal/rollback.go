@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/objects/unique"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -29,6 +30,9 @@ type rollback struct {
 	byID        map[target]*step
 	done        []*step
 	looks       map[target]*lookback
+	// blocked are the entries of an agent whose rights are checked again before their step, because an earlier step can reopen
+	// an environment that the agent has closed.
+	blocked map[*chain.Entry]target
 	// Lists for the outcome.
 	rolledBack, skipped, denied, traces []urn.ID
 	rights                              []RightChange
@@ -60,6 +64,7 @@ func execute(tx *op.Tx, in request) (Outcome, error) {
 	v := tx.View()
 	r := &rollback{
 		tx: tx, in: in, view: v, level: system.LevelOf(tx), contentOnly: in.ContentOnly, visible: audit.Visible(v), byID: map[target]*step{}, looks: map[target]*lookback{},
+		blocked: map[*chain.Entry]target{},
 	}
 	if err := tx.AttemptOrPreview(in.DryRun, r.run); err != nil {
 		return Outcome{}, err
@@ -146,6 +151,13 @@ func (r *rollback) apply(s *step) error {
 	was, existed := s.entity.Load(past, s.id)
 	if !existed && s.before.Ended {
 		r.skip(alreadyEnded, s.entries...)
+		return nil
+	}
+	if err := r.checkBlocked(s); err != nil {
+		if home, ok := tenancy.Find(r.tx, s.before.ScopeID); existed || !ok || !home.Archived {
+			return err
+		}
+		r.skip(alreadyEnded, s.entries...) // with its environment
 		return nil
 	}
 	revert := s.entity.Revert
