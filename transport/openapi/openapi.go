@@ -31,6 +31,7 @@ func Document(sets []*op.Set, version string) ([]byte, error) {
 		}
 	}
 	b.batch()
+	b.mcp()
 	b.service()
 	b.schemas["Problem"] = problemSchema()
 	document := object{
