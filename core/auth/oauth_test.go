@@ -129,13 +129,25 @@ func TestOAuthRedirects(t *testing.T) {
 		s.refused("invalid_request", s.alice, "oauth.approve", s.request(params{"redirect_uri": uri}))
 	}
 	for _, uri := range []string{
-		"", "http://example.com/", "http://localhost.example.com/", "javascript:alert(1)", "app://back", "https:///x", callback + "#",
+		"", "http://example.com/", "http://localhost.example.com/", "javascript:alert(1)", "//example.com/", "https:///x", callback + "#",
 		"https://a.example@b.example/", `https://a.example\.b.example/`, "https://exämple.com/", "https://ex%C3%A4mple.com/",
 	} {
 		s.refused("invalid_redirect_uri", s.Gateway, "oauth.register", params{"redirect_uris": []string{callback, uri}})
 	}
 	s.refused("invalid_redirect_uri", s.Gateway, "oauth.register", params{})
 	s.refused("invalid_client_metadata", s.Gateway, "oauth.register", params{"redirect_uris": []string{callback + strings.Repeat("/x", 800)}})
+}
+
+func TestOAuthRegistrationOmitsTheSchemesOfApps(t *testing.T) {
+	t.Parallel()
+	s := newOAuth(t)
+	const app = "cursor://anysphere.cursor-mcp/oauth/callback"
+	out := s.call(s.Gateway, "oauth.register", params{"redirect_uris": []string{app, callback}})
+	testkit.EqualText(t, out["redirect_uris"], []string{callback})
+	s.client = out["client_id"].(string)
+	s.redeem(s.approve(nil))
+	s.refused("invalid_request", s.alice, "oauth.approve", s.request(params{"redirect_uri": app}))
+	s.refused("invalid_redirect_uri", s.Gateway, "oauth.register", params{"redirect_uris": []string{app}})
 }
 
 func TestOAuthDryRunAndInvalidRequestsCreateNothing(t *testing.T) {

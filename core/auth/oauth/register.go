@@ -1,6 +1,7 @@
 package oauth
 
 import (
+	"slices"
 	"strconv"
 
 	"github.com/weir-store/weir/core/fault"
@@ -47,19 +48,25 @@ func (in *RegisterInput) prepare(env op.Env) error {
 	if _, err := issuerOf(env); err != nil {
 		return err
 	}
-	if len(in.Redirects) == 0 {
-		return invalid("invalid_redirect_uri", "/redirect_uris", "must not be empty")
-	}
 	for i, uri := range in.Redirects {
-		if _, ok := parseRedirect(uri); !ok {
+		if _, ok := parseRedirect(uri); !ok && !hasAppScheme(uri) {
 			return invalid("invalid_redirect_uri", "/redirect_uris/"+strconv.Itoa(i), "must be "+redirectForm)
 		}
+	}
+	if in.Redirects = slices.DeleteFunc(in.Redirects, hasAppScheme); len(in.Redirects) == 0 {
+		return invalid("invalid_redirect_uri", "/redirect_uris", "must contain "+redirectForm)
 	}
 	id, err := client{Name: in.Name, Redirects: in.Redirects}.seal(env)
 	if in.ClientID = string(id); len(id) > maxClientID {
 		return invalid("invalid_client_metadata", "/redirect_uris", "and client_name can have about 1,400 bytes in total; shorten them")
 	}
 	return err
+}
+
+// hasAppScheme reports whether a URI opens an installed app. Cursor registers such a URI together with ones that Weir accepts.
+func hasAppScheme(uri string) bool {
+	u, ok := parseURL(uri)
+	return ok && u.Scheme != "" && u.Scheme != "http" && u.Scheme != "https"
 }
 
 func (in *RegisterInput) registration(id string) Registration {
