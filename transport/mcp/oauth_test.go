@@ -58,6 +58,17 @@ func TestOAuthNeedsThePublicURL(t *testing.T) {
 	}
 }
 
+func TestOAuthTokensDoNotCountAsLogins(t *testing.T) {
+	t.Parallel()
+	n := start(t, withOAuth)
+	testkit.Call(t, n.Admin(), op.Call{Op: "limit.set"}, object{"name": "auth", "limit": 1, "window_seconds": 3600, "operation": "auth.*"})
+	const client = `{"redirect_uris":["https://chat.example.com/callback"]}`
+	n.answer(http.StatusCreated, n.ask("POST /oauth/register", client))
+	testkit.EqualText(t, n.ask("POST /oauth/register", client).Code, http.StatusTooManyRequests)
+	w := n.ask("POST /oauth/token", "grant_type=authorization_code&code=x&code_verifier=y&client_id=z")
+	testkit.EqualText(t, n.answer(http.StatusBadRequest, w)["error"], "invalid_grant")
+}
+
 func TestOAuthOverHTTP(t *testing.T) {
 	t.Parallel()
 	n := start(t, withOAuth)
@@ -89,11 +100,7 @@ func TestOAuthOverHTTP(t *testing.T) {
 
 	basic := &http.Request{Header: http.Header{}}
 	basic.SetBasicAuth(url.QueryEscape(id), "")
-	w := n.ask("POST /oauth/token", grant, "Authorization", basic.Header.Get("Authorization"))
-	token := n.answer(http.StatusOK, w)["access_token"].(string)
-	if policy := w.Header().Get("Ratelimit-Policy"); !strings.Contains(policy, `"auth"`) {
-		t.Errorf("the rate limits are %q, want the one of logins", policy)
-	}
+	token := n.answer(http.StatusOK, n.ask("POST /oauth/token", grant, "Authorization", basic.Header.Get("Authorization")))["access_token"].(string)
 	tools := n.send(token, "tools/list", "", "").Body.String()
 	if !strings.Contains(tools, `"get_object"`) || strings.Contains(tools, `"create_object"`) {
 		t.Errorf("the tools of a reader are %s", tools)

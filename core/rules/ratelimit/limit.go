@@ -48,10 +48,11 @@ var defaultLimits = []Limit{
 	{Name: "oidc", Units: 3000, Window: 60, Operation: "oidc.*", ChangedBy: op.System},
 }
 
-// AppliesTo reports whether the limit applies to an operation. auth.* includes the open operations of OAuth.
+// AppliesTo reports whether the limit applies to an operation. auth.* includes the registration of OAuth clients, but not
+// oauth.token: a hosted client refreshes the tokens of all its users from a few addresses.
 func (l *Limit) AppliesTo(o *op.Operation) bool {
 	noun, all := strings.CutSuffix(l.Operation, ".*")
-	ofNoun := noun == o.Noun || noun == "auth" && o.OAuth && o.Open
+	ofNoun := noun == o.Noun || noun == "auth" && o.Name == "oauth.register"
 	return (l.Operation == "" || l.Operation == o.Name || all && ofNoun) && (l.Class == "" || l.Class == o.Class)
 }
 
