@@ -59,6 +59,8 @@ def user_id(user: Any) -> str:
     """Return the ID of the Weir user for a user of Django, for example to share an object. The first call creates it."""
     from .models import WeirUser  # models cannot be imported while Django loads its apps
 
+    if user.pk is None:  # SQLite would give the row the key of another user
+        raise ValueError("the user is anonymous or not saved; check user.is_authenticated before the call")
     host = guard().host
     if host is None:
         raise ImproperlyConfigured("users are mapped only in host mode; add host_key_file to the setting WEIR")

@@ -64,6 +64,17 @@ def test_user_is_created_once_after_a_crash(node, account):
     assert users_named(node, account) == [id]
 
 
+def test_user_without_a_primary_key_gets_no_row(account):
+    from django.contrib.auth.models import AnonymousUser, User
+    from weir.django.models import WeirUser
+
+    rows = WeirUser.objects.count()
+    for user in AnonymousUser(), User(username="unsaved"):
+        with pytest.raises(ValueError):
+            weir.django.user_id(user)
+    assert WeirUser.objects.count() == rows
+
+
 def test_only_active_users_are_let_in(node, account):
     assert django.test.Client().get("/user").status_code == 401
     web = logged_in(account)
