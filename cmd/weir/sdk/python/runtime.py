@@ -3,7 +3,6 @@ encoding of calls."""
 
 from __future__ import annotations
 
-import copy
 import datetime
 import json
 import os
@@ -120,10 +119,13 @@ class Base:
         """Create the attributes that have the operations."""
 
     def _derive(self: Self, **changes: Optional[str]) -> Self:
-        derived = copy.copy(self)
+        derived = self.from_client(self)
         vars(derived).update(changes)
-        derived._bind()
         return derived
+
+    def __copy__(self: Self) -> Self:
+        """The operations of a plain copy would keep the token and the user of the original."""
+        return self._derive()
 
     def _context(self) -> Dict[str, str]:
         """Return the headers for act_as and org. To ignore an empty value would give the
@@ -151,7 +153,7 @@ class Base:
             key = next((v for k, v in sent.items() if k.lower() == "idempotency-key"), None) or str(uuid.uuid4())
         if key is not None:
             sent = {k: v for k, v in sent.items() if k.lower() != "idempotency-key"}
-            sent["Idempotency-Key"] = key
+            sent["Idempotency-Key"] = key = str(key)
         if self.token and self.token.strip():
             sent["Authorization"] = "Bearer " + self.token.strip()
         sent.update(self._context())

@@ -2,12 +2,14 @@
 
 import asyncio
 import contextlib
+import copy
 import datetime
 import inspect
 import multiprocessing
 import socket
 import threading
 import urllib.parse
+import uuid
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
@@ -110,6 +112,17 @@ def test_derived_clients_share_a_connection(relay, host, alice, bob, note):
     relay.cut()
     acting.attempts = 1  # a connection that was closed while idle does not count
     assert acting.object.get(note)["version"] == 2
+
+
+def test_copy_has_its_own_user(host, alice):
+    other = copy.copy(host)
+    other.act_as = alice.id
+    assert other.principal.me()["id"] == copy.copy(alice).id == alice.id != host.principal.me()["id"]
+
+
+def test_idempotency_key_can_be_a_uuid(alice):
+    key = uuid.uuid4()
+    assert len({alice.object.create(type="note", data={}, idempotency_key=given)["id"] for given in (key, str(key))}) == 1
 
 
 @pytest.mark.parametrize("kind", [weir.Client, weir.AsyncClient])
