@@ -22,10 +22,15 @@ async function scripted(t, ...responses) {
     return { url: `http://127.0.0.1:${server.address().port}`, requests };
 }
 
-test("a client with a server reads no token from the environment", async () => {
+test("a client with a server or a token reads no token from the environment", async () => {
     assert.equal((await root.principal.me()).id, "root");
-    await assert.rejects(new Client(servers[0]).principal.me(), { status: 401 });
+    for (const client of [new Client(servers[0]), new Client(undefined, null), new Client(undefined, "")]) await assert.rejects(client.principal.me(), { status: 401 });
     assert.ok(!inspect(root, { depth: 5 }).includes(process.env.WEIR_TOKEN));
+});
+
+test("a client works through a proxy, as in the reactive state of Vue", async () => {
+    const reactive = (value) => (value && typeof value === "object" ? new Proxy(value, { get: (...access) => reactive(Reflect.get(...access)) }) : value);
+    for (const client of [reactive(root), reactive(root).inOrg("none")]) assert.equal((await client.principal.me()).id, "root");
 });
 
 test("an empty or missing value derives no client", () => {
@@ -66,7 +71,7 @@ test("an error reports that an attempt may have taken effect", async (t) => {
 });
 
 test("the middleware rejects settings that would select the wrong mode", () => {
-    for (const options of [{ principal: () => "alice" }, { hostKeyFile: "host.key" }, { hostKey: "k" }, { openPaths: "/health" }, { server: "" }]) {
+    for (const options of [{ principal: () => "alice" }, { hostKeyFile: "host.key" }, { hostKeyFile: "host.key", principal: null }, { hostKey: "k" }, { openPaths: "/health" }, { server: "" }]) {
         assert.throws(() => middleware(options), TypeError);
     }
 });
