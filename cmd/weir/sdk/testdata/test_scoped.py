@@ -108,6 +108,14 @@ def test_sharing(w: World, node: Store) -> None:
         assert visible(viewer) == []
 
 
+def test_records_stand_for_their_ids(w: World) -> None:
+    scopes, carol = ScopeLifecycle(w.backend), PrincipalStore(w.backend).create_principal(kind="user")
+    team = scopes.create_scope(name="records", owner_id=w.alice)
+    scopes.add_member(team, principal_id=carol.id, granted_by=w.alice)
+    ProjectionManager(w.backend).project(scope_id=team.id, object_id=w.doc, projected_by=w.alice)
+    assert VisibilityEngine(w.backend).visible_object_ids(carol) == [w.doc]
+
+
 def test_rules(w: World, node: Store) -> None:
     rules, engine, admin = RuleStore(w.backend), RuleEngine(w.backend), w.user()
     with pytest.raises(weir.Problem, match="403"):
