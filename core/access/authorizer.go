@@ -48,11 +48,12 @@ func decide(v state.View, r op.Request) op.Decision {
 	}
 	j := newEvaluator(v, p, r.Agent, r.Time, r.Environment)
 	d := j.decide(&r, j.reasons(r))
-	if d.Allowed && leavesEnvironment(v, &r) {
+	switch {
+	case d.Allowed && leavesEnvironment(v, &r):
 		d.Allowed, d.Confined = false, true
-	} else if d.Allowed && isFrozen(v, &r) {
+	case d.Allowed && isFrozen(v, &r):
 		d.Allowed, d.Frozen = false, true
-	} else if !d.Allowed && d.Visible {
+	case !d.Allowed && d.Visible:
 		d.Imported, d.InEnvironment = importOf(v, &r), r.Need == op.Own && hasHome(v, r.Target)
 	}
 	return d

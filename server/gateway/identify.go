@@ -42,7 +42,8 @@ func (i Inspector) identify(ctx context.Context, call *op.Call) (caller op.Calle
 		return caller, err
 	}
 	defer s.close()
-	return caller, i.gateway.limiter.charge(s, &caller, call)
+	err = i.gateway.limiter.charge(s, &caller, call)
+	return caller, err
 }
 
 // RequestAt returns the ID of the request that made a revision; empty if the revision has no audit entry.

@@ -131,7 +131,8 @@ func (call toolCaller) persist(ctx context.Context, tool, arguments string) (out
 		case err != nil:
 			return out, fmt.Errorf("protocol error: %w", err)
 		case !isError:
-			return out, json.Unmarshal([]byte(text), &out)
+			err = json.Unmarshal([]byte(text), &out)
+			return out, err
 		case !strings.Contains(text, `"retryable":true`):
 			return out, fmt.Errorf("%s: %s", tool, text)
 		}

@@ -232,10 +232,11 @@ func challenge(h http.Header, f *fault.Fault) {
 	default:
 		value += `, error="invalid_token"`
 	}
+	metadata := ""
 	for _, m := range f.Members {
 		if url, ok := m.Value.(string); ok && m.Name == ResourceMetadata {
-			value += ", " + ResourceMetadata + "=" + strconv.Quote(url)
+			metadata = ", " + ResourceMetadata + "=" + strconv.Quote(url)
 		}
 	}
-	h.Set("WWW-Authenticate", value)
+	h.Set("WWW-Authenticate", value+metadata)
 }

@@ -117,7 +117,7 @@ func (b *bridge) accept(line []byte) (*message, bool) {
 	case m.ID == nil:
 		b.mu.Lock()
 		defer b.mu.Unlock()
-		if cancel := b.running[string(m.params["requestId"])]; cancel != nil && m.Method == "notifications/cancelled" { //nolint:misspell // a name of the protocol
+		if cancel := b.running[string(m.params["requestId"])]; cancel != nil && m.Method == "notifications/cancelled" {
 			cancel(errCanceled)
 		}
 	case len(line) > middleware.MaxBody:
@@ -200,7 +200,7 @@ func (b *bridge) fail(m *message, err error) {
 	}
 	shown := *f
 	if m.key != "" && f.Code == fault.OutcomeUnknown {
-		shown.With(mcp.KeyArgument, m.key)
+		_ = shown.With(mcp.KeyArgument, m.key) // it returns its receiver
 	}
 	b.respond(mcp.ErrorResult(m.ID, &shown))
 }

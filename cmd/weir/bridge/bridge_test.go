@@ -155,7 +155,7 @@ func TestCancellation(t *testing.T) {
 	})))
 	lines, err := pipe(t, `{"jsonrpc":"2.0","id":1,"method":"tools/call","params":{"name":"list_objects"}}
 		{"jsonrpc":"2.0","id":2,"method":"ping"}
-		{"jsonrpc":"2.0","method":"notifications/cancelled","params":{"requestId":1}}`, hanging) //nolint:misspell // a name of the protocol
+		{"jsonrpc":"2.0","method":"notifications/cancelled","params":{"requestId":1}}`, hanging)
 	if err != nil || len(lines) != 1 || !strings.Contains(lines[0], `"id":2`) {
 		t.Errorf("%v: %v", err, lines)
 	}
