@@ -27,9 +27,9 @@ func (w *testCluster) cut() {
 	for i := range 200 {
 		leader.write(w.t, fmt.Sprint("k", i%7), fmt.Sprint(i))
 	}
+	w.settle() // a follower that lags behind the cut would get the state, and have an empty log
 	for _, r := range w.nodes {
-		err := errors.Join(r.Confirm(w.t.Context()), r.engine.Flush())
-		if err != nil {
+		if err := r.engine.Flush(); err != nil {
 			w.t.Fatal(err)
 		}
 		if err := r.group.Raft.Snapshot().Error(); err != nil && !errors.Is(err, raft.ErrNothingNewToSnapshot) {

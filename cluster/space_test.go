@@ -170,6 +170,9 @@ func TestRaftSendsTheStateWithFullDisks(t *testing.T) {
 		leaveFree(t, r.dir, 0.2)
 	}
 	leaveFree(t, behind.dir, 0.2)
+	if err := behind.disk.Measure(); err != nil { // or the leader could see the last measurement of an empty disk
+		t.Fatal(err)
+	}
 	w.net.Heal([]string{behind.name}, others)
 	w.awaitFailure(behind.name)
 	if got, err := behind.machine.Get("x"); got != "old" || err != nil {
