@@ -207,7 +207,7 @@ func (k tracker) workTogether() {
 	k.bob.follow("Save")
 	k.carl.expect("#issue h1, #issue .tag, #issue article p", "Vouchers make the total negative", "closed", "Any voucher will do.")
 
-	k.ann.follow("Vouchers make the total negative")
+	k.ann.open(k.carl.location()) // a live update could replace the link during a click
 	k.carl.post(k.ann.location()+"/undo", "entry="+k.ann.value("[name=entry]"), http.StatusForbidden)
 	k.ann.follow("Undo")
 	k.carl.waitText("#issue", "SPRING10")
