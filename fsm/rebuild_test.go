@@ -32,8 +32,10 @@ func TestRepeatsReturnTheFirstOutput(t *testing.T) {
 		return reply
 	}
 	made := func(name, input string) string { return string(op.OutputID(run(alice, name, input, "").Output)) }
-	note := made("object.create", `{"type":"note","data":{"n":1}}`)
+	note, hidden := made("object.create", `{"type":"note","data":{"n":1}}`), made("object.create", `{"type":"note","data":{}}`)
 	made("object.create", `{"type":"old","data":{}}`)
+	rule := op.OutputID(run(s.Admin(), "rule.create", `{"name":"write only","rule_type":"access","effect":"deny","conditions":{"action":"read"}}`, "").Output)
+	run(s.Admin(), "rule.bind", fmt.Sprintf(`{"id":%q,"target_type":"object","target_id":%q}`, rule, hidden), "")
 	lifecycle := func(to string) {
 		t.Helper()
 		e, err := registry.GetByURN.Call(context.Background(), s.Admin(), registry.URNInput{URN: registry.TypeURN("old").String()})
@@ -55,6 +57,7 @@ func TestRepeatsReturnTheFirstOutput(t *testing.T) {
 		{alice, "object.update", `{"id":"` + note + `","data":{"n":2}}`},
 		{alice, "object.update", `{"id":"` + note + `","data":{"n":3},"version":2}`},
 		{alice, "object.patch", `{"id":"` + note + `","patch":{"m":4}}`},
+		{alice, "object.patch", `{"id":"` + hidden + `","patch":{"m":4}}`}, // the reply has no data
 	}
 	tested := map[string]bool{}
 	first := make([]*op.Reply, len(calls))

@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
+	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -25,7 +26,7 @@ var Patch = op.NewCommand(Ops, op.Spec[PatchInput, Object]{
 	Since:   7,
 	Summary: "Change a part of an object's content.",
 	Doc: "The patch is applied to the newest version, so concurrent changes of other members are kept. Like an update, every patch creates a version. " +
-		"It cannot set a member to null; use object.update for that.",
+		"It cannot set a member to null; use object.update for that. The reply has no data if a rule denies you reading the object.",
 	Route:           "PATCH /v1/objects/{id}",
 	Access:          op.May("update", op.Write, func(in PatchInput) op.Target { return op.Object(in.ID) }).Impersonable().Confinable(),
 	Faults:          []fault.Code{fault.NotFound, fault.PermissionDenied, fault.IsolationViolation, fault.VersionConflict, fault.PreconditionRequired, fault.PayloadTooLarge, fault.LimitExceeded, fault.ImportedObject, fault.AlreadyExists},
@@ -34,10 +35,10 @@ var Patch = op.NewCommand(Ops, op.Spec[PatchInput, Object]{
 	Undo:            op.Reversible("update the object with the data of the previous version"),
 	Versioned:       true,
 	ReplacesContent: true,
-	Rebuild:         rebuild,
+	Rebuild:         func(v *op.View, id urn.ID) Object { return hideDenied(v, rebuild(v, id)) },
 	NeedsBasis:      func(v *op.View, in any) bool { return Checked(v, in.(PatchInput).ID) },
 }, func(tx *op.Tx, in PatchInput) (Object, error) {
-	return change(tx, UpdateInput{ID: in.ID, Reason: in.Reason, Version: in.Version}, func(content op.JSON) (op.JSON, error) {
+	out, err := change(tx, UpdateInput{ID: in.ID, Reason: in.Reason, Version: in.Version}, func(content op.JSON) (op.JSON, error) {
 		patch, f := canon.Parse(in.Patch)
 		if f != nil {
 			return nil, f
@@ -49,7 +50,22 @@ var Patch = op.NewCommand(Ops, op.Spec[PatchInput, Object]{
 		}
 		return changed, checkLimits(changed)
 	})
+	if err != nil {
+		return Object{}, err
+	}
+	return hideDenied(tx.View(), out), nil
 })
+
+// sinceHiddenPatches is the feature level from which hideDenied applies.
+const sinceHiddenPatches = 11
+
+// hideDenied removes the content from the reply of a patch if a rule denies reading it.
+func hideDenied(v *op.View, o Object) Object {
+	if system.LevelOf(v) >= sinceHiddenPatches && v.CheckRules("read", op.Object(o.ID)) != nil {
+		o.Data = nil
+	}
+	return o
+}
 
 // merge returns the content after a patch. The caller may not see all of the content: hidden members
 // remain, and a patch that would change them is rejected.
