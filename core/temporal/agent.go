@@ -9,9 +9,6 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
-// sinceAgents is the feature level from which agents exist, and reasons name the entity of a denied entry.
-const sinceAgents = 11
-
 var onlyOwn = fault.Reason("agent-own-changes", "an agent can roll back only its own changes, and not with target or the mode overwrite")
 
 func deniedToAgent(target op.Target) error {
@@ -28,11 +25,10 @@ func (r *rollback) checkAgent() error {
 	return deniedToAgent(op.Target{})
 }
 
-// undoesAgent reports whether the rollback selects the changes of one of the caller's agents. It then returns its lists even if nothing
-// can be rolled back.
-func (r *rollback) undoesAgent() bool {
-	p, ok := identity.Find(r.tx, r.in.ActorID)
-	return ok && p.UserID == r.tx.Caller.ID
+// isOwnAgent reports whether a principal is an agent of the caller.
+func isOwnAgent(tx *op.Tx, id urn.ID) bool {
+	p, ok := identity.Find(tx, id)
+	return ok && p.UserID == tx.Caller.ID
 }
 
 // checkBlocked checks the rights for the blocked entries of a step again.

@@ -112,7 +112,7 @@ func (r *rollback) changedContent(sequence uint64) bool {
 // planSelection plans to roll back the entries that the receiving node selected.
 func (r *rollback) planSelection() error {
 	s := r.in.Selected
-	if s == nil || len(s.Sequences) == 0 && s.NextCursor == "" && r.in.Cursor == "" && r.in.restores == 0 && !r.undoesAgent() {
+	if s == nil || len(s.Sequences) == 0 && s.NextCursor == "" && r.in.Cursor == "" && r.in.restores == 0 && !r.undoesAgent {
 		return fault.New(fault.NotFound, "there is no change that you can see of this request, or of this principal in this period; check the ID and the times")
 	}
 	for _, n := range s.Sequences {
@@ -172,7 +172,7 @@ func (r *rollback) planEntry(sequence uint64) error {
 		return r.deny(deniedToAgent(t.opTarget()), e)
 	}
 	if err := r.checkRights(t, e); err != nil {
-		if !r.undoesAgent() {
+		if !r.undoesAgent {
 			return r.deny(err, e)
 		}
 		r.blocked[e] = t

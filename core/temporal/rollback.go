@@ -30,6 +30,9 @@ type rollback struct {
 	byID        map[target]*step
 	done        []*step
 	looks       map[target]*lookback
+	// undoesAgent is set if the call selects the changes of one of the caller's agents. It then returns its lists even if nothing
+	// can be rolled back.
+	undoesAgent bool
 	// blocked are the entries of an agent whose rights are checked again before their step, because an earlier step can reopen
 	// an environment that the agent has closed.
 	blocked map[*chain.Entry]target
@@ -60,11 +63,14 @@ type step struct {
 // rolled back in any order.
 const sinceSelections = 7
 
+// sinceDeniedEntities is the feature level from which reasons name the entity of a denied entry.
+const sinceDeniedEntities = 11
+
 func execute(tx *op.Tx, in request) (Outcome, error) {
 	v := tx.View()
 	r := &rollback{
 		tx: tx, in: in, view: v, level: system.LevelOf(tx), contentOnly: in.ContentOnly, visible: audit.Visible(v), byID: map[target]*step{}, looks: map[target]*lookback{},
-		blocked: map[*chain.Entry]target{},
+		undoesAgent: isOwnAgent(tx, in.ActorID), blocked: map[*chain.Entry]target{},
 	}
 	if err := tx.AttemptOrPreview(in.DryRun, r.run); err != nil {
 		return Outcome{}, err
@@ -93,7 +99,7 @@ func (r *rollback) run() error {
 	if err := apply(); err != nil {
 		return err
 	}
-	if len(r.rolledBack)+len(r.skipped) == 0 && len(r.denied) > 0 && !r.in.DryRun && !r.in.isStep() && !r.undoesAgent() {
+	if len(r.rolledBack)+len(r.skipped) == 0 && len(r.denied) > 0 && !r.in.DryRun && !r.in.isStep() && !r.undoesAgent {
 		return r.first
 	}
 	r.record()
@@ -239,7 +245,7 @@ func (r *rollback) deny(err error, entries ...*chain.Entry) error {
 	for _, e := range entries {
 		r.denied = append(r.denied, e.ID)
 		why := Reason{TraceID: e.ID, Code: string(f.Code), Detail: f.Detail}
-		if r.level >= sinceAgents {
+		if r.level >= sinceDeniedEntities {
 			why.Entity, why.TargetID = e.Entity, e.TargetID
 		}
 		r.reasons = append(r.reasons, why)
