@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weir-store/weir/core/auth/oauth"
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
@@ -14,19 +15,11 @@ import (
 	"github.com/weir-store/weir/transport/wire"
 )
 
-// oauthOff returns the fault for the routes of OAuth on a node without a public URL, and nil on other nodes.
-func oauthOff(s *server) error {
-	if s.APIURL != "" {
-		return nil
-	}
-	return fault.New(fault.NotFound, "OAuth is off; start the nodes with --api-url")
-}
-
 // addOAuth adds the documents by which clients find the authorization server (RFC 8414 and RFC 9728), and the consent screen.
 func addOAuth(s *server) {
 	get := func(path string, h handler) {
 		s.handle("GET "+path, middleware.ClassPublic, handler(func(w http.ResponseWriter, r *http.Request) error {
-			if err := oauthOff(s); err != nil {
+			if err := oauth.Issuer(s.APIURL).Check(); err != nil {
 				return err
 			}
 			return h(w, r)
@@ -72,7 +65,7 @@ func addOAuth(s *server) {
 
 // answerOAuth answers an operation of OAuth. The errors of open ones are problem documents with the members of RFC 6749, section 5.2.
 func (e *endpoint) answerOAuth(w http.ResponseWriter, r *http.Request, call *op.Call) error {
-	if err := oauthOff(e.server); err != nil {
+	if err := oauth.Issuer(e.server.APIURL).Check(); err != nil {
 		return err
 	}
 	if !e.operation.Open {

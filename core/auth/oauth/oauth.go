@@ -27,12 +27,17 @@ type Documents interface {
 
 var issuerService, documentsService = op.ServiceOf[Issuer](), op.ServiceOf[Documents]()
 
+// Check returns a fault if OAuth is off.
+func (i Issuer) Check() error {
+	if i == "" {
+		return fault.New(fault.NotFound, "OAuth is off; start the nodes with --api-url")
+	}
+	return nil
+}
+
 func issuerOf(env op.Env) (Issuer, error) {
 	issuer := op.Use[Issuer](env)
-	if issuer == "" {
-		return "", fault.New(fault.NotFound, "OAuth is off; start the nodes with --api-url")
-	}
-	return issuer, nil
+	return issuer, issuer.Check()
 }
 
 // checkResource returns an error if a resource indicator (RFC 8707) names another server.
