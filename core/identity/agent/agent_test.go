@@ -148,24 +148,24 @@ func TestUndoOf300Objects(t *testing.T) {
 	note := func(as op.Runner, n int) any {
 		return call(t, as, "object.create", object{"type": "note", "data": object{"n": n}})["id"]
 	}
-	var hers, shared, his []any
+	var alices, shared, bobs []any
 	for n := range 75 {
-		hers, shared, his = append(hers, note(alice, n)), append(shared, note(alice, n)), append(his, note(bob, n))
+		alices, shared, bobs = append(alices, note(alice, n)), append(shared, note(alice, n)), append(bobs, note(bob, n))
 		call(t, alice, "scope.project", object{"id": team, "object_id": shared[n]})
-		call(t, bob, "scope.project", object{"id": editors, "object_id": his[n], "level": "write"})
+		call(t, bob, "scope.project", object{"id": editors, "object_id": bobs[n], "level": "write"})
 	}
 	want := []map[any]string{visible(t, alice), visible(t, bob), visible(t, viewer)}
 
 	bot, id := delegate(t, s, alice, "*.read", "object.*", "scope.*")
 	for n := range 75 {
 		call(t, bot, "scope.project", object{"id": team, "object_id": note(bot, n)})
-		call(t, bot, "object.patch", object{"id": hers[n], "patch": object{"by": "agent"}})
-		call(t, bot, "scope.project", object{"id": team, "object_id": hers[n]})
+		call(t, bot, "object.patch", object{"id": alices[n], "patch": object{"by": "agent"}})
+		call(t, bot, "scope.project", object{"id": team, "object_id": alices[n]})
 		call(t, bot, "object.delete", object{"id": shared[n]})
-		call(t, bot, "object.update", object{"id": his[n], "data": object{}})
+		call(t, bot, "object.update", object{"id": bobs[n], "data": object{}})
 	}
-	call(t, alice, "object.patch", object{"id": hers[7], "patch": object{"by": "alice"}})
-	want[0][hers[7]] = "map[by:alice n:7]"
+	call(t, alice, "object.patch", object{"id": alices[7], "patch": object{"by": "alice"}})
+	want[0][alices[7]] = "map[by:alice n:7]"
 	call(t, alice, "agent.revoke", object{"id": id})
 
 	restored, kept := map[any]bool{}, []any{}
@@ -187,7 +187,7 @@ func TestUndoOf300Objects(t *testing.T) {
 		}
 	}
 	testkit.EqualText(t, len(restored), 299)
-	testkit.EqualText(t, kept, hers[7:8])
+	testkit.EqualText(t, kept, alices[7:8])
 	for i, as := range []op.Runner{alice, bob, viewer} {
 		testkit.EqualText(t, visible(t, as), want[i])
 	}
