@@ -26,7 +26,7 @@ var Patch = op.NewCommand(Ops, op.Spec[PatchInput, Object]{
 	Since:   7,
 	Summary: "Change a part of an object's content.",
 	Doc: "The patch is applied to the newest version, so concurrent changes of other members are kept. Like an update, every patch creates a version. " +
-		"It cannot set a member to null; use object.update for that. The reply has no data if a rule denies you reading the object.",
+		"It cannot set a member to null; use object.update for that. The reply has no data if a rule denies you read access.",
 	Route:           "PATCH /v1/objects/{id}",
 	Access:          op.May("update", op.Write, func(in PatchInput) op.Target { return op.Object(in.ID) }).Impersonable().Confinable(),
 	Faults:          []fault.Code{fault.NotFound, fault.PermissionDenied, fault.IsolationViolation, fault.VersionConflict, fault.PreconditionRequired, fault.PayloadTooLarge, fault.LimitExceeded, fault.ImportedObject, fault.AlreadyExists},
@@ -61,7 +61,7 @@ const sinceHiddenPatches = 11
 
 // hideDenied removes the content from the reply of a patch if a rule denies reading it.
 func hideDenied(v *op.View, o Object) Object {
-	if system.LevelOf(v) >= sinceHiddenPatches && v.CheckRules("read", op.Object(o.ID)) != nil {
+	if system.LevelOf(v) >= sinceHiddenPatches && v.RuleDeniesRead(o.ID) {
 		o.Data = nil
 	}
 	return o

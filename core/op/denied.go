@@ -116,6 +116,11 @@ func (v *View) CheckRules(action string, target Target) error {
 	return r.forbidden(v.Authorizer.DeniedByRule(v.Now, r))
 }
 
+// RuleDeniesRead reports whether a rule currently denies the caller read access to an object, directly or through a scope.
+func (v *View) RuleDeniesRead(object urn.ID) bool {
+	return v.CheckRules("read", Object(object)) != nil || v.Decide("read", Read, Object(object)).DeniedBy != ""
+}
+
 // RequireForStage is RequireLevel on a scope for moving an object to a stage. Rules also apply to the object, its type and the stage.
 // The target of a denial is the scope.
 func (v *View) RequireForStage(action string, need Level, scope urn.ID, object Target, stage string) error {

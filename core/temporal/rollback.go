@@ -30,8 +30,8 @@ type rollback struct {
 	byID        map[target]*step
 	done        []*step
 	looks       map[target]*lookback
-	// undoesAgent is set if the call selects the changes of one of the caller's agents. It then returns its lists even if nothing
-	// can be rolled back.
+	// undoesAgent is set if the call selects the changes of one of the caller's agents. The rollback then returns its lists even
+	// if nothing can be rolled back.
 	undoesAgent bool
 	// blocked are the entries of an agent whose rights are checked again before their step, because an earlier step can reopen
 	// an environment that the agent has closed.

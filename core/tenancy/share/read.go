@@ -57,11 +57,10 @@ var Read = op.NewQuery(Ops, op.Spec[VerifyInput, objects.Object]{
 
 // checkRead returns an error unless a usable link gives its bearer the content. The caller of the view is the creator.
 func (r *row) checkRead(v *op.View) error {
-	object := op.Object(r.Object)
 	switch {
 	case typeOf(r.Object) != urn.PrefixObject || tuple.LevelOf(r.Relation) < op.Read:
 		return fault.New(fault.PermissionDenied, "the share link gives no read access to an object; ask for a link with the type obj and the relation viewer")
-	case v.CheckRules("read", object) != nil || v.Decide("read", op.Read, object).DeniedBy != "":
+	case v.RuleDeniesRead(r.Object):
 		return fault.New(fault.PermissionDenied, "a rule denies reading the object; ask the creator of the share link")
 	case r.SingleUse && !consent.Enabled(v):
 		return fault.New(fault.PreconditionFailed, "reading by a single-use link requires feature level %d; ask an administrator to run weir db migrate", consent.Since)
