@@ -1,8 +1,8 @@
-"""Starts a temporary Weir node with sample data, and serves the tracker on a port of this machine."""
+"""Starts a temporary Weir node with sample data, and serves the tracker on the port PORT of this machine."""
 
+import logging
 import os
 import socket
-import sys
 
 import uvicorn  # type: ignore[import]
 import weir
@@ -50,11 +50,12 @@ def seed(store: weir.testing.Store) -> None:
     write(carl, shop, "comment", issue=checkout, text="The total becomes negative. I will fix it today.")
 
 
-with socket.create_server(("127.0.0.1", int(sys.argv[1]))) as listener, weir.testing.Store(flags=["--dev-expose-tokens"]) as store:
+with socket.create_server(("127.0.0.1", int(os.environ["PORT"]))) as listener, weir.testing.Store(flags=["--dev-expose-tokens"]) as store:
     seed(store)
     os.environ["WEIR_SERVER"] = store.url
     print(f"Weir's console is at {store.url}/console, and its key in {store.data}/root.key")
     print(f"Open http://127.0.0.1:{listener.getsockname()[1]} and log in as one of the users above, with the password {PASSWORD}", flush=True)
     server = uvicorn.Server(uvicorn.Config("app:app", log_level="warning", lifespan="off"))
     server.force_exit = True  # Ctrl-C does not wait for the streams of open pages
+    logging.getLogger("uvicorn.error").addFilter(lambda _: not server.should_exit)  # nor does it report them as errors
     server.run([listener])
