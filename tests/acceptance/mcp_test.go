@@ -169,10 +169,8 @@ func TestMCPClientsSurviveLeaderKill(t *testing.T) {
 	}
 	const rounds = 250
 	alice, endpoint := newcomer(t, "alice"), roundRobin(t)
-	victim, ok := leader(t.Context())
-	if !ok {
-		t.Fatal("the cluster has no leader")
-	}
+	var victim int
+	until(t, "a leader", func(ctx context.Context) (ok bool) { victim, ok = leader(ctx); return ok })
 	var started atomic.Int64
 	var workers sync.WaitGroup
 	for _, call := range slices.Repeat([]toolCaller{officialClient(t, endpoint, alice.token), mark3Client(t, endpoint, alice.token)}, 4) {

@@ -4,6 +4,7 @@ package acceptance_test
 
 import (
 	"bufio"
+	"context"
 	"encoding/json"
 	"flag"
 	"fmt"
@@ -77,10 +78,8 @@ func TestPythonSurvivesLeaderKill(t *testing.T) {
 	if ranInChild(t) {
 		return
 	}
-	victim, ok := leader(t.Context())
-	if !ok {
-		t.Fatal("the cluster has no leader")
-	}
+	var victim int
+	until(t, "a leader", func(ctx context.Context) (ok bool) { victim, ok = leader(ctx); return ok })
 	alice, nodes := newcomer(t, "alice"), cluster.Nodes()
 	c := exec.CommandContext(t.Context(), python, "testdata/failover.py")
 	c.Env = []string{pythonClient(t), "WEIR_TOKEN=" + alice.token, "WEIR_SERVER=" + strings.Join(slices.Concat(nodes[victim:], nodes[:victim]), ",")}
