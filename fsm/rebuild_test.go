@@ -32,10 +32,8 @@ func TestRepeatsReturnTheFirstOutput(t *testing.T) {
 		return reply
 	}
 	made := func(name, input string) string { return string(op.OutputID(run(alice, name, input, "").Output)) }
-	note, hidden := made("object.create", `{"type":"note","data":{"n":1}}`), made("object.create", `{"type":"note","data":{}}`)
+	note := made("object.create", `{"type":"note","data":{"n":1}}`)
 	made("object.create", `{"type":"old","data":{}}`)
-	rule := op.OutputID(run(s.Admin(), "rule.create", `{"name":"write only","rule_type":"access","effect":"deny","conditions":{"action":"read"}}`, "").Output)
-	run(s.Admin(), "rule.bind", fmt.Sprintf(`{"id":%q,"target_type":"object","target_id":%q}`, rule, hidden), "")
 	lifecycle := func(to string) {
 		t.Helper()
 		e, err := registry.GetByURN.Call(context.Background(), s.Admin(), registry.URNInput{URN: registry.TypeURN("old").String()})
@@ -57,7 +55,6 @@ func TestRepeatsReturnTheFirstOutput(t *testing.T) {
 		{alice, "object.update", `{"id":"` + note + `","data":{"n":2}}`},
 		{alice, "object.update", `{"id":"` + note + `","data":{"n":3},"version":2}`},
 		{alice, "object.patch", `{"id":"` + note + `","patch":{"m":4}}`},
-		{alice, "object.patch", `{"id":"` + hidden + `","patch":{"m":4}}`}, // the reply has no data
 	}
 	tested := map[string]bool{}
 	first := make([]*op.Reply, len(calls))
@@ -98,6 +95,31 @@ func TestRepeatsReturnTheFirstOutput(t *testing.T) {
 	repeat("after a deletion")
 	s.Clock.Advance(23 * time.Hour)
 	repeat("on the next day")
+}
+
+// Leaving a scope ends the effect of its rules, but does not reveal the content to a repeat.
+func TestRepeatedPatchOmitsDeniedContent(t *testing.T) {
+	s := testkit.New(t)
+	alice, bob := s.User("alice"), s.User("bob")
+	run := func(as op.Runner, key, name, input string, args ...any) []byte {
+		t.Helper()
+		reply, err := as.Run(context.Background(), &op.Call{Op: name, Input: fmt.Appendf(nil, input, args...), IdempotencyKey: key})
+		if err != nil {
+			t.Fatalf("%s: %v", name, err)
+		}
+		return reply.Output
+	}
+	note := op.OutputID(run(alice, "", "object.create", `{"type":"note","data":{"hidden":1}}`))
+	box := op.OutputID(run(alice, "", "scope.create", `{"name":"drop box"}`))
+	rule := op.OutputID(run(s.Admin(), "", "rule.create", `{"name":"write only","rule_type":"access","effect":"deny","conditions":{"action":"read"}}`))
+	run(alice, "", "scope.add_member", `{"id":%q,"principal_id":"bob","role":"editor"}`, box)
+	run(alice, "", "scope.project", `{"id":%q,"object_id":%q,"level":"write"}`, box, note)
+	run(s.Admin(), "", "rule.bind", `{"id":%q,"target_type":"scope","target_id":%q}`, rule, box)
+	first := run(bob, "key", "object.patch", `{"id":%q,"patch":{}}`, note)
+	run(bob, "", "scope.leave", `{"id":%q}`, box)
+	if again := run(bob, "key", "object.patch", `{"id":%q,"patch":{}}`, note); bytes.Contains(first, []byte("hidden")) || !bytes.Equal(again, first) {
+		t.Errorf("the repeat returns\n%s, first\n%s", again, first)
+	}
 }
 
 // A result from before feature level 6 is returned after the upgrade, and expires like newer

@@ -116,9 +116,13 @@ func (v *View) CheckRules(action string, target Target) error {
 	return r.forbidden(v.Authorizer.DeniedByRule(v.Now, r))
 }
 
-// RuleDeniesRead reports whether a rule currently denies the caller read access to an object, directly or through a scope.
+// RuleDeniesRead reports whether a rule denies the caller read access to an object, directly or through a scope. It uses the rights
+// at the revision of the view, so that a rebuilt output equals the first one.
 func (v *View) RuleDeniesRead(object urn.ID) bool {
-	return v.CheckRules("read", Object(object)) != nil || v.Decide("read", Read, Object(object)).DeniedBy != ""
+	r := v.request("read", Read, Object(object))
+	r.Time, r.Past = v.At, v.Past()
+	_, denied := v.Authorizer.DeniedByRule(v.View, r)
+	return denied || v.Authorizer.Decide(v.View, r).DeniedBy != ""
 }
 
 // RequireForStage is RequireLevel on a scope for moving an object to a stage. Rules also apply to the object, its type and the stage.
