@@ -125,8 +125,7 @@ func TestA1_01RegisterOutlivesTheLeader(t *testing.T) {
 	}
 	email, key := address(), random()
 	body := object{"email": email, "password": goodPassword}
-	var victim int
-	until(t, "a leader", func(ctx context.Context) (ok bool) { victim, ok = leader(ctx); return ok })
+	victim := awaitLeader(t)
 	var sent sync.WaitGroup
 	sent.Go(func() {
 		// The call may succeed or fail.

@@ -91,6 +91,13 @@ func keepMetrics() error {
 	return nil
 }
 
+// awaitLeader waits until the shared cluster has a leader, and returns it.
+func awaitLeader(t *testing.T) (node int) {
+	t.Helper()
+	until(t, "a leader", func(ctx context.Context) (ok bool) { node, ok = leader(ctx); return ok })
+	return node
+}
+
 func leader(ctx context.Context) (int, bool) {
 	for node := range 3 {
 		try, cancel := context.WithTimeout(ctx, 2*time.Second)

@@ -231,15 +231,6 @@ func (c *crasher) ready(t *testing.T, node int) {
 	}
 }
 
-func (c *crasher) leader(t *testing.T) (node int) {
-	t.Helper()
-	until(t, "a leader", func(ctx context.Context) (ok bool) {
-		node, ok = leader(ctx)
-		return ok
-	})
-	return node
-}
-
 // died waits until one of the nodes has ended and returns it, or nobody.
 func (c *crasher) died(within time.Duration, nodes ...int) int {
 	ctx, cancel := context.WithTimeout(context.Background(), within)
@@ -259,7 +250,7 @@ func (c *crasher) died(within time.Duration, nodes ...int) int {
 }
 
 func (c *crasher) writing(t *testing.T, point string) {
-	victim := c.leader(t)
+	victim := awaitLeader(t)
 	c.rule(t, victim, point+"=crash@3")
 	for range 8 {
 		c.burst(t, 200, nobody, cluster.Gone(victim))
@@ -277,14 +268,14 @@ func (c *crasher) writing(t *testing.T, point string) {
 // returns, it or the node from which it copies the state crashes.
 func (c *crasher) absent(t *testing.T, point string) {
 	for range 3 {
-		away := c.leader(t)
+		away := awaitLeader(t)
 		if err := cluster.Kill(away); err != nil {
 			t.Fatal(err)
 		}
 		c.burst(t, 400, away, nil)
 		victim := away
 		if points[point] == whenAsked {
-			victim = 3 - away - c.leader(t)
+			victim = 3 - away - awaitLeader(t)
 		}
 		c.rule(t, victim, point+"=crash")
 		if err := cluster.Start(away); err != nil {
@@ -307,7 +298,7 @@ func (c *crasher) absent(t *testing.T, point string) {
 // paused suspends a follower until Raft has to send it a snapshot.
 func (c *crasher) paused(t *testing.T, point string) {
 	for range 3 {
-		first := c.leader(t)
+		first := awaitLeader(t)
 		still := (first + 1) % 3
 		if err := cluster.Signal(still, syscall.SIGSTOP); err != nil {
 			t.Fatal(err)

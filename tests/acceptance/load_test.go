@@ -136,12 +136,7 @@ func TestLoadWhileLeadersDie(t *testing.T) {
 	}
 	for kill := range int64(2) {
 		until(t, "the load's progress", func(context.Context) bool { return l.made.Load() >= l.want*(2*kill+1)/5 })
-		victim := -1
-		until(t, "a leader", func(ctx context.Context) bool {
-			var ok bool
-			victim, ok = leader(ctx)
-			return ok
-		})
+		victim := awaitLeader(t)
 		at := l.made.Load()
 		if err := cluster.Kill(victim); err != nil {
 			t.Fatal(err)

@@ -110,8 +110,7 @@ func TestMailWhileTheLeaderDies(t *testing.T) {
 	scope := alice.scope(t, "")
 	ann, email := alice.mailViewer(t, scope)
 	alice.must(t, "POST", "/v1/notification-rules", mailRule(scope, "paid", "billing"))
-	victim := -1
-	until(t, "a leader", func(ctx context.Context) (ok bool) { victim, ok = leader(ctx); return ok })
+	victim := awaitLeader(t)
 	for range events {
 		alice.must(t, "POST", "/v1/events", object{"type": "custom.paid", "scope_id": scope})
 	}

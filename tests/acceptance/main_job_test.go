@@ -36,8 +36,7 @@ func TestMainJob(t *testing.T) {
 		t.Errorf("the query finds %v", found)
 	}
 
-	var victim int
-	until(t, "a leader", func(ctx context.Context) (ok bool) { victim, ok = leader(ctx); return ok })
+	victim := awaitLeader(t)
 	if err := cluster.Kill(victim); err != nil {
 		t.Fatal(err)
 	}

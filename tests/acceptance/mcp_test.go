@@ -169,8 +169,7 @@ func TestMCPClientsSurviveLeaderKill(t *testing.T) {
 	}
 	const rounds = 250
 	alice, endpoint := newcomer(t, "alice"), roundRobin(t)
-	var victim int
-	until(t, "a leader", func(ctx context.Context) (ok bool) { victim, ok = leader(ctx); return ok })
+	victim := awaitLeader(t)
 	var started atomic.Int64
 	var workers sync.WaitGroup
 	for _, call := range slices.Repeat([]toolCaller{officialClient(t, endpoint, alice.token), mark3Client(t, endpoint, alice.token)}, 4) {

@@ -117,8 +117,7 @@ func TestNotificationsWhileTheLeaderDies(t *testing.T) {
 	if ranInChild(t) {
 		return
 	}
-	a, victim := newAudience(t, *recipients), -1
-	until(t, "a leader", func(ctx context.Context) (ok bool) { victim, ok = leader(ctx); return ok })
+	a, victim := newAudience(t, *recipients), awaitLeader(t)
 	e := a.emit(t)
 	expectNotification(t, a.first, e, 1)
 	if err := errors.Join(cluster.Kill(victim), cluster.Start(victim), cluster.Ready(t.Context(), victim)); err != nil {

@@ -75,8 +75,7 @@ func TestB1NothingBetweenDataAndTrace(t *testing.T) {
 		go func() { ended <- writer(ctx, who, id) }()
 	}
 	for range kills {
-		victim := -1
-		until(t, "a leader", func(ctx context.Context) (ok bool) { victim, ok = leader(ctx); return ok })
+		victim := awaitLeader(t)
 		var before int64
 		for _, id := range ids {
 			before += num(who.at(t, victim, "GET", "/v1/objects/"+id, nil).good(t)["version"])

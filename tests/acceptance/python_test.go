@@ -4,7 +4,6 @@ package acceptance_test
 
 import (
 	"bufio"
-	"context"
 	"encoding/json"
 	"flag"
 	"fmt"
@@ -78,8 +77,7 @@ func TestPythonSurvivesLeaderKill(t *testing.T) {
 	if ranInChild(t) {
 		return
 	}
-	var victim int
-	until(t, "a leader", func(ctx context.Context) (ok bool) { victim, ok = leader(ctx); return ok })
+	victim := awaitLeader(t)
 	alice, nodes := newcomer(t, "alice"), cluster.Nodes()
 	c := exec.CommandContext(t.Context(), python, "testdata/failover.py")
 	c.Env = []string{pythonClient(t), "WEIR_TOKEN=" + alice.token, "WEIR_SERVER=" + strings.Join(slices.Concat(nodes[victim:], nodes[:victim]), ",")}

@@ -32,8 +32,7 @@ func TestA4_03EachSecondOnceWhileLeadersDie(t *testing.T) {
 	}
 	awaitRun()
 	for range *scheduleKills {
-		victim := -1
-		until(t, "a leader", func(ctx context.Context) (ok bool) { victim, ok = leader(ctx); return ok })
+		victim := awaitLeader(t)
 		if err := errors.Join(cluster.Kill(victim), cluster.Start(victim), cluster.Ready(t.Context(), victim)); err != nil {
 			t.Fatal(err)
 		}

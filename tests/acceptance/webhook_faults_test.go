@@ -60,8 +60,7 @@ func TestWebhooksWhileLeadersDie(t *testing.T) {
 			alice.changeAll(t, slices.Repeat(ids, versionsPerBatch))
 		}
 		until(t, "open requests", func(context.Context) bool { return held[0].Load() && held[1].Load() })
-		victim := -1
-		until(t, "a leader", func(ctx context.Context) (ok bool) { victim, ok = leader(ctx); return ok })
+		victim := awaitLeader(t)
 		err := cluster.Kill(victim)
 		limit.Store(int64(last))
 		if err := errors.Join(err, cluster.Start(victim), cluster.Ready(t.Context(), victim)); err != nil {
