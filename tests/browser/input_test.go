@@ -92,10 +92,10 @@ func (p *page) wait(expression string, args ...any) {
 	}
 }
 
-// settle waits until the page has a heading and no content is loading.
+// settle waits until the page is loaded and has a heading, and no content is loading.
 func (p *page) settle() {
 	p.t.Helper()
-	p.wait(`document.querySelector("h1") && !document.querySelector("[aria-busy]")`)
+	p.wait(`document.readyState === "complete" && document.querySelector("h1") && !document.querySelector("[aria-busy]")`)
 }
 
 // waitFor waits until an element matches a selector.
