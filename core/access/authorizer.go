@@ -46,6 +46,7 @@ func decide(v state.View, r op.Request) op.Decision {
 	if !inOrg(v, r.Target, r.OrgID) {
 		return op.Decision{}
 	}
+	r.Need = neededLevel(v, &r)
 	j := newEvaluator(v, p, r.Agent, r.Time, r.Environment)
 	d := j.decide(&r, j.reasons(r))
 	switch {

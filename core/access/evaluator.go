@@ -99,6 +99,9 @@ func (j *evaluator) ruleRequest(r *op.Request) rules.Request {
 			h = stored
 		}
 	}
+	if parent, ok := objects.Find(j.view, h.ParentID); ok {
+		q.Parent, q.ParentType = parent.ID, parent.Type
+	}
 	q.ObjectType, q.Home = h.Type, h.EnvironmentID()
 	return q
 }

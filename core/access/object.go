@@ -22,6 +22,14 @@ func objectReasons(v state.View, r op.Request, enough func(why []op.Reason) bool
 		}
 		return nil
 	}
+	if h.IsFile() {
+		return fileReasons(v, r, h, enough)
+	}
+	return headerReasons(v, r, h, enough)
+}
+
+// headerReasons is objectReasons for an object that is not a file.
+func headerReasons(v state.View, r op.Request, h *objects.Header, enough func(why []op.Reason) bool) []op.Reason {
 	if r.Action == RollbackContent {
 		return managerReasons(v, r, h)
 	}

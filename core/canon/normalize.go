@@ -12,6 +12,9 @@ import (
 // applied, because the Unicode tables differ between releases.
 func NormalizeText(text string) string { return norm.NFC.String(strings.TrimSpace(text)) }
 
+// Compose returns a text in NFC, with its white space. Like NormalizeText, it must not be called while the log is applied.
+func Compose(text string) string { return norm.NFC.String(text) }
+
 // Leads returns the possible beginnings, up to the first accent, of texts whose NormalizeText form
 // is compared, apart from leading white space. It returns one text, or two if the first accent has
 // a composed and a decomposed form.

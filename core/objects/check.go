@@ -22,7 +22,7 @@ type Check struct {
 }
 
 // Changed describes an active object that was just created, updated, restored, rolled back or given to an organization.
-// Deletions are reported by OnDelete. The copies of connectors are not checked.
+// Deletions are reported by OnDelete. Files and the copies of connectors are not checked.
 type Changed struct {
 	Header *Header
 	// Content is the stored content of the newest version.
@@ -78,6 +78,9 @@ func (h *Header) checkAgain(tx *op.Tx, content op.JSON) error {
 	if h.Lifecycle != Active || h.IsImport() {
 		return nil
 	}
+	if h.IsFile() {
+		return checkReturned(tx, h)
+	}
 	return (&Changed{Header: h, Content: content}).check(tx)
 }
 
@@ -98,7 +101,7 @@ func checked(v state.View, typ string, org urn.ID) bool {
 // Checked reports whether a check applies to an object. It is meant for op.Spec.NeedsBasis.
 func Checked(v *op.View, id urn.ID) bool {
 	h, ok := Find(v, id)
-	return ok && checked(v, h.Type, h.OrgID)
+	return ok && (h.IsFile() || checked(v, h.Type, h.OrgID))
 }
 
 // CheckedNew returns a function that reports whether a check applies to an object of a type that the caller creates in an

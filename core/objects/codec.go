@@ -27,6 +27,7 @@ func (h *Header) EncodeRow() []byte {
 	}
 	optional(&w, 12, h.OfferedBy)
 	optional(&w, 13, h.HomeID)
+	optional(&w, 14, h.ParentID)
 	return w.Encoded
 }
 

@@ -26,9 +26,10 @@ var Past = op.NewEntity(Ops, op.Entity{
 		if !x.Sealed() { // Redact opens sealed content
 			o.Data = x.Body.Bytes
 		}
+		own := h.own()
 		return op.EntityState{
-			Type: h.Type, ScopeID: h.HomeID, OwnerID: h.OwnerID, OrgID: h.OrgID, Version: h.Version, Ended: h.Lifecycle == Tombstoned, State: o, Audited: storedAuditState(h, x),
-			Content: content{h.Type, h.OwnerID, h.Lifecycle, o.Data, h.HomeID},
+			Type: h.Type, ScopeID: h.HomeID, OwnerID: own.OwnerID, OrgID: h.OrgID, Version: h.Version, Ended: h.Lifecycle == Tombstoned, State: o, Audited: storedAuditState(h, x),
+			Content: content{h.Type, own.OwnerID, h.Lifecycle, o.Data, own.HomeID},
 		}, true
 	},
 	Redact: func(v *op.View, id urn.ID, known any) any {
@@ -88,11 +89,14 @@ func revert(tx *op.Tx, id urn.ID, past state.View, owner bool) error {
 		if h.Lifecycle == Tombstoned {
 			return op.NothingToRevert("the object is deleted already")
 		}
+		if f := h.CheckRetention(tx, tx.Time()); f != nil {
+			return f
+		}
 		h.tombstone(tx, byRollback)
 		return nil
 	}
 	data := current(past, was).Body.Bytes
-	if !owner {
+	if !owner || h.IsFile() {
 		kept := *was
 		kept.OwnerID, kept.HomeID = h.OwnerID, h.HomeID
 		was = &kept
@@ -100,6 +104,9 @@ func revert(tx *op.Tx, id urn.ID, past state.View, owner bool) error {
 	changed := !bytes.Equal(data, current(tx, h).Body.Bytes)
 	if !changed && was.OwnerID == h.OwnerID && was.Lifecycle == h.Lifecycle && was.HomeID == h.HomeID {
 		return op.NothingToRevert("the object has this content already")
+	}
+	if f := h.CheckRetention(tx, tx.Time()); f != nil {
+		return f
 	}
 	promotes := was.HomeID == "" && h.HomeID != ""
 	if was.HomeID != h.HomeID {
@@ -137,7 +144,7 @@ func (h *Header) returnTo(tx *op.Tx, lifecycle string, data op.JSON, changed boo
 		h.append(tx, data, byRollback, OriginRollback)
 	}
 	if h.Lifecycle == lifecycle {
-		headers.Put(tx.Tx, h)
+		headers.Put(tx.Tx, h.own())
 	} else {
 		h.tombstone(tx, byRollback)
 	}
@@ -155,7 +162,7 @@ func (h *Header) mayReturn(tx *op.Tx, was *Header) error {
 		}
 	}
 	returns := h.Lifecycle == Tombstoned && was.Lifecycle == Active
-	if (moves || returns) && h.HomeID == "" && !identity.IsActive(tx, was.OwnerID) {
+	if (moves || returns) && h.HomeID == "" && !h.IsFile() && !identity.IsActive(tx, was.OwnerID) {
 		return fault.New(fault.PreconditionFailed, "%s", inactiveOwner)
 	}
 	return nil

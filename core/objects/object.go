@@ -50,6 +50,8 @@ type Header struct {
 	OfferedBy urn.ID `cbor:"12,keyasint,omitempty"`
 	// HomeID is the scope of the environment that the object was created in; empty outside of one, and after a promotion.
 	HomeID urn.ID `cbor:"13,keyasint,omitempty"`
+	// ParentID is the object whose file this is. The row of a file has no OwnerID, OfferedBy, OrgID and HomeID; Find sets those of the parent.
+	ParentID urn.ID `cbor:"14,keyasint,omitempty"`
 }
 
 // Version is one immutable state of an object's data.
@@ -87,10 +89,14 @@ var headers = state.NewTable(state.Spec[Header]{
 	Cacheable: state.AlwaysCacheable[Header],
 	Key:       func(h *Header) key.Key { return state.Key(key.Object, h.ID) },
 	References: func(h *Header, to func(key.Key)) {
-		to(state.Key(key.Principal, string(h.OwnerID)))
+		if h.IsFile() {
+			to(state.Key(key.Object, h.ParentID))
+		} else {
+			to(state.Key(key.Principal, string(h.OwnerID)))
+		}
 		to(state.Key(key.ObjectVersion, h.ID, h.Version))
 	},
-	Indexes: []*state.Index[Header]{byOwner, byOrg, byOffer, byHome},
+	Indexes: []*state.Index[Header]{byOwner, byOrg, byOffer, byHome, byParent},
 })
 
 var versions = state.NewTable(state.Spec[Version]{
@@ -108,7 +114,13 @@ func Find(v state.View, id urn.ID) (*Header, bool) {
 	if _, ok := id.Bytes(); !ok {
 		return nil, false
 	}
-	return headers.Get(v, state.Key(key.Object, id))
+	h, ok := headers.Get(v, state.Key(key.Object, id))
+	if ok && h.IsFile() {
+		if parent, found := headers.Get(v, state.Key(key.Object, h.ParentID)); found {
+			h.inherit(parent)
+		}
+	}
+	return h, ok
 }
 
 // FindVersion returns one version of an object.

@@ -28,8 +28,8 @@ type Object struct {
 	Checksum  string     `json:"checksum" doc:"commitment to the data: HMAC-SHA256 of its canonical form under a random salt"`
 	Data      op.JSON    `json:"data,omitempty" doc:"the content"`
 	Warning   string     `json:"warning,omitempty" doc:"a warning about the request, for example that the type is deprecated"`
-	// CreatedBy and OnBehalfOf are set only if the object was created by an agent or in an impersonation.
-	CreatedBy     urn.ID      `json:"created_by,omitempty" doc:"the principal that created the object on behalf of another; absent if the first owner created it"`
+	// CreatedBy is set only for a file, or with OnBehalfOf, if the object was created by an agent or in an impersonation.
+	CreatedBy     urn.ID      `json:"created_by,omitempty" doc:"the principal that created the object on behalf of another, or that uploaded a file; absent if the first owner created it"`
 	OnBehalfOf    urn.ID      `json:"on_behalf_of,omitempty" doc:"the user for whom an agent or an impersonator created it"`
 	OrgID         urn.ID      `json:"org_id,omitempty" doc:"the organization that the object belongs to; absent for a personal object"`
 	EnvironmentID urn.ID      `json:"environment_id,omitempty" doc:"the environment that the object is in; absent outside of one"`
@@ -39,6 +39,7 @@ type Object struct {
 	Match    *search.Match `json:"match,omitempty" doc:"in a list with search: where the words were found"`
 	// FirstOwnerID is not set in the results of commands, which are stored.
 	FirstOwnerID urn.ID `json:"first_owner_id,omitempty" doc:"in gets and lists: the principal for which the object was created; absent while that is its owner"`
+	ParentID     urn.ID `json:"parent_id,omitempty" doc:"for a file: the object that it belongs to, whose owner, organization, environment and access rights it has"`
 }
 
 // newObject returns the representation of an object, with the content that the caller may
@@ -55,7 +56,7 @@ func newObject(v *op.View, h *Header, x *Version) Object {
 // queried is newObject for the reply of a query.
 func queried(v *op.View, h *Header, x *Version) Object {
 	o := newObject(v, h, x)
-	if first := cmp.Or(h.OnBehalfOf, h.CreatedBy); first != h.OwnerID {
+	if first := cmp.Or(h.OnBehalfOf, h.CreatedBy); first != h.OwnerID && !h.IsFile() {
 		o.FirstOwnerID = first
 	}
 	return o
@@ -79,8 +80,8 @@ func describe(h *Header, x *Version) Object {
 	if h.IsImport() {
 		o.Origin = &OriginInfo{ObjectID: string(h.Origin.ObjectID), Version: x.OriginVersion, ConnectorID: h.ConnectorID()}
 	}
-	if h.OnBehalfOf != "" {
-		o.CreatedBy, o.OnBehalfOf = h.CreatedBy, h.OnBehalfOf
+	if h.OnBehalfOf != "" || h.IsFile() {
+		o.CreatedBy, o.OnBehalfOf, o.ParentID = h.CreatedBy, h.OnBehalfOf, h.ParentID
 	}
 	return o
 }
@@ -129,6 +130,9 @@ func (o Object) AppendJSON(b []byte) []byte {
 	if o.FirstOwnerID != "" {
 		text(`,"first_owner_id":`, string(o.FirstOwnerID))
 	}
+	if o.ParentID != "" {
+		text(`,"parent_id":`, string(o.ParentID))
+	}
 	return append(b, '}')
 }
 
@@ -145,6 +149,7 @@ type auditState struct {
 	OfferedBy  urn.ID `json:"offered_by,omitempty"`
 	OrgID      urn.ID `json:"org_id,omitempty"`
 	OwnerID    urn.ID `json:"owner_id"`
+	ParentID   urn.ID `json:"parent_id,omitempty"`
 	Type       string `json:"type"`
 	Version    uint64 `json:"version"`
 }
@@ -163,13 +168,17 @@ func (s *auditState) AppendJSON(b []byte) []byte {
 		b = canon.AppendText(append(b, `,"org_id":`...), string(s.OrgID))
 	}
 	b = canon.AppendText(append(b, `,"owner_id":`...), string(s.OwnerID))
+	if s.ParentID != "" {
+		b = canon.AppendText(append(b, `,"parent_id":`...), string(s.ParentID))
+	}
 	b = canon.AppendText(append(b, `,"type":`...), s.Type)
 	b = strconv.AppendUint(append(b, `,"version":`...), s.Version, 10)
 	return append(b, '}')
 }
 
 func newAuditState(h *Header, x *Version) *auditState {
-	return &auditState{hex.EncodeToString(x.Commitment[:]), h.HomeID, h.Lifecycle, h.OfferedBy, h.OrgID, h.OwnerID, h.Type, x.Number}
+	h = h.own()
+	return &auditState{hex.EncodeToString(x.Commitment[:]), h.HomeID, h.Lifecycle, h.OfferedBy, h.OrgID, h.OwnerID, h.ParentID, h.Type, x.Number}
 }
 
 // Returned reports whether a record describes the restore of a deleted object.
@@ -184,6 +193,9 @@ func (h *Header) record(action string) op.Record {
 	r := op.Record{Action: action, Entity: op.EntityObject, TargetType: h.Type, TargetID: h.ID, ScopeID: h.HomeID}
 	if h.OrgID != "" {
 		r.Metadata = []fault.Member{{Name: "org_id", Value: string(h.OrgID)}}
+	}
+	if h.IsFile() {
+		r.Metadata = append(r.Metadata, fault.Member{Name: "parent_id", Value: string(h.ParentID)})
 	}
 	return r
 }

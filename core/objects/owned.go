@@ -10,7 +10,7 @@ import (
 	"github.com/weir-store/weir/storage/key"
 )
 
-// Each object is in one of two indexes: byOwner, or byOrg if it belongs to an organization. Their
+// Each object except a file is in one of two indexes: byOwner, or byOrg if it belongs to an organization. Their
 // keys begin with the owner and end with type and id, so the objects of one type are found directly; a list in order
 // of id merges one walk for each type. A principal that leaves an organization loses the objects
 // there without a change of their rows. The objects of an environment are in byOwner, with their home in the place of the owner.
@@ -18,7 +18,7 @@ var (
 	byOwner = &state.Index[Header]{
 		Space: key.ObjectOwner,
 		Keys: func(h *Header, add func(key.Key)) {
-			if h.Position().OrgID == "" {
+			if h.Position().OrgID == "" && !h.IsFile() {
 				add(state.Key(key.ObjectOwner, string(cmp.Or(h.HomeID, h.OwnerID)), h.Type, h.ID))
 			}
 		},

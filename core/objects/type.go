@@ -106,7 +106,7 @@ func (n *typeLimit) add(tx *op.Tx, name string) *fault.Fault {
 // checkStated returns a fault if the object's type requires a version and the request does
 // not contain one.
 func (h *Header) checkStated(tx *op.Tx, body uint64) *fault.Fault {
-	if body != 0 || tx.Conditional() {
+	if body != 0 || tx.Conditional() || h.IsFile() {
 		return nil
 	}
 	if t, ok := FindType(tx, h.Type); !ok || !t.RequireVersion {

@@ -40,6 +40,9 @@ func change(tx *op.Tx, in UpdateInput, patch func(content op.JSON) (op.JSON, err
 	if !ok {
 		return Object{}, op.NotFound()
 	}
+	if h.IsFile() {
+		return Object{}, fault.New(fault.PreconditionFailed, "the object is a file; change it with file.put or file.update")
+	}
 	if h.Lifecycle == Tombstoned {
 		return Object{}, fault.New(fault.IsolationViolation, "the object is deleted; restore it first")
 	}
@@ -54,19 +57,23 @@ func change(tx *op.Tx, in UpdateInput, patch func(content op.JSON) (op.JSON, err
 	if f := h.checkStated(tx, in.Version); f != nil {
 		return Object{}, f
 	}
-	now := current(tx, h)
 	if patch != nil {
-		data, err := patch(now.Body.Bytes)
+		data, err := patch(current(tx, h).Body.Bytes)
 		if err != nil {
 			return Object{}, err
 		}
 		in.Data = data
 	}
-	before := newAuditState(h, now)
-	x := h.append(tx, in.Data, in.Reason, OriginWrite)
-	headers.Put(tx.Tx, h)
+	return h.written(tx, h.Update(tx, in.Data, in.Reason), "")
+}
+
+// Update writes a new version of an active object and records it. The caller checks the rights and the data.
+func (h *Header) Update(tx *op.Tx, data op.JSON, reason string) *Version {
+	before := newAuditState(h, current(tx, h))
+	x := h.append(tx, data, reason, OriginWrite)
+	headers.Put(tx.Tx, h.own())
 	record(tx, "update", h, before, newAuditState(h, x))
-	return h.written(tx, x, "")
+	return x
 }
 
 // written checks a version with new content, and returns the object for the response.

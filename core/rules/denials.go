@@ -28,6 +28,9 @@ type Request struct {
 	Group urn.ID
 	// Stage is the target of a move in a pipeline.
 	Stage string
+	// Parent is the parent of an Object that is a file. Rules that match either of them apply.
+	Parent     urn.ID
+	ParentType string
 }
 
 // facts returns the attributes of the request without a scope.
@@ -38,16 +41,22 @@ func (r *Request) facts() facts {
 	if r.Agent != "" {
 		f[attrPrincipalKind] = []string{r.PrincipalKind, identity.KindAgent}
 	}
+	if r.Parent != "" {
+		f[attrObjectType] = []string{r.ObjectType, r.ParentType}
+		if r.Action == "delete" || r.Action == "restore" || r.Action == "rollback" { // of a file, they change the parent
+			f[attrAction] = []string{r.Action, "update"}
+		}
+	}
 	return f
 }
 
 // targets returns the targets of the request other than scopes.
-func (r *Request) targets() [7]target {
+func (r *Request) targets() [9]target {
 	home := r.Home
 	if home == r.Environment {
 		home = ""
 	}
-	return [7]target{
+	return [9]target{
 		{TargetPrincipal, string(r.Principal)},
 		{TargetObjectType, r.ObjectType},
 		{TargetObject, string(r.Object)},
@@ -55,6 +64,8 @@ func (r *Request) targets() [7]target {
 		{TargetConnector, string(r.Connector)},
 		{TargetEnvironment, string(home)},
 		{TargetPrincipal, string(r.Agent)},
+		{TargetObjectType, r.ParentType},
+		{TargetObject, string(r.Parent)},
 	}
 }
 

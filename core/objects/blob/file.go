@@ -1,0 +1,97 @@
+package blob
+
+import (
+	"strconv"
+
+	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// Data is the data of a version of a file.
+type Data struct {
+	Key         string `json:"key"`
+	Size        int64  `json:"size"`
+	ContentType string `json:"content_type"`
+	// SHA256 is the digest of the bytes, in lower-case hexadecimal.
+	SHA256      string     `json:"sha256"`
+	Metadata    op.JSON    `json:"metadata"`
+	RetainUntil state.Time `json:"retain_until,omitzero"`
+}
+
+// encode returns the canonical form. It fails if the metadata are nested too deeply to be a member of it.
+func (d Data) encode() (op.JSON, error) {
+	if len(d.Metadata) == 0 {
+		d.Metadata = op.JSON(`{}`)
+	}
+	b, err := op.Marshal(d)
+	if err != nil {
+		return nil, err
+	}
+	b, f := canon.Canonical(b)
+	if f != nil {
+		return nil, fault.Invalid("/metadata", "is nested too deeply")
+	}
+	return b, nil
+}
+
+// dataOf returns the data of a version of a file, without redactions.
+func dataOf(v state.View, h *objects.Header, version uint64) (d Data, ok bool) {
+	x, ok := objects.FindVersion(v, h.ID, version)
+	ok = ok && op.Unmarshal(x.Body.Bytes, &d) == nil
+	return d, ok
+}
+
+// File is a file in a response.
+type File struct {
+	objects.Object
+	ETag uint64 `json:"etag" doc:"the number in the ETag of the key, for If-Match; it never repeats, even if another file takes the key; 0 for a deleted file"`
+}
+
+// ETagVersion returns the version in the ETag header of the response.
+func (f File) ETagVersion() uint64 { return f.ETag }
+
+// AppendJSON implements op.JSONAppender.
+func (f File) AppendJSON(b []byte) []byte {
+	b = f.Object.AppendJSON(b)
+	return append(strconv.AppendUint(append(b[:len(b)-1], `,"etag":`...), f.ETag, 10), '}')
+}
+
+// show returns the file that has the key.
+func (s *slot) show(v *op.View) File { return File{s.file.Show(v), s.etag()} }
+
+var exampleFile = File{ETag: 1, Object: objects.Object{
+	ID: "obj_01890a5d0c1e7000a0000000000000f1", Type: objects.FileType, OwnerID: "alice", Version: 1, Lifecycle: objects.Active,
+	CreatedAt: sample.Time, UpdatedAt: sample.Time, CreatedBy: "alice", ParentID: sample.Object,
+	Checksum: "5e884898da28047151d0e56f8dc6292773603d0d6aabbdd62a11ef721d1542d8",
+	Data: op.JSON(`{"content_type":"text/plain","key":"notes/hello.txt","metadata":{},` +
+		`"sha256":"5891b5b522d5df086d0ff0b110fbd9d21bb4fc7163af34d08286a2e846f6be03","size":6}`),
+}}
+
+// activeParent returns an object that is not deleted.
+func activeParent(v state.View, id urn.ID) (*objects.Header, error) {
+	h, ok := objects.Find(v, id)
+	if !ok || h.Lifecycle != objects.Active {
+		return nil, op.NotFound()
+	}
+	return h, nil
+}
+
+// find returns the active file with a key and the generation of the key, if the caller can read the file.
+func find(v *op.View, parent urn.ID, key string) (h *objects.Header, generation uint64, err error) {
+	if _, err := activeParent(v, parent); err != nil {
+		return nil, 0, err
+	}
+	s, err := lookUp(v, parent, key)
+	if err != nil {
+		return nil, 0, err
+	}
+	if s.file == nil || !v.Decide("read", op.Read, op.Object(s.file.ID)).Allowed {
+		return nil, 0, op.NotFound()
+	}
+	return s.file, s.Generation, nil
+}

@@ -1,0 +1,124 @@
+package blob
+
+import (
+	"fmt"
+
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/storage/key"
+)
+
+// name records the last file that had a key. The file has the key only while it is active and its data say so, so a deletion
+// or a rename leaves the row as it is.
+type name struct {
+	ParentID urn.ID `cbor:"1,keyasint"`
+	// Digest is the keyed digest of the parent and the key.
+	Digest []byte `cbor:"2,keyasint"`
+	FileID urn.ID `cbor:"3,keyasint"`
+	// Generation counts how often another file has taken the key.
+	Generation uint64 `cbor:"4,keyasint,omitempty"`
+}
+
+var nameSpace = key.Declare(key.Space{ID: 0xE261, Layer: "objects", Name: "file_name"})
+
+var names = state.NewTable(state.Spec[name]{
+	Space:      nameSpace,
+	Parts:      func(n *name) []any { return []any{n.ParentID, string(n.Digest)} },
+	References: func(n *name, to func(key.Key)) { to(state.Key(key.Object, n.FileID)) },
+})
+
+// needs is Spec.Needs of the operations that look up a key. The Sealer is not a service.
+var needs []op.Service
+
+// digestOf returns the digest of a key under the permanent secret of the keyring. The prefix separates these texts from
+// identifiers and unique values, which use the same secret.
+func digestOf(keys op.Sealer, parent urn.ID, key string) ([]byte, error) {
+	sum, err := keys.Login("\x00weir/file/1\x00" + string(parent) + "\x00" + key)
+	if err != nil {
+		return nil, fmt.Errorf("blob: compute the digest of a key: %w", err)
+	}
+	return sum[:16], nil
+}
+
+// slot is a key of a parent, with its row. file is the active file that has the key, or nil.
+type slot struct {
+	name
+	file *objects.Header
+}
+
+func loadSlot(v state.View, parent urn.ID, key string, digest []byte) *slot {
+	n, ok := names.Find(v, parent, string(digest))
+	if !ok {
+		return &slot{name: name{ParentID: parent, Digest: digest}}
+	}
+	s := &slot{name: *n}
+	if h, ok := objects.Find(v, n.FileID); ok && h.Lifecycle == objects.Active {
+		if d, _ := dataOf(v, h, h.Version); d.Key == key {
+			s.file = h
+		}
+	}
+	return s
+}
+
+// lookUp returns the slot of a key to a query.
+func lookUp(v *op.View, parent urn.ID, key string) (*slot, error) {
+	digest, err := digestOf(v.Sealer, parent, key)
+	if err != nil {
+		return nil, err
+	}
+	return loadSlot(v, parent, key, digest), nil
+}
+
+// ask returns the slot of a key to a command, which gets the digest from its basis.
+func ask(tx *op.Tx, parent urn.ID, key string) (*slot, error) {
+	digest, err := tx.Ask(op.SubjectOf([]byte(key)).Question("file", string(parent)), func(r *op.Rehearsal) ([]byte, error) {
+		return digestOf(r.View.Sealer, parent, key)
+	})
+	if err != nil {
+		return nil, err
+	}
+	return loadSlot(tx, parent, key, digest), nil
+}
+
+// etagOf returns the ETag of a version of the file that has a key in a generation.
+func etagOf(generation, version uint64) uint64 { return generation<<32 | version }
+
+// etag returns the ETag of the key; 0 if no file has it.
+func (s *slot) etag() uint64 {
+	if s.file == nil {
+		return 0
+	}
+	return etagOf(s.Generation, s.file.Version)
+}
+
+var keyTaken = fault.Reason("file-key-taken", "another file of the object has this key; rename or delete that file first")
+
+// take gives the key to a file, unless another one has it.
+func (s *slot) take(tx *op.Tx, file *objects.Header) error {
+	if s.file != nil && s.file.ID != file.ID {
+		return fault.New(fault.AlreadyExists, "%s", keyTaken)
+	}
+	s.file = file
+	if s.FileID == file.ID {
+		return nil
+	}
+	if s.FileID != "" {
+		s.Generation++
+	}
+	s.FileID = file.ID
+	names.Put(tx.Tx, &s.name)
+	return nil
+}
+
+// A restore or a rollback can return a file to a key.
+var _ = objects.OnFileReturn(func(tx *op.Tx, file *objects.Header) error {
+	d, _ := dataOf(tx, file, file.Version)
+	s, err := ask(tx, file.ParentID, d.Key)
+	if err != nil {
+		return err
+	}
+	return s.take(tx, file)
+})

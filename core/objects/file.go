@@ -1,0 +1,78 @@
+package objects
+
+import (
+	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/storage/key"
+)
+
+// FileType is the type of files. Objects from before the name was reserved can have it too, so use Header.IsFile.
+const FileType = reservedPrefix + "file"
+
+// IsFile reports whether the object is a file of another object.
+func (h *Header) IsFile() bool { return h.ParentID != "" }
+
+// byParent lists the files of an object, including deleted ones. Files are in no other index.
+var byParent = state.IndexOn(key.Declare(key.Space{ID: 0xE260, Layer: "objects", Name: "object_parent"}), func(h *Header) []any {
+	if !h.IsFile() {
+		return nil
+	}
+	return []any{h.ParentID, h.ID}
+})
+
+// inherit gives a file the owner, the organization and the home of its parent.
+func (h *Header) inherit(parent *Header) {
+	h.OwnerID, h.OfferedBy, h.OrgID, h.HomeID = parent.OwnerID, parent.OfferedBy, parent.OrgID, parent.HomeID
+}
+
+// own returns the header without the properties that a file inherits. They are neither stored nor audited nor rolled back,
+// so a change of the parent writes nothing for its files.
+func (h *Header) own() *Header {
+	if !h.IsFile() {
+		return h
+	}
+	file := *h
+	file.inherit(&Header{})
+	return &file
+}
+
+// CreateFile creates a file of an object. The caller checks the rights and the data.
+func (h *Header) CreateFile(tx *op.Tx, data op.JSON) *Header {
+	file := newHeader(tx, tx.NewID(urn.PrefixObject), FileType, "", "")
+	file.ParentID = h.ID
+	file.inherit(h)
+	x := file.append(tx, data, "created", OriginWrite)
+	headers.Insert(tx.Tx, file.own())
+	record(tx, "create", file, nil, newAuditState(file, x))
+	return file
+}
+
+// Show returns the newest version of an object as a response.
+func (h *Header) Show(v *op.View) Object { return newObject(v, h, current(v, h)) }
+
+// checkReturned is the function of OnFileReturn.
+var checkReturned func(tx *op.Tx, file *Header) error
+
+// OnFileReturn sets the function that is called instead of the checks of OnChange after a restore or a rollback has left a
+// file active. An error undoes the change. Call it only to initialize a package variable.
+func OnFileReturn(f func(tx *op.Tx, file *Header) error) bool {
+	checkReturned = f
+	return true
+}
+
+var retained = fault.Reason("file-retained", "the file is retained, so it cannot be changed, renamed, deleted or rolled back; wait until retain_until has passed")
+
+// CheckRetention returns the fault legal-hold for a file whose retain_until is after a time.
+func (h *Header) CheckRetention(v state.View, at state.Time) *fault.Fault {
+	if !h.IsFile() {
+		return nil
+	}
+	var until state.Time
+	if text := canon.Peek(current(v, h).Body.Bytes, "retain_until"); text == nil || op.Unmarshal(text, &until) != nil || until <= at {
+		return nil
+	}
+	return fault.New(fault.LegalHold, "%s", retained).With("retain_until", until.String())
+}
