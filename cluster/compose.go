@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/hashicorp/raft"
@@ -41,6 +42,9 @@ func (n *Node) compose() {
 		Redeem: n.config.Redeem, Granted: n.config.Granted, Holds: n.config.Holds, Log: n.log, Go: n.running.Go,
 	})
 	n.composeCopies()
+	if n.config.Files != nil {
+		n.chunks = newChunks(n.config, &n.local, &n.network, n.group)
+	}
 	n.composeChecks()
 	n.server = forward.NewServer(n.handlers(), n.log)
 	n.server.Tracer = n.config.Tracer
@@ -97,7 +101,7 @@ func (n *Node) composeChecks() {
 		Every: n.tuning.CompareEvery, Rate: n.tuning.CompareRate, Transfer: n.members.Transfer, Stop: n.fail, Go: n.running.Go,
 	})
 	n.scrubber = integrity.NewScrubber(integrity.ScrubOptions{
-		Dir: n.dir, Log: n.raftLog, Engine: n.engine, Others: n.config.Scrub,
+		Dir: n.dir, Log: n.raftLog, Engine: n.engine, Others: slices.Concat(n.config.Scrub, n.chunks.scrubParts()),
 		Every: n.tuning.ScrubEvery, Rate: n.tuning.ScrubRate, Found: n.fail, Logger: n.log,
 	})
 	n.monitor = &monitor{

@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 	"go.opentelemetry.io/otel/trace"
 
+	"github.com/weir-store/weir/cluster/blobs"
 	"github.com/weir-store/weir/cluster/bootstrap"
 	"github.com/weir-store/weir/cluster/disk"
 	"github.com/weir-store/weir/cluster/membership"
@@ -234,4 +235,6 @@ type Exchange struct {
 	Tell func() json.RawMessage
 	// Answer answers a question that the layers above on another member pass to Ask; nil for none.
 	Answer func(ctx context.Context, question []byte) ([]byte, error)
+	// Files lists the chunks of files that each member must have; nil if the members keep none.
+	Files blobs.State
 }

@@ -57,6 +57,7 @@ type components struct {
 	leadership  *leadership
 	maintenance *maintenance
 	scrubber    *scrub.Scrubber
+	chunks      *chunks // nil without Config.Files
 	traffic     traffic
 	elections   elections
 	installed   atomic.Uint64 // states that Raft installed
@@ -103,6 +104,9 @@ func (n *Node) serve() {
 	n.running.Go(func() { n.copyServer.Serve(n.listeners.copies) })
 	n.running.Go(func() { n.grants.Serve(n.ctx, n.listeners.grants) })
 	n.running.Go(func() { term.Serve(n.listeners.terms, n.group.Term, n.running.Go) })
+	if n.chunks != nil {
+		n.running.Go(func() { n.chunks.run(n.ctx) })
+	}
 	n.mux.Serve()
 	n.bootstrapping.Go(func() { n.bootstrap.Run(n.ctx) })
 	n.running.Go(func() { n.maintenance.run(n.ctx) })

@@ -91,7 +91,8 @@ func (w *network) source(addr string, s *state) *Source {
 	return source
 }
 
-func (w *network) call(ctx context.Context, addr, method string, payload []byte) ([]byte, error) {
+func (w *network) call(ctx context.Context, addr, method string, pieces ...[]byte) ([]byte, error) {
+	payload := slices.Concat(pieces...)
 	if w.before != nil {
 		if err := w.before(addr, method, w.chunks); err != nil {
 			return nil, err

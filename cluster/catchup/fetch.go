@@ -60,7 +60,7 @@ type Progress struct {
 // Receiver pulls a state.
 type Receiver struct {
 	// Call calls a method of the protocol at a server.
-	Call func(ctx context.Context, server, method string, payload []byte) ([]byte, error)
+	Call func(ctx context.Context, server, method string, payload ...[]byte) ([]byte, error)
 	// Room returns disk.ErrNoRoom if that many bytes of a state do not fit.
 	Room func(bytes int64) error
 	// Restore stores a state while it arrives. Its errors are ErrInstall.

@@ -116,13 +116,22 @@ func (g *Guard) enabled() bool { return g.limits.MinBytes >= 0 || g.limits.MinSh
 
 func (g *Guard) file() string { return filepath.Join(g.dir, ReserveFile) }
 
-func (g *Guard) measure() error {
+// Under measures the disk under any directory against the limits. It sets neither Level nor Reserve.
+func (g *Guard) Under(dir string) (Space, error) {
 	var f unix.Statfs_t
-	if err := cmp.Or(pointLook.Hit(), unix.Statfs(g.dir, &f)); err != nil {
-		return fmt.Errorf("disk: measure the free space: %w", err)
+	if err := cmp.Or(pointLook.Hit(), unix.Statfs(dir, &f)); err != nil {
+		return Space{}, fmt.Errorf("disk: measure the free space: %w", err)
 	}
 	s := Space{Free: int64(f.Bavail) * f.Bsize, Total: int64(f.Blocks) * f.Bsize}
 	s.Needed = max(int64(g.limits.MinShare*float64(s.Total)), min(g.limits.MinBytes, s.Total/4), 0)
+	return s, nil
+}
+
+func (g *Guard) measure() error {
+	s, err := g.Under(g.dir)
+	if err != nil {
+		return err
+	}
 	if info, err := os.Stat(g.file()); err == nil {
 		s.Reserve = info.Size()
 	}

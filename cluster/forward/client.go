@@ -42,14 +42,14 @@ type Client struct {
 // NewClient returns a client that opens connections when it needs them.
 func NewClient(dial Dial) *Client { return &Client{dial: dial, peers: map[string]*peer{}} }
 
-// Call calls a method of the node at addr. A deadline in ctx is passed on.
-func (c *Client) Call(ctx context.Context, addr, method string, payload []byte) ([]byte, error) {
-	reply, _, err := c.Ask(ctx, addr, method, payload)
+// Call calls a method of the node at addr. A deadline in ctx is passed on. The handler receives the pieces of the payload joined.
+func (c *Client) Call(ctx context.Context, addr, method string, payload ...[]byte) ([]byte, error) {
+	reply, _, err := c.Ask(ctx, addr, method, payload...)
 	return reply, err
 }
 
 // Ask is Call, and also returns the connection on which the answer came.
-func (c *Client) Ask(ctx context.Context, addr, method string, payload []byte) ([]byte, net.Conn, error) {
+func (c *Client) Ask(ctx context.Context, addr, method string, payload ...[]byte) ([]byte, net.Conn, error) {
 	p, err := c.peer(ctx, addr)
 	if err != nil {
 		return nil, nil, fmt.Errorf("%w: %w", ErrUnreached, err)
@@ -193,8 +193,8 @@ func (p *peer) send(f frame) error {
 	return err
 }
 
-func (p *peer) call(ctx context.Context, method string, payload []byte) ([]byte, error) {
-	body := call{method: method, payload: payload}
+func (p *peer) call(ctx context.Context, method string, payload [][]byte) ([]byte, error) {
+	body := call{method: method}
 	if deadline, ok := ctx.Deadline(); ok {
 		body.milliseconds = uint64(max(time.Until(deadline).Milliseconds(), 1))
 	}
@@ -210,7 +210,7 @@ func (p *peer) call(ctx context.Context, method string, payload []byte) ([]byte,
 		p.mu.Unlock()
 	}()
 	// From here on bytes may have reached the peer, even if the write fails.
-	if err := p.send(frame{kind: kindCall, id: id, body: body.encode()}); err != nil {
+	if err := p.send(frame{kind: kindCall, id: id, body: body.encode(), rest: payload}); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrLost, err)
 	}
 	select {

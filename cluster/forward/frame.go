@@ -22,6 +22,8 @@ type frame struct {
 	kind byte
 	id   uint64
 	body []byte
+	// rest continues the body of a frame that is written. It saves joining the pieces.
+	rest [][]byte
 }
 
 const (
@@ -34,19 +36,33 @@ const (
 	// maxFrame bounds the memory that a peer can make this node allocate. The largest command
 	// and the largest reply are smaller.
 	maxFrame = 8 << 20
+	// smallPiece is the largest piece of a body that is copied, so that a small frame takes one write.
+	smallPiece = 64 << 10
+	// readAtOnce is the largest body that is allocated before it arrives. The chunk of a file fits.
+	readAtOnce = 2 << 20
 )
 
 var errFrame = errors.New("forward: malformed frame")
 
 func writeFrame(w io.Writer, f frame) error {
-	if len(f.body) > maxFrame-frameHead {
-		return fmt.Errorf("%w: body of %d bytes", errFrame, len(f.body))
+	pieces, size := append([][]byte{f.body}, f.rest...), 0
+	for _, p := range pieces {
+		size += len(p)
 	}
-	b := make([]byte, 0, 4+frameHead+len(f.body))
-	b = binary.BigEndian.AppendUint32(b, uint32(frameHead+len(f.body)))
+	if size > maxFrame-frameHead {
+		return fmt.Errorf("%w: body of %d bytes", errFrame, size)
+	}
+	b := make([]byte, 0, 4+frameHead+min(size, smallPiece))
+	b = binary.BigEndian.AppendUint32(b, uint32(frameHead+size))
 	b = append(b, f.kind)
 	b = binary.BigEndian.AppendUint64(b, f.id)
-	_, err := w.Write(append(b, f.body...))
+	for len(pieces) > 0 && len(pieces[0]) <= smallPiece {
+		b, pieces = append(b, pieces[0]...), pieces[1:]
+	}
+	_, err := w.Write(b)
+	for ; err == nil && len(pieces) > 0; pieces = pieces[1:] {
+		_, err = w.Write(pieces[0])
+	}
 	return err
 }
 
@@ -60,13 +76,17 @@ func readFrame(r *bufio.Reader) (frame, error) {
 		return frame{}, fmt.Errorf("%w: %d bytes", errFrame, size)
 	}
 	f := frame{kind: head[4], id: binary.BigEndian.Uint64(head[5:])}
-	// Read in steps, so that an announced length does not allocate memory.
-	body, err := io.ReadAll(io.LimitReader(r, int64(size-frameHead)))
-	if err == nil && len(body) < int(size-frameHead) {
-		err = io.ErrUnexpectedEOF
+	// Read in steps, so that an announced length allocates little memory.
+	for left := int(size - frameHead); left > 0; left -= readAtOnce {
+		at := len(f.body)
+		f.body = append(f.body, make([]byte, min(left, readAtOnce))...)
+		if _, err := io.ReadFull(r, f.body[at:]); errors.Is(err, io.EOF) {
+			return f, io.ErrUnexpectedEOF
+		} else if err != nil {
+			return f, err
+		}
 	}
-	f.body = body
-	return f, err
+	return f, nil
 }
 
 // call is the body of a frame of kindCall.

@@ -1,0 +1,118 @@
+package blobs
+
+import (
+	"context"
+	"encoding/json"
+	"slices"
+	"strconv"
+	"sync"
+	"time"
+
+	"github.com/weir-store/weir/internal/sleep"
+)
+
+const (
+	// checkTimeout is how long a node tries to count its chunks up to a revision, statusTimeout how long its answer is awaited.
+	checkTimeout  = time.Second
+	statusTimeout = 2 * checkTimeout
+	checkPause    = 20 * time.Millisecond
+)
+
+// Status counts the referenced chunks that a node lacks.
+type Status struct {
+	Missing int `json:"missing"`
+	Damaged int `json:"damaged"`
+	// Counting reports that more chunks may be missing, because the node is behind or has not looked up all of them.
+	Counting bool `json:"counting,omitempty"`
+}
+
+// Complete reports whether the node has all chunks.
+func (s Status) Complete() bool { return s == Status{} }
+
+// Known returns what this node has found so far, without waiting.
+func (s *Store) Known() Status {
+	missing, damaged, _ := s.lacking.count()
+	return Status{Missing: missing, Damaged: damaged}
+}
+
+// statusAt returns the status of this node after it has looked up the chunks of all entries up to a revision.
+func (s *Store) statusAt(ctx context.Context, revision uint64) Status {
+	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
+	defer cancel()
+	for {
+		reply := make(chan checked, 1)
+		select {
+		case s.checks <- reply:
+		case <-ctx.Done():
+		}
+		select {
+		case c := <-reply:
+			if !c.Counting && c.revision >= revision {
+				return c.Status
+			}
+		case <-ctx.Done():
+			status := s.Known()
+			status.Counting = true
+			return status
+		}
+		sleep.For(ctx, checkPause)
+	}
+}
+
+// checked is the result of a step of the scanner.
+type checked struct {
+	Status
+	revision uint64
+}
+
+// Statuses returns the status of the members that answer, as of a revision or later, by server ID.
+func (s *Store) Statuses(ctx context.Context, members []Member, revision uint64) map[string]Status {
+	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
+	defer cancel()
+	all := map[string]Status{}
+	var mu sync.Mutex // guards all
+	var calls sync.WaitGroup
+	for _, m := range members {
+		calls.Go(func() {
+			if status, err := s.statusOf(ctx, m.Server, revision); err == nil {
+				mu.Lock()
+				defer mu.Unlock()
+				all[m.Server] = status
+			}
+		})
+	}
+	calls.Wait()
+	return all
+}
+
+func (s *Store) statusOf(ctx context.Context, server string, revision uint64) (status Status, err error) {
+	if server == s.Self {
+		return s.statusAt(ctx, revision), nil
+	}
+	answers := make(chan answer, 1)
+	go func() { // a call can wait longer than ctx, behind chunks for a member that has stopped reading
+		reply, err := s.Call(ctx, server, methodStatus, strconv.AppendUint(nil, revision, 10))
+		answers <- answer{reply, err}
+	}()
+	select {
+	case a := <-answers:
+		if err = a.err; err == nil {
+			err = json.Unmarshal(a.body, &status)
+		}
+		return status, err
+	case <-ctx.Done():
+		return status, ctx.Err()
+	}
+}
+
+// CanSpare reports whether a majority of the voters besides a server has all chunks of the entries up to a revision.
+func (s *Store) CanSpare(ctx context.Context, server string, revision uint64) bool {
+	rest := slices.DeleteFunc(slices.Clone(s.Members()), func(m Member) bool { return !m.Voter || m.Server == server })
+	complete := 0
+	for _, status := range s.Statuses(ctx, rest, revision) {
+		if status.Complete() {
+			complete++
+		}
+	}
+	return complete >= quorum(rest)
+}
