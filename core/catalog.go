@@ -35,6 +35,7 @@ import (
 	"github.com/weir-store/weir/core/notifications/rule"
 	"github.com/weir-store/weir/core/notifications/template"
 	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/objects/blob"
 	"github.com/weir-store/weir/core/objects/portable"
 	"github.com/weir-store/weir/core/objects/unique"
 	"github.com/weir-store/weir/core/op"
@@ -99,6 +100,7 @@ func Sets() []*op.Set {
 		quota.Ops,
 		review.Ops,
 		offer.Ops,
+		blob.Ops,
 		reads.Ops,
 		witness.Ops,
 		witness.Logs,

@@ -118,7 +118,7 @@ func (m *Machine) caller(tx *state.Tx, c *entry.Command, claim impersonation.Cla
 func (m *Machine) claim(c *entry.Command) impersonation.Claim {
 	o, ok := m.catalog.Lookup(c.Operation())
 	return impersonation.Claim{
-		Claim:         apikey.Claim{Principal: c.Actor, Credential: c.Credential, Rotation: c.Rotation, Host: c.Impersonator},
+		Claim:         apikey.Claim{Principal: c.Actor, Credential: c.Credential, Rotation: c.Rotation, Host: c.Impersonator, Ongoing: ok && o.Intake != nil},
 		Impersonation: c.Impersonation, Apart: ok && o.IgnoresImpersonation,
 	}
 }

@@ -127,6 +127,7 @@ var table = []Info{
 	{FlowBlocked, 409, 0, ExitConflict, "Blocked by channels", false, "Read the channels of the scope with weir channel get, and bring the object to a scope or a stage that one of them accepts."},
 	{StageTransitionDenied, 409, 0, ExitConflict, "Stage transition denied", false, "Move the object to one of the stages in allowed."},
 	{DeploymentGateFailed, 409, 0, ExitConflict, "Deployment gate failed", false, "Resolve each item of blocked_by, then start the deployment again."},
+	{OffsetMismatch, 409, 0, ExitConflict, "Upload offset differs", false, "Ask for the offset of the upload with HEAD, and continue there."},
 	{TargetBusy, 409, 0, ExitConflict, "Target busy", false, "Wait until the running deployment has ended, or cancel it."},
 
 	{Erased, 410, 0, ExitNotFound, "Erased", false, "The content was permanently erased; the reply names the proof of erasure."},
@@ -134,9 +135,11 @@ var table = []Info{
 	{Revoked, 410, 0, ExitConflict, "Connector revoked", false, "Pair again to exchange objects; a revocation is final."},
 	{PayloadTooLarge, 413, 0, ExitUsage, "Payload too large", false, "Send less data, or split it."},
 	{UnsupportedMediaType, 415, 0, ExitUsage, "Unsupported media type", false, "Send application/json."},
+	{RangeNotSatisfiable, 416, 0, ExitUsage, "Range not satisfiable", false, "Ask for a range that begins within the file."},
 
 	{ValidationFailed, 422, 0, ExitUsage, "Validation failed", false, "Correct the places listed in errors."},
 	{SecretLeakDetected, 422, 0, ExitUsage, "Secret in the request", false, "Remove the secret or token from the place listed in errors, and store the name of the secret instead."},
+	{DigestMismatch, 422, 0, ExitFailure, "Digest mismatch", false, "Compute the digest again, and repeat the upload."},
 	{LimitExceeded, 422, 0, ExitUsage, "Limit exceeded", false, "Send less in one request; the detail names the limit."},
 	{InvalidFormat, 422, 400, ExitUsage, "Invalid format", false, "Correct the places listed in errors."},
 	{InvalidRole, 422, 400, ExitUsage, "Invalid role", false, "Use owner, admin, editor, member, viewer or guest."},
@@ -158,7 +161,7 @@ var table = []Info{
 	{Internal, 500, 0, ExitFailure, "Internal error", false, "Report the request id to the operator."},
 	{TraceIntegrity, 500, 0, ExitFailure, "Audit trail integrity failure", false, "The audit trail failed verification. Stop the node and compare it with the others."},
 	{BackupDamaged, 500, 0, ExitFailure, "Backup damaged", false, "Restore another backup and create a new one now; weir backup verify checks each backup."},
-	{DataDamaged, 503, 0, ExitDamaged, "Data damaged", false, "Keep the node stopped and run weir cluster heal --data DIR, which restores the lost data from the other nodes. See the operations guide."},
+	{DataDamaged, 503, 0, ExitDamaged, "Data damaged", false, "For a file, upload it again or restore a backup. For a node, keep it stopped and run weir cluster heal --data DIR, which restores the lost data from the other nodes."},
 	{ReplicasDisagree, 503, 0, ExitUnavailable, "Replicas disagree", false, "No majority of nodes has the same state, so writes are stopped. Check the logs of all nodes first."},
 	{NoLeader, 503, 0, ExitUnavailable, "No leader", true, "Retry shortly on any node; nothing was changed."},
 	{NoQuorum, 503, 0, ExitUnavailable, "No quorum", true, "Use another node; this one has no contact with a leader, because most nodes are unreachable or an election is in progress."},

@@ -7,6 +7,7 @@ import (
 	"encoding/hex"
 
 	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/storage/key"
@@ -55,6 +56,8 @@ func (x *Version) visibleContent(v *op.View) op.JSON {
 type storedKey struct {
 	Ref    string    `cbor:"1,keyasint"`
 	Sealed op.Sealed `cbor:"2,keyasint"`
+	// Wrapped replaces Sealed for the key of an upload, which is under a data key of its owner.
+	Wrapped keys.Wrapped `cbor:"3,keyasint,omitempty"`
 }
 
 // Results that depend on a key are not cached, so no cache holds opened content.
@@ -66,6 +69,19 @@ var contentKeys = state.NewTable(state.Spec[storedKey]{
 // PutContentKey stores a key. The text in sealed is 32 random bytes in hexadecimal.
 func PutContentKey(tx *op.Tx, ref string, sealed op.Sealed) {
 	contentKeys.Put(tx.Tx, &storedKey{Ref: ref, Sealed: sealed})
+}
+
+// PutWrappedKey stores the key of an upload.
+func PutWrappedKey(tx *op.Tx, ref string, wrapped keys.Wrapped) {
+	contentKeys.Put(tx.Tx, &storedKey{Ref: ref, Wrapped: wrapped})
+}
+
+// WrappedKey returns the key of an upload.
+func WrappedKey(v state.View, ref string) (keys.Wrapped, bool) {
+	if stored, ok := contentKeys.Get(v, state.Key(key.ContentKey, ref)); ok {
+		return stored.Wrapped, true
+	}
+	return "", false
 }
 
 // DestroyContentKey deletes a key, which makes all content that was sealed with it unreadable.

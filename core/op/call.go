@@ -351,8 +351,19 @@ type Call struct {
 	Parsed canon.Value
 	// Items replaces Op and Input by several operations that succeed or fail together.
 	Items []Item
+	// Body has the bytes for an Intake, and BodySize is their number; -1 if it is unknown. The gateway calls the method Interrupt() of
+	// a Body that has one, to end a read that blocks. A fault of the Body rejects the call; any other error means that the caller is gone.
+	Body     io.Reader
+	BodySize int64
 	// Token is the caller's bearer token. It is never logged.
 	Token string
+	// Link replaces Token by the token of a link to a file. It is never logged.
+	Link string
+	// Proof and Stored are set by the gateway only.
+	Proof  *Proof
+	Stored *Stored
+	// BaseURL is the address of the cluster for the caller. It is set only for outputs that are Located.
+	BaseURL string
 	// ActAs is the user that a host acts for.
 	ActAs urn.ID
 	// Impersonation is the impersonation under which the call is made.
@@ -446,6 +457,8 @@ type Reply struct {
 	// Stream replaces Output for results of unlimited length. It must be closed, and is complete
 	// only if reading ends with io.EOF.
 	Stream io.ReadCloser
+	// Download describes the Stream of a download.
+	Download *Download
 	// Feed replaces Output for a stream of items. It must be closed.
 	Feed FeedReader
 	// Revision is the revision of the state that the reply is based on.

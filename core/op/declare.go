@@ -149,6 +149,10 @@ type Spec[In, Out any] struct {
 	Inbound func(v *View, in In) (owner urn.ID, message JSON)
 	// Signed marks a command whose sender signs the HTTP request. Its input embeds SignedRequest.
 	Signed bool
+	// Tus marks an operation of the protocol tus 1.0.0 for resumable uploads.
+	Tus bool
+	// Credentials marks a query that returns a credential, like Set.Credentials.
+	Credentials bool
 	// Alone excludes a command from batches, for example if one call could otherwise test many secrets.
 	Alone bool
 	// Entry marks login commands, which are accepted during maintenance: administrators must be
@@ -187,6 +191,11 @@ type Operation struct {
 	Feed *FeedHandler
 	// Waiting is set for a long poll.
 	Waiting *Waiting[any]
+	// Intake is set for a command with a streamed body, and Download for a query that answers with stored bytes.
+	Intake   func(v *View, in any) (Admission, error)
+	Download bool
+	// Tus is Spec.Tus.
+	Tus bool
 	// Example and Result are example values of the input and output types.
 	Example, Result any
 	Relief, Growth  bool
@@ -398,7 +407,7 @@ func declare(set *Set, kind Kind, typed typedSpec) *Operation {
 		Faults: slices.Concat(s.Access.faults, s.Faults), Undo: s.Undo, Versioned: s.Versioned, Input: inputOf(in, s.Name), Output: shapeOf(out),
 		Example: s.Example, Result: s.Result, Relief: s.Relief, Growth: s.Growth, Alone: s.Alone, Entry: s.Entry, Form: s.Form,
 		Cacheable: s.Cacheable, Cost: cmp.Or(s.Cost, 1), Deprecated: s.Deprecated, Signed: s.Signed, ShortKeys: s.ShortKeys, Needs: s.Needs,
-		IgnoresImpersonation: set.IgnoresImpersonation, credentials: set.Credentials, inOrgs: set.InOrgs,
+		IgnoresImpersonation: set.IgnoresImpersonation, credentials: set.Credentials || s.Credentials, inOrgs: set.InOrgs, Tus: s.Tus,
 		Templates: set.Templates, OAuth: set.OAuth, OneClick: s.OneClick, ReplacesContent: s.ReplacesContent, Inbound: s.Inbound,
 		NeedsBasis: s.NeedsBasis, Draft: s.Draft, SeparateItems: s.SeparateItems,
 		Prepares: s.Prepare != nil, Secret: s.Assemble != nil, Screen: s.Screen, spec: s, typed: typed,

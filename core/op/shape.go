@@ -62,6 +62,8 @@ type Field struct {
 	Required, Omit bool
 	// Path and Query are the position of the member in an HTTP request. All others are in the body.
 	Path, Query bool
+	// Header is the HTTP header that carries the member, if any. Several members of tus share Upload-Metadata.
+	Header string
 	// Whole members are the complete request body, such as a patch.
 	Whole bool
 	// Prepared members are set by the node that receives the call; callers may not send them.
@@ -201,7 +203,7 @@ func fieldsOf(t reflect.Type, index []int) []*Field {
 	return fields
 }
 
-// options parses the op tag: required, path, query, whole, prepared, secret, personal, compared[=entity],
+// options parses the op tag: required, path, query, header=Name, whole, prepared, secret, personal, compared[=entity],
 // segment, filter, blank, min=n, max=n[KiB], schema=n, since=n, only=verb, enum=a|b (enum=permission
 // lists all permissions), id=prefix|prefix.
 func (f *Field) options(tag string) {
@@ -228,6 +230,8 @@ func (f *Field) options(tag string) {
 			f.Schema = uint64(size(value))
 		case "since":
 			f.Since = uint64(size(value))
+		case "header":
+			f.Header = value
 		case "only":
 			f.Only = value
 		case "enum":

@@ -27,12 +27,15 @@ type TenantLimits struct {
 	ReadBytes           int64 `cbor:"17,keyasint,omitempty" json:"max_read_audit_bytes_per_hour,omitempty" op:"schema=6,since=11,min=1,max=1000000000000000" doc:"bytes that the queries of a self-registered user can add to the audit trail in an hour; default 256 MiB"`
 	LinkBytes           int64 `cbor:"18,keyasint,omitempty" json:"max_link_audit_bytes_per_hour,omitempty" op:"schema=6,since=11,min=1,max=1000000000000000" doc:"bytes that the share links of a self-registered user can add to the audit trail in an hour; default 128 MiB"`
 	InboundBytes        int64 `cbor:"19,keyasint,omitempty" json:"max_inbound_bytes_per_hour,omitempty" op:"schema=6,since=11,min=1,max=1000000000000000" doc:"bytes that the sources of inbound webhooks of an owner can store in an hour; default 4 GiB"`
+	FileBytes           int64 `cbor:"20,keyasint,omitempty" json:"max_file_bytes,omitempty" op:"schema=6,since=11,min=1,max=68719476736" doc:"bytes of one file, at most 64 GiB; default 1 GiB"`
+	UploadBytes         int64 `cbor:"21,keyasint,omitempty" json:"max_upload_bytes_per_hour,omitempty" op:"schema=6,since=11,min=1,max=1000000000000000" doc:"bytes of files that a self-registered user can upload in an hour; default 16 GiB"`
 }
 
 var defaultTenantLimits = TenantLimits{
 	Orgs: 20, WriteBytes: 512 << 20, ReadBytes: 256 << 20, LinkBytes: 128 << 20,
 	InboundBytes: 4 << 30,
-	Schedules:    10_000, OrgSchedules: 50_000,
+	FileBytes:    1 << 30, UploadBytes: 16 << 30,
+	Schedules: 10_000, OrgSchedules: 50_000,
 	ScheduleBytes: 128 << 20, OrgScheduleBytes: 512 << 20,
 	WaitingJobs: 2_000_000, OrgWaitingJobs: 8_000_000,
 	WaitingBytes: 1 << 30, OrgWaitingBytes: 4 << 30,
@@ -41,11 +44,11 @@ var defaultTenantLimits = TenantLimits{
 	FailedDeliveries: 100_000, OrgFailedDeliveries: 400_000,
 }
 
-func (l *TenantLimits) fields() [19]*int64 {
+func (l *TenantLimits) fields() [21]*int64 {
 	return [...]*int64{
 		&l.Orgs, &l.WriteBytes, &l.Schedules, &l.OrgSchedules, &l.ScheduleBytes, &l.OrgScheduleBytes, &l.WaitingJobs, &l.OrgWaitingJobs,
 		&l.WaitingBytes, &l.OrgWaitingBytes, &l.Rules, &l.OrgRules, &l.Recipients, &l.OrgRecipients, &l.FailedDeliveries, &l.OrgFailedDeliveries,
-		&l.ReadBytes, &l.LinkBytes, &l.InboundBytes,
+		&l.ReadBytes, &l.LinkBytes, &l.InboundBytes, &l.FileBytes, &l.UploadBytes,
 	}
 }
 

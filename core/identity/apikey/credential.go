@@ -162,7 +162,7 @@ type Claim struct {
 	Rotation              uint64
 	// Host is the owner of the key if it acts for another principal.
 	Host urn.ID
-	// Ongoing is set for a download that has begun. It lasts as long as the session.
+	// Ongoing is set for a transfer that has begun, and for a link to a file. It lasts as long as the session.
 	Ongoing bool
 }
 

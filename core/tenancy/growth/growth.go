@@ -35,12 +35,13 @@ var (
 	Reads  = &Rate{metric{"read_audit_bytes_per_hour", "bytes of audit records for reads", func(l limits) (_, _ int64) { return l.ReadBytes, 0 }, true}}
 	// Links is separate from Reads, so that the bearer of a share link cannot stop the queries of its creator.
 	Links            = &Rate{metric{"link_audit_bytes_per_hour", "bytes of audit records for share links", func(l limits) (_, _ int64) { return l.LinkBytes, 0 }, true}}
+	FileBytes        = &Rate{metric{"upload_bytes_per_hour", "bytes of files", func(l limits) (_, _ int64) { return l.UploadBytes, 0 }, true}}
 	ScheduleBytes    = &Rate{metric{"schedule_bytes_per_hour", "bytes of scheduled jobs", func(l limits) (_, _ int64) { return l.ScheduleBytes, l.OrgScheduleBytes }, false}}
 	InboundBytes     = &Rate{metric{"inbound_bytes_per_hour", "bytes of inbound events", func(l limits) (_, _ int64) { return l.InboundBytes, 0 }, false}}
 	Recipients       = &Rate{metric{"recipients_per_hour", "notifications", func(l limits) (_, _ int64) { return l.Recipients, l.OrgRecipients }, false}}
 	FailedDeliveries = &Rate{metric{"failed_deliveries_per_hour", "failed deliveries", func(l limits) (_, _ int64) { return l.FailedDeliveries, l.OrgFailedDeliveries }, false}}
 
-	rates = []*Rate{Writes, Reads, Links, ScheduleBytes, InboundBytes, Recipients, FailedDeliveries}
+	rates = []*Rate{Writes, Reads, Links, FileBytes, ScheduleBytes, InboundBytes, Recipients, FailedDeliveries}
 )
 
 // The counts.

@@ -1,0 +1,157 @@
+package blob
+
+import (
+	"encoding/hex"
+	"iter"
+
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/keys"
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/tenancy/growth"
+	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/storage/key"
+)
+
+// UploadLifetime is the time after which an upload cannot be completed. Nodes keep unreferenced chunks four hours longer.
+const UploadLifetime = state.Time(20 * 3600 * 1_000_000)
+
+func volatile(id uint16, name string) key.Space {
+	return key.Declare(key.Space{ID: id, Layer: "objects", Name: name, Volatile: true})
+}
+
+// content ties the bytes of one upload to a file. A version finds them by its digest, so a restore or a rollback copies only data.
+type content struct {
+	FileID urn.ID `cbor:"1,keyasint"`
+	SHA256 string `cbor:"2,keyasint"`
+	// Version is the version that the upload wrote.
+	Version uint64 `cbor:"3,keyasint"`
+	// Ref names the content key and the parts of the upload.
+	Ref string `cbor:"4,keyasint"`
+}
+
+var contents = state.TableOn(volatile(0xE268, "file_content"), func(c *content) []any { return []any{c.FileID, c.SHA256, c.Version} })
+
+// findContent returns the newest upload of a file with a digest, so uploading the same bytes again repairs all their versions.
+func findContent(v state.View, file urn.ID, sha256 string) (*content, bool) {
+	return state.First(contents.Before(v, "", file, sha256))
+}
+
+// Part is a piece of an upload whose chunks must be kept.
+type Part struct {
+	Ref    string    `cbor:"1,keyasint"`
+	Offset uint64    `cbor:"2,keyasint"`
+	ID     op.PartID `cbor:"3,keyasint"`
+	Size   int64     `cbor:"4,keyasint"`
+	// Revision is the revision that added the part. One revision adds parts of one upload only.
+	Revision uint64 `cbor:"5,keyasint"`
+}
+
+var (
+	partsByID       = state.IndexOn(volatile(0xE26A, "file_part_id"), func(p *Part) []any { return []any{string(p.ID[:])} })
+	partsByRevision = state.IndexOn(volatile(0xE26B, "file_part_revision"), func(p *Part) []any { return []any{p.Revision, p.Offset} })
+	parts           = state.TableOn(volatile(0xE269, "file_part"), func(p *Part) []any { return []any{p.Ref, p.Offset} }, partsByID, partsByRevision)
+)
+
+// PartsAfter returns the parts that were added after a revision, oldest first. It includes those of unfinished uploads.
+func PartsAfter(v state.View, revision uint64) iter.Seq[*Part] {
+	space := partsByRevision.Space
+	return partsByRevision.Scan(v, state.Range{Prefix: state.Key(space), After: state.Key(space, revision+1)})
+}
+
+// HasPart reports whether the state refers to a part.
+func HasPart(v state.View, id [16]byte) bool {
+	_, ok := state.First(partsByID.Under(v, string(id[:])))
+	return ok
+}
+
+// backend is the name of the store that has all chunks.
+type backend struct {
+	Name string `cbor:"1,keyasint"`
+}
+
+var backends = state.SingleRow[backend](volatile(0xE26C, "file_backend"))
+
+// Backend returns the name of the store that has the chunks; empty before the first file.
+func Backend(v state.View) string {
+	if b, ok := backends.Find(v); ok {
+		return b.Name
+	}
+	return ""
+}
+
+// ForgetBackend lets the next file record the backend. A restore calls it, because it may write the chunks to another one.
+func ForgetBackend(tx *state.Tx) { backends.Delete(tx, backends.Key()) }
+
+var (
+	tooOld       = fault.Reason("upload-too-old", "the upload began more than 20 hours ago; start it again")
+	otherBackend = fault.Reason("file-backend-differs", "this node stores files in another backend than the cluster; correct its setting --files")
+)
+
+// addParts makes the state refer to the parts of a body, and charges them to a principal.
+func addParts(tx *op.Tx, ref string, body *op.Stored, payer urn.ID) error {
+	if tx.Time()-body.Began > UploadLifetime {
+		return fault.New(fault.RequestTimeout, "%s", tooOld)
+	}
+	switch name := Backend(tx); {
+	case name == "":
+		backends.Insert(tx.Tx, &backend{body.Backend})
+	case name != body.Backend:
+		return fault.New(fault.DependencyUnavailable, "%s", otherBackend)
+	}
+	offset := body.Offset
+	for _, p := range body.Parts {
+		parts.Put(tx.Tx, &Part{Ref: ref, Offset: uint64(offset), ID: p.ID, Size: p.Size, Revision: tx.Revision()}) //nolint:gosec // not negative
+		offset += p.Size
+	}
+	growth.FileBytes.Charge(tx.Tx, payer, int(offset-body.Offset))
+	return nil
+}
+
+// UploadKey carries the key of an upload in a prepared member.
+type UploadKey struct {
+	Ref      string        `json:"ref" op:"required,min=32,max=32" doc:"32 random hexadecimal digits"`
+	Envelope keys.Envelope `json:"envelope" doc:"the key"`
+}
+
+const keyBinding = "file/"
+
+// keyOwner returns the owner whose data key protects the files of an object.
+func keyOwner(v state.View, parent urn.ID) keys.Owner {
+	if h, ok := objects.Find(v, parent); ok {
+		return keys.Owner{PrincipalID: h.OwnerID, OrgID: h.OrgID}
+	}
+	return keys.Owner{}
+}
+
+// wrapKey encrypts the key of a new upload to an object.
+func wrapKey(env op.Env, parent urn.ID, secret []byte) (k UploadKey, err error) {
+	var owner keys.Owner
+	if err := env.Glance(func(v *op.View) { owner = keyOwner(v, parent) }); err != nil {
+		return k, err
+	}
+	k.Ref = hex.EncodeToString(env.Random(16))
+	k.Envelope, err = op.Use[keys.Service](env).Wrap(env, owner, keyBinding+k.Ref, secret)
+	return k, err
+}
+
+// store adds the key to the table of content keys.
+func (k *UploadKey) store(tx *op.Tx, parent urn.ID) error {
+	wrapped, err := k.Envelope.Accept(tx, keyOwner(tx, parent))
+	if err == nil {
+		objects.PutWrappedKey(tx, k.Ref, wrapped)
+	}
+	return err
+}
+
+// openKey returns the key of an upload.
+func openKey(v *op.View, ref string) (secret [32]byte, err error) {
+	wrapped, ok := objects.WrappedKey(v.Now, ref)
+	if !ok {
+		return secret, op.NotFound()
+	}
+	plain, err := op.UseIn[keys.Service](v).Unwrap(v.Context, wrapped, keyBinding+ref)
+	copy(secret[:], plain)
+	return secret, err
+}
