@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/cluster"
 	"github.com/weir-store/weir/cluster/trust"
 	"github.com/weir-store/weir/server/keyring"
+	"github.com/weir-store/weir/storage/backup/bucket"
 	"github.com/weir-store/weir/transport/middleware"
 )
 
@@ -47,10 +48,19 @@ type Config struct {
 	Report
 	Web
 	People People
+	Files  Files
 	Log    *slog.Logger
 	// LogLevel changes the level of Log; nil if it can't be changed.
 	LogLevel *slog.LevelVar
 	Tuning   cluster.Tuning
+}
+
+// Files selects the backend for the bytes of files.
+type Files struct {
+	// Bucket is nil for the local backend.
+	Bucket *bucket.Prefix
+	// DetectedFrom is the flag, variable or line of a file that chose the backend, or "default".
+	DetectedFrom string
 }
 
 // Report configures where a node reports on itself.

@@ -17,7 +17,7 @@ const (
 	ChunkSize = 1 << 20
 	// MaxPartSize is the largest plain size of a part.
 	MaxPartSize = 64 * ChunkSize
-	// Overhead is what a stored chunk adds to its plain size: the tag of AES-GCM and a CRC-32C.
+	// Overhead is the number of bytes that a stored chunk adds to its plain size: the tag of AES-GCM and a CRC-32C.
 	Overhead = 16 + crc32.Size
 )
 

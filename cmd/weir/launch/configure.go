@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"log/slog"
 	"os"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -22,6 +23,7 @@ import (
 	"github.com/weir-store/weir/cmd/weir/setting"
 	"github.com/weir-store/weir/server"
 	"github.com/weir-store/weir/server/keyring"
+	"github.com/weir-store/weir/storage/backup/bucket"
 	"github.com/weir-store/weir/transport/middleware"
 )
 
@@ -85,6 +87,8 @@ func configure(s *setting.Server, logs io.Writer) (server.Config, error) {
 	var err error
 	c.People, err = people(s, c.Log)
 	errs = append(errs, err)
+	c.Files, err = files(&s.Files)
+	errs = append(errs, err)
 	if c.Granted = s.Granted(); c.Granted {
 		c.JoinToken, err = joinToken(s)
 	} else {
@@ -100,6 +104,18 @@ func configure(s *setting.Server, logs io.Writer) (server.Config, error) {
 		s.Warn("--keyring-recovery", "protects nothing without --keyring-wrap, because the keyring is not encrypted", "add a wrapper")
 	}
 	return c, errors.Join(errs...)
+}
+
+// files prepares the backend of files. It sends no request.
+func files(s *setting.Files) (f server.Files, err error) {
+	f.DetectedFrom = cmp.Or(s.From, "default")
+	if place, ok := strings.CutPrefix(s.Place, "s3://"); ok {
+		o := bucket.Options{Endpoint: s.Endpoint, Region: s.Region, IAMRole: s.IAMRole, AllowPlain: s.AllowPlain}
+		if f.Bucket, err = bucket.OpenPrefix(place, o.WithEnvironment()); err != nil {
+			return f, &failure.UsageError{Key: "--files", Problem: "can't be used: " + err.Error(), Fix: "see weir backup --help for endpoints and credentials"}
+		}
+	}
+	return f, nil
 }
 
 // warn logs problems that the node accepts.

@@ -105,6 +105,9 @@ func Load(src Source) (*Server, error) {
 			u.Key = v.key
 			errs = append(errs, u)
 		}
+		if v.Name == "files" {
+			server.Files.From = v.From
+		}
 	}
 	return server, errors.Join(errs...)
 }

@@ -88,6 +88,7 @@ type Web struct {
 
 // Limits configures the use of disk, clock and memory.
 type Limits struct {
+	Files Files
 	// SearchMemory is 0 for a quarter of the memory limit.
 	SearchMemory int64
 	// LogStore is the format of the Raft log; LogBytes and LogEntries limit its size.
@@ -438,6 +439,26 @@ var all = []*Setting{
 	{
 		Name: "log-store", Value: "bolt|wal", set: field(choice("bolt", "wal"), func(s *Server) *string { return (*string)(&s.LogStore) }),
 		Doc: "The storage of the Raft log: one file (bolt), or append-only segments (wal). The node converts an existing log at startup. By default it keeps the existing format; new nodes use bolt.",
+	},
+	{
+		Name: "files", Value: "local|s3://BUCKET/PREFIX", Default: "local", set: field(filesPlace, func(s *Server) *string { return &s.Files.Place }),
+		Doc: "Where the bytes of files are stored: in the data directories of the nodes, or in a bucket. All nodes need the same value. The credentials come from the same environment variables as for backups.",
+	},
+	{
+		Name: "s3-endpoint", Value: "URL", set: field(endpoint, func(s *Server) *string { return &s.Files.Endpoint }),
+		Doc: "The S3-compatible service for files (default: AWS_ENDPOINT_URL_S3, AWS_ENDPOINT_URL, or Amazon S3).",
+	},
+	{
+		Name: "s3-region", Value: "NAME", set: field(text, func(s *Server) *string { return &s.Files.Region }),
+		Doc: "The region of the bucket for files (default: AWS_REGION).",
+	},
+	{
+		Name: "s3-iam-role", Default: "false", set: field(toggle, func(s *Server) *bool { return &s.Files.IAMRole }),
+		Doc: "Request the credentials for files from the metadata service of the machine or container.",
+	},
+	{
+		Name: "s3-allow-plain-http", Default: "false", set: field(toggle, func(s *Server) *bool { return &s.Files.AllowPlain }),
+		Doc: "Allow an s3-endpoint without TLS on another machine.",
 	},
 	{
 		Name: "search-memory", Value: "SIZE", Default: "0", set: field(size, func(s *Server) *int64 { return &s.SearchMemory }),

@@ -1,4 +1,4 @@
-// Package bucket stores backups in a bucket of an S3-compatible service.
+// Package bucket stores backups, and the chunks of files, in a bucket of an S3-compatible service.
 package bucket
 
 import (
@@ -29,7 +29,9 @@ type Bucket struct {
 var _ backup.Depot = (*Bucket)(nil)
 
 // Open returns the bucket of BUCKET/PREFIX. It sends no request.
-func Open(place string, o Options) (*Bucket, error) {
+func Open(place string, o Options) (*Bucket, error) { return open(place, o, &minio.Options{}) }
+
+func open(place string, o Options, settings *minio.Options) (*Bucket, error) {
 	name, prefix, _ := strings.Cut(place, "/")
 	if name == "" {
 		return nil, errors.New("the bucket name is missing")
@@ -38,11 +40,11 @@ func Open(place string, o Options) (*Bucket, error) {
 	if err != nil {
 		return nil, err
 	}
-	creds, err := o.credentials(u)
-	if err != nil {
+	if settings.Creds, err = o.credentials(u); err != nil {
 		return nil, err
 	}
-	client, err := minio.New(u.Host, &minio.Options{Creds: creds, Secure: u.Scheme == "https", Region: o.Region})
+	settings.Secure, settings.Region = u.Scheme == "https", o.Region
+	client, err := minio.New(u.Host, settings)
 	if err != nil {
 		return nil, err
 	}

@@ -1,0 +1,111 @@
+// Package s3test starts versitygw, a real S3-compatible service, behind a proxy that can fail.
+package s3test
+
+import (
+	"bufio"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"github.com/weir-store/weir/tests/loopback"
+)
+
+// The credentials of the service, and its only bucket.
+const (
+	AccessKey = "s3test-access-key"
+	SecretKey = "s3test-secret-key"
+	Bucket    = "weir"
+)
+
+// Server is a running service.
+type Server struct {
+	// URL is the endpoint, and Dir the folder with the objects of Bucket as files.
+	URL, Dir string
+	fault    atomic.Pointer[Fault]
+}
+
+// Fault handles a request in place of the service, which it can call.
+type Fault func(w http.ResponseWriter, r *http.Request, service http.Handler)
+
+// Fail sets the fault for the next requests; nil ends it.
+func (s *Server) Fail(f Fault) { s.fault.Store(&f) }
+
+// Stall is a Fault that never answers.
+func Stall(_ http.ResponseWriter, r *http.Request, _ http.Handler) {
+	_, _ = io.Copy(io.Discard, r.Body) // the server notices a closed connection only after the body
+	<-r.Context().Done()
+}
+
+// Overload is a Fault that answers 503, with the credentials of the request in its message.
+func Overload(w http.ResponseWriter, r *http.Request, _ http.Handler) {
+	_, _ = io.Copy(io.Discard, r.Body) // the client may have left
+	http.Error(w, "<Error><Code>SlowDown</Code><Message>"+r.Header.Get("Authorization")+"</Message></Error>", http.StatusServiceUnavailable)
+}
+
+// Env returns the variables with which Weir reaches the service.
+func (s *Server) Env() []string {
+	return []string{"WEIR_S3_ENDPOINT=" + s.URL, "WEIR_S3_REGION=us-east-1", "WEIR_S3_ACCESS_KEY_ID=" + AccessKey, "WEIR_S3_SECRET_ACCESS_KEY=" + SecretKey}
+}
+
+// Start starts a service for a test.
+func Start(tb testing.TB) *Server {
+	tb.Helper()
+	root := tb.TempDir()
+	s := &Server{Dir: filepath.Join(root, Bucket)}
+	if err := os.Mkdir(s.Dir, 0o700); err != nil {
+		tb.Fatal(err)
+	}
+	service := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: run(tb, root)})
+	service.Transport = loopback.Transport(nil)
+	service.ErrorHandler = func(w http.ResponseWriter, _ *http.Request, _ error) { w.WriteHeader(http.StatusBadGateway) }
+	s.Fail(nil)
+	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if fault := *s.fault.Load(); fault != nil {
+			fault(w, r, service)
+		} else {
+			service.ServeHTTP(w, r)
+		}
+	}))
+	tb.Cleanup(func() {
+		proxy.CloseClientConnections()
+		proxy.Close()
+	})
+	s.URL = proxy.URL
+	return s
+}
+
+// run starts the program and returns its address.
+func run(tb testing.TB, root string) string {
+	tb.Helper()
+	dir, err := exec.Command("go", "list", "-find", "-f", "{{.Dir}}", "github.com/weir-store/weir/tests/s3test").Output()
+	if err != nil {
+		tb.Fatal(err)
+	}
+	c := exec.Command(filepath.Join(strings.TrimSpace(string(dir)), "gateway.sh"), AccessKey, SecretKey, root, tb.TempDir())
+	c.Stderr = os.Stderr
+	in, _ := c.StdinPipe()   // Start fails too if there are no descriptors
+	out, _ := c.StdoutPipe() // likewise
+	if err := c.Start(); err != nil {
+		tb.Fatal(err)
+	}
+	tb.Cleanup(func() {
+		_ = in.Close() // ends the program
+		_ = c.Wait()   // it may have failed before
+	})
+	for lines := bufio.NewScanner(out); lines.Scan(); {
+		if address, ok := strings.CutPrefix(lines.Text(), "listening on "); ok {
+			go func() { _, _ = io.Copy(io.Discard, out) }() // until the program ends
+			return address
+		}
+	}
+	tb.Fatal("versitygw ended before it listened")
+	return ""
+}
