@@ -63,6 +63,7 @@ import (
 func Sets() []*op.Set {
 	return []*op.Set{
 		system.Ops,
+		system.StorageOps,
 		keys.Ops,
 		keys.Steps,
 		deadline.Ops,

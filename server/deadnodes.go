@@ -23,7 +23,8 @@ const (
 )
 
 // removeDeadNodes returns the task that removes dead members, one at a time, if the limits of the cluster allow it.
-func removeDeadNodes(s runner.Store, node *cluster.Node, log *slog.Logger) runner.Task {
+func removeDeadNodes(s runner.Store, node *cluster.Node, files *fileStorage, log *slog.Logger) runner.Task {
+	var waiting string // the server whose removal was last put off
 	step := func(ctx context.Context) (time.Time, error) {
 		limits, err := runner.Read(s, system.LimitsOf)
 		after, silent := time.Duration(limits.RemoveDeadAfter)*time.Second, time.Duration(0)
@@ -31,8 +32,12 @@ func removeDeadNodes(s runner.Store, node *cluster.Node, log *slog.Logger) runne
 			return time.Time{}, err
 		}
 		members := node.Status().Members
-		if dead, ok := removable(members, after); ok {
+		switch dead, ok := removable(members, after); {
+		case ok && files.canSpare(ctx, dead.Server):
 			err = removeDead(ctx, s, node, dead, log)
+		case ok && waiting != dead.Server:
+			waiting = dead.Server
+			log.Warn("keeping a dead node until a majority of the others has all chunks of files", "peer", dead.Node)
 		}
 		for _, m := range members {
 			silent = max(silent, m.Silent)

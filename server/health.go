@@ -27,14 +27,15 @@ type healthChecks struct {
 	backend   *backend
 	keys      *epochKeys
 	preloader *preloader
+	files     *fileStorage
 	// draining is true once the node is stopping and wants no more clients.
 	draining atomic.Bool
 	// started is true once the node has been ready.
 	started atomic.Bool
 }
 
-func newHealthChecks(nodeID string, b *backend, keys *epochKeys, p *preloader) *healthChecks {
-	return &healthChecks{nodeID: nodeID, backend: b, keys: keys, preloader: p}
+func newHealthChecks(nodeID string, b *backend, keys *epochKeys, p *preloader, f *fileStorage) *healthChecks {
+	return &healthChecks{nodeID: nodeID, backend: b, keys: keys, preloader: p, files: f}
 }
 
 // check runs all health checks. To add one, call run for it. The status is failing if a critical
@@ -66,6 +67,8 @@ func (h *healthChecks) check(ctx context.Context, _ any) (any, error) {
 	run("caught-up", true, h.backend.cluster.Ready)
 	run("state", true, h.backend.gateway.Founded)
 	run("keyring", true, h.keys.check)
+	run("file-backend", true, h.files.checkBackend)
+	run("file-chunks", false, func() error { return h.files.checkChunks(ctx) })
 	raised := h.backend.cluster.Health().Reasons()
 	for _, code := range health.Codes() {
 		run(string(code), false, func() error {
@@ -98,7 +101,7 @@ func (h *healthChecks) accepting() error {
 
 // ready returns the reason why the node can't answer now; nil if it can.
 func (h *healthChecks) ready() error {
-	for _, check := range []func() error{h.accepting, h.live, h.keys.ring.Locked, h.backend.cluster.Ready, h.backend.gateway.Founded, h.keys.check} {
+	for _, check := range []func() error{h.accepting, h.live, h.keys.ring.Locked, h.backend.cluster.Ready, h.backend.gateway.Founded, h.keys.check, h.files.checkBackend} {
 		if err := check(); err != nil {
 			return err
 		}

@@ -27,15 +27,16 @@ import (
 type leaderTasks struct {
 	config    *Config
 	backend   *backend
+	files     *fileStorage
 	outbound  outbound.Config
 	signer    *worker.Signer
 	witnesses *witness.Collector
 	notified  notify.Totals
 }
 
-func newLeaderTasks(c *Config, b *backend, keys *keyring.Store, o outbound.Config) *leaderTasks {
+func newLeaderTasks(c *Config, b *backend, f *fileStorage, keys *keyring.Store, o outbound.Config) *leaderTasks {
 	return &leaderTasks{
-		config: c, backend: b, outbound: o,
+		config: c, backend: b, files: f, outbound: o,
 		signer:    &worker.Signer{Seed: keys.Seed},
 		witnesses: &witness.Collector{Outbound: o, Log: c.Log},
 	}
@@ -56,7 +57,7 @@ func (l *leaderTasks) tasks(store *gateway.Gateway, catalog *op.Catalog) []runne
 		secretscan.Task(store),
 		unique.Task(store),
 		worker.ForgetVisitors(store),
-		removeDeadNodes(store, l.backend.cluster, c.Log),
+		removeDeadNodes(store, l.backend.cluster, l.files, c.Log),
 		mail.Task(store, c.People.Mail, c.People.Template, c.Log),
 	}
 }

@@ -14,9 +14,14 @@ import (
 
 // memberActions are the commands of administrators that change the members of the
 // cluster.
-type memberActions struct{ cluster *cluster.Node }
+type memberActions struct {
+	cluster *cluster.Node
+	files   *fileStorage
+}
 
-func newMemberActions(c *cluster.Node) *memberActions { return &memberActions{cluster: c} }
+func newMemberActions(c *cluster.Node, f *fileStorage) *memberActions {
+	return &memberActions{cluster: c, files: f}
+}
 
 func (m *memberActions) actions() map[string]gateway.ExternalAction {
 	return map[string]gateway.ExternalAction{
@@ -41,11 +46,14 @@ func (m *memberActions) remove(ctx context.Context, out op.JSON) (op.JSON, error
 	if removed.ServerID == "" { // the check was skipped for a stored result, which has expired since
 		return nil, fault.New(fault.OutcomeUnknown, "it is not known which server was removed; check the status of the cluster, and remove the node with another idempotency key")
 	}
-	err := m.cluster.Remove(ctx, removed.ServerID)
-	if fault.Is(err, fault.NotFound) {
-		err = nil // it was removed before
+	if !m.files.canSpare(ctx, removed.ServerID) {
+		removed.Warnings = []string{"no majority of the remaining voters is known to have all chunks of files; " +
+			"keep the folder files in the data directory of the removed node until weir storage status reports healthy"}
 	}
-	return out, err
+	if err := m.cluster.Remove(ctx, removed.ServerID); err != nil && !fault.Is(err, fault.NotFound) { // or it was removed before
+		return nil, err
+	}
+	return op.Marshal(removed)
 }
 
 func (m *memberActions) checkJoinToken(_ context.Context, in any) (any, error) {

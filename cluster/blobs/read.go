@@ -45,6 +45,7 @@ func (s *Store) keep(ctx context.Context, id blobfs.ChunkID, chunk []byte) error
 	err := s.local.put(ctx, id, chunk, repairFloor)
 	if err == nil {
 		s.lacking.remove(id)
+		s.fetched.Add(1)
 	}
 	return err
 }

@@ -5,10 +5,10 @@ import (
 	"encoding/json"
 	"slices"
 	"strconv"
-	"sync"
 	"time"
 
 	"github.com/weir-store/weir/internal/sleep"
+	"github.com/weir-store/weir/storage/blobfs"
 )
 
 const (
@@ -34,6 +34,9 @@ func (s *Store) Known() Status {
 	missing, damaged, _ := s.lacking.count()
 	return Status{Missing: missing, Damaged: damaged}
 }
+
+// Fetched returns the number of chunks that this node has repaired with the copy of another member.
+func (s *Store) Fetched() uint64 { return s.fetched.Load() }
 
 // statusAt returns the status of this node after it has looked up the chunks of all entries up to a revision.
 func (s *Store) statusAt(ctx context.Context, revision uint64) Status {
@@ -65,27 +68,10 @@ type checked struct {
 	revision uint64
 }
 
-// Statuses returns the status of the members that answer, as of a revision or later, by server ID.
-func (s *Store) Statuses(ctx context.Context, members []Member, revision uint64) map[string]Status {
+// StatusOf returns the status of a member, as of a revision or later.
+func (s *Store) StatusOf(ctx context.Context, server string, revision uint64) (status Status, err error) {
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
-	all := map[string]Status{}
-	var mu sync.Mutex // guards all
-	var calls sync.WaitGroup
-	for _, m := range members {
-		calls.Go(func() {
-			if status, err := s.statusOf(ctx, m.Server, revision); err == nil {
-				mu.Lock()
-				defer mu.Unlock()
-				all[m.Server] = status
-			}
-		})
-	}
-	calls.Wait()
-	return all
-}
-
-func (s *Store) statusOf(ctx context.Context, server string, revision uint64) (status Status, err error) {
 	if server == s.Self {
 		return s.statusAt(ctx, revision), nil
 	}
@@ -108,11 +94,17 @@ func (s *Store) statusOf(ctx context.Context, server string, revision uint64) (s
 // CanSpare reports whether a majority of the voters besides a server has all chunks of the entries up to a revision.
 func (s *Store) CanSpare(ctx context.Context, server string, revision uint64) bool {
 	rest := slices.DeleteFunc(slices.Clone(s.Members()), func(m Member) bool { return !m.Voter || m.Server == server })
-	complete := 0
-	for _, status := range s.Statuses(ctx, rest, revision) {
-		if status.Complete() {
-			complete++
-		}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	results := make(chan error, len(rest))
+	for _, m := range rest {
+		go func() {
+			status, err := s.StatusOf(ctx, m.Server, revision)
+			if err == nil && !status.Complete() {
+				err = blobfs.ErrMissing
+			}
+			results <- err
+		}()
 	}
-	return complete >= quorum(rest)
+	return len(rest) > 0 && await(ctx, results, quorum(rest), len(rest)-quorum(rest)) == nil
 }

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 
 	"github.com/weir-store/weir/cluster/disk"
 	"github.com/weir-store/weir/storage/blobfs"
@@ -65,6 +66,7 @@ type Store struct {
 	local   *replica
 	lacking backlog
 	checks  chan chan<- checked
+	fetched atomic.Uint64
 
 	mu    sync.Mutex
 	peers map[string]*peer

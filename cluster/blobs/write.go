@@ -38,7 +38,7 @@ func (s *Store) Put(ctx context.Context, id blobfs.ChunkID, chunk []byte) error 
 	return await(ctx, results, needed, len(voters)-needed)
 }
 
-// await returns nil once the needed copies have succeeded, and an error once more than the spare ones have failed.
+// await returns nil once the needed calls have succeeded, and an error once more than the spare ones have failed.
 func await(ctx context.Context, results <-chan error, needed, spare int) error {
 	var failed []error
 	for needed > 0 {

@@ -19,6 +19,8 @@ type RemoveInput struct {
 // RemoveOutput names the removed server.
 type RemoveOutput struct {
 	ServerID string `json:"server_id,omitempty" doc:"the removed server, identified by the node ID and its data directory; a newer server with the same node ID stays in the cluster"`
+	// Warnings is set by the node that receives the call.
+	Warnings []string `json:"warnings,omitempty" doc:"risks of the removal, such as chunks of files that the remaining nodes lack"`
 }
 
 var removedNode = op.Final(fault.Reason("a removed node is never taken back; start one with an empty directory", "a removed node cannot rejoin; start a new node with an empty data directory"))
@@ -52,7 +54,7 @@ var Remove = op.NewCommand(Ops, op.Spec[RemoveInput, RemoveOutput]{
 		r.Metadata = []fault.Member{{Name: "server_id", Value: in.ServerID}}
 	}
 	tx.Record(r)
-	return RemoveOutput{in.ServerID}, nil
+	return RemoveOutput{ServerID: in.ServerID}, nil
 })
 
 // ReplaceInput names a node that is removed automatically.

@@ -75,6 +75,10 @@ var metricList = []metric{
 		}
 	}},
 
+	gauge("file_chunks_missing", "Chunks of files that the node has yet to fetch; 0 with S3.", func(r *reading) float64 { return float64(r.chunks.Missing) }),
+	gauge("file_chunks_damaged", "Chunks of files that the node found damaged and has not repaired; 0 with S3.", func(r *reading) float64 { return float64(r.chunks.Damaged) }),
+	counter("file_chunks_fetched_total", "Missing or damaged chunks of files that the node got from others.", func(r *reading) uint64 { return r.fetched }),
+
 	gauge("backup_ended_seconds", "When the last complete backup from this node ended, in seconds since 1970; 0 if there was none.", func(r *reading) float64 {
 		return float64(r.node.BackupEnded.Load())
 	}),

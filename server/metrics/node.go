@@ -9,6 +9,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/weir-store/weir/cluster"
+	"github.com/weir-store/weir/cluster/blobs"
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/connector"
 	"github.com/weir-store/weir/core/deployments"
@@ -60,6 +61,8 @@ type reading struct {
 	cluster.Status
 	node          *Sources
 	scrub         cluster.ScrubStatus
+	chunks        blobs.Status
+	fetched       uint64
 	size          badgerdb.Size
 	rows, answers rowcache.Count
 	// opened and closed count states that were opened for requests; free is how many more
@@ -79,6 +82,9 @@ func (c collector) read() (*reading, error) {
 	r := &reading{node: c.Sources, Status: c.Cluster.Status(), size: c.Engine.Size()}
 	r.tasks = c.Tasks.Status()
 	r.rows, r.answers = c.Cache.Counts()
+	if s := cluster.Chunks(c.Cluster); s != nil {
+		r.chunks, r.fetched = s.Known(), s.Fetched()
+	}
 	var err error
 	if r.scrub, err = c.Cluster.Scrub(context.Background(), "", false); err != nil {
 		return nil, err
