@@ -441,8 +441,8 @@ var all = []*Setting{
 		Doc: "The storage of the Raft log: one file (bolt), or append-only segments (wal). The node converts an existing log at startup. By default it keeps the existing format; new nodes use bolt.",
 	},
 	{
-		Name: "files", Value: "local|s3://BUCKET/PREFIX", Default: "local", set: field(filesPlace, func(s *Server) *string { return &s.Files.Place }),
-		Doc: "Where the bytes of files are stored: in the data directories of the nodes, or in a bucket. All nodes need the same value. The credentials come from the same environment variables as for backups.",
+		Name: "files", Value: "local|s3://BUCKET/PREFIX", set: field(filesPlace, func(s *Server) *string { return &s.Files.Place }),
+		Doc: "Where the bytes of files are stored: in the data directories of the nodes (local, the default), or in a bucket. All nodes need the same value. The credentials come from the same environment variables as for backups.",
 	},
 	{
 		Name: "s3-endpoint", Value: "URL", set: field(endpoint, func(s *Server) *string { return &s.Files.Endpoint }),
