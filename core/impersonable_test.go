@@ -26,7 +26,7 @@ func TestWhatMayBeDoneInTheNameOfOthers(t *testing.T) {
 		if !readsNewKind(o) {
 			fmt.Fprintf(&now, "%s %s\n", o.Kind, o.Name)
 		}
-		if o.Secret || o.Internal || o.Open || o.Relief && o.Name != "object.delete" {
+		if o.Secret || o.Internal || o.Open || o.Relief && o.Name != "object.delete" && o.Name != "file.delete" {
 			t.Errorf("%s (%s:%d) must not be allowed during an impersonation", o.Name, o.File, o.Line)
 		}
 	}

@@ -50,6 +50,8 @@ func decide(v state.View, r op.Request) op.Decision {
 	j := newEvaluator(v, p, r.Agent, r.Time, r.Environment)
 	d := j.decide(&r, j.reasons(r))
 	switch {
+	case d.Visible && passesOnFile(v, &r):
+		d.Allowed, d.File = false, true
 	case d.Allowed && leavesEnvironment(v, &r):
 		d.Allowed, d.Confined = false, true
 	case d.Allowed && isFrozen(v, &r):

@@ -103,6 +103,11 @@ func (j *evaluator) ruleRequest(r *op.Request) rules.Request {
 		q.Parent, q.ParentType = parent.ID, parent.Type
 	}
 	q.ObjectType, q.Home = h.Type, h.EnvironmentID()
+	if r.Target.File {
+		if q.ObjectType = objects.FileType; q.Action != "create" { // the parent exists already
+			q.Parent, q.ParentType = h.ID, h.Type
+		}
+	}
 	return q
 }
 

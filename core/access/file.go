@@ -1,9 +1,14 @@
 package access
 
 import (
+	"cmp"
+	"iter"
+
 	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/objects/search"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
 )
 
 // fileReasons returns the reasons for access to a file: those for its parent, if that had the lifecycle of the file.
@@ -39,4 +44,73 @@ func neededLevel(v state.View, r *op.Request) op.Level {
 		return op.Write
 	}
 	return r.Need
+}
+
+// passesOnFile reports whether a request would share or transfer a file.
+func passesOnFile(v state.View, r *op.Request) bool {
+	if r.Target.Entity != op.EntityObject || r.Action != "projection" && r.Action != "ownership_transfer" {
+		return false
+	}
+	h, ok := objects.Find(v, r.Target.ID)
+	return ok && h.IsFile()
+}
+
+// fileSelection implements objects.Selection for the files of one object. Those without rules of their own share one decision.
+type fileSelection struct {
+	reader
+	source objects.Source
+	// active and deleted are the admissions of such files.
+	active, deleted search.Admission
+	cacheable       bool
+}
+
+// SelectFiles implements objects.Selector.
+func (a Authorizer) SelectFiles(v state.View, g op.ObjectQuery, parent urn.ID, deleted search.Admission) objects.Selection {
+	s := &fileSelection{reader: newReader(v, g), cacheable: len(a.Redactions) == 0}
+	h, ok := objects.Find(v, parent)
+	if !ok || h.Lifecycle != objects.Active || s.judge == nil || s.judge.principal.IsConnector() {
+		return s
+	}
+	d := a.Decide(v, s.request(op.FileOf(parent)))
+	if !d.Allowed {
+		return s
+	}
+	s.source, s.active = objects.Source{Prefix: objects.FilesPrefix(parent), Tenant: cmp.Or(h.OrgID, h.OwnerID)}, search.Cached
+	if d.Level == op.Own {
+		s.deleted = deleted
+	}
+	return s
+}
+
+func (s *fileSelection) Sources() []objects.Source {
+	if s.active == search.Skip {
+		return nil
+	}
+	return []objects.Source{s.source}
+}
+
+func (s *fileSelection) Cacheable() bool { return s.cacheable }
+
+// Admit reads only the flags of the class. The rest is that of the parent, and is not updated with it.
+func (s *fileSelection) Admit(_ int, class search.Value) search.Admission {
+	how := s.active
+	if class[0]&classDeleted != 0 {
+		how = s.deleted
+	}
+	if how != search.Skip && class[0]&classRuled != 0 && s.judge.denials != nil {
+		return search.Single
+	}
+	return how
+}
+
+func (s *fileSelection) Others() iter.Seq[urn.ID] { return func(func(urn.ID) bool) {} }
+
+func (s *fileSelection) Reads(h *objects.Header) bool {
+	switch {
+	case s.active == search.Skip, h.Lifecycle == objects.Tombstoned && s.deleted == search.Skip:
+		return false
+	case s.judge.denials == nil:
+		return true
+	}
+	return Authorizer{}.Decide(s.view, s.request(op.Object(h.ID))).Allowed
 }

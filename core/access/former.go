@@ -1,6 +1,7 @@
 package access
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/weir-store/weir/core/identity"
@@ -48,7 +49,7 @@ func readBefore(v *op.View, h *objects.Header, revision uint64, at state.Time) b
 		active.Lifecycle = objects.Active
 		why = importReasons(v.Now, op.Request{Principal: p.ID, Time: v.Time}, &active)
 	} else {
-		why = slices.DeleteFunc(then.Reasons, func(way op.Reason) bool { return way.Level == op.None || !stillHeld(v, &way, object) })
+		why = slices.DeleteFunc(then.Reasons, func(way op.Reason) bool { return way.Level == op.None || !stillHeld(v, &way, h) })
 	}
 	why = applyCut(why, orgCut(v.Now, h.OrgID, p.ID, v.Time), false)
 	d := newEvaluator(v.Now, p, r.Agent, v.Time, r.Environment).decide(&r, why)
@@ -65,6 +66,9 @@ const maxQuickShares = 32
 // that a caller cannot see then cost no decision about the past.
 func mayBeWithdrawn(v state.View, h *objects.Header) bool {
 	maybe, n := h.Lifecycle == objects.Tombstoned, 0
+	if parent, ok := objects.Find(v, h.ParentID); ok {
+		return maybe || mayBeWithdrawn(v, parent)
+	}
 	tenancy.Shares(v, h.ID).Each(func(p *tenancy.Projection) bool {
 		n++
 		maybe = maybe || !p.Live() || n > maxQuickShares
@@ -73,13 +77,16 @@ func mayBeWithdrawn(v state.View, h *objects.Header) bool {
 	return maybe
 }
 
-// stillHeld reports whether the caller still has the tuple of a reason, or a role that can read in its scope.
-func stillHeld(v *op.View, way *op.Reason, object urn.ID) bool {
+// stillHeld reports whether the caller still has the tuple of a reason, or a role that can read in its scope, or owns the parent of a file.
+func stillHeld(v *op.View, way *op.Reason, h *objects.Header) bool {
 	subject := tenancy.SubjectOf(v.Now, v.Caller.ID)
 	switch way.Via {
+	case op.ViaOwnership:
+		return h.IsFile() && h.OwnerID == subject.ID
 	case op.ViaTuple:
-		return slices.ContainsFunc(tuple.Held(v.Now, subject.ID, subject.Groups, object, false), func(t tuple.Holding) bool {
-			return t.ID == way.TupleID && t.InactiveReason(v.Now, v.Time) == tuple.ReasonDeleted
+		return slices.ContainsFunc(tuple.Held(v.Now, subject.ID, subject.Groups, cmp.Or(h.ParentID, h.ID), false), func(t tuple.Holding) bool {
+			reason := t.InactiveReason(v.Now, v.Time)
+			return t.ID == way.TupleID && (reason == tuple.ReasonDeleted || reason == "" && h.IsFile())
 		})
 	case op.ViaMembership, op.ViaHierarchy:
 		held := effective(v.Now, subject.Held(v.Now, way.ScopeID), v.Time)

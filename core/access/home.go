@@ -50,7 +50,7 @@ var homeShare = tenancy.Projection{Level: op.Admin, Status: tenancy.StatusActive
 
 // hasHome reports whether a target is an object in an environment.
 func hasHome(v state.View, target op.Target) bool {
-	return target.Entity == op.EntityObject && objects.CheckOutside(v, target.ID) != nil
+	return target.Entity == op.EntityObject && objects.HasHome(v, target.ID)
 }
 
 // leavesEnvironment reports whether an agent that is confined to an environment would change an object outside it.

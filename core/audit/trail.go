@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
@@ -127,8 +128,17 @@ func factOf(e *chain.Entry, name string) urn.ID {
 	return urn.ID(strings.Trim(string(canon.Peek(e.Metadata, name)), `"`)) // an id contains no escaped characters
 }
 
+// ownsObject reports whether the caller owns an object. That includes the files of a deleted one.
 func (t *trail) ownsObject(id urn.ID) bool {
-	return urn.IsValid(id, urn.PrefixObject) && t.v.Decide("read", op.Own, op.Object(id)).Allowed
+	if !urn.IsValid(id, urn.PrefixObject) {
+		return false
+	}
+	d := t.v.Decide("read", op.Own, op.Object(id))
+	if d.Allowed || d.DeniedBy != "" {
+		return d.Allowed
+	}
+	parent := objects.Granting(t.v.Now, id)
+	return parent != id && t.ownsObject(parent)
 }
 
 func (t *trail) administers(id urn.ID) bool {

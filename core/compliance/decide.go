@@ -28,6 +28,9 @@ func checkDecision(c *checkRun, row any) {
 			c.compareDecision(x.ID, o)
 		}
 	case *objects.Header:
+		if x.IsFile() {
+			x, _ = objects.Find(c.v, x.ID) // with its owner
+		}
 		c.compareDecision(x.OwnerID, x)
 		if p, ok := randomRow[identity.Principal](c, key.Principal, string(x.ID)); ok {
 			c.compareDecision(p.ID, x)
@@ -72,7 +75,7 @@ func (c *checkRun) compareDecision(principal urn.ID, o *objects.Header) {
 	if d.Level != want {
 		c.violation(o.ID, "%s should have the level %s on it, but the decision is %s", principal, want, d.Level)
 	}
-	if d.Allowed != c.listed(principal, o.ID) {
+	if (d.Allowed && !o.IsFile()) != c.listed(principal, o.ID) {
 		c.violation(o.ID, "for %s, the access decision (allowed: %t) and the list of visible objects differ", principal, d.Allowed)
 	}
 }
@@ -107,6 +110,8 @@ type referenceQuery struct {
 	at      state.Time
 	// byOffer is set while the access by an offered group is computed. The rules of such groups apply only then.
 	byOffer bool
+	// file is set if the query is about a file of object.
+	file urn.ID
 }
 
 // referenceLevel computes the access level independently of core/access. It starts from the
@@ -116,7 +121,15 @@ func referenceLevel(v *op.View, principal urn.ID, o *objects.Header, at state.Ti
 	if !ok || p.Lifecycle != identity.Active {
 		return op.None
 	}
-	q := referenceQuery{v, p, tenancy.SubjectOf(v, principal), o, at, false}
+	q := referenceQuery{v, p, tenancy.SubjectOf(v, principal), o, at, false, ""}
+	if o.IsFile() {
+		parent, ok := objects.Find(v, o.ParentID)
+		if !ok || parent.Lifecycle != objects.Active || p.IsConnector() {
+			return op.None
+		}
+		parent.Lifecycle = o.Lifecycle
+		q.file, q.object, o = o.ID, parent, parent
+	}
 	member := true
 	if o.OrgID != "" {
 		org, ok := tenancy.Find(v, o.OrgID)
@@ -284,6 +297,9 @@ func (q *referenceQuery) denied(scope urn.ID) bool {
 			}
 		}
 	}
+	if q.file != "" {
+		targets = append(targets, []struct{ kind, id string }{{rules.TargetObjectType, objects.FileType}, {rules.TargetObject, string(q.file)}}...)
+	}
 	if q.principal.IsConnector() {
 		targets = append(targets, struct{ kind, id string }{rules.TargetConnector, string(q.principal.ConnectorID)})
 	}
@@ -314,7 +330,9 @@ func (q *referenceQuery) matches(r rules.Rule, scope urn.ID) bool {
 		case "principal_kind":
 			have = []string{q.principal.Kind}
 		case "object_type":
-			have = []string{q.object.Type}
+			if have = []string{q.object.Type}; q.file != "" {
+				have = append(have, objects.FileType)
+			}
 		case "scope_id":
 			have = []string{string(scope)}
 		case "role":

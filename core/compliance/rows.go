@@ -62,7 +62,7 @@ func checkRegistryEntry(c *checkRun, row any) {
 func checkIsolation(c *checkRun, row any) {
 	switch x := row.(type) {
 	case *objects.Header:
-		if _, ok := identity.Find(c.v, x.OwnerID); !ok {
+		if _, ok := identity.Find(c.v, x.OwnerID); !ok && !x.IsFile() {
 			c.violation(x.ID, "its owner %s does not exist", x.OwnerID)
 		}
 	case *tenancy.Membership:

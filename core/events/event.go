@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/flow"
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
@@ -157,6 +158,11 @@ const (
 // fact returns a member of an entry's metadata, or "". IDs and words contain no escaped characters.
 func fact(entry *chain.Entry, name string) string {
 	return strings.Trim(string(canon.Peek(entry.Metadata, name)), `"`)
+}
+
+// Shared returns the object whose shares decide in which scopes an event about an object is: the target, or the parent of a file.
+func (e *Event) Shared() urn.ID {
+	return cmp.Or(urn.ID(fact(e.Entry, objects.FactParent)), e.TargetID)
 }
 
 // target returns the record that the event is about.

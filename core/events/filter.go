@@ -86,7 +86,7 @@ func InScope(v *op.View, e *Event, scope urn.ID) (shared bool) {
 	case e.Number > 0:
 		return importedInto(v, e, scope)
 	}
-	p, ok := tenancy.Projected(v.Now, scope, e.TargetID)
+	p, ok := tenancy.Projected(v.Now, scope, e.Shared())
 	if !ok || v.Caller.ID != "" && !v.Caller.Holds(op.ReadAudit) && !seesProjection(v, p) {
 		return false
 	}
@@ -94,7 +94,7 @@ func InScope(v *op.View, e *Event, scope urn.ID) (shared bool) {
 		return p.ProjectedAt < e.Time
 	}
 	v.AtRevision(e.Revision, func(past state.View) {
-		p, ok = tenancy.Projected(past, scope, e.TargetID)
+		p, ok = tenancy.Projected(past, scope, e.Shared())
 		shared = ok && p.Live()
 	})
 	return shared
@@ -106,7 +106,7 @@ func inEnvironment(v *op.View, e *Event) bool {
 	case op.EntityObject:
 		return e.ScopeID != "" && e.Entry.Action != objects.ActionPromote
 	case Entity:
-		return objects.CheckOutside(v.Now, e.TargetID) != nil
+		return objects.HasHome(v.Now, e.TargetID)
 	case flow.EntityStage:
 		return tenancy.IsEnvironment(v.Now, e.ScopeID)
 	}

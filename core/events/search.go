@@ -7,6 +7,7 @@ import (
 
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/flow"
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
@@ -29,7 +30,7 @@ func (f *Filter) search(v *op.View) (audit.Filter, [][]op.Term) {
 		filter.Since = max(f.Since, scope.CreatedAt)
 		shared := slicesx.Map(state.Take(tenancy.Shown(v.Now, scope.ID, ""), maxObjectTerms+1), func(p *tenancy.Projection) string { return string(p.ObjectID) })
 		if len(shared) <= maxObjectTerms && scope.Kind != tenancy.KindOrg && scope.SourceID == "" {
-			ofObjects = termsOf("target_id", shared)
+			ofObjects = append(termsOf("target_id", shared), op.Term{Field: "target_type", Text: objects.FileType})
 		}
 	}
 	return filter, append(terms, append(ofObjects, op.Term{Field: "scope_id", Text: string(f.ScopeID)}))

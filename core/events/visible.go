@@ -59,11 +59,11 @@ func hasAccess(v *op.View, e *Event) bool {
 func reads(v *op.View, target op.Target) bool { return v.Decide("read", op.Read, target).Allowed }
 
 // readsTarget reports whether the caller may read the target of an event. For an object that was deleted or is not
-// shared any more, the access before the event counts. An import, and an object in an environment, are readable as soon as they are created.
+// shared any more, the access before the event counts. An import, a file and an object in an environment are readable as soon as they are created.
 func readsTarget(v *op.View, e *Event) bool {
 	target, revision := e.target(), e.Revision-1
 	inHome := e.Entry.Entity == op.EntityObject && e.ScopeID != ""
-	if (e.Number > 0 || inHome) && e.Entry.Action == "create" {
+	if (e.Number > 0 || inHome || e.Shared() != e.TargetID) && e.Entry.Action == "create" {
 		revision++
 	}
 	if inHome {

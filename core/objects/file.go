@@ -15,13 +15,26 @@ const FileType = reservedPrefix + "file"
 // IsFile reports whether the object is a file of another object.
 func (h *Header) IsFile() bool { return h.ParentID != "" }
 
-// byParent lists the files of an object, including deleted ones. Files are in no other index.
-var byParent = state.IndexOn(key.Declare(key.Space{ID: 0xE260, Layer: "objects", Name: "object_parent"}), func(h *Header) []any {
+// ParentSpace is the key space of the index that lists the files of an object, including deleted ones. Files are in no other index.
+var ParentSpace = key.Declare(key.Space{ID: 0xE260, Layer: "objects", Name: "object_parent"})
+
+var byParent = state.IndexOn(ParentSpace, func(h *Header) []any {
 	if !h.IsFile() {
 		return nil
 	}
 	return []any{h.ParentID, h.ID}
 })
+
+// Granting returns the object whose owner, shares and relationships give access to an object: the parent of a file, otherwise the object itself.
+func Granting(v state.View, id urn.ID) urn.ID {
+	if h, ok := Find(v, id); ok && h.ID == id && h.IsFile() {
+		return h.ParentID
+	}
+	return id
+}
+
+// FactParent is the member with the parent in the metadata of audit entries about a file.
+const FactParent = "parent_id"
 
 // inherit gives a file the owner, the organization and the home of its parent.
 func (h *Header) inherit(parent *Header) {

@@ -51,6 +51,9 @@ func (h *Header) EnvironmentID() urn.ID {
 
 // Target returns the object as a target that saves the decision about rules a read.
 func (h *Header) Target() op.Target {
+	if h.IsFile() { // the rules of its parent apply too
+		return op.Object(h.ID)
+	}
 	return op.Target{Entity: op.EntityObject, ID: h.ID, Type: h.Type, HomeID: h.HomeID}
 }
 
@@ -79,9 +82,19 @@ func OrgOfEnvironment(v *op.View, environment urn.ID) (urn.ID, error) {
 	return homes.OrgOfHome(v, HomeOf(environment))
 }
 
-// CheckOutside returns a fault if an object has a home, so that it can be neither shared nor transferred.
+// HasHome reports whether an object is in an environment.
+func HasHome(v state.View, id urn.ID) bool {
+	h, ok := Find(v, id)
+	return ok && h.ID == id && h.HomeID != ""
+}
+
+// CheckOutside returns a fault if an object is a file or has a home, so that it can be neither shared nor transferred.
 func CheckOutside(v state.View, id urn.ID) *fault.Fault {
-	if h, ok := Find(v, id); ok && h.ID == id && h.HomeID != "" {
+	switch h, ok := Find(v, id); {
+	case !ok || h.ID != id:
+	case h.IsFile():
+		return op.IsFile()
+	case h.HomeID != "":
 		return op.InEnvironment()
 	}
 	return nil
@@ -89,6 +102,9 @@ func CheckOutside(v state.View, id urn.ID) *fault.Fault {
 
 // Promote clears the home of an object and makes the caller its owner. The caller checks the right to it. scope is only recorded.
 func (h *Header) Promote(tx *op.Tx, scope urn.ID) error {
+	if h.IsFile() {
+		return op.IsFile()
+	}
 	x, r := current(tx, h), h.record(ActionPromote)
 	r.Before = newAuditState(h, x)
 	r.Metadata = append(r.Metadata, fault.Member{Name: "environment_id", Value: string(h.EnvironmentID())}, fault.Member{Name: "after_version", Value: x.Number})

@@ -195,7 +195,7 @@ func (h *Header) record(action string) op.Record {
 		r.Metadata = []fault.Member{{Name: "org_id", Value: string(h.OrgID)}}
 	}
 	if h.IsFile() {
-		r.Metadata = append(r.Metadata, fault.Member{Name: "parent_id", Value: string(h.ParentID)})
+		r.Metadata = append(r.Metadata, fault.Member{Name: FactParent, Value: string(h.ParentID)})
 	}
 	return r
 }

@@ -42,6 +42,8 @@ type query struct {
 	in *ListInput
 	// only restricts the query to some objects, unless it is nil.
 	only []urn.ID
+	// parent is set for a query about the files of an object.
+	parent urn.ID
 	// selection has the objects that the caller reads.
 	selection Selection
 	// uncached reports that a source did not fit into the cache.
@@ -81,7 +83,7 @@ func (q *query) run(o search.Options) (search.Result, error) {
 	} else if v.Past() {
 		deleted = search.Single
 	}
-	q.selection = v.Authorizer.(Selector).Select(v.Now, q.in.VisibleTo(v), q.in.ScopeID, deleted) //nolint:forcetypeassert // see Selector
+	q.selection = q.selectObjects(deleted)
 	o.Revision, o.Read = v.Now.Revision(), q.read
 	run := q.Start(o)
 	if q.only != nil {
@@ -90,7 +92,8 @@ func (q *query) run(o search.Options) (search.Result, error) {
 	}
 	sources := q.selection.Sources()
 	tables := make([]*search.Table, len(sources))
-	if cache, ok := v.Services[op.ServiceOf[Cache]()].(Cache); ok && q.selection.Cacheable() {
+	stale := q.parent != "" && q.Uses("owner_id") // a transfer does not rewrite the headers of files
+	if cache, ok := v.Services[op.ServiceOf[Cache]()].(Cache); ok && q.selection.Cacheable() && !stale {
 		needs := q.Needs(Class)
 		if v.Past() {
 			needs = q.Needs(Class, "created_at", "updated_at")

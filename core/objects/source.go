@@ -14,6 +14,7 @@ import (
 )
 
 // Source is a range of an index with the objects of one type that one grant makes readable: an ownership, or the shares into a scope.
+// The files of an object are one too.
 type Source struct {
 	// Prefix is followed by the ID of an object in each key.
 	Prefix key.Key `json:"prefix"`
@@ -63,6 +64,8 @@ type Selector interface {
 	// Select returns the objects that op.Authorizer.Visible returns. With a scope, only those that are readable as its shares
 	// count. deleted is the admission of the principal's deleted objects.
 	Select(v state.View, g op.ObjectQuery, scope urn.ID, deleted search.Admission) Selection
+	// SelectFiles returns the files of an object that the principal reads. deleted is the admission of deleted ones for its owner.
+	SelectFiles(v state.View, g op.ObjectQuery, parent urn.ID, deleted search.Admission) Selection
 }
 
 // Selection is the set of objects that a principal reads. Its parts can overlap.

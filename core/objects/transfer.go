@@ -52,8 +52,8 @@ var Transfer = op.NewCommand(Ops, op.Spec[TransferInput, Ownership]{
 	if h.IsImport() { // the cluster permission does not apply, and no principal has the level
 		return Ownership{}, tx.RequireLevel("ownership_transfer", op.Own, op.Object(h.ID))
 	}
-	if h.HomeID != "" {
-		return Ownership{}, op.InEnvironment()
+	if f := CheckOutside(tx, h.ID); f != nil {
+		return Ownership{}, f
 	}
 	if h.Lifecycle == Tombstoned {
 		return Ownership{}, fault.New(fault.IsolationViolation, "the object is deleted; restore it first")

@@ -58,6 +58,8 @@ type Target struct {
 	Type string
 	// HomeID is the scope of the object's environment. It counts only together with Type.
 	HomeID urn.ID
+	// File makes the target any file of the object that has no rules of its own.
+	File bool
 }
 
 // Object returns the target for an existing object.
@@ -65,6 +67,9 @@ func Object(id urn.ID) Target { return Target{Entity: EntityObject, ID: id} }
 
 // NewObject returns the target for an object of a type that is about to be created.
 func NewObject(typ string) Target { return Target{Entity: EntityObject, Type: typ} }
+
+// FileOf returns the target for a new file of an object, or for all of its files.
+func FileOf(parent urn.ID) Target { return Target{Entity: EntityObject, ID: parent, File: true} }
 
 // Scope returns the target for a scope.
 func Scope(id urn.ID) Target { return Target{Entity: EntityScope, ID: id} }
@@ -180,6 +185,8 @@ type Decision struct {
 	Frozen bool
 	// InEnvironment reports that the action needs the owner of an object in an environment, which has none.
 	InEnvironment bool
+	// File reports that the action would share or transfer a file.
+	File bool
 	// Imported is set if the action would change an import that the principal can see.
 	Imported *Imported
 	// AuditAction is the action under which the audit trail records the denial; access_check if
@@ -227,6 +234,9 @@ func (d *Decision) Fault(need Level) *fault.Fault {
 		return fault.New(fault.ImportedObject, "the object is a read-only copy from a partner, so it cannot be changed or shared; ask the partner to change the original").
 			With("partner", i.Partner).With("connector_id", string(i.ConnectorID)).With("origin_id", string(i.OriginID))
 	}
+	if d.File {
+		return IsFile()
+	}
 	if d.InEnvironment {
 		return InEnvironment()
 	}
@@ -263,6 +273,11 @@ var inEnvironment = fault.Reason("object-in-environment", "the object is in an e
 
 // InEnvironment returns the fault for sharing or transferring an object that has a home.
 func InEnvironment() *fault.Fault { return fault.New(fault.PreconditionFailed, "%s", inEnvironment) }
+
+var isFile = fault.Reason("object-is-file", "the object is a file, which has the owner and the access rights of its parent; share, transfer or promote the parent")
+
+// IsFile returns the fault for sharing, transferring or promoting a file.
+func IsFile() *fault.Fault { return fault.New(fault.PreconditionFailed, "%s", isFile) }
 
 // Authorizer decides access. It lets every layer check access without importing the package that
 // implements the decision.

@@ -4,6 +4,7 @@ import (
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
@@ -67,6 +68,8 @@ func (r *rollback) decideAsAuthor(t target, e *chain.Entry) op.Decision {
 		case before.Ended:
 			action, right.Level = "delete", op.Admin
 		}
+	case e.Entity == op.EntityObject && !existed && fact(e, objects.FactParent) != "":
+		action, right = "delete", op.Right{Target: t.opTarget(), Level: op.Write}
 	case isMembership && (m.Role.OnScope() < op.Admin || m.Role != tenancy.Owner && urn.IsValid(m.ScopeID, urn.PrefixOrg)):
 		right.Level = op.Admin
 	case e.Operation == "environment.snapshot":

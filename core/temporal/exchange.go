@@ -4,6 +4,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/weir-store/weir/core/objects/blob"
 	"github.com/weir-store/weir/core/objects/unique"
 )
 
@@ -13,7 +14,7 @@ const maxExchanges = 8
 // errExchange undoes an attempt of exchange.
 var errExchange = errors.New("temporal: some values are still taken")
 
-// exchange applies or denies the steps whose unique values were taken. Objects that have swapped values block each other in
+// exchange applies or denies the steps whose unique values or keys were taken. Objects that have swapped values block each other in
 // any order, so all release their values first. If some still fail, the attempt is undone and repeated without them.
 func (r *rollback) exchange(steps []*step) error {
 	possible := steps
@@ -38,6 +39,7 @@ func (r *rollback) exchange(steps []*step) error {
 func (r *rollback) applyReleased(steps []*step) (succeeded []*step, err error) {
 	for _, s := range steps {
 		unique.Release(r.tx, s.id)
+		blob.Release(r.tx, s.id)
 	}
 	for _, s := range steps {
 		if r.apply(s) == nil {

@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects/blob"
 	"github.com/weir-store/weir/core/objects/unique"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/system"
@@ -54,7 +55,7 @@ type step struct {
 	base          uint64
 	before, after op.EntityState
 	keptOwner     bool
-	// taken is the last fault of a step whose unique values another object has.
+	// taken is the last fault of a step whose unique values or whose key another object has.
 	taken error
 }
 
@@ -119,7 +120,7 @@ func (r *rollback) applySteps() error {
 			if err == nil {
 				continue
 			}
-			if unique.IsTaken(err) {
+			if unique.IsTaken(err) || blob.IsTaken(err) {
 				s.taken, taken = err, append(taken, s)
 				continue
 			}

@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
@@ -204,7 +205,7 @@ func fact(e *chain.Entry, name string) string {
 }
 
 // inScope reports whether an entry is about the selected scope, or about an object that was shared
-// into it. An organization includes its scopes and objects.
+// into it, or one of its files. An organization includes its scopes and objects.
 func (s *selector) inScope(e *chain.Entry) bool {
 	scope := s.in.ScopeID
 	if scope == "" || e.ScopeID == scope {
@@ -213,7 +214,7 @@ func (s *selector) inScope(e *chain.Entry) bool {
 	if e.Entity != op.EntityObject || !urn.IsValid(e.TargetID, urn.PrefixObject) {
 		return e.ScopeID != "" && s.inOrg(op.Scope(e.ScopeID))
 	}
-	p, ok := tenancy.Projected(s.view.Now, scope, e.TargetID)
+	p, ok := tenancy.Projected(s.view.Now, scope, cmp.Or(urn.ID(fact(e, objects.FactParent)), e.TargetID))
 	return ok && (p.Live() || p.RevokedAt.String() >= e.Timestamp) || s.inOrg(op.Object(e.TargetID))
 }
 

@@ -52,7 +52,7 @@ var _ = op.NewGuard(Ops, objects.Transfer, func(tx *op.Tx, in objects.TransferIn
 	return nil
 })
 
-// CheckObjectOpen returns an error if an object is in an environment, or belongs to an organization that accepts no changes.
+// CheckObjectOpen returns an error if an object is a file or in an environment, or belongs to an organization that accepts no changes.
 func CheckObjectOpen(v state.View, object urn.ID) *fault.Fault {
 	if h, ok := objects.Find(v, object); ok {
 		return cmp.Or(objects.CheckOutside(v, object), CheckAllOpen(v, h.OrgID))

@@ -3,6 +3,7 @@ package search
 import (
 	"iter"
 
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/search"
 	"github.com/weir-store/weir/core/rules"
 	"github.com/weir-store/weir/storage"
@@ -53,7 +54,7 @@ func (e *observed) Replace(revision uint64, fill func(add func(storage.Version) 
 func (c *Cache) route(w *storage.Write, revision uint64) {
 	tail := len(w.Key) - len(search.ID{})
 	switch key.SpaceID(w.Key) {
-	case key.ObjectOwner.ID, key.ObjectOrg.ID, key.ProjectionType.ID:
+	case key.ObjectOwner.ID, key.ObjectOrg.ID, key.ProjectionType.ID, objects.ParentSpace.ID:
 		if s := c.shards[string(w.Key[:tail])]; s != nil {
 			id := search.ID(w.Key[tail:])
 			if w.Delete {

@@ -96,7 +96,7 @@ func scopesOf(v state.View, e *events.Event) []urn.ID {
 	switch {
 	case e.Entry.Entity != op.EntityObject:
 	case e.Number == 0:
-		scopes = slices.AppendSeq(scopes, tenancy.SharedInto(v, e.TargetID))
+		scopes = slices.AppendSeq(scopes, tenancy.SharedInto(v, e.Shared()))
 	default:
 		if h, ok := objects.Find(v, e.TargetID); ok {
 			if incoming, ok := tenancy.IncomingOf(v, h.OwnerID); ok {

@@ -67,11 +67,11 @@ func (s *searcher) searchAll(b *batch) (more bool) {
 	defer visible.Close()
 	for visible.Next() {
 		h, _ := objects.Find(v, visible.ID())
-		newest, _ := objects.FindVersion(v, h.ID, h.Version)
-		if content, _, ok := newest.Content(v); ok {
-			b.search(h.ID, h.Version, v.Redact(h.ID, content), func(secret *secrets.Row, f *fingerprint.Row) bool {
-				return g.wanted[secret.ID] && (!consent.Enabled(v) || access.Accepted(v, op.Read, op.Object(h.ID)) && leak.MayFind(v, secret, f.Version, h))
-			})
+		b.searchNewest(v, g, h)
+		for _, file := range state.Take(objects.NewestFiles(v, h.ID), maxFiles) {
+			if v.Decide("read", op.Read, op.Object(file.ID)).Allowed {
+				b.searchNewest(v, g, file)
+			}
 		}
 		if b.full() {
 			b.progress.After = h.ID
@@ -82,4 +82,17 @@ func (s *searcher) searchAll(b *batch) (more bool) {
 		b.progress.After = visible.Last()
 	}
 	return true
+}
+
+// maxFiles is the number of files of one object whose keys and metadata are searched. A batch cannot end between them.
+const maxFiles = 10_000
+
+// searchNewest searches the newest version of an object for the secrets of a group.
+func (b *batch) searchNewest(v *op.View, g *group, h *objects.Header) {
+	newest, _ := objects.FindVersion(v, h.ID, h.Version)
+	if content, _, ok := newest.Content(v); ok {
+		b.search(h.ID, h.Version, v.Redact(h.ID, content), func(secret *secrets.Row, f *fingerprint.Row) bool {
+			return g.wanted[secret.ID] && (!consent.Enabled(v) || access.Accepted(v, op.Read, op.Object(h.ID)) && leak.MayFind(v, secret, f.Version, h))
+		})
+	}
 }

@@ -95,6 +95,10 @@ func (d *dependencies) object(id urn.ID) {
 	}
 	d.rules(rules.TargetObject, string(id))
 	d.rules(rules.TargetObjectType, h.Type)
+	if h.IsFile() {
+		d.object(h.ParentID)
+		return
+	}
 	for _, t := range pastTuples(d.view, d.subject, id) {
 		d.add(t.ID)
 		if t.Stay == "" {

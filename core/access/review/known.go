@@ -5,6 +5,7 @@ import (
 
 	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/identity/relation"
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
@@ -76,7 +77,7 @@ func neverReached(v *op.View, q *access.Question, p period) bool {
 	if q.ObjectID == "" || q.PrincipalID != v.Caller.ID || v.Caller.HoldsAny(op.Administer, op.ReadAudit) {
 		return false
 	}
-	s := pastSources{v: v, object: q.ObjectID, period: p, own: true}
+	s := pastSources{v: v, object: objects.Granting(v.Now, q.ObjectID), period: p, own: true}
 	owner := false
 	if org := tenancy.OrgOfTarget(v.Now, op.Object(q.ObjectID)); org != "" {
 		owner = state.Any(tenancy.History(v.Now, org, v.Caller.ID, "").Each, func(m *tenancy.Membership) bool { return m.Role == tenancy.Owner })

@@ -152,6 +152,8 @@ func parsePosition(cursor string) (p path, rest *unfinished, f *fault.Fault) {
 // pastReaders lists the access to an object in a period.
 type pastReaders struct {
 	*pastSources
+	// target is the object, or one of its files.
+	target    urn.ID
 	size      int
 	decisions int
 	items     []Reader
@@ -160,7 +162,7 @@ type pastReaders struct {
 
 // pastReaders returns a page of the principals that could read the object in a period.
 func (in *WhoInput) pastReaders(v *op.View, p period, start path, rest *unfinished) op.Page[Reader] {
-	l := pastReaders{pastSources: &pastSources{v: v, object: in.ID, period: p}, size: in.Size(), decisions: maxDecisions}
+	l := pastReaders{pastSources: &pastSources{v: v, object: objects.Granting(v.Now, in.ID), period: p}, target: in.ID, size: in.Size(), decisions: maxDecisions}
 	l.findOwners()
 	if rest != nil {
 		changes := p.changes(v, rest.sequence)
@@ -175,7 +177,7 @@ func (in *WhoInput) pastReaders(v *op.View, p period, start path, rest *unfinish
 	changes := p.changes(v, p.start.sequence)
 	defer changes.Close()
 	seen := 0
-	search := sources{v: v, view: v.Now, object: in.ID, past: l.pastSources}
+	search := sources{v: v, view: v.Now, object: l.object, past: l.pastSources}
 	search.visit = func(at path, c candidate) bool {
 		seen++
 		if c.principal != "" && l.first(c.principal) == c.way && !l.list(at, changes, &unfinished{moment: p.start, principal: c.principal}) {
@@ -194,7 +196,7 @@ func (in *WhoInput) pastReaders(v *op.View, p period, start path, rest *unfinish
 // complete.
 func (l *pastReaders) list(at path, changes *audit.Changes, u *unfinished) bool {
 	t := timeline{
-		v: l.v, question: access.Question{PrincipalID: u.principal, Action: "read", ObjectID: l.object},
+		v: l.v, question: access.Question{PrincipalID: u.principal, Action: "read", ObjectID: l.target},
 		until: l.period.until, changes: changes, decisions: &l.decisions,
 	}
 	t.begin(u.moment)

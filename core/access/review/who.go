@@ -125,7 +125,7 @@ func (in *WhoInput) readers(v *op.View, start path) op.Page[Reader] {
 	var next op.Cursor
 	seen := 0
 	r := op.Request{Action: "read", Target: op.Object(in.ID), Need: op.Read, Time: v.At, Past: v.Past(), Environment: v.Trace.EnvironmentID}
-	search := sources{v: v, view: v.View, at: v.At, object: in.ID}
+	search := sources{v: v, view: v.View, at: v.At, object: objects.Granting(v.Now, in.ID)}
 	search.visit = func(p path, c candidate) bool {
 		seen++
 		if d, ok := c.decide(v, r); ok {

@@ -120,7 +120,7 @@ func (e *Endpoint) Concerns(v state.View, event *events.Event) bool {
 	if h, ok := objects.Find(v, event.TargetID); ok && h.OwnerID == e.OwnerID {
 		return true
 	}
-	for scope := range tenancy.SharedInto(v, event.TargetID) {
+	for scope := range tenancy.SharedInto(v, event.Shared()) {
 		if joined(scope) {
 			return true
 		}

@@ -61,6 +61,11 @@ func (f File) AppendJSON(b []byte) []byte {
 	return append(strconv.AppendUint(append(b[:len(b)-1], `,"etag":`...), f.ETag, 10), '}')
 }
 
+// Columns implements op.Tabular.
+func (File) Columns() []string {
+	return []string{"data.key", "data.size", "data.content_type", "updated_at", "id"}
+}
+
 // show returns the file that has the key.
 func (s *slot) show(v *op.View) File { return File{s.file.Show(v), s.etag()} }
 

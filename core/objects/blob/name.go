@@ -20,6 +20,8 @@ type name struct {
 	FileID urn.ID `cbor:"3,keyasint"`
 	// Generation counts how often another file has taken the key.
 	Generation uint64 `cbor:"4,keyasint,omitempty"`
+	// Released is set by Release.
+	Released bool `cbor:"5,keyasint,omitempty"`
 }
 
 var nameSpace = key.Declare(key.Space{ID: 0xE261, Layer: "objects", Name: "file_name"})
@@ -49,13 +51,17 @@ type slot struct {
 	file *objects.Header
 }
 
-func loadSlot(v state.View, parent urn.ID, key string, digest []byte) *slot {
-	n, ok := names.Find(v, parent, string(digest))
-	if !ok {
-		return &slot{name: name{ParentID: parent, Digest: digest}}
+// findName returns the row of a digest, or a new one without a file.
+func findName(v state.View, parent urn.ID, digest []byte) name {
+	if n, ok := names.Find(v, parent, string(digest)); ok {
+		return *n
 	}
-	s := &slot{name: *n}
-	if h, ok := objects.Find(v, n.FileID); ok && h.Lifecycle == objects.Active {
+	return name{ParentID: parent, Digest: digest}
+}
+
+func loadSlot(v state.View, parent urn.ID, key string, digest []byte) *slot {
+	s := &slot{name: findName(v, parent, digest)}
+	if h, ok := objects.Find(v, s.FileID); ok && h.Lifecycle == objects.Active && !s.Released {
 		if d, _ := dataOf(v, h, h.Version); d.Key == key {
 			s.file = h
 		}
@@ -102,15 +108,35 @@ func (s *slot) take(tx *op.Tx, file *objects.Header) error {
 		return fault.New(fault.AlreadyExists, "%s", keyTaken)
 	}
 	s.file = file
-	if s.FileID == file.ID {
+	if s.FileID == file.ID && !s.Released {
 		return nil
 	}
-	if s.FileID != "" {
+	if s.FileID != "" && s.FileID != file.ID {
 		s.Generation++
 	}
-	s.FileID = file.ID
+	s.FileID, s.Released = file.ID, false
 	names.Put(tx.Tx, &s.name)
 	return nil
+}
+
+// IsTaken reports whether an error is that for a key that another file has.
+func IsTaken(err error) bool {
+	f, ok := fault.Of(err)
+	return ok && f.Detail == keyTaken
+}
+
+// Release frees the key of a file, so that a rollback can exchange the keys of several. The command must then give the file a
+// key, delete it, or be undone. Release ignores other objects.
+func Release(tx *op.Tx, id urn.ID) {
+	h, ok := objects.Find(tx, id)
+	if !ok || !h.IsFile() || h.Lifecycle != objects.Active {
+		return
+	}
+	d, _ := dataOf(tx, h, h.Version)
+	if s, err := ask(tx, h.ParentID, d.Key); err == nil && s.FileID == id { // an error rejects the whole command
+		s.Released = true
+		names.Put(tx.Tx, &s.name)
+	}
 }
 
 // A restore or a rollback can return a file to a key.

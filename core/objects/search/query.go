@@ -28,6 +28,22 @@ type orderTerm struct {
 	descending bool
 }
 
+// verbatim begins the path of a member of the data whose text is compared by its bytes, even if it is a time. Callers cannot write it.
+const verbatim = "verbatim"
+
+// ByName orders by all bytes of a member of the data, which must be a text shorter than maxCell. It selects the texts
+// with a prefix or, if exact is set, only that one.
+func (q *Query) ByName(member, prefix string, exact bool) {
+	path, first := q.use(Path{verbatim, member}), append(Value{tagText}, prefix...)
+	last := first
+	if !exact {
+		last = append(slices.Clip(first), 0xFF)
+	}
+	q.order = append(q.order, orderTerm{path: path})
+	q.filter.operands = slices.Insert(q.filter.operands, 0,
+		condition{op: greater | equal, path: path, values: []Value{first}}, condition{op: less | equal, path: path, values: []Value{last}})
+}
+
 // use returns the index of a path in q.paths.
 func (q *Query) use(p Path) int {
 	i := slices.IndexFunc(q.paths, func(known Path) bool { return slices.Equal(known, p) })
@@ -97,6 +113,10 @@ func (d *Document) data() canon.Value {
 }
 
 func (d *Document) at(p Path) Value {
+	if p[0] == verbatim {
+		member, _ := d.data().Get(p[1])
+		return append(Value{tagText}, member.Text...)
+	}
 	if !p.InData() {
 		return d.Property(p[0])
 	}
@@ -121,8 +141,11 @@ func (q *Query) appendKey(b []byte, row *cells, rank int, id ID) (key []byte, kn
 			b = append(b, 0xFF)
 			continue
 		}
+		if q.paths[t.path][0] != verbatim {
+			v = v[:min(len(v), 1+sortBytes)]
+		}
 		start := len(b)
-		for _, c := range v[:min(len(v), 1+sortBytes)] { // escaped, so that a text precedes all that begin with it
+		for _, c := range v { // escaped, so that a text precedes all that begin with it
 			if b = append(b, c); c == 0 {
 				b = append(b, 1)
 			}

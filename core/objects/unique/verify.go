@@ -12,7 +12,7 @@ import (
 // the keyring to compare the values of an active object.
 func Verify(v *op.View, object urn.ID) (problems []string) {
 	h, ok := objects.Find(v.Now, object)
-	if !ok {
+	if !ok || h.IsFile() {
 		return nil
 	}
 	for _, c := range applying(v.Now, h.Type, h.OrgID) {

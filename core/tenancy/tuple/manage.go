@@ -7,7 +7,7 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
-// CheckOutside returns a fault for an object in an environment that the caller can read, whatever its level is.
+// CheckOutside returns a fault for a file or an object in an environment, if the caller can read it, whatever its level is.
 func CheckOutside(v *op.View, object urn.ID) *fault.Fault {
 	if f := objects.CheckOutside(v.Now, object); f != nil && v.Decide("read", op.Read, op.Object(object)).Allowed {
 		return f

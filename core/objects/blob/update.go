@@ -1,0 +1,123 @@
+package blob
+
+import (
+	"bytes"
+	"cmp"
+
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/tenancy/org"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// maxMetadata is the size of the largest metadata, in bytes of canonical JSON.
+const maxMetadata = 8 << 10
+
+// UpdateInput selects a file and its changes.
+type UpdateInput struct {
+	ID          urn.ID     `json:"id" op:"path,id=obj" doc:"the object that the file belongs to"`
+	Path        string     `json:"path" op:"path,max=4096" doc:"the current key of the file"`
+	Key         *string    `json:"key,omitempty" op:"max=4096" doc:"a new key, which no other file of the object may have"`
+	Metadata    op.JSON    `json:"metadata,omitempty" op:"max=8KiB" doc:"members to set in the metadata; null removes one"`
+	RetainUntil state.Time `json:"retain_until,omitzero" doc:"refuse all changes of the file until this time, which can only be extended; for the owner of a personal object, or an owner of its organization"`
+}
+
+func (in *UpdateInput) normalize() *fault.Fault {
+	if f := normalizeKey(&in.Path); f != nil {
+		return fault.Invalid("/path", f.Items[0].Detail)
+	}
+	if in.Key == nil {
+		return nil
+	}
+	return normalizeKey(in.Key)
+}
+
+// Update writes a version of a file with the same bytes.
+var Update = op.NewCommand(Ops, op.Spec[UpdateInput, File]{
+	Name:       "update",
+	Since:      Since,
+	Summary:    "Rename a file, or change its metadata or its retention.",
+	Doc:        "The new version has the same bytes. If nothing changes, no version is written. Agents and impersonations cannot set retain_until.",
+	Route:      "PATCH /v1/objects/{id}/files/{path...}",
+	Access:     op.May("update", op.Write, func(in UpdateInput) op.Target { return op.Object(in.ID) }).Impersonable().Confinable(),
+	Faults:     append([]fault.Code{fault.AlreadyExists, fault.PayloadTooLarge}, writeFaults...),
+	Example:    UpdateInput{ID: sample.Object, Path: "hello.txt", Key: new("notes/hello.txt")},
+	Result:     exampleFile,
+	Undo:       op.Reversible("file.update with the previous values; retain_until cannot be undone"),
+	Versioned:  true,
+	Normalize:  (*UpdateInput).normalize,
+	NeedsBasis: always,
+}, func(tx *op.Tx, in UpdateInput) (File, error) {
+	s, err := askWritable(tx, in.ID, in.Path)
+	if err != nil {
+		return File{}, err
+	}
+	if s.file == nil {
+		return File{}, op.NotFound()
+	}
+	file := s.file
+	if err := cmp.Or(tx.RequireLevel("read", op.Read, op.Object(file.ID)), tx.RequireLevel("update", op.Write, op.Object(file.ID))); err != nil {
+		return File{}, err // the response has the metadata
+	}
+	if f := tx.CheckVersion(s.etag(), 0); f != nil {
+		return File{}, f
+	}
+	was, _ := dataOf(tx, file, file.Version)
+	d, err := in.apply(tx, file, was)
+	if err != nil || d.Key == was.Key && d.RetainUntil == was.RetainUntil && bytes.Equal(d.Metadata, was.Metadata) {
+		return s.show(tx.View()), err
+	}
+	if s, err = ask(tx, in.ID, d.Key); err != nil {
+		return File{}, err
+	}
+	data, err := d.encode()
+	if err = cmp.Or(err, s.take(tx, file)); err != nil {
+		return File{}, err
+	}
+	file.Update(tx, data, "")
+	return s.show(tx.View()), nil
+})
+
+func always(*op.View, any) bool { return true }
+
+// apply returns the data with the changes, if the retention of the file and the rights of the caller allow them.
+func (in *UpdateInput) apply(tx *op.Tx, file *objects.Header, was Data) (Data, error) {
+	d := was
+	if in.Key != nil {
+		d.Key = *in.Key
+	}
+	metadata, f := op.Merge(was.Metadata, in.Metadata)
+	if d.Metadata = metadata; f != nil || len(metadata) > maxMetadata {
+		return d, fault.New(fault.PayloadTooLarge, "the metadata of a file are limited to 8 KiB; remove members by setting them to null")
+	}
+	d.RetainUntil = cmp.Or(in.RetainUntil, was.RetainUntil)
+	changes := d.Key != was.Key || !bytes.Equal(d.Metadata, was.Metadata) || d.RetainUntil < was.RetainUntil
+	if f := file.CheckRetention(tx, tx.Time()); f != nil && changes {
+		return d, f
+	}
+	switch {
+	case d.RetainUntil == was.RetainUntil:
+		return d, nil
+	case d.RetainUntil <= tx.Time():
+		return d, fault.Invalid("/retain_until", "must be in the future")
+	}
+	return d, mayRetain(tx, file)
+}
+
+// mayRetain checks that the caller can extend the retention of a file. No rollback undoes that, so it cannot be delegated.
+func mayRetain(tx *op.Tx, file *objects.Header) error {
+	owner := org.IsOwner(tx, file.OrgID, tx.Caller.ID, tx.Time())
+	if file.OrgID == "" {
+		owner = tx.Decide("update", op.Own, op.Object(file.ID)).Allowed
+	}
+	if owner && tx.Caller.OnBehalfOf() == "" {
+		return nil
+	}
+	return &op.AccessDenied{
+		Fault:  fault.New(fault.PermissionDenied, "only the owner of a personal object, or an owner of the object's organization, can set retain_until, and not through an agent or an impersonation"),
+		Action: "update", Target: op.Object(file.ID), Decision: op.Decision{Visible: true},
+	}
+}

@@ -1,0 +1,58 @@
+package blob
+
+import (
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/storage/key"
+)
+
+// Spaces returns the key spaces of the rows that Verify checks, in order.
+func Spaces() []key.Space { return []key.Space{key.Object, key.ObjectVersion, nameSpace} }
+
+// Exist reports whether the cluster has a file.
+func Exist(v state.View) bool {
+	_, ok := state.First(names.Under(v))
+	return ok
+}
+
+// Verify compares a row with the other rows of its file. It returns the file and the difference, which is empty if there is none.
+func Verify(v *op.View, row any) (file urn.ID, problem string) {
+	switch x := row.(type) {
+	case *objects.Header:
+		if x.IsFile() {
+			return x.ID, verifyHeader(v, x)
+		}
+	case *objects.Version:
+		if h, ok := objects.Find(v, x.ObjectID); ok && h.IsFile() {
+			d, _ := dataOf(v, h, x.Number)
+			if _, ok := findContent(v.Now, h.ID, d.SHA256); !ok {
+				return h.ID, "no upload has the bytes of one of its versions"
+			}
+		}
+	case *name:
+		if h, ok := objects.Find(v, x.FileID); !ok || h.ParentID != x.ParentID {
+			return x.FileID, "a key of " + string(x.ParentID) + " refers to it, but it is not a file of that object"
+		}
+	}
+	return "", ""
+}
+
+// verifyHeader checks the stored header of a file. It needs the keyring to check the key.
+func verifyHeader(v *op.View, h *objects.Header) (problem string) {
+	if parent, ok := objects.Find(v, h.ParentID); !ok || parent.IsFile() || parent.IsImport() {
+		return "its parent does not exist, or cannot have files"
+	}
+	if h.Type != objects.FileType || h.OwnerID+h.OfferedBy+h.OrgID+h.HomeID != "" {
+		return "it is a file, but has another type, or an owner, an organization or a home of its own"
+	}
+	if h.Lifecycle != objects.Active || v.Sealer == nil {
+		return ""
+	}
+	d, _ := dataOf(v, h, h.Version)
+	if s, err := lookUp(v, h.ParentID, d.Key); err != nil || s.file == nil || s.FileID != h.ID {
+		return "it is not found by its key"
+	}
+	return ""
+}

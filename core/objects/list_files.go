@@ -1,0 +1,56 @@
+package objects
+
+import (
+	"iter"
+
+	"github.com/weir-store/weir/core/objects/search"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// FileQuery selects files of one object.
+type FileQuery struct {
+	// Prefix is the beginning of their keys, or with Exact the whole key.
+	Prefix string
+	Exact  bool
+	// Filter, Include and Paging are those of ListInput.
+	Filter, Include string
+	op.Paging
+	// Only restricts the query to some files, unless it is nil.
+	Only []urn.ID
+}
+
+// ListFiles returns a page of the files of an object that the caller reads, in the order of their keys.
+func (h *Header) ListFiles(v *op.View, in FileQuery) (op.Page[Object], error) {
+	q, f := newQuery(v, &ListInput{Include: in.Include, Paging: in.Paging, Where: Where{Filter: in.Filter}})
+	if f != nil {
+		return op.Page[Object]{}, f
+	}
+	q.parent, q.only = h.ID, in.Only
+	q.ByName("key", in.Prefix, in.Exact)
+	return q.list()
+}
+
+// FilesPrefix returns Source.Prefix for the files of an object.
+func FilesPrefix(parent urn.ID) []byte { return state.Key(ParentSpace, parent) }
+
+// NewestFiles returns the files of an object, including deleted ones, newest first.
+func NewestFiles(v state.View, parent urn.ID) iter.Seq[*Header] {
+	return func(yield func(*Header) bool) {
+		for id := range (&Source{Prefix: FilesPrefix(parent)}).IDs(v, "", true) {
+			if h, ok := Find(v, objectID(id)); ok && !yield(h) {
+				return
+			}
+		}
+	}
+}
+
+// selectObjects returns the selection of the query.
+func (q *query) selectObjects(deleted search.Admission) Selection {
+	selector, g := q.v.Authorizer.(Selector), q.in.VisibleTo(q.v) //nolint:forcetypeassert // see Selector
+	if q.parent != "" {
+		return selector.SelectFiles(q.v.Now, g, q.parent, deleted)
+	}
+	return selector.Select(q.v.Now, g, q.in.ScopeID, deleted)
+}
