@@ -44,6 +44,23 @@ tests:
       - {alertname: WeirWithoutLeader, eval_time: 25m}
       - {alertname: WeirWithoutLeader, eval_time: 65m, exp_alerts: *leaderless}
 
+  - name: one node cannot repair its chunks, while a new one is still fetching
+    interval: 1m
+    input_series:
+      - {series: 'file_chunks_missing{job="weir",instance="a1"}', values: '0x4 1x40'}
+      - {series: 'file_chunks_damaged{job="weir",instance="a1"}', values: '0x4 2x40'}
+      - {series: 'file_chunks_fetched_total{job="weir",instance="a1"}', values: '7x45'}
+      - {series: 'file_chunks_missing{job="weir",instance="a2"}', values: '9000-100x45'}
+      - {series: 'file_chunks_damaged{job="weir",instance="a2"}', values: '0x45'}
+      - {series: 'file_chunks_fetched_total{job="weir",instance="a2"}', values: '0+100x45'}
+    alert_rule_test:
+      - {alertname: WeirChunksLacking, eval_time: 30m}
+      - alertname: WeirChunksLacking
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: weir, instance: a1}
+            exp_annotations: {summary: 'a1 cannot get 3 chunks of files; run weir storage status.'}
+
   - name: one cluster that was never seen
     interval: 1m
     input_series:

@@ -48,4 +48,9 @@ var requirements = []requirement{
 	{"A10-01", "the store is migrated, rejects a downgrade with a reason, and is seeded once", ""},
 	{"A10-02", "a worker on the command line processes jobs and exits", ""},
 	{"A10-03", "generated clients can be imported and tested without a network", ""},
+	{"A22-01", "a file is uploaded and downloaded with the local backend", ""},
+	{"A22-02", "a file is uploaded and downloaded with S3", ""},
+	{"A22-03", "the backend of files is reported, with the reason for its choice", ""},
+	{"A22-04", "a deleted file is not found", ""},
+	{"A22-05", "files have metadata, and are listed by prefix", ""},
 }
