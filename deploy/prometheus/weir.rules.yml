@@ -95,6 +95,13 @@ groups:
           severity: ticket
         annotations:
           summary: 'The certificate of {{ $labels.instance }} for {{ $labels.use }} was not renewed and expires in {{ $value | humanizeDuration }}.'
+      - alert: WeirChunksLacking
+        expr: 'file_chunks_missing + file_chunks_damaged > 0 unless increase(file_chunks_fetched_total[5m]) > 0'
+        for: 30m
+        labels:
+          severity: ticket
+        annotations:
+          summary: '{{ $labels.instance }} cannot get {{ $value }} chunks of files; run weir storage status.'
       - alert: WeirBehind
         expr: 'raft_commit_index - raft_applied_index > 8192'
         for: 5m
