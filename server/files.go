@@ -60,7 +60,7 @@ func (f *fileStorage) chunks() blobfs.Store {
 	return cluster.Chunks(f.backend.cluster)
 }
 
-// collect deletes unreferenced chunks until ctx ends: those on the disk of this node, or as the leader those of the shared backend.
+// collect deletes unreferenced chunks until ctx ends: on the disk of this node, or as the leader in the shared backend.
 func (f *fileStorage) collect(ctx context.Context) {
 	node := f.backend.cluster
 	c := blobs.Collector{

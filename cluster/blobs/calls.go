@@ -31,7 +31,7 @@ const (
 // faults carry the errors of a store between nodes.
 var faults = map[fault.Code]error{fault.NotFound: blobfs.ErrMissing, fault.DataDamaged: blobfs.ErrDamaged, fault.StorageFull: blobfs.ErrNoRoom}
 
-// peer is what this node remembers about another member.
+// peer tracks the calls to another member.
 type peer struct {
 	window *semaphore.Weighted
 	// answered is when the member last returned a chunk, in nanoseconds since 1970.

@@ -40,7 +40,7 @@ type Collector struct {
 	Active func() bool
 	// References looks at the newest state of this node. It only selects candidates.
 	References func(blobfs.PartID) (bool, error)
-	// Confirm returns those of the candidates that a confirmed state allows to delete.
+	// Confirm returns the candidates that may be deleted according to a confirmed state.
 	Confirm func(ctx context.Context, candidates []Garbage) ([]Garbage, error)
 	// Wall reads the wall clock.
 	Wall func() time.Time

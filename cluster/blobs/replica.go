@@ -28,7 +28,7 @@ type replica struct {
 	writes *semaphore.Weighted
 
 	mu sync.Mutex
-	// deleted has the parts that were deleted since rotated, and those of the period before.
+	// deleted has the parts that were deleted since rotated, and in the period before.
 	deleted [2]map[blobfs.PartID]bool
 	rotated time.Time
 }

@@ -71,7 +71,7 @@ func (s *Store) send(ctx context.Context, server string, id blobfs.ChunkID, chun
 	}()
 }
 
-// Delete implements blobfs.Store. What an unreachable member keeps is left to its Collector.
+// Delete implements blobfs.Store. The Collector of an unreachable member deletes its copies later.
 func (s *Store) Delete(ctx context.Context, part blobfs.Part) error {
 	if part.Chunks() == 0 {
 		return nil

@@ -189,7 +189,7 @@ func (r *chunkRig) flipped(t *testing.T) {
 	r.readable(t, 2, false)
 }
 
-// nearlyFull fills the disk of the node that receives an upload, and then those of the two others.
+// nearlyFull fills the disk of the node that receives an upload, and then the two other disks.
 func (r *chunkRig) nearlyFull(t *testing.T) {
 	if !r.mounted {
 		t.Skip("only root can mount small disks")
