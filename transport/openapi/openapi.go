@@ -123,13 +123,30 @@ func (b *builder) set(set *op.Set) bool {
 }
 
 func (b *builder) add(method, path string, operation object) {
-	path = strings.ReplaceAll(path, "...}", "}")
+	if strings.HasSuffix(path, "...}") {
+		path = b.sharePath(strings.ReplaceAll(path, "...}", "}"), operation)
+	}
 	item, ok := b.paths[path].(object)
 	if !ok {
 		item = object{}
 		b.paths[path] = item
 	}
 	item[strings.ToLower(method)] = operation
+}
+
+// sharePath returns the known path that differs from a path only in the name of its last parameter, and gives the parameter of the
+// operation that name, because OpenAPI allows only one such path. The extension x-member keeps the name of the input member.
+func (b *builder) sharePath(path string, operation object) string {
+	last := strings.LastIndexByte(path, '{') + 1
+	for known := range b.paths {
+		if name, ok := strings.CutPrefix(known, path[:last]); ok && known != path && !strings.Contains(name, "/") {
+			parameters, _ := operation["parameters"].([]object)
+			p := parameters[strings.Count(path, "{")-1]
+			p["name"], p["x-member"] = strings.TrimSuffix(name, "}"), p["name"]
+			return known
+		}
+	}
+	return path
 }
 
 func (b *builder) operation(route *wire.Route, id string) object {

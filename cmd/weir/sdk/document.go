@@ -52,6 +52,8 @@ type parameter struct {
 	Required              bool
 	Example               json.RawMessage
 	Schema                *schema
+	// Member is the name of the argument for a path parameter, if a member of the body has the name of the parameter.
+	Member string `json:"x-member"`
 }
 
 type schema struct {
@@ -104,12 +106,22 @@ func (d *document) operations(noun string, feeds bool) []*operation {
 			inJSON := o.Body == nil || o.Body.Content["application/json"].Schema != nil
 			if o.Name == o.ID && (o.Item != nil) == feeds && inJSON && strings.HasPrefix(o.Name, noun+".") {
 				o.Method, o.Path = strings.ToUpper(method), path
+				o.nameArguments()
 				all = append(all, o)
 			}
 		}
 	}
 	slices.SortFunc(all, func(a, b *operation) int { return strings.Compare(a.Name, b.Name) })
 	return all
+}
+
+// nameArguments gives path parameters the names of their arguments.
+func (o *operation) nameArguments() {
+	for i := range o.Parameters {
+		if p := &o.Parameters[i]; p.Member != "" {
+			o.Path, p.Name = strings.Replace(o.Path, "{"+p.Name+"}", "{"+p.Member+"}", 1), p.Member
+		}
+	}
 }
 
 // Verb returns the name without its noun.
