@@ -29,7 +29,7 @@ var Patch = op.NewCommand(Ops, op.Spec[PatchInput, Object]{
 		"It cannot set a member to null; use object.update for that. The reply has no data if a rule denies you read access.",
 	Route:           "PATCH /v1/objects/{id}",
 	Access:          op.May("update", op.Write, func(in PatchInput) op.Target { return op.Object(in.ID) }).Impersonable().Confinable(),
-	Faults:          []fault.Code{fault.NotFound, fault.PermissionDenied, fault.IsolationViolation, fault.VersionConflict, fault.PreconditionRequired, fault.PayloadTooLarge, fault.LimitExceeded, fault.ImportedObject, fault.AlreadyExists},
+	Faults:          []fault.Code{fault.NotFound, fault.PermissionDenied, fault.IsolationViolation, fault.VersionConflict, fault.PreconditionRequired, fault.PayloadTooLarge, fault.LimitExceeded, fault.ImportedObject, fault.AlreadyExists, fault.PreconditionFailed},
 	Example:         PatchInput{ID: sample.Object, Version: 1, Patch: op.JSON(`{"title":"final"}`)},
 	Result:          example,
 	Undo:            op.Reversible("update the object with the data of the previous version"),

@@ -131,10 +131,10 @@ var Delete = op.NewCommand(Ops, op.Spec[DeleteInput, op.Nothing]{
 	Name:      "delete",
 	Schema:    2,
 	Summary:   "Delete an object. Its history is kept and it can be restored.",
-	Doc:       "The owners of an organization can delete all of its objects.",
+	Doc:       "The owners of an organization can delete all of its objects. A file needs only the level write.",
 	Route:     "DELETE /v1/objects/{id}",
 	Access:    op.May("delete", op.Admin, func(in DeleteInput) op.Target { return op.Object(in.ID) }).Impersonable().Confinable(),
-	Faults:    []fault.Code{fault.NotFound, fault.VersionConflict, fault.PreconditionRequired, fault.ImportedObject},
+	Faults:    []fault.Code{fault.NotFound, fault.VersionConflict, fault.PreconditionRequired, fault.ImportedObject, fault.LegalHold},
 	Example:   DeleteInput{ID: sample.Object, Reason: "obsolete"},
 	Undo:      op.Reversible("object.restore"),
 	Relief:    true,
@@ -178,7 +178,7 @@ var Restore = op.NewCommand(Ops, op.Spec[RestoreInput, Object]{
 	Name:    "restore",
 	Schema:  2,
 	Summary: "Restore a deleted object.",
-	Doc: "For the owner, the owners of the object's organization, and the principal that deleted the object if it still has the admin level. " +
+	Doc: "For the owner, the owners of the object's organization, and the principal that deleted the object if it still has the level that this needs. " +
 		"If the owner is archived, also for cluster administrators. The response has content only for callers that can read the object.",
 	Route:      "POST /v1/objects/{id}/restore",
 	Access:     op.May("restore", op.Admin, func(in RestoreInput) op.Target { return op.Object(in.ID) }).Impersonable().Confinable(),

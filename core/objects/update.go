@@ -21,7 +21,7 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Object]{
 	Summary:         "Replace the content of an object with a new version.",
 	Route:           "PUT /v1/objects/{id}",
 	Access:          op.May("update", op.Write, func(in UpdateInput) op.Target { return op.Object(in.ID) }).Impersonable().Confinable(),
-	Faults:          []fault.Code{fault.NotFound, fault.IsolationViolation, fault.VersionConflict, fault.PreconditionRequired, fault.ImportedObject, fault.AlreadyExists},
+	Faults:          []fault.Code{fault.NotFound, fault.IsolationViolation, fault.VersionConflict, fault.PreconditionRequired, fault.ImportedObject, fault.AlreadyExists, fault.PreconditionFailed},
 	Example:         UpdateInput{ID: sample.Object, Version: 1, Data: op.JSON(`{"title":"final"}`)},
 	Result:          example,
 	Undo:            op.Reversible("update the object with the data of the previous version"),

@@ -97,7 +97,7 @@ var Create = op.NewCommand(Rollbacks, op.Spec[CreateInput, Outcome]{
 	Faults: []fault.Code{
 		fault.NotFound, fault.RollbackDenied, fault.RollbackFailed, fault.RollbackConflict, fault.PreconditionFailed,
 		fault.LimitExceeded, fault.ScopeFrozen, fault.AlreadyExists, fault.IsolationViolation, fault.PrincipalInactive, fault.ImportedObject,
-		fault.SoleOwner, fault.OrgNotActive, fault.StepUpRequired, fault.VersionConflict, fault.InvalidCursor,
+		fault.SoleOwner, fault.OrgNotActive, fault.StepUpRequired, fault.VersionConflict, fault.InvalidCursor, fault.LegalHold,
 	},
 	Example: CreateInput{EntryID: exampleEntry, Reason: "a mistake"},
 	Result: Outcome{

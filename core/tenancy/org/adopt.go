@@ -34,7 +34,7 @@ var Adopt = op.NewCommand(Ops, op.Spec[AdoptInput, op.Page[ObjectOutcome]]{
 	Access: op.May(actionTransfer, op.Read, func(in AdoptInput) op.Target { return op.Scope(in.ID) }),
 	Faults: []fault.Code{
 		fault.NotFound, fault.PermissionDenied, fault.OrgMismatch, fault.OrgNotActive, fault.ScopeFrozen, fault.InvalidCursor, fault.ValidationFailed, fault.ImportedObject,
-		fault.AlreadyExists,
+		fault.AlreadyExists, fault.PreconditionFailed,
 	},
 	Example: AdoptInput{ID: sample.Org, ObjectIDs: []urn.ID{sample.Object}},
 	Result:  op.NewPage([]ObjectOutcome{{ObjectID: sample.Object, Changed: true}}, ""),
