@@ -102,6 +102,7 @@ func Sets() []*op.Set {
 		review.Ops,
 		offer.Ops,
 		blob.Ops,
+		blob.Uploads,
 		reads.Ops,
 		witness.Ops,
 		witness.Logs,

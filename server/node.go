@@ -204,7 +204,7 @@ func (n *Node) openGateway() error {
 	op.Provide[objects.Cache](services, n.store.search)
 	op.Provide[oauth.Documents](services, documents.NewDocuments(n.outbound.clients))
 	g := gateway.New(gateway.Config{
-		Catalog: n.catalog, Authorizer: access.Authorizer{}, Engine: n.store.engine, Log: b.cluster, Keys: n.keys, AuditIndex: n.index,
+		Catalog: n.catalog, Authorizer: access.Authorizer{}, Engine: n.store.engine, Log: b.cluster, Keys: n.keys, AuditIndex: n.index, Chunks: n.files.chunks(),
 		Local: map[string]gateway.Local{
 			system.StatusQuery.Name:  b.status,
 			system.AdminStatus.Name:  b.adminStatus,

@@ -54,6 +54,7 @@ import (
 	"github.com/weir-store/weir/server/template"
 	"github.com/weir-store/weir/storage"
 	"github.com/weir-store/weir/storage/key"
+	"github.com/weir-store/weir/storage/blobfs"
 	"github.com/weir-store/weir/storage/memdb"
 	"github.com/weir-store/weir/storage/rowcache"
 	"github.com/weir-store/weir/worker/job/cron"
@@ -156,7 +157,7 @@ func raise(tb testing.TB, engine storage.Engine, more ...*op.Set) *Solo {
 	s.Replica = replica.New(machine, engine)
 	s.Index = auditindex.New(engine, memdb.New(), slog.New(slog.DiscardHandler))
 	s.Config = gateway.Config{
-		Catalog: s.Catalog, Authorizer: access.Authorizer{}, Engine: engine, Log: s, Keys: Keyring{}, AuditIndex: s.Index,
+		Catalog: s.Catalog, Authorizer: access.Authorizer{}, Engine: engine, Log: s, Keys: Keyring{}, AuditIndex: s.Index, Chunks: &blobfs.Memory{},
 		Clock: s.Clock.Now, Random: NewRandom(2), ReadDelay: neverFlush, Hold: neverFlush, Logger: slog.New(slog.DiscardHandler),
 		Services: services(tb), Members: func() []string { return []string{Server} },
 	}

@@ -13,6 +13,7 @@
 // confirmed state (query.go), and operations of the node itself by handlers
 // (local.go). Streams stay open as long as their caller has access (stream.go).
 // Messages of other systems are charged to their source, not to their caller (inbound.go).
+// An upload is admitted and stored before validate (intake.go), and a download follows its query (download.go).
 // A long poll waits after validate until it has items to take (longpoll.go).
 //
 // Everything that needs a clock, randomness, the network or a secret happens here,
@@ -31,6 +32,7 @@ import (
 	"github.com/weir-store/weir/core/events/inbox"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/keys"
+	"github.com/weir-store/weir/core/objects/blob"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/secrets/fingerprint"
 	"github.com/weir-store/weir/core/state"
@@ -40,6 +42,7 @@ import (
 	"github.com/weir-store/weir/server/seal"
 	"github.com/weir-store/weir/server/secretscan"
 	"github.com/weir-store/weir/storage"
+	"github.com/weir-store/weir/storage/blobfs"
 )
 
 // Log is the Raft log as the gateway uses it.
@@ -111,6 +114,8 @@ type Config struct {
 	Engine     storage.Engine
 	Log        Log
 	Keys       Keys
+	// Chunks stores the bytes of files; nil if the node has none.
+	Chunks blobfs.Store
 	// AuditIndex is the node's index of the audit trail; nil if it has none.
 	AuditIndex op.AuditIndex
 	// Local has the handlers of operations that only read, and LocalActions the handlers of
@@ -124,7 +129,7 @@ type Config struct {
 	// ExternalActions has the effects of some commands outside of the state, by name.
 	ExternalActions map[string]ExternalAction
 	// Services are the services of the node that operations use. The gateway adds
-	// keys.Service, auth.GuessLimit and fingerprint.Scanner.
+	// keys.Service, blob.Links, auth.GuessLimit and fingerprint.Scanner.
 	Services op.Services
 	// LeadingTerm returns the term in which this node leads, or 0. It is nil for a store without other nodes.
 	LeadingTerm func() uint64
@@ -184,6 +189,7 @@ func New(c Config) *Gateway {
 	dataKeys := seal.New(seal.Config{Keyring: c.Keys, Look: g.Look, Confirm: c.Log.Confirm, WaitChange: g.WaitChange, Members: c.Members, Random: c.Random})
 	op.Provide[keys.Service](services, dataKeys)
 	g.sealer = newSealer(c.Random, c.Keys, dataKeys)
+	op.Provide[blob.Links](services, g.sealer)
 	g.states = newStateReader(c.Engine, c.Clock, c.Catalog, c.Authorizer)
 	available := newAvailability(c.Log, g.states)
 	g.lease = newLease(c.Log, c.LeadingTerm)
@@ -210,7 +216,7 @@ func New(c Config) *Gateway {
 	g.replies = newReplyBuilder(c.Log, g.states, g.sealer)
 	g.discloser = newDiscloser(environment, g.traces, c.Logger)
 	g.queries = newQueryRunner(queryConfig{
-		catalog: c.Catalog, engine: c.Engine, index: c.AuditIndex, keys: c.Keys, environment: environment, traces: g.traces, reads: g.reads,
+		catalog: c.Catalog, engine: c.Engine, index: c.AuditIndex, keys: c.Keys, environment: environment, traces: g.traces, reads: g.reads, download: g.openDownload,
 	})
 	g.streams = newStreamMonitor(c.Log, g.states, g.WaitChange)
 	g.LongPolls = newLongPolls(c.Log, g.states, g.authenticator, newWaitList(c.Log, g.states, g.WaitChange), g.commit)
@@ -265,8 +271,17 @@ func (g *Gateway) run(ctx context.Context, call *op.Call) (reply *op.Reply, err 
 	if !ok || o.Internal {
 		return nil, fault.New(fault.NotFound, "the operation does not exist")
 	}
+	var limit int64
+	if call.Link != "" {
+		if limit, err = g.useLink(call, o); err != nil {
+			return nil, err
+		}
+	}
 	switch o.Kind {
 	case op.KindCommand:
+		if o.Intake != nil {
+			return g.runIntake(ctx, call, o, limit)
+		}
 		if o.Inbound != nil {
 			return runInbound(ctx, g, call)
 		}
@@ -291,6 +306,11 @@ func (g *Gateway) runCommand(ctx context.Context, call *op.Call) (*op.Reply, err
 	if err != nil {
 		return nil, err
 	}
+	return g.runCharged(ctx, call, caller)
+}
+
+// runCharged takes a command through the stages after charge.
+func (g *Gateway) runCharged(ctx context.Context, call *op.Call, caller op.Caller) (_ *op.Reply, err error) {
 	rehearsals := rehearsals{rehearser: g.rehearser, call: call, caller: caller}
 	defer rehearsals.end()
 	var c *command

@@ -78,7 +78,7 @@ func (v *validator) repeats(view *op.View, call *op.Call) bool {
 	return v.setIdempotency(c, call, view.Caller) == nil && c.entry.Idempotency != nil && fsm.Repeats(view, c.entry.Idempotency, view.Time)
 }
 
-// inputDigest returns a digest of the operations, their inputs, the precondition and the
+// inputDigest returns a digest of the operations, their inputs, the precondition, the body and the
 // organization of the call, under a key derived from the idempotency key.
 func (v *validator) inputDigest(c *command, call *op.Call, org urn.ID) (digest [32]byte, err error) {
 	message := make([]byte, 0, 2*inputSize)
@@ -89,6 +89,9 @@ func (v *validator) inputDigest(c *command, call *op.Call, org urn.ID) (digest [
 		binary.BigEndian.PutUint64(message[at-8:], uint64(len(message)-at))
 	}
 	message = binary.BigEndian.AppendUint64(message, call.Precondition())
+	if call.Stored != nil {
+		message = appendPart(message, call.Stored.SHA256)
+	}
 	if org != "" {
 		message = appendPart(message, string(org))
 	}

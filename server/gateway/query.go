@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"strconv"
 
 	"github.com/weir-store/weir/core/audit"
@@ -90,6 +91,7 @@ type queryConfig struct {
 	environment *environment
 	traces      *traceWriter
 	reads       *readLog
+	download    func(s *openState, q *query, c *op.Content) (io.ReadCloser, error)
 }
 
 func newQueryRunner(c queryConfig) *queryRunner {
@@ -113,6 +115,14 @@ func (r *queryRunner) run(ctx context.Context, s *openState, q *query) (*op.Repl
 	}
 	if v, ok := result.out.(interface{ ETagVersion() uint64 }); ok {
 		reply.Version = v.ETagVersion()
+	}
+	switch out := result.out.(type) {
+	case *op.Content:
+		reply.Download = &out.Download
+		reply.Stream, err = r.download(s, q, out)
+		return reply, err
+	case op.Located:
+		result.out = out.Below(q.call.BaseURL)
 	}
 	if q.call.Count {
 		if result.out, err = r.count(ctx, s, q, result.out); err != nil {

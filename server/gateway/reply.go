@@ -49,7 +49,10 @@ func (b *replyBuilder) reply(ctx context.Context, call *op.Call, c *command, out
 		return nil, err
 	}
 	reply.Created = b.created(ctx, call, c.ops[0], reply)
-	return reply, nil
+	if etag := canon.Peek(reply.Output, "etag"); reply.Version > 0 && etag != nil { // that of a file differs from its version
+		reply.Version, err = strconv.ParseUint(string(etag), 10, 64)
+	}
+	return reply, err
 }
 
 // results returns the outputs of the operations.
@@ -84,6 +87,9 @@ func (b *replyBuilder) results(call *op.Call, c *command, out *entry.Outcome) (r
 // can't be read it returns false: the command has been applied, and the caller must
 // learn that.
 func (b *replyBuilder) created(ctx context.Context, call *op.Call, o *op.Operation, reply *op.Reply) bool {
+	if o.Intake != nil {
+		return reply.Version == 1
+	}
 	if reply.Version > 1 || !op.Creates(o) || b.log.WaitRevision(ctx, reply.Revision) != nil {
 		return false
 	}

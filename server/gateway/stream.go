@@ -50,6 +50,9 @@ func (g *Gateway) runStream(ctx context.Context, call *op.Call, o *op.Operation)
 	}
 	claim.Ongoing = o.Feed == nil // a download cannot be resumed with a new token
 	st := newStream(query{call: call, operation: o, caller: caller, in: in}, claim)
+	if o.Feed != nil {
+		st.limit = feeds
+	}
 	if st.tenant, err = tenantOf(s, &caller); err != nil {
 		return nil, err
 	}
@@ -77,6 +80,11 @@ func (g *Gateway) EndStreams() { g.streams.close() }
 // stream is the call of an open stream, of bytes or of items.
 type stream struct {
 	tenant urn.ID
+	// limit counts the stream; nil for none, so that other streams cannot block a backup.
+	limit *streamLimit
+	// transfer marks an upload or a download of a file. check is an additional condition for its access, or nil.
+	transfer bool
+	check    func(v *op.View) error
 	query
 	claim impersonation.Claim
 	// ended is canceled by end, with the reason as its cause.
@@ -108,6 +116,9 @@ func (st *stream) authorize(s *openState) (v op.View, err error) {
 	}
 	if f := system.CheckMaintenance(s.view, st.operation, &caller, s.time); f != nil {
 		return v, f
+	}
+	if st.check != nil {
+		return v, st.check(&v)
 	}
 	return v, nil
 }

@@ -9,25 +9,21 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/worker/runner"
 )
 
 const (
-	// Limits of one node. Streams of bytes do not count, so that feeds cannot block a backup.
-	maxFeeds             = 1000
-	maxFeedsPerPrincipal = 20
-	maxFeedsPerTenant    = 100
-
-	checkInterval      = time.Second
+	checkInterval = time.Second
+	// transferInterval is the checkInterval of uploads and downloads, which do not check each part themselves.
+	transferInterval   = checkInterval / 4
 	checksPerHeartbeat = 15
 	// checkAhead is how long a stream is not checked again, if the state stays the same and
 	// the caller would still have access after that time.
 	checkAhead = time.Minute
 	// idleRoundInterval is the time between read rounds while nothing changes.
 	idleRoundInterval = 3 * time.Second
-	// quorumTimeout is how long feeds stay open without a successful read round.
+	// quorumTimeout is how long feeds and transfers stay open without a successful read round.
 	quorumTimeout = 10 * time.Second
 	confirmPause  = 100 * time.Millisecond
 	// The pause after a round collects revisions. It grows with the number of streams to wake.
@@ -49,19 +45,17 @@ type streamMonitor struct {
 	stop               context.CancelFunc
 	running            sync.WaitGroup
 
-	mu                     sync.Mutex // guards the fields below
-	streams                map[*stream]struct{}
-	feeds                  int
-	feedsOf, feedsOfTenant map[urn.ID]int
-	closed                 bool
+	mu      sync.Mutex // guards the fields below
+	streams map[*stream]struct{}
+	counts  streamCounts
+	closed  bool
 }
 
 func newStreamMonitor(log Log, states *stateReader, waitChange func(context.Context, uint64) error) *streamMonitor {
 	ctx, stop := context.WithCancel(context.Background())
 	m := &streamMonitor{
 		log: log, states: states, waitChange: waitChange, rounds: newBroadcast(), heartbeats: newBroadcast(), stop: stop,
-		requested: make(chan struct{}, 1), added: make(chan struct{}, 1), streams: map[*stream]struct{}{},
-		feedsOf: map[urn.ID]int{}, feedsOfTenant: map[urn.ID]int{},
+		requested: make(chan struct{}, 1), added: make(chan struct{}, 1), streams: map[*stream]struct{}{}, counts: streamCounts{},
 	}
 	m.running.Go(func() {
 		for {
@@ -80,20 +74,15 @@ func newStreamMonitor(log Log, states *stateReader, waitChange func(context.Cont
 func (m *streamMonitor) add(st *stream) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	switch actor := st.caller.Accountable(); {
-	case m.closed:
+	if m.closed {
 		return draining()
-	case st.operation.Feed == nil:
-	case m.feedsOf[actor] == maxFeedsPerPrincipal:
-		return fault.New(fault.RateLimited, "a principal can have %d open streams on a node; close one", maxFeedsPerPrincipal).With("retry_after", int64(1))
-	case m.feedsOfTenant[st.tenant] == maxFeedsPerTenant:
-		return fault.New(fault.RateLimited, "the service accounts of a self-registered user can have %d open streams on a node; close one", maxFeedsPerTenant).With("retry_after", int64(1))
-	case m.feeds == maxFeeds:
-		return fault.New(fault.RateLimited, "this node has %d open streams; use another node", maxFeeds).With("retry_after", int64(1))
-	default:
-		m.feeds++
-		m.feedsOf[actor]++
-		m.feedsOfTenant[st.tenant]++
+	}
+	if f := m.counts.check(st); f != nil {
+		return f
+	}
+	m.counts.change(st, 1)
+	if st.operation.Feed != nil {
+		m.requestRound() // revisions caused no round while there was no feed
 	}
 	m.streams[st] = struct{}{}
 	signal(m.added)
@@ -109,11 +98,7 @@ func (m *streamMonitor) remove(st *stream) bool {
 		return false
 	}
 	delete(m.streams, st)
-	if st.operation.Feed != nil {
-		m.feeds--
-		decrement(m.feedsOf, st.caller.Accountable())
-		decrement(m.feedsOfTenant, st.tenant)
-	}
+	m.counts.change(st, -1)
 	return true
 }
 
@@ -137,6 +122,12 @@ func (m *streamMonitor) count() int {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return len(m.streams)
+}
+
+func (m *streamMonitor) hasFeeds() bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.counts[streamHolder{limit: feeds}] > 0
 }
 
 // all returns the open streams.
@@ -172,14 +163,19 @@ func (m *streamMonitor) run(ctx context.Context) {
 	m.lastRound = time.Now() // opening a stream includes a round
 	ticker := time.NewTicker(checkInterval)
 	defer ticker.Stop()
+	transfers := time.NewTicker(transferInterval)
+	defer transfers.Stop()
 	for checks := 0; ctx.Err() == nil && m.count() > 0; {
 		select {
 		case <-m.requested:
-			round := m.rounds.detach()
-			if m.confirm(ctx) {
-				close(round)
+			if m.hasFeeds() {
+				if round := m.rounds.detach(); m.confirm(ctx) {
+					close(round)
+				}
 			}
 			sleep.For(ctx, roundPause+time.Duration(m.count())*roundPausePerStream)
+		case <-transfers.C:
+			m.checkTransfers(ctx)
 		case <-ticker.C:
 			m.check(ctx)
 			if time.Since(m.lastRound) >= idleRoundInterval {
@@ -193,7 +189,7 @@ func (m *streamMonitor) run(ctx context.Context) {
 	}
 }
 
-// confirm repeats a read round until it succeeds. After quorumTimeout it ends all feeds and
+// confirm repeats a read round until it succeeds. After quorumTimeout it ends all feeds and transfers, and
 // returns false.
 func (m *streamMonitor) confirm(ctx context.Context) bool {
 	trying, cancel := context.WithTimeout(ctx, max(quorumTimeout-time.Since(m.lastRound), checkInterval))
@@ -205,7 +201,7 @@ func (m *streamMonitor) confirm(ctx context.Context) bool {
 		}
 	}
 	for _, st := range m.all() {
-		if st.operation.Feed != nil {
+		if st.operation.Feed != nil || st.transfer {
 			st.end(fault.New(fault.NoQuorum, "this node has had no contact with a quorum for %v; continue on another node", quorumTimeout))
 		}
 	}
@@ -235,6 +231,24 @@ func (m *streamMonitor) check(ctx context.Context) {
 			}
 		}
 		m.checked.until = min(m.checked.until, st.checked.until)
+	}
+}
+
+// checkTransfers ends the uploads and downloads whose caller has no access in the newest state.
+func (m *streamMonitor) checkTransfers(ctx context.Context) {
+	running := slices.DeleteFunc(m.all(), func(st *stream) bool { return !st.transfer })
+	if len(running) == 0 {
+		return
+	}
+	s, err := m.states.open(ctx)
+	if err != nil {
+		return // the next check follows soon
+	}
+	defer s.close()
+	for _, st := range running {
+		if err := checkAccess(st, s); err != nil {
+			st.end(err)
+		}
 	}
 }
 

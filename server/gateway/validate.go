@@ -143,6 +143,9 @@ func (v *validator) operation(ctx context.Context, call *op.Call, caller *op.Cal
 	if err != nil {
 		return err
 	}
+	if o.Intake != nil {
+		in = op.WithStored(o, in, call.Stored)
+	}
 	prepared, oneTime, err := v.environment.prepare(ctx, call, caller, o, in)
 	if err != nil {
 		return err

@@ -222,6 +222,13 @@ func consistency(k op.Kind) string {
 
 // body returns the request body of a route; nil if it has none.
 func (b *builder) body(route *wire.Route) object {
+	if o := route.Operation; o.Intake != nil {
+		mediaType := "*/*"
+		if o.Tus {
+			mediaType = wire.TusType
+		}
+		return object{"required": false, "content": object{mediaType: object{"schema": bytesSchema(), "example": "hello\n"}}}
+	}
 	if len(route.Body) == 0 {
 		return nil
 	}
@@ -259,6 +266,9 @@ func (b *builder) responses(o *op.Operation) object {
 		all["204"] = object{"description": "Done.", "headers": answerHeaders(o, false)}
 	case op.Raw:
 		all["200"] = object{"description": o.Summary, "headers": answerHeaders(o, false), "content": raw(result)}
+		if o.Download {
+			describeDownload(all, o)
+		}
 		if o.Feed != nil {
 			all["204"] = object{"description": "The stream is finished; only for Accept: text/event-stream."}
 		}
@@ -274,6 +284,9 @@ func (b *builder) responses(o *op.Operation) object {
 		all[status] = object{"description": o.Summary, "headers": answerHeaders(o, status == "201"), "content": object{
 			wire.JSONType: object{"schema": b.schema(o.Output, nil, o.Noun, false), "example": o.Result},
 		}}
+	}
+	if o.Tus {
+		b.describeTus(all, o)
 	}
 	if o.OAuth && o.Open {
 		all["400"] = oauthError()

@@ -32,6 +32,7 @@ func (b *builder) parameters(route *wire.Route) []object {
 	for _, f := range route.Query {
 		add(f, "query", f.Required && !slices.Contains(route.Body, f))
 	}
+	list = append(list, b.transferParameters(route)...)
 	if authenticated(o) {
 		list = append(list, actParameter(), orgParameter())
 	}

@@ -1,6 +1,7 @@
 package rest
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/http"
@@ -25,6 +26,8 @@ type endpoint struct {
 	counted bool
 	// issuesSession is true if the response may contain session tokens.
 	issuesSession bool
+	// located is true if the output has a URL of this cluster.
+	located bool
 }
 
 func newEndpoint(s *server, route *wire.Route) *endpoint {
@@ -33,6 +36,7 @@ func newEndpoint(s *server, route *wire.Route) *endpoint {
 	_, own := o.Input.Field(wire.ParamCount)
 	e.counted = e.paged && !own
 	e.issuesSession = wire.IssuesSession(o)
+	_, e.located = o.Result.(op.Located)
 	_, e.nothing = o.Result.(op.Nothing)
 	e.nothing = e.nothing || route.Silent
 	switch {
@@ -52,6 +56,14 @@ func (e *endpoint) answer(w http.ResponseWriter, r *http.Request) error {
 		return fault.New(fault.NotAcceptable, "the response is %s; accept this media type", wire.JSONType)
 	}
 	call := &op.Call{Op: e.operation.Name, Operation: e.operation, Address: e.server.client(r), Agent: r.UserAgent()}
+	if e.operation.Tus {
+		if f := checkTus(w, r); f != nil {
+			return f
+		}
+	}
+	if e.located {
+		call.BaseURL = e.server.baseURL(r)
+	}
 	if e.operation.Signed {
 		return e.answerSigned(w, r, call)
 	}
@@ -71,11 +83,12 @@ func (e *endpoint) answer(w http.ResponseWriter, r *http.Request) error {
 
 // answerCall completes a call from its request, and runs it.
 func (e *endpoint) answerCall(w http.ResponseWriter, r *http.Request, call *op.Call) error {
-	if f := e.headers(r, call); f != nil {
-		return f
+	query, malformed := parameters(r)
+	if (e.operation.Download || e.operation.Intake != nil) && query.Has(wire.ParamLink) {
+		call.Link = cmp.Or(query.Get(wire.ParamLink), "empty")
+		query.Del(wire.ParamLink)
 	}
-	query, f := parameters(r)
-	if f != nil {
+	if f := cmp.Or(e.headers(r, call), malformed); f != nil {
 		return f
 	}
 	if f := e.readParameters(query, call); f != nil {
@@ -89,22 +102,11 @@ func (e *endpoint) answerCall(w http.ResponseWriter, r *http.Request, call *op.C
 		return f
 	}
 	call.Free = r.Method == http.MethodHead && !call.Count && e.operation.Feed == nil
-	var body []byte
-	if r.Method != http.MethodGet && r.Method != http.MethodHead {
-		read := middleware.ReadBody
-		switch {
-		case e.operation.Form && middleware.IsForm(r):
-			read = middleware.ReadForm
-		case e.route.Whole != nil:
-			read = middleware.ReadPatch
-		case e.operation.Templates:
-			read = middleware.ReadTemplates
-		}
-		if body, f = read(w, r, e.server.BodyTimeout); f != nil {
-			return f
-		}
+	body, f := e.readBody(w, r)
+	if f != nil {
+		return f
 	}
-	input, f := e.route.Decode(wire.Parts{Path: r.PathValue, Query: query, Body: body})
+	input, f := e.route.Decode(wire.Parts{Path: r.PathValue, Query: query, Header: r.Header, Body: body})
 	if f != nil {
 		return f
 	}
@@ -114,7 +116,11 @@ func (e *endpoint) answerCall(w http.ResponseWriter, r *http.Request, call *op.C
 			return f
 		}
 	}
-	reply, err := e.server.run(w, r, call)
+	run := e.server.run
+	if e.operation.Intake != nil {
+		run = e.runIntake
+	}
+	reply, err := run(w, r, call)
 	e.forgetSession(w, r, inCookies, err)
 	if err == nil && inCookies {
 		reply.Output, err = keepTokens(w, reply.Output)
@@ -135,10 +141,29 @@ func (e *endpoint) answerCall(w http.ResponseWriter, r *http.Request, call *op.C
 		e.feed(w, r, reply.Feed)
 		return nil
 	}
+	if reply.Download != nil {
+		return e.download(w, r, reply, call.Link != "")
+	}
 	if reply.Stream != nil {
 		return e.stream(w, r, reply)
 	}
 	return e.reply(w, r, reply)
+}
+
+// readBody returns the JSON in the body of a request; nil if it has none.
+func (e *endpoint) readBody(w http.ResponseWriter, r *http.Request) ([]byte, *fault.Fault) {
+	read := middleware.ReadBody
+	switch {
+	case r.Method == http.MethodGet || r.Method == http.MethodHead || e.operation.Intake != nil:
+		return nil, nil
+	case e.operation.Form && middleware.IsForm(r):
+		read = middleware.ReadForm
+	case e.route.Whole != nil:
+		read = middleware.ReadPatch
+	case e.operation.Templates:
+		read = middleware.ReadTemplates
+	}
+	return read(w, r, e.server.BodyTimeout)
 }
 
 // headers reads the credentials and the conditions of a call from its headers.
@@ -146,7 +171,7 @@ func (e *endpoint) headers(r *http.Request, call *op.Call) (f *fault.Fault) {
 	if f := e.server.identify(r, call); f != nil {
 		return f
 	}
-	if values := r.Header["If-Match"]; len(values) > 0 {
+	if values := r.Header["If-Match"]; len(values) > 0 && !e.operation.Download { // http.ServeContent compares it
 		if !e.operation.Versioned {
 			return fault.New(fault.MalformedRequest, "If-Match does not apply to this operation; omit it").
 				At(fault.Item{Header: "If-Match", Code: "not-versioned", Detail: "the operation has no version to compare"})
@@ -205,9 +230,12 @@ func (e *endpoint) readIfNoneMatch(r *http.Request, call *op.Call) *fault.Fault 
 }
 
 // identify reads the caller's credentials and trace. They come from headers only, so that URLs
-// contain no tokens.
+// contain no tokens; a link to a file replaces all of them.
 func (s *server) identify(r *http.Request, call *op.Call) (f *fault.Fault) {
 	call.RequestID = middleware.ExchangeOf(r.Context()).RequestID
+	if call.Link != "" {
+		return nil
+	}
 	if call.Token, f = wire.Credentials(r.Header); f != nil {
 		return f
 	}

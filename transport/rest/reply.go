@@ -21,7 +21,10 @@ func (e *endpoint) reply(w http.ResponseWriter, r *http.Request, reply *op.Reply
 			return nil
 		}
 	}
-	if e.nothing || e.status == http.StatusNoContent && string(reply.Output) == "{}" {
+	if e.operation.Tus {
+		wire.SetOutputHeaders(h, e.operation, reply.Output)
+	}
+	if e.nothing || e.status == http.StatusNoContent && (e.operation.Tus || string(reply.Output) == "{}") {
 		w.WriteHeader(http.StatusNoContent)
 		return nil
 	}

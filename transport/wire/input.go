@@ -3,6 +3,7 @@ package wire
 import (
 	"bytes"
 	"maps"
+	"net/http"
 	"net/url"
 	"slices"
 	"strings"
@@ -18,7 +19,8 @@ type Parts struct {
 	// Path returns a path parameter by name, unescaped.
 	Path func(name string) string
 	// Query contains only the operation's own parameters.
-	Query url.Values
+	Query  url.Values
+	Header http.Header
 	// Body is JSON, or empty.
 	Body []byte
 }
@@ -71,7 +73,10 @@ func (r *Route) Decode(p Parts) (*Input, *fault.Fault) {
 			v = v.With(name, value)
 		}
 	}
-	in.Value = v
+	var f *fault.Fault
+	if in.Value, f = r.readHeaders(v, p.Header); f != nil {
+		return nil, f
+	}
 	return in, nil
 }
 
@@ -85,6 +90,9 @@ func (in *Input) read(v canon.Value) *fault.Fault {
 			at := "/" + canon.Pointer(m.Name)
 			return fault.New(fault.ValidationFailed, "%s is part of the path and must not be repeated in the body", m.Name).
 				At(fault.Item{Pointer: at, Code: "unknown-field", Detail: "already set by the path"})
+		}
+		if f, ok := find(in.route.Header, m.Name); ok {
+			return fault.InvalidAs("/"+m.Name, "unknown-field", "belongs in the header "+f.Header)
 		}
 		in.body = append(in.body, m.Name)
 	}
@@ -155,6 +163,10 @@ func (in *Input) Relocate(f *fault.Fault) {
 			f.Items[i].Pointer = strings.TrimPrefix(f.Items[i].Pointer, "/"+name)
 			continue
 		}
+		if field, ok := find(in.route.Header, name); ok {
+			f.Items[i].Pointer, f.Items[i].Header = "", field.Header
+			continue
+		}
 		if name == "" || below != "" || !in.outside(name) {
 			continue
 		}
@@ -187,12 +199,15 @@ func (in *Input) outside(name string) bool {
 	if !ok {
 		return false
 	}
+	if strings.HasSuffix(in.route.Path, FilesSegment+"{"+name+"...}") {
+		return false // the key of a file is content, so an invalid one is 422 as in a body
+	}
 	_, query := find(in.route.Query, name)
 	return f.Path || query
 }
 
 // Encode distributes an input over the parts of a request. It returns the path with the query,
-// and the body, which is nil if there is none.
+// and the body, which is nil if there is none. See also EncodeHeaders.
 func (r *Route) Encode(input op.JSON) (target string, body []byte, f *fault.Fault) {
 	v := canon.Value{Kind: canon.Object}
 	if len(r.Query) == 0 && len(r.Body) > 0 && r.Whole == nil && !r.Operation.Signed && bytes.HasPrefix(input, []byte(`{"`)) {
@@ -215,7 +230,7 @@ func (r *Route) Encode(input op.JSON) (target string, body []byte, f *fault.Faul
 	rest := canon.Value{Kind: canon.Object}
 	query := url.Values{}
 	for _, m := range v.Members {
-		if r.inPath(m.Name) {
+		if _, inHeader := find(r.Header, m.Name); inHeader || r.inPath(m.Name) {
 			continue
 		}
 		_, inQuery := find(r.Query, m.Name)

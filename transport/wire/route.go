@@ -34,6 +34,8 @@ type Route struct {
 	Query []*op.Field
 	// Body are the members that may be in the body.
 	Body []*op.Field
+	// Header are the members that are in headers.
+	Header []*op.Field
 	// Whole is the member that is the complete body, if there is one.
 	Whole *op.Field
 	// Silent routes respond with 204 and without the output.
@@ -94,6 +96,8 @@ func newRoute(o *op.Operation, method, path string) *Route {
 	for _, f := range o.Input.Fields {
 		switch {
 		case f.Prepared:
+		case f.Header != "":
+			r.Header = append(r.Header, f)
 		case f.Path:
 			if !r.inPath(f.Name) {
 				fail(f.Name + " is not in the path")

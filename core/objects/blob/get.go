@@ -1,0 +1,75 @@
+package blob
+
+import (
+	"cmp"
+	"strings"
+
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// GetInput selects the bytes of a file.
+type GetInput struct {
+	ID      urn.ID `json:"id" op:"path,id=obj" doc:"the object"`
+	Key     string `json:"key" op:"path" doc:"the name of the file"`
+	Version uint64 `json:"version,omitempty" op:"query,min=1" doc:"number of a version; the newest if absent"`
+	Inline  bool   `json:"inline,omitempty" op:"query" doc:"let a browser show the file, if it is a raster image, audio, video, plain text or PDF"`
+	// Range is evaluated by the HTTP server.
+	Range string `json:"range,omitempty" op:"header=Range" doc:"a part of the file, such as bytes=0-1023; the status is then 206"`
+}
+
+// Get returns the bytes of a file.
+var Get = op.NewDownload(Ops, op.Spec[GetInput, op.Raw]{
+	Name:      "get",
+	Summary:   "Download a file.",
+	Doc:       "The download breaks off when you lose access. The header Repr-Digest has the SHA-256 of the whole file.",
+	Route:     "GET /v1/objects/{id}/files/{key...}",
+	Access:    op.May("read", op.Read, func(in GetInput) op.Target { return op.Object(in.ID) }),
+	Faults:    []fault.Code{fault.NotFound, fault.ValidationFailed, fault.RangeNotSatisfiable, fault.DataDamaged, fault.DependencyUnavailable, fault.RateLimited},
+	Example:   GetInput{ID: sample.Object, Key: "notes/hello.txt"},
+	Normalize: func(in *GetInput) *fault.Fault { return normalizeKey(&in.Key) },
+	Needs:     keyService,
+}, func(v *op.View, in GetInput) (*op.Content, error) {
+	h, generation, err := find(v, in.ID, in.Key)
+	if err != nil {
+		return nil, err
+	}
+	version := cmp.Or(in.Version, h.Version)
+	d, ok := dataOf(v, h, version)
+	if !ok {
+		return nil, op.NotFound()
+	}
+	c, ok := findContent(v.Now, h.ID, d.SHA256)
+	if !ok {
+		return nil, op.NotFound()
+	}
+	out := &op.Content{
+		Download: op.Download{Name: in.Key[strings.LastIndexByte(in.Key, '/')+1:], ContentType: d.ContentType, SHA256: d.SHA256, Size: d.Size, Inline: in.Inline},
+		Version:  etagOf(generation, version), Readable: readable(h, v.Past()),
+	}
+	if out.Key, err = openKey(v, c.Ref); err != nil {
+		return nil, err
+	}
+	for p := range parts.Under(v.Now, c.Ref) {
+		out.Parts = append(out.Parts, op.BodyPart{ID: p.ID, Size: p.Size})
+	}
+	v.AuditContentRead(objects.ReadRecord(h))
+	return out, nil
+})
+
+// readable returns the check of a running download. A deletion ends it, unless it is of the past.
+func readable(file *objects.Header, past bool) func(v *op.View) error {
+	return func(v *op.View) error {
+		if err := v.RequireLevel("read", op.Read, op.Object(file.ID)); err != nil || past {
+			return err
+		}
+		if _, err := activeParent(v, file.ID); err != nil {
+			return err
+		}
+		_, err := activeParent(v, file.ParentID)
+		return err
+	}
+}

@@ -1,0 +1,120 @@
+package blob
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/keys"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
+	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/core/tenancy/growth"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// PutInput describes the bytes of a file.
+type PutInput struct {
+	ID          urn.ID    `json:"id" op:"path,id=obj" doc:"the object"`
+	Key         string    `json:"key" op:"path" doc:"the name of the file; it may contain slashes"`
+	ContentType string    `json:"content_type,omitempty" op:"header=Content-Type,max=255" doc:"the media type; detected from the first bytes if absent"`
+	Metadata    op.JSON   `json:"metadata,omitempty" op:"header=Weir-Metadata,max=8KiB" doc:"your own data about the file, a JSON object"`
+	Digest      string    `json:"digest,omitempty" op:"header=Content-Digest,max=512" doc:"the checksum of the body as in RFC 9530, such as sha-256=:BASE64:"`
+	Body        op.Stored `json:"body,omitzero" op:"prepared" doc:"the stored body"`
+	UploadKey   UploadKey `json:"upload_key,omitzero" op:"prepared" doc:"the key of the body"`
+}
+
+var (
+	// keyService is Spec.Needs of the operations that use the key of an upload.
+	keyService = []op.Service{op.ServiceOf[keys.Service]()}
+	// intakeFaults are the faults of an operation that receives bytes.
+	intakeFaults = slices.Concat(writeFaults, []fault.Code{fault.DigestMismatch, fault.DependencyUnavailable, fault.RateLimited})
+)
+
+// Put stores a file, or a new version of it.
+var Put = op.NewIntake(Ops, op.Spec[PutInput, File]{
+	Name:    "put",
+	Since:   Since,
+	Summary: "Upload a file, or a new version of it.",
+	Doc: "The body of the request is the file. The status is 201 for a new key, and 200 for a new version. The file is visible only when all of its " +
+		"bytes are stored. The cluster limit max_file_bytes bounds its size.",
+	Route:      "PUT /v1/objects/{id}/files/{key...}",
+	Access:     op.May("update", op.Write, func(in PutInput) op.Target { return op.Object(in.ID) }).Impersonable().Confinable(),
+	Faults:     intakeFaults,
+	Example:    PutInput{ID: sample.Object, Key: "notes/hello.txt", ContentType: "text/plain"},
+	Result:     exampleFile,
+	Undo:       op.Reversible("file.delete, or roll the file back to its previous version"),
+	Versioned:  true,
+	Normalize:  func(in *PutInput) *fault.Fault { return normalizeNew(&in.Key, in.ContentType, in.Metadata) },
+	Needs:      keyService,
+	NeedsBasis: func(*op.View, any) bool { return true },
+	Prepare: func(env op.Env, in *PutInput) (_ string, err error) {
+		in.UploadKey, err = wrapKey(env, in.ID, in.Body.Key[:])
+		return "", err
+	},
+}, func(v *op.View, in PutInput) (op.Admission, error) {
+	a := admit(v, in.ID, in.Key)
+	a.Limit, a.Digest = system.LimitsOf(v).FileBytes, in.Digest
+	return a, nil
+}, func(tx *op.Tx, in PutInput) (File, error) {
+	size := in.Body.End()
+	if err := checkSize(tx, size); err != nil {
+		return File{}, err
+	}
+	d := Data{Key: in.Key, Size: size, ContentType: cmp.Or(in.ContentType, in.Body.Sniffed), SHA256: in.Body.SHA256, Metadata: in.Metadata}
+	file, err := attach(tx, in.ID, d, in.UploadKey.Ref)
+	if err != nil {
+		return File{}, err
+	}
+	if err := in.UploadKey.store(tx, in.ID); err != nil {
+		return File{}, err
+	}
+	return file, addParts(tx, in.UploadKey.Ref, &in.Body, tx.Caller.Accountable())
+})
+
+// normalizeNew checks what a caller states about new bytes, so that no upload is refused for it at its end.
+func normalizeNew(key *string, contentType string, metadata op.JSON) *fault.Fault {
+	if f := normalizeKey(key); f != nil {
+		return f
+	}
+	kind, subtype, _ := strings.Cut(contentType, "/")
+	if contentType != "" && (kind == "" || subtype == "" || strings.ContainsFunc(contentType, func(r rune) bool { return r < ' ' || r > '~' })) {
+		return fault.Invalid("/content_type", "must be a media type in ASCII, such as application/pdf")
+	}
+	_, err := Data{Metadata: metadata}.encode()
+	f, _ := fault.Of(err)
+	return f
+}
+
+// admit returns the version of a key, and the reason why the caller cannot store bytes under it.
+func admit(v *op.View, parent urn.ID, key string) (a op.Admission) {
+	a.Version, a.Refusal = mayWrite(v, parent, key)
+	if f := growth.FileBytes.Check(v, v.Time, growth.Account{Owner: v.Caller.Accountable()}); f != nil && a.Refusal == nil {
+		a.Refusal = f
+	}
+	return a
+}
+
+// TooLarge returns the fault for a body above a limit.
+func TooLarge(limit int64) *fault.Fault {
+	return fault.New(fault.PayloadTooLarge, "the body can have at most %d bytes; its limit is the cluster's max_file_bytes, the max_bytes of a link, or the rest of an upload", limit).
+		With("limit", limit)
+}
+
+func checkSize(tx *op.Tx, size int64) error {
+	if limit := system.LimitsOf(tx).FileBytes; size > limit {
+		return TooLarge(limit)
+	}
+	return nil
+}
+
+// attach writes a version of a file whose bytes are those of an upload.
+func attach(tx *op.Tx, parent urn.ID, d Data, ref string) (File, error) {
+	d.ContentType = cmp.Or(d.ContentType, op.BytesType)
+	file, _, err := write(tx, parent, d)
+	if err == nil {
+		contents.Insert(tx.Tx, &content{FileID: file.ID, SHA256: d.SHA256, Version: file.Version, Ref: ref})
+	}
+	return file, err
+}

@@ -1,0 +1,204 @@
+package blob
+
+import (
+	"cmp"
+
+	"github.com/weir-store/weir/core/deadline"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// Uploads are the operations on resumable uploads.
+var Uploads = &op.Set{Noun: "upload", Group: "Operations", Short: "Upload a large file in steps", InOrgs: true, Doc: "An upload receives a file in several " +
+	"requests, on any nodes, by the protocol tus 1.0.0. Only its creator can see it."}
+
+const (
+	uploadPrefix = "upl"
+	// maxUnfinished bounds the uploads of a principal that have not created their file.
+	maxUnfinished = 100
+	// MaxParts bounds the parts of an upload.
+	MaxParts = 10_000
+)
+
+// Upload is the progress of a resumable upload.
+type Upload struct {
+	ID        urn.ID     `cbor:"1,keyasint" json:"id" doc:"ID of the upload"`
+	Offset    int64      `cbor:"2,keyasint" json:"offset" op:"header=Upload-Offset" doc:"the number of bytes that are stored"`
+	Length    int64      `cbor:"3,keyasint" json:"length" op:"header=Upload-Length" doc:"the size of the file"`
+	ExpiresAt state.Time `cbor:"4,keyasint" json:"expires_at" op:"header=Upload-Expires" doc:"when the upload is deleted"`
+	FileID    urn.ID     `cbor:"5,keyasint,omitempty" json:"file_id,omitempty" op:"header=Weir-File" doc:"the file, once all bytes are stored"`
+}
+
+// upload is the row of an Upload. It remains until it expires, so a client that missed the last response can ask for the result.
+type upload struct {
+	Upload `cbor:"1,keyasint"`
+	// Actor and Principal are those of the call that created the upload, and Payer is the principal whose limits apply.
+	Actor       urn.ID  `cbor:"2,keyasint"`
+	Principal   urn.ID  `cbor:"3,keyasint"`
+	Payer       urn.ID  `cbor:"4,keyasint"`
+	ParentID    urn.ID  `cbor:"5,keyasint"`
+	Key         string  `cbor:"6,keyasint"`
+	ContentType string  `cbor:"7,keyasint,omitempty"`
+	Metadata    op.JSON `cbor:"8,keyasint,omitempty"`
+	Ref         string  `cbor:"9,keyasint"`
+	Parts       int     `cbor:"10,keyasint,omitempty"`
+	// Hash is op.Stored.Hash after the last part.
+	Hash string `cbor:"11,keyasint,omitempty"`
+}
+
+var (
+	unfinished = state.IndexOn(volatile(0xE26E, "upload_payer"), func(u *upload) []any { return state.If(u.FileID == "", string(u.Payer), u.ID) })
+	uploads    = state.TableOn(volatile(0xE26D, "upload"), func(u *upload) []any { return []any{u.ID} }, unfinished)
+
+	exampleUpload = Upload{ID: "upl_01890a5d0c1e7000a0000000000000f2", Offset: 0, Length: 6, ExpiresAt: sample.Time}
+)
+
+// findUpload returns an upload that has not expired.
+func findUpload(v state.View, id urn.ID, now state.Time) (*upload, error) {
+	if u, ok := uploads.Find(v, id); ok && now < u.ExpiresAt {
+		return u, nil
+	}
+	return nil, op.NotFound()
+}
+
+// ofCreator allows an operation to the creator of an upload, as long as it can write to the parent.
+func ofCreator[In any](action string, id func(In) urn.ID) op.Access {
+	return op.Or(op.Anyone(action).InHandler("the creator of the upload", fault.NotFound), "only with the write level on the object", func(v *op.View, in In) *op.Decision {
+		u, err := findUpload(v.Now, id(in), v.Time)
+		if err != nil || u.Actor != v.Caller.Actor() || u.Principal != v.Caller.ID {
+			return &op.Decision{}
+		}
+		return new(v.Decide("update", op.Write, op.Object(u.ParentID)))
+	})
+}
+
+// CreateUploadInput describes a file whose bytes follow.
+type CreateUploadInput struct {
+	Length      *int64    `json:"length" op:"required,header=Upload-Length,min=0" doc:"the size of the file"`
+	ObjectID    urn.ID    `json:"object_id" op:"required,header=Upload-Metadata,id=obj" doc:"the object"`
+	Key         string    `json:"key" op:"required,header=Upload-Metadata" doc:"the name of the file"`
+	ContentType string    `json:"content_type,omitempty" op:"header=Upload-Metadata,max=255" doc:"the media type; detected from the first bytes if absent"`
+	Metadata    op.JSON   `json:"metadata,omitempty" op:"header=Upload-Metadata,max=8KiB" doc:"your own data about the file, a JSON object"`
+	UploadKey   UploadKey `json:"upload_key,omitzero" op:"prepared" doc:"the key of the upload"`
+}
+
+// emptyDigest is the SHA-256 of no bytes.
+const emptyDigest = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"
+
+// CreateUpload begins an upload. One without bytes creates its file at once.
+var CreateUpload = op.NewCommand(Uploads, op.Spec[CreateUploadInput, Upload]{
+	Name:       "create",
+	Since:      Since,
+	Summary:    "Begin a resumable upload.",
+	Doc:        "The upload must be complete within 20 hours. A principal can have 100 unfinished uploads. A precondition is about the file, and applies only to this request.",
+	Route:      "POST /v1/uploads",
+	Status:     201,
+	Access:     op.May("update", op.Write, func(in CreateUploadInput) op.Target { return op.Object(in.ObjectID) }).Impersonable().Confinable(),
+	Faults:     intakeFaults,
+	Example:    CreateUploadInput{Length: new(int64(6)), ObjectID: sample.Object, Key: "notes/hello.txt"},
+	Result:     exampleUpload,
+	Undo:       op.Reversible("an unfinished upload expires; delete its file with file.delete"),
+	Tus:        true,
+	Alone:      true,
+	Versioned:  true,
+	Normalize:  func(in *CreateUploadInput) *fault.Fault { return normalizeNew(&in.Key, in.ContentType, in.Metadata) },
+	Needs:      keyService,
+	NeedsBasis: func(*op.View, any) bool { return true },
+	Prepare: func(env op.Env, in *CreateUploadInput) (_ string, err error) {
+		in.UploadKey, err = wrapKey(env, in.ObjectID, env.Random(32))
+		return "", err
+	},
+}, func(tx *op.Tx, in CreateUploadInput) (Upload, error) {
+	if err := checkNewUpload(tx, in); err != nil {
+		return Upload{}, err
+	}
+	u := &upload{
+		Upload: Upload{ID: tx.NewID(uploadPrefix), Length: *in.Length, ExpiresAt: tx.Time() + UploadLifetime},
+		Actor:  tx.Caller.Actor(), Principal: tx.Caller.ID, Payer: tx.Caller.Accountable(),
+		ParentID: in.ObjectID, Key: in.Key, ContentType: in.ContentType, Metadata: in.Metadata, Ref: in.UploadKey.Ref,
+	}
+	if u.Length == 0 {
+		if err := u.finish(tx, emptyDigest); err != nil {
+			return Upload{}, err
+		}
+	}
+	uploads.Insert(tx.Tx, u)
+	deadline.Set(tx, expiry, string(u.ID), u.ExpiresAt)
+	return u.Upload, in.UploadKey.store(tx, in.ObjectID)
+})
+
+func checkNewUpload(tx *op.Tx, in CreateUploadInput) error {
+	s, err := askWritable(tx, in.ObjectID, in.Key)
+	if err != nil {
+		return err
+	}
+	if err := cmp.Or(s.mayStore(tx.View()), checkSize(tx, *in.Length)); err != nil {
+		return err
+	}
+	if f := tx.CheckVersion(s.etag(), 0); f != nil {
+		return f
+	}
+	if len(state.Take(unfinished.Under(tx, string(tx.Caller.Accountable())), maxUnfinished)) == maxUnfinished {
+		return fault.New(fault.LimitExceeded, "a principal can have %d unfinished uploads; finish one, or wait until one expires", maxUnfinished).With("limit", int64(maxUnfinished))
+	}
+	return nil
+}
+
+// finish creates the file of the upload.
+func (u *upload) finish(tx *op.Tx, sha256 string) error {
+	file, err := attach(tx, u.ParentID, Data{Key: u.Key, Size: u.Length, ContentType: u.ContentType, SHA256: sha256, Metadata: u.Metadata}, u.Ref)
+	u.FileID, u.Key, u.Metadata = file.ID, "", nil
+	return err
+}
+
+// GetUploadInput selects an upload.
+type GetUploadInput struct {
+	ID urn.ID `json:"id" op:"path,id=upl" doc:"the upload"`
+}
+
+// GetUpload returns the offset at which an upload continues.
+var GetUpload = op.NewQuery(Uploads, op.Spec[GetUploadInput, Upload]{
+	Name:    "get",
+	Summary: "Show how many bytes of an upload are stored.",
+	Doc:     "Clients of tus use the method HEAD.",
+	Route:   "GET /v1/uploads/{id}",
+	Access:  ofCreator("read", func(in GetUploadInput) urn.ID { return in.ID }),
+	Example: GetUploadInput{ID: exampleUpload.ID},
+	Result:  exampleUpload,
+	Tus:     true,
+}, func(v *op.View, in GetUploadInput) (Upload, error) {
+	u, err := findUpload(v.Now, in.ID, v.Time)
+	if err != nil {
+		return Upload{}, err
+	}
+	return u.Upload, nil
+})
+
+const (
+	expiry = "upload"
+	// expiryWrites is the number of written keys from which the rest of an upload waits for the next entry.
+	expiryWrites = 500
+)
+
+var _ = op.NewDeadline(Uploads, op.Deadline{Kind: expiry, Handle: func(tx *op.Tx, id string) error {
+	u, ok := uploads.Find(tx, urn.ID(id))
+	if !ok {
+		return nil
+	}
+	if u.FileID == "" {
+		for _, p := range state.Take(parts.Under(tx, u.Ref), expiryWrites) {
+			if written, _ := tx.Writes(); written >= expiryWrites {
+				deadline.Set(tx, expiry, id, tx.Time())
+				return nil
+			}
+			parts.Delete(tx.Tx, parts.Key(p.Ref, p.Offset))
+		}
+		objects.DestroyContentKey(tx, u.Ref)
+	}
+	uploads.Delete(tx.Tx, uploads.Key(u.ID))
+	return nil
+}})

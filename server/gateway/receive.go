@@ -1,0 +1,195 @@
+package gateway
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding"
+	"encoding/base64"
+	"encoding/hex"
+	"errors"
+	"hash"
+	"io"
+	"net/http"
+	"slices"
+
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects/blob"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/storage/blobfs"
+)
+
+// receiver encrypts and stores the body of one call.
+type receiver struct {
+	gateway   *Gateway
+	admission op.Admission
+	// unrecorded are the parts that no command has added to the state yet. proposed reports that one may have tried.
+	unrecorded []op.BodyPart
+	proposed   bool
+
+	body     io.Reader
+	received int64
+	// sum is the digest of the whole upload, and declared those of this body that the caller has stated.
+	sum      hash.Hash
+	declared []declaredDigest
+	first    []byte
+}
+
+// sniffBytes is the number of bytes that http.DetectContentType looks at.
+const sniffBytes = 512
+
+// Read implements io.Reader. It fails at the first byte above the limit.
+func (r *receiver) Read(p []byte) (int, error) {
+	n, err := r.body.Read(p)
+	if r.received += int64(n); r.received > r.admission.Limit {
+		return 0, blob.TooLarge(r.admission.Limit)
+	}
+	r.first = append(r.first, p[:min(n, sniffBytes-len(r.first))]...)
+	r.sum.Write(p[:n])
+	for _, d := range r.declared {
+		d.hash.Write(p[:n])
+	}
+	return n, err
+}
+
+// receive stores a body, and returns the parts that the command has to add. A resumable upload records each full part at once,
+// and keeps what it has received if the caller disconnects.
+func (r *receiver) receive(ctx context.Context, call *op.Call, st *stream) (*op.Stored, error) {
+	g, a := r.gateway, &r.admission
+	stored, resumable := a.Resume, a.UploadID != ""
+	if err := r.begin(call, &stored); err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(st.ended, func() {
+		if body, ok := call.Body.(interface{ Interrupt() }); ok {
+			body.Interrupt()
+		}
+		cancel()
+	})()
+	for {
+		part, stopped, err := blobfs.WritePart(ctx, g.config.Chunks, (*blobfs.Key)(&stored.Key), blobfs.PartID(g.sealer.Random(16)), r)
+		if part.Size > 0 {
+			r.unrecorded = append(r.unrecorded, op.BodyPart{ID: op.PartID(part.ID), Size: part.Size})
+		}
+		if err := cmp.Or(context.Cause(st.ended), chunkFault(err), r.checkEnd(stopped, resumable)); err != nil {
+			return nil, err
+		}
+		r.describe(&stored, !resumable || r.received == a.Limit)
+		if stopped != nil {
+			r.proposed = true
+			return &stored, nil
+		}
+		if resumable && r.received < a.Limit && len(r.declared) == 0 {
+			if err := r.record(ctx, &stored); err != nil {
+				return nil, err
+			}
+		}
+	}
+}
+
+// begin prepares the digests, and the key of a new upload.
+func (r *receiver) begin(call *op.Call, stored *op.Stored) (err error) {
+	g, a := r.gateway, &r.admission
+	if r.body, r.sum = call.Body, sha256.New(); r.body == nil {
+		r.body = bytes.NewReader(nil)
+	}
+	stored.Backend, stored.Began = g.config.Chunks.Name(), state.Time(g.config.Clock().UnixMicro())
+	if r.declared, err = parseDigests(a.Digest); err != nil {
+		return err
+	}
+	switch {
+	case a.UploadID == "":
+		stored.Key = [32]byte(g.sealer.Random(32))
+	case len(r.declared) > 0 && (call.BodySize < 0 || call.BodySize > blobfs.MaxPartSize):
+		return fault.Invalid("/digest", "requires a Content-Length of at most 64 MiB in a resumable upload")
+	case stored.Hash != "":
+		return openHash(r.sum, stored)
+	}
+	return nil
+}
+
+// checkEnd returns the fault for the way in which a body has stopped; nil if it has not.
+func (r *receiver) checkEnd(stopped error, resumable bool) error {
+	_, refused := fault.Of(stopped)
+	switch {
+	case stopped == nil || refused:
+		return stopped
+	case errors.Is(stopped, io.EOF):
+		return checkDigests(r.declared)
+	case resumable && len(r.declared) == 0:
+		return nil
+	}
+	return fault.New(fault.MalformedRequest, "the body is incomplete").Wrap(stopped)
+}
+
+// describe sets the parts and the digest of what was received so far.
+func (r *receiver) describe(stored *op.Stored, complete bool) {
+	stored.Parts, stored.SHA256, stored.Hash = slices.Clone(r.unrecorded), "", ""
+	if stored.Offset == 0 && len(r.first) > 0 {
+		stored.Sniffed = http.DetectContentType(r.first)
+	}
+	if complete {
+		stored.SHA256 = hex.EncodeToString(r.sum.Sum(nil))
+	} else if len(stored.Parts) > 0 {
+		stored.Hash = sealHash(r.sum, stored)
+	}
+}
+
+// record adds the unrecorded parts to a resumable upload.
+func (r *receiver) record(ctx context.Context, stored *op.Stored) error {
+	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
+	defer cancel()
+	input, err := op.Marshal(blob.RecordInput{ID: r.admission.UploadID, Body: *stored})
+	if err != nil {
+		return err
+	}
+	r.proposed = true
+	if _, err := r.gateway.internal.Run(ctx, &op.Call{Op: blob.Record.Name, Input: input}); err != nil {
+		return err
+	}
+	stored.Offset, r.unrecorded, r.proposed = stored.End(), nil, false
+	return nil
+}
+
+// hashChunk returns the name under which the state of the digest after a part is sealed. No chunk has this number.
+func hashChunk(part [16]byte) blobfs.ChunkID {
+	return blobfs.ChunkID{Part: part, Number: blobfs.MaxPartSize / blobfs.ChunkSize}
+}
+
+// sealHash encrypts the state of a digest, which contains the last bytes that it was given.
+func sealHash(sum hash.Hash, stored *op.Stored) string {
+	plain, _ := sum.(encoding.BinaryMarshaler).MarshalBinary() //nolint:forcetypeassert // crypto/sha256 documents it, and never fails
+	part := stored.Parts[len(stored.Parts)-1].ID
+	return base64.RawURLEncoding.EncodeToString(append(part[:], (*blobfs.Key)(&stored.Key).Seal(hashChunk(part), plain)...))
+}
+
+// openHash reverses sealHash.
+func openHash(sum hash.Hash, stored *op.Stored) error {
+	sealed, err := base64.RawURLEncoding.DecodeString(stored.Hash)
+	if err != nil || len(sealed) < 16 {
+		return chunkFault(blobfs.ErrDamaged)
+	}
+	plain, err := (*blobfs.Key)(&stored.Key).Open(nil, hashChunk([16]byte(sealed)), sealed[16:])
+	if err != nil {
+		return chunkFault(err)
+	}
+	return sum.(encoding.BinaryUnmarshaler).UnmarshalBinary(plain) //nolint:forcetypeassert // see sealHash
+}
+
+// chunkFault returns the fault for an error of the chunk store.
+func chunkFault(err error) error {
+	switch {
+	case err == nil:
+		return nil
+	case errors.Is(err, blobfs.ErrNoRoom):
+		return fault.New(fault.StorageFull, "the disks have too little room for files; ask an operator to free some").Wrap(err)
+	case errors.Is(err, blobfs.ErrMissing), errors.Is(err, blobfs.ErrDamaged):
+		return fault.New(fault.DataDamaged, "a part of the file is missing or damaged in all its copies; upload the file again, or restore a backup").Wrap(err)
+	}
+	return fault.New(fault.DependencyUnavailable, "the storage of files is unavailable; try again, or ask an operator to run weir storage status").
+		With("retry_after", int64(1)).Wrap(err)
+}

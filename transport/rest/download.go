@@ -1,0 +1,208 @@
+package rest
+
+import (
+	"context"
+	"encoding/base64"
+	"encoding/hex"
+	"io"
+	"log/slog"
+	"mime"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/transport/middleware"
+	"github.com/weir-store/weir/transport/wire"
+)
+
+const (
+	// heldBytes is how much of a download is read before its status is sent. A later failure can only break the connection.
+	heldBytes = 4 << 20
+	// maxRanges bounds the chunks that a short response can cost. A request with more gets the whole file.
+	maxRanges = 16
+)
+
+// download sends the bytes of a file, or the ranges that the request asks for.
+func (e *endpoint) download(w http.ResponseWriter, r *http.Request, reply *op.Reply, linked bool) error {
+	defer reply.Stream.Close() //nolint:errcheck // it only ends the stream
+	x, d := middleware.ExchangeOf(r.Context()), reply.Download
+	defer context.AfterFunc(x.Client, func() { _ = reply.Stream.Close() })()
+	content, ok := reply.Stream.(io.ReadSeeker)
+	if !ok {
+		return fault.New(fault.Internal, "the download has no ranges")
+	}
+	w.Header().Set("Etag", wire.ETag(reply.Version))
+	if wire.NoneMatch(r.Header["If-None-Match"], reply.Version) {
+		w.WriteHeader(http.StatusNotModified)
+		return nil
+	}
+	if strings.Count(r.Header.Get("Range"), ",") >= maxRanges {
+		r.Header.Del("Range")
+	}
+	held := &heldResponse{to: w, header: downloadHeaders(d, linked), control: http.NewResponseController(w), content: content}
+	held.header.Set("Etag", wire.ETag(reply.Version))
+	defer held.setDeadline(time.Time{}, true) // the next response on this connection has its own
+	defer context.AfterFunc(d.Ended, func() { held.setDeadline(time.Now(), true) })()
+	x.StreamOpened = time.Now()
+	http.ServeContent(held, r, "", time.Time{}, held)
+	err := held.finish(d.Size, reply.Version)
+	if err != nil && held.sent {
+		level := slog.LevelDebug
+		if f, ok := fault.Of(err); ok && f.Status() >= http.StatusInternalServerError {
+			level = slog.LevelWarn
+		}
+		e.server.Logger.LogAttrs(r.Context(), level, "download failed", slog.String("request_id", x.RequestID), slog.Any("cause", err))
+		panic(http.ErrAbortHandler)
+	}
+	return err
+}
+
+// downloadHeaders returns the headers that describe a file, and keep browsers from running it.
+func downloadHeaders(d *op.Download, linked bool) http.Header {
+	disposition := "attachment"
+	if d.Inline && isPassive(d.ContentType) {
+		disposition = "inline"
+	}
+	sum, _ := hex.DecodeString(d.SHA256) // the gateway has written it
+	h := http.Header{
+		"Content-Type":            {d.ContentType},
+		"Content-Disposition":     {mime.FormatMediaType(disposition, map[string]string{"filename": d.Name})},
+		"Content-Security-Policy": {"sandbox; default-src 'none'"},
+		wire.HeaderReprDigest:     {"sha-256=:" + base64.StdEncoding.EncodeToString(sum) + ":"},
+	}
+	if linked { // pages of other sites embed it, and no cookie counts
+		h.Set("Cross-Origin-Resource-Policy", "cross-origin")
+		h.Set("Referrer-Policy", "no-referrer")
+	}
+	return h
+}
+
+var passiveTypes = []string{"image/png", "image/apng", "image/jpeg", "image/gif", "image/webp", "image/avif", "image/bmp", "image/tiff", "image/x-icon",
+	"image/vnd.microsoft.icon", "text/plain", "application/pdf", "application/ogg"}
+
+// isPassive reports whether browsers show a media type without running code in it. They use the last type of a list, and treat each
+// type with +xml as a document.
+func isPassive(contentType string) bool {
+	name, _, err := mime.ParseMediaType(contentType)
+	if err != nil || strings.ContainsAny(contentType, ",+") {
+		return false
+	}
+	return slices.Contains(passiveTypes, name) || strings.HasPrefix(name, "audio/") || strings.HasPrefix(name, "video/")
+}
+
+// heldResponse stands between http.ServeContent and both the content and the response. ServeContent sends the status before it reads,
+// drops errors, and words its refusals as plain text; all of them must become problem documents.
+type heldResponse struct {
+	to      http.ResponseWriter
+	content io.ReadSeeker
+	header  http.Header
+	status  int
+	body    []byte
+
+	mu      sync.Mutex // guards the fields below; several ranges are read in a goroutine
+	sent    bool
+	err     error
+	control *http.ResponseController
+}
+
+func (h *heldResponse) Read(p []byte) (int, error) {
+	n, err := h.content.Read(p)
+	if err != io.EOF { //nolint:errorlint // a fault may wrap it
+		h.fail(err)
+	}
+	return n, err
+}
+
+func (h *heldResponse) Seek(offset int64, whence int) (int64, error) {
+	return h.content.Seek(offset, whence)
+}
+
+func (h *heldResponse) Header() http.Header { return h.header }
+
+func (h *heldResponse) WriteHeader(status int) { h.status = status }
+
+func (h *heldResponse) Write(p []byte) (int, error) {
+	if !h.sent && len(h.body)+len(p) <= heldBytes {
+		h.body = append(h.body, p...)
+		return len(p), nil
+	}
+	return len(p), h.send(p)
+}
+
+// ReadFrom implements io.ReaderFrom, for writes that are larger than those of io.Copy.
+func (h *heldResponse) ReadFrom(r io.Reader) (int64, error) {
+	size := int64(streamPart)
+	if l, ok := r.(*io.LimitedReader); ok {
+		size = max(min(size, l.N), 1)
+		h.body = slices.Grow(h.body, int(min(l.N, heldBytes)))
+	}
+	return io.CopyBuffer(struct{ io.Writer }{h}, r, make([]byte, size))
+}
+
+// send writes the status and the held bytes, unless they were sent, and then p.
+func (h *heldResponse) send(p []byte) error {
+	if !h.sent {
+		for name, values := range h.header {
+			h.to.Header()[name] = values
+		}
+		h.mu.Lock()
+		h.sent = true
+		h.mu.Unlock()
+		h.to.WriteHeader(h.status)
+	}
+	for _, b := range [][]byte{h.body, p} {
+		for part := range slices.Chunk(b, streamPart) {
+			if !h.setDeadline(time.Now().Add(streamPatience), false) {
+				return h.fail(context.Canceled)
+			}
+			if _, err := h.to.Write(part); err != nil {
+				return h.fail(err)
+			}
+		}
+	}
+	h.body = nil
+	return nil
+}
+
+// finish completes the response after ServeContent, or returns the reason why it has failed.
+func (h *heldResponse) finish(size int64, version uint64) error {
+	switch err := h.fail(nil); {
+	case err != nil:
+		return err
+	case h.status == http.StatusRequestedRangeNotSatisfiable:
+		h.to.Header().Set("Content-Range", "bytes */"+strconv.FormatInt(size, 10))
+		return fault.New(fault.RangeNotSatisfiable, "the file has %d bytes; send a valid Range within it", size)
+	case h.status == http.StatusPreconditionFailed:
+		return fault.New(fault.VersionConflict, "the file has another version than the expected one").With("current", version).Precondition()
+	}
+	return h.send(nil)
+}
+
+// fail records the first error, and returns it.
+func (h *heldResponse) fail(err error) error {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.err == nil {
+		h.err = err
+	}
+	return h.err
+}
+
+// setDeadline sets the deadline of writes once the status is sent, and returns false after the last one.
+func (h *heldResponse) setDeadline(t time.Time, last bool) bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	control := h.control
+	if last {
+		h.control = nil
+	}
+	if control != nil && h.sent {
+		_ = control.SetWriteDeadline(t) // connections in tests have no deadlines, and the next write reports a closed one
+	}
+	return control != nil
+}

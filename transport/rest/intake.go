@@ -1,0 +1,145 @@
+package rest
+
+import (
+	"context"
+	"errors"
+	"io"
+	"net/http"
+	"net/url"
+	"os"
+	"path"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/transport/middleware"
+	"github.com/weir-store/weir/transport/wire"
+)
+
+// The slowest upload.
+const (
+	paceBytes  = 40 << 10
+	paceWindow = 10 * time.Second
+)
+
+// runIntake runs a call with the body of its request. The pace of the body replaces the deadline of the request, and its errors show
+// that the client is gone.
+func (e *endpoint) runIntake(w http.ResponseWriter, r *http.Request, call *op.Call) (*op.Reply, error) {
+	switch coding := r.Header.Get("Content-Encoding"); {
+	case coding != "" && coding != "identity":
+		return nil, fault.New(fault.UnsupportedMediaType, "the body must be sent without a Content-Encoding")
+	case r.Header.Get("Content-Range") != "":
+		return nil, fault.New(fault.MalformedRequest, "Content-Range is not supported; send the whole file, or use /v1/uploads")
+	case e.operation.Tus && r.Header.Get("Content-Type") != wire.TusType:
+		return nil, fault.New(fault.UnsupportedMediaType, "the body must be %s", wire.TusType)
+	}
+	body := &streamedBody{source: r.Body, setDeadline: http.NewResponseController(w).SetReadDeadline, patience: paceWindow}
+	defer body.finish()
+	call.Body, call.BodySize = body, r.ContentLength
+	reply, err := e.server.run(w, r.WithContext(context.WithoutCancel(r.Context())), call)
+	if err != nil && r.ProtoMajor == 1 && r.ContentLength != 0 && !body.complete {
+		w.Header().Set("Connection", "close") // or net/http would wait for the body before it sends the response
+	}
+	return reply, err
+}
+
+// streamedBody is a request body of any length that must arrive at a minimum pace. Only the time in which it waits for the client counts.
+type streamedBody struct {
+	source io.Reader
+	// patience is the time that remains for the bytes that got lacks of paceBytes.
+	patience time.Duration
+	got      int
+	complete bool
+
+	mu          sync.Mutex // guards setDeadline, which is nil once the body must not be read any more
+	setDeadline func(time.Time) error
+}
+
+// Read implements io.Reader.
+func (b *streamedBody) Read(p []byte) (int, error) {
+	begin := time.Now()
+	if !b.deadline(begin.Add(b.patience), false) {
+		return 0, os.ErrClosed
+	}
+	n, err := b.source.Read(p)
+	b.patience -= time.Since(begin)
+	if b.got += n; b.got >= paceBytes {
+		b.got, b.patience = 0, paceWindow
+	}
+	if b.complete = errors.Is(err, io.EOF); b.complete {
+		b.deadline(time.Time{}, true)
+	} else if errors.Is(err, os.ErrDeadlineExceeded) {
+		err = fault.New(fault.RequestTimeout, "the upload has stalled; send at least 40 KiB in 10 s")
+	}
+	return n, err
+}
+
+// Interrupt ends a Read that blocks.
+func (b *streamedBody) Interrupt() { b.deadline(time.Now(), true) }
+
+// finish keeps a late Interrupt away from the next request on the connection.
+func (b *streamedBody) finish() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.setDeadline = nil
+}
+
+func (b *streamedBody) deadline(t time.Time, last bool) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	set := b.setDeadline
+	if set == nil {
+		return false
+	}
+	if last {
+		b.setDeadline = nil
+	}
+	_ = set(t) // connections in tests have no deadlines, and the next read reports a closed one
+	return true
+}
+
+// checkTus sets the header of all responses of tus, and refuses other versions of the protocol.
+func checkTus(w http.ResponseWriter, r *http.Request) *fault.Fault {
+	w.Header().Set(wire.HeaderTus, wire.TusVersion)
+	if version := r.Header.Get(wire.HeaderTus); version != "" && version != wire.TusVersion {
+		w.Header().Set("Tus-Version", wire.TusVersion)
+		return fault.New(fault.VersionConflict, "this server supports tus %s only; send it in %s", wire.TusVersion, wire.HeaderTus).Precondition()
+	}
+	return nil
+}
+
+// describeTus answers OPTIONS on the routes of tus.
+func describeTus(h http.Header) {
+	h.Set(wire.HeaderTus, wire.TusVersion)
+	h.Set("Tus-Version", wire.TusVersion)
+	h.Set("Tus-Extension", "creation,expiration")
+}
+
+// keepKeys escapes the key of a file that has empty or dot segments. The mux would redirect to another file, instead of letting the
+// operation refuse the key.
+func keepKeys(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		object, key, isFile := strings.Cut(r.URL.Path, wire.FilesSegment)
+		if isFile && path.Dir(object) == "/v1/objects" && path.Clean("/"+key) != "/"+key {
+			escaped := *r.URL
+			escaped.RawPath = (&url.URL{Path: object}).EscapedPath() + wire.FilesSegment + strings.ReplaceAll(url.PathEscape(key), ".", "%2E")
+			r = r.WithContext(r.Context())
+			r.URL = &escaped
+		}
+		next.ServeHTTP(w, r)
+	})
+}
+
+// baseURL returns the public address of the cluster, or else the one that the client has called.
+func (s *server) baseURL(r *http.Request) string {
+	if s.APIURL != "" {
+		return s.APIURL
+	}
+	scheme := "http://"
+	if r.TLS != nil || r.Header.Get("X-Forwarded-Proto") == "https" { // a false header misleads only its sender
+		scheme = "https://"
+	}
+	return scheme + r.Host + middleware.ExchangeOf(r.Context()).Prefix
+}
