@@ -1,13 +1,17 @@
 package testkit_test
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"io"
 	"os"
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/weir-store/weir/core/compliance"
 	"github.com/weir-store/weir/core/op"
@@ -19,6 +23,8 @@ import (
 func TestConsent(t *testing.T) { runStories(t, "testdata/consent.txt") }
 
 func TestAgents(t *testing.T) { runStories(t, "testdata/agents.txt") }
+
+func TestFiles(t *testing.T) { runStories(t, "testdata/files.txt") }
 
 func runStories(t *testing.T, file string) {
 	t.Helper()
@@ -39,6 +45,8 @@ func runStories(t *testing.T, file string) {
 			for line := range strings.Lines(body) {
 				if line = strings.TrimSpace(line); line == "verify" {
 					p.comply()
+				} else if wait, err := time.ParseDuration(strings.TrimPrefix(line, "wait ")); err == nil {
+					p.Clock.Advance(wait)
 				} else if line != "" {
 					p.expect(line)
 				}
@@ -66,8 +74,12 @@ func (p *scenarioStore) comply() {
 func (p *scenarioStore) expect(line string) {
 	p.t.Helper()
 	call, wanted, _ := strings.Cut(line, " -> ")
+	call, body, hasBody := strings.Cut(call, " << ")
 	x := parse(call)
 	c := &op.Call{Op: x.op, Input: op.JSON(p.expand(x.input))}
+	if hasBody {
+		c.Body, c.BodySize = strings.NewReader(body), int64(len(body))
+	}
 	as, org, _ := strings.Cut(x.as, "@")
 	as, user, _ := strings.Cut(as, "/")
 	c.Trace.OrgID = urn.ID(p.names[org])
@@ -81,6 +93,9 @@ func (p *scenarioStore) expect(line string) {
 			p.t.Fatalf("%s: %v", line, err)
 		}
 		return
+	}
+	if reply.Stream != nil {
+		reply.Output = streamed(p.t, reply.Stream)
 	}
 	if x.name != "" {
 		for pair := range strings.SplitSeq(x.name+"="+x.member, " ") {
@@ -102,12 +117,23 @@ func (p *scenarioStore) expect(line string) {
 	}
 }
 
+// streamed returns the bytes of a stream as an output.
+func streamed(t *testing.T, stream io.ReadCloser) op.JSON {
+	t.Helper()
+	b, err := io.ReadAll(stream)
+	if err := errors.Join(err, stream.Close()); err != nil {
+		t.Fatal(err)
+	}
+	return fmt.Appendf(nil, `{"bytes":%q}`, b)
+}
+
 // valueAt returns a value as text, the length of a list, or "" if there is no value.
 func valueAt(t *testing.T, raw op.JSON, path string) string {
 	t.Helper()
 	var at any
-	if err := json.Unmarshal(raw, &at); err != nil {
-		t.Fatal(err)
+	d := json.NewDecoder(bytes.NewReader(raw))
+	if d.UseNumber(); d.Decode(&at) != nil {
+		t.Fatalf("%q is not JSON", raw)
 	}
 	for name := range strings.SplitSeq(path, ".") {
 		members, _ := at.(map[string]any)

@@ -15,6 +15,7 @@ import (
 	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/storage"
 	"github.com/weir-store/weir/storage/key"
+	"github.com/weir-store/weir/storage/memdb"
 )
 
 // The number of written keys determines the cost of a call. The head of the state is not
@@ -40,6 +41,25 @@ func TestKeysOfACreate(t *testing.T) {
 	} {
 		if got := create(row.key); got != row.want {
 			t.Errorf("%s: %d keys, want %d", row.name, got, row.want)
+		}
+	}
+}
+
+// Files add no read to the calls for other objects.
+func TestReadsOfAnObjectWithoutFiles(t *testing.T) {
+	t.Parallel()
+	engine := &testkit.Reads{Engine: memdb.New()}
+	alice := testkit.Bare(t, engine).User("alice")
+	in := map[string]any{"type": "note", "data": map[string]any{}}
+	id := testkit.Call(t, alice, op.Call{Op: "object.create"}, in)["id"]
+	for _, c := range []struct {
+		op   string
+		in   map[string]any
+		most int64
+	}{{"object.create", in, 29}, {"object.update", map[string]any{"id": id, "data": in}, 25}, {"object.get", map[string]any{"id": id}, 15}} {
+		engine.N.Store(0)
+		if testkit.Call(t, alice, op.Call{Op: c.op}, c.in); engine.N.Load() > c.most {
+			t.Errorf("%s reads %d rows, want at most %d", c.op, engine.N.Load(), c.most)
 		}
 	}
 }

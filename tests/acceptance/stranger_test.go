@@ -6,6 +6,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"net/http"
 	"regexp"
 	"slices"
@@ -40,6 +41,9 @@ func estate(t *testing.T) (owner person, things map[string]string) {
 		return id(root().ask(t, "GET", path, nil).items(t)[0])
 	}
 	things = map[string]string{"usr": owner.id, "alice": owner.id, "obj": owner.note(t, object{}), "scp": owner.scope(t, "")}
+	for _, key := range []string{"hello.txt", "notes/hello.txt"} { // those of the examples
+		things["file"] = id(owner.must(t, "PUT", "/v1/objects/"+things["obj"]+"/files/"+key, "hello"))
+	}
 	things["org"], things["mem"] = owner.found(t)
 	things["inv"] = id(owner.must(t, "POST", "/v1/orgs/"+things["org"]+"/invitations", object{"identifier": address(), "role": "member", "expires_at": in(time.Hour)}))
 	things["pat"] = id(root().must(t, "POST", "/v1/principals/"+owner.id+"/keys", object{"name": "test"}))
@@ -163,6 +167,7 @@ func TestStrangers(t *testing.T) {
 		nothings[kind] = kind + "_01890a5d0c1e7000a0000000000000ff"
 	}
 	nothings["alice"], nothings["bob"] = nothings["usr"], "usr_01890a5d0c1e7000a0000000000000fb" // as in things
+	nothings["file"] = "obj_01890a5d0c1e7000a0000000000000fe"
 	eve, ben, asleep := newcomer(t, "eve"), user(t, "ben"), newcomer(t, "zoe")
 	ben.found(t)
 	ben.scope(t, "")
@@ -185,6 +190,9 @@ func TestStrangers(t *testing.T) {
 				if s.tries(r) {
 					s.walk(t, r, things, nothings)
 				}
+				if s.tries(r) && strings.HasPrefix(r.path, "/v1/objects/{id}") {
+					s.walk(t, r, asFile(things), asFile(nothings))
+				}
 			}
 			if s.only == "" && s.header == nil {
 				s.learnsNothing(t, things, nothings)
@@ -192,6 +200,13 @@ func TestStrangers(t *testing.T) {
 		})
 	}
 	support.must(t, "GET", "/v1/me", nil, "Impersonation", under) // it lasted until now
+}
+
+// asFile returns the entities with the file in the place of the object.
+func asFile(things map[string]string) map[string]string {
+	other := maps.Clone(things)
+	other["obj"] = things["file"]
+	return other
 }
 
 func (s stranger) tries(r route) bool {

@@ -38,6 +38,20 @@ var day = []step{
 		org.adopt {"id":"$org","object_ids":["$sam_obj"]}
 		org.adopt {"id":"$org","scope_id":"$org"}
 		scope.project {"id":"$scp","object_id":"$sam_obj"}`},
+	{name: "attach files", run: func(w *world) {
+		if w.level != lastUnprotected {
+			w.sam.play(attachFiles)
+		}
+	}, then: `
+		file.list {"id":"$sam_obj"}
+		file.list {"id":"$obj","prefix":"plan"}
+		file.get {"id":"$sam_obj","key":"plan.txt"}
+		file.put {"id":"$sam_obj","key":"plan.txt"}
+		file.update {"id":"$sam_obj","path":"plan.txt","retain_until":"2030-01-01T00:00:00Z"}
+		file.delete {"id":"$sam_obj","key":"plan.txt"}
+		object.get {"id":"$sam_file"}
+		object.delete {"id":"$sam_file"}
+		scope.project {"id":"$scp","object_id":"$sam_file"}`},
 	{name: "review", script: `
 		? pipeline.create {"name":"review","scope_id":"$scp","stages":[{"name":"draft"}]}
 		? pipeline.move {"id":"$pip","object_id":"$obj","to":"draft"}
@@ -142,6 +156,7 @@ var day = []step{
 		org.freeze {"id":"$org"}`},
 	{name: "use the records again", admin: true, again: true, script: `
 		object.get {"id":"$obj"}
+		file.list {"id":"$obj"}
 		object.patch {"id":"$obj","patch":{"done":true}}
 		secret.resolve {"name":"DB_PASSWORD"}
 		schedule.get {"id":"$sch"}`},
@@ -163,6 +178,13 @@ var day = []step{
 }
 
 const (
+	attachFiles = `
+		file.put {"id":"$obj","key":"draft.txt","metadata":{"text":"$content"}}
+		file.delete {"id":"$obj","key":"draft.txt"}
+		object.restore {"id":"$file"}
+		file.update {"id":"$obj","path":"draft.txt","key":"plan.txt"}
+		file.get {"id":"$obj","key":"plan.txt"}
+		file.list {"id":"$obj","include":"tombstoned"}`
 	startTask = `
 		environment.create {"name":"try","object_ids":["$obj"]}
 		environment.snapshot {"id":"$env","name":"start"}

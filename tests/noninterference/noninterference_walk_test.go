@@ -136,6 +136,15 @@ var moves = []move{
 		object.delete {"id":"$obj"}
 		object.restore {"id":"$obj"}
 		share.create {"object_type":"obj","object_id":"$obj","relation":"viewer","expires_in":3600}`},
+	{"files", inScope + newObject + `
+		scope.project {"id":"$scp","object_id":"$obj","level":"write"}
+		file.put {"id":"$obj","key":"draft.txt"}
+		file.delete {"id":"$obj","key":"draft.txt"}
+		file.put {"id":"$obj","key":"plan.txt","metadata":{"by":"$text"}}
+		file.update {"id":"$obj","path":"plan.txt","retain_until":"2030-01-01T00:00:00Z"}
+		file.get {"id":"$obj","key":"plan.txt"}
+		! object.transfer {"id":"$file","owner_id":"$to"}
+		object.transfer {"id":"$obj","owner_id":"$to"}`},
 	{"object", newObject + `
 		object.transfer {"id":"$obj","owner_id":"$to"}`},
 	{"all objects", newObject + `

@@ -1,6 +1,7 @@
 package noninterference_test
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -21,6 +22,7 @@ import (
 	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/events/webhook"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
@@ -216,7 +218,7 @@ func wants(endpoint any, owner *op.View, event *events.Event) bool {
 
 // actor is a principal that runs scripts. A line of a script is an operation and its input. After ! the call must be refused,
 // after ? it can be, and otherwise it must succeed. In an input, $me, $sam and $group are principals, $obj is the last record
-// with that prefix that the actor has created, $first_obj the first, and $sam_obj the last of Sam. Lines with unset
+// with that prefix that the actor has created, $first_obj the first, and $sam_obj the last of Sam. Files are $file. Lines with unset
 // variables are skipped.
 type actor struct {
 	w     *world
@@ -325,6 +327,10 @@ func (a *actor) try(name, input string) (any, error) {
 	if noun, _, _ := strings.Cut(name, "."); a.namesOrg || slices.Contains(ofNamedOrg, noun) {
 		call.Trace.OrgID = urn.ID(a.vars["org"])
 	}
+	if o, ok := a.w.Catalog.Lookup(name); ok && o.Intake != nil {
+		body := cmp.Or(a.vars["content"], danText)
+		call.Body, call.BodySize = strings.NewReader(body), int64(len(body))
+	}
 	reply, err := a.w.As(a.token).Run(a.w.t.Context(), call)
 	if a.w.sleep != nil {
 		synctest.Wait() // the tasks run between the calls, so that a seed repeats a day
@@ -334,6 +340,11 @@ func (a *actor) try(name, input string) (any, error) {
 	}
 	if err != nil {
 		return nil, err
+	}
+	if o, _ := a.w.Catalog.Lookup(name); o.Download {
+		defer reply.Stream.Close()
+		bytes, err := io.ReadAll(reply.Stream)
+		return string(bytes), err
 	}
 	return decode(string(reply.Output)), nil
 }
@@ -370,8 +381,12 @@ func (a *actor) learn(reply any) {
 		a.vars["lease_token"] = token
 	}
 	if id := text(reply, "id"); id != "" && idPattern.FindString(id) == id && !slices.Contains(a.created, id) {
-		a.created, a.vars[prefixOf(id)] = append(a.created, id), id
-		if first := "first_" + prefixOf(id); a.vars[first] == "" {
+		kind := prefixOf(id)
+		if text(reply, "type") == objects.FileType {
+			kind = "file"
+		}
+		a.created, a.vars[kind] = append(a.created, id), id
+		if first := "first_" + kind; a.vars[first] == "" {
 			a.vars[first] = id
 		}
 	}

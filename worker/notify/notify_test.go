@@ -59,6 +59,19 @@ func TestEachViewerIsNotifiedOnce(t *testing.T) {
 	w.Verify()
 }
 
+func TestFilesAreInTheScopesOfTheirParent(t *testing.T) {
+	w := newWorld(t)
+	w.rule(rule.CreateInput{EventTypes: []string{"object.created"}, Recipients: rule.Recipients{Principals: []urn.ID{w.bob.id}}})
+	var file any
+	for _, shared := range []bool{false, true} {
+		file = testkit.Call(t, w.alice, op.Call{Op: "file.put", Body: strings.NewReader("x"), BodySize: 1}, map[string]any{"id": w.note(shared), "key": "a"})["id"]
+	}
+	w.process()
+	all := w.inbox(w.bob)
+	w.equal(len(all), 1)
+	testkit.EqualText(t, all[0].TargetID, file)
+}
+
 // interposed calls a function before each command of the task, and commits the command twice.
 type interposed struct {
 	runner.Store

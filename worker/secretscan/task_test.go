@@ -210,6 +210,17 @@ func TestScanOfAllObjects(t *testing.T) {
 	})
 }
 
+func TestScanCoversTheMetadataOfFiles(t *testing.T) {
+	inBubble(t, func(w *world) {
+		in := map[string]any{"id": w.note(w.alice, `{}`), "key": "a", "metadata": op.JSON(leaking)}
+		file := testkit.Call(w.t, w.alice, op.Call{Op: "file.put", Body: strings.NewReader("x"), BodySize: 1}, in)["id"]
+		w.after(time.Hour)
+		db := w.secret(w.alice, "db", value, true)
+		w.after(0)
+		testkit.EqualText(w.t, w.found(w.alice, db), []any{file})
+	})
+}
+
 func TestReadersTakeTurns(t *testing.T) {
 	inBubble(t, func(w *world) {
 		for range 3 * (batchWork/250 + 1) {
