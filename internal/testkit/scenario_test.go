@@ -171,7 +171,10 @@ func (p *scenarioStore) run(x step, key string) (*op.Reply, error) {
 	if x.as == "partner" {
 		return &op.Reply{}, p.federate(x.op)
 	}
-	reply, err := p.runner(x.as).Run(context.Background(), &op.Call{Op: x.op, Input: op.JSON(p.expand(x.input)), IdempotencyKey: key})
+	reply, err := p.runner(x.as).Run(context.Background(), withBody(&op.Call{Op: x.op, Input: op.JSON(p.expand(x.input)), IdempotencyKey: key}))
+	if err == nil && reply.Download != nil {
+		reply.Output = streamed(p.t, reply.Stream)
+	}
 	if err == nil && x.name != "" {
 		for pair := range strings.SplitSeq(x.name+"="+x.member, " ") {
 			name, path, _ := strings.Cut(pair, "=")
@@ -188,6 +191,14 @@ func (p *scenarioStore) run(x step, key string) (*op.Reply, error) {
 		p.names["digest"] = hex.EncodeToString(sum[:])
 	}
 	return reply, err
+}
+
+// withBody adds six bytes to a call that takes a body.
+func withBody(c *op.Call) *op.Call {
+	if o, ok := catalog.Lookup(c.Op); ok && o.Intake != nil {
+		c.Body, c.BodySize = strings.NewReader("hello\n"), 6
+	}
+	return c
 }
 
 // runner returns a runner for a caller in the scenario.
