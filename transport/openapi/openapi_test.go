@@ -72,7 +72,7 @@ func TestDocumentAndRoutesAgree(t *testing.T) {
 	for _, set := range sets() {
 		for _, o := range set.Operations() {
 			for _, r := range wire.Routes(o) {
-				want = append(want, strings.ReplaceAll(r.Pattern(), "...}", "}"))
+				want = append(want, strings.NewReplacer("/files/{path...}", "/files/{key}", "...}", "}").Replace(r.Pattern()))
 			}
 		}
 	}
