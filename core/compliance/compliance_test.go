@@ -69,6 +69,7 @@ func newStore(t *testing.T) *store {
 	must(t, alice, tenancy.Project, tenancy.ProjectInput{ID: s.scope, ObjectID: s.restored})
 	must(t, alice, tenancy.Archive, tenancy.ScopeInput{ID: s.archive})
 	must(t, bob, objects.Update, objects.UpdateInput{ID: s.note, Data: op.JSON(`{"n":3}`)})
+	testkit.Call(t, bob, op.Call{Op: "file.put", Body: strings.NewReader("x"), BodySize: 1}, map[string]any{"id": s.note, "key": "a"})
 	s.rule(rules.Allow)
 	must(t, s.Admin(), tuple.Put, tuple.PutInput{ObjectType: "doc", Rules: map[string][]tuple.Node{"viewer": {{Type: "this"}}}})
 	must(t, s.Admin(), contract.Set, contract.SetInput{Type: "invoice", Schema: op.Value(`true`)})

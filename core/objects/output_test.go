@@ -56,7 +56,7 @@ func TestObjectAppendJSON(t *testing.T) {
 
 // A new field must also be encoded.
 func TestObjectAppendJSONWritesAllFields(t *testing.T) {
-	if n := reflect.TypeFor[objects.Object]().NumField(); n != 18 {
-		t.Errorf("an object has %d members, and AppendJSON writes 18", n)
+	if n := reflect.TypeFor[objects.Object]().NumField(); n != 19 {
+		t.Errorf("an object has %d members, and AppendJSON writes 19", n)
 	}
 }

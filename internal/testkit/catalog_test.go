@@ -209,6 +209,9 @@ func TestCommandsHappenOnce(t *testing.T) {
 		if o.Kind != op.KindCommand || o.Internal || o.Name == session.Logout.Name || o.Name == session.Disable.Name {
 			return // after a logout or closing the account, the caller cannot authenticate for a repeated call
 		}
+		if o.Name == "upload.append" {
+			return // its offset prevents a second effect
+		}
 		if o.Inbound != nil {
 			return // the transport passes no key; see TestInboundMessageArrivesOnce
 		}

@@ -13,7 +13,7 @@ import (
 // without white space and accents.
 const notCompared = " display_name name title body description reason comment ticket device identifier accepting_identifier email" +
 	" subject text html" +
-	" issuer client_id redirect_uris redirect_uri role_claim value target at words" +
+	" issuer client_id redirect_uris redirect_uri role_claim digest value target at words" +
 	" response_type grant_type code_challenge code_challenge_method resource scope "
 
 // All commands store compared texts in the form of canon.Compared.

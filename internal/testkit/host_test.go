@@ -23,7 +23,7 @@ func TestAHostIsTheUser(t *testing.T) {
 	users := map[string]bool{"alice": true, "bob": true, "zoe": true, "una": true, "otto": true, "ida": true}
 	findNoJobs := []string{"job.finish_many", "queue.reserve", "queue.purge", "queue.redrive", "queue.discard"} // of a stranger
 	each(t, func(t *testing.T, o *op.Operation, seed []step, sc scenario) {
-		kept := slices.Contains([]string{"key.create", "key.issue", "key.rotate", "agent.create", "oauth.approve"}, o.Name) // the key contains the host
+		kept := slices.Contains([]string{"key.create", "key.issue", "key.rotate", "agent.create", "oauth.approve", "file.link"}, o.Name) // the key contains the host
 		for _, as := range []string{sc.call.as, "zoe"} {
 			if !users[as] || o.Internal || o.Signed || kept {
 				continue
@@ -45,13 +45,15 @@ func TestAHostIsTheUser(t *testing.T) {
 				if hosted {
 					call.Token, call.ActAs = host, urn.ID(p.principal(as))
 				}
-				reply, err := p.Run(context.Background(), call)
+				reply, err := p.Run(context.Background(), withBody(call))
 				if f, ok := fault.Of(err); ok {
 					raw, err := json.Marshal(f)
 					if err != nil {
 						t.Fatal(err)
 					}
 					output = string(raw)
+				} else if reply.Download != nil {
+					output = string(streamed(t, reply.Stream))
 				} else if reply.Raw != nil {
 					output = string(reply.Raw.Body)
 				} else {

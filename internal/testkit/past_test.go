@@ -33,7 +33,7 @@ var later = []step{
 func TestEachQueryKnowsThePast(t *testing.T) {
 	t.Parallel()
 	each(t, func(t *testing.T, o *op.Operation, seed []step, sc scenario) {
-		if o.Kind != op.KindQuery || o.Name == "share.read" { // a bearer must not read at a time before a revocation
+		if o.Kind != op.KindQuery || o.Name == "share.read" || o.Name == "file.link" { // a bearer must not read at a time before a revocation
 			return
 		}
 		if o.Name == "oauth.register" { // it reads no state, and each result has a new salt
@@ -55,6 +55,9 @@ func TestEachQueryKnowsThePast(t *testing.T) {
 			reply, err := p.As(p.tokens[sc.call.as]).Run(context.Background(), &op.Call{Op: o.Name, Input: input, At: at})
 			if err != nil {
 				t.Fatalf("at %q: %v", at, err)
+			}
+			if reply.Download != nil {
+				return streamed(t, reply.Stream)
 			}
 			if reply.Raw != nil {
 				return reply.Raw.Body

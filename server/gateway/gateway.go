@@ -279,7 +279,7 @@ func (g *Gateway) run(ctx context.Context, call *op.Call) (reply *op.Reply, err 
 	}
 	switch o.Kind {
 	case op.KindCommand:
-		if o.Intake != nil {
+		if o.Intake != nil && call.At == "" && !call.Stale { // runCommand refuses these
 			return g.runIntake(ctx, call, o, limit)
 		}
 		if o.Inbound != nil {

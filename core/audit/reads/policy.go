@@ -6,6 +6,7 @@ import (
 
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
@@ -83,6 +84,9 @@ func Mode(v state.View, caller *op.Caller, r *op.Record, d *op.Decision) string 
 	if r.TargetType != "" {
 		mode = stricter(mode, modeOf(v, policyOf("type", r.TargetType)))
 	}
+	if r.TargetType == objects.FileType {
+		mode = stricter(mode, parentMode(v, r))
+	}
 	for _, path := range d.Reasons {
 		for _, scope := range [...]urn.ID{path.ScopeID, path.FromScopeID} {
 			if scope != "" && mode != Strict {
@@ -97,6 +101,18 @@ func Mode(v state.View, caller *op.Caller, r *op.Record, d *op.Decision) string 
 		return cluster.Mode
 	}
 	return mode
+}
+
+// parentMode returns the mode for the type of the object whose files were read.
+func parentMode(v state.View, r *op.Record) string {
+	file := r.TargetID
+	if len(r.IDs) > 0 {
+		file = r.IDs[0]
+	}
+	if parent, ok := objects.Find(v, objects.Granting(v, file)); ok {
+		return modeOf(v, policyOf("type", parent.Type))
+	}
+	return Default
 }
 
 // modeOf returns the mode of a policy, or Default if there is none.

@@ -46,8 +46,8 @@ func TestDelegableCommandsAreReversible(t *testing.T) {
 	}
 	slices.Sort(names)
 	testkit.EqualText(t, names, "[environment.create environment.discard environment.promote environment.restore environment.snapshot environment.update "+
-		"object.create object.create_many object.delete object.patch object.restore object.update pipeline.move rollback.create "+
-		"scope.add_member scope.create scope.project]")
+		"file.delete file.put file.update object.create object.create_many object.delete object.patch object.restore object.update pipeline.move rollback.create "+
+		"scope.add_member scope.create scope.project upload.append upload.create]")
 }
 
 func TestDefaultScopesShareNothing(t *testing.T) {
