@@ -91,7 +91,7 @@ func (s *fileSelection) Sources() []objects.Source {
 
 func (s *fileSelection) Cacheable() bool { return s.cacheable }
 
-// Admit reads only the flags of the class. The rest is that of the parent, and is not updated with it.
+// Admit reads only the flags of the class. Its owner and organization are outdated after a transfer of the parent.
 func (s *fileSelection) Admit(_ int, class search.Value) search.Admission {
 	how := s.active
 	if class[0]&classDeleted != 0 {

@@ -14,7 +14,7 @@ type FileQuery struct {
 	// Prefix is the beginning of their keys, or with Exact the whole key.
 	Prefix string
 	Exact  bool
-	// Filter, Include and Paging are those of ListInput.
+	// Filter, Include and Paging work as in ListInput.
 	Filter, Include string
 	op.Paging
 	// Only restricts the query to some files, unless it is nil.

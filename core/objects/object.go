@@ -50,7 +50,7 @@ type Header struct {
 	OfferedBy urn.ID `cbor:"12,keyasint,omitempty"`
 	// HomeID is the scope of the environment that the object was created in; empty outside of one, and after a promotion.
 	HomeID urn.ID `cbor:"13,keyasint,omitempty"`
-	// ParentID is the object whose file this is. The row of a file has no OwnerID, OfferedBy, OrgID and HomeID; Find sets those of the parent.
+	// ParentID is the object whose file this is. The row of a file has no OwnerID, OfferedBy, OrgID and HomeID; Find copies them from the parent.
 	ParentID urn.ID `cbor:"14,keyasint,omitempty"`
 }
 

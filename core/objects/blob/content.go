@@ -54,7 +54,7 @@ var (
 	parts           = state.TableOn(volatile(0xE269, "file_part"), func(p *Part) []any { return []any{p.Ref, p.Offset} }, partsByID, partsByRevision)
 )
 
-// PartsAfter returns the parts that were added after a revision, oldest first. It includes those of unfinished uploads.
+// PartsAfter returns the parts that were added after a revision, oldest first. It includes the parts of unfinished uploads.
 func PartsAfter(v state.View, revision uint64) iter.Seq[*Part] {
 	space := partsByRevision.Space
 	return partsByRevision.Scan(v, state.Range{Prefix: state.Key(space), After: state.Key(space, revision+1)})

@@ -31,9 +31,9 @@ type FileLink struct {
 // Below implements op.Located.
 func (l FileLink) Below(baseURL string) any { return FileLink{baseURL + l.URL, l.ExpiresAt} }
 
-// Permit is what the token of a link allows.
+// Permit is the content of the token of a link.
 type Permit struct {
-	// Principal, Credential, Rotation and Host are those of the caller that created the link. The restrictions of the credential are
+	// Principal, Credential, Rotation and Host identify the caller that created the link. The restrictions of the credential are
 	// read from the state at each use.
 	Principal  urn.ID `cbor:"1,keyasint"`
 	Credential urn.ID `cbor:"2,keyasint"`

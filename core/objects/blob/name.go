@@ -11,7 +11,7 @@ import (
 	"github.com/weir-store/weir/storage/key"
 )
 
-// name records the last file that had a key. The file has the key only while it is active and its data say so, so a deletion
+// name records the last file that had a key. The file has the key only while it is active and its data contain the key, so a deletion
 // or a rename leaves the row as it is.
 type name struct {
 	ParentID urn.ID `cbor:"1,keyasint"`
@@ -31,9 +31,6 @@ var names = state.NewTable(state.Spec[name]{
 	Parts:      func(n *name) []any { return []any{n.ParentID, string(n.Digest)} },
 	References: func(n *name, to func(key.Key)) { to(state.Key(key.Object, n.FileID)) },
 })
-
-// needs is Spec.Needs of the operations that look up a key. The Sealer is not a service.
-var needs []op.Service
 
 // digestOf returns the digest of a key under the permanent secret of the keyring. The prefix separates these texts from
 // identifiers and unique values, which use the same secret.

@@ -109,7 +109,7 @@ func checkSize(tx *op.Tx, size int64) error {
 	return nil
 }
 
-// attach writes a version of a file whose bytes are those of an upload.
+// attach writes a version of a file with the bytes of an upload.
 func attach(tx *op.Tx, parent urn.ID, d Data, ref string) (File, error) {
 	d.ContentType = cmp.Or(d.ContentType, op.BytesType)
 	file, _, err := write(tx, parent, d)

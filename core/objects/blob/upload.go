@@ -36,7 +36,7 @@ type Upload struct {
 // upload is the row of an Upload. It remains until it expires, so a client that missed the last response can ask for the result.
 type upload struct {
 	Upload `cbor:"1,keyasint"`
-	// Actor and Principal are those of the call that created the upload, and Payer is the principal whose limits apply.
+	// Actor and Principal come from the call that created the upload, and Payer is the principal whose limits apply.
 	Actor       urn.ID  `cbor:"2,keyasint"`
 	Principal   urn.ID  `cbor:"3,keyasint"`
 	Payer       urn.ID  `cbor:"4,keyasint"`
