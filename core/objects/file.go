@@ -37,8 +37,8 @@ func Granting(v state.View, id urn.ID) urn.ID {
 const FactParent = "parent_id"
 
 // inherit gives a file the owner, the organization and the home of its parent.
-func (h *Header) inherit(parent *Header) {
-	h.OwnerID, h.OfferedBy, h.OrgID, h.HomeID = parent.OwnerID, parent.OfferedBy, parent.OrgID, parent.HomeID
+func inherit(file, parent *Header) {
+	file.OwnerID, file.OfferedBy, file.OrgID, file.HomeID = parent.OwnerID, parent.OfferedBy, parent.OrgID, parent.HomeID
 }
 
 // own returns the header without the properties that a file inherits. They are neither stored nor audited nor rolled back,
@@ -48,7 +48,7 @@ func (h *Header) own() *Header {
 		return h
 	}
 	file := *h
-	file.inherit(&Header{})
+	inherit(&file, &Header{})
 	return &file
 }
 
@@ -56,7 +56,7 @@ func (h *Header) own() *Header {
 func (h *Header) CreateFile(tx *op.Tx, data op.JSON) *Header {
 	file := newHeader(tx, tx.NewID(urn.PrefixObject), FileType, "", "")
 	file.ParentID = h.ID
-	file.inherit(h)
+	inherit(file, h)
 	x := file.append(tx, data, "created", OriginWrite)
 	headers.Insert(tx.Tx, file.own())
 	record(tx, "create", file, nil, newAuditState(file, x))

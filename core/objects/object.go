@@ -117,7 +117,7 @@ func Find(v state.View, id urn.ID) (*Header, bool) {
 	h, ok := headers.Get(v, state.Key(key.Object, id))
 	if ok && h.IsFile() {
 		if parent, found := headers.Get(v, state.Key(key.Object, h.ParentID)); found {
-			h.inherit(parent)
+			inherit(h, parent)
 		}
 	}
 	return h, ok

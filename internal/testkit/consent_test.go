@@ -117,6 +117,18 @@ func (p *scenarioStore) expect(line string) {
 	}
 }
 
+// bodyOf returns the output of a reply of any kind.
+func bodyOf(t *testing.T, reply *op.Reply) []byte {
+	t.Helper()
+	switch {
+	case reply.Download != nil:
+		return streamed(t, reply.Stream)
+	case reply.Raw != nil:
+		return reply.Raw.Body
+	}
+	return reply.Output
+}
+
 // streamed returns the bytes of a stream as an output.
 func streamed(t *testing.T, stream io.ReadCloser) op.JSON {
 	t.Helper()

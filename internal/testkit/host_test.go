@@ -52,12 +52,8 @@ func TestAHostIsTheUser(t *testing.T) {
 						t.Fatal(err)
 					}
 					output = string(raw)
-				} else if reply.Download != nil {
-					output = string(streamed(t, reply.Stream))
-				} else if reply.Raw != nil {
-					output = string(reply.Raw.Body)
 				} else {
-					output = string(reply.Output)
+					output = string(bodyOf(t, reply))
 				}
 				unrecorded := o.Name == "job.extend" || as == "zoe" && slices.Contains(findNoJobs, o.Name)
 				return output, p.lines(as, hosted, !unrecorded && err == nil && o.Kind == op.KindCommand)

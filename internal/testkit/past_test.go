@@ -56,13 +56,7 @@ func TestEachQueryKnowsThePast(t *testing.T) {
 			if err != nil {
 				t.Fatalf("at %q: %v", at, err)
 			}
-			if reply.Download != nil {
-				return streamed(t, reply.Stream)
-			}
-			if reply.Raw != nil {
-				return reply.Raw.Body
-			}
-			return reply.Output
+			return bodyOf(t, reply)
 		}
 		now := ask("")
 		if then := ask(head); !bytes.Equal(now, then) {

@@ -41,7 +41,7 @@ func estate(t *testing.T) (owner person, things map[string]string) {
 		return id(root().ask(t, "GET", path, nil).items(t)[0])
 	}
 	things = map[string]string{"usr": owner.id, "alice": owner.id, "obj": owner.note(t, object{}), "scp": owner.scope(t, "")}
-	for _, key := range []string{"hello.txt", "notes/hello.txt"} { // those of the examples
+	for _, key := range []string{"hello.txt", "notes/hello.txt"} { // the keys in the examples
 		things["file"] = id(owner.must(t, "PUT", "/v1/objects/"+things["obj"]+"/files/"+key, "hello"))
 	}
 	things["org"], things["mem"] = owner.found(t)

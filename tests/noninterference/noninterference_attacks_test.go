@@ -204,3 +204,12 @@ func TestNonInterferenceOfLeavers(t *testing.T) {
 		})
 	}
 }
+
+// guesses returns a JSON array of n guesses.
+func guesses(n int) string {
+	all := make([]string, n)
+	for i := range all {
+		all[i] = guess(i)
+	}
+	return encode(all)
+}

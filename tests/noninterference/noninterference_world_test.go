@@ -261,15 +261,6 @@ func (w *world) stranger(to string) *actor {
 	return a
 }
 
-// guesses returns a JSON array of n guesses.
-func guesses(n int) string {
-	all := make([]string, n)
-	for i := range all {
-		all[i] = guess(i)
-	}
-	return encode(all)
-}
-
 // line is a line of a script.
 type line struct{ mark, op, input string }
 
@@ -342,9 +333,8 @@ func (a *actor) try(name, input string) (any, error) {
 		return nil, err
 	}
 	if o, _ := a.w.Catalog.Lookup(name); o.Download {
-		defer reply.Stream.Close()
 		bytes, err := io.ReadAll(reply.Stream)
-		return string(bytes), err
+		return string(bytes), cmp.Or(err, reply.Stream.Close())
 	}
 	return decode(string(reply.Output)), nil
 }

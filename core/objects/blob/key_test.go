@@ -15,7 +15,7 @@ import (
 
 // keyCases maps keys to their stored form, which is empty for a refusal.
 var keyCases = map[string]string{
-	"a": "a", " a b/%?\"'/文件 ": " a b/%?\"'/文件 ", "Gro\u0308ße": "Größe", "...": "...", "a/..b": "a/..b",
+	"a": "a", "a b/ %?\"' /文件": "a b/ %?\"' /文件", "Gro\u0308ße": "Größe", "...": "...", "a/..b": "a/..b",
 	strings.Repeat("o\u0308", 450): strings.Repeat("ö", 450), strings.Repeat("x", 901): "",
 	"": "", "/a": "", "a/": "", "a//b": "", ".": "", "../x": "", "a/./b": "", "a\nb": "", "a\x00": "", "a\u0085": "", `a\b`: "", "\xff": "",
 }
