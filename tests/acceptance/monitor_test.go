@@ -17,9 +17,9 @@ var (
 	inJSON   = regexp.MustCompile(`"expr": "((?:[^"\\]|\\.)*)"`)
 	inRules  = regexp.MustCompile(`expr: '([^']*)'`)
 	recorded = regexp.MustCompile(`record: (\S+)`)
-	// noise matches names in an expression that are not metrics.
-	noise = regexp.MustCompile(`\{[^}]*\}|\[[^\]]*\]|\b(?:on|group_left)\s*\([^)]*\)|\b(?:and|or|unless|offset \w+)\b|\b[a-z_]+\s*(?:by\s*\([^)]*\)\s*)?\(`)
-	named = regexp.MustCompile(`[a-zA-Z_][a-zA-Z0-9_:]*`)
+	// notMetrics matches names in an expression that are not metrics.
+	notMetrics = regexp.MustCompile(`\{[^}]*\}|\[[^\]]*\]|\b(?:on|group_left)\s*\([^)]*\)|\b(?:and|or|unless|offset \w+)\b|\b[a-z_]+\s*(?:by\s*\([^)]*\)\s*)?\(`)
+	named      = regexp.MustCompile(`[a-zA-Z_][a-zA-Z0-9_:]*`)
 )
 
 // All metrics in dashboards and rules exist on a node.
@@ -56,7 +56,7 @@ func TestMonitoringAsksForWhatThereIs(t *testing.T) {
 			t.Errorf("%s asks for nothing", file)
 		}
 		for _, m := range expressions {
-			names := named.FindAllString(noise.ReplaceAllString(strings.ReplaceAll(m[1], `\"`, `"`), " "), -1)
+			names := named.FindAllString(notMetrics.ReplaceAllString(strings.ReplaceAll(m[1], `\"`, `"`), " "), -1)
 			if len(names) == 0 {
 				t.Errorf("%s: no metric in %s", file, m[1])
 			}
