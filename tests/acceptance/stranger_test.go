@@ -4,6 +4,7 @@ package acceptance_test
 
 import (
 	"context"
+	"encoding/base64"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -44,6 +45,7 @@ func estate(t *testing.T) (owner person, things map[string]string) {
 	for _, key := range []string{"hello.txt", "notes/hello.txt"} { // the keys in the examples
 		things["file"] = id(owner.must(t, "PUT", "/v1/objects/"+things["obj"]+"/files/"+key, "hello"))
 	}
+	things["upl"] = id(owner.must(t, "POST", "/v1/uploads", nil, uploadHeaders(things["obj"])...))
 	things["org"], things["mem"] = owner.found(t)
 	things["inv"] = id(owner.must(t, "POST", "/v1/orgs/"+things["org"]+"/invitations", object{"identifier": address(), "role": "member", "expires_at": in(time.Hour)}))
 	things["pat"] = id(root().must(t, "POST", "/v1/principals/"+owner.id+"/keys", object{"name": "test"}))
@@ -202,6 +204,12 @@ func TestStrangers(t *testing.T) {
 	support.must(t, "GET", "/v1/me", nil, "Impersonation", under) // it lasted until now
 }
 
+// uploadHeaders returns the headers with the inputs of all routes of tus.
+func uploadHeaders(parent string) header {
+	metadata := "key YQ==,object_id " + base64.StdEncoding.EncodeToString([]byte(parent))
+	return header{"Tus-Resumable", "1.0.0", "Upload-Length", "6", "Upload-Offset", "0", "Upload-Metadata", metadata}
+}
+
 // asFile returns the entities with the file in the place of the object.
 func asFile(things map[string]string) map[string]string {
 	other := maps.Clone(things)
@@ -228,7 +236,12 @@ func (s stranger) walk(t *testing.T, r route, things, nothings map[string]string
 	ask := func(things map[string]string) answer {
 		path, body := r.about(t, func(kind string) string { return things[kind] })
 		fmt.Fprintln(s.named, path, body)
-		return s.ask(t, r.method, path, body, append(header{"Content-Type", r.media}, s.header...)...)
+		headers := append(header{"Content-Type", r.media}, s.header...)
+		if strings.HasPrefix(r.path, "/v1/uploads") {
+			fmt.Fprintln(s.named, things["obj"])
+			headers = append(headers, uploadHeaders(things["obj"])...)
+		}
+		return s.ask(t, r.method, path, body, headers...)
 	}
 	a, b := ask(things), ask(nothings)
 	// The trail contains the stranger's own rejected calls, which nodes write later. learnsNothing compares them.
