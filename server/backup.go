@@ -27,6 +27,7 @@ import (
 	"github.com/weir-store/weir/server/keyring"
 	"github.com/weir-store/weir/storage"
 	"github.com/weir-store/weir/storage/backup"
+	"github.com/weir-store/weir/storage/blobfs"
 )
 
 // backups streams backups of the state, one at a time, because each reads everything that
@@ -49,6 +50,7 @@ type backupConfig struct {
 	file   string
 	engine storage.Engine
 	keys   *keyring.Store
+	chunks blobfs.Store
 	// sign signs a checkpoint of the audit trail.
 	sign  func(ctx context.Context) error
 	clock func() time.Time
@@ -130,8 +132,12 @@ func (r *backupReader) Close() error {
 }
 
 // prepare prepares a backup and blocks others. It implements gateway.Stream.
-func (b *backups) prepare(ctx context.Context, in any) (*gateway.StreamedAnswer, error) {
-	since := in.(system.BackupInput).Since
+func (b *backups) prepare(ctx context.Context, input any) (*gateway.StreamedAnswer, error) {
+	in := input.(system.BackupInput)
+	if in.Chunks != "" {
+		return b.prepareChunks(in)
+	}
+	since := in.Since
 	if published := b.engine.Published(); since > published {
 		return nil, fault.New(fault.MalformedRequest, "revision %d does not exist yet; the newest is %d. Check that the earlier backup is of this cluster", since, published).
 			At(fault.Item{Parameter: "since_revision", Code: "above-head", Detail: "is after the newest revision"})
@@ -150,13 +156,13 @@ func (b *backups) prepare(ctx context.Context, in any) (*gateway.StreamedAnswer,
 	}
 	return &gateway.StreamedAnswer{
 		Trace:  record,
-		Open:   func() (io.ReadCloser, error) { return b.open(since) },
+		Open:   func() (io.ReadCloser, error) { return b.open(in) },
 		Cancel: b.busy.Unlock,
 	}, nil
 }
 
 // open starts a backup. It unlocks busy when the backup ends.
-func (b *backups) open(since uint64) (io.ReadCloser, error) {
+func (b *backups) open(in system.BackupInput) (io.ReadCloser, error) {
 	revision := b.engine.Published()
 	// While the snapshot is open, compaction keeps everything that the backup needs.
 	snapshot, err := b.engine.Snapshot(revision)
@@ -168,14 +174,17 @@ func (b *backups) open(since uint64) (io.ReadCloser, error) {
 		snapshot.Close()
 		b.busy.Unlock()
 	}
-	header, err := b.header(snapshot, since)
+	header, err := b.header(snapshot, in.Since)
 	if err != nil {
 		done()
 		return nil, err
 	}
 	return b.stream(func(ctx context.Context, w io.Writer) error {
 		defer done()
-		err := backup.Write(ctx, w, b.engine, header)
+		err := b.listParts(w, snapshot, in.ListParts)
+		if err == nil {
+			err = backup.Write(ctx, w, b.engine, header)
+		}
 		if err != nil {
 			b.failed.Add(1)
 			return err

@@ -59,7 +59,7 @@ type Config struct {
 type Files struct {
 	// Bucket is nil for the local backend.
 	Bucket *bucket.Prefix
-	// DetectedFrom is the flag, variable or line of a file that chose the backend, or "default".
+	// DetectedFrom is the flag, variable or line of a file that chose the backend; empty for the default.
 	DetectedFrom string
 }
 

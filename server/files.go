@@ -40,8 +40,24 @@ type sharedChunks interface {
 
 // newFileStorage chooses the backend.
 func newFileStorage(c *Config, b *backend) *fileStorage {
-	f := &fileStorage{backend: b, log: c.Log, detectedFrom: "default"}
+	f := &fileStorage{backend: b, log: c.Log, detectedFrom: cmp.Or(c.Files.DetectedFrom, "default")}
+	if c.Files.Bucket != nil {
+		f.shared = c.Files.Bucket.Chunks(f.owner)
+	}
 	return f
+}
+
+// owner implements bucket.Owner.
+func (f *fileStorage) owner() (clusterID string, incarnation uint64, err error) {
+	err = f.backend.look(func(v state.View) {
+		if s, founded := system.Load(v); founded {
+			clusterID, incarnation = s.ClusterID, s.Incarnation
+		}
+	})
+	if err == nil && clusterID == "" {
+		err = errors.New("the cluster has not been founded yet")
+	}
+	return clusterID, incarnation, err
 }
 
 // replicated returns the value of cluster.Config.Files.

@@ -126,7 +126,7 @@ func Open(config Config) (_ *Node, err error) {
 	n.leader = newLeaderTasks(c, n.backend, n.files, n.keys, n.outbound.clients)
 	n.backups = newBackups(backupConfig{
 		nodeID: c.NodeID, file: filepath.Join(c.Data, backupFile), engine: n.store.engine, keys: n.keys,
-		sign: n.leader.signer.Sign, clock: raft.Now, log: c.Log,
+		chunks: n.files.chunks(), sign: n.leader.signer.Sign, clock: raft.Now, log: c.Log,
 	})
 	n.health = newHealthChecks(c.NodeID, n.backend, n.epochs, n.store.preloader, n.files)
 	if err := n.openGateway(); err != nil {

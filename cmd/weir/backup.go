@@ -1,11 +1,14 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -100,7 +103,10 @@ type backupSummary struct {
 	Size        string `json:"size,omitempty"`
 	Bytes       int64  `json:"bytes,omitempty"`
 	Cluster     string `json:"cluster_id,omitempty"`
-	Problem     string `json:"problem,omitempty"`
+	// Chunks counts the chunks of files that the state refers to, and Copied those that were new to the place.
+	Chunks  int64  `json:"chunks,omitempty"`
+	Copied  int64  `json:"copied_chunks,omitempty"`
+	Problem string `json:"problem,omitempty"`
 }
 
 const (
@@ -109,6 +115,7 @@ const (
 	finished    = "finished"
 	unfinished  = "unfinished"
 	broken      = "broken"
+	incomplete  = "incomplete"
 )
 
 func summaryOf(m *backup.Manifest) backupSummary {
@@ -119,11 +126,19 @@ func summaryOf(m *backup.Manifest) backupSummary {
 	if m.Incremental() {
 		l.Kind, l.Base = incremental, m.Base.ID
 	}
+	if c := m.Chunks; c != nil {
+		l.Chunks, l.Copied = c.Count, c.Copied
+		if c.Omitted {
+			l.Problem = "created without the bytes of files"
+		} else if c.Missing > 0 {
+			l.State, l.Problem = incomplete, fmt.Sprintf("%d chunks of files could not be copied", c.Missing)
+		}
+	}
 	return l
 }
 
 func newBackupCreate(target *remote.Target) *cobra.Command {
-	var increment bool
+	var increment, withoutFiles bool
 	var base string
 	var place placeFlags
 	c := &cobra.Command{
@@ -134,6 +149,8 @@ func newBackupCreate(target *remote.Target) *cobra.Command {
 			"With --incremental the backup contains the changes since the newest backup of this store in PLACE. Restoring\n" +
 			"it requires all backups that it builds on, so create a full backup from time to time. Create first checks that\n" +
 			"their files exist with the right sizes, and exits with status 1 if not; only weir backup verify reads them.\n\n" +
+			"The encrypted chunks of files are copied to PLACE/chunks, unless they are there. If some cannot be copied, the\n" +
+			"backup is finished without them and the exit status is 1; the next backup tries them again.\n\n" +
 			"The command requires the permission cluster.admin. To create an API key for backups only:\n" +
 			"  weir key create ID --name backups --scopes cluster.backup --scopes cluster.status\n\n" + placesHelp,
 		Example: "  weir backup create /backups/weir\n  weir backup create /backups/weir --incremental\n" +
@@ -143,6 +160,7 @@ func newBackupCreate(target *remote.Target) *cobra.Command {
 	f := c.Flags()
 	f.BoolVar(&increment, "incremental", false, "store only the changes since the newest backup of this store in PLACE")
 	f.StringVar(&base, "base", "", "with --incremental: build on this backup (default: the newest)")
+	f.BoolVar(&withoutFiles, "without-files", false, "do not copy the bytes of files")
 	place.register(c)
 	c.RunE = func(c *cobra.Command, args []string) error {
 		if base != "" && !increment {
@@ -166,7 +184,10 @@ func newBackupCreate(target *remote.Target) *cobra.Command {
 				return err
 			}
 		}
-		m, rate, err := createBackup(c.Context(), target, runner, depot, on)
+		m, rate, err := createBackup(c.Context(), target, runner, depot, on, withoutFiles)
+		if errors.Is(err, backup.ErrChunks) {
+			return cmp.Or[error](target.Print(c, summaryOf(m)), fault.New(fault.BackupDamaged, "the state is backed up, but %v; see weir storage status, and run the command again", err))
+		}
 		if err != nil {
 			return err
 		}
@@ -211,15 +232,9 @@ func findBase(ctx context.Context, target *remote.Target, runner op.Runner, depo
 	return chain.Last(), chain.CheckSizes(ctx)
 }
 
-// createBackup streams the state from a node into a depot.
-func createBackup(ctx context.Context, target *remote.Target, runner op.Runner, depot backup.Depot, on *backup.Manifest) (*backup.Manifest, string, error) {
-	in := system.BackupInput{}
-	if on != nil {
-		in.Since = on.Revision
-	}
-	// The timeout applies until the stream starts.
+// openBackup opens a stream that lasts until ctx ends. The timeout applies until it starts.
+func openBackup(ctx context.Context, target *remote.Target, runner op.Runner, in system.BackupInput) (io.ReadCloser, error) {
 	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
 	late := time.AfterFunc(target.Timeout, cancel)
 	stream, err := system.OpenBackup(ctx, runner, in)
 	if !late.Stop() {
@@ -231,19 +246,44 @@ func createBackup(ctx context.Context, target *remote.Target, runner op.Runner, 
 		}
 	}
 	if err != nil {
-		return nil, "", &failure.CallError{Err: err}
+		return nil, &failure.CallError{Err: err}
 	}
-	bar := newTransfer("copied", 0)
-	creation := backup.Creation{Depot: depot, Base: on, Now: time.Now, Progress: bar.at}
-	m, err := creation.Run(ctx, stream)
-	bar.Clear()
-	if err = errors.Join(err, stream.Close()); err != nil {
-		if errors.Is(err, backup.ErrFormat) {
-			err = errors.New("the node ended the stream before the backup was complete; run the command again")
-		}
+	return stream, nil
+}
+
+// createBackup streams the state and the chunks from a node into a depot. It returns the manifest also with backup.ErrChunks.
+func createBackup(ctx context.Context, target *remote.Target, runner op.Runner, depot backup.Depot, on *backup.Manifest, withoutFiles bool) (*backup.Manifest, string, error) {
+	in := system.BackupInput{ListParts: true}
+	if on != nil {
+		in.Since = on.Revision
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	stream, err := openBackup(ctx, target, runner, in)
+	if f, ok := fault.Of(err); ok && slices.ContainsFunc(f.Items, func(i fault.Item) bool { return i.Parameter == "list_parts" }) {
+		in.ListParts = false // the node is of a release without files
+		stream, err = openBackup(ctx, target, runner, in)
+	}
+	if err != nil {
 		return nil, "", err
 	}
-	return m, fmt.Sprintf("%s of state in %s, %s", bytesize.Format(m.Raw()), time.Since(bar.begun).Round(time.Millisecond), bar.rate()), nil
+	defer func() { _ = stream.Close() }() // its digest shows whether it was complete
+	bar := newTransfer("copied", 0)
+	creation := backup.Creation{Depot: depot, Base: on, Now: time.Now, Progress: bar.at}
+	if !withoutFiles {
+		creation.Chunks = func(ctx context.Context, wanted backup.ChunkSet) (io.ReadCloser, error) {
+			return openBackup(ctx, target, runner, system.BackupInput{Chunks: wanted.String()})
+		}
+	}
+	m, err := creation.Run(ctx, stream)
+	bar.Clear()
+	if errors.Is(err, backup.ErrFormat) {
+		err = errors.New("the node ended the stream before the backup was complete; run the command again")
+	}
+	if err != nil {
+		return m, "", err
+	}
+	return m, fmt.Sprintf("%s in %s, %s", bytesize.Format(bar.done), time.Since(bar.begun).Round(time.Millisecond), bar.rate()), nil
 }
 
 func newBackupList(target *remote.Target) *cobra.Command {

@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/storage/backup"
 	"github.com/weir-store/weir/storage/backup/bucket"
+	"github.com/weir-store/weir/storage/blobfs"
 )
 
 const placesHelp = "PLACE is a folder (/backups/weir or file:///backups/weir) or s3://BUCKET/PREFIX. Write ./ before a folder\n" +
@@ -66,6 +67,22 @@ func (p *placeFlags) open(place string) (backup.Depot, error) {
 		return wrong("is not a supported place", placeForms)
 	}
 	return backup.Folder{Path: filepath.Clean(place)}, nil
+}
+
+// openFiles returns the bucket for the value of --files, or nil for the local backend.
+func (p *placeFlags) openFiles(files string) (*bucket.Prefix, error) {
+	if files == blobfs.Local {
+		return nil, nil
+	}
+	name, ok := strings.CutPrefix(files, "s3://")
+	if !ok {
+		return nil, &failure.UsageError{Key: "--files", Problem: "is not a backend for files", Fix: "write local, or s3://BUCKET/PREFIX"}
+	}
+	prefix, err := bucket.OpenPrefix(name, p.WithEnvironment())
+	if err != nil {
+		return nil, &failure.UsageError{Key: "--files", Problem: err.Error(), Fix: "see weir backup --help"}
+	}
+	return prefix, nil
 }
 
 const placeForms = "use a folder, file:///path or s3://bucket/prefix"

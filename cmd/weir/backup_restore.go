@@ -11,7 +11,9 @@ import (
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/keyrings"
 	"github.com/weir-store/weir/cmd/weir/remote"
+	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/server/offline"
+	"github.com/weir-store/weir/storage/blobfs"
 )
 
 const restoreHelp = "Restore writes the backup into an empty directory. The node that starts there forms a new cluster of one in a\n" +
@@ -29,11 +31,14 @@ const restoreHelp = "Restore writes the backup into an empty directory. The node
 	"passwords by e-mail, and services need new keys.\n\n" +
 	"The restored cluster sends no e-mails and calls no external services until weir cluster resume, because the old\n" +
 	"cluster may have sent the same before.\n\n" +
+	"The bytes of files go to the data directory, or with --files to an empty prefix of a bucket, wherever the old\n" +
+	"cluster had them. Start all nodes with the same --files. If chunks are missing or damaged, all other data is\n" +
+	"restored and the exit status is 1.\n\n" +
 	"Run weir backup verify first. After an interrupted restore the directory contains a folder named restoring and\n" +
-	"no node starts there: empty the directory and restore again.\n\n"
+	"no node starts there: empty the directory and the prefix, and restore again.\n\n"
 
 func newBackupRestore(target *remote.Target) *cobra.Command {
-	var id string
+	var id, files string
 	var copies keyrings.Copies
 	var revision uint64
 	var without bool
@@ -55,10 +60,12 @@ func newBackupRestore(target *remote.Target) *cobra.Command {
 	f.Uint64Var(&revision, "revision", 0, "restore the newest backup up to this revision")
 	copies.Register(c, "copy of the cluster's keyring (DATA/keyring of any node); repeat it for a backup from during a rotation",
 		"wrappers that open the copy, or encrypt a plain or new keyring")
-	f.BoolVar(&without, "new-keyring", false, "create a new keyring because the old one is lost; sealed identifiers and invitations no longer match then")
+	f.BoolVar(&without, "new-keyring", false, "create a new keyring because the old one is lost; secrets and the bytes of files are lost then, and sealed identifiers and invitations no longer match")
 	f.BoolVar(&r.WithoutEpochKeys, "without-epoch-keys", false, "accept a keyring that lacks the epoch keys of the backup; secrets and other sealed content are lost then")
 	f.BoolVar(&r.RevokeAll, "revoke-all", false, "revoke all API keys and passwords in the backup, and write a new administrator key to DATA/root.key")
 	f.BoolVar(&r.AsCopy, "as-copy", false, "create another cluster that can run beside the original, and calls none of its partners, webhooks and other services")
+	f.StringVar(&files, "files", blobfs.Local, "backend for the bytes of files: local, or s3://BUCKET/PREFIX with an empty prefix")
+	f.BoolVar(&r.WithoutFiles, "without-files", false, "do not copy the bytes of files; reading them fails then")
 	place.register(c)
 	c.RunE = func(c *cobra.Command, args []string) error {
 		if err := restoreUsage(r.Data, r.NodeID, len(copies.Paths) > 0, without); err != nil {
@@ -66,6 +73,9 @@ func newBackupRestore(target *remote.Target) *cobra.Command {
 		}
 		depot, err := place.open(args[0])
 		if err != nil {
+			return err
+		}
+		if r.Bucket, err = place.openFiles(files); err != nil {
 			return err
 		}
 		if r.Wrappers, err = copies.Wrappers(); err != nil {
@@ -77,32 +87,48 @@ func newBackupRestore(target *remote.Target) *cobra.Command {
 		if r.Chain, err = selectBackup(c.Context(), depot, id, revision); err != nil {
 			return err
 		}
-		size := int64(0)
-		for _, m := range r.Chain.Manifests {
-			size += m.Size()
-		}
-		bar := newTransfer("restored", size)
-		r.Progress = bar.by
-		restored, err := r.Run(c.Context())
-		bar.Clear()
-		switch {
-		case errors.Is(err, datadir.ErrOccupied):
-			return &failure.UsageError{Key: "--data", Problem: err.Error(), Fix: "name another directory"}
-		case err != nil:
-			return keyrings.Explain(damaged(err))
-		}
-		if err := target.Print(c, restored); err != nil || !target.Output.ForPeople() {
-			return err
-		}
-		_, err = fmt.Fprint(c.ErrOrStderr(), afterRestore(&r))
-		return err
+		return runRestore(c, target, &r)
 	}
 	return c
 }
 
+// runRestore restores a backup and prints the result.
+func runRestore(c *cobra.Command, target *remote.Target, r *offline.Restoration) error {
+	size, last := int64(0), r.Chain.Last()
+	for _, m := range r.Chain.Manifests {
+		size += m.Size()
+	}
+	if last.Chunks != nil && !r.WithoutFiles {
+		size = 0 // only the state has the sizes of files
+	}
+	bar := newTransfer("restored", size)
+	r.Progress = bar.by
+	restored, err := r.Run(c.Context())
+	bar.Clear()
+	switch {
+	case errors.Is(err, datadir.ErrOccupied):
+		return &failure.UsageError{Key: "--data", Problem: err.Error(), Fix: "name another directory"}
+	case errors.Is(err, offline.ErrPrefixInUse):
+		return &failure.UsageError{Key: "--files", Problem: err.Error(), Fix: "name a new prefix"}
+	case err != nil:
+		return keyrings.Explain(damaged(err))
+	}
+	if err = target.Print(c, restored); err == nil && target.Output.ForPeople() {
+		_, err = fmt.Fprint(c.ErrOrStderr(), afterRestore(r))
+	}
+	if err == nil && restored.AbsentChunks > 0 && !r.WithoutFiles && !last.WithoutFiles() {
+		return fault.New(fault.BackupDamaged, "the node can start, but %d chunks are missing or damaged, and their files cannot be read; weir backup verify names them", restored.AbsentChunks)
+	}
+	return err
+}
+
 // afterRestore returns the next steps of the operator.
 func afterRestore(r *offline.Restoration) string {
-	serve := fmt.Sprintf("next: weir serve --node-id %s --data %s --bootstrap-expect 1 ..., with a new cluster key\n", r.NodeID, r.Data)
+	files := ""
+	if r.Bucket != nil {
+		files = " --files " + r.Bucket.String()
+	}
+	serve := fmt.Sprintf("next: weir serve --node-id %s --data %s%s --bootstrap-expect 1 ..., with a new cluster key\n", r.NodeID, r.Data, files)
 	if r.AsCopy {
 		return serve + "then: run weir cluster resume; weir cluster inherited lists what stays off in this copy\n"
 	}

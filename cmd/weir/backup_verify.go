@@ -27,17 +27,18 @@ import (
 
 // backupReport is the result of a verification.
 type backupReport struct {
-	Valid      bool           `json:"valid"`
-	Backup     backupSummary  `json:"backup"`
-	BuildsOn   []string       `json:"builds_on"`
-	Files      int            `json:"files"`
-	Digest     string         `json:"state_digest"`
-	Keyring    string         `json:"keyring_fingerprint"`
-	Damage     []string       `json:"damage"`
-	Findings   []string       `json:"findings"`
-	Trail      *chain.Report  `json:"trail,omitempty"`
-	Compliance *checkReport   `json:"compliance,omitempty"`
-	Tables     []backup.Table `json:"tables"`
+	Valid      bool                 `json:"valid"`
+	Backup     backupSummary        `json:"backup"`
+	BuildsOn   []string             `json:"builds_on"`
+	Files      int                  `json:"files"`
+	Digest     string               `json:"state_digest"`
+	Keyring    string               `json:"keyring_fingerprint"`
+	Damage     []string             `json:"damage"`
+	Findings   []string             `json:"findings"`
+	Trail      *chain.Report        `json:"trail,omitempty"`
+	Compliance *checkReport         `json:"compliance,omitempty"`
+	Tables     []backup.Table       `json:"tables"`
+	Chunks     *offline.ChunkReport `json:"chunks,omitempty"`
 	// Opens reports whether --keyring opens the sealed content. Otherwise unopened is the cause.
 	Opens    *bool `json:"keyring_opens,omitempty"`
 	unopened error
@@ -48,6 +49,7 @@ type backupReport struct {
 func newBackupVerify(target *remote.Target) *cobra.Command {
 	var id, scratch string
 	var revision uint64
+	var withoutFiles bool
 	var place placeFlags
 	var copies keyrings.Copies
 	c := &cobra.Command{
@@ -55,7 +57,8 @@ func newBackupVerify(target *remote.Target) *cobra.Command {
 		Long: "Verify reads every file of the backup and of the backups that it builds on, restores the state into a temporary\n" +
 			"folder, and compares it with the manifest. Then it recomputes the hash chain and the Merkle tree of the audit\n" +
 			"trail up to the signed checkpoint, and checks all invariants like weir compliance run. It calls no store and\n" +
-			"removes the temporary folder, which needs as much space as the store.\n\n" +
+			"removes the temporary folder, which needs as much space as the store. It also verifies the checksum of each chunk\n" +
+			"of files, without copying it.\n\n" +
 			"Findings are about the content and configuration of the store, such as a description that looks like a key.\n" +
 			"They are listed separately and are not damage.\n\n" +
 			"The exit status is 0 if the backup is intact, 1 if it is damaged (the report names each file and the problem)\n" +
@@ -68,6 +71,7 @@ func newBackupVerify(target *remote.Target) *cobra.Command {
 	requireValues(c, "id")
 	f.Uint64Var(&revision, "revision", 0, "verify the newest backup up to this revision")
 	f.StringVar(&scratch, "scratch", "", "parent of the temporary folder (default: the system's temporary folder)")
+	f.BoolVar(&withoutFiles, "without-files", false, "do not read the bytes of files")
 	copies.Register(c, "also check that this copy of the keyring opens the sealed content; may be repeated", "wrappers that open the copy")
 	place.register(c)
 	c.RunE = func(c *cobra.Command, args []string) error {
@@ -83,7 +87,7 @@ func newBackupVerify(target *remote.Target) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		report, err := verifyBackup(c.Context(), chain, scratch, rings)
+		report, err := verifyBackup(c.Context(), chain, scratch, rings, withoutFiles)
 		if err != nil {
 			return keyrings.Explain(err)
 		}
@@ -98,7 +102,7 @@ func newBackupVerify(target *remote.Target) *cobra.Command {
 
 // verifyBackup checks the files of a backup, restores it into a temporary folder, and checks the
 // state. Damage is part of the report; the error is about the depot or the temporary folder.
-func verifyBackup(ctx context.Context, c *backup.Chain, scratchIn string, rings []*keyring.Unlocked) (report *backupReport, err error) {
+func verifyBackup(ctx context.Context, c *backup.Chain, scratchIn string, rings []*keyring.Unlocked, withoutFiles bool) (report *backupReport, err error) {
 	m := c.Last()
 	if err := offline.MatchKeyrings(m, rings); err != nil {
 		return nil, err
@@ -147,8 +151,36 @@ func verifyBackup(ctx context.Context, c *backup.Chain, scratchIn string, rings 
 		_, report.unopened = unpacked.CompleteKeyring(rings)
 		report.Opens = new(report.unopened == nil)
 	}
+	if err := report.readChunks(ctx, unpacked, c.Depot, withoutFiles); err != nil {
+		return nil, err
+	}
 	err = report.look(ctx, unpacked)
 	return report, err
+}
+
+// readChunks checks the chunks of files. Those that were left out on purpose are a finding, not damage.
+func (r *backupReport) readChunks(ctx context.Context, u *offline.Unpacked, depot backup.Depot, skip bool) error {
+	chunks, size, err := u.Files(ctx)
+	if err != nil || chunks == 0 {
+		return err
+	}
+	if skip {
+		r.Findings = append(r.Findings, fmt.Sprintf("%d chunks of files were not checked", chunks))
+		return nil
+	}
+	bar := newTransfer("read", size)
+	r.Chunks, err = u.ReadChunks(ctx, depot, nil, bar.by)
+	bar.Clear()
+	if err != nil || r.Chunks.Absent == 0 {
+		return err
+	}
+	absent := fmt.Sprintf("%d of %d chunks of files are absent", r.Chunks.Absent, chunks)
+	if u.Manifest.WithoutFiles() {
+		r.Findings = append(r.Findings, absent+", because the backup was created with --without-files")
+	} else {
+		r.Damage = append(append(r.Damage, r.Chunks.Damage...), absent+"; delete the damaged ones, and weir backup create copies them again")
+	}
+	return nil
 }
 
 // look checks the restored state.
@@ -207,6 +239,9 @@ func (r *backupReport) text() string {
 			rows[len(rows)-2][1] = "restored; NOT identical to the state in the manifest"
 		}
 	}
+	if r.Chunks != nil {
+		rows = append(rows, []string{"CHUNKS", fmt.Sprintf("%d intact, %d absent", r.Chunks.Intact, r.Chunks.Absent)})
+	}
 	b.WriteString(output.Columns(rows))
 	if r.Compliance != nil {
 		b.WriteString("\n" + r.Compliance.table())
@@ -218,6 +253,8 @@ func (r *backupReport) text() string {
 		verdict = "the backup is DAMAGED"
 	case r.unopened != nil:
 		verdict = "the backup is intact, but this keyring does NOT open its sealed content"
+	case r.Chunks != nil && r.Chunks.Absent > 0:
+		verdict += ", but WITHOUT the bytes of files"
 	case len(r.Findings) > 0:
 		verdict += "; the findings are about the content of the store and do not affect a restore"
 	}

@@ -15,6 +15,7 @@ type BeginInput struct {
 	Backup      string `json:"backup" op:"required,max=128" doc:"the restored backup"`
 	Digest      string `json:"digest" op:"required,min=64,max=64" doc:"digest of the backup's manifest, in hex"`
 	Revision    uint64 `json:"revision" op:"required,min=1" doc:"revision of the backup"`
+	FileBackend string `json:"file_backend,omitempty" op:"max=1024,schema=2,since=11" doc:"where the chunks of files were restored to; absent if the state has never had a file"`
 }
 
 // Began names the old and the new log.
@@ -31,6 +32,7 @@ var restoreUndo = op.Final(fault.Reason("what was restored goes on", "the cluste
 // restore lost entries.
 var Begin = op.NewCommand(Ops, op.Spec[BeginInput, Began]{
 	Name:    "begin",
+	Schema:  2,
 	Summary: "Begin a new incarnation of the cluster after a restore.",
 	Access:  op.Internal("restore"),
 	Faults:  []fault.Code{fault.PreconditionFailed},
@@ -54,6 +56,7 @@ type BeginCopyInput struct {
 // BeginCopy is Begin for a copy of the cluster, whose log has the name of another cluster.
 var BeginCopy = op.NewCommand(Ops, op.Spec[BeginCopyInput, Began]{
 	Name:    "begin_copy",
+	Schema:  2,
 	Summary: "Begin a copy of the cluster, with another ID, after a restore.",
 	Access:  op.Internal("restore"),
 	Faults:  []fault.Code{fault.PreconditionFailed},

@@ -25,6 +25,7 @@ import (
 	"github.com/weir-store/weir/internal/failpoint"
 	"github.com/weir-store/weir/server/keyring"
 	"github.com/weir-store/weir/storage/backup"
+	"github.com/weir-store/weir/storage/backup/bucket"
 	"github.com/weir-store/weir/worker"
 )
 
@@ -45,6 +46,9 @@ type Restoration struct {
 	RevokeAll bool
 	// AsCopy gives the cluster a new ID, and turns off the settings of the original that reach other systems.
 	AsCopy bool
+	// Bucket is the backend for files; nil for the data directory. WithoutFiles copies no chunks to it.
+	Bucket       *bucket.Prefix
+	WithoutFiles bool
 	// Now is the wall clock.
 	Now func() time.Time
 	// Progress is called with the number of bytes read since the last call; nil for none.
@@ -69,6 +73,10 @@ type Restored struct {
 	Keys      int64  `json:"revoked_keys"`
 	Passwords int64  `json:"revoked_passwords"`
 	RootKey   string `json:"root_key,omitempty"`
+	// Files is the backend, if the state has files. It got Chunks, and lacks AbsentChunks.
+	Files        string `json:"files,omitempty"`
+	Chunks       int64  `json:"chunks,omitempty"`
+	AbsentChunks int64  `json:"absent_chunks,omitempty"`
 }
 
 // revisionGap is how many revisions a restore skips. The lost cluster continued after the
@@ -91,6 +99,9 @@ func (r *Restoration) Run(ctx context.Context) (*Restored, error) {
 	if err := r.Chain.CheckSizes(ctx); err != nil {
 		return nil, err
 	}
+	if err := r.checkBucket(ctx); err != nil {
+		return nil, err
+	}
 	heir, err := datadir.BeginRestore(r.Data, r.NodeID)
 	if err != nil {
 		return nil, err
@@ -105,6 +116,9 @@ func (r *Restoration) Run(ctx context.Context) (*Restored, error) {
 	out, term, err := r.begin(u, heir, ring, clusterID)
 	if errors.Is(err, ErrEpochKeys) { // the next attempt needs an empty directory
 		return nil, cmp.Or(u.Close(), heir.Abort(), err)
+	}
+	if err == nil {
+		err = r.restoreFiles(ctx, u, out)
 	}
 	if err := errors.Join(err, u.Close()); err != nil {
 		return nil, err
@@ -138,7 +152,11 @@ func (r *Restoration) begin(u *Unpacked, heir *datadir.Restore, ring *keyring.Un
 		return nil, 0, err
 	}
 	log := &initialLog{machine: machine, catalog: catalog, index: index, term: term, request: "restore-" + m.ID, now: r.Now}
-	began, err := r.beginLog(log, audit.BeginInput{Incarnation: m.Incarnation + 1, Backup: m.ID, Digest: m.Digest, Revision: m.Revision}, clusterID)
+	in := audit.BeginInput{Incarnation: m.Incarnation + 1, Backup: m.ID, Digest: m.Digest, Revision: m.Revision}
+	if in.FileBackend, err = r.newBackend(u, clusterID); err != nil {
+		return nil, 0, err
+	}
+	began, err := r.beginLog(log, in, clusterID)
 	if err != nil {
 		return nil, 0, fmt.Errorf("begin the new incarnation: %w", err)
 	}

@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"bufio"
 	"bytes"
 	"cmp"
 	"context"
@@ -36,6 +37,15 @@ type Creation struct {
 	Now func() time.Time
 	// Progress is called with the number of bytes read so far. Optional.
 	Progress func(raw int64)
+	// Chunks provides the chunks of files; nil leaves them out.
+	Chunks ChunkSource
+	read   int64
+}
+
+func (c *Creation) progress(n int) {
+	if c.read += int64(n); c.Progress != nil {
+		c.Progress(c.read)
+	}
 }
 
 var (
@@ -45,8 +55,38 @@ var (
 )
 
 // Run reads a stream to its end and stores it. The manifest is written last, so an unfinished
-// backup has none and does not affect others.
+// backup has none and does not affect others. If only chunks are missing, Run finishes the backup and returns it with ErrChunks.
 func (c *Creation) Run(ctx context.Context, stream io.Reader) (*Manifest, error) {
+	in := bufio.NewReader(stream)
+	chunks, err := readParts(in)
+	if err != nil {
+		return nil, err
+	}
+	m, err := c.storeState(ctx, in)
+	if err != nil {
+		return nil, err
+	}
+	var incomplete error
+	if len(chunks) > 0 {
+		if m.Chunks, incomplete = c.copyChunks(ctx, chunks); ctx.Err() != nil {
+			return nil, ctx.Err()
+		}
+	}
+	text, err := m.seal()
+	if err != nil {
+		return nil, err
+	}
+	if err := pointManifest.Hit(); err != nil {
+		return nil, err
+	}
+	if err := c.Depot.Put(ctx, path.Join(m.ID, ManifestName), text); err != nil {
+		return nil, err
+	}
+	return m, cmp.Or(pointDone.Hit(), incomplete)
+}
+
+// storeState stores the files of a stream, and returns their manifest.
+func (c *Creation) storeState(ctx context.Context, stream io.Reader) (*Manifest, error) {
 	c.FileSize = cmp.Or(c.FileSize, FileSize)
 	group, until := errgroup.WithContext(ctx) // canceled after the last file, before the manifest
 	group.SetLimit(inFlight)
@@ -77,17 +117,7 @@ func (c *Creation) Run(ctx context.Context, stream io.Reader) (*Manifest, error)
 		return nil, err
 	}
 	m.State = r.State
-	text, err := m.seal()
-	if err != nil {
-		return nil, err
-	}
-	if err := pointManifest.Hit(); err != nil {
-		return nil, err
-	}
-	if err := c.Depot.Put(ctx, path.Join(m.ID, ManifestName), text); err != nil {
-		return nil, err
-	}
-	return m, pointDone.Hit()
+	return m, nil
 }
 
 // checkBase returns an error if the changes do not apply to the base.
@@ -117,7 +147,6 @@ type fileWriter struct {
 	id       string
 	part     bytes.Buffer
 	files    []*File
-	raw      int64
 }
 
 // Write implements io.Writer. It buffers the stream until the id is known.
@@ -126,10 +155,7 @@ func (w *fileWriter) Write(b []byte) (int, error) {
 	for w.id != "" && w.part.Len() >= w.creation.FileSize {
 		w.cut()
 	}
-	w.raw += int64(len(b))
-	if w.creation.Progress != nil {
-		w.creation.Progress(w.raw)
-	}
+	w.creation.progress(len(b))
 	return len(b), w.ctx.Err()
 }
 

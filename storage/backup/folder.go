@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -29,9 +30,14 @@ func (f Folder) Put(_ context.Context, name string, content []byte) error {
 		return fmt.Errorf("backup: %w", err)
 	}
 	if _, err := os.Lstat(path); !errors.Is(err, fs.ErrNotExist) {
-		return errors.Join(fmt.Errorf("backup: %s already exists", name), err)
+		return fmt.Errorf("backup: %s: %w", name, cmp.Or(err, fs.ErrExist))
 	}
-	if err := errors.Join(atomicfile.Write(path, content, 0o600), atomicfile.SyncDir(f.Path)); err != nil {
+	err := atomicfile.Write(path, content, 0o600)
+	for dir := filepath.Dir(filepath.FromSlash(name)); err == nil && dir != "."; { // the folders may be new
+		dir = filepath.Dir(dir)
+		err = atomicfile.SyncDir(filepath.Join(f.Path, dir))
+	}
+	if err != nil {
 		return fmt.Errorf("backup: write %s: %w", name, err)
 	}
 	return nil
@@ -68,4 +74,17 @@ func (f Folder) List(context.Context) ([]string, error) {
 		}
 	}
 	return names, nil
+}
+
+// Walk implements Depot.
+func (f Folder) Walk(ctx context.Context, folder string, fn func(name string)) error {
+	return fs.WalkDir(os.DirFS(f.Path), folder, func(name string, e fs.DirEntry, err error) error {
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return fmt.Errorf("backup: list %s: %w", f, err)
+		}
+		if err == nil && !e.IsDir() {
+			fn(name)
+		}
+		return ctx.Err()
+	})
 }

@@ -32,24 +32,26 @@ func (d depot) Get(_ context.Context, name string) (io.ReadCloser, error) {
 
 func (d depot) Size(_ context.Context, name string) (int64, error) { return int64(len(d[name])), nil }
 
+func (d depot) Walk(context.Context, string, func(string)) error { return nil }
+
 func (d depot) List(context.Context) ([]string, error) { return nil, nil }
 func (d depot) String() string                         { return "memory" }
 
 var _ backup.Depot = depot{}
 
 // small returns the stream of an engine with two versions.
-func small(f *testing.F) []byte {
-	f.Helper()
+func small(tb testing.TB) []byte {
+	tb.Helper()
 	engine := memdb.New()
 	for revision := uint64(1); revision < 3; revision++ {
 		err := engine.Apply(&storage.Batch{Commits: []storage.Commit{{Revision: revision, Writes: []storage.Write{{Key: []byte("\x01key"), Value: []byte{byte(revision)}}}}}})
 		if err != nil {
-			f.Fatal(err)
+			tb.Fatal(err)
 		}
 	}
 	var b bytes.Buffer
-	if err := backup.Write(f.Context(), &b, engine, &backup.Header{ClusterID: "c", Revision: 2, Incarnation: 1}); err != nil {
-		f.Fatal(err)
+	if err := backup.Write(tb.Context(), &b, engine, &backup.Header{ClusterID: "c", Revision: 2, Incarnation: 1}); err != nil {
+		tb.Fatal(err)
 	}
 	return b.Bytes()
 }

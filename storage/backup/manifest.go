@@ -36,6 +36,8 @@ type Manifest struct {
 	State State `json:"state"`
 	// Files are the parts of the stream, each compressed separately.
 	Files []File `json:"files"`
+	// Chunks is nil if the state has no files.
+	Chunks *Chunks `json:"chunks,omitempty"`
 	// Digest is the SHA-256 of this document with an empty digest, in hex.
 	Digest string `json:"digest"`
 }
@@ -83,6 +85,9 @@ func (m *Manifest) fileAt(at int64) string {
 
 // Incremental reports whether the backup contains only changes.
 func (m *Manifest) Incremental() bool { return m.Base != nil }
+
+// WithoutFiles reports whether the chunks of files were left out on purpose.
+func (m *Manifest) WithoutFiles() bool { return m.Chunks != nil && m.Chunks.Omitted }
 
 // seal sets the digest and returns the encoded manifest.
 func (m *Manifest) seal() ([]byte, error) {
@@ -139,6 +144,8 @@ type Depot interface {
 	Size(ctx context.Context, name string) (int64, error)
 	// List returns the first path elements of all names, sorted.
 	List(ctx context.Context) ([]string, error)
+	// Walk calls fn with the name of each file in and below a folder, which need not exist.
+	Walk(ctx context.Context, folder string, fn func(name string)) error
 	// String returns the location for messages.
 	String() string
 }

@@ -108,7 +108,7 @@ func configure(s *setting.Server, logs io.Writer) (server.Config, error) {
 
 // files prepares the backend of files. It sends no request.
 func files(s *setting.Files) (f server.Files, err error) {
-	f.DetectedFrom = cmp.Or(s.From, "default")
+	f.DetectedFrom = s.From
 	if place, ok := strings.CutPrefix(s.Place, "s3://"); ok {
 		o := bucket.Options{Endpoint: s.Endpoint, Region: s.Region, IAMRole: s.IAMRole, AllowPlain: s.AllowPlain}
 		if f.Bucket, err = bucket.OpenPrefix(place, o.WithEnvironment()); err != nil {

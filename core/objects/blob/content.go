@@ -81,9 +81,6 @@ func Backend(v state.View) string {
 	return ""
 }
 
-// ForgetBackend lets the next file record the backend. A restore calls it, because it may write the chunks to another one.
-func ForgetBackend(tx *state.Tx) { backends.Delete(tx, backends.Key()) }
-
 var (
 	tooOld       = fault.Reason("upload-too-old", "the upload began more than 20 hours ago; start it again")
 	otherBackend = fault.Reason("file-backend-differs", "this node stores files in another backend than the cluster; correct its setting --files")

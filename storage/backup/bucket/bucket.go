@@ -151,3 +151,15 @@ func (b *Bucket) List(ctx context.Context) ([]string, error) {
 	slices.Sort(names)
 	return names, nil
 }
+
+// Walk implements backup.Depot.
+func (b *Bucket) Walk(ctx context.Context, folder string, fn func(name string)) error {
+	prefix := b.key(folder) + "/"
+	for object := range b.client.ListObjectsIter(ctx, b.bucket, minio.ListObjectsOptions{Prefix: prefix, Recursive: true}) {
+		if object.Err != nil {
+			return fmt.Errorf("backup: list %s: %w", b, object.Err)
+		}
+		fn(folder + "/" + strings.TrimPrefix(object.Key, prefix))
+	}
+	return ctx.Err()
+}

@@ -1,6 +1,8 @@
 package bucket_test
 
 import (
+	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
 
@@ -48,11 +50,13 @@ func TestOpenRefuses(t *testing.T) {
 func TestOpenPrefix(t *testing.T) {
 	t.Setenv("WEIR_S3_ACCESS_KEY_ID", user)
 	t.Setenv("WEIR_S3_SECRET_ACCESS_KEY", secret)
+	service := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("OpenPrefix sent a request") }))
+	defer service.Close()
 	for place, want := range map[string]string{
 		"weir": "s3://weir", "weir/": "s3://weir", "weir/a/b/": "s3://weir/a/b",
 		"": "", "/a": "", "weir/a//b": "", "weir/../other": "", "key:hidden@weir/a": "", "weir/a?secret=hidden": "",
 	} {
-		p, err := bucket.OpenPrefix(place, bucket.Options{Endpoint: "http://127.0.0.1:9"}.WithEnvironment())
+		p, err := bucket.OpenPrefix(place, bucket.Options{Endpoint: service.URL}.WithEnvironment())
 		if err == nil && p.String() != want || err != nil && (want != "" || strings.Contains(err.Error(), "hidden")) {
 			t.Errorf("%q: %v, %v", place, p, err)
 		}

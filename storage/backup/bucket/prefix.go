@@ -82,7 +82,7 @@ func (p *Prefix) call(ctx context.Context, request func(ctx context.Context) err
 			return err
 		}
 	}
-	if ctx.Err() != nil {
+	if errors.Is(ctx.Err(), context.Canceled) {
 		return ctx.Err()
 	}
 	// The text of a response may repeat parts of the request, such as the access key.

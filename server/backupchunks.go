@@ -1,0 +1,58 @@
+package server
+
+import (
+	"context"
+	"io"
+
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects/blob"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/server/gateway"
+	"github.com/weir-store/weir/storage"
+	"github.com/weir-store/weir/storage/backup"
+	"github.com/weir-store/weir/storage/blobfs"
+)
+
+// listParts writes the parts of files in the state of a backup, if the client asked for them.
+func (b *backups) listParts(w io.Writer, snapshot storage.Snapshot, asked bool) (err error) {
+	defer state.Guard(&err)
+	parts := blob.PartsAfter(state.NewView(snapshot), 0)
+	if !asked {
+		if _, has := state.First(parts); has {
+			b.log.Warn("backup lacks the bytes of files", "fix", "use weir backup create of this release")
+		}
+		return nil
+	}
+	return backup.WriteParts(w, func(yield func(blobfs.Part) bool) {
+		for p := range parts {
+			if !yield(blobfs.Part{ID: blobfs.PartID(p.ID), Size: p.Size}) {
+				return
+			}
+		}
+	})
+}
+
+// prepareChunks prepares a stream of chunks. It does not block other backups, which would fail between two of their requests.
+func (b *backups) prepareChunks(in system.BackupInput) (*gateway.StreamedAnswer, error) {
+	wanted, ok := backup.ParseChunkSet(in.Chunks)
+	if !ok || in.Since != 0 || in.ListParts {
+		return nil, fault.New(fault.MalformedRequest, "chunks must be a list of PART.BITS, and the only parameter").
+			At(fault.Item{Parameter: "chunks", Code: "invalid", Detail: "is not a list of PART.BITS, or is combined with another parameter"})
+	}
+	write := func(ctx context.Context, w io.Writer) error {
+		skipped, err := backup.WriteChunks(ctx, w, b.chunks, wanted)
+		if skipped != nil || err != nil {
+			b.failed.Add(1)
+		}
+		if skipped != nil && ctx.Err() == nil {
+			b.log.Error("failed to read chunks for a backup", "error", skipped)
+		}
+		return err
+	}
+	return &gateway.StreamedAnswer{
+		Trace: op.Record{Entity: system.Entity, TargetType: system.Entity, TargetID: system.Entity, Metadata: []fault.Member{{Name: "chunks", Value: wanted.Len()}}},
+		Open:  func() (io.ReadCloser, error) { return b.stream(write), nil },
+	}, nil
+}
