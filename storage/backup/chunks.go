@@ -116,7 +116,7 @@ func (c *Creation) copyParts(ctx context.Context, parts []blobfs.PartID, lacking
 }
 
 // ReadChunks reads and verifies the chunks of parts in a depot. It calls found concurrently for the intact ones, and damaged for
-// each other one. The error is that of the depot or of found.
+// each other one. It returns errors of the depot and of found.
 func ReadChunks(ctx context.Context, d Depot, parts iter.Seq[blobfs.Part], found func(blobfs.ChunkID, []byte) error, damaged func(*Damage)) error {
 	group, until := errgroup.WithContext(ctx)
 	group.SetLimit(chunksInFlight)

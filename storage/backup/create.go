@@ -68,7 +68,8 @@ func (c *Creation) Run(ctx context.Context, stream io.Reader) (*Manifest, error)
 	}
 	var incomplete error
 	if len(chunks) > 0 {
-		if m.Chunks, incomplete = c.copyChunks(ctx, chunks); ctx.Err() != nil {
+		m.Chunks, incomplete = c.copyChunks(ctx, chunks)
+		if ctx.Err() != nil {
 			return nil, ctx.Err()
 		}
 	}
