@@ -16,6 +16,7 @@ import (
 
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/output"
+	"github.com/weir-store/weir/cmd/weir/places"
 	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/cmd/weir/terminal"
 	"github.com/weir-store/weir/core/fault"
@@ -38,7 +39,7 @@ func newBackup(target *remote.Target) *cobra.Command {
 			"  3. weir backup restore PLACE --data DIR --node-id n1 --keyring FILE\n\n" +
 			"Backups do not contain the keyring. Copy DATA/keyring of any node to another place than the backups, and again\n" +
 			"whenever it changes: without it, encrypted data cannot be recovered.\n\n" +
-			placesHelp,
+			places.Help,
 	}
 	c.AddCommand(newBackupCreate(target), newBackupList(target), newBackupVerify(target), newBackupRestore(target))
 	return c
@@ -140,7 +141,7 @@ func summaryOf(m *backup.Manifest) backupSummary {
 func newBackupCreate(target *remote.Target) *cobra.Command {
 	var increment, withoutFiles bool
 	var base string
-	var place placeFlags
+	var place places.Flags
 	c := &cobra.Command{
 		Use: "create PLACE", Short: "Create a backup while the store serves requests", Args: exactArguments("PLACE"),
 		Long: "Create streams the state at the newest revision from one node, writes it in files of a few megabytes, and\n" +
@@ -152,7 +153,7 @@ func newBackupCreate(target *remote.Target) *cobra.Command {
 			"The encrypted chunks of files are copied to PLACE/chunks, unless they are there. If some cannot be copied, the\n" +
 			"backup is finished without them and the exit status is 1; the next backup tries them again.\n\n" +
 			"The command requires the permission cluster.admin. To create an API key for backups only:\n" +
-			"  weir key create ID --name backups --scopes cluster.backup --scopes cluster.status\n\n" + placesHelp,
+			"  weir key create ID --name backups --scopes cluster.backup --scopes cluster.status\n\n" + places.Help,
 		Example: "  weir backup create /backups/weir\n  weir backup create /backups/weir --incremental\n" +
 			"  weir backup create s3://weir-backups/prod --s3-endpoint https://s3.example.com",
 	}
@@ -161,12 +162,12 @@ func newBackupCreate(target *remote.Target) *cobra.Command {
 	f.BoolVar(&increment, "incremental", false, "store only the changes since the newest backup of this store in PLACE")
 	f.StringVar(&base, "base", "", "with --incremental: build on this backup (default: the newest)")
 	f.BoolVar(&withoutFiles, "without-files", false, "do not copy the bytes of files")
-	place.register(c)
+	place.Register(c)
 	c.RunE = func(c *cobra.Command, args []string) error {
 		if base != "" && !increment {
 			return &failure.UsageError{Key: "--base", Problem: "requires --incremental", Fix: "add --incremental"}
 		}
-		depot, err := place.open(args[0])
+		depot, err := place.Open(args[0])
 		if err != nil {
 			return err
 		}
@@ -287,18 +288,18 @@ func createBackup(ctx context.Context, target *remote.Target, runner op.Runner, 
 }
 
 func newBackupList(target *remote.Target) *cobra.Command {
-	var place placeFlags
+	var place places.Flags
 	c := &cobra.Command{
 		Use: "list PLACE", Short: "List the backups in a place", Args: exactArguments("PLACE"),
 		Long: "List shows the backups in PLACE, oldest first, including unfinished backups and backups with a damaged\n" +
 			"manifest. A backup is broken if one of its files, or of the backups that it builds on, is missing or has the\n" +
-			"wrong size. List reads only the manifests; weir backup verify reads all files.\n\n" + placesHelp,
+			"wrong size. List reads only the manifests; weir backup verify reads all files.\n\n" + places.Help,
 		Example: "  weir backup list /backups/weir\n  weir backup list s3://weir-backups/prod --output json",
 	}
 	registerOutput(c, target)
-	place.register(c)
+	place.Register(c)
 	c.RunE = func(c *cobra.Command, args []string) error {
-		depot, err := place.open(args[0])
+		depot, err := place.Open(args[0])
 		if err != nil {
 			return err
 		}

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/weir-store/weir/cmd/weir/failure"
+	"github.com/weir-store/weir/cmd/weir/places"
 )
 
 func TestPlacesOfBackups(t *testing.T) {
@@ -36,7 +37,7 @@ func TestPlacesOfBackups(t *testing.T) {
 		{"", ""},
 	} {
 		t.Run(row.place, func(t *testing.T) {
-			depot, err := new(placeFlags).open(row.place)
+			depot, err := new(places.Flags).Open(row.place)
 			var usage *failure.UsageError
 			if row.path == "" && errors.As(err, &usage) && usage.Fix != "" {
 				return
@@ -55,13 +56,13 @@ func TestBucketWithAnIAMRole(t *testing.T) {
 		t.Setenv("WEIR_S3_"+name, "")
 	}
 	for _, role := range []bool{false, true} {
-		var p placeFlags
+		var p places.Flags
 		c := &cobra.Command{}
-		p.register(c)
+		p.Register(c)
 		if err := c.ParseFlags([]string{"--s3-endpoint=http://127.0.0.1:9", "--s3-iam-role=" + strconv.FormatBool(role)}); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := p.open("s3://backups"); (err == nil) != role {
+		if _, err := p.Open("s3://backups"); (err == nil) != role {
 			t.Errorf("with the role %v: %v", role, err)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/cluster/datadir"
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/keyrings"
+	"github.com/weir-store/weir/cmd/weir/places"
 	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/server/offline"
@@ -42,11 +43,11 @@ func newBackupRestore(target *remote.Target) *cobra.Command {
 	var copies keyrings.Copies
 	var revision uint64
 	var without bool
-	var place placeFlags
+	var place places.Flags
 	r := offline.Restoration{Now: time.Now}
 	c := &cobra.Command{
 		Use: "restore PLACE", Short: "Create the data directory of a first node from a backup", Args: exactArguments("PLACE"),
-		Long: restoreHelp + placesHelp,
+		Long: restoreHelp + places.Help,
 		Example: "  weir backup restore /backups/weir --data /var/lib/weir --node-id n1 --keyring /safe/keyring\n" +
 			"  weir serve --node-id n1 --data /var/lib/weir --bootstrap-expect 1 ...\n" +
 			"  weir backup restore /backups/weir --data /var/lib/staging --node-id s1 --keyring /safe/keyring --as-copy",
@@ -66,16 +67,16 @@ func newBackupRestore(target *remote.Target) *cobra.Command {
 	f.BoolVar(&r.AsCopy, "as-copy", false, "create another cluster that can run beside the original, and calls none of its partners, webhooks and other services")
 	f.StringVar(&files, "files", blobfs.Local, "backend for the bytes of files: local, or s3://BUCKET/PREFIX with an empty prefix")
 	f.BoolVar(&r.WithoutFiles, "without-files", false, "do not copy the bytes of files; reading them fails then")
-	place.register(c)
+	place.Register(c)
 	c.RunE = func(c *cobra.Command, args []string) error {
 		if err := restoreUsage(r.Data, r.NodeID, len(copies.Paths) > 0, without); err != nil {
 			return err
 		}
-		depot, err := place.open(args[0])
+		depot, err := place.Open(args[0])
 		if err != nil {
 			return err
 		}
-		if r.Bucket, err = place.openFiles(files); err != nil {
+		if r.Bucket, err = place.OpenFiles(files); err != nil {
 			return err
 		}
 		if r.Wrappers, err = copies.Wrappers(); err != nil {

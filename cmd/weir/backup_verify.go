@@ -14,6 +14,7 @@ import (
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/keyrings"
 	"github.com/weir-store/weir/cmd/weir/output"
+	"github.com/weir-store/weir/cmd/weir/places"
 	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/cmd/weir/terminal"
 	"github.com/weir-store/weir/core/audit"
@@ -50,7 +51,7 @@ func newBackupVerify(target *remote.Target) *cobra.Command {
 	var id, scratch string
 	var revision uint64
 	var withoutFiles bool
-	var place placeFlags
+	var place places.Flags
 	var copies keyrings.Copies
 	c := &cobra.Command{
 		Use: "verify PLACE", Short: "Restore a backup into a temporary folder and check it", Args: exactArguments("PLACE"),
@@ -62,7 +63,7 @@ func newBackupVerify(target *remote.Target) *cobra.Command {
 			"Findings are about the content and configuration of the store, such as a description that looks like a key.\n" +
 			"They are listed separately and are not damage.\n\n" +
 			"The exit status is 0 if the backup is intact, 1 if it is damaged (the report names each file and the problem)\n" +
-			"or --keyring lacks one of its epoch keys, and 2 for a usage error.\n\n" + placesHelp,
+			"or --keyring lacks one of its epoch keys, and 2 for a usage error.\n\n" + places.Help,
 		Example: "  weir backup verify /backups/weir\n  weir backup verify /backups/weir --id 20260101T000000Z-r97-5e8848 --scratch /big/disk",
 	}
 	registerOutput(c, target)
@@ -73,9 +74,9 @@ func newBackupVerify(target *remote.Target) *cobra.Command {
 	f.StringVar(&scratch, "scratch", "", "parent of the temporary folder (default: the system's temporary folder)")
 	f.BoolVar(&withoutFiles, "without-files", false, "do not read the bytes of files")
 	copies.Register(c, "also check that this copy of the keyring opens the sealed content; may be repeated", "wrappers that open the copy")
-	place.register(c)
+	place.Register(c)
 	c.RunE = func(c *cobra.Command, args []string) error {
-		depot, err := place.open(args[0])
+		depot, err := place.Open(args[0])
 		if err != nil {
 			return err
 		}

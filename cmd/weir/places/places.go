@@ -1,4 +1,5 @@
-package main
+// Package places opens the folders and buckets that the commands for backups name.
+package places
 
 import (
 	"net/url"
@@ -13,7 +14,8 @@ import (
 	"github.com/weir-store/weir/storage/blobfs"
 )
 
-const placesHelp = "PLACE is a folder (/backups/weir or file:///backups/weir) or s3://BUCKET/PREFIX. Write ./ before a folder\n" +
+// Help describes places and their credentials.
+const Help = "PLACE is a folder (/backups/weir or file:///backups/weir) or s3://BUCKET/PREFIX. Write ./ before a folder\n" +
 	"name that begins with file: or s3: (./file:backups).\n\n" +
 	"Credentials for a bucket come from the first of these that is set:\n" +
 	"  1. AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_SESSION_TOKEN\n" +
@@ -23,10 +25,11 @@ const placesHelp = "PLACE is a folder (/backups/weir or file:///backups/weir) or
 	"WEIR_S3_ACCESS_KEY_ID, WEIR_S3_SECRET_ACCESS_KEY, WEIR_S3_SESSION_TOKEN, WEIR_S3_REGION, WEIR_S3_ENDPOINT and\n" +
 	"WEIR_S3_STS_ENDPOINT take precedence over the AWS_ variables."
 
-// placeFlags are the flags for access to a bucket.
-type placeFlags struct{ bucket.Options }
+// Flags are the flags for access to a bucket.
+type Flags struct{ bucket.Options }
 
-func (p *placeFlags) register(c *cobra.Command) {
+// Register adds the flags to a command.
+func (p *Flags) Register(c *cobra.Command) {
 	f := c.Flags()
 	f.StringVar(&p.Endpoint, "s3-endpoint", "", "URL of the S3-compatible service (WEIR_S3_ENDPOINT, AWS_ENDPOINT_URL_S3, AWS_ENDPOINT_URL; default: Amazon S3)")
 	f.StringVar(&p.Region, "s3-region", "", "region of the bucket (WEIR_S3_REGION, AWS_REGION)")
@@ -34,8 +37,8 @@ func (p *placeFlags) register(c *cobra.Command) {
 	f.BoolVar(&p.AllowPlain, "s3-allow-plain-http", false, "allow unencrypted HTTP to an endpoint on another machine; anyone on the network path can read the backup")
 }
 
-// open returns the depot for a place. It creates nothing.
-func (p *placeFlags) open(place string) (backup.Depot, error) {
+// Open returns the depot for a place. It creates nothing.
+func (p *Flags) Open(place string) (backup.Depot, error) {
 	key := place
 	if strings.Contains(place, "@") { // it may contain a password
 		key = "PLACE"
@@ -69,8 +72,8 @@ func (p *placeFlags) open(place string) (backup.Depot, error) {
 	return backup.Folder{Path: filepath.Clean(place)}, nil
 }
 
-// openFiles returns the bucket for the value of --files, or nil for the local backend.
-func (p *placeFlags) openFiles(files string) (*bucket.Prefix, error) {
+// OpenFiles returns the bucket for the value of --files, or nil for the local backend.
+func (p *Flags) OpenFiles(files string) (*bucket.Prefix, error) {
 	if files == blobfs.Local {
 		return nil, nil
 	}
