@@ -25,8 +25,15 @@ func (c *Client) attempt(ctx context.Context, q *request) (*op.Reply, error) {
 	var last, told error // told is the last retryable fault that a server returned
 	unknown, strangers := false, 0
 	at := c.current.Load()
+	var failing time.Time // when the first attempt failed
 	for i := range c.attempts {
+		if i == 1 {
+			failing = time.Now()
+		}
 		if i > 0 {
+			if c.endsTransfer(q, i, failing, last) {
+				break
+			}
 			if err := c.pause(ctx, i, last); err != nil {
 				return nil, c.finalError(ctx, q, err, told, unknown)
 			}
@@ -80,7 +87,7 @@ func mayHaveTakenEffect(f *fault.Fault, err error) bool {
 // have taken effect, the error is outcome-unknown. The fault of a server takes precedence over
 // connection errors.
 func (c *Client) finalError(ctx context.Context, q *request, err, told error, unknown bool) error {
-	unknown = unknown && q.command
+	unknown = unknown && q.command && (q.upload == nil || q.upload.delivered.Load())
 	f, answered := fault.Of(err)
 	switch {
 	case q.disclosure && fault.Is(told, fault.DependencyUnavailable) && (!answered || isRetryable(f)):

@@ -47,7 +47,7 @@ func Attempts(n int) Option {
 }
 
 // AttemptTimeout sets the timeout of one attempt. The default is 35 s. The context of a call limits
-// all attempts together.
+// all attempts together. In the upload or download of a file, the timeout limits only pauses.
 func AttemptTimeout(d time.Duration) Option {
 	return func(s *settings) error {
 		if d <= 0 {
@@ -108,12 +108,13 @@ func (s *settings) transport() http.RoundTripper {
 	}
 	dialer := &net.Dialer{Timeout: 3 * time.Second, KeepAlive: 15 * time.Second}
 	return &http.Transport{
-		Proxy:               http.ProxyFromEnvironment,
-		DialContext:         dialer.DialContext,
-		TLSClientConfig:     s.tls,
-		TLSHandshakeTimeout: 5 * time.Second,
-		ForceAttemptHTTP2:   true,
-		MaxIdleConnsPerHost: idlePerServer,
-		IdleConnTimeout:     90 * time.Second,
+		Proxy:                 http.ProxyFromEnvironment,
+		DialContext:           dialer.DialContext,
+		TLSClientConfig:       s.tls,
+		TLSHandshakeTimeout:   5 * time.Second,
+		ForceAttemptHTTP2:     true,
+		ExpectContinueTimeout: 2 * time.Second,
+		MaxIdleConnsPerHost:   idlePerServer,
+		IdleConnTimeout:       90 * time.Second,
 	}
 }

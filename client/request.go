@@ -31,6 +31,9 @@ type request struct {
 	command, stream, feed bool
 	// disclosure reports that the command reads a secret.
 	disclosure bool
+	// upload replaces body for an operation that receives bytes. download reports that the stream is a file.
+	upload   *upload
+	download bool
 	// decode replaces the decoding of responses, for a route without an operation.
 	decode func(answer *http.Response, body []byte) (*op.Reply, error)
 }
@@ -64,6 +67,9 @@ func (c *Client) request(call *op.Call) (*request, error) {
 		q.method, q.target, q.body = route.Method, target, body
 		q.command, q.disclosure = call.Operation.Kind == op.KindCommand, op.Discloses(call.Operation)
 		q.stream, q.feed = call.Operation.Kind == op.KindStream, call.Operation.Feed != nil
+		if f := q.transferring(route, call); f != nil {
+			return nil, f
+		}
 	}
 	if f := c.headers(q, call); f != nil {
 		return nil, f
@@ -150,8 +156,11 @@ var errNotSent = errors.New("the server is unreachable")
 
 // send makes one attempt. Errors that are not faults come from the connection or the context.
 func (c *Client) send(ctx context.Context, server string, q *request) (*op.Reply, error) {
-	if q.stream {
+	switch {
+	case q.stream:
 		return c.sendStream(ctx, server, q)
+	case q.upload != nil:
+		return c.sendUpload(ctx, server, q)
 	}
 	ctx, cancel := context.WithTimeout(ctx, c.perAttempt)
 	defer cancel()
@@ -159,11 +168,16 @@ func (c *Client) send(ctx context.Context, server string, q *request) (*op.Reply
 	if err != nil {
 		return nil, fmt.Errorf("client: %w: %w", errNotSent, err)
 	}
+	return c.exchange(r, q)
+}
+
+// exchange sends a request and decodes its response.
+func (c *Client) exchange(r *http.Request, q *request) (*op.Reply, error) {
 	r.Header = q.header.Clone()
 	// http.Transport retries requests with an idempotency key by itself when a reused connection
 	// breaks. The error describes only the last try, so record whether any try was sent.
 	var sent atomic.Bool
-	r = r.WithContext(httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{WroteHeaders: func() { sent.Store(true) }}))
+	r = r.WithContext(httptrace.WithClientTrace(r.Context(), &httptrace.ClientTrace{WroteHeaders: func() { sent.Store(true) }}))
 	answer, err := c.http.Do(r)
 	if err != nil {
 		return nil, connectionError(err, sent.Load())
@@ -183,7 +197,11 @@ func (c *Client) send(ctx context.Context, server string, q *request) (*op.Reply
 	if answer.StatusCode < 200 || answer.StatusCode > 299 {
 		return nil, wire.ReadProblem(answer.StatusCode, answer.Header, body)
 	}
-	return read(answer, body)
+	reply, err := read(answer, body)
+	if err == nil && q.upload != nil && len(body) == 0 {
+		reply.Output, err = outputOf(q.upload.operation, answer.Header)
+	}
+	return reply, err
 }
 
 // read decodes a successful response.

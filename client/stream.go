@@ -27,7 +27,8 @@ func (c *Client) sendStream(ctx context.Context, server string, q *request) (*op
 	if q.feed {
 		ctx = context.WithoutCancel(ctx) // each read of a feed has its own context
 	}
-	ctx, cancel := context.WithCancel(ctx)
+	ctx, end := context.WithCancelCause(ctx)
+	cancel := func() { end(nil) }
 	defer context.AfterFunc(opening, cancel)()
 	r, err := http.NewRequestWithContext(ctx, q.method, server+q.target, bytes.NewReader(q.body))
 	if err != nil {
@@ -35,7 +36,7 @@ func (c *Client) sendStream(ctx context.Context, server string, q *request) (*op
 		return nil, fmt.Errorf("client: %w: %w", errNotSent, err)
 	}
 	r.Header = q.header.Clone()
-	silence := time.AfterFunc(c.perAttempt, cancel)
+	silence := time.AfterFunc(c.perAttempt, func() { end(errStalled) })
 	answer, err := c.http.Do(r) //nolint:bodyclose // the stream closes it
 	if err != nil {
 		silence.Stop()
@@ -53,6 +54,12 @@ func (c *Client) sendStream(ctx context.Context, server string, q *request) (*op
 	}
 	silence.Reset(streamIdleTimeout)
 	reply := &op.Reply{Stream: s}
+	if q.download {
+		s.idle, s.broken = c.perAttempt, func() { c.avoid(server) }
+		c.storeIncarnation(q, answer.Header)
+		reply.Download = describe(answer)
+		reply.Version, _ = wire.ParseETag(answer.Header.Get("ETag"))
+	}
 	if q.feed {
 		s.idle = feedIdleTimeout
 		reply = &op.Reply{Feed: &feed{stream: s, decoder: wire.NewFeedDecoder(s), failed: func() { c.avoid(server) }}}
@@ -67,6 +74,8 @@ type stream struct {
 	silence *time.Timer
 	idle    time.Duration
 	cancel  context.CancelFunc
+	// broken is called when a read fails, unless it is nil.
+	broken func()
 }
 
 // Read implements io.Reader.
@@ -74,6 +83,9 @@ func (s *stream) Read(b []byte) (int, error) {
 	s.silence.Reset(s.idle)
 	n, err := s.body.Read(b)
 	if err != nil && err != io.EOF {
+		if s.broken != nil {
+			s.broken()
+		}
 		return n, connectionError(err, true)
 	}
 	return n, err

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 
@@ -76,6 +77,12 @@ func send(ctx context.Context, r Runner, o *Operation, in, out any) error {
 	if raw, ok := out.(*Raw); ok && reply.Raw != nil {
 		*raw = *reply.Raw
 		return nil
+	}
+	if raw, ok := out.(*Raw); ok && reply.Download != nil {
+		defer reply.Stream.Close() //nolint:errcheck // it only ends the stream
+		raw.ContentType = reply.Download.ContentType
+		raw.Body, err = io.ReadAll(reply.Stream)
+		return err
 	}
 	if len(reply.Output) == 0 {
 		return nil
