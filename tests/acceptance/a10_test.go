@@ -291,6 +291,10 @@ func main() {
 		count++
 	}
 	check(count == 5, count)
+	file, err := store.File.Put(ctx, weir.FilePutInput{ID: note.ID, Key: "a/100% ?", Content: []byte("hello"), WeirMetadata: []byte("{\n\"n\":1}")})
+	check(err == nil && file.Version == 1, err)
+	content, err := store.File.Get(ctx, weir.FileGetInput{ID: note.ID, Key: "a/100% ?"})
+	check(err == nil && string(content) == "hello", err, content)
 	check(store.Object.Delete(ctx, weir.ObjectDeleteInput{ID: note.ID}) == nil, "delete")
 	var silence *weir.UnreachableError
 	check(errors.As(weir.New("http://127.0.0.1:1", "").Ping(ctx), &silence), "silence")

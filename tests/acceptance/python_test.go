@@ -68,7 +68,7 @@ func TestPythonGuide(t *testing.T) {
 	if err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	expect(t, string(out), "object.created\n{'title': 'draft'}\n2 versions\n{'title': 'final'}\n")
+	expect(t, string(out), "object.created\n{'title': 'draft'}\n2 versions\nb'hello'\n{'title': 'final'}\n")
 }
 
 // 64 clients write through each application while the leader is killed. The applications and two streams were connected to it.

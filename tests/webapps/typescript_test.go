@@ -34,7 +34,7 @@ func TestTypeScript(t *testing.T) {
 		p.write(t, compile[len(compile)-1], string(example[1]))
 	}
 	p.run(t, compile...)
-	if out := p.run(t, "node", "example0.mjs"); !strings.HasPrefix(out, "draft\nobject.created obj_") {
+	if out := p.run(t, "node", "example0.mjs"); !strings.HasPrefix(out, "hello\ndraft\nobject.created obj_") {
 		t.Errorf("the example prints %q", out)
 	}
 	p.run(t, "node", "example1.mjs")

@@ -6,6 +6,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/weir-store/weir/transport/wire"
 )
 
 // document contains the parts of the OpenAPI document that clients need.
@@ -52,7 +54,7 @@ type parameter struct {
 	Required              bool
 	Example               json.RawMessage
 	Schema                *schema
-	// Member is the name of the argument for a path parameter, if a member of the body has the name of the parameter.
+	// Member is the name of the argument, if it does not follow from the name of the parameter.
 	Member string `json:"x-member"`
 }
 
@@ -98,13 +100,14 @@ func (d *document) Nouns() []noun {
 }
 
 // operations returns the feeds or the other operations of a noun, sorted by name and without aliases.
-// It omits calls whose body is not JSON.
+// It omits calls whose body is neither JSON nor a file, and those of tus, which has its own clients.
 func (d *document) operations(noun string, feeds bool) []*operation {
 	var all []*operation
 	for path, item := range d.Paths {
 		for method, o := range item {
-			inJSON := o.Body == nil || o.Body.Content["application/json"].Schema != nil
-			if o.Name == o.ID && (o.Item != nil) == feeds && inJSON && strings.HasPrefix(o.Name, noun+".") {
+			supported := (o.Body == nil || o.Body.Content["application/json"].Schema != nil || o.Uploads()) &&
+				!slices.ContainsFunc(o.Parameters, func(p parameter) bool { return p.Name == wire.HeaderTus })
+			if o.Name == o.ID && (o.Item != nil) == feeds && supported && strings.HasPrefix(o.Name, noun+".") {
 				o.Method, o.Path = strings.ToUpper(method), path
 				o.nameArguments()
 				all = append(all, o)
@@ -118,7 +121,7 @@ func (d *document) operations(noun string, feeds bool) []*operation {
 // nameArguments gives path parameters the names of their arguments.
 func (o *operation) nameArguments() {
 	for i := range o.Parameters {
-		if p := &o.Parameters[i]; p.Member != "" {
+		if p := &o.Parameters[i]; p.Member != "" && p.In == "path" {
 			o.Path, p.Name = strings.Replace(o.Path, "{"+p.Name+"}", "{"+p.Member+"}", 1), p.Member
 		}
 	}
@@ -130,6 +133,15 @@ func (o *operation) Verb() string { return o.Name[strings.Index(o.Name, ".")+1:]
 // Keyed reports whether the operation accepts an idempotency key.
 func (o *operation) Keyed() bool { return o.Idempotency == "key" }
 
+// anyMedia is the media type of files.
+const anyMedia = "*/*"
+
+// Uploads reports whether the body of the request is a file.
+func (o *operation) Uploads() bool { return o.Body != nil && o.Body.Content[anyMedia].Schema != nil }
+
+// Downloads reports whether the body of the response is a file.
+func (o *operation) Downloads() bool { return o.Responses["200"].Content[anyMedia].Schema != nil }
+
 func (o *operation) in(place string) []parameter {
 	return slices.DeleteFunc(slices.Clone(o.Parameters), func(p parameter) bool { return p.In != place })
 }
@@ -137,26 +149,43 @@ func (o *operation) in(place string) []parameter {
 // InPath returns the path parameters.
 func (o *operation) InPath() []parameter { return o.in("path") }
 
-// InQuery returns the query parameters that are not also members of the body.
+// InQuery returns the query parameters that are not also members of the body. A client has a token, and so needs no link.
 func (o *operation) InQuery() []parameter {
 	body := o.InBody()
 	return slices.DeleteFunc(o.in("query"), func(p parameter) bool {
-		return slices.ContainsFunc(body, func(b parameter) bool { return b.Name == p.Name })
+		return p.Name == wire.ParamLink && (o.Uploads() || o.Downloads()) || slices.ContainsFunc(body, func(b parameter) bool { return b.Name == p.Name })
 	})
 }
 
 // InHeader returns the headers that differ between calls.
-func (o *operation) InHeader() []parameter {
-	return slices.DeleteFunc(o.in("header"), func(p parameter) bool { return p.Name != "If-Match" && p.Name != "Weir-Min-Revision" })
+func (o *operation) InHeader() (list []parameter) {
+	if o.Uploads() { // OpenAPI has no parameter for it
+		list = []parameter{{Name: "Content-Type", Description: "the media type; detected from the first bytes if absent", Schema: &schema{Type: types{"string"}}}}
+	}
+	for _, p := range o.in("header") {
+		if p.Member == "metadata" { // the clients encode it
+			p.Schema = &schema{Type: types{"object"}}
+		}
+		if p.Member != "" || p.Name == "If-Match" || p.Name == "Weir-Min-Revision" || p.Name == "If-None-Match" && o.Uploads() {
+			list = append(list, p)
+		}
+	}
+	return list
 }
+
+// binary is the type of the argument with the bytes of a file.
+const binary = "binary"
 
 // whole is the place of an argument that is the complete body.
 const whole = "whole"
 
 // Whole returns the name of the argument that is the complete body, if there is one.
 func (o *operation) Whole() string {
-	if o.Body == nil {
+	switch {
+	case o.Body == nil:
 		return ""
+	case o.Uploads():
+		return "content"
 	}
 	return o.Body.Content["application/json"].Schema.Member
 }
@@ -167,6 +196,9 @@ func (o *operation) InBody() []parameter {
 		return nil
 	}
 	body := o.Body.Content["application/json"].Schema
+	if o.Uploads() {
+		body = &schema{Type: types{binary}, Description: "the bytes of the file"}
+	}
 	if name := o.Whole(); name != "" {
 		return []parameter{{Name: name, In: whole, Description: body.Description, Schema: body, Required: true}}
 	}

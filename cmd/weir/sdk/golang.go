@@ -17,7 +17,7 @@ var golangFiles embed.FS
 func golangTypes(anything string) typeSyntax {
 	return typeSyntax{
 		anything: anything, object: anything, list: "[]%s", dict: "map[string]%s", orNull: "*%s", bytes: "[]byte",
-		scalars: map[string]string{"string": "string", "integer": "int64", "number": "float64", "boolean": "bool"},
+		scalars: map[string]string{"string": "string", "integer": "int64", "number": "float64", "boolean": "bool", binary: "[]byte"},
 		named:   exported,
 	}
 }

@@ -99,6 +99,10 @@ func (o *operation) request() (request, error) {
 	if o.Body == nil {
 		return r, nil
 	}
+	if o.Uploads() {
+		q.Body = &body{Mode: "raw", Options: json.RawMessage(`{"raw":{"language":"text"}}`)}
+		return r, json.Unmarshal(o.Body.Content[anyMedia].Example, &q.Body.Raw)
+	}
 	var text bytes.Buffer
 	if err := json.Indent(&text, o.Body.Content["application/json"].Example, "", "  "); err != nil {
 		return r, fmt.Errorf("sdk: the example of %s: %w", o.Name, err)

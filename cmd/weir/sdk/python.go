@@ -2,6 +2,7 @@ package sdk
 
 import (
 	"bytes"
+	"cmp"
 	"embed"
 	"io/fs"
 	"slices"
@@ -62,7 +63,7 @@ func pythonTypes(typing, module string) typeSyntax {
 	return typeSyntax{
 		anything: typing + "Any", list: typing + "List[%s]", dict: typing + "Dict[str, %s]", orNull: typing + "Optional[%s]",
 		object: typing + "Dict[str, " + typing + "Any]", none: "None", bytes: "bytes",
-		scalars: map[string]string{"string": "str", "integer": "int", "number": "float", "boolean": "bool"},
+		scalars: map[string]string{"string": "str", "integer": "int", "number": "float", "boolean": "bool", binary: "Union[bytes, IO[bytes]]"},
 		named:   func(name string) string { return module + name },
 	}
 }
@@ -120,7 +121,7 @@ func doc(columns int, text string) string {
 
 // local returns the argument name for a parameter: If-Match becomes if_match.
 func local(p parameter) string {
-	return identifier(strings.TrimPrefix(strings.ToLower(p.Name), "weir-"))
+	return identifier(strings.TrimPrefix(strings.ToLower(cmp.Or(p.Member, p.Name)), "weir-"))
 }
 
 // reserved are the keywords of Python.

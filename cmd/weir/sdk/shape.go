@@ -48,7 +48,7 @@ func shapes(d *document) []shape {
 			for i, p := range input.Members {
 				input.Members[i].Name = local(p)
 			}
-			if len(input.Members) > 0 && !seen[input.Name] {
+			if len(input.Members) > 0 && !seen[input.Name] && !o.Uploads() {
 				all = append(all, input)
 			}
 		}

@@ -1,6 +1,7 @@
 package sdk
 
 import (
+	"cmp"
 	"embed"
 	"encoding/json"
 	"fmt"
@@ -23,7 +24,7 @@ var typescriptFiles embed.FS
 func typescriptTypes(namespace string) typeSyntax {
 	return typeSyntax{
 		anything: "any", list: "Array<%s>", dict: "{ [name: string]: %s }", orNull: "%s | null", object: "{ [name: string]: any }", none: "void", bytes: "Uint8Array",
-		scalars: map[string]string{"string": "string", "integer": "number", "number": "number", "boolean": "boolean"},
+		scalars: map[string]string{"string": "string", "integer": "number", "number": "number", "boolean": "boolean", binary: "Bytes"},
 		named:   func(name string) string { return namespace + class(name) },
 	}
 }
@@ -120,5 +121,5 @@ func typescriptFeeds(d *document, noun string) (feeds []*operation) {
 
 // typescriptName returns the argument name for a parameter: If-Match becomes if_match.
 func typescriptName(p parameter) string {
-	return strings.ReplaceAll(strings.TrimPrefix(strings.ToLower(p.Name), "weir-"), "-", "_")
+	return strings.ReplaceAll(strings.TrimPrefix(strings.ToLower(cmp.Or(p.Member, p.Name)), "weir-"), "-", "_")
 }

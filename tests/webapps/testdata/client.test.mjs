@@ -1,5 +1,6 @@
 // Tests the package of weir sdk typescript against three nodes. The last test kills one of them.
 import assert from "node:assert/strict";
+import { createHash } from "node:crypto";
 import { createServer } from "node:http";
 import test from "node:test";
 import { inspect } from "node:util";
@@ -84,6 +85,40 @@ test("a stream ends when it is closed, and throws when its access ends", async (
     assert.ok((await waiting).done);
     await root.key.revoke(key.id);
     await assert.rejects(revoked.next(), { status: 401 });
+});
+
+test("files keep their keys and bytes", async () => {
+    const [alice, bob] = [await user(), await user()];
+    const { id } = await alice.object.create({ type: "note", data: {} });
+    const metadata = { pages: 2, title: "发票😀\n" };
+    const hello = new TextEncoder().encode('{"a": 1}');
+    const digest = (bytes) => `sha-256=:${createHash("sha256").update(bytes).digest("base64")}:`;
+    for (const [key, content, bytes] of [["a/b c/100%2F?#.json", hello, hello], ["发票", new Blob([]), new Uint8Array()], ["stream", new Blob([hello]).stream(), hello]]) {
+        const { data } = await alice.file.put(id, key, { content, content_type: "application/json", metadata, digest: digest(bytes) });
+        assert.deepEqual([data.key, data.size, data.content_type, data.metadata], [key, bytes.length, "application/json", metadata]);
+        assert.deepEqual(await alice.file.get(id, key), bytes);
+        assert.deepEqual(new Uint8Array(await (await fetch((await alice.file.link(id, { key })).url)).arrayBuffer()), bytes);
+    }
+    assert.deepEqual(await alice.file.get(id, "stream", { range: "bytes=1-2" }), hello.slice(1, 3));
+    await alice.file.update(id, "发票", { key: "a/发票" });
+    await alice.file.delete(id, "a/b c/100%2F?#.json");
+    assert.deepEqual((await alice.file.list(id, { prefix: "a/" })).items.map((file) => file.data.key), ["a/发票"]);
+
+    await assert.rejects(bob.file.put(id, "new", { content: hello }), { status: 404 });
+    await assert.rejects(alice.file.put(id, "new", { content: hello, digest: digest("other") }), { code: "digest-mismatch" });
+    await assert.rejects(alice.file.put(id, "stream", { content: hello, if_none_match: "*" }), { status: 412 });
+    for (const key of [".", "..", "../x"]) await assert.rejects(alice.file.delete(id, key), { status: 422 });
+    for (const content of ["text", {}, undefined]) await assert.rejects(alice.file.put(id, "new", { content }), TypeError);
+});
+
+test("an upload is repeated unless it is a stream", async (t) => {
+    const [lost, good] = [await scripted(t, null), await scripted(t, { id: "x" })];
+    const [first, second] = [1, 2].map(() => new Client(`${lost.url},${good.url}`, "k"));
+    await first.file.put("x", "a", { content: new Blob(["hello"]) });
+    const stream = () => second.file.put("x", "a", { content: new Blob(["hello"]).stream() });
+    await assert.rejects(stream(), Unreachable);
+    assert.equal(good.requests.length, 1);
+    await stream();
 });
 
 test("a stream and a writer survive the death of their node", async () => {

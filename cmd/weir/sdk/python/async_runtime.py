@@ -7,7 +7,7 @@ import threading
 from concurrent.futures import Future
 from typing import Any, AsyncIterator, Awaitable, Callable, Generator, Generic, Optional, TypeVar
 
-from .runtime import Base, Members, result
+from .runtime import Base, Body, Members, result
 from .stream import Stream
 
 T = TypeVar("T")
@@ -18,10 +18,10 @@ class AsyncConnection(Base):
     """Like Connection, with coroutines. The calls run in a pool of 64 threads, which derived
     clients share. A cancelled call may still take effect."""
 
-    async def call(self, method: str, path: str, query: Members = None, body: Members = None, headers: Members = None, key: Any = None) -> Any:
+    async def call(self, method: str, path: str, query: Members = None, body: Body = None, headers: Members = None, key: Any = None, raw: bool = False) -> Any:
         """Like Connection.call."""
         request = self._request(method, path, query, body, headers, key)
-        return await asyncio.get_running_loop().run_in_executor(self._pool.executor(), result, request)
+        return await asyncio.get_running_loop().run_in_executor(self._pool.executor(), result, request, raw)
 
     def follow(self, path: str, query: Members = None) -> AsyncStream[Any]:
         """Return a stream of server-sent events."""

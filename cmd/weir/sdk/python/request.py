@@ -8,10 +8,11 @@ import random
 import socket
 import ssl
 import time
-from typing import Callable, Dict, Optional, Tuple, TypeVar
+from typing import Callable, Dict, Optional, Tuple, TypeVar, Union
 
 from .errors import Problem, Unreachable, read_problem
 from .pool import Endpoint, Pool
+from .upload import UploadBody
 
 T = TypeVar("T")
 
@@ -32,7 +33,7 @@ class Request:
     method: str
     target: str
     headers: Dict[str, str]
-    body: Optional[bytes]
+    body: Union[bytes, UploadBody, None]
     key: Optional[str]
     #: Whether an attempt may have taken effect.
     unknown: bool = False
@@ -70,6 +71,9 @@ class Request:
             untrusted = untrusted + 1 if isinstance(last, ssl.SSLCertVerificationError) else 0
             if done == self.attempts or untrusted == count or wait > min(self.timeout or MAX_RETRY_AFTER, MAX_RETRY_AFTER):
                 break
+            if isinstance(self.body, UploadBody) and self.body.spent:
+                self.pool.current = (index + 1) % count
+                break
             if done >= count:
                 wait += jitter(min(MAX_PAUSE, MIN_PAUSE * 2 ** min(done // count - 1, 16)))
             time.sleep(wait)
@@ -84,7 +88,8 @@ class Request:
         return problem.status in (429, 502, 504) or problem.status >= 500 and len(self.servers) > 1
 
     def _fetch(self, endpoint: Endpoint) -> Tuple[http.client.HTTPResponse, bytes]:
-        idle = endpoint.take()
+        once = isinstance(self.body, UploadBody) and self.body.size is None
+        idle = None if once else endpoint.take()  # the server may have closed it
         if idle:
             try:
                 return self._fetch_on(endpoint, idle)
@@ -120,7 +125,11 @@ class Request:
 
     def _send(self, endpoint: Endpoint, connection: http.client.HTTPConnection) -> http.client.HTTPResponse:
         connection.sock.settimeout(self.timeout)
-        connection.request(self.method, endpoint.prefix + self.target, self.body, {**self.headers, **endpoint.headers})
+        try:
+            connection.request(self.method, endpoint.prefix + self.target, self.body, {**self.headers, **endpoint.headers})
+        except (BrokenPipeError, ConnectionResetError, ssl.SSLEOFError):
+            if not isinstance(self.body, UploadBody):  # a server refuses an upload without reading it
+                raise
         response = connection.getresponse()
         pool, revision = self.pool, response.headers.get("Weir-Revision", "")
         if pool.incarnation is None or "Weir-Incarnation" in self.headers:

@@ -14,14 +14,16 @@ from .errors import Problem, Unreachable
 from .pool import Pool, split_servers
 from .request import Request
 from .stream import Stream
+from .upload import UploadBody
 
-__all__ = ["OMIT", "Base", "Connection", "Members", "Problem", "Unreachable", "pages", "quote", "result"]
+__all__ = ["OMIT", "Base", "Body", "Connection", "Members", "Problem", "Unreachable", "pages", "quote", "result"]
 
 #: Stands for a value that is not given; None is sent as null.
 OMIT: Any = type("Omit", (), {"__repr__": lambda self: "OMIT", "__bool__": lambda self: False})()
 
 Self = TypeVar("Self", bound="Base")
 Members = Optional[Mapping[str, Any]]
+Body = Union[Members, UploadBody]
 
 
 class Base:
@@ -139,14 +141,18 @@ class Base:
             headers[name] = value
         return headers
 
-    def _request(self, method: str, path: str, query: Members, body: Members = None, headers: Members = None, key: Any = None) -> Request:
+    def _request(self, method: str, path: str, query: Members, body: Body = None, headers: Members = None, key: Any = None) -> Request:
         given = {k: _text(v) for k, v in (query or {}).items() if v is not OMIT and v is not None}
         if self._at and path.startswith("/v1/"):
             given.setdefault("at", self._at)
         target = path + ("?" + urllib.parse.urlencode(given) if given else "")
-        sent = {k: str(v) for k, v in (headers or {}).items() if v is not OMIT and v is not None}
-        data = None
-        if body is not None:
+        sent = {k: json.dumps(v) if isinstance(v, dict) else str(v) for k, v in (headers or {}).items() if v is not OMIT and v is not None}
+        data: Union[bytes, UploadBody, None] = None
+        if isinstance(body, UploadBody):
+            data, body = body, None
+            if data.size is not None:
+                sent["Content-Length"] = str(data.size)
+        elif body is not None:
             data = json.dumps({k: v for k, v in body.items() if v is not OMIT}).encode()
             sent["Content-Type"] = "application/json"
         if key is OMIT or key is None and method not in ("GET", "HEAD"):
@@ -167,10 +173,11 @@ class Base:
 class Connection(Base):
     """Calls the nodes of one cluster. It is safe for threads and after a fork."""
 
-    def call(self, method: str, path: str, query: Members = None, body: Members = None, headers: Members = None, key: Any = None) -> Any:
+    def call(self, method: str, path: str, query: Members = None, body: Body = None, headers: Members = None, key: Any = None, raw: bool = False) -> Any:
         """Make a call and return the content of the response: JSON, bytes, or None. Members that
-        are OMIT are left out. key is an idempotency key, by default a random one."""
-        return result(self._request(method, path, query, body, headers, key))
+        are OMIT are left out. key is an idempotency key, by default a random one. With raw, the
+        result is always bytes."""
+        return result(self._request(method, path, query, body, headers, key), raw)
 
     def follow(self, path: str, query: Members = None) -> Stream[Any]:
         """Open a stream of server-sent events."""
@@ -183,9 +190,11 @@ class Connection(Base):
         self.close()
 
 
-def result(request: Request) -> Any:
+def result(request: Request, raw: bool = False) -> Any:
     """Send a request and decode the response."""
     response, content = request.fetch()
+    if raw:
+        return content
     if not content:
         return None
     return json.loads(content) if response.headers.get_content_type() == "application/json" else content

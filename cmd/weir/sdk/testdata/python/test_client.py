@@ -1,14 +1,19 @@
 """Client and AsyncClient."""
 
 import asyncio
+import base64
 import contextlib
 import copy
 import datetime
+import hashlib
 import inspect
+import io
 import multiprocessing
+import os
 import socket
 import threading
 import urllib.parse
+import urllib.request
 import uuid
 from concurrent.futures import ThreadPoolExecutor
 
@@ -224,3 +229,59 @@ def test_use(alice, bob):
         assert weir.current() is alice
     with pytest.raises(weir.NoClient):
         weir.current()
+
+
+def test_files(alice, bob, note):
+    metadata = {"pages": 2, "title": "发票\n"}
+    for key, content in {"a/b c/100%2F?#.json": b'{"a": 1}', "发票": b"", "big": bytes(range(256)) * 1000}.items():
+        digest = "sha-256=:%s:" % base64.b64encode(hashlib.sha256(content).digest()).decode()
+        data = alice.file.put(note, key, content=content, content_type="application/json", metadata=metadata, digest=digest)["data"]
+        assert (data["key"], data["size"], data["content_type"], data["metadata"]) == (key, len(content), "application/json", metadata)
+        assert alice.file.get(note, key) == content
+        with urllib.request.urlopen(alice.file.link(note, key=key)["url"]) as response:
+            assert response.read() == content
+    assert alice.file.get(note, "big", range="bytes=1-2") == b"\1\2"
+    assert alice.file.update(note, "发票", key="a/发票")["version"] == 2
+    alice.file.delete(note, "a/b c/100%2F?#.json")
+    assert [file["data"]["key"] for file in weir.pages(alice.file.list, note, prefix="a/")] == ["a/发票"]
+
+    large = bytes(32 << 20)  # the node closes the connection while the client sends
+    for code, client, key, arguments in [
+        ("not-found", bob, "new", {"content": large}),
+        ("validation-failed", alice, "../x", {"content": b""}),
+        ("digest-mismatch", alice, "new", {"content": b"other", "digest": digest}),
+        ("412", alice, "big", {"content": large, "if_none_match": "*"}),
+    ]:
+        with pytest.raises(weir.Problem, match=code):
+            client.file.put(note, key, **arguments)
+    for content in "text", io.StringIO("text"), None:
+        with pytest.raises(TypeError):
+            alice.file.put(note, "new", content=content)
+
+
+def test_upload_is_repeated_only_if_its_file_can_seek(alice, note, relay, stopped):
+    client = weir.Client(relay.url, alice.token)
+    file = io.BytesIO(b"skip hello")
+    file.seek(5)
+    relay.lose = 1
+    assert client.file.put(note, "seeks", content=file)["version"] == 1
+    assert client.file.get(note, "seeks") == b"hello"
+
+    def pipe():
+        read, write = os.pipe()
+        os.write(write, b"hello")
+        os.close(write)
+        return open(read, "rb")
+
+    relay.lose = 1
+    with pipe() as file, pytest.raises(weir.Unreachable):
+        client.file.put(note, "lost", content=file)
+    assert client.file.get(note, "lost") == b"hello"
+
+    async def main():
+        client = weir.AsyncClient(stopped + "," + relay.url, alice.token)
+        with pipe() as file:
+            await client.file.put(note, "piped", content=file)
+        return await client.file.get(note, "piped")
+
+    assert asyncio.run(main()) == b"hello"
