@@ -131,6 +131,9 @@ func callOperation(r *request, in invocation) (object, error) {
 	if input, given := in.extra.Get(inputArgument); given {
 		in.input = input
 	}
+	if _, given := in.input.Get("retain_until"); given && o.Name == "file.update" {
+		return nil, refuse(fault.PermissionDenied, inputArgument+"/retain_until", "a retention cannot be undone, so MCP cannot set one", "Ask your user to set it with the command line.")
+	}
 	var out object
 	switch o.Name {
 	case rollback:

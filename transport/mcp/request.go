@@ -61,9 +61,10 @@ func (r *request) finish() error {
 	return r.identify(true)
 }
 
-// callable reports whether MCP reaches an operation, whatever the credential allows. Feeds have no result.
+// callable reports whether MCP reaches an operation, whatever the credential allows. Feeds have no result, and a message
+// cannot carry the bytes of a file.
 func callable(o *op.Operation) bool {
-	return op.Delegable(o) && o.Feed == nil || o.Name == "principal.create"
+	return op.Delegable(o) && o.Feed == nil && o.Intake == nil && !o.Download && !o.Tus || o.Name == "principal.create"
 }
 
 // available reports whether the caller can use an operation by MCP.

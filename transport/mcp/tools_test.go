@@ -47,7 +47,7 @@ func TestToolList(t *testing.T) {
 
 // delegable are the commands of agents.
 var delegable = strings.Fields(`object.create object.create_many object.update object.patch object.delete object.restore
-	scope.create scope.project scope.add_member pipeline.move rollback.create
+	scope.create scope.project scope.add_member pipeline.move rollback.create file.update file.delete
 	environment.create environment.update environment.snapshot environment.restore environment.promote environment.discard`)
 
 // passed returns the operations that a generic tool accepts, unless their example fails with one of the codes.
@@ -71,10 +71,12 @@ func TestReachOfRootKey(t *testing.T) {
 			t.Errorf("read_operation reaches %s", name)
 		}
 	}
-	for _, name := range []string{"key.create", "secret.resolve", "key.list", "event.stream"} {
+	for _, name := range []string{"key.create", "secret.resolve", "key.list", "event.stream", "file.put", "file.get", "file.link", "upload.create", "upload.get"} {
 		n.refused(n.Root, "write_operation", object{"operation": name}, "permission-denied", "operation")
 		n.refused(n.Root, "read_operation", object{"operation": name}, "permission-denied", "operation")
 	}
+	retain := object{"id": n.note(n.Root, object{})["id"], "path": "a", "retain_until": "2100-01-01T00:00:00Z"}
+	n.refused(n.Root, "write_operation", object{"operation": "file.update", "input": retain}, "permission-denied", "input/retain_until")
 }
 
 func TestAgent(t *testing.T) {
@@ -204,13 +206,14 @@ func TestFindOperations(t *testing.T) {
 	}
 	for query, want := range map[string]string{
 		"versions of an object": "object.versions", "Share an object": "scope.project", "who has access": "access.who", "restore a deleted object": "object.restore",
+		"list the files of an object": "file.list",
 	} {
 		if names := find(n.Root, query); !slices.Contains(names[:min(3, len(names))], want) {
 			t.Errorf("%q finds %v", query, names)
 		}
 	}
 	for _, o := range n.Catalog.Operations() {
-		want := o.Kind == op.KindQuery && op.Impersonable(o) || slices.Contains(delegable, o.Name) || o.Name == "principal.create"
+		want := o.Kind == op.KindQuery && op.Impersonable(o) && !o.Download && !o.Tus || slices.Contains(delegable, o.Name) || o.Name == "principal.create"
 		if names := find(n.Root, o.Name); slices.Contains(names, o.Name) != want {
 			t.Errorf("%s finds %v", o.Name, names)
 		}
