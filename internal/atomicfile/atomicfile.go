@@ -4,6 +4,7 @@ package atomicfile
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
 	"os"
@@ -83,7 +84,7 @@ func write(path string, admit func(next *os.File) error, content func(io.Writer)
 	if dir == "" {
 		dir = "."
 	}
-	next, err := os.CreateTemp(dir, "."+name+".*.tmp") // mode 0600
+	next, err := os.CreateTemp(dir, fmt.Sprintf(".%.50s.*.tmp", name)) // mode 0600; the whole name could make it too long
 	if err != nil {
 		return err
 	}
@@ -112,7 +113,7 @@ func RemoveLeftovers(path string) error {
 	dir := filepath.Dir(path)
 	entries, err := os.ReadDir(dir)
 	for _, e := range entries {
-		if strings.HasPrefix(e.Name(), "."+filepath.Base(path)+".") && strings.HasSuffix(e.Name(), ".tmp") {
+		if strings.HasPrefix(e.Name(), fmt.Sprintf(".%.50s.", filepath.Base(path))) && strings.HasSuffix(e.Name(), ".tmp") {
 			err = errors.Join(err, os.Remove(filepath.Join(dir, e.Name())))
 		}
 	}

@@ -3,7 +3,6 @@ package bulk
 
 import (
 	"context"
-	"errors"
 	"os"
 	"runtime/debug"
 	"time"
@@ -86,18 +85,6 @@ func (t throttled) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
 			return nil, ctx.Err()
 		}
 	}
-}
-
-// scratchFile returns a temporary file without a name, which disappears even if the process is killed.
-func scratchFile(dir string) (*os.File, error) {
-	f, err := os.CreateTemp(dir, ".weir-*")
-	if err != nil {
-		return nil, err
-	}
-	if err := os.Remove(f.Name()); err != nil {
-		return nil, errors.Join(err, f.Close())
-	}
-	return f, nil
 }
 
 // flagNames maps the members of the operations to flags.

@@ -7,12 +7,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"os"
-	"os/signal"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -20,13 +17,13 @@ import (
 
 	"github.com/weir-store/weir/cmd/weir/datafile"
 	"github.com/weir-store/weir/cmd/weir/failure"
+	"github.com/weir-store/weir/cmd/weir/local"
 	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/cmd/weir/verbs"
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/objects/portable"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/internal/atomicfile"
 )
 
 // export is one run of weir export.
@@ -108,16 +105,11 @@ func (e *export) run(c *cobra.Command, path string, fields []string, target *rem
 	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
 		return &failure.UsageError{Key: path, Problem: "is not a regular file", Fix: "use another name"}
 	}
-	ctx, dir := c.Context(), ""
-	if !signal.Ignored(syscall.SIGHUP) { // a closed terminal must not leave the temporary file
-		var stop func()
-		ctx, stop = signal.NotifyContext(ctx, syscall.SIGHUP)
-		defer stop()
-	}
+	dir := ""
 	if table {
 		dir = filepath.Dir(path)
 	}
-	err = atomicfile.WriteFrom(path, 0o600, func(w io.Writer) error {
+	err = local.Replace(c.Context(), path, func(ctx context.Context, w io.Writer) error {
 		if !zipped {
 			return e.write(ctx, w, dir)
 		}
@@ -127,11 +119,8 @@ func (e *export) run(c *cobra.Command, path string, fields []string, target *rem
 		}
 		return z.Close()
 	})
-	if file, ok := errors.AsType[*fs.PathError](err); ok && file.Op == "open" {
-		return &failure.UsageError{Key: path, Problem: "can't be written: " + file.Err.Error(), Fix: "name a file in a folder that you can write to"}
-	}
 	if err != nil {
-		return err
+		return local.Unwritable(path, err)
 	}
 	t := e.totals
 	if table && t.Redacted+t.Erased > 0 {
@@ -206,7 +195,7 @@ func (e *export) writer(ctx context.Context, out io.Writer, tableDir string) (ve
 		return e.fields, e.fields.start(out, e.raw)
 	}
 	if tableDir != "" {
-		spool, err := scratchFile(tableDir)
+		spool, err := local.Scratch(tableDir)
 		if err != nil {
 			return nil, err
 		}

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"crypto/sha256"
-	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -14,6 +13,7 @@ import (
 
 	"github.com/weir-store/weir/cmd/weir/datafile"
 	"github.com/weir-store/weir/cmd/weir/failure"
+	"github.com/weir-store/weir/cmd/weir/local"
 	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/cmd/weir/verbs"
@@ -67,7 +67,7 @@ func importCommand(target *remote.Target, progress Progress) *cobra.Command {
 }
 
 func (o *importOptions) run(c *cobra.Command, path string, target *remote.Target, progress Progress) (err error) {
-	source, err := openSource(c, path)
+	source, err := local.Open(path, c.InOrStdin())
 	if err != nil {
 		return &failure.UsageError{Key: path, Problem: "can't be read: " + err.Error(), Fix: "name a CSV or JSON file"}
 	}
@@ -191,34 +191,6 @@ func (s *sender) identify(now time.Time) error {
 		return &failure.UsageError{Key: "--resume", Problem: "the file, the options, the principal or the kinds of the columns have changed", Fix: "repeat the command as it was"}
 	}
 	return nil
-}
-
-// openSource opens a file so that it can be read repeatedly. It copies the standard input and pipes into a temporary file.
-func openSource(c *cobra.Command, path string) (*os.File, error) {
-	stream := c.InOrStdin()
-	if path != "-" {
-		f, err := os.Open(path)
-		if err != nil {
-			return nil, err
-		}
-		info, err := f.Stat()
-		if err == nil && info.Mode().IsRegular() {
-			return f, nil
-		}
-		defer func() { _ = f.Close() }() // it was only read
-		if err != nil || info.IsDir() {
-			return nil, cmp.Or(err, errors.New("it is a directory"))
-		}
-		stream = f
-	}
-	f, err := scratchFile("")
-	if err != nil {
-		return nil, err
-	}
-	if _, err := io.Copy(f, stream); err != nil {
-		return nil, errors.Join(err, f.Close())
-	}
-	return f, nil
 }
 
 // interruptible is a file whose reads fail once the command is interrupted.

@@ -215,7 +215,7 @@ func (t *Target) Context(parent context.Context) (context.Context, context.Cance
 	return context.WithTimeout(parent, t.Timeout)
 }
 
-// Patient returns a runner that applies the timeout to each call separately.
+// Patient returns a runner that applies the timeout to each call separately, except to transfers of files, in which the client limits pauses.
 func (t *Target) Patient(r op.Runner) op.Runner { return patient{r, t} }
 
 type patient struct {
@@ -225,6 +225,9 @@ type patient struct {
 
 // Run implements op.Runner.
 func (p patient) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
+	if o := call.Operation; o != nil && (o.Intake != nil || o.Download) {
+		return p.Runner.Run(ctx, call)
+	}
 	ctx, cancel := p.target.Context(ctx)
 	defer cancel()
 	return p.Runner.Run(ctx, call)

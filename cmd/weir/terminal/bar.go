@@ -4,12 +4,16 @@ import (
 	"fmt"
 	"os"
 	"strings"
+	"sync"
 	"time"
+
+	"github.com/weir-store/weir/internal/bytesize"
 )
 
 // Bar is a progress bar. It prints nothing unless its output is a terminal.
 type Bar struct {
 	out  *os.File
+	mu   sync.Mutex // guards next
 	next time.Time
 }
 
@@ -28,6 +32,8 @@ func NewBar(out *os.File) *Bar {
 
 // Show redraws the bar, at most every barEvery. A whole of 0 is unknown.
 func (b *Bar) Show(done, whole int64, text string) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
 	now := time.Now()
 	if b.out == nil || now.Before(b.next) {
 		return
@@ -41,8 +47,17 @@ func (b *Bar) Show(done, whole int64, text string) {
 	_, _ = fmt.Fprint(b.out, "\r\x1b[K"+line) // progress is optional
 }
 
+// ShowBytes is Show for a transfer. Small ones end too soon for a bar.
+func (b *Bar) ShowBytes(done, whole int64) {
+	if b.out != nil && whole > 64<<10 {
+		b.Show(done, whole, bytesize.Format(done)+" of "+bytesize.Format(whole))
+	}
+}
+
 // Clear removes the bar.
 func (b *Bar) Clear() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
 	if b.out != nil && !b.next.IsZero() {
 		_, _ = fmt.Fprint(b.out, "\r\x1b[K") // as above
 	}

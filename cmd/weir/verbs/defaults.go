@@ -17,10 +17,13 @@ import (
 // adjustments change the derived commands of a noun or of one operation.
 var adjustments = map[string]func(*verb){
 	"contract.check": checkAllPages,
+	"file.get":       (*verb).downloadTo,
+	"file.put":       (*verb).uploadPath,
 	"object.create":  (*verb).shareFlags,
 	"org.members":    (*verb).hideEnded,
 	"schedule.apply": (*verb).nameArgument,
 	"secret":         (*verb).keepLineEnds,
+	"upload.append":  (*verb).appendInput,
 }
 
 // nameArgument accepts the value of --name as an argument.

@@ -115,7 +115,7 @@ func (r *record) differs(f *op.Field, argument string) bool {
 // takesFile reports whether the input of an operation can come from a file, as it can for every command
 // with a body.
 func takesFile(o *op.Operation) bool {
-	return o.Kind == op.KindCommand && slices.ContainsFunc(o.Input.Fields, func(f *op.Field) bool { return !f.Path && !f.Query && !f.Prepared })
+	return o.Kind == op.KindCommand && o.Intake == nil && slices.ContainsFunc(o.Input.Fields, func(f *op.Field) bool { return !f.Path && !f.Query && !f.Prepared })
 }
 
 // records returns the objects in the file of the flag --file, and names members that are ignored.

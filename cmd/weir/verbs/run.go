@@ -68,7 +68,7 @@ func (v *verb) run(c *cobra.Command, args []string) error {
 	case v.watch:
 		err = v.poll(c, runner, feeds, endpoint, call)
 	case v.perform != nil:
-		err = v.perform(c, v.target.Patient(runner), call)
+		err = v.perform(c, v.target.Renewing(v.target.Patient(runner), endpoint), call)
 	default:
 		ctx, cancel := v.target.Context(c.Context())
 		defer cancel()

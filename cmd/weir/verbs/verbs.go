@@ -34,7 +34,7 @@ func Commands(sets []*op.Set, target *remote.Target) []*cobra.Command {
 				byName[set.Noun] = noun
 				nouns = append(nouns, noun)
 			}
-			noun.AddCommand(Form{}.newVerb(o, target).command)
+			noun.AddCommand(derivedForm(o).newVerb(o, target).command)
 		}
 	}
 	return nouns
@@ -147,7 +147,7 @@ func (v *verb) commonFlags() {
 	if needsConfirmation(o) {
 		f.BoolVarP(&v.yes, "yes", "y", false, "do not ask for confirmation")
 	}
-	if _, continued := o.Input.Field("cursor"); o.Kind != op.KindCommand && o.Feed == nil && o.Output.Form == op.FormObject && continued == o.Paged {
+	if _, continued := o.Input.Field("cursor"); o.Kind != op.KindCommand && o.Feed == nil && !o.Download && o.Output.Form == op.FormObject && continued == o.Paged {
 		f.BoolVarP(&v.watch, "watch", "w", false, "print the result and then its changes, until the command is interrupted")
 	}
 	if o.Versioned {

@@ -13,7 +13,7 @@ import (
 )
 
 // Uploads are the operations on resumable uploads.
-var Uploads = &op.Set{Noun: "upload", Group: "Operations", Short: "Upload a large file in steps", InOrgs: true, Doc: "An upload receives a file in several " +
+var Uploads = &op.Set{Noun: "upload", Group: "Files", Short: "Upload a large file in steps", InOrgs: true, Doc: "An upload receives a file in several " +
 	"requests, on any nodes, by the protocol tus 1.0.0. Only its creator can see it."}
 
 const (

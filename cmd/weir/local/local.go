@@ -1,0 +1,141 @@
+// Package local reads and writes the user's files for commands that transfer them.
+package local
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+	"os/signal"
+	"syscall"
+
+	"github.com/weir-store/weir/cmd/weir/failure"
+	"github.com/weir-store/weir/cmd/weir/output"
+	"github.com/weir-store/weir/internal/atomicfile"
+)
+
+// Scratch returns a temporary file without a name, which disappears even if the process is killed.
+func Scratch(dir string) (*os.File, error) {
+	f, err := os.CreateTemp(dir, ".weir-*")
+	if err != nil {
+		return nil, err
+	}
+	if err := os.Remove(f.Name()); err != nil {
+		return nil, errors.Join(err, f.Close())
+	}
+	return f, nil
+}
+
+// Open opens a file so that it can be read repeatedly. It copies pipes, and stdin for the path -, into a temporary file.
+func Open(path string, stdin io.Reader) (*os.File, error) {
+	stream := stdin
+	if path != "-" {
+		f, err := os.Open(path)
+		if err != nil {
+			return nil, err
+		}
+		info, err := f.Stat()
+		if err == nil && info.Mode().IsRegular() && info.Size() > 0 { // files in /proc have content despite the size 0
+			return f, nil
+		}
+		defer func() { _ = f.Close() }() // it was only read
+		if err != nil || info.IsDir() {
+			return nil, cmp.Or(err, errors.New("it is a directory"))
+		}
+		stream = f
+	}
+	f, err := Scratch("")
+	if err != nil {
+		return nil, err
+	}
+	if _, err := io.Copy(f, stream); err != nil {
+		return nil, errors.Join(err, f.Close())
+	}
+	return f, nil
+}
+
+// Steady is a file whose last bytes can be read only if it has not changed since it was opened.
+type Steady struct {
+	fs.FileInfo
+	file *os.File
+}
+
+// OpenSteady is Open for a Steady.
+func OpenSteady(path string, stdin io.Reader) (*Steady, error) {
+	f, err := Open(path, stdin)
+	if err != nil {
+		return nil, err
+	}
+	info, err := f.Stat()
+	if err != nil {
+		return nil, errors.Join(err, f.Close())
+	}
+	return &Steady{info, f}, nil
+}
+
+// ReadAt implements io.ReaderAt.
+func (s *Steady) ReadAt(p []byte, offset int64) (int, error) {
+	n, err := s.file.ReadAt(p, offset)
+	if err != nil || offset+int64(n) >= s.Size() {
+		if now, err := s.file.Stat(); err != nil || now.Size() != s.Size() || !now.ModTime().Equal(s.ModTime()) {
+			return 0, cmp.Or(err, errors.New("the file has changed meanwhile; upload it again, or upload a copy"))
+		}
+	}
+	return n, err
+}
+
+// Close implements io.Closer.
+func (s *Steady) Close() error { return s.file.Close() }
+
+// Replace writes a file that only its owner can read, and that gets its name only if content succeeds.
+func Replace(ctx context.Context, path string, content func(context.Context, io.Writer) error) error {
+	ctx, stop := untilHangup(ctx)
+	defer stop()
+	return atomicfile.WriteFrom(path, 0o600, func(w io.Writer) error { return content(ctx, w) })
+}
+
+// Create is Replace for a new file. It returns fs.ErrExist if the name is taken.
+func Create(ctx context.Context, path string, content func(context.Context, io.Writer) error) error {
+	if _, err := os.Lstat(path); err == nil {
+		return fs.ErrExist
+	}
+	ctx, stop := untilHangup(ctx)
+	defer stop()
+	return atomicfile.Create(path, 0o600, func(w io.Writer) error { return content(ctx, w) })
+}
+
+// untilHangup returns a context that ends when the terminal is closed, which would otherwise leave a temporary file.
+func untilHangup(ctx context.Context) (context.Context, context.CancelFunc) {
+	if signal.Ignored(syscall.SIGHUP) {
+		return ctx, func() {}
+	}
+	return signal.NotifyContext(ctx, syscall.SIGHUP)
+}
+
+// Unwritable returns a usage error if err is the failure to open a file, and otherwise err.
+func Unwritable(path string, err error) error {
+	if file, ok := errors.AsType[*fs.PathError](err); ok && file.Op == "open" {
+		return &failure.UsageError{Key: output.Clean(path), Problem: "can't be written: " + file.Err.Error(), Fix: "name a file in a folder that you can write to"}
+	}
+	return err
+}
+
+// Counting returns a writer that calls report with the number of bytes written so far.
+func Counting(w io.Writer, report func(written int64)) io.Writer {
+	return &counter{to: w, report: report}
+}
+
+type counter struct {
+	to      io.Writer
+	report  func(int64)
+	written int64
+}
+
+func (c *counter) Write(p []byte) (int, error) {
+	n, err := c.to.Write(p)
+	c.written += int64(n)
+	c.report(c.written)
+	return n, err
+}

@@ -1,0 +1,213 @@
+package verbs
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/weir-store/weir/client/files"
+	"github.com/weir-store/weir/cmd/weir/failure"
+	"github.com/weir-store/weir/cmd/weir/local"
+	"github.com/weir-store/weir/cmd/weir/output"
+	"github.com/weir-store/weir/cmd/weir/terminal"
+	"github.com/weir-store/weir/core/objects/blob"
+	"github.com/weir-store/weir/core/op"
+)
+
+// derivedForm returns the form of the command that is derived from an operation.
+func derivedForm(o *op.Operation) (form Form) {
+	if o.Noun == blob.Ops.Noun {
+		form.Words = map[string]string{"id": "object", "path": "key"}
+	}
+	if o == blob.Put.Operation {
+		form.Args = []string{"id"}
+		form.Example = "weir file put obj_... scan.pdf --metadata '{\"pages\":2}'\n  tar cz photos | weir file put obj_... - --key 2027/photos.tgz"
+	}
+	return form
+}
+
+// uploadPath makes file.put read its bytes from the argument PATH.
+func (v *verb) uploadPath() {
+	c, f := v.command, v.command.Flags()
+	c.Use += " PATH"
+	c.Long += "\n  PATH    the file to upload; - reads the standard input, and requires --key"
+	c.Long = strings.Replace(c.Long, v.op.Doc, "The upload continues on any node after a failure, and --timeout does not limit it. The file is visible only when it is complete.", 1)
+	f.Lookup("key").Usage = "the name of the file in the store; it may contain slashes (default: the last element of PATH)"
+	f.Lookup("digest").Hidden = true // the client computes it
+	c.Args = func(c *cobra.Command, args []string) error {
+		if len(args) == 2 {
+			return nil
+		}
+		return &failure.UsageError{Key: "file put", Problem: fmt.Sprintf("takes OBJECT PATH, %d given", len(args)), Fix: "see " + c.CommandPath() + " --help"}
+	}
+	c.ValidArgsFunction = func(c *cobra.Command, args []string, text string) ([]cobra.Completion, cobra.ShellCompDirective) {
+		if len(args) == 1 {
+			return nil, cobra.ShellCompDirectiveDefault
+		}
+		return v.completeArgs(c, args, text)
+	}
+	c.RunE = func(c *cobra.Command, args []string) error {
+		name := args[1]
+		if name == "-" && !f.Changed("key") {
+			return &failure.UsageError{Key: "--key", Problem: "must be set for the standard input", Fix: "name the file, such as --key notes.txt"}
+		}
+		if !f.Changed("key") && f.Set("key", filepath.Base(name)) != nil {
+			return &failure.UsageError{Key: "PATH", Problem: "has a name that is not UTF-8", Fix: "name the file with --key"}
+		}
+		v.perform = func(c *cobra.Command, runner op.Runner, call *op.Call) error { return v.upload(c, runner, call, name) }
+		return v.run(c, args[:1])
+	}
+}
+
+func (v *verb) upload(c *cobra.Command, runner op.Runner, call *op.Call, name string) error {
+	in, err := decode(call)
+	if err != nil {
+		return err
+	}
+	source, err := local.OpenSteady(name, c.InOrStdin())
+	if err != nil {
+		return &failure.UsageError{Key: output.Clean(name), Problem: "can't be read: " + output.Clean(err.Error()), Fix: "name a file, or - for the standard input"}
+	}
+	defer source.Close() //nolint:errcheck // it was only read
+	bar, options := progressBar(c), &withOptions{runner: runner, call: *call}
+	if source.Size() > files.RequestSize { // a repeated key continues the upload, which must not mix two contents
+		options.call.IdempotencyKey = fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, call.IdempotencyKey, source.ModTime().UnixNano())))
+	}
+	file, err := files.Upload(c.Context(), options, in.(blob.PutInput), files.Source{
+		Bytes: source, Size: source.Size(), IfMatch: call.IfMatch, Progress: func(sent int64) { bar.ShowBytes(sent, source.Size()) },
+	})
+	if bar.Clear(); err != nil {
+		return err
+	}
+	Warn(c, &op.Reply{Exceeded: options.exceeded})
+	return output.Show(c.OutOrStdout(), v.target.Output, file.AppendJSON(nil), v.columns()...)
+}
+
+// appendInput makes upload.append send the standard input.
+func (v *verb) appendInput() {
+	v.command.Long += "\n\nThe bytes are read from the standard input. weir file put runs a whole upload."
+	v.command.Example += " < part"
+	v.perform = func(c *cobra.Command, runner op.Runner, call *op.Call) error {
+		source, err := local.OpenSteady("-", c.InOrStdin())
+		if err != nil {
+			return err
+		}
+		defer source.Close() //nolint:errcheck // it was only read
+		call.Body, call.BodySize = io.NewSectionReader(source, 0, source.Size()), source.Size()
+		reply, err := runner.Run(c.Context(), call)
+		if err != nil {
+			return err
+		}
+		return Show(c.OutOrStdout(), v.target.Output, reply)
+	}
+}
+
+// downloadTo makes file.get write the bytes to the place of the flag --to.
+func (v *verb) downloadTo() {
+	c := v.command
+	c.Long = strings.Replace(c.Long, v.op.Doc, "The file gets its name only when it is complete and matches its digest. The download continues on any node after a\n"+
+		"failure, and --timeout does not limit it. In a folder, the name is the last segment of the key, and no file is replaced.", 1)
+	c.Example += " --to -"
+	c.Flags().Lookup("inline").Hidden = true // for browsers
+	to := c.Flags().String("to", ".", "the file to write or replace, a folder, or - for the standard output")
+	v.perform = func(c *cobra.Command, runner op.Runner, call *op.Call) error {
+		in, err := decode(call)
+		if err != nil {
+			return err
+		}
+		get := in.(blob.GetInput)
+		return save(c, *to, path.Base(get.Key), func(ctx context.Context, w io.Writer) error {
+			d, err := files.Open(ctx, &withOptions{runner: runner, call: *call}, get)
+			if err != nil {
+				return err
+			}
+			defer d.Close() //nolint:errcheck // it only ends the stream
+			if terminal.Is(w) {
+				_, err = io.Copy(w, d)
+				return err
+			}
+			bar := progressBar(c)
+			defer bar.Clear()
+			_, err = io.Copy(local.Counting(w, func(n int64) { bar.ShowBytes(n, d.Size) }), d)
+			return err
+		})
+	}
+}
+
+// save calls content with the place that --to selects. name is used in a folder; a valid key has no segment that could leave it.
+func save(c *cobra.Command, to, name string, content func(context.Context, io.Writer) error) error {
+	if to == "-" {
+		return content(c.Context(), c.OutOrStdout())
+	}
+	var err error
+	switch info, missing := os.Stat(to); {
+	case missing != nil:
+		err = local.Replace(c.Context(), to, content)
+	case info.IsDir():
+		to = filepath.Join(to, name)
+		err = local.Create(c.Context(), to, content)
+	case info.Mode().IsRegular():
+		if to, err = filepath.EvalSymlinks(to); err == nil {
+			err = local.Replace(c.Context(), to, content)
+		}
+	default: // a device or a named pipe
+		var f *os.File
+		if f, err = os.OpenFile(to, os.O_WRONLY, 0); err == nil {
+			err = cmp.Or(content(c.Context(), f), f.Close())
+		}
+	}
+	if errors.Is(err, fs.ErrExist) {
+		return &failure.UsageError{Key: output.Clean(to), Problem: "exists already", Fix: "to replace it, name it with --to"}
+	}
+	return local.Unwritable(to, err)
+}
+
+// decode validates the input of a call, so that a wrong key fails before a file is opened.
+func decode(call *op.Call) (any, error) {
+	v, f := call.ParseInput()
+	if f != nil {
+		return nil, f
+	}
+	in, f := op.Decode(call.Operation, v)
+	if f != nil {
+		return nil, f
+	}
+	return in, nil
+}
+
+func progressBar(c *cobra.Command) *terminal.Bar {
+	if f, ok := c.ErrOrStderr().(*os.File); ok {
+		return terminal.NewBar(f)
+	}
+	return &terminal.Bar{}
+}
+
+// withOptions gives each call of a transfer the options of the command line.
+type withOptions struct {
+	runner   op.Runner
+	call     op.Call
+	exceeded []op.Excess
+}
+
+// Run implements op.Runner.
+func (o *withOptions) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
+	call.RequestID, call.At, call.Stale = o.call.RequestID, o.call.At, o.call.Stale
+	if call.Operation.Kind == op.KindCommand {
+		call.IdempotencyKey = o.call.IdempotencyKey
+	}
+	reply, err := o.runner.Run(ctx, call)
+	if err == nil && reply.Exceeded != nil {
+		o.exceeded = reply.Exceeded
+	}
+	return reply, err
+}
