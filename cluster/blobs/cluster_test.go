@@ -43,23 +43,21 @@ type testNode struct {
 	held atomic.Int64
 }
 
-// simulate runs a test in virtual time, with a node for each letter: v for a voter, l for a learner.
-func simulate(t *testing.T, roles string, test func(t *testing.T, c *testCluster)) {
+// newCluster returns a node for each letter: v for a voter, l for a learner. The test must run in virtual time.
+func newCluster(t *testing.T, roles string) *testCluster {
 	t.Helper()
-	synctest.Test(t, func(t *testing.T) {
-		c := &testCluster{t: t}
-		for i, role := range roles {
-			n := &testNode{path: filepath.Join(t.TempDir(), blobfs.DirName)}
-			n.free.Store(10 * needed)
-			n.Store = New(Options{
-				Dir: blobfs.NewDir(n.path), State: c, Self: strconv.Itoa(i), Call: c.call, Log: slog.New(slog.DiscardHandler),
-				Members: func() []Member { return c.members },
-				Space:   func() (disk.Space, error) { return disk.Space{Free: n.free.Load(), Needed: needed}, nil },
-			})
-			c.nodes, c.members = append(c.nodes, n), append(c.members, Member{n.Self, role == 'v'})
-		}
-		test(t, c)
-	})
+	c := &testCluster{t: t}
+	for i, role := range roles {
+		n := &testNode{path: filepath.Join(t.TempDir(), blobfs.DirName)}
+		n.free.Store(10 * needed)
+		n.Store = New(Options{
+			Dir: blobfs.NewDir(n.path), State: c, Self: strconv.Itoa(i), Call: c.call, Log: slog.New(slog.DiscardHandler),
+			Members: func() []Member { return c.members },
+			Space:   func() (disk.Space, error) { return disk.Space{Free: n.free.Load(), Needed: needed}, nil },
+		})
+		c.nodes, c.members = append(c.nodes, n), append(c.members, Member{n.Self, role == 'v'})
+	}
+	return c
 }
 
 // run starts the background work of all nodes.

@@ -56,24 +56,25 @@ func (c *collecting) write() blobfs.ChunkID {
 func TestCollectorDeletesOnlyOldUnreferencedChunks(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
-		before, after func(c *collecting)
-		kept          bool
+		// slow is how far the clock is behind for two days before the chunks are written.
+		slow  time.Duration
+		after func(c *collecting)
+		kept  bool
 	}{
 		"as usual":                 {},
 		"on a node that is behind": {after: func(c *collecting) { c.behind.Store(true) }},
 		"without a majority":       {after: func(c *collecting) { c.noMajority.Store(true) }, kept: true},
 		"while inactive":           {after: func(c *collecting) { c.inactive.Store(true) }, kept: true},
 		"after the clock jumps":    {after: func(c *collecting) { c.skew.Add(int64(48 * time.Hour)) }},
-		"after the clock was slow": {
-			before: func(c *collecting) { c.skew.Store(int64(-48 * time.Hour)); time.Sleep(2 * Grace) },
-			after:  func(c *collecting) { c.skew.Store(0) },
-		},
+		"after the clock was slow": {slow: 48 * time.Hour, after: func(c *collecting) { c.skew.Store(0) }},
 	} {
-		simulate(t, "v", func(t *testing.T, cluster *testCluster) {
+		synctest.Test(t, func(t *testing.T) {
+			cluster := newCluster(t, "v")
 			c, has := &collecting{testCluster: cluster}, cluster.nodes[0].Dir.Has
 			c.start()
-			if time.Sleep(100 * time.Second); tc.before != nil {
-				tc.before(c)
+			if time.Sleep(100 * time.Second); tc.slow > 0 {
+				c.skew.Store(-int64(tc.slow))
+				time.Sleep(2 * Grace)
 			}
 			garbage, slow := c.write(), c.write()
 			if tc.after != nil {

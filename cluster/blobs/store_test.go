@@ -45,7 +45,8 @@ func TestPutNeedsAMajorityOfTheVoters(t *testing.T) {
 		{"vvvvv", "+s+d+", "+-+-+", nil},
 		{"vvvvv", "+s+dd", "+-+--", errUnavailable},
 	} {
-		simulate(t, tc.roles, func(t *testing.T, c *testCluster) {
+		synctest.Test(t, func(t *testing.T) {
+			c := newCluster(t, tc.roles)
 			id, chunk := newChunk(100)
 			c.spoil(id, tc.states)
 			err := c.nodes[0].Put(t.Context(), id, chunk)
@@ -58,7 +59,8 @@ func TestPutNeedsAMajorityOfTheVoters(t *testing.T) {
 
 func TestRoomLeavesTwiceTheLimitOfWrites(t *testing.T) {
 	t.Parallel()
-	simulate(t, "v", func(t *testing.T, c *testCluster) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, "v")
 		for size, want := range map[int64]error{-1: nil, 8 * needed: nil, 8*needed + 1: blobfs.ErrNoRoom, 1<<63 - 1: blobfs.ErrNoRoom} {
 			if err := c.nodes[0].Room(size); !errors.Is(err, want) {
 				t.Errorf("%d bytes: got %v, want %v", size, err, want)
@@ -69,7 +71,8 @@ func TestRoomLeavesTwiceTheLimitOfWrites(t *testing.T) {
 
 func TestAStalledMemberNeitherDelaysNorHoldsMoreThanItsWindow(t *testing.T) {
 	t.Parallel()
-	simulate(t, "vvv", func(t *testing.T, c *testCluster) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, "vvv")
 		c.run()
 		resume, began := c.stall(2), time.Now()
 		for range 2 * peerWindow / blobfs.ChunkSize {
@@ -94,7 +97,8 @@ func TestAStalledMemberNeitherDelaysNorHoldsMoreThanItsWindow(t *testing.T) {
 
 func TestDeleteOvertakesACopy(t *testing.T) {
 	t.Parallel()
-	simulate(t, "vvv", func(t *testing.T, c *testCluster) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, "vvv")
 		kept, _ := c.upload()
 		resume := c.stall(2)
 		id, chunk := newChunk(100)
@@ -124,7 +128,8 @@ func TestGetFindsAnIntactCopy(t *testing.T) {
 		{"x-d", "x-+", errUnavailable},
 		{"-xs", "-x+", errUnavailable},
 	} {
-		simulate(t, "vvv", func(t *testing.T, c *testCluster) {
+		synctest.Test(t, func(t *testing.T) {
+			c := newCluster(t, "vvv")
 			id, chunk := c.upload()
 			c.spoil(id, tc.states)
 			began := time.Now()
@@ -142,7 +147,8 @@ func TestGetFindsAnIntactCopy(t *testing.T) {
 func TestAnEmptiedFolderFillsAgain(t *testing.T) {
 	t.Parallel()
 	for _, limit := range []int{maxBacklog, 3} {
-		simulate(t, "vvv", func(t *testing.T, c *testCluster) {
+		synctest.Test(t, func(t *testing.T) {
+			c := newCluster(t, "vvv")
 			n := c.nodes[2]
 			n.lacking.limit = limit
 			c.run()
@@ -172,7 +178,8 @@ func TestAnEmptiedFolderFillsAgain(t *testing.T) {
 
 func TestLostChunksDoNotKeepOthersFromBeingFetched(t *testing.T) {
 	t.Parallel()
-	simulate(t, "vl", func(t *testing.T, c *testCluster) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, "vl")
 		c.nodes[1].lacking.limit = 3
 		for range 10 {
 			id, _ := newChunk(1)
@@ -189,7 +196,8 @@ func TestLostChunksDoNotKeepOthersFromBeingFetched(t *testing.T) {
 
 func TestAnIdleNodeLooksUpFewChunks(t *testing.T) {
 	t.Parallel()
-	simulate(t, "v", func(t *testing.T, c *testCluster) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, "v")
 		id, _ := c.upload()
 		for range 10 * batchChunks {
 			c.commit(id)
@@ -206,7 +214,8 @@ func TestAnIdleNodeLooksUpFewChunks(t *testing.T) {
 
 func TestScrubHasChunksRepaired(t *testing.T) {
 	t.Parallel()
-	simulate(t, "vvv", func(t *testing.T, c *testCluster) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, "vvv")
 		c.run()
 		repairable, _ := c.upload()
 		lost, _ := c.upload()
@@ -237,7 +246,8 @@ func TestCanSpareNeedsAMajorityOfTheOthers(t *testing.T) {
 		{"vvvv", "+++d", 1, false},
 		{"vvlv", "+-+d", 0, false},
 	} {
-		simulate(t, tc.roles, func(t *testing.T, c *testCluster) {
+		synctest.Test(t, func(t *testing.T) {
+			c := newCluster(t, tc.roles)
 			id, chunk := newChunk(100)
 			for _, n := range c.nodes {
 				if err := n.Dir.Put(t.Context(), id, chunk); err != nil {
@@ -261,7 +271,8 @@ func FuzzHandlers(f *testing.F) {
 	f.Add(append(id.Part[:], 64))
 	f.Add([]byte("1"))
 	f.Fuzz(func(t *testing.T, payload []byte) {
-		simulate(t, "v", func(t *testing.T, c *testCluster) {
+		synctest.Test(t, func(t *testing.T) {
+			c := newCluster(t, "v")
 			for _, method := range []string{methodStatus, methodPut, methodGet, methodDelete} {
 				_, err := c.call(t.Context(), "0", method, payload)
 				if _, ok := fault.Of(err); err != nil && (!ok || fault.Is(err, fault.DataDamaged)) {
