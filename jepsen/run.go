@@ -15,6 +15,7 @@ import (
 
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/internal/process"
+	"github.com/weir-store/weir/jepsen/files"
 	"github.com/weir-store/weir/jepsen/history"
 	"github.com/weir-store/weir/jepsen/nemesis"
 	"github.com/weir-store/weir/jepsen/queue"
@@ -48,6 +49,8 @@ type Config struct {
 	Workloads []string
 	// Every is the mean time between faults.
 	Every time.Duration
+	// Rounds ends the run after this number of faults, unless it is 0.
+	Rounds int
 	// Pause is the maximum pause of a client between two calls.
 	Pause time.Duration
 	Log   io.Writer
@@ -125,7 +128,7 @@ func Run(ctx context.Context, c *Config) (report *Report, err error) {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, nodes.Close()) }()
-	cluster := &workload.Cluster{Nodes: nodes.Nodes(), Root: root, Connect: to, Patience: 10 * time.Second, Pause: c.Pause}
+	cluster := &workload.Cluster{Nodes: nodes.Nodes(), Root: root, Connect: to, Means: nodes.Means(), Patience: 10 * time.Second, Pause: c.Pause}
 	for _, w := range loads {
 		if err := w.Prepare(start, cluster); err != nil {
 			return nil, fmt.Errorf("jepsen: prepare %s: %w", w.Name(), err)
@@ -133,8 +136,9 @@ func Run(ctx context.Context, c *Config) (report *Report, err error) {
 	}
 	say("running %d workloads for %s under %v, seed %d", len(loads), c.Duration, c.Faults, c.Seed)
 	report = &Report{Seed: c.Seed, Nodes: c.Nodes, Duration: c.Duration.String()}
-	end := &workload.End{Keep: c.Dir}
+	end, began := &workload.End{Keep: c.Dir}, time.Now()
 	if report.Faults, err = rage(ctx, c, nodes, cluster, loads); err == nil {
+		report.Duration = min(c.Duration, time.Since(began).Round(time.Second)).String()
 		say("injected %d faults; checking the histories", len(report.Faults))
 		report.Chain, err = chain(ctx, nodes, cluster)
 	}
@@ -177,6 +181,7 @@ func Workloads() []workload.Workload {
 		&workload.Register{}, &workload.Access{}, workload.Owners(), workload.Pairs(), &workload.Grants{},
 		&workload.Shares{}, &workload.Slugs{}, &workload.Invitations{}, &workload.Lists{}, &workload.Past{}, &workload.Sessions{},
 		&workload.Retries{}, &workload.Traces{}, &workload.Contracts{}, &queue.Workload{}, vault.New(12), &release.Workload{},
+		&files.Workload{},
 	}
 }
 

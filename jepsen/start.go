@@ -13,6 +13,7 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/jepsen/lan"
 	"github.com/weir-store/weir/jepsen/nemesis"
 	"github.com/weir-store/weir/jepsen/workload"
@@ -29,8 +30,8 @@ const (
 func Places() []string { return []string{OnProcesses, OnContainers, OnLoopback} }
 
 // smallDisk returns the size of a disk that is quick to fill and large enough for a run. The state grows by up to 1 MiB a second,
-// and a node that copies it keeps its old state meanwhile.
-func smallDisk(run time.Duration) int64 { return 512<<20 + int64(run/time.Second)*2<<20 }
+// and a node that copies it keeps its old state meanwhile. Files add up to 2 MiB a second.
+func smallDisk(run time.Duration) int64 { return 512<<20 + int64(run/time.Second)*4<<20 }
 
 // ErrImpossible is returned if none of the faults is possible on this machine.
 var ErrImpossible = errors.New("jepsen: none of the faults is possible on this machine")
@@ -111,7 +112,21 @@ func equip(nodes nemesis.Cluster, root string) error {
 		}
 		return err
 	}
+	m.Replicated = func(ctx context.Context) error { return replicated(ctx, operator, len(nodes.Nodes())) }
 	return nil
+}
+
+// replicated waits until a number of nodes have all chunks of files. Previous versions have none.
+func replicated(ctx context.Context, operator op.Runner, nodes int) error {
+	for {
+		s, err := system.ShowStorage.Call(ctx, operator, system.StorageInput{})
+		if s.Healthy && len(s.Nodes) == nodes || fault.Is(err, fault.NotFound) || fault.Is(err, fault.FeatureLevel) {
+			return nil
+		}
+		if !sleep.For(ctx, 100*time.Millisecond) {
+			return errors.Join(fmt.Errorf("not all nodes have all chunks of files: %+v", s.Nodes), err)
+		}
+	}
 }
 
 func start(ctx context.Context, c *Config, o nemesis.Options) (nemesis.Cluster, error) {
@@ -125,7 +140,7 @@ func start(ctx context.Context, c *Config, o nemesis.Options) (nemesis.Cluster, 
 func (c *Config) plan(ctx context.Context, cluster *workload.Cluster) (nemesis.Plan, error) {
 	write, err := probe(ctx, cluster)
 	return nemesis.Plan{
-		Faults: c.Faults, Every: c.Every,
+		Faults: c.Faults, Every: c.Every, Rounds: c.Rounds,
 		Leader: func(ctx context.Context) (string, error) { return leader(ctx, cluster) },
 		Write:  write,
 	}, err

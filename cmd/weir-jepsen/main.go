@@ -72,6 +72,7 @@ was never injected.`,
 	registerFlags(cmd, &c, &o)
 	f.DurationVar(&c.Duration, "duration", time.Minute, "duration of the run")
 	f.DurationVar(&c.Every, "every", 4*time.Second, "mean time between faults")
+	f.IntVar(&c.Rounds, "times", 0, "end the run after this number of faults, if that is before --duration")
 	f.DurationVar(&c.Pause, "pause", 120*time.Millisecond, "maximum pause of a client between two calls")
 	f.StringSliceVar(&faults, "faults", []string{"smoke"}, "faults and groups to inject, as listed above")
 	previousFlag(cmd, &o)

@@ -58,6 +58,8 @@ type Means struct {
 	// Remove removes a node from the cluster. It returns ErrRefused if the state of the cluster
 	// does not allow it.
 	Remove func(ctx context.Context, name string) error
+	// Replicated waits until the cluster reports that all nodes have all chunks of files.
+	Replicated func(ctx context.Context) error
 }
 
 // Options configures a cluster.

@@ -38,6 +38,9 @@ const (
 	DiskErrors Fault = "disk-errors"
 	DiskFull   Fault = "disk-full"
 
+	EmptyFiles Fault = "empty-files"
+	FlipBytes  Fault = "flip-bytes"
+
 	ClockStep   Fault = "clock-step"
 	ClockStrobe Fault = "clock-strobe"
 
@@ -116,6 +119,9 @@ var faultSpecs = []faultSpec{
 	{SlowDisk, "disks", "each log write of one node takes 50 ms to 1 s", noFailpoints, (*Means).failpoints, 2000 * ms, 6000 * ms, slowDisk},
 	{DiskErrors, "disks", "log writes of one node fail with an I/O error; then it is killed and restarted without the fault", noFailpoints, (*Means).failpoints, 500 * ms, 3000 * ms, diskErrors},
 	{DiskFull, "disks", "the disk of one node is full, and then has space again", noDisk, (*Means).fills, 2000 * ms, 6000 * ms, diskFull},
+
+	{EmptyFiles, "chunks", "the folder with the chunks of files is removed from a running node", "", nil, 200 * ms, 1500 * ms, emptyFiles},
+	{FlipBytes, "chunks", "one byte is flipped in each of up to 500 chunks of a running node", "", nil, 500 * ms, 2000 * ms, flipBytes},
 
 	{ClockStep, "clocks", "the clock of each node jumps by a different offset of up to an hour, and back", noFailpoints, (*Means).failpoints, 1000 * ms, 5000 * ms, clockStep},
 	{ClockStrobe, "clocks", "the clock of one node jumps back and forth by 200 ms, ten times a second", noFailpoints, (*Means).failpoints, 1000 * ms, 5000 * ms, clockStrobe},

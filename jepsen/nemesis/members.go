@@ -43,6 +43,9 @@ func leaderChurn(ctx context.Context, s *injector) error {
 
 // replaceNode removes a node permanently, erases its disk, and lets it join as a new node.
 func replaceNode(ctx context.Context, s *injector) error {
+	if err := s.replicated(ctx); err != nil {
+		return err
+	}
 	i := s.randomNode()
 	one, cancel := context.WithTimeout(context.WithoutCancel(ctx), exitTimeout)
 	defer cancel()

@@ -73,7 +73,7 @@ type injector struct {
 // errNoLeader is returned if there is no leader to affect.
 var errNoLeader = errors.New("nemesis: the cluster has no leader")
 
-// errNotInjected is returned if the run ended while a fault waited for Plan.Lock.
+// errNotInjected is returned if the run ended while a fault waited for Plan.Lock, or for chunks.
 var errNotInjected = errors.New("nemesis: the run has ended")
 
 // Rage injects faults until the context ends. Afterwards all nodes run and all paths are reset. The

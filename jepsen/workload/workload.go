@@ -18,6 +18,7 @@ import (
 	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/jepsen/history"
 	"github.com/weir-store/weir/jepsen/model"
+	"github.com/weir-store/weir/jepsen/nemesis"
 )
 
 // Limits of a partition of a history. The time of the checker grows exponentially beyond them.
@@ -38,6 +39,8 @@ type Cluster struct {
 	Root string
 	// Connect returns a runner that sends calls to one node without retries.
 	Connect func(node, token string) op.Runner
+	// Means reach the nodes without the client.
+	Means *nemesis.Means
 	// Patience is the time limit of a call.
 	Patience time.Duration
 	// Pause is the maximum pause of a client between two calls.
