@@ -20,9 +20,12 @@ import (
 
 const (
 	chunkDisk = 512 << 20
-	// chunkFloor is twice the free space at which a node with chunkDisk refuses writes.
-	chunkFloor = 2 * chunkDisk / 4
+	// chunkFloor is twice the free space at which a node with chunkDisk refuses writes. It is high, so that the disk fills quickly.
+	chunkFloor = 2 * chunkDisk * 3 / 10
 )
+
+// steadyNodes are settings with which a busy disk does not move the leadership.
+var steadyNodes = []string{"WEIR_SLOW_SYNC=1m", "WEIR_RESERVE_BYTES=1048576"}
 
 // chunkRig is a cluster with one file of two parts, whose nodes and chunks are harmed.
 type chunkRig struct {
@@ -36,9 +39,9 @@ type chunkRig struct {
 
 func TestLocalFilesSurviveFaults(t *testing.T) {
 	startsNodes(t)
-	o := nemesis.Options{Binary: filepath.Join(dir, "weir"), Env: []string{"WEIR_SLOW_SYNC=1m", "WEIR_RESERVE_BYTES=1048576"}}
+	o := nemesis.Options{Binary: filepath.Join(dir, "weir"), Env: steadyNodes}
 	if os.Geteuid() == 0 {
-		o.Disk = chunkDisk
+		o.Disk, o.Env = chunkDisk, append([]string{"WEIR_MIN_FREE_SHARE=0.3"}, o.Env...)
 	}
 	r := &chunkRig{rig: newRig(t, o), mounted: o.Disk > 0, content: noise(65*chunkSize + 1)}
 	r.files = "/v1/objects/" + r.until(t, 201, 0, "POST", "/v1/objects", memo)["id"].(string) + "/files/"
@@ -53,6 +56,7 @@ func TestLocalFilesSurviveFaults(t *testing.T) {
 	}{
 		{"emptied folder", r.emptied},
 		{"flipped byte", r.flipped},
+		{"flipped byte on all nodes", r.flippedEverywhere},
 		{"nearly full disk", r.nearlyFull},
 		{"killed during uploads", r.killed},
 		{"replaced node", r.replaced},
@@ -72,7 +76,7 @@ func (r *chunkRig) data(i int) string {
 
 // stored returns the paths of a node's chunks, below its data directory.
 func (r *chunkRig) stored(i int) []string {
-	found, _ := filepath.Glob(filepath.Join(r.data(i), "files/*/[0-9a-f]*")) // the pattern is valid
+	found := nemesis.Chunks(r.data(i))
 	for n := range found {
 		found[n] = strings.TrimPrefix(found[n], r.data(i))
 	}
@@ -149,42 +153,57 @@ func (r *chunkRig) emptied(t *testing.T) {
 	r.healthy(t)
 }
 
+// chunk returns the name of a chunk in the first part of the file "kept". Its number must be above 1.
+func (r *chunkRig) chunk(number int) string {
+	return r.chunks[slices.IndexFunc(r.chunks, func(name string) bool { return strings.HasSuffix(name, fmt.Sprint(".", number)) })]
+}
+
+// flip changes a bit of a chunk on nodes, or changes it back. A node notices that only when it reads the chunk.
+func (r *chunkRig) flip(t *testing.T, number int, nodes ...int) {
+	t.Helper()
+	for _, i := range nodes {
+		path := r.data(i) + r.chunk(number)
+		b, err := os.ReadFile(path)
+		noError(t, err)
+		b[1000] ^= 1
+		noError(t, errors.Join(os.WriteFile(path+".new", b, 0o600), os.Rename(path+".new", path)))
+	}
+}
+
+// from requests the file "kept" from a chunk on.
+func (r *chunkRig) from(t *testing.T, i, number int) answer {
+	t.Helper()
+	return r.fetch(t, i, "kept", "Range", fmt.Sprintf("bytes=%d-", number*chunkSize))
+}
+
+// flipped damages a chunk on two nodes, of which one reads and one scrubs it.
 func (r *chunkRig) flipped(t *testing.T) {
-	last := r.chunks[slices.IndexFunc(r.chunks, func(name string) bool { return strings.HasSuffix(name, ".63") })]
-	intact, err := os.ReadFile(r.data(0) + last)
-	if err != nil {
-		t.Fatal(err)
-	}
-	flipped := slices.Clone(intact)
-	flipped[1000] ^= 1
-	write := func(b []byte, nodes ...int) {
-		for _, i := range nodes {
-			if err := os.WriteFile(r.data(i)+last, b, 0o600); err != nil {
-				t.Fatal(err)
-			}
-		}
-	}
-	repaired := func(i int) {
-		r.await(t, func() bool { b, _ := os.ReadFile(r.data(i) + last); return bytes.Equal(b, intact) }, func() string { return "no repair on " + r.Name(i) })
-	}
-	write(flipped, 1, 2)
+	intact, err := os.ReadFile(r.data(0) + r.chunk(63))
+	noError(t, err)
+	r.flip(t, 63, 1, 2)
 	r.until(t, 200, 0, "POST", "/v1/cluster/scrub", fmt.Sprintf(`{"node_id":%q}`, r.Name(2)))
+	repaired := func(i int) {
+		r.await(t, func() bool { b, _ := os.ReadFile(r.data(i) + r.chunk(63)); return bytes.Equal(b, intact) }, func() string { return "no repair on " + r.Name(i) })
+	}
+	repaired(2)
 	r.readable(t, 1, false)
 	repaired(1)
-	repaired(2)
 	r.healthy(t)
+}
 
-	write(flipped, 0, 1, 2)
+// flippedEverywhere uses another chunk than flipped, whose repairs may still run.
+func (r *chunkRig) flippedEverywhere(t *testing.T) {
+	r.flip(t, 62, 0, 1, 2)
 	for i := range 3 {
-		r.fetch(t, i, "kept", "Range", fmt.Sprintf("bytes=%d-", 63*chunkSize)).is(t, http.StatusServiceUnavailable, "data-damaged")
+		r.from(t, i, 62).is(t, http.StatusServiceUnavailable, "data-damaged")
 	}
-	if a := r.fetch(t, 0, "kept", "Range", fmt.Sprintf("bytes=%d-", 62*chunkSize)); a.status/100 == 2 {
-		t.Errorf("a download over the damaged chunk ended well, with %d bytes", len(a.body))
+	if a := r.from(t, 0, 50); a.status != 0 {
+		t.Errorf("a download over the damaged chunk ended with the status %d and %d bytes", a.status, len(a.body))
 	}
 	if status := r.until(t, 200, 1, "GET", "/v1/storage", ""); status["healthy"] != false || nodeOf(status, "node_id", r.Name(1))["damaged"] != 1.0 {
 		t.Errorf("the status is %v", status)
 	}
-	write(intact, 0)
+	r.flip(t, 62, 0)
 	r.readable(t, 1, false)
 	r.readable(t, 2, false)
 }
@@ -244,9 +263,7 @@ func (r *chunkRig) killed(t *testing.T) {
 		t.Fatal(err)
 	}
 	r.onlyKept(t, victim)
-	if _, status := r.ask(victim, "GET", "/v1/storage", ""); nodeOf(status, "node_id", r.Name(victim))["missing"] != 0.0 {
-		t.Errorf("the status is %v", status)
-	}
+	r.healthy(t)
 }
 
 func (r *chunkRig) replaced(t *testing.T) {
@@ -255,22 +272,15 @@ func (r *chunkRig) replaced(t *testing.T) {
 	if err := r.Kill(lost); err != nil {
 		t.Fatal(err)
 	}
-	// With one chunk on the lost node alone, the removal warns.
-	aside := filepath.Join(r.data(lost), r.chunks[0])
-	chunk, err := os.ReadFile(aside)
-	if err = errors.Join(err, os.Remove(r.data(leader)+r.chunks[0]), os.Remove(r.data(other)+r.chunks[0])); err != nil {
-		t.Fatal(err)
-	}
-	r.await(t, func() bool {
-		_, status := r.ask(leader, "GET", "/v1/storage", "")
-		return nodeOf(status, "node_id", r.Name(other))["missing"] == 1.0
-	}, func() string { return "the missing chunk was not noticed" })
+	// With one intact chunk on the lost node alone, the removal warns.
+	r.flip(t, 61, leader, other)
+	r.from(t, other, 61).is(t, http.StatusServiceUnavailable, "dependency-unavailable")
 	if removed := r.until(t, 200, leader, "DELETE", "/v1/cluster/nodes/"+r.Name(lost), ""); removed["warnings"] == nil {
 		t.Errorf("no warning in %v", removed)
 	}
-	if err := errors.Join(os.WriteFile(r.data(leader)+r.chunks[0], chunk, 0o600), os.RemoveAll(r.data(lost)), r.Start(lost)); err != nil {
-		t.Fatal(err)
-	}
+	r.flip(t, 61, leader)
+	r.readable(t, other, true)
+	noError(t, errors.Join(os.RemoveAll(r.data(lost)), r.Start(lost)))
 	r.onlyKept(t, lost)
 	r.healthy(t)
 	r.readable(t, lost, true)
