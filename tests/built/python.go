@@ -12,13 +12,13 @@ const python = "/usr/bin/python3"
 
 const findModules = `
 import importlib.util, sys
-names = "django flask fastapi httpx uvicorn pytest ensurepip multipart jinja2".split()
+names = "django flask fastapi httpx uvicorn pytest ensurepip multipart jinja2 tusclient".split()
 sys.exit(", ".join(name for name in names if not importlib.util.find_spec(name)) or None)
 `
 
 var missingModules = sync.OnceValues(func() ([]byte, error) { return exec.Command(python, "-c", findModules).CombinedOutput() })
 
-// Python returns the path of a Python with Django, Flask, FastAPI, httpx, uvicorn and pytest. Without one, the test fails in CI and is
+// Python returns the path of a Python with Django, Flask, FastAPI, httpx, uvicorn, pytest and tuspy. Without one, the test fails in CI and is
 // skipped elsewhere.
 func Python(tb testing.TB) string {
 	tb.Helper()
