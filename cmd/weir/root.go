@@ -55,7 +55,7 @@ func newRoot() *cobra.Command {
 		verbs.Replace(noun, commands...)
 	}
 	line := terminal.NewBar(os.Stderr)
-	addToGroup(root, "Files", bulk.Commands(target, bulk.Progress{Show: line.Show, Clear: line.Clear})...)
+	addToGroup(root, "Files", bulk.Commands(target, bulk.Progress{Show: line.Show, ShowBytes: line.ShowBytes, Clear: line.Clear})...)
 	addToGroup(root, "Cluster", newBackup(target), newDB(target), database.Health(target))
 	addToGroup(root, "Running nodes", launch.Serve(), launch.Dev(), newTour(), launch.Config(&target.Output), obs.Command(target), newBench(target))
 	addToGroup(root, "Client", login.Command(target), login.Logout(target), login.Contexts(target), newBatch(target), bridge.Command(target), newVersion(target))

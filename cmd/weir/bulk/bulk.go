@@ -22,8 +22,9 @@ import (
 
 // Progress draws a progress bar. A whole of 0 is unknown.
 type Progress struct {
-	Show  func(done, whole int64, text string)
-	Clear func()
+	Show      func(done, whole int64, text string)
+	ShowBytes func(done, whole int64)
+	Clear     func()
 }
 
 // Commands returns weir import and weir export.

@@ -1,6 +1,7 @@
 package bulk
 
 import (
+	"bytes"
 	"compress/gzip"
 	"context"
 	"encoding/json"
@@ -24,18 +25,19 @@ import (
 	"github.com/weir-store/weir/core/objects/portable"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
 )
 
 // export is one run of weir export.
 type export struct {
 	input portable.ExportInput
 	// fields are the columns of --fields; nil without it.
-	fields   *fieldWriter
-	at       string
-	raw      bool
-	runner   op.Runner
-	progress Progress
-	totals   exportTotals
+	fields    *fieldWriter
+	at, files string
+	raw       bool
+	runner    op.Runner
+	progress  Progress
+	totals    exportTotals
 }
 
 // exportTotals are the output of weir export.
@@ -45,6 +47,7 @@ type exportTotals struct {
 	Versions int    `json:"versions"`
 	Redacted int    `json:"redacted"`
 	Erased   int    `json:"erased"`
+	Files    int    `json:"files,omitempty"`
 }
 
 // versionWriter writes the items of object.export.
@@ -74,6 +77,7 @@ func exportCommand(target *remote.Target, progress Progress) *cobra.Command {
 	f.StringVar(&e.input.Include, "include", "", "tombstoned: also export your deleted objects")
 	f.StringVar(&e.input.IDs, "ids", "", "only these objects: at most 200 IDs, separated by commas")
 	f.BoolVar(&e.input.Versions, "versions", false, "write all versions into the package, instead of the newest ones")
+	f.StringVar(&e.files, "files", "", "also export the files of the objects; this folder gets the newest bytes of each under its ID")
 	f.StringVar(&e.at, "at", "", "export an earlier state: a revision, or a time such as 2026-03-01T00:00:00Z")
 	f.StringArrayVar(&fields, "fields", nil, "paths of the CSV columns, such as id,data.name (default: all paths in data)")
 	f.BoolVar(&e.raw, "raw", false, "do not put apostrophes before texts that a spreadsheet would read as formulas or numbers")
@@ -88,6 +92,10 @@ func (e *export) run(c *cobra.Command, path string, fields []string, target *rem
 		return &failure.UsageError{Key: path, Problem: "has no known format", Fix: "use a name that ends in .csv, .jsonl, .csv.gz or .jsonl.gz"}
 	case table && e.input.Versions:
 		return &failure.UsageError{Key: "--versions", Problem: "does not apply to CSV, which has the newest versions", Fix: "export a .jsonl file"}
+	case table && e.files != "":
+		return &failure.UsageError{Key: "--files", Problem: "does not apply to CSV, which cannot list files", Fix: "export a .jsonl file"}
+	case e.files != "" && os.MkdirAll(e.files, 0o700) != nil:
+		return &failure.UsageError{Key: "--files", Problem: "is not a folder, and can't be created", Fix: "name a folder that you can write to"}
 	case !table && fields != nil:
 		return &failure.UsageError{Key: "--fields", Problem: "applies only to CSV", Fix: "export a .csv file"}
 	case fields != nil:
@@ -126,7 +134,11 @@ func (e *export) run(c *cobra.Command, path string, fields []string, target *rem
 	if table && t.Redacted+t.Erased > 0 {
 		c.PrintErrf("warning: CSV cannot mark that %d versions have members hidden from you and %d are erased; do not import this file\n", t.Redacted, t.Erased)
 	}
-	return target.Report(c, t, fmt.Sprintf("%d objects, %d versions, as of revision %d\n", t.Objects, t.Versions, t.Revision))
+	counts := fmt.Sprintf("%d objects, %d versions", t.Objects, t.Versions)
+	if e.files != "" {
+		counts += fmt.Sprintf(", %d files", t.Files)
+	}
+	return target.Report(c, t, fmt.Sprintf("%s, as of revision %d\n", counts, t.Revision))
 }
 
 // page is a page of object.export with its items unparsed.
@@ -164,7 +176,7 @@ func (e *export) write(ctx context.Context, out io.Writer, tableDir string) erro
 		}
 		return err
 	})
-	group.Go(func() error { return e.copy(w, pages) })
+	group.Go(func() error { return e.copy(ctx, w, pages) })
 	if err := group.Wait(); err != nil {
 		return err
 	}
@@ -209,13 +221,16 @@ func (e *export) writer(ctx context.Context, out io.Writer, tableDir string) (ve
 	return datafile.NewPackageWriter(out, datafile.Manifest{Revision: e.totals.Revision, ExportedAt: now.String(), ExportedBy: string(me)})
 }
 
-// copy writes and counts the versions of all pages.
-func (e *export) copy(w versionWriter, pages <-chan page) error {
-	t, last := &e.totals, ""
+// copy writes and counts the versions of all pages. The files of an object follow its versions.
+func (e *export) copy(ctx context.Context, w versionWriter, pages <-chan page) error {
+	t, last := &e.totals, urn.ID("")
 	for p := range pages {
 		for _, version := range p.Items {
-			if id := canon.Peek(version, "id"); string(id) != last {
-				t.Objects, last = t.Objects+1, string(id)
+			if id := bytes.Trim(canon.Peek(version, "id"), `"`); urn.ID(id) != last {
+				if err := e.copyFiles(ctx, w, last); err != nil {
+					return err
+				}
+				t.Objects, last = t.Objects+1, urn.ID(id)
 			}
 			if t.Versions++; canon.Peek(version, "redacted") != nil {
 				t.Redacted++
@@ -228,7 +243,7 @@ func (e *export) copy(w versionWriter, pages <-chan page) error {
 		}
 		e.progress.Show(0, 0, fmt.Sprintf("%d objects", t.Objects))
 	}
-	return nil
+	return e.copyFiles(ctx, w, last)
 }
 
 // dataWriter writes the data of versions as a table.

@@ -27,9 +27,9 @@ import (
 type importOptions struct {
 	read datafile.Options
 	// input has the members that all calls share.
-	input                      portable.ImportInput
-	objectType, resume, report string
-	parallel                   int
+	input                             portable.ImportInput
+	objectType, resume, report, files string
+	parallel                          int
 }
 
 // maxParallel limits the batches in memory.
@@ -60,6 +60,7 @@ func importCommand(target *remote.Target, progress Progress) *cobra.Command {
 	f.IntVar(&o.read.HeaderLine, "header-line", 0, "line with the names of the columns; earlier lines are skipped (default: detected)")
 	f.BoolVar(&o.read.Raw, "raw", false, "keep the apostrophes with which weir export marks texts")
 	f.BoolVar(&o.read.NoVerify, "no-verify", false, "import a package although it was changed or is incomplete")
+	f.StringVar(&o.files, "files", "", "folder that weir export --files wrote; also import the files that the package lists")
 	f.StringVar(&o.report, "report", "", "CSV or .jsonl file for the line, former ID, new ID and error of each row")
 	f.StringVar(&o.resume, "resume", "", "ID of an import of the last 24 hours to continue, with the same file and options")
 	f.IntVar(&o.parallel, "parallel", 4, "batches in flight; 1 creates the objects in the order of the file, as --key does")
@@ -101,11 +102,14 @@ func (o *importOptions) run(c *cobra.Command, path string, target *remote.Target
 	for _, note := range file.Notes() {
 		r.note(note)
 	}
+	if file.Files > 0 && o.files == "" {
+		r.note(fmt.Sprintf("files are left out: %d; to import them, name their folder with --files", file.Files))
+	}
 	me, err := caller(c.Context(), runner)
 	if err != nil {
 		return err
 	}
-	s := &sender{runner: runner, options: o, digest: o.digest(file, me, org)}
+	s := &sender{runner: runner, progress: progress, options: o, digest: o.digest(file, me, org)}
 	if err := s.identify(time.Now()); err != nil {
 		return err
 	}
@@ -138,11 +142,15 @@ func (o *importOptions) run(c *cobra.Command, path string, target *remote.Target
 // check returns an error for options that do not fit the file.
 func (o *importOptions) check(file *datafile.File) error {
 	o.objectType = canon.NormalizeText(o.objectType)
-	switch {
+	switch dir, err := os.Stat(o.files); {
 	case o.objectType == "" && file.Format != datafile.Package:
 		return &failure.UsageError{Key: "--type", Problem: "is missing", Fix: "name the type of the objects, such as customer"}
 	case o.input.Key != "" && file.History:
 		return &failure.UsageError{Key: "--key", Problem: "cannot merge earlier versions or deleted objects", Fix: "export without --versions and --include"}
+	case o.files != "" && file.Format != datafile.Package:
+		return &failure.UsageError{Key: "--files", Problem: "applies only to a package", Fix: "import the .jsonl file that weir export --files wrote"}
+	case o.files != "" && (err != nil || !dir.IsDir()):
+		return &failure.UsageError{Key: "--files", Problem: "is not a folder", Fix: "name the folder that weir export --files wrote"}
 	case o.parallel < 1 || o.parallel > maxParallel:
 		return &failure.UsageError{Key: "--parallel", Problem: fmt.Sprintf("must be between 1 and %d", maxParallel)}
 	case o.resume != "" && o.input.DryRun:
@@ -157,6 +165,9 @@ func (o *importOptions) digest(file *datafile.File, principal, org urn.ID) [32]b
 	read.NoVerify = false
 	text := fmt.Appendf(nil, "%x %#v %q %q %q %q %q %q", file.Digest, read, principal, org, o.objectType, o.input.Key, o.input.ScopeID, o.input.Level)
 	text = append(text, o.input.EnvironmentID...) // without one, the imports of earlier releases keep their digest
+	if o.files != "" {
+		text = append(text, " files"...)
+	}
 	for _, c := range file.Columns {
 		text = fmt.Appendf(text, " %q %s", c.Path, c.Kind)
 	}

@@ -2,6 +2,7 @@ package bulk
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -31,10 +32,11 @@ const (
 // sender sends the records of a file in batches. The batches and their idempotency keys depend only on the file, the options and the
 // results of earlier calls, so a resumed import repeats the same calls, and the store answers those that it has run from its records.
 type sender struct {
-	runner  op.Runner
-	options *importOptions
-	id      string
-	digest  [32]byte
+	runner   op.Runner
+	progress Progress
+	options  *importOptions
+	id       string
+	digest   [32]byte
 	// expires is when the store may forget the calls of a resumed import; zero for a new one.
 	expires time.Time
 	// fresh counts the calls that the store had not run before.
@@ -50,7 +52,10 @@ type row struct {
 	last, deleted bool
 }
 
-// object is shared by the versions of an object.
+// formerObject returns the ID in the package of the object that the row belongs to.
+func (r *row) formerObject() string { return cmp.Or(r.Parent, r.Record.ID) }
+
+// object is shared by the versions and the files of an object.
 type object struct {
 	id      urn.ID
 	created bool
@@ -60,7 +65,7 @@ type batch struct {
 	number       int
 	rows         []*row
 	bytes, names int
-	// previous is closed when the batch with the earlier versions of the first object is done; nil if there are none.
+	// previous is closed when the batch with the earlier rows of the first object is done; nil if there are none.
 	previous chan struct{}
 	done     chan struct{}
 }
@@ -131,15 +136,21 @@ func await(ctx context.Context, closed chan struct{}) error {
 
 // batches calls start with each batch of a file.
 func (s *sender) batches(file *datafile.File, start func(*batch) error) error {
-	b, before := &batch{done: make(chan struct{})}, &row{}
+	b, before, skipped := &batch{done: make(chan struct{})}, &row{}, ""
 	err := file.Each(func(record datafile.Record) error {
-		if only := s.options.objectType; record.Type == "" {
+		switch only := s.options.objectType; {
+		case record.Parent != "":
+			if s.options.files == "" || record.Parent == skipped {
+				return nil
+			}
+		case record.Type == "":
 			record.Type = only
-		} else if only != "" && canon.NormalizeText(record.Type) != only {
+		case only != "" && canon.NormalizeText(record.Type) != only:
+			skipped = record.ID
 			return nil
 		}
 		r := &row{Record: record, object: before.object}
-		if before.last = record.ID == "" || record.ID != before.Record.ID; before.last {
+		if before.last = record.ID == "" || r.formerObject() != before.formerObject(); before.last {
 			r.object = &object{}
 		}
 		if record.Err != nil {
@@ -161,12 +172,12 @@ func (s *sender) batches(file *datafile.File, start func(*batch) error) error {
 	return start(b)
 }
 
-// run imports a batch. The later versions of an object need its new ID, so they follow in another round.
+// run imports a batch. The later versions of an object need its new ID, so they follow in another round, and its files at the end.
 func (s *sender) run(ctx context.Context, b *batch) error {
 	for round := 0; ; round++ {
 		var ready []*row
 		for _, r := range b.rows {
-			if r.Status == "" && (r.object.id != "" || len(ready) == 0 || ready[len(ready)-1].object != r.object) {
+			if r.Status == "" && r.Parent == "" && (r.object.id != "" || len(ready) == 0 || ready[len(ready)-1].object != r.object) {
 				ready = append(ready, r)
 			}
 		}
@@ -178,7 +189,11 @@ func (s *sender) run(ctx context.Context, b *batch) error {
 		}
 	}
 	for i, r := range b.rows {
-		if r.last && r.Deleted && r.object.created {
+		if r.Status == "" {
+			if err := s.importFile(ctx, r, fmt.Sprint(b.number, "file", i)); err != nil {
+				return err
+			}
+		} else if r.last && r.Deleted && r.object.created {
 			if err := s.delete(ctx, r, fmt.Sprint(b.number, "delete", i)); err != nil {
 				return err
 			}
@@ -274,6 +289,9 @@ func (k keyed) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
 	// After more new calls than can be in flight, a resumed import has passed all calls of its earlier runs.
 	if !k.expires.IsZero() && k.fresh.Load() <= maxParallel && time.Now().After(k.expires) {
 		return nil, errExpired
+	}
+	if call.Operation.Kind != op.KindCommand {
+		return k.runner.Run(ctx, call)
 	}
 	call.RequestID, call.IdempotencyKey = k.id, fmt.Sprintf("%x", sha256.Sum256(fmt.Appendf(nil, "%s %x %s", k.id, k.digest, k.name)))
 	reply, err := k.runner.Run(ctx, call)

@@ -43,6 +43,8 @@ type Record struct {
 	// The other fields are set only in packages. The versions of an object follow each other, oldest first.
 	ID, Type, Reason string
 	Deleted          bool
+	// Parent is set for a file, which follows the versions of this object.
+	Parent string
 }
 
 // File is a file that was parsed completely.
@@ -50,8 +52,8 @@ type File struct {
 	Format, Encoding string
 	// Digest is the SHA-256 of the uncompressed content.
 	Digest [32]byte
-	// Count is the number of records.
-	Count int
+	// Count is the number of records, and Files that of the files among them.
+	Count, Files int
 	// History reports whether a package has earlier versions or deleted objects.
 	History bool
 	// Columns are the named columns of a table.

@@ -40,7 +40,9 @@ func (f *File) scanJSON() error {
 	var last Record
 	d := &document{options: f.options, emit: func(r Record) error {
 		f.History = f.History || r.Deleted || r.ID != "" && r.ID == last.ID
-		f.Count, last = f.Count+1, r
+		if f.Count, last = f.Count+1, r; r.Parent != "" {
+			f.Files++
+		}
 		return nil
 	}}
 	if err := d.read(l); err != nil {

@@ -138,6 +138,7 @@ type version struct {
 	Data      json.RawMessage `json:"data"`
 	Redacted  json.RawMessage `json:"redacted"`
 	Erased    bool            `json:"erased"`
+	Parent    string          `json:"parent_id"`
 }
 
 // first handles the first object of a document, which determines the format.
@@ -219,7 +220,7 @@ func (d *document) version(v value, x version) error {
 	if flag := string(x.Redacted); flag != "" && flag != "false" && flag != "null" {
 		r.Err = errors.New("the version is redacted, and its masks must not become data; export it as a principal that can read all members")
 	}
-	r.ID, r.Type, r.Deleted = x.ID, x.Type, x.Lifecycle == "tombstoned"
+	r.ID, r.Type, r.Parent, r.Deleted = x.ID, x.Type, x.Parent, x.Lifecycle == "tombstoned"
 	if r.Reason = fmt.Sprintf("imported: version %d by %s at %s", x.Number, x.CreatedBy, x.CreatedAt); x.Reason != "" {
 		r.Reason += ": " + x.Reason
 	}
