@@ -17,6 +17,7 @@ import (
 // adjustments change the derived commands of a noun or of one operation.
 var adjustments = map[string]func(*verb){
 	"contract.check": checkAllPages,
+	"file":           (*verb).matchETags,
 	"file.get":       (*verb).downloadTo,
 	"file.put":       (*verb).uploadPath,
 	"object.create":  (*verb).shareFlags,

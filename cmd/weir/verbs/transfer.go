@@ -36,6 +36,13 @@ func derivedForm(o *op.Operation) (form Form) {
 	return form
 }
 
+// matchETags describes --if-match for files, whose ETag differs from their version once a key was reused.
+func (v *verb) matchETags() {
+	if flag := v.command.Flags().Lookup("if-match"); flag != nil {
+		flag.Usage = "change only if the file has this etag; 0 if no file may have the key yet"
+	}
+}
+
 // uploadPath makes file.put read its bytes from the argument PATH.
 func (v *verb) uploadPath() {
 	c, f := v.command, v.command.Flags()
@@ -60,6 +67,9 @@ func (v *verb) uploadPath() {
 		name := args[1]
 		if name == "-" && !f.Changed("key") {
 			return &failure.UsageError{Key: "--key", Problem: "must be set for the standard input", Fix: "name the file, such as --key notes.txt"}
+		}
+		if name == "-" && f.Lookup("metadata").Value.String() == "-" {
+			return &failure.UsageError{Key: "--metadata", Problem: "cannot share the standard input with the bytes", Fix: "use @FILE"}
 		}
 		if !f.Changed("key") && f.Set("key", filepath.Base(name)) != nil {
 			return &failure.UsageError{Key: "PATH", Problem: "has a name that is not UTF-8", Fix: "name the file with --key"}
@@ -126,7 +136,7 @@ func (v *verb) downloadTo() {
 			return err
 		}
 		get := in.(blob.GetInput)
-		return save(c, *to, path.Base(get.Key), func(ctx context.Context, w io.Writer) error {
+		return save(c, cmp.Or(*to, "."), path.Base(get.Key), func(ctx context.Context, w io.Writer) error {
 			d, err := files.Open(ctx, &withOptions{runner: runner, call: *call}, get)
 			if err != nil {
 				return err
