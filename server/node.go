@@ -53,7 +53,6 @@ type Node struct {
 	limits      *limitGossip
 	credentials *credentials
 	store       *store
-	files       *fileStorage
 	keys        *keyring.Store
 	epochs      *epochKeys
 	index       *trailIndex
@@ -103,7 +102,6 @@ func Open(config Config) (_ *Node, err error) {
 	n.admission = newAdmission(n.backend)
 	n.limits = newLimitGossip(n.backend)
 	n.store = newStore(n.catalog, c, n.metrics, n.backend)
-	n.files = newFileStorage(c, n.backend)
 	if n.credentials, err = openCredentials(c); err != nil {
 		return nil, err
 	}
@@ -123,12 +121,12 @@ func Open(config Config) (_ *Node, err error) {
 		return nil, err
 	}
 	opened.add(n.index.Close)
-	n.leader = newLeaderTasks(c, n.backend, n.files, n.keys, n.outbound.clients)
+	n.leader = newLeaderTasks(c, n.backend, n.store.files, n.keys, n.outbound.clients)
 	n.backups = newBackups(backupConfig{
 		nodeID: c.NodeID, file: filepath.Join(c.Data, backupFile), engine: n.store.engine, keys: n.keys,
-		chunks: n.files.chunks(), sign: n.leader.signer.Sign, clock: raft.Now, log: c.Log,
+		chunks: n.store.files.chunks(), sign: n.leader.signer.Sign, clock: raft.Now, log: c.Log,
 	})
-	n.health = newHealthChecks(c.NodeID, n.backend, n.epochs, n.store.preloader, n.files)
+	n.health = newHealthChecks(c.NodeID, n.backend, n.epochs, n.store.preloader, n.store.files)
 	if err := n.openGateway(); err != nil {
 		return nil, err
 	}
@@ -177,7 +175,7 @@ func (n *Node) openCluster() (*cluster.Node, error) {
 		Engine: n.store.openEngine, Machine: n.store.openMachine,
 		Proposals: cluster.Proposals{Weigh: gateway.DiskUse(n.catalog), Check: n.backend.checkScanned},
 		Measures:  cluster.Measures{Took: n.metrics.ObserveStep, Tracer: n.tracing.tracer},
-		Exchange:  cluster.Exchange{Tell: n.reports.encoded, Answer: n.store.preloader.answerPeer(n.series.answerPeer(n.federation.answerPeer)), Files: n.files.replicated()},
+		Exchange:  cluster.Exchange{Tell: n.reports.encoded, Answer: n.store.preloader.answerPeer(n.series.answerPeer(n.federation.answerPeer)), Files: n.store.files.replicated()},
 		Keyring:   n.keys,
 		Scrub:     []scrub.Part{scrubIndex(n.backend, func() *trailIndex { return n.index })},
 		Door:      n.admission.callbacks(),
@@ -199,12 +197,12 @@ var ErrIncomplete = errors.New("the node is incomplete")
 // openGateway opens the gateway with the handlers of all operations of this node.
 func (n *Node) openGateway() error {
 	c, b := n.config, n.backend
-	level, scrubs, snapshots, members := newLogLevel(c.NodeID, c.LogLevel), newScrubs(b.cluster), newSnapshots(c.NodeID, b.cluster), newMemberActions(b.cluster, n.files)
+	level, scrubs, snapshots, members := newLogLevel(c.NodeID, c.LogLevel), newScrubs(b.cluster), newSnapshots(c.NodeID, b.cluster), newMemberActions(b.cluster, n.store.files)
 	services := c.People.services(oidc.New(n.outbound.clients, c.Log), n.outbound.clients, n.keys, n.federation)
 	op.Provide[objects.Cache](services, n.store.search)
 	op.Provide[oauth.Documents](services, documents.NewDocuments(n.outbound.clients))
 	g := gateway.New(gateway.Config{
-		Catalog: n.catalog, Authorizer: access.Authorizer{}, Engine: n.store.engine, Log: b.cluster, Keys: n.keys, AuditIndex: n.index, Chunks: n.files.chunks(),
+		Catalog: n.catalog, Authorizer: access.Authorizer{}, Engine: n.store.engine, Log: b.cluster, Keys: n.keys, AuditIndex: n.index, Chunks: n.store.files.chunks(),
 		Local: map[string]gateway.Local{
 			system.StatusQuery.Name:  b.status,
 			system.AdminStatus.Name:  b.adminStatus,
@@ -215,7 +213,7 @@ func (n *Node) openGateway() error {
 			system.ShowTasks.Name:    n.reports.showTasks,
 			system.ShowSLO.Name:      n.reports.showObjectives,
 			system.ShowSeries.Name:   n.series.show,
-			system.ShowStorage.Name:  n.files.status,
+			system.ShowStorage.Name:  n.store.files.status,
 			system.Diagnose.Name:     newDiagnostics(b, n.health, n.reports).collect,
 		},
 		LocalActions: map[string]gateway.LocalAction{
@@ -295,7 +293,7 @@ func (n *Node) startBackground() {
 	n.background.Go(func() { n.federation.run(ctx, n.fail) })
 	n.background.Go(func() { n.series.recorder.Run(ctx) })
 	n.background.Go(func() { n.store.preloader.run(ctx) })
-	n.background.Go(func() { n.files.collect(ctx) })
+	n.background.Go(func() { n.store.files.collect(ctx) })
 	if n.config.GossipListen != "" {
 		n.background.Go(func() { n.limits.run(ctx) })
 	}

@@ -29,6 +29,7 @@ type store struct {
 	config    *Config
 	metrics   *metrics.Registry
 	preloader *preloader
+	files     *fileStorage
 
 	disk   *badgerdb.DB
 	search *search.Cache
@@ -36,7 +37,7 @@ type store struct {
 }
 
 func newStore(catalog *op.Catalog, c *Config, m *metrics.Registry, b *backend) *store {
-	s := &store{catalog: catalog, config: c, metrics: m}
+	s := &store{catalog: catalog, config: c, metrics: m, files: newFileStorage(c, b)}
 	s.preloader = &preloader{backend: b, store: s, log: c.Log}
 	return s
 }

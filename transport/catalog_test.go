@@ -20,6 +20,7 @@ import (
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
+	"github.com/weir-store/weir/core/objects/blob"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/tests/loopback"
 	"github.com/weir-store/weir/tests/loopback/weirclient"
@@ -98,6 +99,10 @@ func TestEveryExampleTravels(t *testing.T) {
 				}
 				if !bytes.Equal(got, result.Body) {
 					t.Errorf("the bytes came back as %s", got)
+				}
+			case blob.Upload:
+				if out = canonical(t, result); o.Intake != nil { // the response has only headers
+					out = strings.Replace(out, `"id":"`+string(result.ID)+`",`, "", 1)
 				}
 			default:
 				out = canonical(t, o.Result)

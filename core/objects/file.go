@@ -53,10 +53,10 @@ func (h *Header) own() *Header {
 }
 
 // CreateFile creates a file of an object. The caller checks the rights and the data.
-func (h *Header) CreateFile(tx *op.Tx, data op.JSON) *Header {
+func CreateFile(tx *op.Tx, parent *Header, data op.JSON) *Header {
 	file := newHeader(tx, tx.NewID(urn.PrefixObject), FileType, "", "")
-	file.ParentID = h.ID
-	inherit(file, h)
+	file.ParentID = parent.ID
+	inherit(file, parent)
 	x := file.append(tx, data, "created", OriginWrite)
 	headers.Insert(tx.Tx, file.own())
 	record(tx, "create", file, nil, newAuditState(file, x))

@@ -11,7 +11,7 @@ import (
 )
 
 // openDownload returns the stream of the content that a query has found in a state.
-func (g *Gateway) openDownload(s *openState, q *query, c *op.Content) (io.ReadCloser, error) {
+func openDownload(g *Gateway, s *openState, q *query, c *op.Content) (io.ReadCloser, error) {
 	if g.config.Chunks == nil {
 		return nil, fault.New(fault.DependencyUnavailable, "this node has no storage for files")
 	}
@@ -19,7 +19,7 @@ func (g *Gateway) openDownload(s *openState, q *query, c *op.Content) (io.ReadCl
 	if c.Size > blobfs.ChunkSize { // smaller files need no more memory than other responses
 		limit = downloads
 	}
-	st, err := g.openTransfer(s, *q, limit, c.Readable)
+	st, err := openTransfer(g, s, *q, limit, c.Readable)
 	if err != nil {
 		return nil, err
 	}
@@ -38,7 +38,7 @@ func (g *Gateway) openDownload(s *openState, q *query, c *op.Content) (io.ReadCl
 }
 
 // openTransfer registers an upload or a download with the monitor. check is an additional condition for it to go on, or nil.
-func (g *Gateway) openTransfer(s *openState, q query, limit *streamLimit, check func(*op.View) error) (st *stream, err error) {
+func openTransfer(g *Gateway, s *openState, q query, limit *streamLimit, check func(*op.View) error) (st *stream, err error) {
 	claim, f := g.authenticator.verify(s, q.call)
 	if f != nil {
 		return nil, f

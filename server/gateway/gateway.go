@@ -216,7 +216,8 @@ func New(c Config) *Gateway {
 	g.replies = newReplyBuilder(c.Log, g.states, g.sealer)
 	g.discloser = newDiscloser(environment, g.traces, c.Logger)
 	g.queries = newQueryRunner(queryConfig{
-		catalog: c.Catalog, engine: c.Engine, index: c.AuditIndex, keys: c.Keys, environment: environment, traces: g.traces, reads: g.reads, download: g.openDownload,
+		catalog: c.Catalog, engine: c.Engine, index: c.AuditIndex, keys: c.Keys, environment: environment, traces: g.traces, reads: g.reads,
+		download: func(s *openState, q *query, c *op.Content) (io.ReadCloser, error) { return openDownload(g, s, q, c) },
 	})
 	g.streams = newStreamMonitor(c.Log, g.states, g.WaitChange)
 	g.LongPolls = newLongPolls(c.Log, g.states, g.authenticator, newWaitList(c.Log, g.states, g.WaitChange), g.commit)
@@ -273,14 +274,14 @@ func (g *Gateway) run(ctx context.Context, call *op.Call) (reply *op.Reply, err 
 	}
 	var limit int64
 	if call.Link != "" {
-		if limit, err = g.useLink(call, o); err != nil {
+		if limit, err = useLink(g, call, o); err != nil {
 			return nil, err
 		}
 	}
 	switch o.Kind {
 	case op.KindCommand:
 		if o.Intake != nil && call.At == "" && !call.Stale { // runCommand refuses these
-			return g.runIntake(ctx, call, o, limit)
+			return runIntake(ctx, g, call, o, limit)
 		}
 		if o.Inbound != nil {
 			return runInbound(ctx, g, call)
@@ -306,11 +307,11 @@ func (g *Gateway) runCommand(ctx context.Context, call *op.Call) (*op.Reply, err
 	if err != nil {
 		return nil, err
 	}
-	return g.runCharged(ctx, call, caller)
+	return runCharged(ctx, g, call, caller)
 }
 
 // runCharged takes a command through the stages after charge.
-func (g *Gateway) runCharged(ctx context.Context, call *op.Call, caller op.Caller) (_ *op.Reply, err error) {
+func runCharged(ctx context.Context, g *Gateway, call *op.Call, caller op.Caller) (_ *op.Reply, err error) {
 	rehearsals := rehearsals{rehearser: g.rehearser, call: call, caller: caller}
 	defer rehearsals.end()
 	var c *command

@@ -43,7 +43,7 @@ func (s sealer) Sign(p blob.Permit, operation string, parent urn.ID, key string)
 
 // useLink makes a call one of the principal that created its link, and returns the limit of an upload. The later stages check the
 // credential and the rights of that principal.
-func (g *Gateway) useLink(call *op.Call, o *op.Operation) (limit int64, err error) {
+func useLink(g *Gateway, call *op.Call, o *op.Operation) (limit int64, err error) {
 	invalid := fault.New(fault.Unauthenticated, "the link is not valid for this request; use its URL unchanged, with the method that it was created for")
 	if o.Intake == nil && !o.Download {
 		return 0, invalid

@@ -31,7 +31,7 @@ type receiver struct {
 
 	body     io.Reader
 	received int64
-	// sum is the digest of the whole upload, and declared those of this body that the caller has stated.
+	// sum is the digest of the whole upload. declared are the digests that the caller has stated for this body.
 	sum      hash.Hash
 	declared []declaredDigest
 	first    []byte
@@ -126,7 +126,7 @@ func (r *receiver) checkEnd(stopped error, resumable bool) error {
 	return fault.New(fault.MalformedRequest, "the body is incomplete").Wrap(stopped)
 }
 
-// describe sets the parts and the digest of what was received so far.
+// describe sets the parts and the digest of the bytes received so far.
 func (r *receiver) describe(stored *op.Stored, complete bool) {
 	stored.Parts, stored.SHA256, stored.Hash = slices.Clone(r.unrecorded), "", ""
 	if stored.Offset == 0 && len(r.first) > 0 {

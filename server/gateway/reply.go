@@ -49,7 +49,7 @@ func (b *replyBuilder) reply(ctx context.Context, call *op.Call, c *command, out
 		return nil, err
 	}
 	reply.Created = b.created(ctx, call, c.ops[0], reply)
-	if etag := canon.Peek(reply.Output, "etag"); reply.Version > 0 && etag != nil { // that of a file differs from its version
+	if etag := canon.Peek(reply.Output, "etag"); reply.Version > 0 && etag != nil { // the ETag of a file differs from its version
 		reply.Version, err = strconv.ParseUint(string(etag), 10, 64)
 	}
 	return reply, err

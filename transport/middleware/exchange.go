@@ -26,8 +26,10 @@ type Exchange struct {
 	Client context.Context //nolint:containedctx // has the lifetime of the request
 	// StreamOpened is when a response of unlimited length began. Its latency ends there.
 	StreamOpened time.Time
-	// Waited is how long a long poll waited. It does not count as latency.
+	// Waited is how long a long poll waited, or the body of an upload took. It does not count as latency.
 	Waited time.Duration
+	// Upload reports that the body is streamed. The server may interrupt it, which looks like a disconnected client.
+	Upload bool
 
 	// values holds the values of the first response headers that are set.
 	values [6]string

@@ -50,7 +50,7 @@ func describeDownload(all object, o *op.Operation) {
 	}
 }
 
-// describeTus adds the headers of an upload to the successful response. That of an intake has nothing else.
+// describeTus adds the headers of an upload to the successful response. An intake responds with nothing else.
 func (b *builder) describeTus(all object, o *op.Operation) {
 	if o.Status == http.StatusNoContent {
 		delete(all, "200")

@@ -9,6 +9,7 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/transport/download"
 	"github.com/weir-store/weir/transport/middleware"
 	"github.com/weir-store/weir/transport/wire"
 )
@@ -62,7 +63,7 @@ func (e *endpoint) answer(w http.ResponseWriter, r *http.Request) error {
 		}
 	}
 	if e.located {
-		call.BaseURL = e.server.baseURL(r)
+		call.BaseURL = baseURL(e.server.APIURL, r)
 	}
 	if e.operation.Signed {
 		return e.answerSigned(w, r, call)
@@ -142,7 +143,7 @@ func (e *endpoint) answerCall(w http.ResponseWriter, r *http.Request, call *op.C
 		return nil
 	}
 	if reply.Download != nil {
-		return e.download(w, r, reply, call.Link != "")
+		return download.Serve(w, r, e.server.Logger, reply, call.Link != "")
 	}
 	if reply.Stream != nil {
 		return e.stream(w, r, reply)

@@ -1,6 +1,7 @@
 package rest
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -39,6 +40,8 @@ func (e *endpoint) runIntake(w http.ResponseWriter, r *http.Request, call *op.Ca
 	defer body.finish()
 	call.Body, call.BodySize = body, r.ContentLength
 	reply, err := e.server.run(w, r.WithContext(context.WithoutCancel(r.Context())), call)
+	x := middleware.ExchangeOf(r.Context())
+	x.Upload, x.Waited = true, body.lastRead.Sub(body.firstRead)
 	if err != nil && r.ProtoMajor == 1 && r.ContentLength != 0 && !body.complete {
 		w.Header().Set("Connection", "close") // or net/http would wait for the body before it sends the response
 	}
@@ -48,10 +51,12 @@ func (e *endpoint) runIntake(w http.ResponseWriter, r *http.Request, call *op.Ca
 // streamedBody is a request body of any length that must arrive at a minimum pace. Only the time in which it waits for the client counts.
 type streamedBody struct {
 	source io.Reader
-	// patience is the time that remains for the bytes that got lacks of paceBytes.
+	// patience is the time that remains until got must have reached paceBytes.
 	patience time.Duration
 	got      int
 	complete bool
+	// firstRead is when the first Read began, and lastRead when the last one returned.
+	firstRead, lastRead time.Time
 
 	mu          sync.Mutex // guards setDeadline, which is nil once the body must not be read any more
 	setDeadline func(time.Time) error
@@ -64,7 +69,8 @@ func (b *streamedBody) Read(p []byte) (int, error) {
 		return 0, os.ErrClosed
 	}
 	n, err := b.source.Read(p)
-	b.patience -= time.Since(begin)
+	b.firstRead, b.lastRead = cmp.Or(b.firstRead, begin), time.Now()
+	b.patience -= b.lastRead.Sub(begin)
 	if b.got += n; b.got >= paceBytes {
 		b.got, b.patience = 0, paceWindow
 	}
@@ -133,9 +139,9 @@ func keepKeys(next http.Handler) http.Handler {
 }
 
 // baseURL returns the public address of the cluster, or else the one that the client has called.
-func (s *server) baseURL(r *http.Request) string {
-	if s.APIURL != "" {
-		return s.APIURL
+func baseURL(public string, r *http.Request) string {
+	if public != "" {
+		return public
 	}
 	scheme := "http://"
 	if r.TLS != nil || r.Header.Get("X-Forwarded-Proto") == "https" { // a false header misleads only its sender

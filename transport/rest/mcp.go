@@ -35,7 +35,7 @@ func answerMCP(s *server, w http.ResponseWriter, r *http.Request) error {
 		return f
 	}
 	r.Header.Del("Cookie") // only tokens count
-	call := &op.Call{Address: s.client(r), Agent: r.UserAgent(), BaseURL: s.baseURL(r)}
+	call := &op.Call{Address: s.client(r), Agent: r.UserAgent(), BaseURL: baseURL(s.APIURL, r)}
 	if f := s.identify(r, call); f != nil {
 		return f
 	}

@@ -178,12 +178,13 @@ const statusClientClosed = 499
 // writeFault responds with a problem document. Errors that are not faults are logged and shown
 // with a constant text.
 func (s *server) writeFault(w http.ResponseWriter, r *http.Request, err error) {
-	// If a body is late, net/http also cancels the context, as for a disconnected client.
-	if errors.Is(r.Context().Err(), context.Canceled) && !fault.Is(err, fault.RequestTimeout) {
+	// If a body is late or an upload is interrupted, net/http also cancels the context, as for a disconnected client.
+	x := middleware.ExchangeOf(r.Context())
+	if errors.Is(r.Context().Err(), context.Canceled) && !fault.Is(err, fault.RequestTimeout) && !x.Upload {
 		w.WriteHeader(statusClientClosed)
 		return
 	}
-	if err := wire.WriteProblem(w, faultOf(s.Logger, r, err), middleware.ExchangeOf(r.Context()).RequestID); err != nil {
+	if err := wire.WriteProblem(w, faultOf(s.Logger, r, err), x.RequestID); err != nil {
 		s.logUnwritten(r, err)
 	}
 }

@@ -18,7 +18,7 @@ type GetInput struct {
 	Version uint64 `json:"version,omitempty" op:"query,min=1" doc:"number of a version; the newest if absent"`
 	Inline  bool   `json:"inline,omitempty" op:"query" doc:"let a browser show the file, if it is a raster image, audio, video, plain text or PDF"`
 	// Range is evaluated by the HTTP server.
-	Range string `json:"range,omitempty" op:"header=Range" doc:"a part of the file, such as bytes=0-1023; the status is then 206"`
+	Range string `json:"range,omitempty" op:"header=Range,blank" doc:"a part of the file, such as bytes=0-1023; the status is then 206"`
 }
 
 // Get returns the bytes of a file.

@@ -80,7 +80,7 @@ func write(tx *op.Tx, parent urn.ID, d Data) (out File, created bool, err error)
 	}
 	if created = s.file == nil; created {
 		p, _ := objects.Find(tx, parent)
-		err = s.take(tx, p.CreateFile(tx, data))
+		err = s.take(tx, objects.CreateFile(tx, p, data))
 	} else {
 		s.file.Update(tx, data, "")
 	}

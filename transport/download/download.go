@@ -1,4 +1,5 @@
-package rest
+// Package download sends the bytes of a file as an HTTP response, with ranges and with headers that keep browsers from running it.
+package download
 
 import (
 	"context"
@@ -25,10 +26,14 @@ const (
 	heldBytes = 4 << 20
 	// maxRanges bounds the chunks that a short response can cost. A request with more gets the whole file.
 	maxRanges = 16
+	// writeBytes are written at once, and the client has writeTimeout to receive them. The whole download has no time limit.
+	writeBytes   = 256 << 10
+	writeTimeout = time.Minute
 )
 
-// download sends the bytes of a file, or the ranges that the request asks for.
-func (e *endpoint) download(w http.ResponseWriter, r *http.Request, reply *op.Reply, linked bool) error {
+// Serve sends the bytes of a file, or the ranges that the request asks for. linked reports that the request has the token of a link.
+// Serve returns an error only if it has sent nothing; a later failure aborts the connection.
+func Serve(w http.ResponseWriter, r *http.Request, log *slog.Logger, reply *op.Reply, linked bool) error {
 	defer reply.Stream.Close() //nolint:errcheck // it only ends the stream
 	x, d := middleware.ExchangeOf(r.Context()), reply.Download
 	defer context.AfterFunc(x.Client, func() { _ = reply.Stream.Close() })()
@@ -44,7 +49,7 @@ func (e *endpoint) download(w http.ResponseWriter, r *http.Request, reply *op.Re
 	if strings.Count(r.Header.Get("Range"), ",") >= maxRanges {
 		r.Header.Del("Range")
 	}
-	held := &heldResponse{to: w, header: downloadHeaders(d, linked), control: http.NewResponseController(w), content: content}
+	held := &heldResponse{to: w, header: headersOf(d, linked), control: http.NewResponseController(w), content: content}
 	held.header.Set("Etag", wire.ETag(reply.Version))
 	defer held.setDeadline(time.Time{}, true) // the next response on this connection has its own
 	defer context.AfterFunc(d.Ended, func() { held.setDeadline(time.Now(), true) })()
@@ -56,14 +61,14 @@ func (e *endpoint) download(w http.ResponseWriter, r *http.Request, reply *op.Re
 		if f, ok := fault.Of(err); ok && f.Status() >= http.StatusInternalServerError {
 			level = slog.LevelWarn
 		}
-		e.server.Logger.LogAttrs(r.Context(), level, "download failed", slog.String("request_id", x.RequestID), slog.Any("cause", err))
+		log.LogAttrs(r.Context(), level, "download failed", slog.String("request_id", x.RequestID), slog.Any("cause", err))
 		panic(http.ErrAbortHandler)
 	}
 	return err
 }
 
-// downloadHeaders returns the headers that describe a file, and keep browsers from running it.
-func downloadHeaders(d *op.Download, linked bool) http.Header {
+// headersOf returns the headers that describe a file, and keep browsers from running it.
+func headersOf(d *op.Download, linked bool) http.Header {
 	disposition := "attachment"
 	if d.Inline && isPassive(d.ContentType) {
 		disposition = "inline"
@@ -134,9 +139,9 @@ func (h *heldResponse) Write(p []byte) (int, error) {
 	return len(p), h.send(p)
 }
 
-// ReadFrom implements io.ReaderFrom, for writes that are larger than those of io.Copy.
+// ReadFrom implements io.ReaderFrom, to write more bytes at once than io.Copy.
 func (h *heldResponse) ReadFrom(r io.Reader) (int64, error) {
-	size := int64(streamPart)
+	size := int64(writeBytes)
 	if l, ok := r.(*io.LimitedReader); ok {
 		size = max(min(size, l.N), 1)
 		h.body = slices.Grow(h.body, int(min(l.N, heldBytes)))
@@ -156,8 +161,8 @@ func (h *heldResponse) send(p []byte) error {
 		h.to.WriteHeader(h.status)
 	}
 	for _, b := range [][]byte{h.body, p} {
-		for part := range slices.Chunk(b, streamPart) {
-			if !h.setDeadline(time.Now().Add(streamPatience), false) {
+		for part := range slices.Chunk(b, writeBytes) {
+			if !h.setDeadline(time.Now().Add(writeTimeout), false) {
 				return h.fail(context.Canceled)
 			}
 			if _, err := h.to.Write(part); err != nil {
