@@ -65,6 +65,9 @@ func (v *verb) uploadPath() {
 	}
 	c.RunE = func(c *cobra.Command, args []string) error {
 		name := args[1]
+		if info, err := os.Stat(name); err == nil && info.IsDir() && name != "-" {
+			return &failure.UsageError{Key: output.Clean(name), Problem: "is a folder", Fix: "upload each of its files, or an archive of it"}
+		}
 		if name == "-" && !f.Changed("key") {
 			return &failure.UsageError{Key: "--key", Problem: "must be set for the standard input", Fix: "name the file, such as --key notes.txt"}
 		}

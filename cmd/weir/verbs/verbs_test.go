@@ -51,6 +51,11 @@ func (s *shell) Run(_ context.Context, call *op.Call) (*op.Reply, error) {
 // run runs a command line and gives what it printed.
 func (s *shell) run(t *testing.T, stdin string, args ...string) (string, error) {
 	t.Helper()
+	return runOn(t, s, stdin, args...)
+}
+
+func runOn(t *testing.T, s op.Runner, stdin string, args ...string) (string, error) {
+	t.Helper()
 	t.Setenv("WEIR_TOKEN", "token")
 	t.Setenv("WEIR_SERVER", "http://node")
 	target := remote.New(func(remote.Endpoint) (op.Runner, error) { return s, nil })
