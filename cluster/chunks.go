@@ -57,6 +57,7 @@ func newChunks(config Config, l *local, w *network, group *raftgroup.Group) *chu
 		handlers[method] = forMembers(group, handler)
 	}
 	c.server = forward.NewServer(handlers, config.Log)
+	c.server.Reuse = true
 	return c
 }
 

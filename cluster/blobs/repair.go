@@ -7,6 +7,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/weir-store/weir/internal/buffer"
 	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/storage/blobfs"
 )
@@ -76,5 +77,6 @@ func (s *Store) repairChunk(ctx context.Context, id blobfs.ChunkID) error {
 	if err != nil {
 		return err
 	}
+	defer buffer.Release(chunk)
 	return s.keep(ctx, id, chunk)
 }

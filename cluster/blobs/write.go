@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/weir-store/weir/internal/buffer"
 	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/storage/blobfs"
 )
@@ -29,9 +30,11 @@ func (s *Store) Put(ctx context.Context, id blobfs.ChunkID, chunk []byte) error 
 	}
 	voters := slices.DeleteFunc(s.others(members), func(m Member) bool { return !m.Voter })
 	results := make(chan error, len(voters))
+	var copies sync.WaitGroup
 	for _, m := range voters {
-		s.send(ctx, m.Server, id, chunk, results)
+		copies.Go(s.sender(ctx, m.Server, id, chunk, results))
 	}
+	defer func() { go func() { copies.Wait(); buffer.Release(chunk) }() }()
 	if err := s.local.put(ctx, id, chunk, uploadFloor); err != nil {
 		return err
 	}
@@ -56,19 +59,19 @@ func await(ctx context.Context, results <-chan error, needed, spare int) error {
 	return nil
 }
 
-// send starts to copy a chunk to a member. If the member's window stays full until ctx ends, the copy is skipped, and the
+// sender returns a function that copies a chunk to a member. If the member's window stays full until ctx ends, the copy is skipped, and the
 // member fetches the chunk later. A copy that has begun outlasts ctx.
-func (s *Store) send(ctx context.Context, server string, id blobfs.ChunkID, chunk []byte, result chan<- error) {
+func (s *Store) sender(ctx context.Context, server string, id blobfs.ChunkID, chunk []byte, result chan<- error) func() {
 	window, weight := s.peer(server).window, int64(max(len(chunk), minWeight))
 	acquired := window.TryAcquire(weight)
-	go func() {
+	return func() {
 		if !acquired && window.Acquire(ctx, weight) != nil {
 			return
 		}
 		defer window.Release(weight)
 		_, err := s.call(context.WithoutCancel(ctx), server, methodPut, id, chunk)
 		result <- err
-	}()
+	}
 }
 
 // Delete implements blobfs.Store. The Collector of an unreachable member deletes its copies later.

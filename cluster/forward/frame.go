@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+
+	"github.com/weir-store/weir/internal/buffer"
 )
 
 // A frame is
@@ -45,14 +47,16 @@ const (
 var errFrame = errors.New("forward: malformed frame")
 
 func writeFrame(w io.Writer, f frame) error {
-	pieces, size := append([][]byte{f.body}, f.rest...), 0
+	pieces, size, small := append([][]byte{f.body}, f.rest...), 0, 0
 	for _, p := range pieces {
-		size += len(p)
+		if size += len(p); len(p) <= smallPiece {
+			small += len(p)
+		}
 	}
 	if size > maxFrame-frameHead {
 		return fmt.Errorf("%w: body of %d bytes", errFrame, size)
 	}
-	b := make([]byte, 0, 4+frameHead+min(size, smallPiece))
+	b := make([]byte, 0, 4+frameHead+small)
 	b = binary.BigEndian.AppendUint32(b, uint32(frameHead+size))
 	b = append(b, f.kind)
 	b = binary.BigEndian.AppendUint64(b, f.id)
@@ -79,7 +83,11 @@ func readFrame(r *bufio.Reader) (frame, error) {
 	// Read in steps, so that an announced length allocates little memory.
 	for left := int(size - frameHead); left > 0; left -= readAtOnce {
 		at := len(f.body)
-		f.body = append(f.body, make([]byte, min(left, readAtOnce))...)
+		if step := min(left, readAtOnce); at == 0 {
+			f.body = buffer.Get(step)
+		} else {
+			f.body = append(f.body, make([]byte, step)...)
+		}
 		if _, err := io.ReadFull(r, f.body[at:]); errors.Is(err, io.EOF) {
 			return f, io.ErrUnexpectedEOF
 		} else if err != nil {

@@ -15,6 +15,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/internal/buffer"
 	"github.com/weir-store/weir/internal/span"
 )
 
@@ -29,6 +30,8 @@ type Handler func(ctx context.Context, node string, payload []byte) ([]byte, err
 type Server struct {
 	// Tracer traces the calls that are part of a trace; nil for none.
 	Tracer trace.Tracer
+	// Reuse releases the memory of each payload and reply after the answer. The handlers must keep and share neither.
+	Reuse bool
 
 	handlers map[string]Handler
 	log      *slog.Logger
@@ -115,7 +118,9 @@ func (p *session) receive(ctx context.Context) error {
 			p.calls.Go(func() {
 				defer func() { <-slots }()
 				defer done()
-				p.answer(callCtx, f.id, c)
+				if p.answer(callCtx, f.id, c); p.server.Reuse {
+					buffer.Release(f.body)
+				}
 			})
 		default:
 			return errFrame
@@ -180,6 +185,9 @@ func (p *session) answer(ctx context.Context, id uint64, c call) {
 	err = p.conn.SetWriteDeadline(time.Now().Add(writeTimeout))
 	if err == nil {
 		err = writeFrame(p.conn, reply)
+	}
+	if p.server.Reuse {
+		buffer.Release(reply.body)
 	}
 	if err != nil {
 		_ = p.conn.Close() // half a frame cannot be used: the caller learns that the answer is lost

@@ -37,9 +37,9 @@ type Store interface {
 	Name() string
 	// Room returns ErrNoRoom if the store cannot take size more bytes.
 	Room(size int64) error
-	// Put returns when the chunk is durable. It may keep the slice, but does not change it.
+	// Put returns when the chunk is durable. It takes over the slice, and may keep it or pass it to buffer.Release.
 	Put(ctx context.Context, id ChunkID, chunk []byte) error
-	// Get returns a chunk that is Valid. The caller must not change it.
+	// Get returns a chunk that is Valid. It belongs to the caller.
 	Get(ctx context.Context, id ChunkID) ([]byte, error)
 	// Delete removes the chunks of a part that exist.
 	Delete(ctx context.Context, part Part) error

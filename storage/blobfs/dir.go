@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/weir-store/weir/internal/atomicfile"
+	"github.com/weir-store/weir/internal/buffer"
 )
 
 // DirName is the folder of the chunks in a data directory.
@@ -92,7 +93,7 @@ func readFile(path string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	b := make([]byte, min(info.Size(), ChunkSize+Overhead+1))
+	b := buffer.Get(int(min(info.Size(), ChunkSize+Overhead+1)))
 	_, err = io.ReadFull(f, b)
 	return b, err
 }

@@ -3,6 +3,7 @@ package blobfs
 import (
 	"context"
 	"maps"
+	"slices"
 	"sync"
 )
 
@@ -40,7 +41,7 @@ func (m *Memory) Get(_ context.Context, id ChunkID) ([]byte, error) {
 	case !Valid(id, chunk):
 		return nil, ErrDamaged
 	}
-	return chunk, nil
+	return slices.Clone(chunk), nil
 }
 
 // Delete implements Store.

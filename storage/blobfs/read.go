@@ -5,6 +5,8 @@ import (
 	"errors"
 	"io"
 	"sort"
+
+	"github.com/weir-store/weir/internal/buffer"
 )
 
 // chunksAhead is the number of chunks that a sequential reader fetches in advance.
@@ -98,6 +100,7 @@ func (r *Reader) load() error {
 		return ErrDamaged
 	}
 	plain, err := r.key.Open(r.plain, f.id, f.chunk)
+	buffer.Release(f.chunk)
 	r.plain, r.start = plain, f.start
 	return err
 }

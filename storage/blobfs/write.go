@@ -3,9 +3,10 @@ package blobfs
 import (
 	"context"
 	"io"
-	"slices"
 
 	"golang.org/x/sync/errgroup"
+
+	"github.com/weir-store/weir/internal/buffer"
 )
 
 const (
@@ -40,11 +41,11 @@ func WritePart(ctx context.Context, s Store, key *Key, id PartID, r io.Reader) (
 
 // readChunk reads until it has ChunkSize bytes or r fails. Its buffer starts with the given size.
 func readChunk(r io.Reader, size int) (b []byte, err error) {
-	b = make([]byte, 0, size+Overhead)
+	b = buffer.Get(size + Overhead)[:0]
 	for len(b) < ChunkSize && err == nil {
 		if len(b) == size {
 			size = ChunkSize
-			b = slices.Grow(b, size+Overhead-len(b))
+			b = append(buffer.Get(size + Overhead)[:0], b...)
 		}
 		var n int
 		n, err = r.Read(b[len(b):size])

@@ -164,7 +164,7 @@ func (b *fileBench) transfer(t *testing.T) {
 		stop()
 		after := creates()
 		b.moved.Store(0)
-		t.Logf("creates beside a %s at %.0f MB/s: %.2f of their rate (%.0f/s before, %.0f during, %.0f after)", d.name, beside, 2*during/(before+after), before, during, after)
+		t.Logf("creates beside the %s at %.0f MB/s: %.2f of their rate (%.0f/s before, %.0f during, %.0f after)", d.name, beside, 2*during/(before+after), before, during, after)
 		before = after
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/minio/minio-go/v7"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/weir-store/weir/internal/buffer"
 	"github.com/weir-store/weir/storage/blobfs"
 )
 
@@ -71,10 +72,15 @@ func (c *Chunks) Check(ctx context.Context) error {
 // Put implements blobfs.Store. The service verifies a checksum of the upload.
 func (c *Chunks) Put(ctx context.Context, id blobfs.ChunkID, chunk []byte) error {
 	options := minio.PutObjectOptions{ContentType: "application/octet-stream", DisableMultipart: true, SendContentMd5: true}
+	attempts := 0
 	err := c.object(ctx, id, func(ctx context.Context, key string) error {
+		attempts++
 		_, err := c.prefix.client.PutObject(ctx, c.prefix.bucket, key, bytes.NewReader(chunk), int64(len(chunk)), options)
 		return err
 	})
+	if err == nil && attempts == 1 { // net/http may still read the body of a failed request
+		buffer.Release(chunk)
+	}
 	if err == nil {
 		c.putFailed.Store(nil)
 	} else if ctx.Err() == nil {
@@ -151,7 +157,7 @@ func (c *Chunks) List(ctx context.Context, fn func(id blobfs.ChunkID, written ti
 // readChunk reads a body of the announced size, which is negative if it is unknown, but at most one byte more than a chunk has.
 func readChunk(body io.Reader, size int64) ([]byte, error) {
 	const limit = blobfs.ChunkSize + blobfs.Overhead + 1
-	b := bytes.NewBuffer(make([]byte, 0, min(max(size, 0), limit)+bytes.MinRead))
+	b := bytes.NewBuffer(buffer.Get(int(min(max(size, 0), limit)) + bytes.MinRead)[:0])
 	_, err := b.ReadFrom(io.LimitReader(body, limit))
 	return b.Bytes(), err
 }
