@@ -31,7 +31,7 @@ func (c *Client) attempt(ctx context.Context, q *request) (*op.Reply, error) {
 			failing = time.Now()
 		}
 		if i > 0 {
-			if c.endsTransfer(q, i, failing, last) {
+			if q.isGivenUp(c, i, failing, last) {
 				break
 			}
 			if err := c.pause(ctx, i, last); err != nil {

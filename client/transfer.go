@@ -74,8 +74,8 @@ func (q *request) transferring(route *wire.Route, call *op.Call) *fault.Fault {
 	return nil
 }
 
-// endsTransfer reports whether attempt i of an upload or download is omitted. A transfer has no deadline that would end its retries.
-func (c *Client) endsTransfer(q *request, i int, failing time.Time, last error) bool {
+// isGivenUp reports whether attempt i of an upload or download is omitted. A transfer has no deadline that would end its retries.
+func (q *request) isGivenUp(c *Client, i int, failing time.Time, last error) bool {
 	switch {
 	case q.upload == nil && !q.download:
 		return false

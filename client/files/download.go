@@ -21,7 +21,7 @@ const maxFruitless = 3
 // Reader reads one version of a file. Its bytes are complete and match their digest only if reading ends with io.EOF.
 type Reader struct {
 	op.Download
-	// ETag is that of the key, for Source.IfMatch.
+	// ETag identifies the version, for Source.IfMatch.
 	ETag uint64
 
 	body io.ReadCloser

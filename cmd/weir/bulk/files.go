@@ -109,7 +109,7 @@ func (s *sender) importFile(ctx context.Context, r *row, name string) error {
 // openFile returns the bytes of a row that is a file, if they are those that its data describe.
 func (s *sender) openFile(r *row, data *blob.Data) (*local.Steady, error) {
 	if op.Unmarshal(r.Data, data) != nil {
-		return nil, errors.New("the data are not those of a file; export the package again")
+		return nil, errors.New("the data do not describe a file; export the package again")
 	}
 	if !r.object.created {
 		return nil, fmt.Errorf("the file %q is left out, because its object was not imported", data.Key)

@@ -24,7 +24,7 @@ func (u *user) put(parent urn.ID, key, text string) urn.ID {
 	return file.ID
 }
 
-// files returns the data of the user's own objects, each with those of its files.
+// files returns the data of the user's own objects and of their files.
 func (u *user) files() (all string) {
 	u.w.t.Helper()
 	for _, o := range u.export(portable.ExportInput{OwnedOnly: true}) {

@@ -52,7 +52,7 @@ type File struct {
 	Format, Encoding string
 	// Digest is the SHA-256 of the uncompressed content.
 	Digest [32]byte
-	// Count is the number of records, and Files that of the files among them.
+	// Count is the number of records, and Files the number of files among them.
 	Count, Files int
 	// History reports whether a package has earlier versions or deleted objects.
 	History bool

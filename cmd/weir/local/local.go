@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"os"
 	"os/signal"
+	"path/filepath"
 	"syscall"
 
 	"github.com/weir-store/weir/cmd/weir/failure"
@@ -89,6 +90,34 @@ func (s *Steady) ReadAt(p []byte, offset int64) (int, error) {
 // Close implements io.Closer.
 func (s *Steady) Close() error { return s.file.Close() }
 
+// Save calls content with the place that the flag --to selects. In a folder it creates the file name, which must be one element of a path.
+func Save(ctx context.Context, stdout io.Writer, to, name string, content func(context.Context, io.Writer) error) error {
+	if to == "-" {
+		return content(ctx, stdout)
+	}
+	var err error
+	switch info, missing := os.Stat(to); {
+	case missing != nil:
+		err = Replace(ctx, to, content)
+	case info.IsDir():
+		to = filepath.Join(to, name)
+		err = create(ctx, to, content)
+	case info.Mode().IsRegular():
+		if to, err = filepath.EvalSymlinks(to); err == nil {
+			err = Replace(ctx, to, content)
+		}
+	default: // a device or a named pipe
+		var f *os.File
+		if f, err = os.OpenFile(to, os.O_WRONLY, 0); err == nil {
+			err = cmp.Or(content(ctx, f), f.Close())
+		}
+	}
+	if errors.Is(err, fs.ErrExist) {
+		return &failure.UsageError{Key: output.Clean(to), Problem: "exists already", Fix: "to replace it, name it with --to"}
+	}
+	return Unwritable(to, err)
+}
+
 // Replace writes a file that only its owner can read, and that gets its name only if content succeeds.
 func Replace(ctx context.Context, path string, content func(context.Context, io.Writer) error) error {
 	ctx, stop := untilHangup(ctx)
@@ -96,8 +125,8 @@ func Replace(ctx context.Context, path string, content func(context.Context, io.
 	return atomicfile.WriteFrom(path, 0o600, func(w io.Writer) error { return content(ctx, w) })
 }
 
-// Create is Replace for a new file. It returns fs.ErrExist if the name is taken.
-func Create(ctx context.Context, path string, content func(context.Context, io.Writer) error) error {
+// create is Replace for a new file. It returns fs.ErrExist if the name is taken.
+func create(ctx context.Context, path string, content func(context.Context, io.Writer) error) error {
 	if _, err := os.Lstat(path); err == nil {
 		return fs.ErrExist
 	}

@@ -17,14 +17,14 @@ import (
 // adjustments change the derived commands of a noun or of one operation.
 var adjustments = map[string]func(*verb){
 	"contract.check": checkAllPages,
-	"file":           (*verb).matchETags,
-	"file.get":       (*verb).downloadTo,
-	"file.put":       (*verb).uploadPath,
+	"file":           matchETags,
+	"file.get":       downloadTo,
+	"file.put":       uploadPath,
 	"object.create":  (*verb).shareFlags,
 	"org.members":    (*verb).hideEnded,
 	"schedule.apply": (*verb).nameArgument,
 	"secret":         (*verb).keepLineEnds,
-	"upload.append":  (*verb).appendInput,
+	"upload.append":  appendInput,
 }
 
 // nameArgument accepts the value of --name as an argument.

@@ -4,10 +4,8 @@ import (
 	"cmp"
 	"context"
 	"crypto/sha256"
-	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"os"
 	"path"
 	"path/filepath"
@@ -37,14 +35,14 @@ func derivedForm(o *op.Operation) (form Form) {
 }
 
 // matchETags describes --if-match for files, whose ETag differs from their version once a key was reused.
-func (v *verb) matchETags() {
+func matchETags(v *verb) {
 	if flag := v.command.Flags().Lookup("if-match"); flag != nil {
 		flag.Usage = "change only if the file has this etag; 0 if no file may have the key yet"
 	}
 }
 
 // uploadPath makes file.put read its bytes from the argument PATH.
-func (v *verb) uploadPath() {
+func uploadPath(v *verb) {
 	c, f := v.command, v.command.Flags()
 	c.Use += " PATH"
 	c.Long += "\n  PATH    the file to upload; - reads the standard input, and requires --key"
@@ -107,7 +105,7 @@ func (v *verb) upload(c *cobra.Command, runner op.Runner, call *op.Call, name st
 }
 
 // appendInput makes upload.append send the standard input.
-func (v *verb) appendInput() {
+func appendInput(v *verb) {
 	v.command.Long += "\n\nThe bytes are read from the standard input. weir file put runs a whole upload."
 	v.command.Example += " < part"
 	v.perform = func(c *cobra.Command, runner op.Runner, call *op.Call) error {
@@ -126,7 +124,7 @@ func (v *verb) appendInput() {
 }
 
 // downloadTo makes file.get write the bytes to the place of the flag --to.
-func (v *verb) downloadTo() {
+func downloadTo(v *verb) {
 	c := v.command
 	c.Long = strings.Replace(c.Long, v.op.Doc, "The file gets its name only when it is complete and matches its digest. The download continues on any node after a\n"+
 		"failure, and --timeout does not limit it. In a folder, the name is the last segment of the key, and no file is replaced.", 1)
@@ -139,7 +137,7 @@ func (v *verb) downloadTo() {
 			return err
 		}
 		get := in.(blob.GetInput)
-		return save(c, cmp.Or(*to, "."), path.Base(get.Key), func(ctx context.Context, w io.Writer) error {
+		return local.Save(c.Context(), c.OutOrStdout(), cmp.Or(*to, "."), path.Base(get.Key), func(ctx context.Context, w io.Writer) error {
 			d, err := files.Open(ctx, &withOptions{runner: runner, call: *call}, get)
 			if err != nil {
 				return err
@@ -155,34 +153,6 @@ func (v *verb) downloadTo() {
 			return err
 		})
 	}
-}
-
-// save calls content with the place that --to selects. name is used in a folder; a valid key has no segment that could leave it.
-func save(c *cobra.Command, to, name string, content func(context.Context, io.Writer) error) error {
-	if to == "-" {
-		return content(c.Context(), c.OutOrStdout())
-	}
-	var err error
-	switch info, missing := os.Stat(to); {
-	case missing != nil:
-		err = local.Replace(c.Context(), to, content)
-	case info.IsDir():
-		to = filepath.Join(to, name)
-		err = local.Create(c.Context(), to, content)
-	case info.Mode().IsRegular():
-		if to, err = filepath.EvalSymlinks(to); err == nil {
-			err = local.Replace(c.Context(), to, content)
-		}
-	default: // a device or a named pipe
-		var f *os.File
-		if f, err = os.OpenFile(to, os.O_WRONLY, 0); err == nil {
-			err = cmp.Or(content(c.Context(), f), f.Close())
-		}
-	}
-	if errors.Is(err, fs.ErrExist) {
-		return &failure.UsageError{Key: output.Clean(to), Problem: "exists already", Fix: "to replace it, name it with --to"}
-	}
-	return local.Unwritable(to, err)
 }
 
 // decode validates the input of a call, so that a wrong key fails before a file is opened.
