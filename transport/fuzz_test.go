@@ -135,3 +135,31 @@ func FuzzIfMatch(f *testing.F) {
 		}
 	})
 }
+
+// FuzzFileHeaders sends the same text in each header and parameter of transfers. None causes an error of the server, or passes as a link.
+func FuzzFileHeaders(f *testing.F) {
+	s := newSite(f)
+	file := "/v1/objects/" + s.id + "/files/a"
+	if answer := s.call("PUT", file, "", "hello"); answer.Code != 201 {
+		f.Fatal(answer.Body)
+	}
+	for _, text := range []string{"", "bytes=1-2,4-", "bytes=9-", `{"a":1}`, "key YQ==,object_id", "key ?", "sha-256=::", "-1", "text/plain", strings.Repeat("A", 99)} {
+		f.Add(text)
+	}
+	f.Fuzz(func(t *testing.T, text string) {
+		for _, row := range [][3]string{
+			{"GET", file, "Range"}, {"GET", file, "If-Match"}, {"PUT", file + "b", "Weir-Metadata"}, {"PUT", file + "b", "Content-Type"},
+			{"PUT", file + "b", "Content-Digest"}, {"POST", "/v1/uploads", "Upload-Metadata"}, {"POST", "/v1/uploads", "Upload-Length"},
+		} {
+			r, answer := httptest.NewRequest(row[0], row[1], nil), httptest.NewRecorder()
+			r.Header = http.Header{"Authorization": {"Bearer " + s.token}, "Upload-Length": {"1"}}
+			r.Header.Set(row[2], text)
+			if s.handler.ServeHTTP(answer, r); answer.Code >= 500 {
+				t.Errorf("%s: %q: %d %s", row[2], text, answer.Code, answer.Body)
+			}
+		}
+		if answer := s.call("GET", file+"?link="+url.QueryEscape(text), "", ""); answer.Code != 401 {
+			t.Errorf("the link %q: %d %s", text, answer.Code, answer.Body)
+		}
+	})
+}

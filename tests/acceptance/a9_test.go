@@ -167,13 +167,15 @@ func TestA9_03DocumentHasNoFindings(t *testing.T) {
 	t.Run("what is served is described", func(t *testing.T) {
 		metrics := person{}.ask(t, "GET", "/metrics", nil)
 		routes := regexp.MustCompile(`(?m)^http_server_inflight_requests\{route="([^"]+)"\}`).FindAllSubmatch(metrics.body, -1)
+		served := map[string]bool{}
 		for _, m := range routes {
-			if route := strings.ReplaceAll(string(m[1]), "...}", "}"); route != "unmatched" && !slices.Contains(paths, route) {
+			route := strings.NewReplacer("/files/{path...}", "/files/{key}", "...}", "}").Replace(string(m[1])) // OpenAPI has one name for both
+			if served[route] = true; route != "unmatched" && !slices.Contains(paths, route) {
 				t.Errorf("%s is served and not described", route)
 			}
 		}
-		if len(routes) != len(paths)+1 {
-			t.Errorf("%d routes are served, and %d described", len(routes)-1, len(paths))
+		if len(served) != len(paths)+1 {
+			t.Errorf("%d routes are served, and %d described", len(served)-1, len(paths))
 		}
 	})
 }

@@ -204,7 +204,14 @@ func (p prober) parameters(t *testing.T) {
 				place = ":" + name
 				a = p.ask(t, who, path+query, input, name, text)
 			}
-			if !taken(text) {
+			switch {
+			case taken(text):
+			case name == "link" && a.status == 401: // it is a credential
+				p.spoilt[place] = true
+			case o.Value.In == "path" && o.Value.Extensions["x-member"] != nil: // the body has a member of this name
+				p.spoilt[place] = true
+				refuses(t, a, fmt.Sprint("?", o.Value.Extensions["x-member"]))
+			default:
 				p.refuse(t, a, place)
 			}
 		}
@@ -228,7 +235,7 @@ func (p prober) strays(t *testing.T) {
 
 // bodies sends bodies that are not JSON or violate the schema.
 func (p prober) bodies(t *testing.T) {
-	if p.schema == nil {
+	if p.schema == nil || p.schema.Type.Is("string") { // a file can have any bytes
 		return
 	}
 	path := p.fill(nil) + p.query()

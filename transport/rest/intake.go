@@ -111,7 +111,8 @@ func checkTus(w http.ResponseWriter, r *http.Request) *fault.Fault {
 	w.Header().Set(wire.HeaderTus, wire.TusVersion)
 	if version := r.Header.Get(wire.HeaderTus); version != "" && version != wire.TusVersion {
 		w.Header().Set("Tus-Version", wire.TusVersion)
-		return fault.New(fault.VersionConflict, "this server supports tus %s only; send it in %s", wire.TusVersion, wire.HeaderTus).Precondition()
+		return fault.New(fault.VersionConflict, "this server supports tus %s only; send it in %s", wire.TusVersion, wire.HeaderTus).
+			At(fault.Item{Header: wire.HeaderTus, Code: string(fault.VersionConflict), Detail: "must be " + wire.TusVersion}).Precondition()
 	}
 	return nil
 }

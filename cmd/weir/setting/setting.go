@@ -445,7 +445,8 @@ var all = []*Setting{
 		Doc: "Where the bytes of files are stored: in the data directories of the nodes (local, the default), or in a bucket. All nodes need the same value. The credentials come from the same environment variables as for backups.",
 	},
 	{
-		Name: "s3-endpoint", Value: "URL", set: field(endpoint, func(s *Server) *string { return &s.Files.Endpoint }),
+		// Only checked with --files: the environment of a node may have any WEIR_S3_ENDPOINT for backups.
+		Name: "s3-endpoint", Value: "URL", set: field(text, func(s *Server) *string { return &s.Files.Endpoint }),
 		Doc: "The S3-compatible service for files (default: AWS_ENDPOINT_URL_S3, AWS_ENDPOINT_URL, or Amazon S3).",
 	},
 	{
