@@ -28,6 +28,7 @@ var (
 	fileFigures  = flag.Bool("file-figures", false, "measure files: the subtests transfer, small and list of TestFileFigures")
 	fileMiB      = flag.Int64("file-mib", 2048, "size of the file of -file-figures")
 	fileCount    = flag.Int("files", 100_000, "number of files among which -file-figures lists 200")
+	filePace     = flag.Int("file-pace", 0, "MB/s to which -file-figures holds a transfer beside creates; 0 for full speed")
 	fileDuration = flag.Duration("file-duration", 10*time.Second, "duration of each rate that -file-figures measures")
 )
 
@@ -37,6 +38,8 @@ type fileBench struct {
 	files string
 	// moved counts the bytes of all transfers.
 	moved atomic.Int64
+	// pace ticks for each MB that may be moved. It is nil for full speed.
+	pace <-chan time.Time
 }
 
 func TestFileFigures(t *testing.T) {
@@ -80,7 +83,9 @@ func (b *fileBench) call(ctx context.Context, node int, method, path string, bod
 func (b *fileBench) Read(p []byte) (int, error) { return b.Write(p) }
 
 func (b *fileBench) Write(p []byte) (int, error) {
-	b.moved.Add(int64(len(p)))
+	if moved := b.moved.Add(int64(len(p))); b.pace != nil && moved%1e6 < int64(len(p)) {
+		<-b.pace
+	}
 	return len(p), nil
 }
 
@@ -144,6 +149,9 @@ func (b *fileBench) transfer(t *testing.T) {
 		return b.rate(t, 16, func(ctx context.Context, node int) error {
 			return b.call(ctx, node, "POST", "/v1/objects", strings.NewReader(memo), io.Discard)
 		}).PerSecond()
+	}
+	if *filePace > 0 {
+		b.pace = time.Tick(time.Second / time.Duration(*filePace))
 	}
 	before := creates()
 	for _, d := range directions {
