@@ -45,6 +45,7 @@ func TestTracker(t *testing.T) {
 	k.logIn()
 	k.search()
 	k.workTogether()
+	k.attachFiles()
 	k.separateCompanies()
 	k.keepText()
 	k.rejectOtherSites(t)
@@ -219,6 +220,33 @@ func (k tracker) workTogether() {
 	k.ann.expect("#issue .tag", "closed")
 	k.ann.follow("Reopen issue")
 	k.carl.expect("#issue .tag", "open")
+}
+
+// attachFiles uploads a page with a script, which a browser only saves.
+func (k tracker) attachFiles() {
+	const name, content = "发票 100%25 #1 & 'a'.html", "<h1>Invoice</h1><script>alert(1)</script>"
+	issue := k.ann.location()
+	for _, name := range []string{name, markup} {
+		eval[bool](k.carl, `(files => (files.items.add(new File([$2], $1, {type: "text/html"})), !!(document.querySelector("[type=file]").files = files.files)))(new DataTransfer())`, name, content)
+		k.carl.follow("Attach")
+	}
+	k.ann.expect("#files a", markup, name)
+	k.ann.open(issue) // a live update could replace the link during a click
+	k.ann.keepPicture("tracker-files")
+	saved, err := os.ReadFile(k.ann.download(name, name))
+	if err != nil || string(saved) != content {
+		k.ann.t.Errorf("the download has %q: %v", saved, err)
+	}
+	until(k.ann.t, "the request of the link", func() bool { return len(k.ann.requests("/v1/objects/")) > 0 })
+	origin := "http://" + k.ann.requests("/v1/objects/")[0].url.Host
+	if k.ann.allowHost(origin); origin == k.ann.base {
+		k.ann.t.Error("the tracker serves an upload")
+	}
+	k.gina.open(eval[string](k.ann, `document.querySelector("#files a").getAttribute("href")`))
+	k.gina.expect("h1", "Not found")
+	k.gina.post(issue+"/detach", "key="+markup, http.StatusNotFound)
+	k.ann.follow("Delete " + markup)
+	k.carl.expect("#files a", name)
 }
 
 func (k tracker) separateCompanies() {

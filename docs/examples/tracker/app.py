@@ -10,11 +10,10 @@ from typing import Any, AsyncIterator, Dict, List, Optional
 import jinja2
 import weir
 import weir.fastapi
-from fastapi import Cookie, Depends, FastAPI, Form, Request
+from fastapi import Cookie, Depends, FastAPI, Form, Request, UploadFile
 from fastapi.responses import HTMLResponse, RedirectResponse, Response, StreamingResponse
 from fastapi.staticfiles import StaticFiles
 from starlette.datastructures import MutableHeaders
-from starlette.middleware.base import RequestResponseEndpoint
 
 HERE = Path(__file__).parent
 STORE, ALL = Depends(weir.fastapi.store), weir.OMIT
@@ -28,10 +27,6 @@ app.add_middleware(weir.fastapi.Middleware, open_paths=["/login", "/static/"])
 
 def render(template: str, status: int = 200, **values: Any) -> Response:
     return HTMLResponse(templates.get_template(template).render(values), status)
-
-
-def set_cookie(request: Request, response: Response, name: str, value: str, seconds: int = 7 * 86400) -> None:
-    response.set_cookie(name, value, seconds, secure=request.url.scheme == "https", httponly=True, samesite="lax")
 
 
 async def every(call: Any, *args: Any, **arguments: Any) -> List[Any]:
@@ -64,8 +59,8 @@ async def project_of(store: weir.AsyncClient, issue: str) -> str:
 
 
 @app.middleware("http")
-async def browser(request: Request, call_next: RequestResponseEndpoint) -> Response:
-    """Reject posts from other sites, and keep the user's session in cookies."""
+async def browser(request: Request, call_next: Any) -> Response:
+    """Reject posts from other sites, return from a form to its page, and keep the user's session in cookies."""
     if request.method == "POST" and request.headers.get("origin") != f"{request.url.scheme}://{request.url.netloc}":
         return render("error.html", 403, detail="this form was sent from another site")
     access, refresh, renewed = request.cookies.get("access", ""), request.cookies.get("refresh"), None
@@ -73,9 +68,11 @@ async def browser(request: Request, call_next: RequestResponseEndpoint) -> Respo
         if refresh and not access and request.url.path != "/login":  # concurrent requests use one key, so they get the same tokens
             renewed = await anonymous.session.refresh(refresh_token=refresh, idempotency_key=hashlib.sha256(refresh.encode()).hexdigest())
     MutableHeaders(scope=request.scope)["authorization"] = "Bearer " + (renewed["access_token"] if renewed else access)
-    response = await call_next(request)
+    response: Response = await call_next(request)
     if response.status_code == 401 and request.url.path != "/login":
         response = redirect("/login")
+    elif response.status_code == 200 and request.method == "POST":
+        response = redirect("/".join(request.url.path.split("/")[:3]))  # from /issues/ID/undo to /issues/ID
     elif response.status_code == 503:
         response = render("error.html", 503, detail="the store is unavailable; try again in a moment")
     if renewed and request.url.path != "/logout":
@@ -84,9 +81,11 @@ async def browser(request: Request, call_next: RequestResponseEndpoint) -> Respo
     return response
 
 
-def keep_session(request: Request, response: Response, tokens: Any) -> None:
-    set_cookie(request, response, "access", tokens["access_token"], tokens["expires_in"] - 60)
-    set_cookie(request, response, "refresh", tokens["refresh_token"])
+def keep_session(request: Request, response: Response, tokens: Any) -> Response:
+    for name, seconds in ("access", tokens["expires_in"] - 60), ("refresh", 7 * 86400), ("device", 365 * 86400):
+        if f"{name}_token" in tokens:  # with that of the device, others cannot lock this browser out
+            response.set_cookie(name, tokens[f"{name}_token"], seconds, secure=request.url.scheme == "https", httponly=True, samesite="lax")
+    return response
 
 
 @app.exception_handler(weir.Problem)
@@ -107,18 +106,13 @@ async def login(request: Request, email: str = Form(""), password: str = Form(""
         return render("login.html", problem.status, email=email, detail=problem.detail)
     if "access_token" not in tokens:
         return render("login.html", 401, email=email, detail="this example does not support a second factor")
-    response = redirect("/")
-    keep_session(request, response, tokens)
-    set_cookie(request, response, "device", tokens.get("device_token", ""), 365 * 86400)  # others cannot lock this browser out
-    return response
+    return keep_session(request, redirect("/"), tokens)
 
 
 @app.post("/logout")
 async def logout(request: Request, store: weir.AsyncClient = STORE) -> Response:
     await store.session.logout()
-    response = redirect("/login")
-    keep_session(request, response, {"access_token": "", "refresh_token": "", "expires_in": 0})
-    return response
+    return keep_session(request, redirect("/login"), {"access_token": "", "refresh_token": "", "expires_in": 0})
 
 
 @app.get("/")
@@ -137,11 +131,9 @@ async def events(store: weir.AsyncClient = STORE) -> Response:
     async def changes() -> AsyncIterator[str]:
         async with stream:
             yield "data: connected\n\n"  # the page may have missed a change
-            try:
+            with contextlib.suppress(weir.Problem, weir.Gap):  # the browser loads the page, and connects again with a renewed session
                 async for _ in stream:
                     yield "data: changed\n\n"
-            except (weir.Problem, weir.Gap):
-                yield "data: ended\n\n"  # the browser connects again, with a renewed session
 
     return StreamingResponse(changes(), media_type="text/event-stream")
 
@@ -157,9 +149,8 @@ async def add_project(id: str, name: str = Form(""), store: weir.AsyncClient = S
 
 
 @app.post("/companies/{id}/remove")
-async def remove_member(id: str, membership: str = Form(), store: weir.AsyncClient = STORE) -> Response:
+async def remove_member(id: str, membership: str = Form(), store: weir.AsyncClient = STORE) -> None:
     await store.membership.admin_remove(membership)
-    return redirect(f"/companies/{id}")
 
 
 @app.get("/projects/{id}")
@@ -175,9 +166,8 @@ async def project(id: str, q: str = "", status: str = "open", assignee: str = ""
 
 
 @app.post("/projects/{id}/members")
-async def add_member(id: str, user: str = Form(), role: str = Form(), store: weir.AsyncClient = STORE) -> Response:
+async def add_member(id: str, user: str = Form(), role: str = Form(), store: weir.AsyncClient = STORE) -> None:
     await store.scope.add_member(id, principal_id=user, role=role)
-    return redirect(f"/projects/{id}")
 
 
 async def fields(request: Request) -> Dict[str, str]:
@@ -196,25 +186,37 @@ async def issue(id: str, store: weir.AsyncClient = STORE) -> Response:
     level = (await store.access.check(action="read", object_id=id))["level"]  # selects the buttons; Weir checks each call anyway
     readers = await every(store.access.who, id) if level in ("admin", "owner") else []
     comments = await every(store.object.list, type="comment", scope_id=project, filter=f"data.issue = {json.dumps(id)}")
-    history = await every(store.temporal.history, "object", id, order="-sequence")
-    return await page(store, "issue.html", project, issue=found, level=level, readers=readers, comments=comments, history=history)
+    history, files = await every(store.temporal.history, "object", id, order="-sequence"), await every(store.file.list, id)
+    return await page(store, "issue.html", project, issue=found, level=level, readers=readers, comments=comments, history=history, files=files)
 
 
 @app.post("/issues/{id}")
-async def edit(id: str, version: int = Form(), data: Dict[str, str] = Depends(fields), store: weir.AsyncClient = STORE) -> Response:
+async def edit(id: str, version: int = Form(), data: Dict[str, str] = Depends(fields), store: weir.AsyncClient = STORE) -> None:
     seen = (await store.object.get(id, version=version))["data"]
     if changed := {name: value for name, value in data.items() if value != seen.get(name)}:  # keeps what others have changed meanwhile
         await store.object.patch(id, patch=changed)
-    return redirect(f"/issues/{id}")
 
 
 @app.post("/issues/{id}/comments")
-async def comment(id: str, text: str = Form(""), store: weir.AsyncClient = STORE) -> Response:
+async def comment(id: str, text: str = Form(""), store: weir.AsyncClient = STORE) -> None:
     await publish(store, await project_of(store, id), "comment", "read", issue=id, text=text.strip())
-    return redirect(f"/issues/{id}")
 
 
 @app.post("/issues/{id}/undo")
-async def undo(id: str, entry: str = Form(), store: weir.AsyncClient = STORE) -> Response:
+async def undo(id: str, entry: str = Form(), store: weir.AsyncClient = STORE) -> None:
     await store.rollback.create(entry_id=entry, content_only=True)
-    return redirect(f"/issues/{id}")
+
+
+@app.post("/issues/{id}/attach")
+async def attach(id: str, file: UploadFile, store: weir.AsyncClient = STORE) -> None:
+    await store.file.put(id, file.filename or "", content=file.file, content_type=file.content_type or ALL)
+
+
+@app.get("/issues/{id}/download")
+async def download(id: str, key: str, store: weir.AsyncClient = STORE) -> Response:
+    return redirect((await store.file.link(id, key=key, expires_in=60))["url"])  # the tracker's origin never serves an upload
+
+
+@app.post("/issues/{id}/detach")
+async def detach(id: str, key: str = Form(), store: weir.AsyncClient = STORE) -> None:
+    await store.file.delete(id, key)
