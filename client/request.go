@@ -160,7 +160,7 @@ func (c *Client) send(ctx context.Context, server string, q *request) (*op.Reply
 	case q.stream:
 		return c.sendStream(ctx, server, q)
 	case q.upload != nil:
-		return c.sendUpload(ctx, server, q)
+		return q.sendUpload(ctx, c, server)
 	}
 	ctx, cancel := context.WithTimeout(ctx, c.perAttempt)
 	defer cancel()

@@ -88,7 +88,7 @@ func (q *request) isGivenUp(c *Client, i int, failing time.Time, last error) boo
 }
 
 // sendUpload makes one attempt to send a body. The timeout of an attempt limits each wait for the server.
-func (c *Client) sendUpload(ctx context.Context, server string, q *request) (*op.Reply, error) {
+func (q *request) sendUpload(ctx context.Context, c *Client, server string) (*op.Reply, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	r, err := http.NewRequestWithContext(ctx, q.method, server+q.target, http.NoBody)

@@ -2,7 +2,7 @@ package terminal
 
 import (
 	"fmt"
-	"os"
+	"io"
 	"strings"
 	"sync"
 	"time"
@@ -12,7 +12,7 @@ import (
 
 // Bar is a progress bar. It prints nothing unless its output is a terminal.
 type Bar struct {
-	out  *os.File
+	out  io.Writer
 	mu   sync.Mutex // guards next
 	next time.Time
 }
@@ -22,8 +22,8 @@ const (
 	barEvery = 100 * time.Millisecond
 )
 
-// NewBar returns a progress bar that writes to a file.
-func NewBar(out *os.File) *Bar {
+// NewBar returns a progress bar that writes to out.
+func NewBar(out io.Writer) *Bar {
 	if !Is(out) {
 		return &Bar{}
 	}

@@ -90,7 +90,7 @@ func (v *verb) upload(c *cobra.Command, runner op.Runner, call *op.Call, name st
 		return &failure.UsageError{Key: output.Clean(name), Problem: "can't be read: " + output.Clean(err.Error()), Fix: "name a file, or - for the standard input"}
 	}
 	defer source.Close() //nolint:errcheck // it was only read
-	bar, options := progressBar(c), &withOptions{runner: runner, call: *call}
+	bar, options := terminal.NewBar(c.ErrOrStderr()), &withOptions{runner: runner, call: *call}
 	if source.Size() > files.RequestSize { // a repeated key continues the upload, which must not mix two contents
 		options.call.IdempotencyKey = fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, call.IdempotencyKey, source.ModTime().UnixNano())))
 	}
@@ -147,7 +147,7 @@ func downloadTo(v *verb) {
 				_, err = io.Copy(w, d)
 				return err
 			}
-			bar := progressBar(c)
+			bar := terminal.NewBar(c.ErrOrStderr())
 			defer bar.Clear()
 			_, err = io.Copy(local.Counting(w, func(n int64) { bar.ShowBytes(n, d.Size) }), d)
 			return err
@@ -166,13 +166,6 @@ func decode(call *op.Call) (any, error) {
 		return nil, f
 	}
 	return in, nil
-}
-
-func progressBar(c *cobra.Command) *terminal.Bar {
-	if f, ok := c.ErrOrStderr().(*os.File); ok {
-		return terminal.NewBar(f)
-	}
-	return &terminal.Bar{}
 }
 
 // withOptions gives each call of a transfer the options of the command line.
