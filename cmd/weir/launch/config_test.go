@@ -41,6 +41,7 @@ var beside = map[string]map[string]string{
 	"cluster-tls-cert": {"cluster-tls-key": "missing", "cluster-tls-ca": "missing"},
 	"cluster-tls-key":  {"cluster-tls-cert": "missing", "cluster-tls-ca": "missing"},
 	"cluster-tls-ca":   {"cluster-tls-cert": "missing", "cluster-tls-key": "missing"},
+	"s3-endpoint":      {"files": "s3://bucket/prefix"},
 	"cluster-key":      {"cluster-key-file": ""},
 	"join-token":       {"cluster-key-file": "", "bootstrap-expect": ""},
 	"join-token-file":  {"cluster-key-file": "", "bootstrap-expect": ""},

@@ -112,7 +112,7 @@ func files(s *setting.Files) (f server.Files, err error) {
 	if place, ok := strings.CutPrefix(s.Place, "s3://"); ok {
 		o := bucket.Options{Endpoint: s.Endpoint, Region: s.Region, IAMRole: s.IAMRole, AllowPlain: s.AllowPlain}
 		if f.Bucket, err = bucket.OpenPrefix(place, o.WithEnvironment()); err != nil {
-			return f, &failure.UsageError{Key: "--files", Problem: "can't be used: " + err.Error(), Fix: "see weir backup --help for endpoints and credentials"}
+			return f, &failure.UsageError{Key: "--files", Problem: "can't be used: " + err.Error(), Fix: "check its value, --s3-endpoint and the credentials; see weir backup --help"}
 		}
 	}
 	return f, nil
