@@ -27,11 +27,12 @@ func TestCommandsOfAnAgent(t *testing.T) {
 	shareCluster(t)
 	made := root().must(t, "POST", "/v1/agents", object{"name": "assistant"})
 	bot := person{id: made["id"].(string), token: made["token"].(string)}
-	passed := map[string]bool{}
+	note, passed := root().note(t, object{}), map[string]bool{}
 	for _, r := range routes(t) {
 		name, _ := r.Extensions["x-operation"].(string)
 		if r.Extensions["x-kind"] == "command" && r.private() {
-			passed[name] = passed[name] || bot.ask(t, r.method, r.fill(nil)+r.query(), r.input(), "Content-Type", r.media).status != 403
+			headers := append(uploadHeaders(note), "Content-Type", r.media)
+			passed[name] = passed[name] || bot.ask(t, r.method, r.fill(nil)+r.query(), r.input(), headers...).status != 403
 		}
 	}
 	allowed := strings.Fields("object.create object.create_many object.delete object.patch object.restore object.update rollback.create scope.create")
