@@ -168,11 +168,11 @@ func (c *Client) send(ctx context.Context, server string, q *request) (*op.Reply
 	if err != nil {
 		return nil, fmt.Errorf("client: %w: %w", errNotSent, err)
 	}
-	return c.exchange(r, q)
+	return q.exchange(c, r)
 }
 
 // exchange sends a request and decodes its response.
-func (c *Client) exchange(r *http.Request, q *request) (*op.Reply, error) {
+func (q *request) exchange(c *Client, r *http.Request) (*op.Reply, error) {
 	r.Header = q.header.Clone()
 	// http.Transport retries requests with an idempotency key by itself when a reused connection
 	// breaks. The error describes only the last try, so record whether any try was sent.

@@ -105,7 +105,7 @@ func (q *request) sendUpload(ctx context.Context, c *Client, server string) (*op
 	} else {
 		r.Body, r.ContentLength = io.NopCloser(body), u.size
 	}
-	reply, err := c.exchange(r, q)
+	reply, err := q.exchange(c, r)
 	if failed := body.end(); failed != nil && err != nil {
 		return nil, fault.New(fault.MalformedRequest, "the bytes to upload cannot be read: %v", failed).Wrap(failed)
 	}

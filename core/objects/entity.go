@@ -26,7 +26,7 @@ var Past = op.NewEntity(Ops, op.Entity{
 		if !x.Sealed() { // Redact opens sealed content
 			o.Data = x.Body.Bytes
 		}
-		own := h.own()
+		own := withoutInherited(h)
 		return op.EntityState{
 			Type: h.Type, ScopeID: h.HomeID, OwnerID: own.OwnerID, OrgID: h.OrgID, Version: h.Version, Ended: h.Lifecycle == Tombstoned, State: o, Audited: storedAuditState(h, x),
 			Content: content{h.Type, own.OwnerID, h.Lifecycle, o.Data, own.HomeID},
@@ -144,7 +144,7 @@ func (h *Header) returnTo(tx *op.Tx, lifecycle string, data op.JSON, changed boo
 		h.append(tx, data, byRollback, OriginRollback)
 	}
 	if h.Lifecycle == lifecycle {
-		headers.Put(tx.Tx, h.own())
+		headers.Put(tx.Tx, withoutInherited(h))
 	} else {
 		h.tombstone(tx, byRollback)
 	}

@@ -41,9 +41,9 @@ func inherit(file, parent *Header) {
 	file.OwnerID, file.OfferedBy, file.OrgID, file.HomeID = parent.OwnerID, parent.OfferedBy, parent.OrgID, parent.HomeID
 }
 
-// own returns the header without the properties that a file inherits. They are neither stored nor audited nor rolled back,
+// withoutInherited returns a header without the properties that a file inherits. They are neither stored nor audited nor rolled back,
 // so a change of the parent writes nothing for its files.
-func (h *Header) own() *Header {
+func withoutInherited(h *Header) *Header {
 	if !h.IsFile() {
 		return h
 	}
@@ -58,13 +58,13 @@ func CreateFile(tx *op.Tx, parent *Header, data op.JSON) *Header {
 	file.ParentID = parent.ID
 	inherit(file, parent)
 	x := file.append(tx, data, "created", OriginWrite)
-	headers.Insert(tx.Tx, file.own())
+	headers.Insert(tx.Tx, withoutInherited(file))
 	record(tx, "create", file, nil, newAuditState(file, x))
 	return file
 }
 
 // Show returns the newest version of an object as a response.
-func (h *Header) Show(v *op.View) Object { return newObject(v, h, current(v, h)) }
+func Show(v *op.View, h *Header) Object { return newObject(v, h, current(v, h)) }
 
 // checkReturned is the function of OnFileReturn.
 var checkReturned func(tx *op.Tx, file *Header) error

@@ -177,7 +177,7 @@ func (s *auditState) AppendJSON(b []byte) []byte {
 }
 
 func newAuditState(h *Header, x *Version) *auditState {
-	h = h.own()
+	h = withoutInherited(h)
 	return &auditState{hex.EncodeToString(x.Commitment[:]), h.HomeID, h.Lifecycle, h.OfferedBy, h.OrgID, h.OwnerID, h.ParentID, h.Type, x.Number}
 }
 

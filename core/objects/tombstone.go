@@ -83,7 +83,7 @@ func (h *Header) tombstone(tx *op.Tx, reason string) {
 // addTombstone completes and stores a tombstone, and marks the object as deleted.
 func (h *Header) addTombstone(tx *op.Tx, t *Tombstone) {
 	h.Lifecycle = Tombstoned
-	headers.Put(tx.Tx, h.own())
+	headers.Put(tx.Tx, withoutInherited(h))
 	t.ID, t.ObjectID, t.TombstonedAt, t.LastVersion = tx.NewID(urn.PrefixTombstone), h.ID, tx.Time(), h.Version
 	tombstones.Insert(tx.Tx, t)
 }
@@ -103,7 +103,7 @@ func OnDelete(f DeleteListener) DeleteListener {
 func (h *Header) restore(tx *op.Tx, data op.JSON, reason string) *Version {
 	h.Lifecycle = Active
 	x := h.append(tx, data, reason, OriginRestore)
-	headers.Put(tx.Tx, h.own())
+	headers.Put(tx.Tx, withoutInherited(h))
 	h.reverseTombstone(tx, tx.Caller.Actor())
 	return x
 }

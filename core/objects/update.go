@@ -71,7 +71,7 @@ func change(tx *op.Tx, in UpdateInput, patch func(content op.JSON) (op.JSON, err
 func (h *Header) Update(tx *op.Tx, data op.JSON, reason string) *Version {
 	before := newAuditState(h, current(tx, h))
 	x := h.append(tx, data, reason, OriginWrite)
-	headers.Put(tx.Tx, h.own())
+	headers.Put(tx.Tx, withoutInherited(h))
 	record(tx, "update", h, before, newAuditState(h, x))
 	return x
 }
