@@ -21,7 +21,7 @@ var _ = consent.Declare(consent.Source{
 	Candidates: objects.Offered,
 	Find: func(v *op.View, id urn.ID) (consent.Offer, bool) {
 		h, ok := objects.Find(v, id)
-		if !ok || h.OfferedBy == "" || h.Lifecycle != objects.Active || h.OrgID != "" && !tenancy.IsMemberOf(v, h.OrgID, h.OwnerID, v.At) {
+		if !ok || h.OfferedBy == "" || h.IsFile() || h.Lifecycle != objects.Active || h.OrgID != "" && !tenancy.IsMemberOf(v, h.OrgID, h.OwnerID, v.At) {
 			return consent.Offer{}, false
 		}
 		return consent.Offer{
