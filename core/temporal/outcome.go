@@ -6,6 +6,7 @@ import (
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -29,6 +30,9 @@ func (r *rollback) record() {
 		}
 		if s.after.ObjectID != "" && r.level >= sinceSelections {
 			facts = append(facts, fault.Member{Name: audit.FactObject, Value: string(s.after.ObjectID)})
+		}
+		if o, ok := s.after.State.(objects.Object); ok && o.ParentID != "" {
+			facts = append(facts, fault.Member{Name: objects.FactParent, Value: string(o.ParentID)})
 		}
 		if r.in.RequestID != "" {
 			facts = append(facts, fault.Member{Name: factRequest, Value: r.in.RequestID})
