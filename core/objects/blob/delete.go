@@ -31,7 +31,7 @@ var Delete = op.NewCommand(Ops, op.Spec[DeleteInput, op.Nothing]{
 	Normalize:  func(in *DeleteInput) *fault.Fault { return normalizeKey(&in.Key) },
 	NeedsBasis: always,
 }, func(tx *op.Tx, in DeleteInput) (none op.Nothing, _ error) {
-	s, err := askWritable(tx, in.ID, in.Key)
+	s, err := askExisting(tx, in.ID, in.Key)
 	if err == nil && s.file != nil {
 		err = s.mayChange(tx.View(), "delete")
 	}

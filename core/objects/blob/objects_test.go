@@ -1,6 +1,7 @@
 package blob_test
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -10,6 +11,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/weir-store/weir/core/compliance"
 	"github.com/weir-store/weir/core/connector"
@@ -185,6 +187,24 @@ func TestMetadataStayWithinTheirLimit(t *testing.T) {
 	f.must("file.put", "a", "metadata", map[string]any{"first": half})
 	if _, err := f.try(op.Call{Op: "file.update"}, "a", "path", "a", "metadata", map[string]any{"second": half}); !fault.Is(err, fault.PayloadTooLarge) {
 		t.Error(err)
+	}
+}
+
+// The ID of a new object differs between the rehearsal and the log, so no answer in the basis may depend on it.
+func TestBatchNamesFilesOfItsNewObject(t *testing.T) {
+	t.Parallel()
+	alice := testkit.New(t).User("alice")
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	run := func(name, member string) error {
+		_, err := alice.Run(ctx, &op.Call{Items: []op.Item{
+			{Op: "object.create", Input: op.JSON(`{"type":"note","data":{}}`)},
+			{Op: name, Input: op.JSON(`{"id":{"$result":[0,"id"]},"` + member + `":"a"}`)},
+		}})
+		return err
+	}
+	if deleted, updated := run("file.delete", "key"), run("file.update", "path"); deleted != nil || !fault.Is(updated, fault.NotFound) {
+		t.Error(deleted, updated)
 	}
 }
 

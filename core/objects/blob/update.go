@@ -51,7 +51,7 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, File]{
 	Normalize:  (*UpdateInput).normalize,
 	NeedsBasis: always,
 }, func(tx *op.Tx, in UpdateInput) (File, error) {
-	s, err := askWritable(tx, in.ID, in.Path)
+	s, err := askExisting(tx, in.ID, in.Path)
 	if err != nil {
 		return File{}, err
 	}

@@ -4,6 +4,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -28,6 +29,15 @@ func askWritable(tx *op.Tx, parent urn.ID, key string) (*slot, error) {
 		return nil, err
 	}
 	return ask(tx, parent, key)
+}
+
+// askExisting is askWritable for a command that creates no file. It asks nothing about an object that never had one: a batch
+// may have created it, and its ID then differs in the rehearsal.
+func askExisting(tx *op.Tx, parent urn.ID, key string) (*slot, error) {
+	if _, ok := state.First(names.Under(tx, parent)); !ok {
+		return &slot{}, checkParent(tx.View(), parent)
+	}
+	return askWritable(tx, parent, key)
 }
 
 // mayStore checks that the caller can store new bytes under the key.
