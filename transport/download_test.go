@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/keys"
+	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/storage/blobfs"
 	"github.com/weir-store/weir/transport/wire"
 )
@@ -114,6 +116,20 @@ func TestLinksCarryAnyKey(t *testing.T) {
 			s.do("", "GET", s.link(s.alice, fmt.Sprintf(`{"key":%q}`, key)), "").want(200).has(key)
 			s.do(s.alice, "GET", s.files+url.PathEscape(key), "").want(200).has(key)
 		}
+	})
+}
+
+// A leaked keyring must not be able to make links after a rotation.
+func TestRotationEndsLinks(t *testing.T) {
+	withFiles(t, func(t *testing.T, s *fileStore) {
+		s.do(s.alice, "PUT", s.files+"a", "a").want(201)
+		old := s.link(s.alice, `{"key":"a"}`)
+		s.json(s.Root, "POST", "/v1/cluster/keys/rotate", `{"without_backup_keys":true}`)
+		s.System(keys.Announce.Operation, keys.AnnounceInput{Epoch: testkit.EpochKey(2).Epoch, Last: 1})
+		s.do("", "GET", old, "").want(200)
+		s.System(keys.Activate.Operation, keys.ActivateInput{Epoch: testkit.EpochKey(2).Epoch})
+		s.do("", "GET", old, "").fails(401, fault.Unauthenticated)
+		s.do("", "GET", s.link(s.alice, `{"key":"a"}`), "").want(200)
 	})
 }
 

@@ -5,6 +5,7 @@ import (
 	"encoding/base64"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/objects/blob"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -15,12 +16,13 @@ import (
 // key. It is encrypted, because the bearer need not learn the principal.
 const linkFor = "weir/file-link/1"
 
-func (s sealer) linkCipher(salt []byte) (cipher.AEAD, error) {
-	key, err := s.keys.Derive(linkFor)
-	if err != nil {
-		return nil, err
+// linkCipher uses an epoch key. With the permanent secret, a leaked keyring could make links for any principal even after a rotation.
+func (s sealer) linkCipher(epoch keys.Epoch, salt []byte) (cipher.AEAD, error) {
+	key, ok := s.keys.EpochKey(epoch.Number)
+	if !ok {
+		return nil, fault.New(fault.DependencyUnavailable, "this node does not have the current key of the keyring yet; try again shortly").With("retry_after", int64(1))
 	}
-	return aeadFor(string(key), salt)
+	return aeadFor(linkFor+string(key), salt)
 }
 
 func linkBinding(operation string, parent urn.ID, key string) []byte {
@@ -28,9 +30,9 @@ func linkBinding(operation string, parent urn.ID, key string) []byte {
 }
 
 // Sign implements blob.Links.
-func (s sealer) Sign(p blob.Permit, operation string, parent urn.ID, key string) (string, error) {
+func (s sealer) Sign(p blob.Permit, epoch keys.Epoch, operation string, parent urn.ID, key string) (string, error) {
 	salt := s.Random(saltSize)
-	aead, err := s.linkCipher(salt)
+	aead, err := s.linkCipher(epoch, salt)
 	if err != nil {
 		return "", err
 	}
@@ -39,6 +41,30 @@ func (s sealer) Sign(p blob.Permit, operation string, parent urn.ID, key string)
 		return "", err
 	}
 	return base64.RawURLEncoding.EncodeToString(aead.Seal(salt, make([]byte, aead.NonceSize()), plain, linkBinding(operation, parent, key))), nil
+}
+
+// openLink decrypts a token, or returns nil if it is not valid. Other nodes may have activated the next epoch already.
+func openLink(g *Gateway, sealed, binding []byte) (plain []byte, err error) {
+	var current, next keys.Epoch
+	if err := g.Look(func(v state.View) error {
+		epochs := keys.Load(v)
+		current, next = epochs.Current, epochs.Next
+		return nil
+	}); err != nil {
+		return nil, err
+	}
+	open := func(epoch keys.Epoch) error {
+		aead, err := g.sealer.linkCipher(epoch, sealed[:saltSize])
+		if err == nil {
+			plain, _ = aead.Open(nil, make([]byte, aead.NonceSize()), sealed[saltSize:], binding) // nil after an error
+		}
+		return err
+	}
+	if open(next) == nil && plain != nil {
+		return plain, nil
+	}
+	err = open(current)
+	return plain, err
 }
 
 // useLink makes a call one of the principal that created its link, and returns the limit of an upload. The later stages check the
@@ -57,13 +83,12 @@ func useLink(g *Gateway, call *op.Call, o *op.Operation) (limit int64, err error
 	if !allowed || call.At != "" || call.Stale || err != nil || len(sealed) < saltSize {
 		return 0, invalid
 	}
-	aead, err := g.sealer.linkCipher(sealed[:saltSize])
+	plain, err := openLink(g, sealed, linkBinding(o.Name, parent, key))
 	if err != nil {
 		return 0, err
 	}
 	var t blob.Permit
-	plain, err := aead.Open(nil, make([]byte, aead.NonceSize()), sealed[saltSize:], linkBinding(o.Name, parent, key))
-	if err != nil || state.Unmarshal(plain, &t) != nil {
+	if plain == nil || state.Unmarshal(plain, &t) != nil {
 		return 0, invalid
 	}
 	if state.Time(g.config.Clock().UnixMicro()) >= t.ExpiresAt {

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
@@ -47,8 +48,8 @@ type Permit struct {
 
 // Links is the service of a node that makes the tokens of links.
 type Links interface {
-	// Sign returns a token that is valid only for one operation on one key of an object.
-	Sign(p Permit, operation string, parent urn.ID, key string) (string, error)
+	// Sign returns a token that is valid only for one operation on one key of an object, and only during an epoch of the keyring.
+	Sign(p Permit, epoch keys.Epoch, operation string, parent urn.ID, key string) (string, error)
 }
 
 const methodPut = "PUT"
@@ -86,7 +87,7 @@ var Link = op.NewQuery(Ops, op.Spec[LinkInput, FileLink]{
 		Trace: op.Trace{OrgID: v.Trace.OrgID, EnvironmentID: v.Trace.EnvironmentID}, MaxBytes: in.MaxBytes,
 		ExpiresAt: v.Time + state.Time(cmp.Or(in.ExpiresIn, 3600)*1_000_000),
 	}
-	token, err := op.UseIn[Links](v).Sign(p, use.Name, in.ID, in.Key)
+	token, err := op.UseIn[Links](v).Sign(p, keys.Load(v.Now).Current, use.Name, in.ID, in.Key)
 	return FileLink{URL: "/v1/objects/" + string(in.ID) + "/files/" + escapeKey(in.Key) + "?link=" + token, ExpiresAt: p.ExpiresAt}, err
 })
 
