@@ -21,8 +21,10 @@ func TestFilesComeBack(t *testing.T) {
 		for _, size := range sizes {
 			body := noise(size)
 			etag := s.do(s.alice, "PUT", file, body, "Content-Type", "a/b").Header.Get("ETag")
-			headers := []string{"ETag", etag, wire.HeaderReprDigest, digestOf(body), "Content-Length", fmt.Sprint(size), "Content-Type", "a/b",
-				"Content-Disposition", "attachment; filename=a.bin", "X-Content-Type-Options", "nosniff", "Content-Security-Policy", "sandbox; default-src 'none'"}
+			headers := []string{
+				"ETag", etag, wire.HeaderReprDigest, digestOf(body), "Content-Length", fmt.Sprint(size), "Content-Type", "a/b",
+				"Content-Disposition", "attachment; filename=a.bin", "X-Content-Type-Options", "nosniff", "Content-Security-Policy", "sandbox; default-src 'none'",
+			}
 			s.do(s.bob, "GET", file, "").want(200, headers...).has(body)
 			s.do(s.bob, "HEAD", file, "").want(200, headers...).has("")
 			s.do(s.bob, "GET", file, "", "If-None-Match", etag).want(304)
@@ -141,8 +143,15 @@ func TestLinksAllowOneThing(t *testing.T) {
 		get, put := s.link(s.bob, `{"key":"a","expires_in":60}`), s.link(key.member("token"), `{"key":"c","method":"PUT","max_bytes":3}`)
 		_, token, _ := strings.Cut(get, "?link=")
 		for _, row := range [][2]string{
-			{"PUT", get}, {"GET", put}, {"GET", s.files + "b?link=" + token}, {"GET", get + "&version=1"}, {"GET", get + "&at=1"},
-			{"GET", get[:len(get)-4]}, {"GET", s.files + "a?link="}, {"DELETE", get}, {"GET", s.object + "?link=" + token},
+			{"PUT", get},
+			{"GET", put},
+			{"GET", s.files + "b?link=" + token},
+			{"GET", get + "&version=1"},
+			{"GET", get + "&at=1"},
+			{"GET", get[:len(get)-4]},
+			{"GET", s.files + "a?link="},
+			{"DELETE", get},
+			{"GET", s.object + "?link=" + token},
 		} {
 			s.do("", row[0], row[1], "").fails(401, fault.Unauthenticated)
 		}

@@ -148,8 +148,13 @@ func FuzzFileHeaders(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, text string) {
 		for _, row := range [][3]string{
-			{"GET", file, "Range"}, {"GET", file, "If-Match"}, {"PUT", file + "b", "Weir-Metadata"}, {"PUT", file + "b", "Content-Type"},
-			{"PUT", file + "b", "Content-Digest"}, {"POST", "/v1/uploads", "Upload-Metadata"}, {"POST", "/v1/uploads", "Upload-Length"},
+			{"GET", file, "Range"},
+			{"GET", file, "If-Match"},
+			{"PUT", file + "b", "Weir-Metadata"},
+			{"PUT", file + "b", "Content-Type"},
+			{"PUT", file + "b", "Content-Digest"},
+			{"POST", "/v1/uploads", "Upload-Metadata"},
+			{"POST", "/v1/uploads", "Upload-Length"},
 		} {
 			r, answer := httptest.NewRequest(row[0], row[1], nil), httptest.NewRecorder()
 			r.Header = http.Header{"Authorization": {"Bearer " + s.token}, "Upload-Length": {"1"}}

@@ -28,7 +28,7 @@ func runIntake(ctx context.Context, g *Gateway, call *op.Call, o *op.Operation, 
 	defer g.streams.remove(st)
 	r := &receiver{gateway: g, admission: a}
 	defer func() {
-		if err != nil && !(r.proposed && mayHaveApplied(err)) || reply != nil && reply.Replayed {
+		if err != nil && (!r.proposed || !mayHaveApplied(err)) || reply != nil && reply.Replayed {
 			r.discard(ctx)
 		}
 	}()

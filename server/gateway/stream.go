@@ -118,9 +118,9 @@ func (st *stream) authorize(s *openState) (v op.View, err error) {
 		return v, f
 	}
 	if st.check != nil {
-		return v, st.check(&v)
+		err = st.check(&v)
 	}
-	return v, nil
+	return v, err
 }
 
 // factStream is start or end in the audit records of a stream.
