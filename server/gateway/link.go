@@ -70,7 +70,7 @@ func openLink(g *Gateway, sealed, binding []byte) (plain []byte, err error) {
 // useLink makes a call one of the principal that created its link, and returns the limit of an upload. The later stages check the
 // credential and the rights of that principal.
 func useLink(g *Gateway, call *op.Call, o *op.Operation) (limit int64, err error) {
-	invalid := fault.New(fault.Unauthenticated, "the link is not valid for this request; use its URL unchanged, with the method that it was created for")
+	invalid := fault.New(fault.Unauthenticated, "the link is not valid for this request; use its URL unchanged, with the method that it was created for, or ask for a new one")
 	if o.Intake == nil && !o.Download {
 		return 0, invalid
 	}
