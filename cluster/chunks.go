@@ -45,9 +45,9 @@ func newChunks(config Config, l *local, w *network, group *raftgroup.Group) *chu
 			return members
 		},
 		Space: func() (disk.Space, error) {
-			space, err := l.disk.Under(path) // it may be a mount point
+			space, err := l.disk.ForSmallFiles(path) // it may be a mount point
 			if errors.Is(err, fs.ErrNotExist) {
-				return l.disk.Under(config.Dir)
+				return l.disk.ForSmallFiles(config.Dir)
 			}
 			return space, err
 		},

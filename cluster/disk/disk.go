@@ -116,19 +116,27 @@ func (g *Guard) enabled() bool { return g.limits.MinBytes >= 0 || g.limits.MinSh
 
 func (g *Guard) file() string { return filepath.Join(g.dir, ReserveFile) }
 
-// Under measures the disk under any directory against the limits. It sets neither Level nor Reserve.
-func (g *Guard) Under(dir string) (Space, error) {
-	var f unix.Statfs_t
-	if err := cmp.Or(pointLook.Hit(), unix.Statfs(dir, &f)); err != nil {
-		return Space{}, fmt.Errorf("disk: measure the free space: %w", err)
+// ForSmallFiles measures the disk under any directory against the limits, and sets neither Level nor Reserve. Small files can use up the
+// inodes long before the bytes, so Free is at most the share of free inodes times Total.
+func (g *Guard) ForSmallFiles(dir string) (Space, error) {
+	s, f, err := g.stat(dir)
+	if f.Files > 0 { // some file systems have no limit
+		s.Free = min(s.Free, int64(float64(f.Ffree)/float64(f.Files)*float64(s.Total)))
 	}
-	s := Space{Free: int64(f.Bavail) * f.Bsize, Total: int64(f.Blocks) * f.Bsize}
+	return s, err
+}
+
+func (g *Guard) stat(dir string) (s Space, f unix.Statfs_t, err error) {
+	if err := cmp.Or(pointLook.Hit(), unix.Statfs(dir, &f)); err != nil {
+		return s, f, fmt.Errorf("disk: measure the free space: %w", err)
+	}
+	s = Space{Free: int64(f.Bavail) * f.Bsize, Total: int64(f.Blocks) * f.Bsize}
 	s.Needed = max(int64(g.limits.MinShare*float64(s.Total)), min(g.limits.MinBytes, s.Total/4), 0)
-	return s, nil
+	return s, f, nil
 }
 
 func (g *Guard) measure() error {
-	s, err := g.Under(g.dir)
+	s, _, err := g.stat(g.dir)
 	if err != nil {
 		return err
 	}

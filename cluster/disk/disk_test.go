@@ -13,11 +13,11 @@ import (
 	"github.com/weir-store/weir/core/fault"
 )
 
-// mount mounts a separate disk with a number of bytes.
+// mount mounts a separate disk with a number of bytes, and 100 inodes.
 func mount(t *testing.T, bytes int64) string {
 	t.Helper()
 	dir := t.TempDir()
-	if err := unix.Mount("tmpfs", dir, "tmpfs", 0, fmt.Sprint("size=", bytes)); err != nil {
+	if err := unix.Mount("tmpfs", dir, "tmpfs", 0, fmt.Sprint("nr_inodes=100,size=", bytes)); err != nil {
 		t.Skip("a small disk cannot be mounted here: ", err)
 	}
 	t.Cleanup(func() {
@@ -40,6 +40,18 @@ func fill(t *testing.T, dir string, leave int64) {
 	}
 	if err := os.WriteFile(filepath.Join(dir, "filler"), bytes.Repeat([]byte{1}, int(g.Space().Free-leave)), 0o600); err != nil {
 		t.Fatal(err)
+	}
+}
+
+func TestSmallFilesUseUpInodes(t *testing.T) {
+	dir := mount(t, 100<<20)
+	for i := range 95 {
+		if err := os.WriteFile(filepath.Join(dir, fmt.Sprint(i)), []byte{1}, 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if s, err := Watch(dir, Limits{MinShare: 0.1}).ForSmallFiles(dir); s.Free == 0 || s.Free > 5<<20 || err != nil {
+		t.Errorf("with less than 5 %% of the inodes: %s, %v", s, err)
 	}
 }
 
