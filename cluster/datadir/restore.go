@@ -13,6 +13,7 @@ import (
 	"github.com/weir-store/weir/cluster/trust"
 	"github.com/weir-store/weir/internal/atomicfile"
 	"github.com/weir-store/weir/internal/failpoint"
+	"github.com/weir-store/weir/storage/blobfs"
 )
 
 // restoreDir is where a restore builds its files. While it exists, no node starts in the
@@ -44,19 +45,31 @@ func BeginRestore(dir, node string) (*Restore, error) {
 	if err := checkRestored(dir); err != nil {
 		return nil, err
 	}
-	files, err := os.ReadDir(dir)
-	if err != nil {
-		return nil, fmt.Errorf("cluster: read the data directory: %w", err)
-	}
-	for _, f := range files {
-		if f.Name() != "lost+found" { // which every ext4 file system has
-			return nil, fmt.Errorf("cluster: %s contains %s: %w", dir, f.Name(), ErrOccupied)
-		}
+	if err := checkEmpty(dir, blobfs.DirName); err != nil {
+		return nil, err
 	}
 	if err := os.Mkdir(filepath.Join(dir, restoreDir), 0o700); err != nil {
 		return nil, fmt.Errorf("cluster: %w", err)
 	}
 	return &Restore{dir, newServerID(node)}, nil
+}
+
+// checkEmpty returns ErrOccupied if a directory has any content besides an empty folder that may be a mount point.
+func checkEmpty(dir, mountPoint string) error {
+	files, err := os.ReadDir(dir)
+	if err != nil {
+		return fmt.Errorf("cluster: read the data directory: %w", err)
+	}
+	for _, f := range files {
+		if f.Name() == mountPoint {
+			if err := checkEmpty(filepath.Join(dir, mountPoint), ""); err != nil {
+				return err
+			}
+		} else if f.Name() != "lost+found" { // which every ext4 file system has
+			return fmt.Errorf("cluster: %s contains %s: %w", dir, f.Name(), ErrOccupied)
+		}
+	}
+	return nil
 }
 
 // checkRestored returns an error if a restore into a directory was interrupted.

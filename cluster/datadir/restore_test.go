@@ -11,7 +11,15 @@ import (
 
 func TestRestoreNeedsEmptyDirectory(t *testing.T) {
 	dir := t.TempDir()
-	if err := os.Mkdir(filepath.Join(dir, "lost+found"), 0o700); err != nil {
+	for _, name := range []string{"lost+found", "files/lost+found", "files/0a"} {
+		if err := os.MkdirAll(filepath.Join(dir, name), 0o700); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if _, err := BeginRestore(dir, "a"); !errors.Is(err, ErrOccupied) {
+		t.Errorf("a state goes beside the chunks of another: %v", err)
+	}
+	if err := os.Remove(filepath.Join(dir, "files", "0a")); err != nil {
 		t.Fatal(err)
 	}
 	h, err := BeginRestore(dir, "a")

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"sync"
 
+	"github.com/weir-store/weir/cluster/disk"
 	"github.com/weir-store/weir/core/objects/blob"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/internal/bytesize"
@@ -112,8 +113,8 @@ func (r *Restoration) restoreFiles(ctx context.Context, u *Unpacked, out *Restor
 	}
 	report := &ChunkReport{Absent: chunks}
 	if !r.WithoutFiles {
-		if free, _, err := u.engine.Free(); err == nil && r.Bucket == nil && !u.Manifest.WithoutFiles() && uint64(size) > free {
-			return fmt.Errorf("the files need %s, but %s has room for %s; use a larger disk, --files or --without-files", bytesize.Format(size), r.Data, bytesize.Format(int64(free)))
+		if free, known := r.freeForFiles(); known && !u.Manifest.WithoutFiles() && size > free {
+			return fmt.Errorf("the files need %s, but %s has room for %s; use a larger disk, --files or --without-files", bytesize.Format(size), r.Data, bytesize.Format(free))
 		}
 		if report, err = u.ReadChunks(ctx, r.Chain.Depot, r.store(out.ClusterID), r.Progress); err != nil {
 			return err
@@ -121,4 +122,14 @@ func (r *Restoration) restoreFiles(ctx context.Context, u *Unpacked, out *Restor
 	}
 	out.Files, out.Chunks, out.AbsentChunks = r.store(out.ClusterID).Name(), report.Intact, report.Absent
 	return nil
+}
+
+// freeForFiles returns the free bytes of the local backend, whose folder may be a mount point.
+func (r *Restoration) freeForFiles() (free int64, known bool) {
+	for _, dir := range []string{filepath.Join(r.Data, blobfs.DirName), r.Data} {
+		if g := disk.Watch(dir, disk.Limits{}); r.Bucket == nil && g.Measure() == nil {
+			return g.Space().Free, true
+		}
+	}
+	return 0, false
 }
