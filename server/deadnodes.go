@@ -31,13 +31,17 @@ func removeDeadNodes(s runner.Store, node *cluster.Node, files *fileStorage, log
 		if after == 0 {
 			return time.Time{}, err
 		}
+		canSpare := func(dead cluster.Member) bool {
+			can := files.canSpare(ctx, dead.Server)
+			if !can && waiting != dead.Server {
+				waiting = dead.Server
+				log.Warn("keeping a dead node until a majority of the others has all chunks of files", "peer", dead.Node)
+			}
+			return can
+		}
 		members := node.Status().Members
-		switch dead, ok := removable(members, after); {
-		case ok && files.canSpare(ctx, dead.Server):
+		if dead, ok := removable(members, after, canSpare); ok {
 			err = removeDead(ctx, s, node, dead, log)
-		case ok && waiting != dead.Server:
-			waiting = dead.Server
-			log.Warn("keeping a dead node until a majority of the others has all chunks of files", "peer", dead.Node)
 		}
 		for _, m := range members {
 			silent = max(silent, m.Silent)
@@ -66,8 +70,8 @@ func removeDead(ctx context.Context, s runner.Store, node *cluster.Node, dead cl
 // removable returns the member that has been dead for longest, if its removal is safe.
 // The conditions follow raft-autopilot, but are stricter: the dead are a minority of the
 // voters, a majority of all voters is alive, enough voters remain, and no learner is about
-// to become a voter.
-func removable(members []cluster.Member, after time.Duration) (longest cluster.Member, found bool) {
+// to become a voter. canSpare is asked last, about the chunks of files.
+func removable(members []cluster.Member, after time.Duration, canSpare func(cluster.Member) bool) (longest cluster.Member, found bool) {
 	var voters, alive, dead int
 	learning := false
 	for _, m := range members {
@@ -89,8 +93,8 @@ func removable(members []cluster.Member, after time.Duration) (longest cluster.M
 		}
 	}
 	if !found || !longest.Voter {
-		return longest, found // the quorum does not depend on a learner
+		return longest, found && canSpare(longest) // the quorum does not depend on a learner
 	}
 	safe := 2*dead < voters && alive > voters/2 && voters-1 >= minVoters && !learning
-	return longest, safe
+	return longest, safe && canSpare(longest)
 }

@@ -34,9 +34,12 @@ func TestRemovable(t *testing.T) {
 		{"no majority is alive", append(live("a", "b"), member("c", true, time.Minute), member("d", true, after)), ""},
 		{"a learner", append(live("a"), member("d", false, after)), "d"},
 	} {
-		got, ok := removable(row.members, after)
+		got, ok := removable(row.members, after, func(cluster.Member) bool { return true })
 		if ok != (row.want != "") || ok && got.Node != row.want {
 			t.Errorf("%s: %q, %v", row.name, got.Node, ok)
+		}
+		if _, ok := removable(row.members, after, func(m cluster.Member) bool { return m.Node != row.want }); ok {
+			t.Errorf("%s: removable although the others lack chunks", row.name)
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/weir-store/weir/cluster/blobs"
+	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/blob"
@@ -71,4 +72,16 @@ func TestOnlyThePartsOfFilesOutliveTheirUpload(t *testing.T) {
 	}
 	s.RunDeadlines("upload")
 	wantGarbage("after they have expired", 1, 3)
+	s.System(audit.Begin.Operation, audit.BeginInput{Incarnation: 2, Backup: "daily", Digest: strings.Repeat("0", 64), Revision: s.Published()})
+	wantGarbage("while the restored cluster is paused", 0, 3)
+}
+
+func TestNewClusterKeepsTheChunksOfALostState(t *testing.T) {
+	t.Parallel()
+	s := testkit.New(t)
+	later := blobs.Garbage{Written: s.Clock.Now().Add(time.Hour)}
+	confirmed, err := confirmGarbage(t.Context(), s.Gateway, []blobs.Garbage{{Written: s.Clock.Now().Add(-time.Hour)}, later})
+	if len(confirmed) != 1 || confirmed[0] != later || err != nil {
+		t.Errorf("the garbage is %v: %v", confirmed, err)
+	}
 }
