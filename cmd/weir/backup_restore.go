@@ -62,7 +62,7 @@ func newBackupRestore(target *remote.Target) *cobra.Command {
 	copies.Register(c, "copy of the cluster's keyring (DATA/keyring of any node); repeat it for a backup from during a rotation",
 		"wrappers that open the copy, or encrypt a plain or new keyring")
 	f.BoolVar(&without, "new-keyring", false, "create a new keyring because the old one is lost; secrets and the bytes of files are lost then, and sealed identifiers and invitations no longer match")
-	f.BoolVar(&r.WithoutEpochKeys, "without-epoch-keys", false, "accept a keyring that lacks the epoch keys of the backup; secrets and other sealed content are lost then")
+	f.BoolVar(&r.WithoutEpochKeys, "without-epoch-keys", false, "accept a keyring that lacks the epoch keys of the backup; secrets, the bytes of files and other sealed content are lost then")
 	f.BoolVar(&r.RevokeAll, "revoke-all", false, "revoke all API keys and passwords in the backup, and write a new administrator key to DATA/root.key")
 	f.BoolVar(&r.AsCopy, "as-copy", false, "create another cluster that can run beside the original, and calls none of its partners, webhooks and other services")
 	f.StringVar(&files, "files", blobfs.Local, "backend for the bytes of files: local, or s3://BUCKET/PREFIX with an empty prefix")
