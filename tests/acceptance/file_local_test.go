@@ -13,6 +13,7 @@ import (
 	"net/http"
 	"reflect"
 	"slices"
+	"sync"
 	"testing"
 )
 
@@ -99,18 +100,15 @@ func TestA22_05FileMetadataAndPrefixes(t *testing.T) {
 	files := "/v1/objects/" + alice.note(t, object{}) + "/files"
 	keys := []string{"test/0", "test/1", "test/2", "test/3", "test/4"}
 	alice.attach(t, 0, files+"/tests", nil).good(t)
-	answers := make(chan answer, len(keys))
+	var uploads sync.WaitGroup
 	for i, key := range keys {
-		go func() {
-			a, _ := send(t.Context(), i%3, alice.token, "PUT", files+"/"+key, "hello", header{ // a failure has the status 0
-				"Content-Type", "text/plain", "Weir-Metadata", `{"size":1,"draft":true,"tags":["a",null]}`,
+		uploads.Go(func() {
+			t.Run(key, func(t *testing.T) {
+				alice.at(t, i%3, "PUT", files+"/"+key, "hello", "Content-Type", "text/plain", "Weir-Metadata", `{"size":1,"draft":true,"tags":["a",null]}`).good(t)
 			})
-			answers <- a
-		}()
+		})
 	}
-	for range keys {
-		(<-answers).good(t)
-	}
+	uploads.Wait()
 	metadata := object{"size": json.Number("1"), "draft": true, "tags": []any{"a", nil}}
 	for node := range 3 {
 		var listed []string

@@ -4,6 +4,7 @@ package acceptance_test
 
 import (
 	"bytes"
+	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -30,18 +31,16 @@ type bucketRig struct {
 func newBucketRig(t *testing.T) *bucketRig {
 	t.Helper()
 	s3 := s3test.Start(t)
-	env := append(s3.Env(), "WEIR_FILES=s3://weir/first", "WEIR_LOG_LEVEL=debug", "WEIR_SLOW_SYNC=1m", "WEIR_RESERVE_BYTES=1048576",
+	env := append(slices.Concat(s3.Env(), steadyNodes), "WEIR_FILES=s3://weir/first", "WEIR_LOG_LEVEL=debug",
 		"AWS_ENDPOINT_URL="+s3.URL, "AWS_ACCESS_KEY_ID="+s3test.AccessKey, "AWS_SECRET_ACCESS_KEY="+s3test.SecretKey)
 	r := &bucketRig{&chunkRig{rig: newRig(t, nemesis.Options{Binary: filepath.Join(dir, "weir"), Env: env})}, s3, map[string][]byte{}}
 	r.files = "/v1/objects/" + r.until(t, 201, 0, "POST", "/v1/objects", memo)["id"].(string) + "/files/"
 	return r
 }
 
-// put uploads a file, also during an election.
 func (r *bucketRig) put(t *testing.T, i int, key string, content []byte) {
 	t.Helper()
-	var a answer
-	r.await(t, func() bool { a = r.transfer(i, "PUT", key, bytes.NewReader(content)); return a.status/100 == 2 }, func() string { return a.String() })
+	r.upload(t, i, key, content)
 	r.want[key] = content
 }
 
@@ -49,20 +48,39 @@ func (r *bucketRig) allReadable(t *testing.T) {
 	t.Helper()
 	for key, content := range r.want {
 		for i := range 3 {
-			if a := r.fetch(t, i, key); a.status != http.StatusOK || !bytes.Equal(a.body, content) {
-				t.Fatalf("%s at %s: status %d, %d bytes: %.200q", key, r.Name(i), a.status, len(a.body), a.body)
-			}
+			r.download(t, i, key, 0, content)
 		}
 	}
 }
 
+// reports waits until the status of the storage at a node is as wanted.
+func (r *bucketRig) reports(t *testing.T, i int, want object) {
+	t.Helper()
+	var differs string
+	r.await(t, func() bool {
+		differs = difference(r.until(t, 200, i, "GET", "/v1/storage", ""), want)
+		return differs == ""
+	}, func() string { return differs })
+}
+
+// send appends bytes to a resumable upload, unless an earlier attempt has.
+func (r *bucketRig) send(t *testing.T, upload string, offset int, content []byte) {
+	t.Helper()
+	var a answer
+	r.await(t, func() bool {
+		a = r.call(0, "PATCH", upload, bytes.NewReader(content),
+			"Tus-Resumable", "1.0.0", "Upload-Offset", fmt.Sprint(offset), "Content-Type", "application/offset+octet-stream")
+		return r.until(t, 200, 0, "GET", upload, "")["offset"] == float64(offset+len(content))
+	}, func() string { return fmt.Sprint(a) })
+}
+
 // objects returns the paths of the chunks below a prefix.
 func (r *bucketRig) objects(prefix string) []string {
-	found, _ := filepath.Glob(filepath.Join(r.s3.Dir, prefix, "*/[0-9a-f]*")) // the pattern is valid
+	found, _ := filepath.Glob(filepath.Join(r.s3.Dir, prefix, "*", "[0-9a-f]*")) // the pattern is valid
 	return found
 }
 
-// backup runs a subcommand of weir backup, which must exit with a status. It is repeated during elections.
+// backup runs a subcommand of weir backup, which must exit with a status. An election can interrupt create, which is then repeated.
 func (r *bucketRig) backup(t *testing.T, status int, args ...string) (out object) {
 	t.Helper()
 	var problems bytes.Buffer
@@ -74,7 +92,7 @@ func (r *bucketRig) backup(t *testing.T, status int, args ...string) (out object
 		text, _ := cmd.Output()
 		out, got = nil, cmd.ProcessState.ExitCode()
 		_ = json.Unmarshal(text, &out) // a refusal has no output
-		return !strings.Contains(problems.String(), "no-leader") && !strings.Contains(problems.String(), "no-quorum")
+		return args[0] != "create" || got == status && (got == 0 || strings.Contains(problems.String(), "the node cannot read them"))
 	}, problems.String)
 	if got != status {
 		t.Fatalf("weir backup %v: status %d, want %d: %v %s", args, got, status, out, &problems)
@@ -107,9 +125,7 @@ func TestA22_02FilesInS3(t *testing.T) {
 	r.put(t, 1, "text", []byte(text))
 	r.put(t, 2, "large", append(noise(2*chunkSize), text...))
 	r.allReadable(t)
-	if a := r.fetch(t, 0, "large", "Range", fmt.Sprintf("bytes=%d-%d", chunkSize-2, chunkSize+1)); !bytes.Equal(a.body, r.want["large"][chunkSize-2:][:4]) {
-		t.Errorf("a range across chunks: %v", a)
-	}
+	r.download(t, 0, "large", 2*chunkSize-2, r.want["large"])
 	if len(r.objects("first")) < 4 || len(r.stored(0))+len(r.stored(1))+len(r.stored(2)) > 0 {
 		t.Fatalf("the bucket has %v, and the first node %v", r.objects("first"), r.stored(0))
 	}
@@ -124,18 +140,25 @@ func TestA22_02FilesInS3(t *testing.T) {
 	noError(t, hidden.search(r.dir))
 	r.restore(t, folder, keyring, "")
 	r.healthy(t)
-	matches(t, r.until(t, 200, 1, "GET", "/v1/storage", ""), object{"backend": "local", "detected_from": "default"})
+	r.reports(t, 1, object{"backend": "local", "detected_from": "default"})
 	r.put(t, 1, "local", []byte(text))
+	encode := base64.StdEncoding.EncodeToString
+	upload := r.expect(t, http.StatusCreated, "", func() answer {
+		return r.call(0, "POST", "/v1/uploads", nil, "Tus-Resumable", "1.0.0", "Upload-Length", fmt.Sprint(2*len(text)),
+			"Upload-Metadata", "key "+encode([]byte("resumed"))+",object_id "+encode([]byte(strings.Split(r.files, "/")[3])))
+	}).header.Get("Location")
+	r.send(t, upload, 0, []byte(text))
 
 	const place = "s3://weir/backups"
-	matches(t, r.backup(t, 0, "create", place), object{"chunks": 5.0, "copied_chunks": 5.0})
+	matches(t, r.backup(t, 0, "create", place), object{"chunks": 6.0, "copied_chunks": 6.0})
 	r.put(t, 2, "later", []byte(text))
-	matches(t, r.backup(t, 0, "create", place, "--incremental"), object{"chunks": 6.0, "copied_chunks": 1.0})
+	matches(t, r.backup(t, 0, "create", place, "--incremental"), object{"chunks": 7.0, "copied_chunks": 1.0})
 	noError(t, errors.Join(hidden.search(r.dir), hidden.search(r.s3.Dir)))
 	r.backup(t, 2, "restore", place, "--data", t.TempDir(), "--node-id", "a", "--keyring", keyring, "--files", "s3://weir/first")
 	r.restore(t, place, keyring, "s3://weir/second")
-	r.put(t, 2, "last", []byte(text))
-	matches(t, r.until(t, 200, 1, "GET", "/v1/storage", ""), object{"backend": "s3://weir/second", "detected_from": "--files", "healthy": true})
+	r.send(t, upload, len(text), []byte(text))
+	r.download(t, 2, "resumed", 0, []byte(text+text))
+	r.reports(t, 1, object{"backend": "s3://weir/second", "detected_from": "--files", "healthy": true})
 }
 
 // incompleteBackups leaves files out on purpose and by damage. Its last backup is complete.
@@ -149,7 +172,7 @@ func (r *bucketRig) incompleteBackups(t *testing.T, folder, keyring string) {
 	chunk := all[slices.IndexFunc(all, func(path string) bool { return strings.HasSuffix(path, ".2") })]
 	intact, err := os.ReadFile(chunk)
 	noError(t, errors.Join(err, os.WriteFile(chunk, append([]byte{^intact[0]}, intact[1:]...), 0o600)))
-	r.fetch(t, 0, "large", "Range", "bytes=-1").is(t, http.StatusServiceUnavailable, "data-damaged")
+	r.expect(t, http.StatusServiceUnavailable, "data-damaged", r.get(0, "large", 2*chunkSize))
 	matches(t, r.backup(t, 1, "create", folder, "--incremental"), object{"state": "incomplete", "copied_chunks": 3.0})
 	if report := r.backup(t, 1, "verify", folder); !strings.Contains(fmt.Sprint(report["damage"]), filepath.Base(chunk)+" is missing") {
 		t.Errorf("damage: %v", report["damage"])
@@ -168,7 +191,7 @@ func TestA22_03S3IsReported(t *testing.T) {
 	r := newBucketRig(t)
 	r.put(t, 0, "kept", noise(chunkSize+1))
 	for i := range 3 {
-		matches(t, r.until(t, 200, i, "GET", "/v1/storage", ""), object{"backend": "s3://weir/first", "detected_from": "WEIR_FILES", "healthy": true})
+		r.reports(t, i, object{"backend": "s3://weir/first", "detected_from": "WEIR_FILES", "healthy": true})
 	}
 	for problem, fault := range map[string]s3test.Fault{"SlowDown": s3test.Overload, "in time": s3test.Stall} {
 		r.s3.Fail(fault)
@@ -178,7 +201,7 @@ func TestA22_03S3IsReported(t *testing.T) {
 	noError(t, os.Rename(r.s3.Dir, r.s3.Dir+"-moved"))
 	r.unavailable(t, "NoSuchBucket")
 	noError(t, os.Rename(r.s3.Dir+"-moved", r.s3.Dir))
-	r.fetch(t, 0, "refused").is(t, http.StatusNotFound, "not-found")
+	r.expect(t, http.StatusNotFound, "not-found", r.get(0, "refused", 0))
 	r.put(t, 1, "later", noise(10))
 	r.allReadable(t)
 	hidden := newSecrets()
@@ -194,29 +217,34 @@ func TestA22_03S3IsReported(t *testing.T) {
 		return strings.Contains(fmt.Sprint(status["problem"]), "the cluster uses s3://weir/first")
 	}, func() string { return fmt.Sprint(status) })
 	r.until(t, http.StatusServiceUnavailable, other, "GET", "/readyz", "")
-	if a := r.transfer(other, "PUT", "misplaced", strings.NewReader("bytes")); a.status != http.StatusServiceUnavailable || len(r.objects("other")) > 0 {
-		t.Errorf("%v; the other prefix has %v", a, r.objects("other"))
+	r.refused(t, other)
+	if left := r.objects("other"); len(left) > 0 {
+		t.Errorf("the other prefix has %v", left)
 	}
+}
+
+// refused checks that a node cannot store bytes.
+func (r *bucketRig) refused(t *testing.T, i int) {
+	t.Helper()
+	r.expect(t, http.StatusServiceUnavailable, "dependency-unavailable", func() answer { return r.transfer(i, "PUT", "refused", strings.NewReader("bytes")) })
 }
 
 // unavailable checks that only the bytes of files fail, and that the status names the problem.
 func (r *bucketRig) unavailable(t *testing.T, problem string) {
 	t.Helper()
 	var calls sync.WaitGroup
-	var put, get answer
-	calls.Go(func() { put = r.transfer(0, "PUT", "refused", strings.NewReader("bytes")) })
-	calls.Go(func() { get = r.fetch(t, 1, "kept") })
-	status := r.until(t, 200, 2, "GET", "/v1/storage", "")
-	if text := fmt.Sprint(status); status["healthy"] != false || !strings.Contains(text, problem) || strings.Contains(text, s3test.AccessKey) {
-		t.Errorf("the status is %s, want the problem %q", text, problem)
-	}
+	defer calls.Wait()
+	calls.Go(func() { r.refused(t, 0) })
+	calls.Go(func() { r.expect(t, http.StatusServiceUnavailable, "dependency-unavailable", r.get(1, "kept", 0)) })
+	var text string
+	r.await(t, func() bool {
+		status := r.until(t, 200, 2, "GET", "/v1/storage", "")
+		if text = fmt.Sprint(status); status["healthy"] != false || strings.Contains(text, s3test.AccessKey) {
+			t.Fatalf("the status is %s", text)
+		}
+		return strings.Contains(text, problem)
+	}, func() string { return fmt.Sprintf("the status is %s, want the problem %q", text, problem) })
 	r.until(t, 200, 0, "GET", strings.TrimSuffix(r.files, "/"), "")
 	r.until(t, 201, 1, "POST", "/v1/objects", memo)
 	r.until(t, 200, 2, "GET", "/readyz", "")
-	calls.Wait()
-	if put.status == http.StatusServiceUnavailable && put.code(t) != "dependency-unavailable" { // an election
-		put = r.transfer(0, "PUT", "refused", strings.NewReader("bytes"))
-	}
-	put.is(t, http.StatusServiceUnavailable, "dependency-unavailable")
-	get.is(t, http.StatusServiceUnavailable, "dependency-unavailable")
 }

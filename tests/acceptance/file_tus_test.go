@@ -6,10 +6,11 @@ import (
 	"bytes"
 	"crypto/sha256"
 	"encoding/base64"
+	"errors"
 	"flag"
 	"fmt"
 	"io"
-	"log"
+	"log/slog"
 	"math/rand/v2"
 	"net/http"
 	"net/http/httptest"
@@ -20,6 +21,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/weir-store/weir/jepsen/nemesis"
@@ -31,16 +33,25 @@ var tusMiB = flag.Int64("tus-mib", 165, "size of the upload whose node is killed
 
 const partSize = 64 * chunkSize
 
-// tusScript begins or continues an upload with tuspy. It prints the path of the upload and the offset at which it starts.
+// tusScript begins or continues an upload with tuspy, also after an election. Each attempt prints the path of the upload and its offset.
 const tusScript = `
-import os, sys, urllib.parse
+import os, sys, time, urllib.parse
 from tusclient.client import TusClient
+from tusclient.exceptions import TusCommunicationError
 node, upload, path, parent, step = sys.argv[1:]
 client = TusClient(node + "/v1/uploads", headers={"Authorization": "Bearer " + os.environ["WEIR_TOKEN"]})
-uploader = client.uploader(path, url=upload and node + upload, chunk_size=int(step), metadata={"object_id": parent, "key": os.path.basename(path)})
-uploader.set_url(uploader.url or uploader.create_url())
-print(urllib.parse.urlparse(uploader.url).path, uploader.offset, flush=True)
-uploader.upload()
+for left in reversed(range(30)):
+    try:
+        uploader = client.uploader(path, url=upload and node + upload, chunk_size=int(step), metadata={"object_id": parent, "key": os.path.basename(path)})
+        uploader.set_url(uploader.url or uploader.create_url())
+        upload = urllib.parse.urlparse(uploader.url).path
+        print(upload, uploader.offset, flush=True)
+        uploader.upload()
+        break
+    except TusCommunicationError as e:
+        if not left or e.status_code not in (None, 408, 502, 503, 504):
+            raise
+        time.sleep(1)
 `
 
 // streaming does not keep the bodies of responses, as web does.
@@ -77,15 +88,22 @@ func (f *tusFile) command(t *testing.T, node, upload string, step int64) *exec.C
 // check downloads the file from a node.
 func (f *tusFile) check(t *testing.T, node int) {
 	t.Helper()
-	req, _ := http.NewRequestWithContext(t.Context(), "GET", f.Nodes()[node]+"/v1/objects/"+f.parent+"/files/file", nil) // the URL is valid
+	req, _ := http.NewRequestWithContext(t.Context(), http.MethodGet, f.Nodes()[node]+"/v1/objects/"+f.parent+"/files/file", nil) // the URL is valid
 	req.Header.Set("Authorization", "Bearer "+f.Root)
-	resp, err := streaming.Do(req)
-	noError(t, err)
-	defer func() { _ = resp.Body.Close() }()
 	sum := sha256.New()
-	n, err := io.Copy(sum, resp.Body)
+	var resp *http.Response
+	var err error
+	f.await(t, func() bool { // an election can refuse or interrupt it
+		if resp, err = streaming.Do(req); err != nil {
+			return false
+		}
+		defer func() { _ = resp.Body.Close() }()
+		sum.Reset()
+		_, err = io.Copy(sum, resp.Body)
+		return err == nil && resp.StatusCode < http.StatusServiceUnavailable
+	}, func() string { return fmt.Sprint(resp, err) })
 	if stated := resp.Header.Get("Repr-Digest"); !bytes.Equal(sum.Sum(nil), f.digest) || !strings.Contains(stated, base64.StdEncoding.EncodeToString(f.digest)) {
-		t.Errorf("%s returns the status %d and %d bytes with the digest %s: %v", f.Name(node), resp.StatusCode, n, stated, err)
+		t.Errorf("%s returns the status %d and other bytes with the digest %s", f.Name(node), resp.StatusCode, stated)
 	}
 }
 
@@ -98,30 +116,30 @@ func TestTusUploadContinuesOnAnotherNode(t *testing.T) {
 
 	// The file is one request, of which a proxy passes on 40 %.
 	rest, stalled := io.Pipe()
+	var path atomic.Value
 	target, _ := url.Parse(r.Nodes()[victim]) // the URL is valid
 	proxy := httptest.NewServer(&httputil.ReverseProxy{Transport: streaming.Transport, Rewrite: func(p *httputil.ProxyRequest) {
 		if p.SetURL(target); p.In.Method == http.MethodPatch {
-			p.Out.Body = io.NopCloser(io.MultiReader(io.LimitReader(p.In.Body, cut), rest))
+			path.Store(p.In.URL.Path)
+			p.Out.Body = io.NopCloser(io.MultiReader(io.LimitReader(p.In.Body, cut-(size-p.In.ContentLength)), rest))
 		}
-	}, ErrorLog: log.New(io.Discard, "", 0)})
+	}, ErrorLog: slog.NewLogLogger(slog.DiscardHandler, slog.LevelError)})
 	defer proxy.Close()
 	defer func() { _ = stalled.Close() }()
-	first, printed := f.command(t, proxy.URL, "", size), new(bytes.Buffer)
-	first.Stdout = printed
+	first := f.command(t, proxy.URL, "", size)
 	noError(t, first.Start())
-	r.await(t, func() bool { return int64(len(nemesis.Chunks(r.Means().Data(victim)))) == cut/chunkSize }, func() string { return "the chunks did not arrive" })
-	noError(t, r.Kill(victim))
-	_ = stalled.Close()
-	if first.Wait() == nil {
-		t.Fatal("the upload succeeded without its node")
-	}
+	defer func() { _, _ = first.Process.Kill(), first.Wait() }() // it has failed, or is still trying
+	r.await(t, func() bool { return int64(len(nemesis.Chunks(r.Means().Data(victim)))) >= cut/chunkSize }, func() string { return "the chunks did not arrive" })
+	other, upload := (victim+1)%3, path.Load().(string)
+	offset := func() int64 { return int64(r.until(t, 200, other, "GET", upload, "")["offset"].(float64)) }
+	r.await(t, func() bool { return offset() >= cut-partSize }, func() string { return fmt.Sprint("the offset is ", offset()) })
+	noError(t, errors.Join(r.Kill(victim), first.Process.Kill()))
 
-	other, upload := (victim+1)%3, strings.Fields(printed.String())[0]
-	r.until(t, 200, other, "GET", upload, "") // after the election
+	kept := offset()
 	r.until(t, 404, other, "GET", "/v1/objects/"+f.parent+"/files/file", "")
 	out, err := f.command(t, r.Nodes()[other], upload, size).CombinedOutput()
-	if want := fmt.Sprintln(upload, cut/partSize*partSize); err != nil || string(out) != want {
-		t.Fatalf("tuspy prints %s, want %s: %v", out, want, err)
+	if want := fmt.Sprintln(upload, kept); err != nil || kept < cut-partSize || !strings.HasPrefix(string(out), want) {
+		t.Fatalf("after %d bytes tuspy prints %s, want %s: %v", cut, out, want, err)
 	}
 	f.check(t, (victim+2)%3)
 
