@@ -63,7 +63,7 @@ func flipBytes(ctx context.Context, s *injector) (err error) {
 			return gone
 		}
 		at := s.random.Int64()
-		defer func() { err = errors.Join(err, flip(f, at), f.Close()) }()
+		defer func() { err = errors.Join(err, flip(f, at), f.Close()) }() //nolint:gocritic // the damage lasts until the fault ends
 		if err := flip(f, at); err != nil {
 			return err
 		}

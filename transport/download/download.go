@@ -87,8 +87,10 @@ func headersOf(d *op.Download, linked bool) http.Header {
 	return h
 }
 
-var passiveTypes = []string{"image/png", "image/apng", "image/jpeg", "image/gif", "image/webp", "image/avif", "image/bmp", "image/tiff", "image/x-icon",
-	"image/vnd.microsoft.icon", "text/plain", "application/pdf", "application/ogg"}
+var passiveTypes = []string{
+	"image/png", "image/apng", "image/jpeg", "image/gif", "image/webp", "image/avif", "image/bmp", "image/tiff", "image/x-icon",
+	"image/vnd.microsoft.icon", "text/plain", "application/pdf", "application/ogg",
+}
 
 // isPassive reports whether browsers show a media type without running code in it. They use the last type of a list, and treat each
 // type with +xml as a document.
@@ -118,7 +120,7 @@ type heldResponse struct {
 func (h *heldResponse) Read(p []byte) (int, error) {
 	n, err := h.content.Read(p)
 	if err != io.EOF { //nolint:errorlint // a fault may wrap it
-		h.fail(err)
+		_ = h.fail(err) // Serve reports it
 	}
 	return n, err
 }

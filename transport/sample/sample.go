@@ -31,15 +31,15 @@ func Of(route *wire.Route) []Sample {
 	if f != nil {
 		panic("sample: " + o.Name + ": " + f.Error())
 	}
-	curl := Curl(route.Method, target, string(body), o.Signed || o.Open && o.Kind != op.KindCommand)
+	curl := []string{Curl(route.Method, target, string(body), o.Signed || o.Open && o.Kind != op.KindCommand)}
 	headers, _ := route.EncodeHeaders(input) // Encode has parsed it
 	for _, name := range slices.Sorted(maps.Keys(headers)) {
-		curl += " -H " + Quote(name+": "+headers.Get(name))
+		curl = append(curl, "-H", Quote(name+": "+headers.Get(name)))
 	}
 	if o.Intake != nil {
-		curl += " --data-binary @hello.txt"
+		curl = append(curl, "--data-binary", "@hello.txt")
 	}
-	all := []Sample{{"Shell", "curl", curl}, {"Go", "Go", call(o, string(input))}}
+	all := []Sample{{"Shell", "curl", strings.Join(curl, " ")}, {"Go", "Go", call(o, string(input))}}
 	if o.Kind != op.KindStream || o.Feed != nil {
 		all = append(all, Sample{"Shell", "weir", Line(o)})
 	}

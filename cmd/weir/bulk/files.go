@@ -70,7 +70,7 @@ func (e *export) copyFiles(ctx context.Context, w versionWriter, parent urn.ID) 
 func (e *export) download(ctx context.Context, runner op.Runner, file blob.File) error {
 	var data blob.Data
 	path, err := pathOf(e.files, file.ID)
-	if err = errors.Join(err, op.Unmarshal(file.Data, &data)); err != nil {
+	if err := errors.Join(err, op.Unmarshal(file.Data, &data)); err != nil {
 		return err
 	}
 	d, err := files.Open(ctx, runner, blob.GetInput{ID: file.ParentID, Key: data.Key})
