@@ -114,6 +114,9 @@ func (c *crawler) collect(path, cause string) {
 	c.waitIdle()
 	requests := c.requests("/v1/")
 	for _, r := range requests[c.checked:] {
+		if strings.HasSuffix(r.url.Path, c.gallery.deleted+"/files") {
+			continue // the past does not show that the object is deleted now, and its owner is not refused
+		}
 		if r.status >= http.StatusBadRequest && r.status < http.StatusInternalServerError && r.status != http.StatusUnauthorized {
 			c.t.Errorf("%s, after %s: %v", path, cause, r)
 		}

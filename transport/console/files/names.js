@@ -113,7 +113,7 @@ export const mayRead = async (target, signal) => (await call("access.check", { a
  * @returns {string}
  */
 export function titleOf(object) {
-  const title = ["title", "name", "subject", "label"].map((member) => object.data?.[member]).find((v) => typeof v === "string" && v.trim());
+  const title = (object.parent_id ? ["key"] : ["title", "name", "subject", "label"]).map((member) => object.data?.[member]).find((v) => typeof v === "string" && v.trim());
   return title?.slice(0, 200) ?? shortID(object.id);
 }
 

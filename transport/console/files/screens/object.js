@@ -1,15 +1,15 @@
 import { call, Problem } from "../api.js";
-import { principals, scopes, titleOf } from "../names.js";
+import { objectLink, principals, scopes, titleOf } from "../names.js";
 import { holds, me, reviewsAccess } from "../session.js";
 import { difference } from "../ui/difference.js";
-import { facts, h, note, section } from "../ui/dom.js";
+import { button, facts, fill, h, note, section } from "../ui/dom.js";
 import { targetText } from "../ui/entries.js";
 import { field, select } from "../ui/form.js";
 import { readerLayout } from "../ui/readers.js";
-import { empty, region } from "../ui/states.js";
+import { empty, failure, region } from "../ui/states.js";
 import { List } from "../ui/table.js";
-import { ago, idText, json, nowMark, number, status } from "../ui/text.js";
-import { here, href, param, update } from "../url.js";
+import { ago, bytes, idText, json, nowMark, number, status } from "../ui/text.js";
+import { here, href, param, root, update } from "../url.js";
 
 /** @typedef {import("../screen.js").Screen} Screen */
 
@@ -25,6 +25,13 @@ async function read(screen, audited) {
   return screen.call("object.get", { id, include: "tombstoned" });
 }
 
+/**
+ * Reports whether the object has files that the user can list. Those of a deleted object are not found, also in the past.
+ * @param {Screen} screen
+ */
+const hasFiles = ({ id, signal }) => call("file.list", { id, limit: 1 }, { at: param("at"), signal })
+  .then((page) => page.items.length > 0 || page.has_more, (error) => (error.status === 403 || error.status === 404 ? false : Promise.reject(error)));
+
 /** @param {Screen} screen */
 export default async function object(screen) {
   const { id } = screen;
@@ -33,13 +40,16 @@ export default async function object(screen) {
   const audited = level === "none" && holds("audit.read");
   const o = await read(screen, audited);
   const owns = level === "owner";
+  const readable = o?.lifecycle === "active" && !audited;
+  const withFiles = readable && !o.parent_id && !o.origin && (await hasFiles(screen));
 
   /** @type {Record<string, false | undefined | (() => Child)>} */
   const tabs = {
     Data: () => (o?.data ? json("Data", o.data) : empty(o?.origin ? "Only members of the incoming scope see the data of an import."
       : "The object is deleted, or did not exist at this moment. Its history shows the earlier data.")),
-    Versions: o?.lifecycle === "active" && !audited && (() => versions(screen, o)),
-    Access: () => access(screen, level === "admin" || owns || reviewsAccess(), owns),
+    Files: withFiles && (() => files(screen)),
+    Versions: readable && (() => versions(screen, o)),
+    Access: () => access(screen, o?.parent_id ?? id, level === "admin" || owns || reviewsAccess(), owns),
     History: (o?.lifecycle !== "tombstoned" || holds("audit.read") || o.owner_id === me.id) && (() => history(screen, owns || holds("audit.read"))),
   };
   const names = Object.keys(tabs).filter((name) => tabs[name]);
@@ -47,7 +57,8 @@ export default async function object(screen) {
   return [
     screen.header(o ? titleOf(o) : "Object", { above: h("a", { href: href("objects") }, "Objects"), beside: o && o.lifecycle !== "active" && status(o.lifecycle) }),
     facts(
-      ["ID", idText(id, { full: true })], ["Type", o?.type], ["Owner", o && principals.link(o.owner_id)], ["Organization", o?.org_id && scopes.link(o.org_id)],
+      ["ID", idText(id, { full: true })], ["Type", o?.type], ["File of", o?.parent_id && objectLink(o.parent_id)],
+      ["Owner", o && principals.link(o.owner_id)], ["Organization", o?.org_id && scopes.link(o.org_id)],
       ["Version", o && number(o.version)], ["Created", ago(o?.created_at)], ["Changed", ago(o?.updated_at)],
       ["Your level", [audited ? "none; shown with audit.read" : level, nowMark()]],
       ["Origin", o?.origin && ["version ", o.origin.version, " of ", idText(o.origin.object_id), " at the partner of ", idText(o.origin.connector_id)]]),
@@ -55,6 +66,36 @@ export default async function object(screen) {
       names.map((name) => h("a", { href: here({ tab: name.toLowerCase(), from: "", to: "" }), "aria-current": name === open && "page" }, name))),
     /** @type {() => Child} */ (tabs[open])(),
   ];
+}
+
+/** @param {Screen} screen */
+function files(screen) {
+  const { id, signal } = screen;
+  const problem = h("div", { class: "region" });
+  /**
+   * Lets the browser save a file. A link works also if the tab has an API key, which a navigation cannot send.
+   * @param {string} key
+   */
+  const download = async (key) => {
+    fill(problem);
+    try {
+      const { url } = await call("file.link", { id, key, expires_in: 60 }, { signal });
+      h("a", { href: root + url.slice(url.indexOf("/v1/objects/")), download: true }).click(); // at the origin that this browser reaches
+    } catch (error) {
+      fill(problem, failure(error, () => download(key)));
+    }
+  };
+  return [problem, new List(signal, { load: screen.pages("file.list", { id }), empty: () => "The object has no files." }, {
+    label: "Files",
+    link: (f) => href("objects", f.id),
+    columns: [
+      { title: "Key", cell: (f) => h("bdi", {}, f.data?.key) },
+      { title: "Size", cell: (f) => bytes(f.data?.size), width: 96, numeric: true },
+      { title: "Type", cell: (f) => h("bdi", {}, f.data?.content_type), width: 200, minor: true },
+      { title: "Changed", cell: (f) => ago(f.updated_at), width: 112, minor: true },
+      { title: "Content", cell: (f) => !param("at") && button("Download", () => download(f.data?.key), { class: "link", "aria-label": `Download ${f.data?.key}` }), width: 104 },
+    ],
+  }), param("at") && note("Downloads give the newest version. For this moment, use ", h("code", {}, "weir file get --at"), ".")];
 }
 
 /**
@@ -100,10 +141,11 @@ function versions(screen, o) {
 
 /**
  * @param {Screen} screen
+ * @param {string} shared the ID of the object, or of the parent of a file
  * @param {boolean} administers
  * @param {boolean} owns
  */
-function access(screen, administers, owns) {
+function access(screen, shared, administers, owns) {
   const { id, signal } = screen;
   if (!administers) {
     return empty("Only its owner and administrators see all principals with access. ", h("a", { href: href("access", "", { object: id }) }, "See why you have access"), ".");
@@ -111,7 +153,7 @@ function access(screen, administers, owns) {
   return [
     section("Who can see it", new List(signal, { load: screen.pages("access.who", { id }), empty: () => "No principal can see the object at this moment." }, readerLayout(id))),
     owns && section("Shares", new List(signal, {
-      load: screen.pages("scope.of_object", { object_id: id, active_only: false }),
+      load: screen.pages("scope.of_object", { object_id: shared, active_only: false }),
       empty: () => ["The object was never shared. ", h("code", {}, "weir scope project"), " shares it into a scope."],
     }, {
       label: "Shares",

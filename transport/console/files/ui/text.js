@@ -12,6 +12,12 @@ export const number = (n) => n.toLocaleString("en-US", { maximumFractionDigits: 
  */
 export const count = (n, noun, plural = noun + "s") => `${number(n)} ${n === 1 ? noun : plural}`;
 
+/** @param {number} n */
+export function bytes(n) {
+  const power = Math.min(3, Math.floor(Math.log2(Math.max(1, n)) / 10));
+  return `${number(Math.round((10 * n) / 1024 ** power) / 10)} ${["B", "KiB", "MiB", "GiB"][power]}`;
+}
+
 /**
  * Returns a text of the API as a sentence.
  * @param {string} text
