@@ -119,7 +119,7 @@ func Print(w io.Writer, err error) {
 	var list, cause interface{ Unwrap() []error }
 	all := []error{err}
 	one, _ := fault.Of(err)
-	if errors.As(err, &list) && (one == nil || !errors.As(one, &cause) || cause != list) { // several causes of one fault are not several errors
+	if errors.As(err, &list) && len(list.Unwrap()) > 1 && (one == nil || !errors.As(one, &cause) || cause != list) { // several causes of one fault are not several errors
 		all = list.Unwrap()
 	}
 	for _, e := range all {

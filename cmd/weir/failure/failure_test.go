@@ -31,8 +31,11 @@ func TestStatusAndText(t *testing.T) {
 		{"any error", errors.New("disk on fire"), 1, "weir: disk on fire\n"},
 		{
 			"a fault with facts", &failure.CallError{RequestID: "r1", IdempotencyKey: "k1", Err: conflict}, 5,
-			"weir: Version conflict (version-conflict)\n  it was changed\n  current: 3\n" +
-				next(fault.VersionConflict) + "request: r1\n",
+			"weir: Version conflict (version-conflict)\n  it was changed\n  current: 3\n" + next(fault.VersionConflict) + "request: r1\n",
+		},
+		{
+			"a joined fault", &failure.CallError{RequestID: "r1", Err: errors.Join(fault.New(fault.NotFound, "gone"), nil)}, 3,
+			"weir: Not found (not-found)\n  gone\n" + next(fault.NotFound) + "request: r1\n",
 		},
 		{
 			"a command without an answer", &failure.CallError{IdempotencyKey: "k1", Err: context.DeadlineExceeded}, 6,
