@@ -127,8 +127,11 @@ func Replace(ctx context.Context, path string, content func(context.Context, io.
 
 // create is Replace for a new file. It returns fs.ErrExist if the name is taken.
 func create(ctx context.Context, path string, content func(context.Context, io.Writer) error) error {
-	if _, err := os.Lstat(path); err == nil {
+	switch _, err := os.Lstat(path); {
+	case err == nil:
 		return fs.ErrExist
+	case errors.Is(err, syscall.ENAMETOOLONG):
+		return &failure.UsageError{Key: "KEY", Problem: "ends in a name that is too long for this file system", Fix: "choose another with --to"}
 	}
 	ctx, stop := untilHangup(ctx)
 	defer stop()

@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -17,6 +18,7 @@ import (
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/objects/blob"
 	"github.com/weir-store/weir/core/op"
 )
 
@@ -169,6 +171,9 @@ func (v *verb) columns() []string {
 		case given("filter"), strings.Contains(order, "data."):
 			return []string{"id", "data.*"}
 		}
+	}
+	if v.op == blob.List.Operation && v.command.Flags().Changed("include") && v.target.Output == output.Table {
+		return append(slices.Clone(v.op.Output.Row().Columns), "lifecycle")
 	}
 	return v.op.Output.Row().Columns
 }

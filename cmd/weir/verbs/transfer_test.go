@@ -67,6 +67,10 @@ func TestTransfers(t *testing.T) {
 	file(2, "exists already", "get", "a/"+long)
 	file(2, "segments", "get", "a/..")
 	file(3, "", "get", "absent", "--to", "absent")
+	file(0, `"size":5`, "put", "-", "--key", long+"x")
+	file(2, "too long for this file system", "get", long+"x")
+	file(0, "", "delete", long+"x")
+	file(0, "tombstoned", "list", "--include", "tombstoned")
 
 	store.after = func(r *op.Reply) {
 		_ = r.Stream.Close()
