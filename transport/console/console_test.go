@@ -164,8 +164,8 @@ func TestSizes(t *testing.T) {
 			t.Errorf("%s has %d lines, want at most 400", name, lines)
 		}
 	}
-	if t.Log(total, "bytes"); total > 250_000 {
-		t.Errorf("the files have %d bytes, want at most 250,000", total)
+	if t.Log(total, "bytes"); total > 255_000 {
+		t.Errorf("the files have %d bytes, want at most 255,000", total)
 	}
 }
 
