@@ -255,7 +255,7 @@ func Matching(v *op.View, in ListInput, after urn.ID, limit int, only ...urn.ID)
 		return nil, "", q.tooMuch()
 	}
 	for _, hit := range found.Hits {
-		if h, ok := q.header(hit.ID); ok {
+		if h, ok := q.header(hit.ID); ok && !h.IsFile() {
 			all = append(all, h)
 		}
 	}
