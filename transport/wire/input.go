@@ -287,8 +287,11 @@ func (r *Route) expand(v canon.Value) (string, *fault.Fault) {
 		}
 		for i, piece := range pieces {
 			if !ok || unroutable(piece) {
-				return "", fault.New(fault.ValidationFailed, "the path requires %s, without characters that a path cannot contain", s.field.Name).
-					At(fault.Item{Parameter: s.field.Name, Code: "required", Detail: "is required for the path"})
+				item := fault.Item{Parameter: s.field.Name, Code: "required", Detail: "is required for the path"}
+				if s.rest && text != "" {
+					item.Detail = "must not have an empty, . or .. segment"
+				}
+				return "", fault.New(fault.ValidationFailed, "the path requires %s, without characters that a path cannot contain", s.field.Name).At(item)
 			}
 			if i > 0 {
 				b.WriteByte('/')
