@@ -15,6 +15,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/weir-store/weir/jepsen/nemesis"
 	"github.com/weir-store/weir/tests/s3test"
@@ -203,6 +204,7 @@ func TestA22_03S3IsReported(t *testing.T) {
 	noError(t, os.Rename(r.s3.Dir+"-moved", r.s3.Dir))
 	r.expect(t, http.StatusNotFound, "not-found", r.get(0, "refused", 0))
 	r.put(t, 1, "later", noise(10))
+	r.collects(t)
 	r.allReadable(t)
 	hidden := newSecrets()
 	hidden.add("the access key", s3test.AccessKey)
@@ -221,6 +223,26 @@ func TestA22_03S3IsReported(t *testing.T) {
 	if left := r.objects("other"); len(left) > 0 {
 		t.Errorf("the other prefix has %v", left)
 	}
+}
+
+// collects makes all chunks a day old, and waits until the leader has deleted an unreferenced one.
+func (r *bucketRig) collects(t *testing.T) {
+	t.Helper()
+	garbage, yesterday := filepath.Join(filepath.Dir(r.objects("first")[0]), strings.Repeat("f", 32)+".0"), time.Now().Add(-24*time.Hour)
+	noError(t, os.WriteFile(garbage, noise(100), 0o600))
+	for _, path := range r.objects("first") {
+		noError(t, os.Chtimes(path, yesterday, yesterday))
+	}
+	var started time.Time
+	r.await(t, func() bool {
+		if time.Since(started) > 30*time.Second { // nodes list the bucket soon after their start, and then rarely, even after a timeout
+			for i := range 3 {
+				noError(t, errors.Join(r.Kill(i), r.Start(i)))
+			}
+			started = time.Now()
+		}
+		return !slices.Contains(r.objects("first"), garbage)
+	}, func() string { return "the unreferenced chunk remains" })
 }
 
 // refused checks that a node cannot store bytes.
