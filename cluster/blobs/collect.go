@@ -16,7 +16,7 @@ const (
 	Grace = 24 * time.Hour
 	// listEvery is the time between two listings. It is short enough to find the parts of an expired upload before Grace ends.
 	listEvery = 3 * time.Hour
-	// The pause between two rounds doubles from firstCollect, by which the nodes have compared their clocks, to collectEvery.
+	// The pause between two rounds grows from firstCollect, by which the nodes have compared their clocks, to collectEvery.
 	firstCollect = 3 * time.Second
 	collectEvery = time.Minute
 	// maxStep is how far the wall clock may move against the monotonic clock before the ages of chunks count as unknown.
@@ -53,7 +53,7 @@ type Collector struct {
 func (c *Collector) Run(ctx context.Context) {
 	anchor, wall := time.Now(), c.Wall().Round(0)
 	var trusted, nextList time.Time
-	for pause := firstCollect; sleep.For(ctx, pause); pause = min(2*pause, collectEvery) {
+	for pause := firstCollect; sleep.For(ctx, pause); pause = min(pause+time.Second, collectEvery) {
 		now := c.Wall().Round(0)
 		if step := now.Sub(wall) - time.Since(anchor); step.Abs() > maxStep {
 			c.Log.Warn("the clock has changed; unreferenced chunks are kept for another day", "step", step.String())
