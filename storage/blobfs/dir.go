@@ -67,7 +67,11 @@ func (d *Dir) write(id ChunkID, chunk []byte) error {
 		}
 		synced.Store(true)
 	}
-	return atomicfile.Write(d.File(id), chunk, 0o600)
+	err := atomicfile.Write(d.File(id), chunk, 0o600)
+	if err == nil && len(chunk) > ChunkSize {
+		evict(d.File(id))
+	}
+	return err
 }
 
 // Get implements Store.

@@ -1,0 +1,6 @@
+//go:build !linux
+
+package blobfs
+
+// evict does nothing on other systems.
+func evict(string) {}
