@@ -55,6 +55,7 @@ import (
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/invitation"
 	"github.com/weir-store/weir/core/tenancy/org"
+	"github.com/weir-store/weir/core/tenancy/setting"
 	"github.com/weir-store/weir/core/tenancy/share"
 	"github.com/weir-store/weir/core/tenancy/tuple"
 )
@@ -87,6 +88,8 @@ func Sets() []*op.Set {
 		tenancy.Memberships,
 		contract.Ops,
 		unique.Ops,
+		setting.Ops,
+		setting.Flags,
 		tuple.Ops,
 		tuple.RuleOps,
 		org.Ops,

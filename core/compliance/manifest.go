@@ -32,6 +32,7 @@ var layers = []layer{
 	{4, "tenancy", "tenancy", []uint64{1, 3, 4, 5, 7, 8, 9}},
 	{4, "tenancy/tuple", "tuples", []uint64{1, 3, 4, 5, 8, 9}},
 	{4, "tenancy/org", "organizations", []uint64{1, 3, 4, 5, 7, 8, 9}},
+	{4, "tenancy/setting", "settings", []uint64{3, 4, 5, 8, 9}},
 	{4, "tenancy/share", "share links", []uint64{3, 4, 5, 8, 9, 10}},
 	{5, "rules", "rules", []uint64{1, 4, 5, 6, 8, 9}},
 	{5, "access", "access decisions", []uint64{2, 3, 6, 7}},

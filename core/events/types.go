@@ -72,6 +72,7 @@ var sources = []source{
 	{"secret_policy", "The policy of a classification of secrets", "secret.class_policy", "updated restored"},
 	{"secret_ref", "A reference to a secret", "", "created updated revoked restored"},
 	{"session", "A session", "", "created updated revoked restored"},
+	{"setting", "A setting of a scope", "", "updated deleted restored"},
 	{"share", "A share link", "share.get", "created used revoked restored"},
 	{"tuple", "A relationship tuple", "", "created updated deleted restored"},
 	{"tuple_rules", "The set of relation rules of a type", "tuple_rule.get", "updated restored"},

@@ -10,7 +10,7 @@ import (
 // parts maps each part to the tags of its operations.
 var parts = map[string][]string{
 	"auth":    {"auth", "session", "key", "principal", "user", "identifier", "mail", "mail_template", "mfa"},
-	"tenancy": {"org", "membership", "invitation", "scope", "share", "tuple", "tuple_rule", "relationship", "resolve"},
+	"tenancy": {"org", "membership", "invitation", "scope", "setting", "flag", "share", "tuple", "tuple_rule", "relationship", "resolve"},
 	"objects": {"object", "object_type", "contract", "unique", "registry", "id", "temporal", "rollback", "batch"},
 	"rules":   {"rule", "access"},
 	"audit":   {"audit", "read", "witness", "hold", "compliance"},
