@@ -27,6 +27,7 @@ import (
 	"github.com/weir-store/weir/core/secrets"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/tenancy/setting"
 	"github.com/weir-store/weir/core/tenancy/tuple"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit"
@@ -79,6 +80,7 @@ func newStore(t *testing.T) *store {
 		Name: "web", ScopeID: s.child, Gates: []deployments.Gate{{Name: "staged", PipelineID: review.ID, Stage: "draft"}},
 	})
 	must(t, alice, deployments.Create, deployments.CreateInput{TargetInput: deployments.TargetInput{ID: web.ID}})
+	must(t, alice, setting.Set, setting.SetInput{KeyInput: setting.KeyInput{ID: s.scope, Key: "flag.beta"}, Value: op.Value(`true`)})
 	s.organization()
 	s.connect()
 	must(t, alice, webhook.Create, webhook.CreateInput{URL: "https://app.example/hooks"})

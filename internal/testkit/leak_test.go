@@ -351,7 +351,7 @@ func TestCredentialsInCommandsAreDeclaredSecret(t *testing.T) {
 			word := f.Name[strings.LastIndexByte(f.Name, '_')+1:]
 			credential := slices.Contains([]string{"token", "secret", "password", "key", "credential"}, word) && f.Form == op.FormString
 			switch {
-			case f.Prepared, f.Name == "key" && (name == "object.import" || strings.HasPrefix(name, "file.") || name == "upload.create"): // the name of a unique constraint, or of a file
+			case f.Prepared, f.Name == "key" && (name == "object.import" || strings.HasPrefix(name, "file.") || name == "upload.create" || strings.HasPrefix(name, "setting.")): // the name of a unique constraint, a file or a setting
 			case f.Secret && nested:
 				t.Errorf("%s.%s: only members of the input itself are cleared before the log", name, f.Name)
 			case credential && !f.Secret && f.Enum == nil && !slices.Contains(notCredentials, f.Name):

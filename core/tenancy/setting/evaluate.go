@@ -25,7 +25,7 @@ type FlagState struct {
 	Name          string `json:"name" doc:"the name of the flag"`
 	Enabled       bool   `json:"enabled" doc:"whether it is on"`
 	Reason        string `json:"reason" doc:"STATIC for true and false, TARGETING_MATCH for an included key, SPLIT for the percentage, or UNKNOWN if there is no such flag"`
-	Inherited     bool   `json:"inherited" doc:"whether the flag is that of a scope above"`
+	Inherited     bool   `json:"inherited" doc:"whether the flag comes from a scope above"`
 	SourceScopeID urn.ID `json:"source_scope_id,omitempty" doc:"the scope that has the flag; absent if it is unknown"`
 }
 

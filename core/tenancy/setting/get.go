@@ -15,7 +15,7 @@ import (
 type EffectiveSetting struct {
 	Key           string     `json:"key" doc:"the key"`
 	Value         op.Value   `json:"value" doc:"the value"`
-	Inherited     bool       `json:"inherited" doc:"whether the value is that of a scope above"`
+	Inherited     bool       `json:"inherited" doc:"whether the value comes from a scope above"`
 	SourceScopeID urn.ID     `json:"source_scope_id" doc:"the scope that has the value"`
 	ID            urn.ID     `json:"id" doc:"ID of the setting in that scope, for its history and for rollbacks"`
 	Version       uint64     `json:"version" doc:"the version of that setting"`
@@ -52,7 +52,7 @@ type SettingChain struct { //nolint:revive // the name appears in the OpenAPI do
 // Get returns the effective value of a key.
 var Get = op.NewQuery(Ops, op.Spec[KeyInput, SettingChain]{
 	Name: "get", Summary: "Show the value of a key in a scope, and where it is set.", Route: "GET /v1/scopes/{id}/settings/{key}",
-	Doc:    "The value is that of the nearest scope on the way to the root. It is the same for all members.",
+	Doc:    "The value comes from the nearest scope on the way to the root. It is the same for all members.",
 	Access: members, Faults: []fault.Code{fault.ValidationFailed}, Validate: (*KeyInput).validate, Cacheable: true,
 	Example: exampleKey, Result: SettingChain{example.effectiveIn(example.ScopeID), []ScopeValue{{example.ScopeID, example.Value}}},
 }, func(v *op.View, in KeyInput) (out SettingChain, _ error) {
