@@ -19,7 +19,7 @@ var Ops = &op.Set{Noun: "access", Group: "Access", Short: "Check and explain acc
 // Authorizer implements op.Authorizer. Access comes from ownership, memberships, the scope
 // hierarchy and tuples; rules that deny it always take precedence.
 type Authorizer struct {
-	// Redactions are applied in this order to all object content that is returned.
+	// Redactions are applied in this order to all object content that is returned, after the mask of the redaction rules.
 	Redactions []Redaction
 }
 

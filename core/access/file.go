@@ -3,10 +3,12 @@ package access
 import (
 	"cmp"
 	"iter"
+	"slices"
 
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/search"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/rules"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -65,7 +67,7 @@ type fileSelection struct {
 }
 
 // SelectFiles implements objects.Selector.
-func (a Authorizer) SelectFiles(v state.View, g op.ObjectQuery, parent urn.ID, deleted search.Admission) objects.Selection {
+func (a Authorizer) SelectFiles(v state.View, g op.ObjectQuery, parent urn.ID, deleted search.Admission, affected objects.Affected) objects.Selection {
 	s := &fileSelection{reader: newReader(v, g), cacheable: len(a.Redactions) == 0}
 	h, ok := objects.Find(v, parent)
 	if !ok || h.Lifecycle != objects.Active || s.judge == nil || s.judge.principal.IsConnector() {
@@ -75,9 +77,10 @@ func (a Authorizer) SelectFiles(v state.View, g op.ObjectQuery, parent urn.ID, d
 	if !d.Allowed {
 		return s
 	}
-	s.source, s.active = objects.Source{Prefix: objects.FilesPrefix(parent), Tenant: cmp.Or(h.OrgID, h.OwnerID)}, search.Cached
-	if d.Level == op.Own {
-		s.deleted = deleted
+	s.source, s.redactions, s.affected = objects.Source{Prefix: objects.FilesPrefix(parent), Tenant: cmp.Or(h.OrgID, h.OwnerID)}, rules.LoadRedactions(v), affected
+	s.active = s.admitMasked(&objects.Header{Type: objects.FileType, HomeID: h.HomeID, OrgID: h.OrgID, OwnerID: h.OwnerID}, live(slices.Clone(d.Reasons)))
+	if d.Level == op.Own && deleted != search.Skip {
+		s.deleted = max(deleted, s.active)
 	}
 	return s
 }
@@ -97,7 +100,7 @@ func (s *fileSelection) Admit(_ int, class search.Value) search.Admission {
 	if class[0]&classDeleted != 0 {
 		how = s.deleted
 	}
-	if how != search.Skip && class[0]&classRuled != 0 && s.judge.denials != nil {
+	if how != search.Skip && class[0]&classRuled != 0 && s.hasRules() {
 		return search.Single
 	}
 	return how

@@ -6,7 +6,9 @@ import (
 	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/objects/search"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/rules"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
@@ -23,6 +25,9 @@ type reader struct {
 	types []string
 	// cuts contains the results of orgCut by organization.
 	cuts map[urn.ID]string
+	// redactions and affected are set for queries. redactions is nil if no rule hides anything.
+	redactions *rules.Redactions
+	affected   objects.Affected
 }
 
 func newReader(v state.View, g op.ObjectQuery) reader {
@@ -40,6 +45,17 @@ func (w *reader) request(target op.Target) op.Request {
 		Principal: w.query.Principal, Agent: w.query.Agent, Action: "read", Target: target, Need: op.Read,
 		Time: w.query.Time, Past: w.query.Past, Environment: w.query.Environment, Brief: true,
 	}
+}
+
+// hasRules reports whether rules that are bound to an object can have an effect.
+func (w *reader) hasRules() bool { return w.judge.denials != nil || w.redactions != nil }
+
+// admitMasked returns the admission of objects like h that the principal reads in some ways, considering only redaction.
+func (w *reader) admitMasked(h *objects.Header, ways []op.Reason) search.Admission {
+	if w.redactions != nil && w.affected((&masker{evaluator: w.judge, redactions: w.redactions}).mask(h, ways)) {
+		return search.Single
+	}
+	return search.Cached
 }
 
 // storedTypes returns the stored spellings of an object type, or "" for all types.

@@ -53,11 +53,33 @@ type selection struct {
 	// org is the organization that Admit has seen last, and open its result.
 	org  urn.ID
 	open bool
+	// grants are the origins of the sources. masked has the results of unlessMasked, and lastMasked the latest one.
+	grants     []grant
+	masked     map[maskClass]search.Admission
+	lastMasked struct {
+		maskClass
+		how search.Admission
+	}
+}
+
+// grant is the type of the objects of a source, their home, and the ways in which the principal reads them.
+type grant struct {
+	typ  string
+	home urn.ID
+	ways []op.Reason
+}
+
+// maskClass is all that the mask of an object without rules of its own depends on.
+type maskClass struct {
+	source int
+	org    urn.ID
+	owns   bool
 }
 
 // Select implements objects.Selector.
-func (a Authorizer) Select(v state.View, g op.ObjectQuery, scope urn.ID, deleted search.Admission) objects.Selection {
+func (a Authorizer) Select(v state.View, g op.ObjectQuery, scope urn.ID, deleted search.Admission, affected objects.Affected) objects.Selection {
 	s := &selection{reader: newReader(v, g), scope: scope, deleted: deleted, cacheable: len(a.Redactions) == 0}
+	s.redactions, s.affected, s.masked = rules.LoadRedactions(v), affected, map[maskClass]search.Admission{}
 	s.open = s.selects("")
 	switch {
 	case s.judge == nil:
@@ -140,9 +162,10 @@ func (s *selection) addIn(home urn.ID, prefix key.Key, source objects.Source, wh
 		types = objects.TypesUnder(s.view, prefix)
 	}
 	for _, typ := range types {
-		if r := s.request((&objects.Header{Type: typ, HomeID: home}).Target()); s.judge.decide(&r, slices.Clone(why)).Allowed {
+		r := s.request((&objects.Header{Type: typ, HomeID: home}).Target())
+		if d := s.judge.decide(&r, slices.Clone(why)); d.Allowed {
 			source.Prefix = slices.Clip(prefix).String(typ)
-			s.sources = append(s.sources, source)
+			s.sources, s.grants = append(s.sources, source), append(s.grants, grant{typ, home, live(d.Reasons)})
 		}
 	}
 }
@@ -161,15 +184,34 @@ func (s *selection) Admit(source int, class search.Value) search.Admission {
 	case !s.open, s.query.Owned && string(owner) != string(s.query.Principal):
 		return search.Skip
 	case flags == 0:
-		return search.Cached
+		return s.unlessMasked(source, owner)
 	case flags&classDeleted != 0 && (source >= s.owned || s.deleted == search.Skip):
 		return search.Skip
-	case flags&classRuled != 0 && s.judge.denials != nil, flags&classOffered != 0 && s.query.Owned:
+	case flags&classRuled != 0 && s.hasRules(), flags&classOffered != 0 && s.query.Owned:
 		return search.Single
 	case flags&classDeleted != 0:
-		return s.deleted
+		return max(s.deleted, s.unlessMasked(source, owner))
 	}
-	return search.Cached
+	return s.unlessMasked(source, owner)
+}
+
+// unlessMasked returns search.Cached, unless the source hides a part of an object in s.org that the query looks at. Other sources can only
+// reveal more of it.
+func (s *selection) unlessMasked(source int, owner []byte) search.Admission {
+	if s.redactions == nil {
+		return search.Cached
+	}
+	class := maskClass{source, s.org, string(owner) == string(s.query.Principal)}
+	if class == s.lastMasked.maskClass && s.lastMasked.how != search.Skip {
+		return s.lastMasked.how
+	}
+	how, known := s.masked[class]
+	if g := &s.grants[source]; !known {
+		how = s.admitMasked(&objects.Header{Type: g.typ, HomeID: g.home, OrgID: s.org, OwnerID: urn.ID(owner)}, g.ways)
+		s.masked[class] = how
+	}
+	s.lastMasked.maskClass, s.lastMasked.how = class, how
+	return how
 }
 
 // Others returns the objects of the tuples of the principal and its groups.

@@ -16,6 +16,8 @@ func checkRuleTerms(c *checkRun) bool {
 		id := state.TailID(urn.PrefixRule, k)
 		if where, found := rules.Unmatchable(c.v, id); found {
 			c.result.warning(string(id) + ": the rule has a condition that never matches: " + where)
+		} else if why := rules.WithoutEffect(c.v, id); why != "" {
+			c.result.warning(string(id) + ": " + why)
 		}
 	}, c.inconsistent)
 }

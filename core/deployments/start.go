@@ -77,6 +77,9 @@ func deployable(v *op.View, scope, id urn.ID) (*objects.Header, bool) {
 
 // isRedacted reports whether the caller would read only a part of a version.
 func isRedacted(v *op.View, o Object) bool {
+	if v.Mask(o.ID) != nil {
+		return true
+	}
 	if a, ok := v.Authorizer.(access.Authorizer); ok && len(a.Redactions) == 0 {
 		return false
 	}

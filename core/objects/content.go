@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/rules/redaction"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/storage/key"
 )
@@ -35,10 +36,10 @@ func (x *Version) Content(v *op.View) (data op.JSON, salt [32]byte, ok bool) {
 	return k.open(x.Body.Bytes)
 }
 
-// visibleContent returns the content that the caller may see, or nil if it cannot be opened.
-func (x *Version) visibleContent(v *op.View) op.JSON {
+// visibleContent returns the content that the caller may see, or nil if it cannot be opened, and the mask that was applied.
+func (x *Version) visibleContent(v *op.View) (op.JSON, *redaction.Mask) {
 	if !x.Sealed() {
-		return v.Redact(x.ObjectID, x.Body.Bytes)
+		return v.Masked(x.ObjectID, x.Body.Bytes)
 	}
 	data, _, ok := x.Content(v)
 	if ok && bytes.ContainsAny(data, "\r\n") { // streams and exports have one item per line
@@ -46,9 +47,9 @@ func (x *Version) visibleContent(v *op.View) op.JSON {
 		data, ok = canonical, f == nil
 	}
 	if !ok {
-		return nil
+		return nil, nil
 	}
-	return v.Redact(x.ObjectID, data)
+	return v.Masked(x.ObjectID, data)
 }
 
 // storedKey is a content key, sealed by the keyring. The table has no history, so deleting a row

@@ -24,9 +24,10 @@ type Change struct {
 
 // DiffOutput lists the differences between the top-level members of two versions.
 type DiffOutput struct {
-	Added   map[string]op.JSON `json:"added" doc:"members that exist only in version to"`
-	Removed map[string]op.JSON `json:"removed" doc:"members that exist only in version from"`
-	Changed map[string]Change  `json:"changed" doc:"members with different values"`
+	Added    map[string]op.JSON `json:"added" doc:"members that exist only in version to"`
+	Removed  map[string]op.JSON `json:"removed" doc:"members that exist only in version from"`
+	Changed  map[string]Change  `json:"changed" doc:"members with different values"`
+	Redacted []string           `json:"redacted,omitempty" doc:"the paths that redaction rules hide from you, whether or not they exist; absent if there are none"`
 }
 
 // Diff compares two versions of an object member by member.
@@ -51,7 +52,8 @@ var Diff = op.NewQuery(Ops, op.Spec[DiffInput, DiffOutput]{
 		return DiffOutput{}, op.NotFound()
 	}
 	v.AuditContentRead(ReadRecord(h))
-	before, after := from.visibleContent(v), to.visibleContent(v)
+	before, mask := from.visibleContent(v)
+	after, _ := to.visibleContent(v)
 	if before == nil || after == nil {
 		return DiffOutput{}, op.NotFound()
 	}
@@ -63,7 +65,9 @@ var Diff = op.NewQuery(Ops, op.Spec[DiffInput, DiffOutput]{
 	if f != nil {
 		return DiffOutput{}, f
 	}
-	return compare(a.Members, b.Members), nil
+	out := compare(a.Members, b.Members)
+	out.Redacted = mask.Paths()
+	return out, nil
 })
 
 // compare returns the differences between two lists of members.

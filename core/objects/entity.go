@@ -35,9 +35,9 @@ var Past = op.NewEntity(Ops, op.Entity{
 	Redact: func(v *op.View, id urn.ID, known any) any {
 		o, _ := known.(Object)
 		if o.Origin == nil {
-			o.Data = v.Redact(id, o.Data)
+			o.show(v.Masked(id, o.Data))
 		} else if x, ok := FindVersion(v.Now, id, o.Version); ok && v.Decide("read", op.Read, op.Object(id)).Allowed {
-			o.Data = x.visibleContent(v) // not for the permission audit.read, which would outlast a withdrawal
+			o.show(x.visibleContent(v)) // not for the permission audit.read, which would outlast a withdrawal
 		}
 		return o
 	},
@@ -94,6 +94,11 @@ func revert(tx *op.Tx, id urn.ID, past state.View, owner bool) error {
 		}
 		h.tombstone(tx, byRollback)
 		return nil
+	}
+	if was.Version != h.Version || owner && (was.OwnerID != h.OwnerID || was.HomeID != h.HomeID) {
+		if err := tx.View().RequireUnredacted("rollback", id); err != nil {
+			return err
+		}
 	}
 	data := current(past, was).Body.Bytes
 	if !owner || h.IsFile() {

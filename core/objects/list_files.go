@@ -50,7 +50,7 @@ func NewestFiles(v state.View, parent urn.ID) iter.Seq[*Header] {
 func (q *query) selectObjects(deleted search.Admission) Selection {
 	selector, g := q.v.Authorizer.(Selector), q.in.VisibleTo(q.v) //nolint:forcetypeassert // see Selector
 	if q.parent != "" {
-		return selector.SelectFiles(q.v.Now, g, q.parent, deleted)
+		return selector.SelectFiles(q.v.Now, g, q.parent, deleted, q.affectedBy)
 	}
-	return selector.Select(q.v.Now, g, q.in.ScopeID, deleted)
+	return selector.Select(q.v.Now, g, q.in.ScopeID, deleted, q.affectedBy)
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects/search"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/rules/redaction"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -38,15 +39,19 @@ type Object struct {
 	Accepted *bool         `json:"accepted,omitempty" doc:"false while the ownership is an offer; absent otherwise"`
 	Match    *search.Match `json:"match,omitempty" doc:"in a list with search: where the words were found"`
 	// FirstOwnerID is not set in the results of commands, which are stored.
-	FirstOwnerID urn.ID `json:"first_owner_id,omitempty" doc:"in gets and lists: the principal for which the object was created; absent while that is its owner"`
-	ParentID     urn.ID `json:"parent_id,omitempty" doc:"for a file: the object that it belongs to, whose owner, organization, environment and access rights it has"`
+	FirstOwnerID urn.ID   `json:"first_owner_id,omitempty" doc:"in gets and lists: the principal for which the object was created; absent while that is its owner"`
+	ParentID     urn.ID   `json:"parent_id,omitempty" doc:"for a file: the object that it belongs to, whose owner, organization, environment and access rights it has"`
+	Redacted     []string `json:"redacted,omitempty" doc:"the paths that redaction rules hide from you, whether or not they exist; absent if there are none"`
 }
+
+// show sets the content and the hidden paths.
+func (o *Object) show(data op.JSON, mask *redaction.Mask) { o.Data, o.Redacted = data, mask.Paths() }
 
 // newObject returns the representation of an object, with the content that the caller may
 // see.
 func newObject(v *op.View, h *Header, x *Version) Object {
 	o := describe(h, x)
-	o.Data = x.visibleContent(v)
+	o.show(x.visibleContent(v))
 	if h.OfferedBy != "" && !h.Accepted(v, v.At) {
 		o.Accepted = new(false)
 	}
@@ -68,7 +73,13 @@ func rebuild(v *op.View, id urn.ID) Object {
 	if !ok {
 		panic(&state.EngineError{Err: fmt.Errorf("objects: %s has no row at revision %d, which wrote it", id, v.Revision())})
 	}
-	return newObject(v, h, current(v, h))
+	o := newObject(v, h, current(v, h))
+	then := *v
+	then.Now, then.Time = v.View, v.At
+	if mask := then.Mask(id); mask != nil && !v.Decide("read", op.Read, op.Object(id)).Allowed { // the rules of a scope ended with the access
+		o.show(mask.Apply(o.Data), mask)
+	}
+	return o
 }
 
 // describe returns the representation of an object without content.
@@ -132,6 +143,14 @@ func (o Object) AppendJSON(b []byte) []byte {
 	}
 	if o.ParentID != "" {
 		text(`,"parent_id":`, string(o.ParentID))
+	}
+	if len(o.Redacted) > 0 {
+		before := `,"redacted":[`
+		for _, path := range o.Redacted {
+			text(before, path)
+			before = ","
+		}
+		b = append(b, ']')
 	}
 	return append(b, '}')
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/rules/redaction"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
@@ -43,10 +44,14 @@ var Patch = op.NewCommand(Ops, op.Spec[PatchInput, Object]{
 		if f != nil {
 			return nil, f
 		}
-		redact := func(content op.JSON) op.JSON { return tx.View().Redact(in.ID, content) }
-		changed, f := merge(content, patch, redact)
-		if f != nil {
+		v := tx.View()
+		mask := v.MaskFor("update", in.ID)
+		changed, f := merge(content, patch, mask, func(content op.JSON) op.JSON { return v.RedactWith(mask, in.ID, content) })
+		switch {
+		case f != nil:
 			return nil, f
+		case mask != nil && checkLimits(changed) != nil: // the details depend on hidden content
+			return nil, fault.New(fault.PayloadTooLarge, "the patched content would be too large; remove members, or use several objects")
 		}
 		return changed, checkLimits(changed)
 	})
@@ -62,14 +67,14 @@ const sinceHiddenPatches = 11
 // hideDenied removes the content from the reply of a patch if a rule denies reading it.
 func hideDenied(v *op.View, o Object) Object {
 	if system.LevelOf(v) >= sinceHiddenPatches && v.RuleDeniesRead(o.ID) {
-		o.Data = nil
+		o.show(nil, nil)
 	}
 	return o
 }
 
 // merge returns the content after a patch. The caller may not see all of the content: hidden members
 // remain, and a patch that would change them is rejected.
-func merge(content op.JSON, patch canon.Value, redact func(op.JSON) op.JSON) (op.JSON, *fault.Fault) {
+func merge(content op.JSON, patch canon.Value, mask *redaction.Mask, redact func(op.JSON) op.JSON) (op.JSON, *fault.Fault) {
 	before, f := canon.Parse(content)
 	if f != nil {
 		return nil, f
@@ -83,6 +88,7 @@ func merge(content op.JSON, patch canon.Value, redact func(op.JSON) op.JSON) (op
 		}
 		visible, ok = visiblePatch(before, seen, patch)
 	}
+	ok = ok && !mask.Protects(patch, seen)
 	after := op.JSON(canon.Merge(before, visible).Append(nil))
 	// The caller must see exactly what the patch describes. This also rejects a hidden member that
 	// does not exist yet, so that the result does not depend on its existence.

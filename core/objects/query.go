@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects/search"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/rules/redaction"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -169,7 +170,14 @@ func (q *query) read(id search.ID) *search.Document {
 	if !ok {
 		return nil
 	}
-	return &search.Document{Property: h.Property, Data: current(q.v, h).visibleContent(q.v)}
+	data, mask := current(q.v, h).visibleContent(q.v)
+	return &search.Document{Property: h.Property, Data: mask.Omit(data)}
+}
+
+// affectedBy implements Affected.
+func (q *query) affectedBy(mask *redaction.Mask) bool {
+	needs := q.Needs()
+	return mask != nil && (needs.Words || slices.ContainsFunc(needs.Paths, func(p search.Path) bool { return p.InData() && mask.Affects(p[1:]) }))
 }
 
 // header returns the header of an object at the revision of the answer, if the caller reads the object now.
@@ -218,7 +226,9 @@ func (q *query) list() (page op.Page[Object], err error) {
 			continue
 		}
 		item := queried(q.v, h, current(q.v, h))
-		item.Match = q.Match(item.Data)
+		if q.in.Search != "" {
+			item.Match = q.Match(q.v.Mask(h.ID).Omit(item.Data))
+		}
 		items = append(items, item)
 		if size += len(item.Data); size > pageBytes && i+1 < len(found.Hits) {
 			found.Next = hit.Position

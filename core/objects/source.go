@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/objects/search"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/rules/redaction"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
@@ -63,15 +64,18 @@ func TypesUnder(v state.View, prefix key.Key) (types []string) {
 type Selector interface {
 	// Select returns the objects that op.Authorizer.Visible returns. With a scope, only those that are readable as its shares
 	// count. deleted is the admission of the principal's deleted objects.
-	Select(v state.View, g op.ObjectQuery, scope urn.ID, deleted search.Admission) Selection
+	Select(v state.View, g op.ObjectQuery, scope urn.ID, deleted search.Admission, affected Affected) Selection
 	// SelectFiles returns the files of an object that the principal reads. deleted is the admission of deleted ones for its owner.
-	SelectFiles(v state.View, g op.ObjectQuery, parent urn.ID, deleted search.Admission) Selection
+	SelectFiles(v state.View, g op.ObjectQuery, parent urn.ID, deleted search.Admission, affected Affected) Selection
 }
+
+// Affected reports whether a query looks at content that a mask hides. The cache has all of the content, so such objects are read singly.
+type Affected func(mask *redaction.Mask) bool
 
 // Selection is the set of objects that a principal reads. Its parts can overlap.
 type Selection interface {
 	Sources() []Source
-	// Cacheable reports whether Admit can decide for the objects, and the principal sees all of their content.
+	// Cacheable reports whether Admit can decide for the objects, and only redaction rules hide content.
 	Cacheable() bool
 	// Admit decides for an object of a source, by the value of its property Class.
 	Admit(source int, class search.Value) search.Admission

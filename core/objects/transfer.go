@@ -78,6 +78,9 @@ var Transfer = op.NewCommand(Ops, op.Spec[TransferInput, Ownership]{
 			return Ownership{}, err
 		}
 	}
+	if err := tx.View().RequireUnredacted("ownership_transfer", h.ID); err != nil {
+		return Ownership{}, err
+	}
 	h.SetOwner(tx, in.OwnerID)
 	out.Accepted = consent.Shown(tx, h.Accepted(tx, tx.Time()))
 	return out, nil

@@ -21,7 +21,7 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Object]{
 	Summary:         "Replace the content of an object with a new version.",
 	Route:           "PUT /v1/objects/{id}",
 	Access:          op.May("update", op.Write, func(in UpdateInput) op.Target { return op.Object(in.ID) }).Impersonable().Confinable(),
-	Faults:          []fault.Code{fault.NotFound, fault.IsolationViolation, fault.VersionConflict, fault.PreconditionRequired, fault.ImportedObject, fault.AlreadyExists, fault.PreconditionFailed},
+	Faults:          []fault.Code{fault.NotFound, fault.PermissionDenied, fault.IsolationViolation, fault.VersionConflict, fault.PreconditionRequired, fault.ImportedObject, fault.AlreadyExists, fault.PreconditionFailed},
 	Example:         UpdateInput{ID: sample.Object, Version: 1, Data: op.JSON(`{"title":"final"}`)},
 	Result:          example,
 	Undo:            op.Reversible("update the object with the data of the previous version"),
@@ -48,6 +48,11 @@ func change(tx *op.Tx, in UpdateInput, patch func(content op.JSON) (op.JSON, err
 	}
 	if tx.Caller.Agent != nil { // the response has the content, which a rule may hide from agents
 		if err := tx.RequireLevel("read", op.Read, op.Object(in.ID)); err != nil {
+			return Object{}, err
+		}
+	}
+	if patch == nil {
+		if err := tx.View().RequireUnredacted("update", in.ID); err != nil {
 			return Object{}, err
 		}
 	}

@@ -27,12 +27,13 @@ type VersionInfo struct {
 	CreatedAt state.Time `json:"created_at" doc:"time at which the version was written"`
 	CreatedBy urn.ID     `json:"created_by" doc:"the principal that wrote it"`
 	// OnBehalfOf is set only for versions written by an agent or in an impersonation.
-	OnBehalfOf    urn.ID  `json:"on_behalf_of,omitempty" doc:"the user for whom an agent or an impersonator wrote it, if any"`
-	Reason        string  `json:"change_reason" doc:"reason that the writer stated"`
-	Origin        string  `json:"origin" doc:"how the version was created: write, restore, rollback or import"`
-	Checksum      string  `json:"checksum" doc:"commitment to the data"`
-	Data          op.JSON `json:"data,omitempty" doc:"the content"`
-	OriginVersion uint64  `json:"origin_version,omitempty" doc:"for an import, the number of this version at the partner"`
+	OnBehalfOf    urn.ID   `json:"on_behalf_of,omitempty" doc:"the user for whom an agent or an impersonator wrote it, if any"`
+	Reason        string   `json:"change_reason" doc:"reason that the writer stated"`
+	Origin        string   `json:"origin" doc:"how the version was created: write, restore, rollback or import"`
+	Checksum      string   `json:"checksum" doc:"commitment to the data"`
+	Data          op.JSON  `json:"data,omitempty" doc:"the content"`
+	OriginVersion uint64   `json:"origin_version,omitempty" doc:"for an import, the number of this version at the partner"`
+	Redacted      []string `json:"redacted,omitempty" doc:"the paths that redaction rules hide from you, whether or not they exist; absent if there are none"`
 }
 
 // ETagVersion returns the version in the ETag header of the response.
@@ -67,7 +68,7 @@ var Versions = op.NewQuery(Ops, op.Spec[VersionsInput, op.Page[VersionInfo]]{
 	size := 0
 	for x := range versions.Scan(v, r) {
 		items = append(items, info(v, x))
-		if size += int(x.Size); len(items) == in.Size() || size > pageBytes {
+		if size += len(items[len(items)-1].Data); len(items) == in.Size() || size > pageBytes {
 			return op.NewPage(items, op.Cursor(strconv.FormatUint(x.Number, 10))), nil
 		}
 	}
@@ -80,10 +81,11 @@ const pageBytes = 1 << 20
 
 // info returns the representation of a version, with the content that the caller may see.
 func info(v *op.View, x *Version) VersionInfo {
+	data, mask := x.visibleContent(v)
 	return VersionInfo{
 		ObjectID: x.ObjectID, Version: x.Number, CreatedAt: x.CreatedAt, CreatedBy: x.CreatedBy, OnBehalfOf: x.OnBehalfOf,
-		Reason: x.Reason, Origin: x.Origin, Checksum: hex.EncodeToString(x.Commitment[:]), Data: x.visibleContent(v),
-		OriginVersion: x.OriginVersion,
+		Reason: x.Reason, Origin: x.Origin, Checksum: hex.EncodeToString(x.Commitment[:]), Data: data,
+		OriginVersion: x.OriginVersion, Redacted: mask.Paths(),
 	}
 }
 

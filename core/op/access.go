@@ -6,6 +6,7 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/keyscope"
+	"github.com/weir-store/weir/core/rules/redaction"
 	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -105,6 +106,8 @@ type Request struct {
 	// Brief lets the decision omit reasons ViaHierarchy that change nothing else in it. An object
 	// has one of them for each membership below the scope that it is shared into.
 	Brief bool
+	// ByLink is View.ByLink.
+	ByLink bool
 	// Stage and Moved are the target stage and the object of a move in a pipeline, for rules. Target is the pipeline's scope.
 	Stage string
 	Moved urn.ID
@@ -287,7 +290,10 @@ type Authorizer interface {
 	// DeniedByRule reports whether a rule denies the action regardless of the principal's access
 	// level, and returns that rule.
 	DeniedByRule(v state.View, r Request) (rule urn.ID, denied bool)
-	// Redact returns the part of an object's content that a principal with the read level may see.
+	// Mask returns the paths of an object that redaction rules hide from a principal. For another action than read, it returns nil if
+	// the principal has no access of its own.
+	Mask(v state.View, r Request) *redaction.Mask
+	// Redact removes from masked content whatever else a principal with the read level may not see.
 	Redact(v state.View, r Request, content JSON) JSON
 	// Visible iterates over the objects on which a principal has at least the read level.
 	Visible(v state.View, g ObjectQuery) ObjectIterator
@@ -489,11 +495,4 @@ func (a Access) InHandler(callers string, faults ...fault.Code) Access {
 func (a Access) RulesInHandler() Access {
 	a.rulesInHandler = true
 	return a
-}
-
-// Redact returns the part of an object's content that the caller may see according to the current
-// rules. The caller must have the read level on the object. Every query that returns object content
-// must use it.
-func (v *View) Redact(object urn.ID, content JSON) JSON {
-	return v.Authorizer.Redact(v.Now, v.request("read", Read, Object(object)), content)
 }

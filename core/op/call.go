@@ -102,6 +102,8 @@ type View struct {
 	Count bool
 	// AllReasons makes decisions about the caller contain every reason; see Request.Brief.
 	AllReasons bool
+	// ByLink is set if the answer goes to the bearer of the caller's share link, which does not count as an owner for redaction.
+	ByLink bool
 	// reads are the audit entries to commit before the reply.
 	reads *[]Record
 }

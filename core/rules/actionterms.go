@@ -55,7 +55,8 @@ const limits = "rate_limit"
 // since their conditions would never match. It does not change the conditions of rule types that
 // the store does not evaluate.
 func interpret(v *op.View, kind string, raw op.JSON) (op.JSON, *fault.Fault) {
-	if len(raw) == 0 || !controlsAccess(kind) && kind != limits {
+	hides := kind == TypeRedaction && system.LevelOf(v) >= sinceRedaction && canon.Peek(raw, memberRedactions) != nil
+	if len(raw) == 0 || !controlsAccess(kind) && kind != limits && !hides {
 		return raw, nil
 	}
 	all, f := canon.Parse(raw)
@@ -148,7 +149,7 @@ func unknownKind(v *op.View, kind string) string {
 // Such rules were created before terms were validated.
 func Unmatchable(v *op.View, rule urn.ID) (where string, found bool) {
 	r, ok := find(v, rule)
-	if !ok || r.Lifecycle != Active || !controlsAccess(r.Type) && r.Type != limits {
+	if !ok || r.Lifecycle != Active || !controlsAccess(r.Type) && r.Type != limits && !r.hides() {
 		return "", false
 	}
 	conditions, f := canon.Parse(r.Body.conditions())

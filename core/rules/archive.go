@@ -30,7 +30,9 @@ var Archive = op.NewCommand(Ops, op.Spec[RuleInput, Rule]{
 	}
 	before := *r
 	r.Lifecycle = Archived
-	r.put(tx, &before)
+	if err := r.put(tx, &before); err != nil {
+		return Rule{}, err
+	}
 	r.record(tx, "lifecycle_change", &before)
 	return r.shown(), nil
 })

@@ -83,20 +83,31 @@ func bound(v state.View, rule urn.ID, t target) (*Binding, bool) {
 	return state.First(byRule.Under(v, rule, t.kind, t.id))
 }
 
-// targetRules lists the access rules that are bound to a target, for access decisions. A target
+// targetRules lists the access rules and the redaction rules that are bound to a target, for access decisions. A target
 // without such rules has no row.
 type targetRules struct {
 	TargetType string   `cbor:"1,keyasint"`
 	TargetID   string   `cbor:"2,keyasint"`
 	Rules      []urn.ID `cbor:"3,keyasint"`
+	// Redactions has all rules that hide fields, and may have some that did earlier.
+	Redactions []urn.ID `cbor:"4,keyasint,omitempty"`
+}
+
+func (r *targetRules) save(tx *op.Tx) {
+	if len(r.Rules)+len(r.Redactions) == 0 {
+		targetRuleTable.Delete(tx.Tx, state.Key(key.RuleRoster, r.TargetType, r.TargetID))
+	} else {
+		targetRuleTable.Put(tx.Tx, r)
+	}
 }
 
 var targetRuleTable = state.NewTable(state.Spec[targetRules]{
-	Space:   key.RuleRoster,
-	Derived: true,
-	Key:     func(r *targetRules) key.Key { return state.Key(key.RuleRoster, r.TargetType, r.TargetID) },
+	Space:     key.RuleRoster,
+	Derived:   true,
+	Cacheable: state.AlwaysCacheable[targetRules],
+	Key:       func(r *targetRules) key.Key { return state.Key(key.RuleRoster, r.TargetType, r.TargetID) },
 	References: func(r *targetRules, to func(key.Key)) {
-		for _, id := range r.Rules {
+		for _, id := range slices.Concat(r.Rules, r.Redactions) {
 			to(state.Key(key.Rule, id))
 		}
 	},
@@ -109,7 +120,7 @@ func loadTargetRules(v state.View, t target) *targetRules {
 	return &targetRules{TargetType: t.kind, TargetID: t.id}
 }
 
-// HasBound reports whether an access rule is bound to an object.
+// HasBound reports whether an access rule or a redaction rule is bound to an object.
 func HasBound(v state.View, object urn.ID) bool {
 	return targetRuleTable.Has(v, state.Key(key.RuleRoster, TargetObject, string(object)))
 }
@@ -131,6 +142,9 @@ type counts struct {
 	Bound [6]uint64 `cbor:"2,keyasint"`
 	// Others is the number of active bindings of other rules, maintained from feature level 2 on.
 	Others uint64 `cbor:"3,keyasint,omitempty"`
+	// Redactions is the number of rules that hide fields, and RedactedPrincipals that of their entries in the lists of principals.
+	Redactions         uint64 `cbor:"4,keyasint,omitempty"`
+	RedactedPrincipals uint64 `cbor:"5,keyasint,omitempty"`
 }
 
 var countTable = state.NewTable(state.Spec[counts]{
@@ -175,6 +189,10 @@ func (b *Binding) setActive(tx *op.Tx, rule *row, active bool) *fault.Fault {
 				t.Others--
 			}
 		})
+		if active && rule.hides() {
+			return rule.enlist(tx, b.target())
+		}
+		rule.delist(tx, b.target())
 		return nil
 	}
 	kind := slices.Index(targets, b.TargetType)
@@ -189,11 +207,7 @@ func (b *Binding) setActive(tx *op.Tx, rule *row, active bool) *fault.Fault {
 		r.Rules = slices.DeleteFunc(slices.Clone(r.Rules), func(id urn.ID) bool { return id == b.RuleID })
 		updateCounts(tx, func(t *counts) { t.Bound[kind]-- })
 	}
-	if len(r.Rules) == 0 {
-		targetRuleTable.Delete(tx.Tx, state.Key(key.RuleRoster, r.TargetType, r.TargetID))
-	} else {
-		targetRuleTable.Put(tx.Tx, r)
-	}
+	r.save(tx)
 	return nil
 }
 

@@ -12,10 +12,10 @@ import (
 type CreateInput struct {
 	Name        string  `json:"name" op:"required,min=1,max=128" doc:"the name; it need not be unique"`
 	Description string  `json:"description,omitempty" op:"max=4096" doc:"the description"`
-	Type        string  `json:"rule_type" op:"required,enum=access|sharing|visibility|ownership|constraint|redaction|rate_limit|quota|feature_flag" doc:"the type, which can't be changed later; the first five types control access in the same way"`
-	Effect      string  `json:"effect" op:"required,enum=allow|deny" doc:"deny restricts access; allow grants none and only appears in evaluations"`
+	Type        string  `json:"rule_type" op:"required,enum=access|sharing|visibility|ownership|constraint|redaction|rate_limit|quota|feature_flag" doc:"the type, which can't be changed later; the first five types control access in the same way, and redaction hides fields; feature_flag has no effect, see setting.set for flags"`
+	Effect      string  `json:"effect" op:"required,enum=allow|deny" doc:"deny restricts access; allow grants none and only appears in evaluations; a redaction rule ignores it"`
 	Priority    int64   `json:"priority,omitempty" op:"min=-1000000,max=1000000" doc:"the position in lists and reports, highest first"`
-	Conditions  op.JSON `json:"conditions,omitempty" op:"compared=object_type,max=16KiB" doc:"for access rules, any of action, principal_kind, object_type, scope_id, role and stage, each with a string or a list of alternatives. All conditions must match; without conditions the rule always matches"`
+	Conditions  op.JSON `json:"conditions,omitempty" op:"compared=object_type,max=16KiB" doc:"for access rules, any of action, principal_kind, object_type, scope_id, role and stage, each with a string or a list of alternatives. All conditions must match; without conditions the rule always matches. For redaction: redactions, which maps paths to {strategy, replacement, mask_char, visible_chars}, and any of object_type, principal_kind and role"`
 	ScopeID     urn.ID  `json:"scope_id,omitempty" op:"id=scp|org" doc:"restrict the rule to this scope and those below it, whose administrators can then create and change it"`
 	ObjectID    urn.ID  `json:"object_id,omitempty" op:"id=obj" doc:"restrict the rule to this object, whose owner can then create and change it"`
 }
@@ -36,7 +36,10 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Rule]{
 		if in.ScopeID != "" && in.ObjectID != "" {
 			return fault.InvalidInput("/object_id", "one-of", "specify either scope_id or object_id, but not both")
 		}
-		_, f := compose(in.Type, in.Effect, in.Priority, in.Conditions, sinceStage)
+		if !controlsAccess(in.Type) { // the log has redaction rules of earlier levels, which are unchecked
+			return nil
+		}
+		_, f := parse(in.Conditions, sinceStage)
 		return f
 	},
 	Prepare: func(env op.Env, in *CreateInput) (string, error) {
@@ -60,7 +63,9 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Rule]{
 	}
 	r.EntryID = e.ID
 	r.append(tx, "created")
-	r.put(tx, nil)
+	if err := r.put(tx, nil); err != nil {
+		return Rule{}, err
+	}
 	r.record(tx, "rule_change", nil)
 	return r.shown(), nil
 })
@@ -87,14 +92,17 @@ func (r *row) checkHome(tx *op.Tx) error {
 // compose validates the content of a new version at a feature level.
 func compose(kind, effect string, priority int64, raw op.JSON, level uint64) (body, *fault.Fault) {
 	b := body{Effect: effect, Priority: priority}
+	var f *fault.Fault
 	if !controlsAccess(kind) {
 		b.Other = raw
 		if len(raw) == 0 {
 			b.Other = op.JSON("{}")
 		}
-		return b, nil
+		if kind == TypeRedaction && level >= sinceRedaction {
+			f = b.parseRedaction()
+		}
+		return b, f
 	}
-	var f *fault.Fault
 	b.When, f = parse(raw, level)
 	return b, f
 }

@@ -76,7 +76,7 @@ const sinceGroups = 7
 // targets returns the targets of a request other than scopes, with the groups of the principal.
 func (b *ruleCache) targets(r *Request) []target {
 	own := r.targets()
-	if b.bound(TargetPrincipal) == 0 {
+	if !b.bound(TargetPrincipal) {
 		return own[:]
 	}
 	if b.groups == nil {
@@ -95,26 +95,38 @@ func (b *ruleCache) targets(r *Request) []target {
 	return all
 }
 
-// ruleCache reads and caches the access rules of each target in one view, for requests of one
+// ruleCache reads and caches the access rules, or the redaction rules, of each target in one view, for requests of one
 // principal.
 type ruleCache struct {
-	view  state.View
-	count *counts
-	keep  func(r *row) bool
-	read  map[target][]*row
+	view       state.View
+	count      *counts
+	redactions bool
+	keep       func(r *row) bool
+	read       map[target][]*row
 	// groups are the groups of the principal; nil if they have not been read.
 	groups []relation.Group
 }
 
-func (b *ruleCache) bound(kind string) uint64 { return b.count.Bound[slices.Index(targets, kind)] }
+// bound reports whether rules may be bound to targets of a type.
+func (b *ruleCache) bound(kind string) bool {
+	if b.redactions {
+		return kind != TargetPrincipal || b.count.RedactedPrincipals > 0
+	}
+	return b.count.Bound[slices.Index(targets, kind)] > 0
+}
 
 func (b *ruleCache) rules(t target) []*row {
-	if t.id == "" || b.bound(t.kind) == 0 {
+	if t.id == "" || !b.bound(t.kind) {
 		return nil
 	}
 	found, known := b.read[t]
 	if !known {
-		for _, id := range loadTargetRules(b.view, t).Rules {
+		list := loadTargetRules(b.view, t)
+		ids := list.Rules
+		if b.redactions {
+			ids = list.Redactions
+		}
+		for _, id := range ids {
 			if r, ok := find(b.view, id); ok && b.keep(r) {
 				found = append(found, r)
 			}

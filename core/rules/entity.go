@@ -20,12 +20,13 @@ type ruleContent struct {
 	Priority   int64   `json:"priority"`
 	Conditions op.JSON `json:"conditions"`
 	Lifecycle  string  `json:"lifecycle"`
+	Hides      bool    `json:"hides,omitempty"`
 }
 
 func knownRule(_ state.View, r *row) op.EntityState {
 	return op.EntityState{
 		ScopeID: r.ScopeID, Version: r.Changes, Ended: r.Lifecycle == Archived, State: r.shown(),
-		Content: ruleContent{r.Body.Effect, r.Body.Priority, r.Body.conditions(), r.Lifecycle},
+		Content: ruleContent{r.Body.Effect, r.Body.Priority, r.Body.conditions(), r.Lifecycle, len(r.Body.Hide) > 0},
 	}
 }
 
@@ -55,8 +56,7 @@ func revertRule(tx *op.Tx, r, was *row) error {
 	if !same {
 		r.append(tx, "rolled back")
 	}
-	r.put(tx, &before)
-	return nil
+	return r.put(tx, &before)
 }
 
 // bindingContent is the part of a binding that a rollback restores.

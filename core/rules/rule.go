@@ -5,6 +5,7 @@ package rules
 
 import (
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/rules/redaction"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -67,9 +68,10 @@ type body struct {
 	Effect   string `cbor:"1,keyasint"`
 	Priority int64  `cbor:"2,keyasint,omitempty"`
 	// When contains the conditions of an access rule, Other the conditions of all other types, as canonical
-	// JSON.
-	When  conditions `cbor:"3,keyasint,omitempty"`
-	Other op.JSON    `cbor:"4,keyasint,omitempty"`
+	// JSON. A redaction rule with an effect also has them parsed, in When and Hide.
+	When  conditions        `cbor:"3,keyasint,omitempty"`
+	Other op.JSON           `cbor:"4,keyasint,omitempty"`
+	Hide  []redaction.Field `cbor:"5,keyasint,omitempty"`
 }
 
 func (b *body) conditions() op.JSON {
@@ -80,7 +82,7 @@ func (b *body) conditions() op.JSON {
 }
 
 func (b *body) equal(c *body) bool {
-	return b.Effect == c.Effect && b.Priority == c.Priority && string(b.conditions()) == string(c.conditions())
+	return b.Effect == c.Effect && b.Priority == c.Priority && string(b.conditions()) == string(c.conditions()) && len(b.Hide) == len(c.Hide)
 }
 
 // version is one immutable version of a rule.
@@ -101,8 +103,9 @@ var byPriority = state.IndexOn(key.RulePriority, func(r *row) []any { return []a
 func rank(priority int64) uint64 { return uint64(maxPriority - priority) }
 
 var rows = state.NewTable(state.Spec[row]{
-	Space: key.Rule,
-	Key:   func(r *row) key.Key { return state.Key(key.Rule, r.ID) },
+	Space:     key.Rule,
+	Cacheable: state.AlwaysCacheable[row],
+	Key:       func(r *row) key.Key { return state.Key(key.Rule, r.ID) },
 	References: func(r *row, to func(key.Key)) {
 		to(state.Key(key.Registry, r.EntryID))
 		if r.ScopeID != "" {
@@ -143,8 +146,8 @@ func (r *row) append(tx *op.Tx, reason string) {
 	})
 }
 
-// put writes the rule after a change and updates the counts.
-func (r *row) put(tx *op.Tx, before *row) {
+// put writes the rule after a change and updates the counts. It fails if the rule begins to hide fields, and one of its targets is full.
+func (r *row) put(tx *op.Tx, before *row) error {
 	r.Changes++
 	r.UpdatedAt = tx.Time()
 	updateCounts(tx, func(t *counts) {
@@ -154,8 +157,18 @@ func (r *row) put(tx *op.Tx, before *row) {
 		if r.denies() {
 			t.Denials++
 		}
+		if before.hides() {
+			t.Redactions--
+		}
+		if r.hides() {
+			t.Redactions++
+		}
 	})
 	rows.Put(tx.Tx, r)
+	if r.hides() && !before.hides() {
+		return r.enlistAll(tx)
+	}
+	return nil
 }
 
 // record adds an audit entry for a change.
@@ -172,7 +185,7 @@ type Rule struct {
 	ID          urn.ID     `json:"id" doc:"the rule ID"`
 	Name        string     `json:"name" doc:"the name; it need not be unique"`
 	Description string     `json:"description" doc:"the description"`
-	Type        string     `json:"rule_type" doc:"access, sharing, visibility, ownership and constraint control access; redaction, rate_limit, quota and feature_flag have other purposes"`
+	Type        string     `json:"rule_type" doc:"access, sharing, visibility, ownership and constraint control access; redaction hides fields; rate_limit limits calls; quota and feature_flag have no effect"`
 	Effect      string     `json:"effect" doc:"allow or deny"`
 	Priority    int64      `json:"priority" doc:"the position in lists and reports, highest first; it does not affect the verdict"`
 	Conditions  op.JSON    `json:"conditions" doc:"the conditions under which the rule matches; without conditions it always matches"`

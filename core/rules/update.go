@@ -25,7 +25,7 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Rule]{
 	Summary:   "Update a rule by adding a new version.",
 	Route:     "PATCH /v1/rules/{id}",
 	Access:    op.Anyone("rule_change"),
-	Faults:    []fault.Code{fault.NotFound, fault.PermissionDenied, fault.PreconditionFailed, fault.VersionConflict, fault.ValidationFailed, fault.PayloadTooLarge},
+	Faults:    []fault.Code{fault.NotFound, fault.PermissionDenied, fault.PreconditionFailed, fault.VersionConflict, fault.ValidationFailed, fault.PayloadTooLarge, fault.LimitExceeded},
 	Example:   UpdateInput{ID: exampleID, Conditions: op.JSON(`{"action":"delete"}`), Reason: "updates are fine"},
 	Result:    example,
 	Undo:      op.Reversible("rule.update with the previous values"),
@@ -59,7 +59,9 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Rule]{
 	}
 	r.Body = content
 	r.append(tx, in.Reason)
-	r.put(tx, &before)
+	if err := r.put(tx, &before); err != nil {
+		return Rule{}, err
+	}
 	r.record(tx, "rule_change", &before)
 	return r.shown(), nil
 })

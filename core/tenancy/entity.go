@@ -253,6 +253,9 @@ func revertProjection(tx *op.Tx, p, was *Projection) error {
 		if f := checkSameOrg(tx, p.ScopeID, object); f != nil {
 			return f
 		}
+		if err := tx.View().RequireUnredacted("projection", p.ObjectID); err != nil {
+			return err
+		}
 		if err := checkShare(tx, p.ScopeID, object); err != nil {
 			return err
 		}

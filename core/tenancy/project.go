@@ -74,6 +74,9 @@ func ProjectWith(tx *op.Tx, in ProjectInput, check ShareCheck) (Projection, erro
 	if level > op.Read && scope.Kind == KindEnvironment {
 		return Projection{}, fault.Invalid("/level", "must be read in an environment, so that a discard leaves nothing changed outside")
 	}
+	if err := tx.View().RequireUnredacted("projection", object.ID); err != nil {
+		return Projection{}, err
+	}
 	if p, known := Projected(tx, scope.ID, object.ID); !known || !p.Live() || level > p.Level {
 		if err := check(tx, scope.ID, object); err != nil {
 			return Projection{}, err

@@ -146,6 +146,7 @@ func (b *batch) readVersion(object urn.ID, digits []byte, imported bool) {
 	b.search(object, number, content, func(s *secrets.Row, f *fingerprint.Row) bool {
 		h, _ := objects.Find(b.view, object)
 		inWindow := version.CreatedAt >= f.AddedAt-before && version.CreatedAt <= f.AddedAt+after
-		return (imported || inWindow) && leak.MayFind(b.view, s, f.Version, h)
+		hidden := (s.OrgID == "" || s.OrgID != h.OrgID) && b.as(s.OwnerID).Mask(object) != nil // the full search looks at the visible part
+		return (imported || inWindow) && !hidden && leak.MayFind(b.view, s, f.Version, h)
 	})
 }

@@ -192,7 +192,7 @@ func TestMasksNeverBecomeData(t *testing.T) {
 	w := worldOf(t, s)
 	w.ann.update(w.ann.create(`{"pin":"secret"}`), `{"pin":"none"}`)
 	w.bob.stdin = w.ann.weir(0, "export", "-", "--versions")
-	contains(t, w.bob.stdin, `{"pin":"***"}`, `"redacted":true`)
+	contains(t, w.bob.stdin, `{"pin":"***"}`, `"redacted":["*"]`)
 	contains(t, w.bob.weir(1, "import", "-"), "line 2: the version is redacted", "1 created, 1 failed")
 	equal(t, w.bob.history(), "item active 1 {\"pin\":\"none\"}\n")
 }

@@ -2,13 +2,11 @@ package exchange
 
 import (
 	"cmp"
-	"encoding/hex"
 
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/connector"
 	"github.com/weir-store/weir/core/connector/wire"
 	"github.com/weir-store/weir/core/fault"
-	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -178,13 +176,13 @@ func (b *builder) add(id string, held bool) bool {
 	item := wire.Item{Kind: wire.KindWithdraw, Number: b.last + uint64(len(b.Items)) + 1, ObjectID: id}
 	switch h, reason := b.selection.judge(urn.ID(id)); {
 	case reason == "":
-		x, _ := objects.FindVersion(b.selection.view, h.ID, h.Version)
-		size, escaped := b.size+len(x.Body.Bytes), b.escaped+escapedSize(x.Body.Bytes)
+		c := b.selection.newest(h)
+		size, escaped := b.size+len(c.data), b.escaped+escapedSize(c.data)
 		if b.size > 0 && (uint64(size) > min(wire.MaxContent, terms.BytesPerMinute) || escaped > maxEscaped) {
 			return false
 		}
 		b.size, b.escaped = size, escaped
-		item.Kind, item.Type, item.Version, item.Commitment = wire.KindObject, h.Type, x.Number, hex.EncodeToString(x.Commitment[:])
+		item.Kind, item.Type, item.Version, item.Commitment, item.Redacted = wire.KindObject, h.Type, h.Version, c.commitment, c.redacted
 	case held:
 	case reason != reasonGone:
 		b.dropped[reason]++

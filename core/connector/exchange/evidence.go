@@ -67,17 +67,23 @@ var ObjectEvidence = op.NewQuery(Ops, op.Spec[EvidenceInput, wire.ObjectEvidence
 	if !ok {
 		return none, fault.New(fault.NotFound, "the content of this version was destroyed")
 	}
-	if !bytes.Equal(v.Redact(h.ID, data), data) {
+	if shown, mask := v.Masked(h.ID, data); mask != nil || !bytes.Equal(shown, data) {
 		return none, fault.New(fault.PermissionDenied, "a part of the content is hidden from you, and the evidence contains all of it")
 	}
-	b, item, ok := in.find(v.Now, c, h, x)
+	content := sent{data: data, salt: salt, commitment: hex.EncodeToString(x.Commitment[:])}
+	b, item, ok := in.find(v.Now, c, h, x, content.commitment)
+	if !ok && !h.IsImport() {
+		if content = Select(v, c).content(x); content.redacted {
+			b, item, ok = in.find(v.Now, c, h, x, content.commitment)
+		}
+	}
 	if !ok {
-		return none, fault.New(fault.NotFound, "no receipt for version %d was found: it is not delivered yet, was skipped or rejected, or the audit trail was "+
-			"compacted; connector.traffic lists the applied versions, which version and sequence select", x.Number)
+		return none, fault.New(fault.NotFound, "no receipt for version %d was found: it is not delivered yet, was skipped or rejected, was sent under other "+
+			"redaction rules, or the audit trail was compacted; connector.traffic lists the applied versions, which version and sequence select", x.Number)
 	}
 	e := wire.ObjectEvidence{
 		Format: wire.ObjectEvidenceFormat, Link: c.Link, Number: item.Number, ObjectID: item.ObjectID, Type: item.Type, Version: item.Version,
-		Data: string(data), Salt: hex.EncodeToString(salt[:]), Commitment: item.Commitment,
+		Data: string(content.data), Salt: hex.EncodeToString(content.salt[:]), Commitment: item.Commitment,
 	}
 	if err := b.sign(v, c, &e); err != nil {
 		return none, err
@@ -113,7 +119,7 @@ func (in *EvidenceInput) connector(v *op.View, h *objects.Header) (*connector.Ro
 
 // find returns a batch whose receipt confirms that a version was applied, and its item. Nothing is stored for a sent object, so
 // the search begins at the moments at which a version is usually sent.
-func (in *EvidenceInput) find(v state.View, c *connector.Row, h *objects.Header, x *objects.Version) (*batch, *wire.Item, bool) {
+func (in *EvidenceInput) find(v state.View, c *connector.Row, h *objects.Header, x *objects.Version, commitment string) (*batch, *wire.Item, bool) {
 	direction, id, version := Sent, h.ID, x.Number
 	if h.IsImport() {
 		direction, id, version = Received, h.Origin.ObjectID, x.OriginVersion
@@ -122,7 +128,6 @@ func (in *EvidenceInput) find(v state.View, c *connector.Row, h *objects.Header,
 	if p, shared := tenancy.Projected(v, c.OutgoingScopeID(), h.ID); shared && p.ProjectedAt > x.CreatedAt && in.Sequence == 0 {
 		starts = slices.Insert(starts, 0, firstSince(v, c.ID, p.ProjectedAt))
 	}
-	commitment := hex.EncodeToString(x.Commitment[:])
 	for _, start := range starts {
 		var items uint64
 		for _, b := range state.Take(oldestFirst(v, c.ID, start), maxSearched) {

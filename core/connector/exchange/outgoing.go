@@ -52,8 +52,7 @@ func (s *Selection) judge(id urn.ID) (*objects.Header, string) {
 	if reason := s.judgeType(h.Type); reason != "" {
 		return h, reason
 	}
-	r := op.Request{Principal: s.connector.PrincipalID(), Action: "read", Need: op.Read, Target: op.Object(id), Time: s.view.Time, Brief: true}
-	if !s.view.Authorizer.Decide(s.view.Now, r).Allowed {
+	if !s.view.Authorizer.Decide(s.view.Now, s.request(id)).Allowed {
 		return h, wire.CodeDeniedByRule
 	}
 	return h, ""
@@ -81,8 +80,7 @@ func (s *Selection) Size(id urn.ID) uint64 {
 	if reason != "" {
 		return 0
 	}
-	x, _ := objects.FindVersion(s.view, id, h.Version)
-	return uint64(len(x.Body.Bytes))
+	return uint64(len(s.newest(h).data))
 }
 
 func (s *Selection) judgeType(name string) string {
@@ -125,10 +123,12 @@ func Concerns(v state.View, c *connector.Row, b *rules.Binding) bool {
 		_, shared := tenancy.Projected(v, c.OutgoingScopeID(), h.ID)
 		return shared || h.OwnerID == c.PrincipalID()
 	}
-	return target == c.ID || target == c.PrincipalID() || target == c.OutgoingScopeID()
+	return target == c.ID || target == c.PrincipalID() || target == c.OutgoingScopeID() ||
+		target == c.OrgID && rules.TypeOf(v, b.RuleID) == rules.TypeRedaction
 }
 
-// Contents returns the contents of a batch. It omits objects that may no longer leave, and versions with a known leak.
+// Contents returns the contents of a batch. It omits objects that may no longer leave, those whose redaction has changed, and versions
+// with a known leak.
 func (s *Selection) Contents(b *wire.Batch) []wire.Content {
 	contents := make([]wire.Content, 0, len(b.Items))
 	for i := range b.Items {
@@ -139,8 +139,9 @@ func (s *Selection) Contents(b *wire.Batch) []wire.Content {
 		content := wire.Content{Number: item.Number, Absent: true}
 		if _, reason := s.judge(urn.ID(item.ObjectID)); reason == "" {
 			if x, ok := objects.FindVersion(s.view, urn.ID(item.ObjectID), item.Version); ok {
-				if _, known := leak.Known(s.view, x.ObjectID, x.Body.Bytes); !known {
-					content = wire.Content{Number: item.Number, Salt: hex.EncodeToString(x.Body.Salt[:]), Data: string(x.Body.Bytes)}
+				c := s.content(x)
+				if _, known := leak.Known(s.view, x.ObjectID, x.Body.Bytes); !known && c.commitment == item.Commitment {
+					content = wire.Content{Number: item.Number, Salt: hex.EncodeToString(c.salt[:]), Data: string(c.data)}
 				}
 			}
 		}
@@ -173,8 +174,7 @@ func (s *Selection) Scan(below, above string, limit int) Part {
 		id := rows.Row().ObjectID
 		switch h, reason := s.judge(id); reason {
 		case "":
-			x, _ := objects.FindVersion(s.view, id, h.Version)
-			part.Objects = append(part.Objects, wire.Held{ObjectID: string(id), Version: x.Number, Commitment: hex.EncodeToString(x.Commitment[:])})
+			part.Objects = append(part.Objects, wire.Held{ObjectID: string(id), Version: h.Version, Commitment: s.newest(h).commitment})
 		case reasonGone:
 		default:
 			part.Dropped[reason]++

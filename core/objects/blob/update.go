@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 
+	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
@@ -86,6 +87,9 @@ func always(*op.View, any) bool { return true }
 // apply returns the data with the changes, if the retention of the file and the rights of the caller allow them.
 func (in *UpdateInput) apply(tx *op.Tx, file *objects.Header, was Data) (Data, error) {
 	d := was
+	if patch, f := canon.Parse(in.Metadata); f == nil && tx.View().Mask(file.ID).Protects(canon.Value{Kind: canon.Object}.With("metadata", patch), canon.Value{}) {
+		return d, tx.View().RequireUnredacted("update", file.ID)
+	}
 	if in.Key != nil {
 		d.Key = *in.Key
 	}

@@ -1,6 +1,7 @@
 package blob
 
 import (
+	"cmp"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
@@ -45,7 +46,7 @@ func (s *slot) mayStore(v *op.View) error {
 	if s.file == nil {
 		return v.RequireLevel("create", op.Write, op.FileOf(s.ParentID))
 	}
-	return s.mayChange(v, "update")
+	return cmp.Or(s.mayChange(v, "update"), v.RequireUnredacted("update", s.file.ID))
 }
 
 // mayChange checks that the rules and the retention of the file allow an action.

@@ -50,7 +50,7 @@ type ExportedVersion struct {
 	OrgID     urn.ID     `json:"org_id,omitempty" doc:"the organization of the object; absent for a personal object"`
 	OwnerID   urn.ID     `json:"owner_id" doc:"the owner of the object"`
 	Reason    string     `json:"reason,omitempty" doc:"reason that the writer stated"`
-	Redacted  bool       `json:"redacted,omitempty" doc:"whether members of the content are hidden from you"`
+	Redacted  []string   `json:"redacted,omitempty" doc:"the paths that redaction rules hide from you; absent if you get all of the content"`
 	Type      string     `json:"type" doc:"the type of the object"`
 	Version   uint64     `json:"version" doc:"number of the version"`
 }
@@ -135,7 +135,8 @@ func exportPage(v *op.View, in *ExportInput, at position) (op.Page[ExportedVersi
 				return op.NewPage(items, at.cursor()), nil
 			}
 			if x, ok := objects.FindVersion(v, h.ID, n); ok {
-				items, size = append(items, exported(v, h, x)), size+int(x.Size) //nolint:gosec // at most 256 KiB
+				e := exported(v, h, x)
+				items, size = append(items, e), size+len(e.Data)
 			}
 			at.next, at.version = h.ID, n
 		}
@@ -183,8 +184,10 @@ func exported(v *op.View, h *objects.Header, x *objects.Version) ExportedVersion
 		content, ok = canonical, f == nil
 	}
 	if e.Erased = !ok; ok {
-		e.Data = v.Redact(h.ID, content)
-		e.Redacted = !bytes.Equal(e.Data, content)
+		data, mask := v.Masked(h.ID, content)
+		if e.Data, e.Redacted = data, mask.Paths(); mask == nil && !bytes.Equal(data, content) {
+			e.Redacted = []string{"*"} // by an access.Redaction, which has no paths
+		}
 	}
 	return e
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/hex"
 	"math"
+	"slices"
 
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
@@ -135,7 +136,10 @@ func (p *planner) beforeDeletion(id urn.ID) uint64 {
 
 // masked reports whether the caller sees other values than content has.
 func (c *Constraint) masked(v *op.View, object urn.ID, content op.JSON) bool {
-	shown := v.Redact(object, content)
+	if slices.ContainsFunc(c.Members, v.Mask(object).Affects) {
+		return true
+	}
+	shown := v.RedactWith(nil, object, content)
 	if bytes.Equal(shown, content) {
 		return false
 	}

@@ -118,7 +118,7 @@ func (c *checker) check(o *objects.Object) {
 		return
 	}
 	c.page.Checked++
-	errors, f := violations(c.view, c.schemas, o.Data, &c.budget)
+	errors, f := violations(validatorFor(c.view, c.view.Mask(o.ID)), c.schemas, o.Data, &c.budget)
 	if c.budget.Spend(len(o.Data) / 2); f != nil { // reading and parsing
 		errors = []fault.Item{{Pointer: "/data", Code: string(f.Code), Detail: f.Detail}}
 	}

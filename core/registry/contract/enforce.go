@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/rules/redaction"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -27,13 +28,18 @@ func checkWrite(tx *op.Tx, change *objects.Changed) error {
 	for _, c := range all {
 		about = append(about, string(c.ID), strconv.FormatUint(c.Version, 10))
 	}
+	var mask *redaction.Mask
+	if change.Header.Version > 1 { // the caller has sent all of a first version
+		mask = tx.View().MaskFor("update", change.Header.ID)
+		about = append(about, mask.Paths()...)
+	}
 	warning, err := tx.Ask(change.Subject().Question(about...), func(r *op.Rehearsal) ([]byte, error) {
 		budget, ok := r.Budget.(*Budget)
 		if !ok {
 			budget = &Budget{}
 			r.Budget = budget
 		}
-		warning, f := Enforce(op.UseIn[Validator](r.View), all, change.Content, budget)
+		warning, f := Enforce(validatorFor(r.View, mask), all, change.Content, budget)
 		if f != nil {
 			return nil, op.Refusal{Fault: fit(f, fullVerdicts-r.Size)}
 		}

@@ -36,14 +36,14 @@ func (in *Trial) schemas(v *op.View) ([]Schema, *fault.Fault) {
 }
 
 // violations returns the first MaxErrors distinct violations of all schemas.
-func violations(v *op.View, schemas []Schema, data []byte, budget *Budget) ([]fault.Item, *fault.Fault) {
+func violations(val Validator, schemas []Schema, data []byte, budget *Budget) ([]fault.Item, *fault.Fault) {
 	parsed, f := canon.Parse(data)
 	if f != nil {
 		return nil, f
 	}
 	all := []fault.Item{}
 	for _, s := range schemas {
-		errors, f := op.UseIn[Validator](v).Validate(s, parsed, budget)
+		errors, f := val.Validate(s, parsed, budget)
 		if f != nil {
 			return nil, f
 		}
@@ -101,7 +101,7 @@ var Validate = op.NewQuery(Ops, op.Spec[ValidateInput, Validation]{
 	if f != nil {
 		return Validation{}, f
 	}
-	errors, f := violations(v, schemas, in.Data, &Budget{})
+	errors, f := violations(op.UseIn[Validator](v), schemas, in.Data, &Budget{})
 	if f != nil {
 		return Validation{}, f
 	}

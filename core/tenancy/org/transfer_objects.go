@@ -1,6 +1,7 @@
 package org
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/weir-store/weir/core/fault"
@@ -128,7 +129,7 @@ func transferOne(tx *op.Tx, h *objects.Header, owner urn.ID, covered bool) error
 	} else {
 		err = tx.RequireLevel(actionTransfer, op.Own, op.Object(h.ID))
 	}
-	if err != nil {
+	if err = cmp.Or(err, tx.View().RequireUnredacted(actionTransfer, h.ID)); err != nil {
 		return err
 	}
 	if f := tenancy.CheckOwnership(tx, h.OrgID, owner, tx.Time()); f != nil {

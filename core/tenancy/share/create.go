@@ -71,6 +71,9 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, CreateOutput]{
 	if f := checkOpen(tx, k.Object); f != nil {
 		return CreateOutput{}, f
 	}
+	if err := tx.View().RequireUnredacted(ActionCreate, k.Object); err != nil {
+		return CreateOutput{}, err
+	}
 	r := &row{
 		ID: tx.NewID(urn.PrefixShare), Object: k.Object, Relation: in.Relation, CreatedAt: tx.Time(), CreatedBy: tx.Caller.ID,
 		ExpiresAt: tx.Time() + state.Time(in.ExpiresIn)*second, SingleUse: in.SingleUse, Digest: in.Digest,

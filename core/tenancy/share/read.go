@@ -16,7 +16,8 @@ var Read = op.NewQuery(Ops, op.Spec[VerifyInput, objects.Object]{
 	Name:    "read",
 	Summary: "Read the object of a share link by its token; this consumes a single-use link.",
 	Doc: "Returns the newest version. The link must be for the type obj, with a role other than guest as its relation. " +
-		"Rules that deny the creator of the link to read the object also apply to the bearer. Invalid tokens give the errors of share.verify.",
+		"Rules that deny the creator of the link to read the object also apply to the bearer, and so do redaction rules as for a reader that is not the owner. " +
+		"Invalid tokens give the errors of share.verify.",
 	Route:  "POST /v1/shares/read",
 	Access: op.Open(ActionUse),
 	Faults: []fault.Code{
@@ -38,7 +39,7 @@ var Read = op.NewQuery(Ops, op.Spec[VerifyInput, objects.Object]{
 	if f := r.checkBudget(v); f != nil {
 		return objects.Object{}, f
 	}
-	now.Caller = op.Caller{ID: r.CreatedBy}
+	now.Caller, now.ByLink = op.Caller{ID: r.CreatedBy}, true
 	if err := r.checkRead(&now); err != nil {
 		return objects.Object{}, err
 	}

@@ -63,6 +63,9 @@ func (p *party) checkCreate(k Key) error {
 		if f := tenancy.CheckObjectOpen(p.v.Now, k.Object); f != nil {
 			return f
 		}
+		if p.id == p.v.Caller.ID {
+			return p.v.RequireUnredacted("tuple_create", k.Object)
+		}
 	}
 	return nil
 }

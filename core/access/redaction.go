@@ -1,0 +1,97 @@
+package access
+
+import (
+	"slices"
+
+	"github.com/weir-store/weir/core/identity"
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/rules"
+	"github.com/weir-store/weir/core/rules/redaction"
+	"github.com/weir-store/weir/core/state"
+)
+
+// maskKey is a request without its time, used as a cache key.
+type maskKey op.Request
+
+// Mask implements op.Authorizer. Masks are cached like decisions.
+func (Authorizer) Mask(v state.View, r op.Request) *redaction.Mask {
+	if rules.LoadRedactions(v) == nil {
+		return nil
+	}
+	r.OrgID, r.OrgKey = "", false // they only refuse calls
+	q := maskKey(r)
+	q.Time = 0
+	return state.Memoize(v, q, func(v state.View) *redaction.Mask { return maskOf(v, r) })
+}
+
+func maskOf(v state.View, r op.Request) *redaction.Mask {
+	p, known := identity.Find(v, r.Principal)
+	h, ok := objects.Find(v, r.Target.ID)
+	if !known || !ok {
+		return nil
+	}
+	m := masker{newEvaluator(v, p, r.Agent, r.Time, r.Environment), rules.LoadRedactions(v), r.ByLink}
+	if r.Action == "read" && m.owns(h) {
+		return m.mask(h, nil)
+	}
+	r.Brief = true
+	ways := m.ways(r)
+	if len(ways) == 0 && r.Action != "read" {
+		return nil
+	}
+	if m.mask(h, ways) == nil { // further ways could only reveal more
+		return nil
+	}
+	r.Brief = false
+	return m.mask(h, m.ways(r))
+}
+
+// masker decides what is hidden from one principal.
+type masker struct {
+	*evaluator
+	redactions *rules.Redactions
+	byLink     bool
+}
+
+// ways returns the reasons by which the principal reads an object. If there is none, it returns those for the action of the request, before
+// rules that deny. So a writer that may not read, or has deleted the object, does not escape the redaction of its scope.
+func (m *masker) ways(r op.Request) []op.Reason {
+	read := r
+	read.Action = "read"
+	if why := live(m.decide(&read, m.reasons(read)).Reasons); len(why) > 0 {
+		return why
+	}
+	return live(m.reasons(r))
+}
+
+func live(why []op.Reason) []op.Reason {
+	return slices.DeleteFunc(why, func(way op.Reason) bool { return way.Level == op.None })
+}
+
+// owns reports whether the reader is the owner itself, and not its agent or the bearer of its link.
+func (m *masker) owns(h *objects.Header) bool {
+	return h.OwnerID == m.principal.ID && m.agent == "" && !m.byLink && orgCut(m.view, h.OrgID, h.OwnerID, m.at) == ""
+}
+
+// mask returns what all of some ways hide. Without a way, as for the permission audit.read, the rules apply that need no scope.
+func (m *masker) mask(h *objects.Header, ways []op.Reason) *redaction.Mask {
+	q := m.ruleRequest(&op.Request{Target: op.Target{Entity: op.EntityObject, ID: h.ID, Type: h.Type, HomeID: h.HomeID}})
+	var each [][]redaction.Rule
+	switch {
+	case m.owns(h):
+		each, ways = append(each, m.redactions.OfOwner(&q)), nil
+	case len(ways) == 0:
+		ways = []op.Reason{{}}
+	}
+	for i := range ways {
+		q.Group = ways[i].GroupID
+		if each = append(each, m.redactions.Through(&q, h.OrgID, m.roles, ways[i].ScopeID, ways[i].FromScopeID)); len(each[i]) == 0 {
+			return nil
+		}
+	}
+	if h.Type == objects.FileType { // keys, sizes and digests also appear in lists by prefix and in the headers of downloads
+		return redaction.Combine(each...).Under("metadata")
+	}
+	return redaction.Combine(each...)
+}

@@ -1,0 +1,45 @@
+package op
+
+import (
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/rules/redaction"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// Mask returns the paths of an object that the current redaction rules hide from the caller; nil if there are none.
+func (v *View) Mask(object urn.ID) *redaction.Mask { return v.MaskFor("read", object) }
+
+// MaskFor is Mask for a caller that performs another action, and might not be able to read the object.
+func (v *View) MaskFor(action string, object urn.ID) *redaction.Mask {
+	return v.Authorizer.Mask(v.Now, v.request(action, Read, Object(object)))
+}
+
+// Redact returns the part of an object's content that the caller may see according to the current
+// rules. The caller must have the read level on the object. Every query that returns object content
+// must use it, or Masked.
+func (v *View) Redact(object urn.ID, content JSON) JSON {
+	return v.RedactWith(v.Mask(object), object, content)
+}
+
+// Masked returns the results of Redact and of Mask.
+func (v *View) Masked(object urn.ID, content JSON) (JSON, *redaction.Mask) {
+	mask := v.Mask(object)
+	return v.RedactWith(mask, object, content), mask
+}
+
+// RedactWith is Redact with a mask that is known.
+func (v *View) RedactWith(mask *redaction.Mask, object urn.ID, content JSON) JSON {
+	return v.Authorizer.Redact(v.Now, v.request("read", Read, Object(object)), mask.Apply(content))
+}
+
+var hasHiddenPaths = fault.Reason("object-redacted", "a redaction rule hides fields of the object from you; change other fields with object.patch, or ask a principal that reads all of it")
+
+// RequireUnredacted returns an *AccessDenied if the caller has access to an object, but with hidden paths. It is for actions that need or
+// replace all of the content, or open another way to it. The caller checks the level first.
+func (v *View) RequireUnredacted(action string, object urn.ID) error {
+	if mask := v.MaskFor(action, object); mask != nil {
+		f := fault.New(fault.PermissionDenied, "%s", hasHiddenPaths).With("redacted", mask.Paths())
+		return &AccessDenied{Fault: f, Action: action, Target: Object(object), Decision: Decision{Visible: true}}
+	}
+	return nil
+}

@@ -1,0 +1,113 @@
+package redaction
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/weir-store/weir/core/urn"
+)
+
+// Rule is a rule that applies to a reader.
+type Rule struct {
+	ID urn.ID
+	// Home is the scope or object whose administrators can change the rule; empty for the cluster.
+	Home   urn.ID
+	Fields []Field
+}
+
+// Combine returns the mask of a reader that has several ways of access, given the rules of each. It hides the paths that all ways hide.
+func Combine(ways ...[]Rule) *Mask {
+	var fields []Field
+	for i, rules := range ways {
+		if i == 0 {
+			fields = strictest(rules)
+		} else if !slices.EqualFunc(rules, ways[i-1], func(a, b Rule) bool { return a.ID == b.ID }) {
+			fields = common(fields, strictest(rules))
+		}
+		if len(fields) == 0 {
+			break
+		}
+	}
+	return newMask(fields)
+}
+
+// strictest returns the fields of one way in the order of their paths. For each path, the higher strategy wins, then the lower ID.
+func strictest(rules []Rule) (fields []Field) {
+	type candidate struct {
+		*Field
+		rule *Rule
+	}
+	var all []candidate
+	for i := range rules {
+		for j := range rules[i].Fields {
+			all = append(all, candidate{&rules[i].Fields[j], &rules[i]})
+		}
+	}
+	slices.SortFunc(all, func(a, b candidate) int {
+		return cmp.Or(strings.Compare(a.Path, b.Path), cmp.Compare(b.Strategy, a.Strategy), cmp.Compare(a.rule.ID, b.rule.ID))
+	})
+	var winner candidate
+	for i, c := range all {
+		if i == 0 || c.Path != winner.Path {
+			winner, fields = c, append(fields, *c.Field)
+		} else if last := &fields[len(fields)-1]; c.rule.Home != winner.rule.Home {
+			last.Visible = min(last.Visible, c.Visible) // or a tenant could edit an old rule to undo the mask of the cluster
+		}
+	}
+	return fields
+}
+
+// common returns the fields that two ways both hide, each as the more revealing way shows it.
+func common(a, b []Field) (both []Field) {
+	for _, f := range a {
+		if other, ok := find(b, f.Path); ok {
+			both = append(both, weaker(f, other))
+		} else if hasParent(b, f.Path) {
+			both = append(both, f)
+		}
+	}
+	for _, f := range b {
+		if _, ok := find(a, f.Path); !ok && hasParent(a, f.Path) {
+			both = append(both, f)
+		}
+	}
+	slices.SortFunc(both, func(a, b Field) int { return strings.Compare(a.Path, b.Path) })
+	return both
+}
+
+// weaker returns the field that reveals more. Texts on which the two disagree become the defaults, so that the administrator of one
+// scope cannot choose what is read through another.
+func weaker(a, b Field) Field {
+	if cmp.Or(cmp.Compare(b.Strategy, a.Strategy), cmp.Compare(a.Visible, b.Visible)) < 0 {
+		a, b = b, a
+	}
+	if a.Replacement != b.Replacement {
+		a.Replacement = defaultReplacement
+	}
+	if a.MaskChar != b.MaskChar {
+		a.MaskChar = defaultMaskChar
+	}
+	return a
+}
+
+func find(fields []Field, path string) (Field, bool) {
+	at, ok := slices.BinarySearchFunc(fields, path, func(f Field, path string) int { return strings.Compare(f.Path, path) })
+	if !ok {
+		return Field{}, false
+	}
+	return fields[at], true
+}
+
+// hasParent reports whether one of the fields contains a path.
+func hasParent(fields []Field, path string) bool {
+	for i, c := range path {
+		if c != '.' && c != '[' {
+			continue
+		}
+		if _, ok := find(fields, path[:i]); ok {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,142 @@
+// Package redaction parses the paths of redaction rules, combines them, and hides them in the content of objects.
+// Package rules stores the rules, and package access decides which of them apply.
+package redaction
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/weir-store/weir/core/canon"
+)
+
+// Strategy is how a value is hidden. A higher one hides more. The numbers are stored.
+type Strategy uint8
+
+const (
+	mask Strategy = iota + 1
+	replace
+	omit
+)
+
+var strategies = []string{mask: "mask", replace: "replace", omit: "omit"}
+
+// Field is a path that a rule hides.
+type Field struct {
+	Path        string   `cbor:"1,keyasint"`
+	Strategy    Strategy `cbor:"2,keyasint"`
+	Replacement string   `cbor:"3,keyasint"`
+	MaskChar    string   `cbor:"4,keyasint"`
+	Visible     int      `cbor:"5,keyasint,omitempty"`
+}
+
+// The limits of one rule, and its defaults.
+const (
+	maxPaths       = 64
+	maxNames       = 16
+	maxPathBytes   = 1024
+	maxReplacement = 1024
+
+	defaultReplacement = "[REDACTED]"
+	defaultMaskChar    = "*"
+)
+
+// each is the step into the elements of a list.
+const each = "[*]"
+
+// Mistake is a part of the member redactions that is invalid.
+type Mistake struct {
+	// Pointer is relative to the member.
+	Pointer, Detail string
+}
+
+// Parse returns the fields in the member redactions of a rule's conditions.
+func Parse(v canon.Value) ([]Field, *Mistake) {
+	if v.Kind != canon.Object || len(v.Members) > maxPaths {
+		return nil, &Mistake{"", `must be an object with at most 64 paths, such as {"ssn":{"strategy":"omit"}}`}
+	}
+	var fields []Field
+	for _, m := range v.Members {
+		at := "/" + canon.Pointer(m.Name)
+		if why := checkPath(m.Name); why != "" {
+			return nil, &Mistake{at, why}
+		}
+		if m.Value.Kind != canon.Object {
+			return nil, &Mistake{at, `must be an object, such as {"strategy":"omit"}`}
+		}
+		f := Field{Path: m.Name, Strategy: replace, Replacement: defaultReplacement, MaskChar: defaultMaskChar}
+		for _, option := range m.Value.Members {
+			if why := f.set(option.Name, option.Value); why != "" {
+				return nil, &Mistake{at + "/" + canon.Pointer(option.Name), why}
+			}
+		}
+		fields = append(fields, f)
+	}
+	return fields, nil
+}
+
+// checkPath returns the reason why a path is invalid, or "". It rejects the syntax of other tools, which would silently hide nothing.
+func checkPath(path string) string {
+	names := strings.Split(path, ".")
+	if len(names) > maxNames || len(path) > maxPathBytes {
+		return "is too long; a path has at most 16 names and 1,024 bytes"
+	}
+	for i, name := range names {
+		name, _ = cutLists(name)
+		if name == "" || name == "*" || name == "$" && i == 0 || name != strings.TrimSpace(name) || strings.ContainsAny(name, "[]") {
+			return "is not a path; join names by dots, and write [*] after the name of a list, as in contacts[*].email"
+		}
+	}
+	return ""
+}
+
+// cutLists separates a name from the steps into lists that follow it.
+func cutLists(part string) (name string, lists int) {
+	for ; strings.HasSuffix(part, each); lists++ {
+		part = part[:len(part)-len(each)]
+	}
+	return part, lists
+}
+
+// set sets an option. It returns the reason why it is invalid, or "".
+func (f *Field) set(name string, v canon.Value) string {
+	text := v.Kind == canon.String
+	switch name {
+	case "strategy":
+		n := slices.Index(strategies, v.Text)
+		if !text || n < 1 {
+			return "must be replace, omit or mask"
+		}
+		f.Strategy = Strategy(n) //nolint:gosec // at most 3
+	case "replacement":
+		if f.Replacement = v.Text; !text || len(v.Text) > maxReplacement {
+			return "must be a string of at most 1,024 bytes"
+		}
+	case "mask_char":
+		if f.MaskChar = v.Text; !text || utf8.RuneCountInString(v.Text) != 1 {
+			return "must be a string of one character"
+		}
+	case "visible_chars":
+		n, err := strconv.ParseUint(v.Text, 10, 16)
+		if f.Visible = int(n); v.Kind != canon.Number || err != nil {
+			return "must be an integer from 0 to 65535"
+		}
+	default:
+		return "is unknown; use strategy, replacement, mask_char or visible_chars"
+	}
+	return ""
+}
+
+// hide returns the text that a reader gets instead of a value.
+func (f *Field) hide(v canon.Value) string {
+	if f.Strategy != mask || v.Kind != canon.String {
+		return f.Replacement
+	}
+	chars := []rune(v.Text)
+	masked := len(chars)
+	if masked > f.Visible {
+		masked -= f.Visible
+	}
+	return strings.Repeat(f.MaskChar, masked) + string(chars[masked:])
+}

@@ -1,0 +1,182 @@
+package redaction
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/slicesx"
+)
+
+// Mask is the paths of an object that are hidden from one reader. It is immutable. A nil *Mask hides nothing.
+type Mask struct {
+	fields []Field
+	root   node
+}
+
+// node is a position in the tree of the paths. Below a field, nothing counts.
+type node struct {
+	field   *Field
+	members map[string]*node
+	each    *node
+}
+
+func newMask(fields []Field) *Mask {
+	if len(fields) == 0 {
+		return nil
+	}
+	m := &Mask{fields: fields}
+	for i := range fields {
+		n := &m.root
+		for part := range strings.SplitSeq(fields[i].Path, ".") {
+			n = n.add(cutLists(part))
+		}
+		n.field = &fields[i]
+	}
+	return m
+}
+
+// add returns the node for a member and for steps into lists after it, and creates it if necessary.
+func (n *node) add(name string, lists int) *node {
+	if n.members == nil {
+		n.members = map[string]*node{}
+	}
+	if n.members[name] == nil {
+		n.members[name] = &node{}
+	}
+	for n = n.members[name]; lists > 0; n, lists = n.each, lists-1 {
+		if n.each == nil {
+			n.each = &node{}
+		}
+	}
+	return n
+}
+
+// CacheSize returns the approximate size for the row cache.
+func (m *Mask) CacheSize() (size int) {
+	for _, path := range m.Paths() {
+		size += 150 * (2 + strings.Count(path, ".") + strings.Count(path, each))
+	}
+	return size
+}
+
+// Paths returns the hidden paths in order.
+func (m *Mask) Paths() []string {
+	if m == nil {
+		return nil
+	}
+	return slicesx.Map(m.fields, func(f Field) string { return f.Path })
+}
+
+// Under returns the part of the mask that concerns one member of the content.
+func (m *Mask) Under(name string) *Mask {
+	if m == nil {
+		return nil
+	}
+	return newMask(slices.DeleteFunc(slices.Clone(m.fields), func(f Field) bool { return f.Path != name && !strings.HasPrefix(f.Path, name+".") }))
+}
+
+// maxContent is the maximum size of an object's content.
+const maxContent = 256 << 10
+
+// Apply returns content as the reader gets it. If replacements would make it larger than an object can be, it omits the members instead.
+func (m *Mask) Apply(content []byte) []byte {
+	if shown, ok := m.rewrite(content, &rewriter{room: maxContent}); ok {
+		return shown
+	}
+	return m.Omit(content)
+}
+
+// Omit returns content without the hidden members, as filters and searches see it.
+func (m *Mask) Omit(content []byte) []byte {
+	shown, _ := m.rewrite(content, &rewriter{omitAll: true})
+	return shown
+}
+
+func (m *Mask) rewrite(content []byte, w *rewriter) (shown []byte, fits bool) {
+	if m == nil || len(content) == 0 {
+		return content, true
+	}
+	v, f := canon.ParseLarge(content)
+	if f != nil { // stored content is valid
+		return []byte("{}"), true
+	}
+	if w.visit(&m.root, &v); w.room < 0 {
+		return nil, false
+	}
+	shown = v.Append(make([]byte, 0, len(content)))
+	return shown, len(shown) <= maxContent
+}
+
+// rewriter changes a value that it has parsed itself, in place.
+type rewriter struct {
+	omitAll bool
+	// room is the bytes that further replacements may have.
+	room int
+}
+
+// visit hides the paths of a node in a value. It returns false if the value must be removed.
+func (w *rewriter) visit(n *node, v *canon.Value) (keep bool) {
+	switch {
+	case n == nil, w.room < 0:
+	case n.field != nil:
+		if w.omitAll || n.field.Strategy == omit {
+			return false
+		}
+		*v = canon.Value{Kind: canon.String, Text: n.field.hide(*v)}
+		w.room -= len(v.Text)
+	case v.Kind == canon.Array:
+		v.Elems = filter(v.Elems, func(e *canon.Value) bool { return w.visit(n.each, e) })
+	default:
+		v.Members = filter(v.Members, func(m *canon.Member) bool { return w.visit(n.members[m.Name], &m.Value) })
+	}
+	return true
+}
+
+func filter[T any](all []T, keep func(*T) bool) []T {
+	kept := all[:0]
+	for i := range all {
+		if keep(&all[i]) {
+			kept = append(kept, all[i])
+		}
+	}
+	return kept
+}
+
+// Protects reports whether a merge patch would write a hidden path or replace a value around one. Members that repeat what the reader
+// has seen do not count. The answer does not depend on hidden content.
+func (m *Mask) Protects(patch, seen canon.Value) bool {
+	return m != nil && m.root.protects(patch, seen)
+}
+
+func (n *node) protects(patch, seen canon.Value) bool {
+	if n.field != nil || n.each != nil || patch.Kind != canon.Object {
+		return true
+	}
+	return slices.ContainsFunc(patch.Members, func(m canon.Member) bool {
+		below := n.members[m.Name]
+		shown, ok := seen.Get(m.Name)
+		return below != nil && (!ok || !shown.Equal(m.Value)) && below.protects(m.Value, shown)
+	})
+}
+
+// Affects reports whether the value at a path of a query can contain hidden content. Such paths step into lists by themselves.
+func (m *Mask) Affects(names []string) bool { return m != nil && m.root.affects(names) }
+
+func (n *node) affects(names []string) bool {
+	return n != nil && (n.field != nil || len(names) == 0 || n.members[names[0]].affects(names[1:]) || n.each.affects(names))
+}
+
+// Hides reports whether a JSON Pointer into the content leads to a hidden value, or into one.
+func (m *Mask) Hides(pointer string) bool {
+	return m != nil && m.root.hides(strings.Split(pointer, "/")[1:])
+}
+
+var unescape = strings.NewReplacer("~1", "/", "~0", "~")
+
+func (n *node) hides(steps []string) bool {
+	if n == nil || n.field != nil || len(steps) == 0 {
+		return n != nil && n.field != nil
+	}
+	return n.members[unescape.Replace(steps[0])].hides(steps[1:]) || strings.Trim(steps[0], "0123456789") == "" && n.each.hides(steps[1:])
+}

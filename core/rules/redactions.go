@@ -1,0 +1,165 @@
+package rules
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/rules/redaction"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// TypeRedaction is the type of the rules that hide fields.
+const TypeRedaction = "redaction"
+
+const (
+	// sinceRedaction is the feature level from which new versions of redaction rules are parsed, and so take effect.
+	sinceRedaction = 11
+	// maxRedactions is the maximum number of redaction rules with an effect per target.
+	maxRedactions = 20
+	// memberRedactions is the member of the conditions with the paths.
+	memberRedactions = "redactions"
+)
+
+// parseRedaction sets When and Hide from the conditions of a redaction rule. A rule without paths stays unchecked.
+func (b *body) parseRedaction() *fault.Fault {
+	all, f := canon.Parse(b.Other)
+	paths, ok := all.Get(memberRedactions)
+	if !ok {
+		return f
+	}
+	for _, m := range all.Members {
+		switch a := attribute(max(slices.Index(attributeNames[:], m.Name), 0)); { //nolint:gosec // less than attributes
+		case a == attrPrincipalKind, a == attrObjectType, a == attrRole:
+			c := condition{Attribute: a}
+			if c.AnyOf, f = a.values(m.Value, "/"+m.Name); f != nil {
+				return f
+			}
+			b.When = append(b.When, c)
+		case m.Name != memberRedactions:
+			return invalidCondition("/"+canon.Pointer(m.Name), "unknown condition; use one of redactions, object_type, principal_kind, role")
+		}
+	}
+	var mistake *redaction.Mistake
+	if b.Hide, mistake = redaction.Parse(paths); mistake != nil {
+		return invalidCondition("/"+memberRedactions+mistake.Pointer, mistake.Detail)
+	}
+	return nil
+}
+
+// hides reports whether the rule is an active redaction rule with an effect.
+func (r *row) hides() bool { return r != nil && r.Lifecycle == Active && len(r.Body.Hide) > 0 }
+
+// enlist adds a rule that hides to the list of a target. It drops the rules that no longer do, since archiving does not visit the targets.
+func (r *row) enlist(tx *op.Tx, t target) *fault.Fault {
+	list := loadTargetRules(tx, t)
+	if slices.Contains(list.Redactions, r.ID) {
+		return nil
+	}
+	kept := slices.DeleteFunc(slices.Clone(list.Redactions), func(id urn.ID) bool {
+		other, _ := find(tx, id)
+		return !other.hides()
+	})
+	if len(kept) >= maxRedactions {
+		return fault.New(fault.LimitExceeded, tooManyRules, maxRedactions).With("max_rules", int64(maxRedactions))
+	}
+	list.setRedactions(tx, append(kept, r.ID))
+	return nil
+}
+
+// enlistAll calls enlist for the active bindings of a rule that has begun to hide.
+func (r *row) enlistAll(tx *op.Tx) error {
+	for _, b := range BindingsAbout(tx, r.ID) {
+		if b.Lifecycle != Active {
+			continue
+		}
+		if f := r.enlist(tx, b.target()); f != nil {
+			return f
+		}
+	}
+	return nil
+}
+
+// delist removes a rule from the list of a target, if it is there.
+func (r *row) delist(tx *op.Tx, t target) {
+	list := loadTargetRules(tx, t)
+	if at := slices.Index(list.Redactions, r.ID); at >= 0 {
+		list.setRedactions(tx, slices.Delete(slices.Clone(list.Redactions), at, at+1))
+	}
+}
+
+func (r *targetRules) setRedactions(tx *op.Tx, ids []urn.ID) {
+	if r.TargetType == TargetPrincipal {
+		updateCounts(tx, func(t *counts) { t.RedactedPrincipals += uint64(len(ids)) - uint64(len(r.Redactions)) })
+	}
+	r.Redactions = ids
+	r.save(tx)
+}
+
+// Redactions evaluates the redaction rules of one view, for requests of one principal.
+type Redactions struct{ book ruleCache }
+
+// LoadRedactions returns the Redactions of a view, or nil if no rule hides anything, after reading a single small row.
+func LoadRedactions(v state.View) *Redactions {
+	count := loadCounts(v)
+	if count.Redactions == 0 {
+		return nil
+	}
+	return &Redactions{ruleCache{view: v, count: count, redactions: true, keep: (*row).hides, read: map[target][]*row{}}}
+}
+
+// OfOwner returns the rules that apply to the owner of an object.
+func (d *Redactions) OfOwner(r *Request) []redaction.Rule {
+	return matching(nil, d.book.rules(target{TargetPrincipal, string(r.Principal)}), new(r.facts()))
+}
+
+// Through returns the rules that apply to one way of access to an object of an organization, which may be empty. The way depends on some
+// scopes. roles is as for Denials.DeniesThrough.
+func (d *Redactions) Through(r *Request, org urn.ID, roles func(scope urn.ID) []string, scopes ...urn.ID) []redaction.Rule {
+	var general []*row
+	for _, t := range append(d.book.targets(r), target{TargetScope, string(org)}) {
+		general = append(general, d.book.rules(t)...)
+	}
+	f := r.facts()
+	found := matching(nil, general, &f)
+	for _, scope := range scopes {
+		if scope == "" {
+			continue
+		}
+		all := append(slices.Clip(general), d.book.rules(target{TargetScope, string(scope)})...)
+		if slices.ContainsFunc(all, (*row).needsRole) {
+			f[attrRole] = roles(scope)
+		}
+		found = matching(found, all, &f)
+	}
+	return found
+}
+
+// matching appends the rules whose conditions hold, unless they were found before.
+func matching(found []redaction.Rule, list []*row, f *facts) []redaction.Rule {
+	for _, r := range list {
+		if r.Body.When.hold(f) && !slices.ContainsFunc(found, func(x redaction.Rule) bool { return x.ID == r.ID }) {
+			found = append(found, redaction.Rule{ID: r.ID, Home: cmp.Or(r.ScopeID, r.ObjectID), Fields: r.Body.Hide})
+		}
+	}
+	return found
+}
+
+// WithoutEffect returns the reason why an active rule of the type redaction or feature_flag has no effect, or "".
+func WithoutEffect(v state.View, id urn.ID) string {
+	r, ok := find(v, id)
+	switch {
+	case !ok || r.Lifecycle != Active || r.hides():
+	case r.Type == "feature_flag":
+		return "rules of the type feature_flag have no effect; store the flag as the setting flag.NAME of a scope, and archive the rule"
+	case r.Type != TypeRedaction:
+	case len(canon.Peek(r.Body.Other, memberRedactions)) > len("{}"):
+		return "the redaction rule has no effect, because it was written before feature level 11; check its conditions, and save them with rule.update"
+	default:
+		return "the redaction rule has no effect, because its conditions have no paths in redactions; add them, or archive the rule"
+	}
+	return ""
+}
