@@ -261,7 +261,7 @@ func (w *checkedEngine) checkCachedResults() {
 	})
 }
 
-// compute returns the result for the key of a cached one: an answer, a subject, a departure or an access decision.
+// compute returns the result for the key of a cached one: an answer, a subject, a departure, a mask or an access decision.
 func (w *checkedEngine) compute(question any, v state.View, at state.Time) any {
 	if q, ok := question.(gateway.CachedQuery); ok {
 		return q.Answer(v, at, access.Authorizer{}, nil) // answers with sealed content are never cached
@@ -276,7 +276,9 @@ func (w *checkedEngine) compute(question any, v state.View, at state.Time) any {
 	if !ok {
 		w.tb.Errorf("the cache has a result for the unknown key %+v", question)
 	}
-	r.Time = at
+	if r.Time = at; reflect.TypeOf(question).Name() == "maskKey" {
+		return access.Authorizer{}.Mask(v, r)
+	}
 	return access.Authorizer{}.Decide(v, r)
 }
 
