@@ -11,8 +11,8 @@ import (
 	"github.com/weir-store/weir/core/state"
 )
 
-// maskKey is a request without its time, used as a cache key.
-type maskKey op.Request
+// MaskKey is a request without its time, used as a cache key.
+type MaskKey op.Request
 
 // Mask implements op.Authorizer. Masks are cached like decisions.
 func (Authorizer) Mask(v state.View, r op.Request) *redaction.Mask {
@@ -20,7 +20,7 @@ func (Authorizer) Mask(v state.View, r op.Request) *redaction.Mask {
 		return nil
 	}
 	r.OrgID, r.OrgKey = "", false // they only refuse calls
-	q := maskKey(r)
+	q := MaskKey(r)
 	q.Time = 0
 	return state.Memoize(v, q, func(v state.View) *redaction.Mask { return maskOf(v, r) })
 }

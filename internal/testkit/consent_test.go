@@ -26,6 +26,8 @@ func TestAgents(t *testing.T) { runStories(t, "testdata/agents.txt") }
 
 func TestFiles(t *testing.T) { runStories(t, "testdata/files.txt") }
 
+func TestRedaction(t *testing.T) { runStories(t, "testdata/redaction.txt") }
+
 func runStories(t *testing.T, file string) {
 	t.Helper()
 	text, err := os.ReadFile(file)

@@ -37,6 +37,8 @@ type history struct {
 	revisions []uint64
 	// found counts the objects in the answers.
 	found int
+	// redacts makes the rules hide members instead of objects.
+	redacts bool
 }
 
 func newHistory(t *testing.T, seed uint64) *history {
@@ -117,7 +119,12 @@ func (h *history) change() {
 		},
 		func() {
 			conditions := pick(h.r, input{"action": "read", "role": "viewer"}, input{"action": "read", "object_type": "memo"}, input{"action": "read", "scope_id": scope})
-			rule := h.must(root, "rule.create", input{"name": "r", "rule_type": "access", "effect": "deny", "conditions": conditions}).ID
+			kind := "access"
+			if h.redacts {
+				kind, conditions = "redaction", pick(h.r, input{}, input{}, input{"role": "viewer"}, input{"object_type": "memo"})
+				conditions["redactions"] = input{pick(h.r, "a", "b"): input{"strategy": pick(h.r, "omit", "replace", "mask"), "visible_chars": 2}}
+			}
+			rule := h.must(root, "rule.create", input{"name": "r", "rule_type": kind, "effect": "deny", "conditions": conditions}).ID
 			target := pick(h.r, [2]any{"object", object}, [2]any{"object", object}, [2]any{"scope", scope}, [2]any{"object_type", typ}, [2]any{"principal", h.anyone()})
 			binding := input{"id": rule, "target_type": target[0], "target_id": target[1]}
 			grant(root, "rule.bind", binding, "rule.unbind", binding)
@@ -249,6 +256,8 @@ func TestQueriesEqualTheirDefinition(t *testing.T) {
 				h.Search.Limit = 12 << 10
 			case 4:
 				h.Configure(func(c *gateway.Config) { c.Authorizer = access.Authorizer{Redactions: []access.Redaction{hideB}} })
+			case 5, 6:
+				h.redacts = true
 			}
 			for step := range 200 {
 				if h.change(); step%20 == 19 {

@@ -47,7 +47,9 @@ func itemOf(o objects.Object) item {
 	_ = json.Unmarshal(o.Data, &data) // an import can have no data
 	values := map[string]any{"type": o.Type, "owner_id": string(o.OwnerID), "version": float64(o.Version), "updated_at": o.UpdatedAt.String()}
 	for name, v := range data {
-		values["data."+name] = v
+		if !slices.Contains(o.Redacted, name) {
+			values["data."+name] = v
+		}
 	}
 	return item{o, values}
 }

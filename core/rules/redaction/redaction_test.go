@@ -1,0 +1,160 @@
+package redaction_test
+
+import (
+	"bytes"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/rules/redaction"
+	"github.com/weir-store/weir/core/urn"
+)
+
+func value(tb testing.TB, text string) canon.Value {
+	tb.Helper()
+	v, f := canon.Parse([]byte(text))
+	if f != nil {
+		tb.Fatalf("%s: %v", text, f)
+	}
+	return v
+}
+
+// way returns rules that are written as "ID HOME REDACTIONS".
+func way(tb testing.TB, texts ...string) (rules []redaction.Rule) {
+	tb.Helper()
+	for _, text := range texts {
+		parts := strings.SplitN(text, " ", 3)
+		fields, mistake := redaction.Parse(value(tb, parts[2]))
+		if mistake != nil {
+			tb.Fatalf("%s: %+v", text, mistake)
+		}
+		rules = append(rules, redaction.Rule{ID: urn.ID(parts[0]), Home: urn.ID(parts[1]), Fields: fields})
+	}
+	return rules
+}
+
+func maskOf(tb testing.TB, redactions string) *redaction.Mask {
+	tb.Helper()
+	return redaction.Combine(way(tb, "1 a "+redactions))
+}
+
+func TestApply(t *testing.T) {
+	const last4 = `{"n":{"strategy":"mask","visible_chars":4}}`
+	for _, c := range []struct{ redactions, content, want, omitted string }{
+		{last4, `{"n":"1234"}`, `{"n":"****"}`, `{}`},
+		{last4, `{"n":"123456"}`, `{"n":"**3456"}`, `{}`},
+		{last4, `{"n":123456,"x":1.10}`, `{"n":"[REDACTED]","x":1.10}`, `{"x":1.10}`},
+		{last4, `{"n":null}`, `{"n":"[REDACTED]"}`, `{}`},
+		{last4, `{"N":"123456"}`, `{"N":"123456"}`, `{"N":"123456"}`},
+		{`{"n":{"strategy":"mask"}}`, `{"n":"abc"}`, `{"n":"***"}`, `{}`},
+		{`{"n":{"strategy":"mask","mask_char":"•","visible_chars":2}}`, `{"n":"Größe😀"}`, `{"n":"••••e😀"}`, `{}`},
+		{`{"a.b":{"replacement":""}}`, `{"a":{"b":{"c":1},"d":2}}`, `{"a":{"b":"","d":2}}`, `{"a":{"d":2}}`},
+		{`{"a":{},"a.b":{"strategy":"omit"}}`, `{"a":{"b":1}}`, `{"a":"[REDACTED]"}`, `{}`},
+		{`{"a[*].b":{"strategy":"omit"}}`, `{"a":[{"b":1,"c":2},3,{"b":4}]}`, `{"a":[{"c":2},3,{}]}`, `{"a":[{"c":2},3,{}]}`},
+		{`{"a[*][*]":{"replacement":"x"}}`, `{"a":[[1,2],3]}`, `{"a":[["x","x"],3]}`, `{"a":[[],3]}`},
+		{`{"a[*]":{"replacement":"` + strings.Repeat("x", 1000) + `"}}`, `{"a":[` + strings.Repeat("1,", 100_000) + `1],"b":1}`, `{"a":[],"b":1}`, `{"a":[],"b":1}`},
+		{`{"a":{"strategy":"mask","mask_char":"\u0001"}}`, `{"a":"` + strings.Repeat("x", 100_000) + `"}`, `{}`, `{}`},
+	} {
+		m := maskOf(t, c.redactions)
+		if got, omitted := m.Apply([]byte(c.content)), m.Omit([]byte(c.content)); string(got) != c.want || string(omitted) != c.omitted {
+			t.Errorf("%.80s on %.80s: %.80s and %.80s, want %s and %s", c.redactions, c.content, got, omitted, c.want, c.omitted)
+		}
+	}
+}
+
+func TestMistakes(t *testing.T) {
+	many := ""
+	for i := range 64 {
+		many += fmt.Sprintf(`"p%d":{},`, i)
+	}
+	long := strings.Repeat("a.", 16) + "a"
+	cases := map[string]string{
+		`null`: "", `["a"]`: "", `{` + many + `"q":{}}`: "", `{"a":"omit"}`: "/a", `{"a/b":null}`: "/a~1b", `{"` + strings.Repeat("a", 1025) + `":{}}`: "/?",
+		`{"a":{"strategy":"hash"}}`: "/a/strategy", `{"a":{"strategy":""}}`: "/a/strategy", `{"a":{"stratgy":"omit"}}`: "/a/stratgy",
+		`{"a":{"replacement":0}}`: "/a/replacement", `{"a":{"replacement":"` + strings.Repeat("x", 1025) + `"}}`: "/a/replacement",
+		`{"a":{"mask_char":"ab"}}`: "/a/mask_char", `{"a":{"mask_char":""}}`: "/a/mask_char", `{"a":{"mask_char":1}}`: "/a/mask_char",
+		`{"a":{"visible_chars":-1}}`: "/a/visible_chars", `{"a":{"visible_chars":1.5}}`: "/a/visible_chars", `{"a":{"visible_chars":"4"}}`: "/a/visible_chars",
+	}
+	for _, path := range []string{"", "a..b", "[x]", "[*]", "a.[*]", ".a", "a.", "a[0]", "a[]", "a[*]b", "a.*", "$.a", "a. b", long} {
+		cases[`{"`+path+`":{}}`] = "/" + path
+	}
+	for text, want := range cases {
+		if _, mistake := redaction.Parse(value(t, text)); mistake == nil || mistake.Pointer != want {
+			t.Errorf("%.60s: %+v, want the pointer %q", text, mistake, want)
+		}
+	}
+	maskOf(t, `{`+many[len(`"p0":{},`):]+`"`+long[2:]+`":{}}`)
+}
+
+func TestCombine(t *testing.T) {
+	const content = `{"a":{"b":"123456","c":1},"n":"123456"}`
+	mask := func(n int) string { return fmt.Sprintf(`{"n":{"strategy":"mask","visible_chars":%d}}`, n) }
+	const omit, a = `{"n":{"strategy":"omit"}}`, `{"a":{"b":"123456","c":1}`
+	for name, c := range map[string]struct {
+		ways [][]string
+		want string
+	}{
+		"omit wins":                      {[][]string{{"1 s " + mask(4), "3 s " + omit, `2 s {"n":{}}`}}, a + `}`},
+		"replace wins over mask":         {[][]string{{"1 s " + mask(4), `2 s {"n":{}}`}}, a + `,"n":"[REDACTED]"}`},
+		"the lower ID wins":              {[][]string{{`2 s {"n":{"replacement":"2"}}`, `1 t {"n":{"replacement":"1"}}`}}, a + `,"n":"1"}`},
+		"also among masks of one home":   {[][]string{{"1 s " + mask(4), "2 s " + mask(1)}}, a + `,"n":"**3456"}`},
+		"another home limits a mask":     {[][]string{{"1 s " + mask(5), "2  " + mask(1)}}, a + `,"n":"*****6"}`},
+		"a way without rules":            {[][]string{{"1 s " + omit}, {}}, content},
+		"ways with different paths":      {[][]string{{"1 s " + omit}, {`2 t {"a":{}}`}}, content},
+		"the more revealing way counts":  {[][]string{{"1 s " + omit}, {"2 t " + mask(4)}, {"3 u " + mask(1)}}, a + `,"n":"**3456"}`},
+		"one way hides the parent":       {[][]string{{`1 s {"a":{}}`}, {`2 t {"a.b":{"strategy":"omit"},"ab":{}}`}}, `{"a":{"c":1},"n":"123456"}`},
+		"one way cannot choose the text": {[][]string{{`1 s {"n":{"replacement":"999999"}}`}, {`2 t {"n":{"replacement":"?"}}`}}, a + `,"n":"[REDACTED]"}`},
+	} {
+		var ways, reversed [][]redaction.Rule
+		for i := range c.ways {
+			ways, reversed = append(ways, way(t, c.ways[i]...)), append(reversed, way(t, c.ways[len(c.ways)-1-i]...))
+		}
+		for _, m := range []*redaction.Mask{redaction.Combine(ways...), redaction.Combine(reversed...)} {
+			if got := m.Apply([]byte(content)); string(got) != c.want || (m == nil) != (c.want == content) {
+				t.Errorf("%s: %s with the paths %q, want %s", name, got, m.Paths(), c.want)
+			}
+		}
+	}
+}
+
+func TestPaths(t *testing.T) {
+	m, seen := maskOf(t, `{"n":{},"a.b":{"strategy":"omit"},"l[*].e":{},"x/y":{}}`), value(t, `{"n":"[REDACTED]","a":{"c":1},"l":[{"e":"[REDACTED]"}]}`)
+	for patch, want := range map[string]bool{
+		`{"o":1}`: false, `{"a":{"c":2}}`: false, `{"n":"[REDACTED]","l":[{"e":"[REDACTED]"}]}`: false,
+		`{"n":1}`: true, `{"n":null}`: true, `{"a":{"b":null}}`: true, `{"a":null}`: true, `{"a":[]}`: true, `{"l":[]}`: true, `{"l":{}}`: true,
+	} {
+		if m.Protects(value(t, patch), seen) != want {
+			t.Errorf("the patch %s is protected: %t", patch, !want)
+		}
+	}
+	for path, want := range map[string]bool{"n": true, "n.x": true, "a": true, "a.b": true, "l.e": true, "a.c": false, "l.f": false, "o": false} {
+		if m.Affects(strings.Split(path, ".")) != want {
+			t.Errorf("the path %s is affected: %t", path, !want)
+		}
+	}
+	for pointer, want := range map[string]bool{"/n": true, "/n/0": true, "/l/12/e": true, "/x~1y": true, "": false, "/a": false, "/l/0": false, "/l/e": false} {
+		if m.Hides(pointer) != want {
+			t.Errorf("the pointer %q is hidden: %t", pointer, !want)
+		}
+	}
+}
+
+// Whatever a rule and a content are, the result is canonical JSON, and omitting removes all that the mask has written.
+func FuzzMask(f *testing.F) {
+	f.Add(`{"a[*].b":{"strategy":"mask","visible_chars":1},"c.d":{"replacement":"x"},"e":{"strategy":"omit"}}`, `{"a":[{"b":"äbc"},2],"c":{"d":[1]},"e":1}`)
+	f.Add(`{"a[*][*]":{},"a[*]":{"strategy":"omit"}}`, `{"a":[[1],{}]}`)
+	f.Fuzz(func(t *testing.T, redactions, text string) {
+		v, _ := canon.Parse([]byte(redactions))
+		fields, mistake := redaction.Parse(v)
+		content, bad := canon.Canonical([]byte(text))
+		if mistake != nil || bad != nil {
+			return
+		}
+		m := redaction.Combine([]redaction.Rule{{Fields: fields}})
+		shown := m.Apply(content)
+		if again, bad := canon.Canonical(shown); bad != nil || !bytes.Equal(again, shown) || !bytes.Equal(m.Omit(shown), m.Omit(content)) {
+			t.Errorf("%s becomes %s, and without the paths %s: %v", content, shown, m.Omit(content), bad)
+		}
+	})
+}
