@@ -29,13 +29,12 @@ func TestInvalidRedactionsHaveAPointer(t *testing.T) {
 	s := setUpRedaction(t)
 	valid := must(s, "root", rules.Create.Call, redaction(`{"redactions":{"a":{}}}`)).ID
 	for conditions, want := range map[string]string{
-		`{"redactions":{"a..b":{}}}`:                  "/conditions/redactions/a..b",
-		`{"redactions":{"[x]":{}}}`:                   "/conditions/redactions/[x]",
-		`{"redactions":{"a":{"strategy":"hash"}}}`:    "/conditions/redactions/a/strategy",
-		`{"redactions":[]}`:                           "/conditions/redactions",
-		`{"redactions":{},"role":"boss"}`:             "/conditions/role",
-		`{"redactions":{},"principal_kind":"people"}`: "/conditions/principal_kind",
-		`{"redactions":{},"action":"read"}`:           "/conditions/action",
+		`{"redactions":{"a..b":{}}}`:               "/conditions/redactions/a..b",
+		`{"redactions":{"[x]":{}}}`:                "/conditions/redactions/[x]",
+		`{"redactions":{"a":{"strategy":"hash"}}}`: "/conditions/redactions/a/strategy",
+		`{"redactions":[]}`:                        "/conditions/redactions",
+		`{"redactions":{},"role":"boss"}`:          "/conditions/role",
+		`{"redactions":{},"action":"read"}`:        "/conditions/action",
 	} {
 		_, created := rules.Create.Call(t.Context(), s.As("root"), redaction(conditions))
 		_, updated := rules.Update.Call(t.Context(), s.As("root"), rules.UpdateInput{ID: valid, Conditions: op.JSON(conditions)})

@@ -235,6 +235,9 @@ func checkScopeOwner(c *checkRun, row any) {
 // the binding of the older rule.
 func checkRuleConflict(c *checkRun, row any) {
 	b := row.(*rules.Binding)
+	if b.Unlisted(c.v) {
+		c.result.violation(fmt.Sprintf("the redaction rule %s is bound to the %s %s, but missing from its list; unbind it and bind it again", b.RuleID, b.TargetType, b.TargetID))
+	}
 	bound := rules.BoundRules(c.v, b.TargetType, b.TargetID)
 	i := slices.IndexFunc(bound, func(r rules.Rule) bool { return r.ID == b.RuleID })
 	if b.Lifecycle != rules.Active || i < 0 {

@@ -99,6 +99,12 @@ func (r *targetRules) setRedactions(tx *op.Tx, ids []urn.ID) {
 	r.save(tx)
 }
 
+// Unlisted reports whether the binding should hide fields, but readers would not find its rule.
+func (b *Binding) Unlisted(v state.View) bool {
+	r, _ := find(v, b.RuleID)
+	return b.Lifecycle == Active && r.hides() && !slices.Contains(loadTargetRules(v, b.target()).Redactions, r.ID)
+}
+
 // Redactions evaluates the redaction rules of one view, for requests of one principal.
 type Redactions struct{ book ruleCache }
 
