@@ -33,7 +33,7 @@ import (
 	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/notifications/email"
 	"github.com/weir-store/weir/core/notifications/rule"
-	"github.com/weir-store/weir/core/notifications/template"
+	mailtemplate "github.com/weir-store/weir/core/notifications/template"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/blob"
 	"github.com/weir-store/weir/core/objects/portable"
@@ -43,6 +43,7 @@ import (
 	"github.com/weir-store/weir/core/registry"
 	"github.com/weir-store/weir/core/registry/contract"
 	"github.com/weir-store/weir/core/registry/naming"
+	"github.com/weir-store/weir/core/registry/template"
 	"github.com/weir-store/weir/core/rules"
 	"github.com/weir-store/weir/core/rules/quota"
 	"github.com/weir-store/weir/core/rules/ratelimit"
@@ -90,6 +91,7 @@ func Sets() []*op.Set {
 		unique.Ops,
 		setting.Ops,
 		setting.Flags,
+		template.Ops,
 		tuple.Ops,
 		tuple.RuleOps,
 		org.Ops,
@@ -128,7 +130,7 @@ func Sets() []*op.Set {
 		inbox.Ops,
 		rule.Ops,
 		email.Ops,
-		template.Ops,
+		mailtemplate.Ops,
 		compliance.Ops,
 	}
 }

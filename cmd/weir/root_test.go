@@ -39,3 +39,13 @@ func TestEveryCommandRefusesWhatItDoesNotKnow(t *testing.T) {
 		}
 	})
 }
+
+// A backup has no input in the store: its flags name local folders and buckets, which a template must not choose.
+func TestEveryCreateTakesTemplates(t *testing.T) {
+	leaves(newRoot(), func(c *cobra.Command) {
+		want := c.Name() == "create" && c.Parent().Name() != "backup"
+		if has := c.Flags().Lookup("template") != nil; has != want {
+			t.Errorf("%s has --template: %t", c.CommandPath(), has)
+		}
+	})
+}

@@ -111,6 +111,7 @@ func (s *connected) readable(user string) bool {
 		`object.count {"type":"invoice"}`:                         `"count":1`,
 		`object.versions {"id":"$import"}`:                        importedData,
 		`object.get_version {"id":"$import","version":1}`:         importedData,
+		`template.render {"id":"$import"}`:                        `"foreign":true`,
 		`object.diff {"id":"$import","from":1,"to":1}`:            `"changed":{}`,
 		`temporal.reconstruct {"entity":"object","id":"$import"}`: importedData,
 		`access.check {"action":"read","object_id":"$import"}`:    `"allowed":true`,

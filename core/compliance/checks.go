@@ -60,7 +60,7 @@ var checks = []*check{
 	{policy, "schedule_consistency", "every schedule has an action", "scheduling", forRows(checkSchedule, key.Schedule)},
 	{integrity, "trace_coverage", "every change recorded in a row has an audit entry, and audit entries refer to existing records", "audit", forRows(checkTrace, key.Principal, key.Credential, key.ObjectVersion, key.Tombstone, key.Scope, key.Membership, key.Projection, key.Audit, key.Tuple)},
 	{integrity, "contract_integrity", "every contract has its versions", "registry/contract", forRows(checkContract, key.Contract, key.ContractVersion)},
-	{integrity, "template_integrity", "every template has its versions", "registry/template", nil},
+	{integrity, "template_integrity", "every object, and thus every template, names its newest version; version_integrity checks the earlier ones", "registry/template", forRows(checkVersions, key.Object)},
 
 	{integrity, "row_integrity", "every row can be decoded, has the right key, is in its indexes, and refers to existing rows", "audit", checkAllRows},
 	{integrity, "version_integrity", "the versions of each object are numbered without gaps and match their commitments", "objects", forRows(checkVersions, key.Object, key.ObjectVersion)},

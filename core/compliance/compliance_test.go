@@ -252,6 +252,9 @@ func TestPlantedDefects(t *testing.T) {
 		{"a version that was skipped", "version_integrity", "version 3, but not 2", func(s *store) {
 			s.put(state.Key(key.ObjectVersion, s.note, uint64(2)), nil)
 		}},
+		{"a template that does not name its newest version", "template_integrity", "higher than its current one", func(s *store) {
+			edit(s, objectKey(s.note), s.header(s.note), func(h *objects.Header) { h.Version-- })
+		}},
 		{"data that were changed", "version_integrity", "do not match their commitment", func(s *store) {
 			edit(s, state.Key(key.ObjectVersion, s.note, uint64(2)), s.version(s.note, 2), func(x *objects.Version) { x.Body.Bytes = []byte(`{"n":9}`) })
 		}},
@@ -352,7 +355,7 @@ func TestReport(t *testing.T) {
 		t.Fatalf("%+v, %v", r, err)
 	}
 	for _, l := range r.Layers {
-		if want := l.Number <= 11 && l.Name != "templates" || l.Number >= 13; l.Present != want || (l.Operations > 0) != want {
+		if want := l.Number <= 11 || l.Number >= 13; l.Present != want || (l.Operations > 0) != want {
 			t.Errorf("%+v", l)
 		}
 	}

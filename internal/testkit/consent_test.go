@@ -28,6 +28,8 @@ func TestFiles(t *testing.T) { runStories(t, "testdata/files.txt") }
 
 func TestRedaction(t *testing.T) { runStories(t, "testdata/redaction.txt") }
 
+func TestTemplates(t *testing.T) { runStories(t, "testdata/templates.txt") }
+
 func runStories(t *testing.T, file string) {
 	t.Helper()
 	text, err := os.ReadFile(file)

@@ -156,6 +156,7 @@ var day = []step{
 		org.freeze {"id":"$org"}`},
 	{name: "use the records again", admin: true, again: true, script: `
 		object.get {"id":"$obj"}
+		template.render {"id":"$obj"}
 		file.list {"id":"$obj"}
 		object.patch {"id":"$obj","patch":{"done":true}}
 		secret.resolve {"name":"DB_PASSWORD"}

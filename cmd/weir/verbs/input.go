@@ -213,8 +213,8 @@ func (in *input) content(text string) ([]byte, error) {
 	return []byte(text), nil
 }
 
-// input combines arguments, flags and an object from a file, if any, into the JSON input of the
-// operation. Arguments and flags take precedence.
+// input combines arguments, flags, an object from a file and a template, if any, into the JSON input of the
+// operation. They take precedence in this order.
 func (v *verb) input(args []string, r *record) ([]byte, error) {
 	out := []byte{'{'}
 	add := func(name string, value []byte) {
@@ -228,6 +228,8 @@ func (v *verb) input(args []string, r *record) ([]byte, error) {
 		name := strings.ToUpper(v.form.word(f))
 		if i >= len(args) {
 			if value, ok := r.member(f); ok {
+				add(f.Name, value.Append(nil))
+			} else if value, ok := v.base.inherited(f, r); ok {
 				add(f.Name, value.Append(nil))
 			} else {
 				missing = append(missing, name)
@@ -245,6 +247,7 @@ func (v *verb) input(args []string, r *record) ([]byte, error) {
 	}
 	for _, in := range v.inputs {
 		value, written := r.member(in.field)
+		inherited, inherits := v.base.inherited(in.field, r)
 		switch {
 		case in.cleared && in.json != nil:
 			return nil, &failure.UsageError{Key: "--clear-" + v.form.word(in.field), Problem: "cannot be combined with a value", Fix: "use one of them"}
@@ -252,9 +255,11 @@ func (v *verb) input(args []string, r *record) ([]byte, error) {
 			none, _ := cleared(in.field)
 			add(in.field.Name, []byte(none))
 		case in.json != nil:
-			add(in.field.Name, in.json)
+			add(in.field.Name, v.base.merge(in.field.Name, in.json))
 		case written:
-			add(in.field.Name, value.Append(nil))
+			add(in.field.Name, v.base.merge(in.field.Name, value.Append(nil)))
+		case inherits:
+			add(in.field.Name, inherited.Append(nil))
 		case in.field.Required || in.field.Path:
 			missing = append(missing, "--"+v.form.word(in.field))
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/weir-store/weir/cmd/weir/failure"
+	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
@@ -22,13 +23,17 @@ import (
 type record struct {
 	canon.Value
 	file string
+	// from is nil for a template.
 	from *document
 	// at is the position in the document.
 	at string
 }
 
-// place returns the file and line of a value.
+// place returns the file and line of a value, or its pointer in a template.
 func (r *record) place(pointer string) string {
+	if r.from == nil {
+		return fmt.Sprintf("%s (%.200s)", r.file, output.Clean(pointer))
+	}
 	return r.file + ":" + strconv.Itoa(r.from.line(r.at+pointer))
 }
 
@@ -118,7 +123,7 @@ func takesFile(o *op.Operation) bool {
 	return o.Kind == op.KindCommand && o.Intake == nil && slices.ContainsFunc(o.Input.Fields, func(f *op.Field) bool { return !f.Path && !f.Query && !f.Prepared })
 }
 
-// records returns the objects in the file of the flag --file, and names members that are ignored.
+// records returns the objects in the file of the flag --file.
 func (v *verb) records(c *cobra.Command) ([]*record, error) {
 	if v.file == "" {
 		return nil, nil
@@ -127,22 +132,27 @@ func (v *verb) records(c *cobra.Command) ([]*record, error) {
 	if err != nil {
 		return nil, err
 	}
+	return found, v.checkMembers(c, found...)
+}
+
+// checkMembers rejects unknown members of records, and names those that are ignored.
+func (v *verb) checkMembers(c *cobra.Command, records ...*record) error {
 	var ignored []string
-	for _, r := range found {
+	for _, r := range records {
 		skip, err := r.ignored(v.op)
 		if err != nil {
-			return nil, err
+			return err
 		}
 		ignored = append(ignored, skip...)
 	}
 	if slices.Sort(ignored); len(ignored) > 0 {
 		c.PrintErrf("ignored fields that this command does not set: %s\n", strings.Join(slices.Compact(ignored), ", "))
 	}
-	return found, nil
+	return nil
 }
 
 // lines returns a function that returns the file and line of a value in the input. It returns nothing
-// for values that do not come from a file.
+// for values that do not come from a file or a template.
 func (v *verb) lines(records []*record) func(pointer string) string {
 	return func(pointer string) string {
 		r := first(records)
@@ -154,6 +164,9 @@ func (v *verb) lines(records []*record) func(pointer string) string {
 }
 
 func (v *verb) line(r *record, pointer string) string {
+	if pointer != "" && v.fromTemplate(r, pointer) {
+		return v.base.place(pointer)
+	}
 	given := func(in *input) bool { return in.field.Name == topName(pointer) && (in.json != nil || in.cleared) }
 	if r == nil || slices.ContainsFunc(v.inputs, given) {
 		return ""

@@ -30,8 +30,8 @@ type resolver struct {
 	// postponed reports that a text which can be an id or a name was left as an id. With all, such
 	// texts are looked up too.
 	postponed, all bool
-	// times contains flags with the times that replaced their durations.
-	times []string
+	// retryFlags contains flags with the times that replaced their durations, and with the version of the template.
+	retryFlags []string
 }
 
 // call makes the replacements in a call, and reports whether there were any.
@@ -92,7 +92,7 @@ func (r *resolver) value(ctx context.Context, f *op.Field, s *op.Shape, ids []st
 func (r *resolver) text(ctx context.Context, f *op.Field, s *op.Shape, ids []string, text, at string) (string, error) {
 	o, flag := r.verb.op, r.verb.flagNames()[topName(at)]
 	place := flag
-	if _, written := r.record.member(f); written || !f.Path {
+	if _, written := r.record.member(f); written || !f.Path || r.verb.fromTemplate(r.record, at) {
 		if line := r.verb.line(r.record, at); line != "" {
 			place = line + ": " + f.Name
 		}
@@ -102,8 +102,8 @@ func (r *resolver) text(ctx context.Context, f *op.Field, s *op.Shape, ids []str
 		if err != nil {
 			return "", &failure.UsageError{Key: place, Problem: err.Error()}
 		}
-		if t != text && place == flag && at == "/"+f.Name && !slices.Contains(r.times, flag+" "+t) {
-			r.times = append(r.times, flag+" "+t)
+		if t != text && place == flag && at == "/"+f.Name && !slices.Contains(r.retryFlags, flag+" "+t) {
+			r.retryFlags = append(r.retryFlags, flag+" "+t)
 		}
 		return t, nil
 	}
@@ -111,6 +111,8 @@ func (r *resolver) text(ctx context.Context, f *op.Field, s *op.Shape, ids []str
 	inBody := o.Kind == op.KindCommand && !f.Path && !f.Query
 	switch {
 	case len(ref.Prefixes) == 0, inBody && at == "/id": // the id of a new principal
+		return text, nil
+	case r.verb.fromTemplate(r.record, at) && r.verb.base.foreign: // its author could give the name to another entity after the review
 		return text, nil
 	case inBody && !r.all && !ref.Free && !slices.Contains(filters, f.Name) && ref.Uncertain():
 		r.postponed = true

@@ -37,6 +37,9 @@ func (v *verb) run(c *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
+	if err := v.loadTemplate(c); err != nil {
+		return err
+	}
 	call, err := v.call(args, records)
 	if err != nil {
 		return err
@@ -49,6 +52,9 @@ func (v *verb) run(c *cobra.Command, args []string) error {
 	runner = withSettings(runner, v.op)
 	call.Token = endpoint.Token
 	r := &resolver{verb: v, records: records, now: time.Now()}
+	if v.base != nil {
+		r.retryFlags = []string{templateKey + " " + v.base.pinned}
+	}
 	if r.finder, err = v.target.Finder(endpoint, call.Stale); err != nil {
 		return err
 	}
@@ -85,7 +91,7 @@ func (v *verb) run(c *cobra.Command, args []string) error {
 	}
 	if err != nil {
 		return &failure.CallError{
-			RequestID: call.RequestID, IdempotencyKey: call.IdempotencyKey, RetryFlags: r.times, Flags: v.flagNames(), Line: v.lines(records),
+			RequestID: call.RequestID, IdempotencyKey: call.IdempotencyKey, RetryFlags: r.retryFlags, Flags: v.flagNames(), Line: v.lines(records),
 			Hint: r.finder.Hint(err, endpoint.ActAs), Err: err,
 		}
 	}

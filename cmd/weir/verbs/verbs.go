@@ -84,6 +84,10 @@ type verb struct {
 	shares                              []string
 	shareLevel                          string
 	all, watch, yes                     bool
+
+	// template is the value of the flag, and base the template that it names; nil without one.
+	template string
+	base     *base
 }
 
 func (form Form) newVerb(o *op.Operation, target *remote.Target) *verb {
@@ -143,6 +147,9 @@ func (v *verb) commonFlags() {
 	}
 	if takesFile(o) {
 		f.StringVarP(&v.file, "file", "f", "", "JSON or YAML file with the input; - reads the standard input. Flags take precedence")
+	}
+	if v.command.Name() == "create" {
+		v.templateFlag()
 	}
 	if needsConfirmation(o) {
 		f.BoolVarP(&v.yes, "yes", "y", false, "do not ask for confirmation")
@@ -227,7 +234,7 @@ func usage(f *op.Field) string {
 }
 
 func (v *verb) args(c *cobra.Command, args []string) error {
-	if len(args) == len(v.path) || len(args) == 0 && v.file != "" {
+	if len(args) == len(v.path) || len(args) == 0 && v.file+v.template != "" {
 		return nil
 	}
 	var names []string

@@ -1,0 +1,78 @@
+// Package template returns the data of an object as the input of a command.
+package template
+
+import (
+	"cmp"
+
+	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// Ops are the operations on templates.
+var Ops = &op.Set{Noun: "template", Group: "Release", Short: "Use an object as a command's input", InOrgs: true, Doc: "Any object can be a " +
+	"template: its data are the input of a command, such as object.create. It is versioned, shared, deleted and rolled back as an object."}
+
+// RenderInput selects a version of a template, and the changes to its data.
+type RenderInput struct {
+	ID        urn.ID  `json:"id" op:"path,id=obj" doc:"the object"`
+	Version   uint64  `json:"version,omitempty" op:"min=1" doc:"number of a version; the newest if absent"`
+	Overrides op.JSON `json:"overrides,omitempty" op:"max=256KiB" doc:"a JSON merge patch (RFC 7396): null removes a member, objects are merged, and all other values replace the template's"`
+}
+
+// Rendered is the input that a template yields.
+type Rendered struct {
+	Data      op.JSON `json:"data" doc:"the data of the version, with the overrides"`
+	Version   uint64  `json:"version" doc:"number of the version"`
+	CreatedBy urn.ID  `json:"created_by" doc:"the principal that wrote the version"`
+	Foreign   bool    `json:"foreign,omitempty" doc:"true if another principal wrote the version or a change that it still contains, or if the history is too long to rule that out"`
+}
+
+// Render merges overrides into the data of an object.
+var Render = op.NewQuery(Ops, op.Spec[RenderInput, Rendered]{
+	Name:    "render",
+	Summary: "Show the data of a template with overrides; nothing is created.",
+	Doc: "There are no variables or expressions. A command runs this input with your rights, so if foreign is true, review the data and request that " +
+		"version from then on. Callers from whom a rule hides fields of the object are refused.",
+	Route:   "POST /v1/templates/{id}/render",
+	Access:  op.May("read", op.Read, func(in RenderInput) op.Target { return op.Object(in.ID) }),
+	Faults:  []fault.Code{fault.NotFound, fault.PermissionDenied},
+	Example: RenderInput{ID: sample.Object, Overrides: op.JSON(`{"data":{"amount":12}}`)},
+	Result:  Rendered{Data: op.JSON(`{"data":{"amount":12,"currency":"EUR"},"type":"invoice"}`), Version: 1, CreatedBy: "alice"},
+}, func(v *op.View, in RenderInput) (Rendered, error) {
+	h, ok := objects.Find(v, in.ID)
+	if !ok || h.Lifecycle == objects.Tombstoned {
+		return Rendered{}, op.NotFound()
+	}
+	if err := v.RequireUnredacted("read", h.ID); err != nil {
+		return Rendered{}, err
+	}
+	x, data, ok := load(v, h.ID, cmp.Or(in.Version, h.Version))
+	if !ok {
+		return Rendered{}, op.NotFound()
+	}
+	v.AuditContentRead(objects.ReadRecord(h))
+	out := Rendered{Version: x.Number, CreatedBy: x.CreatedBy, Foreign: isForeign(v, x, data)}
+	if len(in.Overrides) > 0 {
+		overrides, f := canon.Parse(in.Overrides)
+		if f != nil {
+			return Rendered{}, f
+		}
+		data = canon.Merge(data, overrides)
+	}
+	out.Data = data.Append(nil)
+	return out, nil
+})
+
+// load returns a version and its data. It returns false if the version does not exist or its content cannot be opened.
+func load(v *op.View, id urn.ID, number uint64) (x *objects.Version, data canon.Value, ok bool) {
+	if x, ok = objects.FindVersion(v, id, number); !ok {
+		return nil, data, false
+	}
+	content, _, ok := x.Content(v)
+	data, f := canon.Parse(content)
+	return x, data, ok && f == nil
+}
