@@ -10,6 +10,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/weir-store/weir/cmd/weir/document"
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/op"
@@ -197,8 +198,8 @@ func (in *input) document(text string) ([]byte, error) {
 	if f == nil {
 		return []byte(plain), nil
 	}
-	if name, ok := strings.CutPrefix(text, "@"); ok && isYAMLName(name) {
-		return onlyDocument(name, raw)
+	if name, ok := strings.CutPrefix(text, "@"); ok && document.IsYAMLName(name) {
+		return document.Only(name, raw)
 	}
 	if _, err := os.Stat(text); err == nil {
 		return nil, errors.New("is the name of a file; put @ before it to read the file")

@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/weir-store/weir/cmd/weir/document"
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/core/canon"
@@ -24,7 +25,7 @@ type record struct {
 	canon.Value
 	file string
 	// from is nil for a template.
-	from *document
+	from *document.Document
 	// at is the position in the document.
 	at string
 }
@@ -34,7 +35,7 @@ func (r *record) place(pointer string) string {
 	if r.from == nil {
 		return fmt.Sprintf("%s (%.200s)", r.file, output.Clean(pointer))
 	}
-	return r.file + ":" + strconv.Itoa(r.from.line(r.at+pointer))
+	return r.file + ":" + strconv.Itoa(r.from.Line(r.at+pointer))
 }
 
 // readRecords returns the objects in a file for an operation. Lists, also in the form in which the
@@ -48,13 +49,13 @@ func readRecords(o *op.Operation, stdin io.Reader, name string) ([]*record, erro
 	if name == "-" {
 		name = "standard input"
 	}
-	documents, err := parseDocuments(name, raw)
+	documents, err := document.Parse(name, raw)
 	if err != nil {
 		return nil, &failure.UsageError{Key: name, Problem: err.Error()}
 	}
 	var found []*record
 	for _, d := range documents {
-		r := &record{Value: d.value, file: name, from: d}
+		r := &record{Value: d.Value, file: name, from: d}
 		list := r.Value
 		if items, ok := r.Get("items"); ok && items.Kind == canon.Array {
 			if _, known := o.Input.Field("items"); !known {
@@ -132,14 +133,14 @@ func (v *verb) records(c *cobra.Command) ([]*record, error) {
 	if err != nil {
 		return nil, err
 	}
-	return found, v.checkMembers(c, found...)
+	return found, checkMembers(c, v.op, found...)
 }
 
 // checkMembers rejects unknown members of records, and names those that are ignored.
-func (v *verb) checkMembers(c *cobra.Command, records ...*record) error {
+func checkMembers(c *cobra.Command, o *op.Operation, records ...*record) error {
 	var ignored []string
 	for _, r := range records {
-		skip, err := r.ignored(v.op)
+		skip, err := r.ignored(o)
 		if err != nil {
 			return err
 		}
@@ -164,7 +165,7 @@ func (v *verb) lines(records []*record) func(pointer string) string {
 }
 
 func (v *verb) line(r *record, pointer string) string {
-	if pointer != "" && v.fromTemplate(r, pointer) {
+	if pointer != "" && fromTemplate(v, r, pointer) {
 		return v.base.place(pointer)
 	}
 	given := func(in *input) bool { return in.field.Name == topName(pointer) && (in.json != nil || in.cleared) }

@@ -37,7 +37,7 @@ func (v *verb) run(c *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	if err := v.loadTemplate(c); err != nil {
+	if err := loadTemplate(c, v); err != nil {
 		return err
 	}
 	call, err := v.call(args, records)

@@ -149,7 +149,7 @@ func (v *verb) commonFlags() {
 		f.StringVarP(&v.file, "file", "f", "", "JSON or YAML file with the input; - reads the standard input. Flags take precedence")
 	}
 	if v.command.Name() == "create" {
-		v.templateFlag()
+		templateFlag(v)
 	}
 	if needsConfirmation(o) {
 		f.BoolVarP(&v.yes, "yes", "y", false, "do not ask for confirmation")

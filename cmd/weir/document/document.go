@@ -1,4 +1,5 @@
-package verbs
+// Package document parses JSON and YAML files, with the line of each value.
+package document
 
 import (
 	"bytes"
@@ -17,15 +18,15 @@ import (
 	"github.com/weir-store/weir/internal/textfile"
 )
 
-// document is a JSON or YAML value in a file.
-type document struct {
-	value canon.Value
+// Document is a JSON or YAML value in a file.
+type Document struct {
+	Value canon.Value
 	// lines contains the line of each value, by JSON pointer.
 	lines map[string]int
 }
 
-// line returns the line of a value, or the line of the closest value around it.
-func (d *document) line(pointer string) int {
+// Line returns the line of a value, or the line of the closest value around it.
+func (d *Document) Line(pointer string) int {
 	for {
 		if n, ok := d.lines[pointer]; ok || pointer == "" {
 			return n
@@ -42,9 +43,9 @@ type lineError struct {
 
 func (e *lineError) Error() string { return fmt.Sprintf("line %d: %s", e.line, e.problem) }
 
-// parseDocuments returns the documents in a file. A file is JSON if its name ends in .json or if it
+// Parse returns the documents in a file. A file is JSON if its name ends in .json or if it
 // begins with a bracket, and YAML otherwise. YAML files can contain JSON.
-func parseDocuments(name string, raw []byte) ([]*document, error) {
+func Parse(name string, raw []byte) ([]*Document, error) {
 	text, err := textfile.Decode(raw)
 	if err != nil {
 		return nil, err
@@ -59,27 +60,28 @@ func parseDocuments(name string, raw []byte) ([]*document, error) {
 		return parseYAML(text)
 	}
 	found, err := parseJSON(text)
-	if err != nil && isYAMLName(name) {
+	if err != nil && IsYAMLName(name) {
 		return parseYAML(text)
 	}
 	return found, err
 }
 
-func isYAMLName(name string) bool {
+// IsYAMLName reports whether a file has the extension of YAML.
+func IsYAMLName(name string) bool {
 	ext := strings.ToLower(filepath.Ext(name))
 	return ext == ".yaml" || ext == ".yml"
 }
 
-// onlyDocument returns the one document in a file as JSON.
-func onlyDocument(name string, raw []byte) ([]byte, error) {
-	found, err := parseDocuments(name, raw)
+// Only returns the one document in a file as JSON.
+func Only(name string, raw []byte) ([]byte, error) {
+	found, err := Parse(name, raw)
 	if err != nil {
 		return nil, err
 	}
 	if len(found) != 1 {
 		return nil, fmt.Errorf("has %d documents; keep one", len(found))
 	}
-	return found[0].value.Append(nil), nil
+	return found[0].Value.Append(nil), nil
 }
 
 // jsonReader reads values with their lines.
@@ -92,13 +94,13 @@ type jsonReader struct {
 }
 
 // parseJSON parses one or several JSON values.
-func parseJSON(text string) ([]*document, error) {
+func parseJSON(text string) ([]*Document, error) {
 	r := &jsonReader{Decoder: json.NewDecoder(strings.NewReader(text)), text: text, line: 1}
 	r.UseNumber()
-	var found []*document
+	var found []*Document
 	for {
 		start := r.InputOffset()
-		d := &document{lines: map[string]int{}}
+		d := &Document{lines: map[string]int{}}
 		err := r.locate("", d.lines)
 		if errors.Is(err, io.EOF) && strings.TrimSpace(text[start:]) == "" {
 			return found, nil
@@ -115,9 +117,9 @@ func parseJSON(text string) ([]*document, error) {
 		}
 		v, f := canon.Parse([]byte(text[start:r.InputOffset()]))
 		if f != nil {
-			return nil, &lineError{d.line(f.Items[0].Pointer), "invalid JSON: " + f.Items[0].Detail}
+			return nil, &lineError{d.Line(f.Items[0].Pointer), "invalid JSON: " + f.Items[0].Detail}
 		}
-		d.value = v
+		d.Value = v
 		found = append(found, d)
 	}
 }
@@ -159,9 +161,9 @@ const yamlAdvice = "; indent with spaces, and quote texts that begin with a spec
 var yamlError = regexp.MustCompile(`^yaml: line (\d+): (.*)$`)
 
 // parseYAML parses one or several YAML documents; empty ones are skipped.
-func parseYAML(text string) ([]*document, error) {
+func parseYAML(text string) ([]*Document, error) {
 	decoder := yaml.NewDecoder(strings.NewReader(text))
-	var found []*document
+	var found []*Document
 	for {
 		var n yaml.Node
 		err := decoder.Decode(&n)
@@ -177,8 +179,8 @@ func parseYAML(text string) ([]*document, error) {
 			}
 			return nil, errors.New("is not valid YAML: " + strings.TrimPrefix(err.Error(), "yaml: ") + yamlAdvice)
 		}
-		d := &document{lines: map[string]int{}}
-		c := yamlReader{document: d}
+		d := &Document{lines: map[string]int{}}
+		c := yamlReader{Document: d}
 		if err := c.value(&n, ""); err != nil {
 			return nil, err
 		}
@@ -187,21 +189,21 @@ func parseYAML(text string) ([]*document, error) {
 		}
 		v, f := canon.Parse(c.json.Bytes())
 		if f != nil {
-			return nil, &lineError{d.line(f.Items[0].Pointer), f.Items[0].Detail}
+			return nil, &lineError{d.Line(f.Items[0].Pointer), f.Items[0].Detail}
 		}
-		d.value = v
+		d.Value = v
 		found = append(found, d)
 	}
 }
 
 // yamlReader converts YAML to JSON.
 type yamlReader struct {
-	*document
+	*Document
 	json bytes.Buffer
 }
 
 // maxYAML limits the size of a document whose aliases repeat parts of it.
-const maxYAML = maxInput
+const maxYAML = 2 << 20
 
 func (r *yamlReader) value(n *yaml.Node, at string) error {
 	if _, known := r.lines[at]; !known {
