@@ -276,7 +276,8 @@ func (w *checkedEngine) compute(question any, v state.View, at state.Time) any {
 	if !ok {
 		w.tb.Errorf("the cache has a result for the unknown key %+v", question)
 	}
-	if r.Time = at; reflect.TypeOf(question).Name() == "maskKey" {
+	r.Time = at
+	if _, ok := question.(access.MaskKey); ok {
 		return access.Authorizer{}.Mask(v, r)
 	}
 	return access.Authorizer{}.Decide(v, r)
