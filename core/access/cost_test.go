@@ -1,6 +1,7 @@
 package access_test
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"runtime"
@@ -16,6 +17,7 @@ import (
 	"github.com/weir-store/weir/core/identity/relation"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/rules"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/org"
 	"github.com/weir-store/weir/core/urn"
@@ -192,6 +194,9 @@ func TestRowsReadInManyScopes(t *testing.T) {
 				for _, r := range s.requests() {
 					measure(r)
 				}
+				rule := succeed(s, s.Admin(), rules.Create.Call, redaction(`{"redactions":{"a":{}}}`)).ID
+				succeed(s, s.Admin(), rules.Bind.Call, rules.BindInput{ID: rule, TargetType: rules.TargetObjectType, TargetID: "note"})
+				measure(s.request("redacted get", s.kim, objects.Get.Name, objects.GetInput{ID: cmp.Or(s.withOrg, s.shared)}))
 				succeed(s, s.Admin(), reads.SetPolicy.Call, reads.SetPolicyInput{ScopeID: s.scope(), Mode: reads.Strict})
 				measure(s.request("list beside a strict scope", s.kim, objects.List.Name, objects.ListInput{}))
 			}

@@ -1,6 +1,7 @@
 package access
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/weir-store/weir/core/identity"
@@ -9,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/rules"
 	"github.com/weir-store/weir/core/rules/redaction"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/tenancy"
 )
 
 // MaskKey is a request without its time, used as a cache key.
@@ -40,8 +42,8 @@ func maskOf(v state.View, r op.Request) *redaction.Mask {
 	if len(ways) == 0 && r.Action != "read" {
 		return nil
 	}
-	if m.mask(h, ways) == nil { // further ways could only reveal more
-		return nil
+	if mask := m.mask(h, ways); mask == nil || m.isFinal(mask, h, ways) { // further ways can only reveal more
+		return mask
 	}
 	r.Brief = false
 	return m.mask(h, m.ways(r))
@@ -63,6 +65,23 @@ func (m *masker) ways(r op.Request) []op.Reason {
 		return why
 	}
 	return live(m.reasons(r))
+}
+
+// isFinal reports whether the memberships that a brief decision omits cannot change its mask. There can be thousands, but each is below
+// a scope that the object is shared into, and has at least the rules of that scope.
+func (m *masker) isFinal(mask *redaction.Mask, h *objects.Header, ways []op.Reason) bool {
+	shares, known := tenancy.Shares(m.view, cmp.Or(h.ParentID, h.ID)), len(ways)
+	defer shares.Close()
+	for n := 0; shares.Next(); n++ {
+		if n == tenancy.FewScopes {
+			return false
+		}
+		p := shares.Row()
+		if p.Live() && !slices.ContainsFunc(ways, func(way op.Reason) bool { return way.ProjectionID == p.ID && way.FromScopeID == "" && way.GroupID == "" }) {
+			ways = append(ways, op.Reason{FromScopeID: p.ScopeID})
+		}
+	}
+	return len(ways) == known || mask.Equal(m.mask(h, ways))
 }
 
 func live(why []op.Reason) []op.Reason {

@@ -142,7 +142,7 @@ type counts struct {
 	Bound [6]uint64 `cbor:"2,keyasint"`
 	// Others is the number of active bindings of other rules, maintained from feature level 2 on.
 	Others uint64 `cbor:"3,keyasint,omitempty"`
-	// Redactions is the number of rules that hide fields, and RedactedPrincipals that of their entries in the lists of principals.
+	// Redactions is the number of rules that hide fields, and RedactedPrincipals counts their entries in the lists of principals.
 	Redactions         uint64 `cbor:"4,keyasint,omitempty"`
 	RedactedPrincipals uint64 `cbor:"5,keyasint,omitempty"`
 }

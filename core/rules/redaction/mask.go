@@ -68,6 +68,11 @@ func (m *Mask) Paths() []string {
 	return slicesx.Map(m.fields, func(f Field) string { return f.Path })
 }
 
+// Equal reports whether two masks hide the same paths in the same way.
+func (m *Mask) Equal(other *Mask) bool {
+	return m == other || m != nil && other != nil && slices.Equal(m.fields, other.fields)
+}
+
 // Under returns the part of the mask that concerns one member of the content.
 func (m *Mask) Under(name string) *Mask {
 	if m == nil {
