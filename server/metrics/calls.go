@@ -28,6 +28,8 @@ type Calls struct {
 	moved, unmoved atomic.Uint64
 	// environments counts the successful calls of environmentCommands.
 	environments [len(environmentCommands)]atomic.Uint64
+	// settings counts the successful calls of settingOperations.
+	settings [len(settingOperations)]atomic.Uint64
 }
 
 // CountCalls returns a runner that counts the calls of another one.
@@ -54,6 +56,9 @@ var quotas = [...]string{quota.Members, quota.Invitations, quota.Keys, quota.Obj
 
 // environmentCommands are the values of the label operation of weir_environment_commands_total.
 var environmentCommands = [...]string{"environment.create", "environment.restore", "environment.promote", "environment.discard"}
+
+// settingOperations are the values of the label operation of weir_setting_calls_total.
+var settingOperations = [...]string{"setting.set", "setting.delete", "flag.evaluate"}
 
 // resolveOutcomes are the values of the label outcome of secret_resolves_total.
 var resolveOutcomes = [...]string{"ok", "denied", "expired", "unavailable", "failed"}
@@ -83,6 +88,9 @@ func (c *Calls) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
 	}
 	if i := slices.Index(environmentCommands[:], call.Op); i >= 0 && err == nil && !reply.Replayed {
 		c.environments[i].Add(1)
+	}
+	if i := slices.Index(settingOperations[:], call.Op); i >= 0 && err == nil && !reply.Replayed {
+		c.settings[i].Add(1)
 	}
 	if call.Op == flow.Move.Name && err != nil {
 		c.unmoved.Add(1)

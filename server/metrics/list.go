@@ -123,6 +123,11 @@ var metricList = []metric{
 			add(float64(r.node.Calls.environments[i].Load()), name)
 		}
 	}},
+	{"weir_setting_calls_total", "Successful calls that set or delete a setting, or evaluate feature flags.", "operation", prometheus.CounterValue, func(r *reading, add func(float64, ...string)) {
+		for i, name := range settingOperations {
+			add(float64(r.node.Calls.settings[i].Load()), name)
+		}
+	}},
 	{"weir_stage_moves_total", "Calls of pipeline.move: ok or failed.", "outcome", prometheus.CounterValue, func(r *reading, add func(float64, ...string)) {
 		add(float64(r.node.Calls.moved.Load()), "ok")
 		add(float64(r.node.Calls.unmoved.Load()), "failed")

@@ -59,6 +59,14 @@ var day = []step{
 		? pipeline.objects {"id":"$pip"}`, then: `
 		pipeline.move {"id":"$sam_pip","object_id":"$sam_obj","to":"draft"}
 		channel.set {"id":"$sam_scp","channels":[]}`},
+	{name: "configure", script: `
+		? setting.set {"id":"$scp","key":"flag.beta","value":true}
+		? setting.get {"id":"$scp","key":"flag.beta"}
+		setting.list {"id":"$scp"}
+		flag.evaluate {"id":"$scp"}`, then: `
+		setting.list {"id":"$sam_scp"}
+		setting.set {"id":"$sam_scp","key":"flag.beta","value":false}
+		setting.delete {"id":"$sam_scp","key":"flag.beta"}`},
 	{name: "deploy", script: `
 		? target.create {"name":"web","scope_id":"$scp","locked":true}
 		? deployment.create {"id":"$tgt"}

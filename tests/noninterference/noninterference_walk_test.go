@@ -62,6 +62,10 @@ var moves = []move{
 		pipeline.create {"name":"review","scope_id":"$scp","stages":[{"name":"draft"}]}
 		pipeline.move {"id":"$pip","object_id":"$obj","to":"draft","reason":"$text"}
 		channel.set {"id":"$scp","channels":[]}`},
+	{"setting", inScope + `
+		setting.set {"id":"$scp","key":"theme","value":"$text"}
+		setting.delete {"id":"$scp","key":"theme"}
+		setting.set {"id":"$scp","key":"flag.beta","value":{"include":["$to"]}}`},
 	{"target", inScope + newObject + `
 		scope.project {"id":"$scp","object_id":"$obj"}
 		! target.create {"name":"web","scope_id":"$scp","runner_id":"$to"}

@@ -50,6 +50,8 @@ func Line(o *op.Operation) string {
 			if value.Bool {
 				flags = append(flags, "--"+Word(field.Name))
 			}
+		case field.Form == op.FormAny:
+			flags = append(flags, "--"+Word(field.Name), Quote(string(value.Append(nil))))
 		case field.Form == op.FormArray:
 			for _, e := range value.Elems {
 				flags = append(flags, "--"+Word(field.Name), Quote(plain(e)))

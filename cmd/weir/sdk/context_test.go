@@ -42,6 +42,17 @@ const weir = require(process.argv[1] + "/weir.js");
 })();
 `
 
+// compiled returns a folder with the TypeScript client as weir.js.
+func compiled(t *testing.T) string {
+	t.Helper()
+	dir := written(t, typescript)
+	compile := exec.CommandContext(t.Context(), language(t, "tsc"), "--strict", "--target", "es2020", "--module", "commonjs", filepath.Join(dir, "weir.ts"))
+	if out, err := compile.CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	return dir
+}
+
 // A call without its user or its organization would have more rights than the program intends.
 func TestUserAndOrganization(t *testing.T) {
 	t.Parallel()
@@ -50,12 +61,7 @@ func TestUserAndOrganization(t *testing.T) {
 			return exec.CommandContext(t.Context(), language(t, "python3"), "-c", contextInPython, written(t, python), url)
 		},
 		"TypeScript": func(t *testing.T, url string) *exec.Cmd {
-			dir := written(t, typescript)
-			compile := exec.CommandContext(t.Context(), language(t, "tsc"), "--strict", "--target", "es2020", "--module", "commonjs", filepath.Join(dir, "weir.ts"))
-			if out, err := compile.CombinedOutput(); err != nil {
-				t.Fatalf("%v\n%s", err, out)
-			}
-			return exec.CommandContext(t.Context(), language(t, "node"), "-e", contextInJavaScript, dir, url)
+			return exec.CommandContext(t.Context(), language(t, "node"), "-e", contextInJavaScript, compiled(t), url)
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -22,11 +22,10 @@ type EvaluateInput struct {
 
 // FlagState is a flag as it applies to one targeting key.
 type FlagState struct {
-	Name          string `json:"name" doc:"the name of the flag"`
-	Enabled       bool   `json:"enabled" doc:"whether it is on"`
-	Reason        string `json:"reason" doc:"STATIC for true and false, TARGETING_MATCH for an included key, SPLIT for the percentage, or UNKNOWN if there is no such flag"`
-	Inherited     bool   `json:"inherited" doc:"whether the flag comes from a scope above"`
-	SourceScopeID urn.ID `json:"source_scope_id,omitempty" doc:"the scope that has the flag; absent if it is unknown"`
+	Name    string `json:"name" doc:"the name of the flag"`
+	Enabled bool   `json:"enabled" doc:"whether it is on"`
+	Reason  string `json:"reason" doc:"STATIC for true and false, TARGETING_MATCH for an included key, SPLIT for the percentage, or UNKNOWN if there is no such flag"`
+	SettingSource
 }
 
 // FlagStates contains evaluated flags.
@@ -43,7 +42,7 @@ var Evaluate = op.NewQuery(Flags, op.Spec[EvaluateInput, FlagStates]{
 	Doc:    "A key that is on at one percentage is also on at each higher one. An unknown flag is off.",
 	Access: members, Faults: []fault.Code{fault.LimitExceeded},
 	Example: EvaluateInput{ID: example.ScopeID, TargetingKey: "bob"},
-	Result:  FlagStates{[]FlagState{{Name: "checkout", Enabled: true, Reason: Split, SourceScopeID: example.ScopeID}}},
+	Result:  FlagStates{[]FlagState{{Name: "checkout", Enabled: true, Reason: Split, SettingSource: exampleEffective.SettingSource}}},
 }, func(v *op.View, in EvaluateInput) (none FlagStates, _ error) {
 	scopes, err := lineage(v, in.ID)
 	if err != nil {
@@ -53,11 +52,14 @@ var Evaluate = op.NewQuery(Flags, op.Spec[EvaluateInput, FlagStates]{
 	if !ok {
 		return none, fault.New(fault.LimitExceeded, "the values of these flags have more than %d bytes; list fewer flags in names", maxFlagBytes)
 	}
-	items := make([]FlagState, len(found))
+	items, source := make([]FlagState, len(found)), SettingSource{}
 	for i, f := range found {
 		items[i] = FlagState{Name: f.name, Reason: Unknown}
 		if f.scope != "" {
-			items[i].Inherited, items[i].SourceScopeID = f.scope != scopes[0], f.scope
+			if source.SourceScopeID != f.scope {
+				source = sourceOf(v, f.scope, scopes[0])
+			}
+			items[i].SettingSource = source
 			items[i].Enabled, items[i].Reason = f.evaluate(f.name, cmp.Or(in.TargetingKey, string(v.Caller.ID)))
 		}
 	}

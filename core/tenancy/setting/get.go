@@ -7,30 +7,48 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
 )
 
+// SettingSource names the scope that has an effective value.
+type SettingSource struct { //nolint:revive // the name appears in the OpenAPI document
+	Inherited       bool   `json:"inherited" doc:"whether the value comes from a scope above"`
+	SourceScopeID   urn.ID `json:"source_scope_id,omitempty" doc:"the scope that has the value; absent for an unknown flag"`
+	SourceScopeName string `json:"source_scope_name,omitempty" doc:"the name of that scope, if the value is inherited and you can see the scope"`
+}
+
+// sourceOf describes the scope that has a value to a member of the scope in the call.
+func sourceOf(v *op.View, source, called urn.ID) SettingSource {
+	s := SettingSource{Inherited: source != called, SourceScopeID: source}
+	if s.Inherited && v.Decide("read", op.Read, op.Scope(source)).Allowed {
+		if h, ok := tenancy.Find(v, source); ok {
+			s.SourceScopeName = h.Name
+		}
+	}
+	return s
+}
+
 // EffectiveSetting is the value of a key in the nearest scope that has one.
 type EffectiveSetting struct {
-	Key           string     `json:"key" doc:"the key"`
-	Value         op.Value   `json:"value" doc:"the value"`
-	Inherited     bool       `json:"inherited" doc:"whether the value comes from a scope above"`
-	SourceScopeID urn.ID     `json:"source_scope_id" doc:"the scope that has the value"`
-	ID            urn.ID     `json:"id" doc:"ID of the setting in that scope, for its history and for rollbacks"`
-	Version       uint64     `json:"version" doc:"the version of that setting"`
-	UpdatedAt     state.Time `json:"updated_at" doc:"time of its last change"`
-	UpdatedBy     urn.ID     `json:"updated_by,omitempty" doc:"the principal that made this change; absent if the value is inherited"`
+	Key   string   `json:"key" doc:"the key"`
+	Value op.Value `json:"value" doc:"the value"`
+	SettingSource
+	ID        urn.ID     `json:"id" doc:"ID of the setting in that scope, for its history and for rollbacks"`
+	Version   uint64     `json:"version" doc:"the version of that setting"`
+	UpdatedAt state.Time `json:"updated_at" doc:"time of its last change"`
+	UpdatedBy urn.ID     `json:"updated_by,omitempty" doc:"the principal that made this change; absent if the value is inherited"`
 }
 
 // Columns implements op.Tabular.
 func (EffectiveSetting) Columns() []string {
-	return []string{"key", "value", "inherited", "source_scope_id"}
+	return []string{"key", "value", "inherited", "source_scope_id", "source_scope_name"}
 }
 
-// effectiveIn returns a setting as the members of a scope see it. They need not know the members of the scopes above.
-func (s *Setting) effectiveIn(scope urn.ID) EffectiveSetting {
-	e := EffectiveSetting{Key: s.Key, Value: s.Value, Inherited: s.ScopeID != scope, SourceScopeID: s.ScopeID, ID: s.ID, Version: s.Version, UpdatedAt: s.UpdatedAt}
+// effective returns a setting for the members of a scope. They need not know the members of the scopes above.
+func (s *Setting) effective(from SettingSource) EffectiveSetting {
+	e := EffectiveSetting{Key: s.Key, Value: s.Value, SettingSource: from, ID: s.ID, Version: s.Version, UpdatedAt: s.UpdatedAt}
 	if !e.Inherited {
 		e.UpdatedBy = s.UpdatedBy
 	}
@@ -49,12 +67,14 @@ type SettingChain struct { //nolint:revive // the name appears in the OpenAPI do
 	Chain []ScopeValue `json:"chain" doc:"the values of the key from the root down; the last one is effective"`
 }
 
+var exampleEffective = example.effective(SettingSource{SourceScopeID: example.ScopeID})
+
 // Get returns the effective value of a key.
 var Get = op.NewQuery(Ops, op.Spec[KeyInput, SettingChain]{
 	Name: "get", Summary: "Show the value of a key in a scope, and where it is set.", Route: "GET /v1/scopes/{id}/settings/{key}",
 	Doc:    "The value comes from the nearest scope on the way to the root. It is the same for all members.",
 	Access: members, Faults: []fault.Code{fault.ValidationFailed}, Validate: (*KeyInput).validate, Cacheable: true,
-	Example: exampleKey, Result: SettingChain{example.effectiveIn(example.ScopeID), []ScopeValue{{example.ScopeID, example.Value}}},
+	Example: exampleKey, Result: SettingChain{exampleEffective, []ScopeValue{{example.ScopeID, example.Value}}},
 }, func(v *op.View, in KeyInput) (out SettingChain, _ error) {
 	scopes, err := lineage(v, in.ID)
 	if err != nil {
@@ -62,7 +82,7 @@ var Get = op.NewQuery(Ops, op.Spec[KeyInput, SettingChain]{
 	}
 	for _, scope := range slices.Backward(scopes) {
 		if s, ok := findActive(v, scope, in.Key); ok {
-			out = SettingChain{s.effectiveIn(scopes[0]), append(out.Chain, ScopeValue{scope, s.Value})}
+			out = SettingChain{s.effective(sourceOf(v, s.ScopeID, scopes[0])), append(out.Chain, ScopeValue{scope, s.Value})}
 		}
 	}
 	if out.Chain == nil {
@@ -89,7 +109,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[EffectiveSetting]]{
 		}
 		return nil
 	},
-	Example: ListInput{ID: example.ScopeID}, Result: op.NewPage([]EffectiveSetting{example.effectiveIn(example.ScopeID)}, ""),
+	Example: ListInput{ID: example.ScopeID}, Result: op.NewPage([]EffectiveSetting{exampleEffective}, ""),
 }, func(v *op.View, in ListInput) (none op.Page[EffectiveSetting], _ error) {
 	scopes, err := lineage(v, in.ID)
 	if err != nil {
@@ -100,7 +120,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[EffectiveSetting]]{
 	}
 	page := op.PageBuilder[EffectiveSetting]{Paging: in.Paging}
 	for _, k := range nearest(v, active, scopes, in.Prefix, in.Cursor, in.Size()+1) {
-		if s, ok := active.Get(v, k); ok && !page.Add(s.effectiveIn(scopes[0]), true, op.Cursor(s.Key)) {
+		if s, ok := active.Get(v, k); ok && !page.Add(s.effective(sourceOf(v, s.ScopeID, scopes[0])), true, op.Cursor(s.Key)) {
 			break
 		}
 	}
