@@ -154,7 +154,7 @@ func (d *reader) fits(r *http.Request, o *openapi3.Operation, answer *http.Respo
 	if described == nil {
 		return fmt.Errorf("the document has no answer of this status: %.300s", body)
 	}
-	if code != "" && described.Value.Content["application/problem+json"].Examples[code] == nil {
+	if problems := described.Value.Content["application/problem+json"]; code != "" && problems != nil && problems.Examples[code] == nil {
 		return fmt.Errorf("the document does not list this problem: %.300s", body)
 	}
 	return openapi3filter.ValidateResponse(r.Context(), &openapi3filter.ResponseValidationInput{

@@ -216,7 +216,11 @@ func (a answer) wellFormed(t *testing.T) {
 	if a.status >= 500 && a.status != http.StatusServiceUnavailable && a.status != http.StatusGatewayTimeout {
 		t.Errorf("%v", a)
 	}
-	if got := a.header.Get("Content-Type"); got != "application/problem+json" {
+	want := "application/problem+json"
+	if strings.Contains(a.path, "/ofrep/") && (a.status == http.StatusBadRequest || a.status == http.StatusNotFound) {
+		want = "application/json" // as this protocol requires
+	}
+	if got := a.header.Get("Content-Type"); got != want {
 		t.Errorf("%v: the type is %q", a, got)
 	}
 	if a.method == http.MethodHead {

@@ -118,6 +118,7 @@ func (b *builder) set(set *op.Set) bool {
 			found = true
 		}
 		b.browser(o)
+		b.ofrep(o)
 	}
 	return found
 }

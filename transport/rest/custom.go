@@ -30,6 +30,7 @@ func (s *server) otherRoutes() {
 	s.browserRoutes()
 	addMCP(s)
 	addOAuth(s)
+	addOFREP(s)
 	addUnsubscribePage(s)
 	gathered := promhttp.HandlerFor(s.Metrics, promhttp.HandlerOpts{})
 	operators("GET /metrics", middleware.ClassOps, handler(func(w http.ResponseWriter, r *http.Request) error {

@@ -1,0 +1,135 @@
+package rest
+
+import (
+	"crypto/sha256"
+	"encoding/binary"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/tenancy/setting"
+	"github.com/weir-store/weir/transport/middleware"
+	"github.com/weir-store/weir/transport/wire"
+)
+
+// ofrep serves the OpenFeature Remote Evaluation Protocol through the route of flag.evaluate.
+type ofrep struct {
+	server *server
+	route  *wire.Route
+}
+
+func addOFREP(s *server) {
+	if o, ok := s.Catalog.Lookup(wire.OFREPOperation); ok {
+		h := ofrep{s, wire.Routes(o)[0]}
+		s.handle("POST "+wire.OFREPFlagsPath, middleware.ClassPublic, h)
+		s.handle("POST "+wire.OFREPFlagPath, middleware.ClassPublic, h)
+	}
+}
+
+// evaluation is a flag in a response.
+type evaluation struct {
+	Key    string `json:"key"`
+	Value  bool   `json:"value"`
+	Reason string `json:"reason"`
+}
+
+func (h ofrep) answer(w http.ResponseWriter, r *http.Request) error {
+	key := fmt.Sprintf("%.128s", strings.ToValidUTF8(r.PathValue("key"), "?")) // errors repeat it, and all names are shorter
+	flags, err := h.evaluate(w, r, key)
+	var out any = map[string]any{"flags": flags}
+	switch {
+	case err != nil:
+		return h.fail(w, r, key, timeoutFault(r.Context(), err, false))
+	case key != "" && flags[0].Reason == setting.Unknown:
+		return h.fail(w, r, key, fault.New(fault.NotFound, "neither this scope nor one above it has this flag; check the name, or create the setting flag.NAME"))
+	case key != "":
+		out = flags[0]
+	}
+	body, err := op.Marshal(out)
+	if err != nil {
+		return err
+	}
+	if key == "" {
+		sum := sha256.Sum256(body) // equal on all nodes
+		version := binary.BigEndian.Uint64(sum[:])>>2 + 1
+		if w.Header().Set("Etag", wire.ETag(version)); wire.NoneMatch(r.Header["If-None-Match"], version) {
+			w.WriteHeader(http.StatusNotModified)
+			return nil
+		}
+	}
+	h.server.write(w, r, http.StatusOK, wire.JSONType, body)
+	return nil
+}
+
+// evaluate returns the flag with a key, or all flags if it is empty.
+func (h ofrep) evaluate(w http.ResponseWriter, r *http.Request, key string) ([]evaluation, error) {
+	call := &op.Call{Op: wire.OFREPOperation, Operation: h.route.Operation, Address: h.server.client(r), Agent: r.UserAgent()}
+	if f := h.server.identify(r, call); f != nil {
+		return nil, f
+	}
+	body, f := middleware.ReadBody(w, r, h.server.BodyTimeout)
+	if f != nil {
+		return nil, f
+	}
+	members := map[string]any{}
+	if members["targeting_key"], f = wire.DecodeOFREP(body); f != nil {
+		return nil, f
+	}
+	if key != "" {
+		members["names"] = []string{key}
+	}
+	body, err := op.Marshal(members)
+	if err != nil {
+		return nil, err
+	}
+	input, f := h.route.Decode(wire.Parts{Path: r.PathValue, Body: body})
+	if f != nil {
+		return nil, f
+	}
+	call.Parsed = input.Value
+	reply, err := h.server.run(w, r, call)
+	if err != nil {
+		if f, ok := fault.Of(err); ok {
+			input.Relocate(f)
+		}
+		return nil, err
+	}
+	var states setting.FlagStates
+	err = op.Unmarshal(reply.Output, &states)
+	flags := make([]evaluation, len(states.Items))
+	for i, s := range states.Items {
+		flags[i] = evaluation{s.Name, s.Enabled, s.Reason}
+	}
+	return flags, err
+}
+
+// fail adds the members of OFREP to a problem. For the statuses 400 and 404, the protocol requires the media type of JSON.
+func (h ofrep) fail(w http.ResponseWriter, r *http.Request, key string, err error) error {
+	f, ok := fault.Of(err)
+	if !ok {
+		return err
+	}
+	if f.Status() == http.StatusUnprocessableEntity {
+		f.Code = fault.MalformedRequest
+	}
+	switch {
+	case key != "" && f.Status() == http.StatusNotFound:
+		f = f.With(wire.OFREPCode, "FLAG_NOT_FOUND")
+	case !slices.ContainsFunc(f.Members, func(m fault.Member) bool { return m.Name == wire.OFREPCode }):
+		f = f.With(wire.OFREPCode, "GENERAL")
+	}
+	if f = f.With("errorDetails", f.Detail); key != "" {
+		f = f.With("key", key)
+	}
+	if f.Status() != http.StatusBadRequest && f.Status() != http.StatusNotFound {
+		return f
+	}
+	body, err := wire.Problem(f, middleware.ExchangeOf(r.Context()).RequestID)
+	if err == nil {
+		h.server.write(w, r, f.Status(), wire.JSONType, body)
+	}
+	return err
+}
