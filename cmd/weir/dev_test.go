@@ -122,6 +122,7 @@ func TestDev(t *testing.T) {
 	t.Run("trail", func(t *testing.T) { exported(t, admin) })
 	t.Run("batch", func(t *testing.T) { batched(t, admin) })
 	t.Run("edit", func(t *testing.T) { edited(t, admin) })
+	t.Run("edit with hidden paths", func(t *testing.T) { editedWithHiddenPaths(t, admin) })
 	t.Run("names", func(t *testing.T) { named(t, admin, d) })
 	t.Run("offers", func(t *testing.T) { offered(t, admin, d) })
 	t.Run("sharing", func(t *testing.T) { shared(t, admin, d) })

@@ -56,3 +56,36 @@ func edited(t *testing.T, admin *program) {
 		})
 	}
 }
+
+// editedWithHiddenPaths edits an object as a user for whom one member is masked and another is omitted.
+func editedWithHiddenPaths(t *testing.T, admin *program) {
+	id := admin.field("id", "object", "create", "--type", "card", "--data", `{"number":"4111111111111111","pin":1234,"title":"draft"}`)
+	scope := admin.field("id", "scope", "create", "--name", "Cards")
+	rule := admin.field("id", "rule", "create", "--name", "mask", "--rule-type", "redaction", "--effect", "deny",
+		"--conditions", `{"redactions":{"number":{"strategy":"mask","visible_chars":4},"pin":{"strategy":"omit"}}}`)
+	admin.ok("principal", "create", "--id", "cashier", "--kind", "user")
+	admin.ok("scope", "add-member", scope, "--principal-id", "cashier", "--role", "editor")
+	admin.ok("object", "share", id, "--scope-id", scope, "--level", "write")
+	admin.ok("rule", "bind", rule, "--target-type", "scope", "--target-id", scope)
+	for _, row := range []struct {
+		editor  string
+		status  int
+		message string
+	}{
+		{`sed -i s/draft/final/`, 0, "kept as they are: number, pin"},
+		{`sed -i s/1111/2222/`, 4, "hidden from you; omit"},
+		{`sed -i 's/"final"/null/'`, 4, "cannot set null"},
+		{`sed -i s/,//`, 2, "run weir object edit again"},
+	} {
+		r := newProgram(t, append(slices.Clone(admin.env), "VISUAL="+row.editor)...).run("", "object", "edit", id, "--act-as", "cashier")
+		if r.status != row.status || !strings.Contains(r.err, row.message) {
+			t.Errorf("%s: status %d, want %d with %q\n%s%s", row.editor, r.status, row.status, row.message, r.out, r.err)
+		}
+		if out := admin.ok("object", "get", id); !strings.Contains(out, `{"number":"4111111111111111","pin":1234,"title":"final"}`) {
+			t.Errorf("after %s, the object is\n%s", row.editor, out)
+		}
+	}
+	if out := admin.ok("object", "get", id, "--act-as", "cashier"); !strings.Contains(out, `["number","pin"]`) {
+		t.Errorf("the table does not list the hidden paths:\n%s", out)
+	}
+}

@@ -16,6 +16,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/weir-store/weir/cmd/weir/failure"
+	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
@@ -40,6 +41,9 @@ func Command(target *remote.Target) *cobra.Command {
 		now, err := objects.Get.Call(c.Context(), runner, objects.GetInput{ID: urn.ID(args[0])})
 		if err != nil {
 			return &failure.CallError{Flags: map[string]string{"id": "ID"}, Err: err}
+		}
+		if now.Redacted != nil {
+			c.PrintErrf("hidden from you, and kept as they are: %s\n", output.Clean(strings.Join(now.Redacted, ", ")))
 		}
 		file, err := writeContent(&now)
 		if err != nil {
@@ -90,7 +94,11 @@ func editContent(c *cobra.Command, runner op.Runner, file string, now *objects.O
 	}
 	edited, err := parseContent(raw)
 	if err != nil {
-		return *now, &failure.UsageError{Key: file, Problem: err.Error(), Fix: fmt.Sprintf("correct it and run weir object update %s --version %d --data @%s", now.ID, now.Version, file)}
+		fix := fmt.Sprintf("correct it and run weir object update %s --version %d --data @%s", now.ID, now.Version, file)
+		if now.Redacted != nil { // an update would be refused
+			fix = "run weir object edit again"
+		}
+		return *now, &failure.UsageError{Key: file, Problem: err.Error(), Fix: fix}
 	}
 	out, err := sendChanges(c.Context(), runner, now, edited, reason)
 	if err != nil {
@@ -135,6 +143,9 @@ func sendChanges(ctx context.Context, runner op.Runner, now *objects.Object, edi
 		if !fault.Is(err, fault.FeatureLevel) {
 			return out, err
 		}
+	}
+	if now.Redacted != nil {
+		return *now, fault.New(fault.PermissionDenied, "an object with hidden fields can only be patched, and a patch cannot set null; remove the member instead")
 	}
 	return objects.Update.Call(ctx, runner, objects.UpdateInput{ID: now.ID, Data: edited.Append(nil), Reason: reason, Version: now.Version})
 }
