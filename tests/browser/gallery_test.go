@@ -38,6 +38,8 @@ type gallery struct {
 	hostile struct{ object, scope, principal, rule, entry string }
 	// entry is the sequence of the last change of the invoice.
 	entry string
+	// card is shared into europe, where a rule masks its number. cardEntry is the sequence of a patch by member.
+	card, cardEntry string
 }
 
 // TestGallery runs the tests that need a gallery.
@@ -48,6 +50,8 @@ func TestGallery(t *testing.T) {
 	g.seedObjects(t)
 	g.pair(t)
 	g.seedHostile(t)
+	g.seedSettings(t)
+	g.seedCard(t)
 	g.seedWithdrawn(t)
 	g.entry = g.lastEntry(t, "entity=object&action=update&outcome=ok&target_id="+g.invoice)
 	t.Run("screens", g.testScreens)
@@ -177,6 +181,31 @@ func (g *gallery) seedHostile(t *testing.T) {
 		"name": hostileName, "description": hostileName, "rule_type": "access", "effect": "deny", "conditions": object{"object_type": hostileType, "action": "delete"},
 	})
 	g.root.create(t, "/v1/rules/"+h.rule+"/bindings", object{"target_type": "scope", "target_id": h.scope})
+}
+
+func (g *gallery) seedSettings(t *testing.T) {
+	t.Helper()
+	for scope, settings := range map[string]object{
+		g.company: {"theme": "dark", "flag.checkout": object{"rollout_percentage": 10, "include": []string{"bob"}}, "flag.search": true},
+		g.sales:   {"theme": hostileName, "flag.export": false, "limits": object{"max": json.Number(longNumber), "text": strings.Repeat("W", 9000)}},
+	} {
+		for key, value := range settings {
+			g.owner.must(t, "PUT", "/v1/scopes/"+scope+"/settings/"+key, object{"value": value})
+		}
+	}
+}
+
+func (g *gallery) seedCard(t *testing.T) {
+	t.Helper()
+	g.card = g.owner.create(t, "/v1/objects", object{"type": "card", "data": object{"title": "Company card", "number": "4111111111111111"}})
+	g.owner.create(t, "/v1/scopes/"+g.europe+"/members", object{"principal_id": g.member.id, "role": "editor"})
+	g.owner.create(t, "/v1/scopes/"+g.europe+"/projections", object{"object_id": g.card, "level": "write"})
+	rule := g.root.create(t, "/v1/rules", object{"name": "Mask cards", "rule_type": "redaction", "effect": "deny", "conditions": object{
+		"object_type": "card", "redactions": object{"number": object{"strategy": "mask", "visible_chars": 4}, markup: object{}},
+	}})
+	g.root.create(t, "/v1/rules/"+rule+"/bindings", object{"target_type": "scope", "target_id": g.europe})
+	g.member.mustShell(t, `weir object patch "$1" --patch '{"limit":500}'`, g.card)
+	g.cardEntry = g.lastEntry(t, "entity=object&action=update&target_id="+g.card)
 }
 
 // seedWithdrawn adds objects and a scope that member could see at the revision past, and cannot see now.

@@ -31,6 +31,7 @@ type view struct {
 
 func (g *gallery) views() []view {
 	invoice, hostile, at := "/objects/"+g.invoice, "/objects/"+g.hostile.object, "?at="+g.past
+	const hidden = "Hidden from you by a rule: " + markup + ", number"
 	return []view{
 		{"home", "/", "m", "All 3 nodes are healthy|Budget 2027|" + markup, "Nothing is shared with you"},
 		{"objects", "/objects", "mo", "Invoice 4711|Alice Moreau|" + markup + "|" + hostileType, "You own no objects"},
@@ -47,6 +48,13 @@ func (g *gallery) views() []view {
 		{"scopes", "/scopes", "am", "Acme|Alice Moreau", "You are not a member of a scope"},
 		{"scope", "/scopes/" + g.sales, "am", "Sales|Bob Tanaka|Europe", refused},
 		{"scope-past", "/scopes/" + g.sales + at, "m", "Invoice 4711", ""},
+		{"scope-settings", "/scopes/" + g.sales + "?tab=settings", "m", "flag.checkout|on for 10 % and 1 listed key|scp_…|this scope|" + markup + "|" + longNumber, ""},
+		{"scope-inherited-settings", "/scopes/" + g.europe + "?tab=settings", "o", "flag.checkout|Company|Sales", ""},
+		{"scope-no-settings", "/scopes/" + g.org + "?tab=settings", "m", "Neither this scope nor one above it has settings", ""},
+		{"scope-hidden-settings", "/scopes/" + g.sales + "?tab=settings", "a", "Only members of this scope, except guests", ""},
+		{"redacted", "/objects/" + g.card, "m", hidden + "|************1111", ""},
+		{"redacted-past", "/objects/" + g.card + at, "m", hidden + "|************1111", ""},
+		{"redacted-versions", "/objects/" + g.card + "?tab=versions", "m", hidden + "|500", ""},
 		{"principals", "/principals", "aum", "Bob Tanaka|" + markup, "Eve Novak"},
 		{"principal", "/principals/" + g.member.id, "am", "Bob Tanaka|Sales|laptop|" + markup, ""},
 		{"principal-other", "/principals/" + g.owner.id, "u", "Alice Moreau|Only the principal itself", ""},
@@ -56,6 +64,7 @@ func (g *gallery) views() []view {
 		{"access-past", "/access" + at + "&principal=" + g.member.id + "&object=" + g.unshared, "u", "could see|Unshared memo|may read", ""},
 		{"audit", "/audit", "aums", "in the log", ""},
 		{"entry", "/audit/" + g.entry, "uo", `object.update|"paid"|in the log`, refused},
+		{"redacted-entry", "/audit/" + g.cardEntry, "m", hidden + "|500", ""},
 		{"rules", "/rules", "a", "Contracts are not deleted|" + markup, "Rules"},
 		{"rule", "/rules/" + g.rule, "au", "Contracts are not deleted|Sales|deny", refused},
 		{"connectors", "/connectors", "ao", "Beta", "Connectors"},

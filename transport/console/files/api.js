@@ -122,7 +122,7 @@ export async function send(name, input, options, read) {
 export function call(name, input = {}, options = {}) {
   return send(name, input, options, async (response) => {
     const text = (await response.text()) || "null";
-    return /^(object|temporal)\./.test(name) ? JSON.parse(text, exactNumber) : JSON.parse(text);
+    return /^(object|setting|temporal)\./.test(name) ? JSON.parse(text, exactNumber) : JSON.parse(text);
   });
 }
 

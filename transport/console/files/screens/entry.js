@@ -8,7 +8,7 @@ import { entryLayout } from "../ui/entries.js";
 import { proofStatus } from "../ui/proof.js";
 import { region } from "../ui/states.js";
 import { List } from "../ui/table.js";
-import { copyButton, count, exact, idText, number, sentence, status } from "../ui/text.js";
+import { copyButton, count, exact, hiddenPaths, idText, number, sentence, status } from "../ui/text.js";
 import { href } from "../url.js";
 
 /** @typedef {import("../screen.js").Screen} Screen */
@@ -95,8 +95,8 @@ async function states(screen, e, signal) {
   const times = [e.revision - 1, e.revision].map(String);
   const [before, after] = (await screen.call("temporal.history_at", { entity: e.entity, id: e.target_id, times }, { at: "", signal })).items;
   // The checksum follows from the data, and the time comes from the entry.
-  const shown = (/** @type {object | undefined} */ state) => ({ ...state, checksum: undefined, updated_at: undefined });
-  return difference(shown(before.state), shown(after.state), ["Before", "After"]);
+  const shown = (/** @type {object | undefined} */ state) => ({ ...state, checksum: undefined, updated_at: undefined, redacted: undefined });
+  return [hiddenPaths((after.state ?? before.state)?.redacted), difference(shown(before.state), shown(after.state), ["Before", "After"])];
 }
 
 /**

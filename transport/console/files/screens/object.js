@@ -8,7 +8,8 @@ import { field, select } from "../ui/form.js";
 import { readerLayout } from "../ui/readers.js";
 import { empty, failure, region } from "../ui/states.js";
 import { List } from "../ui/table.js";
-import { ago, bytes, idText, json, nowMark, number, status } from "../ui/text.js";
+import { tabs } from "../ui/tabs.js";
+import { ago, bytes, hiddenPaths, idText, json, nowMark, number, status } from "../ui/text.js";
 import { here, href, param, root, update } from "../url.js";
 
 /** @typedef {import("../screen.js").Screen} Screen */
@@ -44,16 +45,14 @@ export default async function object(screen) {
   const withFiles = readable && !o.parent_id && !o.origin && (await hasFiles(screen));
 
   /** @type {Record<string, false | undefined | (() => Child)>} */
-  const tabs = {
-    Data: () => (o?.data ? json("Data", o.data) : empty(o?.origin ? "Only members of the incoming scope see the data of an import."
+  const parts = {
+    Data: () => (o?.data ? [hiddenPaths(o.redacted), json("Data", o.data)] : empty(o?.origin ? "Only members of the incoming scope see the data of an import."
       : "The object is deleted, or did not exist at this moment. Its history shows the earlier data.")),
     Files: withFiles && (() => files(screen)),
     Versions: readable && (() => versions(screen, o)),
     Access: () => access(screen, o?.parent_id ?? id, level === "admin" || owns || reviewsAccess(), owns),
     History: (o?.lifecycle !== "tombstoned" || holds("audit.read") || o.owner_id === me.id) && (() => history(screen, owns || holds("audit.read"))),
   };
-  const names = Object.keys(tabs).filter((name) => tabs[name]);
-  const open = names.find((name) => name.toLowerCase() === param("tab")) ?? names[0];
   return [
     screen.header(o ? titleOf(o) : "Object", { above: h("a", { href: href("objects") }, "Objects"), beside: o && o.lifecycle !== "active" && status(o.lifecycle) }),
     facts(
@@ -62,9 +61,7 @@ export default async function object(screen) {
       ["Version", o && number(o.version)], ["Created", ago(o?.created_at)], ["Changed", ago(o?.updated_at)],
       ["Your level", [audited ? "none; shown with audit.read" : level, nowMark()]],
       ["Origin", o?.origin && ["version ", o.origin.version, " of ", idText(o.origin.object_id), " at the partner of ", idText(o.origin.connector_id)]]),
-    h("nav", { class: "tabs", "aria-label": "Parts of the object" },
-      names.map((name) => h("a", { href: here({ tab: name.toLowerCase(), from: "", to: "" }), "aria-current": name === open && "page" }, name))),
-    /** @type {() => Child} */ (tabs[open])(),
+    tabs("Parts of the object", parts),
   ];
 }
 
@@ -108,9 +105,9 @@ function versions(screen, o) {
   const changes = region(screen.signal, async (signal) => {
     const { from, to } = pair();
     if (o.version === 1) return empty("There is only one version so far.");
-    const { added, removed, changed } = await screen.call("object.diff", { id: o.id, from, to }, { signal });
+    const { added, removed, changed, redacted } = await screen.call("object.diff", { id: o.id, from, to }, { signal });
     const side = (/** @type {"old" | "new"} */ which) => Object.fromEntries(Object.entries(changed).map(([name, change]) => [name, change[which]]));
-    return difference({ ...removed, ...side("old") }, { ...added, ...side("new") }, [`Version ${from}`, `Version ${to}`]);
+    return [hiddenPaths(redacted), difference({ ...removed, ...side("old") }, { ...added, ...side("new") }, [`Version ${from}`, `Version ${to}`])];
   });
   const compare = (/** @type {import("../url.js").Query} */ query) => {
     update(query);

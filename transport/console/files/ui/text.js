@@ -129,5 +129,12 @@ export function json(label, value) {
   return h("div", { class: "code" }, h("pre", { tabindex: 0, role: "group", "aria-label": label }, parts), copyButton(label.toLowerCase(), () => text));
 }
 
+/**
+ * Returns a notice that lists the paths which redaction rules hide.
+ * @param {string[] | undefined} paths the member redacted of an answer
+ */
+export const hiddenPaths = (paths) => paths && h("p", { class: "note redacted" }, "Hidden from you by a rule: ",
+  paths.map((path, i) => [i > 0 && ", ", h("code", {}, h("bdi", {}, path))]));
+
 /** Marks data that has no past while a moment is set. */
 export const nowMark = () => param("at") && h("span", { class: "tag", title: "This data has no past" }, "now");

@@ -1,0 +1,18 @@
+// Tabs, of which the URL selects one.
+import { here, param } from "../url.js";
+import { h } from "./dom.js";
+
+/**
+ * Returns the links to all tabs, and the content of the selected one. It omits tabs without a function.
+ * @param {string} label
+ * @param {Record<string, false | undefined | (() => Child)>} parts
+ */
+export function tabs(label, parts) {
+  const names = Object.keys(parts).filter((name) => parts[name]);
+  const open = names.find((name) => name.toLowerCase() === param("tab")) ?? names[0];
+  return [
+    h("nav", { class: "tabs", "aria-label": label },
+      names.map((name) => h("a", { href: here({ tab: name.toLowerCase(), from: "", to: "" }), "aria-current": name === open && "page" }, name))),
+    /** @type {() => Child} */ (parts[open])(),
+  ];
+}
