@@ -114,9 +114,9 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Object]]{
 		if !in.matches(h) {
 			continue
 		}
-		x := current(v, h)
-		items = append(items, queried(v, h, x))
-		if size += int(x.Size); len(items) == in.Size() || size > pageBytes {
+		item := queried(v, h, current(v, h))
+		items = append(items, item)
+		if size += len(item.Data); len(items) == in.Size() || size > pageBytes {
 			return op.NewPage(items, op.Cursor(h.ID)), nil
 		}
 	}

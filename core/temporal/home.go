@@ -1,8 +1,6 @@
 package temporal
 
 import (
-	"bytes"
-
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/fault"
@@ -46,12 +44,13 @@ func (in *request) inHome(v state.View, e *chain.Entry) bool {
 	return ok && object.HomeID == in.ScopeID
 }
 
-// restored reports whether an object has the content of the revision. A repeated restore skips it.
+// restored reports whether an object has the content of the revision. A repeated restore skips it. For a caller with hidden
+// paths, only the same version counts, or the answer would show whether a hidden value has changed.
 func (in *request) restored(v *op.View, t target) (same bool) {
 	now, _ := t.entity.Load(v.Now, t.id)
 	v.AtRevision(in.restores, func(past state.View) {
 		was, existed := t.entity.Load(past, t.id)
-		same = !existed && now.Ended || existed && bytes.Equal(contentOf(&was), contentOf(&now))
+		same = !existed && now.Ended || existed && equalContent(&was, &now) && (was.Version == now.Version || v.Mask(t.id) == nil)
 	})
 	return same
 }
