@@ -70,12 +70,15 @@ var ObjectEvidence = op.NewQuery(Ops, op.Spec[EvidenceInput, wire.ObjectEvidence
 	if shown, mask := v.Masked(h.ID, data); mask != nil || !bytes.Equal(shown, data) {
 		return none, fault.New(fault.PermissionDenied, "a part of the content is hidden from you, and the evidence contains all of it")
 	}
-	content := sent{data: data, salt: salt, commitment: hex.EncodeToString(x.Commitment[:])}
+	whole := sent{data: data, salt: salt, commitment: hex.EncodeToString(x.Commitment[:])}
+	content := whole
+	if !h.IsImport() { // first in the form that the partner gets now
+		content = Select(v, c).content(x)
+	}
 	b, item, ok := in.find(v.Now, c, h, x, content.commitment)
-	if !ok && !h.IsImport() {
-		if content = Select(v, c).content(x); content.redacted {
-			b, item, ok = in.find(v.Now, c, h, x, content.commitment)
-		}
+	if !ok && content.redacted {
+		content = whole
+		b, item, ok = in.find(v.Now, c, h, x, content.commitment)
 	}
 	if !ok {
 		return none, fault.New(fault.NotFound, "no receipt for version %d was found: it is not delivered yet, was skipped or rejected, was sent under other "+
