@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/tenancy/setting"
 	"github.com/weir-store/weir/core/tenancy/tuple"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/server/gateway"
@@ -79,13 +80,16 @@ func (w *checkedEngine) checkCachedResults() {
 	})
 }
 
-// compute returns the result for the key of a cached one: an answer, a subject, a departure, a mask or an access decision.
+// compute returns the result for the key of a cached one: an answer, a subject, flags, a departure, a mask or an access decision.
 func (w *checkedEngine) compute(question any, v state.View, at state.Time) any {
 	if q, ok := question.(gateway.CachedQuery); ok {
 		return q.Answer(v, at, access.Authorizer{}, nil) // answers with sealed content are never cached
 	}
 	if q, ok := question.(tenancy.SubjectKey); ok {
 		return tenancy.SubjectOf(v, urn.ID(q))
+	}
+	if q, ok := question.(setting.FlagsKey); ok {
+		return q.Find(v)
 	}
 	if q, ok := question.(tuple.DepartureKey); ok {
 		return q.Last(v, at)

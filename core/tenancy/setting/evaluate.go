@@ -2,6 +2,7 @@ package setting
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
@@ -44,69 +45,83 @@ var Evaluate = op.NewQuery(Flags, op.Spec[EvaluateInput, FlagStates]{
 	Example: EvaluateInput{ID: example.ScopeID, TargetingKey: "bob"},
 	Result:  FlagStates{[]FlagState{{Name: "checkout", Enabled: true, Reason: Split, SettingSource: exampleEffective.SettingSource}}},
 }, func(v *op.View, in EvaluateInput) (none FlagStates, _ error) {
-	scopes, err := lineage(v, in.ID)
-	if err != nil {
+	if err := requireMember(v, in.ID); err != nil {
 		return none, err
 	}
-	found, ok := findFlags(v, scopes, in.Names)
-	if !ok {
-		return none, fault.New(fault.LimitExceeded, "the values of these flags have more than %d bytes; list fewer flags in names", maxFlagBytes)
-	}
-	items, source := make([]FlagState, len(found)), SettingSource{}
-	for i, f := range found {
-		items[i] = FlagState{Name: f.name, Reason: Unknown}
-		if f.scope != "" {
+	items, size, source := make([]FlagState, 0, len(in.Names)), 0, SettingSource{}
+	add := func(key string) bool {
+		q := FlagsKey{in.ID, key}
+		found := state.Memoize(v.View, q, q.Find)
+		items = slices.Grow(items, len(found.flags))
+		for _, f := range found.flags {
 			if source.SourceScopeID != f.scope {
-				source = sourceOf(v, f.scope, scopes[0])
+				source = sourceOf(v, f.scope, in.ID)
 			}
-			items[i].SettingSource = source
-			items[i].Enabled, items[i].Reason = f.evaluate(f.name, cmp.Or(in.TargetingKey, string(v.Caller.ID)))
+			enabled, reason := f.evaluate(f.name, cmp.Or(in.TargetingKey, string(v.Caller.ID)))
+			items = append(items, FlagState{f.name, enabled, reason, source})
 		}
+		size += found.size
+		return len(found.flags) > 0
+	}
+	if len(in.Names) == 0 {
+		add("")
+	}
+	for _, name := range in.Names {
+		if key := flagPrefix + name; size <= maxFlagBytes && (!isKey(key) || !add(key)) {
+			items = append(items, FlagState{Name: name, Reason: Unknown})
+		}
+	}
+	if size > maxFlagBytes {
+		return none, fault.New(fault.LimitExceeded, "the values of these flags have more than %d bytes; list fewer flags in names", maxFlagBytes)
 	}
 	return FlagStates{items}, nil
 })
 
-// namedFlag is a flag with its name and its scope, which is empty if it is unknown.
+// FlagsKey is the cache key of the effective flag with a key in a scope, or of all its flags if Key is empty.
+type FlagsKey struct {
+	ScopeID urn.ID
+	Key     string
+}
+
+// FoundFlags are decoded flags, and the size of their values. They are incomplete if it exceeds maxFlagBytes.
+type FoundFlags struct {
+	flags []namedFlag
+	size  int
+}
+
 type namedFlag struct {
 	flag
 	name  string
 	scope urn.ID
 }
 
-// findFlags returns the effective flags with the names, or all without names. It returns false if they exceed maxFlagBytes.
-func findFlags(v state.View, scopes []urn.ID, names []string) (found []namedFlag, ok bool) {
-	size := 0
-	add := func(s *Setting) bool {
-		f, _ := parseFlag(s.Value) // Set has checked it
-		found, size = append(found, namedFlag{f, s.Key[len(flagPrefix):], s.ScopeID}), size+len(s.Value)
-		return size <= maxFlagBytes
-	}
-	if len(names) == 0 {
-		for _, k := range nearest(v, flags, scopes, "", "", MaxActive+1) {
-			if s, ok := flags.Get(v, k); ok && !add(s) {
-				return nil, false
-			}
-		}
-	}
-	for _, name := range names {
-		if s, ok := findEffective(v, scopes, flagPrefix+name); !ok {
-			found = append(found, namedFlag{name: name})
-		} else if !add(s) {
-			return nil, false
-		}
-	}
-	return found, true
+// CacheSize returns the approximate size for the row cache.
+func (f FoundFlags) CacheSize() int { return 128*len(f.flags) + f.size }
+
+func (f *FoundFlags) add(s *Setting) {
+	value, _ := parseFlag(s.Value) // Set has checked it
+	f.flags, f.size = append(f.flags, namedFlag{value, s.Key[len(flagPrefix):], s.ScopeID}), f.size+len(s.Value)
 }
 
-// findEffective returns the setting of the first scope that has a key, which can be any text.
-func findEffective(v state.View, scopes []urn.ID, name string) (*Setting, bool) {
-	if !isKey(name) {
-		return nil, false
+// Find reads the flags.
+func (q FlagsKey) Find(v state.View) (found FoundFlags) {
+	scopes := lineage(v, q.ScopeID)
+	if q.Key == "" {
+		for _, k := range nearest(v, flags, scopes, "", "", MaxActive+1) {
+			if s, ok := flags.Get(v, k); ok {
+				found.add(s)
+			}
+			if found.size > maxFlagBytes {
+				break
+			}
+		}
+		return found
 	}
 	for _, scope := range scopes {
-		if s, ok := findActive(v, scope, name); ok {
-			return s, true
+		if s, ok := findActive(v, scope, q.Key); ok {
+			found.add(s)
+			break
 		}
 	}
-	return nil, false
+	return found
 }

@@ -76,13 +76,12 @@ var Get = op.NewQuery(Ops, op.Spec[KeyInput, SettingChain]{
 	Access: members, Faults: []fault.Code{fault.ValidationFailed}, Validate: (*KeyInput).validate, Cacheable: true,
 	Example: exampleKey, Result: SettingChain{exampleEffective, []ScopeValue{{example.ScopeID, example.Value}}},
 }, func(v *op.View, in KeyInput) (out SettingChain, _ error) {
-	scopes, err := lineage(v, in.ID)
-	if err != nil {
+	if err := requireMember(v, in.ID); err != nil {
 		return out, err
 	}
-	for _, scope := range slices.Backward(scopes) {
+	for _, scope := range slices.Backward(lineage(v, in.ID)) {
 		if s, ok := findActive(v, scope, in.Key); ok {
-			out = SettingChain{s.effective(sourceOf(v, s.ScopeID, scopes[0])), append(out.Chain, ScopeValue{scope, s.Value})}
+			out = SettingChain{s.effective(sourceOf(v, s.ScopeID, in.ID)), append(out.Chain, ScopeValue{scope, s.Value})}
 		}
 	}
 	if out.Chain == nil {
@@ -111,16 +110,16 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[EffectiveSetting]]{
 	},
 	Example: ListInput{ID: example.ScopeID}, Result: op.NewPage([]EffectiveSetting{exampleEffective}, ""),
 }, func(v *op.View, in ListInput) (none op.Page[EffectiveSetting], _ error) {
-	scopes, err := lineage(v, in.ID)
-	if err != nil {
+	if err := requireMember(v, in.ID); err != nil {
 		return none, err
 	}
+	scopes := lineage(v, in.ID)
 	if in.Own {
 		scopes = scopes[:1]
 	}
 	page := op.PageBuilder[EffectiveSetting]{Paging: in.Paging}
 	for _, k := range nearest(v, active, scopes, in.Prefix, in.Cursor, in.Size()+1) {
-		if s, ok := active.Get(v, k); ok && !page.Add(s.effective(sourceOf(v, s.ScopeID, scopes[0])), true, op.Cursor(s.Key)) {
+		if s, ok := active.Get(v, k); ok && !page.Add(s.effective(sourceOf(v, s.ScopeID, in.ID)), true, op.Cursor(s.Key)) {
 			break
 		}
 	}

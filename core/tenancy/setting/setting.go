@@ -125,8 +125,9 @@ func (s *Setting) write(tx *op.Tx, value op.Value) bool {
 
 // isKey reports whether a text has the form of a key.
 func isKey(text string) bool {
-	const alphabet = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-"
-	return text != "" && len(text) <= 128 && strings.Trim(text, alphabet) == ""
+	return text != "" && len(text) <= 128 && !strings.ContainsFunc(text, func(c rune) bool {
+		return (c < 'a' || c > 'z') && (c < 'A' || c > 'Z') && (c < '0' || c > '9') && c != '.' && c != '_' && c != '-'
+	})
 }
 
 // checkOpen returns a fault if a scope or its organization is frozen or has ended.
@@ -143,26 +144,30 @@ func isMember(v *op.View, scope urn.ID) bool {
 	})
 }
 
-// members is the Access of a query whose handler calls lineage.
+// members is the Access of a query whose handler calls requireMember.
 var members = op.Anyone("read").InHandler("the members of the scope, except guests", fault.NotFound, fault.PermissionDenied)
 
-// lineage returns the IDs of a scope and of those above it, nearest first, if the caller is a member of the scope.
-func lineage(v *op.View, scope urn.ID) (ids []urn.ID, _ error) {
+// requireMember returns an error unless the caller is a member of a scope, and the scope exists at the revision of the view.
+func requireMember(v *op.View, scope urn.ID) error {
 	if !isMember(v, scope) {
 		if err := v.RequireLevel("read", op.Read, op.Scope(scope)); err != nil {
-			return nil, err
+			return err
 		}
 		f := fault.New(fault.PermissionDenied, "only the members of a scope, except guests, can read its settings and flags; ask an administrator of the scope for a role")
-		return nil, &op.AccessDenied{Fault: f, Action: "read", Target: op.Scope(scope), Decision: op.Decision{Visible: true}}
+		return &op.AccessDenied{Fault: f, Action: "read", Target: op.Scope(scope), Decision: op.Decision{Visible: true}}
 	}
-	for scope != "" {
-		h, ok := tenancy.Find(v, scope)
-		if !ok { // it was created after the revision of the view
-			return nil, op.NotFound()
-		}
-		ids, scope = append(ids, h.ID), h.ParentID
+	if _, ok := tenancy.Find(v, scope); !ok {
+		return op.NotFound()
 	}
-	return ids, nil
+	return nil
+}
+
+// lineage returns the IDs of a scope and of the scopes above it, nearest first.
+func lineage(v state.View, scope urn.ID) (ids []urn.ID) {
+	for h, ok := tenancy.Find(v, scope); ok; h, ok = tenancy.Find(v, h.ParentID) {
+		ids = append(ids, h.ID)
+	}
+	return ids
 }
 
 var example = Setting{
