@@ -64,6 +64,7 @@ var moves = []move{
 		channel.set {"id":"$scp","channels":[]}`},
 	{"setting", inScope + `
 		setting.set {"id":"$scp","key":"theme","value":"$text"}
+		setting.list {"id":"$scp"}
 		setting.delete {"id":"$scp","key":"theme"}
 		setting.set {"id":"$scp","key":"flag.beta","value":{"include":["$to"]}}`},
 	{"target", inScope + newObject + `
