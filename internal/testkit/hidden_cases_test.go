@@ -46,12 +46,12 @@ func next(t *testing.T, deliveries <-chan string) string {
 }
 
 // unstable matches what depends on the order in which tasks run: IDs, tokens, times and positions.
-var unstable = regexp.MustCompile(`[\w.-]{32,}|Date: .*|20\d\d-[\w:.-]+|"(sequence|revision|as_of)":"?\d+`)
+var unstable = regexp.MustCompile(`[\w.-]{32,}|Date: .*|20\d\d-[\w:.-]+|"(sequence|revision|unread)":"?\d+`)
 
 // Webhooks, e-mails, notifications and the search for secrets run as tasks of the leader, with the rights of their receiver.
 func TestHiddenValuesInDeliveries(t *testing.T) {
 	t.Parallel()
-	const writes = 5
+	const writes = 6
 	both := twins(t, "scope", "editor")
 	for _, w := range both {
 		requests, mails := make(chan string, 100), make(mailbox, 100)
@@ -84,14 +84,14 @@ func TestHiddenValuesInDeliveries(t *testing.T) {
 			t.Errorf("the requests lack the content: %s", text)
 		}
 		w.record("notification.stream", "", unstable.ReplaceAllString(w.drain(stream.Feed, w.names["file"]), "#"), false)
-		// The version with the visible secret also has the guessed one.
-		for seen := w.Published(); string(w.must(parse(`reader secret.findings {"id":"$visible"}`))) == op.NoItems; seen++ {
+		// Only the search in recent writes finds the visible secret, in a version that also has the guessed one.
+		for seen := w.Published(); valueAt(t, w.must(parse(`reader secret.findings {"id":"$visible"}`)), "items") == "0"; seen++ {
 			if err := w.WaitRevision(t.Context(), seen+1); err != nil {
 				t.Fatal(err)
 			}
 		}
-		w.names["ntf"] = member(t, w.must(parse(`reader notification.list {}`)), "items.0.id")
-		for _, line := range []string{`secret.findings {"id":"$guess"}`, `notification.list {}`, `notification.get {"id":"$ntf"}`} {
+		w.names["ntf"] = member(t, w.must(parse(`reader notification.list {"topic":"general"}`)), "items.0.id")
+		for _, line := range []string{`secret.findings {"id":"$guess"}`, `notification.list {"topic":"general"}`, `notification.get {"id":"$ntf"}`} {
 			w.record(line, "", unstable.ReplaceAllString(string(w.must(parse("reader "+line))), "#"), false)
 		}
 	}

@@ -2,6 +2,7 @@ package secretscan
 
 import (
 	"cmp"
+	"slices"
 	"strconv"
 
 	"github.com/weir-store/weir/core/audit"
@@ -143,10 +144,22 @@ func (b *batch) readVersion(object urn.ID, digits []byte, imported bool) {
 		return
 	}
 	content, _, _ := version.Content(b.view)
-	b.search(object, number, content, func(s *secrets.Row, f *fingerprint.Row) bool {
+	wanted := func(s *secrets.Row, f *fingerprint.Row) bool {
 		h, _ := objects.Find(b.view, object)
 		inWindow := version.CreatedAt >= f.AddedAt-before && version.CreatedAt <= f.AddedAt+after
-		hidden := (s.OrgID == "" || s.OrgID != h.OrgID) && b.as(s.OwnerID).Mask(object) != nil // the full search looks at the visible part
-		return (imported || inWindow) && !hidden && leak.MayFind(b.view, s, f.Version, h)
+		return (imported || inWindow) && leak.MayFind(b.view, s, f.Version, h)
+	}
+	// A finding in a field that is hidden from the owner of a secret would confirm a guess, so such owners get a search of their part.
+	var masked []urn.ID
+	b.search(object, number, content, func(s *secrets.Row, f *fingerprint.Row) bool {
+		found := wanted(s, f)
+		if found && b.as(s.OwnerID).Mask(object) != nil {
+			found, masked = false, append(masked, s.OwnerID)
+		}
+		return found
 	})
+	slices.Sort(masked)
+	for _, owner := range slices.Compact(masked) {
+		b.search(object, number, b.as(owner).Redact(object, content), func(s *secrets.Row, f *fingerprint.Row) bool { return s.OwnerID == owner && wanted(s, f) })
+	}
 }
