@@ -130,7 +130,7 @@ func (w *twin) ask(x step, c op.Call) {
 
 // drain returns the messages of a feed up to its end, or up to the one that has a text.
 func (w *twin) drain(feed op.FeedReader, last string) (text string) {
-	defer feed.Close()
+	defer feed.Close() //nolint:errcheck // it only ends the feed
 	for {
 		messages, err := feed.Next(w.t.Context())
 		for _, m := range messages {
@@ -274,8 +274,14 @@ func wantEqual(t *testing.T, both [2]*twin) {
 func TestHiddenValues(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ reader, bound string }{
-		{"editor", "scope"}, {"scope admin", "scope"}, {"organization owner", "organization"}, {"agent", "type"},
-		{"impersonator", "scope"}, {"auditor", "type"}, {"cluster admin", "organization"}, {"owner", "principal"},
+		{"editor", "scope"},
+		{"scope admin", "scope"},
+		{"organization owner", "organization"},
+		{"agent", "type"},
+		{"impersonator", "scope"},
+		{"auditor", "type"},
+		{"cluster admin", "organization"},
+		{"owner", "principal"},
 	} {
 		t.Run(c.reader, func(t *testing.T) {
 			t.Parallel()
