@@ -56,13 +56,26 @@ func TestInvalidSettingsHaveAPointer(t *testing.T) {
 	t.Parallel()
 	s := withSettings(t)
 	for _, c := range [][3]string{
-		{"", "1", "/key"}, {"a b", "1", "/key"}, {"a/b", "1", "/key"}, {"aäa", "1", "/key"}, {"..", "1", "/key"}, {strings.Repeat("a", 129), "1", "/key"},
-		{"weir.a", "1", "/key"}, {"flag.", "true", "/key"},
+		{"", "1", "/key"},
+		{"a b", "1", "/key"},
+		{"a/b", "1", "/key"},
+		{"aäa", "1", "/key"},
+		{"..", "1", "/key"},
+		{strings.Repeat("a", 129), "1", "/key"},
+		{"weir.a", "1", "/key"},
+		{"flag.", "true", "/key"},
 		{"a", strconv.Quote(strings.Repeat("a", 16<<10-1)), "/value"},
-		{"flag.a", "null", "/value"}, {"flag.a", `"true"`, "/value"}, {"flag.a", "1", "/value"}, {"flag.a", "[]", "/value"},
-		{"flag.a", `{"rollout_percentage":101}`, "/value/rollout_percentage"}, {"flag.a", `{"rollout_percentage":-1}`, "/value/rollout_percentage"},
-		{"flag.a", `{"rollout_percentage":0.5}`, "/value/rollout_percentage"}, {"flag.a", `{"rollout_percentage":"10"}`, "/value/rollout_percentage"},
-		{"flag.a", `{"include":"bob"}`, "/value/include"}, {"flag.a", `{"include":["bob",1]}`, "/value/include/1"}, {"flag.a", `{"a/b":1}`, "/value/a~1b"},
+		{"flag.a", "null", "/value"},
+		{"flag.a", `"true"`, "/value"},
+		{"flag.a", "1", "/value"},
+		{"flag.a", "[]", "/value"},
+		{"flag.a", `{"rollout_percentage":101}`, "/value/rollout_percentage"},
+		{"flag.a", `{"rollout_percentage":-1}`, "/value/rollout_percentage"},
+		{"flag.a", `{"rollout_percentage":0.5}`, "/value/rollout_percentage"},
+		{"flag.a", `{"rollout_percentage":"10"}`, "/value/rollout_percentage"},
+		{"flag.a", `{"include":"bob"}`, "/value/include"},
+		{"flag.a", `{"include":["bob",1]}`, "/value/include/1"},
+		{"flag.a", `{"a/b":1}`, "/value/a~1b"},
 	} {
 		if f, ok := fault.Of(s.try(s.scope, c[0], c[1])); !ok || len(f.Items) == 0 || f.Items[0].Pointer != c[2] {
 			t.Errorf("%.20s = %.40s: %v; want the pointer %s", c[0], c[1], f, c[2])

@@ -75,7 +75,7 @@ func TestOFREP(t *testing.T) {
 		{ann, flags, bob, `{"flags":[{"key":"beta","value":false,"reason":"SPLIT"}]}`, 200},
 		{ann, flags + "/beta?flagConfigEtag=x", "", `{"key":"beta","value":true,"reason":"TARGETING_MATCH"}`, 200},
 		{ann, flags + "/other", bob, `"errorCode":"FLAG_NOT_FOUND"`, 404},
-		{ann, flags + "/a%ff", bob, `"key":"a?"`, 404},
+		{ann, flags + "/a%ff", bob, `"key":"?"`, 404},
 		{ann, flags + "/beta", `{`, `"errorCode":"PARSE_ERROR"`, 400},
 		{ann, flags, `{"context":[]}`, `"errorCode":"INVALID_CONTEXT"`, 400},
 		{ann, flags, `{"context":{"targetingKey":7}}`, `"pointer":"/context/targetingKey"`, 400},

@@ -3,10 +3,9 @@ package rest
 import (
 	"crypto/sha256"
 	"encoding/binary"
-	"fmt"
 	"net/http"
 	"slices"
-	"strings"
+	"unicode/utf8"
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
@@ -37,7 +36,10 @@ type evaluation struct {
 }
 
 func (h ofrep) answer(w http.ResponseWriter, r *http.Request) error {
-	key := fmt.Sprintf("%.128s", strings.ToValidUTF8(r.PathValue("key"), "?")) // errors repeat it, and all names are shorter
+	key := r.PathValue("key")
+	if len(key) > 128 || !utf8.ValidString(key) { // no flag has this name, and the error must not repeat it
+		key = "?"
+	}
 	flags, err := h.evaluate(w, r, key)
 	var out any = map[string]any{"flags": flags}
 	switch {
