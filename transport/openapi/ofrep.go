@@ -8,7 +8,6 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
-	coresample "github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/transport/sample"
 	"github.com/weir-store/weir/transport/wire"
 )
@@ -18,7 +17,7 @@ func (b *builder) ofrep(o *op.Operation) {
 	if o.Name != wire.OFREPOperation {
 		return
 	}
-	const request = `{"context":{"targetingKey":"bob"}}`
+	const scope, request = "scp_01890a5d0c1e7000a000000000000004", `{"context":{"targetingKey":"bob"}}`
 	text := object{"type": "string"}
 	having := func(properties object, required ...string) object {
 		return object{"type": "object", "properties": properties, "required": append([]string{}, required...)}
@@ -35,11 +34,11 @@ func (b *builder) ofrep(o *op.Operation) {
 		b.add(http.MethodPost, path, object{
 			"operationId": id, "tags": []string{o.Noun}, "summary": summary, "security": security(o), "responses": responses,
 			"description": "A route of the OpenFeature Remote Evaluation Protocol 0.3.0. It calls " + o.Name + ".\n\nAllowed: " + o.Rights + ".",
-			"parameters":  []object{textParameter("path", "id", "ID of the scope", coresample.Scope), parameter, actParameter(), underParameter(), orgParameter()},
+			"parameters":  []object{textParameter("path", "id", "ID of the scope", scope), parameter, actParameter(), underParameter(), orgParameter()},
 			"requestBody": object{"content": media(wire.JSONType, body, json.RawMessage(request))},
 			"x-rate-cost": o.Cost, "x-access": o.By, "x-permissions": []string{}, "x-idempotency": idempotency(o.Kind), "x-consistency": consistency(o.Kind),
 			"x-codeSamples": []sample.Sample{{Language: "Shell", Label: "curl", Source: sample.Curl(http.MethodPost,
-				strings.NewReplacer("{id}", string(coresample.Scope), "{key}", "checkout").Replace(path), request, false)}},
+				strings.NewReplacer("{id}", scope, "{key}", "checkout").Replace(path), request, false)}},
 		})
 		return responses
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/weir-store/weir/transport/console"
 	"github.com/weir-store/weir/transport/manual"
 	"github.com/weir-store/weir/transport/middleware"
+	"github.com/weir-store/weir/transport/ofrep"
 	"github.com/weir-store/weir/transport/wire"
 )
 
@@ -30,7 +31,14 @@ func (s *server) otherRoutes() {
 	s.browserRoutes()
 	addMCP(s)
 	addOAuth(s)
-	addOFREP(s)
+	if o, ok := s.Catalog.Lookup(wire.OFREPOperation); ok {
+		h := &ofrep.Handler{Route: wire.Routes(o)[0], BodyTimeout: s.BodyTimeout, Address: s.client, Identify: s.identify, Run: s.run, Write: s.write}
+		answer := func(w http.ResponseWriter, r *http.Request) error {
+			return timeoutFault(r.Context(), h.Answer(w, r), false)
+		}
+		s.handle("POST "+wire.OFREPFlagsPath, middleware.ClassPublic, handler(answer))
+		s.handle("POST "+wire.OFREPFlagPath, middleware.ClassPublic, handler(answer))
+	}
 	addUnsubscribePage(s)
 	gathered := promhttp.HandlerFor(s.Metrics, promhttp.HandlerOpts{})
 	operators("GET /metrics", middleware.ClassOps, handler(func(w http.ResponseWriter, r *http.Request) error {

@@ -1,10 +1,12 @@
-package rest
+// Package ofrep serves feature flags by the OpenFeature Remote Evaluation Protocol.
+package ofrep
 
 import (
 	"crypto/sha256"
 	"encoding/binary"
 	"net/http"
 	"slices"
+	"time"
 	"unicode/utf8"
 
 	"github.com/weir-store/weir/core/fault"
@@ -14,18 +16,15 @@ import (
 	"github.com/weir-store/weir/transport/wire"
 )
 
-// ofrep serves the OpenFeature Remote Evaluation Protocol through the route of flag.evaluate.
-type ofrep struct {
-	server *server
-	route  *wire.Route
-}
-
-func addOFREP(s *server) {
-	if o, ok := s.Catalog.Lookup(wire.OFREPOperation); ok {
-		h := ofrep{s, wire.Routes(o)[0]}
-		s.handle("POST "+wire.OFREPFlagsPath, middleware.ClassPublic, h)
-		s.handle("POST "+wire.OFREPFlagPath, middleware.ClassPublic, h)
-	}
+// Handler answers both routes of the protocol. Its functions are the steps of the server for every call.
+type Handler struct {
+	// Route is the route of flag.evaluate.
+	Route       *wire.Route
+	BodyTimeout time.Duration
+	Address     func(r *http.Request) string
+	Identify    func(r *http.Request, call *op.Call) *fault.Fault
+	Run         func(w http.ResponseWriter, r *http.Request, call *op.Call) (*op.Reply, error)
+	Write       func(w http.ResponseWriter, r *http.Request, status int, mediaType string, body []byte)
 }
 
 // evaluation is a flag in a response.
@@ -35,7 +34,8 @@ type evaluation struct {
 	Reason string `json:"reason"`
 }
 
-func (h ofrep) answer(w http.ResponseWriter, r *http.Request) error {
+// Answer writes the response, or returns an error for which the server writes a problem document.
+func (h *Handler) Answer(w http.ResponseWriter, r *http.Request) error {
 	key := r.PathValue("key")
 	if len(key) > 128 || !utf8.ValidString(key) { // no flag has this name, and the error must not repeat it
 		key = "?"
@@ -44,7 +44,7 @@ func (h ofrep) answer(w http.ResponseWriter, r *http.Request) error {
 	var out any = map[string]any{"flags": flags}
 	switch {
 	case err != nil:
-		return h.fail(w, r, key, timeoutFault(r.Context(), err, false))
+		return h.fail(w, r, key, err)
 	case key != "" && flags[0].Reason == setting.Unknown:
 		return h.fail(w, r, key, fault.New(fault.NotFound, "neither this scope nor one above it has this flag; check the name, or create the setting flag.NAME"))
 	case key != "":
@@ -62,17 +62,17 @@ func (h ofrep) answer(w http.ResponseWriter, r *http.Request) error {
 			return nil
 		}
 	}
-	h.server.write(w, r, http.StatusOK, wire.JSONType, body)
+	h.Write(w, r, http.StatusOK, wire.JSONType, body)
 	return nil
 }
 
 // evaluate returns the flag with a key, or all flags if it is empty.
-func (h ofrep) evaluate(w http.ResponseWriter, r *http.Request, key string) ([]evaluation, error) {
-	call := &op.Call{Op: wire.OFREPOperation, Operation: h.route.Operation, Address: h.server.client(r), Agent: r.UserAgent()}
-	if f := h.server.identify(r, call); f != nil {
+func (h *Handler) evaluate(w http.ResponseWriter, r *http.Request, key string) ([]evaluation, error) {
+	call := &op.Call{Op: wire.OFREPOperation, Operation: h.Route.Operation, Address: h.Address(r), Agent: r.UserAgent()}
+	if f := h.Identify(r, call); f != nil {
 		return nil, f
 	}
-	body, f := middleware.ReadBody(w, r, h.server.BodyTimeout)
+	body, f := middleware.ReadBody(w, r, h.BodyTimeout)
 	if f != nil {
 		return nil, f
 	}
@@ -87,12 +87,12 @@ func (h ofrep) evaluate(w http.ResponseWriter, r *http.Request, key string) ([]e
 	if err != nil {
 		return nil, err
 	}
-	input, f := h.route.Decode(wire.Parts{Path: r.PathValue, Body: body})
+	input, f := h.Route.Decode(wire.Parts{Path: r.PathValue, Body: body})
 	if f != nil {
 		return nil, f
 	}
 	call.Parsed = input.Value
-	reply, err := h.server.run(w, r, call)
+	reply, err := h.Run(w, r, call)
 	if err != nil {
 		if f, ok := fault.Of(err); ok {
 			input.Relocate(f)
@@ -109,7 +109,7 @@ func (h ofrep) evaluate(w http.ResponseWriter, r *http.Request, key string) ([]e
 }
 
 // fail adds the members of OFREP to a problem. For the statuses 400 and 404, the protocol requires the media type of JSON.
-func (h ofrep) fail(w http.ResponseWriter, r *http.Request, key string, err error) error {
+func (h *Handler) fail(w http.ResponseWriter, r *http.Request, key string, err error) error {
 	f, ok := fault.Of(err)
 	if !ok {
 		return err
@@ -131,7 +131,7 @@ func (h ofrep) fail(w http.ResponseWriter, r *http.Request, key string, err erro
 	}
 	body, err := wire.Problem(f, middleware.ExchangeOf(r.Context()).RequestID)
 	if err == nil {
-		h.server.write(w, r, f.Status(), wire.JSONType, body)
+		h.Write(w, r, f.Status(), wire.JSONType, body)
 	}
 	return err
 }
