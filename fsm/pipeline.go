@@ -142,6 +142,9 @@ func (m *Machine) runItems(tx *op.Tx, c *entry.Command) ([][]byte, *rejection, e
 	outputs := make([][]byte, 0, len(c.Items))
 	for i := range c.Items {
 		out, refused, err := m.runItem(tx, &c.Items[i], outputs)
+		if f := tx.CheckMaskCost(); f != nil {
+			return nil, &rejection{fault: f}, nil
+		}
 		if tx.Outdated {
 			return nil, &rejection{fault: op.OutdatedBasis()}, nil
 		}

@@ -23,7 +23,7 @@ func (Authorizer) Mask(v state.View, r op.Request) *redaction.Mask {
 	}
 	r.OrgID, r.OrgKey = "", false // they only refuse calls
 	q := MaskKey(r)
-	q.Time = 0
+	q.Time, q.MaskCost = 0, nil
 	return state.Memoize(v, q, func(v state.View) *redaction.Mask { return maskOf(v, r) })
 }
 
@@ -33,7 +33,7 @@ func maskOf(v state.View, r op.Request) *redaction.Mask {
 	if !known || !ok {
 		return nil
 	}
-	m := masker{newEvaluator(v, p, r.Agent, r.Time, r.Environment), rules.LoadRedactions(v), r.ByLink}
+	m := masker{newEvaluator(v, p, r.Agent, r.Time, r.Environment), rules.LoadRedactions(v), r.ByLink, r.MaskCost}
 	if r.Action == "read" && m.owns(h) {
 		return m.mask(h, nil)
 	}
@@ -54,6 +54,7 @@ type masker struct {
 	*evaluator
 	redactions *rules.Redactions
 	byLink     bool
+	cost       *int
 }
 
 // ways returns the reasons by which the principal reads an object. If there is none, it returns those for the action of the request, before
@@ -77,7 +78,9 @@ func (m *masker) isFinal(mask *redaction.Mask, h *objects.Header, ways []op.Reas
 			return false
 		}
 		p := shares.Row()
-		if p.Live() && !slices.ContainsFunc(ways, func(way op.Reason) bool { return way.ProjectionID == p.ID && way.FromScopeID == "" && way.GroupID == "" }) {
+		if p.Live() && !slices.ContainsFunc(ways, func(way op.Reason) bool {
+			return way.ProjectionID == p.ID && way.FromScopeID == "" && way.GroupID == ""
+		}) {
 			ways = append(ways, op.Reason{FromScopeID: p.ScopeID})
 		}
 	}
@@ -108,6 +111,11 @@ func (m *masker) mask(h *objects.Header, ways []op.Reason) *redaction.Mask {
 		if each = append(each, m.redactions.Through(&q, h.OrgID, m.roles, ways[i].ScopeID, ways[i].FromScopeID)); len(each[i]) == 0 {
 			return nil
 		}
+	}
+	if tx, applies := m.view.(*op.Tx); applies && !tx.ChargeMask(redaction.Cost(each...)) {
+		return redaction.Everything()
+	} else if m.cost != nil {
+		*m.cost += redaction.Cost(each...)
 	}
 	if h.Type == objects.FileType { // keys, sizes and digests also appear in lists by prefix and in the headers of downloads
 		return redaction.Combine(each...).Under("metadata")

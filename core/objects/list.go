@@ -116,7 +116,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Object]]{
 		}
 		item := queried(v, h, current(v, h))
 		items = append(items, item)
-		if size += len(item.Data); len(items) == in.Size() || size > pageBytes {
+		if size += ShownSize(item.Data, item.Redacted); len(items) == in.Size() || size > pageBytes {
 			return op.NewPage(items, op.Cursor(h.ID)), nil
 		}
 	}

@@ -49,7 +49,12 @@ type query struct {
 	selection Selection
 	// uncached reports that a source did not fit into the cache.
 	uncached bool
+	// maskCost is the cost of the masks of the objects that were read singly.
+	maskCost int
 }
+
+// maxMaskCost limits query.maskCost to about two seconds, which is enough for 20,000 objects with 64 short paths.
+const maxMaskCost = 64 << 20
 
 // keyOrders are the orders that the indexes have.
 var keyOrders = []string{"", "created_at", "-created_at", "type", "-type"}
@@ -89,7 +94,7 @@ func (q *query) run(o search.Options) (search.Result, error) {
 	run := q.Start(o)
 	if q.only != nil {
 		addEach(run, slices.Values(q.only))
-		return run.Finish(), nil
+		return q.finish(run), nil
 	}
 	sources := q.selection.Sources()
 	tables := make([]*search.Table, len(sources))
@@ -114,7 +119,13 @@ func (q *query) run(o search.Options) (search.Result, error) {
 		}
 	}
 	addEach(run, q.selection.Others())
-	return run.Finish(), nil
+	return q.finish(run), nil
+}
+
+func (q *query) finish(run *search.Run) search.Result {
+	found := run.Finish()
+	found.Incomplete = found.Incomplete || q.maskCost > maxMaskCost
+	return found
 }
 
 func addEach(run *search.Run, ids iter.Seq[urn.ID]) {
@@ -167,10 +178,12 @@ func objectID(id search.ID) urn.ID { return urn.FromBytes(urn.PrefixObject, id) 
 // read returns an object as the list would return it, or nil if the list omits it.
 func (q *query) read(id search.ID) *search.Document {
 	h, ok := q.header(id)
-	if !ok {
+	if !ok || q.maskCost > maxMaskCost {
 		return nil
 	}
-	data, mask := current(q.v, h).visibleContent(q.v)
+	counting := *q.v
+	counting.MaskCost = &q.maskCost
+	data, mask := current(q.v, h).visibleContent(&counting)
 	return &search.Document{Property: h.Property, Data: mask.Omit(data)}
 }
 
@@ -230,7 +243,7 @@ func (q *query) list() (page op.Page[Object], err error) {
 			item.Match = q.Match(q.v.Mask(h.ID).Omit(item.Data))
 		}
 		items = append(items, item)
-		if size += len(item.Data); size > pageBytes && i+1 < len(found.Hits) {
+		if size += ShownSize(item.Data, item.Redacted); size > pageBytes && i+1 < len(found.Hits) {
 			found.Next = hit.Position
 			break
 		}

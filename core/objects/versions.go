@@ -67,8 +67,9 @@ var Versions = op.NewQuery(Ops, op.Spec[VersionsInput, op.Page[VersionInfo]]{
 	var items []VersionInfo
 	size := 0
 	for x := range versions.Scan(v, r) {
-		items = append(items, info(v, x))
-		if size += len(items[len(items)-1].Data); len(items) == in.Size() || size > pageBytes {
+		item := info(v, x)
+		items = append(items, item)
+		if size += ShownSize(item.Data, item.Redacted); len(items) == in.Size() || size > pageBytes {
 			return op.NewPage(items, op.Cursor(strconv.FormatUint(x.Number, 10))), nil
 		}
 	}
@@ -78,6 +79,15 @@ var Versions = op.NewQuery(Ops, op.Spec[VersionsInput, op.Page[VersionInfo]]{
 // pageBytes is the size of the contents at which a page ends, regardless of the number of
 // items.
 const pageBytes = 1 << 20
+
+// ShownSize returns the bytes that an item adds to a page: its content as the caller gets it, and the hidden paths.
+func ShownSize(data op.JSON, redacted []string) int {
+	size := len(data)
+	for _, path := range redacted {
+		size += len(path)
+	}
+	return size
+}
 
 // info returns the representation of a version, with the content that the caller may see.
 func info(v *op.View, x *Version) VersionInfo {

@@ -104,6 +104,8 @@ type View struct {
 	AllReasons bool
 	// ByLink is set if the answer goes to the bearer of the caller's share link, which does not count as an owner for redaction.
 	ByLink bool
+	// MaskCost, unless nil, sums up the redaction.Cost of the masks that were not cached.
+	MaskCost *int
 	// reads are the audit entries to commit before the reply.
 	reads *[]Record
 }
@@ -163,6 +165,8 @@ type Tx struct {
 	afterHandler []func() error
 	// exceeded are the soft quotas that the command exceeds.
 	exceeded []Excess
+	// maskCost is the sum of the calls of ChargeMask.
+	maskCost int
 }
 
 // NewTx returns the context of one command.

@@ -11,7 +11,9 @@ func (v *View) Mask(object urn.ID) *redaction.Mask { return v.MaskFor("read", ob
 
 // MaskFor is Mask for a caller that performs another action, and might not be able to read the object.
 func (v *View) MaskFor(action string, object urn.ID) *redaction.Mask {
-	return v.Authorizer.Mask(v.Now, v.request(action, Read, Object(object)))
+	r := v.request(action, Read, Object(object))
+	r.MaskCost = v.MaskCost
+	return v.Authorizer.Mask(v.Now, r)
 }
 
 // Redact returns the part of an object's content that the caller may see according to the current
@@ -42,4 +44,24 @@ func (v *View) RequireUnredacted(action string, object urn.ID) error {
 		return &AccessDenied{Fault: f, Action: action, Target: Object(object), Decision: Decision{Visible: true}}
 	}
 	return nil
+}
+
+// maxMaskCost limits the redaction.Cost of one command to about 0.1 seconds, since all other commands wait for it.
+const maxMaskCost = 4 << 20
+
+// ChargeMask counts the cost of a mask, and reports whether it may be computed. If not, CheckMaskCost rejects the command.
+func (tx *Tx) ChargeMask(cost int) bool {
+	tx.maskCost += cost
+	return tx.maskCost <= maxMaskCost
+}
+
+// HasRoomForMasks reports whether a command that can leave objects for a later one should take another.
+func (tx *Tx) HasRoomForMasks() bool { return tx.maskCost <= maxMaskCost/4 }
+
+// CheckMaskCost returns a fault if ChargeMask has refused a mask. It replaces the result of the handler.
+func (tx *Tx) CheckMaskCost() *fault.Fault {
+	if tx.maskCost <= maxMaskCost {
+		return nil
+	}
+	return fault.New(fault.LimitExceeded, "too many paths of redaction rules apply to this call; change fewer objects at once, or bind fewer rules")
 }

@@ -2,6 +2,7 @@ package sync
 
 import (
 	"bytes"
+	"fmt"
 	"io"
 	"strings"
 	"testing"
@@ -157,4 +158,24 @@ func TestRedactionRulesOfAConnector(t *testing.T) {
 			}
 		})
 	}
+}
+
+// A batch that exceeded the budget of its command for masks would be rejected again and again.
+func TestCostlyRedactionRulesShortenABatch(t *testing.T) {
+	t.Parallel()
+	type members = map[string]any
+	s := newSending(t)
+	for i := range 20 {
+		paths := members{}
+		for j := range 64 {
+			paths[fmt.Sprintf("%02d%0238d", i, j)] = members{}
+		}
+		rule := testkit.Call(t, s.Store.Admin(), op.Call{Op: "rule.create"}, members{"name": "r", "rule_type": "redaction", "effect": "deny", "conditions": members{"redactions": paths}})
+		testkit.Call(t, s.Store.Admin(), op.Call{Op: "rule.bind"}, members{"id": rule["id"], "target_type": "connector", "target_id": s.ID})
+	}
+	var last urn.ID
+	for range 15 {
+		last = s.Share("invoice", `{"n":1}`)
+	}
+	s.want(last, `{"n":1}`)
 }

@@ -114,7 +114,7 @@ var Commit = op.NewCommand(Ops, op.Spec[CommitInput, Committed]{
 	b := newBuilder(Select(tx.View(), c), f.Out.Last)
 	position := min(in.Position, audit.Size(tx))
 	for _, change := range in.Changes {
-		if !b.add(string(change.ObjectID), false) {
+		if !tx.HasRoomForMasks() || !b.add(string(change.ObjectID), false) {
 			position = change.Sequence - 1
 			break
 		}
@@ -122,7 +122,7 @@ var Commit = op.NewCommand(Ops, op.Spec[CommitInput, Committed]{
 	}
 	f.Out.Position = max(f.Out.Position, position)
 	if p := in.Comparison; p != nil && done.Changes == len(in.Changes) {
-		for done.Differences < len(p.Differences) && b.add(p.Differences[done.Differences], true) {
+		for done.Differences < len(p.Differences) && tx.HasRoomForMasks() && b.add(p.Differences[done.Differences], true) {
 			done.Differences++
 		}
 		if done.Differences == len(p.Differences) {

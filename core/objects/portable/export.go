@@ -136,7 +136,7 @@ func exportPage(v *op.View, in *ExportInput, at position) (op.Page[ExportedVersi
 			}
 			if x, ok := objects.FindVersion(v, h.ID, n); ok {
 				e := exported(v, h, x)
-				items, size = append(items, e), size+len(e.Data)
+				items, size = append(items, e), size+objects.ShownSize(e.Data, e.Redacted)
 			}
 			at.next, at.version = h.ID, n
 		}

@@ -22,7 +22,7 @@ func Combine(ways ...[]Rule) *Mask {
 	for i, rules := range ways {
 		if i == 0 {
 			fields = strictest(rules)
-		} else if !slices.EqualFunc(rules, ways[i-1], func(a, b Rule) bool { return a.ID == b.ID }) {
+		} else if !same(rules, ways[i-1]) {
 			fields = common(fields, strictest(rules))
 		}
 		if len(fields) == 0 {
@@ -30,6 +30,25 @@ func Combine(ways ...[]Rule) *Mask {
 		}
 	}
 	return newMask(fields)
+}
+
+func same(a, b []Rule) bool {
+	return slices.EqualFunc(a, b, func(a, b Rule) bool { return a.ID == b.ID })
+}
+
+// Cost returns the work of Combine, in units of about 30 ns: the bytes of the paths, and 32 more for each.
+func Cost(ways ...[]Rule) (cost int) {
+	for i, rules := range ways {
+		if i > 0 && same(rules, ways[i-1]) {
+			continue
+		}
+		for _, r := range rules {
+			for j := range r.Fields {
+				cost += 32 + len(r.Fields[j].Path)
+			}
+		}
+	}
+	return cost
 }
 
 // strictest returns the fields of one way in the order of their paths. For each path, the higher strategy wins, then the lower ID.

@@ -36,6 +36,12 @@ func newMask(fields []Field) *Mask {
 	return m
 }
 
+// Everything returns a mask that hides all members. It stands in for one that is too costly to compute.
+func Everything() *Mask {
+	fields := []Field{{Path: "*", Strategy: omit}}
+	return &Mask{fields: fields, root: node{field: &fields[0]}}
+}
+
 // add returns the node for a member and for steps into lists after it, and creates it if necessary.
 func (n *node) add(name string, lists int) *node {
 	if n.members == nil {
@@ -103,7 +109,7 @@ func (m *Mask) rewrite(content []byte, w *rewriter) (shown []byte, fits bool) {
 		return content, true
 	}
 	v, f := canon.ParseLarge(content)
-	if f != nil { // stored content is valid
+	if f != nil || m.root.field != nil { // stored content is valid
 		return []byte("{}"), true
 	}
 	if w.visit(&m.root, &v); w.room < 0 {

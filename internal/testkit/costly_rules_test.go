@@ -1,0 +1,47 @@
+package testkit_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/op"
+)
+
+// TestCostlyRedactionRules binds the largest rules to a scope. A command must not keep all others waiting, nor a page grow with the paths.
+func TestCostlyRedactionRules(t *testing.T) {
+	t.Parallel()
+	p := seeded(t, `alice scope.add_member {"id":"$team","principal_id":"zoe","role":"editor"}`)
+	for range 200 {
+		p.script(`alice object.create {"type":"card","data":{}} card=id
+			alice scope.project {"id":"$team","object_id":"$card","level":"write"}`)
+	}
+	for i := range 20 {
+		var paths []string
+		for j := range 64 {
+			paths = append(paths, fmt.Sprintf(`"%02d%0238d":{}`, i, j))
+		}
+		p.script(`alice rule.create {"name":"r","rule_type":"redaction","effect":"deny","scope_id":"$team","conditions":{"redactions":{` + strings.Join(paths, ",") + `}}} rule=id
+			alice rule.bind {"id":"$rule","target_type":"scope","target_id":"$team"}`)
+	}
+	patches := slices.Repeat([]op.Item{{Op: "object.patch", Input: op.JSON(p.expand(`{"id":"$card","patch":{"n":1}}`))}}, 8)
+	_, refused := p.runner("zoe").Run(t.Context(), &op.Call{Op: op.Batch, Items: patches})
+	_, err := p.runner("alice").Run(t.Context(), &op.Call{Op: op.Batch, Items: patches})
+	if f, ok := fault.Of(refused); !ok || f.Code != fault.LimitExceeded || err != nil {
+		t.Errorf("a batch of the redacted reader: %v; of the owner: %v", refused, err)
+	}
+	for _, line := range []string{
+		`zoe object.count {"search":"word"} -> complete=false`,
+		`alice object.count {"search":"word"} -> complete=true`,
+		`zoe object.patch {"id":"$card","patch":{"n":2}} -> data.n=2`,
+		`alice object.get {"id":"$card"} -> version=10`,
+		`zoe object.list {"type":"card"} -> items=4 has_more=true`,
+		`zoe object.list {"type":"card","filter":"data.n IS NULL"} -> items=4 has_more=true`,
+		`zoe object.versions {"id":"$card"} -> items=4 has_more=true`,
+		`zoe object.export {"type":"card"} -> items=4 has_more=true`,
+	} {
+		p.expect(line)
+	}
+}
