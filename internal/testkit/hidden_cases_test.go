@@ -121,7 +121,7 @@ func TestHiddenValuesInRepeatedCalls(t *testing.T) {
 	}
 }
 
-// Pages and the steps of a rollback end at a size, which must not be that of hidden values.
+// The size of hidden values must not affect the end of a page, or of a rollback step.
 func TestHiddenValuesHaveNoSize(t *testing.T) {
 	t.Parallel()
 	both := twins(t, "scope", "scope admin")

@@ -270,7 +270,7 @@ func wantEqual(t *testing.T, both [2]*twin) {
 	}
 }
 
-// TestHiddenValues requires that a reader gets the same answers from two stores that differ only in what a rule hides from it.
+// TestHiddenValues requires that a reader gets the same answers from two stores that differ only in hidden values.
 func TestHiddenValues(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ reader, bound string }{

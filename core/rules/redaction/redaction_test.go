@@ -158,3 +158,10 @@ func FuzzMask(f *testing.F) {
 		}
 	})
 }
+
+func TestEverythingIsHidden(t *testing.T) {
+	m, content := redaction.Everything(), []byte(`{"a":1}`)
+	if shown, searched := m.Apply(content), m.Omit(content); string(shown) != "{}" || string(searched) != "{}" || !m.Hides("/a") {
+		t.Errorf("a reader gets %s, and a search %s", shown, searched)
+	}
+}
