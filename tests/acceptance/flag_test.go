@@ -128,7 +128,7 @@ func TestSettingFigures(t *testing.T) {
 	figures := make([][4][]float64, len(calls))
 	for round := range 5 {
 		for i, c := range calls {
-			result := measure(t, r, c[1], c[2], c[3])
+			result := measure(t, r, *settingFigures, r.Root, c[1], c[3], c[2])
 			f := &figures[i]
 			f[0], f[2], f[3] = append(f[0], result.PerSecond()), append(f[2], result.Milliseconds(99)), append(f[3], result.ServersEach())
 			f[1] = append(f[1], result.PerSecond()/figures[0][0][round])
@@ -140,20 +140,24 @@ func TestSettingFigures(t *testing.T) {
 	}
 }
 
-// measure lets 64 clients repeat a request to the leader.
-func measure(t *testing.T, r *rig, method, path, body string) *generator.Result {
+// measure lets 64 clients repeat a request to the leader, for each of the paths in turn.
+func measure(t *testing.T, r *rig, d time.Duration, token, method, body string, paths ...string) *generator.Result {
 	t.Helper()
 	server, err := generator.ParseServer(r.Nodes()[r.leader(t)], nil)
 	noError(t, err)
-	request := server.Request(method, path, []generator.Field{{Name: "Authorization", Value: "Bearer " + r.Root}, {Name: "Content-Type", Value: "application/json"}}, []byte(body))
-	config := generator.Config{Clients: 64, Warmup: *settingFigures / 5, Duration: *settingFigures, Processes: r.PIDs()}
-	result, err := generator.Run(t.Context(), config, func(int) (generator.Caller, error) {
+	var requests [][]byte
+	for _, path := range paths {
+		requests = append(requests, server.Request(method, path, []generator.Field{{Name: "Authorization", Value: "Bearer " + token}, {Name: "Content-Type", Value: "application/json"}}, []byte(body)))
+	}
+	config := generator.Config{Clients: 64, Warmup: d / 5, Duration: d, Processes: r.PIDs()}
+	result, err := generator.Run(t.Context(), config, func(n int) (generator.Caller, error) {
 		conn := generator.NewConn(server, time.Minute)
 		t.Cleanup(conn.Close)
 		return callerFunc(func(ctx context.Context) error {
-			a, err := conn.Do(ctx, request)
+			n = (n + 67) % len(paths)
+			a, err := conn.Do(ctx, requests[n])
 			if err == nil && a.Status != 200 {
-				err = fmt.Errorf("%s: %s", path, a.Body)
+				err = fmt.Errorf("%s: %s", paths[n], a.Body)
 			}
 			return err
 		}), nil
