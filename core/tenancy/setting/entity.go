@@ -11,7 +11,7 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
-var _ = op.NewEntity(Ops, op.Entity{Name: Entity, Since: since, Load: load, Redact: redact, Rights: rights, Revert: revert})
+var _ = op.NewEntity(Ops, op.Entity{Name: Entity, Since: since, Prefixes: []string{prefix}, Load: load, Redact: redact, Rights: rights, Revert: revert})
 
 // audited returns the state for the digests of audit entries, with a commitment in place of the value.
 func (s *Setting) audited() *Setting {

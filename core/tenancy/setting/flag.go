@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
@@ -44,7 +45,7 @@ func parseFlag(value op.Value) (flag, *fault.Fault) {
 	for _, m := range v.Members {
 		switch m.Name {
 		case "rollout_percentage":
-			n, err := strconv.ParseUint(m.Value.Text, 10, 32)
+			n, err := strconv.ParseUint(strings.TrimSuffix(m.Value.Text, ".0"), 10, 32) // as Python writes a float
 			if m.Value.Kind != canon.Number || err != nil || n > 100 {
 				return flag{}, fault.Invalid("/value/rollout_percentage", "must be a whole number from 0 to 100")
 			}

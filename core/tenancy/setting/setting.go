@@ -24,8 +24,8 @@ const Entity = "setting"
 
 const (
 	since = 11
-	// prefix begins the IDs of settings. It is not reserved, so calls that take any entity must name this one.
-	prefix = "set"
+	// prefix begins the IDs of settings. It stands for preference: unlike set, all releases reserve it, so no principal has such an ID.
+	prefix = "pre"
 )
 
 // The values of Setting.Status.
