@@ -18,7 +18,7 @@ type MaskKey op.Request
 
 // Mask implements op.Authorizer. Masks are cached like decisions.
 func (Authorizer) Mask(v state.View, r op.Request) *redaction.Mask {
-	if rules.LoadRedactions(v) == nil {
+	if !rules.Redacts(v) {
 		return nil
 	}
 	r.OrgID, r.OrgKey = "", false // they only refuse calls

@@ -153,8 +153,10 @@ var countTable = state.NewTable(state.Spec[counts]{
 	Key:       func(*counts) key.Key { return state.Key(key.RuleTally) },
 })
 
+var countsKey = state.Key(key.RuleTally)
+
 func loadCounts(v state.View) *counts {
-	if t, ok := countTable.Get(v, state.Key(key.RuleTally)); ok {
+	if t, ok := countTable.Get(v, countsKey); ok {
 		return t
 	}
 	return &counts{}

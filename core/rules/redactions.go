@@ -108,7 +108,13 @@ func (b *Binding) Unlisted(v state.View) bool {
 // Redactions evaluates the redaction rules of one view, for requests of one principal.
 type Redactions struct{ book ruleCache }
 
-// LoadRedactions returns the Redactions of a view, or nil if no rule hides anything, after reading a single small row.
+// Redacts reports whether any rule hides fields. It reads a single small row, since it is asked for each object of each answer.
+func Redacts(v state.View) bool {
+	t, ok := countTable.Get(v, countsKey)
+	return ok && t.Redactions > 0
+}
+
+// LoadRedactions returns the Redactions of a view, or nil if no rule hides anything.
 func LoadRedactions(v state.View) *Redactions {
 	count := loadCounts(v)
 	if count.Redactions == 0 {

@@ -196,7 +196,7 @@ func TestLimitsOfSettings(t *testing.T) {
 
 // FuzzFlag compares the decoder of flags with one that is based on encoding/json.
 func FuzzFlag(f *testing.F) {
-	for _, seed := range []string{`true`, `null`, `{}`, `{"rollout_percentage":100}`, `{"rollout_percentage":1e1}`, `{"include":["bob",""]}`, `{"include":[null]}`} {
+	for _, seed := range []string{`true`, `null`, `{}`, `{"rollout_percentage":100}`, `{"rollout_percentage":1e1}`, `{"rollout_percentage":100.0}`, `{"include":["bob",""]}`, `{"include":[null]}`} {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, value string) {
@@ -212,7 +212,7 @@ func FuzzFlag(f *testing.F) {
 		for name, member := range members {
 			keys, isList := member.([]any)
 			number, _ := member.(json.Number)
-			n, err := strconv.ParseUint(string(number), 10, 64)
+			n, err := strconv.ParseUint(strings.TrimSuffix(string(number), ".0"), 10, 64)
 			valid = valid && (name == "rollout_percentage" && err == nil && n <= 100 ||
 				name == "include" && isList && !slices.ContainsFunc(keys, func(k any) bool { _, ok := k.(string); return !ok }))
 			on = on || slices.Contains(keys, any("bob")) || inRollout("a", "bob", n)
