@@ -31,7 +31,7 @@ func (in *KeyInput) validate() *fault.Fault {
 // SetInput contains the new value of a key.
 type SetInput struct {
 	KeyInput
-	Value   op.Value `json:"value" op:"required,max=16KiB" doc:"any JSON value, including null; for a flag true, false, or an object with rollout_percentage and include"`
+	Value   op.Value `json:"value" op:"required,max=16KiB" doc:"any JSON value, including null, so a text needs quotes; for a flag true, false, or an object with rollout_percentage and include"`
 	Version uint64   `json:"version,omitempty" doc:"the current version of the setting in this scope; the call fails if it is another one"`
 }
 
