@@ -2,6 +2,7 @@ package blob
 
 import (
 	"cmp"
+
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"

@@ -129,7 +129,7 @@ func transferOne(tx *op.Tx, h *objects.Header, owner urn.ID, covered bool) error
 	} else {
 		err = tx.RequireLevel(actionTransfer, op.Own, op.Object(h.ID))
 	}
-	if err = cmp.Or(err, tx.View().RequireUnredacted(actionTransfer, h.ID)); err != nil {
+	if err := cmp.Or(err, tx.View().RequireUnredacted(actionTransfer, h.ID)); err != nil {
 		return err
 	}
 	if f := tenancy.CheckOwnership(tx, h.OrgID, owner, tx.Time()); f != nil {
