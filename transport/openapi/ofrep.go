@@ -24,12 +24,16 @@ func (b *builder) ofrep(o *op.Operation) {
 	}
 	flag, checkout := having(object{"key": text, "value": object{"type": "boolean"}, "reason": text}, "key", "value", "reason"), object{"key": "checkout", "value": true, "reason": "SPLIT"}
 	failure := object{"allOf": []object{{"$ref": "#/components/schemas/Problem"}, having(object{"key": text, wire.OFREPCode: text, "errorDetails": text}, wire.OFREPCode)}}
+	failed := func(description string, code fault.Code, errorCode string) object {
+		example, _ := wire.Problem(fault.New(code, "%s", description).With(wire.OFREPCode, errorCode), "5f0c8a7e41d2b9c6") // it has only texts
+		return object{"description": description, "content": media(wire.JSONType, failure, json.RawMessage(example))}
+	}
 	add := func(path, id, summary string, ok object, parameter object) object {
 		responses := b.problems(slices.DeleteFunc(codes(o), func(c fault.Code) bool { return c == fault.StateCompacted || c == fault.NotAcceptable }))
 		delete(responses, "422")
 		responses["200"] = ok
-		responses["400"] = object{"description": "The request or its context is invalid.", "content": object{wire.JSONType: object{"schema": failure}}}
-		responses["404"] = object{"description": "The scope or the flag is unknown.", "content": object{wire.JSONType: object{"schema": failure}}}
+		responses["400"] = failed("The request or its context is invalid.", fault.MalformedRequest, "INVALID_CONTEXT")
+		responses["404"] = failed("The scope or the flag is unknown.", fault.NotFound, "FLAG_NOT_FOUND")
 		body := having(object{"context": having(object{"targetingKey": object{"type": "string", "maxLength": wire.MaxTargetingKey}})})
 		b.add(http.MethodPost, path, object{
 			"operationId": id, "tags": []string{o.Noun}, "summary": summary, "security": security(o), "responses": responses,

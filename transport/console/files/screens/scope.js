@@ -65,7 +65,7 @@ function settings(screen) {
     columns: [
       { title: "Key", cell: (s) => [h("code", {}, s.key), s.key.startsWith("flag.") && h("span", { class: "tag" }, "flag")], wrap: true },
       { title: "Value", cell: valueOf, wrap: true },
-      { title: "Set in", cell: (s) => (s.inherited ? scopes.link(s.source_scope_id) : "this scope") },
+      { title: "Set in", cell: (s) => (s.inherited && s.source_scope_id ? scopes.link(s.source_scope_id) : "this scope") },
       { title: "Changed", cell: (s) => ago(s.updated_at), width: 112, minor: true },
     ],
   });
