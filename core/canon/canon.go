@@ -167,3 +167,8 @@ func Pointer(name string) string {
 	}
 	return strings.ReplaceAll(strings.ReplaceAll(name, "~", "~0"), "/", "~1")
 }
+
+// PointerName returns the name that one token of a JSON Pointer stands for.
+func PointerName(token string) string {
+	return strings.ReplaceAll(strings.ReplaceAll(token, "~1", "/"), "~0", "~")
+}

@@ -125,15 +125,13 @@ func (s *subschema) resolve(keyword, reference string) (target *node, anchor str
 	return target, anchor
 }
 
-var unescape = strings.NewReplacer("~1", "/", "~0", "~")
-
 // follow returns the node at a JSON Pointer, or nil. It adds a target below an unknown keyword as a schema.
 func (c *compiler) follow(r *resource, pointer string) *node {
 	v := r.root
 	at := c.sources[c.nodes[v]].at
 	for _, token := range strings.Split(pointer, "/")[1:] {
 		c.spend(4 + len(v.Members)/8)
-		token = unescape.Replace(token)
+		token = canon.PointerName(token)
 		if i, err := strconv.Atoi(token); err == nil && i >= 0 && i < len(v.Elems) {
 			v = &v.Elems[i]
 		} else if v = member(v, token); v == nil {

@@ -60,14 +60,12 @@ func (r *request) readHistory(o *op.Operation, in invocation) (object, error) {
 	return out, nil
 }
 
-var unescape = strings.NewReplacer("~1", "/", "~0", "~")
-
 // resolve returns the value at a JSON Pointer (RFC 6901).
 func resolve(v canon.Value, pointer string) (_ canon.Value, exists bool) {
 	for token := range strings.SplitSeq(pointer[1:], "/") {
 		if i, err := strconv.Atoi(token); err == nil && i >= 0 && i < len(v.Elems) {
 			v = v.Elems[i]
-		} else if v, exists = v.Get(unescape.Replace(token)); !exists {
+		} else if v, exists = v.Get(canon.PointerName(token)); !exists {
 			return v, false
 		}
 	}

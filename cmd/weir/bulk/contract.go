@@ -87,7 +87,7 @@ func (w *schemaWalk) referenced(reference string) []canon.Value {
 	}
 	v := w.root
 	for _, name := range names[1:] {
-		v, _ = v.Get(strings.NewReplacer("~1", "/", "~0", "~").Replace(name)) // null has no kinds
+		v, _ = v.Get(canon.PointerName(name)) // null has no kinds
 	}
 	return []canon.Value{v}
 }

@@ -183,11 +183,9 @@ func (m *Mask) Hides(pointer string) bool {
 	return m != nil && m.root.hides(strings.Split(pointer, "/")[1:])
 }
 
-var unescape = strings.NewReplacer("~1", "/", "~0", "~")
-
 func (n *node) hides(steps []string) bool {
 	if n == nil || n.field != nil || len(steps) == 0 {
 		return n != nil && n.field != nil
 	}
-	return n.members[unescape.Replace(steps[0])].hides(steps[1:]) || strings.Trim(steps[0], "0123456789") == "" && n.each.hides(steps[1:])
+	return n.members[canon.PointerName(steps[0])].hides(steps[1:]) || strings.Trim(steps[0], "0123456789") == "" && n.each.hides(steps[1:])
 }
