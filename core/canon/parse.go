@@ -19,6 +19,8 @@ const (
 	// MaxItems is the maximum total number of array items. It limits the memory of the parsed
 	// value, and exceeds what fits into the data of one object.
 	MaxItems = 1 << 17
+	// MaxContent is the maximum size of the data of one object, in bytes.
+	MaxContent = 256 << 10
 	// MaxNumber is the maximum length of a number in characters.
 	MaxNumber = 64
 	// maxPointer is the maximum length of a pointer in a fault. Longer ones are cut off after a

@@ -47,13 +47,14 @@ var Patch = op.NewCommand(Ops, op.Spec[PatchInput, Object]{
 		v := tx.View()
 		mask := v.MaskFor("update", in.ID)
 		changed, f := merge(content, patch, mask, func(content op.JSON) op.JSON { return v.RedactWith(mask, in.ID, content) })
-		switch {
-		case f != nil:
+		if f != nil {
 			return nil, f
-		case mask != nil && checkLimits(changed) != nil: // the details depend on hidden content
+		}
+		err := checkLimits(changed)
+		if err != nil && mask != nil { // the details depend on hidden content
 			return nil, fault.New(fault.PayloadTooLarge, "the patched content would be too large; remove members, or use several objects")
 		}
-		return changed, checkLimits(changed)
+		return changed, err
 	})
 	if err != nil {
 		return Object{}, err
@@ -124,13 +125,10 @@ func visiblePatch(stored, seen, patch canon.Value) (visible canon.Value, ok bool
 	return visible, true
 }
 
-// maxContent is the maximum size of an object's content, as for UpdateInput.Data.
-const maxContent = 256 << 10
-
 // checkLimits returns an error if object.update would not accept the content.
 func checkLimits(content op.JSON) error {
-	if len(content) > maxContent {
-		return fault.New(fault.PayloadTooLarge, "the patched content would have %d bytes, and the maximum is %d; remove members, or use several objects", len(content), maxContent)
+	if len(content) > canon.MaxContent {
+		return fault.New(fault.PayloadTooLarge, "the patched content would have %d bytes, and the maximum is %d; remove members, or use several objects", len(content), canon.MaxContent)
 	}
 	// The limits on names and levels apply to a whole input.
 	input := append(append([]byte(`{"data":`), content...), `,"id":"","reason":"","version":1}`...)

@@ -189,8 +189,11 @@ func (q *query) read(id search.ID) *search.Document {
 
 // affectedBy implements Affected.
 func (q *query) affectedBy(mask *redaction.Mask) bool {
+	if mask == nil {
+		return false
+	}
 	needs := q.Needs()
-	return mask != nil && (needs.Words || slices.ContainsFunc(needs.Paths, func(p search.Path) bool { return p.InData() && mask.Affects(p[1:]) }))
+	return needs.Words || slices.ContainsFunc(needs.Paths, func(p search.Path) bool { return p.InData() && mask.Affects(p[1:]) })
 }
 
 // header returns the header of an object at the revision of the answer, if the caller reads the object now.

@@ -269,7 +269,7 @@ func (s *selector) size(c *changes) (n int) {
 		return 0
 	}
 	if c.entity.Name == op.EntityObject && s.view.Mask(c.id) != nil {
-		return 256 << 10 // the maximum, so that the end of a step does not reveal the size of hidden values
+		return canon.MaxContent // so that the end of a step does not reveal the size of hidden values
 	}
 	if now, ok := c.entity.Load(s.view.Now, c.id); ok {
 		n = len(contentOf(&now))

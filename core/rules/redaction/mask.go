@@ -87,12 +87,9 @@ func (m *Mask) Under(name string) *Mask {
 	return newMask(slices.DeleteFunc(slices.Clone(m.fields), func(f Field) bool { return f.Path != name && !strings.HasPrefix(f.Path, name+".") }))
 }
 
-// maxContent is the maximum size of an object's content.
-const maxContent = 256 << 10
-
 // Apply returns content as the reader gets it. If replacements would make it larger than an object can be, it omits the members instead.
 func (m *Mask) Apply(content []byte) []byte {
-	if shown, ok := m.rewrite(content, &rewriter{room: maxContent}); ok {
+	if shown, ok := m.rewrite(content, &rewriter{room: canon.MaxContent}); ok {
 		return shown
 	}
 	return m.Omit(content)
@@ -116,7 +113,7 @@ func (m *Mask) rewrite(content []byte, w *rewriter) (shown []byte, fits bool) {
 		return nil, false
 	}
 	shown = v.Append(make([]byte, 0, len(content)))
-	return shown, len(shown) <= maxContent
+	return shown, len(shown) <= canon.MaxContent
 }
 
 // rewriter changes a value that it has parsed itself, in place.
