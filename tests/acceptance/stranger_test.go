@@ -321,11 +321,19 @@ func (s stranger) settled(t *testing.T) {
 	}
 }
 
-// trail returns the audit entries that a caller can see about an entity, in order.
+// trail returns a sorted line for each call about an entity in the audit entries that a caller can see. Equal denials share an entry
+// if a node has them at the same time, so only their total is certain.
 func (p person) trail(t *testing.T, id string) (all []string) {
 	t.Helper()
 	for _, e := range p.ask(t, "GET", "/v1/audit/entries?limit=200&target_id="+id, nil).items(t) {
-		all = append(all, fmt.Sprint(e["operation"], " ", e["action"], " ", e["outcome"], " ", e["entity"], " ", e["target_type"], " ", e["metadata"]))
+		facts, _ := e["metadata"].(object)
+		calls := 1
+		if count, ok := facts["count"]; ok && e["outcome"] == "denied" {
+			calls = int(num(count))
+			delete(facts, "count")
+		}
+		line := fmt.Sprint(e["operation"], " ", e["action"], " ", e["outcome"], " ", e["entity"], " ", e["target_type"], " ", facts)
+		all = append(all, slices.Repeat([]string{line}, calls)...)
 	}
 	slices.Sort(all) // nodes write theirs when they like
 	return all
