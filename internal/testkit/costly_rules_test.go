@@ -19,11 +19,7 @@ func TestCostlyRedactionRules(t *testing.T) {
 			alice scope.project {"id":"$team","object_id":"$card","level":"write"}`)
 	}
 	for i := range 20 {
-		var paths []string
-		for j := range 64 {
-			paths = append(paths, fmt.Sprintf(`"%02d%0238d":{}`, i, j))
-		}
-		p.script(`alice rule.create {"name":"r","rule_type":"redaction","effect":"deny","scope_id":"$team","conditions":{"redactions":{` + strings.Join(paths, ",") + `}}} rule=id
+		p.script(`alice rule.create {"name":"r","rule_type":"redaction","effect":"deny","scope_id":"$team","conditions":{"redactions":{` + longPaths(i) + `}}} rule=id
 			alice rule.bind {"id":"$rule","target_type":"scope","target_id":"$team"}`)
 	}
 	patches := slices.Repeat([]op.Item{{Op: "object.patch", Input: op.JSON(p.expand(`{"id":"$card","patch":{"n":1}}`))}}, 8)
@@ -44,4 +40,42 @@ func TestCostlyRedactionRules(t *testing.T) {
 	} {
 		p.expect(line)
 	}
+}
+
+// The large rules of some scopes must neither change what a principal reads through another, nor block its patch.
+func TestCostlyRulesOfOtherScopes(t *testing.T) {
+	t.Parallel()
+	p := seeded(t, `alice object.create {"type":"card","data":{"a":1,"b":2}} card=id`)
+	share := func(hidden string, large int) {
+		p.script(`alice scope.create {"name":"s"} s=id
+			alice scope.project {"id":"$s","object_id":"$card","level":"write"}`)
+		for i := range large + 1 {
+			p.script(`alice rule.create {"name":"r","rule_type":"redaction","effect":"deny","scope_id":"$s","conditions":{"redactions":{` + hidden + `}}} rule=id
+				alice rule.bind {"id":"$rule","target_type":"scope","target_id":"$s"}`)
+			hidden = longPaths(i)
+		}
+	}
+	const join = `alice scope.add_member {"id":"$s","principal_id":"zoe","role":"editor"}`
+	share(`"a":{},"b":{}`, 0)
+	p.script(join)
+	share(`"a":{}`, 19)
+	p.script(`alice scope.create {"name":"below","parent_id":"$s"} s=id` + "\n" + join)
+	for range 3 {
+		share(`"a":{},"b":{}`, 18)
+	}
+	p.expect(`zoe object.get {"id":"$card"} -> data.a=[REDACTED] data.b=2`)
+	for range 4 {
+		share(`"a":{},"b":{}`, 19)
+		p.script(join)
+	}
+	p.expect(`zoe object.patch {"id":"$card","patch":{"n":1}} -> data.a=[REDACTED] data.n=1`)
+}
+
+// longPaths returns the members of the redactions of a large rule.
+func longPaths(rule int) string {
+	var paths []string
+	for i := range 64 {
+		paths = append(paths, fmt.Sprintf(`"%02d%0238d":{}`, rule, i))
+	}
+	return strings.Join(paths, ",")
 }

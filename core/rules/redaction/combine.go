@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -17,8 +18,9 @@ type Rule struct {
 }
 
 // Combine returns the mask of a reader that has several ways of access, given the rules of each. It hides the paths that all ways hide.
-func Combine(ways ...[]Rule) *Mask {
+func Combine(all ...[]Rule) *Mask {
 	var fields []Field
+	ways, partial := cheapest(all)
 	for i, rules := range ways {
 		if i == 0 {
 			fields = strictest(rules)
@@ -29,15 +31,55 @@ func Combine(ways ...[]Rule) *Mask {
 			break
 		}
 	}
-	return newMask(fields)
+	m := newMask(fields)
+	if m != nil && partial {
+		m.partial = true
+		for i := range fields { // the other ways might disagree on the texts
+			fields[i].Replacement, fields[i].MaskChar = defaultReplacement, defaultMaskChar
+		}
+	}
+	return m
 }
 
-func same(a, b []Rule) bool {
-	return slices.EqualFunc(a, b, func(a, b Rule) bool { return a.ID == b.ID })
+// maxCost limits the Cost of a mask with several ways, of which a reader can have thousands. The nine masks that one patch can need fit into
+// the budget of its command.
+const maxCost = 400_000
+
+// cheapest returns the ways that count, and whether it has left out others. If they exceed maxCost, it keeps the cheapest that fit, and at
+// least one. Fewer ways cannot reveal a path, and large rules in one scope do not displace the way through another with smaller rules.
+func cheapest(ways [][]Rule) (kept [][]Rule, partial bool) {
+	if costOf(ways...) <= maxCost {
+		return ways, false
+	}
+	type way struct {
+		rules []Rule
+		cost  int
+	}
+	sorted := slicesx.Map(ways, func(rules []Rule) way { return way{rules, costOf(rules)} })
+	slices.SortFunc(sorted, func(a, b way) int { return cmp.Or(cmp.Compare(a.cost, b.cost), compare(a.rules, b.rules)) })
+	total := 0
+	for _, w := range slices.CompactFunc(sorted, func(a, b way) bool { return same(a.rules, b.rules) }) {
+		if total += w.cost; total > maxCost && kept != nil {
+			return kept, true
+		}
+		kept = append(kept, w.rules)
+	}
+	return kept, false
 }
+
+func compare(a, b []Rule) int {
+	return slices.CompareFunc(a, b, func(a, b Rule) int { return cmp.Compare(a.ID, b.ID) })
+}
+
+func same(a, b []Rule) bool { return compare(a, b) == 0 }
 
 // Cost returns the work of Combine, in units of about 30 ns: the bytes of the paths, and 32 more for each.
-func Cost(ways ...[]Rule) (cost int) {
+func Cost(ways ...[]Rule) int {
+	ways, _ = cheapest(ways)
+	return costOf(ways...)
+}
+
+func costOf(ways ...[]Rule) (cost int) {
 	for i, rules := range ways {
 		if i > 0 && same(rules, ways[i-1]) {
 			continue

@@ -12,6 +12,8 @@ import (
 type Mask struct {
 	fields []Field
 	root   node
+	// partial reports that Combine has left out ways.
+	partial bool
 }
 
 // node is a position in the tree of the paths. Below a field, nothing counts.
@@ -74,9 +76,9 @@ func (m *Mask) Paths() []string {
 	return slicesx.Map(m.fields, func(f Field) string { return f.Path })
 }
 
-// Equal reports whether two masks hide the same paths in the same way.
+// Equal reports whether two masks are known to hide the same paths in the same way. That is not known if one has left out ways.
 func (m *Mask) Equal(other *Mask) bool {
-	return m == other || m != nil && other != nil && slices.Equal(m.fields, other.fields)
+	return m == other || m != nil && other != nil && !m.partial && !other.partial && slices.Equal(m.fields, other.fields)
 }
 
 // Under returns the part of the mask that concerns one member of the content.
@@ -84,7 +86,11 @@ func (m *Mask) Under(name string) *Mask {
 	if m == nil {
 		return nil
 	}
-	return newMask(slices.DeleteFunc(slices.Clone(m.fields), func(f Field) bool { return f.Path != name && !strings.HasPrefix(f.Path, name+".") }))
+	part := newMask(slices.DeleteFunc(slices.Clone(m.fields), func(f Field) bool { return f.Path != name && !strings.HasPrefix(f.Path, name+".") }))
+	if part != nil {
+		part.partial = m.partial
+	}
+	return part
 }
 
 // Apply returns content as the reader gets it. If replacements would make it larger than an object can be, it omits the members instead.

@@ -3,6 +3,7 @@ package redaction_test
 import (
 	"bytes"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -114,6 +115,35 @@ func TestCombine(t *testing.T) {
 			if got := m.Apply([]byte(content)); string(got) != c.want || (m == nil) != (c.want == content) {
 				t.Errorf("%s: %s with the paths %q, want %s", name, got, m.Paths(), c.want)
 			}
+		}
+	}
+}
+
+// Costly ways must neither make a mask costly, nor displace a cheap way, nor choose its texts.
+func TestCostlyWaysAreLeftOut(t *testing.T) {
+	const content = `{"a":1,"b":2,"c":3}`
+	padding := ""
+	for i := range 60 {
+		padding += fmt.Sprintf(`,"%01000d":{}`, i)
+	}
+	equal := slices.Repeat([][]redaction.Rule{way(t, `e s {"a":{},"b":{}}`)}, 20_000)
+	var costly [][]redaction.Rule
+	for i := range 200 {
+		costly = append(costly, way(t, fmt.Sprint(i, ` s {"a":{"replacement":"forged"},"b":{}`, padding, "}")))
+	}
+	for name, c := range map[string]struct {
+		ways [][]redaction.Rule
+		last string
+		want string
+	}{
+		"a cheap way counts":       {costly, `{"b":{},"c":{}}`, `{"a":1,"b":"[REDACTED]","c":3}`},
+		"equal ways count once":    {append(equal, costly...), `{"b":{},"c":{},"d":{}}`, `{"a":1,"b":"[REDACTED]","c":3}`},
+		"the costliest does not":   {costly, `{"a":{},"c":{},"d":{}` + padding + "}", `{"a":"[REDACTED]","b":"[REDACTED]","c":3}`},
+		"it does within the limit": {costly[:5], `{"a":{},"c":{},"d":{}` + padding + "}", `{"a":"[REDACTED]","b":2,"c":3}`},
+	} {
+		ways := append(slices.Clip(c.ways), way(t, "x t "+c.last))
+		if got, cost := redaction.Combine(ways...).Apply([]byte(content)), redaction.Cost(ways...); string(got) != c.want || cost > 400_000 {
+			t.Errorf("%s: %s for a cost of %d, want %s", name, got, cost, c.want)
 		}
 	}
 }
