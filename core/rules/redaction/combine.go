@@ -112,8 +112,9 @@ func strictest(rules []Rule) (fields []Field) {
 	for i, c := range all {
 		if i == 0 || c.Path != winner.Path {
 			winner, fields = c, append(fields, *c.Field)
-		} else if last := &fields[len(fields)-1]; c.rule.Home != winner.rule.Home {
-			last.Visible = min(last.Visible, c.Visible) // or a tenant could edit an old rule to undo the mask of the cluster
+		} else if last := &fields[len(fields)-1]; c.rule.Home != winner.rule.Home && c.Visible != last.Visible {
+			// Otherwise a tenant could edit an old rule, or add one, to undo the mask of the cluster.
+			last.Visible, last.short = min(last.Visible, c.Visible), max(last.short, last.Visible, c.Visible)
 		}
 	}
 	return fields
@@ -140,7 +141,7 @@ func common(a, b []Field) (both []Field) {
 // weaker returns the field that reveals more. Texts on which the two disagree become the defaults, so that the administrator of one
 // scope cannot choose what is read through another.
 func weaker(a, b Field) Field {
-	if cmp.Or(cmp.Compare(b.Strategy, a.Strategy), cmp.Compare(a.Visible, b.Visible)) < 0 {
+	if cmp.Or(cmp.Compare(b.Strategy, a.Strategy), cmp.Compare(a.Visible, b.Visible), cmp.Compare(b.short, a.short)) < 0 {
 		a, b = b, a
 	}
 	if a.Replacement != b.Replacement {

@@ -29,6 +29,8 @@ type Field struct {
 	Replacement string   `cbor:"3,keyasint"`
 	MaskChar    string   `cbor:"4,keyasint"`
 	Visible     int      `cbor:"5,keyasint,omitempty"`
+	// short is the length up to which a text is masked completely, if combined rules make that more than Visible.
+	short int
 }
 
 // The limits of one rule, and its defaults.
@@ -135,7 +137,7 @@ func (f *Field) hide(v canon.Value) string {
 	}
 	chars := []rune(v.Text)
 	masked := len(chars)
-	if masked > f.Visible {
+	if masked > max(f.Visible, f.short) {
 		masked -= f.Visible
 	}
 	return strings.Repeat(f.MaskChar, masked) + string(chars[masked:])

@@ -101,6 +101,8 @@ func TestCombine(t *testing.T) {
 		"the lower ID wins":              {[][]string{{`2 s {"n":{"replacement":"2"}}`, `1 t {"n":{"replacement":"1"}}`}}, a + `,"n":"1"}`},
 		"also among masks of one home":   {[][]string{{"1 s " + mask(4), "2 s " + mask(1)}}, a + `,"n":"**3456"}`},
 		"another home limits a mask":     {[][]string{{"1 s " + mask(5), "2  " + mask(1)}}, a + `,"n":"*****6"}`},
+		"but cannot undo a complete one": {[][]string{{"1  " + mask(6), "2 s " + mask(5)}}, a + `,"n":"******"}`},
+		"unless it is on another way":    {[][]string{{"1  " + mask(6), "2 s " + mask(5)}, {"3 t " + mask(5)}}, a + `,"n":"*23456"}`},
 		"a way without rules":            {[][]string{{"1 s " + omit}, {}}, content},
 		"ways with different paths":      {[][]string{{"1 s " + omit}, {`2 t {"a":{}}`}}, content},
 		"the more revealing way counts":  {[][]string{{"1 s " + omit}, {"2 t " + mask(4)}, {"3 u " + mask(1)}}, a + `,"n":"**3456"}`},
