@@ -33,7 +33,7 @@ func maskOf(v state.View, r op.Request) *redaction.Mask {
 	if !known || !ok {
 		return nil
 	}
-	m := masker{newEvaluator(v, p, r.Agent, r.Time, r.Environment), rules.LoadRedactions(v), r.ByLink, r.MaskCost}
+	m := masker{evaluator: newEvaluator(v, p, r.Agent, r.Time, r.Environment), redactions: rules.LoadRedactions(v), byLink: r.ByLink, cost: r.MaskCost}
 	if r.Action == "read" && m.owns(h) {
 		return m.mask(h, nil)
 	}
@@ -55,6 +55,8 @@ type masker struct {
 	redactions *rules.Redactions
 	byLink     bool
 	cost       *int
+	// partial reports that a mask has left out ways, so that comparing it proves nothing.
+	partial bool
 }
 
 // ways returns the reasons by which the principal reads an object. If there is none, it returns those for the action of the request, before
@@ -84,7 +86,7 @@ func (m *masker) isFinal(mask *redaction.Mask, h *objects.Header, ways []op.Reas
 			ways = append(ways, op.Reason{FromScopeID: p.ScopeID})
 		}
 	}
-	return len(ways) == known || mask.Equal(m.mask(h, ways))
+	return len(ways) == known || mask.Equal(m.mask(h, ways)) && !m.partial
 }
 
 func live(why []op.Reason) []op.Reason {
@@ -112,13 +114,15 @@ func (m *masker) mask(h *objects.Header, ways []op.Reason) *redaction.Mask {
 			return nil
 		}
 	}
-	if tx, applies := m.view.(*op.Tx); applies && !tx.ChargeMask(redaction.Cost(each...)) {
+	selected := redaction.Select(each...)
+	if tx, applies := m.view.(*op.Tx); applies && !tx.ChargeMask(selected.Cost) {
 		return redaction.Everything()
 	} else if m.cost != nil {
-		*m.cost += redaction.Cost(each...)
+		*m.cost += selected.Cost
 	}
+	m.partial = m.partial || selected.Partial
 	if h.Type == objects.FileType { // keys, sizes and digests also appear in lists by prefix and in the headers of downloads
-		return redaction.Combine(each...).Under("metadata")
+		return selected.Combine().Under("metadata")
 	}
-	return redaction.Combine(each...)
+	return selected.Combine()
 }

@@ -104,7 +104,7 @@ type View struct {
 	AllReasons bool
 	// ByLink is set if the answer goes to the bearer of the caller's share link, which does not count as an owner for redaction.
 	ByLink bool
-	// MaskCost, unless nil, sums up the redaction.Cost of the masks that were not cached.
+	// MaskCost, unless nil, sums up the redaction.Ways.Cost of the masks that were not cached.
 	MaskCost *int
 	// reads are the audit entries to commit before the reply.
 	reads *[]Record

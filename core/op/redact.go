@@ -46,7 +46,7 @@ func (v *View) RequireUnredacted(action string, object urn.ID) error {
 	return nil
 }
 
-// maxMaskCost limits the redaction.Cost of one command to about 0.1 seconds, since all other commands wait for it.
+// maxMaskCost limits the redaction.Ways.Cost of one command to about 0.1 seconds, since all other commands wait for it.
 const maxMaskCost = 4 << 20
 
 // ChargeMask counts the cost of a mask, and reports whether it may be computed. If not, CheckMaskCost rejects the command.

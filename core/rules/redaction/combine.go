@@ -17,54 +17,60 @@ type Rule struct {
 	Fields []Field
 }
 
-// Combine returns the mask of a reader that has several ways of access, given the rules of each. It hides the paths that all ways hide.
-func Combine(all ...[]Rule) *Mask {
+// Ways are the ways of access that count for the mask of a reader.
+type Ways struct {
+	// Cost is the work of Combine, in units of about 30 ns: the bytes of the paths, and 32 more for each.
+	Cost int
+	// Partial reports that Select has left out ways.
+	Partial bool
+	rules   [][]Rule
+}
+
+// maxCost limits the Cost of several ways, of which a reader can have thousands. The nine masks that one patch can need fit into
+// the budget of its command.
+const maxCost = 400_000
+
+// Select returns the ways of a reader, given the rules of each. If they exceed maxCost, it keeps the cheapest that fit, and at least one.
+// Fewer ways cannot reveal a path, and large rules in one scope do not displace the way through another with smaller rules.
+func Select(all ...[]Rule) (kept Ways) {
+	if cost := costOf(all...); cost <= maxCost {
+		return Ways{Cost: cost, rules: all}
+	}
+	type way struct {
+		rules []Rule
+		cost  int
+	}
+	sorted := slicesx.Map(all, func(rules []Rule) way { return way{rules, costOf(rules)} })
+	slices.SortFunc(sorted, func(a, b way) int { return cmp.Or(cmp.Compare(a.cost, b.cost), compare(a.rules, b.rules)) })
+	for _, w := range slices.CompactFunc(sorted, func(a, b way) bool { return same(a.rules, b.rules) }) {
+		if kept.Cost+w.cost > maxCost && kept.rules != nil {
+			kept.Partial = true
+			break
+		}
+		kept.Cost, kept.rules = kept.Cost+w.cost, append(kept.rules, w.rules)
+	}
+	return kept
+}
+
+// Combine returns the mask that hides the paths that all ways hide.
+func (w Ways) Combine() *Mask {
 	var fields []Field
-	ways, partial := cheapest(all)
-	for i, rules := range ways {
+	for i, rules := range w.rules {
 		if i == 0 {
 			fields = strictest(rules)
-		} else if !same(rules, ways[i-1]) {
+		} else if !same(rules, w.rules[i-1]) {
 			fields = common(fields, strictest(rules))
 		}
 		if len(fields) == 0 {
 			break
 		}
 	}
-	m := newMask(fields)
-	if m != nil && partial {
-		m.partial = true
-		for i := range fields { // the other ways might disagree on the texts
+	if w.Partial { // the other ways might disagree on the texts
+		for i := range fields {
 			fields[i].Replacement, fields[i].MaskChar = defaultReplacement, defaultMaskChar
 		}
 	}
-	return m
-}
-
-// maxCost limits the Cost of a mask with several ways, of which a reader can have thousands. The nine masks that one patch can need fit into
-// the budget of its command.
-const maxCost = 400_000
-
-// cheapest returns the ways that count, and whether it has left out others. If they exceed maxCost, it keeps the cheapest that fit, and at
-// least one. Fewer ways cannot reveal a path, and large rules in one scope do not displace the way through another with smaller rules.
-func cheapest(ways [][]Rule) (kept [][]Rule, partial bool) {
-	if costOf(ways...) <= maxCost {
-		return ways, false
-	}
-	type way struct {
-		rules []Rule
-		cost  int
-	}
-	sorted := slicesx.Map(ways, func(rules []Rule) way { return way{rules, costOf(rules)} })
-	slices.SortFunc(sorted, func(a, b way) int { return cmp.Or(cmp.Compare(a.cost, b.cost), compare(a.rules, b.rules)) })
-	total := 0
-	for _, w := range slices.CompactFunc(sorted, func(a, b way) bool { return same(a.rules, b.rules) }) {
-		if total += w.cost; total > maxCost && kept != nil {
-			return kept, true
-		}
-		kept = append(kept, w.rules)
-	}
-	return kept, false
+	return newMask(fields)
 }
 
 func compare(a, b []Rule) int {
@@ -72,12 +78,6 @@ func compare(a, b []Rule) int {
 }
 
 func same(a, b []Rule) bool { return compare(a, b) == 0 }
-
-// Cost returns the work of Combine, in units of about 30 ns: the bytes of the paths, and 32 more for each.
-func Cost(ways ...[]Rule) int {
-	ways, _ = cheapest(ways)
-	return costOf(ways...)
-}
 
 func costOf(ways ...[]Rule) (cost int) {
 	for i, rules := range ways {

@@ -12,8 +12,6 @@ import (
 type Mask struct {
 	fields []Field
 	root   node
-	// partial reports that Combine has left out ways.
-	partial bool
 }
 
 // node is a position in the tree of the paths. Below a field, nothing counts.
@@ -76,9 +74,9 @@ func (m *Mask) Paths() []string {
 	return slicesx.Map(m.fields, func(f Field) string { return f.Path })
 }
 
-// Equal reports whether two masks are known to hide the same paths in the same way. That is not known if one has left out ways.
+// Equal reports whether two masks hide the same paths in the same way.
 func (m *Mask) Equal(other *Mask) bool {
-	return m == other || m != nil && other != nil && !m.partial && !other.partial && slices.Equal(m.fields, other.fields)
+	return m == other || m != nil && other != nil && slices.Equal(m.fields, other.fields)
 }
 
 // Under returns the part of the mask that concerns one member of the content.
@@ -86,11 +84,7 @@ func (m *Mask) Under(name string) *Mask {
 	if m == nil {
 		return nil
 	}
-	part := newMask(slices.DeleteFunc(slices.Clone(m.fields), func(f Field) bool { return f.Path != name && !strings.HasPrefix(f.Path, name+".") }))
-	if part != nil {
-		part.partial = m.partial
-	}
-	return part
+	return newMask(slices.DeleteFunc(slices.Clone(m.fields), func(f Field) bool { return f.Path != name && !strings.HasPrefix(f.Path, name+".") }))
 }
 
 // Apply returns content as the reader gets it. If replacements would make it larger than an object can be, it omits the members instead.

@@ -37,7 +37,7 @@ func way(tb testing.TB, texts ...string) (rules []redaction.Rule) {
 
 func maskOf(tb testing.TB, redactions string) *redaction.Mask {
 	tb.Helper()
-	return redaction.Combine(way(tb, "1 a "+redactions))
+	return redaction.Select(way(tb, "1 a "+redactions)).Combine()
 }
 
 func TestApply(t *testing.T) {
@@ -113,7 +113,7 @@ func TestCombine(t *testing.T) {
 		for i := range c.ways {
 			ways, reversed = append(ways, way(t, c.ways[i]...)), append(reversed, way(t, c.ways[len(c.ways)-1-i]...))
 		}
-		for _, m := range []*redaction.Mask{redaction.Combine(ways...), redaction.Combine(reversed...)} {
+		for _, m := range []*redaction.Mask{redaction.Select(ways...).Combine(), redaction.Select(reversed...).Combine()} {
 			if got := m.Apply([]byte(content)); string(got) != c.want || (m == nil) != (c.want == content) {
 				t.Errorf("%s: %s with the paths %q, want %s", name, got, m.Paths(), c.want)
 			}
@@ -143,8 +143,8 @@ func TestCostlyWaysAreLeftOut(t *testing.T) {
 		"the costliest does not":   {costly, `{"a":{},"c":{},"d":{}` + padding + "}", `{"a":"[REDACTED]","b":"[REDACTED]","c":3}`},
 		"it does within the limit": {costly[:5], `{"a":{},"c":{},"d":{}` + padding + "}", `{"a":"[REDACTED]","b":2,"c":3}`},
 	} {
-		ways := append(slices.Clip(c.ways), way(t, "x t "+c.last))
-		if got, cost := redaction.Combine(ways...).Apply([]byte(content)), redaction.Cost(ways...); string(got) != c.want || cost > 400_000 {
+		ways := redaction.Select(append(slices.Clip(c.ways), way(t, "x t "+c.last))...)
+		if got, cost := ways.Combine().Apply([]byte(content)), ways.Cost; string(got) != c.want || cost > 400_000 {
 			t.Errorf("%s: %s for a cost of %d, want %s", name, got, cost, c.want)
 		}
 	}
@@ -183,7 +183,7 @@ func FuzzMask(f *testing.F) {
 		if mistake != nil || bad != nil {
 			return
 		}
-		m := redaction.Combine([]redaction.Rule{{Fields: fields}})
+		m := redaction.Select([]redaction.Rule{{Fields: fields}}).Combine()
 		shown := m.Apply(content)
 		if again, bad := canon.Canonical(shown); bad != nil || !bytes.Equal(again, shown) || !bytes.Equal(m.Omit(shown), m.Omit(content)) {
 			t.Errorf("%s becomes %s, and without the paths %s: %v", content, shown, m.Omit(content), bad)
