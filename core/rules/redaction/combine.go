@@ -123,10 +123,13 @@ func strictest(rules []Rule) (fields []Field) {
 // common returns the fields that two ways both hide, each as the more revealing way shows it.
 func common(a, b []Field) (both []Field) {
 	for _, f := range a {
-		if other, ok := find(b, f.Path); ok {
-			both = append(both, weaker(f, other))
-		} else if hasParent(b, f.Path) {
+		switch other, ok := find(b, f.Path); {
+		case hasParent(b, f.Path): // so other has no effect on its own way
 			both = append(both, f)
+		case ok && hasParent(a, f.Path):
+			both = append(both, other)
+		case ok:
+			both = append(both, weaker(f, other))
 		}
 	}
 	for _, f := range b {

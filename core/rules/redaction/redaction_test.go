@@ -107,6 +107,7 @@ func TestCombine(t *testing.T) {
 		"ways with different paths":      {[][]string{{"1 s " + omit}, {`2 t {"a":{}}`}}, content},
 		"the more revealing way counts":  {[][]string{{"1 s " + omit}, {"2 t " + mask(4)}, {"3 u " + mask(1)}}, a + `,"n":"**3456"}`},
 		"one way hides the parent":       {[][]string{{`1 s {"a":{}}`}, {`2 t {"a.b":{"strategy":"omit"},"ab":{}}`}}, `{"a":{"c":1},"n":"123456"}`},
+		"a mask below a hidden parent":   {[][]string{{`1 s {"a":{},"a.b":{"strategy":"mask","visible_chars":4}}`}, {`2 t {"a.b":{"strategy":"omit"}}`}}, `{"a":{"c":1},"n":"123456"}`},
 		"one way cannot choose the text": {[][]string{{`1 s {"n":{"replacement":"999999"}}`}, {`2 t {"n":{"replacement":"?"}}`}}, a + `,"n":"[REDACTED]"}`},
 	} {
 		var ways, reversed [][]redaction.Rule
