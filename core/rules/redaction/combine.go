@@ -19,16 +19,19 @@ type Rule struct {
 
 // Ways are the ways of access that count for the mask of a reader.
 type Ways struct {
-	// Cost is the work of Combine, in units of about 30 ns: the bytes of the paths, and 32 more for each.
+	// Cost is the work of Combine, in units of about 30 ns: the bytes of the paths, and 32 more for each. If the work of Select is greater, that counts.
 	Cost int
 	// Partial reports that Select has left out ways.
 	Partial bool
 	rules   [][]Rule
 }
 
-// maxCost limits the Cost of several ways, of which a reader can have thousands. The nine masks that one patch can need fit into
+// maxCost limits the work of Combine for several ways, of which a reader can have thousands. The nine masks that one patch can need fit into
 // the budget of its command.
 const maxCost = 400_000
+
+// examineCost is the work of Select for one rule of one way.
+const examineCost = 8
 
 // Select returns the ways of a reader, given the rules of each. If they exceed maxCost, it keeps the cheapest that fit, and at least one.
 // Fewer ways cannot reveal a path, and large rules in one scope do not displace the way through another with smaller rules.
@@ -49,6 +52,11 @@ func Select(all ...[]Rule) (kept Ways) {
 		}
 		kept.Cost, kept.rules = kept.Cost+w.cost, append(kept.rules, w.rules)
 	}
+	examined := 0
+	for _, rules := range all {
+		examined += len(rules)
+	}
+	kept.Cost = max(kept.Cost, examined*examineCost)
 	return kept
 }
 

@@ -151,6 +151,19 @@ func TestCostlyWaysAreLeftOut(t *testing.T) {
 	}
 }
 
+// The ways that are left out were still examined, so a command must not repeat that without limit.
+func TestExaminedWaysHaveACost(t *testing.T) {
+	large := way(t, `1 s {"`+strings.Repeat("a", 1000)+`":{}}`)[0]
+	ways := [][]redaction.Rule{way(t, `2 t {"a":{}}`)}
+	for i := range 1000 {
+		large.ID = urn.ID(fmt.Sprint("large", i))
+		ways = append(ways, slices.Repeat([]redaction.Rule{large}, 400))
+	}
+	if got := redaction.Select(ways...); !got.Partial || got.Cost < 1000*400 {
+		t.Errorf("400,000 rules cost %d; ways are left out: %t", got.Cost, got.Partial)
+	}
+}
+
 func TestPaths(t *testing.T) {
 	m, seen := maskOf(t, `{"n":{},"a.b":{"strategy":"omit"},"l[*].e":{},"x/y":{}}`), value(t, `{"n":"[REDACTED]","a":{"c":1},"l":[{"e":"[REDACTED]"}]}`)
 	for patch, want := range map[string]bool{
