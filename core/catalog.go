@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/auth"
 	"github.com/weir-store/weir/core/auth/oauth"
 	"github.com/weir-store/weir/core/auth/oidc"
+	"github.com/weir-store/weir/core/backups"
 	"github.com/weir-store/weir/core/compliance"
 	"github.com/weir-store/weir/core/connector/exchange"
 	"github.com/weir-store/weir/core/deadline"
@@ -66,6 +67,7 @@ func Sets() []*op.Set {
 	return []*op.Set{
 		system.Ops,
 		system.StorageOps,
+		backups.Ops,
 		keys.Ops,
 		keys.Steps,
 		deadline.Ops,

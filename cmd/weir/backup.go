@@ -19,6 +19,7 @@ import (
 	"github.com/weir-store/weir/cmd/weir/places"
 	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/cmd/weir/terminal"
+	"github.com/weir-store/weir/core/backups"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/system"
@@ -26,23 +27,20 @@ import (
 	"github.com/weir-store/weir/storage/backup"
 )
 
-// newBackup returns the command weir backup.
-func newBackup(target *remote.Target) *cobra.Command {
-	c := &cobra.Command{
-		Use: "backup", Short: "Create, list, verify and restore backups", Args: noArguments, RunE: showHelp,
-		Long: "A backup contains the whole store at one revision, including its history. It is created while the store\n" +
-			"serves requests, in a folder or in a bucket of an S3-compatible service. It contains all data: protect it like\n" +
-			"the data directories.\n\n" +
-			"  1. weir backup create PLACE                  full backup\n" +
-			"     weir backup create PLACE --incremental    changes since the newest backup in PLACE\n" +
-			"  2. weir backup verify PLACE                  restores the backup into a temporary folder and checks it\n" +
-			"  3. weir backup restore PLACE --data DIR --node-id n1 --keyring FILE\n\n" +
-			"Backups do not contain the keyring. Copy DATA/keyring of any node to another place than the backups, and again\n" +
-			"whenever it changes: without it, encrypted data cannot be recovered.\n\n" +
-			places.Help,
-	}
+// addBackupVerbs completes the command weir backup.
+func addBackupVerbs(root *cobra.Command, target *remote.Target) {
+	c, _, _ := root.Find([]string{backups.Ops.Noun}) // it has a derived verb
+	c.Long = "A backup contains the whole store at one revision, including its history. It is created while the store\n" +
+		"serves requests, in a folder or in a bucket of an S3-compatible service. It contains all data: protect it like\n" +
+		"the data directories.\n\n" +
+		"  1. weir backup create PLACE                  full backup\n" +
+		"     weir backup create PLACE --incremental    changes since the newest backup in PLACE\n" +
+		"  2. weir backup verify PLACE                  restores the backup into a temporary folder and checks it\n" +
+		"  3. weir backup restore PLACE --data DIR --node-id n1 --keyring FILE\n\n" +
+		"Backups do not contain the keyring. Copy DATA/keyring of any node to another place than the backups, and again\n" +
+		"whenever it changes: without it, encrypted data cannot be recovered.\n\n" +
+		places.Help
 	c.AddCommand(newBackupCreate(target), newBackupList(target), newBackupVerify(target), newBackupRestore(target))
-	return c
 }
 
 // transfer is a progress bar that shows an amount of data and its rate.

@@ -54,9 +54,10 @@ func newRoot() *cobra.Command {
 		noun, _, _ := root.Find([]string{sample.Word(set.Noun)}) // each set has a derived verb
 		verbs.Replace(noun, commands...)
 	}
+	addBackupVerbs(root, target)
 	line := terminal.NewBar(os.Stderr)
 	addToGroup(root, "Files", bulk.Commands(target, bulk.Progress{Show: line.Show, ShowBytes: line.ShowBytes, Clear: line.Clear})...)
-	addToGroup(root, "Cluster", newBackup(target), newDB(target), database.Health(target))
+	addToGroup(root, "Cluster", newDB(target), database.Health(target))
 	addToGroup(root, "Running nodes", launch.Serve(), launch.Dev(), newTour(), launch.Config(&target.Output), obs.Command(target), newBench(target))
 	addToGroup(root, "Client", login.Command(target), login.Logout(target), login.Contexts(target), newBatch(target), bridge.Command(target), newVersion(target))
 	addToGroup(root, "Reference", handbook.Command(&target.Output), newOps(target), sdk.Command(), dx.Command(target))

@@ -50,6 +50,8 @@ var (
 	DataKeySlot  = Declare(Space{ID: 0xE0C3, Layer: "system", Name: "data_key_slot", Volatile: true})
 	DataKeyEpoch = Declare(Space{ID: 0xE0C4, Layer: "system", Name: "data_key_epoch", Volatile: true})
 
+	BackupSchedule = Declare(Space{ID: 0xE2B0, Layer: "system", Name: "backup_schedule", Volatile: true, Hot: true})
+
 	Registry          = Declare(Space{ID: 0x10, Layer: "registry", Name: "registry"})
 	RegistryURN       = Declare(Space{ID: 0x11, Layer: "registry", Name: "registry_urn"})
 	RegistryKind      = Declare(Space{ID: 0x12, Layer: "registry", Name: "registry_kind"})
