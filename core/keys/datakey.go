@@ -60,12 +60,15 @@ func (s Slot) key(more ...any) key.Key {
 	return state.Key(key.DataKeySlot, append([]any{string(s.Owner.PrincipalID), string(s.Owner.OrgID), s.Month, s.Purpose}, more...)...)
 }
 
-// DataKey is a random key, wrapped by an epoch key. A rotation changes only Epoch and Wrapped.
+// DataKey is a random key, wrapped by an epoch key. A rotation changes Epoch and Wrapped, or deletes it if it is marked.
 type DataKey struct {
 	ID      string `cbor:"1,keyasint" json:"id" op:"required,min=32,max=32" doc:"32 random hex digits"`
 	Slot    Slot   `cbor:"2,keyasint" json:"slot" doc:"the data that the key protects"`
 	Epoch   uint64 `cbor:"3,keyasint" json:"epoch" op:"required,min=1" doc:"the epoch whose key wraps it"`
 	Wrapped string `cbor:"4,keyasint" json:"wrapped" op:"required,max=128" doc:"the key, encrypted"`
+	// Marked is set once a key that it wraps was discarded. Closed is set while a rotation replaces it.
+	Marked bool `cbor:"5,keyasint,omitempty" json:"-"`
+	Closed bool `cbor:"6,keyasint,omitempty" json:"-"`
 }
 
 var (
@@ -81,17 +84,17 @@ func Find(v state.View, id string) (*DataKey, bool) {
 	return dataKeys.Get(v, state.Key(key.DataKey, id))
 }
 
-// InSlot returns the data key for new writes to a slot. It skips keys whose epoch was lost.
+// InSlot returns the data key for new writes to a slot. It skips closed keys, and keys whose epoch was lost.
 func InSlot(v state.View, s Slot) (*DataKey, bool) {
 	epochs := Load(v)
 	if epochs.Current.Number == 0 {
 		return nil, false
 	}
-	return state.First(state.Where(bySlot.Scan(v, state.Range{Prefix: s.key()}), func(k *DataKey) bool { return epochs.InUse(k.Epoch) }))
+	return state.First(state.Where(bySlot.Scan(v, state.Range{Prefix: s.key()}), func(k *DataKey) bool { return !k.Closed && epochs.InUse(k.Epoch) }))
 }
 
 // Wrapped is a key that is encrypted under a data key: the ID of the data key, a dot, and the
-// ciphertext. It does not change in a rotation.
+// ciphertext. A rotation changes it only if the data key is marked; see Hold.
 type Wrapped string
 
 // Split returns the ID of the data key and the ciphertext.
@@ -113,7 +116,7 @@ type Envelope struct {
 func (e Envelope) Accept(tx *op.Tx, owner Owner) (Wrapped, error) {
 	id, _ := e.Wrapped.Split()
 	if k, stored := Find(tx, id); stored {
-		if k.Slot.Owner != owner || !Load(tx).InUse(k.Epoch) {
+		if k.Closed || k.Slot.Owner != owner || !Load(tx).InUse(k.Epoch) {
 			return "", Outdated()
 		}
 		return e.Wrapped, nil

@@ -32,6 +32,9 @@ type Epochs struct {
 	// DataKeys counts the data keys of Current and Previous, and Remaining the data keys of Previous.
 	DataKeys  uint64 `cbor:"7,keyasint,omitempty"`
 	Remaining uint64 `cbor:"8,keyasint,omitempty"`
+	// Marked counts the marked data keys. MarkedSince is the first mark since the activation of Current.
+	Marked      uint64     `cbor:"9,keyasint,omitempty"`
+	MarkedSince state.Time `cbor:"10,keyasint,omitempty"`
 }
 
 var epochs = state.SingleRow[Epochs](key.KeyEpochs)
@@ -53,11 +56,17 @@ func (e *Epochs) InUse(number uint64) bool {
 
 // Used returns the epochs whose keys wrap data keys, the older one first.
 func (e *Epochs) Used() []Epoch {
+	if e.Previous.Number != 0 && e.Remaining == 0 { // the backup that the rotation waits for must open without Previous
+		return []Epoch{e.Current}
+	}
 	return slices.DeleteFunc([]Epoch{e.Previous, e.Current}, func(x Epoch) bool { return x.Number == 0 })
 }
 
 // NeedsEpoch reports whether the leader has to announce and activate an epoch, from the feature level Since on.
 func (e *Epochs) NeedsEpoch() bool { return e.Requested || e.Current.Number == 0 }
+
+// running reports whether a rotation has yet to retire its epoch.
+func (e *Epochs) running() bool { return e.NeedsEpoch() || e.Previous.Number != 0 }
 
 // Retired reports whether members must delete the key of an epoch. That never changes back, so a node
 // that is behind deletes no key that it needs later.

@@ -15,6 +15,8 @@ type Copy struct {
 	Fingerprint string       `cbor:"3,keyasint,omitempty" json:"fingerprint,omitempty" op:"max=128" doc:"the fingerprint of its keyring"`
 	Wrappers    []Wrapper    `cbor:"4,keyasint,omitempty" json:"wrappers,omitempty" op:"max=64" doc:"the wrappers of its keyring file"`
 	Versions    []KeyVersion `cbor:"5,keyasint,omitempty" json:"key_versions,omitempty" op:"max=64,schema=2,since=11" doc:"the keys that its wrappers have used"`
+	Recovery    bool         `cbor:"6,keyasint,omitempty" json:"recovery,omitempty" op:"schema=3,since=11" doc:"whether its keyring file has a recovery recipient"`
+	Rewritten   uint64       `cbor:"7,keyasint,omitempty" json:"rewritten,omitempty" op:"schema=3,since=11" doc:"the epoch that was current when it last rewrote its tables and its log"`
 }
 
 // SinceKeyVersions is the feature level of Copy.Versions.
@@ -70,7 +72,7 @@ func (c *Copy) Holds(e Epoch) bool { return slices.Contains(c.Epochs, e) }
 // Equal reports whether two reports are the same.
 func (c *Copy) Equal(other *Copy) bool {
 	return c.ServerID == other.ServerID && c.Fingerprint == other.Fingerprint && slices.Equal(c.Epochs, other.Epochs) &&
-		slices.Equal(c.Wrappers, other.Wrappers) && slices.Equal(c.Versions, other.Versions)
+		slices.Equal(c.Wrappers, other.Wrappers) && slices.Equal(c.Versions, other.Versions) && c.Recovery == other.Recovery && c.Rewritten == other.Rewritten
 }
 
 // Holders returns the members that have reported the key of an epoch.

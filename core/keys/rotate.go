@@ -35,12 +35,12 @@ func changed() *fault.Fault {
 
 // RotateInput confirms the effect of a rotation on backups.
 type RotateInput struct {
-	WithoutBackupKeys bool `json:"without_backup_keys,omitempty" doc:"must be true: confirms that the new keyring cannot open sealed content in earlier backups"`
+	WithoutBackupKeys bool `json:"without_backup_keys,omitempty" doc:"confirms that the new keyring cannot open sealed content in earlier backups; required unless a backup schedule stores the keyring. It also ends the wait of a running rotation for its backup"`
 }
 
 // RotateOutput describes a rotation that has started.
 type RotateOutput struct {
-	State string `json:"state" doc:"always distributing; keyring.status shows the progress"`
+	State string `json:"state" doc:"distributing, or retiring if the call ended the wait for a backup; keyring.status shows the progress"`
 	Epoch uint64 `json:"epoch" doc:"the current epoch, which the rotation retires"`
 }
 
@@ -50,6 +50,7 @@ var Rotate = op.NewCommand(Ops, op.Spec[RotateInput, RotateOutput]{
 	Since:   Since,
 	Summary: "Replace the epoch key while the cluster serves requests.",
 	Doc: "The leader sends a new key to all members, wraps the data keys with it, and has each member delete the old key. " +
+		"It replaces the data keys of purged objects and destroyed secrets, and the members then rewrite their files. " +
 		"A member that is down delays the rotation until it returns or is removed. Afterwards, take a backup and replace your copies of the keyring.",
 	Route:   "POST /v1/cluster/keys/rotate",
 	Status:  202,
@@ -59,16 +60,26 @@ var Rotate = op.NewCommand(Ops, op.Spec[RotateInput, RotateOutput]{
 	Result:  RotateOutput{State: Distributing, Epoch: 1},
 	Undo:    noUndo,
 }, func(tx *op.Tx, in RotateInput) (RotateOutput, error) {
-	if !in.WithoutBackupKeys {
+	if !in.WithoutBackupKeys && !Automatic(tx) {
 		return RotateOutput{}, fault.New(fault.PreconditionFailed, "after a rotation, the keyring cannot open secrets and other sealed content in earlier backups; "+
 			"set without_backup_keys to confirm this, and take a backup afterwards")
 	}
 	e := Load(tx)
-	if e.NeedsEpoch() || e.Previous.Number != 0 {
+	if in.WithoutBackupKeys && e.Previous.Number != 0 && awaitsBackup(tx) {
+		r, retired := RotationOf(tx), e.Previous.Number
+		r.Backup = false
+		r.put(tx)
+		e.settle(tx)
+		return RotateOutput{State: Retiring, Epoch: retired}, nil
+	}
+	if e.running() {
 		return RotateOutput{}, fault.New(fault.InvalidTransition, "a rotation is running; keyring.status shows its progress")
 	}
 	e.Requested = true
 	e.put(tx)
+	if system.LevelOf(tx) >= SinceReplace {
+		RotationOf(tx).begin(tx, e.Current.Number)
+	}
 	record(tx, "requested", e.Current.Number)
 	return RotateOutput{State: Distributing, Epoch: e.Current.Number}, nil
 })
@@ -121,7 +132,7 @@ var Activate = op.NewCommand(Steps, op.Spec[ActivateInput, op.Nothing]{
 		return op.Nothing{}, changed()
 	}
 	e.Previous, e.Current, e.Next = e.Current, e.Next, Epoch{}
-	e.Requested, e.ActivatedAt, e.Remaining = false, tx.Time(), e.DataKeys
+	e.Requested, e.ActivatedAt, e.Remaining, e.MarkedSince = false, tx.Time(), e.DataKeys, 0
 	e.put(tx)
 	if first { // part of founding, raising the level or restoring, which have their own audit entries
 		return op.Nothing{}, add(tx, in.Shared)
@@ -145,8 +156,8 @@ type RewrapInput struct {
 	Keys  []Rewrapped `json:"keys" op:"required,max=500" doc:"the data keys"`
 }
 
-// Rewrap skips keys that have the current epoch, so a repeated command has no effect. With the last
-// key it retires the previous epoch.
+// Rewrap skips closed keys and those that have the current epoch, so a repeated command has no effect. With the last
+// key it retires the previous epoch, unless that waits for a backup.
 var Rewrap = op.NewCommand(Steps, op.Spec[RewrapInput, op.Nothing]{
 	Name:    "rewrap",
 	Since:   Since,
@@ -161,17 +172,13 @@ var Rewrap = op.NewCommand(Steps, op.Spec[RewrapInput, op.Nothing]{
 		return op.Nothing{}, changed()
 	}
 	for _, r := range in.Keys {
-		if k, ok := Find(tx, r.ID); ok && k.Epoch == e.Previous.Number {
+		if k, ok := Find(tx, r.ID); ok && !k.Closed && k.Epoch == e.Previous.Number {
 			k.Epoch, k.Wrapped = in.Epoch, r.Wrapped
 			dataKeys.Put(tx.Tx, k)
 			e.Remaining--
 		}
 	}
-	if e.Remaining == 0 {
-		record(tx, "retired", e.Previous.Number)
-		e.Previous = Epoch{}
-	}
-	e.put(tx)
+	e.settle(tx)
 	return op.Nothing{}, nil
 })
 
@@ -184,9 +191,9 @@ func OfEpoch(v state.View, epoch uint64, after string) []*DataKey {
 // Acknowledge stores what a member reports about its keyring.
 var Acknowledge = op.NewCommand(Steps, op.Spec[Copy, op.Nothing]{
 	Name:    "acknowledge",
-	Schema:  2,
+	Schema:  3,
 	Since:   Since,
-	Summary: "Record the epoch keys and wrappers of a member, after it has stored or deleted a key.",
+	Summary: "Record the epoch keys and wrappers of a member, after it has stored or deleted a key or rewritten its files.",
 	Access:  op.Internal("update"),
 	Example: Copy{ServerID: "n1.01890a5d", Epochs: []Epoch{exampleEpoch}},
 	Undo:    noUndo,
@@ -207,5 +214,8 @@ var Abandon = op.NewCommand(Steps, op.Spec[op.Nothing, op.Nothing]{
 	e := Load(tx)
 	record(tx, "abandoned", e.Current.Number)
 	(&Epochs{Last: e.Last}).put(tx)
+	if r, ok := rotations.Find(tx); ok {
+		(&Rotation{Wanted: r.Wanted, Last: r.Last}).put(tx)
+	}
 	return op.Nothing{}, nil
 })

@@ -15,26 +15,32 @@ const (
 	Idle         = "idle"
 	Distributing = "distributing"
 	Rewrapping   = "rewrapping"
+	BackingUp    = "backing_up"
 	Retiring     = "retiring"
+	Rewriting    = "rewriting"
 )
 
 // KeyringStatus describes the keyring of the cluster.
 type KeyringStatus struct {
-	State       string           `json:"state" op:"enum=unconverted|idle|distributing|rewrapping|retiring" doc:"unconverted below feature level 10; a rotation passes distributing, rewrapping and retiring, and ends with idle"`
+	State       string           `json:"state" op:"enum=unconverted|idle|distributing|rewrapping|backing_up|retiring|rewriting" doc:"unconverted below feature level 10; a rotation passes distributing, rewrapping, backing_up with a backup schedule, retiring, rewriting if keys or content are erased, and ends with idle"`
 	Epoch       uint64           `json:"epoch" doc:"the current epoch; 0 before the first"`
 	ActivatedAt state.Time       `json:"activated_at,omitzero" doc:"when the current epoch was activated"`
 	Fingerprint string           `json:"fingerprint,omitempty" doc:"the fingerprint that a copy of the keyring must have; it changes during a rotation"`
 	Progress    RotationProgress `json:"progress" doc:"the data keys that the current epoch key wraps"`
-	WaitingFor  []string         `json:"waiting_for" doc:"nodes that have yet to store a new key or delete an old one"`
+	WaitingFor  []string         `json:"waiting_for" doc:"nodes that have yet to store a new key, delete an old one, or rewrite their files"`
 	Epochs      []EpochStatus    `json:"epochs" doc:"the epochs that are in use, or whose key a member still has"`
 	Members     []MemberKeyring  `json:"members" doc:"the keyring of each member, as it last reported it"`
 	Wrappers    []MemberWrapper  `json:"wrappers" doc:"the wrappers of each member"`
+	Automatic   bool             `json:"automatic,omitempty" doc:"whether rotations start by themselves, because a backup schedule stores the keyring"`
+	Warnings    []string         `json:"warnings,omitempty" doc:"risks of losing data"`
 }
 
 // RotationProgress counts data keys.
 type RotationProgress struct {
 	DataKeys  uint64 `json:"data_keys" doc:"all data keys"`
 	Rewrapped uint64 `json:"rewrapped" doc:"those under the current epoch key"`
+	Marked    uint64 `json:"marked,omitempty" doc:"those that wrapped a deleted key, and that a rotation replaces"`
+	Replaced  uint64 `json:"replaced,omitempty" doc:"data keys that the newest rotation has replaced"`
 }
 
 // EpochStatus describes one epoch.
@@ -49,6 +55,8 @@ type MemberKeyring struct {
 	NodeID      string `json:"node_id" doc:"the node"`
 	Fingerprint string `json:"fingerprint,omitempty" doc:"the fingerprint of its keyring; absent until it has reported"`
 	Outdated    bool   `json:"outdated" doc:"whether it lacks a key, or has a retired one"`
+	Recovery    bool   `json:"recovery,omitempty" doc:"whether its keyring has a recovery recipient"`
+	Rewritten   uint64 `json:"rewritten_epoch,omitempty" doc:"the epoch that was current when it last rewrote its tables and its log"`
 }
 
 // MemberWrapper is a wrapper of one member.
@@ -78,9 +86,10 @@ var Status = op.NewQuery(Ops, op.Spec[op.Nothing, KeyringStatus]{
 
 // Describe returns the status of the keyring of a cluster with these members.
 func Describe(v state.View, members []string) KeyringStatus {
-	e := Load(v)
+	e, r := Load(v), RotationOf(v)
 	out := KeyringStatus{
-		Epoch: e.Current.Number, ActivatedAt: e.ActivatedAt, Progress: RotationProgress{DataKeys: e.DataKeys, Rewrapped: e.DataKeys - e.Remaining},
+		Epoch: e.Current.Number, ActivatedAt: e.ActivatedAt, Automatic: Automatic(v),
+		Progress:   RotationProgress{DataKeys: e.DataKeys, Rewrapped: e.DataKeys - e.Remaining, Marked: e.Marked, Replaced: r.Replaced},
 		WaitingFor: []string{}, Epochs: []EpochStatus{}, Members: []MemberKeyring{}, Wrappers: describeWrappers(v, members),
 	}
 	needed, holders, retiring := e.Needed(), map[uint64][]string{}, false
@@ -90,6 +99,7 @@ func Describe(v state.View, members []string) KeyringStatus {
 	for _, server := range slices.Sorted(slices.Values(members)) {
 		c := CopyOf(v, server)
 		m := MemberKeyring{NodeID: nodeOf(server), Fingerprint: c.Fingerprint, Outdated: slices.ContainsFunc(needed, func(x Epoch) bool { return !c.Holds(x) })}
+		m.Recovery, m.Rewritten = c.Recovery, c.Rewritten
 		for _, x := range c.Epochs {
 			retired := e.Retired(x.Number)
 			if retired || slices.Contains(needed, x) {
@@ -107,15 +117,27 @@ func Describe(v state.View, members []string) KeyringStatus {
 	for _, number := range slices.Sorted(maps.Keys(holders)) {
 		out.Epochs = append(out.Epochs, EpochStatus{Epoch: number, State: e.stateOf(number), Members: holders[number]})
 	}
+	for _, server := range Rewriters(v, members) {
+		if !slices.Contains(out.WaitingFor, nodeOf(server)) {
+			out.WaitingFor = append(out.WaitingFor, nodeOf(server))
+		}
+	}
+	if Unrecoverable(v, members) {
+		out.Warnings = []string{NoRecovery}
+	}
 	switch {
 	case system.LevelOf(v) < Since:
 		out.State = Unconverted
 	case e.NeedsEpoch():
 		out.State = Distributing
-	case e.Previous.Number != 0:
+	case e.Remaining != 0:
 		out.State = Rewrapping
+	case e.Previous.Number != 0:
+		out.State = BackingUp
 	case retiring:
 		out.State = Retiring
+	case r.Rewrite:
+		out.State = Rewriting
 	default:
 		out.State = Idle
 	}

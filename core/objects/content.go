@@ -69,11 +69,13 @@ var contentKeys = state.NewTable(state.Spec[storedKey]{
 
 // PutContentKey stores a key. The text in sealed is 32 random bytes in hexadecimal.
 func PutContentKey(tx *op.Tx, ref string, sealed op.Sealed) {
+	discardKey(tx, ref)
 	contentKeys.Put(tx.Tx, &storedKey{Ref: ref, Sealed: sealed})
 }
 
 // PutWrappedKey stores the key of an upload.
 func PutWrappedKey(tx *op.Tx, ref string, wrapped keys.Wrapped) {
+	discardKey(tx, ref)
 	contentKeys.Put(tx.Tx, &storedKey{Ref: ref, Wrapped: wrapped})
 }
 
@@ -87,6 +89,7 @@ func WrappedKey(v state.View, ref string) (keys.Wrapped, bool) {
 
 // DestroyContentKey deletes a key, which makes all content that was sealed with it unreadable.
 func DestroyContentKey(tx *op.Tx, ref string) {
+	discardKey(tx, ref)
 	contentKeys.Delete(tx.Tx, state.Key(key.ContentKey, ref))
 }
 

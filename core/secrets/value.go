@@ -38,6 +38,13 @@ func (s *Row) values() values.Set {
 	return values.NewSet(s.ID, s.SealID, keys.Owner{PrincipalID: s.OwnerID, OrgID: s.OrgID})
 }
 
+var _ = values.HoldKeys(func(v state.View, id urn.ID) string {
+	if s, ok := Find(v, id); ok {
+		return s.SealID
+	}
+	return ""
+})
+
 // Seal encrypts a new value for a secret in Prepare. If the secret does not exist, it returns nil and
 // leaves the refusal to the handler.
 func Seal(env op.Env, id urn.ID, value string) (*Sealed, error) {

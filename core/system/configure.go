@@ -20,6 +20,8 @@ type ConfigureInput struct {
 	RequireOrg      *bool  `json:"require_org,omitempty" op:"schema=3,since=7" doc:"reject new objects that belong to no organization; requires cluster.admin; unchanged when absent"`
 	SecretReveal    string `json:"secret_reveal,omitempty" op:"schema=4,since=10,enum=on|off" doc:"off disables secret.reveal; requires cluster.admin; unchanged when absent"`
 	TrustAllUsers   *bool  `json:"trust_all_users,omitempty" op:"schema=5,since=11" doc:"accept every grant without an offer, for clusters whose users all trust each other; requires cluster.admin; unchanged when absent"`
+	SealContent     *bool  `json:"seal_content,omitempty" op:"schema=7,since=11" doc:"encrypt the content of all objects, so that it can be erased; every restore then needs the keyring. It cannot be switched off; requires cluster.admin; unchanged when absent"`
+	KeyringCopied   bool   `json:"keyring_copied,omitempty" op:"schema=7,since=11" doc:"with seal_content: confirms that you keep a copy of a keyring that has no wrapper and no recovery recipient"`
 	TenantLimits
 }
 
@@ -30,11 +32,12 @@ const minRemoveDead = 600
 // Configure sets limits for the whole cluster. All nodes apply them from the same log position on.
 var Configure = op.NewCommand(Ops, op.Spec[ConfigureInput, Limits]{
 	Name:    "configure",
-	Schema:  6,
+	Schema:  7,
 	Summary: "Set limits for the whole cluster.",
 	Route:   "PATCH /v1/cluster/limits",
 	Aliases: []string{"PATCH /v1/admin/config"},
 	Access:  op.Holding("update", op.Operate, op.Administer),
+	Faults:  []fault.Code{fault.PreconditionFailed, fault.InvalidTransition},
 	Example: ConfigureInput{TupleDepth: new(int64(8))},
 	Result:  Limits{TupleDepth: 8, TupleFanOut: 1024},
 	Undo:    op.Reversible("cluster.configure"),
@@ -50,7 +53,7 @@ var Configure = op.NewCommand(Ops, op.Spec[ConfigureInput, Limits]{
 	if !founded {
 		return Limits{}, op.NotFound()
 	}
-	if in.RequireOrg != nil || in.SecretReveal != "" || in.TrustAllUsers != nil {
+	if in.RequireOrg != nil || in.SecretReveal != "" || in.TrustAllUsers != nil || in.SealContent != nil {
 		if err := tx.RequirePermission("update", op.Target{Entity: Entity, ID: Entity}, op.Administer); err != nil {
 			return Limits{}, err
 		}
@@ -71,6 +74,13 @@ var Configure = op.NewCommand(Ops, op.Spec[ConfigureInput, Limits]{
 	if in.TrustAllUsers != nil {
 		s.Limits.TrustAllUsers = *in.TrustAllUsers
 	}
+	var metadata []fault.Member
+	if in.SealContent != nil && *in.SealContent != s.Limits.SealContent {
+		if s.Limits.SealContent {
+			return Limits{}, fault.New(fault.InvalidTransition, "sealing cannot be switched off")
+		}
+		s.Limits.SealContent, metadata = true, []fault.Member{{Name: "seal_content", Value: true}, {Name: "keyring_copied", Value: in.KeyringCopied}}
+	}
 	if in.SecretReveal == Off {
 		s.Limits.SecretReveal = Off
 	} else if in.SecretReveal != "" {
@@ -79,7 +89,7 @@ var Configure = op.NewCommand(Ops, op.Spec[ConfigureInput, Limits]{
 	s.Limits.TenantLimits = in.or(s.Limits.TenantLimits)
 	if s.Limits != before.Limits {
 		s.put(tx)
-		tx.Record(op.Record{Action: "update", Entity: Entity, TargetID: Entity, Before: &before, After: s})
+		tx.Record(op.Record{Action: "update", Entity: Entity, TargetID: Entity, Before: &before, After: s, Metadata: metadata})
 	}
 	return LimitsOf(tx), nil
 })
@@ -103,10 +113,10 @@ var _ = op.NewEntity(Ops, op.Entity{
 	Revert: func(tx *op.Tx, _ urn.ID, past state.View) error {
 		s, founded := Load(tx)
 		was, had := Load(past)
-		switch {
-		case !founded || !had:
+		if !founded || !had {
 			return op.NotFound()
-		case s.Limits == was.Limits:
+		}
+		if was.Limits.SealContent = s.Limits.SealContent; s.Limits == was.Limits {
 			return op.NothingToRevert("the limits are as they were")
 		}
 		s.Limits = was.Limits

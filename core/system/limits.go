@@ -20,6 +20,8 @@ type Limits struct {
 	SecretReveal string `cbor:"5,keyasint,omitempty" json:"secret_reveal,omitempty" doc:"off if the owners of secrets can't reveal their values"`
 	// TrustAllUsers accepts every grant, as releases before feature level 11 did.
 	TrustAllUsers bool `cbor:"6,keyasint,omitempty" json:"trust_all_users,omitempty" doc:"whether every grant counts as accepted, without an offer"`
+	// SealContent is final: a rollback keeps it.
+	SealContent bool `cbor:"8,keyasint,omitempty" json:"seal_content,omitempty" doc:"whether the content of objects is encrypted, so that every restore needs the keyring"`
 	// TenantLimits are 0 below SinceTenantLimits.
 	TenantLimits `cbor:"7,keyasint,omitzero"`
 }

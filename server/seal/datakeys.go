@@ -142,9 +142,31 @@ func (d *DataKeys) Wrap(env op.Env, owner keys.Owner, binding string, plain []by
 	if !converted {
 		d.awaitFirstEpoch(env.Context())
 	}
+	return d.wrapIn(env.Context(), slot, binding, plain)
+}
+
+// Move returns a wrapped key under the open data key of a slot. One of the bindings must fit.
+func (d *DataKeys) Move(ctx context.Context, wrapped keys.Wrapped, bindings []string, slot keys.Slot) (keys.Envelope, error) {
+	var err error = unreadable()
+	for _, binding := range bindings {
+		var plain []byte
+		if plain, err = d.Unwrap(ctx, wrapped, binding); err == nil {
+			return d.wrapIn(ctx, slot, binding, plain)
+		}
+	}
+	return keys.Envelope{}, err
+}
+
+// Forget drops all opened keys from memory.
+func (d *DataKeys) Forget() {
+	d.opened.clear()
+	d.drawn.clear()
+}
+
+func (d *DataKeys) wrapIn(ctx context.Context, slot keys.Slot, binding string, plain []byte) (out keys.Envelope, err error) {
 	var id string
 	var secret []byte
-	err = d.look(env.Context(), func(v state.View) (err error) {
+	err = d.look(ctx, func(v state.View) (err error) {
 		current := keys.Load(v).Current
 		if k, ok := keys.InSlot(v, slot); ok {
 			d.drawn.remove(newSlot{slot, current})

@@ -49,6 +49,7 @@ var (
 	DataKey      = Declare(Space{ID: 0xE0C2, Layer: "system", Name: "data_key", Volatile: true})
 	DataKeySlot  = Declare(Space{ID: 0xE0C3, Layer: "system", Name: "data_key_slot", Volatile: true})
 	DataKeyEpoch = Declare(Space{ID: 0xE0C4, Layer: "system", Name: "data_key_epoch", Volatile: true})
+	KeyRotation  = Declare(Space{ID: 0xE2A4, Layer: "system", Name: "key_rotation", Volatile: true, Hot: true})
 
 	BackupSchedule = Declare(Space{ID: 0xE2B0, Layer: "system", Name: "backup_schedule", Volatile: true, Hot: true})
 

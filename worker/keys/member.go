@@ -45,7 +45,11 @@ type Config struct {
 	Cluster Cluster
 	// FirstEpochKey returns the key for the first epoch; nil for a random one.
 	FirstEpochKey func(number uint64) []byte
-	Log           *slog.Logger
+	// Recovery reports whether the keyring file has a recovery recipient.
+	Recovery bool
+	// Files is nil for a store without files.
+	Files Files
+	Log   *slog.Logger
 }
 
 // Member fetches the epoch keys that the state names, deletes retired ones, and reports both.
@@ -55,6 +59,8 @@ type Member struct {
 	syncing sync.Mutex
 	// confirmed is set once the keyring with which the node started was compared with a recent state.
 	confirmed atomic.Bool
+	// rewritten is the epoch that was current when this process last rewrote the files.
+	rewritten atomic.Uint64
 }
 
 // NewMember returns the member of a node.
@@ -199,7 +205,7 @@ func (m *Member) report(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	self, _ := m.Cluster.Servers()
+	self, members := m.Cluster.Servers()
 	own := keys.Copy{ServerID: self, Fingerprint: ring.Fingerprint()}
 	for _, number := range ring.Epochs() {
 		secret, _ := ring.EpochKey(number)
@@ -213,15 +219,23 @@ func (m *Member) report(ctx context.Context) error {
 		}
 	}
 	changed, err := runner.Read(m.Store, func(v state.View) bool {
+		stored := keys.CopyOf(v, self)
+		own.Recovery, own.Rewritten = m.Recovery, max(stored.Rewritten, m.rewritten.Load())
 		if system.LevelOf(v) < keys.SinceKeyVersions {
-			own.Versions = nil
+			own.Versions, own.Recovery = nil, false
 		}
-		return !keys.CopyOf(v, own.ServerID).Equal(&own)
+		return !stored.Equal(&own)
 	})
 	if err != nil || !changed {
 		return err
 	}
-	_, err = keys.Acknowledge.Call(ctx, m.Store.System(), own)
+	if _, err = keys.Acknowledge.Call(ctx, m.Store.System(), own); err != nil {
+		return err
+	}
+	atRisk, err := runner.Read(m.Store, func(v state.View) bool { return keys.Unrecoverable(v, members) })
+	if atRisk {
+		m.Log.Warn(keys.NoRecovery)
+	}
 	return err
 }
 

@@ -52,11 +52,41 @@ func (r *Rotator) Step(ctx context.Context) (due time.Time, err error) {
 	case err != nil, level < keys.Since:
 	case epochs.NeedsEpoch():
 		due, err = r.distribute(ctx, epochs)
-	case epochs.Previous.Number != 0:
-		err = r.rewrap(ctx, epochs)
+	case epochs.Remaining != 0:
+		err = r.rewrap(ctx, epochs, level)
+	case level >= keys.SinceReplace:
+		due, err = r.finishOrStart(ctx)
 	}
-	if fault.Is(err, fault.PreconditionFailed) {
+	if fault.Is(err, fault.PreconditionFailed) || fault.Is(err, fault.InvalidTransition) {
 		return r.member.Store.Now(), nil // a command of the previous leader came first
+	}
+	return due, err
+}
+
+// finishOrStart ends a rotation when the backup or the members are done, or starts one that is due.
+func (r *Rotator) finishOrStart(ctx context.Context) (due time.Time, err error) {
+	m := r.member
+	var members []string
+	var running, finish, start bool
+	err = m.Store.Look(func(v state.View) error {
+		if rotation := keys.RotationOf(v); rotation.Began != 0 || rotation.Rewrite {
+			_, members = m.Cluster.Servers()
+			running, finish = true, keys.MayFinish(v, members)
+		} else if at, needed := keys.DueAt(v); needed {
+			due = time.UnixMicro(int64(at))
+			start = !m.Store.Now().Before(due)
+		}
+		return nil
+	})
+	switch {
+	case finish:
+		_, err = keys.Finish.Call(ctx, m.Store.System(), keys.FinishInput{Members: members})
+	case running:
+		due = m.Store.Now().Add(membersEvery)
+	case start:
+		if _, err = keys.Rotate.Call(ctx, m.Store.System(), keys.RotateInput{}); err == nil {
+			m.Log.Info("started a rotation of the keyring")
+		}
 	}
 	return due, err
 }
@@ -117,8 +147,8 @@ func (r *Rotator) announce(ctx context.Context, ring *keyring.Keyring, epochs *k
 	return next, m.Sync(ctx)
 }
 
-// rewrap wraps all data keys of the previous epoch with the current key.
-func (r *Rotator) rewrap(ctx context.Context, epochs *keys.Epochs) error {
+// rewrap replaces the marked data keys of the previous epoch, and wraps the others with the current key.
+func (r *Rotator) rewrap(ctx context.Context, epochs *keys.Epochs, level uint64) error {
 	m := r.member
 	ring, err := m.Keyring.Keyring()
 	if err != nil {
@@ -128,6 +158,11 @@ func (r *Rotator) rewrap(ctx context.Context, epochs *keys.Epochs) error {
 	to, hasNew := seal.FindEpochKey(ring, epochs.Current)
 	if !hasOld || !hasNew {
 		return fmt.Errorf("keys: the keyring lacks the key of epoch %d or %d", epochs.Previous.Number, epochs.Current.Number)
+	}
+	if level >= keys.SinceReplace {
+		if err := r.replace(ctx, ring, epochs); err != nil {
+			return err
+		}
 	}
 	for after := ""; ; { // without a position, each scan would pass the deleted index keys again
 		batch, err := runner.Read(m.Store, func(v state.View) []*keys.DataKey { return keys.OfEpoch(v, from.Number, after) })

@@ -112,7 +112,7 @@ type UploadKey struct {
 	Envelope keys.Envelope `json:"envelope" doc:"the key"`
 }
 
-const keyBinding = "file/"
+const keyBinding = objects.UploadKeyBinding
 
 // keyOwner returns the owner whose data key protects the files of an object.
 func keyOwner(v state.View, parent urn.ID) keys.Owner {

@@ -49,6 +49,7 @@ func (s Set) ReplaceKeys(tx *op.Tx, rewrapped []RewrappedKey) (err error) {
 		if k.Version != rewrapped[i].Version {
 			return keys.Outdated()
 		}
+		keys.Discard(tx, k.Wrapped) // or the former form would outlast the destruction of the version
 		if k.Wrapped, err = rewrapped[i].Key.Accept(tx, s.owner); err != nil {
 			return err
 		}

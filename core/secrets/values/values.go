@@ -40,6 +40,12 @@ var (
 	versionKeys = state.TableOn(key.SecretKey, func(k *Key) []any { return []any{k.SecretID, k.Version} })
 )
 
+// HoldKeys declares the version keys to rotations. sealID returns the text to which the keys of a secret are bound.
+func HoldKeys(sealID func(v state.View, secret urn.ID) string) *state.Table[Key] {
+	return keys.Hold(versionKeys, func(k *Key) *keys.Wrapped { return &k.Wrapped },
+		func(v state.View, k *Key) []string { return []string{keyBinding + sealID(v, k.SecretID)} })
+}
+
 // Get returns the sealed value of a version, or false if it is destroyed.
 func (s Set) Get(v state.View, version uint64) (Stored, bool) {
 	k, hasKey := versionKeys.Find(v, s.secret, version)
@@ -79,6 +85,9 @@ func (s Set) insert(tx *op.Tx, version uint64, ciphertext string, wrapped keys.W
 
 // Delete deletes the value, the key and the fingerprint of a version.
 func (s Set) Delete(tx *op.Tx, version uint64) {
+	if k, ok := versionKeys.Find(tx, s.secret, version); ok {
+		keys.Discard(tx, k.Wrapped)
+	}
 	values.PutWithoutHistory(tx.Tx, state.Key(key.SecretValue, s.secret, version), nil)
 	versionKeys.PutWithoutHistory(tx.Tx, state.Key(key.SecretKey, s.secret, version), nil)
 	fingerprint.Delete(tx, s.secret, version)
