@@ -99,7 +99,7 @@ func keep(tx *state.Tx, caller *op.Caller) {
 // newTx returns the context in which the items of a command run.
 func (m *Machine) newTx(tx *state.Tx, c *entry.Command, caller op.Caller) *op.Tx {
 	otx := op.NewTx(tx, caller, m.sight, c.Trace, c.IfMatch)
-	otx.Catalog, otx.Basis = m.catalog.At(tx.Head().Format), c.Basis
+	otx.Catalog, otx.Basis, otx.Concealed = m.catalog.At(tx.Head().Format), c.Basis, c.Concealed
 	return otx
 }
 

@@ -2,6 +2,7 @@ package compliance
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
@@ -28,6 +29,11 @@ func Guard(tx *op.Tx) error {
 	})
 }
 
+// rewrites reports whether a record is from a command that seals, moves or removes the content of versions.
+func rewrites(r op.Record) bool {
+	return slices.Contains([]string{"content.rewrite", "object.set_tier", "object.purge", "retention.step", "erasure.step"}, r.Operation)
+}
+
 // checkVersionNumber verifies that the versions of an object are numbered 1, 2, 3 and so on. It
 // does not decode the rows: it uses only the key of a version, and one number of a header.
 func checkVersionNumber(tx *op.Tx, c *state.Change) error {
@@ -36,7 +42,7 @@ func checkVersionNumber(tx *op.Tx, c *state.Change) error {
 	}
 	if c.Space.ID == key.ObjectVersion.ID {
 		switch id, n := objects.VersionOf(c.Key); {
-		case !tx.CreatedID(id) && !c.New():
+		case !tx.CreatedID(id) && !c.New() && !slices.ContainsFunc(tx.Records(), rewrites):
 			return fmt.Errorf("compliance: the operation overwrites version %d of %s", n, id)
 		case n > 1 && !objects.HasVersion(tx, id, n-1):
 			return gap(id, n-1)

@@ -28,12 +28,15 @@ func (h *Header) EncodeRow() []byte {
 	optional(&w, 12, h.OfferedBy)
 	optional(&w, 13, h.HomeID)
 	optional(&w, 14, h.ParentID)
+	if h.ErasedAt != 0 {
+		w.Time(15, h.ErasedAt)
+	}
 	return w.Encoded
 }
 
 // EncodeRow implements state.RowEncoder.
 func (x *Version) EncodeRow() []byte {
-	w := state.NewMemberWriter(make([]byte, 0, 208+len(x.Reason)+len(x.Body.Bytes)))
+	w := state.NewMemberWriter(make([]byte, 0, 228+len(x.Reason)+len(x.SealedReason)+len(x.Body.Bytes)))
 	w.Text(1, string(x.ObjectID))
 	w.Uint(2, x.Number)
 	w.Time(3, x.CreatedAt)
@@ -51,10 +54,16 @@ func (x *Version) EncodeRow() []byte {
 	}
 	body.Bytes(4, x.Body.Salt[:])
 	body.Bytes(5, x.Body.Bytes)
+	if len(x.Body.Digest) > 0 {
+		body.Bytes(6, x.Body.Digest)
+	}
 	w.Encoded = body.Encoded
 	optional(&w, 10, x.OnBehalfOf)
 	if x.OriginVersion != 0 {
 		w.Uint(11, x.OriginVersion)
+	}
+	if len(x.SealedReason) > 0 {
+		w.Bytes(12, x.SealedReason)
 	}
 	return w.Encoded
 }

@@ -4,6 +4,8 @@
 package objects
 
 import (
+	"cmp"
+
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -52,6 +54,8 @@ type Header struct {
 	HomeID urn.ID `cbor:"13,keyasint,omitempty"`
 	// ParentID is the object whose file this is. The row of a file has no OwnerID, OfferedBy, OrgID and HomeID; Find copies them from the parent.
 	ParentID urn.ID `cbor:"14,keyasint,omitempty"`
+	// ErasedAt is the time of the purge. Find also sets it for the files of a purged object.
+	ErasedAt state.Time `cbor:"15,keyasint,omitempty"`
 }
 
 // Version is one immutable state of an object's data.
@@ -69,6 +73,8 @@ type Version struct {
 	OnBehalfOf urn.ID `cbor:"10,keyasint,omitempty"`
 	// OriginVersion is the number that this version of an import has at the partner.
 	OriginVersion uint64 `cbor:"11,keyasint,omitempty"`
+	// SealedReason replaces a Reason that the caller wrote. Read it with Version.ShownReason.
+	SealedReason []byte `cbor:"12,keyasint,omitempty"`
 }
 
 // Body is the content of a version, separate from its properties so that it can be
@@ -77,11 +83,14 @@ type Version struct {
 // Version.Content.
 type Body struct {
 	// Alg is "plain"; for encrypted content it names the cipher.
-	Alg    string   `cbor:"1,keyasint"`
+	Alg string `cbor:"1,keyasint"`
+	// KeyRef names the key of an import. Other objects have their own, under their ID.
 	KeyRef string   `cbor:"2,keyasint,omitempty"`
 	Nonce  []byte   `cbor:"3,keyasint,omitempty"`
 	Salt   [32]byte `cbor:"4,keyasint"`
 	Bytes  []byte   `cbor:"5,keyasint"`
+	// Digest is a digest of sealed data under the content key, so equal data of one object have equal digests.
+	Digest []byte `cbor:"6,keyasint,omitempty"`
 }
 
 var headers = state.NewTable(state.Spec[Header]{
@@ -118,17 +127,29 @@ func Find(v state.View, id urn.ID) (*Header, bool) {
 	if ok && h.IsFile() {
 		if parent, found := headers.Get(v, state.Key(key.Object, h.ParentID)); found {
 			inherit(h, parent)
+			h.ErasedAt = cmp.Or(h.ErasedAt, parent.ErasedAt)
 		}
 	}
 	return h, ok
 }
 
-// FindVersion returns one version of an object.
+// FindVersion returns one version of an object. Its row comes from the newest state, since ReplaceVersion discards earlier ones.
 func FindVersion(v state.View, id urn.ID, n uint64) (*Version, bool) {
+	if newest, past := state.Newest(v); past {
+		if h, ok := headers.Get(v, state.Key(key.Object, id)); !ok || n > h.Version {
+			return nil, false
+		}
+		v = newest
+	}
 	return versions.Get(v, state.Key(key.ObjectVersion, id, n))
 }
 
-// HasVersion reports whether an object has a version.
+// ReplaceVersion stores a version with another form of its content, and discards the earlier forms.
+func ReplaceVersion(tx *op.Tx, x *Version) {
+	versions.PutWithoutHistory(tx.Tx, state.Key(key.ObjectVersion, x.ObjectID, x.Number), x)
+}
+
+// HasVersion reports whether an object has a version in the newest state.
 func HasVersion(v state.View, id urn.ID, n uint64) bool {
 	return versions.Has(v, state.Key(key.ObjectVersion, id, n))
 }

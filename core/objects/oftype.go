@@ -64,7 +64,7 @@ func holdingOf(k key.Key) holding {
 
 // LastDeletion returns the ID of the newest tombstone of an object; empty if it was never deleted.
 func LastDeletion(v state.View, object urn.ID) urn.ID {
-	if t, ok := state.First(tombstones.Before(v, "", object)); ok {
+	if t, ok := lastTombstone(v, object); ok {
 		return t.ID
 	}
 	return ""

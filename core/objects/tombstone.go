@@ -29,6 +29,8 @@ type Tombstone struct {
 	// OnBehalfOf is the user for whom TombstonedBy acted, if any. Rows from before feature level 7
 	// do not have it.
 	OnBehalfOf urn.ID `cbor:"9,keyasint,omitempty"`
+	// SealedReason replaces a Reason that the caller wrote.
+	SealedReason []byte `cbor:"10,keyasint,omitempty"`
 }
 
 var tombstones = state.NewTable(state.Spec[Tombstone]{
@@ -40,14 +42,46 @@ var tombstones = state.NewTable(state.Spec[Tombstone]{
 	},
 })
 
-// Tombstones returns all tombstones that an object ever had.
+// ReplaceTombstone stores a tombstone with another form of its reason, and discards its history.
+func ReplaceTombstone(tx *op.Tx, t *Tombstone) {
+	tombstones.PutWithoutHistory(tx.Tx, state.Key(key.Tombstone, t.ObjectID, t.ID), t)
+}
+
+// lastTombstone returns the newest tombstone of an object. If ReplaceTombstone may have run, a past state is derived from the newest
+// one: each restore adds a version, so the tombstones of that time are those of earlier versions.
+func lastTombstone(v state.View, object urn.ID) (*Tombstone, bool) {
+	newest, past := state.Newest(v)
+	if !past || !SealingOf(newest).On {
+		return state.First(tombstones.Before(v, "", object))
+	}
+	h, ok := headers.Get(v, state.Key(key.Object, object))
+	if !ok {
+		return nil, false
+	}
+	var before urn.ID
+	if next, ok := FindVersion(newest, object, h.Version+1); ok { // IDs can be a little ahead of the time
+		before = urn.Make(urn.PrefixTombstone, uint64(next.CreatedAt)/1000+1000, 0, [8]byte{}) //nolint:gosec // times are positive
+	}
+	for t := range tombstones.Before(newest, before, object) {
+		switch {
+		case h.Lifecycle == Tombstoned && t.LastVersion <= h.Version:
+			t.ReversedAt, t.ReversedBy = 0, ""
+			return t, true
+		case t.LastVersion < h.Version:
+			return t, true
+		}
+	}
+	return nil, false
+}
+
+// Tombstones returns all tombstones that an object ever had, in the newest state.
 func Tombstones(v state.View, object urn.ID) iter.Seq[*Tombstone] {
 	return tombstones.Under(v, object)
 }
 
 // openTombstone returns the tombstone of an object that is currently deleted.
 func openTombstone(v state.View, object urn.ID) (*Tombstone, bool) {
-	t, ok := state.First(tombstones.Before(v, "", object))
+	t, ok := lastTombstone(v, object)
 	if !ok || t.ReversedAt != 0 {
 		return nil, false
 	}

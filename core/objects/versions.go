@@ -61,12 +61,17 @@ var Versions = op.NewQuery(Ops, op.Spec[VersionsInput, op.Page[VersionInfo]]{
 	}
 	v.AuditContentRead(ReadRecord(h))
 	r := state.Range{Prefix: state.Key(key.ObjectVersion, in.ID), Reverse: in.Order == "-version"}
-	if n, err := strconv.ParseUint(in.Cursor, 10, 64); err == nil {
+	if n, err := strconv.ParseUint(in.Cursor, 10, 64); err == nil && (!r.Reverse || n <= h.Version) {
 		r.After = state.Key(key.ObjectVersion, in.ID, n)
+	} else if r.Reverse {
+		r.After = state.Key(key.ObjectVersion, in.ID, h.Version+1)
 	}
 	var items []VersionInfo
 	size := 0
-	for x := range versions.Scan(v, r) {
+	for x := range versions.Scan(v.Now, r) { // see FindVersion
+		if x.Number > h.Version {
+			break
+		}
 		item := info(v, x)
 		items = append(items, item)
 		if size += ShownSize(item.Data, item.Redacted); len(items) == in.Size() || size > pageBytes {

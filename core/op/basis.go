@@ -17,10 +17,12 @@ type Basis []Answer
 const (
 	// MaxBasis bounds an encoded basis, in bytes. A command has this room in addition to that for its inputs.
 	MaxBasis = 1 << 20
-	// maxAnswers bounds the work of a rehearsal. One operation has at most 500 objects with 11 questions each.
-	maxAnswers = 6000
+	// maxAnswers bounds the work of a rehearsal. One operation has at most 500 objects with 14 questions each.
+	maxAnswers = 7000
 	// maxValues bounds the bytes of all values. The rest of MaxBasis is for questions and framing.
 	maxValues = MaxBasis - 48*maxAnswers
+	// maxCarried bounds the bytes of all answers of AskContent. They use the room of the inputs that they replace.
+	maxCarried = 2 << 20
 )
 
 // Answer is one result in a Basis.
@@ -63,9 +65,15 @@ type Rehearsal struct {
 	Earlier Basis
 	// Budget limits the work for all answers together. The layer that evaluates schemas sets it.
 	Budget any
-	// Size is the number of bytes in the values of all answers.
-	Size    int
-	answers int
+	// Texts are the content that Conceal has taken from the inputs.
+	Texts [][]byte
+	// Keys has the content keys that the rehearsal has drawn or opened, by their wrapped form. Written has the data that it has
+	// sealed, by their commitment.
+	Keys    map[string][]byte
+	Written map[[32]byte][]byte
+	// Size is the number of bytes in the values of all answers of Ask, and carried that of AskContent.
+	Size, carried int
+	answers       int
 	// Err is the first error that prevented an answer.
 	Err error
 	// Refusal is the last fault that Ask returned for a Refusal.
@@ -81,9 +89,18 @@ func (r Refusal) Error() string { return r.Fault.Error() }
 // rehearsal calls compute. If a log entry lacks the answer, the state has changed since the rehearsal: the pipeline then
 // rejects the whole command with OutdatedBasis, whatever the handler does with the error.
 func (tx *Tx) Ask(q Question, compute func(r *Rehearsal) ([]byte, error)) ([]byte, error) {
+	return ask(tx, q, false, compute)
+}
+
+// AskContent is Ask for an answer with encrypted content, which may be large.
+func AskContent(tx *Tx, q Question, compute func(r *Rehearsal) ([]byte, error)) ([]byte, error) {
+	return ask(tx, q, true, compute)
+}
+
+func ask(tx *Tx, q Question, content bool, compute func(r *Rehearsal) ([]byte, error)) ([]byte, error) {
 	i, known := tx.Basis.search(q)
 	if !known {
-		a, ok := tx.Rehearsal.answer(q, compute)
+		a, ok := tx.Rehearsal.answer(q, content, compute)
 		if !ok {
 			tx.Outdated = true
 			return nil, OutdatedBasis()
@@ -105,11 +122,11 @@ func (tx *Tx) Ask(q Question, compute func(r *Rehearsal) ([]byte, error)) ([]byt
 }
 
 // answer returns false if r is nil or has failed.
-func (r *Rehearsal) answer(q Question, compute func(r *Rehearsal) ([]byte, error)) (a Answer, ok bool) {
+func (r *Rehearsal) answer(q Question, content bool, compute func(r *Rehearsal) ([]byte, error)) (a Answer, ok bool) {
 	if r == nil || r.Err != nil {
 		return a, false
 	}
-	if i, known := r.Earlier.search(q); known {
+	if i, known := r.Earlier.search(q); known && !content { // its key may be outdated
 		a = r.Earlier[i]
 	} else {
 		a.Question = q
@@ -119,9 +136,15 @@ func (r *Rehearsal) answer(q Question, compute func(r *Rehearsal) ([]byte, error
 			a.Value, r.Err = refusal.Fault.MarshalJSON()
 		}
 	}
-	r.Size += len(a.Value)
+	if content {
+		r.carried += len(a.Value)
+	} else {
+		r.Size += len(a.Value)
+	}
 	if r.answers++; r.answers > maxAnswers || r.Size > maxValues {
 		r.Err = fault.New(fault.PayloadTooLarge, "the call has too many objects to check, or too many errors; split it")
+	} else if r.carried > maxCarried {
+		r.Err = fault.New(fault.PayloadTooLarge, "the call writes more than %d bytes of content; split it", maxCarried)
 	}
 	return a, r.Err == nil
 }

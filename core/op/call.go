@@ -154,6 +154,8 @@ type Tx struct {
 	Basis     Basis
 	Rehearsal *Rehearsal
 	Outdated  bool
+	// Concealed reports that the inputs have numbers in place of their content; see Conceal.
+	Concealed bool
 	// ifMatch is the version in the caller's If-Match header; 0 if absent.
 	ifMatch   uint64
 	operation string

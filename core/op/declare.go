@@ -213,6 +213,8 @@ type Operation struct {
 	SeparateItems bool
 	// Prepares reports whether the operation has a Prepare function.
 	Prepares bool
+	// TakesContent and ShowsContent report whether the input and the output have a member with the option content.
+	TakesContent, ShowsContent bool
 	// Needs lists the services of the node that Prepare or the handler of a query uses.
 	Needs []Service
 	// IgnoresImpersonation operations always concern the caller itself, even during an
@@ -412,6 +414,7 @@ func declare(set *Set, kind Kind, typed typedSpec) *Operation {
 		NeedsBasis: s.NeedsBasis, Draft: s.Draft, SeparateItems: s.SeparateItems,
 		Prepares: s.Prepare != nil, Secret: s.Assemble != nil, Screen: s.Screen, spec: s, typed: typed,
 	}
+	o.TakesContent, o.ShowsContent = o.Input.hasContent(), o.Output.hasContent()
 	setAccess(o, s.Access)
 	if s.Relief || s.Cost == Free {
 		o.Cost = 0 // revocations must always be possible

@@ -70,6 +70,8 @@ type Field struct {
 	// Secret members are never logged. Personal members are secret members that forms may show to
 	// the person who enters them, such as an e-mail address.
 	Prepared, Secret, Personal bool
+	// Content members become a part of an object. A cluster that seals content keeps them out of the log; see Conceal.
+	Content bool
 	// Compared texts are compared with the texts of other calls, so they are converted by
 	// canon.NormalizeText. Names is the kind of entity that the text names, if any. Earlier
 	// releases stored names unconverted, so the name of an existing entity is left unchanged.
@@ -203,13 +205,14 @@ func fieldsOf(t reflect.Type, index []int) []*Field {
 	return fields
 }
 
-// options parses the op tag: required, path, query, header=Name, whole, prepared, secret, personal, compared[=entity],
-// segment, filter, blank, min=n, max=n[KiB], schema=n, since=n, only=verb, enum=a|b (enum=permission
+// options parses the op tag: required, path, query, header=Name, whole, prepared, secret, personal, content,
+// compared[=entity], segment, filter, blank, min=n, max=n[KiB], schema=n, since=n, only=verb, enum=a|b (enum=permission
 // lists all permissions), id=prefix|prefix.
 func (f *Field) options(tag string) {
 	flags := map[string][]*bool{
 		"": nil, "required": {&f.Required}, "path": {&f.Path, &f.Required}, "query": {&f.Query}, "whole": {&f.Whole}, "prepared": {&f.Prepared},
 		"secret": {&f.Secret}, "personal": {&f.Secret, &f.Personal}, "segment": {&f.Segment}, "filter": {&f.Filter}, "blank": {&f.Blank},
+		"content": {&f.Content},
 	}
 	for _, o := range strings.Split(tag, ",") {
 		word, value, _ := strings.Cut(o, "=")

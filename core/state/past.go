@@ -36,7 +36,7 @@ func (tx *Tx) Past(revision uint64) View {
 			base = b.snapshot(revision)
 		}
 	}
-	p := &past{base: base, revision: revision, over: newOverlay()}
+	p := &past{newest: tx, base: base, revision: revision, over: newOverlay()}
 	for _, c := range b.commits {
 		if c.Revision > revision {
 			break
@@ -68,12 +68,14 @@ func (b *Batch) snapshot(revision uint64) storage.Reader {
 // past is the View of an earlier revision, which can include commits of the entry that is being
 // applied.
 type past struct {
+	newest   View
 	base     storage.Reader
 	revision uint64
 	over     overlay
 }
 
 func (p *past) Revision() uint64 { return p.revision }
+func (p *past) later() View      { return p.newest }
 
 func (p *past) get(k []byte) ([]byte, *storage.Memo, bool) {
 	if s, ok := p.over.get(k); ok {

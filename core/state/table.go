@@ -165,8 +165,8 @@ func (t *Table[R]) PutWithoutHistory(tx *Tx, k key.Key, row *R) {
 	if len(t.spec.Indexes) > 0 {
 		panic("state: a table with indexes cannot discard history")
 	}
-	if !t.spec.Space.Volatile && !t.spec.Space.Forgets {
-		panic("state: the key space " + t.spec.Space.Name + " is not declared to discard history")
+	if s := &t.spec.Space; !s.Volatile && !s.Forgets && (!s.Rewrites || row == nil) {
+		panic("state: the key space " + s.Name + " is not declared to discard history")
 	}
 	s := slot{dropHistory: true}
 	if row != nil {

@@ -19,6 +19,16 @@ type View interface {
 	// get returns a value. memo, if not nil, caches the decoded row.
 	get(key []byte) (value []byte, memo *storage.Memo, found bool)
 	scan(start, end []byte, reverse bool) storage.Iterator
+	// later returns the newest state if this is an earlier one, and nil otherwise.
+	later() View
+}
+
+// Newest returns the newest state behind a view of the past, or else v. past reports which.
+func Newest(v View) (newest View, past bool) {
+	if newest = v.later(); newest != nil {
+		return newest, true
+	}
+	return v, false
 }
 
 // EngineError is the panic value for failures of the storage engine. Handlers cannot recover from
@@ -49,6 +59,19 @@ type snapshot struct {
 	// tracker is set while Memoize computes a result.
 	tracker storage.ReadTracker
 }
+
+// pastSnapshot is a snapshot of an earlier revision. Results are not cached for it.
+type pastSnapshot struct {
+	snapshot
+	newest View
+}
+
+// NewPastView is NewView for an earlier revision than that of newest.
+func NewPastView(r storage.Reader, newest View) View { return pastSnapshot{newSnapshot(r), newest} }
+
+func (s pastSnapshot) later() View { return s.newest }
+func (snapshot) later() View       { return nil }
+func (*Tx) later() View            { return nil }
 
 // NewView returns a View of a reader. The caller must close the reader.
 func NewView(r storage.Reader) View { return newSnapshot(r) }

@@ -71,6 +71,9 @@ func (c *Command) append(b []byte) []byte {
 		w.Uint(15, c.Unscanned)
 	}
 	c.appendBasis(&w)
+	if c.Concealed {
+		w.True(17)
+	}
 	return w.Encoded
 }
 
@@ -184,6 +187,8 @@ func (c *Command) readLater(number uint64, r *state.MemberReader) {
 		for i := range c.Basis {
 			readAnswer(r, &c.Basis[i])
 		}
+	case 17:
+		c.Concealed = r.True()
 	default:
 		r.Fail()
 	}

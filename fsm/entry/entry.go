@@ -56,6 +56,8 @@ type Command struct {
 	Unscanned uint64 `cbor:"15,keyasint,omitempty"`
 	// Basis has the results that the receiving node computed for the command. It needs feature level 11.
 	Basis op.Basis `cbor:"16,keyasint,omitempty"`
+	// Concealed reports that op.Conceal has removed the content from the inputs. It needs feature level 11.
+	Concealed bool `cbor:"17,keyasint,omitempty"`
 }
 
 // Operation returns the name of the operation.

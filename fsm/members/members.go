@@ -20,6 +20,8 @@ type Member struct {
 	ID urn.ID
 	// Prepared is set for the members of an input that the receiving node has added.
 	Prepared bool
+	// Content is op.Field.Content.
+	Content bool
 }
 
 // Large returns the members of a document whose values have at least a size and are not divided further by its shape.
@@ -102,7 +104,7 @@ func (w *walker) member(s *op.Shape, id []byte, prepared bool) []byte {
 	}
 	w.path, prepared = append(w.path, step{field: f}), prepared || f.Prepared
 	if !w.value(f.Shape, id, prepared) && w.at-from >= w.size {
-		w.found = append(w.found, Member{f.Name, w.pointer(), w.doc[from:w.at], start, w.at, urn.ID(bytes.Trim(id, `"`)), prepared})
+		w.found = append(w.found, Member{f.Name, w.pointer(), w.doc[from:w.at], start, w.at, urn.ID(bytes.Trim(id, `"`)), prepared, f.Content})
 	}
 	w.path = w.path[:len(w.path)-1]
 	return id

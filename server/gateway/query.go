@@ -182,7 +182,7 @@ func (r *queryRunner) answer(ctx context.Context, s *openState, q *query, in any
 			return result, err
 		}
 		defer past.Close()
-		v.View, v.At = state.NewView(past), at
+		v.View, v.At = state.NewPastView(past, s.view), at
 	}
 	result.revision = v.Revision()
 	if f := audit.CheckParentTrace(&v, q.call.Trace.ParentID); f != nil {

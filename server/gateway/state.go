@@ -87,7 +87,7 @@ func (s *openState) look(revision uint64, fn func(past state.View)) {
 		panic(&state.EngineError{Err: fmt.Errorf("gateway: open revision %d: %w", revision, err)})
 	}
 	defer snapshot.Close()
-	fn(state.NewView(s.request.Over(snapshot)))
+	fn(state.NewPastView(s.request.Over(snapshot), s.view))
 }
 
 // maxOpenStates is how many requests may have a state open at the same time.

@@ -50,13 +50,18 @@ func canceled(ctx context.Context, err *error) {
 // revisionsOf returns the AtRevision function of an op.View over an engine.
 func revisionsOf(engine storage.Engine, c *gateway.Cancellation) func(revision uint64, fn func(past state.View)) {
 	return func(revision uint64, fn func(past state.View)) {
-		past, err := engine.Snapshot(revision)
-		if err != nil {
-			panic(&state.EngineError{Err: fmt.Errorf("open revision %d: %w", revision, err)})
+		open := func(revision uint64) storage.Snapshot {
+			s, err := engine.Snapshot(revision)
+			if err != nil {
+				panic(&state.EngineError{Err: fmt.Errorf("open revision %d: %w", revision, err)})
+			}
+			return c.Over(s)
 		}
-		past = c.Over(past)
+		newest := open(engine.Published())
+		defer newest.Close()
+		past := open(revision)
 		defer past.Close()
-		fn(state.NewView(past))
+		fn(state.NewPastView(past, state.NewView(newest)))
 	}
 }
 
@@ -108,7 +113,7 @@ func (o *queryRunner) Run(ctx context.Context, call *op.Call) (reply *op.Reply, 
 		}
 		past = cancellation.Over(past)
 		defer past.Close()
-		v.View, v.At = state.NewView(past), audit.TimeAt(v.Now, revision)
+		v.View, v.At = state.NewPastView(past, v.Now), audit.TimeAt(v.Now, revision)
 	}
 	out, err := q.Answer(op.NewView(v, nil), in)
 	if err != nil {

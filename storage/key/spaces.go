@@ -20,6 +20,9 @@ type Space struct {
 	// Forgets marks a historic space from which rows may be removed together with
 	// their history.
 	Forgets bool
+	// Rewrites marks a historic space whose rows may be replaced together with their history, but
+	// are never removed. Reads of the past must take such rows from the newest state.
+	Rewrites bool
 	// Hot spaces hold rows that most calls read: principals, keys, memberships, objects.
 	// storage/rowcache keeps their newest rows in memory.
 	Hot bool
@@ -46,7 +49,7 @@ var (
 
 	KeyEpochs    = Declare(Space{ID: 0xE0C0, Layer: "system", Name: "key_epochs", Volatile: true, Hot: true})
 	KeyringCopy  = Declare(Space{ID: 0xE0C1, Layer: "system", Name: "keyring_copy", Volatile: true, Hot: true})
-	DataKey      = Declare(Space{ID: 0xE0C2, Layer: "system", Name: "data_key", Volatile: true})
+	DataKey      = Declare(Space{ID: 0xE0C2, Layer: "system", Name: "data_key", Volatile: true, Hot: true})
 	DataKeySlot  = Declare(Space{ID: 0xE0C3, Layer: "system", Name: "data_key_slot", Volatile: true})
 	DataKeyEpoch = Declare(Space{ID: 0xE0C4, Layer: "system", Name: "data_key_epoch", Volatile: true})
 	KeyRotation  = Declare(Space{ID: 0xE2A4, Layer: "system", Name: "key_rotation", Volatile: true, Hot: true})
@@ -102,8 +105,8 @@ var (
 
 	Object        = Declare(Space{ID: 0x30, Layer: "objects", Name: "object", Hot: true})
 	ObjectOwner   = Declare(Space{ID: 0x31, Layer: "objects", Name: "object_owner"})
-	ObjectVersion = Declare(Space{ID: 0x32, Layer: "objects", Name: "object_version", Hot: true})
-	Tombstone     = Declare(Space{ID: 0x33, Layer: "objects", Name: "tombstone"})
+	ObjectVersion = Declare(Space{ID: 0x32, Layer: "objects", Name: "object_version", Rewrites: true, Hot: true})
+	Tombstone     = Declare(Space{ID: 0x33, Layer: "objects", Name: "tombstone", Rewrites: true})
 	ObjectType    = Declare(Space{ID: 0x34, Layer: "objects", Name: "object_type", Hot: true})
 	ObjectOrg     = Declare(Space{ID: 0xE020, Layer: "objects", Name: "object_org"})
 	ContentKey    = Declare(Space{ID: 0xE068, Layer: "objects", Name: "content_key", Volatile: true, Hot: true})

@@ -1,6 +1,8 @@
 package redaction
 
 import (
+	"cmp"
+	"encoding/json"
 	"slices"
 	"strings"
 
@@ -185,4 +187,26 @@ func (n *node) hides(steps []string) bool {
 		return n != nil && n.field != nil
 	}
 	return n.members[canon.PointerName(steps[0])].hides(steps[1:]) || strings.Trim(steps[0], "0123456789") == "" && n.each.hides(steps[1:])
+}
+
+// storedField is a Field of an encoded mask.
+type storedField struct {
+	Field
+	Short int
+}
+
+// MarshalJSON returns a form that identifies the mask, and from which UnmarshalJSON restores it.
+func (m *Mask) MarshalJSON() ([]byte, error) {
+	if m.root.field != nil {
+		return []byte("[]"), nil
+	}
+	return json.Marshal(slicesx.Map(m.fields, func(f Field) storedField { return storedField{f, f.short} }))
+}
+
+// UnmarshalJSON implements json.Unmarshaler.
+func (m *Mask) UnmarshalJSON(b []byte) error {
+	var stored []storedField
+	err := json.Unmarshal(b, &stored)
+	*m = *cmp.Or(newMask(slicesx.Map(stored, func(f storedField) Field { f.short = f.Short; return f.Field })), Everything())
+	return err
 }
