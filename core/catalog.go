@@ -37,6 +37,7 @@ import (
 	mailtemplate "github.com/weir-store/weir/core/notifications/template"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/blob"
+	"github.com/weir-store/weir/core/objects/lifecycle"
 	"github.com/weir-store/weir/core/objects/portable"
 	"github.com/weir-store/weir/core/objects/unique"
 	"github.com/weir-store/weir/core/op"
@@ -133,6 +134,7 @@ func Sets() []*op.Set {
 		rule.Ops,
 		email.Ops,
 		mailtemplate.Ops,
+		lifecycle.Ops,
 		compliance.Ops,
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/weir-store/weir/worker/mail"
 	"github.com/weir-store/weir/worker/notify"
 	"github.com/weir-store/weir/worker/outbound"
+	"github.com/weir-store/weir/worker/retention"
 	"github.com/weir-store/weir/worker/runner"
 	"github.com/weir-store/weir/worker/secretscan"
 	"github.com/weir-store/weir/worker/unique"
@@ -56,6 +57,8 @@ func (l *leaderTasks) tasks(store *gateway.Gateway, catalog *op.Catalog) []runne
 		notify.Task(store, &l.notified, c.Log),
 		secretscan.Task(store),
 		unique.Task(store),
+		retention.Task(store),
+		retention.Sweeper(store),
 		worker.ForgetVisitors(store),
 		removeDeadNodes(store, l.backend.cluster, l.files, c.Log),
 		mail.Task(store, c.People.Mail, c.People.Template, c.Log),

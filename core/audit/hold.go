@@ -1,6 +1,7 @@
 package audit
 
 import (
+	"iter"
 	"slices"
 
 	"github.com/weir-store/weir/core/audit/chain"
@@ -14,8 +15,8 @@ import (
 )
 
 // Holds are the operations on legal holds.
-var Holds = &op.Set{Noun: "hold", Group: "Compliance", Short: "Protect audit entries from removal", Doc: "A legal hold protects entries of the " +
-	"audit trail from compaction and pruning."}
+var Holds = &op.Set{Noun: "hold", Group: "Compliance", Short: "Protect audit entries and objects from removal", Doc: "A legal hold protects entries of the " +
+	"audit trail from compaction and pruning, and objects from purges, retention rules and erasures."}
 
 // EntityHold is the entity name of legal holds in audit entries.
 const EntityHold = "hold"
@@ -39,15 +40,18 @@ type Hold struct {
 
 var holdRows = state.TableOn(key.AuditHold, func(h *Hold) []any { return []any{h.Name} })
 
+// HoldsInForce returns the holds that were not released.
+func HoldsInForce(v state.View) iter.Seq[*Hold] {
+	return state.Where(holdRows.Under(v), func(h *Hold) bool { return h.ReleasedAt == 0 })
+}
+
 // holds are the filters of all holds in force.
 type holds []*match
 
 func activeHolds(v state.View) holds {
 	var all holds
-	for h := range holdRows.Under(v) {
-		if h.ReleasedAt == 0 {
-			all = append(all, newMatch(v, &Filter{TargetID: h.TargetID, ActorID: h.ActorID, ScopeID: h.ScopeID, Since: h.Since, Until: h.Until}))
-		}
+	for h := range HoldsInForce(v) {
+		all = append(all, newMatch(v, &Filter{TargetID: h.TargetID, ActorID: h.ActorID, ScopeID: h.ScopeID, Since: h.Since, Until: h.Until}))
 	}
 	return all
 }
@@ -127,8 +131,8 @@ var exampleHold = Hold{
 // Place places a hold. Placing the same hold again has no effect.
 var Place = op.NewCommand(Holds, op.Spec[PlaceInput, Hold]{
 	Name:    "place",
-	Summary: "Protect audit entries from compaction and pruning.",
-	Doc:     "An entry is held if it matches all given fields; without any, the whole trail is held. The name of a released hold can be used again.",
+	Summary: "Protect audit entries from compaction and pruning, and objects from being purged.",
+	Doc:     "An entry is held if it matches all given fields; without any, the whole trail is held. An object is held if it is target_id, is owned by actor_id, or belongs to the organization scope_id; without these three, all objects are held. The name of a released hold can be used again.",
 	Route:   "POST /v1/audit/holds",
 	Status:  201,
 	Access:  op.Holding("audit_hold", op.Administer),

@@ -31,7 +31,7 @@ func Guard(tx *op.Tx) error {
 
 // rewrites reports whether a record is from a command that seals, moves or removes the content of versions.
 func rewrites(r op.Record) bool {
-	return slices.Contains([]string{"content.rewrite", "object.set_tier", "object.purge", "retention.step", "erasure.step"}, r.Operation)
+	return slices.Contains([]string{"content.rewrite", "object.set_tier", "retention.step", "retention.sweep"}, r.Operation)
 }
 
 // checkVersionNumber verifies that the versions of an object are numbered 1, 2, 3 and so on. It

@@ -52,7 +52,7 @@ var sources = []source{
 	{"mfa_policy", "A policy for multi-factor authentication", "", "updated"},
 	{"node", "A member of the cluster", "", "created updated revoked"},
 	{"notification_preferences", "The set of notification preferences of a principal", "", "updated restored"},
-	{"object", "An object", "object.get", "created updated deleted transferred promoted restored " + stageChanged},
+	{"object", "An object", "object.get", "created updated deleted purged transferred promoted restored " + stageChanged},
 	{"object_type", "An object type", "object_type.get", "updated restored"},
 	{"oidc_provider", "An identity provider", "", "created updated revoked restored"},
 	{"principal", "A principal", "principal.get", "created updated lifecycle_changed unlocked restored"},
@@ -113,6 +113,7 @@ var verbs = map[string][]string{
 	"paused":          {"pause"},
 	"postponed":       {"postpone"},
 	"promoted":        {objects.ActionPromote},
+	"purged":          {objects.ActionPurge},
 	"rejected":        {"reject", deployments.ActionCheck},
 	"repinned":        {"repin"},
 	"restored":        {"rollback", "restore"},
@@ -140,7 +141,7 @@ var changes = []string{"membership_change", "rule_change", "audit_hold"}
 // Silent reports whether an audit entry deliberately has no event.
 func Silent(entry *chain.Entry) bool {
 	switch entry.Entity {
-	case "audit", "trace_batch", "mail", "outbox", "deadline", "webhook_report": // bookkeeping of the cluster
+	case "audit", "trace_batch", "mail", "outbox", "deadline", "retention", "webhook_report": // bookkeeping of the cluster
 		return true
 	case audit.EntityStatement, "connector_identity": // messages to partners; All returns the changes that they list
 		return true

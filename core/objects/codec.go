@@ -57,6 +57,11 @@ func (x *Version) EncodeRow() []byte {
 	if len(x.Body.Digest) > 0 {
 		body.Bytes(6, x.Body.Digest)
 	}
+	if x.Body.Cold != nil {
+		body.Field(7)
+		place, _ := state.Marshal(x.Body.Cold) // numbers and bytes cannot fail
+		body.Encoded = append(body.Encoded, place...)
+	}
 	w.Encoded = body.Encoded
 	optional(&w, 10, x.OnBehalfOf)
 	if x.OriginVersion != 0 {

@@ -91,6 +91,8 @@ type Body struct {
 	Bytes  []byte   `cbor:"5,keyasint"`
 	// Digest is a digest of sealed data under the content key, so equal data of one object have equal digests.
 	Digest []byte `cbor:"6,keyasint,omitempty"`
+	// Cold replaces Bytes for a version in the cold tier.
+	Cold *Cold `cbor:"7,keyasint,omitempty"`
 }
 
 var headers = state.NewTable(state.Spec[Header]{

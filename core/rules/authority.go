@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/weir-store/weir/core/fault"
@@ -32,17 +33,17 @@ func (r *row) homeRight() (op.Right, bool) {
 
 // checkAuthority returns an error unless the caller may change the rule. A caller that may not read
 // it either receives the same answer as for a missing rule.
-func (r *row) checkAuthority(tx *op.Tx, action string) error {
-	if tx.Caller.Holds(op.Administer) || r.ownedByCaller(tx) {
+func (r *row) checkAuthority(v *op.View, action string) error {
+	if v.Caller.Holds(op.Administer) || r.ownedByCaller(v) {
 		return nil
 	}
 	refused := op.DeniedAsNotFound(action, op.Target{Entity: Entity, ID: r.ID}, op.Decision{})
 	if right, ok := r.homeRight(); ok {
-		err := tx.RequireLevel(action, right.Level, right.Target)
-		if err == nil || r.readable(tx.View()) {
+		err := v.RequireLevel(action, right.Level, right.Target)
+		if err == nil || r.readable(v) {
 			return err
 		}
-	} else if r.readable(tx.View()) {
+	} else if r.readable(v) {
 		refused.Fault = fault.New(fault.PermissionDenied, "changing rules of the cluster requires the permission cluster.admin")
 		refused.Decision.Visible = true
 	}
@@ -51,12 +52,12 @@ func (r *row) checkAuthority(tx *op.Tx, action string) error {
 
 // ownedByCaller reports whether the caller owns the organization that is the rule's home. Admins of
 // the organization can also create rules there, but must not be able to lock out its owners.
-func (r *row) ownedByCaller(tx *op.Tx) bool {
-	h, ok := tenancy.Find(tx, r.ScopeID)
+func (r *row) ownedByCaller(v *op.View) bool {
+	h, ok := tenancy.Find(v.Now, cmp.Or(r.retentionOrg(v.Now), r.ScopeID))
 	if !ok || h.Kind != tenancy.KindOrg {
 		return false
 	}
-	_, role, active := tenancy.OrgRank(tx, h, tx.Caller.ID, tx.Time())
+	_, role, active := tenancy.OrgRank(v.Now, h, v.Caller.ID, v.Time)
 	return active && role == tenancy.Owner
 }
 
@@ -66,8 +67,10 @@ func findManaged(tx *op.Tx, id urn.ID, action string) (*row, error) {
 	if !ok || !r.inOrg(tx.View()) {
 		return nil, system.MissingTarget(tx.View(), action, op.Target{Entity: Entity, ID: id})
 	}
-	err := r.checkAuthority(tx, action)
-	return r, err
+	if err := r.checkAuthority(tx.View(), action); err != nil {
+		return r, err
+	}
+	return r, r.checkRetainer(tx.View(), r.retentionOrg(tx), true)
 }
 
 // readable reports whether the caller may read the rule: its administrators and auditors.
@@ -76,7 +79,7 @@ func (r *row) readable(v *op.View) bool {
 		return r.inOrg(v)
 	}
 	right, ok := r.homeRight()
-	return ok && v.Decide("read", right.Level, right.Target).Allowed
+	return ok && (v.Decide("read", right.Level, right.Target).Allowed || r.Type == TypeRetention && r.inOrg(v) && r.ownedByCaller(v))
 }
 
 // inOrg reports whether the rule is within the organization of the call.

@@ -50,8 +50,8 @@ var Bind = op.NewCommand(Ops, op.Spec[BindInput, Binding]{
 	} else {
 		b = &Binding{ID: tx.NewID(urn.PrefixBinding), RuleID: r.ID, TargetType: to.kind, TargetID: to.id}
 	}
-	if f := b.setActive(tx, r, true); f != nil {
-		return Binding{}, f
+	if err := b.setActive(tx, r, true); err != nil {
+		return Binding{}, err
 	}
 	b.record(tx, r, before)
 	return *b, nil

@@ -174,7 +174,12 @@ func updateCounts(tx *op.Tx, change func(t *counts)) {
 var tooManyRules = fault.Reason("one target has at most %d rules; say more in the conditions of fewer", "a target can have at most %s rules; combine their conditions in fewer rules")
 
 // setActive activates or ends a binding.
-func (b *Binding) setActive(tx *op.Tx, rule *row, active bool) *fault.Fault {
+func (b *Binding) setActive(tx *op.Tx, rule *row, active bool) error {
+	if active && rule.Type == TypeRetention {
+		if err := rule.checkRetentionTarget(tx.View(), b.target()); err != nil {
+			return err
+		}
+	}
 	if active {
 		b.Lifecycle, b.BoundAt, b.BoundBy, b.UnboundAt, b.UnboundBy = Active, tx.Time(), tx.Caller.ID, 0, ""
 	} else {
@@ -192,10 +197,13 @@ func (b *Binding) setActive(tx *op.Tx, rule *row, active bool) *fault.Fault {
 			}
 		})
 		if active && rule.hides() {
-			return rule.enlist(tx, b.target())
+			if f := rule.enlist(tx, b.target()); f != nil {
+				return f
+			}
+			return nil
 		}
 		rule.delist(tx, b.target())
-		return nil
+		return rule.indexRetention(tx, !active)
 	}
 	kind := slices.Index(targets, b.TargetType)
 	r := loadTargetRules(tx, b.target())

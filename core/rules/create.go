@@ -12,10 +12,10 @@ import (
 type CreateInput struct {
 	Name        string  `json:"name" op:"required,min=1,max=128" doc:"the name; it need not be unique"`
 	Description string  `json:"description,omitempty" op:"max=4096" doc:"the description"`
-	Type        string  `json:"rule_type" op:"required,enum=access|sharing|visibility|ownership|constraint|redaction|rate_limit|quota|feature_flag" doc:"the type, which can't be changed later; the first five types control access in the same way, and redaction hides fields; feature_flag has no effect, see setting.set for flags"`
-	Effect      string  `json:"effect" op:"required,enum=allow|deny" doc:"deny restricts access; allow grants none and only appears in evaluations; a redaction rule ignores it"`
+	Type        string  `json:"rule_type" op:"required,enum=access|sharing|visibility|ownership|constraint|redaction|retention|rate_limit|quota|feature_flag" doc:"the type, which can't be changed later; the first five types control access in the same way, redaction hides fields, and retention removes old objects; feature_flag has no effect, see setting.set for flags"`
+	Effect      string  `json:"effect" op:"required,enum=allow|deny" doc:"deny restricts access; allow grants none and only appears in evaluations; redaction and retention rules ignore it"`
 	Priority    int64   `json:"priority,omitempty" op:"min=-1000000,max=1000000" doc:"the position in lists and reports, highest first"`
-	Conditions  op.JSON `json:"conditions,omitempty" op:"compared=object_type,max=16KiB" doc:"for access rules, any of action, principal_kind, object_type, scope_id, role and stage, each with a string or a list of alternatives. All conditions must match; without conditions the rule always matches. For redaction: redactions, which maps paths to {strategy, replacement, mask_char, visible_chars}, and any of object_type, principal_kind and role"`
+	Conditions  op.JSON `json:"conditions,omitempty" op:"compared=object_type,max=16KiB" doc:"for access rules, any of action, principal_kind, object_type, scope_id, role and stage, each with a string or a list of alternatives. All conditions must match; without conditions the rule always matches. For redaction: redactions, which maps paths to {strategy, replacement, mask_char, visible_chars}, and any of object_type, principal_kind and role. For retention: retention, which is {action, after_days} with the action cool, delete or purge, and optionally object_type"`
 	ScopeID     urn.ID  `json:"scope_id,omitempty" op:"id=scp|org" doc:"restrict the rule to this scope and those below it, whose administrators can then create and change it"`
 	ObjectID    urn.ID  `json:"object_id,omitempty" op:"id=obj" doc:"restrict the rule to this object, whose owner can then create and change it"`
 }
@@ -28,7 +28,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Rule]{
 	Route:   "POST /v1/rules",
 	Status:  201,
 	Access:  op.Anyone("rule_change"),
-	Faults:  []fault.Code{fault.NotFound, fault.PermissionDenied, fault.ValidationFailed, fault.PayloadTooLarge},
+	Faults:  []fault.Code{fault.NotFound, fault.PermissionDenied, fault.ValidationFailed, fault.PayloadTooLarge, fault.FeatureLevel},
 	Example: CreateInput{Name: "No services", Type: "access", Effect: Deny, Conditions: op.JSON(`{"action":["delete","update"],"principal_kind":"service"}`)},
 	Result:  example,
 	Undo:    op.Reversible("rule.archive"),
@@ -43,6 +43,17 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Rule]{
 		return f
 	},
 	Prepare: func(env op.Env, in *CreateInput) (string, error) {
+		if in.Type == TypeRetention { // nodes of earlier releases would reject the log entry in another way
+			err := op.Inspect(env, func(v *op.View) error {
+				if f := system.CheckLevel(v, "the rule type retention", sinceRetention); f != nil {
+					return f
+				}
+				return nil
+			})
+			if err != nil {
+				return "", err
+			}
+		}
 		return "", prepareConditions(env, &in.Conditions, func(*op.View) string { return in.Type })
 	},
 }, func(tx *op.Tx, in CreateInput) (Rule, error) {
@@ -100,6 +111,9 @@ func compose(kind, effect string, priority int64, raw op.JSON, level uint64) (bo
 		}
 		if kind == TypeRedaction && level >= sinceRedaction {
 			f = b.parseRedaction()
+		}
+		if kind == TypeRetention {
+			_, f = parseRetention(b.Other)
 		}
 		return b, f
 	}

@@ -94,8 +94,5 @@ func revertBinding(tx *op.Tx, b, was *Binding) error {
 	if !ok || (active && r.Lifecycle != Active) {
 		return notActive()
 	}
-	if f := b.setActive(tx, r, active); f != nil {
-		return f
-	}
-	return nil
+	return b.setActive(tx, r, active)
 }

@@ -168,7 +168,10 @@ func (r *row) put(tx *op.Tx, before *row) error {
 	if r.hides() && !before.hides() {
 		return r.enlistAll(tx)
 	}
-	return nil
+	if before == nil {
+		return nil
+	}
+	return r.indexRetention(tx, r.Lifecycle == Archived)
 }
 
 // record adds an audit entry for a change.
@@ -185,7 +188,7 @@ type Rule struct {
 	ID          urn.ID     `json:"id" doc:"the rule ID"`
 	Name        string     `json:"name" doc:"the name; it need not be unique"`
 	Description string     `json:"description" doc:"the description"`
-	Type        string     `json:"rule_type" doc:"access, sharing, visibility, ownership and constraint control access; redaction hides fields; rate_limit limits calls; quota and feature_flag have no effect"`
+	Type        string     `json:"rule_type" doc:"access, sharing, visibility, ownership and constraint control access; redaction hides fields; retention cools, deletes or purges old objects; rate_limit limits calls; quota and feature_flag have no effect"`
 	Effect      string     `json:"effect" doc:"allow or deny"`
 	Priority    int64      `json:"priority" doc:"the position in lists and reports, highest first; it does not affect the verdict"`
 	Conditions  op.JSON    `json:"conditions" doc:"the conditions under which the rule matches; without conditions it always matches"`

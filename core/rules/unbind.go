@@ -38,8 +38,8 @@ var Unbind = op.NewCommand(Ops, op.Spec[UnbindInput, op.Nothing]{
 		return none, nil
 	}
 	before := *b
-	if f := b.setActive(tx, r, false); f != nil {
-		return none, f
+	if err := b.setActive(tx, r, false); err != nil {
+		return none, err
 	}
 	b.record(tx, r, &before)
 	return none, nil

@@ -32,6 +32,7 @@ import (
 	"github.com/weir-store/weir/core/events/inbox"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/keys"
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/blob"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/secrets/fingerprint"
@@ -190,6 +191,7 @@ func New(c Config) *Gateway {
 	op.Provide[keys.Service](services, dataKeys)
 	g.sealer = newSealer(c.Random, c.Keys, dataKeys)
 	op.Provide[blob.Links](services, g.sealer)
+	op.Provide[objects.ColdStore](services, &coldStore{chunks: c.Chunks, random: g.sealer.Random, now: c.Clock})
 	g.states = newStateReader(c.Engine, c.Clock, c.Catalog, c.Authorizer)
 	available := newAvailability(c.Log, g.states)
 	g.lease = newLease(c.Log, c.LeadingTerm)

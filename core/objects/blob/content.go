@@ -44,8 +44,10 @@ type Part struct {
 	Offset uint64    `cbor:"2,keyasint"`
 	ID     op.PartID `cbor:"3,keyasint"`
 	Size   int64     `cbor:"4,keyasint"`
-	// Revision is the revision that added the part. One revision adds parts of one upload only.
+	// Revision is the revision that added the part. The parts of one revision have different offsets.
 	Revision uint64 `cbor:"5,keyasint"`
+	// Versions counts the cold versions in a pack.
+	Versions int `cbor:"6,keyasint,omitempty"`
 }
 
 var (

@@ -24,10 +24,11 @@ type name struct {
 	Released bool `cbor:"5,keyasint,omitempty"`
 }
 
-var nameSpace = key.Declare(key.Space{ID: 0xE261, Layer: "objects", Name: "file_name"})
+var nameSpace = key.Declare(key.Space{ID: 0xE261, Layer: "objects", Name: "file_name", Forgets: true})
 
 var names = state.NewTable(state.Spec[name]{
 	Space:      nameSpace,
+	Derived:    true,
 	Parts:      func(n *name) []any { return []any{n.ParentID, string(n.Digest)} },
 	References: func(n *name, to func(key.Key)) { to(state.Key(key.Object, n.FileID)) },
 })

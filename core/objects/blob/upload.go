@@ -51,8 +51,9 @@ type upload struct {
 }
 
 var (
-	unfinished = state.IndexOn(volatile(0xE26E, "upload_payer"), func(u *upload) []any { return state.If(u.FileID == "", string(u.Payer), u.ID) })
-	uploads    = state.TableOn(volatile(0xE26D, "upload"), func(u *upload) []any { return []any{u.ID} }, unfinished)
+	unfinished         = state.IndexOn(volatile(0xE26E, "upload_payer"), func(u *upload) []any { return state.If(u.FileID == "", string(u.Payer), u.ID) })
+	unfinishedByParent = state.IndexOn(volatile(0xE2D5, "upload_parent"), func(u *upload) []any { return state.If(u.FileID == "", u.ParentID, u.ID) })
+	uploads            = state.TableOn(volatile(0xE26D, "upload"), func(u *upload) []any { return []any{u.ID} }, unfinished, unfinishedByParent)
 
 	exampleUpload = Upload{ID: "upl_01890a5d0c1e7000a0000000000000f2", Offset: 0, Length: 6, ExpiresAt: sample.Time}
 )

@@ -21,11 +21,11 @@ func Exist(v state.View) bool {
 func Verify(v *op.View, row any) (file urn.ID, problem string) {
 	switch x := row.(type) {
 	case *objects.Header:
-		if x.IsFile() {
+		if x.IsFile() && objects.CheckErased(v.Now, x.ID) == nil {
 			return x.ID, verifyHeader(v, x)
 		}
 	case *objects.Version:
-		if h, ok := objects.Find(v, x.ObjectID); ok && h.IsFile() {
+		if h, ok := objects.Find(v, x.ObjectID); ok && h.IsFile() && objects.CheckErased(v.Now, h.ID) == nil {
 			d, _ := dataOf(v, h, x.Number)
 			if _, ok := findContent(v.Now, h.ID, d.SHA256); !ok {
 				return h.ID, "no upload has the bytes of one of its versions"

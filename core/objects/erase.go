@@ -1,0 +1,144 @@
+package objects
+
+import (
+	"bytes"
+	"iter"
+
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/storage/key"
+)
+
+// ActionPurge is the action of the audit entry with which an object loses its content.
+const ActionPurge = "purge"
+
+// DeleteWith is Delete without a reason, which an internal command could not seal. facts are added to the audit entry.
+func (h *Header) DeleteWith(tx *op.Tx, facts ...fault.Member) {
+	h.Delete(tx, "")
+	addFacts(tx, facts)
+}
+
+// Erase deletes an object if it is active, and destroys its content key. Call lifecycle.Erase instead, which also removes the rest.
+func (h *Header) Erase(tx *op.Tx, facts ...fault.Member) {
+	switch {
+	case h.IsImport():
+		*h = *WithdrawImport(tx, h.ID)
+	case h.Lifecycle == Active:
+		h.DeleteWith(tx, facts...)
+	}
+	x := current(tx, h)
+	before := newAuditState(h, x)
+	h.ErasedAt = tx.Time()
+	headers.Put(tx.Tx, withoutInherited(h))
+	DestroyContentKey(tx, string(h.ID))
+	record(tx, ActionPurge, h, before, newAuditState(h, x))
+	addFacts(tx, facts)
+}
+
+// addFacts adds metadata to the last audit record.
+func addFacts(tx *op.Tx, facts []fault.Member) {
+	r := &tx.Records()[len(tx.Records())-1]
+	r.Metadata = append(r.Metadata, facts...)
+}
+
+// DeletedAt returns the time at which an object was deleted; 0 if it is active.
+func DeletedAt(v state.View, object urn.ID) state.Time {
+	if t, ok := openTombstone(v, object); ok {
+		return t.TombstonedAt
+	}
+	return 0
+}
+
+// Budget is the work that a command may still do, in rows that it reads.
+type Budget int
+
+// RowWrite is the cost of writing a row.
+const RowWrite = 10
+
+// Spend reports whether work is left, and then subtracts a cost.
+func (b *Budget) Spend(cost int) bool {
+	if *b <= 0 {
+		return false
+	}
+	*b -= Budget(cost)
+	return true
+}
+
+// RemoveContent removes the ciphertext from the tombstones and versions of an erased object, after the row with the key *after.
+// It advances that key, and reports whether it has reached the end. released is called with the part of each cold version.
+func RemoveContent(tx *op.Tx, id urn.ID, after *key.Key, b *Budget, released func(op.PartID)) bool {
+	return removeEach(tx, versions, id, after, b, func(x *Version) {
+		*b -= Budget(len(x.Body.Bytes) >> 10)
+		if x.Body.Cold != nil {
+			released(x.Body.Cold.Part)
+		}
+		x.Reason, x.SealedReason, x.Body = "", nil, Body{Alg: x.Body.Alg, KeyRef: x.Body.KeyRef, Bytes: []byte{}}
+		ReplaceVersion(tx, x)
+	}) && removeEach(tx, tombstones, id, after, b, func(t *Tombstone) {
+		if t.Reason != "" || t.SealedReason != nil {
+			t.Reason, t.SealedReason = "", nil
+			ReplaceTombstone(tx, t)
+		}
+	})
+}
+
+// removeEach calls remove with the rows of an object in one table. The tables must be visited in the order of their key spaces.
+func removeEach[R any](tx *op.Tx, t *state.Table[R], id urn.ID, after *key.Key, b *Budget, remove func(*R)) bool {
+	for {
+		r := state.Range{Prefix: t.Key(id)}
+		if bytes.Compare(*after, r.Prefix) > 0 {
+			r.After = *after
+		}
+		rows := t.Open(tx, r)
+		if !rows.Next() {
+			rows.Close()
+			return true
+		}
+		k, row := rows.Key(), rows.Row()
+		if rows.Close(); !b.Spend(RowWrite) {
+			return false
+		}
+		*after = k
+		remove(row)
+	}
+}
+
+// FilesAfter returns the files of an object after one of them, which may be empty.
+func FilesAfter(v state.View, parent, after urn.ID) iter.Seq[*Header] {
+	return byParent.After(v, after, parent)
+}
+
+// VersionsOf returns the versions of an object, oldest first.
+func VersionsOf(v state.View, id urn.ID) iter.Seq[*Version] { return versions.Under(v, id) }
+
+// OfOrg is OfType for all objects of an organization, including those in its environments. A walk can continue at a later revision,
+// but then misses an object that a transfer or a promotion has moved behind the position.
+func OfOrg(v state.View, org urn.ID, after key.Key) iter.Seq2[key.Key, *Header] {
+	return func(yield func(key.Key, *Header) bool) {
+		homes := append(state.Key(byOwner.Space), urn.PrefixScope+"_"...)
+		_ = walkOrg(v, byOwner, homes, org, after, yield) && walkOrg(v, byOrg, state.Key(byOrg.Space), org, after, yield)
+	}
+}
+
+// walkOrg yields the objects of an organization in a part of an index, and skips each other holding with one seek.
+func walkOrg(v state.View, index *state.Index[Header], prefix key.Key, org urn.ID, after key.Key, yield func(key.Key, *Header) bool) bool {
+	r := state.Range{Prefix: prefix}
+	if bytes.Compare(after, prefix) > 0 {
+		r.After = after
+	}
+	for more, seek := true, true; ; {
+		rows := index.Open(v, r)
+		for seek = false; more && !seek && rows.Next(); {
+			k, h := rows.Key(), rows.Row()
+			if seek = h.OrgID != org; seek {
+				k, h = append(holdingOf(k).key(), 0xFF), nil // after all types
+			}
+			r.After, more = k, yield(k, h)
+		}
+		if rows.Close(); !more || !seek {
+			return more
+		}
+	}
+}

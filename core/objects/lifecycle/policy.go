@@ -1,0 +1,145 @@
+package lifecycle
+
+import (
+	"cmp"
+	"encoding/hex"
+	"iter"
+	"slices"
+	"strings"
+
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/rules"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/urn"
+)
+
+const day state.Time = 24 * 3600 * 1_000_000
+
+// policy decides which objects one rule applies to, in one state and at one time. Plans, steps and previews share it.
+type policy struct {
+	v   state.View
+	now state.Time
+	// action is empty if the rule has no targets.
+	action  string
+	targets []*rules.Retention
+	holds   *Holds
+	// bound caches the rules with the action, by organization.
+	bound map[urn.ID][]*rules.Retention
+}
+
+func loadPolicy(v state.View, now state.Time, rule urn.ID) *policy {
+	p := &policy{v: v, now: now, targets: slices.Collect(rules.RetentionsOf(v, rule)), holds: LoadHolds(v), bound: map[urn.ID][]*rules.Retention{}}
+	if len(p.targets) > 0 {
+		p.action = p.targets[0].Action
+	}
+	return p
+}
+
+// boundIn returns the rules with the action that are bound in an organization, or to types if org is empty.
+func (p *policy) boundIn(org urn.ID) []*rules.Retention {
+	all, known := p.bound[org]
+	if !known {
+		all = slices.Collect(state.Where(rules.RetentionsIn(p.v, org), func(x *rules.Retention) bool { return x.Action == p.action }))
+		p.bound[org] = all
+	}
+	return all
+}
+
+// covers reports whether the target and the conditions of a rule match an object.
+func (p *policy) covers(x *rules.Retention, h *objects.Header) bool {
+	switch {
+	case len(x.Types) > 0 && !slices.Contains(x.Types, h.Type):
+		return false
+	case x.OrgID == "":
+		return x.TargetID == h.Type
+	case x.OrgID != h.OrgID:
+		return false
+	case tenancy.SameScope(urn.ID(x.TargetID), h.OrgID) || tenancy.SameScope(urn.ID(x.TargetID), h.HomeID):
+		return true
+	}
+	share, ok := tenancy.Projected(p.v, urn.ID(x.TargetID), h.ID)
+	return ok && share.Live()
+}
+
+// target returns the first target of the rule that covers an object; nil if there is none.
+func (p *policy) target(h *objects.Header) *rules.Retention {
+	if i := slices.IndexFunc(p.targets, func(x *rules.Retention) bool { return p.covers(x, h) }); i >= 0 {
+		return p.targets[i]
+	}
+	return nil
+}
+
+// cutoff returns the latest time that is old enough for the action on an object: the longest period of all rules that cover it
+// decides. It is 0 if the rule does not apply.
+func (p *policy) cutoff(h *objects.Header) state.Time {
+	if h.ErasedAt != 0 || h.IsImport() || h.IsFile() || p.target(h) == nil {
+		return 0
+	}
+	if in, ok := tenancy.Find(p.v, h.OrgID); ok && !in.Archived && (in.Frozen || in.Suspended) {
+		return 0
+	}
+	days := p.targets[0].Days
+	for _, org := range [...]urn.ID{"", h.OrgID} {
+		for _, x := range p.boundIn(org) {
+			if x.Days > days && p.covers(x, h) {
+				days = x.Days
+			}
+		}
+	}
+	return max(p.now-state.Time(days)*day, 0)
+}
+
+// judge reports whether the action is due for an object, and whether a hold or a retained file prevents it. For the action cool,
+// it does not look at the versions.
+func (p *policy) judge(h *objects.Header) (cutoff state.Time, due, held bool) {
+	if cutoff = p.cutoff(h); cutoff == 0 {
+		return 0, false, false
+	}
+	switch ended := endedAt(p.v, h); p.action {
+	case rules.RetentionDelete:
+		due = ended == 0 && h.UpdatedAt <= cutoff
+	case rules.RetentionPurge:
+		due = ended != 0 && ended <= cutoff
+	case rules.RetentionCool:
+		due = h.CreatedAt <= cutoff && (h.Version > 1 || h.Lifecycle != objects.Active)
+	}
+	return cutoff, due, due && (p.holds.Protect(h) || p.action == rules.RetentionPurge && isRetained(p.v, h, p.now))
+}
+
+// source names the objects that are searched for a target: those of its organization, or those of its type.
+func source(x *rules.Retention) string { return cmp.Or(string(x.OrgID), "/"+x.TargetID) }
+
+// walk returns each object that the rule covers once, with the position after it. It yields nil for other rows that it reads.
+func (p *policy) walk(after string) iter.Seq2[func() string, *objects.Header] {
+	position, from, _ := strings.Cut(after, " ")
+	var sources []string
+	for _, x := range p.targets {
+		sources = append(sources, source(x))
+	}
+	slices.Sort(sources)
+	return func(yield func(func() string, *objects.Header) bool) {
+		for _, s := range slices.Compact(sources) {
+			var start []byte
+			if s < from {
+				continue
+			} else if s == from {
+				start, _ = hex.DecodeString(position)
+			}
+			all := objects.OfOrg(p.v, urn.ID(s), start)
+			if typ, ok := strings.CutPrefix(s, "/"); ok {
+				all = objects.OfType(p.v, typ, "", start)
+			}
+			for k, h := range all {
+				if h != nil {
+					if x := p.target(h); x == nil || source(x) != s {
+						h = nil
+					}
+				}
+				if !yield(func() string { return hex.EncodeToString(k) + " " + s }, h) {
+					return
+				}
+			}
+		}
+	}
+}

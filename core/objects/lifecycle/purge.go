@@ -1,0 +1,122 @@
+// Package lifecycle ends the life of content: it purges objects, runs retention rules, and moves versions between tiers.
+package lifecycle
+
+import (
+	"cmp"
+
+	"github.com/weir-store/weir/core/environments"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/identity/session"
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/tenancy/org"
+	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/storage/key"
+)
+
+const since = 11
+
+func volatile(id uint16, name string) key.Space {
+	return key.Declare(key.Space{ID: id, Layer: "objects", Name: name, Volatile: true})
+}
+
+// PurgeInput selects the object to purge.
+type PurgeInput struct {
+	ID urn.ID `json:"id" op:"path,id=obj" doc:"the object, or a file"`
+}
+
+var keyDestroyed = fault.Reason("purge-final", "the key of the content is destroyed")
+
+// Purge destroys the content of a deleted object.
+var Purge = op.NewCommand(objects.Ops, op.Spec[PurgeInput, op.Nothing]{
+	Name:    "purge",
+	Since:   since,
+	Summary: "Destroy the content of a deleted object permanently, with all its versions and files.",
+	Doc: "It also applies to an object of a discarded environment, and to a deleted file. Headers, commitments and audit entries stay. " +
+		"It requires sealed content, and a recent login if you use a session. Purging an object again changes nothing.",
+	Route: "POST /v1/objects/{id}/purge",
+	Access: op.Or(op.On(op.Anyone(objects.ActionPurge).InHandler("the owner of a personal object", fault.NotFound, fault.PermissionDenied), purgeTarget),
+		"only the owners of the organization if the object belongs to one, and otherwise only the owners of its environment if it is in one", mayPurge),
+	Faults:  []fault.Code{fault.InvalidTransition, fault.IsolationViolation, fault.LegalHold, fault.StepUpRequired, fault.ImportedObject},
+	Example: PurgeInput{ID: sample.Object},
+	Undo:    op.Final(keyDestroyed),
+	Relief:  true,
+}, func(tx *op.Tx, in PurgeInput) (none op.Nothing, _ error) {
+	err := cmp.Or(tx.CheckRules(objects.ActionPurge, op.Object(in.ID)), tx.CheckRules("delete", op.Object(in.ID)), session.StepUp(tx))
+	if err != nil {
+		return none, err
+	}
+	if f := objects.RequireSealed(tx); f != nil {
+		return none, f
+	}
+	switch h, _ := objects.Find(tx, in.ID); {
+	case h.ErasedAt != 0:
+	case endedAt(tx, h) == 0:
+		return none, fault.New(fault.IsolationViolation, "the object is not deleted; delete it first")
+	case LoadHolds(tx).Protect(h):
+		return none, fault.New(fault.LegalHold, "a legal hold protects the object; ask a cluster administrator")
+	case isRetained(tx, h, tx.Time()):
+		return none, fault.New(fault.LegalHold, "a retained file would be destroyed; wait until its retain_until has passed")
+	default:
+		Erase(tx, h)
+	}
+	return none, nil
+})
+
+func purgeTarget(in PurgeInput) op.Target { return op.Object(in.ID) }
+
+// mayPurge decides for the parent of a file, which hides its files once it is deleted.
+func mayPurge(v *op.View, in PurgeInput) *op.Decision {
+	h, ok := objects.Find(v.Now, in.ID)
+	target := op.Object(objects.Granting(v.Now, in.ID))
+	if !ok || h.IsImport() || h.OrgID+h.HomeID == "" {
+		d := v.Decide(objects.ActionPurge, op.Own, target)
+		d.Visible = d.Visible && (d.Level == op.Own || !ok || !h.IsFile() || v.Decide("read", op.Read, op.Object(h.ID)).Visible)
+		return &d
+	}
+	var owner bool
+	if h.OrgID != "" {
+		owner = org.IsOwner(v.Now, h.OrgID, v.Caller.ID, v.Time)
+	} else {
+		owner = v.Decide("read", op.Own, op.Scope(h.HomeID)).Allowed
+	}
+	switch in, _ := tenancy.Find(v.Now, h.OrgID); {
+	case !owner || !v.InOrg(target):
+		return &op.Decision{Visible: v.Decide("delete", op.Admin, op.Object(h.ID)).Visible}
+	case in != nil && in.Frozen:
+		return &op.Decision{Visible: true, Frozen: true}
+	}
+	return &op.Decision{Allowed: true, Visible: true, Level: op.Own}
+}
+
+// endedAt returns the time since which an object can be purged: its deletion or the discard of its environment. It is 0 for other objects.
+func endedAt(v state.View, h *objects.Header) (at state.Time) {
+	if h.Lifecycle == objects.Tombstoned {
+		at = objects.DeletedAt(v, h.ID)
+	}
+	if h.HomeID == "" {
+		return at
+	}
+	if e, ok := environments.Find(v, h.EnvironmentID()); ok && e.Status == environments.Discarded {
+		return min(cmp.Or(at, e.UpdatedAt), e.UpdatedAt)
+	}
+	return at
+}
+
+// isRetained reports whether the object is a retained file, or has one.
+func isRetained(v state.View, h *objects.Header, at state.Time) bool {
+	return h.CheckRetention(v, at) != nil || state.Any(objects.FilesAfter(v, h.ID, ""), func(file *objects.Header) bool { return file.CheckRetention(v, at) != nil })
+}
+
+// Erase deletes and purges an object with its files, despite retain_until; the leader then removes the ciphertext. It does nothing
+// for an object that is erased already. facts are added to the audit entries. The caller checks the rights, objects.RequireSealed and
+// the holds. It writes about 15 keys.
+func Erase(tx *op.Tx, h *objects.Header, facts ...fault.Member) {
+	if h.ErasedAt == 0 {
+		h.Erase(tx, facts...)
+		removals.Insert(tx.Tx, &removal{PurgedAt: tx.Time(), ObjectID: h.ID})
+	}
+}

@@ -1,0 +1,75 @@
+package gateway
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"io"
+	"sync"
+	"time"
+
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/storage/blobfs"
+)
+
+// coldStore implements objects.ColdStore. The versions are sealed already, so all chunks have the same public key.
+type coldStore struct {
+	chunks blobfs.Store
+	random func(n int) []byte
+	now    func() time.Time
+	key    blobfs.Key
+	// open has a *coldReader for each running call, by the channel Done of its context, so that a page of versions fetches a chunk once.
+	open sync.Map
+}
+
+type coldReader struct {
+	*blobfs.Reader
+	part op.PartID
+	// keep cancels the removal of the reader at the end of its call.
+	keep func() bool
+}
+
+var errNoChunks = errors.New("this node has no storage for files")
+
+func (c *coldStore) Store(ctx context.Context, data []byte) (op.Stored, error) {
+	if c.chunks == nil {
+		return op.Stored{}, chunkFault(errNoChunks)
+	}
+	if err := c.chunks.Room(int64(len(data))); err != nil {
+		return op.Stored{}, chunkFault(err)
+	}
+	began := state.Time(c.now().UnixMicro())
+	part, _, err := blobfs.WritePart(ctx, c.chunks, &c.key, blobfs.PartID(c.random(16)), bytes.NewReader(data))
+	return op.Stored{Backend: c.chunks.Name(), Began: began, Parts: []op.BodyPart{{ID: op.PartID(part.ID), Size: part.Size}}}, chunkFault(err)
+}
+
+func (c *coldStore) Fetch(ctx context.Context, at *objects.Cold) ([]byte, error) {
+	if c.chunks == nil {
+		return nil, chunkFault(errNoChunks)
+	}
+	call := ctx.Done()
+	last, _ := c.open.LoadAndDelete(call)
+	r, _ := last.(*coldReader)
+	if r == nil || !r.keep() || r.part != at.Part {
+		r = &coldReader{Reader: blobfs.NewReader(ctx, c.chunks, &c.key, []blobfs.Part{{ID: blobfs.PartID(at.Part), Size: at.PartSize}}), part: at.Part}
+	}
+	data := make([]byte, at.Length)
+	_, err := r.Seek(at.Offset, io.SeekStart)
+	if err == nil {
+		_, err = io.ReadFull(r, data)
+	}
+	if err != nil {
+		return nil, fault.New(fault.DependencyUnavailable, "the version is in the cold tier, and the storage of files did not return it; try again, or ask an operator to run weir storage status").
+			With("retry_after", int64(1)).Wrap(err)
+	}
+	if call != nil {
+		r.keep = context.AfterFunc(ctx, func() { c.open.Delete(call) })
+		if c.open.Store(call, r); ctx.Err() != nil {
+			c.open.Delete(call)
+		}
+	}
+	return data, nil
+}
