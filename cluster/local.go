@@ -27,6 +27,7 @@ type local struct {
 	machine   Machine
 	watermark apply.Watermark
 	raftLog   *raftlog.Log
+	logFiles  *raftlog.Files // below raftLog; nil with Config.Store
 	pins      raftlog.Pins
 	holds     *catchup.Holds
 	clock     *clock.Clock
@@ -110,8 +111,9 @@ func (l *local) openLog(ctx context.Context, config Config, tuning *Tuning, fail
 		if err := l.dir.CheckLog(); err != nil {
 			return err
 		}
-		openStore = func(dir string) (raftlog.Store, error) {
-			return raftlog.Open(dir, tuning.LogStore, hclogger.New(config.Log, "raft-log"))
+		openStore = func(dir string) (_ raftlog.Store, err error) {
+			l.logFiles, err = raftlog.OpenFiles(dir, tuning.LogStore, hclogger.New(config.Log, "raft-log"))
+			return l.logFiles, err
 		}
 	}
 	store, err := openStore(config.Dir)

@@ -2,7 +2,6 @@ package server
 
 import (
 	"context"
-	"log/slog"
 	"time"
 
 	"github.com/weir-store/weir/cluster"
@@ -16,20 +15,23 @@ import (
 	"github.com/weir-store/weir/worker/runner"
 )
 
-// epochKeys connects the keyring of this node with the epochs in the state. It implements keytasks.Cluster.
+// epochKeys connects the keyring of this node with the epochs in the state. It implements keytasks.Cluster and keytasks.Files.
 type epochKeys struct {
 	backend *backend
 	ring    *keyring.Store
+	store   *store
 	member  *keytasks.Member // set by open
 }
 
-func newEpochKeys(b *backend, ring *keyring.Store) *epochKeys {
-	return &epochKeys{backend: b, ring: ring}
+func newEpochKeys(b *backend, ring *keyring.Store, s *store) *epochKeys {
+	return &epochKeys{backend: b, ring: ring, store: s}
 }
 
 // open returns the task of the leader. It is called once, when the gateway exists.
-func (e *epochKeys) open(store runner.Store, log *slog.Logger) runner.Task {
-	e.member = keytasks.NewMember(keytasks.Config{Store: store, Keyring: e.ring, Cluster: e, FirstEpochKey: e.ring.FirstEpochKey, Log: log})
+func (e *epochKeys) open(store runner.Store, c *Config) runner.Task {
+	e.member = keytasks.NewMember(keytasks.Config{
+		Store: store, Keyring: e.ring, Cluster: e, FirstEpochKey: e.ring.FirstEpochKey, Recovery: c.Keyring.Recipient != "", Files: e, Log: c.Log,
+	})
 	return keytasks.NewRotator(e.member).Task()
 }
 
@@ -41,6 +43,18 @@ func (e *epochKeys) Servers() (self string, members []string) {
 // Fetch implements keytasks.Cluster.
 func (e *epochKeys) Fetch(ctx context.Context, server string) ([]byte, error) {
 	return cluster.FetchKeyring(ctx, e.backend.cluster, server)
+}
+
+// Verify implements keytasks.Files.
+func (e *epochKeys) Verify(ctx context.Context) error { return e.store.disk.VerifyTables(ctx) }
+
+// Rewrite implements keytasks.Files. The caches come last, because readers of the old tables fill them.
+func (e *epochKeys) Rewrite(ctx context.Context) error {
+	if err := cluster.Rewrite(ctx, e.backend.cluster, e.store.disk.Size().Bytes, e.store.disk.Rewrite); err != nil {
+		return err
+	}
+	e.backend.gateway.DataKeys.Forget()
+	return nil
 }
 
 func (e *epochKeys) members() []string {

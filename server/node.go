@@ -108,7 +108,7 @@ func Open(config Config) (_ *Node, err error) {
 	if n.keys, err = openKeyring(c, n.fail); err != nil {
 		return nil, err
 	}
-	n.epochs = newEpochKeys(n.backend, n.keys)
+	n.epochs = newEpochKeys(n.backend, n.keys, n.store)
 	raft, err := n.openCluster()
 	if err != nil {
 		return nil, err
@@ -239,7 +239,7 @@ func (n *Node) openGateway() error {
 		return fmt.Errorf("%w: %w", ErrIncomplete, err)
 	}
 	sender := n.federation.open(g, connector.NewKeys(n.keys), n.outbound.clients)
-	b.open(g, runner.New(g, c.Log, append(n.leader.tasks(g, n.catalog), n.epochs.open(g, c.Log), sender)...))
+	b.open(g, runner.New(g, c.Log, append(n.leader.tasks(g, n.catalog), n.epochs.open(g, c), sender)...))
 	return nil
 }
 
@@ -290,6 +290,7 @@ func (n *Node) startBackground() {
 	n.background.Go(func() { n.index.Run(ctx, n.backend.gateway.WaitChange) })
 	n.background.Go(func() { runKeyring(ctx, n.keys, n.backend.cluster.Health()) })
 	n.background.Go(func() { n.epochs.member.Run(ctx) })
+	n.background.Go(func() { n.epochs.member.RunRewrites(ctx) })
 	n.background.Go(func() { n.federation.run(ctx, n.fail) })
 	n.background.Go(func() { n.series.recorder.Run(ctx) })
 	n.background.Go(func() { n.store.preloader.run(ctx) })

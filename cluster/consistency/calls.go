@@ -146,6 +146,9 @@ func (c *Checker) rangesOf(ctx context.Context, revision uint64) (ranges, error)
 	if err != nil {
 		return ranges{}, err
 	}
+	if e, ok := c.Engine.(interface{ Rewritten() uint64 }); ok && revision < e.Rewritten() {
+		return ranges{}, fault.New(fault.IndexNotReached, "this node has rewritten its tables since that revision")
+	}
 	c.ranges = ranges{revision, all, fresh}
 	return c.ranges, nil
 }

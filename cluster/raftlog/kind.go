@@ -57,6 +57,9 @@ func nameOf(s Store) string {
 	if g, ok := s.(*guarded); ok {
 		s = g.Store
 	}
+	if f, ok := s.(*Files); ok {
+		s, _ = using(f, func(s Store) (Store, error) { return s, nil })
+	}
 	if _, ok := s.(*walStore); ok {
 		return WAL.name()
 	}
@@ -129,7 +132,7 @@ func (k Kind) open(dir string, logger hclog.Logger) (kept, error) {
 	return openBolt(dir)
 }
 
-// convert replaces the log of a directory by one of another kind with the same content. One of
+// convert replaces the log of a directory by one of another kind, or one of bbolt by a new one, with the same content. One of
 // them is complete at any moment, and settle decides which one is used.
 func convert(dir string, from, to Kind, logger hclog.Logger) (err error) {
 	fresh := filepath.Join(dir, to.fresh())

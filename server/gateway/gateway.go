@@ -152,6 +152,8 @@ type Config struct {
 
 // Gateway implements op.Runner over a log and an engine.
 type Gateway struct {
+	// DataKeys has the keys that this node has opened.
+	DataKeys *seal.DataKeys
 	// LongPolls can be closed before the gateway, when the node begins to drain.
 	LongPolls *LongPolls
 
@@ -188,6 +190,7 @@ func New(c Config) *Gateway {
 	c.Services = services
 	g := &Gateway{config: c}
 	dataKeys := seal.New(seal.Config{Keyring: c.Keys, Look: g.Look, Confirm: c.Log.Confirm, WaitChange: g.WaitChange, Members: c.Members, Random: c.Random})
+	g.DataKeys = dataKeys
 	op.Provide[keys.Service](services, dataKeys)
 	g.sealer = newSealer(c.Random, c.Keys, dataKeys)
 	op.Provide[blob.Links](services, g.sealer)

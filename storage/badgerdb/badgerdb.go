@@ -54,6 +54,8 @@ type DB struct {
 	opts   Options
 	lock   *os.File
 	failed atomic.Pointer[error] // the first fatal error
+	// rewritten is the revision at which the last Rewrite began.
+	rewritten atomic.Uint64
 
 	writing   sync.Mutex // held by Apply, Flush, Replace and Close; taken before mu
 	mu        sync.Mutex // guards all fields below, and references of generations
@@ -61,6 +63,7 @@ type DB struct {
 	retired   map[*generation]struct{} // replaced, but still in use
 	published uint64
 	durable   uint64 // the highest result of Durable so far
+	numbered  uint64 // the newest generation that was begun
 	closed    bool
 }
 

@@ -19,7 +19,8 @@ type cursor struct {
 	low      []byte // stored keys in [low, high)
 	high     []byte
 	reverse  bool
-	every    bool // all versions, newest first, and deletions
+	every    bool   // all versions, newest first, and deletions
+	since    uint64 // only versions after this revision
 
 	txn *badger.Txn
 	it  *badger.Iterator // nil before the first step and after a drop
@@ -81,7 +82,7 @@ func (c *cursor) move() bool {
 	case c.started && c.every:
 		// A key can have millions of versions, and only the timestamp of an iterator seeks among them.
 		c.txn = c.gen.db.NewTransactionAt(c.version-1, false)
-		c.use(c.txn.NewKeyIterator(bytes.Clone(c.key), badger.IteratorOptions{}), true)
+		c.use(c.txn.NewKeyIterator(bytes.Clone(c.key), badger.IteratorOptions{SinceTs: c.since}), true)
 		c.it.Seek(c.key)
 	default:
 		c.seek()
@@ -99,6 +100,7 @@ func (c *cursor) seek() {
 	c.use(c.txn.NewIterator(badger.IteratorOptions{
 		Reverse:     c.reverse,
 		AllVersions: c.every,
+		SinceTs:     c.since,
 		Prefix:      commonPrefix(c.low, c.high), // skips tables
 	}), false)
 	switch {

@@ -16,6 +16,10 @@ func (d *DB) Dump(ctx context.Context, revision uint64, start []byte, fn func(st
 		return err
 	}
 	defer d.unpin(g, revision)
+	return d.dump(ctx, g, revision, start, fn)
+}
+
+func (d *DB) dump(ctx context.Context, g *generation, revision uint64, start []byte, fn func(storage.Version) error) error {
 	c := newCursor(d, g, revision, start, nil)
 	c.every = true
 	defer c.close()
@@ -78,25 +82,44 @@ func (p *dumpPage) keep(b []byte) []byte {
 	return slices.Clip(p.arena[start:])
 }
 
-// Scrub implements storage.Engine. It verifies the checksums of all tables, then the frames of
-// all versions. It does not block other calls, and reads each byte of the tables twice.
-func (d *DB) Scrub(ctx context.Context, read func(bytes int) error) error {
-	going := func(n int) error {
-		if err := ctx.Err(); err != nil || read == nil {
-			return err
-		}
-		return read(n)
-	}
+// VerifyTables is the first half of Scrub, at full speed.
+func (d *DB) VerifyTables(ctx context.Context) error {
 	g, err := d.acquire()
 	if err != nil {
 		return err
 	}
 	defer d.release(g)
-	if err := g.verifyTables(going); err != nil {
-		var found *storage.Corruption
-		if errors.As(err, &found) {
-			return d.fail(err)
+	return d.verify(g, untilDone(ctx, nil))
+}
+
+func (d *DB) verify(g *generation, read func(bytes int) error) error {
+	err := g.verifyTables(read)
+	if _, damaged := errors.AsType[*storage.Corruption](err); damaged {
+		return d.fail(err)
+	}
+	return err
+}
+
+// untilDone returns a function that calls read, unless that is nil or the context has ended.
+func untilDone(ctx context.Context, read func(bytes int) error) func(bytes int) error {
+	return func(n int) error {
+		if err := ctx.Err(); err != nil || read == nil {
+			return err
 		}
+		return read(n)
+	}
+}
+
+// Scrub implements storage.Engine. It verifies the checksums of all tables, then the frames of
+// all versions. It does not block other calls, and reads each byte of the tables twice.
+func (d *DB) Scrub(ctx context.Context, read func(bytes int) error) error {
+	going := untilDone(ctx, read)
+	g, err := d.acquire()
+	if err != nil {
+		return err
+	}
+	defer d.release(g)
+	if err := d.verify(g, going); err != nil {
 		return err
 	}
 	c := newCursor(d, g, d.Published(), nil, nil)

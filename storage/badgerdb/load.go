@@ -32,7 +32,7 @@ func (d *DB) Replace(revision uint64, fill func(add func(storage.Version) error)
 		return err
 	}
 	defer d.release(old)
-	next := newGeneration(d.dir, old.number+1, d.opts)
+	next := d.nextGeneration()
 	if err := next.openWith(next.loading()); err != nil {
 		return err
 	}
@@ -45,6 +45,19 @@ func (d *DB) Replace(revision uint64, fill func(add func(storage.Version) error)
 	if err != nil {
 		return errors.Join(err, next.close(), os.RemoveAll(next.dir))
 	}
+	return d.switchTo(old, next, revision)
+}
+
+// nextGeneration returns a generation with an unused number, since Replace may run during a Rewrite.
+func (d *DB) nextGeneration() *generation {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.numbered = max(d.numbered, d.current.number) + 1
+	return newGeneration(d.dir, d.numbered, d.opts)
+}
+
+// switchTo makes a durable generation current. The caller holds writing and a reference to old.
+func (d *DB) switchTo(old, next *generation, revision uint64) error {
 	if err := errors.Join(writePointer(d.dir, next.number), pointPointed.Hit()); err != nil {
 		// It is unknown which of the two a restart would open.
 		return d.fail(errors.Join(err, next.close()))
@@ -78,6 +91,11 @@ func (g *generation) load(revision uint64, fill func(add func(storage.Version) e
 	if err := pointLoaded.Hit(); err != nil {
 		return err
 	}
+	return g.seal(revision)
+}
+
+// seal makes a generation durable, and checks that it ends at a revision.
+func (g *generation) seal(revision uint64) error {
 	if err := g.flush(0); err != nil { // reopens it with the normal options
 		return err
 	}
