@@ -15,6 +15,7 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity/apikey"
+	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
@@ -31,6 +32,8 @@ type Founder struct {
 	Level func(ctx context.Context) (uint64, error)
 	// Root and Host are the keys of the first administrator and the first host.
 	Root, Host FirstKey
+	// Seal makes a new cluster seal content, if its feature level allows that.
+	Seal bool
 }
 
 // FirstKey is an initial API key.
@@ -62,6 +65,7 @@ func (f *Founder) Found(ctx context.Context) error {
 	if in.Level, err = f.Level(ctx); err != nil {
 		return err
 	}
+	in.SealContent = f.Seal && in.Level >= keys.SinceReplace
 	if in.Level == 1 {
 		in.Level = 0 // nodes that support no other level can read this
 	}

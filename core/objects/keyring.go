@@ -1,6 +1,7 @@
 package objects
 
 import (
+	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -11,7 +12,7 @@ import (
 const UploadKeyBinding = "file/"
 
 var _ = keys.Hold(contentKeys, func(k *storedKey) *keys.Wrapped { return &k.Wrapped },
-	func(_ state.View, k *storedKey) []string { return []string{UploadKeyBinding + k.Ref} })
+	func(_ state.View, k *storedKey) []string { return []string{KeyBinding, UploadKeyBinding + k.Ref} })
 
 // discardKey precedes each command that deletes or overwrites a content key.
 func discardKey(tx *op.Tx, ref string) {
@@ -21,13 +22,21 @@ func discardKey(tx *op.Tx, ref string) {
 }
 
 var _ = op.NewGuard(Ops, system.Configure, func(tx *op.Tx, in system.ConfigureInput) error {
-	if in.SealContent == nil || !*in.SealContent {
+	if in.SealContent == nil || !*in.SealContent || SealingOf(tx).On {
 		return nil
 	}
 	if !in.KeyringCopied {
 		if err := keys.RequireRecovery(tx); err != nil {
 			return err
 		}
+	}
+	StartSealing(tx)
+	return nil
+})
+
+var _ = op.NewGuard(Ops, apikey.Found, func(tx *op.Tx, in apikey.FoundInput) error {
+	if in.SealContent {
+		StartSealing(tx)
 	}
 	return nil
 })

@@ -62,3 +62,9 @@ func Initialize(tx *op.Tx, clusterID string, level uint64) (*Settings, error) {
 	settings.Insert(tx.Tx, s)
 	return s, nil
 }
+
+// SealFromStart sets Limits.SealContent in the command that has called Initialize.
+func (s *Settings) SealFromStart(tx *op.Tx) {
+	s.Limits.SealContent = true
+	settings.Put(tx.Tx, s)
+}

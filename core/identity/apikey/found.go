@@ -18,9 +18,10 @@ type FoundInput struct {
 	KeyID  urn.ID `json:"key_id" op:"required,id=pat" doc:"ID of the first administrator's key"`
 	Digest string `json:"digest" op:"required,min=64,max=64" doc:"SHA-256 hash of its secret, in hex"`
 	// HostKeyID and HostDigest belong to the first host's key. They are optional.
-	HostKeyID  urn.ID `json:"host_key_id,omitempty" op:"id=pat" doc:"ID of the first host's key"`
-	HostDigest string `json:"host_digest,omitempty" op:"min=64,max=64" doc:"SHA-256 hash of its secret, in hex"`
-	Level      uint64 `json:"level,omitempty" op:"schema=3" doc:"initial feature level, which every node must support; 1 if absent"`
+	HostKeyID   urn.ID `json:"host_key_id,omitempty" op:"id=pat" doc:"ID of the first host's key"`
+	HostDigest  string `json:"host_digest,omitempty" op:"min=64,max=64" doc:"SHA-256 hash of its secret, in hex"`
+	Level       uint64 `json:"level,omitempty" op:"schema=3" doc:"initial feature level, which every node must support; 1 if absent"`
+	SealContent bool   `json:"seal_content,omitempty" op:"schema=4" doc:"encrypt the content of objects from the start; needs feature level 11"`
 }
 
 // FoundOutput identifies the new cluster and its first principals.
@@ -40,7 +41,7 @@ const (
 // permissions, the first host with the permission to act for users, and their keys.
 var Found = op.NewCommand(Ops, op.Spec[FoundInput, FoundOutput]{
 	Name:    "found",
-	Schema:  3,
+	Schema:  4,
 	Summary: "Initialize the cluster with its first administrator and its first host.",
 	Access:  op.Internal("create"),
 	Faults:  []fault.Code{fault.AlreadyExists},
@@ -62,6 +63,9 @@ var Found = op.NewCommand(Ops, op.Spec[FoundInput, FoundOutput]{
 	s, err := system.Initialize(tx, in.ClusterID, in.Level)
 	if err != nil {
 		return FoundOutput{}, err
+	}
+	if in.SealContent {
+		s.SealFromStart(tx)
 	}
 	if err := registry.RegisterPermissions(tx); err != nil {
 		return FoundOutput{}, err
