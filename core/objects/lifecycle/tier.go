@@ -23,8 +23,8 @@ const (
 type Pack struct {
 	Versions []uint64  `json:"versions,omitempty" op:"max=500" doc:"the numbers of the versions"`
 	Body     op.Stored `json:"body,omitzero" doc:"the part that has their ciphertext, in this order, if they become cold"`
-	// data is the content of the part until it is stored.
-	data []byte
+	// Data is the content of the part until it is stored.
+	Data []byte `json:"-"`
 }
 
 // room is the number of versions and bytes that a command can still cool.
@@ -47,15 +47,15 @@ func (r *room) pack(v state.View, h *objects.Header, cutoff state.Time, b *objec
 		if r.versions <= 0 || r.bytes <= 0 {
 			return p, true
 		}
-		p.Versions, p.data = append(p.Versions, x.Number), append(p.data, x.Body.Bytes...)
+		p.Versions, p.Data = append(p.Versions, x.Number), append(p.Data, x.Body.Bytes...)
 		r.versions, r.bytes = r.versions-1, r.bytes-len(x.Body.Bytes)
 	}
 	return p, false
 }
 
 func (p *Pack) store(ctx context.Context, cold objects.ColdStore) (err error) {
-	if len(p.data) > 0 {
-		p.Body, err = cold.Store(ctx, p.data)
+	if len(p.Data) > 0 {
+		p.Body, err = cold.Store(ctx, p.Data)
 	}
 	return err
 }
