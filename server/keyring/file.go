@@ -56,7 +56,7 @@ func ParseFile(encoded []byte) (*File, error) {
 	case f.Format == format1:
 		f = &File{Format: format1}
 		f.plain, err = Parse(encoded)
-	case f.Format != format2 || len(f.Payload) == 0 || (len(f.Key) == 0) == (len(f.Wrappers) == 0):
+	case f.Format != format2 || len(f.Payload) == 0 || (len(f.Key) == 0) == (len(f.Wrappers) == 0) && !f.recoveryOnly():
 		err = errFormat
 	case len(f.Key) > 0:
 		f.plain, err = f.open(f.Key)
@@ -69,6 +69,11 @@ func ParseFile(encoded []byte) (*File, error) {
 
 // Wrapped reports whether a wrapper or the recovery identity is needed to open the file.
 func (f *File) Wrapped() bool { return f.plain == nil }
+
+// recoveryOnly reports whether only the recovery identity opens the file; see Store.Export.
+func (f *File) recoveryOnly() bool {
+	return len(f.Key) == 0 && len(f.Wrappers) == 0 && len(f.Recovery) > 0
+}
 
 // Plain returns the keyring of a file that is not wrapped; otherwise nil.
 func (f *File) Plain() *Keyring { return f.plain }
@@ -123,12 +128,20 @@ func (e envelope) copyOf(name string) Copy {
 
 // seal returns the file for a keyring. Without wrappers and epochs it has format 1.
 func (e envelope) seal(ring *Keyring) ([]byte, error) {
-	f := File{Format: format2, ClusterID: e.cluster, Fingerprint: ring.Fingerprint(), Wrappers: e.copies, Recovery: e.recovery, Recipient: e.recipient}
-	if len(e.copies) == 0 {
-		if ring.format() == format1 {
-			return ring.Encode(), nil
-		}
-		f.Key, f.Wrappers = e.key, []Copy{}
+	switch {
+	case len(e.copies) > 0:
+		return e.encode(ring, nil)
+	case ring.format() == format1:
+		return ring.Encode(), nil
+	}
+	return e.encode(ring, e.key)
+}
+
+// encode returns a file of format 2. With plainKey, anyone can open it.
+func (e envelope) encode(ring *Keyring, plainKey []byte) ([]byte, error) {
+	f := File{
+		Format: format2, ClusterID: e.cluster, Fingerprint: ring.Fingerprint(), Wrappers: append([]Copy{}, e.copies...),
+		Recovery: e.recovery, Recipient: e.recipient, Key: plainKey,
 	}
 	aead, err := newAEAD(e.key)
 	if err != nil {

@@ -124,6 +124,9 @@ func (f *File) unlock(ctx context.Context, wrappers []Wrapper) (*Unlocked, []out
 	if !f.Wrapped() {
 		return &Unlocked{Keyring: f.plain, envelope: f.envelope(f.Key)}, nil, nil
 	}
+	if f.recoveryOnly() {
+		return nil, nil, Refuse("cannot open this keyring; only the identity of the recovery recipient %s can", f.Recipient)
+	}
 	var outcomes []outcome
 	for _, w := range wrappers {
 		key, _, err := f.unwrap(ctx, w)

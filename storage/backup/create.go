@@ -39,7 +39,12 @@ type Creation struct {
 	Progress func(raw int64)
 	// Chunks provides the chunks of files; nil leaves them out.
 	Chunks ChunkSource
-	read   int64
+	// Scheduled backups always get an index, so that they expire even if they are unfinished. Their files are
+	// deleted if the state cannot be stored.
+	Scheduled bool
+	// Keyring is set by Run if the stream has one. It is in the depot then, beside the earlier ones.
+	Keyring *Keyring
+	read    int64
 }
 
 func (c *Creation) progress(n int) {
@@ -56,13 +61,16 @@ var (
 
 // Run reads a stream to its end and stores it. The manifest is written last, so an unfinished
 // backup has none and does not affect others. If only chunks are missing, Run finishes the backup and returns it with ErrChunks.
-func (c *Creation) Run(ctx context.Context, stream io.Reader) (*Manifest, error) {
-	in := bufio.NewReader(stream)
+func (c *Creation) Run(ctx context.Context, stream io.Reader) (_ *Manifest, err error) {
+	in := bufio.NewReaderSize(stream, buffer)
+	if c.Keyring, err = readKeyring(in); err != nil {
+		return nil, err
+	}
 	chunks, err := readParts(in)
 	if err != nil {
 		return nil, err
 	}
-	m, err := c.storeState(ctx, in)
+	m, err := c.storeState(ctx, in, chunks)
 	if err != nil {
 		return nil, err
 	}
@@ -71,6 +79,11 @@ func (c *Creation) Run(ctx context.Context, stream io.Reader) (*Manifest, error)
 		m.Chunks, incomplete = c.copyChunks(ctx, chunks)
 		if ctx.Err() != nil {
 			return nil, ctx.Err()
+		}
+	}
+	if c.Keyring != nil {
+		if err := c.Keyring.Store(ctx, c.Depot); err != nil {
+			return nil, err
 		}
 	}
 	text, err := m.seal()
@@ -87,12 +100,17 @@ func (c *Creation) Run(ctx context.Context, stream io.Reader) (*Manifest, error)
 }
 
 // storeState stores the files of a stream, and returns their manifest.
-func (c *Creation) storeState(ctx context.Context, stream io.Reader) (*Manifest, error) {
+func (c *Creation) storeState(ctx context.Context, stream io.Reader, chunks ChunkSet) (_ *Manifest, err error) {
 	c.FileSize = cmp.Or(c.FileSize, FileSize)
 	group, until := errgroup.WithContext(ctx) // canceled after the last file, before the manifest
 	group.SetLimit(inFlight)
 	w := &fileWriter{creation: c, ctx: until, group: group}
-	defer func() { _ = group.Wait() }() // finish or uploadError returns its error
+	defer func() {
+		_ = group.Wait() // finish or uploadError returns its error
+		if err != nil && c.Scheduled && w.id != "" {
+			_ = deleteState(ctx, c.Depot, w.id) // otherwise they expire
+		}
+	}()
 	r, err := NewReader(io.TeeReader(stream, w))
 	if err != nil {
 		return nil, w.uploadError(err)
@@ -109,6 +127,11 @@ func (c *Creation) storeState(ctx context.Context, stream io.Reader) (*Manifest,
 	}
 	if c.Base != nil {
 		m.Base = &Base{c.Base.ID, c.Base.Digest}
+	}
+	if c.Scheduled || len(chunks) > 0 {
+		if err := putIndex(ctx, c.Depot, m, chunks); err != nil {
+			return nil, err
+		}
 	}
 	w.id = m.ID
 	if err := r.Drain(); err != nil {

@@ -43,6 +43,18 @@ func (f Folder) Put(_ context.Context, name string, content []byte) error {
 	return nil
 }
 
+// Delete implements Depot. It also removes the folder of the last file.
+func (f Folder) Delete(_ context.Context, name string) error {
+	path := filepath.Join(f.Path, filepath.FromSlash(name))
+	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("backup: %w", err)
+	}
+	if strings.Count(name, "/") == 1 { // a concurrent backup may be about to use a folder of chunks
+		_ = os.Remove(filepath.Dir(path)) // fails unless it is empty
+	}
+	return nil
+}
+
 // Get implements Depot.
 func (f Folder) Get(_ context.Context, name string) (io.ReadCloser, error) {
 	file, err := os.Open(filepath.Join(f.Path, filepath.FromSlash(name)))

@@ -37,6 +37,8 @@ func (d depot) Walk(context.Context, string, func(string)) error { return nil }
 func (d depot) List(context.Context) ([]string, error) { return nil, nil }
 func (d depot) String() string                         { return "memory" }
 
+func (d depot) Delete(context.Context, string) error { return nil }
+
 var _ backup.Depot = depot{}
 
 // small returns the stream of an engine with two versions.

@@ -146,6 +146,8 @@ type Depot interface {
 	List(ctx context.Context) ([]string, error)
 	// Walk calls fn with the name of each file in and below a folder, which need not exist.
 	Walk(ctx context.Context, folder string, fn func(name string)) error
+	// Delete removes a file, which need not exist.
+	Delete(ctx context.Context, name string) error
 	// String returns the location for messages.
 	String() string
 }

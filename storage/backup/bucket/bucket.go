@@ -127,6 +127,14 @@ func (b *Bucket) Size(ctx context.Context, name string) (int64, error) {
 	return info.Size, nil
 }
 
+// Delete implements backup.Depot. A bucket with versioning keeps the object until one of its rules removes it.
+func (b *Bucket) Delete(ctx context.Context, name string) error {
+	if err := b.client.RemoveObject(ctx, b.bucket, b.key(name), minio.RemoveObjectOptions{}); err != nil {
+		return fmt.Errorf("backup: delete %s from %s: %w", name, b, err)
+	}
+	return nil
+}
+
 // readError returns fs.ErrNotExist for a missing object, but not for a missing bucket.
 func (b *Bucket) readError(name string, err error) error {
 	if answer, ok := errors.AsType[minio.ErrorResponse](err); ok && (answer.Code == minio.NoSuchKey || answer.StatusCode == http.StatusNotFound) && answer.Code != minio.NoSuchBucket {
