@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/server/keyring"
 	"github.com/weir-store/weir/storage/backup/bucket"
 	"github.com/weir-store/weir/transport/middleware"
+	"github.com/weir-store/weir/worker/backup"
 )
 
 // Config has the settings of a node. Addresses are host:port.
@@ -47,9 +48,10 @@ type Config struct {
 	SearchMemory int64
 	Report
 	Web
-	People People
-	Files  Files
-	Log    *slog.Logger
+	People  People
+	Files   Files
+	Backups backup.Settings
+	Log     *slog.Logger
 	// LogLevel changes the level of Log; nil if it can't be changed.
 	LogLevel *slog.LevelVar
 	Tuning   cluster.Tuning

@@ -28,12 +28,14 @@ import (
 	"github.com/weir-store/weir/core/rules/ratelimit"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/internal/buildinfo"
+	"github.com/weir-store/weir/server/backupsource"
 	"github.com/weir-store/weir/server/gateway"
 	"github.com/weir-store/weir/server/keyring"
 	"github.com/weir-store/weir/server/metrics"
 	documents "github.com/weir-store/weir/server/oauth"
 	"github.com/weir-store/weir/server/oidc"
 	"github.com/weir-store/weir/transport"
+	"github.com/weir-store/weir/worker/backup"
 	"github.com/weir-store/weir/worker/runner"
 )
 
@@ -57,7 +59,7 @@ type Node struct {
 	epochs      *epochKeys
 	index       *trailIndex
 	leader      *leaderTasks
-	backups     *backups
+	backups     *backupsource.Source
 	health      *healthChecks
 	calls       *metrics.Calls
 	http        *httpServers
@@ -122,9 +124,9 @@ func Open(config Config) (_ *Node, err error) {
 	}
 	opened.add(n.index.Close)
 	n.leader = newLeaderTasks(c, n.backend, n.store.files, n.keys, n.outbound.clients)
-	n.backups = newBackups(backupConfig{
-		nodeID: c.NodeID, file: filepath.Join(c.Data, backupFile), engine: n.store.engine, keys: n.keys,
-		chunks: n.store.files.chunks(), sign: n.leader.signer.Sign, clock: raft.Now, log: c.Log,
+	n.backups = backupsource.New(backupsource.Config{
+		NodeID: c.NodeID, File: filepath.Join(c.Data, backupsource.FileName), Engine: n.store.engine, Keys: n.keys,
+		Chunks: n.store.files.chunks(), Sign: n.leader.signer.Sign, Clock: raft.Now, Log: c.Log,
 	})
 	n.health = newHealthChecks(c.NodeID, n.backend, n.epochs, n.store.preloader, n.store.files)
 	if err := n.openGateway(); err != nil {
@@ -226,7 +228,7 @@ func (n *Node) openGateway() error {
 			system.RaiseLevel.Name: b.checkRaiseLevel,
 			ratelimit.Set.Name:     ratelimit.CheckOperation(n.catalog),
 		},
-		Streams:         map[*op.Operation]gateway.Stream{system.Backup.Operation: n.backups.prepare},
+		Streams:         map[*op.Operation]gateway.Stream{system.Backup.Operation: n.backups.Prepare},
 		ExternalActions: members.actions(),
 		Services:        services,
 		Meter:           n.limits.meter,
@@ -247,7 +249,7 @@ func (n *Node) metricSources() *metrics.Sources {
 	return &metrics.Sources{
 		Cluster: n.backend.cluster, Gateway: n.backend.gateway, Tasks: n.backend.tasks, Engine: n.store.disk, Cache: n.store.engine, Search: n.store.search, Keys: n.keys,
 		Calls: n.calls, Circuits: &n.outbound.circuits, Notified: &n.leader.notified, Witnesses: n.leader.witnesses,
-		BackupEnded: &n.backups.ended, BackupsFailed: &n.backups.failed, Certificates: n.credentials.certificates,
+		BackupEnded: &n.backups.Ended, BackupsFailed: &n.backups.Failed, Certificates: n.credentials.certificates,
 		Network: n.federation, PeerTimeout: peerTimeout,
 	}
 }
@@ -295,8 +297,16 @@ func (n *Node) startBackground() {
 	n.background.Go(func() { n.series.recorder.Run(ctx) })
 	n.background.Go(func() { n.store.preloader.run(ctx) })
 	n.background.Go(func() { n.store.files.collect(ctx) })
+	n.background.Go(func() { n.newScheduler().Run(ctx) })
 	if n.config.GossipListen != "" {
 		n.background.Go(func() { n.limits.run(ctx) })
+	}
+}
+
+func (n *Node) newScheduler() *backup.Scheduler {
+	return &backup.Scheduler{
+		Settings: n.config.Backups, Store: n.backend.gateway, Keys: n.keys, Data: n.config.Data, Log: n.config.Log,
+		Servers: n.epochs.Servers, Leading: func() bool { return cluster.LeadingTerm(n.backend.cluster) != 0 },
 	}
 }
 
@@ -345,7 +355,7 @@ func (n *Node) Close(ctx context.Context) error {
 	n.transferLeadership(ctx)
 	n.stop()
 	n.backend.gateway.EndStreams() // they would hold up the HTTP server
-	n.backups.close()
+	n.backups.Close()
 	err := n.http.shutdown(ctx, n.calls)
 	n.background.Wait()
 	n.store.search.Close()

@@ -19,6 +19,7 @@ import (
 	"github.com/weir-store/weir/cmd/weir/trail"
 	"github.com/weir-store/weir/core"
 	"github.com/weir-store/weir/core/audit"
+	"github.com/weir-store/weir/core/audit/archive"
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
@@ -208,7 +209,7 @@ func newExport(target *remote.Target) *cobra.Command {
 			progress := func(sequence uint64) { bar.Show(0, 0, fmt.Sprintf("exported up to entry %d", sequence)) }
 			// The export takes many calls; the timeout applies to each.
 			in.From = max(in.From, 1)
-			err := trail.Pick(c.Context(), target.Patient(runner), in, buffered, progress)
+			err := archive.Pick(c.Context(), target.Patient(runner), in, buffered, progress)
 			bar.Clear()
 			return errors.Join(err, buffered.Flush())
 		}

@@ -14,7 +14,7 @@ import (
 	"unicode/utf16"
 
 	"github.com/weir-store/weir/cmd/weir/failure"
-	"github.com/weir-store/weir/cmd/weir/trail"
+	"github.com/weir-store/weir/core/audit/archive"
 	"github.com/weir-store/weir/internal/testkit"
 )
 
@@ -70,7 +70,7 @@ func TestVerifySavedExports(t *testing.T) {
 	s.User("alice")
 	s.User("bob")
 	var export bytes.Buffer
-	if err := trail.Export(t.Context(), s.Admin(), 1, 0, &export, nil); err != nil {
+	if err := archive.Export(t.Context(), s.Admin(), 1, 0, &export, nil); err != nil {
 		t.Fatal(err)
 	}
 	whole := export.String()

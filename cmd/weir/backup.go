@@ -37,8 +37,10 @@ func addBackupVerbs(root *cobra.Command, target *remote.Target) {
 		"     weir backup create PLACE --incremental    changes since the newest backup in PLACE\n" +
 		"  2. weir backup verify PLACE                  restores the backup into a temporary folder and checks it\n" +
 		"  3. weir backup restore PLACE --data DIR --node-id n1 --keyring FILE\n\n" +
-		"Backups do not contain the keyring. Copy DATA/keyring of any node to another place than the backups, and again\n" +
-		"whenever it changes: without it, encrypted data cannot be recovered.\n\n" +
+		"Nodes that run with --backup-to take backups on a schedule; weir backup health shows the result.\n\n" +
+		"Encrypted data cannot be recovered without the keyring. If it has a wrapper or a recovery recipient, scheduled\n" +
+		"backups and those of a sealed store keep its encrypted file in PLACE. Otherwise copy DATA/keyring of any node to\n" +
+		"another place than the backups, and again whenever it changes.\n\n" +
 		places.Help
 	c.AddCommand(newBackupCreate(target), newBackupList(target), newBackupVerify(target), newBackupRestore(target))
 }
@@ -252,15 +254,22 @@ func openBackup(ctx context.Context, target *remote.Target, runner op.Runner, in
 
 // createBackup streams the state and the chunks from a node into a depot. It returns the manifest also with backup.ErrChunks.
 func createBackup(ctx context.Context, target *remote.Target, runner op.Runner, depot backup.Depot, on *backup.Manifest, withoutFiles bool) (*backup.Manifest, string, error) {
-	in := system.BackupInput{ListParts: true}
+	in := system.BackupInput{ListParts: true, Keyring: true}
 	if on != nil {
 		in.Since = on.Revision
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	stream, err := openBackup(ctx, target, runner, in)
-	if f, ok := fault.Of(err); ok && slices.ContainsFunc(f.Items, func(i fault.Item) bool { return i.Parameter == "list_parts" }) {
-		in.ListParts = false // the node is of a release without files
+	for range 2 { // a node of an earlier release names a parameter that it does not know
+		switch {
+		case in.Keyring && refuses(err, "keyring"):
+			in.Keyring = false
+		case in.ListParts && refuses(err, "list_parts"):
+			in.ListParts = false
+		default:
+			continue
+		}
 		stream, err = openBackup(ctx, target, runner, in)
 	}
 	if err != nil {
@@ -279,10 +288,30 @@ func createBackup(ctx context.Context, target *remote.Target, runner op.Runner, 
 	if errors.Is(err, backup.ErrFormat) {
 		err = errors.New("the node ended the stream before the backup was complete; run the command again")
 	}
+	if m != nil {
+		err = errors.Join(err, afterBackup(ctx, depot, m, creation.Keyring))
+	}
 	if err != nil {
 		return m, "", err
 	}
 	return m, fmt.Sprintf("%s in %s, %s", bytesize.Format(bar.done), time.Since(bar.begun).Round(time.Millisecond), bar.rate()), nil
+}
+
+func refuses(err error, parameter string) bool {
+	f, ok := fault.Of(err)
+	return ok && slices.ContainsFunc(f.Items, func(i fault.Item) bool { return i.Parameter == parameter })
+}
+
+// afterBackup removes the keyrings that a backup has replaced, or warns that it has none. A backup is usable without either.
+func afterBackup(ctx context.Context, depot backup.Depot, m *backup.Manifest, k *backup.Keyring) (err error) {
+	if k != nil {
+		if failed := backup.RemoveKeyrings(ctx, depot, k.ClusterID, k.Replaces); failed != nil {
+			_, err = fmt.Fprintf(os.Stderr, "warning: an earlier keyring remains in %s: %v\n", depot, failed)
+		}
+	} else if m.Sealed() {
+		_, err = fmt.Fprintln(os.Stderr, "warning: the store is sealed, and the backup cannot be read without its keyring; copy DATA/keyring, or start the nodes with --keyring-recovery")
+	}
+	return err
 }
 
 func newBackupList(target *remote.Target) *cobra.Command {
@@ -379,6 +408,3 @@ func findBackup(ctx context.Context, depot backup.Depot, id string) (*backup.Cha
 	}
 	return backup.Find(ctx, depot, id)
 }
-
-// discard removes a temporary folder.
-func discard(dir string, err *error) { *err = errors.Join(*err, os.RemoveAll(dir)) }

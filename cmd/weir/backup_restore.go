@@ -30,6 +30,9 @@ const restoreHelp = "Restore writes the backup into an empty directory. The node
 	"and passwords that were valid at the time of the backup are valid again. If any was revoked since, or if you are\n" +
 	"unsure, use --revoke-all: only a new administrator key in DATA/root.key is valid then. Users reset their\n" +
 	"passwords by e-mail, and services need new keys.\n\n" +
+	"Without --keyring, the restore uses the encrypted keyring in PLACE, which --identity or --keyring-wrap opens. An\n" +
+	"older backup of a sealed store gets its keys and the list of erasures from the newest backup in PLACE: the current\n" +
+	"keyring opens it, purged objects stay purged, and the erasures run again.\n\n" +
 	"The restored cluster sends no e-mails and calls no external services until weir cluster resume, because the old\n" +
 	"cluster may have sent the same before.\n\n" +
 	"The bytes of files go to the data directory, or with --files to an empty prefix of a bucket, wherever the old\n" +
@@ -49,6 +52,7 @@ func newBackupRestore(target *remote.Target) *cobra.Command {
 		Use: "restore PLACE", Short: "Create the data directory of a first node from a backup", Args: exactArguments("PLACE"),
 		Long: restoreHelp + places.Help,
 		Example: "  weir backup restore /backups/weir --data /var/lib/weir --node-id n1 --keyring /safe/keyring\n" +
+			"  weir backup restore /backups/weir --data /var/lib/weir --node-id n1 --identity recovery.key\n" +
 			"  weir serve --node-id n1 --data /var/lib/weir --bootstrap-expect 1 ...\n" +
 			"  weir backup restore /backups/weir --data /var/lib/staging --node-id s1 --keyring /safe/keyring --as-copy",
 	}
@@ -62,6 +66,9 @@ func newBackupRestore(target *remote.Target) *cobra.Command {
 	copies.Register(c, "copy of the cluster's keyring (DATA/keyring of any node); repeat it for a backup from during a rotation",
 		"wrappers that open the copy, or encrypt a plain or new keyring")
 	f.BoolVar(&without, "new-keyring", false, "create a new keyring because the old one is lost; secrets and the bytes of files are lost then, and sealed identifiers and invitations no longer match")
+	copies.RegisterIdentity(c)
+	f.BoolVar(&r.LoseContent, "yes", false, "confirm that --new-keyring or --without-epoch-keys loses all content of a sealed store")
+	f.StringVar(&r.KeysFrom, "keys-from", "", "id of the backup that provides the keys and erasures (default: the newest); the restored backup itself returns what was purged since, but needs the keyring of its time")
 	f.BoolVar(&r.WithoutEpochKeys, "without-epoch-keys", false, "accept a keyring that lacks the epoch keys of the backup; secrets, the bytes of files and other sealed content are lost then")
 	f.BoolVar(&r.RevokeAll, "revoke-all", false, "revoke all API keys and passwords in the backup, and write a new administrator key to DATA/root.key")
 	f.BoolVar(&r.AsCopy, "as-copy", false, "create another cluster that can run beside the original, and calls none of its partners, webhooks and other services")
@@ -69,7 +76,7 @@ func newBackupRestore(target *remote.Target) *cobra.Command {
 	f.BoolVar(&r.WithoutFiles, "without-files", false, "do not copy the bytes of files; reading them fails then")
 	place.Register(c)
 	c.RunE = func(c *cobra.Command, args []string) error {
-		if err := restoreUsage(r.Data, r.NodeID, len(copies.Paths) > 0, without); err != nil {
+		if err := restoreUsage(r.Data, r.NodeID, len(copies.Paths) > 0 || copies.Identity != "", without); err != nil {
 			return err
 		}
 		depot, err := place.Open(args[0])
@@ -82,11 +89,13 @@ func newBackupRestore(target *remote.Target) *cobra.Command {
 		if r.Wrappers, err = copies.Wrappers(); err != nil {
 			return err
 		}
-		if r.Keyrings, err = copies.Open(c.Context()); err != nil {
-			return err
-		}
 		if r.Chain, err = selectBackup(c.Context(), depot, id, revision); err != nil {
 			return err
+		}
+		if !without {
+			if r.Keyrings, err = copies.OpenFor(c.Context(), r.Chain); err != nil {
+				return err
+			}
 		}
 		return runRestore(c, target, &r)
 	}
@@ -111,11 +120,19 @@ func runRestore(c *cobra.Command, target *remote.Target, r *offline.Restoration)
 		return &failure.UsageError{Key: "--data", Problem: err.Error(), Fix: "name another directory"}
 	case errors.Is(err, offline.ErrPrefixInUse):
 		return &failure.UsageError{Key: "--files", Problem: err.Error(), Fix: "name a new prefix"}
+	case errors.Is(err, offline.ErrContentLost):
+		return &failure.UsageError{Problem: err.Error(), Fix: "restore with the keyring, or with --identity if the place has it; to give up the content, add --yes"}
+	case errors.Is(err, offline.ErrKeysFrom):
+		return &failure.UsageError{Key: "--keys-from", Problem: err.Error(), Fix: "run weir backup list"}
 	case err != nil:
 		return keyrings.Explain(damaged(err))
 	}
+	warnings := labeled("warning: ", restored.Warnings)
+	if target.Output.ForPeople() {
+		restored.Warnings = nil
+	}
 	if err = target.Print(c, restored); err == nil && target.Output.ForPeople() {
-		_, err = fmt.Fprint(c.ErrOrStderr(), afterRestore(r))
+		_, err = fmt.Fprint(c.ErrOrStderr(), warnings, afterRestore(r))
 	}
 	if err == nil && restored.AbsentChunks > 0 && !r.WithoutFiles && !last.WithoutFiles() {
 		return fault.New(fault.BackupDamaged, "the node can start, but %d chunks are missing or damaged, and their files cannot be read; weir backup verify names them", restored.AbsentChunks)
@@ -144,10 +161,8 @@ func restoreUsage(data, id string, given, without bool) error {
 		return &failure.UsageError{Key: "--data", Problem: "is missing", Fix: "name an empty directory"}
 	case id == "":
 		return &failure.UsageError{Key: "--node-id", Problem: "is missing", Fix: "name the node, such as n1"}
-	case !given && !without:
-		return &failure.UsageError{Key: "--keyring", Problem: "is missing", Fix: "name the copy of the cluster's keyring, or use --new-keyring if it is lost"}
 	case given && without:
-		return &failure.UsageError{Key: "--new-keyring", Problem: "cannot be combined with --keyring", Fix: "omit one of them"}
+		return &failure.UsageError{Key: "--new-keyring", Problem: "cannot be combined with --keyring or --identity", Fix: "omit one of them"}
 	}
 	return nil
 }

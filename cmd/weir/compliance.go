@@ -26,13 +26,6 @@ import (
 // errViolated is returned after a report with violations has been printed.
 var errViolated = fault.New(fault.ComplianceViolation, "the store violates an invariant; see the report")
 
-// checkReport is the merged result of all pages.
-type checkReport struct {
-	Passed   bool                `json:"passed"`
-	Revision uint64              `json:"revision"`
-	Checks   []compliance.Result `json:"checks"`
-}
-
 func newCheck(target *remote.Target) *cobra.Command {
 	var names, data string
 	c := &cobra.Command{
@@ -47,7 +40,7 @@ func newCheck(target *remote.Target) *cobra.Command {
 	c.Flags().StringVar(&data, "data", "", "data directory of a stopped node, or a copy of one")
 	requireValues(c, "data")
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		var report checkReport
+		var report offline.CheckReport
 		var err error
 		if data != "" {
 			report, err = checkData(c.Context(), data, names)
@@ -57,7 +50,7 @@ func newCheck(target *remote.Target) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		if err := target.Report(c, report, report.text()); err != nil || report.Passed {
+		if err := target.Report(c, report, checksText(&report)); err != nil || report.Passed {
 			return err
 		}
 		return errViolated
@@ -65,48 +58,15 @@ func newCheck(target *remote.Target) *cobra.Command {
 	return c
 }
 
-// runChecks fetches all pages of a run, which refer to the same revision.
-func runChecks(ctx context.Context, runner op.Runner, names string) (report checkReport, err error) {
-	report.Passed = true
+// runChecks shows the progress of a run.
+func runChecks(ctx context.Context, runner op.Runner, names string) (offline.CheckReport, error) {
 	bar := terminal.NewBar(os.Stderr)
 	defer bar.Clear()
-	in, at := compliance.RunInput{Checks: names}, ""
-	for {
-		input, err := op.Marshal(in)
-		if err != nil {
-			return report, err
-		}
-		reply, err := runner.Run(ctx, &op.Call{Op: compliance.Run.Name, Operation: compliance.Run.Operation, Input: input, At: at})
-		if err != nil {
-			return report, err
-		}
-		var page op.Page[compliance.Result]
-		if err := op.Unmarshal(reply.Output, &page); err != nil {
-			return report, err
-		}
-		for _, r := range page.Items {
-			report.add(r)
-			bar.Show(int64(len(report.Checks)), int64(len(compliance.Names())), fmt.Sprintf("%s: %d", r.Check, report.Checks[len(report.Checks)-1].Checked))
-		}
-		report.Revision = reply.Revision
-		if !page.HasMore {
-			return report, nil
-		}
-		in.Cursor, at = string(page.NextCursor), strconv.FormatUint(reply.Revision, 10)
-	}
-}
-
-func (r *checkReport) add(x compliance.Result) {
-	if n := len(r.Checks); n > 0 && r.Checks[n-1].Check == x.Check {
-		r.Checks[n-1].Merge(x)
-	} else {
-		r.Checks = append(r.Checks, x)
-	}
-	r.Passed = r.Passed && x.Found == 0
+	return offline.RunChecks(ctx, runner, names, bar.Show)
 }
 
 // checkData checks the data directory of a stopped node.
-func checkData(ctx context.Context, dir, names string) (report checkReport, err error) {
+func checkData(ctx context.Context, dir, names string) (report offline.CheckReport, err error) {
 	err = offline.Query(dir, func(runner op.Runner) error {
 		report, err = runChecks(ctx, runner, names)
 		return err
@@ -115,14 +75,14 @@ func checkData(ctx context.Context, dir, names string) (report checkReport, err 
 }
 
 // checkCluster checks a store, and compares the audit trails of its nodes.
-func checkCluster(ctx context.Context, target *remote.Target, names string) (checkReport, error) {
+func checkCluster(ctx context.Context, target *remote.Target, names string) (offline.CheckReport, error) {
 	runner, endpoint, err := target.Connect(false)
 	if err != nil {
-		return checkReport{}, err
+		return offline.CheckReport{}, err
 	}
 	report, err := runChecks(ctx, target.Patient(runner), names)
 	if err == nil && names == "" {
-		report.add(compareNodes(ctx, target.Patient(runner), endpoint, target))
+		report.Add(compareNodes(ctx, target.Patient(runner), endpoint, target))
 	}
 	return report, err
 }
@@ -163,10 +123,10 @@ func compareNodes(ctx context.Context, runner op.Runner, endpoint remote.Endpoin
 	return r
 }
 
-// text returns the report as text.
-func (r *checkReport) text() string {
-	text := r.table() + strings.Join(slicesx.Map(r.Checks, func(x compliance.Result) string {
-		violations, warnings := problems(x)
+// checksText returns the report as text.
+func checksText(r *offline.CheckReport) string {
+	text := checksTable(r) + strings.Join(slicesx.Map(r.Checks, func(x compliance.Result) string {
+		violations, warnings := offline.Problems(x)
 		return labeled("violation, ", violations) + labeled("warning, ", warnings)
 	}), "")
 	if !r.Passed {
@@ -175,24 +135,14 @@ func (r *checkReport) text() string {
 	return text + "\nall invariants hold\n"
 }
 
-// table returns a line for each check.
-func (r *checkReport) table() string {
+// checksTable returns a line for each check.
+func checksTable(r *offline.CheckReport) string {
 	marks := map[string]string{compliance.Passed: "ok", compliance.Failed: "FAILED", compliance.NotApplicable: "-", compliance.Unfinished: "unfinished"}
 	rows := [][]string{{"CHECK", "RESULT", "CHECKED", "DETAILS"}}
 	for _, x := range r.Checks {
 		rows = append(rows, []string{x.Check, marks[x.Outcome], strconv.FormatUint(x.Checked, 10), x.Details})
 	}
 	return output.Columns(rows)
-}
-
-// problems returns the violations and warnings of a check, each after its name.
-func problems(x compliance.Result) (violations, warnings []string) {
-	named := func(text string) string { return x.Check + ": " + text }
-	violations = slicesx.Map(x.Violations, named)
-	if hidden := x.Found - uint64(len(violations)); hidden > 0 {
-		violations = append(violations, named(fmt.Sprintf("and %d more", hidden)))
-	}
-	return violations, slicesx.Map(x.Warnings, named)
 }
 
 // labeled returns a line for each text, after an empty line.

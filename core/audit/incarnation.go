@@ -11,7 +11,7 @@ import (
 
 // BeginInput describes the backup that a state was restored from.
 type BeginInput struct {
-	Incarnation uint64 `json:"incarnation" op:"required,min=2" doc:"number of the new incarnation: the old one plus 1"`
+	Incarnation uint64 `json:"incarnation" op:"required,min=2" doc:"number of the new incarnation: higher than the old one"`
 	Backup      string `json:"backup" op:"required,max=128" doc:"the restored backup"`
 	Digest      string `json:"digest" op:"required,min=64,max=64" doc:"digest of the backup's manifest, in hex"`
 	Revision    uint64 `json:"revision" op:"required,min=1" doc:"revision of the backup"`
@@ -119,6 +119,15 @@ func RestoredSize(v state.View, incarnation uint64) uint64 {
 	}
 	restoredAt, _ := system.Paused(v) // the backup was below sinceFeed
 	return SizeAt(v, max(restoredAt, 1)-1)
+}
+
+// Branch returns a hash that tells apart clusters which were restored from the same backup: the root of the tree up to the entry
+// of the last restore. It is zero in the first incarnation.
+func Branch(v state.View) (root [32]byte) {
+	if last, ok := state.First(restores.Before(v, "")); ok {
+		return Root(v, last.Size+1)
+	}
+	return root
 }
 
 const (

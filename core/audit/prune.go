@@ -207,10 +207,12 @@ func prunable(tx *op.Tx, from, to uint64) (cut, bound uint64, stopped string) {
 		}
 	}
 	policy := retention(tx)
-	if policy.PruneAfterDays == 0 {
+	switch {
+	case policy.PruneAfterDays > 0:
+		limit(olderThan(tx, tx.Time(), policy.PruneAfterDays), stopAge)
+	case policy.SetAt != 0 || tx.Caller.ID != op.System: // until a policy is set, the setting audit-keep of a node replaces it
 		return from, from, stopPolicy
 	}
-	limit(olderThan(tx, tx.Time(), policy.PruneAfterDays), stopAge)
 	signed := uint64(0)
 	if c, ok := newest(tx, tx.Head().Sequence); ok {
 		signed = c.Size

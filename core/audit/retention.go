@@ -2,6 +2,7 @@ package audit
 
 import (
 	"cmp"
+	"time"
 
 	"github.com/weir-store/weir/core/audit/reads"
 	"github.com/weir-store/weir/core/fault"
@@ -11,8 +12,8 @@ import (
 	"github.com/weir-store/weir/storage/key"
 )
 
-// RetentionPolicy defines the age from which entries can be pruned. Entries are never
-// pruned automatically.
+// RetentionPolicy defines the age from which entries can be pruned. It prunes
+// nothing by itself.
 type RetentionPolicy struct {
 	PruneAfterDays uint64     `cbor:"1,keyasint,omitempty" json:"prune_after_days" doc:"minimum age of entries that can be removed, in days; with 0 no entries can be removed"`
 	SetAt          state.Time `cbor:"2,keyasint" json:"set_at,omitzero" doc:"time of the last change"`
@@ -39,6 +40,18 @@ func olderThan(v state.View, now state.Time, days uint64) uint64 {
 	return Before(v, now-state.Time(days)*day+1)
 }
 
+// Expired returns the last entry that is older than an age, and that the retention policy, if there is one, does not keep.
+func Expired(v state.View, now state.Time, age time.Duration) uint64 {
+	last := Before(v, now-min(now, state.Time(age.Microseconds())))
+	switch policy := retention(v); {
+	case policy.PruneAfterDays > 0:
+		return min(last, olderThan(v, now, policy.PruneAfterDays))
+	case policy.SetAt != 0:
+		return 0
+	}
+	return last
+}
+
 // GetRetentionInput is empty: there is one policy.
 type GetRetentionInput struct{}
 
@@ -60,7 +73,7 @@ type SetRetentionInput struct {
 var SetRetention = op.NewCommand(Ops, op.Spec[SetRetentionInput, RetentionPolicy]{
 	Name:    "set_retention",
 	Summary: "Set the minimum age of audit entries that can be removed.",
-	Doc:     "Entries are removed only by audit.prune, never automatically. Without a policy, or with 0, no entries can be removed.",
+	Doc:     "Entries are removed by audit.prune, and by nodes that run with --audit-keep. Both obey the policy, and 0 keeps all entries. audit.prune needs a policy.",
 	Route:   "PUT /v1/audit/retention",
 	Access:  op.Holding("audit_retention", op.Administer),
 	Example: SetRetentionInput{PruneAfterDays: 3650},

@@ -19,6 +19,7 @@ const (
 	StepSchedule = "schedule"
 	StepClaim    = "claim"
 	StepEnd      = "end"
+	StepRelease  = "release"
 )
 
 // Lease is how long a claim lasts unless it is repeated.
@@ -26,7 +27,7 @@ const Lease = time.Minute
 
 // ReportInput is a step of a node.
 type ReportInput struct {
-	Step     string   `json:"step" op:"required,enum=schedule|claim|end" doc:"schedule records the settings of the node; claim takes or renews the right to write to the place; end returns it"`
+	Step     string   `json:"step" op:"required,enum=schedule|claim|end|release" doc:"schedule records the settings of the node; claim takes or renews the right to write to the place; end returns it with a result, release without one"`
 	Node     Node     `json:"node" op:"required" doc:"the reporting member"`
 	Members  []string `json:"members,omitempty" op:"max=1000" doc:"for schedule: all members; the settings of other servers are removed"`
 	Backup   *Backup  `json:"backup,omitempty" doc:"for end: the backup that succeeded, if any"`
@@ -53,10 +54,12 @@ var Report = op.NewCommand(Ops, op.Spec[ReportInput, op.Nothing]{
 		if in.Node.Seconds > 0 {
 			s.Nodes = append(s.Nodes, in.Node)
 		}
-	case s.Claimant != self && (in.Step == StepEnd || s.ClaimedUntil > tx.Time()):
+	case s.Claimant != self && (in.Step != StepClaim || s.ClaimedUntil > tx.Time()):
 		return op.Nothing{}, fault.New(fault.PreconditionFailed, "another node has claimed the backup")
 	case in.Step == StepClaim:
 		s.Claimant, s.ClaimedUntil = self, tx.Time()+state.Time(Lease.Microseconds())
+	case in.Step == StepRelease:
+		s.Claimant, s.ClaimedUntil = "", 0
 	default:
 		s.end(in, tx.Time())
 	}
@@ -70,7 +73,8 @@ func (s *Schedule) end(in ReportInput, now state.Time) {
 		s.Damaged = !*in.Verified
 	}
 	if in.Backup != nil {
-		s.Last, s.Keyring = Backup{in.Backup.ID, in.Backup.Revision, now}, Keyring{}
+		s.Last, s.Keyring = *in.Backup, Keyring{}
+		s.Last.At = now
 		if in.Verified != nil && *in.Verified {
 			s.Verified = s.Last
 		}
@@ -78,7 +82,10 @@ func (s *Schedule) end(in ReportInput, now state.Time) {
 	if in.Keyring != nil {
 		s.Keyring = *in.Keyring
 	}
-	if s.Error = in.Error; in.Error == "" {
+	if in.Keyring == nil || in.Backup != nil || in.Error != "" { // a new keyring does not mend a failed backup
+		s.Error = in.Error
+	}
+	if in.Backup != nil || in.Keyring != nil || in.Error == "" {
 		s.Failures, s.FailedAt = 0, 0
 	} else {
 		s.Failures, s.FailedAt = s.Failures+1, now

@@ -27,6 +27,7 @@ type Backup struct {
 	ID       string     `cbor:"1,keyasint" json:"id" op:"required,max=128" doc:"the name of its folder"`
 	Revision uint64     `cbor:"2,keyasint" json:"revision" op:"required" doc:"the revision of its state"`
 	At       state.Time `cbor:"3,keyasint,omitempty" json:"-"`
+	Epoch    uint64     `cbor:"4,keyasint,omitempty" json:"epoch,omitempty" doc:"the oldest epoch of the keyring that it needs"`
 }
 
 // Keyring describes the encrypted keyring in the place.
@@ -50,7 +51,7 @@ type Schedule struct {
 	Keyring  Keyring `cbor:"7,keyasint,omitzero"`
 	// Damaged is set from a failed verification until the next successful one.
 	Damaged bool `cbor:"8,keyasint,omitempty"`
-	// Failures counts the attempts since the last one without an Error. FailedAt is the end of the last of them.
+	// Failures counts the attempts since the last one that stored something. FailedAt is the end of the last of them.
 	Failures uint64     `cbor:"9,keyasint,omitempty"`
 	FailedAt state.Time `cbor:"10,keyasint,omitempty"`
 	Error    string     `cbor:"11,keyasint,omitempty"`

@@ -14,6 +14,7 @@ type BackupInput struct {
 	Since     uint64 `json:"since_revision,omitempty" op:"query,min=1" doc:"include only changes after this revision, for a backup that builds on an earlier one; everything when absent"`
 	ListParts bool   `json:"list_parts,omitempty" op:"query" doc:"begin with the list of the parts of files, if the state has any"`
 	Chunks    string `json:"chunks,omitempty" op:"query,max=5000" doc:"stream these encrypted chunks of files instead of the state: PART.BITS in hex for each part, separated by hyphens"`
+	Keyring   bool   `json:"keyring,omitempty" op:"query" doc:"begin with the encrypted keyring, if the node has a wrapper or a recovery recipient"`
 }
 
 // BackupType is the media type of a backup.
@@ -25,7 +26,7 @@ var Backup = op.NewStream(Ops, op.Spec[BackupInput, op.Raw]{
 	Schema:  2,
 	Summary: "Stream a backup of the state as of one revision, while the cluster stays available.",
 	Doc: "The format is the same as for weir backup create, which also stores and verifies the backup. The stream ends with a digest of its content; without it the backup is incomplete. " +
-		"It contains every version of all data, but not the keyring. The bytes of files need further calls with chunks, which weir backup create makes. A node creates one backup at a time. " +
+		"It contains every version of all data, but never the plain keyring. The bytes of files need further calls with chunks, which weir backup create makes. A node creates one backup at a time. " +
 		"An API key only for backups needs the permission scope cluster.backup; *.read does not include it.",
 	Route:  "GET /v1/cluster/backup",
 	Access: op.Holding("backup", op.Administer),

@@ -26,8 +26,8 @@ func BeginIncarnation(tx *op.Tx, incarnation uint64) (before, after *Settings, f
 	if !founded {
 		return nil, nil, fault.New(fault.PreconditionFailed, "the restored state contains no cluster; restore another backup")
 	}
-	if incarnation != s.Incarnation+1 {
-		return nil, nil, fault.New(fault.PreconditionFailed, "the state has incarnation %d, so the next one must be %d", s.Incarnation, s.Incarnation+1)
+	if incarnation <= s.Incarnation {
+		return nil, nil, fault.New(fault.PreconditionFailed, "the state has incarnation %d, so the next one must be at least %d", s.Incarnation, s.Incarnation+1)
 	}
 	was := *s
 	s.Incarnation, s.Paused, s.RestoredAt = incarnation, true, tx.Revision()

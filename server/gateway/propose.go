@@ -58,6 +58,11 @@ func (r *internalRunner) Run(ctx context.Context, call *op.Call) (*op.Reply, err
 	if !ok || !o.Internal {
 		return nil, fmt.Errorf("gateway: %s is not an internal operation", call.Op)
 	}
+	return r.propose(ctx, call, o)
+}
+
+// propose proposes a command as the cluster itself, without preparing it.
+func (r *internalRunner) propose(ctx context.Context, call *op.Call, o *op.Operation) (*op.Reply, error) {
 	// An input that the state machine can't decode would stop every node.
 	v, f := call.ParseInput()
 	if f != nil {

@@ -139,18 +139,7 @@ func (st *stream) endRecord(r op.Record) op.Record {
 
 // openBytes runs the handler of a stream of bytes.
 func openBytes(ctx context.Context, monitor *streamMonitor, traces *traceWriter, handler Stream, st *stream) (io.ReadCloser, error) {
-	answer, err := handler(ctx, st.in)
-	if err != nil {
-		return nil, err
-	}
-	answer.Trace.Action = st.operation.Action
-	if err := traces.commit(ctx, st.caller, st.call, st.operation, []op.Record{answer.Trace}); err != nil {
-		if answer.Cancel != nil {
-			answer.Cancel()
-		}
-		return nil, err
-	}
-	body, err := answer.Open()
+	answer, body, err := openAnswer(ctx, traces, handler, &st.query)
 	if err != nil {
 		return nil, err
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/weir-store/weir/core/identity/impersonation"
 	"github.com/weir-store/weir/core/outbox"
 	"github.com/weir-store/weir/core/secrets/rotation"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 )
 
@@ -81,6 +82,12 @@ var metricList = []metric{
 
 	gauge("backup_ended_seconds", "When the last complete backup from this node ended, in seconds since 1970; 0 if there was none.", func(r *reading) float64 {
 		return float64(r.node.BackupEnded.Load())
+	}),
+	gauge("backup_last_success_timestamp_seconds", "When the last scheduled backup of the cluster succeeded, in seconds since 1970; 0 if there was none.", func(r *reading) float64 {
+		return float64(r.backups.Last.At.Millis() / 1000)
+	}),
+	gauge("backup_schedule_failing", "1 if backups are scheduled, and weir backup health is not ok.", func(r *reading) float64 {
+		return oneIf(r.backups.Every() > 0 && !r.backups.HealthAt(state.Time(r.node.Cluster.Now().UnixMicro())).OK)
 	}),
 	counter("backup_failed_total", "Backups from this node that failed.", func(r *reading) uint64 { return r.node.BackupsFailed.Load() }),
 

@@ -11,6 +11,7 @@ import (
 	"github.com/weir-store/weir/cluster"
 	"github.com/weir-store/weir/cluster/blobs"
 	"github.com/weir-store/weir/core/audit"
+	"github.com/weir-store/weir/core/backups"
 	"github.com/weir-store/weir/core/connector"
 	"github.com/weir-store/weir/core/deployments"
 	"github.com/weir-store/weir/core/identity/impersonation"
@@ -74,12 +75,13 @@ type reading struct {
 	checkpointValid      bool
 	rotations            rotation.Totals
 	deployments          deployments.Totals
+	backups              *backups.Schedule
 	epoch                uint64
 	impersonations       struct{ active, most, reads, writes uint64 }
 }
 
 func (c collector) read() (*reading, error) {
-	r := &reading{node: c.Sources, Status: c.Cluster.Status(), size: c.Engine.Size()}
+	r := &reading{node: c.Sources, backups: &backups.Schedule{}, Status: c.Cluster.Status(), size: c.Engine.Size()}
 	r.tasks = c.Tasks.Status()
 	r.rows, r.answers = c.Cache.Counts()
 	if s := cluster.Chunks(c.Cluster); s != nil {
@@ -93,6 +95,7 @@ func (c collector) read() (*reading, error) {
 		r.opened, r.closed, r.free = c.Gateway.OpenStates() // including this one
 		r.checkpointValid, r.rotations = audit.CheckpointValid(v), rotation.TotalsOf(v)
 		r.deployments, r.epoch = deployments.TotalsOf(v), keys.Load(v).Current.Number
+		r.backups = backups.Load(v)
 		for _, p := range outbox.Policies() {
 			r.outbox = append(r.outbox, outbox.TotalsOf(v, p.Kind))
 		}

@@ -91,7 +91,7 @@ func (r *Restoration) store(clusterID string) blobfs.Store {
 	if r.Bucket == nil {
 		return blobfs.NewDir(filepath.Join(r.Data, blobfs.DirName))
 	}
-	return r.Bucket.Chunks(func() (string, uint64, error) { return clusterID, r.Chain.Last().Incarnation + 1, nil })
+	return r.Bucket.Chunks(func() (string, uint64, error) { return clusterID, r.incarnation, nil })
 }
 
 // newBackend returns the backend that the restored state must record; empty if it has never had a file.

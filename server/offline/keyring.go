@@ -19,6 +19,8 @@ var (
 	ErrKeyring = errors.New("the keyring does not belong to the cluster in the backup")
 	// ErrEpochKeys is the error for a keyring that lacks an epoch key of a state.
 	ErrEpochKeys = errors.New("the keyring cannot open the secrets and other sealed content")
+	// ErrContentLost is the error for a restore of a sealed store without its keys, unless the operator accepts it.
+	ErrContentLost = errors.New("the store is sealed: without its keys, the restore loses the content of all objects, files and secrets")
 )
 
 // MatchKeyrings compares the permanent part of keyrings with the fingerprint in a manifest.
@@ -72,6 +74,8 @@ func (r *Restoration) chooseKeyring(ctx context.Context, clusterID string) (*key
 	}
 	if len(r.Keyrings) > 0 {
 		ring = *r.Keyrings[0]
+	} else if m.Sealed() && !r.LoseContent {
+		return nil, ErrContentLost
 	}
 	if ring.Wrapped() && (!r.AsCopy || len(r.Wrappers) == 0) { // wrappers bind the file to the ID of the cluster
 		return &ring, nil
@@ -82,12 +86,17 @@ func (r *Restoration) chooseKeyring(ctx context.Context, clusterID string) (*key
 
 // restoreEpochs adds the epoch keys of the restored state to its keyring. If one is lost and the
 // operator accepts that, the state gives up its data keys.
-func (r *Restoration) restoreEpochs(u *Unpacked, log op.Runner, ring *keyring.Unlocked) error {
+func (r *Restoration) restoreEpochs(u *Unpacked, log op.Runner, ring *keyring.Unlocked, out *Restored) error {
 	complete, err := u.CompleteKeyring(append([]*keyring.Unlocked{ring}, r.Keyrings...))
 	switch {
 	case err == nil:
 		ring.Keyring = complete
 	case errors.Is(err, ErrEpochKeys) && (r.WithoutEpochKeys || len(r.Keyrings) == 0):
+		if u.Manifest.Sealed() {
+			if out.Warnings = append(out.Warnings, ErrContentLost.Error()); !r.LoseContent {
+				return ErrContentLost
+			}
+		}
 		_, err = keys.Abandon.Call(context.Background(), log, op.Nothing{})
 	}
 	return err

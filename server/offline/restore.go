@@ -41,6 +41,10 @@ type Restoration struct {
 	Wrappers []keyring.Wrapper
 	// WithoutEpochKeys accepts a keyring that lacks epoch keys of the backup. Its sealed content is lost then.
 	WithoutEpochKeys bool
+	// LoseContent accepts that for a store that seals the content of objects too.
+	LoseContent bool
+	// KeysFrom is the ID of the backup that provides keys and erasures; empty for the newest.
+	KeysFrom string
 	// RevokeAll revokes all API keys and passwords in the backup. The token of a new
 	// administrator key is written to a file; see Restored.RootKey.
 	RevokeAll bool
@@ -53,6 +57,10 @@ type Restoration struct {
 	Now func() time.Time
 	// Progress is called with the number of bytes read since the last call; nil for none.
 	Progress func(bytes int64)
+
+	// later are the backups of the cluster in the place that are newer than the restored one, newest first.
+	later       []*backup.Manifest
+	incarnation uint64
 }
 
 // Restored is the result of a restoration.
@@ -77,6 +85,12 @@ type Restored struct {
 	Files        string `json:"files,omitempty"`
 	Chunks       int64  `json:"chunks,omitempty"`
 	AbsentChunks int64  `json:"absent_chunks,omitempty"`
+	// KeysFrom is the newer backup that provided the keys. ErasedKeys counts those that it no longer has.
+	KeysFrom   string `json:"keys_from,omitempty"`
+	ErasedKeys int64  `json:"erased_keys,omitempty"`
+	Erasures   int64  `json:"erasures,omitempty"`
+	// Warnings name what the restore has lost, or could not take from newer backups.
+	Warnings []string `json:"warnings,omitempty"`
 }
 
 // revisionGap is how many revisions a restore skips. The lost cluster continued after the
@@ -102,6 +116,10 @@ func (r *Restoration) Run(ctx context.Context) (*Restored, error) {
 	if err := r.checkBucket(ctx); err != nil {
 		return nil, err
 	}
+	out := &Restored{ClusterID: clusterID}
+	if err := r.survey(ctx, out); err != nil {
+		return nil, err
+	}
 	heir, err := datadir.BeginRestore(r.Data, r.NodeID)
 	if err != nil {
 		return nil, err
@@ -113,8 +131,12 @@ func (r *Restoration) Run(ctx context.Context) (*Restored, error) {
 	if err != nil {
 		return nil, err
 	}
-	out, term, err := r.begin(u, heir, ring, clusterID)
-	if errors.Is(err, ErrEpochKeys) { // the next attempt needs an empty directory
+	newer, err := r.openNewer(ctx, u, heir.EngineDir()+"-newer", ring, out)
+	if err != nil {
+		return nil, cmp.Or(u.Close(), heir.Abort(), err)
+	}
+	term, err := r.begin(ctx, u, newer, heir, ring, out)
+	if err = errors.Join(err, newer.discard()); errors.Is(err, ErrEpochKeys) || errors.Is(err, ErrContentLost) { // the next attempt needs an empty directory
 		return nil, cmp.Or(u.Close(), heir.Abort(), err)
 	}
 	if err == nil {
@@ -139,44 +161,49 @@ func (r *Restoration) Run(ctx context.Context) (*Restored, error) {
 // begin applies the first entries of the new incarnation as a Raft log would: its
 // configuration, and the origin of its state. They have a new term, so that no entry of the
 // old log can be taken for one of the new log.
-func (r *Restoration) begin(u *Unpacked, heir *datadir.Restore, ring *keyring.Unlocked, clusterID string) (*Restored, uint64, error) {
-	m := u.Manifest
-	catalog := op.NewCatalog(core.Sets()...)
+func (r *Restoration) begin(ctx context.Context, u *Unpacked, newer *newerState, heir *datadir.Restore, ring *keyring.Unlocked, out *Restored) (uint64, error) {
+	m, clusterID := u.Manifest, out.ClusterID
+	if err := newer.copyKeys(ctx, u); err != nil {
+		return 0, err
+	}
+	log := &initialLog{request: "restore-" + m.ID, now: r.Now}
+	catalog := op.NewCatalog(append(core.Sets(), log.declareChange())...)
 	machine, err := fsm.New(u.engine, catalog, access.Authorizer{})
 	if err != nil {
-		return nil, 0, err
+		return 0, err
 	}
-	machine.SkipRevisions(revisionGap)
+	machine.SkipRevisions(revisionGap * (r.incarnation - m.Incarnation))
 	index, term := m.Index+1, m.Term+1
 	if err := machine.Configure(index, term, heir.Configuration()); err != nil {
-		return nil, 0, err
+		return 0, err
 	}
-	log := &initialLog{machine: machine, catalog: catalog, index: index, term: term, request: "restore-" + m.ID, now: r.Now}
-	in := audit.BeginInput{Incarnation: m.Incarnation + 1, Backup: m.ID, Digest: m.Digest, Revision: m.Revision}
+	log.machine, log.catalog, log.index, log.term = machine, catalog, index, term
+	in := audit.BeginInput{Incarnation: r.incarnation, Backup: m.ID, Digest: m.Digest, Revision: m.Revision}
 	if in.FileBackend, err = r.newBackend(u, clusterID); err != nil {
-		return nil, 0, err
+		return 0, err
 	}
 	began, err := r.beginLog(log, in, clusterID)
 	if err != nil {
-		return nil, 0, fmt.Errorf("begin the new incarnation: %w", err)
+		return 0, fmt.Errorf("begin the new incarnation: %w", err)
 	}
-	out := &Restored{
-		Backup: m.ID, BackupRevision: m.Revision, Data: r.Data, NodeID: r.NodeID, ClusterID: clusterID, Incarnation: m.Incarnation + 1,
-		Origin: began.Origin, OldOrigin: began.OldOrigin, LastCheckpoint: began.LastCheckpoint,
-	}
+	out.Backup, out.BackupRevision, out.Data, out.NodeID, out.Incarnation = m.ID, m.Revision, r.Data, r.NodeID, r.incarnation
+	out.Origin, out.OldOrigin, out.LastCheckpoint = began.Origin, began.OldOrigin, began.LastCheckpoint
 	if r.AsCopy {
 		out.CopyOf = m.ClusterID
 	}
-	if err := r.restoreEpochs(u, log, ring); err != nil {
-		return nil, 0, err
+	if err := r.restoreEpochs(u, log, ring, out); err != nil {
+		return 0, err
+	}
+	if err := newer.repeatErasures(ctx, u, log, out); err != nil {
+		return 0, fmt.Errorf("repeat the erasures of %s: %w", out.KeysFrom, err)
 	}
 	if r.RevokeAll {
 		if err := out.revokeAll(log); err != nil {
-			return nil, 0, fmt.Errorf("revoke keys and passwords: %w", err)
+			return 0, fmt.Errorf("revoke keys and passwords: %w", err)
 		}
 	}
 	out.Revision = machine.Head().Revision
-	return out, term, nil
+	return term, nil
 }
 
 // beginLog writes the first audit entry. In a copy, it also closes the connectors of the original.
@@ -226,6 +253,27 @@ type initialLog struct {
 	index, term uint64
 	request     string
 	now         func() time.Time
+	// change is the handler of the command that declareChange adds.
+	change func(tx *op.Tx)
+}
+
+// declareChange returns a command that only this log knows. No replica ever replays it.
+func (l *initialLog) declareChange() *op.Set {
+	set := &op.Set{Noun: "restore", Doc: "The steps of a restore."}
+	op.NewCommand(set, op.Spec[op.Nothing, op.Nothing]{
+		Name: "erase", Summary: "Repeat erasures from a newer backup.", Access: op.Internal("restore"), Undo: op.Final("the keys are gone"),
+	}, func(tx *op.Tx, _ op.Nothing) (op.Nothing, error) {
+		l.change(tx)
+		return op.Nothing{}, nil
+	})
+	return set
+}
+
+// apply runs a function as a command.
+func (l *initialLog) apply(ctx context.Context, change func(tx *op.Tx)) error {
+	l.change = change
+	_, err := l.Run(ctx, &op.Call{Op: "restore.erase", Input: op.JSON("{}")})
+	return err
 }
 
 // Run implements op.Runner.

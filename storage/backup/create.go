@@ -42,7 +42,7 @@ type Creation struct {
 	// Scheduled backups always get an index, so that they expire even if they are unfinished. Their files are
 	// deleted if the state cannot be stored.
 	Scheduled bool
-	// Keyring is set by Run if the stream has one. It is in the depot then, beside the earlier ones.
+	// Keyring is set by Run if the stream has one, and the backup is scheduled or sealed. It is in the depot then, beside the earlier ones.
 	Keyring *Keyring
 	read    int64
 }
@@ -80,6 +80,9 @@ func (c *Creation) Run(ctx context.Context, stream io.Reader) (_ *Manifest, err 
 		if ctx.Err() != nil {
 			return nil, ctx.Err()
 		}
+	}
+	if !c.Scheduled && !m.Sealed() { // such backups have never had a keyring beside them
+		c.Keyring = nil
 	}
 	if c.Keyring != nil {
 		if err := c.Keyring.Store(ctx, c.Depot); err != nil {

@@ -86,6 +86,19 @@ func (m *Manifest) fileAt(at int64) string {
 // Incremental reports whether the backup contains only changes.
 func (m *Manifest) Incremental() bool { return m.Base != nil }
 
+// Rows returns the number of rows of a key space in the state.
+func (m *Manifest) Rows(space string) uint64 {
+	for _, t := range m.State.Tables {
+		if t.Space == space {
+			return t.Rows
+		}
+	}
+	return 0
+}
+
+// Sealed reports whether the store encrypts the content of objects.
+func (m *Manifest) Sealed() bool { return m.Rows("sealing") > 0 }
+
 // WithoutFiles reports whether the chunks of files were left out on purpose.
 func (m *Manifest) WithoutFiles() bool { return m.Chunks != nil && m.Chunks.Omitted }
 

@@ -14,7 +14,7 @@ import (
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/reconcile"
 	"github.com/weir-store/weir/cmd/weir/remote"
-	"github.com/weir-store/weir/cmd/weir/trail"
+	"github.com/weir-store/weir/core/audit/archive"
 	"github.com/weir-store/weir/core/connector/wire"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -107,7 +107,7 @@ func download(c *cobra.Command, target *remote.Target, spool *os.File) (reconcil
 		return source, err
 	}
 	buffered := bufio.NewWriter(spool)
-	if err := trail.Export(c.Context(), target.Patient(runner), 1, 0, buffered, nil); err != nil {
+	if err := archive.Export(c.Context(), target.Patient(runner), 1, 0, buffered, nil); err != nil {
 		return source, &failure.CallError{Err: err, Hint: "Reading the trail needs the permission audit.read. With --file, an export replaces it."}
 	}
 	return source, buffered.Flush()

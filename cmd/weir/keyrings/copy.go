@@ -21,7 +21,9 @@ import (
 // Copies are the keyring files that a command takes by --keyring, with the wrappers of --keyring-wrap.
 type Copies struct {
 	Paths, wrap []string
-	command     *cobra.Command
+	// Identity is the file of --identity, if the command has that flag.
+	Identity string
+	command  *cobra.Command
 }
 
 // Register declares both flags.
@@ -62,6 +64,13 @@ func (k *Copies) open(ctx context.Context, path string) (*keyring.Unlocked, erro
 	if err != nil {
 		return nil, err
 	}
+	return k.unlock(ctx, path, file, wrappers)
+}
+
+func (k *Copies) unlock(ctx context.Context, path string, file *keyring.File, wrappers []keyring.Wrapper) (*keyring.Unlocked, error) {
+	if k.Identity != "" {
+		return k.recover(ctx, file, k.Identity)
+	}
 	unlocked, err := file.Unlock(ctx, wrappers)
 	if err != nil {
 		return nil, Explain(err)
@@ -80,15 +89,22 @@ func (k *Copies) read(flag, path string) (*keyring.File, []keyring.Wrapper, erro
 		return nil, nil, err
 	}
 	file, err := Read(flag, path)
-	if err != nil || wrappers != nil {
-		return file, wrappers, err
+	if err != nil {
+		return nil, nil, err
+	}
+	return file, orKeyFiles(wrappers, file), nil
+}
+
+func orKeyFiles(wrappers []keyring.Wrapper, file *keyring.File) []keyring.Wrapper {
+	if wrappers != nil {
+		return wrappers
 	}
 	for _, name := range file.WrapperNames() {
 		if path, ok := strings.CutPrefix(name, "file:"); ok {
 			wrappers = append(wrappers, keyring.NewKeyFile(path))
 		}
 	}
-	return file, wrappers, nil
+	return wrappers
 }
 
 // Read returns the keyring file that a flag names.
@@ -109,7 +125,7 @@ func Explain(err error) error {
 	case keyring.IsRefused(err):
 		return &failure.UsageError{
 			Key: "--keyring-wrap", Problem: err.Error(),
-			Fix: "correct the setting or the credentials; if all wrappers are lost, see weir keyring recover --help",
+			Fix: "correct the setting or the credentials; if all wrappers are lost, see weir keyring recover --help, or --identity of weir backup restore",
 		}
 	case errors.Is(err, keyring.ErrExternal):
 		return &failure.UsageError{Key: "--keyring-file", Problem: err.Error(), Fix: "name the former file"}

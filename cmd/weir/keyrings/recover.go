@@ -2,6 +2,7 @@ package keyrings
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -55,12 +56,9 @@ func Recover(format *output.Format) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		unlocked, err := open(file, identity)
+		unlocked, err := source.recover(c.Context(), file, identity)
 		if err != nil {
 			return err
-		}
-		if err := unlocked.Protect(c.Context(), file.ClusterID, keyring.Protection{Wrappers: wrappers, Recipient: file.Recipient}); err != nil {
-			return Explain(err)
 		}
 		if err := write(unlocked, path, out); err != nil {
 			return err
@@ -85,6 +83,19 @@ func locate(data string, copies []string) (flag, path string, err error) {
 		return "--data", filepath.Join(dir, "keyring"), nil
 	}
 	return "", "", &failure.UsageError{Key: "--data", Problem: "is missing", Fix: "name the data directory of the node, or a copy with --keyring"}
+}
+
+// recover opens a file with the identity, and gives it the wrappers of the command instead of its own.
+func (k *Copies) recover(ctx context.Context, file *keyring.File, identity string) (*keyring.Unlocked, error) {
+	wrappers, err := k.Wrappers()
+	if err != nil {
+		return nil, err
+	}
+	unlocked, err := open(file, identity)
+	if err != nil {
+		return nil, err
+	}
+	return unlocked, Explain(unlocked.Protect(ctx, file.ClusterID, keyring.Protection{Wrappers: wrappers, Recipient: file.Recipient}))
 }
 
 // open decrypts the file with the identity in another file.

@@ -20,11 +20,14 @@ import (
 	"github.com/weir-store/weir/cmd/weir/gctuner"
 	"github.com/weir-store/weir/cmd/weir/hugepages"
 	"github.com/weir-store/weir/cmd/weir/keyrings"
+	"github.com/weir-store/weir/cmd/weir/places"
 	"github.com/weir-store/weir/cmd/weir/setting"
 	"github.com/weir-store/weir/server"
 	"github.com/weir-store/weir/server/keyring"
+	depot "github.com/weir-store/weir/storage/backup"
 	"github.com/weir-store/weir/storage/backup/bucket"
 	"github.com/weir-store/weir/transport/middleware"
+	"github.com/weir-store/weir/worker/backup"
 )
 
 // read loads the configuration from flags, the environment, and a file if one is named.
@@ -89,6 +92,8 @@ func configure(s *setting.Server, logs io.Writer) (server.Config, error) {
 	errs = append(errs, err)
 	c.Files, err = files(&s.Files)
 	errs = append(errs, err)
+	c.Backups, err = backups(s)
+	errs = append(errs, err)
 	if c.Granted = s.Granted(); c.Granted {
 		c.JoinToken, err = joinToken(s)
 	} else {
@@ -100,7 +105,7 @@ func configure(s *setting.Server, logs io.Writer) (server.Config, error) {
 		c.Keyring.External, err = keyrings.Read("--keyring-file", s.KeyringFile)
 		errs = append(errs, err)
 	}
-	if s.Protection.Recipient != "" && len(s.Protection.Wrappers) == 0 && s.KeyringFile == "" {
+	if s.Protection.Recipient != "" && s.Backups.Place == "" && len(s.Protection.Wrappers) == 0 && s.KeyringFile == "" {
 		s.Warn("--keyring-recovery", "protects nothing without --keyring-wrap, because the keyring is not encrypted", "add a wrapper")
 	}
 	return c, errors.Join(errs...)
@@ -110,12 +115,32 @@ func configure(s *setting.Server, logs io.Writer) (server.Config, error) {
 func files(s *setting.Files) (f server.Files, err error) {
 	f.DetectedFrom = s.From
 	if place, ok := strings.CutPrefix(s.Place, "s3://"); ok {
-		o := bucket.Options{Endpoint: s.Endpoint, Region: s.Region, IAMRole: s.IAMRole, AllowPlain: s.AllowPlain}
-		if f.Bucket, err = bucket.OpenPrefix(place, o.WithEnvironment()); err != nil {
+		if f.Bucket, err = bucket.OpenPrefix(place, bucketOptions(s).WithEnvironment()); err != nil {
 			return f, &failure.UsageError{Key: "--files", Problem: "can't be used: " + err.Error(), Fix: "check its value, --s3-endpoint and the credentials; see weir backup --help"}
 		}
 	}
 	return f, nil
+}
+
+// backups prepares the place of scheduled backups. It creates nothing and sends no request.
+func backups(s *setting.Server) (b backup.Settings, err error) {
+	b = backup.Settings{Every: s.Backups.Every, Keep: s.Backups.Keep, AuditKeep: s.Backups.AuditKeep}
+	if s.Backups.Place == "" {
+		return b, nil
+	}
+	flags := places.Flags{Options: bucketOptions(&s.Files)}
+	b.Place, err = flags.Open(s.Backups.Place)
+	if wrong, ok := errors.AsType[*failure.UsageError](err); ok {
+		wrong.Key = "--backup-to"
+	}
+	if folder, ok := b.Place.(depot.Folder); ok {
+		err = checkFolder("--backup-to", folder.Path)
+	}
+	return b, err
+}
+
+func bucketOptions(s *setting.Files) bucket.Options {
+	return bucket.Options{Endpoint: s.Endpoint, Region: s.Region, IAMRole: s.IAMRole, AllowPlain: s.AllowPlain}
 }
 
 // warn logs problems that the node accepts.

@@ -13,6 +13,7 @@ import (
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/trail"
 	"github.com/weir-store/weir/core/audit"
+	"github.com/weir-store/weir/core/audit/archive"
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
@@ -114,7 +115,7 @@ func (p *pruner) archive(ctx context.Context) error {
 	case errors.Is(err, fs.ErrNotExist):
 		p.printf("exporting the entries %d to %d to %s", p.result.Base+1, p.last, p.file)
 		err := trail.WriteNew("--export", p.file, func(w io.Writer) error {
-			return trail.Export(ctx, p.runner, p.result.Base+1, p.last, w, func(n uint64) { p.progress("exported", n) })
+			return archive.Export(ctx, p.runner, p.result.Base+1, p.last, w, func(n uint64) { p.progress("exported", n) })
 		})
 		if err != nil {
 			return err
@@ -171,43 +172,19 @@ func (p *pruner) verify() (err error) {
 	return nil
 }
 
-// remove calls the operation until it removes no more. It ignores More, which is false too early below feature level 11.
+// remove prunes the verified entries.
 func (p *pruner) remove(ctx context.Context) error {
 	r := &p.result
-	for r.Base < p.last {
-		out, err := audit.Prune.Call(ctx, p.runner, audit.PruneInput{To: p.last, Head: p.head})
-		if fault.Is(err, fault.TraceIntegrity) {
-			return p.unusable("contains the entries of another trail")
-		}
-		if err == nil {
-			r.Removed, r.Base, r.Stopped = r.Removed+out.Removed, out.Base, out.Stopped
-		} else if r.Stopped = stopReason(err); r.Stopped != "tile" && r.Stopped != "parent" { // later entries end these two
-			r.More = r.Stopped == ""
-			return &failure.CallError{Err: err, Hint: "repeat the command with the same --export to continue"}
-		}
-		if out.Removed == 0 {
-			break
-		}
-		p.progress("pruned", r.Base)
+	err := archive.Prune(ctx, p.runner, audit.PruneInput{To: p.last, Head: p.head}, &r.PruneResult, func() { p.progress("pruned", r.Base) })
+	if fault.Is(err, fault.TraceIntegrity) {
+		return p.unusable("contains the entries of another trail")
+	}
+	if err != nil {
+		return &failure.CallError{Err: err, Hint: "repeat the command with the same --export to continue"}
 	}
 	p.printf("pruned %d entries; the trail now begins with entry %d", r.Removed, r.Base+1)
 	if r.Base < p.last {
 		p.printf("the entries %d to %d stay until a later run, because newer entries depend on them", r.Base+1, p.last)
 	}
 	return nil
-}
-
-// stopReason returns the reason why the store keeps entries, or "" for another error.
-func stopReason(err error) string {
-	if f, ok := fault.Of(err); ok {
-		if f.Code == fault.LegalHold {
-			return "hold"
-		}
-		for _, m := range f.Members {
-			if m.Name == "stopped" {
-				return fmt.Sprint(m.Value)
-			}
-		}
-	}
-	return ""
 }

@@ -212,6 +212,7 @@ func (s *Server) outside() (errs []error) {
 	wrong(s.MailToken != "" && s.MailPassword != (Text{}), "--mail-oauth-token-file", "cannot be combined with a password", "use one of the two")
 	wrong(s.MailToken != "" && s.MailUser == "", "--mail-user", "is required with --mail-oauth-token-file", "name the user that the token belongs to")
 	wrong(s.MailPassword != (Text{}) && s.MailUser == "", "--mail-user", "is required with --mail-password-file or WEIR_MAIL_PASSWORD", "name the user that the password belongs to")
+	wrong(s.Backups.AuditKeep > 0 && s.Backups.Place == "", "--audit-keep", "requires --backup-to", "name the place that gets the older entries")
 	wrong(s.TLSCert == "" && s.TLSKey != "", "--tls-cert", "is required with --tls-key", "name the certificate of the key")
 	wrong(s.TLSCert != "" && s.TLSKey == "", "--tls-key", "is required with --tls-cert", "name the private key of the certificate")
 	wrong(s.TLSCert == "" && s.TLSKey == "" && !s.AllowPlainHTTP && !loopback(s.Listen),

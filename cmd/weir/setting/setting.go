@@ -4,6 +4,7 @@ package setting
 
 import (
 	"net/netip"
+	"slices"
 	"strings"
 	"time"
 
@@ -36,6 +37,7 @@ type Server struct {
 	Limits
 	Checks
 	People
+	Backups Backups
 	// Warnings are problems that a node accepts for compatibility with earlier versions.
 	Warnings []*failure.UsageError
 }
@@ -170,7 +172,9 @@ func (s *Setting) Path() bool { return s.Value == "FILE" || s.Value == "DIR" || 
 // All returns all settings in the order of the documentation.
 func All() []*Setting { return all }
 
-var all = []*Setting{
+var all = slices.Concat(general, backupSettings)
+
+var general = []*Setting{
 	{
 		Name: "node-id", Value: "NAME", Node: true, set: field(nodeID, func(s *Server) *string { return &s.NodeID }),
 		Doc: "The name of the node. It must be unique in the cluster and never changes.",
@@ -447,15 +451,15 @@ var all = []*Setting{
 	{
 		// Only checked with --files: the environment of a node may have any WEIR_S3_ENDPOINT for backups.
 		Name: "s3-endpoint", Value: "URL", set: field(text, func(s *Server) *string { return &s.Files.Endpoint }),
-		Doc: "The S3-compatible service for files (default: AWS_ENDPOINT_URL_S3, AWS_ENDPOINT_URL, or Amazon S3).",
+		Doc: "The S3-compatible service for files and scheduled backups (default: AWS_ENDPOINT_URL_S3, AWS_ENDPOINT_URL, or Amazon S3).",
 	},
 	{
 		Name: "s3-region", Value: "NAME", set: field(text, func(s *Server) *string { return &s.Files.Region }),
-		Doc: "The region of the bucket for files (default: AWS_REGION).",
+		Doc: "The region of the buckets for files and backups (default: AWS_REGION).",
 	},
 	{
 		Name: "s3-iam-role", Default: "false", set: field(toggle, func(s *Server) *bool { return &s.Files.IAMRole }),
-		Doc: "Request the credentials for files from the metadata service of the machine or container.",
+		Doc: "Request the credentials for files and backups from the metadata service of the machine or container.",
 	},
 	{
 		Name: "s3-allow-plain-http", Default: "false", set: field(toggle, func(s *Server) *bool { return &s.Files.AllowPlain }),

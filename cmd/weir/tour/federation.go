@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/weir-store/weir/cmd/weir/reconcile"
-	"github.com/weir-store/weir/cmd/weir/trail"
+	"github.com/weir-store/weir/core/audit/archive"
 	"github.com/weir-store/weir/core/connector"
 	"github.com/weir-store/weir/core/connector/exchange"
 	"github.com/weir-store/weir/core/connector/wire"
@@ -278,7 +278,7 @@ func trailsAgree(ctx context.Context, t *tour) error {
 	for i, side := range []*tour{t.partner, t} {
 		root := side.as(side.root)
 		var export bytes.Buffer
-		if err := trail.Export(ctx, root, 1, 0, &export, nil); err != nil {
+		if err := archive.Export(ctx, root, 1, 0, &export, nil); err != nil {
 			return err
 		}
 		sources[i] = reconcile.Source{Flag: side.nodes[0].Name, Open: func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(export.Bytes())), nil }}

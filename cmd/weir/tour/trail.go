@@ -6,8 +6,8 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/weir-store/weir/cmd/weir/trail"
 	"github.com/weir-store/weir/core/audit"
+	"github.com/weir-store/weir/core/audit/archive"
 	"github.com/weir-store/weir/core/audit/chain"
 )
 
@@ -36,7 +36,7 @@ func trailVerifies(ctx context.Context, t *tour) error {
 func tamperedFails(ctx context.Context, t *tour) error {
 	admin := t.as(t.root)
 	var export bytes.Buffer
-	if err := trail.Export(ctx, admin, 1, 0, &export, nil); err != nil {
+	if err := archive.Export(ctx, admin, 1, 0, &export, nil); err != nil {
 		return err
 	}
 	whole, err := chain.Export{}.Verify(bytes.NewReader(export.Bytes()))

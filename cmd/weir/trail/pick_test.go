@@ -8,6 +8,7 @@ import (
 
 	"github.com/weir-store/weir/cmd/weir/trail"
 	"github.com/weir-store/weir/core/audit"
+	"github.com/weir-store/weir/core/audit/archive"
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/internal/testkit"
@@ -40,7 +41,7 @@ func TestATableHasItsNamesOnce(t *testing.T) {
 	s.User("bob")
 	s.User("eve")
 	var b bytes.Buffer
-	if err := trail.Pick(t.Context(), parts{s.Admin()}, audit.ExportInput{Format: "csv", From: 1}, &b, nil); err != nil {
+	if err := archive.Pick(t.Context(), parts{s.Admin()}, audit.ExportInput{Format: "csv", From: 1}, &b, nil); err != nil {
 		t.Fatal(err)
 	}
 	rows, err := csv.NewReader(&b).ReadAll()
@@ -58,7 +59,7 @@ func TestFilterThatMatchesNothing(t *testing.T) {
 	t.Parallel()
 	var b bytes.Buffer
 	in := audit.ExportInput{From: 1, Filter: audit.Filter{Action: "unknown"}}
-	if err := trail.Pick(t.Context(), testkit.New(t).Admin(), in, &b, nil); err != nil {
+	if err := archive.Pick(t.Context(), testkit.New(t).Admin(), in, &b, nil); err != nil {
 		t.Fatal(err)
 	}
 	if r, err := trail.Verify("--file", &b, chain.Export{}); err != nil || r.Verdict != chain.Empty {

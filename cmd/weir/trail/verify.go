@@ -1,3 +1,4 @@
+// Package trail writes, verifies and compares exports of the audit trail for the command line.
 package trail
 
 import (

@@ -1,4 +1,5 @@
-package server
+// Package backupsource streams the state of a node, its chunks and its encrypted keyring for backups.
+package backupsource
 
 import (
 	"context"
@@ -30,53 +31,55 @@ import (
 	"github.com/weir-store/weir/storage/blobfs"
 )
 
-// backups streams backups of the state, one at a time, because each reads everything that
+// Source streams backups of the state, one at a time, because each reads everything that
 // is stored.
-type backups struct {
-	backupConfig
+type Source struct {
+	Config
 	ctx     context.Context
 	stop    context.CancelFunc
 	busy    sync.Mutex
 	running sync.WaitGroup
-	// ended is when the last complete backup ended, in seconds since 1970. It is kept in a
+	// Ended is when the last complete backup ended, in seconds since 1970. It is kept in a
 	// file, so that a restart does not silence an alert.
-	ended  atomic.Int64
-	failed atomic.Uint64
+	Ended  atomic.Int64
+	Failed atomic.Uint64
 }
 
-type backupConfig struct {
-	nodeID string
-	// file keeps when the last backup ended.
-	file   string
-	engine storage.Engine
-	keys   *keyring.Store
-	chunks blobfs.Store
-	// sign signs a checkpoint of the audit trail.
-	sign  func(ctx context.Context) error
-	clock func() time.Time
-	log   *slog.Logger
+// Config has the dependencies of a Source.
+type Config struct {
+	NodeID string
+	// File keeps when the last backup ended.
+	File   string
+	Engine storage.Engine
+	Keys   *keyring.Store
+	Chunks blobfs.Store
+	// Sign signs a checkpoint of the audit trail.
+	Sign  func(ctx context.Context) error
+	Clock func() time.Time
+	Log   *slog.Logger
 }
 
-// backupFile is the name of the file in the data directory.
-const backupFile = "last-backup.json"
+// FileName is the name of the file in the data directory.
+const FileName = "last-backup.json"
 
 // lastBackup is the content of the file.
 type lastBackup struct {
 	Ended int64 `json:"ended_seconds"`
 }
 
-func newBackups(c backupConfig) *backups {
-	b := &backups{backupConfig: c}
+// New returns the source of a node.
+func New(c Config) *Source {
+	b := &Source{Config: c}
 	b.ctx, b.stop = context.WithCancel(context.Background())
 	if err := b.load(); err != nil {
-		c.log.Warn("failed to read when the last backup ended", "error", err)
+		c.Log.Warn("failed to read when the last backup ended", "error", err)
 	}
 	return b
 }
 
 // load reads when the last backup ended.
-func (b *backups) load() error {
-	text, err := os.ReadFile(b.file)
+func (b *Source) load() error {
+	text, err := os.ReadFile(b.File)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
@@ -84,29 +87,29 @@ func (b *backups) load() error {
 	if err == nil {
 		err = json.Unmarshal(text, &last)
 	}
-	b.ended.Store(last.Ended)
+	b.Ended.Store(last.Ended)
 	return err
 }
 
 // save records when the last backup ended.
-func (b *backups) save(ended time.Time) error {
-	b.ended.Store(ended.Unix())
+func (b *Source) save(ended time.Time) error {
+	b.Ended.Store(ended.Unix())
 	text, err := json.Marshal(lastBackup{ended.Unix()})
 	if err != nil {
 		return err
 	}
-	return atomicfile.Write(b.file, text, 0o600)
+	return atomicfile.Write(b.File, text, 0o600)
 }
 
-// close cancels the running backup.
-func (b *backups) close() {
+// Close cancels the running backup.
+func (b *Source) Close() {
 	b.stop()
 	b.running.Wait()
 }
 
 // stream runs write while its output is read. Closing the reader cancels write, which may
 // have no output for a long time.
-func (b *backups) stream(write func(ctx context.Context, w io.Writer) error) io.ReadCloser {
+func (b *Source) stream(write func(ctx context.Context, w io.Writer) error) io.ReadCloser {
 	ctx, cancel := context.WithCancel(b.ctx)
 	from, to := io.Pipe()
 	// A reader that has stalled must not hold up a node that stops.
@@ -131,14 +134,14 @@ func (r *backupReader) Close() error {
 	return r.PipeReader.Close()
 }
 
-// prepare prepares a backup and blocks others. It implements gateway.Stream.
-func (b *backups) prepare(ctx context.Context, input any) (*gateway.StreamedAnswer, error) {
+// Prepare prepares a backup and blocks others. It implements gateway.Stream.
+func (b *Source) Prepare(ctx context.Context, input any) (*gateway.StreamedAnswer, error) {
 	in := input.(system.BackupInput)
 	if in.Chunks != "" {
 		return b.prepareChunks(in)
 	}
 	since := in.Since
-	if published := b.engine.Published(); since > published {
+	if published := b.Engine.Published(); since > published {
 		return nil, fault.New(fault.MalformedRequest, "revision %d does not exist yet; the newest is %d. Check that the earlier backup is of this cluster", since, published).
 			At(fault.Item{Parameter: "since_revision", Code: "above-head", Detail: "is after the newest revision"})
 	}
@@ -147,8 +150,8 @@ func (b *backups) prepare(ctx context.Context, input any) (*gateway.StreamedAnsw
 	}
 	// With a new checkpoint, a signature covers all but the last entries of the backup.
 	// Without a leader, the audit record of the backup can't be committed either.
-	if err := b.sign(ctx); err != nil {
-		b.log.Warn("failed to sign a checkpoint for a backup", "error", err)
+	if err := b.Sign(ctx); err != nil {
+		b.Log.Warn("failed to sign a checkpoint for a backup", "error", err)
 	}
 	record := op.Record{Entity: system.Entity, TargetType: system.Entity, TargetID: system.Entity}
 	if since > 0 {
@@ -162,10 +165,10 @@ func (b *backups) prepare(ctx context.Context, input any) (*gateway.StreamedAnsw
 }
 
 // open starts a backup. It unlocks busy when the backup ends.
-func (b *backups) open(in system.BackupInput) (io.ReadCloser, error) {
-	revision := b.engine.Published()
+func (b *Source) open(in system.BackupInput) (io.ReadCloser, error) {
+	revision := b.Engine.Published()
 	// While the snapshot is open, compaction keeps everything that the backup needs.
-	snapshot, err := b.engine.Snapshot(revision)
+	snapshot, err := b.Engine.Snapshot(revision)
 	if err != nil {
 		b.busy.Unlock()
 		return nil, fmt.Errorf("open revision %d for a backup: %w", revision, err)
@@ -179,25 +182,37 @@ func (b *backups) open(in system.BackupInput) (io.ReadCloser, error) {
 		done()
 		return nil, err
 	}
-	return b.stream(func(ctx context.Context, w io.Writer) error {
+	var ring *backup.Keyring
+	if in.Keyring {
+		if ring, err = b.keyringAt(snapshot); err != nil {
+			done()
+			return nil, err
+		}
+	}
+	return b.stream(func(ctx context.Context, w io.Writer) (err error) {
 		defer done()
-		err := b.listParts(w, snapshot, in.ListParts)
+		if ring != nil {
+			err = backup.WriteKeyring(w, ring)
+		}
 		if err == nil {
-			err = backup.Write(ctx, w, b.engine, header)
+			err = b.listParts(w, snapshot, in.ListParts)
+		}
+		if err == nil {
+			err = backup.Write(ctx, w, b.Engine, header)
 		}
 		if err != nil {
-			b.failed.Add(1)
+			b.Failed.Add(1)
 			return err
 		}
-		if err := b.save(b.clock()); err != nil {
-			b.log.Warn("failed to record when the last backup ended", "error", err)
+		if err := b.save(b.Clock()); err != nil {
+			b.Log.Warn("failed to record when the last backup ended", "error", err)
 		}
 		return nil
 	}), nil
 }
 
 // header describes the state in a backup.
-func (b *backups) header(r storage.Snapshot, since uint64) (h *backup.Header, err error) {
+func (b *Source) header(r storage.Snapshot, since uint64) (h *backup.Header, err error) {
 	defer state.Guard(&err)
 	v := state.NewView(r)
 	head, err := state.LoadHead(v)
@@ -208,13 +223,13 @@ func (b *backups) header(r storage.Snapshot, since uint64) (h *backup.Header, er
 	if !founded {
 		return nil, fault.New(fault.NoLeader, "the cluster has not been founded yet; try again shortly").With("retry_after", int64(1))
 	}
-	ring, err := b.keys.Keyring()
+	ring, err := b.Keys.Keyring()
 	if err != nil {
 		return nil, err
 	}
 	sinceHead := ""
 	if since > 0 {
-		then, err := fsm.HeadAt(b.engine, since)
+		then, err := fsm.HeadAt(b.Engine, since)
 		if err != nil {
 			return nil, fmt.Errorf("read revision %d for a backup: %w", since, err)
 		}
@@ -222,7 +237,7 @@ func (b *backups) header(r storage.Snapshot, since uint64) (h *backup.Header, er
 	}
 	root := audit.Root(v, head.Sequence)
 	return &backup.Header{
-		ClusterID: settings.ClusterID, Incarnation: settings.Incarnation, Node: b.nodeID, Program: buildinfo.Version(),
+		ClusterID: settings.ClusterID, Incarnation: settings.Incarnation, Node: b.NodeID, Program: buildinfo.Version(),
 		Revision: head.Revision, Since: since, SinceHead: sinceHead, Index: head.Index, Term: head.Term, Time: head.Time.String(),
 		Sequence: head.Sequence, Head: chain.Hex(head.Chain), Root: hex.EncodeToString(root[:]),
 		Level: settings.Level, Format: head.Format, Keyring: ring.ID(),

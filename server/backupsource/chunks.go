@@ -1,4 +1,4 @@
-package server
+package backupsource
 
 import (
 	"context"
@@ -16,12 +16,12 @@ import (
 )
 
 // listParts writes the parts of files in the state of a backup, if the client asked for them.
-func (b *backups) listParts(w io.Writer, snapshot storage.Snapshot, asked bool) (err error) {
+func (b *Source) listParts(w io.Writer, snapshot storage.Snapshot, asked bool) (err error) {
 	defer state.Guard(&err)
 	parts := blob.PartsAfter(state.NewView(snapshot), 0)
 	if !asked {
 		if _, has := state.First(parts); has {
-			b.log.Warn("backup lacks the bytes of files", "fix", "use weir backup create of this release")
+			b.Log.Warn("backup lacks the bytes of files", "fix", "use weir backup create of this release")
 		}
 		return nil
 	}
@@ -35,19 +35,19 @@ func (b *backups) listParts(w io.Writer, snapshot storage.Snapshot, asked bool) 
 }
 
 // prepareChunks prepares a stream of chunks. It does not block other backups, which would fail between two of their requests.
-func (b *backups) prepareChunks(in system.BackupInput) (*gateway.StreamedAnswer, error) {
+func (b *Source) prepareChunks(in system.BackupInput) (*gateway.StreamedAnswer, error) {
 	wanted, ok := backup.ParseChunkSet(in.Chunks)
-	if !ok || in.Since != 0 || in.ListParts {
+	if !ok || in.Since != 0 || in.ListParts || in.Keyring {
 		return nil, fault.New(fault.MalformedRequest, "chunks must be a list of PART.BITS, and the only parameter").
 			At(fault.Item{Parameter: "chunks", Code: "invalid", Detail: "is not a list of PART.BITS, or is combined with another parameter"})
 	}
 	write := func(ctx context.Context, w io.Writer) error {
-		skipped, err := backup.WriteChunks(ctx, w, b.chunks, wanted)
+		skipped, err := backup.WriteChunks(ctx, w, b.Chunks, wanted)
 		if skipped != nil || err != nil {
-			b.failed.Add(1)
+			b.Failed.Add(1)
 		}
 		if skipped != nil && ctx.Err() == nil {
-			b.log.Error("failed to read chunks for a backup", "error", skipped)
+			b.Log.Error("failed to read chunks for a backup", "error", skipped)
 		}
 		return err
 	}

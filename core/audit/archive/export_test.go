@@ -1,4 +1,4 @@
-package trail_test
+package archive_test
 
 import (
 	"bytes"
@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weir-store/weir/cmd/weir/trail"
 	"github.com/weir-store/weir/core/audit"
+	"github.com/weir-store/weir/core/audit/archive"
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
@@ -51,7 +51,7 @@ func TestPartsMakeOneTrail(t *testing.T) {
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			var b bytes.Buffer
-			if err := trail.Export(t.Context(), sparing{s.Admin()}, row.from, row.to, &b, nil); err != nil {
+			if err := archive.Export(t.Context(), sparing{s.Admin()}, row.from, row.to, &b, nil); err != nil {
 				t.Fatal(err)
 			}
 			r, err := chain.Export{}.Verify(&b)
@@ -85,7 +85,7 @@ func TestOddStores(t *testing.T) {
 		{"a part that is cut off", silent{op.Reply{Raw: &op.Raw{Body: []byte("{\"weir_export\":1}\n{\"a\":")}}}, "is incomplete"},
 	} {
 		t.Run(row.name, func(t *testing.T) {
-			err := trail.Export(t.Context(), row.runner, 1, 0, &bytes.Buffer{}, nil)
+			err := archive.Export(t.Context(), row.runner, 1, 0, &bytes.Buffer{}, nil)
 			if err == nil || !strings.Contains(err.Error(), row.want) {
 				t.Errorf("got %v, want %q", err, row.want)
 			}

@@ -1,5 +1,5 @@
-// Package trail exports the audit trail in a form that can be verified offline.
-package trail
+// Package archive exports the audit trail in a form that can be verified offline, and prunes what was exported.
+package archive
 
 import (
 	"bytes"

@@ -1,4 +1,4 @@
-package server
+package backupsource
 
 import (
 	"context"
@@ -10,7 +10,7 @@ import (
 
 // A client that stops reading, with its connection open, must not hold up the node.
 func TestCloseCancelsStalledBackup(t *testing.T) {
-	var b backups
+	var b Source
 	b.ctx, b.stop = context.WithCancel(t.Context())
 	writing := make(chan struct{})
 	from := b.stream(func(_ context.Context, w io.Writer) error {
@@ -21,7 +21,7 @@ func TestCloseCancelsStalledBackup(t *testing.T) {
 	<-writing
 	closed := make(chan struct{})
 	go func() {
-		b.close()
+		b.Close()
 		close(closed)
 	}()
 	select {
@@ -37,9 +37,9 @@ func TestCloseCancelsStalledBackup(t *testing.T) {
 
 // Closing the reader cancels a backup that has no output.
 func TestClosedReaderCancelsBackup(t *testing.T) {
-	var b backups
+	var b Source
 	b.ctx, b.stop = context.WithCancel(t.Context())
-	defer b.close()
+	defer b.Close()
 	from := b.stream(func(ctx context.Context, _ io.Writer) error {
 		<-ctx.Done()
 		return ctx.Err()

@@ -1,0 +1,57 @@
+package keyrings
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/weir-store/weir/cmd/weir/failure"
+	"github.com/weir-store/weir/server/keyring"
+	"github.com/weir-store/weir/storage/backup"
+)
+
+// RegisterIdentity declares --identity.
+func (k *Copies) RegisterIdentity(c *cobra.Command) {
+	c.Flags().StringVar(&k.Identity, "identity", "", "file with the age identity of --keyring-recovery, which opens the keyring instead of its wrappers")
+}
+
+// Given reports whether a flag names a keyring or a way to open one.
+func (k *Copies) Given() bool { return len(k.Paths)+len(k.wrap) > 0 || k.Identity != "" }
+
+// OpenFor is Open, but without --keyring it unlocks the keyrings in the place of a backup, newest first. One must open.
+func (k *Copies) OpenFor(ctx context.Context, c *backup.Chain) (copies []*keyring.Unlocked, err error) {
+	if len(k.Paths) > 0 {
+		return k.Open(ctx)
+	}
+	wrappers, err := k.Wrappers()
+	if err != nil {
+		return nil, err
+	}
+	names, err := backup.Keyrings(ctx, c.Depot, c.Last().ClusterID)
+	for _, name := range names {
+		unlocked, failed := k.openStored(ctx, c.Depot, name, wrappers)
+		if err = cmp.Or(err, failed); failed == nil && unlocked.Keyring.ID() == c.Last().Keyring {
+			copies = append(copies, unlocked)
+		}
+	}
+	if len(copies) > 0 {
+		return copies, nil
+	}
+	return nil, cmp.Or[error](err, &failure.UsageError{
+		Key: "--keyring", Problem: "is missing", Fix: "the place has no keyring of this cluster; name the copy of the cluster's keyring, or use --new-keyring if it is lost",
+	})
+}
+
+func (k *Copies) openStored(ctx context.Context, d backup.Depot, name backup.KeyringName, wrappers []keyring.Wrapper) (*keyring.Unlocked, error) {
+	encoded, err := backup.ReadKeyring(ctx, d, name)
+	if err != nil {
+		return nil, err
+	}
+	file, err := keyring.ParseFile(encoded)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", name, err)
+	}
+	return k.unlock(ctx, name.String(), file, orKeyFiles(wrappers, file))
+}

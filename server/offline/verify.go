@@ -1,0 +1,154 @@
+package offline
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"github.com/weir-store/weir/core/audit"
+	"github.com/weir-store/weir/core/audit/chain"
+	"github.com/weir-store/weir/core/compliance"
+	"github.com/weir-store/weir/internal/bytesize"
+	"github.com/weir-store/weir/server/keyring"
+	"github.com/weir-store/weir/storage/backup"
+)
+
+// Verification checks the files of a backup, restores it into a temporary folder, and checks the state.
+type Verification struct {
+	Chain *backup.Chain
+	// Dir is the temporary folder. Run removes it.
+	Dir string
+	// Keyrings, if there are any, must open the sealed content.
+	Keyrings     []*keyring.Unlocked
+	WithoutFiles bool
+	Progress     Progress
+}
+
+// Report is the result of a Verification.
+type Report struct {
+	Valid      bool          `json:"valid"`
+	Damage     []string      `json:"damage"`
+	Findings   []string      `json:"findings"`
+	Trail      *chain.Report `json:"trail,omitempty"`
+	Compliance *CheckReport  `json:"compliance,omitempty"`
+	Chunks     *ChunkReport  `json:"chunks,omitempty"`
+	// Opens reports whether the keyrings open the sealed content. Otherwise Unopened is the cause.
+	Opens    *bool `json:"keyring_opens,omitempty"`
+	Unopened error `json:"-"`
+	// Opened counts the sampled versions that they opened.
+	Opened int `json:"opened_versions,omitempty"`
+	// Identical reports whether the restored state is the one in the manifest.
+	Identical bool `json:"-"`
+}
+
+// Run returns damage as a part of the report. The error is about the keyrings, the depot or the temporary folder.
+func (v *Verification) Run(ctx context.Context) (report *Report, err error) {
+	defer func() { err = errors.Join(err, os.RemoveAll(v.Dir)) }()
+	if err := MatchKeyrings(v.Chain.Last(), v.Keyrings); err != nil {
+		return nil, err
+	}
+	report = &Report{Damage: []string{}, Findings: []string{}}
+	bytes := int64(0)
+	for _, m := range v.Chain.Manifests {
+		bytes += m.Size()
+	}
+	found, err := v.Chain.Check(ctx, func(total int64) { v.transfer("read", bytes)(total) })
+	for _, d := range found {
+		report.Damage = append(report.Damage, d.Error())
+	}
+	if err != nil || len(found) > 0 {
+		return report, err
+	}
+	u, err := Unpack(ctx, v.Chain, filepath.Join(v.Dir, "state"), v.transfer("restored", bytes))
+	if damage, ok := errors.AsType[*backup.Damage](err); ok {
+		report.Damage = append(report.Damage, damage.Error())
+		return report, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, u.Close()) }()
+	if len(v.Keyrings) > 0 {
+		var ring *keyring.Keyring
+		ring, report.Unopened = u.CompleteKeyring(v.Keyrings)
+		if report.Opens = new(report.Unopened == nil); *report.Opens {
+			if err := report.sample(ctx, u, ring); err != nil {
+				return nil, err
+			}
+		}
+	}
+	if err := report.readChunks(ctx, u, v); err != nil {
+		return nil, err
+	}
+	return report, report.look(ctx, u, v.Progress)
+}
+
+// transfer returns a function that adds bytes to the progress of a step.
+func (v *Verification) transfer(verb string, whole int64) func(more int64) {
+	done := int64(0)
+	return func(more int64) {
+		done += more
+		v.Progress.show(done, whole, verb+" "+bytesize.Format(done)+" of "+bytesize.Format(whole))
+	}
+}
+
+// readChunks checks the chunks of files. Those that were left out on purpose are a finding, not damage.
+func (r *Report) readChunks(ctx context.Context, u *Unpacked, v *Verification) error {
+	chunks, size, err := u.Files(ctx)
+	if err != nil || chunks == 0 {
+		return err
+	}
+	if v.WithoutFiles {
+		r.Findings = append(r.Findings, fmt.Sprintf("%d chunks of files were not checked", chunks))
+		return nil
+	}
+	r.Chunks, err = u.ReadChunks(ctx, v.Chain.Depot, nil, v.transfer("read", size))
+	if err != nil || r.Chunks.Absent == 0 {
+		return err
+	}
+	absent := fmt.Sprintf("%d of %d chunks of files are absent", r.Chunks.Absent, chunks)
+	if u.Manifest.WithoutFiles() {
+		r.Findings = append(r.Findings, absent+", because the backup was created with --without-files")
+	} else {
+		r.Damage = append(append(r.Damage, r.Chunks.Damage...), absent+"; delete the damaged ones, and weir backup create copies them again")
+	}
+	return nil
+}
+
+// look checks the restored state.
+func (r *Report) look(ctx context.Context, u *Unpacked, progress Progress) error {
+	different, err := u.Compare(ctx)
+	if err != nil {
+		return err
+	}
+	r.Damage, r.Identical = append(r.Damage, different...), len(different) == 0
+	trail, err := u.Trail(ctx, audit.Check{Progress: func(sequence uint64) {
+		progress.show(int64(sequence), int64(u.Manifest.Sequence), fmt.Sprintf("%d entries of the trail", sequence))
+	}})
+	if err != nil {
+		return err
+	}
+	held, err := RunChecks(ctx, u.Runner(), "", progress)
+	if err != nil {
+		return err
+	}
+	r.add(&trail, &held)
+	return nil
+}
+
+// add sorts the results of the checks into damage and findings.
+func (r *Report) add(trail *chain.Report, checks *CheckReport) {
+	if trail.Verdict == chain.Broken {
+		r.Damage = append(r.Damage, fmt.Sprintf("entry %d of the audit trail: %s", trail.BrokenAt, trail.Reason))
+	}
+	for _, x := range checks.Checks {
+		violations, warnings := Problems(x)
+		if compliance.IsIntegrityCheck(x.Check) {
+			r.Damage, violations = append(r.Damage, violations...), nil
+		}
+		r.Findings = append(append(r.Findings, violations...), warnings...)
+	}
+	r.Trail, r.Compliance, r.Valid = trail, checks, len(r.Damage) == 0
+}
