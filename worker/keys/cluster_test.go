@@ -92,7 +92,7 @@ func (c *cluster) settle(leader *node) {
 		before = c.Length()
 		for _, server := range c.members() {
 			if n := c.nodes[server]; !n.down {
-				if err := n.member.Sync(c.t.Context()); err != nil {
+				if err := errors.Join(n.member.Sync(c.t.Context()), n.member.Rewrite(c.t.Context())); err != nil {
 					c.t.Fatalf("%s: %v", server, err)
 				}
 			}
@@ -135,6 +135,7 @@ type node struct {
 	down    bool
 	ring    *keyring.Keyring
 	wrapped []keyring.WrapperStatus
+	files   files
 
 	gateway *gateway.Gateway
 	member  *keytasks.Member
@@ -144,7 +145,7 @@ type node struct {
 func (n *node) start() {
 	n.down = false
 	n.openGateway()
-	n.member = keytasks.NewMember(keytasks.Config{Store: flakyStore{n.gateway, n.cluster}, Keyring: n, Cluster: n, Log: slog.New(slog.DiscardHandler)})
+	n.member = keytasks.NewMember(keytasks.Config{Store: flakyStore{n.gateway, n.cluster}, Keyring: n, Cluster: n, Files: &n.files, Log: slog.New(slog.DiscardHandler)})
 	n.rotator = keytasks.NewRotator(n.member)
 }
 
