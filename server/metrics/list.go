@@ -23,6 +23,8 @@ var metricList = []metric{
 	poolMetric("db_pool_checkedin_total", "States of the store that requests closed.", prometheus.CounterValue, func(r *reading) uint64 { return r.closed }),
 
 	gauge("keyring_epoch", "The current epoch of the keyring; 0 before the first.", func(r *reading) float64 { return float64(r.epoch) }),
+	gauge("keyring_marked_data_keys", "Data keys that wrapped a deleted key, and wait for a rotation.", func(r *reading) float64 { return float64(r.marked) }),
+	gauge("keyring_needs_copy", "1 if content is sealed, and no member has a wrapper or a recovery recipient.", func(r *reading) float64 { return r.needsCopy }),
 
 	gauge("badger_tables", "Tables of the storage engine on disk.", func(r *reading) float64 { return float64(r.size.Tables) }),
 	gauge("badger_size_bytes", "Size of the tables on disk, in bytes.", func(r *reading) float64 { return float64(r.size.Bytes) }),

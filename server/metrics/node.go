@@ -76,7 +76,8 @@ type reading struct {
 	rotations            rotation.Totals
 	deployments          deployments.Totals
 	backups              *backups.Schedule
-	epoch                uint64
+	epoch, marked        uint64
+	needsCopy            float64
 	impersonations       struct{ active, most, reads, writes uint64 }
 }
 
@@ -96,6 +97,10 @@ func (c collector) read() (*reading, error) {
 		r.checkpointValid, r.rotations = audit.CheckpointValid(v), rotation.TotalsOf(v)
 		r.deployments, r.epoch = deployments.TotalsOf(v), keys.Load(v).Current.Number
 		r.backups = backups.Load(v)
+		r.marked = keys.Load(v).Marked
+		if _, members := cluster.Servers(c.Cluster); keys.Unrecoverable(v, members) {
+			r.needsCopy = 1
+		}
 		for _, p := range outbox.Policies() {
 			r.outbox = append(r.outbox, outbox.TotalsOf(v, p.Kind))
 		}

@@ -34,20 +34,26 @@ type cluster struct {
 	values map[urn.ID]string
 	reader string
 	joined int
+	script *testkit.Script // nil below the newest level
 }
 
 // newCluster returns three nodes whose cluster has just been raised to the level of epochs.
 func newCluster(t *testing.T) *cluster {
 	t.Helper()
-	c := &cluster{Solo: testkit.At(t, keys.Since-1), t: t, nodes: map[string]*node{}, fails: func() bool { return false }, values: map[urn.ID]string{}}
-	ring := keyring.Generate()
+	c := clusterOver(t, testkit.At(t, keys.Since-1), keyring.Generate())
+	if _, err := system.RaiseLevel.Call(t.Context(), c.Admin(), system.RaiseLevelInput{Level: keys.Since}); err != nil {
+		t.Fatal(err)
+	}
+	return c
+}
+
+func clusterOver(t *testing.T, solo *testkit.Solo, ring *keyring.Keyring) *cluster {
+	t.Helper()
+	c := &cluster{Solo: solo, t: t, nodes: map[string]*node{}, fails: func() bool { return false }, values: map[urn.ID]string{}}
 	for range 3 {
 		c.join(ring)
 	}
 	c.reader = c.Token("reader")
-	if _, err := system.RaiseLevel.Call(t.Context(), c.Admin(), system.RaiseLevelInput{Level: keys.Since}); err != nil {
-		t.Fatal(err)
-	}
 	return c
 }
 

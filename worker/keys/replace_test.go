@@ -14,11 +14,10 @@ import (
 	"github.com/weir-store/weir/core/backups"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/keys"
-	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/secrets"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
-	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/server/keyring"
 	"github.com/weir-store/weir/server/seal"
 )
@@ -26,8 +25,14 @@ import (
 // newestCluster returns a cluster at the newest feature level, with its first epoch.
 func newestCluster(t *testing.T) *cluster {
 	t.Helper()
-	c := newCluster(t)
-	c.must(system.RaiseLevel.Call(t.Context(), c.Admin(), system.RaiseLevelInput{Level: keys.SinceReplace}))
+	solo, script := testkit.NewScripted(t)
+	first, _ := testkit.Keyring{}.EpochKey(1)
+	ring, err := keyring.Generate().WithEpoch(1, first)
+	if err != nil {
+		t.Fatal(err)
+	}
+	c := clusterOver(t, solo, ring)
+	c.script = script
 	c.settle(c.node(0))
 	return c
 }
@@ -301,7 +306,7 @@ func TestAutomaticRotation(t *testing.T) {
 	c.mustRotate() // gives up the backup
 	after(0, keys.Idle, 3)
 
-	c.Write(keys.RequestRotation)
+	c.script.Change(keys.RequestRotation)
 	after(day-time.Minute, keys.Idle, 3)
 	after(time.Minute, keys.BackingUp, 4)
 	c.backUp()
@@ -370,5 +375,3 @@ func TestAllWrappedKeysAreDeclared(t *testing.T) {
 		}
 	}
 }
-
-var _, _ = op.Nothing{}, urn.ID("")
