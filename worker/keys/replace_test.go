@@ -331,7 +331,7 @@ func TestSealingNeedsRecovery(t *testing.T) {
 	c.settle(n)
 	delete(c.nodes, gone.server)
 	configure(c.Root, on, fault.PreconditionFailed)
-	configure(c.Token("ann"), system.ConfigureInput{SealContent: new(true), KeyringCopied: true}, fault.AccessDenied)
+	configure(c.Token("ann"), system.ConfigureInput{SealContent: new(true), KeyringCopied: true}, fault.PermissionDenied)
 
 	n.member.Recovery = true
 	c.settle(n)
