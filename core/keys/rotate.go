@@ -75,12 +75,7 @@ var Rotate = op.NewCommand(Ops, op.Spec[RotateInput, RotateOutput]{
 	if e.running() {
 		return RotateOutput{}, fault.New(fault.InvalidTransition, "a rotation is running; keyring.status shows its progress")
 	}
-	e.Requested = true
-	e.put(tx)
-	if system.LevelOf(tx) >= SinceReplace {
-		RotationOf(tx).begin(tx, e.Current.Number)
-	}
-	record(tx, "requested", e.Current.Number)
+	e.request(tx)
 	return RotateOutput{State: Distributing, Epoch: e.Current.Number}, nil
 })
 

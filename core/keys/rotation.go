@@ -93,13 +93,36 @@ func DueAt(v state.View) (state.Time, bool) {
 	return due, true
 }
 
-// begin records the request of a rotation. The row keeps the duty to rewrite of one that has not ended.
-func (r *Rotation) begin(tx *op.Tx, epoch uint64) {
-	r.Began, r.Epoch, r.Backup, r.Rewrapped, r.Replaced = tx.Revision(), epoch, Automatic(tx), 0, 0
-	r.Rewrite = r.Rewrite || r.wanted() || system.LimitsOf(tx).SealContent
-	if tx.Caller.ID == op.System {
-		r.AutomaticAt = tx.Time()
+// Start begins a rotation that no administrator has asked for.
+var Start = op.NewCommand(Steps, op.Spec[op.Nothing, op.Nothing]{
+	Name:    "start",
+	Since:   SinceReplace,
+	Summary: "Request a rotation because an erasure or a marked data key waits for one.",
+	Access:  op.Internal("update"),
+	Faults:  []fault.Code{fault.PreconditionFailed},
+	Undo:    noUndo,
+}, func(tx *op.Tx, _ op.Nothing) (op.Nothing, error) {
+	if due, needed := DueAt(tx); !needed || tx.Time() < due {
+		return op.Nothing{}, changed()
 	}
+	r := RotationOf(tx)
+	r.AutomaticAt = tx.Time()
+	r.put(tx)
+	Load(tx).request(tx)
+	return op.Nothing{}, nil
+})
+
+// request begins a rotation. It takes over the rewrite of one that has not ended.
+func (e *Epochs) request(tx *op.Tx) {
+	e.Requested = true
+	e.put(tx)
+	record(tx, "requested", e.Current.Number)
+	if system.LevelOf(tx) < SinceReplace {
+		return
+	}
+	r := RotationOf(tx)
+	r.Began, r.Epoch, r.Backup, r.Rewrapped, r.Replaced = tx.Revision(), e.Current.Number, Automatic(tx), 0, 0
+	r.Rewrite = r.Rewrite || r.wanted() || system.LimitsOf(tx).SealContent
 	r.put(tx)
 }
 

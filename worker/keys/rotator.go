@@ -9,6 +9,7 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/keys"
+	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/server/keyring"
@@ -57,7 +58,7 @@ func (r *Rotator) Step(ctx context.Context) (due time.Time, err error) {
 	case level >= keys.SinceReplace:
 		due, err = r.finishOrStart(ctx)
 	}
-	if fault.Is(err, fault.PreconditionFailed) || fault.Is(err, fault.InvalidTransition) {
+	if fault.Is(err, fault.PreconditionFailed) {
 		return r.member.Store.Now(), nil // a command of the previous leader came first
 	}
 	return due, err
@@ -84,7 +85,7 @@ func (r *Rotator) finishOrStart(ctx context.Context) (due time.Time, err error) 
 	case running:
 		due = m.Store.Now().Add(membersEvery)
 	case start:
-		if _, err = keys.Rotate.Call(ctx, m.Store.System(), keys.RotateInput{}); err == nil {
+		if _, err = keys.Start.Call(ctx, m.Store.System(), op.Nothing{}); err == nil {
 			m.Log.Info("started a rotation of the keyring")
 		}
 	}
