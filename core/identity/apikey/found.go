@@ -21,7 +21,7 @@ type FoundInput struct {
 	HostKeyID   urn.ID `json:"host_key_id,omitempty" op:"id=pat" doc:"ID of the first host's key"`
 	HostDigest  string `json:"host_digest,omitempty" op:"min=64,max=64" doc:"SHA-256 hash of its secret, in hex"`
 	Level       uint64 `json:"level,omitempty" op:"schema=3" doc:"initial feature level, which every node must support; 1 if absent"`
-	SealContent bool   `json:"seal_content,omitempty" op:"schema=4" doc:"encrypt the content of objects from the start; needs feature level 11"`
+	SealContent bool   `json:"seal_content,omitempty" op:"schema=4,since=11" doc:"encrypt the content of objects from the start"`
 }
 
 // FoundOutput identifies the new cluster and its first principals.
