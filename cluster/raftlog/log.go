@@ -117,32 +117,6 @@ func (l *Log) Scrub(ctx context.Context, read func(bytes int) error) error {
 	return nil
 }
 
-// CutBefore deletes the entries before an index, and the oldest of the others until about keep bytes are left.
-// It returns false if the limits on truncation have kept an entry before the index, or much more than that size.
-func (l *Log) CutBefore(index uint64, keep int64) (bool, error) {
-	first, err := l.FirstIndex()
-	if err != nil {
-		return false, err
-	}
-	last, err := l.LastIndex()
-	if err != nil || last == 0 {
-		return err == nil, err
-	}
-	fitting := uint64(keep / max(l.Bytes()/int64(last-first+1), 1))
-	// The last flushed entry stays. No conflict removes it, so DeleteRange never takes the range for a whole log.
-	flushed, err := l.bottom.options.Flushed()
-	if err != nil {
-		return false, err
-	}
-	if from := min(max(index, last-min(last, fitting)), flushed, last); from > first {
-		if err := l.DeleteRange(first, from-1); err != nil {
-			return false, err
-		}
-	}
-	first, err = l.FirstIndex()
-	return first >= index && l.Bytes() <= 4*keep, err
-}
-
 // Close closes the store.
 func (l *Log) Close() error { return l.bottom.store.Close() }
 

@@ -1,13 +1,62 @@
 package raftlog
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"sync"
+	"time"
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 )
+
+// shortLog is about the most that Shorten keeps. Raft waits while Files.Rewrite copies that.
+const shortLog = 4 << 20
+
+// Shorten prepares a rewrite: it deletes the entries before an index, and later ones if the log is long. It waits for
+// transfers that hold them, and calls flush, which reports its success, if the engine has not stored their effects.
+func (l *Log) Shorten(ctx context.Context, index uint64, flush func() bool) error {
+	for {
+		if cut, err := l.cutBefore(index, shortLog); err != nil || cut {
+			return err
+		}
+		select {
+		case <-time.After(time.Second):
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+		if _, held := l.bottom.options.Pins.Oldest(); !held && !flush() {
+			return errors.New("raftlog: failed to flush the engine; free some disk space")
+		}
+	}
+}
+
+// cutBefore deletes the entries before an index, and the oldest of the others until about keep bytes are left.
+// It returns false if the limits on truncation have kept an entry before the index, or much more than that size.
+func (l *Log) cutBefore(index uint64, keep int64) (bool, error) {
+	first, err := l.FirstIndex()
+	if err != nil {
+		return false, err
+	}
+	last, err := l.LastIndex()
+	if err != nil || last == 0 {
+		return err == nil, err
+	}
+	fitting := uint64(keep / max(l.Bytes()/int64(last-first+1), 1))
+	// The last flushed entry stays. No conflict removes it, so DeleteRange never takes the range for a whole log.
+	flushed, err := l.bottom.options.Flushed()
+	if err != nil {
+		return false, err
+	}
+	if from := min(max(index, last-min(last, fitting)), flushed, last); from > first {
+		if err := l.DeleteRange(first, from-1); err != nil {
+			return false, err
+		}
+	}
+	first, err = l.FirstIndex()
+	return first >= index && l.Bytes() <= 4*keep, err
+}
 
 // Files is a Store in a data directory whose files can be replaced while it is in use.
 type Files struct {

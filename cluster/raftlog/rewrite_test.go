@@ -38,7 +38,7 @@ func TestRewriteRemovesDeletedEntries(t *testing.T) {
 		must(f.SetUint64(TermKey, 7))
 		cut := func(want bool, first uint64) {
 			t.Helper()
-			if done, err := f.CutBefore(500, 1<<20); err != nil || done != want || f.span(t) != [2]uint64{first, 600} {
+			if done, err := f.cutBefore(500, 1<<20); err != nil || done != want || f.span(t) != [2]uint64{first, 600} {
 				t.Fatalf("%t, %v, entries %v; want %t from %d", done, err, f.span(t), want, first)
 			}
 		}

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/weir-store/weir/internal/atomicfile"
-	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/storage"
 )
 
@@ -22,7 +21,7 @@ const (
 	// readerGrace is the time that a reader has between asking for the published revision and opening its snapshot.
 	readerGrace = 300 * time.Millisecond
 	pollEvery   = 20 * time.Millisecond
-	// Writes wait while Rewrite copies the last revisions: up to lastRevisions, or what is left after maxRounds.
+	// Writes wait while Rewrite copies the last revisions: up to lastRevisions, or the rest after maxRounds.
 	lastRevisions = 256
 	maxRounds     = 8
 )
@@ -44,7 +43,7 @@ func (d *DB) Rewrite(ctx context.Context, read func(bytes int) error) error {
 	if err != nil {
 		return err
 	}
-	return poll(ctx, func() bool { return d.removedBefore(next.number) }, func() error { return atomicfile.SyncDir(d.dir) })
+	return errors.Join(poll(ctx, func() bool { return removedBefore(d.dir, next.number) }), atomicfile.SyncDir(d.dir))
 }
 
 // Rewritten returns the revision below which this process has dropped discarded versions without delay.
@@ -70,8 +69,7 @@ func (d *DB) rewrite(ctx context.Context, old, next *generation, base uint64, re
 	if err := d.verify(old, read); err != nil {
 		return err
 	}
-	sleep.For(ctx, time.Until(grace))
-	if err := d.awaitReaders(ctx, old, base); err != nil {
+	if err := errors.Join(poll(ctx, func() bool { return time.Now().After(grace) }), awaitReaders(ctx, d, old, base)); err != nil {
 		return err
 	}
 	if err := d.Flush(); err != nil { // a round reads the whole memtable, but only recent tables
@@ -102,7 +100,7 @@ func (d *DB) rewrite(ctx context.Context, old, next *generation, base uint64, re
 
 // awaitReaders waits until the snapshots below a revision that are open now have been closed. The copy lacks
 // their volatile rows, and a backup or an export reads its revision several times.
-func (d *DB) awaitReaders(ctx context.Context, g *generation, base uint64) error {
+func awaitReaders(ctx context.Context, d *DB, g *generation, base uint64) error {
 	d.mu.Lock()
 	open := slices.Collect(maps.Keys(g.open))
 	d.mu.Unlock()
@@ -111,7 +109,7 @@ func (d *DB) awaitReaders(ctx context.Context, g *generation, base uint64) error
 		defer d.mu.Unlock()
 		open = slices.DeleteFunc(open, func(revision uint64) bool { return revision >= base || g.open[revision] == 0 })
 		return len(open) == 0
-	}, ctx.Err)
+	})
 }
 
 // copySince copies all versions after a revision, and returns the revision that it has reached.
@@ -158,18 +156,20 @@ func (d *DB) copySince(ctx context.Context, from, to *generation, since uint64) 
 }
 
 // removedBefore reports whether the directories of all earlier generations are gone.
-func (d *DB) removedBefore(number uint64) bool {
-	entries, err := os.ReadDir(d.dir)
-	kept := filepath.Base(generationDir(d.dir, number))
+func removedBefore(dir string, number uint64) bool {
+	entries, err := os.ReadDir(dir)
+	kept := filepath.Base(generationDir(dir, number))
 	return err == nil && !slices.ContainsFunc(entries, func(e os.DirEntry) bool { return e.IsDir() && e.Name() > dirPrefix && e.Name() < kept })
 }
 
-// poll waits until done returns true, and returns the result of then.
-func poll(ctx context.Context, done func() bool, then func() error) error {
-	for !done() {
-		if !sleep.For(ctx, pollEvery) {
+// poll waits until done returns true.
+func poll(ctx context.Context, done func() bool) error {
+	for tick := time.Tick(pollEvery); !done(); {
+		select {
+		case <-tick:
+		case <-ctx.Done():
 			return ctx.Err()
 		}
 	}
-	return then()
+	return nil
 }

@@ -41,6 +41,18 @@ func filesContaining(dir, text string) (found []string) {
 	return found
 }
 
+func createLargeNotes(ctx context.Context, t *testing.T, c op.Runner, n int) {
+	t.Helper()
+	for made := 0; made < n; made += 50 {
+		call := &op.Call{}
+		for range 50 {
+			call.Items = append(call.Items, op.Item{Op: objects.Create.Name, Input: op.JSON(`{"type":"note","data":{"text":"` + strings.Repeat("x", 1024) + `"}}`)})
+		}
+		_, err := c.Run(ctx, call)
+		noError(t, err)
+	}
+}
+
 // A text from before sealing is in tables and logs. Clients write during the rotation, and the member whose turn it is dies.
 func TestRotationRewritesFiles(t *testing.T) {
 	startsNodes(t)
@@ -66,14 +78,7 @@ func TestRotationRewritesFiles(t *testing.T) {
 	}
 	_, err = system.Configure.Call(ctx, c, system.ConfigureInput{SealContent: new(true), KeyringCopied: true})
 	noError(t, err)
-	for made := 0; made < *rewriteObjects; made += 50 {
-		call := &op.Call{}
-		for range 50 {
-			call.Items = append(call.Items, op.Item{Op: objects.Create.Name, Input: op.JSON(`{"type":"note","data":{"text":"` + strings.Repeat("x", 1024) + `"}}`)})
-		}
-		_, err = c.Run(ctx, call)
-		noError(t, err)
-	}
+	createLargeNotes(ctx, t, c, *rewriteObjects)
 	_, err = objects.Delete.Call(ctx, c, objects.DeleteInput{ID: purged})
 	noError(t, err)
 	until(t, "the end of sealing", func(ctx context.Context) bool {
@@ -120,7 +125,12 @@ func TestRotationRewritesFiles(t *testing.T) {
 	stop()
 	writer.Wait()
 	t.Logf("the slowest of %d creates took %s", len(written), slowest)
+	checkTexts(ctx, t, r, written)
+}
 
+// checkTexts reads objects from each node.
+func checkTexts(ctx context.Context, t *testing.T, r *rig, written map[urn.ID]string) {
+	t.Helper()
 	for node := range 3 {
 		one, err := weirclient.New(r.Nodes()[node:node+1], r.Root, client.Attempts(1000))
 		noError(t, err)
