@@ -87,6 +87,7 @@ func Sets() []*op.Set {
 		impersonation.Ops,
 		agent.Ops,
 		objects.TypeOps,
+		objects.Contents,
 		portable.Ops,
 		tenancy.Ops,
 		tenancy.Memberships,

@@ -10,6 +10,8 @@ import (
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/identity/impersonation"
 	"github.com/weir-store/weir/core/identity/session"
+	"github.com/weir-store/weir/core/keys"
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
@@ -179,6 +181,9 @@ func (m *Machine) runItem(tx *op.Tx, item *entry.Item, earlier [][]byte) ([]byte
 	}
 	if f := growth.CheckCall(tx, tx.Time(), tx.Caller.Actor(), o); f != nil {
 		return nil, &rejection{fault: f}, nil
+	}
+	if o.TakesContent && !tx.Concealed && objects.SealingOf(tx).On {
+		return nil, &rejection{fault: keys.Outdated()}, nil // the receiving node had not learned of it yet
 	}
 	v, f := canon.Parse(item.Input)
 	if f != nil && f.Code == fault.LimitExceeded {

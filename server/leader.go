@@ -19,6 +19,7 @@ import (
 	"github.com/weir-store/weir/worker/retention"
 	"github.com/weir-store/weir/worker/runner"
 	"github.com/weir-store/weir/worker/secretscan"
+	"github.com/weir-store/weir/worker/sealing"
 	"github.com/weir-store/weir/worker/unique"
 	"github.com/weir-store/weir/worker/webhook"
 	"github.com/weir-store/weir/worker/witness"
@@ -57,6 +58,7 @@ func (l *leaderTasks) tasks(store *gateway.Gateway, catalog *op.Catalog) []runne
 		notify.Task(store, &l.notified, c.Log),
 		secretscan.Task(store),
 		unique.Task(store),
+		sealing.Task(store),
 		retention.Task(store),
 		retention.Sweeper(store),
 		worker.ForgetVisitors(store),

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/weir-store/weir/cluster"
+	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/server/search"
@@ -40,7 +41,7 @@ type (
 )
 
 // run loads the cache once the node has caught up.
-func (p *preloader) run(ctx context.Context) {
+func (p *preloader) run(ctx context.Context, sealer op.Sealer) {
 	defer p.done.Store(true)
 	for p.backend.cluster.Ready() != nil {
 		if !sleep.For(ctx, preloadPoll) {
@@ -65,7 +66,7 @@ func (p *preloader) run(ctx context.Context) {
 	if len(parts) == 0 {
 		return
 	}
-	if err := p.store.search.Preload(ctx, parts); err != nil {
+	if err := p.store.search.Preload(ctx, parts, sealer); err != nil {
 		p.log.Info("stopped waiting for the cache of queries", "error", err)
 	}
 }

@@ -190,13 +190,13 @@ func checkVersions(c *checkRun, row any) {
 	}
 }
 
-// matchesCommitment verifies the content of a version. Sealed content passes if its key is not available.
+// matchesCommitment verifies the content of a version. Sealed content passes if its key is not available, or if it is in the cold tier.
 func matchesCommitment(v *op.View, x *objects.Version) bool {
-	if data, salt, ok := x.Content(v); ok {
-		return canon.Commit(salt, data) == x.Commitment
+	if x.Body.Cold != nil {
+		return true
 	}
-	_, hasKey := objects.OpenContentKey(v, x.Body.KeyRef)
-	return !hasKey
+	data, salt, err := x.Open(v)
+	return err == nil && canon.Commit(salt, data) == x.Commitment || err != nil && !objects.IsDamaged(err)
 }
 
 // checkOwners verifies that the cluster has an active administrator, and that every scope has an

@@ -30,13 +30,32 @@ type Service interface {
 	Members() []string
 }
 
+// Wrapping is implemented by the op.Sealer of a node. Unlike Service, it is available wherever the content of objects is read.
+type Wrapping interface {
+	// WrapIn is Service.Wrap in a rehearsal. It returns op.OutdatedBasis if v has no epoch yet.
+	WrapIn(v *op.View, owner Owner, binding string, plain []byte) (Envelope, error)
+	Unwrap(ctx context.Context, wrapped Wrapped, binding string) ([]byte, error)
+	Random(n int) []byte
+}
+
+const lostDetail = "the keyring cannot open the value; it was sealed under a key that is lost"
+
+// Lost returns the fault for a value that no later attempt will open.
+func Lost() *fault.Fault { return fault.New(fault.DependencyUnavailable, lostDetail) }
+
+// IsLost reports whether err is Lost.
+func IsLost(err error) bool {
+	f, ok := fault.Of(err)
+	return ok && f.Detail == lostDetail
+}
+
 // Owner is the principal whose data a data key protects, within one organization or none.
 type Owner struct {
 	PrincipalID urn.ID `cbor:"1,keyasint,omitempty" json:"principal_id,omitempty" doc:"the owner of the data"`
 	OrgID       urn.ID `cbor:"2,keyasint,omitempty" json:"org_id,omitempty" doc:"the organization of the data"`
 }
 
-// Records is the purpose of data keys for everything but the content of objects.
+// Records is the purpose of all data keys.
 const Records = "records"
 
 // Slot identifies the data that share a data key.
@@ -113,15 +132,20 @@ type Envelope struct {
 // Accept stores the new data key of the envelope, if it has one, and returns the form to store. If
 // the envelope does not fit the state any more, the node that received the call prepares it again;
 // see IsOutdated. The handler must return the error unchanged.
-func (e Envelope) Accept(tx *op.Tx, owner Owner) (Wrapped, error) {
+func (e Envelope) Accept(tx *op.Tx, owner Owner) (Wrapped, error) { return e.accept(tx, &owner) }
+
+// AcceptAny is Accept for a key that stays under the same data key if its owner changes.
+func (e Envelope) AcceptAny(tx *op.Tx) (Wrapped, error) { return e.accept(tx, nil) }
+
+func (e Envelope) accept(tx *op.Tx, owner *Owner) (Wrapped, error) {
 	id, _ := e.Wrapped.Split()
 	if k, stored := Find(tx, id); stored {
-		if k.Closed || k.Slot.Owner != owner || !Load(tx).InUse(k.Epoch) {
+		if k.Closed || owner != nil && k.Slot.Owner != *owner || !Load(tx).InUse(k.Epoch) {
 			return "", Outdated()
 		}
 		return e.Wrapped, nil
 	}
-	if e.New == nil || e.New.ID != id || e.New.Slot.Owner != owner {
+	if e.New == nil || e.New.ID != id || owner != nil && e.New.Slot.Owner != *owner {
 		return "", Outdated()
 	}
 	return e.Wrapped, add(tx, e.New)

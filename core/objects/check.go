@@ -26,7 +26,7 @@ type Check struct {
 type Changed struct {
 	Header *Header
 	// Content is the stored content of the newest version.
-	Content op.JSON
+	Content op.Text
 	// Written reports that the content is new, and not copied from an earlier version.
 	Written bool
 	// Draft reports that the object was not stored: a check only has to ask its questions. See op.Spec.Draft.
@@ -36,10 +36,10 @@ type Changed struct {
 	subject op.Subject
 }
 
-// Subject returns the digest of Content, which all checks share.
+// Subject returns the name of Content, which all checks share.
 func (c *Changed) Subject() op.Subject {
 	if c.subject == (op.Subject{}) {
-		c.subject = op.SubjectOf(c.Content)
+		c.subject = c.Content.Subject()
 	}
 	return c.subject
 }
@@ -73,23 +73,32 @@ func (c *Changed) check(tx *op.Tx) error {
 	return nil
 }
 
-// checkAgain runs the checks for content that the object has had before.
-func (h *Header) checkAgain(tx *op.Tx, content op.JSON) error {
+// checkAgain runs the checks for the newest version, whose content the object has had before.
+func (h *Header) checkAgain(tx *op.Tx) error {
 	if h.Lifecycle != Active || h.IsImport() {
 		return nil
 	}
 	if h.IsFile() {
 		return checkReturned(tx, h)
 	}
-	return (&Changed{Header: h, Content: content}).check(tx)
+	if !checked(tx, h.Type, h.OrgID) {
+		return nil
+	}
+	return (&Changed{Header: h, Content: current(tx, h).Text(tx)}).check(tx)
 }
 
-// draft asks the questions of the checks for new objects.
+// draft asks the questions of new objects.
 func draft(tx *op.Tx, environment urn.ID, items ...CreateInput) error {
 	environment = cmp.Or(environment, tx.Caller.Confinement())
 	org, err := orgOfNew(tx, environment)
 	for i := 0; i < len(items) && err == nil; i++ {
-		err = (&Changed{Header: newHeader(tx, "", items[i].Type, org, HomeOf(environment)), Content: items[i].Data, Written: true, Draft: true}).check(tx)
+		h, data := newHeader(tx, "", items[i].Type, org, HomeOf(environment)), op.TextOf(tx, items[i].Data)
+		if tx.Concealed {
+			_, err = h.askSealed(tx, "", data, reasonOf(tx, items[i].Reason, created))
+		}
+		if err == nil {
+			err = (&Changed{Header: h, Content: data, Written: true, Draft: true}).check(tx)
+		}
 	}
 	return err
 }

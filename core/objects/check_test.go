@@ -9,12 +9,12 @@ import (
 
 func TestChecksShareOneHashOfTheContent(t *testing.T) {
 	t.Parallel()
-	c := objects.Changed{Content: op.JSON(`{"a":1}`)}
+	c := objects.Changed{Content: op.PlainText([]byte(`{"a":1}`))}
 	first := c.Subject()
-	if first != op.SubjectOf(c.Content) {
+	if first != op.SubjectOf([]byte(`{"a":1}`)) {
 		t.Error("the subject is not that of the content")
 	}
-	if c.Content = nil; c.Subject() != first {
+	if c.Content = op.PlainText(nil); c.Subject() != first {
 		t.Error("the content was hashed again")
 	}
 }

@@ -2,16 +2,16 @@ package objects
 
 import (
 	"bytes"
-	"crypto/aes"
-	"crypto/cipher"
-	"encoding/hex"
+	"cmp"
+	"errors"
 
 	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules/redaction"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/storage/key"
+	"github.com/weir-store/weir/core/urn"
 )
 
 // The values of Body.Alg.
@@ -20,123 +20,129 @@ const (
 	algSealed = "aes-256-gcm"
 )
 
+var (
+	// errNoKeyring means that a view lacks the keyring or the store of cold versions, as that of a stopped node does.
+	errNoKeyring = errors.New("objects: sealed content cannot be read here")
+	errDamaged   = errors.New("objects: the content key does not open a version")
+)
+
+// IsDamaged reports whether an error of Version.Open means that the stored content is wrong.
+func IsDamaged(err error) bool { return errors.Is(err, errDamaged) }
+
 // Sealed reports whether the content of the version is encrypted. Commands cannot read such content.
 func (x *Version) Sealed() bool { return x.Body.Alg != algPlain }
 
-// Content returns the content of the version, and the salt of its commitment. It returns false if the
-// content is sealed and cannot be opened, because the key was destroyed or v has no Sealer.
-func (x *Version) Content(v *op.View) (data op.JSON, salt [32]byte, ok bool) {
+// Open returns the content of the version, and the salt of its commitment. The fault is erased if its key was destroyed.
+func (x *Version) Open(v *op.View) (data op.JSON, salt [32]byte, err error) {
 	if !x.Sealed() {
-		return x.Body.Bytes, x.Body.Salt, true
+		return x.Body.Bytes, x.Body.Salt, nil
 	}
-	k, ok := OpenContentKey(v, x.Body.KeyRef)
-	if !ok {
-		return nil, salt, false
-	}
-	return k.open(x.Body.Bytes)
-}
-
-// visibleContent returns the content that the caller may see, or nil if it cannot be opened, and the mask that was applied.
-func (x *Version) visibleContent(v *op.View) (op.JSON, *redaction.Mask) {
-	if !x.Sealed() {
-		return v.Masked(x.ObjectID, x.Body.Bytes)
-	}
-	data, _, ok := x.Content(v)
-	if ok && bytes.ContainsAny(data, "\r\n") { // streams and exports have one item per line
-		canonical, f := canon.Canonical(data)
-		data, ok = canonical, f == nil
-	}
-	if !ok {
-		return nil, nil
-	}
-	return v.Masked(x.ObjectID, data)
-}
-
-// storedKey is a content key, sealed by the keyring. The table has no history, so deleting a row
-// destroys the key.
-type storedKey struct {
-	Ref    string    `cbor:"1,keyasint"`
-	Sealed op.Sealed `cbor:"2,keyasint"`
-	// Wrapped replaces Sealed for the key of an upload, which is under a data key of its owner.
-	Wrapped keys.Wrapped `cbor:"3,keyasint,omitempty"`
-}
-
-// Results that depend on a key are not cached, so no cache holds opened content.
-var contentKeys = state.NewTable(state.Spec[storedKey]{
-	Space: key.ContentKey,
-	Key:   func(k *storedKey) key.Key { return state.Key(key.ContentKey, k.Ref) },
-})
-
-// PutContentKey stores a key. The text in sealed is 32 random bytes in hexadecimal.
-func PutContentKey(tx *op.Tx, ref string, sealed op.Sealed) {
-	discardKey(tx, ref)
-	contentKeys.Put(tx.Tx, &storedKey{Ref: ref, Sealed: sealed})
-}
-
-// PutWrappedKey stores the key of an upload.
-func PutWrappedKey(tx *op.Tx, ref string, wrapped keys.Wrapped) {
-	discardKey(tx, ref)
-	contentKeys.Put(tx.Tx, &storedKey{Ref: ref, Wrapped: wrapped})
-}
-
-// WrappedKey returns the key of an upload.
-func WrappedKey(v state.View, ref string) (keys.Wrapped, bool) {
-	if stored, ok := contentKeys.Get(v, state.Key(key.ContentKey, ref)); ok {
-		return stored.Wrapped, true
-	}
-	return "", false
-}
-
-// DestroyContentKey deletes a key, which makes all content that was sealed with it unreadable.
-func DestroyContentKey(tx *op.Tx, ref string) {
-	discardKey(tx, ref)
-	contentKeys.Delete(tx.Tx, state.Key(key.ContentKey, ref))
-}
-
-// ContentKey encrypts the content of versions with AES-256-GCM.
-type ContentKey struct{ aead cipher.AEAD }
-
-// The sizes of a key, and of the parts of sealed content.
-const (
-	keySize   = 32
-	nonceSize = 12
-	saltSize  = 32
-)
-
-// OpenContentKey returns a key. It returns false if the key does not exist now or cannot be decrypted.
-func OpenContentKey(v *op.View, ref string) (*ContentKey, bool) {
-	stored, ok := contentKeys.Get(v.Now, state.Key(key.ContentKey, ref))
-	if !ok || v.Sealer == nil {
-		return nil, false
-	}
-	text, ok := v.Sealer.Unseal(stored.Sealed)
-	secret, err := hex.DecodeString(text)
-	if !ok || err != nil || len(secret) != keySize {
-		return nil, false
-	}
-	block, err := aes.NewCipher(secret)
+	k, err := openKey(v, cmp.Or(x.Body.KeyRef, string(x.ObjectID)))
 	if err != nil {
-		return nil, false
+		return nil, salt, err
 	}
-	aead, err := cipher.NewGCM(block)
-	return &ContentKey{aead: aead}, err == nil
+	return x.openWith(v, k)
 }
 
-// Seal returns the nonce, followed by the ciphertext of salt and data. The nonce must be random.
-func (k *ContentKey) Seal(nonce [12]byte, salt [32]byte, data []byte) []byte {
-	b := make([]byte, 0, nonceSize+saltSize+len(data)+k.aead.Overhead())
-	b = append(append(append(b, nonce[:]...), salt[:]...), data...)
-	return k.aead.Seal(b[:nonceSize], nonce[:], b[nonceSize:], nil)
+func (x *Version) openWith(v *op.View, k *ContentKey) (data op.JSON, salt [32]byte, err error) {
+	sealed, err := x.fetch(v)
+	if err != nil {
+		return nil, salt, err
+	}
+	plain, ok := k.open(sealed, nil)
+	if !ok || len(plain) < saltSize {
+		return nil, salt, cmp.Or(CheckErased(v.Now, x.ObjectID), errDamaged) // the key of an import outlasts its purge
+	}
+	return plain[saltSize:], [32]byte(plain), nil
 }
 
-// open reverses Seal.
-func (k *ContentKey) open(sealed []byte) (data op.JSON, salt [32]byte, ok bool) {
-	if len(sealed) < nonceSize {
-		return nil, salt, false
+// Content is Open for code that skips content which is gone. A failure that may pass ends the read as a failure of the engine
+// does, so that no list and no cache takes the content for absent; see IsPostponed.
+func (x *Version) Content(v *op.View) (data op.JSON, salt [32]byte, ok bool) {
+	data, salt, err := x.Open(v)
+	return data, salt, available(err)
+}
+
+// available reports whether err is nil, and panics if a later attempt may succeed.
+func available(err error) bool {
+	if err != nil && !errors.Is(err, errNoKeyring) && !IsDamaged(err) && !fault.Is(err, fault.Erased) && !keys.IsLost(err) {
+		panic(&state.EngineError{Err: postponedError{err}})
 	}
-	plain, err := k.aead.Open(nil, sealed[:nonceSize], sealed[nonceSize:], nil)
-	if err != nil || len(plain) < saltSize {
-		return nil, salt, false
+	return err == nil
+}
+
+type postponedError struct{ error }
+
+func (e postponedError) Unwrap() error { return e.error }
+
+// IsPostponed reports whether a read has ended because content was not available at that moment. The error wraps the cause.
+func IsPostponed(err error) bool {
+	_, ok := errors.AsType[postponedError](err)
+	return ok
+}
+
+// withoutColdStore returns a copy of v in which versions of the cold tier have no content.
+func withoutColdStore(v *op.View) *op.View {
+	local := *v
+	local.Services = nil
+	return &local
+}
+
+// shown is content as a caller gets it, with the mask that was applied, or the reason why it is absent.
+type shown struct {
+	data op.JSON
+	mask *redaction.Mask
+	err  error
+}
+
+func (c shown) erased() bool { return c.err != nil && fault.Is(c.err, fault.Erased) }
+
+// visibleContent returns the content that the caller may see. A command gets a Reference in place of sealed content.
+func (x *Version) visibleContent(v *op.View) (c shown) {
+	if _, inCommand := v.Now.(*op.Tx); inCommand && x.Sealed() && x.Origin != OriginImport {
+		c.mask = v.Mask(x.ObjectID)
+		c.data = hide(x.reference(), c.mask)
+		return c
 	}
-	return plain[saltSize:], [32]byte(plain), true
+	data, _, err := x.Open(v)
+	if !available(err) {
+		return shown{err: err}
+	}
+	if x.Origin == OriginImport && bytes.ContainsAny(data, "\r\n") { // streams and exports have one item per line
+		var f *fault.Fault
+		if data, f = canon.Canonical(data); f != nil {
+			return shown{err: f}
+		}
+	}
+	c.data, c.mask = v.Masked(x.ObjectID, data)
+	return c
+}
+
+// whyAbsent returns the error for a read of this version alone, if its visible content is nil. Imports and stopped nodes answer without content.
+func (x *Version) whyAbsent(v *op.View, visible op.JSON) error {
+	switch {
+	case visible != nil:
+		return nil
+	case x.Origin == OriginImport || v.Sealer == nil:
+		return CheckErased(v.Now, x.ObjectID)
+	}
+	_, _, err := x.Open(v)
+	return err
+}
+
+// ShownReason returns the reason of the version; empty if it was erased.
+func (x *Version) ShownReason(v *op.View) string {
+	return openReason(v, x.ObjectID, x.Reason, x.SealedReason)
+}
+
+func openReason(v *op.View, object urn.ID, plain string, sealed []byte) string {
+	if len(sealed) == 0 {
+		return plain
+	}
+	k, err := openKey(v, string(object))
+	if !available(err) {
+		return ""
+	}
+	reason, _ := k.open(sealed, forReason)
+	return string(reason)
 }

@@ -13,8 +13,8 @@ import (
 // CreateInput is a new object.
 type CreateInput struct {
 	Type   string  `json:"type" op:"required,compared=object_type,segment,min=1,max=128" doc:"a type that your application defines, such as note or invoice"`
-	Data   op.JSON `json:"data" op:"required,max=256KiB" doc:"the content, a JSON object"`
-	Reason string  `json:"reason,omitempty" op:"max=1024" doc:"reason for the change, kept in the history"`
+	Data   op.JSON `json:"data" op:"required,content,max=256KiB" doc:"the content, a JSON object"`
+	Reason string  `json:"reason,omitempty" op:"content,max=1024" doc:"reason for the change, kept in the history"`
 	OrgID  urn.ID  `json:"org_id,omitempty" op:"id=org,schema=2,since=7" doc:"the organization that the call creates objects in; a call for another one fails. To choose it, send the header Weir-Org"`
 	// EnvironmentID is not a member of the items of CreateMany.
 	EnvironmentID urn.ID `json:"environment_id,omitempty" op:"id=env,schema=3,since=11" doc:"the environment to create the object in; only its members see it"`
@@ -78,14 +78,14 @@ func create(tx *op.Tx, in CreateInput, n *typeLimit) (Object, error) {
 		return Object{}, f
 	}
 	h := newHeader(tx, tx.NewID(urn.PrefixObject), in.Type, org, home)
-	reason := in.Reason
-	if reason == "" {
-		reason = "created"
+	data := op.TextOf(tx, in.Data)
+	x, err := h.append(tx, data, reasonOf(tx, in.Reason, created), OriginWrite)
+	if err != nil {
+		return Object{}, err
 	}
-	x := h.append(tx, in.Data, reason, OriginWrite)
 	headers.Insert(tx.Tx, h)
 	record(tx, "create", h, nil, newAuditState(h, x))
-	return h.written(tx, x, warning)
+	return h.written(tx, x, data, warning)
 }
 
 // newHeader returns the header of an object that the caller creates.

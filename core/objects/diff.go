@@ -2,8 +2,10 @@ package objects
 
 import (
 	"bytes"
+	"cmp"
 
 	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/urn"
@@ -36,6 +38,7 @@ var Diff = op.NewQuery(Ops, op.Spec[DiffInput, DiffOutput]{
 	Summary: "Compare two versions of an object.",
 	Route:   "GET /v1/objects/{id}/diff",
 	Access:  op.May("read", op.Read, func(in DiffInput) op.Target { return op.Object(in.ID) }),
+	Faults:  []fault.Code{fault.Erased},
 	Example: DiffInput{ID: sample.Object, From: 1, To: 2},
 	Result: DiffOutput{
 		Added: map[string]op.JSON{}, Removed: map[string]op.JSON{},
@@ -52,21 +55,20 @@ var Diff = op.NewQuery(Ops, op.Spec[DiffInput, DiffOutput]{
 		return DiffOutput{}, op.NotFound()
 	}
 	v.AuditContentRead(ReadRecord(h))
-	before, mask := from.visibleContent(v)
-	after, _ := to.visibleContent(v)
-	if before == nil || after == nil {
-		return DiffOutput{}, op.NotFound()
+	before, after := from.visibleContent(v), to.visibleContent(v)
+	if before.data == nil || after.data == nil {
+		return DiffOutput{}, cmp.Or(from.whyAbsent(v, before.data), to.whyAbsent(v, after.data), error(op.NotFound()))
 	}
-	a, f := canon.Parse(before)
+	a, f := canon.Parse(before.data)
 	if f != nil {
 		return DiffOutput{}, f
 	}
-	b, f := canon.Parse(after)
+	b, f := canon.Parse(after.data)
 	if f != nil {
 		return DiffOutput{}, f
 	}
 	out := compare(a.Members, b.Members)
-	out.Redacted = mask.Paths()
+	out.Redacted = before.mask.Paths()
 	return out, nil
 })
 

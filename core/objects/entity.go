@@ -22,22 +22,18 @@ var Past = op.NewEntity(Ops, op.Entity{
 			return op.EntityState{}, false
 		}
 		x := current(v, h)
-		o := describe(h, x)
-		if !x.Sealed() { // Redact opens sealed content
-			o.Data = x.Body.Bytes
-		}
+		o := describe(h, x) // Redact adds the content
 		own := withoutInherited(h)
 		return op.EntityState{
 			Type: h.Type, ScopeID: h.HomeID, OwnerID: own.OwnerID, OrgID: h.OrgID, Version: h.Version, Ended: h.Lifecycle == Tombstoned, State: o, Audited: storedAuditState(h, x),
-			Content: content{h.Type, own.OwnerID, h.Lifecycle, o.Data, own.HomeID},
+			Content: content{h.Type, own.OwnerID, h.Lifecycle, x.comparable(), own.HomeID, x.Size},
 		}, true
 	},
 	Redact: func(v *op.View, id urn.ID, known any) any {
 		o, _ := known.(Object)
-		if o.Origin == nil {
-			o.show(v.Masked(id, o.Data))
-		} else if x, ok := FindVersion(v.Now, id, o.Version); ok && v.Decide("read", op.Read, op.Object(id)).Allowed {
-			o.show(x.visibleContent(v)) // not for the permission audit.read, which would outlast a withdrawal
+		// The permission audit.read does not open imports, since it would outlast a withdrawal.
+		if x, ok := FindVersion(v.Now, id, o.Version); ok && (o.Origin == nil || v.Decide("read", op.Read, op.Object(id)).Allowed) {
+			o.show(x.visibleContent(v))
 		}
 		return o
 	},
@@ -71,6 +67,21 @@ type content struct {
 	Lifecycle string  `json:"lifecycle"`
 	Data      op.JSON `json:"data"`
 	HomeID    urn.ID  `json:"home_id,omitempty"`
+	size      uint64
+}
+
+// Size returns the bytes that a rollback copies.
+func (c content) Size() int { return int(c.size) } //nolint:gosec // at most canon.MaxContent
+
+// comparable returns a JSON value that is equal for versions of an object with equal data, unless only one of them is sealed.
+func (x *Version) comparable() op.JSON {
+	switch {
+	case !x.Sealed():
+		return x.Body.Bytes
+	case x.Body.Digest == nil: // an import, or erased
+		return nil
+	}
+	return canon.AppendText(nil, hex.EncodeToString(x.Body.Digest))
 }
 
 // byRollback is the reason recorded in versions and tombstones that a rollback creates.
@@ -84,6 +95,9 @@ func revert(tx *op.Tx, id urn.ID, past state.View, owner bool) error {
 	if !ok {
 		return op.NotFound()
 	}
+	if h.ErasedAt != 0 {
+		return CheckErased(tx, id)
+	}
 	was, existed := Find(past, id)
 	if !existed {
 		if h.Lifecycle == Tombstoned {
@@ -92,7 +106,7 @@ func revert(tx *op.Tx, id urn.ID, past state.View, owner bool) error {
 		if f := h.CheckRetention(tx, tx.Time()); f != nil {
 			return f
 		}
-		h.tombstone(tx, byRollback)
+		h.tombstone(tx, &Tombstone{Reason: byRollback})
 		return nil
 	}
 	if was.Version != h.Version || owner && (was.OwnerID != h.OwnerID || was.HomeID != h.HomeID) {
@@ -100,13 +114,13 @@ func revert(tx *op.Tx, id urn.ID, past state.View, owner bool) error {
 			return err
 		}
 	}
-	data := current(past, was).Body.Bytes
+	from := current(past, was)
 	if !owner || h.IsFile() {
 		kept := *was
 		kept.OwnerID, kept.HomeID = h.OwnerID, h.HomeID
 		was = &kept
 	}
-	changed := !bytes.Equal(data, current(tx, h).Body.Bytes)
+	changed := !bytes.Equal(from.comparable(), current(tx, h).comparable())
 	if !changed && was.OwnerID == h.OwnerID && was.Lifecycle == h.Lifecycle && was.HomeID == h.HomeID {
 		return op.NothingToRevert("the object has this content already")
 	}
@@ -127,9 +141,11 @@ func revert(tx *op.Tx, id urn.ID, past state.View, owner bool) error {
 		h.OwnerID, h.OfferedBy = was.OwnerID, consent.Reoffered(tx, was.OwnerID, h.OrgID)
 	}
 	changes := changed || was.Lifecycle != h.Lifecycle
-	h.returnTo(tx, was.Lifecycle, data, changed)
+	if err := h.returnTo(tx, was.Lifecycle, from, changed); err != nil {
+		return err
+	}
 	if changes || promotes {
-		if err := h.checkAgain(tx, data); err != nil {
+		if err := h.checkAgain(tx); err != nil {
 			return err
 		}
 	}
@@ -140,19 +156,23 @@ func revert(tx *op.Tx, id urn.ID, past state.View, owner bool) error {
 }
 
 // returnTo stores the object with an earlier lifecycle and, if they changed, earlier data.
-func (h *Header) returnTo(tx *op.Tx, lifecycle string, data op.JSON, changed bool) {
+func (h *Header) returnTo(tx *op.Tx, lifecycle string, from *Version, changed bool) error {
+	reason := op.PlainText([]byte(byRollback))
 	if h.Lifecycle == Tombstoned && lifecycle == Active {
-		h.restore(tx, data, byRollback)
-		return
+		_, err := h.restore(tx, from, reason)
+		return err
 	}
 	if changed {
-		h.append(tx, data, byRollback, OriginRollback)
+		if _, err := h.appendCopy(tx, from, reason, OriginRollback); err != nil {
+			return err
+		}
 	}
 	if h.Lifecycle == lifecycle {
 		headers.Put(tx.Tx, withoutInherited(h))
 	} else {
-		h.tombstone(tx, byRollback)
+		h.tombstone(tx, &Tombstone{Reason: byRollback})
 	}
+	return nil
 }
 
 var inactiveOwner = fault.Reason("the owner that the object would have again is not active", "the previous owner of the object is not active")

@@ -53,14 +53,17 @@ func withoutInherited(h *Header) *Header {
 }
 
 // CreateFile creates a file of an object. The caller checks the rights and the data.
-func CreateFile(tx *op.Tx, parent *Header, data op.JSON) *Header {
+func CreateFile(tx *op.Tx, parent *Header, data op.Text) (*Header, error) {
 	file := newHeader(tx, tx.NewID(urn.PrefixObject), FileType, "", "")
 	file.ParentID = parent.ID
 	inherit(file, parent)
-	x := file.append(tx, data, "created", OriginWrite)
+	x, err := file.append(tx, data, op.PlainText([]byte(created)), OriginWrite)
+	if err != nil {
+		return nil, err
+	}
 	headers.Insert(tx.Tx, withoutInherited(file))
 	record(tx, "create", file, nil, newAuditState(file, x))
-	return file
+	return file, nil
 }
 
 // Show returns the newest version of an object as a response.

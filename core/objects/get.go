@@ -1,6 +1,7 @@
 package objects
 
 import (
+	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/urn"
@@ -19,6 +20,7 @@ var Get = op.NewQuery(Ops, op.Spec[GetInput, Object]{
 	Summary:   "Show an object.",
 	Route:     "GET /v1/objects/{id}",
 	Access:    op.May("read", op.Read, func(in GetInput) op.Target { return op.Object(in.ID) }),
+	Faults:    []fault.Code{fault.Erased},
 	Cacheable: true,
 	Example:   GetInput{ID: sample.Object},
 	Result:    example,
@@ -33,8 +35,12 @@ var Get = op.NewQuery(Ops, op.Spec[GetInput, Object]{
 	} else if x, ok = FindVersion(v, h.ID, in.Version); !ok {
 		return Object{}, op.NotFound()
 	}
+	o := queried(v, h, x)
+	if err := x.whyAbsent(v, o.Data); err != nil {
+		return Object{}, err
+	}
 	v.AuditContentRead(ReadRecord(h))
-	return queried(v, h, x), nil
+	return o, nil
 })
 
 // ReadRecord returns the audit record for a read of an object's content.

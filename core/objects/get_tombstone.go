@@ -42,6 +42,6 @@ var GetTombstone = op.NewQuery(Ops, op.Spec[MarkerInput, Marker]{
 	}
 	return Marker{
 		ObjectID: t.ObjectID, TombstonedAt: t.TombstonedAt, TombstonedBy: t.TombstonedBy,
-		Reason: t.Reason, LastVersion: t.LastVersion,
+		Reason: openReason(v, t.ObjectID, t.Reason, t.SealedReason), LastVersion: t.LastVersion,
 	}, nil
 })

@@ -118,7 +118,7 @@ func (h *Header) Promote(tx *op.Tx, scope urn.ID) error {
 	headers.Put(tx.Tx, h)
 	r.After = newAuditState(h, x)
 	tx.Record(r)
-	return h.checkAgain(tx, x.Body.Bytes)
+	return h.checkAgain(tx)
 }
 
 // MoveListener is called before a rollback returns a promoted object to its home, or promotes it again. was is the header that it restores.

@@ -109,6 +109,9 @@ func (in *Import) checkType(tx *op.Tx) *fault.Fault {
 	return f
 }
 
+// withdrawn is the reason in the tombstones of imports.
+const withdrawn = "withdrawn"
+
 // WithdrawImport deletes an import unless it is deleted already. It returns nil if the import does not exist.
 func WithdrawImport(tx *op.Tx, id urn.ID) *Header {
 	h, ok := Find(tx, id)
@@ -116,7 +119,7 @@ func WithdrawImport(tx *op.Tx, id urn.ID) *Header {
 		return nil
 	}
 	if h.Lifecycle == Active {
-		h.addTombstone(tx, &Tombstone{TombstonedBy: h.OwnerID, Reason: "withdrawn"})
+		h.addTombstone(tx, &Tombstone{TombstonedBy: h.OwnerID, Reason: withdrawn})
 	}
 	return h
 }

@@ -114,7 +114,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Object]]{
 		if !in.matches(h) {
 			continue
 		}
-		item := queried(v, h, current(v, h))
+		item := listed(v, h)
 		items = append(items, item)
 		if size += ShownSize(item.Data, item.Redacted); len(items) == in.Size() || size > pageBytes {
 			return op.NewPage(items, op.Cursor(h.ID)), nil

@@ -6,7 +6,6 @@ package objects
 import (
 	"cmp"
 
-	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -174,17 +173,4 @@ func VersionOf(k key.Key) (id urn.ID, n uint64) {
 	_, d := key.Decode(k)
 	id = urn.FromBytes(urn.PrefixObject, d.Fixed16())
 	return id, d.Uint64()
-}
-
-// append adds the next version to the object.
-func (h *Header) append(tx *op.Tx, data op.JSON, reason, origin string) *Version {
-	x := &Version{
-		ObjectID: h.ID, Number: h.Version + 1, CreatedAt: tx.Time(), CreatedBy: tx.Caller.Actor(), OnBehalfOf: tx.Caller.OnBehalfOf(),
-		Reason: reason, Origin: origin, Size: uint64(len(data)),
-		Body: Body{Alg: algPlain, Salt: tx.Random(), Bytes: data},
-	}
-	x.Commitment = canon.Commit(x.Body.Salt, data)
-	h.Version, h.UpdatedAt = x.Number, x.CreatedAt
-	versions.Insert(tx.Tx, x)
-	return x
 }

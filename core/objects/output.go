@@ -10,7 +10,6 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects/search"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/rules/redaction"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -27,7 +26,7 @@ type Object struct {
 	CreatedAt state.Time `json:"created_at" doc:"time at which the object was created"`
 	UpdatedAt state.Time `json:"updated_at" doc:"time at which the version was written"`
 	Checksum  string     `json:"checksum" doc:"commitment to the data: HMAC-SHA256 of its canonical form under a random salt"`
-	Data      op.JSON    `json:"data,omitempty" doc:"the content"`
+	Data      op.JSON    `json:"data,omitempty" op:"content" doc:"the content"`
 	Warning   string     `json:"warning,omitempty" doc:"a warning about the request, for example that the type is deprecated"`
 	// CreatedBy is set only for a file, or with OnBehalfOf, if the object was created by an agent or in an impersonation.
 	CreatedBy     urn.ID      `json:"created_by,omitempty" doc:"the principal that created the object on behalf of another, or that uploaded a file; absent if the first owner created it"`
@@ -42,10 +41,11 @@ type Object struct {
 	FirstOwnerID urn.ID   `json:"first_owner_id,omitempty" doc:"in gets and lists: the principal for which the object was created; absent while that is its owner"`
 	ParentID     urn.ID   `json:"parent_id,omitempty" doc:"for a file: the object that it belongs to, whose owner, organization, environment and access rights it has"`
 	Redacted     []string `json:"redacted,omitempty" doc:"the paths that redaction rules hide from you, whether or not they exist; absent if there are none"`
+	Erased       bool     `json:"erased,omitempty" doc:"true if the content was erased, so that data is absent"`
 }
 
 // show sets the content and the hidden paths.
-func (o *Object) show(data op.JSON, mask *redaction.Mask) { o.Data, o.Redacted = data, mask.Paths() }
+func (o *Object) show(c shown) { o.Data, o.Redacted, o.Erased = c.data, c.mask.Paths(), c.erased() }
 
 // newObject returns the representation of an object, with the content that the caller may
 // see.
@@ -67,6 +67,15 @@ func queried(v *op.View, h *Header, x *Version) Object {
 	return o
 }
 
+// listed is queried for the newest version in a list, which does not wait for the content of a deleted object in the cold tier.
+func listed(v *op.View, h *Header) Object {
+	x := current(v, h)
+	if x.Body.Cold != nil {
+		v = withoutColdStore(v)
+	}
+	return queried(v, h, x)
+}
+
 // rebuild returns the output of the command that wrote the newest version of an object.
 func rebuild(v *op.View, id urn.ID) Object {
 	h, ok := Find(v, id)
@@ -77,7 +86,7 @@ func rebuild(v *op.View, id urn.ID) Object {
 	then := *v
 	then.Now, then.Time = v.View, v.At
 	if mask := then.Mask(id); mask != nil && !v.Decide("read", op.Read, op.Object(id)).Allowed { // the rules of a scope ended with the access
-		o.show(mask.Apply(o.Data), mask)
+		o.show(shown{data: hide(o.Data, mask), mask: mask})
 	}
 	return o
 }
@@ -151,6 +160,9 @@ func (o Object) AppendJSON(b []byte) []byte {
 			before = ","
 		}
 		b = append(b, ']')
+	}
+	if o.Erased {
+		b = append(b, `,"erased":true`...)
 	}
 	return append(b, '}')
 }

@@ -15,8 +15,8 @@ import (
 // PatchInput is a change of a part of an object's content.
 type PatchInput struct {
 	ID      urn.ID  `json:"id" op:"path,id=obj" doc:"the object"`
-	Patch   op.JSON `json:"patch" op:"whole,required,max=256KiB" doc:"the changed members, as a JSON merge patch (RFC 7396): null removes a member, objects are merged, and all other values replace the previous ones"`
-	Reason  string  `json:"reason,omitempty" op:"query,max=1024" doc:"reason for the change, kept in the history"`
+	Patch   op.JSON `json:"patch" op:"whole,required,content,max=256KiB" doc:"the changed members, as a JSON merge patch (RFC 7396): null removes a member, objects are merged, and all other values replace the previous ones"`
+	Reason  string  `json:"reason,omitempty" op:"query,content,max=1024" doc:"reason for the change, kept in the history"`
 	Version uint64  `json:"version,omitempty" op:"query,min=1" doc:"the version that you read; the request fails if there is a newer one"`
 }
 
@@ -39,22 +39,12 @@ var Patch = op.NewCommand(Ops, op.Spec[PatchInput, Object]{
 	Rebuild:         func(v *op.View, id urn.ID) Object { return hideDenied(v, rebuild(v, id)) },
 	NeedsBasis:      func(v *op.View, in any) bool { return Checked(v, in.(PatchInput).ID) },
 }, func(tx *op.Tx, in PatchInput) (Object, error) {
-	out, err := change(tx, UpdateInput{ID: in.ID, Reason: in.Reason, Version: in.Version}, func(content op.JSON) (op.JSON, error) {
-		patch, f := canon.Parse(in.Patch)
-		if f != nil {
-			return nil, f
-		}
+	out, err := change(tx, UpdateInput{ID: in.ID, Reason: in.Reason, Version: in.Version}, func(content op.Text) (op.Text, error) {
 		v := tx.View()
 		mask := v.MaskFor("update", in.ID)
-		changed, f := merge(content, patch, mask, func(content op.JSON) op.JSON { return v.RedactWith(mask, in.ID, content) })
-		if f != nil {
-			return nil, f
-		}
-		err := checkLimits(changed)
-		if err != nil && mask != nil { // the details depend on hidden content
-			return nil, fault.New(fault.PayloadTooLarge, "the patched content would be too large; remove members, or use several objects")
-		}
-		return changed, err
+		return Derive([]string{"patch", mask.Encode()}, func(texts [][]byte) ([]byte, error) {
+			return patched(texts[0], texts[1], mask, func(content op.JSON) op.JSON { return v.RedactWith(mask, in.ID, content) })
+		}, content, op.TextOf(tx, in.Patch))
 	})
 	if err != nil {
 		return Object{}, err
@@ -62,13 +52,30 @@ var Patch = op.NewCommand(Ops, op.Spec[PatchInput, Object]{
 	return hideDenied(tx.View(), out), nil
 })
 
+// patched returns the content after a patch, if it is within the limits.
+func patched(content, text op.JSON, mask *redaction.Mask, redact func(op.JSON) op.JSON) (op.JSON, error) {
+	patch, f := canon.Parse(text)
+	if f != nil {
+		return nil, f
+	}
+	changed, f := merge(content, patch, mask, redact)
+	if f != nil {
+		return nil, f
+	}
+	err := checkLimits(changed)
+	if err != nil && mask != nil { // the details depend on hidden content
+		return nil, fault.New(fault.PayloadTooLarge, "the patched content would be too large; remove members, or use several objects")
+	}
+	return changed, err
+}
+
 // sinceHiddenPatches is the feature level from which hideDenied applies.
 const sinceHiddenPatches = 11
 
 // hideDenied removes the content from the reply of a patch if a rule denies reading it.
 func hideDenied(v *op.View, o Object) Object {
 	if system.LevelOf(v) >= sinceHiddenPatches && v.RuleDeniesRead(o.ID) {
-		o.show(nil, nil)
+		o.Data, o.Redacted = nil, nil
 	}
 	return o
 }

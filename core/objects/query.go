@@ -181,10 +181,10 @@ func (q *query) read(id search.ID) *search.Document {
 	if !ok || q.maskCost > maxMaskCost {
 		return nil
 	}
-	counting := *q.v
+	counting := withoutColdStore(q.v)
 	counting.MaskCost = &q.maskCost
-	data, mask := current(q.v, h).visibleContent(&counting)
-	return &search.Document{Property: h.Property, Data: mask.Omit(data)}
+	c := current(q.v, h).visibleContent(counting)
+	return &search.Document{Property: h.Property, Data: c.mask.Omit(c.data)}
 }
 
 // affectedBy implements Affected.
@@ -241,7 +241,7 @@ func (q *query) list() (page op.Page[Object], err error) {
 		if !ok {
 			continue
 		}
-		item := queried(q.v, h, current(q.v, h))
+		item := listed(q.v, h)
 		if q.in.Search != "" {
 			item.Match = q.Match(q.v.Mask(h.ID).Omit(item.Data))
 		}

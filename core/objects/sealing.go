@@ -8,9 +8,6 @@ import (
 	"github.com/weir-store/weir/storage/key"
 )
 
-// KeyBinding is the binding under which a data key wraps the content key of an object.
-const KeyBinding = "weir/content"
-
 // Sealing tells whether the cluster encrypts the content of objects, and how far it is with the content from before that.
 type Sealing struct {
 	// On reports that new content is sealed. It never changes back.
@@ -61,7 +58,7 @@ func RequireSealed(v state.View) *fault.Fault {
 }
 
 // CheckErased returns the fault erased for an object that was purged, also in a view of the time before.
-func CheckErased(v state.View, id urn.ID) *fault.Fault {
+func CheckErased(v state.View, id urn.ID) error {
 	v, _ = state.Newest(v)
 	if h, ok := Find(v, id); ok && h.ErasedAt != 0 {
 		return fault.New(fault.Erased, "%s", erased).With("erased_at", h.ErasedAt.String())

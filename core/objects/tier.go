@@ -49,13 +49,24 @@ func (x *Version) fetch(v *op.View) ([]byte, error) {
 	if x.Body.Cold == nil {
 		return x.Body.Bytes, nil
 	}
+	if v.Services == nil {
+		return nil, errNoKeyring
+	}
 	return op.UseIn[ColdStore](v).Fetch(v.Context, x.Body.Cold)
+}
+
+// ciphertext is fetch for a command.
+func (x *Version) ciphertext(tx *op.Tx) ([]byte, error) {
+	if x.Body.Cold == nil {
+		return x.Body.Bytes, nil
+	}
+	q := op.Subject(x.Commitment).Question("tier", string(x.ObjectID), strconv.FormatUint(x.Number, 10))
+	return op.AskContent(tx, q, func(r *op.Rehearsal) ([]byte, error) { return x.fetch(r.View) })
 }
 
 // Warm stores the ciphertext of a cold version in its row again. The caller releases the part.
 func (x *Version) Warm(tx *op.Tx) (err error) {
-	q := op.Subject(x.Commitment).Question("tier", string(x.ObjectID), strconv.FormatUint(x.Number, 10))
-	if x.Body.Bytes, err = tx.Ask(q, func(r *op.Rehearsal) ([]byte, error) { return x.fetch(r.View) }); err == nil {
+	if x.Body.Bytes, err = x.ciphertext(tx); err == nil {
 		x.Body.Cold = nil
 		ReplaceVersion(tx, x)
 	}

@@ -103,8 +103,8 @@ func DeletedBy(v state.View, object, principal urn.ID) bool {
 }
 
 // tombstone deletes an active object.
-func (h *Header) tombstone(tx *op.Tx, reason string) {
-	t := &Tombstone{TombstonedBy: tx.Caller.Actor(), Reason: reason}
+func (h *Header) tombstone(tx *op.Tx, t *Tombstone) {
+	t.TombstonedBy = tx.Caller.Actor()
 	if system.LevelOf(tx) >= sinceRestorable {
 		t.OnBehalfOf = tx.Caller.OnBehalfOf()
 	}
@@ -133,13 +133,16 @@ func OnDelete(f DeleteListener) DeleteListener {
 	return f
 }
 
-// restore restores a deleted object, with data as its next version.
-func (h *Header) restore(tx *op.Tx, data op.JSON, reason string) *Version {
+// restore restores a deleted object, with the data of a version as its next one.
+func (h *Header) restore(tx *op.Tx, from *Version, reason op.Text) (*Version, error) {
 	h.Lifecycle = Active
-	x := h.append(tx, data, reason, OriginRestore)
+	x, err := h.appendCopy(tx, from, reason, OriginRestore)
+	if err != nil {
+		return nil, err
+	}
 	headers.Put(tx.Tx, withoutInherited(h))
 	h.reverseTombstone(tx, tx.Caller.Actor())
-	return x
+	return x, nil
 }
 
 // reverseTombstone records in its tombstone that an object was restored.
@@ -155,7 +158,7 @@ func (h *Header) reverseTombstone(tx *op.Tx, by urn.ID) {
 // DeleteInput selects the object to delete.
 type DeleteInput struct {
 	ID      urn.ID `json:"id" op:"path,id=obj" doc:"the object"`
-	Reason  string `json:"reason,omitempty" op:"query,max=1024" doc:"reason for the deletion, kept in the history"`
+	Reason  string `json:"reason,omitempty" op:"query,content,max=1024" doc:"reason for the deletion, kept in the history"`
 	Version uint64 `json:"version,omitempty" op:"query,min=1" doc:"the version that you read; the request fails if there is a newer one"`
 }
 
@@ -187,22 +190,32 @@ var Delete = op.NewCommand(Ops, op.Spec[DeleteInput, op.Nothing]{
 	if f := cmp.Or(h.checkStated(tx, in.Version), h.CheckRetention(tx, tx.Time())); f != nil {
 		return op.Nothing{}, f
 	}
-	h.Delete(tx, in.Reason)
-	return op.Nothing{}, nil
+	return op.Nothing{}, h.DeleteFor(tx, reasonOf(tx, in.Reason, ""))
 })
 
-// Delete deletes an active object and records it. The caller checks the right to it.
-func (h *Header) Delete(tx *op.Tx, reason string) {
+// Delete deletes an active object and records it. The caller checks the right to it. The reason is not sealed, so it must be a constant.
+func (h *Header) Delete(tx *op.Tx, reason string) { h.delete(tx, &Tombstone{Reason: reason}) }
+
+// DeleteFor is Delete with a reason that the caller wrote.
+func (h *Header) DeleteFor(tx *op.Tx, reason op.Text) error {
+	s, err := h.seal(tx, op.Text{}, reason)
+	if err == nil {
+		h.delete(tx, &Tombstone{Reason: plainReason(reason), SealedReason: s.Reason})
+	}
+	return err
+}
+
+func (h *Header) delete(tx *op.Tx, t *Tombstone) {
 	x := current(tx, h)
 	before := newAuditState(h, x)
-	h.tombstone(tx, reason)
+	h.tombstone(tx, t)
 	record(tx, "delete", h, before, newAuditState(h, x))
 }
 
 // RestoreInput selects the deleted object to restore.
 type RestoreInput struct {
 	ID      urn.ID `json:"id" op:"path,id=obj" doc:"the object"`
-	Reason  string `json:"reason,omitempty" op:"max=1024" doc:"reason for the restore, kept in the history"`
+	Reason  string `json:"reason,omitempty" op:"content,max=1024" doc:"reason for the restore, kept in the history"`
 	Version uint64 `json:"version,omitempty" op:"min=1" doc:"the version that you read; the request fails if there is a newer one"`
 }
 
@@ -216,7 +229,7 @@ var Restore = op.NewCommand(Ops, op.Spec[RestoreInput, Object]{
 		"If the owner is archived, also for cluster administrators. The response has content only for callers that can read the object.",
 	Route:      "POST /v1/objects/{id}/restore",
 	Access:     op.May("restore", op.Admin, func(in RestoreInput) op.Target { return op.Object(in.ID) }).Impersonable().Confinable(),
-	Faults:     []fault.Code{fault.NotFound, fault.IsolationViolation, fault.VersionConflict, fault.PreconditionRequired, fault.ImportedObject, fault.AlreadyExists},
+	Faults:     []fault.Code{fault.NotFound, fault.IsolationViolation, fault.VersionConflict, fault.PreconditionRequired, fault.ImportedObject, fault.AlreadyExists, fault.Erased},
 	Example:    RestoreInput{ID: sample.Object},
 	Result:     example,
 	Undo:       op.Reversible("object.delete"),
@@ -226,6 +239,9 @@ var Restore = op.NewCommand(Ops, op.Spec[RestoreInput, Object]{
 	h, ok := Find(tx, in.ID)
 	if !ok {
 		return Object{}, op.NotFound()
+	}
+	if h.ErasedAt != 0 {
+		return Object{}, CheckErased(tx, h.ID)
 	}
 	if h.Lifecycle != Tombstoned {
 		return Object{}, fault.New(fault.IsolationViolation, "the object is not deleted, so it cannot be restored")
@@ -241,9 +257,12 @@ var Restore = op.NewCommand(Ops, op.Spec[RestoreInput, Object]{
 	}
 	last := current(tx, h)
 	before := newAuditState(h, last)
-	x := h.restore(tx, last.Body.Bytes, in.Reason)
+	x, err := h.restore(tx, last, reasonOf(tx, in.Reason, ""))
+	if err != nil {
+		return Object{}, err
+	}
 	record(tx, "rollback", h, before, newAuditState(h, x))
-	if err := h.checkAgain(tx, x.Body.Bytes); err != nil {
+	if err := h.checkAgain(tx); err != nil {
 		return Object{}, err
 	}
 	out := newObject(tx.View(), h, x)

@@ -95,10 +95,7 @@ func (h *Header) SetOwner(tx *op.Tx, owner urn.ID) {
 func (h *Header) SetOrg(tx *op.Tx, org urn.ID) error {
 	return tx.Attempt(func() error {
 		h.give(tx, func() { h.OrgID = org })
-		if !checked(tx, h.Type, org) {
-			return nil
-		}
-		return h.checkAgain(tx, current(tx, h).Body.Bytes)
+		return h.checkAgain(tx)
 	})
 }
 

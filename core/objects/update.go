@@ -10,8 +10,8 @@ import (
 // UpdateInput is the new content of an object.
 type UpdateInput struct {
 	ID      urn.ID  `json:"id" op:"path,id=obj" doc:"the object"`
-	Data    op.JSON `json:"data" op:"required,max=256KiB" doc:"the complete new content, a JSON object"`
-	Reason  string  `json:"reason,omitempty" op:"max=1024" doc:"reason for the change, kept in the history"`
+	Data    op.JSON `json:"data" op:"required,content,max=256KiB" doc:"the complete new content, a JSON object"`
+	Reason  string  `json:"reason,omitempty" op:"content,max=1024" doc:"reason for the change, kept in the history"`
 	Version uint64  `json:"version,omitempty" op:"min=1" doc:"the version that you read; the request fails if there is a newer one"`
 }
 
@@ -35,7 +35,7 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Object]{
 
 // change writes a new version of an object. If patch is set, it returns the new content from the
 // current one.
-func change(tx *op.Tx, in UpdateInput, patch func(content op.JSON) (op.JSON, error)) (Object, error) {
+func change(tx *op.Tx, in UpdateInput, patch func(content op.Text) (op.Text, error)) (Object, error) {
 	h, ok := Find(tx, in.ID)
 	if !ok {
 		return Object{}, op.NotFound()
@@ -62,28 +62,35 @@ func change(tx *op.Tx, in UpdateInput, patch func(content op.JSON) (op.JSON, err
 	if f := h.checkStated(tx, in.Version); f != nil {
 		return Object{}, f
 	}
+	data := op.TextOf(tx, in.Data)
 	if patch != nil {
-		data, err := patch(current(tx, h).Body.Bytes)
-		if err != nil {
+		var err error
+		if data, err = patch(current(tx, h).Text(tx)); err != nil {
 			return Object{}, err
 		}
-		in.Data = data
 	}
-	return h.written(tx, h.Update(tx, in.Data, in.Reason), "")
+	x, err := h.Update(tx, data, reasonOf(tx, in.Reason, ""))
+	if err != nil {
+		return Object{}, err
+	}
+	return h.written(tx, x, data, "")
 }
 
 // Update writes a new version of an active object and records it. The caller checks the rights and the data.
-func (h *Header) Update(tx *op.Tx, data op.JSON, reason string) *Version {
+func (h *Header) Update(tx *op.Tx, data, reason op.Text) (*Version, error) {
 	before := newAuditState(h, current(tx, h))
-	x := h.append(tx, data, reason, OriginWrite)
+	x, err := h.append(tx, data, reason, OriginWrite)
+	if err != nil {
+		return nil, err
+	}
 	headers.Put(tx.Tx, withoutInherited(h))
 	record(tx, "update", h, before, newAuditState(h, x))
-	return x
+	return x, nil
 }
 
 // written checks a version with new content, and returns the object for the response.
-func (h *Header) written(tx *op.Tx, x *Version, warning string) (Object, error) {
-	c := Changed{Header: h, Content: x.Body.Bytes, Written: true, Warning: warning}
+func (h *Header) written(tx *op.Tx, x *Version, data op.Text, warning string) (Object, error) {
+	c := Changed{Header: h, Content: data, Written: true, Warning: warning}
 	if err := c.check(tx); err != nil {
 		return Object{}, err
 	}

@@ -34,6 +34,7 @@ type VersionInfo struct {
 	Data          op.JSON  `json:"data,omitempty" doc:"the content"`
 	OriginVersion uint64   `json:"origin_version,omitempty" doc:"for an import, the number of this version at the partner"`
 	Redacted      []string `json:"redacted,omitempty" doc:"the paths that redaction rules hide from you, whether or not they exist; absent if there are none"`
+	Erased        bool     `json:"erased,omitempty" doc:"true if the content was erased, so that data is absent"`
 }
 
 // ETagVersion returns the version in the ETag header of the response.
@@ -96,11 +97,11 @@ func ShownSize(data op.JSON, redacted []string) int {
 
 // info returns the representation of a version, with the content that the caller may see.
 func info(v *op.View, x *Version) VersionInfo {
-	data, mask := x.visibleContent(v)
+	c := x.visibleContent(v)
 	return VersionInfo{
 		ObjectID: x.ObjectID, Version: x.Number, CreatedAt: x.CreatedAt, CreatedBy: x.CreatedBy, OnBehalfOf: x.OnBehalfOf,
-		Reason: x.Reason, Origin: x.Origin, Checksum: hex.EncodeToString(x.Commitment[:]), Data: data,
-		OriginVersion: x.OriginVersion, Redacted: mask.Paths(),
+		Reason: x.ShownReason(v), Origin: x.Origin, Checksum: hex.EncodeToString(x.Commitment[:]), Data: c.data,
+		OriginVersion: x.OriginVersion, Redacted: c.mask.Paths(), Erased: c.erased(),
 	}
 }
 
@@ -122,6 +123,7 @@ var GetVersion = op.NewQuery(Ops, op.Spec[VersionInput, VersionInfo]{
 	Summary: "Show one version of an object.",
 	Route:   "GET /v1/objects/{id}/versions/{version}",
 	Access:  op.May("read", op.Read, func(in VersionInput) op.Target { return op.Object(in.ID) }),
+	Faults:  []fault.Code{fault.Erased},
 	Example: VersionInput{ID: sample.Object, Version: 1},
 	Result:  exampleInfo,
 }, func(v *op.View, in VersionInput) (VersionInfo, error) { return getVersion(v, in.ID, in.Version) })
@@ -137,6 +139,7 @@ var CurrentVersion = op.NewQuery(Ops, op.Spec[CurrentInput, VersionInfo]{
 	Summary: "Show the newest version of an object, with its author, time and reason.",
 	Route:   "GET /v1/objects/{id}/versions/current",
 	Access:  op.May("read", op.Read, func(in CurrentInput) op.Target { return op.Object(in.ID) }),
+	Faults:  []fault.Code{fault.Erased},
 	Example: CurrentInput{ID: sample.Object},
 	Result:  exampleInfo,
 }, func(v *op.View, in CurrentInput) (VersionInfo, error) { return getVersion(v, in.ID, 0) })
@@ -152,6 +155,10 @@ func getVersion(v *op.View, id urn.ID, number uint64) (VersionInfo, error) {
 	if !ok {
 		return VersionInfo{}, op.NotFound()
 	}
+	out := info(v, x)
+	if err := x.whyAbsent(v, out.Data); err != nil {
+		return VersionInfo{}, err
+	}
 	v.AuditContentRead(ReadRecord(h))
-	return info(v, x), nil
+	return out, nil
 }

@@ -14,6 +14,7 @@ type Task struct {
 	Outward     bool       `json:"outward" doc:"whether the task has effects outside the cluster, and stops while the cluster is paused"`
 	Position    *uint64    `json:"position,omitempty" doc:"the last audit entry that the task has processed, if it follows the audit trail"`
 	Lag         *uint64    `json:"lag,omitempty" doc:"the number of audit entries after the position"`
+	Progress    uint64     `json:"progress,omitempty" doc:"the number of rows that the task has processed, if it works through the state once"`
 	LastRun     state.Time `json:"last_run,omitempty" doc:"when the task last checked for work"`
 	Failures    uint64     `json:"failures" doc:"the number of failures since the node started"`
 	LastError   string     `json:"last_error,omitempty" doc:"the last failure; it stays after the task has recovered"`

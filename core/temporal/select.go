@@ -262,6 +262,14 @@ func (s *selector) next(at position) *Selection {
 	return out
 }
 
+// sizeOf returns the size of the content of a state, which for an object may be sealed.
+func sizeOf(k *op.EntityState) (n int) {
+	if sized, ok := k.Content.(interface{ Size() int }); ok {
+		n = sized.Size()
+	}
+	return max(n, len(contentOf(k)))
+}
+
 // size returns the size of the content that a rollback of the changes would restore, or of the
 // current one if that is larger: the command compares both.
 func (s *selector) size(c *changes) (n int) {
@@ -272,11 +280,11 @@ func (s *selector) size(c *changes) (n int) {
 		return canon.MaxContent // so that the end of a step does not reveal the size of hidden values
 	}
 	if now, ok := c.entity.Load(s.view.Now, c.id); ok {
-		n = len(contentOf(&now))
+		n = sizeOf(&now)
 	}
 	s.view.AtRevision(c.base, func(past state.View) {
 		if was, existed := c.entity.Load(past, c.id); existed {
-			n = max(n, len(contentOf(&was)))
+			n = max(n, sizeOf(&was))
 		}
 	})
 	return n

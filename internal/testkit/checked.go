@@ -21,7 +21,8 @@ import (
 // checkedEngine checks cached rows and results before a batch drops them.
 type checkedEngine struct {
 	*rowcache.Engine
-	tb testing.TB
+	tb     testing.TB
+	sealer op.Sealer
 }
 
 // Apply implements storage.Engine.
@@ -83,7 +84,7 @@ func (w *checkedEngine) checkCachedResults() {
 // compute returns the result for the key of a cached one: an answer, a subject, flags, a departure, a mask or an access decision.
 func (w *checkedEngine) compute(question any, v state.View, at state.Time) any {
 	if q, ok := question.(gateway.CachedQuery); ok {
-		return q.Answer(v, at, access.Authorizer{}, nil) // answers with sealed content are never cached
+		return q.Answer(v, at, access.Authorizer{}, w.sealer)
 	}
 	if q, ok := question.(tenancy.SubjectKey); ok {
 		return tenancy.SubjectOf(v, urn.ID(q))

@@ -128,16 +128,18 @@ func Unfounded(tb testing.TB) *Solo {
 
 func empty(tb testing.TB, engine storage.Engine, more ...*op.Set) *Solo {
 	tb.Helper()
-	if _, counted := engine.(*Walks); !counted {
-		cached := rowcache.New(engine, 1<<20, key.Hot)
-		w := &checkedEngine{cached, tb}
-		tb.Cleanup(func() {
-			cached.Each(func(key, value []byte, made any) { checkUnchanged(tb, key, value, made) })
-			w.checkCachedResults()
-		})
-		engine = w
+	if _, counted := engine.(*Walks); counted {
+		return raise(tb, engine, more...)
 	}
-	return raise(tb, engine, more...)
+	cached := rowcache.New(engine, 1<<20, key.Hot)
+	w := &checkedEngine{Engine: cached, tb: tb}
+	tb.Cleanup(func() {
+		cached.Each(func(key, value []byte, made any) { checkUnchanged(tb, key, value, made) })
+		w.checkCachedResults()
+	})
+	s := raise(tb, w, more...)
+	w.sealer = s.Sealer()
+	return s
 }
 
 func raise(tb testing.TB, engine storage.Engine, more ...*op.Set) *Solo {

@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/storage"
 )
@@ -36,7 +37,7 @@ func (c *Cancellation) check() error {
 // withoutEngineError returns the fault of a stopped request without the engine error that
 // state.Guard has wrapped around it, and any other error as it is.
 func withoutEngineError(err error) error {
-	if broken, ok := errors.AsType[*state.EngineError](err); ok && fault.Is(broken.Err, fault.HandlerTimeout) {
+	if broken, ok := errors.AsType[*state.EngineError](err); ok && (fault.Is(broken.Err, fault.HandlerTimeout) || objects.IsPostponed(err)) {
 		return broken.Err
 	}
 	return err

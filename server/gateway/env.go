@@ -3,6 +3,7 @@ package gateway
 import (
 	"context"
 	"net/netip"
+	"sync/atomic"
 
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -15,6 +16,8 @@ type environment struct {
 	states   *stateReader
 	index    op.AuditIndex
 	services op.Services
+	// sealing is set once this node has seen that the cluster seals content, which is final.
+	sealing atomic.Bool
 }
 
 func newEnvironment(s sealer, log Log, states *stateReader, index op.AuditIndex, services op.Services) *environment {
@@ -53,14 +56,14 @@ func (n *environment) published(ctx context.Context, call *op.Call, caller *op.C
 		return err
 	}
 	defer s.close()
-	fn(n.view(s, call, caller))
+	fn(n.view(ctx, s, call, caller))
 	return nil
 }
 
 // view returns a state as a caller sees it, with the services of this node.
-func (n *environment) view(s *openState, call *op.Call, caller *op.Caller) *op.View {
+func (n *environment) view(ctx context.Context, s *openState, call *op.Call, caller *op.Caller) *op.View {
 	v := s.viewFor(*caller, call.Trace)
-	v.AuditIndex, v.Sealer, v.Services = n.index, n, n.services
+	v.AuditIndex, v.Sealer, v.Services, v.Context = n.index, n, n.services, ctx
 	return op.NewView(v, nil)
 }
 

@@ -218,7 +218,7 @@ func New(c Config) *Gateway {
 	})
 	g.validator = newValidator(c.Catalog, available, environment, newLeakScanner(scanner, environment, g.traces, g.authorizer))
 	g.rehearser = &rehearser{environment: environment, turns: &turns{queues: map[urn.ID]*turnQueue{}}}
-	g.replies = newReplyBuilder(c.Log, g.states, g.sealer)
+	g.replies = newReplyBuilder(environment)
 	g.discloser = newDiscloser(environment, g.traces, c.Logger)
 	g.queries = newQueryRunner(queryConfig{
 		catalog: c.Catalog, engine: c.Engine, index: c.AuditIndex, keys: c.Keys, environment: environment, traces: g.traces, reads: g.reads,
@@ -332,18 +332,18 @@ func runCharged(ctx context.Context, g *Gateway, call *op.Call, caller op.Caller
 				c.entry.Unscanned = c.unscanned
 			}
 		}
+		var reply *op.Reply
 		changed, err := rehearsals.setBasis(ctx, c)
-		if err != nil {
-			return nil, err
+		if err == nil {
+			reply, err = g.commit(ctx, call, caller, c)
 		}
-		reply, err := g.commit(ctx, call, caller, c)
 		switch {
 		case op.IsOutdatedBasis(err):
 			if rehearsals.outdated = true; changed {
 				attempt = 1 // another command has made progress, so only the deadline ends the attempts
 			}
 		case keys.IsOutdated(err):
-			c = nil
+			c, rehearsals.outdated, rehearsals.basis = nil, false, nil
 		default:
 			return reply, err
 		}

@@ -98,8 +98,11 @@ func (v *validator) inputDigest(c *command, call *op.Call, org urn.ID) (digest [
 	key := deriveKey(call.IdempotencyKey, digestLabel)
 	digest = canon.HMAC(key[:], message)
 	short := len(call.IdempotencyKey) < minSecretKey
-	if slices.ContainsFunc(c.ops, func(o *op.Operation) bool { return (short || o.Since >= sinceKeyed) && hasSecretInput(o) }) {
-		// A reader of the log could guess the key, and then a password by its digest.
+	content := short && v.environment.sealing.Load()
+	if slices.ContainsFunc(c.ops, func(o *op.Operation) bool {
+		return (short || o.Since >= sinceKeyed) && hasSecretInput(o) || content && o.TakesContent
+	}) {
+		// A reader of the log could guess the key, and then a password or content by its digest.
 		return keyed(v.environment.keys, digestLabel, string(digest[:]))
 	}
 	return digest, nil

@@ -75,7 +75,7 @@ func admitBody(ctx context.Context, g *Gateway, call *op.Call, o *op.Operation, 
 	if f != nil {
 		return nil, a, f
 	}
-	v := g.validator.environment.view(s, call, &caller)
+	v := g.validator.environment.view(ctx, s, call, &caller)
 	v.Context = ctx
 	if decision := op.Authorize(o, *v, in); !decision.Allowed {
 		g.traces.denied(caller, call, o, op.TargetOf(o, in), decision)

@@ -4,7 +4,10 @@ import (
 	"context"
 	"slices"
 
+	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/keys"
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -34,7 +37,7 @@ type rehearsals struct {
 // setBasis rehearses a command if it is expected to need a basis, or if the log has asked for one. It reports whether the basis
 // differs from the previous one.
 func (r *rehearsals) setBasis(ctx context.Context, c *command) (changed bool, err error) {
-	if !r.outdated {
+	if !r.outdated && len(c.texts) == 0 {
 		if needed, err := r.expected(ctx, c); !needed || err != nil {
 			return false, err
 		}
@@ -73,14 +76,27 @@ func (r *rehearsals) end() {
 	}
 }
 
-// expected reports whether an operation of the command declares that it needs a basis in the published state.
-func (r *rehearsals) expected(ctx context.Context, c *command) (needed bool, err error) {
+// expected reports whether an operation of the command declares that it needs a basis in the published state. It returns
+// keys.Outdated if the command has to be validated again, to keep its content out of the log.
+func (r *rehearsals) expected(ctx context.Context, c *command) (needed bool, _ error) {
 	for i, o := range c.ops {
-		if o.NeedsBasis != nil && !needed && err == nil {
-			err = r.environment.published(ctx, r.call, &r.caller, func(v *op.View) { needed = o.NeedsBasis(v, c.prepared[i]) })
+		plain := o.TakesContent && !c.entry.Concealed
+		if !plain && (needed || o.NeedsBasis == nil) {
+			continue
+		}
+		err := r.environment.published(ctx, r.call, &r.caller, func(v *op.View) {
+			plain = plain && objects.SealingOf(v).On
+			needed = needed || o.NeedsBasis != nil && o.NeedsBasis(v, c.prepared[i])
+		})
+		if err != nil {
+			return false, err
+		}
+		if plain {
+			r.environment.sealing.Store(true)
+			return false, keys.Outdated()
 		}
 	}
-	return needed, err
+	return needed, nil
 }
 
 type rehearseFunc = func(b *state.Batch, c *entry.Command, r *op.Rehearsal) (refusal *fault.Fault, err error)
@@ -89,9 +105,19 @@ type rehearseFunc = func(b *state.Batch, c *entry.Command, r *op.Rehearsal) (ref
 func (c *command) draft(b *state.Batch, e *entry.Command, r *op.Rehearsal) (refusal *fault.Fault, err error) {
 	v := r.View
 	tx := op.NewTx(b.Begin(v.Time, nil), v.Caller, v.Authorizer, v.Trace, 0)
-	tx.Catalog, tx.Rehearsal = v.Catalog, r
-	if op.Authorize(c.ops[0], *v, c.prepared[0]).Allowed {
-		_ = c.ops[0].Draft(tx, c.prepared[0]) // r has the errors that matter, and the log finds the others again
+	tx.Catalog, tx.Rehearsal, tx.Concealed = v.Catalog, r, e.Concealed
+	in := c.prepared[0]
+	if e.Concealed {
+		logged, f := canon.Parse(e.Items[0].Input)
+		if f == nil {
+			in, f = op.Load(c.ops[0], logged)
+		}
+		if f != nil {
+			return nil, f
+		}
+	}
+	if op.Authorize(c.ops[0], *v, in).Allowed {
+		_ = c.ops[0].Draft(tx, in) // r has the errors that matter, and the log finds the others again
 	}
 	e.Basis = tx.Basis
 	return r.Refusal, r.Err
@@ -107,8 +133,9 @@ func (r *rehearsals) rehearse(ctx context.Context, c *command, run rehearseFunc)
 	defer s.close()
 	b := state.NewBatch(s.snapshot, s.head).WithPast(n.states.engine.Snapshot)
 	defer b.Close()
-	refusal, err = run(b, &c.entry, &op.Rehearsal{View: n.view(s, r.call, &r.caller), Earlier: r.basis})
-	r.basis = c.entry.Basis
+	rehearsal := &op.Rehearsal{View: n.view(ctx, s, r.call, &r.caller), Earlier: r.basis, Texts: c.texts}
+	refusal, err = run(b, &c.entry, rehearsal)
+	r.basis, c.written = c.entry.Basis, rehearsal.Written
 	return refusal, err
 }
 

@@ -1,15 +1,19 @@
 package gateway
 
 import (
+	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"strconv"
 
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/fsm/entry"
+	"github.com/weir-store/weir/fsm/members"
 )
 
 // replyBuilder turns the outcomes of commands into replies.
@@ -17,15 +21,17 @@ type replyBuilder struct {
 	log    Log
 	states *stateReader
 	sealer sealer
+	// published is the function of environment.
+	published func(ctx context.Context, call *op.Call, caller *op.Caller, fn func(v *op.View)) error
 }
 
-func newReplyBuilder(log Log, states *stateReader, s sealer) *replyBuilder {
-	return &replyBuilder{log: log, states: states, sealer: s}
+func newReplyBuilder(n *environment) *replyBuilder {
+	return &replyBuilder{log: n.log, states: n.states, sealer: n.sealer, published: n.published}
 }
 
 // reply returns what the caller sees of an outcome, including one-time secrets.
 func (b *replyBuilder) reply(ctx context.Context, call *op.Call, c *command, out *entry.Outcome) (*op.Reply, error) {
-	results, err := b.results(call, c, out)
+	results, err := b.results(ctx, call, c, out)
 	if err != nil {
 		return nil, err
 	}
@@ -56,7 +62,7 @@ func (b *replyBuilder) reply(ctx context.Context, call *op.Call, c *command, out
 }
 
 // results returns the outputs of the operations.
-func (b *replyBuilder) results(call *op.Call, c *command, out *entry.Outcome) (results []op.JSON, err error) {
+func (b *replyBuilder) results(ctx context.Context, call *op.Call, c *command, out *entry.Outcome) (results []op.JSON, err error) {
 	oneTime := c.oneTime
 	if out.Replayed {
 		if oneTime, err = b.sealer.openSecrets(call.IdempotencyKey, out.Sealed, len(c.ops)); err != nil {
@@ -66,6 +72,9 @@ func (b *replyBuilder) results(call *op.Call, c *command, out *entry.Outcome) (r
 	results = make([]op.JSON, len(out.Outputs))
 	for i, raw := range out.Outputs {
 		if err := op.Refuse(c.ops[i], raw); err != nil {
+			return nil, err
+		}
+		if raw, err = b.withContent(ctx, call, c, c.ops[i], out, raw); err != nil {
 			return nil, err
 		}
 		if results[i], err = op.Unseal(c.ops[i], raw, b.sealer.unseal); err != nil {
@@ -81,6 +90,45 @@ func (b *replyBuilder) results(call *op.Call, c *command, out *entry.Outcome) (r
 		}
 	}
 	return results, nil
+}
+
+// withContent returns an output with the data of its sealed versions in place of their references. If the data of a command that
+// was just applied cannot be read, it omits them: an error would suggest that nothing has changed.
+func (b *replyBuilder) withContent(ctx context.Context, call *op.Call, c *command, o *op.Operation, out *entry.Outcome, raw []byte) ([]byte, error) {
+	if !o.ShowsContent || !bytes.Contains(raw, []byte(`"data":"`)) {
+		return raw, nil
+	}
+	var whole []byte
+	from := 0
+	for _, m := range members.Large(o.Output, raw, objects.MinReference) {
+		ref, ok := objects.ParseReference(m.Value)
+		if !ok || !m.Content {
+			continue
+		}
+		data, known := c.written[ref.Commitment]
+		if !known || out.Replayed {
+			var err error
+			if data, err = b.open(ctx, call, ref, out.Revision); err != nil && out.Replayed {
+				return nil, err
+			}
+		}
+		if data == nil {
+			whole = append(whole, raw[from:m.Start-1]...)
+		} else {
+			whole = append(append(whole, raw[from:m.End-len(m.Value)]...), ref.Hide(data)...)
+		}
+		from = m.End
+	}
+	return append(whole, raw[from:]...), nil
+}
+
+// open returns the data of a version that a revision has written.
+func (b *replyBuilder) open(ctx context.Context, call *op.Call, ref objects.Reference, revision uint64) (data []byte, err error) {
+	if err := b.log.WaitRevision(ctx, revision); err != nil {
+		return nil, err
+	}
+	failed := b.published(ctx, call, &op.Caller{}, func(v *op.View) { data, err = ref.Open(v) })
+	return data, cmp.Or(failed, err)
 }
 
 // created reports whether a command created the resource in its reply. If the state

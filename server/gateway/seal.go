@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/op"
 )
 
@@ -42,6 +43,18 @@ type sealer struct {
 type textKeys interface {
 	SharedID() (string, error)
 	TextKey(ctx context.Context, id string) ([]byte, error)
+	WrapIn(v *op.View, owner keys.Owner, binding string, plain []byte) (keys.Envelope, error)
+	Unwrap(ctx context.Context, wrapped keys.Wrapped, binding string) ([]byte, error)
+}
+
+// WrapIn implements keys.Wrapping.
+func (s sealer) WrapIn(v *op.View, owner keys.Owner, binding string, plain []byte) (keys.Envelope, error) {
+	return s.data.WrapIn(v, owner, binding, plain)
+}
+
+// Unwrap implements keys.Wrapping.
+func (s sealer) Unwrap(ctx context.Context, wrapped keys.Wrapped, binding string) ([]byte, error) {
+	return s.data.Unwrap(ctx, wrapped, binding)
 }
 
 func newSealer(random io.Reader, keys Keys, data textKeys) sealer {

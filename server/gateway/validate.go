@@ -31,6 +31,9 @@ type command struct {
 	oneTime []string
 	// unscanned is the first fingerprint that the leak scan did not know; 0 if there was no scan.
 	unscanned uint64
+	// texts are the content that entry lacks, and written the data that the last rehearsal has sealed, by their commitment.
+	texts   [][]byte
+	written map[[32]byte][]byte
 }
 
 // validator checks the inputs of commands, and builds log entries of them.
@@ -65,7 +68,7 @@ func (v *validator) command(ctx context.Context, call *op.Call, caller op.Caller
 	}
 	search := v.leaks.begin(ctx, call, &caller, v.repeats)
 	c.unscanned = search.unscanned
-	size := 0
+	size, sealing := 0, v.environment.sealing.Load()
 	for i := range n {
 		err := v.operation(ctx, call, &caller, search, c, i)
 		if err == nil {
@@ -82,7 +85,11 @@ func (v *validator) command(ctx context.Context, call *op.Call, caller op.Caller
 			return nil, fault.New(fault.MalformedRequest, "If-Match is not supported here; omit it").
 				At(fault.Item{Header: "If-Match", Code: "not-versioned", Detail: "the operation has no version to compare"})
 		}
-		input := c.logged[i].Append(make([]byte, 0, inputSize))
+		logged := c.logged[i]
+		if sealing && o.TakesContent {
+			logged, c.entry.Concealed = op.Conceal(o.Input, logged, &c.texts), true
+		}
+		input := logged.Append(make([]byte, 0, inputSize))
 		size += len(input)
 		c.entry.Items[i] = entry.Item{Op: o.Name, Schema: op.SchemaOf(o, c.logged[i]), Input: input}
 	}

@@ -36,6 +36,8 @@ type DataKeys struct {
 	// drawn has the keys that this node proposes for empty slots, so that the items of a batch and
 	// concurrent calls carry the same one.
 	drawn *cache[newSlot, *keys.DataKey]
+	// inSlot has the IDs of the data keys that slots had last, which saves a scan.
+	inSlot *cache[keys.Slot, string]
 	// shared is the ID of the key for texts without an owner, once it exists.
 	shared atomic.Pointer[string]
 }
@@ -53,7 +55,10 @@ const (
 
 // New returns the data keys of a node.
 func New(c Config) *DataKeys {
-	return &DataKeys{config: c, opened: newCache[string, []byte](maxOpened), drawn: newCache[newSlot, *keys.DataKey](maxDrawn)}
+	return &DataKeys{
+		config: c, opened: newCache[string, []byte](maxOpened), drawn: newCache[newSlot, *keys.DataKey](maxDrawn),
+		inSlot: newCache[keys.Slot, string](maxOpened),
+	}
 }
 
 // errBehind means that a newer state of this node may have a data key, or have it under an epoch
@@ -62,10 +67,6 @@ var errBehind = errors.New("seal: the state may be behind")
 
 func noKeyring() *fault.Fault {
 	return fault.New(fault.DependencyUnavailable, "this node does not have the current key of the keyring yet; try again shortly").With("retry_after", int64(1))
-}
-
-func unreadable() *fault.Fault {
-	return fault.New(fault.DependencyUnavailable, "the keyring cannot open the value; it was sealed under a key that is lost")
 }
 
 // look calls fn with the published state, and again with a confirmed one if it returns errBehind.
@@ -110,7 +111,7 @@ func (d *DataKeys) open(v state.View, k *keys.DataKey) ([]byte, error) {
 			return d.opened.add(k.ID, secret), nil
 		}
 	}
-	return nil, unreadable()
+	return nil, keys.Lost()
 }
 
 // secret returns the secret of the data key with an ID.
@@ -119,7 +120,7 @@ func (d *DataKeys) secret(ctx context.Context, id string) (secret []byte, err er
 		return secret, nil
 	}
 	if len(id) != 2*idSize {
-		return nil, unreadable()
+		return nil, keys.Lost()
 	}
 	err = d.look(ctx, func(v state.View) (err error) {
 		k, ok := keys.Find(v, id)
@@ -145,9 +146,36 @@ func (d *DataKeys) Wrap(env op.Env, owner keys.Owner, binding string, plain []by
 	return d.wrapIn(env.Context(), slot, binding, plain)
 }
 
+// WrapIn implements keys.Wrapping.
+func (d *DataKeys) WrapIn(v *op.View, owner keys.Owner, binding string, plain []byte) (keys.Envelope, error) {
+	slot, epochs := keys.SlotAt(owner, v.Time), keys.Load(v)
+	if epochs.Current.Number == 0 {
+		d.awaitFirstEpoch(v.Context)
+		return keys.Envelope{}, op.OutdatedBasis()
+	}
+	id, _ := d.inSlot.get(slot)
+	k, ok := keys.Find(v, id)
+	if !ok || k.Closed || !epochs.InUse(k.Epoch) {
+		d.inSlot.remove(slot)
+		if k, ok = keys.InSlot(v, slot); ok {
+			d.inSlot.add(slot, k.ID)
+		}
+	}
+	if ok {
+		if secret, err := d.open(v, k); err == nil {
+			return keys.Envelope{Wrapped: d.wrap(k.ID, secret, binding, plain)}, nil
+		}
+	}
+	return d.wrapIn(v.Context, slot, binding, plain)
+}
+
+func (d *DataKeys) wrap(id string, secret []byte, binding string, plain []byte) keys.Wrapped {
+	return keys.Wrapped(id + "." + encrypt(d.config.Random, derive(secret, wrapLabel), binding, plain))
+}
+
 // Move returns a wrapped key under the open data key of a slot. One of the bindings must fit.
 func (d *DataKeys) Move(ctx context.Context, wrapped keys.Wrapped, bindings []string, slot keys.Slot) (keys.Envelope, error) {
-	var err error = unreadable()
+	var err error = keys.Lost()
 	for _, binding := range bindings {
 		var plain []byte
 		if plain, err = d.Unwrap(ctx, wrapped, binding); err == nil {
@@ -186,7 +214,7 @@ func (d *DataKeys) wrapIn(ctx context.Context, slot keys.Slot, binding string, p
 	if err != nil {
 		return keys.Envelope{}, err
 	}
-	out.Wrapped = keys.Wrapped(id + "." + encrypt(d.config.Random, derive(secret, wrapLabel), binding, plain))
+	out.Wrapped = d.wrap(id, secret, binding, plain)
 	return out, nil
 }
 
@@ -218,7 +246,7 @@ func (d *DataKeys) Unwrap(ctx context.Context, wrapped keys.Wrapped, binding str
 	}
 	plain, ok := decrypt(derive(secret, wrapLabel), binding, ciphertext)
 	if !ok {
-		return nil, unreadable()
+		return nil, keys.Lost()
 	}
 	return plain, nil
 }

@@ -250,7 +250,7 @@ func TestPreloadFillsTheCacheOrGivesUp(t *testing.T) {
 	parts[1].Words = false
 	for limit, want := range map[int64]int64{1 << 20: s.Search.Stats().Bytes, 20 << 10: 0} {
 		starting, _ := cache.New(s.Engine, limit)
-		if err := starting.Preload(t.Context(), parts); err != nil || starting.Stats().Bytes != want {
+		if err := starting.Preload(t.Context(), parts, nil); err != nil || starting.Stats().Bytes != want {
 			t.Errorf("with %d bytes, the cache has %+v, want %d: %v", limit, starting.Stats(), want, err)
 		}
 	}

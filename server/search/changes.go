@@ -6,6 +6,7 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/search"
 	"github.com/weir-store/weir/core/rules"
+	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage"
 	"github.com/weir-store/weir/storage/key"
 )
@@ -71,6 +72,9 @@ func (c *Cache) route(w *storage.Write, revision uint64) {
 			c.changed(id, revision)
 		}
 	case key.ContentKey.ID: // the content of a destroyed key must not stay in memory
+		if _, parts := key.Decode(w.Key); urn.IsValid(urn.ID(parts.String()), urn.PrefixObject) {
+			return // a purge also writes the header
+		}
 		for _, s := range c.shards {
 			if s.source.Sealed {
 				c.drop(s)

@@ -133,7 +133,7 @@ func (l *load) wait(ctx context.Context, deadline <-chan time.Time) error {
 // maxParts is the number of parts that InUse returns.
 const maxParts = 5000
 
-// InUse returns the most recently used parts of each tenant, except for sealed content.
+// InUse returns the most recently used parts of each tenant, except for imports.
 func (c *Cache) InUse() []Part {
 	var shards []*shard
 	c.mu.Lock()
@@ -155,6 +155,6 @@ func (c *Cache) InUse() []Part {
 }
 
 // Preload loads the parts that another node uses. It returns early when ctx ends, and the load continues.
-func (c *Cache) Preload(ctx context.Context, parts []Part) error {
-	return c.start(&load{cache: c, parts: parts}).wait(ctx, nil)
+func (c *Cache) Preload(ctx context.Context, parts []Part, sealer op.Sealer) error {
+	return c.start(&load{cache: c, parts: parts, sealer: sealer}).wait(ctx, nil)
 }

@@ -146,7 +146,9 @@ func (c *Cache) update(s *shard) bool {
 func (l *load) fill(s *shard, needs search.Needs) (cost int) {
 	rows, release := l.cache.open(s.newest)
 	defer release()
-	v := &op.View{View: rows, Now: rows, Sealer: l.sealer}
+	newest, releaseNewest := l.cache.open(l.cache.engine.Published()) // versions and keys have no reliable history
+	defer releaseNewest()
+	v := &op.View{View: rows, Now: newest, Sealer: l.sealer}
 	return s.table.Fill(needs, func(id search.ID) *search.Document {
 		h, ok := objects.Find(v, urn.FromBytes(urn.PrefixObject, id))
 		if !ok {
@@ -158,7 +160,7 @@ func (l *load) fill(s *shard, needs search.Needs) (cost int) {
 			}
 			return h.Property(name)
 		}}
-		if x, ok := objects.FindVersion(v, h.ID, h.Version); ok {
+		if x, ok := objects.FindVersion(newest, h.ID, h.Version); ok {
 			d.Data, _, _ = x.Content(v)
 		}
 		return d

@@ -69,6 +69,9 @@ func (r *Runner) Status() (all []system.Task) {
 				return nil
 			})
 		}
+		if t.Progress != nil {
+			s.Progress, _ = Read(r.store, t.Progress) // after an error, the progress is absent
+		}
 		all = append(all, s)
 	}
 	return all

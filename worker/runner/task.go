@@ -22,6 +22,8 @@ type Task struct {
 	Blocking bool
 	// Position returns the last processed entry, for a task that follows the audit trail. It is called concurrently with Run.
 	Position func(v state.View) uint64
+	// Progress returns the rows that a task with an end has processed. It is called concurrently with Run.
+	Progress func(v state.View) uint64
 }
 
 // Store is the interface of the node for background tasks.

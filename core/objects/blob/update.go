@@ -78,8 +78,8 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, File]{
 	if err = cmp.Or(err, s.take(tx, file)); err != nil {
 		return File{}, err
 	}
-	file.Update(tx, data, "")
-	return s.show(tx.View()), nil
+	_, err = file.Update(tx, op.PlainText(data), op.Text{})
+	return s.show(tx.View()), err
 })
 
 func always(*op.View, any) bool { return true }

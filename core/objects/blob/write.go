@@ -92,9 +92,14 @@ func write(tx *op.Tx, parent urn.ID, d Data) (out File, created bool, err error)
 	}
 	if created = s.file == nil; created {
 		p, _ := objects.Find(tx, parent)
-		err = s.take(tx, objects.CreateFile(tx, p, data))
+		if p, err = objects.CreateFile(tx, p, op.PlainText(data)); err == nil {
+			err = s.take(tx, p)
+		}
 	} else {
-		s.file.Update(tx, data, "")
+		_, err = s.file.Update(tx, op.PlainText(data), op.Text{})
 	}
-	return s.show(v), created, err
+	if err != nil {
+		return out, false, err
+	}
+	return s.show(v), created, nil
 }

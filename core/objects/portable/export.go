@@ -176,10 +176,10 @@ func (in *ExportInput) selected(v *op.View, after urn.ID) (headers []*objects.He
 func exported(v *op.View, h *objects.Header, x *objects.Version) ExportedVersion {
 	e := ExportedVersion{
 		ID: h.ID, Type: h.Type, OwnerID: h.OwnerID, OrgID: h.OrgID, Lifecycle: h.Lifecycle,
-		Version: x.Number, CreatedAt: x.CreatedAt, CreatedBy: x.CreatedBy, Reason: x.Reason,
+		Version: x.Number, CreatedAt: x.CreatedAt, CreatedBy: x.CreatedBy, Reason: x.ShownReason(v),
 	}
 	content, _, ok := x.Content(v)
-	if ok && x.Sealed() { // a partner wrote it
+	if ok && h.IsImport() { // a partner wrote it
 		canonical, f := canon.Canonical(content)
 		content, ok = canonical, f == nil
 	}

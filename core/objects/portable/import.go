@@ -17,9 +17,9 @@ var Ops = objects.Ops
 // ImportItem is the data of a new or an existing object.
 type ImportItem struct {
 	Type   string  `json:"type" op:"required,compared=object_type,segment,min=1,max=128" doc:"the type of the object"`
-	Data   op.JSON `json:"data" op:"required,max=256KiB" doc:"the content, a JSON object"`
+	Data   op.JSON `json:"data" op:"required,content,max=256KiB" doc:"the content, a JSON object"`
 	ID     urn.ID  `json:"id,omitempty" op:"id=obj" doc:"an existing object, whose content is replaced"`
-	Reason string  `json:"reason,omitempty" op:"max=1024" doc:"reason for the change, kept in the history"`
+	Reason string  `json:"reason,omitempty" op:"content,max=1024" doc:"reason for the change, kept in the history"`
 }
 
 // ImportInput is the input of Import.

@@ -108,7 +108,7 @@ func (m *importer) itemError(index int, err error) (*op.ItemError, error) {
 	if e.ContractID != "" { // a verdict is in the basis already
 		return &e, nil
 	}
-	question := op.SubjectOf(m.in.Items[index].Data).Question("item-error", strconv.Itoa(index), e.Code, e.Constraint)
+	question := op.TextOf(m.tx, m.in.Items[index].Data).Subject().Question("item-error", strconv.Itoa(index), e.Code, e.Constraint)
 	_, err = m.tx.Ask(question, func(*op.Rehearsal) ([]byte, error) { return nil, op.Refusal{Fault: f.Explained()} })
 	if f, ok = fault.Of(err); !ok || m.tx.Outdated {
 		return nil, err
@@ -139,7 +139,7 @@ func (m *importer) holder(item ImportItem) (urn.ID, error) {
 	if err != nil {
 		return "", err
 	}
-	return unique.Holder(m.tx, m.in.Key, item.Type, org, m.tx.Caller.ID, item.Data)
+	return unique.Holder(m.tx, m.in.Key, item.Type, org, m.tx.Caller.ID, op.TextOf(m.tx, item.Data))
 }
 
 func (m *importer) create(item ImportItem) (ImportResult, error) {
@@ -172,8 +172,14 @@ func (m *importer) merge(h *objects.Header, item ImportItem) (ImportResult, erro
 	if err := m.mayUpdate(h.ID); err != nil {
 		return ImportResult{}, err
 	}
-	if x, ok := objects.FindVersion(m.tx, h.ID, h.Version); ok && contains(m.tx.View().Redact(h.ID, x.Body.Bytes), item.Data) {
-		return ImportResult{Status: Unchanged, ID: h.ID}, nil
+	v := m.tx.View()
+	x, _ := objects.FindVersion(v, h.ID, h.Version)
+	mask := v.Mask(h.ID)
+	same, err := objects.Evaluate(m.tx, []string{"contains", mask.Encode()}, func(texts [][]byte) ([]byte, error) {
+		return strconv.AppendBool(nil, contains(v.RedactWith(mask, h.ID, texts[0]), texts[1])), nil
+	}, x.Text(m.tx), op.TextOf(m.tx, item.Data))
+	if err != nil || string(same) == "true" {
+		return ImportResult{Status: Unchanged, ID: h.ID}, err
 	}
 	return m.update(objects.Patch.Operation, objects.PatchInput{ID: h.ID, Patch: item.Data, Reason: item.Reason})
 }

@@ -67,9 +67,13 @@ func (d digest) in(within urn.ID) digest {
 }
 
 // ask returns digest to a command, from its basis. The question omits the range, which may be an organization that the command creates.
-func (c *Constraint) ask(tx *op.Tx, h *objects.Header, subject op.Subject, content op.JSON) (d digest, err error) {
+func (c *Constraint) ask(tx *op.Tx, h *objects.Header, subject op.Subject, text op.Text) (d digest, err error) {
 	question := subject.Question("unique", strconv.FormatUint(c.Build, 10))
 	answer, err := tx.Ask(question, func(r *op.Rehearsal) ([]byte, error) {
+		content, err := text.Open(r)
+		if err != nil {
+			return nil, err
+		}
 		d, err := c.valuesDigest(r.View.Sealer, content)
 		return d[:], err
 	})

@@ -111,10 +111,10 @@ func Release(tx *op.Tx, object urn.ID) {
 
 // Holder returns the object that has the values of data under the active constraint with a name, in the range of a new
 // object of creator in org. It is empty if there is none. A constraint of the organization precedes one of the cluster.
-func Holder(tx *op.Tx, name, typ string, org, creator urn.ID, data op.JSON) (urn.ID, error) {
+func Holder(tx *op.Tx, name, typ string, org, creator urn.ID, data op.Text) (urn.ID, error) {
 	for _, c := range applying(tx, typ, org) {
 		if c.Name == name && c.Status == Active {
-			d, err := c.ask(tx, &objects.Header{OrgID: org, CreatedBy: creator}, op.SubjectOf(data), data)
+			d, err := c.ask(tx, &objects.Header{OrgID: org, CreatedBy: creator}, data.Subject(), data)
 			return c.holder(tx, d), err
 		}
 	}

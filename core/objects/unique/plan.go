@@ -91,7 +91,7 @@ func (p *planner) add(h *objects.Header, in *BuildInput) error {
 	if h.Lifecycle != objects.Active {
 		return nil
 	}
-	content := contentOf(p.began, h)
+	content := contentOf(p.v, h)
 	p.work += len(content) >> 11
 	d, err := p.c.digest(p.v.Sealer, h, content)
 	if d != (digest{}) {
@@ -109,7 +109,7 @@ func (p *planner) private(id urn.ID) (private bool) {
 	case !ok || h.OrgID != c.OrgID || h.HomeID != "":
 		return false
 	case h.Lifecycle == objects.Active:
-		return !c.creatorReads(p.v, p.created, id) || c.masked(c.asCreator(p.v), id, contentOf(p.created, h))
+		return !c.creatorReads(p.v, p.created, id) || c.masked(c.asCreator(p.v), id, contentOf(p.v, h))
 	case objects.DeletedBy(p.created, id, h.OwnerID):
 		return false
 	}
@@ -147,10 +147,11 @@ func (c *Constraint) masked(v *op.View, object urn.ID, content op.JSON) bool {
 	return seen == nil || !bytes.Equal(seen, c.values(content)) // the absence of a value must stay hidden too
 }
 
-// contentOf returns the newest content of an object that is not an import.
-func contentOf(v state.View, h *objects.Header) op.JSON {
+// contentOf returns the content of the version that a header of any time names; nil if it was erased.
+func contentOf(v *op.View, h *objects.Header) op.JSON {
 	x, _ := objects.FindVersion(v, h.ID, h.Version)
-	return x.Body.Bytes
+	content, _, _ := x.Content(v)
+	return content
 }
 
 // Restarts returns a step for each constraint whose digests have another key than the cluster, which was restored with a new

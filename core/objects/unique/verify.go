@@ -24,7 +24,7 @@ func Verify(v *op.View, object urn.ID) (problems []string) {
 			if v.Sealer == nil || c.Status == Building && stored == want {
 				continue
 			}
-			want, _ = c.digest(v.Sealer, h, contentOf(v.Now, h)) // an error shows as a difference
+			want, _ = c.digest(v.Sealer, h, contentOf(v, h)) // an error shows as a difference
 		}
 		if stored != want {
 			problems = append(problems, fmt.Sprintf("its values differ from its row under the unique constraint %s", c.ID()))

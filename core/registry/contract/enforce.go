@@ -39,7 +39,11 @@ func checkWrite(tx *op.Tx, change *objects.Changed) error {
 			budget = &Budget{}
 			r.Budget = budget
 		}
-		warning, f := Enforce(validatorFor(r.View, mask), all, change.Content, budget)
+		content, err := change.Content.Open(r)
+		if err != nil {
+			return nil, err
+		}
+		warning, f := Enforce(validatorFor(r.View, mask), all, content, budget)
 		if f != nil {
 			return nil, op.Refusal{Fault: fit(f, fullVerdicts-r.Size)}
 		}

@@ -1,7 +1,7 @@
 package redaction
 
 import (
-	"cmp"
+	"encoding/base64"
 	"encoding/json"
 	"slices"
 	"strings"
@@ -195,18 +195,24 @@ type storedField struct {
 	Short int
 }
 
-// MarshalJSON returns a form that identifies the mask, and from which UnmarshalJSON restores it.
-func (m *Mask) MarshalJSON() ([]byte, error) {
-	if m.root.field != nil {
-		return []byte("[]"), nil
+// Encode returns a text without spaces and quotes that identifies the mask; it is empty for nil.
+func (m *Mask) Encode() string {
+	if m == nil {
+		return ""
 	}
-	return json.Marshal(slicesx.Map(m.fields, func(f Field) storedField { return storedField{f, f.short} }))
+	var stored []storedField
+	if m.root.field == nil {
+		stored = slicesx.Map(m.fields, func(f Field) storedField { return storedField{f, f.short} })
+	}
+	b, _ := json.Marshal(stored) //nolint:errchkjson // texts and numbers
+	return base64.RawURLEncoding.EncodeToString(b)
 }
 
-// UnmarshalJSON implements json.Unmarshaler.
-func (m *Mask) UnmarshalJSON(b []byte) error {
+// Decode reverses Encode for a mask that is not nil. Any other text hides everything.
+func Decode(text string) *Mask {
 	var stored []storedField
-	err := json.Unmarshal(b, &stored)
-	*m = *cmp.Or(newMask(slicesx.Map(stored, func(f storedField) Field { f.short = f.Short; return f.Field })), Everything())
-	return err
+	if b, err := base64.RawURLEncoding.DecodeString(text); err != nil || json.Unmarshal(b, &stored) != nil || len(stored) == 0 {
+		return Everything()
+	}
+	return newMask(slicesx.Map(stored, func(f storedField) Field { f.short = f.Short; return f.Field }))
 }

@@ -1,0 +1,180 @@
+package objects
+
+import (
+	"bytes"
+	"encoding/base64"
+	"encoding/hex"
+	"iter"
+
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/keys"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/storage/key"
+)
+
+// Contents has the command by which the leader seals earlier content.
+var Contents = &op.Set{Noun: "content", Doc: "The steps that seal the content from before sealing was switched on."}
+
+// The limits of one step: the rows and bytes that it seals, and those that it reads.
+const (
+	rewriteRows  = 500
+	rewriteBytes = 1 << 20
+	scanRows     = 2000
+	scanBytes    = 4 << 20
+)
+
+// RewriteInput has the sealed forms of the next rows with plain content, in their order.
+type RewriteInput struct {
+	Rows []RewrittenRow `json:"rows,omitempty" op:"max=500" doc:"the rows"`
+}
+
+// RewrittenRow is the sealed form of a version or of a tombstone.
+type RewrittenRow struct {
+	Key    string `json:"key" op:"required,max=128" doc:"the key of the row, in hexadecimal"`
+	Sealed string `json:"sealed" op:"required" doc:"its encrypted parts, in base64"`
+}
+
+// Rewrite walks the rows itself, and ends at the first plain one that the input does not fit. So it misses no row that was
+// written after the leader read the state, and the input of a former leader does no harm.
+var Rewrite = op.NewCommand(Contents, op.Spec[RewriteInput, op.Nothing]{
+	Name:    "rewrite",
+	Since:   11,
+	Summary: "Replace the next versions and tombstones by their sealed forms.",
+	Access:  op.Internal("update"),
+	Example: RewriteInput{},
+	Undo:    op.Final(fault.Reason("content-sealed", "sealing is final")),
+	Growth:  true,
+}, func(tx *op.Tx, in RewriteInput) (none op.Nothing, _ error) {
+	s := SealingOf(tx)
+	if !s.On || s.Complete {
+		return none, nil
+	}
+	rows, last, ended := nextPlain(tx, s)
+	done := 0
+	for ; done < min(len(rows), len(in.Rows)) && rows[done].replace(tx, in.Rows[done]); done++ {
+		s.After = rows[done].key
+	}
+	if done == len(rows) {
+		s.After, s.Complete = last, ended
+	}
+	if done > 0 || s.Complete {
+		tx.Record(op.Record{
+			Action: "update", Entity: system.Entity, TargetID: system.Entity,
+			Metadata: []fault.Member{{Name: "sealed_rows", Value: int64(done)}, {Name: "complete", Value: s.Complete}},
+		})
+	}
+	s.Rows += uint64(done)
+	s.Put(tx)
+	return none, nil
+})
+
+// contentRow is a version or a tombstone.
+type contentRow struct {
+	key       key.Key
+	object    urn.ID
+	version   *Version
+	tombstone *Tombstone
+}
+
+// contentRows returns the rows that may have plain content, after the position of the sealing.
+func contentRows(v state.View, s Sealing) iter.Seq[contentRow] {
+	return func(yield func(contentRow) bool) {
+		if bytes.Compare(s.After, tombstones.Key()) < 0 {
+			for x := range versions.Scan(v, state.Range{Prefix: versions.Key(), After: s.After}) {
+				if x.Number == 1 && x.CreatedAt > s.Since { // this and all later objects were sealed from the start
+					break
+				}
+				if !yield(contentRow{key: versions.Key(x.ObjectID, x.Number), object: x.ObjectID, version: x}) {
+					return
+				}
+			}
+			s.After = nil
+		}
+		for t := range tombstones.Scan(v, state.Range{Prefix: tombstones.Key(), After: s.After}) {
+			if !yield(contentRow{key: tombstones.Key(t.ObjectID, t.ID), object: t.ObjectID, tombstone: t}) {
+				return
+			}
+		}
+	}
+}
+
+// nextPlain returns the plain rows of the next step, the last row that it has read, and whether none follows. The rows of one
+// object are adjacent in a step.
+func nextPlain(v state.View, s Sealing) (rows []contentRow, last key.Key, ended bool) {
+	last = s.After
+	var read, readBytes, size int
+	for r := range contentRows(v, s) {
+		plain, n := r.tombstone != nil && r.tombstone.Reason != "" && r.tombstone.Reason != withdrawn, 0
+		if r.version != nil {
+			plain, n = !r.version.Sealed(), len(r.version.Body.Bytes)+len(r.version.Reason)
+		}
+		if read == scanRows || readBytes > scanBytes || plain && len(rows) > 0 && (len(rows) == rewriteRows || size+n > rewriteBytes || r.object < rows[len(rows)-1].object) {
+			return rows, last, false
+		}
+		if read, readBytes, last = read+1, readBytes+n, r.key; plain {
+			rows, size = append(rows, r), size+n
+		}
+	}
+	return rows, last, true
+}
+
+// replace stores the sealed form of the row. It returns false if that was made for another row, or for another state of the keys.
+func (r *contentRow) replace(tx *op.Tx, with RewrittenRow) bool {
+	var s sealed
+	raw, err := base64.StdEncoding.DecodeString(with.Sealed)
+	if err != nil || with.Key != hex.EncodeToString(r.key) || state.Unmarshal(raw, &s) != nil {
+		return false
+	}
+	if _, exists := WrappedKey(tx, string(r.object)); exists == (s.Key != "") || s.storeKey(tx, r.object) != nil {
+		return false
+	}
+	if t := r.tombstone; t != nil {
+		t.Reason, t.SealedReason = "", s.Reason
+		ReplaceTombstone(tx, t)
+		return true
+	}
+	x := r.version
+	if x.Body = s.body(); s.Reason != nil {
+		x.Reason, x.SealedReason = "", s.Reason
+	}
+	ReplaceVersion(tx, x)
+	return true
+}
+
+// PlanRewrite returns the input for the next step. v must have the keyring.
+func PlanRewrite(v *op.View) (in RewriteInput, err error) {
+	rows, _, _ := nextPlain(v, SealingOf(v))
+	var k *ContentKey
+	for i, r := range rows {
+		var s sealed
+		if i == 0 || r.object != rows[i-1].object {
+			if k, err = s.keyOf(v, r.object); err != nil {
+				return in, err
+			}
+		}
+		random := v.Sealer.(keys.Wrapping).Random(2 * nonceSize) //nolint:forcetypeassert // it has opened or wrapped the key
+		if x := r.version; x == nil {
+			s.setReason(k, random[:nonceSize], []byte(r.tombstone.Reason))
+		} else if s.setData(k, random[nonceSize:], x.Body.Salt, x.Body.Bytes); x.Reason != "" && x.Reason != created {
+			s.setReason(k, random[:nonceSize], []byte(x.Reason))
+		}
+		raw, err := state.Marshal(&s)
+		if err != nil {
+			return in, err
+		}
+		in.Rows = append(in.Rows, RewrittenRow{Key: hex.EncodeToString(r.key), Sealed: base64.StdEncoding.EncodeToString(raw)})
+	}
+	return in, nil
+}
+
+// keyOf returns the key of an object, and adds it to s if it is new.
+func (s *sealed) keyOf(v *op.View, object urn.ID) (*ContentKey, error) {
+	if wrapped, ok := WrappedKey(v, string(object)); ok {
+		return unwrapKey(v, wrapped)
+	}
+	h, _ := Find(v, object)
+	return s.drawKey(v, keys.Owner{PrincipalID: h.OwnerID, OrgID: h.OrgID})
+}

@@ -1,0 +1,275 @@
+package objects
+
+import (
+	"slices"
+
+	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/keys"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// created is the reason of a first version for which the caller has given none.
+const created = "created"
+
+// reasonOf returns the member reason of an input, or a constant if it is absent.
+func reasonOf(tx *op.Tx, member, absent string) op.Text {
+	if member == "" {
+		return op.PlainText([]byte(absent))
+	}
+	return op.TextOf(tx, []byte(member))
+}
+
+// plainReason returns a reason unless it is hidden.
+func plainReason(reason op.Text) string {
+	plain, _ := reason.Plain()
+	return string(plain)
+}
+
+// append adds the next version to the object. It seals the texts that are hidden.
+func (h *Header) append(tx *op.Tx, data, reason op.Text, origin string) (*Version, error) {
+	s, err := h.seal(tx, data, reason)
+	if err != nil {
+		return nil, err
+	}
+	x := &Version{Reason: plainReason(reason), SealedReason: s.Reason}
+	if plain, ok := data.Plain(); ok {
+		x.Size, x.Body = uint64(len(plain)), Body{Alg: algPlain, Salt: tx.Random(), Bytes: plain}
+		x.Commitment = canon.Commit(x.Body.Salt, plain)
+	} else {
+		x.Size, x.Commitment, x.Body = s.Size, [32]byte(s.Commitment), s.body()
+	}
+	return h.insert(tx, x, origin), nil
+}
+
+// appendCopy adds a version with the data of an earlier one. Sealed data are copied as they are, so both have the same commitment.
+func (h *Header) appendCopy(tx *op.Tx, from *Version, reason op.Text, origin string) (*Version, error) {
+	if !from.Sealed() { // content.rewrite reaches the copy after the original
+		return h.append(tx, from.Text(tx), reason, origin)
+	}
+	if _, ok := WrappedKey(tx, string(h.ID)); !ok {
+		return nil, fault.New(fault.Erased, "%s", erased)
+	}
+	s, err := h.seal(tx, op.Text{}, reason)
+	if err != nil {
+		return nil, err
+	}
+	x := &Version{Reason: plainReason(reason), SealedReason: s.Reason, Size: from.Size, Commitment: from.Commitment, Body: Body{Alg: algSealed, Digest: from.Body.Digest}}
+	if x.Body.Bytes, err = from.ciphertext(tx); err != nil {
+		return nil, err
+	}
+	return h.insert(tx, x, origin), nil
+}
+
+func (h *Header) insert(tx *op.Tx, x *Version, origin string) *Version {
+	h.Version, h.UpdatedAt = h.Version+1, tx.Time()
+	x.ObjectID, x.Number, x.CreatedAt, x.Origin = h.ID, h.Version, h.UpdatedAt, origin
+	x.CreatedBy, x.OnBehalfOf = tx.Caller.Actor(), tx.Caller.OnBehalfOf()
+	versions.Insert(tx.Tx, x)
+	return x
+}
+
+// sealed is what a node has encrypted for one row. It is stored in log entries.
+type sealed struct {
+	// Key and DataKey are the keys.Envelope of the content key, if the object has none yet.
+	Key     keys.Wrapped  `cbor:"1,keyasint,omitempty"`
+	DataKey *keys.DataKey `cbor:"2,keyasint,omitempty"`
+	Reason  []byte        `cbor:"3,keyasint,omitempty"`
+	// The rest describes the data.
+	Commitment []byte `cbor:"4,keyasint,omitempty"`
+	Size       uint64 `cbor:"5,keyasint,omitempty"`
+	Digest     []byte `cbor:"6,keyasint,omitempty"`
+	Bytes      []byte `cbor:"7,keyasint,omitempty"`
+}
+
+func (s *sealed) body() Body { return Body{Alg: algSealed, Bytes: s.Bytes, Digest: s.Digest} }
+
+func (s *sealed) setData(k *ContentKey, nonce []byte, salt [32]byte, data []byte) {
+	sum := canon.Commit(salt, data)
+	s.Commitment, s.Size, s.Digest, s.Bytes = sum[:], uint64(len(data)), k.digest(data), k.Seal([nonceSize]byte(nonce), salt, data)
+}
+
+func (s *sealed) setReason(k *ContentKey, nonce, reason []byte) {
+	s.Reason = k.aead.Seal(slices.Clone(nonce), nonce, reason, forReason)
+}
+
+// storeKey stores the new key of an object, if s has one.
+func (s *sealed) storeKey(tx *op.Tx, object urn.ID) error {
+	if s.Key == "" {
+		return nil
+	}
+	wrapped, err := keys.Envelope{Wrapped: s.Key, New: s.DataKey}.AcceptAny(tx)
+	if err == nil {
+		contentKeys.Insert(tx.Tx, &storedKey{Ref: string(object), Wrapped: wrapped})
+	}
+	return err
+}
+
+// seal returns the texts that are hidden, encrypted under the key of the object. The first of them stores that key.
+func (h *Header) seal(tx *op.Tx, data, reason op.Text) (s sealed, err error) {
+	_, plainData := data.Plain()
+	if _, plain := reason.Plain(); plain && plainData {
+		return s, nil
+	}
+	var wrapped keys.Wrapped
+	if h.Version > 0 {
+		if wrapped, _ = WrappedKey(tx, string(h.ID)); wrapped == "" && current(tx, h).Sealed() {
+			return s, fault.New(fault.Erased, "%s", erased)
+		}
+	}
+	answer, err := h.askSealed(tx, wrapped, data, reason)
+	if f, ok := fault.Of(err); ok && f.Code == fault.PermissionDenied {
+		return s, new(*f) // no longer the refusal of the rehearsal, so that it enters the log and the audit trail
+	}
+	if err != nil {
+		return s, err
+	}
+	if err := state.Unmarshal(answer, &s); err != nil {
+		return s, err
+	}
+	if s.storeKey(tx, h.ID) != nil {
+		tx.Outdated = true
+		return s, op.OutdatedBasis()
+	}
+	return s, nil
+}
+
+// askSealed returns an encoded sealed from the basis. wrapped is the key of the object; empty if it has none.
+func (h *Header) askSealed(tx *op.Tx, wrapped keys.Wrapped, data, reason op.Text) ([]byte, error) {
+	why := reason.Subject()
+	return op.AskContent(tx, data.Subject().Question("seal", string(wrapped), string(why[:])), func(r *op.Rehearsal) ([]byte, error) {
+		var s sealed
+		k, err := rehearsedKey(r, wrapped)
+		if wrapped == "" {
+			owner := keys.Owner{PrincipalID: h.OwnerID, OrgID: h.OrgID}
+			if tx.CreatedID(owner.OrgID) { // it gets another ID when the command is applied
+				owner.OrgID = ""
+			}
+			if k, err = s.drawKey(r.View, owner); err == nil {
+				r.Keys = with(r.Keys, string(s.Key), k.secret)
+			}
+		}
+		if err != nil {
+			return nil, err
+		}
+		random := r.View.Sealer.(keys.Wrapping).Random(2*nonceSize + saltSize) //nolint:forcetypeassert // it has opened or wrapped the key
+		if _, plain := data.Plain(); !plain {
+			text, err := data.Open(r)
+			if err != nil {
+				return nil, err
+			}
+			s.setData(k, random[:nonceSize], [saltSize]byte(random[2*nonceSize:]), text)
+			r.Written = with(r.Written, [32]byte(s.Commitment), text)
+		}
+		if _, plain := reason.Plain(); !plain {
+			text, err := reason.Open(r)
+			if err != nil {
+				return nil, err
+			}
+			s.setReason(k, random[nonceSize:2*nonceSize], text)
+		}
+		return state.Marshal(&s)
+	})
+}
+
+// drawKey returns a new content key, and adds it to s.
+func (s *sealed) drawKey(v *op.View, owner keys.Owner) (*ContentKey, error) {
+	keyring, ok := v.Sealer.(keys.Wrapping)
+	if !ok {
+		return nil, errNoKeyring
+	}
+	secret := keyring.Random(keySize)
+	e, err := keyring.WrapIn(v, owner, KeyBinding, secret)
+	if err != nil {
+		return nil, err
+	}
+	s.Key, s.DataKey = e.Wrapped, e.New
+	return newContentKey(secret)
+}
+
+// rehearsedKey opens a key, which the rehearsal may have drawn itself. It returns nil for an empty one.
+func rehearsedKey(r *op.Rehearsal, wrapped keys.Wrapped) (k *ContentKey, err error) {
+	if secret, ok := r.Keys[string(wrapped)]; ok {
+		return newContentKey(secret)
+	}
+	if wrapped != "" {
+		k, err = unwrapKey(r.View, wrapped)
+	}
+	return k, err
+}
+
+func with[K comparable](m map[K][]byte, k K, value []byte) map[K][]byte {
+	if m == nil {
+		m = map[K][]byte{}
+	}
+	m[k] = value
+	return m
+}
+
+// Text returns the data of the version to a command.
+func (x *Version) Text(tx *op.Tx) op.Text {
+	if !x.Sealed() {
+		return op.PlainText(x.Body.Bytes)
+	}
+	return op.HiddenText(x.Commitment, func(r *op.Rehearsal) (data []byte, err error) {
+		if data, ok := r.Written[x.Commitment]; ok {
+			return data, nil
+		}
+		data, _, err = x.Open(r.View) // all other data were sealed before the command
+		if fault.Is(err, fault.Erased) {
+			return nil, refusal(err)
+		}
+		return data, err
+	})
+}
+
+// refusal makes a fault the answer to a question.
+func refusal(err error) error {
+	if f, ok := fault.Of(err); ok {
+		return op.Refusal{Fault: f}
+	}
+	return err
+}
+
+// Derive returns the text that fn makes of others. If one of them is hidden, so is the result: fn then runs in the rehearsal, and its
+// fault refuses the command there. about must name the caller, and all else that fn depends on.
+func Derive(about []string, fn func(texts [][]byte) ([]byte, error), from ...op.Text) (op.Text, error) {
+	texts, hidden := make([][]byte, len(from)), false
+	for i, t := range from {
+		var plain bool
+		texts[i], plain = t.Plain()
+		hidden = hidden || !plain
+	}
+	if !hidden {
+		made, err := fn(texts)
+		return op.PlainText(made), err
+	}
+	for _, t := range from {
+		name := t.Subject()
+		about = append(slices.Clip(about), string(name[:]))
+	}
+	var made []byte
+	return op.HiddenText(op.Subject{}.Question(about...), func(r *op.Rehearsal) (_ []byte, err error) {
+		if made != nil {
+			return made, nil
+		}
+		for i, t := range from {
+			if texts[i], err = t.Open(r); err != nil {
+				return nil, err
+			}
+		}
+		made, err = fn(texts)
+		return made, refusal(err)
+	}), nil
+}
+
+// Evaluate is Derive for a result that the command reads. It enters the log, so it must not contain content.
+func Evaluate(tx *op.Tx, about []string, fn func(texts [][]byte) ([]byte, error), from ...op.Text) ([]byte, error) {
+	t, err := Derive(about, fn, from...)
+	if result, ok := t.Plain(); ok {
+		return result, err
+	}
+	return tx.Ask(t.Subject().Question("value"), t.Open)
+}
