@@ -1,0 +1,198 @@
+package backup_test
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/weir-store/weir/core/backups"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/keys"
+	"github.com/weir-store/weir/internal/testkit"
+	"github.com/weir-store/weir/server/offline"
+	depot "github.com/weir-store/weir/storage/backup"
+	"github.com/weir-store/weir/worker/retention"
+)
+
+type in = map[string]any
+
+func newSealed(t *testing.T) *node {
+	t.Helper()
+	n := newNode(t, recipient)
+	n.call("cluster.configure", in{"seal_content": true, "keyring_copied": true})
+	return n
+}
+
+func (n *node) note(text string) any {
+	return n.call("object.create", in{"type": "note", "data": in{"text": text}})["id"]
+}
+
+func (n *node) purge(id any) {
+	n.t.Helper()
+	n.call("object.delete", in{"id": id})
+	n.call("object.purge", in{"id": id})
+	n.ok(retention.Sweep(n.t.Context(), n.Gateway))
+}
+
+// shows checks that the result of an operation contains a text.
+func (n *node) shows(text, name string, input in) {
+	n.t.Helper()
+	if got := fmt.Sprint(n.call(name, input)); !strings.Contains(got, text) {
+		n.t.Errorf("%s returns %s, want %s", name, got, text)
+	}
+}
+
+func (n *node) erased(id any) {
+	n.t.Helper()
+	testkit.Refused(n.t, fault.Erased, n.Admin(), "object.restore", in{"id": id})
+}
+
+// resume lets a restored node take a backup, which must pass its verification.
+func (n *node) resume() string {
+	n.t.Helper()
+	n.call("cluster.resume", in{})
+	id := n.pass(time.Minute)
+	n.health()
+	return id
+}
+
+func TestThePlaceFitsAtEachStepOfARotation(t *testing.T) {
+	t.Parallel()
+	n := newSealed(t)
+	kept := n.note("kept")
+	n.purge(n.note("purged"))
+	n.pass(0)
+	seen := ""
+	check := func() {
+		last, rings := read(n, backups.Load).Last.ID, n.keyrings()
+		if now := fmt.Sprint(last, rings[0].Keyring.Epochs(), len(rings)); now != seen {
+			seen = now
+			v := offline.Verification{Chain: must(depot.Find(t.Context(), n.scheduler.Place, last)), Dir: t.TempDir(), Keyrings: rings[:1]}
+			if r := must(v.Run(t.Context())); !r.Valid || r.Unopened != nil || r.Opened != 1 {
+				t.Fatalf("with %s: %+v", now, r)
+			}
+		}
+	}
+	n.rotate(keys.RotateInput{}, check)
+	if rings := n.keyrings(); len(rings) != 1 || fmt.Sprint(rings[0].Keyring.Epochs()) != "[2]" || n.kinds() != "FF" {
+		t.Fatalf("the place has %s and the backups %s", seen, n.kinds())
+	}
+	// The backup is from the middle of the rotation, which the restored cluster completes.
+	restored, _ := n.mustRestore(n.pass(0), nil)
+	restored.shows("kept", "object.get", in{"id": kept})
+	must(restored.rotator.Step(t.Context()))
+	if e := read(restored, keys.Load); e.Previous.Number != 0 {
+		t.Errorf("the epochs are %+v", e)
+	}
+}
+
+func TestRestoreOfAnOlderBackup(t *testing.T) {
+	t.Parallel()
+	n := newSealed(t)
+	kept, purged := n.note("kept"), n.note("purged")
+	n.call("object.update", in{"id": kept, "data": in{"text": "changed"}})
+	n.call("object.set_tier", in{"id": kept, "tier": "cold"})
+	open, destroyed := n.call("secret.create", in{"name": "a", "value": "hunter2"})["id"], n.call("secret.create", in{"name": "b", "value": "old"})["id"]
+	older, oldRings := n.pass(0), n.keyrings()
+	n.purge(purged)
+	n.call("secret.rotate", in{"id": destroyed, "value": "new"})
+	n.call("secret.destroy", in{"id": destroyed, "versions": []int{1}})
+	n.rotate(keys.RotateInput{}, func() {})
+	rotated := n.pass(0)
+	newest := n.pass(day)
+
+	check := func(from string, warnings int, change func(*offline.Restoration)) *node {
+		t.Helper()
+		restored, out := n.mustRestore(older, change)
+		if out.KeysFrom != from || out.ErasedKeys != 2 || len(out.Warnings) != warnings {
+			t.Errorf("restored %+v, want the keys of %s", out, from)
+		}
+		restored.shows("changed", "object.get", in{"id": kept})
+		restored.shows("kept", "object.get", in{"id": kept, "version": 1})
+		restored.shows("hunter2", "secret.reveal", in{"id": open})
+		restored.shows("destroyed", "secret.versions", in{"id": destroyed})
+		restored.erased(purged)
+		return restored
+	}
+	check(newest, 0, func(r *offline.Restoration) { r.Keyrings = oldRings })
+	n.damage(newest, "000001.zst")
+	restored := check(rotated, 1, nil)
+
+	for want, change := range map[error]func(*offline.Restoration){
+		offline.ErrKeysFrom:    func(r *offline.Restoration) { r.KeysFrom = newest },
+		offline.ErrEpochKeys:   func(r *offline.Restoration) { r.KeysFrom = older },
+		offline.ErrContentLost: func(r *offline.Restoration) { r.Keyrings = nil },
+	} {
+		if _, _, err := n.restore(older, change); !errors.Is(err, want) {
+			t.Errorf("got %v, want %v", err, want)
+		}
+	}
+	unpurged, _ := n.mustRestore(older, func(r *offline.Restoration) { r.KeysFrom, r.Keyrings = older, oldRings })
+	unpurged.shows("purged", "object.get", in{"id": purged})
+
+	// The keys of the restored cluster work: it writes, rotates and verifies.
+	restored.note("later")
+	restored.ok(retention.Sweep(t.Context(), restored.Gateway))
+	restored.resume()
+	restored.rotate(keys.RotateInput{}, func() {})
+	restored.shows("changed", "object.get", in{"id": kept})
+}
+
+func TestForksInOnePlace(t *testing.T) {
+	t.Parallel()
+	n := newSealed(t)
+	shared := n.note("shared")
+	fork := n.pass(0)
+	later := n.note("later")
+	abandoned := n.pass(day)
+
+	second, _ := n.mustRestore(fork, nil)
+	if second.pass(day) != "" {
+		t.Error("a restored cluster takes backups before it is resumed")
+	}
+	second.purge(shared)
+	ofSecond := second.resume()
+	if len(n.keyrings()) != 2 {
+		t.Errorf("%d keyrings are stored, but %s needs the one of its incarnation", len(n.keyrings()), abandoned)
+	}
+
+	// The newest backup lacks the key of the later note, but has not purged it.
+	third, out := second.mustRestore(abandoned, nil)
+	third.shows("later", "object.get", in{"id": later})
+	if out.Incarnation != 3 || out.KeysFrom != "" || len(out.Warnings) != 1 || !strings.Contains(out.Warnings[0], ofSecond) {
+		t.Errorf("restored %+v", out)
+	}
+	ofThird := third.resume()
+	all := must(depot.List(t.Context(), n.scheduler.Place))
+	if m := depot.Newest(all, nil); m.ID != ofThird {
+		t.Errorf("the newest backup is %s, want %s", m.ID, ofThird)
+	}
+
+	// An earlier incarnation deletes nothing of later ones. These delete what it has left behind.
+	n.pass(40 * day)
+	for _, id := range []string{ofSecond, ofThird} {
+		_, err := os.Stat(n.path(id, depot.ManifestName))
+		n.ok(err)
+	}
+	if third.pass(80 * day); third.kinds() != "F" || len(third.keyrings()) != 1 {
+		t.Errorf("the backups %s and %d keyrings remain", third.kinds(), len(third.keyrings()))
+	}
+}
+
+// Without sealing, an older backup that the keyring opens is restored as it is.
+func TestUnsealedBackupKeepsItsKeys(t *testing.T) {
+	t.Parallel()
+	n := newNode(t, recipient)
+	id := n.call("secret.create", in{"name": "a", "value": "hunter2"})["id"]
+	older := n.pass(0)
+	n.call("secret.rotate", in{"id": id, "value": "new"})
+	n.call("secret.destroy", in{"id": id, "versions": []int{1}})
+	n.pass(day)
+	restored, out := n.mustRestore(older, nil)
+	if restored.shows("hunter2", "secret.reveal", in{"id": id}); out.KeysFrom != "" {
+		t.Errorf("restored %+v", out)
+	}
+}
