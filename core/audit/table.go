@@ -142,9 +142,8 @@ type checkpoint struct {
 }
 
 var checkpoints = state.NewTable(state.Spec[checkpoint]{
-	Space:      key.AuditCheckpoint,
-	Key:        func(c *checkpoint) key.Key { return state.Key(key.AuditCheckpoint, c.Size) },
-	References: func(c *checkpoint, to func(key.Key)) { to(state.Key(key.Audit, c.Sequence)) },
+	Space: key.AuditCheckpoint,
+	Key:   func(c *checkpoint) key.Key { return state.Key(key.AuditCheckpoint, c.Size) },
 })
 
 // Key is a public key of the log.

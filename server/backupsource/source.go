@@ -114,24 +114,29 @@ func (b *Source) stream(write func(ctx context.Context, w io.Writer) error) io.R
 	from, to := io.Pipe()
 	// A reader that has stalled must not hold up a node that stops.
 	release := context.AfterFunc(ctx, func() { _ = to.CloseWithError(context.Canceled) })
+	ended := make(chan struct{})
 	b.running.Go(func() {
+		defer close(ended)
 		defer cancel()
 		defer release()
 		_ = to.CloseWithError(write(ctx, to)) // never fails
 	})
-	return &backupReader{from, cancel}
+	return &backupReader{from, cancel, ended}
 }
 
 // backupReader reads a backup. Closing it cancels the backup.
 type backupReader struct {
 	*io.PipeReader
 	cancel context.CancelFunc
+	ended  <-chan struct{}
 }
 
-// Close implements io.Closer.
+// Close implements io.Closer. The next backup can begin when it returns.
 func (r *backupReader) Close() error {
 	r.cancel()
-	return r.PipeReader.Close()
+	err := r.PipeReader.Close()
+	<-r.ended
+	return err
 }
 
 // Prepare prepares a backup and blocks others. It implements gateway.Stream.

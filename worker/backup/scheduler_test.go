@@ -37,7 +37,7 @@ func TestWeeksAndExpiry(t *testing.T) {
 		t.Error("no later backup is verified, or a plain keyring is stored")
 	}
 	n.call("cluster.pause", in{})
-	n.pass(2 * day)
+	n.pass(2*day - time.Second)
 	n.health(backups.KeyringNotStored)
 	n.pass(100 * day)
 	n.health(backups.TooOld, backups.KeyringNotStored)
