@@ -25,6 +25,21 @@ tests:
             exp_annotations: {summary: 'The last backup of the cluster ended more than two days ago.'}
       - {alertname: WeirBackupLate, eval_time: 15d, exp_alerts: *late}
 
+  - name: a backup schedule that fails for a day
+    interval: 6h
+    input_series:
+      - {series: 'up{job="weir",instance="a1"}', values: '1x12'}
+      - {series: 'weir_cluster_info{job="weir",instance="a1",cluster_id="one"}', values: '1x12'}
+      - {series: 'backup_schedule_failing{job="weir",instance="a1"}', values: '0x3 1x3 0x4'}
+    alert_rule_test:
+      - {alertname: WeirBackupFailing, eval_time: 18h}
+      - alertname: WeirBackupFailing
+        eval_time: 36h
+        exp_alerts:
+          - exp_labels: {severity: ticket, cluster_id: one}
+            exp_annotations: {summary: 'Scheduled backups are missing, too old or damaged; run weir backup health.'}
+      - {alertname: WeirBackupFailing, eval_time: 54h}
+
   - name: certificates that are renewed, and those that are not
     interval: 6h
     input_series: # 90 days, 6 days, and 30 days that are renewed after 20

@@ -144,7 +144,7 @@ func unpackNewer(ctx context.Context, d backup.Depot, id, dir string, damaged ma
 	if i := slices.IndexFunc(c.Manifests, func(m *backup.Manifest) bool { return damaged[m.ID] }); i >= 0 {
 		return nil, &backup.Damage{File: path.Join(c.Manifests[i].ID, backup.ManifestName), What: "describes a damaged backup"}
 	}
-	u, err := Unpack(ctx, c, dir, nil)
+	u, err := Unpack(ctx, c, dir, readOnly, nil)
 	if err != nil {
 		return nil, errors.Join(err, os.RemoveAll(dir))
 	}

@@ -26,6 +26,7 @@ import (
 	"github.com/weir-store/weir/server/keyring"
 	"github.com/weir-store/weir/storage/backup"
 	"github.com/weir-store/weir/storage/backup/bucket"
+	"github.com/weir-store/weir/storage/badgerdb"
 	"github.com/weir-store/weir/worker"
 )
 
@@ -124,7 +125,7 @@ func (r *Restoration) Run(ctx context.Context) (*Restored, error) {
 	if err != nil {
 		return nil, err
 	}
-	u, err := Unpack(ctx, r.Chain, heir.EngineDir(), r.Progress)
+	u, err := Unpack(ctx, r.Chain, heir.EngineDir(), badgerdb.Options{}, r.Progress)
 	if _, damaged := errors.AsType[*backup.Damage](err); damaged { // the attempt with another backup needs an empty directory
 		return nil, cmp.Or(heir.Abort(), err)
 	}

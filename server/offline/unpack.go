@@ -28,14 +28,17 @@ type Unpacked struct {
 
 var pointUnpacked = failpoint.New("restore.unpacked")
 
+// readOnly suits a state that takes no writes. A node verifies backups beside its own engine, so memory counts.
+var readOnly = badgerdb.Options{MemTableSize: 8 << 20}
+
 // Unpack restores a backup into the directory of an engine. It calls progress, unless that
 // is nil, with the number of bytes read since the last call.
-func Unpack(ctx context.Context, c *backup.Chain, dir string, progress func(bytes int64)) (*Unpacked, error) {
+func Unpack(ctx context.Context, c *backup.Chain, dir string, o badgerdb.Options, progress func(bytes int64)) (*Unpacked, error) {
 	source, err := c.Open(ctx, progress)
 	if err != nil {
 		return nil, err
 	}
-	engine, err := badgerdb.Open(dir, badgerdb.Options{})
+	engine, err := badgerdb.Open(dir, o)
 	if err != nil {
 		return nil, err
 	}

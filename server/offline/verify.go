@@ -61,7 +61,7 @@ func (v *Verification) Run(ctx context.Context) (report *Report, err error) {
 	if err != nil || len(found) > 0 {
 		return report, err
 	}
-	u, err := Unpack(ctx, v.Chain, filepath.Join(v.Dir, "state"), v.transfer("restored", bytes))
+	u, err := Unpack(ctx, v.Chain, filepath.Join(v.Dir, "state"), readOnly, v.transfer("restored", bytes))
 	if damage, ok := errors.AsType[*backup.Damage](err); ok {
 		report.Damage = append(report.Damage, damage.Error())
 		return report, nil

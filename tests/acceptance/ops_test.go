@@ -58,7 +58,7 @@ func TestA8_01Metrics(t *testing.T) {
 			}
 		}
 		for _, name := range []string{
-			`weir_nodes_silent`, `backup_ended_seconds`, `backup_failed_total`, `raft_outcome_unknown_total`, `fsm_clock_lag_seconds`, `snapshot_installed_total`,
+			`weir_nodes_silent`, `backup_ended_seconds`, `backup_last_success_timestamp_seconds`, `backup_failed_total`, `raft_outcome_unknown_total`, `fsm_clock_lag_seconds`, `snapshot_installed_total`,
 			`http_server_exceptions_total{method="GET",route="unmatched"}`, `ratelimit_rejected_total`,
 			`authz_decisions_total{effect="deny"}`, `idempotency_replays_total`, `idempotency_conflicts_total`,
 			`lockouts_total`, `quota_rejected_total{metric="members"}`,

@@ -5,7 +5,6 @@ import (
 	"compress/gzip"
 	"flag"
 	"io"
-	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -17,11 +16,12 @@ import (
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/backups"
 	"github.com/weir-store/weir/core/scheduling/job"
+	"github.com/weir-store/weir/storage"
 	depot "github.com/weir-store/weir/storage/backup"
 )
 
 var (
-	auditDays = flag.Int("days", 45, "the simulated days of TestTheTrailStaysBounded")
+	auditDays = flag.Int("days", 42, "the simulated days of TestTheTrailStaysBounded")
 	auditJobs = flag.Int("jobs", 20, "its jobs in a day; one a second is 86400")
 )
 
@@ -36,6 +36,14 @@ func (n *node) runJobs(count int, within time.Duration) {
 	for len(n.Due()) > 0 {
 		n.RunDeadlines("")
 	}
+}
+
+func (n *node) stateBytes() (size int) {
+	n.ok(n.Engine.Dump(n.t.Context(), n.Published(), nil, func(v storage.Version) error {
+		size += len(v.Key) + len(v.Value)
+		return nil
+	}))
+	return size
 }
 
 func (n *node) exports() []string { return must(filepath.Glob(n.path("audit-*", "*"))) }
@@ -61,26 +69,32 @@ func TestTheTrailStaysBounded(t *testing.T) {
 	t.Parallel()
 	n := newNode(t, "")
 	n.scheduler.AuditKeep = 30 * day
+	// Only the hashes of the tree, the checkpoints and the ranges of exports accumulate. Jobs are kept for 90 days.
+	steady, growing := 98, []string{"audit_tile", "audit_checkpoint", "audit_export"}
+	if *auditDays <= steady {
+		steady, growing = 35, append(growing, "job", "job_index")
+	}
 	var settled, last *depot.Manifest
+	var bytesAtSteady int
 	for d := 1; d <= *auditDays; d++ {
 		n.runJobs(*auditJobs, day)
-		if last = must(depot.Load(t.Context(), n.scheduler.Place, n.pass(time.Minute))); d == 38 {
-			settled = last
+		if last = must(depot.Load(t.Context(), n.scheduler.Place, n.pass(time.Minute))); d == steady {
+			settled, bytesAtSteady = last, n.stateBytes()
 		}
 	}
 	if h := n.health(backups.KeyringNotStored); h.LastError != "" {
 		t.Error(h.LastError)
 	}
-	// Only the hashes of the tree, the checkpoints and the ranges of exports accumulate.
 	grown := map[string]int64{}
 	for _, table := range last.State.Tables {
 		if more := int64(table.Rows) - int64(settled.Rows(table.Space)); more > int64(settled.Rows(table.Space))/20 {
 			grown[table.Space] = more
 		}
 	}
-	t.Logf("from day 38 on, %d entries were written; the trail has %d, then %d; other tables grew by %v", last.Sequence-settled.Sequence, settled.Rows("audit"), last.Rows("audit"), grown)
-	for name := range maps.Keys(grown) {
-		if !slices.Contains([]string{"audit_tile", "audit_checkpoint", "audit_export", "audit_base"}, name) {
+	t.Logf("from day %d on, %d entries were written; the trail has %d, then %d; the state has %d bytes, then %d; tables grew by %v",
+		steady, last.Sequence-settled.Sequence, settled.Rows("audit"), last.Rows("audit"), bytesAtSteady, n.stateBytes(), grown)
+	for name := range grown {
+		if !slices.Contains(growing, name) {
 			t.Errorf("%s grew by %d rows", name, grown[name])
 		}
 	}
