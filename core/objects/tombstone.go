@@ -38,7 +38,9 @@ var tombstones = state.NewTable(state.Spec[Tombstone]{
 	Key:   func(t *Tombstone) key.Key { return state.Key(key.Tombstone, t.ObjectID, t.ID) },
 	References: func(t *Tombstone, to func(key.Key)) {
 		to(state.Key(key.ObjectVersion, t.ObjectID, t.LastVersion))
-		to(state.Key(key.Principal, string(t.TombstonedBy)))
+		if t.TombstonedBy != op.System {
+			to(state.Key(key.Principal, string(t.TombstonedBy)))
+		}
 	},
 })
 
