@@ -70,7 +70,7 @@ func (l *leaderTasks) tasks(store *gateway.Gateway, catalog *op.Catalog) []runne
 func (l *leaderTasks) founder(store runner.Store) *worker.Founder {
 	c := l.config
 	return &worker.Founder{
-		Store: store, ClusterID: l.backend.cluster.ClusterID, Level: l.backend.cluster.CommonLevel,
+		Store: store, ClusterID: l.backend.cluster.ClusterID, Level: l.backend.cluster.CommonLevel, Seal: c.Keyring.AllowSealing(),
 		Root: worker.FirstKey{Given: c.RootKey, File: filepath.Join(c.Data, datadir.RootKeyFile)},
 		Host: worker.FirstKey{Given: c.HostKey, File: filepath.Join(c.Data, datadir.HostKeyFile)},
 	}

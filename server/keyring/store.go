@@ -23,6 +23,13 @@ type Settings struct {
 	// ExternalPath is empty if External is the file in the data directory: then it only replaces a new keyring.
 	External     *File
 	ExternalPath string
+	// Disposable reports that the node is for development, so that the loss of its keyring does no harm.
+	Disposable bool
+}
+
+// AllowSealing reports whether a new cluster seals content, which is lost with the keyring.
+func (s *Settings) AllowSealing() bool {
+	return s.Disposable || len(s.Wrappers) > 0 || s.Recipient != ""
 }
 
 // Options configure a Store.

@@ -103,6 +103,7 @@ func Dev() *cobra.Command {
 		if err != nil {
 			return err
 		}
+		config.Keyring.Disposable = true
 		warn(config.Log, s)
 		ctx, stop := context.WithCancel(c.Context())
 		defer stop()
