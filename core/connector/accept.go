@@ -36,11 +36,12 @@ var Accept = op.NewCommand(Ops, op.Spec[AcceptInput, Connector]{
 		fault.InvitationDamaged, fault.InvitationExpired, fault.InvitationUsed, fault.UnsupportedProtocol, fault.TermsRefused, fault.ProofInvalid,
 		fault.Unreachable, fault.ClockSkew, fault.StatementInvalid,
 	}, createFaults...),
-	Example: AcceptInput{OrgID: exampleOrg, Invitation: op.JSON(`{"format":"weir-invitation/1"}`)},
-	Result:  exampleIn(Pending),
-	Undo:    op.Final("end it with connector.reject"),
-	Alone:   true,
-	Needs:   []op.Service{needsSeeds, needsNetwork},
+	Example:    AcceptInput{OrgID: exampleOrg, Invitation: op.JSON(`{"format":"weir-invitation/1"}`)},
+	Result:     exampleIn(Pending),
+	Undo:       op.Final("end it with connector.reject"),
+	Alone:      true,
+	Needs:      []op.Service{needsSeeds, needsNetwork},
+	NeedsBasis: drawsKey,
 	Prepare: func(env op.Env, in *AcceptInput) (_ string, err error) {
 		in.Prepared, err = prepareAcceptance(env, in)
 		in.Invitation = nil

@@ -103,6 +103,19 @@ func localSide(v *op.View, keys Keys, orgID urn.ID) (*local, error) {
 // newKey returns a random key for imports.
 func newKey(env op.Env) (op.Sealed, error) { return env.Seal(hex.EncodeToString(env.Random(32))) }
 
+// drawsKey is Spec.NeedsBasis for objects.PutImportKey.
+func drawsKey(v *op.View, _ any) bool { return objects.SealingOf(v).On }
+
+// A connector is closed only after its key is destroyed.
+var _ = objects.SetImportOwner(func(v state.View, ref string) urn.ID {
+	for _, c := range Open(v) {
+		if c.KeyRef == ref {
+			return c.OrgID
+		}
+	}
+	return ""
+})
+
 // notPrepared is the fault for a caller that got its rights between Prepare and the log.
 func notPrepared() *fault.Fault {
 	return fault.New(fault.PreconditionFailed, "your rights have changed during the request; repeat it")
@@ -129,7 +142,7 @@ func create(tx *op.Tx, c *Row, p *Prepared, a *wire.Agreement) *fault.Fault {
 	if f != nil {
 		return f
 	}
-	objects.PutContentKey(tx, c.KeyRef, p.Key)
+	objects.PutImportKey(tx, c.KeyRef, c.OrgID, p.Key)
 	c.keep(tx, c.agreementOf(tx, p.Agreement, a, tx.Caller.ID))
 	updateFlow(tx, c.ID, func(f *Flow) { f.Known = c.Incarnation })
 	return nil

@@ -56,8 +56,9 @@ var Invite = op.NewCommand(Ops, op.Spec[InviteInput, Invitation]{
 		}
 		return in.check()
 	},
-	Prepare:  prepareInvitation,
-	Assemble: func(out *Invitation, file string) { out.Invitation = op.JSON(file) },
+	Prepare:    prepareInvitation,
+	NeedsBasis: drawsKey,
+	Assemble:   func(out *Invitation, file string) { out.Invitation = op.JSON(file) },
 }, func(tx *op.Tx, in InviteInput) (Invitation, error) {
 	if in.Prepared == nil {
 		return Invitation{}, notPrepared()

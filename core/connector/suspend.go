@@ -49,21 +49,23 @@ type ResumeInput struct {
 
 // Resume ends the suspension by this side.
 var Resume = op.NewCommand(Ops, op.Spec[ResumeInput, Connector]{
-	Name:    "resume",
-	Since:   Since,
-	Summary: "End your suspension of a connector.",
-	Doc:     "After a restore, first make sure that the connector was not revoked after the backup. It stays suspended while the partner has suspended it too.",
-	Route:   "POST /v1/connectors/{id}/resume",
-	Access:  op.Anyone("resume"),
-	Faults:  manageFaults(fault.ConnectorInactive, fault.OrgNotActive),
-	Example: ResumeInput{ID: ExampleID},
-	Result:  example,
-	Undo:    op.Final("the partner keeps the statement; use connector.suspend"),
+	Name:       "resume",
+	Since:      Since,
+	Summary:    "End your suspension of a connector.",
+	Doc:        "After a restore, first make sure that the connector was not revoked after the backup. It stays suspended while the partner has suspended it too.",
+	Route:      "POST /v1/connectors/{id}/resume",
+	Access:     op.Anyone("resume"),
+	Faults:     manageFaults(fault.ConnectorInactive, fault.OrgNotActive),
+	Example:    ResumeInput{ID: ExampleID},
+	Result:     example,
+	Undo:       op.Final("the partner keeps the statement; use connector.suspend"),
+	NeedsBasis: func(v *op.View, in any) bool { return in.(ResumeInput).Key != "" && drawsKey(v, in) },
 	Prepare: func(env op.Env, in *ResumeInput) (string, error) {
 		return "", op.Inspect(env, func(v *op.View) (err error) {
 			if c, ok := Find(v, in.ID); ok && c.SuspendedBy.Local == wire.ReasonRestored {
 				v.Sealer = env
-				if _, readable := objects.OpenContentKey(v, c.KeyRef); !readable {
+				var lost bool
+				if lost, err = objects.ContentKeyLost(v, c.KeyRef); lost {
 					in.Key, err = newKey(env)
 				}
 			}
@@ -90,7 +92,7 @@ var Resume = op.NewCommand(Ops, op.Spec[ResumeInput, Connector]{
 		// Imports under the old key count as missing, so the partner sends them again.
 		objects.DestroyContentKey(tx, c.KeyRef)
 		c.KeyRef = string(tx.NewID(urn.PrefixConnector))
-		objects.PutContentKey(tx, c.KeyRef, in.Key)
+		objects.PutImportKey(tx, c.KeyRef, c.OrgID, in.Key)
 	}
 	restored := c.SuspendedBy.Local == wire.ReasonRestored
 	resume(tx, c, wire.ReasonOperator)

@@ -79,7 +79,7 @@ func (h *Header) checkAgain(tx *op.Tx) error {
 		return nil
 	}
 	if h.IsFile() {
-		return checkReturned(tx, h)
+		return fileLayer.Returned(tx, h)
 	}
 	if !checked(tx, h.Type, h.OrgID) {
 		return nil

@@ -62,6 +62,11 @@ func (x *Version) EncodeRow() []byte {
 		place, _ := state.Marshal(x.Body.Cold) // numbers and bytes cannot fail
 		body.Encoded = append(body.Encoded, place...)
 	}
+	if x.Body.File != nil {
+		body.Field(8)
+		facts, _ := state.Marshal(x.Body.File) // as above
+		body.Encoded = append(body.Encoded, facts...)
+	}
 	w.Encoded = body.Encoded
 	optional(&w, 10, x.OnBehalfOf)
 	if x.OriginVersion != 0 {

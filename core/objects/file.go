@@ -69,14 +69,49 @@ func CreateFile(tx *op.Tx, parent *Header, data op.Text) (*Header, error) {
 // Show returns the newest version of an object as a response.
 func Show(v *op.View, h *Header) Object { return newObject(v, h, current(v, h)) }
 
-// checkReturned is the function of OnFileReturn.
-var checkReturned func(tx *op.Tx, file *Header) error
+// FileFacts are what commands know about a sealed version of a file.
+type FileFacts struct {
+	// Name is the keyed digest of the parent and the key. Bytes is a digest of the SHA-256 under the content key.
+	Name        []byte     `cbor:"1,keyasint,omitempty"`
+	Bytes       []byte     `cbor:"2,keyasint,omitempty"`
+	RetainUntil state.Time `cbor:"3,keyasint,omitempty"`
+}
 
-// OnFileReturn sets the function that is called instead of the checks of OnChange after a restore or a rollback has left a
-// file active. An error undoes the change. Call it only to initialize a package variable.
-func OnFileReturn(f func(tx *op.Tx, file *Header) error) bool {
-	checkReturned = f
+// FileLayer has the functions of the layer that knows the data of files.
+type FileLayer struct {
+	// Returned is called instead of the checks of OnChange after a restore or a rollback has left a file active. An error undoes the change.
+	Returned func(tx *op.Tx, file *Header) error
+	// Facts is called on the node that seals data.
+	Facts func(v *op.View, parent urn.ID, k *ContentKey, data []byte) (*FileFacts, error)
+	// Sealing is called before Rewrite replaces a plain version.
+	Sealing func(tx *op.Tx, plain *Version, facts *FileFacts)
+}
+
+var fileLayer FileLayer
+
+// SetFileLayer must be called only to initialize a package variable.
+func SetFileLayer(l FileLayer) bool {
+	fileLayer = l
 	return true
+}
+
+// fileFacts returns nil unless the object is a file.
+func (h *Header) fileFacts(v *op.View, k *ContentKey, data []byte) (*FileFacts, error) {
+	if !h.IsFile() {
+		return nil, nil //nolint:nilnil // see above
+	}
+	return fileLayer.Facts(v, h.ParentID, k, data)
+}
+
+// RetainUntil returns the member retain_until of a version of a file; 0 if it has none.
+func (x *Version) RetainUntil() (until state.Time) {
+	if x.Body.File != nil {
+		return x.Body.File.RetainUntil
+	}
+	if !x.Sealed() {
+		_ = op.Unmarshal(canon.Peek(x.Body.Bytes, "retain_until"), &until) // it fails for an absent member
+	}
+	return until
 }
 
 var retained = fault.Reason("file-retained", "the file is retained, so it cannot be changed, renamed, deleted or rolled back; wait until retain_until has passed")
@@ -86,8 +121,8 @@ func (h *Header) CheckRetention(v state.View, at state.Time) *fault.Fault {
 	if !h.IsFile() {
 		return nil
 	}
-	var until state.Time
-	if text := canon.Peek(current(v, h).Body.Bytes, "retain_until"); text == nil || op.Unmarshal(text, &until) != nil || until <= at {
+	until := current(v, h).RetainUntil()
+	if until <= at {
 		return nil
 	}
 	return fault.New(fault.LegalHold, "%s", retained).With("retain_until", until.String())

@@ -25,7 +25,7 @@ const KeyBinding = "weir/content"
 type storedKey struct {
 	Ref    string    `cbor:"1,keyasint"`
 	Sealed op.Sealed `cbor:"2,keyasint"`
-	// Wrapped replaces Sealed for a key under a data key of its owner: that of an object or of an upload.
+	// Wrapped replaces Sealed for a key under a data key of its owner. Only a cluster that does not seal content has others, for imports.
 	Wrapped keys.Wrapped `cbor:"3,keyasint,omitempty"`
 }
 
@@ -42,7 +42,7 @@ func PutContentKey(tx *op.Tx, ref string, sealed op.Sealed) {
 	contentKeys.Put(tx.Tx, &storedKey{Ref: ref, Sealed: sealed})
 }
 
-// PutWrappedKey stores the key of an upload.
+// PutWrappedKey stores the key of an upload or of imports.
 func PutWrappedKey(tx *op.Tx, ref string, wrapped keys.Wrapped) {
 	discardKey(tx, ref)
 	contentKeys.Put(tx.Tx, &storedKey{Ref: ref, Wrapped: wrapped})
@@ -97,6 +97,15 @@ func OpenContentKey(v *op.View, ref string) (*ContentKey, bool) {
 	return k, err == nil
 }
 
+// ContentKeyLost reports whether no later attempt will open a key either.
+func ContentKeyLost(v *op.View, ref string) (bool, error) {
+	_, err := openKey(v, ref)
+	if err != nil && (keys.IsLost(err) || fault.Is(err, fault.Erased)) {
+		return true, nil
+	}
+	return false, err
+}
+
 // openKey is OpenContentKey with the reason for a failure.
 func openKey(v *op.View, ref string) (*ContentKey, error) {
 	stored, ok := contentKeys.Get(v.Now, state.Key(key.ContentKey, ref))
@@ -141,8 +150,8 @@ func (k *ContentKey) open(sealed, purpose []byte) (plain []byte, ok bool) {
 	return plain, err == nil
 }
 
-// digest returns Body.Digest, under a key that is derived from this one.
-func (k *ContentKey) digest(data []byte) []byte {
+// Digest returns a digest such as Body.Digest, under a key that is derived from this one.
+func (k *ContentKey) Digest(data []byte) []byte {
 	derived := canon.HMAC(k.secret, []byte("weir/content-digest"))
 	sum := canon.HMAC(derived[:], data)
 	return sum[:digestSize]

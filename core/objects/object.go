@@ -92,6 +92,8 @@ type Body struct {
 	Digest []byte `cbor:"6,keyasint,omitempty"`
 	// Cold replaces Bytes for a version in the cold tier.
 	Cold *Cold `cbor:"7,keyasint,omitempty"`
+	// File is set for a sealed version of a file.
+	File *FileFacts `cbor:"8,keyasint,omitempty"`
 }
 
 var headers = state.NewTable(state.Spec[Header]{

@@ -31,7 +31,7 @@ type RewriteInput struct {
 	Rows []RewrittenRow `json:"rows,omitempty" op:"max=500" doc:"the rows"`
 }
 
-// RewrittenRow is the sealed form of a version or of a tombstone.
+// RewrittenRow is the sealed form of a version, of a tombstone, or of the key of imports.
 type RewrittenRow struct {
 	Key    string `json:"key" op:"required,max=128" doc:"the key of the row, in hexadecimal"`
 	Sealed string `json:"sealed" op:"required" doc:"its encrypted parts, in base64"`
@@ -71,12 +71,13 @@ var Rewrite = op.NewCommand(Contents, op.Spec[RewriteInput, op.Nothing]{
 	return none, nil
 })
 
-// contentRow is a version or a tombstone.
+// contentRow is a version, a tombstone, or the key of imports.
 type contentRow struct {
 	key       key.Key
 	object    urn.ID
 	version   *Version
 	tombstone *Tombstone
+	importKey *storedKey
 }
 
 // contentRows returns the rows that may have plain content, after the position of the sealing.
@@ -93,8 +94,16 @@ func contentRows(v state.View, s Sealing) iter.Seq[contentRow] {
 			}
 			s.After = nil
 		}
-		for t := range tombstones.Scan(v, state.Range{Prefix: tombstones.Key(), After: s.After}) {
-			if !yield(contentRow{key: tombstones.Key(t.ObjectID, t.ID), object: t.ObjectID, tombstone: t}) {
+		if bytes.Compare(s.After, contentKeys.Key()) < 0 {
+			for t := range tombstones.Scan(v, state.Range{Prefix: tombstones.Key(), After: s.After}) {
+				if !yield(contentRow{key: tombstones.Key(t.ObjectID, t.ID), object: t.ObjectID, tombstone: t}) {
+					return
+				}
+			}
+			s.After = nil
+		}
+		for k := range importKeys(v, s.After) {
+			if !yield(contentRow{key: contentKeys.Key(k.Ref), importKey: k}) {
 				return
 			}
 		}
@@ -107,7 +116,7 @@ func nextPlain(v state.View, s Sealing) (rows []contentRow, last key.Key, ended 
 	last = s.After
 	var read, readBytes, size int
 	for r := range contentRows(v, s) {
-		plain, n := r.tombstone != nil && r.tombstone.Reason != "" && r.tombstone.Reason != withdrawn, 0
+		plain, n := r.tombstone != nil && r.tombstone.Reason != "" && r.tombstone.Reason != withdrawn || r.importKey != nil && r.importKey.Wrapped == "", 0
 		if r.version != nil {
 			plain, n = !r.version.Sealed(), len(r.version.Body.Bytes)+len(r.version.Reason)
 		}
@@ -128,6 +137,9 @@ func (r *contentRow) replace(tx *op.Tx, with RewrittenRow) bool {
 	if err != nil || with.Key != hex.EncodeToString(r.key) || state.Unmarshal(raw, &s) != nil {
 		return false
 	}
+	if r.importKey != nil {
+		return s.storeImportKey(tx, r.importKey.Ref) == nil
+	}
 	if _, exists := WrappedKey(tx, string(r.object)); exists == (s.Key != "") || s.storeKey(tx, r.object) != nil {
 		return false
 	}
@@ -137,6 +149,9 @@ func (r *contentRow) replace(tx *op.Tx, with RewrittenRow) bool {
 		return true
 	}
 	x := r.version
+	if s.File != nil {
+		fileLayer.Sealing(tx, x, s.File)
+	}
 	if x.Body = s.body(); s.Reason != nil {
 		x.Reason, x.SealedReason = "", s.Reason
 	}
@@ -147,19 +162,22 @@ func (r *contentRow) replace(tx *op.Tx, with RewrittenRow) bool {
 // PlanRewrite returns the input for the next step. v must have the keyring.
 func PlanRewrite(v *op.View) (in RewriteInput, err error) {
 	rows, _, _ := nextPlain(v, SealingOf(v))
+	var h *Header
 	var k *ContentKey
-	for i, r := range rows {
+	for _, r := range rows {
 		var s sealed
-		if i == 0 || r.object != rows[i-1].object {
-			if k, err = s.keyOf(v, r.object); err != nil {
-				return in, err
-			}
+		switch {
+		case r.importKey != nil:
+			err = s.moveKey(v, r.importKey)
+		case h == nil || h.ID != r.object:
+			h, _ = Find(v, r.object)
+			k, err = s.keyOf(v, h)
 		}
-		random := v.Sealer.(keys.Wrapping).Random(2 * nonceSize) //nolint:forcetypeassert // it has opened or wrapped the key
-		if x := r.version; x == nil {
-			s.setReason(k, random[:nonceSize], []byte(r.tombstone.Reason))
-		} else if s.setData(k, random[nonceSize:], x.Body.Salt, x.Body.Bytes); x.Reason != "" && x.Reason != created {
-			s.setReason(k, random[:nonceSize], []byte(x.Reason))
+		if err == nil && r.importKey == nil {
+			err = s.setRow(v, h, k, &r)
+		}
+		if err != nil {
+			return in, err
 		}
 		raw, err := state.Marshal(&s)
 		if err != nil {
@@ -170,11 +188,25 @@ func PlanRewrite(v *op.View) (in RewriteInput, err error) {
 	return in, nil
 }
 
+// setRow adds the content of a version or of a tombstone to s.
+func (s *sealed) setRow(v *op.View, h *Header, k *ContentKey, r *contentRow) (err error) {
+	random := v.Sealer.(keys.Wrapping).Random(2 * nonceSize) //nolint:forcetypeassert // it has opened or wrapped the key
+	x := r.version
+	if x == nil {
+		s.setReason(k, random[:nonceSize], []byte(r.tombstone.Reason))
+		return nil
+	}
+	if s.setData(k, random[nonceSize:], x.Body.Salt, x.Body.Bytes); x.Reason != "" && x.Reason != created {
+		s.setReason(k, random[:nonceSize], []byte(x.Reason))
+	}
+	s.File, err = h.fileFacts(v, k, x.Body.Bytes)
+	return err
+}
+
 // keyOf returns the key of an object, and adds it to s if it is new.
-func (s *sealed) keyOf(v *op.View, object urn.ID) (*ContentKey, error) {
-	if wrapped, ok := WrappedKey(v, string(object)); ok {
+func (s *sealed) keyOf(v *op.View, h *Header) (*ContentKey, error) {
+	if wrapped, ok := WrappedKey(v, string(h.ID)); ok {
 		return unwrapKey(v, wrapped)
 	}
-	h, _ := Find(v, object)
 	return s.drawKey(v, keys.Owner{PrincipalID: h.OwnerID, OrgID: h.OrgID})
 }

@@ -42,6 +42,7 @@ func (s Sealing) Put(tx *op.Tx) { sealing.Put(tx.Tx, &s) }
 func StartSealing(tx *op.Tx) {
 	if !SealingOf(tx).On {
 		_, exist := state.First(headers.Under(tx))
+		exist = exist || state.Any(importKeys(tx, nil), func(*storedKey) bool { return true })
 		Sealing{On: true, Since: tx.Time(), Complete: !exist}.Put(tx)
 	}
 }

@@ -56,7 +56,7 @@ func (h *Header) appendCopy(tx *op.Tx, from *Version, reason op.Text, origin str
 	if err != nil {
 		return nil, err
 	}
-	x := &Version{Reason: plainReason(reason), SealedReason: s.Reason, Size: from.Size, Commitment: from.Commitment, Body: Body{Alg: algSealed, Digest: from.Body.Digest}}
+	x := &Version{Reason: plainReason(reason), SealedReason: s.Reason, Size: from.Size, Commitment: from.Commitment, Body: Body{Alg: algSealed, Digest: from.Body.Digest, File: from.Body.File}}
 	if x.Body.Bytes, err = from.ciphertext(tx); err != nil {
 		return nil, err
 	}
@@ -78,17 +78,20 @@ type sealed struct {
 	DataKey *keys.DataKey `cbor:"2,keyasint,omitempty"`
 	Reason  []byte        `cbor:"3,keyasint,omitempty"`
 	// The rest describes the data.
-	Commitment []byte `cbor:"4,keyasint,omitempty"`
-	Size       uint64 `cbor:"5,keyasint,omitempty"`
-	Digest     []byte `cbor:"6,keyasint,omitempty"`
-	Bytes      []byte `cbor:"7,keyasint,omitempty"`
+	Commitment []byte     `cbor:"4,keyasint,omitempty"`
+	Size       uint64     `cbor:"5,keyasint,omitempty"`
+	Digest     []byte     `cbor:"6,keyasint,omitempty"`
+	Bytes      []byte     `cbor:"7,keyasint,omitempty"`
+	File       *FileFacts `cbor:"8,keyasint,omitempty"`
 }
 
-func (s *sealed) body() Body { return Body{Alg: algSealed, Bytes: s.Bytes, Digest: s.Digest} }
+func (s *sealed) body() Body {
+	return Body{Alg: algSealed, Bytes: s.Bytes, Digest: s.Digest, File: s.File}
+}
 
 func (s *sealed) setData(k *ContentKey, nonce []byte, salt [32]byte, data []byte) {
 	sum := canon.Commit(salt, data)
-	s.Commitment, s.Size, s.Digest, s.Bytes = sum[:], uint64(len(data)), k.digest(data), k.Seal([nonceSize]byte(nonce), salt, data)
+	s.Commitment, s.Size, s.Digest, s.Bytes = sum[:], uint64(len(data)), k.Digest(data), k.Seal([nonceSize]byte(nonce), salt, data)
 }
 
 func (s *sealed) setReason(k *ContentKey, nonce, reason []byte) {
@@ -162,6 +165,9 @@ func (h *Header) askSealed(tx *op.Tx, wrapped keys.Wrapped, data, reason op.Text
 			}
 			s.setData(k, random[:nonceSize], [saltSize]byte(random[2*nonceSize:]), text)
 			r.Written = with(r.Written, [32]byte(s.Commitment), text)
+			if s.File, err = h.fileFacts(r.View, k, text); err != nil {
+				return nil, err
+			}
 		}
 		if _, plain := reason.Plain(); !plain {
 			text, err := reason.Open(r)

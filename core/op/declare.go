@@ -414,8 +414,8 @@ func declare(set *Set, kind Kind, typed typedSpec) *Operation {
 		NeedsBasis: s.NeedsBasis, Draft: s.Draft, SeparateItems: s.SeparateItems,
 		Prepares: s.Prepare != nil, Secret: s.Assemble != nil, Screen: s.Screen, spec: s, typed: typed,
 	}
-	o.TakesContent, o.ShowsContent = o.Input.hasContent(), o.Output.hasContent()
 	setAccess(o, s.Access)
+	o.TakesContent, o.ShowsContent = !o.Internal && o.Input.hasContent(), o.Output.hasContent()
 	if s.Relief || s.Cost == Free {
 		o.Cost = 0 // revocations must always be possible
 	}

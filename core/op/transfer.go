@@ -44,10 +44,10 @@ type Stored struct {
 	Began   state.Time `json:"began" doc:"when the node began to store the body"`
 	Offset  int64      `json:"offset,omitempty" op:"min=0" doc:"the position of the first part in the upload"`
 	Parts   []BodyPart `json:"parts,omitempty" op:"max=1024" doc:"the parts, in order"`
-	Sniffed string     `json:"sniffed,omitempty" op:"max=255" doc:"the media type according to the first bytes"`
-	// SHA256 is set at the end of the upload, and Hash before it.
-	SHA256 string `json:"sha256,omitempty" op:"max=64" doc:"the digest of the whole upload"`
-	Hash   string `json:"hash,omitempty" op:"max=512" doc:"the state of the running digest, encrypted"`
+	// Sniffed and SHA256 are set at the end of the upload, and Hash before it.
+	Sniffed string `json:"sniffed,omitempty" op:"content,max=255" doc:"the media type according to the first bytes"`
+	SHA256  string `json:"sha256,omitempty" op:"content,max=64" doc:"the digest of the whole upload"`
+	Hash    string `json:"hash,omitempty" op:"max=512" doc:"the media type and the state of the running digest, encrypted"`
 	// Key never leaves the node in plain form.
 	Key [32]byte `json:"-"`
 }

@@ -20,6 +20,7 @@ func (d *dataLane) commitUnheld(ctx context.Context, c *call, in exchange.Commit
 			in.Comparison = new(*in.Comparison)
 			in.Comparison.Differences, differences = without(in.Comparison.Differences, func(id string) bool { return held(urn.ID(id)) })
 		}
+		selection.Complete(&in)
 		return nil
 	}); err != nil {
 		return done, err

@@ -155,6 +155,7 @@ func (s *Side) Changes(ids ...urn.ID) exchange.CommitInput {
 	for _, id := range ids {
 		in.Changes = append(in.Changes, exchange.Change{ObjectID: id, Sequence: f.Out.Position + 1})
 	}
+	s.View(func(v *op.View) { exchange.Select(v, s.Row()).Complete(&in) })
 	return in
 }
 
@@ -253,6 +254,7 @@ func (s *Side) Compare() {
 	s.tb.Helper()
 	in := s.Changes()
 	in.Comparison = &exchange.Comparison{Differences: s.Differences(), Done: true}
+	s.View(func(v *op.View) { exchange.Select(v, s.Row()).Complete(&in) })
 	s.Store.System(exchange.Commit.Operation, in)
 	s.check(s.SendBatch())
 	s.Other.Store.System(connector.Renew.Operation, s.Other.Heartbeat())

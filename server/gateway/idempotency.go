@@ -47,7 +47,10 @@ func (v *validator) setIdempotency(c *command, call *op.Call, caller op.Caller) 
 	if err != nil {
 		return err
 	}
-	id := entry.Idempotency{Digest: digest, Key: idempotencyKey(c, call, caller, digest)}
+	id := entry.Idempotency{Digest: digest}
+	if id.Key, err = v.environment.resultName(c, call, caller, digest); err != nil {
+		return err
+	}
 	if secret {
 		if id.Sealed, err = v.environment.sealSecrets(call.IdempotencyKey, c.oneTime); err != nil {
 			return err
@@ -121,7 +124,17 @@ func appendPart(b []byte, text string) []byte {
 	return append(binary.BigEndian.AppendUint64(b, uint64(len(text))), text...)
 }
 
-// idempotencyKey returns the name under which the state machine stores the result.
+// resultName returns the name under which the state machine stores the result. It covers the path, so a reader of the log who
+// guesses a short idempotency key could otherwise test guesses about the key of a file.
+func (s sealer) resultName(c *command, call *op.Call, caller op.Caller, digest [32]byte) ([32]byte, error) {
+	name := idempotencyKey(c, call, caller, digest)
+	if len(call.IdempotencyKey) < minSecretKey && !c.entry.Batch && slices.ContainsFunc(c.ops[0].Input.Fields, func(f *op.Field) bool { return f.Path && f.Content }) {
+		return keyed(s.keys, keyLabel, string(name[:]))
+	}
+	return name, nil
+}
+
+// idempotencyKey returns a digest of the idempotency key and of its scope.
 func idempotencyKey(c *command, call *op.Call, caller op.Caller, digest [32]byte) [32]byte {
 	operation, paths := op.Batch, ""
 	if !c.entry.Batch {

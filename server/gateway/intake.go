@@ -106,7 +106,7 @@ func checkAdmission(g *Gateway, s *openState, call *op.Call, o *op.Operation, ca
 		call.IdempotencyKey = "" // the offset has its purpose
 	}
 	switch {
-	case a.Refusal != nil && !happened(s, call, o, caller):
+	case a.Refusal != nil && !happened(g, s, call, o, caller):
 		return a.Refusal
 	case call.BodySize > a.Limit:
 		return blob.TooLarge(a.Limit)
@@ -117,14 +117,15 @@ func checkAdmission(g *Gateway, s *openState, call *op.Call, o *op.Operation, ca
 }
 
 // happened reports whether the state has a result under the idempotency key of a call.
-func happened(s *openState, call *op.Call, o *op.Operation, caller op.Caller) bool {
+func happened(g *Gateway, s *openState, call *op.Call, o *op.Operation, caller op.Caller) bool {
 	input, f := call.ParseInput()
 	if f != nil || call.IdempotencyKey == "" {
 		return false
 	}
 	c := &command{ops: []*op.Operation{o}, inputs: []canon.Value{input}}
-	c.entry.Idempotency = &entry.Idempotency{Key: idempotencyKey(c, call, caller, [32]byte{})}
-	return fsm.Happened(s.view, &c.entry, s.time)
+	name, err := g.sealer.resultName(c, call, caller, [32]byte{})
+	c.entry.Idempotency = &entry.Idempotency{Key: name}
+	return err == nil && fsm.Happened(s.view, &c.entry, s.time)
 }
 
 // discard deletes the parts that the state does not refer to. Whatever it leaves is collected after a day.

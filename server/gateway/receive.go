@@ -34,7 +34,9 @@ type receiver struct {
 	// sum is the digest of the whole upload. declared are the digests that the caller has stated for this body.
 	sum      hash.Hash
 	declared []declaredDigest
-	first    []byte
+	// first are the first bytes of this body, and sniffed is the media type of the upload.
+	first   []byte
+	sniffed string
 }
 
 // sniffBytes is the number of bytes that http.DetectContentType looks at.
@@ -107,7 +109,7 @@ func (r *receiver) begin(call *op.Call, stored *op.Stored) (err error) {
 	case len(r.declared) > 0 && (call.BodySize < 0 || call.BodySize > blobfs.MaxPartSize):
 		return fault.Invalid("/digest", "requires a Content-Length of at most 64 MiB in a resumable upload")
 	case stored.Hash != "":
-		return openHash(r.sum, stored)
+		return r.openHash(stored)
 	}
 	return nil
 }
@@ -130,12 +132,12 @@ func (r *receiver) checkEnd(stopped error, resumable bool) error {
 func (r *receiver) describe(stored *op.Stored, complete bool) {
 	stored.Parts, stored.SHA256, stored.Hash = slices.Clone(r.unrecorded), "", ""
 	if stored.Offset == 0 && len(r.first) > 0 {
-		stored.Sniffed = http.DetectContentType(r.first)
+		r.sniffed = http.DetectContentType(r.first)
 	}
 	if complete {
-		stored.SHA256 = hex.EncodeToString(r.sum.Sum(nil))
+		stored.Sniffed, stored.SHA256 = r.sniffed, hex.EncodeToString(r.sum.Sum(nil))
 	} else if len(stored.Parts) > 0 {
-		stored.Hash = sealHash(r.sum, stored)
+		stored.Hash = r.sealHash(stored)
 	}
 }
 
@@ -160,15 +162,15 @@ func hashChunk(part [16]byte) blobfs.ChunkID {
 	return blobfs.ChunkID{Part: part, Number: blobfs.MaxPartSize / blobfs.ChunkSize}
 }
 
-// sealHash encrypts the state of a digest, which contains the last bytes that it was given.
-func sealHash(sum hash.Hash, stored *op.Stored) string {
-	plain, _ := sum.(encoding.BinaryMarshaler).MarshalBinary() //nolint:forcetypeassert // crypto/sha256 documents it, and never fails
+// sealHash encrypts the media type and the state of the digest, which contains the last bytes that it was given.
+func (r *receiver) sealHash(stored *op.Stored) string {
+	plain, _ := r.sum.(encoding.BinaryAppender).AppendBinary([]byte(r.sniffed + "\n")) //nolint:forcetypeassert // crypto/sha256 documents it, and never fails
 	part := stored.Parts[len(stored.Parts)-1].ID
 	return base64.RawURLEncoding.EncodeToString(append(part[:], (*blobfs.Key)(&stored.Key).Seal(hashChunk(part), plain)...))
 }
 
 // openHash reverses sealHash.
-func openHash(sum hash.Hash, stored *op.Stored) error {
+func (r *receiver) openHash(stored *op.Stored) error {
 	sealed, err := base64.RawURLEncoding.DecodeString(stored.Hash)
 	if err != nil || len(sealed) < 16 {
 		return chunkFault(blobfs.ErrDamaged)
@@ -177,7 +179,9 @@ func openHash(sum hash.Hash, stored *op.Stored) error {
 	if err != nil {
 		return chunkFault(err)
 	}
-	return sum.(encoding.BinaryUnmarshaler).UnmarshalBinary(plain) //nolint:forcetypeassert // see sealHash
+	sniffed, plain, _ := bytes.Cut(plain, []byte("\n"))
+	r.sniffed = string(sniffed)
+	return r.sum.(encoding.BinaryUnmarshaler).UnmarshalBinary(plain) //nolint:forcetypeassert // see sealHash
 }
 
 // chunkFault returns the fault for an error of the chunk store.

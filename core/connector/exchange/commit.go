@@ -2,12 +2,15 @@ package exchange
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/connector"
 	"github.com/weir-store/weir/core/connector/wire"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/rules/redaction"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -64,6 +67,7 @@ type CommitInput struct {
 	Comparison *Comparison `json:"comparison,omitempty" doc:"the progress of the comparison"`
 	Withdrawn  uint64      `json:"withdrawn,omitempty" op:"schema=2,since=11" doc:"the entry up to which all withdrawals are in earlier batches"`
 	Swept      *Sweep      `json:"swept,omitempty" op:"schema=2,since=11" doc:"a search for withdrawals whose results are all in earlier batches"`
+	Redacted   []Redacted  `json:"redacted,omitempty" op:"max=512,schema=2,since=11" doc:"the sealed versions that have a mask"`
 }
 
 // Sweep is a search of the partner's objects for those that must be withdrawn.
@@ -111,7 +115,7 @@ var Commit = op.NewCommand(Ops, op.Spec[CommitInput, Committed]{
 		return done, moved()
 	}
 	in.confirm(tx, &f.Out)
-	b := newBuilder(Select(tx.View(), c), f.Out.Last)
+	b := newBuilder(Select(tx.View(), c), f.Out.Last, in.Redacted)
 	position := min(in.Position, audit.Size(tx))
 	for _, change := range in.Changes {
 		if !tx.HasRoomForMasks() || !b.add(string(change.ObjectID), false) {
@@ -155,12 +159,13 @@ type builder struct {
 	last      uint64
 	seen      map[string]bool
 	dropped   connector.Counts
+	redacted  []Redacted
 	// size and escaped are the bytes of the contents, as stored and as sent.
 	size, escaped int
 }
 
-func newBuilder(s *Selection, last wire.Mark) *builder {
-	return &builder{Batch: wire.Batch{Epoch: last.Epoch}, selection: s, last: last.Number, seen: map[string]bool{}, dropped: connector.Counts{}}
+func newBuilder(s *Selection, last wire.Mark, redacted []Redacted) *builder {
+	return &builder{Batch: wire.Batch{Epoch: last.Epoch}, selection: s, last: last.Number, seen: map[string]bool{}, dropped: connector.Counts{}, redacted: redacted}
 }
 
 // add adds the item for an object, if it needs one, and reports whether there was room. held reports that the partner may have the
@@ -176,13 +181,14 @@ func (b *builder) add(id string, held bool) bool {
 	item := wire.Item{Kind: wire.KindWithdraw, Number: b.last + uint64(len(b.Items)) + 1, ObjectID: id}
 	switch h, reason := b.selection.judge(urn.ID(id)); {
 	case reason == "":
-		c := b.selection.newest(h)
-		size, escaped := b.size+len(c.data), b.escaped+escapedSize(c.data)
-		if b.size > 0 && (uint64(size) > min(wire.MaxContent, terms.BytesPerMinute) || escaped > maxEscaped) {
+		x, mask := b.selection.newest(h)
+		c, ok := b.summarize(x, mask)
+		size, escaped := b.size+c.Size, b.escaped+c.Escaped
+		if !ok || b.size > 0 && (uint64(size) > min(wire.MaxContent, terms.BytesPerMinute) || escaped > maxEscaped) {
 			return false
 		}
 		b.size, b.escaped = size, escaped
-		item.Kind, item.Type, item.Version, item.Commitment, item.Redacted = wire.KindObject, h.Type, h.Version, c.commitment, c.redacted
+		item.Kind, item.Type, item.Version, item.Commitment, item.Redacted = wire.KindObject, h.Type, c.Version, c.Commitment, mask != nil
 	case held:
 	case reason != reasonGone:
 		b.dropped[reason]++
@@ -192,6 +198,19 @@ func (b *builder) add(id string, held bool) bool {
 	}
 	b.Items, b.seen[id] = append(b.Items, item), true
 	return true
+}
+
+// summarize returns false if the input lacks a sealed version under its current mask; the leader then tries again. The input may have an
+// earlier version, so that an object that changes all the time cannot stall the connector. Its next change is still in the backlog.
+func (b *builder) summarize(x *objects.Version, mask *redaction.Mask) (Summary, bool) {
+	if mask == nil || !x.Sealed() {
+		return b.selection.summarize(x, mask), true
+	}
+	i := slices.IndexFunc(b.redacted, func(r Redacted) bool { return r.ObjectID == x.ObjectID })
+	if i < 0 || b.redacted[i].Mask != digestOf(mask) {
+		return Summary{}, false
+	}
+	return b.redacted[i].Summary, true
 }
 
 // settle updates the unconfirmed withdrawals when no batch is in flight, and those up to an entry were in batches.

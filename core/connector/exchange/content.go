@@ -1,11 +1,15 @@
 package exchange
 
 import (
+	"crypto/sha256"
 	"encoding/hex"
 
 	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/connector/wire"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/rules/redaction"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -17,11 +21,15 @@ type sent struct {
 	redacted   bool
 }
 
-// content returns a version without what the redaction rules hide from the connector. A redacted one gets a salt that does not reveal the
-// original one, with which the partner could test guesses against the checksum of the whole content.
-func (s *Selection) content(x *objects.Version) sent {
-	mask := s.view.Authorizer.Mask(s.view.Now, s.request(x.ObjectID))
-	c, sum := sent{data: mask.Apply(x.Body.Bytes), salt: x.Body.Salt, redacted: mask != nil}, x.Commitment
+// mask returns what the redaction rules hide from the connector.
+func (s *Selection) mask(object urn.ID) *redaction.Mask {
+	return s.view.Authorizer.Mask(s.view.Now, s.request(object))
+}
+
+// masked returns the content of a version without what a mask hides. A redacted one gets a salt that does not reveal the original one,
+// with which the partner could test guesses against the checksum of the whole content.
+func masked(x *objects.Version, data op.JSON, salt [32]byte, mask *redaction.Mask) sent {
+	c, sum := sent{data: mask.Apply(data), salt: salt, redacted: mask != nil}, x.Commitment
 	if c.redacted {
 		c.salt = canon.Commit(c.salt, []byte("redacted"))
 		sum = canon.Commit(c.salt, c.data)
@@ -30,10 +38,69 @@ func (s *Selection) content(x *objects.Version) sent {
 	return c
 }
 
-// newest returns the content of the newest version of an object.
-func (s *Selection) newest(h *objects.Header) sent {
+// open returns the content of a version, or false if it is lost or cold. A connector need not wait for a cold version, because a
+// newer one or a withdrawal follows it.
+func (s *Selection) open(x *objects.Version) (data op.JSON, salt [32]byte, ok bool) {
+	if x.Tier() == objects.TierCold {
+		return nil, salt, false
+	}
+	return x.Content(s.view)
+}
+
+// Summary is what a batch needs of a version.
+type Summary struct {
+	Version    uint64 `json:"version" op:"required,min=1" doc:"the version"`
+	Commitment string `json:"commitment" op:"required,min=64,max=64" doc:"the commitment to the content that is sent"`
+	Size       int    `json:"size" op:"min=0" doc:"the bytes of that content"`
+	Escaped    int    `json:"escaped" op:"min=0" doc:"at least its bytes as a JSON string"`
+}
+
+// summarize opens a sealed version only if it has a mask. If that fails, the version is announced whole, and then absent.
+func (s *Selection) summarize(x *objects.Version, mask *redaction.Mask) Summary {
+	if mask != nil || !x.Sealed() {
+		if data, salt, ok := s.open(x); ok {
+			c := masked(x, data, salt, mask)
+			return Summary{x.Number, c.commitment, len(c.data), escapedSize(c.data)}
+		}
+	}
+	size := int(x.Size) //nolint:gosec // at most canon.MaxContent
+	return Summary{x.Number, hex.EncodeToString(x.Commitment[:]), size, 2 * size}
+}
+
+// newest returns the newest version of an object, and its mask.
+func (s *Selection) newest(h *objects.Header) (*objects.Version, *redaction.Mask) {
 	x, _ := objects.FindVersion(s.view, h.ID, h.Version)
-	return s.content(x)
+	return x, s.mask(h.ID)
+}
+
+// Redacted is the summary of a sealed version with a mask, which Commit cannot compute.
+type Redacted struct {
+	ObjectID urn.ID    `json:"object_id" op:"required,id=obj" doc:"the object"`
+	Mask     op.Digest `json:"mask" op:"required" doc:"the digest of the mask"`
+	Summary
+}
+
+func digestOf(mask *redaction.Mask) op.Digest { return sha256.Sum256([]byte(mask.Encode())) }
+
+// Complete sets CommitInput.Redacted.
+func (s *Selection) Complete(in *CommitInput) {
+	if in.Redacted = nil; !objects.SealingOf(s.view).On {
+		return
+	}
+	ids := slicesx.Map(in.Changes, func(c Change) string { return string(c.ObjectID) })
+	if in.Comparison != nil {
+		ids = append(ids, in.Comparison.Differences...)
+	}
+	for _, id := range ids {
+		if !wire.IsObjectID(id) {
+			continue
+		}
+		if h, reason := s.judge(urn.ID(id)); reason == "" {
+			if x, mask := s.newest(h); mask != nil && x.Sealed() {
+				in.Redacted = append(in.Redacted, Redacted{h.ID, digestOf(mask), s.summarize(x, mask)})
+			}
+		}
+	}
 }
 
 // request returns the request of the connector's principal to read an object.

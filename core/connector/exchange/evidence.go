@@ -73,7 +73,7 @@ var ObjectEvidence = op.NewQuery(Ops, op.Spec[EvidenceInput, wire.ObjectEvidence
 	whole := sent{data: data, salt: salt, commitment: hex.EncodeToString(x.Commitment[:])}
 	content := whole
 	if !h.IsImport() { // first in the form that the partner gets now
-		content = Select(v, c).content(x)
+		content = masked(x, data, salt, Select(v, c).mask(h.ID))
 	}
 	b, item, ok := in.find(v.Now, c, h, x, content.commitment)
 	if !ok && content.redacted {

@@ -80,7 +80,7 @@ func (s *Selection) Size(id urn.ID) uint64 {
 	if reason != "" {
 		return 0
 	}
-	return uint64(len(s.newest(h).data))
+	return uint64(s.summarize(s.newest(h)).Size) //nolint:gosec // not negative
 }
 
 func (s *Selection) judgeType(name string) string {
@@ -104,7 +104,8 @@ func (s *Selection) Leaks(id urn.ID) (*leak.Occurrence, bool) {
 		return nil, false
 	}
 	x, _ := objects.FindVersion(s.view, id, h.Version)
-	return leak.Known(s.view, id, x.Body.Bytes)
+	data, _, _ := s.open(x) // without data, each finding counts
+	return leak.Known(s.view, id, data)
 }
 
 // Concerns reports whether a rule with a binding can decide what a connector sends or accepts.
@@ -128,7 +129,7 @@ func Concerns(v state.View, c *connector.Row, b *rules.Binding) bool {
 }
 
 // Contents returns the contents of a batch. It omits objects that may no longer leave, those whose redaction has changed, and versions
-// with a known leak.
+// that are cold, lost, or have a known leak.
 func (s *Selection) Contents(b *wire.Batch) []wire.Content {
 	contents := make([]wire.Content, 0, len(b.Items))
 	for i := range b.Items {
@@ -139,8 +140,7 @@ func (s *Selection) Contents(b *wire.Batch) []wire.Content {
 		content := wire.Content{Number: item.Number, Absent: true}
 		if _, reason := s.judge(urn.ID(item.ObjectID)); reason == "" {
 			if x, ok := objects.FindVersion(s.view, urn.ID(item.ObjectID), item.Version); ok {
-				c := s.content(x)
-				if _, known := leak.Known(s.view, x.ObjectID, x.Body.Bytes); !known && c.commitment == item.Commitment {
+				if c, ok := s.sendable(x); ok && c.commitment == item.Commitment {
 					content = wire.Content{Number: item.Number, Salt: hex.EncodeToString(c.salt[:]), Data: string(c.data)}
 				}
 			}
@@ -148,6 +148,16 @@ func (s *Selection) Contents(b *wire.Batch) []wire.Content {
 		contents = append(contents, content)
 	}
 	return contents
+}
+
+// sendable returns the content of a version for the partner, unless it cannot be opened or has a known leak.
+func (s *Selection) sendable(x *objects.Version) (sent, bool) {
+	data, salt, ok := s.open(x)
+	if !ok {
+		return sent{}, false
+	}
+	_, known := leak.Known(s.view, x.ObjectID, data)
+	return masked(x, data, salt, s.mask(x.ObjectID)), !known
 }
 
 // escapedSize returns the length of canonical JSON as a JSON string.
@@ -174,7 +184,7 @@ func (s *Selection) Scan(below, above string, limit int) Part {
 		id := rows.Row().ObjectID
 		switch h, reason := s.judge(id); reason {
 		case "":
-			part.Objects = append(part.Objects, wire.Held{ObjectID: string(id), Version: h.Version, Commitment: s.newest(h).commitment})
+			part.Objects = append(part.Objects, wire.Held{ObjectID: string(id), Version: h.Version, Commitment: s.summarize(s.newest(h)).Commitment})
 		case reasonGone:
 		default:
 			part.Dropped[reason]++

@@ -14,7 +14,7 @@ import (
 type AppendInput struct {
 	ID     urn.ID    `json:"id" op:"path,id=upl" doc:"the upload"`
 	Offset *int64    `json:"offset" op:"required,header=Upload-Offset,min=0" doc:"the number of bytes that are stored already"`
-	Digest string    `json:"digest,omitempty" op:"header=Content-Digest,max=512" doc:"the checksum of a body of at most 64 MiB, as in RFC 9530"`
+	Digest string    `json:"digest,omitempty" op:"header=Content-Digest,content,max=512" doc:"the checksum of a body of at most 64 MiB, as in RFC 9530"`
 	Body   op.Stored `json:"body,omitzero" op:"prepared" doc:"the last part of the body"`
 }
 
@@ -44,12 +44,15 @@ var Append = op.NewIntake(Uploads, op.Spec[AppendInput, Upload]{
 	if err := u.checkNext(*in.Offset); err != nil {
 		return a, err
 	}
-	if u.FileID == "" {
-		a = admit(v, u.ParentID, u.Key)
+	declared, secret, err := u.open(v)
+	if err != nil {
+		return a, err
 	}
-	a.Limit, a.Digest, a.UploadID, a.Resume = u.Length-u.Offset, in.Digest, u.ID, op.Stored{Offset: u.Offset, Hash: u.Hash}
-	a.Resume.Key, err = openKey(v, u.Ref)
-	return a, err
+	if u.FileID == "" {
+		a = admit(v, u.ParentID, decode(declared).Key)
+	}
+	a.Limit, a.Digest, a.UploadID, a.Resume = u.Length-u.Offset, in.Digest, u.ID, op.Stored{Offset: u.Offset, Hash: u.Hash, Key: secret}
+	return a, nil
 }, func(tx *op.Tx, in AppendInput) (Upload, error) { return add(tx, in.ID, &in.Body) })
 
 // RecordInput is a full part in the middle of a request.
@@ -96,9 +99,13 @@ func add(tx *op.Tx, id urn.ID, body *op.Stored) (Upload, error) {
 	if body.End() > u.Length {
 		return Upload{}, TooLarge(u.Length - u.Offset)
 	}
-	u.Offset, u.Parts, u.Hash, u.ContentType = body.End(), u.Parts+len(body.Parts), body.Hash, cmp.Or(u.ContentType, body.Sniffed)
+	u.Offset, u.Parts, u.Hash = body.End(), u.Parts+len(body.Parts), body.Hash
 	if u.Offset == u.Length {
-		if err := cmp.Or(checkSize(tx, u.Length), u.finish(tx, body.SHA256)); err != nil {
+		declared, err := u.askDeclared(tx)
+		if err = cmp.Or(checkSize(tx, u.Length), err); err == nil {
+			err = u.finish(tx, declared, body)
+		}
+		if err != nil {
 			return Upload{}, err
 		}
 	}

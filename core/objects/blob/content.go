@@ -24,18 +24,49 @@ func volatile(id uint16, name string) key.Space {
 // content ties the bytes of one upload to a file. A version finds them by its digest, so a restore or a rollback copies only data.
 type content struct {
 	FileID urn.ID `cbor:"1,keyasint"`
-	SHA256 string `cbor:"2,keyasint"`
+	// Digest is the SHA-256 if the version is plain, and otherwise objects.FileFacts.Bytes in hexadecimal.
+	Digest string `cbor:"2,keyasint"`
 	// Version is the version that the upload wrote.
 	Version uint64 `cbor:"3,keyasint"`
 	// Ref names the content key and the parts of the upload.
 	Ref string `cbor:"4,keyasint"`
 }
 
-var contents = state.TableOn(volatile(0xE268, "file_content"), func(c *content) []any { return []any{c.FileID, c.SHA256, c.Version} })
+var contents = state.TableOn(volatile(0xE268, "file_content"), func(c *content) []any { return []any{c.FileID, c.Digest, c.Version} })
 
-// findContent returns the newest upload of a file with a digest, so uploading the same bytes again repairs all their versions.
-func findContent(v state.View, file urn.ID, sha256 string) (*content, bool) {
-	return state.First(contents.Before(v, "", file, sha256))
+// digestOfBytes returns content.Digest for a version.
+func digestOfBytes(x *objects.Version) string {
+	if x.Sealed() {
+		return hex.EncodeToString(factsOf(x).Bytes)
+	}
+	return decode(x.Body.Bytes).SHA256
+}
+
+// findContent returns the newest upload with the bytes of a version, so uploading the same bytes again repairs all their versions.
+// Until sealing is complete, the version of the upload can have the other form.
+func findContent(v *op.View, x *objects.Version, sha256 string) (found *content, ok bool) {
+	digests := []string{digestOfBytes(x)}
+	if s := objects.SealingOf(v); s.On && !s.Complete {
+		if k, ok := objects.OpenContentKey(v, string(x.ObjectID)); ok {
+			digests = []string{sha256, hex.EncodeToString(k.Digest([]byte(sha256)))}
+		}
+	}
+	for _, digest := range digests {
+		if c, ok := state.First(contents.Before(v.Now, "", x.ObjectID, digest)); ok && (found == nil || c.Version > found.Version) {
+			found = c
+		}
+	}
+	return found, found != nil
+}
+
+// moveContent replaces the SHA-256 in the row of the upload that wrote a version, if there is one.
+func moveContent(tx *op.Tx, plain *objects.Version, facts *objects.FileFacts) {
+	k := contents.Key(plain.ObjectID, digestOfBytes(plain), plain.Number)
+	if c, ok := contents.Get(tx, k); ok {
+		contents.Delete(tx.Tx, k)
+		c.Digest = hex.EncodeToString(facts.Bytes)
+		contents.Insert(tx.Tx, c)
+	}
 }
 
 // Part is a piece of an upload whose chunks must be kept.

@@ -10,8 +10,8 @@ import (
 // DeleteInput selects the file to delete.
 type DeleteInput struct {
 	ID     urn.ID `json:"id" op:"path,id=obj" doc:"the object that the file belongs to"`
-	Key    string `json:"key" op:"path,max=4096" doc:"the key of the file"`
-	Reason string `json:"reason,omitempty" op:"query,max=1024" doc:"reason for the deletion, kept in the history"`
+	Key    string `json:"key" op:"path,content,max=4096" doc:"the key of the file"`
+	Reason string `json:"reason,omitempty" op:"query,content,max=1024" doc:"reason for the deletion, kept in the history"`
 }
 
 // Delete tombstones the file that has a key, if there is one.
@@ -31,7 +31,7 @@ var Delete = op.NewCommand(Ops, op.Spec[DeleteInput, op.Nothing]{
 	Normalize:  func(in *DeleteInput) *fault.Fault { return normalizeKey(&in.Key) },
 	NeedsBasis: always,
 }, func(tx *op.Tx, in DeleteInput) (none op.Nothing, _ error) {
-	s, err := askExisting(tx, in.ID, in.Key)
+	s, err := askExisting(tx, in.ID, input(tx, in.Key))
 	if err == nil && s.file != nil {
 		err = s.mayChange(tx.View(), "delete")
 	}
@@ -41,8 +41,8 @@ var Delete = op.NewCommand(Ops, op.Spec[DeleteInput, op.Nothing]{
 	if f := tx.CheckVersion(s.etag(), 0); f != nil {
 		return none, f
 	}
-	if s.file != nil {
-		s.file.Delete(tx, in.Reason)
+	if s.file == nil {
+		return none, nil
 	}
-	return none, nil
+	return none, s.file.DeleteFor(tx, input(tx, in.Reason))
 })

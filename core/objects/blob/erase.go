@@ -17,7 +17,7 @@ func RemoveBytes(tx *op.Tx, file urn.ID, b *objects.Budget) bool {
 		if !removeUpload(tx, c.Ref, b) {
 			return false
 		}
-		contents.Delete(tx.Tx, contents.Key(c.FileID, c.SHA256, c.Version))
+		contents.Delete(tx.Tx, contents.Key(c.FileID, c.Digest, c.Version))
 	}
 	return true
 }

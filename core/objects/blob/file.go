@@ -39,12 +39,45 @@ func (d Data) encode() (op.JSON, error) {
 	return b, nil
 }
 
-// dataOf returns the data of a version of a file, without redactions.
-func dataOf(v state.View, h *objects.Header, version uint64) (d Data, ok bool) {
-	x, ok := objects.FindVersion(v, h.ID, version)
-	ok = ok && op.Unmarshal(x.Body.Bytes, &d) == nil
-	return d, ok
+// decode returns the data that encode has written.
+func decode(text []byte) (d Data) {
+	_ = op.Unmarshal(text, &d) // see above
+	return d
 }
+
+// newest returns the newest version of a file.
+func newest(v state.View, file *objects.Header) *objects.Version {
+	x, _ := objects.FindVersion(v, file.ID, file.Version)
+	return x
+}
+
+// dataOf returns the data of a version to a command. They are hidden in a cluster that seals content, even if the version is still
+// plain, so that the next version is sealed. The commitment cannot name them: a plain copy gets another one in the rehearsal.
+func dataOf(tx *op.Tx, x *objects.Version) op.Text {
+	if x.Sealed() || !objects.SealingOf(tx).On {
+		return x.Text(tx)
+	}
+	return op.HiddenText(x.Text(tx).Subject(), x.Text(tx).Open)
+}
+
+// keyOf returns the key in data.
+func keyOf(data op.Text) op.Text {
+	key, _ := objects.Derive([]string{"file-key"}, func(texts [][]byte) ([]byte, error) { return []byte(decode(texts[0]).Key), nil }, data)
+	return key
+}
+
+// input returns a member of the input that has the option content.
+func input[T ~string | ~[]byte](tx *op.Tx, member T) op.Text { return op.TextOf(tx, []byte(member)) }
+
+var _ = objects.SetFileLayer(objects.FileLayer{
+	Returned: returned,
+	Sealing:  moveContent,
+	Facts: func(v *op.View, parent urn.ID, k *objects.ContentKey, data []byte) (*objects.FileFacts, error) {
+		d := decode(data)
+		name, err := digestOf(v.Sealer, parent, d.Key)
+		return &objects.FileFacts{Name: name, Bytes: k.Digest([]byte(d.SHA256)), RetainUntil: d.RetainUntil}, err
+	},
+})
 
 // File is a file in a response.
 type File struct {

@@ -28,7 +28,7 @@ var Get = op.NewDownload(Ops, op.Spec[GetInput, op.Raw]{
 	Doc:       "The download breaks off when you lose access. The header Repr-Digest has the SHA-256 of the whole file.",
 	Route:     "GET /v1/objects/{id}/files/{key...}",
 	Access:    op.May("read", op.Read, func(in GetInput) op.Target { return op.Object(in.ID) }),
-	Faults:    []fault.Code{fault.NotFound, fault.ValidationFailed, fault.RangeNotSatisfiable, fault.DataDamaged, fault.DependencyUnavailable, fault.RateLimited},
+	Faults:    []fault.Code{fault.NotFound, fault.ValidationFailed, fault.RangeNotSatisfiable, fault.Erased, fault.DataDamaged, fault.DependencyUnavailable, fault.RateLimited},
 	Example:   GetInput{ID: sample.Object, Key: "notes/hello.txt"},
 	Normalize: func(in *GetInput) *fault.Fault { return normalizeKey(&in.Key) },
 	Needs:     keyService,
@@ -38,11 +38,16 @@ var Get = op.NewDownload(Ops, op.Spec[GetInput, op.Raw]{
 		return nil, err
 	}
 	version := cmp.Or(in.Version, h.Version)
-	d, ok := dataOf(v, h, version)
+	x, ok := objects.FindVersion(v, h.ID, version)
 	if !ok {
 		return nil, op.NotFound()
 	}
-	c, ok := findContent(v.Now, h.ID, d.SHA256)
+	data, _, err := x.Open(v)
+	if err = cmp.Or(objects.CheckErased(v, h.ID), err); err != nil {
+		return nil, err
+	}
+	d := decode(data)
+	c, ok := findContent(v, x, d.SHA256)
 	if !ok {
 		return nil, op.NotFound()
 	}

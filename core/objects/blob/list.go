@@ -89,7 +89,7 @@ func withETag(v *op.View, o objects.Object) (File, error) {
 	if o.Lifecycle != objects.Active {
 		return File{Object: o}, nil
 	}
-	d, _ := dataOf(v, &objects.Header{ID: o.ID}, o.Version)
-	digest, err := digestOf(v.Sealer, o.ParentID, d.Key)
+	x, _ := objects.FindVersion(v, o.ID, o.Version)
+	digest, err := nameOf(v, o.ParentID, x)
 	return File{o, etagOf(findName(v, o.ParentID, digest).Generation, o.Version)}, err
 }

@@ -1,6 +1,7 @@
 package blob
 
 import (
+	"bytes"
 	"fmt"
 
 	"github.com/weir-store/weir/core/fault"
@@ -57,14 +58,53 @@ func findName(v state.View, parent urn.ID, digest []byte) name {
 	return name{ParentID: parent, Digest: digest}
 }
 
-func loadSlot(v state.View, parent urn.ID, key string, digest []byte) *slot {
-	s := &slot{name: findName(v, parent, digest)}
-	if h, ok := objects.Find(v, s.FileID); ok && h.Lifecycle == objects.Active && !s.Released {
-		if d, _ := dataOf(v, h, h.Version); d.Key == key {
-			s.file = h
-		}
+// nameOf returns the digest of the key of a version to a query; nil if it was erased.
+func nameOf(v *op.View, parent urn.ID, x *objects.Version) ([]byte, error) {
+	if x.Sealed() {
+		return factsOf(x).Name, nil
 	}
-	return s
+	return digestOf(v.Sealer, parent, decode(x.Body.Bytes).Key)
+}
+
+// factsOf returns the facts of a version, which are empty if it is plain or was erased.
+func factsOf(x *objects.Version) objects.FileFacts {
+	if x.Body.File == nil {
+		return objects.FileFacts{}
+	}
+	return *x.Body.File
+}
+
+// askName is nameOf for a command.
+func askName(tx *op.Tx, parent urn.ID, x *objects.Version) ([]byte, error) {
+	if x.Sealed() {
+		return factsOf(x).Name, nil
+	}
+	return askDigest(tx, parent, keyOf(dataOf(tx, x)))
+}
+
+// askDigest is digestOf for a command.
+func askDigest(tx *op.Tx, parent urn.ID, key op.Text) ([]byte, error) {
+	return tx.Ask(key.Subject().Question("file", string(parent)), func(r *op.Rehearsal) ([]byte, error) {
+		plain, err := key.Open(r)
+		if err != nil {
+			return nil, err
+		}
+		return digestOf(r.View.Sealer, parent, string(plain))
+	})
+}
+
+// loadSlot returns the slot of a digest. name is nameOf or askName.
+func loadSlot(v state.View, parent urn.ID, digest []byte, name func(x *objects.Version) ([]byte, error)) (*slot, error) {
+	s := &slot{name: findName(v, parent, digest)}
+	h, ok := objects.Find(v, s.FileID)
+	if !ok || h.Lifecycle != objects.Active || s.Released {
+		return s, nil
+	}
+	has, err := name(newest(v, h))
+	if bytes.Equal(has, digest) {
+		s.file = h
+	}
+	return s, err
 }
 
 // lookUp returns the slot of a key to a query.
@@ -73,18 +113,33 @@ func lookUp(v *op.View, parent urn.ID, key string) (*slot, error) {
 	if err != nil {
 		return nil, err
 	}
-	return loadSlot(v, parent, key, digest), nil
+	return lookUpDigest(v, parent, digest)
+}
+
+func lookUpDigest(v *op.View, parent urn.ID, digest []byte) (*slot, error) {
+	return loadSlot(v, parent, digest, func(x *objects.Version) ([]byte, error) { return nameOf(v, parent, x) })
 }
 
 // ask returns the slot of a key to a command, which gets the digest from its basis.
-func ask(tx *op.Tx, parent urn.ID, key string) (*slot, error) {
-	digest, err := tx.Ask(op.SubjectOf([]byte(key)).Question("file", string(parent)), func(r *op.Rehearsal) ([]byte, error) {
-		return digestOf(r.View.Sealer, parent, key)
-	})
+func ask(tx *op.Tx, parent urn.ID, key op.Text) (*slot, error) {
+	digest, err := askDigest(tx, parent, key)
 	if err != nil {
 		return nil, err
 	}
-	return loadSlot(tx, parent, key, digest), nil
+	return askSlot(tx, parent, digest)
+}
+
+func askSlot(tx *op.Tx, parent urn.ID, digest []byte) (*slot, error) {
+	return loadSlot(tx, parent, digest, func(x *objects.Version) ([]byte, error) { return askName(tx, parent, x) })
+}
+
+// askOwn returns the slot of the key that the newest version of a file has.
+func askOwn(tx *op.Tx, file *objects.Header) (*slot, error) {
+	digest, err := askName(tx, file.ParentID, newest(tx, file))
+	if err != nil {
+		return nil, err
+	}
+	return askSlot(tx, file.ParentID, digest)
 }
 
 // etagOf returns the ETag of a version of the file that has a key in a generation.
@@ -130,19 +185,17 @@ func Release(tx *op.Tx, id urn.ID) {
 	if !ok || !h.IsFile() || h.Lifecycle != objects.Active {
 		return
 	}
-	d, _ := dataOf(tx, h, h.Version)
-	if s, err := ask(tx, h.ParentID, d.Key); err == nil && s.FileID == id { // an error rejects the whole command
+	if s, err := askOwn(tx, h); err == nil && s.FileID == id { // an error rejects the whole command
 		s.Released = true
 		names.Put(tx.Tx, &s.name)
 	}
 }
 
-// A restore or a rollback can return a file to a key.
-var _ = objects.OnFileReturn(func(tx *op.Tx, file *objects.Header) error {
-	d, _ := dataOf(tx, file, file.Version)
-	s, err := ask(tx, file.ParentID, d.Key)
+// returned gives a file its key after a restore or a rollback.
+func returned(tx *op.Tx, file *objects.Header) error {
+	s, err := askOwn(tx, file)
 	if err != nil {
 		return err
 	}
 	return s.take(tx, file)
-})
+}

@@ -3,10 +3,12 @@ package blob
 import (
 	"cmp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/keys"
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/system"
@@ -17,10 +19,10 @@ import (
 // PutInput describes the bytes of a file.
 type PutInput struct {
 	ID          urn.ID    `json:"id" op:"path,id=obj" doc:"the object"`
-	Key         string    `json:"key" op:"path" doc:"the name of the file; it may contain slashes"`
-	ContentType string    `json:"content_type,omitempty" op:"header=Content-Type,max=255" doc:"the media type; detected from the first bytes if absent"`
-	Metadata    op.JSON   `json:"metadata,omitempty" op:"header=Weir-Metadata,max=8KiB" doc:"your own data about the file, a JSON object"`
-	Digest      string    `json:"digest,omitempty" op:"header=Content-Digest,max=512" doc:"the checksum of the body as in RFC 9530, such as sha-256=:BASE64:"`
+	Key         string    `json:"key" op:"path,content" doc:"the name of the file; it may contain slashes"`
+	ContentType string    `json:"content_type,omitempty" op:"header=Content-Type,content,max=255" doc:"the media type; detected from the first bytes if absent"`
+	Metadata    op.JSON   `json:"metadata,omitempty" op:"header=Weir-Metadata,content,max=8KiB" doc:"your own data about the file, a JSON object"`
+	Digest      string    `json:"digest,omitempty" op:"header=Content-Digest,content,max=512" doc:"the checksum of the body as in RFC 9530, such as sha-256=:BASE64:"`
 	Body        op.Stored `json:"body,omitzero" op:"prepared" doc:"the stored body"`
 	UploadKey   UploadKey `json:"upload_key,omitzero" op:"prepared" doc:"the key of the body"`
 }
@@ -58,12 +60,10 @@ var Put = op.NewIntake(Ops, op.Spec[PutInput, File]{
 	a.Limit, a.Digest = system.LimitsOf(v).FileBytes, in.Digest
 	return a, nil
 }, func(tx *op.Tx, in PutInput) (File, error) {
-	size := in.Body.End()
-	if err := checkSize(tx, size); err != nil {
+	if err := checkSize(tx, in.Body.End()); err != nil {
 		return File{}, err
 	}
-	d := Data{Key: in.Key, Size: size, ContentType: cmp.Or(in.ContentType, in.Body.Sniffed), SHA256: in.Body.SHA256, Metadata: in.Metadata}
-	file, err := attach(tx, in.ID, d, in.UploadKey.Ref)
+	file, err := attach(tx, in.ID, declared(tx, in.Key, in.ContentType, in.Metadata), &in.Body, in.UploadKey.Ref)
 	if err != nil {
 		return File{}, err
 	}
@@ -109,12 +109,28 @@ func checkSize(tx *op.Tx, size int64) error {
 	return nil
 }
 
-// attach writes a version of a file with the bytes of an upload.
-func attach(tx *op.Tx, parent urn.ID, d Data, ref string) (File, error) {
-	d.ContentType = cmp.Or(d.ContentType, op.BytesType)
-	file, _, err := write(tx, parent, d)
-	if err == nil {
-		contents.Insert(tx.Tx, &content{FileID: file.ID, SHA256: d.SHA256, Version: file.Version, Ref: ref})
+// declared returns the data of a file as far as the members of an input state them.
+func declared(tx *op.Tx, key, contentType string, metadata op.JSON) op.Text {
+	data, _ := objects.Derive([]string{"file-declared"}, func(texts [][]byte) ([]byte, error) { // normalizeNew has encoded them
+		return Data{Key: string(texts[0]), ContentType: string(texts[1]), Metadata: texts[2]}.encode()
+	}, input(tx, key), input(tx, contentType), input(tx, metadata))
+	return data
+}
+
+// attach writes a version of a file with the declared data and the bytes of an upload, which end with a body.
+func attach(tx *op.Tx, parent urn.ID, declared op.Text, body *op.Stored, ref string) (File, error) {
+	data, err := objects.Derive([]string{"file-data", string(parent), strconv.FormatInt(body.End(), 10)}, func(texts [][]byte) ([]byte, error) {
+		d := decode(texts[0])
+		d.Size, d.ContentType, d.SHA256 = body.End(), cmp.Or(d.ContentType, string(texts[1]), op.BytesType), cmp.Or(string(texts[2]), emptyDigest)
+		return d.encode()
+	}, declared, input(tx, body.Sniffed), input(tx, body.SHA256))
+	if err != nil {
+		return File{}, err
 	}
-	return file, err
+	s, err := write(tx, parent, data)
+	if err != nil {
+		return File{}, err
+	}
+	contents.Insert(tx.Tx, &content{FileID: s.file.ID, Digest: digestOfBytes(newest(tx, s.file)), Version: s.file.Version, Ref: ref})
+	return s.show(tx.View()), nil
 }

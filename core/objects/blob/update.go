@@ -3,6 +3,7 @@ package blob
 import (
 	"bytes"
 	"cmp"
+	"strconv"
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
@@ -20,9 +21,9 @@ const maxMetadata = 8 << 10
 // UpdateInput selects a file and its changes.
 type UpdateInput struct {
 	ID          urn.ID     `json:"id" op:"path,id=obj" doc:"the object that the file belongs to"`
-	Path        string     `json:"path" op:"path,max=4096" doc:"the current key of the file"`
-	Key         *string    `json:"key,omitempty" op:"max=4096" doc:"a new key, which no other file of the object may have"`
-	Metadata    op.JSON    `json:"metadata,omitempty" op:"max=8KiB" doc:"members to set in the metadata; null removes one"`
+	Path        string     `json:"path" op:"path,content,max=4096" doc:"the current key of the file"`
+	Key         *string    `json:"key,omitempty" op:"content,max=4096" doc:"a new key, which no other file of the object may have"`
+	Metadata    op.JSON    `json:"metadata,omitempty" op:"content,max=8KiB" doc:"members to set in the metadata; null removes one"`
 	RetainUntil state.Time `json:"retain_until,omitzero" doc:"refuse all changes of the file until this time, which can only be extended; for the owner of a personal object, or an owner of its organization"`
 }
 
@@ -52,7 +53,7 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, File]{
 	Normalize:  (*UpdateInput).normalize,
 	NeedsBasis: always,
 }, func(tx *op.Tx, in UpdateInput) (File, error) {
-	s, err := askExisting(tx, in.ID, in.Path)
+	s, err := askExisting(tx, in.ID, input(tx, in.Path))
 	if err != nil {
 		return File{}, err
 	}
@@ -66,49 +67,87 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, File]{
 	if f := tx.CheckVersion(s.etag(), 0); f != nil {
 		return File{}, f
 	}
-	was, _ := dataOf(tx, file, file.Version)
-	d, err := in.apply(tx, file, was)
-	if err != nil || d.Key == was.Key && d.RetainUntil == was.RetainUntil && bytes.Equal(d.Metadata, was.Metadata) {
+	data, changed, err := in.apply(tx, file)
+	if err != nil || !changed {
 		return s.show(tx.View()), err
 	}
-	if s, err = ask(tx, in.ID, d.Key); err != nil {
+	if s, err = ask(tx, in.ID, keyOf(data)); err == nil {
+		err = s.take(tx, file)
+	}
+	if err != nil {
 		return File{}, err
 	}
-	data, err := d.encode()
-	if err = cmp.Or(err, s.take(tx, file)); err != nil {
-		return File{}, err
-	}
-	_, err = file.Update(tx, op.PlainText(data), op.Text{})
+	_, err = file.Update(tx, data, op.Text{})
 	return s.show(tx.View()), err
 })
 
 func always(*op.View, any) bool { return true }
 
-// apply returns the data with the changes, if the retention of the file and the rights of the caller allow them.
-func (in *UpdateInput) apply(tx *op.Tx, file *objects.Header, was Data) (Data, error) {
-	d := was
-	if patch, f := canon.Parse(in.Metadata); f == nil && tx.View().Mask(file.ID).Protects(canon.Value{Kind: canon.Object}.With("metadata", patch), canon.Value{}) {
-		return d, tx.View().RequireUnredacted("update", file.ID)
+// holds returns the result of a condition about texts.
+func holds(tx *op.Tx, about []string, condition func(texts [][]byte) bool, texts ...op.Text) (bool, error) {
+	answer, err := objects.Evaluate(tx, about, func(texts [][]byte) ([]byte, error) { return strconv.AppendBool(nil, condition(texts)), nil }, texts...)
+	return string(answer) == "true", err
+}
+
+// apply returns the data with the changes and whether there are any, if the retention of the file and the rights of the caller allow them.
+func (in *UpdateInput) apply(tx *op.Tx, file *objects.Header) (data op.Text, changed bool, err error) {
+	if err := in.checkMask(tx, file); err != nil {
+		return data, false, err
 	}
+	x := newest(tx, file)
+	was, retained := dataOf(tx, x), x.RetainUntil()
+	until := cmp.Or(in.RetainUntil, retained)
+	if data, err = in.merge(tx, was, until); err != nil {
+		return data, false, err
+	}
+	changed, err = holds(tx, []string{"file-changed"}, func(texts [][]byte) bool {
+		a, b := decode(texts[0]), decode(texts[1])
+		return a.Key != b.Key || !bytes.Equal(a.Metadata, b.Metadata)
+	}, was, data)
+	switch f := file.CheckRetention(tx, tx.Time()); {
+	case err != nil:
+		return data, false, err
+	case f != nil && (changed || until < retained):
+		return data, false, f
+	case until == retained:
+		return data, changed, nil
+	case until <= tx.Time():
+		return data, false, fault.Invalid("/retain_until", "must be in the future")
+	}
+	return data, true, mayRetain(tx, file)
+}
+
+// checkMask refuses a change of metadata that are hidden from the caller.
+func (in *UpdateInput) checkMask(tx *op.Tx, file *objects.Header) error {
+	if len(in.Metadata) == 0 {
+		return nil
+	}
+	mask := tx.View().Mask(file.ID)
+	protected, err := holds(tx, []string{"file-mask", mask.Encode()}, func(texts [][]byte) bool {
+		patch, _ := canon.Parse(texts[0]) // the decoder has accepted it
+		return mask.Protects(canon.Value{Kind: canon.Object}.With("metadata", patch), canon.Value{})
+	}, input(tx, in.Metadata))
+	if protected {
+		return tx.View().RequireUnredacted("update", file.ID)
+	}
+	return err
+}
+
+// merge returns data with the new key and metadata, and with a retention.
+func (in *UpdateInput) merge(tx *op.Tx, was op.Text, until state.Time) (op.Text, error) {
+	var key op.Text
 	if in.Key != nil {
-		d.Key = *in.Key
+		key = input(tx, *in.Key)
 	}
-	metadata, f := op.Merge(was.Metadata, in.Metadata)
-	if d.Metadata = metadata; f != nil || len(metadata) > maxMetadata {
-		return d, fault.New(fault.PayloadTooLarge, "the metadata of a file are limited to 8 KiB; remove members by setting them to null")
-	}
-	d.RetainUntil = cmp.Or(in.RetainUntil, was.RetainUntil)
-	changes := d.Key != was.Key || !bytes.Equal(d.Metadata, was.Metadata) || d.RetainUntil < was.RetainUntil
-	if f := file.CheckRetention(tx, tx.Time()); f != nil && changes {
-		return d, f
-	}
-	switch {
-	case d.RetainUntil == was.RetainUntil:
-		return d, nil
-	case d.RetainUntil <= tx.Time():
-		return d, fault.Invalid("/retain_until", "must be in the future")
-	}
-	return d, mayRetain(tx, file)
+	return objects.Derive([]string{"file-update", until.String()}, func(texts [][]byte) ([]byte, error) {
+		d := decode(texts[0])
+		metadata, f := op.Merge(d.Metadata, texts[2])
+		if f != nil || len(metadata) > maxMetadata {
+			return nil, fault.New(fault.PayloadTooLarge, "the metadata of a file are limited to 8 KiB; remove members by setting them to null")
+		}
+		d.Key, d.Metadata, d.RetainUntil = cmp.Or(string(texts[1]), d.Key), metadata, until
+		return d.encode()
+	}, was, key, input(tx, in.Metadata))
 }
 
 // mayRetain checks that the caller can extend the retention of a file. No rollback undoes that, so it cannot be delegated.

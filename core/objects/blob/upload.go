@@ -2,7 +2,11 @@ package blob
 
 import (
 	"cmp"
+	"crypto/aes"
+	"crypto/cipher"
+	"encoding/base64"
 
+	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/deadline"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
@@ -37,15 +41,14 @@ type Upload struct {
 type upload struct {
 	Upload `cbor:"1,keyasint"`
 	// Actor and Principal come from the call that created the upload, and Payer is the principal whose limits apply.
-	Actor       urn.ID  `cbor:"2,keyasint"`
-	Principal   urn.ID  `cbor:"3,keyasint"`
-	Payer       urn.ID  `cbor:"4,keyasint"`
-	ParentID    urn.ID  `cbor:"5,keyasint"`
-	Key         string  `cbor:"6,keyasint"`
-	ContentType string  `cbor:"7,keyasint,omitempty"`
-	Metadata    op.JSON `cbor:"8,keyasint,omitempty"`
-	Ref         string  `cbor:"9,keyasint"`
-	Parts       int     `cbor:"10,keyasint,omitempty"`
+	Actor     urn.ID `cbor:"2,keyasint"`
+	Principal urn.ID `cbor:"3,keyasint"`
+	Payer     urn.ID `cbor:"4,keyasint"`
+	ParentID  urn.ID `cbor:"5,keyasint"`
+	// Declared has the key, the content type and the metadata under the key of the upload, until the file is created.
+	Declared string `cbor:"6,keyasint,omitempty"`
+	Ref      string `cbor:"9,keyasint"`
+	Parts    int    `cbor:"10,keyasint,omitempty"`
 	// Hash is op.Stored.Hash after the last part.
 	Hash string `cbor:"11,keyasint,omitempty"`
 }
@@ -81,10 +84,11 @@ func ofCreator[In any](action string, id func(In) urn.ID) op.Access {
 type CreateUploadInput struct {
 	Length      *int64    `json:"length" op:"required,header=Upload-Length,min=0" doc:"the size of the file"`
 	ObjectID    urn.ID    `json:"object_id" op:"required,header=Upload-Metadata,id=obj" doc:"the object"`
-	Key         string    `json:"key" op:"required,header=Upload-Metadata" doc:"the name of the file"`
-	ContentType string    `json:"content_type,omitempty" op:"header=Upload-Metadata,max=255" doc:"the media type; detected from the first bytes if absent"`
-	Metadata    op.JSON   `json:"metadata,omitempty" op:"header=Upload-Metadata,max=8KiB" doc:"your own data about the file, a JSON object"`
+	Key         string    `json:"key" op:"required,header=Upload-Metadata,content" doc:"the name of the file"`
+	ContentType string    `json:"content_type,omitempty" op:"header=Upload-Metadata,content,max=255" doc:"the media type; detected from the first bytes if absent"`
+	Metadata    op.JSON   `json:"metadata,omitempty" op:"header=Upload-Metadata,content,max=8KiB" doc:"your own data about the file, a JSON object"`
 	UploadKey   UploadKey `json:"upload_key,omitzero" op:"prepared" doc:"the key of the upload"`
+	Declared    string    `json:"declared,omitempty" op:"prepared" doc:"key, content type and metadata, encrypted under that key"`
 }
 
 // emptyDigest is the SHA-256 of no bytes.
@@ -110,7 +114,10 @@ var CreateUpload = op.NewCommand(Uploads, op.Spec[CreateUploadInput, Upload]{
 	Needs:      keyService,
 	NeedsBasis: func(*op.View, any) bool { return true },
 	Prepare: func(env op.Env, in *CreateUploadInput) (_ string, err error) {
-		in.UploadKey, err = wrapKey(env, in.ObjectID, env.Random(32))
+		secret := env.Random(32)
+		data, _ := Data{Key: in.Key, ContentType: in.ContentType, Metadata: in.Metadata}.encode() // normalizeNew has tried it
+		in.Declared = base64.StdEncoding.EncodeToString(declaredCipher(secret).Seal(nil, make([]byte, nonceSize), data, nil))
+		in.UploadKey, err = wrapKey(env, in.ObjectID, secret)
 		return "", err
 	},
 }, func(tx *op.Tx, in CreateUploadInput) (Upload, error) {
@@ -120,10 +127,10 @@ var CreateUpload = op.NewCommand(Uploads, op.Spec[CreateUploadInput, Upload]{
 	u := &upload{
 		Upload: Upload{ID: tx.NewID(uploadPrefix), Length: *in.Length, ExpiresAt: tx.Time() + UploadLifetime},
 		Actor:  tx.Caller.Actor(), Principal: tx.Caller.ID, Payer: tx.Caller.Accountable(),
-		ParentID: in.ObjectID, Key: in.Key, ContentType: in.ContentType, Metadata: in.Metadata, Ref: in.UploadKey.Ref,
+		ParentID: in.ObjectID, Declared: in.Declared, Ref: in.UploadKey.Ref,
 	}
 	if u.Length == 0 {
-		if err := u.finish(tx, emptyDigest); err != nil {
+		if err := u.finish(tx, declared(tx, in.Key, in.ContentType, in.Metadata), &op.Stored{}); err != nil {
 			return Upload{}, err
 		}
 	}
@@ -133,7 +140,7 @@ var CreateUpload = op.NewCommand(Uploads, op.Spec[CreateUploadInput, Upload]{
 })
 
 func checkNewUpload(tx *op.Tx, in CreateUploadInput) error {
-	s, err := askWritable(tx, in.ObjectID, in.Key)
+	s, err := askWritable(tx, in.ObjectID, input(tx, in.Key))
 	if err != nil {
 		return err
 	}
@@ -150,10 +157,44 @@ func checkNewUpload(tx *op.Tx, in CreateUploadInput) error {
 }
 
 // finish creates the file of the upload.
-func (u *upload) finish(tx *op.Tx, sha256 string) error {
-	file, err := attach(tx, u.ParentID, Data{Key: u.Key, Size: u.Length, ContentType: u.ContentType, SHA256: sha256, Metadata: u.Metadata}, u.Ref)
-	u.FileID, u.Key, u.Metadata = file.ID, "", nil
+func (u *upload) finish(tx *op.Tx, declared op.Text, last *op.Stored) error {
+	file, err := attach(tx, u.ParentID, declared, last, u.Ref)
+	u.FileID, u.Declared = file.ID, ""
 	return err
+}
+
+const nonceSize = 12
+
+// declaredCipher returns the cipher of upload.Declared. Its key seals one text, so the nonce is constant.
+func declaredCipher(secret []byte) cipher.AEAD {
+	k := canon.HMAC(secret, []byte("weir/upload-declared"))
+	block, _ := aes.NewCipher(k[:]) // both fail only for other sizes
+	aead, _ := cipher.NewGCM(block)
+	return aead
+}
+
+// open returns the declared data and the key of the upload.
+func (u *upload) open(v *op.View) (data []byte, secret [32]byte, err error) {
+	if secret, err = openKey(v, u.Ref); err != nil || u.FileID != "" {
+		return nil, secret, err
+	}
+	sealed, _ := base64.StdEncoding.DecodeString(u.Declared) // Open finds any damage
+	data, err = declaredCipher(secret[:]).Open(nil, make([]byte, nonceSize), sealed, nil)
+	return data, secret, err
+}
+
+// askDeclared returns the declared data to a command. Unless the cluster seals content, they enter its basis.
+func (u *upload) askDeclared(tx *op.Tx) (op.Text, error) {
+	q := op.Subject{}.Question("upload", u.Ref)
+	open := func(r *op.Rehearsal) ([]byte, error) {
+		data, _, err := u.open(r.View)
+		return data, err
+	}
+	if tx.Concealed {
+		return op.HiddenText(q, open), nil
+	}
+	data, err := tx.Ask(q, open)
+	return op.PlainText(data), err
 }
 
 // GetUploadInput selects an upload.

@@ -26,10 +26,7 @@ func Verify(v *op.View, row any) (file urn.ID, problem string) {
 		}
 	case *objects.Version:
 		if h, ok := objects.Find(v, x.ObjectID); ok && h.IsFile() && objects.CheckErased(v.Now, h.ID) == nil {
-			d, _ := dataOf(v, h, x.Number)
-			if _, ok := findContent(v.Now, h.ID, d.SHA256); !ok {
-				return h.ID, "no upload has the bytes of one of its versions"
-			}
+			return h.ID, verifyVersion(v, x)
 		}
 	case *name:
 		if h, ok := objects.Find(v, x.FileID); !ok || h.ParentID != x.ParentID {
@@ -37,6 +34,17 @@ func Verify(v *op.View, row any) (file urn.ID, problem string) {
 		}
 	}
 	return "", ""
+}
+
+// verifyVersion checks that a version has its bytes. While earlier content is being sealed, that would need its key.
+func verifyVersion(v *op.View, x *objects.Version) (problem string) {
+	if s := objects.SealingOf(v); s.On && !s.Complete {
+		return ""
+	}
+	if _, ok := findContent(v, x, ""); !ok {
+		return "no upload has the bytes of one of its versions"
+	}
+	return ""
 }
 
 // verifyHeader checks the stored header of a file. It needs the keyring to check the key.
@@ -50,8 +58,8 @@ func verifyHeader(v *op.View, h *objects.Header) (problem string) {
 	if h.Lifecycle != objects.Active || v.Sealer == nil {
 		return ""
 	}
-	d, _ := dataOf(v, h, h.Version)
-	if s, err := lookUp(v, h.ParentID, d.Key); err != nil || s.file == nil || s.FileID != h.ID {
+	digest, _ := nameOf(v, h.ParentID, newest(v, h)) // without one, it is not found
+	if s, err := lookUpDigest(v, h.ParentID, digest); err != nil || s.file == nil || s.FileID != h.ID {
 		return "it is not found by its key"
 	}
 	return ""

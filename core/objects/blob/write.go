@@ -26,7 +26,7 @@ func checkParent(v *op.View, id urn.ID) error {
 }
 
 // askWritable is ask after checkParent.
-func askWritable(tx *op.Tx, parent urn.ID, key string) (*slot, error) {
+func askWritable(tx *op.Tx, parent urn.ID, key op.Text) (*slot, error) {
 	if err := checkParent(tx.View(), parent); err != nil {
 		return nil, err
 	}
@@ -35,7 +35,7 @@ func askWritable(tx *op.Tx, parent urn.ID, key string) (*slot, error) {
 
 // askExisting is askWritable for a command that creates no file. It asks nothing about an object that never had one: a batch
 // may have created it, and its ID then differs in the rehearsal.
-func askExisting(tx *op.Tx, parent urn.ID, key string) (*slot, error) {
+func askExisting(tx *op.Tx, parent urn.ID, key op.Text) (*slot, error) {
 	if _, ok := state.First(names.Under(tx, parent)); !ok {
 		return &slot{}, checkParent(tx.View(), parent)
 	}
@@ -73,33 +73,26 @@ func mayWrite(v *op.View, parent urn.ID, key string) (etag uint64, err error) {
 	return s.etag(), s.mayStore(v)
 }
 
-// write creates a file, or a new version of the file that has the key.
-func write(tx *op.Tx, parent urn.ID, d Data) (out File, created bool, err error) {
-	v := tx.View()
-	s, err := askWritable(tx, parent, d.Key)
+// write creates a file, or a new version of the file that has the key in the data.
+func write(tx *op.Tx, parent urn.ID, data op.Text) (*slot, error) {
+	s, err := askWritable(tx, parent, keyOf(data))
 	if err != nil {
-		return out, false, err
+		return nil, err
 	}
-	if err := s.mayStore(v); err != nil {
-		return out, false, err
+	if err := s.mayStore(tx.View()); err != nil {
+		return nil, err
 	}
 	if f := tx.CheckVersion(s.etag(), 0); f != nil {
-		return out, false, f
+		return nil, f
 	}
-	data, err := d.encode()
+	if s.file != nil {
+		_, err = s.file.Update(tx, data, op.Text{})
+		return s, err
+	}
+	p, _ := objects.Find(tx, parent)
+	file, err := objects.CreateFile(tx, p, data)
 	if err != nil {
-		return out, false, err
+		return nil, err
 	}
-	if created = s.file == nil; created {
-		p, _ := objects.Find(tx, parent)
-		if p, err = objects.CreateFile(tx, p, op.PlainText(data)); err == nil {
-			err = s.take(tx, p)
-		}
-	} else {
-		_, err = s.file.Update(tx, op.PlainText(data), op.Text{})
-	}
-	if err != nil {
-		return out, false, err
-	}
-	return s.show(v), created, nil
+	return s, s.take(tx, file)
 }
