@@ -30,7 +30,8 @@ func newEpochKeys(b *backend, ring *keyring.Store, s *store) *epochKeys {
 // open returns the task of the leader. It is called once, when the gateway exists.
 func (e *epochKeys) open(store runner.Store, c *Config) runner.Task {
 	e.member = keytasks.NewMember(keytasks.Config{
-		Store: store, Keyring: e.ring, Cluster: e, FirstEpochKey: e.ring.FirstEpochKey, Recovery: c.Keyring.Recipient != "", Files: e, Log: c.Log,
+		Store: store, Keyring: e.ring, Cluster: e, FirstEpochKey: e.ring.FirstEpochKey, Files: e, Log: c.Log,
+		Recovery: c.Keyring.Recipient != "", Disposable: c.Keyring.Disposable,
 	})
 	return keytasks.NewRotator(e.member).Task()
 }

@@ -193,6 +193,7 @@ var Acknowledge = op.NewCommand(Steps, op.Spec[Copy, op.Nothing]{
 	Example: Copy{ServerID: "n1.01890a5d", Epochs: []Epoch{exampleEpoch}},
 	Undo:    noUndo,
 }, func(tx *op.Tx, in Copy) (op.Nothing, error) {
+	in.Rewritten = max(in.Rewritten, CopyOf(tx, in.ServerID).Rewritten) // a member that has just started may have read an old state
 	copies.Put(tx.Tx, &in)
 	return op.Nothing{}, nil
 })

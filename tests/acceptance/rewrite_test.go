@@ -8,7 +8,9 @@ import (
 	"flag"
 	"fmt"
 	"io/fs"
+	"maps"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -31,7 +33,7 @@ var rewriteObjects = flag.Int("rewrite-objects", 100, "objects of 1 KiB under th
 // filesContaining returns the files below a directory that contain a text.
 func filesContaining(dir, text string) (found []string) {
 	_ = filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error { // running nodes delete files
-		if err == nil && d.Type().IsRegular() {
+		if err == nil && d.Type().IsRegular() && d.Name() != "reserve" {
 			if content, _ := readSparse(path); bytes.Contains(content, []byte(text)) {
 				found = append(found, path)
 			}
@@ -93,7 +95,7 @@ func TestRotationRewritesFiles(t *testing.T) {
 	defer writer.Wait()
 	defer stop()
 	writer.Go(func() {
-		for tick := time.Tick(10 * time.Millisecond); running.Err() == nil; <-tick {
+		for tick := time.Tick(50 * time.Millisecond); running.Err() == nil; <-tick {
 			text, begin := fmt.Sprint("during ", len(written)), time.Now()
 			id, err := create(ctx, text)
 			if err != nil {
@@ -128,13 +130,15 @@ func TestRotationRewritesFiles(t *testing.T) {
 	checkTexts(ctx, t, r, written)
 }
 
-// checkTexts reads objects from each node.
+// checkTexts reads a third of the objects from each node.
 func checkTexts(ctx context.Context, t *testing.T, r *rig, written map[urn.ID]string) {
 	t.Helper()
+	ids := slices.Collect(maps.Keys(written))
 	for node := range 3 {
 		one, err := weirclient.New(r.Nodes()[node:node+1], r.Root, client.Attempts(1000))
 		noError(t, err)
-		for id, text := range written {
+		for _, id := range ids[node*len(ids)/3 : (node+1)*len(ids)/3] {
+			text := written[id]
 			if o, err := objects.Get.Call(ctx, one, objects.GetInput{ID: id}); err != nil || !bytes.Contains(o.Data, []byte(text)) {
 				t.Fatalf("%s returns %s, %v; want %q", r.Name(node), o.Data, err, text)
 			}

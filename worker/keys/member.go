@@ -47,6 +47,8 @@ type Config struct {
 	FirstEpochKey func(number uint64) []byte
 	// Recovery reports whether the keyring file has a recovery recipient.
 	Recovery bool
+	// Disposable omits the warning about a keyring that cannot be recovered.
+	Disposable bool
 	// Files is nil for a store without files.
 	Files Files
 	Log   *slog.Logger
@@ -57,6 +59,7 @@ type Member struct {
 	Config
 	// syncing keeps reports in the order of the changes.
 	syncing sync.Mutex
+	warned  bool // guarded by syncing
 	// confirmed is set once the keyring with which the node started was compared with a recent state.
 	confirmed atomic.Bool
 	// rewritten is the epoch that was current when this process last rewrote the files.
@@ -233,9 +236,10 @@ func (m *Member) report(ctx context.Context) error {
 		return err
 	}
 	atRisk, err := runner.Read(m.Store, func(v state.View) bool { return keys.Unrecoverable(v, members) })
-	if atRisk {
+	if atRisk && !m.Disposable && !m.warned {
 		m.Log.Warn(keys.NoRecovery)
 	}
+	m.warned = atRisk
 	return err
 }
 
