@@ -32,6 +32,7 @@ var (
 		"connector.reject":        "it ends a pairing",
 		"rule.bind":               "a bound rule can only deny",
 		"audit.compact":           "it frees space",
+		"object.purge":            "it frees space",
 		"cluster.maintain":        "it must be possible to end maintenance",
 		"cluster.pause":           "it stops external side effects",
 		"cluster.transfer":        "another node may have free space",

@@ -20,6 +20,7 @@ import (
 	"github.com/weir-store/weir/jepsen/nemesis"
 	"github.com/weir-store/weir/jepsen/queue"
 	"github.com/weir-store/weir/jepsen/release"
+	"github.com/weir-store/weir/jepsen/retention"
 	"github.com/weir-store/weir/jepsen/vault"
 	"github.com/weir-store/weir/jepsen/workload"
 )
@@ -45,6 +46,8 @@ type Config struct {
 	Faults, Named []nemesis.Fault
 	// LogStore is bolt or wal.
 	LogStore string
+	// Sealed makes the cluster seal its content, and adds the workload for retention rules.
+	Sealed bool
 	// Workloads are the names of the workloads; empty for all.
 	Workloads []string
 	// Every is the mean time between faults.
@@ -63,9 +66,9 @@ type Config struct {
 	Settle time.Duration
 }
 
-// Failpoints reports whether the faults require a program with failpoints.
+// Failpoints reports whether the run requires a program with failpoints.
 func (c *Config) Failpoints() bool {
-	return slices.ContainsFunc(c.Faults, nemesis.Fault.Failpoints) || slices.ContainsFunc(c.LinkFaults, func(f LinkFault) bool { return f.Failpoints })
+	return c.Sealed || slices.ContainsFunc(c.Faults, nemesis.Fault.Failpoints) || slices.ContainsFunc(c.LinkFaults, func(f LinkFault) bool { return f.Failpoints })
 }
 
 // Report is the result of a run.
@@ -196,7 +199,10 @@ func (c *Config) loads() (chosen []workload.Workload, err error) {
 		chosen = append(chosen, all[i])
 	}
 	if len(chosen) == 0 {
-		return all, nil
+		chosen = all
+	}
+	if c.Sealed {
+		chosen = slices.Insert(chosen, 0, workload.Workload(&retention.Workload{}))
 	}
 	return chosen, nil
 }

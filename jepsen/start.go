@@ -16,6 +16,7 @@ import (
 	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/jepsen/lan"
 	"github.com/weir-store/weir/jepsen/nemesis"
+	"github.com/weir-store/weir/jepsen/retention"
 	"github.com/weir-store/weir/jepsen/workload"
 )
 
@@ -58,6 +59,9 @@ func launch(ctx context.Context, c *Config, root string, say func(format string,
 	}
 	if slices.ContainsFunc(c.Faults, nemesis.Fault.Disk) && os.Getuid() == 0 {
 		o.Disk = smallDisk(c.Duration)
+	}
+	if c.Sealed {
+		o.Rules = retention.Failpoints
 	}
 	if o.Network {
 		if err := lan.Possible(); err != nil {

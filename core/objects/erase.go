@@ -74,7 +74,7 @@ func RemoveContent(tx *op.Tx, id urn.ID, after *key.Key, b *Budget, released fun
 		if x.Body.Cold != nil {
 			released(x.Body.Cold.Part)
 		}
-		x.Reason, x.SealedReason, x.Body = "", nil, Body{Alg: x.Body.Alg, KeyRef: x.Body.KeyRef, Bytes: []byte{}}
+		x.Reason, x.SealedReason, x.Body = "", nil, Body{Alg: algSealed, KeyRef: x.Body.KeyRef, Bytes: []byte{}}
 		ReplaceVersion(tx, x)
 	}) && removeEach(tx, tombstones, id, after, b, func(t *Tombstone) {
 		if t.Reason != "" || t.SealedReason != nil {

@@ -33,6 +33,7 @@ type VersionInfo struct {
 	Checksum      string   `json:"checksum" doc:"commitment to the data"`
 	Data          op.JSON  `json:"data,omitempty" doc:"the content"`
 	OriginVersion uint64   `json:"origin_version,omitempty" doc:"for an import, the number of this version at the partner"`
+	Tier          string   `json:"tier" doc:"hot for a version in the tables, cold for one in the file store"`
 	Redacted      []string `json:"redacted,omitempty" doc:"the paths that redaction rules hide from you, whether or not they exist; absent if there are none"`
 	Erased        bool     `json:"erased,omitempty" doc:"true if the content was erased, so that data is absent"`
 }
@@ -101,13 +102,13 @@ func info(v *op.View, x *Version) VersionInfo {
 	return VersionInfo{
 		ObjectID: x.ObjectID, Version: x.Number, CreatedAt: x.CreatedAt, CreatedBy: x.CreatedBy, OnBehalfOf: x.OnBehalfOf,
 		Reason: x.ShownReason(v), Origin: x.Origin, Checksum: hex.EncodeToString(x.Commitment[:]), Data: c.data,
-		OriginVersion: x.OriginVersion, Redacted: c.mask.Paths(), Erased: c.erased(),
+		OriginVersion: x.OriginVersion, Tier: x.Tier(), Redacted: c.mask.Paths(), Erased: c.erased(),
 	}
 }
 
 var exampleInfo = VersionInfo{
 	ObjectID: sample.Object, Version: 1, CreatedAt: sample.Time, CreatedBy: "alice", Reason: "created",
-	Origin: OriginWrite, Checksum: exampleSum, Data: op.JSON(`{"title":"draft"}`),
+	Origin: OriginWrite, Tier: TierHot, Checksum: exampleSum, Data: op.JSON(`{"title":"draft"}`),
 }
 
 // VersionInput selects one version of an object.

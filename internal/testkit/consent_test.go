@@ -17,6 +17,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit"
+	"github.com/weir-store/weir/worker/retention"
 )
 
 // TestConsent runs the stories of testdata/consent.txt, whose head explains the syntax.
@@ -25,6 +26,8 @@ func TestConsent(t *testing.T) { runStories(t, "testdata/consent.txt") }
 func TestAgents(t *testing.T) { runStories(t, "testdata/agents.txt") }
 
 func TestFiles(t *testing.T) { runStories(t, "testdata/files.txt") }
+
+func TestRetention(t *testing.T) { runStories(t, "testdata/retention.txt") }
 
 func TestRedaction(t *testing.T) { runStories(t, "testdata/redaction.txt") }
 
@@ -49,6 +52,10 @@ func runStories(t *testing.T, file string) {
 			for line := range strings.Lines(body) {
 				if line = strings.TrimSpace(line); line == "verify" {
 					p.comply()
+				} else if line == "seal" {
+					testkit.Seal(p.Solo)
+				} else if line == "lead" {
+					p.retain()
 				} else if wait, err := time.ParseDuration(strings.TrimPrefix(line, "wait ")); err == nil {
 					p.Clock.Advance(wait)
 				} else if line != "" {
@@ -57,6 +64,18 @@ func runStories(t *testing.T, file string) {
 			}
 			p.comply()
 		})
+	}
+}
+
+// retain runs the retention rules that are due, and removes the remains of purged objects.
+func (p *scenarioStore) retain() {
+	p.t.Helper()
+	var err error
+	for rounds, worked := retention.NewRounds(p.Gateway), true; worked && err == nil; {
+		worked, _, err = rounds.Next(p.t.Context())
+	}
+	if err := errors.Join(err, retention.Sweep(p.t.Context(), p.Gateway)); err != nil {
+		p.t.Fatal(err)
 	}
 }
 

@@ -165,6 +165,10 @@ func (p *scenarioStore) run(x step, key string) (*op.Reply, error) {
 	if x.as == "notify" {
 		return &op.Reply{}, p.prepareNotification(x.op, strings.Contains(x.input, "waiting"))
 	}
+	if x.as == "seal" {
+		testkit.Seal(p.Solo)
+		return &op.Reply{}, nil
+	}
 	if x.as == "smtp" {
 		return &op.Reply{}, p.deliver(x.op)
 	}

@@ -79,6 +79,8 @@ type Options struct {
 	Spare int
 	// Failpoints reports that the program is built with failpoints.
 	Failpoints bool
+	// Rules are the failpoints with which all nodes start.
+	Rules string
 	// LogStore is the value of --log-store.
 	LogStore string
 	// Env contains additional environment variables of all nodes, as NAME=value.

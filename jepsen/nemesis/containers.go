@@ -91,6 +91,11 @@ func LaunchContainers(ctx context.Context, o Options) (c *Containers, err error)
 				return c, fmt.Errorf("nemesis: %w", err)
 			}
 		}
+		if c.options.Rules != "" {
+			if err := replace(c.rules(i), c.options.Rules); err != nil {
+				return c, err
+			}
+		}
 	}
 	if err := c.run(ctx, "up", "--detach"); err != nil {
 		return c, err

@@ -102,7 +102,7 @@ func (p *Processes) configure() error {
 		n.env = append([]string{"WEIR_ROOT_KEY=" + p.Root, "WEIR_HOST_KEY=" + p.Host, "WEIR_SHUTDOWN_DELAY=0"}, p.settings()...)
 		if o.Failpoints {
 			n.env = append(n.env, "WEIR_FAILPOINTS_FILE="+p.rules(i))
-			if err := os.MkdirAll(filepath.Dir(p.rules(i)), 0o700); err != nil {
+			if err := errors.Join(os.MkdirAll(filepath.Dir(p.rules(i)), 0o700), replace(p.rules(i), o.Rules)); err != nil {
 				return fmt.Errorf("nemesis: %w", err)
 			}
 		}

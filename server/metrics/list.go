@@ -26,6 +26,9 @@ var metricList = []metric{
 	gauge("keyring_marked_data_keys", "Data keys that wrapped a deleted key, and wait for a rotation.", func(r *reading) float64 { return float64(r.marked) }),
 	gauge("keyring_needs_copy", "1 if content is sealed, and no member has a wrapper or a recovery recipient.", func(r *reading) float64 { return r.needsCopy }),
 
+	gauge("purge_backlog_seconds", "How long the oldest purged object has waited for the removal of its ciphertext and files.", func(r *reading) float64 { return r.secondsSince(r.oldestPurge) }),
+	gauge("retention_backlog_seconds", "How long the oldest unfinished run of a retention rule has been due.", func(r *reading) float64 { return r.secondsSince(r.oldestRun) }),
+
 	gauge("badger_tables", "Tables of the storage engine on disk.", func(r *reading) float64 { return float64(r.size.Tables) }),
 	gauge("badger_size_bytes", "Size of the tables on disk, in bytes.", func(r *reading) float64 { return float64(r.size.Bytes) }),
 	gauge("badger_stale_bytes", "Bytes in the tables that compaction may drop.", func(r *reading) float64 { return float64(r.size.Stale) }),

@@ -16,6 +16,7 @@ import (
 	"github.com/weir-store/weir/core/deployments"
 	"github.com/weir-store/weir/core/identity/impersonation"
 	"github.com/weir-store/weir/core/keys"
+	"github.com/weir-store/weir/core/objects/lifecycle"
 	"github.com/weir-store/weir/core/outbox"
 	"github.com/weir-store/weir/core/secrets/rotation"
 	"github.com/weir-store/weir/core/state"
@@ -79,6 +80,16 @@ type reading struct {
 	epoch, marked        uint64
 	needsCopy            float64
 	impersonations       struct{ active, most, reads, writes uint64 }
+
+	oldestPurge, oldestRun state.Time
+}
+
+// secondsSince returns the age of a time; 0 if it is not set or in the future.
+func (r *reading) secondsSince(t state.Time) float64 {
+	if t == 0 {
+		return 0
+	}
+	return max(0, float64(r.node.Cluster.Now().UnixMicro()-int64(t))/1e6)
 }
 
 func (c collector) read() (*reading, error) {
@@ -104,6 +115,7 @@ func (c collector) read() (*reading, error) {
 		for _, p := range outbox.Policies() {
 			r.outbox = append(r.outbox, outbox.TotalsOf(v, p.Kind))
 		}
+		r.oldestPurge, r.oldestRun = lifecycle.Oldest(v)
 		i := &r.impersonations
 		i.active, i.most = impersonation.Usage(v, state.Time(c.Cluster.Now().UnixMicro()))
 		i.reads, i.writes = impersonation.Totals(v)

@@ -2,6 +2,7 @@ package search
 
 import (
 	"iter"
+	"slices"
 
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/search"
@@ -72,8 +73,14 @@ func (c *Cache) route(w *storage.Write, revision uint64) {
 			c.changed(id, revision)
 		}
 	case key.ContentKey.ID: // the content of a destroyed key must not stay in memory
-		if _, parts := key.Decode(w.Key); urn.IsValid(urn.ID(parts.String()), urn.PrefixObject) {
-			return // a purge also writes the header
+		_, parts := key.Decode(w.Key)
+		if object := urn.ID(parts.String()); urn.IsValid(object, urn.PrefixObject) {
+			if id, _ := object.Bytes(); w.Delete { // a table only grows, so it would keep the earlier row
+				for _, s := range slices.Collect(c.holders.of(id)) {
+					c.drop(s)
+				}
+			}
+			return
 		}
 		for _, s := range c.shards {
 			if s.source.Sealed {
