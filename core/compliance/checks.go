@@ -78,7 +78,7 @@ var checks = []*check{
 	{integrity, "job_consistency", "every job is in the indexes of its status, and the counts of queues, groups and concurrency keys match the leases", "scheduling/job", checkJobs},
 	{integrity, "unique_integrity", "every active object has the row of its current values under each unique constraint, and no other object has one", "objects", forRows(checkUnique, key.Object)},
 	{integrity, "file_integrity", "every file has a parent that can have files, every active one is found by its key, and every version has its bytes", "objects", checkFiles},
-	{integrity, "purge_integrity", "purged objects have no key and no content, the newest version of an active object is hot, and the parts of cold versions are kept", "objects", checkPurges},
+	{integrity, "purge_integrity", "purged objects have no key and no content, the newest version of an active object is hot, and the parts of cold versions are kept", "objects", forRows(checkPurge, key.ObjectVersion)},
 	{integrity, "setting_integrity", "every setting has a valid key and value, and the counts of each scope match its settings", "tenancy/setting", forRows(checkSetting, setting.Spaces()...)},
 	{integrity, "agent_integrity", "every agent has one key and no permissions, and its user is not an agent", "identity/apikey", forRows(checkAgent, key.Principal)},
 	{policy, "decision_agreement", "access decisions and lists of visible objects match an independent computation, for a sample", "access", forRows(checkDecision, key.Principal, key.Object, key.Membership, key.Tuple)},

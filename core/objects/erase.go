@@ -14,19 +14,19 @@ import (
 // ActionPurge is the action of the audit entry with which an object loses its content.
 const ActionPurge = "purge"
 
-// DeleteWith is Delete without a reason, which an internal command could not seal. facts are added to the audit entry.
-func (h *Header) DeleteWith(tx *op.Tx, facts ...fault.Member) {
+// DeleteWith is Header.Delete without a reason, which an internal command could not seal. facts are added to the audit entry.
+func DeleteWith(tx *op.Tx, h *Header, facts ...fault.Member) {
 	h.Delete(tx, "")
 	addFacts(tx, facts)
 }
 
 // Erase deletes an object if it is active, and destroys its content key. Call lifecycle.Erase instead, which also removes the rest.
-func (h *Header) Erase(tx *op.Tx, facts ...fault.Member) {
+func Erase(tx *op.Tx, h *Header, facts ...fault.Member) {
 	switch {
 	case h.IsImport():
 		*h = *WithdrawImport(tx, h.ID)
 	case h.Lifecycle == Active:
-		h.DeleteWith(tx, facts...)
+		DeleteWith(tx, h, facts...)
 	}
 	x := current(tx, h)
 	before := newAuditState(h, x)

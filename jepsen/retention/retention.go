@@ -15,6 +15,7 @@ import (
 	"github.com/weir-store/weir/core/objects/lifecycle"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules"
+	"github.com/weir-store/weir/core/rules/retain"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/sleep"
@@ -70,7 +71,7 @@ func (w *Workload) Prepare(ctx context.Context, c *workload.Cluster) error {
 		}
 		w.all = append(w.all, &object{id: o.ID, deleted: i%3 == 0})
 	}
-	for _, action := range []string{rules.RetentionCool, rules.RetentionDelete, rules.RetentionPurge} {
+	for _, action := range []string{retain.Cool, retain.Delete, retain.Purge} {
 		conditions := op.JSON(`{"retention":{"action":"` + action + `","after_days":1}}`)
 		r, err := rules.Create.Call(ctx, root, rules.CreateInput{Name: action, Type: rules.TypeRetention, Effect: rules.Deny, Conditions: conditions})
 		if err != nil {

@@ -75,8 +75,8 @@ func NewRounds(store runner.Store) *Rounds {
 	return &Rounds{store: store, failed: map[urn.ID]failure{}}
 }
 
-// Next runs one round, and reports whether any rule was due. next is the time at which one will be; zero if never. The error is
-// that of a rule which rests.
+// Next runs one round, and reports whether any rule was due. next is the time at which one will be; zero if never. It returns
+// an error as long as a failed rule waits for its next attempt.
 func (r *Rounds) Next(ctx context.Context) (worked bool, next time.Time, err error) {
 	now := r.store.Now()
 	maps.DeleteFunc(r.failed, func(_ urn.ID, f failure) bool { return !now.Before(f.until) })

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/weir-store/weir/core/objects"
-	"github.com/weir-store/weir/core/rules"
+	"github.com/weir-store/weir/core/rules/retain"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
@@ -22,14 +22,14 @@ type policy struct {
 	now state.Time
 	// action is empty if the rule has no targets.
 	action  string
-	targets []*rules.Retention
+	targets []*retain.Target
 	holds   *Holds
 	// bound caches the rules with the action, by organization.
-	bound map[urn.ID][]*rules.Retention
+	bound map[urn.ID][]*retain.Target
 }
 
 func loadPolicy(v state.View, now state.Time, rule urn.ID) *policy {
-	p := &policy{v: v, now: now, targets: slices.Collect(rules.RetentionsOf(v, rule)), holds: LoadHolds(v), bound: map[urn.ID][]*rules.Retention{}}
+	p := &policy{v: v, now: now, targets: slices.Collect(retain.Of(v, rule)), holds: LoadHolds(v), bound: map[urn.ID][]*retain.Target{}}
 	if len(p.targets) > 0 {
 		p.action = p.targets[0].Action
 	}
@@ -37,17 +37,17 @@ func loadPolicy(v state.View, now state.Time, rule urn.ID) *policy {
 }
 
 // boundIn returns the rules with the action that are bound in an organization, or to types if org is empty.
-func (p *policy) boundIn(org urn.ID) []*rules.Retention {
+func (p *policy) boundIn(org urn.ID) []*retain.Target {
 	all, known := p.bound[org]
 	if !known {
-		all = slices.Collect(state.Where(rules.RetentionsIn(p.v, org), func(x *rules.Retention) bool { return x.Action == p.action }))
+		all = slices.Collect(state.Where(retain.In(p.v, org), func(x *retain.Target) bool { return x.Action == p.action }))
 		p.bound[org] = all
 	}
 	return all
 }
 
 // covers reports whether the target and the conditions of a rule match an object.
-func (p *policy) covers(x *rules.Retention, h *objects.Header) bool {
+func (p *policy) covers(x *retain.Target, h *objects.Header) bool {
 	switch {
 	case len(x.Types) > 0 && !slices.Contains(x.Types, h.Type):
 		return false
@@ -63,8 +63,8 @@ func (p *policy) covers(x *rules.Retention, h *objects.Header) bool {
 }
 
 // target returns the first target of the rule that covers an object; nil if there is none.
-func (p *policy) target(h *objects.Header) *rules.Retention {
-	if i := slices.IndexFunc(p.targets, func(x *rules.Retention) bool { return p.covers(x, h) }); i >= 0 {
+func (p *policy) target(h *objects.Header) *retain.Target {
+	if i := slices.IndexFunc(p.targets, func(x *retain.Target) bool { return p.covers(x, h) }); i >= 0 {
 		return p.targets[i]
 	}
 	return nil
@@ -97,18 +97,18 @@ func (p *policy) judge(h *objects.Header) (cutoff state.Time, due, held bool) {
 		return 0, false, false
 	}
 	switch ended := endedAt(p.v, h); p.action {
-	case rules.RetentionDelete:
+	case retain.Delete:
 		due = ended == 0 && h.UpdatedAt <= cutoff
-	case rules.RetentionPurge:
+	case retain.Purge:
 		due = ended != 0 && ended <= cutoff
-	case rules.RetentionCool:
+	case retain.Cool:
 		due = h.CreatedAt <= cutoff && (h.Version > 1 || h.Lifecycle != objects.Active)
 	}
-	return cutoff, due, due && (p.holds.Protect(h) || p.action == rules.RetentionPurge && isRetained(p.v, h, p.now))
+	return cutoff, due, due && (p.holds.Protect(h) || p.action == retain.Purge && isRetained(p.v, h, p.now))
 }
 
-// source names the objects that are searched for a target: those of its organization, or those of its type.
-func source(x *rules.Retention) string { return cmp.Or(string(x.OrgID), "/"+x.TargetID) }
+// source names the range that is searched for a target: its organization, or its type.
+func source(x *retain.Target) string { return cmp.Or(string(x.OrgID), "/"+x.TargetID) }
 
 // walk returns each object that the rule covers once, with the position after it. It yields nil for other rows that it reads.
 func (p *policy) walk(after string) iter.Seq2[func() string, *objects.Header] {

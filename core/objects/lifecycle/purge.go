@@ -116,7 +116,7 @@ func isRetained(v state.View, h *objects.Header, at state.Time) bool {
 // the holds. It writes about 15 keys.
 func Erase(tx *op.Tx, h *objects.Header, facts ...fault.Member) {
 	if h.ErasedAt == 0 {
-		h.Erase(tx, facts...)
+		objects.Erase(tx, h, facts...)
 		removals.Insert(tx.Tx, &removal{PurgedAt: tx.Time(), ObjectID: h.ID})
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules"
+	"github.com/weir-store/weir/core/rules/retain"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy/growth"
@@ -45,9 +46,9 @@ func loadSchedule(v state.View, rule urn.ID) *Schedule {
 }
 
 // A change ends the current run, and leaves a day to notice a mistake.
-var _ = rules.OnRetention(func(tx *op.Tx, rule urn.ID) {
+var _ = retain.OnChange(func(tx *op.Tx, rule urn.ID) {
 	s := &Schedule{RuleID: rule, Last: loadSchedule(tx, rule).Last}
-	if x, ok := state.First(rules.RetentionsOf(tx, rule)); ok {
+	if x, ok := state.First(retain.Of(tx, rule)); ok {
 		s.Tenant, s.DueAt = growth.Creator(tx, x.OrgID), tx.Time()+day
 	}
 	schedules.Put(tx.Tx, s)
@@ -114,14 +115,14 @@ var Run = op.NewCommand(Ops, op.Spec[RuleInput, Status]{
 	if err := rules.RequireRetention(tx.View(), in.ID, "rule_change"); err != nil {
 		return Status{}, err
 	}
-	x, bound := state.First(rules.RetentionsOf(tx, in.ID))
+	x, bound := state.First(retain.Of(tx, in.ID))
 	if !bound {
 		return Status{}, fault.New(fault.PreconditionFailed, "the rule is archived or has no target; bind it first")
 	}
-	if f := objects.RequireSealed(tx); f != nil && x.Action != rules.RetentionDelete {
+	if f := objects.RequireSealed(tx); f != nil && x.Action != retain.Delete {
 		return Status{}, f
 	}
-	if err := session.StepUp(tx); err != nil && x.Action == rules.RetentionPurge {
+	if err := session.StepUp(tx); err != nil && x.Action == retain.Purge {
 		return Status{}, err
 	}
 	s := loadSchedule(tx, in.ID)
@@ -164,7 +165,7 @@ var PreviewRule = op.NewQuery(Ops, op.Spec[RuleInput, Preview]{
 	Faults:  []fault.Code{fault.PreconditionFailed},
 	Example: RuleInput{ID: exampleRule},
 	Result: Preview{
-		Status: Status{RuleID: exampleRule, NextRunAt: sample.Time}, Action: rules.RetentionDelete, Count: 1, Versions: 2, Bytes: 34, Complete: true, SampleIDs: []urn.ID{sample.Object},
+		Status: Status{RuleID: exampleRule, NextRunAt: sample.Time}, Action: retain.Delete, Count: 1, Versions: 2, Bytes: 34, Complete: true, SampleIDs: []urn.ID{sample.Object},
 	},
 	Cost: 10,
 }, func(v *op.View, in RuleInput) (Preview, error) {
@@ -196,7 +197,7 @@ func (out *Preview) add(p *policy, h *objects.Header, b *objects.Budget) bool {
 		if !b.Spend(1 + len(x.Body.Bytes)>>12) {
 			break
 		}
-		if p.action != rules.RetentionCool || coolable(h, x, cutoff) {
+		if p.action != retain.Cool || coolable(h, x, cutoff) {
 			versions, bytes = versions+1, bytes+x.Size
 		}
 	}

@@ -5,7 +5,7 @@ import (
 
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/rules"
+	"github.com/weir-store/weir/core/rules/retain"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
@@ -45,7 +45,7 @@ func Plan(v *op.View, rule urn.ID) *StepInput {
 	b, room := objects.Budget(stepRows), newRoom()
 	if p.mayRun() {
 		for position, h := range p.walk(s.Position) {
-			if len(in.Items) == stepSize || p.action == rules.RetentionCool && len(in.Items) == stepPacks || !b.Spend(1) || h != nil && !in.add(p, h, room, &b) {
+			if len(in.Items) == stepSize || p.action == retain.Cool && len(in.Items) == stepPacks || !b.Spend(1) || h != nil && !in.add(p, h, room, &b) {
 				return in
 			}
 			in.Next = position()
@@ -57,14 +57,14 @@ func Plan(v *op.View, rule urn.ID) *StepInput {
 
 // mayRun reports whether the cluster supports the action.
 func (p *policy) mayRun() bool {
-	return p.action == rules.RetentionDelete || objects.RequireSealed(p.v) == nil
+	return p.action == retain.Delete || objects.RequireSealed(p.v) == nil
 }
 
 // add adds an object if the action is due for it. It returns false if the next step must visit the object again.
 func (in *StepInput) add(p *policy, h *objects.Header, r *room, b *objects.Budget) bool {
 	cutoff, due, held := p.judge(h)
 	item, more := Item{ID: h.ID}, false
-	if due && p.action == rules.RetentionCool {
+	if due && p.action == retain.Cool {
 		if held {
 			r = &room{versions: 1, bytes: 1}
 		}
@@ -136,10 +136,10 @@ func (p *policy) apply(tx *op.Tx, item *Item, position int64, out *Result) error
 	case !due:
 	case held:
 		out.Held++
-	case p.action == rules.RetentionDelete:
-		h.DeleteWith(tx, rule)
+	case p.action == retain.Delete:
+		objects.DeleteWith(tx, h, rule)
 		out.Count++
-	case p.action == rules.RetentionPurge:
+	case p.action == retain.Purge:
 		Erase(tx, h, rule)
 		out.Count++
 	default:
