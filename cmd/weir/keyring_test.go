@@ -130,8 +130,8 @@ func TestWrappedKeyring(t *testing.T) {
 	u.fails(2, "--keyring-wrap: is missing", append(restore, "restored", "--keyring", "after")...)
 	u.fails(1, "--without-epoch-keys", append(restore, "restored", "--keyring", "before", transit)...)
 	u.ok(append(restore, "restored", "--keyring", "before", "--keyring", "after", transit)...)
-	u.ok(append(restore, "lossy", "--keyring", "before", "--without-epoch-keys", transit)...)
-	u.ok(append(restore, "new", "--new-keyring", transit)...)
+	u.ok(append(restore, "lossy", "--keyring", "before", "--without-epoch-keys", "--yes", transit)...)
+	u.ok(append(restore, "new", "--new-keyring", "--yes", transit)...)
 	for _, data := range []string{"restored", "lossy", "new"} {
 		u.copyKeyring(data, "copy")
 	}
