@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/internal/testkit"
+	"github.com/weir-store/weir/server/gateway"
 )
 
 // sealedSides returns two connected sides that seal content.
@@ -150,5 +151,29 @@ func TestKeysOfImportsAreUnderDataKeysOfTheOrganization(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestResumeReplacesOnlyALostKey(t *testing.T) {
+	t.Parallel()
+	for _, lost := range []bool{false, true} {
+		a, b := sealedSides(t)
+		id := a.Share("invoice", `{"n":1}`)
+		a.Send(id)
+		was := b.Row().KeyRef
+		if b.Restore(b.Store.Length()); lost {
+			b.Store.System(keys.Abandon.Operation, op.Nothing{})
+			next := testkit.EpochKey(2)
+			b.Store.System(keys.Announce.Operation, keys.AnnounceInput{Epoch: next.Epoch})
+			b.Store.System(keys.Activate.Operation, keys.ActivateInput{Epoch: next.Epoch, Shared: next.NewDataKey(testkit.NewRandom(5), keys.SharedSlot())})
+			b.Store.Configure(func(*gateway.Config) {}) // it forgets the data keys
+		}
+		b.Settle()
+		play(t, b, "a.resume a.send")
+		a.Compare()
+		k := keyOfImports(b)
+		if got := b.Imports()[id].Data; (b.Row().KeyRef != was) != lost || k == nil || k.Slot.Owner.OrgID != b.OrgID || string(got) != `{"n":1}` {
+			t.Errorf("lost is %t, the data key %+v, and the copy %s", lost, k, got)
+		}
 	}
 }
