@@ -128,11 +128,13 @@ func (n *node) pass(d time.Duration) string {
 	return read(n, backups.Load).Last.ID
 }
 
-// rotate carries out a rotation, and calls between after each step of a task.
-func (n *node) rotate(in keys.RotateInput, between func()) {
+// rotate carries out the running rotation or a new one, and calls between after each step of a task.
+func (n *node) rotate(between func()) {
 	n.t.Helper()
 	ctx := n.t.Context()
-	must(keys.Rotate.Call(ctx, n.Admin(), in))
+	if read(n, keys.RotationOf).Began == 0 {
+		n.call(keys.Rotate.Name, in{})
+	}
 	for range 10 {
 		must(n.rotator.Step(ctx))
 		n.ok(n.member.Sync(ctx))

@@ -11,6 +11,9 @@ import (
 	"github.com/weir-store/weir/core/backups"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/keys"
+	"github.com/weir-store/weir/core/objects/blob"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/server/offline"
 	depot "github.com/weir-store/weir/storage/backup"
@@ -35,6 +38,11 @@ func (n *node) purge(id any) {
 	n.call("object.delete", in{"id": id})
 	n.call("object.purge", in{"id": id})
 	n.ok(retention.Sweep(n.t.Context(), n.Gateway))
+}
+
+func (n *node) attach(id any) {
+	input := must(op.Marshal(blob.PutInput{ID: urn.ID(id.(string)), Key: "file"}))
+	must(n.Admin().Run(n.t.Context(), &op.Call{Op: blob.Put.Name, Operation: blob.Put.Operation, Input: input, Body: strings.NewReader("bytes"), BodySize: 5}))
 }
 
 // shows checks that the result of an operation contains a text.
@@ -76,7 +84,7 @@ func TestThePlaceFitsAtEachStepOfARotation(t *testing.T) {
 			}
 		}
 	}
-	n.rotate(keys.RotateInput{}, check)
+	n.rotate(check)
 	if rings := n.keyrings(); len(rings) != 1 || fmt.Sprint(rings[0].Keyring.Epochs()) != "[2]" || n.kinds() != "FF" {
 		t.Fatalf("the place has %s and the backups %s", seen, n.kinds())
 	}
@@ -95,19 +103,25 @@ func TestRestoreOfAnOlderBackup(t *testing.T) {
 	kept, purged := n.note("kept"), n.note("purged")
 	n.call("object.update", in{"id": kept, "data": in{"text": "changed"}})
 	n.call("object.set_tier", in{"id": kept, "tier": "cold"})
+	n.attach(kept)
+	n.attach(purged)
 	open, destroyed := n.call("secret.create", in{"name": "a", "value": "hunter2"})["id"], n.call("secret.create", in{"name": "b", "value": "old"})["id"]
 	older, oldRings := n.pass(0), n.keyrings()
 	n.purge(purged)
 	n.call("secret.rotate", in{"id": destroyed, "value": "new"})
 	n.call("secret.destroy", in{"id": destroyed, "versions": []int{1}})
-	n.rotate(keys.RotateInput{}, func() {})
+	incremental := must(depot.Find(t.Context(), n.scheduler.Place, n.pass(day)))
+	if r := must((&offline.Verification{Chain: incremental, Dir: t.TempDir(), Keyrings: oldRings}).Run(t.Context())); !r.Valid || !incremental.Last().Incremental() {
+		t.Errorf("the incremental backup after a purge: %+v", r)
+	}
+	n.rotate(func() {})
 	rotated := n.pass(0)
 	newest := n.pass(day)
 
 	check := func(from string, warnings int, change func(*offline.Restoration)) *node {
 		t.Helper()
 		restored, out := n.mustRestore(older, change)
-		if out.KeysFrom != from || out.ErasedKeys != 2 || len(out.Warnings) != warnings {
+		if out.KeysFrom != from || out.ErasedKeys != 4 || len(out.Warnings) != warnings {
 			t.Errorf("restored %+v, want the keys of %s", out, from)
 		}
 		restored.shows("changed", "object.get", in{"id": kept})
@@ -115,6 +129,9 @@ func TestRestoreOfAnOlderBackup(t *testing.T) {
 		restored.shows("hunter2", "secret.reveal", in{"id": open})
 		restored.shows("destroyed", "secret.versions", in{"id": destroyed})
 		restored.erased(purged)
+		if got, err := blob.Get.Call(t.Context(), restored.Admin(), blob.GetInput{ID: urn.ID(kept.(string)), Key: "file"}); err != nil || string(got.Body) != "bytes" {
+			t.Errorf("the file: %v", err)
+		}
 		return restored
 	}
 	check(newest, 0, func(r *offline.Restoration) { r.Keyrings = oldRings })
@@ -137,7 +154,8 @@ func TestRestoreOfAnOlderBackup(t *testing.T) {
 	restored.note("later")
 	restored.ok(retention.Sweep(t.Context(), restored.Gateway))
 	restored.resume()
-	restored.rotate(keys.RotateInput{}, func() {})
+	restored.rotate(func() {}) // the one during which the keys were backed up
+	restored.rotate(func() {})
 	restored.shows("changed", "object.get", in{"id": kept})
 }
 
