@@ -3,8 +3,8 @@
 package backup
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"log/slog"
 	"os"
 	"slices"
@@ -20,6 +20,7 @@ import (
 	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/server/keyring"
 	"github.com/weir-store/weir/storage/backup"
+	"github.com/weir-store/weir/storage/backup/bucket"
 	"github.com/weir-store/weir/worker/runner"
 )
 
@@ -110,11 +111,11 @@ func (s *Scheduler) Step(ctx context.Context) (due time.Time, err error) {
 		s.waiting = time.Time{}
 		return due, nil
 	}
-	if s.Leading() && len(plan.Nodes) > 1 {
+	if _, members := s.Servers(); s.Leading() && len(members) > 1 {
 		if s.waiting.IsZero() {
 			s.waiting = now
 		}
-		if due = s.waiting.Add(leaderWait); due.After(now) {
+		if due = s.waiting.Add(min(leaderWait, s.Every/2)); due.After(now) {
 			return due, nil
 		}
 	}
@@ -192,7 +193,7 @@ func (s *Scheduler) work(ctx context.Context, self backups.Node) error {
 		return err
 	}
 	return s.claimed(ctx, self, func(ctx context.Context, plan *backups.Schedule, _ *backups.ReportInput) error {
-		return errors.Join(s.expire(ctx, plan), s.archiveAudit(ctx))
+		return cmp.Or(s.expire(ctx, plan), s.archiveAudit(ctx))
 	})
 }
 
@@ -228,8 +229,9 @@ func (s *Scheduler) claimed(ctx context.Context, self backups.Node, job func(con
 	lose()
 	<-renewing
 	if err != nil && ctx.Err() == nil {
-		s.Log.Error("scheduled backup failed", "error", err)
-		end.Error = strings.ToValidUTF8(err.Error()[:min(len(err.Error()), maxError)], "")
+		text := bucket.Describe(err)
+		s.Log.Error("scheduled backup failed", "error", text)
+		end.Error = strings.ToValidUTF8(text[:min(len(text), maxError)], "")
 	}
 	if end.Step == "" || ctx.Err() != nil {
 		end.Step = backups.StepRelease

@@ -135,6 +135,14 @@ func (b *Bucket) Delete(ctx context.Context, name string) error {
 	return nil
 }
 
+// Describe returns the text of an error without the message of the service, which may repeat the credentials of a request.
+func Describe(err error) string {
+	if response, ok := errors.AsType[minio.ErrorResponse](err); ok {
+		return strings.ReplaceAll(err.Error(), response.Error(), fmt.Sprintf("the service answered with status %d, %.64s", response.StatusCode, response.Code))
+	}
+	return err.Error()
+}
+
 // readError returns fs.ErrNotExist for a missing object, but not for a missing bucket.
 func (b *Bucket) readError(name string, err error) error {
 	if answer, ok := errors.AsType[minio.ErrorResponse](err); ok && (answer.Code == minio.NoSuchKey || answer.StatusCode == http.StatusNotFound) && answer.Code != minio.NoSuchBucket {
