@@ -164,7 +164,7 @@ func TestResumeReplacesOnlyALostKey(t *testing.T) {
 		if b.Restore(b.Store.Length()); lost {
 			b.Store.System(keys.Abandon.Operation, op.Nothing{})
 			next := testkit.EpochKey(2)
-			b.Store.System(keys.Announce.Operation, keys.AnnounceInput{Epoch: next.Epoch})
+			b.Store.System(keys.Announce.Operation, keys.AnnounceInput{Epoch: next.Epoch, Last: 1})
 			b.Store.System(keys.Activate.Operation, keys.ActivateInput{Epoch: next.Epoch, Shared: next.NewDataKey(testkit.NewRandom(5), keys.SharedSlot())})
 			b.Store.Configure(func(*gateway.Config) {}) // it forgets the data keys
 		}
