@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/objects/blob"
 	"github.com/weir-store/weir/core/objects/lifecycle"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/system"
@@ -32,6 +33,7 @@ func TestPurgedObjectCannotBeOpened(t *testing.T) {
 			ids = append(ids, o.ID)
 		}
 	}
+	c.must(blob.CreateUpload.Call(ctx, root, blob.CreateUploadInput{ObjectID: ids[1], Key: "pending", Length: new(int64(10))}))
 	old := c.forms()
 	c.must(objects.Delete.Call(ctx, root, objects.DeleteInput{ID: ids[0]}))
 	c.must(lifecycle.Purge.Call(ctx, root, lifecycle.PurgeInput{ID: ids[0]}))

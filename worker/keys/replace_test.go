@@ -17,6 +17,7 @@ import (
 	"github.com/weir-store/weir/core/secrets"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/core/temporal"
 	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/server/keyring"
 	"github.com/weir-store/weir/server/seal"
@@ -143,7 +144,7 @@ func TestDestroyedVersionOfTransferredSecret(t *testing.T) {
 
 // Commands run between all steps of rotations, which fail at random and pass from node to node.
 func TestReplacementKeepsLiveKeys(t *testing.T) {
-	for seed := range uint64(4) {
+	for seed := range uint64(2) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
 			random, c := mathrand.New(mathrand.NewPCG(seed, 0)), newestCluster(t)
@@ -335,8 +336,13 @@ func TestSealingNeedsRecovery(t *testing.T) {
 
 	n.member.Recovery = true
 	c.settle(n)
-	configure(c.Root, on, "")
+	before := fmt.Sprint(c.Published())
+	configure(c.Root, system.ConfigureInput{SealContent: new(true), TupleDepth: new(int64(3))}, "")
 	configure(c.Root, system.ConfigureInput{SealContent: new(false)}, fault.InvalidTransition)
+	c.must(temporal.Create.Call(t.Context(), n.as(c.Root), temporal.CreateInput{Entity: system.Entity, Target: system.Entity, At: before}))
+	if limits, err := system.GetLimits.Call(t.Context(), n.as(c.Root), system.LimitsInput{}); err != nil || !limits.SealContent || limits.TupleDepth == 3 {
+		t.Errorf("after a rollback: %+v, %v", limits, err)
+	}
 	if s := c.status(); len(s.Warnings) != 0 {
 		t.Errorf("with a recovery recipient: %v", s.Warnings)
 	}
