@@ -259,6 +259,8 @@ type mergedSource struct {
 	last    []byte // the last visited key of the current run
 	count   uint64 // the number of its visited keys
 	closed  bool   // the changes
+
+	replaced []byte // the last key whose history the changes discard
 }
 
 // Merge applies the changes of a stream to the state that they are based on.
@@ -287,7 +289,9 @@ func (m *mergedSource) Next() (storage.Version, error) {
 				return v, nil
 			}
 		default:
-			m.hasNext = false
+			if m.hasNext = false; m.next.version.Volatile {
+				m.replaced = append(m.replaced[:0], m.next.version.Key...)
+			}
 			return m.next.version, nil
 		}
 	}
@@ -296,7 +300,7 @@ func (m *mergedSource) Next() (storage.Version, error) {
 // take returns the next version of the base if it still exists.
 func (m *mergedSource) take(stays bool) (storage.Version, bool) {
 	m.hasHeld = false
-	return m.held, stays
+	return m.held, stays && !bytes.Equal(m.held.Key, m.replaced)
 }
 
 // keep returns the versions for a run of kept keys, all of which the base must have.
