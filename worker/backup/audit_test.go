@@ -21,7 +21,7 @@ import (
 )
 
 var (
-	auditDays = flag.Int("days", 42, "the simulated days of TestTheTrailStaysBounded")
+	auditDays = flag.Int("days", 13, "the simulated days of TestTheTrailStaysBounded; from 99 on, it keeps entries for 30 days instead of 5")
 	auditJobs = flag.Int("jobs", 20, "its jobs in a day; one a second is 86400")
 )
 
@@ -72,7 +72,7 @@ func TestTheTrailStaysBounded(t *testing.T) {
 	// Only the hashes of the tree, the checkpoints and the ranges of exports accumulate. Jobs are kept for 90 days.
 	steady, growing := 98, []string{"audit_tile", "audit_checkpoint", "audit_export"}
 	if *auditDays <= steady {
-		steady, growing = 35, append(growing, "job", "job_index")
+		steady, growing, n.scheduler.AuditKeep = 8, append(growing, "job", "job_index"), 5*day
 	}
 	var settled, last *depot.Manifest
 	var bytesAtSteady int

@@ -11,6 +11,7 @@ import (
 	"github.com/weir-store/weir/core/backups"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/keys"
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/blob"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
@@ -18,6 +19,7 @@ import (
 	"github.com/weir-store/weir/server/offline"
 	depot "github.com/weir-store/weir/storage/backup"
 	"github.com/weir-store/weir/worker/retention"
+	"github.com/weir-store/weir/worker/sealing"
 )
 
 type in = map[string]any
@@ -157,6 +159,24 @@ func TestRestoreOfAnOlderBackup(t *testing.T) {
 	restored.rotate(func() {}) // the one during which the keys were backed up
 	restored.rotate(func() {})
 	restored.shows("changed", "object.get", in{"id": kept})
+}
+
+func TestRestoreFromBeforeSealing(t *testing.T) {
+	t.Parallel()
+	n := newNode(t, recipient)
+	kept, secret := n.note("kept"), n.call("secret.create", in{"name": "a", "value": "hunter2"})["id"]
+	older := n.pass(0)
+	n.call("cluster.configure", in{"seal_content": true, "keyring_copied": true})
+	n.ok(sealing.Step(t.Context(), n.Gateway))
+	n.rotate(func() {})
+	restored, out := n.mustRestore(older, nil)
+	if !read(restored, objects.SealingOf).On || len(out.Warnings) != 1 {
+		t.Errorf("restored %+v", out)
+	}
+	restored.ok(sealing.Step(t.Context(), restored.Gateway))
+	restored.shows("kept", "object.get", in{"id": kept})
+	restored.shows("hunter2", "secret.reveal", in{"id": secret})
+	restored.resume()
 }
 
 func TestForksInOnePlace(t *testing.T) {
