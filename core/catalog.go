@@ -16,6 +16,7 @@ import (
 	"github.com/weir-store/weir/core/deadline"
 	"github.com/weir-store/weir/core/deployments"
 	"github.com/weir-store/weir/core/environments"
+	"github.com/weir-store/weir/core/erasure"
 	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/events/inbox"
 	"github.com/weir-store/weir/core/events/webhook"
@@ -136,6 +137,7 @@ func Sets() []*op.Set {
 		email.Ops,
 		mailtemplate.Ops,
 		lifecycle.Ops,
+		erasure.Ops,
 		compliance.Ops,
 	}
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/fsm/entry"
@@ -20,6 +21,10 @@ func (m *Machine) replayed(b *state.Batch, tx *op.Tx, c *entry.Command) (entry.O
 	d, ok := findResult(tx, c.Idempotency, tx.Time())
 	if !ok {
 		return entry.Outcome{}, false, nil
+	}
+	if d.Erased {
+		out, err := entry.Reject(b.Head().Revision, fault.New(fault.Erased, "%s", resultErased))
+		return out, true, err
 	}
 	if d.Digest != c.Idempotency.Digest {
 		out, err := entry.Reject(b.Head().Revision, fault.New(fault.IdempotencyKeyReused, "this Idempotency-Key was used with a different input; use a new key for each call"))
@@ -112,6 +117,9 @@ func (m *Machine) storeResult(otx *op.Tx, c *entry.Command, out *entry.Outcome) 
 			put(tx, first)
 			return
 		}
+	}
+	if objects.SealingOf(tx).On {
+		first.Caller = otx.Caller.ID
 	}
 	var outputs [][]byte
 	outputs, first.Omitted = m.omitCopies(otx, c, out.Outputs)

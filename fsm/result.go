@@ -34,6 +34,10 @@ type storedResult struct {
 	Entity urn.ID `cbor:"9,keyasint,omitempty"`
 	// Omitted are the members that were cut from the outputs, in their order.
 	Omitted []omission `cbor:"10,keyasint,omitempty"`
+	// Caller is set beside stored outputs if content is sealed, so that an erasure finds those that do not name their caller.
+	Caller urn.ID `cbor:"21,keyasint,omitempty"`
+	// Erased is set if the outputs were removed; see eraseResults.
+	Erased bool `cbor:"20,keyasint,omitempty"`
 }
 
 func (d *storedResult) key() key.Key {

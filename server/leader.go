@@ -11,6 +11,7 @@ import (
 	"github.com/weir-store/weir/server/keyring"
 	"github.com/weir-store/weir/worker"
 	"github.com/weir-store/weir/worker/deadline"
+	"github.com/weir-store/weir/worker/erasure"
 	"github.com/weir-store/weir/worker/job"
 	"github.com/weir-store/weir/worker/job/cron"
 	"github.com/weir-store/weir/worker/mail"
@@ -61,6 +62,7 @@ func (l *leaderTasks) tasks(store *gateway.Gateway, catalog *op.Catalog) []runne
 		sealing.Task(store),
 		retention.Task(store),
 		retention.Sweeper(store),
+		erasure.Task(store),
 		worker.ForgetVisitors(store),
 		removeDeadNodes(store, l.backend.cluster, l.files, c.Log),
 		mail.Task(store, c.People.Mail, c.People.Template, c.Log),

@@ -62,6 +62,9 @@ type Reader interface {
 	// Get returns the value of a key, or ErrNotFound. The bytes are valid until the reader is
 	// closed and must not be changed.
 	Get(key []byte) ([]byte, error)
+	// VersionAt returns the value that a key had at a revision up to the reader's, with the revision that wrote it, or
+	// ErrNotFound. It is reliable only back to the newest volatile write of the key.
+	VersionAt(key []byte, revision uint64) (Version, error)
 	// Scan iterates over the keys in [start, end) with a value, in byte order or in reverse. A
 	// nil end means no upper bound. Scans of one reader may be interleaved.
 	Scan(start, end []byte, reverse bool) Iterator

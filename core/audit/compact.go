@@ -60,10 +60,7 @@ var Compact = op.NewCommand(Ops, op.Spec[CompactInput, Compacted]{
 		}
 	}
 	for _, r := range found {
-		r.Opening, r.Compacted = nil, tx.Head().Sequence+1
-		entries.PutWithoutHistory(tx.Tx, state.Key(key.Audit, r.Sequence), r)
-		reads.Drop(tx.Tx, r.Sequence)
-		discardBody(tx, r.Sequence)
+		r.compact(tx)
 	}
 	if out.Compacted = uint64(len(found)); out.Compacted > 0 {
 		tx.Record(op.Record{
@@ -78,6 +75,14 @@ var Compact = op.NewCommand(Ops, op.Spec[CompactInput, Compacted]{
 	}
 	return out, nil
 })
+
+// compact deletes the data beside an entry.
+func (r *row) compact(tx *op.Tx) {
+	r.Opening, r.Compacted = nil, tx.Head().Sequence+1
+	entries.PutWithoutHistory(tx.Tx, state.Key(key.Audit, r.Sequence), r)
+	reads.Drop(tx.Tx, r.Sequence)
+	discardBody(tx, r.Sequence)
+}
 
 // compactable reports whether there is data beside an entry that compaction deletes.
 func compactable(v state.View, r *row) bool {

@@ -242,6 +242,10 @@ type emptyReader struct{}
 
 func (emptyReader) Revision() uint64                          { return 0 }
 func (emptyReader) Get([]byte) ([]byte, error)                { return nil, storage.ErrNotFound }
+func (emptyReader) VersionAt([]byte, uint64) (storage.Version, error) {
+	return storage.Version{}, storage.ErrNotFound
+}
+
 func (emptyReader) Scan(_, _ []byte, _ bool) storage.Iterator { return emptyIterator{} }
 
 type emptyIterator struct{}

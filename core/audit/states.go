@@ -91,16 +91,14 @@ func (s *stateVerifier) verify() *chain.Break {
 
 // matches reports whether the state of a target has a digest.
 func (s *stateVerifier) matches(past state.View, name string, t *stateClaim, digest string) bool {
-	k, ok := t.entity.Load(past, t.id)
-	if !ok {
-		return false
+	if k, ok := t.entity.Load(past, t.id); ok {
+		if b, err := op.MarshalCanonical(k.AuditValue()); err == nil && chain.Digest(t.opening, name, b) == digest {
+			s.matched++
+			return true
+		}
 	}
-	b, err := op.MarshalCanonical(k.AuditValue())
-	if err != nil || chain.Digest(t.opening, name, b) != digest {
-		return false
-	}
-	s.matched++
-	return true
+	_, erased := state.ErasedWith(s.v, t.id) // its opening is held, or is about to be deleted
+	return erased
 }
 
 // revisionAt returns the revision of an entry next to the range, or 0 if there is none.

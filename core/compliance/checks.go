@@ -81,6 +81,7 @@ var checks = []*check{
 	{integrity, "purge_integrity", "purged objects have no key and no content, the newest version of an active object is hot, and the parts of cold versions are kept", "objects", forRows(checkPurge, key.ObjectVersion)},
 	{integrity, "setting_integrity", "every setting has a valid key and value, and the counts of each scope match its settings", "tenancy/setting", forRows(checkSetting, setting.Spaces()...)},
 	{integrity, "agent_integrity", "every agent has one key and no permissions, and its user is not an agent", "identity/apikey", forRows(checkAgent, key.Principal)},
+	{integrity, "erasure_integrity", "every erased principal is archived, and has no name, metadata or identifier", "identity", forRows(checkErasure, key.Principal)},
 	{policy, "decision_agreement", "access decisions and lists of visible objects match an independent computation, for a sample", "access", forRows(checkDecision, key.Principal, key.Object, key.Membership, key.Tuple)},
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/personal"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/tuple"
@@ -107,7 +108,7 @@ func checkTrace(c *checkRun, row any) {
 		return
 	}
 	if entity, declared := c.v.Catalog.Entity(e.Entity); declared {
-		if _, known := entity.Load(c.v, e.TargetID); !known && e.Revision <= c.v.Revision() {
+		if _, known := entity.Load(c.v, e.TargetID); !known && e.Revision <= c.v.Revision() && personal.CheckPast(c.v.Now, e.TargetID) == nil {
 			c.violation(e.ID, "entry %d refers to the %s %s, which does not exist", e.Sequence, e.Entity, e.TargetID)
 		}
 	}

@@ -3,11 +3,12 @@ package compliance
 import (
 	"github.com/weir-store/weir/core/events/webhook"
 	"github.com/weir-store/weir/core/identity"
+	"github.com/weir-store/weir/core/state"
 )
 
 func checkWebhook(c *checkRun, row any) {
 	e := row.(*webhook.Endpoint)
-	if e.URL == "" || len(e.Secrets) == 0 {
+	if _, erased := state.ErasedWith(c.v.Now, e.ID); e.URL == "" && !erased || len(e.Secrets) == 0 {
 		c.violation(e.ID, "it has no URL or no secret")
 	}
 	if _, ok := identity.Find(c.v, e.OwnerID); !ok {

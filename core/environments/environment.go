@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/deadline"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/personal"
 	"github.com/weir-store/weir/core/record"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
@@ -140,3 +141,10 @@ var Example = func() Environment {
 	e.ScopeID = objects.HomeOf(e.ID)
 	return e.shown()
 }()
+
+var _ = store.OnErase(func(e *Environment) {
+	e.Description, e.Metadata = "", nil
+	for i := range e.Snapshots {
+		e.Snapshots[i].Name = personal.Name
+	}
+}, nil)

@@ -4,8 +4,10 @@ package erasure
 import (
 	"iter"
 
+	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/personal"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
@@ -59,19 +61,25 @@ type Row struct {
 	Restored bool `cbor:"17,keyasint,omitempty" json:"-"`
 	// Sequence is the audit entry of the certificate.
 	Sequence uint64 `cbor:"18,keyasint,omitempty" json:"-"`
+	// PurgedAt is when the last object was purged.
+	PurgedAt state.Time `cbor:"22,keyasint,omitempty" json:"-"`
+	// Revision is the revision of ErasedAt.
+	Revision uint64 `cbor:"20,keyasint,omitempty" json:"-"`
+	// Absent is set if a restored state does not contain the subject, whose ID may then be given to another principal.
+	Absent bool `cbor:"21,keyasint,omitempty" json:"-"`
 	// After is the position of the current step among the offers or the stored results.
 	After []byte `cbor:"19,keyasint,omitempty" json:"-"`
 }
 
 // Counts are the numbers of erased things.
 type Counts struct {
-	Objects uint64 `cbor:"1,keyasint" json:"objects" doc:"objects, including files"`
+	Objects uint64 `cbor:"1,keyasint" json:"objects" doc:"objects, without their files"`
 	Records uint64 `cbor:"2,keyasint" json:"records" doc:"other records"`
 	Entries uint64 `cbor:"3,keyasint" json:"audit_entries" doc:"audit entries that lost the key of their commitments; not counted in a dry run"`
 }
 
 func space(id uint16, name string) key.Space {
-	return key.Declare(key.Space{ID: id, Layer: "compliance", Name: name, Volatile: true})
+	return key.Declare(key.Space{ID: id, Layer: "system", Name: name, Volatile: true})
 }
 
 var (
@@ -95,7 +103,12 @@ func Repeat(tx *op.Tx, newer Row) {
 		rows.Delete(tx.Tx, rows.Key(old.ID))
 	}
 	newer.Sequence, newer.After, newer.LastError = 0, nil, ""
-	if newer.Status != Waiting && newer.Status != Cancelled {
+	switch {
+	case newer.Absent || !exists(tx, newer.SubjectID):
+		if newer.Absent, newer.Step = true, ""; newer.ErasedAt == 0 {
+			newer.Status = Cancelled
+		}
+	case newer.begun() || newer.Restored:
 		newer.Status, newer.Step, newer.Restored = Running, StepArchive, true
 		newer.ErasedAt, newer.ConfirmedAt, newer.Counts, newer.HeldObjects, newer.HeldEntries = 0, 0, Counts{}, 0, 0
 		identity.Force(tx, newer.SubjectID, identity.Suspended)
@@ -104,4 +117,20 @@ func Repeat(tx *op.Tx, newer Row) {
 }
 
 // begun reports whether the subject was archived, after which the erasure cannot be cancelled.
-func (e *Row) begun() bool { return e.Status != Cancelled && e.Step != StepWait && e.Step != StepArchive }
+func (e *Row) begun() bool {
+	return e.Status != Cancelled && e.Step != StepWait && e.Step != StepArchive
+}
+
+// IsErased reports whether the erasure of a subject has the status erased or confirmed.
+func IsErased(v state.View, subject urn.ID) bool {
+	e, ok := bySubject.Find(v, string(subject))
+	return ok && e.ErasedAt != 0 && !e.Absent
+}
+
+// A subject that Repeat has suspended stays so.
+var _ = op.NewGuard(Ops, identity.Resume, func(tx *op.Tx, in identity.LifecycleInput) error {
+	if e, ok := bySubject.Find(tx, string(in.ID)); ok && e.Restored && !e.Absent {
+		return fault.New(fault.Erased, "%s", personal.Final)
+	}
+	return nil
+})

@@ -40,6 +40,7 @@ var sources = []source{
 	{"contract", "A contract", "", "created updated archived restored"},
 	{"credential", "An API key", "key.get", "created updated revoked archived restored"},
 	{deployments.Entity, "A deployment", "deployment.get", "created approved rejected started deployed failed cancelled"},
+	{"erasure", "An erasure", "erasure.get", "created cancelled erased confirmed failed"},
 	{"hold", "A legal hold", "", "created updated"},
 	{"identifier", "An identifier of a user", "", "created updated revoked restored"},
 	{"impersonation", "An impersonation", "impersonation.get", "started stopped restored"},
@@ -93,9 +94,10 @@ var verbs = map[string][]string{
 	"activated":       {unique.ActionActivate},
 	"approved":        {"approve", deployments.ActionCheck},
 	"archived":        {"archive", "scope_dissolve", secrets.ActionRevoke},
-	"cancelled":       {"job_cancel", deployments.ActionCancel},
+	"cancelled":       {"job_cancel", "erasure_cancel", deployments.ActionCancel},
 	"completed":       {"job_complete"},
 	"compromised":     {secrets.ActionCompromise},
+	"confirmed":       {"erasure_keys"},
 	"created":         {"create", "register", "projection", "scope_create", environments.ActionCreate, "invitation_create", "share_create", "tuple_create", "connector_invite", "connector_accept", secrets.ActionCreate, secrets.ActionGrant, deployments.ActionDeploy, deployments.ActionRollback},
 	"dead":            {"job_die"},
 	"declined":        {"invitation_decline"},
@@ -104,8 +106,9 @@ var verbs = map[string][]string{
 	"deployed":        {deployments.ActionComplete},
 	"disabled":        {"disable"},
 	"discarded":       {environments.ActionDiscard},
+	"erased":          {"erasure_records"},
 	"expired":         {"invitation_expire", "expire"},
-	"failed":          {unique.ActionFail, deployments.ActionFail},
+	"failed":          {unique.ActionFail, "erasure_fail", deployments.ActionFail},
 	"finished":        {"finish"},
 	"hidden":          {"hide"},
 	"leak_detected":   {leak.Action},
@@ -156,6 +159,8 @@ func Silent(entry *chain.Entry) bool {
 	}
 	switch entry.Action {
 	case "read", "list", "access_check", "export", "backup", leak.ActionDismiss: // nothing changed
+		return true
+	case "erasure_wait", "erasure_archive", "erasure_objects", "erasure_batch": // the status is still running
 		return true
 	case "login", "refresh", "notify", "replay", "cancel_replay", "redeliver", secrets.ActionResolve, secrets.ActionRead: // a record was only used
 		return true

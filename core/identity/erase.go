@@ -3,8 +3,14 @@ package identity
 import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/personal"
 	"github.com/weir-store/weir/core/urn"
 )
+
+var _ = personal.Declare(principals, personal.Rows[Principal]{
+	Of:    func(s *personal.Subject, r *Principal) bool { return s.Is(r.ID) },
+	Clear: func(r *Principal) { r.DisplayName, r.Metadata = "", nil },
+})
 
 // Force suspends or archives a principal without checks and guards, unless it is missing or archived. It is for an erasure that is
 // repeated after a restore, which nothing in the older state may prevent.

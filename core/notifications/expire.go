@@ -39,11 +39,7 @@ var _ = op.NewDeadline(Ops, op.Deadline{Kind: expireDeadline, Handle: func(tx *o
 		}
 	}
 	for _, r := range expired {
-		b.uncount(tx, r)
-		rows.Delete(tx.Tx, r.key())
-		if w := recentOf(tx, r.RecipientID, r.source()); w.Newest == r.Number {
-			recents.Delete(tx.Tx, w.key())
-		}
+		b.delete(tx, r)
 	}
 	deadline.Set(tx, expireDeadline, id, next)
 	return nil

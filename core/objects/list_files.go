@@ -54,3 +54,6 @@ func (q *query) selectObjects(deleted search.Admission) Selection {
 	}
 	return selector.Select(q.v.Now, g, q.in.ScopeID, deleted, q.affectedBy)
 }
+
+// HeadersAfter returns the stored headers of all objects and files after an ID, or all of them if it is empty.
+func HeadersAfter(v state.View, after urn.ID) iter.Seq[*Header] { return headers.After(v, after) }

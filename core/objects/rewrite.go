@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/personal"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
@@ -52,13 +53,19 @@ var Rewrite = op.NewCommand(Contents, op.Spec[RewriteInput, op.Nothing]{
 	if !s.On || s.Complete {
 		return none, nil
 	}
+	if !s.Swept {
+		s.Result = personal.EraseResults(tx.Tx, s.Result, func(at state.Time, outputs []byte) bool {
+			return at <= s.Since && bytes.Contains(outputs, []byte(urn.PrefixObject+"_"))
+		})
+		s.Swept = s.Result == nil
+	}
 	rows, last, ended := nextPlain(tx, s)
 	done := 0
 	for ; done < min(len(rows), len(in.Rows)) && rows[done].replace(tx, in.Rows[done]); done++ {
 		s.After = rows[done].key
 	}
 	if done == len(rows) {
-		s.After, s.Complete = last, ended
+		s.After, s.Complete = last, ended && s.Swept
 	}
 	if done > 0 || s.Complete {
 		tx.Record(op.Record{

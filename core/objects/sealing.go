@@ -18,6 +18,9 @@ type Sealing struct {
 	// After is the key of the last row that the leader has sealed or skipped, and Rows counts the sealed ones.
 	After key.Key `cbor:"4,keyasint,omitempty"`
 	Rows  uint64  `cbor:"5,keyasint,omitempty"`
+	// Swept reports that no stored result of an idempotency key has plain content. Result is the position until then.
+	Swept  bool   `cbor:"10,keyasint,omitempty"`
+	Result []byte `cbor:"11,keyasint,omitempty"`
 }
 
 var (

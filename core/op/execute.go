@@ -3,6 +3,8 @@ package op
 import (
 	"fmt"
 	"reflect"
+
+	"github.com/weir-store/weir/core/urn"
 )
 
 // Prepare runs Spec.Prepare on the input. It returns the input as it will be logged, and the
@@ -89,4 +91,12 @@ func Execute(o *Operation, tx *Tx, in any) (any, error) {
 func asksOffer(o *Operation, in any) bool {
 	f, ok := o.Input.Field("offer")
 	return ok && reflect.ValueOf(in).FieldByIndex(f.index).Interface() == true
+}
+
+// IDInPath returns the member id of an input, if it is a part of the path.
+func IDInPath(o *Operation, in any) urn.ID {
+	if f, ok := o.Input.Field("id"); ok && f.Path {
+		return urn.ID(reflect.ValueOf(in).FieldByIndex(f.index).String())
+	}
+	return ""
 }

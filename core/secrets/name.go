@@ -19,13 +19,15 @@ const (
 
 var (
 	// byName has the secrets from the time when a name was unique across the organizations of its owner.
-	byName    = state.IndexOn(key.SecretName, func(s *Row) []any { return state.If(!s.Archived && !s.NamedInOrg, string(s.OwnerID), s.Name) })
+	byName = state.IndexOn(key.SecretName, func(s *Row) []any {
+		return state.If(!s.Archived && !s.NamedInOrg && s.Name != "", string(s.OwnerID), s.Name)
+	})
 	byOrgName = &state.Index[Row]{Space: key.SecretOrgName, Keys: func(s *Row, add func(key.Key)) {
 		part := partAccepted
 		if s.OfferedBy != "" {
 			part = partOffered
 		}
-		if !s.Archived && s.NamedInOrg {
+		if !s.Archived && s.NamedInOrg && s.Name != "" {
 			add(state.Key(key.SecretOrgName, string(s.OwnerID), s.Name, part, string(orgOf(s)), s.ID))
 		}
 	}}

@@ -29,7 +29,8 @@ func (c *Change) Row() (any, error) {
 }
 
 // Changed calls fn once for each row that the transaction wrote or removed, until fn returns an
-// error. It omits tables whose rows may be deleted: volatile, derived and trail tables.
+// error. It omits tables whose rows may be deleted: volatile, derived and trail tables. It also omits
+// the rows that Table.Erase removed.
 func (tx *Tx) Changed(fn func(c *Change) error) error {
 	c := Change{batch: tx.batch}
 	for i := range tx.undo {
@@ -41,6 +42,8 @@ func (tx *Tx) Changed(fn func(c *Change) error) error {
 		c.Space, c.Key, c.Raw, c.first = t.Space(), append(c.Key[:0], u.key...), nil, u
 		if s := tx.batch.overlay.slots[u.key]; s.live {
 			c.Raw = s.value
+		} else if s.dropHistory && c.Space.Erases {
+			continue
 		}
 		if err := fn(&c); err != nil {
 			return err

@@ -185,7 +185,11 @@ func (t *Table[R]) check(v View, k key.Key, row any, flaw func(string)) {
 		return
 	}
 	t.spec.References(r, func(to key.Key) {
-		if _, _, ok := v.get(to); !ok {
+		in := v
+		if space, _ := key.SpaceOf(to); space.Rewrites { // its past may be discarded
+			in, _ = Newest(v)
+		}
+		if _, _, ok := in.get(to); !ok {
 			flaw(fmt.Sprintf("the row refers to %x, which does not exist", []byte(to)))
 		}
 	})

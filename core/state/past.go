@@ -45,7 +45,7 @@ func (tx *Tx) Past(revision uint64) View {
 			p.over.set(string(w.Key), slot{value: w.Value, live: !w.Delete})
 		}
 	}
-	return p
+	return &erasedPast{View: p, newest: tx}
 }
 
 func (b *Batch) snapshot(revision uint64) storage.Reader {
@@ -74,8 +74,9 @@ type past struct {
 	over     overlay
 }
 
-func (p *past) Revision() uint64 { return p.revision }
-func (p *past) later() View      { return p.newest }
+func (p *past) Revision() uint64       { return p.revision }
+func (p *past) stored() storage.Reader { return p.base }
+func (p *past) later() View            { return p.newest }
 
 func (p *past) get(k []byte) ([]byte, *storage.Memo, bool) {
 	if s, ok := p.over.get(k); ok {

@@ -21,6 +21,8 @@ type View interface {
 	scan(start, end []byte, reverse bool) storage.Iterator
 	// later returns the newest state if this is an earlier one, and nil otherwise.
 	later() View
+	// stored returns the reader below the view; nil if the engine is empty.
+	stored() storage.Reader
 }
 
 // Newest returns the newest state behind a view of the past, or else v. past reports which.
@@ -67,7 +69,12 @@ type pastSnapshot struct {
 }
 
 // NewPastView is NewView for an earlier revision than that of newest.
-func NewPastView(r storage.Reader, newest View) View { return pastSnapshot{newSnapshot(r), newest} }
+func NewPastView(r storage.Reader, newest View) View {
+	return &erasedPast{View: pastSnapshot{newSnapshot(r), newest}, newest: newest}
+}
+
+func (s snapshot) stored() storage.Reader { return s.r }
+func (tx *Tx) stored() storage.Reader     { return tx.batch.base }
 
 func (s pastSnapshot) later() View { return s.newest }
 func (snapshot) later() View       { return nil }

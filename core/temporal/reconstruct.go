@@ -6,6 +6,7 @@ import (
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/personal"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
@@ -142,7 +143,7 @@ func open(v *op.View, entity, id string) (target, error) {
 	if d := t.mayRead(v); !d.Allowed {
 		return target{}, t.hidden("read", d)
 	}
-	return t, nil
+	return t, personal.CheckPast(v.Now, t.id)
 }
 
 // auditRead delays the reply until the audit trail records the read.

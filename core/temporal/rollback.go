@@ -10,6 +10,8 @@ import (
 	"github.com/weir-store/weir/core/objects/blob"
 	"github.com/weir-store/weir/core/objects/unique"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/personal"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
@@ -172,6 +174,9 @@ func (r *rollback) apply(s *step) error {
 		revert = s.entity.RevertContent
 	}
 	err := r.tx.Attempt(func() error {
+		if state.IsFinal(r.tx, s.id) {
+			return fault.New(fault.Erased, "%s", personal.Final)
+		}
 		if f := r.checkConflict(s); f != nil {
 			return f
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/personal"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
@@ -208,6 +209,9 @@ func (r *queryRunner) answer(ctx context.Context, s *openState, q *query, in any
 		result.out, records = cached, cached.Records
 	} else {
 		result.out, err = o.Answer(op.NewView(v, &records), in)
+	}
+	if err == nil && v.Past() {
+		err = personal.CheckPast(v.Now, op.IDInPath(o, in))
 	}
 	if err == nil && len(records) == 0 && q.caller.OnBehalfOf() != "" {
 		records = []op.Record{impersonatedRead(o, in)}

@@ -24,6 +24,7 @@ var metricList = []metric{
 
 	gauge("keyring_epoch", "The current epoch of the keyring; 0 before the first.", func(r *reading) float64 { return float64(r.epoch) }),
 	gauge("keyring_marked_data_keys", "Data keys that wrapped a deleted key, and wait for a rotation.", func(r *reading) float64 { return float64(r.marked) }),
+	gauge("erasures_unfinished", "Erasures that are neither confirmed nor cancelled.", func(r *reading) float64 { return float64(r.erasures) }),
 	gauge("keyring_needs_copy", "1 if content is sealed, and no member has a wrapper or a recovery recipient.", func(r *reading) float64 { return r.needsCopy }),
 
 	gauge("purge_backlog_seconds", "How long the oldest purged object has waited for the removal of its ciphertext and files.", func(r *reading) float64 { return r.secondsSince(r.oldestPurge) }),

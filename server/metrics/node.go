@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+	"github.com/weir-store/weir/core/erasure"
 
 	"github.com/weir-store/weir/cluster"
 	"github.com/weir-store/weir/cluster/blobs"
@@ -79,6 +80,7 @@ type reading struct {
 	backups              *backups.Schedule
 	epoch, marked        uint64
 	needsCopy            float64
+	erasures             int
 	impersonations       struct{ active, most, reads, writes uint64 }
 
 	oldestPurge, oldestRun state.Time
@@ -108,7 +110,7 @@ func (c collector) read() (*reading, error) {
 		r.checkpointValid, r.rotations = audit.CheckpointValid(v), rotation.TotalsOf(v)
 		r.deployments, r.epoch = deployments.TotalsOf(v), keys.Load(v).Current.Number
 		r.backups = backups.Load(v)
-		r.marked = keys.Load(v).Marked
+		r.marked, r.erasures = keys.Load(v).Marked, len(erasure.Open(v))
 		if _, members := cluster.Servers(c.Cluster); keys.Unrecoverable(v, members) {
 			r.needsCopy = 1
 		}

@@ -148,7 +148,7 @@ func (s *Reader) kept() (r record, err error) {
 		return r, err
 	}
 	last, ok := advance(r.kept.first, r.kept.count)
-	if !ok || !key.Loses(r.kept.first) || key.SpaceID(last) != key.SpaceID(r.kept.first) {
+	if !ok || !s.Header.loses(r.kept.first) || key.SpaceID(last) != key.SpaceID(r.kept.first) {
 		return r, ErrFormat
 	}
 	r.kept.last = last
@@ -276,7 +276,7 @@ func (m *mergedSource) Next() (storage.Version, error) {
 		case !m.hasNext && !m.hasHeld:
 			return storage.Version{}, io.EOF
 		case !m.hasNext:
-			if v, stays := m.take(!key.Loses(m.held.Key)); stays {
+			if v, stays := m.take(!m.changes.Header.loses(m.held.Key)); stays {
 				return v, nil
 			}
 		case m.next.kept.count > 0:
@@ -285,7 +285,7 @@ func (m *mergedSource) Next() (storage.Version, error) {
 				return v, err
 			}
 		case m.hasHeld && bytes.Compare(m.held.Key, m.next.version.Key) < 0:
-			if v, stays := m.take(!key.Loses(m.held.Key)); stays {
+			if v, stays := m.take(!m.changes.Header.loses(m.held.Key)); stays {
 				return v, nil
 			}
 		default:
@@ -311,7 +311,7 @@ func (m *mergedSource) keep() (v storage.Version, given bool, err error) {
 		return v, false, m.checkKept(m.count == k.count)
 	}
 	if bytes.Compare(m.held.Key, k.first) < 0 || len(m.held.Key) != len(k.first) {
-		v, stays := m.take(!key.Loses(m.held.Key))
+		v, stays := m.take(!m.changes.Header.loses(m.held.Key))
 		return v, stays, nil
 	}
 	if m.count == 0 || !bytes.Equal(m.held.Key, m.last) {

@@ -84,10 +84,15 @@ type Header struct {
 	// Level is the feature level, Format the layout of rows.
 	Level  uint64 `json:"feature_level"`
 	Format uint64 `json:"state_format"`
+	// Erasures is set in a stream of changes if an erasure has begun. It then also lists the keys for which key.Erases is true.
+	Erasures bool `json:"erasures,omitempty"`
 	// Keyring is a fingerprint of the cluster's keyring. The keyring itself is never in a
 	// backup.
 	Keyring string `json:"keyring_fingerprint"`
 }
+
+// loses reports whether a stream of changes lists a key if it still exists.
+func (h *Header) loses(k []byte) bool { return key.Loses(k) || h.Erasures && key.Erases(k) }
 
 // State describes a whole state, also for a stream of changes.
 type State struct {
@@ -196,7 +201,10 @@ var pointRead = failpoint.New("backup.read")
 // Write streams the state of an engine as of h.Revision, or the changes since h.Since. It does
 // not block writers.
 func Write(ctx context.Context, w io.Writer, engine storage.Engine, h *Header) error {
-	out := &streamWriter{sum: sha256.New(), since: h.Since}
+	if err := h.findErasures(engine); err != nil {
+		return fmt.Errorf("backup: look for erasures: %w", err)
+	}
+	out := &streamWriter{sum: sha256.New(), header: h}
 	out.to = bufio.NewWriterSize(io.MultiWriter(w, out.sum), buffer)
 	if _, err := out.to.WriteString(magic); err != nil {
 		return fmt.Errorf("backup: write: %w", err)
@@ -232,11 +240,28 @@ func Write(ctx context.Context, w io.Writer, engine storage.Engine, h *Header) e
 	return nil
 }
 
+// findErasures sets h.Erasures.
+func (h *Header) findErasures(engine storage.Engine) error {
+	if h.Since == 0 {
+		return nil
+	}
+	snapshot, err := engine.Snapshot(h.Revision)
+	if err != nil {
+		return err
+	}
+	defer snapshot.Close()
+	start, end := key.Prefix(key.New(key.ErasedID))
+	marks := snapshot.Scan(start, end, false)
+	defer marks.Close()
+	h.Erasures = marks.Next()
+	return marks.Err()
+}
+
 // streamWriter writes the records of a stream.
 type streamWriter struct {
 	to      *bufio.Writer
 	sum     hash.Hash
-	since   uint64
+	header  *Header
 	records uint64
 	run     keyRun
 }
@@ -260,7 +285,7 @@ func (s *streamWriter) document(v any) error {
 
 // version writes a version, or records that it still exists.
 func (s *streamWriter) version(v *storage.Version, encoded []byte) error {
-	if v.Revision > s.since {
+	if v.Revision > s.header.Since {
 		if err := s.flushRun(); err != nil {
 			return err
 		}
@@ -268,7 +293,7 @@ func (s *streamWriter) version(v *storage.Version, encoded []byte) error {
 		_, err := s.to.Write(encoded)
 		return err
 	}
-	if !key.Loses(v.Key) || s.run.count > 0 && bytes.Equal(s.run.last, v.Key) {
+	if !s.header.loses(v.Key) || s.run.count > 0 && bytes.Equal(s.run.last, v.Key) {
 		return nil
 	}
 	if s.run.count > 0 && key.SpaceID(s.run.last) == key.SpaceID(v.Key) && follows(s.run.last, v.Key) {

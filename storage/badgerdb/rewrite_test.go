@@ -146,7 +146,9 @@ func TestReplaceOvertakesRewrite(t *testing.T) {
 		if d.Published() > 1 {
 			return nil
 		}
-		return d.Replace(5, func(add func(storage.Version) error) error { return add(storage.Version{Key: []byte("new"), Revision: 5}) })
+		return d.Replace(5, func(add func(storage.Version) error) error {
+			return add(storage.Version{Key: []byte("new"), Revision: 5})
+		})
 	})
 	if got := versionsAt(t, d, 5); !errors.Is(err, ErrReplaced) || !reflect.DeepEqual(got, []string{"new@5 false false "}) {
 		t.Errorf("%v; content: %q", err, got)

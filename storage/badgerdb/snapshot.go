@@ -68,31 +68,41 @@ func (s *snapshot) Close() {
 
 // Get implements storage.Reader.
 func (s *snapshot) Get(key []byte) ([]byte, error) {
+	v, err := s.VersionAt(key, s.revision)
+	return v.Value, err
+}
+
+// VersionAt implements storage.Reader.
+func (s *snapshot) VersionAt(key []byte, revision uint64) (none storage.Version, _ error) {
 	s.gen.mu.RLock()
 	defer s.gen.mu.RUnlock()
 	if err := s.ready(); err != nil {
-		return nil, err
+		return none, err
+	}
+	txn := s.txn
+	if revision < s.revision {
+		txn = s.gen.db.NewTransactionAt(revision, false)
 	}
 	s.key = append(append(s.key[:0], dataPrefix), key...)
-	item, err := s.txn.Get(s.key)
+	item, err := txn.Get(s.key)
 	if errors.Is(err, badger.ErrKeyNotFound) {
-		return nil, storage.ErrNotFound
+		return none, storage.ErrNotFound
 	}
 	if err != nil {
-		return nil, s.db.fail(fmt.Errorf("badgerdb: get: %w", err))
+		return none, s.db.fail(fmt.Errorf("badgerdb: get: %w", err))
 	}
 	frame, err := item.ValueCopy(nil)
 	if err != nil {
-		return nil, s.db.fail(fmt.Errorf("badgerdb: get: %w", err))
+		return none, s.db.fail(fmt.Errorf("badgerdb: get: %w", err))
 	}
 	kind, value, err := openFrame(frame, key, item.Version())
 	if err != nil {
-		return nil, s.db.fail(err)
+		return none, s.db.fail(err)
 	}
 	if kind == kindTombstone {
-		return nil, storage.ErrNotFound
+		return none, storage.ErrNotFound
 	}
-	return value, nil
+	return storage.Version{Key: key, Value: value, Revision: item.Version(), Volatile: kind == kindVolatile}, nil
 }
 
 // ready ensures that the snapshot has a transaction of the current handle. Read-only

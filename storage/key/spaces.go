@@ -23,6 +23,9 @@ type Space struct {
 	// Rewrites marks a historic space whose rows may be replaced together with their history, but
 	// are never removed. Reads of the past must take such rows from the newest state.
 	Rewrites bool
+	// Erases marks a historic space whose keys contain texts or digests. An erasure removes
+	// them together with their history.
+	Erases bool
 	// Hot spaces hold rows that most calls read: principals, keys, memberships, objects.
 	// storage/rowcache keeps their newest rows in memory.
 	Hot bool
@@ -56,6 +59,10 @@ var (
 
 	BackupSchedule = Declare(Space{ID: 0xE2B0, Layer: "system", Name: "backup_schedule", Volatile: true, Hot: true})
 
+	ErasedID      = Declare(Space{ID: 0xE2C3, Layer: "system", Name: "erased_id"})
+	ErasedRow     = Declare(Space{ID: 0xE2C4, Layer: "system", Name: "erased_row"})
+	ErasedVersion = Declare(Space{ID: 0xE2C5, Layer: "system", Name: "erased_version"})
+
 	Registry          = Declare(Space{ID: 0x10, Layer: "registry", Name: "registry"})
 	RegistryURN       = Declare(Space{ID: 0x11, Layer: "registry", Name: "registry_urn"})
 	RegistryKind      = Declare(Space{ID: 0x12, Layer: "registry", Name: "registry_kind"})
@@ -71,8 +78,8 @@ var (
 	ContractActive  = Declare(Space{ID: 0xE143, Layer: "registry", Name: "contract_active"})
 
 	Issuer              = Declare(Space{ID: 0x19, Layer: "identity", Name: "issuer"})
-	IssuerLink          = Declare(Space{ID: 0x1A, Layer: "identity", Name: "issuer_link"})
-	IssuerLinkOwner     = Declare(Space{ID: 0x1B, Layer: "identity", Name: "issuer_link_owner"})
+	IssuerLink          = Declare(Space{ID: 0x1A, Layer: "identity", Name: "issuer_link", Erases: true})
+	IssuerLinkOwner     = Declare(Space{ID: 0x1B, Layer: "identity", Name: "issuer_link_owner", Erases: true})
 	IssuerTrip          = Declare(Space{ID: 0x1C, Layer: "identity", Name: "issuer_trip", Volatile: true})
 	IssuerTripEnd       = Declare(Space{ID: 0x1D, Layer: "identity", Name: "issuer_trip_end", Volatile: true})
 	FactorDemand        = Declare(Space{ID: 0x1E, Layer: "identity", Name: "factor_demand"})
@@ -86,8 +93,8 @@ var (
 	Relationship        = Declare(Space{ID: 0x26, Layer: "identity", Name: "relationship", Hot: true})
 	RelationshipID      = Declare(Space{ID: 0x27, Layer: "identity", Name: "relationship_id"})
 	RelationshipChild   = Declare(Space{ID: 0x28, Layer: "identity", Name: "relationship_child", Hot: true})
-	Identifier          = Declare(Space{ID: 0x29, Layer: "identity", Name: "identifier"})
-	IdentifierPrincipal = Declare(Space{ID: 0x2A, Layer: "identity", Name: "identifier_principal"})
+	Identifier          = Declare(Space{ID: 0x29, Layer: "identity", Name: "identifier", Erases: true})
+	IdentifierPrincipal = Declare(Space{ID: 0x2A, Layer: "identity", Name: "identifier_principal", Erases: true})
 	Account             = Declare(Space{ID: 0x2B, Layer: "identity", Name: "account"})
 	Session             = Declare(Space{ID: 0x2C, Layer: "identity", Name: "session", Hot: true})
 	SessionPrincipal    = Declare(Space{ID: 0x2D, Layer: "identity", Name: "session_principal"})
@@ -100,7 +107,7 @@ var (
 	Impersonation       = Declare(Space{ID: 0x3E, Layer: "identity", Name: "impersonation", Hot: true})
 	ImpersonationOpen   = Declare(Space{ID: 0x3F, Layer: "identity", Name: "impersonation_open"})
 	Role                = Declare(Space{ID: 0x88, Layer: "identity", Name: "role", Hot: true})
-	Authenticator       = Declare(Space{ID: 0x89, Layer: "identity", Name: "authenticator"})
+	Authenticator       = Declare(Space{ID: 0x89, Layer: "identity", Name: "authenticator", Erases: true})
 	IssuerOrg           = Declare(Space{ID: 0x8B, Layer: "identity", Name: "issuer_org"})
 
 	Object        = Declare(Space{ID: 0x30, Layer: "objects", Name: "object", Hot: true})
@@ -128,7 +135,7 @@ var (
 	MembershipTuple        = Declare(Space{ID: 0x4B, Layer: "tenancy", Name: "membership_tuple", Hot: true})
 	MembershipTupleSubject = Declare(Space{ID: 0x4C, Layer: "tenancy", Name: "membership_tuple_subject", Hot: true})
 	MembershipTupleObject  = Declare(Space{ID: 0x4D, Layer: "tenancy", Name: "membership_tuple_object"})
-	OrgSlug                = Declare(Space{ID: 0x4E, Layer: "tenancy", Name: "org_slug"})
+	OrgSlug                = Declare(Space{ID: 0x4E, Layer: "tenancy", Name: "org_slug", Erases: true})
 	MembershipPrincipal    = Declare(Space{ID: 0x4F, Layer: "tenancy", Name: "membership_principal", Hot: true})
 	Tuple                  = Declare(Space{ID: 0x71, Layer: "tenancy", Name: "tuple", Hot: true})
 	TupleID                = Declare(Space{ID: 0x72, Layer: "tenancy", Name: "tuple_id"})
@@ -138,10 +145,10 @@ var (
 	TupleExtends           = Declare(Space{ID: 0xE140, Layer: "tenancy", Name: "tuple_extends", Hot: true})
 	Invitation             = Declare(Space{ID: 0x76, Layer: "tenancy", Name: "invitation"})
 	InvitationOrg          = Declare(Space{ID: 0x77, Layer: "tenancy", Name: "invitation_org"})
-	InvitationPending      = Declare(Space{ID: 0x78, Layer: "tenancy", Name: "invitation_pending"})
+	InvitationPending      = Declare(Space{ID: 0x78, Layer: "tenancy", Name: "invitation_pending", Erases: true})
 	InvitationInviter      = Declare(Space{ID: 0x79, Layer: "tenancy", Name: "invitation_inviter"})
 	InvitationExpiry       = Declare(Space{ID: 0x7A, Layer: "tenancy", Name: "invitation_expiry"})
-	InvitationInvitee      = Declare(Space{ID: 0xE160, Layer: "tenancy", Name: "invitation_invitee"})
+	InvitationInvitee      = Declare(Space{ID: 0xE160, Layer: "tenancy", Name: "invitation_invitee", Erases: true})
 	InvitationMailCount    = Declare(Space{ID: 0xE161, Layer: "tenancy", Name: "invitation_mail_count", Volatile: true})
 	Share                  = Declare(Space{ID: 0x7B, Layer: "tenancy", Name: "share"})
 	ShareDigest            = Declare(Space{ID: 0x7C, Layer: "tenancy", Name: "share_digest"})
@@ -191,7 +198,7 @@ var (
 	ScheduleSkip     = Declare(Space{ID: 0xE096, Layer: "scheduling", Name: "schedule_skip", Volatile: true})
 
 	Secret           = Declare(Space{ID: 0xE0D0, Layer: "secrets", Name: "secret", Hot: true})
-	SecretName       = Declare(Space{ID: 0xE0D1, Layer: "secrets", Name: "secret_name"})
+	SecretName       = Declare(Space{ID: 0xE0D1, Layer: "secrets", Name: "secret_name", Erases: true})
 	SecretOwner      = Declare(Space{ID: 0xE0D2, Layer: "secrets", Name: "secret_owner"})
 	SecretScope      = Declare(Space{ID: 0xE0D3, Layer: "secrets", Name: "secret_scope"})
 	SecretVersion    = Declare(Space{ID: 0xE0D4, Layer: "secrets", Name: "secret_version", Hot: true})
@@ -202,7 +209,7 @@ var (
 	SecretRef        = Declare(Space{ID: 0xE0D9, Layer: "secrets", Name: "secret_ref", Hot: true})
 	SecretRefSecret  = Declare(Space{ID: 0xE0DA, Layer: "secrets", Name: "secret_ref_secret"})
 	SecretRefHolder  = Declare(Space{ID: 0xE0DB, Layer: "secrets", Name: "secret_ref_holder"})
-	SecretHolding    = Declare(Space{ID: 0xE0DC, Layer: "secrets", Name: "secret_holding"})
+	SecretHolding    = Declare(Space{ID: 0xE0DC, Layer: "secrets", Name: "secret_holding", Erases: true})
 	SecretRefUse     = Declare(Space{ID: 0xE0DD, Layer: "secrets", Name: "secret_ref_use", Volatile: true})
 	SecretRevocation = Declare(Space{ID: 0xE0DE, Layer: "secrets", Name: "secret_revocation", Hot: true})
 
@@ -284,8 +291,8 @@ var (
 	SecretOffer          = Declare(Space{ID: 0xE105, Layer: "secrets", Name: "secret_offer"})
 	SecretRefOffer       = Declare(Space{ID: 0xE106, Layer: "secrets", Name: "secret_ref_offer"})
 
-	SecretOrgName      = Declare(Space{ID: 0xE110, Layer: "secrets", Name: "secret_org_name"})
-	SecretRefOfferName = Declare(Space{ID: 0xE111, Layer: "secrets", Name: "secret_ref_offer_name"})
+	SecretOrgName      = Declare(Space{ID: 0xE110, Layer: "secrets", Name: "secret_org_name", Erases: true})
+	SecretRefOfferName = Declare(Space{ID: 0xE111, Layer: "secrets", Name: "secret_ref_offer_name", Erases: true})
 
 	PrincipalOrg      = Declare(Space{ID: 0xE130, Layer: "identity", Name: "principal_org"})
 	PrincipalOrgLive  = Declare(Space{ID: 0xE131, Layer: "identity", Name: "principal_org_live"})
@@ -386,4 +393,10 @@ func Hot(k []byte) bool {
 func Loses(k []byte) bool {
 	s := spaceOf(k)
 	return s != nil && (s.Volatile || s.Forgets)
+}
+
+// Erases reports whether a key is in a space from which erasures remove keys.
+func Erases(k []byte) bool {
+	s := spaceOf(k)
+	return s != nil && s.Erases
 }

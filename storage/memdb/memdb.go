@@ -217,6 +217,19 @@ func (s *snapshot) Get(key []byte) ([]byte, error) {
 	return nil, storage.ErrNotFound
 }
 
+func (s *snapshot) VersionAt(key []byte, revision uint64) (storage.Version, error) {
+	s.db.mu.RLock()
+	defer s.db.mu.RUnlock()
+	if s.db.closed {
+		return storage.Version{}, storage.ErrClosed
+	}
+	earlier := snapshot{content: s.content, revision: min(revision, s.revision)}
+	if v, ok := earlier.at(string(key)); ok {
+		return v, nil
+	}
+	return storage.Version{}, storage.ErrNotFound
+}
+
 // at returns the version of a key at the snapshot's revision, if it is not a deletion.
 func (s *snapshot) at(k string) (storage.Version, bool) {
 	versions := s.content.upTo(k, s.revision)

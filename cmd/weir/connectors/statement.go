@@ -15,19 +15,22 @@ import (
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/connector"
 	"github.com/weir-store/weir/core/connector/wire"
+	"github.com/weir-store/weir/core/erasure"
 	"github.com/weir-store/weir/core/fault"
 )
 
 // document is a statement, a contradiction, or a reply that contains some.
 type document struct {
 	wire.Statement
-	Inner      *wire.Statement  `json:"statement"`
-	Items      []document       `json:"items"`
-	Format     string           `json:"format"`
-	Kind       string           `json:"kind"`
-	Notes      []string         `json:"notes"`
-	Growth     *wire.Growth     `json:"growth"`
-	Statements []wire.Statement `json:"statements"`
+	// Certificate is the statement in an erasure.
+	Certificate *wire.Statement  `json:"certificate"`
+	Inner       *wire.Statement  `json:"statement"`
+	Items       []document       `json:"items"`
+	Format      string           `json:"format"`
+	Kind        string           `json:"kind"`
+	Notes       []string         `json:"notes"`
+	Growth      *wire.Growth     `json:"growth"`
+	Statements  []wire.Statement `json:"statements"`
 }
 
 // proof describes a verified statement or contradiction.
@@ -61,7 +64,7 @@ func VerifyStatement(c *cobra.Command, format output.Format, file, key string) e
 	if err != nil {
 		return err
 	}
-	const fix = "use the output of weir connector receipt or evidence, the output of statements or identity with -o json, or a statement from the console"
+	const fix = "use the output of weir connector receipt or evidence, that of weir erasure get with -o json, the output of statements or identity with -o json, or a statement from the console"
 	text, err := readText(c, "--statement", file)
 	if err != nil {
 		return err
@@ -91,14 +94,17 @@ func (v *verdict) describe() string {
 		if p.Evidence == "" {
 			rows = [][]string{{"statement", p.Action}, {"entry", fmt.Sprintf("%d, in a signed log of %d", p.Sequence, p.Size)}, {"time", p.Timestamp}}
 		}
-		tables = append(tables, table(append(rows, []string{"link", p.Link}, []string{"proves", p.Proves})))
+		if p.Action != erasure.ActionCertify {
+			rows = append(rows, []string{"link", p.Link})
+		}
+		tables = append(tables, table(append(rows, []string{"proves", p.Proves})))
 	}
 	return strings.Join(tables, "\n")
 }
 
 func (d *document) verify(key string) (proofs []proof, err error) {
 	var p proof
-	switch s := cmp.Or(d.Inner, &d.Statement); {
+	switch s := cmp.Or(d.Certificate, d.Inner, &d.Statement); {
 	case d.Kind == kindEntry:
 		p, err = verifyEntry(s, key)
 	case *s != wire.Statement{}:
@@ -159,6 +165,9 @@ func verifyStatement(s *wire.Statement, key string) (proof, wire.Body, error) {
 	if f != nil {
 		return proof{}, nil, invalid(f)
 	}
+	if v.Action == erasure.ActionCertify {
+		return describeErasure(v)
+	}
 	body := wire.BodyOf(v.Action)
 	if body == nil {
 		return proof{}, nil, invalid(wire.Invalid(wire.StepForm, "the action does not belong to a statement"))
@@ -170,6 +179,20 @@ func verifyStatement(s *wire.Statement, key string) (proof, wire.Body, error) {
 		Action: v.Action, Link: v.Link, Sequence: v.Sequence, Timestamp: chain.Text([]byte(v.Entry), "timestamp"), Size: v.Head.Size, Hash: v.Hash(),
 		Body: json.RawMessage(v.Body), Proves: "the signer " + meaning(v.Action, body),
 	}, body, nil
+}
+
+// describeErasure returns what the certificate of an erasure proves.
+func describeErasure(v *wire.Verified) (proof, wire.Body, error) {
+	var c erasure.Certificate
+	if json.Unmarshal([]byte(v.Body), &c) != nil {
+		return proof{}, nil, invalid(wire.Invalid(wire.StepForm, "the body is not the certificate of an erasure"))
+	}
+	return proof{
+		Action: v.Action, Sequence: v.Sequence, Timestamp: c.ConfirmedAt.String(), Size: v.Head.Size, Hash: v.Hash(), Body: json.RawMessage(v.Body),
+		Proves: fmt.Sprintf("the signer erased %s with %s and %s, and retired the key of epoch %d on %s; what remains: %s", c.SubjectID,
+			count(c.Counts.Objects, "object", "objects"), count(c.Counts.Records, "record", "records"), c.RetiredEpoch,
+			strings.Join(c.Members, ", "), strings.Join(c.Remains, ", ")),
+	}, nil, nil
 }
 
 // meaning completes a sentence about the signer of a statement.

@@ -18,7 +18,8 @@ var lasting = regexp.MustCompile(`(^|_)(adopt|archive|compact|compromise|decline
 // needsConfirmation reports whether a command asks for confirmation on a terminal: those with a
 // permanent effect, and those that archive an entity.
 func needsConfirmation(o *op.Operation) bool {
-	ends := lasting.MatchString(o.Verb) || o.Name == "queue.discard" // outbox.discard deletes one message, and was released without asking
+	ends := lasting.MatchString(o.Verb) || o.Name == "erasure.create" ||
+		o.Name == "queue.discard" // outbox.discard deletes one message, and was released without asking
 	return o.Kind == op.KindCommand && ends && (!o.Undo.Reversible() || strings.Contains(o.Verb, "archive"))
 }
 

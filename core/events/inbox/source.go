@@ -137,3 +137,5 @@ var example = Source{
 	ID: "inb_01890a5d0c1e7000a000000000000060", Name: "github", ScopeID: sample.Scope, OwnerID: "alice",
 	Scheme: HexHMAC, SignatureHeader: "X-Hub-Signature-256", IDHeader: "X-GitHub-Delivery", Status: Active, Version: 1, CreatedAt: sample.Time,
 }
+
+var _ = sources.OnErase(func(s *Source) { s.Sealed = "" }, nil)

@@ -31,6 +31,8 @@ const (
 	Reset = "reset"
 	// WebhookDisabled informs the owner of a webhook that it receives no more events.
 	WebhookDisabled = "webhook_disabled"
+	// Erasure informs a user that the account will be erased.
+	Erasure = "erasure"
 	// Invitation contains a link that accepts an invitation to an organization.
 	Invitation = "invitation"
 	// Notification contains one notification, and Digest the notifications of a day. The kinds before Invitation are security mail.

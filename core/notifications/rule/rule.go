@@ -177,3 +177,5 @@ func updateTotals(tx *op.Tx, r, before *Rule) {
 	}
 	totals.Put(tx.Tx, t)
 }
+
+var _ = rules.OnErase(func(r *Rule) { r.Title, r.Body = "", "" }, nil)

@@ -25,6 +25,8 @@ const (
 	moreUnread      = "Further unread notifications: {{more}}"
 	disabled        = "The webhook {{target_id}} was disabled, because its receiver answered 410 Gone or failed for five days.\n\n" +
 		"To see the failed attempts: weir webhook deliveries {{target_id}}\nTo continue where it stopped: weir webhook resume {{target_id}}"
+	erasure = "You requested the erasure of your account. It begins 7 days after the request, and cannot be undone after that.\n\n" +
+		"To keep your account: weir erasure cancel {{target_id}}\nIf you did not request this, cancel it and change your password."
 )
 
 // explanations are the values of body in security mail.
@@ -33,6 +35,7 @@ var explanations = map[string]string{
 	mail.Reset:           "A new password was requested for your account. To choose one, use this within a day:",
 	mail.AccountExists:   "This address was used to register, but it already has an account. Log in, or reset your password if you forgot it.",
 	mail.WebhookDisabled: "A webhook was disabled, because its receiver answered 410 Gone or failed for five days.",
+	mail.Erasure:         "The erasure of your account was requested. It begins in 7 days, unless you cancel it.",
 }
 
 var builtIn = map[string]Parts{
@@ -47,6 +50,7 @@ var builtIn = map[string]Parts{
 		page(heading+paragraph("{{body}}")+section("link", button("Open the invitation"))+"{{^link}}\n"+paragraph(invitationToken)+"{{/link}}\n", unexpected),
 	},
 	mail.WebhookDisabled: {"Your webhook was disabled", disabled + "\n", page(heading+paragraph(disabled), "")},
+	mail.Erasure:         {"Your account will be erased in 7 days", erasure + "\n", page(heading+paragraph(erasure), "")},
 	mail.Notification: {
 		"{{title}}",
 		"{{body}}\n\n{{#more}}\n" + moreEvents + "\n\n{{/more}}\n{{#link}}\n{{link}}\n\n{{/link}}\n" +

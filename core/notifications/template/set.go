@@ -22,7 +22,7 @@ var renderer = []op.Service{op.ServiceOf[mail.Renderer]()}
 
 // NameInput names a template of the cluster.
 type NameInput struct {
-	Name string `json:"name" op:"path,max=64" doc:"notification, digest, invitation, verify, known, reset or webhook_disabled"`
+	Name string `json:"name" op:"path,max=64" doc:"notification, digest, invitation, verify, known, reset, webhook_disabled or erasure"`
 }
 
 // OfInput names a template of an organization.

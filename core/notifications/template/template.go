@@ -67,7 +67,7 @@ func namesOf(org urn.ID) []string {
 	if org != "" {
 		return []string{mail.Digest, mail.Notification}
 	}
-	return []string{mail.Digest, mail.Invitation, mail.AccountExists, mail.Notification, mail.Reset, mail.Verify, mail.WebhookDisabled}
+	return []string{mail.Digest, mail.Erasure, mail.Invitation, mail.AccountExists, mail.Notification, mail.Reset, mail.Verify, mail.WebhookDisabled}
 }
 
 // For returns the template that applies to a kind of message. org is empty for messages without an organization.

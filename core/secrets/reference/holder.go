@@ -86,7 +86,7 @@ var (
 	})
 	// byOfferedName finds the offers that count as accepted since their holder has joined their organization.
 	byOfferedName = state.IndexOn(key.SecretRefOfferName, func(r *Row) []any {
-		return state.If(r.Offer.By != "" && r.RevokedAt == 0, string(r.HolderID), r.Offer.Name, string(r.Offer.OrgID), r.ID)
+		return state.If(r.Offer.By != "" && r.RevokedAt == 0 && r.Offer.Name != "", string(r.HolderID), r.Offer.Name, string(r.Offer.OrgID), r.ID)
 	})
 )
 

@@ -77,7 +77,7 @@ var byOrg = state.IndexOn(key.InvitationOrg, func(r *Row) []any { return []any{r
 
 var (
 	byPending = state.IndexOn(key.InvitationPending, func(r *Row) []any {
-		return state.If(r.Status == StatusPending, r.OrgID, string(r.Identifier.Exact[:]), r.ID)
+		return state.If(r.waits(), r.OrgID, string(r.Identifier.Exact[:]), r.ID)
 	})
 	byInviter = state.IndexOn(key.InvitationInviter, func(r *Row) []any {
 		return state.If(r.Status == StatusPending, string(r.InvitedBy), r.OrgID, r.ID)

@@ -14,7 +14,7 @@ import (
 
 // byInvitee lists the pending invitations to an identifier.
 var byInvitee = state.IndexOn(key.InvitationInvitee, func(r *Row) []any {
-	return state.If(r.Listed && r.Status == StatusPending, string(r.Identifier.Login[:]), r.ID)
+	return state.If(r.Listed && r.waits(), string(r.Identifier.Login[:]), r.ID)
 })
 
 // A pending invitation is an offer to the user who has verified its identifier.

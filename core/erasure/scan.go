@@ -1,0 +1,187 @@
+package erasure
+
+import (
+	"encoding/hex"
+
+	"github.com/weir-store/weir/core/audit"
+	"github.com/weir-store/weir/core/identity"
+	"github.com/weir-store/weir/core/identity/identifier"
+	"github.com/weir-store/weir/core/keys"
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/objects/lifecycle"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/personal"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/storage/key"
+)
+
+func isOrg(id urn.ID) bool { return urn.IsValid(id, urn.PrefixOrg) }
+
+// subjectOf returns a subject in a view. It remembers the answers that many rows need.
+func subjectOf(v state.View, keyring op.Sealer, id urn.ID) *personal.Subject {
+	s, is := &personal.Subject{ID: id, View: v}, map[urn.ID]bool{id: true, "": false}
+	s.Is = func(principal urn.ID) bool {
+		if _, known := is[principal]; !known {
+			p, ok := identity.Find(v, principal)
+			is[principal] = ok && (p.OrgID == id || p.UserID != "" && s.Is(p.UserID))
+		}
+		return is[principal]
+	}
+	s.In = func(scope urn.ID) bool {
+		if !isOrg(id) {
+			return false
+		}
+		org, _ := tenancy.OrgOf(v, scope)
+		return org == id
+	}
+	s.Had = func(login op.Digest) bool { return identifier.Had(v, id, login) }
+	s.IsAddress = func(sealed op.Sealed) bool {
+		if keyring == nil {
+			return true
+		}
+		text, opened := keyring.Unseal(sealed)
+		address, err := keyring.Identifier(text)
+		return opened && err == nil && s.Had(address.Login)
+	}
+	s.HasObject = func(object urn.ID) bool {
+		h, ok := objects.Find(v, object)
+		return ok && s.Owns(h.OwnerID, h.OrgID)
+	}
+	return s
+}
+
+// One call of Scan.Next reads at most scanRows rows, and one step names at most stepObjects objects or stepRows rows.
+const (
+	scanRows    = 5000
+	stepObjects = 200
+	stepRows    = 100
+)
+
+// Scan is the position of the leader's search for the data of a subject. It is not stored, since a search skips what is erased.
+// The zero Scan starts at the beginning.
+type Scan struct {
+	step   string
+	object urn.ID
+	table  int
+	row    key.Key
+	entry  uint64
+	// searched is set at the end of the audit trail. held counts the objects or entries so far that holds protect.
+	searched bool
+	held     uint64
+}
+
+// Open returns the erasures that have a step left.
+func Open(v state.View) (all []*Row) {
+	for e := range open.Under(v) {
+		all = append(all, e)
+	}
+	return all
+}
+
+// Next continues the search. It returns the input of Step, if there is something to do, and the position once that is complete.
+// If idle is true, nothing else can be done before the state changes or the wait ends.
+func (s Scan) Next(v *op.View, e *Row) (in *StepInput, next Scan, idle bool) {
+	if s.step != e.Step {
+		s = Scan{step: e.Step}
+	}
+	in = &StepInput{ID: e.ID, Step: e.Step}
+	switch subject := subjectOf(v.Now, v.Sealer, e.SubjectID); e.Step {
+	case StepWait:
+		_, paused := system.Paused(v) // a restored cluster may have lost the cancellation
+		idle = v.Time < e.StartsAt || paused
+	case StepObjects:
+		if in.Objects = s.objects(subject); len(in.Objects) == 0 && s.object != "" {
+			return nil, s, false
+		}
+		if s.object == "" {
+			in.Done, in.Held, s.held = true, s.held, 0
+			idle = len(in.Objects) == 0 && in.Held > 0 && in.Held == e.HeldObjects
+		}
+	case StepRecords:
+		if s.records(subject, in); len(in.Rows)+len(in.Entries) == 0 && !in.Done {
+			return nil, s, false
+		}
+		idle = in.Done && lifecycle.Removing(v, e.PurgedAt) // that destroys the keys of files
+	case StepKeys:
+		_, ended := keys.RotationAfter(v, e.Revision)
+		idle = !ended
+	}
+	if idle {
+		return nil, s, true
+	}
+	return in, s, false
+}
+
+// objects returns the next objects to erase, and clears s.object at the end.
+func (s *Scan) objects(subject *personal.Subject) (found []urn.ID) {
+	holds, read := lifecycle.LoadHolds(subject.View), 0
+	for h := range objects.HeadersAfter(subject.View, s.object) {
+		switch {
+		case !erasable(subject, h):
+		case holds.Protect(h):
+			s.held++
+		default:
+			found = append(found, h.ID)
+		}
+		if read++; read == scanRows || len(found) == stepObjects {
+			s.object = h.ID
+			return found
+		}
+	}
+	s.object = ""
+	return found
+}
+
+// erasable reports whether an object is still to be erased. Files are erased with their parent.
+func erasable(s *personal.Subject, h *objects.Header) bool {
+	return h.ErasedAt == 0 && !h.IsFile() && s.Owns(h.OwnerID, h.OrgID)
+}
+
+// records adds the next rows to a step, then the audit entries, and finally sets Done.
+func (s *Scan) records(subject *personal.Subject, in *StepInput) {
+	switch tables := personal.Tables(); {
+	case s.table < len(tables):
+		s.row = tables[s.table].Find(subject, s.row, scanRows, func(k key.Key) bool {
+			in.Rows = append(in.Rows, hex.EncodeToString(k))
+			return len(in.Rows) < stepRows
+		})
+		if s.row == nil {
+			s.table++
+		}
+	case !s.searched:
+		var held uint64
+		in.Entries, held, s.entry = audit.FindErasable(subject.View, subject.ID, s.entry, scanRows)
+		s.held, s.searched = s.held+held, s.entry == 0
+	default:
+		in.Done, in.Held = true, s.held
+	}
+}
+
+// Preview contains the counts of a dry run.
+type Preview struct {
+	Counts     Counts `json:"counts" doc:"what would be erased"`
+	Held       uint64 `json:"held" doc:"number of held objects"`
+	Incomplete bool   `json:"incomplete,omitempty" doc:"whether the search stopped early"`
+}
+
+// preview counts the objects and rows of a subject. Each of the two searches reads at most about limit rows.
+func preview(v *op.View, id urn.ID, limit int) *Preview {
+	var p Preview
+	var s Scan
+	for n := 0; n == 0 || s.object != "" && !p.Incomplete; n += scanRows {
+		p.Counts.Objects += uint64(len(s.objects(subjectOf(v.Now, v.Sealer, id))))
+		p.Held, p.Incomplete = s.held, s.object != "" && n >= limit+int(p.Counts.Objects)*scanRows/stepObjects
+	}
+	limit += scanRows * len(personal.Tables())
+	for ; s.table < len(personal.Tables()) && limit > 0; limit -= scanRows {
+		var in StepInput
+		s.records(subjectOf(v.Now, v.Sealer, id), &in)
+		p.Counts.Records += uint64(len(in.Rows))
+		limit += len(in.Rows) * scanRows / stepRows
+	}
+	p.Incomplete = p.Incomplete || s.table < len(personal.Tables())
+	return &p
+}

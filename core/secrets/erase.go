@@ -1,0 +1,24 @@
+package secrets
+
+import (
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/personal"
+)
+
+var _ = personal.Declare(secrets, personal.Rows[Row]{
+	Of:    func(s *personal.Subject, r *Row) bool { return s.Owns(r.OwnerID, r.OrgID) },
+	End:   func(tx *op.Tx, r *Row) { End(tx, r) },
+	Clear: func(r *Row) { r.Name, r.Description = "", "" },
+})
+
+var _ = personal.Declare(versions, personal.Rows[Version]{
+	Of: func(s *personal.Subject, r *Version) bool { return s.Erased(r.SecretID) },
+	End: func(tx *op.Tx, r *Version) {
+		if s, ok := Find(tx, r.SecretID); ok && r.State != Destroyed {
+			s.DestroyVersion(tx, r)
+			tx.Record(s.Record(ActionDestroy, r.Fact()))
+		}
+	},
+	Clear: func(r *Version) { r.Reason = "" },
+	Late:  true,
+})

@@ -1,0 +1,15 @@
+package setting
+
+import (
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/personal"
+)
+
+var _ = personal.Declare(settings, personal.Rows[Setting]{
+	Of: func(s *personal.Subject, r *Setting) bool { return s.In(r.ScopeID) },
+	Clear: func(r *Setting) {
+		if r.Salt = [32]byte{}; r.Value != nil {
+			r.Value = op.Value("false") // valid for a flag too
+		}
+	},
+})

@@ -1,0 +1,106 @@
+// Package erasure runs the steps of erasures on the leader.
+package erasure
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/weir-store/weir/core/erasure"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/sleep"
+	"github.com/weir-store/weir/worker/runner"
+)
+
+const (
+	// pause is the shortest time between two looks for work.
+	pause = 250 * time.Millisecond
+	// A search that found only held objects is repeated after holdPause and 20 times its duration.
+	holdPause = 2 * time.Second
+	// maxBackoff is the longest pause after a step that failed.
+	maxBackoff = time.Minute
+)
+
+// Eraser has the positions of the running erasures. The zero Eraser starts all searches at their beginning.
+type Eraser struct{ turns map[urn.ID]*turn }
+
+type turn struct {
+	scan               erasure.Scan
+	notBefore          time.Time
+	searching, backoff time.Duration
+}
+
+// Task returns the leader task.
+func Task(store runner.Store) runner.Task {
+	return runner.Task{Name: "erasure", Run: func(ctx context.Context) error {
+		var e Eraser
+		return runner.OnChange(store, pause, func(ctx context.Context) (time.Time, error) {
+			for {
+				more, due, err := e.Round(ctx, store)
+				if runner.Report(ctx, err); !more || ctx.Err() != nil {
+					return due, nil
+				}
+			}
+		})(ctx)
+	}}
+}
+
+// Round continues each erasure once. It reports whether one can continue at once, and else when one is due. An erasure that fails
+// does not delay the others.
+func (e *Eraser) Round(ctx context.Context, store runner.Store) (more bool, due time.Time, _ error) {
+	open, err := runner.Read(store, erasure.Open)
+	turns := make(map[urn.ID]*turn, len(open))
+	for _, row := range open {
+		t := e.turns[row.ID]
+		if t == nil {
+			t = &turn{}
+		}
+		if turns[row.ID] = t; !store.Now().Before(t.notBefore) {
+			busy, failed := t.step(ctx, store, row)
+			more, err = more || busy, errors.Join(err, failed)
+		}
+		if t.notBefore.After(store.Now()) && (due.IsZero() || t.notBefore.Before(due)) {
+			due = t.notBefore
+		}
+	}
+	e.turns = turns
+	return more, due, err
+}
+
+// step searches a part of the state, and commits what it found. If others wrote meanwhile, it then waits as long as that took.
+func (t *turn) step(ctx context.Context, store runner.Store, row *erasure.Row) (more bool, err error) {
+	var in *erasure.StepInput
+	var next erasure.Scan
+	var idle bool
+	start, seen := time.Now(), store.Published()
+	err = store.Confirmed(ctx, func(v *op.View) error {
+		in, next, idle = t.scan.Next(v, row)
+		return nil
+	})
+	busy, out := store.Published() > seen, erasure.Progress{Complete: true}
+	if err == nil && in != nil {
+		out, err = erasure.Step.Call(ctx, store.System(), *in)
+	}
+	if t.searching += time.Since(start); err != nil || out.Failed {
+		t.backoff = min(max(2*t.backoff, time.Second), maxBackoff)
+		t.notBefore = store.Now().Add(t.backoff)
+		if err != nil {
+			err = fmt.Errorf("continue the erasure %s: %w", row.ID, err)
+		}
+		return false, err
+	}
+	if t.backoff = 0; out.Complete {
+		t.scan = next
+	}
+	switch {
+	case idle && row.Step == erasure.StepWait:
+		t.notBefore = time.UnixMicro(int64(row.StartsAt))
+	case idle && row.Step == erasure.StepObjects:
+		t.notBefore, t.searching = store.Now().Add(holdPause+20*min(t.searching, maxBackoff)), 0
+	case busy:
+		sleep.For(ctx, time.Since(start))
+	}
+	return !idle, nil
+}
