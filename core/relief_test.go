@@ -49,6 +49,7 @@ var (
 		"queue.purge":             "it frees space",
 		"queue.discard":           "it frees space",
 		"impersonation.stop":      "it ends the impersonation",
+		"erasure.cancel":          "it prevents the loss of data",
 	}
 )
 
