@@ -71,7 +71,10 @@ func input[T ~string | ~[]byte](tx *op.Tx, member T) op.Text { return op.TextOf(
 
 var _ = objects.SetFileLayer(objects.FileLayer{
 	Returned: returned,
-	Sealing:  moveContent,
+	Sealing: func(tx *op.Tx, plain *objects.Version, facts *objects.FileFacts) {
+		moveContent(tx, plain, facts)
+		noteRetention(tx, plain.ObjectID, facts.RetainUntil)
+	},
 	Facts: func(v *op.View, parent urn.ID, k *objects.ContentKey, data []byte) (*objects.FileFacts, error) {
 		d := decode(data)
 		name, err := digestOf(v.Sealer, parent, d.Key)

@@ -77,6 +77,7 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, File]{
 	if err != nil {
 		return File{}, err
 	}
+	noteRetention(tx, file.ID, in.RetainUntil)
 	_, err = file.Update(tx, data, op.Text{})
 	return s.show(tx.View()), err
 })

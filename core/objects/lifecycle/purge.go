@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/objects/blob"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
@@ -108,7 +109,7 @@ func endedAt(v state.View, h *objects.Header) (at state.Time) {
 
 // isRetained reports whether the object is a retained file, or has one.
 func isRetained(v state.View, h *objects.Header, at state.Time) bool {
-	return h.CheckRetention(v, at) != nil || state.Any(objects.FilesAfter(v, h.ID, ""), func(file *objects.Header) bool { return file.CheckRetention(v, at) != nil })
+	return h.CheckRetention(v, at) != nil || blob.RetainedUntil(v, h.ID) > at
 }
 
 // Erase deletes and purges an object with its files, despite retain_until; the leader then removes the ciphertext. It does nothing

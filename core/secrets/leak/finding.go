@@ -2,6 +2,7 @@ package leak
 
 import (
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/secrets"
@@ -53,7 +54,7 @@ func (f *Occurrence) put(tx *op.Tx) {
 // Visible reports whether the caller may learn that the object of a finding has it, and dismiss it.
 func (f *Occurrence) Visible(v *op.View) bool {
 	s, _ := secrets.Find(v.Now, f.SecretID)
-	return owns(v, f.ObjectID) || s.Manageable(v) && reads(v, f.ObjectID)
+	return objects.CheckErased(v.Now, f.ObjectID) == nil && (owns(v, f.ObjectID) || s.Manageable(v) && reads(v, f.ObjectID))
 }
 
 func find(v state.View, secret, object urn.ID) (*Occurrence, bool) {
@@ -108,7 +109,7 @@ var Findings = op.NewQuery(secrets.Ops, op.Spec[FindingsInput, FindingsPage]{
 	Name:    "findings",
 	Summary: "List the objects in which the value of a secret was found.",
 	Doc: "Managers of the secret see all findings, but only the objects that they can read. Other principals see the findings in " +
-		"objects that they own. A finding stays until it is dismissed, because earlier versions of the object keep the value.",
+		"objects that they own. A finding stays until it is dismissed or the object is purged, because earlier versions of the object keep the value.",
 	Route:   "GET /v1/secrets/{id}/findings",
 	Access:  op.Anyone("list"),
 	Faults:  []fault.Code{fault.NotFound},
@@ -124,6 +125,9 @@ var Findings = op.NewQuery(secrets.Ops, op.Spec[FindingsInput, FindingsPage]{
 	page := op.PageBy(findings.After(v, urn.ID(in.Cursor), in.ID), in.Paging,
 		func(row *Occurrence) (Occurrence, bool) {
 			f, sees := *row, manages || owns(v, row.ObjectID)
+			if objects.CheckErased(v.Now, row.ObjectID) != nil {
+				return f, false
+			}
 			if known = known || sees; sees && !reads(v, f.ObjectID) {
 				f.Found, f.DismissedBy = Found{SecretID: f.SecretID, Version: f.Version}, ""
 			}

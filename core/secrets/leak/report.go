@@ -84,7 +84,7 @@ func addFindings(tx *op.Tx, all []Found) {
 	var added []urn.ID
 	for _, f := range all {
 		s, isSecret := secrets.Find(tx, f.SecretID)
-		if _, isObject := objects.Find(tx, f.ObjectID); isSecret && isObject && !Reported(tx, f.SecretID, f.ObjectID) && hasRoom(tx, s) {
+		if h, isObject := objects.Find(tx, f.ObjectID); isSecret && isObject && h.ErasedAt == 0 && !Reported(tx, f.SecretID, f.ObjectID) && hasRoom(tx, s) {
 			growth.Writes.Charge(tx.Tx, s.OwnerID, findingBytes)
 			(&Occurrence{Found: f, FoundAt: tx.Time()}).put(tx)
 			added = append(added, f.SecretID)
