@@ -130,7 +130,7 @@ func TestColdVersionsInS3(t *testing.T) {
 	if got := fmt.Sprint(r.until(t, 200, 2, "GET", path+"/diff?from=1&to=2", "")); got != diff {
 		t.Errorf("%s, want %s", got, diff)
 	}
-	r.until(t, 201, 1, "POST", "/v1/rollbacks", rollback)
+	r.until(t, 200, 1, "POST", "/v1/rollbacks", rollback)
 	if d := difference(r.until(t, 200, 0, "GET", path, ""), object{"data": first["data"]}); d != "" {
 		t.Error(d)
 	}
