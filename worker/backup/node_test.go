@@ -65,12 +65,17 @@ func (n *node) ok(err error) {
 
 func newNode(t *testing.T, recovery string) *node {
 	t.Helper()
+	return nodeOf(t, testkit.New(t), recovery)
+}
+
+func nodeOf(t *testing.T, s *testkit.Solo, recovery string) *node {
+	t.Helper()
 	first, _ := testkit.Keyring{}.EpochKey(1)
 	plain := &keyring.Unlocked{Keyring: must(keyring.Generate().WithEpoch(1, first))}
 	if err := plain.Protect(t.Context(), "", keyring.Protection{}); err != nil {
 		t.Fatal(err)
 	}
-	return start(t, testkit.New(t), must(plain.Encode()), recovery, depot.Folder{Path: t.TempDir()})
+	return start(t, s, must(plain.Encode()), recovery, depot.Folder{Path: t.TempDir()})
 }
 
 func start(t *testing.T, s *testkit.Solo, stored []byte, recovery string, place depot.Depot) *node {

@@ -14,6 +14,7 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/blob"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/server/offline"
@@ -177,6 +178,27 @@ func TestRestoreFromBeforeSealing(t *testing.T) {
 	restored.shows("kept", "object.get", in{"id": kept})
 	restored.shows("hunter2", "secret.reveal", in{"id": secret})
 	restored.resume()
+}
+
+// A backup from before an upgrade keeps its feature level, and opens after a rotation.
+func TestRestoreOfAnEarlierLevel(t *testing.T) {
+	t.Parallel()
+	n := nodeOf(t, testkit.At(t, backups.Since-1), recipient)
+	secret := n.call("secret.create", in{"name": "a", "value": "hunter2"})["id"]
+	if n.pass(day) != "" {
+		t.Error("the schedule runs below its feature level")
+	}
+	stream := must(system.OpenBackup(t.Context(), n.Self(), system.BackupInput{}))
+	older := must((&depot.Creation{Depot: n.scheduler.Place, Now: n.Clock.Now}).Run(t.Context(), stream))
+	n.ok(stream.Close())
+	n.call("cluster.raise_level", in{"level": backups.Since})
+	n.call("cluster.configure", in{"seal_content": true, "keyring_copied": true})
+	n.pass(day)
+	n.rotate(func() {})
+	restored, out := n.mustRestore(older.ID, nil)
+	if restored.shows("hunter2", "secret.reveal", in{"id": secret}); read(restored, system.LevelOf) != older.Level || len(out.Warnings) != 1 {
+		t.Errorf("restored %+v", out)
+	}
 }
 
 func TestForksInOnePlace(t *testing.T) {
