@@ -48,13 +48,18 @@ type Config struct {
 	SearchMemory int64
 	Report
 	Web
-	People  People
-	Files   Files
-	Backups backup.Settings
-	Log     *slog.Logger
+	People People
+	Places
+	Log *slog.Logger
 	// LogLevel changes the level of Log; nil if it can't be changed.
 	LogLevel *slog.LevelVar
 	Tuning   cluster.Tuning
+}
+
+// Places are where the node keeps data besides its state.
+type Places struct {
+	Files   Files
+	Backups backup.Settings
 }
 
 // Files selects the backend for the bytes of files.

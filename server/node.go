@@ -305,7 +305,7 @@ func (n *Node) startBackground() {
 
 func (n *Node) newScheduler() *backup.Scheduler {
 	return &backup.Scheduler{
-		Settings: n.config.Backups, Store: n.backend.gateway, Keys: n.keys, Data: n.config.Data, Log: n.config.Log,
+		Settings: n.config.Backups, Store: n.backend.gateway, Self: gateway.Self(n.backend.gateway), Keys: n.keys, Data: n.config.Data, Log: n.config.Log,
 		Servers: n.epochs.Servers, Leading: func() bool { return cluster.LeadingTerm(n.backend.cluster) != 0 },
 	}
 }

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/weir-store/weir/cluster"
-	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/server/search"
 )

@@ -38,8 +38,8 @@ func addBackupVerbs(root *cobra.Command, target *remote.Target) {
 		"  2. weir backup verify PLACE                  restores the backup into a temporary folder and checks it\n" +
 		"  3. weir backup restore PLACE --data DIR --node-id n1 --keyring FILE\n\n" +
 		"Nodes that run with --backup-to take backups on a schedule; weir backup health shows the result.\n\n" +
-		"Encrypted data cannot be recovered without the keyring. If it has a wrapper or a recovery recipient, scheduled\n" +
-		"backups and those of a sealed store keep its encrypted file in PLACE. Otherwise copy DATA/keyring of any node to\n" +
+		"Encrypted data cannot be recovered without the keyring. If it has a wrapper or a recovery recipient, a schedule\n" +
+		"or any backup of a sealed store keeps its encrypted file in PLACE. Otherwise copy DATA/keyring of any node to\n" +
 		"another place than the backups, and again whenever it changes.\n\n" +
 		places.Help
 	c.AddCommand(newBackupCreate(target), newBackupList(target), newBackupVerify(target), newBackupRestore(target))

@@ -33,7 +33,7 @@ type ReportInput struct {
 	Backup   *Backup  `json:"backup,omitempty" doc:"for end: the backup that succeeded, if any"`
 	Verified *bool    `json:"verified,omitempty" doc:"for end: the result of a verification, if there was one"`
 	Keyring  *Keyring `json:"keyring,omitempty" doc:"for end: the keyring that was stored, if any"`
-	Error    string   `json:"error,omitempty" op:"max=2000" doc:"for end: what failed"`
+	Error    string   `json:"error,omitempty" op:"max=2000" doc:"for end: the failure, if any"`
 }
 
 // Report is the only command that nodes need for scheduled backups.
@@ -107,7 +107,7 @@ type HealthReport struct {
 	VerifiedAt  state.Time `json:"verified_at,omitempty" doc:"when a backup last passed its verification"`
 	Reasons     []string   `json:"reasons" doc:"any of no_backup; too_old, after twice the interval or without a schedule; verify_failed; keyring_not_stored"`
 	LastBackup  string     `json:"last_backup,omitempty" doc:"the ID of the last successful backup"`
-	LastError   string     `json:"last_error,omitempty" doc:"what failed in the last attempt"`
+	LastError   string     `json:"last_error,omitempty" doc:"the error of the last attempt"`
 }
 
 // HealthAt returns the health at a time.
@@ -134,7 +134,7 @@ type HealthInput struct{}
 var Health = op.NewQuery(Ops, op.Spec[HealthInput, HealthReport]{
 	Name:    "health",
 	Summary: "Show whether the scheduled backups are recent and verified.",
-	Doc:     "It covers the backups that nodes take with --backup-to, not those of weir backup create.",
+	Doc:     "It covers the backups that nodes take with --backup-to, not manual ones.",
 	Route:   "GET /v1/admin/backups/health",
 	Access:  op.Holding("read", op.ReadOps, op.Administer),
 	Result:  HealthReport{OK: true, LastSuccess: sample.Time, VerifiedAt: sample.Time, Reasons: []string{}, LastBackup: "20260101T000000Z-r97-5e8848"},

@@ -55,7 +55,7 @@ type Schedule struct {
 	Failures uint64     `cbor:"9,keyasint,omitempty"`
 	FailedAt state.Time `cbor:"10,keyasint,omitempty"`
 	Error    string     `cbor:"11,keyasint,omitempty"`
-	// Incarnation is that of the cluster that wrote the row.
+	// Incarnation is the incarnation that wrote the row.
 	Incarnation uint64 `cbor:"12,keyasint,omitempty"`
 }
 

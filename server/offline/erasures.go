@@ -99,7 +99,7 @@ func (n *newerState) eachLostKey(u *Unpacked, fn func(k, value []byte) error) er
 	return err
 }
 
-// destroyContent purges the object of a content key. Other keys are those of uploads and connectors.
+// destroyContent purges the object of a content key. Other keys belong to uploads and connectors.
 func destroyContent(tx *op.Tx, ref string, fact fault.Member) {
 	if prefix, _, f := urn.Decode(urn.ID(ref)); f == nil && prefix == urn.PrefixObject {
 		if h, ok := objects.Find(tx, urn.ID(ref)); ok {

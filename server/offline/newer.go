@@ -71,7 +71,7 @@ func (out *Restored) skip(id, reason string) {
 type newerState struct {
 	*Unpacked
 	dir string
-	// opens is set if the keyring opens its data keys, but not those of the restored state, which they then replace.
+	// opens is set if the keyring opens this state, but not the restored one. Its data keys then replace the older ones.
 	opens bool
 }
 

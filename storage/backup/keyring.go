@@ -21,7 +21,7 @@ type KeyringName struct {
 	Incarnation uint64 `json:"incarnation"`
 	// Branch distinguishes clusters that were restored to the same incarnation.
 	Branch string `json:"branch"`
-	// Revision is that of the state when the node had this keyring.
+	// Revision is a revision at which the node had this keyring.
 	Revision uint64 `json:"revision"`
 }
 

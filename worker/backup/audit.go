@@ -72,7 +72,7 @@ func (s *Scheduler) archiveAudit(ctx context.Context) error {
 func (s *Scheduler) export(ctx context.Context, name string, from, to uint64) error {
 	var b bytes.Buffer
 	w := gzip.NewWriter(&b)
-	if err := errors.Join(archive.Export(ctx, s.Store.Self(), from, to, w, nil), w.Close()); err != nil {
+	if err := errors.Join(archive.Export(ctx, s.Self, from, to, w, nil), w.Close()); err != nil {
 		return err
 	}
 	return s.Place.Put(ctx, name, b.Bytes())
@@ -93,5 +93,5 @@ func (s *Scheduler) prune(ctx context.Context, name string, from, to uint64, tot
 	if err != nil || !report.Valid || report.Picked > 0 || report.First != from || report.Last != to {
 		return errors.Join(fmt.Errorf("%s does not verify, so its audit entries stay in the store; move it away if it is damaged", name), err)
 	}
-	return archive.Prune(ctx, s.Store.Self(), audit.PruneInput{To: to, Head: report.Head}, total, func() {})
+	return archive.Prune(ctx, s.Self, audit.PruneInput{To: to, Head: report.Head}, total, func() {})
 }

@@ -188,7 +188,7 @@ func TestRestoreOfAnEarlierLevel(t *testing.T) {
 	if n.pass(day) != "" {
 		t.Error("the schedule runs below its feature level")
 	}
-	stream := must(system.OpenBackup(t.Context(), n.Self(), system.BackupInput{}))
+	stream := must(system.OpenBackup(t.Context(), n.scheduler.Self, system.BackupInput{}))
 	older := must((&depot.Creation{Depot: n.scheduler.Place, Now: n.Clock.Now}).Run(t.Context(), stream))
 	n.ok(stream.Close())
 	n.call("cluster.raise_level", in{"level": backups.Since})

@@ -33,17 +33,13 @@ type Settings struct {
 	AuditKeep time.Duration
 }
 
-// Store is the node, with a runner that calls public operations as the cluster itself.
-type Store interface {
-	runner.Store
-	Self() op.Runner
-}
-
 // Scheduler is the part of one node.
 type Scheduler struct {
 	Settings
-	Store Store
-	Keys  *keyring.Store
+	Store runner.Store
+	// Self calls public operations as the cluster itself.
+	Self op.Runner
+	Keys *keyring.Store
 	// Data is the data directory, in which backups are restored for their verification.
 	Data    string
 	Servers func() (self string, members []string)
@@ -123,7 +119,7 @@ func (s *Scheduler) Step(ctx context.Context) (due time.Time, err error) {
 	return now, s.work(ctx, self)
 }
 
-// register records the settings of this node, and removes those of former members.
+// register records the settings of this node, and removes the entries of former members.
 func (s *Scheduler) register(ctx context.Context, plan *backups.Schedule, ring *keyring.Exported) (self backups.Node, changed bool, err error) {
 	id, members := s.Servers()
 	self, recorded := backups.Node{ServerID: id}, backups.Node{ServerID: id}

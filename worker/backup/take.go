@@ -29,7 +29,7 @@ const maxChain = 200
 func (s *Scheduler) take(ctx context.Context, full bool, end *backups.ReportInput) (err error) {
 	c := backup.Creation{Depot: s.Place, Now: s.Store.Now, Scheduled: true}
 	c.Chunks = func(ctx context.Context, wanted backup.ChunkSet) (io.ReadCloser, error) {
-		return system.OpenBackup(ctx, s.Store.Self(), system.BackupInput{Chunks: wanted.String()})
+		return system.OpenBackup(ctx, s.Self, system.BackupInput{Chunks: wanted.String()})
 	}
 	in := system.BackupInput{ListParts: true, Keyring: true}
 	if !full {
@@ -40,7 +40,7 @@ func (s *Scheduler) take(ctx context.Context, full bool, end *backups.ReportInpu
 			in.Since = c.Base.Revision
 		}
 	}
-	stream, err := system.OpenBackup(ctx, s.Store.Self(), in)
+	stream, err := system.OpenBackup(ctx, s.Self, in)
 	if err != nil {
 		return err
 	}

@@ -97,7 +97,7 @@ func Dev() *cobra.Command {
 		// Settings of a cluster are ignored, even if they are set in the environment.
 		alone := setting.Server{
 			NodeID: "dev", Data: s.Data, Listen: s.Listen, TLSCert: s.TLSCert, TLSKey: s.TLSKey, Tokens: s.Tokens,
-			Report: s.Report, Web: s.Web, Limits: s.Limits, Checks: s.Checks, People: s.People, Backups: s.Backups, Keyring: setting.Keyring{Protection: s.Protection},
+			Report: s.Report, Web: s.Web, Limits: s.Limits, Checks: s.Checks, People: s.People, Keyring: setting.Keyring{Protection: s.Protection},
 		}
 		config, err := configure(&alone, c.ErrOrStderr())
 		if err != nil {

@@ -25,7 +25,7 @@ var backupSettings = []*Setting{
 	},
 	{
 		Name: "backup-keep", Value: "DURATION", Default: "30d", set: field(period, func(s *Server) *time.Duration { return &s.Backups.Keep }),
-		Doc: "The age at which the backups of this cluster in backup-to are deleted, including those of weir backup create. The last verified one stays, and so does each that a newer one builds on.",
+		Doc: "The age at which the backups of this cluster in backup-to are deleted, also manual ones. The last verified one stays, and so does each that a newer one builds on.",
 	},
 	{
 		Name: "audit-keep", Value: "DURATION", Default: "0", set: field(periodOrNever, func(s *Server) *time.Duration { return &s.Backups.AuditKeep }),

@@ -4,7 +4,6 @@ package setting
 
 import (
 	"net/netip"
-	"slices"
 	"strings"
 	"time"
 
@@ -37,7 +36,6 @@ type Server struct {
 	Limits
 	Checks
 	People
-	Backups Backups
 	// Warnings are problems that a node accepts for compatibility with earlier versions.
 	Warnings []*failure.UsageError
 }
@@ -90,7 +88,8 @@ type Web struct {
 
 // Limits configures the use of disk, clock and memory.
 type Limits struct {
-	Files Files
+	Files   Files
+	Backups Backups
 	// SearchMemory is 0 for a quarter of the memory limit.
 	SearchMemory int64
 	// LogStore is the format of the Raft log; LogBytes and LogEntries limit its size.
@@ -171,8 +170,6 @@ func (s *Setting) Path() bool { return s.Value == "FILE" || s.Value == "DIR" || 
 
 // All returns all settings in the order of the documentation.
 func All() []*Setting { return all }
-
-var all = slices.Concat(general, backupSettings)
 
 var general = []*Setting{
 	{
