@@ -69,7 +69,7 @@ func CreateFile(tx *op.Tx, parent *Header, data op.Text) (*Header, error) {
 // Show returns the newest version of an object as a response.
 func Show(v *op.View, h *Header) Object { return newObject(v, h, current(v, h)) }
 
-// FileFacts are what commands know about a sealed version of a file.
+// FileFacts are the properties of a sealed version of a file that commands can read.
 type FileFacts struct {
 	// Name is the keyed digest of the parent and the key. Bytes is a digest of the SHA-256 under the content key.
 	Name        []byte     `cbor:"1,keyasint,omitempty"`
@@ -96,7 +96,7 @@ func SetFileLayer(l FileLayer) bool {
 }
 
 // fileFacts returns nil unless the object is a file.
-func (h *Header) fileFacts(v *op.View, k *ContentKey, data []byte) (*FileFacts, error) {
+func fileFacts(v *op.View, h *Header, k *ContentKey, data []byte) (*FileFacts, error) {
 	if !h.IsFile() {
 		return nil, nil //nolint:nilnil // see above
 	}

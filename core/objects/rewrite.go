@@ -206,7 +206,7 @@ func (s *sealed) setRow(v *op.View, h *Header, k *ContentKey, r *contentRow) (er
 	if s.setData(k, random[nonceSize:], x.Body.Salt, x.Body.Bytes); x.Reason != "" && x.Reason != created {
 		s.setReason(k, random[:nonceSize], []byte(x.Reason))
 	}
-	s.File, err = h.fileFacts(v, k, x.Body.Bytes)
+	s.File, err = fileFacts(v, h, k, x.Body.Bytes)
 	return err
 }
 

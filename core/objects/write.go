@@ -165,7 +165,7 @@ func (h *Header) askSealed(tx *op.Tx, wrapped keys.Wrapped, data, reason op.Text
 			}
 			s.setData(k, random[:nonceSize], [saltSize]byte(random[2*nonceSize:]), text)
 			r.Written = with(r.Written, [32]byte(s.Commitment), text)
-			if s.File, err = h.fileFacts(r.View, k, text); err != nil {
+			if s.File, err = fileFacts(r.View, h, k, text); err != nil {
 				return nil, err
 			}
 		}

@@ -47,7 +47,7 @@ func (s *Selection) open(x *objects.Version) (data op.JSON, salt [32]byte, ok bo
 	return x.Content(s.view)
 }
 
-// Summary is what a batch needs of a version.
+// Summary describes a version in a batch.
 type Summary struct {
 	Version    uint64 `json:"version" op:"required,min=1" doc:"the version"`
 	Commitment string `json:"commitment" op:"required,min=64,max=64" doc:"the commitment to the content that is sent"`

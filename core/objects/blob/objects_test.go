@@ -244,7 +244,7 @@ func TestComplianceFindsFilesWithoutRows(t *testing.T) {
 	f.must("file.put", "a")
 	script.Change(func(tx *op.Tx) {
 		parent, _ := objects.Find(tx, f.id)
-		objects.CreateFile(tx, parent, op.PlainText([]byte(`{"key":"b"}`)))
+		_, _ = objects.CreateFile(tx, parent, op.PlainText([]byte(`{"key":"b"}`)))
 	})
 	page, err := compliance.Run.Call(t.Context(), s.Admin(), compliance.RunInput{Checks: "file_integrity"})
 	if err != nil || page.Items[0].Found != 2 {
@@ -261,7 +261,7 @@ func BenchmarkListByPrefix(b *testing.B) {
 		func(tx *op.Tx, none op.Nothing) (op.Nothing, error) {
 			parent, _ := objects.Find(tx, f.id)
 			for end := created + 500; created < end; created++ {
-				objects.CreateFile(tx, parent, op.PlainText(fmt.Appendf(nil, `{"key":"photos/%03d/%06d.jpg","metadata":{},"size":0}`, created%500, created)))
+				_, _ = objects.CreateFile(tx, parent, op.PlainText(fmt.Appendf(nil, `{"key":"photos/%03d/%06d.jpg","metadata":{},"size":0}`, created%500, created)))
 			}
 			return none, nil
 		})

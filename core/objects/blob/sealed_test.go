@@ -2,6 +2,7 @@ package blob_test
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"encoding/base64"
 	"encoding/hex"
@@ -55,9 +56,8 @@ func (f folder) download(key string, version uint64, at string) string {
 	if err != nil {
 		return err.Error()
 	}
-	defer reply.Stream.Close()
 	body, err := io.ReadAll(reply.Stream)
-	return fmt.Sprint(reply.Download.ContentType, " ", string(body), " ", err)
+	return fmt.Sprint(reply.Download.ContentType, " ", string(body), " ", cmp.Or(err, reply.Stream.Close()))
 }
 
 // plant changes the files below a prefix in all ways, and leaves one upload unfinished. between runs between the steps.
@@ -171,7 +171,7 @@ func TestSealedFilesAreInNoEntryAndNoRow(t *testing.T) {
 	s.Clock.Advance(40 * 24 * time.Hour) // the keys of a file and of its upload are the first of their month
 	f.plant(s, "a/", func() {})()
 
-	call, in := op.Call{Op: "file.put", IdempotencyKey: "short", IfMatch: op.MustNotExist}, members{"id": f.id, "key": "planted-once"}
+	call, in := op.Call{Op: "file.put", IdempotencyKey: "easy-to-guess-123", IfMatch: op.MustNotExist}, members{"id": f.id, "key": "planted-once"}
 	if first, again := f.send(call, bodies[0], in), f.send(call, bodies[0], in); !again.Replayed || !bytes.Equal(first.Output, again.Output) || findPlanted(again.Output) == "" {
 		t.Errorf("the first reply is %s, and the second %s", first.Output, again.Output)
 	}

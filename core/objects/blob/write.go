@@ -94,5 +94,6 @@ func write(tx *op.Tx, parent urn.ID, data op.Text) (*slot, error) {
 	if err != nil {
 		return nil, err
 	}
-	return s, s.take(tx, file)
+	err = s.take(tx, file)
+	return s, err
 }
