@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/weir-store/weir/core/audit/chain"
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -91,7 +92,7 @@ func (s *stateVerifier) verify() *chain.Break {
 
 // matches reports whether the state of a target has a digest.
 func (s *stateVerifier) matches(past state.View, name string, t *stateClaim, digest string) bool {
-	if k, ok := t.entity.Load(past, t.id); ok {
+	if k, ok := t.entity.Load(past, t.id); ok && s.intact(t, k.Version) {
 		if b, err := op.MarshalCanonical(k.AuditValue()); err == nil && chain.Digest(t.opening, name, b) == digest {
 			s.matched++
 			return true
@@ -99,6 +100,15 @@ func (s *stateVerifier) matches(past state.View, name string, t *stateClaim, dig
 	}
 	_, erased := state.ErasedWith(s.v, t.id) // its opening is held, or is about to be deleted
 	return erased
+}
+
+// intact reports false if a version of an object is sealed, and differs from its commitment.
+func (s *stateVerifier) intact(t *stateClaim, version uint64) bool {
+	if s.check.Keys == nil || t.entity.Name != op.EntityObject {
+		return true
+	}
+	x, ok := objects.FindVersion(s.v, t.id, version)
+	return !ok || !x.Sealed() || x.Intact(s.check.Keys)
 }
 
 // revisionAt returns the revision of an entry next to the range, or 0 if there is none.

@@ -52,7 +52,7 @@ var Verify = op.NewQuery(Ops, op.Spec[VerifyInput, chain.Report]{
 		r.Settle(nil)
 		return r, nil
 	}
-	return Check{From: from, To: to, Bodies: in.Bodies, Catalog: v.Catalog, Look: v.AtRevision}.verify(v.Now), nil
+	return Check{From: from, To: to, Bodies: in.Bodies, Catalog: v.Catalog, Look: v.AtRevision, Keys: v}.verify(v.Now), nil
 })
 
 // Check describes which parts of a trail to verify.
@@ -65,6 +65,8 @@ type Check struct {
 	Bodies  bool
 	Catalog *op.Catalog
 	Look    func(revision uint64, fn func(past state.View))
+	// Keys, if set, is a view with the keyring, so that sealed content is compared with its commitments too.
+	Keys *op.View
 	// Progress, if set, is called regularly with the sequence of the last entry.
 	Progress func(sequence uint64)
 }

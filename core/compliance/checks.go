@@ -4,6 +4,7 @@ import (
 	"github.com/weir-store/weir/core/deployments"
 	"github.com/weir-store/weir/core/environments"
 	"github.com/weir-store/weir/core/flow"
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy/setting"
@@ -118,9 +119,9 @@ func checkAllRows(c *checkRun) bool {
 }
 
 // viewOf returns the view for reading a key space. Volatile spaces have no history and are read in
-// the current state.
+// the current state. So are the rows that sealing replaces, and the headers that refer to them.
 func (c *checkRun) viewOf(space key.Space) state.View {
-	if space.Volatile {
+	if space.Volatile || (space.Rewrites || space.ID == key.Object.ID) && objects.SealingOf(c.v).On {
 		return c.v.Now
 	}
 	return c.v

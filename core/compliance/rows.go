@@ -5,7 +5,6 @@ import (
 	"iter"
 	"slices"
 
-	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/identifier"
 	"github.com/weir-store/weir/core/identity/relation"
@@ -138,6 +137,9 @@ func checkTombstones(c *checkRun, row any) {
 				n++
 			}
 		}
+		if c.v.Past() && objects.SealingOf(c.v).On && objects.DeletedAt(c.v, x.ID) != 0 {
+			n = 1 // its row may have lost its history
+		}
 		want := 0
 		if x.Lifecycle == objects.Tombstoned {
 			want = 1
@@ -184,19 +186,10 @@ func checkVersions(c *checkRun, row any) {
 				c.violation(x.ObjectID, "it has version %d, but not %d", x.Number, x.Number-1)
 			}
 		}
-		if !matchesCommitment(c.v, x) {
+		if !x.Intact(c.v) {
 			c.violation(x.ObjectID, "the data of version %d do not match their commitment", x.Number)
 		}
 	}
-}
-
-// matchesCommitment verifies the content of a version. Sealed content passes if its key is not available, or if it is in the cold tier.
-func matchesCommitment(v *op.View, x *objects.Version) bool {
-	if x.Body.Cold != nil {
-		return true
-	}
-	data, salt, err := x.Open(v)
-	return err == nil && canon.Commit(salt, data) == x.Commitment || err != nil && !objects.IsDamaged(err)
 }
 
 // checkOwners verifies that the cluster has an active administrator, and that every scope has an

@@ -26,9 +26,6 @@ var (
 	errDamaged   = errors.New("objects: the content key does not open a version")
 )
 
-// IsDamaged reports whether an error of Version.Open means that the stored content is wrong.
-func IsDamaged(err error) bool { return errors.Is(err, errDamaged) }
-
 // Sealed reports whether the content of the version is encrypted. Commands cannot read such content.
 func (x *Version) Sealed() bool { return x.Body.Alg != algPlain }
 
@@ -56,6 +53,15 @@ func (x *Version) openWith(v *op.View, k *ContentKey) (data op.JSON, salt [32]by
 	return plain[saltSize:], [32]byte(plain), nil
 }
 
+// Intact reports whether the content matches the commitment. Sealed content passes if its key is not available, or if it is in the cold tier.
+func (x *Version) Intact(v *op.View) bool {
+	data, salt, err := x.Open(withoutColdStore(v))
+	if err != nil {
+		return !errors.Is(err, errDamaged)
+	}
+	return canon.Commit(salt, data) == x.Commitment
+}
+
 // Content is Open for code that skips content which is gone. A failure that may pass ends the read as a failure of the engine
 // does, so that no list and no cache takes the content for absent; see IsPostponed.
 func (x *Version) Content(v *op.View) (data op.JSON, salt [32]byte, ok bool) {
@@ -65,7 +71,7 @@ func (x *Version) Content(v *op.View) (data op.JSON, salt [32]byte, ok bool) {
 
 // available reports whether err is nil, and panics if a later attempt may succeed.
 func available(err error) bool {
-	if err != nil && !errors.Is(err, errNoKeyring) && !IsDamaged(err) && !fault.Is(err, fault.Erased) && !keys.IsLost(err) {
+	if err != nil && !errors.Is(err, errNoKeyring) && !errors.Is(err, errDamaged) && !fault.Is(err, fault.Erased) && !keys.IsLost(err) {
 		panic(&state.EngineError{Err: postponedError{err}})
 	}
 	return err == nil

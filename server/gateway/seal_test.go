@@ -27,7 +27,7 @@ func (r ring) Derive(label string) ([]byte, error) {
 func (ring) EpochKey(uint64) ([]byte, bool) { return nil, false }
 
 // noDataKeys is a cluster before its first epoch.
-type noDataKeys struct{}
+type noDataKeys struct{ textKeys }
 
 func (noDataKeys) SharedID() (string, error) { return "", nil }
 

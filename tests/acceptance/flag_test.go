@@ -143,20 +143,25 @@ func TestSettingFigures(t *testing.T) {
 // measure lets 64 clients repeat a request to the leader, for each of the paths in turn.
 func measure(t *testing.T, r *rig, d time.Duration, token, method, body string, paths ...string) *generator.Result {
 	t.Helper()
+	return measureWith(t, r, 64, d, token, method, body, paths...)
+}
+
+func measureWith(t *testing.T, r *rig, clients int, d time.Duration, token, method, body string, paths ...string) *generator.Result {
+	t.Helper()
 	server, err := generator.ParseServer(r.Nodes()[r.leader(t)], nil)
 	noError(t, err)
 	var requests [][]byte
 	for _, path := range paths {
 		requests = append(requests, server.Request(method, path, []generator.Field{{Name: "Authorization", Value: "Bearer " + token}, {Name: "Content-Type", Value: "application/json"}}, []byte(body)))
 	}
-	config := generator.Config{Clients: 64, Warmup: d / 5, Duration: d, Processes: r.PIDs()}
+	config := generator.Config{Clients: clients, Warmup: d / 5, Duration: d, Processes: r.PIDs()}
 	result, err := generator.Run(t.Context(), config, func(n int) (generator.Caller, error) {
 		conn := generator.NewConn(server, time.Minute)
 		t.Cleanup(conn.Close)
 		return callerFunc(func(ctx context.Context) error {
 			n = (n + 67) % len(paths)
 			a, err := conn.Do(ctx, requests[n])
-			if err == nil && a.Status != 200 {
+			if err == nil && a.Status > 201 {
 				err = fmt.Errorf("%s: %s", paths[n], a.Body)
 			}
 			return err
