@@ -2,6 +2,7 @@ package erasure
 
 import (
 	"encoding/hex"
+	"slices"
 
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/identity"
@@ -74,14 +75,17 @@ type Scan struct {
 }
 
 // Open returns the erasures that have a step left.
-func Open(v state.View) (all []*Row) {
-	for e := range open.Under(v) {
-		all = append(all, e)
-	}
-	return all
+func Open(v state.View) []*Row { return slices.Collect(open.Under(v)) }
+
+// Active is Open without the erasures that wait for a rotation, which can take months.
+func Active(v state.View) []*Row {
+	return slices.DeleteFunc(Open(v), func(e *Row) bool {
+		_, ended := keys.RotationAfter(v, e.Revision)
+		return e.Step == StepKeys && !ended
+	})
 }
 
-// Next continues the search. It returns the input of Step, if there is something to do, and the position once that is complete.
+// Next continues the search of an active erasure. It returns the input of Step, if there is something to do, and the position once that is complete.
 // If idle is true, nothing else can be done before the state changes or the wait ends.
 func (s Scan) Next(v *op.View, e *Row) (in *StepInput, next Scan, idle bool) {
 	if s.step != e.Step {
@@ -104,10 +108,7 @@ func (s Scan) Next(v *op.View, e *Row) (in *StepInput, next Scan, idle bool) {
 		if s.records(subject, in); len(in.Rows)+len(in.Entries) == 0 && !in.Done {
 			return nil, s, false
 		}
-		idle = in.Done && lifecycle.Removing(v, e.PurgedAt) // that destroys the keys of files
-	case StepKeys:
-		_, ended := keys.RotationAfter(v, e.Revision)
-		idle = !ended
+		idle = in.Done && !lifecycle.Removed(v, e.PurgedAt) // that destroys the keys of files
 	}
 	if idle {
 		return nil, s, true

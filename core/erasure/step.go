@@ -225,7 +225,7 @@ func (e *Row) eraseRecords(tx *op.Tx, in *StepInput) (complete bool) {
 	}
 	e.Counts.Records += uint64(erased)
 	e.Counts.Entries += audit.EraseOpenings(tx, e.SubjectID, in.Entries)
-	if !in.Done || lifecycle.Removing(tx, e.PurgedAt) {
+	if !in.Done || !lifecycle.Removed(tx, e.PurgedAt) {
 		return erased == len(in.Rows)
 	}
 	if e.After = personal.EraseResults(tx.Tx, e.After, func(_ state.Time, outputs []byte) bool { return e.concerns(s, outputs) }); e.After == nil {

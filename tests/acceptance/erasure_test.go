@@ -119,7 +119,9 @@ func (r *erasureRig) filesWith(text string) (files []string) {
 func TestA7_02ErasureLeavesAnEntryForEachStep(t *testing.T) {
 	const name = "zqplanted"
 	r := newErasureRig(t, "Sam "+name)
-	org := r.do(r.admin, "org.create", `{"name":"Acme"}`)["org"].(map[string]any)["id"]
+	ann := r.do(r.admin, "principal.create", `{"kind":"user"}`)["id"]
+	asAnn := r.client(r.do(r.admin, "key.create", `{"id":%q,"name":"k"}`, ann)["token"].(string))
+	org := r.do(asAnn, "org.create", `{"name":"Acme"}`)["org"].(map[string]any)["id"]
 	r.do(r.admin, "org.add_member", `{"id":%q,"usr_id":%q,"role":"member"}`, org, r.userID)
 	minutes := r.do(r.user.InOrg(urn.ID(org.(string))), "object.create", `{"type":"note","org_id":%q,"data":{"text":"minutes"}}`, org)["id"]
 	held := r.do(r.user, "object.create", `{"type":"note","data":{"text":%q}}`, name)["id"]
@@ -162,15 +164,15 @@ func TestA7_02ErasureLeavesAnEntryForEachStep(t *testing.T) {
 		}
 	}
 	testkit.EqualText(t, actions, "[create erasure_archive erasure_objects erasure_records erasure_keys]")
-	r.do(r.admin, "object.transfer_all", `{"previous_owner_id":%q,"owner_id":"root","org_id":%q}`, r.userID, org)
-	testkit.EqualText(t, r.do(r.admin, "object.get", `{"id":%q}`, minutes)["data"], "map[text:minutes]")
+	r.do(asAnn, "object.transfer_all", `{"previous_owner_id":%q,"owner_id":%q,"org_id":%q}`, r.userID, ann, org)
+	testkit.EqualText(t, r.do(asAnn, "object.get", `{"id":%q}`, minutes)["data"], "map[text:minutes]")
 	for node := range 3 {
 		testkit.EqualText(t, r.until(t, 200, node, "GET", "/v1/audit/verify?bodies=true", "")["valid"], true)
 	}
 
 	shown, err := r.Run(t.Context(), "erasure", "get", string(id), "-o", "json")
 	noError(t, err)
-	logKey := r.do(r.admin, "audit.keys", `{}`)["items"].([]any)[0].(map[string]any)["verifier_key"].(string)
+	logKey := r.do(r.admin, "audit.keys", `{}`)["keys"].([]any)[0].(map[string]any)["verifier_key"].(string)
 	verify := func(text []byte) (string, error) {
 		file := filepath.Join(t.TempDir(), "erasure.json")
 		noError(t, os.WriteFile(file, text, 0o600))

@@ -50,7 +50,7 @@ func Task(store runner.Store) runner.Task {
 // Round continues each erasure once. It reports whether one can continue at once, and else when one is due. An erasure that fails
 // does not delay the others.
 func (e *Eraser) Round(ctx context.Context, store runner.Store) (more bool, due time.Time, _ error) {
-	open, err := runner.Read(store, erasure.Open)
+	open, err := runner.Read(store, erasure.Active)
 	turns := make(map[urn.ID]*turn, len(open))
 	for _, row := range open {
 		t := e.turns[row.ID]

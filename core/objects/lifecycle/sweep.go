@@ -104,9 +104,3 @@ var Sweep = op.NewCommand(Ops, op.Spec[SweepInput, SweepInput]{
 func record(tx *op.Tx, action string, target urn.ID, facts ...fault.Member) {
 	tx.Record(op.Record{Action: action, Entity: Entity, TargetID: cmp.Or(target, Entity), Metadata: facts})
 }
-
-// Removing reports whether the leader has yet to remove files or ciphertext of an object that was purged up to a time.
-func Removing(v state.View, upTo state.Time) bool {
-	r, ok := state.First(removals.Under(v))
-	return ok && r.PurgedAt <= upTo
-}
