@@ -19,6 +19,7 @@ import (
 	"github.com/weir-store/weir/core/objects/lifecycle"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules"
+	"github.com/weir-store/weir/core/secrets/leak"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy/org"
@@ -321,6 +322,29 @@ func TestLargeVersionsMoveInSeveralCommands(t *testing.T) {
 	if x := must(w, w.alice, objects.GetVersion.Call, objects.VersionInput{ID: id, Version: 20}); string(x.Data) != fmt.Sprintf(`{"n":19,"text":%q}`, text) {
 		t.Errorf("%.40s", x.Data)
 	}
+}
+
+func TestPurgeRemovesThePointersOfFindings(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	id := w.versioned(1, "")
+	for _, name := range []string{"open", "dismissed"} {
+		secret := testkit.Call(t, w.alice, op.Call{Op: "secret.create"}, map[string]any{"name": name, "value": "correct-horse-battery-" + name})["id"].(string)
+		w.System(leak.Report.Operation, leak.ReportInput{Found: []leak.Found{{SecretID: urn.ID(secret), Version: 1, ObjectID: id, ObjectVersion: 1, Pointer: "/data/sam"}}})
+		if name == "dismissed" {
+			testkit.Call(t, w.alice, op.Call{Op: leak.Dismiss.Name}, map[string]any{"id": secret, "object_id": id})
+		}
+	}
+	must(w, w.alice, objects.Delete.Call, objects.DeleteInput{ID: id})
+	must(w, w.alice, lifecycle.Purge.Call, lifecycle.PurgeInput{ID: id})
+	w.finish()
+	var pointers []string
+	_ = w.Look(func(v state.View) error {
+		(&state.ScanPosition{Budget: 10}).Walk(v, key.SecretFinding, func(_ key.Key, _ []byte, row any) { pointers = append(pointers, row.(*leak.Occurrence).Pointer) }, nil)
+		return nil
+	})
+	testkit.EqualText(t, pointers, []string{"", ""})
+	w.Verify()
 }
 
 // The object needs several sweeps. Its neighbour shows that they remove nothing else.

@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/objects/blob"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
+	"github.com/weir-store/weir/core/secrets/leak"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
@@ -46,7 +47,7 @@ func (r *removal) advance(tx *op.Tx, b *objects.Budget) bool {
 			return false
 		}
 		objects.DestroyContentKey(tx, string(id))
-		return blob.RemoveBytes(tx, id, b) && objects.RemoveContent(tx, id, &r.Row, b, func(p op.PartID) { blob.ReleasePack(tx, p) })
+		return leak.RemovePointers(tx, id, b) && blob.RemoveBytes(tx, id, b) && objects.RemoveContent(tx, id, &r.Row, b, func(p op.PartID) { blob.ReleasePack(tx, p) })
 	}
 	for {
 		file, ok := state.First(objects.FilesAfter(tx, r.ObjectID, r.FileID))

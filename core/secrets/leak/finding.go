@@ -49,6 +49,9 @@ var findings = state.NewTable(state.Spec[Occurrence]{
 func (f *Occurrence) put(tx *op.Tx) {
 	f.Indexed = system.LevelOf(tx) >= sinceHeld
 	findings.Put(tx.Tx, f)
+	if f.Indexed && f.DismissedAt != 0 {
+		dismissals.Put(tx.Tx, &dismissal{f.ObjectID, f.SecretID})
+	}
 }
 
 // Visible reports whether the caller may learn that the object of a finding has it, and dismiss it.
