@@ -38,7 +38,7 @@ var Diff = op.NewQuery(Ops, op.Spec[DiffInput, DiffOutput]{
 	Summary: "Compare two versions of an object.",
 	Route:   "GET /v1/objects/{id}/diff",
 	Access:  op.May("read", op.Read, func(in DiffInput) op.Target { return op.Object(in.ID) }),
-	Faults:  []fault.Code{fault.Erased},
+	Faults:  []fault.Code{fault.Erased, fault.DependencyUnavailable},
 	Example: DiffInput{ID: sample.Object, From: 1, To: 2},
 	Result: DiffOutput{
 		Added: map[string]op.JSON{}, Removed: map[string]op.JSON{},

@@ -20,7 +20,7 @@ var Get = op.NewQuery(Ops, op.Spec[GetInput, Object]{
 	Summary:   "Show an object.",
 	Route:     "GET /v1/objects/{id}",
 	Access:    op.May("read", op.Read, func(in GetInput) op.Target { return op.Object(in.ID) }),
-	Faults:    []fault.Code{fault.Erased},
+	Faults:    []fault.Code{fault.Erased, fault.DependencyUnavailable},
 	Cacheable: true,
 	Example:   GetInput{ID: sample.Object},
 	Result:    example,

@@ -231,7 +231,7 @@ var Restore = op.NewCommand(Ops, op.Spec[RestoreInput, Object]{
 		"If the owner is archived, also for cluster administrators. The response has content only for callers that can read the object.",
 	Route:      "POST /v1/objects/{id}/restore",
 	Access:     op.May("restore", op.Admin, func(in RestoreInput) op.Target { return op.Object(in.ID) }).Impersonable().Confinable(),
-	Faults:     []fault.Code{fault.NotFound, fault.IsolationViolation, fault.VersionConflict, fault.PreconditionRequired, fault.ImportedObject, fault.AlreadyExists, fault.Erased},
+	Faults:     []fault.Code{fault.NotFound, fault.IsolationViolation, fault.VersionConflict, fault.PreconditionRequired, fault.ImportedObject, fault.AlreadyExists, fault.DependencyUnavailable, fault.Erased},
 	Example:    RestoreInput{ID: sample.Object},
 	Result:     example,
 	Undo:       op.Reversible("object.delete"),

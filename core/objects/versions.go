@@ -48,6 +48,7 @@ var Versions = op.NewQuery(Ops, op.Spec[VersionsInput, op.Page[VersionInfo]]{
 	Summary: "List the versions of an object, oldest first by default.",
 	Route:   "GET /v1/objects/{id}/versions",
 	Access:  op.May("read", op.Read, func(in VersionsInput) op.Target { return op.Object(in.ID) }),
+	Faults:  []fault.Code{fault.DependencyUnavailable},
 	Example: VersionsInput{ID: sample.Object},
 	Result:  op.NewPage([]VersionInfo{exampleInfo}, ""),
 	Validate: func(in *VersionsInput) *fault.Fault {
@@ -124,7 +125,7 @@ var GetVersion = op.NewQuery(Ops, op.Spec[VersionInput, VersionInfo]{
 	Summary: "Show one version of an object.",
 	Route:   "GET /v1/objects/{id}/versions/{version}",
 	Access:  op.May("read", op.Read, func(in VersionInput) op.Target { return op.Object(in.ID) }),
-	Faults:  []fault.Code{fault.Erased},
+	Faults:  []fault.Code{fault.Erased, fault.DependencyUnavailable},
 	Example: VersionInput{ID: sample.Object, Version: 1},
 	Result:  exampleInfo,
 }, func(v *op.View, in VersionInput) (VersionInfo, error) { return getVersion(v, in.ID, in.Version) })
@@ -140,7 +141,7 @@ var CurrentVersion = op.NewQuery(Ops, op.Spec[CurrentInput, VersionInfo]{
 	Summary: "Show the newest version of an object, with its author, time and reason.",
 	Route:   "GET /v1/objects/{id}/versions/current",
 	Access:  op.May("read", op.Read, func(in CurrentInput) op.Target { return op.Object(in.ID) }),
-	Faults:  []fault.Code{fault.Erased},
+	Faults:  []fault.Code{fault.Erased, fault.DependencyUnavailable},
 	Example: CurrentInput{ID: sample.Object},
 	Result:  exampleInfo,
 }, func(v *op.View, in CurrentInput) (VersionInfo, error) { return getVersion(v, in.ID, 0) })

@@ -98,6 +98,7 @@ var Create = op.NewCommand(Rollbacks, op.Spec[CreateInput, Outcome]{
 		fault.NotFound, fault.RollbackDenied, fault.RollbackFailed, fault.RollbackConflict, fault.PreconditionFailed,
 		fault.LimitExceeded, fault.ScopeFrozen, fault.AlreadyExists, fault.IsolationViolation, fault.PrincipalInactive, fault.ImportedObject,
 		fault.SoleOwner, fault.OrgNotActive, fault.StepUpRequired, fault.VersionConflict, fault.InvalidCursor, fault.LegalHold,
+		fault.Erased, fault.DependencyUnavailable,
 	},
 	Example: CreateInput{EntryID: exampleEntry, Reason: "a mistake"},
 	Result: Outcome{

@@ -44,7 +44,7 @@ var History = op.NewQuery(Ops, op.Spec[HistoryInput, op.Page[Change]]{
 		"the changes that you may see of its shares, and of the members of the scopes that it was shared into at that time.",
 	Route:   "GET /v1/temporal/{entity}/{id}/history",
 	Access:  op.Anyone("read"),
-	Faults:  []fault.Code{fault.ValidationFailed, fault.NotFound, fault.InvalidCursor},
+	Faults:  []fault.Code{fault.ValidationFailed, fault.NotFound, fault.InvalidCursor, fault.DependencyUnavailable},
 	Example: HistoryInput{Entity: op.EntityObject, ID: string(sample.Object)},
 	Result: op.NewPage([]Change{{
 		Sequence: 7, Action: "create", Operation: "object.create", ActorID: "alice", Reconstructed: exampleState,

@@ -42,7 +42,7 @@ var Reconstruct = op.NewQuery(Ops, op.Spec[ReconstructInput, Reconstructed]{
 		"The request itself is recorded in the audit trail.",
 	Route:   "GET /v1/temporal/{entity}/{id}",
 	Access:  op.Anyone("read"),
-	Faults:  []fault.Code{fault.ValidationFailed, fault.NotFound},
+	Faults:  []fault.Code{fault.ValidationFailed, fault.NotFound, fault.DependencyUnavailable},
 	Example: ReconstructInput{Entity: op.EntityObject, ID: string(sample.Object)},
 	Result:  exampleState,
 }, func(v *op.View, in ReconstructInput) (Reconstructed, error) {
@@ -77,7 +77,7 @@ var ReconstructMany = op.NewQuery(Ops, op.Spec[ManyInput, States]{
 	Doc:     "Specify the revision or time with the parameter at. All states are of the same revision. If one of the entities is not visible to you, the request fails.",
 	Route:   "POST /v1/temporal/reconstruct",
 	Access:  op.Anyone("read"),
-	Faults:  []fault.Code{fault.ValidationFailed, fault.NotFound},
+	Faults:  []fault.Code{fault.ValidationFailed, fault.NotFound, fault.DependencyUnavailable},
 	Example: ManyInput{Targets: []Thing{{Entity: op.EntityObject, ID: string(sample.Object)}}},
 	Result:  States{Items: []Reconstructed{exampleState}},
 }, func(v *op.View, in ManyInput) (States, error) {
@@ -106,7 +106,7 @@ var HistoryAt = op.NewQuery(Ops, op.Spec[HistoryAtInput, States]{
 	Summary: "Show the states of one entity at several revisions or times.",
 	Route:   "POST /v1/temporal/{entity}/{id}/states",
 	Access:  op.Anyone("read"),
-	Faults:  []fault.Code{fault.ValidationFailed, fault.NotFound},
+	Faults:  []fault.Code{fault.ValidationFailed, fault.NotFound, fault.DependencyUnavailable},
 	Example: HistoryAtInput{Entity: op.EntityObject, ID: string(sample.Object), Times: []string{"42"}},
 	Result:  States{Items: []Reconstructed{exampleState}},
 }, func(v *op.View, in HistoryAtInput) (States, error) {

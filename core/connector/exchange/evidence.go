@@ -43,7 +43,7 @@ var ObjectEvidence = op.NewQuery(Ops, op.Spec[EvidenceInput, wire.ObjectEvidence
 		"object, and administer the organization of the connector. Verify it with weir connector verify-evidence.",
 	Route:   "GET /v1/objects/{id}/evidence",
 	Access:  op.May("read", op.Read, func(in EvidenceInput) op.Target { return op.Object(in.ID) }),
-	Faults:  []fault.Code{fault.NotFound, fault.PermissionDenied, fault.ValidationFailed},
+	Faults:  []fault.Code{fault.NotFound, fault.PermissionDenied, fault.ValidationFailed, fault.DependencyUnavailable},
 	Needs:   []op.Service{op.ServiceOf[witness.Seeds]()},
 	Example: EvidenceInput{ID: sample.Object},
 	Result: wire.ObjectEvidence{

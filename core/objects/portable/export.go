@@ -64,7 +64,7 @@ var Export = op.NewQuery(objects.Ops, op.Spec[ExportInput, op.Page[ExportedVersi
 		"an object that you can no longer read is left out. To write a file, use weir export.",
 	Route:   "GET /v1/objects/export",
 	Access:  op.Anyone("list"),
-	Faults:  []fault.Code{fault.ValidationFailed, fault.InvalidCursor, fault.LimitExceeded, fault.NotFound},
+	Faults:  []fault.Code{fault.ValidationFailed, fault.InvalidCursor, fault.LimitExceeded, fault.NotFound, fault.DependencyUnavailable},
 	Example: ExportInput{Type: "note", Versions: true},
 	Result: op.NewPage([]ExportedVersion{{
 		ID: sample.Object, Type: "note", OwnerID: "alice", Lifecycle: objects.Active, Version: 1, CreatedAt: sample.Time, CreatedBy: "alice",

@@ -39,7 +39,7 @@ var Render = op.NewQuery(Ops, op.Spec[RenderInput, Rendered]{
 		"version from then on. Callers from whom a rule hides fields of the object are refused.",
 	Route:   "POST /v1/templates/{id}/render",
 	Access:  op.May("read", op.Read, func(in RenderInput) op.Target { return op.Object(in.ID) }),
-	Faults:  []fault.Code{fault.NotFound, fault.PermissionDenied},
+	Faults:  []fault.Code{fault.NotFound, fault.PermissionDenied, fault.DependencyUnavailable},
 	Example: RenderInput{ID: sample.Object, Overrides: op.JSON(`{"data":{"amount":12}}`)},
 	Result:  Rendered{Data: op.JSON(`{"data":{"amount":12,"currency":"EUR"},"type":"invoice"}`), Version: 1, CreatedBy: "alice"},
 }, func(v *op.View, in RenderInput) (Rendered, error) {
