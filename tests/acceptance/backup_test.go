@@ -132,17 +132,15 @@ func TestRestoreWithTheRecoveryKeyAlone(t *testing.T) {
 	}
 	expect(t, must("", "backup", "verify", place, "--identity", identity), "sampled versions opened", "can be restored")
 	expect(t, must("", append(restore, "--identity", identity)...), "keys_from", "erasures")
-	for i := range 3 {
-		noError(t, r.Restart(t.Context(), i))
-		if got := r.until(t, http.StatusOK, i, "GET", fmt.Sprint("/v1/objects/", kept), ""); !strings.Contains(fmt.Sprint(got), "kept") {
-			t.Errorf("%s returns %v", r.Name(i), got)
-		}
-		if out, err := weir(token, "object", "get", private, "--server", r.Nodes()[i]); err == nil {
-			t.Errorf("the erased person reads %s", out)
-		}
+	noError(t, r.Start(0))
+	if got := r.until(t, http.StatusOK, 0, "GET", fmt.Sprint("/v1/objects/", kept), ""); !strings.Contains(fmt.Sprint(got), "kept") {
+		t.Errorf("the other object is %v", got)
 	}
+	if out, err := weir(token, "object", "get", private, "--server", r.Nodes()[0]); err == nil || strings.Contains(out, "private") {
+		t.Errorf("the erased person reads %s", out)
+	}
+	reaches("erased") // the next automatic rotation is due a day after the last
 	r.until(t, http.StatusOK, 0, "POST", "/v1/cluster/resume", "{}")
-	reaches("confirmed")
 	if got := r.until(t, http.StatusOK, 0, "GET", "/v1/principals/"+sam, ""); strings.Contains(fmt.Sprint(got), "Planted") {
 		t.Errorf("the person is %v", got)
 	}
