@@ -88,6 +88,13 @@ groups:
           severity: ticket
         annotations:
           summary: 'The last backup of the cluster ended more than two days ago.'
+      - alert: WeirBackupFailing
+        expr: 'max by (cluster_id) (backup_schedule_failing * on (job, instance) group_left (cluster_id) weir:node) == 1'
+        for: 1h
+        labels:
+          severity: ticket
+        annotations:
+          summary: 'Scheduled backups are missing, too old or damaged; run weir backup health.'
       - alert: WeirCertificateExpiring
         expr: 'weir_certificate_not_after_seconds - time() < clamp_max((weir_certificate_not_after_seconds - weir_certificate_not_before_seconds) / 5, 1209600)'
         for: 1h
