@@ -23,7 +23,7 @@ const BackupType = "application/octet-stream"
 // Backup streams the state as of one revision.
 var Backup = op.NewStream(Ops, op.Spec[BackupInput, op.Raw]{
 	Name:    "backup",
-	Schema:  2,
+	Schema:  3,
 	Summary: "Stream a backup of the state as of one revision, while the cluster stays available.",
 	Doc: "The format is the same as for weir backup create, which also stores and verifies the backup. The stream ends with a digest of its content; without it the backup is incomplete. " +
 		"It contains every version of all data, but never the plain keyring. The bytes of files need further calls with chunks, which weir backup create makes. A node creates one backup at a time. " +
