@@ -123,9 +123,11 @@ func nextPlain(v state.View, s Sealing) (rows []contentRow, last key.Key, ended 
 	last = s.After
 	var read, readBytes, size int
 	for r := range contentRows(v, s) {
-		plain, n := r.tombstone != nil && r.tombstone.Reason != "" && r.tombstone.Reason != withdrawn || r.importKey != nil && r.importKey.Wrapped == "", 0
-		if r.version != nil {
-			plain, n = !r.version.Sealed(), len(r.version.Body.Bytes)+len(r.version.Reason)
+		plain, n := r.importKey != nil && r.importKey.Wrapped == "", 0
+		if x := r.version; x != nil {
+			plain, n = !x.Sealed(), len(x.Body.Bytes)+len(x.Reason)
+		} else if t := r.tombstone; t != nil {
+			plain, n = t.Reason != "" && t.Reason != withdrawn, len(t.Reason)
 		}
 		if read == scanRows || readBytes > scanBytes || plain && len(rows) > 0 && (len(rows) == rewriteRows || size+n > rewriteBytes || r.object < rows[len(rows)-1].object) {
 			return rows, last, false

@@ -266,3 +266,25 @@ func TestPatchOfHiddenContentIsAuditedWhenSealed(t *testing.T) {
 		t.Errorf("the trail has no denial: %s", got)
 	}
 }
+
+func TestLongReasonsFitIntoTheStepsOfSealing(t *testing.T) {
+	t.Parallel()
+	s := testkit.New(t)
+	w := &writer{Solo: s, t: t}
+	alice, reason := s.User("alice"), strings.Repeat("\U0001F5D1", 1024)
+	for range 400 {
+		w.must(alice, "object.delete", `{"id":"`+w.must(alice, "object.create", `{"type":"note","data":{}}`)+`","reason":"`+reason+`"}`)
+	}
+	testkit.StartSealing(s)
+	testkit.SealStep(s) // the versions
+	err := s.Confirmed(t.Context(), func(v *op.View) error {
+		in, err := objects.PlanRewrite(v)
+		if err == nil {
+			_, err = objects.Rewrite.Call(t.Context(), s.Gateway.System(), in) // unlike SealStep, with the limits of a command
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+}
