@@ -53,11 +53,12 @@ func newest(v state.View, file *objects.Header) *objects.Version {
 
 // dataOf returns the data of a version to a command. They are hidden in a cluster that seals content, even if the version is still
 // plain, so that the next version is sealed. The commitment cannot name them: a plain copy gets another one in the rehearsal.
+// The name includes the file, or equal files without a key would share the answer that seals them.
 func dataOf(tx *op.Tx, x *objects.Version) op.Text {
 	if x.Sealed() || !objects.SealingOf(tx).On {
 		return x.Text(tx)
 	}
-	return op.HiddenText(x.Text(tx).Subject(), x.Text(tx).Open)
+	return op.HiddenText(x.Text(tx).Subject().Question("file-plain", string(x.ObjectID)), x.Text(tx).Open)
 }
 
 // keyOf returns the key in data.

@@ -226,3 +226,22 @@ func TestPurgeOfSealedFiles(t *testing.T) {
 	testkit.EqualText(t, f.download("kept", 0, ""), "text/plain; charset=utf-8 kept <nil>")
 	purge(f.id, 0, "kept", kept)
 }
+
+func TestOneBatchSealsEqualFilesApart(t *testing.T) {
+	t.Parallel()
+	s := testkit.New(t)
+	alice := s.User("alice")
+	folders := []folder{newFolder(t, alice), newFolder(t, alice)}
+	var batch op.Call
+	for _, f := range folders {
+		f.must("file.put", "logo")
+		batch.Items = append(batch.Items, op.Item{Op: "file.update", Input: op.JSON(`{"id":"` + f.id + `","path":"logo","retain_until":"2999-01-01T00:00:00Z"}`)})
+	}
+	testkit.StartSealing(s)
+	if _, err := alice.Run(t.Context(), &batch); err != nil {
+		t.Fatal(err)
+	}
+	for _, f := range folders {
+		testkit.EqualText(t, f.download("logo", 0, ""), "text/plain; charset=utf-8 logo <nil>")
+	}
+}
