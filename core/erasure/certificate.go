@@ -42,7 +42,7 @@ func (e *Row) certify(tx *op.Tx) error {
 	return nil
 }
 
-// remains names what the erasure cannot reach. The guide explains each name.
+// remains names the data that the erasure cannot reach. The guide explains each name.
 func (e *Row) remains(v state.View) (names []string) {
 	add := func(name string, applies bool) {
 		if applies {

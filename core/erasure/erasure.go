@@ -45,7 +45,7 @@ type Row struct {
 	SubjectID   urn.ID               `cbor:"2,keyasint" json:"subject_id" doc:"the principal or organization"`
 	Status      string               `cbor:"3,keyasint" json:"status" doc:"waiting, running, erased, confirmed or cancelled"`
 	Step        string               `cbor:"4,keyasint,omitempty" json:"step,omitempty" doc:"the current step: wait, archive, objects, records or keys; absent after the last one"`
-	Reason      string               `cbor:"5,keyasint,omitempty" json:"reason,omitempty" doc:"reason for the erasure; that of a user's own request is erased with the records"`
+	Reason      string               `cbor:"5,keyasint,omitempty" json:"reason,omitempty" doc:"reason for the erasure; the reason of a user's own request is erased with the records"`
 	Successors  []identity.Successor `cbor:"6,keyasint,omitempty" json:"successors,omitempty" doc:"the new owners of organizations"`
 	RequestedBy urn.ID               `cbor:"7,keyasint" json:"requested_by" doc:"the principal that requested it"`
 	CreatedAt   state.Time           `cbor:"8,keyasint" json:"created_at" doc:"time of the request"`

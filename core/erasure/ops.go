@@ -62,7 +62,7 @@ var example = Erasure{
 	WaitingFor: []string{}, Remains: []string{"exports_and_archives", "webhook_deliveries", "older_backups"},
 }
 
-// show returns the erasure without what only a query can add.
+// show returns the erasure without the certificate and the nodes, which only a query can add.
 func (e *Row) show(v *op.View) Erasure {
 	out := Erasure{Row: *e, WaitingFor: []string{}, Remains: e.remains(v.Now)}
 	switch {
@@ -204,7 +204,7 @@ func exists(v state.View, subject urn.ID) (found bool) {
 
 var foreignSuccessor = fault.Reason("erasure-successor", "each successor must be another active member of the organization")
 
-// check reports what would prevent the archiving. Successors become owners without an offer, so a user can name only members.
+// check returns the fault that would prevent the archiving. Successors become owners without an offer, so a user can name only members.
 func (e *Row) check(tx *op.Tx) error {
 	for _, s := range e.Successors {
 		member := func(id urn.ID) bool {
@@ -239,7 +239,7 @@ func find(v *op.View, action string, id urn.ID) (*Row, error) {
 // Get shows an erasure.
 var Get = op.NewQuery(Ops, op.Spec[IDInput, Erasure]{
 	Name:    "get",
-	Summary: "Show the progress of an erasure, what it waits for, and finally its certificate.",
+	Summary: "Show the progress of an erasure, and finally its certificate.",
 	Route:   "GET /v1/erasures/{id}",
 	Access:  op.Anyone("read").InHandler(visibleTo, fault.NotFound),
 	Needs:   []op.Service{op.ServiceOf[witness.Seeds](), op.ServiceOf[keys.Service]()},

@@ -61,7 +61,7 @@ const (
 	stepRows    = 100
 )
 
-// Scan is the position of the leader's search for the data of a subject. It is not stored, since a search skips what is erased.
+// Scan is the position of the leader's search for the data of a subject. It is not stored, since a search skips erased rows.
 // The zero Scan starts at the beginning.
 type Scan struct {
 	step   string

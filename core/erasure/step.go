@@ -238,8 +238,8 @@ func (e *Row) eraseRecords(tx *op.Tx, in *StepInput) (complete bool) {
 	return true
 }
 
-// concerns reports whether the outputs of a command name the subject or one of its erased entities. Those of the erasure itself
-// have nothing that it does not keep.
+// concerns reports whether the outputs of a command name the subject or one of its erased entities. The outputs of the erasure
+// itself have nothing that it does not keep.
 func (e *Row) concerns(s *personal.Subject, outputs []byte) bool {
 	if bytes.Contains(outputs, []byte(e.ID)) {
 		return false

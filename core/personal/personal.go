@@ -43,7 +43,7 @@ type Subject struct {
 	HasObject func(object urn.ID) bool
 }
 
-// Owns reports whether a record with an owner and an organization is erased. That of an organization is never erased with a member.
+// Owns reports whether a record with an owner and an organization is erased. A record of an organization is never erased with a member.
 func (s *Subject) Owns(owner, org urn.ID) bool { return org == s.ID || org == "" && s.Is(owner) }
 
 // Erased reports whether an entity was already erased with the subject.
@@ -62,14 +62,14 @@ type Rows[R any] struct {
 	Clear func(r *R)
 	// ID replaces the field ID.
 	ID func(r R) urn.ID
-	// Late rows are erased after those of all other tables, which need them or which they refer to.
+	// Late rows are erased after the rows of all other tables, which need them or which they refer to.
 	Late bool
 }
 
 // Table is a declaration without its row type.
 type Table interface {
 	Space() key.Space
-	// Find reads at most limit rows after a key. It calls found with the keys of those that are still to be erased until that
+	// Find reads at most limit rows after a key. It calls found with the keys of the ones that are still to be erased until that
 	// returns false, and returns the last key that it read; nil at the end of the table.
 	Find(s *Subject, after key.Key, limit int, found func(key.Key) bool) (last key.Key)
 	// Erase continues with a row if it is still to be erased, and reports whether it has completed it.

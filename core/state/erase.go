@@ -73,7 +73,7 @@ func AnyErased(v View) bool {
 	return some
 }
 
-// erasable contains the tables that Erase may be called for, by their key space and by those of their indexes that lose keys.
+// erasable contains the tables that Erase may be called for, by their key space and by the spaces of their indexes that lose keys.
 var erasable = map[uint16]AnyTable{}
 
 // AllowErasure declares that Erase is called for a table. It must be called only to initialize package variables.
@@ -105,7 +105,7 @@ func (tx *Tx) EraseHasRoom() bool {
 // IsErased reports whether Erase has nothing left to do for a row that exists.
 func (t *Table[R]) IsErased(v View, k key.Key, scrub func(*R)) bool {
 	b, _, _ := v.get(k)
-	if scrub == nil || !bytes.Equal(b, encodeRow(t.scrubbed(k, b, scrub))) {
+	if scrub == nil || !bytes.Equal(b, encodeRow(scrubbed(t, k, b, scrub))) {
 		return false
 	}
 	mark, marked := erasedRows.Find(v, string(k))
@@ -128,7 +128,7 @@ func (t *Table[R]) Erase(tx *Tx, k key.Key, scrub func(*R)) (done bool) {
 			return false
 		}
 	}
-	row, s := t.scrubbed(k, b, scrub), slot{dropHistory: true}
+	row, s := scrubbed(t, k, b, scrub), slot{dropHistory: true}
 	if row != nil {
 		s.value, s.live = encodeRow(row), true
 	}
@@ -138,7 +138,7 @@ func (t *Table[R]) Erase(tx *Tx, k key.Key, scrub func(*R)) (done bool) {
 	return true
 }
 
-func (t *Table[R]) scrubbed(k key.Key, b []byte, scrub func(*R)) *R {
+func scrubbed[R any](t *Table[R], k key.Key, b []byte, scrub func(*R)) *R {
 	if scrub == nil {
 		return nil
 	}
@@ -170,7 +170,7 @@ func (t *Table[R]) eraseVersions(tx *Tx, k key.Key, scrub func(*R)) bool {
 		if !tx.EraseHasRoom() {
 			return false
 		}
-		row := t.scrubbed(k, v.Value, scrub)
+		row := scrubbed(t, k, v.Value, scrub)
 		t.dropIndexKeys(tx, k, t.decode(k, v.Value), row, false)
 		erasedVersions.Insert(tx, &erasedVersion{k, v.Revision, encodeRow(row)})
 		mark.Next = v.Revision - 1
@@ -183,7 +183,7 @@ func (t *Table[R]) eraseVersions(tx *Tx, k key.Key, scrub func(*R)) bool {
 }
 
 // dropIndexKeys removes the index keys that was has and is has not, with their history. It leaves keys that another row uses
-// now, and those of this row unless current is set.
+// now, and the keys of this row unless current is set.
 func (t *Table[R]) dropIndexKeys(tx *Tx, primary key.Key, was, is *R, current bool) {
 	for _, x := range t.spec.Indexes {
 		before, after := x.keys(was), x.keys(is)

@@ -253,3 +253,14 @@ func clone(v storage.Version) storage.Version {
 	v.Key, v.Value = bytes.Clone(v.Key), append([]byte{}, v.Value...)
 	return v
 }
+
+func checkVersionAt(t *testing.T, e storage.Engine) {
+	apply(t, e, commit(2, put("a", "1")), commit(4, put("a", "2")), commit(5, remove("a")), commit(6, put("a", "3")), commit(7, put("a", "4")))
+	s := snapshot(t, e, 6)
+	for revision, want := range []uint64{0, 0, 2, 2, 4, 0, 6, 6} {
+		v, err := s.VersionAt([]byte("a"), uint64(revision))
+		if v.Revision != want || errors.Is(err, storage.ErrNotFound) != (want == 0) {
+			t.Errorf("at %d: the version of revision %d (%v), want %d", revision, v.Revision, err, want)
+		}
+	}
+}

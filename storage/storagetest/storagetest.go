@@ -20,6 +20,7 @@ func Run(t *testing.T, open Open) {
 		{"an empty engine has no revision", checkEmpty},
 		{"a revision that does not rise is refused and changes nothing", checkRevisions},
 		{"every revision of a historic key stays readable", checkHistory},
+		{"a snapshot finds the earlier versions of a key", checkVersionAt},
 		{"a commit without writes is published", checkEmptyCommit},
 		{"the newest value of a volatile key is read", checkVolatile},
 		{"a deleted volatile key is gone", checkVolatileDelete},

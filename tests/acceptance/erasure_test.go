@@ -158,7 +158,7 @@ func TestA7_02ErasureLeavesAnEntryForEachStep(t *testing.T) {
 		t.Errorf("%+v; the name is in %v", e.Counts, files)
 	}
 	var actions []string
-	for _, entry := range r.do(r.admin, "audit.list", `{"target_id":%q,"order":"sequence"}`, id)["items"].([]any) {
+	for _, entry := range r.do(r.admin, "audit.entries", `{"target_id":%q,"order":"sequence"}`, id)["items"].([]any) {
 		if action := entry.(map[string]any)["action"].(string); action != "erasure_batch" {
 			actions = append(actions, action)
 		}

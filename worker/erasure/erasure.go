@@ -69,7 +69,7 @@ func (e *Eraser) Round(ctx context.Context, store runner.Store) (more bool, due 
 	return more, due, err
 }
 
-// step searches a part of the state, and commits what it found. If others wrote meanwhile, it then waits as long as that took.
+// step searches a part of the state, and commits the result. If others wrote meanwhile, it then waits as long as that took.
 func (t *turn) step(ctx context.Context, store runner.Store, row *erasure.Row) (more bool, err error) {
 	var in *erasure.StepInput
 	var next erasure.Scan

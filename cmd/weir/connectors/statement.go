@@ -64,7 +64,7 @@ func VerifyStatement(c *cobra.Command, format output.Format, file, key string) e
 	if err != nil {
 		return err
 	}
-	const fix = "use the output of weir connector receipt or evidence, that of weir erasure get with -o json, the output of statements or identity with -o json, or a statement from the console"
+	const fix = "use the output of weir connector receipt or evidence, the output of weir erasure get with -o json, the output of statements or identity with -o json, or a statement from the console"
 	text, err := readText(c, "--statement", file)
 	if err != nil {
 		return err
@@ -189,7 +189,7 @@ func describeErasure(v *wire.Verified) (proof, wire.Body, error) {
 	}
 	return proof{
 		Action: v.Action, Sequence: v.Sequence, Timestamp: c.ConfirmedAt.String(), Size: v.Head.Size, Hash: v.Hash(), Body: json.RawMessage(v.Body),
-		Proves: fmt.Sprintf("the signer erased %s with %s and %s, and retired the key of epoch %d on %s; what remains: %s", c.SubjectID,
+		Proves: fmt.Sprintf("the signer erased %s with %s and %s, and retired the key of epoch %d on %s; remains: %s", c.SubjectID,
 			count(c.Counts.Objects, "object", "objects"), count(c.Counts.Records, "record", "records"), c.RetiredEpoch,
 			strings.Join(c.Members, ", "), strings.Join(c.Remains, ", ")),
 	}, nil, nil
