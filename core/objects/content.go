@@ -103,9 +103,10 @@ type shown struct {
 
 func (c shown) erased() bool { return c.err != nil && fault.Is(c.err, fault.Erased) }
 
-// visibleContent returns the content that the caller may see. A command gets a Reference in place of sealed content.
+// visibleContent returns the content that the caller may see. The output of a command may be stored, so it gets a Reference
+// in place of content that is sealed, or will be.
 func (x *Version) visibleContent(v *op.View) (c shown) {
-	if _, inCommand := v.Now.(*op.Tx); inCommand && x.Sealed() && x.Origin != OriginImport {
+	if tx, inCommand := v.Now.(*op.Tx); inCommand && (x.Sealed() || tx.Concealed) && x.Origin != OriginImport {
 		c.mask = v.Mask(x.ObjectID)
 		c.data = hide(x.reference(), c.mask)
 		return c

@@ -55,7 +55,7 @@ var Rewrite = op.NewCommand(Contents, op.Spec[RewriteInput, op.Nothing]{
 	}
 	if !s.Swept {
 		s.Result = personal.EraseResults(tx.Tx, s.Result, func(at state.Time, outputs []byte) bool {
-			return at <= s.Since && bytes.Contains(outputs, []byte(urn.PrefixObject+"_"))
+			return at <= s.Since && bytes.Contains(outputs, []byte(`"checksum":`))
 		})
 		s.Swept = s.Result == nil
 	}

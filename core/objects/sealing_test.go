@@ -34,6 +34,7 @@ type writer struct {
 	*testkit.Solo
 	t      *testing.T
 	random *rand.Rand
+	tokens []string
 	users  []op.Runner
 	scope  string
 	ids    []string
@@ -45,7 +46,8 @@ type writer struct {
 }
 
 func newWriter(t *testing.T, s *testkit.Solo, seed uint64) *writer {
-	w := &writer{Solo: s, t: t, random: rand.New(rand.NewPCG(seed, 0)), users: []op.Runner{s.User("alice"), s.User("bob")}}
+	w := &writer{Solo: s, t: t, random: rand.New(rand.NewPCG(seed, 0)), tokens: []string{s.Token("alice"), s.Token("bob")}}
+	w.users = []op.Runner{s.As(w.tokens[0]), s.As(w.tokens[1])}
 	w.scope = w.must(w.users[0], "scope.create", `{"name":"team"}`)
 	w.must(s.Admin(), "cluster.configure", `{"trust_all_users":true}`)
 	w.must(w.users[0], "scope.add_member", `{"id":"`+w.scope+`","principal_id":"bob","role":"editor"}`)
@@ -213,12 +215,13 @@ func TestSealingKeepsEveryAnswer(t *testing.T) {
 		}
 		compacted, rows := w.compacted()
 		w.requireHidden("the state", rows)
-		w.users = []op.Runner{compacted.As(w.Token("alice")), compacted.As(w.Token("bob"))}
+		w.users = []op.Runner{compacted.As(w.tokens[0]), compacted.As(w.tokens[1])}
 		for i, got := range w.reads(revisions) {
 			if got != before[i] {
 				t.Fatalf("seed %d:\n%s\nwas\n%s", seed, got, before[i])
 			}
 		}
+		compacted.Root = w.Root
 		compacted.Verify()
 	}
 }
