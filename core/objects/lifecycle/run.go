@@ -90,10 +90,11 @@ func (s *Schedule) status(now state.Time) Status {
 	return out
 }
 
+const exampleRule urn.ID = "rul_01890a5d0c1e7000a000000000000008"
+
 const (
-	exampleRule urn.ID = "rul_01890a5d0c1e7000a000000000000008"
-	binders            = "principals that may bind the rule"
-	actionRun          = "retention_run"
+	binders   = "principals that may bind the rule"
+	actionRun = "retention_run"
 )
 
 // Run starts a run of a rule.

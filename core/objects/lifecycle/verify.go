@@ -15,7 +15,7 @@ func Verify(v state.View, id urn.ID, number uint64) (problem string) {
 		return ""
 	}
 	_, hasKey := objects.WrappedKey(v, string(id))
-	removed := h.ErasedAt != 0 && !removals.Has(v, removals.Key(h.ErasedAt, id)) && !(h.IsFile() && removals.Has(v, removals.Key(h.ErasedAt, h.ParentID)))
+	removed := h.ErasedAt != 0 && !removals.Has(v, removals.Key(h.ErasedAt, id)) && (!h.IsFile() || !removals.Has(v, removals.Key(h.ErasedAt, h.ParentID)))
 	switch {
 	case h.ErasedAt != 0 && !h.IsFile() && (hasKey || h.Lifecycle == objects.Active):
 		return "it is purged, but is active or has its content key"
