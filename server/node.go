@@ -295,7 +295,7 @@ func (n *Node) startBackground() {
 	n.background.Go(func() { n.epochs.member.RunRewrites(ctx) })
 	n.background.Go(func() { n.federation.run(ctx, n.fail) })
 	n.background.Go(func() { n.series.recorder.Run(ctx) })
-	n.background.Go(func() { n.store.preloader.run(ctx, n.backend.gateway.Sealer()) })
+	n.background.Go(func() { n.store.preloader.run(ctx, gateway.SealerOf(n.backend.gateway)) })
 	n.background.Go(func() { n.store.files.collect(ctx) })
 	n.background.Go(func() { n.newScheduler().Run(ctx) })
 	if n.config.GossipListen != "" {

@@ -45,7 +45,6 @@ var Report = op.NewCommand(Ops, op.Spec[ReportInput, op.Nothing]{
 	Faults:  []fault.Code{fault.PreconditionFailed},
 	Example: ReportInput{Step: StepClaim, Node: Node{ServerID: "n1.01890a5d"}},
 	Undo:    op.Final(fault.Reason("backup-reported", "a report describes what a node has done")),
-	Relief:  true,
 }, func(tx *op.Tx, in ReportInput) (op.Nothing, error) {
 	s, self := Load(tx), in.Node.ServerID
 	switch {

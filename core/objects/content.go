@@ -21,7 +21,7 @@ const (
 )
 
 var (
-	// errNoKeyring means that a view lacks the keyring or the store of cold versions, as that of a stopped node does.
+	// errNoKeyring means that a view lacks the keyring or the store of cold versions, for example on a stopped node.
 	errNoKeyring = errors.New("objects: sealed content cannot be read here")
 	errDamaged   = errors.New("objects: the content key does not open a version")
 )

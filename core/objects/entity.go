@@ -31,6 +31,9 @@ var Past = op.NewEntity(Ops, op.Entity{
 	},
 	Redact: func(v *op.View, id urn.ID, known any) any {
 		o, _ := known.(Object)
+		if o.Erased = CheckErased(v.Now, id) != nil; o.Erased { // a file keeps its key for a moment after the purge of its parent
+			return o
+		}
 		// The permission audit.read does not open imports, since it would outlast a withdrawal.
 		if x, ok := FindVersion(v.Now, id, o.Version); ok && (o.Origin == nil || v.Decide("read", op.Read, op.Object(id)).Allowed) {
 			o.show(x.visibleContent(v))

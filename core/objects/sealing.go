@@ -8,7 +8,7 @@ import (
 	"github.com/weir-store/weir/storage/key"
 )
 
-// Sealing tells whether the cluster encrypts the content of objects, and how far it is with the content from before that.
+// Sealing records whether the cluster encrypts the content of objects, and its progress with earlier content.
 type Sealing struct {
 	// On reports that new content is sealed. It never changes back.
 	On    bool       `cbor:"1,keyasint,omitempty"`

@@ -117,7 +117,7 @@ func (w *writer) change() {
 
 // reads returns the answers of both users about each object, at some revisions.
 func (w *writer) reads(revisions []uint64) (all []string) {
-	for _, id := range w.ids { // rights are those of now
+	for _, id := range w.ids { // reads of the past use the current rights
 		w.answer(w.users[0], op.Call{Op: "object.restore", Input: op.JSON(`{"id":"` + id + `"}`)})
 	}
 	for _, revision := range revisions {

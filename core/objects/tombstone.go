@@ -50,7 +50,7 @@ func ReplaceTombstone(tx *op.Tx, t *Tombstone) {
 }
 
 // lastTombstone returns the newest tombstone of an object. If ReplaceTombstone may have run, a past state is derived from the newest
-// one: each restore adds a version, so the tombstones of that time are those of earlier versions.
+// one: each restore adds a version, so the tombstones of that time belong to earlier versions.
 func lastTombstone(v state.View, object urn.ID) (*Tombstone, bool) {
 	newest, past := state.Newest(v)
 	if !past || !SealingOf(newest).On {

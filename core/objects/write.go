@@ -71,7 +71,7 @@ func (h *Header) insert(tx *op.Tx, x *Version, origin string) *Version {
 	return x
 }
 
-// sealed is what a node has encrypted for one row. It is stored in log entries.
+// sealed contains the encrypted parts of one row. It is stored in log entries.
 type sealed struct {
 	// Key and DataKey are the keys.Envelope of the content key, if the object has none yet.
 	Key     keys.Wrapped  `cbor:"1,keyasint,omitempty"`

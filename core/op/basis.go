@@ -71,7 +71,7 @@ type Rehearsal struct {
 	// sealed, by their commitment.
 	Keys    map[string][]byte
 	Written map[[32]byte][]byte
-	// Size is the number of bytes in the values of all answers of Ask, and carried that of AskContent.
+	// Size is the number of bytes in the values of all answers of Ask; carried counts them for AskContent.
 	Size, carried int
 	answers       int
 	// Err is the first error that prevented an answer.

@@ -68,7 +68,7 @@ type pastSnapshot struct {
 	newest View
 }
 
-// NewPastView is NewView for an earlier revision than that of newest.
+// NewPastView is NewView for a revision before newest.
 func NewPastView(r storage.Reader, newest View) View {
 	return &erasedPast{View: pastSnapshot{newSnapshot(r), newest}, newest: newest}
 }

@@ -138,7 +138,7 @@ func empty(tb testing.TB, engine storage.Engine, more ...*op.Set) *Solo {
 		w.checkCachedResults()
 	})
 	s := raise(tb, w, more...)
-	w.sealer = s.Sealer()
+	w.sealer = gateway.SealerOf(s.Gateway)
 	return s
 }
 

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"strconv"
 
+	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/objects"
@@ -21,12 +22,15 @@ type replyBuilder struct {
 	log    Log
 	states *stateReader
 	sealer sealer
+	// onlyMasks reports that nothing else hides content, so a reply needs no state.
+	onlyMasks bool
 	// published is the function of environment.
 	published func(ctx context.Context, call *op.Call, caller *op.Caller, fn func(v *op.View)) error
 }
 
 func newReplyBuilder(n *environment) *replyBuilder {
-	return &replyBuilder{log: n.log, states: n.states, sealer: n.sealer, published: n.published}
+	a, ok := n.states.authorizer.(access.Authorizer)
+	return &replyBuilder{log: n.log, states: n.states, sealer: n.sealer, onlyMasks: ok && len(a.Redactions) == 0, published: n.published}
 }
 
 // reply returns what the caller sees of an outcome, including one-time secrets.
@@ -106,28 +110,32 @@ func (b *replyBuilder) withContent(ctx context.Context, call *op.Call, c *comman
 			continue
 		}
 		data, known := c.written[ref.Commitment]
-		if !known || out.Replayed {
+		if data = ref.Hide(data); !known || out.Replayed || !b.onlyMasks {
 			var err error
-			if data, err = b.open(ctx, call, ref, out.Revision); err != nil && out.Replayed {
+			if data, err = b.open(ctx, call, &c.caller, ref, out.Revision); err != nil && out.Replayed {
 				return nil, err
 			}
 		}
 		if data == nil {
 			whole = append(whole, raw[from:m.Start-1]...)
 		} else {
-			whole = append(append(whole, raw[from:m.End-len(m.Value)]...), ref.Hide(data)...)
+			whole = append(append(whole, raw[from:m.End-len(m.Value)]...), data...)
 		}
 		from = m.End
 	}
 	return append(whole, raw[from:]...), nil
 }
 
-// open returns the data of a version that a revision has written.
-func (b *replyBuilder) open(ctx context.Context, call *op.Call, ref objects.Reference, revision uint64) (data []byte, err error) {
+// open returns the visible data of a version that a revision has written.
+func (b *replyBuilder) open(ctx context.Context, call *op.Call, caller *op.Caller, ref objects.Reference, revision uint64) (data []byte, err error) {
 	if err := b.log.WaitRevision(ctx, revision); err != nil {
 		return nil, err
 	}
-	failed := b.published(ctx, call, &op.Caller{}, func(v *op.View) { data, err = ref.Open(v) })
+	failed := b.published(ctx, call, caller, func(v *op.View) {
+		if data, err = ref.Open(v); err == nil {
+			data = v.RedactWith(nil, ref.ID, ref.Hide(data))
+		}
+	})
 	return data, cmp.Or(failed, err)
 }
 

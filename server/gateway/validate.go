@@ -20,8 +20,9 @@ const (
 // command is a validated command. Only entry leaves this node.
 type command struct {
 	// entry is the command as it is proposed.
-	entry entry.Command
-	ops   []*op.Operation
+	entry  entry.Command
+	ops    []*op.Operation
+	caller op.Caller
 	// inputs are the inputs as the caller sent them, and logged those in entry.
 	inputs, logged []canon.Value
 	// prepared are the typed inputs, with placeholders for references.
@@ -61,7 +62,7 @@ func (v *validator) command(ctx context.Context, call *op.Call, caller op.Caller
 			Actor: caller.Actor(), Impersonator: caller.Host, Credential: caller.Credential, Rotation: caller.Rotation,
 			IfMatch: call.IfMatch, Batch: batch, Items: make([]entry.Item, n),
 		},
-		ops: make([]*op.Operation, n), inputs: make([]canon.Value, n), logged: make([]canon.Value, n), prepared: make([]any, n), oneTime: make([]string, n),
+		caller: caller, ops: make([]*op.Operation, n), inputs: make([]canon.Value, n), logged: make([]canon.Value, n), prepared: make([]any, n), oneTime: make([]string, n),
 	}
 	if caller.Impersonation != nil {
 		c.entry.Impersonation = caller.Impersonation.ID
