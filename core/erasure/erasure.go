@@ -23,7 +23,6 @@ const (
 
 // The statuses of an erasure.
 const (
-	Waiting   = "waiting"
 	Running   = "running"
 	Erased    = "erased"
 	Confirmed = "confirmed"
@@ -43,7 +42,7 @@ const (
 type Row struct {
 	ID          urn.ID               `cbor:"1,keyasint" json:"id,omitempty" doc:"ID of the erasure; absent in a dry run"`
 	SubjectID   urn.ID               `cbor:"2,keyasint" json:"subject_id" doc:"the principal or organization"`
-	Status      string               `cbor:"3,keyasint" json:"status" doc:"waiting, running, erased, confirmed or cancelled"`
+	Status      string               `cbor:"3,keyasint" json:"status" doc:"running, erased, confirmed or cancelled"`
 	Step        string               `cbor:"4,keyasint,omitempty" json:"step,omitempty" doc:"the current step: wait, archive, objects, records or keys; absent after the last one"`
 	Reason      string               `cbor:"5,keyasint,omitempty" json:"reason,omitempty" doc:"reason for the erasure; the reason of a user's own request is erased with the records"`
 	Successors  []identity.Successor `cbor:"6,keyasint,omitempty" json:"successors,omitempty" doc:"the new owners of organizations"`

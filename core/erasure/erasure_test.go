@@ -180,7 +180,7 @@ func TestOwnRequestWaitsSevenDays(t *testing.T) {
 	testkit.EqualText(t, len(w.do(asSam, "erasure.list", `{}`)["items"].([]any)), 1)
 	w.Clock.Advance(6 * 24 * time.Hour)
 	w.lead()
-	w.expect(first, erasure.Waiting)
+	testkit.EqualText(t, w.expect(first, erasure.Running)["step"], erasure.StepWait)
 	w.do(asSam, "erasure.cancel", `{"id":%q}`, first)
 	w.Clock.Advance(2 * 24 * time.Hour)
 	w.lead()

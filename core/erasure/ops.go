@@ -165,7 +165,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Erasure]{
 		RequestedBy: tx.Caller.ID, CreatedAt: tx.Time(), StartsAt: tx.Time(),
 	}
 	if e.RequestedBy == e.SubjectID {
-		e.Status, e.Step, e.StartsAt = Waiting, StepWait, tx.Time()+wait
+		e.Step, e.StartsAt = StepWait, tx.Time()+wait
 	}
 	if err := e.check(tx); err != nil {
 		return none, err
@@ -187,7 +187,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Erasure]{
 	}
 	e.ID = tx.NewID(prefix)
 	rows.Insert(tx.Tx, e)
-	if e.record(tx, "create"); e.Status == Waiting {
+	if e.record(tx, "create"); e.Step == StepWait {
 		mail.Notify(tx, e.SubjectID, mail.Erasure, e.ID)
 	}
 	return e.show(tx.View()), nil
@@ -211,7 +211,7 @@ func (e *Row) check(tx *op.Tx) error {
 			stay := identity.Orgs().Stay(tx, s.OrgID, id)
 			return stay.ID != "" && !stay.Offered
 		}
-		if s.UsrID == e.SubjectID || e.Status == Waiting && (!member(e.SubjectID) || !member(s.UsrID)) {
+		if s.UsrID == e.SubjectID || e.Step == StepWait && (!member(e.SubjectID) || !member(s.UsrID)) {
 			return fault.New(fault.MembershipNotActive, "%s", foreignSuccessor)
 		}
 	}
@@ -267,7 +267,7 @@ var Get = op.NewQuery(Ops, op.Spec[IDInput, Erasure]{
 // ListInput selects a page of erasures.
 type ListInput struct {
 	op.Paging
-	Status string `json:"status,omitempty" op:"query,enum=waiting|running|erased|confirmed|cancelled" doc:"only erasures with this status"`
+	Status string `json:"status,omitempty" op:"query,enum=running|erased|confirmed|cancelled" doc:"only erasures with this status"`
 }
 
 // List lists erasures.
