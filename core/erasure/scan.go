@@ -49,7 +49,7 @@ func subjectOf(v state.View, keyring op.Sealer, id urn.ID) *personal.Subject {
 	}
 	s.HasObject = func(object urn.ID) bool {
 		h, ok := objects.Find(v, object)
-		return ok && s.Owns(h.OwnerID, h.OrgID)
+		return ok && s.Has(h.ID, h.OwnerID, h.OrgID)
 	}
 	return s
 }
@@ -138,7 +138,7 @@ func (s *Scan) objects(subject *personal.Subject) (found []urn.ID) {
 
 // erasable reports whether an object is still to be erased. Files are erased with their parent.
 func erasable(s *personal.Subject, h *objects.Header) bool {
-	return h.ErasedAt == 0 && !h.IsFile() && s.Owns(h.OwnerID, h.OrgID)
+	return h.ErasedAt == 0 && !h.IsFile() && s.Has(h.ID, h.OwnerID, h.OrgID)
 }
 
 // records adds the next rows to a step, then the audit entries, and finally sets Done.

@@ -20,7 +20,7 @@ var undeclared = map[string]string{
 		secret_fingerprint_totals secret_scan_request secret_scan_position secret_finding secret_rotation secret_rotation_totals auditor
 		unique_work invitation_mail_count growth inbox_message inbox_failures promotion target_progress deployment_totals scope_setting_count
 		connector_flow connector_import connector_receipt connector_traffic connector_policy erased_id erased_row erased_version
-		retention_target retention_schedule purge_removal file_retention secret_finding_object`,
+		retention_target retention_schedule purge_removal file_retention secret_finding_object erasure_kept`,
 	"configuration of the cluster, or definitions without data": `
 		setting join_token member registry registry_custom issuer object_type limit tuple_rule role queue secret_policy audit_key audit_witness
 		audit_cosignature audit_hold audit_retention witnessed_log witnessed_checkpoint connector_identity key_epochs keyring_copy data_key

@@ -46,6 +46,11 @@ type Subject struct {
 // Owns reports whether a record with an owner and an organization is erased. A record of an organization is never erased with a member.
 func (s *Subject) Owns(owner, org urn.ID) bool { return org == s.ID || org == "" && s.Is(owner) }
 
+// Has is Owns for an object or a secret, which Keep may have exempted.
+func (s *Subject) Has(id, owner, org urn.ID) bool {
+	return s.Owns(owner, org) && (org != "" || !IsKept(s.View, owner, id))
+}
+
 // Erased reports whether an entity was already erased with the subject.
 func (s *Subject) Erased(id urn.ID) bool {
 	subject, _ := state.ErasedWith(s.View, id)

@@ -6,7 +6,7 @@ import (
 )
 
 var _ = personal.Declare(secrets, personal.Rows[Row]{
-	Of:    func(s *personal.Subject, r *Row) bool { return s.Owns(r.OwnerID, r.OrgID) },
+	Of:    func(s *personal.Subject, r *Row) bool { return s.Has(r.ID, r.OwnerID, r.OrgID) },
 	End:   func(tx *op.Tx, r *Row) { End(tx, r) },
 	Clear: func(r *Row) { r.Name, r.Description = "", "" },
 })

@@ -13,6 +13,7 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/lifecycle"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/personal"
 	"github.com/weir-store/weir/core/secrets"
 	"github.com/weir-store/weir/core/secrets/values"
 	"github.com/weir-store/weir/core/state"
@@ -63,7 +64,19 @@ func (n *newerState) repeatErasures(ctx context.Context, u *Unpacked, log *initi
 				out.Erasures++
 				changes = append(changes, func(tx *op.Tx) { erasure.Repeat(tx, *e) })
 			}
-			return nil
+			if out.Erasures == 0 {
+				return nil
+			}
+			return view(ctx, u.engine, func(restored state.View) error {
+				before := len(changes)
+				for owner, id := range erasure.GivenAway(restored, v) {
+					changes = append(changes, func(tx *op.Tx) { personal.Keep(tx, owner, id) })
+				}
+				if kept := len(changes) - before; kept > 0 {
+					out.Warnings = append(out.Warnings, fmt.Sprintf("the erasures skip %d objects and secrets that their subjects gave away after the backup; transfer them again", kept))
+				}
+				return nil
+			})
 		})
 	}
 	for batch := range slices.Chunk(changes, changesPerEntry) {

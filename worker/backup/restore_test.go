@@ -14,11 +14,13 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/blob"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/server/offline"
 	depot "github.com/weir-store/weir/storage/backup"
+	"github.com/weir-store/weir/worker/erasure"
 	"github.com/weir-store/weir/worker/retention"
 	"github.com/weir-store/weir/worker/sealing"
 )
@@ -255,4 +257,48 @@ func TestUnsealedBackupKeepsItsKeys(t *testing.T) {
 	if restored.shows("hunter2", "secret.reveal", in{"id": id}); out.KeysFrom != "" {
 		t.Errorf("restored %+v", out)
 	}
+}
+
+// The subject still owns in the older backup what it gave away before its erasure.
+func TestRepeatedErasureSparesWhatWasTransferred(t *testing.T) {
+	t.Parallel()
+	n := newSealed(t)
+	sam := n.User("sam")
+	create := func(name string, input in) any { return testkit.Call(t, sam, op.Call{Op: name}, input)["id"] }
+	given := create("object.create", in{"type": "note", "data": in{"text": "a gift"}})
+	own := create("object.create", in{"type": "note", "data": in{}})
+	secret := create("secret.create", in{"name": "a", "value": "hunter2"})
+	older := n.pass(0)
+	erase := func(n *node) {
+		for range 2 {
+			var e erasure.Eraser
+			for more := true; more; {
+				var err error
+				more, _, err = e.Round(t.Context(), n.Gateway)
+				n.ok(err)
+			}
+			n.ok(retention.Sweep(t.Context(), n.Gateway))
+		}
+		n.shows("status:erased", "erasure.list", in{})
+	}
+	transfer := func(n *node) {
+		n.call("object.transfer", in{"id": given, "owner_id": "root"})
+		n.call("secret.transfer", in{"id": secret, "owner_id": "root"})
+	}
+	transfer(n)
+	n.call("erasure.create", in{"subject_id": "sam", "reason": "r"})
+	erase(n)
+	n.pass(day)
+
+	first, _ := n.mustRestore(older, nil)
+	erase(first)
+	first.resume()
+	second, _ := first.mustRestore(older, nil) // takes its erasures from the first one
+	erase(second)
+	if h := read(second, func(v state.View) *objects.Header { h, _ := objects.Find(v, urn.ID(own.(string))); return h }); h.ErasedAt == 0 {
+		t.Error("the subject's own object is not erased")
+	}
+	transfer(second)
+	second.shows("a gift", "object.get", in{"id": given})
+	second.shows("hunter2", "secret.reveal", in{"id": secret})
 }
