@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/backups"
 	"github.com/weir-store/weir/core/erasure"
 	"github.com/weir-store/weir/core/fault"
@@ -64,8 +65,8 @@ func (n *newerState) repeatErasures(ctx context.Context, u *Unpacked, log *initi
 				out.Erasures++
 				changes = append(changes, func(tx *op.Tx) { erasure.Repeat(tx, *e) })
 			}
-			if out.Erasures == 0 {
-				return nil
+			if err := placeHolds(ctx, v, log, out); err != nil || out.Erasures == 0 {
+				return err
 			}
 			return view(ctx, u.engine, func(restored state.View) error {
 				before := len(changes)
@@ -129,4 +130,21 @@ func destroySecret(tx *op.Tx, lost *values.Key, fact fault.Member) {
 			s.Save(tx, secrets.ActionDestroy, v.Fact(), fact)
 		}
 	}
+}
+
+// placeHolds adds the legal holds of the newer state. Without them, an erasure that they have stopped there would go on.
+func placeHolds(ctx context.Context, newer state.View, log *initialLog, out *Restored) error {
+	if !slices.ContainsFunc(erasure.Open(newer), func(e *erasure.Row) bool { return e.ErasedAt == 0 }) {
+		return nil
+	}
+	for h := range audit.HoldsInForce(newer) {
+		in := audit.PlaceInput{Name: h.Name, Reason: h.Reason, TargetID: h.TargetID, ActorID: h.ActorID, ScopeID: h.ScopeID, Since: h.Since, Until: h.Until}
+		_, err := audit.Place.Call(ctx, log, in)
+		if f, refused := fault.Of(err); refused {
+			out.Warnings = append(out.Warnings, fmt.Sprintf("the legal hold %s is not placed again, so erasures may purge its objects: %s", h.Name, f.Detail))
+		} else if err != nil {
+			return err
+		}
+	}
+	return nil
 }

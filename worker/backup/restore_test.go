@@ -259,6 +259,21 @@ func TestUnsealedBackupKeepsItsKeys(t *testing.T) {
 	}
 }
 
+// erase runs the erasures as far as they get, and expects a text in their list.
+func (n *node) erase(want string) {
+	n.t.Helper()
+	for range 2 {
+		var e erasure.Eraser
+		for more := true; more; {
+			var err error
+			more, _, err = e.Round(n.t.Context(), n.Gateway)
+			n.ok(err)
+		}
+		n.ok(retention.Sweep(n.t.Context(), n.Gateway))
+	}
+	n.shows(want, "erasure.list", in{})
+}
+
 // The subject still owns in the older backup what it gave away before its erasure.
 func TestRepeatedErasureSparesWhatWasTransferred(t *testing.T) {
 	t.Parallel()
@@ -269,36 +284,37 @@ func TestRepeatedErasureSparesWhatWasTransferred(t *testing.T) {
 	own := create("object.create", in{"type": "note", "data": in{}})
 	secret := create("secret.create", in{"name": "a", "value": "hunter2"})
 	older := n.pass(0)
-	erase := func(n *node) {
-		for range 2 {
-			var e erasure.Eraser
-			for more := true; more; {
-				var err error
-				more, _, err = e.Round(t.Context(), n.Gateway)
-				n.ok(err)
-			}
-			n.ok(retention.Sweep(t.Context(), n.Gateway))
-		}
-		n.shows("status:erased", "erasure.list", in{})
-	}
 	transfer := func(n *node) {
 		n.call("object.transfer", in{"id": given, "owner_id": "root"})
 		n.call("secret.transfer", in{"id": secret, "owner_id": "root"})
 	}
 	transfer(n)
 	n.call("erasure.create", in{"subject_id": "sam", "reason": "r"})
-	erase(n)
+	n.erase("status:erased")
 	n.pass(day)
 
 	first, _ := n.mustRestore(older, nil)
-	erase(first)
+	first.erase("status:erased")
 	first.resume()
 	second, _ := first.mustRestore(older, nil) // takes its erasures from the first one
-	erase(second)
+	second.erase("status:erased")
 	if h := read(second, func(v state.View) *objects.Header { h, _ := objects.Find(v, urn.ID(own.(string))); return h }); h.ErasedAt == 0 {
 		t.Error("the subject's own object is not erased")
 	}
 	transfer(second)
 	second.shows("a gift", "object.get", in{"id": given})
 	second.shows("hunter2", "secret.reveal", in{"id": secret})
+}
+
+func TestRepeatedErasureObeysALaterHold(t *testing.T) {
+	t.Parallel()
+	n := newSealed(t)
+	testkit.Call(t, n.User("sam"), op.Call{Op: "object.create"}, in{"type": "note", "data": in{}})
+	older := n.pass(0)
+	n.call("hold.place", in{"name": "case-17", "actor_id": "sam"})
+	n.call("erasure.create", in{"subject_id": "sam", "reason": "r"})
+	n.erase("held_objects:1")
+	n.pass(day)
+	restored, _ := n.mustRestore(older, nil)
+	restored.erase("held_objects:1")
 }
