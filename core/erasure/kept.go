@@ -11,8 +11,8 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
-// GivenAway returns the owners and IDs for personal.Keep: the objects and secrets that an erasure of a newer state would reach in a
-// restored one, although they belong to someone else in the newer state. It reads whole tables.
+// GivenAway returns the arguments for personal.Keep: the objects and secrets of erased subjects that have another owner in the newer
+// state. It reads whole tables.
 func GivenAway(restored, newer state.View) iter.Seq2[urn.ID, urn.ID] {
 	requested := func(subject urn.ID) bool {
 		e, ok := bySubject.Find(newer, string(subject))
