@@ -148,8 +148,8 @@ func TestCheck(t *testing.T) {
 // TestActionsAgreeWithOperations compares the table of actions with the levels that operations
 // require.
 func TestActionsAgreeWithOperations(t *testing.T) {
-	// Members can always remove themselves.
-	own := []string{"scope.remove_member", "scope.leave"}
+	// Members can always remove themselves. Rules treat a change of the tier as an update, but it needs the level admin.
+	own := []string{"scope.remove_member", "scope.leave", "object.set_tier"}
 	s := setUp(t)
 	compared := 0
 	for _, set := range []*op.Set{objects.Ops, tenancy.Ops} {

@@ -41,7 +41,7 @@ func (h *Header) append(tx *op.Tx, data, reason op.Text, origin string) (*Versio
 	} else {
 		x.Size, x.Commitment, x.Body = s.Size, [32]byte(s.Commitment), s.body()
 	}
-	return h.insert(tx, x, origin), nil
+	return insertVersion(tx, h, x, origin), nil
 }
 
 // appendCopy adds a version with the data of an earlier one. Sealed data are copied as they are, so both have the same commitment.
@@ -60,10 +60,10 @@ func (h *Header) appendCopy(tx *op.Tx, from *Version, reason op.Text, origin str
 	if x.Body.Bytes, err = from.ciphertext(tx); err != nil {
 		return nil, err
 	}
-	return h.insert(tx, x, origin), nil
+	return insertVersion(tx, h, x, origin), nil
 }
 
-func (h *Header) insert(tx *op.Tx, x *Version, origin string) *Version {
+func insertVersion(tx *op.Tx, h *Header, x *Version, origin string) *Version {
 	h.Version, h.UpdatedAt = h.Version+1, tx.Time()
 	x.ObjectID, x.Number, x.CreatedAt, x.Origin = h.ID, h.Version, h.UpdatedAt, origin
 	x.CreatedBy, x.OnBehalfOf = tx.Caller.Actor(), tx.Caller.OnBehalfOf()

@@ -124,7 +124,7 @@ func (t *Table[R]) Erase(tx *Tx, k key.Key, scrub func(*R)) (done bool) {
 		if erasable[t.spec.Space.ID] == nil || (scrub == nil) != t.spec.Space.Erases {
 			panic("state: the key space " + t.spec.Space.Name + " is not declared for this kind of erasure")
 		}
-		if _, pending := tx.batch.overlay.get(k); pending || !t.eraseVersions(tx, k, scrub) {
+		if _, pending := tx.batch.overlay.get(k); pending || !eraseVersions(tx, t, k, scrub) {
 			return false
 		}
 	}
@@ -148,7 +148,7 @@ func scrubbed[R any](t *Table[R], k key.Key, b []byte, scrub func(*R)) *R {
 }
 
 // eraseVersions copies the versions of a row and removes their former index keys. It reports whether it has reached all.
-func (t *Table[R]) eraseVersions(tx *Tx, k key.Key, scrub func(*R)) bool {
+func eraseVersions[R any](tx *Tx, t *Table[R], k key.Key, scrub func(*R)) bool {
 	base := tx.batch.base
 	newest, _ := versionAt(base, k, base.Revision())
 	if scrub == nil {

@@ -24,7 +24,7 @@ var wrong = map[string]string{
 	"": "perhaps", "NAME": "a\tb", "HOST": "a:1", "HOST:PORT": "a", "HOST[:PORT]": "8423", "HOST:PORT,...": "a:1,b", "N": "-1", "SIZE": "much", "SHARE": "2",
 	"DURATION": "soon", "URL": "ftp://a", "ADDRESS": "nobody", "ORIGIN,...": "a", "NETWORK,...": "a", "CIDR,...": "10.0.0.0/40", "LEVEL": "loud",
 	"FILE": "missing", "PATH": "missing", "DIR": "file", "KEY": "short", "TOKEN": "none", "PASSWORD": "of nobody", "DOMAIN": "a:1",
-	"WRAPPER,...": "kms:a", "RECIPIENT": "age1",
+	"WRAPPER,...": "kms:a", "RECIPIENT": "age1", "PLACE": "s3://",
 }
 
 // right are settings that make a node.
