@@ -94,7 +94,7 @@ func draft(tx *op.Tx, environment urn.ID, items ...CreateInput) error {
 	for i := 0; i < len(items) && err == nil; i++ {
 		h, data := newHeader(tx, "", items[i].Type, org, HomeOf(environment)), op.TextOf(tx, items[i].Data)
 		if tx.Concealed {
-			_, err = h.askSealed(tx, "", data, reasonOf(tx, items[i].Reason, created))
+			_, err = askSealed(tx, h, "", data, reasonOf(tx, items[i].Reason, created))
 		}
 		if err == nil {
 			err = (&Changed{Header: h, Content: data, Written: true, Draft: true}).check(tx)

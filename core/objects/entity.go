@@ -166,7 +166,7 @@ func (h *Header) returnTo(tx *op.Tx, lifecycle string, from *Version, changed bo
 		return err
 	}
 	if changed {
-		if _, err := h.appendCopy(tx, from, reason, OriginRollback); err != nil {
+		if _, err := appendCopy(tx, h, from, reason, OriginRollback); err != nil {
 			return err
 		}
 	}

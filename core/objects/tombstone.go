@@ -138,7 +138,7 @@ func OnDelete(f DeleteListener) DeleteListener {
 // restore restores a deleted object, with the data of a version as its next one.
 func (h *Header) restore(tx *op.Tx, from *Version, reason op.Text) (*Version, error) {
 	h.Lifecycle = Active
-	x, err := h.appendCopy(tx, from, reason, OriginRestore)
+	x, err := appendCopy(tx, h, from, reason, OriginRestore)
 	if err != nil {
 		return nil, err
 	}
@@ -192,22 +192,22 @@ var Delete = op.NewCommand(Ops, op.Spec[DeleteInput, op.Nothing]{
 	if f := cmp.Or(h.checkStated(tx, in.Version), h.CheckRetention(tx, tx.Time())); f != nil {
 		return op.Nothing{}, f
 	}
-	return op.Nothing{}, h.DeleteFor(tx, reasonOf(tx, in.Reason, ""))
+	return op.Nothing{}, DeleteFor(tx, h, reasonOf(tx, in.Reason, ""))
 })
 
 // Delete deletes an active object and records it. The caller checks the right to it. The reason is not sealed, so it must be a constant.
-func (h *Header) Delete(tx *op.Tx, reason string) { h.delete(tx, &Tombstone{Reason: reason}) }
+func (h *Header) Delete(tx *op.Tx, reason string) { addDeletion(tx, h, &Tombstone{Reason: reason}) }
 
 // DeleteFor is Delete with a reason that the caller wrote.
-func (h *Header) DeleteFor(tx *op.Tx, reason op.Text) error {
-	s, err := h.seal(tx, op.Text{}, reason)
+func DeleteFor(tx *op.Tx, h *Header, reason op.Text) error {
+	s, err := seal(tx, h, op.Text{}, reason)
 	if err == nil {
-		h.delete(tx, &Tombstone{Reason: plainReason(reason), SealedReason: s.Reason})
+		addDeletion(tx, h, &Tombstone{Reason: plainReason(reason), SealedReason: s.Reason})
 	}
 	return err
 }
 
-func (h *Header) delete(tx *op.Tx, t *Tombstone) {
+func addDeletion(tx *op.Tx, h *Header, t *Tombstone) {
 	x := current(tx, h)
 	before := newAuditState(h, x)
 	h.tombstone(tx, t)

@@ -45,7 +45,8 @@ func TestKeysOfACreate(t *testing.T) {
 	}
 }
 
-// Files add no read to the calls for other objects. A get includes one read of the row that counts the redaction rules.
+// Files add no read to the calls for other objects. A get includes one read of the row that counts the redaction rules,
+// and a write two of the row of the sealing; both are cached.
 func TestReadsOfAnObjectWithoutFiles(t *testing.T) {
 	t.Parallel()
 	engine := &testkit.Reads{Engine: memdb.New()}
@@ -56,7 +57,7 @@ func TestReadsOfAnObjectWithoutFiles(t *testing.T) {
 		op   string
 		in   map[string]any
 		most int64
-	}{{"object.create", in, 29}, {"object.update", map[string]any{"id": id, "data": in}, 25}, {"object.get", map[string]any{"id": id}, 16}} {
+	}{{"object.create", in, 31}, {"object.update", map[string]any{"id": id, "data": in}, 27}, {"object.get", map[string]any{"id": id}, 16}} {
 		engine.N.Store(0)
 		if testkit.Call(t, alice, op.Call{Op: c.op}, c.in); engine.N.Load() > c.most {
 			t.Errorf("%s reads %d rows, want at most %d", c.op, engine.N.Load(), c.most)

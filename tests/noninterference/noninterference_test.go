@@ -147,6 +147,7 @@ var exempt = map[string]string{
 	"auth.register":        "needs no account and grants nothing; only the holder of the address can verify it",
 	"auth.resend":          "needs no account, and sends a fixed text",
 	"auth.forgot_password": "needs no account, and sends a fixed text",
+	"erasure.create":       "needs cluster.admin for any subject but the caller",
 	"event.emit":           "its target must be readable; Dan emits events in each scope during Sam's day",
 	"queue.discard":        "owner_id only narrows the jobs that the caller manages",
 	"queue.purge":          "owner_id only narrows the jobs that the caller manages",

@@ -107,6 +107,11 @@ var moves = []move{
 		! rule.bind {"id":"$rul","target_type":"principal","target_id":"$to"}
 		! rule.bind {"id":"$rul","target_type":"object_type","target_id":"note"}
 		rule.bind {"id":"$rul","target_type":"scope","target_id":"$org"}`},
+	{"retention in an organization", inOrg + `
+		rule.create {"name":"$text","rule_type":"retention","effect":"deny","scope_id":"$org","conditions":{"retention":{"action":"delete","after_days":1}}}
+		! rule.bind {"id":"$rul","target_type":"object_type","target_id":"note"}
+		rule.bind {"id":"$rul","target_type":"scope","target_id":"$org"}
+		retention.run {"id":"$rul"}`},
 	{"rule against everything", inScope + `
 		rule.create {"name":"$text","rule_type":"access","effect":"deny","scope_id":"$scp"}
 		rule.bind {"id":"$rul","target_type":"scope","target_id":"$scp"}`},

@@ -27,7 +27,6 @@ import (
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit"
-	"github.com/weir-store/weir/storage/memdb"
 	"github.com/weir-store/weir/worker/mail"
 	"github.com/weir-store/weir/worker/notify"
 	"github.com/weir-store/weir/worker/secretscan"
@@ -127,14 +126,6 @@ func live(t *testing.T, s setting, dan stranger) (r result) {
 		r = w.result
 	})
 	return r
-}
-
-func newStore(t *testing.T, level uint64) *testkit.Solo {
-	t.Helper()
-	if level == system.Level {
-		return testkit.Bare(t, memdb.New())
-	}
-	return testkit.At(t, level)
 }
 
 func newWorld(t *testing.T, s setting, errorf func(string, ...any)) *world {

@@ -13,8 +13,8 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
-// Result describes a run of a rule.
-type Result struct {
+// RunResult describes a run of a rule.
+type RunResult struct {
 	StartedAt  state.Time `cbor:"1,keyasint,omitempty" json:"started_at" doc:"when the run began"`
 	FinishedAt state.Time `cbor:"2,keyasint,omitempty" json:"finished_at" doc:"when it ended"`
 	Count      uint64     `cbor:"3,keyasint,omitempty" json:"count" doc:"the objects that it deleted or purged, or the versions that it cooled"`
@@ -29,8 +29,8 @@ type Schedule struct {
 	// DueAt is the start of the current or the next run; 0 without targets.
 	DueAt    state.Time `cbor:"3,keyasint,omitempty"`
 	Position string     `cbor:"4,keyasint,omitempty"`
-	Current  Result     `cbor:"5,keyasint"`
-	Last     *Result    `cbor:"6,keyasint,omitempty"`
+	Current  RunResult  `cbor:"5,keyasint"`
+	Last     *RunResult `cbor:"6,keyasint,omitempty"`
 }
 
 var (
@@ -79,7 +79,7 @@ type Status struct {
 	RuleID    urn.ID     `json:"rule_id" doc:"the rule"`
 	Running   bool       `json:"running" doc:"whether a run is in progress, or waits for its turn or for cluster.resume"`
 	NextRunAt state.Time `json:"next_run_at,omitzero" doc:"when the next run begins; absent during a run, and if the rule is not bound"`
-	LastRun   *Result    `json:"last_run" doc:"the last complete run; null before the first"`
+	LastRun   *RunResult `json:"last_run" doc:"the last complete run; null before the first"`
 }
 
 func (s *Schedule) status(now state.Time) Status {

@@ -3,6 +3,7 @@ package lifecycle
 import (
 	"context"
 
+	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules/retain"
@@ -91,14 +92,14 @@ func (in *StepInput) Store(ctx context.Context, cold objects.ColdStore) error {
 
 // Step applies a rule to some objects, after it has checked each of them again. A step that does not continue the current run
 // changes nothing.
-var Step = op.NewCommand(Ops, op.Spec[StepInput, Result]{
+var Step = op.NewCommand(Ops, op.Spec[StepInput, RunResult]{
 	Name:    "step",
 	Since:   since,
 	Summary: "Apply a retention rule to some objects.",
 	Access:  op.Internal("delete"),
 	Example: StepInput{RuleID: exampleRule, DueAt: sample.Time, Items: []Item{{ID: sample.Object}}},
-	Undo:    op.Reversible("object.restore, unless the object is purged"),
-}, func(tx *op.Tx, in StepInput) (out Result, _ error) {
+	Undo:    op.Final(fault.Reason("retention-stepped", "a step may purge objects; object.restore returns those that it has only deleted")),
+}, func(tx *op.Tx, in StepInput) (out RunResult, _ error) {
 	s, p := loadSchedule(tx, in.RuleID), loadPolicy(tx, tx.Time(), in.RuleID)
 	if _, paused := system.Paused(tx); paused || s.DueAt == 0 || s.DueAt != in.DueAt || s.DueAt > tx.Time() || s.Position != in.After {
 		return out, nil
@@ -119,14 +120,14 @@ var Step = op.NewCommand(Ops, op.Spec[StepInput, Result]{
 	if in.Last {
 		last := s.Current
 		last.FinishedAt = tx.Time()
-		s.DueAt, s.Position, s.Current, s.Last = last.StartedAt+day, "", Result{}, &last
+		s.DueAt, s.Position, s.Current, s.Last = last.StartedAt+day, "", RunResult{}, &last
 	}
 	schedules.Put(tx.Tx, s)
 	return out, nil
 })
 
 // apply runs the action on an object if it is still due, and counts it.
-func (p *policy) apply(tx *op.Tx, item *Item, position int64, out *Result) error {
+func (p *policy) apply(tx *op.Tx, item *Item, position int64, out *RunResult) error {
 	h, ok := objects.Find(tx, item.ID)
 	if !ok {
 		return nil
