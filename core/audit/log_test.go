@@ -240,8 +240,8 @@ func (l *testLog) rewrite(k key.Key, value []byte) {
 
 type emptyReader struct{}
 
-func (emptyReader) Revision() uint64                          { return 0 }
-func (emptyReader) Get([]byte) ([]byte, error)                { return nil, storage.ErrNotFound }
+func (emptyReader) Revision() uint64           { return 0 }
+func (emptyReader) Get([]byte) ([]byte, error) { return nil, storage.ErrNotFound }
 func (emptyReader) VersionAt([]byte, uint64) (storage.Version, error) {
 	return storage.Version{}, storage.ErrNotFound
 }

@@ -305,7 +305,7 @@ func TestRepeatAfterRestore(t *testing.T) {
 func TestSealingErasesEarlierResults(t *testing.T) {
 	t.Parallel()
 	w := &world{Solo: testkit.New(t), t: t}
-	note := op.JSON(fmt.Sprintf(`{"type":"note","data":{"text":"%s"}}`, planted))
+	note := op.JSON(fmt.Sprintf(`{"type":"note","data":{"text":%q}}`, planted))
 	batch := op.Call{IdempotencyKey: "batch", Items: slices.Repeat([]op.Item{{Op: "object.create", Input: note}}, 3)}
 	repeat := func(call op.Call) error {
 		_, err := w.Admin().Run(t.Context(), &call)

@@ -162,7 +162,7 @@ func (w *world) holders(digests ...op.Digest) map[string]bool {
 		for _, v := range w.dump() {
 			var row any
 			_ = state.Unmarshal(v.Value, &row) // the value of an index is a key
-			both := append(v.Key, v.Value...)
+			both := bytes.Join([][]byte{v.Key, v.Value}, nil)
 			hit := bytes.Contains(both, []byte(planted)) || has(row)
 			for _, d := range digests {
 				hit = hit || bytes.Contains(both, d[:]) || bytes.Contains(both, bytes.ReplaceAll(d[:], []byte{0}, []byte{0, 0xFF}))

@@ -128,9 +128,9 @@ func walkOrg(v state.View, index *state.Index[Header], prefix key.Key, org urn.I
 	if bytes.Compare(after, prefix) > 0 {
 		r.After = after
 	}
-	for more, seek := true, true; ; {
-		rows := index.Open(v, r)
-		for seek = false; more && !seek && rows.Next(); {
+	for more := true; ; {
+		rows, seek := index.Open(v, r), false
+		for more && !seek && rows.Next() {
 			k, h := rows.Key(), rows.Row()
 			if seek = h.OrgID != org; seek {
 				k, h = append(holdingOf(k).key(), 0xFF), nil // after all types

@@ -8,7 +8,7 @@ import (
 	"github.com/weir-store/weir/core/system"
 )
 
-// UploadKeyBinding, followed by the reference, is the binding of the key of an upload.
+// UploadKeyBinding precedes the reference in the binding of the key of an upload.
 const UploadKeyBinding = "file/"
 
 var _ = keys.Hold(contentKeys, func(k *storedKey) *keys.Wrapped { return &k.Wrapped },

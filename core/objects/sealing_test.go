@@ -80,7 +80,7 @@ func (w *writer) answer(as op.Runner, call op.Call) string {
 // change makes one call.
 func (w *writer) change() {
 	n := w.random.IntN(5)
-	data := fmt.Sprintf(`{"n":%d,"pin":"12345%d","text":"%s"}`, n, n%2, planted)
+	data := fmt.Sprintf(`{"n":%d,"pin":"12345%d","text":%q}`, n, n%2, planted)
 	w.digests = append(w.digests, sha256.Sum256([]byte(data)))
 	reason := []string{"", `,"reason":"` + planted + `"`}[w.random.IntN(2)]
 	if len(w.ids) < 4 {
@@ -103,8 +103,10 @@ func (w *writer) change() {
 		one("object.create_many", `{"items":[{"type":"memo","data":`+data+reason+`},{"type":"note","data":`+data+`}]}`),
 		one("object.import", `{"items":[{"type":"note","id":"`+id+`","data":`+data+reason+`},{"type":"note","data":`+data+`}]}`),
 		{Items: []op.Item{
-			{Op: "object.create", Input: op.JSON(`{"type":"note","data":` + data + `}`)}, {Op: "object.delete", Input: op.JSON(first + `}`)},
-			{Op: "object.restore", Input: op.JSON(first + `}`)}, {Op: "object.patch", Input: op.JSON(first + `,"patch":{"pin":null}}`)},
+			{Op: "object.create", Input: op.JSON(`{"type":"note","data":` + data + `}`)},
+			{Op: "object.delete", Input: op.JSON(first + `}`)},
+			{Op: "object.restore", Input: op.JSON(first + `}`)},
+			{Op: "object.patch", Input: op.JSON(first + `,"patch":{"pin":null}}`)},
 		}},
 	}
 	call := all[w.random.IntN(len(all))]
@@ -124,9 +126,14 @@ func (w *writer) reads(revisions []uint64) (all []string) {
 		for i, id := range w.ids {
 			of := `{"id":"` + id + `"`
 			for _, read := range [][2]string{
-				{"object.get", of + `,"include":"tombstoned"}`}, {"object.get", of + `,"version":3}`}, {"object.versions", of + `}`},
-				{"object.versions", of + `,"order":"-version","limit":2}`}, {"object.get_tombstone", of + `}`}, {"object.diff", of + `,"from":1,"to":2}`},
-				{"temporal.reconstruct", `{"entity":"object","id":"` + id + `"}`}, {"temporal.history", `{"entity":"object","id":"` + id + `","limit":3}`},
+				{"object.get", of + `,"include":"tombstoned"}`},
+				{"object.get", of + `,"version":3}`},
+				{"object.versions", of + `}`},
+				{"object.versions", of + `,"order":"-version","limit":2}`},
+				{"object.get_tombstone", of + `}`},
+				{"object.diff", of + `,"from":1,"to":2}`},
+				{"temporal.reconstruct", `{"entity":"object","id":"` + id + `"}`},
+				{"temporal.history", `{"entity":"object","id":"` + id + `","limit":3}`},
 				{"object.list", `{"search":"planted","filter":"data.n = ` + strconv.Itoa(i) + `"}`},
 			} {
 				call := op.Call{Op: read[0], Input: op.JSON(read[1]), At: strconv.FormatUint(revision, 10)}

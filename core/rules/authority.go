@@ -70,7 +70,8 @@ func findManaged(tx *op.Tx, id urn.ID, action string) (*row, error) {
 	if err := r.checkAuthority(tx.View(), action); err != nil {
 		return r, err
 	}
-	return r, r.checkRetainer(tx.View(), r.retentionOrg(tx), true)
+	refused := r.checkRetainer(tx.View(), r.retentionOrg(tx), true)
+	return r, refused
 }
 
 // readable reports whether the caller may read the rule: its administrators and auditors.

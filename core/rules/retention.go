@@ -6,6 +6,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules/retain"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/org"
 	"github.com/weir-store/weir/core/urn"
@@ -83,7 +84,7 @@ func (r *row) checkRetentionTarget(v *op.View, t target) error {
 func RequireRetention(v *op.View, id urn.ID, action string) error {
 	r, ok := find(v.Now, id)
 	if !ok || !r.inOrg(v) {
-		return op.NotFound()
+		return system.MissingTarget(v, action, op.Target{Entity: Entity, ID: id})
 	}
 	if err := r.checkAuthority(v, action); err != nil {
 		return err

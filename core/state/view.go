@@ -26,8 +26,8 @@ type View interface {
 }
 
 // Newest returns the newest state behind a view of the past, or else v. past reports which.
-func Newest(v View) (newest View, past bool) {
-	if newest = v.later(); newest != nil {
+func Newest(v View) (_ View, past bool) {
+	if newest := v.later(); newest != nil {
 		return newest, true
 	}
 	return v, false

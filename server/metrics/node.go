@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
-	"github.com/weir-store/weir/core/erasure"
 
 	"github.com/weir-store/weir/cluster"
 	"github.com/weir-store/weir/cluster/blobs"
@@ -15,6 +14,7 @@ import (
 	"github.com/weir-store/weir/core/backups"
 	"github.com/weir-store/weir/core/connector"
 	"github.com/weir-store/weir/core/deployments"
+	"github.com/weir-store/weir/core/erasure"
 	"github.com/weir-store/weir/core/identity/impersonation"
 	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/objects/lifecycle"

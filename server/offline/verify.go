@@ -82,7 +82,8 @@ func (v *Verification) Run(ctx context.Context) (report *Report, err error) {
 	if err := report.readChunks(ctx, u, v); err != nil {
 		return nil, err
 	}
-	return report, report.look(ctx, u, v.Progress)
+	err = report.look(ctx, u, v.Progress)
+	return report, err
 }
 
 // transfer returns a function that adds bytes to the progress of a step.
