@@ -90,7 +90,7 @@ func (h *Header) checkAgain(tx *op.Tx) error {
 // draft asks the questions of new objects.
 func draft(tx *op.Tx, environment urn.ID, items ...CreateInput) error {
 	environment = cmp.Or(environment, tx.Caller.Confinement())
-	org, err := orgOfNew(tx, environment)
+	org, err := expectedOrg(tx.Rehearsal.View, environment)
 	for i := 0; i < len(items) && err == nil; i++ {
 		h, data := newHeader(tx, "", items[i].Type, org, HomeOf(environment)), op.TextOf(tx, items[i].Data)
 		if tx.Concealed {
@@ -117,13 +117,24 @@ func Checked(v *op.View, id urn.ID) bool {
 // environment, which may be empty.
 func CheckedNew(v *op.View, environment urn.ID) func(typ string) bool {
 	org := v.OrgID()
-	if environment = cmp.Or(environment, v.Caller.Confinement()); environment != "" {
-		org, _ = OrgOfEnvironment(v, environment) // the handler returns the error
-	} else if known, ok := v.Authorizer.(op.Organizations); ok && org == "" {
-		org, _ = known.OrgOfNew(v, v.Caller.ID, "", v.Time)
-	}
-	if org == op.Personal {
-		org = ""
+	if environment = cmp.Or(environment, v.Caller.Confinement()); environment != "" || org == "" || org == op.Personal {
+		org, _ = expectedOrg(v, environment) // the handler returns the error
 	}
 	return func(typ string) bool { return checked(v, typ, org) }
+}
+
+// expectedOrg is orgOfNew outside of a transaction, where the memberships of the caller are cached.
+func expectedOrg(v *op.View, environment urn.ID) (urn.ID, error) {
+	if environment != "" {
+		return OrgOfEnvironment(v, environment)
+	}
+	known, ok := v.Authorizer.(op.Organizations)
+	if !ok {
+		return "", nil
+	}
+	org, f := known.OrgOfNew(v.View, v.Caller.ID, v.OrgID(), v.Time)
+	if f != nil {
+		return "", f
+	}
+	return org, nil
 }

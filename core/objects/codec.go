@@ -1,6 +1,7 @@
 package objects
 
 import (
+	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -76,6 +77,55 @@ func (x *Version) EncodeRow() []byte {
 		w.Bytes(12, x.SealedReason)
 	}
 	return w.Encoded
+}
+
+// EncodeRow implements state.RowEncoder.
+func (k *storedKey) EncodeRow() []byte {
+	w := state.NewMemberWriter(make([]byte, 0, 16+len(k.Ref)+len(k.Sealed)+len(k.Wrapped)))
+	w.Text(1, k.Ref)
+	w.Text(2, string(k.Sealed))
+	optional(&w, 3, urn.ID(k.Wrapped))
+	return w.Encoded
+}
+
+// encode is state.Marshal, without reflection for the data of an ordinary version.
+func (s *sealed) encode() ([]byte, error) {
+	if s.DataKey != nil || s.File != nil || s.Reason != nil || s.Size == 0 {
+		return state.Marshal(s)
+	}
+	w := state.NewMemberWriter(make([]byte, 0, 80+len(s.Key)+len(s.Bytes)))
+	optional(&w, 1, urn.ID(s.Key))
+	w.Bytes(4, s.Commitment)
+	w.Uint(5, s.Size)
+	w.Bytes(6, s.Digest)
+	w.Bytes(7, s.Bytes)
+	return w.Encoded, nil
+}
+
+// decode reverses encode. The result refers to b.
+func (s *sealed) decode(b []byte) error {
+	r := state.NewMemberReader(b)
+	r.Fields(func(number uint64) {
+		switch number {
+		case 1:
+			s.Key = keys.Wrapped(r.Text())
+		case 4:
+			s.Commitment = r.Bytes()
+		case 5:
+			s.Size = r.Uint()
+		case 6:
+			s.Digest = r.Bytes()
+		case 7:
+			s.Bytes = r.Bytes()
+		default:
+			r.Fail()
+		}
+	})
+	if r.Done() {
+		return nil
+	}
+	*s = sealed{}
+	return state.Unmarshal(b, s)
 }
 
 func optional(w *state.MemberWriter, number uint64, text urn.ID) {

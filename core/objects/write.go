@@ -7,7 +7,6 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -129,7 +128,7 @@ func seal(tx *op.Tx, h *Header, data, reason op.Text) (s sealed, err error) {
 	if err != nil {
 		return s, err
 	}
-	if err := state.Unmarshal(answer, &s); err != nil {
+	if err := s.decode(answer); err != nil {
 		return s, err
 	}
 	if s.storeKey(tx, h.ID) != nil {
@@ -176,7 +175,7 @@ func askSealed(tx *op.Tx, h *Header, wrapped keys.Wrapped, data, reason op.Text)
 			}
 			s.setReason(k, random[nonceSize:2*nonceSize], text)
 		}
-		return state.Marshal(&s)
+		return s.encode()
 	})
 }
 
