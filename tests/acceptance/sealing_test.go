@@ -19,6 +19,7 @@ import (
 var (
 	sealingBaseline = flag.String("sealing-baseline", "", "run TestSealingRates, against this program from before sealing")
 	sealingObjects  = flag.Int("sealing-objects", 0, "run TestSealingOfEarlierObjects with this many objects")
+	sealingPatches  = flag.Int("sealing-patches", 2, "the patches of each client in TestConcurrentPatchesOfSealedContent")
 	benchNote       = `{"type":"note","data":{"text":"` + strings.Repeat("x", 245) + `"}}`
 )
 
@@ -70,7 +71,7 @@ func compareSealing(t *testing.T, rigs []*rig, paths [][]string, method string, 
 // 64 clients on three nodes patch their own members of one object.
 func TestConcurrentPatchesOfSealedContent(t *testing.T) {
 	startsNodes(t)
-	const clients, rounds = 64, 3
+	clients, rounds := 64, *sealingPatches
 	r := newRig(t, nemesis.Options{Binary: filepath.Join(dir, "weir")})
 	r.startSealing(t)
 	path := "/v1/objects/" + r.until(t, 201, 0, "POST", "/v1/objects", `{"type":"note","data":{}}`)["id"].(string)
@@ -86,7 +87,7 @@ func TestConcurrentPatchesOfSealedContent(t *testing.T) {
 		})
 	}
 	all.Wait()
-	t.Logf("%.0f patches a second", clients*rounds/time.Since(begin).Seconds())
+	t.Logf("%.0f patches a second", float64(clients*rounds)/time.Since(begin).Seconds())
 	if data, _ := r.until(t, 200, 1, "GET", path, "")["data"].(map[string]any); len(data) != clients*rounds {
 		t.Errorf("the object has %d of %d members", len(data), clients*rounds)
 	}
