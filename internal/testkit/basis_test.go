@@ -85,6 +85,9 @@ func (l *interceptedLog) Confirm(context.Context) error {
 	return nil
 }
 
+// WaitRevision is a read round for the hooks, since one of both precedes each further attempt.
+func (l *interceptedLog) WaitRevision(ctx context.Context, _ uint64) error { return l.Confirm(ctx) }
+
 func (p *scenarioStore) intercept() *interceptedLog {
 	l := &interceptedLog{Solo: p.Solo}
 	p.Configure(func(c *gateway.Config) { c.Log = l })

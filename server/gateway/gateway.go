@@ -350,10 +350,21 @@ func runCharged(ctx context.Context, g *Gateway, call *op.Call, caller op.Caller
 		if attempt == maxAttempts {
 			return nil, err
 		}
-		if err := g.config.Log.Confirm(ctx); err != nil {
+		if err := catchUp(ctx, g.config.Log, c); err != nil {
 			return nil, err
 		}
 	}
+}
+
+// catchUp waits for the state that has outdated a command. A read round would also wait for the rejected entry itself, of whose
+// commit an idle follower learns only after Raft's CommitTimeout.
+func catchUp(ctx context.Context, log Log, c *command) error {
+	if c == nil || c.rejectedAt == 0 {
+		return log.Confirm(ctx)
+	}
+	revision := c.rejectedAt
+	c.rejectedAt = 0
+	return log.WaitRevision(ctx, revision)
 }
 
 // maxAttempts bounds how often a command is prepared, if another node stored a data key or a secret first, and how often the
@@ -377,6 +388,7 @@ func (g *Gateway) commit(ctx context.Context, call *op.Call, caller op.Caller, c
 	}
 	if rejected != nil {
 		g.authorizer.countDenied(caller, rejected)
+		c.rejectedAt = outcome.Revision
 		return nil, rejected
 	}
 	reply, err := g.replies.reply(ctx, call, c, outcome)

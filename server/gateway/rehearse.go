@@ -51,14 +51,12 @@ func (r *rehearsals) setBasis(ctx context.Context, c *command) (changed bool, er
 	if err != nil {
 		return false, err
 	}
-	again := refusal != nil // only a confirmed state may refuse a command
 	if r.leave == nil && refusal == nil && len(r.basis) > 0 {
-		if r.leave, err = r.turns.take(ctx, c.object(), r.outdated); err != nil {
-			return false, err
+		if r.leave, err = r.turns.take(ctx, c.object(), r.outdated); err == nil && r.leave != nil {
+			refusal, err = r.rehearse(ctx, c, fsm.Rehearse)
 		}
-		again = r.leave != nil
 	}
-	if again {
+	if refusal != nil { // only a confirmed state may refuse a command
 		if err = r.environment.log.Confirm(ctx); err == nil {
 			refusal, err = r.rehearse(ctx, c, fsm.Rehearse)
 		}

@@ -32,6 +32,8 @@ type command struct {
 	oneTime []string
 	// unscanned is the first fingerprint that the leak scan did not know; 0 if there was no scan.
 	unscanned uint64
+	// rejectedAt is the revision of the state that has rejected the last attempt; 0 if it was not proposed.
+	rejectedAt uint64
 	// texts are the content that entry lacks, and written the data that the last rehearsal has sealed, by their commitment.
 	texts   [][]byte
 	written map[[32]byte][]byte
