@@ -57,6 +57,7 @@ import (
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/temporal"
 	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/tenancy/billing"
 	"github.com/weir-store/weir/core/tenancy/invitation"
 	"github.com/weir-store/weir/core/tenancy/org"
 	"github.com/weir-store/weir/core/tenancy/setting"
@@ -102,6 +103,10 @@ func Sets() []*op.Set {
 		org.Ops,
 		invitation.Ops,
 		share.Ops,
+		billing.Plans,
+		billing.Subscriptions,
+		billing.Usage,
+		billing.Invoices,
 		auth.Ops,
 		mfa.Ops,
 		oidc.Ops,

@@ -8,7 +8,6 @@ import (
 	"github.com/weir-store/weir/core/compliance"
 	"github.com/weir-store/weir/core/notifications"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/rules/quota"
 	"github.com/weir-store/weir/core/rules/ratelimit"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/fsm/entry"
@@ -43,7 +42,7 @@ type Guard func(tx *op.Tx) error
 
 // New returns a machine for the state in the engine.
 func New(engine storage.Engine, catalog *op.Catalog, sight op.Authorizer, guards ...Guard) (*Machine, error) {
-	m := &Machine{engine: engine, catalog: catalog, sight: sight, guards: append([]Guard{checkAudited, ratelimit.Guard, quota.Guard, notifications.Guard, compliance.Guard}, guards...)}
+	m := &Machine{engine: engine, catalog: catalog, sight: sight, guards: append([]Guard{checkAudited, ratelimit.Guard, notifications.Guard, compliance.Guard}, guards...)}
 	if err := m.Reload(); err != nil {
 		return nil, err
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/rules/quota"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy/growth"
@@ -64,6 +65,10 @@ func (m *Machine) run(b *state.Batch, c *entry.Command) (out entry.Outcome, err 
 			tx.Drop()
 			return entry.Reject(b.Head().Revision, f)
 		}
+	}
+	if f := quota.Enforce(otx); f != nil { // before the audit entries, to which it may add
+		tx.Drop()
+		return entry.Reject(b.Head().Revision, f)
 	}
 	out = entry.Outcome{Revision: tx.Revision(), Outputs: outputs}
 	if _, f := audit.Append(tx, caller, c.RequestID, c.Trace, otx.Records()); f != nil {

@@ -60,6 +60,7 @@ func (l *leaderTasks) tasks(store *gateway.Gateway, catalog *op.Catalog) []runne
 		secretscan.Task(store),
 		unique.Task(store),
 		sealing.Task(store),
+		worker.Recount(store),
 		retention.Task(store),
 		retention.Sweeper(store),
 		erasure.Task(store),

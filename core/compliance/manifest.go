@@ -34,6 +34,7 @@ var layers = []layer{
 	{4, "tenancy/org", "organizations", []uint64{1, 3, 4, 5, 7, 8, 9}},
 	{4, "tenancy/setting", "settings", []uint64{3, 4, 5, 8, 9}},
 	{4, "tenancy/share", "share links", []uint64{3, 4, 5, 8, 9, 10}},
+	{4, "tenancy/billing", "billing", []uint64{3, 4, 5, 8, 9}},
 	{5, "rules", "rules", []uint64{1, 4, 5, 6, 8, 9}},
 	{5, "access", "access decisions", []uint64{2, 3, 6, 7}},
 	{6, "audit", "audit", []uint64{4, 5, 10}},

@@ -18,6 +18,7 @@ import (
 	"github.com/weir-store/weir/core/secrets/leak"
 	"github.com/weir-store/weir/core/secrets/rotation"
 	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/tenancy/billing"
 )
 
 // source is an entity whose audit entries are events of the types <entity>.<word>.
@@ -45,6 +46,7 @@ var sources = []source{
 	{"identifier", "An identifier of a user", "", "created updated revoked restored"},
 	{"impersonation", "An impersonation", "impersonation.get", "started stopped restored"},
 	{"invitation", "An invitation", "invitation.get", "created accepted declined revoked expired restored"},
+	{billing.EntityInvoice, "An invoice", "", "finalized"},
 	{"job", "A job", "job.get", "created completed dead cancelled"},
 	{"join_token", "A join token", "", "created updated revoked restored"},
 	{"limit", "A rate limit", "", "updated restored"},
@@ -56,11 +58,12 @@ var sources = []source{
 	{"object", "An object", "object.get", "created updated deleted purged transferred promoted restored " + stageChanged},
 	{"object_type", "An object type", "object_type.get", "updated restored"},
 	{"oidc_provider", "An identity provider", "", "created updated revoked restored"},
+	{billing.EntityPlan, "A plan", "", "created updated restored"},
 	{"principal", "A principal", "principal.get", "created updated lifecycle_changed unlocked restored"},
 	{"principal_relationship", "A relationship between principals", "relationship.get", "created updated revoked restored"},
 	{"projection", "A share of an object into a scope", "", "created revoked restored"},
 	{"queue", "A queue of jobs", "queue.get", "updated paused resumed restored"},
-	{"quota", "The quota of an organization", "quota.get", "updated restored"},
+	{"quota", "The quota of an organization", "quota.get", "updated warning reached restored"},
 	{"read_policy", "A read audit policy", "", "updated restored"},
 	{"registry", "The registry", "", "lifecycle_changed restored"},
 	{"registry_entry", "A registry entry", "registry.get", "created updated lifecycle_changed unregistered restored"},
@@ -75,6 +78,7 @@ var sources = []source{
 	{"session", "A session", "", "created updated revoked restored"},
 	{"setting", "A setting of a scope", "", "updated deleted restored"},
 	{"share", "A share link", "share.get", "created used revoked restored"},
+	{billing.EntitySubscription, "The subscription of an organization", "", "updated restored"},
 	{"tuple", "A relationship tuple", "", "created updated deleted restored"},
 	{"tuple_rules", "The set of relation rules of a type", "tuple_rule.get", "updated restored"},
 	{unique.Entity, "A unique constraint", "", "created activated failed updated deleted restored"},
@@ -109,6 +113,7 @@ var verbs = map[string][]string{
 	"erased":          {"erasure_records"},
 	"expired":         {"invitation_expire", "expire"},
 	"failed":          {unique.ActionFail, "erasure_fail", deployments.ActionFail},
+	"finalized":       {billing.ActionFinalize},
 	"finished":        {"finish"},
 	"hidden":          {"hide"},
 	"leak_detected":   {leak.Action},
@@ -117,6 +122,7 @@ var verbs = map[string][]string{
 	"postponed":       {"postpone"},
 	"promoted":        {objects.ActionPromote},
 	"purged":          {objects.ActionPurge},
+	"reached":         {billing.ActionReach},
 	"rejected":        {"reject", deployments.ActionCheck},
 	"repinned":        {"repin"},
 	"restored":        {"rollback", "restore"},
@@ -136,6 +142,7 @@ var verbs = map[string][]string{
 	"unregistered":    {"unregister"},
 	"updated":         {"update", "scope_modify", environments.ActionSuspend, environments.ActionResume, environments.ActionComplete, environments.ActionSnapshot, "rotate_secret", "connector_pair", secrets.ActionRotate, secrets.ActionTransfer, secrets.ActionDestroy, secrets.ActionPolicy, rotation.ActionStart},
 	"used":            {"share_use"},
+	"warning":         {billing.ActionWarn},
 }
 
 // changes lists the actions that create, update or end a record.
@@ -147,6 +154,8 @@ func Silent(entry *chain.Entry) bool {
 	case "audit", "trace_batch", "mail", "outbox", "deadline", "retention", "webhook_report": // bookkeeping of the cluster
 		return true
 	case audit.EntityStatement, "connector_identity": // messages to partners; All returns the changes that they list
+		return true
+	case billing.EntityUsage: // applications send these at a high rate, and know them
 		return true
 	case "notification": // rules would otherwise match their own results
 		return true

@@ -11,6 +11,7 @@ import (
 	"github.com/weir-store/weir/core/secrets/leak"
 	"github.com/weir-store/weir/core/temporal"
 	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/tenancy/billing"
 	"github.com/weir-store/weir/core/tenancy/invitation"
 	"github.com/weir-store/weir/core/tenancy/share"
 	"github.com/weir-store/weir/core/urn"
@@ -47,6 +48,10 @@ func hasAccess(v *op.View, e *Event) bool {
 		return succeeds(v, invitation.Get, invitation.Input{ID: e.TargetID})
 	case share.EntityShare:
 		return succeeds(v, share.Get, share.GetInput{ID: e.TargetID})
+	case billing.EntityInvoice, billing.EntityQuota:
+		if e.Entry.AfterDigest == "" { // a final invoice, or a threshold
+			return succeeds(v, billing.ListSubscriptions, billing.ListInput{OrgInput: billing.OrgInput{ID: e.TargetID}, Paging: op.Paging{Limit: 1}})
+		}
 	case secrets.Entity: // only managers learn where a value was found
 		if e.Entry.Action != leak.Action {
 			return succeeds(v, secrets.Get, secrets.Input{ID: e.TargetID})

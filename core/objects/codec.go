@@ -32,6 +32,12 @@ func (h *Header) EncodeRow() []byte {
 	if h.ErasedAt != 0 {
 		w.Time(15, h.ErasedAt)
 	}
+	if h.Bytes != 0 {
+		w.Uint(16, h.Bytes)
+	}
+	if h.Earlier != 0 {
+		w.Uint(17, h.Earlier)
+	}
 	return w.Encoded
 }
 

@@ -66,6 +66,12 @@ func CreateFile(tx *op.Tx, parent *Header, data op.Text) (*Header, error) {
 	return file, nil
 }
 
+// AddUpload adds the size of an upload to Header.Bytes, after the version that it wrote.
+func AddUpload(tx *op.Tx, file *Header, size int64) {
+	file.Bytes += uint64(size) //nolint:gosec // not negative
+	headers.Put(tx.Tx, withoutInherited(file))
+}
+
 // Show returns the newest version of an object as a response.
 func Show(v *op.View, h *Header) Object { return newObject(v, h, current(v, h)) }
 

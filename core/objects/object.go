@@ -5,6 +5,7 @@ package objects
 
 import (
 	"cmp"
+	"iter"
 
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -55,7 +56,25 @@ type Header struct {
 	ParentID urn.ID `cbor:"14,keyasint,omitempty"`
 	// ErasedAt is the time of the purge. Find also sets it for the files of a purged object.
 	ErasedAt state.Time `cbor:"15,keyasint,omitempty"`
+	// Bytes is the size of all versions after Unsummed, and for a file also of its uploads. It is 0 for an import.
+	Bytes uint64 `cbor:"16,keyasint,omitempty"`
+	// Earlier is Unsummed once Bytes is set.
+	Earlier uint64 `cbor:"17,keyasint,omitempty"`
 }
+
+// SinceBytes is the feature level from which Header.Bytes is maintained.
+const SinceBytes = 11
+
+// Unsummed returns the number of versions from before the feature level SinceBytes.
+func (h *Header) Unsummed() uint64 {
+	if h.Bytes == 0 {
+		return h.Version
+	}
+	return h.Earlier
+}
+
+// After returns the headers of all objects and files after an ID, which may be empty. Files lack the properties of their parent.
+func After(v state.View, id urn.ID) iter.Seq[*Header] { return headers.After(v, id) }
 
 // Version is one immutable state of an object's data.
 type Version struct {
@@ -98,6 +117,7 @@ type Body struct {
 
 var headers = state.NewTable(state.Spec[Header]{
 	Space:     key.Object,
+	Watched:   true,
 	Cacheable: state.AlwaysCacheable[Header],
 	Key:       func(h *Header) key.Key { return state.Key(key.Object, h.ID) },
 	References: func(h *Header, to func(key.Key)) {

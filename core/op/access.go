@@ -366,6 +366,8 @@ type Access struct {
 	exempt Permission
 	// rulesInHandler operations check the rules themselves.
 	rulesInHandler bool
+	// imposed operations ignore the rules of their target for holders of a permission.
+	imposed bool
 	// always selects the calls that need no level, and that no rule can deny.
 	always func(v *View, in any) bool
 	// auditAction is the action under which the audit trail records a denial.
@@ -469,6 +471,13 @@ func (a Access) Impersonable() Access {
 // they can always remove rules.
 func (a Access) BeyondRules(p Permission) Access {
 	a.exempt = p
+	return a
+}
+
+// Imposed exempts holders of the permissions from the rules and rate limit rules that are bound to the target, so that the members of
+// an organization cannot obstruct its host. Rules about the caller still apply.
+func (a Access) Imposed() Access {
+	a.imposed = true
 	return a
 }
 

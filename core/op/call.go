@@ -340,7 +340,11 @@ type Excess struct {
 }
 
 // Exceed adds a warning about an exceeded soft quota to the reply. It is not part of the state.
-func (tx *Tx) Exceed(e Excess) { tx.exceeded = append(tx.exceeded, e) }
+func (tx *Tx) Exceed(e Excess) {
+	if !slices.Contains(tx.exceeded, e) {
+		tx.exceeded = append(tx.exceeded, e)
+	}
+}
 
 // Exceeded returns the soft quotas to warn the caller about.
 func (tx *Tx) Exceeded() []Excess { return tx.exceeded }

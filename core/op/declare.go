@@ -109,7 +109,7 @@ type Spec[In, Out any] struct {
 	NeedsBasis func(v *View, in any) bool
 	// Draft asks the questions of the handler at a lower cost. It replaces the first rehearsal of a call with one operation.
 	Draft func(tx *Tx, in any) error
-	// SeparateItems marks a command whose member items has parts that fail separately. The receiving node removes invalid items
+	// SeparateItems marks a command whose only required list has parts that fail separately. The receiving node removes invalid items
 	// and those with a secret, and lists them in the prepared member refused, a []RefusedItem.
 	SeparateItems bool
 	// Screen checks a command on the receiving node against a confirmed state, with the input in
@@ -232,6 +232,8 @@ type Operation struct {
 	Action string
 	// Open operations need no credential. Internal operations are only for the cluster itself.
 	Open, Internal bool
+	// Imposed is set by Access.Imposed.
+	Imposed bool
 	// Need is the access level that the operation requires on its target.
 	Need Level
 	// Permissions are the cluster permissions that allow the operation; any one is sufficient.
@@ -290,7 +292,7 @@ func classOf(o *Operation) string {
 // setAccess sets the access rule of an operation and the fields that follow from it.
 func setAccess(o *Operation, a Access) {
 	o.rule, o.By, o.Action, o.Need, o.Permissions = a, accessKinds[a.kind], a.action, a.need, slices.Clip(a.permissions)
-	o.Open, o.Internal = a.kind == ruleOpen, a.kind == ruleSystem
+	o.Open, o.Internal, o.Imposed = a.kind == ruleOpen, a.kind == ruleSystem, a.imposed
 	o.Class, o.Rights = classOf(o), usualRights(o)
 	if a.special != nil {
 		o.Rights += "; also " + a.specialFor
@@ -375,7 +377,11 @@ func authorize(o *Operation, v View, in any) *Decision {
 	if r.rulesInHandler || r.exempt != "" && v.Caller.Holds(r.exempt) {
 		return d
 	}
-	if rule, denied := v.Authorizer.DeniedByRule(v.Now, v.request(r.action, r.need, TargetOf(o, in))); denied {
+	target := TargetOf(o, in)
+	if r.imposed {
+		target = Target{}
+	}
+	if rule, denied := v.Authorizer.DeniedByRule(v.Now, v.request(r.action, r.need, target)); denied {
 		return &Decision{Visible: true, DeniedBy: rule}
 	}
 	return d

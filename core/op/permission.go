@@ -22,6 +22,8 @@ const (
 	ImpersonateWrite Permission = "admin.impersonate.write"
 	ManageKeys       Permission = "apikey.manage"
 	Operate          Permission = "ops.manage"
+	ReadBilling      Permission = "billing.read"
+	WriteBilling     Permission = "billing.write"
 	ReadOps          Permission = "ops.read"
 	ReadStale        Permission = "ops.stale_read"
 	ReadOrgs         Permission = "org.read"
@@ -53,6 +55,8 @@ var permissions = []PermissionInfo{
 	{ImpersonateWrite, "Also make changes while impersonating a user.", "identity", 4, "", "Change things in their name, too."},
 	{ManageKeys, "List and revoke all API keys, and create keys for principals with no more permissions than your own. The owner must accept such a key before it works.", "identity", 4, "", "See and revoke everybody's keys, and make keys for those who may do no more than you: they work once their owner accepts them."},
 	{ReadAudit, "Read, export and verify the whole audit trail.", "audit", 1, "", "Read the whole audit trail, export and verify it."},
+	{ReadBilling, "View all plans, and the usage, subscriptions and invoices of all organizations.", "tenancy", 11, "", ""},
+	{WriteBilling, "Set plans and subscriptions, and record usage.", "tenancy", 11, "", ""},
 	{Administer, "Administer the cluster: includes all permissions except audit.read, job.work, org.host and tuples.write, and can grant any.", "cluster", 1, "", "Run the cluster: whatever another permission opens but audit.read, org.host and tuples.write, and give any."},
 	{WorkJobs, "Reserve and finish jobs of every principal.", "scheduling", 9, "", ""},
 	{Operate, "Manage maintenance mode, circuit breakers, limits, log levels and leadership. Gives no access to stored data.", "cluster", 4, "", "Maintenance, circuits, limits, log levels and leadership; nothing that people have stored."},

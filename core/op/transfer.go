@@ -33,6 +33,8 @@ type Admission struct {
 	Digest string
 	// Refusal rejects the call, unless it repeats an earlier one.
 	Refusal error
+	// Fits, unless nil, returns the Refusal of a body with at least a number of bytes.
+	Fits func(size int64) error
 	// UploadID is set if the body continues an upload. Resume then has its key, offset and hash.
 	UploadID urn.ID
 	Resume   Stored

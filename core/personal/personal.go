@@ -67,6 +67,8 @@ type Rows[R any] struct {
 	Clear func(r *R)
 	// ID replaces the field ID.
 	ID func(r R) urn.ID
+	// ByOrg marks a table whose keys begin with the organization that Of compares. Only the rows of the subject are then searched.
+	ByOrg bool
 	// Late rows are erased after the rows of all other tables, which need them or which they refer to.
 	Late bool
 }
@@ -116,7 +118,14 @@ func (t *table[R]) pending(s *Subject, k key.Key, r *R) bool {
 }
 
 func (t *table[R]) Find(s *Subject, after key.Key, limit int, found func(key.Key) bool) key.Key {
-	rows := t.stored.Open(s.View, state.Range{Prefix: t.stored.Key(), After: after})
+	prefix := t.stored.Key()
+	if t.ByOrg {
+		if !urn.IsValid(s.ID, urn.PrefixOrg) {
+			return nil
+		}
+		prefix = t.stored.Key(s.ID)
+	}
+	rows := t.stored.Open(s.View, state.Range{Prefix: prefix, After: after})
 	defer rows.Close()
 	for rows.Next() {
 		k := rows.Key()

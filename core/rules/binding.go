@@ -145,6 +145,8 @@ type counts struct {
 	// Redactions is the number of rules that hide fields, and RedactedPrincipals counts their entries in the lists of principals.
 	Redactions         uint64 `cbor:"4,keyasint,omitempty"`
 	RedactedPrincipals uint64 `cbor:"5,keyasint,omitempty"`
+	// CreatorQuotas is the number of quota rules of the cluster that have an effect.
+	CreatorQuotas uint64 `cbor:"6,keyasint,omitempty"`
 }
 
 var countTable = state.NewTable(state.Spec[counts]{

@@ -21,12 +21,13 @@ type ruleContent struct {
 	Conditions op.JSON `json:"conditions"`
 	Lifecycle  string  `json:"lifecycle"`
 	Hides      bool    `json:"hides,omitempty"`
+	Limits     bool    `json:"limits,omitempty"`
 }
 
 func knownRule(_ state.View, r *row) op.EntityState {
 	return op.EntityState{
 		ScopeID: r.ScopeID, Version: r.Changes, Ended: r.Lifecycle == Archived, State: r.shown(),
-		Content: ruleContent{r.Body.Effect, r.Body.Priority, r.Body.conditions(), r.Lifecycle, len(r.Body.Hide) > 0},
+		Content: ruleContent{r.Body.Effect, r.Body.Priority, r.Body.conditions(), r.Lifecycle, len(r.Body.Hide) > 0, r.Body.Quota != nil},
 	}
 }
 

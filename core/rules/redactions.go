@@ -167,6 +167,8 @@ func WithoutEffect(v state.View, id urn.ID) string {
 	case !ok || r.Lifecycle != Active || r.hides():
 	case r.Type == "feature_flag":
 		return "rules of the type feature_flag have no effect; store the flag as the setting flag.NAME of a scope, and archive the rule"
+	case r.Type == TypeQuota:
+		return r.quotaWithoutEffect(v)
 	case r.Type != TypeRedaction:
 	case len(canon.Peek(r.Body.Other, memberRedactions)) > len("{}"):
 		return "the redaction rule has no effect, because it was written before feature level 11; check its conditions, and save them with rule.update"

@@ -72,6 +72,8 @@ type body struct {
 	When  conditions        `cbor:"3,keyasint,omitempty"`
 	Other op.JSON           `cbor:"4,keyasint,omitempty"`
 	Hide  []redaction.Field `cbor:"5,keyasint,omitempty"`
+	// Quota has the parsed conditions of a quota rule with an effect.
+	Quota *quotaTerms `cbor:"6,keyasint,omitempty"`
 }
 
 func (b *body) conditions() op.JSON {
@@ -82,7 +84,8 @@ func (b *body) conditions() op.JSON {
 }
 
 func (b *body) equal(c *body) bool {
-	return b.Effect == c.Effect && b.Priority == c.Priority && string(b.conditions()) == string(c.conditions()) && len(b.Hide) == len(c.Hide)
+	return b.Effect == c.Effect && b.Priority == c.Priority && string(b.conditions()) == string(c.conditions()) &&
+		len(b.Hide) == len(c.Hide) && (b.Quota == nil) == (c.Quota == nil)
 }
 
 // version is one immutable version of a rule.
@@ -163,6 +166,12 @@ func (r *row) put(tx *op.Tx, before *row) error {
 		if r.hides() {
 			t.Redactions++
 		}
+		if before.limitsCreators() {
+			t.CreatorQuotas--
+		}
+		if r.limitsCreators() {
+			t.CreatorQuotas++
+		}
 	})
 	rows.Put(tx.Tx, r)
 	if r.hides() && !before.hides() {
@@ -188,7 +197,7 @@ type Rule struct {
 	ID          urn.ID     `json:"id" doc:"the rule ID"`
 	Name        string     `json:"name" doc:"the name; it need not be unique"`
 	Description string     `json:"description" doc:"the description"`
-	Type        string     `json:"rule_type" doc:"access, sharing, visibility, ownership and constraint control access; redaction hides fields; retention cools, deletes or purges old objects; rate_limit limits calls; quota and feature_flag have no effect"`
+	Type        string     `json:"rule_type" doc:"access, sharing, visibility, ownership and constraint control access; redaction hides fields; retention cools, deletes or purges old objects; rate_limit limits calls; quota limits the number of objects; feature_flag has no effect"`
 	Effect      string     `json:"effect" doc:"allow or deny"`
 	Priority    int64      `json:"priority" doc:"the position in lists and reports, highest first; it does not affect the verdict"`
 	Conditions  op.JSON    `json:"conditions" doc:"the conditions under which the rule matches; without conditions it always matches"`

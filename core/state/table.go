@@ -23,6 +23,8 @@ type Spec[R any] struct {
 	// Derived marks tables whose rows are derived from other rows. They may be deleted together
 	// with their source.
 	Derived bool
+	// Watched marks tables whose puts and inserts Tx.TakeUpdates returns.
+	Watched bool
 	// Cacheable reports whether the meaning of a row does not depend on the time, so that results
 	// computed from it can be cached until it changes. If Cacheable is nil, results are never
 	// cached.
@@ -135,6 +137,7 @@ func (t *Table[R]) Put(tx *Tx, row *R) {
 	tx.put(k, encodeRow(row))
 	t.reindex(tx, k, old, row)
 	t.count(tx)
+	t.watch(tx, old, row)
 }
 
 // Insert writes a row whose key does not exist yet. Unlike Put it does not read the old row.
@@ -143,6 +146,7 @@ func (t *Table[R]) Insert(tx *Tx, row *R) {
 	tx.put(k, encodeRow(row))
 	t.reindex(tx, k, nil, row)
 	t.count(tx)
+	t.watch(tx, nil, row)
 }
 
 // Delete removes a row and its index keys, and reports whether the row existed. Earlier revisions

@@ -22,6 +22,12 @@ func (t Time) String() string { return time.UnixMicro(int64(t)).UTC().Format(wir
 // Millis returns the number of whole milliseconds since the epoch.
 func (t Time) Millis() uint64 { return uint64(t) / 1000 }
 
+// Month returns the start of the month in UTC that is n months after the month of t.
+func (t Time) Month(n int) Time {
+	year, month, _ := time.UnixMicro(int64(t)).UTC().Date()
+	return Time(time.Date(year, month+time.Month(n), 1, 0, 0, 0, 0, time.UTC).UnixMicro())
+}
+
 // ParseTime parses an RFC 3339 time in any time zone, with "T" and "Z" in either case. It truncates
 // to microseconds and converts a leap second to the following second. The epoch becomes 1
 // microsecond, since 0 means that the time is not set.

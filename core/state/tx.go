@@ -20,7 +20,9 @@ type Tx struct {
 	draws uint64
 	// historic is the number of changes that require an audit entry.
 	historic int
-	ended    bool
+	// updates are the writes to watched tables since the last call of TakeUpdates.
+	updates []Update
+	ended   bool
 }
 
 type undoEntry struct {

@@ -100,6 +100,7 @@ var byParent = state.IndexOn(key.ScopeParent, func(h *Header) []any { return sta
 
 var headers = state.NewTable(state.Spec[Header]{
 	Space:     key.Scope,
+	Watched:   true,
 	Cacheable: state.AlwaysCacheable[Header],
 	Key:       func(h *Header) key.Key { return state.Key(key.Scope, h.ID) },
 	References: func(h *Header, to func(key.Key)) {

@@ -102,6 +102,9 @@ func checkAdmission(g *Gateway, s *openState, call *op.Call, o *op.Operation, ca
 	if f := call.CheckVersion(a.Version); f != nil && a.Refusal == nil {
 		a.Refusal = f
 	}
+	if a.Refusal == nil && a.Fits != nil && call.BodySize <= a.Limit {
+		a.Refusal = a.Fits(a.Resume.Offset + max(call.BodySize, 1))
+	}
 	if a.UploadID != "" {
 		call.IdempotencyKey = "" // the offset has its purpose
 	}

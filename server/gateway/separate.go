@@ -11,10 +11,7 @@ import (
 )
 
 const (
-	itemsMember   = "items"
 	refusedMember = "refused"
-	// firstItem is the pointer of the item in an input that has only one.
-	firstItem = "/items/0"
 	// maxItemProblems bounds the problems that the log stores for a refused item.
 	maxItemProblems = 3
 )
@@ -22,18 +19,24 @@ const (
 // separate checks the input of a command with op.Spec.SeparateItems. It returns the input without the items that are invalid or
 // contain a secret, and the reasons for these.
 func (v *validator) separate(ctx context.Context, search *leakSearch, o *op.Operation, input canon.Value, first bool) (canon.Value, []op.RefusedItem, error) {
-	items, _ := input.Get(itemsMember)
-	if field, _ := o.Input.Field(itemsMember); len(items.Elems) == 0 || int64(len(items.Elems)) > field.Max {
+	field := o.Input.Fields[slices.IndexFunc(o.Input.Fields, func(f *op.Field) bool { return f.Required && f.Form == op.FormArray })]
+	firstItem := "/" + field.Name + "/0" // the pointer of the item in an input that has only one
+	items, _ := input.Get(field.Name)
+	if len(items.Elems) == 0 || int64(len(items.Elems)) > field.Max {
 		input, err := search.checkInput(o, input, first)
 		return input, nil, err
 	}
-	if _, err := search.checkInput(o, input.With(itemsMember, canon.Value{Kind: canon.Array}), first); err != nil {
+	if _, err := search.checkInput(o, input.With(field.Name, canon.Value{Kind: canon.Array}), first); err != nil {
 		return input, nil, err
 	}
+	required := canon.Value{Kind: canon.Object, Members: slices.DeleteFunc(slices.Clone(input.Members), func(m canon.Member) bool {
+		f, known := o.Input.Field(m.Name)
+		return !known || !f.Required
+	})}
 	var refused []op.RefusedItem
 	kept := make([]canon.Value, 0, len(items.Elems))
 	for i, item := range items.Elems {
-		alone := canon.Value{Kind: canon.Object, Members: []canon.Member{{Name: itemsMember, Value: canon.Value{Kind: canon.Array, Elems: items.Elems[i : i+1]}}}}
+		alone := required.With(field.Name, canon.Value{Kind: canon.Array, Elems: items.Elems[i : i+1]})
 		err := search.checkItem(alone, item)
 		if err == nil {
 			_, err = v.decode(ctx, search.call, search.caller, o, alone)
@@ -42,16 +45,16 @@ func (v *validator) separate(ctx context.Context, search *leakSearch, o *op.Oper
 		case err == nil:
 			kept = append(kept, item)
 		case ok && len(f.Items) > 0 && strings.HasPrefix(f.Items[0].Pointer, firstItem):
-			refused = append(refused, op.RefusedItem{Index: uint64(i), Error: itemError(f)})
+			refused = append(refused, op.RefusedItem{Index: uint64(i), Error: itemError(f, firstItem)})
 		default:
 			return input, nil, err
 		}
 	}
-	return input.With(itemsMember, canon.Value{Kind: canon.Array, Elems: kept}), refused, nil
+	return input.With(field.Name, canon.Value{Kind: canon.Array, Elems: kept}), refused, nil
 }
 
 // itemError converts the fault of an input with one item.
-func itemError(f *fault.Fault) op.ItemError {
+func itemError(f *fault.Fault, firstItem string) op.ItemError {
 	f.Items = slices.Clip(f.Items[:min(len(f.Items), maxItemProblems)])
 	for i := range f.Items {
 		f.Items[i].Pointer = strings.TrimPrefix(f.Items[i].Pointer, firstItem)

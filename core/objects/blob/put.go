@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/rules/quota"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy/growth"
@@ -93,6 +94,7 @@ func admit(v *op.View, parent urn.ID, key string) (a op.Admission) {
 	if f := growth.FileBytes.Check(v, v.Time, growth.Account{Owner: v.Caller.Accountable()}); f != nil && a.Refusal == nil {
 		a.Refusal = f
 	}
+	a.Fits = func(size int64) error { return quota.CheckUpload(v, v.Time, parent, size) }
 	return a
 }
 
@@ -131,6 +133,7 @@ func attach(tx *op.Tx, parent urn.ID, declared op.Text, body *op.Stored, ref str
 	if err != nil {
 		return File{}, err
 	}
+	objects.AddUpload(tx, s.file, body.End())
 	contents.Insert(tx.Tx, &content{FileID: s.file.ID, Digest: digestOfBytes(newest(tx, s.file)), Version: s.file.Version, Ref: ref})
 	return s.show(tx.View()), nil
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/rules/quota"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -144,7 +145,7 @@ func checkNewUpload(tx *op.Tx, in CreateUploadInput) error {
 	if err != nil {
 		return err
 	}
-	if err := cmp.Or(s.mayStore(tx.View()), checkSize(tx, *in.Length)); err != nil {
+	if err := cmp.Or(s.mayStore(tx.View()), checkSize(tx, *in.Length), quota.CheckUpload(tx, tx.Time(), in.ObjectID, *in.Length)); err != nil {
 		return err
 	}
 	if f := tx.CheckVersion(s.etag(), 0); f != nil {

@@ -24,7 +24,7 @@ type importer struct {
 	in      ImportInput
 	creator objects.Creator
 	// room is the part of the scope's quota that is left.
-	room    quota.Room
+	room    *quota.Room
 	results []ImportResult
 	// denial is the first of denials. Only it is recorded, so that a caller cannot fill the audit trail.
 	denial  *op.AccessDenied
@@ -61,7 +61,18 @@ func runImport(tx *op.Tx, in ImportInput) (ImportOutput, error) {
 func (m *importer) run() error {
 	for i, item := range m.in.Items {
 		var r ImportResult
-		err := m.tx.Attempt(func() (err error) { r, err = m.write(item); return err })
+		err := m.tx.Attempt(func() (err error) {
+			if r, err = m.write(item); err != nil {
+				return err
+			}
+			if f := quota.EnforceStored(m.tx); f != nil {
+				return f
+			}
+			return nil
+		})
+		if err == nil && r.Status == Created && m.room != nil {
+			m.room.Take(item.Type)
+		}
 		if err != nil {
 			r = ImportResult{Status: Failed}
 			if r.Error, err = m.itemError(i, err); err != nil {
@@ -145,9 +156,10 @@ func (m *importer) holder(item ImportItem) (urn.ID, error) {
 func (m *importer) create(item ImportItem) (ImportResult, error) {
 	o, err := m.creator.Create(m.tx, objects.CreateInput{Type: item.Type, Data: item.Data, Reason: item.Reason, EnvironmentID: m.in.EnvironmentID})
 	if err == nil && m.in.ScopeID != "" {
-		if _, err = op.Execute(tenancy.Project.Operation, m.tx, tenancy.ProjectInput{ID: m.in.ScopeID, ObjectID: o.ID, Level: m.in.Level}); err == nil {
-			err = m.room.Take()
+		if f := m.room.Check(item.Type); f != nil {
+			return ImportResult{}, f
 		}
+		_, err = op.Execute(tenancy.Project.Operation, m.tx, tenancy.ProjectInput{ID: m.in.ScopeID, ObjectID: o.ID, Level: m.in.Level})
 	}
 	return ImportResult{Status: Created, ID: o.ID, Warning: o.Warning}, err
 }

@@ -1,8 +1,6 @@
 package quota
 
 import (
-	"slices"
-
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/objects"
@@ -12,9 +10,6 @@ import (
 	"github.com/weir-store/weir/core/tenancy/invitation"
 	"github.com/weir-store/weir/core/urn"
 )
-
-// retryAfter is the Retry-After for a rejected command, in seconds.
-const retryAfter = 60
 
 // shared reports whether a projection is live and its object is active.
 func shared(v state.View, p *tenancy.Projection) bool {
@@ -31,75 +26,101 @@ func counts(v state.View, c *apikey.Credential, m *tenancy.Membership, at state.
 	return c.OrgID == m.ScopeID || m.IsAccepted(v, at)
 }
 
-// Guard rejects a command that makes an organization exceed one of its quotas, or adds a warning if
-// the quota is soft. Only metrics that the command increased are checked, so an organization that
-// already exceeds a quota can still do everything else.
-func Guard(tx *op.Tx) error {
-	type sum struct {
-		org    urn.ID
-		metric string
-	}
-	added := map[sum]int64{}
-	var order []sum
-	add := func(org urn.ID, metric string) bool {
-		s := sum{org, metric}
-		if added[s]++; added[s] == 1 {
-			order = append(order, s)
-		}
-		return true
-	}
+// Enforce rejects a command that exceeds a quota, or adds a warning if the quota is soft. Only metrics that the command increased
+// are checked, so an organization that already exceeds a quota can still do everything else.
+func Enforce(tx *op.Tx) *fault.Fault {
+	var a additions
 	records := tx.Records()
 	for i := range records {
-		switch after := records[i].After.(type) {
-		case *tenancy.Membership:
-			// A change of role replaces a membership and does not add a member.
-			before, ok := records[i].Before.(*tenancy.Membership)
-			joins := after.Live(tx.Time()) && after.Replaces == "" && (!ok || !before.Live(tx.Time()))
-			if joins {
-				add(after.ScopeID, Members)
-			}
-			if (joins || ok && before.OfferedBy != "" && after.Live(tx.Time())) && after.IsAccepted(tx, tx.Time()) { // keys count from the acceptance on
-				if r, ok := find(tx, after.ScopeID); ok && r.Keys != nil {
-					apikey.EachLive(tx, after.PrincipalID, tx.Time(), func(*apikey.Credential) bool { return add(after.ScopeID, Keys) })
-				}
-			}
-		case *tenancy.Projection:
-			if before, ok := records[i].Before.(*tenancy.Projection); after.Live() && (!ok || !before.Live()) {
-				add(after.ScopeID, Objects)
-			}
-		case *invitation.Row:
-			if records[i].Before == nil {
-				add(after.OrgID, Invitations)
-			}
-		case *apikey.Credential:
-			if records[i].Before == nil {
-				tenancy.EachHeld(tx, after.PrincipalID, func(m *tenancy.Membership) bool { return !counts(tx, after, m, tx.Time()) || add(m.ScopeID, Keys) })
-			}
-		default:
-			if objects.Returned(&records[i]) {
-				tenancy.Shares(tx, records[i].TargetID).Each(func(p *tenancy.Projection) bool { return !p.Live() || add(p.ScopeID, Objects) })
-			}
-		}
+		a.addRecord(tx, &records[i])
 	}
-	for _, s := range order {
-		r, ok := find(tx, s.org)
-		if !ok || r.limit(s.metric) == nil {
-			continue
+	if f := EnforceStored(tx); f != nil {
+		return f
+	}
+	budget := shareBudget
+	for _, s := range a.order {
+		var f *fault.Fault
+		if s.metric == "" {
+			f = checkShares(tx, s.scope, s.objectType, a.added[s], &budget)
+		} else {
+			f = checkCounted(tx, s.scope, s.metric, a.added[s])
 		}
-		limit := *r.limit(s.metric)
-		n := used(tx, s.org, s.metric, tx.Time(), limit+1)
-		switch {
-		case n <= limit:
-		case slices.Contains(r.Soft, s.metric):
-			tx.Exceed(op.Excess{Metric: s.metric, Limit: limit})
-		default:
-			return exceeded(s.metric, limit).With("used", used(tx, s.org, s.metric, tx.Time(), Most)-added[s]).With("retry_after", int64(retryAfter))
+		if f != nil {
+			return f
 		}
 	}
 	return nil
 }
 
-func exceeded(metric string, limit int64) *fault.Fault {
-	return fault.New(fault.QuotaExceeded, "the organization can have at most %d %s; remove one or ask for a higher quota", limit, metric).
-		With("metric", metric).With("limit", limit)
+func checkCounted(tx *op.Tx, org urn.ID, metric string, added int64) *fault.Fault {
+	l, ok := limitOf(tx, org, metric, tx.Time())
+	if !ok {
+		return nil
+	}
+	n := used(tx, org, metric, tx.Time(), l.Limit+1)
+	if l.Refuses(n) {
+		return l.Refusal(used(tx, org, metric, tx.Time(), Most+added) - added)
+	}
+	l.Observe(tx, org, n)
+	return nil
+}
+
+// addition is a metric of an organization, or the shares of one type in any scope.
+type addition struct {
+	scope              urn.ID
+	metric, objectType string
+}
+
+// additions counts the rows that a command adds.
+type additions struct {
+	added map[addition]int64
+	order []addition
+}
+
+func (a *additions) add(s addition) bool {
+	if a.added == nil {
+		a.added = map[addition]int64{}
+	}
+	if a.added[s]++; a.added[s] == 1 {
+		a.order = append(a.order, s)
+	}
+	return true
+}
+
+func (a *additions) addShare(p *tenancy.Projection) bool {
+	return a.add(addition{scope: p.ScopeID, metric: Objects}) && a.add(addition{scope: p.ScopeID, objectType: p.ObjectType})
+}
+
+func (a *additions) addRecord(tx *op.Tx, r *op.Record) {
+	add := func(org urn.ID, metric string) bool { return a.add(addition{scope: org, metric: metric}) }
+	switch after := r.After.(type) {
+	case *tenancy.Membership:
+		// A change of role replaces a membership and does not add a member.
+		before, ok := r.Before.(*tenancy.Membership)
+		joins := after.Live(tx.Time()) && after.Replaces == "" && (!ok || !before.Live(tx.Time()))
+		if joins {
+			add(after.ScopeID, Members)
+		}
+		if (joins || ok && before.OfferedBy != "" && after.Live(tx.Time())) && after.IsAccepted(tx, tx.Time()) { // keys count from the acceptance on
+			if _, limited := limitOf(tx, after.ScopeID, Keys, tx.Time()); limited {
+				apikey.EachLive(tx, after.PrincipalID, tx.Time(), func(*apikey.Credential) bool { return add(after.ScopeID, Keys) })
+			}
+		}
+	case *tenancy.Projection:
+		if before, ok := r.Before.(*tenancy.Projection); after.Live() && (!ok || !before.Live()) {
+			a.addShare(after)
+		}
+	case *invitation.Row:
+		if r.Before == nil {
+			add(after.OrgID, Invitations)
+		}
+	case *apikey.Credential:
+		if r.Before == nil {
+			tenancy.EachHeld(tx, after.PrincipalID, func(m *tenancy.Membership) bool { return !counts(tx, after, m, tx.Time()) || add(m.ScopeID, Keys) })
+		}
+	default:
+		if objects.Returned(r) {
+			tenancy.Shares(tx, r.TargetID).Each(func(p *tenancy.Projection) bool { return !p.Live() || a.addShare(p) })
+		}
+	}
 }

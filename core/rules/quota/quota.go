@@ -1,6 +1,5 @@
-// Package quota limits the number of members, invitations, keys and shared objects of
-// organizations. It counts the existing rows when a command adds one, instead of maintaining
-// counters that could become wrong. Without a quota, nothing is counted.
+// Package quota enforces the limits of organizations and the rules of the type quota. Stored objects and bytes have counters.
+// Members, invitations, keys and shares also end without a write, so a command that adds one counts the existing rows.
 package quota
 
 import (
@@ -10,30 +9,34 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/tenancy/billing"
 	"github.com/weir-store/weir/core/tenancy/invitation"
+	"github.com/weir-store/weir/core/tenancy/stored"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
 )
 
 // Ops contains the operations on quotas.
 var Ops = &op.Set{Noun: "quota", Group: "Cluster", Short: "Limit the resources of an organization", Doc: "Quotas limit the number of members, " +
-	"invitations, API keys and shared objects of an organization."}
+	"invitations, API keys, shared and stored objects of an organization, and its stored bytes. They take precedence over the limits of its plan."}
 
 // Entity is the name of quotas in the audit trail. Each one belongs to an organization.
-const Entity = "quota"
+const Entity = billing.EntityQuota
 
-// Most is the maximum quota. It also limits the cost of counting.
-const Most = 10_000
+// Most is the maximum quota of a metric without a counter. It also limits the cost of counting.
+const Most = billing.MaxCounted
 
 // Metrics with quotas.
 const (
-	Members     = "members"
-	Invitations = "invitations"
-	Keys        = "keys"
-	Objects     = "objects"
+	Members       = billing.Members
+	Invitations   = billing.Invitations
+	Keys          = billing.Keys
+	Objects       = billing.Objects
+	StoredObjects = billing.StoredObjects
+	StoredBytes   = billing.StoredBytes
 )
 
-var metrics = []string{Members, Invitations, Keys, Objects}
+var metrics = billing.BuiltIn
 
 // row contains the quotas of an organization; nil means unlimited.
 type row struct {
@@ -46,7 +49,9 @@ type row struct {
 	ChangedBy   urn.ID     `cbor:"7,keyasint" json:"changed_by"`
 	Version     uint64     `cbor:"8,keyasint" json:"version"`
 	// Soft lists the metrics whose quota only causes a warning, in the order of metrics.
-	Soft []string `cbor:"9,keyasint,omitempty" json:"soft,omitempty"`
+	Soft          []string `cbor:"9,keyasint,omitempty" json:"soft,omitempty"`
+	StoredObjects *int64   `cbor:"10,keyasint,omitempty" json:"stored_objects,omitempty"`
+	StoredBytes   *int64   `cbor:"11,keyasint,omitempty" json:"stored_bytes,omitempty"`
 }
 
 var table = state.NewTable(state.Spec[row]{
@@ -66,8 +71,28 @@ func (r *row) limit(metric string) *int64 {
 		return r.Invitations
 	case Keys:
 		return r.Keys
+	case StoredObjects:
+		return r.StoredObjects
+	case StoredBytes:
+		return r.StoredBytes
 	}
 	return r.Objects
+}
+
+// limitOf returns the limit of a built-in metric: the quota of the organization, or else the limit of its plan. Other scopes have none.
+func limitOf(v state.View, org urn.ID, metric string, at state.Time) (billing.Limit, bool) {
+	if !urn.IsValid(org, urn.PrefixOrg) {
+		return billing.Limit{}, false
+	}
+	if r, ok := find(v, org); ok && r.limit(metric) != nil {
+		return billing.Limit{Metric: metric, Limit: *r.limit(metric), Soft: slices.Contains(r.Soft, metric)}, true
+	}
+	for _, l := range billing.LimitsOf(v, org, at) {
+		if l.Metric == metric {
+			return l, true
+		}
+	}
+	return billing.Limit{}, false
 }
 
 // limited reports whether any metric has a quota.
@@ -83,7 +108,7 @@ func (r *row) same(other *row) bool {
 	})
 }
 
-// used returns the current value of a metric, counting at most up to most.
+// used returns the current value of a metric. Without a counter, it counts at most up to most.
 func used(v state.View, org urn.ID, metric string, at state.Time, most int64) (n int64) {
 	more := func() bool { n++; return n < most }
 	switch metric {
@@ -101,6 +126,10 @@ func used(v state.View, org urn.ID, metric string, at state.Time, most int64) (n
 	case Objects:
 		// Ordering by type uses an index that omits ended projections.
 		tenancy.Listed(v, org, op.ObjectQuery{ByType: true}).Each(func(p *tenancy.Projection) bool { return !shared(v, p) || more() })
+	case StoredObjects:
+		return stored.Of(v, org).Objects
+	case StoredBytes:
+		return stored.Of(v, org).Bytes
 	}
 	return n
 }

@@ -10,17 +10,18 @@ import (
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/tenancy/billing"
 	"github.com/weir-store/weir/core/urn"
 )
 
 // Quota is the quota of one metric and its current use.
 type Quota struct {
-	Metric string `json:"metric" doc:"members, open invitations, API keys of members, or objects shared with the organization"`
-	Limit  *int64 `json:"limit" doc:"the quota; null if unlimited"`
-	Used   int64  `json:"used" doc:"the current number, counted up to 10,000"`
-	Soft   bool   `json:"soft" doc:"whether exceeding the quota only causes a warning"`
-	// ResetsAt is always nil, since all metrics are current numbers.
+	Metric   string      `json:"metric" doc:"members, open invitations, API keys of members, objects shared with the organization, stored_objects, stored_bytes, or a metric of the application"`
+	Limit    *int64      `json:"limit" doc:"the quota, or else the limit of the plan; null if unlimited"`
+	Used     int64       `json:"used" doc:"the current use; members, invitations, keys and objects are counted up to 10,000"`
+	Soft     bool        `json:"soft" doc:"whether exceeding the quota only causes a warning"`
 	ResetsAt *state.Time `json:"resets_at" doc:"when used is reset; null if it decreases only when items are removed"`
+	Window   string      `json:"window,omitempty" doc:"day or month for a metric of the application"`
 	// Former omits the fields soft and resets_at.
 	Former bool `json:"-"`
 }
@@ -44,7 +45,7 @@ func (q Quota) MarshalJSON() ([]byte, error) {
 
 // Quotas contains all quotas of an organization.
 type Quotas struct {
-	Items   []Quota `json:"quotas" doc:"one item per metric"`
+	Items   []Quota `json:"quotas" doc:"one item per built-in metric, and one per other limit of the plan"`
 	Version uint64  `json:"version" doc:"increased by each change; 0 if no quota was ever set"`
 }
 
@@ -52,15 +53,25 @@ type Quotas struct {
 func (q Quotas) ETagVersion() uint64 { return q.Version }
 
 func show(v state.View, org urn.ID, at state.Time) Quotas {
-	r, ok := find(v, org)
-	if !ok {
-		r = &row{}
+	var out Quotas
+	if r, ok := find(v, org); ok {
+		out.Version = r.Version
 	}
-	out := Quotas{Version: r.Version}
 	for _, metric := range metrics {
-		out.Items = append(out.Items, Quota{
-			Metric: metric, Limit: r.limit(metric), Used: used(v, org, metric, at, Most), Soft: slices.Contains(r.Soft, metric),
-		})
+		if billing.IsStored(metric) && system.LevelOf(v) < billing.Since {
+			continue
+		}
+		q := Quota{Metric: metric, Used: used(v, org, metric, at, Most)}
+		if l, ok := limitOf(v, org, metric, at); ok {
+			q.Limit, q.Soft = &l.Limit, l.Soft
+		}
+		out.Items = append(out.Items, q)
+	}
+	for _, l := range billing.LimitsOf(v, org, at) {
+		if l.Window != "" {
+			n, until := l.Used(v, org, at)
+			out.Items = append(out.Items, Quota{Metric: l.Metric, Limit: &l.Limit, Used: n, Soft: l.Soft, ResetsAt: &until, Window: l.Window})
+		}
 	}
 	return out
 }
@@ -74,10 +85,10 @@ type Input struct {
 var Get = op.NewQuery(Ops, op.Spec[Input, Quotas]{
 	Name:    "get",
 	Summary: "Show the quotas of an organization and their current use.",
-	Doc:     "Requires the role owner or admin in the organization, or the permission org.host or cluster.admin.",
+	Doc:     "Requires the role owner or admin in the organization, or the permission org.host, cluster.admin or billing.read.",
 	Route:   "GET /v1/orgs/{id}/quotas",
 	Cost:    5,
-	Access:  op.May("read", op.Admin, func(in Input) op.Target { return op.Scope(in.ID) }).OrHolding(op.Administer),
+	Access:  op.May("read", op.Admin, func(in Input) op.Target { return op.Scope(in.ID) }).OrHolding(op.Administer).OrHolding(op.ReadBilling),
 	Faults:  []fault.Code{fault.NotFound},
 	Example: Input{ID: sample.Org},
 	Result:  example,
@@ -90,14 +101,16 @@ var Get = op.NewQuery(Ops, op.Spec[Input, Quotas]{
 
 // SetInput contains the new quotas of an organization.
 type SetInput struct {
-	ID          urn.ID `json:"id" op:"path,id=org" doc:"the organization ID"`
-	Members     *int64 `json:"members,omitempty" op:"min=0,max=10000" doc:"the maximum number of members; unlimited when absent"`
-	Invitations *int64 `json:"invitations,omitempty" op:"min=0,max=10000" doc:"the maximum number of open invitations; unlimited when absent"`
-	Keys        *int64 `json:"keys,omitempty" op:"min=0,max=10000" doc:"the maximum number of API keys of all members together; unlimited when absent"`
-	Objects     *int64 `json:"objects,omitempty" op:"min=0,max=10000" doc:"the maximum number of objects shared with the organization; unlimited when absent"`
-	Version     uint64 `json:"version,omitempty" op:"min=1" doc:"the expected current version; the request fails if it has changed"`
+	ID            urn.ID `json:"id" op:"path,id=org" doc:"the organization ID"`
+	Members       *int64 `json:"members,omitempty" op:"min=0,max=10000" doc:"the maximum number of members; unlimited when absent"`
+	Invitations   *int64 `json:"invitations,omitempty" op:"min=0,max=10000" doc:"the maximum number of open invitations; unlimited when absent"`
+	Keys          *int64 `json:"keys,omitempty" op:"min=0,max=10000" doc:"the maximum number of API keys of all members together; unlimited when absent"`
+	Objects       *int64 `json:"objects,omitempty" op:"min=0,max=10000" doc:"the maximum number of objects shared with the organization; unlimited when absent"`
+	StoredObjects *int64 `json:"stored_objects,omitempty" op:"min=0,max=9007199254740991,schema=3,since=11" doc:"the maximum number of active objects that belong to the organization; unlimited when absent"`
+	StoredBytes   *int64 `json:"stored_bytes,omitempty" op:"min=0,max=9007199254740991,schema=3,since=11" doc:"the maximum size of all versions and files of its objects until they are purged; unlimited when absent"`
+	Version       uint64 `json:"version,omitempty" op:"min=1" doc:"the expected current version; the request fails if it has changed"`
 	// Soft is sorted in the order of metrics.
-	Soft []string `json:"soft,omitempty" op:"max=4,enum=members|invitations|keys|objects,schema=2,since=5" doc:"metrics whose quota only causes a warning; none when absent"`
+	Soft []string `json:"soft,omitempty" op:"max=6,enum=members|invitations|keys|objects|stored_objects|stored_bytes,schema=2,since=5" doc:"metrics whose quota only causes a warning; none when absent"`
 }
 
 // check rejects soft metrics without a quota, and sorts the list.
@@ -118,15 +131,15 @@ func (in *SetInput) check() *fault.Fault {
 }
 
 func (in *SetInput) row() *row {
-	return &row{OrgID: in.ID, Members: in.Members, Invitations: in.Invitations, Keys: in.Keys, Objects: in.Objects, Soft: in.Soft}
+	return &row{OrgID: in.ID, Members: in.Members, Invitations: in.Invitations, Keys: in.Keys, Objects: in.Objects, Soft: in.Soft, StoredObjects: in.StoredObjects, StoredBytes: in.StoredBytes}
 }
 
 // Set replaces all quotas of an organization. Existing items are not affected.
 var Set = op.NewCommand(Ops, op.Spec[SetInput, Quotas]{
 	Name:      "set",
 	Summary:   "Set the quotas of an organization.",
-	Doc:       "Omitted metrics are unlimited. An organization that already exceeds a quota keeps its items, but can't add more. If the quota is soft, it can, and the reply has the header Quota-Warning.",
-	Schema:    2,
+	Doc:       "Omitted metrics have the limit of the plan, or none. An organization that already exceeds a quota keeps its items, but can't add more. If the quota is soft, it can, and the reply has the header Quota-Warning.",
+	Schema:    3,
 	Route:     "PUT /v1/orgs/{id}/quotas",
 	Since:     2,
 	Access:    op.On(op.Holding("update", op.Administer, op.ActAsHost), func(in SetInput) op.Target { return op.Scope(in.ID) }),
@@ -135,6 +148,7 @@ var Set = op.NewCommand(Ops, op.Spec[SetInput, Quotas]{
 	Result:    example,
 	Undo:      op.Reversible("quota.set"),
 	Versioned: true,
+	Normalize: (*SetInput).check, // earlier releases reject a log entry with more than four items in soft
 	Validate:  (*SetInput).check,
 }, func(tx *op.Tx, in SetInput) (Quotas, error) {
 	if h, ok := tenancy.Find(tx, in.ID); !ok || h.Kind != tenancy.KindOrg {
@@ -177,8 +191,10 @@ type content struct {
 	Invitations *int64 `json:"invitations"`
 	Keys        *int64 `json:"keys"`
 	Objects     *int64 `json:"objects"`
-	// Soft is omitted if empty, as in rows of earlier releases.
-	Soft []string `json:"soft,omitempty"`
+	// The others are omitted if empty, as in rows of earlier releases.
+	Soft          []string `json:"soft,omitempty"`
+	StoredObjects *int64   `json:"stored_objects,omitempty"`
+	StoredBytes   *int64   `json:"stored_bytes,omitempty"`
 }
 
 var _ = op.NewEntity(Ops, op.Entity{
@@ -188,7 +204,7 @@ var _ = op.NewEntity(Ops, op.Entity{
 		if !ok {
 			return op.EntityState{}, false
 		}
-		bounds := content{r.Members, r.Invitations, r.Keys, r.Objects, r.Soft}
+		bounds := content{r.Members, r.Invitations, r.Keys, r.Objects, r.Soft, r.StoredObjects, r.StoredBytes}
 		return op.EntityState{Type: Entity, ScopeID: id, Version: r.Version, Ended: !r.limited(), State: r, Content: bounds}, true
 	},
 	Rights: op.Holders([]op.Permission{op.ReadAudit, op.Administer, op.ActAsHost}, op.Administer, op.ActAsHost),
@@ -213,4 +229,5 @@ var _ = op.NewEntity(Ops, op.Entity{
 
 var example = Quotas{Version: 1, Items: []Quota{
 	{Metric: Members, Limit: new(int64(25)), Used: 3}, {Metric: Invitations, Used: 1}, {Metric: Keys, Used: 4}, {Metric: Objects, Limit: new(int64(10)), Used: 12, Soft: true},
+	{Metric: StoredObjects, Used: 40}, {Metric: StoredBytes, Used: 81920},
 }}

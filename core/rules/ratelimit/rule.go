@@ -130,8 +130,13 @@ func Guard(tx *op.Tx) error {
 	records := tx.Records()
 	for i := range records {
 		r := &records[i]
-		if o, ok := tx.Catalog.Lookup(r.Operation); !ok || o.Cost == 0 || r.By != nil || r.Denied {
+		o, ok := tx.Catalog.Lookup(r.Operation)
+		if !ok || o.Cost == 0 || r.By != nil || r.Denied {
 			continue
+		}
+		scope := r.ScopeID
+		if o.Imposed {
+			scope = ""
 		}
 		request := rules.Request{Principal: tx.Caller.ID, Agent: tx.Caller.AgentOf(tx.Caller.ID), ObjectType: r.TargetType, Environment: tx.Trace.EnvironmentID}
 		if r.Entity == op.EntityObject {
@@ -139,7 +144,7 @@ func Guard(tx *op.Tx) error {
 				request.Home = r.ScopeID.WithPrefix(urn.PrefixEnvironment)
 			}
 		}
-		for _, rule := range rules.TermsFor(tx, kind, &request, r.ScopeID) {
+		for _, rule := range rules.TermsFor(tx, kind, &request, scope) {
 			at := slices.IndexFunc(sums, func(s sum) bool { return s.rule.RuleID == rule.RuleID })
 			if at < 0 {
 				t, f := parse(rule.Conditions)

@@ -1,0 +1,44 @@
+package compliance
+
+import (
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/core/tenancy/billing"
+	"github.com/weir-store/weir/core/tenancy/stored"
+)
+
+// checkStored counts in the state that is the newest when it begins, because counters have no history. Its position is the comparison.
+func checkStored(c *checkRun) (done bool) {
+	if !stored.ProgressOf(c.v.Now).Complete {
+		if system.LevelOf(c.v.Now) >= billing.Since {
+			c.result.warning("earlier objects are still being counted, so the limits of stored_objects and stored_bytes do not apply yet; cluster.tasks shows the progress")
+		}
+		return true
+	}
+	var x stored.Comparison
+	if state.Unmarshal(c.After, &x) != nil || x.Revision == 0 || x.Revision > c.v.Now.Revision() {
+		x = stored.Compare(c.v.Now)
+	}
+	count := func(v state.View) {
+		for h := range objects.After(v, x.After) {
+			if c.Budget == 0 {
+				return
+			}
+			x.Subtract(v, h)
+			c.result.Checked++
+			c.Budget -= int(min(h.Version, uint64(c.Budget))) //nolint:gosec // at most the budget
+		}
+		done = true
+	}
+	if x.Revision == c.v.Now.Revision() {
+		count(c.v.Now)
+	} else {
+		c.v.AtRevision(x.Revision, count)
+	}
+	if done && x.Sum != 0 {
+		c.result.violation("stored_objects or stored_bytes of an organization differs from its objects")
+	}
+	c.After, _ = state.Marshal(&x) // numbers and text cannot fail
+	return done
+}

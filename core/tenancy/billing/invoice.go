@@ -1,0 +1,182 @@
+package billing
+
+import (
+	"cmp"
+	"math/bits"
+	"strings"
+
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/tenancy/stored"
+	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/storage/key"
+)
+
+// The statuses of an invoice.
+const (
+	Draft = "draft"
+	Final = "final"
+)
+
+// Line is the result of one price.
+type Line struct {
+	Metric   string `cbor:"1,keyasint,omitempty" json:"metric,omitempty" doc:"absent for a fixed price"`
+	Quantity int64  `cbor:"2,keyasint" json:"quantity" doc:"the sum of the month, the peak of stored_objects or stored_bytes, or 1 for a fixed price"`
+	Included int64  `cbor:"3,keyasint" json:"included" doc:"the quantity that is free"`
+	Amount   *int64 `cbor:"4,keyasint" json:"amount" doc:"the cost of the line in minor units; null if it is 2^53 or more"`
+}
+
+// Invoice prices one month of an organization. Only final ones are stored.
+type Invoice struct {
+	OrgID       urn.ID     `cbor:"1,keyasint" json:"org_id" doc:"the organization"`
+	Month       string     `cbor:"2,keyasint" json:"month" doc:"the month in UTC, such as 2027-01"`
+	Status      string     `cbor:"3,keyasint" json:"status" doc:"draft or final; charge only final invoices"`
+	Plan        string     `cbor:"4,keyasint" json:"plan" doc:"the last plan that the organization had in the month"`
+	PlanVersion uint64     `cbor:"5,keyasint" json:"plan_version" doc:"the version of the plan that has the prices"`
+	Currency    string     `cbor:"6,keyasint" json:"currency" doc:"the ISO 4217 code"`
+	Lines       []Line     `cbor:"7,keyasint" json:"lines" doc:"one line for each price that is due, in the order of the plan"`
+	Total       *int64     `cbor:"8,keyasint" json:"total" doc:"the sum of the lines in minor units; null if there is an error"`
+	Error       string     `cbor:"-" json:"error,omitempty" doc:"why the invoice cannot become final"`
+	FinalizedAt state.Time `cbor:"9,keyasint" json:"finalized_at,omitzero" doc:"when it became final"`
+}
+
+// Columns implements op.Tabular.
+func (Invoice) Columns() []string { return []string{"month", "status", "plan", "total", "currency"} }
+
+var invoices = state.TableOn(space(key.Space{ID: 0xE30D, Name: "invoice"}), func(i *Invoice) []any { return []any{i.OrgID, i.Month} })
+
+func formatMonth(t state.Time) string { return t.String()[:len("2006-01")] }
+
+// parseMonth returns the start of a month in the form of formatMonth.
+func parseMonth(text string) (state.Time, bool) {
+	t, f := state.ParseTime(text + "-01T00:00:00Z")
+	return t.Month(0), f == nil
+}
+
+// isClosed reports whether the month of a time has a final invoice.
+func isClosed(v state.View, org urn.ID, at state.Time) bool {
+	return invoices.Has(v, invoices.Key(org, formatMonth(at)))
+}
+
+// invoiceOf returns the final invoice of a month, or else its draft at a time. A month without a subscription has none. v must be the newest state.
+func invoiceOf(v state.View, org *tenancy.Header, month, now state.Time) (*Invoice, bool) {
+	if final, ok := invoices.Find(v, org.ID, formatMonth(month)); ok {
+		return final, true
+	}
+	p, ok := lastIn(v, org, month, min(month.Month(1), now+1))
+	if !ok || month > now {
+		return nil, false
+	}
+	plan, total := planAt(v, p.Plan, month), int64(0)
+	i := &Invoice{OrgID: org.ID, Month: formatMonth(month), Status: Draft, Plan: plan.Name, PlanVersion: plan.Version, Currency: plan.Currency, Lines: []Line{}}
+	for _, price := range plan.Prices {
+		if price.Interval == yearly && monthOfYear(month) != monthOfYear(p.EffectiveAt) {
+			continue
+		}
+		line := Line{Metric: price.Metric, Quantity: quantity(v, org.ID, price.Metric, month), Included: price.Included}
+		cost := price.cost(line.Quantity)
+		if total += cost; cost <= maxAmount {
+			line.Amount = &cost
+		}
+		i.Lines = append(i.Lines, line)
+	}
+	if total > maxAmount {
+		i.Error = "the total is 2^53 or more; correct the usage of the month with a negative event"
+	} else {
+		i.Total = &total
+	}
+	return i, true
+}
+
+func monthOfYear(t state.Time) string { return formatMonth(t)[len("2006-"):] }
+
+func quantity(v state.View, org urn.ID, metric string, month state.Time) int64 {
+	switch metric {
+	case "":
+		return 1
+	case StoredObjects:
+		return stored.Peak(v, org, month).Objects
+	case StoredBytes:
+		return stored.Peak(v, org, month).Bytes
+	}
+	return sumAt(v, org, metric, Month, month).Amount
+}
+
+// cost returns the price of a quantity, rounded half up; maxAmount+1 if it is higher than maxAmount.
+func (p *Price) cost(quantity int64) int64 {
+	per := uint64(cmp.Or(p.Per, 1))                                             //nolint:gosec // positive
+	hi, lo := bits.Mul64(uint64(p.Amount), uint64(max(quantity-p.Included, 0))) //nolint:gosec // not negative
+	lo, carry := bits.Add64(lo, per/2, 0)
+	if hi += carry; hi >= per {
+		return maxAmount + 1
+	}
+	cost, _ := bits.Div64(hi, lo, per)
+	return int64(min(cost, maxAmount+1)) //nolint:gosec // at most 2^53
+}
+
+const currentMonth = "current"
+
+// InvoiceInput names an invoice.
+type InvoiceInput struct {
+	OrgInput
+	Month string `json:"month" op:"path,segment" doc:"a month in UTC, such as 2027-01, or current"`
+}
+
+var exampleInvoice = Invoice{
+	OrgID: sample.Org, Month: "2026-01", Status: Draft, Plan: examplePlan.Name, PlanVersion: 1, Currency: "EUR", Total: new(int64(1000)),
+	Lines: []Line{{Quantity: 1, Amount: new(int64(900))}, {Metric: "emails", Quantity: 150, Included: 100, Amount: new(int64(100))}},
+}
+
+// GetInvoice returns the invoice of a month.
+var GetInvoice = op.NewQuery(Invoices, op.Spec[InvoiceInput, Invoice]{
+	Name: "get", Summary: "Show the invoice of an organization for a month.", Route: "GET /v1/orgs/{id}/invoices/{month}",
+	Doc:    "A month in which the organization had no subscription has no invoice.",
+	Access: forReaders("read", InvoiceInput.target), Faults: []fault.Code{fault.NotFound},
+	Example: InvoiceInput{OrgInput{sample.Org}, currentMonth}, Result: exampleInvoice,
+	Validate: func(in *InvoiceInput) *fault.Fault {
+		if _, ok := parseMonth(in.Month); !ok && !strings.EqualFold(in.Month, currentMonth) {
+			return fault.Invalid("/month", "must be a year and a month such as 2027-01, or current")
+		}
+		return nil
+	},
+}, func(v *op.View, in InvoiceInput) (Invoice, error) {
+	org, err := findOrg(v.Now, in.ID)
+	if err != nil {
+		return Invoice{}, err
+	}
+	month, ok := parseMonth(in.Month)
+	if !ok {
+		month = v.Time.Month(0)
+	}
+	i, ok := invoiceOf(v.Now, org, month, v.Time)
+	if !ok {
+		return Invoice{}, fault.New(fault.NotFound, "the organization has had no subscription in %s, so that month has no invoice; see subscription.list", formatMonth(month))
+	}
+	return *i, nil
+})
+
+// ListInvoices lists the invoices of an organization.
+var ListInvoices = op.NewQuery(Invoices, op.Spec[ListInput, op.Page[Invoice]]{
+	Name: "list", Summary: "List the invoices of an organization, newest first, including drafts.", Route: "GET /v1/orgs/{id}/invoices",
+	Access: forReaders("read", ListInput.target), Faults: []fault.Code{fault.NotFound, fault.InvalidCursor}, Cost: 5,
+	Example: ListInput{OrgInput: OrgInput{sample.Org}}, Result: op.NewPage([]Invoice{exampleInvoice}, ""),
+}, func(v *op.View, in ListInput) (op.Page[Invoice], error) {
+	org, err := findOrg(v.Now, in.ID)
+	if err != nil {
+		return op.Page[Invoice]{}, err
+	}
+	last, ok := parseMonth(cmp.Or(in.Cursor, formatMonth(v.Time.Month(1))))
+	if !ok {
+		return op.Page[Invoice]{}, op.ForeignCursor()
+	}
+	page := op.PageBuilder[Invoice]{Paging: in.Paging}
+	for month := last.Month(-1); month >= org.CreatedAt.Month(0); month = month.Month(-1) {
+		if i, ok := invoiceOf(v.Now, org, month, v.Time); ok && !page.Add(*i, true, op.Cursor(i.Month)) {
+			break
+		}
+	}
+	return page.Page(), nil
+})

@@ -1,0 +1,29 @@
+package billing
+
+import (
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/identity/apikey"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/tenancy/stored"
+)
+
+// RecountResult is the output of Recount.
+type RecountResult struct {
+	Complete bool `json:"complete" doc:"whether all objects count, so that the limits of stored_objects and stored_bytes apply"`
+}
+
+// Recount adds objects from before the feature level Since to the counts of their organizations.
+var Recount = op.NewCommand(Usage, op.Spec[op.Nothing, RecountResult]{
+	Name: "recount", Since: Since, Summary: "Add the next 500 earlier objects to stored_objects and stored_bytes.",
+	Access: op.Internal("update"), Undo: op.Final(fault.Reason("usage-recount", "the counts follow from the objects")),
+}, func(tx *op.Tx, _ op.Nothing) (RecountResult, error) {
+	return RecountResult{stored.Recount(tx).Complete}, nil
+})
+
+// A new cluster has no earlier objects.
+var _ = op.NewGuard(Usage, apikey.Found, func(tx *op.Tx, _ apikey.FoundInput) error {
+	if tx.Head().Format >= Since {
+		stored.Recount(tx)
+	}
+	return nil
+})

@@ -1,0 +1,85 @@
+// Package stored counts the objects and bytes of organizations, and the objects of other counters. The counts follow from the
+// headers and scopes that a command writes, so no operation has code for them.
+package stored
+
+import (
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/storage/key"
+)
+
+func space(id uint16, name string, hot bool) key.Space {
+	return key.Declare(key.Space{ID: id, Layer: "billing", Name: name, Volatile: true, Hot: hot})
+}
+
+// Amount is a number of active objects, and the size of all versions and files that are not purged.
+type Amount struct {
+	Objects int64 `cbor:"1,keyasint,omitempty"`
+	Bytes   int64 `cbor:"2,keyasint,omitempty"`
+}
+
+func (a Amount) plus(b Amount) Amount { return Amount{a.Objects + b.Objects, a.Bytes + b.Bytes} }
+
+// counter is the amount of an organization, whose ID is its name, or the objects that count towards another name.
+type counter struct {
+	// HomeID is set for the part of a counter's objects that is in one environment. That part stays when the environment is discarded.
+	HomeID urn.ID `cbor:"1,keyasint,omitempty"`
+	Name   string `cbor:"2,keyasint"`
+	Amount Amount `cbor:"3,keyasint"`
+	// Month is the month of the last change, and Peak the highest amount in it. Only organizations have them.
+	Month state.Time `cbor:"4,keyasint,omitempty"`
+	Peak  Amount     `cbor:"5,keyasint"`
+}
+
+var (
+	counterSpace = space(0xE300, "stored_count", true)
+	counters     = state.NewTable(state.Spec[counter]{Space: counterSpace, Key: func(c *counter) key.Key { return counterKey(c.HomeID, c.Name) }})
+	// months has the counter of an organization as it was at the end of each earlier month in which it changed.
+	months = state.TableOn(space(0xE301, "stored_month", false), func(c *counter) []any { return []any{c.Name, c.Month} })
+)
+
+func counterKey(home urn.ID, name string) key.Key { return state.Key(counterSpace, string(home), name) }
+
+func isOrg(name string) bool { return urn.IsValid(urn.ID(name), urn.PrefixOrg) }
+
+// extra has the properties of an object that its header lacks. Most objects have no such row.
+type extra struct {
+	ID urn.ID `cbor:"1,keyasint"`
+	// Bytes is the size of its files and of its unsummed versions.
+	Bytes int64 `cbor:"2,keyasint,omitempty"`
+	// Counters are the names that it counts towards, besides its organization.
+	Counters []string `cbor:"3,keyasint,omitempty"`
+}
+
+var extras = state.TableOn(space(0xE302, "stored_object", false), func(e *extra) []any { return []any{e.ID} })
+
+func extraOf(v state.View, object urn.ID) *extra {
+	if e, ok := extras.Find(v, object); ok {
+		return e
+	}
+	return &extra{ID: object}
+}
+
+// Of returns the amount of an organization in the newest state.
+func Of(v state.View, org urn.ID) Amount {
+	v, _ = state.Newest(v)
+	if c, ok := counters.Get(v, counterKey("", string(org))); ok {
+		return c.Amount
+	}
+	return Amount{}
+}
+
+// Peak returns the highest amount of an organization in the month that begins at a time. v must be the newest state.
+func Peak(v state.View, org urn.ID, month state.Time) Amount {
+	c, ok := counters.Get(v, counterKey("", string(org)))
+	if ok && c.Month > month {
+		c, ok = state.First(months.Scan(v, state.Range{Prefix: months.Key(string(org)), After: months.Key(string(org), month+1), Reverse: true}))
+	}
+	switch {
+	case !ok:
+		return Amount{}
+	case c.Month == month:
+		return c.Peak
+	}
+	return c.Amount
+}

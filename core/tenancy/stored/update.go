@@ -1,0 +1,176 @@
+package stored
+
+import (
+	"slices"
+
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// Change is the change of one counter.
+type Change struct {
+	Name          string
+	Before, After Amount
+}
+
+// Update counts the writes of a command since the last call, and returns the counters that they changed. countersOf returns the
+// names that a new object counts towards for its whole life, besides its organization.
+func Update(tx *op.Tx, countersOf func(*objects.Header) []string) []Change {
+	updates := tx.TakeUpdates()
+	if tx.Head().Format < objects.SinceBytes {
+		return nil
+	}
+	// Each pass reads the newest rows of the passes before it, and the earlier counts of the passes after it.
+	l := ledger{tx: tx}
+	for _, u := range updates {
+		if before, ok := u.Before.(*tenancy.Header); ok && before != nil && before.Kind == tenancy.KindEnvironment {
+			l.environment(before, u.After.(*tenancy.Header))
+		}
+	}
+	for _, u := range updates {
+		if after, ok := u.After.(*objects.Header); ok && !after.IsFile() && !after.IsImport() {
+			l.object(u.Before.(*objects.Header), after, countersOf)
+		}
+	}
+	for _, u := range updates {
+		if after, ok := u.After.(*objects.Header); ok && after.IsFile() {
+			parent, _ := objects.Find(tx, after.ParentID)
+			l.addExtra(parent, size(after)-size(u.Before.(*objects.Header)))
+		}
+	}
+	return l.save()
+}
+
+// size returns the bytes that the header of an object counts; 0 for nil.
+func size(h *objects.Header) int64 {
+	if h == nil || h.ErasedAt != 0 {
+		return 0
+	}
+	return int64(h.Bytes) //nolint:gosec // disks are smaller
+}
+
+// ledger collects differences, so that each counter is written once.
+type ledger struct {
+	tx     *op.Tx
+	deltas []counter
+}
+
+func (l *ledger) add(home urn.ID, name string, a Amount) {
+	if name == "" {
+		return
+	}
+	if i := slices.IndexFunc(l.deltas, func(c counter) bool { return c.Name == name && c.HomeID == home }); i >= 0 {
+		l.deltas[i].Amount = l.deltas[i].Amount.plus(a)
+	} else {
+		l.deltas = append(l.deltas, counter{HomeID: home, Name: name, Amount: a})
+	}
+}
+
+// environment subtracts the objects of an environment that was discarded, and adds them if it has returned.
+func (l *ledger) environment(before, after *tenancy.Header) {
+	if before.Archived == after.Archived {
+		return
+	}
+	for c := range counters.Under(l.tx, string(after.ID)) {
+		if after.Archived {
+			c.Amount.Objects = -c.Amount.Objects
+		}
+		l.add("", c.Name, c.Amount)
+	}
+}
+
+// object counts the change of an object. before is nil for a new one.
+func (l *ledger) object(before, after *objects.Header, countersOf func(*objects.Header) []string) {
+	l.add("", string(after.OrgID), Amount{Bytes: size(after)})
+	if before == nil {
+		names := countersOf(after)
+		if len(names) > 0 {
+			extras.Insert(l.tx.Tx, &extra{ID: after.ID, Counters: names})
+		}
+		l.addObject(after, names, 1)
+		return
+	}
+	l.add("", string(before.OrgID), Amount{Bytes: -size(before)})
+	if before.OrgID == after.OrgID && before.HomeID == after.HomeID && before.Lifecycle == after.Lifecycle && before.ErasedAt == after.ErasedAt {
+		return
+	}
+	e := extraOf(l.tx, after.ID)
+	l.add("", string(before.OrgID), Amount{Bytes: -e.Bytes})
+	if after.ErasedAt == 0 {
+		l.add("", string(after.OrgID), Amount{Bytes: e.Bytes})
+	} else {
+		extras.Delete(l.tx.Tx, extras.Key(e.ID))
+	}
+	if after.Unsummed() == 0 || ProgressOf(l.tx).reached(after.ID) {
+		l.addObject(before, e.Counters, -1)
+		l.addObject(after, e.Counters, 1)
+	}
+}
+
+// addObject adds n to the objects of the organization and of other counters, if the object is active.
+func (l *ledger) addObject(h *objects.Header, names []string, n int64) {
+	if h.Lifecycle != objects.Active {
+		return
+	}
+	discarded := false
+	if home, ok := tenancy.Find(l.tx, h.HomeID); ok {
+		discarded = home.Archived
+	}
+	for _, name := range append([]string{string(h.OrgID)}, names...) {
+		if h.HomeID != "" {
+			l.add(h.HomeID, name, Amount{Objects: n})
+		}
+		if !discarded {
+			l.add("", name, Amount{Objects: n})
+		}
+	}
+}
+
+// addExtra adds to the bytes of an object that are not in its header. A purge has subtracted all of them.
+func (l *ledger) addExtra(h *objects.Header, bytes int64) {
+	if bytes != 0 && h.ErasedAt == 0 {
+		e := extraOf(l.tx, h.ID)
+		e.Bytes += bytes
+		extras.Put(l.tx.Tx, e)
+		l.add("", string(h.OrgID), Amount{Bytes: bytes})
+	}
+}
+
+// save writes the counters, and returns the changes without the parts of environments.
+func (l *ledger) save() (changes []Change) {
+	for _, d := range l.deltas {
+		if d.Amount == (Amount{}) {
+			continue
+		}
+		k := counterKey(d.HomeID, d.Name)
+		c, ok := counters.Get(l.tx, k)
+		if !ok {
+			c = &counter{HomeID: d.HomeID, Name: d.Name}
+		}
+		after := c.Amount.plus(d.Amount)
+		if d.HomeID == "" {
+			changes = append(changes, Change{d.Name, c.Amount, after})
+		}
+		if d.HomeID == "" && isOrg(d.Name) {
+			c.raisePeak(l.tx, after)
+		}
+		if c.Amount = after; after == (Amount{}) && c.Month == 0 {
+			c = nil
+		}
+		counters.PutWithoutHistory(l.tx.Tx, k, c)
+	}
+	return changes
+}
+
+// raisePeak is called before the counter gets a new amount.
+func (c *counter) raisePeak(tx *op.Tx, to Amount) {
+	if month := tx.Time().Month(0); c.Month != month {
+		if c.Month != 0 {
+			months.Insert(tx.Tx, c)
+		}
+		c.Month, c.Peak = month, c.Amount
+	}
+	c.Peak = Amount{max(c.Peak.Objects, to.Objects), max(c.Peak.Bytes, to.Bytes)}
+}
