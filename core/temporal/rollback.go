@@ -11,6 +11,7 @@ import (
 	"github.com/weir-store/weir/core/objects/unique"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/personal"
+	"github.com/weir-store/weir/core/rules/quota"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
@@ -106,6 +107,11 @@ func (r *rollback) run() error {
 		return r.first
 	}
 	r.record()
+	if r.in.DryRun { // the pipeline checks the real one
+		if f := quota.EnforceStored(r.tx); f != nil {
+			return f
+		}
+	}
 	return r.checkPreview()
 }
 
