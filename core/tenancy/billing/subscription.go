@@ -141,6 +141,12 @@ var SetSubscription = op.NewCommand(Subscriptions, op.Spec[SubscriptionInput, Su
 	Access: forWriters("update", SubscriptionInput.target), Faults: []fault.Code{fault.NotFound, fault.InvalidTransition, fault.OrgNotActive},
 	Example: SubscriptionInput{OrgInput: OrgInput{sample.Org}, Plan: op.Put(examplePlan.Name)},
 	Result:  exampleSubscription, Undo: op.Reversible("a rollback of the audit entry"),
+	Validate: func(in *SubscriptionInput) *fault.Fault {
+		if name := in.Plan.Or(""); name != "" {
+			return checkName("/plan", name, "_.-")
+		}
+		return nil
+	},
 }, func(tx *op.Tx, in SubscriptionInput) (Subscription, error) {
 	org, err := findOrg(tx, in.ID)
 	now := tx.Time()
