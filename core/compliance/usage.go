@@ -26,7 +26,9 @@ func checkStored(c *checkRun) (done bool) {
 				return
 			}
 			x.Subtract(v, h)
-			c.result.Checked++
+			if _, ok := objects.Find(c.v, h.ID); ok { // later objects do not change the report of a revision
+				c.result.Checked++
+			}
 			c.Budget -= int(min(h.Version, uint64(c.Budget))) //nolint:gosec // at most the budget
 		}
 		done = true
