@@ -148,23 +148,49 @@ func measure(t *testing.T, r *rig, d time.Duration, token, method, body string, 
 
 func measureWith(t *testing.T, r *rig, clients int, d time.Duration, token, method, body string, paths ...string) *generator.Result {
 	t.Helper()
-	server, err := generator.ParseServer(r.Nodes()[r.leader(t)], nil)
-	noError(t, err)
+	encode := r.encoder(t, token)
 	var requests [][]byte
 	for _, path := range paths {
-		requests = append(requests, server.Request(method, path, []generator.Field{{Name: "Authorization", Value: "Bearer " + token}, {Name: "Content-Type", Value: "application/json"}}, []byte(body)))
+		requests = append(requests, encode(method, path, body))
 	}
-	config := generator.Config{Clients: clients, Warmup: d / 5, Duration: d, Processes: r.PIDs()}
+	return measureCalls(t, r, clients, d, func(n int) [][]byte { return requests[n%len(requests):][:1] })
+}
+
+// leaderServer returns the address of the leader for the load generator.
+func (r *rig) leaderServer(t *testing.T) generator.Server {
+	t.Helper()
+	server, err := generator.ParseServer(r.Nodes()[r.leader(t)], nil)
+	noError(t, err)
+	return server
+}
+
+// encoder returns a function that encodes the requests of a caller.
+func (r *rig) encoder(t *testing.T, token string) func(method, path, body string) []byte {
+	t.Helper()
+	server, fields := r.leaderServer(t), []generator.Field{{Name: "Authorization", Value: "Bearer " + token}, {Name: "Content-Type", Value: "application/json"}}
+	return func(method, path, body string) []byte { return server.Request(method, path, fields, []byte(body)) }
+}
+
+// measureCalls lets clients send requests to the leader. next returns those that count as one call; its argument never repeats.
+func measureCalls(t *testing.T, r *rig, clients int, d time.Duration, next func(n int) [][]byte) *generator.Result {
+	t.Helper()
+	const stride = 67 // a prime above the number of clients
+	server, config := r.leaderServer(t), generator.Config{Clients: clients, Warmup: d / 5, Duration: d, Processes: r.PIDs()}
 	result, err := generator.Run(t.Context(), config, func(n int) (generator.Caller, error) {
 		conn := generator.NewConn(server, time.Minute)
 		t.Cleanup(conn.Close)
 		return callerFunc(func(ctx context.Context) error {
-			n = (n + 67) % len(paths)
-			a, err := conn.Do(ctx, requests[n])
-			if err == nil && a.Status > 201 {
-				err = fmt.Errorf("%s: %s", paths[n], a.Body)
+			n += stride
+			for _, request := range next(n) {
+				a, err := conn.Do(ctx, request)
+				if err != nil {
+					return err
+				}
+				if a.Status > 201 {
+					return fmt.Errorf("status %d: %s", a.Status, a.Body)
+				}
 			}
-			return err
+			return nil
 		}), nil
 	})
 	noError(t, err)

@@ -69,11 +69,15 @@ func (r *rig) tail(i int) string {
 
 // ask sends a request of the administrator to a node; status 0 means no response.
 func (r *rig) ask(i int, method, path, body string) (status int, out map[string]any) {
+	return r.askAs(r.Root, i, method, path, body)
+}
+
+func (r *rig) askAs(token string, i int, method, path, body string) (status int, out map[string]any) {
 	req, err := http.NewRequest(method, r.Nodes()[i]+path, strings.NewReader(body))
 	if err != nil {
 		return 0, nil
 	}
-	req.Header.Set("Authorization", "Bearer "+r.Root)
+	req.Header.Set("Authorization", "Bearer "+token)
 	if body != "" {
 		req.Header.Set("Content-Type", "application/json")
 	}

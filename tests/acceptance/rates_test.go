@@ -4,6 +4,7 @@ package acceptance_test
 
 import (
 	"flag"
+	"fmt"
 	"slices"
 	"sync"
 	"testing"
@@ -40,4 +41,25 @@ func compareRates(t *testing.T, what string, first, second func(client, n int) (
 	slices.Sort(ratios)
 	n := len(ratios)
 	t.Logf("%s: median %.2f, quartiles %.2f to %.2f", what, ratios[n/2], ratios[n/4], ratios[3*n/4])
+}
+
+// ratiosInTurn measures several rates in each round, forwards and then backwards. For each it returns the median and the range of its
+// ratio to the first.
+func ratiosInTurn(rounds, count int, rate func(i int) float64) (summaries []string) {
+	ratios := make([][]float64, count)
+	for range rounds {
+		rates := make([]float64, count)
+		for n := range 2 * count {
+			i := min(n, 2*count-1-n)
+			rates[i] += rate(i)
+		}
+		for i := range ratios {
+			ratios[i] = append(ratios[i], rates[i]/rates[0])
+		}
+	}
+	for _, all := range ratios {
+		slices.Sort(all)
+		summaries = append(summaries, fmt.Sprintf("%.2f (%.2f to %.2f)", all[rounds/2], all[0], all[rounds-1]))
+	}
+	return summaries
 }

@@ -51,21 +51,14 @@ func TestSealingRates(t *testing.T) {
 
 func compareSealing(t *testing.T, rigs []*rig, paths [][]string, method string, clients int) {
 	t.Helper()
-	var without, with []float64
-	for range 5 {
-		var rates [3]float64
-		for _, i := range []int{0, 1, 2, 2, 1, 0} {
-			body, at := "", paths[i]
-			if method == "POST" {
-				body, at = benchNote, []string{"/v1/objects"}
-			}
-			rates[i] += measureWith(t, rigs[i], clients, time.Second, rigs[i].Root, method, body, at...).PerSecond()
+	ratios := ratiosInTurn(5, len(rigs), func(i int) float64 {
+		body, at := "", paths[i]
+		if method == "POST" {
+			body, at = benchNote, []string{"/v1/objects"}
 		}
-		without, with = append(without, rates[1]/rates[0]), append(with, rates[2]/rates[0])
-	}
-	slices.Sort(without)
-	slices.Sort(with)
-	t.Logf("%-4s %2d clients: without sealing %.2f (%.2f to %.2f), with it %.2f (%.2f to %.2f)", method, clients, without[2], without[0], without[4], with[2], with[0], with[4])
+		return measureWith(t, rigs[i], clients, time.Second, rigs[i].Root, method, body, at...).PerSecond()
+	})
+	t.Logf("%-4s %2d clients: without sealing %s, with it %s", method, clients, ratios[1], ratios[2])
 }
 
 // 64 clients on three nodes patch their own members of one object.
