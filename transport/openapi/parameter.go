@@ -130,7 +130,7 @@ func headers() object {
 		"Limit":       describe("the rate limit with the least units left: remaining units, and seconds until it is reset", object{"type": "string", "examples": []string{`"default";r=119;t=1`}}),
 		"Policy":      describe("the rate limits of the call: units per time window in seconds", object{"type": "string", "examples": []string{`"default";q=120;w=60`}}),
 		"Under":       describe("the impersonation under which the call was made, its user and its end", object{"type": "string", "examples": []string{"imp_01890a5d0c1e7000a000000000000070; target=alice; expires=2026-01-01T00:10:00.000000Z"}}),
-		"Quota":       describe("the soft quotas that the call exceeded", object{"type": "string", "examples": []string{`"members";limit=25`}}),
+		"Quota":       describe("the quotas that the call exceeded without being refused", object{"type": "string", "examples": []string{`"members";limit=25`}}),
 		"Replayed":    describe("true if an earlier call with the same idempotency key was applied", object{"type": "string", "enum": []string{"true"}}),
 
 		"WWW-Authenticate": required(describe("the authentication scheme", object{"type": "string"})),

@@ -14,7 +14,7 @@ var parts = map[string][]string{
 	"objects": {"object", "object_type", "contract", "unique", "registry", "id", "temporal", "rollback", "batch"},
 	"rules":   {"rule", "access"},
 	"audit":   {"audit", "read", "witness", "hold", "compliance"},
-	"usage":   {"limit", "quota"},
+	"usage":   {"limit", "quota", "usage", "plan", "subscription", "invoice"},
 	"ops":     {"cluster", "service", "outbox"},
 }
 

@@ -143,7 +143,7 @@ func (b *builder) component(s *op.Shape, noun string) object {
 	if err != nil {
 		panic(fmt.Sprintf("openapi: schema of %s: %v", s.Name, err))
 	}
-	name := componentName(s.Name)
+	name := cmp.Or(nounNames[noun+"."+s.Name], componentName(s.Name))
 	if owner, taken := b.owners[name]; taken && owner != string(raw) {
 		name = strings.ToUpper(noun[:1]) + noun[1:] + name
 	}
@@ -176,4 +176,13 @@ var formerNames = map[string]string{
 	"PermissionInfo":      "Registered",
 	"ResetPending":        "ResetAsked",
 	"VerificationPending": "Asked",
+}
+
+// nounNames names the components, by noun and Go type, whose Go names are clear only in their package.
+var nounNames = map[string]string{
+	"invoice.Line":       "InvoiceLine",
+	"plan.Limit":         "PlanLimit",
+	"subscription.Limit": "PlanLimit",
+	"usage.EventResult":  "UsageResult",
+	"usage.RecordOutput": "UsageResults",
 }
