@@ -71,7 +71,10 @@ func (c *Client) attempt(ctx context.Context, q *request) (*op.Reply, error) {
 func isRetryable(f *fault.Fault) bool {
 	info, _ := fault.Lookup(f.Code)
 	// A node that lists endpoints has tried each of them for a connector, and has stored nothing.
-	return info.Retryable && !slices.ContainsFunc(f.Members, func(m fault.Member) bool { return m.Name == "endpoints" })
+	// A quota that reports its use stays exhausted until the caller acts, or until a retry would count in the next day or month.
+	return info.Retryable && !slices.ContainsFunc(f.Members, func(m fault.Member) bool {
+		return m.Name == "endpoints" || m.Name == "used" && f.Code == fault.QuotaExceeded
+	})
 }
 
 // mayHaveTakenEffect reports whether the attempt may have taken effect: the connection was lost after the

@@ -28,6 +28,7 @@ var golangTemplates = template.Must(template.New("go").Funcs(template.FuncMap{
 		// These types can be nil without a pointer.
 		return strings.NewReplacer("*[]", "[]", "*map", "map", "*json", "json").Replace(golangTypes("json.RawMessage").of(s))
 	},
+	"hasPrefix": strings.HasPrefix,
 	"input": func(p parameter) string {
 		switch t := golangTypes("any").of(p.Schema); {
 		case p.Schema.nullable():

@@ -83,6 +83,8 @@ class Request:
         raise Unreachable(last, self.key) from last
 
     def _may_succeed(self, problem: Problem) -> bool:
+        if problem.code == "quota-exceeded" and "used" in problem.members:
+            return False  # the caller must make room, or decide to wait for the next day or month
         if problem.code or problem.retryable:
             return problem.retryable and "endpoints" not in problem.members  # the node has tried those of a connector
         return problem.status in (429, 502, 504) or problem.status >= 500 and len(self.servers) > 1
