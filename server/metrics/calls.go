@@ -1,6 +1,7 @@
 package metrics
 
 import (
+	"bytes"
 	"context"
 	"slices"
 	"sync/atomic"
@@ -10,6 +11,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules/quota"
 	"github.com/weir-store/weir/core/secrets"
+	"github.com/weir-store/weir/core/tenancy/billing"
 )
 
 // Calls runs the calls of clients and counts their outcomes.
@@ -19,9 +21,11 @@ type Calls struct {
 	outcomes [outcomes]atomic.Uint64
 	// replayed counts commands that returned a stored result.
 	replayed atomic.Uint64
-	// exceeded counts commands that a quota rejected, and warned those beyond a soft quota,
+	// exceeded counts commands that a quota rejected, and warned those that passed beyond one,
 	// in the order of quotas.
 	exceeded, warned [len(quotas)]atomic.Uint64
+	// usage counts the events of usage.record, in the order of usageResults.
+	usage [len(usageResults)]atomic.Uint64
 	// resolves counts calls of secret.resolve, in the order of resolveOutcomes.
 	resolves [len(resolveOutcomes)]atomic.Uint64
 	// moved and unmoved count the calls of pipeline.move that succeeded and failed.
@@ -52,7 +56,13 @@ const (
 )
 
 // quotas are the metrics of the quotas that are counted.
-var quotas = [...]string{quota.Members, quota.Invitations, quota.Keys, quota.Objects}
+var quotas = [...]string{quota.Members, quota.Invitations, quota.Keys, quota.Objects, quota.StoredObjects, quota.StoredBytes, application}
+
+// application stands for all metrics of applications, whose names are private and unbounded.
+const application = "application"
+
+// usageResults are the values of the label result of weir_usage_events_total.
+var usageResults = [...]string{billing.Recorded, billing.Duplicate, billing.Failed}
 
 // environmentCommands are the values of the label operation of weir_environment_commands_total.
 var environmentCommands = [...]string{"environment.create", "environment.restore", "environment.promote", "environment.discard"}
@@ -97,24 +107,35 @@ func (c *Calls) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
 	} else if call.Op == flow.Move.Name && !reply.Replayed {
 		c.moved.Add(1)
 	}
-	if f, ok := fault.Of(err); ok && f.Code == fault.QuotaExceeded {
-		for i, metric := range quotas {
-			if slices.Contains(f.Members, fault.Member{Name: "metric", Value: metric}) {
-				c.exceeded[i].Add(1)
-			}
-		}
-	}
 	if err == nil && reply.Replayed {
 		c.replayed.Add(1)
 	}
-	if err == nil && len(reply.Exceeded) > 0 {
-		for i, metric := range quotas {
-			if slices.ContainsFunc(reply.Exceeded, func(e op.Excess) bool { return e.Metric == metric }) {
-				c.warned[i].Add(1)
-			}
+	c.countQuotas(call, reply, err)
+	if call.Op == billing.Record.Name && err == nil && !reply.Replayed && !bytes.Contains(reply.Output, []byte(`"dry_run":true`)) {
+		for i, result := range usageResults { // cheaper than decoding; quotes in texts are escaped
+			c.usage[i].Add(uint64(bytes.Count(reply.Output, []byte(`"status":"`+result+`"`)))) //nolint:gosec // not negative
 		}
 	}
 	return reply, err
+}
+
+func (c *Calls) countQuotas(call *op.Call, reply *op.Reply, err error) {
+	count := func(counters *[len(quotas)]atomic.Uint64, names func(metric string) bool) {
+		for i, metric := range quotas {
+			if names(metric) || metric == application && call.Op == billing.Record.Name {
+				counters[i].Add(1)
+			}
+		}
+	}
+	if f, ok := fault.Of(err); ok && f.Code == fault.QuotaExceeded {
+		count(&c.exceeded, func(metric string) bool {
+			return slices.Contains(f.Members, fault.Member{Name: "metric", Value: metric})
+		})
+	} else if err == nil && len(reply.Exceeded) > 0 {
+		count(&c.warned, func(metric string) bool {
+			return slices.ContainsFunc(reply.Exceeded, func(e op.Excess) bool { return e.Metric == metric })
+		})
+	}
 }
 
 func outcomeOf(err error) int {

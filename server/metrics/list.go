@@ -121,7 +121,7 @@ var metricList = []metric{
 			add(float64(r.node.Calls.exceeded[i].Load()), metric)
 		}
 	}},
-	{"quota_warnings_total", "Commands that exceeded a soft quota of an organization, by its metric.", "metric", prometheus.CounterValue, func(r *reading, add func(float64, ...string)) {
+	{"quota_warnings_total", "Commands that exceeded a quota of an organization and were not rejected, by its metric.", "metric", prometheus.CounterValue, func(r *reading, add func(float64, ...string)) {
 		for i, metric := range quotas {
 			add(float64(r.node.Calls.warned[i].Load()), metric)
 		}
@@ -139,6 +139,11 @@ var metricList = []metric{
 	{"weir_setting_calls_total", "Successful calls that set or delete a setting, or evaluate feature flags.", "operation", prometheus.CounterValue, func(r *reading, add func(float64, ...string)) {
 		for i, name := range settingOperations {
 			add(float64(r.node.Calls.settings[i].Load()), name)
+		}
+	}},
+	{"weir_usage_events_total", "Events of usage.record: recorded, duplicate or failed.", "result", prometheus.CounterValue, func(r *reading, add func(float64, ...string)) {
+		for i, result := range usageResults {
+			add(float64(r.node.Calls.usage[i].Load()), result)
 		}
 	}},
 	{"weir_stage_moves_total", "Calls of pipeline.move: ok or failed.", "outcome", prometheus.CounterValue, func(r *reading, add func(float64, ...string)) {
