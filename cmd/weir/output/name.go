@@ -50,10 +50,10 @@ func (v *value) items() *value {
 	return nil
 }
 
-// id returns the id of an object: the member id, else the name, else the first reference, else the id
+// id returns the id of an object: the member id, else the name or month, else the first reference, else the id
 // of the first object in it.
 func (v *value) id() string {
-	for _, n := range []string{"id", "name"} {
+	for _, n := range []string{"id", "name", "month"} {
 		if m := v.members[n]; m != nil && m.text != "" {
 			return m.text
 		}

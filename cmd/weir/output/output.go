@@ -104,23 +104,29 @@ func (v *value) show(b *textTable) {
 	}
 }
 
+// isSection reports whether a member is too large for a line: a table, or the plan in a subscription.
+func (v *value) isSection(name string) bool {
+	m := v.members[name]
+	return m.rows() || name == "terms" && m.members["prices"] != nil
+}
+
 // object prints one member per line, followed by members that are tables themselves.
 func (v *value) object(b *textTable) {
 	width := 0
 	for _, n := range v.names {
-		if !v.members[n].rows() {
+		if !v.isSection(n) {
 			width = max(width, utf8.RuneCountInString(n))
 		}
 	}
 	for _, n := range v.names {
-		if m := v.members[n]; !m.rows() {
+		if m := v.members[n]; !v.isSection(n) {
 			fmt.Fprintf(&b.Buffer, "%-*s  %s\n", width, Clean(n), Clean(m.String()))
 		}
 	}
 	for _, n := range v.names {
-		if m := v.members[n]; m.rows() {
+		if v.isSection(n) {
 			fmt.Fprintf(&b.Buffer, "\n%s\n", Clean(n))
-			m.list(b)
+			v.members[n].show(b)
 		}
 	}
 }
@@ -139,6 +145,9 @@ func (v *value) list(b *textTable) {
 	names := b.columns
 	if len(names) == 0 {
 		names = v.columns()
+		if i := slices.Index(names, "metric"); i > 0 { // it names a row of prices, even if the first one has none
+			names = slices.Insert(slices.Delete(names, i, i+1), 0, "metric")
+		}
 	}
 	declared := len(b.columns) > 0
 	if last := len(names) - 1; declared && strings.HasSuffix(names[last], ".*") {

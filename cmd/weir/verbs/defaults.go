@@ -16,15 +16,30 @@ import (
 
 // adjustments change the derived commands of a noun or of one operation.
 var adjustments = map[string]func(*verb){
-	"contract.check": checkAllPages,
-	"file":           matchETags,
-	"file.get":       downloadTo,
-	"file.put":       uploadPath,
-	"object.create":  (*verb).shareFlags,
-	"org.members":    (*verb).hideEnded,
-	"schedule.apply": (*verb).nameArgument,
-	"secret":         (*verb).keepLineEnds,
-	"upload.append":  appendInput,
+	"contract.check":   checkAllPages,
+	"file":             matchETags,
+	"file.get":         downloadTo,
+	"file.put":         uploadPath,
+	"object.create":    (*verb).shareFlags,
+	"org.members":      (*verb).hideEnded,
+	"schedule.apply":   (*verb).nameArgument,
+	"secret":           (*verb).keepLineEnds,
+	"subscription.set": (*verb).describeEnd,
+	"upload.append":    appendInput,
+	"usage.record":     (*verb).failWithItems,
+}
+
+// describeEnd names the flag that ends a subscription, in place of the null of the API.
+func (v *verb) describeEnd() {
+	f := v.command.Flags()
+	f.Lookup("plan").Usage = "the name of the plan (required without --clear-plan)"
+	f.Lookup("clear-plan").Usage = "end the subscription"
+}
+
+// failWithItems makes a command fail if one of its items has failed.
+func (v *verb) failWithItems() {
+	v.check = v.checkItems
+	v.command.Flags().Lookup("file").Usage += ". The file can also contain only the " + itemList(v.op).Name
 }
 
 // nameArgument accepts the value of --name as an argument.

@@ -28,12 +28,17 @@ type record struct {
 	from *document.Document
 	// at is the position in the document.
 	at string
+	// items are the objects in the file that gatherItems has made one list.
+	items []*record
 }
 
 // place returns the file and line of a value, or its pointer in a template.
 func (r *record) place(pointer string) string {
 	if r.from == nil {
 		return fmt.Sprintf("%s (%.200s)", r.file, output.Clean(pointer))
+	}
+	if item, rest, ok := r.item(pointer); ok {
+		return item.place(rest)
 	}
 	return r.file + ":" + strconv.Itoa(r.from.Line(r.at+pointer))
 }
@@ -70,7 +75,7 @@ func readRecords(o *op.Operation, stdin io.Reader, name string) ([]*record, erro
 			found = append(found, &record{Value: e, file: name, from: d, at: r.at + "/" + strconv.Itoa(i)})
 		}
 	}
-	if len(found) == 0 || len(found) > wire.MaxBatch {
+	if found = gatherItems(o, found); len(found) == 0 || len(found) > wire.MaxBatch {
 		return nil, &failure.UsageError{Key: name, Problem: fmt.Sprintf("contains %d objects", len(found)), Fix: fmt.Sprintf("write 1 to %d, which take effect together", wire.MaxBatch)}
 	}
 	return found, nil
@@ -160,7 +165,11 @@ func (v *verb) lines(records []*record) func(pointer string) string {
 		if i, rest, ok := inBatch(pointer); ok && i < len(records) {
 			r, pointer = records[i], rest
 		}
-		return v.line(r, pointer)
+		line := v.line(r, pointer)
+		if f, ok := v.op.Input.Field(topName(pointer)); ok && line != "" && !fromTemplate(v, r, pointer) && f.Form == op.FormArray && f.Elem.Form == op.FormObject {
+			line += " (" + pointer + ")" // a line can have several items
+		}
+		return line
 	}
 }
 

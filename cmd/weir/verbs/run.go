@@ -111,6 +111,11 @@ func (v *verb) once(ctx context.Context, c *cobra.Command, runner op.Runner, cal
 	if err != nil && (v.op.Kind != op.KindCommand || !errors.Is(err, output.ErrNoID)) { // the command has succeeded
 		return err
 	}
+	if v.check != nil {
+		if err := v.check(c, reply.Output); err != nil {
+			return err
+		}
+	}
 	if v.op.Kind != op.KindCommand || !v.target.Output.ForPeople() {
 		if v.target.Output.Selects() && hasMore(reply) {
 			c.PrintErrln("more results: use --all")
@@ -140,7 +145,7 @@ func hasMore(reply *op.Reply) bool {
 	return json.Unmarshal(reply.Output, &p) == nil && p.HasMore
 }
 
-// Warn prints the member warnings of an answer or of the results of a batch, each once, and a warning for each soft quota that the call exceeded.
+// Warn prints the member warnings of an answer or of the results of a batch, each once, and a warning for each quota that the call exceeded.
 func Warn(c *cobra.Command, reply *op.Reply) {
 	type result struct {
 		Warnings []string `json:"warnings"`
@@ -161,7 +166,7 @@ func Warn(c *cobra.Command, reply *op.Reply) {
 		}
 	}
 	for _, e := range reply.Exceeded {
-		c.PrintErrf("warning: the organization uses more %s than its soft quota of %d; reduce them, or request a higher quota\n", e.Metric, e.Limit)
+		c.PrintErrf("warning: the organization uses more %s than its quota of %d; use fewer, or request a higher quota\n", e.Metric, e.Limit)
 	}
 }
 

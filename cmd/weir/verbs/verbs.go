@@ -79,6 +79,8 @@ type verb struct {
 	printer Printer
 	// perform makes the call and prints its result, if that is not done in the usual way.
 	perform func(c *cobra.Command, runner op.Runner, call *op.Call) error
+	// check returns the error of a successful call whose output reports a failure. It runs after the output is printed.
+	check func(c *cobra.Command, output op.JSON) error
 
 	at, consistency, key, ifMatch, file string
 	shares                              []string

@@ -66,6 +66,11 @@ type Plan struct {
 // ETagVersion returns the version for the ETag header.
 func (p Plan) ETagVersion() uint64 { return p.Version }
 
+// Columns implements op.Tabular.
+func (Plan) Columns() []string {
+	return []string{"name", "version", "currency", "archived", "updated_at"}
+}
+
 // shown returns the plan with empty lists instead of none.
 func (p Plan) shown() Plan {
 	p.Limits, p.Prices = append([]Limit{}, p.Limits...), append([]Price{}, p.Prices...)

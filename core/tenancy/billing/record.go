@@ -53,6 +53,9 @@ type EventResult struct {
 	Error  *op.ItemError `json:"error,omitempty" doc:"why the event failed"`
 }
 
+// Columns implements op.Tabular.
+func (EventResult) Columns() []string { return []string{"status", "error.code"} }
+
 // RecordOutput is the output of Record.
 type RecordOutput struct {
 	Items  []EventResult `json:"items" doc:"the results, in the order of the request"`
