@@ -1,0 +1,11 @@
+//go:build e2e
+
+package acceptance_test
+
+import "testing"
+
+func TestUsageGuide(t *testing.T) {
+	shareCluster(t)
+	expect(t, runCommands(t, "usage.md"), "recorded\n", "over the limit\n", "status        draft\n", "total         1000\n", "no room\n", "one draft only\n",
+		`{"campaign":"spring"}`, "team  scheduled", "draft   pro   1040")
+}
