@@ -119,6 +119,24 @@ func TestRestoredSubscriptionIsInvoiced(t *testing.T) {
 	w.equal(len(w.entries("invoice")), 2)
 }
 
+// The deadline of January passes while a rollback has removed all subscriptions.
+func TestEarlierRestoredSubscriptionIsInvoiced(t *testing.T) {
+	t.Parallel()
+	w := newBillingWorld(t)
+	w.plan("basic", `"prices":[{"amount":100}]`)
+	w.plan("pro", `"prices":[{"amount":900}]`)
+	w.subscribe("basic")
+	first := w.lastEntry("subscription")
+	w.advance("2026-02-02")
+	w.subscribe("pro")
+	w.must(w.host, "rollback.create", `{"entry_id":%q,"mode":"overwrite"}`, first)
+	w.advance("2026-02-10")
+	w.equal(w.invoices(), "[]")
+	w.must(w.host, "rollback.create", `{"entry_id":%q}`, w.lastEntry("subscription"))
+	w.advance("2026-03-04")
+	w.equal(w.invoices(), "[2026-03 draft pro 900 2026-02 final pro 900 2026-01 final basic 100]")
+}
+
 func TestMonthHasThePricesOfItsStart(t *testing.T) {
 	t.Parallel()
 	w := newBillingWorld(t)
@@ -264,6 +282,18 @@ func TestPausedClusterClosesNoMonth(t *testing.T) {
 			w.equal(w.invoices()[1], "2026-01 final pro 10")
 		})
 	}
+}
+
+func TestEventsCanBeSentAgainAfterARestore(t *testing.T) {
+	t.Parallel()
+	w := newBilledWorld(t)
+	w.jump("2026-02-10")
+	testkit.Restore(w.Solo, false)
+	w.advance("2026-02-12 23:59:59")
+	const at = "2026-01-31T00:00:00Z"
+	w.equal(w.record(usageEventAt("emails", 50, "use-1", at), usageEventAt("emails", 5, "lost", at)), "[duplicate recorded]")
+	w.advance("2026-02-13 00:00:01")
+	w.equal(w.invoices()[1], "2026-01 final pro 1010")
 }
 
 func TestMonthsWithoutSubscriptionHaveNoInvoice(t *testing.T) {

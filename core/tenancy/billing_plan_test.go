@@ -121,7 +121,10 @@ func TestSubscriptionsFollowEachOther(t *testing.T) {
 	w.advance("2026-01-10")
 	w.must(w.host, "subscription.set", later, `"b"`, "2026-01-20")
 	w.equal(w.subscriptions(), "[b scheduled 2026-01-20.. v1 a active 2026-01-01..2026-01-20 v1]")
-	w.must(w.host, "subscription.set", later, `"c"`, "2026-02-01")
+	for range 2 {
+		w.must(w.host, "subscription.set", later, `"c"`, "2026-02-01")
+		w.equal(len(w.entries("subscription")), 3)
+	}
 	w.equal(w.subscriptions(), "[c scheduled 2026-02-01.. v1 a active 2026-01-01..2026-02-01 v1]")
 	w.subscribe("a")
 	w.equal(w.subscriptions(), "[a active 2026-01-01.. v1]")

@@ -57,6 +57,7 @@ func TestValidEventsAreRecordedBesideInvalidOnes(t *testing.T) {
 		{`{"metric":"a","amount":1}`, "/key"},
 		{usageEvent("a", 1, ""), "/key"},
 		{usageEvent("a", 1, strings.Repeat("k", 256)), "/key"},
+		{usageEvent("a", 1, "weir_"+strings.Repeat("0", 32)+"_"+strings.Repeat("a", 43)), "/key"},
 		{`{"key":"k","amount":1}`, "/metric"},
 		{usageEvent("", 1, "k"), "/metric"},
 		{usageEvent("E-Mails", 1, "k"), "/metric"},

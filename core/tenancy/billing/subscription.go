@@ -252,8 +252,10 @@ var _ = op.NewRowEntity(Subscriptions, op.RowEntity[schedule]{
 		}
 		s.Version, s.Current, s.Next = s.Version+1, was.Current, was.Next
 		schedules.Put(tx.Tx, s)
-		s.Current.scheduleInvoice(tx)
-		s.Next.scheduleInvoice(tx)
+		org, _ := tenancy.Find(tx, s.OrgID)
+		for p := range subscriptionsOf(tx, org) { // their deadlines may have passed while they were rolled back
+			p.scheduleInvoice(tx)
+		}
 		return nil
 	},
 })
