@@ -65,8 +65,8 @@ type Header struct {
 // SinceBytes is the feature level from which Header.Bytes is maintained.
 const SinceBytes = 11
 
-// Unsummed returns the number of versions from before the feature level SinceBytes.
-func (h *Header) Unsummed() uint64 {
+// Unsummed returns the number of versions of an object from before the feature level SinceBytes.
+func Unsummed(h *Header) uint64 {
 	if h.Bytes == 0 {
 		return h.Version
 	}

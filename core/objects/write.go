@@ -64,7 +64,7 @@ func appendCopy(tx *op.Tx, h *Header, from *Version, reason op.Text, origin stri
 
 func insertVersion(tx *op.Tx, h *Header, x *Version, origin string) *Version {
 	if tx.Head().Format >= SinceBytes {
-		h.Earlier, h.Bytes = h.Unsummed(), h.Bytes+x.Size
+		h.Earlier, h.Bytes = Unsummed(h), h.Bytes+x.Size
 	}
 	h.Version, h.UpdatedAt = h.Version+1, tx.Time()
 	x.ObjectID, x.Number, x.CreatedAt, x.Origin = h.ID, h.Version, h.UpdatedAt, origin

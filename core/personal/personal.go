@@ -67,7 +67,7 @@ type Rows[R any] struct {
 	Clear func(r *R)
 	// ID replaces the field ID.
 	ID func(r R) urn.ID
-	// ByOrg marks a table whose keys begin with the organization that Of compares. Only the rows of the subject are then searched.
+	// ByOrg marks a table whose keys begin with the ID of their organization. Only the rows of the subject are then searched.
 	ByOrg bool
 	// Late rows are erased after the rows of all other tables, which need them or which they refer to.
 	Late bool

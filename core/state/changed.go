@@ -55,7 +55,7 @@ func (tx *Tx) Changed(fn func(c *Change) error) error {
 // Update is one write to a table with Spec.Watched. Both rows are pointers to the type of the table; Before points to none for a new row.
 type Update struct{ Before, After any }
 
-func (t *Table[R]) watch(tx *Tx, old, row *R) {
+func watch[R any](t *Table[R], tx *Tx, old, row *R) {
 	if t.spec.Watched {
 		tx.updates = append(tx.updates, Update{old, new(*row)})
 	}

@@ -137,7 +137,7 @@ func (t *Table[R]) Put(tx *Tx, row *R) {
 	tx.put(k, encodeRow(row))
 	t.reindex(tx, k, old, row)
 	t.count(tx)
-	t.watch(tx, old, row)
+	watch(t, tx, old, row)
 }
 
 // Insert writes a row whose key does not exist yet. Unlike Put it does not read the old row.
@@ -146,7 +146,7 @@ func (t *Table[R]) Insert(tx *Tx, row *R) {
 	tx.put(k, encodeRow(row))
 	t.reindex(tx, k, nil, row)
 	t.count(tx)
-	t.watch(tx, nil, row)
+	watch(t, tx, nil, row)
 }
 
 // Delete removes a row and its index keys, and reports whether the row existed. Earlier revisions

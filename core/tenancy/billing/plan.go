@@ -131,7 +131,7 @@ var examplePlan = Plan{Name: "pro", Version: 1, UpdatedAt: sample.Time, Terms: T
 // SetPlan creates a plan or adds a version.
 var SetPlan = op.NewCommand(Plans, op.Spec[PlanInput, Plan]{
 	Name: "set", Since: Since, Summary: "Create a plan, or replace it with a new version.", Route: "PUT /v1/plans/{name}",
-	Doc:    "A month has the prices and the currency that the plan had at its start, or those of the first version. Equal terms add no version.",
+	Doc:    "A month has the prices and the currency that the plan had at its start. A newer plan uses its first version. Equal terms add no version.",
 	Access: op.Holding("update", writers...), Faults: []fault.Code{fault.VersionConflict}, Versioned: true,
 	Example: PlanInput{examplePlan.Name, examplePlan.Terms}, Result: examplePlan, Undo: op.Reversible("plan.set with the previous terms"),
 	Validate: (*PlanInput).validate,

@@ -58,7 +58,7 @@ func Recount(tx *op.Tx) Progress {
 		next := state.Take(objects.After(tx, p.ObjectID), stepObjects)
 		p.Complete = len(next) < stepObjects
 		for _, h := range next {
-			if h.Unsummed() == 0 { // this and all later objects have counted from the start
+			if objects.Unsummed(h) == 0 { // this and all later objects have counted from the start
 				p.Complete = true
 				break
 			}
@@ -66,7 +66,7 @@ func Recount(tx *op.Tx) Progress {
 				continue
 			}
 			l.addObject(h, nil, 1)
-			if p.Left = h.Unsummed(); !addVersions(h) {
+			if p.Left = objects.Unsummed(h); !addVersions(h) {
 				p.Complete = false
 				break
 			}

@@ -22,7 +22,7 @@ import (
 type modelled struct {
 	inOrg, deleted, purged bool
 	environment            string
-	// last is the size of the newest version, and bytes that of all versions.
+	// last is the size of the newest version, and bytes the size of all versions.
 	last, bytes int
 	// files has the bytes of each file that is not purged.
 	files map[string]int

@@ -103,7 +103,7 @@ func (l *ledger) object(before, after *objects.Header, countersOf func(*objects.
 	} else {
 		extras.Delete(l.tx.Tx, extras.Key(e.ID))
 	}
-	if after.Unsummed() == 0 || ProgressOf(l.tx).reached(after.ID) {
+	if objects.Unsummed(after) == 0 || ProgressOf(l.tx).reached(after.ID) {
 		l.addObject(before, e.Counters, -1)
 		l.addObject(after, e.Counters, 1)
 	}
