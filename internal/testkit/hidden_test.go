@@ -34,6 +34,8 @@ var (
 	alternatives = regexp.MustCompile(`<<(.*?)\|(.*?)>>`)
 	// digests matches salted hashes and signatures, in hex and in base64, and the random IDs of HTTP requests.
 	digests = regexp.MustCompile(`[0-9a-f]{64}|[0-9a-f-]{36}|[A-Za-z0-9+/]{43,}=`)
+	// storedBytes matches the size of all content of an organization. It includes hidden values, because the host bills them.
+	storedBytes = regexp.MustCompile(`"metric":"stored_bytes","limit":null,"used":\d+`)
 )
 
 // answer is the reply or the fault of a call.
@@ -248,6 +250,7 @@ func differing(t *testing.T, both [2]*twin) map[string]string {
 		b := both[1].answers[min(i, len(both[1].answers)-1)]
 		if a.text != b.text {
 			a.text, b.text = digests.ReplaceAllString(a.text, "#"), digests.ReplaceAllString(b.text, "#")
+			a.text, b.text = storedBytes.ReplaceAllString(a.text, "#"), storedBytes.ReplaceAllString(b.text, "#")
 		}
 		same := 0
 		for same < min(len(a.text), len(b.text)) && a.text[same] == b.text[same] {

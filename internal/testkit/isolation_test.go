@@ -43,6 +43,9 @@ system notification.create_many {$request}
 una notification.list {} ntf=items.0.id
 una connector.invite {"org_id":"$org","send":["note"]} con=id
 una job.enqueue {"queue":"reports","name":"render","scope_id":"$scp"} job=id
+root plan.set {"name":"pro","currency":"EUR","prices":[{"amount":900}]}
+root subscription.set {"id":"$org","plan":"pro"}
+root usage.record {"id":"$org","events":[{"metric":"emails","amount":1,"key":"$obj"}]}
 una object.list {}
 una object.get {"id":"$obj"}`
 
@@ -83,7 +86,7 @@ func TestIsolation(t *testing.T) {
 			w := &isolation{scenarioStore: p, foreign: p.tenant(), own: p.tenant(), as: p.runner("token")}
 			w.own["usr"] = p.names["una"]
 			if w.privileged = strings.HasPrefix(caller, "privileged"); w.privileged {
-				for _, permission := range []op.Permission{op.Administer, op.ReadAudit, op.ActAsHost, op.WriteTuples} {
+				for _, permission := range []op.Permission{op.Administer, op.ReadAudit, op.ActAsHost, op.WriteTuples, op.ReadBilling, op.WriteBilling} {
 					p.must(parse(`root principal.permit {"id":"$una","permission":"` + string(permission) + `"}`))
 				}
 			}
@@ -123,7 +126,7 @@ func (w *isolation) exempt(o *op.Operation) bool {
 	case o.Name == "principal.list": // cluster administrators see all principals, including the principals of connectors
 		return w.header && w.privileged
 	case o.By == op.ByPermission: // the header does not affect the administration of the cluster
-		return w.header && !slices.Contains([]string{"org", "quota", "audit"}, o.Noun)
+		return w.header && !slices.Contains([]string{"org", "quota", "audit", "usage", "subscription"}, o.Noun)
 	}
 	return w.header && slices.Contains([]string{"auth.me", "key.list", "key.mine"}, o.Name)
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/secrets"
+	"github.com/weir-store/weir/core/tenancy/billing"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/server/gateway"
@@ -143,6 +144,33 @@ alice queue.reserve {"queue":"mail"} job=jobs.0.id lease=jobs.0.lease_token`)
 	}
 	p.must(step{as: "alice", op: "secret.create", input: `{"name":"copy","value":` + quoted(leakedValue) + `}`})
 	p.neverLogged("k7Qw", "harmless", id)
+}
+
+// An event with a secret fails alone. The metadata of the others is sealed, also in a cluster that does not seal content.
+func TestUsageEventsAreScannedAndSealed(t *testing.T) {
+	p := newLeakStore(t, `una org.create {"name":"One"} org=org.id
+host secret.create {"name":"db","value":`+quoted(leakedValue)+`}`)
+	out := p.must(parse(`host usage.record {"id":"$org","events":[` +
+		`{"metric":"emails","amount":1,"key":"a","metadata":{"dsn":` + quoted(leakedValue) + `}},` +
+		`{"metric":"emails","amount":2,"key":"b","metadata":{"to":"ann@example.com"}},` +
+		`{"metric":"emails","amount":4,"key":` + quoted(leakedValue) + `}]}`))
+	var got billing.RecordOutput
+	if err := op.Unmarshal(out, &got); err != nil || len(got.Items) != 3 || got.Items[1].Status != billing.Recorded {
+		t.Fatalf("the answer is %s (%v)", out, err)
+	}
+	for i, pointer := range map[int]string{0: "/metadata/dsn", 2: "/key"} {
+		if e := got.Items[i].Error; e == nil || e.Code != string(fault.SecretLeakDetected) || e.Errors[0].Pointer != pointer {
+			t.Errorf("event %d is not refused for a secret at %s: %s", i, pointer, out)
+		}
+	}
+	shown := p.must(parse(`una usage.get {"id":"$org","granularity":"event"}`))
+	testkit.EqualText(t, member(t, shown, "items.0.metadata.to"), "ann@example.com")
+	p.neverLogged("k7Qw", "ann@example.com")
+	for name, row := range rows(t, p.Engine, nothing) {
+		if strings.Contains(row, hex.EncodeToString([]byte("ann@example.com"))) {
+			t.Errorf("the row %s contains the metadata", name)
+		}
+	}
 }
 
 func TestInboundMessageIsScannedAfterItsSignature(t *testing.T) {
@@ -351,7 +379,7 @@ func TestCredentialsInCommandsAreDeclaredSecret(t *testing.T) {
 			word := f.Name[strings.LastIndexByte(f.Name, '_')+1:]
 			credential := slices.Contains([]string{"token", "secret", "password", "key", "credential"}, word) && f.Form == op.FormString
 			switch {
-			case f.Prepared, f.Name == "key" && (name == "object.import" || strings.HasPrefix(name, "file.") || name == "upload.create" || strings.HasPrefix(name, "setting.")): // the name of a unique constraint, a file or a setting
+			case f.Prepared, f.Name == "key" && (name == "object.import" || name == "usage.record.events" || strings.HasPrefix(name, "file.") || name == "upload.create" || strings.HasPrefix(name, "setting.")): // the name of a unique constraint, a usage event, a file or a setting
 			case f.Secret && nested:
 				t.Errorf("%s.%s: only members of the input itself are cleared before the log", name, f.Name)
 			case credential && !f.Secret && f.Enum == nil && !slices.Contains(notCredentials, f.Name):

@@ -48,6 +48,9 @@ var moves = []step{
 	{as: "host", op: "org.reinstate", input: `{"id":"$org"}`},
 	{as: "host", op: "org.freeze", input: `{"id":"$org"}`},
 	{as: "host", op: "org.unfreeze", input: `{"id":"$org"}`},
+	{as: "host", op: "plan.set", input: `{"name":"plan%d","currency":"EUR","prices":[{"amount":%d}]}`},
+	{as: "host", op: "subscription.set", input: `{"id":"$org","plan":"plan%d"}`},
+	{as: "host", op: "subscription.set", input: `{"id":"$org","plan":null,"effective_at":"2026-02-1%dT00:00:00Z"}`},
 }
 
 // filled inserts up to two numbers into an input.
