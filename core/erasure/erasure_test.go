@@ -145,6 +145,7 @@ func TestOrganizationIsErased(t *testing.T) {
 	w.do(forOrg, "contract.set", `{"type":"invoice","schema":{},"description":"$"}`)
 	w.do(asAnn, "mail_template.set_of", `{"org_id":%q,"name":"notification","subject":"$","text":"$"}`, org)
 	w.do(forOrg, "object.create", `{"type":"note","org_id":%q,"data":{"text":"$"}}`, org)
+	w.do(w.Admin(), "usage.record", `{"id":%q,"events":[{"metric":"emails","amount":3,"key":"$"},{"metric":"emails","amount":4,"key":"b","metadata":{"to":"$"}}]}`, org)
 	w.plantRecords(forOrg, ann, fmt.Sprintf(`"scope_id":%q,`, scope))
 	own := w.id(asAnn, "object.create", `{"type":"note","data":{"text":"mine"}}`)
 	full := w.backup(0)
@@ -158,6 +159,9 @@ func TestOrganizationIsErased(t *testing.T) {
 	w.verifyIncrement(full)
 	w.verifyAnswers(asAnn)
 	testkit.EqualText(t, w.do(asAnn, "object.get", `{"id":%q}`, own)["data"], "map[text:mine]")
+	testkit.EqualText(t, w.do(w.Admin(), "usage.get", `{"id":%q,"granularity":"event"}`, org)["items"], "[]")
+	testkit.EqualText(t, w.do(w.Admin(), "usage.get", `{"id":%q}`, org)["items"].([]any)[0].(doc)["amount"], 7)
+	w.refused(fault.Erased, w.Admin(), "usage.record", `{"id":%q,"events":[{"metric":"emails","amount":3,"key":"$"}]}`, org)
 	_, _ = testkit.Try(t, w.Admin(), op.Call{Op: "rollback.create"}, doc{"entity": "scope", "target": org, "at": before, "mode": "overwrite"})
 	testkit.EqualText(t, w.do(w.Admin(), "org.admin_get", `{"id":%q}`, org)["status"], "revoked")
 }
