@@ -52,6 +52,15 @@ var day = []step{
 		object.get {"id":"$sam_file"}
 		object.delete {"id":"$sam_file"}
 		scope.project {"id":"$scp","object_id":"$sam_file"}`},
+	{name: "use a quota", admin: true, run: func(w *world) {
+		if w.level != lastUnprotected {
+			note := w.sam.vars["obj"]
+			w.sam.play(useQuota)
+			w.sam.vars["obj"] = note
+		}
+	}, then: `
+		quota.get {"id":"$org"}
+		invoice.get {"id":"$org","month":"current"}`},
 	{name: "review", script: `
 		? pipeline.create {"name":"review","scope_id":"$scp","stages":[{"name":"draft"}]}
 		? pipeline.move {"id":"$pip","object_id":"$obj","to":"draft"}
@@ -173,6 +182,22 @@ var day = []step{
 		org.create {"name":"Acme","owns_objects":true}
 		object.create {"type":"note","data":{"text":"$content"}}`, then: `
 		scope.project {"id":"$sam_org","object_id":"$obj"}`},
+	{name: "use a plan", run: func(w *world) {
+		if w.level != lastUnprotected {
+			w.sam.play(usePlan)
+		}
+	}, then: `
+		quota.get {"id":"$sam_org"}
+		usage.get {"id":"$sam_org","granularity":"event"}
+		usage.get {"id":"$org","granularity":"event"}
+		invoice.list {"id":"$sam_org"}
+		usage.record {"id":"$sam_org","events":[{"metric":"emails","amount":9,"key":"second"}]}
+		subscription.set {"id":"$sam_org","plan":null}`},
+	{name: "read the invoice", run: func(w *world) {
+		if w.level != lastUnprotected {
+			w.sam.play(readInvoice)
+		}
+	}},
 	{name: "query the organization", run: func(w *world) {
 		sam := *w.sam
 		sam.namesOrg = true
@@ -194,6 +219,21 @@ const (
 		file.update {"id":"$obj","path":"draft.txt","key":"plan.txt"}
 		file.get {"id":"$obj","key":"plan.txt"}
 		file.list {"id":"$obj","include":"tombstoned"}`
+	// A rule of the cluster allows each principal to create one ticket.
+	useQuota = `
+		object.create {"type":"ticket","data":{"text":"$content"}}
+		! object.create {"type":"ticket","data":{"text":"$content"}}`
+	usePlan = `
+		@ plan.set {"name":"pro","currency":"EUR","limits":[{"metric":"stored_objects","limit":2}],"prices":[{"metric":"emails","amount":2},{"metric":"stored_bytes","amount":1}]}
+		@ subscription.set {"id":"$org","plan":"pro"}
+		@ usage.record {"id":"$org","events":[{"metric":"emails","amount":3,"key":"first","metadata":{"text":"$content"}}]}`
+	readInvoice = `
+		object.create {"type":"note","data":{"text":"$content"}}
+		! object.create {"type":"note","data":{"text":"$content"}}
+		quota.get {"id":"$org"}
+		usage.get {"id":"$org","granularity":"event"}
+		subscription.list {"id":"$org"}
+		invoice.get {"id":"$org","month":"current"}`
 	startTask = `
 		environment.create {"name":"try","object_ids":["$obj"]}
 		environment.snapshot {"id":"$env","name":"start"}
@@ -286,5 +326,5 @@ func (w *world) aboutDan(event any) bool {
 	if strings.HasPrefix(kind, "custom.") || strings.HasPrefix(kind, "inbound.") || target == w.sam.vars["me"] || slices.Contains(w.sam.created, target) {
 		return false
 	}
-	return w.strangers[text(event, "actor_id")] || text(event, "actor_id") == "system"
+	return w.strangers[text(event, "actor_id")] || text(event, "actor_id") == "system" || text(event, "actor_id") == host
 }

@@ -69,6 +69,7 @@ func TestNonInterferenceOfWalks(t *testing.T) {
 // neverSucceeds are the operations of a walk that are always refused, by reason.
 var neverSucceeds = map[string]string{
 	"they are about Sam's account or records":    "object.get principal.update",
+	"only the host can change a bill":            "subscription.set usage.record",
 	"only the receiver can answer":               "auth.register invitation.accept invitation.decline offer.accept offer.decline",
 	"the cluster has no partner and no provider": "connector.accept connector.invite oidc.start",
 	"the new owner must be an accepted member":   "inbox.transfer notification_rule.transfer schedule.transfer webhook.transfer",

@@ -112,6 +112,23 @@ var moves = []move{
 		! rule.bind {"id":"$rul","target_type":"object_type","target_id":"note"}
 		rule.bind {"id":"$rul","target_type":"scope","target_id":"$org"}
 		retention.run {"id":"$rul"}`},
+	{"quota rule", inOrg + newObject + `
+		rule.create {"name":"$text","rule_type":"quota","effect":"deny","scope_id":"$org","conditions":{"object_type":"note","quota":{"max_count":0}}}
+		! rule.bind {"id":"$rul","target_type":"principal","target_id":"$to"}
+		! rule.bind {"id":"$rul","target_type":"object_type","target_id":"note"}
+		rule.bind {"id":"$rul","target_type":"scope","target_id":"$org"}
+		! scope.project {"id":"$org","object_id":"$obj"}`},
+	{"object with a quota", `
+		object.create {"type":"ticket","data":{"by":"$text"}}
+		object.transfer {"id":"$obj","owner_id":"$to"}`},
+	{"organization at its limits", inOrg + `
+		@ plan.set {"name":"small","currency":"EUR","limits":[{"metric":"stored_objects","limit":1},{"metric":"emails","window":"day","limit":1}],"prices":[{"metric":"stored_bytes","amount":1}]}
+		@ subscription.set {"id":"$org","plan":"small"}
+		@ usage.record {"id":"$org","events":[{"metric":"emails","amount":1,"key":"first","metadata":{"by":"$text"}}]}` + newObject + `
+		! object.create {"type":"note","data":{}}
+		@ quota.set {"id":"$org","stored_bytes":0}
+		! object.update {"id":"$obj","data":{}}
+		invoice.list {"id":"$org"}`},
 	{"rule against everything", inScope + `
 		rule.create {"name":"$text","rule_type":"access","effect":"deny","scope_id":"$scp"}
 		rule.bind {"id":"$rul","target_type":"scope","target_id":"$scp"}`},

@@ -3,7 +3,6 @@ package noninterference_test
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"fmt"
 	"io"
 	"log/slog"
@@ -37,6 +36,8 @@ const (
 	samAddress = "sam@example.com"
 	// group is a team of the cluster that Sam belongs to.
 	group = "svc_01890a5d0c1e7000a0000000000000c1"
+	// host sets the plans of all organizations, and records their usage.
+	host = "svc_01890a5d0c1e7000a0000000000000c2"
 	// danText is in the names and texts that Dan chooses.
 	danText = "evil"
 	// danValue is the value of Dan's secrets.
@@ -72,6 +73,8 @@ type world struct {
 	setting
 	t   *testing.T
 	sam *actor
+	// host runs the lines that begin with @.
+	host *actor
 	// side is the store as the partner of another one, in the tests of leavers.
 	side *testkit.Side
 	// errorf fails the test outside of synctest.Test, so that it goes on to compare the answers.
@@ -143,6 +146,11 @@ func newWorld(t *testing.T, s setting, errorf func(string, ...any)) *world {
 		principal.create {"id":"$group","kind":"team"}
 		principal.create {"id":"carol","kind":"user"}
 		relationship.add {"parent_id":"$group","child_id":"$sam"}`)
+	w.host = w.actor(w.Token(host))
+	root.play(`
+		principal.permit {"id":"` + host + `","permission":"org.host"}
+		rule.create {"name":"tickets","rule_type":"quota","effect":"deny","conditions":{"object_type":"ticket","quota":{"max_count":1}}}
+		rule.bind {"id":"$rul","target_type":"object_type","target_id":"ticket"}`)
 	if s.other {
 		root.play(`relationship.add {"parent_id":"$group","child_id":"carol"}`)
 	}
@@ -207,7 +215,8 @@ func wants(endpoint any, owner *op.View, event *events.Event) bool {
 }
 
 // actor is a principal that runs scripts. A line of a script is an operation and its input. After ! the call must be refused,
-// after ? it can be, and otherwise it must succeed. In an input, $me, $sam and $group are principals, $obj is the last record
+// after ? it can be, and otherwise it must succeed. After @ the host makes the call.
+// In an input, $me, $sam and $group are principals, $obj is the last record
 // with that prefix that the actor has created, $first_obj the first, and $sam_obj the last of Sam. Files are $file. Lines with unset
 // variables are skipped.
 type actor struct {
@@ -260,7 +269,7 @@ func parse(script string) (lines []line) {
 		if text = strings.TrimSpace(text); text == "" {
 			continue
 		}
-		if text[0] == '!' || text[0] == '?' {
+		if text[0] == '!' || text[0] == '?' || text[0] == '@' {
 			l.mark, text = text[:1], text[2:]
 		}
 		l.op, l.input, _ = strings.Cut(text, " ")
@@ -274,7 +283,9 @@ func (a *actor) play(script string) (out any) {
 	for _, l := range parse(script) {
 		input, complete := a.expand(l.input)
 		var err error
-		if complete {
+		if complete && l.mark == "@" {
+			_, err = a.w.host.try(l.op, input)
+		} else if complete {
 			out, err = a.call(l.op, input)
 		}
 		if a.strict && l.mark != "?" && (!complete || (err != nil) != (l.mark == "!")) {
@@ -463,28 +474,4 @@ func differences(want, got answers) map[string]string {
 		}
 	}
 	return found
-}
-
-func encode(v any) string {
-	raw, err := json.Marshal(v)
-	if err != nil {
-		panic(err)
-	}
-	return string(raw)
-}
-
-// decode returns nil for a reply without JSON.
-func decode(raw string) (v any) {
-	_ = json.Unmarshal([]byte(raw), &v)
-	return v
-}
-
-func member(v any, name string) any {
-	members, _ := v.(map[string]any)
-	return members[name]
-}
-
-func text(v any, name string) string {
-	s, _ := member(v, name).(string)
-	return s
 }
