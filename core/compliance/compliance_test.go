@@ -22,7 +22,6 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/registry/contract"
 	"github.com/weir-store/weir/core/rules"
-	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/scheduling"
 	"github.com/weir-store/weir/core/scheduling/job"
 	"github.com/weir-store/weir/core/secrets"
@@ -258,9 +257,6 @@ func TestPlantedDefects(t *testing.T) {
 		}},
 		{"data that were changed", "version_integrity", "do not match their commitment", func(s *store) {
 			edit(s, state.Key(key.ObjectVersion, s.note, uint64(2)), s.version(s.note, 2), func(x *objects.Version) { x.Body.Bytes = []byte(`{"n":9}`) })
-		}},
-		{"an object that its organization does not count", "usage_integrity", "differs from its objects", func(s *store) {
-			edit(s, objectKey(s.kept), s.header(s.kept), func(h *objects.Header) { h.OrgID = sample.Org })
 		}},
 		{"a scope without an owner", "ownership", "has no owner", func(s *store) {
 			m := tenancy.Held(s.view(), s.scope, "alice")[0]

@@ -12,6 +12,7 @@ import (
 	"github.com/weir-store/weir/core/compliance"
 	"github.com/weir-store/weir/core/events/webhook"
 	"github.com/weir-store/weir/core/notifications/rule"
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
@@ -233,6 +234,10 @@ var damages = []struct {
 	{"a notification rule without a recipient", "notification_rule_consistency", "it has no recipient", func(s *orgStore) {
 		r := &rule.Rule{ID: "nrl_01890a5d0c1e7000a000000000000090", OwnerID: "root"}
 		s.put(state.Key(key.NotificationRule, r.ID), r)
+	}},
+	{"an object that its organization does not count", "usage_integrity", "differs from its objects", func(s *orgStore) {
+		id := must(s.t, s.Admin(), objects.Create, objects.CreateInput{Type: "note", Data: op.JSON(`{}`)}).ID
+		edit(s.store, objectKey(id), s.store.header(id), func(h *objects.Header) { h.OrgID = s.org })
 	}},
 	{"a pending invitation that ended", "invitation_integrity", "it is pending, but its end is recorded as", func(s *orgStore) {
 		s.invitation(s.pending, func(i *invitation.Row) { i.TerminalAt = 1 })
