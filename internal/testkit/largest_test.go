@@ -12,6 +12,9 @@ import (
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/tenancy/billing"
+	"github.com/weir-store/weir/core/tenancy/org"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/fsm/entry"
 	"github.com/weir-store/weir/internal/testkit"
@@ -68,6 +71,25 @@ func TestLargestCallsFitTheEngine(t *testing.T) {
 				t.Errorf("the repeat gave %d bytes, %v, not the %d of the first call", len(again.Output), err, len(first.Output))
 			}
 		})
+	}
+}
+
+// Each event of the call has its own sums, and a key and metadata of the largest size.
+func TestLargestUsageCallFitsTheEngine(t *testing.T) {
+	t.Parallel()
+	s := badger(t)
+	in := billing.RecordInput{OrgInput: billing.OrgInput{ID: must(t, s.User(testkit.OrgOwner), org.Create.Call, org.CreateInput{}).Org.ID}}
+	for i := range 500 {
+		in.Events = append(in.Events, billing.UsageEvent{
+			Metric: fmt.Sprintf("%064d", i%200), Amount: 1, Key: fmt.Sprintf("%0255d", i),
+			At:       state.Time(s.Clock.Now().AddDate(0, 0, -16*(i/200)).UnixMicro()),
+			Metadata: fmt.Appendf(nil, `{"a":"%01016d"}`, i),
+		})
+	}
+	for i, r := range must(t, s.Admin(), billing.Record.Call, in).Items {
+		if r.Status != billing.Recorded {
+			t.Fatalf("event %d: %+v", i, r.Error)
+		}
 	}
 }
 
