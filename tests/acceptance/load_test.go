@@ -49,10 +49,27 @@ type load struct {
 // stop ends the load before all objects exist.
 func (l *load) stop() { l.ended.Store(true) }
 
-// create creates one object. It tries the nodes in turn until one acknowledges.
+// create creates one object.
 func (l *load) create(ctx context.Context, n int64) (string, error) {
-	key := "load-" + l.who.id + l.name + "-" + strconv.FormatInt(n, 10)
-	in := object{"type": "load", "data": object{"n": n, "pad": l.pad}}
+	a, err := l.post(ctx, n, "/v1/objects", object{"type": "load", "data": object{"n": n, "pad": l.pad}}, "Idempotency-Key", l.key(n))
+	if err != nil {
+		return "", err
+	}
+	if a.status != 201 {
+		return "", &unexpected{a}
+	}
+	var made struct{ ID string }
+	err = json.Unmarshal(a.body, &made)
+	return made.ID, err
+}
+
+// key returns the idempotency key of a call.
+func (l *load) key(n int64) string {
+	return "load-" + l.who.id + l.name + "-" + strconv.FormatInt(n, 10)
+}
+
+// post tries the nodes in turn until one gives a final answer.
+func (l *load) post(ctx context.Context, n int64, path string, in any, more ...string) (answer, error) {
 	pause := time.NewTicker(20 * time.Millisecond)
 	defer pause.Stop()
 	for node := int(n % 3); ; node = (node + 1) % 3 {
@@ -60,18 +77,10 @@ func (l *load) create(ctx context.Context, n int64) (string, error) {
 			continue
 		}
 		try, cancel := context.WithTimeout(ctx, 10*time.Second)
-		a, err := send(try, node, l.who.token, "POST", "/v1/objects", in, header{"Idempotency-Key", key})
+		a, err := send(try, node, l.who.token, "POST", path, in, more)
 		cancel()
-		if err == nil && a.status == 201 {
-			var made struct {
-				ID      string `json:"id"`
-				Version int64  `json:"version"`
-			}
-			err := json.Unmarshal(a.body, &made)
-			return made.ID, err
-		}
 		if err == nil && a.status != 503 && a.status != 504 {
-			return "", &unexpected{a}
+			return a, nil
 		}
 		l.repeat.Add(1)
 		if err == nil {
@@ -80,7 +89,7 @@ func (l *load) create(ctx context.Context, n int64) (string, error) {
 		select {
 		case <-pause.C:
 		case <-ctx.Done():
-			return "", ctx.Err()
+			return a, ctx.Err()
 		}
 	}
 }

@@ -84,7 +84,7 @@ func TestB16AllChecksRun(t *testing.T) {
 	for _, name := range strings.Fields(`registry_completeness trace_integrity isolation_integrity rule_consistency scope_boundaries
 		secret_hygiene tombstone_integrity environment_integrity pipeline_integrity deployment_gate_consistency secret_ref_validity
 		plugin_integrity connector_integrity event_subscription_validity notification_rule_consistency schedule_consistency
-		trace_coverage contract_integrity template_integrity`) {
+		trace_coverage contract_integrity template_integrity usage_integrity`) {
 		switch outcome[name] {
 		case "passed", "not_applicable":
 		default:
