@@ -184,7 +184,7 @@ func Workloads() []workload.Workload {
 		&workload.Register{}, &workload.Access{}, workload.Owners(), workload.Pairs(), &workload.Grants{},
 		&workload.Shares{}, &workload.Slugs{}, &workload.Invitations{}, &workload.Lists{}, &workload.Past{}, &workload.Sessions{},
 		&workload.Retries{}, &workload.Traces{}, &workload.Contracts{}, &queue.Workload{}, vault.New(12), &release.Workload{},
-		&files.Workload{},
+		&files.Workload{}, &workload.Usage{},
 	}
 }
 
