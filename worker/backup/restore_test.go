@@ -203,6 +203,44 @@ func TestRestoreOfAnEarlierLevel(t *testing.T) {
 	}
 }
 
+// Plans, sums, the keys of events and the counts of objects are in a backup, and what happened after it can be sent again.
+func TestRestoreKeepsUsage(t *testing.T) {
+	t.Parallel()
+	n := newSealed(t)
+	owner := n.call("principal.create", in{"kind": "user"})["id"]
+	token := n.call("key.create", in{"id": owner, "name": "k"})["token"].(string)
+	org := testkit.Call(t, n.As(token), op.Call{Op: "org.create"}, in{"owns_objects": true})["org"].(in)["id"]
+	note := in{"type": "note", "data": in{"a": 1}}
+	create := func(n *node) { testkit.Call(t, n.As(token), op.Call{Op: "object.create"}, note) }
+	event := func(key string, amount int) in {
+		return in{"id": org, "events": []in{{"metric": "emails", "key": key, "amount": amount, "metadata": in{"to": key}}}}
+	}
+	n.call("plan.set", in{"name": "pro", "currency": "EUR", "limits": []in{{"metric": "stored_objects", "limit": 2}}, "prices": []in{{"metric": "emails", "amount": 2}}})
+	n.call("subscription.set", in{"id": org, "plan": "pro"})
+	n.call("usage.record", event("full", 1))
+	create(n)
+	n.pass(0)
+	n.call("usage.record", event("incremental", 10))
+	id := n.pass(day)
+	n.call("usage.record", event("lost", 100))
+	create(n)
+
+	restored, _ := n.mustRestore(id, nil)
+	restored.resume()
+	month := in{"id": org, "granularity": "month"}
+	restored.shows("amount:11 ", "usage.get", month)
+	restored.shows("to:incremental", "usage.get", in{"id": org, "granularity": "event"})
+	restored.shows("metric:stored_bytes resets_at:<nil> soft:false used:7]", "quota.get", in{"id": org})
+	restored.shows("status:duplicate", "usage.record", event("full", 1))
+	restored.shows("status:duplicate", "usage.record", event("incremental", 10))
+	restored.shows("status:recorded", "usage.record", event("lost", 100))
+	restored.shows("amount:111 ", "usage.get", month)
+	restored.shows("total:222", "invoice.get", in{"id": org, "month": "current"})
+	create(restored)
+	testkit.Refused(t, fault.QuotaExceeded, restored.As(token), "object.create", note)
+	restored.shows("outcome:passed", "compliance.run", in{"checks": "usage_integrity"})
+}
+
 func TestForksInOnePlace(t *testing.T) {
 	t.Parallel()
 	n := newSealed(t)
