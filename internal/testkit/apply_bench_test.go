@@ -10,7 +10,9 @@ import (
 
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/tenancy/org"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/fsm/entry"
 	"github.com/weir-store/weir/internal/testkit"
@@ -28,20 +30,26 @@ const full = 256
 type loader struct {
 	*testkit.Solo
 	b *testing.B
-	// token is alice's token, credential its key.
-	token      string
-	credential urn.ID
+	// token is the token of actor, credential its key.
+	token             string
+	actor, credential urn.ID
+	org               urn.ID
 }
 
 func newLoader(b *testing.B, engine storage.Engine) *loader {
 	b.Helper()
+	return loaderOf(b, engine, "alice")
+}
+
+func loaderOf(b *testing.B, engine storage.Engine, actor urn.ID) *loader {
+	b.Helper()
 	s := testkit.Bare(b, rowcache.New(engine, 64<<20, key.Hot))
-	text := s.Token("alice")
+	text := s.Token(actor)
 	token, f := urn.ParseToken(text)
 	if f != nil {
 		b.Fatal(f)
 	}
-	return &loader{Solo: s, b: b, token: text, credential: token.KeyID}
+	return &loader{Solo: s, b: b, token: text, actor: actor, credential: token.KeyID}
 }
 
 func (l *loader) command(o *op.Operation, in any) entry.Command {
@@ -51,8 +59,8 @@ func (l *loader) command(o *op.Operation, in any) entry.Command {
 		l.b.Fatal(err)
 	}
 	return entry.Command{
-		Actor: "alice", Credential: l.credential, RequestID: "req_01890a5d0c1e7000a000000000000009",
-		Trace: op.Trace{Client: "bench"}, Items: []entry.Item{{Op: o.Name, Schema: o.Schema, Input: raw}},
+		Actor: l.actor, Credential: l.credential, RequestID: "req_01890a5d0c1e7000a000000000000009",
+		Trace: op.Trace{Client: "bench", OrgID: l.org}, Items: []entry.Item{{Op: o.Name, Schema: o.Schema, Input: raw}},
 	}
 }
 
@@ -149,13 +157,22 @@ func BenchmarkApply(b *testing.B) {
 		name  string
 		open  func(b *testing.B) storage.Engine
 		keyed bool
+		inOrg bool
 	}{
-		{"memory", func(*testing.B) storage.Engine { return memdb.New() }, false},
-		{"disk", func(b *testing.B) storage.Engine { b.Helper(); return onDisk(b, b.TempDir()) }, false},
-		{"disk-keyed", func(b *testing.B) storage.Engine { b.Helper(); return onDisk(b, b.TempDir()) }, true},
+		{"memory", func(*testing.B) storage.Engine { return memdb.New() }, false, false},
+		{"disk", func(b *testing.B) storage.Engine { b.Helper(); return onDisk(b, b.TempDir()) }, false, false},
+		{"disk-keyed", func(b *testing.B) storage.Engine { b.Helper(); return onDisk(b, b.TempDir()) }, true, false},
+		{"disk-org", func(b *testing.B) storage.Engine { b.Helper(); return onDisk(b, b.TempDir()) }, false, true},
 	} {
 		b.Run(engine.name, func(b *testing.B) {
-			l := newLoader(b, engine.open(b))
+			l := loaderOf(b, engine.open(b), sample.User)
+			if engine.inOrg {
+				made, err := org.Create.Call(b.Context(), l.As(l.token), org.CreateInput{})
+				if err != nil {
+					b.Fatal(err)
+				}
+				l.org = made.Org.ID
+			}
 			data, renew := l.creates(full), func() {}
 			if engine.keyed {
 				data, renew = l.keyed(data)
