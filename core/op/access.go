@@ -337,6 +337,8 @@ type Access struct {
 	rulesInHandler bool
 	// imposed operations ignore the rules of their target for holders of a permission.
 	imposed bool
+	// seenBy are the permissions whose holders are told that they lack access, instead of not-found.
+	seenBy []Permission
 	// always selects the calls that need no level, and that no rule can deny.
 	always func(v *View, in any) bool
 	// auditAction is the action under which the audit trail records a denial.
@@ -447,6 +449,12 @@ func (a Access) BeyondRules(p Permission) Access {
 // an organization cannot obstruct its host. Rules about the caller still apply.
 func (a Access) Imposed() Access {
 	a.imposed = true
+	return a
+}
+
+// SeenBy names permissions that reveal the target in other operations, so that their holders get permission-denied here.
+func (a Access) SeenBy(some ...Permission) Access {
+	a.seenBy = some
 	return a
 }
 

@@ -339,6 +339,7 @@ func Authorize(o *Operation, v View, in any) *Decision {
 	if !d.Allowed && d.AuditAction == "" {
 		d.AuditAction = o.rule.auditAction
 	}
+	d.Visible = d.Visible || len(d.MissingPermissions) > 0 && v.Caller.HoldsAny(o.rule.seenBy...)
 	return d
 }
 

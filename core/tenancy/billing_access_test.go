@@ -75,8 +75,8 @@ func TestAccessToBilling(t *testing.T) {
 		{"owner of another organization", stranger, [4]fault.Code{hidden, hidden, no, no}},
 		{"host", w.host, [4]fault.Code{ok, ok, ok, ok}},
 		{"cluster.admin", w.Admin(), [4]fault.Code{ok, ok, ok, ok}},
-		{"billing.read", w.holder("reader", op.ReadBilling), [4]fault.Code{ok, hidden, ok, no}},
-		{"billing.write", writer, [4]fault.Code{hidden, ok, no, ok}},
+		{"billing.read", w.holder("reader", op.ReadBilling), [4]fault.Code{ok, no, ok, no}},
+		{"billing.write", writer, [4]fault.Code{no, ok, no, ok}},
 	} {
 		for group, calls := range billingCalls {
 			for name, input := range calls {

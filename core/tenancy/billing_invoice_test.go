@@ -9,6 +9,7 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/rules/quota"
 	"github.com/weir-store/weir/core/tenancy/billing"
 	"github.com/weir-store/weir/core/urn"
@@ -105,6 +106,24 @@ func TestFinalInvoiceNeverChanges(t *testing.T) {
 }
 
 // A rollback of the end of a subscription also restores the deadlines of its invoices.
+func TestEarlierStatesHaveTheirFinalInvoices(t *testing.T) {
+	t.Parallel()
+	w := newBillingWorld(t)
+	w.plan("basic", `"prices":[{"amount":900}]`)
+	w.subscribe("basic")
+	w.advance("2026-02-10")
+	earlier := fmt.Sprint(w.Engine.Published())
+	w.advance("2026-03-10")
+	reply, err := w.run(w.owner, op.Call{Op: "invoice.list", At: earlier}, `{"id":$org}`)
+	if err != nil {
+		t.Fatal(err)
+	}
+	w.equal(slicesx.Map(decoded[op.Page[billing.Invoice]](w, reply).Items, func(i billing.Invoice) string { return i.Month }), "[2026-01]")
+	if _, err := w.run(w.owner, op.Call{Op: "invoice.get", At: earlier}, `{"id":$org,"month":"2026-02"}`); !fault.Is(err, fault.NotFound) {
+		t.Errorf("an invoice that was a draft: %v", err)
+	}
+}
+
 func TestRestoredSubscriptionIsInvoiced(t *testing.T) {
 	t.Parallel()
 	w := newBillingWorld(t)

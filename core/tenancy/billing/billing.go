@@ -121,7 +121,7 @@ var (
 
 // forReaders is the Access of a query about the organization that target returns.
 func forReaders[In any](action string, target func(In) op.Target) op.Access {
-	a := op.May(action, op.Admin, target).Imposed()
+	a := op.May(action, op.Admin, target).Imposed().SeenBy(op.WriteBilling)
 	for _, p := range readers {
 		a = a.OrHolding(p)
 	}
@@ -129,7 +129,7 @@ func forReaders[In any](action string, target func(In) op.Target) op.Access {
 }
 
 func forWriters[In any](action string, target func(In) op.Target) op.Access {
-	return op.On(op.Holding(action, writers...), target).Imposed()
+	return op.On(op.Holding(action, writers...), target).Imposed().SeenBy(op.ReadBilling)
 }
 
 func findOrg(v state.View, id urn.ID) (*tenancy.Header, error) {

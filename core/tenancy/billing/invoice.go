@@ -61,13 +61,14 @@ func isClosed(v state.View, org urn.ID, at state.Time) bool {
 	return invoices.Has(v, invoices.Key(org, formatMonth(at)))
 }
 
-// invoiceOf returns the final invoice of a month, or else its draft at a time. A month without a subscription has none. v must be the newest state.
+// invoiceOf returns the final invoice of a month, or else its draft at a time. A month without a subscription has none.
+// Sums have no history, so an earlier state has only final invoices.
 func invoiceOf(v state.View, org *tenancy.Header, month, now state.Time) (*Invoice, bool) {
 	if final, ok := invoices.Find(v, org.ID, formatMonth(month)); ok {
 		return final, true
 	}
 	p, ok := lastIn(v, org, month, min(month.Month(1), now+1))
-	if !ok || month > now {
+	if _, past := state.Newest(v); !ok || past || month > now {
 		return nil, false
 	}
 	plan, total := planAt(v, p.Plan, month), int64(0)
@@ -84,7 +85,7 @@ func invoiceOf(v state.View, org *tenancy.Header, month, now state.Time) (*Invoi
 		i.Lines = append(i.Lines, line)
 	}
 	if total > maxAmount {
-		i.Error = "the total is 2^53 or more; correct the usage of the month with a negative event"
+		i.Error = "the total is 2^53 or more; within 35 days after the month, a negative event for it can correct its usage"
 	} else {
 		i.Total = &total
 	}
@@ -133,7 +134,7 @@ var exampleInvoice = Invoice{
 // GetInvoice returns the invoice of a month.
 var GetInvoice = op.NewQuery(Invoices, op.Spec[InvoiceInput, Invoice]{
 	Name: "get", Summary: "Show the invoice of an organization for a month.", Route: "GET /v1/orgs/{id}/invoices/{month}",
-	Doc:    "A month in which the organization had no subscription has no invoice.",
+	Doc:    "A month in which the organization had no subscription has no invoice. A read of an earlier state returns only final invoices.",
 	Access: forReaders("read", InvoiceInput.target), Faults: []fault.Code{fault.NotFound},
 	Example: InvoiceInput{OrgInput{sample.Org}, currentMonth}, Result: exampleInvoice,
 	Validate: func(in *InvoiceInput) *fault.Fault {
@@ -143,16 +144,19 @@ var GetInvoice = op.NewQuery(Invoices, op.Spec[InvoiceInput, Invoice]{
 		return nil
 	},
 }, func(v *op.View, in InvoiceInput) (Invoice, error) {
-	org, err := findOrg(v.Now, in.ID)
+	org, err := findOrg(v, in.ID)
 	if err != nil {
 		return Invoice{}, err
 	}
 	month, ok := parseMonth(in.Month)
 	if !ok {
-		month = v.Time.Month(0)
+		month = v.At.Month(0)
 	}
-	i, ok := invoiceOf(v.Now, org, month, v.Time)
-	if !ok {
+	i, ok := invoiceOf(v, org, month, v.At)
+	switch {
+	case !ok && v.Past():
+		return Invoice{}, fault.New(fault.NotFound, "%s had no final invoice at that time, and drafts have no history; omit at", formatMonth(month))
+	case !ok:
 		return Invoice{}, fault.New(fault.NotFound, "the organization has had no subscription in %s, so that month has no invoice; see subscription.list", formatMonth(month))
 	}
 	return *i, nil
@@ -164,17 +168,17 @@ var ListInvoices = op.NewQuery(Invoices, op.Spec[ListInput, op.Page[Invoice]]{
 	Access: forReaders("read", ListInput.target), Faults: []fault.Code{fault.NotFound, fault.InvalidCursor}, Cost: 5,
 	Example: ListInput{OrgInput: OrgInput{sample.Org}}, Result: op.NewPage([]Invoice{exampleInvoice}, ""),
 }, func(v *op.View, in ListInput) (op.Page[Invoice], error) {
-	org, err := findOrg(v.Now, in.ID)
+	org, err := findOrg(v, in.ID)
 	if err != nil {
 		return op.Page[Invoice]{}, err
 	}
-	last, ok := parseMonth(cmp.Or(in.Cursor, formatMonth(v.Time.Month(1))))
+	last, ok := parseMonth(cmp.Or(in.Cursor, formatMonth(v.At.Month(1))))
 	if !ok {
 		return op.Page[Invoice]{}, op.ForeignCursor()
 	}
 	page := op.PageBuilder[Invoice]{Paging: in.Paging}
 	for month := last.Month(-1); month >= org.CreatedAt.Month(0); month = month.Month(-1) {
-		if i, ok := invoiceOf(v.Now, org, month, v.Time); ok && !page.Add(*i, true, op.Cursor(i.Month)) {
+		if i, ok := invoiceOf(v, org, month, v.At); ok && !page.Add(*i, true, op.Cursor(i.Month)) {
 			break
 		}
 	}
