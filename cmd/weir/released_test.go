@@ -119,6 +119,39 @@ func killedMember(t *testing.T, at func(string) string) {
 	if got := p.field("id", "principal", "me"); got != "root" {
 		t.Errorf("the saved context acts as %s", got)
 	}
+	recounted(&grownCluster{program: p, recording: r})
+}
+
+// recounted raises the feature level to that of stored_objects. The recorded objects are personal, so it first gives an organization
+// more objects than one step of the recount takes.
+func recounted(c *grownCluster) {
+	t := c.program.t
+	must := func(as, method, path, input string) (out struct{ Token string }) {
+		a := c.ask(call{As: as, Method: method, Path: path, Input: input})
+		if err := json.Unmarshal(a.Body, &out); err != nil || a.Status > 299 {
+			t.Fatalf("%s: %s", path, a.Body)
+		}
+		return out
+	}
+	c.ok("db", "migrate", "--to", "10")
+	c.Names["in_org"] = must("alice_key", "POST", "/v1/principals/$alice/keys", `{"name":"org","org_id":"$org"}`).Token
+	const note = `{"type":"note","data":{"a":1}}`
+	for range 2 {
+		must("in_org", "POST", "/v1/objects/bulk", `{"items":[`+strings.Repeat(note+",", 299)+note+`]}`)
+	}
+	quotas := call{As: "root", Method: "GET", Path: "/v1/orgs/$org/quotas"}
+	if got := string(c.ask(quotas).Body); strings.Contains(got, "stored_objects") {
+		t.Fatalf("the level was raised too early: %s", got)
+	}
+	c.ok("db", "migrate")
+	c.await(`"name":"recount","node_id":"killed","state":"done"`, 1, "cluster", "tasks")
+	if got := string(c.ask(call{As: "root", Method: "GET", Path: "/v1/compliance/run?checks=usage_integrity"}).Body); !strings.Contains(got, `"outcome":"passed"`) {
+		t.Errorf("usage_integrity: %s", got)
+	}
+	got := string(c.ask(quotas).Body)
+	if !strings.Contains(got, `"stored_objects","limit":null,"used":600,`) || !strings.Contains(got, `"stored_bytes","limit":null,"used":4200,`) {
+		t.Errorf("the quotas are %s; want 600 objects of 7 bytes", got)
+	}
 }
 
 // repeated makes calls again with their idempotency keys, at the time when the release
