@@ -122,7 +122,7 @@ func killedMember(t *testing.T, at func(string) string) {
 	recounted(&grownCluster{program: p, recording: r})
 }
 
-// recounted raises the feature level to that of stored_objects. The recorded objects are personal, so it first gives an organization
+// recounted raises the feature level to 11 and awaits the recount. The recorded objects are personal, so it first gives an organization
 // more objects than one step of the recount takes.
 func recounted(c *grownCluster) {
 	t := c.program.t

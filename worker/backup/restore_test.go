@@ -203,7 +203,7 @@ func TestRestoreOfAnEarlierLevel(t *testing.T) {
 	}
 }
 
-// Plans, sums, the keys of events and the counts of objects are in a backup, and what happened after it can be sent again.
+// A backup has plans, sums, keys of events and counts of objects. Later events can be sent again.
 func TestRestoreKeepsUsage(t *testing.T) {
 	t.Parallel()
 	n := newSealed(t)
