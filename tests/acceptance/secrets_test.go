@@ -45,6 +45,7 @@ func TestSecretsStaySecret(t *testing.T) {
 	}
 	useWebhookSecrets(t, alice)
 	useQuerySecrets(t, alice)
+	useUsageMetadata(t, user(t, "owner"))
 	root().must(t, "GET", "/v1/audit/verify", nil)
 	traced.settled(t) // its spans are in a file too
 }
@@ -122,6 +123,23 @@ func useQuerySecrets(t *testing.T, p person) {
 	}
 	if a := p.ask(t, "GET", "/v1/audit/entries?limit=200&actor_id="+p.id, nil); a.status != 200 || len(planted.in(a.body)) > 0 {
 		t.Errorf("%v contains %v", a, planted.in(a.body))
+	}
+}
+
+// useUsageMetadata puts a secret into the metadata of a valid and an invalid usage event. Only usage.get returns it.
+func useUsageMetadata(t *testing.T, p person) {
+	t.Helper()
+	value := random()
+	planted.add("metadata of a usage event", value)
+	id, _ := p.found(t)
+	root().must(t, "POST", "/v1/orgs/"+id+"/usage", object{"events": []object{
+		{"metric": "emails", "amount": 1, "key": "valid", "metadata": object{"to": value}},
+		{"metric": "E-Mails", "amount": 1, "key": "invalid", "metadata": object{"to": value}},
+	}}, "Idempotency-Key", "idempotency-"+random())
+	for path, want := range map[string]int{"/v1/orgs/" + id + "/usage?granularity=event": 1, "/v1/audit/entries?target_id=" + id: 0} {
+		if a := root().ask(t, "GET", path, nil); len(a.items(t)) == 0 || len(planted.in(a.body)) != want {
+			t.Errorf("%v contains %v", a, planted.in(a.body))
+		}
 	}
 }
 
