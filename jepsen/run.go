@@ -21,6 +21,7 @@ import (
 	"github.com/weir-store/weir/jepsen/queue"
 	"github.com/weir-store/weir/jepsen/release"
 	"github.com/weir-store/weir/jepsen/retention"
+	"github.com/weir-store/weir/jepsen/usage"
 	"github.com/weir-store/weir/jepsen/vault"
 	"github.com/weir-store/weir/jepsen/workload"
 )
@@ -184,7 +185,7 @@ func Workloads() []workload.Workload {
 		&workload.Register{}, &workload.Access{}, workload.Owners(), workload.Pairs(), &workload.Grants{},
 		&workload.Shares{}, &workload.Slugs{}, &workload.Invitations{}, &workload.Lists{}, &workload.Past{}, &workload.Sessions{},
 		&workload.Retries{}, &workload.Traces{}, &workload.Contracts{}, &queue.Workload{}, vault.New(12), &release.Workload{},
-		&files.Workload{}, &workload.Usage{},
+		&files.Workload{}, &usage.Workload{},
 	}
 }
 
