@@ -337,7 +337,7 @@ type Access struct {
 	rulesInHandler bool
 	// imposed operations ignore the rules of their target for holders of a permission.
 	imposed bool
-	// seenBy are the permissions whose holders are told that they lack access, instead of not-found.
+	// seenBy are the permissions whose holders get permission-denied instead of not-found.
 	seenBy []Permission
 	// always selects the calls that need no level, and that no rule can deny.
 	always func(v *View, in any) bool
