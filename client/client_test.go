@@ -150,7 +150,7 @@ func TestAttempts(t *testing.T) {
 		{"a server that says nothing", three, []step{silent, created}, create, "ab", "", 35 * time.Second, 35 * time.Second},
 		{"refused for good", three, []step{conflict}, create, "a", fault.VersionConflict, 0, 0},
 		{"a partner is unreachable", three, []step{problem(fault.New(fault.DependencyUnavailable, "closed").With("endpoints", []string{"b:1"}))}, create, "a", fault.DependencyUnavailable, 0, 0},
-		{"a quota resets soon", three, []step{problem(fault.New(fault.QuotaExceeded, "full").With("used", int64(1)).With("retry_after", int64(5)))}, create, "a", fault.QuotaExceeded, 0, 0},
+		{"a quota resets soon", three, []step{problem(fault.New(fault.QuotaExceeded, "full").With("window", "day").With("retry_after", int64(5)))}, create, "a", fault.QuotaExceeded, 0, 0},
 		{"too many jobs wait", three, []step{problem(fault.New(fault.QuotaExceeded, "full")), created}, create, "ab", "", 0, 2 * time.Second},
 		{"refused after an attempt that broke", three, []step{broken, conflict}, create, "ab", fault.VersionConflict, 0, 0},
 		{"a command is never done", three[:1], []step{refused}, create, "aaaaaaaaaa", fault.DependencyUnavailable, time.Second, 10 * time.Second},

@@ -28,7 +28,7 @@ func batched(t *testing.T, admin *program) {
 	r = admin.run(`{"operations":[
 		{"op":"object.create","input":{"type":"note","data":{}}},
 		{"op":"scope.project","input":{"id":"`+org+`","object_id":{"$result":[0,"id"]}}}]}`, append(as, "batch")...)
-	if r.status != 0 || !strings.Contains(r.err, "warning: the organization uses more objects than its quota of 0") {
+	if r.status != 0 || !strings.Contains(r.err, "warning: the organization uses more objects than its soft quota of 0") {
 		t.Errorf("beyond a soft quota: status %d\n%s%s", r.status, r.out, r.err)
 	}
 }

@@ -211,6 +211,8 @@ type Operation struct {
 	Draft         func(tx *Tx, in any) error
 	NeedsBasis    func(v *View, in any) bool
 	SeparateItems bool
+	// Items is the list of a command with SeparateItems.
+	Items *Field
 	// Prepares reports whether the operation has a Prepare function.
 	Prepares bool
 	// TakesContent and ShowsContent report whether the input and the output have a member with the option content.
@@ -429,6 +431,9 @@ func declare(set *Set, kind Kind, typed typedSpec) *Operation {
 	o.Method, o.Path, _ = strings.Cut(s.Route, " ")
 	if kind != KindCommand {
 		o.Input.filters(strings.HasPrefix(s.Route, "GET "))
+	}
+	if s.SeparateItems {
+		o.Items = o.Input.Fields[slices.IndexFunc(o.Input.Fields, func(f *Field) bool { return f.Required && f.Form == FormArray })]
 	}
 	cursor, ok := o.Input.Field("cursor")
 	o.Paged, o.IsRaw = ok && cursor.Query, out == reflect.TypeFor[Raw]()

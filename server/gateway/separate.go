@@ -19,7 +19,7 @@ const (
 // separate checks the input of a command with op.Spec.SeparateItems. It returns the input without the items that are invalid or
 // contain a secret, and the reasons for these.
 func (v *validator) separate(ctx context.Context, search *leakSearch, o *op.Operation, input canon.Value, first bool) (canon.Value, []op.RefusedItem, error) {
-	field := o.Input.Fields[slices.IndexFunc(o.Input.Fields, func(f *op.Field) bool { return f.Required && f.Form == op.FormArray })]
+	field := o.Items
 	firstItem := "/" + field.Name + "/0" // the pointer of the item in an input that has only one
 	items, _ := input.Get(field.Name)
 	if len(items.Elems) == 0 || int64(len(items.Elems)) > field.Max {

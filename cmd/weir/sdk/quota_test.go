@@ -36,7 +36,7 @@ func TestGoOmitsAnAbsentPlanAndStopsAtAQuota(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		_, _ = io.Copy(&bodies, r.Body)
 		w.WriteHeader(http.StatusTooManyRequests)
-		_, _ = io.WriteString(w, `{"code":"quota-exceeded","retryable":true,"retry_after":1,"used":0}`)
+		_, _ = io.WriteString(w, `{"code":"quota-exceeded","retryable":true,"retry_after":1,"window":"day"}`)
 	}))
 	dir := filepath.Join(written(t, golang), "weir")
 	if err := write(filepath.Join(dir, "try", "main.go"), quotaInGo); err != nil {

@@ -24,22 +24,16 @@ var adjustments = map[string]func(*verb){
 	"org.members":      (*verb).hideEnded,
 	"schedule.apply":   (*verb).nameArgument,
 	"secret":           (*verb).keepLineEnds,
-	"subscription.set": (*verb).describeEnd,
+	"subscription.set": describeEnd,
 	"upload.append":    appendInput,
-	"usage.record":     (*verb).failWithItems,
+	"usage.record":     failWithItems,
 }
 
 // describeEnd names the flag that ends a subscription, in place of the null of the API.
-func (v *verb) describeEnd() {
+func describeEnd(v *verb) {
 	f := v.command.Flags()
 	f.Lookup("plan").Usage = "the name of the plan (required without --clear-plan)"
 	f.Lookup("clear-plan").Usage = "end the subscription"
-}
-
-// failWithItems makes a command fail if one of its items has failed.
-func (v *verb) failWithItems() {
-	v.check = v.checkItems
-	v.command.Flags().Lookup("file").Usage += ". The file can also contain only the " + itemList(v.op).Name
 }
 
 // nameArgument accepts the value of --name as an argument.

@@ -1,32 +1,20 @@
 package verbs
 
 import (
-	"encoding/json"
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/core/canon"
-	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 )
 
-// itemList returns the list of an operation whose items fail separately; nil for other operations.
-func itemList(o *op.Operation) *op.Field {
-	for _, f := range o.Input.Fields {
-		if o.SeparateItems && f.Required && f.Form == op.FormArray {
-			return f
-		}
-	}
-	return nil
-}
-
-// gatherItems returns the objects of a file as one input if they are the items of an itemList, and unchanged otherwise.
+// gatherItems returns the objects of a file as one input if they are the items of op.Operation.Items, and unchanged otherwise.
 func gatherItems(o *op.Operation, found []*record) []*record {
-	list := itemList(o)
+	list := o.Items
 	if list == nil || len(found) == 0 || !slices.ContainsFunc(found[0].Members, func(m canon.Member) bool {
 		_, ofItem := list.Elem.Field(m.Name)
 		_, ofInput := o.Input.Field(m.Name)
@@ -56,39 +44,13 @@ func (r *record) item(pointer string) (item *record, rest string, ok bool) {
 	return r.items[i], strings.TrimPrefix(pointer, strings.Join(parts[:3], "/")), true
 }
 
-// checkItems returns the errors of the failed items in the output of a command as one fault, with the code of the first.
-func (v *verb) checkItems(c *cobra.Command, output op.JSON) error {
-	var out struct {
-		Items []struct {
-			Error *op.ItemError `json:"error"`
-		} `json:"items"`
-		DryRun bool `json:"dry_run"`
-	}
-	if err := json.Unmarshal(output, &out); err != nil {
-		return fmt.Errorf("the response has no results: %w", err)
-	}
-	if out.DryRun {
-		c.PrintErrln("dry run: nothing was changed")
-	}
-	list, failed, all := itemList(v.op).Name, 0, &fault.Fault{}
-	for i, item := range out.Items {
-		e, at := item.Error, "/"+list+"/"+strconv.Itoa(i)
-		if e == nil {
-			continue
+// failWithItems makes a command fail if one of its items has failed.
+func failWithItems(v *verb) {
+	v.command.Flags().Lookup("file").Usage += ". The file can also contain only the " + v.op.Items.Name
+	v.check = func(c *cobra.Command, output op.JSON) error {
+		if string(canon.Peek(output, "dry_run")) == "true" {
+			c.PrintErrln("dry run: nothing was changed")
 		}
-		if failed++; failed == 1 {
-			all.Code = fault.Code(e.Code)
-		}
-		if len(e.Errors) == 0 {
-			all.Items = append(all.Items, fault.Item{Pointer: at, Detail: e.Detail})
-		}
-		for _, p := range e.Errors {
-			all.Items = append(all.Items, fault.Item{Pointer: at + p.Pointer, Detail: p.Detail})
-		}
+		return failure.OfItems(v.op.Items.Name, output)
 	}
-	if failed == 0 {
-		return nil
-	}
-	all.Detail = fmt.Sprintf("%d of %d %s failed", failed, len(out.Items), list)
-	return all
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/blob"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/tenancy/billing"
 )
 
 // Random returns a random request id or idempotency key.
@@ -166,7 +167,11 @@ func Warn(c *cobra.Command, reply *op.Reply) {
 		}
 	}
 	for _, e := range reply.Exceeded {
-		c.PrintErrf("warning: the organization uses more %s than its quota of %d; use fewer, or request a higher quota\n", e.Metric, e.Limit)
+		kind := "soft quota"
+		if !slices.Contains(billing.BuiltIn, e.Metric) { // usage also passes a hard limit
+			kind = "quota"
+		}
+		c.PrintErrf("warning: the organization uses more %s than its %s of %d; reduce them, or request a higher quota\n", e.Metric, kind, e.Limit)
 	}
 }
 

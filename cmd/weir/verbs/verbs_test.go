@@ -128,7 +128,7 @@ func TestInput(t *testing.T) {
 
 func TestSoftQuotasAreSaid(t *testing.T) {
 	s := &shell{exceeded: []op.Excess{{Metric: "members", Limit: 25}}, replies: []string{`{}`}}
-	if out, err := s.run(t, "", "scope", "get", "scp_1"); err != nil || !strings.Contains(out, "warning: the organization uses more members than its quota of 25") {
+	if out, err := s.run(t, "", "scope", "get", "scp_1"); err != nil || !strings.Contains(out, "warning: the organization uses more members than its soft quota of 25") {
 		t.Errorf("%v: %s", err, out)
 	}
 }

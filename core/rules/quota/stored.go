@@ -99,7 +99,7 @@ func checkCreator(tx *op.Tx, c stored.Change) *fault.Fault {
 
 // refusedByRule returns the fault of a quota rule. The detail has a verb for the limit.
 func refusedByRule(q rules.Quota, used int64, detail string) *fault.Fault {
-	f := billing.Limit{Metric: Objects, Limit: q.Max}.Refusal(used).With("object_type", q.Type).With("policy", string(q.RuleID))
+	f := billing.Limit{Metric: Objects, Limit: q.Max}.Refusal(used).With("window", billing.NoWindow).With("object_type", q.Type).With("policy", string(q.RuleID))
 	f.Detail = fault.New(f.Code, detail, q.Max).Detail
 	return f
 }

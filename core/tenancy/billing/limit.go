@@ -47,6 +47,9 @@ func (l Limit) Refuses(use int64) bool { return !l.Soft && use > l.Limit }
 // retryAfter is the Retry-After for a limit without a window, in seconds.
 const retryAfter int64 = 60
 
+// NoWindow is the member window in the refusal by a limit that only a removal frees.
+const NoWindow = "none"
+
 // Refusal returns the fault for a command that would exceed the limit. used is the use without it.
 func (l Limit) Refusal(used int64) *fault.Fault {
 	fix := "remove one"
@@ -56,8 +59,12 @@ func (l Limit) Refusal(used int64) *fault.Fault {
 	case l.Metric == StoredBytes:
 		fix = "delete and purge objects"
 	}
-	return fault.New(fault.QuotaExceeded, "the organization can have at most %d %s; %s or ask for a higher quota", l.Limit, l.Metric, fix).
+	f := fault.New(fault.QuotaExceeded, "the organization can have at most %d %s; %s or ask for a higher quota", l.Limit, l.Metric, fix).
 		With("metric", l.Metric).With("limit", l.Limit).With("used", used).With("retry_after", retryAfter)
+	if l.Window != "" || IsStored(l.Metric) { // clients repeat only calls without it, as released ones do for the other metrics
+		f = f.With("window", cmp.Or(l.Window, NoWindow))
+	}
+	return f
 }
 
 // notices has the thresholds that an organization has passed in one month.

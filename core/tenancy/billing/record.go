@@ -192,7 +192,7 @@ func (r *recorder) add(e *UsageEvent) (EventResult, error) {
 	for _, s := range all { // the longest window first, since its end is the time to retry
 		if l, limited := r.limitOf(s); limited && r.enforce && e.Amount > 0 && l.Refuses(s.Amount+e.Amount) {
 			wait := max((s.end-now+second-1)/second, 1)
-			return EventResult{}, l.Refusal(s.before.Amount).With("window", l.Window).With("retry_after", int64(wait))
+			return EventResult{}, l.Refusal(s.before.Amount).With("retry_after", int64(wait))
 		}
 	}
 	if slices.ContainsFunc(all[:], func(s *openSum) bool { return max(s.Amount+e.Amount, -s.Amount-e.Amount) > maxAmount }) {

@@ -69,7 +69,7 @@ test("an error reports that an attempt may have taken effect", async (t) => {
     await assert.rejects(create(null, { status: 503, code: "no-leader", retryable: true }), (e) => e instanceof Unreachable && e.idempotencyKey.length >= 32);
     await assert.rejects(create(null, { status: 409, code: "already-exists" }), (e) => e instanceof Problem && e.members.earlier_attempt === "unknown");
     await assert.rejects(create({ status: 429, code: "rate-limited", retryable: true, retry_after: 86400 }, { id: "x" }), { status: 429 });
-    await assert.rejects(create({ status: 429, code: "quota-exceeded", retryable: true, retry_after: 1, used: 0 }, { id: "x" }), { status: 429 });
+    await assert.rejects(create({ status: 429, code: "quota-exceeded", retryable: true, retry_after: 1, window: "day" }, { id: "x" }), { status: 429 });
 });
 
 test("the middleware rejects settings that would select the wrong mode", () => {

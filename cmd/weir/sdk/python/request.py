@@ -83,7 +83,7 @@ class Request:
         raise Unreachable(last, self.key) from last
 
     def _may_succeed(self, problem: Problem) -> bool:
-        if problem.code == "quota-exceeded" and "used" in problem.members:
+        if problem.code == "quota-exceeded" and "window" in problem.members:
             return False  # the caller must make room, or decide to wait for the next day or month
         if problem.code or problem.retryable:
             return problem.retryable and "endpoints" not in problem.members  # the node has tried those of a connector
