@@ -20,6 +20,8 @@ type Batch struct {
 	commits []storage.Commit
 	keys    int
 	bytes   int
+	// coalesced are the written keys of spaces with Coalesces, which no commit has yet.
+	coalesced []string
 	// baseRows caches the rows below the overlay that commands of this entry have read, in decoded
 	// form: most commands read the same key and principal.
 	baseRows map[string]*baseRow
@@ -70,15 +72,22 @@ func (b *Batch) Advance(t Time) { b.head.Time = max(b.head.Time, t) }
 func (b *Batch) Finish(index, term uint64) (*storage.Batch, Head, error) {
 	b.head.Index, b.head.Term = index, term
 	b.head.Revision++
-	b.head.Digest = digest(b.head.Digest, b.commits)
+	last := storage.Commit{Revision: b.head.Revision}
+	for _, k := range b.coalesced {
+		s := b.overlay.slots[k]
+		last.Writes = append(last.Writes, storage.Write{Key: []byte(k), Value: s.value, Delete: !s.live, Volatile: true})
+	}
+	digested := b.commits
+	if len(last.Writes) > 0 {
+		digested = append(digested, last)
+	}
+	b.head.Digest = digest(b.head.Digest, digested)
 	row, err := Marshal(&b.head)
 	if err != nil {
 		return nil, Head{}, err
 	}
-	b.commits = append(b.commits, storage.Commit{
-		Revision: b.head.Revision,
-		Writes:   []storage.Write{{Key: headKey, Value: row, Volatile: key.Volatile(headKey)}},
-	})
+	last.Writes = append(last.Writes, storage.Write{Key: headKey, Value: row, Volatile: key.Volatile(headKey)})
+	b.commits = append(b.commits, last)
 	return &storage.Batch{Commits: b.commits}, b.head.clone(), nil
 }
 

@@ -135,6 +135,13 @@ func (tx *Tx) Keep() {
 		if !u.first {
 			continue
 		}
+		if key.Coalesces(u.key) {
+			if !u.had {
+				tx.batch.coalesced = append(tx.batch.coalesced, u.key)
+				tx.batch.keys, tx.batch.bytes = tx.batch.keys+1, tx.batch.bytes+len(u.key)+len(tx.batch.overlay.slots[u.key].value)
+			}
+			continue
+		}
 		at := len(keys)
 		keys = append(keys, u.key...)
 		k := keys[at:len(keys):len(keys)]

@@ -26,6 +26,8 @@ type Space struct {
 	// Erases marks a historic space whose keys contain texts or digests. An erasure removes
 	// them together with their history.
 	Erases bool
+	// Coalesces marks a volatile space whose rows many commands change. A log entry stores only their last values, with its head.
+	Coalesces bool
 	// Hot spaces hold rows that most calls read: principals, keys, memberships, objects.
 	// storage/rowcache keeps their newest rows in memory.
 	Hot bool
@@ -374,6 +376,12 @@ func SpaceOf(k []byte) (Space, bool) {
 		return Space{}, false
 	}
 	return *s, true
+}
+
+// Coalesces reports whether a key belongs to a space with Coalesces.
+func Coalesces[K ~[]byte | ~string](k K) bool {
+	s := spaces[index(SpaceID(k))]
+	return s != nil && s.Coalesces
 }
 
 // Volatile reports whether a key is in a volatile space.

@@ -32,7 +32,7 @@ type counter struct {
 }
 
 var (
-	counterSpace = space(0xE300, "stored_count", true)
+	counterSpace = key.Declare(key.Space{ID: 0xE300, Layer: "billing", Name: "stored_count", Volatile: true, Coalesces: true, Hot: true})
 	counters     = state.NewTable(state.Spec[counter]{Space: counterSpace, Key: func(c *counter) key.Key { return counterKey(c.HomeID, c.Name) }})
 	// months has the counter of an organization as it was at the end of each earlier month in which it changed.
 	months = state.TableOn(space(0xE301, "stored_month", false), func(c *counter) []any { return []any{c.Name, c.Month} })
