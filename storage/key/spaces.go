@@ -379,7 +379,7 @@ func SpaceOf(k []byte) (Space, bool) {
 }
 
 // Coalesces reports whether a key belongs to a space with Coalesces.
-func Coalesces[K ~[]byte | ~string](k K) bool {
+func Coalesces(k string) bool {
 	s := spaces[index(SpaceID(k))]
 	return s != nil && s.Coalesces
 }

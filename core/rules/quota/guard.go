@@ -53,7 +53,7 @@ func Enforce(tx *op.Tx) *fault.Fault {
 }
 
 func checkCounted(tx *op.Tx, org urn.ID, metric string, added int64) *fault.Fault {
-	l, ok := limitOf(tx, org, metric, tx.Time())
+	l, ok := limitsOf(tx, org, tx.Time()).of(metric)
 	if !ok {
 		return nil
 	}
@@ -102,7 +102,7 @@ func (a *additions) addRecord(tx *op.Tx, r *op.Record) {
 			add(after.ScopeID, Members)
 		}
 		if (joins || ok && before.OfferedBy != "" && after.Live(tx.Time())) && after.IsAccepted(tx, tx.Time()) { // keys count from the acceptance on
-			if _, limited := limitOf(tx, after.ScopeID, Keys, tx.Time()); limited {
+			if _, limited := limitsOf(tx, after.ScopeID, tx.Time()).of(Keys); limited {
 				apikey.EachLive(tx, after.PrincipalID, tx.Time(), func(*apikey.Credential) bool { return add(after.ScopeID, Keys) })
 			}
 		}

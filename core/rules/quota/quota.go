@@ -79,15 +79,27 @@ func (r *row) limit(metric string) *int64 {
 	return r.Objects
 }
 
-// limitOf returns the limit of a built-in metric: the quota of the organization, or else the limit of its plan. Other scopes have none.
-func limitOf(v state.View, org urn.ID, metric string, at state.Time) (billing.Limit, bool) {
+// limits are the quotas of an organization, which may be nil, and the limits of its plan.
+type limits struct {
+	quotas *row
+	plan   []billing.Limit
+}
+
+// limitsOf returns the limits of an organization. Other scopes have none.
+func limitsOf(v state.View, org urn.ID, at state.Time) limits {
 	if !urn.IsValid(org, urn.PrefixOrg) {
-		return billing.Limit{}, false
+		return limits{}
 	}
-	if r, ok := find(v, org); ok && r.limit(metric) != nil {
+	r, _ := find(v, org)
+	return limits{r, billing.LimitsOf(v, org, at)}
+}
+
+// of returns the limit of a built-in metric. A quota takes precedence over the plan.
+func (ls limits) of(metric string) (billing.Limit, bool) {
+	if r := ls.quotas; r != nil && r.limit(metric) != nil {
 		return billing.Limit{Metric: metric, Limit: *r.limit(metric), Soft: slices.Contains(r.Soft, metric)}, true
 	}
-	for _, l := range billing.LimitsOf(v, org, at) {
+	for _, l := range ls.plan {
 		if l.Metric == metric {
 			return l, true
 		}

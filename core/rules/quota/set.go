@@ -54,20 +54,21 @@ func (q Quotas) ETagVersion() uint64 { return q.Version }
 
 func show(v state.View, org urn.ID, at state.Time) Quotas {
 	var out Quotas
-	if r, ok := find(v, org); ok {
-		out.Version = r.Version
+	all := limitsOf(v, org, at)
+	if all.quotas != nil {
+		out.Version = all.quotas.Version
 	}
 	for _, metric := range metrics {
 		if billing.IsStored(metric) && system.LevelOf(v) < billing.Since {
 			continue
 		}
 		q := Quota{Metric: metric, Used: used(v, org, metric, at, Most)}
-		if l, ok := limitOf(v, org, metric, at); ok {
+		if l, ok := all.of(metric); ok {
 			q.Limit, q.Soft = &l.Limit, l.Soft
 		}
 		out.Items = append(out.Items, q)
 	}
-	for _, l := range billing.LimitsOf(v, org, at) {
+	for _, l := range all.plan {
 		if l.Window != "" {
 			n, until := l.Used(v, org, at)
 			out.Items = append(out.Items, Quota{Metric: l.Metric, Limit: &l.Limit, Used: n, Soft: l.Soft, ResetsAt: &until, Window: l.Window})

@@ -77,7 +77,7 @@ func RoomForObjects(tx *op.Tx, scope urn.ID) *Room {
 
 // Check returns a fault if the scope has no room for one more object of a type.
 func (r *Room) Check(objectType string) *fault.Fault {
-	if l, ok := limitOf(r.tx, r.scope, Objects, r.tx.Time()); ok && !l.Soft {
+	if l, ok := limitsOf(r.tx, r.scope, r.tx.Time()).of(Objects); ok && !l.Soft {
 		if _, counted := r.used[""]; !counted {
 			r.used[""] = used(r.tx, r.scope, Objects, r.tx.Time(), l.Limit)
 		}

@@ -18,9 +18,10 @@ import (
 func EnforceStored(tx *op.Tx) *fault.Fault {
 	for _, c := range stored.Update(tx, creatorCounters(tx)) {
 		var f *fault.Fault
-		if org := urn.ID(c.Name); urn.IsValid(org, urn.PrefixOrg) {
-			f = cmp.Or(checkStored(tx, org, StoredObjects, c.Before.Objects, c.After.Objects), checkStored(tx, org, StoredBytes, c.Before.Bytes, c.After.Bytes))
-		} else if c.After.Objects > c.Before.Objects {
+		switch {
+		case c.OrgID != "":
+			f = checkStored(tx, c)
+		case c.After.Objects > c.Before.Objects:
 			f = checkCreator(tx, c)
 		}
 		if f != nil {
@@ -30,30 +31,26 @@ func EnforceStored(tx *op.Tx) *fault.Fault {
 	return nil
 }
 
-func checkStored(tx *op.Tx, org urn.ID, metric string, before, after int64) *fault.Fault {
-	if after <= before {
+// checkStored checks the counter of an organization. Its limits apply once all earlier objects count.
+func checkStored(tx *op.Tx, c stored.Change) *fault.Fault {
+	all := limitsOf(tx, c.OrgID, tx.Time())
+	check := func(metric string, before, after int64) *fault.Fault {
+		switch l, ok := all.of(metric); {
+		case !ok || after <= before || !l.Near(after) || !stored.ProgressOf(tx).Complete:
+		case l.Refuses(after):
+			return l.Refusal(before)
+		default:
+			l.Observe(tx, c.OrgID, after)
+		}
 		return nil
 	}
-	l, ok := storedLimit(tx, org, metric, tx.Time())
-	if ok && l.Refuses(after) {
-		return l.Refusal(before)
-	}
-	if ok {
-		l.Observe(tx, org, after)
-	}
-	return nil
-}
-
-// storedLimit is limitOf for a metric with a counter, whose limit applies once all earlier objects count.
-func storedLimit(v state.View, org urn.ID, metric string, at state.Time) (billing.Limit, bool) {
-	l, ok := limitOf(v, org, metric, at)
-	return l, ok && stored.ProgressOf(v).Complete
+	return cmp.Or(check(StoredObjects, c.Before.Objects, c.After.Objects), check(StoredBytes, c.Before.Bytes, c.After.Bytes))
 }
 
 // CheckUpload refuses an upload of a number of bytes to an object before they are sent, if they cannot fit now.
 func CheckUpload(v state.View, at state.Time, object urn.ID, size int64) error {
-	if h, ok := objects.Find(v, object); ok {
-		l, limited := storedLimit(v, h.OrgID, StoredBytes, at)
+	if h, ok := objects.Find(v, object); ok && stored.ProgressOf(v).Complete {
+		l, limited := limitsOf(v, h.OrgID, at).of(StoredBytes)
 		if used := stored.Of(v, h.OrgID).Bytes; limited && l.Refuses(used+size) {
 			return l.Refusal(used)
 		}

@@ -44,6 +44,9 @@ func LimitsOf(v state.View, org urn.ID, at state.Time) []Limit {
 // Refuses reports whether a use exceeds a hard limit.
 func (l Limit) Refuses(use int64) bool { return !l.Soft && use > l.Limit }
 
+// Near reports whether a use has reached 80 % of the limit.
+func (l Limit) Near(use int64) bool { return 5*use >= 4*l.Limit }
+
 // retryAfter is the Retry-After for a limit without a window, in seconds.
 const retryAfter int64 = 60
 
@@ -88,7 +91,7 @@ func (l Limit) Observe(tx *op.Tx, org urn.ID, used int64) {
 	if used > l.Limit {
 		tx.Exceed(op.Excess{Metric: l.Metric, Limit: l.Limit})
 	}
-	if 5*used < 4*l.Limit || tx.Head().Format < Since {
+	if !l.Near(used) || tx.Head().Format < Since {
 		return
 	}
 	actions := []string{ActionWarn, ActionReach}

@@ -3,6 +3,8 @@
 package stored
 
 import (
+	"strings"
+
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
@@ -40,7 +42,7 @@ var (
 
 func counterKey(home urn.ID, name string) key.Key { return state.Key(counterSpace, string(home), name) }
 
-func isOrg(name string) bool { return urn.IsValid(urn.ID(name), urn.PrefixOrg) }
+func isOrg(name string) bool { return strings.HasPrefix(name, urn.PrefixOrg+"_") }
 
 // extra has the properties of an object that its header lacks. Most objects have no such row.
 type extra struct {

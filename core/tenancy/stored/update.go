@@ -11,7 +11,9 @@ import (
 
 // Change is the change of one counter.
 type Change struct {
-	Name          string
+	Name string
+	// OrgID is Name if the counter is an organization's.
+	OrgID         urn.ID
 	Before, After Amount
 }
 
@@ -151,10 +153,12 @@ func (l *ledger) save() (changes []Change) {
 		}
 		after := c.Amount.plus(d.Amount)
 		if d.HomeID == "" {
-			changes = append(changes, Change{d.Name, c.Amount, after})
-		}
-		if d.HomeID == "" && isOrg(d.Name) {
-			c.raisePeak(l.tx, after)
+			change := Change{Name: d.Name, Before: c.Amount, After: after}
+			if isOrg(d.Name) {
+				change.OrgID = urn.ID(d.Name)
+				c.raisePeak(l.tx, after)
+			}
+			changes = append(changes, change)
 		}
 		if c.Amount = after; after == (Amount{}) && c.Month == 0 {
 			c = nil
