@@ -31,9 +31,9 @@ type billingWorld struct {
 	keys int
 }
 
-func newBillingWorld(t testing.TB) *billingWorld {
-	t.Helper()
-	w := &billingWorld{Solo: testkit.New(t), t: t}
+func newBillingWorld(tb testing.TB) *billingWorld {
+	tb.Helper()
+	w := &billingWorld{Solo: testkit.New(tb), t: tb}
 	w.hostToken = w.Host(host)
 	w.host, w.owner = w.As(w.hostToken), w.User(ann)
 	w.org = w.newOrg(w.owner)

@@ -100,7 +100,7 @@ func TestPlansHaveVersions(t *testing.T) {
 
 	w.subscribe("pro") // an archived plan keeps its subscribers
 	w.org = w.newOrg(w.owner)
-	w.refused(fault.InvalidTransition, w.host, "subscription.set", `{"id":$org,"plan":"pro"}`)
+	_ = w.refused(fault.InvalidTransition, w.host, "subscription.set", `{"id":$org,"plan":"pro"}`)
 	w.must(w.host, "rollback.create", `{"entry_id":%q}`, w.lastEntry("plan"))
 	w.subscribe("pro")
 	w.equal(plans("")[1], "pro 3 EUR 1 false")
@@ -162,7 +162,7 @@ func TestLimitsOfThePlanApplyAtOnce(t *testing.T) {
 	allows := func(n int) {
 		t.Helper()
 		w.must(w.host, "usage.record", check, n)
-		w.refused(fault.QuotaExceeded, w.host, "usage.record", check, n+1)
+		_ = w.refused(fault.QuotaExceeded, w.host, "usage.record", check, n+1)
 	}
 	w.must(w.host, "usage.record", check, maxSafe)
 	w.plan("default", limit(0))

@@ -352,7 +352,7 @@ func TestErasureRemovesEventsAndKeepsInvoices(t *testing.T) {
 	}
 	w.equal([]any{w.usage("event"), w.usage("month"), w.stores("zqkey")}, "[[] [emails 2026-01-01=5/1 emails 2026-02-01=7/1] false]")
 	w.equal(string(w.invoiceReply("2026-01").Output), final)
-	w.refused(fault.Erased, w.host, "usage.record", enforced, usageEvent("emails", 7, "zqkey2"))
+	_ = w.refused(fault.Erased, w.host, "usage.record", enforced, usageEvent("emails", 7, "zqkey2"))
 	w.org = other
 	w.equal(w.usage("event"), "[emails 2026-02-10=1/1]")
 	w.org = erased
@@ -384,7 +384,7 @@ func TestUsageGetSelectsTimes(t *testing.T) {
 		w.equal(firstPointer(w.refused(fault.ValidationFailed, w.owner, "usage.get", `{"id":$org,%s}`, members)), pointer)
 	}
 	for _, list := range []string{"usage.get", "invoice.list", "subscription.list"} {
-		w.refused(fault.InvalidCursor, w.owner, list, `{"id":$org,"cursor":"x"}`)
+		_ = w.refused(fault.InvalidCursor, w.owner, list, `{"id":$org,"cursor":"x"}`)
 	}
 }
 

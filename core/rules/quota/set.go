@@ -229,6 +229,10 @@ var _ = op.NewEntity(Ops, op.Entity{
 })
 
 var example = Quotas{Version: 1, Items: []Quota{
-	{Metric: Members, Limit: new(int64(25)), Used: 3}, {Metric: Invitations, Used: 1}, {Metric: Keys, Used: 4}, {Metric: Objects, Limit: new(int64(10)), Used: 12, Soft: true},
-	{Metric: StoredObjects, Used: 40}, {Metric: StoredBytes, Used: 81920},
+	{Metric: Members, Limit: new(int64(25)), Used: 3},
+	{Metric: Invitations, Used: 1},
+	{Metric: Keys, Used: 4},
+	{Metric: Objects, Limit: new(int64(10)), Used: 12, Soft: true},
+	{Metric: StoredObjects, Used: 40},
+	{Metric: StoredBytes, Used: 81920},
 }}
