@@ -331,3 +331,15 @@ func TestSealingErasesEarlierResults(t *testing.T) {
 	w.check(repeat(other))
 	testkit.EqualText(t, len(w.do(w.Admin(), "object.list", `{}`)["items"].([]any)), 3)
 }
+
+func TestLimitOfMembersDoesNotStopAnErasure(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.do(w.Admin(), "plan.set", `{"name":"default","currency":"EUR","limits":[{"metric":"members","limit":1}]}`)
+	ann, asAnn := w.user()
+	successor, _ := w.user()
+	org := w.id(asAnn, "org.create", `{"name":"Acme"}`)
+	id := w.id(w.Admin(), "erasure.create", `{"subject_id":%q,"reason":"r","successors":[{"org_id":%q,"usr_id":%q}]}`, ann, org, successor)
+	w.lead()
+	w.expect(id, erasure.Erased)
+}

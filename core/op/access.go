@@ -445,8 +445,11 @@ func (a Access) BeyondRules(p Permission) Access {
 	return a
 }
 
+// SinceImposed is the feature level of Access.Imposed.
+const SinceImposed = 11
+
 // Imposed exempts holders of the permissions from the rules and rate limit rules that are bound to the target, so that the members of
-// an organization cannot obstruct its host. Rules about the caller still apply.
+// an organization cannot obstruct its host. Rules about the caller still apply. For commands, it has an effect from SinceImposed on.
 func (a Access) Imposed() Access {
 	a.imposed = true
 	return a

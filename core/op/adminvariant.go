@@ -24,7 +24,7 @@ func declareVariant(set *Set, first *Operation, since uint64, route string, some
 	o.Verb = "admin_" + first.Verb
 	o.Name = o.Noun + "." + o.Verb
 	o.Method, o.Path, _ = strings.Cut(route, " ")
-	setAccess(&o, Access{kind: ruleHolds, action: first.Action, permissions: some, target: first.rule.target, gated: true})
+	setAccess(&o, Access{kind: ruleHolds, action: first.Action, permissions: some, target: first.rule.target, gated: true, imposed: first.rule.imposed})
 	_, o.File, o.Line, _ = runtime.Caller(2)
 	set.operations = append(set.operations, &o)
 	return &o

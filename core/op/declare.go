@@ -381,7 +381,7 @@ func authorize(o *Operation, v View, in any) *Decision {
 		return d
 	}
 	target := TargetOf(o, in)
-	if r.imposed {
+	if tx, inCommand := v.Now.(*Tx); r.imposed && (!inCommand || tx.Head().Format >= SinceImposed) {
 		target = Target{}
 	}
 	if rule, denied := v.Authorizer.DeniedByRule(v.Now, v.request(r.action, r.need, target)); denied {

@@ -106,7 +106,7 @@ func TestFinalInvoiceNeverChanges(t *testing.T) {
 }
 
 // A rollback of the end of a subscription also restores the deadlines of its invoices.
-func TestEarlierStatesHaveTheirFinalInvoices(t *testing.T) {
+func TestEarlierStatesHaveTheirInvoices(t *testing.T) {
 	t.Parallel()
 	w := newBillingWorld(t)
 	w.plan("basic", `"prices":[{"amount":900}]`)
@@ -118,10 +118,8 @@ func TestEarlierStatesHaveTheirFinalInvoices(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	w.equal(slicesx.Map(decoded[op.Page[billing.Invoice]](w, reply).Items, func(i billing.Invoice) string { return i.Month }), "[2026-01]")
-	if _, err := w.run(w.owner, op.Call{Op: "invoice.get", At: earlier}, `{"id":$org,"month":"2026-02"}`); !fault.Is(err, fault.NotFound) {
-		t.Errorf("an invoice that was a draft: %v", err)
-	}
+	describe := func(i billing.Invoice) string { return i.Month + " " + i.Status }
+	w.equal(slicesx.Map(decoded[op.Page[billing.Invoice]](w, reply).Items, describe), "[2026-02 draft 2026-01 final]")
 }
 
 func TestRestoredSubscriptionIsInvoiced(t *testing.T) {

@@ -7,18 +7,10 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/tenancy/billing"
 	"github.com/weir-store/weir/core/tenancy/invitation"
 	"github.com/weir-store/weir/core/urn"
 )
-
-// shared reports whether a projection is live and its object is active.
-func shared(v state.View, p *tenancy.Projection) bool {
-	if !p.Live() {
-		return false
-	}
-	h, ok := objects.Find(v, p.ObjectID)
-	return ok && h.Lifecycle == objects.Active
-}
 
 // counts reports whether a key counts towards the quota of a membership's organization. Of an offered member, only the keys that
 // are confined to it do.
@@ -37,13 +29,15 @@ func Enforce(tx *op.Tx) *fault.Fault {
 	if f := EnforceStored(tx); f != nil {
 		return f
 	}
-	budget := shareBudget
+	var budget shareBudget
 	for _, s := range a.order {
 		var f *fault.Fault
-		if s.metric == "" {
+		switch {
+		case tx.Caller.ID == op.System && tx.Head().Format >= billing.Since: // a limit must not stop an erasure that names a successor
+		case s.metric == "":
 			f = checkShares(tx, s.scope, s.objectType, a.added[s], &budget)
-		} else {
-			f = checkCounted(tx, s.scope, s.metric, a.added[s])
+		default:
+			f = checkCounted(tx, s.scope, s.metric, a.added[s], &budget)
 		}
 		if f != nil {
 			return f
@@ -52,14 +46,20 @@ func Enforce(tx *op.Tx) *fault.Fault {
 	return nil
 }
 
-func checkCounted(tx *op.Tx, org urn.ID, metric string, added int64) *fault.Fault {
-	l, ok := limitsOf(tx, org, tx.Time()).of(metric)
+func checkCounted(tx *op.Tx, org urn.ID, metric string, added int64, b *shareBudget) *fault.Fault {
+	ls := limitsOf(tx, org, tx.Time())
+	l, ok := ls.of(metric)
 	if !ok {
 		return nil
 	}
-	n := used(tx, org, metric, tx.Time(), l.Limit+1)
+	if metric == Objects {
+		if f := b.spendForPlan(tx, org, ls); f != nil {
+			return f
+		}
+	}
+	n := used(tx, org, metric, tx.Time(), Most+added)
 	if l.Refuses(n) {
-		return l.Refusal(used(tx, org, metric, tx.Time(), Most+added) - added)
+		return l.Refusal(n - added)
 	}
 	l.Observe(tx, org, n)
 	return nil
@@ -120,7 +120,13 @@ func (a *additions) addRecord(tx *op.Tx, r *op.Record) {
 		}
 	default:
 		if objects.Returned(r) {
-			tenancy.Shares(tx, r.TargetID).Each(func(p *tenancy.Projection) bool { return !p.Live() || a.addShare(p) })
+			tenancy.Shares(tx, r.TargetID).Each(func(p *tenancy.Projection) bool { return !p.Live() || isEnded(tx, p.ScopeID) || a.addShare(p) })
 		}
 	}
+}
+
+// isEnded reports whether a scope is archived. Its shares cannot be ended, so its limits must not prevent the restore of an object.
+func isEnded(tx *op.Tx, scope urn.ID) bool {
+	h, ok := tenancy.Find(tx, scope)
+	return ok && h.Archived && tx.Head().Format >= billing.Since
 }

@@ -136,8 +136,7 @@ func used(v state.View, org urn.ID, metric string, at state.Time, most int64) (n
 			return n < most
 		})
 	case Objects:
-		// Ordering by type uses an index that omits ended projections.
-		tenancy.Listed(v, org, op.ObjectQuery{ByType: true}).Each(func(p *tenancy.Projection) bool { return !shared(v, p) || more() })
+		return countActive(v, org, allTypes, most)
 	case StoredObjects:
 		return stored.Of(v, org).Objects
 	case StoredBytes:

@@ -89,7 +89,7 @@ var Get = op.NewQuery(Ops, op.Spec[Input, Quotas]{
 	Doc:     "Requires the role owner or admin in the organization, or the permission org.host, cluster.admin or billing.read.",
 	Route:   "GET /v1/orgs/{id}/quotas",
 	Cost:    5,
-	Access:  op.May("read", op.Admin, func(in Input) op.Target { return op.Scope(in.ID) }).OrHolding(op.Administer).OrHolding(op.ReadBilling),
+	Access:  op.May("read", op.Admin, func(in Input) op.Target { return op.Scope(in.ID) }).OrHolding(op.Administer).OrHolding(op.ReadBilling).OrHolding(op.ActAsHost).Imposed(),
 	Faults:  []fault.Code{fault.NotFound},
 	Example: Input{ID: sample.Org},
 	Result:  example,
@@ -103,12 +103,12 @@ var Get = op.NewQuery(Ops, op.Spec[Input, Quotas]{
 // SetInput contains the new quotas of an organization.
 type SetInput struct {
 	ID            urn.ID `json:"id" op:"path,id=org" doc:"the organization ID"`
-	Members       *int64 `json:"members,omitempty" op:"min=0,max=10000" doc:"the maximum number of members; unlimited when absent"`
-	Invitations   *int64 `json:"invitations,omitempty" op:"min=0,max=10000" doc:"the maximum number of open invitations; unlimited when absent"`
-	Keys          *int64 `json:"keys,omitempty" op:"min=0,max=10000" doc:"the maximum number of API keys of all members together; unlimited when absent"`
-	Objects       *int64 `json:"objects,omitempty" op:"min=0,max=10000" doc:"the maximum number of objects shared with the organization; unlimited when absent"`
-	StoredObjects *int64 `json:"stored_objects,omitempty" op:"min=0,max=9007199254740991,schema=3,since=11" doc:"the maximum number of active objects that belong to the organization; unlimited when absent"`
-	StoredBytes   *int64 `json:"stored_bytes,omitempty" op:"min=0,max=9007199254740991,schema=3,since=11" doc:"the maximum size of all versions and files of its objects until they are purged; unlimited when absent"`
+	Members       *int64 `json:"members,omitempty" op:"min=0,max=10000" doc:"the maximum number of members; when absent, the limit of the plan applies, or none"`
+	Invitations   *int64 `json:"invitations,omitempty" op:"min=0,max=10000" doc:"the maximum number of open invitations; when absent, the limit of the plan applies, or none"`
+	Keys          *int64 `json:"keys,omitempty" op:"min=0,max=10000" doc:"the maximum number of API keys of all members together; when absent, the limit of the plan applies, or none"`
+	Objects       *int64 `json:"objects,omitempty" op:"min=0,max=10000" doc:"the maximum number of objects shared with the organization; when absent, the limit of the plan applies, or none"`
+	StoredObjects *int64 `json:"stored_objects,omitempty" op:"min=0,max=9007199254740991,schema=3,since=11" doc:"the maximum number of active objects that belong to the organization; when absent, the limit of the plan applies, or none"`
+	StoredBytes   *int64 `json:"stored_bytes,omitempty" op:"min=0,max=9007199254740991,schema=3,since=11" doc:"the maximum size of all versions and files of its objects until they are purged; when absent, the limit of the plan applies, or none"`
 	Version       uint64 `json:"version,omitempty" op:"min=1" doc:"the expected current version; the request fails if it has changed"`
 	// Soft is sorted in the order of metrics.
 	Soft []string `json:"soft,omitempty" op:"max=6,enum=members|invitations|keys|objects|stored_objects|stored_bytes,schema=2,since=5" doc:"metrics whose quota only causes a warning; none when absent"`
@@ -143,7 +143,7 @@ var Set = op.NewCommand(Ops, op.Spec[SetInput, Quotas]{
 	Schema:    3,
 	Route:     "PUT /v1/orgs/{id}/quotas",
 	Since:     2,
-	Access:    op.On(op.Holding("update", op.Administer, op.ActAsHost), func(in SetInput) op.Target { return op.Scope(in.ID) }),
+	Access:    op.On(op.Holding("update", op.Administer, op.ActAsHost), func(in SetInput) op.Target { return op.Scope(in.ID) }).Imposed(),
 	Faults:    []fault.Code{fault.NotFound, fault.VersionConflict},
 	Example:   SetInput{ID: sample.Org, Members: new(int64(25))},
 	Result:    example,

@@ -5,15 +5,61 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/tenancy/billing"
 	"github.com/weir-store/weir/core/urn"
 )
 
-// shareBudget is the number of shares that one command reads for quota rules. Any user can bind such a rule to a scope, and the shares
-// of deleted objects stay in the index.
-const shareBudget = 3 * rules.MaxShared
+// maxShares is the number of shares that one command reads for quota rules and plans. Any user can make these apply to a scope, and
+// the shares of deleted objects stay in the index.
+const maxShares = 3 * rules.MaxShared
+
+// allTypes stands for the metric objects where a quota rule has its type.
+const allTypes = ""
+
+// sharesOf returns the keys of the live shares of a type in a scope. Ordering by type uses an index that omits ended ones.
+func sharesOf(v state.View, scope urn.ID, objectType string) *state.Rows[tenancy.Projection] {
+	return tenancy.Listed(v, scope, op.ObjectQuery{Type: objectType, ByType: true})
+}
+
+// countActive counts the shares of active objects, up to most.
+func countActive(v state.View, scope urn.ID, objectType string, most int64) (n int64) {
+	rows := sharesOf(v, scope, objectType)
+	defer rows.Close()
+	for n < most && rows.Next() {
+		if h, ok := objects.Find(v, state.TailID(urn.PrefixObject, rows.Key())); ok && h.Lifecycle == objects.Active {
+			n++
+		}
+	}
+	return n
+}
+
+// shareBudget is the number of shares that a command has read.
+type shareBudget int
+
+// spend counts the shares of a type, also of deleted objects. It must precede countActive.
+func (b *shareBudget) spend(v state.View, scope urn.ID, objectType string) (n int64, _ *fault.Fault) {
+	rows := sharesOf(v, scope, objectType)
+	defer rows.Close()
+	for ; rows.Next(); n++ {
+		if *b++; *b > maxShares {
+			return n, fault.New(fault.LimitExceeded, "a call can count at most %d shares for quotas; end the shares of deleted objects, or change fewer scopes at once", maxShares)
+		}
+	}
+	return n, nil
+}
+
+// spendForPlan is spend for the metric objects. The quotas of an administrator are exempt, as in earlier releases.
+func (b *shareBudget) spendForPlan(v state.View, org urn.ID, ls limits) (f *fault.Fault) {
+	if ls.quotas == nil || ls.quotas.Objects == nil {
+		_, f = b.spend(v, org, allTypes)
+	}
+	return f
+}
 
 const tooManyShares = "a rule limits the objects of this type in the scope to %d; end a share or delete an object first"
 
@@ -25,82 +71,74 @@ func shareQuota(tx *op.Tx, scope urn.ID, objectType string) (rules.Quota, bool) 
 	return rules.Quota{}, false
 }
 
-// countShares counts the shares of a type in a scope for which is reports true, up to most.
-func countShares(tx *op.Tx, scope urn.ID, objectType string, most int64, budget *int, is func(next func() *tenancy.Projection) bool) (n int64, _ *fault.Fault) {
-	rows := tenancy.Listed(tx, scope, op.ObjectQuery{Type: objectType})
-	defer rows.Close()
-	for n < most && rows.Next() {
-		if *budget--; *budget < 0 {
-			return n, fault.New(fault.LimitExceeded, "the quota rules of the scopes need more than %d shares to be counted; end the shares of deleted objects, or change fewer scopes at once", shareBudget)
-		}
-		if is(rows.Row) {
-			n++
-		}
-	}
-	return n, nil
-}
-
 // checkShares checks the quota rules of a scope after a command has added shares of a type.
-func checkShares(tx *op.Tx, scope urn.ID, objectType string, added int64, budget *int) *fault.Fault {
+func checkShares(tx *op.Tx, scope urn.ID, objectType string, added int64, b *shareBudget) *fault.Fault {
 	q, ok := shareQuota(tx, scope, objectType)
 	if !ok {
 		return nil
 	}
-	// The keys of the index are enough unless there are too many.
-	n, f := countShares(tx, scope, objectType, q.Max+1, budget, func(func() *tenancy.Projection) bool { return true })
-	if f == nil && n > q.Max {
-		n, f = countActive(tx, scope, objectType, q.Max+added, budget)
+	if n, f := b.spend(tx, scope, objectType); f != nil || n <= q.Max {
+		return f
 	}
-	if f == nil && n > q.Max {
+	if n := countActive(tx, scope, objectType, q.Max+added); n > q.Max {
 		return refusedByRule(q, n-added, tooManyShares)
 	}
-	return f
-}
-
-func countActive(tx *op.Tx, scope urn.ID, objectType string, most int64, budget *int) (int64, *fault.Fault) {
-	return countShares(tx, scope, objectType, most, budget, func(row func() *tenancy.Projection) bool { return shared(tx, row()) })
+	return nil
 }
 
 // Room counts new shares towards the hard quotas of a scope one by one, for commands whose items fail separately.
 type Room struct {
 	tx     *op.Tx
 	scope  urn.ID
-	budget int
-	// used has the shares of each type with a quota rule, and under "" of all types.
-	used map[string]int64
+	budget shareBudget
+	byType map[string]*room
+}
+
+// room is the number of shares that still fit, and the fault for the next one; nil without a limit.
+type room struct {
+	left int64
+	full func() *fault.Fault
 }
 
 // RoomForObjects returns the room for objects that are shared into a scope.
 func RoomForObjects(tx *op.Tx, scope urn.ID) *Room {
-	return &Room{tx: tx, scope: scope, budget: shareBudget, used: map[string]int64{}}
+	return &Room{tx: tx, scope: scope, byType: map[string]*room{}}
 }
 
 // Check returns a fault if the scope has no room for one more object of a type.
 func (r *Room) Check(objectType string) *fault.Fault {
-	if l, ok := limitsOf(r.tx, r.scope, r.tx.Time()).of(Objects); ok && !l.Soft {
-		if _, counted := r.used[""]; !counted {
-			r.used[""] = used(r.tx, r.scope, Objects, r.tx.Time(), l.Limit)
+	for _, t := range [...]string{allTypes, objectType} {
+		if r.byType[t] == nil {
+			r.byType[t] = r.measure(t)
 		}
-		if l.Refuses(r.used[""] + 1) {
-			return l.Refusal(r.used[""])
+		if x := r.byType[t]; x.full != nil && x.left <= 0 {
+			return x.full()
 		}
-	}
-	q, ok := shareQuota(r.tx, r.scope, objectType)
-	if _, counted := r.used[objectType]; ok && !counted {
-		n, f := countActive(r.tx, r.scope, objectType, q.Max, &r.budget)
-		if f != nil {
-			return f
-		}
-		r.used[objectType] = n
-	}
-	if ok && r.used[objectType] >= q.Max {
-		return refusedByRule(q, r.used[objectType], tooManyShares)
 	}
 	return nil
 }
 
 // Take counts an object that has passed Check and was shared.
 func (r *Room) Take(objectType string) {
-	r.used[""]++
-	r.used[objectType]++
+	r.byType[allTypes].left--
+	r.byType[objectType].left--
+}
+
+func (r *Room) measure(objectType string) *room {
+	var l billing.Limit
+	var full func() *fault.Fault
+	var f *fault.Fault
+	if objectType == allTypes {
+		ls, limited := limitsOf(r.tx, r.scope, r.tx.Time()), false
+		if l, limited = ls.of(Objects); limited && !l.Soft {
+			full, f = func() *fault.Fault { return l.Refusal(l.Limit) }, r.budget.spendForPlan(r.tx, r.scope, ls)
+		}
+	} else if q, limited := shareQuota(r.tx, r.scope, objectType); limited {
+		l.Limit, full = q.Max, func() *fault.Fault { return refusedByRule(q, q.Max, tooManyShares) }
+		_, f = r.budget.spend(r.tx, r.scope, objectType)
+	}
+	if f != nil {
+		return &room{full: func() *fault.Fault { return f }}
+	}
+	return &room{left: l.Limit - countActive(r.tx, r.scope, objectType, l.Limit), full: full}
 }

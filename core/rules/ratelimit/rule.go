@@ -135,7 +135,7 @@ func Guard(tx *op.Tx) error {
 			continue
 		}
 		scope := r.ScopeID
-		if o.Imposed {
+		if o.Imposed && tx.Head().Format >= op.SinceImposed {
 			scope = ""
 		}
 		request := rules.Request{Principal: tx.Caller.ID, Agent: tx.Caller.AgentOf(tx.Caller.ID), ObjectType: r.TargetType, Environment: tx.Trace.EnvironmentID}

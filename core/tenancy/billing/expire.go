@@ -1,7 +1,9 @@
 package billing
 
 import (
+	"encoding/hex"
 	"slices"
+	"strings"
 
 	"github.com/weir-store/weir/core/deadline"
 	"github.com/weir-store/weir/core/op"
@@ -39,15 +41,19 @@ func scheduleExpiry(tx *op.Tx, org urn.ID, digests []byte) {
 // expiryKeys is the number of keys after which a command expires no further call. One call has up to 1,001.
 const expiryKeys = 3500
 
+// The ID of a deadline is its hour. A continuation adds the last deleted key, so that it need not pass the deleted ones.
 var _ = op.NewDeadline(Usage, op.Deadline{Kind: EntityUsage, Handle: func(tx *op.Tx, id string) error {
-	end, f := state.ParseTime(id)
+	name, position, _ := strings.Cut(id, "/")
+	end, f := state.ParseTime(name)
 	if f != nil {
 		return f
 	}
+	r := state.Range{Prefix: calls.Key(end)}
+	r.After, _ = hex.AppendDecode(nil, []byte(position)) // nil in the first step
 	written, _ := tx.Writes()
-	for c := range calls.Under(tx, end) {
+	for c := range calls.Scan(tx, r) {
 		if written >= expiryKeys {
-			deadline.Set(tx, EntityUsage, id, tx.Time())
+			deadline.Set(tx, EntityUsage, name+"/"+hex.EncodeToString(r.After), tx.Time())
 			break
 		}
 		for digest := range slices.Chunk(c.Digests, digestSize) {
@@ -55,7 +61,8 @@ var _ = op.NewDeadline(Usage, op.Deadline{Kind: EntityUsage, Handle: func(tx *op
 				events.Delete(tx.Tx, events.Key(e.OrgID, e.Metric, e.At, e.Number))
 			}
 		}
-		calls.Delete(tx.Tx, calls.Key(c.parts()...))
+		r.After = calls.Key(c.parts()...)
+		calls.Delete(tx.Tx, r.After)
 		written += 1 + 2*len(c.Digests)/digestSize
 	}
 	return nil

@@ -62,13 +62,12 @@ func isClosed(v state.View, org urn.ID, at state.Time) bool {
 }
 
 // invoiceOf returns the final invoice of a month, or else its draft at a time. A month without a subscription has none.
-// Sums have no history, so an earlier state has only final invoices.
 func invoiceOf(v state.View, org *tenancy.Header, month, now state.Time) (*Invoice, bool) {
 	if final, ok := invoices.Find(v, org.ID, formatMonth(month)); ok {
 		return final, true
 	}
 	p, ok := lastIn(v, org, month, min(month.Month(1), now+1))
-	if _, past := state.Newest(v); !ok || past || month > now {
+	if !ok || month > now {
 		return nil, false
 	}
 	plan, total := planAt(v, p.Plan, month), int64(0)
@@ -95,6 +94,7 @@ func invoiceOf(v state.View, org *tenancy.Header, month, now state.Time) (*Invoi
 func monthOfYear(t state.Time) string { return formatMonth(t)[len("2006-"):] }
 
 func quantity(v state.View, org urn.ID, metric string, month state.Time) int64 {
+	v, _ = state.Newest(v)
 	switch metric {
 	case "":
 		return 1
@@ -134,7 +134,7 @@ var exampleInvoice = Invoice{
 // GetInvoice returns the invoice of a month.
 var GetInvoice = op.NewQuery(Invoices, op.Spec[InvoiceInput, Invoice]{
 	Name: "get", Summary: "Show the invoice of an organization for a month.", Route: "GET /v1/orgs/{id}/invoices/{month}",
-	Doc:    "A month in which the organization had no subscription has no invoice. A read of an earlier state returns only final invoices.",
+	Doc:    "A month in which the organization had no subscription has no invoice. A draft of an earlier state has the current quantities, which have no history.",
 	Access: forReaders("read", InvoiceInput.target), Faults: []fault.Code{fault.NotFound},
 	Example: InvoiceInput{OrgInput{sample.Org}, currentMonth}, Result: exampleInvoice,
 	Validate: func(in *InvoiceInput) *fault.Fault {
@@ -153,10 +153,7 @@ var GetInvoice = op.NewQuery(Invoices, op.Spec[InvoiceInput, Invoice]{
 		month = v.At.Month(0)
 	}
 	i, ok := invoiceOf(v, org, month, v.At)
-	switch {
-	case !ok && v.Past():
-		return Invoice{}, fault.New(fault.NotFound, "%s had no final invoice at that time, and drafts have no history; omit at", formatMonth(month))
-	case !ok:
+	if !ok {
 		return Invoice{}, fault.New(fault.NotFound, "the organization has had no subscription in %s, so that month has no invoice; see subscription.list", formatMonth(month))
 	}
 	return *i, nil

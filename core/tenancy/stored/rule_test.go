@@ -75,6 +75,12 @@ func TestRuleLimitsTheSharesOfAScope(t *testing.T) {
 	w.exceeds("objects 2 2", w.private, "object.restore", `{"id":%q}`, shared)
 	w.do(w.private, "scope.unproject", `{"id":%q,"object_id":%q}`, scope, shared)
 	w.do(w.private, "object.restore", `{"id":%q}`, shared)
+
+	// A share in an archived scope cannot be ended.
+	w.bind(w.private, `{"object_type":"note","quota":{"max_count":0}}`, "scope", scope)
+	w.do(w.private, "scope.archive", `{"id":%q}`, scope)
+	w.do(w.private, "object.delete", `{"id":%q}`, other)
+	w.do(w.private, "object.restore", `{"id":%q}`, other)
 }
 
 // Neither a stranger's scope nor their transfers use up the quota of a user.

@@ -341,3 +341,55 @@ func TestThresholdsHaveOneEventInAMonth(t *testing.T) {
 	testkit.EqualText(t, len(events(w.ann)), 4)
 	w.Verify()
 }
+
+func TestBatchThatRaisesTheLevelCountsItsObjectOnce(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, testkit.At(t, 10))
+	w.do(w.Admin(), "principal.permit", `{"id":%q,"permission":"cluster.admin"}`, annID)
+	items := []op.Item{{Op: "object.create", Input: op.JSON(note)}, {Op: "cluster.raise_level", Input: op.JSON(`{"level":11}`)}}
+	if _, err := w.ann.Run(t.Context(), &op.Call{Op: op.Batch, Items: items}); err != nil {
+		t.Fatal(err)
+	}
+	w.System(billing.Recount.Operation, op.Nothing{})
+	w.expect(1, 7)
+}
+
+func TestRulesOfAnOrganizationDoNotBlockItsQuotas(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, testkit.At(t, 10))
+	host := w.As(w.Host("host"))
+	rule := w.id(w.ann, "rule.create", `{"name":"no","rule_type":"access","effect":"deny","scope_id":%q}`, w.org)
+	w.do(w.ann, "rule.bind", `{"id":%q,"target_type":"scope","target_id":%q}`, rule, w.org)
+	testkit.Refused(t, fault.PermissionDenied, host, "quota.set", doc{"id": w.org, "members": 5})
+	w.do(w.Admin(), "cluster.raise_level", `{"level":11}`)
+	for _, name := range []string{"quota.set", "quota.admin_set", "quota.get", "quota.admin_get"} {
+		w.do(host, name, `{"id":%q}`, w.org)
+	}
+}
+
+func TestSharesOfDeletedObjectsAreCountedUpToALimit(t *testing.T) {
+	t.Parallel()
+	s, script := testkit.NewScripted(t)
+	w := newWorld(t, s)
+	shareAndDelete := func() {
+		out := w.do(w.ann, "object.import", `{"scope_id":%q,"items":[%s]}`, w.org, strings.Repeat(","+note, 500)[1:])
+		script.Change(func(tx *op.Tx) {
+			for _, item := range out["items"].([]any) {
+				h, _ := objects.Find(tx, urn.ID(item.(doc)["id"].(string)))
+				h.Delete(tx, "")
+			}
+		})
+	}
+	rounds := size.Of(1, 60)
+	for range rounds {
+		shareAndDelete()
+	}
+	w.do(w.Admin(), "plan.set", `{"name":"default","currency":"EUR","limits":[{"metric":"objects","limit":1}]}`)
+	share := doc{"id": w.org, "object_id": w.create(w.ann)}
+	if rounds == 60 {
+		testkit.Refused(t, fault.LimitExceeded, w.ann, "scope.project", share)
+		w.limit(`"objects":1`)
+	}
+	testkit.Call(t, w.ann, op.Call{Op: "scope.project"}, share)
+	w.exceeds("objects 1 1", w.ann, "scope.project", `{"id":%q,"object_id":%q}`, w.org, w.create(w.ann))
+}

@@ -91,7 +91,9 @@ func (l *ledger) object(before, after *objects.Header, countersOf func(*objects.
 		if len(names) > 0 {
 			extras.Insert(l.tx.Tx, &extra{ID: after.ID, Counters: names})
 		}
-		l.addObject(after, names, 1)
+		if objects.Unsummed(after) == 0 { // a batch can raise the feature level after a create
+			l.addObject(after, names, 1)
+		}
 		return
 	}
 	l.add("", string(before.OrgID), Amount{Bytes: -size(before)})
