@@ -83,8 +83,8 @@ func TestValidEventsAreRecordedBesideInvalidOnes(t *testing.T) {
 	w.equal(w.usage("month"), []string{fmt.Sprintf("valid 2026-03-01=%d/%[1]d", valid)})
 	w.equal(w.record(events[0], metadata("k", 1025)), "[validation-failed /amount payload-too-large /metadata]")
 	entries := w.entries("usage")
-	if len(entries) != 2 {
-		t.Fatalf("two calls have %d audit entries", len(entries))
+	if len(entries) != 1 {
+		t.Fatalf("a call with valid events and one with only malformed ones have %d audit entries", len(entries))
 	}
 	w.equal(string(entries[0].Metadata), fmt.Sprintf(`{"events":%d,"recorded":%d}`, 2*valid, valid))
 	w.equal(w.record(

@@ -245,9 +245,14 @@ func (p prober) bodies(t *testing.T) {
 		}
 		refuses(t, p.ask(t, p.chief, path, body), "")
 	}
+	items, separate := map[any]string{"object.import": "/items", "usage.record": "/events"}[p.Extensions["x-operation"]]
+	if items == "/events" { // only an existing organization has results
+		org, _ := user(t, "owner").found(t)
+		path = p.fill(map[string]string{"id": org})
+	}
 	spoil(p.schema, p.body, "", func(at string, body any) {
 		a := p.ask(t, p.chief, path, body)
-		if p.Extensions["x-operation"] == "object.import" && a.status == 200 && strings.HasPrefix(at, "/items") {
+		if separate && a.status == 200 && strings.HasPrefix(at, items) {
 			if item := a.items(t)[0]; item["status"] != "failed" { // its items fail one by one
 				t.Errorf("%v; want the item refused, at %s", a, at)
 			}

@@ -11,6 +11,7 @@ import (
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/billing"
+	"github.com/weir-store/weir/core/tenancy/stored"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -59,7 +60,7 @@ func show(v state.View, org urn.ID, at state.Time) Quotas {
 		out.Version = all.quotas.Version
 	}
 	for _, metric := range metrics {
-		if billing.IsStored(metric) && system.LevelOf(v) < billing.Since {
+		if billing.IsStored(metric) && !showsStored(v, org, all) {
 			continue
 		}
 		q := Quota{Metric: metric, Used: used(v, org, metric, at, Most)}
@@ -75,6 +76,19 @@ func show(v state.View, org urn.ID, at state.Time) Quotas {
 		}
 	}
 	return out
+}
+
+// showsStored reports whether the quotas of an organization include the metrics with a counter. An organization from before
+// their feature level keeps its released answer until it stores an object or has such a limit.
+func showsStored(v state.View, org urn.ID, all limits) bool {
+	s, founded := system.Load(v)
+	if !founded || s.Level < billing.Since {
+		return false
+	}
+	h, _ := tenancy.Find(v, org)
+	_, objects := all.of(StoredObjects)
+	_, bytes := all.of(StoredBytes)
+	return h.CreatedAt >= s.OffersSince || objects || bytes || stored.Of(v, org) != stored.Amount{}
 }
 
 // Input names an organization.

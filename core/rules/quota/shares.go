@@ -10,7 +10,6 @@ import (
 	"github.com/weir-store/weir/core/rules"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
-	"github.com/weir-store/weir/core/tenancy/billing"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -125,20 +124,21 @@ func (r *Room) Take(objectType string) {
 }
 
 func (r *Room) measure(objectType string) *room {
-	var l billing.Limit
+	var limit int64
 	var full func() *fault.Fault
 	var f *fault.Fault
 	if objectType == allTypes {
-		ls, limited := limitsOf(r.tx, r.scope, r.tx.Time()), false
-		if l, limited = ls.of(Objects); limited && !l.Soft {
-			full, f = func() *fault.Fault { return l.Refusal(l.Limit) }, r.budget.spendForPlan(r.tx, r.scope, ls)
+		ls := limitsOf(r.tx, r.scope, r.tx.Time())
+		if l, limited := ls.of(Objects); limited && !l.Soft {
+			limit, full = l.Limit, func() *fault.Fault { return l.Refusal(l.Limit) }
+			f = r.budget.spendForPlan(r.tx, r.scope, ls)
 		}
 	} else if q, limited := shareQuota(r.tx, r.scope, objectType); limited {
-		l.Limit, full = q.Max, func() *fault.Fault { return refusedByRule(q, q.Max, tooManyShares) }
+		limit, full = q.Max, func() *fault.Fault { return refusedByRule(q, q.Max, tooManyShares) }
 		_, f = r.budget.spend(r.tx, r.scope, objectType)
 	}
 	if f != nil {
 		return &room{full: func() *fault.Fault { return f }}
 	}
-	return &room{left: l.Limit - countActive(r.tx, r.scope, objectType, l.Limit), full: full}
+	return &room{left: limit - countActive(r.tx, r.scope, objectType, limit), full: full}
 }

@@ -113,7 +113,9 @@ var Record = op.NewCommand(Usage, op.Spec[RecordInput, RecordOutput]{
 				return err
 			}
 		}
-		r.save(len(in.Events) + len(in.Refused))
+		if len(in.Events) > 0 { // malformed calls leave no audit entry
+			r.save(len(in.Events) + len(in.Refused))
+		}
 		return nil
 	})
 	for _, refused := range in.Refused {

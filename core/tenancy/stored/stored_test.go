@@ -393,3 +393,19 @@ func TestSharesOfDeletedObjectsAreCountedUpToALimit(t *testing.T) {
 	testkit.Call(t, w.ann, op.Call{Op: "scope.project"}, share)
 	w.exceeds("objects 1 1", w.ann, "scope.project", `{"id":%q,"object_id":%q}`, w.org, w.create(w.ann))
 }
+
+func TestEarlierOrganizationKeepsItsAnswerUntilItStores(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, testkit.At(t, 10))
+	items := func() int { return len(w.do(w.Admin(), "quota.get", `{"id":%q}`, w.org)["quotas"].([]any)) }
+	w.Clock.Advance(time.Second)
+	w.do(w.Admin(), "cluster.raise_level", `{"level":11}`)
+	testkit.EqualText(t, items(), 4)
+	w.limit(`"stored_bytes":100`)
+	testkit.EqualText(t, items(), 6)
+	w.limit(`"members":5`)
+	w.create(w.ann)
+	testkit.EqualText(t, items(), 6)
+	w.org = w.do(w.private, "org.create", `{}`)["org"].(doc)["id"].(string)
+	testkit.EqualText(t, items(), 6)
+}
