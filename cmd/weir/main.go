@@ -11,11 +11,15 @@ import (
 	_ "golang.org/x/crypto/x509roots/fallback" // nor root certificates
 
 	"github.com/weir-store/weir/cmd/weir/failure"
+	"github.com/weir-store/weir/worker/plugin/host"
 )
 
 func main() { os.Exit(run()) }
 
 func run() int {
+	if len(os.Args) == 2 && os.Args[1] == host.Command {
+		return host.Main()
+	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	context.AfterFunc(ctx, stop) // a second signal ends the program at once

@@ -1,0 +1,3 @@
+;; Is invalid: it is not a command.
+(module
+  (func (export "main")))

@@ -1,0 +1,211 @@
+package sandbox
+
+import (
+	"context"
+	"errors"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/weir-store/weir/tests/wasm"
+	"github.com/weir-store/weir/worker/plugin/host"
+)
+
+func TestMain(m *testing.M) {
+	if len(os.Args) > 1 && os.Args[1] == host.Command {
+		os.Exit(host.Main())
+	}
+	os.Exit(m.Run())
+}
+
+func newPool(tb testing.TB) *Pool {
+	tb.Helper()
+	p := New(Config{Cores: 1})
+	tb.Cleanup(p.Close)
+	return p
+}
+
+func module(tenant, plugin string, binary []byte) Module {
+	return Module{Tenant: tenant, Plugin: plugin, Digest: "1", Load: func(context.Context) ([]byte, error) { return binary, nil }}
+}
+
+func named(name string) Module { return module(name, name, wasm.Module(name)) }
+
+// reason returns the reason of a Failure, "" for nil, and the text of other errors.
+func reason(err error) string {
+	if f, ok := errors.AsType[*Failure](err); ok {
+		return f.Reason
+	}
+	if err != nil {
+		return "not a failure: " + err.Error()
+	}
+	return ""
+}
+
+func mustAllow(t *testing.T, p *Pool, m Module) {
+	t.Helper()
+	if result, err := p.Run(t.Context(), Run{Module: m}); err != nil || string(result.Output) != "{}" {
+		t.Errorf("%s: output %q, error %v", m.Plugin, result.Output, err)
+	}
+}
+
+func silent(context.Context, []byte) []byte { return nil }
+
+func TestBeforeHook(t *testing.T) {
+	t.Parallel()
+	large := strings.Repeat("x", MaxOutput)
+	for name, c := range map[string]struct {
+		module              []byte
+		input, want, reason string
+	}{
+		"allow":                   {module: wasm.Module("allow"), want: "{}"},
+		"refuse":                  {module: wasm.Module("refuse"), want: `{"refuse":[{"index":0,"reason":"refused by the test"}]}`},
+		"input ends after a line": {module: wasm.Module("echo"), input: `{"a":1}`, want: "{\"a\":1}\n"},
+		"large unread input":      {module: wasm.Module("allow"), input: large + large, want: "{}"},
+		"largest output":          {module: wasm.Printing(large), want: large},
+		"one byte more":           {module: wasm.Printing(large + "x"), reason: "output"},
+		"both outputs count":      {module: wasm.Module("leak"), input: large[:MaxOutput/2], reason: "output"},
+		"new instance":            {module: wasm.Module("fresh")},
+	} {
+		t.Run(name, func(t *testing.T) {
+			p := newPool(t)
+			for range 3 {
+				result, err := p.Run(t.Context(), Run{Module: module("a", "a", c.module), Input: []byte(c.input)})
+				if reason(err) != c.reason || string(result.Output) != c.want {
+					t.Fatalf("output %.80q, error %v; want %.80q, %q", result.Output, err, c.want, c.reason)
+				}
+			}
+		})
+	}
+}
+
+func TestBeforeHookLeavesNoText(t *testing.T) {
+	t.Parallel()
+	p := newPool(t)
+	for name, want := range map[string]*Failure{
+		"leak":           {Reason: "exit", ExitStatus: 1},
+		"table":          {Reason: "trap"},
+		"unknown-import": {Reason: "invalid-module"},
+	} {
+		result, err := p.Run(t.Context(), Run{Module: named(name), Input: []byte("private")})
+		if diff := cmp.Diff(error(want), err); diff != "" || result.Log != nil || result.Output != nil {
+			t.Errorf("%s: result %+v\n%s", name, result, diff)
+		}
+	}
+	result, err := p.Run(t.Context(), Run{Module: named("leak"), Input: []byte("own"), Debug: true})
+	if string(result.Log) != "own\n" || err == nil || err.Error() != "the plugin exited with an error: status 1" {
+		t.Errorf("with Debug: log %q, error %v", result.Log, err)
+	}
+}
+
+func TestAfterHook(t *testing.T) {
+	t.Parallel()
+	hundred := slices.Repeat([]string{"a"}, MaxRequests)
+	long := strings.Repeat("x", 2*MaxLog)
+	for name, c := range map[string]struct {
+		module             []byte
+		input, log, reason string
+		requests           []string
+	}{
+		"lines":          {module: wasm.Printing("a\r\n\n \r\nb\nc"), requests: []string{"a", "b", "c"}},
+		"most requests":  {module: wasm.Printing(strings.Repeat("a\n", MaxRequests)), requests: hundred},
+		"one more":       {module: wasm.Printing(strings.Repeat("a\n", MaxRequests+1)), requests: hundred, reason: "requests"},
+		"one more, last": {module: wasm.Printing(strings.Repeat("a\n", MaxRequests) + "a"), requests: hundred, reason: "requests"},
+		"replies":        {module: wasm.Module("leak"), input: "abc", requests: []string{"abc", "bc", "c"}, log: "abc\nbc\nc\n\n", reason: "exit"},
+		"long log":       {module: wasm.Module("leak"), input: long, requests: []string{long}, log: long[:MaxLog], reason: "exit"},
+		"endless line":   {module: wasm.Module("output"), reason: "output"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			p := newPool(t)
+			for range 2 {
+				var requests []string
+				result, err := p.Run(t.Context(), Run{Module: module("a", "a", c.module), Input: []byte(c.input), Serve: func(_ context.Context, request []byte) []byte {
+					if requests = append(requests, string(request)); len(request) > 3 {
+						return nil
+					}
+					return request[1:]
+				}})
+				if reason(err) != c.reason || string(result.Log) != c.log || result.Output != nil || !slices.Equal(requests, c.requests) {
+					t.Fatalf("requests %.20q, log %.40q, output %.40q, error %v", requests, result.Log, result.Output, err)
+				}
+			}
+		})
+	}
+}
+
+func TestCheck(t *testing.T) {
+	t.Parallel()
+	p := newPool(t)
+	allow := wasm.Module("allow")
+	for _, c := range []struct {
+		module []byte
+		want   string
+	}{
+		{allow, ""},
+		{wasm.Module("start-loop"), ""},
+		{nil, "not WebAssembly"},
+		{[]byte("some text\n"), "not WebAssembly"},
+		{allow[:len(allow)-1], "not valid WebAssembly"},
+		{append(allow[:8:8], 1, 1, 9), "not valid WebAssembly"},
+		{wasm.Module("unknown-import"), "unknown import env.system"},
+		{wasm.Module("global-import"), "env"},
+		{wasm.Module("wrong-signature"), "fd_write"},
+		{wasm.Module("no-start"), "no function _start"},
+		{wasm.Module("large-memory"), "too much memory: it begins with 4096 MiB"},
+		{wasm.Module("large-table"), "100000000 entries"},
+	} {
+		err := p.Check(t.Context(), "a", c.module)
+		if c.want == "" && err != nil || c.want != "" && (reason(err) != "invalid-module" || !strings.Contains(err.Error(), c.want)) {
+			t.Errorf("error %v, want %q", err, c.want)
+		}
+		if n := p.Processes(); n != 0 {
+			t.Errorf("%d processes after a check", n)
+		}
+	}
+}
+
+// Each module fails for its own reason, while the plugin of another tenant keeps its process and succeeds.
+func TestMisbehavingPlugins(t *testing.T) {
+	t.Parallel()
+	hang := func(context.Context, []byte) []byte { <-t.Context().Done(); return nil }
+	for _, c := range []struct {
+		name, reason string
+		serve        func(context.Context, []byte) []byte
+		loads        int32 // in two runs
+	}{
+		{"loop", "timeout", nil, 1},
+		{"start-loop", "timeout", nil, 1},
+		{"recursion", "timeout", nil, 2},
+		{"sleep", "timeout", silent, 1},
+		{"allow", "timeout", hang, 1},
+		{"deep", "trap", nil, 1},
+		{"table", "trap", nil, 1},
+		{"memory", "memory", nil, 1},
+		{"output", "output", nil, 1},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			p := newPool(t)
+			p.limits.before, p.limits.after = time.Minute, time.Minute
+			if c.reason == "timeout" {
+				p.limits.before, p.limits.after = 100*time.Millisecond, 100*time.Millisecond
+			}
+			bad, badLoads := counted(named(c.name))
+			good, goodLoads := counted(module("good", "good", wasm.Module("allow")))
+			for range 2 {
+				done := make(chan error)
+				go func() { _, err := p.Run(t.Context(), Run{Module: bad, Serve: c.serve}); done <- err }()
+				mustAllow(t, p, good)
+				if err := <-done; reason(err) != c.reason {
+					t.Errorf("error %v, want %s", err, c.reason)
+				}
+			}
+			if badLoads.Load() != c.loads || goodLoads.Load() != 1 {
+				t.Errorf("%d and %d compilations, want %d and 1", badLoads.Load(), goodLoads.Load(), c.loads)
+			}
+		})
+	}
+}
