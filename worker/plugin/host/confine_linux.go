@@ -33,9 +33,15 @@ func confine() error {
 	if err := unix.Setrlimit(unix.RLIMIT_CORE, &unix.Rlimit{}); err != nil {
 		return fmt.Errorf("disable core dumps: %w", err)
 	}
-	if err := landlock.V7.BestEffort().Restrict(); err != nil {
+	if err := denyFiles(); err != nil {
 		return fmt.Errorf("apply Landlock: %w", err)
 	}
+	return denySystemCalls()
+}
+
+func denyFiles() error { return landlock.V7.BestEffort().Restrict() }
+
+func denySystemCalls() error {
 	if !seccomp.Supported() {
 		return nil
 	}

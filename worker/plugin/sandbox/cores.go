@@ -16,8 +16,8 @@ const (
 	longWeight = 4                     // long work counts this many times, so it yields to short work but never starves
 )
 
-// cores decides which processes run: those of the tenants with the least recent usage, and within a tenant those with the least of
-// their own. All other processes are paused.
+// cores runs the processes of the tenants that have recently used the cores least, and pauses all others. The same rule orders
+// the processes of one tenant.
 type cores struct {
 	count int
 

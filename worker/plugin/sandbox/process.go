@@ -115,11 +115,10 @@ func (c *process) send(kind frame.Kind, data []byte) {
 	}
 }
 
-// compile waits until the process is confined, and then until it has compiled module.
-func (c *process) compile(ctx context.Context, module []byte, limit time.Duration) error {
-	m := c.measure(limit)
+// awaitConfinement returns nil when the process is ready for the module. No error is the plugin's fault.
+func (c *process) awaitConfinement(ctx context.Context) error {
+	m := c.measure(CompileLimit)
 	defer m.stop()
-	defer c.cores.leave(&c.task)
 	switch f, err := m.next(ctx); {
 	case ctx.Err() != nil:
 		return ctx.Err()
@@ -131,6 +130,16 @@ func (c *process) compile(ctx context.Context, module []byte, limit time.Duratio
 		}
 		return fmt.Errorf("the process of the plugin did not start; allow the node the system calls of seccomp and Landlock: %w", c.exit)
 	}
+	return nil
+}
+
+func (c *process) compile(ctx context.Context, module []byte, limit time.Duration) error {
+	defer c.cores.leave(&c.task)
+	if err := c.awaitConfinement(ctx); err != nil {
+		return err
+	}
+	m := c.measure(limit)
+	defer m.stop()
 	c.send(frame.Module, module)
 	f, err := m.next(ctx)
 	if failure, ok := errors.AsType[*Failure](err); ok {

@@ -2,7 +2,9 @@ package sandbox
 
 import (
 	"context"
+	"encoding/binary"
 	"errors"
+	"fmt"
 	"os"
 	"slices"
 	"strings"
@@ -16,10 +18,25 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	if len(os.Args) > 1 && os.Args[1] == host.Command {
+	switch os.Args[len(os.Args)-1] {
+	case host.Command:
 		os.Exit(host.Main())
+	case "exit":
+		os.Exit(3)
+	case "node":
+		runNode()
 	}
-	os.Exit(m.Run())
+	m.Run()
+}
+
+// runNode prints the ID of a paused child, and waits to be killed.
+func runNode() {
+	p := New(Config{})
+	if err := p.Warm(context.Background(), named("allow")); err != nil {
+		panic(err)
+	}
+	fmt.Println(p.slots[0].process.pid)
+	select {}
 }
 
 func newPool(tb testing.TB) *Pool {
@@ -29,8 +46,8 @@ func newPool(tb testing.TB) *Pool {
 	return p
 }
 
-func module(tenant, plugin string, binary []byte) Module {
-	return Module{Tenant: tenant, Plugin: plugin, Digest: "1", Load: func(context.Context) ([]byte, error) { return binary, nil }}
+func module(tenant, plugin string, code []byte) Module {
+	return Module{Tenant: tenant, Plugin: plugin, Digest: "1", Load: func(context.Context) ([]byte, error) { return code, nil }}
 }
 
 func named(name string) Module { return module(name, name, wasm.Module(name)) }
@@ -207,5 +224,43 @@ func TestMisbehavingPlugins(t *testing.T) {
 				t.Errorf("%d and %d compilations, want %d and 1", badLoads.Load(), goodLoads.Load(), c.loads)
 			}
 		})
+	}
+}
+
+func TestModuleSeesNothingOfTheMachine(t *testing.T) {
+	t.Parallel()
+	p := newPool(t)
+	random := map[string]bool{}
+	// The child has the working folder of the test, so the first path would exist.
+	for _, path := range []string{"sandbox_test.go", ".", t.TempDir()} {
+		start := time.Now().Truncate(time.Millisecond)
+		result, err := p.Run(t.Context(), Run{Module: named("wasi"), Input: []byte(path)})
+		if err != nil || len(result.Output) != 768 {
+			t.Fatalf("%d bytes, error %v", len(result.Output), err)
+		}
+		out := result.Output
+		if out[0] != 0 || slices.Max(out[256:]) != 0 {
+			t.Errorf("%s: %d calls succeeded, with the results %q", path, out[0], out[256:])
+		}
+		if now := time.Unix(0, int64(binary.LittleEndian.Uint64(out[72:]))); now.Before(start) || now.Nanosecond()%1e6 != 0 {
+			t.Errorf("the module reads the time %v after %v", now, start)
+		}
+		random[string(out[80:96])] = true
+	}
+	if len(random) != 3 {
+		t.Error("runs get the same random numbers")
+	}
+}
+
+func TestCompileLimit(t *testing.T) {
+	t.Parallel()
+	p := newPool(t)
+	p.limits.compile = time.Nanosecond
+	// One function of 300,000 instructions takes much longer than the interval of the checks.
+	body := "\x00" + strings.Repeat("\x41\x00\x28\x02\x00\x1a", 100_000) + "\x0b"
+	code := append(binary.AppendUvarint([]byte{1}, uint64(len(body))), body...)
+	slow := binary.AppendUvarint([]byte("\x00asm\x01\x00\x00\x00\x01\x04\x01\x60\x00\x00\x03\x02\x01\x00\x05\x03\x01\x00\x01\x0a"), uint64(len(code)))
+	if err := p.Check(t.Context(), "a", append(slow, code...)); reason(err) != "timeout" || !strings.Contains(err.Error(), "compilation took longer") {
+		t.Errorf("error %v", err)
 	}
 }

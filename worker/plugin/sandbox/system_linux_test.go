@@ -1,0 +1,81 @@
+package sandbox
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"golang.org/x/sys/unix"
+)
+
+func TestChildProcess(t *testing.T) {
+	t.Parallel()
+	p := newPool(t)
+	if err := p.Warm(t.Context(), named("allow")); err != nil {
+		t.Fatal(err)
+	}
+	pid := p.slots[0].process.pid
+	read := func(path string) string {
+		data, err := os.ReadFile(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return string(data)
+	}
+	if variables := len(read(fmt.Sprintf("/proc/%d/environ", pid))); variables > 0 {
+		t.Errorf("the environment has %d bytes", variables)
+	}
+	own, err := unix.Getpriority(unix.PRIO_PROCESS, 0)
+	threads, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*", pid))
+	if err != nil || len(threads) == 0 {
+		t.Fatal(threads, err)
+	}
+	for _, thread := range threads {
+		if !slices.Contains(Missing(), "seccomp") && !strings.Contains(read(thread+"/status"), "Seccomp:\t2") {
+			t.Errorf("%s has no filter", thread)
+		}
+		if got, want := strings.Fields(read(thread + "/stat"))[18], fmt.Sprint(min(19, 20-own+niceness)); got != want {
+			t.Errorf("%s has the niceness %s, want %s", thread, got, want)
+		}
+	}
+}
+
+func TestPausedChildEndsWithNode(t *testing.T) {
+	t.Parallel()
+	node := exec.CommandContext(t.Context(), os.Args[0], "node")
+	out, err := node.StdoutPipe()
+	if err := errors.Join(err, node.Start()); err != nil {
+		t.Fatal(err)
+	}
+	var pid int
+	if _, err := fmt.Fscan(out, &pid); err != nil {
+		t.Fatal(err)
+	}
+	child, err := unix.PidfdOpen(pid, 0)
+	if err := errors.Join(err, node.Process.Kill()); err != nil {
+		t.Fatal(err)
+	}
+	_ = node.Wait() // reports the signal
+	n, err := 0, error(unix.EINTR)
+	for errors.Is(err, unix.EINTR) {
+		n, err = unix.Poll([]unix.PollFd{{Fd: int32(child), Events: unix.POLLIN}}, 60_000)
+	}
+	if err := errors.Join(err, unix.Close(child)); n != 1 || err != nil {
+		t.Errorf("the child has not ended: %v", err)
+	}
+}
+
+func TestResidentMemoryOfCompilation(t *testing.T) {
+	t.Parallel()
+	// The only function declares 268 million local variables.
+	const module = "\x00asm\x01\x00\x00\x00\x01\x04\x01\x60\x00\x00\x03\x02\x01\x00\x0a\x09\x01\x07\x01\xff\xff\xff\x7f\x7f\x0b"
+	p := newPool(t)
+	if err := p.Check(t.Context(), "a", []byte(module)); reason(err) != "memory" {
+		t.Errorf("error %v", err)
+	}
+}
