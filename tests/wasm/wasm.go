@@ -33,7 +33,7 @@ func Printing(stdout string) []byte {
 		section(3, "\x01\x01"),                                                            // functions
 		section(5, "\x01\x00"+string(binary.AppendUvarint(nil, uint64(len(data)>>16+1)))), // pages of memory
 		section(7, "\x02\x06memory\x02\x00\x06_start\x00\x01"),                            // exports
-		section(10, "\x01"+sized("\x00\x41\x01\x41\x00\x41\x01\x41\x08\x10\x00\x1a\x0b")), // fd_write(1, 0, 1, 8)
+		section(10, "\x01"+sized("\x00\x41\x01\x41\x00\x41\x01\x41\x08\x10\x00\x1a\x0b")), // one call of fd_write
 		section(11, "\x01\x00\x41\x00\x0b"+sized(string(data))),                           // data at address 0
 	)
 }

@@ -31,6 +31,7 @@ storage:
   class: "" # storage class; the default class when empty. Use block storage, not a network file system
 
 # The Go heap of a node (GOMEMLIMIT) is limited to two thirds of the memory limit.
+# The processes of plugins count towards the limit too: add 100Mi for each, up to 16.
 resources:
   requests:
     cpu: "1"

@@ -36,7 +36,7 @@ func TestTurns(t *testing.T) {
 					hog := &task{tenant: tenant, pause: pause}
 					hogs = append(hogs, hog)
 					s.begin(hog)
-					defer s.leave(hog)
+					t.Cleanup(func() { s.leave(hog) })
 				}
 				time.Sleep(time.Second)
 				good, slowest := &task{tenant: "good", pause: pause}, time.Duration(0)
@@ -70,7 +70,7 @@ func TestTenantsGetEqualShares(t *testing.T) {
 		for i := range 5 {
 			tasks = append(tasks, &task{tenant: fmt.Sprint(min(i, 1)), pause: func(bool) {}})
 			s.begin(tasks[i])
-			defer s.leave(tasks[i])
+			t.Cleanup(func() { s.leave(tasks[i]) })
 		}
 		time.Sleep(8 * time.Second)
 		for i, want := range []float64{4, 1, 1, 1, 1} {

@@ -14,8 +14,8 @@ import (
 	"github.com/weir-store/weir/worker/plugin/frame"
 )
 
-// cleanupLimit is the time that a process has to stop a run and to clean up.
-const cleanupLimit = 150 * time.Millisecond
+// stopLimit is the time that a process has to stop a run and to clean up.
+const stopLimit = 150 * time.Millisecond
 
 // process is a child that runs host.Main.
 type process struct {
@@ -126,7 +126,7 @@ func (c *process) awaitConfinement(ctx context.Context) error {
 		return errors.New("confine the process of the plugin: " + decodeFailure(f.Data).Detail)
 	case err != nil || f.Kind != frame.Ready:
 		c.kill()
-		for range c.in { //nolint:revive // waits for the exit status
+		for range c.in { // waits for the exit status
 		}
 		return fmt.Errorf("the process of the plugin did not start; allow the node the system calls of seccomp and Landlock: %w", c.exit)
 	}
@@ -156,15 +156,17 @@ func (c *process) compile(ctx context.Context, module []byte, limit time.Duratio
 }
 
 // settle makes the process ready for the next run, or kills it. It stops a run that has not ended.
-func (c *process) settle() {
+func (c *process) settle(limit time.Duration) {
 	defer c.cores.leave(&c.task)
 	if !c.dirty {
 		return
 	}
-	if !c.ended {
+	if c.ended {
+		limit = max(limit, BeforeLimit) // no code of the module runs any more
+	} else {
 		c.send(frame.Stop, nil)
 	}
-	m := c.measure(cleanupLimit)
+	m := c.measure(limit)
 	defer m.stop()
 	for c.dirty {
 		f, err := m.next(c.ctx)

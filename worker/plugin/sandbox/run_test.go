@@ -40,7 +40,7 @@ func FuzzFrames(f *testing.F) {
 			r.Serve = func(context.Context, []byte) []byte { requests <- true; return nil }
 		}
 		result, err := c.run(t.Context(), r, 100*time.Millisecond)
-		c.settle()
+		c.settle(stopLimit)
 		if len(requests) > MaxRequests || len(result.Log) > MaxLog || len(result.Output) > MaxOutput {
 			t.Errorf("%d requests, %d bytes of log, %d of output", len(requests), len(result.Log), len(result.Output))
 		}

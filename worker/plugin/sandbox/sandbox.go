@@ -46,7 +46,7 @@ type Run struct {
 	Module Module
 	Input  []byte // one line of JSON without the newline; the caller must not change it afterwards
 	// Serve is nil for a before-hook. For an after-hook it answers one line of the standard output with one line for the standard
-	// input, both without the newline. Its context ends with the run, which does not wait for it to return.
+	// input, both without the newline. Its context ends at the latest with the run, which does not wait for it to return.
 	Serve func(ctx context.Context, request []byte) []byte
 	// Debug returns the log and the details of a before-hook too. It is for the author's own input, never for a node.
 	Debug bool
@@ -62,7 +62,7 @@ type Result struct {
 // Pool contains the processes of a node's plugins.
 type Pool struct {
 	command []string
-	limits  struct{ before, after, compile time.Duration }
+	limits  struct{ before, after, compile, stop time.Duration }
 	cores   cores
 	ctx     context.Context // ends with Close
 	cancel  context.CancelFunc
@@ -76,7 +76,7 @@ type Pool struct {
 // New returns a pool. It starts no process and no goroutine.
 func New(c Config) *Pool {
 	p := &Pool{command: c.Command, cores: cores{tenants: map[string]float64{}}}
-	p.limits.before, p.limits.after, p.limits.compile = BeforeLimit, AfterLimit, CompileLimit
+	p.limits.before, p.limits.after, p.limits.compile, p.limits.stop = BeforeLimit, AfterLimit, CompileLimit, stopLimit
 	if p.cores.count = c.Cores; c.Cores < 1 {
 		p.cores.count = max(1, runtime.GOMAXPROCS(0)/2)
 	}
@@ -146,7 +146,7 @@ func (p *Pool) use(ctx context.Context, purpose purpose, m Module, r *Run) (Resu
 		defer p.release(s)
 		o.result, o.err = s.process.run(ctx, r, p.limit(purpose))
 		done <- o
-		s.process.settle()
+		s.process.settle(p.limits.stop)
 	}()
 	select {
 	case o := <-done:

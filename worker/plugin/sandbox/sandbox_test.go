@@ -42,6 +42,9 @@ func runNode() {
 func newPool(tb testing.TB) *Pool {
 	tb.Helper()
 	p := New(Config{Cores: 1})
+	if _, isTest := tb.(*testing.T); isTest {
+		p.limits.stop = time.Minute // the counts of compilations must not depend on the load of the machine
+	}
 	tb.Cleanup(p.Close)
 	return p
 }
@@ -209,6 +212,9 @@ func TestMisbehavingPlugins(t *testing.T) {
 			p.limits.before, p.limits.after = time.Minute, time.Minute
 			if c.reason == "timeout" {
 				p.limits.before, p.limits.after = 100*time.Millisecond, 100*time.Millisecond
+			}
+			if c.loads > 1 {
+				p.limits.stop = stopLimit
 			}
 			bad, badLoads := counted(named(c.name))
 			good, goodLoads := counted(module("good", "good", wasm.Module("allow")))

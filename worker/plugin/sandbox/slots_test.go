@@ -145,11 +145,15 @@ func TestProcessIsReplaced(t *testing.T) {
 func TestAfterHooksWaitWithoutCore(t *testing.T) {
 	t.Parallel()
 	p := newPool(t)
+	var ends []func()
 	for i := range MaxProcesses / 2 {
-		defer hold(t, p, fmt.Sprint(i%2), fmt.Sprint(i))()
+		ends = append(ends, hold(t, p, fmt.Sprint(i%2), fmt.Sprint(i)))
 	}
 	p.Drop("0")
 	mustAllow(t, p, module("0", "0", wasm.Module("allow")))
+	for _, end := range ends {
+		end()
+	}
 }
 
 func TestCallerGivesUp(t *testing.T) {

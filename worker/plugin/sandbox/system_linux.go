@@ -21,7 +21,7 @@ func Missing() []string {
 		missing = append(missing, "Landlock")
 	}
 	// A kernel with filters fails to read the absent filter, and one without refuses the mode.
-	if err != nil || unix.Prctl(unix.PR_SET_SECCOMP, unix.SECCOMP_MODE_FILTER, 0, 0, 0) != unix.EFAULT { //nolint:errorlint // an Errno
+	if err != nil || unix.Prctl(unix.PR_SET_SECCOMP, unix.SECCOMP_MODE_FILTER, 0, 0, 0) != unix.EFAULT {
 		missing = append(missing, "seccomp")
 	}
 	return missing

@@ -1,6 +1,7 @@
 package sandbox
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -9,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"golang.org/x/sys/unix"
 )
@@ -42,6 +44,36 @@ func TestChildProcess(t *testing.T) {
 		if got, want := strings.Fields(read(thread + "/stat"))[18], fmt.Sprint(min(19, 20-own+niceness)); got != want {
 			t.Errorf("%s has the niceness %s, want %s", thread, got, want)
 		}
+	}
+}
+
+// A loop without a time limit holds the only core. The hook of another tenant runs, and the kernel reports a stop of the loop.
+func TestLoopIsPreempted(t *testing.T) {
+	t.Parallel()
+	p := newPool(t)
+	loop, err := p.prepare(t.Context(), key{tenant: "a"}, named("loop"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	await := func(state int) { // fails if the child has exited
+		t.Helper()
+		if err := unix.Waitid(unix.P_PID, loop.pid, new(unix.Siginfo), state, nil); err != nil {
+			t.Fatal(err)
+		}
+	}
+	await(unix.WSTOPPED) // an idle process is paused
+	ctx, cancel := context.WithCancel(t.Context())
+	done := make(chan error, 1)
+	go func() { _, err := loop.run(ctx, &Run{}, time.Hour); done <- err }()
+	await(unix.WCONTINUED)
+	mustAllow(t, p, named("allow"))
+	rival := &task{tenant: "b", pause: func(bool) {}}
+	p.cores.begin(rival)
+	await(unix.WSTOPPED)
+	p.cores.leave(rival)
+	cancel()
+	if err := <-done; !errors.Is(err, context.Canceled) {
+		t.Errorf("the loop ended with %v", err)
 	}
 }
 
