@@ -108,10 +108,15 @@ func accessReasons(v state.View, p *identity.Principal, r op.Request) []op.Reaso
 }
 
 // adminReasons returns the access of cluster administrators: read access to everything except the
-// content of objects.
+// content of objects, and the level owner on the scopes of the cluster's plugins.
 func adminReasons(v state.View, p *identity.Principal, r op.Request) []op.Reason {
 	if !p.Holds(v, r.Time, op.Administer) {
 		return nil
+	}
+	if r.Target.Entity == op.EntityScope {
+		if h, ok := tenancy.Find(v, r.Target.ID); ok && h.Kind == tenancy.KindPlugin && h.ParentID == "" {
+			return []op.Reason{{Via: op.ViaPermission, Level: op.Own}}
+		}
 	}
 	return []op.Reason{{Via: op.ViaPermission, Level: op.Read}}
 }

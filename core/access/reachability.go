@@ -100,8 +100,8 @@ func (s *reachability) addMembership(m tenancy.Holding) {
 	if len(chain) == 0 {
 		return
 	}
-	if s.addPath(m.ScopeID, d); chain[0].Kind == tenancy.KindEnvironment {
-		return // every member of an organization can create one, and add guests to it
+	if s.addPath(m.ScopeID, d); !chain[0].Inherits() {
+		return // every member of an organization can create an environment, and add guests to it
 	}
 	d.maxLevel, d.limitReason, d.inherited = min(d.maxLevel, op.Read), cutInherited, true
 	for _, above := range chain[1:] {

@@ -65,9 +65,9 @@ func reasonBy(m *tenancy.Holding) op.Reason {
 
 // lacksOwner reports whether a scope has no principal left that can act as its owner. The owners of
 // the organization above then take over. Otherwise a departing owner could leave behind a scope
-// that no one can change or archive.
+// that no one can change or archive. They always manage the scope of a plugin.
 func lacksOwner(v state.View, scope *tenancy.Header, at state.Time) bool {
-	return !scope.Archived && !tenancy.HasOtherOwner(v, scope, "", at)
+	return !scope.Archived && (scope.Kind == tenancy.KindPlugin || !tenancy.HasOtherOwner(v, scope, "", at))
 }
 
 // effective returns the memberships that are in effect.

@@ -113,9 +113,9 @@ func Visible(v *op.View) func(e *chain.Entry) bool { return open(v).visible }
 
 // CheckParentTrace returns a fault if the caller named a parent trace that does not exist
 // or that the caller may not see: a cascading rollback follows these links. An empty id is
-// valid.
+// valid, and so is the parent that the node has set for a plugin.
 func CheckParentTrace(v *op.View, parent urn.ID) *fault.Fault {
-	if parent == "" {
+	if parent == "" || v.Caller.PluginID != "" {
 		return nil
 	}
 	if n, ok := SequenceOf(v.Now, parent); ok && open(v).visible(parse(load(v.Now, n))) {

@@ -139,6 +139,12 @@ const (
 	TargetBusy            Code = "target-busy"
 )
 
+// Codes for the hooks of plugins.
+const (
+	HookRefused Code = "hook-refused"
+	HookFailed  Code = "hook-failed"
+)
+
 // Codes for secrets.
 const (
 	SecretAccessDenied Code = "secret-access-denied"

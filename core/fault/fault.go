@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 )
 
 // Item is one problem with an input and its location: a JSON Pointer into the body, a parameter or
@@ -96,11 +97,24 @@ func (f *Fault) Unseal(open func(Sealed) (text string, ok bool)) *Fault {
 			if !ok {
 				continue
 			}
-			m.Value = text
+			if m.Value = text; m.Name == MemberReason {
+				opened.setReason(text)
+			}
 		}
 		opened.Members = append(opened.Members, m)
 	}
 	return &opened
+}
+
+// MemberReason is a sealed member with one line for each item. Unseal copies it into the details.
+const MemberReason = "reason"
+
+func (f *Fault) setReason(text string) {
+	lines := strings.Split(text, "\n")
+	f.Detail, f.Items = f.Detail+": "+strings.Join(lines, "; "), slices.Clone(f.Items)
+	for i := range min(len(lines), len(f.Items)) {
+		f.Items[i].Detail = lines[i]
+	}
 }
 
 // At appends an item to f and returns f.

@@ -45,9 +45,17 @@ func SetConnector(tx *op.Tx, id urn.ID, name string, active bool) {
 // IsConnector reports whether the principal represents a connector.
 func (p *Principal) IsConnector() bool { return p.ConnectorID != "" }
 
-// CheckOrdinary returns a fault if the principal represents a connector or is an agent. The operations on principals do
-// not change such a principal, and nothing can be granted to it.
+// CheckOrdinary returns a fault if the principal represents a connector or a plugin, or is an agent. The operations on principals do
+// not change such a principal, and it gets no credentials and no permissions.
 func (p *Principal) CheckOrdinary() *fault.Fault {
+	if p.PluginID != "" {
+		return fault.New(fault.PreconditionFailed, "%s", isPlugin)
+	}
+	return p.CheckReceiver()
+}
+
+// CheckReceiver returns a fault if nothing can be granted to the principal, because it represents a connector or is an agent.
+func (p *Principal) CheckReceiver() *fault.Fault {
 	if p.IsAgent() {
 		return fault.New(fault.PreconditionFailed, "%s", isAgent)
 	}
@@ -62,6 +70,14 @@ func (p *Principal) CheckOrdinary() *fault.Fault {
 func CheckOrdinary(v state.View, id urn.ID) *fault.Fault {
 	if p, ok := Find(v, id); ok {
 		return p.CheckOrdinary()
+	}
+	return nil
+}
+
+// CheckReceiver is Principal.CheckReceiver for an ID. It returns nil if the principal does not exist.
+func CheckReceiver(v state.View, id urn.ID) *fault.Fault {
+	if p, ok := Find(v, id); ok {
+		return p.CheckReceiver()
 	}
 	return nil
 }

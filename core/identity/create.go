@@ -77,7 +77,7 @@ func decideInOrg(v *op.View, in CreateInput) *op.Decision {
 }
 
 func unreserved(tx *op.Tx, in CreateInput) *fault.Fault {
-	kind := in.Kind == KindConnector || in.Kind == "plugin"
+	kind := in.Kind == KindConnector || in.Kind == KindPlugin
 	if !kind && !urn.HasReservedPrefix(in.ID) || system.LevelOf(tx) < system.SinceReserved {
 		return nil
 	}

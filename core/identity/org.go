@@ -77,11 +77,11 @@ func (p *Principal) admit(tx *op.Tx) *fault.Fault {
 
 // CheckGrantee returns a fault if a principal belongs to an organization, and a grant to it would lie outside. org is the
 // organization of the grant; empty if it has none. If the caller cannot see the principal, the result is unknown, which must
-// be the command's fault for a principal that does not exist.
+// be the command's fault for a principal that does not exist. It includes CheckPluginManager.
 func CheckGrantee(v *op.View, id, org urn.ID, unknown *fault.Fault) *fault.Fault {
 	switch own := OrgOf(v.Now, id); {
 	case own == "" || own == org:
-		return nil
+		return CheckPluginManager(v, id, unknown)
 	case !CanSee(v, id):
 		return unknown
 	default:

@@ -54,6 +54,7 @@ type Principal struct {
 	// UserID and EnvironmentID are set only by agent.create.
 	UserID        urn.ID `cbor:"15,keyasint,omitempty" json:"user_id,omitempty" doc:"the principal with whose rights this agent acts; absent for all others"`
 	EnvironmentID urn.ID `cbor:"16,keyasint,omitempty" json:"environment_id,omitempty" doc:"the environment that this agent is confined to; absent for all others"`
+	PluginID      urn.ID `cbor:"17,keyasint,omitempty" json:"plugin_id,omitempty" doc:"the plugin that this principal represents; absent for all others"`
 }
 
 // Example is the principal in the API documentation.

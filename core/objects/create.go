@@ -85,7 +85,11 @@ func create(tx *op.Tx, in CreateInput, n *typeLimit) (Object, error) {
 	}
 	headers.Insert(tx.Tx, h)
 	record(tx, "create", h, nil, newAuditState(h, x))
-	return h.written(tx, x, data, warning)
+	out, err := h.written(tx, x, data, warning)
+	if err == nil && tx.Caller.PluginID != "" {
+		err = pluginLayer.Created(tx, h)
+	}
+	return out, err
 }
 
 // newHeader returns the header of an object that the caller creates.

@@ -63,7 +63,7 @@ func CreateFile(tx *op.Tx, parent *Header, data op.Text) (*Header, error) {
 	}
 	headers.Insert(tx.Tx, withoutInherited(file))
 	record(tx, "create", file, nil, newAuditState(file, x))
-	return file, nil
+	return file, proposeWrite(tx, &Changed{Header: file, Content: data, Written: true})
 }
 
 // AddUpload adds the size of an upload to Header.Bytes, after the version that it wrote.

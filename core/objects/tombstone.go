@@ -198,11 +198,16 @@ var Delete = op.NewCommand(Ops, op.Spec[DeleteInput, op.Nothing]{
 // Delete deletes an active object and records it. The caller checks the right to it. The reason is not sealed, so it must be a constant.
 func (h *Header) Delete(tx *op.Tx, reason string) { addDeletion(tx, h, &Tombstone{Reason: reason}) }
 
-// DeleteFor is Delete with a reason that the caller wrote.
+// DeleteFor is Delete on the request of the caller, with its reason and with hooks.
 func DeleteFor(tx *op.Tx, h *Header, reason op.Text) error {
 	s, err := seal(tx, h, op.Text{}, reason)
+	if err != nil {
+		return err
+	}
+	verdict, err := Propose(tx, Proposal{Point: PointDelete, Header: h, OrgID: h.OrgID, Version: h.Version})
 	if err == nil {
 		addDeletion(tx, h, &Tombstone{Reason: plainReason(reason), SealedReason: s.Reason})
+		verdict.Record(tx)
 	}
 	return err
 }

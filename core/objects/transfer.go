@@ -67,7 +67,7 @@ var Transfer = op.NewCommand(Ops, op.Spec[TransferInput, Ownership]{
 	if _, known := identity.Find(tx, in.OwnerID); !known {
 		return Ownership{}, unknown
 	}
-	if f := cmp.Or(identity.CheckOrdinary(tx, in.OwnerID), identity.CheckGrantee(tx.View(), in.OwnerID, h.OrgID, unknown)); f != nil {
+	if f := cmp.Or(identity.CheckReceiver(tx, in.OwnerID), identity.CheckGrantee(tx.View(), in.OwnerID, h.OrgID, unknown)); f != nil {
 		return Ownership{}, f
 	}
 	if !identity.IsActive(tx, in.OwnerID) {

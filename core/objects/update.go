@@ -85,7 +85,10 @@ func (h *Header) Update(tx *op.Tx, data, reason op.Text) (*Version, error) {
 	}
 	headers.Put(tx.Tx, withoutInherited(h))
 	record(tx, "update", h, before, newAuditState(h, x))
-	return x, nil
+	if h.IsFile() { // the other checks do not apply to it
+		err = proposeWrite(tx, &Changed{Header: h, Content: data, Written: true})
+	}
+	return x, err
 }
 
 // written checks a version with new content, and returns the object for the response.

@@ -149,6 +149,8 @@ type Decision struct {
 	DeniedByImpersonation bool
 	// NotDelegable reports that agents cannot run the operation, Confined that the action is outside the environment of the agent.
 	NotDelegable, Confined bool
+	// NotForPlugins reports that no grant lets a plugin run the operation.
+	NotForPlugins bool
 	// OrgConflict reports that the credential, the path and the header name different
 	// organizations.
 	OrgConflict bool
@@ -190,6 +192,9 @@ func (d *Decision) Fault(need Level) *fault.Fault {
 	}
 	if d.NotDelegable {
 		return fault.New(fault.PermissionDenied, "agents cannot run this operation; ask the agent's user to do it")
+	}
+	if d.NotForPlugins {
+		return fault.New(fault.PermissionDenied, "plugins cannot use credentials, the values of secrets, streams or the bytes of files")
 	}
 	if d.Confined {
 		return fault.New(fault.PermissionDenied, "%s", confined)

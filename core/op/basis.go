@@ -57,12 +57,28 @@ func (b Basis) search(q Question) (int, bool) {
 	return slices.BinarySearchFunc(b, q, func(a Answer, q Question) int { return bytes.Compare(a.Question[:], q[:]) })
 }
 
+// With returns a basis that has further answers, or other values for its own.
+func (b Basis) With(answers []Answer) Basis {
+	b = slices.Clone(b)
+	for _, a := range answers {
+		if i, known := b.search(a.Question); known {
+			b[i] = a
+		} else {
+			b = slices.Insert(b, i, a)
+		}
+	}
+	return b
+}
+
 // Rehearsal is a run of a command on the receiving node, whose writes are discarded. It collects the basis.
 type Rehearsal struct {
 	// View is the state before the command, with the services of the node.
 	View *View
 	// Earlier is the basis of the previous rehearsal of the call. Its answers are not computed again.
 	Earlier Basis
+	// Resumes reports that the rehearsal follows one with deferred questions, and has its Keys and Written. The answers with content
+	// are then reused too, so that the questions about that content stay the same.
+	Resumes bool
 	// Budget limits the work for all answers together. The layer that evaluates schemas sets it.
 	Budget any
 	// Texts are the content that Conceal has taken from the inputs.
@@ -78,6 +94,14 @@ type Rehearsal struct {
 	Err error
 	// Refusal is the last fault that Ask returned for a Refusal.
 	Refusal *fault.Fault
+	// Deferred are the questions of AskLater that Earlier does not answer.
+	Deferred []Deferred
+}
+
+// Deferred is a question that the node answers after the rehearsal. Item has what it needs for that.
+type Deferred struct {
+	Question Question
+	Item     any
 }
 
 // Refusal is the error by which the function of Ask makes a fault the answer.
@@ -95,6 +119,18 @@ func (tx *Tx) Ask(q Question, compute func(r *Rehearsal) ([]byte, error)) ([]byt
 // AskContent is Ask for an answer with encrypted content, which may be large.
 func AskContent(tx *Tx, q Question, compute func(r *Rehearsal) ([]byte, error)) ([]byte, error) {
 	return ask(tx, q, true, compute)
+}
+
+// AskLater is Ask for an answer that is slow, or cheaper for many questions at once. The rehearsal continues with an empty answer.
+// The node then computes the real one without an open state, and rehearses again if it differs.
+func AskLater(tx *Tx, q Question, describe func(r *Rehearsal) (item any, err error)) ([]byte, error) {
+	return tx.Ask(q, func(r *Rehearsal) ([]byte, error) {
+		item, err := describe(r)
+		if err == nil {
+			r.Deferred = append(r.Deferred, Deferred{q, item})
+		}
+		return nil, err
+	})
 }
 
 func ask(tx *Tx, q Question, content bool, compute func(r *Rehearsal) ([]byte, error)) ([]byte, error) {
@@ -126,7 +162,7 @@ func (r *Rehearsal) answer(q Question, content bool, compute func(r *Rehearsal) 
 	if r == nil || r.Err != nil {
 		return a, false
 	}
-	if i, known := r.Earlier.search(q); known && !content { // its key may be outdated
+	if i, known := r.Earlier.search(q); known && (!content || r.Resumes) { // else its key may be outdated
 		a = r.Earlier[i]
 	} else {
 		a.Question = q

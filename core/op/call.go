@@ -49,6 +49,8 @@ type Caller struct {
 	Impersonation *Impersonation
 	// Agent is the agent that makes the call, or nil. ID is then its user.
 	Agent *Agent
+	// PluginID is set if the program of a plugin makes the call. ID is then the principal of the plugin.
+	PluginID urn.ID
 }
 
 // System is the ID of the cluster itself as a caller.

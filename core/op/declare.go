@@ -354,6 +354,8 @@ func authorize(o *Operation, v View, in any) *Decision {
 		return &Decision{Visible: true, DeniedByImpersonation: true, AuditAction: ImpersonationDenied}
 	case v.Caller.deniedToAgent(o) != nil:
 		return v.Caller.deniedToAgent(o)
+	case v.Caller.deniedToPlugin(o):
+		return &Decision{Visible: true, NotForPlugins: true}
 	case !v.Caller.keyPermits(o):
 		return &Decision{Visible: true, MissingScope: keyscope.Scope(o.Name)}
 	case r.kind == ruleSystem:

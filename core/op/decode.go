@@ -56,6 +56,12 @@ func (s *Shape) decode(v canon.Value, into reflect.Value, from source, exists ..
 	return f
 }
 
+// DecodeInto checks a document by the tags of the struct that into points to, as Decode checks an input.
+func DecodeInto(v canon.Value, into any) *fault.Fault {
+	target := reflect.ValueOf(into).Elem()
+	return shapeOf(target.Type()).decode(v, target, fromCaller)
+}
+
 // codeOf returns the code shared by all items, or ValidationFailed.
 func codeOf(items []fault.Item) fault.Code {
 	for _, i := range items {

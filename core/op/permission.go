@@ -21,6 +21,8 @@ const (
 	Impersonate      Permission = "admin.impersonate"
 	ImpersonateWrite Permission = "admin.impersonate.write"
 	ManageKeys       Permission = "apikey.manage"
+	PublishListings  Permission = "listing.publish"
+	InstallPlugins   Permission = "plugin.install"
 	Operate          Permission = "ops.manage"
 	ReadBilling      Permission = "billing.read"
 	WriteBilling     Permission = "billing.write"
@@ -59,12 +61,14 @@ var permissions = []PermissionInfo{
 	{WriteBilling, "Set plans and subscriptions, and record usage.", "tenancy", 11, "", ""},
 	{Administer, "Administer the cluster: includes all permissions except audit.read, job.work, org.host and tuples.write, and can grant any.", "cluster", 1, "", "Run the cluster: whatever another permission opens but audit.read, org.host and tuples.write, and give any."},
 	{WorkJobs, "Reserve and finish jobs of every principal.", "scheduling", 9, "", ""},
+	{PublishListings, "Publish plugins and the terms of connectors in the marketplace.", "connector", 11, "", ""},
 	{Operate, "Manage maintenance mode, circuit breakers, limits, log levels and leadership. Gives no access to stored data.", "cluster", 4, "", "Maintenance, circuits, limits, log levels and leadership; nothing that people have stored."},
 	{ReadOps, "View the status of the cluster and its nodes.", "cluster", 4, "", "See how the cluster and its nodes are."},
 	{ReadStale, "Read from a node without confirmation by a quorum.", "cluster", 4, "", "Read what a node has while there is no quorum to confirm it."},
 	{ActAsHost, "Create users and organizations, and act for users.", "tenancy", 1, "", ""},
 	{ReadOrgs, "View all organizations and their quotas.", "tenancy", 4, "", "See all organizations and their quotas."},
 	{WriteOrgs, "Suspend and reinstate organizations, and set their quotas.", "tenancy", 4, "", "Suspend and reinstate organizations, and bound what they may have."},
+	{InstallPlugins, "Install plugins in the organizations that you own. They run on the nodes.", "integrations", 11, "", ""},
 	{ReadRoles, "View all roles and their assignments.", "identity", 4, "", "See roles, and who has which."},
 	{WriteRoles, "Create, assign and revoke roles with no more permissions than your own.", "identity", 4, "", "Make roles, give and take them, as far as you hold yourself what is in them."},
 	{ListSessions, "List the sessions of all users.", "identity", 4, "", "See everybody's sessions."},

@@ -38,7 +38,10 @@ func (s Services) Missing(c *Catalog) error {
 func Use[T any](env Env) T { return env.Service(ServiceOf[T]()).(T) }
 
 // UseIn returns a service of the node to a query or a background task.
-func UseIn[T any](v *View) T { return v.Services[ServiceOf[T]()].(T) }
+func UseIn[T any](v *View) T { return Provided[T](v.Services) }
+
+// Provided returns the service with type T, which must exist.
+func Provided[T any](s Services) T { return s[ServiceOf[T]()].(T) }
 
 // For returns the service for a call of o. It panics if o does not declare the service.
 func (s Services) For(o *Operation, need Service) any {

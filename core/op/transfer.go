@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/hex"
 	"reflect"
+	"time"
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/state"
@@ -38,7 +39,18 @@ type Admission struct {
 	// UploadID is set if the body continues an upload. Resume then has its key, offset and hash.
 	UploadID urn.ID
 	Resume   Stored
+	// Buffer keeps the body in memory instead of storing it. The input embeds Buffered, and has no member body.
+	Buffer bool
+	// Patience is added to the time limit of the command, for a slow Prepare.
+	Patience time.Duration
 }
+
+// Buffered is the part of an input that has the body of a call with Admission.Buffer. It is not logged.
+type Buffered struct {
+	Bytes []byte `json:"-"`
+}
+
+func (b *Buffered) setBytes(body []byte) { b.Bytes = body }
 
 // Stored describes a body that a node has encrypted and stored.
 type Stored struct {
@@ -52,6 +64,8 @@ type Stored struct {
 	Hash    string `json:"hash,omitempty" op:"max=512" doc:"the media type and the state of the running digest, encrypted"`
 	// Key never leaves the node in plain form.
 	Key [32]byte `json:"-"`
+	// Buffered replaces the parts for Admission.Buffer.
+	Buffered
 }
 
 // End returns the position after the last part.
@@ -87,10 +101,14 @@ func (id *PartID) UnmarshalText(text []byte) error {
 
 // WithStored returns the input of an intake with its member body.
 func WithStored(o *Operation, in any, s *Stored) any {
-	f, _ := o.Input.Field("body")
 	v := reflect.New(o.Input.typ).Elem()
 	v.Set(reflect.ValueOf(in))
-	v.FieldByIndex(f.index).Set(reflect.ValueOf(*s))
+	if b, ok := v.Addr().Interface().(interface{ setBytes(body []byte) }); ok {
+		b.setBytes(s.Bytes)
+	} else {
+		f, _ := o.Input.Field("body")
+		v.FieldByIndex(f.index).Set(reflect.ValueOf(*s))
+	}
 	return v.Interface()
 }
 
@@ -120,6 +138,8 @@ type Content struct {
 	Version uint64
 	Key     [32]byte
 	Parts   []BodyPart
+	// Tail follows the parts. With one, the gateway computes Size and SHA256.
+	Tail []byte
 	// Readable returns an error if the caller may not read the content in a later state.
 	Readable func(v *View) error
 }

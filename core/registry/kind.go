@@ -116,7 +116,12 @@ var DefineKind = op.NewCommand(Ops, op.Spec[DefineKindInput, Kind]{
 	Summary: "Define a custom kind. If it already exists, it is returned unchanged.",
 	Route:   "POST /v1/registry/kinds",
 	Status:  201,
-	Access:  op.Holding("register", op.Administer),
+	Access: op.Or(op.Holding("register", op.Administer), "plugins of the cluster with a grant that names this operation", func(v *op.View, _ DefineKindInput) *op.Decision {
+		if c := &v.Caller; c.PluginID == "" || c.OrgID != "" || !slices.Contains(c.Scopes, "registry.define_kind") {
+			return nil
+		}
+		return &op.Decision{Allowed: true, Visible: true}
+	}),
 	Faults:  []fault.Code{fault.RegistryFrozen, fault.ValidationFailed},
 	Example: DefineKindInput{Name: "dashboard", Description: "Charts on one page"},
 	Result:  exampleKind,

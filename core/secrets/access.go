@@ -104,7 +104,7 @@ func denied(action string, id urn.ID, detail string) *op.AccessDenied {
 // or of none.
 func checkPrincipal(tx *op.Tx, member string, id, org urn.ID) *fault.Fault {
 	unknown := fault.Invalid("/"+member, "must be an active principal")
-	if p, ok := identity.Find(tx, id); !ok || p.CheckOrdinary() != nil || !p.IsActive(tx) {
+	if p, ok := identity.Find(tx, id); !ok || p.CheckReceiver() != nil || !p.IsActive(tx) {
 		return unknown
 	}
 	return identity.CheckGrantee(tx.View(), id, org, unknown)

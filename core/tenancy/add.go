@@ -100,7 +100,7 @@ func checkPrincipal(tx *op.Tx, scope *Header, id urn.ID) *fault.Fault {
 		return unknown
 	}
 	org, _ := OrgOf(tx, scope.ID)
-	if f := cmp.Or(p.CheckOrdinary(), identity.CheckGrantee(tx.View(), id, org, unknown)); f != nil {
+	if f := cmp.Or(p.CheckReceiver(), identity.CheckGrantee(tx.View(), id, org, unknown)); f != nil {
 		return f
 	}
 	if p.Lifecycle != identity.Active {

@@ -49,6 +49,9 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Scope]{
 		if f := environmentError(parent, "it cannot have child scopes"); f != nil {
 			return Scope{}, f
 		}
+		if parent.Kind == KindPlugin {
+			return Scope{}, fault.New(fault.PreconditionFailed, "the scope belongs to a plugin, so it cannot have child scopes")
+		}
 		if h.Depth = parent.Depth + 1; h.Depth > MaxDepth {
 			return Scope{}, fault.New(fault.LimitExceeded, "scopes can be nested at most %d levels deep; choose a parent further up", MaxDepth).With("max_depth", int64(MaxDepth))
 		}

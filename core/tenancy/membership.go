@@ -311,6 +311,7 @@ func (m *Membership) put(tx *op.Tx) {
 		m.TupleID, m.TupleAt = tx.NewID(urn.PrefixTuple), m.UpdatedAt
 	}
 	markEnd(tx, m)
+	guardPlugin(tx, m)
 	memberships.Put(tx.Tx, m)
 	if m.Root != "" && m.Status == StatusRevoked {
 		notifyEnd(tx, m)

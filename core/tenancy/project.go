@@ -77,12 +77,20 @@ func ProjectWith(tx *op.Tx, in ProjectInput, check ShareCheck) (Projection, erro
 	if err := tx.View().RequireUnredacted("projection", object.ID); err != nil {
 		return Projection{}, err
 	}
-	if p, known := Projected(tx, scope.ID, object.ID); !known || !p.Live() || level > p.Level {
-		if err := check(tx, scope.ID, object); err != nil {
-			return Projection{}, err
-		}
+	if p, known := Projected(tx, scope.ID, object.ID); known && p.Live() && level <= p.Level {
+		return share(tx, scope, object, level).withWarnings(tx), nil
 	}
-	return share(tx, scope, object, level).withWarnings(tx), nil
+	if err := check(tx, scope.ID, object); err != nil {
+		return Projection{}, err
+	}
+	org, _ := OrgOf(tx, scope.ID)
+	verdict, err := objects.Propose(tx, objects.Proposal{Point: objects.PointProject, Header: object, OrgID: org, ScopeID: scope.ID, Version: object.Version})
+	if err != nil {
+		return Projection{}, err
+	}
+	p := share(tx, scope, object, level)
+	verdict.Record(tx)
+	return p.withWarnings(tx), nil
 }
 
 // share creates or updates the projection of an object into a scope.

@@ -20,11 +20,12 @@ var Ops = &op.Set{Noun: "scope", Group: "Data", Short: "Group members and the ob
 // to the root is bounded.
 const MaxDepth = 20
 
-// Kinds of scopes. An organization is always a root scope. The scope of an environment has the same digits as the environment.
+// Kinds of scopes. An organization is always a root scope. The scope of an environment or a plugin has the same digits as that.
 const (
 	KindPlain       = "plain"
 	KindOrg         = "org"
 	KindEnvironment = "environment"
+	KindPlugin      = "plugin"
 )
 
 // Statuses of scopes, memberships and projections.
@@ -95,6 +96,9 @@ func (h *Header) Status() string {
 
 // Shares reports whether memberships and projections of the scope are in effect.
 func (h *Header) Shares() bool { return !h.Archived && !h.Suspended }
+
+// Inherits reports whether the members of the scope read what is shared into the scopes above it.
+func (h *Header) Inherits() bool { return h.Kind != KindEnvironment && h.Kind != KindPlugin }
 
 var byParent = state.IndexOn(key.ScopeParent, func(h *Header) []any { return state.If(h.ParentID != "", h.ParentID, h.ID) })
 

@@ -5,6 +5,7 @@ package apikey
 import (
 	"cmp"
 	"crypto/subtle"
+	"strings"
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
@@ -203,6 +204,9 @@ const ActFor = "act_for"
 func Authenticate(v state.View, claim Claim, t state.Time) (op.Caller, *fault.Fault) {
 	if claim.Principal == op.System && claim.Credential == "" {
 		return op.Caller{ID: op.System, Kind: string(op.System)}, nil
+	}
+	if strings.HasPrefix(string(claim.Credential), PluginPrefix) {
+		return asPlugin(v, claim)
 	}
 	owner := cmp.Or(claim.Host, claim.Principal)
 	scopes, org, f := claim.checkCredential(v, owner, t)

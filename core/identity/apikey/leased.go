@@ -67,8 +67,13 @@ func (r *Restrictions) GrantRevoked(v state.View, principal urn.ID) bool {
 	return r != nil && revokedAt(v, principal) >= r.GrantedAt
 }
 
-// RefuseLeased returns an error if the caller uses the key of a job. Access that is derived from it would not end with the job.
+// RefuseLeased returns an error if the caller uses the key of a job, or is a plugin. Access that is derived from it would not end with
+// the job or the grant.
 func RefuseLeased(tx *op.Tx, action string, target op.Target) error {
+	if tx.Caller.PluginID != "" {
+		d := op.Decision{Visible: true, NotForPlugins: true}
+		return &op.AccessDenied{Fault: d.Fault(op.None), Action: action, Target: target, Decision: d}
+	}
 	if !IsLeased(tx, tx.Caller.Credential) {
 		return nil
 	}

@@ -169,13 +169,13 @@ func (r *Relationship) write(tx *op.Tx) {
 }
 
 // checkEnds returns a fault if one of the principals does not exist, is not active or represents a connector.
-func checkEnds(v state.View, ends ...urn.ID) *fault.Fault {
-	for _, end := range ends {
+func checkEnds(v state.View, parent, child urn.ID) *fault.Fault {
+	for i, end := range [...]urn.ID{parent, child} {
 		p, ok := identity.Find(v, end)
 		if !ok {
 			return op.NotFound()
 		}
-		if f := p.CheckOrdinary(); f != nil {
+		if f := p.CheckOrdinary(); f != nil && (i == 0 || p.PluginID == "") { // bindToStay checks a plugin as the child
 			return f
 		}
 		if p.Lifecycle != identity.Active {

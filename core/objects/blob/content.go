@@ -161,6 +161,10 @@ func wrapKey(env op.Env, parent urn.ID, secret []byte) (k UploadKey, err error) 
 	if err := env.Glance(func(v *op.View) { owner = keyOwner(v, parent) }); err != nil {
 		return k, err
 	}
+	return wrapFor(env, owner, secret)
+}
+
+func wrapFor(env op.Env, owner keys.Owner, secret []byte) (k UploadKey, err error) {
 	k.Ref = hex.EncodeToString(env.Random(16))
 	k.Envelope, err = op.Use[keys.Service](env).Wrap(env, owner, keyBinding+k.Ref, secret)
 	return k, err
@@ -168,7 +172,11 @@ func wrapKey(env op.Env, parent urn.ID, secret []byte) (k UploadKey, err error) 
 
 // store adds the key to the table of content keys.
 func (k *UploadKey) store(tx *op.Tx, parent urn.ID) error {
-	wrapped, err := k.Envelope.Accept(tx, keyOwner(tx, parent))
+	return k.storeFor(tx, keyOwner(tx, parent))
+}
+
+func (k *UploadKey) storeFor(tx *op.Tx, owner keys.Owner) error {
+	wrapped, err := k.Envelope.Accept(tx, owner)
 	if err == nil {
 		objects.PutWrappedKey(tx, k.Ref, wrapped)
 	}

@@ -51,16 +51,12 @@ var Get = op.NewDownload(Ops, op.Spec[GetInput, op.Raw]{
 	if !ok {
 		return nil, op.NotFound()
 	}
-	out := &op.Content{
-		Download: op.Download{Name: in.Key[strings.LastIndexByte(in.Key, '/')+1:], ContentType: d.ContentType, SHA256: d.SHA256, Size: d.Size, Inline: in.Inline},
-		Version:  etagOf(generation, version), Readable: readable(h, v.Past()),
-	}
-	if out.Key, err = openKey(v, c.Ref); err != nil {
+	out, err := Locate(v, c.Ref)
+	if err != nil {
 		return nil, err
 	}
-	for p := range parts.Under(v.Now, c.Ref) {
-		out.Parts = append(out.Parts, op.BodyPart{ID: p.ID, Size: p.Size})
-	}
+	out.Download = op.Download{Name: in.Key[strings.LastIndexByte(in.Key, '/')+1:], ContentType: d.ContentType, SHA256: d.SHA256, Size: d.Size, Inline: in.Inline}
+	out.Version, out.Readable = etagOf(generation, version), readable(h, v.Past())
 	v.AuditContentRead(objects.ReadRecord(h))
 	return out, nil
 })

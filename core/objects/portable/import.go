@@ -46,10 +46,11 @@ type ItemError = op.ItemError
 
 // ImportResult is the result of one item.
 type ImportResult struct {
-	Status  string     `json:"status" doc:"created, updated, unchanged or failed"`
-	ID      urn.ID     `json:"id,omitempty" doc:"the object; absent if the item failed, and for new objects in a dry run"`
-	Warning string     `json:"warning,omitempty" doc:"a warning about the item, for example from a contract in the mode warn"`
-	Error   *ItemError `json:"error,omitempty" doc:"why the item failed"`
+	Status     string     `json:"status" doc:"created, updated, unchanged or failed"`
+	ID         urn.ID     `json:"id,omitempty" doc:"the object; absent if the item failed, and for new objects in a dry run"`
+	Warning    string     `json:"warning,omitempty" doc:"a warning about the item, for example from a contract in the mode warn"`
+	Error      *ItemError `json:"error,omitempty" doc:"why the item failed"`
+	HookReason *op.Sealed `json:"reason,omitempty" doc:"the reason of the plugin that refused the item"`
 }
 
 // ImportOutput is the output of Import.
@@ -76,6 +77,13 @@ var Import = op.NewCommand(Ops, op.Spec[ImportInput, ImportOutput]{
 	Undo:          op.Reversible("rollback.create with the ID of the request"),
 	SeparateItems: true,
 	Alone:         true, // undone items do not count towards the size of a command, so nothing would bound a batch
+	Explain: func(out *ImportOutput) {
+		for _, r := range out.Items {
+			if r.HookReason != nil {
+				r.Error.SetReason(string(*r.HookReason))
+			}
+		}
+	},
 	Validate: func(in *ImportInput) *fault.Fault {
 		switch {
 		case in.Level != "" && in.ScopeID == "":

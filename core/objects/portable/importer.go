@@ -74,7 +74,7 @@ func (m *importer) run() error {
 			m.room.Take(item.Type)
 		}
 		if err != nil {
-			r = ImportResult{Status: Failed}
+			r = ImportResult{Status: Failed, HookReason: sealedReason(err)}
 			if r.Error, err = m.itemError(i, err); err != nil {
 				return err
 			}
@@ -109,14 +109,14 @@ func (m *importer) unknownKey() *fault.Fault {
 // so the texts come from the basis: replicas of different releases may word a fault differently.
 func (m *importer) itemError(index int, err error) (*op.ItemError, error) {
 	f, ok := fault.Of(err)
-	if !ok || m.tx.Outdated {
+	if !ok || m.tx.Outdated || f.Code == fault.HookFailed {
 		return nil, err
 	}
 	if denied, ok := errors.AsType[*op.AccessDenied](err); ok {
 		m.denial, m.denials = cmp.Or(m.denial, denied), m.denials+1
 	}
 	e := op.ItemErrorOf(f)
-	if e.ContractID != "" { // a verdict is in the basis already
+	if e.ContractID != "" || f.Code == fault.HookRefused { // a verdict is in the basis already
 		return &e, nil
 	}
 	question := op.TextOf(m.tx, m.in.Items[index].Data).Subject().Question("item-error", strconv.Itoa(index), e.Code, e.Constraint)
@@ -125,6 +125,18 @@ func (m *importer) itemError(index int, err error) (*op.ItemError, error) {
 		return nil, err
 	}
 	return new(op.ItemErrorOf(f)), nil
+}
+
+// sealedReason returns the reason of a plugin in an error; nil if it has none.
+func sealedReason(err error) *op.Sealed {
+	if f, ok := fault.Of(err); ok {
+		for _, m := range f.Members {
+			if reason, ok := m.Value.(op.Sealed); ok && m.Name == fault.MemberReason {
+				return &reason
+			}
+		}
+	}
+	return nil
 }
 
 // write writes one item.

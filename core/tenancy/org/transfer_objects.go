@@ -74,7 +74,7 @@ var TransferObjects = op.NewCommand(objects.Ops, op.Spec[TransferObjectsInput, o
 	if err != nil {
 		return op.Page[ObjectOutcome]{}, err
 	}
-	if f := identity.CheckOrdinary(tx, in.PreviousOwnerID); f != nil {
+	if f := identity.CheckReceiver(tx, in.PreviousOwnerID); f != nil {
 		return op.Page[ObjectOutcome]{}, f // the cursor would name its imports
 	}
 	if f := checkRecipient(tx, in.OwnerID, in.OrgID); f != nil {

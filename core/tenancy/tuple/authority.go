@@ -56,7 +56,7 @@ func (p *party) checkCreate(k Key) error {
 	if f := checkExists(p.v, k); f != nil {
 		return f
 	}
-	if f := cmp.Or(identity.CheckOrdinary(p.v.Now, k.Subject), p.checkGrantee(k)); f != nil {
+	if f := cmp.Or(identity.CheckReceiver(p.v.Now, k.Subject), p.checkGrantee(k)); f != nil {
 		return f
 	}
 	if kind(k.Object) == urn.PrefixObject {
@@ -75,7 +75,7 @@ func (p *party) checkCreate(k Key) error {
 func (p *party) checkGrantee(k Key) *fault.Fault {
 	own := identity.OrgOf(p.v.Now, k.Subject)
 	if own == "" {
-		return nil
+		return identity.CheckPluginManager(p.v, k.Subject, op.NotFound())
 	}
 	org := orgOf(p.v.Now, k.Object)
 	manages := op.Request{Principal: p.id, Action: "tuple_create", Target: op.Scope(own), Need: op.Admin, Time: p.v.Time}

@@ -1,0 +1,50 @@
+package apikey
+
+import (
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/identity"
+	"github.com/weir-store/weir/core/keyscope"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// A plugin has no key. The node that runs it makes a Claim with the ID of the plugin as the credential, which no token can prove.
+// Claim.Rotation shows on whose request the call is made.
+const (
+	// ByProgram is a call of the plugin's program, which needs a grant.
+	ByProgram = iota
+	// BySubstitution is the read of a secret that the node puts into an HTTP request.
+	BySubstitution
+)
+
+// PluginPrefix begins the IDs of plugins.
+const PluginPrefix = "plg"
+
+// pluginScopes returns the operations that a plugin was granted, or false unless it is active.
+var pluginScopes = func(state.View, urn.ID) ([]keyscope.Scope, bool) { return nil, false }
+
+// RegisterPlugins sets the function that returns the grants of an active plugin. Call it only to initialize a package variable.
+func RegisterPlugins(scopes func(v state.View, plugin urn.ID) ([]keyscope.Scope, bool)) bool {
+	pluginScopes = scopes
+	return true
+}
+
+// asPlugin returns the caller for a request of a plugin.
+func asPlugin(v state.View, claim Claim) (op.Caller, *fault.Fault) {
+	p, ok := identity.Find(v, claim.Principal)
+	if !ok || p.PluginID != claim.Credential || !p.IsActive(v) || claim.Host != "" {
+		return op.Caller{}, unauthenticated()
+	}
+	scopes, active := pluginScopes(v, p.PluginID)
+	if !active {
+		return op.Caller{}, unauthenticated()
+	}
+	caller := op.Caller{ID: p.ID, Kind: p.Kind, Credential: claim.Credential, Rotation: claim.Rotation, OrgID: p.OrgID}
+	if claim.Rotation == BySubstitution {
+		caller.Scopes = []keyscope.Scope{"secret.resolve"}
+	} else {
+		caller.PluginID, caller.Scopes = p.PluginID, append(scopes, "no.operation") // an empty list would permit all
+	}
+	return caller, nil
+}

@@ -1,0 +1,33 @@
+package op
+
+import (
+	"slices"
+	"strconv"
+
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// deniedToPlugin reports whether the caller is a plugin that cannot run an operation, whatever its grants are: the operation
+// concerns credentials or the values of secrets, or does not have one request and one reply in JSON.
+func (c *Caller) deniedToPlugin(o *Operation) bool {
+	return c.PluginID != "" && (o.credentials || o.Secret || Discloses(o) || o.Open && o.Kind == KindCommand ||
+		o.Kind != KindCommand && o.Kind != KindQuery || o.Intake != nil || o.Download || o.Tus || o.Waiting != nil)
+}
+
+// Annotate adds an ID to the metadata of the last audit entry, unless it is there. The members are named name_1, name_2 and so on.
+func (tx *Tx) Annotate(name string, id urn.ID) {
+	if len(tx.records) == 0 {
+		return
+	}
+	r, n := &tx.records[len(tx.records)-1], 1
+	for _, m := range r.Metadata {
+		if m.Name != name+"_"+strconv.Itoa(n) {
+			continue
+		}
+		if n++; m.Value == string(id) {
+			return
+		}
+	}
+	r.Metadata = append(slices.Clip(r.Metadata), fault.Member{Name: name + "_" + strconv.Itoa(n), Value: string(id)})
+}
