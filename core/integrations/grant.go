@@ -1,0 +1,156 @@
+package integrations
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/weir-store/weir/core/identity/apikey"
+	"github.com/weir-store/weir/core/keyscope"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/slicesx"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// A grant is a permission of the manifest, or names a hook: before:POINT or after:EVENT for all types, with :TYPE for one.
+const (
+	beforePrefix = "before:"
+	afterPrefix  = "after:"
+	httpPrefix   = "http:"
+	secretPrefix = "secret:"
+)
+
+// normalPermission returns a permission without spaces around it, and in lower case except for the name of a secret.
+func normalPermission(text string) string {
+	text = strings.TrimSpace(text)
+	name := strings.LastIndexByte(text, '@') + 1
+	return text[:name] + strings.ToLower(text[name:])
+}
+
+func isPermission(text string, c *op.Catalog) bool {
+	isHost := func(host string) bool { // with a port, or an IPv6 address in brackets
+		return host != "" && len(host) <= 260 && strings.Trim(host, letters+".-_:[]") == ""
+	}
+	if host, ok := strings.CutPrefix(text, httpPrefix); ok {
+		return isHost(host)
+	}
+	if rest, ok := strings.CutPrefix(text, secretPrefix); ok {
+		name, host, _ := strings.Cut(rest, "@")
+		return name != "" && len(name) <= 64 && strings.Trim(name, letters+"._-") == "" && isHost(host)
+	}
+	var scope keyscope.Scope
+	return scope.UnmarshalText([]byte(text)) == nil && slices.ContainsFunc(c.Operations(), func(o *op.Operation) bool {
+		return !o.Internal && scope.Admits(o.Noun, o.Verb, o.Kind == op.KindQuery)
+	})
+}
+
+// Binding is a hook for one type, or for all if Type is empty.
+type Binding struct {
+	// After is false for a before-hook. Name is its point, or the pattern of its events.
+	After bool   `cbor:"1,keyasint,omitempty"`
+	Name  string `cbor:"2,keyasint"`
+	Type  string `cbor:"3,keyasint,omitempty"`
+	// Optional is on_error: allow.
+	Optional bool `cbor:"4,keyasint,omitempty"`
+}
+
+// Covers reports whether the hook runs for a type.
+func (b Binding) Covers(typ string) bool { return b.Type == "" || b.Type == typ }
+
+func (b Binding) grant() string {
+	name := beforePrefix + b.Name
+	if b.After {
+		name = afterPrefix + b.Name
+	}
+	if b.Type != "" {
+		name += ":" + b.Type
+	}
+	return name
+}
+
+func (m *Manifest) bindings() (all []Binding) {
+	for _, h := range m.Hooks {
+		b := Binding{After: h.After != "", Name: h.Before + h.After, Optional: h.OnError == "allow"}
+		if len(h.Types) == 0 {
+			all = append(all, b)
+		}
+		for _, b.Type = range h.Types {
+			all = append(all, b)
+		}
+	}
+	return all
+}
+
+// Requested returns the grants that a manifest asks for, sorted.
+func (m *Manifest) Requested() []string {
+	return sorted(append(slicesx.Map(m.bindings(), Binding.grant), m.Permissions...))
+}
+
+func sorted(grants []string) []string { return slices.Compact(slices.Sorted(slices.Values(grants))) }
+
+// includes reports whether a grant equals another one, or is its hook for all types.
+func includes(grant, other string) bool {
+	isHook := strings.HasPrefix(grant, beforePrefix) || strings.HasPrefix(grant, afterPrefix)
+	return grant == other || isHook && strings.Count(grant, ":") == 1 && strings.HasPrefix(other, grant+":")
+}
+
+// asksFor reports whether a grant has an effect under the manifest.
+func (m *Manifest) asksFor(grant string) bool {
+	return slices.ContainsFunc(m.Requested(), func(r string) bool { return includes(r, grant) || includes(grant, r) })
+}
+
+func (p *Row) has(grant string) bool {
+	return slices.ContainsFunc(p.Grants, func(g string) bool { return includes(g, grant) })
+}
+
+// Bindings returns the before-hooks or the after-hooks that the manifest has and that were granted.
+func (p *Row) Bindings(after bool) (granted []Binding) {
+	for _, b := range p.Manifest.bindings() {
+		name := b.grant()
+		switch {
+		case b.After != after:
+		case p.has(name):
+			granted = append(granted, b)
+		case b.Type == "":
+			for _, g := range p.Grants {
+				if typ, ok := strings.CutPrefix(g, name+":"); ok && typ != "" {
+					b.Type = typ
+					granted = append(granted, b)
+				}
+			}
+		}
+	}
+	return granted
+}
+
+// MayCall reports whether the plugin can send requests to a host, which has no port, at a port.
+func (p *Row) MayCall(host, port string) bool { return p.hasFor(httpPrefix, host, port) }
+
+// SecretFor returns the secret with a name if the plugin can send it to a host; empty otherwise.
+func (p *Row) SecretFor(name, host, port string) urn.ID {
+	if !p.hasFor(secretPrefix+name+"@", host, port) {
+		return ""
+	}
+	return p.Secrets[name]
+}
+
+func (p *Row) hasFor(prefix, host, port string) bool {
+	return p.Status == Active && (p.has(prefix+host) || p.has(prefix+host+":"+port))
+}
+
+func (m *Manifest) hasSecret(name string) bool {
+	return slices.ContainsFunc(m.Permissions, func(p string) bool { return strings.HasPrefix(p, secretPrefix+name+"@") })
+}
+
+var _ = apikey.RegisterPlugins(func(v state.View, id urn.ID) (scopes []keyscope.Scope, active bool) {
+	p, ok := Find(v, id)
+	if !ok || p.Status != Active {
+		return nil, false
+	}
+	for _, g := range p.Grants {
+		if !strings.Contains(g, ":") {
+			scopes = append(scopes, keyscope.Scope(g))
+		}
+	}
+	return scopes, true
+})

@@ -1,0 +1,159 @@
+// Package integrations stores plugins, and asks their before-hooks about changes. worker/plugin runs their programs, and
+// core/events/webhook delivers events to their after-hooks.
+package integrations
+
+import (
+	"iter"
+	"reflect"
+
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/identity"
+	"github.com/weir-store/weir/core/identity/apikey"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/personal"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/storage/key"
+)
+
+// Ops are the operations on plugins.
+var Ops = &op.Set{Noun: Entity, Group: "Extensions", Short: "Check changes and react to events with WebAssembly", InOrgs: true, Doc: "A plugin " +
+	"is a WebAssembly program that checks changes before they are stored, or reacts to events. It can do only what was granted."}
+
+const (
+	// Since is the feature level of plugins.
+	Since = 11
+	// Entity is the entity of the audit entries.
+	Entity = "plugin"
+	// Prefix begins the IDs of plugins.
+	Prefix = apikey.PluginPrefix
+	// maxPerOrg limits the plugins of an organization, or of the cluster, that are not uninstalled.
+	maxPerOrg = 20
+)
+
+// The statuses of a plugin.
+const (
+	Installed   = "installed"
+	Active      = "active"
+	Suspended   = "suspended"
+	Uninstalled = "uninstalled"
+)
+
+// Row is a stored plugin. Its principal and its scope have the same UUID.
+type Row struct {
+	ID       urn.ID `cbor:"1,keyasint" json:"id,omitempty" doc:"ID of the plugin"`
+	OrgID    urn.ID `cbor:"2,keyasint,omitempty" json:"org_id,omitempty" doc:"its organization; absent for a plugin of the cluster"`
+	Settings `cbor:"3,keyasint"`
+	Source   `cbor:"4,keyasint"`
+	// Ref names the module in the file store.
+	Ref string `cbor:"5,keyasint,omitempty" json:"-"`
+	// ConfiguredIn is the system.CopyID of the cluster in which it was last activated.
+	ConfiguredIn string     `cbor:"6,keyasint,omitempty" json:"configured_in,omitempty" doc:"in a copy of a cluster, the copy in which it was activated; its after-hooks run only there"`
+	Version      uint64     `cbor:"7,keyasint" json:"version,omitempty" doc:"increases with each change"`
+	CreatedBy    urn.ID     `cbor:"8,keyasint" json:"created_by,omitempty" doc:"the principal that installed it"`
+	CreatedAt    state.Time `cbor:"9,keyasint" json:"created_at,omitzero" doc:"time of the installation"`
+	UpdatedAt    state.Time `cbor:"10,keyasint" json:"updated_at,omitzero" doc:"time of the last change"`
+}
+
+// Settings are the part of a plugin that a rollback restores.
+type Settings struct {
+	Name     string            `cbor:"1,keyasint" json:"name,omitempty" doc:"its name, which is unique in the organization"`
+	Status   string            `cbor:"2,keyasint" json:"status,omitempty" doc:"installed, active, suspended or uninstalled"`
+	Grants   []string          `cbor:"3,keyasint,omitempty" json:"grants,omitzero" doc:"the permissions and hooks that it was granted"`
+	Config   op.JSON           `cbor:"4,keyasint,omitempty" json:"config,omitempty" doc:"the configuration that each run receives"`
+	Secrets  map[string]urn.ID `cbor:"5,keyasint,omitempty" json:"secrets,omitempty" doc:"the IDs of secrets, by their names in the manifest"`
+	Priority int               `cbor:"6,keyasint,omitempty" json:"priority,omitempty" doc:"before-hooks with a lower number run first; 0 if absent"`
+}
+
+// Source describes the package of a plugin.
+type Source struct {
+	Manifest       Manifest `cbor:"1,keyasint" json:"manifest,omitzero" doc:"the content of plugin.json"`
+	Digest         string   `cbor:"2,keyasint" json:"module_sha256,omitempty" doc:"the SHA-256 of plugin.wasm"`
+	ListingID      urn.ID   `cbor:"3,keyasint,omitempty" json:"listing_id,omitempty" doc:"the listing that it was installed from"`
+	ListingVersion string   `cbor:"4,keyasint,omitempty" json:"listing_version,omitempty" doc:"the version of that listing"`
+}
+
+// PrincipalID returns the principal of the plugin.
+func (p *Row) PrincipalID() urn.ID { return p.ID.WithPrefix(urn.PrefixService) }
+
+func space(id uint16, name string) key.Space {
+	return key.Space{ID: id, Layer: "integrations", Name: name}
+}
+
+// Space is the key space of the plugins.
+var Space = key.Declare(space(0xE320, "plugin"))
+
+var (
+	byOrg = state.IndexOn(key.Declare(space(0xE321, "plugin_org")), func(p *Row) []any { return []any{string(p.OrgID), p.ID} })
+	// liveByOrg and liveByListing omit uninstalled plugins.
+	liveByOrg = state.IndexOn(key.Declare(space(0xE322, "plugin_live")), func(p *Row) []any {
+		return state.If(p.Status != Uninstalled, string(p.OrgID), p.ID)
+	})
+	liveByListing = state.IndexOn(key.Declare(space(0xE323, "plugin_listing")), func(p *Row) []any {
+		return state.If(p.Status != Uninstalled && p.ListingID != "", p.ListingID, p.ID)
+	})
+	plugins = state.TableOn(Space, func(p *Row) []any { return []any{p.ID} }, byOrg, liveByOrg, liveByListing)
+)
+
+// Find returns a plugin without checking access.
+func Find(v state.View, id urn.ID) (*Row, bool) {
+	if !urn.IsValid(id, Prefix) {
+		return nil, false
+	}
+	return plugins.Find(v, id)
+}
+
+// InOrg returns the plugins of an organization, or of the cluster, that are not uninstalled.
+func InOrg(v state.View, org urn.ID) iter.Seq[*Row] { return liveByOrg.Under(v, string(org)) }
+
+// FromListing returns the plugins that were installed from a listing, and are not uninstalled.
+func FromListing(v state.View, listing urn.ID) iter.Seq[*Row] { return liveByListing.Under(v, listing) }
+
+// onWrite is called after each write of a row.
+var onWrite = func(*op.Tx, *Row) {}
+
+// isEventType reports whether the pattern of an after-hook can match an event.
+var isEventType = func(string) bool { return false }
+
+// RegisterEvents sets the functions of the layer that delivers events. Call it only to initialize a package variable.
+func RegisterEvents(written func(tx *op.Tx, p *Row), isType func(pattern string) bool) bool {
+	onWrite, isEventType = written, isType
+	return true
+}
+
+// put stores the next version of a plugin, and the rows that follow from it.
+func (p *Row) put(tx *op.Tx) {
+	p.Version, p.UpdatedAt = p.Version+1, tx.Time()
+	plugins.Put(tx.Tx, p)
+	indexHooks(tx, p)
+	onWrite(tx, p)
+}
+
+// save is put with an audit entry, unless nothing has changed. before is nil for a new plugin.
+func (p *Row) save(tx *op.Tx, action string, before *Row) {
+	if reflect.DeepEqual(p, before) {
+		return
+	}
+	p.put(tx)
+	r := p.Entry(action)
+	if r.After = new(*p); before != nil {
+		r.Before = before
+	}
+	if tx.Record(r); before != nil {
+		identity.SetPlugin(tx, p.PrincipalID(), p.Name, p.Status == Uninstalled)
+	}
+}
+
+// Entry returns an audit entry about the plugin, without its states.
+func (p *Row) Entry(action string, facts ...fault.Member) op.Record {
+	if p.OrgID != "" {
+		facts = append(facts, fault.Member{Name: "org_id", Value: string(p.OrgID)})
+	}
+	return op.Record{Action: action, Entity: Entity, TargetID: p.ID, ScopeID: p.OrgID, Metadata: facts}
+}
+
+var _ = personal.Declare(plugins, personal.Rows[Row]{
+	Of:    func(s *personal.Subject, p *Row) bool { return p.OrgID == s.ID },
+	End:   func(tx *op.Tx, p *Row) { p.uninstall(tx) },
+	Clear: func(p *Row) { p.Settings, p.Manifest = Settings{Name: personal.Name, Status: p.Status}, Manifest{} },
+})

@@ -1,0 +1,217 @@
+package integrations
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/slicesx"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// pending is a change whose before-hooks have not run yet.
+type pending struct {
+	point  string
+	caller urn.ID
+	item   op.JSON
+	runs   []run
+	// total and plugins are the size of the items and the plugins of the call so far.
+	total   int
+	plugins map[urn.ID]*Row
+
+	skipped []byte
+	refusal *fault.Fault
+}
+
+// run is a step with its plugin.
+type run struct {
+	plugin   *Row
+	optional bool
+}
+
+// maxInput is the size of the items of one run, unless there is only one. Programs can decode it well within their time limit.
+const maxInput = 512 << 10
+
+// Answer runs the before-hooks for the deferred questions of a rehearsal. A plugin gets the items of a call together.
+func Answer(ctx context.Context, rt Runtime, sealer op.Sealer, deferred []op.Deferred) ([]op.Answer, error) {
+	all := slicesx.Map(deferred, func(d op.Deferred) *pending { return d.Item.(*pending) })
+	plugins := slices.SortedFunc(maps.Values(all[0].plugins), func(a, b *Row) int {
+		return cmp.Or(cmp.Compare(min(len(a.OrgID), 1), min(len(b.OrgID), 1)), cmp.Compare(a.Priority, b.Priority), cmp.Compare(a.ID, b.ID))
+	})
+	for _, p := range plugins {
+		for _, point := range [...]string{objects.PointWrite, objects.PointDelete, objects.PointProject, objects.PointDeploy} {
+			if err := (&hookRun{rt, sealer, p, point}).checkAll(ctx, all); err != nil {
+				return nil, err
+			}
+		}
+	}
+	answers := make([]op.Answer, len(all))
+	for i, p := range all {
+		answers[i] = op.Answer{Question: deferred[i].Question, Value: p.skipped}
+		if p.refusal != nil {
+			encoded, err := p.refusal.MarshalJSON()
+			if err != nil {
+				return nil, err
+			}
+			answers[i].Value, answers[i].Refused = encoded, true
+		}
+	}
+	return answers, nil
+}
+
+// hookRun runs one plugin for one point.
+type hookRun struct {
+	runtime Runtime
+	sealer  op.Sealer
+	plugin  *Row
+	point   string
+}
+
+// find returns the run of the plugin for a change, unless it has none or an earlier plugin has decided.
+func (h *hookRun) find(p *pending) (run, bool) {
+	i := slices.IndexFunc(p.runs, func(r run) bool { return r.plugin == h.plugin })
+	if i < 0 || p.point != h.point || p.refusal != nil {
+		return run{}, false
+	}
+	return p.runs[i], true
+}
+
+// checkAll gives the plugin its changes in parts. After a failure, it is not run for the others.
+func (h *hookRun) checkAll(ctx context.Context, all []*pending) error {
+	rest := slices.DeleteFunc(slices.Clone(all), func(p *pending) bool {
+		_, ok := h.find(p)
+		return !ok
+	})
+	for len(rest) > 0 {
+		n := 1
+		for size := len(rest[0].item); n < len(rest) && size+len(rest[n].item) <= maxInput; n++ {
+			size += len(rest[n].item)
+		}
+		err := h.check(ctx, rest[:n])
+		if cause, failed := errors.AsType[Failure](err); failed {
+			h.fail(rest, cause)
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+		rest = rest[n:]
+	}
+	return nil
+}
+
+// memberPlugin is the member of the faults of hooks that names the plugin.
+const memberPlugin = "plugin_id"
+
+func (h *hookRun) fail(changes []*pending, cause Failure) {
+	h.runtime.CountFailure(h.plugin.ID, cause)
+	failed := fault.New(fault.HookFailed, "the plugin %s failed to check this (%s); ask one of its managers to repair or suspend it", h.plugin.Name, string(cause)).
+		With(memberPlugin, string(h.plugin.ID)).With("cause", string(cause))
+	for _, p := range changes {
+		if r, _ := h.find(p); r.optional {
+			p.skipped = append(p.skipped, h.plugin.ID...)
+		} else {
+			p.refusal = failed
+		}
+	}
+}
+
+// BeforeInput is the standard input of a before-hook.
+type BeforeInput struct {
+	Hook     string    `json:"hook"`
+	CallerID urn.ID    `json:"caller_id"`
+	Config   op.JSON   `json:"config"`
+	Items    []op.JSON `json:"items"`
+}
+
+// Refusal is one reason in the output of a before-hook.
+type Refusal struct {
+	Index   uint64 `json:"index"`
+	Reason  string `json:"reason"`
+	Pointer string `json:"pointer,omitempty"`
+}
+
+// InvalidOutput is the Failure of a before-hook whose output is neither {} nor a list of refusals.
+const InvalidOutput Failure = "invalid-output"
+
+// ParseOutput returns the refusals in the output of a before-hook for a number of items. The error wraps InvalidOutput, and may
+// quote the output.
+func ParseOutput(output []byte, items int) ([]Refusal, error) {
+	var out struct {
+		Refuse *[]Refusal `json:"refuse"`
+	}
+	v, f := canon.Parse(output)
+	if f == nil {
+		f = op.DecodeInto(v, &out)
+	}
+	switch {
+	case f != nil:
+		return nil, fmt.Errorf("%w: %s", InvalidOutput, f.Detail)
+	case out.Refuse == nil:
+		return nil, nil
+	case slices.ContainsFunc(*out.Refuse, func(r Refusal) bool { return r.Index >= uint64(items) }): //nolint:gosec // a length
+		return nil, fmt.Errorf("%w: an index is not the position of an item", InvalidOutput)
+	}
+	return *out.Refuse, nil
+}
+
+func (h *hookRun) check(ctx context.Context, changes []*pending) error {
+	input, err := op.Marshal(BeforeInput{h.point, changes[0].caller, h.plugin.Configuration(), slicesx.Map(changes, func(p *pending) op.JSON { return p.item })})
+	if err != nil {
+		return err
+	}
+	output, err := h.runtime.RunBefore(ctx, h.plugin, input)
+	if err != nil {
+		return err
+	}
+	refusals, err := ParseOutput(output, len(changes))
+	byItem := make([][]Refusal, len(changes))
+	for _, r := range refusals {
+		byItem[r.Index] = append(byItem[r.Index], r)
+	}
+	for i := 0; i < len(changes) && err == nil; i++ {
+		if len(byItem[i]) > 0 {
+			changes[i].refusal, err = h.refusal(byItem[i])
+		}
+	}
+	return err
+}
+
+// The refusals of 500 items must fit into a log entry.
+const (
+	maxRefusals = 3
+	maxReasons  = 480 // bytes, together
+	maxPointer  = 80
+)
+
+// refusal returns the fault for the refusals of one item. Their reasons may quote content, so they are sealed.
+func (h *hookRun) refusal(refusals []Refusal) (*fault.Fault, error) {
+	f := fault.New(fault.HookRefused, "the plugin %s refused this", h.plugin.Name).With(memberPlugin, string(h.plugin.ID))
+	refusals = refusals[:min(len(refusals), maxRefusals)]
+	reasons := make([]string, len(refusals))
+	for i, r := range refusals {
+		reasons[i] = cmp.Or(oneLine(r.Reason, maxReasons/len(refusals)), "no reason was given")
+		f = f.At(fault.Item{Pointer: oneLine("/"+strings.TrimPrefix(cmp.Or(r.Pointer, "data"), "/"), maxPointer), Code: string(fault.HookRefused), Detail: "refused"})
+	}
+	sealed, err := h.sealer.SealShown(strings.Join(reasons, "\n"))
+	return f.With(fault.MemberReason, sealed), err
+}
+
+// oneLine returns the start of a text, with spaces in place of control characters.
+func oneLine(text string, size int) string {
+	return strings.TrimSpace(strings.Map(func(r rune) rune {
+		if unicode.IsControl(r) {
+			return ' '
+		}
+		return r
+	}, strings.ToValidUTF8(text[:min(len(text), size)], "")))
+}
