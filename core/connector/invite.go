@@ -37,25 +37,20 @@ type Invitation struct {
 
 // Invite creates a connector that waits for its partner.
 var Invite = op.NewCommand(Ops, op.Spec[InviteInput, Invitation]{
-	Name:    "invite",
-	Since:   Since,
-	Summary: "Invite an organization on another cluster to exchange objects.",
-	Doc:     "Send the invitation to an administrator of the partner. Nothing is exchanged before both sides have approved.",
-	Route:   "POST /v1/connectors",
-	Status:  201,
-	Access:  op.May("connector_invite", op.Admin, func(in InviteInput) op.Target { return op.Scope(in.OrgID) }),
-	Faults:  createFaults,
-	Example: InviteInput{OrgID: exampleOrg, Name: "Beta AG", TermsInput: TermsInput{Send: []string{"invoice"}, Receive: []string{"order"}}},
-	Result:  Invitation{Connector: exampleIn(Invited), Invitation: op.JSON(`{"format":"weir-invitation/1"}`)},
-	Undo:    op.Final("end it with connector.reject"),
-	Alone:   true,
-	Needs:   []op.Service{needsSeeds, needsNetwork},
-	Validate: func(in *InviteInput) *fault.Fault {
-		if len(in.Send)+len(in.Receive) == 0 {
-			return fault.Invalid("/send", "and receive are both empty; name at least one object type")
-		}
-		return in.check()
-	},
+	Name:       "invite",
+	Since:      Since,
+	Summary:    "Invite an organization on another cluster to exchange objects.",
+	Doc:        "Send the invitation to an administrator of the partner. Nothing is exchanged before both sides have approved.",
+	Route:      "POST /v1/connectors",
+	Status:     201,
+	Access:     op.May("connector_invite", op.Admin, func(in InviteInput) op.Target { return op.Scope(in.OrgID) }),
+	Faults:     createFaults,
+	Example:    InviteInput{OrgID: exampleOrg, Name: "Beta AG", TermsInput: TermsInput{Send: []string{"invoice"}, Receive: []string{"order"}}},
+	Result:     Invitation{Connector: exampleIn(Invited), Invitation: op.JSON(`{"format":"weir-invitation/1"}`)},
+	Undo:       op.Final("end it with connector.reject"),
+	Alone:      true,
+	Needs:      []op.Service{needsSeeds, needsNetwork},
+	Validate:   func(in *InviteInput) *fault.Fault { return in.CheckNew() },
 	Prepare:    prepareInvitation,
 	NeedsBasis: drawsKey,
 	Assemble:   func(out *Invitation, file string) { out.Invitation = op.JSON(file) },
@@ -183,4 +178,12 @@ func meet(tx *op.Tx, c *Row, action, name string, i *wire.Identity, s *wire.Veri
 	pin(tx, c, i, s)
 	updateFlow(tx, c.ID, func(f *Flow) { f.Handled = s.Sequence })
 	saveStatement(tx, c, action, s, fault.Member{Name: "agreement", Value: c.Offered})
+}
+
+// CheckNew returns a fault unless a new connector can have the terms.
+func (in *TermsInput) CheckNew() *fault.Fault {
+	if len(in.Send)+len(in.Receive) == 0 {
+		return fault.Invalid("/send", "and receive are both empty; name at least one object type")
+	}
+	return in.check()
 }
