@@ -13,6 +13,7 @@ import (
 	"github.com/weir-store/weir/core/backups"
 	"github.com/weir-store/weir/core/compliance"
 	"github.com/weir-store/weir/core/connector/exchange"
+	"github.com/weir-store/weir/core/connector/marketplace"
 	"github.com/weir-store/weir/core/deadline"
 	"github.com/weir-store/weir/core/deployments"
 	"github.com/weir-store/weir/core/environments"
@@ -32,6 +33,7 @@ import (
 	"github.com/weir-store/weir/core/identity/relation"
 	"github.com/weir-store/weir/core/identity/role"
 	"github.com/weir-store/weir/core/identity/session"
+	"github.com/weir-store/weir/core/integrations"
 	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/notifications/email"
 	"github.com/weir-store/weir/core/notifications/rule"
@@ -134,7 +136,10 @@ func Sets() []*op.Set {
 		deployments.Targets,
 		deployments.Ops,
 		history.Ops,
+		integrations.Ops,
 		exchange.Ops,
+		marketplace.Ops,
+		marketplace.Reviews,
 		events.Ops,
 		webhook.Ops,
 		inbox.Ops,

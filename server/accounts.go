@@ -9,8 +9,10 @@ import (
 	identity "github.com/weir-store/weir/core/auth/oidc"
 	"github.com/weir-store/weir/core/calendar"
 	"github.com/weir-store/weir/core/connector"
+	"github.com/weir-store/weir/core/connector/marketplace"
 	messages "github.com/weir-store/weir/core/identity/mail"
 	"github.com/weir-store/weir/core/identity/mfa"
+	"github.com/weir-store/weir/core/integrations"
 	"github.com/weir-store/weir/core/notifications"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/outbox"
@@ -21,6 +23,7 @@ import (
 	"github.com/weir-store/weir/server/webauthn"
 	"github.com/weir-store/weir/worker/job/cron"
 	"github.com/weir-store/weir/worker/mail"
+	"github.com/weir-store/weir/worker/plugin/archive"
 )
 
 // People configures the accounts of users: registration, passwords, passkeys and e-mail.
@@ -50,5 +53,7 @@ func (p People) services(providers identity.IdentityProviders, destinations outb
 	op.Provide(all, network)
 	op.Provide[calendar.Calendar](all, cron.New())
 	op.Provide[contract.Validator](all, schema.New())
+	op.Provide[integrations.Archives](all, archive.Service{})
+	op.Provide[marketplace.Versions](all, archive.Service{})
 	return all
 }

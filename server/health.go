@@ -4,12 +4,15 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
+	"strings"
 	"sync/atomic"
 	"time"
 
 	"github.com/weir-store/weir/cluster/health"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/worker/plugin/sandbox"
 )
 
 const (
@@ -69,6 +72,12 @@ func (h *healthChecks) check(ctx context.Context, _ any) (any, error) {
 	run("keyring", true, h.keys.check)
 	run("file-backend", true, h.files.checkBackend)
 	run("file-chunks", false, func() error { return h.files.checkChunks(ctx) })
+	run("plugin-sandbox", false, func() error {
+		if missing := sandbox.Missing(); len(missing) > 0 {
+			return fmt.Errorf("the kernel lacks %s, so only WebAssembly and a separate process confine plugins", strings.Join(missing, " and "))
+		}
+		return nil
+	})
 	raised := h.backend.cluster.Health().Reasons()
 	for _, code := range health.Codes() {
 		run(string(code), false, func() error {

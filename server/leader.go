@@ -46,7 +46,7 @@ func newLeaderTasks(c *Config, b *backend, f *fileStorage, keys *keyring.Store, 
 }
 
 // tasks lists the tasks. It is called once, when the gateway exists.
-func (l *leaderTasks) tasks(store *gateway.Gateway, catalog *op.Catalog) []runner.Task {
+func (l *leaderTasks) tasks(store *gateway.Gateway, catalog *op.Catalog, plugins webhook.Plugins) []runner.Task {
 	c := l.config
 	l.signer.Store, l.witnesses.Store = store, store
 	return []runner.Task{
@@ -55,7 +55,7 @@ func (l *leaderTasks) tasks(store *gateway.Gateway, catalog *op.Catalog) []runne
 		l.witnesses.Task(),
 		deadline.Task(store, catalog, c.Log),
 		job.Schedules(store, cron.New(), c.Log),
-		webhook.Task(webhook.Config{Store: store, Outbound: l.outbound, Log: c.Log}),
+		webhook.Task(webhook.Config{Store: store, Outbound: l.outbound, Plugins: plugins, Log: c.Log}),
 		notify.Task(store, &l.notified, c.Log),
 		secretscan.Task(store),
 		unique.Task(store),

@@ -1,9 +1,11 @@
 package compliance
 
 import (
+	"github.com/weir-store/weir/core/connector/marketplace"
 	"github.com/weir-store/weir/core/deployments"
 	"github.com/weir-store/weir/core/environments"
 	"github.com/weir-store/weir/core/flow"
+	"github.com/weir-store/weir/core/integrations"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -54,7 +56,7 @@ var checks = []*check{
 	{integrity, "pipeline_integrity", "pipelines and channels are valid, and the moves of each object follow each other without gaps up to its stage", "flow", forRows(checkFlow, flow.Spaces()...)},
 	{integrity, "deployment_gate_consistency", "every deployment that has started passed its gates, none was approved by its deployer, and each one matches its target and its job", "deployments", forRows(checkDeployment, deployments.Space)},
 	{integrity, "secret_ref_validity", "every secret has one active version and no gaps, only destroyed versions lack their value, and no reference exceeds its uses", "secrets", forRows(checkSecret, key.Secret, key.SecretVersion, key.SecretRef)},
-	{integrity, "plugin_integrity", "plugins have only the permissions that were granted to them", "integrations", nil},
+	{integrity, "plugin_integrity", "plugins have only the permissions that were granted to them", "integrations", forRows(checkPlugin, integrations.Space)},
 	{integrity, "connector_integrity", "both sides have approved the agreement of a connector, its scopes and its principal match its state, and every import has a receipt", "connector", forRows(checkConnector, key.Connector, key.ConnectorImport)},
 	{policy, "event_subscription_validity", "every event subscription has a subscriber and a destination", "events", forRows(checkWebhook, key.Webhook)},
 	{policy, "notification_rule_consistency", "every notification rule has a recipient", "notifications", forRows(checkNotificationRule, key.NotificationRule)},
@@ -84,6 +86,7 @@ var checks = []*check{
 	{integrity, "agent_integrity", "every agent has one key and no permissions, and its user is not an agent", "identity/apikey", forRows(checkAgent, key.Principal)},
 	{integrity, "erasure_integrity", "every erased principal is archived, and has no name, metadata or identifier", "identity", forRows(checkErasure, key.Principal)},
 	{integrity, "usage_integrity", "stored_objects and stored_bytes of all organizations equal a new count of their objects, versions and files", "tenancy/billing", checkStored},
+	{integrity, "listing_integrity", "every listing has its versions, and its rating and its place in lists match its reviews and installs", "connector", forRows(checkListing, marketplace.Space)},
 	{policy, "decision_agreement", "access decisions and lists of visible objects match an independent computation, for a sample", "access", forRows(checkDecision, key.Principal, key.Object, key.Membership, key.Tuple)},
 }
 

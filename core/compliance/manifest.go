@@ -43,7 +43,7 @@ var layers = []layer{
 	{9, "flow", "flow", []uint64{3, 4, 5, 8, 9}},
 	{10, "deployments", "deployments", []uint64{3, 4, 5, 7, 8, 9}},
 	{11, "secrets", "secrets", []uint64{1, 3, 4, 5, 7, 8, 9, 10}},
-	{12, "integrations", "integrations", nil},
+	{12, "integrations", "integrations", []uint64{3, 4, 5, 7, 8, 9, 10}},
 	{13, "connector", "connectors", []uint64{3, 4, 5, 7, 8, 9, 10}},
 	{14, "events", "events", []uint64{3, 4, 5, 7, 8, 9, 10}},
 	{15, "notifications", "notifications", []uint64{3, 4, 5, 7, 8, 9}},

@@ -202,10 +202,10 @@ func checkOwners(c *checkRun) bool {
 }
 
 // checkScopeOwner verifies that an active scope has an owner. The scopes of a connector have none if a
-// host created it; the owners of the organization then manage them.
+// host created it; the owners of the organization then manage them, like the scope of a plugin.
 func checkScopeOwner(c *checkRun, row any) {
 	h := row.(*tenancy.Header)
-	if h.Archived || h.ConnectorID() != "" {
+	if h.Archived || h.ConnectorID() != "" || h.Kind == tenancy.KindPlugin {
 		return
 	}
 	owners, acting := 0, 0

@@ -160,6 +160,9 @@ func fact(entry *chain.Entry, name string) string {
 	return strings.Trim(string(canon.Peek(entry.Metadata, name)), `"`)
 }
 
+// Fact returns an ID, a word or a number in the metadata of the event's entry, or "".
+func (e *Event) Fact(name string) string { return fact(e.Entry, name) }
+
 // Shared returns the object whose shares decide in which scopes an event about an object is: the target, or the parent of a file.
 func (e *Event) Shared() urn.ID {
 	return cmp.Or(urn.ID(fact(e.Entry, objects.FactParent)), e.TargetID)

@@ -6,10 +6,12 @@ import (
 
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/audit/chain"
+	"github.com/weir-store/weir/core/connector/marketplace"
 	"github.com/weir-store/weir/core/deployments"
 	"github.com/weir-store/weir/core/environments"
 	"github.com/weir-store/weir/core/flow"
 	"github.com/weir-store/weir/core/identity/relation"
+	"github.com/weir-store/weir/core/integrations"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/unique"
 	"github.com/weir-store/weir/core/op"
@@ -50,6 +52,7 @@ var sources = []source{
 	{"job", "A job", "job.get", "created completed dead cancelled"},
 	{"join_token", "A join token", "", "created updated revoked restored"},
 	{"limit", "A rate limit", "", "updated restored"},
+	{marketplace.Entity, "A listing", "listing.get", "created updated published yanked archived"},
 	{"mail_template", "An e-mail template", "", "created updated deleted restored"},
 	{"membership", "A membership", "membership.get", "created updated revoked transferred restored"},
 	{"mfa_policy", "A policy for multi-factor authentication", "", "updated"},
@@ -59,6 +62,7 @@ var sources = []source{
 	{"object_type", "An object type", "object_type.get", "updated restored"},
 	{"oidc_provider", "An identity provider", "", "created updated revoked restored"},
 	{billing.EntityPlan, "A plan", "", "created updated restored"},
+	{integrations.Entity, "A plugin", "plugin.get", "created updated upgraded activated suspended uninstalled restored"},
 	{"principal", "A principal", "principal.get", "created updated lifecycle_changed unlocked restored"},
 	{"principal_relationship", "A relationship between principals", "relationship.get", "created updated revoked restored"},
 	{"projection", "A share of an object into a scope", "", "created revoked restored"},
@@ -121,6 +125,7 @@ var verbs = map[string][]string{
 	"paused":          {"pause"},
 	"postponed":       {"postpone"},
 	"promoted":        {objects.ActionPromote},
+	"published":       {marketplace.ActionPublish},
 	"purged":          {objects.ActionPurge},
 	"reached":         {billing.ActionReach},
 	"rejected":        {"reject", deployments.ActionCheck},
@@ -138,11 +143,14 @@ var verbs = map[string][]string{
 	"suspended":       {"suspend"},
 	"test":            {"test"},
 	"transferred":     {"ownership_transfer"},
+	"uninstalled":     {integrations.ActionUninstall},
 	"unlocked":        {"unlock"},
 	"unregistered":    {"unregister"},
 	"updated":         {"update", "scope_modify", environments.ActionSuspend, environments.ActionResume, environments.ActionComplete, environments.ActionSnapshot, "rotate_secret", "connector_pair", secrets.ActionRotate, secrets.ActionTransfer, secrets.ActionDestroy, secrets.ActionPolicy, rotation.ActionStart},
+	"upgraded":        {integrations.ActionUpgrade},
 	"used":            {"share_use"},
 	"warning":         {billing.ActionWarn},
+	"yanked":          {marketplace.ActionYank},
 }
 
 // changes lists the actions that create, update or end a record.
@@ -156,6 +164,8 @@ func Silent(entry *chain.Entry) bool {
 	case audit.EntityStatement, "connector_identity": // messages to partners; All returns the changes that they list
 		return true
 	case billing.EntityUsage: // applications send these at a high rate, and know them
+		return true
+	case marketplace.EntityVersion, marketplace.EntityInstaller: // the listing has the event of a version, and installers stay unknown
 		return true
 	case "notification": // rules would otherwise match their own results
 		return true
@@ -171,7 +181,7 @@ func Silent(entry *chain.Entry) bool {
 		return true
 	case "erasure_wait", "erasure_archive", "erasure_objects", "erasure_batch": // the status is still running
 		return true
-	case "login", "refresh", "notify", "replay", "cancel_replay", "redeliver", secrets.ActionResolve, secrets.ActionRead: // a record was only used
+	case "login", "refresh", "notify", "replay", "cancel_replay", "redeliver", integrations.ActionRun, secrets.ActionResolve, secrets.ActionRead: // a record was only used
 		return true
 	}
 	return entry.Outcome != chain.OK

@@ -3,6 +3,7 @@ package events
 import (
 	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/audit"
+	"github.com/weir-store/weir/core/connector/marketplace"
 	"github.com/weir-store/weir/core/flow"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
@@ -51,6 +52,10 @@ func hasAccess(v *op.View, e *Event) bool {
 	case billing.EntityInvoice, billing.EntityQuota:
 		if e.Entry.AfterDigest == "" { // a final invoice, or a threshold
 			return succeeds(v, billing.ListSubscriptions, billing.ListInput{OrgInput: billing.OrgInput{ID: e.TargetID}, Paging: op.Paging{Limit: 1}})
+		}
+	case marketplace.Entity:
+		if e.Entry.Action == marketplace.ActionYank && marketplace.Affects(v, e.TargetID, e.Fact(marketplace.FactNumber)) {
+			return true
 		}
 	case secrets.Entity: // only managers learn where a value was found
 		if e.Entry.Action != leak.Action {

@@ -25,11 +25,13 @@ import (
 	"github.com/weir-store/weir/core/auth/oidc"
 	"github.com/weir-store/weir/core/calendar"
 	"github.com/weir-store/weir/core/connector"
+	"github.com/weir-store/weir/core/connector/marketplace"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/identity/mail"
 	"github.com/weir-store/weir/core/identity/mfa"
+	"github.com/weir-store/weir/core/integrations"
 	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/notifications"
 	"github.com/weir-store/weir/core/objects"
@@ -55,6 +57,7 @@ import (
 	"github.com/weir-store/weir/storage/rowcache"
 	"github.com/weir-store/weir/worker/job/cron"
 	"github.com/weir-store/weir/worker/outbound"
+	"github.com/weir-store/weir/worker/plugin/archive"
 )
 
 // Start is the initial time of a Solo's clock.
@@ -193,6 +196,9 @@ func services(tb testing.TB) op.Services {
 	op.Provide[witness.Seeds](all, Seeds{})
 	op.Provide[calendar.Calendar](all, cron.New())
 	op.Provide[contract.Validator](all, schema.New())
+	op.Provide[integrations.Archives](all, archive.Service{})
+	op.Provide[marketplace.Versions](all, archive.Service{})
+	op.Provide[integrations.Runtime](all, noSandbox{})
 	op.Provide[connector.Network](all, connector.Offline{})
 	return all
 }

@@ -1,26 +1,20 @@
 package gateway
 
 import (
-	"bytes"
 	"context"
-	"errors"
 	"io"
 	"sync"
-	"time"
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/storage/blobfs"
 )
 
 // coldStore implements objects.ColdStore. The versions are sealed already, so all chunks have the same public key.
 type coldStore struct {
-	chunks blobfs.Store
-	random func(n int) []byte
-	now    func() time.Time
-	key    blobfs.Key
+	bodyStore
+	key blobfs.Key
 	// open has a *coldReader for each running call, by the channel Done of its context, so that a page of versions fetches a chunk once.
 	open sync.Map
 }
@@ -32,18 +26,8 @@ type coldReader struct {
 	keep func() bool
 }
 
-var errNoChunks = errors.New("this node has no storage for files")
-
 func (c *coldStore) Store(ctx context.Context, data []byte) (op.Stored, error) {
-	if c.chunks == nil {
-		return op.Stored{}, chunkFault(errNoChunks)
-	}
-	if err := c.chunks.Room(int64(len(data))); err != nil {
-		return op.Stored{}, chunkFault(err)
-	}
-	began := state.Time(c.now().UnixMicro())
-	part, _, err := blobfs.WritePart(ctx, c.chunks, &c.key, blobfs.PartID(c.random(16)), bytes.NewReader(data))
-	return op.Stored{Backend: c.chunks.Name(), Began: began, Parts: []op.BodyPart{{ID: op.PartID(part.ID), Size: part.Size}}}, chunkFault(err)
+	return c.write(ctx, c.key, data)
 }
 
 func (c *coldStore) Fetch(ctx context.Context, at *objects.Cold) ([]byte, error) {

@@ -15,6 +15,9 @@ func openDownload(g *Gateway, s *openState, q *query, c *op.Content) (io.ReadClo
 	if g.config.Chunks == nil {
 		return nil, fault.New(fault.DependencyUnavailable, "this node has no storage for files")
 	}
+	if c.Tail != nil {
+		c.Size = sizeOf(c.Parts) + int64(len(c.Tail))
+	}
 	var limit *streamLimit
 	if c.Size > blobfs.ChunkSize { // smaller files need no more memory than other responses
 		limit = downloads
@@ -25,16 +28,21 @@ func openDownload(g *Gateway, s *openState, q *query, c *op.Content) (io.ReadClo
 	}
 	context.AfterFunc(st.ended, func() { // does not wait for a client that has stalled
 		g.streams.remove(st)
-		if r := st.endRecord(op.Record{Action: q.operation.Action, Entity: op.EntityObject, TargetID: op.TargetOf(q.operation, q.in).ID}); r.Denied {
+		if r := st.endRecord(op.Record{Action: q.operation.Action, Entity: op.EntityObject, TargetID: op.TargetOf(q.operation, q.in).ID}); r.Denied && r.TargetID != "" {
 			g.traces.add(st.caller, st.call, r)
 		}
 	})
-	parts := make([]blobfs.Part, len(c.Parts))
-	for i, p := range c.Parts {
-		parts[i] = blobfs.Part{ID: blobfs.PartID(p.ID), Size: p.Size}
-	}
 	c.Ended = st.ended
-	return &download{monitor: g.streams, stream: st, reader: blobfs.NewReader(st.ended, g.config.Chunks, (*blobfs.Key)(&c.Key), parts)}, nil
+	stored := readerOf(st.ended, g.config.Chunks, c)
+	d := &download{monitor: g.streams, stream: st, reader: stored}
+	if c.Tail == nil {
+		return d, nil
+	}
+	if d.reader, err = withTail(stored, c); err != nil {
+		g.streams.remove(st)
+		return nil, err
+	}
+	return d, nil
 }
 
 // openTransfer registers an upload or a download with the monitor. check is an additional condition for it to go on, or nil.
@@ -57,7 +65,7 @@ type download struct {
 	monitor *streamMonitor
 	stream  *stream
 	mu      sync.Mutex // http.ServeContent reads several ranges in a goroutine
-	reader  *blobfs.Reader
+	reader  io.ReadSeeker
 }
 
 // Read implements io.Reader.

@@ -130,7 +130,7 @@ type Config struct {
 	// ExternalActions has the effects of some commands outside of the state, by name.
 	ExternalActions map[string]ExternalAction
 	// Services are the services of the node that operations use. The gateway adds
-	// keys.Service, blob.Links, auth.GuessLimit and fingerprint.Scanner.
+	// keys.Service, blob.Links, blob.Bodies, auth.GuessLimit and fingerprint.Scanner.
 	Services op.Services
 	// LeadingTerm returns the term in which this node leads, or 0. It is nil for a store without other nodes.
 	LeadingTerm func() uint64
@@ -194,7 +194,9 @@ func New(c Config) *Gateway {
 	op.Provide[keys.Service](services, dataKeys)
 	g.sealer = newSealer(c.Random, c.Keys, dataKeys)
 	op.Provide[blob.Links](services, g.sealer)
-	op.Provide[objects.ColdStore](services, &coldStore{chunks: c.Chunks, random: g.sealer.Random, now: c.Clock})
+	bodies := bodyStore{chunks: c.Chunks, random: g.sealer.Random, now: c.Clock}
+	op.Provide[blob.Bodies](services, bodies)
+	op.Provide[objects.ColdStore](services, &coldStore{bodyStore: bodies})
 	g.states = newStateReader(c.Engine, c.Clock, c.Catalog, c.Authorizer)
 	available := newAvailability(c.Log, g.states)
 	g.lease = newLease(c.Log, c.LeadingTerm)

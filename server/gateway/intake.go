@@ -38,7 +38,7 @@ func runIntake(ctx context.Context, g *Gateway, call *op.Call, o *op.Operation, 
 		}
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
+	ctx, cancel := context.WithTimeout(ctx, stepTimeout+a.Patience)
 	defer cancel()
 	for {
 		if reply, err = runCharged(ctx, g, call, st.caller); !call.Readmit(err) {
@@ -112,7 +112,7 @@ func checkAdmission(g *Gateway, s *openState, call *op.Call, o *op.Operation, ca
 	case a.Refusal != nil && !happened(g, s, call, o, caller):
 		return a.Refusal
 	case call.BodySize > a.Limit:
-		return blob.TooLarge(a.Limit)
+		return tooLarge(a)
 	case g.config.Chunks == nil:
 		return fault.New(fault.DependencyUnavailable, "this node has no storage for files")
 	}

@@ -46,7 +46,7 @@ const sniffBytes = 512
 func (r *receiver) Read(p []byte) (int, error) {
 	n, err := r.body.Read(p)
 	if r.received += int64(n); r.received > r.admission.Limit {
-		return 0, blob.TooLarge(r.admission.Limit)
+		return 0, tooLarge(&r.admission)
 	}
 	r.first = append(r.first, p[:min(n, sniffBytes-len(r.first))]...)
 	r.sum.Write(p[:n])
@@ -54,6 +54,13 @@ func (r *receiver) Read(p []byte) (int, error) {
 		d.hash.Write(p[:n])
 	}
 	return n, err
+}
+
+func tooLarge(a *op.Admission) *fault.Fault {
+	if a.Buffer {
+		return fault.New(fault.PayloadTooLarge, "the body can have at most %d bytes; make it smaller", a.Limit).With("limit", a.Limit)
+	}
+	return blob.TooLarge(a.Limit)
 }
 
 // receive stores a body, and returns the parts that the command has to add. A resumable upload records each full part at once,
@@ -72,6 +79,13 @@ func (r *receiver) receive(ctx context.Context, call *op.Call, st *stream) (*op.
 		}
 		cancel()
 	})()
+	if a.Buffer {
+		data, stopped := io.ReadAll(r)
+		if err := cmp.Or(context.Cause(st.ended), r.checkEnd(stopped, false)); err != nil {
+			return nil, err
+		}
+		return &op.Stored{SHA256: hex.EncodeToString(r.sum.Sum(nil)), Buffered: op.Buffered{Bytes: data}}, nil
+	}
 	for {
 		part, stopped, err := blobfs.WritePart(ctx, g.config.Chunks, (*blobfs.Key)(&stored.Key), blobfs.PartID(g.sealer.Random(16)), r)
 		if part.Size > 0 {

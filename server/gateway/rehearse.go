@@ -6,6 +6,7 @@ import (
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/integrations"
 	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
@@ -121,8 +122,34 @@ func (c *command) draft(b *state.Batch, e *entry.Command, r *op.Rehearsal) (refu
 	return r.Refusal, r.Err
 }
 
-// rehearse runs a command on the published state, and sets its basis.
+// maxRounds bounds the rehearsals after refusals of plugins. A refused item of an import can change what the later ones write.
+const maxRounds = 8
+
+// rehearse runs a command on the published state, and sets its basis. Plugins run after the state is closed. Until then their
+// questions have empty answers, which must reach neither the log nor a later rehearsal unless they prove right.
 func (r *rehearsals) rehearse(ctx context.Context, c *command, run rehearseFunc) (refusal *fault.Fault, err error) {
+	n, round := r.environment, &op.Rehearsal{Earlier: r.basis, Texts: c.texts}
+	for range maxRounds {
+		if refusal, err = r.rehearseOnce(ctx, c, run, round); len(round.Deferred) == 0 {
+			r.basis = c.entry.Basis
+			return refusal, err
+		}
+		if refusal != nil || err != nil {
+			return refusal, err
+		}
+		answers, err := integrations.Answer(ctx, op.Provided[integrations.Runtime](n.services), n, round.Deferred)
+		if err != nil {
+			return nil, err
+		}
+		if r.basis = c.entry.Basis.With(answers); !slices.ContainsFunc(answers, func(a op.Answer) bool { return len(a.Value) > 0 }) {
+			return nil, nil
+		}
+		round = &op.Rehearsal{Earlier: r.basis, Resumes: true, Texts: c.texts, Keys: round.Keys, Written: round.Written}
+	}
+	return nil, fault.New(fault.LimitExceeded, "plugins refuse too many items that depend on each other; split the call")
+}
+
+func (r *rehearsals) rehearseOnce(ctx context.Context, c *command, run rehearseFunc, round *op.Rehearsal) (refusal *fault.Fault, err error) {
 	n := r.environment
 	s, err := n.states.open(ctx)
 	if err != nil {
@@ -131,9 +158,9 @@ func (r *rehearsals) rehearse(ctx context.Context, c *command, run rehearseFunc)
 	defer s.close()
 	b := state.NewBatch(s.snapshot, s.head).WithPast(n.states.engine.Snapshot)
 	defer b.Close()
-	rehearsal := &op.Rehearsal{View: n.view(ctx, s, r.call, &r.caller), Earlier: r.basis, Texts: c.texts}
-	refusal, err = run(b, &c.entry, rehearsal)
-	r.basis, c.written = c.entry.Basis, rehearsal.Written
+	round.View = n.view(ctx, s, r.call, &r.caller)
+	refusal, err = run(b, &c.entry, round)
+	c.written = round.Written
 	return refusal, err
 }
 

@@ -65,6 +65,7 @@ func (h *health) record(a *attempt, now state.Time) {
 }
 
 // refuse counts a refusal of the URL. It delays no other event, but disables an endpoint that has accepted nothing for days.
+// Failures never stop a plugin.
 func (h *health) refuse(a *attempt, now state.Time) {
 	since, events := cmp.Or(h.FailingSince, now), h.refusedEvents
 	if a.number == 1 {
@@ -72,7 +73,7 @@ func (h *health) refuse(a *attempt, now state.Time) {
 	}
 	h.reach()
 	h.FailingSince, h.refusedEvents = since, events
-	if events >= unreachableAfter && now-since >= disableAfter {
+	if events >= unreachableAfter && now-since >= disableAfter && !a.outcome.Attempt.Run {
 		h.disable = webhook.Failing
 	}
 }

@@ -86,6 +86,9 @@ func (e *endpoint) body(owner *op.View, event *events.Event, reads *[]op.Record)
 	if f, known := events.KnownLeak(owner, event, m.Data.Target); known {
 		m.Data.Target, m.Data.Truncated, m.Data.Withheld, *reads = nil, true, f.Visible(owner), nil
 	}
+	if e.Plugin != nil {
+		return op.Marshal(AfterInput{e.Hook(event), e.Plugin.Configuration(), m.Data})
+	}
 	body, err := op.Marshal(&m)
 	if len(body) <= maxFull || m.Data.Target == nil {
 		return body, err

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/weir-store/weir/core/events/webhook"
+	"github.com/weir-store/weir/core/integrations"
 	"github.com/weir-store/weir/core/notifications"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -98,7 +99,7 @@ func (s *scheduler) follow(v *op.View) {
 	var changed []urn.ID
 	for sequence := from.Sequence + 1; sequence <= end.Sequence && !all; sequence++ {
 		switch entry := s.trail.At(v, sequence).Entry; entry.Entity {
-		case webhook.Entity:
+		case webhook.Entity, integrations.Entity:
 			s.invalidate(entry.TargetID)
 		case notifications.Entity:
 			notified = notified || entry.Operation == notifications.CreateMany.Name
@@ -194,7 +195,7 @@ func (s *scheduler) serve(ctx context.Context, v *op.View, q *queue, catchingUp 
 		s.Log.Warn("audit entries were pruned before a webhook read them", "webhook", q.id, "entries", s.trail.Pruned-q.live.read)
 	}
 	more := q.fill(v, s.trail, catchingUp)
-	for q.due <= v.Time && q.running < maxPerEndpoint && s.hasRoom(q.endpoint) {
+	for q.due <= v.Time && q.running < q.endpoint.concurrency() && s.hasRoom(q.endpoint) {
 		if a := q.next(v.Time); a != nil {
 			s.count(a.endpoint, 1)
 			s.goroutines.Go(func() {

@@ -61,8 +61,9 @@ type decision struct {
 
 // sender makes attempts. It is safe for concurrent use.
 type sender struct {
-	store  Store
-	client *http.Client
+	store   Store
+	client  *http.Client
+	plugins Plugins
 }
 
 // send checks access and sends the request.
@@ -74,6 +75,9 @@ func (s *sender) send(ctx context.Context, a *attempt) error {
 	}
 	if a.hops = d.cause.Hops; d.cause.Type == webhook.DeadType {
 		a.hops = events.MaxHops
+	}
+	if a.endpoint.Plugin != nil {
+		return s.run(ctx, a, d)
 	}
 	ctx, abort := context.WithCancelCause(ctx)
 	defer abort(nil)
@@ -123,7 +127,7 @@ func (s *sender) decide(ctx context.Context, a *attempt) (*decision, error) {
 		default:
 			var reads []op.Record
 			if d.body, err = e.body(owner, event, &reads); len(reads) > 0 {
-				d.recordReads = s.store.ReadRecorder(owner, webhook.Deliveries.Operation, reads)
+				d.recordReads = s.store.ReadRecorder(owner, e.operation(), reads)
 			}
 		}
 		return err

@@ -1,4 +1,4 @@
-// Package webhook delivers events to the endpoints of core/events/webhook.
+// Package webhook delivers events to the endpoints of core/events/webhook, which include the after-hooks of plugins.
 package webhook
 
 import (
@@ -44,6 +44,8 @@ type Store interface {
 type Config struct {
 	Store    Store
 	Outbound outbound.Config
+	// Plugins is required if a plugin has after-hooks.
+	Plugins Plugins
 	// TLS replaces the default TLS configuration.
 	TLS *tls.Config
 	// ReportEvery is the shortest time between two reports; 0 is 250 ms. The other intervals are multiples of it.
@@ -58,7 +60,7 @@ func Task(c Config) runner.Task {
 		c.Outbound.Timeout = answerTimeout
 	}
 	client := outbound.New(c.Outbound, outbound.Destination{User: true, TLS: c.TLS, IdlePerHost: maxRequests})
-	sender := &sender{store: c.Store, client: client}
+	sender := &sender{store: c.Store, client: client, plugins: c.Plugins}
 	var lag atomic.Uint64
 	return runner.Task{
 		Name: "webhooks", Outward: true,

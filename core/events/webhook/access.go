@@ -88,6 +88,8 @@ func (e *Endpoint) Lapse(v *op.View) string {
 // Matches reports whether an event passes the filters. Tests and the creation of the endpoint itself never do.
 func (e *Endpoint) Matches(v *op.View, event *events.Event) bool {
 	switch {
+	case e.Plugin != nil:
+		return e.Hook(event) != "" && !causedByPlugins(v.Now, event.Entry, e.ID) && events.InScope(v, event, "")
 	case event.Type == "webhook.test", event.Type == "webhook.created" && event.TargetID == e.ID:
 		return false
 	case len(e.EventTypes) > 0 && !events.MatchType(e.EventTypes, event.Type):
@@ -107,6 +109,9 @@ func (e *Endpoint) Wants(owner *op.View, event *events.Event) bool {
 // was a member of. Only such events are stored as suppressed; otherwise each endpoint would store the events of all tenants.
 // A custom or inbound event needs an accepted membership.
 func (e *Endpoint) Concerns(v state.View, event *events.Event) bool {
+	if e.Plugin != nil { // no operation lists its suppressed events
+		return false
+	}
 	custom := event.Entry.Entity == events.Entity
 	joined := func(scope urn.ID) bool {
 		return slices.ContainsFunc(tenancy.Held(v, scope, e.OwnerID), func(m *tenancy.Membership) bool { return !custom || m.IsAccepted(v, event.Time) })

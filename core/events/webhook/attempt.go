@@ -27,6 +27,8 @@ type Attempt struct {
 	Error      string     `cbor:"5,keyasint,omitempty" json:"error,omitempty" doc:"why it failed: address-not-allowed, dns, connect, tls, timeout, status or answer-too-long"`
 	// Answer is sealed in reports and rows, because receivers may repeat the content and the headers of the request.
 	Answer string `cbor:"6,keyasint,omitempty" json:"answer,omitempty" doc:"the first 4 KiB of the answer to a failed attempt or a test; only for the owner"`
+	// Run marks the run of a plugin, which has no status. Its Answer is the log.
+	Run bool `cbor:"7,keyasint,omitempty" json:"run,omitempty" doc:"whether it is the run of a plugin; never for a webhook"`
 }
 
 // The statuses of answers that do not reject an event.
@@ -38,11 +40,14 @@ const (
 
 // Rejected reports whether the receiver works, and refused only this event.
 func (a *Attempt) Rejected() bool {
-	return a.Status/100 == 4 && a.Status != statusTimeout && a.Status != statusGone && a.Status != statusThrottled
+	return a.Run || a.Status/100 == 4 && a.Status != statusTimeout && a.Status != statusGone && a.Status != statusThrottled
 }
 
-// RefusedURL reports whether a rejection is typical of a wrong URL or credential, which concerns all events.
-func (a *Attempt) RefusedURL() bool { return slices.Contains([]int{401, 403, 404, 405}, a.Status) }
+// RefusedURL reports whether a rejection is typical of a wrong URL or credential, which concerns all events. A failed
+// run may be of that kind too.
+func (a *Attempt) RefusedURL() bool {
+	return a.Run || slices.Contains([]int{401, 403, 404, 405}, a.Status)
+}
 
 // batch contains the attempts of one report. The slots of an endpoint form a ring.
 type batch struct {

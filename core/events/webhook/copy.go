@@ -32,7 +32,7 @@ var _ = system.NewInheritable(system.Inheritable{
 	Scan: func(v state.View, after urn.ID, add func(urn.ID, bool) bool) {
 		progress.After(v, after)(func(p *Progress) bool {
 			e, _ := Find(v, p.ID)
-			return add(e.ID, e.Inherited(v))
+			return e.Plugin != nil || add(e.ID, e.Inherited(v))
 		})
 	},
 })

@@ -3,14 +3,12 @@
 package webhook
 
 import (
-	"slices"
-
 	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/access/owned"
-	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity/apikey"
+	"github.com/weir-store/weir/core/integrations"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/record"
 	"github.com/weir-store/weir/core/state"
@@ -98,6 +96,9 @@ type Endpoint struct {
 	Indexed bool `cbor:"8,keyasint,omitempty" json:"-"`
 	// TransferredAt is when it last got another owner.
 	TransferredAt state.Time `cbor:"9,keyasint,omitempty" json:"-"`
+	// Plugin and hooks are set if the endpoint is derived from a plugin.
+	Plugin *integrations.Row      `cbor:"-" json:"-"`
+	hooks  []integrations.Binding `cbor:"-" json:"-"`
 }
 
 const archivedDetail = "the webhook or its scope is archived; create a new webhook"
@@ -138,8 +139,13 @@ func (e *Endpoint) fields() record.Fields {
 // Account returns the owner and the organization whose limits apply.
 func (e *Endpoint) Account() growth.Account { return growth.Account{Owner: e.OwnerID, Org: e.OrgID} }
 
-// Find returns an endpoint.
-func Find(v state.View, id urn.ID) (*Endpoint, bool) { return endpoints.Find(v, id) }
+// Find returns the endpoint of a webhook or of a plugin. For a plugin, the view must be of the newest state.
+func Find(v state.View, id urn.ID) (*Endpoint, bool) {
+	if e, ok := endpoints.Find(v, id); ok {
+		return e, true
+	}
+	return ofPlugin(v, id)
+}
 
 // StatusIn returns the stored status, or Archived while the scope of the endpoint is archived.
 func (e *Endpoint) StatusIn(v state.View) string {
@@ -156,8 +162,7 @@ func updateProgress(tx *op.Tx, e, before *Endpoint) {
 	case e.Status == Archived:
 		forget(tx, e.ID)
 	case !open:
-		left := len(slices.Collect(undeliveredOf(tx, e.ID))) // if a rollback comes before dropUndelivered has finished
-		progress.Insert(tx.Tx, &Progress{ID: e.ID, OwnerID: e.OwnerID, Position: audit.End(tx), Reported: tx.Revision(), Reset: tx.Revision(), Undelivered: left})
+		(&Progress{ID: e.ID, OwnerID: e.OwnerID}).start(tx)
 	case e.ConfiguredIn != before.ConfiguredIn: // the events so far were meant for the receiver of another cluster
 		p.dropBacklog(tx)
 		p.skip(tx)

@@ -70,11 +70,11 @@ func (p *Progress) recordFailures(tx *op.Tx, e *Endpoint, f *failures, hops map[
 	for _, id := range f.dead {
 		fewest, p.LastDeadAt = min(fewest, hops[id]), tx.Time()
 	}
-	if fewest < events.MaxHops {
+	if fewest < events.MaxHops && e.Plugin == nil {
 		tx.Record(endpoints.Entry("delivery_die", e, fault.Member{Name: "count", Value: int64(len(f.dead))}, fault.Member{Name: events.FactHops, Value: fewest}))
 	}
 	reason := e.Lapse(tx.View())
-	if reason != "" && !p.Lapsed {
+	if reason != "" && !p.Lapsed && e.Plugin == nil {
 		tx.Record(endpoints.Entry("disable", e, fault.Member{Name: "reason", Value: reason}))
 	}
 	p.Lapsed = reason != ""

@@ -40,6 +40,15 @@ type Progress struct {
 	Lapsed bool `cbor:"14,keyasint,omitempty"`
 	// Dropped is the revision at which the owner last skipped the backlog. Older outbox rows are being deleted, and must not be sent.
 	Dropped uint64 `cbor:"15,keyasint,omitempty"`
+	// ConfiguredIn is set only for a plugin, and follows its field.
+	ConfiguredIn string `cbor:"16,keyasint,omitempty"`
+}
+
+// start stores a new progress at the end of the trail.
+func (p *Progress) start(tx *op.Tx) {
+	p.Position, p.Reported, p.Reset = audit.End(tx), tx.Revision(), tx.Revision()
+	p.Undelivered = len(slices.Collect(undeliveredOf(tx, p.ID))) // if it comes before dropUndelivered has finished
+	progress.Insert(tx.Tx, p)
 }
 
 // MaxRetries limits the waiting outbox rows for the events of an endpoint.

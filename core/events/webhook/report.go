@@ -33,7 +33,7 @@ type Outcome struct {
 
 // Part is the part of a report about one endpoint.
 type Part struct {
-	ID       urn.ID         `json:"id" op:"required,id=whk" doc:"the endpoint"`
+	ID       urn.ID         `json:"id" op:"required,id=whk|plg" doc:"the endpoint"`
 	Reported uint64         `json:"reported" doc:"the revision of its previous report"`
 	Reset    uint64         `json:"reset" doc:"the revision from which health was counted"`
 	Position audit.Position `json:"position" doc:"its new position"`
@@ -56,7 +56,8 @@ type ReportOutput struct {
 	Revision uint64 `json:"revision" doc:"the revision of the report"`
 }
 
-// Report stores what the sender did. It leaves an audit entry only if an endpoint becomes disabled or has dead deliveries.
+// Report stores what the sender did. It leaves an audit entry only if an endpoint becomes disabled or has dead deliveries, and for
+// the runs of a plugin.
 var Report = op.NewCommand(Ops, op.Spec[ReportInput, ReportOutput]{
 	Name:    "report",
 	Schema:  3,
@@ -106,10 +107,13 @@ func (p *Progress) apply(tx *op.Tx, part Part, in *ReportInput) {
 	if consent.Enabled(tx) {
 		p.recordFailures(tx, e, &f, in.Hops)
 	}
+	if e.Plugin != nil {
+		recordRuns(tx, e.Plugin, b, &f)
+	}
 	p.Position, p.Reported = later(p.Position, part.Position), tx.Revision()
 	p.trim(tx)
 	progress.Put(tx.Tx, p)
-	if part.Reset == p.Reset && part.Disable != "" && e.Status == Active {
+	if part.Reset == p.Reset && part.Disable != "" && e.Status == Active && e.Plugin == nil {
 		e.setStatus(tx, "disable", Disabled, part.Disable)
 		mail.Notify(tx, e.OwnerID, mail.WebhookDisabled, e.ID)
 	}

@@ -45,6 +45,16 @@ func (p *Pool) Drop(plugin string) {
 	p.dispatch()
 }
 
+// Plugins returns the plugins that have a process.
+func (p *Pool) Plugins() (plugins []string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, s := range p.slots {
+		plugins = append(plugins, s.plugin)
+	}
+	return plugins
+}
+
 // Processes returns the number of processes, including those that are starting.
 func (p *Pool) Processes() int {
 	p.mu.Lock()

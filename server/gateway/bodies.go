@@ -1,0 +1,85 @@
+package gateway
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"io"
+	"time"
+
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/slicesx"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/storage/blobfs"
+)
+
+// bodyStore implements blob.Bodies.
+type bodyStore struct {
+	chunks blobfs.Store
+	random func(n int) []byte
+	now    func() time.Time
+}
+
+func (b bodyStore) Write(ctx context.Context, data []byte) (op.Stored, error) {
+	return b.write(ctx, blobfs.Key(b.random(32)), data)
+}
+
+var errNoChunks = errors.New("this node has no storage for files")
+
+func (b bodyStore) write(ctx context.Context, key blobfs.Key, data []byte) (op.Stored, error) {
+	if b.chunks == nil {
+		return op.Stored{}, chunkFault(errNoChunks)
+	}
+	if err := b.chunks.Room(int64(len(data))); err != nil {
+		return op.Stored{}, chunkFault(err)
+	}
+	began := state.Time(b.now().UnixMicro())
+	part, _, err := blobfs.WritePart(ctx, b.chunks, &key, blobfs.PartID(b.random(16)), bytes.NewReader(data))
+	return op.Stored{Backend: b.chunks.Name(), Began: began, Key: key, Parts: []op.BodyPart{{ID: op.PartID(part.ID), Size: part.Size}}}, chunkFault(err)
+}
+
+func (b bodyStore) Read(ctx context.Context, c *op.Content) ([]byte, error) {
+	if b.chunks == nil {
+		return nil, chunkFault(errNoChunks)
+	}
+	data := make([]byte, sizeOf(c.Parts))
+	_, err := io.ReadFull(readerOf(ctx, b.chunks, c), data)
+	return data, chunkFault(err)
+}
+
+func sizeOf(parts []op.BodyPart) int64 { return (&op.Stored{Parts: parts}).End() }
+
+func readerOf(ctx context.Context, chunks blobfs.Store, c *op.Content) *blobfs.Reader {
+	parts := slicesx.Map(c.Parts, func(p op.BodyPart) blobfs.Part { return blobfs.Part{ID: blobfs.PartID(p.ID), Size: p.Size} })
+	return blobfs.NewReader(ctx, chunks, (*blobfs.Key)(&c.Key), parts)
+}
+
+// tailed is the stored bytes of a download with op.Content.Tail. It implements io.ReaderAt for one reader at a time.
+type tailed struct {
+	stored *blobfs.Reader
+	size   int64
+	tail   []byte
+}
+
+func (t *tailed) ReadAt(p []byte, offset int64) (n int, err error) {
+	if offset < t.size {
+		if _, err = t.stored.Seek(offset, io.SeekStart); err == nil {
+			n, err = io.ReadFull(t.stored, p[:min(int64(len(p)), t.size-offset)])
+		}
+		if err != nil || n == len(p) {
+			return n, err
+		}
+	}
+	more, err := bytes.NewReader(t.tail).ReadAt(p[n:], max(offset-t.size, 0))
+	return n + more, err
+}
+
+// withTail returns the bytes of a content that has a tail, and sets its digest.
+func withTail(stored *blobfs.Reader, c *op.Content) (io.ReadSeeker, error) {
+	t, sum := &tailed{stored, sizeOf(c.Parts), c.Tail}, sha256.New()
+	_, err := io.Copy(sum, io.NewSectionReader(t, 0, c.Size))
+	c.SHA256 = hex.EncodeToString(sum.Sum(nil))
+	return io.NewSectionReader(t, 0, c.Size), chunkFault(err)
+}

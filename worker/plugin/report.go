@@ -1,0 +1,71 @@
+package plugin
+
+import (
+	"context"
+	"strings"
+
+	"github.com/weir-store/weir/core/integrations"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/sleep"
+	"github.com/weir-store/weir/worker/runner"
+)
+
+// CountFailure implements integrations.Runtime.
+func (r *Runtime) CountFailure(plugin urn.ID, cause integrations.Failure) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.failures[plugin] == nil {
+		r.failures[plugin] = map[integrations.Failure]uint64{}
+	}
+	r.failures[plugin][cause]++
+	select {
+	case r.failed <- struct{}{}:
+	default:
+	}
+}
+
+func (r *Runtime) reportFailures(ctx context.Context) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-r.failed:
+		}
+		if _, err := r.Flush(ctx); err != nil && ctx.Err() == nil {
+			r.config.Log.Warn("failed to report failed hooks", "error", err)
+		}
+		sleep.For(ctx, reportEvery)
+	}
+}
+
+// Flush reports the failed before-hooks of this node, and returns whether there were any. After an error they are not counted.
+func (r *Runtime) Flush(ctx context.Context) (reported bool, err error) {
+	r.flushing.Lock()
+	defer r.flushing.Unlock()
+	r.mu.Lock()
+	all := r.failures
+	r.failures = map[urn.ID]map[integrations.Failure]uint64{}
+	r.mu.Unlock()
+	for id, counts := range all {
+		in := integrations.ReportInput{ID: id}
+		for cause, n := range counts {
+			in.Failures = append(in.Failures, integrations.FailureCount{Cause: string(cause), Count: n})
+		}
+		if _, err := integrations.Report.Call(ctx, r.Store.System(), in); err != nil {
+			return false, err
+		}
+	}
+	return len(all) > 0, nil
+}
+
+// recordRefusal adds a refused request to the audit trail, unless the plugin had one within a minute.
+func (r *Runtime) recordRefusal(ctx context.Context, plugin urn.ID, reason, host string) error {
+	due, err := runner.Read(r.Store, func(v state.View) bool {
+		return state.Time(r.Store.Now().UnixMicro()) >= integrations.IncidentsOf(v, plugin).RefusedAt+integrations.RefusalsEvery
+	})
+	if due {
+		_, err = integrations.Report.Call(ctx, r.Store.System(), integrations.ReportInput{ID: plugin, Refused: reason, Host: strings.ToValidUTF8(host[:min(len(host), 260)], "")})
+	}
+	return err
+}
