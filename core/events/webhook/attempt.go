@@ -27,8 +27,8 @@ type Attempt struct {
 	Error      string     `cbor:"5,keyasint,omitempty" json:"error,omitempty" doc:"why it failed: address-not-allowed, dns, connect, tls, timeout, status or answer-too-long"`
 	// Answer is sealed in reports and rows, because receivers may repeat the content and the headers of the request.
 	Answer string `cbor:"6,keyasint,omitempty" json:"answer,omitempty" doc:"the first 4 KiB of the answer to a failed attempt or a test; only for the owner"`
-	// Run marks the run of a plugin, which has no status. Its Answer is the log.
-	Run bool `cbor:"7,keyasint,omitempty" json:"run,omitempty" doc:"whether it is the run of a plugin; never for a webhook"`
+	// Run marks the run of a plugin, which has no status. Its Answer is the log. A report sets it from the endpoint.
+	Run bool `cbor:"7,keyasint,omitempty" json:"-"`
 }
 
 // The statuses of answers that do not reject an event.

@@ -60,7 +60,7 @@ type ReportOutput struct {
 // the runs of a plugin.
 var Report = op.NewCommand(Ops, op.Spec[ReportInput, ReportOutput]{
 	Name:    "report",
-	Schema:  3,
+	Schema:  4,
 	Since:   since,
 	Summary: "Store the positions and attempts of webhooks.",
 	Access:  op.Internal("report"),
@@ -81,6 +81,7 @@ func (p *Progress) apply(tx *op.Tx, part Part, in *ReportInput) {
 	var f failures
 	for _, o := range part.Outcomes {
 		if o.Attempt != nil {
+			o.Attempt.Run = e.Plugin != nil
 			b.Events, b.Attempts = append(b.Events, o.EventID), append(b.Attempts, *o.Attempt)
 		}
 		if i := slices.Index(p.Requests, o.EventID); o.Requested && i >= 0 {
