@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/cmd/weir/keyrings"
 	"github.com/weir-store/weir/cmd/weir/launch"
 	"github.com/weir-store/weir/cmd/weir/listen"
+	"github.com/weir-store/weir/cmd/weir/plugins"
 	"github.com/weir-store/weir/cmd/weir/prune"
 	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/cmd/weir/secretenv"
@@ -18,9 +19,11 @@ import (
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/compliance"
 	"github.com/weir-store/weir/core/connector"
+	"github.com/weir-store/weir/core/connector/marketplace"
 	"github.com/weir-store/weir/core/deployments"
 	"github.com/weir-store/weir/core/events/webhook"
 	"github.com/weir-store/weir/core/identity/agent"
+	"github.com/weir-store/weir/core/integrations"
 	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/unique"
@@ -33,17 +36,19 @@ import (
 // handWritten returns the verbs that are not derived from an operation, by noun. They replace derived verbs with the same names.
 func handWritten(target *remote.Target) map[*op.Set][]*cobra.Command {
 	return map[*op.Set][]*cobra.Command{
-		agent.Ops:       agents.Commands(target),
-		audit.Ops:       {keyrings.CheckData(newVerify(target)), newExport(target), prune.Command(target)},
-		compliance.Ops:  {keyrings.CheckData(newCheck(target)), newFuzz(target)},
-		connector.Ops:   connectors.Commands(target),
-		deployments.Ops: {work.Deployments(target)},
-		job.Ops:         {work.Command(target)},
-		keys.Ops:        {keyrings.Check(&target.Output), keyrings.Rewrap(&target.Output), keyrings.Recover(&target.Output)},
-		objects.Ops:     append(verbs.Sharing(target), editor.Command(target)),
-		secrets.Ops:     secretenv.Commands(target),
-		system.Ops:      {newScrub(target), newSeries(target), newHeal(target), launch.Join(), newRecover(target), newRotateKeys(target), database.RaiseLevel(target)},
-		unique.Ops:      {newCreateUnique(target)},
-		webhook.Ops:     {listen.Command(&target.Output)},
+		agent.Ops:        agents.Commands(target),
+		audit.Ops:        {keyrings.CheckData(newVerify(target)), newExport(target), prune.Command(target)},
+		compliance.Ops:   {keyrings.CheckData(newCheck(target)), newFuzz(target)},
+		connector.Ops:    connectors.Commands(target),
+		deployments.Ops:  {work.Deployments(target)},
+		integrations.Ops: plugins.Commands(target),
+		marketplace.Ops:  plugins.Listings(target),
+		job.Ops:          {work.Command(target)},
+		keys.Ops:         {keyrings.Check(&target.Output), keyrings.Rewrap(&target.Output), keyrings.Recover(&target.Output)},
+		objects.Ops:      append(verbs.Sharing(target), editor.Command(target)),
+		secrets.Ops:      secretenv.Commands(target),
+		system.Ops:       {newScrub(target), newSeries(target), newHeal(target), launch.Join(), newRecover(target), newRotateKeys(target), database.RaiseLevel(target)},
+		unique.Ops:       {newCreateUnique(target)},
+		webhook.Ops:      {listen.Command(&target.Output)},
 	}
 }

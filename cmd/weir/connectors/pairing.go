@@ -26,23 +26,7 @@ import (
 )
 
 func newInvite(target *remote.Target) *cobra.Command {
-	c := verbs.Printing(connector.Invite.Operation, target, func(c *cobra.Command, raw op.JSON) error {
-		if !target.Output.ForPeople() {
-			return show(c, target.Output, raw, "")
-		}
-		var i connector.Invitation
-		if err := json.Unmarshal(raw, &i); err != nil {
-			return err
-		}
-		if len(i.Invitation) == 0 {
-			return fmt.Errorf("the invitation is shown only once; run weir connector reject %s, and invite again", i.ID)
-		}
-		if _, err := fmt.Fprintf(c.OutOrStdout(), "%s\n", i.Invitation); err != nil {
-			return err
-		}
-		c.PrintErr(describe(&i.Connector))
-		return nil
-	})
+	c := verbs.Printing(connector.Invite.Operation, target, func(c *cobra.Command, raw op.JSON) error { return showInvitation(c, target, raw) })
 	c.Long += "\n\nThe standard output is the invitation file. It contains a secret."
 	c.Example = "  weir connector invite --org acme --send invoice --receive order > beta.invite"
 	for _, flag := range []string{"clear-send", "clear-receive"} {
@@ -50,6 +34,40 @@ func newInvite(target *remote.Target) *cobra.Command {
 	}
 	withOrg(c, target)
 	return c
+}
+
+func showInvitation(c *cobra.Command, target *remote.Target, raw op.JSON) error {
+	if !target.Output.ForPeople() {
+		return show(c, target.Output, raw, "")
+	}
+	var i connector.Invitation
+	if err := json.Unmarshal(raw, &i); err != nil {
+		return err
+	}
+	if len(i.Invitation) == 0 {
+		return fmt.Errorf("the invitation is shown only once; run weir connector reject %s, and invite again", i.ID)
+	}
+	if _, err := fmt.Fprintf(c.OutOrStdout(), "%s\n", i.Invitation); err != nil {
+		return err
+	}
+	c.PrintErr(describe(&i.Connector))
+	return nil
+}
+
+// Invite does the work of weir connector invite for another command, in the selected organization.
+func Invite(c *cobra.Command, target *remote.Target, runner op.Runner, in connector.InviteInput) (err error) {
+	if in.OrgID, err = selectedOrg(c, target); err != nil {
+		return err
+	}
+	input, err := op.Marshal(in)
+	if err != nil {
+		return err
+	}
+	reply, err := runner.Run(c.Context(), &op.Call{Op: connector.Invite.Name, Operation: connector.Invite.Operation, Input: input})
+	if err != nil {
+		return err
+	}
+	return showInvitation(c, target, reply.Output)
 }
 
 func newAccept(target *remote.Target) *cobra.Command {

@@ -13,6 +13,8 @@ import (
 
 	"github.com/weir-store/weir/client"
 	"github.com/weir-store/weir/core"
+	"github.com/weir-store/weir/core/connector/marketplace"
+	"github.com/weir-store/weir/core/integrations"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -122,6 +124,12 @@ func entryOf(list *op.Operation, item map[string]any) Entry {
 	e := Entry{ID: urn.ID(text("id")), Name: text("name"), ended: ended(cmp.Or(text("lifecycle"), text("state"), text("status")))}
 	if !has(list.Input, filter) && !slices.Contains(ownLists, list.Name) {
 		e.scope = urn.ID(text("scope_id"))
+	}
+	switch list {
+	case marketplace.List.Operation:
+		e.owner = "published by " + text("publisher_id") + " (" + text("publisher_name") + ")"
+	case integrations.List.Operation:
+		e.owner = "of " + cmp.Or(text("org_id"), "the cluster")
 	}
 	return e
 }

@@ -28,6 +28,8 @@ type Entry struct {
 	ended, unique bool
 	// scope is the scope of the entity, if the list does not show whether the caller sees it only by an offer.
 	scope urn.ID
+	// owner is the publisher of a listing or the organization of a plugin, within which the name is unique.
+	owner string
 }
 
 // lister returns the entities of a type that the caller can see; with a name, at least those that

@@ -187,7 +187,7 @@ func choose(found []Entry, noun string, r Reference) (urn.ID, error) {
 	case len(found) > 1:
 		fix := []string{"use one of the IDs:"}
 		for _, e := range found[:min(len(found), maxListed)] {
-			fix = append(fix, fmt.Sprintf("  %s  %s", e.ID, output.Clean(e.Name)))
+			fix = append(fix, fmt.Sprintf("  %s  %s", e.ID, output.Clean(strings.TrimSuffix(e.Name+"  "+e.owner, "  "))))
 		}
 		return "", r.invalid(fmt.Sprintf("is the name of %d %ss", len(found), consonantY.ReplaceAllString(noun, "${1}ie")), strings.Join(fix, "\n"))
 	case !accepts(r.Prefixes, found[0].ID):

@@ -13,7 +13,7 @@ import (
 
 // lasting matches the verbs of commands that end, remove or give away something. Other commands that
 // a rollback cannot undo, such as a login, are harmless.
-var lasting = regexp.MustCompile(`(^|_)(adopt|archive|compact|compromise|decline|destroy|disable|prune|purge|raise|recovery|reject|release|remove|retention|revoke|rotate)(_|$)`)
+var lasting = regexp.MustCompile(`(^|_)(adopt|archive|compact|compromise|decline|destroy|disable|prune|purge|raise|recovery|reject|release|remove|retention|revoke|rotate|uninstall)(_|$)`)
 
 // needsConfirmation reports whether a command asks for confirmation on a terminal: those with a
 // permanent effect, and those that archive an entity.

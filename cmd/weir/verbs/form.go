@@ -20,6 +20,8 @@ type Form struct {
 	Words map[string]string
 	// Printer prints the output; nil for the usual formats.
 	Printer Printer
+	// Perform makes the call and prints its result; nil for the usual way.
+	Perform func(c *cobra.Command, runner op.Runner, call *op.Call) error
 }
 
 // Command returns the command of an operation in this form.

@@ -93,7 +93,7 @@ type verb struct {
 }
 
 func (form Form) newVerb(o *op.Operation, target *remote.Target) *verb {
-	v := &verb{form: form, op: o, target: target, printer: form.Printer}
+	v := &verb{form: form, op: o, target: target, printer: form.Printer, perform: form.Perform}
 	use := []string{cmp.Or(form.Name, sample.Verb(o))}
 	for _, f := range o.Input.Fields {
 		if form.isArgument(f) {

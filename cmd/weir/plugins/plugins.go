@@ -1,0 +1,87 @@
+// Package plugins contains the commands of weir plugin and weir listing that work with files, or make more than one call.
+package plugins
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"io"
+	"regexp"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/weir-store/weir/cmd/weir/output"
+	"github.com/weir-store/weir/cmd/weir/remote"
+	"github.com/weir-store/weir/cmd/weir/verbs"
+	"github.com/weir-store/weir/core/events/webhook"
+	"github.com/weir-store/weir/core/op"
+)
+
+// Commands returns the verbs of weir plugin that are not plain calls.
+func Commands(target *remote.Target) []*cobra.Command {
+	return []*cobra.Command{newStarter(target), newTest(target), newInstall(target), newRuns(target)}
+}
+
+// Listings returns the verbs of weir listing that are not plain calls.
+func Listings(target *remote.Target) []*cobra.Command {
+	return []*cobra.Command{newPublish(target), newListingInstall(target), newUpdate(target), newDownload(target), newVerify(target)}
+}
+
+func newRuns(target *remote.Target) *cobra.Command {
+	return verbs.Printing(webhook.Runs.Operation, target, func(c *cobra.Command, raw op.JSON) error {
+		w := c.OutOrStdout()
+		if !target.Output.ForPeople() {
+			return output.Show(w, target.Output, raw, webhook.Run{}.Columns()...)
+		}
+		var runs webhook.PluginRuns
+		if err := json.Unmarshal(raw, &runs); err != nil {
+			return err
+		}
+		section := func(title string, rows any, columns ...string) error {
+			if _, err := io.WriteString(w, title); err != nil {
+				return err
+			}
+			return output.Print(w, target.Output, rows, columns...)
+		}
+		if err := section("Failed before-hooks:\n", runs.BeforeFailures); err != nil {
+			return err
+		}
+		return section(fmt.Sprintf("\nRuns of after-hooks (events waiting: %d, dead: %d):\n", runs.Waiting, runs.Dead), runs.Items, webhook.Run{}.Columns()...)
+	})
+}
+
+// followUp is the runner for the second command of a verb. Its idempotency key follows from the first one, so that a retry repeats both.
+type followUp struct {
+	op.Runner
+	first   *op.Call
+	ifMatch uint64
+}
+
+// Run implements op.Runner.
+func (f followUp) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
+	call.RequestID, call.IdempotencyKey, call.IfMatch = f.first.RequestID, fmt.Sprintf("%x", sha256.Sum256([]byte(f.first.IdempotencyKey))), f.ifMatch
+	return f.Runner.Run(ctx, call)
+}
+
+// table aligns the rows that have a value. It cleans the values, since publishers choose them.
+func table(rows ...[]string) string {
+	var kept [][]string
+	for _, row := range rows {
+		if row[1] != "" {
+			kept = append(kept, []string{row[0], output.Clean(row[1])})
+		}
+	}
+	return output.Columns(kept)
+}
+
+var plainWord = regexp.MustCompile(`^[\w./:@-]+$`)
+
+// quote returns a text as one word of a shell.
+func quote(text string) string {
+	if plainWord.MatchString(text) {
+		return text
+	}
+	return "'" + strings.ReplaceAll(output.Clean(text), "'", `'\''`) + "'"
+}
