@@ -173,7 +173,7 @@ var Delete = op.NewCommand(Ops, op.Spec[DeleteInput, op.Nothing]{
 	Doc:       "The owners of an organization can delete all of its objects. A file needs only the level write.",
 	Route:     "DELETE /v1/objects/{id}",
 	Access:    op.May("delete", op.Admin, func(in DeleteInput) op.Target { return op.Object(in.ID) }).Impersonable().Confinable(),
-	Faults:    []fault.Code{fault.NotFound, fault.VersionConflict, fault.PreconditionRequired, fault.ImportedObject, fault.LegalHold},
+	Faults:    []fault.Code{fault.NotFound, fault.VersionConflict, fault.PreconditionRequired, fault.ImportedObject, fault.LegalHold, fault.HookRefused, fault.HookFailed},
 	Example:   DeleteInput{ID: sample.Object, Reason: "obsolete"},
 	Undo:      op.Reversible("object.restore"),
 	Relief:    true,

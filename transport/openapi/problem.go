@@ -31,7 +31,7 @@ func codes(o *op.Operation) []fault.Code {
 		all = append(all, fault.Maintenance)
 	}
 	if o.Kind == op.KindCommand && !o.Relief {
-		all = append(all, fault.QuotaExceeded)
+		all = append(all, fault.QuotaExceeded, fault.HookRefused, fault.HookFailed)
 	}
 	if o.Since > 1 || slices.ContainsFunc(o.Input.Fields, func(f *op.Field) bool { return f.Since > 1 }) {
 		all = append(all, fault.FeatureLevel)

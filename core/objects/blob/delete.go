@@ -24,7 +24,7 @@ var Delete = op.NewCommand(Ops, op.Spec[DeleteInput, op.Nothing]{
 		"with object.restore, unless another file has taken the key.",
 	Route:      "DELETE /v1/objects/{id}/files/{key...}",
 	Access:     op.May("update", op.Write, func(in DeleteInput) op.Target { return op.Object(in.ID) }).Impersonable().Confinable(),
-	Faults:     writeFaults,
+	Faults:     append([]fault.Code{fault.HookRefused, fault.HookFailed}, writeFaults...),
 	Example:    DeleteInput{ID: sample.Object, Key: "notes/hello.txt"},
 	Undo:       op.Reversible("object.restore"),
 	Relief:     true,
