@@ -97,7 +97,8 @@ func Open(config Config) (_ *Node, err error) {
 		return nil, err
 	}
 	n.outbound = newOutboundCalls(c, n.backend, n.tracing.tracer, n.metrics.All)
-	n.plugins = plugin.New(plugin.Config{Outbound: n.outbound.clients, Log: c.Log})
+	runs := metrics.NewPlugins(n.metrics.All, func() int { return n.plugins.Pool.Processes() })
+	n.plugins = plugin.New(plugin.Config{Outbound: n.outbound.clients, Observe: runs.Observe, Log: c.Log})
 	n.reports = newNodeReports(c, n.backend, n.metrics.Requests, n.outbound)
 	n.series = newClusterSeries(n.backend)
 	if n.federation, err = newFederation(c, n.backend, n.metrics); err != nil {
