@@ -93,11 +93,12 @@ func (i *installer) install(c *cobra.Command, runner op.Runner, call *op.Call) e
 		c.PrintErrln("warning:", output.Clean(out.Warning))
 	}
 	if out.Kind == marketplace.KindConnector {
-		in := connector.InviteInput{Name: c.Flag("name").Value.String(), AllowInternal: i.allowInternal}
-		if err := json.Unmarshal(out.Terms, &in.TermsInput); err != nil {
+		var asked marketplace.InstallInput
+		var terms connector.TermsInput
+		if err := cmp.Or(json.Unmarshal(call.Input, &asked), json.Unmarshal(out.Terms, &terms)); err != nil {
 			return err
 		}
-		return connectors.Invite(c, i.target, followUp{Runner: runner, first: call}, in)
+		return connectors.Invite(c, i.target, followUp{Runner: runner, first: call}, connector.InviteInput{Name: asked.Name, TermsInput: terms, AllowInternal: i.allowInternal})
 	}
 	if i.grantAll && len(out.Ungranted) > 0 {
 		in := integrations.UpdateInput{Input: integrations.Input{ID: out.ID}, Grants: new(slices.Concat(out.Grants, out.Ungranted))}

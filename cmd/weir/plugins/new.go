@@ -55,7 +55,7 @@ func newStarter(target *remote.Target) *cobra.Command {
 				return &failure.UsageError{Key: output.Clean(dir), Problem: "can't be created: " + cause(err), Fix: "use a folder that you can write to"}
 			}
 			for file, text := range map[string]string{integrations.ManifestFile: fmt.Sprintf(starterManifest, name), "go.mod": starterModule, "main.go": starterProgram} {
-				if err := os.WriteFile(filepath.Join(dir, file), []byte(text), 0o644); err != nil { //nolint:gosec // source code
+				if err := os.WriteFile(filepath.Join(dir, file), []byte(text), 0o644); err != nil {
 					return errors.Join(err, os.RemoveAll(dir))
 				}
 			}

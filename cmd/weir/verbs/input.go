@@ -40,6 +40,8 @@ func cleared(f *op.Field) (value, help string) {
 		return "null", "remove the value"
 	case listsTerms(f):
 		return "[]", "no types at all"
+	case f.Form == op.FormArray && f.Name == "grants" && f.Elem.Form == op.FormString:
+		return "[]", "revoke all grants"
 	}
 	return "", ""
 }

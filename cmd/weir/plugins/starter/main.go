@@ -3,7 +3,6 @@ package main
 
 import (
 	"encoding/json"
-	"log"
 	"os"
 	"strconv"
 )
@@ -13,7 +12,7 @@ func main() {
 		Items []struct{ Data map[string]json.RawMessage }
 	}
 	if err := json.NewDecoder(os.Stdin).Decode(&in); err != nil {
-		log.Fatal(err)
+		panic(err)
 	}
 	refuse := []any{}
 	for i, item := range in.Items {
@@ -26,6 +25,6 @@ func main() {
 		}
 	}
 	if err := json.NewEncoder(os.Stdout).Encode(map[string]any{"refuse": refuse}); err != nil {
-		log.Fatal(err)
+		panic(err)
 	}
 }
