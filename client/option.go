@@ -47,7 +47,8 @@ func Attempts(n int) Option {
 }
 
 // AttemptTimeout sets the timeout of one attempt. The default is 35 s. The context of a call limits
-// all attempts together. In the upload or download of a file, the timeout limits only pauses.
+// all attempts together. In the upload or download of a file, the timeout limits only pauses;
+// the upload of a plugin may pause three times as long.
 func AttemptTimeout(d time.Duration) Option {
 	return func(s *settings) error {
 		if d <= 0 {

@@ -97,6 +97,9 @@ func (q *request) sendUpload(ctx context.Context, c *Client, server string) (*op
 	}
 	u := q.upload
 	body := &attemptBody{upload: u, source: u.once, patience: c.perAttempt, silence: time.AfterFunc(c.perAttempt, func() { cancel(errStalled) })}
+	if op.Buffers(u.operation) { // a node may take 70 s to compile a package, and a retry would start again
+		body.patience *= 3
+	}
 	if u.at != nil {
 		body.source = io.NewSectionReader(u.at, u.start, u.size)
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/weir-store/weir/client"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/integrations"
 	"github.com/weir-store/weir/core/objects/blob"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/internal/sleep"
@@ -62,6 +63,27 @@ func TestUploadsHaveNoDeadlineButEnd(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestUploadOfAPluginWaitsForItsCompilation(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := open(t, &servers{script: []step{func(r *http.Request) (*http.Response, error) {
+			if _, err := io.Copy(io.Discard, r.Body); err != nil {
+				return nil, err
+			}
+			select {
+			case <-r.Context().Done():
+				t.Error("the client gave up before the node")
+				return nil, r.Context().Err()
+			case <-time.After(70 * time.Second):
+				return &http.Response{StatusCode: http.StatusCreated, Body: io.NopCloser(strings.NewReader("{}"))}, nil
+			}
+		}}}, three)
+		call := &op.Call{Op: integrations.Install.Name, Operation: integrations.Install.Operation, Input: op.JSON("{}"), Body: strings.NewReader("tar"), BodySize: 3}
+		if _, err := c.Run(t.Context(), call); err != nil {
+			t.Error(err)
+		}
+	})
 }
 
 func TestStalledDownloadLeavesItsServer(t *testing.T) {

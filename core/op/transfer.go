@@ -52,6 +52,13 @@ type Buffered struct {
 
 func (b *Buffered) setBytes(body []byte) { b.Bytes = body }
 
+// Buffers reports whether the input of an operation embeds Buffered.
+func Buffers(o *Operation) bool {
+	return reflect.PointerTo(o.Input.typ).Implements(reflect.TypeFor[buffering]())
+}
+
+type buffering interface{ setBytes(body []byte) }
+
 // Stored describes a body that a node has encrypted and stored.
 type Stored struct {
 	Backend string     `json:"backend" op:"max=2048" doc:"the backend that has the chunks"`
@@ -103,7 +110,7 @@ func (id *PartID) UnmarshalText(text []byte) error {
 func WithStored(o *Operation, in any, s *Stored) any {
 	v := reflect.New(o.Input.typ).Elem()
 	v.Set(reflect.ValueOf(in))
-	if b, ok := v.Addr().Interface().(interface{ setBytes(body []byte) }); ok {
+	if b, ok := v.Addr().Interface().(buffering); ok {
 		b.setBytes(s.Bytes)
 	} else {
 		f, _ := o.Input.Field("body")
