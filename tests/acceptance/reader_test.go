@@ -36,6 +36,13 @@ func asReader(t *testing.T, page string, c *exec.Cmd, variables ...string) *exec
 	}
 	c.Dir = t.TempDir()
 	c.Env = append([]string{"HOME=" + c.Dir, "TMPDIR=" + c.Dir, "PATH=" + dir + string(filepath.ListSeparator) + os.Getenv("PATH")}, variables...)
+	if strings.Contains(guide(t, page), "GOOS=wasip1") { // an empty cache would cost a compilation of the standard library
+		cache, err := exec.CommandContext(t.Context(), "go", "env", "GOCACHE").Output()
+		if err != nil {
+			t.Fatal(err)
+		}
+		c.Env = append(c.Env, "GOCACHE="+strings.TrimSpace(string(cache)), "GOFLAGS="+os.Getenv("GOFLAGS"), "GO_TELEMETRY_CHILD=2") // no child of go writes to HOME after the test
+	}
 	return c
 }
 

@@ -1,0 +1,46 @@
+//go:build e2e
+
+package acceptance_test
+
+import (
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+func TestPluginsGuide(t *testing.T) {
+	shareCluster(t)
+	const grant = `["before:object.write:invoice"]` + "\n"
+	out := runAndCheck(t, "plugins.md", "curl -s 127.0.0.1:8420/metrics | grep '^weir_plugin_runs'\n")
+	expect(t, out, "granted  before:object.write:invoice", "hook-refused", "refused\n", "outcome  allowed", grant, grant, "status        active", "uninstalled",
+		`weir_plugin_runs_total{hook="before",outcome="ok"} 1`)
+}
+
+func TestMarketplaceGuide(t *testing.T) {
+	shareCluster(t)
+	expect(t, runCommands(t, "marketplace.md"), "visibility      public", "PUBLISHER_ID", "status        installed", "not granted  before:object.write:invoice", "connector\n",
+		"The package is signed by this key", "origin_key", "refuses credit notes\n")
+}
+
+func TestChatExampleGuide(t *testing.T) {
+	shareCluster(t)
+	const token = "token-of-the-chat-0123456789"
+	chat := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		body, err := io.ReadAll(r.Body)
+		if err != nil || r.Header.Get("Authorization") != "Bearer "+token || !strings.HasPrefix(string(body), `{"text":"object.created: order obj_`) {
+			t.Errorf("the chat got %v, %s, %v", r.Header, body, err)
+		}
+		w.WriteHeader(http.StatusNoContent)
+	}))
+	defer chat.Close()
+	example, err := filepath.Abs("../../docs/examples/chat")
+	if err != nil {
+		t.Fatal(err)
+	}
+	out := runAndCheck(t, filepath.Join(example, "README.md"), "await evt_ weir plugin runs chat -o wide\n",
+		"EXAMPLE="+example, "CHAT_URL="+chat.URL, "CHAT_HOST=127.0.0.1", "CHAT_TOKEN="+token)
+	expect(t, out, "succeeded", "posted evt_")
+}
