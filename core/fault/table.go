@@ -151,7 +151,7 @@ var table = []Info{
 	{EvaluationLimit, 422, 0, ExitUsage, "Evaluation limit", false, "Reduce the nesting of the relation's rules, or simplify the schema or the data."},
 	{PasswordPolicy, 422, 0, ExitUsage, "Password too weak", false, "Choose another password; reasons lists everything that is wrong with this one."},
 	{InvitationDamaged, 422, 0, ExitUsage, "Invitation damaged", false, "Ask the partner to send the file again, as an attachment."},
-	{StatementInvalid, 422, 0, ExitFailure, "Invalid statement", false, "Run weir connector doctor on both sides; step names the check that failed."},
+	{StatementInvalid, 422, 0, ExitFailure, "Invalid statement", false, "For a package, check its key and download it again. For a connector, run weir connector doctor on both sides; step names the check that failed."},
 
 	{PreconditionRequired, 428, 0, ExitUsage, "Precondition required", false, "Send If-Match with the version that you read."},
 	{RateLimited, 429, 0, ExitUnavailable, "Rate limited", true, "Wait for the time in Retry-After."},
