@@ -224,6 +224,9 @@ func consistency(k op.Kind) string {
 // body returns the request body of a route; nil if it has none.
 func (b *builder) body(route *wire.Route) object {
 	if o := route.Operation; o.Intake != nil {
+		if wire.HasPackage(o) {
+			return object{"required": true, "content": object{"application/x-tar": object{"schema": bytesSchema()}}}
+		}
 		mediaType := "*/*"
 		if o.Tus {
 			mediaType = wire.TusType

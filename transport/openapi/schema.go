@@ -180,9 +180,17 @@ var formerNames = map[string]string{
 
 // nounNames names the components, by noun and Go type, whose Go names are clear only in their package.
 var nounNames = map[string]string{
-	"invoice.Line":       "InvoiceLine",
-	"plan.Limit":         "PlanLimit",
-	"subscription.Limit": "PlanLimit",
-	"usage.EventResult":  "UsageResult",
-	"usage.RecordOutput": "UsageResults",
+	"invoice.Line":        "InvoiceLine",
+	"listing.Hook":        "PluginHook",
+	"listing.Installed":   "Installation",
+	"listing.Manifest":    "PluginManifest",
+	"listing.Release":     "ListingVersion",
+	"plan.Limit":          "PlanLimit",
+	"plugin.FailureCount": "HookFailures",
+	"plugin.Hook":         "PluginHook",
+	"plugin.Manifest":     "PluginManifest",
+	"plugin.Run":          "PluginRun",
+	"subscription.Limit":  "PlanLimit",
+	"usage.EventResult":   "UsageResult",
+	"usage.RecordOutput":  "UsageResults",
 }

@@ -36,7 +36,11 @@ func Of(route *wire.Route) []Sample {
 	for _, name := range slices.Sorted(maps.Keys(headers)) {
 		curl = append(curl, "-H", Quote(name+": "+headers.Get(name)))
 	}
-	if o.Intake != nil {
+	switch {
+	case o.Intake == nil:
+	case wire.HasPackage(o):
+		curl = append(curl, "--data-binary", "@check-total.tar")
+	default:
 		curl = append(curl, "--data-binary", "@hello.txt")
 	}
 	all := []Sample{{"Shell", "curl", strings.Join(curl, " ")}, {"Go", "Go", call(o, string(input))}}

@@ -127,3 +127,6 @@ func SetOutputHeaders(h http.Header, o *op.Operation, output op.JSON) {
 		}
 	}
 }
+
+// HasPackage reports whether the bytes of an upload or a download are the package of a plugin. No link opens these.
+func HasPackage(o *op.Operation) bool { return o.Noun == "plugin" || o.Noun == "listing" }
