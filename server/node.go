@@ -51,7 +51,6 @@ type Node struct {
 	tracing     *traceExporter
 	backend     *backend
 	outbound    *outboundCalls
-	plugins     *plugin.Runtime
 	reports     *nodeReports
 	series      *clusterSeries
 	federation  *federation
@@ -97,8 +96,8 @@ func Open(config Config) (_ *Node, err error) {
 		return nil, err
 	}
 	n.outbound = newOutboundCalls(c, n.backend, n.tracing.tracer, n.metrics.All)
-	runs := metrics.NewPlugins(n.metrics.All, func() int { return n.plugins.Pool.Processes() })
-	n.plugins = plugin.New(plugin.Config{Outbound: n.outbound.clients, Observe: runs.Observe, Log: c.Log})
+	runs := metrics.NewPlugins(n.metrics.All, func() int { return n.outbound.plugins.Pool.Processes() })
+	n.outbound.plugins = plugin.New(plugin.Config{Outbound: n.outbound.clients, Observe: runs.Observe, Log: c.Log})
 	n.reports = newNodeReports(c, n.backend, n.metrics.Requests, n.outbound)
 	n.series = newClusterSeries(n.backend)
 	if n.federation, err = newFederation(c, n.backend, n.metrics); err != nil {
@@ -209,7 +208,7 @@ func (n *Node) openGateway() error {
 	services := c.People.services(oidc.New(n.outbound.clients, c.Log), n.outbound.clients, n.keys, n.federation)
 	op.Provide[objects.Cache](services, n.store.search)
 	op.Provide[oauth.Documents](services, documents.NewDocuments(n.outbound.clients))
-	op.Provide[integrations.Runtime](services, n.plugins)
+	op.Provide[integrations.Runtime](services, n.outbound.plugins)
 	g := gateway.New(gateway.Config{
 		Catalog: n.catalog, Authorizer: access.Authorizer{}, Engine: n.store.engine, Log: b.cluster, Keys: n.keys, AuditIndex: n.index, Chunks: n.store.files.chunks(),
 		Local: map[string]gateway.Local{
@@ -233,7 +232,7 @@ func (n *Node) openGateway() error {
 		Before: map[string]gateway.Before{
 			audit.Checkpoint.Name:  n.leader.signBefore,
 			system.RaiseLevel.Name: b.checkRaiseLevel,
-			webhook.Runs.Name:      func(ctx context.Context, _ any) (bool, error) { return n.plugins.Flush(ctx) },
+			webhook.Runs.Name:      func(ctx context.Context, _ any) (bool, error) { return n.outbound.plugins.Flush(ctx) },
 			ratelimit.Set.Name:     ratelimit.CheckOperation(n.catalog),
 		},
 		Streams:         map[*op.Operation]gateway.Stream{system.Backup.Operation: n.backups.Prepare},
@@ -248,9 +247,9 @@ func (n *Node) openGateway() error {
 	if err := g.MissingService(); err != nil {
 		return fmt.Errorf("%w: %w", ErrIncomplete, err)
 	}
-	n.plugins.Store = g
+	n.outbound.plugins.Store = g
 	sender := n.federation.open(g, connector.NewKeys(n.keys), n.outbound.clients)
-	b.open(g, runner.New(g, c.Log, append(n.leader.tasks(g, n.catalog, n.plugins), n.epochs.open(g, c), sender)...))
+	b.open(g, runner.New(g, c.Log, append(n.leader.tasks(g, n.catalog, n.outbound.plugins), n.epochs.open(g, c), sender)...))
 	return nil
 }
 
@@ -306,7 +305,7 @@ func (n *Node) startBackground() {
 	n.background.Go(func() { n.series.recorder.Run(ctx) })
 	n.background.Go(func() { n.store.preloader.run(ctx, gateway.SealerOf(n.backend.gateway)) })
 	n.background.Go(func() { n.store.files.collect(ctx) })
-	n.background.Go(func() { n.plugins.Run(ctx) })
+	n.background.Go(func() { n.outbound.plugins.Run(ctx) })
 	n.background.Go(func() { n.newScheduler().Run(ctx) })
 	if n.config.GossipListen != "" {
 		n.background.Go(func() { n.limits.run(ctx) })
@@ -368,7 +367,7 @@ func (n *Node) Close(ctx context.Context) error {
 	n.backups.Close()
 	err := n.http.shutdown(ctx, n.calls)
 	n.background.Wait()
-	n.plugins.Pool.Close()
+	n.outbound.plugins.Pool.Close()
 	n.store.search.Close()
 	n.backend.gateway.Close()
 	err = errors.Join(err, n.index.Close(), n.backend.cluster.Close())

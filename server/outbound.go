@@ -13,6 +13,7 @@ import (
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/worker/circuit"
 	"github.com/weir-store/weir/worker/outbound"
+	"github.com/weir-store/weir/worker/plugin"
 )
 
 // outboundCalls configures the HTTP clients for destinations outside of the cluster, with
@@ -22,6 +23,8 @@ type outboundCalls struct {
 	backend  *backend
 	circuits circuit.Board
 	clients  outbound.Config
+	// plugins runs the programs of plugins, which call out through clients.
+	plugins *plugin.Runtime
 }
 
 func newOutboundCalls(c *Config, b *backend, tracer trace.Tracer, metrics prometheus.Registerer) *outboundCalls {
