@@ -49,6 +49,7 @@ var (
 		"queue.purge":             "it frees space",
 		"queue.discard":           "it frees space",
 		"impersonation.stop":      "it ends the impersonation",
+		"plugin.uninstall":        "it ends a plugin, and frees space",
 		"erasure.cancel":          "it prevents the loss of data",
 	}
 )

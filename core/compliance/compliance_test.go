@@ -1,6 +1,7 @@
 package compliance_test
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"slices"
@@ -12,11 +13,13 @@ import (
 
 	"github.com/weir-store/weir/core/auth"
 	"github.com/weir-store/weir/core/compliance"
+	"github.com/weir-store/weir/core/connector/marketplace"
 	"github.com/weir-store/weir/core/deployments"
 	"github.com/weir-store/weir/core/events/webhook"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/flow"
 	"github.com/weir-store/weir/core/identity/apikey"
+	"github.com/weir-store/weir/core/integrations"
 	"github.com/weir-store/weir/core/notifications/rule"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
@@ -44,6 +47,7 @@ type store struct {
 	scope, child, archive urn.ID
 	note, gone, restored  urn.ID
 	kept, secret          urn.ID
+	plugin, listing       urn.ID
 	// told is the tuple that allows ann to read the note.
 	told urn.ID
 }
@@ -90,6 +94,7 @@ func newStore(t *testing.T) *store {
 	must(t, alice, scheduling.Create, scheduling.CreateInput{Settings: scheduling.Settings{Name: "daily", Timing: scheduling.Timing{Cron: "@daily"}}, Job: report})
 	s.secret = must(t, alice, secrets.Create, secrets.CreateInput{Name: "db", Value: "one"}).ID
 	must(t, alice, secrets.Grant, secrets.GrantInput{Input: secrets.Input{ID: s.secret}, HolderID: "bob"})
+	s.extend()
 	asked := must(t, s.As(""), auth.Register, auth.RegisterInput{Email: "ann@example.com", Password: "Correct-Horse-7"})
 	must(t, s.As(""), auth.Verify, auth.VerifyInput{Token: asked.Token})
 	return s
@@ -102,6 +107,25 @@ func must[In, Out any](t *testing.T, as op.Runner, c op.Command[In, Out], in In)
 		t.Fatalf("%s: %v", c.Name, err)
 	}
 	return out
+}
+
+// extend publishes a listing, and installs it as an active plugin.
+func (s *store) extend() {
+	s.t.Helper()
+	body := testkit.BodyOf(marketplace.Publish.Name)
+	published := testkit.Call(s.t, s.Admin(), op.Call{Op: marketplace.Publish.Name, Body: bytes.NewReader(body), BodySize: int64(len(body))}, map[string]any{})
+	s.listing = urn.ID(published["id"].(string))
+	s.plugin = must(s.t, s.Admin(), marketplace.Install, marketplace.InstallInput{Input: marketplace.Input{ID: s.listing}}).ID
+	must(s.t, s.Admin(), integrations.Update, integrations.UpdateInput{Input: integrations.Input{ID: s.plugin}, Grants: &[]string{"before:object.write"}})
+	must(s.t, s.Admin(), integrations.Activate, integrations.Input{ID: s.plugin})
+}
+
+func (s *store) editPlugin(change func(*integrations.Row)) {
+	edit(s, state.Key(integrations.Space, s.plugin), func(v state.View) (*integrations.Row, bool) { return integrations.Find(v, s.plugin) }, change)
+}
+
+func (s *store) editListing(change func(*marketplace.Row)) {
+	edit(s, state.Key(marketplace.Space, s.listing), func(v state.View) (*marketplace.Row, bool) { return marketplace.Find(v, s.listing) }, change)
 }
 
 // rule binds a rule to an unused object type.
@@ -240,6 +264,18 @@ func TestPlantedDefects(t *testing.T) {
 		{"an agent without a key", "agent_integrity", "exactly one key", func(s *store) {
 			edit(s, state.Key(key.Principal, "bob"), func(v state.View) (*principal, bool) { return findPrincipal(v, "bob") }, func(p *principal) { p.UserID = "alice" })
 		}},
+		{"a grant that the manifest lacks", "plugin_integrity", "its manifest does not ask for", func(s *store) {
+			s.editPlugin(func(p *integrations.Row) { p.Grants = append(p.Grants, "object.delete") })
+		}},
+		{"a hook of a suspended plugin", "plugin_integrity", "before-hooks in effect differ", func(s *store) {
+			s.editPlugin(func(p *integrations.Row) { p.Status = integrations.Suspended })
+		}},
+		{"a listing without a version", "listing_integrity", "it lacks a version", func(s *store) {
+			s.editListing(func(l *marketplace.Row) { l.Published++ })
+		}},
+		{"a public listing that lists omit", "listing_integrity", "lists do not show it", func(s *store) {
+			s.editListing(func(l *marketplace.Row) { l.Visibility = marketplace.Public })
+		}},
 		{"a change without a trace", "trace_coverage", "the audit trail has no entry for it", func(s *store) {
 			edit(s, state.Key(key.ObjectVersion, s.note, uint64(2)), s.version(s.note, 2), func(x *objects.Version) { x.CreatedAt++ })
 		}},
@@ -355,7 +391,7 @@ func TestReport(t *testing.T) {
 		t.Fatalf("%+v, %v", r, err)
 	}
 	for _, l := range r.Layers {
-		if want := l.Number <= 11 || l.Number >= 13; l.Present != want || (l.Operations > 0) != want {
+		if !l.Present || l.Operations == 0 {
 			t.Errorf("%+v", l)
 		}
 	}
@@ -371,7 +407,7 @@ func TestReport(t *testing.T) {
 			t.Errorf("space %s is in layer %q, which the report does not have", s.Name, s.Layer)
 		}
 	}
-	for _, want := range []string{"no violations found", "passed", "not_applicable", "version_integrity", "tenancy", "Registry: "} {
+	for _, want := range []string{"no violations found", "passed", "plugin_integrity", "version_integrity", "tenancy", "Registry: "} {
 		if !strings.Contains(r.Text, want) {
 			t.Errorf("the text does not say %q:\n%s", want, r.Text)
 		}

@@ -250,7 +250,7 @@ func (q *referenceQuery) membershipLevel(m *tenancy.Membership, p *tenancy.Proje
 		}
 		return min(p.Level, m.Role.Cap())
 	}
-	for h := home; h.ParentID != "" && h.Inherits(); {
+	for h := home; h.ParentID != "" && tenancy.Inherits(h); {
 		if h, ok = tenancy.Find(q, h.ParentID); !ok || !h.Shares() {
 			return op.None
 		}

@@ -16,7 +16,7 @@ var (
 )
 
 // AddPlugin creates the principal of a plugin. The two have the same UUID. In an organization it becomes a guest, which has no
-// access to any content.
+// access to any content. It keeps its display name, so that a new name of the plugin is one change that can be rolled back.
 func AddPlugin(tx *op.Tx, plugin, org urn.ID, name string) *fault.Fault {
 	p, f := Add(tx, Principal{ID: plugin.WithPrefix(urn.PrefixService), Kind: KindPlugin, DisplayName: name, OrgID: org, PluginID: plugin})
 	if f != nil {
@@ -25,17 +25,12 @@ func AddPlugin(tx *op.Tx, plugin, org urn.ID, name string) *fault.Fault {
 	return p.admit(tx)
 }
 
-// SetPlugin sets the display name of a plugin's principal, or archives it.
-func SetPlugin(tx *op.Tx, id urn.ID, name string, ended bool) {
-	p, _ := Find(tx, id)
-	switch before := *p; {
-	case p.Lifecycle == Archived:
-	case ended:
+// ArchivePlugin archives the principal of a plugin.
+func ArchivePlugin(tx *op.Tx, id urn.ID) {
+	if p, _ := Find(tx, id); p.Lifecycle != Archived {
+		before := *p
 		p.setLifecycle(Archived, tx.Time())
 		p.change(tx, "lifecycle_change", before, fault.Member{Name: "lifecycle", Value: Archived})
-	case p.DisplayName != name:
-		p.DisplayName = name
-		p.change(tx, "update", before)
 	}
 }
 

@@ -3,6 +3,7 @@ package integrations
 import (
 	"cmp"
 
+	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/session"
@@ -35,7 +36,7 @@ func (p *Row) visible(v *op.View) bool {
 	if !p.inCall(v) {
 		return false
 	}
-	return v.Caller.Holds(op.Administer) || p.OrgID != "" && v.Decide("read", op.Read, op.Scope(p.OrgID)).Allowed
+	return v.Caller.Holds(op.Administer) || p.OrgID != "" && owned.Decide(v, "read", op.Right{Target: op.Scope(p.OrgID), Level: op.Read, Member: true}).Allowed
 }
 
 func target(id urn.ID) op.Target { return op.Target{Entity: Entity, ID: id} }

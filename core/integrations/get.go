@@ -74,7 +74,7 @@ type Input struct {
 	ID urn.ID `json:"id" op:"path,id=plg" doc:"ID of the plugin"`
 }
 
-const seenBy = "its managers; with only name, status and hooks, the members of its organization and cluster administrators"
+const seenBy = "its managers; with only name, status and hooks, the members of its organization except guests, and cluster administrators"
 
 // Get returns a plugin.
 var Get = op.NewQuery(Ops, op.Spec[Input, Plugin]{

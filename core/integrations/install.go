@@ -146,7 +146,9 @@ func (in *Installation) plan(v *op.View) (p, before *Row, err error) {
 	p.Source = Source{Manifest: m, Digest: in.Package.Digest, ListingID: in.ListingID, ListingVersion: in.ListingVersion}
 	p.Name, p.Grants = cmp.Or(in.Name, p.Name, m.Name), sorted(slices.DeleteFunc(slices.Clone(p.Grants), func(g string) bool { return !m.asksFor(g) }))
 	p.Secrets = maps.Clone(p.Secrets)
-	maps.DeleteFunc(p.Secrets, func(name string, _ urn.ID) bool { return !m.hasSecret(name) })
+	for _, name := range slices.DeleteFunc(slices.Sorted(maps.Keys(p.Secrets)), m.hasSecret) {
+		delete(p.Secrets, name)
+	}
 	var f *fault.Fault
 	if p.Config, f = merge(m.Config, p.Config, in.Config); f == nil {
 		f = p.checkName(v)

@@ -7,7 +7,6 @@ import (
 	"reflect"
 
 	"github.com/weir-store/weir/core/fault"
-	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/personal"
@@ -139,9 +138,7 @@ func (p *Row) save(tx *op.Tx, action string, before *Row) {
 	if r.After = new(*p); before != nil {
 		r.Before = before
 	}
-	if tx.Record(r); before != nil {
-		identity.SetPlugin(tx, p.PrincipalID(), p.Name, p.Status == Uninstalled)
-	}
+	tx.Record(r)
 }
 
 // Entry returns an audit entry about the plugin, without its states.

@@ -2,6 +2,7 @@ package integrations
 
 import (
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/objects/blob"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/registry/contract"
@@ -88,6 +89,7 @@ func (p *Row) uninstall(tx *op.Tx) {
 	incidents.Delete(tx.Tx, incidents.Key(p.ID))
 	p.Status, p.Ref = Uninstalled, ""
 	p.save(tx, ActionUninstall, &before)
+	identity.ArchivePlugin(tx, p.PrincipalID())
 }
 
 // Inherited reports whether the cluster is a copy, and the plugin was activated in its original. Its after-hooks do not run then.

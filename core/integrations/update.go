@@ -10,7 +10,6 @@ import (
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
-	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/registry/contract"
 	"github.com/weir-store/weir/core/slicesx"
@@ -134,6 +133,5 @@ func revert(tx *op.Tx, p, was *Row) error {
 	}
 	p.Settings = was.Settings
 	p.put(tx)
-	identity.SetPlugin(tx, p.PrincipalID(), p.Name, false)
 	return nil
 }

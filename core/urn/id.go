@@ -42,6 +42,8 @@ const (
 	PrefixFactor      = "mfa"
 	PrefixOutbox      = "out"
 	PrefixJob         = "job"
+	PrefixPlugin      = "plg"
+	PrefixListing     = "lst"
 	// PrefixImpersonation is the prefix of impersonations.
 	PrefixImpersonation = "imp"
 	// PrefixNotification is the prefix of outgoing messages.

@@ -12,7 +12,7 @@ import (
 type Listing struct {
 	Row
 	PublisherName string    `json:"publisher_name" doc:"the display name of the publisher, which is not unique"`
-	KeyWords      string    `json:"key_words,omitempty" doc:"the six words of origin_key; compare them with those of the origin"`
+	KeyWords      string    `json:"key_words,omitempty" doc:"the six words of origin_key; compare them with the words that the origin shows"`
 	Installs      uint64    `json:"installs" doc:"the number of principals that have installed it"`
 	Reviews       uint64    `json:"reviews" doc:"the number of reviews that count"`
 	Rating        op.Value  `json:"rating,omitempty" doc:"the average of their ratings, a number from 1 to 5"`
@@ -30,7 +30,7 @@ func (l Listing) ETagVersion() uint64 { return l.Version }
 func (l *Row) show(v *op.View, withVersions bool) Listing {
 	t := tallyOf(v.Now, l.ID)
 	out := Listing{Row: *l, KeyWords: wordsOf(l.OriginKey), Installs: t.Installs, Reviews: t.Reviews, Rating: t.average()}
-	if p, ok := identity.Find(v.Now, l.PublisherID); ok {
+	if p, ok := identity.Find(v, l.PublisherID); ok {
 		out.PublisherName = p.DisplayName
 	}
 	if !withVersions {

@@ -13,7 +13,7 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
-// card is what a search reads of a listing that is not archived. The table is ordered by rank, so a search scans it without lookups.
+// card has the searchable fields of a listing that is not archived. The table is ordered by rank, so a search scans it without lookups.
 type card struct {
 	// Section is empty for a public listing, and otherwise its publisher.
 	Section  urn.ID `cbor:"1,keyasint,omitempty"`
@@ -78,7 +78,7 @@ func (in *ListInput) after() (*card, *fault.Fault) {
 // maxScan is the number of public listings that one page covers at most.
 const maxScan = 20_000
 
-// List returns the public listings and those of the caller.
+// List returns the public listings and the caller's own.
 var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Listing]]{
 	Name: "list", Summary: "List the public listings and your own, most installed first.", Route: "GET /v1/listings",
 	Doc:    "Archived listings are omitted. The order and the counts are always the current ones.",

@@ -23,7 +23,7 @@ var Ops = &op.Set{Noun: Entity, Group: "Extensions", Short: "Publish and install
 // The entities of audit entries. Only listings have events.
 const (
 	Entity = "listing"
-	// EntityVersion is the entity of statements, and EntityInstaller that of reviews and of the use of terms.
+	// EntityVersion is the entity of statements, and EntityInstaller is the entity of reviews and of uses of terms.
 	EntityVersion   = "listing_version"
 	EntityInstaller = "listing_installer"
 )
@@ -37,7 +37,7 @@ const (
 // Since is the feature level of listings.
 const Since = integrations.Since
 
-const prefix = "lst"
+const prefix = urn.PrefixListing
 
 // The visibilities and the statuses of a listing.
 const (
@@ -76,7 +76,7 @@ type Row struct {
 }
 
 func space(id uint16, name string, volatile bool) key.Space {
-	return key.Declare(key.Space{ID: id, Layer: "connector", Name: name, Volatile: volatile})
+	return key.Declare(key.Space{ID: id, Layer: "connectors", Name: name, Volatile: volatile})
 }
 
 // Space is the key space of the listings.

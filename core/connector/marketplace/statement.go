@@ -78,7 +78,8 @@ type DownloadInput struct {
 // Download returns a package with its statement.
 var Download = op.NewDownload(Ops, op.Spec[DownloadInput, op.Raw]{
 	Name: "download", Summary: "Download the package of a listing, signed by the log key of this cluster.", Route: "GET /v1/listings/{id}/package",
-	Doc:     "The tar archive has statement.json in addition. Another cluster publishes it with the log key, which audit.keys shows.",
+	Doc: "The tar archive has statement.json in addition. Another cluster publishes it with the log key, which audit.keys shows. " +
+		"The proof always leads to the newest checkpoint.",
 	Access:  op.Anyone("read").InHandler(seenBy, fault.NotFound),
 	Faults:  []fault.Code{fault.PreconditionFailed, fault.InvalidTransition, fault.DataDamaged, fault.DependencyUnavailable, fault.RateLimited},
 	Example: DownloadInput{Input: Input{example.ID}}, Cost: 10,

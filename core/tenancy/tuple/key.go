@@ -105,6 +105,8 @@ func exists(v state.View, c *op.Catalog, id urn.ID) bool {
 	case urn.PrefixUser, urn.PrefixService:
 		_, ok := identity.Find(v, id)
 		return ok
+	case urn.PrefixPlugin, urn.PrefixListing: // they take no relationships, and an attempt must not reveal a private one
+		return false
 	}
 	if c == nil {
 		return false
