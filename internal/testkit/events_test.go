@@ -10,6 +10,7 @@ import (
 
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/connector/marketplace"
 	"github.com/weir-store/weir/core/deployments"
 	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/fault"
@@ -45,8 +46,8 @@ func TestEntriesHaveEventTypes(t *testing.T) {
 		}
 	})
 	for _, entity := range catalog.Entities() {
-		// The rollback of a move is object.stage_changed, and a deployment cannot be restored.
-		if entity.Name != flow.EntityStage && entity.Name != deployments.Entity && !events.CheckType(entity.Name+".restored") {
+		// The rollback of a move is object.stage_changed, and deployments and listings cannot be restored.
+		if !slices.Contains([]string{flow.EntityStage, deployments.Entity, marketplace.Entity}, entity.Name) && !events.CheckType(entity.Name+".restored") {
 			t.Errorf("the rollback of a %s has no event type", entity.Name)
 		}
 	}

@@ -43,6 +43,8 @@ system notification.create_many {$request}
 una notification.list {} ntf=items.0.id
 una connector.invite {"org_id":"$org","send":["note"]} con=id
 una job.enqueue {"queue":"reports","name":"render","scope_id":"$scp"} job=id
+root principal.permit {"id":"$una","permission":"plugin.install"}
+una@org plugin.install {} plg=id
 root plan.set {"name":"pro","currency":"EUR","prices":[{"amount":900}]}
 root subscription.set {"id":"$org","plan":"pro"}
 root usage.record {"id":"$org","events":[{"metric":"emails","amount":1,"key":"$obj"}]}
@@ -55,7 +57,7 @@ func (p *scenarioStore) tenant() map[string]string {
 	p.script(tenantScript)
 	created := audit.EntriesInput{Filter: audit.Filter{TargetID: urn.ID(p.names["obj"]), Action: "update"}}
 	ids := map[string]string{"aud": string(must(p.t, p.Admin(), audit.Entries.Call, created).Items[0].ID)}
-	for name := range strings.FieldsSeq("job con evt ntf org mem pat obj scp prj tup shr inv rul bnd reg") {
+	for name := range strings.FieldsSeq("plg job con evt ntf org mem pat obj scp prj tup shr inv rul bnd reg") {
 		ids[p.names[name][:3]] = p.names[name]
 	}
 	for _, k := range record.Kinds() {
@@ -93,6 +95,10 @@ func TestIsolation(t *testing.T) {
 			if w.header = strings.HasSuffix(caller, "header"); w.header {
 				w.as = inOrg{p.runner("una"), urn.ID(w.own["org"])}
 				delete(w.foreign, "pat")
+			}
+			if caller != "privileged header" { // cluster administrators see all listings
+				p.must(parse(`root listing.publish {} lst=id`))
+				w.foreign["lst"] = p.names["lst"]
 			}
 			if caller == "guest" { // the restriction must not reveal what exists in the organization itself
 				p.must(parse(`una org.add_member {"id":"$org","usr_id":"$otto","role":"guest"}`))

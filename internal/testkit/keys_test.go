@@ -46,7 +46,7 @@ func TestKeysOfACreate(t *testing.T) {
 }
 
 // Files add no read to the calls for other objects. A get includes one read of the row that counts the redaction rules,
-// and a write two of the row of the sealing; both are cached.
+// and a write two each of the rows of the sealing and of the before-hooks; all are cached.
 func TestReadsOfAnObjectWithoutFiles(t *testing.T) {
 	t.Parallel()
 	engine := &testkit.Reads{Engine: memdb.New()}
@@ -57,7 +57,7 @@ func TestReadsOfAnObjectWithoutFiles(t *testing.T) {
 		op   string
 		in   map[string]any
 		most int64
-	}{{"object.create", in, 31}, {"object.update", map[string]any{"id": id, "data": in}, 27}, {"object.get", map[string]any{"id": id}, 16}} {
+	}{{"object.create", in, 33}, {"object.update", map[string]any{"id": id, "data": in}, 29}, {"object.get", map[string]any{"id": id}, 16}} {
 		engine.N.Store(0)
 		if testkit.Call(t, alice, op.Call{Op: c.op}, c.in); engine.N.Load() > c.most {
 			t.Errorf("%s reads %d rows, want at most %d", c.op, engine.N.Load(), c.most)

@@ -39,6 +39,9 @@ func TestEachQueryKnowsThePast(t *testing.T) {
 		if o.Name == "oauth.register" { // it reads no state, and each result has a new salt
 			return
 		}
+		if o.Name == "listing.download" { // its proof always leads to the newest checkpoint
+			return
+		}
 		p := play(t, testkit.New(t), seed, sc)
 		for _, name := range []string{"alice", "bob", "zoe"} {
 			if p.tokens[name] == "" {

@@ -1,6 +1,7 @@
 package testkit_test
 
 import (
+	"bytes"
 	"context"
 	"crypto/hmac"
 	"crypto/sha1" //nolint:gosec // what authenticator apps compute
@@ -197,19 +198,23 @@ func (p *scenarioStore) run(x step, key string) (*op.Reply, error) {
 	return reply, err
 }
 
-// withBody adds six bytes to a call that takes a body.
+// withBody adds a valid body to a call that takes one.
 func withBody(c *op.Call) *op.Call {
 	if o, ok := catalog.Lookup(c.Op); ok && o.Intake != nil {
-		c.Body, c.BodySize = strings.NewReader("hello\n"), 6
+		body := testkit.BodyOf(c.Op)
+		c.Body, c.BodySize = bytes.NewReader(body), int64(len(body))
 	}
 	return c
 }
 
-// runner returns a runner for a caller in the scenario.
+// runner returns a runner for a caller in the scenario. CALLER@NAME names an organization in the header.
 func (p *scenarioStore) runner(as string) op.Runner {
 	p.t.Helper()
 	if as == "system" {
 		return p.Gateway.System()
+	}
+	if caller, org, ok := strings.Cut(as, "@"); ok {
+		return inOrg{p.runner(caller), urn.ID(p.names[org])}
 	}
 	if p.tokens[as] == "" {
 		p.tokens[as] = p.key(as)

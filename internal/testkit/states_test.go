@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/audit/reads"
 	"github.com/weir-store/weir/core/auth"
 	"github.com/weir-store/weir/core/connector"
+	"github.com/weir-store/weir/core/connector/marketplace"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
@@ -28,6 +29,7 @@ var timeless = map[string]string{
 	audit.EntityJob:           "its body lists the jobs, and is verified there",
 	registry.EntityKind:       "a kind is defined once and never changed",
 	connector.EntityStatement: "its body is stored beside the entry, and is verified there",
+	marketplace.EntityVersion: "its body is the statement of a package, and is verified there",
 	reads.EntityBatch:         "its body lies beside the entry, and is held against it there",
 }
 
