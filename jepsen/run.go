@@ -18,6 +18,7 @@ import (
 	"github.com/weir-store/weir/jepsen/files"
 	"github.com/weir-store/weir/jepsen/history"
 	"github.com/weir-store/weir/jepsen/nemesis"
+	"github.com/weir-store/weir/jepsen/plugins"
 	"github.com/weir-store/weir/jepsen/queue"
 	"github.com/weir-store/weir/jepsen/release"
 	"github.com/weir-store/weir/jepsen/retention"
@@ -179,7 +180,7 @@ func remainingTrail(ctx context.Context, c *workload.Cluster, say func(format st
 	return trail
 }
 
-// Workloads returns all workloads.
+// Workloads returns the default workloads.
 func Workloads() []workload.Workload {
 	return []workload.Workload{
 		&workload.Register{}, &workload.Access{}, workload.Owners(), workload.Pairs(), &workload.Grants{},
@@ -189,9 +190,12 @@ func Workloads() []workload.Workload {
 	}
 }
 
+// Optional returns the workloads that run only if they are named.
+func Optional() []workload.Workload { return []workload.Workload{&plugins.Workload{}} }
+
 // loads returns the workloads of the run.
 func (c *Config) loads() (chosen []workload.Workload, err error) {
-	all := Workloads()
+	all := append(Workloads(), Optional()...)
 	for _, name := range c.Workloads {
 		i := slices.IndexFunc(all, func(w workload.Workload) bool { return w.Name() == name })
 		if i < 0 {
@@ -200,7 +204,7 @@ func (c *Config) loads() (chosen []workload.Workload, err error) {
 		chosen = append(chosen, all[i])
 	}
 	if len(chosen) == 0 {
-		chosen = all
+		chosen = Workloads()
 	}
 	if c.Sealed {
 		chosen = slices.Insert(chosen, 0, workload.Workload(&retention.Workload{}))

@@ -1,0 +1,70 @@
+package model
+
+import (
+	"fmt"
+
+	"github.com/anishathalye/porcupine"
+
+	"github.com/weir-store/weir/jepsen/history"
+)
+
+// PluginCall is a kind of call in an organization with two plugins. One refuses all invoices while it is active, and the other
+// creates a receipt for each order.
+type PluginCall string
+
+// The calls. CountLast is a count after the plugin has had the time for all orders.
+const (
+	ActivatePlugin PluginCall = "activate"
+	SuspendPlugin  PluginCall = "suspend"
+	CreateInvoice  PluginCall = "invoice"
+	CreateOrder    PluginCall = "order"
+	CountReceipts  PluginCall = "count"
+	CountLast      PluginCall = "last count"
+)
+
+// PluginInput is a call in an organization.
+type PluginInput struct {
+	Org  string     `json:"org"`
+	Call PluginCall `json:"call"`
+}
+
+// PluginOutput is the response to a PluginInput.
+type PluginOutput struct {
+	// Refused reports that the plugin has refused an invoice.
+	Refused  bool `json:"refused,omitempty"`
+	Receipts int  `json:"receipts,omitempty"`
+	// Waiting is the number of orders whose run has failed and will be repeated. They may have a receipt.
+	Waiting int `json:"waiting,omitempty"`
+}
+
+type plugins struct {
+	Active bool
+	Orders int
+}
+
+// Plugins is the model of an organization: an invoice is refused exactly while the plugin is active, and there are never more
+// receipts than orders, and finally as many.
+func Plugins() porcupine.Model {
+	return machine(plugins{}, func(in PluginInput) string { return in.Org }, stepPlugins,
+		func(in PluginInput, r result[PluginOutput]) string {
+			return fmt.Sprintf("%s: %s %+v", in.Call, r.Outcome, r.Out)
+		})
+}
+
+func stepPlugins(s plugins, in PluginInput, r result[PluginOutput]) (bool, plugins) {
+	if r.Outcome == history.Nothing {
+		return true, s
+	}
+	valid := true
+	switch in.Call {
+	case ActivatePlugin, SuspendPlugin:
+		s.Active = in.Call == ActivatePlugin
+	case CreateInvoice:
+		valid = r.Out.Refused == s.Active
+	case CreateOrder:
+		s.Orders++
+	case CountReceipts, CountLast:
+		valid = r.Out.Receipts <= s.Orders && (in.Call != CountLast || r.Out.Receipts+r.Out.Waiting >= s.Orders)
+	}
+	return r.Outcome == history.Unknown || r.Outcome == history.OK && valid, s
+}
