@@ -22,6 +22,8 @@ var (
 	dir     string
 )
 
+const smallReserve = "WEIR_RESERVE_BYTES=1048576"
+
 func TestMain(m *testing.M) {
 	flag.Parse()
 	if testing.Short() {
@@ -47,7 +49,7 @@ func run(m *testing.M, options nemesis.Options) (err error) {
 	if options.Failpoints {
 		tags = []string{"failpoints"}
 	}
-	options.Dir, options.Nodes, options.Env = dir, 3, []string{"WEIR_RESERVE_BYTES=1048576"} // the reserve is searched too
+	options.Dir, options.Nodes, options.Env = dir, 3, []string{smallReserve} // the reserve is searched too
 	if options.Binary, err = built.Weir(dir, tags...); err != nil {
 		return err
 	}

@@ -40,6 +40,8 @@ const beginning = 8
 var (
 	// memberOf matches a secret in JSON by the name of its member.
 	memberOf = regexp.MustCompile(`"(\w*token|secret|client_secret|\w*password)" ?: ?"([^"\\]{12,})"`)
+	// secretID matches the ID of a secret, which a plugin stores under a name such as token.
+	secretID = regexp.MustCompile(`^sec_[0-9a-f]{32}$`)
 	// recovery matches recovery codes.
 	recovery = regexp.MustCompile(`"recovery_codes":\[([^\]]*)\]`)
 	// identified matches a secret after its id, which is not secret.
@@ -93,7 +95,9 @@ func (s *secrets) said(r *http.Request, body []byte) {
 		return
 	}
 	for _, m := range memberOf.FindAllSubmatch(body, -1) {
-		s.add(string(m[1])+" of "+r.URL.Path, string(m[2]))
+		if !secretID.Match(m[2]) {
+			s.add(string(m[1])+" of "+r.URL.Path, string(m[2]))
+		}
 	}
 	if m := recovery.FindSubmatch(body); m != nil {
 		for code := range strings.SplitSeq(string(m[1]), ",") {

@@ -63,3 +63,17 @@ func ratiosInTurn(rounds, count int, rate func(i int) float64) (summaries []stri
 	}
 	return summaries
 }
+
+// compareCreates logs the rate of creates in the second cluster relative to the first.
+func compareCreates(t *testing.T, rigs []*rig, tokens []string, rounds int) {
+	t.Helper()
+	for i, r := range rigs {
+		measureWith(t, r, 16, time.Second, tokens[i], "POST", benchNote, "/v1/objects") // warms up
+	}
+	for _, clients := range []int{1, 16, 64} {
+		ratios := ratiosInTurn(rounds, len(rigs), func(i int) float64 {
+			return measureWith(t, rigs[i], clients, time.Second, tokens[i], "POST", benchNote, "/v1/objects").PerSecond()
+		})
+		t.Logf("%2d clients: %s", clients, ratios[1])
+	}
+}

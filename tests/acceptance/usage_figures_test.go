@@ -67,15 +67,7 @@ func TestQuotaRates(t *testing.T) {
 			if kind == "limited" {
 				rigs[1].subscribe(t, org)
 			}
-			for i, r := range rigs {
-				measureWith(t, r, 16, time.Second, tokens[i], "POST", benchNote, "/v1/objects") // warms up
-			}
-			for _, clients := range []int{1, 16, 64} {
-				ratios := ratiosInTurn(*quotaRounds, len(rigs), func(i int) float64 {
-					return measureWith(t, rigs[i], clients, time.Second, tokens[i], "POST", benchNote, "/v1/objects").PerSecond()
-				})
-				t.Logf("%2d clients: %s", clients, ratios[1])
-			}
+			compareCreates(t, rigs, tokens, *quotaRounds)
 			if org != "" && quotaOf(rigs[1].until(t, 200, 0, "GET", org+"/quotas", ""), "stored_objects")["used"] == 0.0 {
 				t.Error("the objects do not count for the organization")
 			}
