@@ -228,86 +228,89 @@ func TestEachLayerIsChecked(t *testing.T) {
 	}
 }
 
+// defects are damaged rows, with the check that must report each and a part of its report.
+var defects = []struct {
+	name, check, want string
+	damage            func(s *store)
+}{
+	{"a principal without its entry", "registry_completeness", "refers to the registry entry", func(s *store) {
+		edit(s, state.Key(key.Principal, "alice"), func(v state.View) (*principal, bool) { return findPrincipal(v, "alice") }, func(p *principal) { p.EntryID = "reg_01890a5d0c1e7000a000000000000099" })
+	}},
+	{"E0.2 a changed entry", "trace_integrity", "entry 5", func(s *store) {
+		s.tamper(5)
+	}},
+	{"an object of nobody's", "isolation_integrity", "its owner ghost does not exist", func(s *store) {
+		edit(s, objectKey(s.note), s.header(s.note), func(h *objects.Header) { h.OwnerID = "ghost" })
+	}},
+	{"a membership that lies about its place", "isolation_integrity", "as the scopes above its own", func(s *store) {
+		m := tenancy.Held(s.view(), s.child, "bob")[0]
+		m.Above = nil
+		s.put(state.Key(key.Membership, "bob", s.child, m.ID), m)
+	}},
+	{"a scope that lies about its depth", "scope_boundaries", "recorded depth is 7", func(s *store) {
+		edit(s, state.Key(key.Scope, s.child), func(v state.View) (*tenancy.Header, bool) { return tenancy.Find(v, s.child) }, func(h *tenancy.Header) { h.Depth = 7 })
+	}},
+	{"a token in a name", "secret_hygiene", "contains what looks like a secret", func(s *store) {
+		edit(s, state.Key(key.Scope, s.scope), func(v state.View) (*tenancy.Header, bool) { return tenancy.Find(v, s.scope) }, func(h *tenancy.Header) { h.Name = s.Root })
+	}},
+	{"a deleted object without its tombstone", "tombstone_integrity", "has 0 open tombstones", func(s *store) {
+		edit(s, objectKey(s.note), s.header(s.note), func(h *objects.Header) { h.Lifecycle = objects.Tombstoned })
+	}},
+	{"an agent without a key", "agent_integrity", "exactly one key", func(s *store) {
+		edit(s, state.Key(key.Principal, "bob"), func(v state.View) (*principal, bool) { return findPrincipal(v, "bob") }, func(p *principal) { p.UserID = "alice" })
+	}},
+	{"a grant that the manifest lacks", "plugin_integrity", "its manifest does not ask for", func(s *store) {
+		s.editPlugin(func(p *integrations.Row) { p.Grants = append(p.Grants, "object.delete") })
+	}},
+	{"a hook of a suspended plugin", "plugin_integrity", "before-hooks in effect differ", func(s *store) {
+		s.editPlugin(func(p *integrations.Row) { p.Status = integrations.Suspended })
+	}},
+	{"a listing without a version", "listing_integrity", "it lacks a version", func(s *store) {
+		s.editListing(func(l *marketplace.Row) { l.Published++ })
+	}},
+	{"a public listing that lists omit", "listing_integrity", "lists do not show it", func(s *store) {
+		s.editListing(func(l *marketplace.Row) { l.Visibility = marketplace.Public })
+	}},
+	{"a change without a trace", "trace_coverage", "the audit trail has no entry for it", func(s *store) {
+		edit(s, state.Key(key.ObjectVersion, s.note, uint64(2)), s.version(s.note, 2), func(x *objects.Version) { x.CreatedAt++ })
+	}},
+	{"a trace of what is not there", "trace_coverage", "which does not exist", func(s *store) {
+		s.put(objectKey(s.note), nil)
+	}},
+	{"a row that an index does not name", "row_integrity", "the row is missing from object_owner", func(s *store) {
+		s.unlist(s.note)
+	}},
+	{"a version that was skipped", "version_integrity", "version 3, but not 2", func(s *store) {
+		s.put(state.Key(key.ObjectVersion, s.note, uint64(2)), nil)
+	}},
+	{"a template that does not name its newest version", "template_integrity", "higher than its current one", func(s *store) {
+		edit(s, objectKey(s.note), s.header(s.note), func(h *objects.Header) { h.Version-- })
+	}},
+	{"data that were changed", "version_integrity", "do not match their commitment", func(s *store) {
+		edit(s, state.Key(key.ObjectVersion, s.note, uint64(2)), s.version(s.note, 2), func(x *objects.Version) { x.Body.Bytes = []byte(`{"n":9}`) })
+	}},
+	{"a scope without an owner", "ownership", "has no owner", func(s *store) {
+		m := tenancy.Held(s.view(), s.scope, "alice")[0]
+		s.put(state.Key(key.MembershipOwner, s.scope, m.ID), nil)
+	}},
+	{"a cluster without an administrator", "ownership", "no active principal has the permission cluster.admin", func(s *store) {
+		s.put(state.Key(key.PrincipalPermission, string(op.Administer), "root"), nil)
+	}},
+	{"an object that its owner's list does not have", "decision_agreement", "the list of visible objects differ", func(s *store) {
+		s.unlist(s.kept)
+	}},
+	{"a tuple that its subject is not found to have", "decision_agreement", "should have the level read on it, but the decision is none", func(s *store) {
+		s.put(state.Key(key.TupleSubject, "usr", ann, "object", s.note, s.told), nil)
+	}},
+}
+
 // TestPlantedDefects damages one row for each check, which must detect it.
 func TestPlantedDefects(t *testing.T) {
 	t.Parallel()
 	if testing.Short() {
 		t.Skip("checks a whole store for each defect")
 	}
-	for _, x := range []struct {
-		name, check, want string
-		damage            func(s *store)
-	}{
-		{"a principal without its entry", "registry_completeness", "refers to the registry entry", func(s *store) {
-			edit(s, state.Key(key.Principal, "alice"), func(v state.View) (*principal, bool) { return findPrincipal(v, "alice") }, func(p *principal) { p.EntryID = "reg_01890a5d0c1e7000a000000000000099" })
-		}},
-		{"E0.2 a changed entry", "trace_integrity", "entry 5", func(s *store) {
-			s.tamper(5)
-		}},
-		{"an object of nobody's", "isolation_integrity", "its owner ghost does not exist", func(s *store) {
-			edit(s, objectKey(s.note), s.header(s.note), func(h *objects.Header) { h.OwnerID = "ghost" })
-		}},
-		{"a membership that lies about its place", "isolation_integrity", "as the scopes above its own", func(s *store) {
-			m := tenancy.Held(s.view(), s.child, "bob")[0]
-			m.Above = nil
-			s.put(state.Key(key.Membership, "bob", s.child, m.ID), m)
-		}},
-		{"a scope that lies about its depth", "scope_boundaries", "recorded depth is 7", func(s *store) {
-			edit(s, state.Key(key.Scope, s.child), func(v state.View) (*tenancy.Header, bool) { return tenancy.Find(v, s.child) }, func(h *tenancy.Header) { h.Depth = 7 })
-		}},
-		{"a token in a name", "secret_hygiene", "contains what looks like a secret", func(s *store) {
-			edit(s, state.Key(key.Scope, s.scope), func(v state.View) (*tenancy.Header, bool) { return tenancy.Find(v, s.scope) }, func(h *tenancy.Header) { h.Name = s.Root })
-		}},
-		{"a deleted object without its tombstone", "tombstone_integrity", "has 0 open tombstones", func(s *store) {
-			edit(s, objectKey(s.note), s.header(s.note), func(h *objects.Header) { h.Lifecycle = objects.Tombstoned })
-		}},
-		{"an agent without a key", "agent_integrity", "exactly one key", func(s *store) {
-			edit(s, state.Key(key.Principal, "bob"), func(v state.View) (*principal, bool) { return findPrincipal(v, "bob") }, func(p *principal) { p.UserID = "alice" })
-		}},
-		{"a grant that the manifest lacks", "plugin_integrity", "its manifest does not ask for", func(s *store) {
-			s.editPlugin(func(p *integrations.Row) { p.Grants = append(p.Grants, "object.delete") })
-		}},
-		{"a hook of a suspended plugin", "plugin_integrity", "before-hooks in effect differ", func(s *store) {
-			s.editPlugin(func(p *integrations.Row) { p.Status = integrations.Suspended })
-		}},
-		{"a listing without a version", "listing_integrity", "it lacks a version", func(s *store) {
-			s.editListing(func(l *marketplace.Row) { l.Published++ })
-		}},
-		{"a public listing that lists omit", "listing_integrity", "lists do not show it", func(s *store) {
-			s.editListing(func(l *marketplace.Row) { l.Visibility = marketplace.Public })
-		}},
-		{"a change without a trace", "trace_coverage", "the audit trail has no entry for it", func(s *store) {
-			edit(s, state.Key(key.ObjectVersion, s.note, uint64(2)), s.version(s.note, 2), func(x *objects.Version) { x.CreatedAt++ })
-		}},
-		{"a trace of what is not there", "trace_coverage", "which does not exist", func(s *store) {
-			s.put(objectKey(s.note), nil)
-		}},
-		{"a row that an index does not name", "row_integrity", "the row is missing from object_owner", func(s *store) {
-			s.unlist(s.note)
-		}},
-		{"a version that was skipped", "version_integrity", "version 3, but not 2", func(s *store) {
-			s.put(state.Key(key.ObjectVersion, s.note, uint64(2)), nil)
-		}},
-		{"a template that does not name its newest version", "template_integrity", "higher than its current one", func(s *store) {
-			edit(s, objectKey(s.note), s.header(s.note), func(h *objects.Header) { h.Version-- })
-		}},
-		{"data that were changed", "version_integrity", "do not match their commitment", func(s *store) {
-			edit(s, state.Key(key.ObjectVersion, s.note, uint64(2)), s.version(s.note, 2), func(x *objects.Version) { x.Body.Bytes = []byte(`{"n":9}`) })
-		}},
-		{"a scope without an owner", "ownership", "has no owner", func(s *store) {
-			m := tenancy.Held(s.view(), s.scope, "alice")[0]
-			s.put(state.Key(key.MembershipOwner, s.scope, m.ID), nil)
-		}},
-		{"a cluster without an administrator", "ownership", "no active principal has the permission cluster.admin", func(s *store) {
-			s.put(state.Key(key.PrincipalPermission, string(op.Administer), "root"), nil)
-		}},
-		{"an object that its owner's list does not have", "decision_agreement", "the list of visible objects differ", func(s *store) {
-			s.unlist(s.kept)
-		}},
-		{"a tuple that its subject is not found to have", "decision_agreement", "should have the level read on it, but the decision is none", func(s *store) {
-			s.put(state.Key(key.TupleSubject, "usr", ann, "object", s.note, s.told), nil)
-		}},
-	} {
+	for _, x := range defects {
 		t.Run(x.name, func(t *testing.T) {
 			s := newStore(t)
 			x.damage(s)
