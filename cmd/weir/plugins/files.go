@@ -25,8 +25,8 @@ import (
 func cause(err error) string { return cmp.Or(errors.Unwrap(err), err).Error() }
 
 func invalidFile(name, problem, fix string) error {
-	if name == "-" {
-		name = "standard input"
+	if name == "-" || strings.HasPrefix(name, "-:") { // with a line
+		name = "standard input" + name[1:]
 	}
 	return &failure.UsageError{Key: output.Clean(name), Problem: output.Clean(problem), Fix: fix}
 }
@@ -66,6 +66,10 @@ func readJSON(stdin io.Reader, name string, limit int, fix string) ([]byte, cano
 	case strings.TrimSpace(text) == "":
 		return nil, v, invalidFile(name, "is empty", fix)
 	case f != nil:
+		var at int
+		if _, err := fmt.Sscanf(f.Detail, "invalid JSON at byte %d", &at); err == nil {
+			name += fmt.Sprintf(":%d", 1+strings.Count(text[:min(at, len(text))], "\n"))
+		}
 		return nil, v, invalidFile(name, f.Detail, "")
 	case v.Kind != canon.Object:
 		return nil, v, invalidFile(name, "is not a JSON object", fix)

@@ -48,6 +48,7 @@ func inManifest(err error) error {
 	if f, ok := fault.Of(err); ok && strings.HasPrefix(f.Detail, integrations.ManifestFile+":") {
 		for i := range f.Items {
 			f.Items[i].Pointer = strings.TrimSpace(integrations.ManifestFile + " " + f.Items[i].Pointer)
+			f.Detail = "" // it repeats the first item
 		}
 	}
 	return err

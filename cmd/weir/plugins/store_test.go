@@ -47,7 +47,7 @@ func TestInstallOfBadAndHostilePackages(t *testing.T) {
 	}{
 		{filepath.Join(t.TempDir(), "none"), 2, "none: can't be read"},
 		{t.TempDir(), 2, "plugin.json: can't be read"},
-		{folder(t, "{", allow), 2, "plugin.json: "},
+		{folder(t, "{\r\n\"name\": \"p\",\r\n}", allow), 2, "plugin.json:3: invalid JSON"},
 		{folder(t, `{"name": "-", "version": "1"}`, allow), 2, "plugin.json /name: must consist of"},
 		{filepath.Join(folder(t, "{}", allow), "plugin.wasm"), 2, "a module alone"},
 		{folder(t, `{"name": "q", "version": "1", "hooks": [{"before": "object.write", "types": ["it's $(x)\u202e"]}]}`, allow), 0, `--grants 'before:object.write:it'\''s $(x)`},
