@@ -19,6 +19,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/integrations"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/slicesx"
 )
 
 type perform = func(c *cobra.Command, runner op.Runner, call *op.Call) error
@@ -130,11 +131,8 @@ func describe(p *integrations.Plugin) string {
 	}
 	text += "\nIt asks for:\n" + cmp.Or(table(asked...), "  nothing\n")
 	if len(p.Ungranted) > 0 {
-		text += "\nTo grant all of it, run this; omit what it should not get:\n  weir plugin update " + string(p.ID)
-		for _, grant := range slices.Concat(p.Grants, p.Ungranted) {
-			text += " --grants " + quote(grant)
-		}
-		text += "\n"
+		all := slicesx.Map(slices.Concat(p.Grants, p.Ungranted), quote)
+		text += fmt.Sprintf("\nTo grant all of it, or a part:\n  weir plugin update %s --grants %s\n", p.ID, strings.Join(all, " --grants "))
 	}
 	if p.Status != integrations.Active {
 		text += fmt.Sprintf("\nTo put it into effect:\n  weir plugin activate %s\n", p.ID)

@@ -106,7 +106,7 @@ func newVerify(target *remote.Target) *cobra.Command {
 			}
 			v := verified{signed, wire.Words(key)}
 			return target.Report(c, v, table([]string{"name", v.Name}, []string{"version", v.Version}, []string{"manifest_sha256", v.Manifest},
-				[]string{"module_sha256", v.Module}, []string{"key_words", v.KeyWords})+"\nThe package is signed by this key. Compare the six words with those of its origin.\n")
+				[]string{"module_sha256", v.Module}, []string{"key_words", v.KeyWords})+"\nThe package is signed by this key. Its six words must match the words at the origin.\n")
 		},
 	}
 	c.Flags().StringVar(&key, "key", "", "the log key of the cluster that the package was downloaded from (required)")

@@ -35,8 +35,8 @@ func newTest(target *remote.Target) *cobra.Command {
 	var file string
 	c := &cobra.Command{
 		Use: "test PATH", Short: "Run a hook in the sandbox, without a cluster.", Example: "  weir plugin test check-total --input invoice.json",
-		Long: "Run a hook in the sandbox, without a cluster.\n\nThe run has the limits of a node. The input is that of the hook: " + exampleInput +
-			"\nfor a before-hook, or {\"event\": {...}} for an after-hook. The members hook and config default to those of the manifest.\n" +
+		Long: "Run a hook in the sandbox, without a cluster.\n\nThe run has the limits of a node. The file has the input of the hook: " + exampleInput +
+			"\nfor a before-hook, or {\"event\": {...}} for an after-hook. The manifest provides the defaults of hook and config.\n" +
 			"Each request of an after-hook is shown, and answered with a problem document. The exit status is 0 unless the run fails;\na refusal is not a failure." +
 			"\n\nArguments:\n  PATH  the folder of the plugin, or its tar archive",
 		RunE: func(c *cobra.Command, args []string) error {
