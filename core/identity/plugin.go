@@ -1,6 +1,8 @@
 package identity
 
 import (
+	"slices"
+
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -39,7 +41,8 @@ func ManagesPlugins(v *op.View, org urn.ID) bool {
 	if org == "" {
 		return v.Caller.Holds(op.Administer)
 	}
-	return v.Decide("read", op.Own, op.Scope(org)).Allowed
+	d := v.Decide("read", op.Own, op.Scope(org)) // a host has that level too, but no access to content, which the logs of runs can have
+	return d.Allowed && slices.ContainsFunc(d.Reasons, func(r op.Reason) bool { return r.Via == op.ViaMembership && r.Level == op.Own })
 }
 
 // CheckPluginManager returns a fault if a principal represents a plugin, and the caller is neither that plugin nor one of its managers.
