@@ -188,6 +188,9 @@ func (h *Header) mayReturn(tx *op.Tx, was *Header) error {
 		if err := tx.RequireLevel("rollback", op.Own, op.Object(h.ID)); err != nil {
 			return err
 		}
+		if f := identity.CheckPluginManager(tx.View(), was.OwnerID, fault.New(fault.PreconditionFailed, "%s", inactiveOwner)); f != nil {
+			return f
+		}
 	}
 	returns := h.Lifecycle == Tombstoned && was.Lifecycle == Active
 	if (moves || returns) && h.HomeID == "" && !h.IsFile() && !identity.IsActive(tx, was.OwnerID) {

@@ -72,13 +72,13 @@ func checkHandOver(tx *op.Tx, h *objects.Header, to urn.ID) error {
 // organization, it does not reveal whether a principal outside it exists.
 func checkRecipient(v *op.Tx, to, org urn.ID) *fault.Fault {
 	if org != "" && org != op.Personal {
-		return tenancy.CheckOwnership(v, org, to, v.Time())
+		return cmp.Or(tenancy.CheckOwnership(v, org, to, v.Time()), identity.CheckPluginManager(v.View(), to, op.NotFound()))
 	}
 	unknown := fault.New(fault.NotFound, "the new owner is not an existing principal")
 	if _, ok := identity.Find(v, to); !ok {
 		return unknown
 	}
-	if f := cmp.Or(identity.CheckOrdinary(v, to), identity.CheckGrantee(v.View(), to, "", unknown)); f != nil {
+	if f := cmp.Or(identity.CheckReceiver(v, to), identity.CheckGrantee(v.View(), to, "", unknown)); f != nil {
 		return f
 	}
 	if !identity.IsActive(v, to) {
