@@ -50,7 +50,7 @@ var Install = op.NewIntake(Ops, op.Spec[InstallInput, Plugin]{
 	Needs: Needs, NeedsBasis: func(_ *op.View, in any) bool { return in.(InstallInput).Replace != "" },
 	Prepare: func(env op.Env, in *InstallInput) (string, error) {
 		files, f := op.Use[Archives](env).Unpack(in.Bytes)
-		if in.Bytes = nil; f != nil {
+		if in.Bytes, in.Scanned = nil, ManifestJSON(files.Manifest); f != nil {
 			return "", f
 		}
 		m, err := ReadManifest(env, files)

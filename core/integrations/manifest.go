@@ -60,9 +60,12 @@ type Hook struct {
 // maxRequested limits the permissions of a manifest together with its hooks, which count once for each type.
 const maxRequested = 100
 
+// ManifestJSON returns the text of plugin.json without a byte order mark.
+func ManifestJSON(text []byte) op.JSON { return bytes.TrimPrefix(text, []byte("\uFEFF")) }
+
 // ParseManifest returns the manifest in the text of plugin.json. It does not check the schema of the configuration.
 func ParseManifest(text []byte, c *op.Catalog) (m Manifest, _ *fault.Fault) {
-	v, f := canon.Parse(bytes.TrimPrefix(text, []byte("\uFEFF")))
+	v, f := canon.Parse(ManifestJSON(text))
 	if f == nil {
 		f = op.DecodeInto(v, &m)
 	}

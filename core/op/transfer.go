@@ -48,7 +48,19 @@ type Admission struct {
 // Buffered is the part of an input that has the body of a call with Admission.Buffer. It is not logged.
 type Buffered struct {
 	Bytes []byte `json:"-"`
+	// Scanned is a JSON document in the body. Prepare sets it for the leak scan.
+	Scanned JSON `json:"-"`
 }
+
+// ScannedIn returns Buffered.Scanned of a prepared input; nil if it has none.
+func ScannedIn(in any) JSON {
+	if b, ok := in.(interface{ scanned() JSON }); ok {
+		return b.scanned()
+	}
+	return nil
+}
+
+func (b Buffered) scanned() JSON { return b.Scanned }
 
 func (b *Buffered) setBytes(body []byte) { b.Bytes = body }
 

@@ -200,10 +200,26 @@ func (s *leakSearch) checkItem(alone, item canon.Value) error {
 	return nil
 }
 
+// checkBody returns the refusal of the document in the body of a call; see op.Buffered.
+func (s *leakSearch) checkBody(prepared any) error {
+	document := op.ScannedIn(prepared)
+	if document == nil || s.unscanned == 0 {
+		return nil
+	}
+	data, f := canon.Parse(document)
+	if f != nil {
+		return f
+	}
+	if pointer, found := leak.Locate(data, func(text string) bool { return s.leaks(text, false) }); found && !s.repeated {
+		return s.refuse(fault.Item{Pointer: pointer})
+	}
+	return nil
+}
+
 // checkInbound returns the refusal of the message of Spec.Inbound. It is checked after its signature, like a text of its owner.
 func (s *leakSearch) checkInbound(o *op.Operation, prepared any) error {
 	if o.Inbound == nil || s.unscanned == 0 {
-		return nil
+		return s.checkBody(prepared)
 	}
 	var owner urn.ID
 	var message op.JSON

@@ -56,7 +56,7 @@ var Publish = op.NewIntake(Ops, op.Spec[PublishInput, Listing]{
 	Needs:  append(slices.Clip(integrations.Needs), op.ServiceOf[Versions]()),
 	Prepare: func(env op.Env, in *PublishInput) (_ string, err error) {
 		files, f := op.Use[integrations.Archives](env).Unpack(in.Bytes)
-		if in.Bytes = nil; f != nil {
+		if in.Bytes, in.Scanned = nil, integrations.ManifestJSON(files.Manifest); f != nil {
 			return "", f
 		}
 		in.Package, err = preparePublication(env, files, in.Key)
