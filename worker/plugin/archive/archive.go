@@ -7,6 +7,7 @@ import (
 	"cmp"
 	"errors"
 	"io"
+	"regexp"
 	"strings"
 
 	"golang.org/x/mod/semver"
@@ -20,21 +21,29 @@ type Service struct{}
 
 const block = 512
 
+// checksumForm matches the usual spellings of the checksum in a header. The checksum does not cover itself, and readers accept other
+// spellings, which would let a changed byte in a signed package pass.
+var checksumForm = regexp.MustCompile(`^[0-7]{6}(\x00 | \x00|[0-7]\x00)$`)
+
 // Unpack returns the members of a package. It refuses all other members, and all bytes outside of them that are not zero.
 func (Service) Unpack(data []byte) (files integrations.Files, _ *fault.Fault) {
 	rest := bytes.NewReader(data)
 	r := tar.NewReader(rest)
-	for end := 0; ; {
+	for end, usual := 0, true; ; {
 		h, err := r.Next()
 		switch {
 		case errors.Is(err, io.EOF) && isZero(data[end:]):
 			if files.Manifest == nil {
 				return files, invalid("the package lacks %s; it must be a tar archive of %[1]s and %s", integrations.ManifestFile, integrations.ModuleFile)
 			}
+			if files.Statement != nil && !usual {
+				return files, damaged(data)
+			}
 			return files, nil
 		case err != nil && !errors.Is(err, tar.ErrInsecurePath), !isZero(data[end:min(len(data), (end+block-1)/block*block)]):
 			return files, damaged(data)
 		}
+		usual = usual && checksumForm.Match(data[len(data)-rest.Len()-block:][148:156])
 		if f := readMember(&files, h, r); f != nil {
 			return files, f
 		}
