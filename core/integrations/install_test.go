@@ -31,7 +31,7 @@ func TestRefusedPackageLeavesNothing(t *testing.T) {
 	with := func(members string) []byte {
 		return pack(integrations.Files{Manifest: []byte(`{"name":"p","version":"1.0.0"` + members + `}`), Module: module})
 	}
-	entries := w.Length()
+	entries := w.Solo.Length()
 	for cause, body := range map[string][]byte{
 		"not a tar":          []byte(strings.Repeat("text", 200)),
 		"lacks plugin.json":  pack(integrations.Files{Module: module}),
@@ -56,7 +56,7 @@ func TestRefusedPackageLeavesNothing(t *testing.T) {
 			}
 		}
 	}
-	testkit.EqualText(t, w.Length(), entries)
+	testkit.EqualText(t, w.Solo.Length(), entries)
 	w.Play("test chunks {} -> =0")
 }
 
@@ -91,7 +91,7 @@ func TestHiddenRecordsLookUnknown(t *testing.T) {
 		pat listing.publish {"visibility":"public"} a=id << {"name":"a","version":"1.0.0"}
 		pat listing.update {"id":"$a","status":"archived"}`)
 	more := map[string]string{"review.put": `,"rating":5`}
-	for _, o := range w.Catalog.Operations() {
+	for _, o := range w.Solo.Catalog.Operations() {
 		hidden := map[string][]string{"plugin": {"p", "c"}, "listing": {"l", "a"}, "review": {"l", "a"}}[o.Noun]
 		if _, takesID := o.Input.Field("id"); !takesID || o.Internal {
 			continue

@@ -69,7 +69,7 @@ func TestListingTravelsUnderItsKey(t *testing.T) {
 func TestChangedByteIsRefused(t *testing.T) {
 	t.Parallel()
 	a, b := origins(t)
-	signed, random, entries := a.download(), rand.New(rand.NewPCG(1, 2)), b.Length()
+	signed, random, entries := a.download(), rand.New(rand.NewPCG(1, 2)), b.Solo.Length()
 	for i := range signed {
 		for _, other := range []byte{signed[i] ^ 1, signed[i] ^ 0x20, ' ', 0, byte(random.IntN(256))} {
 			changed := slices.Clone(signed)
@@ -87,7 +87,7 @@ func TestChangedByteIsRefused(t *testing.T) {
 			}
 		}
 	}
-	testkit.EqualText(t, b.Length(), entries)
+	testkit.EqualText(t, b.Solo.Length(), entries)
 	b.Play("test chunks {} -> =1")
 }
 
@@ -95,7 +95,7 @@ func TestPrunedStatementIsPublishedAgain(t *testing.T) {
 	t.Parallel()
 	a, b := origins(t)
 	a.Play(`pat object.create_many {"items":` + list(`{"type":"note","data":{}}`, 256) + `}`)
-	a.System(audit.CheckpointStore.Operation, audit.CheckpointStoreInput{Note: a.side.Head().Note})
+	a.Solo.System(audit.CheckpointStore.Operation, audit.CheckpointStoreInput{Note: a.side.Head().Note})
 	a.Play(`root audit.admin_entries {"entity":"listing_version"} last=items.0.sequence
 		root audit.get {"sequence":$last} head=hash
 		root audit.set_retention {"prune_after_days":1}
@@ -112,7 +112,7 @@ func TestPrunedStatementIsPublishedAgain(t *testing.T) {
 func TestYankNotifiesManagersOnce(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, testkit.NewSealed(t))
-	w.Lead(notify.Task(w.Gateway, &notify.Totals{}, slog.New(slog.DiscardHandler)))
+	w.Solo.Lead(notify.Task(w.Solo.Gateway, &notify.Totals{}, slog.New(slog.DiscardHandler)))
 	const yanks = `notification.list {"topic":"plugins"} -> items.#=`
 	w.Play(`pat listing.publish {"visibility":"public"} l=id << {"name":"total","version":"1.0.0"}
 		una@org listing.install {"id":"$l"}
@@ -140,7 +140,7 @@ func BenchmarkListings(b *testing.B) {
 	w := newWorld(b, testkit.Bare(b, db))
 	for i := range 10_000 {
 		if id := fmt.Sprint("publisher", i/100); i%100 == 0 {
-			w.Callers["pat"] = w.User(urn.ID(id))
+			w.Callers["pat"] = w.Solo.User(urn.ID(id))
 			w.Play(`root principal.permit {"id":"` + id + `","permission":"listing.publish"}`)
 		}
 		w.Play(fmt.Sprintf(`pat listing.publish {"visibility":"public"} << {"name":"plugin-%d","version":"1.0.0","description":%q}`, i, bytes.Repeat([]byte("Checks Invoices. "), 12)))

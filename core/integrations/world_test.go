@@ -49,7 +49,7 @@ func (w *world) inspect(call *op.Call) (out any) {
 	case "log":
 		out = string(bytes.Join(testkit.EntriesFrom(w.Solo, 0), nil))
 	case "chunks":
-		out = len(w.Config.Chunks.(*blobfs.Memory).All())
+		out = len(w.Solo.Config.Chunks.(*blobfs.Memory).All())
 	case "inherited":
 		out = testkit.Inherited(w.Solo)
 	}

@@ -42,7 +42,7 @@ import (
 // Store is a store in which una owns the organization org, with the admin ada and the member otto, and eve owns rival. Both owners
 // may install plugins. pat may publish listings, and zoe has nothing.
 type Store struct {
-	*testkit.Solo
+	Solo    *testkit.Solo
 	Names   map[string]string
 	Callers map[string]op.Runner
 	tb      testing.TB
@@ -103,7 +103,7 @@ func Run(t *testing.T, file string, open func(*testing.T, *testkit.Solo) *Store)
 // Comply fails the test if a compliance check finds a violation, or the audit trail does not verify.
 func (s *Store) Comply() {
 	s.tb.Helper()
-	page, err := compliance.Run.Call(s.tb.Context(), s.Admin(), compliance.RunInput{Paging: op.Paging{Limit: 100}})
+	page, err := compliance.Run.Call(s.tb.Context(), s.Solo.Admin(), compliance.RunInput{Paging: op.Paging{Limit: 100}})
 	if err != nil || page.HasMore {
 		s.tb.Fatalf("more pages: %t, %v", page.HasMore, err)
 	}
@@ -112,7 +112,7 @@ func (s *Store) Comply() {
 			s.tb.Errorf("%s: %q", r.Check, r.Violations)
 		}
 	}
-	s.Verify()
+	s.Solo.Verify()
 }
 
 // Play runs a script, and returns the output of its last call.
@@ -125,7 +125,7 @@ func (s *Store) Play(script string) (output []byte) {
 		case "seal":
 			testkit.Seal(s.Solo)
 		case "flush":
-			s.Configure(func(*gateway.Config) {})
+			s.Solo.Configure(func(*gateway.Config) {})
 		case "copy":
 			testkit.Restore(s.Solo, true)
 		case "retain":
@@ -133,7 +133,7 @@ func (s *Store) Play(script string) (output []byte) {
 		case "index":
 			for turns, more := new(constraints.Turns), true; more; {
 				var err error
-				more, err = unique.Step(s.tb.Context(), s.Gateway, turns)
+				more, err = unique.Step(s.tb.Context(), s.Solo.Gateway, turns)
 				s.must(err)
 			}
 		case "erase":
@@ -141,7 +141,7 @@ func (s *Store) Play(script string) (output []byte) {
 		case "wait":
 			d, err := time.ParseDuration(rest)
 			s.must(err)
-			s.Clock.Advance(d)
+			s.Solo.Clock.Advance(d)
 		case "until":
 			output = s.until(rest)
 		default:
@@ -166,15 +166,15 @@ func (s *Store) erase(name string) {
 	s.Play(`root erasure.create {"subject_id":"$` + name + `","reason":"test"} erasure=id`)
 	for e, more := new(erasure.Eraser), true; more; {
 		var err error
-		more, _, err = e.Round(s.tb.Context(), s.Gateway)
-		s.must(errors.Join(err, retention.Sweep(s.tb.Context(), s.Gateway)))
+		more, _, err = e.Round(s.tb.Context(), s.Solo.Gateway)
+		s.must(errors.Join(err, retention.Sweep(s.tb.Context(), s.Solo.Gateway)))
 	}
 	s.Play(`root erasure.get {"id":"$erasure"} -> status=erased`)
 }
 
 func (s *Store) retain() {
 	s.tb.Helper()
-	for rounds, worked := retention.NewRounds(s.Gateway), true; worked; {
+	for rounds, worked := retention.NewRounds(s.Solo.Gateway), true; worked; {
 		var err error
 		worked, _, err = rounds.Next(s.tb.Context())
 		s.must(err)
@@ -189,12 +189,12 @@ func (s *Store) until(line string) []byte {
 	ctx, cancel := context.WithTimeout(s.tb.Context(), patience)
 	defer cancel()
 	for {
-		seen := s.Published()
+		seen := s.Solo.Published()
 		output, problem := s.try(line)
 		if problem == "" {
 			return output
 		}
-		if err := s.WaitChange(ctx, seen); err != nil {
+		if err := s.Solo.WaitChange(ctx, seen); err != nil {
 			s.tb.Fatalf("%s\n%s in %.3000s: %v", line, problem, output, err)
 		}
 	}
