@@ -55,7 +55,6 @@ func TestPluginFigures(t *testing.T) {
 	}
 	r, x := &rig{cluster, dir}, newInstaller(t)
 	x.installExample(t)
-	x.everywhere(t, "POST", "/v1/objects", `{"type":"invoice","data":{"total":-1}}`, 422, "hook-refused") // all nodes have compiled it
 	t.Run("added", func(t *testing.T) { r.measureHook(t, x.token) })
 	t.Run("neighbor", func(t *testing.T) { r.measureNeighbor(t, x.token) })
 }

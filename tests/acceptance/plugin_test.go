@@ -24,7 +24,7 @@ func (p person) cli(t *testing.T, args ...string) (string, error) {
 	return string(out), err
 }
 
-// installExample activates the plugin of weir plugin new in the way of a new user.
+// installExample activates the plugin of weir plugin new in the way of a new user, and waits until all nodes have compiled it.
 func (p installer) installExample(t *testing.T) {
 	t.Helper()
 	run := func(args ...string) {
@@ -37,6 +37,16 @@ func (p installer) installExample(t *testing.T) {
 	noError(t, os.WriteFile(filepath.Join(folder, "plugin.wasm"), buildModule(t, folder), 0o600))
 	run("plugin", "install", folder, "--grant-all", "--org", p.org)
 	run("plugin", "activate", "check-total", "--org", p.org)
+	for node, r := 0, (&rig{cluster, dir}); node < 3; node++ {
+		var status int
+		r.await(t, func() bool { // on a busy machine, the compilation outlasts a call
+			status, _ = r.askAs(p.token, node, "POST", "/v1/objects", `{"type":"invoice","data":{"total":-1}}`)
+			return status != 0 && status != 504
+		}, func() string { return r.Name(node) + " has not compiled the plugin" })
+		if status != 422 {
+			t.Fatalf("%s answers a negative total with %d", r.Name(node), status)
+		}
+	}
 }
 
 // invoiceWrites returns the ways to write an invoice with a total. Each returns its output, and whether it has succeeded.
