@@ -111,14 +111,11 @@ func FirstOfCommand(v state.View, sequence uint64) uint64 {
 // so it is valid until the state of the view changes.
 func Visible(v *op.View) func(e *chain.Entry) bool { return open(v).visible }
 
-// pluginPrefix begins the credential of a plugin's calls, and of the reads of its secrets.
-const pluginPrefix = "plg"
-
 // CheckParentTrace returns a fault if the caller named a parent trace that does not exist
 // or that the caller may not see: a cascading rollback follows these links. An empty id is
 // valid, and so is the parent that the node has set for a plugin.
 func CheckParentTrace(v *op.View, parent urn.ID) *fault.Fault {
-	if parent == "" || urn.IsValid(v.Caller.Credential, pluginPrefix) {
+	if parent == "" || urn.IsValid(v.Caller.Credential, urn.PrefixPlugin) {
 		return nil
 	}
 	if n, ok := SequenceOf(v.Now, parent); ok && open(v).visible(parse(load(v.Now, n))) {

@@ -90,13 +90,20 @@ func sorted(grants []string) []string { return slices.Compact(slices.Sorted(slic
 
 // includes reports whether a grant equals another one, or is its hook for all types.
 func includes(grant, other string) bool {
-	isHook := strings.HasPrefix(grant, beforePrefix) || strings.HasPrefix(grant, afterPrefix)
-	return grant == other || isHook && strings.Count(grant, ":") == 1 && strings.HasPrefix(other, grant+":")
+	rest, ok := strings.CutPrefix(other, grant)
+	return ok && (rest == "" || rest[0] == ':' && isHook(grant) && strings.Count(grant, ":") == 1)
 }
 
-// asksFor reports whether a grant has an effect under the manifest.
-func (m *Manifest) asksFor(grant string) bool {
-	return slices.ContainsFunc(m.Requested(), func(r string) bool { return includes(r, grant) || includes(grant, r) })
+func isHook(grant string) bool {
+	return strings.HasPrefix(grant, beforePrefix) || strings.HasPrefix(grant, afterPrefix)
+}
+
+// requests are the grants that a manifest asks for.
+type requests []string
+
+// lacks reports whether a grant has no effect under the manifest.
+func (all requests) lacks(grant string) bool {
+	return !slices.ContainsFunc(all, func(r string) bool { return includes(r, grant) || includes(grant, r) })
 }
 
 func (p *Row) has(grant string) bool {

@@ -144,7 +144,7 @@ func (in *Installation) plan(v *op.View) (p, before *Row, err error) {
 	}
 	m := in.Package.Manifest
 	p.Source = Source{Manifest: m, Digest: in.Package.Digest, ListingID: in.ListingID, ListingVersion: in.ListingVersion}
-	p.Name, p.Grants = cmp.Or(in.Name, p.Name, m.Name), sorted(slices.DeleteFunc(slices.Clone(p.Grants), func(g string) bool { return !m.asksFor(g) }))
+	p.Name, p.Grants = cmp.Or(in.Name, p.Name, m.Name), sorted(slices.DeleteFunc(slices.Clone(p.Grants), requests(m.Requested()).lacks))
 	p.Secrets = maps.Clone(p.Secrets)
 	for _, name := range slices.DeleteFunc(slices.Sorted(maps.Keys(p.Secrets)), m.hasSecret) {
 		delete(p.Secrets, name)

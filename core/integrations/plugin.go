@@ -7,7 +7,6 @@ import (
 	"reflect"
 
 	"github.com/weir-store/weir/core/fault"
-	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/personal"
 	"github.com/weir-store/weir/core/state"
@@ -25,7 +24,7 @@ const (
 	// Entity is the entity of the audit entries.
 	Entity = "plugin"
 	// Prefix begins the IDs of plugins.
-	Prefix = apikey.PluginPrefix
+	Prefix = urn.PrefixPlugin
 	// maxPerOrg limits the plugins of an organization, or of the cluster, that are not uninstalled.
 	maxPerOrg = 20
 )

@@ -6,7 +6,6 @@ import (
 	"reflect"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
@@ -59,7 +58,7 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Plugin]{
 })
 
 func normalGrant(text string) string {
-	if text = canon.NormalizeText(text); strings.HasPrefix(text, beforePrefix) || strings.HasPrefix(text, afterPrefix) {
+	if text = canon.NormalizeText(text); isHook(text) {
 		return text
 	}
 	return normalPermission(text)
@@ -84,17 +83,16 @@ func (in *UpdateInput) applyTo(p *Row) *fault.Fault {
 	if in.Grants == nil {
 		return nil
 	}
-	grants := slices.Clone(*in.Grants)
+	grants, requested := slices.Clone(*in.Grants), requests(p.Manifest.Requested())
 	for i, g := range grants {
-		forms := []string{g, beforePrefix + g, afterPrefix + g} // the point or the event alone names a hook, unless it is a permission too
-		form := slices.IndexFunc(forms, p.Manifest.asksFor)
+		forms := slices.DeleteFunc([]string{g, beforePrefix + g, afterPrefix + g}, requested.lacks) // a point or an event alone names a hook
 		switch at := "/grants/" + strconv.Itoa(i); {
-		case form < 0 || len(g) > 1024:
+		case len(forms) == 0 || len(g) > 1024:
 			return fault.Invalid(at, "is not a permission or a hook of the manifest; plugin.get lists them as ungranted")
 		case g == "registry.define_kind" && p.OrgID != "":
 			return fault.Invalid(at, "can be granted only to a plugin of the cluster")
 		}
-		grants[i] = forms[form]
+		grants[i] = forms[0]
 	}
 	p.Grants = sorted(grants)
 	return nil

@@ -18,7 +18,7 @@ func Verify(v *op.View, p *Row) (problem string) {
 		return "its principal is missing, belongs to another organization, or has cluster permissions"
 	case p.Status == Uninstalled && principal.Lifecycle != identity.Archived:
 		return "it is uninstalled, but its principal is not archived"
-	case slices.ContainsFunc(p.Grants, func(g string) bool { return !p.Manifest.asksFor(g) }):
+	case slices.ContainsFunc(p.Grants, requests(p.Manifest.Requested()).lacks):
 		return "it has a grant that its manifest does not ask for"
 	}
 	if now, _ := Find(v.Now, p.ID); now.Version != p.Version { // the other rows have no history

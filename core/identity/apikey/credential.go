@@ -205,7 +205,7 @@ func Authenticate(v state.View, claim Claim, t state.Time) (op.Caller, *fault.Fa
 	if claim.Principal == op.System && claim.Credential == "" {
 		return op.Caller{ID: op.System, Kind: string(op.System)}, nil
 	}
-	if strings.HasPrefix(string(claim.Credential), PluginPrefix) {
+	if strings.HasPrefix(string(claim.Credential), urn.PrefixPlugin) {
 		return asPlugin(v, claim)
 	}
 	owner := cmp.Or(claim.Host, claim.Principal)

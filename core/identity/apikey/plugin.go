@@ -18,9 +18,6 @@ const (
 	BySubstitution
 )
 
-// PluginPrefix begins the IDs of plugins.
-const PluginPrefix = urn.PrefixPlugin
-
 // pluginScopes returns the operations that a plugin was granted, or false unless it is active.
 var pluginScopes = func(state.View, urn.ID) ([]keyscope.Scope, bool) { return nil, false }
 
