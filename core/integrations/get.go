@@ -46,10 +46,17 @@ func (Plugin) Columns() []string { return []string{"id", "name", "status", "org_
 // ETagVersion returns the version for the ETag header.
 func (p Plugin) ETagVersion() uint64 { return p.Version }
 
+// redacted returns the plugin without its package and its settings, unless the caller manages it.
+func (p *Row) redacted(v *op.View) Row {
+	if p.Manages(v) {
+		return *p
+	}
+	return Row{ID: p.ID, OrgID: p.OrgID, Settings: Settings{Name: p.Name, Status: p.Status}, Version: p.Version, CreatedAt: p.CreatedAt, UpdatedAt: p.UpdatedAt}
+}
+
 func (p *Row) show(v *op.View) Plugin {
-	out := Plugin{Row: *p, Hooks: append([]Hook{}, p.Manifest.Hooks...)}
+	out := Plugin{Row: p.redacted(v), Hooks: append([]Hook{}, p.Manifest.Hooks...)}
 	if !p.Manages(v) {
-		out.Row = Row{ID: p.ID, OrgID: p.OrgID, Settings: Settings{Name: p.Name, Status: p.Status}, Version: p.Version, CreatedAt: p.CreatedAt, UpdatedAt: p.UpdatedAt}
 		return out
 	}
 	out.Grants, out.Config = append([]string{}, p.Grants...), p.Configuration()

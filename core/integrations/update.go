@@ -3,7 +3,6 @@ package integrations
 import (
 	"cmp"
 	"maps"
-	"reflect"
 	"slices"
 	"strconv"
 
@@ -12,7 +11,6 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/registry/contract"
 	"github.com/weir-store/weir/core/slicesx"
-	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -95,41 +93,5 @@ func (in *UpdateInput) applyTo(p *Row) *fault.Fault {
 		grants[i] = forms[0]
 	}
 	p.Grants = sorted(grants)
-	return nil
-}
-
-var (
-	otherPackage = fault.Reason("plugin-package-differs", "the plugin had another package then; install that package again, or update the plugin")
-	cannotChange = fault.Reason("plugin-not-restorable", "the plugin is uninstalled, its organization is not active, or its name is taken; install or update it instead")
-	unchanged    = op.NothingToRevert(fault.Reason("plugin-unchanged", "the plugin already has these settings"))
-)
-
-var _ = op.NewRowEntity(Ops, op.RowEntity[Row]{
-	Name: Entity, Since: Since, Prefixes: []string{Prefix}, Find: Find,
-	State: func(_ state.View, p *Row) op.EntityState {
-		return op.EntityState{ScopeID: p.OrgID, OrgID: p.OrgID, Version: p.Version, Ended: p.Status == Uninstalled, State: p, Content: p.Settings}
-	},
-	RowRights: func(_ state.View, p *Row) (see, revert []op.Right) {
-		manage := []op.Right{{Target: op.Scope(p.OrgID), Level: op.Own}}
-		if p.OrgID == "" {
-			manage = []op.Right{{Permission: op.Administer}}
-		}
-		return manage, manage
-	},
-	Revert: revert,
-})
-
-// revert restores the settings of a plugin, as long as it has the same package.
-func revert(tx *op.Tx, p, was *Row) error {
-	switch {
-	case was == nil || was.Ref != p.Ref && p.Status != Uninstalled:
-		return fault.New(fault.PreconditionFailed, "%s", otherPackage)
-	case reflect.DeepEqual(p.Settings, was.Settings):
-		return unchanged
-	case p.checkOpen(tx) != nil || was.checkName(tx) != nil:
-		return fault.New(fault.PreconditionFailed, "%s", cannotChange)
-	}
-	p.Settings = was.Settings
-	p.put(tx)
 	return nil
 }
