@@ -76,8 +76,11 @@ func (r *Runtime) Compile(ctx context.Context, tenant urn.ID, module []byte) err
 
 // unavailable returns the fault for an error that the plugin has not caused.
 func unavailable(ctx context.Context, err error) error {
-	if _, known := fault.Of(err); err == nil || known || ctx.Err() != nil {
+	switch _, known := fault.Of(err); {
+	case err == nil || known || errors.Is(ctx.Err(), context.Canceled):
 		return err
+	case ctx.Err() != nil: // the command was not proposed, so its outcome is known
+		return fault.New(fault.DependencyUnavailable, "a plugin is still being compiled, or has too many calls; nothing was changed, try again").With("retry_after", int64(1))
 	}
 	return fault.New(fault.DependencyUnavailable, "this node cannot run plugins now; try again, or ask an operator to read its log").With("retry_after", int64(1)).Wrap(err)
 }
