@@ -98,7 +98,7 @@ type Rehearsal struct {
 	Deferred []Deferred
 }
 
-// Deferred is a question that the node answers after the rehearsal. Item has what it needs for that.
+// Deferred is a question that the node answers after the rehearsal. Item has the input for that.
 type Deferred struct {
 	Question Question
 	Item     any
