@@ -106,6 +106,7 @@ var day = []step{
 		agent.revoke {"id":"$sam_svc"}
 		scope.add_member {"id":"$scp","principal_id":"$sam_svc"}
 		rollback.create {"actor_id":"$sam_svc","since":"2026-01-01T00:00:00Z"}`},
+	{name: "list plugins", admin: true, script: `plugin.list {}`},
 	{name: "subscribe", script: `
 		webhook.create {"url":"https://sam.example/hook"}
 		notification_rule.create {"event_types":["custom.*"],"recipients":{"principals":["$me"]},"channels":["in_app","email"]}`},
@@ -198,6 +199,29 @@ var day = []step{
 			w.sam.play(readInvoice)
 		}
 	}},
+	{name: "install plugins", run: func(w *world) {
+		if w.level != lastUnprotected {
+			w.sam.play(installPlugins)
+		}
+	}, then: `
+		plugin.list {}
+		plugin.get {"id":"$sam_plg"}
+		plugin.runs {"id":"$sam_plg"}
+		plugin.suspend {"id":"$sam_plg"}
+		plugin.install {"replace":"$sam_plg"}
+		scope.add_member {"id":"$scp","principal_id":"$sam_plugin_principal"}
+		tuple.create {"subject_type":"svc","subject_id":"$sam_plugin_principal","relation":"viewer","object_type":"obj","object_id":"$obj"}
+		object.transfer {"id":"$obj","owner_id":"$sam_plugin_principal"}
+		secret.grant {"id":"$sec","holder_id":"$sam_plugin_principal"}
+		listing.get {"id":"$sam_lst"}
+		listing.install {"id":"$sam_lst"}
+		review.put {"id":"$sam_lst","rating":1}`},
+	{name: "inspect plugins", run: func(w *world) {
+		if w.level != lastUnprotected {
+			w.sam.play(inspectPlugins)
+			w.sam.record("scopes of the plugin", w.root.items("scope.of_principal", `{"id":"$sam_plugin_principal"}`))
+		}
+	}},
 	{name: "query the organization", run: func(w *world) {
 		sam := *w.sam
 		sam.namesOrg = true
@@ -234,6 +258,21 @@ const (
 		usage.get {"id":"$org","granularity":"event"}
 		subscription.list {"id":"$org"}
 		invoice.get {"id":"$org","month":"current"}`
+	installPlugins = `
+		# principal.permit {"id":"$me","permission":"plugin.install"}
+		# principal.permit {"id":"$me","permission":"listing.publish"}
+		listing.publish {}
+		listing.install {"id":"$lst","name":"own"}
+		listing.install {"id":"$offered","config":{"text":"$content"}}
+		review.put {"id":"$offered","rating":5}
+		plugin.update {"id":"$plg","grants":["after:object.created"]}
+		plugin.activate {"id":"$plg"}`
+	inspectPlugins = `
+		plugin.list {}
+		plugin.runs {"id":"$plg"}
+		listing.get {"id":"$lst"}
+		review.list {"id":"$lst"}
+		notification.list {}`
 	startTask = `
 		environment.create {"name":"try","object_ids":["$obj"]}
 		environment.snapshot {"id":"$env","name":"start"}

@@ -161,7 +161,7 @@ func TestNonInterferenceCoversTheCatalog(t *testing.T) {
 	walked := map[string]bool{}
 	for _, m := range moves {
 		for _, l := range parse(m.script) {
-			walked[l.op] = true
+			walked[l.op] = walked[l.op] || l.mark != "#" // Dan does not make these calls
 		}
 	}
 	listed := slices.Concat(privileged, slices.Collect(maps.Keys(exempt)))

@@ -97,6 +97,27 @@ var moves = []move{
 		environment.create {"name":"try","members":[{"principal_id":"$to","role":"owner"}]}
 		object.create {"type":"note","data":{"by":"$text","text":"plan"},"environment_id":"$env"}
 		environment.discard {"id":"$env","reason":"$text"}`},
+	{"plugin", inOrg + `
+		# principal.permit {"id":"$me","permission":"plugin.install"}
+		plugin.install {"name":"$text"}
+		plugin.update {"id":"$plg","grants":["before:object.write","after:object.created","object.get"]}
+		plugin.suspend {"id":"$plg"}
+		plugin.activate {"id":"$plg"}
+		plugin.get {"id":"$plg"}
+		plugin.runs {"id":"$plg"}
+		! object.create {"type":"invoice","data":{}}
+		scope.create {"name":"$text","parent_id":"$org"}
+		scope.add_member {"id":"$scp","principal_id":"$plugin_principal","role":"editor"}`},
+	{"listing", inOrg + `
+		# principal.permit {"id":"$me","permission":"plugin.install"}
+		# principal.permit {"id":"$me","permission":"listing.publish"}
+		listing.install {"id":"$offered","name":"$text"}
+		review.put {"id":"$offered","rating":1,"text":"$text"}
+		! listing.update {"id":"$offered","hide_review":"$to"}
+		listing.publish {"visibility":"public"}
+		listing.get {"id":"$lst"}
+		listing.install {"id":"$lst"}
+		listing.update {"id":"$lst","yank":{"version":"1.0.0","reason":"$text"}}`},
 	{"unique constraint", inOrg + newObject + `
 		unique.create {"type":"note","name":"by","paths":["data.by"],"per":"creator"}
 		unique.delete {"type":"note","name":"by"}
@@ -322,7 +343,7 @@ func walk(seed uint64, moves []move, receivers ...string) stranger {
 }
 
 // endings are parts of the names of commands after which most others are refused.
-var endings = []string{"archive", "revoke", "delete", "remove", "leave", "freeze", "transfer", "cancel", "suspend", "disable", "compromise"}
+var endings = []string{"archive", "revoke", "delete", "remove", "leave", "freeze", "transfer", "cancel", "suspend", "disable", "compromise", "uninstall"}
 
 // followUp runs every command of the catalog that accepts one of the actor's records, and a rollback of each record.
 func (a *actor) followUp(random *rand.Rand) {

@@ -73,8 +73,8 @@ type world struct {
 	setting
 	t   *testing.T
 	sam *actor
-	// host runs the lines that begin with @.
-	host *actor
+	// host runs the lines that begin with @, and root those with #.
+	host, root *actor
 	// side is the store as the partner of another one, in the tests of leavers.
 	side *testkit.Side
 	// errorf fails the test outside of synctest.Test, so that it goes on to compare the answers.
@@ -151,6 +151,9 @@ func newWorld(t *testing.T, s setting, errorf func(string, ...any)) *world {
 		principal.permit {"id":"` + host + `","permission":"org.host"}
 		rule.create {"name":"tickets","rule_type":"quota","effect":"deny","conditions":{"object_type":"ticket","quota":{"max_count":1}}}
 		rule.bind {"id":"$rul","target_type":"object_type","target_id":"ticket"}`)
+	if w.root = root; s.level != lastUnprotected {
+		root.play(`listing.publish {"visibility":"public"}`)
+	}
 	if s.other {
 		root.play(`relationship.add {"parent_id":"$group","child_id":"carol"}`)
 	}
@@ -215,10 +218,10 @@ func wants(endpoint any, owner *op.View, event *events.Event) bool {
 }
 
 // actor is a principal that runs scripts. A line of a script is an operation and its input. After ! the call must be refused,
-// after ? it can be, and otherwise it must succeed. After @ the host makes the call.
+// after ? it can be, and otherwise it must succeed. After @ the host makes the call, and after # the first administrator.
 // In an input, $me, $sam and $group are principals, $obj is the last record
-// with that prefix that the actor has created, $first_obj the first, and $sam_obj the last of Sam. Files are $file. Lines with unset
-// variables are skipped.
+// with that prefix that the actor has created, $first_obj the first, and $sam_obj the last of Sam. Files are $file, and $offered is a
+// public listing. Lines with unset variables are skipped.
 type actor struct {
 	w     *world
 	token string
@@ -269,7 +272,7 @@ func parse(script string) (lines []line) {
 		if text = strings.TrimSpace(text); text == "" {
 			continue
 		}
-		if text[0] == '!' || text[0] == '?' || text[0] == '@' {
+		if strings.Contains("!?@#", text[:1]) {
 			l.mark, text = text[:1], text[2:]
 		}
 		l.op, l.input, _ = strings.Cut(text, " ")
@@ -283,8 +286,8 @@ func (a *actor) play(script string) (out any) {
 	for _, l := range parse(script) {
 		input, complete := a.expand(l.input)
 		var err error
-		if complete && l.mark == "@" {
-			_, err = a.w.host.try(l.op, input)
+		if other := map[string]*actor{"@": a.w.host, "#": a.w.root}[l.mark]; complete && other != nil {
+			_, err = other.try(l.op, input)
 		} else if complete {
 			out, err = a.call(l.op, input)
 		}
@@ -303,6 +306,8 @@ func (a *actor) expand(input string) (expanded string, complete bool) {
 			value = a.w.sam.vars[kind]
 		} else if name == "sam" {
 			value = a.w.sam.vars["me"]
+		} else if name == "offered" {
+			value = a.w.root.vars["lst"]
 		}
 		complete = complete && value != ""
 		return value
@@ -311,7 +316,7 @@ func (a *actor) expand(input string) (expanded string, complete bool) {
 }
 
 // ofNamedOrg are the nouns whose calls name the organization $org, if the actor has one.
-var ofNamedOrg = []string{"contract", "unique"}
+var ofNamedOrg = []string{"contract", "unique", "plugin", "listing"}
 
 // try runs an operation without a record of its answer.
 func (a *actor) try(name, input string) (any, error) {
@@ -321,6 +326,9 @@ func (a *actor) try(name, input string) (any, error) {
 	}
 	if o, ok := a.w.Catalog.Lookup(name); ok && o.Intake != nil {
 		body := cmp.Or(a.vars["content"], danText)
+		if o.Noun == "plugin" || o.Noun == "listing" {
+			body = string(testkit.BodyOf(name))
+		}
 		call.Body, call.BodySize = strings.NewReader(body), int64(len(body))
 	}
 	reply, err := a.w.As(a.token).Run(a.w.t.Context(), call)
@@ -377,6 +385,9 @@ func (a *actor) learn(reply any) {
 			kind = "file"
 		}
 		a.created, a.vars[kind] = append(a.created, id), id
+		if kind == urn.PrefixPlugin {
+			a.vars["plugin_principal"] = text(reply, "principal_id")
+		}
 		if first := "first_" + kind; a.vars[first] == "" {
 			a.vars[first] = id
 		}
