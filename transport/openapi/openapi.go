@@ -225,7 +225,7 @@ func consistency(k op.Kind) string {
 func (b *builder) body(route *wire.Route) object {
 	if o := route.Operation; o.Intake != nil {
 		if wire.HasPackage(o) {
-			return object{"required": true, "content": object{"application/x-tar": object{"schema": bytesSchema()}}}
+			return object{"required": true, "content": object{"application/x-tar": object{"schema": bytesSchema(), "example": "the bytes of check-total.tar"}}}
 		}
 		mediaType := "*/*"
 		if o.Tus {
