@@ -50,8 +50,8 @@ type afterRun struct {
 	event  *events.Event
 	// commands is the number of commands so far.
 	commands int
-	// revealing has the forms of the secrets that were sent, which no response may contain.
-	revealing []string
+	// sent has the values of the secrets that were used, with their forms, which no response may contain.
+	sent map[string][]string
 	// interrupted is the code of the first fault after which a call could still succeed.
 	interrupted fault.Code
 }
@@ -59,7 +59,7 @@ type afterRun struct {
 // RunAfter runs an after-hook, and returns its log and why it failed. A run also fails if one of its calls could not be decided, since
 // the program might ignore that.
 func (r *Runtime) RunAfter(ctx context.Context, p *integrations.Row, event *events.Event, input []byte) (log []byte, failure string) {
-	a := &afterRun{Runtime: r, plugin: p, event: event}
+	a := &afterRun{Runtime: r, plugin: p, event: event, sent: map[string][]string{}}
 	var serving sync.Mutex // the sandbox does not wait for a request that outlasts the run
 	result, err := r.run(ctx, "after", sandbox.Run{Module: r.module(p), Input: input, Serve: func(ctx context.Context, line []byte) []byte {
 		serving.Lock()

@@ -121,28 +121,43 @@ func (a *afterRun) refuse(ctx context.Context, reason, host, detail string) erro
 	return fault.New(fault.PermissionDenied, "%s", detail).With("cause", reason)
 }
 
+// These limits bound the memory for the headers of a request, and the work to search a response.
+const (
+	maxPlaceholders = 16 // in a request
+	maxSecrets      = 8  // in a run
+	maxHeaderBytes  = 128 << 10
+)
+
 // substitute replaces the placeholders in headers by the values of secrets. It reads none unless all are granted.
 func (a *afterRun) substitute(ctx context.Context, header http.Header, secretOf func(name string) urn.ID, host string) error {
-	used := map[string]urn.ID{}
+	var found [][]string
 	for _, values := range header {
-		for _, match := range placeholder.FindAllStringSubmatch(values[0], -1) {
-			if used[match[0]] = secretOf(match[1]); used[match[0]] == "" {
-				return a.refuse(ctx, "secret-not-granted", host, "the plugin has no grant secret:NAME@HOST for this name and host, or secrets lacks the name; see plugin.update")
-			}
+		if found = append(found, placeholder.FindAllStringSubmatch(values[0], maxPlaceholders+1)...); len(found) > maxPlaceholders {
+			return fault.Invalid("/http/headers", "can have at most 16 placeholders")
 		}
 	}
-	var pairs []string
-	for name, id := range used {
-		value, err := a.resolve(ctx, id)
+	if slices.ContainsFunc(found, func(match []string) bool { return secretOf(match[1]) == "" }) {
+		return a.refuse(ctx, "secret-not-granted", host, "the plugin has no grant secret:NAME@HOST for this name and host, or secrets lacks the name; see plugin.update")
+	}
+	resolved := map[string]string{}
+	for _, match := range found {
+		if _, done := resolved[match[0]]; done {
+			continue
+		}
+		value, err := a.resolve(ctx, secretOf(match[1]))
 		if err != nil {
 			return err
 		}
-		pairs, a.revealing = append(pairs, name, value), append(a.revealing, formsOf(value)...)
+		if a.sent[value] == nil && len(a.sent) == maxSecrets {
+			return fault.New(fault.LimitExceeded, "a run can use at most %d secrets", maxSecrets)
+		}
+		resolved[match[0]], a.sent[value] = value, formsOf(value)
 	}
-	replacer := strings.NewReplacer(pairs...)
-	for _, values := range header {
-		if values[0] = replacer.Replace(values[0]); len(values[0]) > 2*secrets.MaxValue || !httpguts.ValidHeaderFieldValue(values[0]) {
-			return fault.Invalid("/http/headers", "would be too long with the values of the secrets, or contain a line break")
+	size := 0
+	for name, values := range header {
+		values[0] = placeholder.ReplaceAllStringFunc(values[0], func(match string) string { return resolved[match] })
+		if size += len(name) + len(values[0]); size > maxHeaderBytes || !httpguts.ValidHeaderFieldValue(values[0]) {
+			return fault.Invalid("/http/headers", "can have at most 128 KiB with the values of the secrets, and no line breaks")
 		}
 	}
 	return nil
@@ -176,14 +191,33 @@ func formsOf(value string) []string {
 		text = text[(4*shift+2)/3 : max(4*(shift+len(value))/3, (4*shift+2)/3)]
 		forms = append(forms, text, strings.NewReplacer("+", "-", "/", "_").Replace(text))
 	}
-	return slices.DeleteFunc(forms, func(form string) bool { return form == "" })
+	slices.Sort(forms)
+	return slices.DeleteFunc(slices.Compact(forms), func(form string) bool { return form == "" })
 }
 
-func (a *afterRun) redact(text string) string {
-	for _, form := range a.revealing {
-		text = strings.ReplaceAll(text, form, "[hidden]")
+// redact replaces each stretch of a text that consists of forms of secrets. It searches only the original, so its work and its
+// result are linear in that.
+func redact(text string, sent map[string][]string) string {
+	hidden := make([]bool, len(text))
+	for _, forms := range sent {
+		for _, form := range forms {
+			for at, i := 0, strings.Index(text, form); i >= 0; i = strings.Index(text[at:], form) {
+				at += i + len(form)
+				for j := at - len(form); j < at; j++ {
+					hidden[j] = true
+				}
+			}
+		}
 	}
-	return text
+	var b strings.Builder
+	for i := range len(text) {
+		if !hidden[i] {
+			b.WriteByte(text[i])
+		} else if i == 0 || !hidden[i-1] {
+			b.WriteString("[hidden]")
+		}
+	}
+	return b.String()
 }
 
 // result returns the line for a response.
@@ -195,12 +229,12 @@ func (a *afterRun) result(r *http.Response) ([]byte, error) {
 		return nil, fault.New(fault.DependencyUnavailable, "%s", detail).With("cause", code)
 	case len(body) > maxResponse:
 		return nil, fault.New(fault.PayloadTooLarge, "the body of the response is larger than 1 MiB; request less")
-	case len(a.revealing) > 0 && cmp.Or(r.Header.Get("Content-Encoding"), "identity") != "identity":
+	case len(a.sent) > 0 && cmp.Or(r.Header.Get("Content-Encoding"), "identity") != "identity":
 		return nil, fault.New(fault.UnsupportedMediaType, "the response has an encoding other than gzip, in which secrets cannot be found")
 	}
-	out := httpResponse{Status: r.StatusCode, Headers: map[string]string{}, Body: a.redact(string(body))}
+	out := httpResponse{Status: r.StatusCode, Headers: map[string]string{}, Body: redact(string(body), a.sent)}
 	for name, values := range r.Header {
-		out.Headers[a.redact(name)] = a.redact(strings.Join(values, ", "))
+		out.Headers[redact(name, a.sent)] = redact(strings.Join(values, ", "), a.sent)
 	}
 	return op.Marshal(out)
 }

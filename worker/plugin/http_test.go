@@ -1,0 +1,50 @@
+package plugin
+
+import (
+	"net/http"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/urn"
+)
+
+func TestRedact(t *testing.T) {
+	t.Parallel()
+	long := strings.Repeat("a", 64<<10) + "b"
+	for name, c := range map[string]struct {
+		secrets    []string
+		text, want string
+	}{
+		"a letter of the replacement": {[]string{"d", "h"}, "<d>", "<[hidden]>"},
+		"overlapping secrets":         {[]string{"token-one", "one-two"}, "<token-one-two>", "<[hidden]>"},
+		"twice":                       {[]string{"s3cret"}, "s3cret, s3cret", "[hidden], [hidden]"},
+		"almost, many times":          {[]string{long}, strings.Repeat("a", maxResponse), strings.Repeat("a", maxResponse)},
+	} {
+		sent := map[string][]string{}
+		for _, s := range c.secrets {
+			sent[s] = formsOf(s)
+		}
+		if got := redact(c.text, sent); got != c.want {
+			t.Errorf("%s: got %.80q, want %.80q", name, got, c.want)
+		}
+	}
+}
+
+func TestHeadersAreBoundedBeforeASecretIsRead(t *testing.T) {
+	t.Parallel()
+	many := http.Header{}
+	for i := range maxPlaceholders + 1 {
+		many.Set("X-"+strconv.Itoa(i), "{{t}}")
+	}
+	for name, header := range map[string]http.Header{
+		"many headers": many,
+		"one header":   {"X": {strings.Repeat("{{t}}", 200_000)}},
+		"no secret":    {"X": {strings.Repeat("x", maxHeaderBytes)}},
+	} {
+		if err := new(afterRun).substitute(t.Context(), header, func(string) urn.ID { return "sec_1" }, ""); !fault.Is(err, fault.ValidationFailed) {
+			t.Errorf("%s: got %v", name, err)
+		}
+	}
+}
