@@ -44,6 +44,7 @@ type Module struct {
 // Run is one call of a hook.
 type Run struct {
 	Module Module
+	Party  string // takes turns with the others that wait for a process; by default the tenant of the module
 	Input  []byte // one line of JSON without the newline; the caller must not change it afterwards
 	// Serve is nil for a before-hook. For an after-hook it answers one line of the standard output with one line for the standard
 	// input, both without the newline. Its context ends at the latest with the run, which does not wait for it to return.
@@ -124,7 +125,11 @@ func (p *Pool) Run(ctx context.Context, r Run) (Result, error) {
 // use waits for the process of m, starts it if necessary, and runs r unless it is nil. The work has its own goroutine, so that
 // the caller waits neither for a compilation that it has given up nor for the cleanup after a run.
 func (p *Pool) use(ctx context.Context, purpose purpose, m Module, r *Run) (Result, error) {
-	s, err := p.acquire(ctx, key{m.Tenant, m.Plugin, purpose}, m.Digest)
+	c := &claim{key{m.Tenant, m.Plugin, purpose}, m.Tenant, m.Digest, make(chan *slot, 1)}
+	if r != nil && r.Party != "" {
+		c.party = r.Party
+	}
+	s, err := p.acquire(ctx, c)
 	if err != nil {
 		return Result{}, err
 	}

@@ -31,6 +31,7 @@ type slot struct {
 // claim is a call that waits for a slot.
 type claim struct {
 	key
+	party   string
 	digest  string
 	granted chan *slot
 }
@@ -64,11 +65,10 @@ func (p *Pool) Processes() int {
 }
 
 // acquire waits for a slot, which the caller must release.
-func (p *Pool) acquire(ctx context.Context, k key, digest string) (*slot, error) {
+func (p *Pool) acquire(ctx context.Context, c *claim) (*slot, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
-	c := &claim{k, digest, make(chan *slot, 1)}
 	p.mu.Lock()
 	p.waiting = append(p.waiting, c)
 	p.dispatch()
@@ -100,8 +100,8 @@ func (p *Pool) release(s *slot) {
 	p.dispatch()
 }
 
-// dispatch removes the slots that are of no further use, and grants claims in the order of their arrival. So a claim that needs
-// room gets it even from a plugin whose queue never empties. The caller holds p.mu.
+// dispatch removes the slots that are of no further use, and grants claims in order. So a claim that needs room gets it even from a
+// plugin whose queue never empties. After a grant, the like claims of that party go to the end. The caller holds p.mu.
 func (p *Pool) dispatch() {
 	closed := p.ctx.Err() != nil
 	p.evict(func(s *slot) bool {
@@ -111,20 +111,29 @@ func (p *Pool) dispatch() {
 		return
 	}
 	blocked := map[key]bool{}
-	p.waiting = slices.DeleteFunc(p.waiting, func(c *claim) bool {
-		if blocked[c.key] {
-			return false
+	for i := 0; i < len(p.waiting); {
+		c := p.waiting[i]
+		var s *slot
+		if !blocked[c.key] {
+			s = p.place(c)
 		}
-		s := p.place(c)
 		if s == nil {
 			blocked[c.key] = true
-			return false
+			i++
+			continue
 		}
 		s.busy = true
 		p.running.Add(1)
 		c.granted <- s
-		return true
-	})
+		p.waiting = slices.Delete(p.waiting, i, i+1)
+		rank := func(other *claim) int {
+			if other.party == c.party && other.purpose == c.purpose {
+				return 1
+			}
+			return 0
+		}
+		slices.SortStableFunc(p.waiting[i:], func(a, b *claim) int { return rank(a) - rank(b) })
+	}
 }
 
 // place returns the idle or new slot for c, or nil if c must wait.
@@ -133,6 +142,9 @@ func (p *Pool) place(c *claim) *slot {
 	slow := func(s *slot) bool { return s.purpose != before }
 	// Waiting after-hooks of a tenant leave room for its before-hooks, and for the after-hooks of others.
 	if c.purpose != before && len(p.filter(func(s *slot) bool { return s.busy && own(s) && slow(s) })) >= MaxProcesses/4 {
+		return nil
+	}
+	if len(p.filter(func(s *slot) bool { return s.busy && own(s) })) >= MaxProcesses/2 {
 		return nil
 	}
 	var evicted []*slot
@@ -157,7 +169,9 @@ func (p *Pool) place(c *claim) *slot {
 		}
 		return i >= 0
 	}
-	room := makeRoom(MaxProcesses/2, own) &&
+	// A tenant can use free places. In a full pool, one that has half of them replaces its own.
+	full := len(p.slots)-len(evicted) >= MaxProcesses
+	room := (!full || makeRoom(MaxProcesses/2, own)) &&
 		(c.purpose == before || makeRoom(MaxProcesses/2, slow)) &&
 		makeRoom(MaxProcesses, func(*slot) bool { return true })
 	if !room {

@@ -63,20 +63,21 @@ func TestPlace(t *testing.T) {
 		slots       [][]string
 		claim, want string // want lists the evicted slots
 	}{
-		"idle process":          {[][]string{many("a-before", 8, ""), many("b-before", 8, "")}, "a-before-3", ""},
-		"busy process":          {[][]string{many("a-before", 1, busy)}, "a-before-0", "waits"},
-		"other purpose":         {[][]string{many("a-after", 1, busy)}, "a-before-0", ""},
-		"second check":          {[][]string{many("a-check", 1, busy)}, "a-check-0", ""},
-		"longest idle":          {[][]string{many("a-before", 8, busy), many("b-before", 8, "")}, "c-before-0", "b-before-0"},
-		"all busy":              {[][]string{many("a-before", 8, busy), many("b-before", 8, busy)}, "c-before-0", "waits"},
-		"tenant replaces own":   {[][]string{many("a-before", 2, ""), many("b-before", 8, "")}, "b-before-9", "b-before-0"},
-		"tenant waits for own":  {[][]string{many("a-before", 2, ""), many("b-before", 8, busy)}, "b-before-9", "waits"},
-		"after replaces after":  {[][]string{many("a-before", 2, ""), many("b-after", 8, "")}, "c-after-0", "b-after-0"},
-		"after-hooks are full":  {[][]string{many("a-after", 4, busy), many("b-check", 4, busy)}, "c-after-0", "waits"},
-		"room for before-hooks": {[][]string{many("a-after", 4, busy), many("b-after", 4, busy)}, "a-before-0", ""},
-		"tenant's after-hooks":  {[][]string{many("a-after", 4, busy)}, "a-after-9", "waits"},
-		"two limits":            {[][]string{many("a-after", 8, ""), many("b-before", 8, "")}, "b-after-0", "a-after-0 b-before-0"},
-		"no useless eviction":   {[][]string{many("a-after", 4, busy), many("c-after", 4, busy), many("b-before", 8, "")}, "b-after-0", "waits"},
+		"idle process":           {[][]string{many("a-before", 8, ""), many("b-before", 8, "")}, "a-before-3", ""},
+		"busy process":           {[][]string{many("a-before", 1, busy)}, "a-before-0", "waits"},
+		"other purpose":          {[][]string{many("a-after", 1, busy)}, "a-before-0", ""},
+		"second check":           {[][]string{many("a-check", 1, busy)}, "a-check-0", ""},
+		"longest idle":           {[][]string{many("a-before", 8, busy), many("b-before", 8, "")}, "c-before-0", "b-before-0"},
+		"all busy":               {[][]string{many("a-before", 8, busy), many("b-before", 8, busy)}, "c-before-0", "waits"},
+		"tenant uses free place": {[][]string{many("a-before", 2, ""), many("b-before", 8, "")}, "b-before-9", ""},
+		"tenant replaces own":    {[][]string{many("a-before", 8, ""), many("b-before", 8, "")}, "b-before-9", "b-before-0"},
+		"tenant waits for own":   {[][]string{many("a-before", 2, ""), many("b-before", 8, busy)}, "b-before-9", "waits"},
+		"after replaces after":   {[][]string{many("a-before", 2, ""), many("b-after", 8, "")}, "c-after-0", "b-after-0"},
+		"after-hooks are full":   {[][]string{many("a-after", 4, busy), many("b-check", 4, busy)}, "c-after-0", "waits"},
+		"room for before-hooks":  {[][]string{many("a-after", 4, busy), many("b-after", 4, busy)}, "a-before-0", ""},
+		"tenant's after-hooks":   {[][]string{many("a-after", 4, busy)}, "a-after-9", "waits"},
+		"two limits":             {[][]string{many("a-after", 8, ""), many("b-before", 8, "")}, "b-after-0", "a-after-0 b-before-0"},
+		"no useless eviction":    {[][]string{many("a-after", 4, busy), many("c-after", 4, busy), many("b-before", 8, "")}, "b-after-0", "waits"},
 	} {
 		p, names := New(Config{}), slices.Concat(c.slots...)
 		for _, name := range names {
@@ -95,6 +96,29 @@ func TestPlace(t *testing.T) {
 		if strings.Join(got, " ") != c.want {
 			t.Errorf("%s: got %v, want %q", name, got, c.want)
 		}
+	}
+}
+
+func TestPartiesTakeTurns(t *testing.T) {
+	t.Parallel()
+	p, shared := New(Config{}), key{"cluster", "p", before}
+	running := &process{ctx: t.Context()}
+	p.slots = []*slot{{key: shared, busy: true, process: running}}
+	p.running.Add(1)
+	var claims []*claim
+	for _, party := range "aaaabbc" {
+		claims = append(claims, &claim{key: shared, party: string(party), granted: make(chan *slot, 1)})
+	}
+	p.waiting = slices.Clone(claims)
+	order := ""
+	for range claims {
+		p.release(p.slots[0])
+		next := claims[slices.IndexFunc(claims, func(c *claim) bool { return len(c.granted) > 0 })]
+		<-next.granted
+		order += next.party
+	}
+	if order != "abcabaa" {
+		t.Errorf("the parties ran in the order %s", order)
 	}
 }
 
