@@ -98,7 +98,7 @@ func (f *Fault) Unseal(open func(Sealed) (text string, ok bool)) *Fault {
 				continue
 			}
 			if m.Value = text; m.Name == MemberReason {
-				opened.setReason(text)
+				m.Value = opened.SetReason(text)
 			}
 		}
 		opened.Members = append(opened.Members, m)
@@ -106,15 +106,25 @@ func (f *Fault) Unseal(open func(Sealed) (text string, ok bool)) *Fault {
 	return &opened
 }
 
-// MemberReason is a sealed member with one line for each item. Unseal copies it into the details.
+// MemberReason is a sealed member that Unseal passes to SetReason.
 const MemberReason = "reason"
 
-func (f *Fault) setReason(text string) {
-	lines := strings.Split(text, "\n")
-	f.Detail, f.Items = f.Detail+": "+strings.Join(lines, "; "), slices.Clone(f.Items)
-	for i := range min(len(lines), len(f.Items)) {
-		f.Items[i].Detail = lines[i]
+// SetReason replaces the items by one for each line of a text, which has a pointer, a tab and a detail. The pointers are relative to
+// the first item, if there is one. It adds the details to Detail, and returns them.
+func (f *Fault) SetReason(text string) string {
+	var base string
+	if len(f.Items) > 0 {
+		base = f.Items[0].Pointer
 	}
+	var details []string
+	f.Items = nil
+	for line := range strings.SplitSeq(text, "\n") {
+		pointer, detail, _ := strings.Cut(line, "\t")
+		details, f.Items = append(details, detail), append(f.Items, Item{Pointer: base + pointer, Code: string(f.Code), Detail: detail})
+	}
+	reason := strings.Join(details, "; ")
+	f.Detail += ": " + reason
+	return reason
 }
 
 // At appends an item to f and returns f.

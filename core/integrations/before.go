@@ -206,7 +206,7 @@ func (c *change) describe(tx *op.Tx, r *op.Rehearsal, steps []step) (_ any, err 
 			}
 		}
 	}
-	p := &pending{point: c.Point, caller: tx.Caller.ID}
+	p := &pending{point: c.Point, caller: tx.Caller.ID, tenant: cmp.Or(c.OrgID, tx.Caller.ID)}
 	if p.item, err = op.Marshal(item); err != nil {
 		return nil, err
 	}

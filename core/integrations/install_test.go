@@ -45,6 +45,7 @@ func TestRefusedPackageLeavesNothing(t *testing.T) {
 		"only to before":     with(`,"hooks":[{"after":"object.*","on_error":"allow"}]`),
 		"must list names":    with(`,"hooks":[{"before":"object.write","types":["*"]}]`),
 		"such as object.get": with(`,"permissions":["object.eat"]`),
+		"twice":              with(`,"hooks":[{"before":"object.write"},{"before":"object.write"}]`),
 		"http:HOST":          with(`,"permissions":["http:a.test/path"]`),
 		"secret:NAME@HOST":   with(`,"permissions":["secret:token"]`),
 		"config_schema":      with(`,"config_schema":{"type":7}`),

@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/slicesx"
 )
 
 // The members of a package, and their limits in bytes.
@@ -106,8 +107,11 @@ func (m *Manifest) check(c *op.Catalog) *fault.Fault {
 			return fault.Invalid("/permissions/"+strconv.Itoa(i), "must be an operation such as object.get, or http:HOST, or secret:NAME@HOST")
 		}
 	}
-	if len(m.Requested()) > maxRequested {
+	switch hooks := slicesx.Map(m.bindings(), Binding.grant); {
+	case len(hooks)+len(m.Permissions) > maxRequested:
 		return fault.Invalid("/hooks", "and permissions can be at most 100 together, where a hook counts once for each of its types")
+	case len(sorted(hooks)) < len(hooks):
+		return fault.Invalid("/hooks", "must not name a point or an event twice for the same type")
 	}
 	return nil
 }

@@ -21,10 +21,11 @@ import (
 type Runtime interface {
 	// Compile returns validation-failed with the cause unless a module can run. tenant takes turns with the others.
 	Compile(ctx context.Context, tenant urn.ID, module []byte) error
-	// RunBefore runs a before-hook, and returns its standard output. The error is a Failure if the plugin has caused it.
-	RunBefore(ctx context.Context, p *Row, input []byte) ([]byte, error)
+	// RunBefore runs a before-hook for the changes of a tenant, and returns its standard output. The error is a Failure if the plugin
+	// has caused it.
+	RunBefore(ctx context.Context, p *Row, tenant urn.ID, input []byte) ([]byte, error)
 	// CountFailure adds a failed before-hook to a later Report.
-	CountFailure(plugin urn.ID, cause Failure)
+	CountFailure(plugin urn.ID)
 }
 
 // Failure is a word for the cause of a failed run, such as timeout.

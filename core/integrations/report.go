@@ -1,9 +1,6 @@
 package integrations
 
 import (
-	"cmp"
-	"slices"
-
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -11,19 +8,14 @@ import (
 	"github.com/weir-store/weir/storage/key"
 )
 
-// Incidents counts what went wrong with a plugin outside of the runs that are stored.
+// Incidents counts the failures of a plugin outside of the runs that are stored. It has no causes, by which a program could pass on more
+// of the content that it checks.
 type Incidents struct {
-	ID       urn.ID         `cbor:"1,keyasint"`
-	Failures []FailureCount `cbor:"2,keyasint,omitempty"`
+	ID       urn.ID     `cbor:"1,keyasint" json:"-"`
+	Failures uint64     `cbor:"2,keyasint,omitempty" json:"before_failures" doc:"the number of failed runs of before-hooks since the installation; their callers get the cause"`
+	FailedAt state.Time `cbor:"3,keyasint,omitempty" json:"last_before_failure_at,omitzero" doc:"when the last one was reported"`
 	// RefusedAt is the time of the last audit entry about a refused request.
-	RefusedAt state.Time `cbor:"3,keyasint,omitempty"`
-}
-
-// FailureCount is the number of before-hooks that failed for one cause.
-type FailureCount struct {
-	Cause  string     `cbor:"1,keyasint" json:"cause" op:"required,max=32" doc:"timeout, memory, output, invalid-output, exit, trap or crashed"`
-	Count  uint64     `cbor:"2,keyasint" json:"count" doc:"the number of failed runs since the installation"`
-	LastAt state.Time `cbor:"3,keyasint" json:"last_at,omitzero" doc:"when the last one was reported"`
+	RefusedAt state.Time `cbor:"4,keyasint,omitempty" json:"-"`
 }
 
 var incidents = state.TableOn(volatile(space(0xE324, "plugin_incidents")), func(i *Incidents) []any { return []any{i.ID} })
@@ -35,11 +27,10 @@ func volatile(s key.Space) key.Space {
 
 // IncidentsOf returns a copy of the incidents of a plugin.
 func IncidentsOf(v state.View, id urn.ID) Incidents {
-	row := Incidents{ID: id, Failures: []FailureCount{}}
 	if stored, ok := incidents.Find(v, id); ok {
-		row.Failures, row.RefusedAt = append(row.Failures, stored.Failures...), stored.RefusedAt
+		return *stored
 	}
-	return row
+	return Incidents{ID: id}
 }
 
 // RefusalsEvery is the shortest time between two audit entries about refused requests of a plugin.
@@ -47,10 +38,10 @@ const RefusalsEvery = state.Time(60 * 1_000_000)
 
 // ReportInput is the input of Report.
 type ReportInput struct {
-	ID       urn.ID         `json:"id" op:"required,id=plg" doc:"the plugin"`
-	Failures []FailureCount `json:"failures,omitempty" op:"max=16" doc:"the before-hooks that failed on the node since its last report"`
-	Refused  string         `json:"refused,omitempty" op:"max=32" doc:"why a request of an after-hook was refused"`
-	Host     string         `json:"host,omitempty" op:"max=260" doc:"the host of that request"`
+	ID       urn.ID `json:"id" op:"required,id=plg" doc:"the plugin"`
+	Failures uint64 `json:"failures,omitempty" doc:"the number of before-hooks that failed on the node since its last report"`
+	Refused  string `json:"refused,omitempty" op:"max=32" doc:"why a request of an after-hook was refused"`
+	Host     string `json:"host,omitempty" op:"max=260" doc:"the host of that request"`
 }
 
 // Report stores what a node has seen of a plugin.
@@ -63,12 +54,8 @@ var Report = op.NewCommand(Ops, op.Spec[ReportInput, op.Nothing]{
 		return none, nil
 	}
 	row := IncidentsOf(tx, p.ID)
-	for _, f := range in.Failures {
-		i, known := slices.BinarySearchFunc(row.Failures, f.Cause, func(c FailureCount, cause string) int { return cmp.Compare(c.Cause, cause) })
-		if !known {
-			row.Failures = slices.Insert(row.Failures, i, FailureCount{Cause: f.Cause})
-		}
-		row.Failures[i].Count, row.Failures[i].LastAt = row.Failures[i].Count+f.Count, tx.Time()
+	if in.Failures > 0 {
+		row.Failures, row.FailedAt = row.Failures+in.Failures, tx.Time()
 	}
 	if in.Refused != "" && tx.Time() >= row.RefusedAt+RefusalsEvery {
 		r := p.Entry("access_check", fault.Member{Name: "requested_action", Value: "http"}, fault.Member{Name: "reason", Value: in.Refused}, fault.Member{Name: "host", Value: in.Host})

@@ -20,10 +20,11 @@ import (
 
 // pending is a change whose before-hooks have not run yet.
 type pending struct {
-	point  string
-	caller urn.ID
-	item   op.JSON
-	runs   []run
+	point string
+	// tenant is the organization of the change, or else the caller.
+	caller, tenant urn.ID
+	item           op.JSON
+	runs           []run
 	// total and plugins are the size of the items and the plugins of the call so far.
 	total   int
 	plugins map[urn.ID]*Row
@@ -113,7 +114,7 @@ func (h *hookRun) checkAll(ctx context.Context, all []*pending) error {
 const memberPlugin = "plugin_id"
 
 func (h *hookRun) fail(changes []*pending, cause Failure) {
-	h.runtime.CountFailure(h.plugin.ID, cause)
+	h.runtime.CountFailure(h.plugin.ID)
 	failed := fault.New(fault.HookFailed, "the plugin %s failed to check this (%s); ask one of its managers to repair or suspend it", h.plugin.Name, string(cause)).
 		With(memberPlugin, string(h.plugin.ID)).With("cause", string(cause))
 	for _, p := range changes {
@@ -169,7 +170,7 @@ func (h *hookRun) check(ctx context.Context, changes []*pending) error {
 	if err != nil {
 		return err
 	}
-	output, err := h.runtime.RunBefore(ctx, h.plugin, input)
+	output, err := h.runtime.RunBefore(ctx, h.plugin, changes[0].tenant, input)
 	if err != nil {
 		return err
 	}
@@ -193,17 +194,14 @@ const (
 	maxPointer  = 80
 )
 
-// refusal returns the fault for the refusals of one item. Their reasons may quote content, so they are sealed.
+// refusal returns the fault for the refusals of one item. Their pointers and reasons may quote content, so they are sealed.
 func (h *hookRun) refusal(refusals []Refusal) (*fault.Fault, error) {
-	f := fault.New(fault.HookRefused, "the plugin %s refused this", h.plugin.Name).With(memberPlugin, string(h.plugin.ID))
 	refusals = refusals[:min(len(refusals), maxRefusals)]
-	reasons := make([]string, len(refusals))
-	for i, r := range refusals {
-		reasons[i] = cmp.Or(oneLine(r.Reason, maxReasons/len(refusals)), "no reason was given")
-		f = f.At(fault.Item{Pointer: oneLine("/"+strings.TrimPrefix(cmp.Or(r.Pointer, "data"), "/"), maxPointer), Code: string(fault.HookRefused), Detail: "refused"})
-	}
-	sealed, err := h.sealer.SealShown(strings.Join(reasons, "\n"))
-	return f.With(fault.MemberReason, sealed), err
+	sealed, err := h.sealer.SealShown(strings.Join(slicesx.Map(refusals, func(r Refusal) string {
+		pointer := "/" + strings.TrimPrefix(cmp.Or(r.Pointer, "data"), "/")
+		return oneLine(pointer, maxPointer) + "\t" + cmp.Or(oneLine(r.Reason, maxReasons/len(refusals)), "no reason was given")
+	}), "\n"))
+	return fault.New(fault.HookRefused, "the plugin %s refused this", h.plugin.Name).With(memberPlugin, string(h.plugin.ID)).With(fault.MemberReason, sealed), err
 }
 
 // oneLine returns the start of a text, with spaces in place of control characters.

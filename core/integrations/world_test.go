@@ -63,10 +63,10 @@ func (*world) Compile(_ context.Context, _ urn.ID, module []byte) error {
 	return nil
 }
 
-func (*world) CountFailure(urn.ID, integrations.Failure) {}
+func (*world) CountFailure(urn.ID) {}
 
 // RunBefore fails, prints a text, or refuses the items that contain a text. The reason quotes the item in upper case.
-func (w *world) RunBefore(_ context.Context, p *integrations.Row, input []byte) ([]byte, error) {
+func (w *world) RunBefore(_ context.Context, p *integrations.Row, _ urn.ID, input []byte) ([]byte, error) {
 	r := run{Plugin: p.Name}
 	var config struct{ Fail, Print, Refuse string }
 	if err := json.Unmarshal(input, &r); err != nil {

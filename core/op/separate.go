@@ -1,10 +1,6 @@
 package op
 
-import (
-	"strings"
-
-	"github.com/weir-store/weir/core/fault"
-)
+import "github.com/weir-store/weir/core/fault"
 
 // ItemError is the reason why one item of a command with Spec.SeparateItems failed.
 type ItemError struct {
@@ -44,15 +40,6 @@ func ItemErrorOf(f *fault.Fault) ItemError {
 		}
 	}
 	return e
-}
-
-// SetReason adds an opened fault.MemberReason to the details.
-func (e *ItemError) SetReason(text string) {
-	lines := strings.Split(text, "\n")
-	e.Detail += ": " + strings.Join(lines, "; ")
-	for i := range min(len(lines), len(e.Errors)) {
-		e.Errors[i].Detail = lines[i]
-	}
 }
 
 // RefusedItem is an item that the receiving node removed from an input, because it is invalid or contains a secret.

@@ -21,7 +21,7 @@ import (
 // allowing is a runtime whose before-hooks allow all changes.
 type allowing struct{ integrations.Runtime }
 
-func (allowing) RunBefore(context.Context, *integrations.Row, []byte) ([]byte, error) {
+func (allowing) RunBefore(context.Context, *integrations.Row, urn.ID, []byte) ([]byte, error) {
 	return []byte("{}"), nil
 }
 

@@ -19,8 +19,8 @@ func (noSandbox) Compile(_ context.Context, _ urn.ID, module []byte) error {
 	return nil
 }
 
-func (noSandbox) RunBefore(context.Context, *integrations.Row, []byte) ([]byte, error) {
+func (noSandbox) RunBefore(context.Context, *integrations.Row, urn.ID, []byte) ([]byte, error) {
 	return nil, integrations.Failure("no-sandbox")
 }
 
-func (noSandbox) CountFailure(urn.ID, integrations.Failure) {}
+func (noSandbox) CountFailure(urn.ID) {}

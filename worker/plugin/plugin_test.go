@@ -169,14 +169,14 @@ func TestOutputOfBeforeHooksReachesNoManager(t *testing.T) {
 		una@org start {} q=id << {"name":"q","version":"1","hooks":[{"before":"object.write","types":["note"]}]} | echo
 		una@org start {} << {"name":"r","version":"1","hooks":[{"before":"object.write","types":["memo"]}]} | refuse
 		otto@org object.create {"type":"invoice","data":{"confidential":1}} -> hook-failed !~confidential
-		otto@org object.create {"type":"invoice","data":{"confidential":2}} -> hook-failed
-		otto@org object.create {"type":"note","data":{"confidential":3}} -> hook-failed !~confidential
+		otto@org object.create {"type":"invoice","data":{"confidential":2}} -> hook-failed ~(exit)
+		otto@org object.create {"type":"note","data":{"confidential":3}} -> hook-failed ~(invalid-output) !~confidential
 		otto@org object.create {"type":"memo","data":{}} -> hook-refused`)
 	if reported, err := w.runtime.Flush(t.Context()); !reported || err != nil {
 		t.Fatal(reported, err)
 	}
-	w.Play(`una plugin.runs {"id":"$p"} -> items=[] before_failures.*.cause=exit before_failures.*.count=2 !~confidential
-		una plugin.runs {"id":"$q"} -> items=[] before_failures.*.cause=invalid-output !~confidential
+	w.Play(`una plugin.runs {"id":"$p"} -> items=[] before_failures=2 !~exit !~confidential
+		una plugin.runs {"id":"$q"} -> items=[] before_failures=1 !~confidential
 		una plugin.list {} -> items.*.status=active,active,active !~confidential
 		una audit.entries {"scope_id":"$org"} -> !~confidential
 		test log {} -> !~confidential

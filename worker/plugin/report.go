@@ -12,13 +12,10 @@ import (
 )
 
 // CountFailure implements integrations.Runtime.
-func (r *Runtime) CountFailure(plugin urn.ID, cause integrations.Failure) {
+func (r *Runtime) CountFailure(plugin urn.ID) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.failures[plugin] == nil {
-		r.failures[plugin] = map[integrations.Failure]uint64{}
-	}
-	r.failures[plugin][cause]++
+	r.failures[plugin]++
 	select {
 	case r.failed <- struct{}{}:
 	default:
@@ -45,14 +42,10 @@ func (r *Runtime) Flush(ctx context.Context) (reported bool, err error) {
 	defer r.flushing.Unlock()
 	r.mu.Lock()
 	all := r.failures
-	r.failures = map[urn.ID]map[integrations.Failure]uint64{}
+	r.failures = map[urn.ID]uint64{}
 	r.mu.Unlock()
-	for id, counts := range all {
-		in := integrations.ReportInput{ID: id}
-		for cause, n := range counts {
-			in.Failures = append(in.Failures, integrations.FailureCount{Cause: string(cause), Count: n})
-		}
-		if _, err := integrations.Report.Call(ctx, r.Store.System(), in); err != nil {
+	for id, n := range all {
+		if _, err := integrations.Report.Call(ctx, r.Store.System(), integrations.ReportInput{ID: id, Failures: n}); err != nil {
 			return false, err
 		}
 	}

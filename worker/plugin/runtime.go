@@ -51,7 +51,7 @@ type Runtime struct {
 
 	mu sync.Mutex
 	// failures are the failed before-hooks that are not reported yet.
-	failures map[urn.ID]map[integrations.Failure]uint64
+	failures map[urn.ID]uint64
 	// flushing is held during a report of failures, so that Flush returns after the running one.
 	flushing sync.Mutex
 	failed   chan struct{}
@@ -61,7 +61,7 @@ type Runtime struct {
 func New(c Config) *Runtime {
 	return &Runtime{
 		Pool: sandbox.New(c.Sandbox), config: c, client: outbound.New(c.Outbound, outbound.Destination{User: true, TLS: c.TLS, MaxAnswer: maxResponse + 1}),
-		failures: map[urn.ID]map[integrations.Failure]uint64{}, failed: make(chan struct{}, 1),
+		failures: map[urn.ID]uint64{}, failed: make(chan struct{}, 1),
 	}
 }
 
@@ -86,8 +86,8 @@ func unavailable(ctx context.Context, err error) error {
 }
 
 // RunBefore implements integrations.Runtime.
-func (r *Runtime) RunBefore(ctx context.Context, p *integrations.Row, input []byte) ([]byte, error) {
-	result, err := r.run(ctx, "before", sandbox.Run{Module: r.module(p), Input: input})
+func (r *Runtime) RunBefore(ctx context.Context, p *integrations.Row, tenant urn.ID, input []byte) ([]byte, error) {
+	result, err := r.run(ctx, "before", sandbox.Run{Module: r.module(p), Party: string(tenant), Input: input})
 	if f, failed := errors.AsType[*sandbox.Failure](err); failed {
 		return nil, integrations.Failure(f.Reason)
 	}

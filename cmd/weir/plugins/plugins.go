@@ -6,7 +6,6 @@ import (
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
-	"io"
 	"regexp"
 	"strings"
 
@@ -39,16 +38,11 @@ func newRuns(target *remote.Target) *cobra.Command {
 		if err := json.Unmarshal(raw, &runs); err != nil {
 			return err
 		}
-		section := func(title string, rows any, columns ...string) error {
-			if _, err := io.WriteString(w, title); err != nil {
-				return err
-			}
-			return output.Print(w, target.Output, rows, columns...)
-		}
-		if err := section("Failed before-hooks:\n", runs.BeforeFailures); err != nil {
+		_, err := fmt.Fprintf(w, "Failed before-hooks: %d\n\nRuns of after-hooks (events waiting: %d, dead: %d):\n", runs.Failures, runs.Waiting, runs.Dead)
+		if err != nil {
 			return err
 		}
-		return section(fmt.Sprintf("\nRuns of after-hooks (events waiting: %d, dead: %d):\n", runs.Waiting, runs.Dead), runs.Items, webhook.Run{}.Columns()...)
+		return output.Print(w, target.Output, runs.Items, webhook.Run{}.Columns()...)
 	})
 }
 

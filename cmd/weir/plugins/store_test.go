@@ -64,8 +64,8 @@ func TestRunsShowFailedBeforeHooks(t *testing.T) {
 	if err := json.Unmarshal([]byte(s.weir(0, "plugin", "install", folder(t, manifest("1.0.0", ""), wasm.Module("allow")), "-o", "json")), &p); err != nil {
 		t.Fatal(err)
 	}
-	store.System(integrations.Report.Operation, integrations.ReportInput{ID: p.ID, Failures: []integrations.FailureCount{{Cause: "timeout", Count: 7}}})
-	contains(t, s.weir(0, "plugin", "runs", "p"), "CAUSE    COUNT", "timeout  7", "Runs of after-hooks (events waiting: 0, dead: 0):\nnone\n")
+	store.System(integrations.Report.Operation, integrations.ReportInput{ID: p.ID, Failures: 7})
+	contains(t, s.weir(0, "plugin", "runs", "p"), "Failed before-hooks: 7", "Runs of after-hooks (events waiting: 0, dead: 0):\nnone\n")
 }
 
 func TestListing(t *testing.T) {

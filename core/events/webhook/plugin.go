@@ -114,10 +114,10 @@ func (Run) Columns() []string {
 
 // PluginRuns is the output of Runs.
 type PluginRuns struct {
-	Items          []Run                       `json:"items" doc:"the last 100 runs of after-hooks, newest first"`
-	Waiting        int                         `json:"waiting" doc:"the number of events that wait for another run"`
-	Dead           int                         `json:"dead" doc:"the number of events whose runs have all failed"`
-	BeforeFailures []integrations.FailureCount `json:"before_failures" doc:"the failed runs of before-hooks, by cause; they have no log"`
+	Items   []Run `json:"items" doc:"the last 100 runs of after-hooks, newest first"`
+	Waiting int   `json:"waiting" doc:"the number of events that wait for another run"`
+	Dead    int   `json:"dead" doc:"the number of events whose runs have all failed"`
+	integrations.Incidents
 }
 
 const keptRuns = 100
@@ -127,12 +127,12 @@ var Runs = op.NewQuery(integrations.Ops, op.Spec[integrations.Input, PluginRuns]
 	Name: "runs", Summary: "Show the last runs of a plugin's after-hooks, and how often its before-hooks have failed.", Route: "GET /v1/plugins/{id}/runs",
 	Doc:    "Runs have no history: the result is always the current one.",
 	Access: integrations.ByManagers("list"), Cost: 5, Example: integrations.Input{ID: integrations.Example.ID},
-	Result: PluginRuns{Items: []Run{{EventID: exampleEvent, Attempt: 1, StartedAt: sample.Time, DurationMS: 12, Outcome: "succeeded"}}, BeforeFailures: []integrations.FailureCount{}},
+	Result: PluginRuns{Items: []Run{{EventID: exampleEvent, Attempt: 1, StartedAt: sample.Time, DurationMS: 12, Outcome: "succeeded"}}},
 }, func(v *op.View, in integrations.Input) (PluginRuns, error) {
 	if _, err := integrations.FindManaged(v, "list", in.ID); err != nil {
 		return PluginRuns{}, err
 	}
-	out := PluginRuns{Items: []Run{}, BeforeFailures: integrations.IncidentsOf(v.Now, in.ID).Failures}
+	out := PluginRuns{Items: []Run{}, Incidents: integrations.IncidentsOf(v.Now, in.ID)}
 	p, ok := ProgressOf(v.Now, in.ID)
 	if !ok {
 		return out, nil

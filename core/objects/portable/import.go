@@ -50,7 +50,7 @@ type ImportResult struct {
 	ID         urn.ID     `json:"id,omitempty" doc:"the object; absent if the item failed, and for new objects in a dry run"`
 	Warning    string     `json:"warning,omitempty" doc:"a warning about the item, for example from a contract in the mode warn"`
 	Error      *ItemError `json:"error,omitempty" doc:"why the item failed"`
-	HookReason *op.Sealed `json:"reason,omitempty" doc:"if a plugin has refused the item, its reasons, one in each line; error contains them too"`
+	HookReason *op.Sealed `json:"reason,omitempty" doc:"if a plugin has refused the item, its reasons; error contains them too"`
 }
 
 // ImportOutput is the output of Import.
@@ -80,7 +80,9 @@ var Import = op.NewCommand(Ops, op.Spec[ImportInput, ImportOutput]{
 	Explain: func(out *ImportOutput) {
 		for _, r := range out.Items {
 			if r.HookReason != nil {
-				r.Error.SetReason(string(*r.HookReason))
+				f := fault.New(fault.HookRefused, "%s", r.Error.Detail)
+				*r.HookReason = op.Sealed(f.SetReason(string(*r.HookReason)))
+				*r.Error = op.ItemErrorOf(f)
 			}
 		}
 	},
