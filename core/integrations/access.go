@@ -52,10 +52,10 @@ func findVisible(v *op.View, action string, id urn.ID) (*Row, error) {
 // FindManaged returns the current state of a plugin that the caller manages.
 func FindManaged(v *op.View, action string, id urn.ID) (*Row, error) {
 	p, err := findVisible(v, action, id)
-	if err != nil {
-		return nil, err
+	if err == nil {
+		err = p.requireManager(v, action)
 	}
-	return p, p.requireManager(v, action)
+	return p, err
 }
 
 func (p *Row) requireManager(v *op.View, action string) error {

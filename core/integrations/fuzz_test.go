@@ -47,7 +47,7 @@ func FuzzOutput(f *testing.F) {
 	})
 }
 
-// No statement verifies unless it has what was signed.
+// No statement verifies unless it has the signed bytes.
 func FuzzStatement(f *testing.F) {
 	w, _ := origins(f)
 	files, _ := archive.Service{}.Unpack(w.download())

@@ -142,7 +142,7 @@ type Refusal struct {
 }
 
 // InvalidOutput is the Failure of a before-hook whose output is neither {} nor a list of refusals.
-const InvalidOutput Failure = "invalid-output"
+const InvalidOutput Failure = "invalid-output" //nolint:errname // it is an outcome
 
 // ParseOutput returns the refusals in the output of a before-hook for a number of items. The error wraps InvalidOutput, and may
 // quote the output.

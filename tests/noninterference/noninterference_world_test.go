@@ -272,7 +272,7 @@ func parse(script string) (lines []line) {
 		if text = strings.TrimSpace(text); text == "" {
 			continue
 		}
-		if strings.Contains("!?@#", text[:1]) {
+		if strings.ContainsAny(text[:1], "!?@#") {
 			l.mark, text = text[:1], text[2:]
 		}
 		l.op, l.input, _ = strings.Cut(text, " ")

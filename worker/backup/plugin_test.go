@@ -18,7 +18,7 @@ func (n *node) moduleDigest(id urn.ID) string {
 	n.t.Helper()
 	var content *op.Content
 	var bodies blob.Bodies
-	n.ok(n.Gateway.Confirmed(n.t.Context(), func(v *op.View) (err error) {
+	n.ok(n.Confirmed(n.t.Context(), func(v *op.View) (err error) {
 		p, _ := integrations.Find(v, id)
 		bodies = op.UseIn[blob.Bodies](v)
 		content, err = blob.Locate(v, p.Ref)

@@ -1,6 +1,8 @@
 package apikey
 
 import (
+	"slices"
+
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/keyscope"
@@ -41,7 +43,7 @@ func asPlugin(v state.View, claim Claim) (op.Caller, *fault.Fault) {
 	if claim.Rotation == BySubstitution {
 		caller.Scopes = []keyscope.Scope{"secret.resolve"}
 	} else {
-		caller.PluginID, caller.Scopes = p.PluginID, append(scopes, "no.operation") // an empty list would permit all
+		caller.PluginID, caller.Scopes = p.PluginID, slices.Concat(scopes, []keyscope.Scope{"no.operation"}) // an empty list would permit all
 	}
 	return caller, nil
 }

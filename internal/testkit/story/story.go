@@ -19,6 +19,7 @@ import (
 	"io"
 	"os"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -59,6 +60,7 @@ una org.add_member {"id":"$org","usr_id":"$otto","role":"member"}`
 
 // Unseeded returns a store that has only the caller root.
 func Unseeded(tb testing.TB, solo *testkit.Solo) *Store {
+	tb.Helper()
 	return &Store{Solo: solo, tb: tb, Names: map[string]string{}, Callers: map[string]op.Runner{"root": solo.Admin()}}
 }
 
@@ -271,7 +273,7 @@ func (s *Store) start(as op.Runner, call op.Call) (*op.Reply, error) {
 	}
 	var p integrations.Plugin
 	s.must(json.Unmarshal(reply.Output, &p))
-	in, grants := integrations.Input{ID: p.ID}, append(p.Grants, p.Ungranted...)
+	in, grants := integrations.Input{ID: p.ID}, slices.Concat(p.Grants, p.Ungranted)
 	if _, err = integrations.Update.Call(s.tb.Context(), as, integrations.UpdateInput{Input: in, Grants: &grants}); err == nil {
 		_, err = integrations.Activate.Call(s.tb.Context(), as, in)
 	}
