@@ -71,7 +71,9 @@ func TestMisbehavingPluginsHarmOnlyThemselves(t *testing.T) {
 		for node := range 3 {
 			start := time.Now()
 			a := bad.at(t, (i+node)%3, "POST", "/v1/objects", object{"type": m.module, "data": object{}})
-			endedInTime(t, m.module, time.Since(start), 500*time.Millisecond)
+			if node > 0 { // the first call also waits while all nodes start the process, which is not a part of the run
+				endedInTime(t, m.module, time.Since(start), 500*time.Millisecond)
+			}
 			if a.is(t, 503, "hook-failed"); a.decode(t)["cause"] != m.cause && a.decode(t)["cause"] != "timeout" {
 				t.Errorf("%v; want the cause %s", a, m.cause)
 			}
