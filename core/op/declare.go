@@ -12,7 +12,6 @@ import (
 	"strings"
 
 	"github.com/weir-store/weir/core/fault"
-	"github.com/weir-store/weir/core/keyscope"
 	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -354,10 +353,8 @@ func authorize(o *Operation, v View, in any) *Decision {
 		return &Decision{Visible: true, DeniedByImpersonation: true, AuditAction: ImpersonationDenied}
 	case v.Caller.deniedToAgent(o) != nil:
 		return v.Caller.deniedToAgent(o)
-	case v.Caller.deniedToPlugin(o):
-		return &Decision{Visible: true, NotForPlugins: true}
-	case !v.Caller.keyPermits(o):
-		return &Decision{Visible: true, MissingScope: keyscope.Scope(o.Name)}
+	case Ungranted(&v.Caller, o) != nil:
+		return Ungranted(&v.Caller, o)
 	case r.kind == ruleSystem:
 		return &Decision{Allowed: v.Caller.ID == System}
 	}

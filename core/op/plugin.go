@@ -5,14 +5,26 @@ import (
 	"strconv"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/keyscope"
 	"github.com/weir-store/weir/core/urn"
 )
 
 // deniedToPlugin reports whether the caller is a plugin that cannot run an operation, whatever its grants are: the operation
-// concerns credentials or the values of secrets, or does not have one request and one reply in JSON.
+// concerns credentials or the values of secrets, ignores its caller, or does not have one request and one reply in JSON.
 func (c *Caller) deniedToPlugin(o *Operation) bool {
-	return c.PluginID != "" && (o.credentials || o.Secret || Discloses(o) || o.Open && o.Kind == KindCommand ||
+	return c.PluginID != "" && (o.credentials || o.Secret || Discloses(o) || o.Open || o.Inbound != nil ||
 		o.Kind != KindCommand && o.Kind != KindQuery || o.Intake != nil || o.Download || o.Tus || o.Waiting != nil)
+}
+
+// Ungranted returns the denial of an operation that is outside the permission scopes of the caller's key, or the grants of a plugin; nil for others.
+func Ungranted(c *Caller, o *Operation) *Decision {
+	switch {
+	case c.deniedToPlugin(o):
+		return &Decision{Visible: true, NotForPlugins: true}
+	case !c.keyPermits(o):
+		return &Decision{Visible: true, MissingScope: keyscope.Scope(o.Name)}
+	}
+	return nil
 }
 
 // Annotate adds an ID to the metadata of the last audit entry, unless it is there. The members are named name_1, name_2 and so on.

@@ -56,7 +56,7 @@ func TestPluginsAcrossTheCatalog(t *testing.T) {
 		s, call := withPlugin(t)
 		p := play(t, s, seed, sc)
 		call.Op, call.Input = o.Name, op.JSON(p.expand(sc.call.input))
-		if output := p.must(sc.call); !o.Internal && !o.Open && (o.Secret || credential.Match(output)) {
+		if output := p.must(sc.call); !o.Internal && (o.Secret || credential.Match(output)) {
 			if _, err := s.Run(t.Context(), withBody(&call)); err == nil || !strings.Contains(err.Error(), "plugins cannot") {
 				t.Errorf("a plugin gets %v for an operation that returns %s", err, output)
 			}

@@ -279,6 +279,11 @@ func (g *Gateway) run(ctx context.Context, call *op.Call) (reply *op.Reply, err 
 	if !ok || o.Internal {
 		return nil, fault.New(fault.NotFound, "the operation does not exist")
 	}
+	if call.Proof != nil && urn.IsValid(call.Proof.Credential, urn.PrefixPlugin) {
+		if err := screenPlugin(ctx, g, call, o); err != nil {
+			return nil, err
+		}
+	}
 	var limit int64
 	if call.Link != "" {
 		if limit, err = useLink(g, call, o); err != nil {

@@ -135,8 +135,6 @@ func (a *afterRun) call(ctx context.Context, r *Request) ([]byte, error) {
 		switch o, ok := v.Catalog.Lookup(r.Call); {
 		case !ok || o.Internal:
 			return fault.New(fault.NotFound, "the operation does not exist; call takes a name such as object.create")
-		case o.Open, o.Inbound != nil: // these ignore the credential, and so the grants
-			return (&op.Decision{Visible: true, NotForPlugins: true}).Fault(op.None)
 		case o.Kind == op.KindCommand:
 			a.commands++
 			call.RequestID += "/" + strconv.Itoa(a.commands)

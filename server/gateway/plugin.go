@@ -1,0 +1,30 @@
+package gateway
+
+import (
+	"context"
+
+	"github.com/weir-store/weir/core/op"
+)
+
+// screenPlugin refuses and records the call of a plugin without a grant. It precedes all stages, because some operations ignore
+// their caller, and Prepare can resolve a host name that the plugin has chosen.
+func screenPlugin(ctx context.Context, g *Gateway, call *op.Call, o *op.Operation) error {
+	s, caller, err := g.authenticator.authenticate(ctx, call, false)
+	if err != nil {
+		return err
+	}
+	defer s.close()
+	d := op.Ungranted(&caller, o)
+	if d == nil {
+		return nil
+	}
+	if err := g.limiter.charge(s, &caller, call); err != nil {
+		return err
+	}
+	var target op.Target
+	if in, invalid := decodeInput(o, call); invalid == nil {
+		target = op.TargetOf(o, in)
+	}
+	g.traces.denied(caller, call, o, target, d)
+	return d.Fault(op.None)
+}
