@@ -11,8 +11,8 @@ import (
 	"testing"
 )
 
+// The test runs alone, because the guide's first write waits until the node has compiled the plugin, at a low priority.
 func TestPluginsGuide(t *testing.T) {
-	shareCluster(t)
 	const grant = `["before:object.write:invoice"]` + "\n"
 	out := runAndCheck(t, "plugins.md", "curl -s 127.0.0.1:8420/metrics | grep '^weir_plugin_runs'\n")
 	expect(t, out, "granted  before:object.write:invoice", "hook-refused", "refused\n", "outcome  allowed", grant, grant, "status        active", "uninstalled",
