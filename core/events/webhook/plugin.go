@@ -114,7 +114,7 @@ func (Run) Columns() []string {
 
 // PluginRuns is the output of Runs.
 type PluginRuns struct {
-	Items   []Run `json:"items" doc:"the last 100 runs of after-hooks, newest first"`
+	Items   []Run `json:"items" op:"max=100" doc:"the last 100 runs of after-hooks, newest first"`
 	Waiting int   `json:"waiting" doc:"the number of events that wait for another run"`
 	Dead    int   `json:"dead" doc:"the number of events whose runs have all failed"`
 	integrations.Incidents
