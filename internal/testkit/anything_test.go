@@ -199,8 +199,12 @@ func TestNoInputBreaksTheStore(t *testing.T) {
 		"tuple.create", "tuple.delete", "tuple.check", "share.create", "share.verify", "share.revoke",
 	}
 	// Some operations succeed rarely, so other seeds are tried if one is missing.
-	for seed := uint64(1); len(missing) > 0 && seed <= uint64(size.Of(20, 5)); seed++ {
-		_, done := anything(t, seed, size.Of(10_000, 40_000))
+	for seed := uint64(1); len(missing) > 0 && seed <= 20; seed++ {
+		calls := 10_000
+		if seed <= 5 {
+			calls = size.Of(calls, 40_000)
+		}
+		_, done := anything(t, seed, calls)
 		missing = slices.DeleteFunc(missing, func(name string) bool { return done[name] > 0 })
 	}
 	if len(missing) > 0 {
