@@ -9,6 +9,8 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
+
+	"github.com/weir-store/weir/tests/built"
 )
 
 // asProgram makes the test binary run as the program itself. It does not begin
@@ -40,7 +42,7 @@ func (p *program) command(stdin string, args ...string) *exec.Cmd {
 		p.t.Fatal(err)
 	}
 	c := exec.CommandContext(p.t.Context(), binary, args...)
-	c.Env = append([]string{asProgram + "=1", "PATH=" + os.Getenv("PATH"), "TMPDIR=" + p.home, "HOME=" + p.home, "XDG_CONFIG_HOME=" + p.home}, p.env...)
+	c.Env = append([]string{asProgram + "=1", "PATH=" + os.Getenv("PATH"), "TMPDIR=" + p.home, "HOME=" + p.home, "XDG_CONFIG_HOME=" + p.home, built.AnyFreeShare}, p.env...)
 	c.Dir, c.Stdin = p.home, strings.NewReader(stdin)
 	return c
 }

@@ -96,7 +96,8 @@ func (s *site) settings() (env []string) {
 		env = append(env, "WEIR_LOG_STORE="+s.options.LogStore)
 	}
 	if s.options.Disk == 0 {
-		return env
+		// The nodes share the disk of the machine. A large disk can be far from full with less than the default share free.
+		return append([]string{"WEIR_MIN_FREE_SHARE=0", "WEIR_RESERVE_BYTES=1048576"}, env...)
 	}
 	return append(env,
 		fmt.Sprintf("WEIR_MIN_FREE_BYTES=%d", s.options.Disk/16),

@@ -204,7 +204,7 @@ func chunkFault(err error) error {
 	case err == nil:
 		return nil
 	case errors.Is(err, blobfs.ErrNoRoom):
-		return fault.New(fault.StorageFull, "the disks have too little room for files; ask an operator to free some").Wrap(err)
+		return fault.New(fault.StorageFull, "the disks have too little free space for uploads; ask an operator to free some, or to lower --min-free-share and --min-free-bytes").Wrap(err)
 	case errors.Is(err, blobfs.ErrMissing), errors.Is(err, blobfs.ErrDamaged):
 		return fault.New(fault.DataDamaged, "a part of the file is missing or damaged in all its copies; upload the file again, or restore a backup").Wrap(err)
 	}

@@ -22,8 +22,6 @@ var (
 	dir     string
 )
 
-const smallReserve = "WEIR_RESERVE_BYTES=1048576"
-
 func TestMain(m *testing.M) {
 	flag.Parse()
 	if testing.Short() {
@@ -49,7 +47,7 @@ func run(m *testing.M, options nemesis.Options) (err error) {
 	if options.Failpoints {
 		tags = []string{"failpoints"}
 	}
-	options.Dir, options.Nodes, options.Env = dir, 3, []string{smallReserve} // the reserve is searched too
+	options.Dir, options.Nodes = dir, 3
 	if options.Binary, err = built.Weir(dir, tags...); err != nil {
 		return err
 	}

@@ -337,7 +337,7 @@ func (c *crasher) founding(t *testing.T, point string) {
 	listen := free(t, 1)[0]
 	n := process.New("founder", "http://"+listen, filepath.Join(t.TempDir(), "founder.log"))
 	run := func(rules string) {
-		cmd := exec.Command(filepath.Join(dir, "weir"), "dev", "--data", data, "--listen", listen)
+		cmd := exec.Command(filepath.Join(dir, "weir"), "dev", "--data", data, "--listen", listen, "--min-free-share=0")
 		cmd.Env = append(os.Environ(), "WEIR_FAILPOINTS="+rules, "WEIR_ROOT_KEY="+cluster.Root)
 		if err := n.Start(cmd); err != nil {
 			t.Fatal(err)

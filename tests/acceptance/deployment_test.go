@@ -73,7 +73,7 @@ type website struct {
 
 func newWebsite(t *testing.T) *website {
 	t.Helper()
-	s := &website{rig: newRig(t, nemesis.Options{Binary: filepath.Join(dir, "weir"), Env: []string{"WEIR_RESERVE_BYTES=1048576"}}), t: t, folder: t.TempDir()}
+	s := &website{rig: newRig(t, nemesis.Options{Binary: filepath.Join(dir, "weir")}), t: t, folder: t.TempDir()}
 	scope := s.post(201, "/v1/scopes", `{"name":"Site"}`)
 	s.page = s.post(201, "/v1/objects", `{"type":"page","data":{"html":"version 1"}}`)
 	s.post(201, "/v1/scopes/"+scope+"/projections", `{"object_id":"`+s.page+`"}`)

@@ -46,7 +46,7 @@ type workspace struct {
 func newWorkspace(t *testing.T) workspace {
 	t.Helper()
 	startsNodes(t)
-	r := newRig(t, nemesis.Options{Binary: filepath.Join(dir, "weir"), Env: []string{"WEIR_RESERVE_BYTES=1048576"}})
+	r := newRig(t, nemesis.Options{Binary: filepath.Join(dir, "weir")})
 	s := &side{Processes: r.Processes, dir: r.dir}
 	s.unstable.Store(true)
 	ann := s.user(t)

@@ -70,7 +70,7 @@ func launchFederation(t *testing.T, n int) *federation {
 	}
 	o := nemesis.Options{
 		Binary: filepath.Join(dir, "weir"), Dir: files, Nodes: 3, Network: *namespaces, Failpoints: *faulty,
-		Env: []string{"OTEL_EXPORTER_OTLP_ENDPOINT=", "WEIR_RESERVE_BYTES=1048576"}, // the collector is outside of their network
+		Env: []string{"OTEL_EXPORTER_OTLP_ENDPOINT="}, // the collector is outside of their network
 	}
 	if *faulty {
 		if o.Binary, err = buildWithFailpoints(); err != nil {

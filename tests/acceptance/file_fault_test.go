@@ -26,7 +26,7 @@ const (
 )
 
 // steadyNodes are settings with which a busy disk does not move the leadership, and no scrub begins by itself.
-var steadyNodes = []string{"WEIR_SLOW_SYNC=1m", "WEIR_RESERVE_BYTES=1048576", "WEIR_SCRUB_EVERY=0"}
+var steadyNodes = []string{"WEIR_SLOW_SYNC=1m", "WEIR_SCRUB_EVERY=0"}
 
 // chunkRig is a cluster with one file of two parts, whose nodes and chunks are harmed.
 type chunkRig struct {

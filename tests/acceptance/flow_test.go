@@ -21,7 +21,7 @@ func TestPipelinesGuide(t *testing.T) {
 func TestConcurrentMoves(t *testing.T) {
 	startsNodes(t)
 	const clients, steps = 64, 6
-	r := newRig(t, nemesis.Options{Binary: filepath.Join(dir, "weir"), Env: []string{"WEIR_RESERVE_BYTES=1048576"}})
+	r := newRig(t, nemesis.Options{Binary: filepath.Join(dir, "weir")})
 	s := &side{Processes: r.Processes, dir: r.dir}
 	s.unstable.Store(true)
 	ann := s.user(t)

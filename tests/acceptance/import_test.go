@@ -26,7 +26,7 @@ func TestImportAndExportGuide(t *testing.T) {
 // The leader is killed three times and the command once. Each row then exists once.
 func TestImportSurvivesKills(t *testing.T) {
 	startsNodes(t)
-	r := newRig(t, nemesis.Options{Binary: filepath.Join(dir, "weir"), Env: []string{"WEIR_RESERVE_BYTES=1048576"}})
+	r := newRig(t, nemesis.Options{Binary: filepath.Join(dir, "weir")})
 	s := &side{Processes: r.Processes, dir: r.dir}
 	want := []string{"n"}
 	for n := range *importRows {

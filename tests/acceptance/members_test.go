@@ -145,7 +145,7 @@ func TestANodeComesAndGoes(t *testing.T) {
 		addresses := free(t, 3)
 		n := process.New("n4", "http://"+addresses[0], filepath.Join(dir, data+".log"))
 		if err := n.Start(exec.Command(filepath.Join(dir, "weir"), "serve", "--node-id", "n4", "--data", filepath.Join(dir, data),
-			"--listen", addresses[0], "--cluster-listen", addresses[1], "--gossip-listen", addresses[2], "--join-token-file", file)); err != nil {
+			"--listen", addresses[0], "--cluster-listen", addresses[1], "--gossip-listen", addresses[2], "--join-token-file", file, "--min-free-share=0")); err != nil {
 			t.Fatal(err)
 		}
 		return n

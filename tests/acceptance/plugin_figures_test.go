@@ -27,7 +27,7 @@ func TestPluginRates(t *testing.T) {
 	if *pluginBaseline == "" {
 		t.Skip("runs with -plugin-baseline")
 	}
-	rigs := []*rig{newRig(t, nemesis.Options{Binary: *pluginBaseline, Env: []string{smallReserve}}), {cluster, dir}}
+	rigs := []*rig{newRig(t, nemesis.Options{Binary: *pluginBaseline}), {cluster, dir}}
 	var org string // of this program
 	tokens := make([]string, len(rigs))
 	for i, r := range rigs {

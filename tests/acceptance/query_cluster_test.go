@@ -36,7 +36,7 @@ const (
 
 func TestQueriesOnThreeNodes(t *testing.T) {
 	startsNodes(t)
-	r := newRig(t, nemesis.Options{Binary: filepath.Join(dir, "weir"), Env: []string{"WEIR_RESERVE_BYTES=1048576", "WEIR_LOG_ENTRIES=64"}})
+	r := newRig(t, nemesis.Options{Binary: filepath.Join(dir, "weir"), Env: []string{"WEIR_LOG_ENTRIES=64"}})
 	c := &invoices{rig: r, owner: (&side{Processes: r.Processes, dir: r.dir}).user(t)}
 	c.drafts = c.create(t, "draft")
 	for len(c.fixed) < fixedInvoices {

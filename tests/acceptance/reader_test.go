@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/weir-store/weir/tests/built"
 )
 
 var (
@@ -35,7 +37,7 @@ func asReader(t *testing.T, page string, c *exec.Cmd, variables ...string) *exec
 		}
 	}
 	c.Dir = t.TempDir()
-	c.Env = append([]string{"HOME=" + c.Dir, "TMPDIR=" + c.Dir, "PATH=" + dir + string(filepath.ListSeparator) + os.Getenv("PATH")}, variables...)
+	c.Env = append([]string{"HOME=" + c.Dir, "TMPDIR=" + c.Dir, "PATH=" + dir + string(filepath.ListSeparator) + os.Getenv("PATH"), built.AnyFreeShare}, variables...)
 	if strings.Contains(guide(t, page), "GOOS=wasip1") { // an empty cache would cost a compilation of the standard library
 		cache, err := exec.CommandContext(t.Context(), "go", "env", "GOCACHE").Output()
 		if err != nil {

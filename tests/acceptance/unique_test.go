@@ -27,7 +27,7 @@ func TestUniqueFieldsGuide(t *testing.T) {
 
 func TestUniqueFields(t *testing.T) {
 	startsNodes(t)
-	r := newRig(t, nemesis.Options{Binary: filepath.Join(dir, "weir"), Env: []string{"WEIR_RESERVE_BYTES=1048576"}})
+	r := newRig(t, nemesis.Options{Binary: filepath.Join(dir, "weir")})
 	s := &side{Processes: r.Processes, dir: r.dir}
 	s.unstable.Store(true)
 	root, ann := s.root(), s.user(t)

@@ -24,7 +24,7 @@ var revocations = flag.Int("revocations", 1, "how often each kind of revocation 
 // TestVault shares one cluster among the tests of secrets that need all of its files or its whole trail.
 func TestVault(t *testing.T) {
 	startsNodes(t)
-	r := newRig(t, nemesis.Options{Binary: filepath.Join(dir, "weir"), Env: []string{"WEIR_LOG_LEVEL=debug", "WEIR_RESERVE_BYTES=1048576"}})
+	r := newRig(t, nemesis.Options{Binary: filepath.Join(dir, "weir"), Env: []string{"WEIR_LOG_LEVEL=debug"}})
 	s := &side{Processes: r.Processes, dir: r.dir}
 	t.Run("no plain text", func(t *testing.T) { newWalk(t, s).run(t) })
 	t.Run("revocations race resolvers", s.raceRevocations)

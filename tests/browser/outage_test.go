@@ -45,7 +45,7 @@ func TestFirstStepsOfDevNode(t *testing.T) {
 	}
 	data := t.TempDir()
 	node := process.New("dev", "http://"+addresses[0], filepath.Join(dir, "dev.log"))
-	if err := node.Start(exec.Command(binary, "dev", "--data", data, "--listen", addresses[0])); err != nil {
+	if err := node.Start(exec.Command(binary, "dev", "--data", data, "--listen", addresses[0], "--min-free-share=0")); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = node.Kill() }) // it may have exited

@@ -49,7 +49,6 @@ func startStore(t *testing.T, nodes int, env ...string) *store {
 	defer cancel()
 	cluster, err := nemesis.Launch(ctx, nemesis.Options{Binary: binary, Dir: folder, Nodes: nodes, Env: append([]string{
 		"WEIR_DEV_EXPOSE_TOKENS=true", "WEIR_TRUSTED_PROXIES=127.0.0.1/32", "WEIR_HUGE_PAGES=off",
-		"WEIR_RESERVE_BYTES=1MiB", "WEIR_MIN_FREE_BYTES=0", "WEIR_MIN_FREE_SHARE=0",
 	}, env...)})
 	if err != nil {
 		t.Fatal(err)

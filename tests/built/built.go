@@ -13,6 +13,9 @@ import (
 // build. It does not begin with WEIR_, because nodes report such variables if they do not know them.
 const Variable = "TEST_WEIR_BINARY"
 
+// AnyFreeShare is the variable for nodes that use the disk of the machine. Without it, uploads fail unless a fifth of that disk is free.
+const AnyFreeShare = "WEIR_MIN_FREE_SHARE=0"
+
 // Weir puts the program into a folder and returns its path. A build uses the GOFLAGS of the caller, and thus the same build cache.
 func Weir(dir string, tags ...string) (string, error) {
 	binary := filepath.Join(dir, "weir")

@@ -56,7 +56,7 @@ class Store:
         program = shutil.which(name)
         if program is None:
             raise FileNotFoundError(f"the program {name} was not found; add weir to the path, or set WEIR_BINARY to it")
-        command = [program, "dev", "--until-eof", "--listen=127.0.0.1:0", *flags]
+        command = [program, "dev", "--until-eof", "--listen=127.0.0.1:0", "--min-free-share=0", *flags]
         if data is not None:
             command.append(f"--data={os.path.abspath(data)}")
         env = {key: value for key, value in os.environ.items() if not key.startswith("WEIR_")}
