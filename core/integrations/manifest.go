@@ -7,7 +7,6 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/slicesx"
@@ -66,10 +65,7 @@ func ManifestJSON(text []byte) op.JSON { return bytes.TrimPrefix(text, []byte("\
 
 // ParseManifest returns the manifest in the text of plugin.json. It does not check the schema of the configuration.
 func ParseManifest(text []byte, c *op.Catalog) (m Manifest, _ *fault.Fault) {
-	v, f := canon.Parse(ManifestJSON(text))
-	if f == nil {
-		f = op.DecodeInto(v, &m)
-	}
+	f := op.ParseInto(ManifestJSON(text), &m)
 	if f == nil {
 		f = m.check(c)
 	}

@@ -10,7 +10,6 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
@@ -150,11 +149,7 @@ func ParseOutput(output []byte, items int) ([]Refusal, error) {
 	var out struct {
 		Refuse *[]Refusal `json:"refuse"`
 	}
-	v, f := canon.Parse(output)
-	if f == nil {
-		f = op.DecodeInto(v, &out)
-	}
-	switch {
+	switch f := op.ParseInto(output, &out); {
 	case f != nil:
 		return nil, fmt.Errorf("%w: %s", InvalidOutput, f.Detail)
 	case out.Refuse == nil:

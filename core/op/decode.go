@@ -62,6 +62,15 @@ func DecodeInto(v canon.Value, into any) *fault.Fault {
 	return shapeOf(target.Type()).decode(v, target, fromCaller)
 }
 
+// ParseInto is DecodeInto for a JSON text.
+func ParseInto(text []byte, into any) *fault.Fault {
+	v, f := canon.Parse(text)
+	if f != nil {
+		return f
+	}
+	return DecodeInto(v, into)
+}
+
 // codeOf returns the code shared by all items, or ValidationFailed.
 func codeOf(items []fault.Item) fault.Code {
 	for _, i := range items {

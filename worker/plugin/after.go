@@ -12,7 +12,6 @@ import (
 
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/audit/chain"
-	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity/apikey"
@@ -33,10 +32,7 @@ type Request struct {
 
 // ParseRequest returns the request in a line.
 func ParseRequest(line []byte) (r Request, _ *fault.Fault) {
-	v, f := canon.Parse(line)
-	if f == nil {
-		f = op.DecodeInto(v, &r)
-	}
+	f := op.ParseInto(line, &r)
 	if f == nil && (r.Call == "") == (r.HTTP == nil) {
 		f = fault.New(fault.MalformedRequest, "a request has either the member call or the member http; write other output to the standard error")
 	}

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/audit"
-	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/connector"
 	"github.com/weir-store/weir/core/connector/wire"
 	"github.com/weir-store/weir/core/fault"
@@ -116,24 +115,19 @@ func describe(m *integrations.Manifest, files integrations.Files, semver Version
 		return p, nil
 	}
 	p.Kind = KindConnector
-	_, f := termsOf(m)
-	return p, f
+	return p, checkTerms(m)
 }
 
-// termsOf returns the terms in a manifest.
-func termsOf(m *integrations.Manifest) (*connector.TermsInput, *fault.Fault) {
-	terms := &connector.TermsInput{}
-	v, f := canon.Parse(m.Terms)
-	if f == nil {
-		f = op.DecodeInto(v, terms)
-	}
+func checkTerms(m *integrations.Manifest) *fault.Fault {
+	var terms connector.TermsInput
+	f := op.ParseInto(m.Terms, &terms)
 	if f == nil {
 		f = terms.CheckNew()
 	}
 	if f != nil {
-		return nil, integrations.InManifest(fault.Invalid("/terms", "are invalid: "+f.Detail))
+		return integrations.InManifest(fault.Invalid("/terms", "are invalid: "+f.Detail))
 	}
-	return terms, nil
+	return nil
 }
 
 // store compiles the module of a package, and stores the package without its statement.

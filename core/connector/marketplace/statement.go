@@ -7,7 +7,6 @@ import (
 
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/audit/witness"
-	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/connector"
 	"github.com/weir-store/weir/core/connector/wire"
 	"github.com/weir-store/weir/core/fault"
@@ -37,12 +36,12 @@ func (x *Release) recordStatement(tx *op.Tx, l *Row) {
 // Verify returns what the statement of a package has signed, if it verifies under a log key and has the digests of the members.
 func Verify(files integrations.Files, logKey string) (signed Signed, _ *fault.Fault) {
 	var s wire.Statement
-	switch v, f := canon.Parse(files.Statement); {
+	switch {
 	case files.Statement == nil:
 		return signed, wire.Invalid(wire.StepForm, "the package has no statement.json, so it cannot be verified under the key; use the file of listing.download")
 	case logKey == "":
 		return signed, wire.Invalid(wire.StepSignature, "the package is signed; pass the log key of its origin as key")
-	case f != nil || op.DecodeInto(v, &s) != nil || !isCanonical(&s):
+	case op.ParseInto(files.Statement, &s) != nil || !isCanonical(&s):
 		return signed, wire.Invalid(wire.StepForm, "statement.json is not a statement; download the package again")
 	}
 	verified, f := s.Verify(logKey)
