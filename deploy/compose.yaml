@@ -25,6 +25,8 @@ x-settings: &settings
   WEIR_ROOT_KEY: ${WEIR_ROOT_KEY-}
   # The token of the first host, an application that acts for its users. If it is empty, it is in /data/host.key.
   WEIR_HOST_KEY: ${WEIR_HOST_KEY-}
+  # Set it to 0 if little of a large disk is free.
+  WEIR_MIN_FREE_SHARE: ${WEIR_MIN_FREE_SHARE-}
   # For connectors with another cluster in the same container network. For partners elsewhere, also publish port 8423 of each
   # node, and set its WEIR_FEDERATION_ADVERTISE to the public address.
   # WEIR_FEDERATION_LISTEN: 0.0.0.0:8423

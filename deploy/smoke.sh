@@ -6,7 +6,7 @@ set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
 engine=${ENGINE:-docker}
-export WEIR_IMAGE=weir:smoke
+export WEIR_IMAGE=weir:smoke WEIR_MIN_FREE_SHARE=0
 export COMPOSE_PROJECT_NAME="weir-smoke-$$"
 nodes=(node1 node2 node3)
 patience=60 # seconds until a cluster has a leader, or a node is ready again
@@ -63,7 +63,7 @@ up() {
 	local n
 	for n in "${nodes[@]}"; do
 		"$engine" run -d --name "$(container "$n")" --network "$COMPOSE_PROJECT_NAME" --network-alias "$n" \
-			-p 127.0.0.1::8420 -v "$(container "$n"):/data" -e WEIR_CLUSTER_KEY -e WEIR_ROOT_KEY \
+			-p 127.0.0.1::8420 -v "$(container "$n"):/data" -e WEIR_CLUSTER_KEY -e WEIR_ROOT_KEY -e WEIR_MIN_FREE_SHARE \
 			"$WEIR_IMAGE" serve --node-id "$n" --advertise "$n" --data /data \
 			--listen 0.0.0.0:8420 --cluster-listen 0.0.0.0:8421 --gossip-listen 0.0.0.0:8422 \
 			--join node1:8422,node2:8422,node3:8422 --bootstrap-expect 3 --allow-plain-http >/dev/null
