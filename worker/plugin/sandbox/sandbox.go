@@ -142,6 +142,7 @@ func (p *Pool) use(ctx context.Context, purpose purpose, m Module, r *Run) (Resu
 		var o outcome
 		if s.process == nil {
 			s.process, o.err = p.prepare(ctx, s.key, m)
+			p.compiled(s)
 		}
 		if o.err != nil || r == nil {
 			p.release(s)

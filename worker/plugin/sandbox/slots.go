@@ -3,6 +3,14 @@ package sandbox
 import (
 	"context"
 	"slices"
+	"time"
+)
+
+const (
+	// maxCompiling is the number of a tenant's processes that compile at once. Each can hold its slot for much longer than a run.
+	maxCompiling = 2
+	// unused is the idle time after which a process is the first to make room, whatever its tenant and purpose.
+	unused = time.Minute
 )
 
 // purpose separates the processes of a plugin. An after-hook can trigger a before-hook, and must never share memory with one.
@@ -22,10 +30,12 @@ type key struct {
 // slot is the place of one process in the pool.
 type slot struct {
 	key
-	digest  string
-	busy    bool
-	dropped bool
-	process *process // nil until the module is compiled; while the slot is busy, only its user accesses it
+	digest    string
+	busy      bool
+	compiling bool
+	dropped   bool
+	released  time.Time
+	process   *process // nil until the module is compiled; while the slot is busy, only its user accesses it
 }
 
 // claim is a call that waits for a slot.
@@ -91,11 +101,19 @@ func (p *Pool) acquire(ctx context.Context, c *claim) (*slot, error) {
 	return nil, err
 }
 
+// compiled lets the tenant of s begin another compilation.
+func (p *Pool) compiled(s *slot) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	s.compiling = false
+	p.dispatch()
+}
+
 func (p *Pool) release(s *slot) {
 	defer p.running.Done()
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	s.busy = false
+	s.busy, s.released = false, time.Now()
 	p.slots = append(slices.DeleteFunc(p.slots, func(other *slot) bool { return other == s }), s)
 	p.dispatch()
 }
@@ -138,49 +156,62 @@ func (p *Pool) dispatch() {
 
 // place returns the idle or new slot for c, or nil if c must wait.
 func (p *Pool) place(c *claim) *slot {
-	own := func(s *slot) bool { return s.tenant == c.tenant }
-	slow := func(s *slot) bool { return s.purpose != before }
-	// Waiting after-hooks of a tenant leave room for its before-hooks, and for the after-hooks of others.
-	if c.purpose != before && len(p.filter(func(s *slot) bool { return s.busy && own(s) && slow(s) })) >= MaxProcesses/4 {
+	if !p.hasShare(c.tenant, MaxProcesses, anySlot) || c.purpose != before && !p.hasShare(c.tenant, MaxProcesses/2, isSlow) {
 		return nil
 	}
-	if len(p.filter(func(s *slot) bool { return s.busy && own(s) })) >= MaxProcesses/2 {
-		return nil
-	}
-	var evicted []*slot
+	var replaced *slot
 	if i := slices.IndexFunc(p.slots, func(s *slot) bool { return s.key == c.key }); i >= 0 && c.purpose != checking {
-		switch s := p.slots[i]; {
-		case s.busy:
+		if replaced = p.slots[i]; replaced.busy {
 			return nil
-		case s.digest == c.digest:
-			return s
-		default:
-			evicted = append(evicted, s)
+		}
+		if replaced.digest == c.digest {
+			return replaced
 		}
 	}
-	makeRoom := func(limit int, among func(*slot) bool) bool {
-		group := p.filter(func(s *slot) bool { return among(s) && !slices.Contains(evicted, s) })
-		if len(group) < limit {
-			return true
-		}
-		i := slices.IndexFunc(group, func(s *slot) bool { return !s.busy })
-		if i >= 0 {
-			evicted = append(evicted, group[i])
-		}
-		return i >= 0
-	}
-	// A tenant can use free places. In a full pool, one that has half of them replaces its own.
-	full := len(p.slots)-len(evicted) >= MaxProcesses
-	room := (!full || makeRoom(MaxProcesses/2, own)) &&
-		(c.purpose == before || makeRoom(MaxProcesses/2, slow)) &&
-		makeRoom(MaxProcesses, func(*slot) bool { return true })
-	if !room {
+	if len(p.filter(func(s *slot) bool { return s.compiling && s.tenant == c.tenant })) >= maxCompiling {
 		return nil
 	}
-	p.evict(func(s *slot) bool { return slices.Contains(evicted, s) })
-	s := &slot{key: c.key, digest: c.digest}
+	if replaced == nil && len(p.slots) >= MaxProcesses {
+		replaced = p.victim(c)
+	}
+	p.evict(func(s *slot) bool { return s == replaced })
+	s := &slot{key: c.key, digest: c.digest, compiling: true}
 	p.slots = append(p.slots, s)
 	return s
+}
+
+func anySlot(*slot) bool  { return true }
+func isSlow(s *slot) bool { return s.purpose != before }
+
+// hasShare reports whether a tenant has fewer busy slots of a kind than remain of their limit. One tenant thus gets half of
+// the limit, and each further one half of the rest.
+func (p *Pool) hasShare(tenant string, limit int, kind func(*slot) bool) bool {
+	for _, s := range p.slots {
+		if s.busy && kind(s) {
+			if limit--; s.tenant == tenant {
+				limit--
+			}
+		}
+	}
+	return limit > 0
+}
+
+// victim returns the idle slot that c replaces in a full pool. Because of hasShare, each group below has one.
+func (p *Pool) victim(c *claim) *slot {
+	oldest := func(group []*slot) *slot {
+		return group[slices.IndexFunc(group, func(s *slot) bool { return !s.busy })]
+	}
+	own, slow := p.filter(func(s *slot) bool { return s.tenant == c.tenant }), p.filter(isSlow)
+	switch s := oldest(p.slots); {
+	case time.Since(s.released) > unused:
+		return s
+	case len(own) >= MaxProcesses/2:
+		return oldest(own)
+	case c.purpose != before && len(slow) >= MaxProcesses/2:
+		return oldest(slow)
+	default:
+		return s
+	}
 }
 
 func (p *Pool) filter(match func(*slot) bool) []*slot {

@@ -55,33 +55,44 @@ func TestPlace(t *testing.T) {
 		return names
 	}
 	parse := func(name string) key {
-		parts := strings.Split(strings.TrimSuffix(name, "!"), "-")
+		parts := strings.Split(strings.TrimRight(name, "!+~"), "-")
 		return key{parts[0], parts[2], map[string]purpose{"before": before, "after": after, "check": checking}[parts[1]]}
 	}
-	const busy = "!"
+	const busy, compiling, old = "!", "+!", "~"
 	for name, c := range map[string]struct {
 		slots       [][]string
 		claim, want string // want lists the evicted slots
 	}{
-		"idle process":           {[][]string{many("a-before", 8, ""), many("b-before", 8, "")}, "a-before-3", ""},
-		"busy process":           {[][]string{many("a-before", 1, busy)}, "a-before-0", "waits"},
-		"other purpose":          {[][]string{many("a-after", 1, busy)}, "a-before-0", ""},
-		"second check":           {[][]string{many("a-check", 1, busy)}, "a-check-0", ""},
-		"longest idle":           {[][]string{many("a-before", 8, busy), many("b-before", 8, "")}, "c-before-0", "b-before-0"},
-		"all busy":               {[][]string{many("a-before", 8, busy), many("b-before", 8, busy)}, "c-before-0", "waits"},
-		"tenant uses free place": {[][]string{many("a-before", 2, ""), many("b-before", 8, "")}, "b-before-9", ""},
-		"tenant replaces own":    {[][]string{many("a-before", 8, ""), many("b-before", 8, "")}, "b-before-9", "b-before-0"},
-		"tenant waits for own":   {[][]string{many("a-before", 2, ""), many("b-before", 8, busy)}, "b-before-9", "waits"},
-		"after replaces after":   {[][]string{many("a-before", 2, ""), many("b-after", 8, "")}, "c-after-0", "b-after-0"},
-		"after-hooks are full":   {[][]string{many("a-after", 4, busy), many("b-check", 4, busy)}, "c-after-0", "waits"},
-		"room for before-hooks":  {[][]string{many("a-after", 4, busy), many("b-after", 4, busy)}, "a-before-0", ""},
-		"tenant's after-hooks":   {[][]string{many("a-after", 4, busy)}, "a-after-9", "waits"},
-		"two limits":             {[][]string{many("a-after", 8, ""), many("b-before", 8, "")}, "b-after-0", "a-after-0 b-before-0"},
-		"no useless eviction":    {[][]string{many("a-after", 4, busy), many("c-after", 4, busy), many("b-before", 8, "")}, "b-after-0", "waits"},
+		"idle process":              {[][]string{many("a-before", 8, ""), many("b-before", 8, "")}, "a-before-3", ""},
+		"busy process":              {[][]string{many("a-before", 1, busy)}, "a-before-0", "waits"},
+		"other purpose":             {[][]string{many("a-after", 1, busy)}, "a-before-0", ""},
+		"second check":              {[][]string{many("a-check", 1, busy)}, "a-check-0", ""},
+		"longest idle":              {[][]string{many("a-before", 8, busy), many("b-before", 8, "")}, "c-before-0", "b-before-0"},
+		"all busy":                  {[][]string{many("a-before", 8, busy), many("b-before", 8, busy)}, "c-before-0", "waits"},
+		"tenant uses free place":    {[][]string{many("a-before", 2, ""), many("b-before", 8, "")}, "b-before-9", ""},
+		"tenant replaces own":       {[][]string{many("a-before", 8, ""), many("b-before", 8, "")}, "b-before-9", "b-before-0"},
+		"tenant waits for own":      {[][]string{many("a-before", 2, ""), many("b-before", 8, busy)}, "b-before-9", "waits"},
+		"unused process goes first": {[][]string{many("a-before", 8, old), many("b-before", 8, "")}, "b-before-9", "a-before-0~"},
+		"second tenant's share":     {[][]string{many("a-before", 8, busy), many("b-before", 4, busy)}, "b-before-9", "waits"},
+		"room for a third tenant":   {[][]string{many("a-before", 8, busy), many("b-before", 4, busy)}, "c-before-0", ""},
+		"third compilation":         {[][]string{many("a-before", 2, compiling)}, "a-before-9", "waits"},
+		"run beside compilations":   {[][]string{many("a-before", 2, compiling), many("a-after", 1, "")}, "a-after-0", ""},
+		"others' compilations":      {[][]string{many("a-before", 2, compiling), many("b-before", 2, compiling)}, "c-before-0", ""},
+		"after uses free place":     {[][]string{many("a-before", 2, ""), many("b-after", 8, "")}, "c-after-0", ""},
+		"after replaces after":      {[][]string{many("a-before", 8, ""), many("b-after", 8, "")}, "c-after-0", "b-after-0"},
+		"share of after-hooks":      {[][]string{many("a-after", 4, busy), many("b-after", 2, busy)}, "b-after-9", "waits"},
+		"after-hooks are full":      {[][]string{many("a-after", 4, busy), many("b-check", 4, busy)}, "c-after-0", "waits"},
+		"room for before-hooks":     {[][]string{many("a-after", 4, busy), many("b-after", 4, busy)}, "a-before-0", ""},
+		"tenant's after-hooks":      {[][]string{many("a-after", 4, busy)}, "a-after-9", "waits"},
+		"two limits":                {[][]string{many("a-after", 8, ""), many("b-before", 8, "")}, "b-after-0", "b-before-0"},
+		"no useless eviction":       {[][]string{many("a-after", 4, busy), many("c-after", 4, busy), many("b-before", 8, "")}, "b-after-0", "waits"},
 	} {
 		p, names := New(Config{}), slices.Concat(c.slots...)
 		for _, name := range names {
-			p.slots = append(p.slots, &slot{key: parse(name), busy: strings.HasSuffix(name, busy)})
+			p.slots = append(p.slots, &slot{key: parse(name), busy: strings.HasSuffix(name, busy), compiling: strings.HasSuffix(name, compiling)})
+			if !strings.HasSuffix(name, old) {
+				p.slots[len(p.slots)-1].released = time.Now().Add(time.Hour)
+			}
 		}
 		var got []string
 		earlier := slices.Clone(p.slots)
@@ -170,8 +181,8 @@ func TestAfterHooksWaitWithoutCore(t *testing.T) {
 	t.Parallel()
 	p := newPool(t)
 	var ends []func()
-	for i := range MaxProcesses / 2 {
-		ends = append(ends, hold(t, p, fmt.Sprint(i%2), fmt.Sprint(i)))
+	for i, tenant := range "00001123" { // the shares of the tenants
+		ends = append(ends, hold(t, p, string(tenant), fmt.Sprint(i)))
 	}
 	p.Drop("0")
 	mustAllow(t, p, module("0", "0", wasm.Module("allow")))
