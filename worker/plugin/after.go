@@ -122,12 +122,21 @@ func (a *afterRun) do(ctx context.Context, call *op.Call) (*op.Reply, error) {
 	return reply, err
 }
 
+// leading reads the state as the leader, and notes an error that is not a refusal by read.
+func (a *afterRun) leading(ctx context.Context, read func(*op.View) error) error {
+	err := a.Store.Leading(ctx, read)
+	if f, refused := fault.Of(err); err != nil && (!refused || f.Status() >= http.StatusInternalServerError) {
+		a.interrupted = cmp.Or(a.interrupted, fault.NoLeader)
+	}
+	return err
+}
+
 func (a *afterRun) call(ctx context.Context, r *Request) ([]byte, error) {
 	if r.Input == nil {
 		r.Input = op.JSON("{}")
 	}
 	call := a.newCall(r.Call, r.Input, apikey.ByProgram)
-	err := a.Store.Leading(ctx, func(v *op.View) error {
+	err := a.leading(ctx, func(v *op.View) error {
 		switch o, ok := v.Catalog.Lookup(r.Call); {
 		case !ok || o.Internal:
 			return fault.New(fault.NotFound, "the operation does not exist; call takes a name such as object.create")
@@ -139,10 +148,7 @@ func (a *afterRun) call(ctx context.Context, r *Request) ([]byte, error) {
 		}
 		return nil
 	})
-	if f, refused := fault.Of(err); err != nil {
-		if !refused || f.Status() >= http.StatusInternalServerError {
-			a.interrupted = cmp.Or(a.interrupted, fault.NoLeader)
-		}
+	if err != nil {
 		return nil, err
 	}
 	reply, err := a.do(ctx, call)

@@ -85,7 +85,7 @@ func (a *afterRun) send(ctx context.Context, h *HTTPRequest) ([]byte, error) {
 	port := cmp.Or(r.URL.Port(), map[string]string{"https": "443", "http": "80"}[r.URL.Scheme])
 	host := strings.ToLower(strings.TrimSuffix(strings.TrimSuffix(r.URL.Host, r.URL.Port()), ":"))
 	var p *integrations.Row
-	if err := a.Store.Leading(ctx, func(v *op.View) error {
+	if err := a.leading(ctx, func(v *op.View) error {
 		if p, _ = integrations.Find(v, a.plugin.ID); p.Status != integrations.Active || !identity.IsActive(v, p.PrincipalID()) {
 			a.interrupted = cmp.Or(a.interrupted, fault.APIKeyInvalid)
 			return fault.New(fault.PermissionDenied, "the plugin is not active")

@@ -1,12 +1,17 @@
 package plugin
 
 import (
+	"context"
 	"net/http"
 	"strconv"
 	"strings"
 	"testing"
 
+	"github.com/weir-store/weir/core/audit/chain"
+	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/integrations"
+	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -45,6 +50,23 @@ func TestHeadersAreBoundedBeforeASecretIsRead(t *testing.T) {
 	} {
 		if err := new(afterRun).substitute(t.Context(), header, func(string) urn.ID { return "sec_1" }, ""); !fault.Is(err, fault.ValidationFailed) {
 			t.Errorf("%s: got %v", name, err)
+		}
+	}
+}
+
+// deposed is the store of a node that is not the leader any more.
+type deposed struct{ Store }
+
+func (deposed) Leading(context.Context, func(*op.View) error) error {
+	return fault.New(fault.NoLeader, "there is no leader")
+}
+
+func TestUndecidedRequestFailsTheRun(t *testing.T) {
+	t.Parallel()
+	for _, line := range []string{`{"http":{"url":"https://127.0.0.1"}}`, `{"call":"object.list"}`} {
+		a := &afterRun{Runtime: &Runtime{Store: deposed{}}, plugin: &integrations.Row{ID: "plg_1"}, event: &events.Event{Entry: &chain.Entry{}}}
+		if reply := a.serve(t.Context(), []byte(line)); a.interrupted != fault.NoLeader {
+			t.Errorf("%s: got %q and the reply %s", line, a.interrupted, reply)
 		}
 	}
 }
