@@ -66,6 +66,8 @@ func readMember(files *integrations.Files, h *tar.Header, r io.Reader) *fault.Fa
 	switch {
 	case h.Typeflag == tar.TypeDir && (name == "" || name == "."), h.Typeflag == tar.TypeXGlobalHeader: // tar -C DIR . and git archive add these
 		return nil
+	case strings.HasPrefix(name, "._"):
+		return invalid("the package has the member %.100q, which the tar of macOS adds; pack it with COPYFILE_DISABLE=1", h.Name)
 	case into == nil:
 		return invalid("the package has the member %.100q; only %s and %s are allowed, without a folder", h.Name, integrations.ManifestFile, integrations.ModuleFile)
 	case h.Typeflag != tar.TypeReg:

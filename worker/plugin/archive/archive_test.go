@@ -53,6 +53,7 @@ func archives(tb testing.TB) []struct {
 		{tarOf(tb, manifest, tar.Header{Name: "../x"}), `"../x"`},
 		{tarOf(tb, manifest, tar.Header{Name: "/plugin.wasm"}), "only plugin.json and"},
 		{tarOf(tb, manifest, tar.Header{Name: "a/plugin.wasm"}), "without a folder"},
+		{tarOf(tb, tar.Header{Name: "./._plugin.json"}, manifest), "COPYFILE_DISABLE"},
 		{tarOf(tb, manifest, tar.Header{Name: "plugin.wasm", Typeflag: tar.TypeSymlink, Linkname: "plugin.json"}), "is a link"},
 		{tarOf(tb, manifest, tar.Header{Name: "plugin.wasm", Typeflag: tar.TypeLink, Linkname: "plugin.json"}), "is a link"},
 		{tarOf(tb, manifest, manifest), "twice"},
