@@ -102,8 +102,20 @@ func isHook(grant string) bool {
 type requests []string
 
 // lacks reports whether a grant has no effect under the manifest.
-func (all requests) lacks(grant string) bool {
-	return !slices.ContainsFunc(all, func(r string) bool { return includes(r, grant) || includes(grant, r) })
+func (all requests) lacks(grant string) bool { return len(all.narrow([]string{grant})) == 0 }
+
+// narrow returns the parts of grants that the manifest asks for, sorted. A later version therefore gains no type.
+func (all requests) narrow(grants []string) (kept []string) {
+	for _, grant := range grants {
+		for _, r := range all {
+			if includes(r, grant) {
+				kept = append(kept, grant)
+			} else if includes(grant, r) {
+				kept = append(kept, r)
+			}
+		}
+	}
+	return sorted(kept)
 }
 
 func (p *Row) has(grant string) bool {

@@ -53,6 +53,9 @@ var Install = op.NewIntake(Ops, op.Spec[InstallInput, Plugin]{
 		if in.Bytes, in.Scanned = nil, ManifestJSON(files.Manifest); f != nil {
 			return "", f
 		}
+		if f := files.checkDigests(); f != nil {
+			return "", f
+		}
 		m, err := ReadManifest(env, files)
 		if err != nil {
 			return "", err
@@ -142,9 +145,12 @@ func (in *Installation) plan(v *op.View) (p, before *Row, err error) {
 	if in.Package == nil {
 		return nil, nil, keys.Outdated()
 	}
+	if p.ListingID != "" && in.ListingID != "" && p.ListingID != in.ListingID { // any publisher can choose the same name
+		return nil, nil, fault.New(fault.PreconditionFailed, "the plugin was installed from another listing; use that listing, or install this one as a new plugin")
+	}
 	m := in.Package.Manifest
 	p.Source = Source{Manifest: m, Digest: in.Package.Digest, ListingID: in.ListingID, ListingVersion: in.ListingVersion}
-	p.Name, p.Grants = cmp.Or(in.Name, p.Name, m.Name), sorted(slices.DeleteFunc(slices.Clone(p.Grants), requests(m.Requested()).lacks))
+	p.Name, p.Grants = cmp.Or(in.Name, p.Name, m.Name), requests(m.Requested()).narrow(p.Grants)
 	p.Secrets = maps.Clone(p.Secrets)
 	for _, name := range slices.DeleteFunc(slices.Sorted(maps.Keys(p.Secrets)), m.hasSecret) {
 		delete(p.Secrets, name)

@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -89,6 +90,21 @@ func TestChangedByteIsRefused(t *testing.T) {
 	}
 	testkit.EqualText(t, b.Solo.Length(), entries)
 	b.Play("test chunks {} -> =1")
+}
+
+func TestDownloadIsInstalledOnlyUnchanged(t *testing.T) {
+	t.Parallel()
+	a, b := origins(t)
+	signed := a.download()
+	for _, change := range [][2]string{{`"1.0.0"`, `"1.0.1"`}, {"_start", "_starT"}, {`"body"`, `"bodz"`}} {
+		err := b.send("plugin.install", "{}", bytes.Replace(signed, []byte(change[0]), []byte(change[1]), 1))
+		if !fault.Is(err, fault.ValidationFailed) || !strings.Contains(err.Error(), "differs from its statement.json") {
+			t.Errorf("%s: got %v", change[1], err)
+		}
+	}
+	if err := b.send("plugin.install", "{}", signed); err != nil {
+		t.Error(err)
+	}
 }
 
 func TestPrunedStatementIsPublishedAgain(t *testing.T) {

@@ -76,6 +76,20 @@ func Digest(member []byte) string {
 	return hex.EncodeToString(sum[:])
 }
 
+// checkDigests returns a fault if a downloaded package differs from its statement. Only the marketplace verifies the signature.
+func (files Files) checkDigests() *fault.Fault {
+	var statement struct{ Body string }
+	var signed struct {
+		Manifest string `json:"manifest_sha256"`
+		Module   string `json:"module_sha256"`
+	}
+	if files.Statement == nil || op.Unmarshal(files.Statement, &statement) == nil && op.Unmarshal(op.JSON(statement.Body), &signed) == nil &&
+		signed.Manifest == Digest(files.Manifest) && signed.Module == Digest(files.Module) {
+		return nil
+	}
+	return fault.New(fault.ValidationFailed, "the package differs from its statement.json; download it again, or pack only plugin.json and plugin.wasm")
+}
+
 func (m *Manifest) schema() contract.Schema {
 	return contract.NewSchema(m.ConfigSchema, contract.FormatsAssert)
 }

@@ -92,6 +92,6 @@ func (in *UpdateInput) applyTo(p *Row) *fault.Fault {
 		}
 		grants[i] = forms[0]
 	}
-	p.Grants = sorted(grants)
+	p.Grants = requested.narrow(grants)
 	return nil
 }

@@ -26,9 +26,10 @@ type InstallInput struct {
 // Installed is the plugin that Install has stored, or the terms of a connector.
 type Installed struct {
 	integrations.Plugin
-	Kind    string  `json:"kind" doc:"plugin, integration or connector; a connector has only terms, listing_id and listing_version"`
-	Terms   op.JSON `json:"terms,omitempty" doc:"the members send, receive, limits and lease_seconds for connector.invite"`
-	Warning string  `json:"warning,omitempty" doc:"set if the listing is deprecated"`
+	PublisherID urn.ID  `json:"publisher_id" doc:"the publisher of the listing"`
+	Kind        string  `json:"kind" doc:"plugin, integration or connector; a connector has only terms, listing_id and listing_version"`
+	Terms       op.JSON `json:"terms,omitempty" doc:"the members send, receive, limits and lease_seconds for connector.invite"`
+	Warning     string  `json:"warning,omitempty" doc:"set if the listing is deprecated"`
 }
 
 var deprecated = fault.Reason("listing-deprecated", "the listing is deprecated; look for a replacement")
@@ -39,7 +40,7 @@ var Install = op.NewCommand(Ops, op.Spec[InstallInput, Installed]{
 	Doc:     "The reply lists what the plugin asks for as ungranted. For a connector, it has the terms to pass to connector.invite.",
 	Access:  op.Anyone("create").InHandler("as plugin.install; for the terms of a connector, the administrators of the organization of the call"),
 	Faults:  append([]fault.Code{fault.PreconditionFailed, fault.TenantContextMissing, fault.RateLimited}, integrations.InstallFaults...),
-	Example: InstallInput{Input: Input{example.ID}}, Result: Installed{Plugin: integrations.Example, Kind: KindPlugin}, Undo: integrations.InstallUndo,
+	Example: InstallInput{Input: Input{example.ID}}, Result: Installed{Plugin: integrations.Example, PublisherID: example.PublisherID, Kind: KindPlugin}, Undo: integrations.InstallUndo,
 	Alone: true, Cost: 10, Needs: integrations.Needs, Prepare: prepareInstall,
 	NeedsBasis: func(_ *op.View, in any) bool {
 		return in.(InstallInput).Config != nil || in.(InstallInput).Replace != ""
@@ -52,13 +53,15 @@ var Install = op.NewCommand(Ops, op.Spec[InstallInput, Installed]{
 		return out, err
 	case in.Package == nil || in.Package.Manifest.Version != x.Version:
 		return out, keys.Outdated()
+	case l.Kind == KindConnector && (in.Replace != "" || in.Config != nil):
+		return out, fault.New(fault.ValidationFailed, "the listing has the terms of a connector; omit replace and config, which are for plugins")
 	case l.Kind == KindConnector:
 		out.Terms, out.ListingID, out.ListingVersion = in.Package.Manifest.Terms, l.ID, x.Version
 		tx.Record(installerEntry(tx.Caller.ID, "create", l.ID))
 	default:
 		out.Plugin, err = in.installation(x).Apply(tx)
 	}
-	if out.Kind = l.Kind; l.Status == Deprecated {
+	if out.PublisherID, out.Kind = l.PublisherID, l.Kind; l.Status == Deprecated {
 		out.Warning = deprecated
 	}
 	l.addInstaller(tx)
