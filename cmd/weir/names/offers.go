@@ -16,7 +16,7 @@ import (
 const filter = "accepted"
 
 // ownLists have no filter, but contain only the caller's own entities. A key that is limited to their nouns cannot read scopes.
-var ownLists = []string{"webhook.list", "notification_rule.list"}
+var ownLists = []string{"webhook.list", "notification_rule.list", "plugin.list"}
 
 // withoutOffers sets the filter in the lists that have it. Nodes of earlier releases, which have no offers, get the call without it.
 type withoutOffers struct{ op.Runner }

@@ -114,13 +114,20 @@ func (i *installer) install(c *cobra.Command, runner op.Runner, call *op.Call) e
 	if out.Kind == "" {
 		return i.target.Report(c, out.Plugin, describe(&out.Plugin))
 	}
-	return i.target.Report(c, out, describe(&out.Plugin))
+	return i.target.Report(c, out, describe(&out.Plugin, []string{"publisher", string(out.PublisherID)}))
 }
 
 // describe returns a plugin with all that its manifest asks for, and the commands that put it into effect.
-func describe(p *integrations.Plugin) string {
-	text := table([]string{"id", string(p.ID)}, []string{"name", p.Name}, []string{"version", p.Manifest.Version}, []string{"status", p.Status},
-		[]string{"organization", cmp.Or(string(p.OrgID), "none; its hooks cover the whole cluster")}, []string{"principal", string(p.PrincipalID)}, []string{"listing", string(p.ListingID)})
+func describe(p *integrations.Plugin, more ...[]string) string {
+	text := table(append([][]string{
+		{"id", string(p.ID)},
+		{"name", p.Name},
+		{"version", p.Manifest.Version},
+		{"status", p.Status},
+		{"organization", cmp.Or(string(p.OrgID), "none; its hooks cover the whole cluster")},
+		{"principal", string(p.PrincipalID)},
+		{"listing", string(p.ListingID)},
+	}, more...)...)
 	var asked [][]string
 	for _, grant := range p.Manifest.Requested() {
 		state := "  granted"

@@ -13,6 +13,7 @@ import (
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/local"
 	"github.com/weir-store/weir/cmd/weir/remote"
+	"github.com/weir-store/weir/cmd/weir/terminal"
 	"github.com/weir-store/weir/cmd/weir/verbs"
 	"github.com/weir-store/weir/core/connector/marketplace"
 	"github.com/weir-store/weir/core/connector/wire"
@@ -44,7 +45,13 @@ func newUpdate(target *remote.Target) *cobra.Command {
 	derived := yank.Value
 	yank.Value = text.Lookup("version").Value
 	c.Flags().StringVar(&in.Reason, "reason", "", "the reason of the yank, which the managers of its installed plugins see")
+	yes := c.Flags().BoolP("yes", "y", false, "do not ask for confirmation of --status archived")
 	c.PreRunE = func(c *cobra.Command, _ []string) error {
+		if !*yes && c.Flag("status").Value.String() == marketplace.Archived && terminal.Typed(c) {
+			if err := terminal.Confirm(c, "This cannot be undone: archiving destroys the packages of all versions.\nArchive the listing?"); err != nil {
+				return err
+			}
+		}
 		if yank.Changed != c.Flags().Changed("reason") {
 			return &failure.UsageError{Key: "--yank, --reason", Problem: "must be set together", Fix: "write --yank VERSION --reason TEXT"}
 		}

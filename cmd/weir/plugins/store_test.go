@@ -74,7 +74,7 @@ func TestListing(t *testing.T) {
 	s, dir := shell{t: t, runner: here.Store.Admin()}, folder(t, manifest("1.0.0", ""), wasm.Module("allow"))
 	s.weir(0, "listing", "publish", dir)
 	s.weir(0, "listing", "update", "p", "--status", "deprecated")
-	contains(t, s.weir(0, "listing", "install", "p", "--name", "copy"), "warning: the listing is deprecated", "not granted  after:object.created")
+	contains(t, s.weir(0, "listing", "install", "p", "--name", "copy"), "warning: the listing is deprecated", "publisher     root\n", "not granted  after:object.created")
 
 	s.weir(0, "listing", "download", "p", "--to", dir)
 	file, key, offline := filepath.Join(dir, "p-1.0.0.tar"), here.Announcement().Identity.LogKey, shell{t: t}
