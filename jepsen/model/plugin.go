@@ -51,6 +51,21 @@ func Plugins() porcupine.Model {
 		})
 }
 
+// SomeRunSucceeds reports a history in which runs wait at the end and none has made a receipt. The model accepts any number of waiting runs.
+func SomeRunSucceeds(ops []history.Operation[PluginInput, PluginOutput]) []string {
+	var last PluginOutput
+	for _, o := range ops {
+		if o.Input.Call == CountLast {
+			last.Receipts += o.Output.Receipts
+			last.Waiting += o.Output.Waiting
+		}
+	}
+	if last.Receipts == 0 && last.Waiting > 0 {
+		return []string{fmt.Sprintf("all %d runs of after-hooks have failed", last.Waiting)}
+	}
+	return nil
+}
+
 func stepPlugins(s plugins, in PluginInput, r result[PluginOutput]) (bool, plugins) {
 	if r.Outcome == history.Nothing {
 		return true, s

@@ -55,3 +55,13 @@ func TestPlugins(t *testing.T) {
 		}
 	}
 }
+
+func TestSomeRunSucceeds(t *testing.T) {
+	t.Parallel()
+	for last, want := range map[model.PluginOutput]int{{}: 0, {Receipts: 1, Waiting: 2}: 0, {Waiting: 2}: 1} {
+		ops := []history.Operation[model.PluginInput, model.PluginOutput]{{Input: model.PluginInput{Call: model.CountLast}, Output: last}}
+		if got := model.SomeRunSucceeds(ops); len(got) != want {
+			t.Errorf("%+v: got %q", last, got)
+		}
+	}
+}

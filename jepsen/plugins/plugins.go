@@ -168,11 +168,11 @@ func count(ctx context.Context, owner op.Runner, typ string) (int, error) {
 	return int(counted.Count), err //nolint:gosec // a few
 }
 
-// caughtUp reports whether each order can have had a run.
+// caughtUp reports whether each order has had a successful run.
 func (x tenant) caughtUp(ctx context.Context, owner op.Runner) bool {
 	orders, failed := count(ctx, owner, "order")
 	got, err := x.receipts(ctx, owner)
-	return failed == nil && err == nil && got.Receipts+got.Waiting >= orders
+	return failed == nil && err == nil && got.Waiting == 0 && got.Receipts >= orders
 }
 
 // Judge implements workload.Workload. It first gives the plugins a minute to catch up, and adds a last count to each history.
@@ -189,5 +189,5 @@ func (w *Workload) Judge(ctx context.Context, end *workload.End) (workload.Resul
 			}
 		}
 	}
-	return workload.Judge(w.Name(), end, model.Plugins(), w.history.Operations())
+	return workload.Judge(w.Name(), end, model.Plugins(), w.history.Operations(), model.SomeRunSucceeds)
 }
