@@ -45,7 +45,7 @@ func start(t *testing.T) node {
 		t.Fatal(err)
 	}
 	ctx, cancel := context.WithCancel(context.Background())
-	cmd := exec.CommandContext(ctx, binary, "dev", "--data", filepath.Join(dir, "data"), "--listen", address)
+	cmd := exec.CommandContext(ctx, binary, "dev", "--data", filepath.Join(dir, "data"), "--listen", address, "--min-free-share=0")
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
