@@ -25,7 +25,10 @@ var _ = op.NewEntity(Ops, op.Entity{
 		}
 		return op.EntityState{Type: Entity, ScopeID: p.OrgID, OrgID: p.OrgID, Version: p.Version, Ended: p.Status == Uninstalled, State: p, Content: p.Settings}, true
 	},
-	Redact: func(v *op.View, _ urn.ID, past any) any { return new(past.(*Row).redacted(v)) },
+	Redact: func(v *op.View, _ urn.ID, past any) any {
+		p := past.(*Row)
+		return new(p.redacted(p.Manages(v)))
+	},
 	Rights: func(v state.View, id urn.ID) (see, revert []op.Right) {
 		switch p, ok := Find(v, id); {
 		case ok && p.OrgID == "":

@@ -46,17 +46,18 @@ func (Plugin) Columns() []string { return []string{"id", "name", "status", "org_
 // ETagVersion returns the version for the ETag header.
 func (p Plugin) ETagVersion() uint64 { return p.Version }
 
-// redacted returns the plugin without its package and its settings, unless the caller manages it.
-func (p *Row) redacted(v *op.View) Row {
-	if p.Manages(v) {
+// redacted returns the plugin without its package and its settings, unless it is for a manager.
+func (p *Row) redacted(manager bool) Row {
+	if manager {
 		return *p
 	}
 	return Row{ID: p.ID, OrgID: p.OrgID, Settings: Settings{Name: p.Name, Status: p.Status}, Version: p.Version, CreatedAt: p.CreatedAt, UpdatedAt: p.UpdatedAt}
 }
 
 func (p *Row) show(v *op.View) Plugin {
-	out := Plugin{Row: p.redacted(v), Hooks: append([]Hook{}, p.Manifest.Hooks...)}
-	if !p.Manages(v) {
+	manager := p.Manages(v)
+	out := Plugin{Row: p.redacted(manager), Hooks: append([]Hook{}, p.Manifest.Hooks...)}
+	if !manager {
 		return out
 	}
 	out.Grants, out.Config = append([]string{}, p.Grants...), p.Configuration()

@@ -351,11 +351,11 @@ func authorize(o *Operation, v View, in any) *Decision {
 		return granted()
 	case v.Caller.deniedByImpersonation(o):
 		return &Decision{Visible: true, DeniedByImpersonation: true, AuditAction: ImpersonationDenied}
-	case v.Caller.deniedToAgent(o) != nil:
-		return v.Caller.deniedToAgent(o)
-	case Ungranted(&v.Caller, o) != nil:
-		return Ungranted(&v.Caller, o)
-	case r.kind == ruleSystem:
+	}
+	if d := cmp.Or(v.Caller.deniedToAgent(o), Ungranted(&v.Caller, o)); d != nil {
+		return d
+	}
+	if r.kind == ruleSystem {
 		return &Decision{Allowed: v.Caller.ID == System}
 	}
 	switch d := r.decideSpecial(v, in); {
