@@ -13,7 +13,6 @@ import (
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/local"
 	"github.com/weir-store/weir/cmd/weir/remote"
-	"github.com/weir-store/weir/cmd/weir/terminal"
 	"github.com/weir-store/weir/cmd/weir/verbs"
 	"github.com/weir-store/weir/core/connector/marketplace"
 	"github.com/weir-store/weir/core/connector/wire"
@@ -38,6 +37,13 @@ func newPublish(target *remote.Target) *cobra.Command {
 func newUpdate(target *remote.Target) *cobra.Command {
 	c := verbs.Form{
 		Example: "weir listing update check-total --visibility public\n  weir listing update check-total --yank 1.0.0 --reason 'refuses credit notes'",
+		Final: func(call *op.Call) string {
+			var in marketplace.UpdateInput
+			if json.Unmarshal(call.Input, &in) != nil || in.Status != marketplace.Archived { // the node reports an invalid input
+				return ""
+			}
+			return "archiving destroys the packages of all versions"
+		},
 	}.Command(marketplace.Update.Operation, target)
 	var in marketplace.YankInput
 	yank, text := c.Flags().Lookup("yank"), new(cobra.Command).Flags()
@@ -45,13 +51,7 @@ func newUpdate(target *remote.Target) *cobra.Command {
 	derived := yank.Value
 	yank.Value = text.Lookup("version").Value
 	c.Flags().StringVar(&in.Reason, "reason", "", "the reason of the yank, which the managers of its installed plugins see")
-	yes := c.Flags().BoolP("yes", "y", false, "do not ask for confirmation of --status archived")
 	c.PreRunE = func(c *cobra.Command, _ []string) error {
-		if !*yes && c.Flag("status").Value.String() == marketplace.Archived && terminal.Typed(c) {
-			if err := terminal.Confirm(c, "This cannot be undone: archiving destroys the packages of all versions.\nArchive the listing?"); err != nil {
-				return err
-			}
-		}
 		if yank.Changed != c.Flags().Changed("reason") {
 			return &failure.UsageError{Key: "--yank, --reason", Problem: "must be set together", Fix: "write --yank VERSION --reason TEXT"}
 		}

@@ -1,6 +1,7 @@
 package verbs
 
 import (
+	"cmp"
 	"regexp"
 	"strings"
 
@@ -24,13 +25,16 @@ func needsConfirmation(o *op.Operation) bool {
 }
 
 // confirm asks whether to run a command that a user typed. Scripts are not asked.
-func (v *verb) confirm(c *cobra.Command, args []string) error {
-	dry := c.Flags().Lookup("dry-run")
-	if v.yes || !needsConfirmation(v.op) || dry != nil && dry.Value.String() == "true" || !terminal.Typed(c) {
+func (v *verb) confirm(c *cobra.Command, args []string, call *op.Call) error {
+	dry, final := c.Flags().Lookup("dry-run"), ""
+	if v.form.Final != nil {
+		final = v.form.Final(call)
+	}
+	if v.yes || !needsConfirmation(v.op) && final == "" || dry != nil && dry.Value.String() == "true" || !terminal.Typed(c) {
 		return nil
 	}
-	effect := "This cannot be undone: " + v.op.Undo.Why()
-	if v.op.Undo.Reversible() {
+	effect := "This cannot be undone: " + cmp.Or(final, v.op.Undo.Why())
+	if final == "" && v.op.Undo.Reversible() {
 		effect = "To undo it: " + v.op.Undo.By()
 	}
 	what := output.Clean(strings.Join(append([]string{c.CommandPath()}, args...), " "))

@@ -20,6 +20,8 @@ type Form struct {
 	Words map[string]string
 	// Printer prints the output; nil for the usual formats.
 	Printer Printer
+	// Final returns why a call cannot be undone, or nothing. It is for commands that ask for confirmation only with some inputs.
+	Final func(call *op.Call) string
 	// Perform makes the call and prints its result; nil for the usual way.
 	Perform func(c *cobra.Command, runner op.Runner, call *op.Call) error
 }

@@ -68,7 +68,7 @@ func (v *verb) run(c *cobra.Command, args []string) error {
 	if r.postponed {
 		runner = idsFirst{runner, r}
 	}
-	if err := v.confirm(c, args); err != nil {
+	if err := v.confirm(c, args, call); err != nil {
 		return err
 	}
 	switch {

@@ -153,7 +153,7 @@ func (v *verb) commonFlags() {
 	if v.command.Name() == "create" {
 		templateFlag(v)
 	}
-	if needsConfirmation(o) {
+	if needsConfirmation(o) || v.form.Final != nil {
 		f.BoolVarP(&v.yes, "yes", "y", false, "do not ask for confirmation")
 	}
 	if _, continued := o.Input.Field("cursor"); o.Kind != op.KindCommand && o.Feed == nil && !o.Download && o.Output.Form == op.FormObject && continued == o.Paged {
