@@ -1,6 +1,7 @@
 package audit
 
 import (
+	"slices"
 	"strconv"
 
 	"github.com/weir-store/weir/core/audit/chain"
@@ -15,13 +16,24 @@ import (
 type EntriesInput struct {
 	Filter
 	Order string `json:"order,omitempty" op:"query,enum=sequence|-sequence|timestamp|-timestamp" doc:"sort order, by default oldest first; sequence and timestamp sort the same way"`
+	// Changes is not a part of Filter, because holds and exports store or sign that.
+	Changes bool `json:"changes,omitempty" op:"query,schema=5" doc:"only completed changes: no refusals, reads, logins or signatures of the trail"`
 	op.Paging
+}
+
+// notChanges are the actions of completed requests that Changes omits.
+var notChanges = []string{
+	actionRead, "list", "export", "backup", "access_check", "share_use", "secret_read", "secret_resolve", "login", "refresh", "audit_checkpoint",
+}
+
+func isChange(entry []byte) bool {
+	return chain.Text(entry, "outcome") != chain.Denied && chain.Text(entry, "entity") != "session" && !slices.Contains(notChanges, chain.Text(entry, "action"))
 }
 
 // Entries lists the entries that the caller may see.
 var Entries = op.NewQuery(Ops, op.Spec[EntriesInput, op.Page[Entry]]{
 	Name:    "entries",
-	Schema:  4,
+	Schema:  5,
 	Summary: "List the audit entries that you may see.",
 	Doc: "You see entries about your own actions, actions on your behalf, objects that you own, scopes that you administer, and organizations whose auditor you are. With the " +
 		"permission audit.read you see all entries. This request is itself recorded in the trail. Reads that are recorded in batches are listed " +
@@ -56,7 +68,7 @@ var Entries = op.NewQuery(Ops, op.Spec[EntriesInput, op.Page[Entry]]{
 		if outside {
 			return op.NewPage(items, ""), nil
 		}
-		if passes {
+		if passes && (!in.Changes || isChange(r.Entry)) {
 			if e := parse(r); t.visible(e) {
 				items = append(items, t.newEntry(r, e))
 			}
