@@ -164,6 +164,7 @@ func (b *builder) operation(route *wire.Route, id string) object {
 		"x-operation": o.Name, "x-kind": o.Kind.String(), "x-rate-class": o.Class, "x-rate-cost": o.Cost, "x-access": o.By, "x-permissions": permissions(o),
 		"x-idempotency": idempotency(o.Kind), "x-consistency": consistency(o.Kind), "x-codeSamples": sample.Of(route),
 	}
+	describeForm(d, o)
 	if o.Feed != nil {
 		d["x-item"] = b.schema(o.Feed.Item, nil, o.Noun, false)
 	}

@@ -21,7 +21,8 @@ var parts = map[string][]string{
 // defaultPart contains all operations with other tags.
 const defaultPart = "admin"
 
-func partOf(tag string) string {
+// PartOf returns the name of the part with the operations of a tag, which is their noun.
+func PartOf(tag string) string {
 	for name, tags := range parts {
 		if slices.Contains(tags, tag) {
 			return name
@@ -62,7 +63,7 @@ func Parts(document []byte) (map[string][]byte, error) {
 	}
 	split := map[string]*part{}
 	for _, t := range whole.Tags {
-		name := partOf(t.Name)
+		name := PartOf(t.Name)
 		if split[name] == nil {
 			split[name] = &part{
 				head: whole.head, Paths: map[string]map[string]json.RawMessage{},
@@ -77,7 +78,7 @@ func Parts(document []byte) (map[string][]byte, error) {
 			if err := json.Unmarshal(operation, &o); err != nil {
 				return nil, fmt.Errorf("openapi: %s %s: %w", method, path, err)
 			}
-			split[partOf(o.Tags[0])].add(path, method, operation, whole.Components)
+			split[PartOf(o.Tags[0])].add(path, method, operation, whole.Components)
 		}
 	}
 	all := map[string][]byte{}

@@ -15,6 +15,9 @@ import (
 // unknown members and outputs allow them, because newer nodes may add some.
 func (b *builder) schema(s *op.Shape, f *op.Field, noun string, input bool) object {
 	d := b.bare(s, f, noun, input)
+	if input && f != nil {
+		describeField(d, f)
+	}
 	if !s.Nullable {
 		return d
 	}

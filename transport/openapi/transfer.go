@@ -20,6 +20,9 @@ func (b *builder) transferParameters(route *wire.Route) (list []object) {
 		if f.Form == op.FormInteger {
 			schema = b.schema(f.Shape, f, o.Noun, true)
 		}
+		if f.Form == op.FormJSON {
+			schema["contentMediaType"] = wire.JSONType
+		}
 		switch p := header(f.Header, f.Doc, schema); f.Header {
 		case "Content-Type": // OpenAPI describes it with the body
 		case wire.HeaderUploadMetadata:
