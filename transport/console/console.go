@@ -6,7 +6,6 @@ import (
 	"crypto/sha256"
 	"embed"
 	"encoding/hex"
-	"encoding/json"
 	"fmt"
 	"io/fs"
 	"maps"
@@ -20,7 +19,6 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/transport/middleware"
-	"github.com/weir-store/weir/transport/wire"
 )
 
 // Path is the path of the console on every node.
@@ -96,34 +94,34 @@ func preloads(files map[string][]byte) (links []byte) {
 func read(catalog *op.Catalog) (map[string][]byte, error) {
 	files := map[string][]byte{"words.txt": []byte(strings.Join(connector.WordList(), "\n"))}
 	err := fs.WalkDir(embedded, "files", func(name string, entry fs.DirEntry, err error) error {
-		if err == nil && contentTypes[path.Ext(name)] != "" && !entry.IsDir() {
-			files[strings.TrimPrefix(name, "files/")], err = embedded.ReadFile(name)
+		if err != nil || contentTypes[path.Ext(name)] == "" || entry.IsDir() {
+			return err
 		}
+		body, err := embedded.ReadFile(name)
+		if path.Ext(name) == ".js" {
+			body = withoutTypes(body)
+		}
+		files[strings.TrimPrefix(name, "files/")] = body
 		return err
 	})
 	if err != nil {
 		return nil, err
 	}
-	files["operations.js"], err = operations(catalog, files)
+	if files["operations.js"], err = operations(catalog, files); err != nil {
+		return nil, err
+	}
+	files["catalog.js"], err = index(catalog)
 	return files, err
 }
 
-// operations returns a module with the kind and the route of each operation whose name is a string literal in a file.
-func operations(catalog *op.Catalog, files map[string][]byte) ([]byte, error) {
-	literals := map[string]bool{}
-	for _, body := range files {
-		for part := range bytes.SplitSeq(body, []byte(`"`)) {
-			literals[string(part)] = true
-		}
+// withoutTypes removes the JSDoc comments, which are a fifth of a script. It keeps the numbers of the lines, for stack traces.
+func withoutTypes(script []byte) (code []byte) {
+	for len(script) > 0 {
+		before, rest, _ := bytes.Cut(script, []byte("/**"))
+		comment, after, _ := bytes.Cut(rest, []byte("*/"))
+		code, script = append(append(code, before...), bytes.Repeat([]byte("\n"), bytes.Count(comment, []byte("\n")))...), after
 	}
-	table := map[string]string{}
-	for _, o := range catalog.Operations() {
-		if routes := wire.Routes(o); len(routes) > 0 && literals[o.Name] {
-			table[o.Name] = fmt.Sprintf("%s %s %s", o.Kind, routes[0].Method, routes[0].Path)
-		}
-	}
-	text, err := json.Marshal(table)
-	return fmt.Appendf(nil, "export default %s\n", text), err
+	return code
 }
 
 // Serve responds with a file, or with the page for all other paths: its script selects the screen.

@@ -60,7 +60,7 @@ func (s site) get(path string, header ...string) *httptest.ResponseRecorder {
 // files returns the content of all served files by name.
 func (s site) files(t *testing.T) map[string]string {
 	t.Helper()
-	names := []string{"operations.js", "words.txt"}
+	names := []string{"operations.js", "catalog.js", "words.txt"}
 	err := fs.WalkDir(os.DirFS("files"), ".", func(name string, entry fs.DirEntry, err error) error {
 		if err == nil && !entry.IsDir() && !strings.HasSuffix(name, ".d.ts") {
 			names = append(names, name)
@@ -164,8 +164,8 @@ func TestSizes(t *testing.T) {
 			t.Errorf("%s has %d lines, want at most 400", name, lines)
 		}
 	}
-	if t.Log(total, "bytes"); total > 265_000 {
-		t.Errorf("the files have %d bytes, want at most 255,000", total)
+	if t.Log(total, "bytes"); total > 400_000 {
+		t.Errorf("the files have %d bytes, want at most 400,000", total)
 	}
 }
 

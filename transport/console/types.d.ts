@@ -2,14 +2,16 @@
 import type { Client, schema } from "../../bin/sdk/weir";
 
 declare global {
-  /** The result of an operation. */
-  type Output<Name> = Name extends `${infer Noun extends keyof Client}.${infer Verb}`
+  /** The result of an operation; any if its name is not a literal. */
+  type Output<Name> = string extends Name ? any : Name extends `${infer Noun extends keyof Client}.${infer Verb}`
     ? Verb extends keyof Client[Noun]
       ? Client[Noun][Verb] extends (...input: any) => Promise<infer Result> ? Result : never
       : never
     : never;
-  type Item<Name> = Output<Name> extends { items: Array<infer T> } ? T : never;
+  type Item<Name> = string extends Name ? any : Output<Name> extends { items: Array<infer T> } ? T : never;
   type Input = Record<string, unknown>;
+  /** A record or a schema whose type is known only from the OpenAPI document. */
+  type Row = Record<string, any>;
   type Page<T> = { items: T[]; has_more: boolean; next_cursor: string | null };
   type Child = Node | string | number | false | null | undefined | Child[];
 

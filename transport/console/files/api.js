@@ -6,8 +6,8 @@ import { root } from "./url.js";
 export class Problem extends Error {
   /**
    * @param {number} status
-   * @param {{title?: string, detail?: string, code?: string, request_id?: string, retryable?: boolean, attempts_left?: number,
-   *   errors?: {pointer?: string, parameter?: string, code: string, detail: string}[]}} document
+   * @param {{title?: string, detail?: string, code?: string, request_id?: string, retryable?: boolean, attempts_left?: number, position?: number,
+   *   errors?: {pointer?: string, parameter?: string, header?: string, code: string, detail: string}[]}} document
    * @param {number} [retryAfter] in seconds
    */
   constructor(status, document, retryAfter = 0) {
@@ -32,13 +32,21 @@ export class Problem extends Error {
  * @property {boolean} [cookie] ask for tokens in cookies
  * @property {string} [key] replaces the API key of the tab; empty for none
  * @property {string} [idempotencyKey] by default, each command that may be repeated gets a new one
+ * @property {Record<string, string>} [headers]
+ * @property {Layout} [layout] with it, empty members are sent too
+ * @property {(sent: number) => void} [progress] gets the bytes of the body that were sent
+ */
+
+/**
+ * Where the members of a form go, other than into the path and a JSON body.
+ * @typedef {{query?: string[], headers?: Record<string, string>, whole?: string, type?: string, secrets?: string[], json?: string[]}} Layout
  */
 
 /** The credential of this tab. The session module sets both members. */
 export const credential = {
   /** An API key, which exists only in this variable; empty for a session in cookies. */
   key: "",
-  /** @type {(ask: boolean) => Promise<void>} Resolves when calls can be authenticated again. With ask, the user signs in again. */
+  /** @type {(ask: boolean, stepUp?: Problem) => Promise<void>} Resolves when calls can be authenticated again. With ask, the user signs in again. */
   renew: () => Promise.resolve(),
 };
 
@@ -48,23 +56,59 @@ export const credential = {
  * @param {Input} input empty members are omitted
  * @param {Options} options
  */
-export function describe(name, input, { at, org, cookie }) {
+export function describe(name, input, { at, org, cookie, layout, headers: more }) {
   const [kind, method, template] = operations[name].split(" ");
-  const members = Object.fromEntries(Object.entries(input).filter(([, value]) => value !== undefined && value !== null && value !== ""));
+  const members = Object.fromEntries(Object.entries(input).filter(([, value]) => value !== undefined && (layout || (value !== null && value !== ""))));
   /** @type {string[]} */
   const inPath = [];
-  const path = template.replace(/\{(\w+)\}/g, (_, member) => {
+  const path = template.replace(/\{(\w+)\.*\}/g, (_, member) => {
     inPath.push(String(members[member]));
     delete members[member];
     return encodeURIComponent(inPath[inPath.length - 1]);
   });
-  const query = new URLSearchParams(method === "GET" ? Object.entries(members).map(([k, v]) => [k, String(v)]) : []);
-  const context = kind === "query" ? { at, org } : {};
-  if (context.at) query.set("at", context.at);
+  const { whole = "", type = "application/json" } = layout ?? {};
+  /** @type {Record<string, string>} */
+  const headers = { ...(method !== "GET" && type && { "Content-Type": type }), ...(org && { "Weir-Org": org }), ...more };
+  const [query, rest] = [new URLSearchParams(), { ...members }];
+  for (const [member, value] of Object.entries(members)) {
+    const [header, text] = [layout?.headers?.[member], typeof value === "string" ? value : JSON.stringify(value)];
+    if (header) headers[header] = text.replace(/[^ -~]/g, (c) => "\\u" + c.charCodeAt(0).toString(16).padStart(4, "0"));
+    else if (method === "GET" || layout?.query?.includes(member)) query.set(member, text);
+    else continue;
+    delete rest[member];
+  }
+  if (kind !== "query") at = "";
+  if (at) query.set("at", at);
   if (cookie) query.set("session", "cookie");
-  const target = path + (query.toString() && "?" + query);
-  return { kind, method, target, inPath, members, ...context, body: method === "GET" ? undefined : JSON.stringify(members) };
+  const body = method === "GET" ? undefined : type.endsWith("json") ? JSON.stringify(whole ? rest[whole] : rest) : /** @type {string | Blob} */ (rest[whole]);
+  return { kind, method, target: path + (query.toString() && "?" + query), inPath, members, at, org, headers, body };
 }
+
+export const randomID = () => crypto.getRandomValues(new Uint32Array(4)).join("-");
+
+/** The longest Retry-After for which a command waits, in seconds. */
+const maxWait = 60;
+
+/**
+ * Sends a request with a report of its progress, which fetch lacks.
+ * @param {string} url
+ * @param {string} method
+ * @param {Headers} headers
+ * @param {string | Blob | undefined} body
+ * @param {Options} options
+ * @returns {Promise<Response>}
+ */
+const upload = (url, method, headers, body, { signal, progress }) => new Promise((resolve, reject) => {
+  const request = new XMLHttpRequest();
+  request.open(method, url);
+  headers.forEach((value, name) => request.setRequestHeader(name, value));
+  request.upload.onprogress = (event) => progress?.(event.loaded);
+  request.onload = () => resolve(new Response(request.response || null, { status: request.status, headers: { "Retry-After": request.getResponseHeader("Retry-After") ?? "" } }));
+  request.onerror = () => reject(new TypeError("no connection"));
+  signal?.throwIfAborted();
+  signal?.addEventListener("abort", () => [request.abort(), reject(signal.reason)]);
+  request.send(body);
+});
 
 /**
  * Sends a call until it is answered, and returns the successful response with what read makes of it.
@@ -76,11 +120,10 @@ export function describe(name, input, { at, org, cookie }) {
  * @returns {Promise<T>}
  */
 export async function send(name, input, options, read) {
-  const { kind, method, target, body, org } = describe(name, input, options);
-  const headers = new Headers(body ? { "Content-Type": "application/json" } : {});
-  if (org) headers.set("Weir-Org", org);
+  const { kind, method, target, body, ...request } = describe(name, input, options);
+  const headers = new Headers(request.headers);
   if (options.idempotencyKey) headers.set("Idempotency-Key", options.idempotencyKey);
-  else if (kind === "command" && !options.once) headers.set("Idempotency-Key", crypto.getRandomValues(new Uint32Array(4)).join("-"));
+  else if (kind === "command" && !options.once) headers.set("Idempotency-Key", randomID());
   const since = connection.lastAnswer; // other calls may succeed while this one waits
   for (let failures = 0, renewed = false; ; ) {
     const key = options.key ?? credential.key;
@@ -88,7 +131,8 @@ export async function send(name, input, options, read) {
     else headers.delete("Authorization");
     let problem;
     try {
-      const response = await fetch(root + target, { method, headers, body, signal: options.signal, credentials: key ? "omit" : "same-origin" });
+      const response = await (options.progress ? upload(root + target, method, headers, body, options)
+        : fetch(root + target, { method, headers, body, signal: options.signal, credentials: key ? "omit" : "same-origin" }));
       if (response.ok) {
         const result = await read(response);
         options.signal?.throwIfAborted();
@@ -102,9 +146,13 @@ export async function send(name, input, options, read) {
     }
     options.signal?.throwIfAborted();
     if (options.once || (problem.status !== 401 && !problem.transient)) throw problem;
+    if (kind === "command" && problem.status !== 401 && (problem.document.retryable === false || problem.retryAfter > maxWait)) throw problem;
     if (problem.status === 401) {
       if (key !== credential.key) continue; // the user has signed in since
-      problem = await credential.renew(renewed).catch((error) => (error instanceof Problem && error.transient ? error : Promise.reject(error)));
+      const stepUp = problem.document.code === "step-up-required" ? problem : undefined;
+      // If the credential works, a secret of the input was wrong, and a repetition would use up an attempt.
+      if (!stepUp && options.layout?.secrets?.length && (await call("principal.me", {}, { once: true }).catch(() => false))) throw problem;
+      problem = await credential.renew(renewed || !!stepUp, stepUp).catch((error) => (error instanceof Problem && error.transient ? error : Promise.reject(error)));
     }
     renewed = !problem;
     if (problem) await connection.wait(problem, since, failures++, options.signal);
@@ -122,19 +170,22 @@ export async function send(name, input, options, read) {
 export function call(name, input = {}, options = {}) {
   return send(name, input, options, async (response) => {
     const text = (await response.text()) || "null";
-    return /^(object|setting|temporal)\./.test(name) ? JSON.parse(text, exactNumber) : JSON.parse(text);
+    return /^(access|audit|cluster|event)\./.test(name) ? JSON.parse(text) : parse(text);
   });
 }
 
 /**
- * Keeps the digits of stored numbers that a float would change.
- * @param {string} _
- * @param {unknown} value
- * @param {{source?: string}} [context]
+ * Parses JSON, and keeps the digits of numbers that a float would change.
+ * @param {string} text
  */
-function exactNumber(_, value, context) {
-  return typeof value === "number" && context?.source && context.source !== String(value) ? JSON.rawJSON?.(context.source) : value;
-}
+export const parse = (text) => JSON.parse(text, (_, value, context) =>
+  (typeof value === "number" && JSON.rawJSON && context?.source && context.source !== String(value) ? JSON.rawJSON(context.source) : value));
+
+/**
+ * @param {unknown} value
+ * @returns {value is Row}
+ */
+export const isObject = (value) => typeof value === "object" && value !== null && !Array.isArray(value) && !JSON.isRawJSON?.(value);
 
 /**
  * Resolves after some time, and rejects when the signal aborts.

@@ -1,8 +1,9 @@
 // Starts the console, and shows the screen that the URL names.
 import { isAbort, Problem } from "./api.js";
+import { screenAt } from "./nouns.js";
 import { Screen } from "./screen.js";
 import { me, open, otherTabs } from "./session.js";
-import { bands, watchConnection } from "./ui/bands.js";
+import { bands, showBand, watchConnection } from "./ui/bands.js";
 import { openDialog } from "./ui/dialog.js";
 import { h } from "./ui/dom.js";
 import { listenForKeys } from "./ui/keys.js";
@@ -13,23 +14,31 @@ import { base, currentPath, go, invitationID, param, root } from "./url.js";
 
 /** @typedef {() => Promise<{default: (screen: Screen) => Child | Promise<Child>}>} Module */
 
-/** @type {Record<string, Module>} The screens by path; * stands for an ID. */
+/** @type {Record<string, Module>} The screens by path; * stands for an ID. All other nouns have generated ones. */
 const screens = {
   "/": () => import("./screens/home.js"),
   "/access": () => import("./screens/access.js"),
+  "/account": () => import("./screens/account.js"),
   "/audit": () => import("./screens/audit.js"),
   "/audit/*": () => import("./screens/entry.js"),
   "/authorize": () => import("./screens/authorize.js"),
   "/cluster": () => import("./screens/cluster.js"),
   "/connectors": () => import("./screens/connectors.js"),
   "/connectors/*": () => import("./screens/connector.js"),
+  "/deployments/*": () => import("./screens/deployment.js"),
   "/invitations/*": () => import("./screens/invitation.js"),
+  "/notifications": () => import("./screens/notifications.js"),
+  "/notifications/*": () => import("./screens/notifications.js"),
   "/objects": () => import("./screens/objects.js"),
   "/objects/*": () => import("./screens/object.js"),
+  "/organizations": () => import("./screens/organizations.js"),
+  "/organizations/*": () => import("./screens/organization.js"),
+  "/pipelines/*": () => import("./screens/pipeline.js"),
   "/principals": () => import("./screens/principals.js"),
   "/principals/*": () => import("./screens/principal.js"),
   "/rules": () => import("./screens/rules.js"),
   "/rules/*": () => import("./screens/rule.js"),
+  "/run/*": () => import("./screens/run.js"),
   "/scopes": () => import("./screens/scopes.js"),
   "/scopes/*": () => import("./screens/scope.js"),
 };
@@ -64,8 +73,11 @@ export async function start(loader) {
   route();
 }
 
-/** Asks the user to sign in: on a page at the start, and later in a dialog over the screen. */
-async function signIn() {
+/**
+ * Asks the user to sign in: on a page at the start, and later in a dialog over the screen.
+ * @param {Problem} [stepUp] is thrown if the user closes the dialog, since the session still works
+ */
+async function signIn(stepUp) {
   const { signInForm } = await load(() => import("./screens/login.js"));
   if (!me) {
     const next = currentPath() + location.search;
@@ -80,12 +92,13 @@ async function signIn() {
   /** @type {HTMLDialogElement | undefined} */
   let dialog;
   const id = await new Promise((done) => {
-    dialog = openDialog("Sign in again", h("p", { class: "secondary" }, "Your session has ended, or is too old for this step. This screen continues after you sign in."), signInForm(done));
+    dialog = openDialog("Sign in again", h("p", { class: "secondary" }, stepUp ? "This step needs a recent sign-in." : "Your session has ended.", " This screen continues after you sign in."), signInForm(done));
     dialog.addEventListener("close", () => done(""));
     otherTabs.addEventListener("signed-in", () => done(me.id), { once: true });
   });
   dialog?.close();
   if (id === me.id) return;
+  if (!id && stepUp) throw new Problem(403, stepUp.document);
   location.reload();
   await new Promise(() => {}); // no call of this screen may continue as another principal
 }
@@ -100,11 +113,16 @@ function followLink(event) {
 }
 
 /** @returns {Module | undefined} */
-const moduleOfPath = () => screens[currentPath().replace(/^(\/[^/]+)\/[^/]+$/, "$1/*")];
+function moduleOfPath() {
+  const [, path, id, more] = currentPath().split("/");
+  if (more !== undefined) return undefined;
+  return screens[id ? `/${path}/*` : `/${path}`] ?? (screenAt(path) && (id ? () => import("./screens/record.js") : () => import("./screens/list.js")));
+}
 
 function route() {
   const [module, id] = [moduleOfPath(), currentPath().split("/")[2] ?? ""];
   current?.end();
+  showBand("done");
   const screen = (current = new Screen(id));
   const content = region(screen.signal, async () => {
     if (!module) throw new Problem(404, {});

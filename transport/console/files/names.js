@@ -1,7 +1,8 @@
 // Names for IDs. A lookup makes only calls that the API allows, since each refusal would be an entry in the audit trail.
 import { call, Problem } from "./api.js";
-import { holds } from "./session.js";
-import { h } from "./ui/dom.js";
+import { screenOfID } from "./nouns.js";
+import { holds, me } from "./session.js";
+import { fill, h } from "./ui/dom.js";
 import { shortID } from "./ui/text.js";
 import { href } from "./url.js";
 
@@ -10,6 +11,14 @@ import { href } from "./url.js";
 /** The number of names at which a cache is emptied, and its maximum age in milliseconds. */
 const [maxNames, maxAge] = [2000, 60_000];
 
+let changed = 0;
+
+/** Makes all directories load their names again, after a command. */
+export const forgetNames = () => (changed = Date.now() - 1);
+
+/** @param {string} id */
+const suffix = (id) => ` (${shortID(id).replace(/^.*…/, "…")})`;
+
 /** The names of one kind of record. One list covers most of them. */
 class Directory {
   /** @type {Map<string, Promise<Name | undefined>>} */
@@ -17,6 +26,8 @@ class Directory {
   /** @type {Promise<Map<string, string>> | undefined} */
   #listed;
   #since = 0;
+  /** @type {Map<string, Set<string>>} The IDs by name, as far as they are known. */
+  #holders = new Map();
 
   /**
    * @param {string} screen
@@ -31,11 +42,39 @@ class Directory {
 
   /** Returns the names of the first records by ID. */
   listed() {
-    if (this.#names.size > maxNames || Date.now() - this.#since > maxAge) {
+    if (this.#names.size > maxNames || Date.now() - this.#since > maxAge || this.#since <= changed) {
       this.#names.clear();
+      this.#holders.clear();
       [this.#listed, this.#since] = [undefined, Date.now()];
     }
-    return (this.#listed ??= this.list().catch(withoutName).then((list) => new Map(list)));
+    return (this.#listed ??= this.list().catch(withoutName).then((list = []) => {
+      for (const [id, name] of list) this.distinct(id, name);
+      return new Map(list);
+    }));
+  }
+
+  /**
+   * Notes the names of principals that a list has returned.
+   * @param {{id: string, display_name?: string}[]} items
+   */
+  learn(items) {
+    this.listed();
+    for (const { id, display_name: name } of items) if (name) this.distinct(id, name);
+  }
+
+  /**
+   * Returns a name, with the end of the ID if another principal has it too.
+   * @param {string} id
+   * @param {string} name
+   */
+  distinct(id, name) {
+    if (this.screen !== "principals") return name;
+    const key = name.normalize("NFKC").toLowerCase().replace(/[\s\p{Cf}]/gu, "");
+    const ids = this.#holders.get(key) ?? new Set();
+    const [first] = ids;
+    if (ids.size === 1 && first !== id) for (const shown of document.querySelectorAll("bdi.named")) if (shown.getAttribute("title") === first) shown.append(suffix(first));
+    this.#holders.set(key, ids.add(id));
+    return ids.size > 1 ? name + suffix(id) : name;
   }
 
   /** @param {string} id */
@@ -52,10 +91,15 @@ class Directory {
   /**
    * Returns the name as text. It shows the ID until the name is known.
    * @param {string} id
+   * @param {string} [name] if the caller knows it
    */
-  text(id) {
-    const element = h("bdi", { title: id }, shortID(id));
-    this.lookup(id).then((found) => found && element.replaceChildren(found.name));
+  text(id, name) {
+    const element = h("bdi", { title: id }, name || shortID(id));
+    (name ? this.listed().then(() => ({ name })) : this.lookup(id)).then((found) => {
+      if (!found) return;
+      fill(element, this.distinct(id, found.name));
+      element.className = "named";
+    });
     return element;
   }
 
@@ -66,7 +110,7 @@ class Directory {
   link(id) {
     const text = this.text(id);
     const element = h("span", {}, text);
-    this.lookup(id).then((found) => found?.opens && element.replaceChildren(h("a", { href: href(this.screen, id) }, text)));
+    this.lookup(id).then((found) => found?.opens && element.replaceChildren(h("a", { href: href(id.startsWith("org_") && this.screen === "scopes" ? "organizations" : this.screen, id) }, text)));
     return element;
   }
 }
@@ -90,8 +134,30 @@ export const principals = new Directory("principals",
     const found = holds("user.read", "cluster.admin")
       ? await call("principal.get", { id })
       : (await call("principal.list", { q: id })).items.find((p) => p.id === id);
-    return found && { name: nameOf(found), opens: true };
+    if (found) return { name: nameOf(found), opens: true };
+    const name = (await formerMembers.listed()).get(id);
+    return name ? { name, opens: false } : undefined;
   });
+
+/** The numbers of scopes and of pages of each in which former members are searched. */
+const [maxScopes, maxPages] = [20, 5];
+
+/** The principals that have left a scope of the user. Only the lists of members still name them. */
+const formerMembers = new Directory("", async () => {
+  const own = (await call("scope.of_principal", { id: me.id, limit: 200 })).items.filter((m) => m.role !== "guest" && m.status === "active");
+  const ids = [...new Set(own.map((m) => m.scope_id))].sort().slice(0, maxScopes); // organizations come first
+  /** @type {[string, string][]} */
+  const names = [];
+  await Promise.all(ids.map(async (id) => {
+    for (let n = 0, cursor = (await mayRead({ scope_id: id })) ? "" : null; cursor !== null && n < maxPages; n++) {
+      /** @type {Output<"scope.members">} */
+      const page = await call("scope.members", { id, names: true, active_only: false, limit: 200, cursor });
+      for (const m of page.items) if (m.display_name) names.push([m.principal_id, m.display_name]);
+      cursor = page.next_cursor;
+    }
+  }));
+  return names;
+}, async () => undefined);
 
 export const scopes = new Directory("scopes",
   async () => (await call("scope.list", { limit: 200 })).items.map((s) => [s.id, s.name || s.id]),
@@ -100,6 +166,21 @@ export const scopes = new Directory("scopes",
     const name = holds("audit.read") && (await call("temporal.reconstruct", { entity: "scope", id })).state?.name;
     return name ? { name, opens: false } : undefined;
   });
+
+/** @type {Map<string, Directory>} */
+const directories = new Map();
+
+/**
+ * Returns the names of the records with an ID prefix, if a list without input has them.
+ * @param {string} prefix
+ */
+export function directoryOf(prefix) {
+  if (/^(scp|org)$/.test(prefix)) return scopes;
+  const { path = "", list = "", usable = () => false } = screenOfID(prefix) ?? {};
+  if (prefix === "obj" || !list || !usable()) return undefined;
+  const names = async () => (await call(list, { limit: 200 })).items.map((/** @type {Row} */ r) => [r.id, r.name || r.url || shortID(r.id)]);
+  return directories.get(prefix) ?? directories.set(prefix, new Directory(path, names, async () => undefined)).get(prefix);
+}
 
 /**
  * @param {{object_id: string} | {scope_id: string}} target
@@ -113,16 +194,19 @@ export const mayRead = async (target, signal) => (await call("access.check", { a
  * @returns {string}
  */
 export function titleOf(object) {
-  const title = (object.parent_id ? ["key"] : ["title", "name", "subject", "label"]).map((member) => object.data?.[member]).find((v) => typeof v === "string" && v.trim());
-  return title?.slice(0, 200) ?? shortID(object.id);
+  return object.data?.[titleMember(object)]?.slice?.(0, 200) ?? shortID(object.id);
 }
+
+/** @param {StoredObject} object */
+export const titleMember = ({ parent_id, data }) =>
+  (parent_id ? ["key"] : ["title", "name", "subject", "label"]).find((member) => typeof data?.[member] === "string" && data[member].trim()) ?? "\0";
 
 /**
  * Returns the ID of an object, as a link if the principal may follow it.
  * @param {string} id
+ * @param {HTMLElement} text replaces the ID
  */
-export function objectLink(id) {
-  const text = h("code", { title: id }, shortID(id));
+export function objectLink(id, text = h("code", { title: id }, shortID(id))) {
   const element = h("span", {}, text);
   const opens = holds("audit.read") ? Promise.resolve(true) : mayRead({ object_id: id }).catch(withoutName);
   opens.then((yes) => yes && element.replaceChildren(h("a", { href: href("objects", id) }, text)));
@@ -136,16 +220,34 @@ export function objectLink(id) {
  */
 export function recordLink(id, entity) {
   if (/^obj_[0-9a-f]{32}$/.test(id)) return objectLink(id);
-  if (/^(scp|org)_[0-9a-f]{32}$/.test(id)) return scopes.link(id);
-  return entity === "principal" ? principals.link(id) : h("code", { title: id }, shortID(id));
+  if (entity === "principal" || /^(usr|svc)_/.test(id)) return principals.link(id);
+  return directoryOf(/^([a-z]+)_[0-9a-f]{32}$/.exec(id)?.[1] ?? "")?.link(id) ?? h("code", { title: id }, shortID(id));
 }
 
-/** @typedef {{title: string, type: string, owner: string, opens: boolean}} Summary */
+/** @typedef {{title: string, type: string, owner: string, opens: boolean, version?: number, listed?: boolean}} Summary listed: the list of objects has it */
 
 /** Reads the titles of objects. Each read leaves a trace, so a screen reads an object once. */
 export class Titles {
   /** @type {Map<string, Summary>} */
   #known = new Map();
+
+  /** @type {Map<string, Promise<Summary[]>>} */
+  #asked = new Map();
+
+  /**
+   * Returns the title of an object as text. It shows the type and the ID unless the principal can read the object.
+   * @param {string} id
+   * @param {AbortSignal} signal
+   * @param {string} [type]
+   */
+  text(id, signal, type = "object") {
+    const element = h("span", { title: id }, h("bdi", { class: "secondary" }, type), " ", h("code", {}, shortID(id)));
+    const found = this.#asked.get(id) ?? this.add([{ object_id: id }], { at: "", signal }).catch(() => []); // the ID remains
+    if (this.#asked.size > maxNames) this.#asked.clear();
+    this.#asked.set(id, found);
+    found.then(([o]) => o?.type && o.title !== shortID(id) && fill(element, h("bdi", {}, o.title)));
+    return element;
+  }
 
   /** Returns the objects that were read, by ID. */
   all() {
@@ -173,7 +275,7 @@ export class Titles {
         readable || (await mayRead({ object_id: id }, options.signal)) ? call("object.get", { id, include: "tombstoned" }, options).catch(withoutName) : undefined));
     }
     for (const o of objects) {
-      if (o) this.#known.set(o.id, { title: titleOf(o), type: o.type, owner: o.owner_id, opens: true });
+      if (o) this.#known.set(o.id, { title: titleOf(o), type: o.type, owner: o.owner_id, opens: true, version: o.version, listed: o.lifecycle === "active" && !o.parent_id && !o.environment_id });
     }
     return items.map((item) => ({ ...item, ...(this.#known.get(item.object_id) ?? { title: shortID(item.object_id), type: "", owner: "", opens: holds("audit.read") }) }));
   }

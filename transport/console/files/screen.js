@@ -6,7 +6,8 @@ import { Requests } from "./ui/requests.js";
 import { param } from "./url.js";
 
 /** The lists that the selected organization filters. For other calls it would hide records, and change the answers about access. */
-const byOrganization = ["object.list", "object.count", "access.visible", "audit.entries", "event.list", "scope.list", "rule.list", "connector.list"];
+const byOrganization = ["object.list", "object.count", "access.visible", "audit.entries", "event.list", "scope.list", "rule.list", "connector.list",
+  "audit.reads", "contract.get", "contract.list"];
 
 export class Screen {
   #ended = new AbortController();

@@ -64,17 +64,29 @@ async function refresh() {
 
 /**
  * Loads the principal. If the session ends later, calls wait for signIn and are then repeated.
- * @param {() => Promise<void>} signIn asks the user to sign in
+ * @param {(stepUp?: Problem) => Promise<void>} signIn asks the user to sign in
  */
 export async function open(signIn) {
   /** @type {Promise<void> | undefined} */
   let renewal;
-  const renew = async (/** @type {boolean} */ ask) => {
-    if (ask || credential.key || !(await refresh())) await signIn();
+  const renew = async (/** @type {boolean} */ ask, /** @type {Problem | undefined} */ stepUp) => {
+    if (ask || credential.key || !(await refresh())) await signIn(stepUp);
   };
-  credential.renew = (ask) => (renewal ??= renew(ask).finally(() => (renewal = undefined)));
+  credential.renew = (ask, stepUp) => (renewal ??= renew(ask, stepUp).finally(() => (renewal = undefined)));
   me = await call("auth.me");
 }
+
+/** Loads the principal again, after a command that may have changed its name, permissions or organizations. */
+export const reloadMe = () => call("auth.me", {}, { once: true }).then((found) => found.id === me.id && (me = found), () => {}); // the next call reports a failure
+
+/**
+ * Reports whether the principal has one of some roles in an organization, or without an ID in any.
+ * @param {RegExp} roles
+ * @param {string} [org]
+ */
+export const inOrg = (roles, org) => me.tenants.some((t) => roles.test(t.role) && (org === undefined || t.id === org));
+
+export const admins = /^(owner|admin)$/;
 
 /**
  * Completes a sign-in with an API key, or with the cookies that a login has set. It returns the ID of the principal.

@@ -1,10 +1,11 @@
 import { call } from "../api.js";
 import { scopes } from "../names.js";
+import { actions, command, recordCommands } from "../ui/actions.js";
 import { facts, h, note, section } from "../ui/dom.js";
 import { empty, region } from "../ui/states.js";
 import { List } from "../ui/table.js";
 import { ago, count, duration, idText, number, sentence, status } from "../ui/text.js";
-import { href, param } from "../url.js";
+import { go, href, param } from "../url.js";
 
 /** @typedef {import("../screen.js").Screen} Screen */
 
@@ -26,15 +27,19 @@ const side = (/** @type {{local: boolean, remote: boolean}} */ s) => (s.local &&
 export default async function connector(screen) {
   const { id, signal } = screen;
   const c = await screen.call("connector.get", { id });
-  const progress = region(signal, (s) => progressOf(screen, s));
+  const progress = region(signal, (s) => progressOf(screen, s, c.state));
   const terms = c.terms ?? c.agreement;
   // Cluster administrators see the agreement, but not the receipts.
-  const manages = c.agreement && ["admin", "owner"].includes((await call("access.check", { action: "list", scope_id: c.org_id }, { signal })).level);
+  const administers = ["admin", "owner"].includes((await call("access.check", { action: "list", scope_id: c.org_id }, { signal })).level);
+  const [manages, name] = [c.agreement && administers, c.name || "Invitation"];
+  const omitted = c.state === "active" || c.state === "suspended" ? /approve|reject/ : c.state === "invited" ? /^(?!.*reject)/ : /./;
   const lists = manages ? [receipts(screen, "sent"), receipts(screen, "received")] : [];
-  if (!param("at")) screen.poll(5, () => Promise.all([progress.reload(), ...lists.map((list) => list.refresh())]));
+  if (!param("at")) screen.poll(/^(invited|pending)$/.test(c.state) ? 2 : 5, () => Promise.all([progress.reload(), ...lists.map((list) => list.refresh())]));
   return [
-    screen.header(c.name || "Invitation", { above: h("a", { href: href("connectors") }, "Connectors") }),
+    screen.header(name, { above: h("a", { href: href("connectors") }, "Connectors"),
+      beside: actions(undefined, recordCommands("connector", c, { level: "read", manages: administers }, name, omitted)) }),
     progress,
+    administers && approval(c, name),
     h("div", { class: "halves" },
       section("Partner", facts(["Name", h("bdi", {}, c.partner?.name ?? "not known yet")], ["Its six words", c.partner?.words], ["Our six words", c.words],
         ["Endpoints", c.partner?.endpoints?.join(", ")], ["Our organization", scopes.link(c.org_id)], ["ID", idText(id, { full: true })])),
@@ -48,11 +53,29 @@ export default async function connector(screen) {
 }
 
 /**
+ * Returns the step in which an administrator compares the six words, and approves the agreement or the proposal that the screen shows.
+ * @param {Output<"connector.get">} c
+ * @param {string} name
+ */
+function approval(c, name) {
+  const open = c.proposal ?? (c.state === "pending" && c.agreement);
+  if (!open || open.approved.local) return undefined;
+  const words = () => facts(["The partner must read to you", h("strong", {}, c.partner?.words)], ["You read to the partner", h("strong", {}, c.words)],
+    ["We send", open.send.join(", ") || "nothing"], ["We receive", open.receive.join(", ") || "nothing"]);
+  const fixed = { id: c.id, agreement_digest: open.digest };
+  return h("article", {}, h("h2", {}, c.proposal ? "The partner proposes new terms" : "Compare the six words"),
+    !c.proposal && h("p", {}, "Compare them with the partner's administrator by telephone or in person. If they differ, the file was forged or stolen: reject the connector."), words(),
+    h("div", { class: "row" }, command("Approve", "connector.approve", { name, fixed, intro: words() }, "primary"), !c.proposal && command("Reject", "connector.reject", { name, fixed })));
+}
+
+/**
  * @param {Screen} screen
  * @param {AbortSignal} signal
+ * @param {string} shown the state that the rest of the screen shows
  */
-async function progressOf(screen, signal) {
+async function progressOf(screen, signal, shown) {
   const s = await screen.call("connector.status", { id: screen.id }, { signal });
+  if (s.state !== shown && !document.querySelector("dialog[open]")) go(location.href, { replace: true });
   const items = (/** @type {typeof s.sent} */ d) => d && (Object.entries(d.outcomes ?? {}).map(([outcome, n]) => `${number(n)} ${outcome}`).join(", ") || "nothing yet");
   const problem = s.problem?.detail ?? s.last_error;
   return [h("p", { class: "sentence" }, status(s.status), meanings[s.status]),

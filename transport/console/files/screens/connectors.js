@@ -1,8 +1,11 @@
 import { scopes } from "../names.js";
+import { admins, me } from "../session.js";
+import { actions, command } from "../ui/actions.js";
 import { h } from "../ui/dom.js";
 import { filterBar, Filters } from "../ui/form.js";
 import { List } from "../ui/table.js";
 import { ago, duration, number, status } from "../ui/text.js";
+import { secretView, shownOnce } from "../ui/values.js";
 import { href, param, root } from "../url.js";
 
 const states = ["invited", "pending", "active", "suspended", "rejected", "revoked"];
@@ -31,5 +34,10 @@ export default function connectors(screen) {
     ],
   });
   if (!param("at")) screen.poll(5, () => list.refresh()); // the progress of a connector causes no events
-  return [screen.header("Connectors", { below: "A connector exchanges chosen objects with an organization on another cluster." }), bar, list];
+  const orgs = me.tenants.filter((t) => admins.test(t.role) && t.accepted !== false);
+  // The approval that follows needs a typed confirmation.
+  const preset = { harmless: true, values: { org_id: orgs.length === 1 ? orgs[0].id : undefined } };
+  const pair = orgs.length > 0 && [command("Accept an invitation", "connector.accept", preset), command("Invite a partner", "connector.invite", { ...preset, shown: "send receive",
+    show: (c) => [h("p", {}, "Send this file to an administrator of the partner. It contains a secret, and works once."), secretView("Invitation", c.invitation), shownOnce()] }, "primary")];
+  return [screen.header("Connectors", { below: "A connector exchanges chosen objects with an organization on another cluster.", beside: actions(pair) }), bar, list];
 }

@@ -1,11 +1,13 @@
 import { call, Problem } from "../api.js";
-import { principals, recordLink, scopes } from "../names.js";
+import { principals, recordLink, scopes, Titles } from "../names.js";
 import { Prover, statement, trustedKey, wordsOf } from "../proofs.js";
 import { holds } from "../session.js";
+import { actions } from "../ui/actions.js";
 import { difference } from "../ui/difference.js";
-import { button, facts, h, note, section } from "../ui/dom.js";
-import { entryLayout } from "../ui/entries.js";
+import { button, facts, h, note, save, section } from "../ui/dom.js";
+import { entryLayout, entrySentence } from "../ui/entries.js";
 import { proofStatus } from "../ui/proof.js";
+import { rollbackButton } from "../ui/rollback.js";
 import { region } from "../ui/states.js";
 import { List } from "../ui/table.js";
 import { copyButton, count, exact, hiddenPaths, idText, number, sentence, status } from "../ui/text.js";
@@ -27,10 +29,11 @@ export default async function entry(screen) {
   const missing = e.outcome === "denied" && e.entity === "object"; // a refused request may name any ID
   const metadata = Object.entries(e.metadata ?? {});
   return [
-    screen.header(`Entry ${number(e.sequence)}`, { above: h("a", { href: href("audit") }, "Audit"), beside: status(e.outcome), below: e.operation }),
+    screen.header(`Entry ${number(e.sequence)}`, { above: h("a", { href: href("audit") }, "Audit"), below: [entrySentence(e, new Titles(), signal), "."],
+      beside: [status(e.outcome), actions(e.outcome === "ok" && e.opening && (e.before_digest ?? e.after_digest) && e.entity !== "trace_batch" && rollbackButton(e))] }),
     h("div", { class: "split" },
       h("div", {},
-        facts(["Time", exact(e.timestamp)], ["Action", e.action], ["Actor", principals.link(e.actor_id)], ["Acting host", e.impersonator_id && principals.link(e.impersonator_id)],
+        facts(["Time", exact(e.timestamp)], ["Operation", e.operation], ["Action", e.action], ["Actor", principals.link(e.actor_id)], ["Acting host", e.impersonator_id && principals.link(e.impersonator_id)],
           ["Target", target && [h("bdi", {}, e.target_type ?? e.entity), " ", missing ? idText(target) : recordLink(target, e.entity)]],
           ["Scope", e.scope_id && scopes.link(e.scope_id)], ["Credential", idText(e.credential_id)], ["Client", e.client], ["Revision", number(e.revision)],
           ["Caused by", e.parent_trace_id && parent(screen, e.parent_trace_id)], ["ID", idText(e.id, { full: true })],
@@ -42,7 +45,7 @@ export default async function entry(screen) {
         section("Entries that it caused", new List(signal, {
           load: (cursor, s) => screen.call("audit.children", { sequence: e.sequence, cursor }, { at: "", signal: s }), empty: () => "There are none.",
         }, entryLayout("Caused entries", signal))),
-        target && e.entity !== "audit" && note(h("a", { href: href("audit", "", { target_id: target }) }, "All entries about this target"))),
+        target && e.entity !== "audit" && note(h("a", { href: href("audit", "", { target_id: target, view: "all" }) }, "All entries about this target"))),
       h("aside", { "aria-label": "Proof" }, h("h2", {}, "Proof"), region(signal, () => proof(screen, e)))),
   ];
 }
@@ -108,11 +111,7 @@ async function proof(screen, e) {
   const verdict = h("p", { class: "verdict" }, proofStatus(e.sequence, p));
   if (p.result === "unchecked") return verdict;
   if (!p.checkpoint) return [verdict, h("p", {}, sentence(p.reason ?? "")), note("Compare the nodes with ", h("code", {}, "weir audit verify --each"), ".")];
-  const download = () => {
-    const file = URL.createObjectURL(new Blob([statement(e.sequence, /** @type {Required<typeof p>} */ (p))], { type: "application/json" }));
-    h("a", { href: file, download: `entry-${e.sequence}.json` }).click();
-    setTimeout(URL.revokeObjectURL, 60_000, file);
-  };
+  const download = () => save(`entry-${e.sequence}.json`, statement(e.sequence, /** @type {Required<typeof p>} */ (p)));
   return [verdict, note("This browser has verified the hash, the path in the tree and the signature."),
     facts(["Hash", h("code", {}, e.hash)], ["Entry before", p.link],
       ["Checkpoint", `${count(p.checkpoint.size, "entry", "entries")}, by a path of ${count(p.path?.length ?? 0, "hash", "hashes")}`],

@@ -1,12 +1,14 @@
 import { call } from "../api.js";
 import { principals, Titles } from "../names.js";
-import { holds, me } from "../session.js";
+import { holds } from "../session.js";
 import { button, h, section } from "../ui/dom.js";
-import { targetText } from "../ui/entries.js";
+import { entrySentence } from "../ui/entries.js";
 import { statusSentence } from "../ui/health.js";
+import { offerButtons } from "../ui/listing.js";
 import { empty, region } from "../ui/states.js";
 import { table } from "../ui/table.js";
 import { ago, nowMark } from "../ui/text.js";
+import { columnsFor } from "../ui/values.js";
 import { go, href, param } from "../url.js";
 import { firstSteps } from "./first.js";
 
@@ -29,9 +31,20 @@ export default async function home(screen) {
 
   const [shared, changed] = [region(screen.signal, (signal) => sharedWithMe(screen, signal)), region(screen.signal, (signal) => recentlyChanged(screen, signal))];
   return [screen.header("Home", { beside: screen.refreshButton(() => [shared.reload(), changed.reload()]) }), health,
+    !param("at") && region(screen.signal, (signal) => offers(screen, signal)),
     section(["Shared with me", h("a", { href: href("access") }, "All that I can see")], shared),
     section(["Recently changed", h("a", { href: href("objects") }, "All objects")], changed),
-    section(["Newest refusals", h("a", { href: href("audit", "", { outcome: "denied" }) }, "All refusals")], region(screen.signal, (signal) => refusals(screen, signal)))];
+    section(["Newest refusals", h("a", { href: href("audit", "", { view: "refusals" }) }, "All refusals")], region(screen.signal, (signal) => refusals(screen, signal)))];
+}
+
+/**
+ * @param {import("../screen.js").Screen} screen
+ * @param {AbortSignal} signal
+ */
+async function offers(screen, signal) {
+  const { items } = await screen.call("offer.list", { limit: rows }, { signal });
+  return items.length > 0 && section(["Offers and invitations", h("a", { href: href("offers") }, "All offers")],
+    table(items, { label: "Offers", columns: [...columnsFor(items, "target_name role offered_by offered_at"), { title: "", width: 136, cell: offerButtons }] }));
 }
 
 /**
@@ -70,14 +83,19 @@ async function sharedWithMe(screen, signal) {
  */
 async function recentlyChanged(screen, signal) {
   const { items } = await screen.call("event.list", { type: "object.*", order: "-sequence" }, { signal });
-  const newest = items.filter((event, i) => items.findIndex((other) => other.target_id === event.target_id) === i).slice(0, rows);
-  if (newest.length === 0) return empty("No object that you can see has changed recently. ", h("code", {}, "weir object create"), " creates one.");
-  return table(await new Titles().add(newest.map((event) => ({ event, object_id: event.target_id })), { at: param("at"), signal }), {
+  const newest = items.filter((event, i) => items.findIndex((other) => other.target_id === event.target_id) === i).map((event) => ({ event, object_id: event.target_id }));
+  // Events also concern files, drafts, deleted objects and, for auditors, the objects of others. The list of objects has none of them.
+  const listed = [];
+  for (let i = 0; i < Math.min(newest.length, maxPages * rows) && listed.length < rows; i += rows) {
+    listed.push(...(await new Titles().add(newest.slice(i, i + rows), { at: param("at"), signal })).filter((o) => o.listed));
+  }
+  if (listed.length === 0) return empty("No object that you can see has changed recently.");
+  return table(listed.slice(0, rows), {
     label: "Recently changed",
     link: (o) => o.opens && href("objects", o.object_id),
     columns: [
-      { title: "Object", cell: (o) => h("bdi", {}, !o.type && `${o.event.target_type} `, o.title) },
-      { title: "Change", cell: (o) => o.event.type.slice("object.".length), width: 160, minor: true },
+      { title: "Object", cell: (o) => h("bdi", {}, o.title) },
+      { title: "Change", cell: (o) => o.event.type.slice("object.".length).replace("_", " "), width: 160, minor: true },
       { title: "By", cell: (o) => principals.text(o.event.actor_id), width: 180, minor: true },
       { title: "Time", cell: (o) => ago(o.event.time), width: 112 },
     ],
@@ -91,13 +109,12 @@ async function recentlyChanged(screen, signal) {
 async function refusals(screen, signal) {
   const { items } = await screen.call("audit.entries", { outcome: "denied", order: "-sequence", limit: rows }, { signal });
   if (items.length === 0) return empty(holds("audit.read") ? "No request was refused recently." : "No request by you or about your objects was refused recently.");
+  const titles = new Titles();
   return table(items, {
     label: "Newest refusals",
     link: (e) => href("audit", e.sequence),
     columns: [
-      { title: "Operation", cell: (e) => e.operation ?? e.action },
-      { title: "Target", cell: targetText, minor: true },
-      { title: "Actor", cell: (e) => (e.actor_id === me.id ? "You" : principals.text(e.actor_id)), width: 180, minor: true },
+      { title: "Request", cell: (e) => entrySentence(e, titles, signal), wrap: true },
       { title: "Time", cell: (e) => ago(e.timestamp), width: 112 },
     ],
   });

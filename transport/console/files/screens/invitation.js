@@ -1,6 +1,6 @@
 // The page that the e-mail of an invitation links to. Its token stays in the fragment of the URL, which browsers do not send.
 import { call } from "../api.js";
-import { keyless, me } from "../session.js";
+import { keyless, me, reloadMe } from "../session.js";
 import { announce, button, facts, fill, h, note } from "../ui/dom.js";
 import { form, textField } from "../ui/form.js";
 import { exact } from "../ui/text.js";
@@ -35,6 +35,7 @@ export default async function invitation(screen) {
   const answer = async (operation, result) => {
     await screen.call(operation, { id: offer.id }, { at: "" });
     history.replaceState(null, "", location.pathname);
+    await reloadMe();
     fill(content, h("p", {}, result));
     announce(content.textContent ?? "");
   };
@@ -42,7 +43,7 @@ export default async function invitation(screen) {
     facts(["Organization", name()], ["Role", offer.role], ["Invited by", h("bdi", { title: offer.offered_by }, offer.offered_by_name || offer.offered_by)],
       ["Expires", offer.expires_at && exact(offer.expires_at)]),
     note("The sender chose these names. The organization can own the objects that you create as its member, and set rules for your sign-in."),
-    form([], "Accept", () => answer("offer.accept", ["You are now a member of ", h("a", { href: href("scopes", offer.target_id) }, name()), "."])),
+    form([], "Accept", () => answer("offer.accept", ["You are now a member of ", h("a", { href: href("organizations", offer.target_id) }, name()), "."])),
     form([], "Decline", () => answer("offer.decline", "You have declined the invitation."), "")));
   return [screen.header("Invitation"), content];
 }

@@ -51,6 +51,7 @@ class SignIn {
       form([textField("E-mail address", "identifier", { autocomplete: "username", inputmode: "email" }),
         textField("Password", "password", { type: "password", autocomplete: "current-password" })],
       "Sign in", async ({ identifier, password }) => this.#continue(await call("auth.login", { identifier: identifier.trim(), password, device }, login))),
+      button("Forgot password", () => this.#forgot(), { class: "link" }),
       h("p", { class: "or note" }, "or"),
       h("div", { class: "choices" }, providers,
         "PublicKeyCredential" in window && button("Use a passkey", () => this.#attempt(() => this.#byPasskey())),
@@ -58,6 +59,22 @@ class SignIn {
     const org = param("org") || new URLSearchParams(param("next").split("?")[1]).get("org");
     this.#attempt(async () => fill(providers, (await call("oidc.providers", { org_id: org?.startsWith("org_") ? org : "" }, keyless)).providers
       .map(({ name, title }) => button([invitationID() ? "Sign in or join with " : "Sign in with ", h("bdi", {}, title || name)], () => this.#attempt(() => this.#leaveForProvider(name))))));
+  }
+
+  #forgot() {
+    const back = () => button("Return to the sign-in", () => this.#byPassword(), { class: "link" });
+    const reset = () => this.#show(
+      form([note("If the address has an account, an e-mail is on its way. Paste the link or the token from it. A new password ends your sessions and API keys."),
+        textField("Link or token", "text", { autocomplete: "off" }), textField("New password", "password", { type: "password", autocomplete: "new-password" })],
+      "Set the password", async ({ text, password }) => {
+        await call("auth.reset_password", { token: text.trim().replace(/^.*#token=/, ""), password }, keyless);
+        this.#byPassword();
+        this.#step.prepend(h("p", { class: "band ok", role: "status" }, "Your password is set. Sign in with it."));
+      }), back());
+    this.#show(form(textField("E-mail address", "email", { autocomplete: "username", inputmode: "email" }), "Send a link", async ({ email }) => {
+      await call("auth.forgot_password", { email: email.trim() }, keyless);
+      reset();
+    }), back());
   }
 
   #byKey() {

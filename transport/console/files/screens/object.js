@@ -1,16 +1,19 @@
 import { call, Problem } from "../api.js";
 import { objectLink, principals, scopes, titleOf } from "../names.js";
-import { holds, me, reviewsAccess } from "../session.js";
+import { admins, holds, me, reviewsAccess } from "../session.js";
+import { actions, command, menuColumn, recordCommands } from "../ui/actions.js";
 import { difference } from "../ui/difference.js";
-import { button, facts, fill, h, note, section } from "../ui/dom.js";
-import { targetText } from "../ui/entries.js";
+import { facts, h, note, section } from "../ui/dom.js";
+import { editButton, templateButton } from "../ui/editing.js";
+import { files, uploads } from "../ui/files.js";
 import { field, select } from "../ui/form.js";
+import { historyOf } from "../ui/history.js";
 import { readerLayout } from "../ui/readers.js";
-import { empty, failure, region } from "../ui/states.js";
+import { empty, region } from "../ui/states.js";
 import { List } from "../ui/table.js";
 import { tabs } from "../ui/tabs.js";
-import { ago, bytes, hiddenPaths, idText, json, nowMark, number, status } from "../ui/text.js";
-import { here, href, param, root, update } from "../url.js";
+import { ago, hiddenPaths, idText, json, nowMark, number, status } from "../ui/text.js";
+import { here, href, param, update } from "../url.js";
 
 /** @typedef {import("../screen.js").Screen} Screen */
 
@@ -42,57 +45,36 @@ export default async function object(screen) {
   const o = await read(screen, audited);
   const owns = level === "owner";
   const readable = o?.lifecycle === "active" && !audited;
-  const withFiles = readable && !o.parent_id && !o.origin && (await hasFiles(screen));
+  const writes = readable && !o.parent_id && !o.origin && !param("at") && /^(write|admin|owner)$/.test(level);
+  const withFiles = writes || (readable && !o.parent_id && !o.origin && (await hasFiles(screen)));
+  const [name, upload] = [o ? titleOf(o) : "Object", writes ? uploads(screen) : undefined];
+  const share = writes && owns && !o.environment_id && command("Share", "scope.project", { title: "Share the object", action: "Share", name, fixed: { object_id: id }, values: { level: "read" } });
+  const more = o && !o.origin && !param("at") && [recordCommands("object", o, { level, manages: owns }, name, readable ? /^(file|upload)\.|\.(update|patch|restore)$/ : /^(?!object\.purge)/),
+    readable && !o.parent_id && !o.redacted && templateButton(id)];
+  const restore = o?.lifecycle === "tombstoned" && o.owner_id === me.id && command("Restore", "object.restore", { name, fixed: { id } }, "primary");
 
   /** @type {Record<string, false | undefined | (() => Child)>} */
   const parts = {
     Data: () => (o?.data ? [hiddenPaths(o.redacted), json("Data", o.data)] : empty(o?.origin ? "Only members of the incoming scope see the data of an import."
       : "The object is deleted, or did not exist at this moment. Its history shows the earlier data.")),
-    Files: withFiles && (() => files(screen)),
+    Files: withFiles && (() => files(screen, upload?.start)),
     Versions: readable && (() => versions(screen, o)),
     Access: () => access(screen, o?.parent_id ?? id, level === "admin" || owns || reviewsAccess(), owns),
-    History: (o?.lifecycle !== "tombstoned" || holds("audit.read") || o.owner_id === me.id) && (() => history(screen, owns || holds("audit.read"))),
+    History: (o?.lifecycle !== "tombstoned" || holds("audit.read") || o.owner_id === me.id) && (() => [
+      (owns || holds("audit.read")) && note(h("a", { href: href("audit", "", { target_id: id, view: "all" }) }, "All entries about the object, with refusals")),
+      historyOf(screen, id, admins.test(level) || o?.owner_id === me.id, owns)]),
   };
   return [
-    screen.header(o ? titleOf(o) : "Object", { above: h("a", { href: href("objects") }, "Objects"), beside: o && o.lifecycle !== "active" && status(o.lifecycle) }),
+    screen.header(name, { above: h("a", { href: href("objects") }, "Objects"), beside: [o && o.lifecycle !== "active" && status(o.lifecycle), actions([share, writes && editButton(o, name), restore], more)] }),
     facts(
       ["ID", idText(id, { full: true })], ["Type", o?.type], ["File of", o?.parent_id && objectLink(o.parent_id)],
       ["Owner", o && principals.link(o.owner_id)], ["Organization", o?.org_id && scopes.link(o.org_id)],
       ["Version", o && number(o.version)], ["Created", ago(o?.created_at)], ["Changed", ago(o?.updated_at)],
       ["Your level", [audited ? "none; shown with audit.read" : level, nowMark()]],
       ["Origin", o?.origin && ["version ", o.origin.version, " of ", idText(o.origin.object_id), " at the partner of ", idText(o.origin.connector_id)]]),
+    upload?.element,
     tabs("Parts of the object", parts),
   ];
-}
-
-/** @param {Screen} screen */
-function files(screen) {
-  const { id, signal } = screen;
-  const problem = h("div", { class: "region" });
-  /**
-   * Lets the browser save a file. A link works also if the tab has an API key, which a navigation cannot send.
-   * @param {string} key
-   */
-  const download = async (key) => {
-    fill(problem);
-    try {
-      const { url } = await call("file.link", { id, key, expires_in: 60 }, { signal });
-      h("a", { href: root + url.slice(url.indexOf("/v1/objects/")), download: true }).click(); // at the origin that this browser reaches
-    } catch (error) {
-      fill(problem, failure(error, () => download(key)));
-    }
-  };
-  return [problem, new List(signal, { load: screen.pages("file.list", { id }), empty: () => "The object has no files." }, {
-    label: "Files",
-    link: (f) => href("objects", f.id),
-    columns: [
-      { title: "Key", cell: (f) => h("bdi", {}, f.data?.key) },
-      { title: "Size", cell: (f) => bytes(f.data?.size), width: 96, numeric: true },
-      { title: "Type", cell: (f) => h("bdi", {}, f.data?.content_type), width: 200, minor: true },
-      { title: "Changed", cell: (f) => ago(f.updated_at), width: 112, minor: true },
-      { title: "Content", cell: (f) => !param("at") && button("Download", () => download(f.data?.key), { class: "link", "aria-label": `Download ${f.data?.key}` }), width: 104 },
-    ],
-  }), param("at") && note("Downloads give the newest version. For this moment, use ", h("code", {}, "weir file get --at"), ".")];
 }
 
 /**
@@ -151,7 +133,7 @@ function access(screen, shared, administers, owns) {
     section("Who can see it", new List(signal, { load: screen.pages("access.who", { id }), empty: () => "No principal can see the object at this moment." }, readerLayout(id))),
     owns && section("Shares", new List(signal, {
       load: screen.pages("scope.of_object", { object_id: shared, active_only: false }),
-      empty: () => ["The object was never shared. ", h("code", {}, "weir scope project"), " shares it into a scope."],
+      empty: () => "The object was never shared.",
     }, {
       label: "Shares",
       columns: [
@@ -159,30 +141,9 @@ function access(screen, shared, administers, owns) {
         { title: "Level", cell: (p) => p.level, width: 88 },
         { title: "Shared by", cell: (p) => principals.text(p.projected_by), minor: true },
         { title: "Since", cell: (p) => ago(p.revoked_at ?? p.projected_at), width: 112, minor: true },
-        { title: "Status", cell: (p) => status(p.status), width: 112 },
+        { title: "Status", cell: (p) => status(p.status), width: 104 },
+        menuColumn(() => "the share", (p) => p.status === "active" && command("Stop sharing", "scope.unproject", { fixed: { id: p.scope_id, object_id: shared } })),
       ],
     })),
   ];
 }
-
-/**
- * @param {Screen} screen
- * @param {boolean} seesEntries
- */
-const history = (screen, seesEntries) => [
-  new List(screen.signal, {
-    load: screen.pages("temporal.history", { entity: "object", id: screen.id, order: "-sequence", sharing: true }),
-    empty: () => "The object has no changes until this moment.",
-  }, {
-    label: "History",
-    link: (c) => (holds("audit.read") || (seesEntries && c.entity === "object") || c.actor_id === me.id) && href("audit", c.sequence),
-    columns: [
-      { title: "Entry", cell: (c) => number(c.sequence), width: 84, numeric: true },
-      { title: "Operation", cell: (c) => [c.operation, c.reversed_by && " (rolled back)"] },
-      { title: "Target", cell: (c) => (c.entity === "object" ? `version ${c.version ?? ""}` : c.scope_id ? [c.entity, " in ", scopes.text(c.scope_id)] : targetText(c)), minor: true },
-      { title: "By", cell: (c) => principals.text(c.actor_id), width: 160, minor: true },
-      { title: "Time", cell: (c) => ago(c.timestamp), width: 112 },
-    ],
-  }),
-  seesEntries && note(h("a", { href: href("audit", "", { target_id: screen.id }) }, "All entries about the object, with refusals")),
-];

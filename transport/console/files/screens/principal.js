@@ -1,7 +1,9 @@
 import { nameOf, principals, scopes } from "../names.js";
-import { holds, me, reviewsAccess } from "../session.js";
+import { admins, holds, inOrg, me, reviewsAccess } from "../session.js";
+import { actions, command, recordCommands } from "../ui/actions.js";
 import { facts, h, section } from "../ui/dom.js";
-import { empty } from "../ui/states.js";
+import { listing } from "../ui/listing.js";
+import { empty, region } from "../ui/states.js";
 import { List } from "../ui/table.js";
 import { ago, idText, json, status } from "../ui/text.js";
 import { href, param } from "../url.js";
@@ -13,17 +15,24 @@ export default async function principal(screen) {
   const isMe = id === me.id;
   const account = isMe && !param("at") ? me : undefined;
   const roles = p.assigned_roles?.map((a, i) => [i > 0 && ", ", a.role, a.expires_at && [" (ends ", ago(a.expires_at), ")"]]);
+  const [isTeam, manages] = [/^(team|group)$/.test(p.kind), inOrg(admins, p.org_id ?? "") || holds("cluster.admin")];
+  const owns = isMe || p.user_id === me.id || (manages && !!p.org_id);
+  const irrelevant = new RegExp(["^key", !p.user_id && "^agent", p.kind !== "user" && "^(auth|mfa|session)", isMe && !manages && "suspend|archive"].filter(Boolean).join("|"));
+  const more = recordCommands("principal", p, { level: owns ? "owner" : "read", manages: owns }, nameOf(p), irrelevant);
+  const add = isTeam && manages && p.lifecycle === "active" && command("Add member", "relationship.add", { fixed: { parent_id: id }, labels: { child_id: "Member" }, intro: "", next: () => "" }, "primary");
   return [
-    screen.header(nameOf(p), {
+    screen.header(principals.distinct(id, nameOf(p)), {
       above: h("a", { href: href("principals") }, "Principals"),
-      beside: [status(p.lifecycle), h("span", { class: "actions" },
+      beside: [status(p.lifecycle), actions([
         (isMe || reviewsAccess()) && h("a", { class: "button", href: href("access", "", { principal: id }) }, "Show access"),
-        (isMe || holds("audit.read")) && h("a", { class: "button", href: href("audit", "", { actor_id: id }) }, "Show actions"))],
+        (isMe || holds("audit.read")) && h("a", { class: "button", href: href("audit", "", { actor_id: id }) }, "Show actions"), add], more)],
     }),
-    facts(["ID", idText(id, { full: true })], ["Kind", p.kind], ["E-mail address", account?.email], ["Second factor", account?.email && (account.mfa ? "required" : "none")],
+    facts(["ID", idText(id, { full: true })], ["Kind", p.kind], ["Organization", p.org_id && scopes.link(p.org_id)], ["Acts for", p.user_id && principals.link(p.user_id)], ["E-mail address", account?.email], ["Second factor", account?.email && (account.mfa ? "required" : "none")],
       ["Roles", roles], ["Permissions", (account ? account.effective_permissions : p.permissions)?.join(", ")], ["Created", [ago(p.created_at), p.created_by && [" by ", principals.link(p.created_by)]]]),
-    isMe || holds("cluster.admin") ? [section("Memberships", memberships(screen)), section("API keys", keys(screen))]
-      : empty("Only the principal itself and cluster administrators see its memberships and keys."),
+    isTeam && section("Members", teamMembers(screen, manages)),
+    (isMe || holds("cluster.admin")) ? section("Memberships", memberships(screen)) : !isTeam && !owns && empty("Only the principal itself and cluster administrators see its memberships and keys."),
+    !isTeam && (isMe || manages) && section(["API keys", command("New API key", "key.create", { fixed: { id }, shown: "expires_at scopes" })],
+      region(screen.signal, () => listing(screen, "key.list", { fixed: { id }, short: true }))),
     Object.keys(p.metadata ?? {}).length > 0 && section("Metadata", json("Metadata", p.metadata)),
   ];
 }
@@ -32,7 +41,7 @@ export default async function principal(screen) {
 function memberships(screen) {
   const list = new List(screen.signal, {
     load: screen.pages("scope.of_principal", { id: screen.id, active_only: false }),
-    empty: () => ["The principal is not a member of a scope. ", h("code", {}, "weir scope add-member"), " adds it to one."],
+    empty: () => "The principal is not a member of a scope.",
   }, {
     label: "Memberships",
     columns: [
@@ -47,18 +56,21 @@ function memberships(screen) {
   return list;
 }
 
-/** @param {import("../screen.js").Screen} screen */
-const keys = (screen) => new List(screen.signal, {
-  load: screen.pages("key.list", { id: screen.id }),
-  empty: () => ["The principal has no API keys. ", h("code", {}, "weir key create"), " creates one."],
+/**
+ * Returns the members of a team or group.
+ * @param {import("../screen.js").Screen} screen
+ * @param {boolean} manages
+ */
+const teamMembers = (screen, manages) => new List(screen.signal, {
+  load: screen.pages("relationship.list", { id: screen.id, direction: "parent", relationship: "member_of" }), empty: () => "It has no members that you can see.",
 }, {
-  label: "API keys",
+  label: "Members",
   columns: [
-    { title: "Name", cell: (k) => h("bdi", {}, k.name) },
-    { title: "Limits", cell: (k) => [k.org_id && [scopes.text(k.org_id), " "], k.scopes?.join(", ") || (!k.org_id && "not limited")], minor: true },
-    { title: "ID", cell: (k) => idText(k.id), width: 144, minor: true },
-    { title: "Created", cell: (k) => ago(k.created_at), width: 112, minor: true },
-    { title: "Expires", cell: (k) => ago(k.expires_at) || "never", width: 112, minor: true },
-    { title: "Status", cell: (k) => status(k.status), width: 112 },
+    { title: "Principal", cell: (r) => principals.link(r.child_id) },
+    { title: "Added by", cell: (r) => principals.text(r.created_by), width: 160, minor: true },
+    { title: "Since", cell: (r) => ago(r.created_at), width: 112, minor: true },
+    { title: "Status", cell: (r) => status(r.accepted === false ? "offered" : r.lifecycle), width: 112 },
+    { title: "", width: 80, cell: (r) => (manages || r.child_id === me.id) && command("Remove", "relationship.remove", {
+      title: "Remove from the team", fixed: { id: r.id }, intro: h("p", {}, principals.text(r.child_id), " loses the access that the team gives.") }, "link") },
   ],
 });

@@ -1,6 +1,6 @@
-import { nameOf } from "../names.js";
+import { nameOf, principals as names } from "../names.js";
 import { holds } from "../session.js";
-import { h } from "../ui/dom.js";
+import { actions, command } from "../ui/actions.js";
 import { filterBar, Filters } from "../ui/form.js";
 import { List } from "../ui/table.js";
 import { ago, idText, status } from "../ui/text.js";
@@ -17,7 +17,7 @@ export default function principals(screen) {
     label: "Principals",
     link: (p) => href("principals", p.id),
     columns: [
-      { title: "Name", cell: (p) => h("bdi", {}, nameOf(p)) },
+      { title: "Name", cell: (p) => names.text(p.id, nameOf(p)) },
       { title: "Kind", cell: (p) => p.kind, width: 140, minor: true },
       { title: "Status", cell: (p) => status(p.lifecycle), width: 128 },
       { title: "Created", cell: (p) => ago(p.created_at), width: 112, minor: true },
@@ -26,7 +26,8 @@ export default function principals(screen) {
   });
   screen.live(/^principal\./, () => list.refresh());
   return [
-    screen.header("Principals", { below: !holds("user.read", "cluster.admin") && "You see yourself and the principals with which you share a scope." }),
+    screen.header("Principals", { below: !holds("user.read", "cluster.admin") && "You see yourself and the principals with which you share a scope.",
+      beside: actions(holds("user.write", "cluster.admin") && command("New principal", "principal.create", { values: { kind: "user" }, shown: "display_name" }, "primary")) }),
     filterBar(filters.text("Name or ID", "q", "Any part of it"), filters.text("Kind", "kind", "Any kind"),
       filters.choice("Status", "lifecycle", { "": "Any status", active: "active", suspended: "suspended", archived: "archived" })),
     list,

@@ -1,4 +1,5 @@
 import { principals, recordLink, scopes } from "../names.js";
+import { actions, command, menuColumn, recordCommands, rightsOn } from "../ui/actions.js";
 import { facts, h, section } from "../ui/dom.js";
 import { List } from "../ui/table.js";
 import { ago, idText, json, number, status } from "../ui/text.js";
@@ -8,14 +9,16 @@ import { href } from "../url.js";
 export default async function rule(screen) {
   const { id, signal } = screen;
   const r = await screen.call("rule.get", { id });
+  const rights = await rightsOn(r, signal);
   return [
-    screen.header(r.name, { above: h("a", { href: href("rules") }, "Rules"), beside: status(r.lifecycle), below: r.description && h("bdi", {}, r.description) }),
+    screen.header(r.name, { above: h("a", { href: href("rules") }, "Rules"), below: r.description && h("bdi", {}, r.description),
+      beside: [status(r.lifecycle), actions(undefined, recordCommands("rule", r, rights, r.name, r.rule_type === "retention" ? /unbind/ : /unbind|retention/))] }),
     facts(["ID", idText(id, { full: true })], ["Effect", status(r.effect)], ["Type", r.rule_type], ["Priority", number(r.priority)], ["Scope", r.scope_id && scopes.link(r.scope_id)],
       ["Object", r.object_id && recordLink(r.object_id, "object")], ["Created", [ago(r.created_at), " by ", principals.link(r.created_by)]]),
     section("Conditions", json("Conditions", r.conditions)),
     section("Bindings", new List(signal, {
       load: screen.pages("rule.bindings", { id, active_only: false }),
-      empty: () => ["The rule has no effect, because it is bound to nothing. ", h("code", {}, "weir rule bind"), " binds it."],
+      empty: () => "The rule has no effect, because it is bound to nothing.",
     }, {
       label: "Bindings",
       columns: [
@@ -23,6 +26,7 @@ export default async function rule(screen) {
         { title: "Bound by", cell: (b) => principals.text(b.bound_by), width: 180, minor: true },
         { title: "Since", cell: (b) => ago(b.unbound_at ?? b.bound_at), width: 112, minor: true },
         { title: "Status", cell: (b) => status(b.lifecycle), width: 112 },
+        menuColumn((b) => b.target_id, ({ target_type, target_id, lifecycle }) => rights.manages && lifecycle === "active" && command("Unbind", "rule.unbind", { fixed: { id, target_type, target_id } })),
       ],
     })),
     section("Versions", new List(signal, { load: screen.pages("rule.versions", { id }), empty: () => "No version exists at this moment." }, {

@@ -1,3 +1,4 @@
+import { actions, command } from "../ui/actions.js";
 import { h } from "../ui/dom.js";
 import { filterBar, Filters } from "../ui/form.js";
 import { List } from "../ui/table.js";
@@ -12,7 +13,7 @@ export default function rules(screen) {
   const list = new List(screen.signal, {
     tall: true,
     load: screen.pages("rule.list", () => ({ effect: param("effect"), active_only: param("archived") ? false : undefined })),
-    empty: () => (filters.any ? "No rule matches these filters. Change or clear them." : ["You administer no rules. ", h("code", {}, "weir rule create"), " creates one."]),
+    empty: () => (filters.any ? "No rule matches these filters. Change or clear them." : "You administer no rules."),
   }, {
     label: "Rules",
     link: (r) => href("rules", r.id),
@@ -26,5 +27,6 @@ export default function rules(screen) {
     ],
   });
   screen.live(/^rule/, () => list.refresh());
-  return [screen.header("Rules", { below: "A rule applies to the targets that it is bound to." }), bar, list];
+  return [screen.header("Rules", { below: "A rule applies to the targets that it is bound to.",
+    beside: actions(command("New rule", "rule.create", { shown: "conditions scope_id" }, "primary")) }), bar, list];
 }

@@ -1,7 +1,9 @@
 import { call } from "../api.js";
 import { principals, scopes, Titles } from "../names.js";
-import { holds } from "../session.js";
+import { admins, holds, me } from "../session.js";
+import { actions, command, menuColumn, recordCommands } from "../ui/actions.js";
 import { facts, h, section } from "../ui/dom.js";
+import { members } from "../ui/members.js";
 import { empty } from "../ui/states.js";
 import { List } from "../ui/table.js";
 import { tabs } from "../ui/tabs.js";
@@ -16,22 +18,28 @@ export default async function scope(screen) {
   const [path, mine] = await Promise.all([screen.call("scope.path", { id }), call("access.check", { action: "list", scope_id: id }, { signal })]);
   const ways = mine.allowed ? mine.why.filter((reason) => reason.via === "membership" && !reason.denied_by && reason.level !== "none") : [];
   const isMember = ways.length > 0;
-  const shared = isMember && param("tab") !== "settings" && shares(screen);
+  const [name, administers, active] = [s.name || id, admins.test(mine.level), s.status === "active"];
+  const shared = isMember && param("tab") !== "settings" && shares(screen, administers);
+  const main = active && [mine.level !== "read" && isMember && command("Share an object", "scope.project", { fixed: { id }, values: { level: "read" } }),
+    administers && command("Add member", "scope.add_member", { fixed: { id }, values: { role: "viewer" }, labels: { principal_id: "User or team" } }, "primary")];
+  const more = [active && administers && command("New scope below it", "scope.create", { fixed: { parent_id: id }, shown: "description" }),
+    recordCommands("scope", s, { level: mine.level, manages: administers }, name, isMember ? /^(?!scope|channel|setting\.set)|member$|project$/ : /./)];
   const forMembers = () => empty("Only members of this scope see this. Its owner can add you.");
   return [
-    screen.header(s.name || id, {
+    screen.header(name, {
       above: [h("a", { href: href("scopes") }, "Scopes"), path.items.filter((p) => p.id !== id).map((p) => h("a", { href: href("scopes", p.id) }, h("bdi", {}, p.name)))],
-      beside: [status(s.status), shared && screen.refreshButton(() => shared.reload())],
+      beside: [status(s.status), shared && screen.refreshButton(() => shared.reload()), actions(main, more)],
       below: s.description && h("bdi", {}, s.description),
     }),
-    facts(["ID", idText(id, { full: true })], ["Owner", principals.link(s.owner_id)], ["Created", ago(s.created_at)], ["Your level", [mine.level, nowMark()]]),
+    facts(["ID", idText(id, { full: true })], ["Owner", principals.link(s.owner_id)], ["Created", ago(s.created_at)], ["Your level", [mine.level, nowMark()]],
+      ["Organization", id.startsWith("org_") && scopes.link(id)]),
     tabs("Parts of the scope", {
       Overview: () => [
-        section("Members", isMember || holds("cluster.admin") ? members(screen) : forMembers()),
+        section("Members", isMember || holds("cluster.admin") ? members(screen, administers) : forMembers()),
         section("Shared objects", shared || forMembers()),
         section("Scopes below it", tree(screen, screen.pages("scope.children", { id }), "There are none.")),
       ],
-      Settings: () => (ways.some((way) => way.role !== "guest") ? settings(screen)
+      Settings: () => (ways.some((way) => way.role !== "guest") ? settings(screen, administers)
         : empty("Only members of this scope, except guests, see its settings and flags. Its owner can give you a role.")),
     }),
   ];
@@ -54,11 +62,15 @@ function valueOf({ key, value }) {
   return `on for ${JSON.stringify(percentage)} %${include.length > 0 ? ` and ${count(include.length, "listed key")}` : ""}`;
 }
 
-/** @param {import("../screen.js").Screen} screen */
-function settings(screen) {
+/**
+ * @param {import("../screen.js").Screen} screen
+ * @param {boolean} administers
+ */
+function settings(screen, administers) {
+  const { id } = screen;
   const list = new List(screen.signal, {
-    load: screen.pages("setting.list", { id: screen.id }),
-    empty: () => ["Neither this scope nor one above it has settings. ", h("code", {}, "weir setting set"), " adds one."],
+    load: screen.pages("setting.list", { id }),
+    empty: () => "Neither this scope nor one above it has settings.",
     tall: true,
   }, {
     label: "Settings",
@@ -67,42 +79,26 @@ function settings(screen) {
       { title: "Value", cell: valueOf, wrap: true },
       { title: "Set in", cell: (s) => (s.inherited && s.source_scope_id ? scopes.link(s.source_scope_id) : "this scope") },
       { title: "Changed", cell: (s) => ago(s.updated_at), width: 112, minor: true },
+      menuColumn((s) => s.key, ({ key, inherited }) => administers && [command(inherited ? "Override" : "Edit", "setting.set", { name: key, fixed: { id, key } }),
+        !inherited && command("Delete", "setting.delete", { name: key, fixed: { id, key } })]),
     ],
   });
   screen.live(/^setting\./, () => list.refresh());
-  return list;
+  return [administers && h("div", { class: "row" }, command("New setting", "setting.set", { fixed: { id } })), list];
 }
 
-/** @param {import("../screen.js").Screen} screen */
-function members(screen) {
-  const list = new List(screen.signal, {
-    load: screen.pages("scope.members", { id: screen.id }),
-    empty: () => ["The scope has no members. ", h("code", {}, "weir scope add-member"), " adds one."],
-  }, {
-    label: "Members",
-    link: (m) => href("principals", m.principal_id),
-    columns: [
-      { title: "Principal", cell: (m) => principals.text(m.principal_id) },
-      { title: "Role", cell: (m) => m.role, width: 96 },
-      { title: "Added by", cell: (m) => principals.text(m.granted_by), width: 160, minor: true },
-      { title: "Since", cell: (m) => ago(m.granted_at), width: 112, minor: true },
-      { title: "Expires", cell: (m) => ago(m.expires_at) || "never", width: 112, minor: true },
-      { title: "Status", cell: (m) => status(m.status), width: 112 },
-    ],
-  });
-  screen.live(/^membership\./, () => list.refresh());
-  return list;
-}
-
-/** @param {import("../screen.js").Screen} screen */
-function shares(screen) {
+/**
+ * @param {import("../screen.js").Screen} screen
+ * @param {boolean} administers
+ */
+function shares(screen, administers) {
   const [pages, titles] = [screen.pages("scope.projections", { id: screen.id }), new Titles()];
   return new List(screen.signal, {
     load: async (cursor, signal) => {
       const page = await pages(cursor, signal);
       return { ...page, items: await titles.add(page.items, { at: param("at"), signal }) };
     },
-    empty: () => ["No object is shared into the scope. ", h("code", {}, "weir scope project"), " shares one."],
+    empty: () => "No object is shared into the scope.",
   }, {
     label: "Shared objects",
     link: (p) => p.opens && href("objects", p.object_id),
@@ -111,7 +107,8 @@ function shares(screen) {
       { title: "Type", cell: (p) => p.object_type, width: 128, minor: true },
       { title: "Shared by", cell: (p) => principals.text(p.projected_by), width: 160, minor: true },
       { title: "Since", cell: (p) => ago(p.projected_at), width: 112, minor: true },
-      { title: "Level", cell: (p) => p.level, width: 112 },
+      { title: "Level", cell: (p) => p.level, width: 80 },
+      menuColumn((p) => p.title, (p) => (administers || p.owner === me.id) && command("Stop sharing", "scope.unproject", { name: p.title, fixed: { id: screen.id, object_id: p.object_id } })),
     ],
   });
 }

@@ -1,3 +1,4 @@
+import { actions, command } from "../ui/actions.js";
 import { fill, h } from "../ui/dom.js";
 import { filterBar, Filters } from "../ui/form.js";
 import { tree } from "../ui/tree.js";
@@ -35,12 +36,13 @@ export default function scopes(screen) {
     const [name, turn] = [param("name"), ++newest];
     const next = name
       ? tree(screen, screen.pages("scope.list", { name, include_archived: param("archived") !== "" || undefined }), "No scope has this name. Enter the whole name.")
-      : tree(screen, topmost(screen), ["You are not a member of a scope. ", h("code", {}, "weir scope create"), " creates one."]);
+      : tree(screen, topmost(screen), "You are not a member of a scope.");
     if (place.firstChild) await next.loaded;
     if (turn === newest) fill(place, next);
   };
   const filters = new Filters(show);
   show();
-  return [screen.header("Scopes", { below: "The members of a scope can see the objects that are shared into it." }),
+  return [screen.header("Scopes", { below: "The members of a scope can see the objects that are shared into it.",
+    beside: actions(command("New scope", "scope.create", { shown: "parent_id description" }, "primary")) }),
     filterBar(filters.text("Name", "name", "The whole name"), filters.choice("Archived scopes", "archived", { "": "Hide", show: "Show" })), place];
 }

@@ -1,4 +1,4 @@
-// Bands above the screen: the moment, the state of the connection, and the key of the audit log.
+// Bands above the screen: the moment, the last command, the state of the connection, and the key of the audit log.
 import { connection } from "../api.js";
 import { announce, fill, h } from "./dom.js";
 import { duration } from "./text.js";
@@ -11,7 +11,7 @@ const shown = new Map();
 /**
  * Shows or changes the band of a name, or removes it if there is no tone.
  * @param {string} name
- * @param {"info" | "warning" | "error"} [tone]
+ * @param {"ok" | "info" | "warning" | "error"} [tone]
  * @param {Child} [text]
  * @param {Child} [action]
  */

@@ -1,4 +1,5 @@
 // The difference between two JSON values, member by member.
+import { isObject } from "../api.js";
 import { h } from "./dom.js";
 import { empty } from "./states.js";
 import { table } from "./table.js";
@@ -6,12 +7,6 @@ import { count } from "./text.js";
 
 /** The number of differences that are shown, and of characters of a value. */
 const [maxRows, maxText] = [200, 2000];
-
-/**
- * @param {unknown} value
- * @returns {value is Record<string, unknown>}
- */
-const isObject = (value) => typeof value === "object" && value !== null && !Array.isArray(value) && !JSON.isRawJSON?.(value);
 
 /**
  * @param {unknown} before

@@ -10,7 +10,10 @@
 export function nodes(child) {
   if (Array.isArray(child)) return child.flatMap(nodes);
   if (!child) return [];
-  return [typeof child === "number" ? String(child) : child];
+  if (typeof child === "number") return [String(child)];
+  if (typeof child !== "string" || !/[\u2029-\u202e\u2066-\u2069]/.test(child)) return [child];
+  // A change of the direction must end with its text. The removed characters would end the isolation early.
+  return [Object.assign(document.createElement("bdi"), { textContent: child.replace(/[\u2029\u2066-\u2069]/g, "") })];
 }
 
 /**
@@ -72,6 +75,20 @@ export const note = (...children) => h("p", { class: "note" }, children);
  */
 export const facts = (...pairs) =>
   h("dl", { class: "facts" }, pairs.map((pair) => pair && nodes(pair[1]).length > 0 && h("div", {}, h("dt", {}, pair[0]), h("dd", {}, pair[1]))));
+
+/** @param {string} path in a square of 16 units */
+export const icon = (path) => svg("svg", { class: "symbol", viewBox: "0 0 16 16", "aria-hidden": "true" }, svg("path", { d: path }));
+
+/**
+ * Lets the browser save a text as a file.
+ * @param {string} name
+ * @param {string} text
+ */
+export function save(name, text) {
+  const file = URL.createObjectURL(new Blob([text], { type: "application/json" }));
+  h("a", { href: file, download: name }).click();
+  setTimeout(URL.revokeObjectURL, 60_000, file);
+}
 
 /** Screen readers read what is put into this element. */
 export const liveRegion = h("div", { class: "unseen", role: "status" });

@@ -1,22 +1,21 @@
-// The dialog that finds screens, IDs and names.
-import { call } from "../api.js";
-import { scopes, titleOf } from "../names.js";
+// The dialog that finds screens, commands, IDs, names and words.
+import { known, permitted } from "../available.js";
+import { scopes } from "../names.js";
+import { destinations, screenOfID } from "../nouns.js";
 import { go, href, param } from "../url.js";
 import { openDialog } from "./dialog.js";
-import { note } from "./dom.js";
-import { findPrincipals, picker } from "./picker.js";
-import { shortID } from "./text.js";
+import { findObjects, findPrincipals, picker } from "./picker.js";
+import { capital, words } from "./text.js";
 
-/** The screens of the navigation, with their paths. */
-export const destinations = Object.entries({
-  Home: "", Objects: "objects", Scopes: "scopes", Principals: "principals", Access: "access", Audit: "audit", Rules: "rules", Connectors: "connectors", Cluster: "cluster",
-});
-
-/** @type {Record<string, string>} */
-const screenOfPrefix = { obj: "objects", scp: "scopes", org: "scopes", rul: "rules", con: "connectors", usr: "principals", svc: "principals" };
-
-/** The number of objects whose titles are searched. */
-const newest = 100;
+/**
+ * Returns the name of an operation in words, such as "Create webhook" or "Scope: add member".
+ * @param {string} name
+ * @param {string} [own] a noun that is omitted
+ */
+export function titleOfCommand(name, own) {
+  const [noun, verb] = name.split(".").map((part) => words(part.replace(/^update$/, "edit").replace(/^admin_|_of$/, "")).replace(/^.[a-z]/, (start) => start.toLowerCase()));
+  return capital(name.startsWith(own + ".") ? verb : verb.includes(" ") ? `${noun}: ${verb}` : `${verb} ${noun}`);
+}
 
 /**
  * Returns the screen that an ID or the sequence of an entry names.
@@ -28,38 +27,41 @@ function byID(text) {
   if (sequence) return { label: `Entry ${sequence}`, hint: "audit", value: href("audit", sequence) };
   const [id, prefix] = /\b([a-z]+)_[0-9a-f]{32}\b/.exec(text.toLowerCase()) ?? [];
   if (!id) return undefined;
-  const screen = screenOfPrefix[prefix];
-  return { label: id, hint: screen ?? "audit", value: screen ? href(screen, id) : href("audit", "", { target_id: id }) };
+  const screen = screenOfID(prefix)?.path;
+  return { label: id, hint: screen ?? "audit", value: screen ? href(screen, id) : href("audit", "", { target_id: id, view: "all" }) };
 }
 
 export function openFind() {
   const closed = new AbortController();
-  /** @type {Promise<import("./picker.js").Option[]> | undefined} */
-  let objects;
   /** @type {Parameters<typeof picker>[0]["suggest"]} */
   const suggest = async (text, signal) => {
-    const matches = (/** @type {{label: string}} */ option) => option.label.toLowerCase().includes(text.toLowerCase());
-    const screens = destinations.map(([label, path]) => ({ label, hint: "screen", value: href(path) })).filter(matches);
+    const typed = text.toLowerCase().replace(/^new /, "create ").split(/[\s._:]+/);
+    /** @param {{label: string, hint?: string}} option */
+    const matches = ({ label, hint }) => typed.every((word) => `${label} ${hint?.includes(".") ? hint : ""}`.toLowerCase().includes(word));
+    const screens = [...destinations.filter((d) => d.usable()), { title: "Notifications", path: "notifications" }, { title: "Your account", path: "account" }]
+      .map(({ title, path }) => ({ label: title, hint: "screen", value: href(path) })).filter(matches);
     const direct = byID(text);
     if (!text || (direct && text.includes("_"))) return direct ? [direct] : screens;
-    objects ??= call("object.list", { order: "-created_at", limit: newest }, { signal: closed.signal, org: param("org") })
-      .then((page) => page.items.map((o) => ({ label: titleOf(o), hint: `${o.type} ${shortID(o.id)}`, value: href("objects", o.id) })));
-    const [people, named, titled] = await Promise.all([findPrincipals(text, signal), scopes.listed(), objects]);
+    const commands = [...known.values()].filter((o) => o.kind === "c" && !param("at") && permitted(o.name))
+      .map((o) => ({ label: titleOfCommand(o.name), hint: o.name, value: href("run", o.name) })).filter(matches).sort((a, b) => a.hint.length - b.hint.length);
+    const none = () => /** @type {never[]} */ ([]); // a key may be restricted to some operations
+    const [people, named, objects] = await Promise.all([findPrincipals(text, signal).catch(none), scopes.listed(), findObjects(text, signal, param("org")).catch(none)]);
     const starts = (/** @type {{label: string}} */ option) => Number(option.label.toLowerCase().startsWith(text.toLowerCase()));
     return [
-      ...screens,
-      ...titled.filter(matches).slice(0, 8),
-      ...people.slice(0, 8).map((p) => ({ ...p, value: href("principals", p.value) })),
-      ...[...named].map(([id, label]) => ({ label, hint: "scope", value: href("scopes", id) })).filter(matches).slice(0, 8),
+      ...screens.slice(0, 3),
+      ...commands.slice(0, typed.length > 1 ? 6 : 0),
+      ...objects.slice(0, 5).map((o) => ({ ...o, value: href("objects", o.value) })),
+      ...people.slice(0, 4).map((p) => ({ ...p, value: href("principals", p.value) })),
+      ...[...named].map(([id, label]) => ({ label, hint: id.startsWith("org_") ? "organization" : "scope", value: href(screenOfID(id.slice(0, 3))?.path ?? "", id) })).filter(matches).slice(0, 4),
       ...(direct ? [direct] : []),
+      ...commands.slice(typed.length > 1 ? 6 : 0),
     ].sort((a, b) => starts(b) - starts(a));
   };
   const choose = (/** @type {string} */ address) => {
     dialog.close();
     if (address) go(address);
   };
-  const dialog = openDialog("Find", picker({ label: "ID, name or screen", placeholder: "An ID, a name or a screen", suggest, choose, signal: closed.signal }),
-    note(`Titles are found among your ${newest} newest objects; an ID finds any object.`));
+  const dialog = openDialog("Find", picker({ label: "Name, word, ID or command", placeholder: "A name, a word, an ID, or a command such as create webhook", suggest, choose, signal: closed.signal }));
   dialog.classList.add("find");
   dialog.addEventListener("close", () => closed.abort());
 }

@@ -12,7 +12,7 @@ const lettersOff = "weir.letters-off";
 
 /** @type {[string[], string][]} */
 const help = [
-  [["Ctrl", "K"], "Find an ID, a name or a screen"],
+  [["Ctrl", "K"], "Find a name, a word, an ID or a command"],
   [["/"], "Filter the list"],
   ...Object.entries(screens).map(([key, screen]) => /** @type {[string[], string]} */ ([["g", key], `Go to ${screen}`])),
   [["j"], "Next row, also ↓"],

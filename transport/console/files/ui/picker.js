@@ -1,11 +1,14 @@
 // A text field with suggestions, in the combobox pattern of WAI-ARIA.
-import { call } from "../api.js";
-import { nameOf, principals } from "../names.js";
+import { call, Problem } from "../api.js";
+import { principals, titleOf } from "../names.js";
 import { fill, h } from "./dom.js";
 import { Loader } from "./states.js";
 import { shortID } from "./text.js";
 
 /** @typedef {{label: string, hint?: string, value: string}} Option */
+
+/** The number of suggestions that fit without scrolling. */
+const maxOptions = 12;
 
 let pickers = 0;
 
@@ -16,8 +19,9 @@ let pickers = 0;
  * @param {(text: string, signal: AbortSignal) => Promise<Option[]>} config.suggest
  * @param {(value: string) => void} config.choose gets "" if the text is removed
  * @param {AbortSignal} config.signal
+ * @param {boolean} [config.free] for forms: it keeps a text that was not chosen, and opens only on demand
  */
-export function picker({ label, placeholder, suggest, choose, signal }) {
+export function picker({ label, placeholder, suggest, choose, signal, free }) {
   const id = `picker-${++pickers}`;
   const list = h("ul", { id, role: "listbox", "aria-label": label, hidden: true, onmousedown: (event) => event.preventDefault() });
   const input = h("input", { role: "combobox", "aria-label": label, "aria-controls": id, "aria-expanded": "false", "aria-autocomplete": "list",
@@ -53,7 +57,7 @@ export function picker({ label, placeholder, suggest, choose, signal }) {
   };
   /** @param {Option[]} found @param {string} [otherwise] */
   const show = (found, otherwise = "Nothing matches") => {
-    options = found;
+    options = found = found.slice(0, maxOptions);
     fill(list, found.map((option, i) => h("li", { id: `${id}-${i}`, role: "option", onclick: (event) => (event.preventDefault(), pick(option)) },
       h("bdi", {}, option.label), h("span", { class: "note" }, option.hint))),
     found.length === 0 && h("li", { role: "option", "aria-disabled": "true", class: "note" }, otherwise));
@@ -66,7 +70,7 @@ export function picker({ label, placeholder, suggest, choose, signal }) {
     return (search = loader.run((s) => suggest(text, s), show, (error) => show([], error instanceof Error ? error.message : "The search failed")));
   };
 
-  input.addEventListener("focus", () => (input.select(), start()));
+  input.addEventListener("focus", () => (input.select(), free || start()));
   input.addEventListener("click", () => list.hidden && !loader.busy && start());
   input.addEventListener("input", () => {
     clearTimeout(timer);
@@ -76,18 +80,21 @@ export function picker({ label, placeholder, suggest, choose, signal }) {
   input.addEventListener("blur", () => {
     expand(false);
     if (input.value === "" && chosen) pick({ label: "", value: "" });
-    else if (document.hasFocus()) input.value = chosen;
+    else if (document.hasFocus() && !free) input.value = chosen;
   });
   input.addEventListener("keydown", async (event) => {
     if (event.key === "ArrowDown" || event.key === "ArrowUp") {
       event.preventDefault();
       if (list.hidden) start();
       else activate(active + (event.key === "ArrowDown" ? 1 : -1));
-    } else if (event.key === "Enter") {
+    } else if (event.key === "Enter" && !(free && list.hidden && input.value === chosen)) {
       event.preventDefault();
       if (input.value === "" && chosen) return pick({ label: "", value: "" });
       await (search ?? start());
       if (!list.hidden && options[active]) pick(options[active]);
+    } else if (event.key === "Escape" && free) {
+      if (!list.hidden) event.preventDefault(); // the dialog stays open
+      expand(false);
     } else if (event.key === "Escape" && !element.closest("dialog")) {
       input.value = chosen;
       expand(false);
@@ -95,7 +102,7 @@ export function picker({ label, placeholder, suggest, choose, signal }) {
   });
   /** @param {string} text the label of the current value */
   const setLabel = (text) => (input.value = chosen = text);
-  return Object.assign(element, { setLabel });
+  return Object.assign(element, { setLabel, input });
 }
 
 /**
@@ -106,7 +113,22 @@ export function picker({ label, placeholder, suggest, choose, signal }) {
  */
 export async function findPrincipals(text, signal) {
   const { items } = await call("principal.list", { q: text, limit: 20 }, { signal });
-  return items.map((p) => ({ label: nameOf(p), hint: `${p.kind} ${shortID(p.id)}`, value: p.id }));
+  principals.learn(items);
+  return items.map((p) => ({ label: principals.distinct(p.id, p.display_name || p.id), hint: `${p.kind} ${shortID(p.id)}`, value: p.id }));
+}
+
+/**
+ * Returns the objects that contain some words, of which the last may be incomplete; without words, the newest ones.
+ * @param {string} text
+ * @param {AbortSignal} signal
+ * @param {string} [org]
+ * @returns {Promise<Option[]>}
+ */
+export async function findObjects(text, signal, org) {
+  const search = /[\p{L}\p{N}]$/u.test(text) ? text + "*" : text;
+  const { items } = await call("object.list", { search, order: !text && "-created_at" || "", limit: 8 }, { signal, org })
+    .catch((error) => (error instanceof Problem && error.status === 422 ? { items: [] } : Promise.reject(error))); // no word yet
+  return items.map((o) => ({ label: titleOf(o), hint: `${o.type} ${shortID(o.id)}`, value: o.id }));
 }
 
 /**
@@ -125,6 +147,6 @@ export function principalField(label, id, placeholder, choose, signal) {
   };
   const control = picker({ label, placeholder, suggest, choose, signal });
   control.setLabel(shortID(id));
-  if (id) principals.lookup(id).then((found) => found && control.setLabel(found.name));
+  if (id) principals.lookup(id).then((found) => found && control.setLabel(principals.distinct(id, found.name)));
   return h("label", { class: "field" }, h("span", {}, label), control);
 }

@@ -11,14 +11,23 @@ import { copyButton } from "./text.js";
 const quote = (text) => (/^[\w\-.:/@,+=]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`);
 
 /**
+ * Returns the command line of a call. It names a file in place of each secret.
  * @param {string} name
  * @param {ReturnType<typeof describe>} request
+ * @param {import("../api.js").Layout} layout
  */
-function commandLine(name, { inPath, members, at, org }) {
-  const flags = Object.entries({ ...members, at, org }).flatMap(([member, value]) => {
+export function commandLine(name, { inPath, members, at, org, headers, body }, { secrets = [], json = [], whole = "" } = {}) {
+  const context = { at: at || undefined, org: org || undefined, if_match: headers["If-Match"]?.replaceAll('"', "") };
+  if (body instanceof File) [inPath, members] = [[...inPath.slice(0, 1), body.name], { key: inPath[1], ...members, [whole]: undefined }];
+  const flags = Object.entries({ ...members, ...context }).flatMap(([member, value]) => {
     const flag = "--" + member.replaceAll("_", "-");
+    const list = /** @type {unknown[]} */ ([value].flat());
+    if (value === undefined) return [];
+    if (secrets.includes(member)) return [flag, `@${member}.txt`];
+    if (json.includes(member)) return [flag, JSON.stringify(value)];
+    if (value === null || list.length === 0) return ["--clear" + flag.slice(1)];
     if (typeof value === "boolean") return [value ? flag : flag + "=false"];
-    return value ? [value].flat().flatMap((one) => [flag, typeof one === "object" ? JSON.stringify(one) : String(one)]) : [];
+    return list.every((one) => typeof one === "string") ? list.flatMap((one) => [flag, String(one)]) : [flag, JSON.stringify(value)];
   });
   const words = inPath.some((id) => id.startsWith("-")) ? [...flags, "--", ...inPath] : [...inPath, ...flags];
   return ["weir", ...name.replaceAll("_", "-").split("."), ...words].map(quote).join(" ");
@@ -26,7 +35,7 @@ function commandLine(name, { inPath, members, at, org }) {
 
 /** @param {ReturnType<typeof describe>} request */
 function curl({ target, body, org }) {
-  const options = [...(org ? ["-H", "Weir-Org: " + org] : []), ...(body ? ["-H", "Content-Type: application/json", "-d", body] : [])];
+  const options = [...(org ? ["-H", "Weir-Org: " + org] : []), ...(body ? ["-H", "Content-Type: application/json", "-d", String(body)] : [])];
   return ["curl", quote(location.origin + root + target), '-H "Authorization: Bearer $WEIR_TOKEN"', ...options.map(quote)].join(" ");
 }
 
@@ -34,7 +43,7 @@ function curl({ target, body, org }) {
  * @param {string} what
  * @param {string} text
  */
-const line = (what, text) => h("div", { class: "line" }, h("code", {}, text), copyButton(what, () => text));
+export const line = (what, text) => h("div", { class: "line" }, h("code", {}, text), copyButton(what, () => text));
 
 /** Shows the last call of each operation that a screen has used. */
 export class Requests {

@@ -1,4 +1,4 @@
-// Tables, and lists that load their pages while the user scrolls.
+// Tables, and lists that load their pages while the user scrolls the window.
 import { announce, button, fill, h } from "./dom.js";
 import { empty, failure, Loader, skeleton } from "./states.js";
 import { count } from "./text.js";
@@ -12,6 +12,7 @@ import { count } from "./text.js";
  * @property {boolean} [numeric]
  * @property {boolean} [minor] hidden if the table is narrow
  * @property {boolean} [wrap]
+ * @property {{order: string, toggle: () => void}} [sort] order is a value of aria-sort
  */
 
 /**
@@ -25,26 +26,30 @@ import { count } from "./text.js";
  */
 
 /** @param {Omit<Column<unknown>, "cell">} column */
-const classOf = (column) => [column.numeric && "numeric", column.minor && "minor", column.wrap && "wrap"].filter(Boolean).join(" ") || undefined;
+const classOf = (column) => [column.numeric && "numeric", column.minor && "minor", column.wrap && "wrap", !column.title && "commands"].filter(Boolean).join(" ") || undefined;
 
 /**
  * @template T
  * @param {Layout<T>} layout
  */
-function emptyTable({ label, columns }) {
-  const heads = columns.map((column) => {
-    const head = h("th", { scope: "col", class: classOf(column) }, column.title);
-    if (column.width) head.style.width = `${column.width}px`;
-    return head;
-  });
-  return h("table", { "aria-label": label, onclick: openRow, onmouseover: titleCell }, h("thead", {}, h("tr", {}, heads)));
-}
+const headRow = ({ columns }) => h("tr", {}, columns.map(({ title, sort, width, ...column }) => {
+  const head = h("th", { scope: "col", class: classOf({ title, ...column }), "aria-sort": sort?.order },
+    sort ? button(title, sort.toggle, { class: "sort" }) : title || h("span", { class: "unseen" }, "Commands"));
+  if (width) head.style.width = `${width}px`;
+  return head;
+}));
+
+/**
+ * @template T
+ * @param {Layout<T>} layout
+ */
+const emptyTable = (layout) => h("table", { "aria-label": layout.label, onclick: openRow, onmouseover: titleCell }, h("thead", {}, headRow(layout)));
 
 /** @param {MouseEvent} event */
 function openRow(event) {
   const target = /** @type {Element} */ (event.target);
   const link = /** @type {HTMLElement | null | undefined} */ (target.closest("tr")?.querySelector("a.opens"));
-  if (!link || target.closest("a, button") || !getSelection()?.isCollapsed) return;
+  if (!link || target.closest("a, button, .menu") || !getSelection()?.isCollapsed) return;
   link.focus({ preventScroll: true });
   link.dispatchEvent(new MouseEvent("click", event));
 }
@@ -102,7 +107,8 @@ const margin = 360;
  * @typedef {object} Source
  * @property {(cursor: string, signal: AbortSignal) => Promise<Page<T>>} load
  * @property {() => Child} empty why there are no items, and the next step
- * @property {boolean} [tall] whether the list is the main content of its screen
+ * @property {boolean} [tall] whether the list ends its screen, so that scrolling loads more; others have a button
+ * @property {(items: T[]) => Column<T>[]} [columns] derives the columns from the first page
  */
 
 /**
@@ -133,7 +139,7 @@ export class List extends HTMLElement {
     this.loader = new Loader(this, signal);
     this.className = source.tall ? "table tall" : "table";
     this.append(this.table, this.#footer);
-    this.addEventListener("scroll", () => this.#extend(), { passive: true });
+    addEventListener("scroll", () => this.#extend(), { passive: true, signal });
     this.addEventListener("keydown", (event) => this.#jump(event));
     this.addEventListener("focusin", (event) => this.#makeTabStop(/** @type {HTMLElement} */ (event.target)));
     this.loaded = this.reload({ quiet: true });
@@ -148,17 +154,29 @@ export class List extends HTMLElement {
     return this.#load("", (page) => {
       const focused = this.#links().indexOf(/** @type {HTMLElement} */ (document.activeElement));
       for (const body of [...this.table.tBodies]) body.remove();
+      if (this.source.columns && page.items.length > 0) {
+        const sorted = this.querySelector(".sort:focus")?.textContent;
+        this.layout.columns = this.source.columns(page.items);
+        this.table.tHead?.replaceChildren(headRow(this.layout));
+        [...this.querySelectorAll("button")].find((head) => head.textContent === sorted)?.focus();
+      }
       [this.#cursors, this.#first] = [[], page];
       this.#append("", page);
-      this.scrollTop = 0;
-      this.#links()[focused]?.focus();
+      if (this.source.tall && this.#above() > 0) scrollTo(0, 0);
+      this.#links()[focused]?.focus({ preventScroll: true });
       if (!quiet) announce(count(page.items.length, "row") + (page.has_more ? " and more" : ""));
     }, true);
   }
 
-  /** Reloads the list, unless the user has scrolled. */
+  /** Reloads the list, unless the user has left its first page or uses one of its commands. */
   refresh() {
-    return this.scrollTop === 0 && !this.loader.busy ? this.reload({ quiet: true }) : Promise.resolve();
+    const inUse = (this.source.tall ? this.#above() > 0 : this.#cursors.length > 1) || document.querySelector("dialog[open]") || this.querySelector(":popover-open, td button:focus");
+    return inUse || this.loader.busy ? Promise.resolve() : this.reload({ quiet: true });
+  }
+
+  /** Returns the height of the part above the window. */
+  #above() {
+    return -this.getBoundingClientRect().top;
   }
 
   /**
@@ -239,7 +257,7 @@ export class List extends HTMLElement {
   #keepPosition(anchor, change) {
     const before = anchor.getBoundingClientRect().top;
     change();
-    this.scrollTop += anchor.getBoundingClientRect().top - before;
+    scrollBy(0, anchor.getBoundingClientRect().top - before);
   }
 
   /** Loads the page beyond the edge that is near. */
@@ -247,21 +265,22 @@ export class List extends HTMLElement {
     if (this.loader.busy || !this.isConnected) return;
     const next = this.#next;
     const previous = this.#cursors[this.#cursors.length - this.table.tBodies.length - 1];
-    if (next && this.scrollHeight - this.scrollTop - this.clientHeight < margin) {
+    const [above, below] = [this.#above(), this.getBoundingClientRect().bottom - innerHeight];
+    if (next && below < margin) {
       const more = () => this.#load(next, (page) => this.#append(next, page));
-      if (this.#shortPages < maxShortPages) more();
-      else if (!this.#footer.querySelector(".further")) {
-        fill(this.#footer, empty("There may be more matches. ", button("Search further", () => [(this.#shortPages = 0), more()], { class: "further" })));
-      }
-    } else if (this.scrollTop < margin && previous !== undefined && this.scrollHeight > this.clientHeight + 2 * margin) {
+      const further = (/** @type {string} */ label) => button(label, () => [(this.#shortPages = 0), more()], { class: "further" });
+      if (this.#shortPages < maxShortPages && (this.source.tall || this.#shortPages > 0)) more();
+      else if (!this.#footer.querySelector(".further")) fill(this.#footer, this.#shortPages ? empty("There may be more matches. ", further("Search further")) : further("Show more"));
+    } else if (above < margin && previous !== undefined && above + below > 2 * margin) {
       this.#load(previous, (page) => this.#prepend(page));
-    } else if (this.scrollTop === 0 && this.#cursors.length === maxCursors) {
+    } else if (above <= 0 && this.#cursors.length === maxCursors) {
       fill(this.#footer, button("Return to the first rows", () => this.reload(), { class: "floating" }));
     }
   }
 
   /** @param {KeyboardEvent} event */
   #jump(event) {
+    if (this.querySelector(":popover-open")) return;
     if (event.key === "End") this.#links().at(-1)?.focus();
     else if (event.key === "Home") this.reload().then(() => this.#links()[0]?.focus());
     else return;
@@ -275,7 +294,7 @@ export class List extends HTMLElement {
   #makeTabStop(control) {
     const row = control?.closest("tr");
     if (!row?.querySelector("a.opens")) return;
-    for (const other of this.table.querySelectorAll("a, button")) other.setAttribute("tabindex", row.contains(other) ? "0" : "-1");
+    for (const other of this.table.querySelectorAll("td :is(a, button)")) other.setAttribute("tabindex", row.contains(other) ? "0" : "-1");
   }
 }
 

@@ -10,9 +10,11 @@ import { h } from "./dom.js";
 export function tabs(label, parts) {
   const names = Object.keys(parts).filter((name) => parts[name]);
   const open = names.find((name) => name.toLowerCase() === param("tab")) ?? names[0];
+  // The filters of one tab mean nothing to the others.
+  const cleared = Object.fromEntries([...new URLSearchParams(location.search).keys()].filter((name) => !/^(at|org|id|scope_id)$/.test(name)).map((name) => [name, ""]));
   return [
     h("nav", { class: "tabs", "aria-label": label },
-      names.map((name) => h("a", { href: here({ tab: name.toLowerCase(), from: "", to: "" }), "aria-current": name === open && "page" }, name))),
+      names.map((name) => h("a", { href: here({ ...cleared, tab: name.toLowerCase() }), "aria-current": name === open && "page" }, name))),
     /** @type {() => Child} */ (parts[open])(),
   ];
 }

@@ -22,7 +22,17 @@ export function bytes(n) {
  * Returns a text of the API as a sentence.
  * @param {string} text
  */
-export const sentence = (text) => text.charAt(0).toUpperCase() + text.slice(1) + (/[.?]$/.test(text) ? "" : ".");
+export const sentence = (text) => capital(text) + (/[.?]$/.test(text) ? "" : ".");
+
+/**
+ * Returns a name of the API in words, such as "Next run" for next_run_at.
+ * @param {string} name
+ */
+export const words = (name) => capital(name.replace(/_(id|at)$/, "").replace(/_ids$/, "s").replaceAll("_", " ")
+  .replace(/\b(id|url|uri|ttl|mfa|totp|oidc|html)\b/g, (word) => word.toUpperCase()).replace(/\borg\b/, "organization").replace(/\busr\b/, "user"));
+
+/** @param {string} text */
+export const capital = (text) => text.charAt(0).toUpperCase() + text.slice(1);
 
 /** @param {number} seconds */
 export function duration(seconds) {
@@ -102,10 +112,10 @@ const shapes = { ok: "●", idle: "○", warning: "▲", error: "■", ended: "�
 
 /** @type {[Tone, RegExp][]} The tones of the words of the API. All others are idle. */
 const tones = [
-  ["ok", /^(active|alive|ok|flowing|allow|allowed|applied)$/],
-  ["warning", /^(suspended|frozen|degraded|behind|warn|warning|deprecated|unsupported)$/],
-  ["error", /^(silent|hidden|fail|failed|failing|denied|deny|refused)$/],
-  ["ended", /^(archived|revoked|rejected|expired|tombstoned|removed|withdrawn|left)$/],
+  ["ok", /^(active|alive|ok|flowing|allow|allowed|applied|delivered|deployed|completed|accepted|current|final)$/],
+  ["warning", /^(suspended|paused|unreachable|frozen|degraded|behind|warn|warning|deprecated|unsupported)$/],
+  ["error", /^(silent|hidden|dead|disabled|compromised|fail|failed|failing|denied|deny|refused)$/],
+  ["ended", /^(archived|revoked|rejected|expired|tombstoned|removed|withdrawn|left|cancelled|declined|discarded|uninstalled|destroyed)$/],
 ];
 
 /**
@@ -126,7 +136,7 @@ export function json(label, value) {
   // A direction mark in a value would reorder the text around it.
   const lines = text.replace(/[\u202a-\u202e\u2066-\u2069]/g, (c) => "\\u" + c.charCodeAt(0).toString(16));
   const parts = lines.length > 20_000 ? lines : lines.split(/^( *"(?:[^"\\\n]|\\.)*":)/m).map((part, i) => (i % 2 ? h("span", { class: "secondary" }, part) : part));
-  return h("div", { class: "code" }, h("pre", { tabindex: 0, role: "group", "aria-label": label }, parts), copyButton(label.toLowerCase(), () => text));
+  return h("div", { class: "code" }, h("pre", { role: "group", "aria-label": label }, parts), copyButton(label.toLowerCase(), () => text));
 }
 
 /**

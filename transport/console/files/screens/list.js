@@ -1,0 +1,28 @@
+// The generated list of a noun.
+import { commandsFor } from "../available.js";
+import { screenAt } from "../nouns.js";
+import { load } from "../openapi.js";
+import { actions, command, commandButtons } from "../ui/actions.js";
+import { listing } from "../ui/listing.js";
+import { currentPath, param } from "../url.js";
+
+/** @param {import("../screen.js").Screen} screen */
+export default async function list(screen) {
+  const { title, list: name = "", columns, input = {}, about } = /** @type {import("../nouns.js").Destination} */ (screenAt(currentPath().slice(1)));
+  const o = await load(name);
+  const creates = /^(create|set|enqueue|install|publish|place|add|put)$/;
+  // These commands have no target, name a new one, or have the target of the list.
+  const commands = commandsFor((c) => c.noun === o.noun && (c.path.length === 0 || (creates.test(c.verb) && String(c.prefixes) === String(o.prefixes))), {}, { level: "owner", manages: true });
+  const main = commands.find((c) => creates.test(c.verb) && (c.verb !== "install" || o.noun === "plugin"));
+  const label = main && /install|publish/.test(main.verb) ? main.verb.replace(/./, (c) => c.toUpperCase()) + " a package" : "New " + title.toLowerCase().replace(/s$/, "");
+  // The filters change without a new screen, so their values are read when the form opens.
+  const values = { type: input.type, key: input.prefix, get id() { return o.path.length > 0 ? param("id") : undefined; } };
+  const content = await listing(screen, name, { fixed: input, columns, empty: `There are no ${title.toLowerCase()} that you can see.` });
+  return [
+    screen.header(title, {
+      below: about ?? o.about,
+      beside: actions(main && command(label, main.name, { values, shown: "name scope_id event_types cron" }, "primary"), o.noun !== "object" && commandButtons(commands.filter((c) => c !== main), o.noun, {})),
+    }),
+    content,
+  ];
+}

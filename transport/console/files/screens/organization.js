@@ -1,0 +1,94 @@
+import { call } from "../api.js";
+import { nameOf, principals } from "../names.js";
+import { admins, holds, me } from "../session.js";
+import { actions, command, recordCommands } from "../ui/actions.js";
+import { facts, h, note, section } from "../ui/dom.js";
+import { listing } from "../ui/listing.js";
+import { members } from "../ui/members.js";
+import { empty, region } from "../ui/states.js";
+import { List, table } from "../ui/table.js";
+import { tabs } from "../ui/tabs.js";
+import { ago, bytes, idText, nowMark, number, status, words } from "../ui/text.js";
+import { tree } from "../ui/tree.js";
+import { secretView, shownOnce } from "../ui/values.js";
+import { base, href } from "../url.js";
+
+/** @typedef {import("../screen.js").Screen} Screen */
+
+/** @param {Screen} screen */
+export default async function organization(screen) {
+  const { id, signal } = screen;
+  const o = await screen.call("org.get", { id });
+  const { level } = await call("access.check", { action: "list", scope_id: id }, { signal });
+  const [name, administers, { role = "" }] = [o.name || o.slug || id, admins.test(level), me.tenants.find((t) => t.id === id) ?? {}];
+  const sees = (role && role !== "guest") || holds("cluster.admin");
+  const invite = administers && command("Invite", "invitation.create", {
+    title: "Invite a user", action: "Invite", fixed: { id }, labels: { identifier: "E-mail address" },
+    values: { role: "member", expires_at: new Date(Date.now() + 7 * 864e5).toISOString(), send: o.may_send || undefined },
+    show: (i) => [h("p", {}, "A user with the verified address ", h("bdi", {}, i.identifier), " finds the invitation after signing in. Send this link to a person without an account:"),
+      secretView("Link", `${location.origin}${base}/invitations/${i.id}#token=${i.token}`), shownOnce()],
+    next: () => href("organizations", id, { tab: "invitations" }),
+  }, "primary");
+  const leave = role && command("Leave", "scope.leave", { name, fixed: { id } });
+  const toolbar = (/** @type {Child} */ buttons) => administers && h("div", { class: "row" }, buttons);
+  const principalOf = (/** @type {string} */ kind) => ({ fixed: { kind, org_id: id, id: undefined }, shown: "display_name", labels: { display_name: "Name" }, intro: "" });
+  return [
+    screen.header(name, {
+      above: h("a", { href: href("organizations") }, "Organizations"),
+      beside: [status(o.frozen ? "frozen" : o.status), actions(invite, [recordCommands("org", o, { level, manages: administers }, name, /^(scope|invitation|setting|channel)\./), leave])],
+    }),
+    facts(["ID", idText(id, { full: true })], ["Slug", o.slug], ["Your role", role && [role, nowMark()]], ["Owns the objects of members", o.owns_objects ? "yes" : "no"], ["Created", ago(o.created_at)]),
+    tabs("Parts of the organization", {
+      Members: () => (sees ? members(screen, administers, true) : empty("Guests do not see the members.")),
+      Invitations: (administers || holds("cluster.admin")) && (() => region(signal, () => listing(screen, "invitation.list", { fixed: { id }, empty: "No user was invited yet." }))),
+      Teams: sees && (() => [toolbar([command("New team", "principal.create", principalOf("team")), command("New service account", "principal.create", principalOf("service"))]), teams(screen)]),
+      Projects: () => [toolbar(command("New project", "scope.create", { fixed: { parent_id: id }, shown: "description" })),
+        note("A project is a scope below the organization. ", h("a", { href: href("scopes", id) }, "The organization's own scope"), " has the objects and settings for all members."),
+        tree(screen, screen.pages("scope.children", { id }), "There are no projects that you can see.")],
+      Usage: (administers || holds("billing.read", "org.host", "cluster.admin")) && (() => region(signal, (s) => usage(screen, s))),
+    }),
+  ];
+}
+
+/** @param {Screen} screen */
+const teams = (screen) => new List(screen.signal, {
+  tall: true, load: screen.pages("principal.list", { org_id: screen.id }), empty: () => "There are no teams. A team gives several members the same access.",
+}, {
+  label: "Teams and service accounts",
+  link: (p) => href("principals", p.id),
+  columns: [
+    { title: "Name", cell: (p) => principals.text(p.id, nameOf(p)) },
+    { title: "Kind", cell: (p) => p.kind, width: 96 },
+    { title: "Created", cell: (p) => ago(p.created_at), width: 112, minor: true },
+    { title: "Status", cell: (p) => status(p.lifecycle), width: 112 },
+  ],
+});
+
+/**
+ * @param {Screen} screen
+ * @param {AbortSignal} signal
+ */
+async function usage(screen, signal) {
+  const { id } = screen;
+  const since = new Date(Date.now() - 150 * 864e5).toISOString();
+  const [{ quotas }, months] = await Promise.all([screen.call("quota.get", { id }, { signal }), screen.call("usage.get", { id, granularity: "month", since, limit: 200 }, { signal })]);
+  const amount = (/** @type {string} */ metric, /** @type {unknown} */ n) => (metric.endsWith("bytes") ? bytes : number)(Number(JSON.stringify(n)));
+  /** @param {string} label @param {unknown} value @param {unknown} max */
+  const bar = (label, value, max, limited = false) => {
+    const share = Math.min(1, Number(JSON.stringify(value)) / Number(JSON.stringify(max)) || 0);
+    return h("progress", { value: share, "aria-label": label, class: limited && share >= 0.8 && (share === 1 ? "full" : "high") });
+  };
+  const most = (/** @type {string} */ metric) => Math.max(...months.items.filter((u) => u.metric === metric).map((u) => Number(JSON.stringify(u.amount))));
+  return [
+    section("Quotas", table(quotas, { label: "Quotas", columns: [
+      { title: "Metric", cell: (q) => [words(q.metric), q.window && ` per ${q.window}`, q.soft && h("span", { class: "tag" }, "soft")], wrap: true },
+      { title: "Share", cell: (q) => (q.limit === null ? h("span", { class: "note" }, "no limit") : bar(words(q.metric), q.used, q.limit, true)) },
+      { title: "Used", cell: (q) => [amount(q.metric, q.used), q.limit !== null && ` of ${amount(q.metric, q.limit)}`], numeric: true, wrap: true },
+    ] })),
+    section(["Usage by month", h("a", { href: href("invoices", "", { id }) }, "Invoices")], months.items.length === 0 ? empty("No usage was recorded in the last months.") : table(months.items, { label: "Usage", columns: [
+      { title: "Metric", cell: (u) => [u.metric, " ", h("span", { class: "secondary" }, u.at.slice(0, 7))], wrap: true },
+      { title: "Share of the highest month", cell: (u) => bar(`${u.metric} in ${u.at.slice(0, 7)}`, u.amount, most(u.metric)) },
+      { title: "Used", cell: (u) => amount(u.metric, u.amount), numeric: true },
+    ] })),
+  ];
+}

@@ -1,0 +1,27 @@
+import { holds, me } from "../session.js";
+import { actions, command } from "../ui/actions.js";
+import { h } from "../ui/dom.js";
+import { List } from "../ui/table.js";
+import { idText, status } from "../ui/text.js";
+import { href } from "../url.js";
+
+/** @param {import("../screen.js").Screen} screen */
+export default function organizations(screen) {
+  /** @type {(cursor: string, signal: AbortSignal) => Promise<Page<Row>>} */
+  const load = holds("org.read", "org.host", "cluster.admin") ? screen.pages("org.list")
+    : async () => ({ items: (await screen.call("auth.me", {}, { at: "" })).tenants, has_more: false, next_cursor: null });
+  const list = new List(screen.signal, { tall: true, load, empty: () => "There are no organizations that you can see." }, {
+    label: "Organizations",
+    link: (o) => (o.role || holds("cluster.admin")) && href("organizations", o.id),
+    columns: [
+      { title: "Organization", cell: (o) => h("bdi", {}, o.name || o.slug || o.id) },
+      { title: "Your role", cell: (o) => o.role, width: 96 },
+      { title: "Status", cell: (o) => status(o.accepted === false ? "offered" : o.status ?? "active"), width: 112, minor: true },
+      { title: "ID", cell: (o) => idText(o.id), width: 160, minor: true },
+    ],
+  });
+  return [screen.header("Organizations", {
+    below: "An organization has members with roles, teams and projects, and can own the objects that they create.",
+    beside: actions(me.id.startsWith("usr_") && command("New organization", "org.create", { shown: "name owns_objects" }, "primary")),
+  }), list];
+}

@@ -1,0 +1,62 @@
+// The generated screen of a record: its members, its lists, its history and its commands.
+import { Problem } from "../api.js";
+import { allowed, commandsFor, known, takes } from "../available.js";
+import { getOf, screenAt } from "../nouns.js";
+import { load } from "../openapi.js";
+import { actions, commandButtons, recordCommands, rightsOn } from "../ui/actions.js";
+import { h, nodes } from "../ui/dom.js";
+import { historyOf } from "../ui/history.js";
+import { listing, nameOfRecord } from "../ui/listing.js";
+import { region } from "../ui/states.js";
+import { tabs } from "../ui/tabs.js";
+import { status, words } from "../ui/text.js";
+import { recordView } from "../ui/values.js";
+import { currentPath, href, param } from "../url.js";
+
+/** Queries without pages that are tabs too. */
+const views = /^(plugin\.runs|schedule\.next|secret\.policy)$/;
+
+/** @typedef {{tabs?: Record<string, () => Child>, main?: Child, omitted?: RegExp}} Additions what a hand-made screen adds; its tabs come first */
+
+/**
+ * @param {import("../screen.js").Screen} screen
+ * @param {(record: Row, rights: import("../available.js").Rights) => Additions} [add]
+ */
+export default async function record(screen, add) {
+  const destination = screenAt(currentPath().split("/")[1]);
+  const get = destination && getOf(destination);
+  if (!get) throw new Problem(404, {});
+  const { fields, noun, path } = await load(get.name);
+  // The last member of the path is in the path of the screen, and the others are in its query.
+  /** @type {Row} */
+  const keys = Object.fromEntries(path.map((name, i) => [name, i === path.length - 1 ? screen.id : param(name)]));
+  if (Object.values(keys).some((key) => /^\.*$/.test(key))) throw new Problem(404, {});
+  const context = fields.some((f) => f.name === "scope_id") && param("scope_id") ? { scope_id: param("scope_id") } : {};
+  /** @type {Row} */
+  const r = await screen.call(get.name, { ...keys, ...context });
+  const [rights, name, byID] = [await rightsOn(path.length > 1 ? { scope_id: keys.id } : r, screen.signal), nameOfRecord(r), path.length === 1 && get.prefixes.length > 0];
+  const { tabs: own, main, omitted } = add?.(r, rights) ?? {};
+  /** @param {import("../available.js").Known} o */
+  const sameKeys = (o) => o.noun === noun && String(o.path) === String(path);
+  const commands = nodes(byID ? recordCommands(noun, r, rights, name, omitted) : commandButtons(commandsFor(sameKeys, r, rights), noun, keys, { name, values: context }));
+  const edit = commands.find((button) => /^(Edit|Set)$/.test(/** @type {Node} */ (button).textContent ?? ""));
+  const lists = [...known.values()].filter((o) => (o.kind === "l" || views.test(o.name)) && o.path.length === path.length && o.verb !== "list" === (o.noun === noun)
+    && (byID ? takes(o, r.id) : sameKeys(o)) && !omitted?.test(o.name) && allowed(o, rights));
+  const state = r.lifecycle ?? r.status;
+  return [
+    screen.header(name, {
+      above: h("a", { href: href(destination.path, "", { id: path.length > 1 ? keys.id : r.target_id, ...context }) }, destination.title),
+      beside: [state && status(state), actions([main, edit], commands.filter((button) => button !== edit))],
+    }),
+    tabs("Parts of the record", {
+      ...own,
+      [own ? "Details" : "Overview"]: () => recordView(r, /^(name|status|lifecycle)$/),
+      ...Object.fromEntries(lists.map((o) => [words(o.verb === "list" ? o.noun + "s" : o.verb), () => region(screen.signal, async (signal) => {
+        if (o.kind === "l") return listing(screen, o.name, { fixed: { ...keys, ...context }, manages: rights.manages, parent: name });
+        await load(o.name);
+        return recordView(await screen.call(o.name, keys, { signal }));
+      })])),
+      History: () => historyOf(screen, r.id ?? screen.id, rights.manages),
+    }),
+  ];
+}

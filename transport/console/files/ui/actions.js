@@ -1,0 +1,168 @@
+// The buttons and menus that open the forms of commands over a screen.
+import { call, isObject } from "../api.js";
+import { commandsFor, permitted, takes } from "../available.js";
+import { forgetNames } from "../names.js";
+import { screenOfID } from "../nouns.js";
+import { load } from "../openapi.js";
+import { admins, holds, inOrg, me, reloadMe } from "../session.js";
+import { currentPath, go, href, param } from "../url.js";
+import { showBand } from "./bands.js";
+import { CommandForm } from "./command.js";
+import { openDialog } from "./dialog.js";
+import { button, fill, h, nodes, note } from "./dom.js";
+import { titleOfCommand } from "./find.js";
+import { menu, rowMenu } from "./menu.js";
+import { region } from "./states.js";
+import { sentence } from "./text.js";
+import { resultView, shownOnce } from "./values.js";
+
+/**
+ * @typedef {object} Extras
+ * @property {string} [title]
+ * @property {Child} [intro] replaces the summary of the command
+ * @property {(result: any) => Child} [show] returns what the dialog shows afterwards, in place of the secrets of the result
+ * @property {(result: any) => string} [next] returns the address to open afterwards
+ */
+
+/** @typedef {import("./command.js").Preset & Extras} Preset */
+
+/** @param {string} request */
+export const auditLink = (request) => h("a", { href: href("audit", "", { request_id: request, view: "all", org: "" }) }, "See the audit entry");
+
+/**
+ * Returns the screen of the record in a result.
+ * @param {unknown} result
+ */
+export function addressOf(result) {
+  const id = isObject(result) && (result.id ?? result.org?.id);
+  const screen = typeof id === "string" && /^[a-z]+_[0-9a-f]{32}$/.test(id) && screenOfID(id.split("_")[0]);
+  return screen && screen.group ? href(screen.path, id) : "";
+}
+
+/**
+ * Shows the current state after a change, with a band that reports it.
+ * @param {Child} text
+ * @param {string} request the ID in its audit entries
+ * @param {string} [address]
+ */
+export async function changed(text, request, address = "") {
+  const top = scrollY;
+  await reloadMe();
+  forgetNames();
+  go(address || location.href, { replace: !address });
+  showBand("done", "ok", text, auditLink(request));
+  if (!address) /** @type {any} */ (document.querySelector(".screen"))?.loaded.then(() => scrollTo(0, top));
+}
+
+/**
+ * Opens a dialog whose calls end when it closes, as it does when the user leaves the screen.
+ * @param {string} title
+ * @param {(dialog: HTMLDialogElement, signal: AbortSignal) => Promise<Child>} render
+ */
+export function openTask(title, render) {
+  const [closed, dialog] = [new AbortController(), openDialog(title)];
+  const content = region(closed.signal, () => render(dialog, closed.signal));
+  dialog.classList.add("task");
+  dialog.firstChild?.after(content);
+  dialog.addEventListener("close", () => closed.abort());
+  addEventListener("popstate", () => dialog.close(), { signal: closed.signal });
+  content.loaded.then(() => /** @type {HTMLElement[]} */ ([...content.querySelectorAll("input, select, textarea, button.primary")]).find((e) => e.offsetParent && !e.closest("details:not([open])"))?.focus());
+}
+
+/**
+ * @param {string} name
+ * @param {Preset} preset
+ */
+export function openCommand(name, { title = titleOfCommand(name), intro, show, next, ...preset }) {
+  openTask(title, async (dialog, signal) => {
+    const o = await load(name);
+    const form = new CommandForm(o, { action: title, org: param("org"), ...preset }, signal, ({ result, request }) => {
+      const leaves = /leave|purge/.test(o.verb) && o.noun !== "queue" && href(currentPath().split("/")[1]);
+      const address = next?.(result) ?? (leaves || (o.path.length === 0 && addressOf(result)) || "");
+      const warnings = [result?.warnings ?? result?.warning ?? []].flat().filter((text) => typeof text === "string").map((text) => [" ", sentence(text)]);
+      const finish = () => changed([h("strong", {}, title), ": done.", warnings, result?.still_by?.length > 0 && " The principal is still a member through a team."], request, address);
+      const { secrets, rest } = resultView(o, result);
+      const content = nodes(show?.(result) ?? (secrets.length > 0 ? [secrets, shownOnce()] : (result?.dry_run || o.kind !== "c") && rest));
+      if (content.length === 0) return [dialog.close(), finish()];
+      const page = location.href;
+      dialog.addEventListener("close", () => location.href === page && finish());
+      const close = button("Done", () => dialog.close(), { class: "primary" });
+      fill(body, content, h("div", { class: "row" }, close));
+      return close.focus();
+    });
+    await form.loaded;
+    /** @type {HTMLElement} */
+    const body = h("div", { class: "form" }, intro ?? h("p", { class: "secondary" }, o.summary), preset.name && !intro && h("p", {}, h("strong", {}, h("bdi", {}, preset.name))),
+      form.element, h("details", {}, h("summary", {}, "About this command"), o.description.split("\n\n").map((text) => note(text))));
+    return body;
+  });
+}
+
+/**
+ * Returns a button that opens a form; nothing for a moment in the past, or without the permission.
+ * @param {string} label
+ * @param {string} name
+ * @param {Preset} [preset]
+ * @param {string} [style]
+ */
+export function command(label, name, preset = {}, style = "") {
+  const prepare = () => load(name).catch(() => {}); // the dialog reports a failure
+  return !param("at") && permitted(name) && button(label, () => openCommand(name, { title: label, ...preset }),
+    { class: style || undefined, onpointerenter: prepare, onfocus: prepare, "aria-label": style === "link" && preset.name && `${label}: ${preset.name}` });
+}
+
+/**
+ * Returns the buttons of commands.
+ * @param {import("../available.js").Known[]} commands
+ * @param {string} noun its commands are named by their verbs alone
+ * @param {Row} values the members of their paths, as far as they are known
+ * @param {Preset} [preset]
+ */
+export const commandButtons = (commands, noun, values, preset) => commands.map((o) =>
+  command(titleOfCommand(o.name, noun), o.name, {
+    title: titleOfCommand(o.name), ...preset, fixed: { ...preset?.fixed, ...Object.fromEntries(o.path.filter((name) => values[name] !== undefined).map((name) => [name, values[name]])) },
+  }));
+
+/**
+ * Returns the commands that take the ID of a record.
+ * @param {string} noun
+ * @param {Row} record
+ * @param {import("../available.js").Rights} rights
+ * @param {string} name
+ * @param {RegExp} [omitted] those that the screen offers elsewhere
+ */
+export const recordCommands = (noun, record, rights, name, omitted = /^$/) =>
+  commandsFor((o) => takes(o, record.id, noun === "principal") && !omitted.test(o.name) && (o.noun !== "offer" || record.accepted === false), record, rights)
+    .sort((a, b) => Number(b.noun === noun) - Number(a.noun === noun) || Number(b.verb === "update") - Number(a.verb === "update"))
+    .map((o) => commandButtons([o], noun, { [o.path[0]]: record.id }, { name }));
+
+/**
+ * Returns the commands of a screen: some buttons, and a menu with the others.
+ * @param {Child} main
+ * @param {Child} [more]
+ */
+export const actions = (main, more) => h("span", { class: "actions" }, main, nodes(more).length > 0 && menu("More", () => more));
+
+/**
+ * Returns the last column of a list, with the commands of each row.
+ * @template T
+ * @param {(item: T) => string} name
+ * @param {(item: T) => Child} items
+ * @returns {import("./table.js").Column<T>}
+ */
+export const menuColumn = (name, items) => ({
+  title: "", width: 48, cell: (item) => nodes(items(item)).length > 0 && rowMenu(`Commands for ${name(item)}`, () => items(item)),
+});
+
+/**
+ * Returns the rights of the principal on a record, from its owner, scope and organization.
+ * @param {Row} record
+ * @param {AbortSignal} signal
+ * @returns {Promise<import("../available.js").Rights>}
+ */
+export async function rightsOn(record, signal) {
+  const scope = record.scope_id || record.org_id;
+  const { level } = scope ? await call("access.check", { action: "list", scope_id: scope }, { signal }) : { level: "none" };
+  const owns = ["owner_id", "publisher_id", "principal_id", "deployer_id", "subject_id", "created_by"].some((member) => record[member] === me.id);
+  return { level: owns ? "owner" : level, manages: owns || admins.test(level) || inOrg(/^owner$/, record.org_id ?? "") || !!holds("cluster.admin") };
+}

@@ -1,0 +1,251 @@
+// The form of an operation, generated from its OpenAPI part.
+import { call, describe, isAbort, Problem, randomID, send } from "../api.js";
+import { permitted } from "../available.js";
+import { load, resultOf } from "../openapi.js";
+import { me } from "../session.js";
+import { difference } from "./difference.js";
+import { fill, h } from "./dom.js";
+import { field, messageOf, select } from "./form.js";
+import { control, labelOf, nameOfID } from "./inputs.js";
+import { commandLine, line } from "./requests.js";
+import { sentence } from "./text.js";
+
+/**
+ * What a screen adds to a form.
+ * @typedef {object} Preset
+ * @property {Input} [fixed] members without a control
+ * @property {Input} [values] the first values of controls
+ * @property {string} [shown] optional members that are not folded, separated by spaces
+ * @property {Record<string, string>} [labels]
+ * @property {string} [action] the label of the button
+ * @property {string} [org]
+ * @property {string} [name] the name of the target
+ * @property {boolean} [harmless] a final command needs no typed confirmation
+ * @property {(input: Input, current: Row) => [string, Input]} [rewrite] returns the call that is sent instead
+ */
+
+/** @typedef {{result: any, request: string, line: string}} Outcome request is the ID in its audit entries */
+
+export class CommandForm {
+  /** @type {Row | undefined} The record as it was read. */
+  #current;
+  /** @type {Row | undefined} The record after a conflict. */
+  #newer;
+  #readFor = "";
+  /** The request that was sent last, and the keys that its repetitions keep. */
+  #attempt = { text: "", key: "", request: "" };
+  #message = h("p", { class: "message", role: "alert" });
+  #line = h("div", { class: "requests" });
+  #conflict = h("aside", { class: "conflict", "aria-label": "Newer data", hidden: true });
+  #overwrite = h("input", { type: "checkbox" });
+  #question = h("label");
+  /** @type {string[]} The texts that confirm a final command. */
+  #answers = [];
+
+  /**
+   * @param {import("../openapi.js").Operation} o
+   * @param {Preset} preset
+   * @param {AbortSignal} signal
+   * @param {(outcome: Outcome) => unknown} done
+   */
+  constructor(o, preset, signal, done) {
+    this.o = o;
+    this.preset = preset;
+    this.signal = signal;
+    const { fixed = {}, values = {}, shown = "" } = preset;
+    this.reads = !!o.reader && permitted(o.reader);
+    this.controls = o.fields.filter((f) => !(f.name in fixed) && !(f.name === "version" && this.reads))
+      .map((f) => control(f, preset.labels?.[f.name] ?? labelOf(f, o.noun), signal));
+    for (const c of this.controls) c.write(values[c.field.name]);
+    this.target = o.fields.find((f) => f.inPath) ?? o.fields.find((f) => f.required && f.schema["x-prefixes"]);
+    const orgs = Object.fromEntries(me.tenants.filter((t) => t.accepted !== false).map((t) => [t.id, t.name]));
+    const choosesOrg = o.inOrg && me.tenants.length > 0 && !o.prefixes.length && !o.fields.some((f) => f.name === "org_id");
+    this.org = select({ "": "Default", none: "Personal", ...orgs }, choosesOrg && preset.org && (orgs[preset.org] || preset.org === "none") ? preset.org : "", () => {});
+
+    const isMain = (/** @type {import("./inputs.js").Control} */ { field: f }) => f.required || values[f.name] !== undefined || shown.split(" ").includes(f.name);
+    const [required, optional] = [this.controls.filter(isMain).sort((a, b) => Number(b.field.required) - Number(a.field.required)), this.controls.filter((c) => !isMain(c))];
+    const orgField = choosesOrg && field("Organization", this.org);
+    const folded = [...optional.map((c) => c.element), !this.org.value && orgField].filter(Boolean);
+    this.confirmation = control({ name: "confirmation", schema: { type: "string" }, description: "", required: true }, "", signal);
+    this.#question.htmlFor = this.confirmation.input.id;
+    this.confirmation.element.firstChild?.replaceWith(this.#question);
+    this.submitter = h("button", { class: "primary" }, preset.action ?? "Run");
+    const refresh = () => this.#showLine();
+    this.element = h("form", { class: "form generated", novalidate: true, method: "post", oninput: refresh, onchange: () => this.#follow(), onsubmit: (event) => this.#submit(event, done) },
+      h("div", { class: "form" }, this.#message, required.map((c) => c.element), this.org.value && orgField,
+        folded.length > 0 && h("details", { open: required.every((c) => c.field.inPath) && o.method === "PATCH" }, h("summary", {}, `More options (${folded.length})`), h("div", { class: "form" }, folded)),
+        o.final && h("div", { class: "final" }, h("p", {}, h("strong", {}, "A rollback cannot undo this. "), sentence(o.final)), !preset.harmless && this.confirmation.element),
+        h("div", { class: "row" }, this.submitter), this.#line),
+      this.#conflict);
+    this.loaded = this.#follow();
+  }
+
+  /**
+   * Returns the input, and the problems of the controls that are invalid.
+   * @returns {{input: Input, problems: Map<import("./inputs.js").Control, string[]>}}
+   */
+  #read() {
+    const [input, problems] = [{ ...this.preset.fixed }, new Map()];
+    for (const c of this.controls) {
+      try {
+        const [value, changed] = [c.read(), c.text() !== c.initial];
+        if (value === undefined && c.field.required) throw new Error("is required");
+        if (this.o.method !== "PATCH" || !this.#current || c.field.required) input[c.field.name] = value;
+        else if (changed) input[c.field.name] = value ?? c.cleared;
+      } catch (error) {
+        problems.set(c, [/** @type {Error} */ (error).message]);
+      }
+    }
+    return { input, problems };
+  }
+
+  /** @param {string} [requestID] */
+  #options(requestID) {
+    const { version, inherited } = this.#newer ?? this.#current ?? {};
+    const ifMatch = this.o.versioned && typeof version === "number" && !inherited && { "If-Match": `"v${version}"` };
+    return { layout: this.o.layout, org: this.org.value, signal: this.signal, headers: { ...this.o.headers, ...ifMatch, ...(requestID && { "X-Request-Id": requestID }) } };
+  }
+
+  #showLine() {
+    const missing = Object.fromEntries(this.o.path.map((name) => [name, name.toUpperCase()]));
+    const input = Object.fromEntries(Object.entries(this.#read().input).filter(([, value]) => value !== undefined));
+    let [name, members] = [this.o.name, input];
+    try {
+      [name, members] = this.preset.rewrite?.(input, this.#current ?? {}) ?? [name, members];
+    } catch { /* a submission shows the reason */ }
+    const text = commandLine(name, describe(name, { ...missing, ...members }, this.#options()), this.o.layout);
+    fill(this.#line, line("command", text));
+    return text;
+  }
+
+  /** Reads the record and the name of the target, if the target or the organization has changed. */
+  async #follow() {
+    const { o, signal, target, preset } = this;
+    const { input } = this.#read();
+    const [id, key] = [String(input[target?.name ?? ""] ?? ""), JSON.stringify([this.org.value, input[target?.name ?? ""], o.path.map((name) => input[name])])];
+    this.#showLine();
+    if (key === this.#readFor) return;
+    this.#readFor = key;
+    this.#ask(id, preset.name);
+    try {
+      const [name, record] = await Promise.all([o.final && id && !preset.name && nameOfID(id, target?.schema["x-prefixes"] ?? [], signal), this.#fetch(input)]);
+      if (key !== this.#readFor) return;
+      if (name) this.#ask(id, name);
+      [this.#current, this.#newer, this.#conflict.hidden] = [record, undefined, true];
+      this.#prefill(record);
+    } catch (error) {
+      if (!isAbort(error)) fill(this.#message, messageOf(error));
+    }
+  }
+
+  /**
+   * Returns the record that the command changes; undefined if it does not exist.
+   * @param {Input} input
+   * @returns {Promise<Row | undefined>}
+   */
+  async #fetch(input) {
+    const { reader, path } = this.o;
+    if (!this.reads || path.some((name) => input[name] === undefined)) return undefined;
+    const members = Object.fromEntries((await load(reader)).path.map((name, i) => [name, input[path[i]]]));
+    return call(reader, members, { signal: this.signal, org: this.org.value }).catch((error) => (error.status === 404 ? undefined : Promise.reject(error)));
+  }
+
+  /**
+   * Writes the members of a record into the controls that the user has not changed.
+   * @param {Row} record
+   */
+  #prefill(record = {}) {
+    for (const c of this.controls) {
+      const { name, inPath, schema } = c.field;
+      if (inPath || schema.writeOnly || /^(reason|email)$/.test(name) || c.text() !== c.initial) continue;
+      c.write(record[name]);
+      c.initial = c.text();
+    }
+    this.#showLine();
+  }
+
+  /**
+   * @param {string} id
+   * @param {string} [name]
+   */
+  #ask(id, name) {
+    const digits = /_[0-9a-f]{32}$/.test(id) ? id.slice(-6) : id || this.o.verb.replaceAll("_", " ");
+    this.#answers = [digits, id, name ?? ""].filter(Boolean).map((text) => text.trim().toLowerCase());
+    fill(this.#question, "To confirm, type ", name && name !== digits && [h("strong", {}, h("bdi", {}, name)), " or "], h("strong", {}, digits));
+  }
+
+  /**
+   * Shows problems at their controls, and reports whether there are any.
+   * @param {Map<import("./inputs.js").Control, string[]>} problems
+   */
+  #mark(problems) {
+    const all = [...this.controls, this.confirmation];
+    for (const c of all) c.fail(problems.get(c) ?? []);
+    for (const c of problems.keys()) c.element.closest("details")?.setAttribute("open", "");
+    all.find((c) => problems.has(c))?.input.focus();
+    return problems.size > 0;
+  }
+
+  /**
+   * @param {SubmitEvent} event
+   * @param {(outcome: Outcome) => unknown} done
+   */
+  async #submit(event, done) {
+    event.preventDefault();
+    if (this.submitter.ariaDisabled) return;
+    this.submitter.ariaDisabled = "true";
+    fill(this.#message);
+    try {
+      const outcome = await this.#send();
+      if (outcome) await done(outcome);
+    } catch (error) {
+      if (!isAbort(error)) await this.#fail(error);
+    }
+    this.submitter.ariaDisabled = null;
+  }
+
+  /** @returns {Promise<Outcome | undefined>} */
+  async #send() {
+    const { o, preset } = this;
+    const { input, problems } = this.#read();
+    if (o.final && !preset.harmless && !input.dry_run && !this.#answers.includes(this.confirmation.text().trim().toLowerCase())) {
+      problems.set(this.confirmation, ["type one of the texts in bold"]);
+    }
+    if (this.#mark(problems)) return undefined;
+    if (this.#newer && !this.#overwrite.checked) throw new Error("compare your input with the newer data, and confirm it there");
+    if (this.#current && o.method === "PATCH" && this.controls.every((c) => c.field.inPath || c.text() === c.initial)) throw new Error("nothing was changed");
+    const [name, members] = preset.rewrite?.(input, this.#current ?? {}) ?? [o.name, input];
+    const [{ layout }, text] = [await load(name), this.#showLine()];
+    const attempt = JSON.stringify([text, members, input.file instanceof File && input.file.lastModified]);
+    if (attempt !== this.#attempt.text) this.#attempt = { text: attempt, key: randomID(), request: randomID() };
+    const { key, request } = this.#attempt;
+    const result = await send(name, members, { ...this.#options(request), layout, idempotencyKey: o.kind === "c" ? key : "" }, resultOf);
+    this.#attempt.text = "";
+    return { result, request, line: text };
+  }
+
+  /** @param {unknown} error */
+  async #fail(error) {
+    const { document: { errors = [], code } } = error instanceof Problem ? error : new Problem(0, {});
+    if (error instanceof Problem && error.status < 500) this.#attempt.text = ""; // nothing was applied, and the key would replay the refusal
+    /** @type {Map<import("./inputs.js").Control, string[]>} */
+    const problems = new Map();
+    const placed = errors.filter((e) => {
+      const [, member = e.parameter, ...rest] = e.pointer?.split("/") ?? [];
+      const c = this.controls.find(({ field: { name } }) => name === member || (e.header && this.o.layout.headers[name] === e.header));
+      return c && problems.set(c, [...(problems.get(c) ?? []), rest.length > 0 ? `at /${rest.join("/")}: ${e.detail}` : e.detail]);
+    });
+    if (!this.#mark(problems) || placed.length < errors.length) {
+      fill(this.#message, messageOf(error));
+      this.#message.scrollIntoView({ block: "nearest" });
+    }
+    const newer = code === "version-conflict" && this.#current && (await this.#fetch(this.#read().input).catch(() => undefined)); // the message stays
+    if (!newer) return;
+    const part = (/** @type {Row} */ record = {}) => Object.fromEntries(this.controls.map((c) => [c.field.name, record[c.field.name]]));
+    [this.#newer, this.#overwrite.checked, this.#conflict.hidden] = [newer, false, false];
+    fill(this.#message, "The record was changed after you opened this form. Nothing was saved.");
+    fill(this.#conflict, h("h2", {}, "Changed meanwhile"), difference(part(this.#current), part(newer), ["You read", `Version ${newer.version}`]),
+      h("label", { class: "check" }, this.#overwrite, `Apply my changes to version ${newer.version}`));
+    this.#prefill(newer);
+  }
+}

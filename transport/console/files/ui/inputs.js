@@ -1,0 +1,232 @@
+// The controls for the members of an operation.
+import { isObject, parse } from "../api.js";
+import { directoryOf, principals, Titles } from "../names.js";
+import { button, fill, h } from "./dom.js";
+import { select } from "./form.js";
+import { findObjects, findPrincipals, picker } from "./picker.js";
+import { number, sentence, shortID, words } from "./text.js";
+
+/** @typedef {import("../openapi.js").Field} Field */
+
+/**
+ * @typedef {object} Widget
+ * @property {HTMLInputElement | HTMLTextAreaElement | HTMLSelectElement} input
+ * @property {Child} [element] replaces the input in the form
+ * @property {() => string} [text] replaces the value of the input
+ * @property {(text: string) => void} [write]
+ */
+
+/** @param {string[]} prefixes */
+const ofPrincipals = (prefixes) => prefixes.some((prefix) => /^(principal|usr|svc)$/.test(prefix));
+
+/**
+ * Returns the name of a record, if the principal can see it.
+ * @param {string} id
+ * @param {string[]} prefixes those of its field
+ * @param {AbortSignal} signal
+ */
+export async function nameOfID(id, prefixes, signal) {
+  const prefix = /^([a-z]+)_[0-9a-f]{32}$/.exec(id)?.[1] ?? "";
+  if (prefix === "obj") return (await new Titles().add([{ object_id: id }], { at: "", signal }))[0].title;
+  const directory = directoryOf(prefix) ?? (ofPrincipals(prefixes) && /^[\w.:@-]+$/.test(id) && principals);
+  const found = directory && (await directory.lookup(id));
+  return found ? directory.distinct(id, found.name) : undefined;
+}
+
+/**
+ * Returns a field that finds a record by its name, or takes its ID.
+ * @param {string} label
+ * @param {string[]} prefixes
+ * @param {AbortSignal} signal
+ */
+export function idWidget(label, prefixes, signal) {
+  let chosen = { label: "", value: "" };
+  /** @type {Parameters<typeof picker>[0]["suggest"]} */
+  const suggest = async (text, s) => {
+    if (/^[a-z]+_[0-9a-f]{32}$/.test(text)) return [{ label: (await nameOfID(text, prefixes, s)) ?? text, hint: shortID(text), value: text }];
+    const named = [...((await directoryOf(prefixes[0])?.listed()) ?? [])].map(([value, label]) => ({ label, hint: shortID(value), value }));
+    const found = ofPrincipals(prefixes) ? await findPrincipals(text, s) : prefixes[0] === "obj" ? await findObjects(text, s)
+      : named.filter((option) => option.label.toLowerCase().includes(text.toLowerCase()));
+    return found.filter(({ value }) => prefixes.some((prefix) => prefix === "principal" || value.startsWith(prefix + "_")));
+  };
+  const choose = (/** @type {string} */ value) => {
+    chosen = { label: element.input.value, value };
+    element.dispatchEvent(new Event("change", { bubbles: true }));
+  };
+  const element = picker({ label, placeholder: "A name or an ID", suggest, choose, signal, free: true });
+  const text = () => (element.input.value === chosen.label ? chosen.value : element.input.value.trim());
+  const write = async (/** @type {string} */ value) => {
+    element.setLabel((chosen = { label: value, value }).label);
+    const label = value && (await nameOfID(value, prefixes, signal));
+    if (label && text() === value) element.setLabel((chosen = { label, value }).label);
+  };
+  return { input: element.input, element, text, write };
+}
+
+/**
+ * Returns a password field. It keeps the line ends of a pasted or loaded text, which the field itself would drop.
+ * @param {string} label
+ * @returns {Widget}
+ */
+function secretWidget(label) {
+  let whole = "";
+  const input = h("input", { type: "password", autocomplete: label.startsWith("Current") ? "current-password" : "new-password", oninput: () => (whole = "") });
+  const write = (/** @type {string} */ text) => {
+    input.value = whole = text.replace(/^\ufeff/, "").replace(/^(.*)\r?\n$/, "$1");
+    input.dispatchEvent(new Event("change", { bubbles: true }));
+  };
+  input.onpaste = (event) => {
+    const text = event.clipboardData?.getData("text") ?? "";
+    if (/[\r\n]/.test(text)) [event.preventDefault(), write(text)];
+  };
+  /** @type {HTMLInputElement} */
+  const file = h("input", { type: "file", hidden: true, onchange: async () => write((await file.files?.[0]?.slice(0, 2 ** 21).text()) ?? "") });
+  const fromFile = !/password|code/i.test(label) && [button("From a file", () => file.click(), { "aria-label": `Read ${label} from a file` }), file];
+  return { input, element: h("div", { class: "row" }, input, fromFile), text: () => whole || input.value, write };
+}
+
+const roles = ["viewer", "member", "editor", "admin", "owner", "guest"];
+
+/** @param {Row} schema */
+const typeOf = (schema) => [schema.type].flat()[0];
+
+/**
+ * Returns the form of a field, which selects its control and how its text is read.
+ * @param {Field} field
+ */
+function formOf({ schema }) {
+  if (schema.contentMediaType) return schema.contentMediaType.endsWith("json") ? "object" : "file";
+  if (schema.format === "date-time") return "time";
+  return typeOf(schema) === "array" && schema.items.type === "string" ? "list" : typeOf(schema) ?? "json";
+}
+
+/**
+ * @param {Field} field
+ * @param {string} label
+ * @param {AbortSignal} signal
+ * @returns {Widget}
+ */
+function widgetOf(field, label, signal) {
+  const [{ name, schema, description, example }, form] = [field, formOf(field)];
+  const choices = form === "boolean" ? { true: "Yes", false: "No" }
+    : Object.fromEntries((schema.enum ?? (/role$/.test(name) && /viewer/.test(description) ? roles : [])).map((/** @type {string} */ value) => [value, value]));
+  if (schema.writeOnly && !schema["x-personal"]) return secretWidget(label);
+  if (form === "string" && schema["x-prefixes"]) return idWidget(label, schema["x-prefixes"], signal);
+  if (form === "file") return { input: h("input", { type: "file" }) };
+  if (form === "time") return { input: h("input", { type: "datetime-local", step: 1, max: "9999-12-31T23:59:59" }) };
+  if (form !== "list" && Object.keys(choices).length > 0) {
+    const input = select({ "": field.required ? "Select" : "Default", ...choices }, "", () => {});
+    return { input, write: (text) => [[...input.options].some((o) => o.value === text) || input.add(new Option(text)), (input.value = text)] };
+  }
+  const long = !/^(string|integer)$/.test(form) || /^(description|body|text|html|comment)$/.test(name);
+  const placeholder = example === undefined || example === "" ? undefined : textOf(field, example, 0);
+  return { input: h(long ? "textarea" : "input", { placeholder, class: !/^(string|integer|list)$/.test(form) && "json", spellcheck: "false", autocomplete: "off" }) };
+}
+
+/**
+ * @param {Field} field
+ * @param {unknown} value
+ * @returns {string}
+ */
+function textOf(field, value, indent = 2) {
+  const form = formOf(field);
+  if (value === undefined || (value === null && form !== "json")) return "";
+  if (form === "time") return String(value).slice(0, 19);
+  if (form === "list" && Array.isArray(value) && value.every((item) => /^[^\s,[]+$/.test(item))) return value.join(", ");
+  return typeof value === "string" && form !== "json" ? value : JSON.stringify(value, null, indent);
+}
+
+/**
+ * Returns the value that a text stands for, or throws the reason why it is invalid.
+ * @param {Field} field
+ * @param {string} text
+ */
+function valueOf(field, text) {
+  const [{ schema }, form, trimmed] = [field, formOf(field), text.trim()];
+  if (trimmed === "null" && field.required && [schema.type].flat().includes("null")) return null;
+  if (form === "boolean") return text === "true";
+  if (form === "time") return text.padEnd(19, ":00") + "Z";
+  if (form === "list" && !trimmed.startsWith("[")) return trimmed.split(/\s*[,\n]\s*/).filter(Boolean);
+  if (form === "integer") {
+    if (!/^[-+]?\d+$/.test(trimmed)) throw new Error("must be a whole number, without separators");
+    if (BigInt(trimmed) < schema.minimum || BigInt(trimmed) > schema.maximum) throw new Error("must be " + limitsOf(schema));
+    return parse(String(BigInt(trimmed)));
+  }
+  if (form === "string") {
+    if (schema["x-prefixes"] && !new RegExp(schema.pattern ?? "^[\\w.:@-]+$").test(text)) throw new Error("is not an ID of this kind; select one of the suggestions, or paste the ID");
+    if ([...text].length > schema.maxLength) throw new Error("must have " + limitsOf(schema));
+    if (field.inPath && /^\.\.?$/.test(text)) throw new Error("must not be . or ..");
+    return text;
+  }
+  if (!JSON.rawJSON) throw new Error("needs a newer browser, because this one would round long numbers");
+  let value;
+  try {
+    value = parse(trimmed);
+  } catch (error) { // the message of the browser quotes the text
+    throw new Error("is not valid JSON" + (schema.writeOnly ? "" : `: ${/** @type {Error} */ (error).message}`) + (form === "json" ? "; a text needs double quotes" : ""));
+  }
+  if (form === "object" ? !isObject(value) : form !== "json" && !Array.isArray(value)) throw new Error(form === "object" ? "must be a JSON object, in { }" : "must be a JSON list, in [ ]");
+  return value;
+}
+
+/** @param {Row} schema */
+function limitsOf({ minimum, maximum, maxLength, maxItems }) {
+  if (maxLength || maxItems) return `at most ${number(maxLength ?? maxItems)} ${maxLength ? "characters" : "items"}`;
+  return maximum ? `${number(minimum ?? 0)} to ${number(maximum)}` : minimum === undefined ? "" : `at least ${number(minimum)}`;
+}
+
+/** @type {Record<string, string>} */
+const hints = { time: "UTC", list: "separated by commas", object: "JSON", array: "JSON", json: "JSON", integer: "number" };
+
+/** @type {Record<string, string>} The labels of members named id, by their prefix. */
+const targets = { scp: "Scope", org: "Organization", obj: "Object", principal: "Principal", usr: "User", tgt: "Target", lst: "Listing", sref: "Reference" };
+
+/**
+ * @param {Field} field
+ * @param {string} noun
+ */
+export const labelOf = ({ name, schema, inPath }, noun) => (name === "id" && inPath ? targets[schema["x-prefixes"]?.[0]] ?? words(noun) : words(name.replace(/_at$/, " at")));
+
+let controls = 0;
+
+/**
+ * Returns the control of a field, with its label, description and place for errors.
+ * @param {Field} field
+ * @param {string} label
+ * @param {AbortSignal} signal
+ */
+export function control(field, label, signal) {
+  const [id, form] = [`field-${++controls}`, formOf(field)];
+  const { input, element = input, text = () => input.value, write = (value) => (input.value = value) } = widgetOf(field, label, signal);
+  Object.assign(input, { id, ariaRequired: String(field.required) });
+  input.setAttribute("aria-describedby", `${id}-error ${id}-help`);
+  const error = h("p", { id: `${id}-error`, class: "message" });
+  const { items, ...schema } = field.schema;
+  const shape = items?.properties ?? schema.properties;
+  const help = [field.description && sentence(field.description), shape && sentence("members: " + Object.keys(shape).join(", ")), schema.enum && form === "list" && sentence(schema.enum.join(", "))];
+  return {
+    field, input, text,
+    element: h("div", { class: "field", "data-member": field.name },
+      h("div", { class: "row" }, h("label", { for: id }, label), h("small", {}, [hints[form], schema.minimum === 0 && !schema.maximum ? "" : limitsOf(schema)].filter(Boolean).join(", "))),
+      element, error, h("p", { id: `${id}-help`, class: "note" }, help.filter(Boolean).join(" "))),
+    /** The text of the current value of the record. */
+    initial: "",
+    /** @param {unknown} value */
+    write: (value) => form === "file" || write(textOf(field, value)),
+    /** Returns the value; undefined if the control is empty. */
+    read() {
+      if (form === "file") return /** @type {HTMLInputElement} */ (input).files?.[0];
+      if (input.validity.badInput) throw new Error("needs a whole date and time");
+      return (field.schema.writeOnly ? text() : text().trim()) === "" ? undefined : valueOf(field, text());
+    },
+    /** The value that clears the member. */
+    cleared: [schema.type].flat().includes("null") || schema.anyOf ? null : /** @type {Row} */ ({ string: "", list: [], array: [], object: {} })[form],
+    /** @param {string[]} problems */
+    fail(problems) {
+      fill(error, problems.map((problem) => h("span", {}, sentence(problem))));
+      input.setAttribute("aria-invalid", String(problems.length > 0));
+    },
+  };
+}
+
+/** @typedef {ReturnType<typeof control>} Control */

@@ -1,0 +1,79 @@
+// The members of a scope or an organization, with the commands for each.
+import { call } from "../api.js";
+import { principals, scopes } from "../names.js";
+import { me } from "../session.js";
+import { href, param } from "../url.js";
+import { command, menuColumn, openTask } from "./actions.js";
+import { button, h, note } from "./dom.js";
+import { filterBar, Filters } from "./form.js";
+import { reasonText } from "./reasons.js";
+import { List, table } from "./table.js";
+import { ago, status } from "./text.js";
+
+/** The number of scopes below for which access is checked. */
+const maxScopes = 50;
+
+/**
+ * Shows the level of a principal on a scope, and on the scopes below it that the user administers.
+ * @param {string} id
+ * @param {string} principal
+ */
+const openAccess = (id, principal) => openTask("Check access", async (_, signal) => {
+  const below = await call("scope.descendants", { id, limit: maxScopes }, { signal });
+  const check = (/** @type {string} */ scope, principal_id = "") => call("access.check", { action: "read", scope_id: scope, principal_id }, { signal });
+  const answers = await Promise.all([id, ...below.items.map((s) => s.id)].map(async (scope) => ({ scope, ...(/admin|owner/.test((await check(scope)).level) && (await check(scope, principal))) })));
+  return [h("p", {}, "The access of ", h("strong", {}, principals.text(principal)), " at this moment, on every node:"), table(answers, { label: "Access", columns: [
+    { title: "Scope", cell: (a) => scopes.text(a.scope) },
+    { title: "Level", cell: (a) => (a.allowed ? status(a.level ?? "", "ok") : a.level ? status("no access", "ended") : "only its admins can ask"), width: 180 },
+    { title: "Why", cell: (a) => a.allowed && a.why?.map((reason, i) => [i > 0 && "; ", reasonText(reason, "text")]), wrap: true, minor: true },
+  ] }), below.has_more && note(`Only the first ${maxScopes} scopes are shown.`)];
+});
+
+/**
+ * @param {import("../screen.js").Screen} screen
+ * @param {boolean} administers
+ * @param {boolean} [tall]
+ */
+export function members(screen, administers, tall = false) {
+  const { id } = screen;
+  /** @param {Item<"scope.members">} m */
+  const commands = (m) => {
+    const [name, own, active] = [principals.distinct(m.principal_id, m.display_name || m.principal_id), m.principal_id === me.id, m.status === "active"];
+    const [membership, pair] = [{ name, fixed: { id: m.id } }, { id, principal_id: m.principal_id }];
+    if (!administers || param("at")) return [];
+    return [!own && (active || m.status === "suspended") && (id.startsWith("org_") ? [
+      active && command("Change role", "membership.change_role", { ...membership, values: { new_role: m.role } }),
+      active ? command("Suspend", "membership.suspend", membership) : command("Reinstate", "membership.reinstate", membership),
+      command("Remove", "membership.admin_remove", membership),
+    ] : [
+      command("Add a role", "scope.add_member", { name, fixed: pair, shown: "role" }),
+      command("Remove", "scope.remove_member", { name, fixed: pair }),
+    ]), button("Check access", () => openAccess(id, m.principal_id))];
+  };
+  /** @type {Filters} */
+  const filters = new Filters(() => list.reload());
+  const pages = screen.pages("scope.members", () => ({ id, names: true, active_only: false }));
+  const list = new List(screen.signal, {
+    tall,
+    load: async (cursor, signal) => {
+      const page = await pages(cursor, signal);
+      principals.learn(page.items.map((m) => ({ id: m.principal_id, display_name: m.display_name })));
+      return { ...page, items: page.items.filter((m) => /^(active|suspended)$/.test(m.status) === !param("former") && m.end_reason !== "role_change") };
+    },
+    empty: () => (param("former") ? "No member has left or was removed." : "There are no members."),
+  }, {
+    label: "Members",
+    link: (m) => m.status === "active" && href("principals", m.principal_id),
+    columns: [
+      { title: "Principal", cell: (m) => principals.text(m.principal_id, m.display_name) },
+      { title: "Role", cell: (m) => m.role, width: 80 },
+      { title: "Added by", cell: (m) => (m.granted_by && m.granted_by !== m.principal_id ? principals.text(m.granted_by) : m.role === "owner" ? "founder" : ""), width: 160, minor: true },
+      { title: "Changed", cell: (m) => ago(m.updated_at), width: 112, minor: true },
+      { title: "Expires", cell: (m) => ago(m.expires_at) || "never", width: 112, minor: true },
+      { title: "Status", cell: (m) => (m.status === "active" && m.accepted === false ? status("offered") : status(m.status === "revoked" ? "removed" : m.status)), width: 104 },
+      menuColumn((m) => m.display_name || m.principal_id, commands),
+    ],
+  });
+  screen.live(/^membership\./, () => list.refresh());
+  return [filterBar(filters.choice("Show", "former", { "": "Current members", yes: "Former members" })), list];
+}
