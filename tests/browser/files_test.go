@@ -155,9 +155,8 @@ func TestFilesOfAnObject(t *testing.T) {
 	parent := u.create(t, "/v1/objects", object{"type": "invoice", "data": object{"title": "Invoice 9"}})
 	p := newPage(t, w.store)
 	p.signInWithKey(u, "/objects/"+parent)
-	if tabs := p.texts(".tabs a"); slices.Contains(tabs, "Files") || p.has(".failure") {
-		t.Errorf("an object without files has the tabs %q, or a failure", tabs)
-	}
+	p.click("Files")
+	p.waitText("main", "The object has no files")
 
 	const name, key = "发票 100%25 #1 & 'a'.html", "2027/发票 100%25 #1 & 'a'.html"
 	u.put(t, parent, key, "text/plain", "draft")
@@ -192,7 +191,7 @@ func TestFilesOfAnObject(t *testing.T) {
 	p.click("Versions")
 	p.waitText("main", `"text/plain"`)
 	p.inspect("file-versions")
-	for _, tab := range [][2]string{{"Access", "Fiona Marsh"}, {"History", "file.put"}} {
+	for _, tab := range [][2]string{{"Access", "Fiona Marsh"}, {"History", "Fiona Marsh saved"}} {
 		p.click(tab[0])
 		p.waitText("tbody", tab[1])
 	}

@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/weir-store/weir/internal/process"
 )
@@ -40,6 +41,8 @@ type gallery struct {
 	entry string
 	// card is shared into europe, where a rule masks its number. cardEntry is the sequence of a patch by member.
 	card, cardEntry string
+	// These records of owner have hostileName too. The deployment of the invoice to a target in sales waits for approval.
+	pipeline, deployment, schedule, listing string
 }
 
 // TestGallery runs the tests that need a gallery.
@@ -52,12 +55,15 @@ func TestGallery(t *testing.T) {
 	g.seedHostile(t)
 	g.seedSettings(t)
 	g.seedCard(t)
+	g.seedLayers(t)
 	g.seedWithdrawn(t)
 	g.entry = g.lastEntry(t, "entity=object&action=update&outcome=ok&target_id="+g.invoice)
 	t.Run("screens", g.testScreens)
 	t.Run("witness", g.testWitness)
 	t.Run("links", g.testLinks)
 	t.Run("encoding", g.testEncoding)
+	t.Run("owner", g.testOwner)
+	t.Run("keyboard", g.testKeyboardAlone)
 }
 
 // federatedStore starts a cluster that accepts partners. Each node needs its own address, so it is restarted with a flag.
@@ -206,6 +212,27 @@ func (g *gallery) seedCard(t *testing.T) {
 	g.root.create(t, "/v1/rules/"+rule+"/bindings", object{"target_type": "scope", "target_id": g.europe})
 	g.member.mustShell(t, `weir object patch "$1" --patch '{"limit":500}'`, g.card)
 	g.cardEntry = g.lastEntry(t, "entity=object&action=update&target_id="+g.card)
+}
+
+// seedLayers adds a record to the generated screens.
+func (g *gallery) seedLayers(t *testing.T) {
+	t.Helper()
+	g.root.must(t, "PUT", "/v1/orgs/"+g.org+"/quotas", object{"members": 4, "stored_bytes": 1 << 20})
+	g.owner.put(t, g.hostile.object, hostileName, "", "")
+	g.owner.create(t, "/v1/notification-rules", object{
+		"event_types": []string{"object.stage_changed"}, "scope_id": g.sales, "recipients": object{"principals": []string{g.owner.id}}, "title": hostileName, "exclude_actor": false,
+	})
+	g.pipeline = g.owner.create(t, "/v1/pipelines", object{"name": hostileName, "scope_id": g.sales, "stages": []object{{"name": "draft"}, {"name": "review"}, {"name": "final"}}})
+	g.owner.must(t, "POST", "/v1/pipelines/"+g.pipeline+"/objects/"+g.invoice, object{"to": "draft"})
+	target := g.owner.create(t, "/v1/targets", object{"name": hostileName, "scope_id": g.sales, "gates": []object{{"name": "release", "count": 1, "role": "admin"}}})
+	g.deployment = g.owner.create(t, "/v1/targets/"+target+"/deployments", object{"reason": hostileName})
+	g.schedule = g.owner.create(t, "/v1/schedules", object{"name": hostileName, "cron": "0 3 1 1 *", "job": object{"queue": "exports", "name": "export"}})
+	g.owner.create(t, "/v1/jobs", object{"queue": "exports", "name": "export", "payload": object{hostileName: json.Number(longNumber)}})
+	g.owner.create(t, "/v1/orgs/"+g.org+"/invitations", object{"identifier": g.stranger.email, "role": "viewer", "expires_at": time.Now().Add(time.Hour)})
+	g.listing = g.admin.mustShell(t, `mkdir p && printf %s "$1" > p/plugin.json && weir listing publish p --visibility public -o name`,
+		`{"name": "invoices", "version": "1.0.0", "description": "`+markup+`", "terms": {"send": ["invoice"]}}`)
+	g.owner.must(t, "POST", "/v1/listings/"+g.listing+"/install", object{})
+	g.owner.mustShell(t, `weir review put "$1" --rating 4 --text "$2"`, g.listing, hostileName)
 }
 
 // seedWithdrawn adds objects and a scope that member could see at the revision past, and cannot see now.

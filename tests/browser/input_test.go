@@ -142,14 +142,14 @@ func (p *page) location() string {
 }
 
 // locate returns the centre of the first element that matches the selector $1, has the name $2 unless that is empty,
-// and is not covered by another element. The name is the aria-label, the label or the text. It waits for the style sheets,
-// because they move the elements.
+// and is not covered by another element. The name is the aria-label, the label or the text, and * at its end matches any rest.
+// It waits for the style sheets, because they move the elements.
 const locate = `{
 	if (document.readyState !== "complete") return null;
 	const label = (e) => e.labels?.[0] && (e.labels[0].querySelector("span") ?? e.labels[0]).innerText;
 	const name = (e) => (e.ariaLabel || label(e) || e.innerText || e.textContent).replace(/\s+/g, " ").trim();
 	for (const e of document.querySelectorAll($1)) {
-		if (!e.checkVisibility() || ($2 && name(e) !== $2)) continue;
+		if (!e.checkVisibility() || ($2 && !($2.endsWith("*") ? name(e).startsWith($2.slice(0, -1)) : name(e) === $2))) continue;
 		for (const block of ["nearest", "center"]) {
 			e.scrollIntoView({ block, behavior: "instant" });
 			const { x, y, width, height } = e.getClientRects()[0] ?? e.getBoundingClientRect();

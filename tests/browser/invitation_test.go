@@ -52,12 +52,7 @@ func TestInvitations(t *testing.T) {
 	p = newPage(t, s)
 	p.open(link)
 	p.click("Create an account")
-	// The node returns the token of the second e-mail in its response.
-	eval[bool](p, `(window.send = fetch, window.fetch = async (...call) => {
-		const response = await send.apply(window, call);
-		window.mailed ??= (await response.clone().json().catch(() => ({}))).verification_token;
-		return response;
-	}, true)`)
+	p.watchMail("verification_token")
 	p.fill("E-mail address", tom.email)
 	p.fill("Name", tom.name)
 	p.fill("Password", tom.password)

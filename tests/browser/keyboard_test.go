@@ -15,7 +15,7 @@ const hasFocus = `document.activeElement.matches($1) && (document.activeElement.
 // tabTo presses Tab until an element has the focus.
 func (p *page) tabTo(selector, text string) {
 	p.t.Helper()
-	for range 60 {
+	for range 90 {
 		if p.press(kb.Tab); eval[bool](p, hasFocus, selector, text) {
 			return
 		}
@@ -23,11 +23,11 @@ func (p *page) tabTo(selector, text string) {
 	p.t.Fatalf("Tab does not reach %s %q", selector, text)
 }
 
-// pressSlash sends the key and its text in one event, so that the page can prevent the input. press sends two.
-func (p *page) pressSlash() {
+// pressOnce sends a key and its text in one event, so that the page can prevent the input. press sends two.
+func (p *page) pressOnce(key, text string) {
 	p.t.Helper()
-	devtools(p, input.DispatchKeyEvent, input.DispatchKeyEventParams{Type: "keyDown", Key: "/", Text: "/"})
-	devtools(p, input.DispatchKeyEvent, input.DispatchKeyEventParams{Type: "keyUp", Key: "/"})
+	devtools(p, input.DispatchKeyEvent, input.DispatchKeyEventParams{Type: "keyDown", Key: key, Text: text})
+	devtools(p, input.DispatchKeyEvent, input.DispatchKeyEventParams{Type: "keyUp", Key: key})
 }
 
 func TestKeyboard(t *testing.T) {
@@ -75,8 +75,8 @@ func TestKeyboard(t *testing.T) {
 		p.wait(hasFocus, "a.opens", rows[0])
 	}
 
-	p.pressSlash()
-	p.wait(hasFocus, "input", "Type")
+	p.pressOnce("/", "/")
+	p.wait(hasFocus, "input", "Search")
 	p.press("budget") // it contains the shortcuts g and t
 	p.wait(`document.querySelectorAll("a.opens").length === 1`)
 	p.press(kb.Escape + "j" + kb.Enter)

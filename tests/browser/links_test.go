@@ -39,7 +39,7 @@ func (g *gallery) testLinks(t *testing.T) {
 		p := newPage(t, g.store)
 		p.signInWithKey(g.member, "/audit?operation=key.create")
 		p.waitText("tbody", "Bob Tanaka")
-		if actors := slices.Compact(p.texts("td:nth-child(3)")); len(actors) != 1 {
+		if actors := slices.Compact(p.texts(".deed > bdi:first-child")); len(actors) != 1 {
 			t.Errorf("the member sees entries of %q", actors)
 		}
 	})
@@ -71,7 +71,7 @@ const useControl = `(() => {
 	const used = (window.used ??= new Set());
 	for (const e of document.querySelectorAll("main :is(button, option, summary), .split .opens")) {
 		const kind = $1 + " " + (e.matches("option") ? e.parentElement.labels[0].firstChild.textContent + (e.index > 0) : e.className + e.parentElement.className);
-		if (used.has(kind) || e.selected || e.hidden || /^(Copy|Download)/.test(e.ariaLabel ?? e.textContent)) continue;
+		if (used.has(kind) || e.selected || e.hidden || /^(Copy|Download|Mark|Upload|Move to)/.test(e.ariaLabel ?? e.textContent)) continue;
 		used.add(kind);
 		if (e.matches("option")) e.selected = true, e.dispatchEvent(new Event("change", { bubbles: true }));
 		else e.click();

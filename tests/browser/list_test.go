@@ -215,10 +215,9 @@ func TestFilterWithResponsesOutOfOrder(t *testing.T) {
 	calls := func(kind string) []request {
 		return slices.DeleteFunc(p.requests("/v1/objects"), func(r request) bool { return r.url.Path != "/v1/objects" || r.url.Query().Get("type") != kind })
 	}
-	const state = `(({ scrollTop, innerText }) => scrollTop + innerText.match(/obj_\S+/g).join())(document.querySelector("weir-list"))`
-	eval[int](p, `document.querySelector("weir-list").scrollTop = 300`)
+	const state = `[...document.querySelectorAll("a.opens")].map((a) => a.href).join()`
 	before := eval[string](p, state)
-	p.pressSlash()
+	p.click("Type")
 	for _, kind := range []string{"offer", "note", "contract"} {
 		p.press("a", kb.ModifierCtrl)
 		p.press(kind)
@@ -253,4 +252,13 @@ func TestObjectsByTheirData(t *testing.T) {
 	p.waitText("main", "No object matches")
 	enter("data.", "status = 1")
 	p.waitText("main", "write data.status")
+
+	p.visit("/objects?type=offer")
+	for _, first := range []string{"Offer 1001", "Offer 1130"} {
+		p.clickOn("th button", "Object")
+		p.waitText("tbody tr:first-child", first)
+	}
+	p.visit("/objects?search=globex")
+	p.waitText("td small", "customer: Globex")
+	p.waitText("td mark", "Globex")
 }

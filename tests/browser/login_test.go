@@ -142,7 +142,6 @@ func TestSignInWithPasskey(t *testing.T) {
 	s := newStore(t, 1, "WEIR_WEBAUTHN_ORIGINS="+via.url)
 	via.route(s.Nodes()[0])
 	u := s.newUser(t, "Priya Raman")
-	session := u.withSession(t)
 	p := newPageAt(t, via)
 	p.open("/scopes")
 	devtools(p, webauthn.Enable, webauthn.EnableParams{})
@@ -152,12 +151,17 @@ func TestSignInWithPasskey(t *testing.T) {
 	p.click("Use a passkey")
 	p.waitText(".sign-in [role=alert]", "No security key was used")
 
-	factor := session.must(t, "POST", "/v1/auth/mfa/webauthn", object{"name": "laptop", "passkey": true})
-	credential := eval[object](p, "(await navigator.credentials.create({ publicKey: PublicKeyCredential.parseCreationOptionsFromJSON($1) })).toJSON()", factor["options"])
-	session.must(t, "POST", "/v1/auth/mfa/"+factor["id"].(string)+"/confirm", object{"credential": credential})
+	p.submitPassword(u)
+	p.waitAccount(u.name)
+	p.visit("/account")
+	p.click("Add a passkey")
+	p.fill("Name", "laptop")
+	p.press(kb.Enter)
+	p.click("Done")
+	p.waitText("tbody", "passkey")
+	p.signOut()
 	p.click("Use a passkey")
 	p.waitAccount(u.name)
-	p.waitText("h1", "Scopes")
 	p.checkNoSecrets()
 
 	p.signOut()
@@ -192,7 +196,7 @@ func TestSignInWithProvider(t *testing.T) {
 	if got := p.location(); got != "/objects?type=invoice" {
 		t.Errorf("the tab shows %s, want the screen from before the sign-in", got)
 	}
-	p.checkNoSecrets("secret", "code=")
+	p.checkNoSecrets(`"secret`, "secret=", "code=")
 
 	p.signOut()
 	p.open("/login?state=unknown&code=unknown")

@@ -65,6 +65,7 @@ func TestFirstStepsOfDevNode(t *testing.T) {
 	checkOneObject(t, root, "My first note")
 	p.click("Home")
 	p.waitText("h1", "Home")
+	p.firstFiveMinutes(root)
 }
 
 func TestLeaderKilledUnderForm(t *testing.T) {
@@ -73,10 +74,12 @@ func TestLeaderKilledUnderForm(t *testing.T) {
 	leader := s.Index(s.root.must(t, "GET", "/v1/cluster", nil)["leader_id"].(string))
 	s.root.node = s.Nodes()[(leader+1)%3]
 	p := newPageAt(t, newProxy(t, s.Nodes()[leader]))
-	p.signInWithKey(s.root, "/")
-	p.waitText("h1", "Share your first object")
+	p.signInWithKey(s.root, "/objects")
 	p.mark()
-	p.fill("Title", "Minutes")
+	p.click("New object")
+	p.fill("Type", "note")
+	const data = `{"title": "Minutes"}`
+	p.fill("Data", data)
 
 	// The leader commits the object, and is killed before its response reaches the browser.
 	var committed atomic.Int32
@@ -91,20 +94,20 @@ func TestLeaderKilledUnderForm(t *testing.T) {
 		}
 		panic(http.ErrAbortHandler)
 	})
-	p.click("Create the object")
-	p.waitText(connectionBand, "Next attempt in")
-	if status, title := committed.Load(), p.value("main input"); status != http.StatusCreated || title != "Minutes" {
-		t.Fatalf("the leader responded with %d, and the form contains %q", status, title)
+	p.clickOn("dialog .primary", "")
+	p.waitText("dialog", "Next attempt in")
+	if status, input := committed.Load(), p.value("dialog textarea"); status != http.StatusCreated || input != data {
+		t.Fatalf("the leader responded with %d, and the form contains %q", status, input)
 	}
-	p.click("Create the object") // an impatient user
+	p.clickOn("dialog .primary", "") // an impatient user
 	p.proxy.route(s.root.node)
-	// The band and the notice move the buttons, so a click before these changes could miss.
-	p.waitText("main", "Add the user")
-	p.waitGone(connectionBand)
-	p.wait(`/2 of 3 nodes healthy.*is the leader/.test(document.body.innerText)`)
-	p.finishFirstSteps("Minutes")
+	p.waitText("tbody", "Minutes")
 	checkOneObject(t, s.root, "Minutes")
 	p.waitGone(connectionBand)
+	p.click("See the audit entry")
+	p.waitText("tbody", "created Minutes")
+	p.visit("/cluster")
+	p.wait(`/2 of 3 nodes healthy.*is the leader/.test(document.body.innerText)`)
 	p.checkNotReloaded()
 }
 

@@ -63,6 +63,7 @@ func (g *gallery) views() []view {
 		{"access-empty", "/access", "s", "No objects are owned", ""},
 		{"access-past", "/access" + at + "&principal=" + g.member.id + "&object=" + g.unshared, "u", "could see|Unshared memo|may read", ""},
 		{"audit", "/audit", "aums", "in the log", ""},
+		{"audit-reads", "/audit?view=reads", "o", "Bob Tanaka", ""},
 		{"entry", "/audit/" + g.entry, "uo", `object.update|"paid"|in the log`, refused},
 		{"redacted-entry", "/audit/" + g.cardEntry, "m", hidden + "|500", ""},
 		{"rules", "/rules", "a", "Contracts are not deleted|" + markup, "Rules"},
@@ -74,6 +75,27 @@ func (g *gallery) views() []view {
 		{"connector-hidden", "/connectors/" + g.connector, "us", refused, ""},
 		{"cluster", "/cluster", "a", "All 3 nodes are healthy|Replication lag|checks pass", "All 3 nodes are healthy"},
 		{"cluster-past", "/cluster" + at, "a", "All 3 nodes are healthy|Replication lag", ""},
+		{"objects-search", "/objects?search=onerror&order=-data.title", "m", markup, ""},
+		{"organizations", "/organizations", "mo", "Acme", "Organizations"},
+		{"organization", "/organizations/" + g.org, "amo", "Alice Moreau|founder|Bob Tanaka", refused},
+		{"organization-invitations", "/organizations/" + g.org + "?tab=invitations", "o", g.stranger.email + "|pending", ""},
+		{"organization-usage", "/organizations/" + g.org + "?tab=usage", "ao", "2 of 4|of 1 MiB", ""},
+		{"team", "/principals/" + g.group, "a", "Accounting|Members|Bob Tanaka", ""},
+		{"offers", "/offers", "s", "Acme|Alice Moreau|Accept", ""},
+		{"account", "/account", "m", "Second factors|Sessions|laptop|" + markup, ""},
+		{"notifications", "/notifications", "o", markup + "|Invoice 4711|Mark as read", ""},
+		{"pipeline", "/pipelines/" + g.pipeline, "mo", markup + `|Invoice 4711|Deployment 1|"paid"`, refused},
+		{"deployment", "/deployments/" + g.deployment, "o", markup + `|another member has to approve|"paid"`, ""},
+		{"schedules", "/schedules", "o", markup + "|0 3 1 1 *", ""},
+		{"schedule", "/schedules/" + g.schedule, "o", markup + "|exports", ""},
+		{"jobs", "/jobs", "o", "export|queued", ""},
+		{"queues", "/queues", "a", "exports", ""},
+		{"flags", "/flags?id=" + g.sales, "m", "flag.checkout|flag.export", ""},
+		{"listings", "/listings", "s", "invoices|" + markup, ""},
+		{"reviews", "/listings/" + g.listing + "?tab=reviews", "s", markup, ""},
+		{"form", "/run/webhook.create", "s", "Create webhook|More options", ""},
+		{"hostile-files", hostile + "?tab=files", "m", markup, ""},
+		{"hostile-history", hostile + "?tab=history", "m", "Alice Moreau changed " + markup, ""},
 		{"missing", "/nothing", "s", refused, ""},
 		{"hostile-object", hostile, "um", markup + "|" + hostileType + "|" + longNumber, ""},
 		{"hostile-versions", hostile + "?tab=versions", "m", markup + "|" + longNumber, ""},
@@ -148,12 +170,15 @@ func (p *page) resize(width int64) {
 	devtools(p, emulation.SetDeviceMetricsOverride, emulation.SetDeviceMetricsOverrideParams{Width: width, Height: 900, DeviceScaleFactor: 1})
 }
 
-// structureProblems finds errors in headings and title, markup from the store, and overrides of the direction that
+// structureProblems finds errors in headings and title, scrolling areas, markup from the store, and overrides of the direction that
 // reach other text.
 const structureProblems = `(() => {
 	const found = [], headings = document.querySelectorAll("h1");
 	if (headings.length !== 1) found.push(headings.length + " h1 elements");
 	if (!document.title.includes(headings[0].textContent)) found.push("the title is " + document.title);
+	for (const e of document.querySelectorAll("body *")) {
+		if (e.scrollHeight > e.clientHeight + 1 && /auto|scroll/.test(getComputedStyle(e).overflowY) && !e.matches("dialog")) found.push("a scrolling area: " + e.outerHTML.slice(0, 80));
+	}
 	if (document.querySelector("img[onerror]")) found.push("text has become markup");
 	if (/\bundefined\b|\bNaN\b|\[object /.test(document.body.innerText)) found.push("a value is not formatted");
 	for (const walker = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT); walker.nextNode(); ) {
@@ -248,7 +273,7 @@ var variable = regexp.MustCompile(`[0-9a-f]{32}|\d[\d:.TZ-]*`)
 func (p *page) runCommands(u user, done map[string]bool) {
 	p.t.Helper()
 	lines := eval[[]string](p, `[...document.querySelectorAll(".requests details code")].map((e) => e.textContent)`)
-	if len(lines) == 0 && !p.has(".screen > .failure") {
+	if len(lines) == 0 && !p.has(".screen > .failure, form .line") {
 		p.t.Errorf("%s shows no command line", p.location())
 	}
 	for _, line := range lines {

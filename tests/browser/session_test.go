@@ -55,7 +55,7 @@ func (p *page) checkNotReloaded() {
 // filterObjects starts a call from the list of objects.
 func (p *page) filterObjects(objectType string) {
 	p.t.Helper()
-	eval[bool](p, `Object.assign(document.querySelector(".filters input"), { value: $1 }).dispatchEvent(new Event("input"))`, objectType)
+	eval[bool](p, `Object.assign(document.querySelector(".filters input[placeholder='Any type']"), { value: $1 }).dispatchEvent(new Event("input"))`, objectType)
 }
 
 // userWithObjects returns a new user that owns "Memo 1" and "Plan 1", of the types memo and plan.

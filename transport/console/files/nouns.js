@@ -31,7 +31,7 @@ const table = {
       about: "A feature flag is a setting whose key begins with flag. and whose value is true, false or a rollout." },
     Secrets: { icon: "M3 7h10v7H3zM5 7V5a3 3 0 016 0v2", list: "secret.list", columns: "name lifecycle classification owner_id active_version last_rotated_at" },
   },
-  Access: {
+  "People and rights": {
     Organizations: { icon: "M3 14V2h7v12M10 7h3v7M1 14h14M6 5h1M6 8h1" },
     Scopes: { icon: "M2 3h4l2 2h6v8H2z" },
     Principals: { icon: "M8 2a3 3 0 100 6 3 3 0 000-6M2 14c0-5 12-5 12 0" },

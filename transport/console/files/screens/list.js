@@ -16,12 +16,12 @@ export default async function list(screen) {
   const main = commands.find((c) => creates.test(c.verb) && (c.verb !== "install" || o.noun === "plugin"));
   const label = main && /install|publish/.test(main.verb) ? main.verb.replace(/./, (c) => c.toUpperCase()) + " a package" : "New " + title.toLowerCase().replace(/s$/, "");
   // The filters change without a new screen, so their values are read when the form opens.
-  const values = { type: input.type, key: input.prefix, get id() { return o.path.length > 0 ? param("id") : undefined; } };
+  const values = { type: input.type, get id() { return o.path.length > 0 ? param("id") : undefined; } };
   const content = await listing(screen, name, { fixed: input, columns, empty: `There are no ${title.toLowerCase()} that you can see.` });
   return [
     screen.header(title, {
       below: about ?? o.about,
-      beside: actions(main && command(label, main.name, { values, shown: "name scope_id event_types cron" }, "primary"), o.noun !== "object" && commandButtons(commands.filter((c) => c !== main), o.noun, {})),
+      beside: actions(main && command(label, main.name, { values, shown: "name scope_id event_types cron", labels: input.prefix ? { key: "Key, such as flag.checkout" } : {} }, "primary"), o.noun !== "object" && commandButtons(commands.filter((c) => c !== main), o.noun, {})),
     }),
     content,
   ];

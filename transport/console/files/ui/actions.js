@@ -63,6 +63,7 @@ export function openTask(title, render) {
   const [closed, dialog] = [new AbortController(), openDialog(title)];
   const content = region(closed.signal, () => render(dialog, closed.signal));
   dialog.classList.add("task");
+  showBand("done"); // its link leads to the previous command
   dialog.firstChild?.after(content);
   dialog.addEventListener("close", () => closed.abort());
   addEventListener("popstate", () => dialog.close(), { signal: closed.signal });

@@ -43,6 +43,8 @@ export function watchConnection() {
     const since = Math.min(...[...connection.waiting].map((waiter) => waiter.since));
     const age = since ? ` The data shown is ${duration((Date.now() - since) / 1000)} old.` : "";
     showBand("connection", "warning", [h("strong", {}, title + "."), age, ` Next attempt in ${duration(Math.max(1, Math.ceil((next.until - Date.now()) / 1000)))}.`]);
+    // A dialog covers the band.
+    for (const place of document.querySelectorAll("dialog .waiting")) fill(place, shown.get("connection")?.textContent);
     timer = setTimeout(show, 1000);
   };
   connection.addEventListener("change", show);

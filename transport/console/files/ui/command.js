@@ -75,7 +75,7 @@ export class CommandForm {
       h("div", { class: "form" }, this.#message, required.map((c) => c.element), this.org.value && orgField,
         folded.length > 0 && h("details", { open: required.every((c) => c.field.inPath) && o.method === "PATCH" }, h("summary", {}, `More options (${folded.length})`), h("div", { class: "form" }, folded)),
         o.final && h("div", { class: "final" }, h("p", {}, h("strong", {}, "A rollback cannot undo this. "), sentence(o.final)), !preset.harmless && this.confirmation.element),
-        h("div", { class: "row" }, this.submitter), this.#line),
+        h("div", { class: "row" }, this.submitter, h("span", { class: "note waiting" })), this.#line),
       this.#conflict);
     this.loaded = this.#follow();
   }
@@ -139,7 +139,7 @@ export class CommandForm {
   }
 
   /**
-   * Returns the record that the command changes; undefined if it does not exist.
+   * Returns the record that the command changes; undefined if it does not exist, or if its key is invalid.
    * @param {Input} input
    * @returns {Promise<Row | undefined>}
    */
@@ -147,7 +147,7 @@ export class CommandForm {
     const { reader, path } = this.o;
     if (!this.reads || path.some((name) => input[name] === undefined)) return undefined;
     const members = Object.fromEntries((await load(reader)).path.map((name, i) => [name, input[path[i]]]));
-    return call(reader, members, { signal: this.signal, org: this.org.value }).catch((error) => (error.status === 404 ? undefined : Promise.reject(error)));
+    return call(reader, members, { signal: this.signal, org: this.org.value }).catch((error) => ([400, 404, 422].includes(error.status) ? undefined : Promise.reject(error)));
   }
 
   /**

@@ -38,7 +38,7 @@ export function targetText({ entity, target_id: id = "", target_type: type = ent
  */
 function deed(e, titles, signal) {
   const m = { ...e.state, ...e.metadata };
-  const operation = e.operation ?? `${e.entity}.${e.action}`;
+  const operation = e.operation || `${e.entity}.${e.action}`;
   const [target, scope] = [() => targetText(e, titles, signal), () => scopes.text(e.scope_id)];
   if (e.outcome === "denied") return ["was refused ", h("code", {}, operation), e.entity !== "operation" && [" on ", target()]];
   if (e.action === "login") return "signed in";
@@ -56,7 +56,7 @@ function deed(e, titles, signal) {
   if (e.entity === "principal_relationship" && m.child_id) return [ends ? "removed " : "added ", principals.text(m.child_id), ends ? " from " : " to ", principals.text(m.parent_id)];
   if (e.entity === "object_stage" && m.object_id) return ["moved ", titles.text(m.object_id, signal), " to ", h("bdi", {}, m.to ?? m.stage)];
   // The verb of the operation is more exact than the action, unless the entry is about a side effect.
-  const [noun, own] = operation.split(".");
+  const [noun, own = e.action] = operation.split(".");
   const general = /^(create|update|delete|read|list|revoke|rollback)$/.test(e.action) && (/^(read|list)$/.test(e.action) || !e.entity.startsWith(noun) || /_many|_me|import/.test(own));
   const [verb, ...rest] = (general ? e.action : own.replace(/^admin_|_of$/, "")).split("_");
   return [past[verb] ?? verb.replace(/e?$/, "ed"), " ", rest.length > 0 && [rest.join(" "), " for "], target(),
@@ -69,7 +69,7 @@ function deed(e, titles, signal) {
  * @param {Titles} titles
  * @param {AbortSignal} signal
  */
-export const entrySentence = (e, titles, signal) => h("span", { class: "deed", title: e.operation }, e.outcome === "denied" && [status("denied"), " "],
+export const entrySentence = (e, titles, signal) => h("span", { class: "deed", title: e.operation }, e.outcome === "denied" && status("", "error"),
   e.actor_id ? principals.text(e.actor_id) : h("bdi", {}, "A caller without a key"), " ", deed(e, titles, signal), e.impersonator_id && [", through ", principals.text(e.impersonator_id)]);
 
 /**

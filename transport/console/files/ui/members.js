@@ -37,8 +37,10 @@ const openAccess = (id, principal) => openTask("Check access", async (_, signal)
 export function members(screen, administers, tall = false) {
   const { id } = screen;
   /** @param {Item<"scope.members">} m */
+  const nameOf = (m) => principals.distinct(m.principal_id, m.display_name || m.principal_id);
+  /** @param {Item<"scope.members">} m */
   const commands = (m) => {
-    const [name, own, active] = [principals.distinct(m.principal_id, m.display_name || m.principal_id), m.principal_id === me.id, m.status === "active"];
+    const [name, own, active] = [nameOf(m), m.principal_id === me.id, m.status === "active"];
     const [membership, pair] = [{ name, fixed: { id: m.id } }, { id, principal_id: m.principal_id }];
     if (!administers || param("at")) return [];
     return [!own && (active || m.status === "suspended") && (id.startsWith("org_") ? [
@@ -71,7 +73,7 @@ export function members(screen, administers, tall = false) {
       { title: "Changed", cell: (m) => ago(m.updated_at), width: 112, minor: true },
       { title: "Expires", cell: (m) => ago(m.expires_at) || "never", width: 112, minor: true },
       { title: "Status", cell: (m) => (m.status === "active" && m.accepted === false ? status("offered") : status(m.status === "revoked" ? "removed" : m.status)), width: 104 },
-      menuColumn((m) => m.display_name || m.principal_id, commands),
+      menuColumn(nameOf, commands),
     ],
   });
   screen.live(/^membership\./, () => list.refresh());

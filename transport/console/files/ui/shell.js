@@ -52,7 +52,7 @@ function accountMenu(name) {
 }
 
 /** The groups of the navigation that are open. */
-const open = new Set(["Data", "Access"]);
+const open = new Set(["Data", "People and rights"]);
 
 /** Returns the screens that the principal can use, by group. */
 function groups() {
