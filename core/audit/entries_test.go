@@ -266,3 +266,25 @@ func TestOpeningsAreForReaders(t *testing.T) {
 		}
 	}
 }
+
+func TestEntriesChanges(t *testing.T) {
+	l := newLog(t)
+	var want []uint64
+	for _, row := range []struct {
+		action, entity string
+		change         bool
+	}{
+		{"update", op.EntityObject, true}, {"read", EntityAudit, false}, {"list", op.EntityObject, false}, {"login", op.EntityPrincipal, false},
+		{"create", "session", false}, {"secret_read", "secret", false}, {"revoke", op.EntityCredential, true},
+	} {
+		if f := l.append("bob", op.Record{Action: row.action, Entity: row.entity, TargetID: "x"}); f != nil {
+			t.Fatal(f)
+		}
+		if row.change {
+			want = append(want, l.head.Sequence)
+		}
+	}
+	if got := sequences(must(l, Entries, EntriesInput{Filter: Filter{ActorID: "bob"}, Changes: true})); !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}

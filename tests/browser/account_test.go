@@ -4,6 +4,7 @@ package browser_test
 
 import (
 	"net/http"
+	"strings"
 	"testing"
 	"time"
 
@@ -67,4 +68,23 @@ func TestAccount(t *testing.T) {
 	p.click("Done")
 	p.waitText("tbody", "Authenticator app")
 	p.checkNoSecrets(secret, codes, u.password)
+}
+
+func TestRequiredSecondFactor(t *testing.T) {
+	t.Parallel()
+	w := sharedWorld(t)
+	u := w.newUser(t, "Mona Falk")
+	w.root.mustShell(t, `weir mfa require --principal-id "$1" --required`, u.id)
+	p := newPage(t, w.store)
+	p.open("/")
+	p.submitPassword(u)
+	p.fill("Code from the app", totp(t, p.text(".secret pre"), time.Now()))
+	p.press(kb.Enter)
+	p.waitText(".secret", "Recovery codes")
+	recovery := strings.Fields(p.text(".secret pre"))[0]
+	p.click("Sign in with the next code")
+	p.submitPassword(u)
+	p.fill("Code", recovery)
+	p.press(kb.Enter)
+	p.waitAccount(u.name)
 }

@@ -191,7 +191,7 @@ func TestFilesOfAnObject(t *testing.T) {
 	p.click("Versions")
 	p.waitText("main", `"text/plain"`)
 	p.inspect("file-versions")
-	for _, tab := range [][2]string{{"Access", "Fiona Marsh"}, {"History", "Fiona Marsh saved"}} {
+	for _, tab := range [][2]string{{"Access", "Fiona Marsh"}, {"History", "Fiona Marsh changed"}} {
 		p.click(tab[0])
 		p.waitText("tbody", tab[1])
 	}

@@ -3,10 +3,10 @@
 package browser_test
 
 import (
-	_ "embed"
 	"flag"
 	"net/http"
 	"net/url"
+	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -19,15 +19,16 @@ import (
 
 var formRounds = flag.Int("forms", 0, "measure this many times how long the first paint and a form take")
 
-//go:embed testdata/forms.js
-var formsScript string
-
 // The expected requests come from the whole OpenAPI document, without code of the console.
 func TestFormOfEveryCommand(t *testing.T) {
 	w := sharedWorld(t)
 	p := newPage(t, w.store)
 	p.signInWithKey(w.admin, "/account")
-	names := eval[[]string](p, formsScript, p.base)
+	script, err := os.ReadFile("testdata/forms.js")
+	if err != nil {
+		t.Fatal(err)
+	}
+	names := eval[[]string](p, string(script), p.base)
 	if len(names) < 290 {
 		t.Fatalf("found only %d commands", len(names))
 	}

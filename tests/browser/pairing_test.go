@@ -47,8 +47,7 @@ func (p *page) finish(name string) {
 // testKeyboardAlone uses no mouse.
 func (g *gallery) testKeyboardAlone(t *testing.T) {
 	t.Parallel()
-	u, author, partner := g.newUser(t, "Kai Lund"), g.newUser(t, "Wendy Ames"), g.partner.newUser(t, "Gus Adler")
-	partner.must(t, "POST", "/v1/orgs", object{"name": "Gamma"})
+	u, author := g.newUser(t, "Kai Lund"), g.newUser(t, "Wendy Ames")
 	p := newPage(t, g.store)
 	p.signInWithKey(u, "/")
 
@@ -96,7 +95,14 @@ func (g *gallery) testKeyboardAlone(t *testing.T) {
 	if got := u.must(t, "GET", "/v1/deployments/"+deployment, nil)["status"]; got != "deploying" {
 		t.Errorf("the deployment is %s", got)
 	}
+	g.pairByKeyboard(t, p)
+}
 
+// pairByKeyboard connects the organization Umbrella to the partner, and revokes the connector.
+func (g *gallery) pairByKeyboard(t *testing.T, p *page) {
+	t.Helper()
+	partner := g.partner.newUser(t, "Gus Adler")
+	partner.must(t, "POST", "/v1/orgs", object{"name": "Gamma"})
 	q := newPage(t, g.partner)
 	q.signInWithKey(partner, "/connectors")
 	p.find("connectors", "Connectors")

@@ -145,6 +145,9 @@ func TestEditingAndRollback(t *testing.T) {
 	want(numbers + `"state":null,"title":"First"}`)
 }
 
+// named returns the name of a user as the console shows it if another principal has it too.
+func named(u user) string { return u.name + " (…" + u.id[len(u.id)-6:] + ")" }
+
 // testOwner does the work of an organization's owner, with the mouse.
 func (g *gallery) testOwner(t *testing.T) {
 	t.Parallel()
@@ -153,7 +156,6 @@ func (g *gallery) testOwner(t *testing.T) {
 	contractor.must(t, "POST", "/v1/offers/"+owner.create(t, "/v1/orgs/"+org+"/members", object{"usr_id": contractor.id, "role": "editor"})+"/accept", nil)
 	plan := owner.create(t, "/v1/objects", object{"type": "plan", "data": object{"title": "Launch plan", "text": "We start with a zeppelin."}})
 	createRows(t, owner, 1, 110, 1)
-	named := func(u user) string { return u.name + " (…" + u.id[len(u.id)-6:] + ")" }
 
 	p := newPage(t, g.store)
 	p.signInWithKey(owner, "/organizations")
@@ -211,7 +213,13 @@ func (g *gallery) testOwner(t *testing.T) {
 	p.wait(`document.querySelector("dialog tbody")?.innerText.match(/no access/g)?.length === 2`)
 	p.press(kb.Escape)
 	p.waitGone("dialog")
+	p.undoEditOf(contractor)
+	p.retryDelivery(owner)
+}
 
+// undoEditOf finds the plan by a word, rolls back the edit of a removed member, and reads the audit trail.
+func (p *page) undoEditOf(contractor user) {
+	t := p.t
 	p.press("k", kb.ModifierCtrl)
 	p.press("zeppel" + kb.Enter)
 	p.waitText("h1", "Wrong plan")
@@ -229,7 +237,6 @@ func (g *gallery) testOwner(t *testing.T) {
 	}
 	p.click("Reads")
 	p.waitText("tbody", "read Launch plan")
-	p.retryDelivery(owner)
 }
 
 // retryDelivery sends a dead delivery again. A refused event is dead at once while more than 900 retries wait.

@@ -18,6 +18,8 @@ import (
 	"time"
 
 	"github.com/weir-store/weir/core"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/transport"
 	"github.com/weir-store/weir/transport/middleware"
@@ -30,10 +32,10 @@ type site struct {
 	folder string
 }
 
-func newSite(t *testing.T) site {
+func newSite(t *testing.T, more ...*op.Set) site {
 	t.Helper()
 	server, err := transport.NewServer(transport.Config{
-		Sets: core.Sets(), Runner: testkit.New(t).Gateway, Version: "test", Logger: slog.New(slog.DiscardHandler), Timeout: time.Minute,
+		Sets: append(core.Sets(), more...), Runner: testkit.New(t).Gateway, Version: "test", Logger: slog.New(slog.DiscardHandler), Timeout: time.Minute,
 		Proxies: middleware.Proxies{netip.MustParsePrefix("192.0.2.0/24")}, Console: true,
 	})
 	if err != nil {
@@ -157,15 +159,39 @@ func TestPathPrefix(t *testing.T) {
 }
 
 func TestSizes(t *testing.T) {
-	total := 0
+	served, written := 0, 0
 	for name, text := range newSite(t).files(t) {
-		total += len(text)
+		served += len(text)
+		if source, err := os.ReadFile("files/" + name); err == nil { // derived files have none
+			written += len(source)
+			if lines := bytes.Count(source, []byte("\n")); name != "index.html" && lines != strings.Count(text, "\n") {
+				t.Errorf("%s is served with other lines than its %d", name, lines)
+			}
+		}
 		if lines := strings.Count(text, "\n"); lines > 400 && name != "words.txt" {
 			t.Errorf("%s has %d lines, want at most 400", name, lines)
 		}
 	}
-	if t.Log(total, "bytes"); total > 400_000 {
-		t.Errorf("the files have %d bytes, want at most 400,000", total)
+	if t.Log(written, "bytes,", served, "as served"); max(written, served) > 400_000 {
+		t.Error("want at most 400,000 bytes")
+	}
+}
+
+func TestNewOperationIsOffered(t *testing.T) {
+	type input struct {
+		ID urn.ID `json:"id" op:"path,id=whk" doc:"the webhook"`
+	}
+	set := &op.Set{Noun: "gadget", Doc: "A gadget."}
+	op.NewCommand(set, op.Spec[input, op.Nothing]{
+		Name: "polish", Summary: "Polish it.", Route: "POST /v1/gadgets/{id}/polish", Access: op.Holding("update", op.Operate), Undo: op.Final("a test"),
+		Example: input{ID: "whk_01890a5d0c1e7000a000000000000050"},
+	}, func(*op.Tx, input) (op.Nothing, error) { return op.Nothing{}, nil })
+	s := newSite(t, set)
+	if want := `"gadget":{"part":"admin","verbs":{"polish":"c id whk only ops.manage"}}`; !strings.Contains(s.get(s.folder+"catalog.js").Body.String(), want) {
+		t.Errorf("catalog.js lacks %s", want)
+	}
+	if part := s.get("/v1/openapi/admin.json").Body.String(); !strings.Contains(part, `"operationId":"gadget.polish"`) || !strings.Contains(part, `"x-final":"a test"`) {
+		t.Error("the part that catalog.js names lacks the operation")
 	}
 }
 

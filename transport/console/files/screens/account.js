@@ -8,7 +8,7 @@ import { listing } from "../ui/listing.js";
 import { empty, region } from "../ui/states.js";
 import { table } from "../ui/table.js";
 import { ago, idText, status } from "../ui/text.js";
-import { secretView, shownOnce } from "../ui/values.js";
+import { secretView, shownOnce } from "../ui/secret.js";
 import { href, param } from "../url.js";
 
 /** @typedef {(id: string, answer: Input) => Promise<void>} Confirm */

@@ -5,7 +5,7 @@ import { h } from "../ui/dom.js";
 import { filterBar, Filters } from "../ui/form.js";
 import { List } from "../ui/table.js";
 import { ago, duration, number, status } from "../ui/text.js";
-import { secretView, shownOnce } from "../ui/values.js";
+import { secretView, shownOnce } from "../ui/secret.js";
 import { href, param, root } from "../url.js";
 
 const states = ["invited", "pending", "active", "suspended", "rejected", "revoked"];

@@ -3,6 +3,7 @@ import { call, Problem } from "../api.js";
 import { keyless, signedIn } from "../session.js";
 import { button, fill, h, note } from "../ui/dom.js";
 import { form, messageOf, textField } from "../ui/form.js";
+import { secretView, shownOnce } from "../ui/secret.js";
 import { base, currentPath, invitationID, param } from "../url.js";
 
 const login = { ...keyless, cookie: true };
@@ -123,10 +124,7 @@ class SignIn {
 
   /** @param {Output<"auth.login">} first the result of the first factor */
   async #continue({ result, challenge_id: id, methods = [], options }) {
-    if (result === "mfa_enrollment_required") {
-      await call("session.logout", {}, keyless);
-      throw new Error("your account requires a second factor; add one with weir mfa or in your application, then sign in again");
-    }
+    if (result === "mfa_enrollment_required") return this.#enroll();
     if (result !== "mfa_required") return this.#finish();
     /** @param {Input} answer */
     const verify = async (answer) => {
@@ -141,6 +139,17 @@ class SignIn {
       h("div", { class: "choices" },
         methods.includes("webauthn") && button("Use a security key", () => this.#attempt(async () => verify({ type: "webauthn", assertion: await assertion(options) }))),
         button("Start again", () => this.#byPassword())));
+  }
+
+  /** Adds the second factor that a policy requires. Until then, the session can do nothing else. */
+  async #enroll() {
+    const { id, secret } = await call("mfa.totp", {}, keyless);
+    this.#show(h("p", {}, "Your account requires a second factor. Enter this key in your authenticator app."), secretView("Key", secret),
+      form(textField("Code from the app", "code", { autocomplete: "one-time-code" }), "Confirm", async ({ code }) => {
+        const { recovery_codes: codes } = await call("mfa.confirm", { id, code: code.replace(/\s/g, "") }, keyless);
+        await call("session.logout", {}, keyless);
+        this.#show(secretView("Recovery codes", codes), shownOnce(), button("Sign in with the next code", () => this.#byPassword(), { class: "primary" }));
+      }));
   }
 
   async #finish() {

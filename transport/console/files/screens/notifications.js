@@ -6,8 +6,11 @@ import { button, h } from "../ui/dom.js";
 import { filterBar, Filters, messageOf } from "../ui/form.js";
 import { showUnread } from "../ui/shell.js";
 import { List } from "../ui/table.js";
-import { ago } from "../ui/text.js";
+import { ago, words } from "../ui/text.js";
 import { param } from "../url.js";
+
+/** A rule without a title gives the type of the event. */
+const plain = (title = "") => (/^[a-z_]+\.[a-z_]+$/.test(title) ? words(title.replace(".", " ")) : title);
 
 /** @param {import("../screen.js").Screen} screen */
 export default function notifications(screen) {
@@ -31,9 +34,9 @@ export default function notifications(screen) {
     label: "Notifications",
     columns: [
       { title: "Notification", wrap: true, cell: (n) => [
-        h(n.status === "unread" ? "strong" : "span", { class: n.status }, h("bdi", {}, n.hidden ? "You no longer have access to its subject" : n.title), n.more > 0 && ` and ${n.more} more`),
-        n.body !== `${n.target_type} ${n.target_id}` && h("small", {}, h("bdi", {}, n.body))] },
-      { title: "About", cell: (n) => n.target_id?.startsWith("obj_") && objectLink(n.target_id, titles.text(n.target_id, signal, n.target_type)), wrap: true },
+        h(n.status === "unread" ? "strong" : "span", { class: n.status }, h("bdi", {}, n.hidden ? "You no longer have access to its subject" : plain(n.title)), n.more > 0 && ` and ${n.more} more`),
+        n.body !== `${n.target_type} ${n.target_id}` && h("small", {}, h("bdi", {}, n.body)),
+        n.target_id?.startsWith("obj_") && h("div", {}, objectLink(n.target_id, titles.text(n.target_id, signal, n.target_type)))] },
       { title: "Topic", cell: (n) => n.topic, width: 120, minor: true },
       { title: "Time", cell: (n) => ago(n.created_at), width: 112, minor: true },
       { title: "", width: 112, cell: ({ id, status }) => (status === "unread" ? mark("Mark as read", "notification.read", { id }, "link") : status === "read" && mark("Dismiss", "notification.dismiss", { id }, "link")) },

@@ -10,7 +10,7 @@ import { List, table } from "../ui/table.js";
 import { tabs } from "../ui/tabs.js";
 import { ago, bytes, idText, nowMark, number, status, words } from "../ui/text.js";
 import { tree } from "../ui/tree.js";
-import { secretView, shownOnce } from "../ui/values.js";
+import { secretView, shownOnce } from "../ui/secret.js";
 import { base, href } from "../url.js";
 
 /** @typedef {import("../screen.js").Screen} Screen */

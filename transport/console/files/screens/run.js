@@ -7,9 +7,10 @@ import { CommandForm } from "../ui/command.js";
 import { announce, button, facts, fill, h, note } from "../ui/dom.js";
 import { titleOfCommand } from "../ui/find.js";
 import { line } from "../ui/requests.js";
+import { shownOnce } from "../ui/secret.js";
 import { empty } from "../ui/states.js";
 import { status } from "../ui/text.js";
-import { resultView, shownOnce } from "../ui/values.js";
+import { resultView } from "../ui/values.js";
 import { go, here, param } from "../url.js";
 
 /** @param {import("../screen.js").Screen} screen */

@@ -12,9 +12,10 @@ import { openDialog } from "./dialog.js";
 import { button, fill, h, nodes, note } from "./dom.js";
 import { titleOfCommand } from "./find.js";
 import { menu, rowMenu } from "./menu.js";
+import { shownOnce } from "./secret.js";
 import { region } from "./states.js";
 import { sentence } from "./text.js";
-import { resultView, shownOnce } from "./values.js";
+import { resultView } from "./values.js";
 
 /**
  * @typedef {object} Extras

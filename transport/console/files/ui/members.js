@@ -67,7 +67,7 @@ export function members(screen, administers, tall = false) {
     label: "Members",
     link: (m) => m.status === "active" && href("principals", m.principal_id),
     columns: [
-      { title: "Principal", cell: (m) => principals.text(m.principal_id, m.display_name) },
+      { title: "Principal", cell: (m) => principals.text(m.principal_id, m.display_name), wrap: true },
       { title: "Role", cell: (m) => m.role, width: 80 },
       { title: "Added by", cell: (m) => (m.granted_by && m.granted_by !== m.principal_id ? principals.text(m.granted_by) : m.role === "owner" ? "founder" : ""), width: 160, minor: true },
       { title: "Changed", cell: (m) => ago(m.updated_at), width: 112, minor: true },

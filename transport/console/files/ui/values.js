@@ -3,9 +3,10 @@ import { isObject } from "../api.js";
 import { principals, recordLink, titleOf } from "../names.js";
 import { screenOfID } from "../nouns.js";
 import { href } from "../url.js";
-import { button, facts, h, note, save, section } from "./dom.js";
+import { facts, h, section } from "./dom.js";
+import { secretView } from "./secret.js";
 import { table } from "./table.js";
-import { ago, copyButton, count, idText, json, number, shortID, status, words } from "./text.js";
+import { ago, count, idText, json, number, shortID, status, words } from "./text.js";
 
 /** @param {unknown} value */
 const isNested = (value) => isObject(value) || (Array.isArray(value) && value.some(isObject));
@@ -83,19 +84,6 @@ export function recordView(record, omitted = /^$/) {
       ? table(record[name].slice(0, 200), { label: words(name), columns: columnsFor(record[name]) }) : json(words(name), record[name]))),
   ];
 }
-
-/**
- * Returns a secret that the node does not show again.
- * @param {string} label
- * @param {unknown} value
- */
-export function secretView(label, value) {
-  const text = typeof value === "string" ? value : Array.isArray(value) ? value.join("\n") : JSON.stringify(value);
-  return h("div", { class: "field secret" }, h("span", {}, label), h("div", { class: "code" }, h("pre", {}, text), copyButton(label.toLowerCase(), () => text)),
-    isObject(value) && button("Save as a file", () => save(`${label.toLowerCase()}.json`, text)));
-}
-
-export const shownOnce = () => note("Copy it now. It is shown only once.");
 
 /** The members of results that are one-time secrets. */
 const secrets = /(^|_)(token|secret)$|^(key|value|invitation|recovery_codes|otpauth_uri)$/;
