@@ -274,8 +274,13 @@ func TestEntriesChanges(t *testing.T) {
 		action, entity string
 		change         bool
 	}{
-		{"update", op.EntityObject, true}, {"read", EntityAudit, false}, {"list", op.EntityObject, false}, {"login", op.EntityPrincipal, false},
-		{"create", "session", false}, {"secret_read", "secret", false}, {"revoke", op.EntityCredential, true},
+		{"update", op.EntityObject, true},
+		{"read", EntityAudit, false},
+		{"list", op.EntityObject, false},
+		{"login", op.EntityPrincipal, false},
+		{"create", "session", false},
+		{"secret_read", "secret", false},
+		{"revoke", op.EntityCredential, true},
 	} {
 		if f := l.append("bob", op.Record{Action: row.action, Entity: row.entity, TargetID: "x"}); f != nil {
 			t.Fatal(f)

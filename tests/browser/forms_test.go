@@ -4,6 +4,7 @@ package browser_test
 
 import (
 	"flag"
+	"fmt"
 	"net/http"
 	"net/url"
 	"os"
@@ -63,7 +64,7 @@ func TestURLFillsInOnlyTheTarget(t *testing.T) {
 	for _, u := range []user{w.admin, w.member, w.stranger} {
 		p := newPage(t, w.store)
 		p.signInWithKey(u, "/account")
-		sales := "id=Sales"
+		sales := "id=Sales, of Alice Moreau"
 		if u == w.stranger {
 			sales = "id=" + w.sales // its name stays hidden
 		}
@@ -248,4 +249,67 @@ func TestMeasureForms(t *testing.T) {
 		t.Logf("empty cache: first paint after %.0f ms; a form of the largest part after %.0f ms, the next one after %.0f ms",
 			eval[float64](p, `performance.getEntriesByName("first-contentful-paint")[0].startTime`), open("webhook.create"), open("schedule.create"))
 	}
+}
+
+// Each form here could lose data that its user has not touched.
+func TestFormsKeepOtherValues(t *testing.T) {
+	t.Parallel()
+	w := sharedWorld(t)
+	u := w.newUser(t, "Tara Voss", "admin")
+	org := u.must(t, "POST", "/v1/orgs", object{"name": "Hooli", "owns_objects": true})["org"].(object)["id"].(string)
+	u.must(t, "PUT", "/v1/orgs/"+org+"/quotas", object{"members": 10, "keys": 7, "soft": []string{"keys"}})
+	scope := u.create(t, "/v1/scopes", object{"name": "Tagged", "metadata": object{"a": 1, "b": 2}})
+	u.must(t, "PUT", "/v1/scopes/"+scope+"/settings/flag.beta", object{"value": true})
+	p := newPage(t, w.store)
+	want := func(path, text string) {
+		t.Helper()
+		if got := fmt.Sprint(u.must(t, "GET", path, nil)); !strings.Contains(got, text) {
+			t.Errorf("%s is %s, want %s", path, got, text)
+		}
+	}
+	run := func(path, label, value string) {
+		t.Helper()
+		p.visit("/run/" + path)
+		eval[bool](p, `document.querySelector("form details").open = true`)
+		p.fill(label, value)
+		p.clickOn("form .primary", "")
+		p.waitText(".verdict", "Done")
+	}
+	p.signInWithKey(u, "/flags?id="+scope)
+	p.click("New flag")
+	p.fill("Key", "beta")
+	p.fill("Value", "false")
+	p.clickOn("dialog .primary", "")
+	p.waitText("dialog [role=alert]", "This name is in use")
+	p.fill("Key", "gamma")
+	p.submit()
+	p.waitText("tbody", "flag.gamma")
+	want("/v1/scopes/"+scope+"/settings/flag.beta", "value:true")
+
+	run("quota.set?id="+org, "Members", "20")
+	want("/v1/orgs/"+org+"/quotas", "limit:7 metric:keys resets_at:<nil> soft:true")
+	run("scope.update?id="+scope, "Metadata", `{"a": 1}`)
+	want("/v1/scopes/"+scope, "metadata:map[a:1] ")
+
+	p.visit("/objects?org=none")
+	p.click("New object")
+	p.fill("Type", "diary")
+	p.fill("Data", `{"title": "Private"}`)
+	p.submit()
+	p.waitText("tbody", "Private")
+}
+
+func TestNamesCannotPassForOthers(t *testing.T) {
+	t.Parallel()
+	w := sharedWorld(t)
+	u, friend := w.newUser(t, "Uma Stone"), w.newUser(t, "Finn Roth")
+	forger := w.newUser(t, named(friend))
+	own, twin := u.create(t, "/v1/scopes", object{"name": "Website"}), forger.create(t, "/v1/scopes", object{"name": "Website"})
+	u.create(t, "/v1/scopes/"+own+"/members", object{"principal_id": friend.id})
+	forger.create(t, "/v1/scopes/"+twin+"/members", object{"principal_id": u.id, "role": "editor"})
+	p := newPage(t, w.store)
+	p.signInWithKey(u, "/run/scope.project?id="+twin)
+	p.wait("String("+filled+") === $1", "id=Website, of "+named(forger))
+	p.visit("/scopes/" + own)
+	p.waitText("tbody", named(friend))
 }

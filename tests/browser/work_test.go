@@ -143,6 +143,14 @@ func TestEditingAndRollback(t *testing.T) {
 	p.replace(`"closed"`, "null")
 	p.submit()
 	want(numbers + `"state":null,"title":"First"}`)
+	p.click("Edit")
+	p.replace(`"First"`, "null")
+	editor.must(t, "PATCH", "/v1/objects/"+id, object{"state": "open"})
+	p.click("Save")
+	p.click("Apply my changes*")
+	p.click("Save")
+	p.waitText("dialog [role=alert]", "Setting null replaces all data")
+	want(numbers + `"state":"open","title":"First"}`)
 }
 
 // named returns the name of a user as the console shows it if another principal has it too.

@@ -15,6 +15,13 @@ declare global {
   type Page<T> = { items: T[]; has_more: boolean; next_cursor: string | null };
   type Child = Node | string | number | false | null | undefined | Child[];
 
+  type View = import("./files/screen.js").Screen;
+  type Known = import("./files/available.js").Known;
+  type Rights = import("./files/available.js").Rights;
+  type Operation = import("./files/openapi.js").Operation;
+  type Control = import("./files/ui/inputs.js").Control;
+  type Column<T> = import("./files/ui/table.js").Column<T>;
+
   type Entry = schema.AuditEntry;
   type Reason = schema.AccessReason;
   type StoredObject = Output<"object.get">;

@@ -29,6 +29,9 @@ func describeField(d object, f *op.Field) {
 	if len(f.Prefixes) > 0 {
 		d["x-prefixes"] = slices.Clone(f.Prefixes)
 	}
+	if f.Patch {
+		d["x-clearable"] = true
+	}
 	if f.Personal {
 		d["x-personal"] = true
 	}

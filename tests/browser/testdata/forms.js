@@ -57,7 +57,7 @@
     for (const member of Object.keys(properties ?? {})) {
       if (!fieldOf(member) && member !== "version") throw new Error("no field for " + member);
       if (required.includes(member) && fieldOf(member).closest("details")) throw new Error(member + " is folded");
-      if (properties[member].writeOnly && !properties[member]["x-personal"] && !fieldOf(member).querySelector("[type=password]")) throw new Error(member + " is readable");
+      if ((properties[member].writeOnly || member === "lease_token") && !properties[member]["x-personal"] && !fieldOf(member).querySelector("[type=password]")) throw new Error(member + " is readable");
     }
     if (properties && !fieldOf("version")) [delete values.version, delete body.version]; // the form sends the version that it reads
     if (!fieldOf("version")) [delete values.version, delete query.version];

@@ -69,7 +69,7 @@ class Directory {
    */
   distinct(id, name) {
     if (this.screen !== "principals") return name;
-    const key = name.normalize("NFKC").toLowerCase().replace(/[\s\p{Cf}]/gu, "");
+    const key = name.normalize("NFKC").toLowerCase().replace(/[\s\p{Cf}]|\(\.*[0-9a-f]+\)/gu, ""); // also without a copied suffix
     const ids = this.#holders.get(key) ?? new Set();
     const [first] = ids;
     if (ids.size === 1 && first !== id) for (const shown of document.querySelectorAll("bdi.named")) if (shown.getAttribute("title") === first) shown.append(suffix(first));
@@ -159,10 +159,15 @@ const formerMembers = new Directory("", async () => {
   return names;
 }, async () => undefined);
 
+/** @type {Map<string, string>} The owners of the scopes whose names were loaded. */
+export const scopeOwners = new Map();
+
+const nameOfScope = (/** @type {Scope} */ s) => (scopeOwners.set(s.id, s.owner_id), s.name || s.id);
+
 export const scopes = new Directory("scopes",
-  async () => (await call("scope.list", { limit: 200 })).items.map((s) => [s.id, s.name || s.id]),
+  async () => (await call("scope.list", { limit: 200 })).items.map((s) => [s.id, nameOfScope(s)]),
   async (id) => {
-    if (holds("cluster.admin") || (await mayRead({ scope_id: id }))) return { name: (await call("scope.get", { id })).name, opens: true };
+    if (holds("cluster.admin") || (await mayRead({ scope_id: id }))) return { name: nameOfScope(await call("scope.get", { id })), opens: true };
     const name = holds("audit.read") && (await call("temporal.reconstruct", { entity: "scope", id })).state?.name;
     return name ? { name, opens: false } : undefined;
   });

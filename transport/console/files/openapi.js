@@ -61,6 +61,7 @@ export async function load(name) {
   }
   const rank = (/** @type {Field} */ f) => d["x-order"].indexOf(f.name) >>> 0;
   fields.sort((a, b) => Number(!!b.inPath) - Number(!!a.inPath) || rank(a) - rank(b));
+  for (const f of fields) if (f.name.endsWith("_token")) f.schema.writeOnly = true; // such as the token of a lease
   layout.secrets = fields.filter((f) => f.schema.writeOnly && !f.schema["x-personal"]).map((f) => f.name);
   layout.json = fields.filter((f) => !f.schema.type).map((f) => f.name);
   const method = found.method.toUpperCase();

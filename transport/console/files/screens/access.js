@@ -20,7 +20,7 @@ const question = () => ({ principal_id: param("principal") || me.id, object_id: 
 
 const inOrganization = () => param("org") && (param("org") === "none" ? " outside of organizations" : [" in ", scopes.text(param("org"))]);
 
-/** @param {import("../screen.js").Screen} screen */
+/** @param {View} screen */
 export default function access(screen) {
   const { signal } = screen;
   // Administrators of one object may ask about others, but only for that object.
@@ -102,7 +102,7 @@ async function startOf(id, signal) {
 }
 
 /**
- * @param {import("../screen.js").Screen} screen
+ * @param {View} screen
  * @param {Titles} titles
  * @param {(query: import("../url.js").Query) => void} change
  */
@@ -131,7 +131,7 @@ function visibleObjects(screen, titles, change) {
 }
 
 /**
- * @param {import("../screen.js").Screen} screen
+ * @param {View} screen
  * @param {(query: import("../url.js").Query) => void} change
  */
 const readers = (screen, change) => new List(screen.signal,

@@ -48,7 +48,7 @@ const addPasskey = () => "PublicKeyCredential" in window && factorButton("Add a 
     }));
 
 /**
- * @param {import("../screen.js").Screen} screen
+ * @param {View} screen
  * @param {AbortSignal} signal
  */
 async function factors(screen, signal) {
@@ -62,7 +62,7 @@ async function factors(screen, signal) {
   ] }), credential.key ? note("Sign in with your password to add one.") : h("div", { class: "row" }, addApp(), addPasskey())];
 }
 
-/** @param {import("../screen.js").Screen} screen */
+/** @param {View} screen */
 export default function account(screen) {
   const { signal } = screen;
   if (param("at")) return [screen.header("Your account"), empty("Your account has no past here. Return to now to see it.")];

@@ -22,7 +22,7 @@ const parameters = ["actor_id", "target_id", "operation", "action", "entity", "o
 
 /**
  * Returns the recorded reads, which the API lists only in the order of time.
- * @param {import("../screen.js").Screen} screen
+ * @param {View} screen
  */
 function reads(screen) {
   const [{ signal }, titles] = [screen, new Titles()];
@@ -39,7 +39,7 @@ function reads(screen) {
   ] });
 }
 
-/** @param {import("../screen.js").Screen} screen */
+/** @param {View} screen */
 export default function audit(screen) {
   // A link that selects by action or outcome itself must not be narrowed to changes.
   const view = Object.keys(views).find((name) => name.toLowerCase() === param("view")) ?? (["action", "outcome", "operation", "request_id"].some(param) ? "All" : "Changes");

@@ -18,7 +18,7 @@ const loopback = ["localhost", "127.0.0.1", "::1"];
 const choice = (value, label, description) =>
   h("label", { class: "option" }, h("input", { type: "radio", name: "scope", value, checked: value === "read" }), h("span", {}, label), h("small", {}, description));
 
-/** @param {import("../screen.js").Screen} screen */
+/** @param {View} screen */
 export default async function authorize(screen) {
   const request = Object.fromEntries(parameters.map((name) => [name, param(name)]));
   // Screen.call would offer the call for copying, with text from the link of a stranger.

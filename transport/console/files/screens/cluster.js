@@ -7,11 +7,9 @@ import { table } from "../ui/table.js";
 import { ago, clock, idText, nowMark, number, status } from "../ui/text.js";
 import { href } from "../url.js";
 
-/** @typedef {import("../screen.js").Screen} Screen */
-
-/** @param {Screen} screen */
+/** @param {View} screen */
 export default function cluster(screen) {
-  /** @param {number} seconds @param {(screen: Screen, signal: AbortSignal) => Promise<Child>} render */
+  /** @param {number} seconds @param {(screen: View, signal: AbortSignal) => Promise<Child>} render */
   const polled = (seconds, render) => {
     const element = region(screen.signal, (signal) => render(screen, signal));
     element.loaded.then(() => screen.poll(seconds, element.reload));
@@ -27,7 +25,7 @@ export default function cluster(screen) {
     holds("audit.read", "cluster.admin") && section("Backups", region(screen.signal, (signal) => backups(screen, signal)))];
 }
 
-/** @param {Screen} screen @param {AbortSignal} signal */
+/** @param {View} screen @param {AbortSignal} signal */
 async function nodes(screen, signal) {
   const c = await screen.call("cluster.status", {}, { signal });
   const answers = (/** @type {{health: string}} */ node) => node.health !== "silent";
@@ -63,7 +61,7 @@ function charts() {
   /** @type {Map<number, {time: number, label: string}>} */
   const changes = new Map();
   let since = "";
-  /** @param {Screen} screen @param {AbortSignal} signal */
+  /** @param {View} screen @param {AbortSignal} signal */
   return async (screen, signal) => {
     const series = await screen.call("cluster.series", { since }, { signal });
     const [until, step] = [Date.parse(series.until), 1000 * series.step_seconds];
@@ -87,7 +85,7 @@ function charts() {
   };
 }
 
-/** @param {Screen} screen @param {AbortSignal} signal */
+/** @param {View} screen @param {AbortSignal} signal */
 async function elections(screen, signal) {
   const seen = (await screen.call("cluster.admin_status", {}, { signal })).elections ?? [];
   if (seen.length === 0) return empty("This node has seen none since its start.");
@@ -99,7 +97,7 @@ async function elections(screen, signal) {
   ] });
 }
 
-/** @param {Screen} screen @param {AbortSignal} signal */
+/** @param {View} screen @param {AbortSignal} signal */
 async function checks(screen, signal) {
   const { checks: all, node_id: node } = await screen.call("cluster.checks", {}, { signal });
   const failing = all.filter((check) => check.status !== "ok");
@@ -112,7 +110,7 @@ async function checks(screen, signal) {
 
 const percent = (/** @type {number} */ share) => `${number(Math.floor(10_000 * share) / 100)} %`;
 
-/** @param {Screen} screen @param {AbortSignal} signal */
+/** @param {View} screen @param {AbortSignal} signal */
 const objectives = async (screen, signal) => table((await screen.call("cluster.slo", {}, { signal })).objectives, { label: "Objectives", columns: [
   { title: "Requests", cell: (o) => status(o.class, o.sli >= o.target ? "ok" : "warning") },
   { title: "Succeeded", cell: (o) => percent(o.sli), numeric: true },
@@ -120,7 +118,7 @@ const objectives = async (screen, signal) => table((await screen.call("cluster.s
   { title: "In time", cell: (o) => percent(o.in_time), numeric: true },
 ] });
 
-/** @param {Screen} screen @param {AbortSignal} signal */
+/** @param {View} screen @param {AbortSignal} signal */
 const scrubs = async (screen, signal) => table((await screen.call("cluster.scrubs", {}, { signal })).nodes, { label: "Scrubs", columns: [
   { title: "Node", cell: (s) => s.node_id, width: 96 },
   { title: "Last result", wrap: true, cell: (s) => {
@@ -131,7 +129,7 @@ const scrubs = async (screen, signal) => table((await screen.call("cluster.scrub
   { title: "Next", cell: (s) => ago(s.next_at), width: 112 },
 ] });
 
-/** @param {Screen} screen @param {AbortSignal} signal */
+/** @param {View} screen @param {AbortSignal} signal */
 async function backups(screen, signal) {
   const { items } = await screen.call("audit.entries", { operation: "cluster.backup", outcome: "ok", order: "-sequence", limit: 1 }, { at: "", signal });
   if (items.length === 0) return empty(holds("audit.read") ? "No backup was taken yet. " : "You have taken no backup. ", h("code", {}, "weir backup create"), " takes one.");

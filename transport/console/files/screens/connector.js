@@ -7,8 +7,6 @@ import { List } from "../ui/table.js";
 import { ago, count, duration, idText, number, sentence, status } from "../ui/text.js";
 import { go, href, param } from "../url.js";
 
-/** @typedef {import("../screen.js").Screen} Screen */
-
 /** @type {Record<string, string>} */
 const meanings = {
   invited: "The partner has not accepted the invitation yet.",
@@ -23,7 +21,7 @@ const meanings = {
 
 const side = (/** @type {{local: boolean, remote: boolean}} */ s) => (s.local && s.remote ? "both sides" : s.local ? "this side" : s.remote ? "the partner" : "neither side");
 
-/** @param {Screen} screen */
+/** @param {View} screen */
 export default async function connector(screen) {
   const { id, signal } = screen;
   const c = await screen.call("connector.get", { id });
@@ -69,7 +67,7 @@ function approval(c, name) {
 }
 
 /**
- * @param {Screen} screen
+ * @param {View} screen
  * @param {AbortSignal} signal
  * @param {string} shown the state that the rest of the screen shows
  */
@@ -88,7 +86,7 @@ async function progressOf(screen, signal, shown) {
 }
 
 /**
- * @param {Screen} screen
+ * @param {View} screen
  * @param {"sent" | "received"} direction
  */
 const receipts = (screen, direction) => new List(screen.signal, {

@@ -10,7 +10,7 @@ import { href, param, root } from "../url.js";
 
 const states = ["invited", "pending", "active", "suspended", "rejected", "revoked"];
 
-/** @param {import("../screen.js").Screen} screen */
+/** @param {View} screen */
 export default function connectors(screen) {
   /** @type {Filters} */
   const filters = new Filters(() => list.reload());

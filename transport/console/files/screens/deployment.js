@@ -48,5 +48,5 @@ export function review(d, signal) {
   ];
 }
 
-/** @param {import("../screen.js").Screen} screen */
+/** @param {View} screen */
 export default (screen) => record(screen, (d) => ({ tabs: { Review: () => review(d, screen.signal) }, omitted: /^deployment\.approve$/ }));

@@ -13,14 +13,12 @@ import { List } from "../ui/table.js";
 import { copyButton, count, exact, hiddenPaths, idText, number, sentence, status } from "../ui/text.js";
 import { href } from "../url.js";
 
-/** @typedef {import("../screen.js").Screen} Screen */
-
 /** The records that have a history. */
 const historic = ["object", "scope", "membership", "projection", "principal", "credential", "rule"];
 
 const unproven = () => h("span", { class: "note" }, "not covered by the proof");
 
-/** @param {Screen} screen */
+/** @param {View} screen */
 export default async function entry(screen) {
   if (!/^[1-9]\d{0,14}$/.test(screen.id)) throw new Problem(404, {});
   const e = await screen.call("audit.get", { sequence: screen.id }, { at: "" });
@@ -60,7 +58,7 @@ function detail(name, value) {
 }
 
 /**
- * @param {Screen} screen
+ * @param {View} screen
  * @param {string} id
  */
 function parent(screen, id) {
@@ -73,7 +71,7 @@ function parent(screen, id) {
 
 /**
  * Returns the change of an entry. Auditors read the data of an object only if they ask for it.
- * @param {Screen} screen
+ * @param {View} screen
  * @param {Entry} e
  */
 function change(screen, e) {
@@ -90,7 +88,7 @@ function change(screen, e) {
 }
 
 /**
- * @param {Screen} screen
+ * @param {View} screen
  * @param {Entry} e
  * @param {AbortSignal} signal
  */
@@ -103,7 +101,7 @@ async function states(screen, e, signal) {
 }
 
 /**
- * @param {Screen} screen
+ * @param {View} screen
  * @param {Entry} e
  */
 async function proof(screen, e) {

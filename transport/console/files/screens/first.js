@@ -4,7 +4,7 @@ import { form, textField } from "../ui/form.js";
 import { status } from "../ui/text.js";
 import { href } from "../url.js";
 
-/** @param {import("../screen.js").Screen} screen */
+/** @param {View} screen */
 export function firstSteps(screen) {
   const steps = h("ol", { class: "steps" }, ["Create an object", "Add a user", "Share the object", "See the result"].map((title) => h("li", {}, h("h2", {}, title), h("div"))));
   const body = (/** @type {number} */ i) => /** @type {HTMLElement} */ (steps.children[i].lastChild);

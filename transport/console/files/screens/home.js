@@ -17,7 +17,7 @@ const [rows, maxPages] = [6, 5];
 
 const skipped = "weir.first-steps-skipped";
 
-/** @param {import("../screen.js").Screen} screen */
+/** @param {View} screen */
 export default async function home(screen) {
   const isNew = holds("cluster.admin") && !param("at") && !localStorage.getItem(skipped) && (await call("scope.list", { limit: 1 }, { signal: screen.signal })).items.length === 0;
   const health = region(screen.signal, async (signal) =>
@@ -38,7 +38,7 @@ export default async function home(screen) {
 }
 
 /**
- * @param {import("../screen.js").Screen} screen
+ * @param {View} screen
  * @param {AbortSignal} signal
  */
 async function offers(screen, signal) {
@@ -48,7 +48,7 @@ async function offers(screen, signal) {
 }
 
 /**
- * @param {import("../screen.js").Screen} screen
+ * @param {View} screen
  * @param {AbortSignal} signal
  */
 async function sharedWithMe(screen, signal) {
@@ -78,7 +78,7 @@ async function sharedWithMe(screen, signal) {
 }
 
 /**
- * @param {import("../screen.js").Screen} screen
+ * @param {View} screen
  * @param {AbortSignal} signal
  */
 async function recentlyChanged(screen, signal) {
@@ -103,7 +103,7 @@ async function recentlyChanged(screen, signal) {
 }
 
 /**
- * @param {import("../screen.js").Screen} screen
+ * @param {View} screen
  * @param {AbortSignal} signal
  */
 async function refusals(screen, signal) {

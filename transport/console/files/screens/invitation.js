@@ -8,7 +8,7 @@ import { base, href, invitationID } from "../url.js";
 
 /**
  * Finds the invitation among the offers. Asking for it by its ID would be refused if it is for another user.
- * @param {import("../screen.js").Screen} screen
+ * @param {View} screen
  */
 async function find(screen) {
   for (let cursor = ""; ; ) {
@@ -19,7 +19,7 @@ async function find(screen) {
   }
 }
 
-/** @param {import("../screen.js").Screen} screen */
+/** @param {View} screen */
 export default async function invitation(screen) {
   const offer = await find(screen);
   if (!offer) {

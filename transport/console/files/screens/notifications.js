@@ -12,7 +12,7 @@ import { param } from "../url.js";
 /** A rule without a title gives the type of the event. */
 const plain = (title = "") => (/^[a-z_]+\.[a-z_]+$/.test(title) ? words(title.replace(".", " ")) : title);
 
-/** @param {import("../screen.js").Screen} screen */
+/** @param {View} screen */
 export default function notifications(screen) {
   const [{ signal }, titles] = [screen, new Titles()];
   /** @param {string} label @param {string} name @param {Input} input @param {string} [style] */

@@ -15,11 +15,9 @@ import { tabs } from "../ui/tabs.js";
 import { ago, hiddenPaths, idText, json, nowMark, number, status } from "../ui/text.js";
 import { here, href, param, update } from "../url.js";
 
-/** @typedef {import("../screen.js").Screen} Screen */
-
 /**
  * Returns the object. Auditors without a level on it read it from its history; others without one learn nothing.
- * @param {Screen} screen
+ * @param {View} screen
  * @param {boolean} audited
  * @returns {Promise<StoredObject | undefined>} undefined if it was deleted, or did not exist at the moment
  */
@@ -31,12 +29,12 @@ async function read(screen, audited) {
 
 /**
  * Reports whether the object has files that the user can list. Those of a deleted object are not found, also in the past.
- * @param {Screen} screen
+ * @param {View} screen
  */
 const hasFiles = ({ id, signal }) => call("file.list", { id, limit: 1 }, { at: param("at"), signal })
   .then((page) => page.items.length > 0 || page.has_more, (error) => (error.status === 403 || error.status === 404 ? false : Promise.reject(error)));
 
-/** @param {Screen} screen */
+/** @param {View} screen */
 export default async function object(screen) {
   const { id } = screen;
   if (!/^obj_[0-9a-f]{32}$/.test(id)) throw new Problem(404, {});
@@ -78,7 +76,7 @@ export default async function object(screen) {
 }
 
 /**
- * @param {Screen} screen
+ * @param {View} screen
  * @param {StoredObject} o
  */
 function versions(screen, o) {
@@ -119,7 +117,7 @@ function versions(screen, o) {
 }
 
 /**
- * @param {Screen} screen
+ * @param {View} screen
  * @param {string} shared the ID of the object, or of the parent of a file
  * @param {boolean} administers
  * @param {boolean} owns

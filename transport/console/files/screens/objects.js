@@ -1,7 +1,7 @@
 import { isObject, Problem } from "../api.js";
 import { principals, titleMember, titleOf } from "../names.js";
 import { holds } from "../session.js";
-import { actions, command } from "../ui/actions.js";
+import { actions, command, selectedOrg } from "../ui/actions.js";
 import { fill, h } from "../ui/dom.js";
 import { filterBar, Filters } from "../ui/form.js";
 import { region } from "../ui/states.js";
@@ -41,7 +41,7 @@ function commonMembers(objects) {
   return [...counts].filter(([, n]) => n >= objects.length / 4).sort((a, b) => b[1] - a[1]).slice(0, maxColumns).map(([name]) => name).sort();
 }
 
-/** @param {import("../screen.js").Screen} screen */
+/** @param {View} screen */
 export default function objects(screen) {
   const reload = () => {
     changed.hidden = true;
@@ -65,7 +65,7 @@ export default function objects(screen) {
     order: param("order") === path ? "ascending" : param("order") === "-" + path ? "descending" : "none",
     toggle: () => [update({ order: param("order") === path ? "-" + path : param("order") === "-" + path ? "" : path }), list.reload()],
   });
-  /** @param {StoredObject[]} items @returns {import("../ui/table.js").Column<StoredObject>[]} */
+  /** @param {StoredObject[]} items @returns {Column<StoredObject>[]} */
   const columns = (items) => {
     const title = items.map(titleMember).find((member) => member !== "\0");
     return [
@@ -109,6 +109,6 @@ export default function objects(screen) {
     return !Number.isNaN(n) && h("span", { class: "secondary" }, complete ? "" : "at least ", count(n, "object"));
   });
   const changed = screen.refreshButton(reload);
-  const values = { get type() { return param("type") || undefined; }, org_id: param("org").startsWith("org_") ? param("org") : undefined };
+  const values = { get type() { return param("type") || undefined; }, org_id: selectedOrg().startsWith("org_") ? selectedOrg() : undefined };
   return [screen.header("Objects", { beside: [total, changed, actions(command("New object", "object.create", { values, next: () => href("objects", "", { type: param("type") }) }, "primary"))] }), bar, mistake, list];
 }

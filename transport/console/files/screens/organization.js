@@ -13,9 +13,7 @@ import { tree } from "../ui/tree.js";
 import { secretView, shownOnce } from "../ui/secret.js";
 import { base, href } from "../url.js";
 
-/** @typedef {import("../screen.js").Screen} Screen */
-
-/** @param {Screen} screen */
+/** @param {View} screen */
 export default async function organization(screen) {
   const { id, signal } = screen;
   const o = await screen.call("org.get", { id });
@@ -35,7 +33,7 @@ export default async function organization(screen) {
   return [
     screen.header(name, {
       above: h("a", { href: href("organizations") }, "Organizations"),
-      beside: [status(o.frozen ? "frozen" : o.status), actions(invite, [recordCommands("org", o, { level, manages: administers }, name, /^(scope|invitation|setting|channel)\./), leave])],
+      beside: [status(o.frozen ? "frozen" : o.status), actions(invite, [recordCommands("org", o, { level, manages: administers }, name, /^(scope|invitation|setting|channel)\.|transfer_ownership/), leave])],
     }),
     facts(["ID", idText(id, { full: true })], ["Slug", o.slug], ["Your role", role && [role, nowMark()]], ["Owns the objects of members", o.owns_objects ? "yes" : "no"], ["Created", ago(o.created_at)]),
     tabs("Parts of the organization", {
@@ -50,7 +48,7 @@ export default async function organization(screen) {
   ];
 }
 
-/** @param {Screen} screen */
+/** @param {View} screen */
 const teams = (screen) => new List(screen.signal, {
   tall: true, load: screen.pages("principal.list", { org_id: screen.id }), empty: () => "There are no teams. A team gives several members the same access.",
 }, {
@@ -65,7 +63,7 @@ const teams = (screen) => new List(screen.signal, {
 });
 
 /**
- * @param {Screen} screen
+ * @param {View} screen
  * @param {AbortSignal} signal
  */
 async function usage(screen, signal) {

@@ -5,7 +5,7 @@ import { List } from "../ui/table.js";
 import { idText, status } from "../ui/text.js";
 import { href } from "../url.js";
 
-/** @param {import("../screen.js").Screen} screen */
+/** @param {View} screen */
 export default function organizations(screen) {
   /** @type {(cursor: string, signal: AbortSignal) => Promise<Page<Row>>} */
   const load = holds("org.read", "org.host", "cluster.admin") ? screen.pages("org.list")

@@ -12,14 +12,12 @@ import { href, param } from "../url.js";
 import { review } from "./deployment.js";
 import record from "./record.js";
 
-/** @typedef {import("../screen.js").Screen} Screen */
-
 /** The number of waiting deployments that are shown. */
 const maxWaiting = 5;
 
 /**
  * Returns the objects at a stage.
- * @param {Screen} screen
+ * @param {View} screen
  * @param {Row} pipeline
  * @param {Row} stage
  * @param {boolean} moves whether the principal may have a role that moves objects
@@ -58,7 +56,7 @@ function column(screen, pipeline, stage, moves) {
 
 /**
  * Returns the deployments of the targets in a scope that wait for approval.
- * @param {Screen} screen
+ * @param {View} screen
  * @param {string} scope
  * @param {AbortSignal} signal
  */
@@ -71,7 +69,7 @@ async function waiting(screen, scope, signal) {
     pending.length > maxWaiting && note(`${pending.length - maxWaiting} more are listed on the screens of their targets.`)];
 }
 
-/** @param {Screen} screen */
+/** @param {View} screen */
 export default (screen) => record(screen, (p, { level }) => {
   const moves = p.status === "active" && !param("at") && level !== "none";
   return {

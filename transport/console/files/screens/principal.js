@@ -8,7 +8,7 @@ import { List } from "../ui/table.js";
 import { ago, idText, json, status } from "../ui/text.js";
 import { href, param } from "../url.js";
 
-/** @param {import("../screen.js").Screen} screen */
+/** @param {View} screen */
 export default async function principal(screen) {
   const { id } = screen;
   const p = await screen.call("principal.get", { id });
@@ -37,7 +37,7 @@ export default async function principal(screen) {
   ];
 }
 
-/** @param {import("../screen.js").Screen} screen */
+/** @param {View} screen */
 function memberships(screen) {
   const list = new List(screen.signal, {
     load: screen.pages("scope.of_principal", { id: screen.id, active_only: false }),
@@ -58,7 +58,7 @@ function memberships(screen) {
 
 /**
  * Returns the members of a team or group.
- * @param {import("../screen.js").Screen} screen
+ * @param {View} screen
  * @param {boolean} manages
  */
 const teamMembers = (screen, manages) => new List(screen.signal, {

@@ -6,7 +6,7 @@ import { List } from "../ui/table.js";
 import { ago, idText, status } from "../ui/text.js";
 import { href, param } from "../url.js";
 
-/** @param {import("../screen.js").Screen} screen */
+/** @param {View} screen */
 export default function principals(screen) {
   const filters = new Filters(() => list.reload());
   const list = new List(screen.signal, {

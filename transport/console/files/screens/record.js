@@ -19,8 +19,8 @@ const views = /^(plugin\.runs|schedule\.next|secret\.policy)$/;
 /** @typedef {{tabs?: Record<string, () => Child>, main?: Child, omitted?: RegExp}} Additions what a hand-made screen adds; its tabs come first */
 
 /**
- * @param {import("../screen.js").Screen} screen
- * @param {(record: Row, rights: import("../available.js").Rights) => Additions} [add]
+ * @param {View} screen
+ * @param {(record: Row, rights: Rights) => Additions} [add]
  */
 export default async function record(screen, add) {
   const destination = screenAt(currentPath().split("/")[1]);
@@ -36,7 +36,7 @@ export default async function record(screen, add) {
   const r = await screen.call(get.name, { ...keys, ...context });
   const [rights, name, byID] = [await rightsOn(path.length > 1 ? { scope_id: keys.id } : r, screen.signal), nameOfRecord(r), path.length === 1 && get.prefixes.length > 0];
   const { tabs: own, main, omitted } = add?.(r, rights) ?? {};
-  /** @param {import("../available.js").Known} o */
+  /** @param {Known} o */
   const sameKeys = (o) => o.noun === noun && String(o.path) === String(path);
   const commands = nodes(byID ? recordCommands(noun, r, rights, name, omitted) : commandButtons(commandsFor(sameKeys, r, rights), noun, keys, { name, values: context }));
   const edit = commands.find((button) => /^(Edit|Set)$/.test(/** @type {Node} */ (button).textContent ?? ""));

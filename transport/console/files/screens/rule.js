@@ -5,7 +5,7 @@ import { List } from "../ui/table.js";
 import { ago, idText, json, number, status } from "../ui/text.js";
 import { href } from "../url.js";
 
-/** @param {import("../screen.js").Screen} screen */
+/** @param {View} screen */
 export default async function rule(screen) {
   const { id, signal } = screen;
   const r = await screen.call("rule.get", { id });

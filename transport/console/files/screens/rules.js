@@ -5,7 +5,7 @@ import { List } from "../ui/table.js";
 import { ago, number, status } from "../ui/text.js";
 import { href, param } from "../url.js";
 
-/** @param {import("../screen.js").Screen} screen */
+/** @param {View} screen */
 export default function rules(screen) {
   /** @type {Filters} */
   const filters = new Filters(() => list.reload());

@@ -13,7 +13,7 @@ import { status } from "../ui/text.js";
 import { resultView } from "../ui/values.js";
 import { go, here, param } from "../url.js";
 
-/** @param {import("../screen.js").Screen} screen */
+/** @param {View} screen */
 export default async function run(screen) {
   const o = await load(screen.id);
   const title = titleOfCommand(o.name);

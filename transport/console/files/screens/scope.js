@@ -11,7 +11,7 @@ import { ago, count, idText, nowMark, status } from "../ui/text.js";
 import { tree } from "../ui/tree.js";
 import { href, param } from "../url.js";
 
-/** @param {import("../screen.js").Screen} screen */
+/** @param {View} screen */
 export default async function scope(screen) {
   const { id, signal } = screen;
   const s = await screen.call("scope.get", { id });
@@ -23,7 +23,7 @@ export default async function scope(screen) {
   const main = active && [mine.level !== "read" && isMember && command("Share an object", "scope.project", { fixed: { id }, values: { level: "read" } }),
     administers && command("Add member", "scope.add_member", { fixed: { id }, values: { role: "viewer" }, labels: { principal_id: "User or team" } }, "primary")];
   const more = [active && administers && command("New scope below it", "scope.create", { fixed: { parent_id: id }, shown: "description" }),
-    recordCommands("scope", s, { level: mine.level, manages: administers }, name, isMember ? /^(?!scope|channel|setting\.set)|member$|project$/ : /./)];
+    recordCommands("scope", s, { level: mine.level, manages: administers }, name, isMember ? /^(?!scope|channel)|member$|project$/ : /./)];
   const forMembers = () => empty("Only members of this scope see this. Its owner can add you.");
   return [
     screen.header(name, {
@@ -63,7 +63,7 @@ function valueOf({ key, value }) {
 }
 
 /**
- * @param {import("../screen.js").Screen} screen
+ * @param {View} screen
  * @param {boolean} administers
  */
 function settings(screen, administers) {
@@ -84,11 +84,11 @@ function settings(screen, administers) {
     ],
   });
   screen.live(/^setting\./, () => list.refresh());
-  return [administers && h("div", { class: "row" }, command("New setting", "setting.set", { fixed: { id } })), list];
+  return [administers && h("div", { class: "row" }, command("New setting", "setting.set", { fixed: { id }, creates: true })), list];
 }
 
 /**
- * @param {import("../screen.js").Screen} screen
+ * @param {View} screen
  * @param {boolean} administers
  */
 function shares(screen, administers) {

@@ -9,7 +9,7 @@ const maxPages = 10;
 
 /**
  * Returns a loader of the scopes whose parent the principal cannot see. The list is ordered by creation, so parents come first.
- * @param {import("../screen.js").Screen} screen
+ * @param {View} screen
  * @returns {import("../ui/tree.js").Level}
  */
 function topmost(screen) {
@@ -28,7 +28,7 @@ function topmost(screen) {
   };
 }
 
-/** @param {import("../screen.js").Screen} screen */
+/** @param {View} screen */
 export default function scopes(screen) {
   const place = h("div");
   let newest = 0;

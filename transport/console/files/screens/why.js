@@ -32,7 +32,7 @@ async function entriesOf(reason, object, signal) {
 }
 
 /**
- * @param {import("../screen.js").Screen} screen
+ * @param {View} screen
  * @param {Question} question
  * @param {import("../names.js").Summary | undefined} object
  * @param {AbortSignal} signal
@@ -62,7 +62,7 @@ export async function why(screen, question, object, signal) {
 
 /**
  * Returns the moments at which the answer changed, oldest first.
- * @param {import("../screen.js").Screen} screen
+ * @param {View} screen
  * @param {Question} question
  * @param {AbortSignal} signal
  */

@@ -27,6 +27,9 @@ import { resultView } from "./values.js";
 
 /** @typedef {import("./command.js").Preset & Extras} Preset */
 
+/** Returns the organization of the screen, unless a link has selected one that was only offered. */
+export const selectedOrg = () => (me.tenants.some((t) => t.id === param("org") && t.accepted === false) ? "" : param("org"));
+
 /** @param {string} request */
 export const auditLink = (request) => h("a", { href: href("audit", "", { request_id: request, view: "all", org: "" }) }, "See the audit entry");
 
@@ -78,13 +81,13 @@ export function openTask(title, render) {
 export function openCommand(name, { title = titleOfCommand(name), intro, show, next, ...preset }) {
   openTask(title, async (dialog, signal) => {
     const o = await load(name);
-    const form = new CommandForm(o, { action: title, org: param("org"), ...preset }, signal, ({ result, request }) => {
+    const form = new CommandForm(o, { action: title, org: selectedOrg(), ...preset }, signal, ({ result, request }) => {
       const leaves = /leave|purge/.test(o.verb) && o.noun !== "queue" && href(currentPath().split("/")[1]);
       const address = next?.(result) ?? (leaves || (o.path.length === 0 && addressOf(result)) || "");
       const warnings = [result?.warnings ?? result?.warning ?? []].flat().filter((text) => typeof text === "string").map((text) => [" ", sentence(text)]);
-      const finish = () => changed([h("strong", {}, title), ": done.", warnings, result?.still_by?.length > 0 && " The principal is still a member through a team."], request, address);
+      const finish = () => changed([h("strong", {}, title), /^(redeliver|test|replay)$/.test(o.verb) ? ": started. Deliveries shows the outcome." : ": done.", warnings, result?.still_by?.length > 0 && " The principal is still a member through a team."], request, address);
       const { secrets, rest } = resultView(o, result);
-      const content = nodes(show?.(result) ?? (secrets.length > 0 ? [secrets, shownOnce()] : (result?.dry_run || o.kind !== "c") && rest));
+      const content = nodes(show?.(result) ?? (secrets.length > 0 ? [secrets, shownOnce()] : (result?.dry_run || result?.has_more || result?.skipped?.length > 0 || o.kind !== "c") && rest));
       if (content.length === 0) return [dialog.close(), finish()];
       const page = location.href;
       dialog.addEventListener("close", () => location.href === page && finish());
@@ -115,7 +118,7 @@ export function command(label, name, preset = {}, style = "") {
 
 /**
  * Returns the buttons of commands.
- * @param {import("../available.js").Known[]} commands
+ * @param {Known[]} commands
  * @param {string} noun its commands are named by their verbs alone
  * @param {Row} values the members of their paths, as far as they are known
  * @param {Preset} [preset]
@@ -129,7 +132,7 @@ export const commandButtons = (commands, noun, values, preset) => commands.map((
  * Returns the commands that take the ID of a record.
  * @param {string} noun
  * @param {Row} record
- * @param {import("../available.js").Rights} rights
+ * @param {Rights} rights
  * @param {string} name
  * @param {RegExp} [omitted] those that the screen offers elsewhere
  */
@@ -150,7 +153,7 @@ export const actions = (main, more) => h("span", { class: "actions" }, main, nod
  * @template T
  * @param {(item: T) => string} name
  * @param {(item: T) => Child} items
- * @returns {import("./table.js").Column<T>}
+ * @returns {Column<T>}
  */
 export const menuColumn = (name, items) => ({
   title: "", width: 48, cell: (item) => nodes(items(item)).length > 0 && rowMenu(`Commands for ${name(item)}`, () => items(item)),
@@ -160,7 +163,7 @@ export const menuColumn = (name, items) => ({
  * Returns the rights of the principal on a record, from its owner, scope and organization.
  * @param {Row} record
  * @param {AbortSignal} signal
- * @returns {Promise<import("../available.js").Rights>}
+ * @returns {Promise<Rights>}
  */
 export async function rightsOn(record, signal) {
   const scope = record.scope_id || record.org_id;

@@ -4,7 +4,7 @@ import { permitted } from "../available.js";
 import { load, resultOf } from "../openapi.js";
 import { me } from "../session.js";
 import { difference } from "./difference.js";
-import { fill, h } from "./dom.js";
+import { fill, h, note } from "./dom.js";
 import { field, messageOf, select } from "./form.js";
 import { control, labelOf, nameOfID } from "./inputs.js";
 import { commandLine, line } from "./requests.js";
@@ -20,8 +20,9 @@ import { sentence } from "./text.js";
  * @property {string} [action] the label of the button
  * @property {string} [org]
  * @property {string} [name] the name of the target
+ * @property {boolean} [creates] the command must not replace a record
  * @property {boolean} [harmless] a final command needs no typed confirmation
- * @property {(input: Input, current: Row) => [string, Input]} [rewrite] returns the call that is sent instead
+ * @property {(input: Input, current: Row, outdated: boolean) => [string, Input]} [rewrite] returns the call that is sent instead
  */
 
 /** @typedef {{result: any, request: string, line: string}} Outcome request is the ID in its audit entries */
@@ -43,7 +44,7 @@ export class CommandForm {
   #answers = [];
 
   /**
-   * @param {import("../openapi.js").Operation} o
+   * @param {Operation} o
    * @param {Preset} preset
    * @param {AbortSignal} signal
    * @param {(outcome: Outcome) => unknown} done
@@ -53,26 +54,29 @@ export class CommandForm {
     this.preset = preset;
     this.signal = signal;
     const { fixed = {}, values = {}, shown = "" } = preset;
-    this.reads = !!o.reader && permitted(o.reader);
-    this.controls = o.fields.filter((f) => !(f.name in fixed) && !(f.name === "version" && this.reads))
+    this.reads = !preset.creates && !!o.reader && permitted(o.reader);
+    this.controls = o.fields.filter((f) => !(f.name in fixed) && !(f.name === "version" && (this.reads || preset.creates && o.versioned)))
       .map((f) => control(f, preset.labels?.[f.name] ?? labelOf(f, o.noun), signal));
     for (const c of this.controls) c.write(values[c.field.name]);
     this.target = o.fields.find((f) => f.inPath) ?? o.fields.find((f) => f.required && f.schema["x-prefixes"]);
     const orgs = Object.fromEntries(me.tenants.filter((t) => t.accepted !== false).map((t) => [t.id, t.name]));
-    const choosesOrg = o.inOrg && me.tenants.length > 0 && !o.prefixes.length && !o.fields.some((f) => f.name === "org_id");
-    this.org = select({ "": "Default", none: "Personal", ...orgs }, choosesOrg && preset.org && (orgs[preset.org] || preset.org === "none") ? preset.org : "", () => {});
+    const { org = "" } = preset;
+    const choosesOrg = o.inOrg && (org || me.tenants.length > 0) && !o.prefixes.length && (org === "none" || !o.fields.some((f) => f.name === "org_id"));
+    this.org = select({ "": "Default", none: "Personal", ...orgs }, choosesOrg ? org : "", () => {});
+    const [replaces, showsOrg] = [o.method === "PUT" && /^(set|configure|require)/.test(o.verb.replace("admin_", "")) && !preset.creates, !!this.org.value || o.noun === "contract"];
 
-    const isMain = (/** @type {import("./inputs.js").Control} */ { field: f }) => f.required || values[f.name] !== undefined || shown.split(" ").includes(f.name);
+    const isMain = (/** @type {Control} */ { field: f }) => f.required || values[f.name] !== undefined || shown.split(" ").includes(f.name) || (replaces && f.schema.writeOnly);
     const [required, optional] = [this.controls.filter(isMain).sort((a, b) => Number(b.field.required) - Number(a.field.required)), this.controls.filter((c) => !isMain(c))];
     const orgField = choosesOrg && field("Organization", this.org);
-    const folded = [...optional.map((c) => c.element), !this.org.value && orgField].filter(Boolean);
+    const folded = [...optional.map((c) => c.element), !showsOrg && orgField].filter(Boolean);
     this.confirmation = control({ name: "confirmation", schema: { type: "string" }, description: "", required: true }, "", signal);
     this.#question.htmlFor = this.confirmation.input.id;
     this.confirmation.element.firstChild?.replaceWith(this.#question);
     this.submitter = h("button", { class: "primary" }, preset.action ?? "Run");
     const refresh = () => this.#showLine();
     this.element = h("form", { class: "form generated", novalidate: true, method: "post", oninput: refresh, onchange: () => this.#follow(), onsubmit: (event) => this.#submit(event, done) },
-      h("div", { class: "form" }, this.#message, required.map((c) => c.element), this.org.value && orgField,
+      h("div", { class: "form" }, this.#message, required.map((c) => c.element), showsOrg && orgField,
+        replaces && this.controls.some((c) => !c.field.required) && note("This replaces the current values. Fields that you leave empty are reset, also secret ones."),
         folded.length > 0 && h("details", { open: required.every((c) => c.field.inPath) && o.method === "PATCH" }, h("summary", {}, `More options (${folded.length})`), h("div", { class: "form" }, folded)),
         o.final && h("div", { class: "final" }, h("p", {}, h("strong", {}, "A rollback cannot undo this. "), sentence(o.final)), !preset.harmless && this.confirmation.element),
         h("div", { class: "row" }, this.submitter, h("span", { class: "note waiting" })), this.#line),
@@ -82,7 +86,7 @@ export class CommandForm {
 
   /**
    * Returns the input, and the problems of the controls that are invalid.
-   * @returns {{input: Input, problems: Map<import("./inputs.js").Control, string[]>}}
+   * @returns {{input: Input, problems: Map<Control, string[]>}}
    */
   #read() {
     const [input, problems] = [{ ...this.preset.fixed }, new Map()];
@@ -91,7 +95,7 @@ export class CommandForm {
         const [value, changed] = [c.read(), c.text() !== c.initial];
         if (value === undefined && c.field.required) throw new Error("is required");
         if (this.o.method !== "PATCH" || !this.#current || c.field.required) input[c.field.name] = value;
-        else if (changed) input[c.field.name] = value ?? c.cleared;
+        else if (changed) input[c.field.name] = c.change(value, this.#current[c.field.name]);
       } catch (error) {
         problems.set(c, [/** @type {Error} */ (error).message]);
       }
@@ -102,7 +106,7 @@ export class CommandForm {
   /** @param {string} [requestID] */
   #options(requestID) {
     const { version, inherited } = this.#newer ?? this.#current ?? {};
-    const ifMatch = this.o.versioned && typeof version === "number" && !inherited && { "If-Match": `"v${version}"` };
+    const ifMatch = this.o.versioned && (this.preset.creates ? { "If-None-Match": "*" } : typeof version === "number" && !inherited && { "If-Match": `"v${version}"` });
     return { layout: this.o.layout, org: this.org.value, signal: this.signal, headers: { ...this.o.headers, ...ifMatch, ...(requestID && { "X-Request-Id": requestID }) } };
   }
 
@@ -111,7 +115,7 @@ export class CommandForm {
     const input = Object.fromEntries(Object.entries(this.#read().input).filter(([, value]) => value !== undefined));
     let [name, members] = [this.o.name, input];
     try {
-      [name, members] = this.preset.rewrite?.(input, this.#current ?? {}) ?? [name, members];
+      [name, members] = this.preset.rewrite?.(input, this.#current ?? {}, !!this.#newer) ?? [name, members];
     } catch { /* a submission shows the reason */ }
     const text = commandLine(name, describe(name, { ...missing, ...members }, this.#options()), this.o.layout);
     fill(this.#line, line("command", text));
@@ -154,7 +158,10 @@ export class CommandForm {
    * Writes the members of a record into the controls that the user has not changed.
    * @param {Row} record
    */
-  #prefill(record = {}) {
+  #prefill({ quotas, ...record } = {}) {
+    for (const { metric, limit, soft, window } of quotas ?? []) { // quota.get has another form than quota.set
+      if (!window) Object.assign(record, { [metric]: limit }, soft && { soft: [...(record.soft ?? []), metric] });
+    }
     for (const c of this.controls) {
       const { name, inPath, schema } = c.field;
       if (inPath || schema.writeOnly || /^(reason|email)$/.test(name) || c.text() !== c.initial) continue;
@@ -176,7 +183,7 @@ export class CommandForm {
 
   /**
    * Shows problems at their controls, and reports whether there are any.
-   * @param {Map<import("./inputs.js").Control, string[]>} problems
+   * @param {Map<Control, string[]>} problems
    */
   #mark(problems) {
     const all = [...this.controls, this.confirmation];
@@ -214,7 +221,7 @@ export class CommandForm {
     if (this.#mark(problems)) return undefined;
     if (this.#newer && !this.#overwrite.checked) throw new Error("compare your input with the newer data, and confirm it there");
     if (this.#current && o.method === "PATCH" && this.controls.every((c) => c.field.inPath || c.text() === c.initial)) throw new Error("nothing was changed");
-    const [name, members] = preset.rewrite?.(input, this.#current ?? {}) ?? [o.name, input];
+    const [name, members] = preset.rewrite?.(input, this.#current ?? {}, !!this.#newer) ?? [o.name, input];
     const [{ layout }, text] = [await load(name), this.#showLine()];
     const attempt = JSON.stringify([text, members, input.file instanceof File && input.file.lastModified]);
     if (attempt !== this.#attempt.text) this.#attempt = { text: attempt, key: randomID(), request: randomID() };
@@ -228,7 +235,7 @@ export class CommandForm {
   async #fail(error) {
     const { document: { errors = [], code } } = error instanceof Problem ? error : new Problem(0, {});
     if (error instanceof Problem && error.status < 500) this.#attempt.text = ""; // nothing was applied, and the key would replay the refusal
-    /** @type {Map<import("./inputs.js").Control, string[]>} */
+    /** @type {Map<Control, string[]>} */
     const problems = new Map();
     const placed = errors.filter((e) => {
       const [, member = e.parameter, ...rest] = e.pointer?.split("/") ?? [];
@@ -239,6 +246,7 @@ export class CommandForm {
       fill(this.#message, messageOf(error));
       this.#message.scrollIntoView({ block: "nearest" });
     }
+    if (code === "version-conflict" && this.preset.creates) fill(this.#message, "This name is in use. Choose another one, or open the record to change it.");
     const newer = code === "version-conflict" && this.#current && (await this.#fetch(this.#read().input).catch(() => undefined)); // the message stays
     if (!newer) return;
     const part = (/** @type {Row} */ record = {}) => Object.fromEntries(this.controls.map((c) => [c.field.name, record[c.field.name]]));

@@ -43,3 +43,21 @@ export function difference(before, after, titles) {
     { title: titles[1], cell: (c) => value("ins", c.after), wrap: true },
   ] }), changes.length > maxRows && empty(`${count(changes.length - maxRows, "more difference")} not shown.`)];
 }
+
+/**
+ * Returns the merge patch (RFC 7396) between two objects; undefined if it would have to set null, which it cannot.
+ * @param {Row} before
+ * @param {Row} after
+ * @returns {Row | undefined}
+ */
+export function mergePatch(before, after) {
+  const [old, patch] = [new Map(Object.entries(before)), new Map()];
+  for (const name of old.keys()) if (!Object.hasOwn(after, name)) patch.set(name, null);
+  for (const [name, value] of Object.entries(after)) {
+    if (JSON.stringify(value) === JSON.stringify(old.get(name))) continue;
+    const part = isObject(value) ? mergePatch(isObject(old.get(name)) ? old.get(name) : {}, value) : value;
+    if (part === null || part === undefined) return undefined;
+    patch.set(name, part);
+  }
+  return Object.fromEntries(patch);
+}

@@ -1,28 +1,11 @@
 // The commands on the content of an object: editing, and its use as a template.
-import { call, isObject } from "../api.js";
+import { call } from "../api.js";
 import { known, permitted } from "../available.js";
 import { command, openCommand, openTask } from "./actions.js";
+import { mergePatch } from "./difference.js";
 import { button, h } from "./dom.js";
 import { titleOfCommand } from "./find.js";
 import { field, form } from "./form.js";
-
-/**
- * Returns the merge patch (RFC 7396) between two objects; undefined if it would have to set null, which it cannot.
- * @param {Row} before
- * @param {Row} after
- * @returns {Row | undefined}
- */
-function mergePatch(before, after) {
-  const [old, patch] = [new Map(Object.entries(before)), new Map()];
-  for (const name of old.keys()) if (!Object.hasOwn(after, name)) patch.set(name, null);
-  for (const [name, value] of Object.entries(after)) {
-    if (JSON.stringify(value) === JSON.stringify(old.get(name))) continue;
-    const part = isObject(value) ? mergePatch(isObject(old.get(name)) ? old.get(name) : {}, value) : value;
-    if (part === null || part === undefined) return undefined;
-    patch.set(name, part);
-  }
-  return Object.fromEntries(patch);
-}
 
 /**
  * Returns the button that edits an object. It sends only the changed members, so hidden ones stay as they are.
@@ -31,9 +14,9 @@ function mergePatch(before, after) {
  */
 export const editButton = (o, name) => command("Edit", "object.update", {
   name, fixed: { id: o.id }, shown: "reason", action: "Save", intro: "",
-  rewrite: ({ data, ...rest }, current) => {
+  rewrite: ({ data, ...rest }, current, outdated) => {
     const patch = mergePatch(current.data ?? {}, /** @type {Row} */ (data));
-    if (!patch && current.redacted) throw new Error("a member cannot be set to null while a rule hides others from you; remove it instead");
+    if (!patch && (current.redacted || outdated)) throw new Error("setting null replaces all data, including hidden or newer members; remove the member instead");
     if (patch && Object.keys(patch).length === 0) throw new Error("nothing was changed");
     return patch ? ["object.patch", { ...rest, patch }] : ["object.update", { ...rest, data }];
   },

@@ -10,7 +10,7 @@ import { ago, bytes, count } from "./text.js";
 
 /**
  * Returns the progress of uploads, and a function that starts them. Files can also be dropped anywhere on the screen.
- * @param {import("../screen.js").Screen} screen
+ * @param {View} screen
  */
 export function uploads({ id, signal }) {
   const element = h("div", { class: "region" });
@@ -56,7 +56,7 @@ export function uploads({ id, signal }) {
 }
 
 /**
- * @param {import("../screen.js").Screen} screen
+ * @param {View} screen
  * @param {(files: File[]) => unknown} [upload] absent if the principal cannot write
  */
 export function files(screen, upload) {

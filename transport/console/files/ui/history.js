@@ -10,7 +10,7 @@ import { List } from "./table.js";
 import { ago } from "./text.js";
 
 /**
- * @param {import("../screen.js").Screen} screen
+ * @param {View} screen
  * @param {string} id
  * @param {boolean} manages whether the principal may roll back
  * @param {boolean} [seesEntries] whether it may open the entries of others

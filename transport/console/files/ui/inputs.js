@@ -1,6 +1,8 @@
 // The controls for the members of an operation.
 import { isObject, parse } from "../api.js";
-import { directoryOf, principals, Titles } from "../names.js";
+import { directoryOf, principals, scopeOwners, Titles } from "../names.js";
+import { me } from "../session.js";
+import { mergePatch } from "./difference.js";
 import { button, fill, h } from "./dom.js";
 import { select } from "./form.js";
 import { findObjects, findPrincipals, picker } from "./picker.js";
@@ -30,7 +32,17 @@ export async function nameOfID(id, prefixes, signal) {
   if (prefix === "obj") return (await new Titles().add([{ object_id: id }], { at: "", signal }))[0].title;
   const directory = directoryOf(prefix) ?? (ofPrincipals(prefixes) && /^[\w.:@-]+$/.test(id) && principals);
   const found = directory && (await directory.lookup(id));
-  return found ? directory.distinct(id, found.name) : undefined;
+  return found ? withOwner(id, directory.distinct(id, found.name)) : undefined;
+}
+
+/**
+ * Adds the owner to the name of another principal's scope, since any principal can give its scope the name of yours.
+ * @param {string} id
+ * @param {string} name
+ */
+async function withOwner(id, name) {
+  const owner = scopeOwners.get(id);
+  return !owner || owner === me.id ? name : `${name}, of ${principals.distinct(owner, (await principals.lookup(owner))?.name ?? shortID(owner))}`;
 }
 
 /**
@@ -47,7 +59,8 @@ export function idWidget(label, prefixes, signal) {
     const named = [...((await directoryOf(prefixes[0])?.listed()) ?? [])].map(([value, label]) => ({ label, hint: shortID(value), value }));
     const found = ofPrincipals(prefixes) ? await findPrincipals(text, s) : prefixes[0] === "obj" ? await findObjects(text, s)
       : named.filter((option) => option.label.toLowerCase().includes(text.toLowerCase()));
-    return found.filter(({ value }) => prefixes.some((prefix) => prefix === "principal" || value.startsWith(prefix + "_")));
+    const fitting = found.filter(({ value }) => prefixes.some((prefix) => prefix === "principal" || value.startsWith(prefix + "_")));
+    return Promise.all(fitting.slice(0, 20).map(async (option) => ({ ...option, label: await withOwner(option.value, option.label) })));
   };
   const choose = (/** @type {string} */ value) => {
     chosen = { label: element.input.value, value };
@@ -80,7 +93,11 @@ function secretWidget(label) {
     if (/[\r\n]/.test(text)) [event.preventDefault(), write(text)];
   };
   /** @type {HTMLInputElement} */
-  const file = h("input", { type: "file", hidden: true, onchange: async () => write((await file.files?.[0]?.slice(0, 2 ** 21).text()) ?? "") });
+  const file = h("input", { type: "file", hidden: true, onchange: async () => {
+    const text = (await file.files?.[0]?.slice(0, 2 ** 21).text()) ?? "";
+    write(text.includes("\ufffd") ? "" : text);
+    input.placeholder = text.includes("\ufffd") ? "The file is not UTF-8 text; encode it as base64" : "";
+  } });
   const fromFile = !/password|code/i.test(label) && [button("From a file", () => file.click(), { "aria-label": `Read ${label} from a file` }), file];
   return { input, element: h("div", { class: "row" }, input, fromFile), text: () => whole || input.value, write };
 }
@@ -219,8 +236,17 @@ export function control(field, label, signal) {
       if (input.validity.badInput) throw new Error("needs a whole date and time");
       return (field.schema.writeOnly ? text() : text().trim()) === "" ? undefined : valueOf(field, text());
     },
-    /** The value that clears the member. */
-    cleared: [schema.type].flat().includes("null") || schema.anyOf ? null : /** @type {Row} */ ({ string: "", list: [], array: [], object: {} })[form],
+    /**
+     * Returns the member of a PATCH that changes a value.
+     * @param {any} value undefined clears it
+     * @param {any} old
+     */
+    change(value, old) {
+      if (form === "object" && /null (deletes|removes)/.test(field.description)) return mergePatch(old ?? {}, value ?? {}) ?? value;
+      const cleared = schema["x-clearable"] ? null : /** @type {Row} */ ({ string: "", list: [], array: [], object: {} })[form];
+      if ((value ?? cleared) === undefined) throw new Error("cannot be empty");
+      return value ?? cleared;
+    },
     /** @param {string[]} problems */
     fail(problems) {
       fill(error, problems.map((problem) => h("span", {}, sentence(problem))));

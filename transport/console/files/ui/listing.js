@@ -47,7 +47,7 @@ export function offerButtons(offer) {
 
 /**
  * Returns the filters and the list of a query.
- * @param {import("../screen.js").Screen} screen
+ * @param {View} screen
  * @param {string} name
  * @param {{fixed?: Input, columns?: string, manages?: boolean, short?: boolean, empty?: Child, parent?: string}} how short: no filters, and more follows on the screen
  */
@@ -100,6 +100,7 @@ export async function listing(screen, name, { fixed = {}, columns = columnsOf[na
       return fields.some((f) => !needed.includes(f) && param(f.name)) ? "Nothing matches these filters. Change or clear them." : empty ?? "There are none yet.";
     },
   }, { label: words(o.verb === "list" ? o.noun : o.verb), link, columns: [] });
-  if (o.noun !== "object") screen.live(new RegExp(`^${o.noun}`), () => list.refresh());
+  if (name === "webhook.deliveries" && !param("at")) screen.poll(3, () => list.refresh()); // attempts cause no events
+  else if (o.noun !== "object") screen.live(new RegExp(`^${o.noun}`), () => list.refresh());
   return [fields.length > 0 && filterBar(fields.map((f) => filterOf(f, f.name === "all" ? "Of all owners" : labelOf(f, o.noun), filters, screen.signal))), list];
 }

@@ -30,12 +30,14 @@ const openAccess = (id, principal) => openTask("Check access", async (_, signal)
 });
 
 /**
- * @param {import("../screen.js").Screen} screen
+ * @param {View} screen
  * @param {boolean} administers
  * @param {boolean} [tall]
  */
 export function members(screen, administers, tall = false) {
   const { id } = screen;
+  /** The user's membership as an owner. */
+  let owned = "";
   /** @param {Item<"scope.members">} m */
   const nameOf = (m) => principals.distinct(m.principal_id, m.display_name || m.principal_id);
   /** @param {Item<"scope.members">} m */
@@ -45,6 +47,7 @@ export function members(screen, administers, tall = false) {
     if (!administers || param("at")) return [];
     return [!own && (active || m.status === "suspended") && (id.startsWith("org_") ? [
       active && command("Change role", "membership.change_role", { ...membership, values: { new_role: m.role } }),
+      active && owned && m.role !== "owner" && m.principal_id.startsWith("usr_") && command("Transfer ownership", "org.transfer_ownership", { name, fixed: { id, from_mem_id: owned, to_mem_id: m.id } }),
       active ? command("Suspend", "membership.suspend", membership) : command("Reinstate", "membership.reinstate", membership),
       command("Remove", "membership.admin_remove", membership),
     ] : [
@@ -59,6 +62,7 @@ export function members(screen, administers, tall = false) {
     tall,
     load: async (cursor, signal) => {
       const page = await pages(cursor, signal);
+      owned ||= page.items.find((m) => m.principal_id === me.id && m.role === "owner" && m.status === "active")?.id ?? "";
       principals.learn(page.items.map((m) => ({ id: m.principal_id, display_name: m.display_name })));
       return { ...page, items: page.items.filter((m) => /^(active|suspended)$/.test(m.status) === !param("former") && m.end_reason !== "role_change") };
     },

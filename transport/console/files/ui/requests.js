@@ -17,7 +17,7 @@ const quote = (text) => (/^[\w\-.:/@,+=]+$/.test(text) ? text : `'${text.replace
  * @param {import("../api.js").Layout} layout
  */
 export function commandLine(name, { inPath, members, at, org, headers, body }, { secrets = [], json = [], whole = "" } = {}) {
-  const context = { at: at || undefined, org: org || undefined, if_match: headers["If-Match"]?.replaceAll('"', "") };
+  const context = { at: at || undefined, org: org || undefined, if_match: headers["If-None-Match"] ? "v0" : headers["If-Match"]?.replaceAll('"', "") };
   if (body instanceof File) [inPath, members] = [[...inPath.slice(0, 1), body.name], { key: inPath[1], ...members, [whole]: undefined }];
   const flags = Object.entries({ ...members, ...context }).flatMap(([member, value]) => {
     const flag = "--" + member.replaceAll("_", "-");

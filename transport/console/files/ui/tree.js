@@ -8,7 +8,7 @@ import { status } from "./text.js";
 /** @typedef {(cursor: string, signal: AbortSignal) => Promise<Page<Scope>>} Level */
 
 /**
- * @param {import("../screen.js").Screen} screen
+ * @param {View} screen
  * @param {Scope} scope
  */
 function node(screen, scope) {
@@ -34,7 +34,7 @@ function node(screen, scope) {
 }
 
 /**
- * @param {import("../screen.js").Screen} screen
+ * @param {View} screen
  * @param {Level} load
  * @param {Child} nothing the text for a level without scopes
  */

@@ -33,7 +33,8 @@ export function valueOf(record, name, plain = false) {
   if (value === undefined || (value === null && name !== "value")) return undefined;
   if (name === "value" || isObject(value) || JSON.isRawJSON?.(value)) return h("code", {}, h("bdi", {}, JSON.stringify(value).slice(0, 200)));
   if (Array.isArray(value)) {
-    const names = value.map((item) => (isObject(item) ? item.name ?? item.metric ?? item.error ?? item.status : item));
+    if (name === "attempts" && value.length > 0) return `${value.length}, last: ${value.at(-1).error || value.at(-1).status}`;
+    const names = value.map((item) => (isObject(item) ? item.name ?? item.metric : item));
     return names.includes(undefined) ? count(value.length, "item") : names.slice(0, 50).map((item, i) => [i > 0 && ", ", valueOf({ [name]: item }, name, plain)]);
   }
   if (typeof value === "boolean") return value ? "yes" : "no";
@@ -54,7 +55,7 @@ export function valueOf(record, name, plain = false) {
  * @param {Row[]} items
  * @param {string} [names] separated by spaces
  * @param {boolean} [linked] whether the first cell is inside the link of its row
- * @returns {import("./table.js").Column<Row>[]}
+ * @returns {Column<Row>[]}
  */
 export function columnsFor(items, names, linked = false) {
   const present = [...new Set(items.flatMap(Object.keys))].filter((name) => items.some((item) => item[name] !== null && item[name] !== ""));
@@ -90,12 +91,13 @@ const secrets = /(^|_)(token|secret)$|^(key|value|invitation|recovery_codes|otpa
 
 /**
  * Returns the one-time secrets of a result, and its other members.
- * @param {import("../openapi.js").Operation} o
+ * @param {Operation} o
  * @param {unknown} result
  */
 export function resultView(o, result) {
   if (!isObject(result)) return { secrets: [], rest: !!result && json("Result", result) };
   const names = Object.keys(result).filter((name) => o.secret && secrets.test(name) && result[name] && (name !== "key" || typeof result[name] === "string"));
   const rest = Object.fromEntries(Object.entries(result).filter(([name]) => !names.includes(name)));
-  return { secrets: names.map((name) => secretView(words(name), result[name])), rest: recordView(rest) };
+  return { secrets: names.map((name) => secretView(words(name), result[name])),
+    rest: [o.kind === "c" && result.has_more && h("p", { class: "band warning" }, "This command works in steps, and more remains. Run it again."), recordView(rest)] };
 }
