@@ -20,6 +20,8 @@ declare global {
   type Rights = import("./files/available.js").Rights;
   type Operation = import("./files/openapi.js").Operation;
   type Control = import("./files/ui/inputs.js").Control;
+  type Layout<T> = import("./files/ui/table.js").Layout<T>;
+  type Query = import("./files/url.js").Query;
   type Column<T> = import("./files/ui/table.js").Column<T>;
 
   type Entry = schema.AuditEntry;

@@ -63,7 +63,7 @@ export async function load(name) {
   fields.sort((a, b) => Number(!!b.inPath) - Number(!!a.inPath) || rank(a) - rank(b));
   for (const f of fields) if (f.name.endsWith("_token")) f.schema.writeOnly = true; // such as the token of a lease
   layout.secrets = fields.filter((f) => f.schema.writeOnly && !f.schema["x-personal"]).map((f) => f.name);
-  layout.json = fields.filter((f) => !f.schema.type).map((f) => f.name);
+  layout.json = fields.filter((f) => !f.schema.type || f.schema.items?.properties).map((f) => f.name);
   const method = found.method.toUpperCase();
   operations[name] = `${d["x-kind"]} ${method} ${path}`;
   const reader = /^P(UT|ATCH)$/.test(method) && type.endsWith("json") && item.get?.responses[200]?.content?.["application/json"] && known.get(item.get.operationId);

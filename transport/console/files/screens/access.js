@@ -2,7 +2,7 @@
 import { call } from "../api.js";
 import { principals, scopes, Titles } from "../names.js";
 import { me, reviewsAccess } from "../session.js";
-import { fill, h } from "../ui/dom.js";
+import { fill, h, sticky } from "../ui/dom.js";
 import { dayInput, field, filterBar, select } from "../ui/form.js";
 import { momentOn } from "../ui/moment.js";
 import { picker, principalField } from "../ui/picker.js";
@@ -16,6 +16,9 @@ import { changeList, loadChanges, why } from "./why.js";
 
 const actions = ["read", "write", "delete", "share", "rollback"];
 
+/** In a narrow window, the reasons follow the list. */
+const isWide = () => innerWidth >= 900;
+
 const question = () => ({ principal_id: param("principal") || me.id, object_id: param("object"), action: param("action") || "read" });
 
 const inOrganization = () => param("org") && (param("org") === "none" ? " outside of organizations" : [" in ", scopes.text(param("org"))]);
@@ -27,7 +30,7 @@ export default function access(screen) {
   const oneObject = !reviewsAccess() && question().principal_id !== me.id && param("object") !== "";
   const titles = new Titles();
 
-  /** @param {import("../url.js").Query} query */
+  /** @param {Query} query */
   const change = (query) => {
     update(query);
     if ("principal" in query || "at" in query) replace(list);
@@ -37,6 +40,7 @@ export default function access(screen) {
     }
     replace(explanation);
     showSelection();
+    if (!isWide() && !("at" in query)) explanation.scrollIntoView();
   };
   const setMoment = (/** @type {string} */ at) => change({ at });
 
@@ -88,7 +92,7 @@ export default function access(screen) {
           field("Action", select(Object.fromEntries(actions.map((a) => [a, a])), question().action, (action) => change({ action }))),
           field("Day (UTC)", day)),
         slider, subject, list),
-      h("aside", { "aria-label": "Why" }, h("h2", {}, "Why"), explanation, changes))];
+      sticky(h("aside", { "aria-label": "Why" }, h("h2", {}, "Why"), explanation, changes)))];
 }
 
 /**
@@ -104,12 +108,12 @@ async function startOf(id, signal) {
 /**
  * @param {View} screen
  * @param {Titles} titles
- * @param {(query: import("../url.js").Query) => void} change
+ * @param {(query: Query) => void} change
  */
 function visibleObjects(screen, titles, change) {
   const pages = screen.pages("access.visible", () => ({ principal_id: param("principal"), order: "-created_at" }));
   return new List(screen.signal, {
-    tall: true,
+    tall: isWide(),
     load: async (cursor, signal) => {
       const [at, self] = [param("at"), question().principal_id === me.id];
       const page = await pages(cursor, signal);
@@ -132,8 +136,8 @@ function visibleObjects(screen, titles, change) {
 
 /**
  * @param {View} screen
- * @param {(query: import("../url.js").Query) => void} change
+ * @param {(query: Query) => void} change
  */
 const readers = (screen, change) => new List(screen.signal,
-  { tall: true, load: screen.pages("access.who", { id: param("object") }), empty: () => "No principal can see the object at this moment." },
+  { tall: isWide(), load: screen.pages("access.who", { id: param("object") }), empty: () => "No principal can see the object at this moment." },
   { ...readerLayout(param("object")), select: (r) => change({ principal: r.principal_id }) });

@@ -89,7 +89,7 @@ function versions(screen, o) {
     const side = (/** @type {"old" | "new"} */ which) => Object.fromEntries(Object.entries(changed).map(([name, change]) => [name, change[which]]));
     return [hiddenPaths(redacted), difference({ ...removed, ...side("old") }, { ...added, ...side("new") }, [`Version ${from}`, `Version ${to}`])];
   });
-  const compare = (/** @type {import("../url.js").Query} */ query) => {
+  const compare = (/** @type {Query} */ query) => {
     update(query);
     [from.value, to.value] = [String(pair().from), String(pair().to)];
     list.mark(to.value);

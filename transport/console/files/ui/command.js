@@ -105,7 +105,7 @@ export class CommandForm {
 
   /** @param {string} [requestID] */
   #options(requestID) {
-    const { version, inherited } = this.#newer ?? this.#current ?? {};
+    const { version, inherited } = this.#newer ?? this.#current ?? this.preset.values ?? {};
     const ifMatch = this.o.versioned && (this.preset.creates ? { "If-None-Match": "*" } : typeof version === "number" && !inherited && { "If-Match": `"v${version}"` });
     return { layout: this.o.layout, org: this.org.value, signal: this.signal, headers: { ...this.o.headers, ...ifMatch, ...(requestID && { "X-Request-Id": requestID }) } };
   }

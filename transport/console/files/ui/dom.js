@@ -90,6 +90,15 @@ export function save(name, text) {
   setTimeout(URL.revokeObjectURL, 60_000, file);
 }
 
+/**
+ * Keeps an element in view without a scroll bar: if it is higher than the window, it scrolls with the page until its end is visible.
+ * @param {HTMLElement} element
+ */
+export function sticky(element) {
+  new ResizeObserver(() => element.style.setProperty("--height", `${element.offsetHeight}px`)).observe(element);
+  return element;
+}
+
 /** Screen readers read what is put into this element. */
 export const liveRegion = h("div", { class: "unseen", role: "status" });
 

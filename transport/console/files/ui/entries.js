@@ -75,7 +75,7 @@ export const entrySentence = (e, titles, signal) => h("span", { class: "deed", t
 /**
  * @param {string} label
  * @param {AbortSignal} signal
- * @returns {import("./table.js").Layout<Entry>}
+ * @returns {Layout<Entry>}
  */
 export function entryLayout(label, signal) {
   const [prover, titles] = [new Prover(signal), new Titles()];

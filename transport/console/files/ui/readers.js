@@ -5,7 +5,7 @@ import { reasonText } from "./reasons.js";
 /**
  * Returns the layout of the principals that can see an object. Each row opens its explanation.
  * @param {string} object
- * @returns {import("./table.js").Layout<Item<"access.who">>}
+ * @returns {Layout<Item<"access.who">>}
  */
 export const readerLayout = (object) => ({
   label: "Principals with access",

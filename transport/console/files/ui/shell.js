@@ -5,7 +5,7 @@ import { navigation } from "../nouns.js";
 import { me, signOut } from "../session.js";
 import { currentPath, go, here, href, param, root } from "../url.js";
 import { bands, showBand } from "./bands.js";
-import { button, fill, h, icon, liveRegion } from "./dom.js";
+import { button, fill, h, icon, liveRegion, sticky } from "./dom.js";
 import { openFind } from "./find.js";
 import { field, messageOf, select } from "./form.js";
 import { openKeys } from "./keys.js";
@@ -73,9 +73,7 @@ export function shell(main) {
   const moment = button("", openMoment, { class: "quiet opens-menu", title: "Show an earlier moment" });
   /** @type {HTMLButtonElement} */
   const toggle = button("Menu", () => [(toggle.ariaExpanded = String(toggle.ariaExpanded === "false")), scrollTo(0, 0)], { class: "toggle", "aria-controls": "screens" });
-  const [screens, name] = [h("div"), h("bdi")];
-  // The navigation has no scroll bar: if it is higher than the window, it scrolls with the page until its end is visible.
-  new ResizeObserver(() => screens.style.setProperty("--height", `${screens.offsetHeight}px`)).observe(screens);
+  const [screens, name] = [sticky(h("div")), h("bdi")];
   countUnread();
 
   addEventListener("weir-query", () => {

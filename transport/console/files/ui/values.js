@@ -38,7 +38,7 @@ export function valueOf(record, name, plain = false) {
     return names.includes(undefined) ? count(value.length, "item") : names.slice(0, 50).map((item, i) => [i > 0 && ", ", valueOf({ [name]: item }, name, plain)]);
   }
   if (typeof value === "boolean") return value ? "yes" : "no";
-  if (typeof value === "number") return name === "total" && /^[a-z]{3}$/i.test(record.currency) ? money(value, record.currency) : number(value);
+  if (typeof value === "number") return /^(total|amount)$/.test(name) && /^[a-z]{3}$/i.test(record.currency) ? money(value, record.currency) : number(value);
   if (/^(status|lifecycle|state|outcome)$/.test(name)) return status(value);
   if (/(^at|_at|_until|_since|not_before)$/.test(name) && Date.parse(value)) return ago(value);
   if (!value || !/(_ids?|_by|_to|_of|^by|^id)$/.test(name)) return value && h("bdi", {}, value);
@@ -82,7 +82,8 @@ export function recordView(record, omitted = /^$/) {
   return [
     h("div", { class: "record" }, facts(...names.filter((name) => !isLong(name)).map((name) => /** @type {[string, Child]} */ ([words(name), valueOf(record, name)])))),
     names.filter((name) => isLong(name) && Object.keys(record[name]).length > 0).map((name) => section(words(name), isFlat(record[name]) && !/^(value|payload|result|data)$/.test(name)
-      ? table(record[name].slice(0, 200), { label: words(name), columns: columnsFor(record[name]) }) : json(words(name), record[name]))),
+      ? table(record[name].slice(0, 200).map((/** @type {Row} */ item) => ({ currency: record.currency, ...item })),
+        { label: words(name), columns: columnsFor(record[name]) }) : json(words(name), record[name]))),
   ];
 }
 
