@@ -11,6 +11,7 @@ import (
 	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/events/webhook"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/outbox"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
@@ -154,6 +155,37 @@ func TestReportOfManyDeadDeliveriesFits(t *testing.T) {
 	}
 	all := must(w, w.Admin(), webhook.List.Call, webhook.ListInput{All: true})
 	w.equal(all.Items[0].DeadDeliveries, 1)
+}
+
+// A report that is too large would fail again after each restart of the task, and so stop the webhooks of all tenants.
+func TestReportsOfABurstOfFailuresFit(t *testing.T) {
+	t.Parallel()
+	w := worldOver(t, testkit.Bare(t, memdb.New()))
+	h := &hook{w: w, owner: w.alice, WithSecret: must(w, w.alice, webhook.Create.Call, webhook.CreateInput{URL: "https://app.example"})}
+	burst := func(first int, result string) {
+		q := &queue{id: h.ID}
+		for n := range webhook.MaxRetries {
+			e := events.Example
+			e.ID = urn.ID(fmt.Sprintf("evt_01890a5d0c1e7000a%015d", first+n))
+			d := &delivery{event: &e, phase: finished, outcome: webhook.Outcome{EventID: e.ID, Result: result, Attempt: &webhook.Attempt{StartedAt: 1, Status: 400}}}
+			if result == webhook.Delivered {
+				d.row = &outbox.Row{}
+			}
+			q.retries = append(q.retries, d)
+		}
+		for q.news = true; q.news; q.reporting = false {
+			q.stored, _ = h.progress()
+			q.health.LastSuccessAt = timeOf(w.Now())
+			w.System(webhook.Report.Operation, newReport([]*queue{q}).in)
+		}
+	}
+	burst(0, webhook.Failed)
+	w.equal(h.rows(), webhook.CrowdedRetries)
+	for i := range 5 { // until the oldest dead deliveries are removed in the same reports
+		burst((i+1)*webhook.MaxRetries, webhook.Failed)
+	}
+	burst(0, webhook.Delivered)
+	w.equal(h.rows(), 0)
 }
 
 func TestDeadNotificationCausesEvent(t *testing.T) {

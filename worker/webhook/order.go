@@ -143,7 +143,7 @@ func (q *queue) blocked() bool {
 
 // withholds reports whether the outcome of a delivery stays in memory, so that the position does not pass it.
 func (q *queue) withholds(d *delivery) bool {
-	return q.limitedUntil != 0 && d.phase == finished && !d.requested && (d.needsRow() || d.outcome.Result == webhook.Suppressed)
+	return q.limitedUntil != 0 && d.phase == finished && !d.requested && d.isStored()
 }
 
 func (d *delivery) needsRow() bool {

@@ -20,6 +20,10 @@ const (
 	itemSize  = 768
 	// eventSize is added for a part that can cause an audit entry, because the writes of a command are limited too.
 	eventSize = 3 * itemSize
+	// rowSize replaces itemSize for an outcome that adds or changes a stored delivery, which writes up to 21 keys.
+	rowSize = 3 * itemSize
+	// trimSize is added for the outcome that exceeds webhook.KeptUndelivered: removing the oldest tenth writes 3,000 keys.
+	trimSize = maxReport * 5 / 8
 	// maxSuccesses is the number of successful first attempts that the endpoints of a report share. For the others,
 	// only the position is stored.
 	maxSuccesses = 256
@@ -112,7 +116,7 @@ func newReport(queues []*queue) *report {
 	r := &report{in: webhook.ReportInput{Hops: map[string]uint64{}}}
 	for room := maxReport; room > 0 && len(r.queues) < len(queues); {
 		q := queues[len(r.queues)]
-		part, size := q.part(r, room/(len(queues)-len(r.queues)), max(maxSuccesses/len(queues), 1))
+		part, size := q.part(r, room/(len(queues)-len(r.queues)), room, max(maxSuccesses/len(queues), 1))
 		r.queues, r.in.Parts, room = append(r.queues, q), append(r.in.Parts, part), room-size
 	}
 	return r
@@ -122,10 +126,11 @@ func newReport(queues []*queue) *report {
 func (q *queue) reportable() bool { return q.news && !q.reporting }
 
 // part returns the news of a queue as far as there is room, with a limited number of successful first attempts.
-func (q *queue) part(r *report, room, successes int) (p webhook.Part, size int) {
+// left is the room of the whole report.
+func (q *queue) part(r *report, room, left, successes int) (p webhook.Part, size int) {
 	p = webhook.Part{ID: q.id, Reported: q.stored.Reported, Reset: q.stored.Reset, Health: q.health.Health, Disable: q.health.disable}
 	q.news, q.reporting = false, true
-	causesEvent := q.credentialChanged
+	causesEvent, stored := q.credentialChanged, q.stored.Undelivered
 	sampled := q.live.deliveries
 	if q.stored.Undelivered == 0 { // otherwise a replayed event can have a row to remove
 		sampled = slices.Concat(q.replay.deliveries, sampled)
@@ -142,9 +147,17 @@ func (q *queue) part(r *report, room, successes int) (p webhook.Part, size int) 
 			if q.withholds(d) {
 				continue
 			}
-			if d.phase == finished && size <= room {
+			adds := d.row == nil && !d.message && d.isStored()
+			trims := adds && stored == webhook.KeptUndelivered
+			if d.phase == finished && size <= room && (!trims || size+trimSize <= left) {
 				d.phase, causesEvent = reported, causesEvent || d.outcome.Result == webhook.Failed
 				size += r.addOutcome(&p, d)
+				if adds {
+					stored++
+				}
+				if trims {
+					size += trimSize
+				}
 			}
 			q.news = q.news || d.phase == finished
 		}
@@ -160,6 +173,9 @@ func (q *queue) part(r *report, room, successes int) (p webhook.Part, size int) 
 	return p, size + itemSize
 }
 
+// isStored reports whether the outcome of a delivery is kept as an undelivered event.
+func (d *delivery) isStored() bool { return d.needsRow() || d.outcome.Result == webhook.Suppressed }
+
 // addOutcome adds the outcome of a delivery to a part, or to the messages of the report. It returns its size.
 func (r *report) addOutcome(p *webhook.Part, d *delivery) int {
 	o, size := d.outcome, itemSize
@@ -168,6 +184,9 @@ func (r *report) addOutcome(p *webhook.Part, d *delivery) int {
 		r.in.Messages, size = append(r.in.Messages, m), 2*itemSize // the limit on the writes of a command comes first
 	} else {
 		p.Outcomes = append(p.Outcomes, o)
+		if d.row != nil || d.isStored() {
+			size = rowSize
+		}
 	}
 	if o.Result == webhook.Failed && d.hops > 0 {
 		r.in.Hops[string(d.event.ID)] = d.hops

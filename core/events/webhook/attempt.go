@@ -13,9 +13,10 @@ import (
 
 // Limits of the stored deliveries of one endpoint.
 const (
-	keptBatches     = 100
-	keptFor         = 7 * 24 * 3600 * second
-	keptUndelivered = 5000
+	keptBatches = 100
+	keptFor     = 7 * 24 * 3600 * second
+	// KeptUndelivered is the number of undelivered events of an endpoint above which the oldest tenth is removed.
+	KeptUndelivered = 5000
 )
 
 // Attempt is one request.
@@ -123,7 +124,7 @@ func (p *Progress) setDead(u *undeliveredEvent, dead bool) {
 // trim deletes the oldest dead and suppressed deliveries if there are too many. It makes room for a tenth, so that few
 // reports scan.
 func (p *Progress) trim(tx *op.Tx) {
-	if p.Undelivered <= keptUndelivered {
+	if p.Undelivered <= KeptUndelivered {
 		return
 	}
 	var old []*undeliveredEvent
@@ -131,7 +132,7 @@ func (p *Progress) trim(tx *op.Tx) {
 		if _, waits := u.waiting(tx); !waits {
 			old = append(old, u)
 		}
-		if p.Undelivered-len(old) <= keptUndelivered*9/10 {
+		if p.Undelivered-len(old) <= KeptUndelivered*9/10 {
 			break
 		}
 	}
