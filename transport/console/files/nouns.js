@@ -28,7 +28,7 @@ const table = {
       about: "A contract is a JSON Schema for the objects of a type. Select an organization in the navigation to see its contracts." },
     Settings: { icon: "M2 5h12M2 11h12M6 3v4M10 9v4", list: "setting.list", columns: "key value source_scope_id updated_at" },
     Flags: { icon: "M3 14V2h10l-2 3 2 3H3", list: "setting.list", input: { prefix: "flag." }, columns: "key value source_scope_id updated_at",
-      about: "A feature flag is a setting whose key begins with flag. and whose value is true, false or a rollout." },
+      about: "A feature flag is a setting that is true, false or a rollout." },
     Secrets: { icon: "M3 7h10v7H3zM5 7V5a3 3 0 016 0v2", list: "secret.list", columns: "name lifecycle classification owner_id active_version last_rotated_at" },
   },
   "People and rights": {

@@ -63,7 +63,7 @@ async function sharedWithMe(screen, signal) {
     cursor = page.next_cursor;
   }
   if (found.length === 0) {
-    return empty(cursor ? "Your newest objects are all your own. Access lists the older ones." : "Nothing is shared with you. An owner can share an object into a scope that you are a member of.");
+    return empty(cursor ? "Your newest objects are all your own. Access lists the older ones." : "Nothing is shared with you yet.");
   }
   return table(await new Titles().add(found.slice(0, rows), { at: param("at"), signal, readable: !param("at") }), {
     label: "Shared with me",

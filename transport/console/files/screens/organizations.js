@@ -21,7 +21,7 @@ export default function organizations(screen) {
     ],
   });
   return [screen.header("Organizations", {
-    below: "An organization has members with roles, teams and projects, and can own the objects that they create.",
+    below: "An organization has members, teams and projects.",
     beside: actions(me.id.startsWith("usr_") && command("New organization", "org.create", { shown: "name owns_objects" }, "primary")),
   }), list];
 }

@@ -1,4 +1,4 @@
-// The buttons and menus that open the forms of commands over a screen.
+// The buttons and menus that open forms.
 import { call, isObject } from "../api.js";
 import { commandsFor, permitted, takes } from "../available.js";
 import { forgetNames } from "../names.js";

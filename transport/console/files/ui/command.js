@@ -1,4 +1,4 @@
-// The form of an operation, generated from its OpenAPI part.
+// The generated form of an operation.
 import { call, describe, isAbort, Problem, randomID, send } from "../api.js";
 import { permitted } from "../available.js";
 import { load, resultOf } from "../openapi.js";

@@ -2,6 +2,7 @@
 import { known, permitted } from "../available.js";
 import { scopes } from "../names.js";
 import { destinations, screenOfID } from "../nouns.js";
+import { load } from "../openapi.js";
 import { go, href, param } from "../url.js";
 import { openDialog } from "./dialog.js";
 import { findObjects, findPrincipals, picker } from "./picker.js";
@@ -44,6 +45,7 @@ export function openFind() {
     if (!text || (direct && text.includes("_"))) return direct ? [direct] : screens;
     const commands = [...known.values()].filter((o) => o.kind === "c" && !param("at") && permitted(o.name))
       .map((o) => ({ label: titleOfCommand(o.name), hint: o.name, value: href("run", o.name) })).filter(matches).sort((a, b) => a.hint.length - b.hint.length);
+    if (commands[0] && typed.length > 1) load(commands[0].hint).catch(() => {}); // its screen reports a failure
     const none = () => /** @type {never[]} */ ([]); // a key may be restricted to some operations
     const [people, named, objects] = await Promise.all([findPrincipals(text, signal).catch(none), scopes.listed(), findObjects(text, signal, param("org")).catch(none)]);
     const starts = (/** @type {{label: string}} */ option) => Number(option.label.toLowerCase().startsWith(text.toLowerCase()));

@@ -1,4 +1,4 @@
-// The controls for the members of an operation.
+// The controls of generated forms.
 import { isObject, parse } from "../api.js";
 import { directoryOf, principals, scopeOwners, Titles } from "../names.js";
 import { me } from "../session.js";
@@ -249,7 +249,7 @@ export function control(field, label, signal) {
     },
     /** @param {string[]} problems */
     fail(problems) {
-      fill(error, problems.map((problem) => h("span", {}, sentence(problem))));
+      fill(error, problems.map((problem) => h("span", {}, sentence(problem.replace(/^(?=and |or )/, label + " ")))));
       input.setAttribute("aria-invalid", String(problems.length > 0));
     },
   };
