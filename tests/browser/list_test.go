@@ -159,6 +159,7 @@ func TestMeasureLongList(t *testing.T) {
 	}
 	s := newStore(t, 3)
 	u := s.newUser(t, "Lena Long")
+	s.root.mustShell(t, "weir cluster configure --max-write-bytes-per-hour 100000000000")
 	began := time.Now()
 	createRows(t, u, 1, *manyObjects, 4)
 	t.Logf("created %d objects in %v", *manyObjects, time.Since(began).Round(time.Second))
