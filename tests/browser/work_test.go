@@ -266,8 +266,7 @@ func (p *page) retryDelivery(u user) {
 	until(t, "a dead delivery", func() bool { return len(u.items(t, dead)) > 0 })
 	u.must(t, "POST", "/v1/webhooks/"+hook+"/pause", nil)
 
-	p.clickOn("#screens summary", "Automation")
-	p.clickOn("#screens a", "Webhooks")
+	p.find("webhooks", "Webhooks") // the navigation moves a frame after a group opens, so a click could miss
 	p.clickOn("a.opens", "Billing")
 	p.waitText(".tabs", "Deliveries")
 	p.visit(fmt.Sprintf("/webhooks/%s?tab=deliveries&status=dead", hook))
