@@ -3,7 +3,7 @@ import { call, Problem } from "./api.js";
 import { screenOfID } from "./nouns.js";
 import { holds, me } from "./session.js";
 import { fill, h } from "./ui/dom.js";
-import { shortID } from "./ui/text.js";
+import { prefixOf, shortID } from "./ui/text.js";
 import { href } from "./url.js";
 
 /** @typedef {{name: string, opens: boolean}} Name opens: the principal may open its screen */
@@ -226,7 +226,7 @@ export function objectLink(id, text = h("code", { title: id }, shortID(id))) {
 export function recordLink(id, entity) {
   if (/^obj_[0-9a-f]{32}$/.test(id)) return objectLink(id);
   if (entity === "principal" || /^(usr|svc)_/.test(id)) return principals.link(id);
-  return directoryOf(/^([a-z]+)_[0-9a-f]{32}$/.exec(id)?.[1] ?? "")?.link(id) ?? h("code", { title: id }, shortID(id));
+  return directoryOf(prefixOf(id))?.link(id) ?? h("code", { title: id }, shortID(id));
 }
 
 /** @typedef {{title: string, type: string, owner: string, opens: boolean, version?: number, listed?: boolean}} Summary listed: the list of objects has it */

@@ -1,5 +1,6 @@
 import { call } from "../api.js";
 import { scopes } from "../names.js";
+import { admins } from "../session.js";
 import { actions, command, recordCommands } from "../ui/actions.js";
 import { facts, h, note, section } from "../ui/dom.js";
 import { empty, region } from "../ui/states.js";
@@ -28,7 +29,7 @@ export default async function connector(screen) {
   const progress = region(signal, (s) => progressOf(screen, s, c.state));
   const terms = c.terms ?? c.agreement;
   // Cluster administrators see the agreement, but not the receipts.
-  const administers = ["admin", "owner"].includes((await call("access.check", { action: "list", scope_id: c.org_id }, { signal })).level);
+  const administers = admins.test((await call("access.check", { action: "list", scope_id: c.org_id }, { signal })).level);
   const [manages, name] = [c.agreement && administers, c.name || "Invitation"];
   const omitted = c.state === "active" || c.state === "suspended" ? /approve|reject/ : c.state === "invited" ? /^(?!.*reject)/ : /./;
   const lists = manages ? [receipts(screen, "sent"), receipts(screen, "received")] : [];

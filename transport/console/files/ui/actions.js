@@ -14,7 +14,7 @@ import { titleOfCommand } from "./find.js";
 import { menu, rowMenu } from "./menu.js";
 import { shownOnce } from "./secret.js";
 import { region } from "./states.js";
-import { sentence } from "./text.js";
+import { prefixOf, sentence } from "./text.js";
 import { resultView } from "./values.js";
 
 /**
@@ -39,7 +39,7 @@ export const auditLink = (request) => h("a", { href: href("audit", "", { request
  */
 export function addressOf(result) {
   const id = isObject(result) && (result.id ?? result.org?.id);
-  const screen = typeof id === "string" && /^[a-z]+_[0-9a-f]{32}$/.test(id) && screenOfID(id.split("_")[0]);
+  const screen = typeof id === "string" && screenOfID(prefixOf(id));
   return screen && screen.group ? href(screen.path, id) : "";
 }
 
@@ -125,7 +125,7 @@ export function command(label, name, preset = {}, style = "") {
  */
 export const commandButtons = (commands, noun, values, preset) => commands.map((o) =>
   command(titleOfCommand(o.name, noun), o.name, {
-    title: titleOfCommand(o.name), ...preset, fixed: { ...preset?.fixed, ...Object.fromEntries(o.path.filter((name) => values[name] !== undefined).map((name) => [name, values[name]])) },
+    title: titleOfCommand(o.name), ...preset, fixed: Object.fromEntries(o.path.filter((name) => values[name] !== undefined).map((name) => [name, values[name]])),
   }));
 
 /**

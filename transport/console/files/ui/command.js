@@ -110,12 +110,17 @@ export class CommandForm {
     return { layout: this.o.layout, org: this.org.value, signal: this.signal, headers: { ...this.o.headers, ...ifMatch, ...(requestID && { "X-Request-Id": requestID }) } };
   }
 
+  /** @param {Input} input @returns {[string, Input]} */
+  #callFor(input) {
+    return this.preset.rewrite?.(input, this.#current ?? {}, !!this.#newer) ?? [this.o.name, input];
+  }
+
   #showLine() {
     const missing = Object.fromEntries(this.o.path.map((name) => [name, name.toUpperCase()]));
     const input = Object.fromEntries(Object.entries(this.#read().input).filter(([, value]) => value !== undefined));
     let [name, members] = [this.o.name, input];
     try {
-      [name, members] = this.preset.rewrite?.(input, this.#current ?? {}, !!this.#newer) ?? [name, members];
+      [name, members] = this.#callFor(input);
     } catch { /* a submission shows the reason */ }
     const text = commandLine(name, describe(name, { ...missing, ...members }, this.#options()), this.o.layout);
     fill(this.#line, line("command", text));
@@ -221,7 +226,7 @@ export class CommandForm {
     if (this.#mark(problems)) return undefined;
     if (this.#newer && !this.#overwrite.checked) throw new Error("compare your input with the newer data, and confirm it there");
     if (this.#current && o.method === "PATCH" && this.controls.every((c) => c.field.inPath || c.text() === c.initial)) throw new Error("nothing was changed");
-    const [name, members] = preset.rewrite?.(input, this.#current ?? {}, !!this.#newer) ?? [o.name, input];
+    const [name, members] = this.#callFor(input);
     const [{ layout }, text] = [await load(name), this.#showLine()];
     const attempt = JSON.stringify([text, members, input.file instanceof File && input.file.lastModified]);
     if (attempt !== this.#attempt.text) this.#attempt = { text: attempt, key: randomID(), request: randomID() };

@@ -4,7 +4,7 @@ import { Prover } from "../proofs.js";
 import { href } from "../url.js";
 import { h } from "./dom.js";
 import { ProofMark } from "./proof.js";
-import { ago, number, shortID, status } from "./text.js";
+import { ago, number, prefixOf, shortID, status } from "./text.js";
 
 /** @type {Record<string, string>} Other words for entities and verbs, and irregular past forms. */
 const plain = { credential: "API key", audit: "audit trail", principal_relationship: "relationship", projection: "share", rule_binding: "binding" };
@@ -19,8 +19,8 @@ const past = { update: "changed", patch: "changed", put: "saved", set: "set", gi
  * @param {AbortSignal} signal
  * @returns {Child}
  */
-export function targetText({ entity, target_id: id = "", target_type: type = entity, metadata, state }, titles, signal) {
-  const prefix = /^([a-z]+)_[0-9a-f]{32}$/.exec(id)?.[1] ?? "";
+function targetText({ entity, target_id: id = "", target_type: type = entity, metadata, state }, titles, signal) {
+  const prefix = prefixOf(id);
   if (prefix === "obj") return titles.text(id, signal, type);
   if (entity === "principal" && id) return principals.text(id);
   const { name, key, type: of } = /** @type {Row} */ ({ ...state, ...metadata });

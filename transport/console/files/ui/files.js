@@ -17,8 +17,10 @@ export function uploads({ id, signal }) {
   let [running, failed, saved] = [0, 0, 0];
   /** @param {File[]} files */
   const start = async (files) => {
-    if (running === 0) [failed, saved] = [0, 0];
-    if (running === 0) fill(element);
+    if (running === 0) {
+      failed = saved = 0;
+      fill(element);
+    }
     running += files.length;
     const request = randomID();
     const rows = files.map((file) => {

@@ -7,7 +7,7 @@ import { entryLayout, entrySentence } from "./entries.js";
 import { h } from "./dom.js";
 import { rollbackButton } from "./rollback.js";
 import { List } from "./table.js";
-import { ago } from "./text.js";
+import { ago, prefixOf } from "./text.js";
 
 /**
  * @param {View} screen
@@ -17,7 +17,7 @@ import { ago } from "./text.js";
  */
 export function historyOf(screen, id, manages, seesEntries = false) {
   const { signal } = screen;
-  const entity = /^[a-z]+_[0-9a-f]{32}$/.test(id) && catalog.entities[id.split("_")[0]];
+  const entity = catalog.entities[prefixOf(id)];
   if (!entity || (!manages && entity !== "object")) {
     return new List(signal, { tall: true, load: screen.pages("audit.entries", { target_id: id, changes: true, order: "-sequence" }), empty: () => "There are no changes that you can see." }, entryLayout("History", signal));
   }

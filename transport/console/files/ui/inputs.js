@@ -6,7 +6,7 @@ import { mergePatch } from "./difference.js";
 import { button, fill, h } from "./dom.js";
 import { select } from "./form.js";
 import { findObjects, findPrincipals, picker } from "./picker.js";
-import { number, sentence, shortID, words } from "./text.js";
+import { number, prefixOf, sentence, shortID, words } from "./text.js";
 
 /** @typedef {import("../openapi.js").Field} Field */
 
@@ -18,6 +18,9 @@ import { number, sentence, shortID, words } from "./text.js";
  * @property {(text: string) => void} [write]
  */
 
+/** @param {Row} schema @param {string} text */
+export const fitsID = (schema, text) => new RegExp(schema.pattern ?? "^[\\w.:@-]+$").test(text);
+
 /** @param {string[]} prefixes */
 const ofPrincipals = (prefixes) => prefixes.some((prefix) => /^(principal|usr|svc)$/.test(prefix));
 
@@ -28,7 +31,7 @@ const ofPrincipals = (prefixes) => prefixes.some((prefix) => /^(principal|usr|sv
  * @param {AbortSignal} signal
  */
 export async function nameOfID(id, prefixes, signal) {
-  const prefix = /^([a-z]+)_[0-9a-f]{32}$/.exec(id)?.[1] ?? "";
+  const prefix = prefixOf(id);
   if (prefix === "obj") return (await new Titles().add([{ object_id: id }], { at: "", signal }))[0].title;
   const directory = directoryOf(prefix) ?? (ofPrincipals(prefixes) && /^[\w.:@-]+$/.test(id) && principals);
   const found = directory && (await directory.lookup(id));
@@ -55,7 +58,7 @@ export function idWidget(label, prefixes, signal) {
   let chosen = { label: "", value: "" };
   /** @type {Parameters<typeof picker>[0]["suggest"]} */
   const suggest = async (text, s) => {
-    if (/^[a-z]+_[0-9a-f]{32}$/.test(text)) return [{ label: (await nameOfID(text, prefixes, s)) ?? text, hint: shortID(text), value: text }];
+    if (prefixOf(text)) return [{ label: (await nameOfID(text, prefixes, s)) ?? text, hint: shortID(text), value: text }];
     const named = [...((await directoryOf(prefixes[0])?.listed()) ?? [])].map(([value, label]) => ({ label, hint: shortID(value), value }));
     const found = ofPrincipals(prefixes) ? await findPrincipals(text, s) : prefixes[0] === "obj" ? await findObjects(text, s)
       : named.filter((option) => option.label.toLowerCase().includes(text.toLowerCase()));
@@ -170,7 +173,7 @@ function valueOf(field, text) {
     return parse(String(BigInt(trimmed)));
   }
   if (form === "string") {
-    if (schema["x-prefixes"] && !new RegExp(schema.pattern ?? "^[\\w.:@-]+$").test(text)) throw new Error("is not an ID of this kind; select one of the suggestions, or paste the ID");
+    if (schema["x-prefixes"] && !fitsID(schema, text)) throw new Error("is not an ID of this kind; select one of the suggestions, or paste the ID");
     if ([...text].length > schema.maxLength) throw new Error("must have " + limitsOf(schema));
     if (field.inPath && /^\.\.?$/.test(text)) throw new Error("must not be . or ..");
     return text;

@@ -2,12 +2,12 @@
 import { commandsFor, takes } from "../available.js";
 import { columnsOf, destinations, getOf } from "../nouns.js";
 import { load } from "../openapi.js";
-import { holds, inOrg, me } from "../session.js";
+import { admins, holds, inOrg, me } from "../session.js";
 import { href, param, update } from "../url.js";
 import { command, commandButtons, menuColumn, openTask } from "./actions.js";
 import { button, h } from "./dom.js";
 import { field, filterBar, Filters } from "./form.js";
-import { idWidget, labelOf } from "./inputs.js";
+import { fitsID, idWidget, labelOf } from "./inputs.js";
 import { List } from "./table.js";
 import { shortID, words } from "./text.js";
 import { columnsFor, recordView } from "./values.js";
@@ -30,7 +30,7 @@ function filterOf({ name, schema }, label, filters, signal) {
   if (!schema["x-prefixes"]) return filters.text(label, name, "Any");
   const [{ element, text, write }, set] = [idWidget(label, schema["x-prefixes"], signal), filters.setter(name)];
   write(param(name));
-  element.addEventListener("change", () => (!text() || new RegExp(schema.pattern ?? "^[\\w.:@-]+$").test(text())) && set(text()));
+  element.addEventListener("change", () => (!text() || fitsID(schema, text())) && set(text()));
   return field(label, element);
 }
 
@@ -58,7 +58,7 @@ export async function listing(screen, name, { fixed = {}, columns = columnsOf[na
     && (f.name !== "order" || f.schema.enum) && (f.name !== "all" || oversees(f.description)));
   const needsScope = name === "queue.list" && !holds("job.work", "ops.read", "cluster.admin");
   const needed = fields.filter((f) => f.required || (needsScope && f.name === "scope_id"));
-  const org = me.tenants.find((t) => /^(owner|admin)$/.test(t.role) && [t.id, ""].includes(param("org")))?.id;
+  const org = me.tenants.find((t) => admins.test(t.role) && [t.id, ""].includes(param("org")))?.id;
   for (const f of needed) if (!param(f.name) && f.schema["x-prefixes"]?.includes("org")) update({ [f.name]: org });
   const missing = () => needed.find((f) => !param(f.name));
   const input = () => ({ ...Object.fromEntries(fields.map((f) => [f.name, param(f.name)])), ...fixed });
@@ -69,7 +69,7 @@ export async function listing(screen, name, { fixed = {}, columns = columnsOf[na
   const link = (item) => {
     if (name === "agent.list") return href("principals", item.id);
     const key = get && name !== "invitation.list" && item[get.path[get.path.length - 1]];
-    return !!key && href(shown?.path === "templates" ? "objects" : shown?.path ?? "", key, { id: get.path.length > 1 ? param("id") || String(fixed.id) : "", scope_id: name === "queue.list" ? param("scope_id") : "" });
+    return !!key && href(shown?.path ?? "", key, { id: get.path.length > 1 ? param("id") || String(fixed.id) : "", scope_id: name === "queue.list" ? param("scope_id") : "" });
   };
   /** @param {Row} item */
   const commands = (item) => {

@@ -1,7 +1,7 @@
 // The members of a scope or an organization, with the commands for each.
 import { call } from "../api.js";
 import { principals, scopes } from "../names.js";
-import { me } from "../session.js";
+import { admins, me } from "../session.js";
 import { href, param } from "../url.js";
 import { command, menuColumn, openTask } from "./actions.js";
 import { button, h, note } from "./dom.js";
@@ -21,7 +21,7 @@ const maxScopes = 50;
 const openAccess = (id, principal) => openTask("Check access", async (_, signal) => {
   const below = await call("scope.descendants", { id, limit: maxScopes }, { signal });
   const check = (/** @type {string} */ scope, principal_id = "") => call("access.check", { action: "read", scope_id: scope, principal_id }, { signal });
-  const answers = await Promise.all([id, ...below.items.map((s) => s.id)].map(async (scope) => ({ scope, ...(/admin|owner/.test((await check(scope)).level) && (await check(scope, principal))) })));
+  const answers = await Promise.all([id, ...below.items.map((s) => s.id)].map(async (scope) => ({ scope, ...(admins.test((await check(scope)).level) && (await check(scope, principal))) })));
   return [h("p", {}, "The access of ", h("strong", {}, principals.text(principal)), " at this moment, on every node:"), table(answers, { label: "Access", columns: [
     { title: "Scope", cell: (a) => scopes.text(a.scope) },
     { title: "Level", cell: (a) => (a.allowed ? status(a.level ?? "", "ok") : a.level ? status("no access", "ended") : "only its admins can ask"), width: 180 },

@@ -1,6 +1,6 @@
 // A text field with suggestions, in the combobox pattern of WAI-ARIA.
 import { call, Problem } from "../api.js";
-import { principals, titleOf } from "../names.js";
+import { nameOf, principals, titleOf } from "../names.js";
 import { fill, h } from "./dom.js";
 import { Loader } from "./states.js";
 import { shortID } from "./text.js";
@@ -114,7 +114,7 @@ export function picker({ label, placeholder, suggest, choose, signal, free }) {
 export async function findPrincipals(text, signal) {
   const { items } = await call("principal.list", { q: text, limit: 20 }, { signal });
   principals.learn(items);
-  return items.map((p) => ({ label: principals.distinct(p.id, p.display_name || p.id), hint: `${p.kind} ${shortID(p.id)}`, value: p.id }));
+  return items.map((p) => ({ label: principals.distinct(p.id, nameOf(p)), hint: `${p.kind} ${shortID(p.id)}`, value: p.id }));
 }
 
 /**

@@ -55,9 +55,9 @@ const openRollback = (entry) => openTask("Roll back", async (dialog, signal) => 
     if (dry.has_more) return h("p", { class: "band warning" }, "These are too many changes for one preview. Use weir rollback create, which continues in steps.");
     const content = ranges.length > 0 && denied.length === 0 && (await changesOf(entry, s));
     s.throwIfAborted();
-    if (content) previewed = { input: { ...input, ranges }, idempotencyKey: randomID() };
-    if (previewed) fill(shown, line("command", commandLine("rollback.create", describe("rollback.create", previewed.input, {}))));
     if (!content) return reasons.length > 0 ? reasons.slice(0, 20).map((r) => h("p", { class: "band warning" }, sentence(r.detail))) : empty("There is nothing to roll back.");
+    previewed = { input: { ...input, ranges }, idempotencyKey: randomID() };
+    fill(shown, line("command", commandLine("rollback.create", describe("rollback.create", previewed.input, {}))));
     confirm.hidden = false;
     return [content, ranges.length > 1 && h("p", { class: "band warning" }, `It also undoes the changes to ${count(ranges.length - 1, "other record")}, and ends those that the request created: `,
       ranges.filter((r) => r.target_id !== entry.target_id).slice(0, 5).map((r) => [recordLink(r.target_id, r.entity), " "]), ranges.length > 6 && "…"),

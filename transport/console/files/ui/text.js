@@ -80,6 +80,12 @@ export function keepTimesCurrent() {
   });
 }
 
+/**
+ * Returns the prefix of a generated ID; empty for any other text.
+ * @param {string} id
+ */
+export const prefixOf = (id) => /^([a-z]+)_[0-9a-f]{32}$/.exec(id)?.[1] ?? "";
+
 /** @param {string} id */
 export const shortID = (id) => id.replace(/^([a-z]+_)[0-9a-f]{26}([0-9a-f]{6})$/, "$1…$2");
 

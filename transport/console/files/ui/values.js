@@ -28,7 +28,7 @@ function money(amount, currency) {
  * @param {boolean} [plain] without links
  * @returns {Child}
  */
-export function valueOf(record, name, plain = false) {
+function valueOf(record, name, plain = false) {
   const value = name === "title" && record.checksum ? titleOf(/** @type {any} */ (record)) : record[name];
   if (value === undefined || (value === null && name !== "value")) return undefined;
   if (name === "value" || isObject(value) || JSON.isRawJSON?.(value)) return h("code", {}, h("bdi", {}, JSON.stringify(value).slice(0, 200)));
@@ -43,7 +43,8 @@ export function valueOf(record, name, plain = false) {
   if (/(^at|_at|_until|_since|not_before)$/.test(name) && Date.parse(value)) return ago(value);
   if (!value || !/(_ids?|_by|_to|_of|^by|^id)$/.test(name)) return value && h("bdi", {}, value);
   if (/(_by|^by|(owner|principal|user|actor|runner|holder|subject|deployer|reviewer|publisher)_id)$/.test(name) && !value.startsWith("org_")) {
-    return plain ? principals.text(value, record[name + "_name"]) : record[name + "_name"] ? principals.text(value, record[name + "_name"]) : principals.link(value);
+    const given = record[name + "_name"];
+    return plain || given ? principals.text(value, given) : principals.link(value);
   }
   if (plain || name === "id") return plain ? h("code", { title: value }, shortID(value)) : idText(value, { full: true });
   const screen = screenOfID(value.split("_")[0]);
